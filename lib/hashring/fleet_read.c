@@ -148,8 +148,6 @@ int fleet_read_file(struct state *s, const char *path, struct fleet_fault *f)
 			mistake_suggest_like(s->nodes.algo, path, &fault);
 	}
 	free(text);
-	if (rc)
-		return fail_nodes(f, path, true, &fault);
-	doubt_names(&s->nodes, path);
-	return 0;
+	doubt_names(&s->nodes, path);   /* before an error too: the second fence of Markdown is "listed twice" */
+	return rc ? fail_nodes(f, path, true, &fault) : 0;
 }

@@ -71,6 +71,12 @@ is_silent() {
 	is_silent -f nodes key
 }
 
+@test "a mistake is explained even if it leads to an error on a later line" {
+	printf '%s\n' '```' cache1 '```' >nodes
+	run -3 hashring -f nodes key
+	assert_line --index 0 --regexp '^hashring: nodes:1: .* looks like markup'
+}
+
 @test "a configuration given without --like suggests --like" {
 	printf 'user www-data;\n' | tee nginx.conf >site
 	run -3 hashring -a nginx -f site key
