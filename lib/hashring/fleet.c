@@ -36,6 +36,21 @@ unsigned fleet_cpu(void)
 /* fleet_fail for a usage error. */
 #define FAIL_USAGE(f, ...) (fleet_fail(f, EXIT_USAGE, __VA_ARGS__), (f)->usage = true, -1)
 
+/* Most refusals are about weights, so the message names the heaviest node. */
+static int fail_unsupported(struct fleet_fault *f, const struct ring_algo *algo, const struct nodes *nodes)
+{
+	const struct ring_node *heaviest = nodes->at;
+	char example[RING_NAME_BYTES_MAX + 64] = "";
+
+	for (uint32_t i = 0; i < nodes->n; i++)
+		heaviest = nodes->at[i].weight > heaviest->weight ? &nodes->at[i] : heaviest;
+	if (heaviest->weight > 1)
+		snprintf(example, sizeof example, " (node '%.*s' has weight %u)", (int)heaviest->name_len, heaviest->name,
+			 heaviest->weight);
+	return fleet_fail(f, EXIT_USAGE, "%s does not support these nodes; it accepts %s%s", ring_algo_name(algo),
+			  ring_algo_takes(algo), example);
+}
+
 /* Turns an error of the ring module into a message. */
 static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo, const struct fleet_conf *conf,
 		     const struct nodes *nodes)
@@ -70,11 +85,11 @@ static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo
 		return fleet_fail(f, EXIT_USAGE, "--table %u: the table of %s must be a prime number and at least the number of nodes (%u)",
 				  conf->ring.table ? conf->ring.table : RING_TABLE_DEFAULT, ring_algo_name(algo), nodes->n);
 	case RING_EFULL:
-		return fleet_fail(f, EXIT_USAGE, "the capacity is too small for a total weight of %llu; a larger --capacity "
-				  "needs a new state file, which moves keys", (unsigned long long)weight);
+		return fleet_fail(f, EXIT_USAGE, "%s: the capacity is too small for a total weight of %llu; a larger --capacity "
+				  "needs a new state file, which moves keys", conf->state ? conf->state : ring_algo_name(algo),
+				  (unsigned long long)weight);
 	default:
-		return fleet_fail(f, EXIT_USAGE, "%s does not support these nodes; it accepts %s",
-				  ring_algo_name(algo), ring_algo_takes(algo));
+		return fail_unsupported(f, algo, nodes);
 	}
 }
 
@@ -212,13 +227,14 @@ static int check_list(const struct state *s, const struct state *listed, const s
 	while (i < listed->nodes.n && kept[i] != RING_NONE)
 		i++;
 	free(kept);
-	if (nodes_equal(&s->nodes, &listed->nodes))
-		return 0;
 	if (i < listed->nodes.n)
 		return fleet_fail(f, EXIT_USAGE, "'%s' has no node '%.*s'; use --update to add it", conf->state,
 				  (int)listed->nodes.at[i].name_len, listed->nodes.at[i].name);
-	return fleet_fail(f, EXIT_USAGE, "'%s' differs from the list in its nodes, weights or zones; "
-			  "use --update to change the file", conf->state);
+	i = nodes_differing(&s->nodes, &listed->nodes);
+	if (i == RING_NONE)
+		return 0;
+	return fleet_fail(f, EXIT_USAGE, "'%s' differs from the list: node '%.*s' is not listed, or has another weight or zone; "
+			  "use --update to change the file", conf->state, (int)s->nodes.at[i].name_len, s->nodes.at[i].name);
 }
 
 static int load(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fault *f)

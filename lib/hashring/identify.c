@@ -26,6 +26,8 @@ struct identify {
 
 static void add_trials(struct evidence *e, const struct state *given, const struct ring_conf *ring)
 {
+	/* Among equivalent layouts, nodes numbered from 0 suggest Kafka's partitions, and other names suggest servers. */
+	const bool numbered = given->nodes.at[0].name_len == 1 && *given->nodes.at[0].name == '0';
 	const struct ring_algo *algo;
 	size_t room = 0;
 
@@ -43,7 +45,9 @@ static void add_trials(struct evidence *e, const struct state *given, const stru
 			continue;
 		}
 		MUST_RESERVE(e->score, room, e->scores + 1);
-		e->score[e->scores++] = (struct score){ .trial = trial, .rank = i };
+		e->score[e->scores++] = (struct score){
+			.trial = trial, .rank = numbered && ring_algo_traits(algo) & RING_PARTITIONED ? 0 : i + 1,
+		};
 	}
 }
 

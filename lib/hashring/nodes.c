@@ -395,19 +395,15 @@ uint32_t *nodes_kept(const struct nodes *was, const struct nodes *is)
 	return kept;
 }
 
-bool nodes_equal(const struct nodes *a, const struct nodes *b)
+uint32_t nodes_differing(const struct nodes *a, const struct nodes *b)
 {
-	uint32_t *kept;
-	bool equal = a->n == b->n;
+	uint32_t *kept = nodes_kept(a, b), i = 0;
 
-	if (!equal)
-		return false;
-	kept = nodes_kept(a, b);
-	for (uint32_t i = 0; i < a->n && equal; i++)
-		equal = kept[i] != RING_NONE && a->at[i].weight == b->at[kept[i]].weight
-			&& !strcmp(nodes_zone(a, i), nodes_zone(b, kept[i]));
+	while (i < a->n && kept[i] != RING_NONE && a->at[i].weight == b->at[kept[i]].weight &&
+	       !strcmp(nodes_zone(a, i), nodes_zone(b, kept[i])))
+		i++;
 	free(kept);
-	return equal;
+	return i < a->n ? i : RING_NONE;
 }
 
 uint64_t nodes_weight(const struct nodes *nodes)

@@ -85,8 +85,8 @@ uint32_t nodes_find(const struct nodes *, const char *name, size_t len);
 /* kept[i]: where node i of `was` stands in `is`, or RING_NONE.  The caller frees it. */
 uint32_t *nodes_kept(const struct nodes *was, const struct nodes *is);
 
-/* Same names, weights and zones, whatever the order? */
-bool nodes_equal(const struct nodes *, const struct nodes *);
+/* Returns the first node of `a` that `b` lacks or has with another weight or zone, or RING_NONE. */
+uint32_t nodes_differing(const struct nodes *a, const struct nodes *b);
 
 uint64_t nodes_weight(const struct nodes *);
 /* Returns the length of the longest name, or `least` if that is greater. */

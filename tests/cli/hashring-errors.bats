@@ -241,7 +241,7 @@ by() {
 		the total weight of 1000000, at 1000000 points per unit : -n a=1000000 --points 1000000
 		.*capacity.*total weight of 6.*--capacity : -n a=5,b -a anchor --numbered --capacity 3
 		.*(capacity.*2 nodes|2 nodes.*capacity) : -n a,b -a slots --numbered --capacity 1
-		.*redis.*weights : -n a,b=2 -a redis
+		.*redis.*weights .node 'b' has weight 2.$ : -n a,b=2 -a redis
 		.*cassandra.*weights : -n a,b=2 -a cassandra
 		.*mcrouter.*weights : -n a,b=2 -a mcrouter
 		.*couchbase.*weights : -n a,b=2 -a couchbase

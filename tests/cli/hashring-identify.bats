@@ -167,6 +167,9 @@ assert_warning() {
 	identify 0 -n a,b,c
 	assert_equal "$(cut -f1 <<<"$output" | xargs)" "gomemcache librdkafka"
 	assert_warning "appear to be equivalent"
+	observe -a librdkafka -n 0,1,2
+	identify 0 -n 0,1,2
+	assert_equal "$(cut -f1 <<<"$output" | xargs)" "librdkafka gomemcache"
 }
 
 @test "a hint names the change of the nodes with which a layout fits" {

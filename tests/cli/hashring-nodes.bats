@@ -392,7 +392,7 @@ a	node1=2"
 		cp $algorithm before
 		refuses 2 "^hashring: '$algorithm' has no node 'd'; use --update to add it\$" --state $algorithm -n a,b=2,c,d
 		for list in a,b=2 a,b,c a,b=2,c=0; do
-			refuses 2 "^hashring: '$algorithm' differs from the list" --state $algorithm -n $list
+			refuses 2 "^hashring: '$algorithm' differs from the list: node '[bc]' " --state $algorithm -n $list
 		done
 		printf 'a 1 z\nb 2\nc\n' >zoned
 		refuses 2 "^hashring: '$algorithm' " --state $algorithm -f zoned
