@@ -65,7 +65,7 @@ static void check_plan(const struct job *j)
 		die_usage("--json cannot be used with %s", j->lines ? "--lines" : "--split-old");
 }
 
-/* What is said of a stream of lines, whose keys are not all of the line. */
+/* Checks the options that apply only to a stream of lines, or to keys inside lines. */
 static void check_stream(const struct job *j)
 {
 	const char *file = j->fleet.state ? j->fleet.state : j->fleet.file;

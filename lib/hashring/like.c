@@ -113,6 +113,11 @@ bool word_is(const struct wire_text *w, const char *text)
 	return wire_text_is(*w, text);
 }
 
+bool word_equal_nocase(struct wire_text a, struct wire_text b)
+{
+	return a.len == b.len && !strncasecmp(a.p, b.p, a.len);
+}
+
 bool word_starts(const struct wire_text *w, const char *prefix)
 {
 	return w->len >= strlen(prefix) && !memcmp(w->p, prefix, strlen(prefix));

@@ -101,6 +101,7 @@ size_t like_words(const char *at, const char *end, char comment, struct wire_tex
 bool word_next(struct wire_text *rest, struct wire_text *out);
 bool word_next_part(struct wire_text *rest, char separator, struct wire_text *out);
 bool word_is(const struct wire_text *, const char *text);
+bool word_equal_nocase(struct wire_text, struct wire_text);
 bool word_starts(const struct wire_text *, const char *prefix);
 bool word_has(const struct wire_text *, const char *part);
 /* Returns the word without its first `offset` bytes.  The result is empty if the word is shorter. */

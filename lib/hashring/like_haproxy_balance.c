@@ -15,7 +15,7 @@ static const char text_converters[] =
 	"bytes concat field host_only lower ltrim regsub rtrim upper url_dec url_enc word";
 static const char addresses[] = "src dst fc_src fc_dst hdr_ip req.hdr_ip";
 
-/* What the sample fetches read.  No rule changes the value of a fetch that is not listed. */
+/* The inputs of each sample fetch.  No rule changes the value of a fetch that is not listed. */
 static const struct fetch {
 	const char *names;
 	unsigned inputs;

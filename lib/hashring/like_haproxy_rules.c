@@ -9,7 +9,6 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "lib/base/err.h"
 
@@ -28,22 +27,17 @@ struct check {
 
 /* --- What a line changes: each function returns a set of enum haproxy_input --- */
 
-static bool same_name(struct wire_text a, struct wire_text b)
-{
-	return a.len == b.len && !strncasecmp(a.p, b.p, a.len);
-}
-
 /* Compares a header name with a pattern, by a method of `del-header -m`.  A regular expression may match any name. */
 static bool header_matches(struct wire_text name, struct wire_text pattern, const struct wire_text *method)
 {
 	if (!name.len || (method && word_is(method, "reg")) || memchr(pattern.p, '$', pattern.len))
 		return true;
 	if (!method || word_is(method, "str"))
-		return same_name(name, pattern);
+		return word_equal_nocase(name, pattern);
 	for (size_t at = 0; at + pattern.len <= name.len; at++) {
 		if ((word_is(method, "beg") && at) || (word_is(method, "end") && at + pattern.len < name.len))
 			continue;
-		if (same_name((struct wire_text){ name.p + at, pattern.len }, pattern))
+		if (word_equal_nocase((struct wire_text){ name.p + at, pattern.len }, pattern))
 			return true;
 	}
 	return false;
@@ -79,7 +73,7 @@ static unsigned rewrite_changes(const struct haproxy_balance *b, const struct wi
 	if (word_is(w, "del-header"))
 		return header_changes(b, w[1], n > 3 && word_is(&w[2], "-m") ? &w[3] : NULL);
 	if (word_among(w, "set-header add-header replace-header replace-value"))
-		return header_changes(b, w[1], NULL) | (same_name(w[1], (struct wire_text){ "host", 4 }) ? HAPROXY_AUTHORITY : 0);
+		return header_changes(b, w[1], NULL) | (word_equal_nocase(w[1], (struct wire_text){ "host", 4 }) ? HAPROXY_AUTHORITY : 0);
 	if (word_among(w, "set-headers-bin add-headers-bin del-headers-bin"))
 		return HAPROXY_HEADER;
 	if (word_is(w, "set-method"))

@@ -20,7 +20,7 @@ static const char ignored[] =
 /* NO_HASH: round robin, or any method other than `hash`. */
 enum hashing { NO_HASH, MODULO, CONSISTENT };
 
-/* What the statements of an upstream, or those outside all blocks, say about it. */
+/* The settings of an upstream block.  Statements outside all blocks count as one more upstream. */
 struct upstream {
 	struct wire_text name, key;
 	struct nginx_cursor body;

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 enum { VARIABLES_MAX = 32, NAME_BYTES_MAX = 100 };
 
@@ -56,14 +55,9 @@ static bool next_variable(struct wire_text *text, struct wire_text *name)
 	return true;
 }
 
-static bool same_name(struct wire_text a, struct wire_text b)
-{
-	return a.len == b.len && !strncasecmp(a.p, b.p, a.len);
-}
-
 static bool is_variable(const struct wire_text *w, const struct variable *v)
 {
-	return word_starts(w, "$") && same_name(word_from(w, 1), v->name);
+	return word_starts(w, "$") && word_equal_nocase(word_from(w, 1), v->name);
 }
 
 /* --- Rewrites and internal redirects --- */
@@ -95,7 +89,7 @@ static bool target_changes(const struct wire_text *target, bool appends, const s
 
 		if (is_original_query(&pair))
 			return false;
-		if (same_name(name, v->part) || word_has(&name, "$"))
+		if (word_equal_nocase(name, v->part) || word_has(&name, "$"))
 			return true;
 	}
 	return !appends || target->p[target->len - 1] == '?';
