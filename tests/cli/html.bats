@@ -48,7 +48,7 @@ dead_links() {
 
 @test "references link to our pages, to their sections, and to Debian's manual for other pages" {
 	grep -q 'href="netfault.1.html"' kv.1.html
-	grep -q 'href="raft-node.1.html#Backups"' paxos-node.1.html
+	grep -q 'href="faultline-recovery.7.html#Backups"' paxos-node.1.html
 	grep -q 'href="https://manpages.debian.org/jq.1"' kv.1.html
 	grep -q 'href="faultline-protocol.7.html"' store.html
 	run -1 grep -E 'manpages.debian.org/(faultline|(raft|paxos)-node)|<a class="(Xr|Sx)">' ./*.html

@@ -35,6 +35,13 @@ write_page() {
 	done
 }
 
+@test "no page about the nodes is longer than 5,500 words" {
+	for page in man1/{raft,paxos}-node.1 man5/faultline-machine.5 man7/faultline-{cluster,recovery}.7; do
+		words=$(mandoc -T ascii "$top/man/$page" | wc -w)
+		((words > 0 && words <= 5500)) || fail "$page has $words words"
+	done
+}
+
 # In the words of a page: what its examples, headings and diagnostics have to show, a line each.
 displayed() {
 	sed -n '/^\.\(Dl\|Ss\) /p; /^\.Bl .*-diag/,/^\.El/{/^\.It /p}; /^\.Bd .*-literal/,/^\.Ed/{/^\.\(Bd\|Ed\|\\"\)/!p}' "$1" |

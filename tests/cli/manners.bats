@@ -25,7 +25,7 @@ options_of_page() {
 				short = " -" word
 		}
 		print substr(short long argument, 2)
-	}' "$1" | sort
+	}' "$@" | sort
 }
 
 @test "--help is on stdout, in 80 columns, and exit 0" {
@@ -85,12 +85,15 @@ Try '$tool --help'."
 	done
 }
 
+# paxos-node(1) refers to raft-node(1) for the shared options.  An option that is in both pages is a difference too.
 @test "the options of --help and of the man page are the same" {
 	for tool in $tools; do
 		echo "$tool"
+		pages=("$top/man/man1/$tool.1")
+		[ "$tool" != paxos-node ] || pages+=("$top/man/man1/raft-node.1")
 		[ -n "$(options_of_help "$tool")" ] || fail "no options in --help"
 		run diff -U99 --label "$tool --help" <(options_of_help "$tool") \
-			--label "man1/$tool.1" <(options_of_page "$top/man/man1/$tool.1")
+			--label "man1/$tool.1" <(options_of_page "${pages[@]}")
 		assert_success
 	done
 }
