@@ -21,23 +21,27 @@ enum { GRID_LINE_BYTES = 16384 };
 
 static const struct opt options[] = {
 	NODE_OPTIONS("paxos"),
-	{ QUORUM1, "quorum1", "N", "acceptors that have to promise (a majority)", OPT_TEXT, NULL, "Quorums" },
-	{ QUORUM2, "quorum2", "N", "acceptors that have to accept (a majority)", OPT_TEXT, NULL, NULL },
-	{ GRID, "quorum-grid", "FILE", "rows of names: one row promises, one of each row accepts", OPT_FILE, NULL, NULL },
-	{ ROLES, "roles", "LIST", "what this node is, of proposer,acceptor,learner (all)", OPT_LIST, NULL, NULL },
-	{ FOUNDING, "founding", NULL, "make the directory of a first member that never ran before, and end", OPT_TEXT, NULL, NULL },
+	{ QUORUM1, "quorum1", "N", "require N promises in phase 1 (default: a majority)", OPT_TEXT, NULL, "Quorums" },
+	{ QUORUM2, "quorum2", "N", "require N acceptances in phase 2 (default: a majority)", OPT_TEXT, NULL, NULL },
+	{ GRID, "quorum-grid", "FILE",
+	  "read a grid of names: phase 1 needs one row, and phase 2 one node of each row", OPT_FILE, NULL, NULL },
+	{ ROLES, "roles", "LIST", "take only these roles (default proposer,acceptor,learner)", OPT_LIST, NULL, NULL },
+	{ FOUNDING, "founding", NULL, "create the directory of an initial member that has never run, and exit", OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_tool tool = {
 	.name = "paxos-node",
 	.usage = "paxos-node [--id NAME (--nodes LIST | --join)] [options]",
-	.purpose = "A member of a Paxos cluster: a durable key-value store, replicated over the nodes, and registers that need no "
-		   "leader.  Messages are JSON lines, in on standard input and out on standard output; netfault, socat or "
-		   "another program carries them.",
+	.purpose = "Run one node of a key-value store that is replicated with Paxos, with registers that need no leader.  "
+		   "The node exchanges JSON lines on standard input and output, and a router such as netfault delivers them.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 end of input, 2 usage or configuration, 3 a damaged, deleted or diverged log, "
-		  "4 disk or system.  See paxos-node(1).",
+	.ending = "Start three nodes, and store a key:\n"
+		  "  netfault -n 3 --listen unix:net -- paxos-node --data {id} &\n"
+		  "  kv -s unix:net put greeting hello\n"
+		  "\n"
+		  "Exit status: 0 end of input, 2 invalid usage or configuration, 3 damaged, deleted or diverged data, "
+		  "4 disk, system or state machine failure.  See paxos-node(1), faultline-cluster(7) and faultline-recovery(7).",
 	.guesses = node_guesses,
 };
 

@@ -16,12 +16,16 @@ static const struct opt options[] = {
 static const struct opt_tool tool = {
 	.name = "raft-node",
 	.usage = "raft-node [--id NAME (--nodes LIST | --join)] [options]",
-	.purpose = "A member of a Raft cluster: a durable key-value store, replicated over the nodes.  Messages are JSON lines, in "
-		   "on standard input and out on standard output; netfault, socat or another program carries them.",
+	.purpose = "Run one node of a key-value store that is replicated with Raft.  "
+		   "The node exchanges JSON lines on standard input and output, and a router such as netfault delivers them.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 end of input, 2 usage or configuration, 3 a damaged, deleted or diverged log, "
-		  "4 disk or system.  See raft-node(1).",
+	.ending = "Start three nodes, and store a key:\n"
+		  "  netfault -n 3 --listen unix:net -- raft-node --data {id} &\n"
+		  "  kv -s unix:net put greeting hello\n"
+		  "\n"
+		  "Exit status: 0 end of input, 2 invalid usage or configuration, 3 damaged, deleted or diverged data, "
+		  "4 disk, system or state machine failure.  See raft-node(1), faultline-cluster(7) and faultline-recovery(7).",
 	.guesses = node_guesses,
 };
 

@@ -17,29 +17,42 @@ enum node_option {
 
 /* For the tool's option table, first of all. */
 #define NODE_OPTIONS(suffix) \
-	{ NODE_OPT_ID, "id", "NAME", "this node's name; without it, init says it", OPT_TEXT, NULL, "Cluster" }, \
-	{ NODE_OPT_NODES, "nodes", "LIST", "the first members, as n1,n2,n3; without it, init says them", OPT_LIST, NULL, NULL }, \
-	{ NODE_OPT_JOIN, "join", NULL, "not a first member: wait to be taken in", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_WAIT, "wait-for-all", NULL, "never start a new cluster without all initial members", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", "how long a leader may be silent (150ms-300ms)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_HEARTBEAT, "heartbeat", "T", "how often the leader says that it is there (a third of MIN)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_REQUEST, "request-timeout", "T", "how long a request waits before the client gets an error (4s)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_LEASE, "lease-reads", NULL, "let reads rely on the clocks instead of a round of heartbeats", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_DATA, "data", "DIR", "where the log is (ID." suffix ")", OPT_DIRECTORY, NULL, "Disk" }, \
-	{ NODE_OPT_RESTORE, "restore", "FILE", "create the cluster from this backup (a file or a pipe)", OPT_FILE, NULL, NULL }, \
-	{ NODE_OPT_ANEW, "new-cluster-may-lose-writes", NULL, "after a lost majority: make a cluster of this node alone, and end", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_VOLATILE, "volatile", NULL, "keep everything in memory", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_SNAPSHOT, "snapshot-every", "N|SIZE", "entries, or bytes of the log as 16M, from one snapshot to the next (16M)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_SEGMENT, "segment-size", "SIZE", "size of a file of the log (8M)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_MACHINE, "machine", "COMMAND", "replicate a program, in place of keys and values", OPT_TEXT, NULL, "Machine" }, \
-	{ NODE_OPT_MACHINE_TIMEOUT, "machine-timeout", "T", "how long the program may take for an answer (5s)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_METRICS, "metrics", "FILE", "write metrics to FILE in the Prometheus text format", OPT_FILE, NULL, "Running" }, \
-	{ NODE_OPT_METRICS_EVERY, "metrics-every", "T", "rewrite the metrics at this interval (1s)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_ID, "id", "NAME", "set this node's name (default: from init)", OPT_TEXT, NULL, "Cluster" }, \
+	{ NODE_OPT_NODES, "nodes", "LIST", \
+	  "set the initial members, as n1,n2,n3 (default: from the directory or init)", OPT_LIST, NULL, NULL }, \
+	{ NODE_OPT_JOIN, "join", NULL, "start outside the cluster, and wait for 'kv join'", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_WAIT, "wait-for-all", NULL, \
+	  "start a new cluster only after all initial members have replied", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", \
+	  "start an election after this long without a leader (default 150ms-300ms)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_HEARTBEAT, "heartbeat", "T", "send heartbeats at this interval (default MIN/3)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_REQUEST, "request-timeout", "T", \
+	  "fail a request that has waited for T (default 4s, plus the timeout of a --machine)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_LEASE, "lease-reads", NULL, \
+	  "serve reads under a leader lease, which relies on the clocks", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_DATA, "data", "DIR", \
+	  "store the log and snapshots in DIR (default ID." suffix ")", OPT_DIRECTORY, NULL, "Storage" }, \
+	{ NODE_OPT_RESTORE, "restore", "FILE", "create a new cluster from a backup file or pipe", OPT_FILE, NULL, NULL }, \
+	{ NODE_OPT_ANEW, "new-cluster-may-lose-writes", NULL, \
+	  "recover from a lost majority: make this node a cluster of one, and exit", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_VOLATILE, "volatile", NULL, "keep all state in memory, and lose it on exit", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_SNAPSHOT, "snapshot-every", "N|SIZE", \
+	  "take a snapshot every N entries, or every SIZE of log growth (default 16M)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_SEGMENT, "segment-size", "SIZE", "set the size of each log file (default 8M)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_MACHINE, "machine", "COMMAND", \
+	  "replicate this program instead of the key-value store", OPT_TEXT, NULL, "State machine" }, \
+	{ NODE_OPT_MACHINE_TIMEOUT, "machine-timeout", "T", \
+	  "wait up to T for each reply of the program (default 5s)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_METRICS, "metrics", "FILE", \
+	  "write metrics to FILE in the Prometheus text format", OPT_FILE, NULL, "Operation" }, \
+	{ NODE_OPT_METRICS_EVERY, "metrics-every", "T", \
+	  "rewrite the metrics at this interval (default 1s)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_QUIET, "quiet", NULL, "do not log state changes, such as elections", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_NOTIFY, "notify-fd", "N", "write a newline to descriptor N once the node serves", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_LOCKSTEP, "lockstep", NULL, "take the time from the lines, and say when idle", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_SEED, "seed", "N", "seed of everything random (chosen; printed with --lockstep)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_LINE, "line-max", "SIZE", "the longest line that is accepted from a client (12M)", OPT_TEXT, NULL, NULL }
+	{ NODE_OPT_NOTIFY, "notify-fd", "N", "write a newline to file descriptor N when ready", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_LOCKSTEP, "lockstep", NULL, "use virtual time supplied by netfault", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_SEED, "seed", "N", \
+	  "seed all random choices (default: a random seed, logged with --lockstep)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_LINE, "line-max", "SIZE", "accept client lines of up to SIZE (default 12M)", OPT_TEXT, NULL, NULL }
 
 extern const struct opt_guess node_guesses[];
 
