@@ -1,5 +1,5 @@
 /*
- * paxos_alone: makes this acceptor the only one, and its accepted values chosen (--new-cluster-may-lose-writes).
+ * force_new_cluster: makes this acceptor the only one, and its accepted values chosen (--new-cluster-may-lose-writes).
  *
  * A missing slot may have been chosen, so it and all later slots become no-ops.  A configuration with the next version
  * and epoch follows, as if a leader had proposed it.  Then a record marks all slots as chosen.  The local registers are
