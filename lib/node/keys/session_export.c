@@ -60,7 +60,7 @@ void sessions_answer(const struct kv *kv, const struct request *q, struct buf *a
 	const struct session **chosen = must_malloc(KV_SESSIONS_TOLD_MAX * sizeof(*chosen));
 	uint64_t forgotten;
 	size_t count = choose(&kv->sessions, q->session, chosen, &forgotten);
-	size_t start = answer->len, told = 0;
+	size_t start = answer->len, listed = 0;
 	/* The stamps count as an item, so that a page of the default length fits into one txn. */
 	uint64_t limit = q->limit - (kv->sessions.stamp && q->limit > 1);
 
@@ -68,17 +68,17 @@ void sessions_answer(const struct kv *kv, const struct request *q, struct buf *a
 	if (kv->sessions.stamp)
 		buf_printf(answer, "[\"session\",\"%s\",1,[{\"type\":\"stamps\",\"forgotten\":%ju,\"stamp\":%ju}]]",
 			   SESSION_STAMPS, (uintmax_t)forgotten, (uintmax_t)kv->sessions.stamp);
-	for (; told < count && told < limit && (!told || answer->len - start < KV_LIST_BYTES_MAX); told++) {
-		if (told || kv->sessions.stamp)
+	for (; listed < count && listed < limit && (!listed || answer->len - start < KV_LIST_BYTES_MAX); listed++) {
+		if (listed || kv->sessions.stamp)
 			buf_putc(answer, ',');
 		answer_constant(answer, "[\"session\",");
-		wire_put_string(answer, chosen[told]->id, chosen[told]->id_len);
+		wire_put_string(answer, chosen[listed]->id, chosen[listed]->id_len);
 		buf_putc(answer, ',');
-		buf_u64(answer, chosen[told]->seq);
+		buf_u64(answer, chosen[listed]->seq);
 		buf_putc(answer, ',');
-		session_put_answers(&kv->sessions, chosen[told], KV_SESSION_ANSWER_TOLD_MAX, answer);
+		session_put_answers(&kv->sessions, chosen[listed], KV_SESSION_ANSWER_TOLD_MAX, answer);
 		buf_putc(answer, ']');
 	}
-	buf_puts(answer, told < count ? "],\"more\":true" : "],\"more\":false");
+	buf_puts(answer, listed < count ? "],\"more\":true" : "],\"more\":false");
 	free(chosen);
 }
