@@ -105,7 +105,7 @@ void raft_config_use(struct raft *r)
 	const struct raft_config_entry *latest = &r->config[r->configs - 1];
 	const struct raft_member *self = raft_config_find(latest->config, r->id);
 
-	raft_fresh_config(r, self);
+	raft_incarnation_config(r, self);
 	for (uint32_t i = 0; i < r->peers; i++)
 		r->peer[i].member = false;
 	for (uint32_t i = 0; i < latest->config->count; i++) {
@@ -205,7 +205,7 @@ void raft_config_commit(struct raft *r)
 	while (r->committed + 1 < r->configs && r->config[r->committed + 1].index <= r->commit) {
 		r->committed++;
 		r->out->config_changed = true;
-		raft_fresh_committed(r);
+		raft_incarnation_committed(r);
 	}
 }
 

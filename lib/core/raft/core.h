@@ -305,18 +305,18 @@ static inline bool raft_lost(const struct raft_peer *p)
 	return p->forgot && p->forgot == p->incarnation && p->forgot != p->named;
 }
 /* The latest configuration is another: what we are in it. */
-void raft_fresh_config(struct raft *, const struct raft_member *self);
+void raft_incarnation_config(struct raft *, const struct raft_member *self);
 /* One more is committed. */
-void raft_fresh_committed(struct raft *);
+void raft_incarnation_committed(struct raft *);
 /* Does our directory vote, as far as others have told? */
-void raft_fresh_judge(struct raft *);
+void raft_incarnation_check(struct raft *);
 /* The sender belongs to a running cluster. */
-void raft_fresh_established(struct raft *, const char *peer);
-void raft_fresh_tick(struct raft *);
+void raft_incarnation_established(struct raft *, const char *peer);
+void raft_incarnation_tick(struct raft *);
 /* For our vote, as a stranger. */
-void raft_asked_in_vain(struct raft *, const char *peer);
+void raft_incarnation_vote_requested(struct raft *, const char *peer);
 /* An answer is of that incarnation. */
-void raft_take_word(struct raft *, struct raft_peer *, uint64_t incarnation);
+void raft_peer_set_incarnation(struct raft *, struct raft_peer *, uint64_t incarnation);
 void raft_recv_hello(struct raft *, const struct raft_message *);
 void raft_recv_hello_ok(struct raft *, const struct raft_message *);
 

@@ -147,7 +147,7 @@ static void start(struct raft *r)
 		raft_commit(r, r->loaded_commit);
 	if (r->term < raft_log_term(&r->log, r->log.last))
 		raft_become_follower(r, raft_log_term(&r->log, r->log.last), "");
-	raft_fresh_judge(r);
+	raft_incarnation_check(r);
 	raft_start_timer(r);
 	/* Who may have promised a lease before a crash keeps the promise after it. */
 	if (r->options.lease_reads)
@@ -304,7 +304,7 @@ static void recv(struct raft *r, const struct raft_message *m)
 	if (!sane(r, m) || is_foreign(r, m))
 		return;
 	if (m->established && r->stranger)
-		raft_fresh_established(r, m->peer);
+		raft_incarnation_established(r, m->peer);
 	switch (m->type) {
 	case RAFT_REQUEST_VOTE:
 		raft_recv_vote(r, m);
@@ -338,7 +338,7 @@ static void recv(struct raft *r, const struct raft_message *m)
 
 static void tick(struct raft *r)
 {
-	raft_fresh_tick(r);
+	raft_incarnation_tick(r);
 	if (r->state != RAFT_IS_LEADER) {
 		if (r->now_ns >= r->election_ns)
 			raft_election_tick(r);

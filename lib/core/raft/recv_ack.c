@@ -155,7 +155,7 @@ void raft_recv_append_ok(struct raft *r, struct raft_peer *p, const struct raft_
 	/* An honest follower confirms nothing that we have not. */
 	if (m->success && m->match_index > r->log.last)
 		return;
-	raft_take_word(r, p, m->incarnation);
+	raft_peer_set_incarnation(r, p, m->incarnation);
 	knew = knows_it_left(p);
 	/* Who does not say why it refuses answers a leader of an earlier term.  That may have been us, and counted other rounds. */
 	if (m->success || m->conflict_index || m->round == 0)

@@ -78,7 +78,7 @@ static void recv_pre_vote(struct raft *r, const struct raft_message *m)
 void raft_recv_vote(struct raft *r, const struct raft_message *m)
 {
 	if (r->stranger)
-		raft_asked_in_vain(r, m->peer);
+		raft_incarnation_vote_requested(r, m->peer);
 	if (m->pre_vote) {
 		recv_pre_vote(r, m);
 		return;

@@ -1,5 +1,5 @@
 /*
- * fresh: decides whose votes and acknowledgements count, and re-admits a node that has lost its directory.
+ * incarnation: decides whose votes and acknowledgements count, and re-admits a node that has lost its directory.
  *
  * Such a node has forgotten its vote and its acknowledgements.  To Raft it is a new server with the name of an old one.
  * So each directory has an incarnation, and a server is a name plus an incarnation.  A reply counts only if it carries
@@ -60,7 +60,7 @@ void raft_load_met(struct raft *r, const char *name, uint64_t incarnation)
 	met->incarnation = incarnation;
 }
 
-static void note(struct raft *r, const char *name, uint64_t incarnation)
+static void record_met(struct raft *r, const char *name, uint64_t incarnation)
 {
 	if (incarnation == 0 || find_met(r, name))
 		return;
@@ -101,7 +101,7 @@ bool raft_forgot(const struct raft *r)
 	return r->stranger && r->forgot;
 }
 
-void raft_fresh_config(struct raft *r, const struct raft_member *self)
+void raft_incarnation_config(struct raft *r, const struct raft_member *self)
 {
 	r->named = self ? self->incarnation : 0;
 	r->word = r->born && r->named == 0 ? 0 : r->incarnation;
@@ -112,7 +112,7 @@ void raft_fresh_config(struct raft *r, const struct raft_member *self)
 		r->hello_ns = r->now_ns;
 }
 
-static void found_out(struct raft *r, bool votes)
+static void decide_voting(struct raft *r, bool votes)
 {
 	r->born = votes;
 	r->forgot = !votes;
@@ -126,7 +126,7 @@ static void found_out(struct raft *r, bool votes)
  * count.  The node also records its own name as met: it then never vouches for an unknown directory, even after it has
  * left and joined again without being named.
  */
-void raft_fresh_committed(struct raft *r)
+void raft_incarnation_committed(struct raft *r)
 {
 	const struct raft_member *self = raft_config_find(raft_config_committed(r), r->id);
 
@@ -135,11 +135,11 @@ void raft_fresh_committed(struct raft *r)
 	r->out->votes |= !r->born;
 	r->born = true;
 	r->forgot = false;
-	note(r, r->id, r->incarnation);
+	record_met(r, r->id, r->incarnation);
 }
 
 /* True if there are other current voters and all have vouched for this node.  Most initial members may have left. */
-static bool all_told(const struct raft *r)
+static bool all_vouched(const struct raft *r)
 {
 	bool any = false;
 
@@ -157,30 +157,30 @@ void raft_load_established(struct raft *r)
 	r->established = true;
 }
 
-void raft_fresh_established(struct raft *r, const char *peer)
+void raft_incarnation_established(struct raft *r, const char *peer)
 {
 	if (r->forgot || !r->options.founding_wait_ns)
 		return;
 	r->established = true;
 	/* The cluster has outgrown the initial members, so their replies prove nothing. */
 	if (r->options.initial.count && !raft_config_find(&r->options.initial, peer))
-		found_out(r, false);
+		decide_voting(r, false);
 }
 
-static void judge_with_wait(struct raft *r, bool all, bool majority)
+static void check_with_wait(struct raft *r, bool all, bool majority)
 {
 	/* If all initial members lost their directories, later members need a moment to make contact. */
 	bool listens = r->options.wait_for_all && r->peers > 0 && !r->established;
 
 	if (all) {
 		if (!listens || r->now_ns - r->started_ns >= 2 * r->options.election_max_ns)
-			found_out(r, true);
+			decide_voting(r, true);
 		return;
 	}
 	if (!r->wait_ends_ns && (majority || r->established))
 		r->wait_ends_ns = r->now_ns + r->options.founding_wait_ns;
 	if (r->wait_ends_ns && r->now_ns >= r->wait_ends_ns && (r->established || !r->options.wait_for_all))
-		found_out(r, !r->established);
+		decide_voting(r, !r->established);
 }
 
 const char *raft_unheard(const struct raft *r, size_t at)
@@ -197,7 +197,7 @@ const char *raft_unheard(const struct raft *r, size_t at)
  * established cluster records each joiner's incarnation: a configuration without it is old, and means an earlier
  * directory.
  */
-void raft_fresh_judge(struct raft *r)
+void raft_incarnation_check(struct raft *r)
 {
 	const struct raft_config *all = r->options.initial.count ? &r->options.initial : raft_config_latest(r);
 	uint32_t voters = 0, told = 0;
@@ -211,9 +211,9 @@ void raft_fresh_judge(struct raft *r)
 		told += all->member[i].voter && (raft_name_is(r->id, all->member[i].name) || (p && p->told));
 	}
 	if (r->options.founding_wait_ns && r->options.initial.count)
-		judge_with_wait(r, told == voters || all_told(r), told > voters / 2);
-	else if (told > voters / 2 || all_told(r))
-		found_out(r, !r->established);
+		check_with_wait(r, told == voters || all_vouched(r), told > voters / 2);
+	else if (told > voters / 2 || all_vouched(r))
+		decide_voting(r, !r->established);
 }
 
 /* --- Hello --- */
@@ -236,12 +236,12 @@ static void hello(struct raft *r, const char *peer)
 	m->after_persist = true;
 }
 
-void raft_fresh_tick(struct raft *r)
+void raft_incarnation_tick(struct raft *r)
 {
 	if (r->now_ns < r->hello_ns)
 		return;
 	r->hello_ns = UINT64_MAX;
-	raft_fresh_judge(r);
+	raft_incarnation_check(r);
 	if (r->stranger && !r->forgot && r->options.wait_for_all && r->options.initial.count)
 		r->hello_ns = r->now_ns + r->options.heartbeat_ns;
 	for (uint32_t i = 0; i < r->peers; i++) {
@@ -256,12 +256,12 @@ void raft_fresh_tick(struct raft *r)
  * Handles a vote request that this node may not answer.  The candidate may be missing from the configuration known
  * here; hello makes it ask again.  A node without any configuration forgot: a joiner gets one before it is a voter.
  */
-void raft_asked_in_vain(struct raft *r, const char *peer)
+void raft_incarnation_vote_requested(struct raft *r, const char *peer)
 {
 	if (r->incarnation == 0)
 		return;
 	if (!r->forgot && raft_config_latest(r)->count == 0)
-		found_out(r, false);
+		decide_voting(r, false);
 	hello(r, peer);
 	raft_start_timer(r);
 }
@@ -291,7 +291,7 @@ void raft_recv_hello(struct raft *r, const struct raft_message *m)
 	reply->after_persist = true;
 	if (reply->known)
 		return;
-	note(r, m->peer, m->incarnation);
+	record_met(r, m->peer, m->incarnation);
 	if (r->state == RAFT_IS_PRE_CANDIDATE)
 		raft_hurry(r);
 }
@@ -304,16 +304,16 @@ void raft_recv_hello_ok(struct raft *r, const struct raft_message *m)
 		return;
 	if (p)
 		p->told = !m->known;
-	note(r, m->peer, m->incarnation);
+	record_met(r, m->peer, m->incarnation);
 	if (m->known && r->stranger && !r->forgot)
-		found_out(r, false);
-	raft_fresh_judge(r);
+		decide_voting(r, false);
+	raft_incarnation_check(r);
 }
 
 /* --- Replies --- */
 
 /* Resets a peer's progress when its incarnation changes: the old directory's acknowledgements no longer count. */
-void raft_take_word(struct raft *r, struct raft_peer *p, uint64_t incarnation)
+void raft_peer_set_incarnation(struct raft *r, struct raft_peer *p, uint64_t incarnation)
 {
 	if (incarnation == p->incarnation)
 		return;
