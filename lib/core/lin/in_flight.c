@@ -1,4 +1,4 @@
-/* under_way: maintains the search's sets of operations in flight, event by event, forwards and backwards. */
+/* in_flight: maintains the search's sets of operations in flight, event by event, forwards and backwards. */
 #include "lib/core/lin/inside.h"
 
 #include <assert.h>
