@@ -1,5 +1,5 @@
 #include "lib/base/difference.h"
-#include "lib/base/addresses.h"
+#include "lib/base/aslr.h"
 #include "lib/base/err.h"
 
 #include <stdlib.h>
@@ -32,7 +32,7 @@ void difference_show(const struct difference *d)
 {
 	warn("  first: %s", d->shown[0]);
 	warn("  second: %s", d->shown[1]);
-	if (!addresses_keep())
+	if (!aslr_disable())
 		warn("addresses differ in each run here, and what programs draw from them (node.js and ruby do); "
 		     "in Docker, 'docker run --security-opt seccomp=unconfined' keeps them the same");
 }

@@ -2,7 +2,7 @@
 #include "lib/base/spawn.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
-#include "lib/base/addresses.h"
+#include "lib/base/aslr.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -98,7 +98,7 @@ static bool set_up(const struct spawn *s, const struct channel *c, pid_t parent,
 	else
 		reset_signals();
 	if (s->same_addresses)
-		addresses_keep();
+		aslr_disable();
 	/* The parent may have exited before the prctl. */
 	if (s->death_signal && (prctl(PR_SET_PDEATHSIG, s->death_signal) || getppid() != parent))
 		return false;

@@ -1,7 +1,7 @@
 /* run: see lockstep.h.  The loop, the beginning and the end. */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/format/virtual.h"
-#include "lib/base/addresses.h"
+#include "lib/base/aslr.h"
 #include "lib/base/clock.h"
 #include "lib/base/duration.h"
 #include "lib/base/output.h"
@@ -297,7 +297,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER };
 
 	if (options->virtual_time) {
-		addresses_keep();
+		aslr_disable();
 		say_when();
 		l.inodes = inodes_open(-1);
 	}

@@ -1,8 +1,8 @@
-#include "lib/base/addresses.h"
+#include "lib/base/aslr.h"
 
 #include <sys/personality.h>
 
-bool addresses_keep(void)
+bool aslr_disable(void)
 {
 	int now = personality(0xffffffff);
 
