@@ -2,7 +2,7 @@
 #ifndef NODE_MONITOR_H
 #define NODE_MONITOR_H
 
-#include "lib/node/metrics.h"
+#include "lib/node/kit/metrics.h"
 
 struct node;
 

@@ -4,7 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/clock.h"
 #include "lib/node/inside.h"
-#include "lib/node/repair.h"
+#include "lib/node/kit/repair.h"
 #include "lib/node/state_log.h"
 
 #include <assert.h>

@@ -15,7 +15,7 @@
 #define NODE_PROTOCOL_H
 
 #include "lib/base/json/wire.h"
-#include "lib/node/members.h"
+#include "lib/node/kit/members.h"
 #include "lib/format/log/store.h"
 
 #include <jansson.h>

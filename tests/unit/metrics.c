@@ -3,7 +3,7 @@
  * lib/node/metrics: what a status becomes, judged by tests/tools/exposition, a strict checker of the format; and
  * that a reader of the file never sees a part of it.
  */
-#include "lib/node/metrics.h"
+#include "lib/node/kit/metrics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

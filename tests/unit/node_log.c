@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "lib/node/log.h"
+#include "lib/node/storage/log.h"
 
 /* Entry i at version v, as text and as a position that grows with both. */
 static void put(struct log *l, uint64_t index, unsigned version)

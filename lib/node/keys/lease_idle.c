@@ -1,6 +1,6 @@
 /*
  * lease_idle: the time that leases have gone without renewal, in the replicated state from version 3 on.
- * lib/node/lease.c explains why no lease ends early.
+ * lib/node/requests/lease.c explains why no lease ends early.
  *
  *     {"type":"expire"}                            a leader takes over: all leases are idle from here on
  *     {"type":"expire","since":9,"elapsed":500}    at least so many milliseconds have passed since the takeover at 9

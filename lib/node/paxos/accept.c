@@ -8,7 +8,7 @@
  */
 #include "lib/node/command.h"
 #include "lib/node/paxos/inside.h"
-#include "lib/node/space.h"
+#include "lib/node/space/space.h"
 
 #include <assert.h>
 

@@ -6,7 +6,7 @@
  * election.  So the values of an accept are compared as well.  In the promised ballot or a higher one, a proposal for a
  * chosen slot has the chosen value, however late it arrives.
  */
-#include "lib/node/identity.h"
+#include "lib/node/consensus/identity.h"
 #include "lib/node/paxos/inside.h"
 
 static bool is_from_leader(const struct paxos_message *m)

@@ -1,7 +1,7 @@
 /* paxos_driver: implements protocol.h for Paxos.  Each event is one step of the core, whose outputs run in order. */
 #include "lib/node/paxos/driver.h"
 #include "lib/base/err.h"
-#include "lib/node/identity.h"
+#include "lib/node/consensus/identity.h"
 #include "lib/node/paxos/inside.h"
 
 #include <assert.h>

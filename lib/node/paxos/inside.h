@@ -9,9 +9,9 @@
 #ifndef NODE_PAXOS_INSIDE_H
 #define NODE_PAXOS_INSIDE_H
 
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/keys/table.h"
-#include "lib/node/lineage.h"
+#include "lib/node/consensus/lineage.h"
 #include "lib/node/node.h"
 #include "lib/node/paxos/codec.h"
 #include "lib/core/paxos/pages.h"

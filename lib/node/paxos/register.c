@@ -9,7 +9,7 @@
 #include "lib/base/err.h"
 #include "lib/node/keys/records.h"
 #include "lib/node/paxos/inside.h"
-#include "lib/node/space.h"
+#include "lib/node/space/space.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  */
 #include "lib/core/kit/knob.h"
 #include "lib/node/paxos/inside.h"
-#include "lib/node/slow_disk.h"
+#include "lib/node/consensus/timers.h"
 
 #include <assert.h>
 

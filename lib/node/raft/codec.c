@@ -9,7 +9,7 @@
 #include "lib/node/raft/codec.h"
 #include "lib/base/err.h"
 #include "lib/node/command.h"
-#include "lib/node/members.h"
+#include "lib/node/kit/members.h"
 
 #include <assert.h>
 #include <jansson.h>

@@ -5,7 +5,7 @@
  * was rolled back with its memory has had no new election.  So the entries of a message are compared as well.  A leader
  * of the current term or a later one has every committed entry, however late its message arrives.
  */
-#include "lib/node/identity.h"
+#include "lib/node/consensus/identity.h"
 #include "lib/node/raft/inside.h"
 
 static bool is_from_leader(const struct raft_message *m)

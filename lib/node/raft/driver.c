@@ -14,7 +14,7 @@
 #include "lib/node/raft/driver.h"
 #include "lib/base/err.h"
 #include "lib/node/command.h"
-#include "lib/node/identity.h"
+#include "lib/node/consensus/identity.h"
 #include "lib/node/raft/inside.h"
 
 #include <stdio.h>

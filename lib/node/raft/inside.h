@@ -5,8 +5,8 @@
 #ifndef NODE_RAFT_INSIDE_H
 #define NODE_RAFT_INSIDE_H
 
-#include "lib/node/commit_record.h"
-#include "lib/node/lineage.h"
+#include "lib/node/consensus/commit_record.h"
+#include "lib/node/consensus/lineage.h"
 #include "lib/node/node.h"
 #include "lib/node/raft/codec.h"
 #include "lib/core/raft/raft.h"

@@ -2,9 +2,9 @@
  * effects: what the protocol wants done to the log: records appended, entries by index.  entry.c finds them again.
  */
 #include "lib/base/err.h"
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/inside.h"
-#include "lib/node/repair.h"
+#include "lib/node/kit/repair.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* log: see log.h */
-#include "lib/node/log.h"
+#include "lib/node/storage/log.h"
 #include "lib/base/err.h"
 
 #include <assert.h>

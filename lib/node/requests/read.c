@@ -5,7 +5,7 @@
  * one forwarded request; then the batch waits until that index is applied here.  Batches are answered in order.
  */
 #include "lib/base/err.h"
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/inside.h"
 
 enum { KEEP_BYTES = 1 << 16 };

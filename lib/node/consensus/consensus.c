@@ -1,9 +1,9 @@
 /* driver: the runtime's side of a protocol.  It passes events in, and handles the outputs common to both cores. */
 #include "lib/base/clock.h"
 #include "lib/core/kit/splitmix.h"
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/inside.h"
-#include "lib/node/lineage.h"
+#include "lib/node/consensus/lineage.h"
 #include "lib/node/state_log.h"
 
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */

@@ -1,5 +1,5 @@
 /* repair: see repair.h */
-#include "lib/node/repair.h"
+#include "lib/node/kit/repair.h"
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 

@@ -2,7 +2,7 @@
 #ifndef NODE_VERSION_H
 #define NODE_VERSION_H
 
-#include "lib/node/queue.h"
+#include "lib/node/kit/queue.h"
 
 enum { NODE_VERSION = 3 };      /* the newest commands that this node understands */
 

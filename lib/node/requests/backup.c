@@ -11,7 +11,7 @@
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/clock.h"
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>

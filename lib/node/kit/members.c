@@ -1,5 +1,5 @@
 /* members: see members.h */
-#include "lib/node/members.h"
+#include "lib/node/kit/members.h"
 
 #include <string.h>
 

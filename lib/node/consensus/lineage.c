@@ -23,10 +23,10 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/inside.h"
-#include "lib/node/lineage.h"
-#include "lib/node/repair.h"
+#include "lib/node/consensus/lineage.h"
+#include "lib/node/kit/repair.h"
 
 #include <inttypes.h>
 

@@ -13,7 +13,7 @@
  * is then recent again once it covers the whole loaded log, or has reached that of a leader.
  */
 #include "lib/base/clock.h"
-#include "lib/node/commit_record.h"
+#include "lib/node/consensus/commit_record.h"
 #include "lib/node/inside.h"
 
 #define RECORD_BEGIN "{\"commit\":"

@@ -2,7 +2,7 @@
 #ifndef NODE_LEASE_H
 #define NODE_LEASE_H
 
-#include "lib/node/queue.h"
+#include "lib/node/kit/queue.h"
 
 /* The leader's state for timing leases. */
 struct lease_time {

@@ -1,5 +1,5 @@
 /* metrics: see metrics.h */
-#include "lib/node/metrics.h"
+#include "lib/node/kit/metrics.h"
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"

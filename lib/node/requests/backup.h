@@ -2,7 +2,7 @@
 #ifndef NODE_BACKUP_H
 #define NODE_BACKUP_H
 
-#include "lib/node/queue.h"
+#include "lib/node/kit/queue.h"
 
 /* A file that is handed out: `head`, the bytes from .. upto of a snapshot, `tail`. */
 struct backup {
