@@ -1,85 +1,92 @@
 /*
- * input: lines, and what kind each is.
+ * input: see input.h.
  *
- * A bad line is named on stderr, counted, and answered where it can be told whose request it was; the
- * stream goes on.  Until its init a node takes nothing else.
+ * A bad line is logged, counted, and answered if its sender can be identified.  The node then continues with the next
+ * line.  A node that does not know its name and cluster yet accepts only `init`.
  */
+#include "lib/node/input.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/startup/load.h"
+#include "lib/node/startup/startup.h"
 
 #include <inttypes.h>
 
-enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024, LONG_LINES_DELAY_NS = 500000000 };
-#define LONG_LINE_NS_PER_BYTE KNOB(LONG_LINE_NS_PER_BYTE, 100)
+enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024 };
 
-void input_open(struct node *n)
+void input_open(struct node *node)
 {
-	size_t most = n->options->line_max;
+	size_t most = node->env.options->line_max;
 
-	line_init(&n->in, (most > KV_VALUE_BYTES_MAX ? most : KV_VALUE_BYTES_MAX) + NODE_LINE_SLACK_BYTES);
+	line_init(&node->input, (most > KV_VALUE_BYTES_MAX ? most : KV_VALUE_BYTES_MAX) + NODE_LINE_SLACK_BYTES);
 }
 
-void input_close(struct node *n)
+void input_close(struct node *node)
 {
-	line_release(&n->in);
+	line_release(&node->input);
+}
+
+static bool is_mine(const struct node *node, struct wire_text dest)
+{
+	return wire_text_is(dest, node->env.id) || wire_text_is(dest, "*");
+}
+
+/* True if the line is a request that wants a reply. */
+static bool wants_reply(const struct wire_line *line)
+{
+	return line->msg_id.kind != WIRE_ABSENT && line->in_reply_to.kind == WIRE_ABSENT;
 }
 
 /* --- Bad lines --- */
 
-static bool is_mine(const struct node *n, struct wire_text dest)
+static void reply_malformed(struct node *node, const struct wire_line *line, const char *why)
 {
-	return wire_text_is(dest, n->id) || wire_text_is(dest, "*");
+	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
+
+	if (line->src.p && (!line->dest.p || is_mine(node, line->dest)) && wants_reply(line))
+		outbox_reply_error(node->outbox, &from, WIRE_MALFORMED, why);
 }
 
-static void answer_bad(struct node *n, const struct wire_line *line, const char *why)
+static void log_bad_line(struct node *node, struct wire_text text, const char *why, size_t at)
 {
-	struct origin o = { .src = line->src, .msg_id = line->msg_id.json };
-
-	if (line->src.p && (!line->dest.p || is_mine(n, line->dest)) && line->msg_id.kind != WIRE_ABSENT && line->in_reply_to.kind == WIRE_ABSENT)
-		answer_error(n, &o, WIRE_MALFORMED, why);
+	node->counters.bad_lines++;
+	warn("<stdin>:%" PRIu64 ":%zu: %s: '%.*s%s'", node->counters.lines, at + 1, why,
+	     (int)(text.len < EXCERPT_BYTES ? text.len : EXCERPT_BYTES), text.p, text.len > EXCERPT_BYTES ? "..." : "");
 }
 
-static void bad_line(struct node *n, const char *text, size_t len, const char *why, size_t at)
-{
-	n->count.bad_lines++;
-	warn("<stdin>:%" PRIu64 ":%zu: %s: '%.*s%s'", n->count.lines, at + 1, why,
-	     (int)(len < EXCERPT_BYTES ? len : EXCERPT_BYTES), text, len > EXCERPT_BYTES ? "..." : "");
-}
-
-static void too_long(struct node *n, const char *text, size_t len, const struct wire_line *line)
+static void refuse_too_long(struct node *node, struct wire_text text, const struct wire_line *line)
 {
 	char why[64];
 
-	snprintf(why, sizeof(why), "a line of more than %zu bytes", n->options->line_max);
-	bad_line(n, text, len, why, n->options->line_max);
-	if (n->open && line->src.p)
-		answer_bad(n, line, why);
+	snprintf(why, sizeof(why), "a line of more than %zu bytes", node->env.options->line_max);
+	log_bad_line(node, text, why, node->env.options->line_max);
+	if (node->serving && line->src.p)
+		reply_malformed(node, line, why);
 }
 
-static void input_too_long(struct node *n, const char *text, size_t len)
+/* The text is only the start of the line, which may name its sender. */
+static void handle_truncated(struct node *node, struct wire_text text)
 {
 	struct wire_line line;
 
-	n->count.lines++;
-	/* Its beginning may say who asked. */
-	if (!wire_parse(&line, text, len))
+	node->counters.lines++;
+	if (!wire_parse(&line, text.p, text.len))
 		line.src.p = NULL;
-	too_long(n, text, len, &line);
+	refuse_too_long(node, text, &line);
 }
 
 /* --- init --- */
 
-/* NULL, or why it is none. */
-static const char *init_from(struct node *n, const struct wire_line *line)
+/* Returns NULL, or why the init is refused. */
+static const char *try_init(struct node *node, const struct wire_line *line)
 {
-	struct origin o = { .src = line->src, .msg_id = line->msg_id.json };
+	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
 	struct wire_value field[3], item;
 	struct wire_walk walk;
 	char id[WIRE_NAME_BYTES_MAX + 1], name[NODE_MEMBERS_MAX][WIRE_NAME_BYTES_MAX + 1];
 	const char *names[NODE_MEMBERS_MAX], *why;
 	size_t count = 0;
-	/* A network that begins with what is not so was set up wrong.  Later, or from a client, it is a mistake like any other. */
-	bool begins = !n->open || (n->count.lines == 1 && wire_text_is(line->src, "net"));
+	/* A wrong first init means that the network is misconfigured.  A later one, or a client's, is an ordinary error. */
+	bool is_first = !node->serving || (node->counters.lines == 1 && wire_text_is(line->src, "net"));
 
 	wire_body(WIRE_NAMES("node_id", "node_ids", "restarted"), line->body, field);
 	if (!wire_string(&field[0], id, WIRE_NAME_BYTES_MAX) || !*id)
@@ -94,191 +101,160 @@ static const char *init_from(struct node *n, const struct wire_line *line)
 	}
 	if (!count)
 		return "node_ids is empty";
-	n->restarted = wire_true(&field[2]);
-	why = node_init(n, id, names, count);
-	if (why && begins)
+	why = startup_init(node, id, names, count, wire_true(&field[2]));
+	if (why && is_first)
 		die(EXIT_USAGE, "init: %s", why);
-	if (!why && n->loading)
-		queue_push(&n->inits, 0, &o, (struct wire_text){ 0 });
-	else if (!why)
-		answer(n, &o, TEXT("\"type\":\"init_ok\""));
+	if (!why)
+		startup_reply_to_init(node, &from);
 	return why;
 }
 
-static void take_init(struct node *n, const struct wire_line *line, const char *text, size_t len)
+static void handle_init(struct node *node, const struct wire_line *line, struct wire_text text)
 {
-	const char *why = init_from(n, line);
+	const char *why = try_init(node, line);
 	char id[WIRE_NAME_BYTES_MAX + 1];
+	struct buf reply = { 0 };
 
 	if (!why)
 		return;
-	bad_line(n, text, len, why, 0);
-	if (n->open) {
-		answer_bad(n, line, why);
+	log_bad_line(node, text, why, 0);
+	if (node->serving) {
+		reply_malformed(node, line, why);
 	} else if (line->msg_id.json.p) {
-		/* Whoever it is for, it is the one who answers. */
+		/* The node may have no name yet, and replies under the one that the line was sent to. */
 		snprintf(id, sizeof(id), "%.*s", (int)line->dest.len, line->dest.p);
-		wire_error(&n->out, id, line->src, line->msg_id.json, WIRE_MALFORMED, why);
+		wire_error(&reply, id, line->src, line->msg_id.json, WIRE_MALFORMED, why);
+		outbox_add_line(node->outbox, &reply);
+		buf_release(&reply);
 	}
 }
 
-/* --- Messages --- */
-
-static void take_peer_down(struct node *n, const struct wire_line *line)
+/* Requests get an error.  The messages of peers are lost, as if this node were down. */
+static void handle_while_loading(struct node *node, const struct wire_line *line)
 {
-	struct wire_value field;
-	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
+	char text[LOAD_TEXT_BYTES];
 
-	wire_body(WIRE_NAMES("node"), line->body, &field);
-	if (wire_string(&field, name, WIRE_NAME_BYTES_MAX))
-		driver_event(n, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
-}
-
-static void take_long_line(struct node *n, const struct wire_line *line)
-{
-	struct wire_value field;
-	uint64_t bytes;
-
-	/* Long lines can follow each other for ever, but elections and catching up need their timers. */
-	if ((!n->log.last && !driver_member(n, n->id)) ||
-	    (n->now_ns > n->deadline_ns && n->now_ns - n->deadline_ns > LONG_LINES_DELAY_NS))
+	if (!wants_reply(line) || !is_mine(node, line->dest))
 		return;
-	wire_body(WIRE_NAMES("bytes"), line->body, &field);
-	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && node_knows(n, line, false, false))
-		n->patient_until_ns = n->now_ns + bytes * LONG_LINE_NS_PER_BYTE;
+	load_progress(node, text);
+	outbox_reply_error(node->outbox, &from, WIRE_UNAVAILABLE, text);
 }
 
-/* Reads what any message of a peer can carry, if the sender belongs to this cluster. */
-static void read_reports(struct node *n, const struct wire_line *line)
+/* --- Messages and requests --- */
+
+/* Reads the fields that any message of a peer can carry, if the sender belongs to this cluster. */
+static void read_common_fields(struct node *node, const struct wire_line *line)
 {
 	enum { CHECKSUM, STATE_ROOM, LOG_ROOM, FIELDS };
 	struct wire_value field[FIELDS];
 
 	wire_line_body(WIRE_NAMES("checksum", "state_room", "log_room"), line, field);
-	if ((!field[CHECKSUM].kind && !field[STATE_ROOM].kind && !n->space.peers) || node_sender(line) != n->identity.id ||
-	    wire_line_number(WIRE_NAMES("cluster"), line) != n->cluster)
+	if ((!field[CHECKSUM].kind && !field[STATE_ROOM].kind && !space_has_reports(node->space)) ||
+	    !consensus_is_same_cluster(node->consensus, line))
 		return;
-	if (!driver_founding(n))
-		checksum_read(n, line, &field[CHECKSUM]);
-	space_read_room(n, line, &field[STATE_ROOM]);
+	if (!view_is_founding(consensus_view(node->consensus)))
+		apply_compare_checksum(node->apply, line->src, &field[CHECKSUM]);
+	space_note_room(node->space, line->src, &field[STATE_ROOM]);
 }
 
-static void take_message(struct node *n, const struct wire_line *line, const char *text, size_t len)
+static struct origin origin_of(const struct node *node, struct wire_text src, struct wire_text msg_id)
 {
-	uint64_t votes = n->slow.vote_records;
-	const struct outcome *o;
+	return (struct origin){
+		.src = src, .msg_id = msg_id, .deadline_ns = node->env.now_ns + node->env.options->request_timeout_ns,
+	};
+}
 
-	read_reports(n, line);
+/* A line that wants no reply: a peer's message, or else a client's request without a msg_id. */
+static void handle_message(struct node *node, const struct wire_line *line, struct wire_text text)
+{
+	const struct outcome *outcome;
+	struct origin from;
+
+	read_common_fields(node, line);
 	/* Any other message could append a record. */
-	if (slow_disk_overrun(n) || space_drops(n, line)) {
-		if (!forward_message(n, line))
-			n->count.dropped_lines++;
+	if (storage_is_overrun(node->storage) || space_must_drop(node->space, line)) {
+		if (!requests_receive_forward(node->requests, line))
+			node->counters.dropped_lines++;
 		return;
 	}
-	o = driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = line });
-	if (n->slow.vote_records != votes)
-		snprintf(n->slow.candidate, sizeof(n->slow.candidate), "%.*s", (int)line->src.len, line->src.p);
-	if (o->why)
-		bad_line(n, text, len, o->why, 0);
-	if (!o->unknown || wire_text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
+	outcome = consensus_receive(node->consensus, line);
+	if (outcome->why)
+		log_bad_line(node, text, outcome->why, 0);
+	if (!outcome->unknown || wire_text_is(line->type, "tick") || requests_receive_forward(node->requests, line) ||
+	    requests_receive_status(node->requests, line) || consensus_receive_notice(node->consensus, line))
 		return;
-	if (wire_text_is(line->type, "identity")) {
-		identity_message(n, line);
-	} else if (wire_text_is(line->type, "long_line")) {
-		take_long_line(n, line);
-	} else if (wire_text_is(line->type, "flushing")) {
-		if (node_knows(n, line, false, false))
-			slow_disk_wait(n);
-	} else if (wire_text_is(line->type, "peer_down")) {
-		take_peer_down(n, line);
-	} else if (line->deep || len > n->options->line_max) {
-		bad_line(n, text, len, "a request too long or too deep", 0);
-	} else {
-		/* A request that wants no answer. */
-		struct origin from = { .src = line->src, .deadline_ns = n->now_ns + n->options->request_timeout_ns };
-
-		request_take(n, &from, line->type, line->body, line);
+	if (line->deep || text.len > node->env.options->line_max) {
+		log_bad_line(node, text, "a request too long or too deep", 0);
+		return;
 	}
+	from = origin_of(node, line->src, (struct wire_text){ 0 });
+	requests_receive(node->requests, &from, line->type, line->body, line);
 }
 
-/* What nodes say to each other is lost, as on the way to one that is down. */
-static void say_loading(struct node *n, const struct wire_line *line)
+static void handle_request(struct node *node, const struct wire_line *line, struct wire_text text)
 {
-	struct origin o = { .src = line->src, .msg_id = line->msg_id.json };
-	char text[LOAD_TEXT_BYTES];
+	struct origin from = origin_of(node, line->src, line->msg_id.json);
 
-	if (line->msg_id.kind == WIRE_ABSENT || line->in_reply_to.kind != WIRE_ABSENT || !is_mine(n, line->dest))
+	/* Peers send `hello` with a msg_id, so that a release that does not know it replies with an error. */
+	if (wire_text_is(line->type, "hello") &&
+	    !consensus_step(node->consensus, &(struct event){ .kind = EVENT_MESSAGE, .line = line })->unknown)
 		return;
-	load_text(n, text);
-	answer_error(n, &o, WIRE_UNAVAILABLE, text);
+	node->counters.requests++;
+	if (line->msg_id.json.len > MSG_ID_BYTES_MAX)
+		log_bad_line(node, text, "msg_id is longer than 1024 bytes", 0);
+	else if (text.len > node->env.options->line_max)
+		refuse_too_long(node, text, line);
+	else if (wire_text_is(line->type, "init"))
+		handle_init(node, line, text);
+	else
+		requests_receive(node->requests, &from, line->type, line->body, line);
 }
 
-static void input_line(struct node *n, const char *text, size_t len)
+static void handle_line(struct node *node, struct wire_text text)
 {
 	struct wire_line line;
-	struct origin o;
 	uint64_t at;
 	int bad;
 
-	n->count.lines++;
-	n->count.bytes_in += len + 1;
-	bad = wire_parse(&line, text, len);
-	if (n->options->lockstep && wire_u64(&line.at, &at) && at > n->now_ns)
-		n->now_ns = at;
+	node->counters.lines++;
+	node->counters.bytes_in += text.len + 1;
+	bad = wire_parse(&line, text.p, text.len);
+	if (node->env.options->lockstep && wire_u64(&line.at, &at) && at > node->env.now_ns)
+		node->env.now_ns = at;
 	if (bad) {
-		bad_line(n, text, len, line.error, line.error_at);
-		if (n->open)
-			answer_bad(n, &line, line.error);
-		return;
-	}
-	if (!n->open) {
+		log_bad_line(node, text, line.error, line.error_at);
+		if (node->serving)
+			reply_malformed(node, &line, line.error);
+	} else if (!node->serving) {
 		if (wire_text_is(line.type, "init"))
-			take_init(n, &line, text, len);
-		else if (n->loading)
-			say_loading(n, &line);
+			handle_init(node, &line, text);
+		else if (node->loading)
+			handle_while_loading(node, &line);
 		else
-			bad_line(n, text, len, "a message before init", 0);
-		return;
+			log_bad_line(node, text, "a message before init", 0);
+	} else if (!is_mine(node, line.dest)) {
+		node->counters.not_mine++;
+	} else if (wants_reply(&line)) {
+		handle_request(node, &line, text);
+	} else {
+		handle_message(node, &line, text);
 	}
-	if (!is_mine(n, line.dest)) {
-		n->count.not_mine++;
-		return;
-	}
-	if (line.msg_id.kind == WIRE_ABSENT || line.in_reply_to.kind != WIRE_ABSENT) {
-		take_message(n, &line, text, len);
-		return;
-	}
-	/* Nodes ask it with a msg_id, so that those of versions that do not know it say so. */
-	if (wire_text_is(line.type, "hello") &&
-	    !driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = &line })->unknown)
-		return;
-	n->count.requests++;
-	o = (struct origin){
-		.src = line.src, .msg_id = line.msg_id.json, .deadline_ns = n->now_ns + n->options->request_timeout_ns,
-	};
-	if (line.msg_id.json.len > MSG_ID_BYTES_MAX)
-		bad_line(n, text, len, "msg_id is longer than 1024 bytes", 0);
-	else if (len > n->options->line_max)
-		too_long(n, text, len, &line);
-	else if (wire_text_is(line.type, "init"))
-		take_init(n, &line, text, len);
-	else
-		request_take(n, &o, line.type, line.body, &line);
 }
 
-bool input_next(struct node *n)
+bool input_next(struct node *node)
 {
 	char *line;
 	size_t len;
 
-	switch (line_next(&n->in, &line, &len)) {
+	switch (line_next(&node->input, &line, &len)) {
 	case LINE_NONE:
 		return false;
 	case LINE_WHOLE:
-		input_line(n, line, len);
+		handle_line(node, (struct wire_text){ line, len });
 		return true;
 	case LINE_TOO_LONG:
-		input_too_long(n, line, len);
+		handle_truncated(node, (struct wire_text){ line, len });
 		return true;
 	}
 	return false;

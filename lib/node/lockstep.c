@@ -3,7 +3,10 @@
  * snapshots included, its output goes out, and last a line says so and when to be woken.
  */
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/input.h"
+#include "lib/node/loop.h"
+#include "lib/node/startup/startup.h"
+#include "lib/node/turn.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -17,34 +20,36 @@ static void settle(struct node *n)
 	uint64_t flushes;
 
 	do {
-		flushes = n->count.flushes;
-		node_turn(n);
-	} while (n->again || flushes != n->count.flushes || !node_at_rest(n));
+		flushes = n->counters.flushes;
+		turn_run(n, false);
+	} while (n->repeat_turn || flushes != n->counters.flushes || !turn_is_idle(n));
 }
 
 static void say_idle(struct node *n)
 {
-	uint64_t wake = node_deadline(n);
-	struct buf *b = &n->out;
+	uint64_t wake = turn_deadline(n);
+	struct buf line = { 0 }, *b = &line;
 
-	if (wake > n->now_ns + IDLE_NS)
-		wake = n->now_ns + IDLE_NS;
-	wire_begin(b, n->id, n->id_len, "net", 3);
+	if (wake > n->env.now_ns + IDLE_NS)
+		wake = n->env.now_ns + IDLE_NS;
+	wire_begin(b, n->env.id, n->env.id_len, "net", 3);
 	buf_puts(b, "\"type\":\"idle\",\"wake\":");
 	buf_u64(b, wake < WIRE_NUMBER_MAX ? wake : WIRE_NUMBER_MAX);
 	wire_end(b);
-	output_write(n);
+	outbox_add_line(n->outbox, &line);
+	buf_release(&line);
+	turn_write_output(n);
 }
 
-int node_lockstep(struct node *n)
+void node_lockstep(struct node *n)
 {
 	ssize_t got;
 
-	/* A closed stderr must not end the node.  For a closed stdout, output.c raises the signal. */
+	/* A closed stderr must not end the node.  For a closed stdout, turn.c raises the signal. */
 	n->sigpipe_ignored = signal(SIGPIPE, SIG_IGN) == SIG_IGN;
-	node_begin(n);
+	startup_begin(n);
 	do {
-		got = line_read(&n->in, STDIN_FILENO);
+		got = line_read(&n->input, STDIN_FILENO);
 		if (got < 0 && errno != EINTR)
 			die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
 		while (input_next(n)) {
@@ -52,5 +57,4 @@ int node_lockstep(struct node *n)
 			say_idle(n);
 		}
 	} while (got);
-	return 0;
 }

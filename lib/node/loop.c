@@ -4,8 +4,12 @@
  * stdin and stdout are polled, not streamed: a line is handled where it was read, and a turn's output leaves in one
  * write.  A descriptor that cannot be polled (a file) is read between turns.  The disk's work runs in libuv's threads.
  */
+#include "lib/node/loop.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/input.h"
+#include "lib/node/startup/startup.h"
+#include "lib/node/turn.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +17,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <uv.h>
 
 static const uint64_t HAND_OVER_NS = 900 * UINT64_C(1000000);
 static const uint64_t MS = 1000000;
@@ -29,9 +34,16 @@ struct loop {
 	bool in_is_file, out_waits, stopping;
 	int in_flags, out_flags;        /* as they were found */
 	uint64_t read, read_upto;       /* bytes of stdin; up to there they were written before the deadline */
+	bool input_ended;
+	uint64_t stop_by_ns;            /* after a signal; else UINT64_MAX */
 };
 
 static void turn(struct loop *);
+
+uint64_t loop_clock_ns(void)
+{
+	return clock_read_ns(CLOCK_BOOTTIME);
+}
 
 /* --- Work in other threads --- */
 
@@ -55,19 +67,19 @@ static void on_work_done(uv_work_t *request, int status)
 	struct node *n = w->node;
 
 	(void)status;
-	n->now_ns = node_clock();
+	n->env.now_ns = loop_clock_ns();
 	w->done(w->arg);
 	free(w);
 	if (!n->loop->stopping)
 		turn(n->loop);
 }
 
-void loop_work(struct node *n, void (*work)(void *), void (*done)(void *), void *arg)
+void loop_run_in_worker(struct node *n, void (*work)(void *), void (*done)(void *), void *arg)
 {
 	struct work *w;
 
-	if (!n->loop || n->options->is_volatile) {
-		n->again = true;
+	if (!n->loop || n->env.options->is_volatile) {
+		n->repeat_turn = true;
 		work(arg);
 		done(arg);
 		return;
@@ -102,15 +114,16 @@ static void on_again(uv_idle_t *handle)
 	turn(handle->data);
 }
 
-void loop_again(struct node *n)
+void loop_wake(struct node *n)
 {
-	uv_idle_start(&n->loop->again, on_again);
+	if (n->loop)
+		uv_idle_start(&n->loop->again, on_again);
 }
 
 /* Never 0: libuv runs a timer that is due again before it looks at anything else, and so would look at nothing else. */
 static void arm(struct loop *l)
 {
-	uint64_t deadline = node_deadline(l->node), now = l->node->now_ns;
+	uint64_t deadline = earlier(turn_deadline(l->node), l->stop_by_ns), now = l->node->env.now_ns;
 	uint64_t wait = deadline <= now ? 1 : deadline - now;
 
 	if (deadline == UINT64_MAX) {
@@ -125,15 +138,16 @@ static void arm(struct loop *l)
 static bool may_end(struct loop *l)
 {
 	struct node *n = l->node;
+	const struct consensus_view *view = consensus_view(n->consensus);
 
 	/* Without input, only a leader can learn that a command that hangs is skipped. */
-	if (n->ended && (node_at_rest(n) || (n->stuck && !n->leads)))
+	if (l->input_ended && (turn_is_idle(n) || (apply_is_stuck(n->apply) && !view->leads)))
 		return true;
 	if (!n->signal)
 		return false;
-	if (n->now_ns >= n->stop_by_ns || !n->open)
+	if (n->env.now_ns >= l->stop_by_ns || !n->serving)
 		return true;
-	return !driver_leads(n) && strcmp(n->leader, n->id);
+	return !view_can_propose(view) && !env_is_self(&n->env, view->leader);
 }
 
 /*
@@ -144,22 +158,22 @@ static bool input_first(struct loop *l)
 {
 	struct pollfd in = { .fd = STDIN_FILENO, .events = POLLIN };
 	struct node *n = l->node;
+	const struct consensus_view *view = consensus_view(n->consensus);
 
-	if (n->leads || n->ended || l->in_is_file || n->deadline_ns > n->now_ns) {
+	if (view->leads || l->input_ended || l->in_is_file || view->tick_ns > n->env.now_ns) {
 		l->read_upto = l->read + PIPE_BYTES_MAX;
 		return false;
 	}
-	return n->in.start != n->in.end || (l->read < l->read_upto && poll(&in, 1, 0) == 1);
+	return n->input.start != n->input.end || (l->read < l->read_upto && poll(&in, 1, 0) == 1);
 }
 
 static void turn(struct loop *l)
 {
 	struct node *n = l->node;
 
-	n->now_ns = node_clock();
-	n->input_first = input_first(l);
-	node_turn(n);
-	if (n->out.len && !l->out_waits) {
+	n->env.now_ns = loop_clock_ns();
+	turn_run(n, input_first(l));
+	if (outbox_ready(n->outbox).len && !l->out_waits) {
 		l->out_waits = true;
 		uv_poll_start(&l->out, UV_WRITABLE, on_out);
 	}
@@ -167,7 +181,7 @@ static void turn(struct loop *l)
 		uv_stop(l->uv);
 		return;
 	}
-	if (n->again)
+	if (n->repeat_turn)
 		uv_idle_start(&l->again, on_again);
 	arm(l);
 }
@@ -179,14 +193,14 @@ static void take_input(struct loop *l)
 	struct node *n = l->node;
 	ssize_t got;
 
-	n->now_ns = node_clock();
-	got = line_read(&n->in, STDIN_FILENO);
+	n->env.now_ns = loop_clock_ns();
+	got = line_read(&n->input, STDIN_FILENO);
 	if (got < 0 && (errno == EINTR || errno == EAGAIN))
 		return;
 	if (got < 0)
 		die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
 	if (!got) {
-		n->ended = true;
+		l->input_ended = true;
 		if (l->in_is_file)
 			uv_idle_stop(&l->file);
 		else
@@ -212,7 +226,7 @@ static void on_file(uv_idle_t *handle)
 	/* What was read is done before more is, and the log before that. */
 	if (l->node->loading)
 		return;
-	if (node_at_rest(l->node) || request_count(l->node) < NODE_REQUESTS_MAX / 2)
+	if (turn_is_idle(l->node) || requests_count(l->node->requests) < NODE_REQUESTS_MAX / 2)
 		take_input(l);
 }
 
@@ -251,10 +265,10 @@ static void on_signal(uv_signal_t *handle, int sig)
 		raise(sig);
 	}
 	n->signal = sig;
-	n->now_ns = node_clock();
-	n->stop_by_ns = n->now_ns;
-	if (n->open && driver_leads(n) && !driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" })->refused)
-		n->stop_by_ns = n->now_ns + HAND_OVER_NS;
+	n->env.now_ns = loop_clock_ns();
+	l->stop_by_ns = n->env.now_ns;
+	if (view_can_propose(consensus_view(n->consensus)) && consensus_transfer(n->consensus, ""))
+		l->stop_by_ns = n->env.now_ns + HAND_OVER_NS;
 	turn(l);
 }
 
@@ -278,22 +292,23 @@ static void restore(struct loop *l)
 	fcntl(STDOUT_FILENO, F_SETFL, l->out_flags);
 }
 
-int loop_run(struct node *n)
+void loop_run(struct node *n)
 {
 	/* libuv knows its handles until the process ends: a machine closes its own after this returned. */
 	static struct loop l;
 
-	l = (struct loop){ .node = n, .uv = uv_default_loop() };
+	l = (struct loop){ .node = n, .uv = uv_default_loop(), .stop_by_ns = UINT64_MAX };
 
 	n->sigpipe_ignored = signal(SIGPIPE, SIG_IGN) == SIG_IGN;
 	n->loop = &l;
+	n->env.real_time = true;
 	uv_timer_init(l.uv, &l.timer);
 	uv_idle_init(l.uv, &l.again);
 	l.timer.data = l.again.data = &l;
 	open_signal(&l, &l.term, SIGTERM);
 	open_signal(&l, &l.interrupt, SIGINT);
-	n->now_ns = node_clock();
-	node_begin(n);
+	n->env.now_ns = loop_clock_ns();
+	startup_begin(n);
 	open_input(&l);
 	open_output(&l);
 	turn(&l);
@@ -301,14 +316,13 @@ int loop_run(struct node *n)
 	l.stopping = true;
 	uv_signal_stop(&l.term);
 	uv_signal_stop(&l.interrupt);
-	request_expire(n, UINT64_MAX);
+	turn_fail_all_requests(n);
 	/* After a signal what the reader does not take at once is lost; at the end of input it gets all of it. */
-	if (n->signal && !output_write(n))
-		buf_release(&n->out);
+	if (n->signal && !turn_write_output(n))
+		outbox_discard(n->outbox);
 	restore(&l);
-	output_write(n);
-	if (n->open)
-		disk_close(n);
+	turn_write_output(n);
+	turn_drain_disk(n);
 	n->loop = NULL;
-	return n->signal;
+	n->env.real_time = false;
 }

@@ -15,8 +15,8 @@ struct node;
 
 enum machine_class {
 	MACHINE_READ, MACHINE_WRITE,
-	MACHINE_WRITE_2,        /* nodes of release 0.1.0 do not understand it: see version.c */
-	MACHINE_KEEP,           /* of a lease: for the leader, see lease.c */
+	MACHINE_WRITE_2,        /* nodes of release 0.1.0 do not understand it: see consensus/upgrade.c */
+	MACHINE_KEEP,           /* of a lease: for the leader, see requests/lease.c */
 	MACHINE_UNKNOWN,
 };
 
@@ -60,17 +60,10 @@ struct machine {
 	/* NULL, or which commands the state has seen; and what of such a one is of version 2, as `lease`, or `add` in a txn. */
 	uint32_t (*version)(void *);
 	struct wire_text (*newest)(struct wire_text body);
+	/* NULL, or: has the state seen the entry of version 3? */
+	bool (*has_version_3)(const void *);
 	void (*status)(void *, json_t *);
 	void (*close)(void *);
-};
-
-/* The state of passed.c for the command that the program is stuck on. */
-struct machine_failure {
-	bool failed;            /* the program has crashed or printed garbage; otherwise it hangs and may still reply */
-	bool retry;             /* the next turn restarts the program */
-	uint64_t retried;       /* the last command that was given a second try */
-	uint64_t own, other;    /* the last commands of `stuck` entries of this node and of another node */
-	uint64_t attempts, next_ns;     /* to transfer the leadership: how many were made, and when the next is due */
 };
 
 /* False for the runtime's own entries, such as ["version",3,ID,JUMP]: a --machine program treats them as no-ops. */
@@ -97,8 +90,6 @@ enum machine_verdict node_failed(struct node *, uint64_t index);
 /* The two there are. */
 extern const struct machine kv_machine, external_machine;
 void *kv_machine_open(uint64_t seed);
-/* Has the state seen the entry of version 3? */
-bool external_machine_has_version_3(const void *);
 /*
  * The program is started by sh -c; deadline_ns: without an answer for so long it hangs (0: never).  In lockstep every call
  * waits for the program's answer, so that apply returns true unless it hangs; else the loop has to run.

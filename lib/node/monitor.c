@@ -1,7 +1,7 @@
 /* monitor: see monitor.h. */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/runtime.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -26,35 +26,36 @@ static void add_members(struct node *n, json_t *status)
 	json_t *index = add_family(status, "follower_index"), *silence = add_family(status, "follower_silence_ns");
 	struct standing is;
 
-	driver_standing(n, &is);
+	consensus_standing(n->consensus, &is);
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		const char *name = is.members.member[i].name;
 
 		set(voter, name, is.members.member[i].voter);
-		if (!is.match[i] || !strcmp(name, n->id))
+		if (!is.match[i] || !strcmp(name, n->env.id))
 			continue;
-		set(index, name, node_visible(n, is.complete[i]));
+		set(index, name, apply_visible_index(n->apply, is.complete[i]));
 		set(lag, name, is.commit - earlier(is.complete[i], is.commit));
-		set(silence, name, n->now_ns - earlier(is.heard_ns[i], n->now_ns));
+		set(silence, name, n->env.now_ns - earlier(is.heard_ns[i], n->env.now_ns));
 	}
 }
 
 static void write_metrics(struct node *n)
 {
+	const struct consensus_view *view = consensus_view(n->consensus);
 	const char *include = getenv("FAULTLINE_METRICS_INCLUDE");
-	json_t *status = admin_status(n);
+	json_t *status = requests_status(n->requests);
 	struct store_report report = { 0 };
 	char cluster_id[24] = "";
 	bool failed;
 
-	if (identity_is_id(n->identity.id))
-		snprintf(cluster_id, sizeof(cluster_id), "%" PRIu64, n->identity.id);
+	if (identity_is_id(view->cluster_id))
+		snprintf(cluster_id, sizeof(cluster_id), "%" PRIu64, view->cluster_id);
 	set(add_family(status, "metrics_timestamp_us"), cluster_id, realtime_us());
-	set(status, "flush_in_progress_ns", n->flushing || n->preparing ? n->now_ns - n->slow.began_ns : 0);
+	set(status, "flush_in_progress_ns", storage_is_busy(n->storage) ? n->env.now_ns - storage_busy_since_ns(n->storage) : 0);
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
 	set(status, "checksum_mismatch", json_object_get(status, "differs") != NULL);
 	add_members(n, status);
-	failed = metrics_write(n->options->metrics, status, &n->monitor.latency, include, &report);
+	failed = metrics_write(n->env.options->metrics, status, &n->counters.latency, include, &report);
 	if (failed && !report.no_room)
 		node_die(STORE_ESYSTEM, "%s", report.text);
 	if (failed && !n->monitor.no_room)
@@ -65,15 +66,16 @@ static void write_metrics(struct node *n)
 
 void monitor_turn(struct node *n)
 {
+	const struct consensus_view *view = consensus_view(n->consensus);
 	struct monitor *m = &n->monitor;
 
 	/* The first leader does not count: it may have led long before this process started. */
-	if (n->epoch > m->elected_epoch && *n->leader) {
+	if (view->epoch > m->elected_epoch && *view->leader) {
 		m->elections += m->elected_epoch != 0;
-		m->elected_epoch = n->epoch;
+		m->elected_epoch = view->epoch;
 	}
-	if (m->due_ns > n->now_ns)
+	if (m->due_ns > n->env.now_ns)
 		return;
 	write_metrics(n);
-	m->due_ns = n->now_ns + n->options->metrics_every_ns;
+	m->due_ns = n->env.now_ns + n->env.options->metrics_every_ns;
 }

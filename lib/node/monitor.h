@@ -2,12 +2,12 @@
 #ifndef NODE_MONITOR_H
 #define NODE_MONITOR_H
 
-#include "lib/node/kit/metrics.h"
+#include <stdbool.h>
+#include <stdint.h>
 
 struct node;
 
 struct monitor {
-	struct metrics_latency latency;
 	uint64_t due_ns;                /* of the next file; UINT64_MAX: none is written */
 	uint64_t elections;
 	uint64_t elected_epoch;         /* the last epoch whose leader this process knew, or 0 */

@@ -19,12 +19,13 @@
 #include <stdint.h>
 
 enum { NODE_MEMBERS_MAX = 64 };
+enum { NODE_VERSION = 3 };      /* the newest commands that this node understands: see consensus/upgrade.c */
 #define NODE_REQUESTS_MAX KNOB(NODE_REQUESTS_MAX, 1 << 16)  /* waiting at a node; one more is refused with error 11 */
 /* of those that wait for a leader or its answer */
 #define NODE_REQUEST_BYTES_MAX KNOB(NODE_REQUEST_BYTES_MAX, 256 << 20)
 /* not yet read by whoever reads stdout; what is more is dropped and counted */
 #define NODE_OUTPUT_BYTES_MAX KNOB(NODE_OUTPUT_BYTES_MAX, 256 << 20)
-/* Of records that wait for a flush, and of cached entries that are not applied yet: see slow_disk.c. */
+/* Of records that wait for a flush, and of cached entries that are not applied yet: see storage/flush.c. */
 #define NODE_BACKLOG_BYTES KNOB(NODE_BACKLOG_BYTES, 32 << 20)
 #define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 1000)
 #define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */

@@ -15,13 +15,12 @@
 #define NODE_PROTOCOL_H
 
 #include "lib/base/json/wire.h"
-#include "lib/node/kit/members.h"
 #include "lib/format/log/store.h"
+#include "lib/node/kit/fatal.h"
+#include "lib/node/kit/members.h"
 
 #include <jansson.h>
 
-struct commit_record;
-struct lineage;
 struct node;
 struct node_options;
 
@@ -120,10 +119,6 @@ struct protocol {
 	/* May this node adopt the cluster id of a message?  The driver may send messages to find out. */
 	bool (*same_cluster)(void *, bool from_member, bool from_leader);
 
-	/* State of the runtime's modules, which the driver allocates as zeros. */
-	struct commit_record *(*commit_record)(void *);
-	struct lineage *(*lineage)(void *);
-
 	/* --- What is so --- */
 	/*
 	 * The members of a snapshot's first record: `"last_included_index":7,...`.  False: the configuration at that index is not
@@ -148,7 +143,7 @@ struct protocol {
 	void (*standing)(void *, struct standing *);
 };
 
-/* --- For the driver --- */
+/* --- For the driver: protocol.c passes these calls to the runtime's modules --- */
 
 /* The position of the core after a step. */
 struct progress {
@@ -204,6 +199,9 @@ void node_record_number(struct node *, const char *begin, uint64_t number, const
 /* The record appended last is a vote, or a promise to a leader: elections wait while a slow disk flushes it. */
 void node_vote_recorded(struct node *);
 
+/* True if the disk is hung, or so far behind that the node drops messages. */
+bool node_disk_is_stuck(const struct node *);
+
 /* Records appended since the start, entries too; and how many of them are durable. */
 uint64_t node_records(const struct node *);
 uint64_t node_records_durable(const struct node *);
@@ -233,8 +231,10 @@ void node_reset(struct node *, uint64_t index);
  * not readable ends the process.
  */
 struct wire_text node_entry(struct node *, uint64_t index);
-/* The same where it is in memory already; else p is NULL. */
-struct wire_text node_entry_at_hand(const struct node *, uint64_t index);
+
+/* May the driver append this much for its own purposes?  And by how much can the log grow?  See space/space.h. */
+bool node_log_fits(const struct node *, size_t bytes);
+int64_t node_log_room(const struct node *);
 
 /*
  * Is the message of a node of this cluster?  Else nothing of it counts.  blank: this node has neither entries nor a vote, and goes
@@ -242,9 +242,24 @@ struct wire_text node_entry_at_hand(const struct node *, uint64_t index);
  */
 bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_leader);
 
-/* The cluster id of this node, and the one in a message; or what identity.h has in its place. */
+/* These values take the place of a cluster id: see consensus/identity.c. */
+enum {
+	IDENTITY_LEGACY,                /* the cluster was started by a release without ids, or includes such a node */
+	IDENTITY_FOUNDING,              /* the cluster is new and has not agreed on an id */
+};
+
+static inline bool identity_is_id(uint64_t id)
+{
+	return id > IDENTITY_FOUNDING;
+}
+
+/* The cluster id of this node, and the one in a message. */
 uint64_t node_cluster_id(const struct node *);
-uint64_t node_sender(const struct wire_line *);
+
+static inline uint64_t node_sender(const struct wire_line *line)
+{
+	return wire_line_number(WIRE_NAMES("cluster_id"), line);        /* IDENTITY_LEGACY is 0 */
+}
 
 /* A hello and its answer say which commands this node understands, and tell it of the sender. */
 void node_put_version(struct buf *);
@@ -267,6 +282,30 @@ bool node_may_send_entries(struct node *, const char *peer);
 void node_answer(struct node *, uint64_t number, struct wire_text inside);
 void node_refuse(struct node *, uint64_t number, enum wire_code, const char *text);
 
+/* --- Logs that have diverged: see consensus/lineage.c --- */
+
+/* How the receiver treats a message. */
+struct lineage_sender {
+	const char *name;
+	uint64_t term;                  /* of the message */
+	bool leads;                     /* only a leader sends this type of message */
+	bool followed;                  /* the receiver adopts the message's term, and accepts entries from it */
+	uint64_t commit;                /* of a Paxos promise, else 0: values after this index are mere proposals */
+};
+
+/* The value of progress.inherited at the last election that this process won. */
+uint64_t node_lineage_start(const struct node *);
+/* True if a follower that last replied at this time may have followed another leader since. */
+bool node_lineage_is_due(const struct node *, uint64_t heard_ns);
+/* Appends the field `lineage` to a message, unless the list is empty. */
+void node_put_lineage(struct node *, struct buf *);
+/* Checks the field `lineage` of a message, if it has one.  False: drop the message. */
+bool node_lineage_agrees(struct node *, const struct wire_line *, const struct lineage_sender *);
+/* True unless the committed entry at the index, which must be in the log, has another command. */
+bool node_has_command(struct node *, uint64_t index, struct wire_text command);
+/* Reports that the sender's log contradicts this node's entry at the index.  The caller drops the message. */
+void node_diverged(struct node *, const struct lineage_sender *, uint64_t index);
+
 /* --- Snapshots in chunks --- */
 
 /* Ends a message with the snapshot's text from offset on: `,"data":"...","done":true`; empty where there is none such. */
@@ -280,9 +319,5 @@ struct wire_text node_chunk_header(const struct node *);
 /* Puts the chunk taken last into the snapshot's file; false: it has to begin anew.  done: all came, and INSTALLED or
    INSTALL_FAILED follows. */
 bool node_snapshot_receive(struct node *, uint64_t index, uint64_t offset, bool done);
-
-/* What can't be: prints and ends the process. */
-__attribute__((format(printf, 2, 3), noreturn))
-void node_die(enum store_error, const char *fmt, ...);
 
 #endif

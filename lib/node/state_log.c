@@ -1,5 +1,5 @@
 /*
- * state_log: see state_log.h, and the LOG section of raft-node(1) for the lines.
+ * state_log: see state_log.h, and LOG MESSAGES in faultline-cluster(7) for the lines.
  *
  * The log only observes.  It compares each step of the core with the step before, and takes the reason from the input
  * of the step.  It sends nothing and uses no random numbers, so a run is the same with --quiet.
@@ -8,8 +8,9 @@
  * printed, oldest first, as soon as any kind may print.  So lines keep their order, and the final state always shows.
  */
 #include "lib/node/state_log.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/runtime.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -40,13 +41,19 @@ struct state_log {
 	bool replaying;                         /* the configurations of the loaded log are not all committed */
 	uint64_t snapshots, flushes;            /* the node's counters, as last seen */
 	uint64_t slow_ns, slowest_ns;           /* when a flush was last slow; the longest one, or 0 if none is */
+	uint64_t due_ns;                        /* when the held lines are examined again */
 };
+
+static const struct consensus_view *view(const struct node *n)
+{
+	return consensus_view(n->consensus);
+}
 
 /* Lines stay held while stderr is full: a stalled reader must not stop the node. */
 static void print_held(struct node *n, bool due)
 {
 	struct line *line = n->state_log->line;
-	uint64_t now = n->now_ns, most = now + (BURST - 1) * INTERVAL_NS;
+	uint64_t now = n->env.now_ns, most = now + (BURST - 1) * INTERVAL_NS;
 
 	for (int i = 0; i < KINDS && line[i].count; i++)
 		due |= line[i].full_ns <= most;
@@ -62,7 +69,7 @@ static void print_held(struct node *n, bool due)
 		line[i].count = 0;
 		line[i].full_ns = MIN(MAX(line[i].full_ns, now), most) + INTERVAL_NS;
 	}
-	n->log_due_ns = line->count ? now + SECOND : UINT64_MAX;
+	n->state_log->due_ns = line->count ? now + SECOND : UINT64_MAX;
 }
 
 static struct buf *start_line(struct node *n, const char *kind)
@@ -76,9 +83,9 @@ static struct buf *start_line(struct node *n, const char *kind)
 		at++;
 	old = line[at];
 	memmove(line + 1, line, at * sizeof(*line));
-	*line = (struct line){ kind, old.text, n->now_ns, old.count + 1, old.full_ns };
+	*line = (struct line){ kind, old.text, n->env.now_ns, old.count + 1, old.full_ns };
 	line->text.len = 0;
-	buf_printf(&line->text, "node '%s' %s %" PRIu64 ": %s: ", n->id, n->protocol->term_name, l->term, kind);
+	buf_printf(&line->text, "node '%s' %s %" PRIu64 ": %s: ", n->env.id, n->env.options->protocol->term_name, l->term, kind);
 	return &line->text;
 }
 
@@ -96,7 +103,7 @@ static uint64_t voters_since(const struct node *n, uint64_t since_ns)
 	uint64_t set = 0;
 
 	for (uint32_t i = 0; i < n->state_log->members.count; i++)
-		if (m[i].voter && (n->state_log->replied_ns[i] >= since_ns || !strcmp(m[i].name, n->id)))
+		if (m[i].voter && (n->state_log->replied_ns[i] >= since_ns || !strcmp(m[i].name, n->env.id)))
 			set |= UINT64_C(1) << i;
 	return set;
 }
@@ -111,14 +118,14 @@ static void watch_members(struct node *n)
 {
 	struct state_log *l = n->state_log;
 	struct members was = l->members;
-	bool belonged = members_find(&was, n->id);      /* to a joiner, only its own admission is news */
+	bool belonged = members_find(&was, n->env.id);      /* to a joiner, only its own admission is news */
 
-	n->protocol->members(n->p, &l->members);
+	consensus_members(n->consensus, &l->members);
 	for (uint32_t i = 0; i < l->members.count; i++) {
 		const struct member *m = &l->members.member[i], *old = members_find(&was, m->name);
 
-		l->replied_ns[i] = n->now_ns;
-		if (!belonged && strcmp(m->name, n->id) != 0)
+		l->replied_ns[i] = n->env.now_ns;
+		if (!belonged && strcmp(m->name, n->env.id) != 0)
 			continue;
 		if (!old)
 			log_member(n, "member added", m->name, m->voter ? "joined as a voter" : "joined as a learner");
@@ -136,7 +143,7 @@ static void watch_members(struct node *n)
 /* A node that leads, follows or campaigns has a turn at least once per election timeout. */
 static bool was_paused(const struct node *n)
 {
-	return n->now_ns - n->state_log->turn_ns > n->options->election_max_ns + n->options->heartbeat_ns;
+	return n->env.now_ns - n->state_log->turn_ns > n->env.options->election_max_ns + n->env.options->heartbeat_ns;
 }
 
 /* Logs why this node has no leader, by the voters that have replied since that time. */
@@ -144,10 +151,9 @@ static void watch_quorum(struct node *n, uint64_t since_ns)
 {
 	struct state_log *l = n->state_log;
 	uint64_t voters = voters_since(n, 0), heard = voters_since(n, since_ns);
-	bool lost = n->leads || (n->protocol->can_elect ? !n->protocol->can_elect(n->p, heard) :
-				 2 * __builtin_popcountll(heard) <= __builtin_popcountll(voters));
+	bool lost = view(n)->leads || !consensus_is_quorum(n->consensus, heard, voters);
 
-	l->asked_ns = n->now_ns;
+	l->asked_ns = n->env.now_ns;
 	if (l->lost || (!lost && l->failing))
 		return;
 	l->lost = lost;
@@ -158,21 +164,21 @@ static void watch_quorum(struct node *n, uint64_t since_ns)
 
 static void log_step_down(struct node *n, const struct stepped *s)
 {
-	const struct member *self = members_find(&n->state_log->members, n->id);
+	const struct member *self = members_find(&n->state_log->members, n->env.id);
 	struct buf *b = start_line(n, "stepped down");
 
-	if (s->commit > n->commit && !*s->leader && !(self && self->voter)) {
+	if (s->commit > view(n)->commit && !*s->leader && !(self && self->voter)) {
 		buf_puts(b, self ? "this node is not a voter" : "this node was removed from the cluster");
 	} else if (s->cause == EVENT_TICK && was_paused(n)) {
-		buf_printf(b, "this process did not run for %.1f s", SECONDS(n->now_ns - n->state_log->turn_ns));
+		buf_printf(b, "this process did not run for %.1f s", SECONDS(n->env.now_ns - n->state_log->turn_ns));
 	} else if (s->cause == EVENT_TICK) {
-		buf_printf(b, "no quorum has replied for %.1f s", SECONDS(n->options->election_max_ns));
-		watch_quorum(n, n->now_ns - n->options->election_max_ns);
-	} else if (n->transferring) {
+		buf_printf(b, "no quorum has replied for %.1f s", SECONDS(n->env.options->election_max_ns));
+		watch_quorum(n, n->env.now_ns - n->env.options->election_max_ns);
+	} else if (view(n)->transferring) {
 		buf_printf(b, "leadership was transferred %s", n->signal ? "before shutdown" :
-			   slow_disk_stuck(n) ? "because the disk hangs" : "on request");
+			   storage_is_stuck(n->storage) ? "because the disk hangs" : "on request");
 	} else {
-		buf_printf(b, "'%s' reported a higher %s", s->peer, n->protocol->term_name);
+		buf_printf(b, "'%s' reported a higher %s", s->peer, n->env.options->protocol->term_name);
 	}
 }
 
@@ -185,8 +191,8 @@ static void log_vacancy(struct node *n, const char *kind, const struct stepped *
 		LOG(n, kind, "leader '%s' handed over to this node", s->peer);
 	else if (!l->electing && !*l->leader)
 		LOG(n, kind, "this node has %s", l->members.count == 1 ? "no peers" : "not heard a leader yet");
-	else if (l->electing || term_before != l->leader_term || !strcmp(l->leader, n->id))
-		LOG(n, kind, "%s %" PRIu64 " has no known leader", n->protocol->term_name, term_before);
+	else if (l->electing || term_before != l->leader_term || !strcmp(l->leader, n->env.id))
+		LOG(n, kind, "%s %" PRIu64 " has no known leader", n->env.options->protocol->term_name, term_before);
 	else
 		LOG(n, kind, l->leader_down ? "the network reported leader '%s' as down" :
 		    "no heartbeat from leader '%s'", l->leader);
@@ -196,24 +202,24 @@ static void log_vacancy(struct node *n, const char *kind, const struct stepped *
 static void watch_election(struct node *n, const struct stepped *s, uint64_t term_before)
 {
 	struct state_log *l = n->state_log;
-	bool campaigns = s->candidate || (s->leads && !n->leads), gone = l->has_leader && !*s->leader;
+	bool campaigns = s->candidate || (s->leads && !view(n)->leads), gone = l->has_leader && !*s->leader;
 	bool overdue = s->cause == EVENT_TICK && !*s->leader && !l->electing && !l->vacant &&
-		       n->now_ns - l->outage_ns > 4 * n->options->election_max_ns;
+		       n->env.now_ns - l->outage_ns > 4 * n->env.options->election_max_ns;
 
-	l->outage_ns = gone && !l->lost ? n->now_ns : l->outage_ns;
+	l->outage_ns = gone && !l->lost ? n->env.now_ns : l->outage_ns;
 	l->leader_down |= gone && s->cause == EVENT_PEER_DOWN;
-	if (n->leads && !s->leads) {
+	if (view(n)->leads && !s->leads) {
 		log_step_down(n, s);
 	} else if (campaigns && (!l->electing || (l->raised && l->term > term_before))) {
 		log_vacancy(n, "election started", s, term_before);
-		l->asked_ns = l->electing ? l->asked_ns : n->now_ns;
+		l->asked_ns = l->electing ? l->asked_ns : n->env.now_ns;
 		l->electing = true;
-	} else if ((gone ? s->cause != EVENT_MESSAGE : overdue) && members_find(&l->members, n->id)) {
+	} else if ((gone ? s->cause != EVENT_MESSAGE : overdue) && members_find(&l->members, n->env.id)) {
 		log_vacancy(n, "no leader", s, term_before);
 		l->vacant = true;
 	}
 	l->raised |= campaigns && l->term > term_before;
-	if (s->candidate && s->cause == EVENT_TICK && n->now_ns - l->asked_ns >= 2 * n->options->election_max_ns)
+	if (s->candidate && s->cause == EVENT_TICK && n->env.now_ns - l->asked_ns >= 2 * n->env.options->election_max_ns)
 		watch_quorum(n, l->asked_ns);
 }
 
@@ -231,11 +237,11 @@ static void watch_leader(struct node *n, const struct stepped *s)
 			LOG(n, "leader found", "'%s' still leads", s->leader);
 		memcpy(l->leader, s->leader, strlen(s->leader) + 1);
 		l->leader_term = l->term;
-		l->leader_ns = n->now_ns;
+		l->leader_ns = n->env.now_ns;
 		l->vacant = l->electing = l->raised = l->failing = l->leader_down = false;
 	}
 	/* With flexible quorums, an election can succeed although too few acceptors are left for writes. */
-	if (l->lost && (!s->flexible || n->now_ns - l->leader_ns > 3 * n->options->election_max_ns)) {
+	if (l->lost && (!s->flexible || n->env.now_ns - l->leader_ns > 3 * n->env.options->election_max_ns)) {
 		l->lost = false;
 		LOG(n, "quorum regained", "'%s' leads after an outage of %.1f s", l->leader,
 		    SECONDS(l->leader_ns - l->outage_ns));
@@ -249,20 +255,20 @@ void state_log_step(struct node *n, const struct stepped *s)
 	struct standing is;
 	uint64_t term_before = l ? l->term : 0;
 
-	if (n->options->quiet)
+	if (n->env.options->quiet)
 		return;
 	if (!l) {
-		driver_standing(n, &is);
+		consensus_standing(n->consensus, &is);
 		l = n->state_log = must_malloc(sizeof(*l));
-		*l = (struct state_log){ .members = is.members, .replaying = true, .outage_ns = n->now_ns };
+		*l = (struct state_log){ .members = is.members, .replaying = true, .outage_ns = n->env.now_ns };
 		l->leader_term = *s->leader ? 0 : s->term;
 	}
 	l->term = *s->leader ? s->epoch : s->term;
 	if (s->is_reply && (peer = members_find(&l->members, s->peer)))
-		l->replied_ns[peer - l->members.member] = n->now_ns;
-	for (; l->snapshots < n->count.snapshots_installed; l->snapshots++)
+		l->replied_ns[peer - l->members.member] = n->env.now_ns;
+	for (; l->snapshots < n->counters.snapshots_installed; l->snapshots++)
 		LOG(n, "snapshot installed", "this node was behind the sender's log; it is at index %" PRIu64,
-		    node_visible(n, n->applied));
+		    apply_visible_index(n->apply, apply_index(n->apply)));
 	if (l->replaying ? !s->config_pending : s->config_changed)
 		watch_members(n);
 	l->replaying &= s->config_pending;
@@ -275,25 +281,33 @@ void state_log_step(struct node *n, const struct stepped *s)
 void state_log_turn(struct node *n)
 {
 	struct state_log *l = n->state_log;
-	bool done = l->flushes != n->count.flushes, busy = n->flushing || n->preparing;
+	bool done, busy = storage_is_busy(n->storage);
 	uint64_t took_ns;
 
+	if (!l)
+		return;
+	done = l->flushes != n->counters.flushes;
 	/* A pause of the process is not the disk's fault.  A node with a hung disk has no timer, and seems paused. */
 	if (was_paused(n) && !l->slowest_ns)
-		l->resumed_ns = n->now_ns;
-	took_ns = n->now_ns - MAX(n->slow.began_ns, l->resumed_ns);
-	l->turn_ns = n->now_ns;
-	l->flushes = n->count.flushes;
+		l->resumed_ns = n->env.now_ns;
+	took_ns = n->env.now_ns - later(storage_busy_since_ns(n->storage), l->resumed_ns);
+	l->turn_ns = n->env.now_ns;
+	l->flushes = n->counters.flushes;
 	if ((busy || done) && took_ns >= SLOW_NS) {
 		if (!l->slowest_ns)
 			LOG(n, "slow disk", "a flush has taken %.1f s%s", SECONDS(took_ns), busy ? " so far" : "");
-		l->slow_ns = n->now_ns;
+		l->slow_ns = n->env.now_ns;
 		l->slowest_ns = MAX(took_ns, l->slowest_ns);
-	} else if (l->slowest_ns && ((done && took_ns < SLOW_NS / 2) || n->now_ns - l->slow_ns >= CALM_NS)) {
+	} else if (l->slowest_ns && ((done && took_ns < SLOW_NS / 2) || n->env.now_ns - l->slow_ns >= CALM_NS)) {
 		LOG(n, "disk recovered", "no flush is slow; the slowest took %.1f s", SECONDS(l->slowest_ns));
 		l->slowest_ns = 0;
 	}
 	print_held(n, false);
+}
+
+uint64_t state_log_deadline(const struct node *n)
+{
+	return n->state_log ? n->state_log->due_ns : UINT64_MAX;
 }
 
 void state_log_close(struct node *n)

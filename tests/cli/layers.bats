@@ -46,3 +46,43 @@ calls() {
 	run -1 calls lib/kv/a.o lib/spacetime/b.o
 	run -1 calls lib/core/ring/a.o lib/base/b.o
 }
+
+@test "a module of lib/node may use the modules below it, by their public headers" {
+	includes lib/node/requests/a.c '"lib/node/storage/storage.h"'
+	includes lib/node/storage/a.c '"lib/node/storage/state.h"'
+	includes lib/node/storage/a.c '"lib/node/kit/env.h"'
+	includes lib/node/storage/a.c '"lib/node/protocol.h"'
+	includes lib/node/startup/a.c '"lib/node/runtime.h"'
+	calls lib/node/apply/a.o lib/node/consensus/b.o
+	calls lib/node/turn.o lib/node/requests/b.o
+	calls lib/node/startup/a.o lib/node/external/b.o
+	run -1 includes lib/node/turn.c '"lib/node/storage/state.h"'
+	[[ $output == *'this header is private; include lib/node/storage/storage.h'* ]]
+	run -1 includes lib/node/requests/a.c '"lib/node/apply/snapshot.h"'
+	run -1 includes lib/node/requests/a.c '"lib/node/requests//../apply/snapshot.h"'
+}
+
+@test "an upward reference between the modules of lib/node is refused" {
+	local lower=kit upper
+	for upper in storage outbox consensus apply space requests; do
+		run -1 includes "lib/node/$lower/a.c" "\"lib/node/$upper/$upper.h\""
+		[[ $output == "lib/node/$lower/a.c:2: "*"lib/node/$lower may use only the modules below it"* ]]
+		run -1 calls "lib/node/$lower/a.o" "lib/node/$upper/b.o"
+		run -1 includes "lib/node/$upper/a.c" '"lib/node/runtime.h"'
+		run -1 calls "lib/node/$upper/a.o" lib/node/protocol.o
+		run -1 calls "lib/node/$upper/a.o" lib/node/startup/b.o
+		run -1 calls "lib/node/$upper/a.o" lib/node/raft/b.o
+		lower=$upper
+	done
+	run -1 calls lib/node/keys/a.o lib/node/storage/b.o
+}
+
+@test "a protocol's driver reaches the runtime only through protocol.h" {
+	includes lib/node/raft/a.c '"lib/node/protocol.h"'
+	calls lib/node/raft/a.o lib/node/protocol.o
+	calls lib/node/external/a.o lib/node/machine.o
+	run -1 includes lib/node/paxos/a.c '"lib/node/storage/storage.h"'
+	run -1 includes lib/node/external/a.c '"lib/node/runtime.h"'
+	run -1 calls lib/node/raft/a.o lib/node/outbox/b.o
+	run -1 calls lib/node/raft/a.o lib/node/turn.o
+}

@@ -1,75 +1,185 @@
-/*
- * apply: committed entries to the machine, in order, and their answers to who asked.
- *
- * A turn applies no more than ENTRIES_A_TURN, so that a node which has much to catch up with still
- * hears and sends heartbeats.
- */
-#include "lib/node/inside.h"
+/* apply: submits committed entries to the state machine, and orders the work on snapshots within a turn. */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/apply/state.h"
 
-enum { ANSWER_KEEP_BYTES = 1 << 16, AHEAD = 8 };
+#include <assert.h>
+#include <stdlib.h>
+
+enum { REPLY_KEEP_BYTES = 1 << 16, PREFETCH_ENTRIES = 8 };
 #define ENTRIES_A_TURN KNOB(ENTRIES_A_TURN, 8192)
 
-void node_applied(struct node *n, uint64_t index, struct wire_text inside)
+struct apply *apply_new(const struct node_env *env, const struct apply_hooks *hooks, struct storage *storage,
+			struct consensus *consensus)
 {
-	n->applied = index;
-	n->count.entries_applied++;
-	passed_applied(n, index, inside);
+	struct apply *a = must_calloc(1, sizeof(*a));
+
+	a->env = env;
+	a->hooks = hooks;
+	a->storage = storage;
+	a->consensus = consensus;
+	a->view = consensus_view(consensus);
+	return a;
 }
 
-void node_machine_ready(struct node *n)
+void apply_open(struct apply *a, const struct machine *machine, void *state)
 {
-	n->machine_ready = true;
-	if (n->loop)
-		loop_again(n);
+	assert(!a->machine);
+	a->machine = machine;
+	a->machine_state = state;
+	snapshot_find_newest(a);
 }
 
-bool apply_behind(const struct node *n)
+void apply_free(struct apply *a)
 {
-	return n->looked < n->commit || (n->given < passed_limit(n) && n->machine->ready(n->m));
+	struct snapshots *s = &a->snapshots;
+
+	assert(!apply_snapshot_status(a).busy);
+	snapshot_take_release(a);
+	if (a->machine)
+		a->machine->close(a->machine_state);
+	poison_release(a);
+	free(s->receiving);
+	buf_release(&s->startup.header);
+	buf_release(&s->chunk_out);
+	buf_release(&s->chunk_in);
+	buf_release(&a->reply);
+	free(a);
 }
 
-/* In a row of commands a machine can have the memory for the next ones on its way. */
-static void look_ahead(struct node *n, uint64_t index)
-{
-	uint64_t next = n->expected < index ? index : n->expected + 1;
+/* --- Entries --- */
 
-	for (; n->machine->expect && next <= index + AHEAD && next <= n->commit; next++) {
-		struct wire_text command = node_entry_at_hand(n, next);
+static void check_invariants(const struct apply *a)
+{
+	assert(a->snapshots.index <= a->applied);
+	assert(a->applied <= a->submitted);
+	assert(a->submitted <= a->view->commit);
+}
+
+void apply_machine_replied(struct apply *a, uint64_t index, struct wire_text fields)
+{
+	assert(index == a->applied + 1);
+	assert(index <= a->submitted);
+	a->applied = index;
+	a->env->counters->entries_applied++;
+	poison_report_reply(a, index, fields);
+}
+
+void apply_machine_ready(struct apply *a)
+{
+	a->machine_became_ready = true;
+	env_wake(a->env);
+}
+
+/* Lets the machine start to fetch the memory that the next commands will need. */
+static void prefetch(struct apply *a, uint64_t index)
+{
+	uint64_t last = earlier(index + PREFETCH_ENTRIES, a->view->commit);
+
+	for (uint64_t next = later(index, a->prefetched + 1); next <= last; next++) {
+		struct wire_text command = storage_cached_entry(a->storage, next);
 		struct kv_places places;
 
 		if (!command.p)
 			return;
-		request_places(n, next, &places);
-		n->machine->expect(n->m, next, command, &places);
-		n->expected = next;
+		a->hooks->write_places(a->env->node, next, &places);
+		a->machine->expect(a->machine_state, next, command, &places);
+		a->prefetched = next;
 	}
 }
 
-void apply_turn(struct node *n)
+static void submit(struct apply *a, uint64_t index)
 {
-	if (n->heap.upto && n->applied >= n->heap.upto)
-		heap_settle(&n->heap);
-	else if (n->heap.upto && n->given < n->commit)
-		heap_grow(&n->heap);
-	passed_look(n);
-	for (int budget = ENTRIES_A_TURN; budget && n->given < passed_limit(n) && n->machine->ready(n->m); budget--) {
-		uint64_t index = n->given + 1;
+	struct wire_text command;
+	bool replied;
 
-		n->answer.len = 0;
-		n->given = index;
-		if (!identity_is_id(n->identity.id))
-			identity_apply(n, index);
-		look_ahead(n, index);
-		if (!passed_apply(n, index))
-			continue;
-		watch_applied(n);
-		node_applied(n, index, (struct wire_text){ n->answer.at, n->answer.len });
-	}
-	if (n->answer.room > ANSWER_KEEP_BYTES)
-		buf_clear(&n->answer, ANSWER_KEEP_BYTES);
-	passed_turn(n);
-	read_applied(n);
-	log_evict(&n->log, NODE_CACHE_BYTES, n->applied < n->persisted ? n->applied : n->persisted);
-	/* Entries that wait long for a quorum or for the machine are read back from the disk. */
-	log_evict(&n->log, NODE_BACKLOG_BYTES, n->persisted);
+	assert(index <= a->view->commit);
+	a->submitted = index;
+	if (!identity_is_id(a->view->cluster_id))
+		consensus_find_cluster_id(a->consensus, index);
+	if (a->machine->expect)
+		prefetch(a, index);
+	command = storage_entry(a->storage, index);
+	checksum_add(a, index, command);
+	a->reply.len = 0;
+	if (poison_is_skipped(a, index))
+		replied = a->machine->pass_over(a->machine_state, index, command, &a->reply);
+	else
+		replied = a->machine->apply(a->machine_state, index, command, &a->reply);
+	if (!replied)
+		return;
+	a->hooks->state_changed(a->env->node);
+	apply_machine_replied(a, index, (struct wire_text){ a->reply.at, a->reply.len });
+}
+
+/* A snapshot that is due must wait until the program's commands are final, so no further ones are submitted. */
+static bool can_submit(const struct apply *a)
+{
+	if (a->submitted >= poison_submit_limit(a))
+		return false;
+	if (poison_expects_decision(a) && snapshot_is_due(a))
+		return false;
+	return a->machine->ready(a->machine_state);
+}
+
+void apply_run(struct apply *a)
+{
+	check_invariants(a);
+	poison_scan(a);
+	/* The program's state can be saved only now, before it gets more commands, which would not be final. */
+	if (a->env->options->machine && a->view->commit)
+		apply_snapshot_turn(a);
+	for (int budget = ENTRIES_A_TURN; budget && can_submit(a); budget--)
+		submit(a, a->submitted + 1);
+	if (a->reply.room > REPLY_KEEP_BYTES)
+		buf_clear(&a->reply, REPLY_KEEP_BYTES);
+	poison_decide(a);
+	storage_evict(a->storage, a->applied);
+	check_invariants(a);
+}
+
+bool apply_is_behind(const struct apply *a)
+{
+	return a->poison.scanned < a->view->commit || can_submit(a);
+}
+
+bool apply_is_idle(const struct apply *a)
+{
+	return a->submitted == a->applied && !apply_is_behind(a) && !a->snapshots.taking && !a->snapshots.receiving;
+}
+
+uint64_t apply_index(const struct apply *a)
+{
+	return a->applied;
+}
+
+uint64_t apply_submitted(const struct apply *a)
+{
+	return a->submitted;
+}
+
+/* --- Snapshots --- */
+
+void apply_snapshot_turn(struct apply *a)
+{
+	struct snapshots *s = &a->snapshots;
+
+	snapshot_receive_turn(a);
+	snapshot_check_turn(a);
+	if (s->damaged && s->unsupported)
+		node_die(STORE_ECORRUPT, "node '%s' has a damaged snapshot, and its machine gives none", a->env->id);
+	snapshot_compact_turn(a);
+	snapshot_take_turn(a, poison_state_is_final(a));
+}
+
+struct snapshot_status apply_snapshot_status(const struct apply *a)
+{
+	const struct snapshots *s = &a->snapshots;
+	struct snapshot_status status = {
+		.index = s->index, .bytes = s->bytes, .unsupported = s->unsupported,
+		.receiving = s->receiving != NULL, .checking = s->checking != 0, .busy = snapshot_is_installing(a),
+	};
+
+	snapshot_take_status(a, &status);
+	return status;
 }

@@ -1,7 +1,7 @@
 /* checksum: see checksum.h. */
 #include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
-#include "lib/node/inside.h"
+#include "lib/node/apply/state.h"
 
 #include <inttypes.h>
 
@@ -46,7 +46,7 @@ static bool parse_field(const struct wire_value *field, struct checksum_at *at)
 	       at->base <= at->index;
 }
 
-void checksum_load(struct node *n, uint64_t index, struct wire_text header)
+void checksum_load(struct apply *a, uint64_t index, struct wire_text header)
 {
 	struct wire_value field = { 0 };
 	struct checksum_at at;
@@ -56,13 +56,13 @@ void checksum_load(struct node *n, uint64_t index, struct wire_text header)
 		wire_body(WIRE_NAMES("checksum"), header, &field);
 	if (!parse_field(&field, &at) || at.index != index)
 		at = (struct checksum_at){ .index = index, .base = index };
-	restart(&n->checksum, at);
+	restart(&a->checksum, at);
 }
 
-void checksum_put_header(const struct node *n, uint64_t index, struct buf *b)
+void checksum_put_header(const struct apply *a, uint64_t index, struct buf *b)
 {
-	if (has(&n->checksum, index))
-		put_field(&n->checksum, index, b);
+	if (has(&a->checksum, index))
+		put_field(&a->checksum, index, b);
 }
 
 /* --- Comparing --- */
@@ -76,9 +76,9 @@ static void adopt(struct checksum *c, struct checksum_at theirs)
 		c->sum[i] += difference;
 }
 
-static void compare(struct node *n, struct checksum_peer *p, struct checksum_at theirs)
+static void compare(struct apply *a, struct checksum_peer *p, struct checksum_at theirs)
 {
-	struct checksum *c = &n->checksum;
+	struct checksum *c = &a->checksum;
 
 	if (!has(c, theirs.index) || theirs.base > c->base)
 		return;
@@ -88,23 +88,23 @@ static void compare(struct node *n, struct checksum_peer *p, struct checksum_at 
 		if (!p->differs)
 			warn("node '%s' differs from '%s': they applied different entries at or before index %" PRIu64
 			     "; back up both with `kv --to NODE backup --stale`, and give the wrong one an empty directory",
-			     n->id, p->name, node_visible(n, theirs.index));
+			     a->env->id, p->name, apply_visible_index(a, theirs.index));
 		if (!p->differs || theirs.index < p->differs)
 			p->differs = theirs.index;
 	} else if (p->differs && theirs.index >= p->differs) {
-		warn("node '%s' agrees with '%s' again", n->id, p->name);
+		warn("node '%s' agrees with '%s' again", a->env->id, p->name);
 		p->differs = 0;
 	}
 }
 
-static void compare_pending(struct node *n)
+static void compare_pending(struct apply *a)
 {
-	struct checksum *c = &n->checksum;
+	struct checksum *c = &a->checksum;
 
 	c->next_pending = 0;
 	for (struct checksum_peer *p = c->peer; p < c->peer + c->peers; p++) {
 		if (p->pending.index && p->pending.index <= c->last) {
-			compare(n, p, p->pending);
+			compare(a, p, p->pending);
 			p->pending.index = 0;
 		}
 		if (p->pending.index && (!c->next_pending || p->pending.index < c->next_pending))
@@ -112,9 +112,9 @@ static void compare_pending(struct node *n)
 	}
 }
 
-void checksum_add(struct node *n, uint64_t index, struct wire_text entry)
+void checksum_add(struct apply *a, uint64_t index, struct wire_text entry)
 {
-	struct checksum *c = &n->checksum;
+	struct checksum *c = &a->checksum;
 	uint64_t hash = splitmix_mix(index * SPLITMIX_GAMMA + store_crc32c(entry.p, entry.len));
 
 	if (!has(c, index - 1))
@@ -124,63 +124,70 @@ void checksum_add(struct node *n, uint64_t index, struct wire_text entry)
 	if (index - c->first >= CHECKSUM_HISTORY)
 		c->first = index - (CHECKSUM_HISTORY - 1);
 	if (c->next_pending && index >= c->next_pending)
-		compare_pending(n);
+		compare_pending(a);
 }
 
 /* --- Peers --- */
 
 /* Members come and go.  In a full table, the peer that was sent a checksum longest ago makes way. */
-static struct checksum_peer *peer_of(struct node *n, struct wire_text name)
+static struct checksum_peer *peer_of(struct apply *a, struct wire_text name)
 {
-	struct checksum *c = &n->checksum;
+	struct checksum *c = &a->checksum;
 	struct checksum_peer *oldest = c->peer;
+	uint64_t now_ns = a->env->now_ns;
 
 	for (struct checksum_peer *p = c->peer; p < c->peer + c->peers; p++) {
 		if (wire_text_is(name, p->name))
 			return p;
-		oldest = n->now_ns - p->sent_ns > n->now_ns - oldest->sent_ns ? p : oldest;
+		if (now_ns - p->sent_ns > now_ns - oldest->sent_ns)
+			oldest = p;
 	}
 	if (c->peers < MEMBERS_MAX)
 		oldest = &c->peer[c->peers++];
 	/* A restarted node has just read its entries from the disk, so it sends its first checksum without delay. */
-	*oldest = (struct checksum_peer){ .sent_ns = node_fresh(n) ? n->now_ns : n->now_ns - EVERY_NS };
+	*oldest = (struct checksum_peer){ .sent_ns = now_ns };
+	if (!store_fresh(storage_store(a->storage)))
+		oldest->sent_ns -= EVERY_NS;
 	memcpy(oldest->name, name.p, name.len);
 	return oldest;
 }
 
-void checksum_put(struct node *n, struct wire_text dest, struct buf *b)
+void apply_put_checksum(struct apply *a, const char *dest, struct buf *b)
 {
-	struct checksum_peer *p = peer_of(n, dest);
+	struct checksum_peer *p = peer_of(a, wire_text_of(dest));
 
-	if (n->now_ns - p->sent_ns < EVERY_NS || !n->checksum.last)
+	if (a->env->now_ns - p->sent_ns < EVERY_NS || !a->checksum.last)
 		return;
-	p->sent_ns = n->now_ns;
-	put_field(&n->checksum, n->checksum.last, b);
+	p->sent_ns = a->env->now_ns;
+	put_field(&a->checksum, a->checksum.last, b);
 }
 
-void checksum_read(struct node *n, const struct wire_line *line, const struct wire_value *field)
+void apply_compare_checksum(struct apply *a, struct wire_text peer, const struct wire_value *field)
 {
 	struct checksum_peer *p;
 	struct checksum_at theirs;
 
 	if (!parse_field(field, &theirs))
 		return;
-	p = peer_of(n, line->src);
+	p = peer_of(a, peer);
 	/* A node that lags by more than a second would never reach the newest index. */
-	if (theirs.index <= n->checksum.last)
-		compare(n, p, theirs);
-	else if (p->pending.index <= n->checksum.last || theirs.index < p->pending.index)
+	if (theirs.index <= a->checksum.last)
+		compare(a, p, theirs);
+	else if (p->pending.index <= a->checksum.last || theirs.index < p->pending.index)
 		p->pending = theirs;
-	compare_pending(n);
+	compare_pending(a);
 }
 
 /* Followers exchange no messages, so a mismatch with a former leader could never end.  It is left to the new leader. */
-json_t *checksum_differences(struct node *n)
+json_t *apply_checksum_differences(const struct apply *a)
 {
 	json_t *all = json_object();
 
-	for (struct checksum_peer *p = n->checksum.peer; p < n->checksum.peer + n->checksum.peers; p++)
-		if (p->differs && driver_member(n, p->name) && (!driver_follows(n) || !strcmp(p->name, n->leader)))
-			json_object_set_new(all, p->name, json_integer((json_int_t)node_visible(n, p->differs)));
+	for (const struct checksum_peer *p = a->checksum.peer; p < a->checksum.peer + a->checksum.peers; p++) {
+		if (!p->differs || consensus_membership(a->consensus, p->name) == NOT_A_MEMBER)
+			continue;
+		if (!consensus_can_forward(a->consensus) || !strcmp(p->name, a->view->leader))
+			json_object_set_new(all, p->name, json_integer((json_int_t)apply_visible_index(a, p->differs)));
+	}
 	return all;
 }

@@ -12,10 +12,10 @@
  * A snapshot of an older release or of a restore has no checksum, and its index becomes the base.  Sums with different
  * bases are not compared.  The node with the later base adopts the other's base and sum instead.
  */
-#ifndef NODE_CHECKSUM_H
-#define NODE_CHECKSUM_H
+#ifndef NODE_APPLY_CHECKSUM_H
+#define NODE_APPLY_CHECKSUM_H
 
-#include "lib/node/protocol.h"
+#include "lib/node/apply/apply.h"
 
 enum { CHECKSUM_HISTORY = 1024 };       /* indexes; a power of two */
 
@@ -36,16 +36,11 @@ struct checksum {
 	size_t peers;
 };
 
-/* Call for each entry that is given to the state machine.  An index may be given again. */
-void checksum_add(struct node *, uint64_t index, struct wire_text entry);
+/* Call for each entry that is submitted to the state machine.  An index may be submitted again. */
+void checksum_add(struct apply *, uint64_t index, struct wire_text entry);
 /* The state is that of the snapshot with this header, or empty for index 0. */
-void checksum_load(struct node *, uint64_t index, struct wire_text header);
+void checksum_load(struct apply *, uint64_t index, struct wire_text header);
 /* Adds the field to the header of the snapshot at this index. */
-void checksum_put_header(const struct node *, uint64_t index, struct buf *);
-/* Adds the field to a message, if it is due. */
-void checksum_put(struct node *, struct wire_text dest, struct buf *);
-void checksum_read(struct node *, const struct wire_line *, const struct wire_value *field);
-/* The members that differ from this node, each with an index. */
-json_t *checksum_differences(struct node *);
+void checksum_put_header(const struct apply *, uint64_t index, struct buf *);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * passed: all nodes alike skip ("pass over") a command that the --machine program never answers.
+ * poison_command: all nodes alike skip a command that the --machine program never answers.
  *
  * A program that hangs or crashes on a command does so on every node and at every start.  Two kinds of log entry, which
  * only the leader's runtime proposes, decide the fate of commands:
@@ -29,308 +29,339 @@
  * and transfers its leadership.  The next leader has an answer, or skips the command because it has failed on two
  * nodes.
  */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/apply/state.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 enum {
-	LOOKS_A_TURN = 8192,            /* entries scanned per turn */
-	OLD_PATIENCE = 4,               /* times --machine-timeout */
-	HAND_OVER_ATTEMPTS = 8,         /* after these, assume that no other voter can lead */
+	SCANS_PER_TURN = 8192,          /* entries */
+	LEGACY_TIMEOUTS = 4,            /* times --machine-timeout */
+	TRANSFER_ATTEMPTS = 8,          /* after these, assume that no other voter can lead */
 	SILENT_ENTRIES_MAX = 4096,      /* without a decision; beyond that, assume that an older release leads */
 };
 
 enum { TYPE, UPTO, INDEX, NODE };       /* fields of an entry */
 
+static bool runs_program(const struct apply *a)
+{
+	return a->env->options->machine != NULL;
+}
+
+static bool has_version_3(const struct apply *a)
+{
+	return a->machine->has_version_3 && a->machine->has_version_3(a->machine_state);
+}
+
 /* --- Decisions in the log --- */
 
-static bool is_passed(const struct node *n, uint64_t index)
+bool poison_is_skipped(const struct apply *a, uint64_t index)
 {
-	for (size_t i = 0; i < n->passed_count; i++)
-		if (n->passed[i] == index)
+	for (size_t i = 0; i < a->poison.skipped_count; i++)
+		if (a->poison.skipped[i] == index)
 			return true;
 	return false;
 }
 
-/* Rolls back: the program restarts from the newest snapshot and replays the log from there. */
-static void roll_back(struct node *n)
+/* The program restarts from the newest snapshot and replays the log from there. */
+static void roll_back(struct apply *a)
 {
-	queue_release(&n->untold);
-	n->stuck = n->hangs = 0;
-	n->failure.failed = n->failure.retry = false;
-	node_snapshot_again(n);
+	struct poison *poison = &a->poison;
+
+	queue_release(&poison->held_replies);
+	poison->stuck = poison->timeouts = 0;
+	poison->failure.crashed = poison->failure.restart = false;
+	snapshot_roll_back(a);
 }
 
-static void pass_over(struct node *n, uint64_t index)
+static void skip(struct apply *a, uint64_t index)
 {
+	struct poison *poison = &a->poison;
 	size_t kept = 0;
 
-	if (index <= n->answered || index > n->looked || is_passed(n, index))
+	if (index <= poison->final || index > poison->scanned || poison_is_skipped(a, index))
 		return;
-	for (size_t i = 0; i < n->passed_count; i++)
-		if (n->passed[i] > n->snapshot_index)
-			n->passed[kept++] = n->passed[i];
-	MUST_RESERVE(n->passed, n->passed_room, kept + 1);
-	n->passed[kept] = index;
-	n->passed_count = kept + 1;
-	request_passed_over(n, index);
-	if (n->given < index && !n->stuck)
+	for (size_t i = 0; i < poison->skipped_count; i++)
+		if (poison->skipped[i] > a->snapshots.index)
+			poison->skipped[kept++] = poison->skipped[i];
+	MUST_RESERVE(poison->skipped, poison->skipped_room, kept + 1);
+	poison->skipped[kept] = index;
+	poison->skipped_count = kept + 1;
+	a->hooks->command_skipped(a->env->node, index);
+	if (a->submitted < index && !poison->stuck)
 		return;                 /* not tried here, as after a restart */
 	warn("the machine does not answer command %" PRIu64 ": it is passed over", index);
-	roll_back(n);
+	roll_back(a);
 }
 
-static void tell(struct node *n)
+static void scan_entry(struct apply *a, uint64_t index, struct wire_text text)
 {
-	struct waiting *w;
-
-	while ((w = queue_front(&n->untold)) && w->key <= n->answered) {
-		request_applied(n, w->key, waiting_body(w));
-		queue_pop(&n->untold);
-	}
-}
-
-static void look_at(struct node *n, uint64_t index, struct wire_text text)
-{
+	struct poison *poison = &a->poison;
 	struct wire_value field[4];
 	uint64_t number;
 
 	if (!machine_entry_is_object(text)) {
-		if (!n->decided)
-			n->decided = index;
+		if (!poison->last_decision)
+			poison->last_decision = index;
 		return;
 	}
 	wire_body(WIRE_NAMES("type", "upto", "index", "node"), text, field);
 	if (wire_is(&field[TYPE], "apply")) {
-		n->last_command = index;
-		if (!n->decided)
-			n->undecided = index;
+		poison->last_command = index;
+		if (!poison->last_decision)
+			poison->legacy = index;
 	} else if (wire_is(&field[TYPE], "answered") && wire_u64(&field[UPTO], &number)) {
-		n->decided = index;
-		if (number > n->answered)
-			n->answered = number;
+		poison->last_decision = index;
+		poison->final = later(poison->final, number);
 	} else if (wire_is(&field[TYPE], "passed_over") && wire_u64(&field[INDEX], &number)) {
-		n->decided = index;
-		pass_over(n, number);
+		poison->last_decision = index;
+		skip(a, number);
 	} else if (wire_is(&field[TYPE], "stuck") && wire_u64(&field[INDEX], &number)) {
-		if (wire_is(&field[NODE], n->id))
-			n->failure.own = number;
+		if (wire_is(&field[NODE], a->env->id))
+			poison->failure.stuck_here = number;
 		else
-			n->failure.other = number;
+			poison->failure.stuck_elsewhere = number;
 	}
 }
 
-bool passed_apply(struct node *n, uint64_t index)
+static void report_final_replies(struct apply *a)
 {
-	struct wire_text command = node_entry(n, index);
+	struct queue *held = &a->poison.held_replies;
+	struct waiting *w;
 
-	checksum_add(n, index, command);
-	if (is_passed(n, index))
-		return n->machine->pass_over(n->m, index, command, &n->answer);
-	return n->machine->apply(n->m, index, command, &n->answer);
+	while ((w = queue_front(held)) && w->key <= a->poison.final) {
+		a->hooks->reply_ready(a->env->node, w->key, waiting_body(w));
+		queue_pop(held);
+	}
 }
 
-void passed_look(struct node *n)
+void poison_scan(struct apply *a)
 {
-	if (!n->options->machine) {
-		n->looked = n->commit;
+	struct poison *poison = &a->poison;
+	bool cannot_reply;
+
+	if (!runs_program(a)) {
+		poison->scanned = a->view->commit;
 		return;
 	}
-	for (int budget = LOOKS_A_TURN; budget && n->looked < n->commit; budget--) {
-		uint64_t index = n->looked + 1;
+	for (int budget = SCANS_PER_TURN; budget && poison->scanned < a->view->commit; budget--) {
+		uint64_t index = poison->scanned + 1;
 
-		look_at(n, index, node_entry(n, index));
-		n->looked = index;
+		scan_entry(a, index, storage_entry(a->storage, index));
+		poison->scanned = index;
 	}
-	/* A program that has failed, or hangs in lockstep, gets one more try if others have the answer. */
-	if (n->failure.retry || ((n->options->lockstep || n->failure.failed) && n->stuck && n->stuck <= n->answered))
-		roll_back(n);
-	tell(n);
-	if (n->commit)
-		node_snapshot_turn(n);  /* before the program gets more commands, which would be undecided */
+	/* A program that has crashed, or hangs in lockstep, gets one more try if others have the answer. */
+	cannot_reply = a->env->options->lockstep || poison->failure.crashed;
+	if (poison->failure.restart || (cannot_reply && poison->stuck && poison->stuck <= poison->final))
+		roll_back(a);
+	report_final_replies(a);
 }
 
-void passed_loaded(struct node *n, uint64_t index)
+void poison_reset(struct apply *a, uint64_t index)
 {
-	queue_release(&n->untold);
-	n->passed_count = 0;
-	n->stuck = 0;
-	n->looked = n->last_command = n->answered = index;      /* later entries are scanned again */
-	n->decided = n->machine == &external_machine && external_machine_has_version_3(n->m) ? index : 0;
-	n->undecided = 0;
-	n->failure = (struct machine_failure){ 0 };
+	struct poison *poison = &a->poison;
+
+	queue_release(&poison->held_replies);
+	poison->skipped_count = 0;
+	poison->stuck = 0;
+	poison->scanned = poison->last_command = poison->final = index; /* later entries are scanned again */
+	poison->last_decision = has_version_3(a) ? index : 0;
+	poison->legacy = 0;
+	poison->failure = (struct poison_failure){ 0 };
 }
 
-/* --- Answers --- */
-
-void passed_applied(struct node *n, uint64_t index, struct wire_text inside)
+void poison_release(struct apply *a)
 {
-	n->hangs = 0;
-	if (!n->options->machine || index <= n->answered)
-		request_applied(n, index, inside);
-	else if (n->pending.count)
-		queue_push(&n->untold, index, &(struct origin){ .src = TEXT("") }, inside);
+	queue_release(&a->poison.held_replies);
+	free(a->poison.skipped);
+}
+
+/* --- The program's replies and failures --- */
+
+void poison_report_reply(struct apply *a, uint64_t index, struct wire_text fields)
+{
+	a->poison.timeouts = 0;
+	if (!runs_program(a) || index <= a->poison.final)
+		a->hooks->reply_ready(a->env->node, index, fields);
+	else if (a->hooks->any_write_waits(a->env->node))
+		queue_push(&a->poison.held_replies, index, &(struct origin){ .src = TEXT("") }, fields);
 }
 
 /* True if a client may have a reply to this command although the log does not record that. */
-static bool may_have_reply(struct node *n, uint64_t index)
+static bool may_have_reply(const struct apply *a, uint64_t index)
 {
-	return index <= n->undecided && !request_waits(n, index);
+	return index <= a->poison.legacy && !a->hooks->write_waits(a->env->node, index);
 }
 
-bool node_hangs(struct node *n, uint64_t index)
+bool apply_machine_hangs(struct apply *a, uint64_t index)
 {
-	if (index <= n->answered)
+	if (index <= a->poison.final)
 		return false;
-	if (n->loop && may_have_reply(n, index) && ++n->hangs < OLD_PATIENCE)
+	if (a->env->real_time && may_have_reply(a, index) && ++a->poison.timeouts < LEGACY_TIMEOUTS)
 		return true;
-	n->stuck = index;
-	if (n->loop)
-		loop_again(n);
+	a->poison.stuck = index;
+	/* In lockstep the machine is not polled again, so the command counts as not submitted. */
+	if (a->env->real_time)
+		env_wake(a->env);
 	else
-		n->given = index - 1;
+		a->submitted = index - 1;
 	return true;
 }
 
-enum machine_verdict node_failed(struct node *n, uint64_t index)
+enum machine_verdict apply_machine_failed(struct apply *a, uint64_t index)
 {
-	struct machine_failure *f = &n->failure;
+	struct poison_failure *failure = &a->poison.failure;
 
-	if (index <= n->answered) {
+	if (index <= a->poison.final) {
 		warn("the machine failed at or after command %" PRIu64 ", which can no longer be skipped", index);
 		return MACHINE_FATAL;
 	}
-	n->stuck = index;
-	n->given = n->applied;
-	f->failed = true;
-	f->retry = may_have_reply(n, index) && f->retried != index;
-	if (f->retry)
-		f->retried = index;
-	n->again = true;
-	if (n->loop)
-		loop_again(n);
-	return f->retry ? MACHINE_RETRIES : MACHINE_WAITS;
+	a->poison.stuck = index;
+	a->submitted = a->applied;
+	failure->crashed = true;
+	failure->restart = may_have_reply(a, index) && failure->retried != index;
+	if (failure->restart)
+		failure->retried = index;
+	env_repeat_turn(a->env);
+	env_wake(a->env);
+	return failure->restart ? MACHINE_RETRIES : MACHINE_WAITS;
+}
+
+bool apply_is_stuck(const struct apply *a)
+{
+	return a->poison.stuck != 0;
 }
 
 /* --- Deciding --- */
 
 /* Closes the object and proposes it.  Returns its index, or 0 if it was refused and must be proposed again. */
-static uint64_t propose(struct node *n, struct buf *text)
+static uint64_t propose(struct apply *a, struct buf *text)
 {
 	uint64_t index;
 
 	buf_putc(text, '}');
-	index = driver_propose(n, &(struct wire_text){ text->at, text->len }, 1);
+	index = consensus_propose(a->consensus, &(struct wire_text){ text->at, text->len }, 1);
 	buf_release(text);
 	return index;
 }
 
 /* Proposes `answered`, with checks for the newly answered commands: those from after + 1 to `upto`. */
-static uint64_t say_answered(struct node *n, uint64_t after, uint64_t upto)
+static uint64_t propose_answered(struct apply *a, uint64_t after, uint64_t upto)
 {
 	struct buf text = { 0 };
 
+	assert(after <= upto);
 	buf_printf(&text, "{\"type\":\"answered\",\"upto\":%" PRIu64, upto);
-	n->machine->put_checks(n->m, after, upto, &text);
-	return propose(n, &text);
+	a->machine->put_checks(a->machine_state, after, upto, &text);
+	return propose(a, &text);
 }
 
 /* The leader decides nothing more until this entry is committed. */
-static void say_verdict(struct node *n, bool is_final)
+static void propose_verdict(struct apply *a, bool skips)
 {
 	struct buf text = { 0 };
 	uint64_t index;
 
-	buf_printf(&text, "{\"type\":\"%s\",\"index\":%" PRIu64, is_final ? "passed_over" : "stuck", n->stuck);
-	if (!is_final) {
+	buf_printf(&text, "{\"type\":\"%s\",\"index\":%" PRIu64, skips ? "passed_over" : "stuck", a->poison.stuck);
+	if (!skips) {
 		buf_puts(&text, ",\"node\":");
-		wire_put_string(&text, n->id, n->id_len);
+		wire_put_string(&text, a->env->id, a->env->id_len);
 	}
-	index = propose(n, &text);
+	index = propose(a, &text);
 	if (index)
-		n->decides_after = index;
+		a->poison.barrier = index;
 }
 
-static bool has_other_voters(struct node *n)
+static bool has_other_voters(const struct apply *a)
 {
 	struct members all;
 
-	n->protocol->members(n->p, &all);
+	consensus_members(a->consensus, &all);
 	for (uint32_t i = 0; i < all.count; i++)
-		if (all.member[i].voter && strcmp(all.member[i].name, n->id) != 0)
+		if (all.member[i].voter && !env_is_self(a->env, all.member[i].name))
 			return true;
 	return false;
 }
 
 /* Skips the command, unless a client may have its reply and another node's program may still answer it. */
-static void decide_stuck(struct node *n)
+static void decide_stuck(struct apply *a)
 {
-	struct machine_failure *f = &n->failure;
-	bool is_final = !may_have_reply(n, n->stuck) || f->other == n->stuck || !has_other_voters(n);
+	struct poison_failure *failure = &a->poison.failure;
+	uint64_t stuck = a->poison.stuck, now_ns = a->env->now_ns;
+	bool skips = !may_have_reply(a, stuck) || failure->stuck_elsewhere == stuck || !has_other_voters(a);
 
-	if (is_final || f->own != n->stuck) {
-		say_verdict(n, is_final);
-	} else if (n->now_ns >= f->next_ns && f->attempts == HAND_OVER_ATTEMPTS) {
-		say_verdict(n, true);
-	} else if (n->now_ns >= f->next_ns) {
-		f->attempts++;
-		f->next_ns = n->now_ns + 2 * n->options->election_max_ns;
-		driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" });
+	if (skips || failure->stuck_here != stuck) {
+		propose_verdict(a, skips);
+	} else if (now_ns >= failure->transfer_ns && failure->transfers == TRANSFER_ATTEMPTS) {
+		propose_verdict(a, true);
+	} else if (now_ns >= failure->transfer_ns) {
+		failure->transfers++;
+		failure->transfer_ns = now_ns + 2 * a->env->options->election_max_ns;
+		consensus_transfer(a->consensus, "");
 	}
 }
 
-void passed_turn(struct node *n)
+/* Rule 4.  Returns false if the protocol refuses the entry. */
+static bool start_deciding(struct apply *a)
 {
-	uint64_t done = n->applied < n->last_command ? n->applied : n->last_command, index;
+	struct poison *poison = &a->poison;
+	uint64_t index = propose_answered(a, poison->final, poison->final);
 
-	if (!n->options->machine || n->failure.retry)
+	if (!index)
+		return false;
+	poison->deciding_epoch = a->view->epoch;
+	poison->barrier = index;
+	poison->proposed_final = poison->final;
+	poison->failure.transfers = 0;
+	return true;
+}
+
+void poison_decide(struct apply *a)
+{
+	struct poison *poison = &a->poison;
+	uint64_t replied = earlier(a->applied, poison->last_command);
+
+	if (!runs_program(a) || poison->failure.restart)
 		return;
 	/* A late answer would be late at each replay too, so it counts only if a client may have it. */
-	if (n->stuck && !n->failure.failed && n->applied >= n->stuck &&
-	    (n->stuck <= n->answered || n->stuck <= n->undecided || !external_machine_has_version_3(n->m)))
-		n->stuck = 0;
-	if ((!n->stuck && done <= n->answered) || !driver_leads(n))
+	if (poison->stuck && !poison->failure.crashed && a->applied >= poison->stuck &&
+	    (poison->stuck <= poison->final || poison->stuck <= poison->legacy || !has_version_3(a)))
+		poison->stuck = 0;
+	if ((!poison->stuck && replied <= poison->final) || !view_can_propose(a->view))
 		return;
-	if (n->reign != n->epoch) {
-		index = say_answered(n, n->answered, n->answered);
-		if (!index)
-			return;
-		n->reign = n->epoch;
-		n->decides_after = index;
-		n->said = n->answered;
-		n->failure.attempts = 0;
-	}
-	if (n->looked < n->decides_after)
+	if (poison->deciding_epoch != a->view->epoch && !start_deciding(a))
 		return;
-	if (n->stuck)
-		decide_stuck(n);
-	else if (done > n->said && say_answered(n, n->said, done))
-		n->said = done;
+	if (poison->scanned < poison->barrier)
+		return;
+	if (poison->stuck)
+		decide_stuck(a);
+	else if (replied > poison->proposed_final && propose_answered(a, poison->proposed_final, replied))
+		poison->proposed_final = replied;
 }
 
-/* --- Snapshots --- */
+/* --- Limits on submitting and on snapshots --- */
 
-bool passed_settled(const struct node *n)
+/* In lockstep, a hung program has received more than `submitted` shows, and may still execute it. */
+bool poison_state_is_final(const struct apply *a)
 {
-	/* In lockstep, a hung program has received more than n->given shows, and may still execute it. */
-	return !n->options->machine || (!n->stuck && n->answered >= (n->given < n->last_command ? n->given : n->last_command));
+	const struct poison *poison = &a->poison;
+
+	return !runs_program(a) || (!poison->stuck && poison->final >= earlier(a->submitted, poison->last_command));
 }
 
-uint64_t passed_limit(const struct node *n)
+bool poison_expects_decision(const struct apply *a)
 {
-	uint64_t heard = n->decided > n->answered ? n->decided : n->answered;
-	bool waits = n->options->machine && n->looked - heard < SILENT_ENTRIES_MAX && !passed_settled(n) && node_snapshot_due(n);
+	const struct poison *poison = &a->poison;
 
-	if (waits)
-		return n->given;
-	/* A program that reads ahead could crash on a new command before it answers a decided one, which is fatal. */
-	return n->applied < n->answered ? n->answered : n->looked;
+	return !poison_state_is_final(a) &&
+	       poison->scanned - later(poison->last_decision, poison->final) < SILENT_ENTRIES_MAX;
 }
 
-void passed_release(struct node *n)
+/* A program that reads ahead could crash on a new command before it answers a final one, which is fatal. */
+uint64_t poison_submit_limit(const struct apply *a)
 {
-	queue_release(&n->untold);
-	free(n->passed);
+	return a->applied < a->poison.final ? a->poison.final : a->poison.scanned;
 }

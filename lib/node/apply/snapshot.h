@@ -1,11 +1,10 @@
-/* snapshot: taking, receiving and sending snapshots. */
-#ifndef NODE_SNAPSHOT_H
-#define NODE_SNAPSHOT_H
+/* snapshot: the private state and functions for taking, loading, sending and receiving snapshots. */
+#ifndef NODE_APPLY_SNAPSHOT_H
+#define NODE_APPLY_SNAPSHOT_H
 
-#include "lib/node/protocol.h"
+#include "lib/node/apply/apply.h"
 
-enum { SNAPSHOT_CHECKSUM_BYTES = 9 };   /* of a record, with the space after it */
-
+/* A follower is receiving a snapshot, so that snapshot and the log after it are kept. */
 struct snapshot_hold {
 	uint64_t since_ns, until_ns;
 	uint64_t log_bytes;             /* when the hold started */
@@ -19,64 +18,80 @@ struct snapshot_copy {
 	int fd;
 };
 
-/* --- snapshot.c --- */
-void node_snapshot_turn(struct node *);
-/* True while another thread works on a snapshot. */
-bool node_snapshot_working(const struct node *);
-void node_snapshot_want(struct node *);
-bool node_snapshot_due(const struct node *);
-/* Resets the state machine to the newest snapshot, or to empty without one, and replays the log from there. */
-void node_snapshot_again(struct node *);
-/* Call after the state machine has loaded a snapshot that is newer than all of the node's data. */
-void node_snapshot_adopt(struct node *, uint64_t index, uint64_t bytes);
-/* The estimated and the written bytes of the snapshot that is being written to the disk.  False and 0: none is. */
-bool node_snapshot_progress(const struct node *, uint64_t *estimate, uint64_t *written);
-/*
- * Returns the descriptor of a snapshot in memory that includes *index, and sets *index to that snapshot's.  The caller
- * closes it.  -1: it is being taken, so call again in each turn.
- */
-int node_snapshot_copy(struct node *, uint64_t *index);
-/* Call before the state machine is reset. */
-void node_snapshot_abandon(struct node *);
-void snapshot_warn_no_room(const struct node *, uint64_t index);
-void node_snapshot_release(struct node *);
+/* A snapshot that is being read into the state machine. */
+struct snapshot_load {
+	uint64_t index, bytes;
+	struct buf header;              /* its first record */
+};
 
-/* Appends the JSON as a line of a snapshot, with its checksum. */
-void snapshot_put_line(struct buf *, const char *json, size_t len);
-/* The same for each line of the text. Returns their number. */
-uint64_t snapshot_put_lines(struct buf *, const struct buf *text);
-/* Returns NULL, or the reason why this line cannot belong to the snapshot of that index. */
-const char *snapshot_misnamed(struct wire_text line, uint64_t index);
-/*
- * Ends a message with at most `most` of these bytes, in whole characters: `,"data":"..","done":true`.
- * Returns how many it took, or -1 without any output if they are not UTF-8.
- */
-ssize_t node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
+struct snapshots {
+	uint64_t index, bytes;          /* of the newest snapshot */
+	bool unsupported;               /* the machine gives none */
+	struct snapshot_load startup;   /* index 0: the snapshot that the node starts from is loaded */
 
-/* --- snapshot_compact.c --- */
-void snapshot_replace_newest(struct node *, uint64_t index, uint64_t bytes);
-void snapshot_compact(struct node *);
-/* Drops all that precedes the newest snapshot, unless that is small. */
-void snapshot_compact_if_large(struct node *);
-/* Drops the log before the newest snapshot.  True: a follower still needs a part of it, so call again soon. */
-bool node_snapshot_trim(struct node *);
-/* Requests a snapshot in order to free space.  False: none can be taken now. */
-bool node_snapshot_hurry(struct node *);
+	/* snapshot_take.c */
+	struct taking *taking;
+	uint64_t log_bytes;             /* storage_total_bytes when the newest snapshot began */
+	uint64_t overlap_bytes;         /* bytes that were appended to the log while it was written */
+	uint64_t requested;             /* a request waits for a snapshot that includes this index */
+	uint64_t hurried_index;         /* of apply_hurry_snapshot, until that snapshot begins; else 0 */
+	uint64_t hurried_ns;
+	struct snapshot_copy copy;
 
-/* --- snapshot_receive.c --- */
-void snapshot_receive_turn(struct node *);
-/* True while another thread works on a received snapshot. */
-bool snapshot_installing(const struct node *);
+	/* snapshot_compact.c */
+	uint64_t previous;              /* the log up to this index, and the snapshots before it, may be dropped */
+	uint64_t dropped;               /* the snapshots before this index are deleted */
+	bool compaction_due;            /* the protocol has not been told of the newest snapshot yet */
+
+	/* snapshot_receive.c */
+	struct receiving *receiving;
+	struct buf chunk_in;            /* the chunk that was decoded last */
+
+	/* snapshot_send.c */
+	struct buf chunk_out;
+	struct snapshot_hold hold;
+	uint64_t checking, damaged;     /* indexes of snapshots, or 0 */
+	uint64_t unsent;                /* a new file.  An earlier one of its index may have had another order of lines */
+};
 
 /* --- snapshot_send.c --- */
-void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);
 /* True while a follower needs the current snapshot and log, which must then be kept. */
-bool snapshot_held(const struct node *);
+bool snapshot_is_held(const struct apply *);
 /* Starts to verify the snapshot file.  Stop the check before loading another snapshot. */
-void snapshot_check(struct node *, uint64_t index);
-void snapshot_check_turn(struct node *);
-void snapshot_check_stop(struct node *);
-/* Poll after node_snapshot_want: true once the newest snapshot includes the index and is intact. */
-bool node_snapshot_ready(const struct node *, uint64_t index);
+void snapshot_check(struct apply *, uint64_t index);
+void snapshot_check_turn(struct apply *);
+void snapshot_check_stop(struct apply *);
+
+/* --- snapshot_compact.c --- */
+void snapshot_replace_newest(struct apply *, uint64_t index, uint64_t bytes);
+/* Compacts the log if that is due and no follower needs it. */
+void snapshot_compact_turn(struct apply *);
+void snapshot_compact(struct apply *);
+/* Drops all that precedes the newest snapshot, unless that is small. */
+void snapshot_compact_if_large(struct apply *);
+
+/* --- snapshot_take.c --- */
+bool snapshot_is_due(const struct apply *);
+/* A new snapshot starts only if the machine's state is final: see poison_command.c. */
+void snapshot_take_turn(struct apply *, bool state_is_final);
+/* Call before the state machine is reset. */
+void snapshot_take_abandon(struct apply *);
+void snapshot_take_status(const struct apply *, struct snapshot_status *);
+void snapshot_take_release(struct apply *);
+void snapshot_warn_no_room(const struct apply *, uint64_t index);
+
+/* --- snapshot_load.c --- */
+void snapshot_find_newest(struct apply *);
+/* Continues to read a snapshot into the machine, as apply_load_snapshot does.  Exits if the snapshot is damaged. */
+bool snapshot_load_some(struct apply *, struct snapshot_load *, uint64_t *budget);
+/* Replaces the machine's state with a whole snapshot. */
+void snapshot_load_whole(struct apply *, struct snapshot_load *);
+/* Resets the machine to the newest snapshot, or to empty without one.  The log is then applied again from there. */
+void snapshot_roll_back(struct apply *);
+
+/* --- snapshot_receive.c --- */
+void snapshot_receive_turn(struct apply *);
+/* True while another thread works on a received snapshot. */
+bool snapshot_is_installing(const struct apply *);
 
 #endif

@@ -2,113 +2,83 @@
  * snapshot_compact: drops the log and the snapshots that a newer snapshot has replaced.
  *
  * When a snapshot is complete, the log up to the previous one is dropped: a follower that lags a little still finds
- * its entries.  The rest of the old log is dropped when the next snapshot begins, or when space.c needs the room.  So
+ * its entries.  The rest of the old log is dropped when the next snapshot begins, or when the disk needs the room.  So
  * a directory holds at most three times the state.  A small state keeps its previous snapshot and that one's log.
  */
-#include "lib/node/inside.h"
+#include "lib/base/clock.h"
+#include "lib/node/apply/state.h"
 
-#include <sys/param.h>
+#include <assert.h>
 
 #define PREVIOUS_KEPT_BYTES KNOB(DISK_PREVIOUS_KEPT_BYTES, 1 << 20)
 
-static void drop_old(struct node *n, uint64_t first)
+/* A large previous snapshot is deleted immediately, but the log after it stays. */
+void snapshot_replace_newest(struct apply *a, uint64_t index, uint64_t bytes)
 {
-	struct store_report report;
-	struct store_pos oldest;
+	struct snapshots *s = &a->snapshots;
 
-	log_drop_before(&n->log, first);
-	oldest = log_oldest(&n->log);
-	if (n->protocol->keep_from)
-		oldest = store_pos_older(oldest, n->protocol->keep_from(n->p));
-	if (!oldest.segment)
-		oldest.segment = UINT32_MAX;
-	node_check(store_drop_before(n->store, oldest, &report), &report);
-	if (n->snapshot_dropped == n->snapshot_previous)
-		return;
-	n->snapshot_dropped = n->snapshot_previous;
-	node_check(store_snapshot_drop_before(n->store, n->snapshot_previous, &report), &report);
+	assert(index > s->index);
+	s->previous = s->index + (s->bytes > PREVIOUS_KEPT_BYTES);
+	s->index = index;
+	s->bytes = bytes;
 }
 
 /*
- * Reports the newest snapshot to the protocol.  Drops the log up to snapshot_previous, and the snapshots before that
- * index.  A protocol continues to send the previous snapshot only while the log after it is complete.
+ * Reports the newest snapshot to the protocol.  Drops the log up to `previous`, and the snapshots before that index.
+ * A protocol continues to send the previous snapshot only while the log after it is complete.
  */
-void snapshot_compact(struct node *n)
+void snapshot_compact(struct apply *a)
 {
-	if (n->damaged && n->damaged < n->snapshot_index) {
-		if (n->snapshot_previous <= n->damaged)
-			n->snapshot_previous = n->damaged + 1;
-		n->damaged = 0;
+	struct snapshots *s = &a->snapshots;
+	struct store_report report;
+
+	if (s->damaged && s->damaged < s->index) {
+		s->previous = later(s->previous, s->damaged + 1);
+		s->damaged = 0;
 	}
-	n->uncompacted = false;
-	if (n->checking < n->snapshot_previous)
-		snapshot_check_stop(n);
-	driver_event(n, &(struct event){ .kind = EVENT_COMPACTED, .snapshot = {
-		.index = n->snapshot_index, .bytes = n->snapshot_bytes,
-		.first = n->snapshot_previous + 1 > n->log.first ? n->snapshot_previous + 1 : n->log.first } });
-	drop_old(n, n->snapshot_previous + 1);
+	assert(s->previous <= s->index);
+	s->compaction_due = false;
+	if (s->checking < s->previous)
+		snapshot_check_stop(a);
+	consensus_step(a->consensus, &(struct event){ .kind = EVENT_COMPACTED, .snapshot = {
+		.index = s->index, .bytes = s->bytes, .first = later(s->previous + 1, storage_first_index(a->storage)) } });
+	storage_compact(a->storage, s->previous + 1, consensus_oldest_record(a->consensus));
+	if (s->dropped == s->previous)
+		return;
+	s->dropped = s->previous;
+	node_check(store_snapshot_drop_before(storage_store(a->storage), s->previous, &report), &report);
 }
 
-static void compact_upto(struct node *n, uint64_t index)
+void snapshot_compact_turn(struct apply *a)
 {
-	n->snapshot_previous = MAX(n->snapshot_previous, MIN(index, n->snapshot_index));
-	if (n->snapshot_index)
-		snapshot_compact(n);
+	const struct snapshots *s = &a->snapshots;
+
+	if ((s->compaction_due && !snapshot_is_held(a)) || (s->damaged && s->damaged < s->index))
+		snapshot_compact(a);
 }
 
-void snapshot_compact_if_large(struct node *n)
+static void compact_upto(struct apply *a, uint64_t index)
 {
-	if (n->snapshot_bytes > PREVIOUS_KEPT_BYTES)
-		compact_upto(n, n->snapshot_index);
+	struct snapshots *s = &a->snapshots;
+
+	s->previous = later(s->previous, earlier(index, s->index));
+	if (s->index)
+		snapshot_compact(a);
 }
 
-/* The index up to which every follower has the log, apart from those that are silent, full or in need of a snapshot. */
-static uint64_t replicated(struct node *n)
+void snapshot_compact_if_large(struct apply *a)
 {
-	uint64_t least = UINT64_MAX;
-	struct standing is;
-
-	driver_standing(n, &is);
-	for (uint32_t i = 0; i < is.members.count; i++) {
-		const char *name = is.members.member[i].name;
-
-		if (is.match[i] && strcmp(name, n->id) != 0 && is.complete[i] + 1 >= n->log.first &&
-		    n->now_ns < is.heard_ns[i] + n->options->election_max_ns && !space_peer_is_stalled(n, name))
-			least = MIN(least, is.complete[i]);
-	}
-	return least;
+	if (a->snapshots.bytes > PREVIOUS_KEPT_BYTES)
+		compact_upto(a, a->snapshots.index);
 }
 
-bool node_snapshot_trim(struct node *n)
+bool apply_trim_log(struct apply *a, uint64_t upto)
 {
-	if (n->receiving)
+	struct snapshots *s = &a->snapshots;
+
+	if (s->receiving)
 		return false;
-	n->hold.until_ns = 0;
-	compact_upto(n, n->snapshot_previous < n->snapshot_index ? replicated(n) : 0);
-	return n->snapshot_previous < n->snapshot_index;
-}
-
-/* A large previous snapshot goes at once, but the log after it stays. */
-void snapshot_replace_newest(struct node *n, uint64_t index, uint64_t bytes)
-{
-	n->snapshot_previous = n->snapshot_index + (n->snapshot_bytes > PREVIOUS_KEPT_BYTES);
-	n->snapshot_index = index;
-	n->snapshot_bytes = bytes;
-}
-
-/* Only whole segments can be dropped.  So the current one ends, and the snapshot waits briefly for its last entry. */
-bool node_snapshot_hurry(struct node *n)
-{
-	struct buf header = { 0 };
-	bool possible = !n->no_snapshots && n->applied > n->snapshot_index && !n->stuck &&
-			n->protocol->snapshot_header(n->p, n->given, &header);
-
-	buf_release(&header);
-	if (possible && !n->hurried_index) {
-		store_end_segment(n->store);
-		n->rotated = true;
-		n->hurried_index = n->log.last;
-		n->hurried_ns = n->now_ns;
-	}
-	return possible;
+	s->hold.until_ns = 0;
+	compact_upto(a, upto);
+	return s->previous < s->index;
 }

@@ -1,97 +1,162 @@
 /*
- * snapshot_receive: stores and loads a snapshot that another node sends.
+ * snapshot_receive: stores and installs a snapshot that another node sends, or that an earlier process has left.
  *
  * Chunks go to a file.  When the last has arrived and the log up to then is durable, with any truncation that the
  * snapshot requires, another thread checks and names the file.  Then the state machine loads it.
  */
 #include "lib/base/err.h"
 #include "lib/base/json/scan.h"
-#include "lib/node/inside.h"
+#include "lib/node/apply/state.h"
+#include "lib/node/kit/snapshot_text.h"
 
 #include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 16 };
 
 struct receiving {
-	struct node *node;
-	uint64_t index, bytes;
+	struct apply *apply;
+	struct store *store;
+	struct snapshot_load load;
 	uint64_t records;               /* of the log, when the last chunk came */
-	bool working;
+	bool in_worker;
 	struct store_report report;
 	int rc;
 };
 
-/* The header alone. */
-static int load_header(void *ctx, const char *json, size_t len, const char **why)
+static struct wire_text header_of(const struct snapshot_load *load)
+{
+	return (struct wire_text){ load->header.at, load->header.len };
+}
+
+/* The machine has loaded a snapshot that is newer than all that it has applied. */
+static void adopt(struct apply *a, const struct snapshot_load *load)
+{
+	struct snapshots *s = &a->snapshots;
+
+	snapshot_replace_newest(a, load->index, load->bytes);
+	consensus_snapshot_loaded(a->consensus, load->index);
+	s->hurried_index = 0;
+	s->log_bytes = storage_total_bytes(a->storage);
+	s->overlap_bytes = 0;
+	s->compaction_due = false;
+	poison_reset(a, load->index);
+}
+
+bool apply_load_snapshot(struct apply *a, uint64_t *budget)
+{
+	struct snapshot_load *load = &a->snapshots.startup;
+
+	if (!load->index)
+		return true;
+	if (!snapshot_load_some(a, load, budget))
+		return false;
+	adopt(a, load);
+	consensus_load_snapshot(a->consensus, header_of(load), load->bytes);
+	storage_load_snapshot(a->storage, load->index);
+	buf_release(&load->header);
+	load->index = 0;
+	return true;
+}
+
+/* --- Installing --- */
+
+static void report_installed(struct apply *a, const struct snapshot_load *load)
+{
+	consensus_step(a->consensus, &(struct event){ .kind = EVENT_INSTALLED, .snapshot = {
+		.index = load->index, .bytes = load->bytes, .header = header_of(load) } });
+}
+
+static void install(struct apply *a, struct snapshot_load *load)
+{
+	snapshot_take_abandon(a);
+	snapshot_load_whole(a, load);
+	adopt(a, load);
+	a->env->counters->snapshots_installed++;
+	report_installed(a, load);
+	snapshot_compact_if_large(a);
+	a->hooks->snapshot_installed(a->env->node, load->index);
+}
+
+static int copy_first_line(void *ctx, const char *json, size_t len, const char **why)
 {
 	(void)why;
 	buf_add(ctx, json, len);
 	return 1;
 }
 
+/* The entries have overtaken the snapshot.  The protocol still needs its header. */
+static void install_outdated(struct apply *a, struct receiving *r)
+{
+	if (store_snapshot_load(r->store, r->load.index, copy_first_line, &r->load.header, &r->report) < 0)
+		node_die(STORE_ECORRUPT, "%s", r->report.text);
+	store_snapshot_leave(r->store);
+	report_installed(a, &r->load);
+}
+
 static void install_work(void *arg)
 {
 	struct receiving *r = arg;
 
-	r->rc = store_snapshot_install(r->node->store, r->index, &r->bytes, &r->report);
-}
-
-static void installed(struct node *n, const struct receiving *r, const struct buf *header)
-{
-	driver_event(n, &(struct event){ .kind = EVENT_INSTALLED, .snapshot = {
-		.index = r->index, .bytes = r->bytes, .header = { header->at, header->len } } });
+	r->rc = store_snapshot_install(r->store, r->load.index, &r->load.bytes, &r->report);
 }
 
 static void install_done(void *arg)
 {
 	struct receiving *r = arg;
-	struct node *n = r->node;
-	struct buf header = { 0 };
+	struct apply *a = r->apply;
 
-	n->receiving = NULL;
-	n->unsent = r->index;
-	snapshot_check_stop(n);
+	a->snapshots.receiving = NULL;
+	a->snapshots.unsent = r->load.index;
+	snapshot_check_stop(a);
 	if (r->rc == STORE_ESYSTEM && !r->report.no_room)
 		node_die(r->rc, "%s", r->report.text);
-	space_snapshot_ended(n, 0, r->bytes, r->rc != STORE_ESYSTEM);
-	if (r->rc == STORE_ESYSTEM) {
-		snapshot_warn_no_room(n, r->index);
-		driver_event(n, &(struct event){ .kind = EVENT_INSTALL_FAILED });
-	} else if (r->rc) {
+	a->hooks->snapshot_ended(a->env->node, 0, r->load.bytes, r->rc != STORE_ESYSTEM);
+	if (r->rc == STORE_ESYSTEM)
+		snapshot_warn_no_room(a, r->load.index);
+	else if (r->rc)
 		warn("a snapshot came damaged: %s", r->report.text);
-		driver_event(n, &(struct event){ .kind = EVENT_INSTALL_FAILED });
-	} else if (r->index <= n->given) {
-		/* Entries were faster: it is of no use, but whole. */
-		if (store_snapshot_load(n->store, r->index, load_header, &header, &r->report) < 0)
-			node_die(STORE_ECORRUPT, "%s", r->report.text);
-		store_snapshot_leave(n->store);
-		installed(n, r, &header);
-	} else {
-		node_snapshot_abandon(n);
-		node_check(load_snapshot(n, r->index, &header, &r->report), &r->report);
-		node_snapshot_adopt(n, r->index, r->bytes);
-		n->count.snapshots_installed++;
-		installed(n, r, &header);
-		snapshot_compact_if_large(n);
-		request_skipped(n, r->index);
-		watch_gap(n);
-		n->changed = true;
-	}
-	buf_release(&header);
+	if (r->rc)
+		consensus_step(a->consensus, &(struct event){ .kind = EVENT_INSTALL_FAILED });
+	else if (r->load.index <= a->submitted)
+		install_outdated(a, r);
+	else
+		install(a, &r->load);
+	buf_release(&r->load.header);
 	free(r);
 }
 
-uint32_t node_take_chunk(struct node *n, const struct wire_value *data)
+void snapshot_receive_turn(struct apply *a)
 {
-	buf_clear(&n->received, KEEP_BYTES);
-	if (data->kind == WIRE_STRING)
-		n->received.len = wire_decode(data, buf_room(&n->received, data->json.len));
-	return (uint32_t)n->received.len;
+	struct receiving *r = a->snapshots.receiving;
+
+	if (!r) {
+		store_snapshot_discard(storage_store(a->storage), a->applied);
+	} else if (!r->in_worker && storage_records_durable(a->storage) >= r->records) {
+		r->in_worker = true;
+		env_run_in_worker(a->env, install_work, install_done, r);
+	}
 }
 
-struct wire_text node_chunk_header(const struct node *n)
+bool snapshot_is_installing(const struct apply *a)
 {
-	const struct buf *chunk = &n->received;
+	return a->snapshots.receiving && a->snapshots.receiving->in_worker;
+}
+
+/* --- Chunks --- */
+
+uint32_t apply_decode_chunk(struct apply *a, const struct wire_value *data)
+{
+	struct buf *chunk = &a->snapshots.chunk_in;
+
+	buf_clear(chunk, KEEP_BYTES);
+	if (data->kind == WIRE_STRING)
+		chunk->len = wire_decode(data, buf_room(chunk, data->json.len));
+	return (uint32_t)chunk->len;
+}
+
+struct wire_text apply_chunk_header(const struct apply *a)
+{
+	const struct buf *chunk = &a->snapshots.chunk_in;
 	const char *end = chunk->len ? memchr(chunk->at, '\n', chunk->len) : NULL;
 	struct wire_text header = { 0 };
 	struct json_scan scan;
@@ -103,40 +168,27 @@ struct wire_text node_chunk_header(const struct node *n)
 	return json_scan(&scan, header.p, header.len, NULL, 0, NULL) ? (struct wire_text){ 0 } : header;
 }
 
-bool node_snapshot_receive(struct node *n, uint64_t index, uint64_t offset, bool done)
+bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool done)
 {
+	struct snapshots *s = &a->snapshots;
+	struct store *store = storage_store(a->storage);
 	struct store_report report = { .no_room = true };
 	int rc = STORE_ESYSTEM;
 
-	if (space_snapshot_may_write(n, n->received.len))
-		rc = store_snapshot_receive(n->store, index, offset, n->received.at, n->received.len, &report);
+	if (a->hooks->snapshot_may_write(a->env->node, s->chunk_in.len))
+		rc = store_snapshot_receive(store, index, offset, s->chunk_in.at, s->chunk_in.len, &report);
 	if (rc == STORE_ESYSTEM && !report.no_room)
 		node_die(rc, "%s", report.text);
-	if (rc == STORE_ESYSTEM && !n->receiving) {
-		store_snapshot_discard(n->store, UINT64_MAX);
-		snapshot_warn_no_room(n, index);
-		space_snapshot_ended(n, 0, offset + n->received.len, false);
+	if (rc == STORE_ESYSTEM && !s->receiving) {
+		store_snapshot_discard(store, UINT64_MAX);
+		snapshot_warn_no_room(a, index);
+		a->hooks->snapshot_ended(a->env->node, 0, offset + s->chunk_in.len, false);
 	}
-	if (!rc && done && !n->receiving) {
-		n->receiving = must_calloc(1, sizeof(*n->receiving));
-		*n->receiving = (struct receiving){ .node = n, .index = index, .records = n->records };
+	if (!rc && done && !s->receiving) {
+		s->receiving = must_malloc(sizeof(*s->receiving));
+		*s->receiving = (struct receiving){
+			.apply = a, .store = store, .load.index = index, .records = storage_records(a->storage),
+		};
 	}
 	return !rc;
-}
-
-void snapshot_receive_turn(struct node *n)
-{
-	struct receiving *r = n->receiving;
-
-	if (r && !r->working && n->records_durable >= r->records) {
-		r->working = true;
-		loop_work(n, install_work, install_done, r);
-	}
-	if (!r)
-		store_snapshot_discard(n->store, n->applied);
-}
-
-bool snapshot_installing(const struct node *n)
-{
-	return n->receiving && n->receiving->working;
 }

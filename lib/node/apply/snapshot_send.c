@@ -6,11 +6,13 @@
  *
  * Checking: the file may have been damaged since it was written.  It is read back, a slice per turn, whenever a
  * transfer starts or repeats a chunk, and before an existing snapshot satisfies a request.  The state in memory is
- * intact, so snapshot.c replaces a damaged snapshot.
+ * intact, so snapshot_take.c replaces a damaged snapshot.
  */
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/apply/state.h"
+#include "lib/node/kit/snapshot_text.h"
 
+#define CHUNK_BYTES KNOB(SNAPSHOT_CHUNK_BYTES, 1 << 17)
 /* The log may grow by this much, and by four times the snapshot, for the sake of one follower. */
 #define SNAPSHOT_HOLD_BYTES KNOB(SNAPSHOT_HOLD_BYTES, 256 << 20)
 
@@ -20,100 +22,129 @@ enum {
 	LOAD_NS_PER_BYTE = 100,         /* at worst; a follower is silent while it loads */
 };
 
-/* --- Holding --- */
-
-bool snapshot_held(const struct node *n)
-{
-	const struct snapshot_hold *h = &n->hold;
-
-	return n->now_ns < h->until_ns &&
-	       store_log_bytes(n->store) <= h->log_bytes + SNAPSHOT_HOLD_BYTES + 4 * n->snapshot_bytes;
-}
-
-void snapshot_chunk_sent(struct node *n, uint64_t index, uint64_t offset)
-{
-	struct snapshot_hold *h = &n->hold;
-	bool same = index == h->index;
-
-	if (!offset || (same && offset == h->offset))
-		snapshot_check(n, index);
-	if (same && offset == h->offset)
-		return;
-	if (!snapshot_held(n))
-		*h = (struct snapshot_hold){ .since_ns = n->now_ns, .log_bytes = store_log_bytes(n->store) };
-	h->index = index;
-	h->offset = offset;
-	/* After its last chunk the follower loads the file, then fetches what was appended during the transfer. */
-	h->until_ns = n->now_ns + HOLD_TIMEOUTS * n->options->election_max_ns + LOAD_NS_PER_BYTE * n->snapshot_bytes +
-		      (n->now_ns - h->since_ns);
-}
-
-void node_snapshot_heard(struct node *n, const char *peer)
-{
-	uint64_t until_ns = n->now_ns + HOLD_TIMEOUTS * n->options->election_max_ns;
-
-	if (snapshot_held(n) && until_ns > n->hold.until_ns && driver_member(n, peer) == 1)
-		n->hold.until_ns = until_ns;
-}
-
 /* --- Checking --- */
 
-void snapshot_check(struct node *n, uint64_t index)
+void snapshot_check(struct apply *a, uint64_t index)
 {
-	if (n->checking >= index || n->damaged >= index)
+	struct snapshots *s = &a->snapshots;
+
+	if (s->checking >= index || s->damaged >= index)
 		return;
-	snapshot_check_stop(n);
-	n->checking = index;
-	n->again = true;
+	snapshot_check_stop(a);
+	s->checking = index;
+	env_repeat_turn(a->env);
 }
 
-void snapshot_check_stop(struct node *n)
+void snapshot_check_stop(struct apply *a)
 {
-	if (n->checking)
-		store_snapshot_leave(n->store);
-	n->checking = 0;
-}
-
-const char *snapshot_misnamed(struct wire_text line, uint64_t index)
-{
-	struct wire_walk w = { line.p, line.p + line.len };
-	uint64_t own;
-
-	if (WIRE_TAKE(&w, "{\"backup\":"))
-		return "the header is that of a backup";
-	if (WIRE_TAKE(&w, "{\"last_included_index\":") && wire_take_u64(&w, &own) && own != index)
-		return "the header is that of another snapshot";
-	return NULL;
+	if (a->snapshots.checking)
+		store_snapshot_leave(storage_store(a->storage));
+	a->snapshots.checking = 0;
 }
 
 struct slice { uint64_t index; size_t bytes; };
 
 static int check_line(void *ctx, const char *json, size_t len, const char **why)
 {
-	struct slice *s = ctx;
+	struct slice *slice = ctx;
 
-	s->bytes += len;
-	*why = snapshot_misnamed((struct wire_text){ json, len }, s->index);
-	return *why ? STORE_ECORRUPT : s->bytes >= CHECK_SLICE_BYTES;
+	slice->bytes += len;
+	*why = snapshot_misnamed((struct wire_text){ json, len }, slice->index);
+	return *why ? STORE_ECORRUPT : slice->bytes >= CHECK_SLICE_BYTES;
 }
 
-void snapshot_check_turn(struct node *n)
+void snapshot_check_turn(struct apply *a)
 {
+	struct snapshots *s = &a->snapshots;
+	struct slice slice = { .index = s->checking };
 	struct store_report report;
-	int rc = store_snapshot_load(n->store, n->checking, check_line, &(struct slice){ n->checking, 0 }, &report);
+	int rc;
 
-	n->changed = true;
+	if (!s->checking)
+		return;
+	rc = store_snapshot_load(storage_store(a->storage), s->checking, check_line, &slice, &report);
+	a->hooks->snapshot_progressed(a->env->node);
 	if (rc > 0)
 		return;
 	if (rc) {
-		warn("node '%s' is replacing a damaged snapshot: %s", n->id, report.text);
-		n->damaged = n->checking;
+		warn("node '%s' is replacing a damaged snapshot: %s", a->env->id, report.text);
+		s->damaged = s->checking;
 	}
-	n->checking = 0;
+	s->checking = 0;
 }
 
-bool node_snapshot_ready(const struct node *n, uint64_t index)
+void apply_verify_snapshot(struct apply *a)
 {
-	return n->snapshot_index >= index &&
-	       (!n->snapshot_index || (n->checking != n->snapshot_index && n->damaged != n->snapshot_index));
+	const struct snapshots *s = &a->snapshots;
+
+	if (s->index && !s->taking && !s->receiving &&
+	    store_snapshot_changed(storage_store(a->storage), s->index, s->bytes))
+		snapshot_check(a, s->index);
+}
+
+bool apply_snapshot_is_ready(const struct apply *a, uint64_t index)
+{
+	const struct snapshots *s = &a->snapshots;
+
+	return s->index >= index && (!s->index || (s->checking != s->index && s->damaged != s->index));
+}
+
+/* --- Holding --- */
+
+bool snapshot_is_held(const struct apply *a)
+{
+	const struct snapshot_hold *hold = &a->snapshots.hold;
+
+	return a->env->now_ns < hold->until_ns &&
+	       store_log_bytes(storage_store(a->storage)) <= hold->log_bytes + SNAPSHOT_HOLD_BYTES + 4 * a->snapshots.bytes;
+}
+
+static void hold_for_chunk(struct apply *a, uint64_t index, uint64_t offset)
+{
+	struct snapshot_hold *hold = &a->snapshots.hold;
+	uint64_t now_ns = a->env->now_ns;
+	bool repeated = index == hold->index && offset == hold->offset;
+
+	if (!offset || repeated)
+		snapshot_check(a, index);
+	if (repeated)
+		return;
+	if (!snapshot_is_held(a))
+		*hold = (struct snapshot_hold){ .since_ns = now_ns, .log_bytes = store_log_bytes(storage_store(a->storage)) };
+	hold->index = index;
+	hold->offset = offset;
+	/* After its last chunk the follower loads the file, then fetches what was appended during the transfer. */
+	hold->until_ns = now_ns + HOLD_TIMEOUTS * a->env->options->election_max_ns +
+			 LOAD_NS_PER_BYTE * a->snapshots.bytes + (now_ns - hold->since_ns);
+}
+
+void apply_learner_replied(struct apply *a, const char *peer)
+{
+	struct snapshot_hold *hold = &a->snapshots.hold;
+	uint64_t until_ns = a->env->now_ns + HOLD_TIMEOUTS * a->env->options->election_max_ns;
+
+	if (snapshot_is_held(a) && until_ns > hold->until_ns && consensus_membership(a->consensus, peer) == LEARNER)
+		hold->until_ns = until_ns;
+}
+
+/* --- Chunks --- */
+
+void apply_put_chunk(struct apply *a, struct buf *message, uint64_t index, uint64_t offset)
+{
+	struct snapshots *s = &a->snapshots;
+	struct store_report report;
+	/* One byte more than is sent shows whether this is the last chunk. */
+	char *bytes = buf_room(&s->chunk_out, CHUNK_BYTES + 1);
+	ssize_t len = store_snapshot_chunk(storage_store(a->storage), index, offset, bytes, CHUNK_BYTES + 1, &report);
+
+	hold_for_chunk(a, index, offset);
+	if (index == s->unsent && offset == 0)
+		s->unsent = 0;
+	if (len < 0)
+		snapshot_check(a, index);
+	if (len < 0 || index == s->damaged)
+		buf_puts(message, ",\"data\":\"\",\"done\":false");
+	/* The follower has the start of another file, or is in the middle of a character: it has to start again. */
+	else if (index == s->unsent || snapshot_put_chunk(message, bytes, (size_t)len, CHUNK_BYTES) < 0)
+		buf_puts(message, ",\"data\":\"\",\"done\":true");
 }

@@ -13,98 +13,103 @@
  * is then recent again once it covers the whole loaded log, or has reached that of a leader.
  */
 #include "lib/base/clock.h"
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/inside.h"
+#include "lib/node/consensus/state.h"
 
 #define RECORD_BEGIN "{\"commit\":"
 static const uint64_t BUSY_NS = 10 * UINT64_C(1000000);         /* the least time between two records */
 static const uint64_t IDLE_NS = 500 * UINT64_C(1000000);        /* how long an index waits for another flush */
 
-bool commit_record_load(struct node *n, struct wire_text json)
+bool commit_record_load(struct consensus *c, struct wire_text json)
 {
-	struct commit_record *c = n->protocol->commit_record(n->p);
+	struct commit_record *record = &c->commit_record;
 	struct wire_walk w = { json.p, json.p + json.len };
 
-	if (WIRE_TAKE(&w, RECORD_BEGIN) && wire_take_u64(&w, &c->stored)) {
-		c->stored = earlier(c->stored, n->log.last);
-		c->tracking = true;
+	if (WIRE_TAKE(&w, RECORD_BEGIN) && wire_take_u64(&w, &record->stored)) {
+		record->stored = earlier(record->stored, storage_last_index(c->storage));
+		record->tracking = true;
 		return true;
 	}
 	if (WIRE_TAKE(&w, "{\"incarnation\":"))
-		c->tracking = false;
+		record->tracking = false;
 	return false;
 }
 
-void commit_record_loaded(struct node *n)
+void commit_record_loaded(struct consensus *c)
 {
-	struct commit_record *c = n->protocol->commit_record(n->p);
+	struct commit_record *record = &c->commit_record;
 
-	c->loaded_last = n->log.last;
-	c->commit = c->floor = c->stored > n->commit ? c->stored : n->commit;
-	n->protocol->load_commit(n->p, c->stored);
+	record->loaded_last = storage_last_index(c->storage);
+	record->commit = record->floor = later(record->stored, c->view.commit);
+	c->protocol->load_commit(c->driver, record->stored);
 }
 
-void commit_record_write(struct node *n, bool repeat)
+void commit_record_write(struct consensus *c, bool repeat)
 {
-	struct commit_record *c = n->protocol->commit_record(n->p);
+	struct commit_record *record = &c->commit_record;
 
-	c->due_ns = 0;
-	if (!c->tracking || c->alone || (c->commit <= c->stored && !repeat))
+	record->due_ns = 0;
+	if (!record->tracking || record->alone || (record->commit <= record->stored && !repeat))
 		return;
-	node_record_number(n, RECORD_BEGIN, c->commit, n->protocol->record_end);
-	c->stored = c->commit;
-	c->stored_ns = n->now_ns;
+	storage_append_number(c->storage, RECORD_BEGIN, record->commit, c->protocol->record_end);
+	record->stored = record->commit;
+	record->stored_ns = c->env->now_ns;
 }
 
-void commit_record_step(struct node *n, const struct progress *p)
+void commit_record_step(struct consensus *c, const struct progress *progress)
 {
-	struct commit_record *c = n->protocol->commit_record(n->p);
-	bool flushes_anyway = store_pending(n->store) > 0;
+	struct commit_record *record = &c->commit_record;
+	bool flushes_anyway = storage_pending_bytes(c->storage) > 0;
 
-	c->commit = p->commit;
-	c->alone = p->alone;
-	if (!c->started) {
-		c->started = true;
-		c->tracking &= !p->alone;
-		c->floor = c->tracking ? p->commit : c->loaded_last;
+	record->commit = progress->commit;
+	record->alone = progress->alone;
+	if (!record->started) {
+		record->started = true;
+		record->tracking &= !progress->alone;
+		record->floor = record->tracking ? progress->commit : record->loaded_last;
 	}
-	if (!c->tracking && (p->caught_up || (c->floor && p->commit >= c->floor))) {
-		c->tracking = true;
-		c->floor = p->commit;
-		c->stored = 0;
+	if (!record->tracking && (progress->caught_up || (record->floor && progress->commit >= record->floor))) {
+		record->tracking = true;
+		record->floor = progress->commit;
+		record->stored = 0;
 	}
-	if (!c->tracking || c->alone || p->commit <= c->stored) {
-		c->due_ns = 0;
+	if (!record->tracking || record->alone || progress->commit <= record->stored) {
+		record->due_ns = 0;
 		return;
 	}
-	if (!c->due_ns)
-		c->due_ns = n->now_ns + IDLE_NS;
-	if (n->now_ns >= c->due_ns || (flushes_anyway && n->now_ns - c->stored_ns >= BUSY_NS))
-		commit_record_write(n, false);
+	if (!record->due_ns)
+		record->due_ns = c->env->now_ns + IDLE_NS;
+	if (c->env->now_ns >= record->due_ns || (flushes_anyway && c->env->now_ns - record->stored_ns >= BUSY_NS))
+		commit_record_write(c, false);
 }
 
-uint64_t commit_record_deadline(const struct node *n)
+/* A release without commit records may have overwritten committed entries after a rollback. */
+void consensus_truncated(struct consensus *c, uint64_t from)
 {
-	uint64_t due_ns = n->protocol->commit_record(n->p)->due_ns;
+	c->commit_record.stored = earlier(c->commit_record.stored, from - 1);
+}
+
+uint64_t commit_record_deadline(const struct consensus *c)
+{
+	uint64_t due_ns = c->commit_record.due_ns;
 
 	return due_ns ? due_ns : UINT64_MAX;
 }
 
-const char *commit_record_refusal(const struct node *n)
+const char *consensus_stale_refusal(const struct consensus *c, uint64_t applied)
 {
-	const struct commit_record *c = n->protocol->commit_record(n->p);
+	const struct commit_record *record = &c->commit_record;
 
-	if (c->tracking && n->applied >= c->floor)
+	if (record->tracking && applied >= record->floor)
 		return NULL;
-	if (c->tracking)
+	if (record->tracking)
 		return "this node is still replaying its log: retry in a moment";
-	if (!c->loaded_last)
+	if (!record->loaded_last)
 		return "this node is new and has not caught up with a leader: use another node, or start a majority";
 	return "this node's directory does not record what was committed: use another node, start a majority, or "
 	       "recover the directory with --new-cluster-may-lose-writes";
 }
 
-bool commit_record_only_lags(const struct node *n)
+bool consensus_started_empty(const struct consensus *c)
 {
-	return !n->protocol->commit_record(n->p)->loaded_last;
+	return !c->commit_record.loaded_last;
 }

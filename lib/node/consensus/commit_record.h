@@ -1,8 +1,8 @@
 /* commit_record: the commit index in the log, and whether the applied state may be served as stale. */
-#ifndef NODE_COMMIT_RECORD_H
-#define NODE_COMMIT_RECORD_H
+#ifndef NODE_CONSENSUS_COMMIT_RECORD_H
+#define NODE_CONSENSUS_COMMIT_RECORD_H
 
-#include "lib/node/protocol.h"
+#include "lib/node/consensus/consensus.h"
 
 struct commit_record {
 	uint64_t commit;                /* as of the last step, or as loaded */
@@ -16,19 +16,14 @@ struct commit_record {
 };
 
 /* Loads a record of the log, and returns true if it is a commit record.  Call it for each record of the protocol. */
-bool commit_record_load(struct node *, struct wire_text json);
+bool commit_record_load(struct consensus *, struct wire_text json);
 /* Call at the end of the log.  Passes the stored index to the protocol. */
-void commit_record_loaded(struct node *);
+void commit_record_loaded(struct consensus *);
 /* Call after each step of the core. */
-void commit_record_step(struct node *, const struct progress *);
+void commit_record_step(struct consensus *, const struct progress *);
 /* Appends the current commit index, if it is new or if `repeat` is set. */
-void commit_record_write(struct node *, bool repeat);
+void commit_record_write(struct consensus *, bool repeat);
 /* Returns the time at which a step is due, or UINT64_MAX. */
-uint64_t commit_record_deadline(const struct node *);
-
-/* Returns NULL if the applied state may be served as stale, or else the text of an error. */
-const char *commit_record_refusal(const struct node *);
-/* True for a node that started without entries.  Like any follower that lags, it serves stale reads. */
-bool commit_record_only_lags(const struct node *);
+uint64_t commit_record_deadline(const struct consensus *);
 
 #endif

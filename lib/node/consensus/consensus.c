@@ -1,13 +1,13 @@
-/* driver: the runtime's side of a protocol.  It passes events in, and handles the outputs common to both cores. */
+/* consensus: passes events to the protocol, and updates the view from the results that both cores have in common. */
 #include "lib/base/clock.h"
-#include "lib/core/kit/splitmix.h"
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/inside.h"
-#include "lib/node/consensus/lineage.h"
-#include "lib/node/state_log.h"
+#include "lib/base/err.h"
+#include "lib/node/consensus/state.h"
+
+#include <assert.h>
+#include <stdlib.h>
 
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
-static const char *const for_good[REFUSALS] = {
+static const char *const permanent[REFUSALS] = {
 	[REFUSED_NO_SUCH_MEMBER] = "no such voter",
 	[REFUSED_LAST_VOTER] = "the last voter cannot leave",
 	[REFUSED_TOO_MANY] = "a cluster has at most 64 members",
@@ -15,108 +15,179 @@ static const char *const for_good[REFUSALS] = {
 	[REFUSED_QUORUMS] = "the quorums that were given would not meet",
 };
 
-const struct outcome *driver_event(struct node *n, const struct event *e)
+struct consensus *consensus_new(const struct node_env *env, const struct consensus_hooks *hooks, struct storage *storage,
+				struct outbox *outbox)
 {
-	struct outcome *o = &n->outcome;
+	struct consensus *c = must_calloc(1, sizeof(*c));
 
-	o->unknown = o->elsewhere = false;
-	o->refused = REFUSED_NOT;
-	o->why = NULL;
-	o->number = 0;
-	if (e->kind != EVENT_ROTATED && lineage_stopping(n))
-		o->refused = REFUSED_NOT_LEADER;
-	else
-		n->protocol->event(n->p, e, o);
-	if (e->kind == EVENT_ROTATED) {
-		lineage_record(n);
-		commit_record_write(n, true);
-	}
-	if (o->refused) {
-		o->number = 0;
-		o->why = o->why ? o->why : for_good[o->refused];
-		o->elsewhere = !o->why && o->refused != REFUSED_ALREADY;
-	} else if (e->kind == EVENT_TRANSFER) {
-		n->transferring = n->leads;
-	}
-	return o;
+	c->env = env;
+	c->hooks = hooks;
+	c->storage = storage;
+	c->outbox = outbox;
+	c->protocol = env->options->protocol;
+	c->view.leader = "";
+	return c;
 }
 
-uint64_t driver_propose(struct node *n, const struct wire_text *command, size_t count)
+void consensus_free(struct consensus *c)
 {
-	return driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { command, count } })->number;
+	if (c->driver)
+		c->protocol->close(c->driver);
+	free(c->upgrade.peer);
+	free(c);
 }
 
-void node_progressed(struct node *n, const struct progress *p)
+const struct consensus_view *consensus_view(const struct consensus *c)
 {
-	if (!n->open)
+	return &c->view;
+}
+
+bool consensus_can_forward(const struct consensus *c)
+{
+	return *c->view.leader && !view_is_founding(&c->view) && !env_is_self(c->env, c->view.leader);
+}
+
+/* --- Steps --- */
+
+const struct outcome *consensus_step(struct consensus *c, const struct event *event)
+{
+	struct outcome *outcome = &c->outcome;
+
+	assert(c->started);
+	assert(!c->stepping);
+	outcome->unknown = outcome->elsewhere = false;
+	outcome->refused = REFUSED_NOT;
+	outcome->why = NULL;
+	outcome->number = 0;
+	if (event->kind != EVENT_ROTATED && lineage_stopping(c)) {
+		outcome->refused = REFUSED_NOT_LEADER;
+	} else {
+		c->stepping = true;
+		c->protocol->event(c->driver, event, outcome);
+		c->stepping = false;
+	}
+	if (event->kind == EVENT_ROTATED) {
+		lineage_record(c);
+		commit_record_write(c, true);
+	}
+	if (outcome->refused) {
+		outcome->number = 0;
+		if (!outcome->why)
+			outcome->why = permanent[outcome->refused];
+		outcome->elsewhere = !outcome->why && outcome->refused != REFUSED_ALREADY;
+	} else if (event->kind == EVENT_TRANSFER) {
+		c->view.transferring = c->view.leads;
+	}
+	return outcome;
+}
+
+uint64_t consensus_propose(struct consensus *c, const struct wire_text *commands, size_t count)
+{
+	assert(count > 0);
+	return consensus_step(c, &(struct event){ .kind = EVENT_PROPOSE, .commands = { commands, count } })->number;
+}
+
+void consensus_progressed(struct consensus *c, const struct progress *progress)
+{
+	if (!c->started)
 		return;
-	lineage_step(n, p);
-	commit_record_step(n, p);
+	lineage_step(c, progress);
+	commit_record_step(c, progress);
 }
 
-void node_stepped(struct node *n, const struct stepped *s)
+void consensus_stepped(struct consensus *c, const struct stepped *step)
 {
-	state_log_step(n, s);
-	if (s->commit > n->commit)
-		n->commit = s->commit;
-	/* A read can be confirmed in the step that requests it, while its batch is still READ_ASK. */
-	if (s->reads_confirmed) {
-		n->read_confirmed = s->reads_confirmed;
-		n->read_confirmed_index = s->read_index;
-		n->changed |= n->changes.count > 0;
+	struct consensus_view *view = &c->view;
+
+	assert(!step->leads || env_is_self(c->env, step->leader));
+	c->hooks->stepped(c->env->node, step);
+	view->commit = later(view->commit, step->commit);
+	if (step->reads_confirmed) {
+		view->confirmed_round = step->reads_confirmed;
+		view->read_index = step->read_index;
 	}
-	if (s->reads_lost)
-		n->read_lost = s->reads_lost;
-	if (s->leads && (!n->leads || s->epoch != n->epoch)) {
-		n->led_after = n->log.last;
-		n->led_epoch = s->epoch;
-		n->seen_count = 0;      /* forwards of earlier epochs are ignored from now on */
+	if (step->reads_lost)
+		view->lost_round = step->reads_lost;
+	if (view_wins_epoch(view, step)) {
+		view->inherited = storage_last_index(c->storage);
+		view->led_epoch = step->epoch;
 	}
-	if (n->leads && s->config_changed && s->epoch == n->epoch)
-		admin_committed(n);
-	if (n->leads && (!s->leads || s->epoch != n->epoch))
-		admin_deposed(n, s->epoch == n->epoch + 1 && !*s->leader);
-	n->changed |= s->config_changed || s->transfer_failed || s->leads != n->leads;
-	n->leads = s->leads;
-	n->transferring &= s->leads && !s->transfer_failed;
-	n->leader = s->leader;
-	n->epoch = s->epoch;
-	n->deadline_ns = earlier(s->deadline_ns, commit_record_deadline(n));
+	view->leads = step->leads;
+	view->transferring &= step->leads && !step->transfer_failed;
+	view->leader = step->leader;
+	view->epoch = step->epoch;
+	view->tick_ns = earlier(step->deadline_ns, commit_record_deadline(c));
 }
 
-/* --- Status --- */
+/* --- Members --- */
 
-void driver_standing(struct node *n, struct standing *is)
+void consensus_members(const struct consensus *c, struct members *members)
 {
-	*is = (struct standing){ 0 };
-	n->protocol->standing(n->p, is);
-	json_decref(is->own);
-	json_decref(is->more);
+	c->protocol->members(c->driver, members);
 }
 
-int driver_member(struct node *n, const char *name)
+enum membership consensus_membership(const struct consensus *c, const char *name)
 {
-	const struct member *m;
+	const struct member *member;
 	struct members all;
 
-	n->protocol->members(n->p, &all);
-	m = members_find(&all, name);
-	return m ? 1 + m->voter : 0;
+	consensus_members(c, &all);
+	member = members_find(&all, name);
+	if (!member)
+		return NOT_A_MEMBER;
+	return member->voter ? VOTER : LEARNER;
 }
 
-/* --- Seeds --- */
-
-/* FNV-1a. */
-uint64_t node_seed(const struct node *n)
+void consensus_status(const struct consensus *c, struct standing *standing)
 {
-	uint64_t seed = n->options->seed ^ UINT64_C(0xcbf29ce484222325);
-
-	for (const char *id = n->id; *id; id++)
-		seed = (seed ^ (unsigned char)*id) * UINT64_C(0x100000001b3);
-	return seed;
+	*standing = (struct standing){ 0 };
+	c->protocol->standing(c->driver, standing);
 }
 
-uint64_t node_directory_seed(const struct node *n)
+void consensus_standing(const struct consensus *c, struct standing *standing)
 {
-	return splitmix_mix(node_seed(n) ^ (n->now_ns * SPLITMIX_GAMMA));
+	consensus_status(c, standing);
+	json_decref(standing->own);
+	json_decref(standing->more);
+	standing->own = standing->more = NULL;
+}
+
+bool consensus_is_quorum(const struct consensus *c, uint64_t subset, uint64_t voters)
+{
+	assert(!(subset & ~voters));
+	if (c->protocol->can_elect)
+		return c->protocol->can_elect(c->driver, subset);
+	return 2 * __builtin_popcountll(subset) > __builtin_popcountll(voters);
+}
+
+bool consensus_stays_learner(const struct consensus *c, const char *name)
+{
+	return c->protocol->stays_learner && c->protocol->stays_learner(c->driver, name);
+}
+
+bool consensus_change_is_stored(struct consensus *c, const char *name)
+{
+	return !c->protocol->may_retire || c->protocol->may_retire(c->driver, name);
+}
+
+/* --- Snapshots and backups --- */
+
+bool consensus_put_snapshot_header(const struct consensus *c, uint64_t index, struct buf *header)
+{
+	return c->protocol->snapshot_header(c->driver, index, header);
+}
+
+struct store_pos consensus_oldest_record(const struct consensus *c)
+{
+	return c->protocol->keep_from ? c->protocol->keep_from(c->driver) : (struct store_pos){ 0 };
+}
+
+bool consensus_export_state(struct consensus *c, uint64_t before_ns, struct buf *records)
+{
+	return !c->protocol->beside || c->protocol->beside(c->driver, before_ns, records);
+}
+
+void consensus_snapshot_loaded(struct consensus *c, uint64_t index)
+{
+	c->view.commit = index;
 }

@@ -1,52 +1,36 @@
 /* identity: the random id that keeps the nodes of different clusters apart.  identity.c has the rules. */
-#ifndef NODE_IDENTITY_H
-#define NODE_IDENTITY_H
+#ifndef NODE_CONSENSUS_IDENTITY_H
+#define NODE_CONSENSUS_IDENTITY_H
 
-#include "lib/base/buf.h"
-#include "lib/base/json/wire.h"
+#include "lib/node/consensus/consensus.h"
 
-struct node;
-
-/* These values take the place of an id. */
-enum {
-	IDENTITY_LEGACY,                /* its cluster was started by a release without ids, or includes such a node */
-	IDENTITY_FOUNDING,              /* its cluster is new and has not agreed on an id */
-};
-
+/* The id itself is the view's cluster_id. */
 struct identity {
-	uint64_t id;                    /* the cluster's id, or one of the two values above */
-	uint64_t after;                 /* entries up to this index come from a former cluster */
-	uint64_t epoch;                 /* the last epoch in which this node proposed an id */
-	uint64_t doubt_ends_ns;         /* see DOUBT_NS */
-	uint64_t nonce, live;           /* a number that this node has sent, and the id in its last echo */
-	bool recorded;                  /* the log has a record of `id` and `after` */
+	uint64_t inherited;             /* the entries up to this index come from a former cluster */
+	bool recorded;                  /* the log has a record of the id and of `inherited` */
+	uint64_t proposed_epoch;        /* the last epoch in which this node proposed an id */
 	struct { uint64_t id, index, target; } jump;    /* the loaded entry that makes the indexes jump, or zeros */
+
+	/* These belong to admit.c. */
+	uint64_t nonce;                 /* sent to a peer with another id, which proves that it is alive by echoing it */
+	uint64_t live_id;               /* the cluster id in the last such echo */
+	uint64_t suspect_ns;            /* when a peer whose id is still unconfirmed is reported; 0: there is none */
+	uint64_t warn_ns;               /* the earliest time for the next warning about another cluster */
 };
 
-static inline bool identity_is_id(uint64_t id)
-{
-	return id > IDENTITY_FOUNDING;
-}
-
-/* Makes the directory that of a new cluster, which inherits the entries up to `after`. */
-void identity_found(struct node *, uint64_t after);
-/* Loads a record of the log.  Returns false for a record of another kind. */
-bool identity_load(struct identity *, struct wire_text json);
-/* Call with each entry that is loaded at the start. */
-void identity_loaded(struct identity *, uint64_t index, struct wire_text entry);
+/* Adopts an id, or IDENTITY_FOUNDING or IDENTITY_LEGACY. */
+void identity_set(struct consensus *, uint64_t id);
+/* Makes the directory that of a new cluster, which inherits the entries up to this index. */
+void identity_found(struct consensus *, uint64_t inherited);
+/* Parse or load a record of the log.  They return false for a record of another kind. */
+bool identity_parse(struct wire_text json, uint64_t *id, uint64_t *inherited);
+bool identity_load(struct consensus *, struct wire_text json);
 /* Repeats the record in a new segment. */
-void identity_record(struct node *);
+void identity_record(struct consensus *);
+/* Returns the id that an entry proposes, or 0 for an entry of another kind. */
+uint64_t identity_of_entry(struct consensus *, uint64_t index);
 
-/* True if the message may be handled; this node may adopt its id.  The arguments are those of node_knows. */
-bool identity_admits(struct node *, const struct wire_line *, bool blank, bool from_leader);
-/* Handles a message of the type `identity`. */
-void identity_message(struct node *, const struct wire_line *);
-
-/* A leader without an id proposes one. */
-void identity_turn(struct node *);
-/* Call with each committed entry, in order, while the node has no id. */
-void identity_apply(struct node *, uint64_t index);
-/* Clients see the indexes of the log shifted by the jump of a restore. */
-uint64_t node_visible(const struct node *, uint64_t index);
+/* Handles a message of the type `identity` (admit.c). */
+void identity_receive(struct consensus *, const struct wire_line *);
 
 #endif

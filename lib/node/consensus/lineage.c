@@ -23,9 +23,7 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/inside.h"
-#include "lib/node/consensus/lineage.h"
+#include "lib/node/consensus/state.h"
 #include "lib/node/kit/repair.h"
 
 #include <inttypes.h>
@@ -120,12 +118,12 @@ static bool read_list(const struct wire_value *array, struct lineage_list *list)
 /* --- This node's list --- */
 
 /* The facts of a former cluster do not hold in a new one. */
-static struct lineage *current(const struct node *n)
+static struct lineage *current(struct consensus *c)
 {
-	struct lineage *l = n->protocol->lineage(n->p);
+	struct lineage *l = &c->lineage;
 
-	if (l->cluster_id != n->identity.id) {
-		l->cluster_id = n->identity.id;
+	if (l->cluster_id != c->view.cluster_id) {
+		l->cluster_id = c->view.cluster_id;
 		l->list.count = 0;
 		l->commit = 0;
 		*l->rival.name = '\0';
@@ -133,9 +131,9 @@ static struct lineage *current(const struct node *n)
 	return l;
 }
 
-bool lineage_load(struct node *n, struct wire_text json)
+bool lineage_load(struct consensus *c, struct wire_text json)
 {
-	struct lineage *l = n->protocol->lineage(n->p);
+	struct lineage *l = &c->lineage;
 	struct wire_walk w = { json.p, json.p + json.len };
 	struct wire_value field[2];
 
@@ -146,29 +144,29 @@ bool lineage_load(struct node *n, struct wire_text json)
 }
 
 /* The list is recorded whenever it gains a term, so its newest term accounts for the commit index. */
-void lineage_load_commit(struct node *n)
+void lineage_load_commit(struct consensus *c)
 {
-	struct lineage *l = n->protocol->lineage(n->p);
+	struct lineage *l = &c->lineage;
 	struct lineage_term newest;
 
 	if (!l->list.count)
 		return;
 	newest = l->list.at[l->list.count - 1];
-	l->commit = newest.commit = n->protocol->commit_record(n->p)->stored;
+	l->commit = newest.commit = c->commit_record.stored;
 	add(&l->list, &newest);
 }
 
-void lineage_record(struct node *n)
+void lineage_record(struct consensus *c)
 {
-	const struct lineage *l = current(n);
+	const struct lineage *l = current(c);
 	struct buf text = { 0 };
 
 	if (!l->list.count)
 		return;
 	buf_puts(&text, RECORD_BEGIN);
 	write_list(&text, &l->list);
-	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, n->protocol->record_end);
-	node_record(n, &(struct store_part){ text.at, text.len }, 1);
+	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, c->protocol->record_end);
+	storage_append_text(c->storage, (struct wire_text){ text.at, text.len });
 	buf_release(&text);
 }
 
@@ -185,16 +183,16 @@ static void add_own(struct lineage *l)
 	l->commit = 0;
 }
 
-void lineage_step(struct node *n, const struct progress *p)
+void lineage_step(struct consensus *c, const struct progress *p)
 {
-	struct lineage *l = current(n);
+	struct lineage *l = current(c);
 	struct lineage_term now = { .term = p->term };
 	bool changed = false;
 
 	memcpy(now.proposer, p->proposer, strlen(p->proposer) + 1);
 	if (p->leads && compare(&now, &l->own)) {
 		l->own = now;
-		l->own.nonce = LEAST_NONCE + node_directory_seed(n) % (9 * LEAST_NONCE);
+		l->own.nonce = LEAST_NONCE + env_seed_at_now(c->env) % (9 * LEAST_NONCE);
 		l->own.start = p->inherited;
 	}
 	if (!identity_is_id(l->cluster_id) || p->alone || !p->term)
@@ -210,19 +208,19 @@ void lineage_step(struct node *n, const struct progress *p)
 		*l->rival.name = '\0';
 	}
 	if (changed)
-		lineage_record(n);
+		lineage_record(c);
 }
 
 /* --- Messages --- */
 
-bool lineage_is_due(const struct node *n, uint64_t heard_ns)
+uint64_t consensus_lineage_start(const struct consensus *c)
 {
-	return n->now_ns >= heard_ns + n->options->election_min_ns;
+	return c->lineage.own.start;
 }
 
-void lineage_put(const struct node *n, struct buf *b)
+void consensus_put_lineage(struct consensus *c, struct buf *b)
 {
-	const struct lineage *l = current(n);
+	const struct lineage *l = current(c);
 
 	if (!l->list.count)
 		return;
@@ -254,16 +252,16 @@ static struct fork find_fork(const struct lineage_list *ours, const struct linea
 	return fork;
 }
 
-bool lineage_agrees(struct node *n, const struct wire_line *line, const struct lineage_sender *sender)
+bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line, const struct lineage_sender *sender)
 {
-	struct lineage *l = current(n);
+	struct lineage *l = current(c);
 	struct lineage_list theirs;
 	struct wire_value field;
 	struct fork fork;
 	bool changed = false;
 
 	if (sender->leads && sender->term == l->rival.term && !strcmp(sender->name, l->rival.name)) {
-		lineage_diverged(n, sender, l->rival.index);
+		consensus_diverged(c, sender, l->rival.index);
 		return false;
 	}
 	wire_line_body(WIRE_NAMES("lineage"), line, &field);
@@ -273,8 +271,8 @@ bool lineage_agrees(struct node *n, const struct wire_line *line, const struct l
 	/* A candidate may override proposals of the other side, which can then follow it. */
 	if (sender->commit && sender->commit <= earlier(fork.lost, fork.reused))
 		return true;
-	if (fork.lost < n->protocol->commit_record(n->p)->commit || fork.reused < n->log.last) {
-		lineage_diverged(n, sender, earlier(fork.lost, fork.reused) + 1);
+	if (fork.lost < c->commit_record.commit || fork.reused < storage_last_index(c->storage)) {
+		consensus_diverged(c, sender, earlier(fork.lost, fork.reused) + 1);
 		return false;
 	}
 	if (!sender->followed)
@@ -285,15 +283,15 @@ bool lineage_agrees(struct node *n, const struct wire_line *line, const struct l
 	for (size_t i = 0; i < theirs.count; i++)
 		changed |= add(&l->list, &theirs.at[i]);
 	if (changed)
-		lineage_record(n);
+		lineage_record(c);
 	return true;
 }
 
 /* A network may reformat JSON, so different texts can be the same command. */
-bool lineage_has_command(struct node *n, uint64_t index, struct wire_text command)
+bool consensus_has_command(struct consensus *c, uint64_t index, struct wire_text command)
 {
 	const size_t flags = JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
-	struct wire_text entry = node_entry(n, index);
+	struct wire_text entry = storage_entry(c->storage, index);
 	json_t *ours, *theirs;
 	bool same;
 
@@ -309,41 +307,42 @@ bool lineage_has_command(struct node *n, uint64_t index, struct wire_text comman
 
 /* --- Stopping --- */
 
-void lineage_diverged(struct node *n, const struct lineage_sender *sender, uint64_t index)
+void consensus_diverged(struct consensus *c, const struct lineage_sender *sender, uint64_t index)
 {
-	struct lineage *l = current(n);
+	struct lineage *l = current(c);
+	uint64_t visible = c->hooks->visible_index(c->env->node, index);
 
 	if (sender->leads) {
 		snprintf(l->rival.name, sizeof(l->rival.name), "%s", sender->name);
 		l->rival.term = sender->term;
 		l->rival.index = index;
 	}
-	if (!sender->leads || (*n->leader && strcmp(n->leader, sender->name) != 0)) {
-		if (n->now_ns < l->warn_ns)
+	if (!sender->leads || (*c->view.leader && strcmp(c->view.leader, sender->name) != 0)) {
+		if (c->env->now_ns < l->warn_ns)
 			return;
-		l->warn_ns = n->now_ns + WARN_EVERY_NS;
+		l->warn_ns = c->env->now_ns + WARN_EVERY_NS;
 		warn("node '%s' ignores '%s': their logs have diverged at index %" PRIu64 ", probably because disks were "
 		     "rolled back; if no leader is elected, see \"Disk rollbacks\" in raft-node(1)",
-		     n->id, sender->name, node_visible(n, index));
+		     c->env->id, sender->name, visible);
 		return;
 	}
 	snprintf(l->finding, sizeof(l->finding),
 		 "node '%s' stops: its committed entries contradict the log of leader '%s' at index %" PRIu64
 		 ", probably because the disks of a majority were rolled back to older copies",
-		 n->id, sender->name, node_visible(n, index));
+		 c->env->id, sender->name, visible);
 	/* With its commit index stored, the node finds the same contradiction at its next start. */
-	commit_record_write(n, false);
-	l->stop_records = n->records;
-	n->leader = "";
-	n->deadline_ns = UINT64_MAX;
-	lineage_stopping(n);
+	commit_record_write(c, false);
+	l->stop_records = storage_records(c->storage);
+	c->view.leader = "";
+	c->view.tick_ns = UINT64_MAX;
+	lineage_stopping(c);
 }
 
-bool lineage_stopping(struct node *n)
+bool lineage_stopping(struct consensus *c)
 {
-	const struct lineage *l = n->protocol->lineage(n->p);
+	const struct lineage *l = &c->lineage;
 
-	if (*l->finding && n->records_durable >= l->stop_records)
-		repair_die_diverged(n->id, l->finding);
+	if (*l->finding && storage_records_durable(c->storage) >= l->stop_records)
+		repair_die_diverged(c->env->id, l->finding);
 	return *l->finding;
 }

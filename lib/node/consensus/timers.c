@@ -1,114 +1,154 @@
 /*
- * slow_disk: elections, leadership and memory while a flush is slow or never ends.
+ * timers: elections and leadership while a flush or a long line delays messages.
  *
  *     {"type":"flushing"}
+ *     {"type":"long_line","bytes":4000000}
  *
  * A vote must be durable before it is sent, so a flush that outlasts the election timeout would void every election.
  * A node whose vote waits for the disk therefore sends `flushing` to all members, repeatedly.  The sender and each
  * receiver postpone their next election by one timeout.  With fast disks nothing is sent and no timer changes.
  *
+ * A line of megabytes delays everything that its sender writes after it, heartbeats too.  So `long_line` precedes it,
+ * and each receiver postpones its next election in proportion to the length.
+ *
  * A disk that is busy for far longer than usual is hung.  Its node stops sending `flushing`, starts no election, and
- * transfers leadership if it leads.  None of this affects safety: it only delays ticks and drops messages.
+ * transfers leadership if it leads.  None of this affects safety: it only delays ticks.
  */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/consensus/state.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
-static const uint64_t HUNG_LEAST_NS = 3 * UINT64_C(1000000000), USUAL_MOST_NS = 2 * UINT64_C(1000000000);
-enum { HUNG_TIMEOUTS = 10, HUNG_FLUSHES = 5, NOTICES_A_TIMEOUT = 4 };
+enum { NOTICES_PER_TIMEOUT = 4, LONG_LINES_DELAY_NS = 500000000 };
+#define LONG_LINE_NS_PER_BYTE KNOB(LONG_LINE_NS_PER_BYTE, 100)
 
-static bool is_hung(const struct node *n)
+uint64_t consensus_tick_ns(const struct consensus *c)
 {
-	uint64_t busy = n->now_ns - n->slow.began_ns;
-	uint64_t usual = n->slow.took_ns < USUAL_MOST_NS ? n->slow.took_ns : USUAL_MOST_NS;
-
-	return (n->flushing || n->preparing) && busy >= HUNG_LEAST_NS && busy >= HUNG_FLUSHES * usual &&
-	       busy >= HUNG_TIMEOUTS * n->options->election_max_ns;
+	if (c->view.leads)
+		return c->view.tick_ns;
+	if (storage_is_stuck(c->storage))
+		return UINT64_MAX;
+	return later(c->view.tick_ns, c->timers.postponed_until_ns);
 }
 
-/* --- Memory --- */
+/* --- Long lines --- */
 
-/* A hung leader holds writes back at any backlog: the successor must catch up, and its disk may be slow. */
-bool slow_disk_backlog(const struct node *n)
+void consensus_announce_long_line(const struct consensus *c, size_t bytes, struct buf *lines)
 {
-	return store_pending(n->store) + n->batch_bytes >= NODE_BACKLOG_BYTES || is_hung(n);
+	struct members all;
+
+	consensus_members(c, &all);
+	for (size_t i = 0; i < all.count; i++) {
+		const char *name = all.member[i].name;
+
+		if (env_is_self(c->env, name))
+			continue;
+		wire_begin(lines, c->env->id, c->env->id_len, name, strlen(name));
+		buf_printf(lines, "\"type\":\"long_line\",\"bytes\":%zu", bytes);
+		consensus_put_cluster(c, lines);
+		wire_end(lines);
+	}
 }
 
-/* Twice the backlog, so that a leader that has stopped proposing can still hand over and learn of its successor. */
-bool slow_disk_overrun(const struct node *n)
+void timers_receive_long_line(struct consensus *c, const struct wire_line *line)
 {
-	return store_pending(n->store) / 2 >= NODE_BACKLOG_BYTES;
+	uint64_t now_ns = c->env->now_ns, bytes;
+	struct wire_value field;
+
+	/* Long lines can follow each other for ever, but elections and catching up need their timers. */
+	if ((!storage_last_index(c->storage) && consensus_membership(c, c->env->id) == NOT_A_MEMBER) ||
+	    (now_ns > c->view.tick_ns && now_ns - c->view.tick_ns > LONG_LINES_DELAY_NS))
+		return;
+	wire_body(WIRE_NAMES("bytes"), line->body, &field);
+	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && consensus_admits(c, line, false, false))
+		c->timers.postponed_until_ns = now_ns + bytes * LONG_LINE_NS_PER_BYTE;
 }
 
-/* --- Elections --- */
+/* --- Votes that wait for the disk --- */
 
-void node_vote_recorded(struct node *n)
+static bool vote_is_durable(const struct consensus *c)
 {
-	if (n->records_durable >= n->slow.vote_records)
-		n->slow.notice_ns = n->now_ns + n->options->election_min_ns / NOTICES_A_TIMEOUT;
-	n->slow.vote_records = n->records;
+	return storage_records_durable(c->storage) >= c->timers.vote_records;
+}
+
+static void schedule_notice(struct consensus *c)
+{
+	c->timers.notice_ns = c->env->now_ns + c->env->options->election_min_ns / NOTICES_PER_TIMEOUT;
+}
+
+void consensus_vote_recorded(struct consensus *c)
+{
+	if (vote_is_durable(c))
+		schedule_notice(c);
+	c->timers.vote_records = storage_records(c->storage);
+}
+
+void timers_note_candidate(struct consensus *c, struct wire_text name)
+{
+	snprintf(c->timers.candidate, sizeof(c->timers.candidate), "%.*s", (int)name.len, name.p);
 }
 
 /* The timeout is random, or all nodes would start their next election at the same moment. */
-void slow_disk_wait(struct node *n)
+static void postpone_election(struct consensus *c)
 {
-	const struct node_options *o = n->options;
-	uint64_t range = o->election_max_ns - o->election_min_ns + 1;
+	const struct node_options *options = c->env->options;
+	uint64_t earliest_ns = c->env->now_ns + options->election_min_ns;
+	uint64_t range_ns = options->election_max_ns - options->election_min_ns + 1;
 
-	if (n->now_ns + o->election_min_ns > n->patient_until_ns)
-		n->patient_until_ns = n->now_ns + o->election_min_ns + node_directory_seed(n) % range;
+	if (earliest_ns > c->timers.postponed_until_ns)
+		c->timers.postponed_until_ns = earliest_ns + env_seed_at_now(c->env) % range_ns;
 }
 
-static void send_notice(struct node *n, const char *name)
+void timers_receive_flushing(struct consensus *c, const struct wire_line *line)
 {
-	struct buf *b = node_send(n, name, false);
-
-	buf_puts(b, "\"type\":\"flushing\"");
-	node_send_end(n, b);
+	if (consensus_admits(c, line, false, false))
+		postpone_election(c);
 }
 
-static void send_notices(struct node *n)
+static void send_notices(struct consensus *c)
 {
-	struct standing is;
+	static const char notice[] = "\"type\":\"flushing\"";
+	struct standing standing;
 
-	driver_standing(n, &is);
-	for (uint32_t i = 0; i < is.members.count; i++)
-		if (strcmp(is.members.member[i].name, n->id))
-			send_notice(n, is.members.member[i].name);
-	if (*n->slow.candidate && !members_find(&is.members, n->slow.candidate))
-		send_notice(n, n->slow.candidate);
-	n->slow.notice_ns = n->now_ns + n->options->election_min_ns / NOTICES_A_TIMEOUT;
-	slow_disk_wait(n);
-}
-
-bool slow_disk_stuck(const struct node *n)
-{
-	return is_hung(n) || slow_disk_overrun(n);
+	consensus_standing(c, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++)
+		if (!env_is_self(c->env, standing.members.member[i].name))
+			outbox_send(c->outbox, standing.members.member[i].name, notice);
+	if (*c->timers.candidate && !members_find(&standing.members, c->timers.candidate))
+		outbox_send(c->outbox, c->timers.candidate, notice);
+	schedule_notice(c);
+	postpone_election(c);
 }
 
 /* --- A turn --- */
 
-static void hand_over(struct node *n)
+static void transfer_from_hung_disk(struct consensus *c)
 {
-	n->slow.hand_over_ns = n->now_ns + 2 * n->options->election_max_ns;
-	if (driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" })->refused)
+	uint64_t since_ns = storage_busy_since_ns(c->storage);
+
+	c->timers.transfer_ns = c->env->now_ns + 2 * c->env->options->election_max_ns;
+	if (!consensus_transfer(c, ""))
 		return;
-	if (n->slow.warned_of_ns != n->slow.began_ns)
+	if (c->timers.logged_flush_ns != since_ns)
 		warn("node '%s' is transferring leadership: its disk has not completed a flush for %" PRIu64 " s",
-		     n->id, (n->now_ns - n->slow.began_ns) / 1000000000);
-	n->slow.warned_of_ns = n->slow.began_ns;
+		     c->env->id, (c->env->now_ns - since_ns) / 1000000000);
+	c->timers.logged_flush_ns = since_ns;
 }
 
-void slow_disk_turn(struct node *n)
+void consensus_watch_disk(struct consensus *c)
 {
-	if (n->now_ns >= slow_disk_deadline(n))
-		send_notices(n);
-	if (is_hung(n) && n->leads && !n->transferring && n->now_ns >= n->slow.hand_over_ns)
-		hand_over(n);
+	if (c->env->now_ns >= consensus_watch_disk_ns(c))
+		send_notices(c);
+	if (c->view.leads && !c->view.transferring && storage_is_hung(c->storage) &&
+	    c->env->now_ns >= c->timers.transfer_ns)
+		transfer_from_hung_disk(c);
 }
 
-uint64_t slow_disk_deadline(const struct node *n)
+uint64_t consensus_watch_disk_ns(const struct consensus *c)
 {
-	return n->records_durable < n->slow.vote_records && !*n->leader && !is_hung(n) ? n->slow.notice_ns : UINT64_MAX;
+	if (vote_is_durable(c) || *c->view.leader || storage_is_hung(c->storage))
+		return UINT64_MAX;
+	return c->timers.notice_ns;
 }

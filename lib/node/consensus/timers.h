@@ -1,26 +1,21 @@
-/* slow_disk: elections, leadership and memory while a flush is slow or never ends. */
-#ifndef NODE_SLOW_DISK_H
-#define NODE_SLOW_DISK_H
+/* timers: postpones elections while a flush or a long line delays messages.  timers.c has the rules. */
+#ifndef NODE_CONSENSUS_TIMERS_H
+#define NODE_CONSENSUS_TIMERS_H
 
-#include "lib/node/protocol.h"
+#include "lib/node/consensus/consensus.h"
 
-struct slow_disk {
-	uint64_t began_ns;              /* of the flush or preparation in progress */
-	uint64_t took_ns;               /* duration of the previous flush */
+struct timers {
+	uint64_t postponed_until_ns;    /* a node that does not lead has no tick before this time */
 	uint64_t vote_records;          /* the last vote is durable once this many records are */
 	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* the sender that caused the vote; may be a non-member */
-	uint64_t notice_ns, hand_over_ns;       /* when the next notice and the next transfer are due */
-	uint64_t warned_of_ns;          /* began_ns of the hung flush that was logged */
+	uint64_t notice_ns;             /* when the next `flushing` is due */
+	uint64_t transfer_ns;           /* the earliest time for the next transfer because of a hung disk */
+	uint64_t logged_flush_ns;       /* the start of the hung flush that was last logged */
 };
 
-void slow_disk_turn(struct node *);
-uint64_t slow_disk_deadline(const struct node *);
-/* A vote is being flushed, here or at a peer: postpones the next election. */
-void slow_disk_wait(struct node *);
-/* backlog: so much waits for the disk that writes are held back. overrun: protocol messages are dropped too. */
-bool slow_disk_backlog(const struct node *);
-bool slow_disk_overrun(const struct node *);
-/* The disk is hung or overrun: this node must not start an election. */
-bool slow_disk_stuck(const struct node *);
+/* This peer's message has made the node vote. */
+void timers_note_candidate(struct consensus *, struct wire_text name);
+void timers_receive_flushing(struct consensus *, const struct wire_line *);
+void timers_receive_long_line(struct consensus *, const struct wire_line *);
 
 #endif

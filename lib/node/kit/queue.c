@@ -1,7 +1,7 @@
 /*
  * queue: requests that wait, one after the other in a buffer: see queue.h.
  */
-#include "lib/node/inside.h"
+#include "lib/node/kit/queue.h"
 
 #include <assert.h>
 
@@ -30,12 +30,12 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 	q->count++;
 }
 
-struct waiting *queue_front(struct queue *q)
+struct waiting *queue_front(const struct queue *q)
 {
 	return q->count ? (struct waiting *)(void *)q->bytes.at : NULL;
 }
 
-struct waiting *queue_next(struct queue *q, struct waiting *w)
+struct waiting *queue_next(const struct queue *q, struct waiting *w)
 {
 	char *next = (char *)w + size_of(w);
 
@@ -58,9 +58,9 @@ void queue_pop_done(struct queue *q)
 		queue_pop(q);
 }
 
-struct origin waiting_origin(struct waiting *w)
+struct origin waiting_origin(const struct waiting *w)
 {
-	char *p = (char *)(w + 1);
+	const char *p = (const char *)(w + 1);
 
 	return (struct origin){
 		.src = { p, w->src_len },
@@ -70,28 +70,12 @@ struct origin waiting_origin(struct waiting *w)
 	};
 }
 
-struct wire_text waiting_body(struct waiting *w)
+struct wire_text waiting_body(const struct waiting *w)
 {
-	return (struct wire_text){ (char *)(w + 1) + w->src_len + w->msg_id_len, w->body_len };
+	return (struct wire_text){ (const char *)(w + 1) + w->src_len + w->msg_id_len, w->body_len };
 }
 
-void waiting_answer(struct node *n, struct waiting *w, struct wire_text inside)
-{
-	struct origin o = waiting_origin(w);
-
-	answer(n, &o, inside);
-	w->done = true;
-}
-
-void waiting_refuse(struct node *n, struct waiting *w, enum wire_code code, const char *text)
-{
-	struct origin o = waiting_origin(w);
-
-	answer_error(n, &o, code, text);
-	w->done = true;
-}
-
-struct waiting *queue_find(struct queue *q, uint64_t key)
+struct waiting *queue_find(const struct queue *q, uint64_t key)
 {
 	struct waiting *w = queue_front(q);
 
@@ -106,18 +90,34 @@ void queue_release(struct queue *q)
 	q->count = 0;
 }
 
-uint64_t queue_deadline(struct queue *q)
+uint64_t queue_deadline(const struct queue *q)
 {
 	return q->count ? queue_front(q)->deadline_ns : UINT64_MAX;
 }
 
-void queue_expire(struct node *n, struct queue *q, enum wire_code code, const char *text)
+void queue_shrink(struct queue *q, size_t keep)
 {
-	struct waiting *w;
+	if (!q->count)
+		buf_clear(&q->bytes, keep);
+}
 
-	while ((w = queue_front(q)) && (w->done || w->deadline_ns <= n->now_ns)) {
-		if (!w->done)
-			waiting_refuse(n, w, w->sent ? WIRE_TIMEOUT : code, text);
-		queue_pop(q);
-	}
+uint64_t queue_position(const struct queue *q, const struct waiting *w)
+{
+	return q->popped + (w ? (size_t)((const char *)w - q->bytes.at) : q->bytes.len);
+}
+
+struct waiting *queue_at(const struct queue *q, uint64_t position)
+{
+	if (position < q->popped || position - q->popped >= q->bytes.len)
+		return NULL;
+	return (struct waiting *)(void *)(q->bytes.at + (position - q->popped));
+}
+
+void queue_truncate(struct queue *q, uint64_t position)
+{
+	assert(position >= q->popped);
+	assert(position <= queue_position(q, NULL));
+	for (struct waiting *w = queue_at(q, position); w; w = queue_next(q, w))
+		q->count--;
+	q->bytes.len = position - q->popped;
 }

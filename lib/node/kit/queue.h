@@ -1,26 +1,14 @@
-/* queue: requests that wait for an entry, a batch of reads, a leader or a number, each with its reply address. */
-#ifndef NODE_QUEUE_H
-#define NODE_QUEUE_H
+/*
+ * queue: a FIFO of waiting requests, each with a copy of its origin and body.
+ *
+ * The requests lie back to back in one buffer, so any call that adds one invalidates the pointers to the others.
+ * A request's position is the number of bytes that were pushed before it.  It does not change when others are popped.
+ */
+#ifndef NODE_KIT_QUEUE_H
+#define NODE_KIT_QUEUE_H
 
 #include "lib/base/buf.h"
-#include "lib/base/json/wire.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-struct node;
-
-/* The recipient of a reply: a client, or the node that forwarded the client's request. */
-struct origin {
-	struct wire_text src;
-	struct wire_text msg_id;        /* the client's, verbatim */
-	uint64_t forward;               /* the forwarding node's number for the request, or 0 */
-	uint64_t process;               /* identifies that node's process; 0: not stated */
-	uint64_t deadline_ns;           /* when the request times out */
-	bool sent;                      /* already sent to an earlier leader, which may have proposed it */
-	bool admin;                     /* not a read or write of data: left out of the latency histogram */
-};
+#include "lib/node/kit/origin.h"
 
 /*
  * A waiting request: this struct, followed by src, msg_id and body.  Requests are queued in order of arrival.  All have
@@ -35,29 +23,35 @@ struct waiting {
 	bool done;                      /* answered or moved; stays queued until it reaches the front */
 };
 
+/* All zeros is an empty queue. */
 struct queue {
 	struct buf bytes;
 	size_t count;
-	uint64_t popped;                /* total bytes of the removed requests */
+	uint64_t popped;                /* the position of the front */
 };
 
 void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire_text body);
 /* The first request, which stays queued until queue_pop, and the next one.  NULL at the end of the queue. */
-struct waiting *queue_front(struct queue *);
-struct waiting *queue_next(struct queue *, struct waiting *);
+struct waiting *queue_front(const struct queue *);
+struct waiting *queue_next(const struct queue *, struct waiting *);
+/* Returns the first request that has this key and is not done, or NULL. */
+struct waiting *queue_find(const struct queue *, uint64_t key);
+/* The deadline of the oldest request in nanoseconds, or UINT64_MAX. */
+uint64_t queue_deadline(const struct queue *);
 void queue_pop(struct queue *);
 void queue_pop_done(struct queue *);
-/* Pops requests that are done or timed out.  The latter get the error, with code 0 if they were `sent`. */
-void queue_expire(struct node *, struct queue *, enum wire_code, const char *text);
-struct origin waiting_origin(struct waiting *);
-struct wire_text waiting_body(struct waiting *);
-/* Both send the reply and mark the request as done. */
-void waiting_answer(struct node *, struct waiting *, struct wire_text inside);
-void waiting_refuse(struct node *, struct waiting *, enum wire_code, const char *text);
-/* Returns the first request that has this key and is not done, or NULL. */
-struct waiting *queue_find(struct queue *, uint64_t key);
+/* If the queue is empty, frees its memory beyond `keep` bytes. */
+void queue_shrink(struct queue *, size_t keep);
 void queue_release(struct queue *);
-/* The deadline of the oldest request in nanoseconds, or UINT64_MAX. */
-uint64_t queue_deadline(struct queue *);
+
+/* The position of a request.  For NULL, the position of the next one to be pushed. */
+uint64_t queue_position(const struct queue *, const struct waiting *);
+/* The request at a position, or NULL if that was popped or is the end of the queue. */
+struct waiting *queue_at(const struct queue *, uint64_t position);
+/* Removes the request at a position and all later ones. */
+void queue_truncate(struct queue *, uint64_t position);
+
+struct origin waiting_origin(const struct waiting *);
+struct wire_text waiting_body(const struct waiting *);
 
 #endif

@@ -1,137 +1,186 @@
-/*
- * output: lines to stdout, some of them not before a flush.
- *
- * Whoever reads stdout may be slow: what waits is bounded, and a line beyond the bound is lost and
- * counted, as on a network.
- */
+/* outbox: the three buffers, and the flush barrier between them.  reply.c builds replies and forwards. */
 #include "lib/base/err.h"
 #include "lib/base/write.h"
-#include "lib/node/inside.h"
+#include "lib/node/outbox/state.h"
 
+#include <assert.h>
 #include <errno.h>
-#include <signal.h>
-#include <unistd.h>
+#include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 20 };
 #define LONG_BYTES KNOB(LONG_LINE_BYTES, 1 << 20)
 
-struct buf *output_begin(struct node *n, bool after_persist)
+struct outbox *outbox_new(const struct node_env *env, const struct outbox_hooks *hooks, const struct storage *storage)
 {
-	struct buf *b = &n->out;
+	struct outbox *o = must_calloc(1, sizeof(*o));
 
-	if (after_persist && store_pending(n->store))
-		b = &n->held;
-	else if (after_persist && n->flushing)
-		b = &n->holding;
-	n->line_start = b->len;
+	o->env = env;
+	o->hooks = hooks;
+	o->storage = storage;
+	return o;
+}
+
+void outbox_free(struct outbox *o)
+{
+	buf_release(&o->ready);
+	buf_release(&o->next_flush.lines);
+	buf_release(&o->running_flush.lines);
+	buf_release(&o->requests.items);
+	buf_release(&o->replies.items);
+	free(o);
+}
+
+/* --- The flush barrier --- */
+
+/* Chooses the buffer for a line that depends on all records that have been appended so far. */
+static struct buf *buffer_after_flush(struct outbox *o)
+{
+	uint64_t records = storage_records(o->storage);
+	struct held_lines *held;
+
+	if (storage_pending_bytes(o->storage)) {
+		held = &o->next_flush;
+	} else if (storage_is_flushing(o->storage)) {
+		held = &o->running_flush;
+	} else {
+		assert(storage_records_durable(o->storage) == records);
+		return &o->ready;
+	}
+	held->records = records;
+	return &held->lines;
+}
+
+void outbox_flush_starting(struct outbox *o)
+{
+	struct held_lines empty = o->running_flush;
+
+	assert(!o->line_buffer);
+	assert(!empty.lines.len);
+	o->running_flush = o->next_flush;
+	o->next_flush = empty;
+}
+
+void outbox_flush_finished(struct outbox *o)
+{
+	struct buf *released = &o->running_flush.lines;
+
+	assert(!o->line_buffer);
+	assert(storage_records_durable(o->storage) >= o->running_flush.records);
+	if (o->ready.len) {
+		buf_add(&o->ready, released->at, released->len);
+	} else {
+		struct buf empty = o->ready;
+
+		o->ready = *released;
+		*released = empty;
+	}
+	buf_clear(released, KEEP_BYTES);
+}
+
+/* --- Lines --- */
+
+static struct buf *begin_line(struct outbox *o, struct buf *b, struct wire_text dest)
+{
+	assert(!o->line_buffer);
+	o->line_buffer = b;
+	o->line_start = b->len;
+	wire_begin(b, o->env->id, o->env->id_len, dest.p, dest.len);
 	return b;
 }
 
-void output_end(struct node *n, struct buf *b)
+/* Returns the length of the complete line, or 0 if it is dropped. */
+static size_t keep_or_drop_line(struct outbox *o)
 {
-	if (n->out.len + n->held.len + n->holding.len <= NODE_OUTPUT_BYTES_MAX)
+	struct buf *b = o->line_buffer;
+	size_t len = b->len - o->line_start;
+
+	o->line_buffer = NULL;
+	if (o->ready.len + o->next_flush.lines.len + o->running_flush.lines.len <= NODE_OUTPUT_BYTES_MAX)
+		return len;
+	o->env->counters->dropped_lines++;
+	o->env->counters->dropped_bytes += len;
+	b->len = o->line_start;
+	return 0;
+}
+
+static void announce_long_line(struct outbox *o)
+{
+	struct buf *b = o->line_buffer, notices = { 0 };
+	size_t start = o->line_start, len = b->len - start;
+
+	o->hooks->announce_long_line(o->env->node, len, &notices);
+	if (!notices.len)
 		return;
-	n->count.dropped_lines++;
-	n->count.dropped_bytes += b->len - n->line_start;
-	b->len = n->line_start;
+	(void)buf_room(b, notices.len);
+	memmove(b->at + start + notices.len, b->at + start, len);
+	memcpy(b->at + start, notices.at, notices.len);
+	b->len += notices.len;
+	buf_release(&notices);
 }
 
-void output_flush_began(struct node *n)
+struct buf *outbox_begin(struct outbox *o, const char *dest, bool after_flush)
 {
-	struct buf empty = n->holding;
-
-	n->holding = n->held;
-	n->held = empty;
+	o->line_dest = dest;
+	return begin_line(o, after_flush ? buffer_after_flush(o) : &o->ready, wire_text_of(dest));
 }
 
-void output_flush_ended(struct node *n)
+void outbox_end(struct outbox *o)
 {
-	if (!n->out.len) {
-		struct buf empty = n->out;
+	struct buf *b = o->line_buffer;
 
-		n->out = n->holding;
-		n->holding = empty;
-	}
-	buf_add(&n->out, n->holding.at ? n->holding.at : "", n->holding.len);
-	buf_clear(&n->holding, KEEP_BYTES);
-}
-
-/* The reader is gone: what is durable stays so, and the process ends as a filter does, unless its parent ignores that. */
-static void die_of_pipe(struct node *n)
-{
-	if (n->open)
-		disk_close(n);
-	if (n->sigpipe_ignored)
-		return;
-	signal(SIGPIPE, SIG_DFL);
-	raise(SIGPIPE);
-}
-
-bool output_write(struct node *n)
-{
-	size_t waiting = n->out.len;
-	int failed = write_buf(STDOUT_FILENO, &n->out) ? 0 : errno;
-
-	n->count.bytes_out += waiting - n->out.len;
-	if (failed == EAGAIN)
-		return false;
-	if (failed == EPIPE)
-		die_of_pipe(n);
-	if (failed)
-		die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(failed));
-	buf_clear(&n->out, KEEP_BYTES);
-	return true;
-}
-
-/* --- For the protocol --- */
-
-struct buf *node_send(struct node *n, const char *dest, bool after_persist)
-{
-	struct buf *b = output_begin(n, after_persist);
-
-	n->line_dest = dest;
-	wire_begin(b, n->id, n->id_len, dest, strlen(dest));
-	return b;
-}
-
-static void put_cluster(const struct node *n, struct buf *b)
-{
-	wire_put_unless_zero(b, "cluster_id", n->identity.id);  /* IDENTITY_LEGACY is 0 */
-	wire_put_unless_zero(b, "cluster", n->cluster);
-}
-
-/* A line of megabytes keeps back all that this node says behind it, heartbeats too.  So all are told before it. */
-static void announce(struct node *n, struct buf *b)
-{
-	size_t start = n->line_start, len = b->len - start;
-	struct members all;
-	struct buf words = { 0 };
-
-	n->protocol->members(n->p, &all);
-	for (size_t i = 0; i < all.count; i++) {
-		if (!strcmp(all.member[i].name, n->id))
-			continue;
-		wire_begin(&words, n->id, n->id_len, all.member[i].name, strlen(all.member[i].name));
-		buf_printf(&words, "\"type\":\"long_line\",\"bytes\":%zu", len);
-		put_cluster(n, &words);
-		wire_end(&words);
-	}
-	if (!words.len)
-		return;
-	(void)buf_room(b, words.len);
-	memmove(b->at + start + words.len, b->at + start, len);
-	memcpy(b->at + start, words.at, words.len);
-	b->len += words.len;
-	buf_release(&words);
-}
-
-void node_send_end(struct node *n, struct buf *b)
-{
-	checksum_put(n, wire_text_of(n->line_dest), b);
-	space_put_room(n, b);
-	put_cluster(n, b);
+	assert(b);
+	o->hooks->put_common_fields(o->env->node, o->line_dest, b);
 	wire_end(b);
-	if (b->len - n->line_start > LONG_BYTES && n->loop)
-		announce(n, b);
-	output_end(n, b);
+	if (b->len - o->line_start > LONG_BYTES && o->env->real_time)
+		announce_long_line(o);
+	keep_or_drop_line(o);
+}
+
+void outbox_send(struct outbox *o, const char *dest, const char *fields)
+{
+	buf_puts(outbox_begin(o, dest, false), fields);
+	outbox_end(o);
+}
+
+struct buf *outbox_begin_to_client(struct outbox *o, struct wire_text client)
+{
+	return begin_line(o, &o->ready, client);
+}
+
+size_t outbox_end_to_client(struct outbox *o)
+{
+	assert(o->line_buffer == &o->ready);
+	wire_end(&o->ready);
+	return keep_or_drop_line(o);
+}
+
+void outbox_add_line(struct outbox *o, const struct buf *line)
+{
+	assert(!o->line_buffer);
+	buf_add(&o->ready, line->at, line->len);
+}
+
+/* --- Writing --- */
+
+struct wire_text outbox_ready(const struct outbox *o)
+{
+	return (struct wire_text){ o->ready.at, o->ready.len };
+}
+
+int outbox_write(struct outbox *o, int fd)
+{
+	size_t before = o->ready.len;
+	int error;
+
+	assert(!o->line_buffer);
+	error = write_buf(fd, &o->ready) ? 0 : errno;
+	o->env->counters->bytes_out += before - o->ready.len;
+	if (!error)
+		buf_clear(&o->ready, KEEP_BYTES);
+	return error;
+}
+
+void outbox_discard(struct outbox *o)
+{
+	buf_release(&o->ready);
 }

@@ -8,7 +8,6 @@
  */
 #include "lib/node/command.h"
 #include "lib/node/paxos/inside.h"
-#include "lib/node/space/space.h"
 
 #include <assert.h>
 
@@ -142,7 +141,7 @@ bool paxos_driver_has_room(struct paxos_driver *d, const struct paxos_message *m
 		if (wins || (gap->slot < m->slot + m->count && !paxos_ballot_cmp(&ballot, &m->has_in)))
 			bytes += gap->len + ENTRY_BYTES;
 	}
-	return !bytes || space_log_fits(d->node, bytes);
+	return !bytes || node_log_fits(d->node, bytes);
 }
 
 void paxos_driver_accept(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)

@@ -1,12 +1,11 @@
 /*
  * paxos_diverge: keeps a message from the core if its sender's log contradicts the chosen values.
  *
- * The lineage (lineage.c) shows that in the first message.  Any node can pass values to another, so each message that
+ * The lineage (consensus/lineage.c) shows that in the first message.  Any node can pass values to another, so each message that
  * does has a lineage.  A leader of release 0.3.0 sends none, and one that was rolled back with its memory has had no new
  * election.  So the values of an accept are compared as well.  In the promised ballot or a higher one, a proposal for a
  * chosen slot has the chosen value, however late it arrives.
  */
-#include "lib/node/consensus/identity.h"
 #include "lib/node/paxos/inside.h"
 
 static bool is_from_leader(const struct paxos_message *m)
@@ -31,8 +30,8 @@ void paxos_driver_put_lineage(const struct paxos_driver *d, struct buf *b, const
 	if (!may_have_lineage(m))
 		return;
 	if (!is_from_leader(m) || !paxos_progress(d->core, m->peer, &peer) || !peer.chosen_upto ||
-	    lineage_is_due(d->node, peer.heard_ns))
-		lineage_put(d->node, b);
+	    node_lineage_is_due(d->node, peer.heard_ns))
+		node_put_lineage(d->node, b);
 }
 
 /* Returns the first slot in which an accept contradicts the chosen value, or 0. */
@@ -41,7 +40,7 @@ static paxos_slot find_conflict(struct paxos_driver *d, const struct paxos_messa
 	for (uint32_t i = 0; i < m->count && m->slot + i <= paxos_chosen_upto(d->core); i++) {
 		paxos_slot slot = m->slot + i;
 
-		if (slot > paxos_snapshot_index(d->core) && !lineage_has_command(d->node, slot, d->in.text[i]))
+		if (slot > paxos_snapshot_index(d->core) && !node_has_command(d->node, slot, d->in.text[i]))
 			return slot;
 	}
 	return 0;
@@ -62,7 +61,7 @@ bool paxos_driver_agrees(struct paxos_driver *d, const struct wire_line *line, c
 	if (sender.followed && m->type == PAXOS_ACCEPT && identity_is_id(node_sender(line)))
 		conflict = find_conflict(d, m);
 	if (!conflict)
-		return lineage_agrees(d->node, line, &sender);
-	lineage_diverged(d->node, &sender, conflict);
+		return node_lineage_agrees(d->node, line, &sender);
+	node_diverged(d->node, &sender, conflict);
 	return false;
 }

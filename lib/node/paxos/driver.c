@@ -1,7 +1,6 @@
 /* paxos_driver: implements protocol.h for Paxos.  Each event is one step of the core, whose outputs run in order. */
 #include "lib/node/paxos/driver.h"
 #include "lib/base/err.h"
-#include "lib/node/consensus/identity.h"
 #include "lib/node/paxos/inside.h"
 
 #include <assert.h>
@@ -150,7 +149,7 @@ static void report_progress(struct paxos_driver *d, const struct paxos_message *
 	node_progressed(d->node, &(struct progress){
 		.term = promised.round, .proposer = promised.node, .commit = out->chosen_upto,
 		.inherited = last_inherited(d, out),
-		.leads = leads, .caught_up = out->chosen_upto && (level || (leads && out->chosen_upto >= d->lineage.own.start)),
+		.leads = leads, .caught_up = out->chosen_upto && (level || (leads && out->chosen_upto >= node_lineage_start(d->node))),
 		.alone = paxos_config_latest(d->core)->count == 1,
 	});
 }
@@ -456,22 +455,12 @@ static bool can_elect(void *p, uint64_t set)
 	return paxos_suffices(((struct paxos_driver *)p)->core, set);
 }
 
-static struct commit_record *commit_record(void *p)
-{
-	return &((struct paxos_driver *)p)->commit_record;
-}
-
-static struct lineage *lineage(void *p)
-{
-	return &((struct paxos_driver *)p)->lineage;
-}
-
 const struct protocol paxos_protocol = {
 	.name = "paxos", .term_name = "ballot", .can_elect = can_elect, .own_requests = { "propose", "change" },
 	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
-	.record_end = ",\"reserved\":0}", .load_commit = paxos_driver_load_commit, .commit_record = commit_record,
-	.lineage = lineage, .alone = paxos_driver_alone, .same_cluster = same_cluster,
+	.record_end = ",\"reserved\":0}", .load_commit = paxos_driver_load_commit,
+	.alone = paxos_driver_alone, .same_cluster = same_cluster,
 	.beside = paxos_driver_beside,
 	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
 	.stays_learner = stays_learner, .members = paxos_driver_members, .standing = paxos_driver_standing,

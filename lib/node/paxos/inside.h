@@ -9,9 +9,7 @@
 #ifndef NODE_PAXOS_INSIDE_H
 #define NODE_PAXOS_INSIDE_H
 
-#include "lib/node/consensus/commit_record.h"
 #include "lib/node/keys/table.h"
-#include "lib/node/consensus/lineage.h"
 #include "lib/node/node.h"
 #include "lib/node/paxos/codec.h"
 #include "lib/core/paxos/pages.h"
@@ -96,8 +94,6 @@ struct paxos_driver {
 	size_t move_bytes;              /* the budget for rewriting register records only because they are old */
 	struct proposals proposals;
 	struct gather gather;
-	struct commit_record commit_record;
-	struct lineage lineage;
 	uint64_t request_timeout_ns;
 	uint64_t incarnation;
 	uint64_t named_records;         /* the incarnation is durable once so many records are */

@@ -9,7 +9,6 @@
 #include "lib/base/err.h"
 #include "lib/node/keys/records.h"
 #include "lib/node/paxos/inside.h"
-#include "lib/node/space/space.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -137,7 +136,7 @@ void paxos_driver_register_move(struct paxos_driver *d)
 		/* Escapes can make a name six times as long. */
 		paxos_record_register(&d->text, r);
 		bytes = d->text.len + r->len + 16;
-		if (bytes > d->move_bytes || (int64_t)bytes > space_room(d->node).log)
+		if (bytes > d->move_bytes || (int64_t)bytes > node_log_room(d->node))
 			return;
 		d->move_bytes -= bytes;
 		write_record(d, r);

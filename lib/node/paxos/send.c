@@ -8,7 +8,6 @@
  */
 #include "lib/core/kit/knob.h"
 #include "lib/node/paxos/inside.h"
-#include "lib/node/consensus/timers.h"
 
 #include <assert.h>
 
@@ -131,7 +130,7 @@ void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 	    !node_may_send_entries(d->node, m->peer))
 		return;
 	/* A leader whose disk hangs must not hand over to another node whose disk hangs. */
-	if (m->type == PAXOS_ACCEPTED && slow_disk_stuck(d->node))
+	if (m->type == PAXOS_ACCEPTED && node_disk_is_stuck(d->node))
 		part.passive = true;
 	do {
 		uint32_t left = list ? part.count - write_list(d, &part) : 0;

@@ -1,11 +1,10 @@
 /*
  * raft_diverge: keeps a message from the core if its sender's log contradicts the committed entries.
  *
- * The lineage (lineage.c) shows that in the first message.  A leader of release 0.3.0 sends no lineage, and one that
+ * The lineage (consensus/lineage.c) shows that in the first message.  A leader of release 0.3.0 sends no lineage, and one that
  * was rolled back with its memory has had no new election.  So the entries of a message are compared as well.  A leader
  * of the current term or a later one has every committed entry, however late its message arrives.
  */
-#include "lib/node/consensus/identity.h"
 #include "lib/node/raft/inside.h"
 
 static bool is_from_leader(const struct raft_message *m)
@@ -20,8 +19,8 @@ void raft_driver_put_lineage(const struct raft_driver *d, struct buf *b, const s
 	if (!is_from_leader(m) && m->type != RAFT_REQUEST_VOTE)
 		return;
 	if (m->type != RAFT_APPEND_ENTRIES || !raft_progress(d->core, m->peer, &peer) || !peer.match_index ||
-	    lineage_is_due(d->node, peer.heard_ns))
-		lineage_put(d->node, b);
+	    node_lineage_is_due(d->node, peer.heard_ns))
+		node_put_lineage(d->node, b);
 }
 
 /* Terms never decrease along a log, which bounds those in the snapshot and those after the commit index. */
@@ -48,7 +47,7 @@ static raft_index find_conflict(struct raft_driver *d, const struct raft_message
 	for (uint32_t i = 0; i < m->count && ++index <= commit; i++) {
 		if (!term_fits(d->core, index, m->entries[i].term))
 			return index;
-		if (index > raft_snapshot_index(d->core) && !lineage_has_command(d->node, index, d->in.text[i]))
+		if (index > raft_snapshot_index(d->core) && !node_has_command(d->node, index, d->in.text[i]))
 			return index;
 	}
 	return 0;
@@ -65,7 +64,7 @@ bool raft_driver_agrees(struct raft_driver *d, const struct wire_line *line, con
 	/* Without an id, the sender may belong to another cluster. */
 	conflict = sender.followed && identity_is_id(node_sender(line)) ? find_conflict(d, m) : 0;
 	if (!conflict)
-		return lineage_agrees(d->node, line, &sender);
-	lineage_diverged(d->node, &sender, conflict);
+		return node_lineage_agrees(d->node, line, &sender);
+	node_diverged(d->node, &sender, conflict);
 	return false;
 }

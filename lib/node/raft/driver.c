@@ -14,7 +14,6 @@
 #include "lib/node/raft/driver.h"
 #include "lib/base/err.h"
 #include "lib/node/command.h"
-#include "lib/node/consensus/identity.h"
 #include "lib/node/raft/inside.h"
 
 #include <stdio.h>
@@ -459,21 +458,11 @@ static void standing(void *p, struct standing *s)
 	}
 }
 
-static struct commit_record *commit_record(void *p)
-{
-	return &((struct raft_driver *)p)->commit_record;
-}
-
-static struct lineage *lineage(void *p)
-{
-	return &((struct raft_driver *)p)->lineage;
-}
-
 const struct protocol raft_protocol = {
 	.name = "raft", .term_name = "term", .record_end = OLD_END,
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
-	.load_commit = raft_driver_load_commit, .commit_record = commit_record, .lineage = lineage,
+	.load_commit = raft_driver_load_commit,
 	.alone = alone, .same_cluster = raft_driver_same_cluster,
 	.snapshot_header = snapshot_header, .members = members, .standing = standing,
 };

@@ -1,6 +1,5 @@
 /* raft_identity: decides which messages belong to this Raft node's cluster, and logs why the node does not vote. */
 #include "lib/base/err.h"
-#include "lib/node/consensus/identity.h"
 #include "lib/node/raft/inside.h"
 
 #include <inttypes.h>

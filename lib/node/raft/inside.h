@@ -5,8 +5,6 @@
 #ifndef NODE_RAFT_INSIDE_H
 #define NODE_RAFT_INSIDE_H
 
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/consensus/lineage.h"
 #include "lib/node/node.h"
 #include "lib/node/raft/codec.h"
 #include "lib/core/raft/raft.h"
@@ -18,8 +16,6 @@ struct raft_driver {
 	struct raft *core;
 	struct raft_names *names;
 	struct raft_texts in, own;      /* entries of a message; entries proposed or loaded here */
-	struct commit_record commit_record;
-	struct lineage lineage;
 	bool stored;                    /* the log had Raft records; a newly restored one has none */
 	bool named;                     /* the log had an incarnation record */
 	bool begun;                     /* the first step was made */

@@ -11,8 +11,9 @@
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/clock.h"
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/inside.h"
+#include "lib/base/err.h"
+#include "lib/node/kit/snapshot_text.h"
+#include "lib/node/requests/read.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -22,18 +23,37 @@
 enum {
 	FIRST_BYTES = 1 << 16,          /* an upper bound on a snapshot's first record */
 	LAST_BYTES = 64,                /* the same for its last record */
-	PATIENCE = 12,                  /* in request timeouts, as for membership changes */
+	WAIT_TIMEOUTS = 12,             /* request timeouts, as for membership changes */
+	BACKUPS_MAX = 4,
 };
 #define CHUNK_BYTES KNOB(BACKUP_CHUNK_BYTES, 1 << 18)
 static const uint64_t KEPT_NS = 60 * UINT64_C(1000000000);
 
 enum { BACKUP, OFFSET, STALE };        /* fields of a request */
 
+/* A file that is being read: `head`, the bytes from .. upto of a snapshot, and `tail`. */
+struct backup {
+	uint64_t number, read_ns;       /* when it was last read from */
+	int fd;
+	struct buf head, tail;
+	uint64_t from, upto, lines, checked;    /* lines: before the last record; checked: bytes given to `reader` */
+	struct backup_reader *reader;
+};
+
+struct backups {
+	/* Key: the index that the snapshot must include.  Body: the time for consensus_export_state, as a uint64_t. */
+	struct queue queue;
+	struct backup backup[BACKUPS_MAX];
+	size_t count;
+	struct buf chunk;
+};
+
 /* --- Making --- */
 
-static void put_head(struct node *n, struct backup *b, uint64_t index)
+static void put_head(struct requests *r, struct backup *b, uint64_t index)
 {
-	time_t now = n->options->lockstep ? (time_t)(n->now_ns / 1000000000) : time(NULL);
+	const struct node_options *options = r->env->options;
+	time_t now = options->lockstep ? (time_t)(r->env->now_ns / 1000000000) : time(NULL);
 	struct members members;
 	struct buf json = { 0 };
 	struct tm utc;
@@ -41,11 +61,11 @@ static void put_head(struct node *n, struct backup *b, uint64_t index)
 
 	strftime(made, sizeof(made), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
 	buf_printf(&json, "{\"backup\":%d,\"protocol\":\"%s\",\"state\":\"%s\",\"number\":%" PRIu64 ",\"index\":%" PRIu64
-		   ",\"made\":\"%s\",\"node\":", BACKUP_VERSION, n->protocol->name, n->options->machine ? "program" : "keys",
+		   ",\"made\":\"%s\",\"node\":", BACKUP_VERSION, options->protocol->name, options->machine ? "program" : "keys",
 		   b->number, index ? index : 1, made);
-	wire_put_string(&json, n->id, n->id_len);
+	wire_put_string(&json, r->env->id, r->env->id_len);
 	buf_putc(&json, ',');
-	n->protocol->members(n->p, &members);
+	consensus_members(r->consensus, &members);
 	members_write(&json, &members);
 	buf_putc(&json, '}');
 	snapshot_put_line(&b->head, json.at, json.len);
@@ -73,53 +93,54 @@ static bool cut(struct backup *b, uint64_t index)
 }
 
 /* Writes the data that the protocol keeps beside the log, and the last record. */
-static void put_tail(struct backup *b, const struct buf *beside)
+static void put_tail(struct backup *b, const struct buf *protocol_state)
 {
 	struct buf json = { 0 };
 
-	b->lines += snapshot_put_lines(&b->tail, beside);
+	b->lines += snapshot_put_lines(&b->tail, protocol_state);
 	buf_printf(&json, "{\"end\":true,\"lines\":%" PRIu64 "}", b->lines);
 	snapshot_put_line(&b->tail, json.at, json.len);
 	buf_release(&json);
 }
 
-static void drop(struct node *n, struct backup *b)
+static void drop(struct backups *all, struct backup *b)
 {
 	if (b->fd >= 0)
 		close(b->fd);
 	backup_free(b->reader);
 	buf_release(&b->head);
 	buf_release(&b->tail);
-	*b = n->backup[--n->backups];
+	*b = all->backup[--all->count];
 }
 
-static struct backup *least_read(struct node *n)
+static struct backup *least_read(struct backups *all)
 {
-	struct backup *least = n->backup;
+	struct backup *least = all->backup;
 
-	for (size_t i = 1; i < n->backups; i++)
-		if (n->backup[i].read_ns < least->read_ns)
-			least = &n->backup[i];
+	for (size_t i = 1; i < all->count; i++)
+		if (all->backup[i].read_ns < least->read_ns)
+			least = &all->backup[i];
 	return least;
 }
 
 /* A node that has applied nothing has no snapshot, and its backup is empty.  NULL: the snapshot is unreadable. */
-static struct backup *make(struct node *n, int fd, uint64_t index, const struct buf *beside)
+static struct backup *make(struct requests *r, int fd, uint64_t index, const struct buf *protocol_state)
 {
+	struct backups *all = r->backups;
 	struct backup *b;
 
 	if (fd < 0 && index)
 		return NULL;
-	if (n->backups == BACKUPS_MAX)
-		drop(n, least_read(n));
-	b = &n->backup[n->backups++];
-	*b = (struct backup){ .number = cluster_draw(n), .fd = fd, .lines = 1, .reader = backup_new() };
-	put_head(n, b, index);
+	if (all->count == BACKUPS_MAX)
+		drop(all, least_read(all));
+	b = &all->backup[all->count++];
+	*b = (struct backup){ .number = env_random_id(r->env), .fd = fd, .lines = 1, .reader = backup_new() };
+	put_head(r, b, index);
 	if (fd >= 0 && !cut(b, index)) {
-		drop(n, b);
+		drop(r->backups, b);
 		return NULL;
 	}
-	put_tail(b, beside);
+	put_tail(b, protocol_state);
 	return b;
 }
 
@@ -151,10 +172,10 @@ static ssize_t read_at(const struct backup *b, uint64_t offset, char *out, size_
 }
 
 /* Also requests a new snapshot, so that the client's retry can succeed. */
-static void refuse_unreadable(struct node *n, const struct origin *o)
+static void refuse_unreadable(struct requests *r, const struct origin *to)
 {
-	node_snapshot_want(n);
-	answer_error(n, o, WIRE_ABORT, "the snapshot cannot be read");
+	apply_request_snapshot(r->apply);
+	outbox_reply_error(r->outbox, to, WIRE_ABORT, "the snapshot cannot be read");
 }
 
 /* The snapshot may be damaged while it is read.  A client that reads in order then never gets the last chunk. */
@@ -166,149 +187,176 @@ static bool is_intact(struct backup *b, uint64_t offset, const char *bytes, size
 	return !backup_check(b->reader, bytes, len, done);
 }
 
-static void give(struct node *n, struct backup *b, const struct origin *o, uint64_t offset)
+static void send_chunk(struct requests *r, struct backup *b, const struct origin *to, uint64_t offset)
 {
-	struct buf inside = { 0 };
-	char *bytes = buf_room(&n->chunk, CHUNK_BYTES + 1);
+	struct buf fields = { 0 };
+	char *bytes = buf_room(&r->backups->chunk, CHUNK_BYTES + 1);
 	ssize_t len = read_at(b, offset, bytes, CHUNK_BYTES + 1), sent;
 
-	b->read_ns = n->now_ns;
-	buf_printf(&inside, "\"type\":\"backup_ok\",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, b->number, offset);
-	sent = len < 0 ? len : node_put_chunk(&inside, bytes, (size_t)len, CHUNK_BYTES);
+	b->read_ns = r->env->now_ns;
+	buf_printf(&fields, "\"type\":\"backup_ok\",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, b->number, offset);
+	sent = len < 0 ? len : snapshot_put_chunk(&fields, bytes, (size_t)len, CHUNK_BYTES);
 	if (sent >= 0 && is_intact(b, offset, bytes, (size_t)sent, sent == len)) {
-		answer(n, o, (struct wire_text){ inside.at, inside.len });
+		outbox_reply(r->outbox, to, (struct wire_text){ fields.at, fields.len });
 	} else if (len > 0 && sent < 0 && offset != b->checked && ((unsigned char)*bytes & 0xc0) == 0x80) {
-		answer_error(n, o, WIRE_MALFORMED, "\"offset\" is inside a character");
+		outbox_reply_error(r->outbox, to, WIRE_MALFORMED, "\"offset\" is inside a character");
 	} else {
-		drop(n, b);
-		refuse_unreadable(n, o);
+		drop(r->backups, b);
+		refuse_unreadable(r, to);
 	}
-	buf_release(&inside);
+	buf_release(&fields);
 }
 
 /* --- Requests --- */
 
-void backup_begin(struct node *n, const struct origin *o, bool stale)
+static void wait_for_snapshot(struct requests *r, const struct origin *origin, bool stale)
 {
-	struct origin patient = *o;
-	uint64_t since = stale ? 0 : n->now_ns + 1;
+	struct origin from = *origin;
+	uint64_t before_ns = stale ? 0 : r->env->now_ns + 1;
 
-	if (!n->applied && n->options->machine) {
-		answer_error(n, o, WIRE_UNAVAILABLE, "the machine has no state yet");
+	if (!apply_index(r->apply) && r->env->options->machine) {
+		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, "the machine has no state yet");
 		return;
 	}
-	node_snapshot_want(n);
-	patient.deadline_ns = n->now_ns + PATIENCE * n->options->request_timeout_ns;
-	queue_push(&n->backups_wanted, n->applied, &patient, (struct wire_text){ (const char *)&since, sizeof(since) });
+	apply_request_snapshot(r->apply);
+	from.deadline_ns = r->env->now_ns + WAIT_TIMEOUTS * r->env->options->request_timeout_ns;
+	queue_push(&r->backups->queue, apply_index(r->apply), &from,
+		   (struct wire_text){ (const char *)&before_ns, sizeof(before_ns) });
 }
 
 /* A node whose state is not recent needs a leader, as for any other backup. */
-static void take_stale(struct node *n, const struct origin *o, struct wire_text body)
+static void start_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	const char *refusal = commit_record_refusal(n);
+	const char *refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 
 	if (!refusal)
-		backup_begin(n, o, true);
-	else if (*n->leader)
-		read_take(n, o, body);
+		wait_for_snapshot(r, from, true);
+	else if (*r->view->leader)
+		read_barrier(r, WAIT_CLASS_backups, from, body);
 	else
-		answer_error(n, o, WIRE_UNAVAILABLE, refusal);
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, refusal);
 }
 
-void backup_take(struct node *n, const struct origin *o, struct wire_text body)
+static void continue_backup(struct requests *r, const struct origin *from, uint64_t number, uint64_t offset)
+{
+	for (size_t i = 0; i < r->backups->count; i++)
+		if (r->backups->backup[i].number == number) {
+			send_chunk(r, &r->backups->backup[i], from, offset);
+			return;
+		}
+	outbox_reply_error(r->outbox, from, WIRE_ABORT,
+			   "the node has this backup no more: it was restarted, nobody read on for a minute, or "
+			   "more than 4 are read");
+}
+
+/* Fetches the data that the protocol keeps beside the log.  False: it is not complete yet. */
+static bool fetch_protocol_state(struct requests *r, const struct waiting *w, struct buf *protocol_state)
+{
+	uint64_t before_ns;
+
+	memcpy(&before_ns, waiting_body(w).p, sizeof(before_ns));
+	return consensus_export_state(r->consensus, before_ns, protocol_state);
+}
+
+/* Replies with the first chunk, or with an error.  False: the request has to wait. */
+static bool serve(struct requests *r, const struct waiting *w, struct buf *protocol_state)
+{
+	struct origin to = waiting_origin(w);
+	uint64_t index = w->key;
+	struct backup *made;
+	int fd;
+
+	if (apply_snapshot_status(r->apply).unsupported) {
+		outbox_reply_error(r->outbox, &to, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
+		return true;
+	}
+	/* A snapshot is taken in memory only if the disk has no room for one. */
+	if (!apply_snapshot_is_ready(r->apply, index) && !space_snapshot_is_blocked(r->space))
+		return false;
+	if (!fetch_protocol_state(r, w, protocol_state) || !apply_open_snapshot(r->apply, &index, &fd))
+		return false;
+	made = make(r, fd, index, protocol_state);
+	if (made)
+		send_chunk(r, made, &to, 0);
+	else
+		refuse_unreadable(r, &to);
+	return true;
+}
+
+void requests_serve_backups(struct requests *r)
+{
+	struct queue *queue = &r->backups->queue;
+	struct buf protocol_state = { 0 };
+
+	while (queue->count && serve(r, queue_front(queue), &protocol_state)) {
+		queue_pop(queue);
+		protocol_state.len = 0;
+	}
+	buf_release(&protocol_state);
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->backups = must_calloc(1, sizeof(*r->backups));
+	return &r->backups->queue;
+}
+
+static void close_class(struct requests *r)
+{
+	while (r->backups->count)
+		drop(r->backups, r->backups->backup);
+	buf_release(&r->backups->chunk);
+	free(r->backups);
+}
+
+static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	struct wire_value field[3];
 	uint64_t number, offset = 0;
 
+	if (!wire_text_is(type, "backup"))
+		return false;
 	wire_body(WIRE_NAMES("backup", "offset", "stale"), body, field);
 	if ((field[BACKUP].kind != WIRE_ABSENT && !wire_u64(&field[BACKUP], &number)) ||
-	    (field[OFFSET].kind != WIRE_ABSENT && !wire_u64(&field[OFFSET], &offset))) {
-		answer_error(n, o, WIRE_MALFORMED, "\"backup\" and \"offset\" have to be numbers");
-		return;
-	}
-	if (field[BACKUP].kind == WIRE_ABSENT) {
-		if (n->backups_wanted.count >= NODE_CHANGES_MAX)
-			answer_error(n, o, WIRE_UNAVAILABLE, "too many backups wait here");
-		else if (wire_true(&field[STALE]))
-			take_stale(n, o, body);
-		else
-			read_take(n, o, body);
-		return;
-	}
-	for (size_t i = 0; i < n->backups; i++)
-		if (n->backup[i].number == number) {
-			give(n, &n->backup[i], o, offset);
-			return;
-		}
-	answer_error(n, o, WIRE_ABORT, "the node has this backup no more: it was restarted, nobody read on for a minute, or "
-		     "more than 4 are read");
-}
-
-/* Fetches the data that the protocol keeps beside the log.  False: it is not complete yet. */
-static bool has_beside(struct node *n, struct waiting *w, struct buf *beside)
-{
-	uint64_t since;
-
-	memcpy(&since, waiting_body(w).p, sizeof(since));
-	return !n->protocol->beside || n->protocol->beside(n->p, since, beside);
-}
-
-/* Opens a snapshot that includes `least`.  If the disk has none, one is taken in memory; false until that is complete. */
-static bool open_snapshot(struct node *n, uint64_t least, int *fd, uint64_t *index)
-{
-	struct store_report report;
-
-	if (!node_snapshot_ready(n, least)) {
-		*index = least;
-		*fd = node_snapshot_copy(n, index);
-		return *fd >= 0;
-	}
-	*index = n->snapshot_index;
-	*fd = *index ? store_snapshot_open(n->store, *index, &report) : -1;
+	    (field[OFFSET].kind != WIRE_ABSENT && !wire_u64(&field[OFFSET], &offset)))
+		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, "\"backup\" and \"offset\" have to be numbers");
+	else if (field[BACKUP].kind != WIRE_ABSENT)
+		continue_backup(r, from, number, offset);
+	else if (r->backups->queue.count >= NODE_CHANGES_MAX)
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "too many backups wait here");
+	else if (wire_true(&field[STALE]))
+		start_stale(r, from, body);
+	else
+		read_barrier(r, WAIT_CLASS_backups, from, body);
 	return true;
 }
 
-void backup_turn(struct node *n)
+static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
 {
-	struct buf beside = { 0 };
-	struct backup *made;
-	struct waiting *w;
-
-	while ((w = queue_front(&n->backups_wanted))) {
-		struct origin o = waiting_origin(w);
-		uint64_t index;
-		int fd;
-
-		if (n->no_snapshots)
-			answer_error(n, &o, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
-		else if (!(node_snapshot_ready(n, w->key) || space_snapshot_blocked(n)) || !has_beside(n, w, &beside) ||
-			 !open_snapshot(n, w->key, &fd, &index))
-			break;
-		else if ((made = make(n, fd, index, &beside)))
-			give(n, made, &o, 0);
-		else
-			refuse_unreadable(n, &o);
-		queue_pop(&n->backups_wanted);
-		beside.len = 0;
-	}
-	buf_release(&beside);
+	(void)body, (void)index;
+	wait_for_snapshot(r, from, false);
 }
 
-uint64_t backup_deadline(struct node *n)
+/* When the least recently read backup is dropped. */
+static uint64_t deadline(const struct requests *r)
 {
-	return earlier(queue_deadline(&n->backups_wanted), n->backups ? least_read(n)->read_ns + KEPT_NS : UINT64_MAX);
+	return r->backups->count ? least_read(r->backups)->read_ns + KEPT_NS : UINT64_MAX;
 }
 
-void backup_expire(struct node *n)
+static void turn(struct requests *r)
 {
-	queue_expire(n, &n->backups_wanted, WIRE_UNAVAILABLE, "the copy was not ready in time");
-	while (n->backups && least_read(n)->read_ns + KEPT_NS <= n->now_ns)
-		drop(n, least_read(n));
+	while (r->backups->count && deadline(r) <= r->env->now_ns)
+		drop(r->backups, least_read(r->backups));
 }
 
-void backup_release(struct node *n)
+static void expire(struct requests *r)
 {
-	while (n->backups)
-		drop(n, n->backup);
-	queue_release(&n->backups_wanted);
+	wait_expire(r, &r->backups->queue, WIRE_UNAVAILABLE, "the copy was not ready in time");
 }
+
+const struct wait_class backups_class = {
+	.open = open_class, .close = close_class,
+	.receive = receive, .resume = resume, .turn = turn, .deadline = deadline, .expire = expire,
+};

@@ -5,9 +5,9 @@
  * join fails if the node falls silent before it becomes a voter, or if it belongs to another cluster, whose log ours
  * would overwrite.  A member that lost its directory is exempt: the protocol re-admits it after any absence.
  */
+#include "lib/node/requests/joiner.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,64 +19,95 @@ static const uint64_t SILENCE_NS = 5 * UINT64_C(1000000000);
 struct joiner {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t asked_ns;              /* time of the last status request */
-	uint64_t heard_ns;              /* time of the last reply, or else of the first request */
-	bool is_there;                  /* it has sent an acceptable status */
+	uint64_t replied_ns;            /* time of the last reply, or else of the first request */
+	bool is_fit;                    /* it has sent an acceptable status */
 	char why[WHY_BYTES];            /* why the join fails, or "" */
 };
 
-static struct joiner *find(struct node *n, const char *name)
+struct joiners {
+	const struct requests *requests;
+	struct joiner *joiner;
+	size_t count;
+};
+
+struct joiners *joiners_new(const struct requests *r)
 {
-	for (size_t i = 0; i < n->joiners; i++)
-		if (!strcmp(n->joiner[i].name, name))
-			return &n->joiner[i];
+	struct joiners *all = must_calloc(1, sizeof(*all));
+
+	all->requests = r;
+	return all;
+}
+
+void joiners_free(struct joiners *all)
+{
+	free(all->joiner);
+	free(all);
+}
+
+void joiners_retain(struct joiners *all, bool (*is_wanted)(const struct requests *, const char *name))
+{
+	for (size_t i = all->count; i-- > 0;)
+		if (!is_wanted(all->requests, all->joiner[i].name))
+			all->joiner[i] = all->joiner[--all->count];
+}
+
+static struct joiner *find(struct joiners *all, struct wire_text name)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (wire_text_is(name, all->joiner[i].name))
+			return &all->joiner[i];
 	return NULL;
 }
 
-static struct joiner *add(struct node *n, const char *name)
+static struct joiner *add(struct joiners *all, const char *name)
 {
+	const struct requests *r = all->requests;
 	struct joiner *j;
 
-	if (!n->joiner)
-		n->joiner = must_calloc(JOINERS_MAX, sizeof(*n->joiner));
-	if (n->joiners == JOINERS_MAX)
+	if (!all->joiner)
+		all->joiner = must_calloc(JOINERS_MAX, sizeof(*all->joiner));
+	if (all->count == JOINERS_MAX)
 		return NULL;
-	j = &n->joiner[n->joiners++];
-	*j = (struct joiner){ .asked_ns = n->now_ns, .heard_ns = n->now_ns };
+	j = &all->joiner[all->count++];
+	*j = (struct joiner){ .asked_ns = r->env->now_ns, .replied_ns = r->env->now_ns };
 	snprintf(j->name, sizeof(j->name), "%s", name);
-	version_ask(n, name);
+	consensus_ask_version(r->consensus, name);
 	return j;
 }
 
-bool joiner_is_there(struct node *n, const char *name, uint64_t deadline_ns, const char **why)
+bool joiner_is_fit(struct joiners *all, const char *name, uint64_t deadline_ns, const char **why)
 {
-	struct members all;
+	const struct requests *r = all->requests;
+	struct members members;
 	const struct member *m;
-	struct joiner *j = find(n, name);
+	struct joiner *j = find(all, wire_text_of(name));
 	/* The node that forwarded the request waits for one request timeout, so a silence is reported earlier. */
-	uint64_t silence = earlier(n->options->request_timeout_ns / 5 * 4, SILENCE_NS);
-	uint64_t left = deadline_ns > n->now_ns ? deadline_ns - n->now_ns : 0;
+	uint64_t silence = earlier(r->env->options->request_timeout_ns / 5 * 4, SILENCE_NS);
+	uint64_t now_ns = r->env->now_ns, left = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
 
 	*why = NULL;
-	n->protocol->members(n->p, &all);
-	m = members_find(&all, name);
-	if (!strcmp(name, n->id) || (m && m->incarnation))
+	consensus_members(r->consensus, &members);
+	m = members_find(&members, name);
+	if (env_is_self(r->env, name) || (m && m->incarnation))
 		return true;
-	if (!j && !(j = add(n, name)))
+	if (!j)
+		j = add(all, name);
+	if (!j)
 		return false;
-	if (n->now_ns - j->asked_ns >= silence / 8) {
-		version_ask(n, name);
-		j->asked_ns = n->now_ns;
+	if (now_ns - j->asked_ns >= silence / 8) {
+		consensus_ask_version(r->consensus, name);
+		j->asked_ns = now_ns;
 	}
 	/* A node is silent while it loads a large snapshot, so allow it more time. */
-	if ((j->is_there || m) && silence < left / 2)
+	if ((j->is_fit || m) && silence < left / 2)
 		silence = left / 2;
-	if (!*j->why && n->now_ns - j->heard_ns >= silence)
-		snprintf(j->why, sizeof(j->why), j->is_there || m ?
+	if (!*j->why && now_ns - j->replied_ns >= silence)
+		snprintf(j->why, sizeof(j->why), j->is_fit || m ?
 			 "node '%s' stopped answering before it had caught up, and was not taken in" :
 			 "node '%s' does not answer, and was not taken in: is it started with --join, and does each netfault "
 			 "know it (kv net peer)?", name);
 	*why = *j->why ? j->why : NULL;
-	return j->is_there && !*why;
+	return j->is_fit && !*why;
 }
 
 /* --- The joiner's reply --- */
@@ -100,85 +131,66 @@ static bool knows_voters(const struct wire_value *voters, const struct members *
 
 enum { VOTERS, CLUSTER, BALLOT, CLUSTER_ID, LAST_INDEX, FIELDS };
 
-/* Clusters are told apart by their ids (identity.c), else by their numbers (cluster.c), else by their members. */
-static bool is_elsewhere(struct node *n, const struct wire_value *field)
+/* Clusters differ in their cluster ids, or else in their restore ids, or else in their members. */
+static bool is_in_other_cluster(const struct requests *r, const struct wire_value *field)
 {
-	uint64_t number = 0, id = 0, last = 0;
+	uint64_t restore_id = 0, id = 0, last = 0;
 	struct members ours;
 	bool any, known;
 
-	wire_u64(&field[CLUSTER], &number);
+	wire_u64(&field[CLUSTER], &restore_id);
 	wire_u64(&field[CLUSTER_ID], &id);
 	wire_u64(&field[LAST_INDEX], &last);
-	n->protocol->members(n->p, &ours);
+	consensus_members(r->consensus, &ours);
 	known = knows_voters(&field[VOTERS], &ours, &any);
 	if (!any && !last)
 		return false;           /* a blank node follows any leader */
 	if (id)
-		return id != n->identity.id;
-	if (number != n->cluster)
-		return number || any;
-	return !number && any && !known;
+		return id != r->view->cluster_id;
+	if (restore_id != r->view->restore_id)
+		return restore_id || any;
+	return !restore_id && any && !known;
 }
 
-static uint64_t needed_version(const struct node *n)
+static uint64_t needed_version(const struct requests *r)
 {
-	if (identity_is_id(n->identity.id))
+	if (identity_is_id(r->view->cluster_id))
 		return NODE_VERSION;
-	return n->machine->version && version_is_there(n) ? 2 : 0;
+	return apply_keys(r->apply) && cluster_has_version_2(r->apply) ? 2 : 0;
 }
 
-static void look_at(struct node *n, struct joiner *j, const struct wire_line *line)
+static void check_cluster(const struct requests *r, struct joiner *j, const struct wire_line *line)
 {
 	struct wire_value field[FIELDS];
-	bool paxos = !strcmp(n->protocol->name, "paxos");
+	bool paxos = !strcmp(r->env->options->protocol->name, "paxos");
 
 	wire_body(WIRE_NAMES("voters", "cluster", "ballot", "cluster_id", "last_index"), line->body, field);
 	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
 		snprintf(j->why, sizeof(j->why), "node '%s' is a %s-node, and the members are not", j->name, paxos ? "raft" : "paxos");
-	else if (is_elsewhere(n, field))
+	else if (is_in_other_cluster(r, field))
 		snprintf(j->why, sizeof(j->why), "node '%s' belongs to another cluster: to join this one it needs an empty directory "
 			 "and --join", j->name);
 }
 
-bool joiner_heard(struct node *n, const struct wire_line *line)
+bool joiner_receive_status(struct joiners *all, const struct wire_line *line)
 {
-	char name[WIRE_NAME_BYTES_MAX + 1];
-	struct joiner *j;
+	const struct requests *r = all->requests;
+	struct joiner *j = find(all, line->src);
 	bool status = wire_text_is(line->type, "status_ok");
+	uint64_t version = status ? consensus_note_version(r->consensus, line) : 0;
 
-	/* A node that is still loading replies with an error. */
-	if (line->in_reply_to.kind == WIRE_ABSENT || (!status && !wire_text_is(line->type, "error")))
-		return false;
-	if (status)
-		node_heard_version(n, line);
-	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
-	j = find(n, name);
 	if (!j)
-		return true;
-	j->heard_ns = n->now_ns;
+		return false;
+	j->replied_ns = r->env->now_ns;
 	*j->why = '\0';
+	if (!status)
+		return true;
 	/* Do not check a learner: its log may so far reach only to an old configuration. */
-	if (status && !j->is_there && !driver_member(n, name))
-		look_at(n, j, line);
-	if (status && !*j->why && version_says(line) < needed_version(n))
+	if (!j->is_fit && consensus_membership(r->consensus, j->name) == NOT_A_MEMBER)
+		check_cluster(r, j, line);
+	if (!*j->why && version < needed_version(r))
 		snprintf(j->why, sizeof(j->why), "node '%s' is of an older release, which does not understand what the log here has: "
 			 "upgrade it first", j->name);
-	j->is_there |= status && !*j->why;
-	n->changed = true;
+	j->is_fit |= !*j->why;
 	return true;
-}
-
-/* --- Cleanup --- */
-
-void joiner_forget(struct node *n)
-{
-	for (size_t i = n->joiners; i-- > 0;)
-		if (!admin_joins(n, n->joiner[i].name))
-			n->joiner[i] = n->joiner[--n->joiners];
-}
-
-void joiner_release(struct node *n)
-{
-	free(n->joiner);
 }

@@ -1,7 +1,7 @@
 /*
  * lease: lease timers, which only the leader runs, and `keep`, which renews a lease for its full TTL.
  *
- * A log entry ends a lease, and only the leader's clock (node_clock) decides when to propose it.  A `keep` is not
+ * A log entry ends a lease, and only the leader's clock decides when to propose it.  A `keep` is not
  * logged: the leader answers it like a read, once a majority has confirmed its leadership.  Keeps are batched.
  *
  * A holder may rely on its lease for one TTL from S, the time when it first sent the request that got lease_ok or
@@ -28,103 +28,118 @@
  * The clock keeps running while the host is suspended, and is never set.  The time without a leader does not count, nor
  * does the time between a lease's last keep and the next takeover.
  */
+#include "lib/node/requests/lease.h"
+#include "lib/base/err.h"
 #include "lib/node/keys/lease.h"
-#include "lib/node/inside.h"
+#include "lib/node/requests/unrouted.h"
 
-enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };
-enum { END_BYTES = 256 };       /* of a typical expiry in the log */
+#include <assert.h>
+#include <stdlib.h>
+
+enum { REVOCATIONS_PER_TURN = 1000, KEEP_BYTES = 1 << 16 };
+enum { REVOCATION_BYTES = 256 };        /* of a typical expiry in the log */
 static const uint64_t MS = 1000000;
-#define ASK_NS (20 * MS)        /* between batches: keeps wait up to this long to share one round of messages */
+#define ROUND_NS (20 * MS)      /* between rounds: keeps wait up to this long to share one round of messages */
 #define LATE_NS (250 * MS)
+
+struct lease_timers {
+	uint64_t timed_epoch;           /* the last epoch in which this node timed leases */
+	uint64_t takeover_epoch;        /* the epoch of its last takeover */
+	uint64_t takeover_index;        /* that takeover's entry, or 0 if there were no leases */
+	uint64_t expiry_ns;             /* when the next lease may expire */
+
+	struct queue keeps;
+	uint64_t round;                 /* the confirmation round that the first keeps wait for, or 0 */
+	uint64_t round_keeps;           /* how many keeps those are */
+	uint64_t round_index;           /* they also wait until this entry is applied */
+	uint64_t next_round_ns;         /* the earliest time for the next round */
+	struct buf reply;
+};
 
 /* --- Keep --- */
 
-void lease_keep(struct node *n, const struct origin *o, struct wire_text body)
+void lease_keep(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	queue_push(&n->lease.keeps, 0, o, body);
+	assert(r->view->leads);
+	queue_push(&r->lease_timers->keeps, 0, from, body);
 }
 
-static void answer_keeps(struct node *n)
+static void cancel_round(struct lease_timers *l)
 {
-	struct lease_time *l = &n->lease;
-	struct waiting *w;
+	l->round = l->round_keeps = 0;
+}
 
-	if (!l->token)
+static void finish_round(struct requests *r)
+{
+	struct lease_timers *l = r->lease_timers;
+	uint64_t applied = apply_index(r->apply);
+
+	if (!l->round)
 		return;
-	if (l->token > n->read_confirmed) {
-		if (l->token <= n->read_lost)
-			l->token = l->asked = 0;
+	if (l->round > r->view->confirmed_round) {
+		if (l->round <= r->view->lost_round)
+			cancel_round(l);
 		return;
 	}
-	if (n->applied < l->after || n->applied < n->read_confirmed_index)
+	if (applied < l->round_index || applied < r->view->read_index)
 		return;
-	for (; l->asked; l->asked--) {
-		w = queue_front(&l->keeps);
-		n->answer.len = 0;
-		kv_keep(n->machine->store(n->m), waiting_body(w).p, waiting_body(w).len, n->now_ns, &n->answer);
-		waiting_answer(n, w, (struct wire_text){ n->answer.at, n->answer.len });
+	assert(l->round_keeps <= l->keeps.count);
+	for (; l->round_keeps; l->round_keeps--) {
+		struct waiting *w = queue_front(&l->keeps);
+
+		l->reply.len = 0;
+		kv_keep(apply_keys(r->apply), waiting_body(w).p, waiting_body(w).len, r->env->now_ns, &l->reply);
+		wait_reply(r, w, (struct wire_text){ l->reply.at, l->reply.len });
 		queue_pop(&l->keeps);
 	}
-	l->token = 0;
-	if (!l->keeps.count)
-		buf_clear(&l->keeps.bytes, KEEP_BYTES);
+	l->round = 0;
+	queue_shrink(&l->keeps, KEEP_BYTES);
 }
 
 /* Logs the renewal of the idle leases that waiting keeps name.  If an entry is refused, its keep gets error 11. */
-static void log_renewals(struct node *n)
+static void log_renewals(struct requests *r)
 {
-	struct queue *keeps = &n->lease.keeps;
+	struct queue *keeps = &r->lease_timers->keeps;
 	struct buf b = { 0 };
 
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
-		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &b);
-		if (b.len && space_log_fits(n, 2 * b.len))
-			driver_propose(n, &(struct wire_text){ b.at, b.len }, 1);
+		kv_keep_prepare(apply_keys(r->apply), waiting_body(w), &b);
+		if (b.len && space_log_fits(r->space, 2 * b.len))
+			consensus_propose(r->consensus, &(struct wire_text){ b.at, b.len }, 1);
 	}
 	buf_release(&b);
 }
 
-static void ask(struct node *n)
+static void start_round(struct requests *r)
 {
-	struct lease_time *l = &n->lease;
+	struct lease_timers *l = r->lease_timers;
 
-	if (l->token || !l->keeps.count || n->now_ns < l->ask_ns)
+	if (l->round || !l->keeps.count || r->env->now_ns < l->next_round_ns)
 		return;
-	log_renewals(n);
-	l->token = driver_event(n, &(struct event){ .kind = EVENT_READ })->number;
-	l->asked = l->token ? l->keeps.count : 0;
-	l->after = n->log.last;         /* the lease may have begun, or been renewed, a moment ago */
-	l->ask_ns = n->now_ns + ASK_NS;
-}
-
-void lease_expire(struct node *n)
-{
-	struct lease_time *l = &n->lease;
-	struct waiting *w;
-
-	while ((w = queue_front(&l->keeps)) && w->deadline_ns <= n->now_ns) {
-		waiting_refuse(n, w, WIRE_UNAVAILABLE, "no majority confirmed in time that this node leads");
-		queue_pop(&l->keeps);
-		l->asked -= l->asked > 0;
-	}
+	log_renewals(r);
+	l->round = consensus_confirm_leadership(r->consensus);
+	l->round_keeps = l->round ? l->keeps.count : 0;
+	l->round_index = storage_last_index(r->storage);        /* the lease may have begun, or been renewed, a moment ago */
+	l->next_round_ns = r->env->now_ns + ROUND_NS;
 }
 
 /* --- Expiry --- */
 
-static void end_those_over(struct node *n)
+static void revoke_expired(struct requests *r)
 {
-	struct lease_time *l = &n->lease;
-	struct wire_text command[ENDS_A_TURN];
+	struct lease_timers *l = r->lease_timers;
+	struct wire_text command[REVOCATIONS_PER_TURN];
 	struct buf texts = { 0 };
 	const char *p;
 	size_t count = 0;
 
-	if (!space_log_fits(n, END_BYTES))
-		l->due_ns = n->now_ns + LATE_NS;
-	while (count < ENDS_A_TURN && space_log_fits(n, (count + 1) * END_BYTES) &&
-	       kv_lease_over(n->machine->store(n->m), n->now_ns, &texts, &l->due_ns))
+	if (!space_log_fits(r->space, REVOCATION_BYTES))
+		l->expiry_ns = r->env->now_ns + LATE_NS;
+	while (count < REVOCATIONS_PER_TURN && space_log_fits(r->space, (count + 1) * REVOCATION_BYTES) &&
+	       kv_lease_over(apply_keys(r->apply), r->env->now_ns, &texts, &l->expiry_ns))
 		command[count++].len = texts.len;
-	n->again |= count == ENDS_A_TURN;
+	if (count == REVOCATIONS_PER_TURN)
+		env_repeat_turn(r->env);
 	if (!count)
 		return;
 	/* The buffer moves as it grows, so until here `len` holds the offset of each command's end. */
@@ -134,66 +149,92 @@ static void end_those_over(struct node *n)
 		command[i].p = p;
 		p += command[i].len;
 	}
-	driver_propose(n, command, count);
+	consensus_propose(r->consensus, command, count);
 	buf_release(&texts);
 }
 
-/* --- A turn --- */
-
 /* True once the entries of earlier leaders are applied, and their expiry proposals can no longer take effect. */
-static bool take_over(struct node *n)
+static bool take_over(struct requests *r)
 {
-	struct lease_time *l = &n->lease;
-	struct wire_text begins = TEXT("{\"type\":\"expire\"}");
+	struct lease_timers *l = r->lease_timers;
 
-	if (n->applied < n->led_after)
+	if (apply_index(r->apply) < r->view->inherited)
 		return false;
-	if (l->begun != n->epoch) {
-		l->begins = 0;
-		if (kv_leases(n->machine->store(n->m))) {
-			l->begins = driver_propose(n, &begins, 1);
-			if (!l->begins)
+	if (l->takeover_epoch != r->view->epoch) {
+		l->takeover_index = 0;
+		if (kv_leases(apply_keys(r->apply))) {
+			l->takeover_index = consensus_propose(r->consensus, &TEXT("{\"type\":\"expire\"}"), 1);
+			if (!l->takeover_index)
 				return false;
 		}
-		l->begun = n->epoch;
+		l->takeover_epoch = r->view->epoch;
 	}
-	return n->applied >= l->begins;
+	return apply_index(r->apply) >= l->takeover_index;
 }
 
-void lease_turn(struct node *n)
-{
-	struct lease_time *l = &n->lease;
+/* --- The class --- */
 
-	if (!n->machine->store)
-		return;
-	if (!n->leads) {
-		request_take_again(n, &l->keeps);
-		l->token = l->asked = 0;
+static struct queue *open_class(struct requests *r)
+{
+	r->lease_timers = must_calloc(1, sizeof(*r->lease_timers));
+	return &r->lease_timers->keeps;
+}
+
+static void close_class(struct requests *r)
+{
+	buf_release(&r->lease_timers->reply);
+	free(r->lease_timers);
+}
+
+static void turn(struct requests *r)
+{
+	struct lease_timers *l = r->lease_timers;
+	uint64_t now_ns = r->env->now_ns;
+
+	if (!r->view->leads) {
+		unrouted_requeue(r, &l->keeps);
+		cancel_round(l);
 		return;
 	}
-	if (n->transferring)
+	if (!apply_keys(r->apply) || r->view->transferring)
 		return;
 	/* A leader that was stopped, or was handing over, has missed keeps: that time does not count. */
-	if (l->epoch == n->epoch && l->due_ns < n->now_ns && n->now_ns - l->due_ns > LATE_NS)
-		l->epoch = l->begun = 0;
-	if (l->epoch != n->epoch) {
-		if (!take_over(n))
+	if (l->timed_epoch == r->view->epoch && l->expiry_ns < now_ns && now_ns - l->expiry_ns > LATE_NS)
+		l->timed_epoch = l->takeover_epoch = 0;
+	if (l->timed_epoch != r->view->epoch) {
+		if (!take_over(r))
 			return;
-		kv_leases_begin(n->machine->store(n->m), n->now_ns);
-		l->epoch = n->epoch;
-		l->token = l->asked = 0;        /* the leases of waiting keeps may be idle now */
+		kv_leases_begin(apply_keys(r->apply), now_ns);
+		l->timed_epoch = r->view->epoch;
+		cancel_round(l);        /* the leases of waiting keeps may be idle now */
 	}
-	answer_keeps(n);
-	ask(n);
-	answer_keeps(n);                /* a single-node cluster confirms the read immediately */
-	end_those_over(n);
+	finish_round(r);
+	start_round(r);
+	finish_round(r);                /* a single-node cluster confirms a round immediately */
+	revoke_expired(r);
 }
 
-uint64_t lease_deadline(const struct node *n)
+static uint64_t deadline(const struct requests *r)
 {
-	const struct lease_time *l = &n->lease;
+	const struct lease_timers *l = r->lease_timers;
 
-	if (!driver_leads(n) || l->epoch != n->epoch)
+	if (!view_can_propose(r->view) || l->timed_epoch != r->view->epoch)
 		return UINT64_MAX;
-	return l->keeps.count && !l->token && l->ask_ns < l->due_ns ? l->ask_ns : l->due_ns;
+	return l->keeps.count && !l->round && l->next_round_ns < l->expiry_ns ? l->next_round_ns : l->expiry_ns;
 }
+
+static void expire(struct requests *r)
+{
+	struct lease_timers *l = r->lease_timers;
+	struct waiting *w;
+
+	while ((w = queue_front(&l->keeps)) && w->deadline_ns <= r->env->now_ns) {
+		wait_fail(r, w, WIRE_UNAVAILABLE, "no majority confirmed in time that this node leads");
+		queue_pop(&l->keeps);
+		l->round_keeps -= l->round_keeps > 0;
+	}
+}
+
+const struct wait_class lease_timers_class = {
+	.open = open_class, .close = close_class, .limited = true, .turn = turn, .deadline = deadline, .expire = expire,
+};

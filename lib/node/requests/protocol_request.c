@@ -1,86 +1,118 @@
 /*
- * own_requests: requests that the protocol answers itself, at the node that received them, such as register operations.
+ * protocol_request: requests that the protocol answers itself, at the node that received them: Paxos registers.
  *
  * Each request has a number that encodes its position in the queue, and the protocol returns that number with the
  * reply.  The outcome of a request that times out is indeterminate.
  */
-#include "lib/node/inside.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/write.h"
+
+#include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 16 };
 
-static bool is_own(const struct protocol *p, struct wire_text type)
+struct protocol_requests {
+	struct queue queue;             /* key: the request's number, which is its position plus 1 */
+};
+
+static bool is_protocol_type(const struct protocol *protocol, struct wire_text type)
 {
-	for (const char *const *own = p->own_requests; *own; own++)
+	for (const char *const *own = protocol->own_requests; *own; own++)
 		if (wire_text_is(type, *own))
 			return true;
 	return false;
 }
 
 /* Even a read of a register logs a promise.  These requests cannot wait for room, so their clients retry. */
-static bool has_room(struct node *n, const struct origin *o, struct wire_text body)
+static bool has_room(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct wire_value stored[2];
 	enum space_verdict verdict;
 
-	if (!space_is_scarce(n, body.len))
+	if (!space_is_scarce(r->space, write_batch(r), body.len))
 		return true;
 	wire_body(WIRE_NAMES("value", "to"), body, stored);
-	verdict = space_admit(n, body.len, stored[0].kind || stored[1].kind);
-	if (verdict == SPACE_REFUSE)
-		space_refuse(n, o, body.len);
-	else if (verdict == SPACE_WAIT)
-		answer_error(n, o, WIRE_UNAVAILABLE, "this node is freeing disk space");
+	verdict = write_admit(r, from, body.len, stored[0].kind || stored[1].kind);
+	if (verdict == SPACE_WAIT)
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "this node is freeing disk space");
 	return verdict == SPACE_ACCEPT;
 }
 
-bool own_request_take(struct node *n, const struct origin *o, struct wire_text type, struct wire_text body)
+static bool receive(struct requests *r, const struct origin *origin, struct wire_text type, struct wire_text body)
 {
-	uint64_t number;
+	struct queue *queue = &r->protocol_requests->queue;
+	struct origin from = *origin;
+	uint64_t number = queue_position(queue, NULL) + 1;
 
-	if (o->forward || !is_own(n->protocol, type))
+	if (from.forward || !is_protocol_type(r->env->options->protocol, type))
 		return false;
-	if (request_full(n) || slow_disk_backlog(n)) {
-		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
-		return true;
+	from.admin = false;     /* registers are data */
+	if (wait_is_full(r) || storage_is_backlogged(r->storage, write_batch(r).bytes)) {
+		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
+	} else if (has_room(r, &from, body)) {
+		queue_push(queue, number, &from, (struct wire_text){ 0 });
+		consensus_step(r->consensus, &(struct event){ .kind = EVENT_REQUEST, .request = { number, type, body } });
 	}
-	if (!has_room(n, o, body))
-		return true;
-	number = n->own_requests.popped + n->own_requests.bytes.len + 1;
-	queue_push(&n->own_requests, number, o, (struct wire_text){ 0 });
-	driver_event(n, &(struct event){ .kind = EVENT_REQUEST, .request = { number, type, body } });
 	return true;
 }
 
+/* --- Replies --- */
+
 /* Returns NULL if the request was already answered or has timed out. */
-static struct waiting *find(struct node *n, uint64_t number)
+static struct waiting *find(const struct requests *r, uint64_t number)
 {
-	struct queue *q = &n->own_requests;
-	struct waiting *w = number > q->popped ? (void *)(q->bytes.at + (number - 1 - q->popped)) : NULL;
+	struct waiting *w = queue_at(&r->protocol_requests->queue, number - 1);
 
 	return w && !w->done ? w : NULL;
 }
 
-static void drop_done(struct queue *q)
+static void pop_done(struct requests *r)
 {
-	queue_pop_done(q);
-	if (!q->count)
-		buf_clear(&q->bytes, KEEP_BYTES);
+	queue_pop_done(&r->protocol_requests->queue);
+	queue_shrink(&r->protocol_requests->queue, KEEP_BYTES);
 }
 
-void node_answer(struct node *n, uint64_t number, struct wire_text inside)
+void requests_protocol_reply(struct requests *r, uint64_t number, struct wire_text fields)
 {
-	struct waiting *w = find(n, number);
+	struct waiting *w = find(r, number);
 
 	if (w)
-		waiting_answer(n, w, inside);
-	drop_done(&n->own_requests);
+		wait_reply(r, w, fields);
+	pop_done(r);
 }
 
-void node_refuse(struct node *n, uint64_t number, enum wire_code code, const char *text)
+void requests_protocol_error(struct requests *r, uint64_t number, enum wire_code code, const char *text)
 {
-	struct waiting *w = find(n, number);
+	struct waiting *w = find(r, number);
 
 	if (w)
-		waiting_refuse(n, w, code, text);
-	drop_done(&n->own_requests);
+		wait_fail(r, w, code, text);
+	pop_done(r);
 }
+
+uint64_t requests_protocol_deadline(const struct requests *r)
+{
+	return queue_deadline(&r->protocol_requests->queue);
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->protocol_requests = must_calloc(1, sizeof(*r->protocol_requests));
+	return &r->protocol_requests->queue;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->protocol_requests);
+}
+
+static void expire(struct requests *r)
+{
+	wait_expire(r, &r->protocol_requests->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
+}
+
+const struct wait_class protocol_requests_class = {
+	.open = open_class, .close = close_class, .limited = true, .receive = receive, .expire = expire,
+};

@@ -1,233 +1,336 @@
 /*
- * read: linearizable reads, and what else has to see all that was committed before it came.
+ * read: linearizable reads by the read index (Raft dissertation 6.4), which other requests use as a barrier too.
  *
- * A turn's reads are one batch.  A leader has the protocol confirm it; another node asks the leader for its read index with
- * one forwarded request; then the batch waits until that index is applied here.  Batches are answered in order.
+ * The requests of one turn are a batch.  A leader has a quorum confirm its leadership for the batch.  Any other node
+ * asks the leader to do so, with one forwarded `read_index` request.  Either way the result is an index, and the batch
+ * waits until that is applied here.  Batches are resumed in order.
  */
+#include "lib/node/requests/read.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/inside.h"
+#include "lib/node/requests/forward.h"
+#include "lib/node/requests/unrouted.h"
+#include "lib/node/requests/write.h"
+
+#include <assert.h>
+#include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 16 };
 
-/* --- Batches --- */
+/* One bit per client slot. */
+struct client_set { uint64_t bits[CLIENT_SLOTS / 64]; };
 
-bool read_stale(struct node *n, const struct origin *o, struct wire_text body)
+struct read_batch {
+	enum {
+		BATCH_UNCONFIRMED,      /* no confirmation is in flight */
+		BATCH_IN_ROUND,         /* this node leads, and waits for round `number` */
+		BATCH_FORWARDED,        /* it waits for the reply to the forwarded request `number` */
+		BATCH_CONFIRMED,        /* it waits until `index` is applied */
+	} state;
+	uint64_t number;
+	uint64_t requested_ns;          /* when that round or request was started */
+	uint64_t first_forward;         /* the number of its first forwarded read_index, or 0 */
+	uint64_t own_writes;            /* with IN_ROUND: the last write that its clients sent before */
+	uint64_t index;
+	struct client_set clients;
+	size_t count;                   /* of its requests */
+};
+
+struct reads {
+	struct queue queue;             /* key: the class that resumes the request */
+	struct read_batch *batch;       /* in the order of the queue */
+	size_t batches, batch_room;
+	size_t unbatched;               /* requests at the end of the queue that belong to no batch yet */
+	struct client_set unbatched_clients;
+	struct buf reply;
+};
+
+/* --- Reads --- */
+
+static void run_read(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	struct buf *reply = &r->reads->reply;
+
+	apply_read(r->apply, body, reply);
+	outbox_reply(r->outbox, from, (struct wire_text){ reply->at, reply->len });
+	reply->len = 0;
+}
+
+bool read_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct wire_value field[2];
-	const char *refusal;
+	const char *refusal = NULL;
 
 	wire_body(WIRE_NAMES("stale", "stamp"), body, field);
 	if (!wire_true(&field[0]))
 		return false;
-	/* Clients greet a node with a request for a stamp, and any old stamp is safe. */
-	refusal = wire_true(&field[1]) || commit_record_only_lags(n) ? NULL : commit_record_refusal(n);
+	/* Clients greet a node with a request for a stamp, and any old stamp is safe.  A new node merely lags. */
+	if (!wire_true(&field[1]) && !consensus_started_empty(r->consensus))
+		refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 	/* With a leader, the read can wait as a linearizable one. */
-	if (refusal && *n->leader)
+	if (refusal && *r->view->leader)
 		return false;
 	if (refusal) {
-		answer_error(n, o, WIRE_UNAVAILABLE, refusal);
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, refusal);
 		return true;
 	}
-	n->count.stale_reads++;
-	n->answer.len = 0;
-	n->machine->read(n->m, body, &n->answer);
-	answer(n, o, (struct wire_text){ n->answer.at, n->answer.len });
+	r->env->counters->stale_reads++;
+	run_read(r, from, body);
 	return true;
 }
 
-void read_take(struct node *n, const struct origin *o, struct wire_text body)
+/* A peer's read_index passes the barrier like a read, and its result is the index. */
+static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
-	unsigned slot = request_slot(o->src);
+	if (!from->forward || !wire_text_is(type, "read_index"))
+		return false;
+	read_barrier(r, WAIT_CLASS_reads, from, body);
+	return true;
+}
 
-	if (request_is_lost_here(n, o))
-		return;
-	if (request_full(n)) {
-		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
+/* Only a read_index is marked as `admin`. */
+static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
+{
+	struct buf *reply = &r->reads->reply;
+
+	if (!from->admin) {
+		r->env->counters->reads++;
+		run_read(r, from, body);
 		return;
 	}
-	queue_push(&n->reads, 0, o, body);
-	n->reads_new++;
-	n->reads_new_senders[slot / 64] |= UINT64_C(1) << slot % 64;
+	/* The field is the index plus 1, because 0 means that there is none. */
+	buf_puts(reply, "\"type\":\"read_index_ok\",\"index\":");
+	buf_u64(reply, index + 1);
+	outbox_reply(r->outbox, from, (struct wire_text){ reply->at, reply->len });
+	reply->len = 0;
 }
 
-static void new_batch(struct node *n)
+/* --- Batches --- */
+
+void read_barrier(struct requests *r, enum wait_class_number class, const struct origin *from, struct wire_text body)
 {
-	struct read_batch *b;
+	struct reads *reads = r->reads;
+	unsigned slot = wait_client_slot(from);
 
-	MUST_RESERVE(n->read_batch, n->read_room, n->read_batches + 1);
-	b = &n->read_batch[n->read_batches++];
-	*b = (struct read_batch){ .state = READ_ASK, .count = n->reads_new };
-	memcpy(b->senders, n->reads_new_senders, sizeof(b->senders));
-	memset(n->reads_new_senders, 0, sizeof(n->reads_new_senders));
-	n->reads_new = 0;
+	assert(r->class[class]->resume);
+	if (wait_refuse_if_outside(r, from))
+		return;
+	if (wait_is_full(r)) {
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
+		return;
+	}
+	queue_push(&reads->queue, class, from, body);
+	reads->unbatched++;
+	reads->unbatched_clients.bits[slot / 64] |= UINT64_C(1) << slot % 64;
 }
 
-/* Whoever writes and then reads without waiting for the answer means to read what it wrote. */
-static uint64_t writes_before(const struct node *n, const struct read_batch *b)
+bool read_waits_for_client(const struct requests *r, struct wire_text client)
+{
+	const struct queue *queue = &r->reads->queue;
+
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
+		if (wire_text_equal(waiting_origin(w).src, client))
+			return true;
+	return false;
+}
+
+static void close_batch(struct reads *reads)
+{
+	MUST_RESERVE(reads->batch, reads->batch_room, reads->batches + 1);
+	reads->batch[reads->batches++] = (struct read_batch){
+		.state = BATCH_UNCONFIRMED, .clients = reads->unbatched_clients, .count = reads->unbatched,
+	};
+	reads->unbatched_clients = (struct client_set){ 0 };
+	reads->unbatched = 0;
+}
+
+/* A client that writes and then reads, without waiting for the reply in between, expects to read its write. */
+static uint64_t last_write_of(const struct requests *r, const struct client_set *clients)
 {
 	uint64_t last = 0;
 
-	for (unsigned i = 0; i < WRITERS / 64; i++)
-		for (uint64_t bits = b->senders[i]; bits; bits &= bits - 1) {
-			uint64_t index = n->last_write[64 * i + (unsigned)__builtin_ctzll(bits)];
-
-			if (index > last)
-				last = index;
-		}
-	return last <= n->log.last ? last : n->log.last;
+	for (unsigned i = 0; i < CLIENT_SLOTS / 64; i++)
+		for (uint64_t bits = clients->bits[i]; bits; bits &= bits - 1)
+			last = later(last, write_last_index(r, 64 * i + (unsigned)__builtin_ctzll(bits)));
+	return earlier(last, storage_last_index(r->storage));
 }
 
-/* One question serves every batch that has none under way. */
-static void ask(struct node *n)
+/* Starts a round or forwards a read_index, and returns its number.  Returns 0 if neither is possible now. */
+static uint64_t request_confirmation(struct requests *r, bool leads)
 {
-	uint64_t token = 0;
-	bool here = driver_leads(n);
+	if (leads)
+		return consensus_confirm_leadership(r->consensus);
+	if (consensus_can_forward(r->consensus) && !unrouted_is_paused(r))
+		return forward_read_index(r);
+	return 0;
+}
 
-	for (size_t i = 0; i < n->read_batches; i++) {
-		struct read_batch *b = &n->read_batch[i];
+/* One confirmation serves every batch that has none in flight. */
+void read_confirm(struct requests *r)
+{
+	struct reads *reads = r->reads;
+	uint64_t now_ns = r->env->now_ns, number = 0;
+	bool leads = view_can_propose(r->view);
 
-		if (b->state == READ_FORWARDED && n->now_ns - b->asked_ns >= 2 * n->options->heartbeat_ns)
-			b->state = READ_ASK;
-		if (b->state != READ_ASK)
+	if (reads->unbatched)
+		close_batch(reads);
+	for (size_t i = 0; i < reads->batches; i++) {
+		struct read_batch *b = &reads->batch[i];
+
+		if (b->state == BATCH_FORWARDED && now_ns - b->requested_ns >= 2 * r->env->options->heartbeat_ns)
+			b->state = BATCH_UNCONFIRMED;
+		if (b->state != BATCH_UNCONFIRMED)
 			continue;
-		if (!token && here)
-			token = driver_event(n, &(struct event){ .kind = EVENT_READ })->number;
-		else if (!token && driver_follows(n) && n->now_ns >= n->unrouted_until_ns)
-			token = forward_read_index(n);
-		if (!token)
+		if (!number)
+			number = request_confirmation(r, leads);
+		if (!number)
 			return;
-		b->state = here ? READ_ASKED : READ_FORWARDED;
-		b->token = token;
-		b->first = b->first || here ? b->first : token;
-		b->after = here ? writes_before(n, b) : 0;
-		b->asked_ns = n->now_ns;
+		b->state = leads ? BATCH_IN_ROUND : BATCH_FORWARDED;
+		b->number = number;
+		b->requested_ns = now_ns;
+		if (leads)
+			b->own_writes = last_write_of(r, &b->clients);
+		else if (!b->first_forward)
+			b->first_forward = number;
 	}
 }
 
-void read_turn(struct node *n)
+/* Any request that was sent since a batch formed serves it: a retry must not void the reply that is in flight. */
+static void confirm_forwarded(struct requests *r, uint64_t number, uint64_t index)
 {
-	if (n->reads_new)
-		new_batch(n);
-	if (n->read_batches)
-		ask(n);
-}
+	for (size_t i = 0; i < r->reads->batches; i++) {
+		struct read_batch *b = &r->reads->batch[i];
 
-/* Any request sent since a batch formed serves it: a retry must not void the reply that is in flight. */
-void read_answered(struct node *n, uint64_t number, uint64_t index)
-{
-	for (size_t i = 0; i < n->read_batches; i++) {
-		struct read_batch *b = &n->read_batch[i];
-
-		if (b->state == READ_CONFIRMED || !b->first || number < b->first || number >= n->forward_next)
+		if (b->state == BATCH_CONFIRMED || !b->first_forward || number < b->first_forward || !forward_was_sent(r, number))
 			continue;
-		b->state = READ_CONFIRMED;
-		b->index = index - 1;
+		b->state = BATCH_CONFIRMED;
+		b->index = index;
 	}
 }
 
-bool read_refused(struct node *n, uint64_t number)
+/* Returns false if no batch waits for this number. */
+static bool retry_forwarded(struct requests *r, uint64_t number)
 {
-	bool ours = false;
+	bool found = false;
 
-	for (size_t i = 0; i < n->read_batches; i++) {
-		struct read_batch *b = &n->read_batch[i];
+	for (size_t i = 0; i < r->reads->batches; i++) {
+		struct read_batch *b = &r->reads->batch[i];
 
-		if (b->state != READ_FORWARDED || b->token != number)
+		if (b->state != BATCH_FORWARDED || b->number != number)
 			continue;
-		ours = true;
-		b->state = READ_ASK;
-		request_pause(n);       /* it does not lead now: to ask at once would go round and round */
+		found = true;
+		b->state = BATCH_UNCONFIRMED;
+		unrouted_pause(r);      /* that node does not lead now, and an immediate retry would loop */
 	}
-	return ours;
+	return found;
 }
 
-static void settle(struct node *n)
+bool read_receive_index(struct requests *r, uint64_t number, struct wire_text reply)
 {
-	for (size_t i = 0; i < n->read_batches; i++) {
-		struct read_batch *b = &n->read_batch[i];
+	struct wire_value field[2];
+	uint64_t index_plus_1;
 
-		if (b->state == READ_ASKED && b->token <= n->read_confirmed) {
-			b->state = READ_CONFIRMED;
-			b->index = n->read_confirmed_index > b->after ? n->read_confirmed_index : b->after;
-		} else if (b->state == READ_ASKED && b->token <= n->read_lost) {
-			b->state = READ_ASK;
+	if (reply.len && r->reads->batches) {
+		wire_body(WIRE_NAMES("index", "type"), reply, field);
+		if (wire_is(&field[1], "read_index_ok") && wire_u64(&field[0], &index_plus_1) && index_plus_1) {
+			confirm_forwarded(r, number, index_plus_1 - 1);
+			return true;
+		}
+	}
+	return retry_forwarded(r, number);
+}
+
+static void collect_rounds(struct requests *r)
+{
+	for (size_t i = 0; i < r->reads->batches; i++) {
+		struct read_batch *b = &r->reads->batch[i];
+
+		if (b->state == BATCH_IN_ROUND && b->number <= r->view->confirmed_round) {
+			b->state = BATCH_CONFIRMED;
+			b->index = later(r->view->read_index, b->own_writes);
+		} else if (b->state == BATCH_IN_ROUND && b->number <= r->view->lost_round) {
+			b->state = BATCH_UNCONFIRMED;
 		}
 	}
 }
 
-/* --- Answers --- */
-
-static void answer_read(struct node *n, const struct origin *o, struct wire_text body, uint64_t index)
+static void resume_batch(struct requests *r, struct read_batch *b)
 {
-	struct wire_value type;
-	struct buf *b = &n->answer;
+	struct queue *queue = &r->reads->queue;
 
-	wire_body(WIRE_NAMES("type"), body, &type);
-	if (n->machine->store && (wire_is(&type, "watch") || wire_is(&type, "unwatch"))) {
-		(wire_is(&type, "watch") ? watch_begin : watch_end)(n, o, body);
-		return;
+	for (; b->count; b->count--) {
+		struct waiting *w = queue_front(queue);
+		struct origin from = waiting_origin(w);
+
+		r->class[w->key]->resume(r, &from, waiting_body(w), b->index);
+		assert(w == queue_front(queue));
+		queue_pop(queue);
 	}
-	if (wire_is(&type, "transfer")) {
-		admin_transferred(n, o, body);
-		return;
-	}
-	if (wire_is(&type, "backup")) {
-		backup_begin(n, o, false);
-		return;
-	}
-	b->len = 0;
-	if (o->forward && wire_is(&type, "read_index")) {
-		/* One more, as 0 says that there is none. */
-		buf_puts(b, "\"type\":\"read_index_ok\",\"index\":");
-		buf_u64(b, index + 1);
-	} else {
-		n->count.reads++;
-		n->machine->read(n->m, body, b);
-	}
-	answer(n, o, (struct wire_text){ b->at, b->len });
 }
 
-void read_applied(struct node *n)
+void requests_run_reads(struct requests *r)
 {
-	size_t gone = 0;
+	struct reads *reads = r->reads;
+	size_t done = 0;
 
-	settle(n);
-	for (; gone < n->read_batches; gone++) {
-		struct read_batch *b = &n->read_batch[gone];
+	collect_rounds(r);
+	for (; done < reads->batches; done++) {
+		struct read_batch *b = &reads->batch[done];
 
-		if (b->count && (b->state != READ_CONFIRMED || b->index > n->applied))
+		if (b->count && (b->state != BATCH_CONFIRMED || b->index > apply_index(r->apply)))
 			break;
-		for (; b->count; b->count--) {
-			struct waiting *w = queue_front(&n->reads);
-			struct origin o = waiting_origin(w);
-
-			answer_read(n, &o, waiting_body(w), b->index);
-			queue_pop(&n->reads);
-		}
+		resume_batch(r, b);
 	}
-	if (!gone)
+	if (reads->reply.room > KEEP_BYTES)
+		buf_clear(&reads->reply, KEEP_BYTES);
+	if (!done)
 		return;
-	n->read_batches -= gone;
-	memmove(n->read_batch, n->read_batch + gone, n->read_batches * sizeof(*n->read_batch));
-	if (!n->reads.count)
-		buf_clear(&n->reads.bytes, KEEP_BYTES);
+	reads->batches -= done;
+	memmove(reads->batch, reads->batch + done, reads->batches * sizeof(*reads->batch));
+	assert(reads->batches || reads->queue.count == reads->unbatched);
+	queue_shrink(&reads->queue, KEEP_BYTES);
 }
 
-/* The oldest are at the front of the first batches. */
-void read_expire(struct node *n)
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
 {
+	r->reads = must_calloc(1, sizeof(*r->reads));
+	return &r->reads->queue;
+}
+
+static void close_class(struct requests *r)
+{
+	buf_release(&r->reads->reply);
+	free(r->reads->batch);
+	free(r->reads);
+}
+
+static uint64_t deadline(const struct requests *r)
+{
+	return r->reads->batches ? unrouted_pause_end_ns(r) : UINT64_MAX;
+}
+
+/* The oldest requests are at the front of the first batches. */
+static void expire(struct requests *r)
+{
+	struct reads *reads = r->reads;
 	struct waiting *w;
 	size_t i = 0;
 
-	while ((w = queue_front(&n->reads)) && w->deadline_ns <= n->now_ns) {
-		while (i < n->read_batches && !n->read_batch[i].count)
+	while ((w = queue_front(&reads->queue)) && w->deadline_ns <= r->env->now_ns) {
+		while (i < reads->batches && !reads->batch[i].count)
 			i++;
-		if (i < n->read_batches)
-			n->read_batch[i].count--;
+		if (i < reads->batches)
+			reads->batch[i].count--;
 		else
-			n->reads_new--;
-		waiting_refuse(n, w, WIRE_UNAVAILABLE, "no leader confirmed the read in time");
-		queue_pop(&n->reads);
+			reads->unbatched--;
+		wait_fail(r, w, WIRE_UNAVAILABLE, "no leader confirmed the read in time");
+		queue_pop(&reads->queue);
 	}
 }
+
+const struct wait_class reads_class = {
+	.open = open_class, .close = close_class, .limited = true,
+	.receive = receive, .resume = resume, .deadline = deadline, .expire = expire,
+};

@@ -1,47 +1,129 @@
 /*
- * watch: clients that are told of changes of keys, in the order of the log.
+ * watch: sends the changes of keys to clients, in the order of the log.
  *
- * A watch begins, as a read does, once all that was committed before it is applied.  It has a place in the row of changes that the
- * machine remembers.  One that is at the end of it hears of a change when it happens.  One that began in the past, or whose reader is
- * slow, is behind and goes on in pieces, each time all output has left; so nothing is lost, and no more than a piece waits.
+ * A watch starts after the read barrier.  It has a position in the sequence of changes that the state machine keeps.
+ * A watch at the end of that sequence gets each change as it happens.  A watch that started in the past, or whose
+ * client reads slowly, is behind.  It catches up in pieces, each time the outbox is empty.  So no change is lost, and at
+ * most one piece waits.
  *
- * A node does not learn that a client is gone.  A watch with `for` ends unless its request comes again in that time, and no more than
- * AHEAD_BYTES are sent before: who reads slowly holds up nothing on the way.  Where there are too many watches the oldest
- * one ends, and its client is told.
+ * A node cannot detect that a client is gone.  A watch with `for` ends unless its request is repeated within that time,
+ * and at most AHEAD_BYTES are sent in between, so a slow client delays nobody else.  If there are too many watches, the
+ * oldest ends with an error.
  *
  * The filter and the index at which a watch starts determine its events and their numbers.  So that index, `start`,
- * tells a client whether the node has started the watch again elsewhere.  All indexes here include kv_offset.
+ * shows a client whether the node has started the watch again elsewhere.  All indexes here include kv_offset.
  *
- * Invariant: watches that are not behind have the same place.
+ * Invariant: the watches that are not behind have the same position.
  */
+#include "lib/node/requests/watch.h"
 #include "lib/base/err.h"
 #include "lib/node/keys/filter.h"
-#include "lib/node/inside.h"
+#include "lib/node/requests/read.h"
 
 #include <stdlib.h>
 
 enum { WATCH_BYTES_MAX = 4096 };
-#define PIECE_BYTES KNOB(WATCH_PIECE_BYTES, 1 << 20)  /* of output, after which others have their turn */
-#define CHANGES_A_TURN KNOB(CHANGES_A_TURN, 10000)  /* that watches which are behind look at */
+#define PIECE_BYTES KNOB(WATCH_PIECE_BYTES, 1 << 20)    /* of output, after which other work has its turn */
+#define CHANGES_A_TURN KNOB(CHANGES_A_TURN, 10000)      /* that the watches which are behind examine per turn */
 #define AHEAD_BYTES KNOB(WATCH_AHEAD_BYTES, 1 << 20)
 
 static const uint64_t MS = 1000000, FOR_MS_MAX = UINT64_C(24) * 3600 * 1000;
 
 struct watch {
-	struct queue who;               /* the request, as a queue of one */
+	struct queue request;           /* a queue of one, which holds the copy of its origin */
 	struct kv_filter filter;
 	uint64_t from;                  /* an index */
-	uint64_t place;                 /* of the next change */
+	uint64_t position;              /* of the next change */
 	uint64_t events;                /* that were sent */
 	uint64_t ends_ns;               /* UINT64_MAX: it has no `for` */
-	size_t ahead;                   /* bytes of events since the request came last; with `for` */
+	size_t ahead;                   /* with `for`: the bytes of events since the request was last repeated */
 	bool behind;
 };
 
-/* --- Its beginning --- */
+struct watches {
+	struct watch *watch;            /* the oldest first */
+	size_t count, room;
+};
 
-/* NULL, or what is wrong with the request.  for_ns 0: it has none. */
-static const char *read_numbers(struct wire_text body, uint64_t *from, uint64_t *for_ns)
+static struct origin client_of(const struct watch *w)
+{
+	return waiting_origin(queue_front(&w->request));
+}
+
+/* --- Ending --- */
+
+static void remove_watch(struct watches *all, size_t at)
+{
+	queue_release(&all->watch[at].request);
+	kv_filter_release(&all->watch[at].filter);
+	memmove(all->watch + at, all->watch + at + 1, (--all->count - at) * sizeof(*all->watch));
+}
+
+/* If msg_id.p is NULL, any msg_id matches. */
+static bool is_from(const struct watch *w, struct wire_text src, struct wire_text msg_id)
+{
+	struct origin client = client_of(w);
+
+	return wire_text_equal(client.src, src) && (!msg_id.p || wire_text_equal(client.msg_id, msg_id));
+}
+
+static void remove_watches(struct watches *all, struct wire_text src, struct wire_text msg_id)
+{
+	for (size_t i = all->count; i-- > 0;)
+		if (is_from(&all->watch[i], src, msg_id))
+			remove_watch(all, i);
+}
+
+/* Sends error 14 with an index in its text, and in the given field. */
+static void refuse_at(struct requests *r, const struct origin *to, const char *text, const char *field, uint64_t index)
+{
+	struct buf b = { 0 };
+
+	r->env->counters->errors++;
+	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"%s from index %ju on\",\"%s\":%ju",
+		   WIRE_ABORT, text, (uintmax_t)index, field, (uintmax_t)index);
+	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });
+	buf_release(&b);
+}
+
+/* Some of the requested changes are no longer kept. */
+static void refuse_compacted(struct requests *r, const struct origin *to)
+{
+	struct kv *keys = apply_keys(r->apply);
+	uint64_t first = kv_jumped(keys) + 1, position;
+
+	(void)!kv_changes_from(keys, &first, &position);
+	refuse_at(r, to, "this node remembers changes", "index", first);
+}
+
+static void end_compacted(struct requests *r, size_t at)
+{
+	struct origin client = client_of(&r->watches->watch[at]);
+
+	refuse_compacted(r, &client);
+	remove_watch(r->watches, at);
+}
+
+void watch_end_all(struct requests *r)
+{
+	while (r->watches->count)
+		end_compacted(r, 0);
+}
+
+/* Ends the watch with the msg_id that the request names, or else all watches of its client. */
+static void unwatch(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	struct wire_value which;
+
+	wire_body(WIRE_NAMES("watch"), body, &which);
+	remove_watches(r->watches, from->src, which.kind == WIRE_ABSENT ? (struct wire_text){ 0 } : which.json);
+	outbox_reply(r->outbox, from, TEXT("\"type\":\"unwatch_ok\""));
+}
+
+/* --- Starting --- */
+
+/* Returns NULL, or what is wrong with the request.  *for_ns is 0 if it has no `for`. */
+static const char *parse_numbers(struct wire_text body, uint64_t *from, uint64_t *for_ns)
 {
 	struct wire_value field[2];
 	uint64_t ms = 0;
@@ -56,215 +138,130 @@ static const char *read_numbers(struct wire_text body, uint64_t *from, uint64_t 
 	return NULL;
 }
 
-void watch_take(struct node *n, const struct origin *o, struct wire_text body)
+static void receive_watch(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct kv_filter filter;
-	uint64_t from, for_ns;
+	uint64_t index, for_ns;
 	const char *fault = kv_filter_read(&filter, body);
 
 	kv_filter_release(&filter);
 	if (!fault)
-		fault = read_numbers(body, &from, &for_ns);
+		fault = parse_numbers(body, &index, &for_ns);
 	if (!fault && body.len > WATCH_BYTES_MAX)
 		fault = "a watch of more than 4096 bytes";
-	if (!o->msg_id.len)
-		return;         /* whose events would these be? */
+	if (!from->msg_id.len)
+		return;         /* events name their watch by its msg_id */
 	if (fault)
-		answer_error(n, o, WIRE_MALFORMED, fault);
+		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, fault);
 	else
-		read_take(n, o, body);
+		read_barrier(r, WAIT_CLASS_watches, from, body);
 }
 
-static void remove_watch(struct node *n, size_t at)
+/* Returns the watch that the request renews.  Otherwise it ends those with the same msg_id, and returns NULL. */
+static struct watch *find_renewed(struct watches *all, const struct origin *from, const struct kv_filter *filter,
+				  uint64_t for_ns)
 {
-	queue_release(&n->watch[at].who);
-	kv_filter_release(&n->watch[at].filter);
-	memmove(n->watch + at, n->watch + at + 1, (--n->watches - at) * sizeof(*n->watch));
-}
+	for (size_t i = 0; for_ns && i < all->count; i++) {
+		struct watch *w = &all->watch[i];
 
-/* msg_id.p NULL: any. */
-static bool is_from(struct waiting *request, struct wire_text src, struct wire_text msg_id)
-{
-	struct origin o = waiting_origin(request);
-
-	return wire_text_equal(o.src, src) && (!msg_id.p || wire_text_equal(o.msg_id, msg_id));
-}
-
-static void remove_watches(struct node *n, struct wire_text src, struct wire_text msg_id)
-{
-	for (size_t i = n->watches; i-- > 0;)
-		if (is_from(queue_front(&n->watch[i].who), src, msg_id))
-			remove_watch(n, i);
-}
-
-/* The watch that the request keeps, or NULL: then it begins a new one, in place of those that had its number. */
-static struct watch *kept(struct node *n, const struct origin *o, const struct kv_filter *filter, uint64_t for_ns)
-{
-	for (size_t i = 0; for_ns && i < n->watches; i++) {
-		struct watch *w = &n->watch[i];
-
-		if (w->ends_ns != UINT64_MAX && is_from(queue_front(&w->who), o->src, o->msg_id) &&
-		    kv_filter_same(&w->filter, filter))
+		if (w->ends_ns != UINT64_MAX && is_from(w, from->src, from->msg_id) && kv_filter_same(&w->filter, filter))
 			return w;
 	}
-	remove_watches(n, o->src, o->msg_id);
+	remove_watches(all, from->src, from->msg_id);
 	return NULL;
 }
 
 /* The index of the next entry to be applied. */
-static uint64_t upcoming(const struct node *n)
+static uint64_t upcoming(const struct requests *r)
 {
-	return n->applied + kv_offset(n->machine->store(n->m)) + 1;
+	return apply_index(r->apply) + kv_offset(apply_keys(r->apply)) + 1;
 }
 
-/* Such a position belongs to a former cluster, which may have had changes that this one has lost. */
-static bool is_before_jump(const struct node *n, uint64_t index)
+/* Such an index belongs to a former cluster, which may have had changes that this one has lost. */
+static bool is_before_jump(const struct requests *r, uint64_t index)
 {
-	return index <= kv_jumped(n->machine->store(n->m));
+	return index <= kv_jumped(apply_keys(r->apply));
 }
 
-/* Error 14 with an index in its text, and in the given field. */
-static void refuse_at(struct node *n, const struct origin *o, const char *text, const char *field, uint64_t index)
+static struct watch *add_watch(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	struct buf b = { 0 };
-
-	n->count.errors++;
-	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"%s from index %ju on\",\"%s\":%ju",
-		   WIRE_ABORT, text, (uintmax_t)index, field, (uintmax_t)index);
-	answer(n, o, (struct wire_text){ b.at, b.len });
-	buf_release(&b);
-}
-
-/* Not all that it asks for is remembered. */
-static void refuse(struct node *n, const struct origin *o)
-{
-	uint64_t first = kv_jumped(n->machine->store(n->m)) + 1, place;
-
-	(void)!kv_changes_from(n->machine->store(n->m), &first, &place);
-	refuse_at(n, o, "this node remembers changes", "index", first);
-}
-
-static void end_forgotten(struct node *n, size_t at)
-{
-	struct origin o = waiting_origin(queue_front(&n->watch[at].who));
-
-	refuse(n, &o);
-	remove_watch(n, at);
-}
-
-static struct watch *add_watch(struct node *n, const struct origin *o, struct wire_text body)
-{
+	struct watches *all = r->watches;
 	struct watch *w;
 
-	if (n->watches == NODE_WATCHES_MAX) {
-		waiting_refuse(n, queue_front(&n->watch[0].who), WIRE_UNAVAILABLE, "too many watches on this node: this one ends");
-		remove_watch(n, 0);
+	if (all->count == NODE_WATCHES_MAX) {
+		wait_fail(r, queue_front(&all->watch[0].request), WIRE_UNAVAILABLE, "too many watches on this node: this one ends");
+		remove_watch(all, 0);
 	}
-	MUST_RESERVE(n->watch, n->watch_room, n->watches + 1);
-	w = &n->watch[n->watches++];
+	MUST_RESERVE(all->watch, all->room, all->count + 1);
+	w = &all->watch[all->count++];
 	*w = (struct watch){ .ends_ns = UINT64_MAX, .behind = true };
-	queue_push(&w->who, 0, o, body);
+	queue_push(&w->request, 0, from, body);
 	return w;
 }
 
-/* The index from which on it has not told everything yet; false: some of that is forgotten. */
-static bool next_index(struct node *n, const struct watch *w, uint64_t *index)
+/* Finds the first index whose changes were not all sent yet.  False: some of those changes are no longer kept. */
+static bool next_index(const struct requests *r, const struct watch *w, uint64_t *index)
 {
 	struct kv_change change;
-	uint64_t place = w->place;
-	enum kv_next next = kv_change_next(n->machine->store(n->m), &place, &change);
+	uint64_t position = w->position;
+	enum kv_next next = kv_change_next(apply_keys(r->apply), &position, &change);
 
-	*index = next == KV_CHANGE ? change.index : upcoming(n);
+	*index = next == KV_CHANGE ? change.index : upcoming(r);
 	if (*index < w->from)
 		*index = w->from;
 	return next != KV_FORGOTTEN;
 }
 
-static void answer_watch(struct node *n, const struct origin *o, struct watch *w)
+static void reply_watch_ok(struct requests *r, const struct origin *to, struct watch *w)
 {
 	struct buf b = { 0 };
 	uint64_t index;
 
-	if (!next_index(n, w, &index)) {
-		end_forgotten(n, (size_t)(w - n->watch));
+	if (!next_index(r, w, &index)) {
+		end_compacted(r, (size_t)(w - r->watches->watch));
 		return;
 	}
 	buf_printf(&b, "\"type\":\"watch_ok\",\"index\":%ju", (uintmax_t)index);
 	if (w->ends_ns != UINT64_MAX)
 		buf_printf(&b, ",\"events\":%ju,\"start\":%ju", (uintmax_t)w->events, (uintmax_t)w->from);
-	if (w->ends_ns != UINT64_MAX && identity_is_id(n->identity.id))
-		buf_printf(&b, ",\"cluster_id\":%ju", (uintmax_t)n->identity.id);
-	answer(n, o, (struct wire_text){ b.at, b.len });
+	if (w->ends_ns != UINT64_MAX && identity_is_id(r->view->cluster_id))
+		buf_printf(&b, ",\"cluster_id\":%ju", (uintmax_t)r->view->cluster_id);
+	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }
 
-void watch_begin(struct node *n, const struct origin *o, struct wire_text body)
+static void start_watch(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct kv_filter filter;
-	uint64_t from, for_ns, place;
+	uint64_t index, for_ns, position;
 	struct watch *w;
 
-	/* They were found good when it came. */
+	/* receive_watch has checked both. */
 	(void)!kv_filter_read(&filter, body);
-	(void)!read_numbers(body, &from, &for_ns);
-	w = kept(n, o, &filter, for_ns);
+	(void)!parse_numbers(body, &index, &for_ns);
+	w = find_renewed(r->watches, from, &filter, for_ns);
 	if (w) {
 		kv_filter_release(&filter);
-	} else if (from > upcoming(n)) {
+	} else if (index > upcoming(r)) {
 		/* All that was committed before the request is applied here, so this is not mere lag. */
 		kv_filter_release(&filter);
-		refuse_at(n, o, "the index is in the future: the cluster has no entries", "next", upcoming(n));
+		refuse_at(r, from, "the index is in the future: the cluster has no entries", "next", upcoming(r));
 		return;
 	} else {
-		from = from ? from : upcoming(n);
-		if (is_before_jump(n, from) || !kv_changes_from(n->machine->store(n->m), &from, &place)) {
+		index = index ? index : upcoming(r);
+		if (is_before_jump(r, index) || !kv_changes_from(apply_keys(r->apply), &index, &position)) {
 			kv_filter_release(&filter);
-			refuse(n, o);
+			refuse_compacted(r, from);
 			return;
 		}
-		w = add_watch(n, o, body);
+		w = add_watch(r, from, body);
 		w->filter = filter;
-		w->from = from;
-		w->place = place;
+		w->from = index;
+		w->position = position;
 	}
 	w->ahead = 0;
-	w->ends_ns = for_ns ? n->now_ns + for_ns : UINT64_MAX;
-	answer_watch(n, o, w);
-}
-
-/* --- Its end --- */
-
-void watch_gap(struct node *n)
-{
-	while (n->watches)
-		end_forgotten(n, 0);
-}
-
-/* Of this client and, if the request says which, with that msg_id. */
-void watch_end(struct node *n, const struct origin *o, struct wire_text body)
-{
-	struct wire_value which;
-
-	wire_body(WIRE_NAMES("watch"), body, &which);
-	remove_watches(n, o->src, which.kind == WIRE_ABSENT ? (struct wire_text){ 0 } : which.json);
-	answer(n, o, TEXT("\"type\":\"unwatch_ok\""));
-}
-
-void watch_take_end(struct node *n, const struct origin *o, struct wire_text body)
-{
-	for (struct waiting *w = queue_front(&n->reads); w; w = queue_next(&n->reads, w))
-		if (is_from(w, o->src, (struct wire_text){ 0 })) {
-			read_take(n, o, body);
-			return;
-		}
-	watch_end(n, o, body);
-}
-
-void watch_release(struct node *n)
-{
-	while (n->watches)
-		remove_watch(n, n->watches - 1);
-	free(n->watch);
+	w->ends_ns = for_ns ? r->env->now_ns + for_ns : UINT64_MAX;
+	reply_watch_ok(r, from, w);
 }
 
 /* --- Events --- */
@@ -301,107 +298,155 @@ static void put_event(struct buf *b, const struct watch *w, struct wire_text msg
 		buf_printf(b, ",\"number\":%ju,\"start\":%ju", (uintmax_t)w->events + 1, (uintmax_t)w->from);
 }
 
-static bool may_tell(const struct node *n, const struct watch *w)
+static bool has_credit(const struct watch *w)
 {
-	return n->out.len < PIECE_BYTES && (w->ends_ns == UINT64_MAX || w->ahead < AHEAD_BYTES);
+	return w->ends_ns == UINT64_MAX || w->ahead < AHEAD_BYTES;
 }
 
-/* False: it cannot be told now. */
-static bool tell(struct node *n, struct watch *w, const struct kv_change *change)
+static bool may_send(const struct requests *r, const struct watch *w)
 {
-	struct origin o = waiting_origin(queue_front(&w->who));
-	struct buf *b;
-	size_t start;
+	return outbox_ready(r->outbox).len < PIECE_BYTES && has_credit(w);
+}
 
-	if (!may_tell(n, w))
+/* False: the event cannot be sent now. */
+static bool send_event(struct requests *r, struct watch *w, const struct kv_change *change)
+{
+	struct origin client = client_of(w);
+	size_t len;
+
+	if (!may_send(r, w))
 		return false;
-	b = output_begin(n, false);
-	start = n->line_start;
-	wire_begin(b, n->id, n->id_len, o.src.p, o.src.len);
-	put_event(b, w, o.msg_id, change);
-	wire_end(b);
-	output_end(n, b);
-	if (b->len == start)
-		return false;   /* too much waits, for the disk too */
-	w->ahead += b->len - start;
+	put_event(outbox_begin_to_client(r->outbox, client.src), w, client.msg_id, change);
+	len = outbox_end_to_client(r->outbox);
+	if (!len)
+		return false;   /* the outbox is full of lines that wait for the disk */
+	w->ahead += len;
 	w->events++;
 	return true;
 }
 
-/* The watch goes on to `place`, behind the change.  False: it is meant, and cannot be told of it now. */
-static bool hear(struct node *n, struct watch *w, const struct kv_change *change, uint64_t place)
+/* Moves the watch to the position after the change.  False: the change matches, and cannot be sent now. */
+static bool advance(struct requests *r, struct watch *w, const struct kv_change *change, uint64_t position)
 {
-	if (change->index >= w->from && kv_filter_fits(&w->filter, change) && !tell(n, w, change))
+	if (change->index >= w->from && kv_filter_fits(&w->filter, change) && !send_event(r, w, change))
 		return false;
-	w->place = place;
+	w->position = position;
 	return true;
 }
 
-/* The next change, to all that are not behind.  False: there is none, or nobody who could hear of it. */
-static bool tell_next(struct node *n)
+/* Offers the next change to all watches that are not behind.  False: there is no such change, or no such watch. */
+static bool broadcast_next(struct requests *r)
 {
+	struct watches *all = r->watches;
 	enum kv_next next = KV_NO_MORE;
 	struct kv_change change;
-	uint64_t place;
+	uint64_t position;
 
-	for (struct watch *w = n->watch; w < n->watch + n->watches; w++) {
+	for (struct watch *w = all->watch; w < all->watch + all->count; w++) {
 		if (w->behind)
 			continue;
 		if (next == KV_NO_MORE) {
-			place = w->place;
-			next = kv_change_next(n->machine->store(n->m), &place, &change);
+			position = w->position;
+			next = kv_change_next(apply_keys(r->apply), &position, &change);
 			if (next == KV_NO_MORE)
 				return false;
 		}
-		w->behind = next != KV_CHANGE || !hear(n, w, &change, place);
+		w->behind = next != KV_CHANGE || !advance(r, w, &change, position);
 	}
 	return next != KV_NO_MORE;
 }
 
-void watch_applied(struct node *n)
+void requests_state_changed(struct requests *r)
 {
-	/* No watch can start before a jump that is applied, so the oldest one speaks for all. */
-	if (n->watches && is_before_jump(n, n->watch[0].from))
-		watch_gap(n);
-	while (tell_next(n))
+	if (!r->watches->count)
+		return;
+	/* No watch can start before a jump that is applied, so the oldest one stands for all. */
+	if (is_before_jump(r, r->watches->watch[0].from))
+		watch_end_all(r);
+	while (broadcast_next(r))
 		;
 }
 
-/* Of one that is behind.  False: it has ended. */
-static bool go_on(struct node *n, size_t at, int *budget)
+/* Advances a watch that is behind.  False: it has ended. */
+static bool catch_up(struct requests *r, size_t at, int *budget)
 {
-	struct watch *w = &n->watch[at];
+	struct watch *w = &r->watches->watch[at];
 	struct kv_change change;
 
-	for (; *budget && may_tell(n, w); --*budget) {
-		uint64_t place = w->place;
-		enum kv_next next = kv_change_next(n->machine->store(n->m), &place, &change);
+	for (; *budget && may_send(r, w); --*budget) {
+		uint64_t position = w->position;
+		enum kv_next next = kv_change_next(apply_keys(r->apply), &position, &change);
 
 		if (next == KV_FORGOTTEN) {
-			end_forgotten(n, at);
+			end_compacted(r, at);
 			return false;
 		}
 		w->behind = next == KV_CHANGE;
-		if (!w->behind || !hear(n, w, &change, place))
+		if (!w->behind || !advance(r, w, &change, position))
 			break;
 	}
 	return true;
 }
 
-bool watch_turn(struct node *n)
+bool requests_catch_up_watches(struct requests *r)
 {
+	struct watches *all = r->watches;
 	int budget = CHANGES_A_TURN;
 	bool more = false;
 
-	for (size_t i = 0; i < n->watches;) {
-		if (n->watch[i].ends_ns <= n->now_ns) {
-			remove_watch(n, i);
+	for (size_t i = 0; i < all->count;) {
+		if (all->watch[i].ends_ns <= r->env->now_ns) {
+			remove_watch(all, i);
 			continue;
 		}
-		if (n->watch[i].behind && !go_on(n, i, &budget))
+		if (all->watch[i].behind && !catch_up(r, i, &budget))
 			continue;
-		more |= n->watch[i].behind && (n->watch[i].ends_ns == UINT64_MAX || n->watch[i].ahead < AHEAD_BYTES);
+		more |= all->watch[i].behind && has_credit(&all->watch[i]);
 		i++;
 	}
 	return more;
 }
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->watches = must_calloc(1, sizeof(*r->watches));
+	return NULL;
+}
+
+static void close_class(struct requests *r)
+{
+	while (r->watches->count)
+		remove_watch(r->watches, r->watches->count - 1);
+	free(r->watches->watch);
+	free(r->watches);
+}
+
+static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
+{
+	if (!apply_keys(r->apply) || (!wire_text_is(type, "watch") && !wire_text_is(type, "unwatch")))
+		return false;
+	/* An unwatch waits behind the reads of its client, because the watch may be one of them. */
+	if (wire_text_is(type, "watch"))
+		receive_watch(r, from, body);
+	else if (read_waits_for_client(r, from->src))
+		read_barrier(r, WAIT_CLASS_watches, from, body);
+	else
+		unwatch(r, from, body);
+	return true;
+}
+
+static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
+{
+	struct wire_value type;
+
+	(void)index;
+	wire_body(WIRE_NAMES("type"), body, &type);
+	if (wire_is(&type, "watch"))
+		start_watch(r, from, body);
+	else
+		unwatch(r, from, body);
+}
+
+const struct wait_class watches_class = { .open = open_class, .close = close_class, .receive = receive, .resume = resume };

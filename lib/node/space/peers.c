@@ -1,5 +1,5 @@
 /*
- * space_peers: the disk space of the other nodes.
+ * peers: the disk space of the other nodes.
  *
  * A node with little room adds two fields to each message that it sends to another node:
  *
@@ -9,9 +9,8 @@
  * advice: they decide whether a leader refuses a write, and never whether an entry is committed.
  */
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/space/state.h"
 
-#include <stdio.h>
 #include <sys/param.h>
 
 /* More than a leader can have in flight. */
@@ -24,12 +23,12 @@ static const struct room unlimited = { ROOM_UNLIMITED, ROOM_UNLIMITED };
 /* --- Reports --- */
 
 /* In a simulated run the messages stay reproducible until the disk is nearly full. */
-void space_put_room(const struct node *n, struct buf *b)
+void space_put_room(const struct space *s, struct buf *message)
 {
-	struct room room = space_room(n);
+	struct room room = space_own_room(s);
 
-	if (room.state < (n->options->lockstep ? n->space.margin : (int64_t)DISK_PLENTY_BYTES))
-		buf_printf(b, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)room.log);
+	if (room.state < (s->env->options->lockstep ? s->measured.margin : (int64_t)DISK_PLENTY_BYTES))
+		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)room.log);
 }
 
 static struct space_peer *find(struct space *s, struct wire_text name)
@@ -40,10 +39,9 @@ static struct space_peer *find(struct space *s, struct wire_text name)
 	return NULL;
 }
 
-void space_read_room(struct node *n, const struct wire_line *line, const struct wire_value field[2])
+void space_note_room(struct space *s, struct wire_text name, const struct wire_value field[2])
 {
-	struct space *s = &n->space;
-	struct space_peer *p = find(s, line->src);
+	struct space_peer *p = find(s, name);
 	uint64_t state, log;
 
 	if (!wire_u64(&field[0], &state) || !wire_u64(&field[1], &log)) {
@@ -56,158 +54,164 @@ void space_read_room(struct node *n, const struct wire_line *line, const struct 
 	if (!p) {
 		p = &s->peer[s->peers++];
 		*p = (struct space_peer){ 0 };
-		memcpy(p->name, line->src.p, line->src.len);
+		memcpy(p->name, name.p, name.len);
 	}
 	p->room = (struct room){ (int64_t)state, (int64_t)log };
-	p->heard_ns = n->now_ns;
+	p->reported_ns = s->env->now_ns;
 }
 
-static struct room room_of(struct node *n, const char *name)
+bool space_has_reports(const struct space *s)
 {
-	const struct space_peer *p = find(&n->space, wire_text_of(name));
+	return s->peers > 0;
+}
+
+static struct room room_of(struct space *s, const char *name)
+{
+	const struct space_peer *p = find(s, wire_text_of(name));
 
 	return p ? p->room : unlimited;
 }
 
-static void forget_old_reports(struct node *n)
+static void forget_old_reports(struct space *s)
 {
-	struct space *s = &n->space;
-
 	for (size_t i = s->peers; i-- > 0;)
-		if (n->now_ns - s->peer[i].heard_ns > REPORT_TIMEOUTS * n->options->election_max_ns)
+		if (s->env->now_ns - s->peer[i].reported_ns > REPORT_TIMEOUTS * s->env->options->election_max_ns)
 			s->peer[i] = s->peer[--s->peers];
 }
 
 /* --- Quorums --- */
 
-/* Sets of members have one bit per position in the configuration. */
-struct view {
-	struct standing is;
+/* The room of all members.  Sets of members have one bit per position in the configuration. */
+struct survey {
+	struct standing standing;
 	uint64_t voters, responsive, self;
 	int64_t state[MEMBERS_MAX], log[MEMBERS_MAX];
 };
 
-static bool is_quorum(struct node *n, const struct view *v, uint64_t set)
+static bool is_quorum(const struct space *s, const struct survey *v, uint64_t set)
 {
-	if (n->protocol->can_elect)
-		return n->protocol->can_elect(n->p, set & v->voters);
-	return 2 * __builtin_popcountll(set & v->voters) > __builtin_popcountll(v->voters);
+	return consensus_is_quorum(s->consensus, set & v->voters, v->voters);
 }
 
-static void look(struct node *n, struct view *v)
+static void survey(struct space *s, struct survey *v)
 {
-	driver_standing(n, &v->is);
+	const struct standing *standing = &v->standing;
+
+	consensus_standing(s->consensus, &v->standing);
 	v->voters = v->responsive = v->self = 0;
-	for (uint32_t i = 0; i < v->is.members.count; i++) {
-		const struct member *m = &v->is.members.member[i];
-		struct room room = room_of(n, m->name);
+	for (uint32_t i = 0; i < standing->members.count; i++) {
+		const struct member *m = &standing->members.member[i];
+		struct room room = room_of(s, m->name);
 		uint64_t bit = UINT64_C(1) << i;
 
 		v->state[i] = room.state;
 		v->log[i] = room.log;
 		v->voters |= m->voter ? bit : 0;
-		if (!strcmp(m->name, n->id))
+		if (env_is_self(s->env, m->name))
 			v->self = bit;
-		else if (v->is.match[i] && n->now_ns < v->is.heard_ns[i] + 2 * n->options->election_max_ns)
+		else if (standing->match[i] && s->env->now_ns < standing->heard_ns[i] + 2 * s->env->options->election_max_ns)
 			v->responsive |= bit;
 	}
 }
 
 /* The most that every member of some quorum within the set has; 0 if the set has no quorum. */
-static int64_t best(struct node *n, const struct view *v, uint64_t set, const int64_t *room)
+static int64_t best(const struct space *s, const struct survey *v, uint64_t set, const int64_t *room)
 {
 	int64_t most = 0;
 
-	for (uint32_t i = 0; i < v->is.members.count; i++) {
+	for (uint32_t i = 0; i < v->standing.members.count; i++) {
 		uint64_t enough = 0;
 
-		for (uint32_t j = 0; j < v->is.members.count; j++)
+		for (uint32_t j = 0; j < v->standing.members.count; j++)
 			enough |= room[j] >= room[i] ? UINT64_C(1) << j : 0;
-		if (room[i] > most && is_quorum(n, v, set & enough))
+		if (room[i] > most && is_quorum(s, v, set & enough))
 			most = room[i];
 	}
 	return most;
 }
 
 /* Equal disks fill at the same time.  The margin keeps the leadership from moving in circles then. */
-static void hand_over(struct node *n, const struct view *v, struct room needed)
+static void transfer_if_others_have_room(struct space *s, const struct survey *v, struct room needed)
 {
-	struct space *s = &n->space;
-	int64_t most = 0;
+	int64_t margin = s->measured.margin, most = 0;
 	const char *to = NULL;
 
-	if (best(n, v, v->responsive, v->state) < needed.state + s->margin &&
-	    (space_room(n).log >= needed.log || best(n, v, v->responsive, v->log) < needed.log + s->margin / 4))
+	if (best(s, v, v->responsive, v->state) < needed.state + margin &&
+	    (space_log_room(s) >= needed.log || best(s, v, v->responsive, v->log) < needed.log + margin / 4))
 		return;
-	s->hand_over_ns = n->now_ns + REPORT_TIMEOUTS * n->options->election_max_ns / 2;
-	for (uint32_t i = 0; i < v->is.members.count; i++)
+	s->transfer_ns = s->env->now_ns + REPORT_TIMEOUTS * s->env->options->election_max_ns / 2;
+	for (uint32_t i = 0; i < v->standing.members.count; i++)
 		if ((v->responsive & v->voters) >> i & 1 && v->state[i] + v->log[i] > most) {
 			most = v->state[i] + v->log[i];
-			to = v->is.members.member[i].name;
+			to = v->standing.members.member[i].name;
 		}
 	/* A Paxos voter may lack the role to lead. */
-	if (to && (!driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = to })->refused ||
-		   !driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" })->refused))
-		warn("node '%s' is transferring leadership: its disk is full", n->id);
+	if (to && (consensus_transfer(s->consensus, to) || consensus_transfer(s->consensus, "")))
+		warn("node '%s' is transferring leadership: its disk is full", s->env->id);
 }
 
-void space_peers_turn(struct node *n, struct room needed)
+static bool leader_lacks(const struct space *s, struct room needed)
 {
-	struct space *s = &n->space;
-	struct room own = space_room(n);
-	bool lacks = driver_leads(n) && n->now_ns >= s->hand_over_ns && (own.state < needed.state || own.log < needed.log);
-	struct view v;
+	struct room own;
+
+	if (!view_can_propose(consensus_view(s->consensus)) || s->env->now_ns < s->transfer_ns)
+		return false;
+	own = space_own_room(s);
+	return own.state < needed.state || own.log < needed.log;
+}
+
+void space_update_quorum(struct space *s, struct room needed)
+{
+	bool lacks = leader_lacks(s, needed);
+	struct survey v;
 	uint64_t set;
 
-	forget_old_reports(n);
+	forget_old_reports(s);
 	s->quorum = unlimited;
 	if (!s->peers && !lacks)
 		return;
-	look(n, &v);
+	survey(s, &v);
 	/* If silence alone breaks the quorum, the disks are not the cause. */
-	set = is_quorum(n, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
-	if (is_quorum(n, &v, set))
-		s->quorum = (struct room){ best(n, &v, set, v.state), best(n, &v, set, v.log) };
+	set = is_quorum(s, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
+	if (is_quorum(s, &v, set))
+		s->quorum = (struct room){ best(s, &v, set, v.state), best(s, &v, set, v.log) };
 	if (lacks)
-		hand_over(n, &v, needed);
+		transfer_if_others_have_room(s, &v, needed);
 }
 
-bool space_peer_is_stalled(struct node *n, const char *name)
+bool space_peer_is_stalled(struct space *s, const char *name)
 {
-	return !room_of(n, name).log;
+	return !room_of(s, name).log;
 }
 
 /* The peer may still have room for a short entry, such as a new leader's first.  So it gets one message per timeout. */
-bool node_may_send_entries(struct node *n, const char *peer)
+bool space_may_send_entries(struct space *s, const char *peer)
 {
-	struct space_peer *p = n->space.peers ? find(&n->space, wire_text_of(peer)) : NULL;
+	struct space_peer *p = s->peers ? find(s, wire_text_of(peer)) : NULL;
 
 	if (!p || p->room.log)
 		return true;
-	if (n->now_ns < p->probe_ns)
+	if (s->env->now_ns < p->probe_ns)
 		return false;
-	p->probe_ns = n->now_ns + n->options->election_max_ns;
+	p->probe_ns = s->env->now_ns + s->env->options->election_max_ns;
 	return true;
 }
 
 /* --- Refusals --- */
 
-void space_refuse(struct node *n, const struct origin *o, size_t len)
+void space_put_refusal(const struct space *s, size_t len, struct buf *text)
 {
-	const struct space *s = &n->space;
-	struct buf text = { 0 };
+	struct room own = space_own_room(s);
 	const char *separator = "";
 
-	buf_puts(&text, WIRE_DISK_FULL "no room for this write on ");
+	buf_puts(text, WIRE_DISK_FULL "no room for this write on ");
 	for (size_t i = 0; i < s->peers; i++)
 		if (MIN(s->peer[i].room.state, s->peer[i].room.log) < 2 * (int64_t)len) {
-			buf_printf(&text, "%s'%s'", separator, s->peer[i].name);
+			buf_printf(text, "%s'%s'", separator, s->peer[i].name);
 			separator = ", ";
 		}
-	if (!*separator || space_room(n).state < 2 * (int64_t)len)
-		buf_printf(&text, "%s'%s'", separator, n->id);
-	buf_puts(&text, MIN(space_room(n).log, s->quorum.log) > s->margin / 16 ? "; delete keys or add space" : "; add space");
-	buf_putc(&text, '\0');
-	answer_error(n, o, WIRE_UNAVAILABLE, text.at);
-	buf_release(&text);
+	if (!*separator || own.state < 2 * (int64_t)len)
+		buf_printf(text, "%s'%s'", separator, s->env->id);
+	buf_puts(text, MIN(own.log, s->quorum.log) > s->measured.margin / 16 ? "; delete keys or add space" : "; add space");
+	buf_putc(text, '\0');
 }

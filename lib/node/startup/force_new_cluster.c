@@ -1,17 +1,20 @@
 /*
- * anew: makes a new cluster from one node's data after the loss of a majority (--new-cluster-may-lose-writes).
+ * force_new_cluster: makes a new cluster from one node's data after the loss of a majority
+ * (--new-cluster-may-lose-writes).
  *
  * No quorum is left to decide which entries are committed.  One more entry makes this node the only member and so
  * commits them all; later writes that other nodes acknowledged are lost.  Nothing is applied here: the next start does
  * that.
  *
- * The directory is copied first.  Then one flush appends the new cluster number (cluster.c) and, last, the entry.  A
- * crash in between leaves an old member that the new number isolates.  Running the command again completes the job.
+ * The directory is copied first.  Then one flush appends a new restore id and, last, the entry.  A
+ * crash in between leaves an old member that the new id isolates.  Running the command again completes the job.
  */
 #include "lib/base/durable.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
-#include "lib/node/inside.h"
+#include "lib/node/startup/directory.h"
+#include "lib/node/startup/load.h"
+#include "lib/node/startup/startup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -138,39 +141,34 @@ static void loaded(void *m, uint64_t index)
 /* A state machine that discards the snapshot: only the log matters here. */
 static const struct machine null_machine = { .reset = reset, .load = load, .loaded = loaded, .close = reset };
 
-void node_begin_anew(struct node *n)
+void startup_force_new_cluster(struct node *n)
 {
-	const struct node_options *o = n->options;
+	const struct node_options *o = n->env.options;
 	char dir[PATH_MAX], copy[PATH_MAX];
-	uint64_t kept, made;
+	uint64_t kept;
 
 	if (!o->id || o->restore || o->join || o->is_volatile)
 		die_usage("--new-cluster-may-lose-writes needs --id, and excludes --restore, --join and --volatile");
-	snprintf(dir, sizeof(dir), "%s%s%s", o->data ? o->data : o->id, o->data ? "" : ".", o->data ? "" : n->protocol->name);
-	if (!node_has_log(n, o->id))
+	snprintf(dir, sizeof(dir), "%s%s%s", o->data ? o->data : o->id, o->data ? "" : ".", o->data ? "" : o->protocol->name);
+	if (!directory_has_log(n, o->id))
 		die(EXIT_USAGE, "'%s' has no log to begin a cluster with", dir);
-	snprintf(n->id, sizeof(n->id), "%s", o->id);
-	n->id_len = strlen(n->id);
-	n->now_ns = node_clock();
-	node_open_store(n, NULL);
-	n->machine = &null_machine;
-	load_begin(n);
+	directory_set_node_id(n, o->id);
+	directory_open(n, NULL);
+	load_begin(n, &null_machine, NULL);
 	while (!load_some(n, true))
 		;
+	kept = storage_last_index(n->storage);
 	/* A protocol that keeps data beside the log (Paxos registers) may have such data and no entries. */
-	if (!n->log.last && !n->protocol->beside)
-		die(EXIT_USAGE, "the log of node '%s' has no entries to begin a cluster with", n->id);
-	kept = n->log.last;
-	made = n->protocol->alone(n->p);
-	if (!made) {
-		warn("node '%s' is the only member of its cluster: start it", n->id);
+	if (!kept && !o->protocol->beside)
+		die(EXIT_USAGE, "the log of node '%s' has no entries to begin a cluster with", o->id);
+	if (!consensus_force_new_cluster(n->consensus)) {
+		warn("node '%s' is the only member of its cluster: start it", o->id);
 		return;
 	}
-	identity_found(n, made);
 	keep_copy(dir, copy);
-	disk_flush_now(n);
+	storage_flush_blocking(n->storage);
 	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  "
-	     "Later writes that other nodes acknowledged are lost.", n->id, kept);
+	     "Later writes that other nodes acknowledged are lost.", o->id, kept);
 	warn("Start it as always.  Give the others empty directories, start them with --join, and take each in with `kv join`.  "
 	     "'%s' is the directory as it was.", copy);
 }

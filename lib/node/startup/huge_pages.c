@@ -1,15 +1,16 @@
 /*
- * heap: huge pages for a large state.
+ * huge_pages: see huge_pages.h.
  *
  * Millions of keys are scattered over memory, and huge pages cut the time to load them by a third.  Huge pages must be
  * requested before the memory is used, so the heap grows in large steps during a long load.  A small node keeps small
  * pages.  The kernel clears a page on first use, so another thread touches the pages in advance.
  */
+#include "lib/node/startup/huge_pages.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
 
 #include <malloc.h>
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -44,7 +45,7 @@ static void grown(char *at, size_t len, bool large)
 		pthread_detach(thread);
 }
 
-void heap_grow(struct heap *h)
+void huge_pages_grow(struct huge_pages *h)
 {
 	char *end = sbrk(0);
 
@@ -57,10 +58,10 @@ void heap_grow(struct heap *h)
 	h->end = end;
 }
 
-void heap_settle(struct heap *h)
+void huge_pages_stop(struct huge_pages *h)
 {
 	if (h->end)
 		mallopt(M_TOP_PAD, PAD_BYTES);
 	h->end = NULL;
-	h->upto = 0;
+	h->until_index = 0;
 }

@@ -2,11 +2,12 @@
  * notify: tells the node's supervisor when the node is ready for requests.  It writes a newline to --notify-fd, and
  * sends a datagram to the Unix socket named by $NOTIFY_SOCKET, as sd_notify(3) does.
  */
+#include "lib/node/startup/notify.h"
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
-#include "lib/node/inside.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -15,12 +16,12 @@
 #define READING "EXTEND_TIMEOUT_USEC=60000000\n"
 
 /* Sends `begin`, followed by "STATUS=node 'ID' " and `what`. */
-static void tell(const struct node *n, const char *begin, const char *what)
+static void send_status(const struct node_env *env, const char *begin, const char *what)
 {
-	const char *name = n->options->lockstep ? NULL : getenv("NOTIFY_SOCKET");
+	const char *name = env->options->lockstep ? NULL : getenv("NOTIFY_SOCKET");
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	size_t len = name ? strlen(name) : 0;
-	char text[6 * sizeof(n->id) + 256], id[6 * sizeof(n->id) + 1];
+	char text[6 * sizeof(env->id) + 256], id[6 * sizeof(env->id) + 1];
 	int fd, size;
 
 	if (!len)
@@ -32,7 +33,7 @@ static void tell(const struct node *n, const char *begin, const char *what)
 	memcpy(to.sun_path, name, len);
 	if (*name == '@')       /* an abstract socket */
 		to.sun_path[0] = '\0';
-	id[visible_text(n->id, n->id_len, "", id)] = '\0';
+	id[visible_text(env->id, env->id_len, "", id)] = '\0';
 	size = snprintf(text, sizeof(text), "%sSTATUS=node '%s' %s", begin, id, what);
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0 || sendto(fd, text, (size_t)size, MSG_NOSIGNAL, (struct sockaddr *)&to,
@@ -42,19 +43,19 @@ static void tell(const struct node *n, const char *begin, const char *what)
 		close(fd);
 }
 
-void notify_loading(const struct node *n, const char *how_far)
+void notify_loading(const struct node_env *env, const char *progress)
 {
-	char what[LOAD_TEXT_BYTES + 4];
+	char what[128];
 
-	snprintf(what, sizeof(what), "is %s", how_far);
-	tell(n, READING, what);
+	snprintf(what, sizeof(what), "is %s", progress);
+	send_status(env, READING, what);
 }
 
-void notify_ready(const struct node *n)
+void notify_ready(const struct node_env *env)
 {
-	int fd = n->options->notify_fd;
+	int fd = env->options->notify_fd;
 
-	tell(n, "READY=1\n", "takes requests");
+	send_status(env, "READY=1\n", "takes requests");
 	if (fd < 0)
 		return;
 	if (write(fd, "\n", 1) != 1)

@@ -2,26 +2,30 @@
  * restore: creates a data directory from a backup (--restore).
  *
  * The file is read twice: once to verify it before anything is written, and once to copy it.  The log gets the new
- * cluster's number (cluster.c) and the data kept beside the old log.  The snapshot gets the state, with the new
+ * cluster's restore id and the data kept beside the old log.  The snapshot gets the state, with the new
  * cluster's initial members.  So all nodes start alike, as if a leader had sent each the same snapshot.
  *
  * A pipe can be read only once, so the first pass copies it to a nameless file on the data directory's file system.
  *
- * The snapshot gets its name last, once the log is durable.  So a directory with the number but no snapshot is an
+ * The snapshot gets its name last, once the log is durable.  So a directory with the restore id but no snapshot is an
  * interrupted restore, and is written again.  A directory with both is complete, and the node starts from it.
  */
+#include "lib/node/startup/restore.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/base/write.h"
-#include "lib/node/inside.h"
 #include "lib/format/log/backup.h"
+#include "lib/node/kit/snapshot_text.h"
+#include "lib/node/startup/directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -37,7 +41,7 @@ struct file {
 	struct backup_reader *reader;
 };
 
-/* The copy of a pipe, or -1.  It outlives a node_restore that has to wait for an init. */
+/* The copy of a pipe, or -1.  It outlives a restore_directory that has to wait for an init. */
 static int pipe_copy = -1;
 
 /* True for a file that can be read only once.  Exits if that file is standard input. */
@@ -57,7 +61,7 @@ static bool is_pipe(const char *path)
 /* The data directory is not created before the backup is verified.  /tmp may be in memory. */
 static void create_copy(const struct node *n)
 {
-	char *data = must_strdup(n->options->data ? n->options->data : ".");
+	char *data = must_strdup(n->env.options->data ? n->env.options->data : ".");
 	const char *dir = access(data, F_OK) ? dirname(data) : data;
 	char *name = path_of(dir, ".restore-XXXXXX");
 
@@ -71,7 +75,7 @@ static void create_copy(const struct node *n)
 /* Opens the backup at its start.  A pipe must be read to its end before the next call. */
 static void open_file(const struct node *n, struct file *f)
 {
-	f->path = n->options->restore;
+	f->path = n->env.options->restore;
 	f->copying = pipe_copy < 0 && is_pipe(f->path);
 	f->fd = pipe_copy < 0 ? open(f->path, O_RDONLY | O_CLOEXEC) : dup(pipe_copy);
 	if (f->fd < 0 || (!f->copying && lseek(f->fd, 0, SEEK_SET) < 0))
@@ -136,27 +140,26 @@ static struct backup_head check(const struct node *n, struct file *f)
 		registers |= is_register(json);
 	head = *backup_head(f->reader);
 	close_file(f);
-	if (head.program != !!n->options->machine)
+	if (head.program != !!n->env.options->machine)
 		die(EXIT_USAGE, "'%s' has %s", f->path, head.program ? "the state of a program, which needs --machine" :
 		    "keys and values, and --machine replicates a program");
-	if (registers && !n->protocol->beside)
+	if (registers && !n->env.options->protocol->beside)
 		die(EXIT_USAGE, "'%s' has registers of paxos-node, which this protocol has not", f->path);
 	return head;
 }
 
 /* --- The directory --- */
 
-/* cluster: the last cluster number in the log. others: the log has records that a restore does not write. */
+/* cluster: the last restore id in the log. others: the log has records that a restore does not write. */
 struct found { uint64_t cluster; bool others; };
 
 static int look(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	struct found *found = ctx;
 	struct wire_text text = { json, len };
-	struct identity identity;
 
 	(void)pos, (void)why;
-	if (!cluster_load(&found->cluster, text) && !identity_load(&identity, text) && !is_register(text))
+	if (!consensus_is_founding_record(text, &found->cluster) && !is_register(text))
 		found->others = true;
 	return 0;
 }
@@ -167,9 +170,9 @@ static bool look_around(struct node *n, struct found *found)
 	struct store_report torn, report;
 	uint64_t index, bytes;
 
-	node_check(store_replay(n->store, look, found, &torn, &report), &report);
-	node_check(store_check_complete(n->store, &report), &report);
-	return store_snapshot_newest(n->store, &index, &bytes) != STORE_ENONE;
+	node_check(store_replay(storage_store(n->storage), look, found, &torn, &report), &report);
+	node_check(store_check_complete(storage_store(n->storage), &report), &report);
+	return store_snapshot_newest(storage_store(n->storage), &index, &bytes) != STORE_ENONE;
 }
 
 static void write_lines(struct store_writer *w, struct buf *lines)
@@ -186,7 +189,7 @@ static void add_header(struct node *n, struct buf *lines, uint64_t index)
 	struct members first = { 0 };
 	struct buf json = { 0 };
 
-	node_first_members(n, &first);
+	directory_initial_members(n, &first);
 	buf_printf(&json, "{\"last_included_index\":%" PRIu64 ",\"last_included_term\":1,", index);
 	members_write(&json, &first);
 	buf_putc(&json, '}');
@@ -202,14 +205,13 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 	struct wire_text json;
 	uint64_t bytes;
 
-	node_check(store_snapshot_create(n->store, head->index, &w, &report), &report);
-	cluster_set(n, head->number);
-	identity_found(n, head->index);
+	node_check(store_snapshot_create(storage_store(n->storage), head->index, &w, &report), &report);
+	consensus_found_cluster(n->consensus, head->number, head->index);
 	add_header(n, &lines, head->index);
 	open_file(n, f);
 	while (next_record(f, &json)) {
 		if (is_register(json))
-			node_record(n, &(struct store_part){ json.p, json.len }, 1);
+			storage_append_text(n->storage, json);
 		else
 			snapshot_put_line(&lines, json.p, json.len);
 		if (lines.len >= READ_BYTES)
@@ -222,7 +224,7 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 	if (pipe_copy >= 0)
 		close(pipe_copy);
 	buf_release(&lines);
-	disk_flush_now(n);
+	storage_flush_blocking(n->storage);
 	node_check(store_writer_finish(w, &bytes, &report), &report);
 }
 
@@ -231,7 +233,7 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 /* True unless the pipe has another backup's header.  Exits if it has other bytes.  It may be used up or silent. */
 static bool pipe_agrees(const struct node *n, uint64_t cluster)
 {
-	struct pollfd in = { .fd = open(n->options->restore, O_RDONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLIN };
+	struct pollfd in = { .fd = open(n->env.options->restore, O_RDONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLIN };
 	struct backup_reader *reader = backup_new();
 	char bytes[PIPE_BUF];
 	bool agrees, empty = true;
@@ -244,10 +246,10 @@ static bool pipe_agrees(const struct node *n, uint64_t cluster)
 			break;
 	}
 	if (!backup_head(reader) && !empty)
-		die(EXIT_DATA, "'%s', %s", n->options->restore, backup_wrong(reader, true));
+		die(EXIT_DATA, "'%s', %s", n->env.options->restore, backup_wrong(reader, true));
 	if (!backup_head(reader))
 		warn("'%s' supplies no backup header: node '%s' continues with its directory",
-		     n->options->restore, n->id);
+		     n->env.options->restore, n->env.id);
 	agrees = !backup_head(reader) || backup_head(reader)->number == cluster;
 	close_file(&(struct file){ .fd = in.fd, .reader = reader });
 	return agrees;
@@ -259,11 +261,11 @@ static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool w
 	struct wire_text json;
 	uint64_t number;
 
-	if (cluster && whole && access(n->options->restore, F_OK) && errno == ENOENT) {
-		warn("'%s' is not there any more: node '%s' goes on with its directory", n->options->restore, n->id);
+	if (cluster && whole && access(n->env.options->restore, F_OK) && errno == ENOENT) {
+		warn("'%s' is not there any more: node '%s' goes on with its directory", n->env.options->restore, n->env.id);
 		return true;
 	}
-	if (is_pipe(n->options->restore))
+	if (is_pipe(n->env.options->restore))
 		return cluster && (whole ? pipe_agrees(n, cluster) : check(n, f).number == cluster);
 	open_file(n, f);
 	next_record(f, &json);
@@ -272,20 +274,20 @@ static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool w
 	return number == cluster;
 }
 
-static bool has_begun(struct node *n, struct file *f, const char *cluster)
+static bool has_begun(struct node *n, struct file *f, const char *members)
 {
 	struct found found = { 0 };
 	bool snapshot;
 
-	if (!node_has_log(n, n->id))
+	if (!directory_has_log(n, n->env.id))
 		return false;
-	node_open_store(n, cluster);
+	directory_open(n, members);
 	snapshot = look_around(n, &found);
-	store_close(n->store);
+	storage_close(n->storage);
 	if (!found.cluster && !found.others && !snapshot)
 		return false;           /* the node was killed before it wrote a record */
 	if (!is_of(n, f, found.cluster, snapshot))
-		die(EXIT_USAGE, "the directory of '%s' did not begin with '%s', which needs an empty one", n->id, n->options->restore);
+		die(EXIT_USAGE, "the directory of '%s' did not begin with '%s', which needs an empty one", n->env.id, n->env.options->restore);
 	return snapshot;
 }
 
@@ -297,7 +299,7 @@ static void allow_signal(int sig, struct sigaction *old)
 		signal(sig, SIG_DFL);
 }
 
-void node_restore(struct node *n, const char *cluster)
+void restore_directory(struct node *n, const char *members)
 {
 	struct file f;
 	struct backup_head head;
@@ -306,18 +308,15 @@ void node_restore(struct node *n, const char *cluster)
 
 	allow_signal(SIGTERM, &term);
 	allow_signal(SIGINT, &interrupt);
-	if (!has_begun(n, &f, cluster)) {
+	if (!has_begun(n, &f, members)) {
 		head = check(n, &f);
-		node_open_store(n, cluster);
+		directory_open(n, members);
 		look_around(n, &found);
 		/* Otherwise the node waits for an init, which names the cluster. */
-		if (store_cluster(n->store))
+		if (store_cluster(storage_store(n->storage)))
 			write_directory(n, &f, &head);
-		store_close(n->store);
+		storage_close(n->storage);
 	}
 	sigaction(SIGTERM, &term, NULL);
 	sigaction(SIGINT, &interrupt, NULL);
-	n->cluster = 0;
-	n->rotated = false;
-	n->records = 0;
 }

@@ -1,111 +1,166 @@
 /*
- * disk: one flush at a time, and between two of them now and then room made for more.  While one is under way the next gathers; when it ends, what it made durable is
- * told to the protocol and what waited for it may leave.
+ * flush: the worker thread's jobs, one at a time: flushes, and between them small steps of preallocation.
  */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/inside.h"
+#include "lib/node/kit/fatal.h"
+#include "lib/node/storage/state.h"
+
+#include <assert.h>
 
 static const uint64_t VERIFY_EVERY_NS = 250 * UINT64_C(1000000);
+static const uint64_t HUNG_LEAST_NS = 3 * UINT64_C(1000000000), USUAL_MOST_NS = 2 * UINT64_C(1000000000);
+enum { HUNG_TIMEOUTS = 10, HUNG_FLUSHES = 5 };
 
-/* Nothing may be acknowledged from files that a restart would not find.  A snapshot is written again from memory. */
-static void verify(struct node *n)
+/* Nothing may be acknowledged from files that a restart would not find. */
+static void verify_directory(struct storage *s)
 {
 	struct store_report report;
 	int rc;
 
-	if (n->now_ns < n->verify_due_ns)
+	if (s->env->now_ns < s->verify_due_ns)
 		return;
-	n->verify_due_ns = n->now_ns + VERIFY_EVERY_NS;
-	rc = store_verify(n->store, &report);
+	s->verify_due_ns = s->env->now_ns + VERIFY_EVERY_NS;
+	rc = store_verify(s->store, &report);
 	if (rc)
 		die(rc == STORE_ESYSTEM ? EXIT_SYSTEM : EXIT_DATA,
 		    "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the "
 		    "current files if they were only moved.  Otherwise start it with an empty directory, and it copies "
-		    "the state from its peers", report.text, n->id);
-	if (n->snapshot_index && !n->taking && !n->receiving &&
-	    store_snapshot_changed(n->store, n->snapshot_index, n->snapshot_bytes))
-		snapshot_check(n, n->snapshot_index);
+		    "the state from its peers", report.text, s->env->id);
+	s->hooks->directory_verified(s->env->node);
 }
 
-static void disk_work(void *arg)
-{
-	struct node *n = arg;
+/* --- Jobs --- */
 
-	n->disk_rc = n->flushing ? store_flush(n->store, &n->disk_report) : store_prepare(n->store, &n->disk_report);
+static void count_flush(struct counters *counters, uint64_t ns)
+{
+	counters->flushes++;
+	counters->flush_ns += ns;
+	counters->flush_max_ns = later(counters->flush_max_ns, ns);
+	metrics_observe(&counters->latency.flush, ns);
 }
 
-static void disk_done(void *arg)
+static void finish_flush(struct storage *s)
 {
-	struct node *n = arg;
-
-	/* Never retried: a flush that succeeds after one that failed proves nothing. */
-	node_check(n->disk_rc, &n->disk_report);
-	n->preparing = false;
-	if (!n->flushing)
-		return;
-	store_flush_end(n->store);
-	n->flushing = false;
-	verify(n);
-	n->slow.took_ns = n->now_ns - n->slow.began_ns;
-	n->count.flushes++;
-	metrics_observe(&n->monitor.latency.flush, n->slow.took_ns);
-	n->count.flush_ns += n->slow.took_ns;
-	if (n->slow.took_ns > n->count.flush_max_ns)
-		n->count.flush_max_ns = n->slow.took_ns;
-	n->persisted = n->flushing_index;
-	n->records_durable = n->records_flushing;
-	output_flush_ended(n);
-	driver_event(n, &(struct event){ .kind = EVENT_PERSISTED, .index = n->persisted });
+	store_flush_end(s->store);
+	verify_directory(s);
+	s->last_flush_ns = s->env->now_ns - s->job_started_ns;
+	count_flush(s->env->counters, s->last_flush_ns);
+	s->durable = s->flushing;
+	assert(s->durable.index <= s->appended.index);
+	assert(s->durable.records <= s->appended.records);
+	s->hooks->flush_finished(s->env->node, s->durable.index);
 }
 
-static void begin_flush(struct node *n)
+/* Runs in the worker thread. */
+static void run_job(void *arg)
 {
-	/* What waits for no flush leaves before it in virtual time, too, so that a crash may fall between the two. */
-	if (n->options->lockstep)
-		output_write(n);
-	n->count.flushed_bytes += store_pending(n->store);
-	n->flushing = true;
-	n->prepare_next = true;
-	n->flushing_index = n->appended;
-	n->records_flushing = n->records;
-	store_flush_begin(n->store);
-	output_flush_began(n);
-	loop_work(n, disk_work, disk_done, n);
+	struct storage *s = arg;
+
+	if (s->job == JOB_FLUSH)
+		s->job_result = store_flush(s->store, &s->job_report);
+	else
+		s->job_result = store_prepare(s->store, &s->job_report);
 }
 
-void disk_turn(struct node *n)
+static void finish_job(void *arg)
 {
-	if (n->rotated) {
-		n->rotated = false;
-		driver_event(n, &(struct event){ .kind = EVENT_ROTATED });
-		cluster_record(n);
-		version_record(n);
+	struct storage *s = arg;
+
+	assert(s->job != JOB_NONE);
+	node_check(s->job_result, &s->job_report);
+	s->last_job = s->job;
+	s->job = JOB_NONE;
+	if (s->last_job == JOB_FLUSH)
+		finish_flush(s);
+}
+
+static void start_job(struct storage *s, enum job job)
+{
+	assert(s->job == JOB_NONE);
+	s->job = job;
+	env_run_in_worker(s->env, run_job, finish_job, s);
+}
+
+static void start_flush(struct storage *s)
+{
+	assert(s->appended.index <= s->log.last);
+	s->flushing = s->appended;
+	s->hooks->flush_starting(s->env->node);
+	assert(s->appended.records == s->flushing.records);
+	s->env->counters->flushed_bytes += store_pending(s->store);
+	store_flush_begin(s->store);
+	start_job(s, JOB_FLUSH);
+}
+
+void storage_turn(struct storage *s)
+{
+	if (s->segment_started) {
+		s->segment_started = false;
+		s->hooks->segment_started(s->env->node);
 	}
-	if (n->flushing || n->preparing)
+	if (s->job != JOB_NONE)
 		return;
-	verify(n);
-	n->slow.began_ns = n->now_ns;
-	/* One by one: room is made in steps so small that a flush hardly waits. */
-	if (store_wants_spare(n->store) && (n->prepare_next || !store_pending(n->store))) {
-		n->preparing = true;
-		n->prepare_next = false;
-		loop_work(n, disk_work, disk_done, n);
-	} else if (store_pending(n->store)) {
-		begin_flush(n);
-	}
+	verify_directory(s);
+	s->job_started_ns = s->env->now_ns;
+	/* Under load the two jobs alternate, so a flush waits for at most one small step of preallocation. */
+	if (store_wants_spare(s->store) && (s->last_job == JOB_FLUSH || !store_pending(s->store)))
+		start_job(s, JOB_PREPARE);
+	else if (store_pending(s->store))
+		start_flush(s);
 }
 
-void disk_flush_now(struct node *n)
+void storage_flush_blocking(struct storage *s)
 {
-	if (!store_flush_begin(n->store))
+	struct store_report report;
+
+	assert(s->job == JOB_NONE);
+	if (!store_flush_begin(s->store))
 		return;
-	node_check(store_flush(n->store, &n->disk_report), &n->disk_report);
-	store_flush_end(n->store);
+	node_check(store_flush(s->store, &report), &report);
+	store_flush_end(s->store);
+	s->durable = s->appended;
 }
 
-void disk_close(struct node *n)
+bool storage_is_flushing(const struct storage *s)
 {
-	while (n->flushing || n->preparing || (n->loop && node_snapshot_working(n)))
-		uv_run(uv_default_loop(), UV_RUN_ONCE);
-	disk_flush_now(n);
+	return s->job == JOB_FLUSH;
+}
+
+bool storage_is_busy(const struct storage *s)
+{
+	return s->job != JOB_NONE;
+}
+
+uint64_t storage_busy_since_ns(const struct storage *s)
+{
+	return s->job_started_ns;
+}
+
+/* --- Slow disks --- */
+
+bool storage_is_hung(const struct storage *s)
+{
+	uint64_t busy_ns = s->env->now_ns - s->job_started_ns;
+	uint64_t usual_ns = earlier(s->last_flush_ns, USUAL_MOST_NS);
+
+	return s->job != JOB_NONE && busy_ns >= HUNG_LEAST_NS && busy_ns >= HUNG_FLUSHES * usual_ns &&
+	       busy_ns >= HUNG_TIMEOUTS * s->env->options->election_max_ns;
+}
+
+/* A hung leader holds writes back at any backlog: the successor must catch up, and its disk may be slow. */
+bool storage_is_backlogged(const struct storage *s, size_t batch_bytes)
+{
+	return store_pending(s->store) + batch_bytes >= NODE_BACKLOG_BYTES || storage_is_hung(s);
+}
+
+/* Twice the backlog, so that a leader that has stopped proposing can still hand over and learn of its successor. */
+bool storage_is_overrun(const struct storage *s)
+{
+	return store_pending(s->store) / 2 >= NODE_BACKLOG_BYTES;
+}
+
+bool storage_is_stuck(const struct storage *s)
+{
+	return storage_is_hung(s) || storage_is_overrun(s);
 }

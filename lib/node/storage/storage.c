@@ -1,141 +1,205 @@
-/*
- * effects: what the protocol wants done to the log: records appended, entries by index.  entry.c finds them again.
- */
+/* storage: opens the directory, and adds and removes records.  entry.c reads them, and flush.c makes them durable. */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/consensus/commit_record.h"
-#include "lib/node/inside.h"
-#include "lib/node/kit/repair.h"
+#include "lib/node/kit/fatal.h"
+#include "lib/node/storage/state.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-uint64_t node_now(const struct node *n)
+struct storage *storage_new(const struct node_env *env, const struct storage_hooks *hooks)
 {
-	return n->now_ns;
+	struct storage *s = must_calloc(1, sizeof(*s));
+
+	s->env = env;
+	s->hooks = hooks;
+	log_init(&s->log);
+	return s;
 }
 
-const char *node_id(const struct node *n)
+void storage_free(struct storage *s)
 {
-	return n->id;
+	if (s->store)
+		storage_close(s);
+	log_release(&s->log);
+	buf_release(&s->window.bytes);
+	free(s->window.command);
+	free(s);
 }
 
-void node_die(enum store_error error, const char *fmt, ...)
+void storage_open(struct storage *s, const struct store_options *options)
 {
-	static const enum exit_status status[] = {
-		[-STORE_ESYSTEM] = EXIT_SYSTEM, [-STORE_ECORRUPT] = EXIT_DATA, [-STORE_ELOCKED] = EXIT_SYSTEM,
-		[-STORE_EOTHER] = EXIT_USAGE, [-STORE_EFULL] = EXIT_SYSTEM, [-STORE_ENONE] = EXIT_DATA,
-	};
-	char text[1024];
-	va_list ap;
+	struct store_report report;
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	if (status[-error] == EXIT_DATA)
-		repair_die(text);
-	die(status[-error], "%s", text);
+	assert(!s->store);
+	assert(!s->log.last);
+	node_check(store_open(&s->store, options, &report), &report);
+}
+
+void storage_close(struct storage *s)
+{
+	assert(s->job == JOB_NONE);
+	store_close(s->store);
+	s->store = NULL;
+	s->appended = s->flushing = s->durable = (struct extent){ 0 };
+	s->segment_started = false;
+}
+
+struct store *storage_store(const struct storage *s)
+{
+	assert(s->store);
+	return s->store;
 }
 
 /* --- Appending --- */
 
-bool node_fresh(const struct node *n)
-{
-	return store_fresh(n->store);
-}
-
-struct store_pos node_record(struct node *n, const struct store_part *parts, size_t count)
+struct store_pos storage_append_record(struct storage *s, const struct store_part *parts, size_t count)
 {
 	bool rotated = false;
-	struct store_pos pos = store_append(n->store, parts, count, &rotated);
+	struct store_pos pos = store_append(s->store, parts, count, &rotated);
 
-	assert(pos.segment);    /* no line that is taken makes a record too large */
-	n->rotated |= rotated;
-	n->records++;
+	assert(pos.segment);    /* no line that a node accepts makes a record too large */
+	s->segment_started |= rotated;
+	s->appended.records++;
 	return pos;
 }
 
-void node_record_number(struct node *n, const char *begin, uint64_t number, const char *end)
+void storage_append_text(struct storage *s, struct wire_text text)
+{
+	storage_append_record(s, &(struct store_part){ text.p, text.len }, 1);
+}
+
+void storage_append_number(struct storage *s, const char *before, uint64_t number, const char *after)
 {
 	char text[96];
-	int len = snprintf(text, sizeof(text), "%s%" PRIu64 "%s", begin, number, end);
+	size_t len = (size_t)snprintf(text, sizeof(text), "%s%" PRIu64 "%s", before, number, after);
 
-	node_record(n, &(struct store_part){ text, (size_t)len }, 1);
+	assert(len < sizeof(text));
+	storage_append_text(s, (struct wire_text){ text, len });
 }
 
-uint64_t node_records(const struct node *n)
+void storage_append_entry(struct storage *s, uint64_t index, const struct store_part *parts, size_t count,
+			  size_t command)
 {
-	return n->records;
+	struct store_pos pos = storage_append_record(s, parts, count);
+
+	assert(index == s->log.last + 1);
+	log_put(&s->log, index, (struct wire_text){ parts[command].p, parts[command].len }, pos);
+	s->appended.index = index;
 }
 
-uint64_t node_records_durable(const struct node *n)
+/* The window may have the entry that was replaced.  Its later entries stay valid. */
+static void invalidate_window_upto(struct window *window, uint64_t index)
 {
-	return n->records_durable;
-}
+	uint64_t end = window->first + window->count;
 
-void node_append(struct node *n, uint64_t index, const struct store_part *parts, size_t count, size_t command)
-{
-	struct store_pos pos = node_record(n, parts, count);
-
-	log_put(&n->log, index, (struct wire_text){ parts[command].p, parts[command].len }, pos);
-	n->appended = index;
-}
-
-void node_loaded(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)
-{
-	identity_loaded(&n->identity, index, command);
-	log_put(&n->log, index, command, pos);
-	log_evict(&n->log, NODE_CACHE_BYTES, index);
-	n->appended = n->persisted = index;
-}
-
-/* Of the texts read from the disk, this one does not count any more; those behind it do. */
-static void forget_cold(struct node *n, uint64_t index)
-{
-	uint64_t end = n->cold_first + n->cold_count;
-
-	if (index < n->cold_first || index >= end)
+	if (index < window->first || index >= end)
 		return;
-	n->cold_first = index + 1;
-	n->cold_count = end - n->cold_first;
+	window->first = index + 1;
+	window->count = end - window->first;
 }
 
-void node_place(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)
+void storage_place_entry(struct storage *s, uint64_t index, struct wire_text command, struct store_pos pos)
 {
-	log_place(&n->log, index, command, pos);
-	forget_cold(n, index);
-	if (n->open) {
-		n->appended = n->log.last;
-		return;
-	}
-	identity_loaded(&n->identity, index, command);
-	log_evict(&n->log, NODE_CACHE_BYTES, n->log.last);
-	n->appended = n->persisted = n->log.last;
+	log_place(&s->log, index, command, pos);
+	invalidate_window_upto(&s->window, index);
+	s->appended.index = s->log.last;
 }
 
-static void at_most(uint64_t *x, uint64_t max)
+void storage_end_segment(struct storage *s)
 {
-	if (*x > max)
-		*x = max;
+	store_end_segment(s->store);
+	s->segment_started = true;
 }
 
-void node_truncate(struct node *n, uint64_t from)
+/* --- Loading --- */
+
+void storage_load_snapshot(struct storage *s, uint64_t index)
 {
-	assert(from > n->applied);
-	log_truncate(&n->log, from);
-	at_most(&n->appended, from - 1);
-	at_most(&n->flushing_index, from - 1);
-	at_most(&n->persisted, from - 1);
-	/* A release without commit records may have overwritten committed entries after a rollback. */
-	at_most(&n->protocol->commit_record(n->p)->stored, from - 1);
-	n->cold_count = 0;
-	request_truncated(n, from);
+	assert(!s->log.last);
+	log_reset(&s->log, index);
 }
 
-void node_reset(struct node *n, uint64_t index)
+void storage_load_entry(struct storage *s, uint64_t index, struct wire_text command, struct store_pos pos)
 {
-	log_reset(&n->log, index);
-	n->appended = n->flushing_index = n->persisted = index;
-	n->cold_count = 0;
-	request_truncated(n, index + 1);
+	log_put(&s->log, index, command, pos);
+	log_evict(&s->log, NODE_CACHE_BYTES, index);
+	s->appended.index = s->durable.index = index;
+}
+
+void storage_load_placed_entry(struct storage *s, uint64_t index, struct wire_text command, struct store_pos pos)
+{
+	storage_place_entry(s, index, command, pos);
+	log_evict(&s->log, NODE_CACHE_BYTES, s->log.last);
+	s->durable.index = s->log.last;
+}
+
+/* --- Removing --- */
+
+void storage_truncate(struct storage *s, uint64_t from)
+{
+	assert(from > 0);
+	log_truncate(&s->log, from);
+	s->appended.index = earlier(s->appended.index, from - 1);
+	s->flushing.index = earlier(s->flushing.index, from - 1);
+	s->durable.index = earlier(s->durable.index, from - 1);
+	s->window.count = 0;
+}
+
+void storage_reset(struct storage *s, uint64_t index)
+{
+	log_reset(&s->log, index);
+	s->appended.index = s->flushing.index = s->durable.index = index;
+	s->window.count = 0;
+}
+
+void storage_compact(struct storage *s, uint64_t first, struct store_pos keep)
+{
+	struct store_report report;
+	struct store_pos oldest;
+
+	log_drop_before(&s->log, first);
+	oldest = store_pos_older(log_oldest(&s->log), keep);
+	if (!oldest.segment)
+		oldest.segment = UINT32_MAX;
+	node_check(store_drop_before(s->store, oldest, &report), &report);
+}
+
+/* --- Extent --- */
+
+uint64_t storage_first_index(const struct storage *s)
+{
+	return s->log.first;
+}
+
+uint64_t storage_last_index(const struct storage *s)
+{
+	return s->log.last;
+}
+
+uint64_t storage_persisted(const struct storage *s)
+{
+	return s->durable.index;
+}
+
+uint64_t storage_records(const struct storage *s)
+{
+	return s->appended.records;
+}
+
+uint64_t storage_records_durable(const struct storage *s)
+{
+	return s->durable.records;
+}
+
+size_t storage_pending_bytes(const struct storage *s)
+{
+	return store_pending(s->store);
+}
+
+uint64_t storage_total_bytes(const struct storage *s)
+{
+	return store_appended(s->store);
 }

@@ -11,8 +11,10 @@
  * program answers later, so its entries have no answer here.
  */
 #include "lib/node/keys/session.h"
-#include "lib/node/inside.h"
+#include "lib/node/consensus/state.h"
 #include "lib/node/paxos/inside.h"
+#include "lib/node/startup/load.h"
+#include "lib/node/startup/notify.h"
 #include "tests/search/virtual/virtual.h"
 
 #include <inttypes.h>
@@ -20,12 +22,13 @@
 
 WRAP(load_begin);
 WRAP(notify_ready);
-WRAP(driver_event);
+WRAP(consensus_step);
 WRAP(paxos_pages_take);
 WRAP(session_enter_stamped);
-WRAP(buf_release);
-WRAP(heap_grow);
-WRAP(heap_settle);
+WRAP(outbox_discard);
+WRAP(outbox_free);
+WRAP(huge_pages_grow);
+WRAP(huge_pages_stop);
 
 static struct node *node;
 static const struct machine *machine;
@@ -37,11 +40,18 @@ static uint64_t state_hash(void *m)
 	return machine->store ? kv_fingerprint(machine->store(m)) : 0;
 }
 
+static void peek_output(void)
+{
+	struct wire_text ready = outbox_ready(node->outbox);
+
+	link_peek(ready.p, ready.len);
+}
+
 static void tell_applied(void *m, uint64_t index, struct wire_text command, const struct buf *answer)
 {
 	size_t answer_len = machine->store ? answer->len : 0;
 
-	link_peek(node->out.at, node->out.len);
+	peek_output();
 	buf_printf(&output, "!applied %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %d %zu ", index,
 		   hash_bytes(command.p, command.len), hash_bytes(answer->at, answer_len), state_hash(m), entered,
 		   command.len);
@@ -74,52 +84,52 @@ static bool pass_over(void *m, uint64_t index, struct wire_text command, struct 
 static void loaded(void *m, uint64_t index)
 {
 	machine->loaded(m, index);
-	link_peek(node->out.at, node->out.len);
+	peek_output();
 	buf_printf(&output, "!loaded %" PRIu64 " %" PRIu64 "\n", index, state_hash(m));
 }
 
-void wrap_load_begin(struct node *n)
+void wrap_load_begin(struct node *n, const struct machine *original, void *state)
 {
 	static struct machine watched;
 
-	if (n->machine->apply) {
+	watched = *original;
+	if (original->apply) {
 		node = n;
-		machine = n->machine;
-		watched = *machine;
+		machine = original;
 		watched.apply = apply;
 		watched.pass_over = machine->pass_over ? pass_over : NULL;
 		watched.loaded = loaded;
-		n->machine = &watched;
 	}
-	real_load_begin(n);
+	real_load_begin(n, &watched, state);
 }
 
-void wrap_notify_ready(const struct node *n)
+void wrap_notify_ready(const struct node_env *env)
 {
-	buf_printf(&output, "!opened %" PRIu64 "\n", n->log.last);
+	buf_printf(&output, "!opened %" PRIu64 "\n", storage_last_index(env->node->storage));
 }
 
 /* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
-static void note_gaps(const struct node *n)
+static void note_gaps(const struct consensus *c)
 {
-	const struct gaps *g = strcmp(n->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)n->p)->gaps;
+	const struct gaps *g = strcmp(c->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)c->driver)->gaps;
 
 	if (g && g->count > g->first && g->gap[g->count - 1].slot > last_gap)
 		last_gap = g->gap[g->count - 1].slot;
 }
 
-const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
+/* Calls within consensus.c are not wrapped, so this misses the steps of consensus_propose. */
+const struct outcome *wrap_consensus_step(struct consensus *c, const struct event *e)
 {
-	const struct outcome *outcome = real_driver_event(n, e);
+	const struct outcome *outcome = real_consensus_step(c, e);
 
-	note_gaps(n);
+	note_gaps(c);
 	/* A process that is about to exit may lead, commit or acknowledge entries after its last witness_report. */
-	report.led |= n->leads;
-	report.commit = n->commit;
-	report.log_bytes = n->count.flushed_bytes + store_pending(n->store);
+	report.led |= c->view.leads;
+	report.commit = c->view.commit;
+	report.log_bytes = c->env->counters->flushed_bytes + storage_pending_bytes(c->storage);
 	if (e->kind == EVENT_PERSISTED) {
 		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
-		report.durable_bytes = n->count.flushed_bytes;
+		report.durable_bytes = c->env->counters->flushed_bytes;
 	}
 	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
 		buf_printf(&output, "!transfers %s\n", e->name);
@@ -168,34 +178,46 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 }
 
 /* After a signal, a node drops the output that its reader has not taken. */
-void wrap_buf_release(struct buf *b)
+void wrap_outbox_discard(struct outbox *outbox)
 {
-	real_buf_release(b);
-	if (node && b == &node->out)
-		link_peek(NULL, 0);
+	real_outbox_discard(outbox);
+	link_peek(NULL, 0);
+}
+
+/* No report may read the modules after this. */
+void wrap_outbox_free(struct outbox *outbox)
+{
+	real_outbox_free(outbox);
+	link_peek(NULL, 0);
+	node = NULL;
 }
 
 void witness_report(void)
 {
-	if (!node || !node->open)
+	const struct consensus_view *view;
+	uint64_t persisted;
+
+	if (!node || !node->serving)
 		return;
-	report.leads = driver_leads(node);
-	report.hands_over = node->leads && !report.leads;
-	report.commit = node->commit;
-	report.persisted = MAX(node->persisted, last_gap);
-	report.snapshot = node->snapshot_index;
-	report.id = node->identity.id;
-	report.epoch = node->epoch;
-	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
+	view = consensus_view(node->consensus);
+	persisted = storage_persisted(node->storage);
+	report.leads = view_can_propose(view);
+	report.hands_over = view->leads && !report.leads;
+	report.commit = view->commit;
+	report.persisted = MAX(persisted, last_gap);
+	report.snapshot = apply_snapshot_status(node->apply).index;
+	report.id = view->cluster_id;
+	report.epoch = view->epoch;
+	report.flushed = MIN(persisted, view->commit);
 }
 
 /* Huge pages for a long log would only slow each start down. */
-void wrap_heap_grow(struct heap *heap)
+void wrap_huge_pages_grow(struct huge_pages *pages)
 {
-	(void)heap;
+	(void)pages;
 }
 
-void wrap_heap_settle(struct heap *heap)
+void wrap_huge_pages_stop(struct huge_pages *pages)
 {
-	heap->upto = 0;
+	pages->until_index = 0;
 }

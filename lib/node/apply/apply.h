@@ -1,0 +1,159 @@
+/*
+ * apply: runs the committed entries through the state machine, and takes, sends and installs its snapshots.
+ *
+ * The state machine is the key-value store (keys/) or a user's program (external/), behind machine.h.  An entry is
+ * submitted when it is passed to the machine, and applied when the machine has replied.  The store replies immediately,
+ * and a program replies later, in order.
+ *
+ * The hook reply_ready is the only source of a write's result, and so of every acknowledgment to a client.  It is called
+ * only for applied entries.  Only committed entries are submitted, and those are durable on a quorum (consensus.h).
+ *
+ * A snapshot is a file with the machine's state at one index.  It replaces the log up to that index.
+ *
+ * Invariants, once the node has started:
+ * - snapshot index <= applied <= submitted <= commit.
+ * - Entries are submitted in the order of the log, without gaps.  The position jumps only when the machine is reset to
+ *   a snapshot: forwards to one that a peer has sent, or backwards to skip a command (poison_command.c).
+ * - A command whose result was reported is never skipped.
+ * - A snapshot file gets its final name only after all records that preceded it in the log are durable.
+ */
+#ifndef NODE_APPLY_APPLY_H
+#define NODE_APPLY_APPLY_H
+
+#include "lib/node/consensus/consensus.h"
+#include "lib/node/machine.h"
+
+struct apply;
+
+/* This module calls each hook synchronously. */
+struct apply_hooks {
+	/* The machine has just run a command, which may have changed keys.  That command's reply_ready follows. */
+	void (*state_changed)(struct node *);
+	/* The result of the entry at this index is final.  `fields` is the body of the reply, without its braces. */
+	void (*reply_ready)(struct node *, uint64_t index, struct wire_text fields);
+	/* The command at this index is skipped, and takes effect on no node. */
+	void (*command_skipped)(struct node *, uint64_t index);
+	/* A peer's snapshot has replaced the entries up to this index.  Their results are not known here. */
+	void (*snapshot_installed)(struct node *, uint64_t index);
+	/* A snapshot was completed, checked or abandoned, so apply_snapshot_is_ready may have changed. */
+	void (*snapshot_progressed)(struct node *);
+	/* Ends each apply_snapshot_turn.  Only this hook may call apply_open_snapshot. */
+	void (*serve_backups)(struct node *);
+
+	/* Queries about the clients' writes that this node has proposed and not answered yet. */
+	bool (*any_write_waits)(struct node *);
+	bool (*write_waits)(struct node *, uint64_t index);
+	/* Where the machine found the key when it parsed that write, or zeros.  Called with increasing indexes. */
+	void (*write_places)(struct node *, uint64_t index, struct kv_places *);
+
+	/* Disk space for snapshots: see the space_snapshot_* functions of the same names in space/space.h. */
+	bool (*snapshot_fits)(struct node *);
+	bool (*snapshot_may_write)(struct node *, size_t bytes);
+	void (*snapshot_ended)(struct node *, uint64_t estimate, uint64_t bytes, bool complete);
+};
+
+struct apply *apply_new(const struct node_env *, const struct apply_hooks *, struct storage *, struct consensus *);
+/* Closes the state machine.  No worker may be running: see snapshot_status.busy. */
+void apply_free(struct apply *);
+
+/* --- Start-up, in this order --- */
+
+/* Takes ownership of an open state machine, and finds the newest snapshot.  Call it after consensus_open. */
+void apply_open(struct apply *, const struct machine *, void *state);
+/*
+ * Loads about *budget bytes of that snapshot, and subtracts them from *budget.  Returns true once the snapshot is
+ * loaded, or if there is none.  Exits if it is damaged.
+ */
+bool apply_load_snapshot(struct apply *, uint64_t *budget);
+
+/* --- Applying --- */
+
+/* Submits committed entries, but only so many that the turn stays short enough for heartbeats. */
+void apply_run(struct apply *);
+/* True if another apply_run would make progress. */
+bool apply_is_behind(const struct apply *);
+/* True if nothing is left to submit, no reply of the machine is outstanding, and no snapshot is in progress. */
+bool apply_is_idle(const struct apply *);
+/* True while the program fails to answer a command, and the cluster has not decided to skip it. */
+bool apply_is_stuck(const struct apply *);
+
+/* The last applied entry, and the last submitted one. */
+uint64_t apply_index(const struct apply *);
+uint64_t apply_submitted(const struct apply *);
+/* The number under which clients know an entry.  It is greater than the index in a restored cluster. */
+uint64_t apply_visible_index(const struct apply *, uint64_t index);
+
+/* --- Queries to the state machine: see machine.h --- */
+
+/* Classifies a request.  With the parsed `line` that it came in, which may be NULL, this may also fill in *places. */
+enum machine_class apply_classify(const struct apply *, struct wire_text type, struct wire_text body,
+				  const struct wire_line *line, struct kv_places *places, const char **error);
+/* Runs a read on the applied state, and appends the fields of its reply. */
+void apply_read(const struct apply *, struct wire_text body, struct buf *fields);
+/* The key-value store, for watches and lease timers.  NULL if the machine is a program. */
+struct kv *apply_keys(const struct apply *);
+/* True once the commands of version 2 may be proposed, and always for a machine without versions. */
+bool cluster_has_version_2(const struct apply *);
+/* The name of the feature for which this request needs version 2. */
+struct wire_text apply_newest_feature(const struct apply *, struct wire_text body);
+/* Adds the machine's fields to a status. */
+void apply_put_status(const struct apply *, json_t *status);
+
+/* --- Snapshots --- */
+
+struct snapshot_status {
+	uint64_t index, bytes;          /* of the newest snapshot; 0: there is none */
+	bool unsupported;               /* the machine has declared that it gives no snapshots */
+	bool taking;                    /* a snapshot of this node's state is in progress */
+	bool taking_to_disk;            /* and it is written to the disk, not to memory */
+	uint64_t estimate, written;     /* with taking_to_disk: its expected size, and its size so far; else 0 */
+	bool receiving;                 /* a peer's snapshot has arrived completely, and is not loaded yet */
+	bool checking;                  /* a snapshot file is being read back to verify it */
+	bool busy;                      /* a worker thread writes or installs a snapshot */
+};
+
+struct snapshot_status apply_snapshot_status(const struct apply *);
+/* The estimated size of a snapshot of the applied state. */
+uint64_t apply_state_bytes(const struct apply *);
+/* Call once per turn.  Starts a snapshot if one is due, and advances the one that is being taken or received. */
+void apply_snapshot_turn(struct apply *);
+/* Requests an intact snapshot that includes all applied entries.  Poll apply_snapshot_is_ready for the result. */
+void apply_request_snapshot(struct apply *);
+/* True if the newest snapshot includes this index, and is neither damaged nor being checked. */
+bool apply_snapshot_is_ready(const struct apply *, uint64_t index);
+/*
+ * Opens a snapshot that includes *index, and sets *index to that snapshot's.  If the disk has none, one is taken in
+ * memory, and this returns false until it is complete.  The caller closes *fd, which is negative if the file is
+ * unreadable or the index is 0.
+ */
+bool apply_open_snapshot(struct apply *, uint64_t *index, int *fd);
+/* Starts to check the newest snapshot if its file has changed.  A damaged one is written again from memory. */
+void apply_verify_snapshot(struct apply *);
+/* To free space: drops the log up to this index, but not beyond the newest snapshot.  True: more could be dropped. */
+bool apply_trim_log(struct apply *, uint64_t upto);
+/* To free space: ends the current segment, and takes the next snapshot early.  False: none can be taken now. */
+bool apply_hurry_snapshot(struct apply *);
+
+/* --- Checksums of the applied entries, which replicas compare: see checksum.h --- */
+
+/* Adds this node's checksum to a message, if it is due for that peer. */
+void apply_put_checksum(struct apply *, const char *dest, struct buf *message);
+/* Compares the `checksum` field of a peer's message with this node's checksum. */
+void apply_compare_checksum(struct apply *, struct wire_text peer, const struct wire_value *field);
+/* Returns a new object with the members that differ from this node, each with an index. */
+json_t *apply_checksum_differences(const struct apply *);
+
+/* --- For the state machine and the protocol's driver, through the node_* functions of machine.h and protocol.h --- */
+
+void apply_machine_replied(struct apply *, uint64_t index, struct wire_text fields);
+void apply_machine_ready(struct apply *);
+bool apply_machine_hangs(struct apply *, uint64_t index);
+enum machine_verdict apply_machine_failed(struct apply *, uint64_t index);
+
+void apply_put_chunk(struct apply *, struct buf *message, uint64_t index, uint64_t offset);
+void apply_learner_replied(struct apply *, const char *peer);
+uint32_t apply_decode_chunk(struct apply *, const struct wire_value *data);
+struct wire_text apply_chunk_header(const struct apply *);
+bool apply_store_chunk(struct apply *, uint64_t index, uint64_t offset, bool done);
+
+#endif

@@ -1,0 +1,55 @@
+/* query: the calls to the state machine that do not change its state. */
+#include "lib/base/clock.h"
+#include "lib/node/apply/state.h"
+
+enum machine_class apply_classify(const struct apply *a, struct wire_text type, struct wire_text body,
+				  const struct wire_line *line, struct kv_places *places, const char **error)
+{
+	if (line && a->machine->classify_line)
+		return a->machine->classify_line(a->machine_state, line, places, error);
+	return a->machine->classify(a->machine_state, type, body, error);
+}
+
+void apply_read(const struct apply *a, struct wire_text body, struct buf *fields)
+{
+	a->machine->read(a->machine_state, body, fields);
+}
+
+struct kv *apply_keys(const struct apply *a)
+{
+	return a->machine->store ? a->machine->store(a->machine_state) : NULL;
+}
+
+bool cluster_has_version_2(const struct apply *a)
+{
+	return !a->machine->version || a->machine->version(a->machine_state) >= 2;
+}
+
+struct wire_text apply_newest_feature(const struct apply *a, struct wire_text body)
+{
+	return a->machine->newest(body);
+}
+
+void apply_put_status(const struct apply *a, json_t *status)
+{
+	a->machine->status(a->machine_state, status);
+}
+
+uint64_t apply_visible_index(const struct apply *a, uint64_t index)
+{
+	const struct kv *keys = apply_keys(a);
+
+	if (!index || !keys)
+		return index;
+	return index + later(kv_offset(keys), consensus_pending_index_offset(a->consensus, a->applied));
+}
+
+/* The state of a program is unknown, and is assumed to grow as its log does. */
+uint64_t apply_state_bytes(const struct apply *a)
+{
+	struct kv *keys = apply_keys(a);
+
+	if (keys)
+		return kv_snapshot_bytes(keys);
+	return a->snapshots.bytes + (storage_total_bytes(a->storage) - a->snapshots.log_bytes);
+}

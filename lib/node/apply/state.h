@@ -1,0 +1,29 @@
+/* state: the private fields of apply.  See apply.h. */
+#ifndef NODE_APPLY_STATE_H
+#define NODE_APPLY_STATE_H
+
+#include "lib/node/apply/apply.h"
+#include "lib/node/apply/checksum.h"
+#include "lib/node/apply/poison_command.h"
+#include "lib/node/apply/snapshot.h"
+
+struct apply {
+	const struct node_env *env;
+	const struct apply_hooks *hooks;
+	struct storage *storage;
+	struct consensus *consensus;
+	const struct consensus_view *view;
+
+	const struct machine *machine;  /* NULL before apply_open */
+	void *machine_state;
+	bool machine_became_ready;      /* apply_machine_ready was called since the last snapshot turn */
+	uint64_t applied, submitted;
+	uint64_t prefetched;            /* the last entry that was announced to the machine's `expect` */
+	struct buf reply;               /* of the command that is being submitted */
+
+	struct snapshots snapshots;
+	struct checksum checksum;
+	struct poison poison;
+};
+
+#endif

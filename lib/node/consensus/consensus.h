@@ -1,0 +1,226 @@
+/*
+ * consensus: runs Raft or Paxos, and keeps track of the leader, the members and the commit index.
+ *
+ * The protocol is a pure state machine (a core) behind a driver; protocol.h defines both the events that go in and the
+ * calls that come back.  consensus_step passes it one event, such as a message or a proposal.  Before the step returns,
+ * the driver has appended its records to storage, then put its messages into the outbox, and then updated the view.
+ *
+ * An entry is committed once a quorum of the voters has it on disk.  A voter counts in only one of two ways:
+ * - A follower appends the entry, and acknowledges it in a message with `after_flush`.  The outbox holds that message
+ *   back until the follower's flush has finished (outbox.h).
+ * - The leader appends the entry too, but counts itself only on EVENT_PERSISTED, which the storage hook flush_finished
+ *   triggers (storage.h).  It does not wait for that before it sends the entry to the followers.
+ * So `commit` never covers an entry before a quorum has flushed it.  The leader need not be part of that quorum.
+ *
+ * This module also protects the protocol from faults outside its model: nodes of another cluster (identity.c,
+ * restore_id.c), older releases (upgrade.c), slow disks (timers.c) and rolled-back disks (lineage.c).
+ *
+ * Invariants:
+ * - Steps do not nest, and the view describes the last completed step.
+ * - No step lowers `commit`, and no step removes an entry that is applied.
+ * - A message from another cluster never reaches the core.
+ */
+#ifndef NODE_CONSENSUS_CONSENSUS_H
+#define NODE_CONSENSUS_CONSENSUS_H
+
+#include "lib/node/outbox/outbox.h"
+
+struct consensus;
+
+/* The state that other modules may read.  Its address does not change. */
+struct consensus_view {
+	const char *leader;             /* "" while unknown */
+	uint64_t epoch;                 /* increases with every leader: Raft's term, or the round of a Paxos ballot */
+	uint64_t commit;                /* the entries up to this index are committed */
+	uint64_t tick_ns;               /* when the protocol wants its next EVENT_TICK */
+
+	bool leads;
+	bool transferring;              /* this node leads, and is transferring the leadership */
+	uint64_t led_epoch;             /* the last epoch in which this process led, or 0 */
+	uint64_t inherited;             /* its last entry when it won that epoch; earlier leaders committed no later one */
+
+	/* The results of consensus_confirm_leadership, whose rounds are numbered in increasing order. */
+	uint64_t confirmed_round;       /* the rounds up to this one are confirmed */
+	uint64_t read_index;            /* their reads may run once this index is applied */
+	uint64_t lost_round;            /* unconfirmed rounds up to this one have failed, and must be repeated */
+
+	uint64_t cluster_id;            /* or IDENTITY_FOUNDING or IDENTITY_LEGACY: see identity.c */
+	uint64_t restore_id;            /* 0 unless the cluster was created from existing data: see restore_id.c */
+};
+
+/* This module calls each hook synchronously.  No hook may start a step. */
+struct consensus_hooks {
+	/* A step is ending with these results.  The view still describes the previous step, for comparison. */
+	void (*stepped)(struct node *, const struct stepped *);
+	void (*cluster_id_changed)(struct node *);
+	/* Query: is a completely received snapshot waiting to be loaded?  Such a node is not empty. */
+	bool (*snapshot_is_pending)(struct node *);
+	/* Query: the number under which clients know the entry at this index. */
+	uint64_t (*visible_index)(struct node *, uint64_t index);
+};
+
+struct consensus *consensus_new(const struct node_env *, const struct consensus_hooks *, struct storage *,
+				struct outbox *);
+void consensus_free(struct consensus *);
+const struct consensus_view *consensus_view(const struct consensus *);
+
+/* A new cluster serves no request until it has agreed on its id. */
+static inline bool view_is_founding(const struct consensus_view *view)
+{
+	return view->cluster_id == IDENTITY_FOUNDING;
+}
+
+/* True if this node leads, and may propose clients' commands. */
+static inline bool view_can_propose(const struct consensus_view *view)
+{
+	return view->leads && !view_is_founding(view) && !view->transferring;
+}
+
+/* For the hook `stepped`: true if this node becomes the leader of a new epoch in that step. */
+static inline bool view_wins_epoch(const struct consensus_view *view, const struct stepped *step)
+{
+	return step->leads && (!view->leads || step->epoch != view->epoch);
+}
+
+/* True if another node is known to lead, so that requests can be forwarded to it. */
+bool consensus_can_forward(const struct consensus *);
+
+/* --- Start-up, in this order --- */
+
+/* Opens the protocol with the cluster's initial members, or with none for a node that will join.  Exits on failure. */
+void consensus_open(struct consensus *, const struct members *);
+/* Loads the header of the newest snapshot.  Exits if it is invalid. */
+void consensus_load_snapshot(struct consensus *, struct wire_text header, uint64_t bytes);
+/* Loads one record of the log.  Returns NULL, or the reason why it is invalid. */
+const char *consensus_load_record(struct consensus *, struct wire_text json, struct store_pos);
+void consensus_load_finished(struct consensus *);
+/* Makes the first step.  From now on the node takes part in the cluster. */
+void consensus_start(struct consensus *);
+
+/* --- Steps --- */
+
+/* Passes one event to the protocol.  The outcome is valid until the next step. */
+const struct outcome *consensus_step(struct consensus *, const struct event *);
+/* Proposes commands.  Returns the index of the first, which the others follow, or 0 if the protocol refuses them. */
+uint64_t consensus_propose(struct consensus *, const struct wire_text *commands, size_t count);
+/* Passes a peer's message to the protocol.  The outcome has `unknown` set if the type is not one of the protocol's. */
+const struct outcome *consensus_receive(struct consensus *, const struct wire_line *);
+/* Handles the types identity, long_line, flushing and peer_down.  Returns false for any other type. */
+bool consensus_receive_notice(struct consensus *, const struct wire_line *);
+
+/* Asks a quorum to confirm that this node still leads.  Returns the round (see the view), or 0 if that is refused. */
+static inline uint64_t consensus_confirm_leadership(struct consensus *consensus)
+{
+	return consensus_step(consensus, &(struct event){ .kind = EVENT_READ })->number;
+}
+
+/* Starts to transfer the leadership to the named node, or for "" to the best one.  Returns false if that is refused. */
+static inline bool consensus_transfer(struct consensus *consensus, const char *name)
+{
+	return !consensus_step(consensus, &(struct event){ .kind = EVENT_TRANSFER, .name = name })->refused;
+}
+
+/* --- Each turn --- */
+
+/* Notifies the peers while a vote waits for the disk, and transfers the leadership if the disk hangs. */
+void consensus_watch_disk(struct consensus *);
+/* When consensus_watch_disk is due, or UINT64_MAX. */
+uint64_t consensus_watch_disk_ns(const struct consensus *);
+/* When EVENT_TICK is due.  This is later than the view's tick_ns while a follower postpones an election. */
+uint64_t consensus_tick_ns(const struct consensus *);
+/* The leader of a cluster without an id proposes one.  `submitted` is the value of apply_submitted. */
+void consensus_propose_cluster_id(struct consensus *, uint64_t submitted);
+
+/* --- Reports from other modules --- */
+
+/* The log has a new segment.  Appends the state that the older segments hold. */
+void consensus_segment_started(struct consensus *);
+/* The entries from this index on were removed from the log. */
+void consensus_truncated(struct consensus *, uint64_t from);
+/* The state machine has loaded a snapshot that is newer than its state.  Sets `commit` to the snapshot's index. */
+void consensus_snapshot_loaded(struct consensus *, uint64_t index);
+/* A committed entry is about to be applied, and the cluster has no id yet.  The entry may hold that id. */
+void consensus_find_cluster_id(struct consensus *, uint64_t index);
+
+/* --- Members --- */
+
+enum membership { NOT_A_MEMBER, LEARNER, VOTER };
+
+/* These two describe the committed configuration. */
+void consensus_members(const struct consensus *, struct members *);
+enum membership consensus_membership(const struct consensus *, const char *name);
+/* The newest configuration, this node's role, and the progress of its followers.  `own` and `more` are NULL. */
+void consensus_standing(const struct consensus *, struct standing *);
+/* The same with the protocol's status fields in `own` and `more`, which the caller must release. */
+void consensus_status(const struct consensus *, struct standing *);
+/* Can this subset of the voters elect a leader?  Both sets have one bit per position in the configuration. */
+bool consensus_is_quorum(const struct consensus *, uint64_t subset, uint64_t voters);
+/* At a leader: true if this learner has caught up, but lacks the Paxos role to become a voter. */
+bool consensus_stays_learner(const struct consensus *, const char *name);
+/* True once a quorum has stored the committed change of this member.  Poll it before confirming a join or leave. */
+bool consensus_change_is_stored(struct consensus *, const char *name);
+
+/* --- Snapshots, backups and stale reads --- */
+
+/* Appends the protocol's fields of a snapshot's header.  False: the configuration at that index is not known here. */
+bool consensus_put_snapshot_header(const struct consensus *, uint64_t index, struct buf *);
+/* The oldest record, entries apart, that the protocol still needs.  Segment 0: it needs none. */
+struct store_pos consensus_oldest_record(const struct consensus *);
+/*
+ * Appends the records of the state that the protocol keeps outside the entries (Paxos registers), including all that
+ * was acknowledged before `before_ns`.  With 0, only this node's copy is used.  False: call again in a later turn.
+ */
+bool consensus_export_state(struct consensus *, uint64_t before_ns, struct buf *records);
+/* Returns NULL if a state with this applied index is recent enough for stale reads, or else the text of an error. */
+const char *consensus_stale_refusal(const struct consensus *, uint64_t applied);
+/* True if the log had no entries when this process started. */
+bool consensus_started_empty(const struct consensus *);
+
+/* --- The cluster's identity --- */
+
+/* Appends the fields cluster_id and cluster to a message. */
+void consensus_put_cluster(const struct consensus *, struct buf *message);
+/* True if the message has exactly this node's cluster id and restore id. */
+bool consensus_is_same_cluster(const struct consensus *, const struct wire_line *);
+/* True if the message may be handled.  A node without data may adopt the sender's cluster: see node_knows. */
+bool consensus_admits(struct consensus *, const struct wire_line *, bool blank, bool from_leader);
+/* Writes a `long_line` message to each other member, which then postpones its next election. */
+void consensus_announce_long_line(const struct consensus *, size_t bytes, struct buf *lines);
+/* Makes the directory that of a new cluster, which inherits the entries up to `inherited` from a former one. */
+void consensus_found_cluster(struct consensus *, uint64_t restore_id, uint64_t inherited);
+/* True for the records that consensus_found_cluster appends.  Sets *restore_id if the record has that id. */
+bool consensus_is_founding_record(struct wire_text json, uint64_t *restore_id);
+/* In place of consensus_start: commits every loaded entry, with this node as the only member.  False: it already is. */
+bool consensus_force_new_cluster(struct consensus *);
+/* By how much the visible indexes will be shifted once a loaded entry after `applied` is applied, or 0. */
+uint64_t consensus_pending_index_offset(const struct consensus *, uint64_t applied);
+
+/* --- Rolling upgrades: see upgrade.c --- */
+
+struct peer_version {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t version;               /* the newest commands that it understands; 0: it has not stated a version */
+	uint64_t asked_ns, replied_ns;  /* when it was last asked, and when it last replied; 0: never */
+};
+
+/* Sends `status` to a peer.  Every release replies, and newer ones state their version. */
+void consensus_ask_version(struct consensus *, const char *name);
+/* Stores the version that a peer states in a message, and returns it. */
+uint64_t consensus_note_version(struct consensus *, const struct wire_line *);
+/* Finds a member that is not known to understand version 2, and asks all such members at this interval. */
+bool consensus_find_outdated(struct consensus *, uint64_t ask_every_ns, struct peer_version *found);
+
+/* --- For the protocol's driver, through the node_* functions that protocol.h describes --- */
+
+void consensus_entry_loaded(struct consensus *, uint64_t index, struct wire_text command);
+void consensus_progressed(struct consensus *, const struct progress *);
+void consensus_stepped(struct consensus *, const struct stepped *);
+void consensus_vote_recorded(struct consensus *);
+void consensus_record_version_mark(struct consensus *);
+uint64_t consensus_lineage_start(const struct consensus *);
+void consensus_put_lineage(struct consensus *, struct buf *message);
+bool consensus_lineage_agrees(struct consensus *, const struct wire_line *, const struct lineage_sender *);
+bool consensus_has_command(struct consensus *, uint64_t index, struct wire_text command);
+void consensus_diverged(struct consensus *, const struct lineage_sender *, uint64_t index);
+
+#endif

@@ -1,0 +1,37 @@
+/* receive: passes a peer's message to the protocol, or to the part of this module that handles its type. */
+#include "lib/node/consensus/state.h"
+
+const struct outcome *consensus_receive(struct consensus *c, const struct wire_line *line)
+{
+	uint64_t vote_records = c->timers.vote_records;
+	const struct outcome *outcome = consensus_step(c, &(struct event){ .kind = EVENT_MESSAGE, .line = line });
+
+	if (c->timers.vote_records != vote_records)
+		timers_note_candidate(c, line->src);
+	return outcome;
+}
+
+static void receive_peer_down(struct consensus *c, const struct wire_line *line)
+{
+	struct wire_value field;
+	char name[WIRE_NAME_BYTES_MAX + 1];
+
+	wire_body(WIRE_NAMES("node"), line->body, &field);
+	if (wire_string(&field, name, WIRE_NAME_BYTES_MAX))
+		consensus_step(c, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
+}
+
+bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)
+{
+	if (wire_text_is(line->type, "identity"))
+		identity_receive(c, line);
+	else if (wire_text_is(line->type, "long_line"))
+		timers_receive_long_line(c, line);
+	else if (wire_text_is(line->type, "flushing"))
+		timers_receive_flushing(c, line);
+	else if (wire_text_is(line->type, "peer_down"))
+		receive_peer_down(c, line);
+	else
+		return false;
+	return true;
+}

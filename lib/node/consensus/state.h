@@ -1,0 +1,33 @@
+/* state: the private fields of consensus.  See consensus.h. */
+#ifndef NODE_CONSENSUS_STATE_H
+#define NODE_CONSENSUS_STATE_H
+
+#include "lib/node/consensus/commit_record.h"
+#include "lib/node/consensus/consensus.h"
+#include "lib/node/consensus/identity.h"
+#include "lib/node/consensus/lineage.h"
+#include "lib/node/consensus/timers.h"
+#include "lib/node/consensus/upgrade.h"
+
+struct consensus {
+	const struct node_env *env;
+	const struct consensus_hooks *hooks;
+	struct storage *storage;
+	struct outbox *outbox;
+
+	const struct protocol *protocol;
+	void *driver;                   /* the protocol's state; NULL before consensus_open */
+	bool loaded_promise;            /* the log has a Paxos promise: the node may have taken part without any entry */
+	bool started;                   /* consensus_start was called */
+	bool stepping;                  /* a step is running */
+	struct outcome outcome;         /* of the last step */
+	struct consensus_view view;
+
+	struct identity identity;
+	struct upgrade upgrade;
+	struct timers timers;
+	struct lineage lineage;
+	struct commit_record commit_record;
+};
+
+#endif

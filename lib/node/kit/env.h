@@ -1,0 +1,71 @@
+/*
+ * env: the context that all modules of a node share: its options, name, clock, counters and event loop.
+ *
+ * The top level owns the struct and gives each module a const pointer to it.  A unit test fills in its own.
+ */
+#ifndef NODE_KIT_ENV_H
+#define NODE_KIT_ENV_H
+
+#include "lib/node/kit/metrics.h"
+#include "lib/node/node.h"
+
+#define TEXT(literal) ((struct wire_text){ (literal), sizeof(literal) - 1 })
+
+/* Totals since the process started, for `status` and --metrics.  Any module may add to them. */
+struct counters {
+	uint64_t lines, bad_lines, not_mine, bytes_in;
+	uint64_t requests, errors, forwarded, reads, stale_reads;
+	uint64_t entries_applied, snapshots, snapshots_installed;
+	uint64_t flushes, flushed_bytes, flush_ns, flush_max_ns;
+	uint64_t dropped_lines, dropped_bytes, bytes_out;
+	uint64_t leader_changes;
+	uint64_t strangers;             /* messages from the nodes of another cluster */
+	struct metrics_latency latency;
+};
+
+struct node_env {
+	const struct node_options *options;
+	char id[WIRE_NAME_BYTES_MAX + 1];       /* the node's name; "" until --id or an init sets it */
+	size_t id_len;
+	uint64_t now_ns;                /* the time of the current turn, or of the input that precedes it */
+	bool real_time;                 /* the event loop runs; false in lockstep */
+	struct counters *counters;
+
+	/* The first argument of every hook and of the functions below.  Modules cannot look inside it. */
+	struct node *node;
+	/* Calls `work` in another thread, then `done` in the loop's thread.  In lockstep, calls both before it returns. */
+	void (*run_in_worker)(struct node *, void (*work)(void *), void (*done)(void *), void *arg);
+	/* During a turn: requests another turn immediately after this one. */
+	void (*repeat_turn)(struct node *);
+	/* Outside a turn: makes the event loop start one.  Has no effect in lockstep. */
+	void (*wake)(struct node *);
+};
+
+static inline void env_run_in_worker(const struct node_env *env, void (*work)(void *), void (*done)(void *), void *arg)
+{
+	env->run_in_worker(env->node, work, done, arg);
+}
+
+static inline void env_repeat_turn(const struct node_env *env)
+{
+	env->repeat_turn(env->node);
+}
+
+static inline void env_wake(const struct node_env *env)
+{
+	env->wake(env->node);
+}
+
+static inline bool env_is_self(const struct node_env *env, const char *name)
+{
+	return !strcmp(name, env->id);
+}
+
+/* A seed from --seed and the node's name, so that the nodes of a cluster choose different timeouts. */
+uint64_t env_seed(const struct node_env *);
+/* A seed that also depends on the current time, and so differs between the directories of one node. */
+uint64_t env_seed_at_now(const struct node_env *);
+/* A random number from 1 to WIRE_NUMBER_MAX.  In lockstep it is derived from env_seed_at_now. */
+uint64_t env_random_id(const struct node_env *);
+
+#endif

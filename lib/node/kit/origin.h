@@ -1,0 +1,24 @@
+/* origin: the reply address and the deadline of a request. */
+#ifndef NODE_KIT_ORIGIN_H
+#define NODE_KIT_ORIGIN_H
+
+#include "lib/base/json/wire.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The recipient of a reply: a client, or the node that forwarded the client's request. */
+struct origin {
+	struct wire_text src;
+	struct wire_text msg_id;        /* the client's, verbatim; empty: the client wants no reply */
+	uint64_t forward;               /* the forwarding node's number for the request; 0: it came from the client */
+	uint64_t process;               /* identifies the forwarding node's process; 0: not stated */
+	uint64_t deadline_ns;           /* when the request times out */
+	bool sent;                      /* already sent to an earlier leader, which may have proposed it */
+	bool admin;                     /* not a read or write of data: left out of the latency histogram */
+};
+
+/* The text of an indefinite error, for a request that a former leader may have proposed. */
+#define ERROR_LEADER_CHANGED "the leader changed: it may have happened or may yet"
+
+#endif

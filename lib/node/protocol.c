@@ -1,0 +1,246 @@
+/* protocol: passes each call of a protocol's driver to the modules that it concerns.  protocol.h describes the calls. */
+#include "lib/node/runtime.h"
+
+#include <assert.h>
+
+uint64_t node_now(const struct node *node)
+{
+	return node->env.now_ns;
+}
+
+const char *node_id(const struct node *node)
+{
+	return node->env.id;
+}
+
+uint64_t node_seed(const struct node *node)
+{
+	return env_seed(&node->env);
+}
+
+uint64_t node_directory_seed(const struct node *node)
+{
+	return env_seed_at_now(&node->env);
+}
+
+void node_progressed(struct node *node, const struct progress *progress)
+{
+	consensus_progressed(node->consensus, progress);
+}
+
+void node_stepped(struct node *node, const struct stepped *step)
+{
+	consensus_stepped(node->consensus, step);
+}
+
+/* --- Records and entries --- */
+
+bool node_fresh(const struct node *node)
+{
+	return store_fresh(storage_store(node->storage));
+}
+
+struct store_pos node_record(struct node *node, const struct store_part *parts, size_t count)
+{
+	return storage_append_record(node->storage, parts, count);
+}
+
+void node_record_number(struct node *node, const char *begin, uint64_t number, const char *end)
+{
+	storage_append_number(node->storage, begin, number, end);
+}
+
+void node_vote_recorded(struct node *node)
+{
+	consensus_vote_recorded(node->consensus);
+}
+
+bool node_disk_is_stuck(const struct node *node)
+{
+	return storage_is_stuck(node->storage);
+}
+
+uint64_t node_records(const struct node *node)
+{
+	return storage_records(node->storage);
+}
+
+uint64_t node_records_durable(const struct node *node)
+{
+	return storage_records_durable(node->storage);
+}
+
+void node_append(struct node *node, uint64_t index, const struct store_part *parts, size_t count, size_t command)
+{
+	storage_append_entry(node->storage, index, parts, count, command);
+}
+
+void node_loaded(struct node *node, uint64_t index, struct wire_text command, struct store_pos pos)
+{
+	consensus_entry_loaded(node->consensus, index, command);
+	storage_load_entry(node->storage, index, command, pos);
+}
+
+void node_place(struct node *node, uint64_t index, struct wire_text command, struct store_pos pos)
+{
+	if (node->serving) {
+		storage_place_entry(node->storage, index, command, pos);
+		return;
+	}
+	consensus_entry_loaded(node->consensus, index, command);
+	storage_load_placed_entry(node->storage, index, command, pos);
+}
+
+void node_proposal_replaced(struct node *node, uint64_t index)
+{
+	assert(index > apply_index(node->apply));
+	requests_entry_replaced(node->requests, index);
+}
+
+void node_truncate(struct node *node, uint64_t from)
+{
+	assert(from > apply_index(node->apply));
+	storage_truncate(node->storage, from);
+	consensus_truncated(node->consensus, from);
+	requests_truncated(node->requests, from);
+}
+
+void node_reset(struct node *node, uint64_t index)
+{
+	storage_reset(node->storage, index);
+	requests_truncated(node->requests, index + 1);
+}
+
+struct wire_text node_entry(struct node *node, uint64_t index)
+{
+	return storage_entry(node->storage, index);
+}
+
+bool node_log_fits(const struct node *node, size_t bytes)
+{
+	return space_log_fits(node->space, bytes);
+}
+
+int64_t node_log_room(const struct node *node)
+{
+	return space_log_room(node->space);
+}
+
+/* --- The cluster and its versions --- */
+
+bool node_knows(struct node *node, const struct wire_line *line, bool blank, bool from_leader)
+{
+	return consensus_admits(node->consensus, line, blank, from_leader);
+}
+
+uint64_t node_cluster_id(const struct node *node)
+{
+	return consensus_view(node->consensus)->cluster_id;
+}
+
+void node_new_cluster(struct node *node)
+{
+	consensus_found_cluster(node->consensus, env_random_id(&node->env), storage_last_index(node->storage));
+}
+
+void node_put_version(struct buf *message)
+{
+	buf_printf(message, ",\"understands\":%d", NODE_VERSION);
+}
+
+void node_heard_version(struct node *node, const struct wire_line *line)
+{
+	consensus_note_version(node->consensus, line);
+}
+
+void node_marked(struct node *node)
+{
+	consensus_record_version_mark(node->consensus);
+}
+
+/* --- Lineage --- */
+
+uint64_t node_lineage_start(const struct node *node)
+{
+	return consensus_lineage_start(node->consensus);
+}
+
+bool node_lineage_is_due(const struct node *node, uint64_t heard_ns)
+{
+	return node->env.now_ns >= heard_ns + node->env.options->election_min_ns;
+}
+
+void node_put_lineage(struct node *node, struct buf *message)
+{
+	consensus_put_lineage(node->consensus, message);
+}
+
+bool node_lineage_agrees(struct node *node, const struct wire_line *line, const struct lineage_sender *sender)
+{
+	return consensus_lineage_agrees(node->consensus, line, sender);
+}
+
+bool node_has_command(struct node *node, uint64_t index, struct wire_text command)
+{
+	return consensus_has_command(node->consensus, index, command);
+}
+
+void node_diverged(struct node *node, const struct lineage_sender *sender, uint64_t index)
+{
+	consensus_diverged(node->consensus, sender, index);
+}
+
+/* --- Messages and replies --- */
+
+struct buf *node_send(struct node *node, const char *dest, bool after_persist)
+{
+	return outbox_begin(node->outbox, dest, after_persist);
+}
+
+void node_send_end(struct node *node, struct buf *message)
+{
+	(void)message;
+	outbox_end(node->outbox);
+}
+
+bool node_may_send_entries(struct node *node, const char *peer)
+{
+	return space_may_send_entries(node->space, peer);
+}
+
+void node_answer(struct node *node, uint64_t number, struct wire_text inside)
+{
+	requests_protocol_reply(node->requests, number, inside);
+}
+
+void node_refuse(struct node *node, uint64_t number, enum wire_code code, const char *text)
+{
+	requests_protocol_error(node->requests, number, code, text);
+}
+
+/* --- Snapshots in chunks --- */
+
+void node_send_chunk(struct node *node, struct buf *message, uint64_t index, uint64_t offset)
+{
+	apply_put_chunk(node->apply, message, index, offset);
+}
+
+void node_snapshot_heard(struct node *node, const char *peer)
+{
+	apply_learner_replied(node->apply, peer);
+}
+
+uint32_t node_take_chunk(struct node *node, const struct wire_value *data)
+{
+	return apply_decode_chunk(node->apply, data);
+}
+
+struct wire_text node_chunk_header(const struct node *node)
+{
+	return apply_chunk_header(node->apply);
+}
+
+bool node_snapshot_receive(struct node *node, uint64_t index, uint64_t offset, bool done)
+{
+	return apply_store_chunk(node->apply, index, offset, done);
+}

@@ -1,0 +1,12 @@
+/* admin: the requests join, leave, transfer and snapshot.  admin.c has the rules. */
+#ifndef NODE_REQUESTS_ADMIN_H
+#define NODE_REQUESTS_ADMIN_H
+
+#include "lib/node/requests/wait_class.h"
+
+/* Call with each step of the protocol, before the view changes. */
+void admin_stepped(struct requests *, const struct stepped *);
+/* These entries were truncated or replaced, or a snapshot has taken their place. */
+void admin_entries_lost(struct requests *, uint64_t from, uint64_t upto);
+
+#endif

@@ -1,0 +1,147 @@
+/* requests: runs the table of wait classes, and passes each event to the classes that it concerns. */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/admin.h"
+#include "lib/node/requests/dispatch.h"
+#include "lib/node/requests/forward.h"
+#include "lib/node/requests/forward_receive.h"
+#include "lib/node/requests/read.h"
+#include "lib/node/requests/watch.h"
+#include "lib/node/requests/write.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define WAIT_CLASS_ADDRESS(name) &name##_class,
+
+static void open_classes(struct requests *r)
+{
+	static const struct wait_class *const classes[] = { WAIT_CLASSES(WAIT_CLASS_ADDRESS) };
+	size_t limited = 0;
+
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++) {
+		r->class[i] = classes[i];
+		r->queue[i] = classes[i]->open(r);
+		assert(!r->queue[i] == !classes[i]->expire);
+		if (classes[i]->limited)
+			r->limited[limited++] = r->queue[i];
+	}
+}
+
+struct requests *requests_new(const struct node_env *env, struct storage *storage, struct outbox *outbox,
+			      struct consensus *consensus, struct apply *apply, struct space *space)
+{
+	struct requests *r = must_malloc(sizeof(*r));
+
+	*r = (struct requests){
+		.env = env, .storage = storage, .outbox = outbox, .consensus = consensus,
+		.view = consensus_view(consensus), .apply = apply, .space = space,
+		.forward_history = forward_history_new(),
+	};
+	open_classes(r);
+	return r;
+}
+
+void requests_free(struct requests *r)
+{
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++) {
+		if (r->queue[i])
+			queue_release(r->queue[i]);
+		r->class[i]->close(r);
+	}
+	forward_history_free(r->forward_history);
+	free(r);
+}
+
+void requests_start(struct requests *r)
+{
+	forward_start(r);
+}
+
+/* --- A turn --- */
+
+void requests_propose(struct requests *r)
+{
+	struct queue retried;
+
+	if (forward_follow_leader(r))
+		requests_recheck_admin(r);
+	/* The batch points into the retried requests. */
+	retried = dispatch_unrouted(r);
+	write_propose_batch(r);
+	if (retried.count)
+		queue_release(&retried);
+	read_confirm(r);
+}
+
+void requests_turn(struct requests *r)
+{
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
+		if (r->class[i]->turn)
+			r->class[i]->turn(r);
+}
+
+static uint64_t first_expiry(const struct requests *r)
+{
+	uint64_t first = UINT64_MAX;
+
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
+		if (r->queue[i])
+			first = earlier(first, queue_deadline(r->queue[i]));
+	return first;
+}
+
+void requests_expire(struct requests *r)
+{
+	if (first_expiry(r) > r->env->now_ns)
+		return;
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
+		if (r->class[i]->expire)
+			r->class[i]->expire(r);
+}
+
+uint64_t requests_deadline(const struct requests *r)
+{
+	uint64_t first = first_expiry(r);
+
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
+		if (r->class[i]->deadline)
+			first = earlier(first, r->class[i]->deadline(r));
+	return first;
+}
+
+/* --- Events --- */
+
+void requests_stepped(struct requests *r, const struct stepped *step)
+{
+	/* From now on, only the forwards of the new epoch are accepted. */
+	if (view_wins_epoch(r->view, step))
+		forward_history_clear(r->forward_history);
+	admin_stepped(r, step);
+}
+
+void requests_truncated(struct requests *r, uint64_t from)
+{
+	admin_entries_lost(r, from, UINT64_MAX);
+	write_truncated(r, from);
+}
+
+void requests_entry_replaced(struct requests *r, uint64_t index)
+{
+	/* An acceptor may still have the old value from an earlier ballot, and a later leader may find it. */
+	write_fail(r, index, WIRE_TIMEOUT, ERROR_NO_RESULT);
+	admin_entries_lost(r, index, index);
+}
+
+void requests_command_skipped(struct requests *r, uint64_t index)
+{
+	write_fail(r, index, WIRE_ABORT, MACHINE_PASSED_OVER);
+}
+
+void requests_snapshot_installed(struct requests *r, uint64_t index)
+{
+	admin_entries_lost(r, 0, index);
+	write_results_lost(r, index);
+	watch_end_all(r);
+	requests_recheck_admin(r);
+}

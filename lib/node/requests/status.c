@@ -1,0 +1,118 @@
+/* status: collects the fields of `status_ok` from all modules.  The metrics file is made from the same fields. */
+#include "lib/node/requests/status.h"
+
+#include <stdlib.h>
+
+static void add(json_t *to, const char *name, uint64_t value)
+{
+	json_object_set_new(to, name, json_integer((json_int_t)value));
+}
+
+static json_t *followers(const struct requests *r, const struct standing *standing)
+{
+	json_t *all = json_object();
+
+	for (uint32_t i = 0; i < standing->members.count; i++) {
+		const char *name = standing->members.member[i].name;
+		json_t *follower;
+
+		if (!standing->match[i] || !strcmp(name, r->view->leader))
+			continue;
+		follower = json_object();
+		add(follower, "match_index", apply_visible_index(r->apply, standing->match[i] - 1));
+		json_object_set_new(all, name, follower);
+	}
+	return all;
+}
+
+static void add_protocol(const struct requests *r, json_t *status)
+{
+	static const char *const role[] = {
+		[IS_FOLLOWER] = "follower", [IS_CANDIDATE] = "candidate", [IS_LEADER] = "leader", [IS_LEARNER] = "learner",
+	};
+	const struct apply *apply = r->apply;
+	struct standing standing;
+
+	consensus_status(r->consensus, &standing);
+	json_object_set_new(status, "role", json_string(role[standing.role]));
+	json_object_update(status, standing.own);
+	json_object_set_new(status, "leader", *r->view->leader ? json_string(r->view->leader) : json_null());
+	add(status, "commit_index", apply_visible_index(apply, standing.commit));
+	add(status, "last_applied", apply_visible_index(apply, apply_index(apply)));
+	add(status, "first_index", apply_visible_index(apply, standing.first));
+	add(status, "last_index", apply_visible_index(apply, standing.last));
+	add(status, "last_term", standing.last_term);
+	add(status, "snapshot_index", apply_visible_index(apply, apply_snapshot_status(apply).index));
+	json_object_set_new(status, "voters", members_names(&standing.members, true));
+	json_object_set_new(status, "learners", members_names(&standing.members, false));
+	if (standing.more)
+		json_object_update(status, standing.more);
+	if (standing.role == IS_LEADER)
+		json_object_set_new(status, "followers", followers(r, &standing));
+	json_decref(standing.own);
+	json_decref(standing.more);
+}
+
+static json_t *counters(const struct counters *c)
+{
+	json_t *o = json_object();
+
+	add(o, "lines", c->lines);
+	add(o, "bad_lines", c->bad_lines);
+	add(o, "not_mine", c->not_mine);
+	add(o, "requests", c->requests);
+	add(o, "errors", c->errors);
+	add(o, "forwarded", c->forwarded);
+	add(o, "reads", c->reads);
+	add(o, "stale_reads", c->stale_reads);
+	add(o, "entries_applied", c->entries_applied);
+	add(o, "flushes", c->flushes);
+	add(o, "flushed_bytes", c->flushed_bytes);
+	add(o, "flush_us", c->flush_ns / 1000);
+	add(o, "snapshots", c->snapshots);
+	add(o, "snapshots_installed", c->snapshots_installed);
+	add(o, "leader_changes", c->leader_changes);
+	add(o, "dropped_lines", c->dropped_lines);
+	add(o, "dropped_bytes", c->dropped_bytes);
+	add(o, "strangers", c->strangers);
+	add(o, "bytes_in", c->bytes_in);
+	add(o, "bytes_out", c->bytes_out);
+	return o;
+}
+
+json_t *requests_status(struct requests *r)
+{
+	json_t *status = json_object(), *differs = apply_checksum_differences(r->apply);
+
+	json_object_set_new(status, "id", json_string(r->env->id));
+	add(status, "understands", NODE_VERSION);
+	if (identity_is_id(r->view->cluster_id))
+		add(status, "cluster_id", r->view->cluster_id);
+	if (r->view->restore_id)
+		add(status, "cluster", r->view->restore_id);
+	add_protocol(r, status);
+	add(status, "waiting", requests_count(r));
+	add(status, "log_bytes", store_log_bytes(storage_store(r->storage)));
+	add(status, "flush_max_us", r->env->counters->flush_max_ns / 1000);
+	space_put_status(r->space, status);
+	if (json_object_size(differs))
+		json_object_set(status, "differs", differs);
+	json_decref(differs);
+	apply_put_status(r->apply, status);
+	json_object_set_new(status, "counters", counters(r->env->counters));
+	return status;
+}
+
+void status_reply(struct requests *r, const struct origin *to)
+{
+	json_t *status = requests_status(r);
+	char *text = json_dumps(status, JSON_COMPACT);
+	struct buf b = { 0 };
+
+	buf_puts(&b, "\"type\":\"status_ok\",");
+	buf_add(&b, text + 1, strlen(text) - 2);
+	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });
+	buf_release(&b);
+	free(text);
+	json_decref(status);
+}

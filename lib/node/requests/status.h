@@ -1,0 +1,9 @@
+/* status: the reply to `status`. */
+#ifndef NODE_REQUESTS_STATUS_H
+#define NODE_REQUESTS_STATUS_H
+
+#include "lib/node/requests/wait_class.h"
+
+void status_reply(struct requests *, const struct origin *);
+
+#endif

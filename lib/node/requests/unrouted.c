@@ -1,0 +1,123 @@
+/*
+ * unrouted: requests that wait because no leader is known, because the leader has returned them, or because this node
+ * leads and cannot accept writes yet.
+ */
+#include "lib/node/requests/unrouted.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+
+#include <stdlib.h>
+
+/* A leader that returns requests is about to be replaced, and this node will learn of that soon. */
+static const uint64_t PAUSE_NS = 10 * UINT64_C(1000000);
+
+struct unrouted {
+	struct queue queue;
+	uint64_t paused_until_ns;
+	uint64_t last_write_ns[CLIENT_SLOTS];   /* the deadline of the last write that was not proposed immediately */
+};
+
+void unrouted_push(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	queue_push(&r->unrouted->queue, 0, from, body);
+}
+
+void unrouted_requeue(struct requests *r, struct queue *queue)
+{
+	for (struct waiting *w; (w = queue_front(queue)); queue_pop(queue)) {
+		struct origin from = waiting_origin(w);
+
+		if (from.forward && !view_can_propose(r->view))
+			outbox_return_request(r->outbox, &from);
+		else
+			unrouted_push(r, &from, waiting_body(w));
+		env_repeat_turn(r->env);
+	}
+}
+
+bool unrouted_is_due(const struct requests *r)
+{
+	return r->unrouted->queue.count && !unrouted_is_paused(r);
+}
+
+struct queue unrouted_take_all(struct requests *r)
+{
+	struct queue all = r->unrouted->queue;
+
+	r->unrouted->queue = (struct queue){ 0 };
+	return all;
+}
+
+/* --- Pausing --- */
+
+void unrouted_pause(struct requests *r)
+{
+	r->unrouted->paused_until_ns = r->env->now_ns + PAUSE_NS;
+}
+
+void unrouted_resume(struct requests *r)
+{
+	r->unrouted->paused_until_ns = 0;
+}
+
+bool unrouted_is_paused(const struct requests *r)
+{
+	return r->env->now_ns < r->unrouted->paused_until_ns;
+}
+
+uint64_t unrouted_pause_end_ns(const struct requests *r)
+{
+	return unrouted_is_paused(r) ? r->unrouted->paused_until_ns : UINT64_MAX;
+}
+
+/* --- The order of a client's requests --- */
+
+void unrouted_note_write(struct requests *r, const struct origin *from)
+{
+	uint64_t *last_ns = &r->unrouted->last_write_ns[wait_client_slot(from)];
+
+	*last_ns = later(*last_ns, from->deadline_ns);
+}
+
+uint64_t unrouted_last_write_ns(const struct requests *r, const struct origin *from)
+{
+	return r->unrouted->last_write_ns[wait_client_slot(from)];
+}
+
+bool unrouted_has_write_of(const struct requests *r, const struct origin *from)
+{
+	const struct queue *queue = &r->unrouted->queue;
+
+	return queue->count && queue_deadline(queue) <= unrouted_last_write_ns(r, from);
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->unrouted = must_calloc(1, sizeof(*r->unrouted));
+	return &r->unrouted->queue;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->unrouted);
+}
+
+static uint64_t deadline(const struct requests *r)
+{
+	return r->unrouted->queue.count ? unrouted_pause_end_ns(r) : UINT64_MAX;
+}
+
+static void expire(struct requests *r)
+{
+	const char *why = "no leader is known";
+
+	if (r->view->leads)
+		why = space_is_freeing(r->space) ? "the leader is freeing disk space" : "the leader cannot take writes now";
+	wait_expire(r, &r->unrouted->queue, WIRE_UNAVAILABLE, why);
+}
+
+const struct wait_class unrouted_class = {
+	.open = open_class, .close = close_class, .limited = true, .deadline = deadline, .expire = expire,
+};

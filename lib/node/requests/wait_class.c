@@ -1,0 +1,71 @@
+/* wait_class: the functions that all kinds of waiting request share. */
+#include "lib/node/requests/wait_class.h"
+
+#include <assert.h>
+
+void wait_reply(struct requests *r, struct waiting *w, struct wire_text fields)
+{
+	struct origin to = waiting_origin(w);
+
+	assert(!w->done);
+	outbox_reply(r->outbox, &to, fields);
+	w->done = true;
+}
+
+void wait_fail(struct requests *r, struct waiting *w, enum wire_code code, const char *text)
+{
+	struct origin to = waiting_origin(w);
+
+	assert(!w->done);
+	outbox_reply_error(r->outbox, &to, code, text);
+	w->done = true;
+}
+
+void wait_expire(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
+{
+	struct waiting *w;
+
+	while ((w = queue_front(queue)) && (w->done || w->deadline_ns <= r->env->now_ns)) {
+		if (!w->done)
+			wait_fail(r, w, w->sent ? WIRE_TIMEOUT : code, text);
+		queue_pop(queue);
+	}
+}
+
+size_t requests_count(const struct requests *r)
+{
+	size_t count = 0;
+
+	for (const struct queue *const *queue = r->limited; *queue; queue++)
+		count += (*queue)->count;
+	return count;
+}
+
+bool wait_is_full(const struct requests *r)
+{
+	size_t count = 0, bytes = 0;
+
+	for (const struct queue *const *queue = r->limited; *queue; queue++) {
+		count += (*queue)->count;
+		bytes += (*queue)->bytes.len;
+	}
+	return count >= NODE_REQUESTS_MAX || bytes > NODE_REQUEST_BYTES_MAX;
+}
+
+bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
+{
+	if (from->forward || *r->view->leader || consensus_membership(r->consensus, r->env->id) != NOT_A_MEMBER)
+		return false;
+	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
+			   "this node knows no cluster that it is a member of: ask another one");
+	return true;
+}
+
+unsigned wait_client_slot(const struct origin *from)
+{
+	unsigned hash = 0;
+
+	for (size_t i = 0; i < from->src.len; i++)
+		hash = hash * 31 + (unsigned char)from->src.p[i];
+	return hash % CLIENT_SLOTS;
+}

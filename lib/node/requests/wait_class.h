@@ -1,0 +1,89 @@
+/*
+ * wait_class: the interface of one kind of waiting request, and the table of all kinds.
+ *
+ * To add a kind `foo`, write foo.c with a private `struct foo` and a `const struct wait_class foo_class`, and add
+ * X(foo) to WAIT_CLASSES.  Dispatch, limits, timers, expiry and shutdown then include it.  backup.c is an example.
+ */
+#ifndef NODE_REQUESTS_WAIT_CLASS_H
+#define NODE_REQUESTS_WAIT_CLASS_H
+
+#include "lib/node/kit/queue.h"
+#include "lib/node/requests/requests.h"
+
+/* The classes run, and expire, in this order. */
+#define WAIT_CLASSES(X) \
+	X(writes) \
+	X(unrouted) \
+	X(forwarded) \
+	X(protocol_requests) \
+	X(upgrade_wait) \
+	X(reads) \
+	X(lease_timers) \
+	X(admin) \
+	X(backups) \
+	X(watches)
+
+/* Only `open` and `close` are required. */
+struct wait_class {
+	/* Allocates the private struct and stores it in `struct requests`.  Returns its queue, or NULL if it has none. */
+	struct queue *(*open)(struct requests *);
+	/* Frees the private struct.  The queue is already released. */
+	void (*close)(struct requests *);
+	/* The queue counts against NODE_REQUESTS_MAX and NODE_REQUEST_BYTES_MAX. */
+	bool limited;
+
+	/* Offers a request that the state machine does not know.  Returns false if its type belongs to another class. */
+	bool (*receive)(struct requests *, const struct origin *, struct wire_text type, struct wire_text body);
+	/* Continues a request that this class has passed to read_barrier.  The entries up to `index` are applied. */
+	void (*resume)(struct requests *, const struct origin *, struct wire_text body, uint64_t index);
+	/* Runs in each turn, after the committed entries were applied. */
+	void (*turn)(struct requests *);
+	/* When the class needs a turn for another reason than a request's deadline, or UINT64_MAX. */
+	uint64_t (*deadline)(const struct requests *);
+	/* Fails the requests whose deadline has passed, usually with wait_expire.  Required with a queue. */
+	void (*expire)(struct requests *);
+};
+
+#define WAIT_CLASS_NUMBER(name) WAIT_CLASS_##name,
+enum wait_class_number { WAIT_CLASSES(WAIT_CLASS_NUMBER) WAIT_CLASS_COUNT };
+
+#define WAIT_CLASS_DECLARATION(name) extern const struct wait_class name##_class;
+WAIT_CLASSES(WAIT_CLASS_DECLARATION)
+
+/* The modules that the classes use, and each class's private struct, which only its own file defines. */
+#define WAIT_CLASS_STATE(name) struct name *name;
+struct requests {
+	const struct node_env *env;
+	struct storage *storage;
+	struct outbox *outbox;
+	struct consensus *consensus;
+	const struct consensus_view *view;
+	struct apply *apply;
+	struct space *space;
+
+	const struct wait_class *class[WAIT_CLASS_COUNT];
+	const struct queue *limited[WAIT_CLASS_COUNT + 1];      /* the queues of the limited classes, then NULL */
+	struct queue *queue[WAIT_CLASS_COUNT];
+	struct forward_history *forward_history;                /* forward_receive.c */
+	WAIT_CLASSES(WAIT_CLASS_STATE)
+};
+
+/* The text of the indefinite error for a write that has timed out. */
+#define ERROR_NO_RESULT "no answer in time: it may have happened or may yet"
+#define ERROR_TOO_MANY "too many requests wait here"
+
+/* Both send the reply, and mark the request as done. */
+void wait_reply(struct requests *, struct waiting *, struct wire_text fields);
+void wait_fail(struct requests *, struct waiting *, enum wire_code, const char *text);
+/* Pops the requests that are done or have timed out.  The latter get this error, with code 0 if they were `sent`. */
+void wait_expire(struct requests *, struct queue *, enum wire_code, const char *text);
+/* True if no further request may wait, by the number or the bytes of those in the limited queues. */
+bool wait_is_full(const struct requests *);
+/* Refuses a client's request, and returns true, if this node is not a member and knows no leader. */
+bool wait_refuse_if_outside(struct requests *, const struct origin *);
+
+/* Clients are hashed to slots, in which the node remembers their last write.  Sharing a slot only adds waiting. */
+enum { CLIENT_SLOTS = 256 };
+unsigned wait_client_slot(const struct origin *);
+
+#endif

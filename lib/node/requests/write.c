@@ -1,0 +1,202 @@
+/*
+ * write: the writes that this node proposes as the leader.
+ *
+ * All writes of a turn are proposed in one step, and so share a flush and a message to each follower.  Each then waits
+ * under the index of its entry until that is applied.  If the result does not arrive in time, or the entry is removed
+ * from this node's log, the write may still take effect.  It then gets the indefinite error code 0.
+ */
+#include "lib/node/requests/write.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/unrouted.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+enum { KEEP_BYTES = 1 << 18 };
+
+struct writes {
+	/* Key: the entry's index, or 0 while the write is in the batch.  Body: its struct kv_places, or nothing. */
+	struct queue queue;
+	uint64_t places_position;       /* in the queue: requests_write_places continues here */
+
+	struct wire_text *batch;        /* the commands of this turn; they point into the input */
+	size_t batch_count, batch_room, batch_bytes;
+	uint64_t batch_position;        /* in the queue, of the first of them */
+
+	uint64_t last_index[CLIENT_SLOTS];
+};
+
+/* --- The batch --- */
+
+struct space_batch write_batch(const struct requests *r)
+{
+	return (struct space_batch){ .count = r->writes->batch_count, .bytes = r->writes->batch_bytes };
+}
+
+enum space_verdict write_admit(struct requests *r, const struct origin *from, size_t len, bool grows)
+{
+	enum space_verdict verdict = space_admit(r->space, write_batch(r), len, grows);
+	struct buf text = { 0 };
+
+	if (verdict != SPACE_REFUSE)
+		return verdict;
+	space_put_refusal(r->space, len, &text);
+	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
+	buf_release(&text);
+	return verdict;
+}
+
+void write_add_to_batch(struct requests *r, const struct origin *from, struct wire_text body,
+			const struct kv_places *places)
+{
+	struct writes *writes = r->writes;
+
+	MUST_RESERVE(writes->batch, writes->batch_room, writes->batch_count + 1);
+	if (!writes->batch_count)
+		writes->batch_position = queue_position(&writes->queue, NULL);
+	writes->batch[writes->batch_count++] = body;
+	writes->batch_bytes += body.len;
+	queue_push(&writes->queue, 0, from, (struct wire_text){ (const char *)places, places->key_len ? sizeof(*places) : 0 });
+}
+
+/* A write that the protocol has not accepted is refused with the reason, or waits for a leader that accepts it. */
+static void reroute(struct requests *r, const struct origin *from, struct wire_text body, const char *refusal)
+{
+	if (refusal)
+		outbox_reply_error(r->outbox, from, WIRE_ABORT, refusal);
+	else if (from->forward)
+		outbox_return_request(r->outbox, from);
+	else
+		unrouted_push(r, from, body);
+}
+
+void write_propose_batch(struct requests *r)
+{
+	struct writes *writes = r->writes;
+	const struct outcome *outcome;
+	struct waiting *w;
+
+	if (!writes->batch_count)
+		return;
+	outcome = consensus_step(r->consensus, &(struct event){
+		.kind = EVENT_PROPOSE, .commands = { writes->batch, writes->batch_count } });
+	w = queue_at(&writes->queue, writes->batch_position);
+	for (size_t i = 0; i < writes->batch_count; i++, w = queue_next(&writes->queue, w)) {
+		struct origin from = waiting_origin(w);
+
+		assert(!w->key);
+		if (outcome->number)
+			writes->last_index[wait_client_slot(&from)] = w->key = outcome->number + i;
+		else
+			reroute(r, &from, writes->batch[i], outcome->why);
+	}
+	assert(!w);
+	if (!outcome->number)
+		queue_truncate(&writes->queue, writes->batch_position);
+	writes->batch_count = writes->batch_bytes = 0;
+}
+
+uint64_t write_last_index(const struct requests *r, unsigned slot)
+{
+	return r->writes->last_index[slot];
+}
+
+/* --- Results --- */
+
+/* The first write, if it was proposed at this index or before. */
+static struct waiting *front_upto(const struct queue *queue, uint64_t index)
+{
+	struct waiting *w = queue_front(queue);
+
+	return w && w->key && w->key <= index ? w : NULL;
+}
+
+void requests_reply_ready(struct requests *r, uint64_t index, struct wire_text fields)
+{
+	struct queue *queue = &r->writes->queue;
+
+	assert(index <= r->view->commit);
+	for (struct waiting *w; (w = front_upto(queue, index)); queue_pop(queue))
+		if (w->key == index && !w->done)
+			wait_reply(r, w, fields);
+	queue_shrink(queue, KEEP_BYTES);
+}
+
+void write_fail(struct requests *r, uint64_t index, enum wire_code code, const char *text)
+{
+	struct waiting *w = queue_find(&r->writes->queue, index);
+
+	if (w)
+		wait_fail(r, w, code, text);
+}
+
+void write_results_lost(struct requests *r, uint64_t upto)
+{
+	struct queue *queue = &r->writes->queue;
+
+	for (struct waiting *w; (w = front_upto(queue, upto)); queue_pop(queue))
+		if (!w->done)
+			wait_fail(r, w, WIRE_TIMEOUT, ERROR_NO_RESULT);
+}
+
+void write_truncated(struct requests *r, uint64_t from)
+{
+	struct queue *queue = &r->writes->queue;
+
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
+		if (w->key < from)
+			continue;
+		/* Another node may have it too, be elected, and commit it: Raft 5.4.2, Figure 8. */
+		if (!w->done)
+			wait_fail(r, w, WIRE_TIMEOUT, ERROR_LEADER_CHANGED);
+		w->key = from;  /* keys must not decrease, and the next entries are at `from` and after */
+	}
+}
+
+/* --- Queries --- */
+
+bool requests_any_write_waits(const struct requests *r)
+{
+	return r->writes->queue.count > 0;
+}
+
+bool requests_write_waits(const struct requests *r, uint64_t index)
+{
+	return queue_find(&r->writes->queue, index) != NULL;
+}
+
+/* The indexes increase from call to call, so each write is visited once. */
+void requests_write_places(struct requests *r, uint64_t index, struct kv_places *places)
+{
+	struct writes *writes = r->writes;
+	struct waiting *w = queue_at(&writes->queue, later(writes->places_position, writes->queue.popped));
+
+	while (w && w->key && w->key < index)
+		w = queue_next(&writes->queue, w);
+	writes->places_position = queue_position(&writes->queue, w);
+	*places = (struct kv_places){ 0 };
+	if (w && w->key == index && !w->done && w->body_len)
+		memcpy(places, waiting_body(w).p, sizeof(*places));
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->writes = must_calloc(1, sizeof(*r->writes));
+	return &r->writes->queue;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->writes->batch);
+	free(r->writes);
+}
+
+static void expire(struct requests *r)
+{
+	wait_expire(r, &r->writes->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
+}
+
+const struct wait_class writes_class = { .open = open_class, .close = close_class, .limited = true, .expire = expire };

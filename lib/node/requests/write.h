@@ -1,0 +1,23 @@
+/* write: the writes that this node proposes as the leader. */
+#ifndef NODE_REQUESTS_WRITE_H
+#define NODE_REQUESTS_WRITE_H
+
+#include "lib/node/requests/wait_class.h"
+
+/* The size of the turn's batch so far. */
+struct space_batch write_batch(const struct requests *);
+/* Asks the space module whether a write fits.  On SPACE_REFUSE, the client has been sent the error. */
+enum space_verdict write_admit(struct requests *, const struct origin *, size_t len, bool grows);
+/* The body is not copied, and must stay valid until write_propose_batch. */
+void write_add_to_batch(struct requests *, const struct origin *, struct wire_text body, const struct kv_places *);
+void write_propose_batch(struct requests *);
+/* The index of the last write that was proposed for the clients of this slot, or 0. */
+uint64_t write_last_index(const struct requests *, unsigned slot);
+
+/* Fails the write that waits for this entry, if there is one. */
+void write_fail(struct requests *, uint64_t index, enum wire_code, const char *text);
+/* These fail writes as indefinite: those from an index on, and those up to the index of an installed snapshot. */
+void write_truncated(struct requests *, uint64_t from);
+void write_results_lost(struct requests *, uint64_t upto);
+
+#endif

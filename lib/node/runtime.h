@@ -1,0 +1,53 @@
+/*
+ * runtime: the top level's view of a node: its modules, and the state of its start-up and of its event loop.
+ *
+ * Only the top level may include this file.  The modules and the drivers pass a `struct node *` along as an opaque
+ * handle.  lib/README.md lists the modules in the order in which they may use each other.
+ */
+#ifndef NODE_RUNTIME_H
+#define NODE_RUNTIME_H
+
+#include "lib/base/line.h"
+#include "lib/node/kit/queue.h"
+#include "lib/node/monitor.h"
+#include "lib/node/requests/requests.h"
+#include "lib/node/startup/huge_pages.h"
+
+/* An `init` can arrive before the directory is loaded. */
+struct pending_init {
+	struct queue requests;          /* are answered when the node starts to serve */
+	char *members;                  /* the last one's list as JSON, to be checked then; or NULL */
+	bool restarted;                 /* an earlier process has accepted that list, which may be out of date */
+	struct buf error;               /* the text that startup_init has returned last */
+};
+
+struct node {
+	struct node_env env;
+	struct counters counters;
+
+	struct storage *storage;
+	struct outbox *outbox;
+	struct consensus *consensus;
+	struct apply *apply;
+	struct space *space;
+	struct requests *requests;
+
+	/* startup/ */
+	struct loading *loading;        /* not NULL while the directory is being loaded */
+	bool serving;                   /* it is loaded, and the node takes part in the cluster */
+	struct pending_init init;
+	struct huge_pages huge_pages;
+
+	/* input.c, turn.c */
+	struct line_reader input;
+	bool repeat_turn;               /* another turn is due immediately */
+	struct monitor monitor;
+	struct state_log *state_log;    /* NULL before the protocol's first step, and with --quiet */
+
+	/* loop.c, lockstep.c */
+	struct loop *loop;              /* NULL in lockstep */
+	bool sigpipe_ignored;           /* by the parent process */
+	int signal;                     /* the signal that asks the node to stop, or 0 */
+};
+
+#endif

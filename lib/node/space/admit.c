@@ -1,0 +1,147 @@
+/* admit: decides whether a client's write, or the content of a peer's message, fits on the disks. */
+#include "lib/node/space/state.h"
+
+#include <sys/param.h>
+
+/* --- Writes --- */
+
+/* A write that grows the state needs its length twice: in the log and in the next snapshot. */
+int64_t space_cost(size_t len, bool grows)
+{
+	return (int64_t)(len + RECORD_BYTES) * (grows ? 2 : 1);
+}
+
+/* A write may use up the margin, so that the node becomes low rather than refusing only the longer writes. */
+struct room space_needed_room(const struct space *s, size_t len, bool grows)
+{
+	int64_t state = space_cost(len, true) - s->measured.margin;
+
+	return (struct room){ .state = grows ? MAX(state, 1) : 0, .log = space_cost(len, false) };
+}
+
+static int64_t batch_bytes(struct space_batch batch)
+{
+	return (int64_t)(batch.bytes + batch.count * RECORD_BYTES);
+}
+
+/* Bytes that are proposed, or about to be, and that may yet grow the state. */
+static int64_t in_flight(const struct space *s, struct space_batch batch)
+{
+	return (int64_t)(storage_total_bytes(s->storage) - s->measured.applied_bytes) + batch_bytes(batch);
+}
+
+static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+{
+	int64_t margin = s->measured.margin, headroom = space_headroom(s), batched = batch_bytes(batch);
+	int64_t cost = space_cost(len, grows);
+	int64_t least = grows ? MAX(margin, cost) : margin / 4 + cost;
+
+	if (grows && s->low)
+		return SPACE_REFUSE;
+	if (headroom - batched < least && !s->exhausted)
+		return SPACE_WAIT;
+	if (space_above_floor(s) - batched < space_cost(len, false) || (grows && headroom < least))
+		return SPACE_REFUSE;
+	return grows && headroom - batched - in_flight(s, batch) < least ? SPACE_WAIT : SPACE_ACCEPT;
+}
+
+/* A report may or may not include the entries in flight, so a write waits for those rather than being refused. */
+static enum space_verdict quorum_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+{
+	struct room needed = space_needed_room(s, len, grows);
+	int64_t unapplied = in_flight(s, batch);
+
+	if (s->quorum.state < needed.state || s->quorum.log < needed.log)
+		return SPACE_REFUSE;
+	if ((grows && s->quorum.state - 2 * unapplied < needed.state) || s->quorum.log - unapplied < needed.log)
+		return batch.count || apply_index(s->apply) < storage_last_index(s->storage) ? SPACE_WAIT : SPACE_ACCEPT;
+	return SPACE_ACCEPT;
+}
+
+enum space_verdict space_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+{
+	enum space_verdict own = own_verdict(s, batch, len, grows), quorum = quorum_verdict(s, batch, len, grows);
+
+	return MAX(own, quorum);
+}
+
+bool space_is_scarce(struct space *s, struct space_batch batch, size_t len)
+{
+	space_measure_if_older(s, FRESH_NS);
+	if (!s->peers && !s->low && in_flight(s, batch) + space_cost(len, false) < s->measured.plenty)
+		return false;
+	return space_verdict(s, batch, len, true) != SPACE_ACCEPT || own_verdict(s, batch, len, false) != SPACE_ACCEPT;
+}
+
+enum space_verdict space_admit(struct space *s, struct space_batch batch, size_t len, bool grows)
+{
+	enum space_verdict verdict;
+
+	space_measure(s);
+	verdict = space_verdict(s, batch, len, grows);
+	if (verdict == SPACE_REFUSE && own_verdict(s, batch, len, grows) == SPACE_REFUSE) {
+		s->refused_bytes = len;
+		s->refused_ns = s->env->now_ns;
+		space_update_quorum(s, space_needed_room(s, len, grows));
+		if (consensus_view(s->consensus)->transferring)
+			return SPACE_WAIT;
+	} else if (verdict == SPACE_WAIT) {
+		s->wanted = len;
+		s->wanted_grows = grows;
+	}
+	return verdict;
+}
+
+bool space_is_freeing(const struct space *s)
+{
+	return s->wanted;
+}
+
+/* --- Messages --- */
+
+/* ACCEPTED is the list of a Paxos promise, whose values the winner of the election stores. */
+enum { ENTRIES, VALUES, ACCEPTED, REGISTERS, INSTANCE, DATA, FIELDS };
+
+/* Records can be several times as long as the values of a message. */
+static size_t stored_bytes(const struct wire_value *list)
+{
+	struct wire_value item;
+	struct wire_walk walk;
+	size_t bytes = 0;
+
+	if (list->kind == WIRE_OTHER && wire_walk_init(&walk, list->json))
+		while (wire_walk_next(&walk, &item))
+			bytes += item.json.len + RECORD_BYTES;
+	return bytes;
+}
+
+bool space_must_drop(struct space *s, const struct wire_line *line)
+{
+	struct wire_value field[FIELDS];
+	size_t bytes;
+
+	if (!s->dropping && !s->retry_ns && space_headroom(s) > 16 * (s->measured.margin + (int64_t)line->body.len))
+		return false;
+	space_measure_if_older(s, FRESH_NS);
+	/* Any message can append a vote, and the floor has room for only so many. */
+	if (space_above_floor(s) + space_floor(s) < space_floor(s) / 4)
+		return true;
+	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "registers", "instance", "data"), line, field);
+	if (line->in_reply_to.kind != WIRE_ABSENT)
+		return false;
+	if (field[DATA].kind != WIRE_ABSENT)
+		return !space_may_retry(s);
+	bytes = field[INSTANCE].kind != WIRE_ABSENT ? line->body.len + RECORD_BYTES :
+		stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]) +
+		stored_bytes(&field[REGISTERS]);
+	if (!bytes)
+		return false;
+	s->dropped_bytes = bytes;
+	if (space_headroom(s) < 2 * (int64_t)bytes && !s->exhausted) {
+		s->wanted = bytes;
+		s->wanted_grows = true;
+		return true;
+	}
+	s->dropping = !space_log_fits(s, bytes);
+	return s->dropping;
+}

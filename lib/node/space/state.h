@@ -1,0 +1,105 @@
+/* state: the private fields and functions of space.  See space.h. */
+#ifndef NODE_SPACE_STATE_H
+#define NODE_SPACE_STATE_H
+
+#include "lib/node/space/space.h"
+
+enum { RECORD_BYTES = 128 };            /* that the log adds to a command, at most */
+#define MS UINT64_C(1000000)
+#define FRESH_NS (10 * MS)              /* a measurement is good for this long */
+
+/* The bytes that a node can still accept: for a larger state, and for the log alone. */
+struct room { int64_t state, log; };
+#define ROOM_UNLIMITED (INT64_MAX / 4)
+
+/* The last measurement of the disk, and the quantities that follow from it. */
+struct measurement {
+	struct store_space disk;
+	uint64_t at_ns;                 /* 0: it is out of date */
+	int64_t margin;                 /* of the headroom; also the full size of the reserve */
+	int64_t needed;                 /* for the next snapshot, or the rest of the current one */
+	int64_t gain;                   /* what a snapshot would free */
+	int64_t plenty;                 /* while less than this is in flight, every write fits */
+	bool taking;                    /* a snapshot is being written to the disk */
+	uint64_t applied_bytes;         /* the log up to this value of storage_total_bytes is applied */
+	uint64_t mark_bytes, mark_index;        /* its next value, once that index is applied */
+};
+
+/* The current segment was ended early to free space. */
+struct segment_end {
+	bool pending;                   /* the next segment is not durable yet */
+	uint64_t records;               /* the records of the log once the next one has begun; 0: not known yet */
+	uint64_t log_bytes;             /* storage_total_bytes at that time */
+};
+
+struct space_peer {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct room room;
+	uint64_t reported_ns;
+	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
+};
+
+struct space {
+	const struct node_env *env;
+	struct storage *storage;
+	struct consensus *consensus;
+	struct apply *apply;
+	struct measurement measured;
+
+	/* admit.c */
+	size_t wanted;                  /* the length of a write that waits for room, or 0 */
+	bool wanted_grows;
+	size_t refused_bytes;           /* of the last write that this node's own disk had no room for */
+	uint64_t refused_ns;
+	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
+	size_t dropped_bytes;           /* the room that the last dropped message needed */
+
+	/* snapshot.c */
+	int64_t excess;                 /* by how much the last snapshot was larger than estimated */
+	uint64_t retry_ns, retry_free;  /* after an abandoned snapshot: see space_may_retry */
+	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
+	uint64_t lacks_since;           /* the applied index at that time */
+
+	/* space.c */
+	bool low;
+	bool exhausted;                 /* the node has no way to free more space */
+	struct segment_end segment_end;
+	uint64_t refill_ns;             /* the earliest time for the next attempt to enlarge the reserve */
+
+	/* peers.c */
+	struct space_peer peer[MEMBERS_MAX];    /* those with little room */
+	size_t peers;
+	struct room quorum;             /* of the best quorum without regard to this node's disk */
+	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
+};
+
+/* --- measure.c: all quantities are bytes, and may be negative --- */
+void space_measure(struct space *);
+void space_measure_if_older(struct space *, uint64_t ns);
+int64_t space_free_bytes(const struct space *);
+/* The blocks that the log's files have beyond their records. */
+int64_t space_preallocated(const struct space *);
+int64_t space_headroom(const struct space *);
+/* The space that only elections and restarts may use. */
+int64_t space_floor(const struct space *);
+/* The log can grow by this much before it reaches the floor. */
+int64_t space_above_floor(const struct space *);
+int64_t space_snapshot_room(const struct space *);
+/* The room that this node reports. */
+struct room space_own_room(const struct space *);
+
+/* --- snapshot.c --- */
+bool space_may_retry(const struct space *);
+
+/* --- peers.c --- */
+bool space_peer_is_stalled(struct space *, const char *name);
+/* Updates `quorum`.  A leader without the room that it needs transfers its leadership if others have that room. */
+void space_update_quorum(struct space *, struct room needed);
+
+/* --- admit.c --- */
+/* The bytes that a write of this length uses, and the room that a node must report in order to accept it. */
+int64_t space_cost(size_t len, bool grows);
+struct room space_needed_room(const struct space *, size_t len, bool grows);
+enum space_verdict space_verdict(const struct space *, struct space_batch, size_t len, bool grows);
+
+#endif

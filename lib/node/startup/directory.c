@@ -1,0 +1,104 @@
+/* directory: see directory.h. */
+#include "lib/node/startup/directory.h"
+#include "lib/base/err.h"
+#include "lib/node/kit/repair.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+
+void directory_set_node_id(struct node *node, const char *id)
+{
+	snprintf(node->env.id, sizeof(node->env.id), "%s", id);
+	node->env.id_len = strlen(node->env.id);
+}
+
+bool directory_has_log(const struct node *node, const char *id)
+{
+	const struct node_options *options = node->env.options;
+	char own[NAME_MAX + 1];
+	const char *path = options->data ? options->data : own;
+	DIR *dir = snprintf(own, sizeof(own), "%s.%s", id, options->protocol->name) < 0 ? NULL : opendir(path);
+	struct dirent *entry;
+	bool has = false;
+
+	while (dir && !has && (entry = readdir(dir)))
+		has = strstr(entry->d_name, ".log") || strstr(entry->d_name, ".snapshot");
+	if (dir)
+		closedir(dir);
+	return has;
+}
+
+void directory_open(struct node *node, const char *members)
+{
+	const struct node_options *o = node->env.options;
+	const char *id = node->env.id;
+	char own[WIRE_NAME_BYTES_MAX + 64];
+	struct store_options options = {
+		.dir = o->data ? o->data : own, .kind = o->protocol->name, .id = id, .cluster = members,
+		.cluster_if_new = !o->member_count && !o->join,       /* the list comes from an init */
+		.segment_bytes = o->segment_bytes,
+	};
+
+	if (!o->data && strchr(id, '/'))
+		die_usage("node '%s' has a slash in its name and so needs --data", id);
+	snprintf(own, sizeof(own), "%s.%s", id, o->protocol->name);
+	if (o->is_volatile) {
+		options.dir = NULL;
+		warn("node '%s' keeps all in memory: what it promises ends with the process", id);
+	}
+	repair_set_directory(options.dir);
+	storage_open(node->storage, &options);
+}
+
+/* --- The initial members --- */
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+char *directory_format_members(const char *const *names, size_t count)
+{
+	const char **sorted = must_calloc(count, sizeof(*sorted));
+	json_t *list = json_array();
+	char *text;
+
+	for (size_t i = 0; i < count; i++)
+		sorted[i] = names[i];
+	qsort(sorted, count, sizeof(*sorted), by_name);
+	for (size_t i = 0; i < count; i++) {
+		if (i && !strcmp(sorted[i], sorted[i - 1]))
+			die(EXIT_USAGE, "node '%s' is listed twice", sorted[i]);
+		json_array_append_new(list, json_string(sorted[i]));
+	}
+	text = json_dumps(list, JSON_COMPACT);
+	json_decref(list);
+	free(sorted);
+	return text;
+}
+
+void directory_parse_members(const char *text, struct members *all)
+{
+	json_t *list = json_loads(text, JSON_DECODE_ANY, NULL), *name;
+	size_t i;
+
+	*all = (struct members){ 0 };
+	json_array_foreach(list, i, name) {
+		struct member *m = &all->member[all->count];
+
+		if (all->count == MEMBERS_MAX || !json_is_string(name))
+			continue;
+		snprintf(m->name, sizeof(m->name), "%s", json_string_value(name));
+		m->voter = true;
+		all->count++;
+	}
+	json_decref(list);
+}
+
+void directory_initial_members(const struct node *node, struct members *all)
+{
+	directory_parse_members(store_cluster(storage_store(node->storage)), all);
+	if (all->count && !members_find(all, node->env.id))
+		die_usage("the list of nodes does not have this one (a joiner starts with --join)");
+}

@@ -1,0 +1,18 @@
+/* huge_pages: makes the heap grow in huge pages while a large state is loaded. */
+#ifndef NODE_STARTUP_HUGE_PAGES_H
+#define NODE_STARTUP_HUGE_PAGES_H
+
+#include <stdint.h>
+
+struct huge_pages {
+	unsigned turns, steps;          /* calls of huge_pages_grow, and how often the heap has grown since it took effect */
+	char *end;                      /* of the heap, at the last call; NULL: huge pages are not in use */
+	uint64_t until_index;           /* the last entry that was loaded at the start; 0 before that, and once it is applied */
+};
+
+/* Call before each turn that loads or applies much. */
+void huge_pages_grow(struct huge_pages *);
+/* Returns to small pages, and clears until_index. */
+void huge_pages_stop(struct huge_pages *);
+
+#endif

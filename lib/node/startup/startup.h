@@ -1,0 +1,28 @@
+/*
+ * startup: brings a node from its options, or from an `init` message, to the point where it serves.
+ *
+ * Once the node knows its name, it restores a backup if asked to, opens its directory, and loads the snapshot and the
+ * log.  A long load continues over several turns.  Every error in the options or in the directory ends the process.
+ */
+#ifndef NODE_STARTUP_STARTUP_H
+#define NODE_STARTUP_STARTUP_H
+
+#include "lib/node/runtime.h"
+
+/* Starts the node if the options and the directory suffice.  Otherwise the node waits for an init. */
+void startup_begin(struct node *);
+/*
+ * Starts the node with the name and the members of an init, or checks them if it has started.  `restarted` is the
+ * init's field.  Returns NULL, or the text of the mismatch, which is valid until the next call.
+ */
+const char *startup_init(struct node *, const char *id, const char *const *members, size_t count, bool restarted);
+/* Sends `init_ok` now, or once the directory is loaded. */
+void startup_reply_to_init(struct node *, const struct origin *);
+/* Call in each turn while node->loading is set. */
+void startup_continue(struct node *);
+void startup_release(struct node *);
+
+/* In place of all of the above: makes the directory that of a new cluster of this node alone (force_new_cluster.c). */
+void startup_force_new_cluster(struct node *);
+
+#endif

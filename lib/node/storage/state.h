@@ -1,0 +1,45 @@
+/* state: the private fields of storage.  See storage.h. */
+#ifndef NODE_STORAGE_STATE_H
+#define NODE_STORAGE_STATE_H
+
+#include "lib/node/storage/log.h"
+#include "lib/node/storage/storage.h"
+
+/* The commands of consecutive entries that were read back from the disk. */
+struct window {
+	uint64_t first;
+	size_t count;
+	struct wire_text *command;      /* a ring, by index; the texts point into `bytes` */
+	struct buf bytes;
+};
+
+/* How far the log reaches, in entries and in records. */
+struct extent {
+	uint64_t index;
+	uint64_t records;
+};
+
+enum job { JOB_NONE, JOB_FLUSH, JOB_PREPARE };
+
+struct storage {
+	const struct node_env *env;
+	const struct storage_hooks *hooks;
+	struct store *store;            /* NULL while the directory is closed */
+	struct log log;                 /* the cached commands, and the positions of the others */
+	struct window window;
+
+	struct extent appended;
+	struct extent flushing;         /* `appended` when the running flush started */
+	struct extent durable;          /* `flushing` when the last flush finished */
+	bool segment_started;           /* the hook of that name is due */
+
+	enum job job;                   /* of the worker thread */
+	enum job last_job;
+	uint64_t job_started_ns;
+	int job_result;                 /* the worker writes these two */
+	struct store_report job_report;
+	uint64_t last_flush_ns;         /* how long the last flush took */
+	uint64_t verify_due_ns;         /* when the directory is checked next */
+};
+
+#endif

@@ -1,0 +1,137 @@
+/* turn: the order in which the modules run.  See turn.h. */
+#include "lib/node/turn.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/startup/startup.h"
+#include "lib/node/state_log.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <unistd.h>
+#include <uv.h>
+
+static bool tick_is_due(const struct node *node, bool defer_tick)
+{
+	uint64_t now_ns = node->env.now_ns;
+
+	return (!defer_tick && consensus_tick_ns(node->consensus) <= now_ns) ||
+	       requests_protocol_deadline(node->requests) <= now_ns;
+}
+
+/* The heap grows in huge pages until the log that was loaded at the start is applied. */
+static void tune_heap(struct node *node)
+{
+	if (!node->huge_pages.until_index)
+		return;
+	if (apply_index(node->apply) >= node->huge_pages.until_index)
+		huge_pages_stop(&node->huge_pages);
+	else if (apply_submitted(node->apply) < consensus_view(node->consensus)->commit)
+		huge_pages_grow(&node->huge_pages);
+}
+
+/* Every step that can append a record precedes storage_turn, so that one flush covers the whole turn. */
+static void serve(struct node *node, bool defer_tick)
+{
+	consensus_watch_disk(node->consensus);
+	if (tick_is_due(node, defer_tick))
+		consensus_step(node->consensus, &(struct event){ .kind = EVENT_TICK });
+	requests_propose(node->requests);
+	tune_heap(node);
+	apply_run(node->apply);
+	requests_run_reads(node->requests);
+	consensus_propose_cluster_id(node->consensus, apply_submitted(node->apply));
+	requests_turn(node->requests);
+	space_turn(node->space);
+	apply_snapshot_turn(node->apply);
+	outbox_send_forwards(node->outbox, consensus_view(node->consensus)->epoch);
+	state_log_turn(node);
+	storage_turn(node->storage);
+	requests_expire(node->requests);
+	monitor_turn(node);
+	node->repeat_turn |= apply_is_behind(node->apply) || requests_need_turn(node->requests);
+}
+
+void turn_run(struct node *node, bool defer_tick)
+{
+	node->repeat_turn = false;
+	if (node->loading) {
+		node->repeat_turn = true;
+		startup_continue(node);
+	} else if (node->serving) {
+		serve(node, defer_tick);
+	}
+	if (turn_write_output(node))
+		node->repeat_turn |= requests_catch_up_watches(node->requests);
+}
+
+void turn_repeat(struct node *node)
+{
+	node->repeat_turn = true;
+}
+
+uint64_t turn_deadline(const struct node *node)
+{
+	uint64_t tick_ns, first;
+
+	if (!node->serving)
+		return UINT64_MAX;
+	tick_ns = consensus_tick_ns(node->consensus);
+	first = earlier(tick_ns, consensus_watch_disk_ns(node->consensus));
+	first = earlier(first, requests_deadline(node->requests));
+	first = earlier(first, node->monitor.due_ns);
+	/* Held log lines wait for the next tick, if one is due, so that they change no timing. */
+	if (node->env.real_time && tick_ns == UINT64_MAX)
+		first = earlier(first, state_log_deadline(node));
+	return first;
+}
+
+bool turn_is_idle(const struct node *node)
+{
+	if (node->repeat_turn)
+		return false;
+	return !node->serving ||
+	       (!storage_is_flushing(node->storage) && !storage_pending_bytes(node->storage) && apply_is_idle(node->apply));
+}
+
+/* --- Output and exit --- */
+
+void turn_drain_disk(struct node *node)
+{
+	if (!node->serving)
+		return;
+	while (storage_is_busy(node->storage) || apply_snapshot_status(node->apply).busy)
+		uv_run(uv_default_loop(), UV_RUN_ONCE);
+	storage_flush_blocking(node->storage);
+}
+
+/* The reader is gone.  The node flushes its log, and dies as a filter does, unless its parent ignores that signal. */
+static void die_of_pipe(struct node *node)
+{
+	turn_drain_disk(node);
+	if (node->sigpipe_ignored)
+		return;
+	signal(SIGPIPE, SIG_DFL);
+	raise(SIGPIPE);
+}
+
+bool turn_write_output(struct node *node)
+{
+	int error = outbox_write(node->outbox, STDOUT_FILENO);
+
+	if (error == EAGAIN)
+		return false;
+	if (error == EPIPE)
+		die_of_pipe(node);
+	if (error)
+		die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(error));
+	return true;
+}
+
+void turn_fail_all_requests(struct node *node)
+{
+	uint64_t now_ns = node->env.now_ns;
+
+	node->env.now_ns = UINT64_MAX;
+	requests_expire(node->requests);
+	node->env.now_ns = now_ns;
+}

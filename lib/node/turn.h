@@ -1,0 +1,23 @@
+/* turn: one pass of a node's event loop, after input, a timer or a worker's result. */
+#ifndef NODE_TURN_H
+#define NODE_TURN_H
+
+#include "lib/node/runtime.h"
+
+/* Runs all modules in their order, and writes the output.  `defer_tick`: input that may cancel a timeout is waiting. */
+void turn_run(struct node *, bool defer_tick);
+/* For node_env: sets `repeat_turn`, which each turn clears at its start. */
+void turn_repeat(struct node *);
+/* When the next turn is due at the latest, or UINT64_MAX. */
+uint64_t turn_deadline(const struct node *);
+/* True if nothing more will happen without input, a signal or the passing of time. */
+bool turn_is_idle(const struct node *);
+
+/* Writes the ready lines to stdout.  Returns false if some remain because it would block.  Exits on any other error. */
+bool turn_write_output(struct node *);
+/* Before an exit: fails the requests that still wait. */
+void turn_fail_all_requests(struct node *);
+/* Before an exit: waits for the workers, and flushes the log. */
+void turn_drain_disk(struct node *);
+
+#endif
