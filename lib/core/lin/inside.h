@@ -275,7 +275,7 @@ __attribute__((warn_unused_result))
 bool lin_search_init(struct lin_search *, const struct lin_plan *, const struct lin_aim *);
 enum lin_state lin_search_run(struct lin_search *, uint64_t *steps);
 
-/* --- under_way.c --- */
+/* --- in_flight.c --- */
 
 void lin_called(struct lin_search *, uint32_t op);
 void lin_returned(struct lin_search *, uint32_t op);

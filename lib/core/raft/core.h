@@ -10,7 +10,7 @@
  *	snapshot.c      install_snapshot, both sides                  7
  *	config.c        configurations in the log; the table of peers 6, dissertation 4.1
  *	member.c        join, promotion, leave                        dissertation 4.2
- *	fresh.c         whose word counts, and who lost its directory
+ *	incarnation.c   whose word counts, and who lost its directory
  *	transfer.c      leadership transfer                           dissertation 3.10
  *	read.c          linearizable reads                            dissertation 6.4
  *	log.c           terms and bytes of entries
@@ -292,7 +292,7 @@ void raft_promote(struct raft *);
 /* We are out, and that is committed: hand over and step down. */
 void raft_step_out(struct raft *);
 
-/* --- fresh.c --- */
+/* --- incarnation.c --- */
 
 /* Is what we know of it the word of the directory that the configuration means? */
 static inline bool raft_counts(const struct raft_peer *p)

@@ -43,11 +43,11 @@ static bool is_in_worker(const struct taking *t)
 
 /* --- Ending --- */
 
-static void free_taking(struct taking *t)
+static void free_taking(struct apply *a, struct taking *t)
 {
 	if (t->writer)
 		store_writer_abandon(t->writer);
-	t->apply->snapshots.taking = NULL;
+	a->snapshots.taking = NULL;
 	buf_release(&t->text);
 	buf_release(&t->lines);
 	free(t);
@@ -56,7 +56,7 @@ static void free_taking(struct taking *t)
 void snapshot_take_release(struct apply *a)
 {
 	if (a->snapshots.taking)
-		free_taking(a->snapshots.taking);
+		free_taking(a, a->snapshots.taking);
 }
 
 void snapshot_take_abandon(struct apply *a)
@@ -82,16 +82,14 @@ static bool lacks_room(const struct taking *t)
 	return false;
 }
 
-static void give_up(struct taking *t)
+static void give_up(struct apply *a, struct taking *t)
 {
-	struct apply *a = t->apply;
-
 	if (a->snapshots.taking && !t->abandoned && !t->last)
 		a->machine->snapshot_abandon(a->machine_state);
 	snapshot_warn_no_room(a, t->index);
 	a->hooks->snapshot_ended(a->env->node, t->estimate, t->written + t->lines.len, false);
 	a->hooks->snapshot_progressed(a->env->node);
-	free_taking(t);
+	free_taking(a, t);
 }
 
 static void finish_work(void *arg)
@@ -109,7 +107,7 @@ static void finish_done(void *arg)
 	struct snapshots *s = &a->snapshots;
 
 	if (lacks_room(t)) {
-		give_up(t);
+		give_up(a, t);
 		return;
 	}
 	a->hooks->snapshot_ended(a->env->node, t->estimate, t->bytes, true);
@@ -130,7 +128,7 @@ static void finish_done(void *arg)
 		s->damaged = 0;
 	}
 	a->hooks->snapshot_progressed(a->env->node);
-	free_taking(t);
+	free_taking(a, t);
 }
 
 static void finish_copy(struct taking *t)
@@ -140,7 +138,7 @@ static void finish_copy(struct taking *t)
 	node_check(fd < 0 ? fd : 0, &t->report);
 	t->apply->snapshots.copy = (struct snapshot_copy){ .index = t->index, .fd = fd };
 	t->writer = NULL;
-	free_taking(t);
+	free_taking(t->apply, t);
 }
 
 static void finish_if_possible(struct taking *t)
@@ -169,7 +167,7 @@ static void write_done(void *arg)
 	struct taking *t = arg;
 
 	if (lacks_room(t)) {
-		give_up(t);
+		give_up(t->apply, t);
 		return;
 	}
 	t->written += t->lines.len;
@@ -177,15 +175,14 @@ static void write_done(void *arg)
 	t->state = t->last ? TAKE_WRITTEN : TAKE_SLICE;
 }
 
-static void write_slice(struct taking *t)
+static void write_slice(struct apply *a, struct taking *t)
 {
-	struct apply *a = t->apply;
 	enum machine_more more = a->machine->snapshot_next(a->machine_state, SLICE_BYTES, &t->text);
 
 	if (more == MACHINE_NONE) {
 		a->snapshots.unsupported = true;
 		a->hooks->snapshot_progressed(a->env->node);
-		free_taking(t);
+		free_taking(a, t);
 		return;
 	}
 	if (more == MACHINE_WAIT) {
@@ -196,7 +193,7 @@ static void write_slice(struct taking *t)
 	snapshot_put_lines(&t->lines, &t->text);
 	t->text.len = 0;
 	if (!t->in_memory && !a->hooks->snapshot_may_write(a->env->node, t->lines.len)) {
-		give_up(t);
+		give_up(a, t);
 		return;
 	}
 	t->state = TAKE_WRITE;
@@ -251,7 +248,7 @@ static void start(struct apply *a)
 	t->records = storage_records(a->storage);
 	buf_putc(&t->text, '{');
 	if (!consensus_put_snapshot_header(a->consensus, t->index, &t->text)) {
-		free_taking(t);
+		free_taking(a, t);
 		return;
 	}
 	checksum_put_header(a, t->index, &t->text);
@@ -264,7 +261,7 @@ static void start(struct apply *a)
 	else
 		t->rc = store_snapshot_create(store, t->index, &t->writer, &t->report);
 	if (lacks_room(t)) {
-		give_up(t);
+		give_up(a, t);
 		return;
 	}
 	if (!snapshot_is_held(a) && !s->damaged)
@@ -350,7 +347,7 @@ void snapshot_take_turn(struct apply *a, bool state_is_final)
 	struct snapshots *s = &a->snapshots;
 
 	if (s->taking && s->taking->abandoned && !is_in_worker(s->taking))
-		free_taking(s->taking);
+		free_taking(a, s->taking);
 	propose_entry_if_needed(a);
 	if (state_is_final && snapshot_is_due(a))
 		start(a);
@@ -358,7 +355,7 @@ void snapshot_take_turn(struct apply *a, bool state_is_final)
 		s->taking->state = TAKE_SLICE;
 	a->machine_became_ready = false;
 	if (s->taking && s->taking->state == TAKE_SLICE)
-		write_slice(s->taking);
+		write_slice(a, s->taking);
 	if (s->taking && s->taking->state == TAKE_WRITTEN)
 		finish_if_possible(s->taking);
 	serve_backups(a);

@@ -106,7 +106,7 @@ bool kv_grows(const struct kv *, struct wire_text body);
 /*
  * Which commands the state has seen: 1, those of release 0.1.0; 2, conditions, leases and locks too.  A node of that release gives another
  * answer to a command of version 2 than this one, so none may be in a log that it reads.
- * 3: the entry ["version",3,ID,JUMP] was applied (version.c).
+ * 3: the entry ["version",3,ID,JUMP] was applied (consensus/upgrade.c).
  */
 uint32_t kv_version(const struct kv *);
 

@@ -1,7 +1,7 @@
 /*
  * paxos_diverge: keeps a message from the core if its sender's log contradicts the chosen values.
  *
- * The lineage (consensus/lineage.c) shows that in the first message.  Any node can pass values to another, so each message that
+ * The lineage (lineage.c) shows that in the first message.  Any node can pass values to another, so each message that
  * does has a lineage.  A leader of release 0.3.0 sends none, and one that was rolled back with its memory has had no new
  * election.  So the values of an accept are compared as well.  In the promised ballot or a higher one, a proposal for a
  * chosen slot has the chosen value, however late it arrives.

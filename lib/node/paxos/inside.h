@@ -3,8 +3,8 @@
  *
  * driver.c steps the core, send.c sends messages, accept.c stores accepted values, and record.c formats log records.
  * gap.c holds slots that follow a missing slot, register.c the values of registers, and propose.c the requests on them.
- * load.c loads the directory, alone.c makes it a single-node cluster, and gather.c collects registers for a backup.
- * diverge.c compares messages with the chosen values, and status.c reports the state.
+ * load.c loads the directory, force_new_cluster.c makes it a single-node cluster, and gather.c collects registers for a
+ * backup.  diverge.c compares messages with the chosen values, and status.c reports the state.
  */
 #ifndef NODE_PAXOS_INSIDE_H
 #define NODE_PAXOS_INSIDE_H

@@ -44,7 +44,8 @@ static void refuse(struct requests *r, const struct origin *from, struct wire_te
 	char why[WHY_BYTES];
 	struct wire_text what = apply_newest_feature(r->apply, body);
 
-	snprintf(why, sizeof(why), replied ? "'%.*s' needs node '%s' upgraded" : "'%.*s' needs every node upgraded, and '%s' is not answering",
+	snprintf(why, sizeof(why),
+		 replied ? "'%.*s' needs node '%s' upgraded" : "'%.*s' needs every node upgraded, and '%s' is not answering",
 		 (int)what.len, what.p, name);
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, why);
 }
