@@ -162,6 +162,7 @@ static struct origin origin_of(const struct node *node, struct wire_text src, st
 {
 	return (struct origin){
 		.src = src, .msg_id = msg_id, .deadline_ns = node->env.now_ns + node->env.options->request_timeout_ns,
+		.arrival = node->counters.lines,
 	};
 }
 

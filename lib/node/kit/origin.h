@@ -14,6 +14,7 @@ struct origin {
 	uint64_t forward;               /* the forwarding node's number for the request; 0: it came from the client */
 	uint64_t process;               /* identifies the forwarding node's process; 0: not stated */
 	uint64_t deadline_ns;           /* when the request times out */
+	uint64_t arrival;               /* the number of the input line that it came in */
 	bool sent;                      /* already sent to an earlier leader, which may have proposed it */
 	bool admin;                     /* not a read or write of data: left out of the latency histogram */
 };

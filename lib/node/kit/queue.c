@@ -2,8 +2,11 @@
  * queue: requests that wait, one after the other in a buffer: see queue.h.
  */
 #include "lib/node/kit/queue.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 static size_t size_of(const struct waiting *w)
 {
@@ -12,16 +15,27 @@ static size_t size_of(const struct waiting *w)
 	return (bytes + 7) & ~(size_t)7;
 }
 
+static void track_deadline(struct queue *q, uint64_t deadline_ns)
+{
+	if (deadline_ns >= q->latest_ns)
+		q->latest_ns = deadline_ns;
+	else if (!q->straggler_ns || deadline_ns < q->straggler_ns)
+		q->straggler_ns = deadline_ns;
+}
+
 void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wire_text body)
 {
 	struct waiting w = {
 		.key = key, .deadline_ns = o->deadline_ns, .sent = o->sent, .forward = o->forward, .process = o->process,
-		.admin = o->admin,
+		.admin = o->admin, .arrival = o->arrival,
 		.src_len = (uint32_t)o->src.len, .msg_id_len = (uint32_t)o->msg_id.len, .body_len = (uint32_t)body.len,
 	};
 	size_t size = size_of(&w);
 	char *p = buf_room(&q->bytes, size);
 
+	if (!q->count)
+		q->latest_ns = q->straggler_ns = 0;
+	track_deadline(q, o->deadline_ns);
 	memcpy(p, &w, sizeof(w));
 	memcpy(p += sizeof(w), o->src.p, o->src.len);
 	memcpy(p += o->src.len, o->msg_id.len ? o->msg_id.p : "", o->msg_id.len);
@@ -66,7 +80,7 @@ struct origin waiting_origin(const struct waiting *w)
 		.src = { p, w->src_len },
 		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
-		.admin = w->admin,
+		.admin = w->admin, .arrival = w->arrival,
 	};
 }
 
@@ -92,7 +106,53 @@ void queue_release(struct queue *q)
 
 uint64_t queue_deadline(const struct queue *q)
 {
-	return q->count ? queue_front(q)->deadline_ns : UINT64_MAX;
+	if (!q->count)
+		return UINT64_MAX;
+	if (!q->straggler_ns)
+		return queue_front(q)->deadline_ns;
+	return earlier(queue_front(q)->deadline_ns, q->straggler_ns);
+}
+
+/* The whole queue is scanned only if a straggler is due.  That scan also finds the next straggler. */
+void queue_expire(struct queue *q, uint64_t now_ns, void (*expire)(void *ctx, struct waiting *), void *ctx)
+{
+	bool scan_all = q->straggler_ns && q->straggler_ns <= now_ns;
+
+	if (scan_all)
+		q->latest_ns = q->straggler_ns = 0;
+	for (struct waiting *w = queue_front(q); w; w = queue_next(q, w)) {
+		if (w->done)
+			continue;
+		if (w->deadline_ns <= now_ns) {
+			expire(ctx, w);
+			assert(w->done);
+		} else if (scan_all) {
+			track_deadline(q, w->deadline_ns);
+		} else {
+			return;
+		}
+	}
+}
+
+/* Requests that came in one line keep their order in the queue. */
+static int compare_arrivals(const void *left, const void *right)
+{
+	const struct waiting *a = *(struct waiting *const *)left, *b = *(struct waiting *const *)right;
+
+	if (a->arrival != b->arrival)
+		return a->arrival < b->arrival ? -1 : 1;
+	return (a > b) - (a < b);
+}
+
+struct waiting **queue_by_arrival(const struct queue *q)
+{
+	struct waiting **all = must_calloc(q->count, sizeof(*all));
+	size_t count = 0;
+
+	for (struct waiting *w = queue_front(q); w; w = queue_next(q, w))
+		all[count++] = w;
+	qsort(all, count, sizeof(*all), compare_arrivals);
+	return all;
 }
 
 void queue_shrink(struct queue *q, size_t keep)

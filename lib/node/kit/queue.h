@@ -3,6 +3,10 @@
  *
  * The requests lie back to back in one buffer, so any call that adds one invalidates the pointers to the others.
  * A request's position is the number of bytes that were pushed before it.  It does not change when others are popped.
+ *
+ * Deadlines usually increase from front to back, so the front expires first.  A request is a straggler if one before it
+ * has a later deadline: it was queued a second time, or has a shorter timeout.  A straggler expires in place.  So every
+ * user of a queue must skip the requests that are done.
  */
 #ifndef NODE_KIT_QUEUE_H
 #define NODE_KIT_QUEUE_H
@@ -10,13 +14,10 @@
 #include "lib/base/buf.h"
 #include "lib/node/kit/origin.h"
 
-/*
- * A waiting request: this struct, followed by src, msg_id and body.  Requests are queued in order of arrival.  All have
- * the same timeout, so deadlines increase from front to back.
- */
+/* A waiting request: this struct, followed by src, msg_id and body. */
 struct waiting {
-	uint64_t key;                   /* the index, batch or number that it waits for; increasing */
-	uint64_t deadline_ns;
+	uint64_t key;                   /* chosen by the queue's owner, such as the index that it waits for */
+	uint64_t deadline_ns, arrival;
 	uint64_t forward, process;
 	uint32_t src_len, msg_id_len, body_len;
 	bool sent, admin;               /* see struct origin */
@@ -28,16 +29,22 @@ struct queue {
 	struct buf bytes;
 	size_t count;
 	uint64_t popped;                /* the position of the front */
+	uint64_t latest_ns;             /* no deadline is later */
+	uint64_t straggler_ns;          /* no straggler's deadline is earlier; 0: there is no straggler */
 };
 
 void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire_text body);
 /* The first request, which stays queued until queue_pop, and the next one.  NULL at the end of the queue. */
 struct waiting *queue_front(const struct queue *);
 struct waiting *queue_next(const struct queue *, struct waiting *);
-/* Returns the first request that has this key and is not done, or NULL. */
+/* Returns the first request that has this key and is not done, or NULL.  The keys must not decrease. */
 struct waiting *queue_find(const struct queue *, uint64_t key);
-/* The deadline of the oldest request in nanoseconds, or UINT64_MAX. */
+/* No request has an earlier deadline than this.  UINT64_MAX for an empty queue. */
 uint64_t queue_deadline(const struct queue *);
+/* Calls `expire` for each request that is not done and has a deadline up to now_ns.  That call must mark it as done. */
+void queue_expire(struct queue *, uint64_t now_ns, void (*expire)(void *ctx, struct waiting *), void *ctx);
+/* Returns all `count` requests in their order of arrival.  The caller frees the array. */
+struct waiting **queue_by_arrival(const struct queue *);
 void queue_pop(struct queue *);
 void queue_pop_done(struct queue *);
 /* If the queue is empty, frees its memory beyond `keep` bytes. */

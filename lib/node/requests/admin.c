@@ -189,7 +189,7 @@ static void pass_to_leader(struct requests *r, struct waiting *w, const char *na
 	struct origin from = waiting_origin(w);
 	struct buf b = { 0 };
 
-	/* All forwarded requests have the same timeout. */
+	/* The new leader gets as much time as for any forwarded request. */
 	from.deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns;
 	buf_printf(&b, "{\"type\":\"%s\"", kinds[kind_of(w)].type);
 	if (*name) {

@@ -266,6 +266,8 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 	struct backup *made;
 	int fd;
 
+	if (w->done)
+		return true;
 	if (apply_snapshot_status(r->apply).unsupported) {
 		outbox_reply_error(r->outbox, &to, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
 		return true;

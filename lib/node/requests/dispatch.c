@@ -13,6 +13,8 @@
 #include "lib/node/requests/upgrade_wait.h"
 #include "lib/node/requests/write.h"
 
+#include <stdlib.h>
+
 /* Writes wait while this leader's disk, or those of a majority, are far behind. */
 static bool accepts_writes(const struct requests *r)
 {
@@ -21,7 +23,7 @@ static bool accepts_writes(const struct requests *r)
 	       storage_last_index(r->storage) < r->view->commit + 2 * (uint64_t)NODE_REQUESTS_MAX;
 }
 
-/* A leader holds a read back while it holds an earlier write of that client.  Queues are ordered by deadline. */
+/* A leader holds a read back while it holds an earlier write of that client. */
 static bool read_follows_write(const struct requests *r, const struct origin *from)
 {
 	return r->view->leads &&
@@ -117,17 +119,24 @@ struct queue dispatch_unrouted(struct requests *r)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct queue retried;
+	struct waiting **in_order;
 
 	if (!unrouted_is_due(r) || (!accepts_writes(r) && !consensus_can_forward(r->consensus)))
 		return (struct queue){ 0 };
 	retried = unrouted_take_all(r);
-	for (struct waiting *w = queue_front(&retried); w; w = queue_next(&retried, w)) {
+	/* A request that the leader has returned is queued behind later ones. */
+	in_order = queue_by_arrival(&retried);
+	for (size_t i = 0; i < retried.count; i++) {
+		const struct waiting *w = in_order[i];
 		struct origin from = waiting_origin(w);
 		struct wire_value type;
 
+		if (w->done)
+			continue;
 		wire_body(WIRE_NAMES("type"), waiting_body(w), &type);
 		if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
 			requests_receive(r, &from, wire_text_of(name), waiting_body(w), NULL);
 	}
+	free(in_order);
 	return retried;
 }

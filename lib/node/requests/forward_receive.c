@@ -135,6 +135,7 @@ static void receive_requests(struct requests *r, const struct wire_line *line, s
 	struct wire_value item, field[2];
 	struct origin from = {
 		.src = line->src, .process = process, .deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns,
+		.arrival = r->env->counters->lines,
 	};
 
 	while (wire_walk_next(&items, &item)) {

@@ -84,13 +84,14 @@ static void finish_round(struct requests *r)
 	if (applied < l->round_index || applied < r->view->read_index)
 		return;
 	assert(l->round_keeps <= l->keeps.count);
-	for (; l->round_keeps; l->round_keeps--) {
+	for (; l->round_keeps; l->round_keeps--, queue_pop(&l->keeps)) {
 		struct waiting *w = queue_front(&l->keeps);
 
+		if (w->done)
+			continue;
 		l->reply.len = 0;
 		kv_keep(apply_keys(r->apply), waiting_body(w).p, waiting_body(w).len, r->env->now_ns, &l->reply);
 		wait_reply(r, w, (struct wire_text){ l->reply.at, l->reply.len });
-		queue_pop(&l->keeps);
 	}
 	l->round = 0;
 	queue_shrink(&l->keeps, KEEP_BYTES);
@@ -103,6 +104,8 @@ static void log_renewals(struct requests *r)
 	struct buf b = { 0 };
 
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
+		if (w->done)
+			continue;
 		kv_keep_prepare(apply_keys(r->apply), waiting_body(w), &b);
 		if (b.len && space_log_fits(r->space, 2 * b.len))
 			consensus_propose(r->consensus, &(struct wire_text){ b.at, b.len }, 1);
@@ -228,8 +231,8 @@ static void expire(struct requests *r)
 	struct lease_timers *l = r->lease_timers;
 	struct waiting *w;
 
-	while ((w = queue_front(&l->keeps)) && w->deadline_ns <= r->env->now_ns) {
-		wait_fail(r, w, WIRE_UNAVAILABLE, "no majority confirmed in time that this node leads");
+	wait_fail_overdue(r, &l->keeps, WIRE_UNAVAILABLE, "no majority confirmed in time that this node leads");
+	while ((w = queue_front(&l->keeps)) && w->done) {
 		queue_pop(&l->keeps);
 		l->round_keeps -= l->round_keeps > 0;
 	}

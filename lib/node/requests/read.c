@@ -262,7 +262,8 @@ static void resume_batch(struct requests *r, struct read_batch *b)
 		struct waiting *w = queue_front(queue);
 		struct origin from = waiting_origin(w);
 
-		r->class[w->key]->resume(r, &from, waiting_body(w), b->index);
+		if (!w->done)
+			r->class[w->key]->resume(r, &from, waiting_body(w), b->index);
 		assert(w == queue_front(queue));
 		queue_pop(queue);
 	}
@@ -311,21 +312,21 @@ static uint64_t deadline(const struct requests *r)
 	return r->reads->batches ? unrouted_pause_end_ns(r) : UINT64_MAX;
 }
 
-/* The oldest requests are at the front of the first batches. */
 static void expire(struct requests *r)
 {
 	struct reads *reads = r->reads;
 	struct waiting *w;
 	size_t i = 0;
 
-	while ((w = queue_front(&reads->queue)) && w->deadline_ns <= r->env->now_ns) {
+	wait_fail_overdue(r, &reads->queue, WIRE_UNAVAILABLE, "no leader confirmed the read in time");
+	/* The front of the queue belongs to the first batch that is not empty. */
+	while ((w = queue_front(&reads->queue)) && w->done) {
 		while (i < reads->batches && !reads->batch[i].count)
 			i++;
 		if (i < reads->batches)
 			reads->batch[i].count--;
 		else
 			reads->unbatched--;
-		wait_fail(r, w, WIRE_UNAVAILABLE, "no leader confirmed the read in time");
 		queue_pop(&reads->queue);
 	}
 }

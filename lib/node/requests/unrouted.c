@@ -27,6 +27,8 @@ void unrouted_requeue(struct requests *r, struct queue *queue)
 	for (struct waiting *w; (w = queue_front(queue)); queue_pop(queue)) {
 		struct origin from = waiting_origin(w);
 
+		if (w->done)
+			continue;
 		if (from.forward && !view_can_propose(r->view))
 			outbox_return_request(r->outbox, &from);
 		else

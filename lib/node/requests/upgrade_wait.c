@@ -79,6 +79,8 @@ static void refuse_for(struct requests *r, const struct peer_version *outdated)
 		struct origin from = waiting_origin(w);
 		bool replied = outdated->replied_ns && outdated->replied_ns + poll_ns(r) > w->key;
 
+		if (w->done)
+			continue;
 		if (!replied && r->env->now_ns - w->key < silence_ns(r))
 			return;
 		refuse(r, &from, waiting_body(w), outdated->name, replied);

@@ -21,15 +21,28 @@ void wait_fail(struct requests *r, struct waiting *w, enum wire_code code, const
 	w->done = true;
 }
 
+struct timeout_error {
+	struct requests *requests;
+	enum wire_code code;
+	const char *text;
+};
+
+static void fail_overdue(void *ctx, struct waiting *w)
+{
+	const struct timeout_error *error = ctx;
+
+	wait_fail(error->requests, w, w->sent ? WIRE_TIMEOUT : error->code, error->text);
+}
+
+void wait_fail_overdue(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
+{
+	queue_expire(queue, r->env->now_ns, fail_overdue, &(struct timeout_error){ r, code, text });
+}
+
 void wait_expire(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
 {
-	struct waiting *w;
-
-	while ((w = queue_front(queue)) && (w->done || w->deadline_ns <= r->env->now_ns)) {
-		if (!w->done)
-			wait_fail(r, w, w->sent ? WIRE_TIMEOUT : code, text);
-		queue_pop(queue);
-	}
+	wait_fail_overdue(r, queue, code, text);
+	queue_pop_done(queue);
 }
 
 size_t requests_count(const struct requests *r)

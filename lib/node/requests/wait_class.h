@@ -75,7 +75,9 @@ struct requests {
 /* Both send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);
 void wait_fail(struct requests *, struct waiting *, enum wire_code, const char *text);
-/* Pops the requests that are done or have timed out.  The latter get this error, with code 0 if they were `sent`. */
+/* Fails the requests that have timed out with this error, or with code 0 if they were `sent`.  They stay queued. */
+void wait_fail_overdue(struct requests *, struct queue *, enum wire_code, const char *text);
+/* Does the same, and then pops the requests that are done. */
 void wait_expire(struct requests *, struct queue *, enum wire_code, const char *text);
 /* True if no further request may wait, by the number or the bytes of those in the limited queues. */
 bool wait_is_full(const struct requests *);

@@ -63,12 +63,14 @@ void write_add_to_batch(struct requests *r, const struct origin *from, struct wi
 /* A write that the protocol has not accepted is refused with the reason, or waits for a leader that accepts it. */
 static void reroute(struct requests *r, const struct origin *from, struct wire_text body, const char *refusal)
 {
-	if (refusal)
+	if (refusal) {
 		outbox_reply_error(r->outbox, from, WIRE_ABORT, refusal);
-	else if (from->forward)
+	} else if (from->forward) {
 		outbox_return_request(r->outbox, from);
-	else
+	} else {
+		unrouted_note_write(r, from);
 		unrouted_push(r, from, body);
+	}
 }
 
 void write_propose_batch(struct requests *r)
