@@ -45,16 +45,16 @@ void node_lockstep(struct node *n)
 {
 	ssize_t got;
 
-	/* A closed stderr must not end the node.  For a closed stdout, turn.c raises the signal. */
+	/* A closed stderr must not end the node.  For a closed stdout, node.c raises the signal. */
 	n->sigpipe_ignored = signal(SIGPIPE, SIG_IGN) == SIG_IGN;
 	startup_begin(n);
 	do {
 		got = line_read(&n->input, STDIN_FILENO);
 		if (got < 0 && errno != EINTR)
 			die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
-		while (input_next(n)) {
+		while (!n->output_closed && input_next(n)) {
 			settle(n);
 			say_idle(n);
 		}
-	} while (got);
+	} while (got && !n->output_closed);
 }

@@ -140,6 +140,8 @@ static bool may_end(struct loop *l)
 	struct node *n = l->node;
 	const struct consensus_view *view = consensus_view(n->consensus);
 
+	if (n->output_closed)
+		return true;
 	/* Without input, only a leader can learn that a command that hangs is skipped. */
 	if (l->input_ended && (turn_is_idle(n) || (apply_is_stuck(n->apply) && !view->leads)))
 		return true;

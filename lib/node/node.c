@@ -1,4 +1,5 @@
 /* node: creates the modules, runs the event loop or the lockstep loop, and frees the modules again. */
+#include "lib/base/err.h"
 #include "lib/node/hooks.h"
 #include "lib/node/input.h"
 #include "lib/node/loop.h"
@@ -6,7 +7,9 @@
 #include "lib/node/state_log.h"
 #include "lib/node/turn.h"
 
+#include <errno.h>
 #include <malloc.h>
+#include <signal.h>
 
 enum { LARGE_BYTES = 32 << 10 };
 
@@ -30,7 +33,6 @@ static void create(struct node *node, const struct node_options *options)
 	input_open(node);
 }
 
-/* The state machine is closed first, because it may still call the hooks. */
 static void destroy(struct node *node)
 {
 	turn_drain_disk(node);
@@ -43,6 +45,18 @@ static void destroy(struct node *node)
 	state_log_close(node);
 	startup_release(node);
 	input_close(node);
+}
+
+/* The node flushes its log, and dies as a filter does, unless its parent ignores that signal. */
+__attribute__((noreturn))
+static void die_of_closed_output(struct node *node)
+{
+	turn_drain_disk(node);
+	if (!node->sigpipe_ignored) {
+		signal(SIGPIPE, SIG_DFL);
+		raise(SIGPIPE);
+	}
+	die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(EPIPE));
 }
 
 int node_run(const struct node_options *options)
@@ -65,6 +79,8 @@ int node_run(const struct node_options *options)
 		turn_fail_all_requests(&node);
 		turn_write_output(&node);
 	}
+	if (node.output_closed)
+		die_of_closed_output(&node);
 	destroy(&node);
 	return node.signal;
 }

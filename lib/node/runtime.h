@@ -1,8 +1,8 @@
 /*
  * runtime: the top level's view of a node: its modules, and the state of its start-up and of its event loop.
  *
- * Only the top level may include this file.  The modules and the drivers pass a `struct node *` along as an opaque
- * handle.  lib/README.md lists the modules in the order in which they may use each other.
+ * Only the top level (the files directly in lib/node, and startup/) may include this file.  The modules and the drivers
+ * pass a `struct node *` along as an opaque handle.  lib/README.md lists the order in which modules may use each other.
  */
 #ifndef NODE_RUNTIME_H
 #define NODE_RUNTIME_H
@@ -15,9 +15,9 @@
 
 /* An `init` can arrive before the directory is loaded. */
 struct pending_init {
-	struct queue requests;          /* are answered when the node starts to serve */
-	char *members;                  /* the last one's list as JSON, to be checked then; or NULL */
-	bool restarted;                 /* an earlier process has accepted that list, which may be out of date */
+	struct queue requests;          /* the inits to answer once loading ends */
+	char *members;                  /* the members that the last init names, as JSON, or NULL */
+	bool restarted;                 /* the last init has "restarted":true, so its list may be out of date */
 	struct buf error;               /* the text that startup_init has returned last */
 };
 
@@ -41,12 +41,13 @@ struct node {
 	/* input.c, turn.c */
 	struct line_reader input;
 	bool repeat_turn;               /* another turn is due immediately */
+	bool output_closed;             /* stdout has no reader, so the node is stopping */
 	struct monitor monitor;
 	struct state_log *state_log;    /* NULL before the protocol's first step, and with --quiet */
 
 	/* loop.c, lockstep.c */
 	struct loop *loop;              /* NULL in lockstep */
-	bool sigpipe_ignored;           /* by the parent process */
+	bool sigpipe_ignored;           /* the parent process has set SIGPIPE to be ignored */
 	int signal;                     /* the signal that asks the node to stop, or 0 */
 };
 

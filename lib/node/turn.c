@@ -6,7 +6,6 @@
 #include "lib/node/state_log.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -104,27 +103,17 @@ void turn_drain_disk(struct node *node)
 	storage_flush_blocking(node->storage);
 }
 
-/* The reader is gone.  The node flushes its log, and dies as a filter does, unless its parent ignores that signal. */
-static void die_of_pipe(struct node *node)
-{
-	turn_drain_disk(node);
-	if (node->sigpipe_ignored)
-		return;
-	signal(SIGPIPE, SIG_DFL);
-	raise(SIGPIPE);
-}
-
 bool turn_write_output(struct node *node)
 {
 	int error = outbox_write(node->outbox, STDOUT_FILENO);
 
-	if (error == EAGAIN)
-		return false;
-	if (error == EPIPE)
-		die_of_pipe(node);
-	if (error)
+	if (error == EPIPE) {
+		node->output_closed = true;
+		outbox_discard(node->outbox);
+	} else if (error && error != EAGAIN) {
 		die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(error));
-	return true;
+	}
+	return !error;
 }
 
 void turn_fail_all_requests(struct node *node)

@@ -13,11 +13,11 @@ uint64_t turn_deadline(const struct node *);
 /* True if nothing more will happen without input, a signal or the passing of time. */
 bool turn_is_idle(const struct node *);
 
-/* Writes the ready lines to stdout.  Returns false if some remain because it would block.  Exits on any other error. */
+/* Writes the ready lines to stdout.  Returns true if all were written.  Sets output_closed if the reader is gone. */
 bool turn_write_output(struct node *);
 /* Before an exit: fails the requests that still wait. */
 void turn_fail_all_requests(struct node *);
-/* Before an exit: waits for the workers, and flushes the log. */
+/* Before an exit: waits for the workers, and flushes the log.  Do not call it from a callback of the event loop. */
 void turn_drain_disk(struct node *);
 
 #endif

@@ -483,6 +483,16 @@ garbage() {
 	assert_equal "$stderr" "$NODE: cannot write 'stdout': Broken pipe"
 }
 
+@test "a pipe that is closed while a snapshot and a flush are running does not hang the node" {
+	requests 1 4000 '{"type":"write","key":"k@","value":@}' >input
+	for lines in 200 400 600 800; do
+		run env --default-signal=PIPE bash -c "while read -r line; do echo \"\$line\"; done <input 2>/dev/null |
+			timeout -s KILL 100 $NODE --quiet --id n1 --nodes n1 --data d$lines --snapshot-every 5 |
+			head -n $lines >out; echo \${PIPESTATUS[1]}"
+		assert_output 141
+	done
+}
+
 @test "a stdin that cannot be read is exit 4" {
 	run --separate-stderr timeout 300 "$NODE" "${alone[@]}" --data d <.
 	assert_failure 4
