@@ -208,3 +208,18 @@ old_logs() {
 	apply 1 n1 work | single "mkdir once 2>&- && read -r line && kill -KILL \$\$; $bad"
 	assert_equal "$(replies)" 3
 }
+
+@test "an 'answered' entry that names a later index does not make the node apply uncommitted commands" {
+	[ "$NODE" = raft-node ] || skip "the leader is scripted in Raft's messages"
+	for upto in 2 9; do
+		jq -nc --argjson upto "$upto" '
+			{src: "n1", dest: "n2", at: 1000000, body: {type: "append_entries", term: 1, leader_id: "n1",
+				prev_log_index: 0, prev_log_term: 0, leader_commit: 1, round: 0,
+				entries: [{term: 1, command: {type: "answered", upto: $upto}},
+					{term: 1, command: {type: "apply", command: "work"}}]}},
+			{src: "c", dest: "n2", at: 2000000, body: {type: "status", msg_id: 1}}' >input
+		timeout 100 "$NODE" --id n2 --nodes n1,n2,n3 --lockstep --seed 1 --data "d$upto" --machine "$bad" <input >out 2>err
+		run -0 jq -c '.body | select(.type == "status_ok") | [.last_index, .commit_index, .last_applied]' out
+		assert_output '[2,1,1]'
+	done
+}

@@ -115,7 +115,8 @@ static void scan_entry(struct apply *a, uint64_t index, struct wire_text text)
 			poison->legacy = index;
 	} else if (wire_is(&field[TYPE], "answered") && wire_u64(&field[UPTO], &number)) {
 		poison->last_decision = index;
-		poison->final = later(poison->final, number);
+		/* A decision covers only earlier entries.  Otherwise uncommitted ones could be submitted. */
+		poison->final = later(poison->final, earlier(number, index - 1));
 	} else if (wire_is(&field[TYPE], "passed_over") && wire_u64(&field[INDEX], &number)) {
 		poison->last_decision = index;
 		skip(a, number);
