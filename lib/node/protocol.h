@@ -220,7 +220,7 @@ void node_place(struct node *, uint64_t index, struct wire_text command, struct 
 /* The entry now holds another proposal.  A request that waits for the entry fails as indefinite. */
 void node_proposal_replaced(struct node *, uint64_t index);
 
-/* Entries from here on are gone: requests that waited for them did not happen. */
+/* Entries from here on are gone: the requests that wait for them fail as indefinite. */
 void node_truncate(struct node *, uint64_t from);
 
 /* The log is empty and goes on after `index`: a snapshot took its place. */

@@ -5,15 +5,16 @@
  * submitted when it is passed to the machine, and applied when the machine has replied.  The store replies immediately,
  * and a program replies later, in order.
  *
- * The hook reply_ready is the only source of a write's result, and so of every acknowledgment to a client.  It is called
+ * The hook reply_ready is the only source of a command's result, and so of its acknowledgment to a client.  It is called
  * only for applied entries.  Only committed entries are submitted, and those are durable on a quorum (consensus.h).
  *
  * A snapshot is a file with the machine's state at one index.  It replaces the log up to that index.
  *
  * Invariants, once the node has started:
  * - snapshot index <= applied <= submitted <= commit.
- * - Entries are submitted in the order of the log, without gaps.  The position jumps only when the machine is reset to
- *   a snapshot: forwards to one that a peer has sent, or backwards to skip a command (poison_command.c).
+ * - Entries are applied in the order of the log, without gaps.  `applied` jumps only when the machine is reset to a
+ *   snapshot: forwards to one that a peer has sent, or backwards to skip a command on which a program hangs or crashes
+ *   (poison_command.c).  The commands that such a program has not answered no longer count as submitted.
  * - A command whose result was reported is never skipped.
  * - A snapshot file gets its final name only after all records that preceded it in the log are durable.
  */
@@ -27,9 +28,9 @@ struct apply;
 
 /* This module calls each hook synchronously. */
 struct apply_hooks {
-	/* The machine has just run a command, which may have changed keys.  That command's reply_ready follows. */
+	/* A machine that replies immediately has just run a command, which may have changed keys. */
 	void (*state_changed)(struct node *);
-	/* The result of the entry at this index is final.  `fields` is the body of the reply, without its braces. */
+	/* This entry is applied, and can no longer be skipped.  `fields` is the body of its reply, without the braces. */
 	void (*reply_ready)(struct node *, uint64_t index, struct wire_text fields);
 	/* The command at this index is skipped, and takes effect on no node. */
 	void (*command_skipped)(struct node *, uint64_t index);
@@ -43,7 +44,7 @@ struct apply_hooks {
 	/* Queries about the clients' writes that this node has proposed and not answered yet. */
 	bool (*any_write_waits)(struct node *);
 	bool (*write_waits)(struct node *, uint64_t index);
-	/* Where the machine found the key when it parsed that write, or zeros.  Called with increasing indexes. */
+	/* The offsets of key and value that were saved when that write was parsed, or zeros.  The indexes increase. */
 	void (*write_places)(struct node *, uint64_t index, struct kv_places *);
 
 	/* Disk space for snapshots: see the space_snapshot_* functions of the same names in space/space.h. */
@@ -115,7 +116,7 @@ struct snapshot_status {
 struct snapshot_status apply_snapshot_status(const struct apply *);
 /* The estimated size of a snapshot of the applied state. */
 uint64_t apply_state_bytes(const struct apply *);
-/* Call once per turn.  Starts a snapshot if one is due, and advances the one that is being taken or received. */
+/* Call in each turn.  Starts a snapshot if one is due, and advances the one that is being taken or received. */
 void apply_snapshot_turn(struct apply *);
 /* Requests an intact snapshot that includes all applied entries.  Poll apply_snapshot_is_ready for the result. */
 void apply_request_snapshot(struct apply *);
@@ -145,15 +146,24 @@ json_t *apply_checksum_differences(const struct apply *);
 
 /* --- For the state machine and the protocol's driver, through the node_* functions of machine.h and protocol.h --- */
 
+/* The machine has replied to the oldest submitted entry. */
 void apply_machine_replied(struct apply *, uint64_t index, struct wire_text fields);
+/* The machine has made progress outside a turn.  Requests a turn. */
 void apply_machine_ready(struct apply *);
+/* The program has not replied in time.  Returns false if the command can no longer be skipped. */
 bool apply_machine_hangs(struct apply *, uint64_t index);
+/* The program has crashed, or printed an invalid line. */
 enum machine_verdict apply_machine_failed(struct apply *, uint64_t index);
 
+/* Sending a snapshot: ends a message with the chunk at this offset. */
 void apply_put_chunk(struct apply *, struct buf *message, uint64_t index, uint64_t offset);
+/* If this peer is a learner that is still catching up, keeps the log after its snapshot for longer. */
 void apply_learner_replied(struct apply *, const char *peer);
+/* Receiving a snapshot: decodes a chunk, and returns its length.  The next two functions refer to that chunk. */
 uint32_t apply_decode_chunk(struct apply *, const struct wire_value *data);
+/* The snapshot's header if the chunk starts with it, or else an empty text. */
 struct wire_text apply_chunk_header(const struct apply *);
+/* Writes the chunk to the file.  After the last one, a later turn installs it.  False: the transfer must restart. */
 bool apply_store_chunk(struct apply *, uint64_t index, uint64_t offset, bool done);
 
 #endif

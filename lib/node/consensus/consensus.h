@@ -3,7 +3,8 @@
  *
  * The protocol is a pure state machine (a core) behind a driver; protocol.h defines both the events that go in and the
  * calls that come back.  consensus_step passes it one event, such as a message or a proposal.  Before the step returns,
- * the driver has appended its records to storage, then put its messages into the outbox, and then updated the view.
+ * the driver has appended its records to storage, then put its messages into the outbox, and then updated
+ * `struct consensus_view` (the view).
  *
  * An entry is committed once a quorum of the voters has it on disk.  A voter counts in only one of two ways:
  * - A follower appends the entry, and acknowledges it in a message with `after_flush`.  The outbox holds that message
@@ -11,14 +12,16 @@
  * - The leader appends the entry too, but counts itself only on EVENT_PERSISTED, which the storage hook flush_finished
  *   triggers (storage.h).  It does not wait for that before it sends the entry to the followers.
  * So `commit` never covers an entry before a quorum has flushed it.  The leader need not be part of that quorum.
+ * Outside a step, `commit` changes only when a snapshot is loaded, and a snapshot holds only committed entries.
  *
  * This module also protects the protocol from faults outside its model: nodes of another cluster (identity.c,
  * restore_id.c), older releases (upgrade.c), slow disks (timers.c) and rolled-back disks (lineage.c).
  *
  * Invariants:
- * - Steps do not nest, and the view describes the last completed step.
+ * - Calls of consensus_step do not nest.  Between them, the view describes the current state of the core.
  * - No step lowers `commit`, and no step removes an entry that is applied.
- * - A message from another cluster never reaches the core.
+ * - The driver passes a message to the core only if consensus_admits accepts it.  So no entry and no vote of another
+ *   cluster gets there.
  */
 #ifndef NODE_CONSENSUS_CONSENSUS_H
 #define NODE_CONSENSUS_CONSENSUS_H
@@ -37,7 +40,7 @@ struct consensus_view {
 	bool leads;
 	bool transferring;              /* this node leads, and is transferring the leadership */
 	uint64_t led_epoch;             /* the last epoch in which this process led, or 0 */
-	uint64_t inherited;             /* its last entry when it won that epoch; earlier leaders committed no later one */
+	uint64_t inherited;             /* its last index when it won that epoch: this covers all that was committed before */
 
 	/* The results of consensus_confirm_leadership, whose rounds are numbered in increasing order. */
 	uint64_t confirmed_round;       /* the rounds up to this one are confirmed */
@@ -50,7 +53,7 @@ struct consensus_view {
 
 /* This module calls each hook synchronously.  No hook may start a step. */
 struct consensus_hooks {
-	/* A step is ending with these results.  The view still describes the previous step, for comparison. */
+	/* The core has produced these results, which are not in the view yet.  One step can call this more than once. */
 	void (*stepped)(struct node *, const struct stepped *);
 	void (*cluster_id_changed)(struct node *);
 	/* Query: is a completely received snapshot waiting to be loaded?  Such a node is not empty. */
@@ -137,7 +140,7 @@ void consensus_propose_cluster_id(struct consensus *, uint64_t submitted);
 void consensus_segment_started(struct consensus *);
 /* The entries from this index on were removed from the log. */
 void consensus_truncated(struct consensus *, uint64_t from);
-/* The state machine has loaded a snapshot that is newer than its state.  Sets `commit` to the snapshot's index. */
+/* The state machine has loaded a snapshot.  Sets `commit` to its index, which the protocol raises in its next step. */
 void consensus_snapshot_loaded(struct consensus *, uint64_t index);
 /* A committed entry is about to be applied, and the cluster has no id yet.  The entry may hold that id. */
 void consensus_find_cluster_id(struct consensus *, uint64_t index);
@@ -149,9 +152,9 @@ enum membership { NOT_A_MEMBER, LEARNER, VOTER };
 /* These two describe the committed configuration. */
 void consensus_members(const struct consensus *, struct members *);
 enum membership consensus_membership(const struct consensus *, const char *name);
-/* The newest configuration, this node's role, and the progress of its followers.  `own` and `more` are NULL. */
+/* Reports the newest configuration, which may be uncommitted, this node's role, and the progress of its followers. */
 void consensus_standing(const struct consensus *, struct standing *);
-/* The same with the protocol's status fields in `own` and `more`, which the caller must release. */
+/* Also sets the two JSON objects of protocol-specific status fields (`own` and `more`), which the caller releases. */
 void consensus_status(const struct consensus *, struct standing *);
 /* Can this subset of the voters elect a leader?  Both sets have one bit per position in the configuration. */
 bool consensus_is_quorum(const struct consensus *, uint64_t subset, uint64_t voters);
@@ -182,7 +185,7 @@ bool consensus_started_empty(const struct consensus *);
 void consensus_put_cluster(const struct consensus *, struct buf *message);
 /* True if the message has exactly this node's cluster id and restore id. */
 bool consensus_is_same_cluster(const struct consensus *, const struct wire_line *);
-/* True if the message may be handled.  A node without data may adopt the sender's cluster: see node_knows. */
+/* True if the message may be handled.  A `blank` node has no entry and no vote, and adopts the cluster of a leader. */
 bool consensus_admits(struct consensus *, const struct wire_line *, bool blank, bool from_leader);
 /* Writes a `long_line` message to each other member, which then postpones its next election. */
 void consensus_announce_long_line(const struct consensus *, size_t bytes, struct buf *lines);
@@ -192,10 +195,10 @@ void consensus_found_cluster(struct consensus *, uint64_t restore_id, uint64_t i
 bool consensus_is_founding_record(struct wire_text json, uint64_t *restore_id);
 /* In place of consensus_start: commits every loaded entry, with this node as the only member.  False: it already is. */
 bool consensus_force_new_cluster(struct consensus *);
-/* By how much the visible indexes will be shifted once a loaded entry after `applied` is applied, or 0. */
+/* A restore shifts the indexes that clients see.  Returns that shift while its entry is loaded but not applied, or 0. */
 uint64_t consensus_pending_index_offset(const struct consensus *, uint64_t applied);
 
-/* --- Rolling upgrades: see upgrade.c --- */
+/* --- Rolling upgrades.  A version numbers the set of commands that a release understands: see upgrade.c --- */
 
 struct peer_version {
 	char name[WIRE_NAME_BYTES_MAX + 1];
@@ -212,15 +215,26 @@ bool consensus_find_outdated(struct consensus *, uint64_t ask_every_ns, struct p
 
 /* --- For the protocol's driver, through the node_* functions that protocol.h describes --- */
 
+/* Examines an entry that is loaded at the start. */
 void consensus_entry_loaded(struct consensus *, uint64_t index, struct wire_text command);
+/* The core has run.  The first is called between its records and its messages, and the second after both. */
 void consensus_progressed(struct consensus *, const struct progress *);
 void consensus_stepped(struct consensus *, const struct stepped *);
+/* The last record is a vote.  Elections are postponed while it waits for a slow disk. */
 void consensus_vote_recorded(struct consensus *);
+/* Appends the record that makes release 0.1.0 refuse this directory, unless the log already has it. */
 void consensus_record_version_mark(struct consensus *);
+
+/* --- Also for the driver: the lineage, a history of elections by which nodes detect that their logs differ --- */
+
+/* The last index that this process inherited when it was last elected. */
 uint64_t consensus_lineage_start(const struct consensus *);
+/* The first adds the lineage to a message.  The second checks it, and returns false if the message must be dropped. */
 void consensus_put_lineage(struct consensus *, struct buf *message);
 bool consensus_lineage_agrees(struct consensus *, const struct wire_line *, const struct lineage_sender *);
+/* True unless the committed entry at this index has another command. */
 bool consensus_has_command(struct consensus *, uint64_t index, struct wire_text command);
+/* The sender's log contradicts this entry.  Logs that, or stops the node if the sender is its leader. */
 void consensus_diverged(struct consensus *, const struct lineage_sender *, uint64_t index);
 
 #endif

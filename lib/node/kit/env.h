@@ -1,7 +1,7 @@
 /*
  * env: the context that all modules of a node share: its options, name, clock, counters and event loop.
  *
- * The top level owns the struct and gives each module a const pointer to it.  A unit test fills in its own.
+ * node.c creates the struct and gives each module a const pointer to it.  A unit test fills in its own.
  */
 #ifndef NODE_KIT_ENV_H
 #define NODE_KIT_ENV_H
@@ -28,12 +28,15 @@ struct node_env {
 	char id[WIRE_NAME_BYTES_MAX + 1];       /* the node's name; "" until --id or an init sets it */
 	size_t id_len;
 	uint64_t now_ns;                /* the time of the current turn, or of the input that precedes it */
-	bool real_time;                 /* the event loop runs; false in lockstep */
+	bool real_time;                 /* the event loop runs; false in lockstep (virtual time, --lockstep) */
 	struct counters *counters;
 
 	/* The first argument of every hook and of the functions below.  Modules cannot look inside it. */
 	struct node *node;
-	/* Calls `work` in another thread, then `done` in the loop's thread.  In lockstep, calls both before it returns. */
+	/*
+	 * Calls `work` in another thread, and then `done` in the loop's thread.  In lockstep and with --volatile, it calls
+	 * both before it returns.
+	 */
 	void (*run_in_worker)(struct node *, void (*work)(void *), void (*done)(void *), void *arg);
 	/* During a turn: requests another turn immediately after this one. */
 	void (*repeat_turn)(struct node *);
@@ -63,7 +66,7 @@ static inline bool env_is_self(const struct node_env *env, const char *name)
 
 /* A seed from --seed and the node's name, so that the nodes of a cluster choose different timeouts. */
 uint64_t env_seed(const struct node_env *);
-/* A seed that also depends on the current time, and so differs between the directories of one node. */
+/* A seed that also depends on the current time, and so differs each time the node's directory is created. */
 uint64_t env_seed_at_now(const struct node_env *);
 /* A random number from 1 to WIRE_NUMBER_MAX.  In lockstep it is derived from env_seed_at_now. */
 uint64_t env_random_id(const struct node_env *);

@@ -3,13 +3,14 @@
  * durable.
  *
  * A follower's "I have stored this entry", or a vote, is a promise that must survive a crash.  The protocol appends the
- * record first, and then sends such a message with `after_flush`.  The outbox puts each line into one of three buffers:
+ * record first, and then sends such a message with `after_flush`.  It does the same when it repeats an acknowledgment,
+ * because the original record may not be durable yet.  The outbox puts each line into one of three buffers:
  *
  *     next flush      after_flush, and some record is still pending (see storage.h)
- *         |           outbox_flush_starting moves these lines down
+ *         |           outbox_flush_starting moves the lines to the next buffer
  *     running flush   after_flush, nothing is pending, and a flush is running
- *         |           outbox_flush_finished moves these lines down
- *     ready           all other lines; only this buffer is ever written
+ *         |           outbox_flush_finished moves the lines to the next buffer
+ *     ready           after_flush, and all records are durable; or not after_flush.  Only this buffer is written
  *
  * A reply to a client is ready immediately.  The reply to a write needs no flush of its own, because it is produced only
  * after a quorum has flushed the write (consensus.h, apply.h).
@@ -17,8 +18,8 @@
  * Invariants:
  * - An after_flush message becomes ready only when every record that was appended before it is durable.
  * - The lines of one buffer keep their order.  A ready line may overtake a held one.
- * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together.  A line beyond that is dropped and counted, as if the
- *   network had lost it.
+ * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together.  A message or reply beyond that is dropped and counted,
+ *   as if the network had lost it.
  */
 #ifndef NODE_OUTBOX_OUTBOX_H
 #define NODE_OUTBOX_OUTBOX_H
@@ -62,14 +63,15 @@ void outbox_flush_finished(struct outbox *);
 
 /*
  * Replies to a request.  `fields` is the body without its braces, starting with `"type":`.  If the request was already
- * sent to an earlier leader, an error that would mean "this did not happen" is replaced with an indefinite one.
+ * sent to an earlier leader, an error that would mean "this did not happen" is replaced with code 0, which means
+ * "this may or may not have happened" (an indefinite error).
  */
 void outbox_reply(struct outbox *, const struct origin *, struct wire_text fields);
 void outbox_reply_error(struct outbox *, const struct origin *, enum wire_code, const char *text);
 /* As outbox_begin and outbox_end, for a line to a client.  The second returns its length, or 0 if it was dropped. */
 struct buf *outbox_begin_to_client(struct outbox *, struct wire_text client);
 size_t outbox_end_to_client(struct outbox *);
-/* Adds a complete line, which is never dropped. */
+/* Adds a complete line, which is exempt from the limit. */
 void outbox_add_line(struct outbox *, const struct buf *line);
 
 /* --- Forwarding: the requests of a turn share one message, and so do the replies (see requests/forward.c) --- */
@@ -77,8 +79,9 @@ void outbox_add_line(struct outbox *, const struct buf *line);
 /* A request that this node forwards to the leader. */
 struct outbox_forward {
 	const char *leader;
-	uint64_t epoch;                 /* the leader's */
-	uint64_t process, number;       /* identify the request in the reply */
+	uint64_t epoch;                 /* the leader's Raft term or Paxos round */
+	uint64_t process;               /* a random id of this process, which the reply repeats */
+	uint64_t number;                /* of the request, unique within that process */
 	struct wire_text body;
 };
 

@@ -79,30 +79,11 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 	return true;
 }
 
-/* A peer's read_index passes the barrier like a read, and its result is the index. */
-static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
-{
-	if (!from->forward || !wire_text_is(type, "read_index"))
-		return false;
-	read_barrier(r, WAIT_CLASS_reads, from, body);
-	return true;
-}
-
-/* Only a read_index is marked as `admin`. */
 static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
 {
-	struct buf *reply = &r->reads->reply;
-
-	if (!from->admin) {
-		r->env->counters->reads++;
-		run_read(r, from, body);
-		return;
-	}
-	/* The field is the index plus 1, because 0 means that there is none. */
-	buf_puts(reply, "\"type\":\"read_index_ok\",\"index\":");
-	buf_u64(reply, index + 1);
-	outbox_reply(r->outbox, from, (struct wire_text){ reply->at, reply->len });
-	reply->len = 0;
+	(void)index;
+	r->env->counters->reads++;
+	run_read(r, from, body);
 }
 
 /* --- Batches --- */
@@ -332,6 +313,5 @@ static void expire(struct requests *r)
 }
 
 const struct wait_class reads_class = {
-	.open = open_class, .close = close_class, .limited = true,
-	.receive = receive, .resume = resume, .deadline = deadline, .expire = expire,
+	.open = open_class, .close = close_class, .limited = true, .resume = resume, .deadline = deadline, .expire = expire,
 };

@@ -21,8 +21,9 @@ static void open_classes(struct requests *r)
 
 	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++) {
 		r->class[i] = classes[i];
-		r->queue[i] = classes[i]->open(r);
+		r->queue[i] = classes[i]->open ? classes[i]->open(r) : NULL;
 		assert(!r->queue[i] == !classes[i]->expire);
+		assert(r->queue[i] || !classes[i]->limited);
 		if (classes[i]->limited)
 			r->limited[limited++] = r->queue[i];
 	}
@@ -47,7 +48,8 @@ void requests_free(struct requests *r)
 	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++) {
 		if (r->queue[i])
 			queue_release(r->queue[i]);
-		r->class[i]->close(r);
+		if (r->class[i]->close)
+			r->class[i]->close(r);
 	}
 	forward_history_free(r->forward_history);
 	free(r);

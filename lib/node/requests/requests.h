@@ -6,19 +6,25 @@
  *   2. requests_propose proposes the batch.  The write then waits under the index of its entry.
  *   3. The entry is flushed by a quorum, committed (consensus.h) and applied (apply.h).
  *   4. requests_reply_ready receives the result, and puts the reply into the outbox.
- * No other path produces a successful reply to a write.  A follower forwards the write to the leader, and relays the
- * leader's reply.  While no leader is known, the write waits.
+ * No other path produces a successful reply to a write of the state machine.  A follower forwards the write to the
+ * leader, and relays the leader's reply.  While no leader is known, the write waits.
+ *
+ * Paxos registers are not entries.  The protocol answers those requests itself (protocol_request.c), after a quorum of
+ * acceptors has flushed the value.  Their acknowledgments wait in the outbox just as those for entries do.
  *
  * A read is not logged.  It waits until a quorum has confirmed the leader, and until all that the leader had committed
- * is applied here (read.c).  Watches, backups, lease renewals and membership changes wait in queues of their own.
- * Each kind of waiting request is one file with a private struct: see wait_class.h.
+ * is applied here (read.c).  Watches, backups, lease renewals and the admin requests (join, leave, transfer and
+ * snapshot) have state of their own.  Each kind of request is one file with a private struct: see wait_class.h.
  *
  * Invariants:
- * - A request waits in at most one queue, and gets at most one reply.  If its deadline passes, that reply is an error.
+ * - A request waits in at most one queue, and gets at most one reply, though an error can end a watch later.
+ * - A request that still waits at its deadline gets an error.  That is --request-timeout after its arrival, or twelve
+ *   times as long for a join, leave, transfer or backup that has started.
  * - A definite error ("this did not happen") is sent only for a write that no node has proposed, or that all nodes
  *   skip.  Any other write whose result is unknown gets the indefinite error code 0.
  * - A leader proposes each forwarded request at most once, however often the network delivers it.
- * - New requests are refused while NODE_REQUESTS_MAX wait.  Admin and backup requests have a separate limit.
+ * - New requests are refused while NODE_REQUESTS_MAX wait.  The queues of admin requests and of backups do not count,
+ *   and have a limit of their own.  A backup does count while it waits as a read.
  */
 #ifndef NODE_REQUESTS_REQUESTS_H
 #define NODE_REQUESTS_REQUESTS_H
@@ -38,11 +44,11 @@ void requests_start(struct requests *);
 
 /*
  * Handles a request: replies to it, or queues it.  `line` is the parsed line that it came in, or NULL.  The body of a
- * write is not copied, and must stay valid until requests_propose has returned.
+ * write, a forwarded one too, is not copied, and must stay valid until requests_propose has returned.
  */
 void requests_receive(struct requests *, const struct origin *, struct wire_text type, struct wire_text body,
 		      const struct wire_line *line);
-/* Handles a peer's `forward` or `forward_ok`, with the same rule for its text.  Returns false for any other type. */
+/* Handles a peer's message with forwarded requests, or with replies to them.  Returns false for any other type. */
 bool requests_receive_forward(struct requests *, const struct wire_line *);
 /* Handles a peer's reply to `status`, which this node sends to check it.  Returns false for any other message. */
 bool requests_receive_status(struct requests *, const struct wire_line *);
@@ -55,7 +61,7 @@ void requests_propose(struct requests *);
 void requests_run_reads(struct requests *);
 /* Advances all other kinds of request. */
 void requests_turn(struct requests *);
-/* Fails the requests whose deadline is not after the current time. */
+/* Fails the requests whose deadline is not after the current time.  Only at an exit may a batch be waiting. */
 void requests_expire(struct requests *);
 /* True if something has happened since requests_turn that needs another turn immediately. */
 bool requests_need_turn(const struct requests *);
@@ -73,12 +79,18 @@ json_t *requests_status(struct requests *);
 
 /* --- For the hooks of the same names in consensus.h and apply.h --- */
 
+/* Tracks the changes of leader and configuration that admin requests wait for. */
 void requests_stepped(struct requests *, const struct stepped *);
+/* Sends the new changes to the watches. */
 void requests_state_changed(struct requests *);
+/* Replies to the write that waits for this entry, if there is one.  The second replies with a definite error. */
 void requests_reply_ready(struct requests *, uint64_t index, struct wire_text fields);
 void requests_command_skipped(struct requests *, uint64_t index);
+/* Fails the writes up to this index as indefinite, and ends all watches. */
 void requests_snapshot_installed(struct requests *, uint64_t index);
+/* Starts the backups whose snapshot is ready. */
 void requests_serve_backups(struct requests *);
+/* Queries about the proposed writes that have no reply yet. */
 bool requests_any_write_waits(const struct requests *);
 bool requests_write_waits(const struct requests *, uint64_t index);
 void requests_write_places(struct requests *, uint64_t index, struct kv_places *);

@@ -2,7 +2,8 @@
  * wait_class: the interface of one kind of waiting request, and the table of all kinds.
  *
  * To add a kind `foo`, write foo.c with a private `struct foo` and a `const struct wait_class foo_class`, and add
- * X(foo) to WAIT_CLASSES.  Dispatch, limits, timers, expiry and shutdown then include it.  backup.c is an example.
+ * X(foo) to WAIT_CLASSES.  Dispatch, limits, timers, expiry and shutdown then include it.  read_index.c is the
+ * smallest example, and protocol_request.c the smallest with a queue.
  */
 #ifndef NODE_REQUESTS_WAIT_CLASS_H
 #define NODE_REQUESTS_WAIT_CLASS_H
@@ -18,12 +19,13 @@
 	X(protocol_requests) \
 	X(upgrade_wait) \
 	X(reads) \
+	X(read_index) \
 	X(lease_timers) \
 	X(admin) \
 	X(backups) \
 	X(watches)
 
-/* Only `open` and `close` are required. */
+/* Any function may be NULL, except that a class with a queue needs `expire`. */
 struct wait_class {
 	/* Allocates the private struct and stores it in `struct requests`.  Returns its queue, or NULL if it has none. */
 	struct queue *(*open)(struct requests *);
@@ -32,15 +34,21 @@ struct wait_class {
 	/* The queue counts against NODE_REQUESTS_MAX and NODE_REQUEST_BYTES_MAX. */
 	bool limited;
 
-	/* Offers a request that the state machine does not know.  Returns false if its type belongs to another class. */
+	/*
+	 * Offers a request that the state machine does not know.  Returns false if its type belongs to another class.
+	 * The origin has `admin` set.  Clear that in a copy if the request reads or writes data.
+	 */
 	bool (*receive)(struct requests *, const struct origin *, struct wire_text type, struct wire_text body);
-	/* Continues a request that this class has passed to read_barrier.  The entries up to `index` are applied. */
+	/*
+	 * Continues a request that this class has passed to read_barrier (read.h).  The entries up to `index` are applied.
+	 * It must not call read_barrier again.
+	 */
 	void (*resume)(struct requests *, const struct origin *, struct wire_text body, uint64_t index);
 	/* Runs in each turn, after the committed entries were applied. */
 	void (*turn)(struct requests *);
 	/* When the class needs a turn for another reason than a request's deadline, or UINT64_MAX. */
 	uint64_t (*deadline)(const struct requests *);
-	/* Fails the requests whose deadline has passed, usually with wait_expire.  Required with a queue. */
+	/* Fails the requests whose deadline has passed, usually with wait_expire. */
 	void (*expire)(struct requests *);
 };
 
@@ -75,7 +83,7 @@ struct requests {
 /* Both send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);
 void wait_fail(struct requests *, struct waiting *, enum wire_code, const char *text);
-/* Fails the requests that have timed out with this error, or with code 0 if they were `sent`.  They stay queued. */
+/* Fails the requests that have timed out with this error, or as indefinite if origin.sent is set.  They stay queued. */
 void wait_fail_overdue(struct requests *, struct queue *, enum wire_code, const char *text);
 /* Does the same, and then pops the requests that are done. */
 void wait_expire(struct requests *, struct queue *, enum wire_code, const char *text);
@@ -84,7 +92,7 @@ bool wait_is_full(const struct requests *);
 /* Refuses a client's request, and returns true, if this node is not a member and knows no leader. */
 bool wait_refuse_if_outside(struct requests *, const struct origin *);
 
-/* Clients are hashed to slots, in which the node remembers their last write.  Sharing a slot only adds waiting. */
+/* Clients are hashed to slots to remember their last write.  A collision can delay a request, but never reorders one. */
 enum { CLIENT_SLOTS = 256 };
 unsigned wait_client_slot(const struct origin *);
 

@@ -1,14 +1,21 @@
 /*
  * space: keeps a node alive on a disk that fills up.  It decides which writes, messages and snapshots fit.
  *
- * The directory holds a snapshot and the log after it.  Only the next snapshot frees that log, so the node keeps room
- * for one.  The free space beyond that room is the headroom.  As it shrinks, the node
+ * The directory holds a snapshot and the log after it.  Only the next snapshot frees that log, so the node keeps space
+ * for one.  These terms are used:
  *
- *  1. drops the log before its snapshot, and takes the next snapshot early.  Writes wait if they would use up the room;
+ *     headroom    the free space beyond what the next snapshot needs
+ *     reserve     a file that holds back some space, and that shrinks when the disk is otherwise full
+ *     floor       the last few kilobytes, which clients' writes never use
+ *     room        the bytes that a node can still accept, as it reports them to its peers
+ *
+ * As the headroom shrinks, the node
+ *
+ *  1. drops the log before its snapshot, and takes the next snapshot early.  Writes wait until that is done;
  *  2. becomes low if neither helps.  A low leader refuses writes that can grow the state;
- *  3. refuses all writes, or as a follower drops entries, once the log has used up the store's reserve too.
+ *  3. refuses all writes, or as a follower drops entries, once the log has used up the reserve too.
  *
- * The nodes report their room to each other (peers.c), so a leader applies these rules to its best quorum.
+ * A leader also applies these rules to the quorum that has the most room (peers.c).
  *
  * Invariants:
  * - The log grows only into space that was free at the last measurement, and a floor remains for elections.
@@ -45,7 +52,7 @@ enum space_verdict space_admit(struct space *, struct space_batch, size_t len, b
 bool space_is_freeing(const struct space *);
 /* Appends the text of the error for SPACE_REFUSE, which names the nodes without room, and a NUL byte. */
 void space_put_refusal(const struct space *, size_t len, struct buf *text);
-/* May the node append this much for its own purposes, which may use half of the floor? */
+/* True if an internal entry or record of this size fits, such as a lease's expiry.  It may use half of the floor. */
 bool space_log_fits(const struct space *, size_t bytes);
 /* By how many bytes the log can grow without using the floor. */
 int64_t space_log_room(const struct space *);

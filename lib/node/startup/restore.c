@@ -153,7 +153,7 @@ static struct backup_head check(const struct node *n, struct file *f)
 /* cluster: the last restore id in the log. others: the log has records that a restore does not write. */
 struct found { uint64_t cluster; bool others; };
 
-static int look(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
+static int scan_record(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	struct found *found = ctx;
 	struct wire_text text = { json, len };
@@ -165,12 +165,12 @@ static int look(void *ctx, const char *json, size_t len, struct store_pos pos, c
 }
 
 /* Scans the log into *found.  Returns true if the directory has a snapshot. */
-static bool look_around(struct node *n, struct found *found)
+static bool scan_directory(struct node *n, struct found *found)
 {
 	struct store_report torn, report;
 	uint64_t index, bytes;
 
-	node_check(store_replay(storage_store(n->storage), look, found, &torn, &report), &report);
+	node_check(store_replay(storage_store(n->storage), scan_record, found, &torn, &report), &report);
 	node_check(store_check_complete(storage_store(n->storage), &report), &report);
 	return store_snapshot_newest(storage_store(n->storage), &index, &bytes) != STORE_ENONE;
 }
@@ -256,7 +256,7 @@ static bool pipe_agrees(const struct node *n, uint64_t cluster)
 }
 
 /* True if the directory was restored from this file.  After a complete restore the file need not exist. */
-static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool whole)
+static bool was_restored_from(const struct node *n, struct file *f, uint64_t cluster, bool whole)
 {
 	struct wire_text json;
 	uint64_t number;
@@ -282,11 +282,11 @@ static bool has_begun(struct node *n, struct file *f, const char *members)
 	if (!directory_has_log(n, n->env.id))
 		return false;
 	directory_open(n, members);
-	snapshot = look_around(n, &found);
+	snapshot = scan_directory(n, &found);
 	storage_close(n->storage);
 	if (!found.cluster && !found.others && !snapshot)
 		return false;           /* the node was killed before it wrote a record */
-	if (!is_of(n, f, found.cluster, snapshot))
+	if (!was_restored_from(n, f, found.cluster, snapshot))
 		die(EXIT_USAGE, "the directory of '%s' did not begin with '%s', which needs an empty one", n->env.id, n->env.options->restore);
 	return snapshot;
 }
@@ -311,7 +311,7 @@ void restore_directory(struct node *n, const char *members)
 	if (!has_begun(n, &f, members)) {
 		head = check(n, &f);
 		directory_open(n, members);
-		look_around(n, &found);
+		scan_directory(n, &found);
 		/* Otherwise the node waits for an init, which names the cluster. */
 		if (store_cluster(storage_store(n->storage)))
 			write_directory(n, &f, &head);

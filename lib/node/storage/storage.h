@@ -1,7 +1,9 @@
 /*
  * storage: appends records to the node's log, flushes them to the disk, and finds entries by their index.
  *
- * A record is one line of the log: an entry (a replicated command), a vote, or other state that must survive a crash.
+ * The log is a series of files, called segments.  A record is one line of the log: an entry (a replicated command), a
+ * vote, or other state that must survive a crash.
+ *
  * An append only copies the record to a buffer.  At the end of a turn (one pass of the event loop), storage_turn gives
  * the whole buffer to a worker thread, which writes it and calls fdatasync.  That is a flush.  The records that are
  * appended in the meantime share the next flush (group commit).  So each record goes through three states:
@@ -10,6 +12,8 @@
  *
  * The hooks flush_starting and flush_finished report the two transitions.  The outbox uses them to hold back
  * acknowledgments (outbox.h), and the protocol counts this node's copy of an entry only after the second (consensus.h).
+ * The records that a start finds in the directory are durable too, because loading flushes them.  With --volatile there
+ * is no disk: a flush succeeds immediately, and nothing survives the process.
  *
  * Invariants:
  * - At most one flush runs at a time, and it covers exactly the records that were appended before it started.
@@ -24,7 +28,7 @@
 
 struct storage;
 
-/* Storage calls each hook synchronously, in the loop's thread. */
+/* Storage calls each hook synchronously, in the loop's thread.  hooks.c connects them to the other modules. */
 struct storage_hooks {
 	/* A flush is about to start, and will cover every record that has been appended so far. */
 	void (*flush_starting)(struct node *);
@@ -43,7 +47,10 @@ void storage_free(struct storage *);
 void storage_open(struct storage *, const struct store_options *);
 /* Closes the directory without a flush.  It may be opened again, unless entries were loaded or appended. */
 void storage_close(struct storage *);
-/* The open directory, for its snapshot files, free space and replay.  Only storage may append, flush or drop records. */
+/*
+ * The open directory.  Other modules use it to replay the log, and to manage the snapshot files and the reserved space.
+ * Only storage appends, flushes or drops records.
+ */
 struct store *storage_store(const struct storage *);
 
 /* --- Loading: these register what the directory already has, and write nothing --- */
@@ -74,11 +81,11 @@ void storage_end_segment(struct storage *);
 
 /* --- Removing entries --- */
 
-/* Removes the entries from this index on.  The protocol's own records repeat the truncation at the next start. */
+/* Removes the entries from this index on.  This writes nothing: the protocol's records imply it at the next start. */
 void storage_truncate(struct storage *, uint64_t from);
 /* Removes all entries, because a durable snapshot has replaced them.  The next entry is index + 1. */
 void storage_reset(struct storage *, uint64_t index);
-/* Removes the entries before `first`, and their segments.  The segments from `keep` on stay; segment 0 keeps none. */
+/* Removes the entries before `first`, and deletes their segments, except from the record at `keep` on, if that is set. */
 void storage_compact(struct storage *, uint64_t first, struct store_pos keep);
 
 /* --- Reading entries --- */
@@ -93,7 +100,7 @@ uint64_t storage_last_index(const struct storage *);
 struct wire_text storage_entry(struct storage *, uint64_t index);
 /* The same without reading the disk.  The text is NULL if the entry is not in memory. */
 struct wire_text storage_cached_entry(const struct storage *, uint64_t index);
-/* Limits the cache.  Durable entries up to `applied` are evicted first, and entries that are not durable never are. */
+/* Limits the cache.  Entries up to `applied` are evicted first, and those after storage_persisted never are. */
 void storage_evict(struct storage *, uint64_t applied);
 
 /* --- Flushing --- */
@@ -103,7 +110,10 @@ void storage_turn(struct storage *);
 /* Flushes the pending records in the calling thread, and calls no hook.  The worker must be idle. */
 void storage_flush_blocking(struct storage *);
 
-/* The highest entry that is durable, as of the last flush.  0 until an entry was loaded or flushed. */
+/*
+ * The last index of the log when the last finished flush started, or that of a load or reset since; else 0.  For Raft,
+ * the entries up to there are durable.  Paxos can replace such an entry, and so waits for durable records instead.
+ */
 uint64_t storage_persisted(const struct storage *);
 /*
  * How many records, entries included, were appended since the directory was opened, and how many of them are durable.
@@ -117,7 +127,7 @@ uint64_t storage_total_bytes(const struct storage *);
 bool storage_is_flushing(const struct storage *);
 /* True while the worker flushes or preallocates. */
 bool storage_is_busy(const struct storage *);
-/* When the worker's job started.  From the end of a job until the next storage_turn, it is still that job's start. */
+/* When the running job started.  The value stays valid after the job, until the next storage_turn. */
 uint64_t storage_busy_since_ns(const struct storage *);
 
 /* --- Slow disks --- */
