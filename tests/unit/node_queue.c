@@ -1,0 +1,175 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* lib/node/kit/queue: the FIFO of waiting requests. */
+#include "lib/node/kit/queue.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <cmocka.h>
+
+/* The deadline is ten times the key, and the length of the body varies with the key. */
+static void push(struct queue *q, uint64_t key)
+{
+	struct origin from = { .src = wire_text_of("c1"), .deadline_ns = 10 * key };
+
+	queue_push(q, key, &from, (struct wire_text){ "0123456789abc", key % 13 });
+}
+
+static void an_empty_queue_has_no_front_and_no_deadline(void **state)
+{
+	struct queue q = { 0 };
+
+	(void)state;
+	assert_null(queue_front(&q));
+	assert_null(queue_find(&q, 0));
+	assert_null(queue_at(&q, 0));
+	assert_int_equal(queue_deadline(&q), UINT64_MAX);
+	queue_pop_done(&q);
+	queue_release(&q);
+}
+
+static void a_request_keeps_a_copy_of_its_origin_and_body(void **state)
+{
+	char src[] = "n2", msg_id[] = "\"a\"", body[] = "{}";
+	struct origin from = {
+		.src = wire_text_of(src), .msg_id = wire_text_of(msg_id), .forward = 3, .process = 4, .deadline_ns = 5,
+		.sent = true, .admin = true,
+	};
+	struct queue q = { 0 };
+
+	(void)state;
+	queue_push(&q, 1, &from, wire_text_of(body));
+	src[0] = msg_id[0] = body[0] = '?';
+	from = waiting_origin(queue_front(&q));
+	assert_true(wire_text_is(from.src, "n2"));
+	assert_true(wire_text_is(from.msg_id, "\"a\""));
+	assert_true(wire_text_is(waiting_body(queue_front(&q)), "{}"));
+	assert_int_equal(from.forward, 3);
+	assert_int_equal(from.process, 4);
+	assert_int_equal(from.deadline_ns, 5);
+	assert_true(from.sent);
+	assert_true(from.admin);
+	queue_release(&q);
+}
+
+static void requests_leave_in_order_of_arrival_while_the_buffer_grows(void **state)
+{
+	struct queue q = { 0 };
+	uint64_t pushed = 0;
+
+	(void)state;
+	for (uint64_t key = 1; key <= 1000; key++) {
+		push(&q, ++pushed);
+		push(&q, ++pushed);
+		assert_int_equal(queue_front(&q)->key, key);
+		assert_int_equal(waiting_body(queue_front(&q)).len, key % 13);
+		assert_int_equal(queue_deadline(&q), 10 * key);
+		queue_pop(&q);
+	}
+	assert_int_equal(q.count, 1000);
+	queue_release(&q);
+}
+
+static void a_request_that_is_done_stays_until_it_reaches_the_front(void **state)
+{
+	struct queue q = { 0 };
+
+	(void)state;
+	for (uint64_t key = 1; key <= 3; key++)
+		push(&q, key);
+	queue_find(&q, 2)->done = true;
+	queue_pop_done(&q);
+	assert_int_equal(q.count, 3);
+	queue_front(&q)->done = true;
+	queue_pop_done(&q);
+	assert_int_equal(q.count, 1);
+	assert_int_equal(queue_front(&q)->key, 3);
+	queue_release(&q);
+}
+
+static void find_returns_the_first_request_with_the_key_that_is_not_done(void **state)
+{
+	struct queue q = { 0 };
+	struct waiting *first;
+
+	(void)state;
+	push(&q, 2);
+	push(&q, 2);
+	push(&q, 4);
+	first = queue_find(&q, 2);
+	assert_ptr_equal(first, queue_front(&q));
+	first->done = true;
+	assert_ptr_equal(queue_find(&q, 2), queue_next(&q, first));
+	queue_next(&q, first)->done = true;
+	assert_null(queue_find(&q, 2));
+	assert_null(queue_find(&q, 3));
+	assert_null(queue_find(&q, 5));
+	assert_null(queue_next(&q, queue_find(&q, 4)));
+	queue_release(&q);
+}
+
+static void a_position_stays_valid_until_its_request_is_popped(void **state)
+{
+	struct queue q = { 0 };
+	uint64_t position;
+
+	(void)state;
+	push(&q, 1);
+	position = queue_position(&q, NULL);
+	assert_null(queue_at(&q, position));
+	push(&q, 2);
+	queue_pop(&q);
+	assert_int_equal(queue_at(&q, position)->key, 2);
+	assert_int_equal(queue_position(&q, queue_front(&q)), position);
+	queue_pop(&q);
+	queue_shrink(&q, 0);
+	push(&q, 3);
+	assert_null(queue_at(&q, position));
+	queue_release(&q);
+}
+
+static void truncation_removes_a_request_and_all_later_ones(void **state)
+{
+	struct queue q = { 0 };
+
+	(void)state;
+	for (uint64_t key = 1; key <= 4; key++)
+		push(&q, key);
+	queue_pop(&q);
+	queue_truncate(&q, queue_position(&q, NULL));
+	assert_int_equal(q.count, 3);
+	queue_truncate(&q, queue_position(&q, queue_find(&q, 3)));
+	assert_int_equal(q.count, 1);
+	push(&q, 5);
+	assert_int_equal(queue_next(&q, queue_front(&q))->key, 5);
+	queue_release(&q);
+}
+
+static void only_an_empty_queue_shrinks(void **state)
+{
+	struct queue q = { 0 };
+
+	(void)state;
+	push(&q, 1);
+	queue_shrink(&q, 0);
+	assert_int_equal(queue_front(&q)->key, 1);
+	queue_pop(&q);
+	queue_shrink(&q, 0);
+	assert_int_equal(q.bytes.room, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_empty_queue_has_no_front_and_no_deadline),
+		cmocka_unit_test(a_request_keeps_a_copy_of_its_origin_and_body),
+		cmocka_unit_test(requests_leave_in_order_of_arrival_while_the_buffer_grows),
+		cmocka_unit_test(a_request_that_is_done_stays_until_it_reaches_the_front),
+		cmocka_unit_test(find_returns_the_first_request_with_the_key_that_is_not_done),
+		cmocka_unit_test(a_position_stays_valid_until_its_request_is_popped),
+		cmocka_unit_test(truncation_removes_a_request_and_all_later_ones),
+		cmocka_unit_test(only_an_empty_queue_shrinks),
+	};
+
+	return cmocka_run_group_tests_name("node_queue", tests, NULL, NULL);
+}
