@@ -342,7 +342,9 @@ static void a_received_snapshot_that_the_entries_have_overtaken_is_not_loaded(vo
 	for (int value = 1; value <= 3; value++)
 		commit(append_entry(write_of(value)));
 	apply_run(node.apply);
+	forget_hooks();
 	settle();
+	expect_hooks("snapshot_complete");
 	assert_int_equal(core.events[EVENT_INSTALLED], 1);
 	assert_int_equal(apply_index(node.apply), 3);
 	expect_stored(3);

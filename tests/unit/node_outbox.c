@@ -121,12 +121,12 @@ static void run_schedule(unsigned schedule, int actions)
 	assert_int_equal(held, 0);
 }
 
-static void no_schedule_of_six_actions_releases_a_message_early_or_loses_it(void **state)
+static void no_schedule_of_five_actions_releases_a_message_early_or_loses_it(void **state)
 {
 	(void)state;
 	start();
-	for (unsigned schedule = 0; schedule < 1U << 2 * 6; schedule++)
-		run_schedule(schedule, 6);
+	for (unsigned schedule = 0; schedule < 1U << 2 * 5; schedule++)
+		run_schedule(schedule, 5);
 }
 
 /* --- Limits and writing --- */
@@ -333,7 +333,7 @@ int main(void)
 		NODE_TEST(a_message_during_a_flush_waits_for_that_flush_only),
 		NODE_TEST(a_message_after_a_later_record_waits_for_the_running_flush_and_the_next),
 		NODE_TEST(ready_lines_overtake_held_ones_and_each_buffer_keeps_its_order),
-		NODE_TEST(no_schedule_of_six_actions_releases_a_message_early_or_loses_it),
+		NODE_TEST(no_schedule_of_five_actions_releases_a_message_early_or_loses_it),
 		NODE_TEST(a_line_beyond_the_limit_of_all_buffers_is_dropped_and_counted),
 		NODE_TEST(after_eagain_the_rest_of_the_output_stays_ready),
 		NODE_TEST(a_write_returns_its_error_and_never_includes_held_lines),

@@ -113,17 +113,23 @@ static void a_node_outside_any_cluster_refuses_requests_immediately(void **state
 	expect_error("c1", WIRE_UNAVAILABLE);
 }
 
+static void peer_states_version(const char *peer)
+{
+	const struct wire_line *line = line_from(peer, "{'type':'status_ok','in_reply_to':1,'understands':3}");
+
+	assert_true(requests_receive_status(node.requests, line));
+	settle();
+}
+
 static void a_command_of_version_2_waits_for_the_members_and_the_version_mark(void **state)
 {
 	(void)state;
 	start("n1");
 	request("c1", LEASE);
 	expect_sent("n2", "{'type':'status'}");
-	assert_true(requests_receive_status(node.requests, line_from("n2", "{'type':'status_ok','in_reply_to':1,'understands':3}")));
-	settle();
+	peer_states_version("n2");
 	assert_int_equal(storage_last_index(node.storage), 0);
-	assert_true(requests_receive_status(node.requests, line_from("n3", "{'type':'status_ok','in_reply_to':1,'understands':3}")));
-	settle();
+	peer_states_version("n3");
 	assert_int_equal(storage_last_index(node.storage), 1);
 	assert_text_equal(storage_entry(node.storage, 1), TEXT(KV_COMMAND_VERSION));
 	commit_and_settle();

@@ -220,7 +220,7 @@ static inline void request_turn(struct node *n)
 	n->repeat_turn = true;
 }
 
-/* One turn of the modules that exist, in the order of lib/node/turn.c.  It finishes no job, and sends no tick. */
+/* One turn of the modules that exist, in the order of lib/node/turn.c.  It finishes no job, and runs no timer of consensus. */
 static inline void turn(void)
 {
 	node.repeat_turn = false;
@@ -319,7 +319,8 @@ static inline void boot(bool first)
 	if (!node.consensus)
 		return;
 	if (first && !rig.setup.founding)
-		consensus_load_record(node.consensus, json_text("{'cluster_id':%d,'after':0}", CLUSTER_ID), (struct store_pos){ 0 });
+		consensus_load_record(node.consensus, json_text("{'cluster_id':%d,'after':0}", CLUSTER_ID),
+				      (struct store_pos){ 0 });
 	consensus_load_finished(node.consensus);
 	if (node.requests)
 		requests_start(node.requests);
