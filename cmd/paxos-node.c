@@ -56,18 +56,20 @@ static void take_row(struct paxos_quorums *q, char *line, const char *path, unsi
 		uint32_t at = q->rows * q->columns + count++;
 
 		if (strlen(name) > PAXOS_NAME_BYTES_MAX)
-			die(EXIT_USAGE, "'%s', line %u: a name has at most %d bytes", path, number, PAXOS_NAME_BYTES_MAX);
+			die(EXIT_USAGE, "'%s', line %u: a name is longer than %d bytes",
+			    path, number, PAXOS_NAME_BYTES_MAX);
 		if (at >= PAXOS_MEMBERS_MAX)
 			die(EXIT_USAGE, "'%s', line %u: more than %d names", path, number, PAXOS_MEMBERS_MAX);
 		memcpy(q->grid[at], name, strlen(name) + 1);
 		for (uint32_t i = 0; i < at; i++)
 			if (!strcmp(q->grid[i], name))
-				die(EXIT_USAGE, "'%s', line %u: '%s' is there twice", path, number, name);
+				die(EXIT_USAGE, "'%s', line %u: '%s' is listed twice", path, number, name);
 	}
 	if (!count)
 		return;
 	if (q->columns && count != q->columns)
-		die(EXIT_USAGE, "'%s', line %u: a row of %u names, the one before has %u", path, number, count, q->columns);
+		die(EXIT_USAGE, "'%s', line %u: this row has %u names, but the previous row has %u",
+		    path, number, count, q->columns);
 	q->columns = count;
 	q->rows++;
 }
@@ -95,7 +97,8 @@ static void take_grid(struct paxos_quorums *q, const char *path)
 			number++;
 			if (status == LINE_TOO_LONG || memchr(line, '\0', len))
 				die(EXIT_USAGE, "'%s', line %u: %s", path, number,
-				    status == LINE_WHOLE ? "a NUL byte" : "longer than 16383 bytes");
+				    status == LINE_WHOLE ? "the line contains a NUL byte" :
+				    "the line is longer than 16383 bytes");
 			memcpy(row, line, len);
 			row[len] = '\0';
 			if (*row != '#')
@@ -105,7 +108,7 @@ static void take_grid(struct paxos_quorums *q, const char *path)
 	line_release(&r);
 	close(fd);
 	if (!q->rows)
-		die(EXIT_USAGE, "'%s' has no row of names", path);
+		die(EXIT_USAGE, "'%s': the quorum grid is empty", path);
 }
 
 static unsigned take_roles(const struct opt_state *state)
@@ -123,7 +126,7 @@ static unsigned take_roles(const struct opt_state *state)
 			if (!strcmp(name, known[i].name))
 				role = known[i].role;
 		if (!role)
-			die_usage("%s '%s': a role is proposer, acceptor or learner", state->given, name);
+			die_usage("%s '%s': a role must be proposer, acceptor or learner", state->given, name);
 		roles |= role;
 	}
 	free(list);
@@ -159,7 +162,7 @@ static void found(struct node_options *o)
 	if (!o->id || !o->member_count)
 		die_usage("--founding needs --id and --nodes");
 	if (o->is_volatile || o->restore)
-		die_usage("--founding and %s exclude each other", o->restore ? "--restore" : "--volatile");
+		die_usage("--founding and %s are mutually exclusive", o->restore ? "--restore" : "--volatile");
 	if (nothing < 0 || dup2(nothing, STDIN_FILENO) < 0 || dup2(nothing, STDOUT_FILENO) < 0)
 		die(EXIT_SYSTEM, "cannot open '/dev/null': %s", strerror(errno));
 	close(nothing);
@@ -184,9 +187,9 @@ int main(int argc, char **argv)
 		if (!node_options_take(&o, id, &state))
 			take_own(&own, id, &state);
 	if (state.operand < argc)
-		die_usage("'%s': no operands are taken", argv[state.operand]);
+		die_usage("unexpected operand '%s'", argv[state.operand]);
 	if (own.quorums.rows && (own.quorums.count1 || own.quorums.count2))
-		die_usage("--quorum-grid excludes --quorum1 and --quorum2");
+		die_usage("--quorum-grid cannot be used with --quorum1 or --quorum2");
 	node_options_end(&o);
 	if (own.founding)
 		found(&o);

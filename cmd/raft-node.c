@@ -41,7 +41,7 @@ int main(int argc, char **argv)
 	while ((id = opt_next(&state)) != -1)
 		node_options_take(&o, id, &state);
 	if (state.operand < argc)
-		die_usage("'%s': no operands are taken", argv[state.operand]);
+		die_usage("unexpected operand '%s'", argv[state.operand]);
 	node_options_end(&o);
 	sig = node_run(&o);
 	if (sig) {

@@ -57,7 +57,7 @@ static void refuse_too_long(struct node *node, struct wire_text text, const stru
 {
 	char why[64];
 
-	snprintf(why, sizeof(why), "a line of more than %zu bytes", node->env.options->line_max);
+	snprintf(why, sizeof(why), "the line is longer than %zu bytes", node->env.options->line_max);
 	log_bad_line(node, text, why, node->env.options->line_max);
 	if (node->serving && line->src.p)
 		reply_malformed(node, line, why);
@@ -90,12 +90,12 @@ static const char *try_init(struct node *node, const struct wire_line *line)
 
 	wire_body(WIRE_NAMES("node_id", "node_ids", "restarted"), line->body, field);
 	if (!wire_string(&field[0], id, WIRE_NAME_BYTES_MAX) || !*id)
-		return "node_id has to be a name of at most 64 bytes";
+		return "node_id must be a name of at most 64 bytes";
 	if (field[1].kind != WIRE_OTHER || !wire_walk_init(&walk, field[1].json))
-		return "node_ids has to be a list of names";
+		return "node_ids must be an array of names";
 	while (wire_walk_next(&walk, &item)) {
 		if (count == NODE_MEMBERS_MAX || !wire_string(&item, name[count], WIRE_NAME_BYTES_MAX) || !*name[count])
-			return "node_ids has to be a list of at most 64 names of at most 64 bytes";
+			return "node_ids must be an array of at most 64 names of at most 64 bytes each";
 		names[count] = name[count];
 		count++;
 	}
@@ -186,7 +186,7 @@ static void handle_message(struct node *node, const struct wire_line *line, stru
 	    requests_receive_status(node->requests, line) || consensus_receive_notice(node->consensus, line))
 		return;
 	if (line->deep || text.len > node->env.options->line_max) {
-		log_bad_line(node, text, "a request too long or too deep", 0);
+		log_bad_line(node, text, "the request is too long or nested too deeply", 0);
 		return;
 	}
 	from = origin_of(node, line->src, (struct wire_text){ 0 });
@@ -233,7 +233,7 @@ static void handle_line(struct node *node, struct wire_text text)
 		else if (node->loading)
 			handle_while_loading(node, &line);
 		else
-			log_bad_line(node, text, "a message before init", 0);
+			log_bad_line(node, text, "the message arrived before init", 0);
 	} else if (!is_mine(node, line.dest)) {
 		node->counters.not_mine++;
 	} else if (wants_reply(&line)) {

@@ -244,7 +244,7 @@ static void open_input(struct loop *l)
 	else
 		uv_poll_start(&l->in, UV_READABLE, on_in);
 	if (isatty(STDIN_FILENO))
-		warn("reading JSON lines from the terminal; ^D ends");
+		warn("reading JSON lines from the terminal; press ^D to exit");
 }
 
 /* Where stdout can be polled it does not block, so that a slow reader stops nothing. */

@@ -59,7 +59,7 @@ static void write_metrics(struct node *n)
 	if (failed && !report.no_room)
 		node_die(STORE_ESYSTEM, "%s", report.text);
 	if (failed && !n->monitor.no_room)
-		warn("%s; the metrics stay as they are until there is room", report.text);
+		warn("%s; the metrics file is not updated until disk space is available", report.text);
 	n->monitor.no_room = failed;
 	json_decref(status);
 }

@@ -54,7 +54,8 @@ void node_options_init(struct node_options *o, const struct protocol *protocol)
 static void check_name(const struct opt_state *state, const char *name)
 {
 	if (!*name || strlen(name) > WIRE_NAME_BYTES_MAX || !json_utf8(name, strlen(name)))
-		die_usage("%s '%s': a name has 1 to %d bytes of UTF-8", state->given, state->argument, WIRE_NAME_BYTES_MAX);
+		die_usage("%s '%s': a name must be 1 to %d bytes of UTF-8",
+			  state->given, state->argument, WIRE_NAME_BYTES_MAX);
 }
 
 /* Fills `names` with pointers into a copy of the list, and returns their number. */
@@ -102,7 +103,7 @@ static void take_election(struct node_options *o, const struct opt_state *state)
 	o->election_max_ns = max ? duration_option(&part, MS, HOUR) : 2 * o->election_min_ns;
 	free(min);
 	if (o->election_max_ns < o->election_min_ns)
-		die_usage("%s '%s': MIN is above MAX", state->given, state->argument);
+		die_usage("%s '%s': MIN is greater than MAX", state->given, state->argument);
 }
 
 static void take_snapshot(struct node_options *o, const struct opt_state *state)
@@ -203,15 +204,16 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 void node_options_end(struct node_options *o)
 {
 	if (o->join && o->member_count)
-		die_usage("--join and --nodes exclude each other: a joiner learns of the members from the leader");
+		die_usage("--join and --nodes are mutually exclusive: "
+			  "a joining node gets the member list from the leader");
 	if (o->member_count && !o->id)
 		die_usage("--nodes needs --id");
 	if (o->restore && o->join)
-		die_usage("--restore and --join exclude each other: a joiner gets the state from the leader");
+		die_usage("--restore and --join are mutually exclusive: a joining node gets the state from the leader");
 	if (o->restore && o->is_volatile)
-		die_usage("--restore and --volatile exclude each other");
+		die_usage("--restore and --volatile are mutually exclusive");
 	if (o->is_volatile && o->data)
-		die_usage("--volatile and --data exclude each other");
+		die_usage("--volatile and --data are mutually exclusive");
 	if (o->notify_fd >= 0 && fcntl(o->notify_fd, F_GETFD) < 0)
 		die_usage("--notify-fd %d: %s", o->notify_fd, strerror(errno));
 	/*
@@ -223,11 +225,11 @@ void node_options_end(struct node_options *o)
 	if (!o->heartbeat_ns)
 		o->heartbeat_ns = o->election_min_ns / 3;
 	if (o->heartbeat_ns >= o->election_min_ns)
-		die_usage("--heartbeat has to be below the least --election-timeout");
+		die_usage("--heartbeat must be shorter than the minimum --election-timeout");
 	if (o->seeded)
 		return;
 	if (sodium_init() < 0)
-		die(EXIT_SYSTEM, "cannot start libsodium");
+		die(EXIT_SYSTEM, "cannot initialize libsodium");
 	randombytes_buf(&o->seed, sizeof(o->seed));
 	o->seed &= WIRE_NUMBER_MAX - 1;
 	if (o->lockstep)

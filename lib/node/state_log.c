@@ -176,7 +176,7 @@ static void log_step_down(struct node *n, const struct stepped *s)
 		watch_quorum(n, n->env.now_ns - n->env.options->election_max_ns);
 	} else if (view(n)->transferring) {
 		buf_printf(b, "leadership was transferred %s", n->signal ? "before shutdown" :
-			   storage_is_stuck(n->storage) ? "because the disk hangs" : "on request");
+			   storage_is_stuck(n->storage) ? "because the disk is stalled" : "on request");
 	} else {
 		buf_printf(b, "'%s' reported a higher %s", s->peer, n->env.options->protocol->term_name);
 	}
@@ -190,7 +190,7 @@ static void log_vacancy(struct node *n, const char *kind, const struct stepped *
 	if (!l->electing && s->cause == EVENT_MESSAGE)
 		LOG(n, kind, "leader '%s' handed over to this node", s->peer);
 	else if (!l->electing && !*l->leader)
-		LOG(n, kind, "this node has %s", l->members.count == 1 ? "no peers" : "not heard a leader yet");
+		LOG(n, kind, "this node has %s", l->members.count == 1 ? "no peers" : "not heard from a leader yet");
 	else if (l->electing || term_before != l->leader_term || !strcmp(l->leader, n->env.id))
 		LOG(n, kind, "%s %" PRIu64 " has no known leader", n->env.options->protocol->term_name, term_before);
 	else
@@ -234,7 +234,7 @@ static void watch_leader(struct node *n, const struct stepped *s)
 		else if (s->leads || l->term != l->leader_term)
 			LOG(n, "leader elected", "'%s' won the election", s->leader);
 		else
-			LOG(n, "leader found", "'%s' still leads", s->leader);
+			LOG(n, "leader found", "'%s' is still the leader", s->leader);
 		memcpy(l->leader, s->leader, strlen(s->leader) + 1);
 		l->leader_term = l->term;
 		l->leader_ns = n->env.now_ns;
@@ -243,7 +243,7 @@ static void watch_leader(struct node *n, const struct stepped *s)
 	/* With flexible quorums, an election can succeed although too few acceptors are left for writes. */
 	if (l->lost && (!s->flexible || n->env.now_ns - l->leader_ns > 3 * n->env.options->election_max_ns)) {
 		l->lost = false;
-		LOG(n, "quorum regained", "'%s' leads after an outage of %.1f s", l->leader,
+		LOG(n, "quorum regained", "'%s' is the leader after an outage of %.1f s", l->leader,
 		    SECONDS(l->leader_ns - l->outage_ns));
 	}
 }
@@ -267,7 +267,7 @@ void state_log_step(struct node *n, const struct stepped *s)
 	if (s->is_reply && (peer = members_find(&l->members, s->peer)))
 		l->replied_ns[peer - l->members.member] = n->env.now_ns;
 	for (; l->snapshots < n->counters.snapshots_installed; l->snapshots++)
-		LOG(n, "snapshot installed", "this node was behind the sender's log; it is at index %" PRIu64,
+		LOG(n, "snapshot installed", "this node was behind the sender's log and is now at index %" PRIu64,
 		    apply_visible_index(n->apply, apply_index(n->apply)));
 	if (l->replaying ? !s->config_pending : s->config_changed)
 		watch_members(n);
@@ -299,7 +299,7 @@ void state_log_turn(struct node *n)
 		l->slow_ns = n->env.now_ns;
 		l->slowest_ns = MAX(took_ns, l->slowest_ns);
 	} else if (l->slowest_ns && ((done && took_ns < SLOW_NS / 2) || n->env.now_ns - l->slow_ns >= CALM_NS)) {
-		LOG(n, "disk recovered", "no flush is slow; the slowest took %.1f s", SECONDS(l->slowest_ns));
+		LOG(n, "disk recovered", "flushes are no longer slow; the slowest took %.1f s", SECONDS(l->slowest_ns));
 		l->slowest_ns = 0;
 	}
 	print_held(n, false);

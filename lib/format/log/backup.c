@@ -41,13 +41,13 @@ static const char *read_head(struct backup_head *head, struct wire_text json)
 
 	wire_body(WIRE_NAMES("backup", "protocol", "state", "number", "index"), json, field);
 	if (!wire_u64(&field[0], &head->version))
-		return "this is no backup";
+		return "the file is not a backup";
 	if (head->version != BACKUP_VERSION)
-		return "a backup of a later version of this program";
+		return "the backup was written by a newer release";
 	head->program = wire_is(&field[2], "program");
 	if (!wire_string(&field[1], head->protocol, sizeof(head->protocol) - 1) || (!head->program && !wire_is(&field[2], "keys")) ||
 	    !wire_u64(&field[3], &head->number) || !head->number || !wire_u64(&field[4], &head->index) || !head->index)
-		return "the header of this backup makes no sense";
+		return "the backup header is invalid";
 	return NULL;
 }
 
@@ -87,9 +87,9 @@ const char *backup_wrong(struct backup_reader *b, bool ended)
 
 	/* Almost any error in the first line means that the file is not a backup. */
 	if (!b->head.version && (why || ended) && why != snapshot_crlf)
-		why = "this is no backup, or it is compressed or cut off in its header";
+		why = "the file is not a backup, is compressed, or is truncated in its header";
 	else if (!why && ended && !l->ended)
-		why = "the file ends here, and its last record is missing";
+		why = "the file is truncated here: its last record is missing";
 	if (!why)
 		return NULL;
 	snprintf(b->wrong, sizeof(b->wrong), "line %" PRIu64 ", byte %" PRIu64 ": %s", l->lines + 1 + l->ended, l->byte, why);

@@ -107,7 +107,7 @@ static int look_around(struct store *s, struct store_report *report)
 		s->fresh = false;
 	/* Whoever made it may have died before its name was on the disk. */
 	if (s->fresh && s->folder.path && durable_name(s->folder.path))
-		return folder_fail(&s->folder, "flush the name of", NULL, report);
+		return folder_fail(&s->folder, "flush the parent directory of", NULL, report);
 	return 0;
 }
 
@@ -129,7 +129,8 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	assert(o->segment_bytes <= STORE_SEGMENT_BYTES_MAX);
 	report->text[0] = '\0';
 	if (strlen(o->id) + (o->cluster ? strlen(o->cluster) : 0) > STORE_HEADER_BYTES_MAX) {
-		snprintf(report->text, sizeof(report->text), "the id and the cluster are longer than a header may be");
+		snprintf(report->text, sizeof(report->text),
+			 "the node name and the member list are too long for the log header");
 		free(s);
 		return STORE_EFULL;
 	}

@@ -119,13 +119,13 @@ int own_header_check(const struct store *s, const struct own_header *h, const ch
 	struct wire_text kind = { h->kind.p + 1, h->kind.len - 2 };
 
 	if (h->version != STORE_VERSION) {
-		folder_say(f, name, report, " is a log of version %" PRIu64 ", this program knows version %d",
+		folder_say(f, name, report, " has log format version %" PRIu64 ", but this program supports version %d",
 			   h->version, STORE_VERSION);
 	} else if (!wire_text_is(kind, s->kind) || !wire_text_is(h->id, s->id_json)) {
 		folder_say(f, name, report, " belongs to %.*s node %.*s", shown(kind.len), kind.p,
 			   shown(h->id.len - 2), h->id.p + 1);
 	} else if (s->cluster && !h->cluster.p) {
-		folder_say(f, name, report, " began without a cluster");
+		folder_say(f, name, report, " was created without a cluster configuration");
 	} else if (s->cluster && !wire_text_is(h->cluster, s->cluster)) {
 		folder_say(f, name, report, " belongs to another cluster: %.*s", shown(h->cluster.len), h->cluster.p);
 	} else {

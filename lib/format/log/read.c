@@ -38,7 +38,7 @@ static int take_line(struct reading *r, const char *line, size_t len)
 	if (own_is(json, len))
 		return 0;
 	rc = r->record(r->ctx, json, len, r->at, &why);
-	return rc == STORE_ECORRUPT ? damaged(r, why ? why : "the record makes no sense") : rc;
+	return rc == STORE_ECORRUPT ? damaged(r, why ? why : "the record is invalid") : rc;
 }
 
 /* With the memory it has: entry after entry is read so, and new pages cost more than what is read into them. */

@@ -28,8 +28,8 @@ int store_snapshot_receive(struct store *s, uint64_t index, uint64_t offset, con
 			return rc;
 	}
 	if (s->received.fd < 0 || s->received.index != index || s->received.bytes != offset) {
-		folder_say(&s->folder, NULL, report, ": byte %" PRIu64 " of snapshot %" PRIu64
-			   " does not follow what is there", offset, index);
+		folder_say(&s->folder, NULL, report,
+			   ": the chunk at byte %" PRIu64 " of snapshot %" PRIu64 " is out of sequence", offset, index);
 		return STORE_ENONE;
 	}
 	if (!s->received_lines.why) {

@@ -62,7 +62,7 @@ static int take_header(struct replay *r, const char *json, size_t len)
 	if (rc)
 		return rc;
 	if (h.segment != r->at.segment)
-		return corrupt(r, "the header is that of another segment");
+		return corrupt(r, "the header belongs to another segment");
 	if (!r->flush.segment) {        /* the first that is there */
 		s->flush = h.flush;
 		s->chain = h.chain;
@@ -89,7 +89,7 @@ static int take_own(struct replay *r, const char *json, size_t len)
 	}
 	if (len == s->text.len && !memcmp(json, s->text.at, len))
 		return 0;
-	return corrupt(r, "records before this one are lost, or were added");
+	return corrupt(r, "records before this one were removed or inserted");
 }
 
 static int take_record(struct replay *r, const char *json, size_t len)
@@ -102,10 +102,10 @@ static int take_record(struct replay *r, const char *json, size_t len)
 	if (own_is_flush(json, len) || own_is_next(json, len))
 		return take_own(r, json, len);
 	if (own_is_header(json, len))
-		return corrupt(r, "a header inside a segment");
+		return corrupt(r, "unexpected header in the middle of a segment");
 	rc = r->record(r->ctx, json, len, r->at, &why);
 	if (rc == STORE_ECORRUPT)
-		return corrupt(r, why ? why : "the record makes no sense");
+		return corrupt(r, why ? why : "the record is invalid");
 	return rc;
 }
 
@@ -187,7 +187,7 @@ static int judge_end(struct replay *r, size_t i)
 	static const char *const why[] = {
 		[DAMAGE_NONE] = "the segment ends here, but there are records in a later one",
 		[DAMAGE_TORN_RECORD] = "the record is damaged, and there are records in a later segment",
-		[DAMAGE_TORN_FLUSH] = "records are missing here, and there are some in a later segment",
+		[DAMAGE_TORN_FLUSH] = "records are missing here, but a later segment has records",
 		[DAMAGE_MISSING] = "records are missing here",
 		[DAMAGE_WRONG] = "the checksum does not match",
 		[DAMAGE_ZEROED] = "the file is overwritten with zeros here",
@@ -210,9 +210,9 @@ static int judge_end(struct replay *r, size_t i)
 	if (r->at.segment < r->s->manifest.last)
 		return corrupt(r, "the log ends here, but it had later segments");
 	if (damage == DAMAGE_TORN_RECORD)
-		say(r, r->torn, "a torn record is cut off, which nobody was told is stored");
+		say(r, r->torn, "discarding a torn record, which was never acknowledged");
 	if (damage == DAMAGE_TORN_FLUSH)
-		say(r, r->torn, "a torn flush is cut off, which nobody was told is stored");
+		say(r, r->torn, "discarding a torn flush, which was never acknowledged");
 	return 0;
 }
 
@@ -243,7 +243,7 @@ static int end_segment(struct replay *r)
 	if (!r->closed)
 		return judge_end(r, r->i);
 	if (damage_find(r->fd, r->at.offset, r->size, true) != (int64_t)r->size)
-		return corrupt(r, "something follows the segment's last record");
+		return corrupt(r, "unexpected data after the segment's last record");
 	return 0;
 }
 

@@ -209,7 +209,7 @@ const char *snapshot_lines_next(struct snapshot_lines *l, size_t *len)
 		if (status == LINE_NONE)
 			return NULL;
 		if (l->ended)
-			l->why = "something follows the last record";
+			l->why = "unexpected data after the last record";
 		else if (status == LINE_WHOLE && *len && line[*len - 1] == '\r' && record_whole(line, *len - 1))
 			l->why = snapshot_crlf;
 		else if (status != LINE_WHOLE || !record_whole(line, *len))
@@ -225,7 +225,7 @@ const char *snapshot_lines_next(struct snapshot_lines *l, size_t *len)
 		if (l->ended)
 			l->byte += l->given;
 		else
-			l->why = "the number of lines is another";
+			l->why = "the line count does not match";
 		l->given = 0;
 	}
 	return NULL;
@@ -297,7 +297,7 @@ int store_snapshot_load(struct store *s, uint64_t index, store_line_fn *take, vo
 		while (rc == 0 && (json = snapshot_lines_next(lines, &len)))
 			rc = take(ctx, json, len, &why);
 		if (rc == STORE_ECORRUPT)
-			lines->why = why ? why : "the record makes no sense";
+			lines->why = why ? why : "the record is invalid";
 		if (rc == 0 && !lines->why) {
 			/* In memory, every reader of the file moves the same offset. */
 			n = lseek(s->load.fd, (off_t)s->load.read, SEEK_SET);

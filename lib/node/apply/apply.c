@@ -167,7 +167,9 @@ void apply_snapshot_turn(struct apply *a)
 	snapshot_receive_turn(a);
 	snapshot_check_turn(a);
 	if (s->damaged && s->unsupported)
-		node_die(STORE_ECORRUPT, "node '%s' has a damaged snapshot, and its machine gives none", a->env->id);
+		node_die(STORE_ECORRUPT,
+			 "node '%s' cannot replace its damaged snapshot: the state machine does not provide snapshots",
+			 a->env->id);
 	snapshot_compact_turn(a);
 	snapshot_take_turn(a, poison_state_is_final(a));
 }

@@ -93,7 +93,7 @@ static void skip(struct apply *a, uint64_t index)
 	a->hooks->command_skipped(a->env->node, index);
 	if (a->submitted < index && !poison->stuck)
 		return;                 /* not tried here, as after a restart */
-	warn("the machine does not answer command %" PRIu64 ": it is passed over", index);
+	warn("skipping command %" PRIu64 ": the state machine does not reply to it", index);
 	roll_back(a);
 }
 
@@ -217,7 +217,7 @@ enum machine_verdict apply_machine_failed(struct apply *a, uint64_t index)
 	struct poison_failure *failure = &a->poison.failure;
 
 	if (index <= a->poison.final) {
-		warn("the machine failed at or after command %" PRIu64 ", which can no longer be skipped", index);
+		warn("the state machine failed at or after command %" PRIu64 ", which can no longer be skipped", index);
 		return MACHINE_FATAL;
 	}
 	a->poison.stuck = index;

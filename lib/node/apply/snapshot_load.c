@@ -29,7 +29,7 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 	}
 	/* Its checksum is right, so the directory needs no repair. */
 	repair_set_directory(NULL);
-	*why = "not a line of this machine's state (check --machine and the release)";
+	*why = "the state machine cannot load this record (check --machine and the release)";
 	return STORE_ECORRUPT;
 }
 

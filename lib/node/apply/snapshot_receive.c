@@ -114,7 +114,7 @@ static void install_done(void *arg)
 	if (r->rc == STORE_ESYSTEM)
 		snapshot_warn_no_room(a, r->load.index);
 	else if (r->rc)
-		warn("a snapshot came damaged: %s", r->report.text);
+		warn("received a damaged snapshot: %s", r->report.text);
 	if (r->rc)
 		consensus_step(a->consensus, &(struct event){ .kind = EVENT_INSTALL_FAILED });
 	else if (r->load.index <= a->submitted)

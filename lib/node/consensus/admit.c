@@ -38,14 +38,15 @@ static void refuse(struct consensus *c, const struct wire_line *line, const char
 	if (c->env->now_ns < c->identity.warn_ns)
 		return;
 	c->identity.warn_ns = c->env->now_ns + WARN_EVERY_NS;
-	warn("node '%s' takes nothing from '%.*s', which %s: start %s with an empty directory, and --restore or --join",
+	warn("node '%s' ignores messages from '%.*s', which %s: "
+	     "start %s with an empty directory and either --restore or --join",
 	     c->env->id, (int)line->src.len, line->src.p, why, whom);
 }
 
 static void refuse_cluster_id(struct consensus *c, const struct wire_line *line)
 {
 	refuse(c, line, node_sender(line) == IDENTITY_LEGACY ? "runs an older release or belongs to another cluster" :
-	       "belongs to another cluster", "each node of the cluster that you give up");
+	       "belongs to another cluster", "each node of the unwanted cluster");
 }
 
 /* --- Adopting a cluster id --- */
@@ -172,7 +173,7 @@ bool consensus_admits(struct consensus *c, const struct wire_line *line, bool bl
 	blank = blank && !c->hooks->snapshot_is_pending(c->env->node);
 	if (theirs != ours && !blank)
 		refuse(c, line, ours ? "does not belong to this new cluster" : "belongs to a new cluster",
-		       ours ? "that one" : "this one");
+		       ours ? "that node" : "this node");
 	else if (theirs != ours && from_leader)
 		restore_id_set(c, theirs);
 	return theirs == c->view.restore_id && admits_cluster_id(c, line, blank, from_leader);

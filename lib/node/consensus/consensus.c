@@ -8,11 +8,11 @@
 
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
 static const char *const permanent[REFUSALS] = {
-	[REFUSED_NO_SUCH_MEMBER] = "no such voter",
+	[REFUSED_NO_SUCH_MEMBER] = "the named node is not a voter",
 	[REFUSED_LAST_VOTER] = "the last voter cannot leave",
 	[REFUSED_TOO_MANY] = "a cluster has at most 64 members",
-	[REFUSED_NO_TARGET] = "there is no other voter that can take over",
-	[REFUSED_QUORUMS] = "the quorums that were given would not meet",
+	[REFUSED_NO_TARGET] = "no other voter can take over the leadership",
+	[REFUSED_QUORUMS] = "the configured quorums would not intersect after this change",
 };
 
 struct consensus *consensus_new(const struct node_env *env, const struct consensus_hooks *hooks, struct storage *storage,

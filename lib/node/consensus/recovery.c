@@ -25,7 +25,7 @@ void consensus_load_snapshot(struct consensus *c, struct wire_text header, uint6
 	const char *why = c->protocol->load_snapshot(c->driver, header, bytes);
 
 	if (why)
-		node_die(STORE_ECORRUPT, "the newest snapshot of '%s': %s", c->env->id, why);
+		node_die(STORE_ECORRUPT, "cannot load the newest snapshot of '%s': %s", c->env->id, why);
 }
 
 const char *consensus_load_record(struct consensus *c, struct wire_text json, struct store_pos pos)

@@ -10,7 +10,7 @@ const char *kv_filter_read(struct kv_filter *f, struct wire_text body)
 	wire_body(WIRE_NAMES("prefix", "key", "value"), body, field);
 	*f = (struct kv_filter){ 0 };
 	if (field[0].kind != WIRE_ABSENT && field[0].kind != WIRE_STRING)
-		return "\"prefix\" has to be a string";
+		return "'prefix' must be a string";
 	for (size_t i = 0; i < 3; i++)
 		if (field[i].kind != WIRE_ABSENT)
 			canon_add(part[i], field[i].json);

@@ -81,7 +81,7 @@ static struct keep keep_read(struct wire_text body)
 	k.needs = field[3].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[3].json;
 	k.has_ids = k.many && field[2].kind != WIRE_ABSENT;
 	if (k.has_ids && !wire_walk_init(&k.ids, field[2].json))
-		k.fault = "'lease_ids' is not an array";
+		k.fault = "'lease_ids' must be an array";
 	return k;
 }
 
@@ -151,7 +151,7 @@ void kv_keep(struct kv *kv, const char *body, size_t len, uint64_t now_ns, struc
 	} else if (!keep_next(kv, &k) || !k.lease) {
 		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
 	} else if (k.lease->over) {
-		answer_error(answer, WIRE_UNAVAILABLE, "the time of the lease is over");
+		answer_error(answer, WIRE_UNAVAILABLE, "the lease has expired");
 	} else {
 		give_time(&kv->leases, k.lease, now_ns);
 		answer_constant(answer, "\"type\":\"keep_ok\"");

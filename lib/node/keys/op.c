@@ -81,15 +81,15 @@ static const char *take_value(struct op *op, const struct wire_value *value)
 	op->value = value->json;
 	switch (op->kind) {
 	case OP_READ:
-		return wire_null(value) ? NULL : "the value of a read in 'txn' is not null";
+		return wire_null(value) ? NULL : "the value of a read in 'txn' must be null";
 	case OP_ADD:
-		return wire_i64(value, &op->number) ? NULL : "'add' in 'txn' adds no whole number of at most 2^53";
+		return wire_i64(value, &op->number) ? NULL : "'add' in 'txn' needs an integer from -2^53 to 2^53";
 	case OP_BIND:
 		return wire_string(value, name, KV_LEASE_BYTES_MAX) && *name ? NULL :
-		       "'bind' in 'txn' has no name of a lease, a string of 1 to 64 bytes";
+		       "'bind' in 'txn' needs a lease name, a string of 1 to 64 bytes";
 	case OP_UNCHANGED:
 		return wire_i64(value, &op->number) && op->number >= 0 ? NULL :
-		       "'unchanged' in 'txn' has no index, a whole number";
+		       "'unchanged' in 'txn' needs an index, a non-negative integer";
 	default:
 		return request_value_fault(op->value);
 	}
@@ -114,14 +114,15 @@ static const char *take(struct op *op, const struct wire_value *element, int ele
 	op->value = (struct wire_text){ 0 };
 	if (known && (op->kind == OP_DELETE || op->kind == OP_MISSING)) {
 		if (elements != 2)
-			return "'d' or 'missing' in 'txn' has something else than a key";
+			return "'d' and 'missing' in 'txn' take exactly one argument, the key";
 		op->key = element[1].json;
 		return NULL;
 	}
 	if (elements != (known && op->kind == OP_SESSION ? 4 : 3))
-		return "'txn' has an operation with too few or too many members";
+		return "'txn' has an operation with the wrong number of elements";
 	if (!known)
-		return "'txn' has an operation that is none of r, w, append, d, add, bind, session, is, missing, unchanged";
+		return "'txn' has an unknown operation: use r, w, append, d, add, bind, session, is, "
+		       "missing or unchanged";
 	if (op->kind == OP_SESSION)
 		return take_session(op, element);
 	op->key = element[1].json;

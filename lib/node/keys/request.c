@@ -68,14 +68,14 @@ const char *request_key_fault(struct wire_text key)
 {
 	if (key.len > KV_KEY_BYTES_MAX)
 		return "the key is too long";
-	return is_deeper(key, KV_DEPTH_MAX) ? "the key is nested too deep" : NULL;
+	return is_deeper(key, KV_DEPTH_MAX) ? "the key is nested too deeply" : NULL;
 }
 
 const char *request_value_fault(struct wire_text value)
 {
 	if (value.len > KV_VALUE_BYTES_MAX)
 		return "the value is too long";
-	return is_deeper(value, KV_DEPTH_MAX) ? "the value is nested too deep" : NULL;
+	return is_deeper(value, KV_DEPTH_MAX) ? "the value is nested too deeply" : NULL;
 }
 
 static const char *take_key(const struct wire_value *key, struct wire_text *out, struct buf *scratch)
@@ -111,7 +111,7 @@ static const char *take_cas(struct request *q, const struct wire_value *field)
 		return fault;
 	q->create = wire_true(&field[CREATE]);
 	if (!q->create && (field[CREATE].kind != WIRE_OTHER || *field[CREATE].json.p != 'f'))
-		return "'create_if_not_exists' is neither true nor false";
+		return "'create_if_not_exists' must be true or false";
 	return NULL;
 }
 
@@ -126,13 +126,13 @@ static bool take_prefix(struct wire_text *prefix, const struct wire_value *value
 static const char *take_list(struct request *q, const struct wire_value *rare)
 {
 	if (!take_prefix(&q->prefix, &rare[PREFIX], &q->scratch[0]))
-		return "'prefix' is no string";
+		return "'prefix' must be a string";
 	q->after = (struct wire_text){ 0 };
 	if (rare[AFTER].kind != WIRE_ABSENT)
 		q->after = canon(rare[AFTER].json, &q->scratch[1]);
 	q->limit = KV_LIST_LIMIT;
 	if (rare[LIMIT].kind != WIRE_ABSENT && (!wire_u64(&rare[LIMIT], &q->limit) || !q->limit))
-		return "'limit' is no whole number from 1 on";
+		return "'limit' must be a positive integer";
 	if (q->limit > KV_LIST_LIMIT_MAX)
 		q->limit = KV_LIST_LIMIT_MAX;
 	return NULL;
@@ -144,10 +144,10 @@ static const char *take_sessions(struct request *q, const struct wire_value *rar
 	const char *fault = take_list(q, rare);
 
 	if (q->seq)
-		return "'sessions' is no request of a session";
+		return "a 'sessions' request cannot be sent in a session";
 	*q->session = '\0';
 	if (!fault && rare[AFTER].kind != WIRE_ABSENT && !wire_string(&rare[AFTER], q->session, KV_SESSION_ID_BYTES_MAX))
-		return "'after' is no name of a session";
+		return "'after' must be a session name";
 	return fault;
 }
 
@@ -171,7 +171,7 @@ static const char *take_txn(struct request *q, const struct wire_value *txn)
 	if (txn->kind == WIRE_ABSENT)
 		return "'txn' is missing";
 	if (!wire_walk_init(&walk, txn->json))
-		return "'txn' is no array";
+		return "'txn' must be an array";
 	q->txn = txn->json;
 	q->reads_only = true;
 	for (q->ops = 0; op_next(&walk, &op, &fault); q->ops++) {
@@ -193,7 +193,7 @@ static const char *take_txn(struct request *q, const struct wire_value *txn)
 
 static const char *take_name(char *out, const struct wire_value *name)
 {
-	return wire_string(name, out, KV_LEASE_BYTES_MAX) && *out ? NULL : "'lease' is no string of 1 to 64 bytes";
+	return wire_string(name, out, KV_LEASE_BYTES_MAX) && *out ? NULL : "'lease' must be a string of 1 to 64 bytes";
 }
 
 const char *request_keep(struct wire_text body, char *name, struct wire_walk *names)
@@ -205,11 +205,11 @@ const char *request_keep(struct wire_text body, char *name, struct wire_walk *na
 	if (field[1].kind == WIRE_ABSENT)
 		return take_name(name, &field[0]);
 	if (!wire_walk_init(names, field[1].json))
-		return "'leases' is no array";
+		return "'leases' must be an array";
 	walk = *names;
 	while (wire_walk_next(&walk, &one))
 		if (take_name(name, &one))
-			return "'leases' has something that is no string of 1 to 64 bytes";
+			return "each element of 'leases' must be a string of 1 to 64 bytes";
 	*name = '\0';
 	return NULL;
 }
@@ -223,7 +223,7 @@ static const char *take_lease(struct request *q, const struct wire_value *rare)
 	if (fault)
 		return fault;
 	if (!wire_u64(&rare[TTL], &q->ttl_ms) || !request_ttl_is_good(q->ttl_ms))
-		return "'ttl' is no whole number of milliseconds from 100 to 86400000";
+		return "'ttl' must be an integer from 100 to 86400000 (milliseconds)";
 	return rare[LOCK].kind == WIRE_ABSENT ? NULL : take_key(&rare[LOCK], &q->key, &q->scratch[0]);
 }
 
@@ -235,7 +235,7 @@ static const char *take_expire(struct request *q, const struct wire_value *rare,
 	if (rare[LEASE].kind == WIRE_ABSENT)
 		return NULL;
 	return wire_u64(index, &q->index) && wire_u64(&rare[SINCE], &q->since) ? take_name(q->lease, &rare[LEASE]) :
-	       "'index' or 'since' is no whole number";
+	       "'index' and 'since' must be non-negative integers";
 }
 
 /* --- All of it --- */
@@ -251,12 +251,12 @@ static const char *needs_fault(const struct request *q)
 	if (!q->needs.p || request_needs_one(q->needs, &one))
 		return NULL;
 	if (!wire_walk_init(&walk, q->needs))
-		return "'needs' is no array";
+		return "'needs' must be an array";
 	while (wire_walk_next(&walk, &key)) {
 		if (keys++ == KV_NEEDS_MAX)
 			return "'needs' has too many keys";
 		if (key_fault(key.json))
-			return "'needs' has a key that is too long, or nested too deep";
+			return "'needs' has a key that is too long or nested too deeply";
 	}
 	return NULL;
 }
@@ -267,11 +267,11 @@ static const char *admission_fault(const struct request *q)
 	bool stores = q->type == REQUEST_WRITE || q->type == REQUEST_CAS;
 
 	if ((stores || (q->type == REQUEST_LEASE && q->key.p)) && is_deeper(q->key, MOVABLE_DEPTH_MAX))
-		return "the key is nested too deep";
+		return "the key is nested too deeply";
 	if (stores ? is_deeper(q->type == REQUEST_CAS ? q->to : q->value, MOVABLE_DEPTH_MAX) : q->appends_deep)
-		return "the value is nested too deep";
+		return "the value is nested too deeply";
 	if (q->seq && q->stamp.kind != WIRE_ABSENT && !session_stamp(&q->stamp))
-		return "'stamp' is not a whole number from 1 to 2^53";
+		return "'stamp' must be an integer from 1 to 2^53";
 	return needs_fault(q);
 }
 

@@ -33,13 +33,13 @@ const char *session_of(const struct wire_value *session, const struct wire_value
 	if (session->kind == WIRE_ABSENT && request_seq->kind == WIRE_ABSENT)
 		return NULL;
 	if (session->kind == WIRE_ABSENT)
-		return "a 'seq' without a 'session'";
+		return "'seq' requires 'session'";
 	if (request_seq->kind == WIRE_ABSENT)
-		return "a 'session' without a 'seq'";
+		return "'session' requires 'seq'";
 	if (!wire_string(session, id, KV_SESSION_ID_BYTES_MAX) || !*id)
-		return "'session' is no string of 1 to 64 bytes";
+		return "'session' must be a string of 1 to 64 bytes";
 	if (!wire_u64(request_seq, seq) || !*seq)
-		return "'seq' is no whole number from 1 on";
+		return "'seq' must be a positive integer";
 	return NULL;
 }
 

@@ -95,11 +95,12 @@ const char *session_answers_fault(uint64_t seq, struct wire_text answers)
 	struct wire_walk walk;
 
 	if (!wire_walk_init(&walk, answers))
-		return "'session' in 'txn' has no array of answers";
+		return "'session' in 'txn' needs an array of replies";
 	for (; wire_walk_next(&walk, &answer); number++)
 		if (!wire_null(&answer) && !is_answer(&answer))
-			return "'session' in 'txn' has something that is neither an answer nor null";
-	return number == seq + 1 ? NULL : "'session' in 'txn' does not have the last 16 answers, or all if there are fewer";
+			return "'session' in 'txn' has an element that is neither a reply nor null";
+	return number == seq + 1 ? NULL :
+	       "'session' in 'txn' must list the last 16 replies, or all replies if there are fewer";
 }
 
 enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, FIELDS };

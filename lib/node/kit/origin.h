@@ -20,6 +20,6 @@ struct origin {
 };
 
 /* The text of an indefinite error, for a request that a former leader may have proposed. */
-#define ERROR_LEADER_CHANGED "the leader changed: it may have happened or may yet"
+#define ERROR_LEADER_CHANGED "the leader changed: the request may have taken effect or may do so later"
 
 #endif

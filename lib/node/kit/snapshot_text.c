@@ -27,9 +27,9 @@ const char *snapshot_misnamed(struct wire_text line, uint64_t index)
 	uint64_t own;
 
 	if (WIRE_TAKE(&w, "{\"backup\":"))
-		return "the header is that of a backup";
+		return "the header belongs to a backup";
 	if (WIRE_TAKE(&w, "{\"last_included_index\":") && wire_take_u64(&w, &own) && own != index)
-		return "the header is that of another snapshot";
+		return "the header belongs to another snapshot";
 	return NULL;
 }
 

@@ -356,7 +356,7 @@ bool paxos_body_read(const struct paxos_names *names, const struct wire_line *li
 	paxos_texts_clear(texts);
 	wire_line_body(names->kind[type], line, field);
 	if (!read_fields(names, field, m, texts, data))
-		*why = "a field of this message is missing or is not what it should be";
+		*why = "a field of this message is missing or invalid";
 	return true;
 }
 

@@ -84,7 +84,8 @@ static void tell_of_waiting(struct paxos_driver *d)
 	d->text.len = 0;
 	for (size_t i = 0; name; name = paxos_unheard(d->core, ++i))
 		buf_printf(&d->text, "%s'%s'", i ? ", " : "", name);
-	warn("node '%s' is new and does not vote before it has heard %.*s, who might remember it; --founding says that none can",
+	warn("node '%s' has an empty directory and does not vote until it hears from %.*s, "
+	     "in case it has voted before; for a member that has never run, see --founding",
 	     node_id(d->node), (int)d->text.len, d->text.at);
 }
 
@@ -109,8 +110,8 @@ static void tell_of_votes(struct paxos_driver *d)
 	bool forgot = paxos_forgot(d->core);
 
 	if (forgot && !d->forgot && !d->joins)
-		warn("node '%s' has taken part before and its directory is empty, or it missed the first start: "
-		     "it does not vote until the others re-admit it", node_id(d->node));
+		warn("node '%s' has lost its directory or missed the cluster's first start: "
+		     "it does not vote until the other members re-admit it", node_id(d->node));
 	d->forgot = forgot;
 	tell_of_conflict(d);
 	if (!d->told_waiting && !d->votes && !d->joins)
@@ -349,10 +350,12 @@ static void installed(struct paxos_driver *d, const struct event *e)
 static void refuse(struct outcome *o, const struct paxos_out *out, const char *name)
 {
 	if (out->refused == PAXOS_MISSING)
-		snprintf(o->text, sizeof(o->text), "'%s', which is not heard or lost its disk, is needed by those who are left",
+		snprintf(o->text, sizeof(o->text),
+			 "the remaining members need '%s' for a quorum, but it is unreachable or has lost its disk",
 			 out->missing);
 	else if (out->refused == PAXOS_LAST_PROPOSER)
-		snprintf(o->text, sizeof(o->text), "'%s' is the only one that may lead", name);
+		snprintf(o->text, sizeof(o->text), "'%s' is the only proposer, so no other node can be the leader",
+			 name);
 	else if (out->refused == PAXOS_LOG_FULL)
 		snprintf(o->text, sizeof(o->text), "the log has reached slot 2^53");
 	else

@@ -47,7 +47,7 @@ void *paxos_driver_open(struct node *node, const struct node_options *o, const s
 	options.quorums.least = !own->quorums.count1 != !own->quorums.count2;
 	*why = members->count ? paxos_quorums_wrong(&options.quorums, &options.initial) : NULL;
 	if (!*why && own->founding && !node_fresh(node))
-		*why = "--founding makes a new directory, and this one is not";
+		*why = "--founding creates a new directory, but this node's directory already has data";
 	if (*why)
 		return NULL;
 	d = must_calloc(1, sizeof(*d));
@@ -91,7 +91,7 @@ const char *paxos_driver_load_snapshot(void *p, struct wire_text header, uint64_
 	struct paxos_config config;
 
 	if (!paxos_header_read(header, &snapshot, &config))
-		return "its first record is no header of a Paxos snapshot";
+		return "its first record is not a Paxos snapshot header";
 	paxos_load_snapshot(d->core, &snapshot, &config);
 	d->last = snapshot.index;
 	return NULL;
@@ -134,17 +134,17 @@ static const char *load_register(struct paxos_driver *d, struct wire_text json, 
 
 	wire_body(WIRE_NAMES("instance", "promised", "accepted", "change", "chosen", "value"), json, field);
 	if (!wire_string(&field[0], instance, PAXOS_INSTANCE_BYTES_MAX) || !*instance)
-		return "not a record of Paxos";
+		return "not a valid Paxos record";
 	r = regs_put(&d->regs, instance, pos);
 	if ((!wire_null(&field[1]) && !paxos_ballot_read(&field[1], &r->promised)) ||
 	    (!wire_null(&field[2]) && !paxos_ballot_read(&field[2], &r->accepted)))
-		return "not a record of Paxos";
+		return "not a valid Paxos record";
 	r->change = wire_true(&field[3]);
 	r->chosen = wire_true(&field[4]);
 	if (field[5].kind != WIRE_ABSENT)
 		reg_text(r, field[5].json);
 	if ((r->accepted.round || r->chosen) && !r->text)
-		return "a register without its value";
+		return "the register's record has no value";
 	paxos_load_register(d->core, r->instance, &r->promised, &r->accepted, r->change, r->chosen);
 	return NULL;
 }
@@ -195,7 +195,7 @@ static const char *load_other(struct paxos_driver *d, struct wire_text json)
 			return missing;
 		paxos_load_again(d->core, number, upto, &ballot);
 	} else {
-		return "not a record of Paxos";
+		return "not a valid Paxos record";
 	}
 	return NULL;
 }

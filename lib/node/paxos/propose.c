@@ -17,10 +17,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-static const char open_outcome[] = "it may have happened, or may yet";
-static const char too_many[] = "too many requests on registers wait here";
-static const char is_synod[] = "the register was decided by propose: it does not change";
-static const char is_change[] = "the register is one that change is for: propose does not decide it";
+static const char open_outcome[] = "the request may have taken effect or may do so later";
+static const char too_many[] = "too many register requests are pending on this node";
+static const char is_synod[] = "the register was decided by 'propose' and cannot be changed";
+static const char is_change[] = "the register was written by 'change' and cannot be used with 'propose'";
 
 /* --- Those under way, by number --- */
 
@@ -123,12 +123,12 @@ static const char *read_request(struct proposal *p, const struct wire_value *fie
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
 
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX) || !*instance)
-		return "\"instance\" has to be a string of 1 to 256 bytes";
+		return "'instance' must be a string of 1 to 256 bytes";
 	if (!p->change && field[VALUE].kind == WIRE_ABSENT)
-		return "\"value\" is missing";
+		return "'value' is missing";
 	p->read = p->change && field[FROM].kind == WIRE_ABSENT && field[TO].kind == WIRE_ABSENT;
 	if (p->change && !p->read && (field[FROM].kind == WIRE_ABSENT || field[TO].kind == WIRE_ABSENT))
-		return "\"from\" and \"to\" go together";
+		return "'from' and 'to' must be given together";
 	p->instance = must_strdup(instance);
 	if (!p->change)
 		p->value = copy_text(field[VALUE].json);
@@ -166,7 +166,8 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 	paxos_driver_step(d, &(struct paxos_in){
 		.kind = PAXOS_REGISTER, .instance = p.instance, .change = p.change, .request = p.number }, &out);
 	if (out.refused) {
-		refuse(d, &p, WIRE_UNAVAILABLE, out.refused == PAXOS_NO_PROPOSER ? "this node proposes nothing" :
+		refuse(d, &p, WIRE_UNAVAILABLE, out.refused == PAXOS_NO_PROPOSER ?
+		       "this node is not a proposer in any cluster" :
 		       too_many);
 		drop(d, p.number);
 	}
@@ -262,7 +263,7 @@ static bool decide(struct paxos_driver *d, struct proposal *p, const struct paxo
 		return false;
 	}
 	refuse_later(p, is_null(p->found) ? WIRE_NO_KEY : WIRE_PRECONDITION,
-		     is_null(p->found) ? "the register has no value" : "the register has another value");
+		     is_null(p->found) ? "the register has no value" : "the register has a different value");
 	return true;
 }
 

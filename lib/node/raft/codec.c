@@ -235,7 +235,7 @@ bool raft_body_read(const struct raft_names *names, const struct wire_line *line
 	if (!is_ours(type, line, field, m))
 		return false;
 	if (type != NO_HELLO && !read_fields(field, m, texts, data))
-		*why = "a field of this message is missing or is not what it should be";
+		*why = "a field of this message is missing or invalid";
 	return true;
 }
 

@@ -176,7 +176,7 @@ void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
 static void check_loaded(const struct raft_driver *d)
 {
 	if (d->gap)
-		node_die(STORE_ECORRUPT, "entry %ju is missing in the log", (uintmax_t)d->loaded_last + 1);
+		node_die(STORE_ECORRUPT, "entry %ju is missing from the log", (uintmax_t)d->loaded_last + 1);
 }
 
 /* A directory from a release without incarnations gets one here, and keeps its vote. */
@@ -237,7 +237,8 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 	});
 	raft_driver_report(d);
 	if (out->lost)
-		warn("node '%s' has lost what it had acknowledged: is its directory an old copy?  Give it an empty one", out->lost);
+		warn("node '%s' has lost entries that it acknowledged, probably because its directory is an old copy: "
+		     "restart it with an empty directory", out->lost);
 }
 
 /* --- Events --- */
@@ -371,7 +372,8 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	if (out.refused == RAFT_LOG_FULL)
 		o->why = "the log has reached index 2^53";
 	if (out.refused == RAFT_MISSING) {
-		snprintf(o->text, sizeof(o->text), "'%s', which is not heard, is needed by those who are left", out.missing);
+		snprintf(o->text, sizeof(o->text),
+			 "the remaining members need '%s' for a quorum, but it is unreachable", out.missing);
 		o->why = o->text;
 	}
 }

@@ -22,7 +22,8 @@ void raft_driver_report(struct raft_driver *d)
 	bool forgot = raft_forgot(d->core);
 
 	if (forgot && !d->forgot)
-		warn("node '%s' has taken part before, with another directory: it does not vote until the others re-admit it",
+		warn("node '%s' previously ran with another directory: "
+		     "it does not vote until the other members re-admit it",
 		     node_id(d->node));
 	d->forgot = forgot;
 	if (d->voted || d->joins || d->forgot || !raft_unheard(d->core, 0)) {

@@ -73,7 +73,7 @@ const char *raft_driver_load_snapshot(void *p, struct wire_text header, uint64_t
 	struct raft_config config;
 
 	if (!raft_header_read(header, &snapshot, &config))
-		return "its first record is no header of a Raft snapshot";
+		return "its first record is not a Raft snapshot header";
 	raft_load_snapshot(d->core, &snapshot, &config);
 	d->loaded_last = snapshot.index;
 	return NULL;
@@ -111,7 +111,7 @@ static const char *load_entry(struct raft_driver *d, raft_index index, raft_term
 	if (d->gap || is_replaced(d, index, term))
 		return NULL;
 	if (term < raft_term_at(d->core, index - 1))
-		return "its term is below that of the entry before";
+		return "the entry's term is lower than the previous entry's";
 	raft_texts_clear(&d->own);
 	raft_texts_add(&d->own, term, command);
 	raft_load_entry(d->core, d->own.entry);
@@ -158,7 +158,7 @@ static const char *load_other(struct raft_driver *d, struct wire_text json)
 	}
 	if (!wire_u64(&field[0], &term) ||
 	    (!wire_null(&field[1]) && !wire_string(&field[1], vote, RAFT_NAME_BYTES_MAX)))
-		return "not a record of Raft";
+		return "not a valid Raft record";
 	raft_load_state(d->core, term, vote);
 	return NULL;
 }

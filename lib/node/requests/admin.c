@@ -173,7 +173,7 @@ static bool may_join(struct requests *r, struct waiting *w, const char *name)
 			w->key |= LEARNS;
 		if (is_member || !(w->key & LEARNS))
 			return true;
-		why = "the node was removed before it had caught up";
+		why = "the joining node was removed before it caught up with the leader";
 	}
 	if (!why)
 		return false;
@@ -247,7 +247,7 @@ static void advance_change(struct requests *r, struct waiting *w)
 	if (kind != ADMIN_TRANSFER && w->key & BEGUN && is_fulfilled(r, kind, name)) {
 		w->key |= HAPPENED;
 	} else if (w->key & HAPPENED && (r->view->leads || kind == ADMIN_LEAVE)) {
-		wait_fail(r, w, WIRE_TIMEOUT, "a later change of members has reversed it");
+		wait_fail(r, w, WIRE_TIMEOUT, "a later membership change reversed this change");
 		return;
 	}
 	if (is_fulfilled(r, kind, name) && (r->view->leads || w->key & PROVEN || (w->key & PROPOSED && !*name))) {
@@ -258,7 +258,7 @@ static void advance_change(struct requests *r, struct waiting *w)
 		return;
 	if (w->key & PROPOSED && (kind != ADMIN_TRANSFER || !is_fulfilled(r, kind, name))) {
 		if (kind == ADMIN_TRANSFER && view_can_propose(r->view))
-			wait_fail(r, w, WIRE_ABORT, "the transfer did not end in time");
+			wait_fail(r, w, WIRE_ABORT, "the leadership transfer timed out");
 		else if (kind == ADMIN_TRANSFER && consensus_can_forward(r->consensus))
 			wait_fail(r, w, WIRE_TIMEOUT, OTHER_ELECTED);
 		return;
@@ -272,7 +272,7 @@ static void advance_change(struct requests *r, struct waiting *w)
 static void advance_snapshot(struct requests *r, struct waiting *w)
 {
 	if (apply_snapshot_status(r->apply).unsupported)
-		wait_fail(r, w, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
+		wait_fail(r, w, WIRE_NOT_SUPPORTED, "the state machine does not provide snapshots");
 	else if (apply_snapshot_is_ready(r->apply, number_of(w)))
 		wait_reply(r, w, wire_text_of(kinds[ADMIN_SNAPSHOT].reply));
 	else if (space_snapshot_is_blocked(r->space))
@@ -291,7 +291,7 @@ static void receive_change(struct requests *r, enum admin_kind kind, const struc
 	wire_body(WIRE_NAMES("node", "to"), body, field);
 	if ((node->kind != WIRE_ABSENT || kind != ADMIN_TRANSFER) && (!wire_string(node, name, WIRE_NAME_BYTES_MAX) || !*name)) {
 		outbox_reply_error(r->outbox, &from, WIRE_MALFORMED, kind == ADMIN_TRANSFER ?
-				   "\"to\" has to be the name of a node" : "\"node\" has to be the name of a node");
+				   "'to' must be a node name" : "'node' must be a node name");
 		return;
 	}
 	if (consensus_can_forward(r->consensus)) {
@@ -325,7 +325,8 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	if (kind == ADMIN_KINDS)
 		return false;
 	if (r->admin->queue.count >= NODE_CHANGES_MAX)
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "too many changes wait here");
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
+				   "too many admin requests are pending on this node");
 	else if (kind == ADMIN_SNAPSHOT)
 		receive_snapshot(r, from);
 	else
@@ -398,7 +399,7 @@ static uint64_t deadline(const struct requests *r)
 
 static void expire(struct requests *r)
 {
-	wait_expire(r, &r->admin->queue, WIRE_TIMEOUT, "it did not end in time: it may yet");
+	wait_expire(r, &r->admin->queue, WIRE_TIMEOUT, "the request timed out and may still take effect");
 	joiners_retain(r->admin->joiners, join_waits);
 }
 

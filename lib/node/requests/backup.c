@@ -199,7 +199,8 @@ static void send_chunk(struct requests *r, struct backup *b, const struct origin
 	if (sent >= 0 && is_intact(b, offset, bytes, (size_t)sent, sent == len)) {
 		outbox_reply(r->outbox, to, (struct wire_text){ fields.at, fields.len });
 	} else if (len > 0 && sent < 0 && offset != b->checked && ((unsigned char)*bytes & 0xc0) == 0x80) {
-		outbox_reply_error(r->outbox, to, WIRE_MALFORMED, "\"offset\" is inside a character");
+		outbox_reply_error(r->outbox, to, WIRE_MALFORMED,
+				   "'offset' points into the middle of a UTF-8 character");
 	} else {
 		drop(r->backups, b);
 		refuse_unreadable(r, to);
@@ -215,7 +216,7 @@ static void wait_for_snapshot(struct requests *r, const struct origin *origin, b
 	uint64_t before_ns = stale ? 0 : r->env->now_ns + 1;
 
 	if (!apply_index(r->apply) && r->env->options->machine) {
-		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, "the machine has no state yet");
+		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, "the state machine has no state to back up yet");
 		return;
 	}
 	apply_request_snapshot(r->apply);
@@ -245,8 +246,8 @@ static void continue_backup(struct requests *r, const struct origin *from, uint6
 			return;
 		}
 	outbox_reply_error(r->outbox, from, WIRE_ABORT,
-			   "the node has this backup no more: it was restarted, nobody read on for a minute, or "
-			   "more than 4 are read");
+			   "the backup is no longer available: the node restarted, the download was idle for a minute, "
+			   "or more than 4 backups were in progress");
 }
 
 /* Fetches the data that the protocol keeps beside the log.  False: it is not complete yet. */
@@ -269,7 +270,7 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 	if (w->done)
 		return true;
 	if (apply_snapshot_status(r->apply).unsupported) {
-		outbox_reply_error(r->outbox, &to, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
+		outbox_reply_error(r->outbox, &to, WIRE_NOT_SUPPORTED, "the state machine does not provide snapshots");
 		return true;
 	}
 	/* A snapshot is taken in memory only if the disk has no room for one. */
@@ -323,11 +324,13 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	wire_body(WIRE_NAMES("backup", "offset", "stale"), body, field);
 	if ((field[BACKUP].kind != WIRE_ABSENT && !wire_u64(&field[BACKUP], &number)) ||
 	    (field[OFFSET].kind != WIRE_ABSENT && !wire_u64(&field[OFFSET], &offset)))
-		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, "\"backup\" and \"offset\" have to be numbers");
+		outbox_reply_error(r->outbox, from, WIRE_MALFORMED,
+				   "'backup' and 'offset' must be non-negative integers");
 	else if (field[BACKUP].kind != WIRE_ABSENT)
 		continue_backup(r, from, number, offset);
 	else if (r->backups->queue.count >= NODE_CHANGES_MAX)
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "too many backups wait here");
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
+				   "too many backup requests are pending on this node");
 	else if (wire_true(&field[STALE]))
 		start_stale(r, from, body);
 	else
@@ -355,7 +358,7 @@ static void turn(struct requests *r)
 
 static void expire(struct requests *r)
 {
-	wait_expire(r, &r->backups->queue, WIRE_UNAVAILABLE, "the copy was not ready in time");
+	wait_expire(r, &r->backups->queue, WIRE_UNAVAILABLE, "timed out waiting for the backup's snapshot");
 }
 
 const struct wait_class backups_class = {

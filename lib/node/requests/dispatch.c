@@ -83,7 +83,7 @@ static void dispatch_to_class(struct requests *r, const struct origin *from, str
 		if (r->class[i]->receive && r->class[i]->receive(r, &admin, type, body))
 			return;
 	if (wire_text_is(type, "init"))
-		outbox_reply_error(r->outbox, &admin, WIRE_MALFORMED, "this node has its init");
+		outbox_reply_error(r->outbox, &admin, WIRE_MALFORMED, "this node is already initialized");
 	else
 		outbox_reply_error(r->outbox, &admin, WIRE_NOT_SUPPORTED, "no such request");
 }

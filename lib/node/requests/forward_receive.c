@@ -122,7 +122,7 @@ static void receive_request(struct requests *r, const struct origin *from, struc
 	wire_body(WIRE_NAMES("type"), body, &type);
 	/* Messages between nodes have wider limits than a client's line. */
 	if (body.len > r->env->options->line_max || (line_is_deep && 1 + wire_depth(body) > WIRE_DEPTH_MAX))
-		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, "a request too long or too deep");
+		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, "the request is too long or nested too deeply");
 	else if (!view_can_propose(r->view))
 		outbox_return_request(r->outbox, from);
 	else if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))

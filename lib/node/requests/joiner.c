@@ -103,9 +103,9 @@ bool joiner_is_fit(struct joiners *all, const char *name, uint64_t deadline_ns, 
 		silence = left / 2;
 	if (!*j->why && now_ns - j->replied_ns >= silence)
 		snprintf(j->why, sizeof(j->why), j->is_fit || m ?
-			 "node '%s' stopped answering before it had caught up, and was not taken in" :
-			 "node '%s' does not answer, and was not taken in: is it started with --join, and does each netfault "
-			 "know it (kv net peer)?", name);
+			 "node '%s' was not added: it stopped responding before it caught up" :
+			 "node '%s' was not added: it does not respond; "
+			 "check that it runs with --join and that each netfault has its address (kv net peer)", name);
 	*why = *j->why ? j->why : NULL;
 	return j->is_fit && !*why;
 }
@@ -166,10 +166,12 @@ static void check_cluster(const struct requests *r, struct joiner *j, const stru
 
 	wire_body(WIRE_NAMES("voters", "cluster", "ballot", "cluster_id", "last_index"), line->body, field);
 	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
-		snprintf(j->why, sizeof(j->why), "node '%s' is a %s-node, and the members are not", j->name, paxos ? "raft" : "paxos");
+		snprintf(j->why, sizeof(j->why), "node '%s' runs %s-node, but the cluster uses the other protocol",
+			 j->name, paxos ? "raft" : "paxos");
 	else if (is_in_other_cluster(r, field))
-		snprintf(j->why, sizeof(j->why), "node '%s' belongs to another cluster: to join this one it needs an empty directory "
-			 "and --join", j->name);
+		snprintf(j->why, sizeof(j->why),
+			 "node '%s' belongs to another cluster: to add it, start it with an empty directory and --join",
+			 j->name);
 }
 
 bool joiner_receive_status(struct joiners *all, const struct wire_line *line)
@@ -189,8 +191,9 @@ bool joiner_receive_status(struct joiners *all, const struct wire_line *line)
 	if (!j->is_fit && consensus_membership(r->consensus, j->name) == NOT_A_MEMBER)
 		check_cluster(r, j, line);
 	if (!*j->why && version < needed_version(r))
-		snprintf(j->why, sizeof(j->why), "node '%s' is of an older release, which does not understand what the log here has: "
-			 "upgrade it first", j->name);
+		snprintf(j->why, sizeof(j->why),
+			 "node '%s' runs an older release that cannot apply this cluster's log: upgrade it first",
+			 j->name);
 	j->is_fit |= !*j->why;
 	return true;
 }

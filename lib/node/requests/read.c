@@ -299,7 +299,7 @@ static void expire(struct requests *r)
 	struct waiting *w;
 	size_t i = 0;
 
-	wait_fail_overdue(r, &reads->queue, WIRE_UNAVAILABLE, "no leader confirmed the read in time");
+	wait_fail_overdue(r, &reads->queue, WIRE_UNAVAILABLE, "timed out waiting for a leader to confirm the read");
 	/* The front of the queue belongs to the first batch that is not empty. */
 	while ((w = queue_front(&reads->queue)) && w->done) {
 		while (i < reads->batches && !reads->batch[i].count)

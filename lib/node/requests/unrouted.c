@@ -116,7 +116,8 @@ static void expire(struct requests *r)
 	const char *why = "no leader is known";
 
 	if (r->view->leads)
-		why = space_is_freeing(r->space) ? "the leader is freeing disk space" : "the leader cannot take writes now";
+		why = space_is_freeing(r->space) ? "the leader is freeing disk space" :
+			"the leader cannot accept writes now";
 	wait_expire(r, &r->unrouted->queue, WIRE_UNAVAILABLE, why);
 }
 

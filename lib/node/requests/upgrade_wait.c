@@ -45,7 +45,8 @@ static void refuse(struct requests *r, const struct origin *from, struct wire_te
 	struct wire_text what = apply_newest_feature(r->apply, body);
 
 	snprintf(why, sizeof(why),
-		 replied ? "'%.*s' needs node '%s' upgraded" : "'%.*s' needs every node upgraded, and '%s' is not answering",
+		 replied ? "'%.*s' is not supported by node '%s': upgrade that node" :
+		 "'%.*s' requires every node to be upgraded, and node '%s' is not responding",
 		 (int)what.len, what.p, name);
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, why);
 }
@@ -122,7 +123,8 @@ static uint64_t deadline(const struct requests *r)
 
 static void expire(struct requests *r)
 {
-	wait_expire(r, &r->upgrade_wait->queue, WIRE_UNAVAILABLE, "not every node is known to be upgraded");
+	wait_expire(r, &r->upgrade_wait->queue, WIRE_UNAVAILABLE,
+		    "timed out waiting for every node to confirm that it supports this request");
 }
 
 const struct wait_class upgrade_wait_class = {

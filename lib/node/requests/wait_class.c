@@ -70,7 +70,7 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 	if (from->forward || *r->view->leader || consensus_membership(r->consensus, r->env->id) != NOT_A_MEMBER)
 		return false;
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
-			   "this node knows no cluster that it is a member of: ask another one");
+			   "this node is not a member of a cluster: use another node");
 	return true;
 }
 

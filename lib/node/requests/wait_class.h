@@ -77,8 +77,8 @@ struct requests {
 };
 
 /* The text of the indefinite error for a write that has timed out. */
-#define ERROR_NO_RESULT "no answer in time: it may have happened or may yet"
-#define ERROR_TOO_MANY "too many requests wait here"
+#define ERROR_NO_RESULT "the request timed out: it may have taken effect or may do so later"
+#define ERROR_TOO_MANY "too many requests are pending on this node"
 
 /* Both send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);

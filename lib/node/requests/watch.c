@@ -80,7 +80,7 @@ static void refuse_at(struct requests *r, const struct origin *to, const char *t
 	struct buf b = { 0 };
 
 	r->env->counters->errors++;
-	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"%s from index %ju on\",\"%s\":%ju",
+	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"%s from index %ju onward\",\"%s\":%ju",
 		   WIRE_ABORT, text, (uintmax_t)index, field, (uintmax_t)index);
 	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
@@ -93,7 +93,7 @@ static void refuse_compacted(struct requests *r, const struct origin *to)
 	uint64_t first = kv_jumped(keys) + 1, position;
 
 	(void)!kv_changes_from(keys, &first, &position);
-	refuse_at(r, to, "this node remembers changes", "index", first);
+	refuse_at(r, to, "this node retains only the changes", "index", first);
 }
 
 static void end_compacted(struct requests *r, size_t at)
@@ -131,9 +131,9 @@ static const char *parse_numbers(struct wire_text body, uint64_t *from, uint64_t
 	wire_body(WIRE_NAMES("from", "for"), body, field);
 	*from = *for_ns = 0;
 	if (field[0].kind != WIRE_ABSENT && !wire_u64(&field[0], from))
-		return "\"from\" has to be an index";
+		return "'from' must be an index";
 	if (field[1].kind != WIRE_ABSENT && (!wire_u64(&field[1], &ms) || !ms || ms > FOR_MS_MAX))
-		return "\"for\" has to be 1 to 86400000 milliseconds";
+		return "'for' must be 1 to 86400000 milliseconds";
 	*for_ns = ms * MS;
 	return NULL;
 }
@@ -148,7 +148,7 @@ static void receive_watch(struct requests *r, const struct origin *from, struct 
 	if (!fault)
 		fault = parse_numbers(body, &index, &for_ns);
 	if (!fault && body.len > WATCH_BYTES_MAX)
-		fault = "a watch of more than 4096 bytes";
+		fault = "the watch request is longer than 4096 bytes";
 	if (!from->msg_id.len)
 		return;         /* events name their watch by its msg_id */
 	if (fault)
@@ -189,7 +189,8 @@ static struct watch *add_watch(struct requests *r, const struct origin *from, st
 	struct watch *w;
 
 	if (all->count == NODE_WATCHES_MAX) {
-		wait_fail(r, queue_front(&all->watch[0].request), WIRE_UNAVAILABLE, "too many watches on this node: this one ends");
+		wait_fail(r, queue_front(&all->watch[0].request), WIRE_UNAVAILABLE,
+			  "the watch was canceled: this node has too many watches");
 		remove_watch(all, 0);
 	}
 	MUST_RESERVE(all->watch, all->room, all->count + 1);

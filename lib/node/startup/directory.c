@@ -41,11 +41,12 @@ void directory_open(struct node *node, const char *members)
 	};
 
 	if (!o->data && strchr(id, '/'))
-		die_usage("node '%s' has a slash in its name and so needs --data", id);
+		die_usage("node '%s' needs --data because its name contains a slash", id);
 	snprintf(own, sizeof(own), "%s.%s", id, o->protocol->name);
 	if (o->is_volatile) {
 		options.dir = NULL;
-		warn("node '%s' keeps all in memory: what it promises ends with the process", id);
+		warn("node '%s' keeps its state only in memory: "
+		     "its votes and acknowledged writes are lost when it exits", id);
 	}
 	repair_set_directory(options.dir);
 	storage_open(node->storage, &options);
@@ -100,5 +101,5 @@ void directory_initial_members(const struct node *node, struct members *all)
 {
 	directory_parse_members(store_cluster(storage_store(node->storage)), all);
 	if (all->count && !members_find(all, node->env.id))
-		die_usage("the list of nodes does not have this one (a joiner starts with --join)");
+		die_usage("this node is not one of the initial members: to add it to an existing cluster, use --join");
 }

@@ -105,7 +105,7 @@ static void keep_copy(const char *dir, char copy[PATH_MAX])
 	while (len > 1 && dir[len - 1] == '/')
 		len--;
 	if (len + 16 > PATH_MAX)
-		die(EXIT_USAGE, "'%s' is too long a name", dir);
+		die(EXIT_USAGE, "the path '%s' is too long", dir);
 	snprintf(part, sizeof(part), "%.*s.old.part", (int)len, dir);
 	snprintf(copy, PATH_MAX, "%.*s.old", (int)len, dir);
 	while (!access(copy, F_OK) && ++n < COPIES_MAX)
@@ -117,7 +117,7 @@ static void keep_copy(const char *dir, char copy[PATH_MAX])
 	if (rename(part, copy))
 		cannot("rename", part);
 	if (durable_name(copy))
-		cannot("flush the name of", copy);
+		cannot("flush the parent directory of", copy);
 }
 
 /* --- The log --- */
@@ -148,10 +148,11 @@ void startup_force_new_cluster(struct node *n)
 	uint64_t kept;
 
 	if (!o->id || o->restore || o->join || o->is_volatile)
-		die_usage("--new-cluster-may-lose-writes needs --id, and excludes --restore, --join and --volatile");
+		die_usage("--new-cluster-may-lose-writes needs --id and cannot be used with --restore, "
+			  "--join or --volatile");
 	snprintf(dir, sizeof(dir), "%s%s%s", o->data ? o->data : o->id, o->data ? "" : ".", o->data ? "" : o->protocol->name);
 	if (!directory_has_log(n, o->id))
-		die(EXIT_USAGE, "'%s' has no log to begin a cluster with", dir);
+		die(EXIT_USAGE, "cannot create a new cluster from '%s': the directory has no log", dir);
 	directory_set_node_id(n, o->id);
 	directory_open(n, NULL);
 	load_begin(n, &null_machine, NULL);
@@ -160,15 +161,15 @@ void startup_force_new_cluster(struct node *n)
 	kept = storage_last_index(n->storage);
 	/* A protocol that keeps data beside the log (Paxos registers) may have such data and no entries. */
 	if (!kept && !o->protocol->beside)
-		die(EXIT_USAGE, "the log of node '%s' has no entries to begin a cluster with", o->id);
+		die(EXIT_USAGE, "cannot create a new cluster from node '%s': its log is empty", o->id);
 	if (!consensus_force_new_cluster(n->consensus)) {
-		warn("node '%s' is the only member of its cluster: start it", o->id);
+		warn("node '%s' is already the only member of its cluster: start it normally", o->id);
 		return;
 	}
 	keep_copy(dir, copy);
 	storage_flush_blocking(n->storage);
-	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  "
+	warn("node '%s' is now a single-node cluster with all its log entries, up to index %" PRIu64 ".  "
 	     "Later writes that other nodes acknowledged are lost.", o->id, kept);
-	warn("Start it as always.  Give the others empty directories, start them with --join, and take each in with `kv join`.  "
-	     "'%s' is the directory as it was.", copy);
+	warn("Start this node normally.  Start the other nodes with empty directories and --join, "
+	     "and add each with `kv join`.  A copy of the old directory is in '%s'.", copy);
 }

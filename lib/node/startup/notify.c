@@ -55,7 +55,7 @@ void notify_ready(const struct node_env *env)
 {
 	int fd = env->options->notify_fd;
 
-	send_status(env, "READY=1\n", "takes requests");
+	send_status(env, "READY=1\n", "is ready");
 	if (fd < 0)
 		return;
 	if (write(fd, "\n", 1) != 1)

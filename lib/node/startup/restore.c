@@ -141,10 +141,13 @@ static struct backup_head check(const struct node *n, struct file *f)
 	head = *backup_head(f->reader);
 	close_file(f);
 	if (head.program != !!n->env.options->machine)
-		die(EXIT_USAGE, "'%s' has %s", f->path, head.program ? "the state of a program, which needs --machine" :
-		    "keys and values, and --machine replicates a program");
+		die(EXIT_USAGE, "cannot restore from '%s': the backup contains %s",
+		    f->path, head.program ? "the state of an external state machine, which needs --machine" :
+		    "keys and values, which cannot be used with --machine");
 	if (registers && !n->env.options->protocol->beside)
-		die(EXIT_USAGE, "'%s' has registers of paxos-node, which this protocol has not", f->path);
+		die(EXIT_USAGE,
+		    "cannot restore from '%s': the backup contains Paxos registers, which only paxos-node supports",
+		    f->path);
 	return head;
 }
 
@@ -219,7 +222,7 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 	}
 	write_lines(w, &lines);
 	if (backup_head(f->reader)->number != head->number)
-		die(EXIT_DATA, "'%s' is another one than a moment ago", f->path);
+		die(EXIT_DATA, "cannot restore from '%s': the file changed while it was being read", f->path);
 	close_file(f);
 	if (pipe_copy >= 0)
 		close(pipe_copy);
@@ -248,7 +251,7 @@ static bool pipe_agrees(const struct node *n, uint64_t cluster)
 	if (!backup_head(reader) && !empty)
 		die(EXIT_DATA, "'%s', %s", n->env.options->restore, backup_wrong(reader, true));
 	if (!backup_head(reader))
-		warn("'%s' supplies no backup header: node '%s' continues with its directory",
+		warn("'%s' has no backup header: node '%s' starts from its existing directory",
 		     n->env.options->restore, n->env.id);
 	agrees = !backup_head(reader) || backup_head(reader)->number == cluster;
 	close_file(&(struct file){ .fd = in.fd, .reader = reader });
@@ -262,7 +265,8 @@ static bool was_restored_from(const struct node *n, struct file *f, uint64_t clu
 	uint64_t number;
 
 	if (cluster && whole && access(n->env.options->restore, F_OK) && errno == ENOENT) {
-		warn("'%s' is not there any more: node '%s' goes on with its directory", n->env.options->restore, n->env.id);
+		warn("'%s' no longer exists: node '%s' starts from its existing directory",
+		     n->env.options->restore, n->env.id);
 		return true;
 	}
 	if (is_pipe(n->env.options->restore))
@@ -287,7 +291,9 @@ static bool has_begun(struct node *n, struct file *f, const char *members)
 	if (!found.cluster && !found.others && !snapshot)
 		return false;           /* the node was killed before it wrote a record */
 	if (!was_restored_from(n, f, found.cluster, snapshot))
-		die(EXIT_USAGE, "the directory of '%s' did not begin with '%s', which needs an empty one", n->env.id, n->env.options->restore);
+		die(EXIT_USAGE,
+		    "the directory of node '%s' was not restored from '%s': --restore needs an empty directory",
+		    n->env.id, n->env.options->restore);
 	return snapshot;
 }
 

@@ -32,7 +32,8 @@ static const char *check_members(struct node *node, const char *named)
 						 (2 * common > listed.count && 2 * common > standing.members.count)))
 		return NULL;
 	error->len = 0;
-	buf_printf(error, "the cluster of node '%s' began as %s, not %s%c", node->env.id, initial, named, 0);
+	buf_printf(error, "the cluster of node '%s' was created with the members %s, not %s%c",
+		   node->env.id, initial, named, 0);
 	return error->at;
 }
 
@@ -92,7 +93,8 @@ static void close_without_members(struct node *node)
 	struct store_report torn, report;
 
 	node_check(store_replay(storage_store(node->storage), ignore_record, NULL, &torn, &report), &report);
-	warn("node '%s' is new and needs to know the cluster: --nodes, --join or an init", node->env.id);
+	warn("node '%s' is new and has no cluster configuration: use --nodes or --join, or send an init message",
+	     node->env.id);
 	storage_close(node->storage);
 }
 

@@ -137,7 +137,7 @@ struct wire_text storage_entry(struct storage *s, uint64_t index)
 	if (!window_has(&s->window, index))
 		read_window(s, index);
 	if (!s->window.count)
-		node_die(STORE_ECORRUPT, "entry %llu is missing in the log", (unsigned long long)index);
+		node_die(STORE_ECORRUPT, "entry %llu is missing from the log", (unsigned long long)index);
 	return s->window.command[index % WINDOW_ENTRIES];
 }
 
