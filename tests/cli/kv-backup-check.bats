@@ -96,15 +96,15 @@ refuses() {
 	: >empty
 	refuses empty 'line 1, byte 0: the file is empty'
 	head -n 4 file >short
-	refuses short "line 5, byte $(wc -c <short): the file ends here"
+	refuses short "line 5, byte $(wc -c <short): the file is truncated here"
 	head -c -1 file >short
-	refuses short "line $(wc -l <file), .*: the file ends here"
+	refuses short "line $(wc -l <file), .*: the file is truncated here"
 	sed '4s/":/";/' file >flipped
 	refuses flipped "line 4, byte $(head -n 3 file | wc -c): the checksum does not match"
 	sed 5p file >doubled
 	refuses doubled "line 6, byte $(head -n 5 file | wc -c): the record repeats an earlier one"
 	cat file file >twice
-	refuses twice 'line [0-9]+, .*: something follows the last record'
+	refuses twice 'line [0-9]+, .*: unexpected data after the last record'
 	gzip <file >packed
 	refuses packed 'line 1, byte 0: .*compressed'
 	run -4 kv backup --check absent

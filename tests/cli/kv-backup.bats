@@ -60,7 +60,7 @@ gone='{"type":"error","code":14,"text":"gone"}'
 	echo old >file
 	serve "$(piece 1 0 "$size" damaged)" \
 		"$(piece 2 0 50)" "$gone" "$(piece 3 0 50)" "$gone" "$(piece 4 0 50)" "$gone" "$(piece 5 0 50)" "$gone" "$(piece 6 0 50)" "$gone" \
-		'{"type":"error","code":10,"text":"this machine gives no snapshots"}' \
+		'{"type":"error","code":10,"text":"the state machine does not provide snapshots"}' \
 		"$(piece 9 0 50)" "$gone"
 	run --separate-stderr kv backup file
 	assert_equal "$status" 3
@@ -68,7 +68,7 @@ gone='{"type":"error","code":14,"text":"gone"}'
 	run --separate-stderr kv backup file
 	assert_equal "$status $stderr" "4 kv: no complete backup after 5 attempts: gone"
 	run --separate-stderr kv backup file
-	assert_equal "$status $stderr" "2 kv: cannot backup: this machine gives no snapshots"
+	assert_equal "$status $stderr" "2 kv: cannot backup: the state machine does not provide snapshots"
 	run --separate-stderr kv backup -
 	assert_equal "$status $stderr" "4 kv: the backup on standard output is incomplete: gone"
 	assert_equal "$(cat file)" old

@@ -127,7 +127,7 @@ gives_back() {
 	done
 	run kv put large --from quotes
 	assert_failure 2
-	assert_output "kv: cannot put 'large': a line of more than 12582912 bytes"
+	assert_output "kv: cannot put 'large': the line is longer than 12582912 bytes"
 	run kv put large --from /dev/zero
 	assert_failure 3
 	assert_output "kv: /dev/zero: the input is longer than 16777216 bytes"

@@ -252,14 +252,14 @@ assert_fatal() {
 	run --separate-stderr single --volatile "$@" <held 5>&-
 	exec 5>&-
 	assert_failure 4
-	assert_equal "${stderr_lines[-1]}" "raft-node: machine '${*: -1}': $words"
+	assert_equal "${stderr_lines[-1]}" "raft-node: state machine '${*: -1}': $words"
 }
 
 @test "a program that cannot start, or prints a line before any command, stops its node: exit 4 and a message" {
 	apply 1 0 >in
 	assert_fatal "ended with status 127" --machine "no-such-program"
 	: >in
-	assert_fatal "a line that nobody asked for: ready" --machine "echo ready; cat"
+	assert_fatal "unexpected output while no request was pending: ready" --machine "echo ready; cat"
 }
 
 @test "a program's stderr is the node's" {
@@ -404,7 +404,7 @@ limited="${unhurried% --machine-timeout*} --machine-timeout 3s"
 	eventually led_by n1
 	ask 1 '{"do":"hang"}'
 	eventually led_by n2
-	eventually said "^n2: raft-node: machine '.*': no answer within 3 s" err
+	eventually said "^n2: raft-node: state machine '.*': no reply within 3 s" err
 	to=n3 ask 2 1
 	run answers <out
 	assert_line "1 1"
@@ -430,11 +430,11 @@ differ() {
 	differ n1 0
 	differ n2 0
 	end
-	run grep -o 'command [0-9]* has another answer here than its client got: {.*}' err
+	run grep -o 'command [0-9]* differs from the reply that the client received: {.*}' err
 	assert_equal "${#lines[@]}" 4           # the first, the second, the fourth and the eighth
-	assert_line --index 0 --regexp '^command [0-9]+ has .*: \{"say":"random 2"\}$'
+	assert_line --index 0 --regexp '^command [0-9]+ differs .*: \{"say":"random 2"\}$'
 	assert_line --index 3 --regexp 'random 9'
-	run grep -c '^n3: raft-node: command' err
+	run grep -c "^n3: raft-node: this node's reply to command" err
 	assert_output 4
 }
 
@@ -442,10 +442,10 @@ differ() {
 	for node in raft-node paxos-node "raft-node --lockstep"; do
 		rm -rf data
 		{ apply 1 '"same"' && apply 2 '"random"'; } | timeout 60 $node --id n1 --nodes n1 --data data --machine cat >out 2>err
-		refute said 'another answer' err
+		refute said 'differs from the reply' err
 		apply 3 '"same"' | timeout 60 $node --id n1 --nodes n1 --data data --machine 'sed -u s/random/4/' >out 2>err
-		run grep -o 'another answer.*: "random"' err
-		assert_output 'another answer here than its client got: "random"'
+		run grep -o 'differs from the reply.*: "random"' err
+		assert_output 'differs from the reply that the client received: "random"'
 	done
 }
 
@@ -518,7 +518,7 @@ differ() {
 		apply 1 0 >&5
 		eventually said '"in_reply_to":1[,}]' out
 		apply 2 '{"do":"'$way'"}' >&5
-		eventually said "^n3: raft-node: machine '$bad': " err
+		eventually said "^n3: raft-node: state machine '$bad': " err
 		apply 3 '"after"' >&5
 		eventually said '"in_reply_to":3[,}]' out
 		eventually said "^netfault: node 'n3' ended" err        # before SIGTERM ends it

@@ -20,7 +20,7 @@ nine=$(for i in {1..9}; do printf 'k%d\t%d\n' "$i" "$i"; done)
 	stop
 	run --separate-stderr "$NODE" --id n1 --data c/n1 --new-cluster-may-lose-writes
 	assert_equal "$status $output" "0 "
-	assert_regex "$stderr" "node 'n1' is a cluster of its own, with all that its log has, up to index [0-9]+"
+	assert_regex "$stderr" "node 'n1' is now a single-node cluster with all its log entries, up to index [0-9]+"
 	diff -r c/n1.old/ c/n2 >/dev/null && fail "n1.old is not n1's"
 	rm -r c/n2 c/n3
 	own[n2]="--id n2 --join" own[n3]="--id n3 --join"
@@ -39,7 +39,7 @@ nine=$(for i in {1..9}; do printf 'k%d\t%d\n' "$i" "$i"; done)
 	assert_success
 	"$NODE" --id n1 --data other --new-cluster-may-lose-writes
 	run --separate-stderr "$NODE" --id n1 --data other --restore file </dev/null
-	assert_equal "$status $stderr" "2 $NODE: the directory of 'n1' did not begin with 'file', which needs an empty one"
+	assert_equal "$status $stderr" "2 $NODE: the directory of node 'n1' was not restored from 'file': --restore needs an empty directory"
 	# Those who joined keep the number.
 	stop
 	cluster c "n1 n2 n3"
@@ -58,12 +58,12 @@ nine=$(for i in {1..9}; do printf 'k%d\t%d\n' "$i" "$i"; done)
 	diff -r -x lock was c/n1.old
 	cp -r c/n1 before
 	run --separate-stderr "$NODE" --id n1 --data c/n1/ --new-cluster-may-lose-writes
-	assert_equal "$status $stderr" "0 $NODE: node 'n1' is the only member of its cluster: start it"
+	assert_equal "$status $stderr" "0 $NODE: node 'n1' is already the only member of its cluster: start it normally"
 	diff -r c/n1 before
 	[ ! -e c/n1.old.2 ]
 	# A name that is mistyped makes nothing.
 	run --separate-stderr "$NODE" --id n1 --data c/m1 --new-cluster-may-lose-writes
-	assert_equal "$status $stderr" "2 $NODE: 'c/m1' has no log to begin a cluster with"
+	assert_equal "$status $stderr" "2 $NODE: cannot create a new cluster from 'c/m1': the directory has no log"
 	[ ! -e c/m1 ]
 }
 
@@ -103,7 +103,7 @@ nine=$(for i in {1..9}; do printf 'k%d\t%d\n' "$i" "$i"; done)
 	eventually status_of c n1 '.counters.strangers > 3' || fail "$(at_cluster c status)"
 	assert_equal "$(at_cluster c --to n1 list | tail -n 1)" "$(printf 'new\t1')"
 	assert_equal "$(at_cluster c --to n3 get old)" 2
-	assert_equal "$(grep -c "node 'n1' takes nothing from 'n[23]', which does not belong to this new cluster" c.err)" 1
+	assert_equal "$(grep -c "node 'n1' ignores messages from 'n[23]', which does not belong to this new cluster" c.err)" 1
 	# An old directory is refused as a member, and an empty one is taken.
 	run at_cluster c -t 3s --to n1 join n2
 	assert_failure
@@ -143,7 +143,7 @@ begin_new() {
 	assert_failure
 	eventually status_of new n2 '.counters.strangers > 0 and .cluster == null'
 	assert_equal "$(at_cluster new --to n2 --stale get old)" 1
-	assert_equal "$(grep -c "node 'n2' takes nothing from 'n[13]', which belongs to a new cluster" new.err)" 1
+	assert_equal "$(grep -c "node 'n2' ignores messages from 'n[13]', which belongs to a new cluster" new.err)" 1
 	# With the same command as the others, or as any member.
 	for options in "--restore file" ""; do
 		stop
@@ -184,7 +184,7 @@ begin_new() {
 	if [ "$protocol" = raft ]; then
 		assert_equal "$(at_cluster one --to n3 get k1)" 1
 	else
-		eventually grep -q "does not vote before it has heard 'n3'" one.err
+		eventually grep -q "does not vote until it hears from 'n3'" one.err
 	fi
 	stop
 	unset 'own[n2]'

@@ -61,19 +61,19 @@ refused() {
 	sed '5s/"value"/"volue"/' whole >damaged
 	refused 3 damaged "'damaged', line 5, byte $(head -n 4 whole | wc -c): the checksum does not match"
 	head -n -1 whole >short
-	refused 3 short "'short', line $last, byte $(wc -c <short): the file ends here, and its last record is missing"
+	refused 3 short "'short', line $last, byte $(wc -c <short): the file is truncated here: its last record is missing"
 	head -c -3 whole >torn
-	refused 3 torn "'torn', line $last, byte $(wc -c <short): the file ends here, and its last record is missing"
+	refused 3 torn "'torn', line $last, byte $(wc -c <short): the file is truncated here: its last record is missing"
 	sed 4d whole >fewer
-	refused 3 fewer "'fewer', line $((last - 1)), byte $(head -n -1 fewer | wc -c): the number of lines is another"
+	refused 3 fewer "'fewer', line $((last - 1)), byte $(head -n -1 fewer | wc -c): the line count does not match"
 	: >empty
-	refused 3 empty "'empty', line 1, byte 0: this is no backup, or it is compressed or cut off in its header"
+	refused 3 empty "'empty', line 1, byte 0: the file is not a backup, is compressed, or is truncated in its header"
 	head -c 100000 /dev/urandom >noise
-	refused 3 noise "'noise', line 1, byte 0: this is no backup, or it is compressed or cut off in its header"
+	refused 3 noise "'noise', line 1, byte 0: the file is not a backup, is compressed, or is truncated in its header"
 	head -n 1 n1."${NODE%-node}"/*.snapshot >snapshot
-	refused 3 snapshot "'snapshot', line 1, byte 0: this is no backup, or it is compressed or cut off in its header"
+	refused 3 snapshot "'snapshot', line 1, byte 0: the file is not a backup, is compressed, or is truncated in its header"
 	refused 2 nothing "cannot open 'nothing': No such file or directory"
-	refused 2 whole "'whole' has keys and values, and --machine replicates a program" --machine cat
+	refused 2 whole "cannot restore from 'whole': the backup contains keys and values, which cannot be used with --machine" --machine cat
 }
 
 @test "a directory that began otherwise is left as it is" {
@@ -81,7 +81,7 @@ refused() {
 	backup_alone other --data d
 	cp -r d before
 	run --separate-stderr "$NODE" "${alone[@]}" --data d --restore whole </dev/null
-	assert_equal "$status $stderr" "2 $NODE: the directory of 'n1' did not begin with 'whole', which needs an empty one"
+	assert_equal "$status $stderr" "2 $NODE: the directory of node 'n1' was not restored from 'whole': --restore needs an empty directory"
 	diff -r d before
 	"$NODE" "${alone[@]}" --data e --restore whole </dev/null
 	cp -r e before.e
@@ -109,7 +109,7 @@ refused() {
 	at_cluster old backup file
 	assert_equal "$(head -n 1 file | cut -c 10- | jq -r .state)" program
 	run --separate-stderr "$NODE" "${alone[@]}" --data d --restore file </dev/null
-	assert_equal "$status $stderr" "2 $NODE: 'file' has the state of a program, which needs --machine"
+	assert_equal "$status $stderr" "2 $NODE: cannot restore from 'file': the backup contains the state of an external state machine, which needs --machine"
 	stop
 	cluster new n1 --restore file
 	assert_equal "$(at_cluster new apply '{"balance":"ann"}')" 95
@@ -118,7 +118,7 @@ refused() {
 	cluster none n1
 	at_cluster none apply 1
 	run --separate-stderr at_cluster none backup none.file
-	assert_equal "$status $stderr" "2 kv: cannot backup: this machine gives no snapshots"
+	assert_equal "$status $stderr" "2 kv: cannot backup: the state machine does not provide snapshots"
 	[ ! -e none.file ]
 }
 

@@ -153,7 +153,7 @@ steady=(--election-timeout 5s-6s --heartbeat 100ms)
 	END
 	answer=$(jq -c '.body | select(.in_reply_to == 3)' <<<"$output")
 	assert_error 14
-	assert_regex "$answer" "'n2', which is not heard.* is needed by those who are left"
+	assert_regex "$answer" "the remaining members need 'n2' for a quorum, but it is unreachable"
 }
 
 @test "a node leaves and disturbs nobody after; the leader leaves and another takes over" {

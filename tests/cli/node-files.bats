@@ -80,7 +80,7 @@ start_fails() {
 	end_node
 	cp "${files[@]}"
 	start_fails 3 d
-	assert_regex "$stderr" "line 1, byte 0: the header is that of another snapshot"
+	assert_regex "$stderr" "line 1, byte 0: the header belongs to another snapshot"
 }
 
 @test "a backup under the name of the newest snapshot is replaced, and is not backed up" {

@@ -158,7 +158,7 @@ is_refused_and_shown() {
 @test "a metrics file on a full volume does not end the node" {
 	start_on 4m -- --metrics n1/metrics
 	fill n1
-	eventually grep -q 'the metrics stay as they are until there is room' log
+	eventually grep -q 'the metrics file is not updated until disk space is available' log
 	empty n1
 	kv put a 1
 	assert_no_exit

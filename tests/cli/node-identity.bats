@@ -128,7 +128,7 @@ raft_only() {
 	assert_equal "$(reply 7000 .items)" '[["new",2]]'
 	assert_equal "$(reply 7001 .leader)" null
 	grep -q "starts without a reply from 'n3'" log
-	grep -q "'n3' takes nothing from 'n[12]', which belongs to another cluster" log
+	grep -q "'n3' ignores messages from 'n[12]', which belongs to another cluster" log
 	grep -q '"key":"old"' n3/*.log
 	run ! grep -q '"key":"new"' n3/*.log
 }

@@ -30,9 +30,9 @@ start_with_mute() {
 	cluster_wait_leader n1 n2 n3
 	for name in "$leader" "${followers[0]}"; do
 		insist "$name" '{"type":"join","node":"n9"}'
-		assert_refused "'n9' does not answer"
+		assert_refused "'n9' was not added: it does not respond"
 		insist "$name" '{"type":"join","node":"n8"}'
-		assert_refused "'n8' does not answer"
+		assert_refused "'n8' was not added: it does not respond"
 	done
 	touch "$cluster_dir/started"
 	insist "$leader" '{"type":"join","node":"n8"}'
@@ -48,7 +48,7 @@ start_with_mute() {
 	node_wait "$leader" '.learners == ["n8"]'
 	rm "$cluster_dir/there"
 	ask "$leader" '{"type":"join","node":"n8"}'
-	assert_refused "'n8' stopped answering"
+	assert_refused "'n8' was not added: it stopped responding"
 	ask "$leader" '{"type":"status"}'
 	jq -e '.counters.errors == 2' <<<"$answer"
 }
@@ -74,7 +74,7 @@ start_with_mute() {
 	insist n1 '{"type":"join","node":"n8"}'
 	assert_refused "'n8' belongs to another cluster"
 	insist n1 '{"type":"join","node":"n7"}'
-	assert_refused "'n7' is a $other"
+	assert_refused "'n7' runs $other"
 	# One that began anew, as from a backup, has a number.
 	touch "$cluster_dir/there"
 	insist n1 '{"type":"join","node":"n6"}'

@@ -53,7 +53,7 @@ large() {
 	grep '"type":"init_ok"' out
 	run -2 --separate-stderr "$NODE" --data d <<<"${init/'["n1"]'/'["n1","n2"]'}"
 	# A slow machine tells of the loading before.
-	assert_equal "${stderr##*$'\n'}" "$NODE: init: the cluster of node 'n1' began as [\"n1\"], not [\"n1\",\"n2\"]"
+	assert_equal "${stderr##*$'\n'}" "$NODE: init: the cluster of node 'n1' was created with the members [\"n1\"], not [\"n1\",\"n2\"]"
 }
 
 @test "a directory that a process of another machine has is in use, too" {
@@ -87,14 +87,14 @@ hear_notices() {
 	# A minute between any two looks at the clock: it has much to say.
 	NOTIFY_SOCKET=$PWD/notify LD_PRELOAD=$clock ASAN_OPTIONS=verify_asan_link_order=0 FAULTLINE_CLOCK_STEP=60 \
 		"$NODE" "${alone[@]}" </dev/null 2>err
-	eventually grep -q "^STATUS=node 'n1' takes requests$" notices
+	eventually grep -q "^STATUS=node 'n1' is ready$" notices
 	# One datagram after the other, and no newline between them.
 	sed -i 's/EXTEND_TIMEOUT_USEC=60000000$/\n&/; s/READY=1$/\n&/' notices
 	assert_regex "$(sort -u notices)" "^
 EXTEND_TIMEOUT_USEC=60000000
 READY=1
 (STATUS=node 'n1' is loading: [0-9]+ % of the log is read
-)+STATUS=node 'n1' takes requests$"
+)+STATUS=node 'n1' is ready$"
 }
 
 @test "the socket of who started it may have a name and no path; in lockstep nothing is sent; a wrong one is told" {
@@ -105,7 +105,7 @@ READY=1
 	"$NODE" "${alone[@]}" --lockstep --seed 1 </dev/null
 	netfault -n 1 -- "$NODE" </dev/null
 	eventually test -s notices
-	assert_equal "$(cat notices)" $'READY=1\nSTATUS=node \'n1\' takes requests'
+	assert_equal "$(cat notices)" $'READY=1\nSTATUS=node \'n1\' is ready'
 	for wrong in notify "/$(printf '%0200d' 0)" "$PWD/nobody"; do
 		NOTIFY_SOCKET=$wrong run --separate-stderr "$NODE" "${alone[@]}" </dev/null
 		assert_success

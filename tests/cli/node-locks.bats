@@ -222,5 +222,5 @@ timeline() {
 	sed "s/BALLOT/${ballot:-}/" members | "$NODE" --lockstep --volatile "${alone[@]}" >out
 	run jq -r 'select(.dest == "w") | .body | .text // .type' out
 	assert_line --index 0 lease_ok
-	assert_line --index 1 --partial "node 'n4' is of an older release"
+	assert_line --index 1 --partial "node 'n4' runs an older release"
 }

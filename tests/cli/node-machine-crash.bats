@@ -83,7 +83,7 @@ old_logs() {
 		apply 8000 n2 work
 	)
 	assert_equal "$(replies)" "1 error14 error14 error14 2 error14 3"
-	run -1 grep "^netfault: node .* ended\|another answer" err
+	run -1 grep "^netfault: node .* ended\|differs from the reply" err
 }
 
 @test "in real time crashing commands are skipped, and are not tried again after a restart" {

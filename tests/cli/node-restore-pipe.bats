@@ -48,20 +48,20 @@ assert_refused() {
 @test "a stream that is truncated, compressed, followed by more or empty is refused and leaves nothing" {
 	make_backup backup
 	restore <(head -c -3 backup)
-	assert_refused 3 'the file ends here, and its last record is missing'
+	assert_refused 3 'the file is truncated here: its last record is missing'
 	restore <(head -c 40 backup)
-	assert_refused 3 'cut off in its header'
+	assert_refused 3 'truncated in its header'
 	restore <(gzip <backup)
-	assert_refused 3 'it is compressed'
+	assert_refused 3 'is compressed'
 	restore <(cat backup backup)
-	assert_refused 3 'something follows the last record'
+	assert_refused 3 'unexpected data after the last record'
 	restore <(yes)
-	assert_refused 3 'this is no backup'
+	assert_refused 3 'the file is not a backup'
 	restore <(false)
 	assert_refused 3 'is empty: its writer failed, or the pipe was already read'
 	printf '\xfd7zXZ\0\0\4' >backup.xz
 	restore backup.xz
-	assert_refused 3 'it is compressed'
+	assert_refused 3 'is compressed'
 }
 
 @test "a temporary copy that cannot be created or written is exit 4 and leaves nothing" {
@@ -96,12 +96,12 @@ assert_refused() {
 	exec 5<>fifo
 	restore fifo
 	assert_restored
-	assert_regex "$stderr" "'fifo' supplies no backup header: node 'n1' continues with its directory"
+	assert_regex "$stderr" "'fifo' has no backup header: node 'n1' starts from its existing directory"
 	cat other >&5
 	restore fifo
 	exec 5>&-
 	assert_failure 2
-	assert_regex "$stderr" 'did not begin with .*, which needs an empty one'
+	assert_regex "$stderr" 'was not restored from .*: --restore needs an empty directory'
 	restore fifo other.data
 	assert_failure 2
 }
@@ -113,7 +113,7 @@ assert_refused() {
 		restore <($writer <backup)
 		assert_failure 3
 		assert_output ''
-		assert_regex "$stderr" 'line 1, byte 0: this is no backup, or it is compressed or cut off in its header'
+		assert_regex "$stderr" 'line 1, byte 0: the file is not a backup, is compressed, or is truncated in its header'
 	done
 	restore <(true)
 	assert_restored

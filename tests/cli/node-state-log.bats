@@ -58,7 +58,7 @@ $NODE: node 'n1' $term 1: leader elected: 'n1' won the election\$"
 	run "$NODE" "${alone[@]}" --quiet </dev/null
 	assert_output ""
 	run "$NODE" "${alone[@]}" --quiet --volatile </dev/null
-	assert_output "$NODE: node 'n1' keeps all in memory: what it promises ends with the process"
+	assert_output "$NODE: node 'n1' keeps its state only in memory: its votes and acknowledged writes are lost when it exits"
 }
 
 @test "a node that waits for init in real time logs its election afterwards" {
@@ -83,7 +83,7 @@ $NODE: node 'n1' $term 1: leader elected: 'n1' won the election\$"
 		quorum lost: too few voters are reachable; no reply from 'n2', 'n3'
 		election started: $term * has no known leader
 		leader elected: 'n[23]' won the election and replaces 'n1'
-		quorum regained: 'n[23]' leads after an outage of T
+		quorum regained: 'n[23]' is the leader after an outage of T
 	.
 	grep -q "n1.*outage of 4\.[5-9] s" log
 	grep -q "election started: no heartbeat from leader 'n1'" log
@@ -97,8 +97,8 @@ $NODE: node 'n1' $term 1: leader elected: 'n1' won the election\$"
 	logged n3 <<-.
 		election started: no heartbeat from leader 'n1'
 		quorum lost: too few voters are reachable; no reply from 'n1', 'n2'
-		leader found: 'n1' still leads
-		quorum regained: 'n1' leads after an outage of T
+		leader found: 'n1' is still the leader
+		quorum regained: 'n1' is the leader after an outage of T
 	.
 	logged n1 </dev/null
 	logged n2 </dev/null
@@ -111,7 +111,7 @@ $NODE: node 'n1' $term 1: leader elected: 'n1' won the election\$"
 	logged n3 <<-.
 		election started: no heartbeat from leader 'n1'
 		no leader: elections keep failing; no reply from 'n1'
-		leader found: 'n1' still leads
+		leader found: 'n1' is still the leader
 	.
 }
 
@@ -123,7 +123,7 @@ $NODE: node 'n1' $term 1: leader elected: 'n1' won the election\$"
 		election started: the network reported leader 'n1' as down
 		quorum lost: too few voters are reachable; no reply from 'n1', 'n2'
 		leader elected: 'n?' won the election*
-		quorum regained: 'n?' leads after an outage of T
+		quorum regained: 'n?' is the leader after an outage of T
 	.
 }
 
@@ -171,7 +171,7 @@ member removed: 'n3' left the cluster; voters: 'n1', 'n2', 'n4'"
 	for ms in $(seq 2100 10 2500); do request "$ms" n1 '"type":"write","key":"k","value":1'; done
 	simulate 5s -n 3 -- "$NODE" --snapshot-every 10
 	run grep 'snapshot installed' log
-	assert_output --regexp "^n3: [^:]*:[^:]*: snapshot installed: this node was behind the sender's log; it is at index [1-9][0-9]\$"
+	assert_output --regexp "^n3: [^:]*:[^:]*: snapshot installed: this node was behind the sender's log and is now at index [1-9][0-9]\$"
 }
 
 @test "the rate limit counts suppressed lines, and hides neither a rare line nor the final state" {
@@ -211,7 +211,7 @@ member removed: 'n3' left the cluster; voters: 'n1', 'n2', 'n4'"
 	simulate 9s -n 1 -n 'n2=paxos-node --roles acceptor' -n 'n3=paxos-node --roles acceptor' -- paxos-node
 	logged n2 <<-.
 		no leader: no heartbeat from leader 'n1'
-		no leader: this node has not heard a leader yet
+		no leader: this node has not heard from a leader yet
 	.
 }
 
@@ -271,5 +271,5 @@ member removed: 'n3' left the cluster; voters: 'n1', 'n2', 'n4'"
 	eventually last_is 'slow disk: a flush has taken [0-9.]+ s so far'
 	rm hung
 	ask '{"type":"write","key":"k","value":3}'
-	eventually last_is 'disk recovered: no flush is slow; the slowest took [0-9.]+ s'
+	eventually last_is 'disk recovered: flushes are no longer slow; the slowest took [0-9.]+ s'
 }

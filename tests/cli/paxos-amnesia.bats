@@ -46,7 +46,7 @@ start_two() {
 }
 
 says_whom_it_waits_for() {
-	[[ $(node_log n1) == *"'n1' is new and does not vote before it has heard 'n3', who might remember it; --founding says that none can"* ]]
+	[[ $(node_log n1) == *"'n1' has an empty directory and does not vote until it hears from 'n3', in case it has voted before; for a member that has never run, see --founding"* ]]
 }
 
 @test "two of three that are new say whom they wait for, and go on once that is there" {
@@ -55,7 +55,7 @@ says_whom_it_waits_for() {
 	assert_status n1 '.votes == false'
 	touch "$cluster_dir/n3.go"
 	write n1 1
-	assert_equal "$(node_log n1 | grep -c 'is new and does not vote')" 1
+	assert_equal "$(node_log n1 | grep -c 'does not vote until it hears from')" 1
 }
 
 @test "--founding: two of three begin, and the third joins them as if it had been there" {
@@ -83,7 +83,7 @@ says_whom_it_waits_for() {
 	node_restart n3
 	node_restart n1
 	node_wait n3 .votes
-	assert_regex "$(node_log n3)" "'n3' has taken part before and its directory is empty"
+	assert_regex "$(node_log n3)" "'n3' has lost its directory or missed the cluster's first start"
 }
 
 @test "--founding makes a directory, once: what is there already is left as it is" {
@@ -91,12 +91,12 @@ says_whom_it_waits_for() {
 	assert_output ''
 	cp -r n1.paxos before
 	run -2 "$NODE" --founding --id n1 --nodes n1,n2,n3
-	assert_line "$NODE: --founding makes a new directory, and this one is not"
+	assert_line "$NODE: --founding creates a new directory, but this node's directory already has data"
 	diff -r before n1.paxos
 	run -2 "$NODE" --founding --id n1
 	assert_line "$NODE: --founding needs --id and --nodes"
 	run -2 "$NODE" --founding --volatile --id n1 --nodes n1
-	assert_line "$NODE: --founding and --volatile exclude each other"
+	assert_line "$NODE: --founding and --volatile are mutually exclusive"
 	run -2 "$NODE" --founding --id n1 --join
 	assert_line "$NODE: --founding needs --id and --nodes"
 }
@@ -111,7 +111,7 @@ says_whom_it_waits_for() {
 	write "$leader" 2
 	node_restart "$lost"
 	node_wait "$lost" '.votes and (.role == "follower" or .role == "leader")'
-	assert_regex "$(node_log "$lost")" "'$lost' has taken part before and its directory is empty"
+	assert_regex "$(node_log "$lost")" "'$lost' has lost its directory or missed the cluster's first start"
 	for name in n1 n2 n3; do
 		node_wait $name '[(.voters | sort), .learners] == [["n1","n2","n3"],[]]'
 	done
@@ -204,7 +204,7 @@ says_whom_it_waits_for() {
 	END
 	answer=$(jq -c '.body | select(.in_reply_to == 3)' <<<"$output")
 	assert_error 14
-	assert_regex "$answer" "'n2', which is not heard or lost its disk, is needed by those who are left"
-	assert_regex "$stderr" "'n2' has taken part before and its directory is empty"
+	assert_regex "$answer" "the remaining members need 'n2' for a quorum, but it is unreachable or has lost its disk"
+	assert_regex "$stderr" "'n2' has lost its directory or missed the cluster's first start"
 	assert_equal "$(jq -cs 'map(.body | select(.in_reply_to > 3) | .votes // .value // .type)' <<<"$output")" '[true,"leave_ok",1]'
 }

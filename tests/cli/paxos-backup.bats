@@ -31,7 +31,7 @@ load anew.bash
 	assert_equal "$(grep -c '"instance":' again)" 302
 	stop
 	run --separate-stderr raft-node --id n1 --nodes n1 --data d --restore file </dev/null
-	assert_equal "$status $stderr" "2 raft-node: 'file' has registers of paxos-node, which this protocol has not"
+	assert_equal "$status $stderr" "2 raft-node: cannot restore from 'file': the backup contains Paxos registers, which only paxos-node supports"
 	[ ! -e d ]
 }
 

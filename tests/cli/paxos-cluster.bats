@@ -136,7 +136,7 @@ crash_but() {
 	done
 	printf 'n1\0n2\n' >grid
 	run --separate-stderr paxos-node --id n1 --nodes n1 --quorum-grid grid --volatile </dev/null
-	assert_equal "$status $stderr" "2 paxos-node: 'grid', line 1: a NUL byte"
+	assert_equal "$status $stderr" "2 paxos-node: 'grid', line 1: the line contains a NUL byte"
 	run --separate-stderr paxos-node --id n1 --nodes n1 --quorum-grid nowhere --volatile </dev/null
 	assert_failure 2
 	assert_regex "$stderr" "'nowhere': No such file"
@@ -183,7 +183,7 @@ with_roles() {
 	assert_error 11
 	insist n1 '{"type":"leave","node":"n1"}'
 	assert_error 14
-	assert_regex "$answer" "'n1' is the only one that may lead"
+	assert_regex "$answer" "'n1' is the only proposer"
 	node_crash n1
 	ask n2 '{"type":"write","key":"k3","value":3}'
 	assert_error 0 11

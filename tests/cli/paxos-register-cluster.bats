@@ -100,7 +100,7 @@ setup() {
 	run --separate-stderr client change counter null 2
 	assert_failure 1
 	assert_output ""
-	assert_regex "$stderr" "'counter'.*another value"
+	assert_regex "$stderr" "'counter'.*a different value"
 	run --separate-stderr client change other 1 2
 	assert_failure 1
 	run --separate-stderr client change counter 1

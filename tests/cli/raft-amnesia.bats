@@ -21,7 +21,7 @@ wipe() {
 }
 
 forgot() {
-	[[ $(node_log "$1") == *"'$1' has taken part before, with another directory: it does not vote until the others re-admit it"* ]]
+	[[ $(node_log "$1") == *"'$1' previously ran with another directory: it does not vote until the other members re-admit it"* ]]
 }
 
 # Has it the numbers of the other two, or they its own?

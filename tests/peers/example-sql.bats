@@ -489,7 +489,7 @@ begun() {
 	run same_everywhere 'SELECT n FROM luck'
 	assert_failure
 	for command in 'SELECT random()' 'SELECT n FROM luck'; do
-		run grep -c "another answer here than its client got: \"$command\"" "$DIR/log"
+		run grep -c "differs from the reply that the client received: \"$command\"" "$DIR/log"
 		assert_success
 	done
 	sql renew

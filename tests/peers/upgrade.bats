@@ -105,7 +105,7 @@ works() {
 # refuses NODE: it is told there who has to be upgraded for what the older release does not know.
 refuses() {
 	run -4 kv -s unix:clients --timeout 1s --to "$1" add counter
-	assert_output --regexp "'add' needs node 'n[13]' upgraded"
+	assert_output --regexp "'add' is not supported by node 'n[13]': upgrade that node"
 }
 
 # leads NODE: makes it the leader. A transfer expires after an election timeout, which a busy machine can exceed.

@@ -85,7 +85,7 @@ static nodeset good_nodes(void)
 
 	EACH_NODE(n, whole_nodes() & running_nodes())
 		if ((n->interrupted || world.greeted_late || gave_up_waiting(n)) && !n->admitted &&
-		    strstr(process_errors(n), "has taken part before"))
+		    strstr(process_errors(n), "until the other members re-admit it"))
 			good &= world.greeted_late && history->top <= history->inherited ? 0 : ~n->bit;
 	return good;
 }

@@ -150,7 +150,7 @@ static unsigned count_in(const char *text, const char *words)
 /* No node may refuse a line of another, get damaged snapshots for ever, or see its program answer differently. */
 static void judge_errors(struct node *n)
 {
-	const char *text = process_errors(n), *differs = strstr(text, "has another answer");
+	const char *text = process_errors(n), *differs = strstr(text, "differs from the reply");
 
 	for (const char *bad = text; (bad = strstr(bad, "<stdin>:")); bad++) {
 		int len = (int)strcspn(bad, "\n");
@@ -158,7 +158,7 @@ static void judge_errors(struct node *n)
 		if (memmem(bad, (size_t)len, "{\"src\":\"n", 9))
 			found("a line of a node is refused", "%s: %.*s", n->name, len, bad);
 	}
-	if (count_in(text, "a snapshot came damaged") > DAMAGED_SNAPSHOTS_MAX)
+	if (count_in(text, "received a damaged snapshot") > DAMAGED_SNAPSHOTS_MAX)
 		found("a damaged snapshot is sent again and again", "to %s", n->name);
 	if (differs)
 		found("programs answer differently", "%s: %.200s", n->name, differs);

@@ -107,10 +107,10 @@ static void nothing_may_be_missing_or_follow(void **state)
 static void another_version_is_told_from_garbage(void **state)
 {
 	static const char no_header[] =
-		"line 1, byte 0: this is no backup, or it is compressed or cut off in its header";
+		"line 1, byte 0: the file is not a backup, is compressed, or is truncated in its header";
 	static const struct { const char *head, *why; } known[] = {
-		{ "{\"backup\":2,\"number\":{}}", "line 1, byte 0: a backup of a later version of this program" },
-		{ "{\"backup\":1,\"protocol\":\"raft\"}", "line 1, byte 0: the header of this backup makes no sense" },
+		{ "{\"backup\":2,\"number\":{}}", "line 1, byte 0: the backup was written by a newer release" },
+		{ "{\"backup\":1,\"protocol\":\"raft\"}", "line 1, byte 0: the backup header is invalid" },
 		{ "{\"last_included_index\":7}", no_header },
 		{ "{\"backup\":", no_header },
 	};

@@ -10,12 +10,12 @@ static void a_request_is_an_apply_with_a_command(void **state)
 		{ COMMAND("null"), NULL },
 		{ COMMAND("{},\"session\":\"a\",\"seq\":1"), NULL },
 		{ "{\"type\":\"apply\"}", "'command' is missing" },
-		{ COMMAND("1,\"seq\":1"), "a 'seq' without a 'session'" },
-		{ COMMAND("1,\"session\":\"a\""), "a 'session' without a 'seq'" },
-		{ COMMAND("1,\"session\":\"\",\"seq\":1"), "'session' is no string of 1 to 64 bytes" },
-		{ COMMAND("1,\"session\":7,\"seq\":1"), "'session' is no string of 1 to 64 bytes" },
-		{ COMMAND("1,\"session\":\"a\",\"seq\":0"), "'seq' is no whole number from 1 on" },
-		{ COMMAND("1,\"session\":\"a\",\"seq\":1.5"), "'seq' is no whole number from 1 on" },
+		{ COMMAND("1,\"seq\":1"), "'seq' requires 'session'" },
+		{ COMMAND("1,\"session\":\"a\""), "'session' requires 'seq'" },
+		{ COMMAND("1,\"session\":\"\",\"seq\":1"), "'session' must be a string of 1 to 64 bytes" },
+		{ COMMAND("1,\"session\":7,\"seq\":1"), "'session' must be a string of 1 to 64 bytes" },
+		{ COMMAND("1,\"session\":\"a\",\"seq\":0"), "'seq' must be a positive integer" },
+		{ COMMAND("1,\"session\":\"a\",\"seq\":1.5"), "'seq' must be a positive integer" },
 	};
 	const char *error;
 	struct rig r;

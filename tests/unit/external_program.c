@@ -25,7 +25,7 @@ static void drive(const struct trial *t, bool lockstep)
 {
 	struct buf answer = { 0 };
 	struct node node = { 0 };
-	bool hangs = !strncmp(t->words, "no answer", 9);
+	bool hangs = !strncmp(t->words, "no reply", 8);
 	void *m;
 
 	if (!lockstep)
@@ -71,7 +71,7 @@ static void judge(const struct trial *t, bool lockstep)
 	said[have] = '\0';
 	close(fds[0]);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
-	snprintf(expected, sizeof(expected), "machine '%.128s': %s", t->command, t->words);
+	snprintf(expected, sizeof(expected), "state machine '%.128s': %s", t->command, t->words);
 	assert_string_equal(said, expected);
 	assert_true(WIFEXITED(status));
 	assert_int_equal(WEXITSTATUS(status), EXIT_SYSTEM);
@@ -107,11 +107,11 @@ static void a_program_that_ends_ends_the_node_which_says_how(void **state)
 static void a_program_that_does_not_answer_ends_the_node(void **state)
 {
 	static const struct trial trials[] = {
-		{ "sleep 5", "no answer within 0.3 s", TWO_COMMANDS },
-		{ "read -r line; echo 1; sleep 5", "no answer within 0.3 s", TWO_COMMANDS },
-		{ "while :; do printf .; sleep 0.02; done", "no answer within 0.3 s", TWO_COMMANDS },
-		{ "sleep 5", "no answer within 0.3 s", ASK_SNAPSHOT },
-		{ "sleep 5", "no answer within 0.3 s", LOAD_STATE },
+		{ "sleep 5", "no reply within 0.3 s", TWO_COMMANDS },
+		{ "read -r line; echo 1; sleep 5", "no reply within 0.3 s", TWO_COMMANDS },
+		{ "while :; do printf .; sleep 0.02; done", "no reply within 0.3 s", TWO_COMMANDS },
+		{ "sleep 5", "no reply within 0.3 s", ASK_SNAPSHOT },
+		{ "sleep 5", "no reply within 0.3 s", LOAD_STATE },
 	};
 
 	(void)state;
@@ -121,17 +121,17 @@ static void a_program_that_does_not_answer_ends_the_node(void **state)
 static void a_program_that_says_anything_else_ends_the_node_which_shows_it(void **state)
 {
 	static const struct trial trials[] = {
-		{ "echo hello; cat", "a line that nobody asked for: hello", NO_COMMAND },
-		{ "read -r line; echo hello; cat", "an answer that is no JSON: hello", TWO_COMMANDS },
-		{ "read -r line; echo; cat", "an answer that is no JSON: ", TWO_COMMANDS },
-		{ "read -r line; echo '{\"a\":1'; cat", "an answer that is no JSON: {\"a\":1", TWO_COMMANDS },
-		{ "read -r line; echo '1}'; cat", "an answer that is no JSON: 1}", TWO_COMMANDS },
-		{ "read -r line; echo '1,\"type\":2'; cat", "an answer that is no JSON: 1,\"type\":2", TWO_COMMANDS },
-		{ "read -r line; echo '1,\"code\":2'; cat", "an answer that is not one JSON value: 1,\"code\":2", TWO_COMMANDS },
-		{ "read -r line; echo '1}},{\"a\":{\"b\":2'; cat", "an answer that is no JSON: 1}},{\"a\":{\"b\":2", TWO_COMMANDS },
-		{ "read -r line; printf '\"\\377\"\\n'; cat", "an answer that is no JSON: \"\377\"", TWO_COMMANDS },
-		{ "cat", "it did not restore the snapshot, its answer is: {\"restore\":1,\"index\":1}", LOAD_STATE },
-		{ "cat", "the snapshot holds no state for it: it is another machine's", LOAD_NONE },
+		{ "echo hello; cat", "unexpected output while no request was pending: hello", NO_COMMAND },
+		{ "read -r line; echo hello; cat", "the reply is not valid JSON: hello", TWO_COMMANDS },
+		{ "read -r line; echo; cat", "the reply is not valid JSON: ", TWO_COMMANDS },
+		{ "read -r line; echo '{\"a\":1'; cat", "the reply is not valid JSON: {\"a\":1", TWO_COMMANDS },
+		{ "read -r line; echo '1}'; cat", "the reply is not valid JSON: 1}", TWO_COMMANDS },
+		{ "read -r line; echo '1,\"type\":2'; cat", "the reply is not valid JSON: 1,\"type\":2", TWO_COMMANDS },
+		{ "read -r line; echo '1,\"code\":2'; cat", "the reply is not a single JSON value: 1,\"code\":2", TWO_COMMANDS },
+		{ "read -r line; echo '1}},{\"a\":{\"b\":2'; cat", "the reply is not valid JSON: 1}},{\"a\":{\"b\":2", TWO_COMMANDS },
+		{ "read -r line; printf '\"\\377\"\\n'; cat", "the reply is not valid JSON: \"\377\"", TWO_COMMANDS },
+		{ "cat", "the program did not restore the snapshot; it replied: {\"restore\":1,\"index\":1}", LOAD_STATE },
+		{ "cat", "cannot restore the snapshot: it was taken by a different state machine", LOAD_NONE },
 	};
 
 	(void)state;
@@ -146,24 +146,24 @@ static void an_answer_too_long_or_nested_too_deep_ends_the_node(void **state)
 		  long_words, TWO_COMMANDS },
 		{ "read -r line; head -c 99 /dev/zero | tr '\\0' '['; head -c 99 /dev/zero | tr '\\0' ']'; echo; cat",
 		  deep_words, TWO_COMMANDS },
-		{ "read -r line; head -c 70000000 /dev/zero | tr '\\0' x; cat", "a line of more than 60 MiB", TWO_COMMANDS },
+		{ "read -r line; head -c 70000000 /dev/zero | tr '\\0' x; cat", "an output line is longer than 60 MiB", TWO_COMMANDS },
 	};
 
 	(void)state;
-	snprintf(long_words, sizeof(long_words), "an answer of more than 4 MiB: \"%0199d...", 0);
+	snprintf(long_words, sizeof(long_words), "the reply is longer than 4 MiB: \"%0199d...", 0);
 	for (char *p = strchr(long_words, '0'); *p == '0'; p++)
 		*p = 'x';
-	snprintf(deep_words, sizeof(deep_words), "an answer that is nested too deep: ");
-	memset(deep_words + 35, '[', 99);
-	memset(deep_words + 134, ']', 99);
-	deep_words[233] = '\0';
+	snprintf(deep_words, sizeof(deep_words), "the reply is nested too deeply: ");
+	memset(deep_words + 32, '[', 99);
+	memset(deep_words + 131, ']', 99);
+	deep_words[230] = '\0';
 	JUDGE_ALL(trials);
 }
 
 static void what_a_program_said_before_a_command_is_no_answer_to_it(void **state)
 {
 	static const struct trial two = {
-		"read -r line; echo 1; echo 2; read -r line; sleep 5", "a line that nobody asked for: 2", TWO_COMMANDS,
+		"read -r line; echo 1; echo 2; read -r line; sleep 5", "unexpected output while no request was pending: 2", TWO_COMMANDS,
 	};
 
 	(void)state;

@@ -58,7 +58,7 @@ static void a_request_is_told_by_its_type(void **state)
 	}
 }
 
-#define UNKNOWN_OPERATION "'txn' has an operation that is none of r, w, append, d, add, bind, session, is, missing, unchanged"
+#define UNKNOWN_OPERATION "'txn' has an unknown operation: use r, w, append, d, add, bind, session, is, missing or unchanged"
 
 static const struct {
 	const char *type, *rest, *error;
@@ -70,50 +70,50 @@ static const struct {
 	{ "cas", "\"key\":1,\"to\":1", "'from' is missing" },
 	{ "cas", "\"key\":1,\"from\":1", "'to' is missing" },
 	{ "cas", "\"key\":1,\"from\":1,\"to\":1,\"create_if_not_exists\":1",
-	  "'create_if_not_exists' is neither true nor false" },
+	  "'create_if_not_exists' must be true or false" },
 	{ "cas", "\"key\":1,\"from\":1,\"to\":1,\"create_if_not_exists\":null",
-	  "'create_if_not_exists' is neither true nor false" },
-	{ "list", "\"prefix\":1", "'prefix' is no string" },
-	{ "list", "\"limit\":0", "'limit' is no whole number from 1 on" },
-	{ "list", "\"limit\":1.0", "'limit' is no whole number from 1 on" },
-	{ "list", "\"limit\":\"5\"", "'limit' is no whole number from 1 on" },
+	  "'create_if_not_exists' must be true or false" },
+	{ "list", "\"prefix\":1", "'prefix' must be a string" },
+	{ "list", "\"limit\":0", "'limit' must be a positive integer" },
+	{ "list", "\"limit\":1.0", "'limit' must be a positive integer" },
+	{ "list", "\"limit\":\"5\"", "'limit' must be a positive integer" },
 	{ "txn", "", "'txn' is missing" },
-	{ "txn", "\"txn\":{}", "'txn' is no array" },
-	{ "txn", "\"txn\":[1]", "'txn' has an operation with too few or too many members" },
-	{ "txn", "\"txn\":[[]]", "'txn' has an operation with too few or too many members" },
-	{ "txn", "\"txn\":[[\"r\",1]]", "'txn' has an operation with too few or too many members" },
-	{ "txn", "\"txn\":[[\"r\",1,null,1]]", "'txn' has an operation with too few or too many members" },
+	{ "txn", "\"txn\":{}", "'txn' must be an array" },
+	{ "txn", "\"txn\":[1]", "'txn' has an operation with the wrong number of elements" },
+	{ "txn", "\"txn\":[[]]", "'txn' has an operation with the wrong number of elements" },
+	{ "txn", "\"txn\":[[\"r\",1]]", "'txn' has an operation with the wrong number of elements" },
+	{ "txn", "\"txn\":[[\"r\",1,null,1]]", "'txn' has an operation with the wrong number of elements" },
 	{ "txn", "\"txn\":[[\"r\",1,null],[\"x\",1,null]]", UNKNOWN_OPERATION },
 	{ "txn", "\"txn\":[[1,1,null]]", UNKNOWN_OPERATION },
-	{ "txn", "\"txn\":[[\"r\",1,2]]", "the value of a read in 'txn' is not null" },
-	{ "txn", "\"txn\":[[\"d\",1,null]]", "'d' or 'missing' in 'txn' has something else than a key" },
-	{ "txn", "\"txn\":[[\"missing\"]]", "'d' or 'missing' in 'txn' has something else than a key" },
-	{ "txn", "\"txn\":[[\"add\",1,1.0]]", "'add' in 'txn' adds no whole number of at most 2^53" },
-	{ "txn", "\"txn\":[[\"add\",1,-9007199254740993]]", "'add' in 'txn' adds no whole number of at most 2^53" },
-	{ "txn", "\"txn\":[[\"add\",1,\"1\"]]", "'add' in 'txn' adds no whole number of at most 2^53" },
-	{ "txn", "\"txn\":[[\"unchanged\",1,-1]]", "'unchanged' in 'txn' has no index, a whole number" },
-	{ "txn", "\"txn\":[[\"unchanged\",1,null]]", "'unchanged' in 'txn' has no index, a whole number" },
-	{ "txn", "\"txn\":[[\"bind\",1,\"\"]]", "'bind' in 'txn' has no name of a lease, a string of 1 to 64 bytes" },
-	{ "txn", "\"txn\":[[\"bind\",1,7]]", "'bind' in 'txn' has no name of a lease, a string of 1 to 64 bytes" },
-	{ "lease", "\"ttl\":1000", "'lease' is no string of 1 to 64 bytes" },
-	{ "lease", "\"lease\":\"\",\"ttl\":1000", "'lease' is no string of 1 to 64 bytes" },
+	{ "txn", "\"txn\":[[\"r\",1,2]]", "the value of a read in 'txn' must be null" },
+	{ "txn", "\"txn\":[[\"d\",1,null]]", "'d' and 'missing' in 'txn' take exactly one argument, the key" },
+	{ "txn", "\"txn\":[[\"missing\"]]", "'d' and 'missing' in 'txn' take exactly one argument, the key" },
+	{ "txn", "\"txn\":[[\"add\",1,1.0]]", "'add' in 'txn' needs an integer from -2^53 to 2^53" },
+	{ "txn", "\"txn\":[[\"add\",1,-9007199254740993]]", "'add' in 'txn' needs an integer from -2^53 to 2^53" },
+	{ "txn", "\"txn\":[[\"add\",1,\"1\"]]", "'add' in 'txn' needs an integer from -2^53 to 2^53" },
+	{ "txn", "\"txn\":[[\"unchanged\",1,-1]]", "'unchanged' in 'txn' needs an index, a non-negative integer" },
+	{ "txn", "\"txn\":[[\"unchanged\",1,null]]", "'unchanged' in 'txn' needs an index, a non-negative integer" },
+	{ "txn", "\"txn\":[[\"bind\",1,\"\"]]", "'bind' in 'txn' needs a lease name, a string of 1 to 64 bytes" },
+	{ "txn", "\"txn\":[[\"bind\",1,7]]", "'bind' in 'txn' needs a lease name, a string of 1 to 64 bytes" },
+	{ "lease", "\"ttl\":1000", "'lease' must be a string of 1 to 64 bytes" },
+	{ "lease", "\"lease\":\"\",\"ttl\":1000", "'lease' must be a string of 1 to 64 bytes" },
 	{ "lease", "\"lease\":\"01234567890123456789012345678901234567890123456789012345678901234\",\"ttl\":1000",
-	  "'lease' is no string of 1 to 64 bytes" },
-	{ "lease", "\"lease\":\"a\"", "'ttl' is no whole number of milliseconds from 100 to 86400000" },
-	{ "lease", "\"lease\":\"a\",\"ttl\":99", "'ttl' is no whole number of milliseconds from 100 to 86400000" },
-	{ "lease", "\"lease\":\"a\",\"ttl\":86400001", "'ttl' is no whole number of milliseconds from 100 to 86400000" },
-	{ "release", "\"lease\":7", "'lease' is no string of 1 to 64 bytes" },
-	{ "write", "\"key\":1,\"value\":1,\"seq\":1", "a 'seq' without a 'session'" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\"", "a 'session' without a 'seq'" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"\",\"seq\":1", "'session' is no string of 1 to 64 bytes" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":7,\"seq\":1", "'session' is no string of 1 to 64 bytes" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"a\\u0000\",\"seq\":1", "'session' is no string of 1 to 64 bytes" },
+	  "'lease' must be a string of 1 to 64 bytes" },
+	{ "lease", "\"lease\":\"a\"", "'ttl' must be an integer from 100 to 86400000 (milliseconds)" },
+	{ "lease", "\"lease\":\"a\",\"ttl\":99", "'ttl' must be an integer from 100 to 86400000 (milliseconds)" },
+	{ "lease", "\"lease\":\"a\",\"ttl\":86400001", "'ttl' must be an integer from 100 to 86400000 (milliseconds)" },
+	{ "release", "\"lease\":7", "'lease' must be a string of 1 to 64 bytes" },
+	{ "write", "\"key\":1,\"value\":1,\"seq\":1", "'seq' requires 'session'" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\"", "'session' requires 'seq'" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"\",\"seq\":1", "'session' must be a string of 1 to 64 bytes" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":7,\"seq\":1", "'session' must be a string of 1 to 64 bytes" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"a\\u0000\",\"seq\":1", "'session' must be a string of 1 to 64 bytes" },
 	{ "write", "\"key\":1,\"value\":1,\"session\":\"01234567890123456789012345678901234567890123456789012345678901234\","
-	  "\"seq\":1", "'session' is no string of 1 to 64 bytes" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":0", "'seq' is no whole number from 1 on" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":-1", "'seq' is no whole number from 1 on" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":1.5", "'seq' is no whole number from 1 on" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":9007199254740993", "'seq' is no whole number from 1 on" },
+	  "\"seq\":1", "'session' must be a string of 1 to 64 bytes" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":0", "'seq' must be a positive integer" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":-1", "'seq' must be a positive integer" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":1.5", "'seq' must be a positive integer" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":9007199254740993", "'seq' must be a positive integer" },
 };
 
 static void a_malformed_request_is_refused_before_it_is_a_command_and_as_one(void **state)
@@ -166,9 +166,9 @@ static void keys_and_values_have_their_limits(void **state)
 	assert_null(refusal_of("value", "1", KV_VALUE_BYTES_MAX, ""));
 	assert_string_equal(refusal_of("value", "1", KV_VALUE_BYTES_MAX + 1, ""), "the value is too long");
 	assert_null(refusal_of("key", "[", 96, "]"));
-	assert_string_equal(refusal_of("key", "[", 97, "]"), "the key is nested too deep");
+	assert_string_equal(refusal_of("key", "[", 97, "]"), "the key is nested too deeply");
 	assert_null(refusal_of("value", "[", 96, "]"));
-	assert_string_equal(refusal_of("value", "[", 97, "]"), "the value is nested too deep");
+	assert_string_equal(refusal_of("value", "[", 97, "]"), "the value is nested too deeply");
 }
 
 /* --- Answers --- */

@@ -177,17 +177,17 @@ static void a_lease_is_over_when_nobody_has_kept_it_for_its_time(void **state)
 	assert_string_equal(keep(&m, KEEP("a"), 5099), "\"type\":\"keep_ok\",\"token\":1");
 	assert_string_equal(keep(&m, KEEP("b"), 5099), "\"type\":\"keep_ok\",\"token\":null");
 	assert_string_equal(keep(&m, KEEP("d"), 5099), NO_LEASE);
-	assert_string_equal(keep(&m, "{\"type\":\"keep\"}", 5099), ERROR(12, "'lease' is no string of 1 to 64 bytes"));
+	assert_string_equal(keep(&m, "{\"type\":\"keep\"}", 5099), ERROR(12, "'lease' must be a string of 1 to 64 bytes"));
 	assert_string_equal(keep(&m, "{\"type\":\"keep\",\"leases\":[\"d\",\"c\",\"e\"]}", 5099), "\"type\":\"keep_ok\",\"ended\":[\"d\",\"e\"]");
 	assert_string_equal(keep(&m, "{\"type\":\"keep\",\"leases\":[]}", 5099), "\"type\":\"keep_ok\",\"ended\":[]");
-	assert_string_equal(keep(&m, "{\"type\":\"keep\",\"leases\":\"c\"}", 5099), ERROR(12, "'leases' is no array"));
+	assert_string_equal(keep(&m, "{\"type\":\"keep\",\"leases\":\"c\"}", 5099), ERROR(12, "'leases' must be an array"));
 	assert_string_equal(keep(&m, "{\"type\":\"keep\",\"leases\":[\"c\",7]}", 5099),
-			    ERROR(12, "'leases' has something that is no string of 1 to 64 bytes"));
+			    ERROR(12, "each element of 'leases' must be a string of 1 to 64 bytes"));
 	assert_string_equal(over(&m, 5100, &next), "");
 	assert_int_equal(next, 5199);
 	assert_string_equal(over(&m, 5199, &next), EXPIRE("c", "3", "0"));
 	assert_string_equal(over(&m, 5199, &next), "");
-	assert_string_equal(keep(&m, KEEP("c"), 5200), ERROR(11, "the time of the lease is over"));
+	assert_string_equal(keep(&m, KEEP("c"), 5200), ERROR(11, "the lease has expired"));
 	assert_string_equal(keep(&m, "{\"type\":\"keep\",\"leases\":[\"c\"]}", 5200), "\"type\":\"keep_ok\",\"ended\":[\"c\"]");
 	assert_string_equal(over(&m, 6100, &next), EXPIRE("a", "1", "0"));
 	assert_string_equal(over(&m, 6100, &next), EXPIRE("b", "2", "0"));
@@ -280,7 +280,7 @@ static void a_malformed_id_matches_no_lease_and_entries_ignore_ids_before_versio
 	assert_string_equal(keep(&m, KEEP_MANY("[5,\"5\"]"), 1), KEEP_OK ",\"ended\":[\"a\"]");
 	assert_string_equal(keep(&m, KEEP_MANY("[5]"), 1), KEEP_OK ",\"ended\":[\"a\"]");
 	assert_string_equal(keep(&m, KEEP_MANY("[]"), 1), KEEP_OK ",\"ended\":[\"a\",\"a\"]");
-	assert_string_equal(keep(&m, KEEP_MANY("5"), 1), ERROR(12, "'lease_ids' is not an array"));
+	assert_string_equal(keep(&m, KEEP_MANY("5"), 1), ERROR(12, "'lease_ids' must be an array"));
 	machine_release(&m);
 }
 

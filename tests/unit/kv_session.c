@@ -172,7 +172,7 @@ static void a_request_is_done_only_where_the_keys_exist_that_it_needs(void **sta
 	(void)state;
 	PLAY(steps);
 	assert_int_equal(kv_classify("read", 4, malformed, strlen(malformed), &error), KV_READ);
-	assert_string_equal(error, "'needs' is no array");
+	assert_string_equal(error, "'needs' must be an array");
 }
 
 static const char *needing(struct machine *m, unsigned seq, const char *value, const char *needs)

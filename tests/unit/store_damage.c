@@ -71,8 +71,8 @@ static void a_torn_record_is_said_with_its_place(void **state)
 	memset(s.b.p + s.last + 5, '\n', s.end - s.last - 5);
 	put_bytes(segment_path(1), s.b.p, s.b.len);
 	must_open();
-	snprintf(expected, sizeof(expected), "'%s', line 20, byte %zu: a torn record is cut off, "
-		 "which nobody was told is stored", segment_path(1), s.last);
+	snprintf(expected, sizeof(expected), "'%s', line 20, byte %zu: discarding a torn record, "
+		 "which was never acknowledged", segment_path(1), s.last);
 	assert_string_equal(torn.text, expected);
 	free(s.b.p);
 }
@@ -365,7 +365,7 @@ static void a_segment_cut_short_emptied_swapped_or_foreign_is_corruption(void **
 	corrupt_saying("there are records in a later one");
 	put_bytes(segment_path(2), three.p, three.len);
 	put_bytes(segment_path(3), two.p, two.len);
-	corrupt_saying("the header is that of another segment");
+	corrupt_saying("the header belongs to another segment");
 	put_bytes(segment_path(2), two.p, two.len);
 	put_bytes(segment_path(3), three.p, three.len);
 	must_open();

@@ -82,7 +82,7 @@ static void a_log_of_another_version_is_refused(void **state)
 	(void)state;
 	put_bytes(segment_path(1), text, (size_t)(end - text));
 	assert_int_equal(try_open(), STORE_EOTHER);
-	snprintf(expected, sizeof(expected), "'%s' is a log of version 2, this program knows version 1", dir);
+	snprintf(expected, sizeof(expected), "'%s' has log format version 2, but this program supports version 1", dir);
 	assert_string_equal(report.text, expected);
 }
 

@@ -230,7 +230,7 @@ static void a_chunk_that_does_not_follow_is_refused_and_zero_begins_anew(void **
 	assert_int_equal(store_snapshot_receive(other, 50, 3, "x", 1, &report), STORE_ENONE);
 	assert_int_equal(store_snapshot_receive(other, 50, 0, "xyz", 3, &report), 0);
 	assert_int_equal(store_snapshot_receive(other, 50, 2, "x", 1, &report), STORE_ENONE);
-	assert_string_equal(report.text, "'memory': byte 2 of snapshot 50 does not follow what is there");
+	assert_string_equal(report.text, "'memory': the chunk at byte 2 of snapshot 50 is out of sequence");
 	assert_int_equal(store_snapshot_receive(other, 50, 4, "x", 1, &report), STORE_ENONE);
 	assert_int_equal(store_snapshot_receive(other, 51, 3, "x", 1, &report), STORE_ENONE);
 	send_chunks(other, 50, 1000);
