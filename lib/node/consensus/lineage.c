@@ -322,7 +322,7 @@ void consensus_diverged(struct consensus *c, const struct lineage_sender *sender
 			return;
 		l->warn_ns = c->env->now_ns + WARN_EVERY_NS;
 		warn("node '%s' ignores '%s': their logs have diverged at index %" PRIu64 ", probably because disks were "
-		     "rolled back; if no leader is elected, see \"Disk rollbacks\" in raft-node(1)",
+		     "rolled back; if no leader is elected, see \"Disk rollbacks\" in faultline-recovery(7)",
 		     c->env->id, sender->name, visible);
 		return;
 	}

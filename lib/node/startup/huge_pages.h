@@ -5,9 +5,9 @@
 #include <stdint.h>
 
 struct huge_pages {
-	unsigned turns, steps;          /* calls of huge_pages_grow, and how often the heap has grown since it took effect */
+	unsigned turns, steps;          /* calls of huge_pages_grow, and how often the heap has grown */
 	char *end;                      /* of the heap, at the last call; NULL: huge pages are not in use */
-	uint64_t until_index;           /* the last entry that was loaded at the start; 0 before that, and once it is applied */
+	uint64_t until_index;           /* the last entry that was loaded at the start, until it is applied; else 0 */
 };
 
 /* Call before each turn that loads or applies much. */
