@@ -1,10 +1,12 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/kit/queue: the FIFO of waiting requests. */
 #include "lib/node/kit/queue.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <cmocka.h>
 
 /* The deadline is ten times the key, and the length of the body varies with the key. */
@@ -158,6 +160,53 @@ static void only_an_empty_queue_shrinks(void **state)
 	assert_int_equal(q.bytes.room, 0);
 }
 
+static void mark_done(void *ctx, struct waiting *w)
+{
+	assert_false(w->done);
+	assert_true(w->deadline_ns <= *(const uint64_t *)ctx);
+	w->done = true;
+}
+
+static void requests_expire_on_time_whatever_the_order_of_their_deadlines(void **state)
+{
+	struct queue q = { 0 };
+
+	(void)state;
+	for (uint64_t now_ns = 1; now_ns < 5000; now_ns++) {
+		uint64_t random = splitmix_mix(now_ns * SPLITMIX_GAMMA);
+		struct origin from = { .src = wire_text_of("c1"), .deadline_ns = now_ns + 50 - (random % 8 ? 0 : random / 8 % 50) };
+
+		/* Nothing arrives in the second half of each period, so the queue also runs empty. */
+		if (now_ns % 200 < 100)
+			queue_push(&q, 0, &from, wire_text_of(""));
+		if (queue_deadline(&q) <= now_ns) {
+			queue_expire(&q, now_ns, mark_done, &now_ns);
+			queue_pop_done(&q);
+		}
+		assert_true(queue_deadline(&q) > now_ns);
+		for (struct waiting *w = queue_front(&q); w; w = queue_next(&q, w))
+			assert_true(w->done || w->deadline_ns >= queue_deadline(&q));
+	}
+	assert_int_equal(q.count, 0);
+	queue_release(&q);
+}
+
+static void the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order(void **state)
+{
+	static const uint64_t arrival[] = { 7, 3, 7, 3, 5 }, expected[] = { 1, 3, 4, 0, 2 };
+	struct queue q = { 0 };
+	struct waiting **sorted;
+
+	(void)state;
+	for (size_t i = 0; i < 5; i++)
+		queue_push(&q, i, &(struct origin){ .src = wire_text_of("c1"), .arrival = arrival[i] }, wire_text_of(""));
+	sorted = queue_by_arrival(&q);
+	for (size_t i = 0; i < 5; i++)
+		assert_int_equal(sorted[i]->key, expected[i]);
+	free(sorted);
+	queue_release(&q);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -169,6 +218,8 @@ int main(void)
 		cmocka_unit_test(a_position_stays_valid_until_its_request_is_popped),
 		cmocka_unit_test(truncation_removes_a_request_and_all_later_ones),
 		cmocka_unit_test(only_an_empty_queue_shrinks),
+		cmocka_unit_test(requests_expire_on_time_whatever_the_order_of_their_deadlines),
+		cmocka_unit_test(the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order),
 	};
 
 	return cmocka_run_group_tests_name("node_queue", tests, NULL, NULL);

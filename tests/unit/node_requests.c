@@ -383,6 +383,17 @@ static void the_protocol_answers_its_own_requests_in_any_order_and_once(void **s
 	assert_int_equal(requests_protocol_deadline(node.requests), UINT64_MAX);
 }
 
+static void a_write_that_the_protocol_has_not_accepted_stays_ahead_of_its_clients_next_one(void **state)
+{
+	(void)state;
+	start("n1");
+	receive("c1", line_from("c1", WRITE));
+	elect("n2");
+	turn();
+	request("c1", "{'type':'write','key':'x','value':2}");
+	expect_sent("n2", "{'type':'forward','requests':[{'body':{'value':1}},{'body':{'value':2}}]}");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -412,6 +423,7 @@ int main(void)
 		NODE_TEST(a_former_leader_returns_only_the_forwards_that_it_has_not_proposed),
 		NODE_TEST(a_forward_from_another_cluster_is_dropped),
 		NODE_TEST(the_protocol_answers_its_own_requests_in_any_order_and_once),
+		NODE_TEST(a_write_that_the_protocol_has_not_accepted_stays_ahead_of_its_clients_next_one),
 	};
 
 	return cmocka_run_group_tests_name("node_requests", tests, NULL, NULL);

@@ -189,6 +189,23 @@ static void a_snapshot_request_expires_as_indefinite(void **state)
 	expect_expiry_without_snapshot("{'type':'snapshot'}", TIMEOUT_NS, WIRE_TIMEOUT);
 }
 
+static void a_snapshot_request_behind_a_change_of_members_expires_on_time(void **state)
+{
+	(void)state;
+	start("n1");
+	apply_entry(write_of(1));
+	core.refusal = REFUSED_CHANGE_PENDING;
+	request("c2", LEAVE);
+	receive("c1", line_from("c1", "{'type':'snapshot'}"));
+	turn();
+	pass_time(TIMEOUT_NS);
+	turn();
+	expect_error("c1", WIRE_TIMEOUT);
+	settle();
+	expect_nothing_sent("c1");
+	expect_nothing_sent("c2");
+}
+
 static void a_backup_that_waits_for_its_snapshot_expires_as_definite_after_a_longer_time(void **state)
 {
 	(void)state;
@@ -296,6 +313,7 @@ int main(void)
 		NODE_TEST(an_unconfirmed_keep_expires_as_definite_and_gets_no_late_reply),
 		NODE_TEST(a_change_of_members_expires_as_indefinite_after_a_longer_time),
 		NODE_TEST(a_snapshot_request_expires_as_indefinite),
+		NODE_TEST(a_snapshot_request_behind_a_change_of_members_expires_on_time),
 		NODE_TEST(a_backup_that_waits_for_its_snapshot_expires_as_definite_after_a_longer_time),
 		NODE_TEST(a_stopping_node_fails_every_request_even_those_of_the_current_turn),
 		NODE_TEST(new_requests_are_refused_while_the_limit_is_reached),
