@@ -191,6 +191,26 @@ static void requests_expire_on_time_whatever_the_order_of_their_deadlines(void *
 	queue_release(&q);
 }
 
+static void a_truncated_straggler_does_not_expire_the_request_that_takes_its_position(void **state)
+{
+	struct queue q = { 0 };
+	uint64_t position, now_ns = 50;
+
+	(void)state;
+	push(&q, 9);
+	push(&q, 5);
+	position = queue_position(&q, NULL);
+	push(&q, 2);
+	queue_truncate(&q, position);
+	push(&q, 12);
+	assert_int_equal(queue_deadline(&q), 50);
+	queue_expire(&q, now_ns, mark_done, &now_ns);
+	assert_true(queue_next(&q, queue_front(&q))->done);
+	assert_false(queue_at(&q, position)->done);
+	assert_int_equal(queue_deadline(&q), 90);
+	queue_release(&q);
+}
+
 static void the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order(void **state)
 {
 	static const uint64_t arrival[] = { 7, 3, 7, 3, 5 }, expected[] = { 1, 3, 4, 0, 2 };
@@ -219,6 +239,7 @@ int main(void)
 		cmocka_unit_test(truncation_removes_a_request_and_all_later_ones),
 		cmocka_unit_test(only_an_empty_queue_shrinks),
 		cmocka_unit_test(requests_expire_on_time_whatever_the_order_of_their_deadlines),
+		cmocka_unit_test(a_truncated_straggler_does_not_expire_the_request_that_takes_its_position),
 		cmocka_unit_test(the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order),
 	};
 

@@ -4,6 +4,7 @@
 #include "lib/node/kit/queue.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/heap.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -15,12 +16,27 @@ static size_t size_of(const struct waiting *w)
 	return (bytes + 7) & ~(size_t)7;
 }
 
-static void track_deadline(struct queue *q, uint64_t deadline_ns)
+struct straggler {
+	uint64_t deadline_ns, position;
+};
+
+static bool expires_before(const void *context, const void *a, const void *b)
 {
-	if (deadline_ns >= q->latest_ns)
-		q->latest_ns = deadline_ns;
-	else if (!q->straggler_ns || deadline_ns < q->straggler_ns)
-		q->straggler_ns = deadline_ns;
+	const struct straggler *left = a, *right = b;
+
+	(void)context;
+	if (left->deadline_ns != right->deadline_ns)
+		return left->deadline_ns < right->deadline_ns;
+	return left->position < right->position;
+}
+
+static const struct heap_order by_deadline = { .size = sizeof(struct straggler), .before = expires_before };
+
+static void add_straggler(struct queue *q, struct straggler straggler)
+{
+	MUST_RESERVE(q->straggler, q->straggler_room, q->stragglers + 1);
+	heap_put(&by_deadline, NULL, q->straggler, q->stragglers + 1, q->stragglers, &straggler);
+	q->stragglers++;
 }
 
 void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wire_text body)
@@ -34,8 +50,10 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 	char *p = buf_room(&q->bytes, size);
 
 	if (!q->count)
-		q->latest_ns = q->straggler_ns = 0;
-	track_deadline(q, o->deadline_ns);
+		q->latest_ns = q->stragglers = 0;
+	if (o->deadline_ns < q->latest_ns)
+		add_straggler(q, (struct straggler){ o->deadline_ns, queue_position(q, NULL) });
+	q->latest_ns = later(q->latest_ns, o->deadline_ns);
 	memcpy(p, &w, sizeof(w));
 	memcpy(p += sizeof(w), o->src.p, o->src.len);
 	memcpy(p += o->src.len, o->msg_id.len ? o->msg_id.p : "", o->msg_id.len);
@@ -101,36 +119,31 @@ struct waiting *queue_find(const struct queue *q, uint64_t key)
 void queue_release(struct queue *q)
 {
 	buf_release(&q->bytes);
-	q->count = 0;
+	free(q->straggler);
+	*q = (struct queue){ .popped = q->popped };
 }
 
 uint64_t queue_deadline(const struct queue *q)
 {
 	if (!q->count)
 		return UINT64_MAX;
-	if (!q->straggler_ns)
+	if (!q->stragglers)
 		return queue_front(q)->deadline_ns;
-	return earlier(queue_front(q)->deadline_ns, q->straggler_ns);
+	return earlier(queue_front(q)->deadline_ns, q->straggler[0].deadline_ns);
 }
 
-/* The whole queue is scanned only if a straggler is due.  That scan also finds the next straggler. */
 void queue_expire(struct queue *q, uint64_t now_ns, void (*expire)(void *ctx, struct waiting *), void *ctx)
 {
-	bool scan_all = q->straggler_ns && q->straggler_ns <= now_ns;
+	struct waiting *w;
 
-	if (scan_all)
-		q->latest_ns = q->straggler_ns = 0;
-	for (struct waiting *w = queue_front(q); w; w = queue_next(q, w)) {
-		if (w->done)
-			continue;
-		if (w->deadline_ns <= now_ns) {
+	for (w = queue_front(q); w && (w->done || w->deadline_ns <= now_ns); w = queue_next(q, w))
+		if (!w->done)
 			expire(ctx, w);
-			assert(w->done);
-		} else if (scan_all) {
-			track_deadline(q, w->deadline_ns);
-		} else {
-			return;
-		}
+	while (q->stragglers && q->straggler[0].deadline_ns <= now_ns) {
+		w = queue_at(q, q->straggler[0].position);
+		heap_remove(&by_deadline, NULL, q->straggler, q->stragglers--, 0);
+		if (w && !w->done)
+			expire(ctx, w);
 	}
 }
 
@@ -157,8 +170,12 @@ struct waiting **queue_by_arrival(const struct queue *q)
 
 void queue_shrink(struct queue *q, size_t keep)
 {
-	if (!q->count)
-		buf_clear(&q->bytes, keep);
+	if (q->count)
+		return;
+	buf_clear(&q->bytes, keep);
+	free(q->straggler);
+	q->straggler = NULL;
+	q->stragglers = q->straggler_room = 0;
 }
 
 uint64_t queue_position(const struct queue *q, const struct waiting *w)
@@ -175,9 +192,16 @@ struct waiting *queue_at(const struct queue *q, uint64_t position)
 
 void queue_truncate(struct queue *q, uint64_t position)
 {
+	size_t listed = q->stragglers;
+
 	assert(position >= q->popped);
 	assert(position <= queue_position(q, NULL));
 	for (struct waiting *w = queue_at(q, position); w; w = queue_next(q, w))
 		q->count--;
 	q->bytes.len = position - q->popped;
+	/* Later requests will have these positions.  The heap is rebuilt in place. */
+	q->stragglers = 0;
+	for (size_t i = 0; i < listed; i++)
+		if (q->straggler[i].position < position)
+			add_straggler(q, q->straggler[i]);
 }

@@ -30,7 +30,8 @@ struct queue {
 	size_t count;
 	uint64_t popped;                /* the position of the front */
 	uint64_t latest_ns;             /* no deadline is later */
-	uint64_t straggler_ns;          /* no straggler's deadline is earlier; 0: there is no straggler */
+	struct straggler *straggler;    /* a min-heap by deadline; it may still list some that are done or popped */
+	size_t stragglers, straggler_room;
 };
 
 void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire_text body);
