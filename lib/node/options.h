@@ -22,7 +22,7 @@ enum node_option {
 	  "set the initial members, as n1,n2,n3 (default: from the directory or init)", OPT_LIST, NULL, NULL }, \
 	{ NODE_OPT_JOIN, "join", NULL, "start outside the cluster, and wait for 'kv join'", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_WAIT, "wait-for-all", NULL, \
-	  "start a new cluster only after all initial members have replied", OPT_TEXT, NULL, NULL }, \
+	  "start a new cluster only with all initial members (always so in Paxos)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", \
 	  "start an election after this long without a leader (default 150ms-300ms)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_HEARTBEAT, "heartbeat", "T", "send heartbeats at this interval (default MIN/3)", OPT_TEXT, NULL, NULL }, \

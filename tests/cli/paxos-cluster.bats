@@ -183,7 +183,7 @@ with_roles() {
 	assert_error 11
 	insist n1 '{"type":"leave","node":"n1"}'
 	assert_error 14
-	assert_regex "$answer" "'n1' is the only proposer"
+	assert_regex "$answer" "'n1' cannot leave: no other reachable member can be the leader"
 	node_crash n1
 	ask n2 '{"type":"write","key":"k3","value":3}'
 	assert_error 0 11

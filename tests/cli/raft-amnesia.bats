@@ -21,7 +21,7 @@ wipe() {
 }
 
 forgot() {
-	[[ $(node_log "$1") == *"'$1' previously ran with another directory: it does not vote until the other members re-admit it"* ]]
+	[[ $(node_log "$1") == *"'$1' has lost its directory or missed the cluster's first start: it does not vote until the other members re-admit it"* ]]
 }
 
 # Has it the numbers of the other two, or they its own?

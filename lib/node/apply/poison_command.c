@@ -93,7 +93,7 @@ static void skip(struct apply *a, uint64_t index)
 	a->hooks->command_skipped(a->env->node, index);
 	if (a->submitted < index && !poison->stuck)
 		return;                 /* not tried here, as after a restart */
-	warn("skipping command %" PRIu64 ": the state machine does not reply to it", index);
+	warn("skipping command %" PRIu64 ": the state machine hangs or crashes on it", index);
 	roll_back(a);
 }
 

@@ -124,7 +124,8 @@ static void finish_done(void *arg)
 	} else if (t->index == s->damaged) {
 		/* The protocol identifies a snapshot by its index, and has stored its size. */
 		if (t->bytes != s->bytes && t->index == s->index)
-			die(EXIT_DATA, "node '%s' replaced a damaged snapshot: restart it", a->env->id);
+			die(EXIT_DATA, "node '%s' replaced a damaged snapshot with one of another size: restart the node",
+			    a->env->id);
 		s->damaged = 0;
 	}
 	a->hooks->snapshot_progressed(a->env->node);

@@ -354,8 +354,7 @@ static void refuse(struct outcome *o, const struct paxos_out *out, const char *n
 			 "the remaining members need '%s' for a quorum, but it is unreachable or has lost its disk",
 			 out->missing);
 	else if (out->refused == PAXOS_LAST_PROPOSER)
-		snprintf(o->text, sizeof(o->text), "'%s' is the only proposer, so no other node can be the leader",
-			 name);
+		snprintf(o->text, sizeof(o->text), "'%s' cannot leave: no other reachable member can be the leader", name);
 	else if (out->refused == PAXOS_LOG_FULL)
 		snprintf(o->text, sizeof(o->text), "the log has reached slot 2^53");
 	else

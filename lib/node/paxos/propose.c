@@ -167,7 +167,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		.kind = PAXOS_REGISTER, .instance = p.instance, .change = p.change, .request = p.number }, &out);
 	if (out.refused) {
 		refuse(d, &p, WIRE_UNAVAILABLE, out.refused == PAXOS_NO_PROPOSER ?
-		       "this node is not a proposer in any cluster" :
+		       "this node lacks the proposer role, or is not a member of a cluster" :
 		       too_many);
 		drop(d, p.number);
 	}

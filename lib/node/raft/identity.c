@@ -22,7 +22,7 @@ void raft_driver_report(struct raft_driver *d)
 	bool forgot = raft_forgot(d->core);
 
 	if (forgot && !d->forgot)
-		warn("node '%s' previously ran with another directory: "
+		warn("node '%s' has lost its directory or missed the cluster's first start: "
 		     "it does not vote until the other members re-admit it",
 		     node_id(d->node));
 	d->forgot = forgot;
