@@ -90,23 +90,6 @@ void queue_pop_done(struct queue *q)
 		queue_pop(q);
 }
 
-struct origin waiting_origin(const struct waiting *w)
-{
-	const char *p = (const char *)(w + 1);
-
-	return (struct origin){
-		.src = { p, w->src_len },
-		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
-		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
-		.admin = w->admin, .arrival = w->arrival,
-	};
-}
-
-struct wire_text waiting_body(const struct waiting *w)
-{
-	return (struct wire_text){ (const char *)(w + 1) + w->src_len + w->msg_id_len, w->body_len };
-}
-
 struct waiting *queue_find(const struct queue *q, uint64_t key)
 {
 	struct waiting *w = queue_front(q);

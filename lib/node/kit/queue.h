@@ -59,7 +59,21 @@ struct waiting *queue_at(const struct queue *, uint64_t position);
 /* Removes the request at a position and all later ones. */
 void queue_truncate(struct queue *, uint64_t position);
 
-struct origin waiting_origin(const struct waiting *);
-struct wire_text waiting_body(const struct waiting *);
+static inline struct origin waiting_origin(const struct waiting *w)
+{
+	const char *p = (const char *)(w + 1);
+
+	return (struct origin){
+		.src = { p, w->src_len },
+		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
+		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
+		.admin = w->admin, .arrival = w->arrival,
+	};
+}
+
+static inline struct wire_text waiting_body(const struct waiting *w)
+{
+	return (struct wire_text){ (const char *)(w + 1) + w->src_len + w->msg_id_len, w->body_len };
+}
 
 #endif

@@ -73,12 +73,3 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 			   "this node is not a member of a cluster: use another node");
 	return true;
 }
-
-unsigned wait_client_slot(const struct origin *from)
-{
-	unsigned hash = 0;
-
-	for (size_t i = 0; i < from->src.len; i++)
-		hash = hash * 31 + (unsigned char)from->src.p[i];
-	return hash % CLIENT_SLOTS;
-}

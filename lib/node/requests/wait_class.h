@@ -94,6 +94,14 @@ bool wait_refuse_if_outside(struct requests *, const struct origin *);
 
 /* Clients are hashed to slots to remember their last write.  A collision can delay a request, but never reorders one. */
 enum { CLIENT_SLOTS = 256 };
-unsigned wait_client_slot(const struct origin *);
+
+static inline unsigned wait_client_slot(const struct origin *from)
+{
+	unsigned hash = 0;
+
+	for (size_t i = 0; i < from->src.len; i++)
+		hash = hash * 31 + (unsigned char)from->src.p[i];
+	return hash % CLIENT_SLOTS;
+}
 
 #endif
