@@ -49,7 +49,8 @@ setup() {
 teardown() {
 	local child
 	for child in "${children[@]}"; do
-		kill -CONT "$child" 2>/dev/null
+		# A SIGCONT to a process that is exiting can discard the stop that LeakSanitizer waits for.
+		! grep -qs '^State:.T' "/proc/$child/status" || kill -CONT "$child"
 		kill "$child" 2>/dev/null
 	done
 	wait
