@@ -95,7 +95,7 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 	struct kv_places places = { 0 };
 	enum machine_class class = apply_classify(r->apply, type, body, line, &places, &error);
 
-	/* Release 0.1.0 reads no longer lines, unless --line-max is given. */
+	/* Release 0.1.0 rejects a line of this length, unless it runs with a greater --line-max. */
 	if (class == MACHINE_WRITE && body.len > NODE_LINE_LEAST_BYTES && r->env->options->line_max == NODE_LINE_BYTES)
 		class = MACHINE_WRITE_2;
 	if (class == MACHINE_UNKNOWN)
