@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 #include <sys/stat.h>
 
@@ -17,12 +16,13 @@
 #include <emmintrin.h>
 #endif
 
+#include "lib/base/clock.h"
 #include "lib/base/stop.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 #include "lib/hashring/csv.h"
 
-enum { BLOCK = 256 << 10 };
+enum { BLOCK = 256 << 10, PROGRESS_NS = 1000000000 };
 
 struct flow {
 	const struct flow_input *input;
@@ -33,7 +33,8 @@ struct flow {
 	uint64_t blocks;                /* read so far: the next ticket */
 	bool ended;
 	uint64_t bytes, bytes_total;    /* for progress; total 0: unknown */
-	time_t started, said;
+	uint64_t started_ns;
+	uint64_t shown_ns;              /* when the progress line was last printed; 0: never */
 
 	pthread_mutex_t commit_lock;
 	pthread_cond_t committed;
@@ -211,25 +212,20 @@ static size_t cursor_next(struct cursor *cursor, struct ring_key *record, size_t
 	return i;
 }
 
-static void say_progress(struct flow *f, bool last)
+/* Prints the progress line once per second.  A run of less than a second prints none. */
+static void show_progress(struct flow *f)
 {
-	time_t now = time(NULL);
-	char line[120];
-	int n;
+	uint64_t now_ns = monotonic_ns();
+	double megabytes = (double)f->bytes / 1e6, rate;
 
-	if (now == f->said || now - f->started < 1)
+	if (now_ns - (f->shown_ns ? f->shown_ns : f->started_ns) < PROGRESS_NS)
 		return;
-	f->said = now;
+	f->shown_ns = now_ns;
+	rate = megabytes * 1e9 / (double)(now_ns - f->started_ns);
 	if (f->bytes_total)
-		n = snprintf(line, sizeof line, "\r%s: %3d %%, %.0f MB/s", err_tool_name(),
-			     (int)(100 * f->bytes / f->bytes_total), (double)f->bytes / 1e6 / (double)(now - f->started));
+		fprintf(stderr, "\r%s: %3d %%, %.0f MB/s", err_tool_name(), (int)(100 * f->bytes / f->bytes_total), rate);
 	else
-		n = snprintf(line, sizeof line, "\r%s: %.0f MB, %.0f MB/s", err_tool_name(), (double)f->bytes / 1e6,
-			     (double)f->bytes / 1e6 / (double)(now - f->started));
-	if (write(STDERR_FILENO, line, (size_t)n) < 0)
-		return;
-	if (last && write(STDERR_FILENO, "\r\033[K", 4) < 0)
-		return;
+		fprintf(stderr, "\r%s: %.0f MB, %.0f MB/s", err_tool_name(), megabytes, rate);
 }
 
 static void block_reserve(struct block *b, size_t cap)
@@ -248,8 +244,10 @@ static size_t read_some(struct flow *f, struct block *b)
 	b->read_errno = n < 0 ? errno : 0;
 	n = n < 0 ? 0 : n;
 	f->bytes += (uint64_t)n;
-	if (f->input->progress)
-		say_progress(f, !n);
+	if (n && f->input->progress)
+		show_progress(f);
+	if (!n && f->shown_ns)
+		fputs("\r\033[K", stderr);
 	return (size_t)n;
 }
 
@@ -425,7 +423,7 @@ static void *thread_main(void *arg)
 
 void flow_run(const struct flow_input *input, const struct flow_sink *sink, unsigned threads)
 {
-	struct flow f = { .input = input, .sink = sink, .started = time(NULL) };
+	struct flow f = { .input = input, .sink = sink, .started_ns = monotonic_ns() };
 	struct thread thread[FLOW_THREADS_MAX] = { 0 };
 	struct stat st;
 	off_t at = lseek(input->fd, 0, SEEK_CUR);

@@ -30,7 +30,7 @@ setup() {
 
 @test "--top is a table on a terminal, which no key can steer" {
 	printf '%s\n' x x x y $'\e[2J' $'\e[2J' >keys
-	run -0 "$BATS_TEST_DIRNAME/terminal" --columns 80 'hashring -n a,b -r 2 --stats --top 2 <keys'
+	run -0 "$BATS_TEST_DIRNAME/terminal" --columns 80 'hashring -n a,b -r 2 --stats --top 2 <keys 2>/dev/null'
 	assert_line --regexp '^node +count +share  key.?$'
 	assert_line --regexp '^(a,b|b,a) +3  50\.000%  x.?$'
 	assert_line --regexp '^(a,b|b,a) +2  33\.333%  \\u\{1B\}\[2J.?$'

@@ -474,7 +474,7 @@ check_bound() {
 @test "--stats is a table with bars on a terminal, no wider than that, without colours" {
 	seq 1000 >keys
 	for width in 100 60; do
-		on_terminal $width 'hashring -n a,b=2,cache-three --stats <keys' >out
+		on_terminal $width 'hashring -n a,b=2,cache-three --stats <keys 2>/dev/null' >out
 		grep -q '^node  *keys  *share  *ideal  *ratio' out
 		assert_equal "$(grep -c '^\(a\|b\|cache-three\) .*#' out)" 3
 		grep -q '^1000 keys, 3 nodes' out
@@ -482,7 +482,7 @@ check_bound() {
 		refute grep -q $'\033' out
 	done
 	assert_equal "$(awk '/^(a|b|cache)/ { n += $2 } END { print n }' out)" 1000
-	on_terminal 20 'hashring -n a,b --stats <keys' >out
+	on_terminal 20 'hashring -n a,b --stats <keys 2>/dev/null' >out
 	grep -q 1000 out
 }
 

@@ -119,7 +119,7 @@ fleet() {
 
 @test "--diff --summary is the matrix old x new on a terminal, its sums right" {
 	seq 4000 >keys
-	on_terminal 100 'hashring --diff a,b,c a,c,dd --summary <keys' >out
+	on_terminal 100 'hashring --diff a,b,c a,c,dd --summary <keys 2>/dev/null' >out
 	assert_equal "$(sed -n 1p out | tr -s ' ')" " old\\new a c dd"
 	hashring --diff a,b,c a,c,dd <keys | cut -f2,3 | sort | uniq -c >moves
 	for cell in a:3:c a:4:dd b:2:a b:3:c b:4:dd c:2:a c:4:dd; do
@@ -132,7 +132,7 @@ fleet() {
 
 @test "--diff --summary: too many nodes for a matrix are a list of pairs on a terminal" {
 	seq 4000 >keys
-	on_terminal 80 "hashring --diff $many $many,q --summary <keys" >out
+	on_terminal 80 "hashring --diff $many $many,q --summary <keys 2>/dev/null" >out
 	assert_equal "$(grep -c '^[a-p] *-> q  *[0-9]*$' out)" 16
 	grep -q 'of 4000 moved: .*ideal 5.8824 %; excess 0' out
 }

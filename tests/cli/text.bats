@@ -43,7 +43,7 @@ on_terminal() {
 	assert_output "$shown"
 	run on_terminal "hashring -n n --explain '$nasty'"
 	assert_line "key        $shown"
-	run on_terminal $'hashring -n "a\u202eb" --stats <keys'
+	run on_terminal $'hashring -n "a\u202eb" --stats <keys 2>/dev/null'
 	assert_line --partial 'a\u{202E}b'
 }
 
