@@ -7,6 +7,7 @@ load keyboard.bash
 load eventually.bash
 
 # Every process of the script `family` holds a lock on the file `busy`, so the file is free only when all are dead.
+# Traps use only built-in commands, because a further signal would kill a process that they start.
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	cat >family <<-'END'
@@ -14,8 +15,8 @@ setup() {
 		flock 9
 		timeout 100 sh -c 'touch ready.timeout; exec sleep 100' &
 		setsid sh -c 'trap "" TERM; touch ready.deaf; exec sleep 100' &
-		(setsid sh -c 'trap "touch term.daemon; exit" TERM; touch ready.daemon; sleep 100 & wait' &)
-		setsid sh -c 'trap "touch term.stopped; exit" TERM; kill -STOP $$' &
+		(setsid sh -c 'trap ": >term.daemon; exit" TERM; touch ready.daemon; sleep 100 & wait' &)
+		setsid sh -c 'trap ": >term.stopped; exit" TERM; kill -STOP $$' &
 		until grep -q 'State:.T' /proc/$!/status; do sleep 0.01; done
 		until [ -e ready.timeout ] && [ -e ready.deaf ] && [ -e ready.daemon ]; do sleep 0.01; done
 		echo $PPID >guard
@@ -169,7 +170,7 @@ press() {
 	kv put signalled 1
 	ulimit -c 0
 	for signal in INT HUP QUIT USR1 USR2; do
-		start kv watch signalled --from 1 --exec "trap 'touch got.$signal; exit' $signal; touch ready; while :; do sleep 0.1; done"
+		start kv watch signalled --from 1 --exec "trap ': >got.$signal; exit' $signal; touch ready; while :; do sleep 0.1; done"
 		kill -s $signal "$child"
 		assert_exit $((128 + $(kill -l $signal)))
 		assert [ -e got.$signal ]
@@ -197,12 +198,14 @@ press() {
 	kv put apart 1
 	ulimit -c 0
 	cat >apart <<-'END'
-		trap 'touch got.INT; exit' INT
-		trap 'touch got.QUIT; exit' QUIT
+		trap ': >got.INT; exit' INT
+		trap ': >got.QUIT; exit' QUIT
 		echo
 		for i in $(seq 300); do sleep 0.1; done
 	END
-	run press 03 kv watch apart --from 1 --exec 'exec timeout 100 sh apart'
+	# Not timeout(1): it signals its group again, and exits without its child if the signal comes right after its fork.
+	echo 'import os; os.setpgid(0, 0); os.execlp("sh", "sh", "apart")' >own_group.py
+	run press 03 kv watch apart --from 1 --exec 'trap : INT; python3 own_group.py'
 	assert_output -- -2
 	assert [ -e got.INT ]
 	run press 1c kv watch apart --from 1 --exec 'trap : QUIT; setsid sh apart'
