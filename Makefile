@@ -192,7 +192,7 @@ endif
 # The test build for the search (tests/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/kit core/paxos core/raft format/log kv node),$(SOURCES))
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 
 $(SEARCH)/%.o: %.c $(BUILD)/flags

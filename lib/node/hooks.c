@@ -45,14 +45,8 @@ static void put_common_fields(struct node *node, const char *dest, struct buf *m
 	consensus_put_cluster(node->consensus, message);
 }
 
-static void announce_long_line(struct node *node, size_t bytes, struct buf *lines)
-{
-	consensus_announce_long_line(node->consensus, bytes, lines);
-}
-
 const struct outbox_hooks node_outbox_hooks = {
 	.put_common_fields = put_common_fields,
-	.announce_long_line = announce_long_line,
 };
 
 /* --- Consensus --- */

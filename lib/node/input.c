@@ -10,18 +10,25 @@
 #include "lib/node/startup/startup.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024 };
 
 void input_open(struct node *node)
 {
-	size_t most = node->env.options->line_max;
+	line_init(&node->input, env_line_limit(&node->env));
+}
 
-	line_init(&node->input, (most > KV_VALUE_BYTES_MAX ? most : KV_VALUE_BYTES_MAX) + NODE_LINE_SLACK_BYTES);
+void input_end_turn(struct node *node)
+{
+	while (node->joined.count)
+		free(node->joined.text[--node->joined.count]);
 }
 
 void input_close(struct node *node)
 {
+	input_end_turn(node);
+	free(node->joined.text);
 	line_release(&node->input);
 }
 
@@ -172,7 +179,6 @@ static void handle_message(struct node *node, const struct wire_line *line, stru
 	const struct outcome *outcome;
 	struct origin from;
 
-	read_common_fields(node, line);
 	/* Any other message could append a record. */
 	if (storage_is_overrun(node->storage) || space_must_drop(node->space, line)) {
 		if (!requests_receive_forward(node->requests, line))
@@ -193,6 +199,59 @@ static void handle_message(struct node *node, const struct wire_line *line, stru
 	requests_receive(node->requests, &from, line->type, line->body, line);
 }
 
+/* --- Fragments --- */
+
+/* The fragments have vouched for the sender, so the line that they form may not name another. */
+static void handle_joined(struct node *node, struct wire_text sender, struct wire_text text)
+{
+	struct wire_line line;
+
+	if (wire_parse(&line, text.p, text.len)) {
+		log_bad_line(node, text, line.error, line.error_at);
+	} else if (line.src.len != sender.len || memcmp(line.src.p, sender.p, sender.len) != 0 ||
+		   !is_mine(node, line.dest) || line.msg_id.kind != WIRE_ABSENT) {
+		log_bad_line(node, text, "fragments may carry only a message from their sender to this node, without a msg_id", 0);
+	} else {
+		handle_message(node, &line, text);
+	}
+}
+
+static void handle_deliveries(struct node *node, const struct wire_line *line, struct wire_text text)
+{
+	struct flow_delivery delivery;
+
+	while (outbox_next_delivery(node->outbox, line->src, &delivery)) {
+		if (delivery.kind == FLOW_COMPLETE) {
+			handle_joined(node, line->src, (struct wire_text){ delivery.text, delivery.len });
+			MUST_RESERVE(node->joined.text, node->joined.room, node->joined.count + 1);
+			node->joined.text[node->joined.count++] = delivery.text;
+		} else if (delivery.kind == FLOW_TOO_LONG) {
+			refuse_too_long(node, text, line);
+		} else {
+			node->counters.dropped_lines++;
+			node->counters.dropped_bytes += delivery.len;
+		}
+	}
+}
+
+/* A joined message may have waited for long, so only the lines that carry it have current common fields. */
+static void handle_peer_line(struct node *node, const struct wire_line *line, struct wire_text text)
+{
+	struct link_news news;
+
+	read_common_fields(node, line);
+	if (!outbox_receive(node->outbox, line, &news)) {
+		handle_message(node, line, text);
+	} else if (news.why) {
+		log_bad_line(node, text, news.why, 0);
+	} else {
+		handle_deliveries(node, line, text);
+		consensus_receive_link_news(node->consensus, line, &news);
+	}
+}
+
+/* --- Lines --- */
+
 static void handle_request(struct node *node, const struct wire_line *line, struct wire_text text)
 {
 	struct origin from = origin_of(node, line->src, line->msg_id.json);
@@ -208,7 +267,7 @@ static void handle_request(struct node *node, const struct wire_line *line, stru
 		refuse_too_long(node, text, line);
 	else if (wire_text_is(line->type, "init"))
 		handle_init(node, line, text);
-	else
+	else if (!outbox_answer_query(node->outbox, line))
 		requests_receive(node->requests, &from, line->type, line->body, line);
 }
 
@@ -239,7 +298,7 @@ static void handle_line(struct node *node, struct wire_text text)
 	} else if (wants_reply(&line)) {
 		handle_request(node, &line, text);
 	} else {
-		handle_message(node, &line, text);
+		handle_peer_line(node, &line, text);
 	}
 }
 

@@ -11,5 +11,7 @@ void input_close(struct node *);
  * run before the next line_read, because the batch of writes points into the lines.
  */
 bool input_next(struct node *);
+/* Frees the lines that fragments have formed.  The batch of writes points into its lines until the turn has run. */
+void input_end_turn(struct node *);
 
 #endif

@@ -197,10 +197,28 @@ struct buf *node_send(struct node *node, const char *dest, bool after_persist)
 	return outbox_begin(node->outbox, dest, after_persist);
 }
 
-void node_send_end(struct node *node, struct buf *message)
+void node_send_end(struct node *node, const struct shipment *shipment)
 {
-	(void)message;
-	outbox_end(node->outbox);
+	if (shipment)
+		outbox_ship(node->outbox, shipment);
+	else
+		outbox_end(node->outbox);
+}
+
+struct flow_transit node_in_transit(const struct node *node, const char *peer, enum lane lane, uint64_t subject,
+				    uint64_t position)
+{
+	return outbox_in_transit(node->outbox, peer, lane, subject, position);
+}
+
+void node_transfer(struct node *node, const struct transfer *transfer)
+{
+	outbox_transfer(node->outbox, transfer);
+}
+
+void node_cancel(struct node *node, const char *peer, enum lane lane)
+{
+	outbox_cancel(node->outbox, peer, lane);
 }
 
 bool node_may_send_entries(struct node *node, const char *peer)
@@ -220,9 +238,9 @@ void node_refuse(struct node *node, uint64_t number, enum wire_code code, const 
 
 /* --- Snapshots in chunks --- */
 
-void node_send_chunk(struct node *node, struct buf *message, uint64_t index, uint64_t offset)
+uint64_t node_send_chunk(struct node *node, struct buf *message, uint64_t index, uint64_t offset)
 {
-	apply_put_chunk(node->apply, message, index, offset);
+	return apply_put_chunk(node->apply, message, index, offset);
 }
 
 void node_snapshot_heard(struct node *node, const char *peer)

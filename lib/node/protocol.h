@@ -17,6 +17,7 @@
 #include "lib/base/json/wire.h"
 #include "lib/format/log/store.h"
 #include "lib/node/kit/fatal.h"
+#include "lib/node/kit/lane.h"
 #include "lib/node/kit/members.h"
 
 #include <jansson.h>
@@ -40,6 +41,8 @@ enum event_kind {
 	EVENT_START,                    /* all that the directory has is loaded */
 	EVENT_ROTATED,                  /* append the records that a log needs which has no older segments */
 	EVENT_REQUEST,                  /* request: see own_requests */
+	EVENT_PEER_SENDING,             /* fragment: part of a long message has arrived from this peer */
+	EVENT_PEER_RECEIVING,           /* fragment: this peer has acknowledged part of a long message */
 };
 
 struct event {
@@ -51,6 +54,7 @@ struct event {
 		const char *name;
 		struct { uint64_t index, first, bytes; struct wire_text header; } snapshot;
 		struct { uint64_t number; struct wire_text type, body; } request;
+		struct { const char *peer; unsigned lanes; } fragment;  /* one bit per lane */
 	};
 };
 
@@ -273,7 +277,12 @@ void node_new_cluster(struct node *);
 
 /* A line to another node: append `"type":...` and the members to what is returned, then end it. */
 struct buf *node_send(struct node *, const char *dest, bool after_persist);
-void node_send_end(struct node *, struct buf *);
+/* A message with data has a shipment, and waits for room on the link.  With NULL it is urgent. */
+void node_send_end(struct node *, const struct shipment *);
+/* As outbox_in_transit, outbox_transfer and outbox_cancel. */
+struct flow_transit node_in_transit(const struct node *, const char *peer, enum lane, uint64_t subject, uint64_t position);
+void node_transfer(struct node *, const struct transfer *);
+void node_cancel(struct node *, const char *peer, enum lane);
 
 /* False if a message with entries should be left out, as if it were lost: the peer has no room for them. */
 bool node_may_send_entries(struct node *, const char *peer);
@@ -308,8 +317,11 @@ void node_diverged(struct node *, const struct lineage_sender *, uint64_t index)
 
 /* --- Snapshots in chunks --- */
 
-/* Ends a message with the snapshot's text from offset on: `,"data":"...","done":true`; empty where there is none such. */
-void node_send_chunk(struct node *, struct buf *, uint64_t index, uint64_t offset);
+/*
+ * Ends a message with the snapshot's text from offset on: `,"data":"...","done":true`; empty where there is none such.
+ * Returns the offset of the next chunk, or UINT64_MAX if none follows.
+ */
+uint64_t node_send_chunk(struct node *, struct buf *, uint64_t index, uint64_t offset);
 /* A learner that replies is still catching up, however slow its disk is: the log after its snapshot is kept. */
 void node_snapshot_heard(struct node *, const char *peer);
 /* Takes the bytes of a chunk that came; how many there are. */

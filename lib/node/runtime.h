@@ -40,6 +40,7 @@ struct node {
 
 	/* input.c, turn.c */
 	struct line_reader input;
+	struct { char **text; size_t count, room; } joined;     /* the lines that fragments have formed in this turn */
 	bool repeat_turn;               /* another turn is due immediately */
 	bool output_closed;             /* stdout has no reader, so the node is stopping */
 	struct monitor monitor;

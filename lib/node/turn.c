@@ -2,6 +2,7 @@
 #include "lib/node/turn.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/input.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
 
@@ -44,9 +45,11 @@ static void serve(struct node *node, bool defer_tick)
 	apply_snapshot_turn(node->apply);
 	outbox_send_forwards(node->outbox, consensus_view(node->consensus)->epoch);
 	state_log_turn(node);
+	outbox_run_links(node->outbox);
 	storage_turn(node->storage);
 	requests_expire(node->requests);
 	monitor_turn(node);
+	input_end_turn(node);
 	node->repeat_turn |= apply_is_behind(node->apply) || requests_need_turn(node->requests);
 }
 
@@ -77,6 +80,7 @@ uint64_t turn_deadline(const struct node *node)
 	tick_ns = consensus_tick_ns(node->consensus);
 	first = earlier(tick_ns, consensus_watch_disk_ns(node->consensus));
 	first = earlier(first, requests_deadline(node->requests));
+	first = earlier(first, outbox_links_deadline(node->outbox));
 	first = earlier(first, node->monitor.due_ns);
 	/* Held log lines wait for the next tick, if one is due, so that they change no timing. */
 	if (node->env.real_time && tick_ns == UINT64_MAX)

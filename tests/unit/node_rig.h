@@ -101,15 +101,8 @@ static inline void on_put_common_fields(struct node *n, const char *dest, struct
 	buf_printf(message, ",\"common\":\"%s\"", dest);
 }
 
-static inline void on_announce_long_line(struct node *n, size_t bytes, struct buf *lines)
-{
-	wire_begin(lines, n->env.id, n->env.id_len, "n2", 2);
-	buf_printf(lines, "\"type\":\"long_line\",\"bytes\":%zu", bytes);
-	wire_end(lines);
-}
-
 static const struct outbox_hooks recording_outbox_hooks = {
-	.put_common_fields = on_put_common_fields, .announce_long_line = on_announce_long_line,
+	.put_common_fields = on_put_common_fields,
 };
 
 static inline void on_stepped(struct node *n, const struct stepped *step)
@@ -238,6 +231,8 @@ static inline void turn(void)
 		apply_snapshot_turn(node.apply);
 	if (node.consensus)
 		outbox_send_forwards(node.outbox, consensus_view(node.consensus)->epoch);
+	if (node.outbox)
+		outbox_run_links(node.outbox);
 	storage_turn(node.storage);
 	if (node.requests)
 		requests_expire(node.requests);

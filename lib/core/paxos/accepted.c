@@ -120,8 +120,8 @@ void paxos_recv_accepted(struct paxos *c, const struct paxos_message *m)
 	paxos_read_acked(c, p, m->round);
 	if (m->count) {
 		landed(c, p, m->slot, last);
-	} else if (m->slot > p->match && m->slot < p->next && m->slot != p->rewound) {
-		/* All probes that queued behind a long line report the same slot. */
+	} else if (m->slot > p->match && m->slot < p->next && m->slot != p->rewound && m->slot >= c->slots.first) {
+		/* Several probes may report the same slot.  One that the log has no more is fetched as a snapshot. */
 		p->rewound = m->slot;
 		p->lacks = p->lacks && p->lacks < m->slot ? p->lacks : m->slot;
 		paxos_rewind(c, p, m->slot);

@@ -82,6 +82,7 @@ struct paxos_peer {
 	paxos_slot chosen_sent;
 	paxos_slot lacks;               /* the first slot that it reported missing; 0: none */
 	uint64_t heard_ns;              /* or when we began to lead */
+	uint64_t alive_ns;              /* when a long message to or from it last advanced */
 	bool answered;                  /* since then */
 	paxos_slot rewound;             /* to this slot since the last heartbeat, or 0 */
 	bool silent;                    /* nothing was heard for long: heartbeats alone */
@@ -320,6 +321,8 @@ bool paxos_obey(struct paxos *, const struct paxos_message *);
 bool paxos_may_campaign(const struct paxos *);
 void paxos_election_tick(struct paxos *);
 void paxos_peer_down(struct paxos *, const char *name);
+void paxos_peer_alive(struct paxos *, const char *name, bool is_sending);
+void paxos_promise_in_transit(struct paxos *, const char *name);
 bool paxos_leader_is_heard(const struct paxos *, const struct paxos_message *prepare);
 void paxos_see_round(struct paxos *, const struct paxos_ballot *);
 /* No promise for so long after a leader was heard from. */
@@ -358,6 +361,8 @@ void paxos_rewind(struct paxos *, struct paxos_peer *, paxos_slot next);
 void paxos_landed(struct paxos *, struct paxos_peer *);
 void paxos_replicate(struct paxos *, struct paxos_peer *);
 void paxos_replicate_all(struct paxos *);
+/* The first slot from which on the peer gets proposals without asking. */
+paxos_slot paxos_first_proposed(const struct paxos *, const struct paxos_peer *);
 /* A heartbeat, a round of reads, a new chosen slot. */
 void paxos_ping(struct paxos *, struct paxos_peer *);
 void paxos_heartbeat(struct paxos *);

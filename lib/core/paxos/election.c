@@ -175,3 +175,29 @@ void paxos_peer_down(struct paxos *c, const char *name)
 	if (paxos_name_is(c->transferring.target, name))
 		paxos_transfer_end(c, true);
 }
+
+/* A former leader acknowledges what it is sent too, so a follower counts only the data that it receives. */
+void paxos_peer_alive(struct paxos *c, const char *name, bool is_sending)
+{
+	struct paxos_peer *p = paxos_peer_find(c, name);
+
+	if (c->state == PAXOS_LEADS && p)
+		p->alive_ns = c->now_ns;
+	if (c->state != PAXOS_FOLLOWS || !is_sending || !c->leader[0] || !paxos_name_is(c->leader, name))
+		return;
+	c->quiet_until_ns = c->now_ns + paxos_quiet_ns(c);
+	paxos_start_timer(c);
+}
+
+/* A new ballot would start the promise again.  So neither of its two ends runs, or helps another node to run. */
+void paxos_promise_in_transit(struct paxos *c, const char *name)
+{
+	const struct paxos_peer *p = paxos_peer_find(c, name);
+	bool awaited = c->state == PAXOS_RUNS && p && p->asked && !p->promised;
+	bool given = c->state == PAXOS_FOLLOWS && !c->leader[0] && paxos_name_is(c->promised.node, name);
+
+	if (!awaited && !given)
+		return;
+	paxos_start_timer(c);
+	c->pieces_until_ns = c->now_ns + paxos_quiet_ns(c);
+}

@@ -14,7 +14,7 @@
 
 #include <assert.h>
 
-enum { WAIT_GROWTH_MAX = 16 };
+enum { WAIT_GROWTH_MAX = 16, LITTLE_FRACTION = 32 };
 #define FAR_BEHIND KNOB(FAR_BEHIND, 1000)
 
 void paxos_promise_as(struct paxos *c, const struct paxos_ballot *ballot)
@@ -125,11 +125,23 @@ void paxos_recv_chosen(struct paxos *c, const struct paxos_message *m)
 
 /* --- catchup --- */
 
+/* The last slot to give.  A leader leaves out what it proposes to that peer anyway, unless that is little. */
+static paxos_slot last_to_give(struct paxos *c, const struct paxos_message *m)
+{
+	const struct paxos_peer *p = c->state == PAXOS_LEADS ? paxos_peer_find(c, m->peer) : NULL;
+	paxos_slot proposed;
+
+	if (!p || paxos_slots_bytes(&c->slots, m->from, c->chosen) <= c->options.message_bytes / LITTLE_FRACTION)
+		return c->chosen;
+	proposed = paxos_first_proposed(c, p);
+	return proposed <= c->chosen ? proposed - 1 : c->chosen;
+}
+
 /* Anybody gives what it knows as chosen; what its log has no more, as a snapshot. */
 void paxos_recv_catchup(struct paxos *c, const struct paxos_message *m)
 {
 	struct paxos_message *reply;
-	paxos_slot last;
+	paxos_slot last, until;
 
 	if (m->from == 0 || m->from > c->chosen)
 		return;
@@ -137,14 +149,18 @@ void paxos_recv_catchup(struct paxos *c, const struct paxos_message *m)
 		paxos_send_snapshot(c, m->peer);
 		return;
 	}
+	until = last_to_give(c, m);
+	if (m->from > until)
+		return;
 	last = paxos_slots_cut(&c->slots, m->from, c->options.message_bytes);
-	if (last > c->chosen)
-		last = c->chosen;
+	if (last > until)
+		last = until;
 	if (last - m->from >= UINT32_MAX)
 		last = m->from + UINT32_MAX - 1;
 	reply = paxos_send(c, m->peer, PAXOS_CHOSEN_VALUES);
 	reply->ballot = c->promised;
 	reply->from = m->from;
+	reply->slot = until;
 	reply->count = (uint32_t)(last - m->from + 1);
 	reply->upto = c->chosen;
 }

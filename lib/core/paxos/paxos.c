@@ -341,6 +341,13 @@ static void dispatch(struct paxos *c, const struct paxos_in *in)
 	case PAXOS_REGISTER_END:
 		paxos_register_end(c, in->request);
 		break;
+	case PAXOS_PEER_SENDING:
+	case PAXOS_PEER_RECEIVING:
+		paxos_peer_alive(c, in->name, in->kind == PAXOS_PEER_SENDING);
+		break;
+	case PAXOS_PROMISE_IN_TRANSIT:
+		paxos_promise_in_transit(c, in->name);
+		break;
 	default:
 		assert(!"a kind of input");
 	}

@@ -173,7 +173,7 @@ struct paxos_message {
 						   the register's own */
 	uint64_t epoch;                         /* of a register's messages, and accepted; left out if 0 */
 	paxos_slot from;
-	paxos_slot slot;
+	paxos_slot slot;                        /* out, in chosen_values: the shell may send ahead up to this slot */
 	paxos_slot has;                         /* prepare: from .. has were accepted by the candidate, in the ballot has_in:
 						   a promise need not tell the same */
 	struct paxos_ballot has_in;
@@ -224,6 +224,10 @@ enum paxos_in_kind {
 	PAXOS_REGISTER,                 /* instance, change, request: begin a proposal; ends with out.registers */
 	PAXOS_REGISTER_VALUE,           /* request: the answer to PAXOS_REGISTER_DECIDE; keep: what was adopted goes again */
 	PAXOS_REGISTER_END,             /* request: nobody waits for it any more */
+	/* Optional, for a shell that cuts long messages.  They count as signs of life while other messages are delayed. */
+	PAXOS_PEER_SENDING,             /* name: part of a message has arrived from it */
+	PAXOS_PEER_RECEIVING,           /* name: it has acknowledged part of a message */
+	PAXOS_PROMISE_IN_TRANSIT,       /* name: either of the two, where the message is a promise */
 };
 
 struct paxos_snapshot {

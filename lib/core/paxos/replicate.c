@@ -13,7 +13,6 @@
 enum {
 	LEAVING_HEARTBEATS_MAX = 20,    /* for which a removed node is told so, once that is chosen */
 	BURST_BYTES = 1 << 20,          /* sent to one in a step: who makes more at once is not heard for too long */
-	NS_PER_BYTE = 100,              /* on the way to a follower, at the worst */
 };
 /* Slots beyond its log that a learner is sent while it fetches older ones. */
 #define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
@@ -142,9 +141,9 @@ static void pipeline(struct paxos *c, struct paxos_peer *p)
 	paxos_slot until = limit(c, p);
 	uint64_t sent = 0;
 
-	/* What the log has no more it fetches as a snapshot. */
+	/* What the log has no more it fetches as a snapshot, which includes some slots that the log still has. */
 	if (p->next < c->slots.first)
-		p->next = c->slots.first;
+		p->next = c->snapshot.index + 1;
 	while (p->next <= until && window_is_open(c, p) && sent < BURST_BYTES) {
 		paxos_slot last;
 		uint64_t bytes;
@@ -171,6 +170,14 @@ void paxos_replicate(struct paxos *c, struct paxos_peer *p)
 		paxos_ping(c, p);
 }
 
+/* A gap before the slots in flight is found by the next heartbeat, which rewinds to it. */
+paxos_slot paxos_first_proposed(const struct paxos *c, const struct paxos_peer *p)
+{
+	paxos_slot first = p->flights > 0 ? p->match + 1 : p->next;
+
+	return first > c->slots.first ? first : c->slots.first;
+}
+
 void paxos_replicate_all(struct paxos *c)
 {
 	for (uint32_t i = 0; i < c->peers; i++)
@@ -190,12 +197,11 @@ void paxos_ping(struct paxos *c, struct paxos_peer *p)
 
 /* --- Heartbeats --- */
 
-/* A value that is longer than a burst is on its way for a while, and what comes behind it is answered later. */
 static uint64_t heard_of(const struct paxos *c, const struct paxos_peer *p)
 {
 	if (!p)
 		return c->now_ns;
-	return p->heard_ns + (p->flight_bytes > BURST_BYTES ? p->flight_bytes * NS_PER_BYTE : 0);
+	return p->heard_ns > p->alive_ns ? p->heard_ns : p->alive_ns;
 }
 
 bool paxos_is_silent(const struct paxos *c, const struct paxos_peer *p)

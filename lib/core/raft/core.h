@@ -61,6 +61,7 @@ struct raft_peer {
 	raft_index match, next;
 	raft_index commit_sent;         /* of the commit index, what it could take from our messages */
 	uint64_t heard_ns;
+	uint64_t alive_ns;              /* when a long message to or from it last advanced */
 	uint32_t refusals;              /* since the last success, that the log it confirmed cannot give */
 
 	/* A ring of window_messages. */
@@ -208,6 +209,7 @@ void raft_campaign(struct raft *, enum raft_campaign);
 void raft_count_votes(struct raft *);
 void raft_election_tick(struct raft *);
 void raft_peer_down(struct raft *, const char *name);
+void raft_peer_alive(struct raft *, const char *name, bool is_sending);
 /* No vote for so long after a leader was heard from. */
 static inline uint64_t raft_vote_lease_ns(const struct raft *r)
 {

@@ -255,3 +255,16 @@ void raft_peer_down(struct raft *r, const char *name)
 	if (raft_name_is(r->transfer.target, name))
 		raft_transfer_end(r, true);
 }
+
+/* A former leader acknowledges what it is sent too, so a follower counts only the data that it receives. */
+void raft_peer_alive(struct raft *r, const char *name, bool is_sending)
+{
+	struct raft_peer *p = raft_peer_find(r, name);
+
+	if (r->state == RAFT_IS_LEADER && p)
+		p->alive_ns = r->now_ns;
+	if (r->state != RAFT_IS_FOLLOWER || !is_sending || !r->leader[0] || !raft_name_is(r->leader, name))
+		return;
+	r->quiet_until_ns = r->now_ns + raft_vote_lease_ns(r);
+	raft_start_timer(r);
+}

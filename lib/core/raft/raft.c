@@ -415,6 +415,10 @@ static void dispatch(struct raft *r, const struct raft_in *in)
 	case RAFT_PEER_DOWN:
 		raft_peer_down(r, in->name);
 		break;
+	case RAFT_PEER_SENDING:
+	case RAFT_PEER_RECEIVING:
+		raft_peer_alive(r, in->name, in->kind == RAFT_PEER_SENDING);
+		break;
 	default:
 		assert(!"a kind of input");
 	}

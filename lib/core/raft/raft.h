@@ -141,6 +141,9 @@ enum raft_in_kind {
 					   or stays behind it: raft_first_index and raft_last_index tell */
 	RAFT_INSTALL_FAILED,            /* what was received is of no use: begin again at offset 0 */
 	RAFT_PEER_DOWN,                 /* name: the network says that it is gone; a hint */
+	/* Optional, for a shell that cuts long messages.  Both count as signs of life while heartbeats are delayed. */
+	RAFT_PEER_SENDING,              /* name: part of a message has arrived from it */
+	RAFT_PEER_RECEIVING,            /* name: it has acknowledged part of a message */
 };
 
 struct raft_snapshot {

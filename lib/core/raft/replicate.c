@@ -13,7 +13,6 @@
 enum {
 	LEAVING_HEARTBEATS_MAX = 20,    /* for which a removed server is told so, once that is committed */
 	BURST_BYTES = 1 << 20,          /* sent to one in a step: who makes more at once is not heard for too long */
-	NS_PER_BYTE = 100,              /* on the way to a follower, at the worst */
 };
 
 /* --- The window --- */
@@ -86,14 +85,10 @@ static uint32_t fill(const struct raft *r, raft_index from)
 /* One message with what fits, then it waits: until it is answered there may be no sense in more. */
 static void probe(struct raft *r, struct raft_peer *p)
 {
-	uint32_t count;
-
 	if (p->probed)
 		return;
 	p->probed = true;
-	count = fill(r, p->next);
-	p->flight_bytes = raft_log_bytes(&r->log, p->next, p->next - 1 + count);
-	send_append(r, p, p->next - 1, count);
+	send_append(r, p, p->next - 1, fill(r, p->next));
 }
 
 static void pipeline(struct raft *r, struct raft_peer *p)
@@ -155,10 +150,9 @@ void raft_ping(struct raft *r, struct raft_peer *p)
 
 /* --- Heartbeats --- */
 
-/* An entry that is longer than a burst is on its way for a while, and what comes behind it is answered later. */
 static uint64_t heard_of(const struct raft_peer *p)
 {
-	return p->heard_ns + (p->flight_bytes > BURST_BYTES ? p->flight_bytes * NS_PER_BYTE : 0);
+	return p->heard_ns > p->alive_ns ? p->heard_ns : p->alive_ns;
 }
 
 bool raft_is_silent(const struct raft *r, const struct raft_peer *p)
@@ -169,10 +163,7 @@ bool raft_is_silent(const struct raft *r, const struct raft_peer *p)
 static void heartbeat_to(struct raft *r, struct raft_peer *p)
 {
 	if (p->state == RAFT_REPLICATE && raft_is_silent(r, p)) {
-		uint64_t on_its_way = p->flight_bytes;
-
 		raft_follow(r, p, RAFT_PROBE, p->match + 1);
-		p->flight_bytes = on_its_way;
 		p->probed = true;
 	}
 	p->rewound = false;

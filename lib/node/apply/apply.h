@@ -155,8 +155,8 @@ bool apply_machine_hangs(struct apply *, uint64_t index);
 /* The program has crashed, or printed an invalid line. */
 enum machine_verdict apply_machine_failed(struct apply *, uint64_t index);
 
-/* Sending a snapshot: ends a message with the chunk at this offset. */
-void apply_put_chunk(struct apply *, struct buf *message, uint64_t index, uint64_t offset);
+/* Sending a snapshot: ends a message with the chunk at this offset.  Returns the next offset, or UINT64_MAX. */
+uint64_t apply_put_chunk(struct apply *, struct buf *message, uint64_t index, uint64_t offset);
 /* If this peer is a learner that is still catching up, keeps the log after its snapshot for longer. */
 void apply_learner_replied(struct apply *, const char *peer);
 /* Receiving a snapshot: decodes a chunk, and returns its length.  The next two functions refer to that chunk. */

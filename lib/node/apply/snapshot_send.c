@@ -129,22 +129,27 @@ void apply_learner_replied(struct apply *a, const char *peer)
 
 /* --- Chunks --- */
 
-void apply_put_chunk(struct apply *a, struct buf *message, uint64_t index, uint64_t offset)
+uint64_t apply_put_chunk(struct apply *a, struct buf *message, uint64_t index, uint64_t offset)
 {
 	struct snapshots *s = &a->snapshots;
 	struct store_report report;
 	/* One byte more than is sent shows whether this is the last chunk. */
 	char *bytes = buf_room(&s->chunk_out, CHUNK_BYTES + 1);
 	ssize_t len = store_snapshot_chunk(storage_store(a->storage), index, offset, bytes, CHUNK_BYTES + 1, &report);
+	ssize_t sent;
 
 	hold_for_chunk(a, index, offset);
 	if (index == s->unsent && offset == 0)
 		s->unsent = 0;
 	if (len < 0)
 		snapshot_check(a, index);
-	if (len < 0 || index == s->damaged)
+	if (len < 0 || index == s->damaged) {
 		buf_puts(message, ",\"data\":\"\",\"done\":false");
+		return UINT64_MAX;
+	}
+	sent = index == s->unsent ? -1 : snapshot_put_chunk(message, bytes, (size_t)len, CHUNK_BYTES);
 	/* The follower has the start of another file, or is in the middle of a character: it has to start again. */
-	else if (index == s->unsent || snapshot_put_chunk(message, bytes, (size_t)len, CHUNK_BYTES) < 0)
+	if (sent < 0)
 		buf_puts(message, ",\"data\":\"\",\"done\":true");
+	return sent < 0 || sent == len ? UINT64_MAX : offset + (uint64_t)sent;
 }

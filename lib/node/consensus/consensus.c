@@ -4,6 +4,7 @@
 #include "lib/node/consensus/state.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
@@ -87,10 +88,32 @@ uint64_t consensus_propose(struct consensus *c, const struct wire_text *commands
 	return consensus_step(c, &(struct event){ .kind = EVENT_PROPOSE, .commands = { commands, count } })->number;
 }
 
+/* The step's own messages have not been sent yet. */
+static void cancel_messages_of_past_term(struct consensus *c, const struct progress *progress)
+{
+	if (progress->term == c->lane.term && !strcmp(progress->proposer, c->lane.proposer) &&
+	    (progress->leads || !c->view.leads))
+		return;
+	outbox_cancel(c->outbox, NULL, LANE_ENTRIES);
+	c->lane.term = progress->term;
+	snprintf(c->lane.proposer, sizeof(c->lane.proposer), "%s", progress->proposer);
+}
+
+/* A leader ignores the forwards of other epochs, and needs no further promise. */
+static void cancel_messages_for_past_leader(struct consensus *c, const struct stepped *step)
+{
+	if (step->epoch != c->view.epoch)
+		outbox_cancel(c->outbox, NULL, LANE_FORWARDS);
+	if (*step->leader && !c->lane.has_leader && !step->leads)
+		outbox_cancel(c->outbox, NULL, LANE_ENTRIES);
+	c->lane.has_leader = *step->leader;
+}
+
 void consensus_progressed(struct consensus *c, const struct progress *progress)
 {
 	if (!c->started)
 		return;
+	cancel_messages_of_past_term(c, progress);
 	lineage_step(c, progress);
 	commit_record_step(c, progress);
 }
@@ -101,6 +124,7 @@ void consensus_stepped(struct consensus *c, const struct stepped *step)
 
 	assert(!step->leads || env_is_self(c->env, step->leader));
 	c->hooks->stepped(c->env->node, step);
+	cancel_messages_for_past_leader(c, step);
 	view->commit = later(view->commit, step->commit);
 	if (step->reads_confirmed) {
 		view->confirmed_round = step->reads_confirmed;

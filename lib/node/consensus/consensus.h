@@ -108,8 +108,10 @@ const struct outcome *consensus_step(struct consensus *, const struct event *);
 uint64_t consensus_propose(struct consensus *, const struct wire_text *commands, size_t count);
 /* Passes a peer's message to the protocol.  The outcome has `unknown` set if the type is not one of the protocol's. */
 const struct outcome *consensus_receive(struct consensus *, const struct wire_line *);
-/* Handles the types identity, long_line, flushing and peer_down.  Returns false for any other type. */
+/* Handles the types identity, flushing and peer_down.  Returns false for any other type. */
 bool consensus_receive_notice(struct consensus *, const struct wire_line *);
+/* A fragment or an acknowledgment that advances a long message shows that its sender is alive. */
+void consensus_receive_link_news(struct consensus *, const struct wire_line *, const struct link_news *);
 
 /* Asks a quorum to confirm that this node still leads.  Returns the round (see the view), or 0 if that is refused. */
 static inline uint64_t consensus_confirm_leadership(struct consensus *consensus)
@@ -187,8 +189,6 @@ void consensus_put_cluster(const struct consensus *, struct buf *message);
 bool consensus_is_same_cluster(const struct consensus *, const struct wire_line *);
 /* True if the message may be handled.  A `blank` node has no entry and no vote, and adopts the cluster of a leader. */
 bool consensus_admits(struct consensus *, const struct wire_line *, bool blank, bool from_leader);
-/* Writes a `long_line` message to each other member, which then postpones its next election. */
-void consensus_announce_long_line(const struct consensus *, size_t bytes, struct buf *lines);
 /* Makes the directory that of a new cluster, which inherits the entries up to `inherited` from a former one. */
 void consensus_found_cluster(struct consensus *, uint64_t restore_id, uint64_t inherited);
 /* True for the records that consensus_found_cluster appends.  Sets *restore_id if the record has that id. */

@@ -11,6 +11,19 @@ const struct outcome *consensus_receive(struct consensus *c, const struct wire_l
 	return outcome;
 }
 
+void consensus_receive_link_news(struct consensus *c, const struct wire_line *line, const struct link_news *news)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1] = "";
+	unsigned lanes = news->arrived | news->acknowledged;
+
+	if (!lanes || !consensus_is_same_cluster(c, line))
+		return;
+	memcpy(name, line->src.p, line->src.len);
+	consensus_step(c, &(struct event){
+		.kind = news->arrived ? EVENT_PEER_SENDING : EVENT_PEER_RECEIVING, .fragment = { name, lanes },
+	});
+}
+
 static void receive_peer_down(struct consensus *c, const struct wire_line *line)
 {
 	struct wire_value field;
@@ -25,8 +38,6 @@ bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)
 {
 	if (wire_text_is(line->type, "identity"))
 		identity_receive(c, line);
-	else if (wire_text_is(line->type, "long_line"))
-		timers_receive_long_line(c, line);
 	else if (wire_text_is(line->type, "flushing"))
 		timers_receive_flushing(c, line);
 	else if (wire_text_is(line->type, "peer_down"))

@@ -23,6 +23,9 @@ struct consensus {
 	struct outcome outcome;         /* of the last step */
 	struct consensus_view view;
 
+	/* The term for which LANE_ENTRIES holds messages. */
+	struct { uint64_t term; char proposer[WIRE_NAME_BYTES_MAX + 1]; bool has_leader; } lane;
+
 	struct identity identity;
 	struct upgrade upgrade;
 	struct timers timers;

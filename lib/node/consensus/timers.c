@@ -1,15 +1,11 @@
 /*
- * timers: elections and leadership while a flush or a long line delays messages.
+ * timers: elections and leadership while a flush delays messages.
  *
  *     {"type":"flushing"}
- *     {"type":"long_line","bytes":4000000}
  *
  * A vote must be durable before it is sent, so a flush that outlasts the election timeout would void every election.
  * A node whose vote waits for the disk therefore sends `flushing` to all members, repeatedly.  The sender and each
  * receiver postpone their next election by one timeout.  With fast disks nothing is sent and no timer changes.
- *
- * A line of megabytes delays everything that its sender writes after it, heartbeats too.  So `long_line` precedes it,
- * and each receiver postpones its next election in proportion to the length.
  *
  * A disk that is busy for far longer than usual is hung.  Its node stops sending `flushing`, starts no election, and
  * transfers leadership if it leads.  None of this affects safety: it only delays ticks.
@@ -21,8 +17,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { NOTICES_PER_TIMEOUT = 4, LONG_LINES_DELAY_NS = 500000000 };
-#define LONG_LINE_NS_PER_BYTE KNOB(LONG_LINE_NS_PER_BYTE, 100)
+enum { NOTICES_PER_TIMEOUT = 4 };
 
 uint64_t consensus_tick_ns(const struct consensus *c)
 {
@@ -31,39 +26,6 @@ uint64_t consensus_tick_ns(const struct consensus *c)
 	if (storage_is_stuck(c->storage))
 		return UINT64_MAX;
 	return later(c->view.tick_ns, c->timers.postponed_until_ns);
-}
-
-/* --- Long lines --- */
-
-void consensus_announce_long_line(const struct consensus *c, size_t bytes, struct buf *lines)
-{
-	struct members all;
-
-	consensus_members(c, &all);
-	for (size_t i = 0; i < all.count; i++) {
-		const char *name = all.member[i].name;
-
-		if (env_is_self(c->env, name))
-			continue;
-		wire_begin(lines, c->env->id, c->env->id_len, name, strlen(name));
-		buf_printf(lines, "\"type\":\"long_line\",\"bytes\":%zu", bytes);
-		consensus_put_cluster(c, lines);
-		wire_end(lines);
-	}
-}
-
-void timers_receive_long_line(struct consensus *c, const struct wire_line *line)
-{
-	uint64_t now_ns = c->env->now_ns, bytes;
-	struct wire_value field;
-
-	/* Long lines can follow each other for ever, but elections and catching up need their timers. */
-	if ((!storage_last_index(c->storage) && consensus_membership(c, c->env->id) == NOT_A_MEMBER) ||
-	    (now_ns > c->view.tick_ns && now_ns - c->view.tick_ns > LONG_LINES_DELAY_NS))
-		return;
-	wire_body(WIRE_NAMES("bytes"), line->body, &field);
-	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && consensus_admits(c, line, false, false))
-		c->timers.postponed_until_ns = now_ns + bytes * LONG_LINE_NS_PER_BYTE;
 }
 
 /* --- Votes that wait for the disk --- */

@@ -16,6 +16,5 @@ struct timers {
 /* This peer's message has made the node vote. */
 void timers_note_candidate(struct consensus *, struct wire_text name);
 void timers_receive_flushing(struct consensus *, const struct wire_line *);
-void timers_receive_long_line(struct consensus *, const struct wire_line *);
 
 #endif

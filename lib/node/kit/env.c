@@ -1,6 +1,7 @@
 /* env: see env.h. */
 #include "lib/node/kit/env.h"
 #include "lib/core/kit/splitmix.h"
+#include "lib/node/keys/kv.h"
 
 #include <sodium.h>
 
@@ -28,4 +29,11 @@ uint64_t env_random_id(const struct node_env *env)
 	else
 		randombytes_buf(&number, sizeof(number));
 	return number % WIRE_NUMBER_MAX + 1;
+}
+
+size_t env_line_limit(const struct node_env *env)
+{
+	size_t most = env->options->line_max;
+
+	return (most > KV_VALUE_BYTES_MAX ? most : KV_VALUE_BYTES_MAX) + NODE_LINE_SLACK_BYTES;
 }

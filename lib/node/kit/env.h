@@ -64,6 +64,9 @@ static inline bool env_is_self(const struct node_env *env, const char *name)
 	return !strcmp(name, env->id);
 }
 
+/* The longest line that the node reads.  A peer's message wraps a request, so it may be longer than a client's line. */
+size_t env_line_limit(const struct node_env *);
+
 /* A seed from --seed and the node's name, so that the nodes of a cluster choose different timeouts. */
 uint64_t env_seed(const struct node_env *);
 /* A seed that also depends on the current time, and so differs each time the node's directory is created. */

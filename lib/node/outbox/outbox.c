@@ -1,4 +1,4 @@
-/* outbox: the three buffers, and the flush barrier between them.  reply.c builds replies and forwards. */
+/* outbox: the three buffers, and the flush barrier between them.  reply.c builds replies, and link.c runs the links. */
 #include "lib/base/err.h"
 #include "lib/base/write.h"
 #include "lib/node/outbox/state.h"
@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 20 };
-#define LONG_BYTES KNOB(LONG_LINE_BYTES, 1 << 20)
 
 struct outbox *outbox_new(const struct node_env *env, const struct outbox_hooks *hooks, const struct storage *storage)
 {
@@ -17,6 +16,7 @@ struct outbox *outbox_new(const struct node_env *env, const struct outbox_hooks 
 	o->env = env;
 	o->hooks = hooks;
 	o->storage = storage;
+	o->links.deadline_ns = UINT64_MAX;
 	return o;
 }
 
@@ -27,6 +27,7 @@ void outbox_free(struct outbox *o)
 	buf_release(&o->running_flush.lines);
 	buf_release(&o->requests.items);
 	buf_release(&o->replies.items);
+	links_release(&o->links);
 	free(o);
 }
 
@@ -103,36 +104,49 @@ static size_t keep_or_drop_line(struct outbox *o)
 	return 0;
 }
 
-static void announce_long_line(struct outbox *o)
-{
-	struct buf *b = o->line_buffer, notices = { 0 };
-	size_t start = o->line_start, len = b->len - start;
-
-	o->hooks->announce_long_line(o->env->node, len, &notices);
-	if (!notices.len)
-		return;
-	(void)buf_room(b, notices.len);
-	memmove(b->at + start + notices.len, b->at + start, len);
-	memcpy(b->at + start, notices.at, notices.len);
-	b->len += notices.len;
-	buf_release(&notices);
-}
-
 struct buf *outbox_begin(struct outbox *o, const char *dest, bool after_flush)
 {
 	o->line_dest = dest;
 	return begin_line(o, after_flush ? buffer_after_flush(o) : &o->ready, wire_text_of(dest));
 }
 
-void outbox_end(struct outbox *o)
+static void complete_message(struct outbox *o)
 {
 	struct buf *b = o->line_buffer;
 
 	assert(b);
 	o->hooks->put_common_fields(o->env->node, o->line_dest, b);
 	wire_end(b);
-	if (b->len - o->line_start > LONG_BYTES && o->env->real_time)
-		announce_long_line(o);
+}
+
+void outbox_end(struct outbox *o)
+{
+	complete_message(o);
+	keep_or_drop_line(o);
+}
+
+void outbox_ship(struct outbox *o, const struct shipment *shipment)
+{
+	struct buf *b = o->line_buffer;
+	struct wire_text line;
+
+	complete_message(o);
+	line = (struct wire_text){ b->at + o->line_start, b->len - o->line_start - 1 };
+	if (links_pass(o, o->line_dest, shipment, line, b != &o->ready)) {
+		keep_or_drop_line(o);
+		return;
+	}
+	b->len = o->line_start;
+	o->line_buffer = NULL;
+}
+
+void outbox_add_message(struct outbox *o, struct wire_text line)
+{
+	assert(!o->line_buffer);
+	o->line_buffer = &o->ready;
+	o->line_start = o->ready.len;
+	buf_add(&o->ready, line.p, line.len);
+	buf_putc(&o->ready, '\n');
 	keep_or_drop_line(o);
 }
 

@@ -15,15 +15,19 @@
  * A reply to a client is ready immediately.  The reply to a write needs no flush of its own, because it is produced only
  * after a quorum has flushed the write (consensus.h, apply.h).
  *
+ * A message with data, such as entries, goes through a lane of its peer's link (lib/core/flow).  It waits there while
+ * the link is full, and leaves in fragments if it is long.  All other messages are urgent, and overtake it.
+ *
  * Invariants:
  * - An after_flush message becomes ready only when every record that was appended before it is durable.
  * - The lines of one buffer keep their order.  A ready line may overtake a held one.
  * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together.  A message or reply beyond that is dropped and counted,
- *   as if the network had lost it.
+ *   as if the network had lost it.  The long messages in the lanes have the same limit.
  */
 #ifndef NODE_OUTBOX_OUTBOX_H
 #define NODE_OUTBOX_OUTBOX_H
 
+#include "lib/node/kit/lane.h"
 #include "lib/node/kit/origin.h"
 #include "lib/node/storage/storage.h"
 
@@ -33,11 +37,6 @@ struct outbox;
 struct outbox_hooks {
 	/* Appends the fields that every message between nodes can carry, such as the cluster id. */
 	void (*put_common_fields)(struct node *, const char *dest, struct buf *message);
-	/*
-	 * The message is so long that it will delay the heartbeats behind it.  Writes whole lines that warn the peers.
-	 * They are sent before the message.
-	 */
-	void (*announce_long_line)(struct node *, size_t bytes, struct buf *lines);
 };
 
 struct outbox *outbox_new(const struct node_env *, const struct outbox_hooks *, const struct storage *);
@@ -48,16 +47,49 @@ void outbox_free(struct outbox *);
 
 /*
  * Starts a message.  Append the fields of its body to the returned buffer, starting with `"type":`, and then call
- * outbox_end.  `dest` must stay valid until then, and no other line may be started in between.
+ * outbox_end or outbox_ship.  `dest` must stay valid until then, and no other line may be started in between.
  */
 struct buf *outbox_begin(struct outbox *, const char *dest, bool after_flush);
 void outbox_end(struct outbox *);
+void outbox_ship(struct outbox *, const struct shipment *);
 /* Sends a message whose fields are known in advance, without waiting for a flush. */
 void outbox_send(struct outbox *, const char *dest, const char *fields);
 
 /* Call these from the storage hooks of the same names. */
 void outbox_flush_starting(struct outbox *);
 void outbox_flush_finished(struct outbox *);
+
+/* --- Links --- */
+
+/* Call at the end of each turn, and at the deadline.  Makes the acknowledgments and the messages ready that are due. */
+void outbox_run_links(struct outbox *);
+uint64_t outbox_links_deadline(const struct outbox *);
+
+/* The effect of a line on a link.  Sets of lanes have one bit per lane. */
+struct link_news {
+	const char *why;                /* not NULL: the line is malformed */
+	unsigned arrived;               /* the lane in which new data has arrived */
+	unsigned acknowledged;          /* the lanes in which the peer has acknowledged new data */
+};
+/* Handles a fragment, an acknowledgment or the reply to a query.  Returns false for any other message. */
+bool outbox_receive(struct outbox *, const struct wire_line *, struct link_news *);
+/* Call after outbox_receive, until it returns false.  Returns the lines that the peer's fragments have completed. */
+bool outbox_next_delivery(struct outbox *, struct wire_text peer, struct flow_delivery *);
+/* Replies, and returns true, if the request asks whether this node understands fragments. */
+bool outbox_answer_query(struct outbox *, const struct wire_line *);
+
+/* As flow_sender_find and flow_sender_wants_more. */
+struct flow_transit outbox_in_transit(const struct outbox *, const char *peer, enum lane, uint64_t subject,
+				      uint64_t position);
+bool outbox_wants_more(const struct outbox *, const char *peer, enum lane);
+/* Sends the requested piece unless it is in transit, and as many later pieces as the link needs. */
+void outbox_transfer(struct outbox *, const struct transfer *);
+/* Drops the unsent messages of a lane.  A NULL peer means all peers. */
+void outbox_cancel(struct outbox *, const char *peer, enum lane);
+/* When the peer last acknowledged fragments of the lane, or a line left the lane's queue.  0: never. */
+uint64_t outbox_delivered_ns(const struct outbox *, const char *peer, enum lane);
+/* When a new fragment of the lane last arrived from the peer.  0: never. */
+uint64_t outbox_arrived_ns(const struct outbox *, const char *peer, enum lane);
 
 /* --- Lines to clients --- */
 

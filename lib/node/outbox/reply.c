@@ -24,7 +24,7 @@ static void send_batch(struct outbox *o, struct forward_batch *batch, uint64_t e
 	buf_puts(b, has_requests ? ",\"requests\":[" : ",\"answers\":[");
 	buf_add(b, batch->items.at, batch->items.len);
 	buf_putc(b, ']');
-	outbox_end(o);
+	outbox_ship(o, &(struct shipment){ .lane = has_requests ? LANE_FORWARDS : LANE_OTHER });
 	buf_clear(&batch->items, KEEP_BYTES);
 }
 

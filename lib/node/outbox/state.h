@@ -17,6 +17,15 @@ struct forward_batch {
 	uint64_t process;               /* the process that forwards the requests; 0: not stated */
 };
 
+/* The flow control of all peers: see link.c. */
+struct links {
+	struct flow flow;
+	struct link *link;              /* NULL before the first is needed */
+	size_t count;
+	uint64_t deadline_ns;
+	struct buf data;                /* of the fragment that was received last */
+};
+
 struct outbox {
 	const struct node_env *env;
 	const struct outbox_hooks *hooks;
@@ -30,6 +39,14 @@ struct outbox {
 	const char *line_dest;          /* its destination, if that is a peer */
 
 	struct forward_batch requests, replies;
+	struct links links;
 };
+
+/* outbox.c: adds a message, given without its newline, to the ready lines. */
+void outbox_add_message(struct outbox *, struct wire_text line);
+
+/* link.c: returns true if the line may stay in its buffer.  `is_held`: that buffer waits for a flush. */
+bool links_pass(struct outbox *, const char *peer, const struct shipment *, struct wire_text line, bool is_held);
+void links_release(struct links *);
 
 #endif

@@ -174,7 +174,8 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
 		.leads = paxos_role(d->core) == PAXOS_IS_LEADER, .leader = paxos_leader(d->core),
 		.epoch = paxos_ballot(d->core).round, .deadline_ns = out->deadline_ns,
-		.cause = (enum event_kind)in->kind, .peer = m ? m->peer : "",
+		.cause = in->kind < PAXOS_PEER_SENDING ? (enum event_kind)in->kind : EVENT_PEER_SENDING,
+		.peer = m ? m->peer : "",
 		.is_reply = m && (m->type == PAXOS_ACCEPTED || m->type == PAXOS_PROMISE || m->type == PAXOS_NACK),
 		.term = paxos_promised(d->core).round, .candidate = paxos_role(d->core) == PAXOS_IS_CANDIDATE,
 		.config_pending = paxos_config_latest(d->core) != paxos_config_chosen(d->core),
@@ -362,6 +363,14 @@ static void refuse(struct outcome *o, const struct paxos_out *out, const char *n
 	o->why = o->text;
 }
 
+/* Without a leader, the only long messages in LANE_ENTRIES are promises. */
+static enum paxos_in_kind input_for_fragment(const struct paxos_driver *d, const struct event *e)
+{
+	if (!*paxos_leader(d->core) && e->fragment.lanes & 1U << LANE_ENTRIES)
+		return PAXOS_PROMISE_IN_TRANSIT;
+	return e->kind == EVENT_PEER_SENDING ? PAXOS_PEER_SENDING : PAXOS_PEER_RECEIVING;
+}
+
 static void event(void *p, const struct event *e, struct outcome *o)
 {
 	struct paxos_driver *d = p;
@@ -398,6 +407,11 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	case EVENT_TRANSFER:
 	case EVENT_PEER_DOWN:
 		in.name = e->name;
+		break;
+	case EVENT_PEER_SENDING:
+	case EVENT_PEER_RECEIVING:
+		in.kind = input_for_fragment(d, e);
+		in.name = e->fragment.peer;
 		break;
 	case EVENT_COMPACTED:
 		in.first_slot = e->snapshot.first;

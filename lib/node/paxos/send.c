@@ -5,8 +5,12 @@
  * here.  A message has fields of bounded size, and at most one text, chunk or list.  A list has a single item, or at
  * most PAXOS_TEXT_BYTES_MAX bytes.  A longer accept is sent as several messages.  Any other list is shortened, and its
  * receiver requests the rest.
+ *
+ * The core repeats a message on a timer, and cannot know that the link is slow.  So data that is still in transit to
+ * the peer is left out here.
  */
 #include "lib/core/kit/knob.h"
+#include "lib/core/kit/splitmix.h"
 #include "lib/node/paxos/inside.h"
 
 #include <assert.h>
@@ -96,11 +100,13 @@ static void add_value(struct paxos_driver *d, struct buf *b, const struct paxos_
 	buf_add(b, text.p, text.len);
 }
 
-static void send_line(struct paxos_driver *d, const struct paxos_message *m, const char *list)
+/* The list of the message is in d->values.  A NULL shipment is urgent.  A chunk completes its own label. */
+static void send_line(struct paxos_driver *d, const struct paxos_message *m, struct shipment *shipment)
 {
 	/* A crash would replace an incarnation that is not durable, and the others would count the wrong one. */
 	bool after_persist = m->after_persist || node_records_durable(d->node) < d->named_records;
 	struct buf *b = node_send(d->node, m->peer, after_persist);
+	const char *list = list_field(m);
 
 	paxos_body_write(b, m);
 	if (list) {
@@ -113,31 +119,156 @@ static void send_line(struct paxos_driver *d, const struct paxos_message *m, con
 	} else if (m->instance && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN)) {
 		add_value(d, b, m);
 	} else if (m->type == PAXOS_INSTALL_SNAPSHOT) {
-		node_send_chunk(d->node, b, m->last_included_index, m->offset);
+		shipment->label.end = node_send_chunk(d->node, b, m->last_included_index, m->offset);
 	} else if (m->type == PAXOS_HELLO || m->type == PAXOS_HELLO_OK) {
 		node_put_version(b);
 	}
 	paxos_driver_put_lineage(d, b, m);
-	node_send_end(d->node, b);
+	node_send_end(d->node, shipment);
+}
+
+/* --- Lanes --- */
+
+/* The subjects of labels.  A snapshot adds its index, and any other message a digest. */
+enum { SUBJECT_LOG = 1, SUBJECT_PROBE, SUBJECT_SNAPSHOT };
+
+static uint64_t mix_text(uint64_t digest, const char *text)
+{
+	for (; text && *text; text++)
+		digest = splitmix_mix(digest + (unsigned char)*text);
+	return splitmix_mix(digest + 1);
+}
+
+/* Equal for the messages that a timer repeats, or that answer a repeated request. */
+static uint64_t subject_of(const struct paxos_message *m)
+{
+	const uint64_t number[] = { m->type, m->ballot.round, m->from, m->epoch, m->round };
+	uint64_t digest = mix_text(mix_text(mix_text(0, m->instance), m->after), m->ballot.node);
+
+	for (size_t i = 0; i < sizeof(number) / sizeof(*number); i++)
+		digest = splitmix_mix(digest + number[i]);
+	return digest | UINT64_C(1) << 63;
+}
+
+static void send_unless_in_transit(struct paxos_driver *d, const struct paxos_message *m, enum lane lane, uint64_t subject)
+{
+	struct paxos_message part = *m;
+
+	if (node_in_transit(d->node, m->peer, lane, subject, 0).end)
+		return;
+	if (list_field(m) && write_list(d, m) < m->count)
+		part.more = true;
+	send_line(d, &part, &(struct shipment){ lane, { subject, 0, 1 }, .tracked = true });
+}
+
+/* After a rewind the core repeats slots that may still be in transit, as proposals or as chosen values. */
+static void send_accept(struct paxos_driver *d, const struct paxos_message *m)
+{
+	paxos_slot end = m->slot + m->count;
+	struct paxos_message part = *m;
+
+	part.slot = node_in_transit(d->node, m->peer, LANE_TRANSFERS, SUBJECT_LOG, part.slot).end;
+	part.slot = node_in_transit(d->node, m->peer, LANE_ENTRIES, SUBJECT_LOG, part.slot).end;
+	if (part.slot >= end || !node_may_send_entries(d->node, m->peer))
+		return;
+	while (part.slot < end) {
+		paxos_slot next;
+
+		part.count = (uint32_t)(end - part.slot);
+		next = part.slot + write_list(d, &part);
+		send_line(d, &part, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_LOG, part.slot, next } });
+		part.slot = next;
+	}
+}
+
+/* An accept without values refers to those before it, so it must not overtake them. */
+static void send_empty_accept(struct paxos_driver *d, const struct paxos_message *m)
+{
+	if (!m->has_in.round) {
+		send_unless_in_transit(d, m, LANE_ENTRIES, SUBJECT_PROBE);
+		return;
+	}
+	write_list(d, m);
+	send_line(d, m, &(struct shipment){ .lane = LANE_ENTRIES });
+}
+
+/* --- Transfers --- */
+
+struct request {
+	struct paxos_driver *driver;
+	const struct paxos_message *reply;
+};
+
+static void send_values(void *context, uint64_t slot)
+{
+	const struct request *request = context;
+	struct paxos_message part = *request->reply;
+	struct shipment shipment = { LANE_TRANSFERS, { SUBJECT_LOG, slot, 0 }, .tracked = true };
+
+	part.from = slot;
+	if (part.count > part.slot + 1 - slot)
+		part.count = (uint32_t)(part.slot + 1 - slot);
+	shipment.label.end = slot + write_list(request->driver, &part);
+	send_line(request->driver, &part, &shipment);
+}
+
+static void send_chunk(void *context, uint64_t offset)
+{
+	const struct request *request = context;
+	struct paxos_message chunk = *request->reply;
+	struct flow_label label = { .subject = SUBJECT_SNAPSHOT + chunk.last_included_index, .first = offset };
+
+	chunk.offset = offset;
+	send_line(request->driver, &chunk, &(struct shipment){ LANE_TRANSFERS, label, .tracked = true });
+}
+
+static void transfer_values(struct paxos_driver *d, const struct paxos_message *m)
+{
+	if (node_may_send_entries(d->node, m->peer))
+		node_transfer(d->node, &(struct transfer){
+			.peer = m->peer, .lane = LANE_TRANSFERS, .subject = SUBJECT_LOG, .position = m->from,
+			.end = m->slot + 1, .send = send_values, .context = &(struct request){ d, m },
+		});
+}
+
+static void transfer_snapshot(struct paxos_driver *d, const struct paxos_message *m)
+{
+	node_transfer(d->node, &(struct transfer){
+		.peer = m->peer, .lane = LANE_TRANSFERS, .subject = SUBJECT_SNAPSHOT + m->last_included_index,
+		.position = m->offset, .end = UINT64_MAX, .send = send_chunk, .context = &(struct request){ d, m },
+	});
+}
+
+/* --- Any message --- */
+
+static void send_urgent(struct paxos_driver *d, const struct paxos_message *m)
+{
+	struct paxos_message copy = *m;
+
+	/* A leader whose disk hangs must not hand over to another node whose disk hangs. */
+	if (m->type == PAXOS_ACCEPTED && node_disk_is_stuck(d->node))
+		copy.passive = true;
+	if (list_field(m))
+		write_list(d, m);
+	send_line(d, &copy, NULL);
 }
 
 void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 {
-	const char *list = list_field(m);
-	struct paxos_message part = *m;
-
-	if (list && m->count && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN_VALUES) &&
-	    !node_may_send_entries(d->node, m->peer))
-		return;
-	/* A leader whose disk hangs must not hand over to another node whose disk hangs. */
-	if (m->type == PAXOS_ACCEPTED && node_disk_is_stuck(d->node))
-		part.passive = true;
-	do {
-		uint32_t left = list ? part.count - write_list(d, &part) : 0;
-
-		part.more = m->more || left > 0;
-		send_line(d, &part, list);
-		part.slot += part.count - left;
-		part.count = left;
-	} while (part.count > 0 && m->type == PAXOS_ACCEPT);
+	if (m->instance && (m->type == PAXOS_PROMISE || m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN))
+		send_unless_in_transit(d, m, LANE_OTHER, subject_of(m));
+	else if (m->type == PAXOS_ACCEPT && m->count)
+		send_accept(d, m);
+	else if (m->type == PAXOS_ACCEPT)
+		send_empty_accept(d, m);
+	else if (m->type == PAXOS_PROMISE && m->count)
+		send_unless_in_transit(d, m, LANE_ENTRIES, subject_of(m));
+	else if (m->type == PAXOS_SYNC_OK)
+		send_unless_in_transit(d, m, LANE_TRANSFERS, subject_of(m));
+	else if (m->type == PAXOS_CHOSEN_VALUES)
+		transfer_values(d, m);
+	else if (m->type == PAXOS_INSTALL_SNAPSHOT)
+		transfer_snapshot(d, m);
+	else
+		send_urgent(d, m);
 }

@@ -125,52 +125,6 @@ static void persist(struct raft_driver *d, const struct raft_in *in, const struc
 	}
 }
 
-/* --- Send --- */
-
-static void make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
-{
-	struct buf *b = &d->entries;
-
-	if (d->entries_count == count && d->entries_prev == prev)
-		return;
-	b->len = 0;
-	for (uint32_t i = 1; i <= count; i++) {
-		struct wire_text text = node_entry(d->node, prev + i);
-
-		buf_puts(b, i > 1 ? ",{\"term\":" : "{\"term\":");
-		buf_u64(b, raft_term_at(d->core, prev + i));
-		buf_puts(b, ",\"command\":");
-		buf_add(b, text.p, text.len);
-		buf_putc(b, '}');
-	}
-	d->entries_prev = prev;
-	d->entries_count = count;
-}
-
-void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
-{
-	struct buf *b;
-
-	if (m->type == RAFT_APPEND_ENTRIES && m->count && !node_may_send_entries(d->node, m->peer))
-		return;
-	b = node_send(d->node, m->peer, m->after_persist);
-	raft_body_write(b, m, node_id(d->node));
-	if (m->type == RAFT_APPEND_ENTRIES && m->count) {
-		make_entries(d, m->prev_log_index, m->count);
-		buf_puts(b, ",\"entries\":[");
-		buf_add(b, d->entries.at, d->entries.len);
-		buf_putc(b, ']');
-	}
-	if (m->type == RAFT_INSTALL_SNAPSHOT)
-		node_send_chunk(d->node, b, m->last_included_index, m->offset);
-	if (m->type >= RAFT_HELLO)
-		node_put_version(b);
-	else if (node_cluster_id(d->node) == IDENTITY_FOUNDING)
-		raft_driver_put_echo(d, b, m->peer);
-	raft_driver_put_lineage(d, b, m);
-	node_send_end(d->node, b);
-}
-
 /* --- A step --- */
 
 static void check_loaded(const struct raft_driver *d)
@@ -229,7 +183,8 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 		.commit = out->commit_index, .reads_confirmed = out->reads_confirmed, .read_index = out->read_index,
 		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
 		.leads = raft_role(d->core) == RAFT_LEADER, .leader = raft_leader(d->core), .epoch = raft_current_term(d->core),
-		.deadline_ns = out->deadline_ns, .cause = (enum event_kind)in->kind, .peer = m ? m->peer : "",
+		.deadline_ns = out->deadline_ns, .cause = in->kind <= RAFT_PEER_DOWN ? (enum event_kind)in->kind : EVENT_PEER_SENDING,
+		.peer = m ? m->peer : "",
 		.is_reply = m && (m->type == RAFT_APPEND_ENTRIES_OK || m->type == RAFT_REQUEST_VOTE_OK ||
 				  m->type == RAFT_INSTALL_SNAPSHOT_OK),
 		.term = raft_current_term(d->core), .candidate = raft_role(d->core) == RAFT_CANDIDATE,
@@ -360,6 +315,11 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	case EVENT_ROTATED:
 		put_all(d);
 		return;
+	case EVENT_PEER_SENDING:
+	case EVENT_PEER_RECEIVING:
+		in.kind = e->kind == EVENT_PEER_SENDING ? RAFT_PEER_SENDING : RAFT_PEER_RECEIVING;
+		in.name = e->fragment.peer;
+		break;
 	case EVENT_TICK:
 	case EVENT_READ:
 	case EVENT_INSTALL_FAILED:

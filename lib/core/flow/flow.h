@@ -1,0 +1,154 @@
+/*
+ * flow: flow control between two nodes.  A sender and a receiver carry long messages in fragments.
+ *
+ * The network has one queue per direction, so a heartbeat waits for all bytes that were sent before it.  The sender
+ * therefore keeps messages in a queue of its own, and limits the bytes in flight to a window: about what the link has
+ * been seen to deliver in one round trip (window.h).  Urgent messages, such as heartbeats, bypass this module.
+ *
+ * Each message belongs to a lane.  A lane keeps its order, and the lanes share the window equally.
+ *
+ *     a short message   is sent whole, unchanged and once.  The network may lose it.
+ *     a long message    is cut into fragments.  All fragments to one peer are numbered, and form a stream.  The
+ *                       receiver acknowledges them, and delivers each message once and in order.
+ *     a probe           is a fragment without data.  Its acknowledgment shows that the bytes before it have left the
+ *                       network.  Probes follow a burst of short messages, and are repeated while the peer is silent.
+ *
+ * A peer gets fragments only after it has stated that it understands them.  Until it replies, long messages wait.
+ *
+ * Invariants:
+ * - A delivered message is exactly a message that was queued.  It may be delivered twice if the receiver restarts.
+ * - A fragment is sent again only if a later one was acknowledged.  Silence alone repeats no data.
+ * - Below FLOW_UNMEASURED_RATE, short messages cause no query and no probe.
+ * - The receivers of a node hold at most `partial_bytes` together.  A message beyond that is lost.
+ *
+ * The module has no I/O and no clock, and treats messages as UTF-8 text.  It aborts if memory runs out.
+ */
+#ifndef FLOW_FLOW_H
+#define FLOW_FLOW_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+	FLOW_LANES = 4,
+	FLOW_RANGES_MAX = 64,           /* in an acknowledgment */
+	FLOW_SPAN_MAX = 8192,           /* fragments from the first unacknowledged one on */
+	FLOW_UNMEASURED_RATE = 125000,  /* bytes per second */
+};
+
+/* The settings and totals that all senders and receivers of a node share. */
+struct flow {
+	size_t short_bytes;             /* a message of at most this length is never cut */
+	size_t fragment_bytes;          /* the least; at least 4.  A fast link gets fragments of up to 8 times this */
+	size_t window_bytes;            /* the window of a link that has not been measured recently */
+	size_t message_bytes;           /* the longest message that a receiver accepts */
+	size_t partial_bytes;
+	uint64_t retry_ns;              /* between queries, and at most between the probes to a silent peer */
+	uint64_t query_ns;              /* a peer that ignores queries for this long gets the waiting messages whole */
+	uint64_t abandon_ns;            /* the messages to a peer that is silent for this long are dropped */
+	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
+
+	size_t queued, partial;         /* the bytes that the senders, and the receivers, hold now */
+};
+
+struct flow_fragment {
+	uint64_t stream, seq;
+	unsigned lane;
+	size_t offset, total;           /* the position of `data` in its message, and the length of that message */
+	const char *data;               /* whole characters */
+	size_t len;                     /* 0: a probe, which has only `stream` and `seq` */
+};
+
+struct flow_ack {
+	uint64_t stream;
+	uint64_t receiver;              /* changes when the receiver has lost its state */
+	uint64_t next;                  /* all earlier fragments have arrived */
+	size_t ranges;
+	struct flow_range { uint64_t first, last; } range[FLOW_RANGES_MAX];    /* later fragments that have arrived */
+};
+
+/* --- The sender --- */
+
+/* Describes the content of a message, so that the caller can avoid sending it twice: see flow_sender_find. */
+struct flow_label {
+	uint64_t subject;               /* such as "the log" or "snapshot 7"; 0: none */
+	uint64_t first, end;            /* the message covers the positions from `first` up to, but without, `end` */
+};
+
+struct flow_message {
+	const char *text;
+	size_t len;
+	unsigned lane;
+	struct flow_label label;
+	bool tracked;                   /* cut it even on a fast link, so that it is found until it has arrived */
+	uint64_t gate;                  /* it waits until flow_sender_open_gate has reached this number */
+};
+
+struct flow_output {
+	enum {
+		FLOW_WHOLE,             /* send fragment.data as it is */
+		FLOW_FRAGMENT,
+		FLOW_QUERY,             /* ask the peer whether it understands fragments */
+	} kind;
+	struct flow_fragment fragment;  /* its data is valid until the next call */
+};
+
+struct flow_sender;
+
+struct flow_sender *flow_sender_new(struct flow *);
+void flow_sender_free(struct flow_sender *);
+
+/* Returns true if the caller must send the message now, as it is.  Otherwise the sender has queued a copy. */
+bool flow_sender_offer(struct flow_sender *, const struct flow_message *, uint64_t now_ns);
+/* Returns the next thing to send.  Call it until it returns false, after any input and at the deadline. */
+bool flow_sender_next(struct flow_sender *, uint64_t now_ns, struct flow_output *);
+/* Valid after flow_sender_next has returned false.  UINT64_MAX: nothing is due. */
+uint64_t flow_sender_deadline(const struct flow_sender *);
+
+/* Returns the lanes whose fragments are newly acknowledged, one bit each. */
+unsigned flow_sender_ack(struct flow_sender *, const struct flow_ack *, uint64_t now_ns);
+/* The reply to a query, or other evidence of whether the peer understands fragments. */
+void flow_sender_set_support(struct flow_sender *, bool understands, uint64_t now_ns);
+void flow_sender_open_gate(struct flow_sender *, uint64_t gate);
+/* Drops the messages of a lane that are not sent completely, and forgets the labels of the others. */
+void flow_sender_cancel(struct flow_sender *, unsigned lane);
+
+/* A message is in transit while it is queued, or has fragments that are not acknowledged. */
+struct flow_transit {
+	uint64_t end;                   /* the first position, from the given one on, that is not in transit */
+	bool later;                     /* some position after `end` is in transit */
+};
+struct flow_transit flow_sender_find(const struct flow_sender *, unsigned lane, uint64_t subject, uint64_t position);
+/* True if the lane needs more long messages to keep the link busy for a round trip. */
+bool flow_sender_wants_more(const struct flow_sender *, unsigned lane);
+/* When a fragment of the lane was last acknowledged, or a message left its queue.  0: never. */
+uint64_t flow_sender_progress_ns(const struct flow_sender *, unsigned lane);
+
+/* --- The receiver --- */
+
+struct flow_receiver;
+
+struct flow_receiver *flow_receiver_new(struct flow *);
+void flow_receiver_free(struct flow_receiver *);
+
+/* Returns true if the fragment is new and has data.  Then, or for a probe, call flow_receiver_next. */
+bool flow_receiver_add(struct flow_receiver *, const struct flow_fragment *, uint64_t now_ns);
+
+struct flow_delivery {
+	enum {
+		FLOW_COMPLETE,
+		FLOW_TOO_LONG,          /* the message exceeds `message_bytes` */
+		FLOW_NO_ROOM,           /* it does not fit into `partial_bytes` */
+	} kind;
+	char *text;                     /* of a complete message; the caller frees it */
+	size_t len;
+};
+/* Returns the next message that is complete or refused.  Call it until it returns false. */
+bool flow_receiver_next(struct flow_receiver *, struct flow_delivery *);
+/* Returns true, once, if fragments have arrived since the last acknowledgment. */
+bool flow_receiver_ack(struct flow_receiver *, struct flow_ack *);
+/* Frees the partial messages of a peer that has been silent for longer than its sender would try. */
+void flow_receiver_expire(struct flow_receiver *, uint64_t now_ns);
+
+#endif

@@ -1,0 +1,370 @@
+/* sender: decides what goes to one peer next, and when.  lane.c holds the messages, and stream.c their fragments. */
+#include "lib/core/flow/lane.h"
+#include "lib/core/flow/stream.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+static const uint64_t SECOND_NS = 1000000000;
+static const uint64_t OUTDATED_NS = 1000000000; /* for which a peer is not asked again whether it was upgraded */
+static const uint64_t PACE_SLACK_NS = 2000000;  /* the caller's timers may be this late */
+
+enum { BACKLOG_WINDOWS_MIN = 8 };
+
+enum support { SUPPORT_UNKNOWN, SUPPORT_YES, SUPPORT_NO };
+
+struct flow_sender {
+	struct flow *flow;
+	struct flow_lane lane[FLOW_LANES];
+	struct flow_stream stream;
+	uint64_t gate;
+
+	enum support support;
+	uint64_t support_ns;            /* NO: when that expires.  UNKNOWN: when the queries started, or 0 */
+	uint64_t query_ns;              /* no query is sent before this time */
+
+	size_t short_bytes;             /* of the whole messages since the last fragment */
+	uint64_t short_ns;              /* when that number was last updated */
+	uint64_t served;                /* by the lane that went last */
+	uint64_t pace_ns;               /* no fragment with data is sent before this time */
+	uint64_t deadline_ns;
+	struct flow_copy *returned;     /* the whole message of the last output */
+};
+
+struct flow_sender *flow_sender_new(struct flow *flow)
+{
+	struct flow_sender *s = calloc(1, sizeof(*s));
+
+	assert(s);
+	assert(flow->fragment_bytes >= 4);
+	s->flow = flow;
+	s->deadline_ns = UINT64_MAX;
+	flow_stream_init(&s->stream, flow);
+	return s;
+}
+
+void flow_sender_free(struct flow_sender *s)
+{
+	for (unsigned i = 0; i < FLOW_LANES; i++)
+		flow_lane_clear(&s->lane[i], s->flow);
+	flow_stream_release(&s->stream);
+	free(s->returned);
+	free(s);
+}
+
+/* The receiver has lost the stream.  The messages that it may lack start again in a new one. */
+static void restart(struct flow_sender *s)
+{
+	for (unsigned i = 0; i < FLOW_LANES; i++)
+		flow_lane_rewind(&s->lane[i], s->flow);
+	flow_stream_release(&s->stream);
+	flow_stream_init(&s->stream, s->flow);
+	s->short_bytes = 0;
+	s->pace_ns = 0;
+}
+
+/* --- The window --- */
+
+static bool has_waiting(const struct flow_sender *s)
+{
+	for (unsigned i = 0; i < FLOW_LANES; i++)
+		if (s->lane[i].waiting.head)
+			return true;
+	return false;
+}
+
+/* While nothing measures the link, short messages are assumed to leave it at a low rate. */
+static void pass_time(struct flow_sender *s, uint64_t now_ns)
+{
+	if (now_ns == s->short_ns)
+		return;
+	if (!flow_stream_span(&s->stream)) {
+		uint64_t gone = MIN(now_ns - s->short_ns, 1000 * SECOND_NS) * FLOW_UNMEASURED_RATE / SECOND_NS;
+
+		s->short_bytes -= MIN(s->short_bytes, gone);
+		flow_window_age(&s->stream.window, now_ns);
+	}
+	s->short_ns = now_ns;
+	if (s->support == SUPPORT_NO && now_ns >= s->support_ns) {
+		s->support = SUPPORT_UNKNOWN;
+		s->support_ns = 0;
+	}
+}
+
+/* The limit is soft: the message or fragment that fills the window may exceed it. */
+static bool window_is_open(const struct flow_sender *s)
+{
+	return s->support != SUPPORT_YES || s->stream.in_flight + s->short_bytes < s->stream.window.size;
+}
+
+static bool needs_probe(const struct flow_sender *s)
+{
+	return s->short_bytes >= s->stream.window.size / (flow_stream_span(&s->stream) ? 4 : 2);
+}
+
+static bool is_disordered(const struct flow_sender *s, uint64_t now_ns)
+{
+	return s->stream.disorder_ns && now_ns - s->stream.disorder_ns < s->flow->abandon_ns;
+}
+
+static bool goes_whole(const struct flow_sender *s, size_t len, bool tracked, uint64_t now_ns)
+{
+	if (len <= s->flow->short_bytes || s->support == SUPPORT_NO)
+		return true;
+	return s->support == SUPPORT_YES && !tracked && !is_disordered(s, now_ns) &&
+	       len <= flow_window_whole_bytes(&s->stream.window, now_ns);
+}
+
+/* On a link that loses or reorders, a whole message could overtake the fragments of its lane. */
+static bool keeps_order(const struct flow_sender *s, const struct flow_lane *lane, uint64_t now_ns)
+{
+	return !lane->sent.head || !is_disordered(s, now_ns);
+}
+
+static void count_whole(struct flow_sender *s, size_t len)
+{
+	if (s->support != SUPPORT_NO)
+		s->short_bytes += len;
+}
+
+/* --- Inputs --- */
+
+bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint64_t now_ns)
+{
+	struct flow_lane *lane = &s->lane[m->lane];
+
+	assert(m->lane < FLOW_LANES);
+	pass_time(s, now_ns);
+	if (!lane->waiting.head && m->gate <= s->gate && window_is_open(s) && keeps_order(s, lane, now_ns) &&
+	    goes_whole(s, m->len, m->tracked, now_ns)) {
+		count_whole(s, m->len);
+		return true;
+	}
+	/* A lane gets no credit for the time in which it was empty. */
+	if (!lane->waiting.head)
+		lane->served = MAX(lane->served, s->served);
+	flow_lane_push(lane, s->flow, m);
+	return false;
+}
+
+unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint64_t now_ns)
+{
+	struct flow_stream *stream = &s->stream;
+	unsigned lanes;
+
+	if (ack->stream != stream->id || ack->next > stream->next)
+		return 0;
+	if (stream->receiver && ack->receiver != stream->receiver) {
+		restart(s);
+		return 0;
+	}
+	stream->receiver = ack->receiver;
+	lanes = flow_stream_ack(stream, ack, now_ns);
+	for (unsigned i = 0; i < FLOW_LANES; i++) {
+		flow_lane_acknowledge(&s->lane[i], s->flow, stream->first);
+		if (lanes >> i & 1)
+			s->lane[i].progress_ns = now_ns;
+	}
+	return lanes;
+}
+
+void flow_sender_set_support(struct flow_sender *s, bool understands, uint64_t now_ns)
+{
+	if (understands) {
+		s->support = SUPPORT_YES;
+		return;
+	}
+	if (s->support == SUPPORT_YES)
+		restart(s);
+	s->support = SUPPORT_NO;
+	s->support_ns = now_ns + OUTDATED_NS;
+	s->short_bytes = 0;
+}
+
+void flow_sender_open_gate(struct flow_sender *s, uint64_t gate)
+{
+	s->gate = gate;
+}
+
+void flow_sender_cancel(struct flow_sender *s, unsigned lane)
+{
+	flow_lane_cancel(&s->lane[lane], s->flow);
+	flow_lane_acknowledge(&s->lane[lane], s->flow, s->stream.first);
+}
+
+/* --- Outputs --- */
+
+/* Returns true if the time has come.  Otherwise it becomes a deadline. */
+static bool is_due(struct flow_sender *s, uint64_t at_ns, uint64_t now_ns)
+{
+	if (at_ns > now_ns)
+		s->deadline_ns = MIN(s->deadline_ns, at_ns);
+	return at_ns <= now_ns;
+}
+
+static bool may_send_fragment(struct flow_sender *s, uint64_t now_ns)
+{
+	const struct flow_stream *stream = &s->stream;
+
+	/* The other half of the span is for probes. */
+	return s->support == SUPPORT_YES && flow_stream_span(stream) < FLOW_SPAN_MAX / 2 &&
+	       !(stream->in_flight && flow_window_must_drain(&stream->window, now_ns)) && is_due(s, s->pace_ns, now_ns);
+}
+
+static bool first_goes_whole(const struct flow_sender *s, const struct flow_lane *lane, uint64_t now_ns)
+{
+	const struct flow_copy *m = lane->waiting.head;
+
+	return !m->sent && goes_whole(s, m->len, m->tracked, now_ns);
+}
+
+static struct flow_lane *next_lane(struct flow_sender *s, uint64_t now_ns)
+{
+	struct flow_lane *best = NULL;
+
+	for (struct flow_lane *lane = s->lane; lane < s->lane + FLOW_LANES; lane++) {
+		if (!lane->waiting.head || lane->waiting.head->gate > s->gate || (best && best->served <= lane->served))
+			continue;
+		if (first_goes_whole(s, lane, now_ns) ? keeps_order(s, lane, now_ns) : may_send_fragment(s, now_ns))
+			best = lane;
+	}
+	return best;
+}
+
+static void pace(struct flow_sender *s, size_t bytes, uint64_t now_ns)
+{
+	uint64_t earliest_ns = now_ns - MIN(now_ns, PACE_SLACK_NS);
+
+	s->pace_ns = MAX(s->pace_ns, earliest_ns) + flow_window_pace_ns(&s->stream.window, bytes);
+}
+
+static void output_fragment(struct flow_sender *s, struct flow_fragment fragment, uint64_t now_ns, struct flow_output *out)
+{
+	bool backlogged = fragment.len || (has_waiting(s) && !window_is_open(s));
+
+	flow_stream_send(&s->stream, &fragment, s->short_bytes, backlogged, now_ns);
+	s->short_bytes = 0;
+	*out = (struct flow_output){ FLOW_FRAGMENT, fragment };
+}
+
+static bool next_message(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
+{
+	struct flow_lane *lane = window_is_open(s) ? next_lane(s, now_ns) : NULL;
+	struct flow_fragment fragment;
+
+	if (!lane)
+		return false;
+	s->served = lane->served;
+	if (first_goes_whole(s, lane, now_ns)) {
+		s->returned = flow_lane_pop(lane, s->flow);
+		lane->progress_ns = now_ns;
+		count_whole(s, s->returned->len);
+		*out = (struct flow_output){ FLOW_WHOLE, { .data = s->returned->text, .len = s->returned->len } };
+		return true;
+	}
+	fragment = flow_lane_cut(lane, s->stream.window.fragment_bytes, s->stream.next);
+	fragment.lane = (unsigned)(lane - s->lane);
+	pace(s, fragment.len, now_ns);
+	output_fragment(s, fragment, now_ns, out);
+	return true;
+}
+
+static bool next_repetition(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
+{
+	if (now_ns >= s->stream.loss_ns)
+		flow_stream_find_losses(&s->stream, now_ns);
+	s->deadline_ns = MIN(s->deadline_ns, s->stream.loss_ns);
+	if (!s->stream.lost || !window_is_open(s) || !is_due(s, s->pace_ns, now_ns))
+		return false;
+	*out = (struct flow_output){ FLOW_FRAGMENT, flow_stream_resend(&s->stream, now_ns) };
+	pace(s, out->fragment.len, now_ns);
+	return true;
+}
+
+static bool next_probe(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
+{
+	bool silence = is_due(s, flow_stream_probe_ns(&s->stream), now_ns);
+
+	if (s->support != SUPPORT_YES || !(silence || needs_probe(s)))
+		return false;
+	s->stream.probes += silence;
+	output_fragment(s, (struct flow_fragment){ 0 }, now_ns, out);
+	return true;
+}
+
+/* A peer that acknowledges nothing may have been downgraded, so it is asked too. */
+static bool next_query(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
+{
+	bool unknown = s->support == SUPPORT_UNKNOWN;
+
+	if (unknown ? !has_waiting(s) && !needs_probe(s) :
+	    !s->stream.probes || now_ns - s->stream.silent_ns < s->flow->query_ns / 2)
+		return false;
+	if (unknown && !s->support_ns)
+		s->support_ns = now_ns + 1;
+	if (!is_due(s, s->query_ns, now_ns))
+		return false;
+	s->query_ns = now_ns + (unknown ? s->flow->retry_ns : s->flow->query_ns);
+	out->kind = FLOW_QUERY;
+	return true;
+}
+
+static void give_up_on_silence(struct flow_sender *s, uint64_t now_ns)
+{
+	const struct flow_stream *stream = &s->stream;
+
+	/* The peer is probably down.  It is asked again for the next message, because it may be back by then. */
+	if (s->support == SUPPORT_UNKNOWN && s->support_ns && is_due(s, s->support_ns + s->flow->query_ns, now_ns)) {
+		flow_sender_set_support(s, false, now_ns);
+		s->support_ns = now_ns;
+	}
+	if (flow_stream_span(stream) == FLOW_SPAN_MAX ||
+	    (flow_stream_span(stream) && is_due(s, stream->silent_ns + s->flow->abandon_ns, now_ns))) {
+		for (unsigned i = 0; i < FLOW_LANES; i++)
+			flow_lane_clear(&s->lane[i], s->flow);
+		restart(s);
+	}
+}
+
+bool flow_sender_next(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
+{
+	s->deadline_ns = UINT64_MAX;
+	if (s->returned) {
+		free(s->returned);
+		s->returned = NULL;
+	}
+	if (!flow_stream_span(&s->stream) && !has_waiting(s) && !needs_probe(s)) {
+		if (s->support == SUPPORT_UNKNOWN)
+			s->support_ns = 0;
+		return false;
+	}
+	pass_time(s, now_ns);
+	give_up_on_silence(s, now_ns);
+	return next_query(s, now_ns, out) || next_repetition(s, now_ns, out) || next_message(s, now_ns, out) ||
+	       next_probe(s, now_ns, out);
+}
+
+uint64_t flow_sender_deadline(const struct flow_sender *s)
+{
+	return s->deadline_ns;
+}
+
+/* --- Queries --- */
+
+struct flow_transit flow_sender_find(const struct flow_sender *s, unsigned lane, uint64_t subject, uint64_t position)
+{
+	return flow_lane_find(&s->lane[lane], subject, position);
+}
+
+bool flow_sender_wants_more(const struct flow_sender *s, unsigned lane)
+{
+	size_t backlog = MAX(flow_window_capacity(&s->stream.window), BACKLOG_WINDOWS_MIN * s->flow->window_bytes);
+
+	return s->support != SUPPORT_NO && s->lane[lane].unsent < backlog;
+}
+
+uint64_t flow_sender_progress_ns(const struct flow_sender *s, unsigned lane)
+{
+	return s->lane[lane].progress_ns;
+}

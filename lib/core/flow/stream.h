@@ -1,0 +1,56 @@
+/*
+ * stream: the fragments that a sender has sent, and that are not yet acknowledged in order.
+ *
+ * A fragment is lost if one that was sent later is acknowledged, and it is overdue by more than the link has been seen
+ * to reorder (RFC 8985).  Only that causes a retransmission.  If nothing is acknowledged, a probe is sent instead.
+ */
+#ifndef FLOW_STREAM_H
+#define FLOW_STREAM_H
+
+#include "lib/core/flow/window.h"
+
+/* One fragment.  Its data belongs to a message in the sender's lane. */
+struct flow_slot {
+	struct flow_fragment fragment;
+	size_t bytes;                   /* on the link, with the short messages that were sent since the fragment before */
+	uint64_t first_sent_ns, sent_ns;
+	uint64_t order;                 /* counts all transmissions */
+	enum { FLOW_IN_FLIGHT, FLOW_LOST, FLOW_ACKED } state;
+	bool repeated, unloaded, backlogged;
+};
+
+struct flow_stream {
+	struct flow_window window;
+	uint64_t id, receiver;          /* receiver: 0 before the first acknowledgment */
+	uint64_t first, next;           /* the fragments before `first` are acknowledged */
+	struct flow_slot *slot;         /* a ring, indexed by seq */
+	size_t room, lost;
+	size_t in_flight;               /* bytes */
+	uint64_t order, acked_order;    /* of the last transmission, and of the last one that has arrived */
+	uint64_t reorder_ns;            /* the longest that an overtaken fragment was overdue */
+	uint64_t loss_ns;               /* when an overtaken fragment counts as lost; UINT64_MAX: there is none */
+	uint64_t disorder_ns;           /* when a fragment was last overtaken; 0: never */
+	uint64_t silent_ns;             /* since when an acknowledgment is awaited */
+	uint64_t sent_ns;               /* of the last transmission */
+	unsigned probes;                /* since the last acknowledgment */
+};
+
+void flow_stream_init(struct flow_stream *, struct flow *);
+void flow_stream_release(struct flow_stream *);
+
+static inline size_t flow_stream_span(const struct flow_stream *s)
+{
+	return (size_t)(s->next - s->first);
+}
+
+/* Numbers a new fragment.  `short_bytes` of short messages precede it. */
+void flow_stream_send(struct flow_stream *, struct flow_fragment *, size_t short_bytes, bool backlogged, uint64_t now_ns);
+/* Returns the first lost fragment, of which there must be one. */
+struct flow_fragment flow_stream_resend(struct flow_stream *, uint64_t now_ns);
+/* Returns the lanes whose fragments are newly acknowledged, one bit each. */
+unsigned flow_stream_ack(struct flow_stream *, const struct flow_ack *, uint64_t now_ns);
+void flow_stream_find_losses(struct flow_stream *, uint64_t now_ns);
+/* When the silence of the peer calls for a probe.  UINT64_MAX if no fragment is outstanding. */
+uint64_t flow_stream_probe_ns(const struct flow_stream *);
+
+#endif

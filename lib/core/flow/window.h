@@ -1,0 +1,58 @@
+/*
+ * window: measures a link, and derives from it how many bytes may be in flight.
+ *
+ * The model is a queue that drains at a fixed rate, followed by a fixed delay.  `base` is the round trip with an empty
+ * queue.  A fragment that is acknowledged later than that has waited for the link, or for the fragment before it.  The
+ * bytes that were delivered in such busy time give the rate, even if the sender does not fill the link.
+ *
+ *     window = rate * (base + a short queue) + two fragments
+ *
+ * A shaper can pass a burst much faster than its rate.  So the window also stays below a ceiling, which grows only
+ * with delivered bytes, and falls back while the link is idle.
+ */
+#ifndef FLOW_WINDOW_H
+#define FLOW_WINDOW_H
+
+#include "lib/core/flow/flow.h"
+
+struct flow_window {
+	const struct flow *flow;
+	bool timed;                     /* the next five fields are known */
+	uint64_t base_ns, base_at_ns;   /* base_at_ns: when a fragment last crossed an empty link */
+	uint64_t last_ns, mean_ns;      /* round trips */
+	uint64_t jitter_ns;             /* the mean difference between consecutive round trips */
+	double bytes, busy_ns;          /* their quotient is the rate; older samples fade */
+	uint64_t ack_ns;
+	size_t ceiling;
+	uint64_t used_ns;               /* when the ceiling last grew or fell */
+	size_t period_bytes[2];         /* delivered in the current period, and in the one before */
+	uint64_t period;
+
+	size_t size, fragment_bytes;    /* the results */
+};
+
+/* The fragments that one acknowledgment has newly covered. */
+struct flow_sample {
+	size_t bytes;
+	uint64_t first_sent_ns;         /* of the earliest */
+	uint64_t round_trip_ns;         /* of the latest that was sent only once */
+	bool has_round_trip;
+	size_t unloaded_bytes;          /* of a fragment that was sent into an empty link, or 0 */
+	bool backlogged;                /* they had data, or messages were waiting for the window */
+};
+
+void flow_window_init(struct flow_window *, const struct flow *);
+void flow_window_sample(struct flow_window *, const struct flow_sample *, uint64_t now_ns);
+/* Lowers the ceiling for the time that has passed without use. */
+void flow_window_age(struct flow_window *, uint64_t now_ns);
+
+/* The window without its ceiling. */
+size_t flow_window_capacity(const struct flow_window *);
+/* The longest message that delays a heartbeat so little that it need not be cut. */
+size_t flow_window_whole_bytes(const struct flow_window *, uint64_t now_ns);
+/* The interval that spreads a window over its round trip, for this many bytes.  0 on a short link. */
+uint64_t flow_window_pace_ns(const struct flow_window *, size_t bytes);
+/* True if the link should run empty once, because the route may have become longer. */
+bool flow_window_must_drain(const struct flow_window *, uint64_t now_ns);
+
+#endif

@@ -1,0 +1,33 @@
+/* lane: how a message with data waits for its turn on the link to a peer.  lib/core/flow has the rules. */
+#ifndef NODE_KIT_LANE_H
+#define NODE_KIT_LANE_H
+
+#include "lib/core/flow/flow.h"
+
+/* The numbers appear in fragments. */
+enum lane {
+	LANE_ENTRIES,                   /* messages that only the current term needs: entries, promises, Raft's snapshots */
+	LANE_TRANSFERS,                 /* state that a Paxos node has requested */
+	LANE_FORWARDS,                  /* forwarded requests */
+	LANE_OTHER,                     /* replies to those requests, and registers */
+	LANES,
+};
+_Static_assert((int)LANES == (int)FLOW_LANES, "lib/core/flow has as many lanes");
+
+struct shipment {
+	enum lane lane;
+	struct flow_label label;
+	bool tracked;                   /* a timer repeats the message or its request: see struct flow_message */
+};
+
+/* A request for the piece of a transfer that starts at `position`. */
+struct transfer {
+	const char *peer;
+	enum lane lane;
+	uint64_t subject, position, end;        /* no piece starts at `end` or later */
+	/* Sends the piece at a position, tracked, and with a label of this subject. */
+	void (*send)(void *context, uint64_t position);
+	void *context;
+};
+
+#endif

@@ -1,0 +1,286 @@
+/*
+ * link: runs lib/core/flow for each peer, and turns its outputs into lines.
+ *
+ * A node asks whether a peer understands fragments with a request that every release answers:
+ *
+ *     {"type":"status","msg_id":2,"fragments":true}
+ *     {"type":"status_ok","fragments":true,"in_reply_to":2}       an older release sends its status instead
+ */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/outbox/fragment.h"
+#include "lib/node/outbox/state.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#define SHORT_BYTES KNOB(LINK_SMALL_BYTES, 8 << 10)
+#define FRAGMENT_BYTES KNOB(LINK_FRAGMENT_BYTES, 4 << 10)
+#define WINDOW_BYTES KNOB(LINK_WINDOW_BYTES, 32 << 10)
+#define PARTIAL_BYTES KNOB(LINK_PARTIAL_BYTES, 128 << 20)
+#define QUERY_ID "2"
+
+enum { LINKS_MAX = 2 * NODE_MEMBERS_MAX, KEEP_BYTES = 1 << 16, ABANDON_TIMEOUTS = 10 };
+static const uint64_t ABANDON_NS_MIN = 10 * UINT64_C(1000000000);
+static const uint64_t FIRST_ID_MAX = UINT64_C(1) << 44;
+
+struct link {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct flow_sender *sender;
+	struct flow_receiver *receiver;
+	uint64_t used_ns;
+	uint64_t arrived_ns[LANES];
+};
+
+/* --- The table --- */
+
+/* The seed needs the node's name and the time, which are known only once it serves. */
+static void configure(struct outbox *o)
+{
+	const struct node_options *options = o->env->options;
+	size_t message_bytes = env_line_limit(o->env);
+
+	o->links.flow = (struct flow){
+		.short_bytes = SHORT_BYTES, .fragment_bytes = later(FRAGMENT_BYTES, 4), .window_bytes = WINDOW_BYTES,
+		.message_bytes = message_bytes,
+		.partial_bytes = options->line_max > NODE_LINE_BYTES ? later(PARTIAL_BYTES, LANES * message_bytes) : PARTIAL_BYTES,
+		.retry_ns = options->heartbeat_ns, .query_ns = 2 * options->election_max_ns,
+		.abandon_ns = later(ABANDON_NS_MIN, ABANDON_TIMEOUTS * options->election_max_ns),
+		.next_id = env_random_id(o->env) % FIRST_ID_MAX + 1,
+	};
+	o->links.link = must_calloc(LINKS_MAX, sizeof(*o->links.link));
+}
+
+static void close_link(struct link *l)
+{
+	flow_sender_free(l->sender);
+	flow_receiver_free(l->receiver);
+}
+
+void links_release(struct links *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		close_link(&all->link[i]);
+	free(all->link);
+	buf_release(&all->data);
+}
+
+static struct link *find(const struct outbox *o, struct wire_text name)
+{
+	for (struct link *l = o->links.link, *end = l + o->links.count; l < end; l++)
+		if (!l->name[name.len] && !memcmp(l->name, name.p, name.len))
+			return l;
+	return NULL;
+}
+
+static struct link *least_recently_used(struct links *all)
+{
+	struct link *oldest = all->link;
+
+	for (size_t i = 1; i < all->count; i++)
+		if (all->link[i].used_ns < oldest->used_ns)
+			oldest = &all->link[i];
+	return oldest;
+}
+
+static struct link *open_link(struct outbox *o, struct wire_text name)
+{
+	struct links *all = &o->links;
+	struct link *l;
+
+	if (!all->link)
+		configure(o);
+	l = find(o, name);
+	if (!l) {
+		l = all->count < LINKS_MAX ? &all->link[all->count++] : least_recently_used(all);
+		if (l->sender)
+			close_link(l);
+		*l = (struct link){ .sender = flow_sender_new(&all->flow), .receiver = flow_receiver_new(&all->flow) };
+		memcpy(l->name, name.p, name.len);
+	}
+	l->used_ns = o->env->now_ns;
+	return l;
+}
+
+/* --- Sending --- */
+
+bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipment, struct wire_text line, bool is_held)
+{
+	struct link *l;
+
+	if (is_held && line.len <= SHORT_BYTES)
+		return true;
+	l = open_link(o, wire_text_of(peer));
+	if (o->links.flow.queued > NODE_OUTPUT_BYTES_MAX && line.len > SHORT_BYTES) {
+		o->env->counters->dropped_lines++;
+		o->env->counters->dropped_bytes += line.len;
+		return false;
+	}
+	return flow_sender_offer(l->sender, &(struct flow_message){
+		.text = line.p, .len = line.len, .lane = shipment->lane, .label = shipment->label,
+		.tracked = shipment->tracked, .gate = is_held ? storage_records(o->storage) : 0,
+	}, o->env->now_ns);
+}
+
+static void send_output(struct outbox *o, const char *peer, const struct flow_output *out)
+{
+	switch (out->kind) {
+	case FLOW_WHOLE:
+		outbox_add_message(o, (struct wire_text){ out->fragment.data, out->fragment.len });
+		break;
+	case FLOW_FRAGMENT:
+		fragment_write(outbox_begin(o, peer, false), &out->fragment);
+		outbox_end(o);
+		break;
+	case FLOW_QUERY:
+		outbox_send(o, peer, "\"type\":\"status\",\"msg_id\":" QUERY_ID ",\"fragments\":true");
+		break;
+	}
+}
+
+void outbox_run_links(struct outbox *o)
+{
+	uint64_t now_ns = o->env->now_ns, durable = storage_records_durable(o->storage);
+	struct flow_output out;
+	struct flow_ack ack;
+
+	o->links.deadline_ns = UINT64_MAX;
+	for (size_t i = 0; i < o->links.count; i++) {
+		struct link *l = &o->links.link[i];
+
+		if (flow_receiver_ack(l->receiver, &ack)) {
+			fragment_write_ack(outbox_begin(o, l->name, false), &ack);
+			outbox_end(o);
+		}
+		if (o->links.flow.partial)
+			flow_receiver_expire(l->receiver, now_ns);
+		flow_sender_open_gate(l->sender, durable);
+		while (flow_sender_next(l->sender, now_ns, &out))
+			send_output(o, l->name, &out);
+		o->links.deadline_ns = earlier(o->links.deadline_ns, flow_sender_deadline(l->sender));
+	}
+}
+
+uint64_t outbox_links_deadline(const struct outbox *o)
+{
+	return o->links.deadline_ns;
+}
+
+void outbox_cancel(struct outbox *o, const char *peer, enum lane lane)
+{
+	for (size_t i = 0; i < o->links.count; i++)
+		if (!peer || !strcmp(peer, o->links.link[i].name))
+			flow_sender_cancel(o->links.link[i].sender, lane);
+}
+
+/* --- Receiving --- */
+
+static void receive_fragment(struct outbox *o, const struct wire_line *line, struct link_news *news)
+{
+	uint64_t now_ns = o->env->now_ns;
+	struct flow_fragment fragment;
+	struct link *l;
+
+	buf_clear(&o->links.data, KEEP_BYTES);
+	news->why = fragment_parse(line, &fragment, &o->links.data);
+	if (news->why)
+		return;
+	l = open_link(o, line->src);
+	flow_sender_set_support(l->sender, true, now_ns);
+	if (!flow_receiver_add(l->receiver, &fragment, now_ns))
+		return;
+	l->arrived_ns[fragment.lane] = now_ns;
+	news->arrived = 1U << fragment.lane;
+}
+
+static void receive_ack(struct outbox *o, const struct wire_line *line, struct link_news *news)
+{
+	struct link *l = find(o, line->src);
+	struct flow_ack ack;
+
+	news->why = fragment_parse_ack(line, &ack);
+	if (l && !news->why)
+		news->acknowledged = flow_sender_ack(l->sender, &ack, o->env->now_ns);
+}
+
+static bool mentions_fragments(const struct wire_line *line)
+{
+	struct wire_value field;
+
+	wire_line_body(WIRE_NAMES("fragments"), line, &field);
+	return wire_true(&field);
+}
+
+/* A node that is loading its directory replies with another error, and is asked again. */
+static void receive_query_reply(struct outbox *o, const struct wire_line *line)
+{
+	struct link *l = find(o, line->src);
+
+	if (l && (wire_text_is(line->type, "status_ok") || wire_line_number(WIRE_NAMES("code"), line) == WIRE_NOT_SUPPORTED))
+		flow_sender_set_support(l->sender, mentions_fragments(line), o->env->now_ns);
+}
+
+bool outbox_receive(struct outbox *o, const struct wire_line *line, struct link_news *news)
+{
+	*news = (struct link_news){ 0 };
+	if (wire_text_is(line->type, "fragment"))
+		receive_fragment(o, line, news);
+	else if (wire_text_is(line->type, "fragment_ok"))
+		receive_ack(o, line, news);
+	else if (line->in_reply_to.kind == WIRE_NUMBER && wire_text_is(line->in_reply_to.json, QUERY_ID) &&
+		 (wire_text_is(line->type, "status_ok") || wire_text_is(line->type, "error")))
+		receive_query_reply(o, line);
+	else
+		return false;
+	return true;
+}
+
+bool outbox_answer_query(struct outbox *o, const struct wire_line *line)
+{
+	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
+
+	if (!wire_text_is(line->type, "status") || !mentions_fragments(line))
+		return false;
+	flow_sender_set_support(open_link(o, line->src)->sender, true, o->env->now_ns);
+	outbox_reply(o, &from, TEXT("\"type\":\"status_ok\",\"fragments\":true"));
+	return true;
+}
+
+bool outbox_next_delivery(struct outbox *o, struct wire_text peer, struct flow_delivery *delivery)
+{
+	struct link *l = find(o, peer);
+
+	return l && flow_receiver_next(l->receiver, delivery);
+}
+
+/* --- Queries --- */
+
+struct flow_transit outbox_in_transit(const struct outbox *o, const char *peer, enum lane lane, uint64_t subject,
+				      uint64_t position)
+{
+	const struct link *l = o->links.flow.queued ? find(o, wire_text_of(peer)) : NULL;
+
+	assert(subject);
+	return l ? flow_sender_find(l->sender, lane, subject, position) : (struct flow_transit){ .end = position };
+}
+
+bool outbox_wants_more(const struct outbox *o, const char *peer, enum lane lane)
+{
+	const struct link *l = find(o, wire_text_of(peer));
+
+	return l && flow_sender_wants_more(l->sender, lane);
+}
+
+uint64_t outbox_delivered_ns(const struct outbox *o, const char *peer, enum lane lane)
+{
+	const struct link *l = find(o, wire_text_of(peer));
+
+	return l ? flow_sender_progress_ns(l->sender, lane) : 0;
+}
+
+uint64_t outbox_arrived_ns(const struct outbox *o, const char *peer, enum lane lane)
+{
+	const struct link *l = find(o, wire_text_of(peer));
+
+	return l ? l->arrived_ns[lane] : 0;
+}
