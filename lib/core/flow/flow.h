@@ -70,7 +70,10 @@ struct flow_ack {
 
 /* --- The sender --- */
 
-/* Describes the content of a message, so that the caller can avoid sending it twice: see flow_sender_find. */
+/*
+ * Describes the content of a message that the caller repeats if necessary: see flow_sender_find.  If the peer restarts
+ * after an outage, it may need something else, so the sender drops the messages with a label.
+ */
 struct flow_label {
 	uint64_t subject;               /* such as "the log" or "snapshot 7"; 0: none */
 	uint64_t first, end;            /* the message covers the positions from `first` up to, but without, `end` */

@@ -95,6 +95,14 @@ void flow_lane_cancel(struct flow_lane *lane, struct flow *flow)
 		m->cancelled = true;
 }
 
+void flow_lane_mark_stale(struct flow_lane *lane)
+{
+	for (struct flow_copy *m = lane->sent.head; m; m = m->next)
+		m->cancelled |= m->label.subject != 0;
+	for (struct flow_copy *m = lane->waiting.head; m; m = m->next)
+		m->cancelled |= m->label.subject != 0;
+}
+
 static void requeue(struct flow_lane *lane, struct flow *flow, struct flow_list from)
 {
 	while (from.head) {

@@ -35,6 +35,8 @@ void flow_lane_acknowledge(struct flow_lane *, struct flow *, uint64_t seq);
 void flow_lane_cancel(struct flow_lane *, struct flow *);
 /* Makes all messages wait again, from their first byte. */
 void flow_lane_rewind(struct flow_lane *, struct flow *);
+/* The next rewind drops the messages that have a label. */
+void flow_lane_mark_stale(struct flow_lane *);
 void flow_lane_clear(struct flow_lane *, struct flow *);
 struct flow_transit flow_lane_find(const struct flow_lane *, uint64_t subject, uint64_t position);
 

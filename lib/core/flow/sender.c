@@ -24,10 +24,9 @@ struct flow_sender {
 	uint64_t support_ns;            /* NO: when that expires.  UNKNOWN: when the queries started, or 0 */
 	uint64_t query_ns;              /* no query is sent before this time */
 
-	size_t short_bytes;             /* of the whole messages since the last fragment */
-	uint64_t short_ns;              /* when that number was last updated */
+	uint64_t now_ns;                /* of the last pass_time */
 	uint64_t served;                /* by the lane that went last */
-	uint64_t pace_ns;               /* no fragment with data is sent before this time */
+	uint64_t pace_ns;               /* nothing leaves a lane before this time */
 	uint64_t deadline_ns;
 	struct flow_copy *returned;     /* the whole message of the last output */
 };
@@ -60,7 +59,6 @@ static void restart(struct flow_sender *s)
 		flow_lane_rewind(&s->lane[i], s->flow);
 	flow_stream_release(&s->stream);
 	flow_stream_init(&s->stream, s->flow);
-	s->short_bytes = 0;
 	s->pace_ns = 0;
 }
 
@@ -77,15 +75,16 @@ static bool has_waiting(const struct flow_sender *s)
 /* While nothing measures the link, short messages are assumed to leave it at a low rate. */
 static void pass_time(struct flow_sender *s, uint64_t now_ns)
 {
-	if (now_ns == s->short_ns)
+	if (now_ns == s->now_ns)
 		return;
 	if (!flow_stream_span(&s->stream)) {
-		uint64_t gone = MIN(now_ns - s->short_ns, 1000 * SECOND_NS) * FLOW_UNMEASURED_RATE / SECOND_NS;
+		uint64_t gone = MIN(now_ns - s->now_ns, 1000 * SECOND_NS) * FLOW_UNMEASURED_RATE / SECOND_NS;
 
-		s->short_bytes -= MIN(s->short_bytes, gone);
-		flow_window_age(&s->stream.window, now_ns);
+		s->stream.short_bytes -= MIN(s->stream.short_bytes, gone);
+		if (flow_window_age(&s->stream.window, now_ns))
+			s->stream.short_bytes = MIN(s->stream.short_bytes, s->stream.window.size / 4);
 	}
-	s->short_ns = now_ns;
+	s->now_ns = now_ns;
 	if (s->support == SUPPORT_NO && now_ns >= s->support_ns) {
 		s->support = SUPPORT_UNKNOWN;
 		s->support_ns = 0;
@@ -93,14 +92,21 @@ static void pass_time(struct flow_sender *s, uint64_t now_ns)
 }
 
 /* The limit is soft: the message or fragment that fills the window may exceed it. */
-static bool window_is_open(const struct flow_sender *s)
+static bool window_is_open(const struct flow_sender *s, uint64_t now_ns)
 {
-	return s->support != SUPPORT_YES || s->stream.in_flight + s->short_bytes < s->stream.window.size;
+	const struct flow_stream *stream = &s->stream;
+
+	if (s->support != SUPPORT_YES)
+		return true;
+	return stream->in_flight + stream->short_bytes < stream->window.size &&
+	       !(stream->in_flight && flow_window_must_drain(&stream->window, now_ns));
 }
 
 static bool needs_probe(const struct flow_sender *s)
 {
-	return s->short_bytes >= s->stream.window.size / (flow_stream_span(&s->stream) ? 4 : 2);
+	const struct flow_window *window = &s->stream.window;
+
+	return s->stream.short_bytes >= (flow_stream_span(&s->stream) ? flow_window_probe_bytes(window) : window->size / 2);
 }
 
 static bool is_disordered(const struct flow_sender *s, uint64_t now_ns)
@@ -122,10 +128,10 @@ static bool keeps_order(const struct flow_sender *s, const struct flow_lane *lan
 	return !lane->sent.head || !is_disordered(s, now_ns);
 }
 
-static void count_whole(struct flow_sender *s, size_t len)
+static void count_whole(struct flow_sender *s, size_t len, uint64_t now_ns)
 {
 	if (s->support != SUPPORT_NO)
-		s->short_bytes += len;
+		flow_stream_send_whole(&s->stream, len, now_ns);
 }
 
 /* --- Inputs --- */
@@ -136,9 +142,9 @@ bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint
 
 	assert(m->lane < FLOW_LANES);
 	pass_time(s, now_ns);
-	if (!lane->waiting.head && m->gate <= s->gate && window_is_open(s) && keeps_order(s, lane, now_ns) &&
+	if (!lane->waiting.head && m->gate <= s->gate && window_is_open(s, now_ns) && keeps_order(s, lane, now_ns) &&
 	    goes_whole(s, m->len, m->tracked, now_ns)) {
-		count_whole(s, m->len);
+		count_whole(s, m->len, now_ns);
 		return true;
 	}
 	/* A lane gets no credit for the time in which it was empty. */
@@ -156,6 +162,8 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 	if (ack->stream != stream->id || ack->next > stream->next)
 		return 0;
 	if (stream->receiver && ack->receiver != stream->receiver) {
+		for (unsigned i = 0; i < FLOW_LANES && stream->probes; i++)
+			flow_lane_mark_stale(&s->lane[i]);
 		restart(s);
 		return 0;
 	}
@@ -179,7 +187,7 @@ void flow_sender_set_support(struct flow_sender *s, bool understands, uint64_t n
 		restart(s);
 	s->support = SUPPORT_NO;
 	s->support_ns = now_ns + OUTDATED_NS;
-	s->short_bytes = 0;
+	s->stream.short_bytes = 0;
 }
 
 void flow_sender_open_gate(struct flow_sender *s, uint64_t gate)
@@ -203,13 +211,15 @@ static bool is_due(struct flow_sender *s, uint64_t at_ns, uint64_t now_ns)
 	return at_ns <= now_ns;
 }
 
-static bool may_send_fragment(struct flow_sender *s, uint64_t now_ns)
+static bool may_send_fragment(const struct flow_sender *s)
 {
 	const struct flow_stream *stream = &s->stream;
 
+	/* A few fragments are enough to measure the link. */
+	if (!flow_window_has_rate(&stream->window) && stream->in_flight > stream->window.size / 2)
+		return false;
 	/* The other half of the span is for probes. */
-	return s->support == SUPPORT_YES && flow_stream_span(stream) < FLOW_SPAN_MAX / 2 &&
-	       !(stream->in_flight && flow_window_must_drain(&stream->window, now_ns)) && is_due(s, s->pace_ns, now_ns);
+	return s->support == SUPPORT_YES && flow_stream_span(stream) < FLOW_SPAN_MAX / 2;
 }
 
 static bool first_goes_whole(const struct flow_sender *s, const struct flow_lane *lane, uint64_t now_ns)
@@ -226,7 +236,7 @@ static struct flow_lane *next_lane(struct flow_sender *s, uint64_t now_ns)
 	for (struct flow_lane *lane = s->lane; lane < s->lane + FLOW_LANES; lane++) {
 		if (!lane->waiting.head || lane->waiting.head->gate > s->gate || (best && best->served <= lane->served))
 			continue;
-		if (first_goes_whole(s, lane, now_ns) ? keeps_order(s, lane, now_ns) : may_send_fragment(s, now_ns))
+		if (first_goes_whole(s, lane, now_ns) ? keeps_order(s, lane, now_ns) : may_send_fragment(s))
 			best = lane;
 	}
 	return best;
@@ -241,25 +251,25 @@ static void pace(struct flow_sender *s, size_t bytes, uint64_t now_ns)
 
 static void output_fragment(struct flow_sender *s, struct flow_fragment fragment, uint64_t now_ns, struct flow_output *out)
 {
-	bool backlogged = fragment.len || (has_waiting(s) && !window_is_open(s));
+	bool backlogged = fragment.len || has_waiting(s) || s->stream.in_flight > s->stream.window.size / 2;
 
-	flow_stream_send(&s->stream, &fragment, s->short_bytes, backlogged, now_ns);
-	s->short_bytes = 0;
+	flow_stream_send(&s->stream, &fragment, backlogged, now_ns);
 	*out = (struct flow_output){ FLOW_FRAGMENT, fragment };
 }
 
 static bool next_message(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
 {
-	struct flow_lane *lane = window_is_open(s) ? next_lane(s, now_ns) : NULL;
+	struct flow_lane *lane = window_is_open(s, now_ns) ? next_lane(s, now_ns) : NULL;
 	struct flow_fragment fragment;
 
-	if (!lane)
+	if (!lane || !is_due(s, s->pace_ns, now_ns))
 		return false;
 	s->served = lane->served;
 	if (first_goes_whole(s, lane, now_ns)) {
 		s->returned = flow_lane_pop(lane, s->flow);
 		lane->progress_ns = now_ns;
-		count_whole(s, s->returned->len);
+		count_whole(s, s->returned->len, now_ns);
+		pace(s, s->returned->len, now_ns);
 		*out = (struct flow_output){ FLOW_WHOLE, { .data = s->returned->text, .len = s->returned->len } };
 		return true;
 	}
@@ -275,10 +285,19 @@ static bool next_repetition(struct flow_sender *s, uint64_t now_ns, struct flow_
 	if (now_ns >= s->stream.loss_ns)
 		flow_stream_find_losses(&s->stream, now_ns);
 	s->deadline_ns = MIN(s->deadline_ns, s->stream.loss_ns);
-	if (!s->stream.lost || !window_is_open(s) || !is_due(s, s->pace_ns, now_ns))
+	if (!s->stream.lost || !window_is_open(s, now_ns) || !is_due(s, s->pace_ns, now_ns))
 		return false;
 	*out = (struct flow_output){ FLOW_FRAGMENT, flow_stream_resend(&s->stream, now_ns) };
 	pace(s, out->fragment.len, now_ns);
+	return true;
+}
+
+/* The link has run empty, and the first thing in it measures the base. */
+static bool next_unloaded_probe(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
+{
+	if (s->stream.in_flight || !flow_window_must_drain(&s->stream.window, now_ns))
+		return false;
+	output_fragment(s, (struct flow_fragment){ 0 }, now_ns, out);
 	return true;
 }
 
@@ -341,8 +360,8 @@ bool flow_sender_next(struct flow_sender *s, uint64_t now_ns, struct flow_output
 	}
 	pass_time(s, now_ns);
 	give_up_on_silence(s, now_ns);
-	return next_query(s, now_ns, out) || next_repetition(s, now_ns, out) || next_message(s, now_ns, out) ||
-	       next_probe(s, now_ns, out);
+	return next_query(s, now_ns, out) || next_unloaded_probe(s, now_ns, out) || next_repetition(s, now_ns, out) ||
+	       next_probe(s, now_ns, out) || next_message(s, now_ns, out);
 }
 
 uint64_t flow_sender_deadline(const struct flow_sender *s)

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 enum { HEADER_BYTES = 160, PROBE_DOUBLINGS_MAX = 16 };  /* HEADER_BYTES: about those of a fragment's line */
-static const uint64_t PROBE_NS_MIN = 10000000;
+static const uint64_t PROBE_NS_MIN = 10000000, BURST_NS = 2000000;
 
 void flow_stream_init(struct flow_stream *s, struct flow *flow)
 {
@@ -39,18 +39,27 @@ static void grow(struct flow_stream *s)
 	s->room = room;
 }
 
-static void transmit(struct flow_stream *s, struct flow_slot *slot, size_t short_bytes, uint64_t now_ns)
+void flow_stream_send_whole(struct flow_stream *s, size_t bytes, uint64_t now_ns)
 {
-	slot->bytes = short_bytes + slot->fragment.len + MIN(HEADER_BYTES, s->window.flow->fragment_bytes / 4);
+	if (!s->short_bytes)
+		s->short_ns = now_ns;
+	s->short_bytes += bytes;
+}
+
+static void transmit(struct flow_stream *s, struct flow_slot *slot, uint64_t now_ns)
+{
+	slot->bytes = s->short_bytes + slot->fragment.len + MIN(HEADER_BYTES, s->window.flow->fragment_bytes / 4);
+	slot->earlier_bytes = slot->fragment.len && now_ns - s->short_ns > BURST_NS ? s->short_bytes : 0;
+	s->short_bytes = 0;
 	slot->state = FLOW_IN_FLIGHT;
 	slot->order = ++s->order;
 	slot->sent_ns = s->sent_ns = now_ns;
 	s->in_flight += slot->bytes;
 }
 
-void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, size_t short_bytes, bool backlogged,
-		      uint64_t now_ns)
+void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, bool backlogged, uint64_t now_ns)
 {
+	bool unloaded = !s->in_flight && (!s->short_bytes || flow_window_must_drain(&s->window, now_ns));
 	struct flow_slot *slot;
 
 	assert(flow_stream_span(s) < FLOW_SPAN_MAX);
@@ -61,11 +70,10 @@ void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, siz
 	fragment->stream = s->id;
 	fragment->seq = s->next++;
 	slot = slot_of(s, fragment->seq);
-	*slot = (struct flow_slot){
-		.fragment = *fragment, .first_sent_ns = now_ns, .unloaded = !s->in_flight && !short_bytes,
-		.backlogged = backlogged,
-	};
-	transmit(s, slot, short_bytes, now_ns);
+	*slot = (struct flow_slot){ .fragment = *fragment, .first_sent_ns = now_ns, .unloaded = unloaded, .backlogged = backlogged };
+	transmit(s, slot, now_ns);
+	if (unloaded)
+		s->window.base_at_ns = now_ns;
 }
 
 struct flow_fragment flow_stream_resend(struct flow_stream *s, uint64_t now_ns)
@@ -79,7 +87,7 @@ struct flow_fragment flow_stream_resend(struct flow_stream *s, uint64_t now_ns)
 	slot = slot_of(s, seq);
 	slot->repeated = true;
 	s->lost--;
-	transmit(s, slot, 0, now_ns);
+	transmit(s, slot, now_ns);
 	return slot->fragment;
 }
 
@@ -161,6 +169,8 @@ static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage
 	c->sample.bytes += slot->bytes;
 	c->sample.first_sent_ns = MIN(c->sample.first_sent_ns, slot->sent_ns);
 	c->sample.backlogged |= slot->backlogged;
+	if (!slot->unloaded)
+		c->sample.earlier_bytes += slot->earlier_bytes;
 	if (slot->repeated)
 		return;
 	c->sample.round_trip_ns = now_ns - slot->sent_ns;

@@ -13,6 +13,7 @@
 struct flow_slot {
 	struct flow_fragment fragment;
 	size_t bytes;                   /* on the link, with the short messages that were sent since the fragment before */
+	size_t earlier_bytes;           /* see struct flow_sample */
 	uint64_t first_sent_ns, sent_ns;
 	uint64_t order;                 /* counts all transmissions */
 	enum { FLOW_IN_FLIGHT, FLOW_LOST, FLOW_ACKED } state;
@@ -25,7 +26,9 @@ struct flow_stream {
 	uint64_t first, next;           /* the fragments before `first` are acknowledged */
 	struct flow_slot *slot;         /* a ring, indexed by seq */
 	size_t room, lost;
-	size_t in_flight;               /* bytes */
+	size_t in_flight;               /* bytes, up to the last fragment */
+	size_t short_bytes;             /* of the whole messages after it */
+	uint64_t short_ns;              /* when the first of those was sent */
 	uint64_t order, acked_order;    /* of the last transmission, and of the last one that has arrived */
 	uint64_t reorder_ns;            /* the longest that an overtaken fragment was overdue */
 	uint64_t loss_ns;               /* when an overtaken fragment counts as lost; UINT64_MAX: there is none */
@@ -43,8 +46,10 @@ static inline size_t flow_stream_span(const struct flow_stream *s)
 	return (size_t)(s->next - s->first);
 }
 
-/* Numbers a new fragment.  `short_bytes` of short messages precede it. */
-void flow_stream_send(struct flow_stream *, struct flow_fragment *, size_t short_bytes, bool backlogged, uint64_t now_ns);
+/* Counts a whole message as in flight, until the fragment after it is acknowledged. */
+void flow_stream_send_whole(struct flow_stream *, size_t bytes, uint64_t now_ns);
+/* Numbers a new fragment.  `backlogged`: see struct flow_sample. */
+void flow_stream_send(struct flow_stream *, struct flow_fragment *, bool backlogged, uint64_t now_ns);
 /* Returns the first lost fragment, of which there must be one. */
 struct flow_fragment flow_stream_resend(struct flow_stream *, uint64_t now_ns);
 /* Returns the lanes whose fragments are newly acknowledged, one bit each. */

@@ -5,7 +5,7 @@
  * queue.  A fragment that is acknowledged later than that has waited for the link, or for the fragment before it.  The
  * bytes that were delivered in such busy time give the rate, even if the sender does not fill the link.
  *
- *     window = rate * (base + a short queue) + two fragments
+ *     window = rate * (base + a short queue) + about two fragments
  *
  * A shaper can pass a burst much faster than its rate.  So the window also stays below a ceiling, which grows only
  * with delivered bytes, and falls back while the link is idle.
@@ -18,11 +18,12 @@
 struct flow_window {
 	const struct flow *flow;
 	bool timed;                     /* the next five fields are known */
-	uint64_t base_ns, base_at_ns;   /* base_at_ns: when a fragment last crossed an empty link */
+	uint64_t base_ns, base_at_ns;   /* base_at_ns: when a fragment was last sent into an empty link */
 	uint64_t last_ns, mean_ns;      /* round trips */
-	uint64_t jitter_ns;             /* the mean difference between consecutive round trips */
+	uint64_t jitter_ns;             /* about the mean difference between consecutive round trips */
 	double bytes, busy_ns;          /* their quotient is the rate; older samples fade */
-	uint64_t ack_ns;
+	double peak;                    /* the highest rate since the base was last measured */
+	uint64_t ack_ns, empty_ns;      /* of the last sample, and of the last one that shows no queue */
 	size_t ceiling;
 	uint64_t used_ns;               /* when the ceiling last grew or fell */
 	size_t period_bytes[2];         /* delivered in the current period, and in the one before */
@@ -34,17 +35,23 @@ struct flow_window {
 /* The fragments that one acknowledgment has newly covered. */
 struct flow_sample {
 	size_t bytes;
+	size_t earlier_bytes;           /* of those: short messages that were sent well before a fragment with data */
 	uint64_t first_sent_ns;         /* of the earliest */
 	uint64_t round_trip_ns;         /* of the latest that was sent only once */
 	bool has_round_trip;
 	size_t unloaded_bytes;          /* of a fragment that was sent into an empty link, or 0 */
-	bool backlogged;                /* they had data, or messages were waiting for the window */
+	bool backlogged;                /* they had data, or the window was a limit */
 };
 
 void flow_window_init(struct flow_window *, const struct flow *);
 void flow_window_sample(struct flow_window *, const struct flow_sample *, uint64_t now_ns);
-/* Lowers the ceiling for the time that has passed without use. */
-void flow_window_age(struct flow_window *, uint64_t now_ns);
+/* Lowers the ceiling for the time that has passed without use.  Returns false if that time is short. */
+bool flow_window_age(struct flow_window *, uint64_t now_ns);
+
+static inline bool flow_window_has_rate(const struct flow_window *w)
+{
+	return w->bytes > 0;
+}
 
 /* The window without its ceiling. */
 size_t flow_window_capacity(const struct flow_window *);
@@ -52,7 +59,9 @@ size_t flow_window_capacity(const struct flow_window *);
 size_t flow_window_whole_bytes(const struct flow_window *, uint64_t now_ns);
 /* The interval that spreads a window over its round trip, for this many bytes.  0 on a short link. */
 uint64_t flow_window_pace_ns(const struct flow_window *, size_t bytes);
-/* True if the link should run empty once, because the route may have become longer. */
+/* The bytes of whole messages after which a probe is due, while the link is being measured. */
+size_t flow_window_probe_bytes(const struct flow_window *);
+/* True if the link should run empty once: the rate seems to have fallen, but the route may have become longer. */
 bool flow_window_must_drain(const struct flow_window *, uint64_t now_ns);
 
 #endif

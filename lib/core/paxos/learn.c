@@ -196,8 +196,8 @@ void paxos_recv_chosen_values(struct paxos *c, const struct paxos_message *m)
 		c->behind.at_ns = UINT64_MAX;
 		return;
 	}
-	/* The rest from the same one. */
+	/* The rest comes from the same node, unless there is a leader, which leaves out what it proposes. */
 	c->incoming.peer[0] = '\0';
-	paxos_name_set(c->behind.peer, m->peer);
+	paxos_name_set(c->behind.peer, c->leader[0] ? c->leader : m->peer);
 	ask(c);
 }

@@ -197,6 +197,7 @@ void paxos_ping(struct paxos *c, struct paxos_peer *p)
 
 /* --- Heartbeats --- */
 
+/* A long message may delay the replies.  Its progress shows only that some process of that name is running. */
 static uint64_t heard_of(const struct paxos *c, const struct paxos_peer *p)
 {
 	if (!p)
@@ -206,12 +207,12 @@ static uint64_t heard_of(const struct paxos *c, const struct paxos_peer *p)
 
 bool paxos_is_silent(const struct paxos *c, const struct paxos_peer *p)
 {
-	return c->now_ns >= heard_of(c, p) + c->options.election_min_ns;
+	return c->now_ns >= (p ? p->heard_ns : c->now_ns) + c->options.election_min_ns;
 }
 
 static void heartbeat_to(struct paxos *c, struct paxos_peer *p)
 {
-	if (!p->silent && paxos_is_silent(c, p)) {
+	if (!p->silent && c->now_ns >= heard_of(c, p) + c->options.election_min_ns) {
 		p->silent = true;
 		paxos_rewind(c, p, p->match + 1);
 	}

@@ -150,6 +150,7 @@ void raft_ping(struct raft *r, struct raft_peer *p)
 
 /* --- Heartbeats --- */
 
+/* A long message may delay the replies.  Its progress shows only that some process of that name is running. */
 static uint64_t heard_of(const struct raft_peer *p)
 {
 	return p->heard_ns > p->alive_ns ? p->heard_ns : p->alive_ns;
@@ -157,12 +158,12 @@ static uint64_t heard_of(const struct raft_peer *p)
 
 bool raft_is_silent(const struct raft *r, const struct raft_peer *p)
 {
-	return r->now_ns >= heard_of(p) + r->options.election_min_ns;
+	return r->now_ns >= p->heard_ns + r->options.election_min_ns;
 }
 
 static void heartbeat_to(struct raft *r, struct raft_peer *p)
 {
-	if (p->state == RAFT_REPLICATE && raft_is_silent(r, p)) {
+	if (p->state == RAFT_REPLICATE && r->now_ns >= heard_of(p) + r->options.election_min_ns) {
 		raft_follow(r, p, RAFT_PROBE, p->match + 1);
 		p->probed = true;
 	}
