@@ -173,6 +173,12 @@ static struct origin origin_of(const struct node *node, struct wire_text src, st
 	};
 }
 
+/* A tick only brings the time.  Older releases announce their long lines. */
+static bool is_ignored(struct wire_text type)
+{
+	return wire_text_is(type, "tick") || wire_text_is(type, "long_line");
+}
+
 /* A line that wants no reply: a peer's message, or else a client's request without a msg_id. */
 static void handle_message(struct node *node, const struct wire_line *line, struct wire_text text)
 {
@@ -188,7 +194,7 @@ static void handle_message(struct node *node, const struct wire_line *line, stru
 	outcome = consensus_receive(node->consensus, line);
 	if (outcome->why)
 		log_bad_line(node, text, outcome->why, 0);
-	if (!outcome->unknown || wire_text_is(line->type, "tick") || requests_receive_forward(node->requests, line) ||
+	if (!outcome->unknown || is_ignored(line->type) || requests_receive_forward(node->requests, line) ||
 	    requests_receive_status(node->requests, line) || consensus_receive_notice(node->consensus, line))
 		return;
 	if (line->deep || text.len > node->env.options->line_max) {

@@ -300,18 +300,6 @@ static void a_flushing_peer_of_this_cluster_postpones_the_election(void **state)
 	expect_election_postponed();
 }
 
-static void a_long_line_postpones_the_election_in_proportion_to_its_length(void **state)
-{
-	uint64_t delay_ns;
-
-	(void)state;
-	start_before_tick("n2");
-	consensus_receive_notice(node.consensus, line_from("n2", "{'type':'long_line','bytes':2000000,'cluster_id':7}"));
-	delay_ns = consensus_tick_ns(node.consensus) - node.env.now_ns;
-	consensus_receive_notice(node.consensus, line_from("n2", "{'type':'long_line','bytes':4000000,'cluster_id':7}"));
-	assert_int_equal(consensus_tick_ns(node.consensus) - node.env.now_ns, 2 * delay_ns);
-}
-
 static void the_ticks_of_a_leader_are_never_postponed(void **state)
 {
 	(void)state;
@@ -444,7 +432,6 @@ int main(void)
 		NODE_TEST(messages_that_are_not_the_protocols_are_left_to_the_caller),
 		NODE_TEST(a_member_is_outdated_until_it_states_its_version),
 		NODE_TEST(a_flushing_peer_of_this_cluster_postpones_the_election),
-		NODE_TEST(a_long_line_postpones_the_election_in_proportion_to_its_length),
 		NODE_TEST(the_ticks_of_a_leader_are_never_postponed),
 		NODE_TEST(a_node_notifies_its_peers_while_its_vote_waits_for_the_disk),
 		NODE_TEST(a_node_with_a_hung_disk_starts_no_election_and_delays_none),

@@ -201,17 +201,6 @@ static void a_write_returns_its_error_and_never_includes_held_lines(void **state
 	expect_numbered(2, 2);
 }
 
-static void a_long_message_is_preceded_by_its_announcement(void **state)
-{
-	(void)state;
-	start();
-	send_numbered(1, false);
-	outbox_send(node.outbox, "n2", json_text("'type':'long','padding':'%*s'", 1 << 20, "").p);
-	expect_sent("n2", "{'number':1}");
-	assert_true(number_in(expect_sent("n2", "{'type':'long_line'}"), "bytes") > 1 << 20);
-	expect_sent("n2", "{'type':'long'}");
-}
-
 /* --- Replies --- */
 
 static void a_reply_to_a_client_does_not_wait_for_a_flush(void **state)
@@ -337,7 +326,6 @@ int main(void)
 		NODE_TEST(a_line_beyond_the_limit_of_all_buffers_is_dropped_and_counted),
 		NODE_TEST(after_eagain_the_rest_of_the_output_stays_ready),
 		NODE_TEST(a_write_returns_its_error_and_never_includes_held_lines),
-		NODE_TEST(a_long_message_is_preceded_by_its_announcement),
 		NODE_TEST(a_reply_to_a_client_does_not_wait_for_a_flush),
 		NODE_TEST(a_request_without_a_msg_id_gets_no_reply),
 		NODE_TEST(a_refusal_becomes_indefinite_if_the_request_was_sent_to_an_earlier_leader),
