@@ -125,6 +125,35 @@ static void a_link_that_was_fast_is_measured_again_after_a_pause(void **state)
 	assert_in_range(rig.wait_ns / MS, 0, 150);
 }
 
+/* A leader's uplink carries the streams to all followers.  Each sender must not take the other's queue for distance. */
+static void share_link(struct link link)
+{
+	uint64_t until_ns;
+
+	rig_start(link);
+	saturate(SECOND);
+	current = &rigs[1];
+	rig_start(link);
+	rig.now_ns = rigs->now_ns;
+	until_ns = rig.now_ns + 300 * SECOND / MAX(link.mbit, 10);
+	do {
+		while (flow_sender_wants_more(rig.sender, 0))
+			offer(0, 50000);
+		current = &rigs[next_event_ns(&rigs[1]) < next_event_ns(&rigs[0])];
+	} while (step(until_ns));
+	current = &rigs[1];
+	assert_in_range(rig.wait_ns / MS, 0, link.mbit > 2 ? 120 + link.round_trip_ns / MS / 2 : 450);
+	assert_in_range(100 * rig.data_bytes / (rig.data_bytes + rigs->data_bytes), 30, 70);
+	rig_teardown(NULL);
+	current = rigs;
+}
+
+static void two_senders_share_a_link_and_keep_its_queue_short(void **state)
+{
+	(void)state;
+	for_each_link(share_link);
+}
+
 /* --- Short messages and lanes --- */
 
 static void sparse_short_messages_cause_no_other_line(void **state)
@@ -428,6 +457,7 @@ int main(void)
 		FLOW_TEST(the_window_follows_a_changing_rate),
 		FLOW_TEST(the_window_follows_a_longer_route),
 		FLOW_TEST(a_link_that_was_fast_is_measured_again_after_a_pause),
+		FLOW_TEST(two_senders_share_a_link_and_keep_its_queue_short),
 		FLOW_TEST(sparse_short_messages_cause_no_other_line),
 		FLOW_TEST(a_burst_of_short_messages_waits_for_the_window_and_stays_whole),
 		FLOW_TEST(a_lane_keeps_its_order_and_does_not_block_the_others),

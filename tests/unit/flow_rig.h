@@ -35,13 +35,14 @@ struct packet {
 	char data[];
 };
 
-static struct {
+static struct pair {
 	struct link link;
 	struct flow here, there;
 	struct flow_sender *sender;
 	struct flow_receiver *receiver;
 	enum { PEER_CURRENT, PEER_OLD, PEER_DOWN } peer;
-	uint64_t now_ns, free_ns, random;
+	uint64_t now_ns, random;
+	uint64_t free_ns;               /* of the first pair: when the link has sent its queue */
 	struct packet *packets;         /* by due_ns */
 
 	/* A message starts with its number, and continues with a part of the pattern. */
@@ -53,7 +54,10 @@ static struct {
 	unsigned wholes, fragments, probes, queries;
 	size_t data_bytes;              /* in fragments */
 	uint64_t wait_ns;               /* the longest that a heartbeat would have waited */
-} rig;
+} rigs[2], *current = rigs;
+
+/* Most scenarios have one pair of ends.  A second pair shares the link with the first. */
+#define rig (*current)
 
 static inline uint64_t draw(uint64_t below)
 {
@@ -117,14 +121,14 @@ static inline uint64_t wire_ns(size_t bytes)
 
 static inline void put_copy(int kind, const struct flow_fragment *f, const struct flow_ack *ack)
 {
-	uint64_t wait_ns = rig.free_ns > rig.now_ns ? rig.free_ns - rig.now_ns : 0, due_ns = rig.now_ns;
+	uint64_t wait_ns = MAX(rigs->free_ns, rig.now_ns) - rig.now_ns, due_ns = rig.now_ns;
 	size_t len = f ? f->len : 0;
 	struct packet *p, **at = &rig.packets;
 
 	if (kind < ACK) {
 		if (rig.link.queue_bytes && wait_ns && wait_ns + wire_ns(len) > wire_ns(rig.link.queue_bytes))
 			return;
-		rig.free_ns = due_ns = rig.now_ns + wait_ns + wire_ns(len + (kind == WHOLE ? 0 : HEADER_BYTES));
+		rigs->free_ns = due_ns = rig.now_ns + wait_ns + wire_ns(len + (kind == WHOLE ? 0 : HEADER_BYTES));
 		rig.wait_ns = MAX(rig.wait_ns, due_ns - rig.now_ns);
 	}
 	p = malloc(sizeof(*p) + len);
@@ -257,11 +261,16 @@ static inline unsigned offer(unsigned lane, size_t len)
 	return offer_gated(lane, len, 0);
 }
 
+static inline uint64_t next_event_ns(const struct pair *r)
+{
+	return MIN(flow_sender_deadline(r->sender), r->packets ? r->packets->due_ns : UINT64_MAX);
+}
+
 /* Handles the next event, or returns false if there is none up to that time. */
 static inline bool step(uint64_t until_ns)
 {
 	struct packet *p = rig.packets;
-	uint64_t at_ns = MIN(flow_sender_deadline(rig.sender), p ? p->due_ns : UINT64_MAX);
+	uint64_t at_ns = next_event_ns(current);
 
 	rig.now_ns = MIN(at_ns, until_ns);
 	if (at_ns > until_ns)

@@ -111,7 +111,8 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 	if (is_held && line.len <= SHORT_BYTES)
 		return true;
 	l = open_link(o, wire_text_of(peer));
-	if (o->links.flow.queued > NODE_OUTPUT_BYTES_MAX && line.len > SHORT_BYTES) {
+	/* The protocol's own window limits the short messages of the first two lanes. */
+	if (o->links.flow.queued > NODE_OUTPUT_BYTES_MAX && (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
 		o->env->counters->dropped_lines++;
 		o->env->counters->dropped_bytes += line.len;
 		return false;

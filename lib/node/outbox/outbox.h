@@ -22,7 +22,7 @@
  * - An after_flush message becomes ready only when every record that was appended before it is durable.
  * - The lines of one buffer keep their order.  A ready line may overtake a held one.
  * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together.  A message or reply beyond that is dropped and counted,
- *   as if the network had lost it.  The long messages in the lanes have the same limit.
+ *   as if the network had lost it.  The lanes have the same limit.
  */
 #ifndef NODE_OUTBOX_OUTBOX_H
 #define NODE_OUTBOX_OUTBOX_H
