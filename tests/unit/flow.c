@@ -305,9 +305,11 @@ static void a_peer_that_restarts_after_an_outage_gets_no_stale_message(void **st
 	run_for(2 * SECOND);
 	restart_receiver();
 	rig.peer = PEER_CURRENT;
+	offer(0, 100000);
 	run_for(5 * SECOND);
 	assert_int_equal(rig.message[1].deliveries, 0);
 	assert_int_equal(rig.message[2].deliveries, 1);
+	assert_int_equal(rig.message[3].deliveries, 1);
 }
 
 static void both_ends_free_an_abandoned_message(void **state)

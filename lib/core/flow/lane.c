@@ -28,13 +28,14 @@ static void drop_first(struct flow_list *list, struct flow *flow)
 	free(m);
 }
 
-void flow_lane_push(struct flow_lane *lane, struct flow *flow, const struct flow_message *message)
+void flow_lane_push(struct flow_lane *lane, struct flow *flow, const struct flow_message *message, uint64_t now_ns)
 {
 	struct flow_copy *m = malloc(sizeof(*m) + message->len);
 
 	assert(m);
 	*m = (struct flow_copy){
 		.label = message->label, .gate = message->gate, .len = message->len, .tracked = message->tracked,
+		.queued_ns = now_ns,
 	};
 	memcpy(m->text, message->text, message->len);
 	append(&lane->waiting, m);
@@ -95,12 +96,12 @@ void flow_lane_cancel(struct flow_lane *lane, struct flow *flow)
 		m->cancelled = true;
 }
 
-void flow_lane_mark_stale(struct flow_lane *lane)
+void flow_lane_mark_stale(struct flow_lane *lane, uint64_t before_ns)
 {
 	for (struct flow_copy *m = lane->sent.head; m; m = m->next)
-		m->cancelled |= m->label.subject != 0;
+		m->cancelled |= m->label.subject && m->queued_ns < before_ns;
 	for (struct flow_copy *m = lane->waiting.head; m; m = m->next)
-		m->cancelled |= m->label.subject != 0;
+		m->cancelled |= m->label.subject && m->queued_ns < before_ns;
 }
 
 static void requeue(struct flow_lane *lane, struct flow *flow, struct flow_list from)

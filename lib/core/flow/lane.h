@@ -7,7 +7,7 @@
 struct flow_copy {
 	struct flow_copy *next;
 	struct flow_label label;
-	uint64_t gate;
+	uint64_t gate, queued_ns;
 	uint64_t end_seq;               /* after its last fragment so far */
 	size_t len, sent;
 	bool tracked, cancelled;
@@ -25,7 +25,7 @@ struct flow_lane {
 	uint64_t progress_ns;
 };
 
-void flow_lane_push(struct flow_lane *, struct flow *, const struct flow_message *);
+void flow_lane_push(struct flow_lane *, struct flow *, const struct flow_message *, uint64_t now_ns);
 /* Removes the first waiting message, to be sent whole.  The caller frees it. */
 struct flow_copy *flow_lane_pop(struct flow_lane *, struct flow *);
 /* Cuts at most `most` bytes from the first waiting message, for the fragment with the number `seq`. */
@@ -35,8 +35,8 @@ void flow_lane_acknowledge(struct flow_lane *, struct flow *, uint64_t seq);
 void flow_lane_cancel(struct flow_lane *, struct flow *);
 /* Makes all messages wait again, from their first byte. */
 void flow_lane_rewind(struct flow_lane *, struct flow *);
-/* The next rewind drops the messages that have a label. */
-void flow_lane_mark_stale(struct flow_lane *);
+/* The next rewind drops the messages that have a label, and were queued before this time. */
+void flow_lane_mark_stale(struct flow_lane *, uint64_t before_ns);
 void flow_lane_clear(struct flow_lane *, struct flow *);
 struct flow_transit flow_lane_find(const struct flow_lane *, uint64_t subject, uint64_t position);
 

@@ -150,7 +150,7 @@ bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint
 	/* A lane gets no credit for the time in which it was empty. */
 	if (!lane->waiting.head)
 		lane->served = MAX(lane->served, s->served);
-	flow_lane_push(lane, s->flow, m);
+	flow_lane_push(lane, s->flow, m, now_ns);
 	return false;
 }
 
@@ -162,8 +162,9 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 	if (ack->stream != stream->id || ack->next > stream->next)
 		return 0;
 	if (stream->receiver && ack->receiver != stream->receiver) {
+		/* The peer may have been back for a while before a probe found it. */
 		for (unsigned i = 0; i < FLOW_LANES && stream->probes; i++)
-			flow_lane_mark_stale(&s->lane[i]);
+			flow_lane_mark_stale(&s->lane[i], now_ns - MIN(now_ns, 2 * s->flow->retry_ns));
 		restart(s);
 		return 0;
 	}

@@ -124,7 +124,7 @@ void paxos_recv_accepted(struct paxos *c, const struct paxos_message *m)
 		/* Several probes may report the same slot.  One that the log has no more is fetched as a snapshot. */
 		p->rewound = m->slot;
 		p->lacks = p->lacks && p->lacks < m->slot ? p->lacks : m->slot;
-		paxos_rewind(c, p, m->slot);
+		paxos_repair(c, p, m->slot);
 	}
 	paxos_catch_up(c, p);
 	if (knew) {

@@ -14,7 +14,7 @@
 
 #include <assert.h>
 
-enum { WAIT_GROWTH_MAX = 16, LITTLE_FRACTION = 32 };
+enum { WAIT_GROWTH_MAX = 16 };
 #define FAR_BEHIND KNOB(FAR_BEHIND, 1000)
 
 void paxos_promise_as(struct paxos *c, const struct paxos_ballot *ballot)
@@ -131,7 +131,7 @@ static paxos_slot last_to_give(struct paxos *c, const struct paxos_message *m)
 	const struct paxos_peer *p = c->state == PAXOS_LEADS ? paxos_peer_find(c, m->peer) : NULL;
 	paxos_slot proposed;
 
-	if (!p || paxos_slots_bytes(&c->slots, m->from, c->chosen) <= c->options.message_bytes / LITTLE_FRACTION)
+	if (!p || paxos_is_little(c, paxos_slots_bytes(&c->slots, m->from, c->chosen)))
 		return c->chosen;
 	proposed = paxos_first_proposed(c, p);
 	return proposed <= c->chosen ? proposed - 1 : c->chosen;

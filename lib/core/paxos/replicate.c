@@ -17,6 +17,11 @@ enum {
 /* Slots beyond its log that a learner is sent while it fetches older ones. */
 #define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
 
+bool paxos_is_little(const struct paxos *c, uint64_t bytes)
+{
+	return bytes <= c->options.message_bytes / 32;
+}
+
 /* --- The window --- */
 
 static bool window_is_open(const struct paxos *c, const struct paxos_peer *p)
@@ -134,6 +139,45 @@ static void name_origin(const struct paxos *c, struct paxos_message *m)
 	in = paxos_slots_run(&c->before, m->slot, &end);
 	if (end >= m->slot + m->count - 1 && paxos_name_is(in->node, m->peer))
 		m->has_in = *in;
+}
+
+/* The number of flights up to the last that has landed; 0 if repeating all from the slot on is necessary, or cheap. */
+static uint32_t flights_with_gaps(const struct paxos *c, const struct paxos_peer *p, paxos_slot missing)
+{
+	uint64_t landed_bytes = 0;
+	uint32_t count = 0;
+
+	if (p->flights == 0 || missing < flight_at(c, p, 0)->first || missing <= c->found)
+		return 0;
+	for (uint32_t i = 0; i < p->flights; i++) {
+		const struct paxos_flight *f = flight_at(c, p, i);
+
+		if (!f->landed || f->last < missing)
+			continue;
+		if (f->first <= missing)
+			return 0;
+		landed_bytes += f->bytes;
+		count = i + 1;
+	}
+	return paxos_is_little(c, landed_bytes) ? 0 : count;
+}
+
+void paxos_repair(struct paxos *c, struct paxos_peer *p, paxos_slot missing)
+{
+	uint32_t count = flights_with_gaps(c, p, missing);
+	uint64_t sent = 0;
+
+	if (count == 0)
+		paxos_rewind(c, p, missing);
+	for (uint32_t i = 0; i < count && sent < BURST_BYTES; i++) {
+		const struct paxos_flight *f = flight_at(c, p, i);
+		paxos_slot first = f->first > missing ? f->first : missing;
+
+		if (f->landed || f->last < missing)
+			continue;
+		send_accept(c, p, first, (uint32_t)(f->last - first + 1));
+		sent += f->bytes;
+	}
 }
 
 static void pipeline(struct paxos *c, struct paxos_peer *p)
