@@ -77,6 +77,8 @@ int node_run(const struct node_options *options)
 		else
 			loop_run(&node);
 		turn_fail_all_requests(&node);
+		if (!node.signal)
+			outbox_finish_links(node.outbox);
 		turn_write_output(&node);
 	}
 	if (node.output_closed)

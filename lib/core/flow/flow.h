@@ -113,6 +113,8 @@ uint64_t flow_sender_deadline(const struct flow_sender *);
 unsigned flow_sender_ack(struct flow_sender *, const struct flow_ack *, uint64_t now_ns);
 /* The reply to a query, or other evidence of whether the peer understands fragments. */
 void flow_sender_set_support(struct flow_sender *, bool understands, uint64_t now_ns);
+/* Gives up on the reply to a query.  The messages that wait for it are sent whole. */
+void flow_sender_stop_asking(struct flow_sender *, uint64_t now_ns);
 void flow_sender_open_gate(struct flow_sender *, uint64_t gate);
 /* Drops the messages of a lane that are not sent completely, and forgets the labels of the others. */
 void flow_sender_cancel(struct flow_sender *, unsigned lane);

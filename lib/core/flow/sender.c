@@ -191,6 +191,15 @@ void flow_sender_set_support(struct flow_sender *s, bool understands, uint64_t n
 	s->stream.short_bytes = 0;
 }
 
+/* The peer is probably down.  It is asked again for the next message, because it may be back by then. */
+void flow_sender_stop_asking(struct flow_sender *s, uint64_t now_ns)
+{
+	if (s->support != SUPPORT_UNKNOWN)
+		return;
+	flow_sender_set_support(s, false, now_ns);
+	s->support_ns = s->now_ns = now_ns;
+}
+
 void flow_sender_open_gate(struct flow_sender *s, uint64_t gate)
 {
 	s->gate = gate;
@@ -334,11 +343,8 @@ static void give_up_on_silence(struct flow_sender *s, uint64_t now_ns)
 {
 	const struct flow_stream *stream = &s->stream;
 
-	/* The peer is probably down.  It is asked again for the next message, because it may be back by then. */
-	if (s->support == SUPPORT_UNKNOWN && s->support_ns && is_due(s, s->support_ns + s->flow->query_ns, now_ns)) {
-		flow_sender_set_support(s, false, now_ns);
-		s->support_ns = now_ns;
-	}
+	if (s->support == SUPPORT_UNKNOWN && s->support_ns && is_due(s, s->support_ns + s->flow->query_ns, now_ns))
+		flow_sender_stop_asking(s, now_ns);
 	if (flow_stream_span(stream) == FLOW_SPAN_MAX ||
 	    (flow_stream_span(stream) && is_due(s, stream->silent_ns + s->flow->abandon_ns, now_ns))) {
 		for (unsigned i = 0; i < FLOW_LANES; i++)

@@ -162,6 +162,13 @@ void outbox_run_links(struct outbox *o)
 	}
 }
 
+void outbox_finish_links(struct outbox *o)
+{
+	for (size_t i = 0; i < o->links.count; i++)
+		flow_sender_stop_asking(o->links.link[i].sender, o->env->now_ns);
+	outbox_run_links(o);
+}
+
 uint64_t outbox_links_deadline(const struct outbox *o)
 {
 	return o->links.deadline_ns;

@@ -64,6 +64,8 @@ void outbox_flush_finished(struct outbox *);
 /* Call at the end of each turn, and at the deadline.  Makes the acknowledgments and the messages ready that are due. */
 void outbox_run_links(struct outbox *);
 uint64_t outbox_links_deadline(const struct outbox *);
+/* At the end of the input, no query gets a reply.  Makes the messages ready that wait for one. */
+void outbox_finish_links(struct outbox *);
 
 /* The effect of a line on a link.  Sets of lanes have one bit per lane. */
 struct link_news {
