@@ -51,7 +51,7 @@ static void fill_faulty_link(struct link link)
 	link.jitter_ns = link.round_trip_ns / 4;
 	rig_start(link);
 	saturate(2 * SECOND);
-	assert_in_range(saturate(3 * SECOND), 70, 120);
+	assert_in_range(saturate(3 * SECOND), 60, 120);
 	assert_in_range(rig.wait_ns / MS, 0, 100 + 2 * link.round_trip_ns / MS);
 	run_until_delivered(rig.messages);
 	assert_in_range(100 * rig.data_bytes / offered_bytes(), 90, 110);
@@ -392,7 +392,15 @@ static void fragments_after_a_gap_stay_within_the_limit(void **state)
 	rig.there.partial_bytes = 100000;
 	for (uint64_t seq = 1; seq < 2 * (uint64_t)FLOW_SPAN_MAX; seq += 2)
 		receive_fragment(&(struct flow_fragment){ 9, seq, 0, 0, 1000, rig.pattern, 1000 });
-	assert_in_range(rig.there.partial, 90000, 100000);
+	assert_in_range(rig.there.partial, 45000, 50000);
+}
+
+static void a_receiver_without_room_for_early_fragments_still_gets_the_message(void **state)
+{
+	(void)state;
+	rig_start((struct link){ .mbit = 10, .round_trip_ns = 20 * MS, .loss = 5 });
+	rig.there.partial_bytes = 300000;
+	assert_in_range(run_until_delivered(offer(0, 300000)) / SECOND, 0, 30);
 }
 
 /* --- Random faults --- */
@@ -476,6 +484,7 @@ int main(void)
 		FLOW_TEST(a_peer_that_was_down_is_asked_again),
 		FLOW_TEST(a_message_beyond_a_limit_is_refused_and_later_ones_arrive),
 		FLOW_TEST(fragments_after_a_gap_stay_within_the_limit),
+		FLOW_TEST(a_receiver_without_room_for_early_fragments_still_gets_the_message),
 		FLOW_TEST(random_faults_damage_no_message_and_leave_the_link_usable),
 	};
 

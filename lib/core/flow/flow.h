@@ -50,6 +50,7 @@ struct flow {
 	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
 
 	size_t queued, partial;         /* the bytes that the senders, and the receivers, hold now */
+	size_t early;                   /* the part of `partial` that waits for earlier fragments */
 };
 
 struct flow_fragment {

@@ -2,7 +2,8 @@
  * receiver: puts the fragments of one peer in order, and joins them to messages.
  *
  * The first fragment of a message reserves room for all of it, so a message that has started can always finish.  A
- * fragment that arrives early needs room of its own.  Without room it is not acknowledged, and will come again.
+ * fragment that arrives early needs room of its own, within half of the limit.  Without room it is not acknowledged,
+ * and will come again.
  */
 #include "lib/core/flow/flow.h"
 #include "lib/core/kit/memory.h"
@@ -70,6 +71,7 @@ static void drop_first_early(struct flow_receiver *r)
 	struct early *e = &r->early[--r->early_count];
 
 	r->flow->partial -= sizeof(*e) + e->fragment.len;
+	r->flow->early -= sizeof(*e) + e->fragment.len;
 	free(e->copy);
 }
 
@@ -109,14 +111,16 @@ void flow_receiver_expire(struct flow_receiver *r, uint64_t now_ns)
 
 static bool add_early(struct flow_receiver *r, const struct flow_fragment *f)
 {
-	size_t at = 0;
+	size_t at = 0, bytes = sizeof(struct early) + f->len;
 	char *copy;
 	bool has_room;
 
 	while (at < r->early_count && r->early[at].fragment.seq > f->seq)
 		at++;
-	if ((at < r->early_count && r->early[at].fragment.seq == f->seq) || !reserve(r, sizeof(struct early) + f->len))
+	if ((at < r->early_count && r->early[at].fragment.seq == f->seq) || r->flow->early + bytes > r->flow->partial_bytes / 2 ||
+	    !reserve(r, bytes))
 		return false;
+	r->flow->early += bytes;
 	has_room = MEMORY_RESERVE(NULL, r->early, r->early_room, r->early_count + 1);
 	copy = malloc(f->len + 1);
 	assert(has_room && copy);

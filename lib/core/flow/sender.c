@@ -295,7 +295,9 @@ static bool next_repetition(struct flow_sender *s, uint64_t now_ns, struct flow_
 	if (now_ns >= s->stream.loss_ns)
 		flow_stream_find_losses(&s->stream, now_ns);
 	s->deadline_ns = MIN(s->deadline_ns, s->stream.loss_ns);
-	if (!s->stream.lost || !window_is_open(s, now_ns) || !is_due(s, s->pace_ns, now_ns))
+	/* The window may be full of fragments that the receiver cannot acknowledge without the first one. */
+	if (!s->stream.lost || !(window_is_open(s, now_ns) || flow_stream_first_is_lost(&s->stream)) ||
+	    !is_due(s, s->pace_ns, now_ns))
 		return false;
 	*out = (struct flow_output){ FLOW_FRAGMENT, flow_stream_resend(&s->stream, now_ns) };
 	pace(s, out->fragment.len, now_ns);

@@ -106,6 +106,13 @@ uint64_t flow_stream_probe_ns(const struct flow_stream *s)
 
 /* --- Losses --- */
 
+static void mark_lost(struct flow_stream *s, struct flow_slot *slot)
+{
+	slot->state = FLOW_LOST;
+	s->in_flight -= slot->bytes;
+	s->lost++;
+}
+
 void flow_stream_find_losses(struct flow_stream *s, uint64_t now_ns)
 {
 	const struct flow_window *w = &s->window;
@@ -126,10 +133,13 @@ void flow_stream_find_losses(struct flow_stream *s, uint64_t now_ns)
 			s->loss_ns = MIN(s->loss_ns, slot->sent_ns + wait_ns);
 			continue;
 		}
-		slot->state = FLOW_LOST;
-		s->in_flight -= slot->bytes;
-		s->lost++;
+		mark_lost(s, slot);
 	}
+}
+
+bool flow_stream_first_is_lost(const struct flow_stream *s)
+{
+	return s->lost && slot_of(s, s->first)->state == FLOW_LOST;
 }
 
 /* --- Acknowledgments --- */
@@ -157,6 +167,8 @@ static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage
 		return;
 	if (too_soon || (!slot->repeated && slot->order < s->acked_order))
 		note_reordering(s, slot, now_ns);
+	else if (slot->repeated)
+		s->reorder_ns -= s->reorder_ns / 16;
 	if (slot->state == FLOW_LOST)
 		s->lost--;
 	else
@@ -188,8 +200,12 @@ unsigned flow_stream_ack(struct flow_stream *s, const struct flow_ack *ack, uint
 	for (size_t i = 0; i < ack->ranges; i++)
 		for (uint64_t seq = MAX(ack->range[i].first, s->first); seq <= ack->range[i].last && seq < s->next; seq++)
 			cover(s, slot_of(s, seq), &c, now_ns);
-	if (!c.sample.bytes)
+	if (!c.sample.bytes) {
+		/* A receiver that lacks memory or ranges replies to a probe without listing it. */
+		if (s->probes && flow_stream_span(s) && ack->next == s->first && slot_of(s, s->first)->state == FLOW_IN_FLIGHT)
+			mark_lost(s, slot_of(s, s->first));
 		return 0;
+	}
 	s->silent_ns = now_ns;
 	s->probes = 0;
 	s->acked_order = MAX(s->acked_order, c.order);

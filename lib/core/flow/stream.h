@@ -30,7 +30,7 @@ struct flow_stream {
 	size_t short_bytes;             /* of the whole messages after it */
 	uint64_t short_ns;              /* when the first of those was sent */
 	uint64_t order, acked_order;    /* of the last transmission, and of the last one that has arrived */
-	uint64_t reorder_ns;            /* the longest that an overtaken fragment was overdue */
+	uint64_t reorder_ns;            /* how long an overtaken fragment was overdue; each real loss lowers it */
 	uint64_t loss_ns;               /* when an overtaken fragment counts as lost; UINT64_MAX: there is none */
 	uint64_t disorder_ns;           /* when a fragment was last overtaken; 0: never */
 	uint64_t silent_ns;             /* since when an acknowledgment is awaited */
@@ -55,6 +55,7 @@ struct flow_fragment flow_stream_resend(struct flow_stream *, uint64_t now_ns);
 /* Returns the lanes whose fragments are newly acknowledged, one bit each. */
 unsigned flow_stream_ack(struct flow_stream *, const struct flow_ack *, uint64_t now_ns);
 void flow_stream_find_losses(struct flow_stream *, uint64_t now_ns);
+bool flow_stream_first_is_lost(const struct flow_stream *);
 /* When the silence of the peer calls for a probe.  UINT64_MAX if no fragment is outstanding. */
 uint64_t flow_stream_probe_ns(const struct flow_stream *);
 

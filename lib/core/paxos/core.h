@@ -72,6 +72,9 @@ struct paxos_peer {
 	uint64_t requested;             /* as in struct paxos */
 	bool unlike;                    /* it was not looked at since that changed */
 
+	/* A follower's: see defers_to_leader in learn.c. */
+	uint64_t deferred_until_ns, fetches_until_ns;
+
 	/* A candidate's. */
 	paxos_slot asked;               /* the slot from which on it was asked last; 0: it was not */
 	bool promised;                  /* all of it came */

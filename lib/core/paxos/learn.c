@@ -14,7 +14,7 @@
 
 #include <assert.h>
 
-enum { WAIT_GROWTH_MAX = 16 };
+enum { WAIT_GROWTH_MAX = 16, FETCH_TIMEOUTS = 8 };
 #define FAR_BEHIND KNOB(FAR_BEHIND, 1000)
 
 void paxos_promise_as(struct paxos *c, const struct paxos_ballot *ballot)
@@ -137,13 +137,30 @@ static paxos_slot last_to_give(struct paxos *c, const struct paxos_message *m)
 	return proposed <= c->chosen ? proposed - 1 : c->chosen;
 }
 
+/*
+ * A node that has just started asks any peer, although the leader is about to send it the same slots.  So a follower
+ * gives much only to a node that keeps asking.
+ */
+static bool defers_to_leader(struct paxos *c, const struct paxos_message *m)
+{
+	struct paxos_peer *p = paxos_peer_find(c, m->peer);
+	uint64_t bytes = m->from < c->slots.first ? c->snapshot.bytes : paxos_slots_bytes(&c->slots, m->from, c->chosen);
+
+	if (!p || c->state != PAXOS_FOLLOWS || !c->leader[0] || c->now_ns >= c->quiet_until_ns || paxos_is_little(c, bytes))
+		return false;
+	if (c->now_ns >= p->fetches_until_ns)
+		p->deferred_until_ns = c->now_ns + c->options.election_min_ns;
+	p->fetches_until_ns = c->now_ns + FETCH_TIMEOUTS * c->options.election_max_ns;
+	return c->now_ns < p->deferred_until_ns;
+}
+
 /* Anybody gives what it knows as chosen; what its log has no more, as a snapshot. */
 void paxos_recv_catchup(struct paxos *c, const struct paxos_message *m)
 {
 	struct paxos_message *reply;
 	paxos_slot last, until;
 
-	if (m->from == 0 || m->from > c->chosen)
+	if (m->from == 0 || m->from > c->chosen || defers_to_leader(c, m))
 		return;
 	if (m->from < c->slots.first) {
 		paxos_send_snapshot(c, m->peer);

@@ -244,9 +244,8 @@ static void recv_pre_nack(struct paxos *c, const struct paxos_message *m)
 {
 	if (c->state != PAXOS_ASKS || !paxos_ballot_is(&m->ballot, &c->ballot))
 		return;
-	/* After a restart, a leader's heartbeat usually follows the first attempt, and that leader sends the same slots. */
-	if (m->upto > c->chosen && c->attempts > 1)
-		paxos_behind(c, m->upto, m->peer, c->behind.at_ns == UINT64_MAX);
+	if (m->upto > c->chosen)
+		paxos_behind(c, m->upto, m->peer, true);
 	/* Only the round was too low. */
 	if (paxos_ballot_cmp(&m->promised, &m->ballot) >= 0 && c->attempts <= PAXOS_MEMBERS_MAX)
 		paxos_hurry(c);

@@ -263,6 +263,9 @@ void raft_peer_alive(struct raft *r, const char *name, bool is_sending)
 
 	if (r->state == RAFT_IS_LEADER && p)
 		p->alive_ns = r->now_ns;
+	/* A chunk is not overdue while it is being delivered. */
+	if (r->state == RAFT_IS_LEADER && p && !is_sending)
+		p->chunk_ns = r->now_ns;
 	if (r->state != RAFT_IS_FOLLOWER || !is_sending || !r->leader[0] || !raft_name_is(r->leader, name))
 		return;
 	r->quiet_until_ns = r->now_ns + raft_vote_lease_ns(r);

@@ -143,7 +143,7 @@ enum raft_in_kind {
 	RAFT_PEER_DOWN,                 /* name: the network says that it is gone; a hint */
 	/* Optional, for a shell that cuts long messages.  Both count as signs of life while heartbeats are delayed. */
 	RAFT_PEER_SENDING,              /* name: part of a message has arrived from it */
-	RAFT_PEER_RECEIVING,            /* name: it has acknowledged part of a message */
+	RAFT_PEER_RECEIVING,            /* name: it has acknowledged part of a message with entries or a chunk */
 };
 
 struct raft_snapshot {

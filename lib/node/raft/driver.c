@@ -317,6 +317,8 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		return;
 	case EVENT_PEER_SENDING:
 	case EVENT_PEER_RECEIVING:
+		if (e->kind == EVENT_PEER_RECEIVING && !(e->fragment.lanes & 1U << LANE_ENTRIES))
+			return;
 		in.kind = e->kind == EVENT_PEER_SENDING ? RAFT_PEER_SENDING : RAFT_PEER_RECEIVING;
 		in.name = e->fragment.peer;
 		break;
