@@ -211,6 +211,41 @@ static void a_truncated_straggler_does_not_expire_the_request_that_takes_its_pos
 	queue_release(&q);
 }
 
+static void postpone_key_1(void *ctx, struct waiting *w)
+{
+	if (w->key == 1 && !w->postponed_ns)
+		queue_postpone(ctx, w, 100);
+	else
+		w->done = true;
+}
+
+static void a_postponed_request_keeps_its_deadline_and_does_not_delay_the_others(void **state)
+{
+	struct queue q = { 0 }, other = { 0 };
+	struct origin from;
+
+	(void)state;
+	push(&q, 1);
+	push(&q, 2);
+	queue_expire(&q, 10, postpone_key_1, &q);
+	assert_int_equal(queue_deadline(&q), 20);
+	queue_expire(&q, 99, postpone_key_1, &q);
+	assert_false(queue_front(&q)->done);
+	assert_true(queue_next(&q, queue_front(&q))->done);
+	assert_int_equal(queue_deadline(&q), 100);
+
+	from = waiting_origin(queue_front(&q));
+	assert_int_equal(from.deadline_ns, 10);
+	queue_push(&other, 1, &from, wire_text_of(""));
+	queue_expire(&other, 99, postpone_key_1, &other);
+	assert_int_equal(queue_deadline(&other), 100);
+
+	queue_expire(&q, 100, postpone_key_1, &q);
+	assert_true(queue_front(&q)->done);
+	queue_release(&q);
+	queue_release(&other);
+}
+
 static void the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order(void **state)
 {
 	static const uint64_t arrival[] = { 7, 3, 7, 3, 5 }, expected[] = { 1, 3, 4, 0, 2 };
@@ -240,6 +275,7 @@ int main(void)
 		cmocka_unit_test(only_an_empty_queue_shrinks),
 		cmocka_unit_test(requests_expire_on_time_whatever_the_order_of_their_deadlines),
 		cmocka_unit_test(a_truncated_straggler_does_not_expire_the_request_that_takes_its_position),
+		cmocka_unit_test(a_postponed_request_keeps_its_deadline_and_does_not_delay_the_others),
 		cmocka_unit_test(the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order),
 	};
 

@@ -2,7 +2,6 @@
  * queue: requests that wait, one after the other in a buffer: see queue.h.
  */
 #include "lib/node/kit/queue.h"
-#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/heap.h"
 
@@ -43,7 +42,7 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 {
 	struct waiting w = {
 		.key = key, .deadline_ns = o->deadline_ns, .sent = o->sent, .forward = o->forward, .process = o->process,
-		.admin = o->admin, .arrival = o->arrival,
+		.admin = o->admin, .keep = o->keep, .arrival = o->arrival, .postponed_ns = o->postponed_ns,
 		.src_len = (uint32_t)o->src.len, .msg_id_len = (uint32_t)o->msg_id.len, .body_len = (uint32_t)body.len,
 	};
 	size_t size = size_of(&w);
@@ -51,8 +50,8 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 
 	if (!q->count)
 		q->latest_ns = q->stragglers = 0;
-	if (o->deadline_ns < q->latest_ns)
-		add_straggler(q, (struct straggler){ o->deadline_ns, queue_position(q, NULL) });
+	if (o->deadline_ns < q->latest_ns || o->postponed_ns)
+		add_straggler(q, (struct straggler){ waiting_due_ns(&w), queue_position(q, NULL) });
 	q->latest_ns = later(q->latest_ns, o->deadline_ns);
 	memcpy(p, &w, sizeof(w));
 	memcpy(p += sizeof(w), o->src.p, o->src.len);
@@ -106,28 +105,48 @@ void queue_release(struct queue *q)
 	*q = (struct queue){ .popped = q->popped };
 }
 
+static struct waiting *first_unexamined(const struct queue *q)
+{
+	return queue_at(q, later(q->examined, q->popped));
+}
+
 uint64_t queue_deadline(const struct queue *q)
 {
+	const struct waiting *w;
+
 	if (!q->count)
 		return UINT64_MAX;
-	if (!q->stragglers)
-		return queue_front(q)->deadline_ns;
-	return earlier(queue_front(q)->deadline_ns, q->straggler[0].deadline_ns);
+	w = first_unexamined(q);
+	return earlier(w ? w->deadline_ns : UINT64_MAX, q->stragglers ? q->straggler[0].deadline_ns : UINT64_MAX);
+}
+
+static bool is_due(const struct waiting *w, uint64_t now_ns)
+{
+	return !w->done && waiting_due_ns(w) <= now_ns;
 }
 
 void queue_expire(struct queue *q, uint64_t now_ns, void (*expire)(void *ctx, struct waiting *), void *ctx)
 {
 	struct waiting *w;
 
-	for (w = queue_front(q); w && (w->done || w->deadline_ns <= now_ns); w = queue_next(q, w))
-		if (!w->done)
+	for (w = first_unexamined(q); w && (w->done || w->deadline_ns <= now_ns); w = queue_next(q, w))
+		if (is_due(w, now_ns))
 			expire(ctx, w);
+	q->examined = queue_position(q, w);
 	while (q->stragglers && q->straggler[0].deadline_ns <= now_ns) {
 		w = queue_at(q, q->straggler[0].position);
 		heap_remove(&by_deadline, NULL, q->straggler, q->stragglers--, 0);
-		if (w && !w->done)
+		if (w && is_due(w, now_ns))
 			expire(ctx, w);
 	}
+}
+
+void queue_postpone(struct queue *q, struct waiting *w, uint64_t until_ns)
+{
+	if (until_ns <= waiting_due_ns(w))
+		return;
+	w->postponed_ns = until_ns;
+	add_straggler(q, (struct straggler){ until_ns, queue_position(q, w) });
 }
 
 /* Requests that came in one line keep their order in the queue. */
@@ -182,6 +201,7 @@ void queue_truncate(struct queue *q, uint64_t position)
 	for (struct waiting *w = queue_at(q, position); w; w = queue_next(q, w))
 		q->count--;
 	q->bytes.len = position - q->popped;
+	q->examined = earlier(q->examined, position);
 	/* Later requests will have these positions.  The heap is rebuilt in place. */
 	q->stragglers = 0;
 	for (size_t i = 0; i < listed; i++)

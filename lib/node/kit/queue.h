@@ -6,21 +6,22 @@
  *
  * Deadlines usually increase from front to back, so the front expires first.  A request is a straggler if one before it
  * has a later deadline: it was queued a second time, or has a shorter timeout.  A straggler expires in place.  So every
- * user of a queue must skip the requests that are done.
+ * user of a queue must skip the requests that are done.  A request that is postponed becomes a straggler too.
  */
 #ifndef NODE_KIT_QUEUE_H
 #define NODE_KIT_QUEUE_H
 
 #include "lib/base/buf.h"
+#include "lib/base/clock.h"
 #include "lib/node/kit/origin.h"
 
 /* A waiting request: this struct, followed by src, msg_id and body. */
 struct waiting {
 	uint64_t key;                   /* chosen by the queue's owner, such as the index that it waits for */
-	uint64_t deadline_ns, arrival;
+	uint64_t deadline_ns, postponed_ns, arrival;
 	uint64_t forward, process;
 	uint32_t src_len, msg_id_len, body_len;
-	bool sent, admin;               /* see struct origin */
+	bool sent, admin, keep;         /* see struct origin */
 	bool done;                      /* answered or moved; stays queued until it reaches the front */
 };
 
@@ -29,6 +30,7 @@ struct queue {
 	struct buf bytes;
 	size_t count;
 	uint64_t popped;                /* the position of the front */
+	uint64_t examined;              /* a position; the requests before it are done or postponed */
 	uint64_t latest_ns;             /* no deadline is later */
 	struct straggler *straggler;    /* a min-heap by deadline; it may still list some that are done or popped */
 	size_t stragglers, straggler_room;
@@ -40,10 +42,12 @@ struct waiting *queue_front(const struct queue *);
 struct waiting *queue_next(const struct queue *, struct waiting *);
 /* Returns the first request that has this key and is not done, or NULL.  The keys must not decrease. */
 struct waiting *queue_find(const struct queue *, uint64_t key);
-/* No request has an earlier deadline than this.  UINT64_MAX for an empty queue. */
+/* No request times out before this.  UINT64_MAX for an empty queue. */
 uint64_t queue_deadline(const struct queue *);
-/* Calls `expire` for each request that is not done and has a deadline up to now_ns.  That call must mark it as done. */
+/* Calls `expire` for each request that is due by now_ns.  That call must mark it as done, or postpone it. */
 void queue_expire(struct queue *, uint64_t now_ns, void (*expire)(void *ctx, struct waiting *), void *ctx);
+/* Makes the request time out at this time, unless it is due later already. */
+void queue_postpone(struct queue *, struct waiting *, uint64_t until_ns);
 /* Returns all `count` requests in their order of arrival.  The caller frees the array. */
 struct waiting **queue_by_arrival(const struct queue *);
 void queue_pop(struct queue *);
@@ -67,8 +71,14 @@ static inline struct origin waiting_origin(const struct waiting *w)
 		.src = { p, w->src_len },
 		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
-		.admin = w->admin, .arrival = w->arrival,
+		.admin = w->admin, .keep = w->keep, .arrival = w->arrival, .postponed_ns = w->postponed_ns,
 	};
+}
+
+/* When the request times out. */
+static inline uint64_t waiting_due_ns(const struct waiting *w)
+{
+	return later(w->deadline_ns, w->postponed_ns);
 }
 
 static inline struct wire_text waiting_body(const struct waiting *w)
