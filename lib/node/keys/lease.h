@@ -104,6 +104,8 @@ void leases_take_over(struct kv *, uint64_t index);
 bool leases_idle_apply(struct kv *, struct wire_text command);
 /* Appends the `renewed` command that has to be applied before this keep can succeed, if any. */
 void kv_keep_prepare(const struct kv *, struct wire_text keep, struct buf *command);
+/* True if every lease that this keep names can be renewed now. */
+bool kv_keep_succeeds(const struct kv *, struct wire_text keep);
 
 /* Appends the reply's `token` field if the lease has a lock: the fencing token, or null while the lease waits. */
 void lease_answer_token(const struct lease *, struct buf *answer);

@@ -117,6 +117,16 @@ void kv_keep_prepare(const struct kv *kv, struct wire_text keep, struct buf *com
 		answer_constant(command, "]}");
 }
 
+bool kv_keep_succeeds(const struct kv *kv, struct wire_text keep)
+{
+	struct keep k = keep_read(keep);
+
+	while (keep_next(kv, &k))
+		if (!k.lease || k.lease->over || k.lease->idle)
+			return false;
+	return !k.fault;
+}
+
 /* Renews each named lease.  The reply lists those that have ended or are expiring. */
 static void keep_many(struct kv *kv, struct keep *k, uint64_t now_ns, struct buf *answer)
 {

@@ -13,6 +13,7 @@
 #include "lib/base/err.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/joiner.h"
+#include "lib/node/requests/progress.h"
 #include "lib/node/requests/read.h"
 #include "lib/node/requests/status.h"
 
@@ -61,6 +62,28 @@ static enum admin_kind kind_of(const struct waiting *w)
 static uint64_t number_of(const struct waiting *w)
 {
 	return w->key >> NUMBER_SHIFT;
+}
+
+static void copy_name(const struct waiting *w, char name[static WIRE_NAME_BYTES_MAX + 1])
+{
+	assert(w->body_len <= WIRE_NAME_BYTES_MAX);
+	memcpy(name, waiting_body(w).p, w->body_len);
+	name[w->body_len] = '\0';
+}
+
+/* A joiner has to load what it has received, so the whole of its long timeout starts again. */
+static uint64_t progress(struct requests *r, const struct waiting *w)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t delivered_ns;
+
+	if (kind_of(w) == ADMIN_LEAVE && w->key & PROPOSED)
+		return progress_of_log(r);
+	if (kind_of(w) != ADMIN_JOIN || !r->view->leads)
+		return 0;
+	copy_name(w, name);
+	delivered_ns = progress_of_peer(r, name);
+	return delivered_ns ? delivered_ns + (CHANGE_TIMEOUTS - 1) * r->env->options->request_timeout_ns : 0;
 }
 
 /* --- Events --- */
@@ -166,9 +189,10 @@ static bool is_proven(struct requests *r, struct waiting *w)
 static bool may_join(struct requests *r, struct waiting *w, const char *name)
 {
 	bool is_member = consensus_membership(r->consensus, name) != NOT_A_MEMBER;
+	uint64_t due_ns = later(w->deadline_ns, progress(r, w) + r->env->options->request_timeout_ns);
 	const char *why;
 
-	if (joiner_is_fit(r->admin->joiners, name, w->deadline_ns, &why)) {
+	if (joiner_is_fit(r->admin->joiners, name, due_ns, &why)) {
 		if (is_member && w->key & PROPOSED)
 			w->key |= LEARNS;
 		if (is_member || !(w->key & LEARNS))
@@ -191,6 +215,7 @@ static void pass_to_leader(struct requests *r, struct waiting *w, const char *na
 
 	/* The new leader gets as much time as for any forwarded request. */
 	from.deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns;
+	from.postponed_ns = 0;
 	buf_printf(&b, "{\"type\":\"%s\"", kinds[kind_of(w)].type);
 	if (*name) {
 		buf_puts(&b, kind_of(w) == ADMIN_TRANSFER ? ",\"to\":" : ",\"node\":");
@@ -235,9 +260,7 @@ static void advance_change(struct requests *r, struct waiting *w)
 	enum admin_kind kind = kind_of(w);
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
-	assert(w->body_len < sizeof(name));
-	memcpy(name, waiting_body(w).p, w->body_len);
-	name[w->body_len] = '\0';
+	copy_name(w, name);
 	/* Once its index is committed, a leave has happened or never will. */
 	if (kind == ADMIN_LEAVE && w->key & PROPOSED) {
 		if (r->view->commit < number_of(w))
@@ -317,7 +340,7 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	enum admin_kind kind = 0;
 
 	if (wire_text_is(type, "status")) {
-		status_reply(r, from);
+		status_reply(r, from, body);
 		return true;
 	}
 	while (kind < ADMIN_KINDS && !wire_text_is(type, kinds[kind].type))
@@ -405,5 +428,5 @@ static void expire(struct requests *r)
 
 const struct wait_class admin_class = {
 	.open = open_class, .close = close_class,
-	.receive = receive, .resume = resume, .turn = turn, .deadline = deadline, .expire = expire,
+	.receive = receive, .resume = resume, .turn = turn, .deadline = deadline, .expire = expire, .progress = progress,
 };

@@ -6,6 +6,7 @@
  * state machine does not know is offered to each wait class.
  */
 #include "lib/node/requests/dispatch.h"
+#include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/lease.h"
 #include "lib/node/requests/read.h"
@@ -59,6 +60,17 @@ static void defer_write(struct requests *r, const struct origin *from, struct wi
 		unrouted_push(r, from, body);
 }
 
+static void dispatch_keep(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	struct origin keep = *from;
+
+	keep.keep = true;
+	if (view_can_propose(r->view))
+		lease_keep(r, &keep, body);
+	else
+		defer_write(r, &keep, body);
+}
+
 /* False if the write lacks disk space: it is refused, or has to wait. */
 static bool has_room(struct requests *r, const struct origin *from, struct wire_text body)
 {
@@ -106,8 +118,10 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
 	else if (class == MACHINE_READ)
 		dispatch_read(r, from, body);
-	else if (class == MACHINE_KEEP && view_can_propose(r->view))
-		lease_keep(r, from, body);
+	else if (class == MACHINE_KEEP)
+		dispatch_keep(r, from, body);
+	else if (duplicate_attach(r, from, body))
+		return;
 	else if (!accepts_writes(r) || unrouted_has_write_of(r, from) ||
 		 (class != MACHINE_WRITE && !cluster_has_version_2(r->apply)))
 		defer_write(r, from, body);

@@ -17,10 +17,18 @@
  * "sent":true it began a membership change and then lost the leadership.  A request whose reply may be lost with its
  * leader is sent to the next one only if that is harmless: it has a session, or changes nothing.  Any other request
  * waits for its deadline.
+ *
+ * On a slow link a request makes progress while it is sent, while the leader reports it as pending (progress.h), and
+ * while its reply arrives.  Requests reach the leader in order, and writes are answered in order.  So a link that is
+ * busy counts for a request only until a later one has passed it, which shows that the request or its reply was lost.
  */
 #include "lib/node/requests/forward.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/base/value.h"
+#include "lib/node/requests/duplicate.h"
+#include "lib/node/requests/overtake.h"
+#include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
 #include "lib/node/requests/upgrade_wait.h"
 
@@ -29,11 +37,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* So few bytes of requests leave without waiting for the link. */
+enum { PROMPT_BYTES = 8192 };
+
 struct forwarded {
 	struct queue queue;             /* key: the request's number */
 	uint64_t next_number;
 	uint64_t process;               /* identifies this process to the leader */
 	char leader[WIRE_NAME_BYTES_MAX + 1];   /* as of the last turn */
+
+	/* Of the requests that keep their order: the greatest number that the leader has received, and has answered. */
+	uint64_t received, answered;
+	uint64_t received_end;          /* the position of `received` in the queue, plus its length */
+	uint64_t received_ns;           /* when that was learned */
+	uint64_t last_large;            /* the last request of more than PROMPT_BYTES */
+	uint64_t reported_ns;           /* when the leader last reported any request as pending */
 };
 
 void forward_start(struct requests *r)
@@ -51,8 +69,8 @@ void forward_start(struct requests *r)
 
 /* --- Sending --- */
 
-/* Returns the request's number. */
-static uint64_t send_to_leader(struct requests *r, struct wire_text body)
+/* Gives the request its number. */
+static struct outbox_forward address_to_leader(struct requests *r, struct wire_text body)
 {
 	struct forwarded *f = r->forwarded;
 	uint64_t now_ns = r->env->now_ns;
@@ -62,31 +80,126 @@ static uint64_t send_to_leader(struct requests *r, struct wire_text body)
 		f->process = now_ns % (WIRE_NUMBER_MAX - 1) + 1;
 	if (r->env->options->lockstep)
 		f->next_number = later(f->next_number, now_ns / 1000 + 1);
-	outbox_forward(r->outbox, &(struct outbox_forward){
-		.leader = r->view->leader, .epoch = r->view->epoch, .process = f->process, .number = f->next_number, .body = body,
-	});
-	return f->next_number++;
+	return (struct outbox_forward){
+		.leader = r->view->leader, .epoch = r->view->epoch, .process = f->process, .number = f->next_number++, .body = body,
+	};
+}
+
+static bool follows_own_write(const struct requests *r, const struct origin *from)
+{
+	const struct queue *queue = &r->forwarded->queue;
+
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
+		if (!w->done && !w->keep && wire_text_equal(waiting_origin(w).src, from->src))
+			return true;
+	return false;
 }
 
 void forward_request(struct requests *r, const struct origin *from, struct wire_text body)
 {
+	struct outbox_forward request;
+
 	/* A request travels one hop.  Its first node looks for the leader again. */
 	if (from->forward) {
 		outbox_return_request(r->outbox, from);
 		return;
 	}
 	r->env->counters->forwarded++;
-	queue_push(&r->forwarded->queue, send_to_leader(r, body), from, body);
+	request = address_to_leader(r, body);
+	if (body.len > PROMPT_BYTES)
+		r->forwarded->last_large = request.number;
+	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake_request(r, &request))
+		outbox_forward(r->outbox, &request);
+	queue_push(&r->forwarded->queue, request.number, from, body);
 }
 
-uint64_t forward_read_index(struct requests *r)
+uint64_t forward_read_index(struct requests *r, bool ordered)
 {
-	return send_to_leader(r, TEXT("{\"type\":\"read_index\"}"));
+	struct outbox_forward request = address_to_leader(r, TEXT("{\"type\":\"read_index\"}"));
+
+	if (!ordered)
+		request.body = TEXT("{\"type\":\"read_index\",\"unordered\":true}");
+	if (ordered || !overtake_request(r, &request))
+		outbox_forward(r->outbox, &request);
+	return request.number;
+}
+
+bool forward_is_slow(const struct requests *r)
+{
+	const struct forwarded *f = r->forwarded;
+
+	return f->last_large > f->answered || progress_is_recent(r, f->reported_ns) ||
+	       progress_is_recent(r, outbox_delivered_ns(r->outbox, r->view->leader, LANE_FORWARDS));
 }
 
 bool forward_was_sent(const struct requests *r, uint64_t number)
 {
 	return number < r->forwarded->next_number;
+}
+
+/* --- Progress --- */
+
+static bool keeps_order(const struct waiting *w)
+{
+	return !w->admin && !w->keep;
+}
+
+static void note_received(struct requests *r, struct waiting *w)
+{
+	struct forwarded *f = r->forwarded;
+
+	if (!keeps_order(w) || w->key <= f->received)
+		return;
+	f->received = w->key;
+	f->received_end = queue_position(&f->queue, w) + w->body_len;
+	f->received_ns = r->env->now_ns;
+}
+
+void forward_note_pending(struct requests *r, struct wire_walk ranges)
+{
+	struct forwarded *f = r->forwarded;
+	struct waiting *w = queue_front(&f->queue);
+	struct wire_value range, bound[2];
+	uint64_t first, last;
+
+	f->reported_ns = r->env->now_ns;
+	while (wire_walk_next(&ranges, &range) && value_elements(range, bound, 2) == 2 && wire_u64(&bound[0], &first) &&
+	       wire_u64(&bound[1], &last)) {
+		for (; w && w->key <= last; w = queue_next(&f->queue, w)) {
+			if (w->done || w->key < first)
+				continue;
+			note_received(r, w);
+			queue_postpone(&f->queue, w, r->env->now_ns + r->env->options->request_timeout_ns);
+		}
+	}
+}
+
+static uint64_t sending_ns(const struct requests *r, uint64_t number)
+{
+	return number > r->forwarded->received ? outbox_delivered_ns(r->outbox, r->view->leader, LANE_FORWARDS) : 0;
+}
+
+static uint64_t receiving_ns(const struct requests *r, uint64_t number)
+{
+	return number > r->forwarded->answered ? outbox_arrived_ns(r->outbox, r->view->leader, LANE_OTHER) : 0;
+}
+
+/* The leader holds an ordered read_index until the writes that this node has forwarded before it are applied. */
+uint64_t forward_progress_of_read(const struct requests *r, uint64_t number)
+{
+	return later(r->forwarded->reported_ns, later(sending_ns(r, number), receiving_ns(r, number)));
+}
+
+static uint64_t progress(struct requests *r, const struct waiting *w)
+{
+	const struct forwarded *f = r->forwarded;
+	uint64_t end = queue_position(&f->queue, w) + w->body_len, sent_ns = sending_ns(r, w->key);
+	uint64_t known_ns = w->postponed_ns ? w->postponed_ns - r->env->options->request_timeout_ns : 0;
+
+	/* It has left together with the request before it, so the link now carries later ones. */
+	if (end <= later(f->received_end, f->queue.popped) + PROMPT_BYTES)
+		sent_ns = earlier(sent_ns, f->received_ns);
+	return later(known_ns, later(sent_ns, receiving_ns(r, w->key)));
 }
 
 /* --- Replies --- */
@@ -105,7 +218,12 @@ void forward_complete(struct requests *r, uint64_t number, struct wire_text repl
 		return;
 	from = waiting_origin(w);
 	from.sent |= sent;
+	if (reply.len)
+		duplicate_share_reply(r, w, (struct wire_text){ reply.p + 1, reply.len - 2 });
 	w->done = true;
+	note_received(r, w);
+	if (keeps_order(w))
+		r->forwarded->answered = later(r->forwarded->answered, number);
 	if (!reply.len) {
 		unrouted_pause(r);
 		unrouted_push(r, &from, waiting_body(w));
@@ -136,6 +254,7 @@ bool forward_follow_leader(struct requests *r)
 		return false;
 	snprintf(f->leader, sizeof(f->leader), "%s", r->view->leader);
 	r->env->counters->leader_changes++;
+	f->received = f->answered = f->next_number - 1;
 	for (struct waiting *w = queue_front(&f->queue); w; w = queue_next(&f->queue, w)) {
 		struct origin from = waiting_origin(w);
 
@@ -167,4 +286,6 @@ static void expire(struct requests *r)
 	wait_expire(r, &r->forwarded->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
 }
 
-const struct wait_class forwarded_class = { .open = open_class, .close = close_class, .limited = true, .expire = expire };
+const struct wait_class forwarded_class = {
+	.open = open_class, .close = close_class, .limited = true, .expire = expire, .progress = progress,
+};

@@ -169,7 +169,7 @@ static void receive_replies(struct requests *r, struct wire_walk items)
 
 bool requests_receive_forward(struct requests *r, const struct wire_line *line)
 {
-	enum { REQUESTS, ANSWERS, EPOCH, PROCESS, FIELDS };
+	enum { REQUESTS, ANSWERS, EPOCH, PROCESS, PENDING, FIELDS };
 	bool has_requests = wire_text_is(line->type, "forward");
 	struct wire_value field[FIELDS], *list = &field[has_requests ? REQUESTS : ANSWERS];
 	struct wire_walk items;
@@ -179,13 +179,16 @@ bool requests_receive_forward(struct requests *r, const struct wire_line *line)
 		return false;
 	if (!consensus_admits(r->consensus, line, false, false))
 		return true;
-	wire_body(WIRE_NAMES("requests", "answers", "epoch", "process"), line->body, field);
+	wire_body(WIRE_NAMES("requests", "answers", "epoch", "process", "pending"), line->body, field);
 	wire_u64(&field[PROCESS], &process);
 	if (list->kind != WIRE_OTHER || !wire_walk_init(&items, list->json))
 		return true;
 	if (has_requests && wire_u64(&field[EPOCH], &epoch) && epoch && epoch == r->view->led_epoch)
 		receive_requests(r, line, items, process);
-	else if (!has_requests && forward_is_own_process(r, process))
-		receive_replies(r, items);
+	if (has_requests || !forward_is_own_process(r, process))
+		return true;
+	receive_replies(r, items);
+	if (field[PENDING].kind == WIRE_OTHER && wire_walk_init(&items, field[PENDING].json))
+		forward_note_pending(r, items);
 	return true;
 }

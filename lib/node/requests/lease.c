@@ -3,6 +3,8 @@
  *
  * A log entry ends a lease, and only the leader's clock decides when to propose it.  A `keep` is not
  * logged: the leader answers it like a read, once a majority has confirmed its leadership.  Keeps are batched.
+ * A keep also waits for the entries that were proposed before it, because one of them may create its lease.  If they
+ * take long, as a large write does on a slow link, a keep that succeeds without them is answered.
  *
  * A holder may rely on its lease for one TTL from S, the time when it first sent the request that got lease_ok or
  * keep_ok.  Suppose that leader A replied.  No leader ends the lease before S + TTL:
@@ -31,6 +33,8 @@
 #include "lib/node/requests/lease.h"
 #include "lib/base/err.h"
 #include "lib/node/keys/lease.h"
+#include "lib/node/requests/overtake.h"
+#include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
 
 #include <assert.h>
@@ -40,6 +44,7 @@ enum { REVOCATIONS_PER_TURN = 1000, KEEP_BYTES = 1 << 16 };
 enum { REVOCATION_BYTES = 256 };        /* of a typical expiry in the log */
 static const uint64_t MS = 1000000;
 #define ROUND_NS (20 * MS)      /* between rounds: keeps wait up to this long to share one round of messages */
+#define LOG_WAIT_NS (100 * MS)  /* how long a round waits for earlier entries */
 #define LATE_NS (250 * MS)
 
 struct lease_timers {
@@ -48,10 +53,11 @@ struct lease_timers {
 	uint64_t takeover_index;        /* that takeover's entry, or 0 if there were no leases */
 	uint64_t expiry_ns;             /* when the next lease may expire */
 
-	struct queue keeps;
+	struct queue keeps;             /* key: 1 + the last entry before its first round, or 0 before that round */
 	uint64_t round;                 /* the confirmation round that the first keeps wait for, or 0 */
 	uint64_t round_keeps;           /* how many keeps those are */
 	uint64_t round_index;           /* they also wait until this entry is applied */
+	uint64_t round_end_ns;          /* but no longer than this */
 	uint64_t next_round_ns;         /* the earliest time for the next round */
 	struct buf reply;
 };
@@ -69,10 +75,24 @@ static void cancel_round(struct lease_timers *l)
 	l->round = l->round_keeps = 0;
 }
 
+static void answer_keep(struct requests *r, struct waiting *w)
+{
+	struct buf *reply = &r->lease_timers->reply;
+	struct origin to = waiting_origin(w);
+
+	reply->len = 0;
+	kv_keep(apply_keys(r->apply), waiting_body(w).p, waiting_body(w).len, r->env->now_ns, reply);
+	if (overtake_reply(r, &to, (struct wire_text){ reply->at, reply->len }))
+		w->done = true;
+	else
+		wait_reply(r, w, (struct wire_text){ reply->at, reply->len });
+}
+
 static void finish_round(struct requests *r)
 {
 	struct lease_timers *l = r->lease_timers;
 	uint64_t applied = apply_index(r->apply);
+	struct waiting *w = queue_front(&l->keeps);
 
 	if (!l->round)
 		return;
@@ -81,34 +101,32 @@ static void finish_round(struct requests *r)
 			cancel_round(l);
 		return;
 	}
-	if (applied < l->round_index || applied < r->view->read_index)
+	if (applied < r->view->read_index || (applied < l->round_index && r->env->now_ns < l->round_end_ns))
 		return;
 	assert(l->round_keeps <= l->keeps.count);
-	for (; l->round_keeps; l->round_keeps--, queue_pop(&l->keeps)) {
-		struct waiting *w = queue_front(&l->keeps);
-
-		if (w->done)
+	for (; l->round_keeps; l->round_keeps--, w = queue_next(&l->keeps, w)) {
+		if (w->done || (applied + 1 < w->key && !kv_keep_succeeds(apply_keys(r->apply), waiting_body(w))))
 			continue;
-		l->reply.len = 0;
-		kv_keep(apply_keys(r->apply), waiting_body(w).p, waiting_body(w).len, r->env->now_ns, &l->reply);
-		wait_reply(r, w, (struct wire_text){ l->reply.at, l->reply.len });
+		answer_keep(r, w);
 	}
 	l->round = 0;
+	queue_pop_done(&l->keeps);
 	queue_shrink(&l->keeps, KEEP_BYTES);
 }
 
-/* Logs the renewal of the idle leases that waiting keeps name.  If an entry is refused, its keep gets error 11. */
+/* Logs the renewal of the idle leases that new keeps name.  If an entry is refused, its keep gets error 11. */
 static void log_renewals(struct requests *r)
 {
 	struct queue *keeps = &r->lease_timers->keeps;
 	struct buf b = { 0 };
 
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
-		if (w->done)
+		if (w->done || w->key)
 			continue;
 		kv_keep_prepare(apply_keys(r->apply), waiting_body(w), &b);
 		if (b.len && space_log_fits(r->space, 2 * b.len))
 			consensus_propose(r->consensus, &(struct wire_text){ b.at, b.len }, 1);
+		w->key = storage_last_index(r->storage) + 1;
 	}
 	buf_release(&b);
 }
@@ -123,6 +141,7 @@ static void start_round(struct requests *r)
 	l->round = consensus_confirm_leadership(r->consensus);
 	l->round_keeps = l->round ? l->keeps.count : 0;
 	l->round_index = storage_last_index(r->storage);        /* the lease may have begun, or been renewed, a moment ago */
+	l->round_end_ns = r->env->now_ns + LOG_WAIT_NS;
 	l->next_round_ns = r->env->now_ns + ROUND_NS;
 }
 
@@ -209,7 +228,10 @@ static void turn(struct requests *r)
 			return;
 		kv_leases_begin(apply_keys(r->apply), now_ns);
 		l->timed_epoch = r->view->epoch;
-		cancel_round(l);        /* the leases of waiting keeps may be idle now */
+		/* The leases of waiting keeps may be idle now. */
+		cancel_round(l);
+		for (struct waiting *w = queue_front(&l->keeps); w; w = queue_next(&l->keeps, w))
+			w->key = 0;
 	}
 	finish_round(r);
 	start_round(r);
@@ -223,6 +245,8 @@ static uint64_t deadline(const struct requests *r)
 
 	if (!view_can_propose(r->view) || l->timed_epoch != r->view->epoch)
 		return UINT64_MAX;
+	if (l->round && l->round_end_ns > r->env->now_ns)
+		return earlier(l->round_end_ns, l->expiry_ns);
 	return l->keeps.count && !l->round && l->next_round_ns < l->expiry_ns ? l->next_round_ns : l->expiry_ns;
 }
 
@@ -241,4 +265,5 @@ static void expire(struct requests *r)
 
 const struct wait_class lease_timers_class = {
 	.open = open_class, .close = close_class, .limited = true, .turn = turn, .deadline = deadline, .expire = expire,
+	.progress = progress_of_entry,
 };

@@ -5,6 +5,7 @@
  * reply.  The outcome of a request that times out is indeterminate.
  */
 #include "lib/base/err.h"
+#include "lib/node/requests/progress.h"
 #include "lib/node/requests/write.h"
 
 #include <stdlib.h>
@@ -95,6 +96,11 @@ uint64_t requests_protocol_deadline(const struct requests *r)
 	return queue_deadline(&r->protocol_requests->queue);
 }
 
+bool requests_protocol_progresses(struct requests *r)
+{
+	return progress_of_registers(r) + r->env->options->request_timeout_ns > r->env->now_ns;
+}
+
 /* --- The class --- */
 
 static struct queue *open_class(struct requests *r)
@@ -113,6 +119,13 @@ static void expire(struct requests *r)
 	wait_expire(r, &r->protocol_requests->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
 }
 
+static uint64_t progress(struct requests *r, const struct waiting *w)
+{
+	(void)w;
+	return progress_of_registers(r);
+}
+
 const struct wait_class protocol_requests_class = {
 	.open = open_class, .close = close_class, .limited = true, .receive = receive, .expire = expire,
+	.progress = progress,
 };

@@ -4,11 +4,16 @@
  * The requests of one turn are a batch.  A leader has a quorum confirm its leadership for the batch.  Any other node
  * asks the leader to do so, with one forwarded `read_index` request.  Either way the result is an index, and the batch
  * waits until that is applied here.  Batches are resumed in order.
+ *
+ * A batch also waits for the earlier writes of its clients.  If those take long, the requests of these clients move to
+ * held_read.c, so that all others can continue.
  */
 #include "lib/node/requests/read.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/forward.h"
+#include "lib/node/requests/held_read.h"
+#include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
 #include "lib/node/requests/write.h"
 
@@ -16,6 +21,7 @@
 #include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 16 };
+static const uint64_t OWN_WRITES_WAIT_NS = 100 * UINT64_C(1000000);
 
 /* One bit per client slot. */
 struct client_set { uint64_t bits[CLIENT_SLOTS / 64]; };
@@ -31,6 +37,7 @@ struct read_batch {
 	uint64_t requested_ns;          /* when that round or request was started */
 	uint64_t first_forward;         /* the number of its first forwarded read_index, or 0 */
 	uint64_t own_writes;            /* with IN_ROUND: the last write that its clients sent before */
+	uint64_t read_index;            /* once that round is confirmed: `index` without those writes */
 	uint64_t index;
 	struct client_set clients;
 	size_t count;                   /* of its requests */
@@ -44,6 +51,13 @@ struct reads {
 	struct client_set unbatched_clients;
 	struct buf reply;
 };
+
+static bool contains_sender(const struct client_set *set, const struct origin *from)
+{
+	unsigned slot = wait_client_slot(from);
+
+	return set->bits[slot / 64] >> slot % 64 & 1;
+}
 
 /* --- Reads --- */
 
@@ -88,31 +102,40 @@ static void resume(struct requests *r, const struct origin *from, struct wire_te
 
 /* --- Batches --- */
 
-void read_barrier(struct requests *r, enum wait_class_number class, const struct origin *from, struct wire_text body)
+bool read_barrier_unordered(struct requests *r, enum wait_class_number class, const struct origin *from,
+			    struct wire_text body)
 {
-	struct reads *reads = r->reads;
-	unsigned slot = wait_client_slot(from);
-
 	assert(r->class[class]->resume);
 	if (wait_refuse_if_outside(r, from))
-		return;
+		return false;
 	if (wait_is_full(r)) {
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
-		return;
+		return false;
 	}
-	queue_push(&reads->queue, class, from, body);
-	reads->unbatched++;
-	reads->unbatched_clients.bits[slot / 64] |= UINT64_C(1) << slot % 64;
+	queue_push(&r->reads->queue, class, from, body);
+	r->reads->unbatched++;
+	return true;
 }
 
-bool read_waits_for_client(const struct requests *r, struct wire_text client)
+void read_barrier(struct requests *r, enum wait_class_number class, const struct origin *from, struct wire_text body)
 {
-	const struct queue *queue = &r->reads->queue;
+	unsigned slot = wait_client_slot(from);
 
+	if (read_barrier_unordered(r, class, from, body))
+		r->reads->unbatched_clients.bits[slot / 64] |= UINT64_C(1) << slot % 64;
+}
+
+static bool has_client(const struct queue *queue, struct wire_text client)
+{
 	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
 		if (wire_text_equal(waiting_origin(w).src, client))
 			return true;
 	return false;
+}
+
+bool read_waits_for_client(const struct requests *r, struct wire_text client)
+{
+	return has_client(&r->reads->queue, client) || has_client(r->queue[WAIT_CLASS_held_reads], client);
 }
 
 static void close_batch(struct reads *reads)
@@ -136,13 +159,31 @@ static uint64_t last_write_of(const struct requests *r, const struct client_set 
 	return earlier(last, storage_last_index(r->storage));
 }
 
+/* True if a client of a batch that is not confirmed may have a forwarded write without a reply. */
+static bool follows_forwarded_write(const struct requests *r)
+{
+	const struct queue *queue = r->queue[WAIT_CLASS_forwarded];
+	struct client_set readers = { 0 };
+
+	for (size_t i = 0; i < r->reads->batches; i++)
+		for (size_t word = 0; word < CLIENT_SLOTS / 64 && r->reads->batch[i].state != BATCH_CONFIRMED; word++)
+			readers.bits[word] |= r->reads->batch[i].clients.bits[word];
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
+		struct origin from = waiting_origin(w);
+
+		if (!w->done && !w->keep && contains_sender(&readers, &from))
+			return true;
+	}
+	return false;
+}
+
 /* Starts a round or forwards a read_index, and returns its number.  Returns 0 if neither is possible now. */
 static uint64_t request_confirmation(struct requests *r, bool leads)
 {
 	if (leads)
 		return consensus_confirm_leadership(r->consensus);
 	if (consensus_can_forward(r->consensus) && !unrouted_is_paused(r))
-		return forward_read_index(r);
+		return forward_read_index(r, !forward_is_slow(r) || follows_forwarded_write(r));
 	return 0;
 }
 
@@ -228,7 +269,8 @@ static void collect_rounds(struct requests *r)
 
 		if (b->state == BATCH_IN_ROUND && b->number <= r->view->confirmed_round) {
 			b->state = BATCH_CONFIRMED;
-			b->index = later(r->view->read_index, b->own_writes);
+			b->read_index = r->view->read_index;
+			b->index = later(b->read_index, b->own_writes);
 		} else if (b->state == BATCH_IN_ROUND && b->number <= r->view->lost_round) {
 			b->state = BATCH_UNCONFIRMED;
 		}
@@ -250,15 +292,39 @@ static void resume_batch(struct requests *r, struct read_batch *b)
 	}
 }
 
+/* Makes a batch that has waited too long for its clients' writes wait only for the read index. */
+static void hold_writers(struct requests *r, struct read_batch *b)
+{
+	struct queue *queue = &r->reads->queue;
+	struct waiting *w = queue_front(queue);
+
+	if (b->state != BATCH_CONFIRMED || !b->read_index || b->read_index > apply_index(r->apply) ||
+	    r->env->now_ns < b->requested_ns + OWN_WRITES_WAIT_NS)
+		return;
+	for (size_t i = 0; i < b->count; i++, w = queue_next(queue, w)) {
+		struct origin from = waiting_origin(w);
+
+		if (w->done || !contains_sender(&b->clients, &from) ||
+		    write_last_index(r, wait_client_slot(&from)) <= apply_index(r->apply))
+			continue;
+		held_read_push(r, w, b->index);
+		w->done = true;
+	}
+	b->index = apply_index(r->apply);
+}
+
 void requests_run_reads(struct requests *r)
 {
 	struct reads *reads = r->reads;
 	size_t done = 0;
 
 	collect_rounds(r);
+	held_read_run(r);
 	for (; done < reads->batches; done++) {
 		struct read_batch *b = &reads->batch[done];
 
+		if (b->index > apply_index(r->apply))
+			hold_writers(r, b);
 		if (b->count && (b->state != BATCH_CONFIRMED || b->index > apply_index(r->apply)))
 			break;
 		resume_batch(r, b);
@@ -312,6 +378,18 @@ static void expire(struct requests *r)
 	}
 }
 
+/* Batches are resumed in order, so every read waits for the first one. */
+static uint64_t progress(struct requests *r, const struct waiting *w)
+{
+	const struct read_batch *b = r->reads->batches ? r->reads->batch : NULL;
+
+	(void)w;
+	if (b && b->state != BATCH_CONFIRMED && b->first_forward && !r->view->leads)
+		return forward_progress_of_read(r, b->first_forward);
+	return progress_of_log(r);
+}
+
 const struct wait_class reads_class = {
 	.open = open_class, .close = close_class, .limited = true, .resume = resume, .deadline = deadline, .expire = expire,
+	.progress = progress,
 };

@@ -6,6 +6,8 @@
 
 /* Holds a request until all earlier commits are applied here, and then calls the `resume` function of that class. */
 void read_barrier(struct requests *, enum wait_class_number, const struct origin *, struct wire_text body);
+/* The same, but it does not also wait for the earlier writes of its sender.  Returns false if it was refused. */
+bool read_barrier_unordered(struct requests *, enum wait_class_number, const struct origin *, struct wire_text body);
 /* True if a request of this client waits at the barrier. */
 bool read_waits_for_client(const struct requests *, struct wire_text client);
 /* Handles a read with "stale":true from the applied state.  False: the read has to pass the barrier. */

@@ -2,8 +2,10 @@
  * read_index: the leader's side of a follower's read.
  *
  * The follower forwards {"type":"read_index"}.  That passes the read barrier here, and its reply is the barrier's index.
- * The `index` field has that number plus 1, because 0 means that there is none.
+ * The `index` field has that number plus 1, because 0 means that there is none.  The index includes the follower's earlier
+ * writes, unless the request has "unordered":true.
  */
+#include "lib/node/requests/overtake.h"
 #include "lib/node/requests/read.h"
 
 #include <inttypes.h>
@@ -11,9 +13,15 @@
 
 static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
+	struct wire_value unordered;
+
 	if (!from->forward || !wire_text_is(type, "read_index"))
 		return false;
-	read_barrier(r, WAIT_CLASS_read_index, from, body);
+	wire_body(WIRE_NAMES("unordered"), body, &unordered);
+	if (wire_true(&unordered))
+		read_barrier_unordered(r, WAIT_CLASS_read_index, from, body);
+	else
+		read_barrier(r, WAIT_CLASS_read_index, from, body);
 	return true;
 }
 
@@ -23,7 +31,8 @@ static void resume(struct requests *r, const struct origin *from, struct wire_te
 
 	(void)body;
 	snprintf(fields, sizeof(fields), "\"type\":\"read_index_ok\",\"index\":%" PRIu64, index + 1);
-	outbox_reply(r->outbox, from, wire_text_of(fields));
+	if (!overtake_reply(r, from, wire_text_of(fields)))
+		outbox_reply(r->outbox, from, wire_text_of(fields));
 }
 
 const struct wait_class read_index_class = { .receive = receive, .resume = resume };

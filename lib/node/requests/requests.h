@@ -19,7 +19,8 @@
  * Invariants:
  * - A request waits in at most one queue, and gets at most one reply, though an error can end a watch later.
  * - A request that still waits at its deadline gets an error.  That is --request-timeout after its arrival, or twelve
- *   times as long for a join, leave, transfer or backup that has started.
+ *   times as long for a join, leave, transfer or backup that has started.  While the data that a request waits for is
+ *   crossing a slow link, its timeout starts again (progress.h).
  * - A definite error ("this did not happen") is sent only for a write that no node has proposed, or that all nodes
  *   skip.  Any other write whose result is unknown gets the indefinite error code 0.
  * - A leader proposes each forwarded request at most once, however often the network delivers it.
@@ -102,6 +103,8 @@ void requests_recheck_admin(struct requests *);
 /* The entries from this index on were removed, or one entry was replaced.  Another node may still commit them. */
 void requests_truncated(struct requests *, uint64_t from);
 void requests_entry_replaced(struct requests *, uint64_t index);
+/* True if those requests are postponed at their deadlines, so that the protocol must not abandon them. */
+bool requests_protocol_progresses(struct requests *);
 /* The protocol answers one of its own requests.  A number that no longer waits is ignored. */
 void requests_protocol_reply(struct requests *, uint64_t number, struct wire_text fields);
 void requests_protocol_error(struct requests *, uint64_t number, enum wire_code, const char *text);

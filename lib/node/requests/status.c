@@ -1,5 +1,6 @@
 /* status: collects the fields of `status_ok` from all modules.  The metrics file is made from the same fields. */
 #include "lib/node/requests/status.h"
+#include "lib/node/requests/progress.h"
 
 #include <stdlib.h>
 
@@ -103,12 +104,17 @@ json_t *requests_status(struct requests *r)
 	return status;
 }
 
-void status_reply(struct requests *r, const struct origin *to)
+void status_reply(struct requests *r, const struct origin *to, struct wire_text body)
 {
 	json_t *status = requests_status(r);
-	char *text = json_dumps(status, JSON_COMPACT);
+	struct wire_value pending;
 	struct buf b = { 0 };
+	char *text;
 
+	wire_body(WIRE_NAMES("pending"), body, &pending);
+	if (wire_true(&pending))
+		add(status, "pending", progress_count(r, to->src));
+	text = json_dumps(status, JSON_COMPACT);
 	buf_puts(&b, "\"type\":\"status_ok\",");
 	buf_add(&b, text + 1, strlen(text) - 2);
 	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });

@@ -4,6 +4,6 @@
 
 #include "lib/node/requests/wait_class.h"
 
-void status_reply(struct requests *, const struct origin *);
+void status_reply(struct requests *, const struct origin *, struct wire_text body);
 
 #endif

@@ -19,6 +19,8 @@ struct unrouted {
 
 void unrouted_push(struct requests *r, const struct origin *from, struct wire_text body)
 {
+	if (from->postponed_ns)
+		unrouted_note_write(r, from);
 	queue_push(&r->unrouted->queue, 0, from, body);
 }
 
@@ -78,7 +80,7 @@ void unrouted_note_write(struct requests *r, const struct origin *from)
 {
 	uint64_t *last_ns = &r->unrouted->last_write_ns[wait_client_slot(from)];
 
-	*last_ns = later(*last_ns, from->deadline_ns);
+	*last_ns = later(*last_ns, later(from->deadline_ns, from->postponed_ns));
 }
 
 uint64_t unrouted_last_write_ns(const struct requests *r, const struct origin *from)

@@ -23,6 +23,7 @@ void wait_fail(struct requests *r, struct waiting *w, enum wire_code code, const
 
 struct timeout_error {
 	struct requests *requests;
+	size_t class;
 	enum wire_code code;
 	const char *text;
 };
@@ -30,13 +31,24 @@ struct timeout_error {
 static void fail_overdue(void *ctx, struct waiting *w)
 {
 	const struct timeout_error *error = ctx;
+	struct requests *r = error->requests;
+	const struct wait_class *class = r->class[error->class];
+	uint64_t progress_ns = class->progress ? class->progress(r, w) : 0;
+	uint64_t due_ns = progress_ns + r->env->options->request_timeout_ns;
 
-	wait_fail(error->requests, w, w->sent ? WIRE_TIMEOUT : error->code, error->text);
+	if (due_ns > r->env->now_ns)
+		queue_postpone(r->queue[error->class], w, due_ns);
+	else
+		wait_fail(r, w, w->sent ? WIRE_TIMEOUT : error->code, error->text);
 }
 
 void wait_fail_overdue(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
 {
-	queue_expire(queue, r->env->now_ns, fail_overdue, &(struct timeout_error){ r, code, text });
+	size_t class = 0;
+
+	while (r->queue[class] != queue)
+		class++;
+	queue_expire(queue, r->env->now_ns, fail_overdue, &(struct timeout_error){ r, class, code, text });
 }
 
 void wait_expire(struct requests *r, struct queue *queue, enum wire_code code, const char *text)

@@ -16,9 +16,12 @@
 	X(writes) \
 	X(unrouted) \
 	X(forwarded) \
+	X(duplicates) \
+	X(progress_times) \
 	X(protocol_requests) \
 	X(upgrade_wait) \
 	X(reads) \
+	X(held_reads) \
 	X(read_index) \
 	X(lease_timers) \
 	X(admin) \
@@ -50,6 +53,8 @@ struct wait_class {
 	uint64_t (*deadline)(const struct requests *);
 	/* Fails the requests whose deadline has passed, usually with wait_expire. */
 	void (*expire)(struct requests *);
+	/* When a request in the queue last made progress, or 0.  Its timeout counts from then: see progress.h. */
+	uint64_t (*progress)(struct requests *, const struct waiting *);
 };
 
 #define WAIT_CLASS_NUMBER(name) WAIT_CLASS_##name,
@@ -83,7 +88,10 @@ struct requests {
 /* Both send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);
 void wait_fail(struct requests *, struct waiting *, enum wire_code, const char *text);
-/* Fails the requests that have timed out with this error, or as indefinite if origin.sent is set.  They stay queued. */
+/*
+ * Fails the requests that have timed out with this error, or as indefinite if origin.sent is set.  They stay queued.
+ * A request that has made progress within the timeout is postponed instead.
+ */
 void wait_fail_overdue(struct requests *, struct queue *, enum wire_code, const char *text);
 /* Does the same, and then pops the requests that are done. */
 void wait_expire(struct requests *, struct queue *, enum wire_code, const char *text);

@@ -8,6 +8,8 @@
 #include "lib/node/requests/write.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/duplicate.h"
+#include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
 
 #include <assert.h>
@@ -94,8 +96,10 @@ void write_propose_batch(struct requests *r)
 			reroute(r, &from, writes->batch[i], outcome->why);
 	}
 	assert(!w);
-	if (!outcome->number)
+	if (!outcome->number) {
 		queue_truncate(&writes->queue, writes->batch_position);
+		duplicate_forget(r, writes->batch_position);
+	}
 	writes->batch_count = writes->batch_bytes = 0;
 }
 
@@ -119,9 +123,12 @@ void requests_reply_ready(struct requests *r, uint64_t index, struct wire_text f
 	struct queue *queue = &r->writes->queue;
 
 	assert(index <= r->view->commit);
-	for (struct waiting *w; (w = front_upto(queue, index)); queue_pop(queue))
-		if (w->key == index && !w->done)
-			wait_reply(r, w, fields);
+	for (struct waiting *w; (w = front_upto(queue, index)); queue_pop(queue)) {
+		if (w->key != index || w->done)
+			continue;
+		duplicate_share_reply(r, w, fields);
+		wait_reply(r, w, fields);
+	}
 	queue_shrink(queue, KEEP_BYTES);
 }
 
@@ -201,4 +208,6 @@ static void expire(struct requests *r)
 	wait_expire(r, &r->writes->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
 }
 
-const struct wait_class writes_class = { .open = open_class, .close = close_class, .limited = true, .expire = expire };
+const struct wait_class writes_class = {
+	.open = open_class, .close = close_class, .limited = true, .expire = expire, .progress = progress_of_entry,
+};

@@ -1,0 +1,18 @@
+/*
+ * overtake: sends a forwarded `keep` or `read_index`, or its reply, ahead of the data that waits for a slow link.
+ *
+ * Leases would otherwise expire, and reads stall, while a large request or reply crosses that link.  The first two
+ * functions return false, and send nothing, if the link is not busy.  The caller then uses the turn's batch as usual.
+ */
+#ifndef NODE_REQUESTS_OVERTAKE_H
+#define NODE_REQUESTS_OVERTAKE_H
+
+#include "lib/node/requests/wait_class.h"
+
+bool overtake_request(struct requests *, const struct outbox_forward *);
+bool overtake_reply(struct requests *, const struct origin *, struct wire_text fields);
+
+/* Starts a `forward_ok` to the node that has forwarded this request, up to "answers":[.  End it with outbox_end. */
+struct buf *overtake_begin_reply(struct requests *, const struct origin *, char peer[static WIRE_NAME_BYTES_MAX + 1]);
+
+#endif
