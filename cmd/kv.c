@@ -387,6 +387,7 @@ int main(int argc, char **argv)
 	hold_descriptors();
 	verb = parse(&s, argc, argv);
 	client_init(&s.command.client, s.command.to ? s.command.to : "*");
+	s.command.client.extends = s.command.patient;
 	open_descriptors(&s, &s.command.client.link);
 	verb->run(&s.command);
 	client_release(&s.command.client);

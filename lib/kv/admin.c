@@ -35,6 +35,7 @@ static void need_node(struct command *c)
 void command_join(struct command *c)
 {
 	need_node(c);
+	c->client.probes = true;
 	ask(c, "join", "node");
 }
 

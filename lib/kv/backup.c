@@ -34,7 +34,7 @@ struct target { char *path, *part; int fd; };
 static const char *leftover;
 
 /* why: the reason if the node stops sending pieces. */
-struct piece { uint64_t number, offset; struct buf data; bool done; char *why; };
+struct piece { uint64_t number, offset, took_ns; struct buf data; bool done; char *why; };
 
 /* --- The file --- */
 
@@ -133,11 +133,18 @@ static void take(const struct command *c, const struct wire_line *answer, struct
 		command_strange(c, answer);
 }
 
+/* On a slow link a piece takes about as long as the last one, and a retry would add a copy to the link. */
+static uint64_t patience_ns(const struct piece *p)
+{
+	return p->number ? SECOND_NS + earlier(2 * p->took_ns, client_transit_ns(2 * p->data.len)) : FIRST_NS;
+}
+
 /* Fetches the next piece, or the first of a new backup if the number is 0.  False: the backup must start over. */
 static bool ask(struct command *c, struct piece *p)
 {
 	struct request r = { .type = "backup", .unicast = true, .idempotent = true };
 	uint64_t wait = p->number && PIECE_NS < c->timeout_ns ? PIECE_NS : c->timeout_ns;
+	uint64_t start_ns = monotonic_ns();
 	const struct wire_line *answer;
 
 	if (p->number) {
@@ -145,8 +152,9 @@ static bool ask(struct command *c, struct piece *p)
 		request_number(&r, "offset", p->offset);
 	}
 	request_flag(&r, "stale", !p->number && c->stale);
-	c->client.patience_ns = p->number ? SECOND_NS : FIRST_NS;
-	answer = client_ask(&c->client, &r, monotonic_ns() + wait);
+	c->client.patience_ns = patience_ns(p);
+	answer = client_ask(&c->client, &r, start_ns + wait);
+	p->took_ns = monotonic_ns() - start_ns;
 	buf_release(&r.members);
 	if (!answer && (!p->number || !c->addresses))
 		command_no_answer(c, c->client.why);

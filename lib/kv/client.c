@@ -8,7 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-static const uint64_t PATIENCE_NS = 500 * MS_NS, GREETING_NS = 250 * MS_NS, NS_PER_BYTE = 4000;
+static const uint64_t PATIENCE_NS = 500 * MS_NS, GREETING_NS = 250 * MS_NS, NS_PER_BYTE = 5000;
+static const uint64_t EXTENSION_NS = 5 * SECOND_NS;
+
+enum { LONG_REQUEST_BYTES = 1 << 16, EXTENDING_TRIES = 2 };
 
 bool client_names_node(const char *name)
 {
@@ -123,12 +126,16 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 	int rc;
 
 	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1) {
-		if (wire_parse(message, line, len) || !wire_text_is(message->dest, c->name))
+		if (wire_parse(message, line, len) || !wire_text_is(message->dest, c->name)) {
+			c->link.received_ns = 0;        /* another client's line is not progress */
 			continue;
+		}
 		unicast_observe(&c->unicast, message);
 		if (client_is_reply(message, 0))
 			take_greeting(c, message);
-		if (client_is_reply(message, 0) == greeting)
+		if (client_is_pending(message))
+			c->pending_ns = monotonic_ns();
+		if (client_is_reply(message, 0) == greeting || (c->awaits_probe && !greeting))
 			return 1;
 	}
 	if (rc < 0)
@@ -141,15 +148,68 @@ int client_hear(struct client *c, struct wire_line *message, uint64_t deadline_n
 	return hear(c, message, false, deadline_ns);
 }
 
+/* --- Progress --- */
+
+/* The time after the last progress, or 0. */
+static uint64_t after_progress(const struct client *c, bool count_sending, uint64_t ns)
+{
+	uint64_t progress_ns = later(later(c->link.received_ns, c->pending_ns), count_sending ? c->link.sent_ns : 0);
+
+	return progress_ns ? progress_ns + ns : 0;
+}
+
+uint64_t client_deadline(const struct client *c, uint64_t deadline_ns)
+{
+	if (!c->extends)
+		return deadline_ns;
+	if (c->sent_long)
+		deadline_ns = later(deadline_ns, c->transit_ns + EXTENSION_NS);
+	return later(deadline_ns, after_progress(c, !c->repeats, EXTENSION_NS));
+}
+
+/* When to stop waiting, unless there is further progress. */
+static uint64_t end_of_wait(const struct client *c, uint64_t until_ns, uint64_t deadline_ns)
+{
+	return earlier(later(until_ns, after_progress(c, true, LINK_STALL_NS)), client_deadline(c, deadline_ns));
+}
+
+bool client_is_pending(const struct wire_line *message)
+{
+	uint64_t pending;
+
+	return client_is_reply(message, 0) && client_number(message, "pending", &pending) && pending;
+}
+
+void client_probe(struct client *c, uint64_t deadline_ns)
+{
+	if (c->link.out < 0)
+		return;
+	buf_clear(&c->line, SIZE_MAX);
+	wire_begin(&c->line, c->name, strlen(c->name), c->dest, strlen(c->dest));
+	buf_puts(&c->line, "\"type\":\"status\",\"msg_id\":0,\"pending\":true");
+	wire_end(&c->line);
+	if (link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+		c->why = c->link.why;
+}
+
 int client_await(struct client *c, struct wire_line *message, uint64_t until_ns, uint64_t deadline_ns)
 {
-	for (size_t had = 0;; until_ns = monotonic_ns() + c->patience_ns) {
-		int rc = client_hear(c, message, earlier(until_ns, deadline_ns));
-		size_t part = c->link.lines.end - c->link.lines.start;
+	bool watches = c->sent_long || c->probes;
 
-		if (rc || part == had || monotonic_ns() >= deadline_ns)
+	for (;;) {
+		uint64_t check_ns = watches ? monotonic_ns() + LINK_CHECK_NS : UINT64_MAX;
+		int rc = client_hear(c, message, earlier(check_ns, end_of_wait(c, until_ns, deadline_ns)));
+		bool sending;
+
+		if (rc)
 			return rc;
-		had = part;
+		sending = watches && link_is_sending(&c->link);
+		if (monotonic_ns() >= end_of_wait(c, until_ns, deadline_ns))
+			return 0;
+		if (watches && !sending)
+			client_probe(c, client_deadline(c, deadline_ns));
+		if (c->link.in < 0)
+			return -1;
 	}
 }
 
@@ -263,31 +323,62 @@ static void number_try(struct client *c, struct request *r, uint64_t msg_id)
 	}
 }
 
-uint64_t client_send(struct client *c, struct request *r, uint64_t msg_id, uint64_t deadline_ns)
+/* Sends c->line.  Returns 0, or -1 if the link is closed. */
+static int send_line(struct client *c, uint64_t until_ns, uint64_t deadline_ns)
 {
+	const char *text = c->line.at;
+	size_t len = c->line.len;
+
+	for (;;) {
+		uint64_t check_ns = monotonic_ns() + LINK_CHECK_NS;
+
+		if (link_send_some(&c->link, &text, &len, earlier(check_ns, end_of_wait(c, until_ns, deadline_ns))))
+			return -1;
+		if (!len)
+			return 0;
+		link_is_sending(&c->link);
+		if (monotonic_ns() >= end_of_wait(c, until_ns, deadline_ns))
+			return link_abandon(&c->link);
+	}
+}
+
+/* As client_send until `until_ns`, or up to client_deadline while the request is leaving. */
+static uint64_t send_try(struct client *c, struct request *r, uint64_t msg_id, uint64_t until_ns, uint64_t deadline_ns)
+{
+	uint64_t ready_ns = earlier(until_ns, deadline_ns);
 	const char *to;
 
-	if (client_open(c, deadline_ns))
+	if (client_open(c, ready_ns))
 		return 0;
-	to = choose_dest(c, r, deadline_ns);
+	to = choose_dest(c, r, ready_ns);
 	if (!to)
 		return 0;
 	/* On standard output the request is the first line, as scripts expect. */
 	if (r->once && !c->seq && c->link.addresses)
-		ask_stamp(c, r, deadline_ns);
+		ask_stamp(c, r, ready_ns);
 	/* A ring may refuse the retry of a txn whose keys have moved apart.  Any ring refuses this key before that. */
 	if (r->seq && c->link.addresses && !*c->ring && !strcmp(r->type, "txn")) {
 		write_greeting(c, (struct wire_text){ "null", 4 });
-		(void)!link_send(&c->link, c->line.at, c->line.len, deadline_ns);
+		(void)!link_send(&c->link, c->line.at, c->line.len, ready_ns);
 	}
 	if (c->link.out >= 0) {
 		number_try(c, r, msg_id);
 		write_request(c, r, to);
-		if (!link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+		snprintf(c->dest, sizeof(c->dest), "%s", to);
+		c->sent_long |= c->line.len > LONG_REQUEST_BYTES;
+		c->repeats = r->last_id - r->first_id >= EXTENDING_TRIES;
+		if (c->sent_long && r->last_id == r->first_id)
+			c->transit_ns = monotonic_ns() + client_transit_ns(request_traffic(r));
+		if (!send_line(c, until_ns, deadline_ns))
 			return r->last_id;
 	}
 	c->why = c->link.why;
 	return 0;
+}
+
+uint64_t client_send(struct client *c, struct request *r, uint64_t msg_id, uint64_t deadline_ns)
+{
+	return send_try(c, r, msg_id, deadline_ns, deadline_ns);
 }
 
 /* --- Asking --- */
@@ -325,7 +416,7 @@ static int try(struct client *c, struct request *r, uint64_t until_ns, uint64_t 
 	int rc;
 
 	c->refused = false;
-	if (!client_send(c, r, 0, until_ns))
+	if (!send_try(c, r, 0, until_ns, deadline_ns))
 		return -1;
 	while ((rc = client_await(c, &c->reply, until_ns, deadline_ns)) == 1)
 		if (request_replied(r, &c->reply))
@@ -363,17 +454,19 @@ const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t
 	struct retry retry = client_retry(c);
 	bool maybe_applied = false, all_refused = true;
 
-	retry.patience_ns += client_transit_ns(r->members.len);
+	retry.patience_ns += client_transit_ns(request_traffic(r));
 	request_restart(r);
 	if (r->once)
 		client_new_session(c);
 	c->why = NULL;
+	c->sent_long = false;
 	while (monotonic_ns() < deadline_ns) {
 		int rc;
 
 		c->disk_full = false;
 		retry_start(&retry);
-		rc = try(c, r, earlier(retry.due_ns, deadline_ns), deadline_ns);
+		rc = try(c, r, retry.due_ns, deadline_ns);
+		deadline_ns = client_deadline(c, deadline_ns);
 		if (rc == 1 && maybe_applied && client_is_early_refusal(c, &c->reply)) {
 			c->why = "a retry was rejected, but an earlier attempt may have run: the outcome is unknown";
 			return NULL;

@@ -5,6 +5,10 @@
  * machine applies it at most once.  So a connection that is lost, an answer that does not come, and one that leaves
  * the outcome open (timeout, temporarily unavailable, crash) are all treated alike: the request is sent
  * again, to the next address where there are several, until the deadline.
+ *
+ * Silence is not a failure while a transfer makes progress: a long line is leaving or arriving, or the node reports
+ * that a long request is crossing the links between the nodes.  To learn the latter, the client sends `status` with
+ * "pending":true (a probe) while it waits.
  */
 #ifndef KV_CLIENT_H
 #define KV_CLIENT_H
@@ -22,6 +26,14 @@ struct client {
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
 	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the name of the ring that we talk to, or empty */
 	uint64_t patience_ns;           /* how long the first try waits for an answer */
+	bool extends;                   /* progress moves the deadlines: the user has set no timeout */
+	bool probes;                    /* send probes even for short requests, which start a long transfer */
+	bool awaits_probe;              /* client_hear also returns the replies to probes and greetings */
+	bool sent_long;                 /* a long request may still be pending */
+	bool repeats;                   /* the last request has had so many tries that sending it is not progress */
+	uint64_t pending_ns;            /* when a reply to a probe last reported progress; 0: never */
+	uint64_t transit_ns;            /* until then the last long request may be moving unseen */
+	char dest[WIRE_NAME_BYTES_MAX + 1];     /* of the last request */
 	struct unicast unicast;
 	struct buf line;
 	struct wire_line reply;         /* what client_ask and client_try return */
@@ -75,12 +87,19 @@ uint64_t client_send(struct client *, struct request *, uint64_t msg_id, uint64_
 /* The next message for us: 1, or 0 when it is too late, or -1 and why.  It is valid until the next call. */
 __attribute__((warn_unused_result))
 int client_hear(struct client *, struct wire_line *, uint64_t deadline_ns);
-/* The same until `until_ns`, or up to the deadline while parts of a long line keep arriving. */
+/* The same until `until_ns`, or up to client_deadline while a transfer makes progress. */
 int client_await(struct client *, struct wire_line *, uint64_t until_ns, uint64_t deadline_ns);
+/* Returns the deadline, or with `extends` a later one while a long transfer may be running. */
+uint64_t client_deadline(const struct client *, uint64_t deadline_ns);
+
+/* Sends a probe to the dest of the last request, if the link is open.  Like a greeting, it has the msg_id 0. */
+void client_probe(struct client *, uint64_t deadline_ns);
+/* True for the reply to a probe if it reports progress. */
+bool client_is_pending(const struct wire_line *);
 
 /* Returns a timer with the client's patience, and pauses from 10 to 500 ms. */
 struct retry client_retry(const struct client *);
-/* Returns the additional patience for requests of this length.  A retry that comes too soon would lose the reply. */
+/* The time that so many bytes take at a little under 2 Mbit/s.  A proxy's buffers can hide that they are moving. */
 uint64_t client_transit_ns(size_t bytes);
 /* True if the reply is an error that a retry may cure.  Then sets `why` and `refused`. */
 bool client_must_retry(struct client *, const struct wire_line *);

@@ -21,6 +21,7 @@
 enum {
 	OPERATIONS_MOST = 1000,         /* per txn, including the condition */
 	BYTES_MOST = 256 << 10,         /* per txn, whose reply repeats it; a longer value goes alone */
+	SPARE_BYTES = 4 << 10,          /* so that a txn fits into netfault's default queue behind other lines */
 };
 
 #define SPLIT "split an array of lines with jq -c '.[]'"
@@ -192,9 +193,10 @@ static void put(struct import *im, const struct operation *op)
 
 static void add(struct import *im, const struct operation *op)
 {
-	bool long_one = op->all.len + op->key.len + op->value.len > BYTES_MOST;
+	size_t len = op->all.len + op->key.len + op->value.len;
+	bool long_one = len > BYTES_MOST;
 
-	if (long_one) {
+	if (im->request.members.len + len > BYTES_MOST - SPARE_BYTES) {
 		im->line--;
 		send_txn(im);
 		im->line++;

@@ -4,13 +4,17 @@
 #include "lib/base/json/wire.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 /* An answer may be longer than any request: a list of what many wrote. */
 enum { LINE_MAX_BYTES = 2 * WIRE_LINE_BYTES_MAX };
+/* Fewer bytes than this are not a transfer whose progress counts. */
+enum { LONG_BYTES = 8192 };
 
 static const char too_late[] = "Connection timed out", closed[] = "the connection was closed";
 
@@ -79,6 +83,7 @@ void link_release(struct link *l)
 	if (l->out >= 0 && l->out != l->in)
 		close(l->out);
 	l->in = l->out = -1;
+	l->unsent = 0;
 	line_release(&l->lines);
 }
 
@@ -100,21 +105,50 @@ static int lost(struct link *l, const char *why)
 	return -1;
 }
 
-int link_send(struct link *l, const char *text, size_t len, uint64_t deadline_ns)
+int link_abandon(struct link *l)
 {
-	while (len) {
-		ssize_t n = l->out == l->in ? send(l->out, text, len, MSG_NOSIGNAL) : write(l->out, text, len);
+	return lost(l, too_late);
+}
+
+bool link_is_sending(struct link *l)
+{
+	int unsent;
+
+	if (ioctl(l->out, SIOCOUTQ, &unsent))
+		unsent = 0;
+	if (l->unsent > LONG_BYTES && (size_t)unsent < l->unsent)
+		l->sent_ns = monotonic_ns();
+	l->unsent = (size_t)unsent;
+	return l->unsent > LONG_BYTES;
+}
+
+int link_send_some(struct link *l, const char **text, size_t *len, uint64_t until_ns)
+{
+	for (bool waited = false; *len;) {
+		ssize_t n = l->out == l->in ? send(l->out, *text, *len, MSG_NOSIGNAL) : write(l->out, *text, *len);
 
 		if (n >= 0) {
-			text += n;
-			len -= (size_t)n;
+			*text += n;
+			*len -= (size_t)n;
+			/* Only room that has become free shows that the receiver reads. */
+			if (waited)
+				l->sent_ns = monotonic_ns();
 		} else if (errno != EAGAIN && errno != EINTR) {
 			return lost(l, strerror(errno));
-		} else if (!await(l->out, POLLOUT, deadline_ns)) {
-			return lost(l, too_late);       /* half a line is out */
+		} else if (monotonic_ns() >= until_ns || !await(l->out, POLLOUT, until_ns)) {
+			return 0;
+		} else {
+			waited = true;
 		}
 	}
 	return 0;
+}
+
+int link_send(struct link *l, const char *text, size_t len, uint64_t deadline_ns)
+{
+	if (link_send_some(l, &text, &len, deadline_ns))
+		return -1;
+	return len ? link_abandon(l) : 0;
 }
 
 int link_line(struct link *l, char **line, size_t *len, uint64_t deadline_ns)
@@ -132,6 +166,8 @@ int link_line(struct link *l, char **line, size_t *len, uint64_t deadline_ns)
 			return lost(l, closed);
 		/* Before poll: that does not tell the end of a pipe whose writer was gone when it was opened. */
 		n = line_read(&l->lines, l->in);
+		if (n > 0 && l->lines.end - l->lines.start > LONG_BYTES)
+			l->received_ns = monotonic_ns();
 		if (n >= 0 || errno == EINTR)
 			continue;
 		if (errno != EAGAIN)

@@ -26,7 +26,13 @@ struct link {
 	int in, out;                    /* one and the same for a socket; -1: not connected */
 	const char *why;                /* after -1: a clause */
 	struct line_reader lines;
+	uint64_t sent_ns, received_ns;  /* when a part of a long line last left, and arrived; 0: never */
+	size_t unsent;                  /* the bytes in the socket's send queue at the last look */
 };
+
+/* A transfer counts as running for this long after it last moved.  A running one is checked at the second interval. */
+#define LINK_STALL_NS (2 * SECOND_NS)
+#define LINK_CHECK_NS (500 * MS_NS)
 
 struct timespec link_timespec(uint64_t ns);
 void link_sleep_until(uint64_t ns);
@@ -55,6 +61,14 @@ static inline bool link_is_gone(const struct link *l)
 /* All of it: 0, or -1 and the link is closed. */
 __attribute__((warn_unused_result))
 int link_send(struct link *, const char *text, size_t len, uint64_t deadline_ns);
+
+/* Sends what the link accepts by this time, and advances *text.  0, or -1 and the link is closed. */
+__attribute__((warn_unused_result))
+int link_send_some(struct link *, const char **text, size_t *len, uint64_t until_ns);
+/* Closes the link, because only a part of a line was sent in time.  Returns -1. */
+int link_abandon(struct link *);
+/* Updates `sent_ns` if the send queue has become shorter.  Returns true while much of it remains. */
+bool link_is_sending(struct link *);
 
 /* The next line: 1, or 0 when it is too late, or -1 and the link is closed.  It is valid until the next call. */
 __attribute__((warn_unused_result))

@@ -2,6 +2,8 @@
 #include "lib/kv/request.h"
 #include "lib/base/value.h"
 
+#include <string.h>
+
 struct buf *request_field(struct request *r, const char *name)
 {
 	buf_printf(&r->members, "%s\"%s\":", r->members.len ? "," : "", name);
@@ -27,6 +29,11 @@ void request_flag(struct request *r, const char *name, bool set)
 {
 	if (set)
 		buf_puts(request_field(r, name), "true");
+}
+
+size_t request_traffic(const struct request *r)
+{
+	return strcmp(r->type, "txn") ? r->members.len : 2 * r->members.len;
 }
 
 void request_restart(struct request *r)

@@ -43,6 +43,9 @@ void request_json(struct request *, const char *name, struct wire_text json);
 void request_number(struct request *, const char *name, uint64_t number);
 void request_flag(struct request *, const char *name, bool set);
 
+/* The bytes that are known to cross the link: the request, and for a txn the reply, which repeats it. */
+size_t request_traffic(const struct request *);
+
 /* Makes the next try a new request with the same members.  Replies to earlier tries do not count for it. */
 void request_restart(struct request *);
 /* Returns the msg_id of the try that the line replies to, or 0 if it is not a reply to this request. */
