@@ -18,7 +18,7 @@
 
 enum { SLOTS = 1024, PROBES = 4 };
 /* Shorter writes are not examined. */
-#define LARGE_BYTES KNOB(LINK_SMALL_BYTES, 8 << 10)
+#define LARGE_BYTES KNOB(DUPLICATE_BYTES, 8 << 10)
 
 #define ERROR_NOT_SHARED "an earlier attempt of this request ended without a result: it may have taken effect"
 
