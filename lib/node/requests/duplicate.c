@@ -157,6 +157,8 @@ static void turn(struct requests *r)
 	struct queue *queue = &r->duplicates->queue;
 	struct original o;
 
+	if (!queue->count)
+		return;
 	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
 		if (!w->done && !original_of(r, w, &o))
 			wait_fail(r, w, WIRE_TIMEOUT, ERROR_NOT_SHARED);

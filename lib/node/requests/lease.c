@@ -92,7 +92,7 @@ static void finish_round(struct requests *r)
 {
 	struct lease_timers *l = r->lease_timers;
 	uint64_t applied = apply_index(r->apply);
-	struct waiting *w = queue_front(&l->keeps);
+	struct waiting *w;
 
 	if (!l->round)
 		return;
@@ -104,7 +104,7 @@ static void finish_round(struct requests *r)
 	if (applied < r->view->read_index || (applied < l->round_index && r->env->now_ns < l->round_end_ns))
 		return;
 	assert(l->round_keeps <= l->keeps.count);
-	for (; l->round_keeps; l->round_keeps--, w = queue_next(&l->keeps, w)) {
+	for (w = queue_front(&l->keeps); l->round_keeps; l->round_keeps--, w = queue_next(&l->keeps, w)) {
 		if (w->done || (applied + 1 < w->key && !kv_keep_succeeds(apply_keys(r->apply), waiting_body(w))))
 			continue;
 		answer_keep(r, w);

@@ -319,7 +319,8 @@ void requests_run_reads(struct requests *r)
 	size_t done = 0;
 
 	collect_rounds(r);
-	held_read_run(r);
+	if (r->queue[WAIT_CLASS_held_reads]->count)
+		held_read_run(r);
 	for (; done < reads->batches; done++) {
 		struct read_batch *b = &reads->batch[done];
 

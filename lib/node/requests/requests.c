@@ -88,7 +88,7 @@ static uint64_t first_expiry(const struct requests *r)
 	uint64_t first = UINT64_MAX;
 
 	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
-		if (r->queue[i])
+		if (r->queue[i] && r->queue[i]->count)
 			first = earlier(first, queue_deadline(r->queue[i]));
 	return first;
 }
