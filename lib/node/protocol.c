@@ -231,6 +231,11 @@ void node_answer(struct node *node, uint64_t number, struct wire_text inside)
 	requests_protocol_reply(node->requests, number, inside);
 }
 
+bool node_requests_progress(struct node *node)
+{
+	return requests_protocol_progresses(node->requests);
+}
+
 void node_refuse(struct node *node, uint64_t number, enum wire_code code, const char *text)
 {
 	requests_protocol_error(node->requests, number, code, text);

@@ -178,3 +178,12 @@ field() {
 	replied leader join_ok 18500 26000
 	replied follower join_ok 18500 26000
 }
+
+@test "a large value is written to a Paxos register, and read at another node" {
+	[ "$protocol" = paxos ] || skip "only Paxos has registers"
+	at 5000 writer n2 propose "\"instance\":\"r\",\"value\":$large"
+	at 12000 reader n3 propose '"instance":"r","value":1'
+	simulate 30
+	replied writer propose_ok 9000 12000
+	replied reader propose_ok 12000 30000
+}

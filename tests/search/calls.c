@@ -80,6 +80,19 @@ static void wrong(const struct call *c, const char *kind, const char *more)
 	found(kind, "%s at %s gets %s%s", shown(c->request), c->node->name, shown(c->reply), more);
 }
 
+/* A retry may share the entry of an earlier attempt that was still pending: see lib/node/requests/duplicate.c. */
+static bool shares_entry(const struct call *c)
+{
+	for (uint64_t at = history->top; at > 0 && field(c->request, "session"); at--) {
+		const struct entry *e = &history->entry[at];
+
+		if (json_equal(field(e->command, "session"), field(c->request, "session")) &&
+		    json_equal(field(e->command, "seq"), field(c->request, "seq")) && same_answer(e->answer, c->reply))
+			return true;
+	}
+	return false;
+}
+
 /* The reply comes from an entry of its own, later than all that was applied when the request was sent. */
 static void judge_write(struct call *c)
 {
@@ -98,7 +111,7 @@ static void judge_write(struct call *c)
 			lease_promise(lease->began, c->sent_ns, lease->ttl_ms);
 		return;
 	}
-	if (code == NO_ERROR || code == MISSING || code == UNEQUAL)
+	if ((code == NO_ERROR || code == MISSING || code == UNEQUAL) && !shares_entry(c))
 		wrong(c, "a reply has no entry", "");
 }
 

@@ -301,7 +301,7 @@ void paxos_driver_propose_expire(struct paxos_driver *d)
 	uint64_t now = node_now(d->node);
 
 	for (size_t i = 0; i < d->proposals.count && d->proposals.at[i].deadline_ns <= now;)
-		if (paxos_phase_age(d->core, d->proposals.at[i].number) < d->request_timeout_ns)
+		if (paxos_phase_age(d->core, d->proposals.at[i].number) < d->request_timeout_ns || node_requests_progress(d->node))
 			i++;
 		else
 			end(d, d->proposals.at[i].number);

@@ -76,10 +76,11 @@ static struct outbox_forward address_to_leader(struct requests *r, struct wire_t
 	uint64_t now_ns = r->env->now_ns;
 
 	assert(consensus_can_forward(r->consensus));
-	if (!f->process)
+	/* In lockstep the time is not known at the start.  Numbers stay consecutive, or an overtaken one would seem old. */
+	if (!f->process) {
 		f->process = now_ns % (WIRE_NUMBER_MAX - 1) + 1;
-	if (r->env->options->lockstep)
-		f->next_number = later(f->next_number, now_ns / 1000 + 1);
+		f->next_number = now_ns / 1000 + 1;
+	}
 	return (struct outbox_forward){
 		.leader = r->view->leader, .epoch = r->view->epoch, .process = f->process, .number = f->next_number++, .body = body,
 	};
