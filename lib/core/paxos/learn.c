@@ -131,7 +131,7 @@ static paxos_slot last_to_give(struct paxos *c, const struct paxos_message *m)
 	const struct paxos_peer *p = c->state == PAXOS_LEADS ? paxos_peer_find(c, m->peer) : NULL;
 	paxos_slot proposed;
 
-	if (!p || paxos_is_little(c, paxos_slots_bytes(&c->slots, m->from, c->chosen)))
+	if (!p || paxos_is_little(paxos_slots_bytes(&c->slots, m->from, c->chosen)))
 		return c->chosen;
 	proposed = paxos_first_proposed(c, p);
 	return proposed <= c->chosen ? proposed - 1 : c->chosen;
@@ -146,7 +146,7 @@ static bool defers_to_leader(struct paxos *c, const struct paxos_message *m)
 	struct paxos_peer *p = paxos_peer_find(c, m->peer);
 	uint64_t bytes = m->from < c->slots.first ? c->snapshot.bytes : paxos_slots_bytes(&c->slots, m->from, c->chosen);
 
-	if (!p || c->state != PAXOS_FOLLOWS || !c->leader[0] || c->now_ns >= c->quiet_until_ns || paxos_is_little(c, bytes))
+	if (!p || c->state != PAXOS_FOLLOWS || !c->leader[0] || c->now_ns >= c->quiet_until_ns || paxos_is_little(bytes))
 		return false;
 	if (c->now_ns >= p->fetches_until_ns)
 		p->deferred_until_ns = c->now_ns + c->options.election_min_ns;

@@ -16,10 +16,11 @@ enum {
 };
 /* Slots beyond its log that a learner is sent while it fetches older ones. */
 #define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
+#define LITTLE_BYTES KNOB(LINK_SMALL_BYTES, 8 << 10)
 
-bool paxos_is_little(const struct paxos *c, uint64_t bytes)
+bool paxos_is_little(uint64_t bytes)
 {
-	return bytes <= c->options.message_bytes / 32;
+	return bytes <= LITTLE_BYTES;
 }
 
 /* --- The window --- */
@@ -159,7 +160,7 @@ static uint32_t flights_with_gaps(const struct paxos *c, const struct paxos_peer
 		landed_bytes += f->bytes;
 		count = i + 1;
 	}
-	return paxos_is_little(c, landed_bytes) ? 0 : count;
+	return paxos_is_little(landed_bytes) ? 0 : count;
 }
 
 void paxos_repair(struct paxos *c, struct paxos_peer *p, paxos_slot missing)
