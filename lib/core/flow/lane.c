@@ -96,12 +96,26 @@ void flow_lane_cancel(struct flow_lane *lane, struct flow *flow)
 		m->cancelled = true;
 }
 
+/* A recent message may have left out what an old one carries, and then needs it. */
+static bool is_stale(const struct flow_lane *lane, const struct flow_copy *m, uint64_t before_ns)
+{
+	uint64_t end;
+
+	if (!m->label.subject || m->queued_ns >= before_ns)
+		return false;
+	end = flow_lane_find(lane, m->label.subject, m->label.first).end;
+	for (const struct flow_copy *recent = lane->waiting.head; recent; recent = recent->next)
+		if (recent->queued_ns >= before_ns && recent->label.subject == m->label.subject && recent->label.end == end)
+			return false;
+	return true;
+}
+
 void flow_lane_mark_stale(struct flow_lane *lane, uint64_t before_ns)
 {
 	for (struct flow_copy *m = lane->sent.head; m; m = m->next)
-		m->cancelled |= m->label.subject && m->queued_ns < before_ns;
+		m->cancelled |= is_stale(lane, m, before_ns);
 	for (struct flow_copy *m = lane->waiting.head; m; m = m->next)
-		m->cancelled |= m->label.subject && m->queued_ns < before_ns;
+		m->cancelled |= is_stale(lane, m, before_ns);
 }
 
 static void requeue(struct flow_lane *lane, struct flow *flow, struct flow_list from)
