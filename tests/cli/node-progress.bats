@@ -179,6 +179,21 @@ field() {
 	replied follower join_ok 18500 26000
 }
 
+@test "a new node receives the entries after the snapshot only once" {
+	network=(-n 3 -n "n4=$NODE --election-timeout 600ms-1200ms --join" --members 'n1,n2,n3'
+		--link 'n1<>n4:rate=2mbit,0')
+	write 3500 old n1 "$large"
+	at 4000 first n1 snapshot
+	at 4200 small n1 write '"key":"small","value":1'
+	at 4500 second n1 snapshot
+	write 5000 new n1 "$large"
+	at 6000 joiner n1 join '"node":"n4"'
+	at 20000 n4.status n4 status
+	simulate 21
+	assert_equal "$(field n4.status .counters.snapshots_installed)" 1
+	assert [ "$(field n4.status .counters.bytes_in)" -lt 2860000 ]
+}
+
 @test "a large value is written to a Paxos register, and read at another node" {
 	[ "$protocol" = paxos ] || skip "only Paxos has registers"
 	at 5000 writer n2 propose "\"instance\":\"r\",\"value\":$large"

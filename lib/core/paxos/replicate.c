@@ -84,6 +84,13 @@ static struct paxos_message *send_accept(struct paxos *c, struct paxos_peer *p, 
 	return m;
 }
 
+/* An empty node drops all values until it has a snapshot, so they would have to be sent twice. */
+static bool awaits_first_snapshot(const struct paxos *c, const struct paxos_peer *p)
+{
+	return p->chosen == 0 && (p->unborn || !p->voter) && c->slots.first > 1 && c->slots.last > c->snapshot.index &&
+	       !paxos_is_little(paxos_slots_bytes(&c->slots, c->snapshot.index + 1, c->slots.last));
+}
+
 /* How far it may be sent: not for ever into a gap that it cannot close. */
 static paxos_slot limit(const struct paxos *c, const struct paxos_peer *p)
 {
@@ -91,6 +98,8 @@ static paxos_slot limit(const struct paxos *c, const struct paxos_peer *p)
 	bool fetches = has + 1 < c->from || has + 1 < c->slots.first;
 	paxos_slot far = has + (fetches && !p->voter ? LEARNER_GAP_MAX : PAXOS_GAP_MAX / 2);
 
+	if (awaits_first_snapshot(c, p))
+		return 0;
 	return p->chosen == 0 || far > c->slots.last ? c->slots.last : far;
 }
 
