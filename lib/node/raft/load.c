@@ -12,7 +12,8 @@
 #include <string.h>
 
 #define LEAST_INCARNATION (RAFT_INDEX_MAX / 2)  /* so all have 16 digits */
-#define WINDOW_BYTES KNOB(WINDOW_BYTES, 8 << 20)
+/* More than the largest value, so that a long link does not idle between two of them. */
+#define WINDOW_BYTES KNOB(WINDOW_BYTES, 16 << 20)
 #define WINDOW_MESSAGES KNOB(WINDOW_MESSAGES, 256)
 #define MESSAGE_BYTES KNOB(MESSAGE_BYTES, 256 << 10)
 
