@@ -50,7 +50,8 @@ class Client:
     def send(self, node, kind, fields=""):
         number = next(self.numbers)
         body = f'{{"type":"{kind}","msg_id":{number}{fields and ","}{fields}}}'
-        sys.stdout.write(f'{{"src":"c1","dest":"{node}","body":{body}}}\n')
+        name = "reader" if kind == "read" else "c1"     # the leader orders a read after its own client's writes
+        sys.stdout.write(f'{{"src":"{name}","dest":"{node}","body":{body}}}\n')
         self.pending[number] = Request(self.now_ns, len(body))
         return self.pending[number]
 

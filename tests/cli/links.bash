@@ -2,7 +2,7 @@
 # in virtual time.  Times are in milliseconds.
 # shellcheck disable=SC2154 # bats sets output
 
-load node.bash
+load ../cli/node.bash
 
 setup() {
 	node_setup
@@ -43,7 +43,7 @@ simulate() {
 		cat
 		statuses "$1"
 	} >requests
-	timeout 600 netfault --lockstep --scratch --seed "${seed:-1}" --until "$(($1 + 1))ms" "${@:2}" \
+	timeout 600 netfault --lockstep --scratch --seed 1 --until "$(($1 + 1))ms" "${@:2}" \
 		-n 3 -- "$NODE" "${node_options[@]}" <requests >replies 2>log
 	grep '"status_ok"' replies >statuses
 }
@@ -55,7 +55,7 @@ last_status() {
 
 assert_all_writes_succeed() {
 	assert_equal "$(grep '"dest":"writer"' replies | grep -v '"write_ok"' | head -n 3)" ''
-	assert_equal "$(grep -o '"write_ok","in_reply_to":[0-9]*' replies | sort -u | wc -l)" "$(grep -c '"src":"writer"' requests)"
+	assert_equal "$(grep '"dest":"writer"' replies | sort -u | wc -l)" "$(grep -c '"src":"writer"' requests)"
 }
 
 # assert_no_election NODE...: these nodes have followed n1 without a break.

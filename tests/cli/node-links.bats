@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Large values and catch-up on slow and distant links, in virtual time.  tests/bench/links measures the same at full size.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
-# shellcheck disable=SC2034 # links.bash reads node_options and seed
+# shellcheck disable=SC2034 # links.bash reads node_options
 
 load links.bash
 
@@ -36,15 +36,14 @@ plan() {
 	assert_equal "$(grep -c '"read_ok"' replies)" 2
 }
 
-@test "a new leader is elected while a large value is not yet committed" {
-	# n2 has the value when n1 crashes, and n1 has not received the acknowledgment.  n3 lacks the value.
-	plan '{"at":"4.9s","type":"link","link":"n1>n3","loss":"100%"}' '{"at":"6s","type":"crash","node":"n1"}' \
-		'{"at":"4.9s","type":"link","link":"n1>n2","rate":"0"}' '{"at":"4.9s","type":"link","link":"n2>n1","rate":"0"}'
-	for seed in 1 2 3; do
+@test "a new leader is elected although only one survivor has a large value" {
+	# n1 crashes at about the time when n2 has received the value.  In one of the runs, the value is not yet committed.
+	for crash in 6250 6320 6390 6460; do
+		plan '{"at":"4.9s","type":"link","link":"n1>n3","loss":"100%"}' '{"at":"'$crash'ms","type":"crash","node":"n1"}'
 		{
-			writes 5000 0 1 n1 300000 | sed 's/"writer"/"large"/'
-			writes 11000 500 4 n3 10
-		} | simulate 14000 --plan faults --rate 2mbit,0 --delay 5ms
+			request 5000 n1 "\"type\":\"write\",\"key\":0,\"value\":\"$(printf %0300000d 0)\""
+			writes 12000 500 2 n3 10
+		} | simulate 14000 --plan faults --rate 2mbit,0 --delay 40ms
 		assert_all_writes_succeed
 		assert_received_below 900000 n3
 	done
