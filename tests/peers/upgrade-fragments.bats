@@ -6,7 +6,7 @@
 load ../cli/links.bash
 load releases.bash
 
-# load_client NAME KVLOAD-OPTION...: a client whose history must be linearizable.
+# load_client NAME KVLOAD-OPTION...: prints the argument of --client.  Keys of different lengths keep the clients apart.
 load_client() {
 	echo "$1=kvload -s - --name $1 --nodes n1,n2,n3 --sessions --resend 500ms --keys 3 --time 20s --history $PWD/$1 ${*:2}"
 }
@@ -23,7 +23,8 @@ applied() {
 }
 
 # rolling_upgrade PROGRAM: n1 is upgraded at 3 s, and then leads.  n2 is upgraded at 6 s, downgraded at 9 s and upgraded again
-# at 13 s.  n3 is upgraded at 16 s.  Without hints, the nodes are not notified of the restarts.
+# at 13 s.  n3 is upgraded at 16 s.  The nodes are not notified of the restarts.  The reader keeps the run
+# alive after the last write.
 rolling_upgrade() {
 	local restart node
 	from aa330d5f
@@ -48,11 +49,11 @@ rolling_upgrade() {
 	timeout 600 netfault --lockstep --seed 1 --no-hints --plan faults --rate 50mbit,0 --delay 5ms --trace trace --until 25s \
 		--client "$(load_client small --think 50ms)" \
 		--client "$(load_client large --think 200ms --key-bytes 20 --value-bytes 60000)" \
-		--client "$(load_client late --think 1h --time 1h --key-bytes 24)" \
+		--client "$(load_client reader --think 500ms --key-bytes 24 --mix read=1 --time 30s)" \
 		-n 3 -- sh next-version "$1" '{id}' <requests >replies 2>log
 
 	lincheck small large
-	assert_equal "$(cat small large | grep -c '"type":"\(fail\|info\)"')" 0
+	assert_equal "$(grep -cE '^(small|large): .*"unknown":0,"unanswered":0,"failed":0' log)" 2
 	assert_equal "$(grep '"list_ok"' replies | jq -c .body.items | uniq -c | awk '{ print $1 }')" 3
 	assert [ "$(applied n2 12900)" -gt "$(applied n1 12000)" ]
 	assert_equal "$(fragments n1 0 3) $(fragments n2 0 6) $(fragments n3 0 16)" '0 0 0'
