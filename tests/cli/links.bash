@@ -1,6 +1,6 @@
 # links: what the suites on slow and distant links share.  A test prints timed requests, and `simulate` sends them to three nodes
 # in virtual time.  Times are in milliseconds.
-# shellcheck disable=SC2154 # bats sets output
+# shellcheck disable=SC2153,SC2154 # node.bash sets NODE, and a test sets node_options
 
 load ../cli/node.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Three hosts are upgraded from an older release one after the other, each with the directory that it has, while clients go on.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:peers,slow
+# shellcheck disable=SC2154 # releases.bash sets top, releases and older
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
