@@ -19,9 +19,12 @@ plan() {
 	assert_no_election n1 n2 n3
 }
 
-@test "a write succeeds although it takes longer than --request-timeout" {
+@test "a write succeeds although it takes longer than --request-timeout, and reads overtake it" {
 	node_options=(--request-timeout 1s)
-	writes 5000 0 1 n2 600000 | simulate 12000 --rate 2mbit,0 --delay 40ms
+	{
+		writes 5000 0 1 n2 600000
+		request 6000 n2 '"type":"read","key":0'
+	} | simulate 12000 --rate 2mbit,0 --delay 40ms
 	assert_all_writes_succeed
 	assert_no_election n1 n2 n3
 }
