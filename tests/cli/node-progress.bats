@@ -202,3 +202,10 @@ field() {
 	replied writer propose_ok 9000 12000
 	replied reader propose_ok 12000 30000
 }
+
+@test "rival proposals of large values for one Paxos register let each other finish" {
+	[ "$protocol" = paxos ] || skip "only Paxos has registers"
+	for id in n1 n2 n3; do at 5000 "at-$id" $id propose "\"instance\":\"r\",\"value\":${large:0:500000}$id\""; done
+	simulate 30
+	for id in n1 n2 n3; do replied "at-$id" propose_ok 7000 30000; done
+}

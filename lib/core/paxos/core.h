@@ -556,6 +556,7 @@ void paxos_synod_persisted(struct paxos *);
 void paxos_synod_tick(struct paxos *);
 /* The configuration is another: all who ask begin anew. */
 void paxos_synod_restart(struct paxos *);
+void paxos_synod_in_transit(struct paxos *);
 uint64_t paxos_synod_deadline(const struct paxos *);
 
 /* --- sync.c --- */

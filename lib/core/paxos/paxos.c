@@ -345,6 +345,9 @@ static void dispatch(struct paxos *c, const struct paxos_in *in)
 	case PAXOS_PEER_RECEIVING:
 		paxos_peer_alive(c, in->name, in->kind == PAXOS_PEER_SENDING);
 		break;
+	case PAXOS_REGISTER_IN_TRANSIT:
+		paxos_synod_in_transit(c);
+		break;
 	case PAXOS_PROMISE_IN_TRANSIT:
 		paxos_promise_in_transit(c, in->name);
 		break;

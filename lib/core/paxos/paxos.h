@@ -228,6 +228,7 @@ enum paxos_in_kind {
 	PAXOS_PEER_SENDING,             /* name: part of a message has arrived from it */
 	PAXOS_PEER_RECEIVING,           /* name: it has acknowledged part of a message */
 	PAXOS_PROMISE_IN_TRANSIT,       /* name: either of the two, where the message is a promise */
+	PAXOS_REGISTER_IN_TRANSIT,      /* in addition to either of the two, if the message may be about a register */
 };
 
 struct paxos_snapshot {

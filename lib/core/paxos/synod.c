@@ -18,6 +18,7 @@
 #include <string.h>
 
 enum { BACKOFF_DOUBLINGS_MAX = 4, REPEAT_DOUBLINGS_MAX = 5, GUESS_NS_MAX = 250000000, SPREAD_NS = 2000000000 };
+enum { TRANSIT_PAUSE_GROWTH = 8 };
 
 enum phase { WAITS, BACKS_OFF, PREPARES, DECIDES, ACCEPTS };
 
@@ -41,6 +42,7 @@ struct paxos_attempt {
 	bool retries;                   /* this ballot followed a refusal without a pause */
 	uint32_t repeats;               /* of the question of this phase */
 	uint64_t asked_ns, at_ns;       /* asked_ns: when this phase began */
+	uint64_t pause_ns, pause_end_ns;        /* BACKS_OFF: the length of the pause, and its latest end */
 };
 
 uint64_t paxos_synod_deadline(const struct paxos *c)
@@ -153,7 +155,24 @@ static void back_off(struct paxos *c, struct paxos_attempt *t)
 	range = c->trip_ns << doublings << 1;
 	most = 4 * c->trip_ns + SPREAD_NS;
 	a->pause_ns = c->now_ns + c->trip_ns + paxos_random(c, range < most ? range : most);
+	t->pause_ns = a->pause_ns - c->now_ns;
+	t->pause_end_ns = a->pause_ns + TRANSIT_PAUSE_GROWTH * (c->now_ns - a->duel_ns);
 	wait_until(c, t, a->pause_ns);
+}
+
+/*
+ * A rival's value may need much longer than a pause, and each new ballot would queue another copy of it.  So the pauses
+ * start again.  The data may belong to another request, so the length of the duel limits that.
+ */
+void paxos_synod_in_transit(struct paxos *c)
+{
+	for (size_t i = 0; i < c->attempts_made; i++) {
+		struct paxos_attempt *t = &c->attempt[i];
+		uint64_t at_ns = c->now_ns + t->pause_ns;
+
+		if (!t->over && t->phase == BACKS_OFF && t->pause_end_ns > t->at_ns && at_ns > t->at_ns)
+			t->at_ns = at_ns < t->pause_end_ns ? at_ns : t->pause_end_ns;
+	}
 }
 
 static void adopt(struct paxos *c, struct paxos_attempt *t, const struct paxos_ballot *ballot, bool change, bool own)
@@ -439,7 +458,7 @@ void paxos_synod_restart(struct paxos *c)
 
 		if (!t->over && t->phase != WAITS && t->phase != DECIDES) {
 			t->phase = BACKS_OFF;
-			register_of(c, t)->pause_ns = 0;
+			register_of(c, t)->pause_ns = t->pause_end_ns = 0;
 			wait_until(c, t, c->now_ns);
 		}
 	}

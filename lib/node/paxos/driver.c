@@ -410,6 +410,8 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		break;
 	case EVENT_PEER_SENDING:
 	case EVENT_PEER_RECEIVING:
+		if (d->proposals.count && e->fragment.lanes & 1U << LANE_OTHER)
+			paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_REGISTER_IN_TRANSIT }, &out);
 		in.kind = input_for_fragment(d, e);
 		in.name = e->fragment.peer;
 		break;
