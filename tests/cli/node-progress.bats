@@ -165,6 +165,14 @@ field() {
 	assert_output '18 true'
 }
 
+@test "a keep overtakes a large request whose transfer has only just started" {
+	at 4000 holder n1 lease '"lease":"l","ttl":3000'
+	write 5000 large n2 "$large"
+	at 5010 keeper n2 keep '"lease":"l"'
+	simulate 7
+	replied keeper keep_ok 5000 6000
+}
+
 @test "a join outlasts its timeout while the new node catches up, also through a follower" {
 	network=(-n 3 -n "n4=$NODE --election-timeout 600ms-1200ms --join" --members 'n1,n2,n3'
 		--link 'n1<>n4:rate=2mbit,0')

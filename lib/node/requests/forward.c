@@ -96,6 +96,11 @@ static bool follows_own_write(const struct requests *r, const struct origin *fro
 	return false;
 }
 
+static bool overtake(struct requests *r, const struct outbox_forward *request)
+{
+	return overtake_request(r, request, r->forwarded->last_large > r->forwarded->received);
+}
+
 void forward_request(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct outbox_forward request;
@@ -109,7 +114,7 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	request = address_to_leader(r, body);
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;
-	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake_request(r, &request))
+	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake(r, &request))
 		outbox_forward(r->outbox, &request);
 	queue_push(&r->forwarded->queue, request.number, from, body);
 }
@@ -120,7 +125,7 @@ uint64_t forward_read_index(struct requests *r, bool ordered)
 
 	if (!ordered)
 		request.body = TEXT("{\"type\":\"read_index\",\"unordered\":true}");
-	if (ordered || !overtake_request(r, &request))
+	if (ordered || !overtake(r, &request))
 		outbox_forward(r->outbox, &request);
 	return request.number;
 }

@@ -8,16 +8,16 @@
 /* A longer message would delay the heartbeats behind it. */
 enum { URGENT_BYTES = 4096 };
 
-static bool may_overtake(const struct requests *r, const char *peer, enum lane lane, size_t len)
+static bool is_busy(const struct requests *r, const char *peer, enum lane lane)
 {
-	return len <= URGENT_BYTES && progress_is_recent(r, outbox_delivered_ns(r->outbox, peer, lane));
+	return progress_is_recent(r, outbox_delivered_ns(r->outbox, peer, lane));
 }
 
-bool overtake_request(struct requests *r, const struct outbox_forward *request)
+bool overtake_request(struct requests *r, const struct outbox_forward *request, bool follows_large)
 {
 	struct buf *b;
 
-	if (!may_overtake(r, request->leader, LANE_FORWARDS, request->body.len))
+	if (request->body.len > URGENT_BYTES || !(follows_large || is_busy(r, request->leader, LANE_FORWARDS)))
 		return false;
 	b = outbox_begin(r->outbox, request->leader, false);
 	buf_printf(b, "\"type\":\"forward\",\"epoch\":%" PRIu64 ",\"process\":%" PRIu64, request->epoch, request->process);
@@ -53,7 +53,7 @@ bool overtake_reply(struct requests *r, const struct origin *to, struct wire_tex
 	if (!to->forward)
 		return false;
 	copy_peer(to, peer);
-	if (!may_overtake(r, peer, LANE_OTHER, fields.len))
+	if (fields.len > URGENT_BYTES || !is_busy(r, peer, LANE_OTHER))
 		return false;
 	b = overtake_begin_reply(r, to, peer);
 	buf_printf(b, "{\"id\":%" PRIu64 ",\"body\":{", to->forward);

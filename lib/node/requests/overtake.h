@@ -9,7 +9,8 @@
 
 #include "lib/node/requests/wait_class.h"
 
-bool overtake_request(struct requests *, const struct outbox_forward *);
+/* `follows_large`: a large request may be on its way.  The link looks idle until its first acknowledgment. */
+bool overtake_request(struct requests *, const struct outbox_forward *, bool follows_large);
 bool overtake_reply(struct requests *, const struct origin *, struct wire_text fields);
 
 /* Starts a `forward_ok` to the node that has forwarded this request, up to "answers":[.  End it with outbox_end. */
