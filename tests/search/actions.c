@@ -104,6 +104,13 @@ static void partition(struct node *n, const uint64_t *arg, int holds)
 	network_cut((nodeset)arg[1], n->bit, arg[0] * MS, holds);
 }
 
+static void throttle(struct node *n, const uint64_t *arg, int both)
+{
+	bandwidth_throttle(n->bit, (nodeset)arg[1], arg[0] * MS, arg[2]);
+	if (both)
+		bandwidth_throttle((nodeset)arg[1], n->bit, arg[0] * MS, arg[2]);
+}
+
 static void lose_types(struct node *n, const uint64_t *arg, int unused)
 {
 	(void)unused;
@@ -220,6 +227,8 @@ static const struct verb {
 	/* Milliseconds, and the nodes at the other end. */
 	{ "cut", cut, false }, { "hold", cut, true },
 	{ "cut-both", partition, false }, { "hold-both", partition, true },
+	/* The same, and the rate of these links in kbit/s for that time. */
+	{ "throttle", throttle, false }, { "throttle-both", throttle, true },
 	/* Milliseconds, and a number that chooses a quarter of the types of lines, which the node does not get. */
 	{ "lose-types", lose_types, 0 },
 	/* Milliseconds. */

@@ -32,6 +32,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
 	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
+	{ "on_links", "slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
+	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
@@ -143,6 +145,11 @@ static void draw_features(void)
 		with.members = with.wipes = with.any_loss = with.damage = with.live_damage = with.deletions = with.restore =
 			with.anew = with.rivals = with.absent = with.quorums = with.other_quorums = with.roles =
 			with.in_memory = with.machine = false;
+	/* The bulk load has the real limits, and only the links may slow it down. */
+	if (with.bulk)
+		with.small = with.floods = with.knobs = with.few_waiting = with.many_keys = with.slow_disk = with.far =
+			with.machine = with.in_memory = with.quorums = with.other_quorums = with.grid = with.roles =
+			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = false;
 	if (!with.paxos)
 		with.quorums = with.grid = with.roles = with.registers = with.other_quorums = false;
 	if (with.machine)
@@ -182,7 +189,7 @@ static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
 		with.absent ? DRAW(3, 3, 4, 5) : with.roles ? DRAW(2, 3, 3, 4, 5) :
-		with.rollbacks ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+		with.rollbacks || with.bulk ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
 	uint64_t special = one_of_first(first + spare), voteless = with.roles && draw_chance(50) ? special : 0;
 
@@ -231,7 +238,9 @@ static void draw_options(void)
 		put("election_ms", DRAW(100, 150, 400));
 		put("heartbeat_ms", DRAW(15, 30, 60));
 	}
-	if (with.snapshots && draw_chance(80))
+	if (with.snapshots && with.bulk)
+		put("snapshot_entries", DRAW(30, 100));
+	else if (with.snapshots && draw_chance(80))
 		put("snapshot_entries", DRAW(1, 3, 10, 10, 30, 100));
 	else if (with.snapshots)
 		put("snapshot_kb", DRAW(1, 4, 16));
@@ -265,6 +274,32 @@ static void draw_surroundings(void)
 	put("churn", with.churn ? DRAW(1, 2) : 0);
 }
 
+/* An outage lasts for a few writes or more, and its backlog stays within a few megabytes. */
+static void draw_bulk(void)
+{
+	uint64_t rate_kbit = DRAW(2000, 2000, 4000, 10000), bytes = DRAW(64, 3000, 20000, 20000, 100000, 250000);
+	uint64_t outage_ms = DRAW(8, 16, 32) * 1000000 / rate_kbit;
+
+	put("rate_kbit", rate_kbit);
+	put("queue_bytes", with.short_queues ? DRAW(64, 256) << 10 : 0);
+	put("bulk_bytes", bytes);
+	put("bulk_percent", DRAW(10, 25, 45));
+	put("bulk_forwarded", draw_chance(30));
+	put("bulk_outage_ms", draw_chance(70) ? outage_ms : 0);
+	put("bulk_snapshots", draw_chance(50));
+	put("bulk_failover", draw_chance(60));
+}
+
+static void draw_links(void)
+{
+	if (with.bulk) {
+		draw_bulk();
+		return;
+	}
+	put("rate_kbit", with.slow_links ? DRAW(500, 2000, 10000) : 0);
+	put("queue_bytes", with.short_queues ? DRAW(4, 16, 64) << 10 : 0);
+}
+
 void draw_settings(uint64_t seed, struct buf *text)
 {
 	dice = hash_bytes((const char *)&seed, sizeof(seed));
@@ -274,6 +309,7 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_cluster();
 	draw_options();
 	draw_surroundings();
+	draw_links();
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
 	if (with.full_disks || with.small_volumes)

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES, SPACE, SEGMENT,
-	     COPY, ROLLBACK };
+	     COPY, ROLLBACK, RATE };
 
 static const struct fault {
 	const bool *feature;
@@ -15,6 +15,7 @@ static const struct fault {
 } faults[] = {
 	{ &with.cuts, "cut-both", OTHERS, 6, true }, { &with.cuts, "cut", OTHERS, 4, true },
 	{ &with.holds, "hold-both", OTHERS, 2, false }, { &with.holds, "hold", OTHERS, 6, false },
+	{ &with.throttles, "throttle-both", RATE, 4, true }, { &with.throttles, "throttle", RATE, 4, true },
 	{ &with.crashes, "crash", TIME, 8, true }, { &with.power, "cut-power", TIME, 6, true },
 	{ &with.trips, "crash-at", CALLS, 6, true }, { &with.power, "cut-power-at", CALLS, 8, true },
 	{ &with.disk_errors, "disk-error-at", CALLS, 3, false }, { &with.disk_errors, "disk-full-at", CALLS, 3, false },
@@ -169,8 +170,10 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 		buf_printf(action, " %d", (int)DRAW(AS_BEFORE, TO_PAXOS, SAME_BACKUP, SAME_BACKUP));
 	else if (shape != COPY)
 		buf_printf(action, " %" PRIu64, shape == LIVE_DAMAGE ? 0 : ms);
-	if (shape == OTHERS)
-		put_nodes(action, others);
+	if (shape == OTHERS || shape == RATE)
+		put_nodes(action, others ? others : victims);
+	if (shape == RATE)
+		buf_printf(action, " %" PRIu64, 16 * draw_scale(1024));
 	if (shape == QUORUMS) {
 		uint64_t two = 1 + draw_below(set.first);
 

@@ -208,7 +208,7 @@ static void calm_down(void)
 
 /* --- The stages --- */
 
-/* One write at a time. */
+/* One write at a time, which takes only a small part of a slow link. */
 static void keep_busy(void *unused)
 {
 	static const struct call *last;
@@ -219,7 +219,7 @@ static void keep_busy(void *unused)
 		if (!last || !call_is_open(last))
 			last = call_own(n, set.machine ? "apply" : "write",
 					",\"command\":0,\"key\":\"load\",\"value\":1");
-	after(10 * MS, keep_busy, unused);
+	after(10 * MS + bandwidth_time_ns(4000, set.rate_kbit), keep_busy, unused);
 }
 
 /* A leader whose disk hangs has to hand over. */
@@ -482,6 +482,8 @@ bool ending(void)
 		call_own(n, "status", "");
 	run_for(LOOK_NS);
 	watches_settle();
+	if (set.bulk_bytes && set.rate_kbit)
+		bulk_stage();
 	if (!set.in_memory)
 		end_input();
 	return true;

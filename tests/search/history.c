@@ -203,6 +203,7 @@ static void take_applied(struct node *n, char *text)
 		run_end();
 	}
 	n->applied = at;
+	bulk_note_entry(n, command_len);
 	if (at > history->top)
 		take_new(n, e, text + 1, command_len);
 	known = &history->entry[at];
@@ -220,6 +221,7 @@ static void take_loaded(struct node *n, char *text)
 
 	tell("%s loads the snapshot of %" PRIu64, n->name, at);
 	n->applied = n->loaded = at;
+	bulk_note_snapshot(n);
 	if (world.rolled_back) {
 		rollback_note_state(n, at, state_hash);
 	} else if (at > history->top || state_hash != history->entry[at].state_hash) {

@@ -3,6 +3,7 @@
 #include "tests/search/judge.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct timer {
 	uint64_t at_ns, number;
@@ -24,6 +25,7 @@ enum { TYPES = 128, RARE = 30 };        /* a type is rare if fewer than one in R
 
 static struct link {
 	uint64_t dice, cut_ns, held_ns;
+	uint64_t arrives_ns;            /* the last line that the bandwidth has delayed */
 	struct echo { struct line *line; uint64_t seen; } echo[TYPES];  /* a random one of the lines of each type */
 } links[NODES][NODES];
 static struct timer *heap;
@@ -215,13 +217,32 @@ void network_greet(struct node *n)
 	}
 }
 
+/* Returns NEVER if the link drops the line. A link with a bandwidth keeps the order of its lines. */
+static uint64_t travel_ns(struct link *link, const struct node *from, const struct node *to, size_t bytes)
+{
+	uint64_t leaves_ns = MAX(world.now_ns, MAX(link->held_ns, from->clogged_ns));
+	uint64_t delay_ns = set.delay_us * 500 + random_below(&link->dice, set.delay_us * 500);
+
+	if ((from->bit | to->bit) & set.far)
+		delay_ns += set.far_ms * MS;
+	if (link->cut_ns > world.now_ns)
+		return NEVER;
+	if (!bandwidth_is_limited(from, to))
+		return leaves_ns + delay_ns - world.now_ns;
+	leaves_ns = bandwidth_enqueue(from, to, bytes, leaves_ns);
+	if (leaves_ns == NEVER)
+		return NEVER;
+	link->arrives_ns = MAX(link->arrives_ns, leaves_ns + delay_ns);
+	return link->arrives_ns - world.now_ns;
+}
+
 void network_send(struct node *from, struct node *to, const char *text, size_t len)
 {
 	struct link *link = &links[from - world.node][to - world.node];
-	uint64_t leaves_ns = link->held_ns > from->clogged_ns ? link->held_ns : from->clogged_ns, delay_ns;
 	uint64_t type = hash_bytes(type_in(text), strcspn(type_in(text), "\"")) >> 8;
 	bool rare = is_rare(type);
 	struct line *line;
+	uint64_t delay_ns;
 
 	if (timers > LINES_MAX) {
 		found("a storm of messages", "%.300s", text);
@@ -229,12 +250,9 @@ void network_send(struct node *from, struct node *to, const char *text, size_t l
 	}
 	if (!link->dice)
 		link->dice = set.seed << 16 | from->bit << 8 | to->bit;
-	delay_ns = set.delay_us * 500 + random_below(&link->dice, set.delay_us * 500);
-	if ((from->bit | to->bit) & set.far)
-		delay_ns += set.far_ms * MS;
-	if (leaves_ns > world.now_ns)
-		delay_ns += leaves_ns - world.now_ns;
-	if (link->cut_ns > world.now_ns || is_deaf(to, type) || happens(link, set.loss))
+	bulk_note_line(to, len + 1);
+	delay_ns = travel_ns(link, from, to, len + 1);
+	if (delay_ns == NEVER || is_deaf(to, type) || happens(link, set.loss))
 		return;
 	line = new_line(from, to, text, len);
 	if (set.echoes)
@@ -262,7 +280,10 @@ void quiet_for(uint64_t ns)
 	world.quiet_ns = ns == NEVER ? NEVER : world.now_ns + ns;
 	network_cut(world.all, world.all, 0, false);
 	network_cut(world.all, world.all, 0, true);
+	bandwidth_reset();
 	EACH_NODE(n, world.all) {
+		EACH_NODE(to, world.all)
+			links[n - world.node][to - world.node].arrives_ns = 0;
 		n->deaf_ns = 0;
 		if (n->gone)
 			continue;

@@ -100,7 +100,9 @@ bool operator_may_lose(const struct node *n)
 
 uint64_t request_timeout_ns(void)
 {
-	return SECOND + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0);
+	uint64_t bulk_ns = 4 * bandwidth_time_ns(set.bulk_bytes, set.rate_kbit);
+
+	return SECOND + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0) + bulk_ns;
 }
 
 /* --- Starting --- */

@@ -44,6 +44,8 @@
 	X(delay_us, 1000)               /* of a line between nodes */ \
 	X(far, 0)                       /* the set of nodes whose lines take far_ms longer */ \
 	X(far_ms, 0) \
+	X(rate_kbit, 0)                 /* the bandwidth of each link, per second; 0: unlimited */ \
+	X(queue_bytes, 0)               /* a link drops a line if more than this waits for it; 0: never */ \
 	X(loss, 0)                      /* of 1000 lines */ \
 	X(late, 0) \
 	X(twice, 0) \
@@ -64,7 +66,13 @@
 	X(down_full, 0)                 /* they run, but their disks are full */ \
 	X(fills_last, 0)                /* the last stage fills all disks */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
-	X(churn, 0)                     /* leaders keep changing while the last leases end; 2: quickly */
+	X(churn, 0)                     /* leaders keep changing while the last leases end; 2: quickly */ \
+	X(bulk_bytes, 0)                /* the size of the values in the stage of bulk.c; 0: no such stage */ \
+	X(bulk_percent, 0)              /* of the bandwidth that they take */ \
+	X(bulk_forwarded, 0)            /* a follower gets the writes */ \
+	X(bulk_outage_ms, 0)            /* another follower is down for this time */ \
+	X(bulk_snapshots, 0)            /* it needs a snapshot afterwards */ \
+	X(bulk_failover, 0)             /* in the end the leader crashes during a write */
 
 struct settings {
 #define X(name, usual) uint64_t name;
@@ -100,7 +108,8 @@ const char *plan_take(void);
 	X(bad_programs, 70) X(bad_commands, 70) X(aimed, 65) X(down, 45) X(churn, 30) X(members, 50) \
 	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
 	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35) \
-	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2)
+	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
+	X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0)
 
 struct features {
 #define X(name, percent) bool name;

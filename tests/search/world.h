@@ -150,6 +150,17 @@ void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds);
 /* Ends all faults, and allows no new ones for this time. */
 void quiet_for(uint64_t ns);
 
+/* --- bandwidth.c --- */
+/* How long a link of this rate takes to send the bytes. A rate of 0 is unlimited. */
+uint64_t bandwidth_time_ns(uint64_t bytes, uint64_t kbit);
+bool bandwidth_is_limited(const struct node *from, const struct node *to);
+/* Returns when a line that is ready at `ready_ns` has left its sender, or NEVER if the queue is full. */
+uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint64_t bytes, uint64_t ready_ns);
+/* The links have another rate for this time. */
+void bandwidth_throttle(nodeset from, nodeset to, uint64_t ns, uint64_t kbit);
+/* Ends all throttling. The lines that are queued arrive as planned, but no longer delay others. */
+void bandwidth_reset(void);
+
 /* --- process.c --- */
 void process_start(struct node *, const char *const *argv);
 /* Sends the node's order and takes its output. */
@@ -254,6 +265,13 @@ void rival_note(struct node *, const struct report *);
 
 /* --- actions.c --- */
 void act(const char *action);
+
+/* --- bulk.c --- */
+void bulk_stage(void);
+void bulk_note_line(const struct node *to, size_t bytes);
+/* The node has applied an entry of this size, or loaded a snapshot. */
+void bulk_note_entry(const struct node *, size_t bytes);
+void bulk_note_snapshot(const struct node *);
 
 /* --- ending.c --- */
 /* Returns false if too much is lost for the manual to promise progress. */
