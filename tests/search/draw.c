@@ -32,7 +32,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
 	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
-	{ "on_links", "slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
+	{ "on_links", "fragments slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
 	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
 };
@@ -131,12 +131,18 @@ static uint64_t draw_themes(void)
 	return themed ? DRAW(10, 25, 50) : DRAW(25, 40, 60, 100);
 }
 
+/* These change how everything else works, and hide no other feature. */
+static bool ignores_density(const bool *feature)
+{
+	return feature == &with.paxos || feature == &with.fragments;
+}
+
 static void draw_features(void)
 {
 	uint64_t density = draw_themes();
 
 #define X(name, percent) \
-	with.name = draw_below(10000) < (percent) * (&with.name == &with.paxos ? 100 : density); \
+	with.name = draw_below(10000) < (percent) * (ignores_density(&with.name) ? 100 : density); \
 	with.name = (with.name || emphasized.name || forced_on.name) && !forced_off.name;
 	FEATURES(X)
 #undef X
@@ -290,6 +296,19 @@ static void draw_bulk(void)
 	put("bulk_failover", draw_chance(60));
 }
 
+/* A fragment's header does not shrink with its data, so a slow link gets longer fragments. */
+static void draw_fragments(void)
+{
+	uint64_t fragment_bytes = with.slow_links ? DRAW(64, 128, 256) : DRAW(16, 32, 64, 256);
+
+	buf_printf(plan, "knob LINK_FRAGMENT_BYTES %" PRIu64 "\n", fragment_bytes);
+	buf_printf(plan, "knob LINK_SMALL_BYTES %" PRIu64 "\n", DRAW(64, 200, 200, 300));
+	if (draw_chance(80))
+		buf_printf(plan, "knob LINK_WINDOW_BYTES %" PRIu64 "\n", fragment_bytes * DRAW(4, 8, 32));
+	if (with.small && draw_chance(50))
+		buf_printf(plan, "knob LINK_PARTIAL_BYTES %" PRIu64 "\n", DRAW(32, 128) << 10);
+}
+
 static void draw_links(void)
 {
 	if (with.bulk) {
@@ -298,6 +317,8 @@ static void draw_links(void)
 	}
 	put("rate_kbit", with.slow_links ? DRAW(500, 2000, 10000) : 0);
 	put("queue_bytes", with.short_queues ? DRAW(4, 16, 64) << 10 : 0);
+	if (with.fragments)
+		draw_fragments();
 }
 
 void draw_settings(uint64_t seed, struct buf *text)
@@ -315,8 +336,6 @@ void draw_settings(uint64_t seed, struct buf *text)
 	if (with.full_disks || with.small_volumes)
 		buf_printf(plan, "knob DISK_MARGIN_BYTES %" PRIu64 "\nknob DISK_PLENTY_BYTES %" PRIu64 "\n",
 			   DRAW(32, 32, 64) << 10, DRAW(1, 256) << 20);
-	if (with.small && with.big && draw_chance(60))
-		buf_puts(plan, "knob LONG_LINE_BYTES 1024\nknob LONG_LINE_NS_PER_BYTE 102400\n");
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
 		uint64_t value = draw_chance(knobs[i].feature == &with.knobs ? 50 : 70) ?
 			DRAW(knobs[i].one, knobs[i].other) : 0;

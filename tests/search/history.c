@@ -247,6 +247,10 @@ void history_witness(struct node *n, char *line)
 	*text++ = '\0';
 	if (!strcmp(line, "applied")) {
 		take_applied(n, text);
+	} else if (!strcmp(line, "queued")) {
+		fragments_note_queued(text);
+	} else if (!strcmp(line, "joined")) {
+		fragments_judge_joined(n, text);
 	} else if (n->history != history) {
 		return;
 	} else if (!strcmp(line, "loaded")) {

@@ -180,6 +180,11 @@ static uint64_t lateness_ns(struct link *link)
 	return random_below(&link->dice, 2 * SECOND >> random_below(&link->dice, 10));
 }
 
+static uint64_t hash_of_type(const char *text)
+{
+	return hash_bytes(type_in(text), strcspn(type_in(text), "\"")) >> 8;
+}
+
 static bool is_rare(uint64_t type)
 {
 	static uint64_t seen[TYPES], all;
@@ -239,7 +244,7 @@ static uint64_t travel_ns(struct link *link, const struct node *from, const stru
 void network_send(struct node *from, struct node *to, const char *text, size_t len)
 {
 	struct link *link = &links[from - world.node][to - world.node];
-	uint64_t type = hash_bytes(type_in(text), strcspn(type_in(text), "\"")) >> 8;
+	uint64_t type = hash_of_type(text);
 	bool rare = is_rare(type);
 	struct line *line;
 	uint64_t delay_ns;
@@ -261,6 +266,13 @@ void network_send(struct node *from, struct node *to, const char *text, size_t l
 		post_again(line, delay_ns + lateness_ns(link));
 	after(delay_ns + (happens(link, set.late) ? lateness_ns(link) : 0), arrive, line);
 	run_aim(from->bit | to->bit, type, rare);
+}
+
+void network_aim(const struct node *from, const struct node *to, const char *head)
+{
+	uint64_t type = hash_of_type(head);
+
+	run_aim(from->bit | to->bit, type, is_rare(type));
 }
 
 void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds)

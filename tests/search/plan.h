@@ -109,7 +109,7 @@ const char *plan_take(void);
 	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
 	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35) \
 	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
-	X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0)
+	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0)
 
 struct features {
 #define X(name, percent) bool name;

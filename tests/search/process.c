@@ -324,6 +324,19 @@ static void judge_incarnation(struct node *n, const char *line)
 	n->announced = number;
 }
 
+static void take_message(struct node *n, struct node *to, const char *line, size_t len)
+{
+	const char *head = is_fragment(line) ? fragments_head(n, to, line) : line;
+
+	if (head) {
+		judge_incarnation(n, head);
+		note_hello(n, to, head);
+	}
+	if (head && head != line)
+		network_aim(n, to, head);
+	network_send(n, to, line, len);
+}
+
 static void take_line(struct node *n, char *line, size_t len)
 {
 	const char *dest = line + strlen("{\"src\":\"n1\",\"dest\":\"");
@@ -333,13 +346,10 @@ static void take_line(struct node *n, char *line, size_t len)
 		return;
 	}
 	tell("%.*s", SHOWN_BYTES, line);
-	if (*dest != 'n') {
+	if (*dest != 'n')
 		call_answered(n, line, len);
-	} else if (dest[1] >= '1' && dest[1] < '1' + NODES) {
-		judge_incarnation(n, line);
-		note_hello(n, &world.node[dest[1] - '1'], line);
-		network_send(n, &world.node[dest[1] - '1'], line, len);
-	}
+	else if (dest[1] >= '1' && dest[1] < '1' + NODES)
+		take_message(n, &world.node[dest[1] - '1'], line, len);
 }
 
 /* A node stores its commit index within a second, if nothing holds it up. */

@@ -63,6 +63,7 @@ void run_end(void)
 		process_kill(n);
 	outcome->entries = history->top;
 	outcome->steps = world.steps;
+	outcome->joined = world.joined;
 	fflush(stdout);
 	_exit(0);
 }

@@ -84,6 +84,7 @@ struct world {
 	uint64_t calm_ns;               /* when they ended */
 	uint64_t dice;
 	uint64_t steps;
+	uint64_t joined;                /* messages that have arrived in fragments */
 	uint64_t epoch;                 /* the highest that a node has reported */
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
@@ -113,7 +114,7 @@ struct outcome {
 	unsigned findings;
 	struct { char kind[KIND_BYTES], detail[1000]; } finding[FINDINGS_MAX];
 	bool live;                      /* the manual promised progress in the end, and it was checked */
-	uint64_t entries, steps;
+	uint64_t entries, steps, joined;
 	size_t plan_bytes;
 	char plan[PLAN_BYTES_MAX];
 };
@@ -143,6 +144,8 @@ const char *type_in(const char *line);
 /* Gives a line without its newline to a node, if that runs. */
 void deliver(struct node *, const char *line, size_t len);
 void network_send(struct node *from, struct node *to, const char *line, size_t len);
+/* A message that is sent in fragments may draw a fault, as it would as a whole line. */
+void network_aim(const struct node *from, const struct node *to, const char *head);
 /* With set.echoes, a node that has just started gets some of the lines that were ever sent to its name. */
 void network_greet(struct node *);
 /* Lines are lost, or with `holds` kept back, for this time. */
@@ -160,6 +163,13 @@ uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint6
 void bandwidth_throttle(nodeset from, nodeset to, uint64_t ns, uint64_t kbit);
 /* Ends all throttling. The lines that are queued arrive as planned, but no longer delay others. */
 void bandwidth_reset(void);
+
+/* --- fragments.c --- */
+bool is_fragment(const char *line);
+/* Takes each fragment that a node sends. Returns the start of its message once that is known, and otherwise NULL. */
+const char *fragments_head(const struct node *from, const struct node *to, const char *line);
+void fragments_note_queued(const char *hash);
+void fragments_judge_joined(const struct node *, const char *hash);
 
 /* --- process.c --- */
 void process_start(struct node *, const char *const *argv);

@@ -6,10 +6,13 @@
  *     !opened LAST                   the directory is read, and its log ends at this index
  *     !transfers NAME                the leader starts to hand over to a node that a request has named
  *     !repeats NAME-HASH             the pages of one transfer of registers have a name twice
+ *     !queued HASH                   a message waits in a lane, and may leave in fragments
+ *     !joined HASH                   fragments have formed a message
  *
  * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
  * program answers later, so its entries have no answer here.
  */
+#include "lib/core/flow/lane.h"
 #include "lib/node/keys/session.h"
 #include "lib/node/consensus/state.h"
 #include "lib/node/paxos/inside.h"
@@ -25,6 +28,8 @@ WRAP(notify_ready);
 WRAP(consensus_step);
 WRAP(paxos_pages_take);
 WRAP(session_enter_stamped);
+WRAP(flow_lane_push);
+WRAP(flow_receiver_next);
 WRAP(outbox_discard);
 WRAP(outbox_free);
 WRAP(huge_pages_grow);
@@ -175,6 +180,21 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 
 	entered = verdict == SESSION_APPLY;
 	return verdict;
+}
+
+void wrap_flow_lane_push(struct flow_lane *lane, struct flow *flow, const struct flow_message *m)
+{
+	buf_printf(&output, "!queued %" PRIu64 "\n", hash_bytes(m->text, m->len));
+	real_flow_lane_push(lane, flow, m);
+}
+
+bool wrap_flow_receiver_next(struct flow_receiver *receiver, struct flow_delivery *out)
+{
+	bool delivers = real_flow_receiver_next(receiver, out);
+
+	if (delivers && out->kind == FLOW_COMPLETE)
+		buf_printf(&output, "!joined %" PRIu64 "\n", hash_bytes(out->text, out->len));
+	return delivers;
 }
 
 /* After a signal, a node drops the output that its reader has not taken. */
