@@ -187,12 +187,21 @@ static void interrupt_follower(struct node *n)
 
 /* --- The leader fails --- */
 
+static bool a_write_has_succeeded(void)
+{
+	for (size_t i = first_call; i < call_count; i++)
+		if (has_type(calls[i]->reply, "write_ok"))
+			return true;
+	return false;
+}
+
 /* A Paxos promise and the new leader's accept each carry the value once more, and a small write waits for both. */
-static void fail_over(struct node *follower)
+static void fail_over(struct node *follower, const struct node *other)
 {
 	uint64_t persisted = follower->report.persisted, end_ns = world.now_ns + request_timeout_ns();
-	const struct call *small = NULL;
 
+	if (set.bulk_failover == 2)
+		network_cut(leader->bit, other->bit, NEVER / 2, false);
 	write_value(leader, set.bulk_bytes);
 	while (follower->report.persisted == persisted && world.now_ns < end_ns)
 		run_watched(set.delay_us * 250);
@@ -200,15 +209,10 @@ static void fail_over(struct node *follower)
 	process_kill(leader);
 	leader->gone = true;
 	end_ns = world.now_ns + 4 * write_time_ns() + 20 * set.election_ms * MS;
-	while (!small || !has_type(small->reply, "write_ok")) {
-		if (world.now_ns > end_ns) {
-			found("slow links: no write succeeds after the leader has failed", "at %s", follower->name);
-			return;
-		}
-		if (!small || !call_is_open(small))
-			small = write_value(follower, 1);
-		run_for(10 * LOOK_NS);
-	}
+	for (first_call = call_count; !a_write_has_succeeded() && world.now_ns < end_ns; run_for(200 * MS))
+		write_value(follower, 1);
+	if (!a_write_has_succeeded())
+		found("slow links: no write succeeds after the leader has failed", "at %s", follower->name);
 }
 
 /* --- The stage --- */
@@ -246,7 +250,7 @@ static void measure_load(nodeset voters, struct node *follower)
 
 void bulk_stage(void)
 {
-	struct node *follower = NULL;
+	struct node *follower = NULL, *other = NULL;
 	nodeset voters;
 
 	/* Late lines and earlier requests may still change the leader. */
@@ -259,13 +263,12 @@ void bulk_stage(void)
 		return;
 	epoch = leader->report.epoch;
 	EACH_NODE(n, voters & ~leader->bit) {
-		entrance = follower;
+		other = follower;
 		follower = n;
 	}
-	if (!set.bulk_forwarded)
-		entrance = leader;
+	entrance = set.bulk_forwarded ? other : leader;
 	if (set.bulk_percent)
 		measure_load(voters, follower);
-	if (set.bulk_failover)
-		fail_over(follower);
+	if (set.bulk_failover && is_quorum(voters, voters & ~leader->bit))
+		fail_over(follower, other);
 }

@@ -33,7 +33,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
 	{ "on_links", "fragments slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
-	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers" },
+	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers roles" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
@@ -154,7 +154,7 @@ static void draw_features(void)
 	/* The bulk load has the real limits, and only the links may slow it down. */
 	if (with.bulk)
 		with.small = with.floods = with.knobs = with.few_waiting = with.many_keys = with.slow_disk = with.far =
-			with.machine = with.in_memory = with.quorums = with.other_quorums = with.grid = with.roles =
+			with.machine = with.in_memory = with.quorums = with.other_quorums = with.grid =
 			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = false;
 	if (!with.paxos)
 		with.quorums = with.grid = with.roles = with.registers = with.other_quorums = false;
@@ -194,10 +194,11 @@ static uint64_t one_of_first(uint64_t first)
 static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
-		with.absent ? DRAW(3, 3, 4, 5) : with.roles ? DRAW(2, 3, 3, 4, 5) :
+		with.absent ? DRAW(3, 3, 4, 5) : with.roles && !with.bulk ? DRAW(2, 3, 3, 4, 5) :
 		with.rollbacks || with.bulk ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
-	uint64_t special = one_of_first(first + spare), voteless = with.roles && draw_chance(50) ? special : 0;
+	uint64_t special = one_of_first(first + spare);
+	uint64_t voteless = with.roles && !with.bulk && draw_chance(50) ? special : 0;
 
 	put("paxos", with.paxos);
 	put("first", first);
@@ -293,7 +294,7 @@ static void draw_bulk(void)
 	put("bulk_forwarded", draw_chance(30));
 	put("bulk_outage_ms", draw_chance(70) ? outage_ms : 0);
 	put("bulk_snapshots", draw_chance(50));
-	put("bulk_failover", draw_chance(60));
+	put("bulk_failover", DRAW(0, 1, 2, 2));
 }
 
 /* A fragment's header does not shrink with its data, so a slow link gets longer fragments. */

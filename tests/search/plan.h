@@ -72,7 +72,7 @@
 	X(bulk_forwarded, 0)            /* a follower gets the writes */ \
 	X(bulk_outage_ms, 0)            /* another follower is down for this time */ \
 	X(bulk_snapshots, 0)            /* it needs a snapshot afterwards */ \
-	X(bulk_failover, 0)             /* in the end the leader crashes during a write */
+	X(bulk_failover, 0)             /* in the end the leader crashes during a write; 2: which one follower misses */
 
 struct settings {
 #define X(name, usual) uint64_t name;
