@@ -16,7 +16,7 @@ static struct stream {
 	struct buf head[LANES];
 } streams[NODES][NODES];
 
-static json_t *queued;                  /* has a field for the hash of each message; the text names sender and receiver */
+static json_t *queued;                  /* has a field for the hash of each message, which includes its src and dest */
 
 /* --- Heads --- */
 
