@@ -339,7 +339,8 @@ static bool leases_have_ended(void)
 	waiting = "a lease does not end";
 	if (set.churn && leader() && world.now_ns >= transfer_ns) {
 		call_own(leader(), "transfer", "");
-		transfer_ns = world.now_ns + (set.churn == 1 ? 400 : 50) * MS + 12000 * set.disk_us + 8000 * set.delay_us;
+		transfer_ns = world.now_ns + (set.churn == 1 ? 400 : 50) * MS + 12000 * set.disk_us + 8000 * set.delay_us +
+			      bandwidth_time_ns(16000, set.rate_kbit);
 	}
 	return !latest()->state->leases;
 }

@@ -42,6 +42,14 @@ static void add_data(struct buf *head, const char *line)
 	json_decref(message);
 }
 
+/* The last field may be cut off in the middle of a number. In a whole message it is one that no check reads. */
+static const char *without_last_field(const struct buf *head)
+{
+	const char *comma = memrchr(head->at, ',', head->len);
+
+	return text_of("%.*s", comma ? (int)(comma - head->at) : 0, head->at);
+}
+
 bool is_fragment(const char *line)
 {
 	return !strncmp(type_in(line), "fragment\"", strlen("fragment\""));
@@ -66,8 +74,7 @@ const char *fragments_head(const struct node *from, const struct node *to, const
 	add_data(head, line);
 	if (head->len < HEAD_BYTES && head->len < number_after(line, "\"bytes\":"))
 		return NULL;
-	*buf_room(head, 1) = '\0';
-	return head->at;
+	return without_last_field(head);
 }
 
 /* --- Whole messages --- */
