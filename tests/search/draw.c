@@ -298,28 +298,31 @@ static void draw_bulk(void)
 }
 
 /* A fragment's header does not shrink with its data, so a slow link gets longer fragments. */
-static void draw_fragments(void)
+static void draw_fragments(uint64_t rate_kbit)
 {
-	uint64_t fragment_bytes = with.slow_links ? DRAW(64, 128, 256) : DRAW(16, 32, 64, 256);
+	uint64_t fragment_bytes = rate_kbit ? DRAW(64, 128, 256) : DRAW(16, 32, 64, 256);
 
 	buf_printf(plan, "knob LINK_FRAGMENT_BYTES %" PRIu64 "\n", fragment_bytes);
 	buf_printf(plan, "knob LINK_SMALL_BYTES %" PRIu64 "\n", DRAW(64, 200, 200, 300));
 	if (draw_chance(80))
 		buf_printf(plan, "knob LINK_WINDOW_BYTES %" PRIu64 "\n", fragment_bytes * DRAW(4, 8, 32));
-	if (with.small && draw_chance(50))
-		buf_printf(plan, "knob LINK_PARTIAL_BYTES %" PRIu64 "\n", DRAW(32, 128) << 10);
+	/* As with the real limits, a node has room for two of the longest messages, and for a whole window. */
+	if (with.small && rate_kbit && rate_kbit <= 2000)
+		buf_printf(plan, "knob LINK_PARTIAL_BYTES %" PRIu64 "\n", DRAW(32, 64) << 10);
 }
 
 static void draw_links(void)
 {
+	uint64_t rate_kbit = with.slow_links ? DRAW(500, 2000, 10000) : 0;
+
 	if (with.bulk) {
 		draw_bulk();
 		return;
 	}
-	put("rate_kbit", with.slow_links ? DRAW(500, 2000, 10000) : 0);
+	put("rate_kbit", rate_kbit);
 	put("queue_bytes", with.short_queues ? DRAW(4, 16, 64) << 10 : 0);
 	if (with.fragments)
-		draw_fragments();
+		draw_fragments(rate_kbit);
 }
 
 void draw_settings(uint64_t seed, struct buf *text)
