@@ -88,6 +88,12 @@ static uint64_t write_time_ns(void)
 	return bandwidth_time_ns(set.bulk_bytes + ENTRY_OVERHEAD_BYTES, set.rate_kbit);
 }
 
+/* A request does not time out while it makes progress. */
+static uint64_t write_limit_ns(void)
+{
+	return request_timeout_ns() + 4 * write_time_ns();
+}
+
 static uint64_t write_gap_ns(void)
 {
 	return MAX(write_time_ns() * 100 / set.bulk_percent, WRITE_GAP_NS_MIN);
@@ -198,7 +204,7 @@ static bool a_write_has_succeeded(void)
 /* A Paxos promise and the new leader's accept each carry the value once more, and a small write waits for both. */
 static void fail_over(struct node *follower, const struct node *other)
 {
-	uint64_t persisted = follower->report.persisted, end_ns = world.now_ns + request_timeout_ns();
+	uint64_t persisted = follower->report.persisted, end_ns = world.now_ns + write_limit_ns();
 
 	if (set.bulk_failover == 2)
 		network_cut(leader->bit, other->bit, NEVER / 2, false);
@@ -239,7 +245,7 @@ static void measure_load(nodeset voters, struct node *follower)
 	if (set.bulk_outage_ms)
 		interrupt_follower(follower);
 	loads = false;
-	end_ns = world.now_ns + request_timeout_ns();
+	end_ns = world.now_ns + write_limit_ns();
 	while ((writes_are_open() || !have_caught_up(voters)) && world.now_ns < end_ns)
 		run_watched(LOOK_NS);
 	judge_writes();

@@ -58,6 +58,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.knobs, "WATCH_PIECE_BYTES", 100, 2000 }, { &with.knobs, "CHANGES_A_TURN", 1, 3 },
 	{ &with.knobs, "KV_LEASE_KEYS_MAX", 1, 3 }, { &with.knobs, "FORWARD_LINE_BYTES", 1, 128 },
 	{ &with.knobs, "PAXOS_TEXT_BYTES_MAX", 100, 1000 }, { &with.machine, "MACHINE_WAITING_MAX", 1, 3 },
+	{ &with.knobs, "DUPLICATE_BYTES", 1, 200 },
 	{ &with.few_sessions, "KV_SESSIONS_MAX", 3, 8 }, { &with.few_sessions, "KV_SESSION_ENTRIES", 10, 50 },
 	{ &with.few_sessions, "KV_SESSIONS_TOLD_MAX", 2, 5 },
 	{ &with.few_changes, "KV_CHANGES_BYTES_MAX", 2 << 10, 16 << 10 },

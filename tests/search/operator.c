@@ -100,9 +100,7 @@ bool operator_may_lose(const struct node *n)
 
 uint64_t request_timeout_ns(void)
 {
-	uint64_t bulk_ns = 4 * bandwidth_time_ns(set.bulk_bytes, set.rate_kbit);
-
-	return SECOND + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0) + bulk_ns;
+	return SECOND + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0);
 }
 
 /* --- Starting --- */
