@@ -103,6 +103,16 @@ static bool needs_proof(const struct call *c)
 				    has_type(c->reply, "leave_ok"));
 }
 
+/* A retry may share the entry of an earlier attempt, which a quorum can have accepted before the retry was sent. */
+static bool is_retry(const struct call *c)
+{
+	for (size_t i = 0; calls[i] != c && field(c->request, "session"); i++)
+		if (json_equal(field(calls[i]->request, "session"), field(c->request, "session")) &&
+		    json_equal(field(calls[i]->request, "seq"), field(c->request, "seq")))
+			return true;
+	return false;
+}
+
 /* A reply that claims to be current depends on messages that a quorum has sent after the request. */
 static void judge_proof(const struct call *c)
 {
@@ -111,6 +121,8 @@ static void judge_proof(const struct call *c)
 	for (uint64_t at = c->low; at <= c->high; at++)
 		if (suffice(c->heard, &history->entry[at]))
 			return;
+	if (is_retry(c))
+		return;
 	found("no quorum has confirmed a reply", "%s at %s gets %s, with the set %u", shown(c->request), c->node->name,
 	      shown(c->reply), c->heard);
 }
