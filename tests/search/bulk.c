@@ -126,8 +126,8 @@ static void judge_writes(void)
 {
 	for (size_t i = first_call; i < call_count; i++)
 		if (has_type(calls[i]->request, "write") && !has_type(calls[i]->reply, "write_ok"))
-			found("slow links: a write fails", "%s at %s gets %s", shown(calls[i]->request), calls[i]->node->name,
-			      shown(calls[i]->reply));
+			found("slow links: a write fails", "%s at %s gets %s", shown(calls[i]->request),
+			      calls[i]->node->name, shown(calls[i]->reply));
 }
 
 /* The other checks assume one leader, so an election ends the run. */

@@ -37,7 +37,7 @@ static void add_data(struct buf *head, const char *line)
 	for (const char *p = string_of(field(field(message, "body"), "data")); *p; p++) {
 		const char *exchanged = strchr(written, *p);
 
-		buf_putc(head, exchanged ? meant[exchanged - written] : *p);
+		buf_add(head, exchanged ? &meant[exchanged - written] : p, 1);
 	}
 	json_decref(message);
 }
