@@ -115,7 +115,7 @@ static void the_window_follows_a_longer_route(void **state)
 static void a_link_that_was_fast_is_measured_again_after_a_pause(void **state)
 {
 	(void)state;
-	rig_start((struct link){ .round_trip_ns = 2 * MS });
+	rig_start((struct link){ .round_trip_ns = MS });
 	for (int i = 0; i < 5; i++)
 		run_until_delivered(offer(0, 1000000));
 	assert_true(rig.wholes > 0);

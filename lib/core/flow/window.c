@@ -7,10 +7,12 @@
 
 static const uint64_t QUEUE_NS = 10 * MS;       /* that a heartbeat waits in the network, without jitter */
 static const uint64_t FRAGMENT_NS = 4 * MS;     /* that one fragment occupies the link */
-static const uint64_t PERIOD_NS = 50 * MS;
+static const uint64_t LOCAL_NS = 8 * MS, LOCAL_QUEUE_NS = 50 * MS;
+static const uint64_t JITTER_NS = 50 * MS;      /* with the base: the most that jitter adds to the queue */
+static const uint64_t PERIOD_NS = 100 * MS;
 static const uint64_t IDLE_NS = 1000 * MS;      /* halves the ceiling */
 static const uint64_t DRAIN_NS = 1000 * MS;
-static const double RATE_MAX = 4;               /* bytes per ns */
+static const double RATE_MAX = 4, LOCAL_RATE = 0.02;    /* bytes per ns */
 static const double PACE_GAIN = 1.4;
 static const double DRAIN_BELOW = 0.8;          /* of the peak rate */
 
@@ -44,10 +46,18 @@ static size_t fragment_for_rate(const struct flow_window *w)
 	return MAX(least, MIN(bytes_in(w, ns), FRAGMENT_GROWTH * least));
 }
 
+/* Within a host or a rack, the processes are slower than the network.  A longer queue saves them copies and wake-ups. */
+static bool is_local(const struct flow_window *w)
+{
+	return w->least_ns < LOCAL_NS && rate(w) > LOCAL_RATE;
+}
+
 /* On a link with jitter, a late acknowledgment is weak evidence of a queue. */
 static uint64_t queue_ns(const struct flow_window *w)
 {
-	return MIN(QUEUE_NS + 3 * w->jitter_ns, QUEUE_NS + w->base_ns + PERIOD_NS);
+	if (is_local(w))
+		return LOCAL_QUEUE_NS;
+	return MIN(QUEUE_NS + 3 * w->jitter_ns, QUEUE_NS + w->base_ns + JITTER_NS);
 }
 
 /* Jitter counts as busy time, so the rate is only a lower bound while some fragments still find the link empty. */
@@ -77,19 +87,19 @@ static void derive(struct flow_window *w)
 
 static bool is_short(const struct flow_window *w)
 {
-	return w->base_ns < QUEUE_NS;
+	return w->base_ns < QUEUE_NS || is_local(w);
 }
 
 /*
- * On a short and fast link, the cost of fragments would limit the throughput.  But such a link may be throttled at any
+ * On a local link, the cost of fragments would limit the throughput.  But such a link may be throttled at any
  * time, so a message beyond the longest fragment needs recent traffic as proof.
  */
 size_t flow_window_whole_bytes(const struct flow_window *w, uint64_t now_ns)
 {
 	uint64_t age = now_ns / PERIOD_NS - w->period;
-	size_t recent = age > 1 || !is_short(w) ? 0 : MAX(w->period_bytes[0], age ? 0 : w->period_bytes[1]);
+	size_t recent = age > 1 || !is_local(w) ? 0 : MAX(w->period_bytes[0], age ? 0 : w->period_bytes[1]);
 
-	return MAX(fragment_for_rate(w), MIN(bytes_in(w, QUEUE_NS), recent));
+	return MAX(fragment_for_rate(w), MIN(bytes_in(w, LOCAL_QUEUE_NS), recent));
 }
 
 uint64_t flow_window_pace_ns(const struct flow_window *w, size_t bytes)
@@ -132,7 +142,7 @@ static void add_round_trip(struct flow_window *w, const struct flow_sample *samp
 	uint64_t ns = sample->round_trip_ns;
 
 	if (!w->timed)
-		w->last_ns = w->mean_ns = ns;
+		w->last_ns = w->mean_ns = w->least_ns = ns;
 	if (!w->timed || sample->unloaded_bytes) {
 		w->base_ns = ns;
 		w->peak = 0;
@@ -142,6 +152,7 @@ static void add_round_trip(struct flow_window *w, const struct flow_sample *samp
 	}
 	w->timed = true;
 	w->last_ns = ns;
+	w->least_ns = MIN(w->least_ns, ns);
 	w->mean_ns = (7 * w->mean_ns + ns) / 8;
 }
 

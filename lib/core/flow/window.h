@@ -17,9 +17,9 @@
 
 struct flow_window {
 	const struct flow *flow;
-	bool timed;                     /* the next five fields are known */
+	bool timed;                     /* the next six fields are known */
 	uint64_t base_ns, base_at_ns;   /* base_at_ns: when a fragment was last sent into an empty link */
-	uint64_t last_ns, mean_ns;      /* round trips */
+	uint64_t last_ns, mean_ns, least_ns;    /* round trips */
 	uint64_t jitter_ns;             /* about the mean difference between consecutive round trips */
 	double bytes, busy_ns;          /* their quotient is the rate; older samples fade */
 	double peak;                    /* the highest rate since the base was last measured */

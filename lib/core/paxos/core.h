@@ -368,7 +368,7 @@ void paxos_replicate_all(struct paxos *);
 void paxos_repair(struct paxos *, struct paxos_peer *, paxos_slot missing);
 /* True if it is simpler to send so many bytes twice than to wait for them. */
 bool paxos_is_little(uint64_t bytes);
-/* The first slot from which on the peer gets proposals without asking. */
+/* The first slot from which on the peer gets proposals without asking; UINT64_MAX if it gets none now. */
 paxos_slot paxos_first_proposed(const struct paxos *, const struct paxos_peer *);
 /* A heartbeat, a round of reads, a new chosen slot. */
 void paxos_ping(struct paxos *, struct paxos_peer *);

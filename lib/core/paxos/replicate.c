@@ -229,6 +229,8 @@ paxos_slot paxos_first_proposed(const struct paxos *c, const struct paxos_peer *
 {
 	paxos_slot first = p->flights > 0 ? p->match + 1 : p->next;
 
+	if (p->silent || (p->flights == 0 && limit(c, p) < p->next))
+		return UINT64_MAX;
 	return first > c->slots.first ? first : c->slots.first;
 }
 
