@@ -82,7 +82,7 @@ static uint64_t progress(struct requests *r, const struct waiting *w)
 	if (kind_of(w) != ADMIN_JOIN || !r->view->leads)
 		return 0;
 	copy_name(w, name);
-	delivered_ns = progress_of_peer(r, name);
+	delivered_ns = joiner_progress_ns(r->admin->joiners, name);
 	return delivered_ns ? delivered_ns + (CHANGE_TIMEOUTS - 1) * r->env->options->request_timeout_ns : 0;
 }
 

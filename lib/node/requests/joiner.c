@@ -8,6 +8,7 @@
 #include "lib/node/requests/joiner.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/progress.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,8 @@ struct joiner {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t asked_ns;              /* time of the last status request */
 	uint64_t replied_ns;            /* time of the last reply, or else of the first request */
+	uint64_t round_index, round_ns; /* it is catching up to the commit index of that time */
+	uint64_t caught_up_ns;          /* when it finished a short round; 0: not yet */
 	bool is_fit;                    /* it has sent an acceptable status */
 	char why[WHY_BYTES];            /* why the join fails, or "" */
 };
@@ -58,6 +61,40 @@ static struct joiner *find(struct joiners *all, struct wire_text name)
 			return &all->joiner[i];
 	return NULL;
 }
+
+/* --- Catching up --- */
+
+static uint64_t complete_index(const struct requests *r, const char *name)
+{
+	struct standing standing;
+	const struct member *member;
+
+	consensus_standing(r->consensus, &standing);
+	member = members_find(&standing.members, name);
+	return member ? standing.complete[member - standing.members.member] : 0;
+}
+
+/* A learner that keeps up receives new entries for ever.  That is not progress of a join that waits for something else. */
+uint64_t joiner_progress_ns(struct joiners *all, const char *name)
+{
+	const struct requests *r = all->requests;
+	struct joiner *j = find(all, wire_text_of(name));
+	uint64_t now_ns = r->env->now_ns, delivered_ns = progress_of_peer(r, name);
+
+	if (!j || !delivered_ns)
+		return 0;
+	if (!j->caught_up_ns && complete_index(r, name) >= j->round_index) {
+		if (j->round_index && now_ns - j->round_ns < r->env->options->request_timeout_ns)
+			j->caught_up_ns = now_ns;
+		j->round_index = r->view->commit;
+		j->round_ns = now_ns;
+	}
+	if (!j->caught_up_ns)
+		return delivered_ns;
+	return later(earlier(delivered_ns, j->caught_up_ns), outbox_delivered_ns(r->outbox, name, LANE_TRANSFERS));
+}
+
+/* --- Checking --- */
 
 static struct joiner *add(struct joiners *all, const char *name)
 {

@@ -17,6 +17,8 @@ void joiners_retain(struct joiners *, bool (*is_wanted)(const struct requests *,
  * text is valid until the next call.  `deadline_ns` is that of the join.
  */
 bool joiner_is_fit(struct joiners *, const char *name, uint64_t deadline_ns, const char **why);
+/* When data last moved to the joiner while it was catching up.  0: never. */
+uint64_t joiner_progress_ns(struct joiners *, const char *name);
 /* Handles a peer's `status_ok`, or its error reply.  Returns true if the peer is one of the joiners. */
 bool joiner_receive_status(struct joiners *, const struct wire_line *);
 

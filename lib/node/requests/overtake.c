@@ -1,12 +1,30 @@
 /* overtake: see overtake.h */
 #include "lib/node/requests/overtake.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
 #include "lib/node/requests/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-/* A longer message would delay the heartbeats behind it. */
-enum { URGENT_BYTES = 4096 };
+/* These lines bypass flow control.  More of them would delay the heartbeats on a link of 500 kbit/s. */
+enum { BURST_BYTES = 6000, BUDGET_NS_PER_BYTE = 40000, ENVELOPE_BYTES = 160 };
+
+struct overtaking {
+	uint64_t spent_until_ns;        /* the lines so far have used the budget up to this time */
+};
+
+static bool spend(struct requests *r, size_t bytes)
+{
+	uint64_t now_ns = r->env->now_ns;
+	uint64_t until_ns = later(r->overtaking->spent_until_ns, now_ns) + (bytes + ENVELOPE_BYTES) * BUDGET_NS_PER_BYTE;
+
+	if (until_ns - now_ns > (uint64_t)BURST_BYTES * BUDGET_NS_PER_BYTE)
+		return false;
+	r->overtaking->spent_until_ns = until_ns;
+	return true;
+}
 
 static bool is_busy(const struct requests *r, const char *peer, enum lane lane)
 {
@@ -17,7 +35,7 @@ bool overtake_request(struct requests *r, const struct outbox_forward *request, 
 {
 	struct buf *b;
 
-	if (request->body.len > URGENT_BYTES || !(follows_large || is_busy(r, request->leader, LANE_FORWARDS)))
+	if (!(follows_large || is_busy(r, request->leader, LANE_FORWARDS)) || !spend(r, request->body.len))
 		return false;
 	b = outbox_begin(r->outbox, request->leader, false);
 	buf_printf(b, "\"type\":\"forward\",\"epoch\":%" PRIu64 ",\"process\":%" PRIu64, request->epoch, request->process);
@@ -53,7 +71,7 @@ bool overtake_reply(struct requests *r, const struct origin *to, struct wire_tex
 	if (!to->forward)
 		return false;
 	copy_peer(to, peer);
-	if (fields.len > URGENT_BYTES || !is_busy(r, peer, LANE_OTHER))
+	if (!is_busy(r, peer, LANE_OTHER) || !spend(r, fields.len))
 		return false;
 	b = overtake_begin_reply(r, to, peer);
 	buf_printf(b, "{\"id\":%" PRIu64 ",\"body\":{", to->forward);
@@ -62,3 +80,18 @@ bool overtake_reply(struct requests *r, const struct origin *to, struct wire_tex
 	outbox_end(r->outbox);
 	return true;
 }
+
+/* --- The class, which has no requests of its own --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->overtaking = must_calloc(1, sizeof(*r->overtaking));
+	return NULL;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->overtaking);
+}
+
+const struct wait_class overtaking_class = { .open = open_class, .close = close_class };

@@ -2,7 +2,8 @@
  * overtake: sends a forwarded `keep` or `read_index`, or its reply, ahead of the data that waits for a slow link.
  *
  * Leases would otherwise expire, and reads stall, while a large request or reply crosses that link.  The first two
- * functions return false, and send nothing, if the link is not busy.  The caller then uses the turn's batch as usual.
+ * functions return false, and send nothing, if the link is not busy or the budget of 25 KB/s is used up.  The caller
+ * then uses the turn's batch as usual.
  */
 #ifndef NODE_REQUESTS_OVERTAKE_H
 #define NODE_REQUESTS_OVERTAKE_H

@@ -18,6 +18,7 @@
 	X(forwarded) \
 	X(duplicates) \
 	X(progress_times) \
+	X(overtaking) \
 	X(protocol_requests) \
 	X(upgrade_wait) \
 	X(reads) \
