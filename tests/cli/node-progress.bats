@@ -217,3 +217,17 @@ field() {
 	simulate 30
 	for id in n1 n2 n3; do replied "at-$id" propose_ok 7000 30000; done
 }
+
+@test "a join that cannot finish times out, although the learner keeps receiving large entries" {
+	[ "$protocol" = paxos ] || skip "Raft promotes every learner"
+	local joiner="$NODE --election-timeout 600ms-1200ms --quorum1 2 --quorum2 3 --join"
+	network=(-n 3 -n "n4=$joiner" -n "n5=$joiner" --members 'n1,n2,n3' --rate '2mbit,0' --link 'n1<>n5:delay=100ms')
+	options=(--request-timeout 1s --quorum1 2 --quorum2 3)
+	# The quorums allow only one more voter.
+	write 3500 old n1 "${large:0:100000}\""
+	at 4000 first n1 join '"node":"n4"'
+	at 4000 joiner n1 join '"node":"n5"'
+	for ms in $(seq 4000 400 24000); do write "$ms" load n1 "${large:0:20000}\""; done
+	simulate 24
+	replied joiner 0 16000 20000
+}

@@ -256,6 +256,29 @@ static void a_deposed_leader_forwards_a_retry_of_a_write_that_it_has_proposed(vo
 	assert_int_equal(node.counters.forwarded, 1);
 }
 
+/* --- Overtaking --- */
+
+static int renewals_that_overtake(int count)
+{
+	int overtaking = 0;
+
+	for (int i = 0; i < count; i++)
+		request("c2", "{'type':'keep','lease':'a'}");
+	for (json_t *body; (body = next_sent("n2"));)
+		overtaking += json_object_get(body, "requests") != NULL;
+	return overtaking;
+}
+
+static void renewals_overtake_a_large_forward_only_within_a_budget(void **state)
+{
+	(void)state;
+	start("n2");
+	large_write("c1", 1);
+	assert_in_range(renewals_that_overtake(100), 20, 40);
+	pass_time(100 * MS);
+	assert_in_range(renewals_that_overtake(100), 10, 20);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -272,6 +295,7 @@ int main(void)
 		NODE_TEST(a_retry_gets_an_indefinite_error_if_the_original_is_refused),
 		NODE_TEST(a_follower_forwards_a_retry_only_if_the_original_makes_no_progress),
 		NODE_TEST(a_deposed_leader_forwards_a_retry_of_a_write_that_it_has_proposed),
+		NODE_TEST(renewals_overtake_a_large_forward_only_within_a_budget),
 	};
 
 	return cmocka_run_group_tests_name("node_requests_progress", tests, NULL, NULL);
