@@ -1,4 +1,4 @@
-/* timers: postpones elections while a flush or a long line delays messages.  timers.c has the rules. */
+/* timers: postpones elections while a flush delays messages.  timers.c has the rules. */
 #ifndef NODE_CONSENSUS_TIMERS_H
 #define NODE_CONSENSUS_TIMERS_H
 
