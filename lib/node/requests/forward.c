@@ -76,11 +76,11 @@ static struct outbox_forward address_to_leader(struct requests *r, struct wire_t
 	uint64_t now_ns = r->env->now_ns;
 
 	assert(consensus_can_forward(r->consensus));
-	/* In lockstep the time is not known at the start.  Numbers stay consecutive, or an overtaken one would seem old. */
-	if (!f->process) {
+	if (!f->process)
 		f->process = now_ns % (WIRE_NUMBER_MAX - 1) + 1;
-		f->next_number = now_ns / 1000 + 1;
-	}
+	/* On a slow link the numbers stay consecutive, or an overtaken request would seem to be a duplicate. */
+	if (r->env->options->lockstep && !forward_is_slow(r))
+		f->next_number = later(f->next_number, now_ns / 1000 + 1);
 	return (struct outbox_forward){
 		.leader = r->view->leader, .epoch = r->view->epoch, .process = f->process, .number = f->next_number++, .body = body,
 	};
