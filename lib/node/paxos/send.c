@@ -119,6 +119,7 @@ static void send_line(struct paxos_driver *d, const struct paxos_message *m, str
 	} else if (m->instance && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN)) {
 		add_value(d, b, m);
 	} else if (m->type == PAXOS_INSTALL_SNAPSHOT) {
+		assert(shipment);
 		shipment->label.end = node_send_chunk(d->node, b, m->last_included_index, m->offset);
 	} else if (m->type == PAXOS_HELLO || m->type == PAXOS_HELLO_OK) {
 		node_put_version(b);
