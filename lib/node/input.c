@@ -214,8 +214,7 @@ static void handle_joined(struct node *node, struct wire_text sender, struct wir
 
 	if (wire_parse(&line, text.p, text.len)) {
 		log_bad_line(node, text, line.error, line.error_at);
-	} else if (line.src.len != sender.len || memcmp(line.src.p, sender.p, sender.len) != 0 ||
-		   !is_mine(node, line.dest) || line.msg_id.kind != WIRE_ABSENT) {
+	} else if (!wire_text_equal(line.src, sender) || !is_mine(node, line.dest) || line.msg_id.kind != WIRE_ABSENT) {
 		log_bad_line(node, text, "fragments may carry only a message from their sender to this node, without a msg_id", 0);
 	} else {
 		handle_message(node, &line, text);

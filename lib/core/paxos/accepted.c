@@ -121,7 +121,7 @@ void paxos_recv_accepted(struct paxos *c, const struct paxos_message *m)
 	if (m->count) {
 		landed(c, p, m->slot, last);
 	} else if (m->slot > p->match && m->slot < p->next && m->slot != p->rewound && m->slot >= c->slots.first) {
-		/* Several probes may report the same slot.  One that the log has no more is fetched as a snapshot. */
+		/* Several probes may report the same slot.  The peer fetches a compacted slot as part of a snapshot. */
 		p->rewound = m->slot;
 		p->lacks = p->lacks && p->lacks < m->slot ? p->lacks : m->slot;
 		paxos_repair(c, p, m->slot);

@@ -195,7 +195,7 @@ static void pipeline(struct paxos *c, struct paxos_peer *p)
 	paxos_slot until = limit(c, p);
 	uint64_t sent = 0;
 
-	/* What the log has no more it fetches as a snapshot, which includes some slots that the log still has. */
+	/* The peer fetches compacted slots as a snapshot, which also includes some slots that are still in the log. */
 	if (p->next < c->slots.first)
 		p->next = c->snapshot.index + 1;
 	while (p->next <= until && window_is_open(c, p) && sent < BURST_BYTES) {

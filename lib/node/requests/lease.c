@@ -57,7 +57,7 @@ struct lease_timers {
 	uint64_t round;                 /* the confirmation round that the first keeps wait for, or 0 */
 	uint64_t round_keeps;           /* how many keeps those are */
 	uint64_t round_index;           /* they also wait until this entry is applied */
-	uint64_t round_end_ns;          /* but no longer than this */
+	uint64_t round_end_ns;          /* the latest end of that wait */
 	uint64_t next_round_ns;         /* the earliest time for the next round */
 	struct buf reply;
 };
