@@ -6,7 +6,7 @@
 #include "lib/kv/bytes.h"
 #include "lib/kv/lease.h"
 #include "lib/kv/source.h"
-#include "lib/kv/flight.h"
+#include "lib/kv/pipeline.h"
 #include "lib/base/value.h"
 
 #include <inttypes.h>
@@ -60,22 +60,22 @@ void data_print_member(const struct command *c, const struct wire_line *answer, 
 static void ask_each(struct command *c, const char *type, bool once,
 		     void (*take)(struct command *, const struct wire_line *))
 {
-	struct flight *f = flight_new(c);
+	struct pipeline *p = pipeline_new(c);
 	enum exit_status all = EXIT_DONE;
 
 	for (size_t sent = 0, taken = 0; taken < c->operands; taken++) {
 		const struct wire_line *answer;
 		enum exit_status status;
 
-		for (; sent < c->operands && !flight_full(f); sent++) {
+		for (; sent < c->operands && !pipeline_full(p); sent++) {
 			struct request r = { .type = type, .once = once };
 
 			data_put_key(request_field(&r, "key"), c, c->operand[sent]);
 			request_flag(&r, "stale", c->stale);
 			request_flag(&r, "index", c->index);
-			flight_send(f, r);
+			pipeline_send(p, r);
 		}
-		answer = flight_take(f);
+		answer = pipeline_must_receive(p);
 		c->about = c->operand[taken];
 		status = command_expect(c, answer, type);
 		if (!status && take)
@@ -83,7 +83,7 @@ static void ask_each(struct command *c, const char *type, bool once,
 		if (status > all)
 			all = status;
 	}
-	flight_free(f);
+	pipeline_free(p);
 	if (all)
 		finish(all);
 }

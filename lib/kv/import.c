@@ -8,7 +8,7 @@
 #include "lib/base/line.h"
 #include "lib/kv/data.h"
 #include "lib/kv/source.h"
-#include "lib/kv/flight.h"
+#include "lib/kv/pipeline.h"
 #include "lib/kv/lease.h"
 #include "lib/base/value.h"
 
@@ -30,12 +30,12 @@ static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
 
 struct import {
 	struct command *command;
-	struct flight *flight;
+	struct pipeline *pipeline;
 	const char *name;               /* of the input */
 	struct request request;         /* the txn being built */
 	size_t operations;              /* in that txn, including the condition */
 	uint64_t line;                  /* the number of the last line read */
-	uint64_t last[FLIGHT_MOST];     /* the last line of each request in flight */
+	uint64_t last[PIPELINE_MAX];    /* the last line of each request in flight */
 	uint64_t sent, heard;           /* counts of requests and of replies */
 	uint64_t stored;                /* up to this line */
 	bool refused;                   /* a request was refused */
@@ -69,7 +69,7 @@ static void give_up(const struct import *im, const char *why)
 		warn("%s: all %slines up to %ju are stored", im->name, im->refused ? "other " : "",
 		     (uintmax_t)im->stored);
 	warn("%s: the outcome is unknown for lines %ju to %ju", im->name, (uintmax_t)im->stored + 1,
-	     (uintmax_t)im->last[(im->sent - 1) % FLIGHT_MOST]);
+	     (uintmax_t)im->last[(im->sent - 1) % PIPELINE_MAX]);
 	if (why)
 		die(EXIT_SYSTEM, "import stopped: %s", why);
 	command_no_answer(im->command, im->command->client.why);
@@ -84,8 +84,8 @@ static bool is_stored(const struct wire_line *answer)
 /* Takes the reply to the oldest request, and reports a refusal. */
 static void hear_one(struct import *im)
 {
-	const struct wire_line *answer = flight_hear(im->flight);
-	uint64_t before = im->stored, last = im->last[im->heard++ % FLIGHT_MOST];
+	const struct wire_line *answer = pipeline_receive(im->pipeline);
+	uint64_t before = im->stored, last = im->last[im->heard++ % PIPELINE_MAX];
 	char why[CLIENT_TEXT_BYTES] = "unexpected reply";
 	uint64_t code;
 
@@ -111,7 +111,7 @@ static void hear(struct import *im)
 {
 	do
 		hear_one(im);
-	while (im->refused && !flight_empty(im->flight));
+	while (im->refused && !pipeline_empty(im->pipeline));
 	if (im->refused)
 		die(EXIT_NO, "%s: all other lines up to %ju are stored", im->name, (uintmax_t)im->stored);
 	show(im);
@@ -122,14 +122,14 @@ static void hear(struct import *im)
 static void send(struct import *im, const char *type)
 {
 	/* Through a ring a request may overtake an earlier one, because its session can leave out numbers. */
-	if (!im->direct && !flight_empty(im->flight)) {
+	if (!im->direct && !pipeline_empty(im->pipeline)) {
 		hear(im);
 		im->direct = client_is_direct(&im->command->client);
 	}
-	while (flight_full(im->flight))
+	while (pipeline_full(im->pipeline))
 		hear(im);
-	im->last[im->sent++ % FLIGHT_MOST] = im->line;
-	flight_send(im->flight, (struct request){ .type = type, .members = im->request.members, .once = true });
+	im->last[im->sent++ % PIPELINE_MAX] = im->line;
+	pipeline_send(im->pipeline, (struct request){ .type = type, .members = im->request.members, .once = true });
 	im->request.members = (struct buf){ 0 };
 	im->operations = 0;
 }
@@ -146,7 +146,7 @@ static void send_txn(struct import *im)
 
 static void hear_all(struct import *im)
 {
-	while (!flight_empty(im->flight))
+	while (!pipeline_empty(im->pipeline))
 		hear(im);
 }
 
@@ -347,8 +347,8 @@ static bool read_more(struct import *im, struct line_reader *lines, int fd)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 
-	while (im->operations + !flight_empty(im->flight) && !poll(&p, 1, 0)) {
-		if (flight_empty(im->flight))
+	while (im->operations + !pipeline_empty(im->pipeline) && !poll(&p, 1, 0)) {
+		if (pipeline_empty(im->pipeline))
 			send_txn(im);
 		else
 			hear(im);
@@ -362,7 +362,7 @@ void command_import(struct command *c)
 {
 	const char *path = c->operands ? c->operand[0] : "-";
 	int fd = source_open(c, path, c->operations ? "operations" : "[KEY,VALUE] lines");
-	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path),
+	struct import im = { .command = c, .pipeline = pipeline_new(c), .name = source_name(path),
 			     .shown_ns = isatty(STDERR_FILENO) };
 	struct line_reader lines;
 	enum line_status status;
@@ -385,5 +385,5 @@ void command_import(struct command *c)
 	hear_all(&im);
 	end_show(&im);
 	line_release(&lines);
-	flight_free(im.flight);
+	pipeline_free(im.pipeline);
 }

@@ -83,7 +83,7 @@ static void report_latest(struct versions *all, const struct command *c, uint64_
 		bool latest = i + 1 == all->count || canon_order(key_of(v), key_of(v + 1));
 
 		if (latest && v->value_len)
-			report(c, &(struct follow_event){
+			report(c, &(struct watch_event){
 				.index = index,
 				.key = wire_alone(v->text, v->key_len, &why),
 				.value = wire_alone(v->text + v->key_len, v->value_len, &why),
@@ -93,47 +93,47 @@ static void report_latest(struct versions *all, const struct command *c, uint64_
 	free(all->at);
 }
 
-static void need_index(const struct follow *f)
+static void need_index(const struct watch_stream *w)
 {
-	if (f->old)
-		die(EXIT_USAGE, "cannot watch: node '%s' is too old for --initial: upgrade it", f->node);
+	if (w->old)
+		die(EXIT_USAGE, "cannot watch: node '%s' is too old for --initial: upgrade it", w->node);
 }
 
-/* Returns the index of the cluster's next entry, at which a new watch starts.  The position of `f` is kept. */
-static uint64_t next_index(struct follow *f)
+/* Returns the index of the cluster's next entry, at which a new watch starts.  The position of `w` is kept. */
+static uint64_t next_index(struct watch_stream *w)
 {
-	struct command *c = f->command;
-	uint64_t position = f->index, next;
+	struct command *c = w->command;
+	uint64_t position = w->index, next;
 
-	f->index = 0;
-	if (!follow_begin(f, monotonic_ns() + c->timeout_ns))
+	w->index = 0;
+	if (!watch_stream_start(w, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c, c->client.why);
-	need_index(f);
-	follow_leave(f);
-	next = f->index;
-	f->index = position;
+	need_index(w);
+	watch_stream_suspend(w);
+	next = w->index;
+	w->index = position;
 	return next;
 }
 
-void initial_keys(struct follow *f, const char *prefix, initial_report *report)
+void initial_keys(struct watch_stream *w, const char *prefix, initial_report *report)
 {
 	struct versions all = { 0 };
-	struct follow_event event;
+	struct watch_event event;
 	uint64_t end;
 	bool beyond = false;
 
-	need_index(f);
-	follow_leave(f);
-	while (add_page(&all, f->command, prefix))
+	need_index(w);
+	watch_stream_suspend(w);
+	while (add_page(&all, w->command, prefix))
 		;
-	end = f->stop = next_index(f);
-	while (!beyond && follow_next(f, &event, UINT64_MAX)) {
+	end = w->stop = next_index(w);
+	while (!beyond && watch_stream_next(w, &event, UINT64_MAX)) {
 		beyond = event.index >= end;
 		if (!beyond)
 			add_version(&all, &event.key, &event.value);
 	}
-	f->stop = 0;
-	report_latest(&all, f->command, end - 1, report);
+	w->stop = 0;
+	report_latest(&all, w->command, end - 1, report);
 	if (beyond)
-		report(f->command, &event);
+		report(w->command, &event);
 }

@@ -7,14 +7,14 @@
 #ifndef KV_INITIAL_H
 #define KV_INITIAL_H
 
-#include "lib/kv/follow.h"
+#include "lib/kv/watch_stream.h"
 
-typedef void initial_report(const struct command *, const struct follow_event *);
+typedef void initial_report(const struct command *, const struct watch_event *);
 
 /*
  * Reports each key as an event, in key order.  The watch must have just begun, with the same prefix.  Afterwards
- * follow_next returns the first change that the reported keys do not include.  Exits after an error.
+ * watch_stream_next returns the first change that the reported keys do not include.  Exits after an error.
  */
-void initial_keys(struct follow *, const char *prefix, initial_report *);
+void initial_keys(struct watch_stream *, const char *prefix, initial_report *);
 
 #endif

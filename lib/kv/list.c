@@ -3,7 +3,7 @@
  */
 #include "lib/base/visible.h"
 #include "lib/kv/data.h"
-#include "lib/kv/flight.h"
+#include "lib/kv/pipeline.h"
 #include "lib/base/value.h"
 
 #include <stdio.h>
@@ -15,7 +15,7 @@ struct page {
 	bool more;
 };
 
-static void ask_page(const struct command *c, struct flight *f, const char *prefix, struct wire_text after)
+static void ask_page(const struct command *c, struct pipeline *p, const char *prefix, struct wire_text after)
 {
 	struct request r = { .type = c->sessions ? "sessions" : "list" };
 
@@ -26,7 +26,7 @@ static void ask_page(const struct command *c, struct flight *f, const char *pref
 	if (c->sessions)
 		request_number(&r, "limit", 10000);
 	request_flag(&r, "stale", c->stale);
-	flight_send(f, r);
+	pipeline_send(p, r);
 }
 
 /* Key and value of an item; of a session what it is and its name. */
@@ -38,9 +38,10 @@ static void take_item(const struct command *c, const struct page *page, struct w
 }
 
 /* Waits for the page that was requested.  Exits after an error. */
-static struct page take_page(const struct command *c, struct flight *f)
+static struct page take_page(const struct command *c, struct pipeline *p)
 {
-	const struct wire_line *answer = command_require(c, flight_take(f), c->sessions ? "sessions" : "list");
+	const struct wire_line *answer =
+		command_require(c, pipeline_must_receive(p), c->sessions ? "sessions" : "list");
 	struct wire_value more = data_member(c, answer, "more"), item, pair[2], last = { .kind = WIRE_ABSENT };
 	struct page page = { .answer = answer, .items = data_array(c, answer, "items"), .more = wire_true(&more) };
 
@@ -75,7 +76,7 @@ static void print_page(const struct command *c, struct page *page)
 	buf_release(&out);
 }
 
-static void delete_page(const struct command *c, struct flight *f, struct page *page)
+static void delete_page(const struct command *c, struct pipeline *p, struct page *page)
 {
 	struct request r = { .type = "txn", .once = true };
 	struct buf *b = request_field(&r, "txn");
@@ -89,30 +90,30 @@ static void delete_page(const struct command *c, struct flight *f, struct page *
 		buf_putc(b, ']');
 	}
 	buf_putc(b, ']');
-	flight_send(f, r);
+	pipeline_send(p, r);
 }
 
 /* Prints or deletes all keys of the prefix. */
 static void each_page(struct command *c, const char *prefix, bool deletes)
 {
-	struct flight *f = flight_new(c);
+	struct pipeline *p = pipeline_new(c);
 	struct page page = { 0 };
 
-	ask_page(c, f, prefix, page.last);
+	ask_page(c, p, prefix, page.last);
 	do {
-		page = take_page(c, f);
+		page = take_page(c, p);
 		if (!page.last.len)
 			break;
 		if (deletes)
-			delete_page(c, f, &page);
+			delete_page(c, p, &page);
 		if (page.more)
-			ask_page(c, f, prefix, page.last);
+			ask_page(c, p, prefix, page.last);
 		if (deletes)
-			command_require(c, flight_take(f), "txn");
+			command_require(c, pipeline_must_receive(p), "txn");
 		else
 			print_page(c, &page);
 	} while (page.more);
-	flight_free(f);
+	pipeline_free(p);
 }
 
 void command_list(struct command *c)

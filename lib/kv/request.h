@@ -13,7 +13,7 @@
  *          |                    +-> silence -------------------------------+
  *          +---------------- retry_end, and wait until due_ns <------------+
  *
- * client_ask waits for one request.  A flight has eight requests and one timer, because they share a connection.
+ * client_ask waits for one request.  A pipeline has eight requests and one timer, because they share a connection.
  * A lease and a watch run the cycle from their own event loops, and repeat their requests to renew them.
  */
 #ifndef KV_REQUEST_H

@@ -105,7 +105,7 @@ void run_wait(int fd, uint64_t until_ns)
 
 /* --- The terminal --- */
 
-static bool are_in_front(const struct run *r)
+static bool is_foreground(const struct run *r)
 {
 	return r->terminal >= 0 && tcgetpgrp(r->terminal) == getpgrp();
 }
@@ -136,7 +136,7 @@ static void follow_stop(struct run *r, int sig)
 
 	if (r->terminal < 0)
 		return;
-	if (!wants || !are_in_front(r)) {
+	if (!wants || !is_foreground(r)) {
 		if (tcgetpgrp(r->terminal) == r->pid)
 			put_in_front(r, getpgrp());
 		continued = 0;
@@ -145,7 +145,7 @@ static void follow_stop(struct run *r, int sig)
 		if (wants && !continued)
 			tell_guard((struct guard_order){ .signal = SIGHUP, .job_control = true });
 	}
-	if (are_in_front(r))
+	if (is_foreground(r))
 		put_in_front(r, r->pid);
 	tell_guard((struct guard_order){ .signal = SIGCONT, .job_control = true });
 }
@@ -194,7 +194,7 @@ static bool reap(struct run *r)
 static void start_guard(struct run *r, const struct spawn *command, struct run_limit limit)
 {
 	/* A pipe's reader, such as a pager, may need the terminal.  The command then gets it only on demand. */
-	int terminal = are_in_front(r) && !is_pipe(STDOUT_FILENO) ? r->terminal : -1;
+	int terminal = is_foreground(r) && !is_pipe(STDOUT_FILENO) ? r->terminal : -1;
 	struct start start = { command->argv, command->program, terminal, block_signals() };
 	struct guard_setup setup = { .limit = limit };
 	struct spawn guard = { .function = guard_main, .with = &setup, .own_group = command->own_group,

@@ -6,7 +6,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/kv/data.h"
-#include "lib/kv/follow.h"
+#include "lib/kv/watch_stream.h"
 #include "lib/base/value.h"
 
 enum what { IS_THERE, HAS_VALUE, HAS_CHANGED };
@@ -66,31 +66,31 @@ static bool is_so(struct command *c, uint64_t since, uint64_t deadline_ns)
 }
 
 /* True if this change ends the wait.  The watch has already filtered out other keys and values. */
-static bool ends(const struct command *c, const struct follow_event *event)
+static bool ends(const struct command *c, const struct watch_event *event)
 {
 	return event->value.kind || what_of(c) == HAS_CHANGED;
 }
 
 __attribute__((noreturn))
-static void die_too_late(const struct command *c, const struct follow *f)
+static void die_too_late(const struct command *c, const struct watch_stream *w)
 {
 	static const char *const awaited[] = {
 		[IS_THERE] = "exist", [HAS_VALUE] = "have this value", [HAS_CHANGED] = "change",
 	};
 
-	if (!f->node[0])
+	if (!w->node[0])
 		command_no_answer(c, c->client.why);
 	die(EXIT_SYSTEM, "timed out after %s waiting for '%s' to %s", c->timeout, c->about, awaited[what_of(c)]);
 }
 
 /* Waits for the change that satisfies the condition, and prints its value. */
-static void await_change(const struct command *c, struct follow *f, uint64_t deadline_ns)
+static void await_change(const struct command *c, struct watch_stream *w, uint64_t deadline_ns)
 {
-	struct follow_event event;
+	struct watch_event event;
 
 	do {
-		if (!follow_next(f, &event, deadline_ns))
-			die_too_late(c, f);
+		if (!watch_stream_next(w, &event, deadline_ns))
+			die_too_late(c, w);
 	} while (!ends(c, &event));
 	print(c, &event.value);
 }
@@ -98,25 +98,25 @@ static void await_change(const struct command *c, struct follow *f, uint64_t dea
 void command_wait_for(struct command *c)
 {
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns, since = 0;
-	struct follow f;
+	struct watch_stream w;
 
-	follow_init(&f, c, 0);
-	data_put_key(request_field(&f.filter, "key"), c, c->operand[0]);
+	watch_stream_init(&w, c, 0);
+	data_put_key(request_field(&w.filter, "key"), c, c->operand[0]);
 	if (what_of(c) == HAS_VALUE)
-		data_put_value(&f.filter, c, "value", c->operand[1]);
+		data_put_value(&w.filter, c, "value", c->operand[1]);
 	if (c->since && c->operands > 1)
 		die_usage("wait-for takes V or --since, not both");
 	if (c->since && !value_index(c->since, &since))
 		die_usage("--since '%s': must be a log index, as printed by 'get --index'", c->since);
-	if (!follow_begin(&f, deadline_ns))
-		die_too_late(c, &f);
-	if (f.old)
-		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is too old for this: upgrade it", c->about, f.node);
-	follow_leave(&f);
+	if (!watch_stream_start(&w, deadline_ns))
+		die_too_late(c, &w);
+	if (w.old)
+		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is too old for this: upgrade it", c->about, w.node);
+	watch_stream_suspend(&w);
 	/* The watch starts at the cluster's next entry. */
-	if (c->since && since >= f.index)
+	if (c->since && since >= w.index)
 		die(EXIT_SYSTEM, "cannot wait for '%s': the cluster has not reached index %s", c->about, c->since);
 	if (!is_so(c, since, deadline_ns))
-		await_change(c, &f, deadline_ns);
-	follow_release(&f);
+		await_change(c, &w, deadline_ns);
+	watch_stream_release(&w);
 }

@@ -21,7 +21,7 @@
 /* Linux takes no longer variable; what else stands there has room, too. */
 enum { VARIABLE_BYTES_MAX = 100 << 10 };
 
-static void write_event(struct buf *b, const struct follow_event *event)
+static void write_event(struct buf *b, const struct watch_event *event)
 {
 	buf_printf(b, "{\"index\":%ju,\"key\":", (uintmax_t)event->index);
 	value_write(b, &event->key, true, true);
@@ -52,7 +52,7 @@ static void set_variable(const char *name, const struct wire_value *value)
 	buf_release(&b);
 }
 
-static void set_environment(const struct follow_event *event)
+static void set_environment(const struct watch_event *event)
 {
 	char index[24];
 
@@ -77,7 +77,7 @@ static void tell_status(const char *command, uint64_t index, int status)
 }
 
 /* The line is the standard input of the command, in a file because the command need not read it. */
-static void run(const char *command, const struct follow_event *event, const struct buf *line)
+static void run(const char *command, const struct watch_event *event, const struct buf *line)
 {
 	int in = memfd_create("event", MFD_CLOEXEC);
 
@@ -104,7 +104,7 @@ static uint64_t read_from(const struct command *c)
 	return from ? from : 1;
 }
 
-static void report(const struct command *c, const struct follow_event *event)
+static void report(const struct command *c, const struct watch_event *event)
 {
 	static struct buf line;
 
@@ -119,18 +119,18 @@ static void report(const struct command *c, const struct follow_event *event)
 void command_watch(struct command *c)
 {
 	const char *prefix = c->operands ? c->operand[0] : "";
-	struct follow_event event;
-	struct follow f;
+	struct watch_event event;
+	struct watch_stream w;
 
 	if (c->initial && c->from)
 		die_usage("watch takes --initial or --from, not both");
-	follow_init(&f, c, read_from(c));
-	request_string(&f.filter, "prefix", prefix);
-	f.reader = STDOUT_FILENO;
-	if (!follow_begin(&f, monotonic_ns() + c->timeout_ns))
+	watch_stream_init(&w, c, read_from(c));
+	request_string(&w.filter, "prefix", prefix);
+	w.reader = STDOUT_FILENO;
+	if (!watch_stream_start(&w, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c, c->client.why);
 	if (c->initial)
-		initial_keys(&f, prefix, report);
-	while (follow_next(&f, &event, UINT64_MAX))
+		initial_keys(&w, prefix, report);
+	while (watch_stream_next(&w, &event, UINT64_MAX))
 		report(c, &event);
 }

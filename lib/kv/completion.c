@@ -1,4 +1,4 @@
-/* offer: shell completion of keys and nodes.  It offers nothing unless the store replies quickly. */
+/* completion: completes keys and nodes for the shell.  It offers nothing unless the store replies quickly. */
 #include "lib/base/opt.h"
 #include "lib/kv/command.h"
 #include "lib/base/value.h"
@@ -59,8 +59,8 @@ static void offer_all(struct wire_value array, void (*offer)(const char *))
 }
 
 /* Offers the words in these fields of the reply.  Returns false if the request fails. */
-static bool ask(struct command *c, const char *to, struct request *r, const char *const *names,
-		void (*offer)(const char *))
+static bool offer_from_reply(struct command *c, const char *to, struct request *r, const char *const *names,
+			     void (*offer)(const char *))
 {
 	const struct wire_line *answer;
 
@@ -80,7 +80,7 @@ static void offer_keys(struct command *c, const char *begun)
 
 	request_flag(&r, "stale", true);
 	wire_put_string(request_field(&r, "prefix"), begun, strlen(begun));
-	(void)ask(c, "*", &r, items, offer_word);
+	(void)offer_from_reply(c, "*", &r, items, offer_word);
 	buf_release(&r.members);
 }
 
@@ -89,8 +89,8 @@ static void offer_nodes(struct command *c, void (*offer)(const char *))
 {
 	static const char *const nodes[] = { "nodes", NULL }, *const members[] = { "voters", "learners", NULL };
 
-	if (!ask(c, "net", &(struct request){ .type = "nodes" }, nodes, offer))
-		(void)ask(c, "*", &(struct request){ .type = "status" }, members, offer);
+	if (!offer_from_reply(c, "net", &(struct request){ .type = "nodes" }, nodes, offer))
+		(void)offer_from_reply(c, "*", &(struct request){ .type = "status" }, members, offer);
 }
 
 static void offer_faults(void)
