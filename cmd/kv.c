@@ -189,33 +189,10 @@ struct setup {
 
 /* --- Servers --- */
 
-static void add_address(struct command *command, const char *text)
-{
-	const char *why;
-
-	if (command->addresses == COMMAND_ADDRESSES_MAX)
-		die_usage("more than %d servers", COMMAND_ADDRESSES_MAX);
-	if (address_parse(&command->address[command->addresses++], text, &why))
-		die_usage("server '%s': %s", text, why);
-}
-
-/* `-` is no address: it leaves none. */
 static void parse_servers(struct setup *s)
 {
-	const char *environment = getenv("FAULTLINE_SERVER");
-	char *rest, *text;
-
-	if (!s->servers.len && environment)
-		buf_puts(&s->servers, environment);
-	if (!s->servers.len)
-		die_usage("no server: use --server ADDR, or set FAULTLINE_SERVER");
-	buf_putc(&s->servers, '\0');
+	s->command.addresses = servers_parse(&s->servers, s->command.address);
 	s->command.servers = s->servers.at;
-	if (!strcmp(s->servers.at, "-"))
-		return;
-	rest = must_strdup(s->servers.at);      /* the addresses keep it */
-	while ((text = strsep(&rest, ",")))
-		add_address(&s->command, text);
 }
 
 /* --- Descriptors --- */
@@ -256,8 +233,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 {
 	switch (id) {
 	case 's':
-		buf_puts(&s->servers, s->servers.len ? "," : "");
-		buf_puts(&s->servers, o->argument);
+		servers_add(&s->servers, o->argument);
 		break;
 	case 't':
 		s->command.timeout = o->argument;

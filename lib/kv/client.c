@@ -131,6 +131,8 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 			continue;
 		}
 		unicast_observe(&c->unicast, message);
+		if (c->observe)
+			c->observe(c->observer, message);
 		if (client_is_reply(message, 0))
 			take_greeting(c, message);
 		if (client_is_pending(message))
@@ -285,6 +287,8 @@ static const char *choose_dest(struct client *c, const struct request *r, uint64
 {
 	const char *to = r->to ? r->to : c->to;
 
+	if (r->first_to && !r->first_id)
+		return r->first_to;
 	if (strcmp(to, "*") != 0)
 		return to;
 	if (r->unicast)
@@ -418,9 +422,13 @@ static int try(struct client *c, struct request *r, uint64_t until_ns, uint64_t 
 	c->refused = false;
 	if (!send_try(c, r, 0, until_ns, deadline_ns))
 		return -1;
-	while ((rc = client_await(c, &c->reply, until_ns, deadline_ns)) == 1)
-		if (request_replied(r, &c->reply))
-			return client_must_retry(c, &c->reply) ? -1 : 1;
+	while ((rc = client_await(c, &c->reply, until_ns, deadline_ns)) == 1) {
+		if (!request_replied(r, &c->reply))
+			continue;
+		if (r->is_final && r->is_final(&c->reply))
+			return 1;
+		return client_must_retry(c, &c->reply) ? -1 : 1;
+	}
 	return rc;
 }
 
@@ -451,13 +459,19 @@ bool client_is_direct(struct client *c)
 
 const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t deadline_ns)
 {
-	struct retry retry = client_retry(c);
-	bool maybe_applied = false, all_refused = true;
-
-	retry.patience_ns += client_transit_ns(request_traffic(r));
 	request_restart(r);
 	if (r->once)
 		client_new_session(c);
+	return client_ask_in_session(c, r, deadline_ns);
+}
+
+const struct wire_line *client_ask_in_session(struct client *c, struct request *r, uint64_t deadline_ns)
+{
+	struct retry retry = client_retry(c);
+	bool maybe_applied = r->seq, all_refused = true;
+
+	retry.patience_ns += client_transit_ns(request_traffic(r));
+	r->first_id = r->last_id = 0;
 	c->why = NULL;
 	c->sent_long = false;
 	while (monotonic_ns() < deadline_ns) {
@@ -484,7 +498,7 @@ const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t
 		/* Another attempt could end without a reply, and leave the outcome unknown. */
 		if (c->disk_full && retry.due_ns + PATIENCE_NS / 5 >= deadline_ns)
 			return NULL;
-		link_sleep_until(earlier(retry.due_ns, deadline_ns));
+		link_pause_until(&c->link, earlier(retry.due_ns, deadline_ns));
 	}
 	return NULL;
 }

@@ -41,6 +41,8 @@ struct client {
 	char answered[CLIENT_TEXT_BYTES];       /* where that was an answer that leaves the outcome open: its text */
 	bool refused;                   /* and it says that nothing happened: it may be asked for again */
 	bool disk_full;                 /* client_ask has failed, and the write was refused for lack of space */
+	void (*observe)(void *observer, const struct wire_line *);      /* gets each message for us; or NULL */
+	void *observer;
 };
 
 /* May a node be called so? */
@@ -64,6 +66,13 @@ bool client_is_early_refusal(const struct client *, const struct wire_line *);
  */
 __attribute__((warn_unused_result))
 const struct wire_line *client_ask(struct client *, struct request *, uint64_t deadline_ns);
+
+/*
+ * The same within the current session.  A change that has a seq keeps it.  If the result is NULL and the change has a
+ * seq, it may still run.  Replies to the tries of earlier calls are ignored.
+ */
+__attribute__((warn_unused_result))
+const struct wire_line *client_ask_in_session(struct client *, struct request *, uint64_t deadline_ns);
 
 /* The same with a single try, for a request without a session. */
 __attribute__((warn_unused_result))

@@ -7,15 +7,14 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/kv/client.h"
-
-enum { COMMAND_ADDRESSES_MAX = 64 };
+#include "lib/kv/servers.h"
 
 /* What the options and operands say. */
 struct command {
 	const char *name;
 	char **operand;
 	size_t operands;
-	struct address address[COMMAND_ADDRESSES_MAX];
+	struct address address[SERVERS_MAX];
 	size_t addresses;               /* none: standard input and output */
 	const char *servers;            /* as they were given, for messages; NULL: the command needs none */
 	const char *to;                 /* NULL: any node */

@@ -16,6 +16,8 @@ enum { LINE_MAX_BYTES = 2 * WIRE_LINE_BYTES_MAX };
 /* Fewer bytes than this are not a transfer whose progress counts. */
 enum { LONG_BYTES = 8192 };
 
+static const uint64_t HOOK_INTERVAL_NS = 5 * MS_NS;
+
 static const char too_late[] = "Connection timed out", closed[] = "the connection was closed";
 
 /* --- Time --- */
@@ -33,19 +35,38 @@ void link_sleep_until(uint64_t ns)
 		;
 }
 
+uint64_t link_yield(struct link *l, uint64_t until_ns)
+{
+	uint64_t now = monotonic_ns();
+
+	if (l->while_waiting && now >= l->hook_due_ns) {
+		l->while_waiting(l->owner);
+		now = monotonic_ns();
+		l->hook_due_ns = now + HOOK_INTERVAL_NS;
+	}
+	if (l->while_waiting)
+		until_ns = earlier(until_ns, l->hook_due_ns);
+	return until_ns > now ? until_ns - now : 0;
+}
+
+void link_pause_until(struct link *l, uint64_t ns)
+{
+	for (uint64_t left_ns; (left_ns = link_yield(l, ns)); )
+		link_sleep_until(earlier(ns, monotonic_ns() + left_ns));
+}
+
 /* 1: ready, or broken, which the next call on it says; 0: too late. */
-static int await(int fd, short events, uint64_t deadline_ns)
+static int await(struct link *l, int fd, short events, uint64_t deadline_ns)
 {
 	struct pollfd p = { .fd = fd, .events = events };
 
 	for (;;) {
-		uint64_t now = monotonic_ns();
-		struct timespec left = link_timespec(deadline_ns > now ? deadline_ns - now : 0);
+		struct timespec left = link_timespec(link_yield(l, deadline_ns));
 		int n = ppoll(&p, 1, &left, NULL);
 
-		if (n >= 0)
+		if (n > 0 || (n == 0 && monotonic_ns() >= deadline_ns))
 			return n;
-		if (errno != EINTR)
+		if (n < 0 && errno != EINTR)
 			return 1;
 	}
 }
@@ -135,7 +156,7 @@ int link_send_some(struct link *l, const char **text, size_t *len, uint64_t unti
 				l->sent_ns = monotonic_ns();
 		} else if (errno != EAGAIN && errno != EINTR) {
 			return lost(l, strerror(errno));
-		} else if (monotonic_ns() >= until_ns || !await(l->out, POLLOUT, until_ns)) {
+		} else if (monotonic_ns() >= until_ns || !await(l, l->out, POLLOUT, until_ns)) {
 			return 0;
 		} else {
 			waited = true;
@@ -172,7 +193,7 @@ int link_line(struct link *l, char **line, size_t *len, uint64_t deadline_ns)
 			continue;
 		if (errno != EAGAIN)
 			return lost(l, strerror(errno));
-		if (!await(l->in, POLLIN, deadline_ns))
+		if (!await(l, l->in, POLLIN, deadline_ns))
 			return 0;
 	}
 }

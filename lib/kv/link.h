@@ -28,6 +28,10 @@ struct link {
 	struct line_reader lines;
 	uint64_t sent_ns, received_ns;  /* when a part of a long line last left, and arrived; 0: never */
 	size_t unsent;                  /* the bytes in the socket's send queue at the last look */
+	/* An owner with other work sets this hook.  It runs every few milliseconds of a wait, and must not use the link. */
+	void (*while_waiting)(void *owner);
+	void *owner;
+	uint64_t hook_due_ns;
 };
 
 /* A transfer counts as running for this long after it last moved.  A running one is checked at the second interval. */
@@ -36,6 +40,10 @@ struct link {
 
 struct timespec link_timespec(uint64_t ns);
 void link_sleep_until(uint64_t ns);
+/* The same, but it runs the link's hook meanwhile. */
+void link_pause_until(struct link *, uint64_t ns);
+/* Runs the link's hook if it is due.  Returns how long a wait until `until_ns` may block before the next call. */
+uint64_t link_yield(struct link *, uint64_t until_ns);
 
 void link_init(struct link *, const struct address *, size_t addresses);
 /* They are the link's now and do not block. */

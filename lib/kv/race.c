@@ -129,7 +129,7 @@ static size_t run(struct tries *t, uint64_t deadline_ns)
 		until_ns = earlier(deadline_ns, has_more(t) ? next_ns : UINT64_MAX);
 		if (now < silence_ns)
 			until_ns = earlier(until_ns, silence_ns);
-		poll(t->fd, t->count, (int)((until_ns - now) / MS_NS) + 1);
+		poll(t->fd, t->count, (int)(link_yield(t->link, until_ns) / MS_NS) + 1);
 		for (size_t i = t->count; i--;) {
 			bool won = false;
 			int error = t->fd[i].revents ? look(t, i, &won) : 0;

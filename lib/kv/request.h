@@ -25,10 +25,12 @@
 struct request {
 	const char *type;
 	const char *to;                 /* NULL: the client's destination */
+	const char *first_to;           /* replaces that for the first try, or NULL */
 	struct buf members;             /* after type and msg_id, as `"key":"x"`; may be empty */
 	bool once;                      /* it is a change, and needs a session */
 	bool unicast;                   /* it has no session, and only one node may run it: see unicast.h */
 	bool idempotent;                /* with `unicast`: on several nodes it wastes work, but has the same effect */
+	bool (*is_final)(const struct wire_line *);     /* selects errors that are not to be retried; or NULL */
 
 	/* client_send sets these; 0: not sent yet. */
 	uint64_t first_id, last_id;     /* the msg_ids of the tries */
