@@ -99,7 +99,7 @@ all: $(SCRIPTS_TO:%=$(BUILD)/%) $(HOST_FILES_TO:%=$(BUILD)/%)
 
 # The rule of lib/README.md: a tool uses its own folder, format, base and core, and each of these only the ones after it.
 # `layers` refuses any other header before a tool is linked, and `symbols` any other function or variable.
-folder_of = $(if $(filter %-node,$(1)),node,$(1))
+folder_of = $(if $(filter %-node,$(1)),node,$(firstword $(subst -, ,$(1))))
 .SECONDEXPANSION:
 $(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/$$(call folder_of,$$*).a $(addprefix $(BUILD)/lib/,format.a base.a core.a) \
 		| $(BUILD)/layers
@@ -192,7 +192,8 @@ endif
 # The test build for the search (tests/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node),$(SOURCES))
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node), \
+	$(filter-out lib/kv/redis/%,$(SOURCES)))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 
 $(SEARCH)/%.o: %.c $(BUILD)/flags

@@ -6,8 +6,9 @@
 # Returns the folders that a source file or object may use, as a regular expression.
 function allowed(file,    path) {
 	split(file, path, "/")
-	if (path[1] == "cmd")
-		gsub(/^.*-|\..$/, "", path[2])  # cmd/raft-node.c belongs to lib/node
+	# cmd/raft-node.c belongs to lib/node, and cmd/kv-redis.c to lib/kv.
+	if (path[1] == "cmd" && !sub(/^.*-node\..$/, "node", path[2]))
+		sub(/[-.].*/, "", path[2])
 	if (path[2] == "core")
 		return "core/" path[3] "|core/kit"
 	return path[2] (path[2] == "base" ? "" : path[2] == "format" ? "|base" : "|format|base") "|core"

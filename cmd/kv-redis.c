@@ -1,0 +1,99 @@
+/* kv-redis: serves the replicated key-value store to Redis clients.  The options are here, and the rest in lib/kv/redis. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/base/duration.h"
+#include "lib/base/err.h"
+#include "lib/base/opt.h"
+#include "lib/base/own.h"
+#include "lib/kv/redis/server.h"
+#include "lib/kv/servers.h"
+
+enum option { OPT_LISTEN = 256 };
+
+static const uint64_t DEFAULT_TIMEOUT_NS = 5 * SECOND_NS;
+
+static const struct opt options[] = {
+	{ 's', "server", "ADDR", "connect to the cluster at unix:PATH or tcp:HOST:PORT; list several addresses with commas "
+	  "(default: $FAULTLINE_SERVER)", OPT_TEXT, NULL, NULL },
+	{ OPT_LISTEN, "listen", "ADDR", "accept Redis clients at unix:PATH or tcp:HOST:PORT; may be repeated (default: serve "
+	  "one client on standard input and output)", OPT_TEXT, NULL, NULL },
+	{ 't', "timeout", "T", "fail a command after T without a reply from the cluster (default: 5s)", OPT_TEXT, NULL, NULL },
+};
+
+static const struct opt_guess guesses[] = {
+	{ "--port -p --bind --unixsocket --socket", "use --listen tcp:127.0.0.1:6379 or --listen unix:PATH" },
+	{ "--requirepass --password --tls-port", "kv-redis has no passwords or TLS; put a TLS proxy in front of --listen" },
+	{ 0 },
+};
+
+static const struct opt_tool tool = {
+	.name = "kv-redis",
+	.usage = "kv-redis [-s ADDR] [-t T] [--listen ADDR]",
+	.purpose = "Serves the keys of raft-node or paxos-node to Redis clients.  Commands are linearizable, and take effect "
+		   "exactly once across leader changes.",
+	.options = options,
+	.count = sizeof options / sizeof *options,
+	.ending = "Exit status: 0 success; 2 usage error; 3 invalid input; 4 the cluster or the system failed.  "
+		  "See kv-redis(1).",
+	.guesses = guesses,
+};
+
+struct setup {
+	struct buf servers;
+	struct address address[SERVERS_MAX];
+	size_t addresses;
+	struct listeners listeners;
+	uint64_t timeout_ns;            /* 0: not given */
+};
+
+static void parse(struct setup *s, int argc, char **argv)
+{
+	struct opt_state o;
+	int id;
+
+	opt_init(&o, &tool, argc, argv);
+	while ((id = opt_next(&o)) != -1) {
+		if (id == 's')
+			servers_add(&s->servers, o.argument);
+		else if (id == 't')
+			s->timeout_ns = duration_option(&o, MS_NS, UINT64_C(24) * 3600 * SECOND_NS);
+		else
+			listeners_add(&s->listeners, o.argument);
+	}
+	if (o.operand < argc)
+		die_usage("unexpected operand '%s': commands come from standard input or from --listen", argv[o.operand]);
+	s->addresses = servers_parse(&s->servers, s->address);
+	if (!s->addresses && !s->listeners.count)
+		die_usage("--server - needs --listen: standard input and output cannot serve both the cluster and a client");
+}
+
+static void open_link(const struct setup *s, struct link *link)
+{
+	int in, out;
+
+	if (s->addresses) {
+		link_init(link, s->address, s->addresses);
+		return;
+	}
+	in = own_descriptor(STDIN_FILENO);
+	out = own_descriptor(STDOUT_FILENO);
+	if (in < 0 || out < 0)
+		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
+	link_init_given(link, in, out);
+}
+
+int main(int argc, char **argv)
+{
+	static struct backend backend;
+	static struct setup s;
+
+	hold_descriptors();
+	parse(&s, argc, argv);
+	client_init(&backend.client, "*");
+	backend.client.extends = !s.timeout_ns;
+	open_link(&s, &backend.client.link);
+	backend_init(&backend, s.servers.at, s.timeout_ns ? s.timeout_ns : DEFAULT_TIMEOUT_NS);
+	redis_server_run(&backend, &s.listeners);
+}

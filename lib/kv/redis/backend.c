@@ -1,0 +1,313 @@
+/* backend: see backend.h */
+#include "lib/kv/redis/backend.h"
+#include "lib/base/duration.h"
+#include "lib/base/err.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+/* After these idle times, the server may have closed the connection, and the nodes may have forgotten the session. */
+static const uint64_t CONNECTION_IDLE_NS = 10 * MS_NS, SESSION_IDLE_NS = 10 * SECOND_NS;
+static const uint64_t CONNECT_NS = SECOND_NS;
+
+/* Any key would do for a fence.  No client has a reason to store a large value under this one. */
+static const char FENCE_FIELDS[] = "\"key\":[\"redis\",\"fence\"]";
+
+enum { KEPT_BYTES = 2 << 20 };
+
+void backend_init(struct backend *b, const char *servers, uint64_t timeout_ns)
+{
+	b->servers = servers;
+	b->timeout_ns = timeout_ns;
+	b->fence = (struct request){ .type = "read" };
+	buf_puts(&b->fence.members, FENCE_FIELDS);
+	leader_init(&b->leader, &b->client);
+}
+
+/* --- Outcomes --- */
+
+enum backend_outcome backend_fail(struct backend *b, enum backend_outcome outcome, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(b->why, sizeof(b->why), format, args);
+	va_end(args);
+	return outcome;
+}
+
+enum backend_outcome backend_malformed(struct backend *b)
+{
+	return backend_fail(b, BACKEND_REJECTED, "unexpected reply '%.*s' from %.*s", (int)b->reply->type.len,
+			    b->reply->type.p, (int)b->reply->src.len, b->reply->src.p);
+}
+
+void backend_describe(struct backend *b, enum backend_outcome outcome, char error[static BACKEND_ERROR_BYTES])
+{
+	const char *prefix = "ERR";
+
+	if (outcome == BACKEND_UNAVAILABLE)
+		prefix = "TRYAGAIN the command was not executed:";
+	else if (outcome == BACKEND_UNKNOWN)
+		prefix = "UNKNOWN the command may or may not have been executed:";
+	else if (outcome == BACKEND_DISK_FULL)
+		prefix = "MISCONF the command was not executed:";
+	b->has_failed |= outcome >= BACKEND_DISK_FULL;
+	snprintf(error, BACKEND_ERROR_BYTES, "%s %s", prefix, b->why);
+}
+
+static bool is_disk_full(const struct wire_line *reply)
+{
+	char text[CLIENT_TEXT_BYTES];
+	uint64_t code;
+
+	return client_error(reply, &code, text) && code == WIRE_UNAVAILABLE &&
+	       !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
+}
+
+/* A session's reply is lost.  Retries would get the same error. */
+static bool is_reply_lost(const struct wire_line *reply)
+{
+	return client_is_error(reply, WIRE_CRASH);
+}
+
+static bool is_disk_full_or_reply_lost(const struct wire_line *reply)
+{
+	return is_disk_full(reply) || is_reply_lost(reply);
+}
+
+static enum backend_outcome classify(struct backend *b)
+{
+	struct wire_value done;
+	uint64_t code;
+
+	if (client_is_ok(b->reply, b->request.type))
+		return BACKEND_OK;
+	if (!client_error(b->reply, &code, b->why)) {
+		backend_malformed(b);
+		return b->request.once ? BACKEND_UNKNOWN : BACKEND_REJECTED;
+	}
+	switch (code) {
+	case WIRE_NO_KEY:
+		return BACKEND_MISSING;
+	case WIRE_PRECONDITION:
+		return BACKEND_CONFLICT;
+	case WIRE_UNAVAILABLE:
+		return BACKEND_DISK_FULL;
+	case WIRE_NO_NODE:
+		return BACKEND_UNAVAILABLE;
+	case WIRE_CRASH:
+		done = client_field(b->reply, "done");
+		return wire_true(&done) ? BACKEND_OK : BACKEND_UNKNOWN;
+	default:
+		return BACKEND_REJECTED;
+	}
+}
+
+/* --- One exchange --- */
+
+/* A round needs one transaction over any keys, which a ring of groups cannot run. */
+static void refuse_ring(struct backend *b)
+{
+	if (b->checked_for_ring || b->client.link.in < 0)
+		return;
+	b->checked_for_ring = client_is_direct(&b->client) || b->replied_ns;
+	if (*b->client.ring)
+		die(EXIT_USAGE, "cannot use %s: '%s' is a ring, and transactions need all keys in one cluster; connect to "
+		    "the nodes of one group", b->servers, b->client.ring);
+}
+
+void backend_connect(struct backend *b)
+{
+	if (client_open(&b->client, monotonic_ns() + earlier(CONNECT_NS, b->timeout_ns)))
+		warn("cannot connect to %s yet: %s", b->servers, b->client.why);
+	refuse_ring(b);
+}
+
+static bool is_down(const struct backend *b)
+{
+	return b->timed_out_ns > b->replied_ns;
+}
+
+/*
+ * A command waits for one timeout of silence, including its time in the queue.  A command that has waited that long
+ * for another reason, such as a suspended process, still gets a try.
+ */
+static uint64_t deadline_of(const struct backend *b, const struct request *r)
+{
+	uint64_t deadline_ns = later(b->waiting_since_ns, b->replied_ns) + b->timeout_ns;
+
+	if (b->timed_out_ns < b->waiting_since_ns || !is_down(b))
+		deadline_ns = later(deadline_ns, monotonic_ns() + b->timeout_ns / 2);
+	if (b->client.extends)
+		deadline_ns += client_transit_ns(r->members.len) / 2;
+	return deadline_ns;
+}
+
+static void note_timeout(struct backend *b)
+{
+	const char *why = b->client.why;
+	char timeout[DURATION_BYTES];
+
+	if (link_is_gone(&b->client.link))
+		die(EXIT_SYSTEM, "no reply from 'stdin': %s", why ? why : "the connection was closed");
+	duration_write(timeout, b->timeout_ns);
+	backend_fail(b, BACKEND_UNAVAILABLE, "no reply from the cluster within %s%s%s", timeout, why ? ": " : "",
+		     why ? why : "");
+	if (!is_down(b))
+		warn("%s: %s", b->servers, b->why);
+	b->timed_out_ns = monotonic_ns();
+}
+
+/* Sets `reply` to the final reply, or returns false at the deadline. */
+static bool exchange(struct backend *b, struct request *r)
+{
+	uint64_t deadline_ns = deadline_of(b, r), start_ns = monotonic_ns();
+	bool was_connected = b->client.link.in >= 0;
+
+	leader_probe(&b->leader, deadline_ns);
+	r->first_to = leader_name(&b->leader);
+	b->reply = client_ask_in_session(&b->client, r, deadline_ns);
+	if (b->reply && r->first_to && client_is_error(b->reply, WIRE_NO_NODE)) {
+		r->first_to = NULL;
+		leader_forget(&b->leader);
+		b->reply = client_ask_in_session(&b->client, r, deadline_ns);
+	}
+	/* The cluster may have a new leader, or may have been replaced. */
+	if (!b->reply || r->last_id != r->first_id || !was_connected) {
+		leader_forget(&b->leader);
+		b->session_expiry_ns = 0;
+	}
+	if (!b->reply) {
+		note_timeout(b);
+		return false;
+	}
+	if (is_down(b))
+		warn("%s: the cluster replies again", b->servers);
+	b->replied_ns = monotonic_ns();
+	if (r->last_id == r->first_id)
+		b->round_trip_ns = b->replied_ns - start_ns;
+	return true;
+}
+
+/* --- Recovery --- */
+
+/*
+ * Sends the fence of the unresolved commit, and sets `reply` to the reply of whichever ran.  Without such a commit it
+ * is a plain read, which shows that a majority is back.
+ */
+static bool send_fence(struct backend *b)
+{
+	b->fence.once = b->fence.seq;
+	b->fence.is_final = is_reply_lost;
+	if (!exchange(b, &b->fence))
+		return false;
+	request_restart(&b->fence);
+	client_new_session(&b->client);
+	return true;
+}
+
+/* Reads the replies that nobody has waited for, to notice a closed connection before a commit is sent into it. */
+static void drain(struct backend *b)
+{
+	struct wire_line line;
+
+	while (b->client.link.in >= 0 && client_hear(&b->client, &line, 0) == 1)
+		;
+}
+
+/* Returns false if no new request may be sent.  While the cluster is down, that keeps commits from becoming unknown. */
+static bool prepare(struct backend *b)
+{
+	if (monotonic_ns() - b->replied_ns > CONNECTION_IDLE_NS)
+		drain(b);
+	if (!b->checked_for_ring && !is_down(b) && !client_open(&b->client, deadline_of(b, &b->fence)))
+		refuse_ring(b);
+	return (!is_down(b) && !b->fence.seq) || send_fence(b);
+}
+
+/* --- Requests --- */
+
+struct request *backend_begin(struct backend *b, const char *type)
+{
+	buf_clear(&b->request.members, KEPT_BYTES);
+	b->request = (struct request){ .type = type, .members = b->request.members };
+	return &b->request;
+}
+
+enum backend_outcome backend_query(struct backend *b)
+{
+	b->request.is_final = is_disk_full;
+	if (!prepare(b) || !exchange(b, &b->request))
+		return BACKEND_UNAVAILABLE;
+	return classify(b);
+}
+
+/* One try was refused for lack of space, but another may have run.  The fence needs no space, and decides. */
+static enum backend_outcome resolve_disk_full(struct backend *b)
+{
+	char refusal[sizeof(b->why)];
+
+	memcpy(refusal, b->why, sizeof(refusal));
+	if (!send_fence(b))
+		return BACKEND_UNKNOWN;
+	if (client_is(b->reply, "read_ok") || client_is_error(b->reply, WIRE_NO_KEY))
+		return backend_fail(b, BACKEND_DISK_FULL, "%s", refusal);
+	return classify(b);
+}
+
+enum backend_outcome backend_commit(struct backend *b)
+{
+	struct request *r = &b->request;
+	enum backend_outcome outcome;
+
+	assert(!strcmp(r->type, "txn"));
+	r->once = true;
+	r->is_final = is_disk_full_or_reply_lost;
+	if (!prepare(b))
+		return BACKEND_UNAVAILABLE;
+	if (b->client.link.in < 0 || monotonic_ns() >= b->session_expiry_ns)
+		client_new_session(&b->client);
+	if (exchange(b, r))
+		outcome = classify(b);
+	else
+		outcome = r->seq ? BACKEND_UNKNOWN : BACKEND_UNAVAILABLE;
+	b->session_expiry_ns = monotonic_ns() + SESSION_IDLE_NS;
+	if (!b->reply || outcome == BACKEND_DISK_FULL) {
+		b->fence.seq = r->seq;
+		b->fence.stamp = r->stamp;
+	} else if (client_is(b->reply, "error") && outcome != BACKEND_CONFLICT) {
+		/* The request may not have used up its seq. */
+		client_new_session(&b->client);
+	}
+	return outcome == BACKEND_DISK_FULL ? resolve_disk_full(b) : outcome;
+}
+
+void backend_notify(struct backend *b)
+{
+	b->request.first_to = leader_name(&b->leader);
+	if (b->client.link.out >= 0 && !is_down(b))
+		(void)!client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);
+}
+
+enum backend_outcome backend_read(struct backend *b, struct wire_text key, struct wire_value *value, uint64_t *index)
+{
+	struct request *r = backend_begin(b, "read");
+	enum backend_outcome outcome;
+
+	request_json(r, "key", key);
+	request_flag(r, "index", true);
+	outcome = backend_query(b);
+	*value = (struct wire_value){ .kind = WIRE_ABSENT };
+	*index = 0;
+	if (outcome == BACKEND_MISSING)
+		return BACKEND_OK;
+	if (outcome != BACKEND_OK)
+		return outcome;
+	*value = client_field(b->reply, "value");
+	if (!value->kind || !client_number(b->reply, "index", index))
+		return backend_fail(b, BACKEND_REJECTED, "node '%.*s' is too old for kv-redis: upgrade it",
+				    (int)b->reply->src.len, b->reply->src.p);
+	return BACKEND_OK;
+}

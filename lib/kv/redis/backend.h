@@ -1,0 +1,72 @@
+/*
+ * backend: the requests of kv-redis to the cluster, one at a time.  Each call blocks, and runs the link's hook meanwhile.
+ *
+ * Invariants:
+ * - A commit takes effect at most once, because all its tries have one session and seq.
+ * - After BACKEND_UNKNOWN, no other request is sent until that commit has either run or become impossible.  For that
+ *   the backend sends a fence: a read with the commit's session and seq.  The nodes run whichever arrives first.
+ * - After any other outcome but BACKEND_OK, the commit has not taken effect and never will.
+ */
+#ifndef KV_REDIS_BACKEND_H
+#define KV_REDIS_BACKEND_H
+
+#include "lib/kv/client.h"
+#include "lib/kv/redis/leader.h"
+
+enum backend_outcome {
+	BACKEND_OK,
+	BACKEND_MISSING,                /* error 20 */
+	BACKEND_CONFLICT,               /* error 22 */
+	BACKEND_REJECTED,               /* a retry cannot help, but a smaller request may succeed */
+	BACKEND_DISK_FULL,
+	BACKEND_UNAVAILABLE,
+	BACKEND_UNKNOWN,
+};
+
+enum { BACKEND_ERROR_BYTES = 1000 };
+
+struct backend {
+	struct client client;
+	const char *servers;            /* for messages */
+	uint64_t timeout_ns;
+
+	uint64_t waiting_since_ns;      /* set by the caller: when the commands that it serves became ready */
+	struct request request;         /* the caller appends its fields */
+	const struct wire_line *reply;  /* after BACKEND_OK or BACKEND_CONFLICT of a query; of a commit, only the latter */
+	char why[CLIENT_TEXT_BYTES];    /* after any other outcome: a clause */
+	uint64_t round_trip_ns;         /* of the last request that needed no retry */
+	bool has_failed;                /* some client got TRYAGAIN, UNKNOWN or MISCONF */
+
+	struct leader leader;
+	struct request fence;           /* has a seq while a commit is unresolved */
+	bool checked_for_ring;
+	uint64_t replied_ns, timed_out_ns;      /* the last time of each */
+	uint64_t session_expiry_ns;     /* a later commit starts a new session */
+};
+
+/* The caller has initialized the client and its link. */
+void backend_init(struct backend *, const char *servers, uint64_t timeout_ns);
+/* Tries once to connect, and warns if that fails.  Exits if the server is a ring. */
+void backend_connect(struct backend *);
+
+/* Starts a request, to which the caller adds the fields. */
+struct request *backend_begin(struct backend *, const char *type);
+/* Sends a request that is safe to repeat. */
+enum backend_outcome backend_query(struct backend *);
+/* Sends a txn with changes. */
+enum backend_outcome backend_commit(struct backend *);
+/* Sends a request once, and does not wait for the reply. */
+void backend_notify(struct backend *);
+
+/* Reads one key, given as JSON.  A missing key is BACKEND_OK with an absent value and the index 0. */
+enum backend_outcome backend_read(struct backend *, struct wire_text key, struct wire_value *value, uint64_t *index);
+
+/* Sets `why`, and returns the outcome. */
+__attribute__((format(printf, 3, 4)))
+enum backend_outcome backend_fail(struct backend *, enum backend_outcome, const char *format, ...);
+/* The outcome for a reply that lacks a field. */
+enum backend_outcome backend_malformed(struct backend *);
+/* Writes the Redis error for a failure, with `why`. */
+void backend_describe(struct backend *, enum backend_outcome, char error[static BACKEND_ERROR_BYTES]);
+
+#endif

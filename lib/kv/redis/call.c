@@ -1,0 +1,205 @@
+/* call: see call.h */
+#include "lib/kv/redis/call.h"
+#include "lib/kv/redis/encoding.h"
+
+#include <stdio.h>
+
+enum {
+	READ = CALL_READS,
+	STORE = CALL_WRITES | CALL_GROWS,
+	UPDATE = CALL_READS | CALL_WRITES | CALL_GROWS,
+	DELETE = CALL_READS | CALL_WRITES,
+	LIST = CALL_READS | CALL_STEPPED,
+};
+
+#define NO_KEYS 0, 0, 0
+#define ONE_KEY 1, 1, 1
+#define ALL_KEYS 1, -1, 1
+#define KEY_VALUE_PAIRS 1, -1, 2
+
+static const struct redis_command client_subcommands[] = {
+	{ "id", redis_client_id, 2, 0, NO_KEYS, NULL },
+	{ "getname", redis_client_getname, 2, 0, NO_KEYS, NULL },
+	{ "setname", redis_client_setname, 3, 0, NO_KEYS, NULL },
+	{ "setinfo", redis_client_setinfo, 4, 0, NO_KEYS, NULL },
+	{ "info", redis_client_info, 2, 0, NO_KEYS, NULL },
+	{ 0 },
+};
+
+static const struct redis_command command_subcommands[] = {
+	{ "count", redis_command_count, 2, 0, NO_KEYS, NULL },
+	{ "list", redis_command_list, -2, 0, NO_KEYS, NULL },
+	{ "info", redis_command_info, -2, 0, NO_KEYS, NULL },
+	{ "docs", redis_command_docs, -2, 0, NO_KEYS, NULL },
+	{ "getkeys", redis_command_getkeys, -3, 0, NO_KEYS, NULL },
+	{ 0 },
+};
+
+static const struct redis_command config_subcommands[] = {
+	{ "get", redis_config_get, -3, 0, NO_KEYS, NULL },
+	{ 0 },
+};
+
+/* The search is linear, so the most frequent commands come first. */
+const struct redis_command redis_commands[] = {
+	{ "get", redis_get, 2, READ, ONE_KEY, NULL },
+	{ "set", redis_set, -3, UPDATE, ONE_KEY, NULL },
+	{ "incr", redis_incr, 2, UPDATE, ONE_KEY, NULL },
+	{ "incrby", redis_incr, 3, UPDATE, ONE_KEY, NULL },
+	{ "del", redis_del, -2, DELETE, ALL_KEYS, NULL },
+	{ "mget", redis_mget, -2, READ, ALL_KEYS, NULL },
+	{ "mset", redis_mset, -3, STORE, KEY_VALUE_PAIRS, NULL },
+	{ "exists", redis_exists, -2, READ, ALL_KEYS, NULL },
+	{ "setnx", redis_setnx, 3, UPDATE, ONE_KEY, NULL },
+	{ "getset", redis_getset, 3, UPDATE, ONE_KEY, NULL },
+	{ "getdel", redis_getdel, 2, DELETE, ONE_KEY, NULL },
+	{ "msetnx", redis_msetnx, -3, UPDATE, KEY_VALUE_PAIRS, NULL },
+	{ "unlink", redis_del, -2, DELETE, ALL_KEYS, NULL },
+	{ "delifeq", redis_delifeq, 3, DELETE, ONE_KEY, NULL },
+	{ "decr", redis_decr, 2, UPDATE, ONE_KEY, NULL },
+	{ "decrby", redis_decr, 3, UPDATE, ONE_KEY, NULL },
+	{ "append", redis_append, 3, UPDATE, ONE_KEY, NULL },
+	{ "strlen", redis_strlen, 2, READ, ONE_KEY, NULL },
+	{ "type", redis_type, 2, READ, ONE_KEY, NULL },
+
+	{ "multi", redis_multi, 1, CALL_UNQUEUED, NO_KEYS, NULL },
+	{ "exec", redis_exec, 1, CALL_UNQUEUED, NO_KEYS, NULL },
+	{ "discard", redis_discard, 1, CALL_UNQUEUED, NO_KEYS, NULL },
+	{ "watch", redis_watch_in_multi, -2, LIST | CALL_UNQUEUED, ALL_KEYS, NULL },
+	{ "unwatch", redis_unwatch, 1, 0, NO_KEYS, NULL },
+
+	{ "keys", NULL, 2, LIST, NO_KEYS, NULL },
+	{ "scan", NULL, -2, LIST, NO_KEYS, NULL },
+	{ "dbsize", NULL, 1, LIST, NO_KEYS, NULL },
+	{ "flushdb", NULL, -1, LIST | CALL_WRITES, NO_KEYS, NULL },
+
+	{ "ping", redis_ping, -1, 0, NO_KEYS, NULL },
+	{ "echo", redis_echo, 2, 0, NO_KEYS, NULL },
+	{ "hello", redis_hello, -1, 0, NO_KEYS, NULL },
+	{ "auth", redis_auth, -2, 0, NO_KEYS, NULL },
+	{ "select", redis_select, 2, 0, NO_KEYS, NULL },
+	{ "quit", redis_quit, -1, CALL_UNQUEUED, NO_KEYS, NULL },
+	{ "client", NULL, -2, 0, NO_KEYS, client_subcommands },
+	{ "info", redis_info, -1, 0, NO_KEYS, NULL },
+	{ "command", redis_command_all, -1, 0, NO_KEYS, command_subcommands },
+	{ "config", NULL, -2, 0, NO_KEYS, config_subcommands },
+	{ 0 },
+};
+
+const struct redis_command *call_find(const struct redis_command *table, struct wire_text name)
+{
+	for (; table->name; table++)
+		if (resp_is_word(name, table->name))
+			return table;
+	return NULL;
+}
+
+bool call_has_arity(const struct redis_command *command, size_t argc)
+{
+	return command->arity < 0 ? argc >= (size_t)-command->arity : argc == (size_t)command->arity;
+}
+
+size_t call_keys_end(const struct redis_command *command, size_t argc)
+{
+	if (!command->first_key)
+		return 0;
+	return command->last_key < 0 ? argc : (size_t)command->last_key + 1;
+}
+
+/* --- Resolving --- */
+
+static void describe_unknown(const struct call *c, char error[static CALL_ERROR_BYTES])
+{
+	enum { ARGUMENTS_BYTES = 128 };
+	int start = snprintf(error, CALL_ERROR_BYTES, "unknown command '%.*s', with args beginning with: ",
+			     resp_excerpt(c->argv[0]), c->argv[0].p);
+	int len = 0;
+
+	for (size_t i = 1; i < c->argc && len < ARGUMENTS_BYTES; i++) {
+		int shown = resp_excerpt(c->argv[i]);
+
+		if (shown > ARGUMENTS_BYTES - len)
+			shown = ARGUMENTS_BYTES - len;
+		len += snprintf(error + start + len, (size_t)(CALL_ERROR_BYTES - start - len), "'%.*s' ", shown,
+				c->argv[i].p);
+	}
+}
+
+static void describe_unknown_subcommand(const struct call *c, char error[static CALL_ERROR_BYTES])
+{
+	int len = snprintf(error, CALL_ERROR_BYTES, "unknown subcommand '%.*s'. kv-redis supports '%s' with:",
+			   resp_excerpt(c->argv[1]), c->argv[1].p, c->command->name);
+
+	for (const struct redis_command *sub = c->command->subcommands; sub->name; sub++)
+		len += snprintf(error + len, (size_t)(CALL_ERROR_BYTES - len), " %s", sub->name);
+}
+
+/* These checks precede the command, so that a MULTI with a command that cannot work executes nothing. */
+static bool is_supported(const struct call *c, char error[static CALL_ERROR_BYTES])
+{
+	const struct redis_command *command = c->command;
+	const char *option = command->run == redis_set ? redis_set_expiry_option(c) : NULL;
+
+	if (option) {
+		snprintf(error, CALL_ERROR_BYTES, "kv-redis does not support expiry: option '%s' of SET", option);
+		return false;
+	}
+	for (size_t i = (size_t)command->first_key; i < call_keys_end(command, c->argc); i += (size_t)command->key_step) {
+		if (!encoding_key_fits(c->state->database, c->argv[i])) {
+			snprintf(error, CALL_ERROR_BYTES, "key exceeds maximum allowed size (%d KiB as JSON)",
+				 REDIS_KEY_BYTES_MAX >> 10);
+			return false;
+		}
+	}
+	for (size_t i = 1; command->flags & CALL_GROWS && i < c->argc; i++) {
+		if (c->argv[i].len > REDIS_VALUE_BYTES_MAX) {
+			snprintf(error, CALL_ERROR_BYTES, "string exceeds maximum allowed size (%d MiB)",
+				 REDIS_VALUE_BYTES_MAX >> 20);
+			return false;
+		}
+	}
+	return true;
+}
+
+bool call_resolve(struct call *c, char error[static CALL_ERROR_BYTES])
+{
+	const struct redis_command *parent = NULL;
+
+	c->command = call_find(redis_commands, c->argv[0]);
+	if (!c->command) {
+		describe_unknown(c, error);
+		return false;
+	}
+	if (c->command->subcommands && c->argc > 1) {
+		const struct redis_command *sub = call_find(c->command->subcommands, c->argv[1]);
+
+		if (!sub) {
+			describe_unknown_subcommand(c, error);
+			return false;
+		}
+		parent = c->command;
+		c->command = sub;
+	}
+	if (!call_has_arity(c->command, c->argc)) {
+		snprintf(error, CALL_ERROR_BYTES, "wrong number of arguments for '%s%s%s' command",
+			 parent ? parent->name : "", parent ? "|" : "", c->command->name);
+		return false;
+	}
+	return is_supported(c, error);
+}
+
+/* --- Replies --- */
+
+bool call_reply_is_too_long(struct call *c)
+{
+	c->view->reply_too_long |= c->out->len - c->reply_start > REDIS_REPLY_BYTES_MAX;
+	return c->view->reply_too_long;
+}
+
+void call_put_value(struct call *c, struct wire_text value)
+{
+	if (!value.p)
+		resp_put_null(c->out, c->state->protocol);
+	else if (!call_reply_is_too_long(c))
+		resp_put_bulk(c->out, value);
+}

@@ -1,0 +1,119 @@
+/*
+ * call: one execution of a Redis command, and the table of commands.
+ *
+ * A command is a function of its arguments, its connection's state and the view.  It may run several times, so it must
+ * change nothing but that state, the view and its reply.
+ */
+#ifndef KV_REDIS_CALL_H
+#define KV_REDIS_CALL_H
+
+#include "lib/kv/redis/limits.h"
+#include "lib/kv/redis/reply.h"
+#include "lib/kv/redis/resp.h"
+#include "lib/kv/redis/watch_set.h"
+
+/* The Redis version whose replies these are.  Clients choose their commands by it. */
+#define REDIS_VERSION "7.0.0"
+
+/* The part of a connection that commands change.  A run works on a copy. */
+struct call_state {
+	size_t next;                    /* the offset of the next command in the parser's queue */
+	size_t executed;                /* the number of commands before it, since the connection began */
+	unsigned database;
+	int protocol;
+	bool quit;
+	bool watching;                  /* false: the watch set is to be cleared */
+	/* The commands of a MULTI stay in the parser's queue, and EXEC reads them from there. */
+	struct call_multi {
+		bool open, failed;
+		size_t first, count;    /* the offset of the first command, and the number queued */
+		size_t operations;      /* an upper bound of the store operations */
+		unsigned flags;         /* of all its commands */
+	} multi;
+	char name[REDIS_NAME_BYTES_MAX + 1];
+};
+
+/* The figures that INFO and CONFIG GET report. */
+struct call_statistics {
+	uint64_t started_ns, connections_received, connections_rejected, commands;
+	size_t connections, connections_max, buffer_bytes;
+	unsigned port;
+};
+
+struct call {
+	const struct redis_command *command;
+	const struct wire_text *argv;
+	size_t argc;
+
+	struct call_state *state;
+	struct view *view;              /* NULL unless the command uses keys */
+	struct buf *out;
+	size_t reply_start;             /* in `out`; within an EXEC, that of the EXEC */
+
+	uint64_t client_id;
+	const struct resp_parser *parser;
+	struct watch_set *watches;
+	const struct call_statistics *statistics;
+};
+
+enum {
+	CALL_READS = 1 << 0,
+	CALL_WRITES = 1 << 1,
+	CALL_GROWS = 1 << 2,            /* it stores a value, which a full disk refuses */
+	CALL_STEPPED = 1 << 3,          /* it runs between rounds, and is refused in MULTI */
+	CALL_UNQUEUED = 1 << 4,         /* it runs immediately in MULTI */
+	CALL_USES_STORE = CALL_READS | CALL_WRITES,
+};
+
+typedef void call_function(struct call *);
+
+struct redis_command {
+	const char *name;               /* in lower case */
+	call_function *run;             /* with CALL_STEPPED: NULL, or its reply in MULTI */
+	int arity;                      /* the number of arguments with the name; -N: at least N */
+	unsigned flags;
+	int first_key, last_key, key_step;      /* positions in the arguments; -1: the last; 0: no keys */
+	const struct redis_command *subcommands;        /* ends with a NULL name; or NULL */
+};
+
+/* Ends with a NULL name. */
+extern const struct redis_command redis_commands[];
+
+/* Returns the entry with this name, or NULL. */
+const struct redis_command *call_find(const struct redis_command *table, struct wire_text name);
+bool call_has_arity(const struct redis_command *, size_t argc);
+/* Returns the position after the last key. */
+size_t call_keys_end(const struct redis_command *, size_t argc);
+
+/*
+ * Sets `command` from the arguments.  Returns false, and writes the error's text without its prefix, if the command is
+ * unknown, has the wrong number of arguments, or exceeds a limit.
+ */
+enum { CALL_ERROR_BYTES = 512 };
+bool call_resolve(struct call *, char error[static CALL_ERROR_BYTES]);
+
+/* Replies with a value, or with null if p is NULL. */
+void call_put_value(struct call *, struct wire_text value);
+/* Returns true, and fails the run, if the reply has exceeded its limit. */
+bool call_reply_is_too_long(struct call *);
+
+/* strings.c */
+call_function redis_get, redis_mget, redis_set, redis_setnx, redis_getset, redis_getdel, redis_mset, redis_msetnx,
+	redis_del, redis_delifeq, redis_exists, redis_incr, redis_decr, redis_append, redis_strlen, redis_type;
+/* Returns the first expiry option of a SET, or NULL. */
+const char *redis_set_expiry_option(const struct call *);
+
+/* multi.c */
+call_function redis_multi, redis_exec, redis_discard, redis_watch_in_multi, redis_unwatch;
+/* Ends the MULTI and the watches. */
+void redis_multi_end(struct call_state *);
+
+/* handshake.c */
+call_function redis_ping, redis_echo, redis_hello, redis_auth, redis_select, redis_quit, redis_client_id,
+	redis_client_getname, redis_client_setname, redis_client_setinfo, redis_client_info;
+
+/* info.c */
+call_function redis_info, redis_config_get, redis_command_all, redis_command_count, redis_command_list,
+	redis_command_info, redis_command_docs, redis_command_getkeys;
+
+#endif

@@ -1,0 +1,27 @@
+/* limits: the limits that kv-redis(1) states. */
+#ifndef KV_REDIS_LIMITS_H
+#define KV_REDIS_LIMITS_H
+
+enum {
+	/* Beyond these, the connection is closed. */
+	REDIS_COMMAND_BYTES_MAX = 16 << 20,     /* the sum of a command's arguments */
+	REDIS_ARGUMENTS_MAX = 1 << 20,
+	REDIS_INLINE_BYTES_MAX = 64 << 10,
+	REDIS_UNREAD_BYTES_MAX = 64 << 20,      /* the replies of a client that has stopped reading */
+	REDIS_BUFFERS_BYTES_MAX = 512 << 20,    /* the commands and replies of all connections */
+	REDIS_CONNECTIONS_MAX = 10000,
+
+	/* Beyond these, the command fails. */
+	REDIS_KEY_BYTES_MAX = 64 << 10,         /* as JSON; the store's limit */
+	REDIS_VALUE_BYTES_MAX = 4 << 20,
+	REDIS_OPERATIONS_MAX = 1000,            /* of a transaction; the store's limit */
+	REDIS_COMMIT_BYTES_MAX = 12 << 20,      /* of a transaction as JSON; the nodes' default limit */
+	REDIS_REPLY_BYTES_MAX = 64 << 20,       /* also of the values that one command reads */
+	REDIS_MULTI_BYTES_MAX = 16 << 20,
+	REDIS_NAME_BYTES_MAX = 255,             /* of CLIENT SETNAME */
+	REDIS_DATABASES = 16,
+
+	REDIS_CURSORS_MAX = 4096,               /* beyond this, an old cursor of SCAN expires */
+};
+
+#endif

@@ -1,0 +1,167 @@
+/* pages: see pages.h */
+#include "lib/kv/redis/pages.h"
+#include "lib/base/json/canon.h"
+#include "lib/base/json/text.h"
+#include "lib/base/value.h"
+#include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/pattern.h"
+
+enum { PREFIX_BYTES_MAX = 1024 };       /* a longer prefix narrows nothing, and might exceed the limit of keys */
+
+static const char LAST_CHARACTER[] = "\xf4\x8f\xbf\xbf";
+
+static struct wire_text text_of(const struct buf *b)
+{
+	return (struct wire_text){ b->at, b->len };
+}
+
+/* --- Ranges.  The store can only list the keys after a given key, so each range needs a key just before it. --- */
+
+/* The comma after a database's number sorts before the digits, and the bracket after them: 1, 10 to 15, 2, 3. */
+static void put_key_before_database(struct buf *out, unsigned database)
+{
+	if (database % 10)
+		buf_printf(out, "[\"db\",%u]", database - 1);
+	else if (database)
+		buf_printf(out, "[\"db\",%u,{}]", database / 10);
+}
+
+/* True if the prefix is UTF-8, also with its last byte decremented, and JSON escapes neither of these bytes. */
+static bool has_predecessor(char *prefix, size_t len)
+{
+	char *last = &prefix[len - 1];
+	bool is_valid;
+
+	if ((unsigned char)*last <= '"' + 1 || *last == '\\' || *last == '\\' + 1 || !json_utf8(prefix, len))
+		return false;
+	--*last;
+	is_valid = json_utf8(prefix, len);
+	++*last;
+	return is_valid;
+}
+
+static void init_string_range(struct key_range *range, unsigned database, struct wire_text pattern)
+{
+	struct buf literal = { 0 };
+
+	pattern_put_prefix(&literal, pattern);
+	literal.len = earlier(literal.len, PREFIX_BYTES_MAX);
+	while (literal.len && !has_predecessor(literal.at, literal.len))
+		literal.len--;
+	encoding_put_database(&range->prefix, database);
+	wire_put_string(&range->prefix, literal.at, literal.len);
+	range->prefix.len--;            /* the closing quote */
+	if (literal.len) {
+		literal.at[literal.len - 1]--;
+		buf_puts(&literal, LAST_CHARACTER);
+		encoding_put_key(&range->before, database, text_of(&literal));
+	} else {
+		put_key_before_database(&range->before, database);
+	}
+	buf_release(&literal);
+}
+
+static void init_base64_range(struct key_range *range, unsigned database)
+{
+	encoding_put_database(&range->prefix, database);
+	buf_puts(&range->prefix, "{\"base64\":\"");
+	encoding_put_database(&range->before, database);
+	buf_puts(&range->before, database ? "{\"base63\":0}]" : "{\"base63\":0}");
+}
+
+/* Returns a number below 0 for a key before the range, 0 for one within, and above 0 for one after it. */
+static int compare_with_range(struct wire_text key, const struct key_range *range)
+{
+	int order;
+
+	if (!key.len || (range->before.len && canon_order(key, text_of(&range->before)) <= 0))
+		return -1;
+	order = memcmp(key.p, range->prefix.at, earlier(key.len, range->prefix.len));
+	return order ? order : -(key.len < range->prefix.len);
+}
+
+/* Returns the first range that does not end before this key, or NULL. */
+static const struct key_range *range_from(const struct pages *p, struct wire_text key)
+{
+	for (size_t i = 0; i < PAGES_RANGES; i++)
+		if (compare_with_range(key, &p->ranges[i]) <= 0)
+			return &p->ranges[i];
+	return NULL;
+}
+
+/* --- Pages --- */
+
+void pages_init(struct pages *p, unsigned database, struct wire_text pattern)
+{
+	*p = (struct pages){ .database = database };
+	(void)buf_room(&p->pattern, 1);
+	(void)buf_room(&p->key, 1);
+	buf_add(&p->pattern, pattern.p, pattern.len);
+	init_string_range(&p->ranges[0], database, pattern);
+	init_base64_range(&p->ranges[1], database);
+}
+
+void pages_release(struct pages *p)
+{
+	for (size_t i = 0; i < PAGES_RANGES; i++) {
+		buf_release(&p->ranges[i].prefix);
+		buf_release(&p->ranges[i].before);
+	}
+	buf_release(&p->pattern);
+	buf_release(&p->after);
+	buf_release(&p->key);
+}
+
+static enum backend_outcome request_page(const struct pages *p, struct backend *b, const struct key_range *range,
+					 size_t limit)
+{
+	struct wire_text after = text_of(&p->after), before = text_of(&range->before);
+	struct request *r = backend_begin(b, "list");
+
+	if (!after.len || (before.len && canon_order(after, before) < 0))
+		after = before;
+	if (after.len)
+		request_json(r, "after", after);
+	request_number(r, "limit", limit);
+	return backend_query(b);
+}
+
+static void examine(struct pages *p, struct wire_value key, pages_visit *visit, void *visitor)
+{
+	const struct key_range *range = range_from(p, key.json);
+
+	p->ended = !range;
+	if (!range || compare_with_range(key.json, range))
+		return;
+	p->examined++;
+	p->key.len = 0;
+	if (encoding_decode_key(&p->key, p->database, key) && pattern_matches(text_of(&p->pattern), text_of(&p->key)))
+		visit(visitor, text_of(&p->key), key.json);
+}
+
+enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit, pages_visit *visit, void *visitor)
+{
+	const struct key_range *range = range_from(p, text_of(&p->after));
+	struct wire_value item, more, key = { .kind = WIRE_ABSENT };
+	enum backend_outcome outcome;
+	struct wire_walk walk;
+
+	p->ended = !range;
+	if (p->ended)
+		return BACKEND_OK;
+	outcome = request_page(p, b, range, limit);
+	if (outcome != BACKEND_OK)
+		return outcome;
+	if (!wire_walk_init(&walk, client_field(b->reply, "items").json))
+		return backend_malformed(b);
+	while (!p->ended && wire_walk_next(&walk, &item)) {
+		if (!value_elements(item, &key, 1))
+			return backend_malformed(b);
+		examine(p, key, visit, visitor);
+	}
+	more = client_field(b->reply, "more");
+	p->ended |= !wire_true(&more) || !key.kind;
+	p->after.len = 0;
+	buf_add(&p->after, key.json.p, key.json.len);
+	return BACKEND_OK;
+}

@@ -1,0 +1,211 @@
+/* round: see round.h */
+#include "lib/kv/redis/round.h"
+#include "lib/kv/redis/transaction.h"
+
+enum {
+	INPUT_BYTES = 512 << 10, REPLY_BYTES = 8 << 20,         /* a round ends with the command that reaches either */
+	/* Native clients ignore the turn.  A smaller round conflicts less, and a single command eventually fails. */
+	CONFLICTS_BEFORE_TURN = 2, CONFLICTS_BEFORE_SPLIT = 8, CONFLICTS_BEFORE_FAILURE = 32,
+};
+
+/* The state of one round across its runs. */
+struct attempt {
+	struct round *round;
+	struct transaction transaction;
+	size_t commands, store_commands;        /* of the last run */
+	unsigned conflicts;
+	bool disk_full;                 /* commands that store a value get `error` */
+	char error[BACKEND_ERROR_BYTES];
+};
+
+void round_init(struct round *r, struct backend *backend, struct watch_sets *watch_sets)
+{
+	r->backend = backend;
+	r->watch_sets = watch_sets;
+	r->commands_max = ROUND_COMMANDS_MAX;
+}
+
+/* --- Runs --- */
+
+/* Gives each member an equal share, and divides the unused shares among those that want more. */
+static void assign_shares(struct round *r)
+{
+	size_t share = later(r->commands_max / r->count, 1), unused = 0, wanting = 0;
+
+	for (size_t i = 0; i < r->count; i++) {
+		size_t pending = redis_session_pending(r->members[i].session);
+
+		r->members[i].commands = pending;
+		unused += share - earlier(pending, share);
+		wanting += pending > share;
+	}
+	if (wanting)
+		share += unused / wanting;
+	for (size_t i = 0; i < r->count; i++)
+		r->members[i].commands = earlier(r->members[i].commands, share);
+}
+
+static size_t remainder_of(size_t limit, size_t used)
+{
+	return limit - earlier(used, limit);
+}
+
+static void run_members(struct attempt *a)
+{
+	struct round *r = a->round;
+	size_t input_bytes = 0, reply_bytes = 0;
+
+	view_begin_run(&r->view);
+	a->commands = a->store_commands = 0;
+	for (struct round_member *m = r->members; m < r->members + r->count; m++) {
+		struct redis_run run = {
+			.view = &r->view,
+			.commands_max = earlier(m->commands, remainder_of(r->commands_max, a->commands)),
+			.input_bytes_max = remainder_of(INPUT_BYTES, input_bytes),
+			.reply_bytes_max = remainder_of(REPLY_BYTES, reply_bytes),
+			.error = a->error, .error_flags = a->disk_full ? CALL_GROWS : 0,
+		};
+
+		redis_session_run(m->session, &run);
+		m->commands = run.commands;
+		m->uses_store = run.store_commands;
+		m->may_have_changed = run.may_have_changed && r->view.changes;
+		a->commands += run.commands;
+		a->store_commands += run.store_commands;
+		input_bytes += run.input_bytes;
+		reply_bytes += run.reply_bytes;
+	}
+}
+
+/*
+ * Replaces the replies of the last run with errors.  A connection that may have changed a key gets UNKNOWN also for its
+ * reads, because TRYAGAIN could make its client resend the whole pipeline.
+ */
+static void fail_members(struct attempt *a, enum backend_outcome outcome)
+{
+	struct round *r = a->round;
+
+	for (struct round_member *m = r->members; m < r->members + r->count; m++) {
+		struct redis_run run = {
+			.commands_max = m->commands, .input_bytes_max = SIZE_MAX, .reply_bytes_max = SIZE_MAX,
+			.error = a->error, .error_flags = CALL_USES_STORE,
+		};
+		bool is_unaffected = outcome == BACKEND_UNKNOWN && !m->may_have_changed;
+
+		if (!m->uses_store)
+			continue;
+		backend_describe(r->backend, is_unaffected ? BACKEND_UNAVAILABLE : outcome, a->error);
+		redis_session_run(m->session, &run);
+		if (outcome == BACKEND_UNAVAILABLE || outcome == BACKEND_UNKNOWN)
+			redis_session_refuse_received(m->session);
+	}
+}
+
+/* --- Reactions to the store.  Each returns BACKEND_OK if the round is to run again. --- */
+
+static enum backend_outcome split(struct attempt *a)
+{
+	a->round->commands_max = a->commands / 2;
+	a->conflicts = 0;
+	view_clear(&a->round->view);
+	return BACKEND_OK;
+}
+
+static enum backend_outcome handle_conflict(struct attempt *a)
+{
+	struct round *r = a->round;
+
+	view_forget(&r->view);
+	if (a->transaction.conflict == CONFLICT_WATCH)
+		return BACKEND_OK;
+	a->conflicts++;
+	if (a->conflicts >= CONFLICTS_BEFORE_SPLIT && a->store_commands > 1)
+		return split(a);
+	if (a->conflicts >= CONFLICTS_BEFORE_FAILURE)
+		return backend_fail(r->backend, BACKEND_UNAVAILABLE, "other clients changed its keys %u times in a row",
+				    a->conflicts);
+	if (r->turn.held)
+		return BACKEND_OK;
+	if (a->conflicts >= CONFLICTS_BEFORE_TURN)
+		return turn_acquire(&r->turn, r->backend);
+	return a->transaction.conflict == CONFLICT_TURN ? turn_await_free(r->backend) : BACKEND_OK;
+}
+
+/* Isolates the command at fault.  Its keys may only be too large for a batched fetch. */
+static enum backend_outcome handle_rejection(struct attempt *a)
+{
+	struct view *view = &a->round->view;
+
+	if (a->store_commands > 1)
+		return split(a);
+	if (a->transaction.key_by_key || view->wanted <= 1 || view->operations > REDIS_OPERATIONS_MAX + view->misses)
+		return BACKEND_REJECTED;
+	a->transaction.key_by_key = true;
+	view_clear(view);
+	return BACKEND_OK;
+}
+
+/* Lets reads and deletions continue. */
+static enum backend_outcome handle_disk_full(struct attempt *a)
+{
+	if (a->disk_full)
+		return BACKEND_DISK_FULL;
+	a->disk_full = true;
+	backend_describe(a->round->backend, BACKEND_DISK_FULL, a->error);
+	view_clear(&a->round->view);
+	return BACKEND_OK;
+}
+
+static enum backend_outcome react(struct attempt *a, enum backend_outcome outcome)
+{
+	switch (outcome) {
+	case BACKEND_CONFLICT:
+		return handle_conflict(a);
+	case BACKEND_REJECTED:
+		return handle_rejection(a);
+	case BACKEND_DISK_FULL:
+		return handle_disk_full(a);
+	default:
+		return outcome;
+	}
+}
+
+/* --- The round --- */
+
+static enum backend_outcome run_until_committed(struct attempt *a)
+{
+	struct round *r = a->round;
+	enum backend_outcome outcome;
+
+	do {
+		run_members(a);
+		if (r->view.misses) {
+			outcome = transaction_fetch(&a->transaction);
+			watch_sets_notice_fetch(r->watch_sets, &r->view);
+		} else {
+			outcome = transaction_commit(&a->transaction, r->turn.held);
+			if (r->view.changes && (outcome == BACKEND_OK || outcome == BACKEND_UNKNOWN))
+				watch_sets_notice_commit(r->watch_sets, &r->view);
+			if (outcome == BACKEND_OK)
+				return outcome;
+		}
+		outcome = react(a, outcome);
+	} while (outcome == BACKEND_OK);
+	return outcome;
+}
+
+void round_execute(struct round *r)
+{
+	struct attempt a = { .round = r, .transaction = { .backend = r->backend, .view = &r->view } };
+	enum backend_outcome outcome;
+
+	assign_shares(r);
+	outcome = run_until_committed(&a);
+	if (outcome != BACKEND_OK)
+		fail_members(&a, outcome);
+	for (size_t i = 0; i < r->count; i++)
+		redis_session_accept(r->members[i].session);
+	turn_release(&r->turn, r->backend);
+	view_clear(&r->view);
+	r->commands_max = earlier(2 * r->commands_max, ROUND_COMMANDS_MAX);
+}

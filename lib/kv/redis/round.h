@@ -1,0 +1,45 @@
+/*
+ * round: executes the waiting commands of many connections as one optimistic transaction.
+ *
+ *     run the commands against the view --+-- misses: fetch the keys, and run again
+ *                                         +-- commit --+-- a conflict: fetch and run again
+ *                                                      +-- rejected: run the first half again
+ *                                                      +-- a failure: run again, with errors for replies
+ *                                                      +-- done: accept the replies
+ *
+ * A round takes effect at one instant, and the next starts after it.  So commands are linearizable, and those of one
+ * connection keep their order.  Commands that do not fit stay in their sessions.
+ */
+#ifndef KV_REDIS_ROUND_H
+#define KV_REDIS_ROUND_H
+
+#include "lib/kv/redis/backend.h"
+#include "lib/kv/redis/session.h"
+#include "lib/kv/redis/turn.h"
+
+enum { ROUND_COMMANDS_MAX = REDIS_OPERATIONS_MAX };
+
+struct round_member {
+	struct redis_session *session;
+	size_t commands;                /* the number in the round; it can only shrink from run to run */
+	bool uses_store, may_have_changed;
+};
+
+struct round {
+	struct backend *backend;
+	struct watch_sets *watch_sets;
+	size_t commands_max;            /* halved when the store rejects a round, and doubled after each round */
+	struct turn turn;
+	struct view view;
+
+	struct round_member members[ROUND_COMMANDS_MAX];        /* the caller sets their sessions, and their number */
+	size_t count;
+};
+
+/* The round must be zeroed. */
+void round_init(struct round *, struct backend *, struct watch_sets *);
+
+/* Executes at least one command.  The next command of each member must not be CALL_STEPPED. */
+void round_execute(struct round *);
+
+#endif

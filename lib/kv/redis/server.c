@@ -1,0 +1,399 @@
+/* server: see server.h */
+#include "lib/kv/redis/server.h"
+#include "lib/base/err.h"
+#include "lib/base/own.h"
+#include "lib/kv/redis/connection.h"
+#include "lib/kv/redis/round.h"
+#include "lib/kv/redis/step.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+	EVENTS = 1024,
+	TIMER_MS = 100,                 /* the interval at which connections that wait for time are advanced */
+	OTHER_DESCRIPTORS = 32,         /* listeners, connections to the cluster, and so on */
+};
+
+TAILQ_HEAD(connections, redis_connection);
+
+struct server {
+	int epoll;
+	struct listeners *listeners;
+	struct redis_connection *stdio;         /* or NULL */
+	struct connections open, ready, finished;
+	uint64_t timer_ns;              /* 0: no connection waits for time */
+	bool has_seen_http;
+	struct call_statistics statistics;
+
+	struct backend *backend;
+	struct watch_sets watch_sets;
+	struct stepper stepper;
+	struct round round;
+};
+
+static struct server server;
+static volatile sig_atomic_t stop_signal;
+
+/* --- Connections --- */
+
+static void set_ready(struct server *s, struct redis_connection *c, bool is_ready)
+{
+	if (is_ready && !c->is_ready) {
+		c->ready_ns = monotonic_ns();
+		TAILQ_INSERT_TAIL(&s->ready, c, ready_link);
+	} else if (!is_ready && c->is_ready) {
+		TAILQ_REMOVE(&s->ready, c, ready_link);
+	}
+	c->is_ready = is_ready;
+}
+
+/* The memory is freed later, because a round or a pending event may refer to the connection. */
+static void finish_connection(struct server *s, struct redis_connection *c)
+{
+	if (c->session.parser.failure == RESP_HTTP && c != s->stdio && !s->has_seen_http) {
+		warn("closed a connection that sent HTTP; a web page may be trying to reach this port");
+		s->has_seen_http = true;
+	}
+	set_ready(s, c, false);
+	c->is_finished = true;
+	TAILQ_REMOVE(&s->open, c, link);
+	TAILQ_INSERT_TAIL(&s->finished, c, link);
+	s->statistics.connections--;
+	s->statistics.buffer_bytes -= c->buffer_bytes;
+}
+
+static void free_finished(struct server *s)
+{
+	for (struct redis_connection *c = TAILQ_FIRST(&s->finished), *next; c; c = next) {
+		next = TAILQ_NEXT(c, link);
+		if (c->is_executing || c == s->stdio)
+			continue;
+		TAILQ_REMOVE(&s->finished, c, link);
+		connection_free(c);
+	}
+}
+
+static void enforce_buffer_limit(struct server *s)
+{
+	while (s->statistics.buffer_bytes > REDIS_BUFFERS_BYTES_MAX) {
+		struct redis_connection *c, *largest = TAILQ_FIRST(&s->open);
+
+		TAILQ_FOREACH(c, &s->open, link)
+			if (c->buffer_bytes > largest->buffer_bytes)
+				largest = c;
+		warn("closing connection %ju: the buffers of all connections exceed %d MiB, and its are the largest",
+		     (uintmax_t)largest->session.id, REDIS_BUFFERS_BYTES_MAX >> 20);
+		finish_connection(s, largest);
+	}
+}
+
+static void account(struct server *s, struct redis_connection *c)
+{
+	s->statistics.buffer_bytes -= c->buffer_bytes;
+	c->buffer_bytes = redis_session_bytes(&c->session);
+	s->statistics.buffer_bytes += c->buffer_bytes;
+}
+
+/* Reacts to any change of the connection. */
+static void update(struct server *s, struct redis_connection *c)
+{
+	enum connection_status status;
+
+	if (c->is_finished)
+		return;
+	if (c->is_executing) {
+		connection_flush(c);
+		return;
+	}
+	status = connection_advance(c);
+	account(s, c);
+	set_ready(s, c, status == CONNECTION_READY);
+	if (status == CONNECTION_FINISHED)
+		finish_connection(s, c);
+	if (status == CONNECTION_TIMED && !s->timer_ns)
+		s->timer_ns = monotonic_ns() + TIMER_MS * MS_NS;
+}
+
+static struct redis_connection *add_connection(struct server *s, int in, int out)
+{
+	struct redis_connection *c = connection_new(s->epoll, in, out, ++s->statistics.connections_received, &s->statistics);
+
+	TAILQ_INSERT_TAIL(&s->open, c, link);
+	s->statistics.connections++;
+	update(s, c);
+	return c;
+}
+
+static void reject_connection(struct server *s, int fd)
+{
+	static const char reply[] = "-ERR max number of clients reached\r\n";
+	char discarded[4096];
+
+	/* Unread input would turn the close into a reset. */
+	(void)!write(fd, reply, strlen(reply));
+	(void)!read(fd, discarded, sizeof(discarded));
+	close(fd);
+	s->statistics.connections_rejected++;
+}
+
+static void accept_connections(struct server *s)
+{
+	for (size_t i = 0; i < s->listeners->open; i++) {
+		for (int fd, n = 0; n < EVENTS; n++) {
+			fd = accept4(s->listeners->fd[i], NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+			if (fd < 0)
+				break;
+			if (s->statistics.connections >= s->statistics.connections_max) {
+				reject_connection(s, fd);
+				continue;
+			}
+			address_no_delay(fd);
+			address_keep_alive(fd, false);
+			add_connection(s, fd, fd);
+		}
+	}
+}
+
+/* --- Events --- */
+
+static void run_timer(struct server *s)
+{
+	s->timer_ns = 0;
+	for (struct redis_connection *c = TAILQ_FIRST(&s->open), *next; c; c = next) {
+		next = TAILQ_NEXT(c, link);
+		update(s, c);
+	}
+}
+
+/* `mask` is the signal mask during the wait, or NULL. */
+static void handle_events(struct server *s, int timeout_ms, const sigset_t *mask)
+{
+	struct epoll_event events[EVENTS];
+	int count = epoll_pwait(s->epoll, events, EVENTS, timeout_ms, mask);
+	bool has_new_connections = false;
+
+	for (int i = 0; i < count; i++) {
+		struct redis_connection *c = events[i].data.ptr;
+
+		has_new_connections |= !c;
+		if (!c || c->is_finished)
+			continue;
+		if (events[i].events != EPOLLOUT)
+			connection_read(c);
+		update(s, c);
+		enforce_buffer_limit(s);
+	}
+	if (s->stdio && connection_must_read(s->stdio)) {
+		connection_read(s->stdio);
+		update(s, s->stdio);
+	}
+	if (s->timer_ns && monotonic_ns() >= s->timer_ns)
+		run_timer(s);
+	enforce_buffer_limit(s);
+	free_finished(s);
+	if (has_new_connections)
+		accept_connections(s);
+}
+
+static void handle_events_while_waiting(void *owner)
+{
+	handle_events(owner, 0, NULL);
+}
+
+/* --- Execution --- */
+
+static void execute_round(struct server *s)
+{
+	struct redis_connection *members[ROUND_COMMANDS_MAX], *c;
+	struct round *r = &s->round;
+
+	r->count = 0;
+	TAILQ_FOREACH(c, &s->ready, ready_link) {
+		if (c->session.is_at_step || r->count == ROUND_COMMANDS_MAX)
+			continue;
+		c->is_executing = true;
+		members[r->count] = c;
+		r->members[r->count++].session = &c->session;
+	}
+	if (!r->count)
+		return;
+	s->backend->waiting_since_ns = members[0]->ready_ns;
+	round_execute(r);
+	/* A connection that got no share keeps its place in the queue. */
+	for (size_t i = 0; i < r->count; i++) {
+		members[i]->is_executing = false;
+		if (r->members[i].commands)
+			set_ready(s, members[i], false);
+		update(s, members[i]);
+	}
+}
+
+/* Runs one step for each connection that waits for one now. */
+static void execute_steps(struct server *s)
+{
+	struct redis_connection *waiting[ROUND_COMMANDS_MAX], *c;
+	size_t count = 0;
+
+	TAILQ_FOREACH(c, &s->ready, ready_link) {
+		if (!c->session.is_at_step || count == ROUND_COMMANDS_MAX)
+			continue;
+		c->is_executing = true;
+		waiting[count++] = c;
+	}
+	for (size_t i = 0; i < count; i++) {
+		c = waiting[i];
+		s->backend->waiting_since_ns = c->ready_ns;
+		if (!stop_signal)
+			stepper_run(&s->stepper, &c->session);
+		c->is_executing = false;
+		set_ready(s, c, false);
+		update(s, c);
+	}
+}
+
+/* --- Start and end --- */
+
+/* The first signal stops the process after the current round, and the second immediately. */
+static void on_stop_signal(int signal_number)
+{
+	if (stop_signal) {
+		signal(signal_number, SIG_DFL);
+		raise(signal_number);
+	}
+	stop_signal = signal_number;
+}
+
+static void catch_stop_signals(sigset_t *caught)
+{
+	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+	struct sigaction action = { .sa_handler = on_stop_signal }, old;
+
+	sigemptyset(caught);
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++) {
+		if (sigaction(signals[i], NULL, &old) || old.sa_handler == SIG_IGN)
+			continue;
+		sigaction(signals[i], &action, NULL);
+		sigaddset(caught, signals[i]);
+	}
+}
+
+/* Raises the limit of open files as far as needed and allowed.  Returns the number of connections that fit. */
+static size_t reserve_descriptors(void)
+{
+	const rlim_t wanted = REDIS_CONNECTIONS_MAX + OTHER_DESCRIPTORS;
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) || limit.rlim_cur >= wanted)
+		return REDIS_CONNECTIONS_MAX;
+	limit.rlim_cur = earlier(limit.rlim_max, wanted);
+	if (setrlimit(RLIMIT_NOFILE, &limit))
+		getrlimit(RLIMIT_NOFILE, &limit);
+	return later(limit.rlim_cur, OTHER_DESCRIPTORS + 1) - OTHER_DESCRIPTORS;
+}
+
+static void close_listeners(void)
+{
+	listeners_close(server.listeners);
+}
+
+static void open_listeners(struct server *s)
+{
+	signal(SIGPIPE, SIG_IGN);
+	s->statistics.connections_max = reserve_descriptors();
+	listeners_open(s->listeners);
+	atexit(close_listeners);
+	s->statistics.port = listeners_port(s->listeners);
+	for (size_t i = 0; i < s->listeners->open; i++)
+		if (epoll_ctl(s->epoll, EPOLL_CTL_ADD, s->listeners->fd[i], &(struct epoll_event){ .events = EPOLLIN }))
+			die(EXIT_SYSTEM, "cannot wait for connections: %s", strerror(errno));
+}
+
+static void open_stdio(struct server *s)
+{
+	int in = own_descriptor(STDIN_FILENO), out = own_descriptor(STDOUT_FILENO);
+
+	if (in < 0 || out < 0)
+		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
+	s->statistics.connections_max = 1;
+	s->stdio = add_connection(s, in, out);
+}
+
+__attribute__((noreturn))
+static void finish_stdio(const struct server *s)
+{
+	const struct redis_session *session = &s->stdio->session;
+	size_t number = session->parser.commands + 1;
+
+	if (session->ended_by_failure && session->parser.failure == RESP_HTTP)
+		die(EXIT_DATA, "<stdin>: command %zu: this is HTTP, not the Redis protocol", number);
+	if (session->ended_by_failure)
+		die(EXIT_DATA, "<stdin>: command %zu: protocol error: %s", number, session->parser.error);
+	if (!session->state.quit && resp_is_inside_command(&session->parser))
+		die(EXIT_DATA, "<stdin>: command %zu was not executed: the input ends before its last newline", number);
+	finish(s->backend->has_failed ? EXIT_SYSTEM : EXIT_DONE);
+}
+
+/* Waits for events.  The signals are blocked between the test and the wait, so that none is missed. */
+static void await_events(struct server *s, const sigset_t *stop_signals)
+{
+	sigset_t mask;
+
+	if (!TAILQ_EMPTY(&s->ready) || (s->stdio && connection_must_read(s->stdio))) {
+		handle_events(s, 0, NULL);
+		return;
+	}
+	sigprocmask(SIG_BLOCK, stop_signals, &mask);
+	if (!stop_signal)
+		handle_events(s, s->timer_ns ? TIMER_MS : -1, &mask);
+	sigprocmask(SIG_SETMASK, &mask, NULL);
+}
+
+static void init_server(struct server *s, struct backend *backend, struct listeners *listeners)
+{
+	s->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (s->epoll < 0)
+		die(EXIT_SYSTEM, "cannot create an epoll instance: %s", strerror(errno));
+	s->listeners = listeners;
+	s->backend = s->stepper.backend = backend;
+	s->stepper.watch_sets = &s->watch_sets;
+	s->statistics.started_ns = monotonic_ns();
+	TAILQ_INIT(&s->open);
+	TAILQ_INIT(&s->ready);
+	TAILQ_INIT(&s->finished);
+	round_init(&s->round, backend, &s->watch_sets);
+}
+
+void redis_server_run(struct backend *backend, struct listeners *listeners)
+{
+	struct server *s = &server;
+	sigset_t stop_signals;
+
+	init_server(s, backend, listeners);
+	catch_stop_signals(&stop_signals);
+	if (listeners->count) {
+		open_listeners(s);
+		backend_connect(backend);
+	} else {
+		open_stdio(s);
+	}
+	backend->client.link.while_waiting = handle_events_while_waiting;
+	backend->client.link.owner = s;
+	while (!stop_signal) {
+		await_events(s, &stop_signals);
+		if (!stop_signal)
+			execute_round(s);
+		execute_steps(s);
+		if (s->stdio && s->stdio->is_finished)
+			finish_stdio(s);
+	}
+	close_listeners();
+	signal(stop_signal, SIG_DFL);
+	raise(stop_signal);
+	abort();
+}

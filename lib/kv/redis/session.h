@@ -1,0 +1,70 @@
+/*
+ * session: one connection without its I/O: the commands received, the state, and the replies to send.
+ *
+ * A run executes the next commands on a draft of the state, and appends tentative replies.  Starting another run
+ * discards both, and session_accept makes them final.  So a round can repeat, or drop, any commands that it has run.
+ */
+#ifndef KV_REDIS_SESSION_H
+#define KV_REDIS_SESSION_H
+
+#include "lib/kv/redis/call.h"
+
+struct listing;
+
+struct redis_session {
+	uint64_t id;
+	struct call_statistics *statistics;
+	struct resp_parser parser;
+	struct call_state state, draft;
+	struct watch_set watches;
+	bool is_at_step;                /* the last run stopped before a CALL_STEPPED command */
+	struct listing *listing;        /* the listing in progress, or NULL */
+	size_t steps;                   /* of the WATCH in progress */
+	size_t refused_until;           /* commands up to this number get TRYAGAIN if they use the store */
+	bool ended_by_failure;          /* `state.quit` was set by a failure of the parser, not by QUIT */
+
+	struct buf replies;
+	size_t final_bytes;             /* the part of `replies` that may be sent */
+	struct resp_arguments arguments;
+};
+
+struct redis_run {
+	struct view *view;              /* NULL: stop before a command that needs the store */
+	size_t commands_max;
+	size_t input_bytes_max, reply_bytes_max;        /* stop after the command that reaches either */
+	const char *error;              /* if not NULL, commands with one of `error_flags` get it instead of running */
+	unsigned error_flags;
+
+	/* Results */
+	size_t commands, store_commands, input_bytes, reply_bytes;
+	bool may_have_changed;          /* a command that can write has run */
+};
+
+void redis_session_init(struct redis_session *, uint64_t id, struct call_statistics *);
+void redis_session_release(struct redis_session *);
+
+/* The memory in use for commands, watched keys and replies. */
+size_t redis_session_bytes(const struct redis_session *);
+/* The number of complete commands that have not been accepted. */
+size_t redis_session_pending(const struct redis_session *);
+
+/* Stops before a CALL_STEPPED command, and before one that might not fit into the view's transaction. */
+void redis_session_run(struct redis_session *, struct redis_run *);
+void redis_session_accept(struct redis_session *);
+
+/*
+ * Starts a run of the next command, which is CALL_STEPPED, and fills in the call.  The caller accepts the run after the
+ * last step.  The arguments are valid until the next wait for the store.
+ */
+void redis_session_begin_step(struct redis_session *, struct call *);
+
+/*
+ * Fails the commands received so far, as far as they use the store.  Some client libraries resend a whole pipeline if
+ * its first reply is TRYAGAIN.  It also keeps a long pipeline from waiting once per round.
+ */
+void redis_session_refuse_received(struct redis_session *);
+
+/* Removes final replies that were sent. */
+void redis_session_sent(struct redis_session *, size_t bytes);
+
+#endif

@@ -1,0 +1,265 @@
+/* strings: the commands on keys and their values. */
+#include "lib/kv/redis/call.h"
+
+static const struct wire_text DELETED;
+
+static struct view_entry *key_at(struct call *c, size_t position)
+{
+	return view_entry(c->view, c->state->database, c->argv[position]);
+}
+
+static struct wire_text value_of(struct call *c, struct view_entry *e)
+{
+	return view_get(c->view, e, c->command->flags & CALL_WRITES);
+}
+
+static bool has_value(struct wire_text value, struct wire_text expected)
+{
+	return value.p && wire_text_equal(value, expected);
+}
+
+/* --- Reading --- */
+
+void redis_get(struct call *c)
+{
+	call_put_value(c, value_of(c, key_at(c, 1)));
+}
+
+void redis_mget(struct call *c)
+{
+	resp_put_array(c->out, c->argc - 1);
+	for (size_t i = 1; i < c->argc; i++)
+		call_put_value(c, value_of(c, key_at(c, i)));
+}
+
+void redis_exists(struct call *c)
+{
+	int64_t count = 0;
+
+	for (size_t i = 1; i < c->argc; i++)
+		count += value_of(c, key_at(c, i)).p != NULL;
+	resp_put_integer(c->out, count);
+}
+
+void redis_strlen(struct call *c)
+{
+	resp_put_integer(c->out, (int64_t)value_of(c, key_at(c, 1)).len);
+}
+
+void redis_type(struct call *c)
+{
+	resp_put_status(c->out, value_of(c, key_at(c, 1)).p ? "string" : "none");
+}
+
+/* --- SET --- */
+
+struct set_options {
+	enum set_condition { SET_ALWAYS, SET_NX, SET_XX, SET_IFEQ } condition;
+	struct wire_text expected;      /* of IFEQ */
+	bool get;
+};
+
+const char *redis_set_expiry_option(const struct call *c)
+{
+	static const struct { const char *word, *name; } options[] = {
+		{ "ex", "EX" }, { "px", "PX" }, { "exat", "EXAT" }, { "pxat", "PXAT" }, { "keepttl", "KEEPTTL" },
+	};
+
+	for (size_t i = 3; i < c->argc; i += resp_is_word(c->argv[i], "ifeq") ? 2 : 1)
+		for (size_t k = 0; k < sizeof(options) / sizeof(*options); k++)
+			if (resp_is_word(c->argv[i], options[k].word))
+				return options[k].name;
+	return NULL;
+}
+
+static bool parse_set_options(const struct call *c, struct set_options *o)
+{
+	for (size_t i = 3; i < c->argc; i++) {
+		enum set_condition earlier = o->condition;
+
+		if (resp_is_word(c->argv[i], "get")) {
+			o->get = true;
+		} else if (resp_is_word(c->argv[i], "nx")) {
+			o->condition = SET_NX;
+		} else if (resp_is_word(c->argv[i], "xx")) {
+			o->condition = SET_XX;
+		} else if (resp_is_word(c->argv[i], "ifeq") && i + 1 < c->argc && earlier != SET_IFEQ) {
+			o->condition = SET_IFEQ;
+			o->expected = c->argv[++i];
+		} else {
+			return false;
+		}
+		if (earlier != SET_ALWAYS && earlier != o->condition)
+			return false;
+	}
+	return true;
+}
+
+/* Returns true if the condition held. */
+static bool set_if(struct call *c, const struct set_options *o)
+{
+	struct view_entry *e = key_at(c, 1);
+	bool holds = true;
+
+	if (o->condition == SET_IFEQ)
+		holds = has_value(value_of(c, e), o->expected);
+	else if (o->condition != SET_ALWAYS)
+		holds = (value_of(c, e).p != NULL) == (o->condition == SET_XX);
+	if (o->get)
+		call_put_value(c, value_of(c, e));
+	if (holds)
+		view_set(c->view, e, c->argv[2]);
+	return holds;
+}
+
+void redis_set(struct call *c)
+{
+	struct set_options o = { .condition = SET_ALWAYS };
+
+	if (!parse_set_options(c, &o))
+		resp_put_error(c->out, RESP_SYNTAX_ERROR);
+	else if (o.get)
+		set_if(c, &o);
+	else if (set_if(c, &o))
+		resp_put_status(c->out, "OK");
+	else
+		resp_put_null(c->out, c->state->protocol);
+}
+
+void redis_setnx(struct call *c)
+{
+	resp_put_integer(c->out, set_if(c, &(struct set_options){ .condition = SET_NX }));
+}
+
+void redis_getset(struct call *c)
+{
+	set_if(c, &(struct set_options){ .get = true });
+}
+
+/* --- MSET --- */
+
+static bool require_pairs(struct call *c)
+{
+	if (c->argc % 2 == 0)
+		resp_put_error(c->out, "ERR wrong number of arguments for '%s' command", c->command->name);
+	return c->argc % 2;
+}
+
+static void set_pairs(struct call *c)
+{
+	for (size_t i = 1; i < c->argc; i += 2)
+		view_set(c->view, key_at(c, i), c->argv[i + 1]);
+}
+
+void redis_mset(struct call *c)
+{
+	if (!require_pairs(c))
+		return;
+	set_pairs(c);
+	resp_put_status(c->out, "OK");
+}
+
+void redis_msetnx(struct call *c)
+{
+	bool all_missing = true;
+
+	if (!require_pairs(c))
+		return;
+	for (size_t i = 1; i < c->argc; i += 2)
+		all_missing &= !value_of(c, key_at(c, i)).p;
+	if (all_missing)
+		set_pairs(c);
+	resp_put_integer(c->out, all_missing);
+}
+
+/* --- Deleting --- */
+
+void redis_del(struct call *c)
+{
+	int64_t count = 0;
+
+	for (size_t i = 1; i < c->argc; i++) {
+		struct view_entry *e = key_at(c, i);
+
+		if (!value_of(c, e).p)
+			continue;
+		view_set(c->view, e, DELETED);
+		count++;
+	}
+	resp_put_integer(c->out, count);
+}
+
+void redis_getdel(struct call *c)
+{
+	struct view_entry *e = key_at(c, 1);
+	struct wire_text value = value_of(c, e);
+
+	call_put_value(c, value);
+	if (value.p)
+		view_set(c->view, e, DELETED);
+}
+
+void redis_delifeq(struct call *c)
+{
+	struct view_entry *e = key_at(c, 1);
+	bool is_equal = has_value(value_of(c, e), c->argv[2]);
+
+	if (is_equal)
+		view_set(c->view, e, DELETED);
+	resp_put_integer(c->out, is_equal);
+}
+
+/* --- Updating --- */
+
+static void add(struct call *c, int64_t amount)
+{
+	struct view_entry *e = key_at(c, 1);
+	struct wire_text value = value_of(c, e);
+	int64_t sum = 0;
+
+	if (value.p && !resp_parse_integer(value, &sum)) {
+		resp_put_error(c->out, RESP_NOT_INTEGER);
+	} else if (__builtin_add_overflow(sum, amount, &sum)) {
+		resp_put_error(c->out, "ERR increment or decrement would overflow");
+	} else {
+		view_set_integer(c->view, e, sum);
+		resp_put_integer(c->out, sum);
+	}
+}
+
+/* INCR and INCRBY */
+void redis_incr(struct call *c)
+{
+	int64_t amount = 1;
+
+	if (c->argc > 2 && !resp_parse_integer(c->argv[2], &amount))
+		resp_put_error(c->out, RESP_NOT_INTEGER);
+	else
+		add(c, amount);
+}
+
+/* DECR and DECRBY */
+void redis_decr(struct call *c)
+{
+	int64_t amount = 1;
+
+	if (c->argc > 2 && !resp_parse_integer(c->argv[2], &amount))
+		resp_put_error(c->out, RESP_NOT_INTEGER);
+	else if (amount == INT64_MIN)
+		resp_put_error(c->out, "ERR decrement would overflow");
+	else
+		add(c, -amount);
+}
+
+void redis_append(struct call *c)
+{
+	struct view_entry *e = key_at(c, 1);
+	size_t len = value_of(c, e).len + c->argv[2].len;
+
+	if (len > REDIS_VALUE_BYTES_MAX) {
+		resp_put_error(c->out, "ERR string exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);
+		return;
+	}
+	view_append(c->view, e, c->argv[2]);
+	resp_put_integer(c->out, (int64_t)len);
+}

@@ -1,0 +1,269 @@
+/* transaction: see transaction.h */
+#include "lib/kv/redis/transaction.h"
+#include "lib/base/value.h"
+#include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/limits.h"
+#include "lib/kv/redis/turn.h"
+#include "lib/kv/redis/watch_set.h"
+
+#include <assert.h>
+
+enum { ENVELOPE_BYTES = 1024 };         /* more than a request needs besides its operations */
+
+/* --- Requests --- */
+
+void transaction_put_operation(struct request *r, const char *name, struct wire_text key)
+{
+	buf_puts(&r->members, r->members.len ? ",[\"" : "\"txn\":[[\"");
+	buf_puts(&r->members, name);
+	buf_puts(&r->members, "\",");
+	buf_add(&r->members, key.p, key.len);
+}
+
+static void put_missing(struct request *r, struct wire_text key)
+{
+	transaction_put_operation(r, "missing", key);
+	buf_putc(&r->members, ']');
+}
+
+/* The index 0 stands for a missing key. */
+static void put_unchanged(struct request *r, struct wire_text key, uint64_t index)
+{
+	if (!index) {
+		put_missing(r, key);
+		return;
+	}
+	transaction_put_operation(r, "unchanged", key);
+	buf_putc(&r->members, ',');
+	buf_u64(&r->members, index);
+	buf_putc(&r->members, ']');
+}
+
+static enum backend_outcome send_txn(struct backend *b, bool has_changes)
+{
+	buf_putc(&b->request.members, ']');
+	if (b->request.members.len > REDIS_COMMIT_BYTES_MAX - ENVELOPE_BYTES)
+		return backend_fail(b, BACKEND_REJECTED, "the command is too large: a transaction has at most %d MiB as JSON",
+				    REDIS_COMMIT_BYTES_MAX >> 20);
+	return has_changes ? backend_commit(b) : backend_query(b);
+}
+
+static enum backend_outcome too_many_keys(struct backend *b)
+{
+	return backend_fail(b, BACKEND_REJECTED, "too many keys: a transaction has at most %d operations, one for each key "
+			    "that it watches, reads or changes", REDIS_OPERATIONS_MAX);
+}
+
+/* Returns the failure of a run that exceeded a limit, or BACKEND_OK. */
+static enum backend_outcome check_run(const struct transaction *t)
+{
+	if (t->view->too_many_keys || t->view->wanted > REDIS_OPERATIONS_MAX)
+		return too_many_keys(t->backend);
+	if (t->view->reply_too_long)
+		return backend_fail(t->backend, BACKEND_REJECTED, "the reply would be longer than %d MiB",
+				    REDIS_REPLY_BYTES_MAX >> 20);
+	return BACKEND_OK;
+}
+
+/* --- Fetching --- */
+
+static enum backend_outcome fetch_key_by_key(struct backend *b, struct view *v)
+{
+	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		enum backend_outcome outcome;
+		struct wire_value value;
+		uint64_t index;
+
+		if (!e->wanted)
+			continue;
+		outcome = backend_read(b, view_key(v, e), &value, &index);
+		if (outcome != BACKEND_OK)
+			return outcome;
+		if (v->fetched.len + value.json.len > REDIS_REPLY_BYTES_MAX)
+			return backend_fail(b, BACKEND_REJECTED, "the command would read more than %d MiB",
+					    REDIS_REPLY_BYTES_MAX >> 20);
+		view_store(v, e, value, index);
+	}
+	return BACKEND_OK;
+}
+
+static enum backend_outcome store_batch(struct backend *b, struct view *v)
+{
+	struct wire_value operation, part[3];
+	struct wire_walk walk;
+
+	if (!wire_walk_init(&walk, client_field(b->reply, "txn").json))
+		return backend_malformed(b);
+	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		if (!e->wanted)
+			continue;
+		if (!wire_walk_next(&walk, &operation) || value_elements(operation, part, 3) != 3)
+			return backend_malformed(b);
+		if (wire_null(&part[2]))
+			part[2].kind = WIRE_ABSENT;
+		view_store(v, e, part[2], 0);
+	}
+	return BACKEND_OK;
+}
+
+static enum backend_outcome fetch_batch(struct backend *b, struct view *v)
+{
+	struct request *r = backend_begin(b, "txn");
+	enum backend_outcome outcome;
+
+	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		if (!e->wanted)
+			continue;
+		transaction_put_operation(r, "r", view_key(v, e));
+		buf_puts(&r->members, ",null]");
+	}
+	outcome = send_txn(b, false);
+	return outcome == BACKEND_OK ? store_batch(b, v) : outcome;
+}
+
+static bool is_batched(const struct transaction *t)
+{
+	return !t->key_by_key && t->view->wanted > 1;
+}
+
+enum backend_outcome transaction_fetch(struct transaction *t)
+{
+	enum backend_outcome outcome = check_run(t);
+
+	if (outcome != BACKEND_OK)
+		return outcome;
+	view_forget(t->view);
+	return is_batched(t) ? fetch_batch(t->backend, t->view) : fetch_key_by_key(t->backend, t->view);
+}
+
+/* --- Stored nulls --- */
+
+static bool found_null(const struct backend *b)
+{
+	struct wire_value found = client_field(b->reply, "found");
+
+	return found.kind && wire_null(&found);
+}
+
+/* The round then shrinks until it can fetch key by key. */
+static enum backend_outcome reject_null(struct backend *b)
+{
+	return backend_fail(b, BACKEND_REJECTED, "a key has the value null");
+}
+
+/* Checks that the keys for which a batched fetch returned null are missing.  A key created since then is no conflict. */
+static enum backend_outcome verify_missing(struct backend *b, const struct view *v)
+{
+	for (uint64_t skipped = 0, failed; ; skipped += failed + 1) {
+		struct request *r = backend_begin(b, "txn");
+		enum backend_outcome outcome;
+		uint64_t position = 0;
+
+		for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++)
+			if (e->read && !e->stored.kind && position++ >= skipped)
+				put_missing(r, view_key(v, e));
+		if (position <= skipped)
+			return BACKEND_OK;
+		outcome = send_txn(b, false);
+		if (outcome != BACKEND_CONFLICT)
+			return outcome;
+		if (found_null(b))
+			return reject_null(b);
+		if (!client_number(b->reply, "operation", &failed))
+			return backend_malformed(b);
+	}
+}
+
+/* --- Committing --- */
+
+static size_t count_operations(const struct view *v)
+{
+	size_t count = v->changes;
+
+	for (size_t i = 0; i < v->guard_count; i++)
+		count += v->guards[i]->count;
+	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++)
+		count += e->read;
+	return count;
+}
+
+static void put_conditions(struct request *r, const struct view *v)
+{
+	for (size_t i = 0; i < v->guard_count; i++)
+		for (size_t k = 0; k < v->guards[i]->count; k++)
+			put_unchanged(r, watch_set_key(v->guards[i], k), v->guards[i]->keys[k].index);
+	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		struct wire_value stored = view_stored(v, e);
+
+		if (!e->read)
+			continue;
+		if (!stored.kind || e->index) {
+			put_unchanged(r, view_key(v, e), e->index);
+			continue;
+		}
+		transaction_put_operation(r, "is", view_key(v, e));
+		buf_putc(&r->members, ',');
+		buf_add(&r->members, stored.json.p, stored.json.len);
+		buf_putc(&r->members, ']');
+	}
+}
+
+static void put_changes(struct request *r, const struct view *v)
+{
+	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		if (!e->changed || r->members.len > REDIS_COMMIT_BYTES_MAX)
+			continue;
+		transaction_put_operation(r, e->value.p ? "w" : "d", view_key(v, e));
+		if (e->value.p) {
+			buf_putc(&r->members, ',');
+			encoding_put_value(&r->members, e->value);
+		}
+		buf_putc(&r->members, ']');
+	}
+}
+
+static enum backend_outcome identify_conflict(struct transaction *t, bool requires_free_turn)
+{
+	const struct view *v = t->view;
+	uint64_t position;
+
+	if (!client_number(t->backend->reply, "operation", &position))
+		return backend_malformed(t->backend);
+	t->conflict = CONFLICT_TURN;
+	if (requires_free_turn && position-- == 0)
+		return BACKEND_CONFLICT;
+	t->conflict = CONFLICT_WATCH;
+	for (size_t i = 0; i < v->guard_count; position -= v->guards[i++]->count) {
+		if (position < v->guards[i]->count) {
+			v->guards[i]->broken = true;
+			return BACKEND_CONFLICT;
+		}
+	}
+	t->conflict = CONFLICT_READ;
+	return is_batched(t) && found_null(t->backend) ? reject_null(t->backend) : BACKEND_CONFLICT;
+}
+
+enum backend_outcome transaction_commit(struct transaction *t, bool has_turn)
+{
+	const struct view *v = t->view;
+	size_t operations = count_operations(v);
+	bool requires_free_turn = v->changes && !has_turn && operations < REDIS_OPERATIONS_MAX;
+	bool is_snapshot = !v->changes && !v->guard_count && (is_batched(t) || v->wanted <= 1);
+	enum backend_outcome outcome = check_run(t);
+	struct request *r;
+
+	assert(!v->misses);
+	if (outcome != BACKEND_OK || !operations)
+		return outcome;
+	if (operations > REDIS_OPERATIONS_MAX)
+		return too_many_keys(t->backend);
+	if (is_snapshot)
+		return is_batched(t) ? verify_missing(t->backend, v) : BACKEND_OK;
+	r = backend_begin(t->backend, "txn");
+	if (requires_free_turn)
+		put_missing(r, wire_text_of(TURN_KEY));
+	put_conditions(r, v);
+	put_changes(r, v);
+	outcome = send_txn(t->backend, v->changes);
+	return outcome == BACKEND_CONFLICT ? identify_conflict(t, requires_free_turn) : outcome;
+}

@@ -1,0 +1,35 @@
+/*
+ * transaction: fetches a view's keys from the store, and commits the view as one optimistic transaction:
+ *
+ *     ["missing",TURN_KEY]                        unless this process has the turn
+ *     ["unchanged",K,INDEX] or ["missing",K]      for each watched key
+ *     ["is",K,V], "unchanged" or "missing"        for each key read
+ *     ["w",K,V] or ["d",K]                        for each key changed
+ *
+ * A batched fetch reads all keys at one instant, but returns at most 4 MiB and cannot tell a stored null from a missing
+ * key.  A fetch key by key has neither limit, but its values must be verified together.
+ */
+#ifndef KV_REDIS_TRANSACTION_H
+#define KV_REDIS_TRANSACTION_H
+
+#include "lib/kv/redis/backend.h"
+#include "lib/kv/redis/view.h"
+
+struct transaction {
+	struct backend *backend;
+	struct view *view;
+	bool key_by_key;
+	/* After BACKEND_CONFLICT.  For a watched key, its set has been broken. */
+	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ } conflict;
+};
+
+/* Fetches every key that the view's runs have read. */
+enum backend_outcome transaction_fetch(struct transaction *);
+
+/* Commits the last run, which had no misses.  A run without changes is only verified, as far as that is necessary. */
+enum backend_outcome transaction_commit(struct transaction *, bool has_turn);
+
+/* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
+void transaction_put_operation(struct request *, const char *name, struct wire_text key);
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * turn: the lock with which a kv-redis process that keeps losing conflicts pauses the others.
+ *
+ * Each commit requires that the lock's key is missing, unless its process has the turn.  The lock's queue is fair, so a
+ * distant process does not starve.  Safety does not depend on the lock: a process that cannot get it proceeds anyway.
+ */
+#ifndef KV_REDIS_TURN_H
+#define KV_REDIS_TURN_H
+
+#include "lib/kv/redis/backend.h"
+
+#define TURN_KEY "[\"redis\",\"turn\"]"
+
+/* All zero is a process without the turn. */
+struct turn {
+	bool held;
+	char lease[WIRE_NAME_BYTES_MAX + 1];    /* its name, or empty */
+	uint64_t leases;                /* the number created */
+};
+
+/* Waits briefly for the lock to be free.  Queueing for it immediately would keep all processes in the queue. */
+enum backend_outcome turn_await_free(struct backend *);
+
+/* Returns BACKEND_OK with `held` set, or BACKEND_UNAVAILABLE. */
+enum backend_outcome turn_acquire(struct turn *, struct backend *);
+void turn_release(struct turn *, struct backend *);
+
+#endif

@@ -1,0 +1,77 @@
+/* watch_set: see watch_set.h */
+#include "lib/kv/redis/watch_set.h"
+#include "lib/base/err.h"
+
+#include <stdlib.h>
+
+struct wire_text watch_set_key(const struct watch_set *set, size_t i)
+{
+	return (struct wire_text){ set->text.at + set->keys[i].offset, set->keys[i].len };
+}
+
+bool watch_set_has(const struct watch_set *set, struct wire_text key)
+{
+	for (size_t i = 0; i < set->count; i++)
+		if (wire_text_equal(watch_set_key(set, i), key))
+			return true;
+	return false;
+}
+
+void watch_set_add(struct watch_set *set, struct watch_sets *all, struct wire_text key, uint64_t index)
+{
+	if (!set->count)
+		LIST_INSERT_HEAD(all, set, link);
+	MUST_RESERVE(set->keys, set->room, set->count + 1);
+	set->keys[set->count++] = (struct watched_key){ .offset = set->text.len, .len = key.len, .index = index };
+	buf_add(&set->text, key.p, key.len);
+}
+
+void watch_set_clear(struct watch_set *set)
+{
+	if (set->count)
+		LIST_REMOVE(set, link);
+	free(set->keys);
+	buf_release(&set->text);
+	*set = (struct watch_set){ 0 };
+}
+
+bool watch_set_is_changed(const struct watch_set *set, const struct view *view)
+{
+	for (size_t i = 0; i < set->count; i++) {
+		const struct view_entry *e = view_find(view, watch_set_key(set, i));
+
+		if (e && e->changed)
+			return true;
+	}
+	return false;
+}
+
+void watch_sets_notice_fetch(struct watch_sets *all, const struct view *view)
+{
+	struct watch_set *set;
+
+	LIST_FOREACH(set, all, link) {
+		for (size_t i = 0; i < set->count && !set->broken; i++) {
+			const struct view_entry *e = set->keys[i].index ? NULL : view_find(view, watch_set_key(set, i));
+
+			set->broken = e && view_stored(view, e).kind;
+		}
+	}
+}
+
+void watch_sets_notice_commit(struct watch_sets *all, const struct view *view)
+{
+	struct watch_set *set;
+
+	LIST_FOREACH(set, all, link)
+		set->broken = set->broken || watch_set_is_changed(set, view);
+}
+
+void watch_sets_notice_key(struct watch_sets *all, struct wire_text key, uint64_t index)
+{
+	struct watch_set *set;
+
+	LIST_FOREACH(set, all, link)
+		for (size_t i = 0; i < set->count; i++)
+			set->broken |= set->keys[i].index != index && wire_text_equal(watch_set_key(set, i), key);
+}
