@@ -107,24 +107,6 @@ static enum backend_outcome classify(struct backend *b)
 
 /* --- One exchange --- */
 
-/* A round needs one transaction over any keys, which a ring of groups cannot run. */
-static void refuse_ring(struct backend *b)
-{
-	if (b->checked_for_ring || b->client.link.in < 0)
-		return;
-	b->checked_for_ring = client_is_direct(&b->client) || b->replied_ns;
-	if (*b->client.ring)
-		die(EXIT_USAGE, "cannot use %s: '%s' is a ring, and transactions need all keys in one cluster; connect to "
-		    "the nodes of one group", b->servers, b->client.ring);
-}
-
-void backend_connect(struct backend *b)
-{
-	if (client_open(&b->client, monotonic_ns() + earlier(CONNECT_NS, b->timeout_ns)))
-		warn("cannot connect to %s yet: %s", b->servers, b->client.why);
-	refuse_ring(b);
-}
-
 static bool is_down(const struct backend *b)
 {
 	return b->timed_out_ns > b->replied_ns;
@@ -217,14 +199,47 @@ static void drain(struct backend *b)
 		;
 }
 
+/* A round needs one transaction over any keys, which a ring of groups cannot run. */
+__attribute__((noreturn))
+static void refuse_ring(const struct backend *b)
+{
+	die(EXIT_USAGE, "cannot use %s: it is a ring, and transactions need all keys in one cluster; connect to the nodes "
+	    "of one group", b->servers);
+}
+
+/* The probe is that of client_is_direct, but it waits as long as a command does.  Returns false without a reply. */
+static bool check_for_ring(struct backend *b)
+{
+	struct request probe = { .type = "read" };
+
+	buf_puts(&probe.members, "\"key\":null,\"stale\":true");
+	b->checked_for_ring = exchange(b, &probe);
+	buf_release(&probe.members);
+	if (b->checked_for_ring && client_is_error(b->reply, WIRE_ABORT))
+		refuse_ring(b);
+	return b->checked_for_ring;
+}
+
+void backend_connect(struct backend *b)
+{
+	if (client_open(&b->client, monotonic_ns() + earlier(CONNECT_NS, b->timeout_ns)))
+		warn("cannot connect to %s yet: %s", b->servers, b->client.why);
+	else
+		b->checked_for_ring = client_is_direct(&b->client);
+	if (*b->client.ring)
+		refuse_ring(b);
+}
+
 /* Returns false if no new request may be sent.  While the cluster is down, that keeps commits from becoming unknown. */
 static bool prepare(struct backend *b)
 {
+	bool needs_fence = is_down(b) || b->fence.seq;
+
 	if (monotonic_ns() - b->replied_ns > CONNECTION_IDLE_NS)
 		drain(b);
-	if (!b->checked_for_ring && !is_down(b) && !client_open(&b->client, deadline_of(b, &b->fence)))
-		refuse_ring(b);
-	return (!is_down(b) && !b->fence.seq) || send_fence(b);
+	if (!b->checked_for_ring && !check_for_ring(b))
+		return false;
+	return !needs_fence || send_fence(b);
 }
 
 /* --- Requests --- */

@@ -179,7 +179,7 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 
 	do {
 		run_members(a);
-		if (r->view.misses) {
+		if (transaction_needs_fetch(&a->transaction)) {
 			outcome = transaction_fetch(&a->transaction);
 			watch_sets_notice_fetch(r->watch_sets, &r->view);
 		} else {

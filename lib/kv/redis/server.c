@@ -389,6 +389,8 @@ void redis_server_run(struct backend *backend, struct listeners *listeners)
 		if (!stop_signal)
 			execute_round(s);
 		execute_steps(s);
+		enforce_buffer_limit(s);
+		free_finished(s);
 		if (s->stdio && s->stdio->is_finished)
 			finish_stdio(s);
 	}

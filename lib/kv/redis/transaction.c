@@ -8,7 +8,10 @@
 
 #include <assert.h>
 
-enum { ENVELOPE_BYTES = 1024 };         /* more than a request needs besides its operations */
+enum {
+	ENVELOPE_BYTES = 1024,          /* more than a request needs besides its operations */
+	BATCHES_MAX = 16,               /* in a row, while other clients create and delete the keys */
+};
 
 /* --- Requests --- */
 
@@ -67,8 +70,22 @@ static enum backend_outcome check_run(const struct transaction *t)
 
 /* --- Fetching --- */
 
+static bool found_null(const struct backend *b)
+{
+	struct wire_value found = client_field(b->reply, "found");
+
+	return found.kind && wire_null(&found);
+}
+
+/* The round then shrinks until it can fetch key by key, so no client gets this error. */
+static enum backend_outcome reject_batch(struct backend *b)
+{
+	return backend_fail(b, BACKEND_REJECTED, "a batched fetch cannot read these keys exactly");
+}
+
 static enum backend_outcome fetch_key_by_key(struct backend *b, struct view *v)
 {
+	view_forget(v);
 	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
 		enum backend_outcome outcome;
 		struct wire_value value;
@@ -92,20 +109,40 @@ static enum backend_outcome store_batch(struct backend *b, struct view *v)
 	struct wire_value operation, part[3];
 	struct wire_walk walk;
 
+	view_forget(v);
 	if (!wire_walk_init(&walk, client_field(b->reply, "txn").json))
 		return backend_malformed(b);
 	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		bool has_value, is_null;
+
 		if (!e->wanted)
 			continue;
-		if (!wire_walk_next(&walk, &operation) || value_elements(operation, part, 3) != 3)
+		if (!wire_walk_next(&walk, &operation))
 			return backend_malformed(b);
-		if (wire_null(&part[2]))
-			part[2].kind = WIRE_ABSENT;
-		view_store(v, e, part[2], 0);
+		has_value = value_elements(operation, part, 3) == 3;
+		is_null = has_value && wire_null(&part[2]);
+		view_store(v, e, has_value && !is_null ? part[2] : (struct wire_value){ .kind = WIRE_ABSENT }, 0);
+		e->may_be_null = is_null;
 	}
 	return BACKEND_OK;
 }
 
+/* A key that seemed to be missing has a value, so the next batch must read it. */
+static enum backend_outcome handle_created_key(struct backend *b, struct view *v)
+{
+	uint64_t position;
+
+	if (found_null(b))
+		return reject_batch(b);
+	if (!client_number(b->reply, "operation", &position))
+		return backend_malformed(b);
+	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++)
+		if (e->wanted && position-- == 0)
+			e->fetched = false;
+	return BACKEND_OK;
+}
+
+/* For a key that the previous batch did not find, this one requires that it is missing. */
 static enum backend_outcome fetch_batch(struct backend *b, struct view *v)
 {
 	struct request *r = backend_begin(b, "txn");
@@ -114,10 +151,16 @@ static enum backend_outcome fetch_batch(struct backend *b, struct view *v)
 	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
 		if (!e->wanted)
 			continue;
+		if (e->fetched && !e->stored.kind) {
+			put_missing(r, view_key(v, e));
+			continue;
+		}
 		transaction_put_operation(r, "r", view_key(v, e));
 		buf_puts(&r->members, ",null]");
 	}
 	outcome = send_txn(b, false);
+	if (outcome == BACKEND_CONFLICT)
+		return handle_created_key(b, v);
 	return outcome == BACKEND_OK ? store_batch(b, v) : outcome;
 }
 
@@ -126,52 +169,39 @@ static bool is_batched(const struct transaction *t)
 	return !t->key_by_key && t->view->wanted > 1;
 }
 
+/* True if the last run needs no transaction, because it has only read, and all at one instant. */
+static bool is_snapshot(const struct transaction *t)
+{
+	const struct view *v = t->view;
+
+	return !v->changes && !v->guard_count && (is_batched(t) || v->wanted <= 1);
+}
+
+bool transaction_needs_fetch(const struct transaction *t)
+{
+	const struct view *v = t->view;
+
+	if (v->misses || !is_snapshot(t))
+		return v->misses;
+	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++)
+		if (e->read && e->may_be_null)
+			return true;
+	return false;
+}
+
 enum backend_outcome transaction_fetch(struct transaction *t)
 {
 	enum backend_outcome outcome = check_run(t);
 
 	if (outcome != BACKEND_OK)
 		return outcome;
-	view_forget(t->view);
-	return is_batched(t) ? fetch_batch(t->backend, t->view) : fetch_key_by_key(t->backend, t->view);
-}
-
-/* --- Stored nulls --- */
-
-static bool found_null(const struct backend *b)
-{
-	struct wire_value found = client_field(b->reply, "found");
-
-	return found.kind && wire_null(&found);
-}
-
-/* The round then shrinks until it can fetch key by key. */
-static enum backend_outcome reject_null(struct backend *b)
-{
-	return backend_fail(b, BACKEND_REJECTED, "a key has the value null");
-}
-
-/* Checks that the keys for which a batched fetch returned null are missing.  A key created since then is no conflict. */
-static enum backend_outcome verify_missing(struct backend *b, const struct view *v)
-{
-	for (uint64_t skipped = 0, failed; ; skipped += failed + 1) {
-		struct request *r = backend_begin(b, "txn");
-		enum backend_outcome outcome;
-		uint64_t position = 0;
-
-		for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++)
-			if (e->read && !e->stored.kind && position++ >= skipped)
-				put_missing(r, view_key(v, e));
-		if (position <= skipped)
-			return BACKEND_OK;
-		outcome = send_txn(b, false);
-		if (outcome != BACKEND_CONFLICT)
-			return outcome;
-		if (found_null(b))
-			return reject_null(b);
-		if (!client_number(b->reply, "operation", &failed))
-			return backend_malformed(b);
+	if (!is_batched(t))
+		return fetch_key_by_key(t->backend, t->view);
+	if (++t->batches > BATCHES_MAX) {
+		t->batches = 0;
+		return reject_batch(t->backend);
 	}
+	return fetch_batch(t->backend, t->view);
 }
 
 /* --- Committing --- */
@@ -240,7 +270,7 @@ static enum backend_outcome identify_conflict(struct transaction *t, bool requir
 		}
 	}
 	t->conflict = CONFLICT_READ;
-	return is_batched(t) && found_null(t->backend) ? reject_null(t->backend) : BACKEND_CONFLICT;
+	return is_batched(t) && found_null(t->backend) ? reject_batch(t->backend) : BACKEND_CONFLICT;
 }
 
 enum backend_outcome transaction_commit(struct transaction *t, bool has_turn)
@@ -248,17 +278,15 @@ enum backend_outcome transaction_commit(struct transaction *t, bool has_turn)
 	const struct view *v = t->view;
 	size_t operations = count_operations(v);
 	bool requires_free_turn = v->changes && !has_turn && operations < REDIS_OPERATIONS_MAX;
-	bool is_snapshot = !v->changes && !v->guard_count && (is_batched(t) || v->wanted <= 1);
 	enum backend_outcome outcome = check_run(t);
 	struct request *r;
 
 	assert(!v->misses);
-	if (outcome != BACKEND_OK || !operations)
+	t->batches = 0;
+	if (outcome != BACKEND_OK || !operations || is_snapshot(t))
 		return outcome;
 	if (operations > REDIS_OPERATIONS_MAX)
 		return too_many_keys(t->backend);
-	if (is_snapshot)
-		return is_batched(t) ? verify_missing(t->backend, v) : BACKEND_OK;
 	r = backend_begin(t->backend, "txn");
 	if (requires_free_turn)
 		put_missing(r, wire_text_of(TURN_KEY));

@@ -6,8 +6,9 @@
  *     ["is",K,V], "unchanged" or "missing"        for each key read
  *     ["w",K,V] or ["d",K]                        for each key changed
  *
- * A batched fetch reads all keys at one instant, but returns at most 4 MiB and cannot tell a stored null from a missing
- * key.  A fetch key by key has neither limit, but its values must be verified together.
+ * A batched fetch reads all keys at one instant, but returns at most 4 MiB.  It also returns null for a missing key, as
+ * for a stored null, so the commit or a second batch must confirm that the key is missing.  A fetch key by key has
+ * neither problem, but its values must be verified together.
  */
 #ifndef KV_REDIS_TRANSACTION_H
 #define KV_REDIS_TRANSACTION_H
@@ -19,14 +20,17 @@ struct transaction {
 	struct backend *backend;
 	struct view *view;
 	bool key_by_key;
+	unsigned batches;               /* since the last commit */
 	/* After BACKEND_CONFLICT.  For a watched key, its set has been broken. */
 	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ } conflict;
 };
 
+/* True if the last run's results are not valid before another fetch and another run. */
+bool transaction_needs_fetch(const struct transaction *);
 /* Fetches every key that the view's runs have read. */
 enum backend_outcome transaction_fetch(struct transaction *);
 
-/* Commits the last run, which had no misses.  A run without changes is only verified, as far as that is necessary. */
+/* Commits the last run, which needs no fetch.  A run without changes is only verified, as far as that is necessary. */
 enum backend_outcome transaction_commit(struct transaction *, bool has_turn);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */

@@ -174,6 +174,7 @@ void view_clear(struct view *v)
 void view_store(struct view *v, struct view_entry *e, struct wire_value value, uint64_t index)
 {
 	e->fetched = true;
+	e->may_be_null = false;
 	e->stored = value;
 	e->stored_offset = v->fetched.len;
 	e->index = index;

@@ -23,6 +23,7 @@ struct view_entry {
 
 	/* From the last fetch */
 	bool fetched;
+	bool may_be_null;               /* it counts as missing, but a stored null would look the same */
 	struct wire_value stored;       /* absent: missing.  Its text is at `stored_offset` of the view's `fetched`. */
 	size_t stored_offset;
 	uint64_t index;                 /* of the key's last change; 0: not known */
