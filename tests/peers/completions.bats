@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # zsh and fish load the completions of every tool.
 # shellcheck disable=SC2154 # manners.bash sets `tools`
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tier:peers
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tier:peers
 
 load ../cli/manners.bash
 

@@ -14,6 +14,7 @@ faultline_help() {
 	  raft-node    run one node of a key-value store replicated with Raft
 	  paxos-node   run the same store with Paxos, plus leaderless registers
 	  kv           read and write keys, hold locks and manage the cluster
+	  kv-redis     serve the store to Redis clients in any language
 	  netfault     start nodes, route their messages and inject faults
 	  simtime      run any program deterministically in virtual time
 	  spacetime    draw a netfault trace as a space-time diagram
