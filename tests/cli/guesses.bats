@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # An option or a command that a user guesses gets a pointer to the right form, and no wrong advice.
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tier:quick
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:kv-redis,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -34,6 +34,8 @@ points() {
 	points '--peer NAME=' netfault --peers a,b
 	points '--listen tcp:HOST:PORT' netfault --port 7000
 	points '--server tcp:HOST:PORT' kv --port 7000 get x
+	points '--listen tcp:127.0.0.1:6379' kv-redis --port 6379
+	points 'TLS proxy' kv-redis --requirepass secret
 	points '--server tcp:HOST:PORT' kvload --host localhost
 	points '--nodes a,b,c' hashring --peers a,b
 }
