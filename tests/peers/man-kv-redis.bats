@@ -28,7 +28,7 @@ setup() {
 		$ export FAULTLINE_SERVER=unix:net
 		$ kv() { command kv -t 60s "$@"; }
 		$ kv-redis() { exec kv-redis -t 60s "$@" 2>>log; }
-		$ redis-cli() { socat -u /dev/null "UNIX:$2,retry=600,interval=0.1" && command redis-cli "$@"; }
+		$ redis-cli() { socat -u /dev/null "UNIX-CONNECT:$2,retry=600,interval=0.1" && command redis-cli "$@"; }
 		$ kv wait leader >/dev/null
 	END
 	sed -E 's/^ +/$ /; s/ +# prints ([0-9]+).*/\n\1/' example >>page
