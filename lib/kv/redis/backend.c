@@ -7,8 +7,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* After these idle times, the server may have closed the connection, and the nodes may have forgotten the session. */
-static const uint64_t CONNECTION_IDLE_NS = 10 * MS_NS, SESSION_IDLE_NS = 10 * SECOND_NS;
+/* After this idle time, the nodes may have forgotten the session. */
+static const uint64_t SESSION_IDLE_NS = 10 * SECOND_NS;
 static const uint64_t CONNECT_NS = SECOND_NS;
 
 /* Any key would do for a fence.  No client has a reason to store a large value under this one. */
@@ -127,13 +127,19 @@ static uint64_t deadline_of(const struct backend *b, const struct request *r)
 	return deadline_ns;
 }
 
+/* Standard input cannot be connected again. */
+static void require_link(const struct backend *b)
+{
+	if (link_is_gone(&b->client.link))
+		die(EXIT_SYSTEM, "cannot reach the cluster on 'stdin': %s", b->client.link.why);
+}
+
 static void note_timeout(struct backend *b)
 {
 	const char *why = b->client.why;
 	char timeout[DURATION_BYTES];
 
-	if (link_is_gone(&b->client.link))
-		die(EXIT_SYSTEM, "no reply from 'stdin': %s", why ? why : "the connection was closed");
+	require_link(b);
 	duration_write(timeout, b->timeout_ns);
 	backend_fail(b, BACKEND_UNAVAILABLE, "no reply from the cluster within %s%s%s", timeout, why ? ": " : "",
 		     why ? why : "");
@@ -190,13 +196,13 @@ static bool send_fence(struct backend *b)
 	return true;
 }
 
-/* Reads the replies that nobody has waited for, to notice a closed connection before a commit is sent into it. */
-static void drain(struct backend *b)
+void backend_drain(struct backend *b)
 {
 	struct wire_line line;
 
 	while (b->client.link.in >= 0 && client_hear(&b->client, &line, 0) == 1)
 		;
+	require_link(b);
 }
 
 /* A round needs one transaction over any keys, which a ring of groups cannot run. */
@@ -235,8 +241,6 @@ static bool prepare(struct backend *b)
 {
 	bool needs_fence = is_down(b) || b->fence.seq;
 
-	if (monotonic_ns() - b->replied_ns > CONNECTION_IDLE_NS)
-		drain(b);
 	if (!b->checked_for_ring && !check_for_ring(b))
 		return false;
 	return !needs_fence || send_fence(b);

@@ -48,6 +48,11 @@ struct backend {
 void backend_init(struct backend *, const char *servers, uint64_t timeout_ns);
 /* Tries once to connect, and warns if that fails.  Exits if the server is a ring. */
 void backend_connect(struct backend *);
+/*
+ * Discards the input that arrives between requests.  A broadcast network would block otherwise, and a commit sent into a
+ * closed connection would become unknown.
+ */
+void backend_drain(struct backend *);
 
 /* Starts a request, to which the caller adds the fields. */
 struct request *backend_begin(struct backend *, const char *type);

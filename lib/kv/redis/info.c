@@ -176,6 +176,10 @@ void redis_command_info(struct call *c)
 		redis_command_all(c);
 		return;
 	}
+	if (c->argc - 2 > REDIS_OPERATIONS_MAX) {
+		resp_put_error(c->out, "ERR COMMAND INFO accepts at most %d names", REDIS_OPERATIONS_MAX);
+		return;
+	}
 	resp_put_array(c->out, c->argc - 2);
 	for (size_t i = 2; i < c->argc; i++) {
 		const struct redis_command *command = call_find(redis_commands, c->argv[i]);

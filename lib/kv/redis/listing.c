@@ -115,6 +115,11 @@ void listing_free(struct listing *l)
 	free(l);
 }
 
+size_t listing_bytes(const struct listing *l)
+{
+	return l ? l->keys.len : 0;
+}
+
 /* --- FLUSHDB --- */
 
 static enum backend_outcome delete_keys(struct listing *l, struct backend *b, size_t first, size_t count)

@@ -12,6 +12,8 @@ struct listing;
 struct listing *listing_new(struct call *, struct cursors *);
 /* Accepts NULL. */
 void listing_free(struct listing *);
+/* Returns the memory in use for collected keys.  Accepts NULL. */
+size_t listing_bytes(const struct listing *);
 
 /* After a failure, the listing is over. */
 enum backend_outcome listing_step(struct listing *, struct backend *);

@@ -7,6 +7,7 @@
 #include "lib/kv/redis/step.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -16,9 +17,11 @@
 
 enum {
 	EVENTS = 1024,
-	TIMER_MS = 100,                 /* the interval at which connections that wait for time are advanced */
 	OTHER_DESCRIPTORS = 32,         /* listeners, connections to the cluster, and so on */
 };
+
+/* The interval at which connections that wait for time are advanced. */
+static const uint64_t TIMER_NS = 100 * MS_NS;
 
 TAILQ_HEAD(connections, redis_connection);
 
@@ -117,7 +120,7 @@ static void update(struct server *s, struct redis_connection *c)
 	if (status == CONNECTION_FINISHED)
 		finish_connection(s, c);
 	if (status == CONNECTION_TIMED && !s->timer_ns)
-		s->timer_ns = monotonic_ns() + TIMER_MS * MS_NS;
+		s->timer_ns = monotonic_ns() + TIMER_NS;
 }
 
 static struct redis_connection *add_connection(struct server *s, int in, int out)
@@ -171,11 +174,10 @@ static void run_timer(struct server *s)
 	}
 }
 
-/* `mask` is the signal mask during the wait, or NULL. */
-static void handle_events(struct server *s, int timeout_ms, const sigset_t *mask)
+static void handle_events(struct server *s)
 {
 	struct epoll_event events[EVENTS];
-	int count = epoll_pwait(s->epoll, events, EVENTS, timeout_ms, mask);
+	int count = epoll_wait(s->epoll, events, EVENTS, 0);
 	bool has_new_connections = false;
 
 	for (int i = 0; i < count; i++) {
@@ -203,7 +205,7 @@ static void handle_events(struct server *s, int timeout_ms, const sigset_t *mask
 
 static void handle_events_while_waiting(void *owner)
 {
-	handle_events(owner, 0, NULL);
+	handle_events(owner);
 }
 
 /* --- Execution --- */
@@ -339,19 +341,21 @@ static void finish_stdio(const struct server *s)
 	finish(s->backend->has_failed ? EXIT_SYSTEM : EXIT_DONE);
 }
 
-/* Waits for events.  The signals are blocked between the test and the wait, so that none is missed. */
+/* The signals are blocked between the test and the wait, so that none is missed. */
 static void await_events(struct server *s, const sigset_t *stop_signals)
 {
+	struct pollfd fds[] = { { .fd = s->epoll, .events = POLLIN }, { .fd = s->backend->client.link.in, .events = POLLIN } };
+	struct timespec interval = link_timespec(TIMER_NS);
 	sigset_t mask;
 
-	if (!TAILQ_EMPTY(&s->ready) || (s->stdio && connection_must_read(s->stdio))) {
-		handle_events(s, 0, NULL);
+	if (!TAILQ_EMPTY(&s->ready) || (s->stdio && connection_must_read(s->stdio)))
 		return;
-	}
 	sigprocmask(SIG_BLOCK, stop_signals, &mask);
 	if (!stop_signal)
-		handle_events(s, s->timer_ns ? TIMER_MS : -1, &mask);
+		ppoll(fds, 2, s->timer_ns ? &interval : NULL, &mask);
 	sigprocmask(SIG_SETMASK, &mask, NULL);
+	if (fds[1].revents)
+		backend_drain(s->backend);
 }
 
 static void init_server(struct server *s, struct backend *backend, struct listeners *listeners)
@@ -386,6 +390,7 @@ void redis_server_run(struct backend *backend, struct listeners *listeners)
 	backend->client.link.owner = s;
 	while (!stop_signal) {
 		await_events(s, &stop_signals);
+		handle_events(s);
 		if (!stop_signal)
 			execute_round(s);
 		execute_steps(s);

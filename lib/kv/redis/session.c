@@ -25,7 +25,8 @@ void redis_session_release(struct redis_session *s)
 
 size_t redis_session_bytes(const struct redis_session *s)
 {
-	return s->parser.queue.len + s->parser.line.len + s->watches.text.len + s->replies.len;
+	return s->parser.queue.len + s->parser.line.len + s->watches.text.len + listing_bytes(s->listing) +
+	       s->replies.len;
 }
 
 size_t redis_session_pending(const struct redis_session *s)

@@ -3,6 +3,11 @@
 #include "lib/kv/redis/encoding.h"
 #include "lib/kv/redis/listing.h"
 
+static enum backend_outcome too_many_watched_keys(struct backend *b)
+{
+	return backend_fail(b, BACKEND_REJECTED, "too many keys: a connection watches at most %d", REDIS_OPERATIONS_MAX);
+}
+
 static enum backend_outcome watch_key(struct stepper *st, struct watch_set *set, struct wire_text key)
 {
 	enum backend_outcome outcome;
@@ -12,8 +17,7 @@ static enum backend_outcome watch_key(struct stepper *st, struct watch_set *set,
 	if (watch_set_has(set, key))
 		return BACKEND_OK;
 	if (set->count == REDIS_OPERATIONS_MAX)
-		return backend_fail(st->backend, BACKEND_REJECTED, "too many keys: a connection watches at most %d",
-				    REDIS_OPERATIONS_MAX);
+		return too_many_watched_keys(st->backend);
 	outcome = backend_read(st->backend, key, &value, &index);
 	if (outcome != BACKEND_OK)
 		return outcome;
@@ -23,7 +27,7 @@ static enum backend_outcome watch_key(struct stepper *st, struct watch_set *set,
 	return BACKEND_OK;
 }
 
-/* Watches one more key.  Each step starts anew from the arguments, which the wait for the store invalidates. */
+/* Watches one more key.  Each step reads the arguments again, because a wait for the store invalidates them. */
 static enum backend_outcome step_watch(struct stepper *st, struct redis_session *s, struct call *c, bool *is_complete)
 {
 	enum backend_outcome outcome;
@@ -32,7 +36,10 @@ static enum backend_outcome step_watch(struct stepper *st, struct redis_session 
 	/* The set must survive the runs between the steps. */
 	s->state.watching = s->draft.watching = true;
 	encoding_put_key(&key, c->state->database, c->argv[++s->steps]);
-	outcome = watch_key(st, &s->watches, (struct wire_text){ key.at, key.len });
+	if (c->argc - 1 > REDIS_OPERATIONS_MAX)
+		outcome = too_many_watched_keys(st->backend);
+	else
+		outcome = watch_key(st, &s->watches, (struct wire_text){ key.at, key.len });
 	buf_release(&key);
 	s->watches.broken |= outcome != BACKEND_OK;
 	*is_complete = s->steps + 1 == c->argc;
