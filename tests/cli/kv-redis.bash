@@ -46,8 +46,12 @@ setup() {
 	cd "$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER" || return
 }
 
-# bats shows this output only if the test has failed.
 teardown() {
+	print_logs
+}
+
+# bats shows this output only if the test has failed.
+print_logs() {
 	tail -n 20 ../*.log ./*.log 2>/dev/null || true
 }
 

@@ -43,6 +43,10 @@ def kv(*words):
     return subprocess.check_output(['kv', '-t', '60s', *words], text=True).strip()
 
 
+def run_stdio(commands, *options):
+    return subprocess.run(['kv-redis', '-t', '60s', *options], input=commands, capture_output=True)
+
+
 def in_background(function, *arguments):
     threading.Thread(target=function, args=arguments, daemon=True).start()
 
@@ -80,10 +84,6 @@ class Server:
 
     def client(self):
         return Client(self.path)
-
-
-def is_fetch(body):
-    return body['type'] == 'txn' and 'session' not in body
 
 
 def is_commit(body):

@@ -1,0 +1,177 @@
+#!/usr/bin/env bats
+# kv-redis behind a relay that loses, repeats and delays chosen messages.
+# With a short -t, a busy machine can fail any command.  So such a test repeats a command until it gets the wanted error.
+# bats file_tags=tool:kv-redis,tier:quick
+
+load kv-redis.bash
+
+setup_file() {
+	start_cluster 1 --volatile
+}
+
+@test "commands run once and in order when replies are lost, messages are repeated, or the connection breaks" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+
+		def on_reply(body):
+		    fault = faults.pop() if body['type'] == 'txn_ok' and faults else None
+		    if fault == 'break':
+		        raise ConnectionError
+		    return 0 if fault else copies
+
+		relay.on_request, relay.on_reply = lambda body: copies, on_reply
+		for n, (copies, faults) in enumerate([(1, ['lose']), (1, ['break']), (2, []), (2, ['break', 'lose'])]):
+		    equal(client.pipeline([['INCR', 'once'], ['GET', 'once'], ['INCR', 'once']]), [2 * n + 1, b'%d' % (2 * n + 1), 2 * n + 2])
+		equal(kv('get', 'once'), '8')
+	END
+}
+
+@test "a commit succeeds once even if its lost reply was too long for the nodes to keep" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		relay.on_request = lambda body: 1 + is_commit(body)
+		relay.on_reply = lambda body: body['type'] != 'txn_ok'
+		equal(client('APPEND', 'long', b'x' * 1100 * KIB), 1100 * KIB)
+		relay.heal()
+		equal([client('APPEND', 'long', 'x'), client('DEL', 'long')], [1100 * KIB + 1, 1])
+	END
+}
+
+@test "a commit without a reply gets UNKNOWN, and a late copy cannot overtake the next command" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address, timeout='200ms').client()
+		for key, arrives in ('early', True), ('late', False):
+		    relay.requests.clear()
+		    relay.on_request = lambda body: not is_commit(body)
+		    eventually(lambda: client('SET', key, 'old').startswith('-UNKNOWN') and any(map(is_commit, relay.requests)))
+		    commit = list(filter(is_commit, relay.requests))[-1]
+		    relay.on_request = lambda body: 0
+		    starts(client('SET', 'refused', 1), '-TRYAGAIN')
+		    if arrives:
+		        request(commit)
+		    relay.on_request = lambda body: not is_commit(body)
+		    settled = insist(client, 'GET', key)
+		    equal(settled, b'old' if arrives else None)
+		    for commit in list(filter(is_commit, relay.requests)):
+		        request(commit)
+		    equal(Client()('MGET', key, 'refused'), [settled, None])
+	END
+}
+
+@test "after TRYAGAIN, the key commands that were already sent get TRYAGAIN too, and none takes effect" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address, timeout='200ms').client()
+		relay.on_request = lambda body: 0
+		replies = client.pipeline([['INCR', 'never'], ['PING'], ['WATCH', 'k'], ['MULTI'], ['SET', 'never', 1], ['EXEC'], ['FLUSHDB'],
+		                           ['SET', 'never', 2]])
+		equal([reply.split()[0] for reply in replies], ['-TRYAGAIN', '+PONG', '-TRYAGAIN', OK, QUEUED] + ['-TRYAGAIN'] * 3)
+		equal(list(filter(is_commit, relay.requests)), [])
+		relay.heal()
+		equal(insist(client, 'GET', 'never'), None)
+	END
+}
+
+@test "an EXEC does not run after its WATCH has failed" {
+	scenario <<-'END'
+		relay = Relay()
+		client, other = (server := Server('-s', relay.address, timeout='200ms')).client(), server.client()
+		relay.on_request = lambda body: 0
+		starts(client('WATCH', 'k'), '-TRYAGAIN')
+		relay.heal()
+		insist(other, 'GET', 'k')
+		equal(client.pipeline([['MULTI'], ['SET', 'unguarded', 1], ['EXEC']]), [OK, QUEUED, None])
+	END
+}
+
+@test "commands without keys work while another connection waits for the cluster" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address, timeout='1h')
+		await_request, release = relay.hold(is_commit)
+		waiting = server.client()
+		waiting.send(['PING'], ['SET', 'k', 1], ['PING'])
+		await_request()
+		equal(waiting.reply(), '+PONG')
+		replies = server.client().pipeline([['HELLO', 3], ['INFO'], ['SELECT', 1], ['MULTI'], ['GET', 'k'], ['DISCARD'], ['PING']])
+		equal(replies[2:], [OK, OK, QUEUED, OK, '+PONG'])
+		release()
+		equal(waiting.replies(2), [OK, '+PONG'])
+	END
+}
+
+@test "a cluster may start after kv-redis, at any of its addresses" {
+	scenario <<-'END'
+		client = Server('-s', 'unix:never,unix:late', timeout='200ms').client()
+		starts(client('SET', 'too early', 1), '-TRYAGAIN')
+		equal(client('PING'), '+PONG')
+		Relay('late')
+		equal([insist(client, 'SET', 'in time', 1), insist(client, 'MGET', 'too early', 'in time')], [OK, [None, b'1']])
+	END
+}
+
+@test "of two processes on one counter, the one behind a slow link does not starve" {
+	scenario <<-'END'
+		import select
+		relay = Relay()
+		far, near = Server('-s', relay.address).client(), Client()
+		relay.on_request = lambda body: time.sleep(0.01) or 1
+		far_counts, near_counts = [], []
+		for _ in range(5):
+		    far.send(['INCR', 'shared'])
+		    while True:
+		        near_counts.append(near('INCR', 'shared'))
+		        if select.select([far.socket], [], [], 0.002)[0]:
+		            break
+		    far_counts.append(far.reply())
+		equal(set(far_counts + near_counts), set(range(1, len(far_counts + near_counts) + 1)))
+	END
+}
+
+@test "a command that keeps losing to a native client gets TRYAGAIN, and has no effect" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		rival_writes = []
+
+		def on_request(body):
+		    if is_commit(body) and '"hot"' in json.dumps(body):
+		        rival_writes.append(request({'type': 'txn', 'txn': [['add', 'hot', 1]]}))
+		    return 1
+
+		relay.on_request = on_request
+		before, loser = client.pipeline([['INCR', 'cold'], ['INCRBY', 'hot', 1000000]])
+		equal(before, 1)
+		starts(loser, '-TRYAGAIN')
+		assert 32 <= int(client('GET', 'hot')) <= len(rival_writes)
+	END
+}
+
+@test "MGET does not report a key as missing that changes from null to a value" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		kv('put', 'nullable', 'null')
+		relay.on_reply = lambda body: body['type'] != 'txn_ok' or bool(request({'type': 'write', 'key': 'nullable', 'value': 5}))
+		reply = client('MGET', 'nullable', 'no')
+		assert reply in ([b'null', None], [b'5', None]), reply
+	END
+}
+
+@test "a ring is refused with exit 2 before any command runs, even if it replies late" {
+	scenario <<-'END'
+		subprocess.run('hashring -a slots --state ring --update -n shop --capacity 1'.split(), check=True)
+		spawn('netfault', '-n', 'ring=hashring --state ring --requests', '--group', 'shop=unix:../net', '--listen', 'unix:front')
+		kv('-s', 'unix:front', 'put', 'through-ring', '0')
+		os.environ['FAULTLINE_SERVER'] = 'unix:front'
+		relay = Relay()
+		for delay in 0, 1:
+		    relay.on_reply = lambda body: time.sleep(delay * (body['type'] == 'error')) or 1
+		    result = run_stdio(b'INCR through-ring\n', '-s', relay.address)
+		    equal([result.returncode, result.stdout, kv('get', 'through-ring')], [2, b'', '0'])
+		    assert b'is a ring' in result.stderr, result.stderr
+	END
+}
