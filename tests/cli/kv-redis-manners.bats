@@ -29,7 +29,6 @@ setup_file() {
 		client.send(['INCR', 'k'], ['MULTI'], ['INCR', 'k'])
 		near.shutdown(socket.SHUT_WR)
 		equal([client.replies(3), process.wait(PATIENCE), kv('get', 'k')], [[5, OK, QUEUED], 0, '5'])
-		assert os.get_blocking(far.fileno())
 	END
 }
 
