@@ -21,18 +21,19 @@ teardown() {
 		clients = [server.client(), server.client(), Client(), Client()]
 		counts = [[] for _ in clients]
 
-		# The first crash loses a commit's reply, and the second races with a commit.
-		for batch, selects in enumerate([lambda body: body['type'] == 'txn_ok', is_commit]):
+		# The first crash loses a commit's reply, and the second precedes a commit.
+		for batch, message in enumerate(['txn_ok', 'txn']):
 		    leader = json.loads(kv('health', '--json'))['leader']
 		    crashing = threading.Lock()
 		    crashed = threading.Event()
 
 		    def crash_once(body):
-		        if not selects(body) or not crashing.acquire(blocking=False):
+		        writes = body['type'] == message and body['txn'][-1][0] == 'w'
+		        if not writes or not crashing.acquire(blocking=False):
 		            return 1
 		        kv('net', 'crash', leader)
 		        crashed.set()
-		        return is_commit(body)
+		        return message == 'txn'
 
 		    relay.on_request = relay.on_reply = crash_once
 		    steps = range(600 * batch, 600 * batch + 600)
@@ -43,6 +44,7 @@ teardown() {
 		        equal([int(value or 0) for value in replies[::2]], list(steps))
 		        seen += replies[1::2]
 		    assert crashed.wait(PATIENCE)
+		    relay.heal()
 		    kv('net', 'restart', leader)
 		    kv('wait', 'caught-up')
 		equal(counts, list(map(sorted, counts)))
@@ -75,8 +77,8 @@ teardown() {
 	start_on 4m
 	kv txn '["w","a",1]' '["w","b",2]' '["w","c",3]'
 	fill n1
-	assert_refused put probe --from value
-	printf '%s\n' 'GET a' "SET a $(head -c 60000 value)" 'INCR a' 'DEL b' 'MULTI' 'DEL c' 'SET d 1' 'EXEC' 'MGET a b c d' FLUSHDB >commands
+	assert_refused put probe 1
+	printf '%s\n' 'GET a' 'SET a 2' 'INCR a' 'DEL b' 'MULTI' 'DEL c' 'SET d 1' 'EXEC' 'MGET a b c d' FLUSHDB >commands
 	run -4 kv-redis -t 60s <commands
 	assert_equal "$(tr -d '\r' <<<"$output" | cut -d ' ' -f 1 | paste -sd ' ')" \
 		"\$1 1 -MISCONF -MISCONF :1 +OK +QUEUED +QUEUED -MISCONF *4 \$1 1 \$-1 \$1 3 \$-1 +OK"

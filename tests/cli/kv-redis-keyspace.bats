@@ -86,15 +86,15 @@ setup_file() {
 	END
 }
 
-@test "databases 0, 1, 10 and 11 keep their keys apart" {
+@test "the 16 databases keep their keys apart" {
 	scenario <<-'END'
 		empty_databases()
-		clients = {number: Client() for number in (0, 1, 10, 11)}
+		clients = {number: Client() for number in range(16)}
 		keys = {number: [b'', b' ', b'k', b'only%d' % number, b'\xff'] for number in clients}
 		for number, client in clients.items():
 		    client('SELECT', number)
 		    client('MSET', *(word for key in keys[number] for word in (key, number)))
-		for flushed in 1, 0, 11, 10:
+		for flushed in 1, 0, 11, 10, *range(2, 10), *range(12, 16):
 		    for number, client in clients.items():
 		        equal([sorted(client('KEYS', '*')), sorted(client.scan('COUNT', 1))], [keys[number]] * 2)
 		        equal(client('DBSIZE'), len(keys[number]))

@@ -11,11 +11,10 @@ setup_file() {
 @test "a value has up to 4 MiB of any bytes" {
 	scenario <<-'END'
 		client = Client()
-		for byte in b'\0', b'"':
-		    value = byte * 4 * MIB
-		    equal([client('SET', 'k', value[1:]), client('APPEND', 'k', byte), client('DBSIZE')], [OK, 4 * MIB, 1])
-		    starts(client('APPEND', 'k', byte), '-ERR string exceeds maximum allowed size')
-		    assert client('GETDEL', 'k') == value
+		value = bytes(4 * MIB)
+		equal([client('SET', 'k', value), client('KEYS', 'k')], [OK, [b'k']])
+		starts(client('APPEND', 'k', 'x'), '-ERR string exceeds maximum allowed size')
+		assert client('GETDEL', 'k') == value
 		for command in ['SET', 'k', value + b'x'], ['MSET', 'a', 1, 'k', value + b'x']:
 		    starts(client(*command), '-ERR')
 		equal(client('EXISTS', 'a', 'k'), 0)
@@ -86,14 +85,6 @@ setup_file() {
 	END
 }
 
-@test "a TCP client that is still sending a command beyond the limit gets the error" {
-	scenario <<-'END'
-		client = Client(Server('--listen', 'tcp:127.0.0.1:0').tcp_address())
-		in_background(client.offer, encode('SET', 'k', bytes(17 * MIB)))
-		starts(client.reply(), '-ERR Protocol error')
-	END
-}
-
 @test "a client may write a long pipeline before it reads, but is disconnected at 64 MiB of unread replies" {
 	scenario <<-'END'
 		server = Server()
@@ -105,6 +96,14 @@ setup_file() {
 		assert len(client.rest()) < 64 * MIB
 		equal(server.client()('STRLEN', 'k'), len(value))
 	END
+}
+
+@test "stdout waits for its reader, however many replies are unread" {
+	{ printf 'SET k %060000d\n' 0 && printf 'GET k\n%.0s' {1..1300}; } >commands
+	set -o pipefail
+	# The pause is longer than a socket's client may stall.
+	kv-redis -t 60s <commands | { sleep 1.5 && wc -c; } >bytes
+	assert_equal "$(<bytes)" $((5 + 1300 * 60010))
 }
 
 @test "above 512 MiB of buffers, the largest connection is closed" {

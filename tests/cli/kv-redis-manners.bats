@@ -125,8 +125,8 @@ setup_file() {
 
 @test "SIGTERM and SIGINT finish the round, remove the socket, and kill the process" {
 	scenario <<-'END'
-		relay = Relay()
 		for count, number in enumerate([signal.SIGTERM, signal.SIGINT], 1):
+		    relay = Relay(number.name)
 		    idle, busy = [Server('-s', relay.address, prefix=['env', '--default-signal=INT']) for _ in range(2)]
 		    await_request, release = relay.hold(is_commit)
 		    client = busy.client()
