@@ -21,6 +21,7 @@ setup_file() {
 }
 
 @test "HELLO describes the server, and switches the protocol of its connection" {
+	# shellcheck disable=SC2016 # RESP, not variables
 	local server='$6 server $5 redis $7 version $5 7.0.0' mode='$4 mode $10 standalone $4 role $6 master $7 modules *0'
 	converse --twice <<-END
 		HELLO ; GET no        -> *14 $server \$5 proto :2 \$2 id :... $mode \$-1

@@ -70,7 +70,7 @@ setup_file() {
 
 @test "wrong usage is exit 2, and leaves the sockets of others alone" {
 	local arguments
-	for arguments in 'GET k' '-s -' '-t 0' '--listen nonsense:' '--listen unix:new --listen unix:../redis'; do
+	for arguments in 'GET k' '-s -' '-t 0' '--listen unix:' '--listen unix:new --listen unix:../redis'; do
 		# shellcheck disable=SC2086 # words
 		run -2 --separate-stderr timeout 60 kv-redis $arguments </dev/null
 		assert_output ''

@@ -5,9 +5,9 @@
     b> INCR k ; GET no   -> -ERR value is not... $-1
     $ kv get no          -> ...
 
-Words are quoted as in the shell, and \\xNN, \\r and \\n are bytes.  Commands that ";" separates are sent in one write.  A reply
-is written as on the wire, with a space for each CRLF, and "..." matches any text.  NAME> selects another connection, and the
-connection `other` goes to a second process.  "$" runs a shell command, and compares its output.
+Words are quoted as in the shell, and \\xNN, \\r and \\n are bytes.  Commands that ";" separates are sent in one write.
+A reply is written as on the wire, with a space for each CRLF, and "..." matches any text.  NAME> selects another
+connection, and the connection `other` goes to a second process.  "$" runs a shell command, and compares its output.
 
 With --twice, the dialogue then runs again on emptied databases, with all commands in one write.
 """

@@ -61,7 +61,7 @@ def is_failure(reply):
 
 
 def insist(client, *words):
-    """Repeats an idempotent command until it succeeds.  With a short -t, it can also fail because the machine is busy."""
+    """Repeats an idempotent command until it succeeds.  With a short -t, a busy machine can make it fail."""
     return eventually(lambda: [reply for reply in [client(*words)] if not is_failure(reply)])[0]
 
 
@@ -70,8 +70,9 @@ class Server:
 
     def __init__(self, *options, timeout='60s', prefix=()):
         self.path = f'redis{len(children)}'
+        command = ['kv-redis', '-t', timeout, '--listen', f'unix:{self.path}', *options]
         with open(f'{self.path}.log', 'w') as log:
-            self.process = spawn(*prefix, 'kv-redis', '-t', timeout, '--listen', f'unix:{self.path}', *options, stderr=log)
+            self.process = spawn(*prefix, *command, stderr=log)
         eventually(lambda: accepts(self.path) or self.process.poll() is not None)
         assert self.process.poll() is None, self.log()
 
@@ -132,7 +133,7 @@ class Relay:
             pass
 
     def hold(self, selects):
-        """Holds the selected requests.  Returns a function that waits for the first, and a function that releases them."""
+        """Holds the selected requests.  Returns two functions, which wait for the first and release them all."""
         held, released = threading.Event(), threading.Event()
 
         def on_request(body):
