@@ -30,7 +30,7 @@ struct backend {
 	const char *servers;            /* for messages */
 	uint64_t timeout_ns;
 
-	uint64_t waiting_since_ns;      /* set by the caller: when the commands that it serves became ready */
+	uint64_t waiting_since_ns;      /* set by the caller: since when its oldest command has been waiting */
 	struct request request;         /* the caller appends its fields */
 	const struct wire_line *reply;  /* after BACKEND_OK or BACKEND_CONFLICT of a query; of a commit, only the latter */
 	char why[CLIENT_TEXT_BYTES];    /* after any other outcome: a clause */

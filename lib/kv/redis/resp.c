@@ -14,7 +14,7 @@ enum {
 	KEPT_BYTES = 8 << 10,           /* of the memory of an empty queue */
 };
 
-static const char CRLF[] = "\r\n";
+static const char CRLF[] = "\r\n", BYTE_ORDER_MARK[] = "\xef\xbb\xbf";
 
 bool resp_parse_integer(struct wire_text text, int64_t *number)
 {
@@ -121,8 +121,11 @@ static void fail(struct resp_parser *p, const char *format, ...)
 
 static void parse_inline(struct resp_parser *p, struct wire_text line)
 {
-	size_t count = 0;
+	size_t count = 0, mark = strlen(BYTE_ORDER_MARK);
 
+	/* An editor may have saved a file of commands with this mark. */
+	if (!p->commands && line.len >= mark && !memcmp(line.p, BYTE_ORDER_MARK, mark))
+		line = (struct wire_text){ line.p + mark, line.len - mark };
 	if (inline_is_http(line, p->commands == 0)) {
 		p->failure = RESP_HTTP;
 		return;

@@ -13,7 +13,8 @@ struct attempt {
 	struct round *round;
 	struct transaction transaction;
 	size_t commands, store_commands;        /* of the last run */
-	unsigned conflicts;
+	unsigned conflicts;             /* on keys that the commands read */
+	uint64_t blocked_ns;            /* when another process's turn first failed a commit; 0: never */
 	bool disk_full;                 /* commands that store a value get `error` */
 	char error[BACKEND_ERROR_BYTES];
 };
@@ -111,6 +112,22 @@ static enum backend_outcome split(struct attempt *a)
 	return BACKEND_OK;
 }
 
+static enum backend_outcome handle_changed_key(struct attempt *a)
+{
+	struct round *r = a->round;
+	bool is_late = r->turn.held && monotonic_ns() - r->turn.acquired_ns > r->backend->timeout_ns;
+
+	a->conflicts++;
+	if (a->conflicts >= CONFLICTS_BEFORE_SPLIT && a->store_commands > 1)
+		return split(a);
+	if (a->conflicts >= CONFLICTS_BEFORE_FAILURE || (is_late && a->conflicts >= CONFLICTS_BEFORE_SPLIT))
+		return backend_fail(r->backend, BACKEND_UNAVAILABLE, "other clients changed its keys %u times in a row",
+				    a->conflicts);
+	if (a->conflicts >= CONFLICTS_BEFORE_TURN && !r->turn.held)
+		return turn_acquire(&r->turn, r->backend);
+	return BACKEND_OK;
+}
+
 static enum backend_outcome handle_conflict(struct attempt *a)
 {
 	struct round *r = a->round;
@@ -118,17 +135,11 @@ static enum backend_outcome handle_conflict(struct attempt *a)
 	view_forget(&r->view);
 	if (a->transaction.conflict == CONFLICT_WATCH)
 		return BACKEND_OK;
-	a->conflicts++;
-	if (a->conflicts >= CONFLICTS_BEFORE_SPLIT && a->store_commands > 1)
-		return split(a);
-	if (a->conflicts >= CONFLICTS_BEFORE_FAILURE)
-		return backend_fail(r->backend, BACKEND_UNAVAILABLE, "other clients changed its keys %u times in a row",
-				    a->conflicts);
-	if (r->turn.held)
-		return BACKEND_OK;
-	if (a->conflicts >= CONFLICTS_BEFORE_TURN)
-		return turn_acquire(&r->turn, r->backend);
-	return a->transaction.conflict == CONFLICT_TURN ? turn_await_free(r->backend) : BACKEND_OK;
+	if (a->transaction.conflict == CONFLICT_READ)
+		return handle_changed_key(a);
+	if (!a->blocked_ns)
+		a->blocked_ns = monotonic_ns();
+	return turn_await(&r->turn, r->backend, a->blocked_ns);
 }
 
 /* Isolates the command at fault.  Its keys may only be too large for a batched fetch. */
@@ -183,7 +194,7 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 			outcome = transaction_fetch(&a->transaction);
 			watch_sets_notice_fetch(r->watch_sets, &r->view);
 		} else {
-			outcome = transaction_commit(&a->transaction, r->turn.held);
+			outcome = transaction_commit(&a->transaction);
 			if (r->view.changes && (outcome == BACKEND_OK || outcome == BACKEND_UNKNOWN))
 				watch_sets_notice_commit(r->watch_sets, &r->view);
 			if (outcome == BACKEND_OK)
@@ -196,7 +207,7 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 
 void round_execute(struct round *r)
 {
-	struct attempt a = { .round = r, .transaction = { .backend = r->backend, .view = &r->view } };
+	struct attempt a = { .round = r, .transaction = { .backend = r->backend, .turn = &r->turn, .view = &r->view } };
 	enum backend_outcome outcome;
 
 	assign_shares(r);

@@ -210,6 +210,13 @@ static void handle_events_while_waiting(void *owner)
 
 /* --- Execution --- */
 
+/* During an outage, the command that has waited longest sets the deadline, whichever request is sent. */
+static void note_oldest_wait(struct server *s)
+{
+	if (!TAILQ_EMPTY(&s->ready))
+		s->backend->waiting_since_ns = TAILQ_FIRST(&s->ready)->ready_ns;
+}
+
 static void execute_round(struct server *s)
 {
 	struct redis_connection *members[ROUND_COMMANDS_MAX], *c;
@@ -225,7 +232,7 @@ static void execute_round(struct server *s)
 	}
 	if (!r->count)
 		return;
-	s->backend->waiting_since_ns = members[0]->ready_ns;
+	note_oldest_wait(s);
 	round_execute(r);
 	/* A connection that got no share keeps its place in the queue. */
 	for (size_t i = 0; i < r->count; i++) {
@@ -250,7 +257,7 @@ static void execute_steps(struct server *s)
 	}
 	for (size_t i = 0; i < count; i++) {
 		c = waiting[i];
-		s->backend->waiting_since_ns = c->ready_ns;
+		note_oldest_wait(s);
 		if (!stop_signal)
 			stepper_run(&s->stepper, &c->session);
 		c->is_executing = false;

@@ -140,7 +140,7 @@ static void fail(struct call *c, const char *error)
 	resp_put_error(c->out, "%s", error);
 	if (is_exec(c))
 		redis_multi_end(c->state);
-	/* An EXEC that the client has already sent must not run without its condition. */
+	/* A pipeline or a script ignores the error, and its EXEC must not run without the condition. */
 	if (c->command->run == redis_watch_in_multi)
 		c->state->watching = c->watches->broken = true;
 }

@@ -3,7 +3,6 @@
 #include "lib/base/value.h"
 #include "lib/kv/redis/encoding.h"
 #include "lib/kv/redis/limits.h"
-#include "lib/kv/redis/turn.h"
 #include "lib/kv/redis/watch_set.h"
 
 #include <assert.h>
@@ -83,8 +82,11 @@ static enum backend_outcome reject_batch(struct backend *b)
 	return backend_fail(b, BACKEND_REJECTED, "a batched fetch cannot read these keys exactly");
 }
 
-static enum backend_outcome fetch_key_by_key(struct backend *b, struct view *v)
+static enum backend_outcome fetch_key_by_key(struct transaction *t)
 {
+	struct backend *b = t->backend;
+	struct view *v = t->view;
+
 	view_forget(v);
 	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
 		enum backend_outcome outcome;
@@ -93,6 +95,7 @@ static enum backend_outcome fetch_key_by_key(struct backend *b, struct view *v)
 
 		if (!e->wanted)
 			continue;
+		turn_renew(t->turn, b);
 		outcome = backend_read(b, view_key(v, e), &value, &index);
 		if (outcome != BACKEND_OK)
 			return outcome;
@@ -196,11 +199,12 @@ enum backend_outcome transaction_fetch(struct transaction *t)
 	if (outcome != BACKEND_OK)
 		return outcome;
 	if (!is_batched(t))
-		return fetch_key_by_key(t->backend, t->view);
+		return fetch_key_by_key(t);
 	if (++t->batches > BATCHES_MAX) {
 		t->batches = 0;
 		return reject_batch(t->backend);
 	}
+	turn_renew(t->turn, t->backend);
 	return fetch_batch(t->backend, t->view);
 }
 
@@ -273,11 +277,11 @@ static enum backend_outcome identify_conflict(struct transaction *t, bool requir
 	return is_batched(t) && found_null(t->backend) ? reject_batch(t->backend) : BACKEND_CONFLICT;
 }
 
-enum backend_outcome transaction_commit(struct transaction *t, bool has_turn)
+enum backend_outcome transaction_commit(struct transaction *t)
 {
 	const struct view *v = t->view;
 	size_t operations = count_operations(v);
-	bool requires_free_turn = v->changes && !has_turn && operations < REDIS_OPERATIONS_MAX;
+	bool requires_free_turn = v->changes && !t->turn->held && operations < REDIS_OPERATIONS_MAX;
 	enum backend_outcome outcome = check_run(t);
 	struct request *r;
 
@@ -287,6 +291,7 @@ enum backend_outcome transaction_commit(struct transaction *t, bool has_turn)
 		return outcome;
 	if (operations > REDIS_OPERATIONS_MAX)
 		return too_many_keys(t->backend);
+	turn_renew(t->turn, t->backend);
 	r = backend_begin(t->backend, "txn");
 	if (requires_free_turn)
 		put_missing(r, wire_text_of(TURN_KEY));

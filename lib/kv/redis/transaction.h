@@ -13,11 +13,12 @@
 #ifndef KV_REDIS_TRANSACTION_H
 #define KV_REDIS_TRANSACTION_H
 
-#include "lib/kv/redis/backend.h"
+#include "lib/kv/redis/turn.h"
 #include "lib/kv/redis/view.h"
 
 struct transaction {
 	struct backend *backend;
+	struct turn *turn;
 	struct view *view;
 	bool key_by_key;
 	unsigned batches;               /* since the last commit */
@@ -31,7 +32,7 @@ bool transaction_needs_fetch(const struct transaction *);
 enum backend_outcome transaction_fetch(struct transaction *);
 
 /* Commits the last run, which needs no fetch.  A run without changes is only verified, as far as that is necessary. */
-enum backend_outcome transaction_commit(struct transaction *, bool has_turn);
+enum backend_outcome transaction_commit(struct transaction *);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
 void transaction_put_operation(struct request *, const char *name, struct wire_text key);

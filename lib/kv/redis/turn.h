@@ -16,13 +16,19 @@ struct turn {
 	bool held;
 	char lease[WIRE_NAME_BYTES_MAX + 1];    /* its name, or empty */
 	uint64_t leases;                /* the number created */
+	uint64_t ttl_ns, acquired_ns, renewed_ns;
 };
 
-/* Waits briefly for the lock to be free.  Queueing for it immediately would keep all processes in the queue. */
-enum backend_outcome turn_await_free(struct backend *);
+/*
+ * Waits until the lock is free, after a commit found it held.  If every such process queued, the lock would never be
+ * free again.  So it acquires the turn only if it has been blocked for long.  `since_ns` is when it was first blocked.
+ */
+enum backend_outcome turn_await(struct turn *, struct backend *, uint64_t since_ns);
 
 /* Returns BACKEND_OK with `held` set, or BACKEND_UNAVAILABLE. */
 enum backend_outcome turn_acquire(struct turn *, struct backend *);
+/* Call this before each request.  It renews the lease if that is due. */
+void turn_renew(struct turn *, struct backend *);
 void turn_release(struct turn *, struct backend *);
 
 #endif
