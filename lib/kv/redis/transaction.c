@@ -9,7 +9,8 @@
 
 enum {
 	ENVELOPE_BYTES = 1024,          /* more than a request needs besides its operations */
-	BATCHES_MAX = 16,               /* in a row, while other clients create and delete the keys */
+	/* While other clients keep creating the missing keys, a read must still finish.  It then takes null for missing. */
+	BATCHES_MAX = 5,
 };
 
 /* --- Requests --- */
@@ -130,21 +131,6 @@ static enum backend_outcome store_batch(struct backend *b, struct view *v)
 	return BACKEND_OK;
 }
 
-/* A key that seemed to be missing has a value, so the next batch must read it. */
-static enum backend_outcome handle_created_key(struct backend *b, struct view *v)
-{
-	uint64_t position;
-
-	if (found_null(b))
-		return reject_batch(b);
-	if (!client_number(b->reply, "operation", &position))
-		return backend_malformed(b);
-	for (struct view_entry *e = v->entries; e < v->entries + v->count; e++)
-		if (e->wanted && position-- == 0)
-			e->fetched = false;
-	return BACKEND_OK;
-}
-
 /* For a key that the previous batch did not find, this one requires that it is missing. */
 static enum backend_outcome fetch_batch(struct backend *b, struct view *v)
 {
@@ -162,9 +148,10 @@ static enum backend_outcome fetch_batch(struct backend *b, struct view *v)
 		buf_puts(&r->members, ",null]");
 	}
 	outcome = send_txn(b, false);
-	if (outcome == BACKEND_CONFLICT)
-		return handle_created_key(b, v);
-	return outcome == BACKEND_OK ? store_batch(b, v) : outcome;
+	if (outcome != BACKEND_CONFLICT)
+		return outcome == BACKEND_OK ? store_batch(b, v) : outcome;
+	view_forget(v);
+	return found_null(b) ? reject_batch(b) : BACKEND_OK;
 }
 
 static bool is_batched(const struct transaction *t)
@@ -184,7 +171,7 @@ bool transaction_needs_fetch(const struct transaction *t)
 {
 	const struct view *v = t->view;
 
-	if (v->misses || !is_snapshot(t))
+	if (v->misses || !is_snapshot(t) || t->batches >= BATCHES_MAX)
 		return v->misses;
 	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++)
 		if (e->read && e->may_be_null)
@@ -200,12 +187,10 @@ enum backend_outcome transaction_fetch(struct transaction *t)
 		return outcome;
 	if (!is_batched(t))
 		return fetch_key_by_key(t);
-	if (++t->batches > BATCHES_MAX) {
-		t->batches = 0;
-		return reject_batch(t->backend);
-	}
 	turn_renew(t->turn, t->backend);
-	return fetch_batch(t->backend, t->view);
+	outcome = fetch_batch(t->backend, t->view);
+	t->batches = outcome == BACKEND_OK ? t->batches + 1 : 0;
+	return outcome;
 }
 
 /* --- Committing --- */

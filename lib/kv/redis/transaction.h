@@ -21,7 +21,7 @@ struct transaction {
 	struct turn *turn;
 	struct view *view;
 	bool key_by_key;
-	unsigned batches;               /* since the last commit */
+	unsigned batches;               /* the fetches in a row */
 	/* After BACKEND_CONFLICT.  For a watched key, its set has been broken. */
 	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ } conflict;
 };
