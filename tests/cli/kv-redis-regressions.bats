@@ -1,0 +1,116 @@
+#!/usr/bin/env bats
+# kv-redis while it is idle, collects many keys, or contends with other clients.
+# bats file_tags=tool:kv-redis,tier:quick
+
+load kv-redis.bash
+
+setup_file() {
+	start_cluster 1 --volatile
+}
+
+@test "an idle process discards the lines of a broadcast network, and exits when they end" {
+	scenario <<-'END'
+		network, link = socket.socketpair()
+		process = spawn('kv-redis', '-s', '-', '--listen', 'unix:socket', stdin=link, stdout=subprocess.PIPE)
+		link.close()
+		eventually(lambda: accepts('socket'))
+		equal(Client('socket')('PING'), '+PONG')
+		line = json.dumps({'src': 'n1', 'dest': 'n2', 'body': {'type': 'other', 'value': 'x' * KIB}}) + '\n'
+		network.settimeout(PATIENCE)
+		network.sendall(line.encode() * 2000)
+		network.close()
+		equal(process.wait(PATIENCE), 4)
+	END
+}
+
+@test "the keys that KEYS has collected count as buffers before it replies" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address)
+		client = server.client()
+		keys = [b'listed%03d' % n + b'x' * KIB for n in range(100)]
+		equal(client.pipeline([['SET', key, 1] for key in keys]), [OK] * len(keys))
+		await_second_page, release = relay.hold(lambda body: str(body.get('after')).startswith('listed'))
+		client.send(['KEYS', 'listed*'])
+		await_second_page()
+		used = int(re.search(rb'used_memory:(\d+)', server.client()('INFO', 'memory'))[1])
+		assert used > KIB, used
+		release()
+		equal(client.reply(), keys)
+	END
+}
+
+@test "WATCH and COMMAND INFO refuse more than 1,000 arguments, also repeated ones" {
+	scenario <<-'END'
+		client = Client()
+		equal([client('WATCH', *['k'] * 1000), len(client('COMMAND', 'INFO', *['get'] * 1000))], [OK, 1000])
+		starts(client('WATCH', *['k'] * 1001), '-ERR too many keys')
+		starts(client('COMMAND', 'INFO', *['get'] * 1001), '-ERR')
+	END
+}
+
+@test "MGET finishes although another client creates one of its missing keys before each request" {
+	scenario <<-'END'
+		relay = Relay()
+		keys = [f'created{n}' for n in range(100)]
+
+		def create_a_missing_key(body):
+		    missing = [operation[1] for operation in body.get('txn', []) if operation[0] == 'missing']
+		    if missing:
+		        request({'type': 'write', 'key': missing[0], 'value': 1})
+		    return 1
+
+		relay.on_request = create_a_missing_key
+		values = Server('-s', relay.address).client()('MGET', *keys)
+		assert isinstance(values, list), values
+		created = values.count(b'1')
+		equal(values, [b'1'] * created + [None] * (len(keys) - created))
+	END
+}
+
+@test "a process renews its turn during a slow fetch" {
+	scenario <<-'END'
+		relay = Relay()
+		keys = [f'slow{n}' for n in range(10)]
+		# A stored null makes the process fetch the keys one by one.
+		request({'type': 'write', 'key': keys[0], 'value': None})
+
+		def has_sent(kind):
+		    return any(body['type'] == kind for body in relay.requests)
+
+		def on_request(body):
+		    if body['type'] == 'txn' and not has_sent('lease'):
+		        request({'type': 'write', 'key': keys[1], 'value': 1})
+		    if body['type'] == 'read' and has_sent('lease') and not has_sent('keep'):
+		        time.sleep(0.1)
+		    return 1
+
+		relay.on_request = on_request
+		equal(Server('-s', relay.address).client()('MGET', *keys), [b'null', b'1'] + [None] * 8)
+		eventually(lambda: has_sent('keep'))
+	END
+}
+
+@test "a write that another process's turn blocks waits before it queues for the turn" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		eventually(lambda: 'token' in request({'type': 'lease', 'lease': 'other', 'ttl': 600000, 'lock': ['redis', 'turn']}))
+		try:
+		    start = time.monotonic()
+		    client.send(['SET', 'bystander', 1])
+		    eventually(lambda: any(body['type'] == 'lease' for body in relay.requests))
+		    assert time.monotonic() - start >= 0.1
+		finally:
+		    request({'type': 'release', 'lease': 'other'})
+		equal(client.reply(), OK)
+	END
+}
+
+@test "a copy of the turn's lock that is an ordinary key is deleted" {
+	scenario <<-'END'
+		key, client = ['redis', 'turn'], Client()
+		eventually(lambda: request({'type': 'write', 'key': key, 'value': 'copied'})['type'] == 'write_ok')
+		eventually(lambda: client('SET', 'imported', 1) == OK and request({'type': 'read', 'key': key}).get('code') == 20)
+	END
+}
