@@ -114,3 +114,7 @@ setup_file() {
 		eventually(lambda: client('SET', 'imported', 1) == OK and request({'type': 'read', 'key': key}).get('code') == 20)
 	END
 }
+
+@test "with -s -, input that has ended before the start is exit 4" {
+	run -4 timeout 60 kv-redis -s - --listen unix:socket </dev/null
+}

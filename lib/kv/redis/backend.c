@@ -234,6 +234,7 @@ void backend_connect(struct backend *b)
 		b->checked_for_ring = client_is_direct(&b->client);
 	if (*b->client.ring)
 		refuse_ring(b);
+	require_link(b);
 }
 
 /* Returns false if no new request may be sent.  While the cluster is down, that keeps commits from becoming unknown. */
