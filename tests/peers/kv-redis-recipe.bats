@@ -41,6 +41,7 @@ adds() {
 
 # A search keeps no files of a seed that passes, so the judge copies them.
 loses_no_write() {
+	install -m 755 /dev/null adapter && cp adapter node && cp adapter "$1" # must not be taken for the recipe's arguments
 	# shellcheck disable=SC2016 # netfault sets the variable
 	run -0 faultline hosts-kv-redis "$1" --seeds "$seed" \
 		--judge 'lincheck --model set history && cp history trace "$FAULTLINE_HOME"'
