@@ -35,6 +35,10 @@ faultline_help() {
 
 	  faultline hosts-redis | hosts-sentinel | hosts-etcd | hosts-postgres
 
+	The faults of hosts-sentinel, applied to kv-redis:
+
+	  faultline hosts-kv-redis raft-node | paxos-node
+
 	Clusters made of standard tools (see the guide pipes.md):
 
 	  faultline pipes-fifo | pipes-socat | pipes-shards
