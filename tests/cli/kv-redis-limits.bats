@@ -156,3 +156,13 @@ setup_file() {
 		equal(client('SCAN', kept), [b'0', [b'b', b'c']])
 	END
 }
+
+@test "a client name has up to 255 bytes" {
+	scenario <<-'END'
+		client = Client()
+		equal(client('CLIENT', 'SETNAME', 'n' * 255), OK)
+		starts(client('CLIENT', 'SETNAME', 'm' * 256), '-ERR Client names cannot be longer')
+		starts(client('HELLO', 2, 'SETNAME', 'm' * 256), '-ERR Client names cannot be longer')
+		equal(client('CLIENT', 'GETNAME'), b'n' * 255)
+	END
+}
