@@ -90,7 +90,7 @@ static void enforce_buffer_limit(struct server *s)
 		TAILQ_FOREACH(c, &s->open, link)
 			if (c->buffer_bytes > largest->buffer_bytes)
 				largest = c;
-		warn("closing connection %ju: the buffers of all connections exceed %d MiB, and its are the largest",
+		warn("closing connection %ju: all connections together buffer more than %d MiB, and it has the most",
 		     (uintmax_t)largest->session.id, REDIS_BUFFERS_BYTES_MAX >> 20);
 		finish_connection(s, largest);
 	}
@@ -221,21 +221,22 @@ static void execute_round(struct server *s)
 {
 	struct redis_connection *members[ROUND_COMMANDS_MAX], *c;
 	struct round *r = &s->round;
+	size_t count = 0;
 
-	r->count = 0;
 	TAILQ_FOREACH(c, &s->ready, ready_link) {
-		if (c->session.is_at_step || r->count == ROUND_COMMANDS_MAX)
+		if (c->session.is_at_step || count == ROUND_COMMANDS_MAX)
 			continue;
 		c->is_executing = true;
-		members[r->count] = c;
-		r->members[r->count++].session = &c->session;
+		members[count] = c;
+		r->members[count++].session = &c->session;
 	}
-	if (!r->count)
+	if (!count)
 		return;
+	r->count = count;
 	note_oldest_wait(s);
 	round_execute(r);
 	/* A connection that got no share keeps its place in the queue. */
-	for (size_t i = 0; i < r->count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		members[i]->is_executing = false;
 		if (r->members[i].commands)
 			set_ready(s, members[i], false);
@@ -351,7 +352,10 @@ static void finish_stdio(const struct server *s)
 /* The signals are blocked between the test and the wait, so that none is missed. */
 static void await_events(struct server *s, const sigset_t *stop_signals)
 {
-	struct pollfd fds[] = { { .fd = s->epoll, .events = POLLIN }, { .fd = s->backend->client.link.in, .events = POLLIN } };
+	struct pollfd fds[] = {
+		{ .fd = s->epoll, .events = POLLIN },
+		{ .fd = s->backend->client.link.in, .events = POLLIN },
+	};
 	struct timespec interval = link_timespec(TIMER_NS);
 	sigset_t mask;
 
