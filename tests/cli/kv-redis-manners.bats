@@ -181,3 +181,10 @@ setup_file() {
 		equal(server.log().count('HTTP'), 1)
 	END
 }
+
+@test "a byte order mark before the first inline command is skipped" {
+	printf '\xef\xbb\xbfPING\n' >commands
+	run --separate-stderr kv-redis <commands
+	assert_success
+	assert_output $'+PONG\r'
+}
