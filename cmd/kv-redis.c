@@ -1,8 +1,4 @@
 /* kv-redis: serves the replicated key-value store to Redis clients.  The options are here, and the rest in lib/kv/redis. */
-#include <errno.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
@@ -77,10 +73,7 @@ static void open_link(const struct setup *s, struct link *link)
 		link_init(link, s->address, s->addresses);
 		return;
 	}
-	in = own_descriptor(STDIN_FILENO);
-	out = own_descriptor(STDOUT_FILENO);
-	if (in < 0 || out < 0)
-		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
+	must_own_stdio(&in, &out);
 	link_init_given(link, in, out);
 }
 

@@ -212,10 +212,7 @@ static void open_descriptors(const struct setup *s, struct link *link)
 	int in = -1, out = -1;
 
 	if (s->command.servers && !s->command.addresses) {
-		in = own_descriptor(STDIN_FILENO);
-		out = own_descriptor(STDOUT_FILENO);
-		if (in < 0 || out < 0)
-			die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
+		must_own_stdio(&in, &out);
 		move(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO, "/dev/null");
 		move(STDERR_FILENO, STDOUT_FILENO, "stderr");
 	}

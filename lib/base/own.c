@@ -1,8 +1,11 @@
 /* own: see own.h */
 #include "lib/base/own.h"
+#include "lib/base/err.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,4 +28,12 @@ int own_descriptor(int fd)
 	if (own >= 0 && !S_ISREG(st.st_mode))
 		fcntl(own, F_SETFL, flags | O_NONBLOCK);
 	return own;
+}
+
+void must_own_stdio(int *in, int *out)
+{
+	*in = own_descriptor(STDIN_FILENO);
+	*out = own_descriptor(STDOUT_FILENO);
+	if (*in < 0 || *out < 0)
+		die(EXIT_SYSTEM, "cannot use '%s': %s", *in < 0 ? "stdin" : "stdout", strerror(errno));
 }

@@ -15,4 +15,7 @@
 __attribute__((warn_unused_result))
 int own_descriptor(int fd);
 
+/* The same for standard input and output.  Exits with status 4 if either is unusable. */
+void must_own_stdio(int *in, int *out);
+
 #endif

@@ -78,6 +78,8 @@ const struct wire_line *client_ask_in_session(struct client *, struct request *,
 __attribute__((warn_unused_result))
 const struct wire_line *client_try(struct client *, struct request *, uint64_t deadline_ns);
 
+/* The fields of a read that any node serves, and that a ring refuses with error 14. */
+#define CLIENT_RING_PROBE "\"key\":null,\"stale\":true"
 /* Asks whether requests reach the nodes without a ring.  False also without a reply.  Other messages are dropped. */
 bool client_is_direct(struct client *);
 

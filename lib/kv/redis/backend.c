@@ -213,12 +213,12 @@ static void refuse_ring(const struct backend *b)
 	    "of one group", b->servers);
 }
 
-/* The probe is that of client_is_direct, but it waits as long as a command does.  Returns false without a reply. */
+/* Unlike client_is_direct, this waits as long as a command does.  Returns false without a reply. */
 static bool check_for_ring(struct backend *b)
 {
 	struct request probe = { .type = "read" };
 
-	buf_puts(&probe.members, "\"key\":null,\"stale\":true");
+	buf_puts(&probe.members, CLIENT_RING_PROBE);
 	b->checked_for_ring = exchange(b, &probe);
 	buf_release(&probe.members);
 	if (b->checked_for_ring && client_is_error(b->reply, WIRE_ABORT))

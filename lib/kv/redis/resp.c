@@ -1,6 +1,7 @@
 /* resp: see resp.h */
 #include "lib/kv/redis/resp.h"
 #include "lib/base/err.h"
+#include "lib/base/mark.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kv/redis/inline.h"
 #include "lib/kv/redis/limits.h"
@@ -14,7 +15,7 @@ enum {
 	KEPT_BYTES = 8 << 10,           /* of the memory of an empty queue */
 };
 
-static const char CRLF[] = "\r\n", BYTE_ORDER_MARK[] = "\xef\xbb\xbf";
+static const char CRLF[] = "\r\n";
 
 bool resp_parse_integer(struct wire_text text, int64_t *number)
 {
@@ -121,11 +122,10 @@ static void fail(struct resp_parser *p, const char *format, ...)
 
 static void parse_inline(struct resp_parser *p, struct wire_text line)
 {
-	size_t count = 0, mark = strlen(BYTE_ORDER_MARK);
+	/* An editor may have saved a file of commands with a byte order mark. */
+	size_t count = 0, mark = p->commands ? 0 : mark_utf8(line.p, line.len);
 
-	/* An editor may have saved a file of commands with this mark. */
-	if (!p->commands && line.len >= mark && !memcmp(line.p, BYTE_ORDER_MARK, mark))
-		line = (struct wire_text){ line.p + mark, line.len - mark };
+	line = (struct wire_text){ line.p + mark, line.len - mark };
 	if (inline_is_http(line, p->commands == 0)) {
 		p->failure = RESP_HTTP;
 		return;

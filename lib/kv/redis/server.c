@@ -326,10 +326,9 @@ static void open_listeners(struct server *s)
 
 static void open_stdio(struct server *s)
 {
-	int in = own_descriptor(STDIN_FILENO), out = own_descriptor(STDOUT_FILENO);
+	int in, out;
 
-	if (in < 0 || out < 0)
-		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
+	must_own_stdio(&in, &out);
 	s->statistics.connections_max = 1;
 	s->stdio = add_connection(s, in, out);
 }

@@ -40,7 +40,7 @@ struct duplicates {
 	struct slot *slot;              /* NULL until the first large write */
 };
 
-/* Returns NULL if the original no longer waits. */
+/* Returns NULL unless the original is still waiting. */
 static struct waiting *find(const struct requests *r, const struct original *o)
 {
 	struct waiting *w = queue_at(r->queue[o->class], o->position);
