@@ -182,3 +182,23 @@ setup_file() {
 		equal([server.process.wait(), kv('get', 'through-ring')], [2, '0'])
 	END
 }
+
+@test "a process recovers on a slow link while many clients retry WATCH" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address, timeout='500ms')
+		relay.on_request = lambda body: 0
+		replies = []
+
+		def retry(client):
+		    while OK not in replies:
+		        replies.append(client('WATCH', 'k'))
+
+		for _ in range(50):
+		    in_background(retry, server.client())
+		    time.sleep(0.01)
+		eventually(lambda: len(replies) >= 50)
+		relay.on_request = lambda body: time.sleep(0.15 * (body['type'] == 'read')) or 1
+		eventually(lambda: OK in replies)
+	END
+}

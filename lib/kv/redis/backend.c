@@ -113,6 +113,15 @@ static bool is_down(const struct backend *b)
 }
 
 /*
+ * True if the oldest command has spent half its timeout behind requests that timed out.  It then fails without a try.
+ * Otherwise many waiting commands would each get a try too short for a round trip, and the outage would never end.
+ */
+static bool is_overdue(const struct backend *b)
+{
+	return is_down(b) && b->timed_out_ns > b->waiting_since_ns + b->timeout_ns / 2;
+}
+
+/*
  * A command waits for one timeout of silence, including its time in the queue.  A command that has waited that long
  * for another reason, such as a suspended process, still gets a try.
  */
@@ -120,8 +129,7 @@ static uint64_t deadline_of(const struct backend *b, const struct request *r)
 {
 	uint64_t deadline_ns = later(b->waiting_since_ns, b->replied_ns) + b->timeout_ns;
 
-	if (b->timed_out_ns < b->waiting_since_ns || !is_down(b))
-		deadline_ns = later(deadline_ns, monotonic_ns() + b->timeout_ns / 2);
+	deadline_ns = later(deadline_ns, monotonic_ns() + b->timeout_ns / 2);
 	if (b->client.extends)
 		deadline_ns += client_transit_ns(r->members.len) / 2;
 	return deadline_ns;
@@ -242,6 +250,10 @@ static bool prepare(struct backend *b)
 {
 	bool needs_fence = is_down(b) || b->fence.seq;
 
+	if (is_overdue(b)) {
+		note_timeout(b);
+		return false;
+	}
 	if (!b->checked_for_ring && !check_for_ring(b))
 		return false;
 	return !needs_fence || send_fence(b);
