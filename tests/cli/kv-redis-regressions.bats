@@ -118,3 +118,18 @@ setup_file() {
 @test "with -s -, input that has ended before the start is exit 4" {
 	run -4 timeout 60 kv-redis -s - --listen unix:socket </dev/null
 }
+
+@test "an MSET of 1,000 keys also waits for another process's turn" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		eventually(lambda: 'token' in request({'type': 'lease', 'lease': 'far', 'ttl': 600000, 'lock': ['redis', 'turn']}))
+		try:
+		    client.send(['MSET', *[word for n in range(1000) for word in (f'full{n}', n)]])
+		    eventually(lambda: any(body['type'] in ('lease', 'txn') for body in relay.requests))
+		    equal(list(filter(is_commit, relay.requests)), [])
+		finally:
+		    request({'type': 'release', 'lease': 'far'})
+		equal([client.reply(), client('GET', 'full999')], [OK, b'999'])
+	END
+}

@@ -15,6 +15,7 @@ struct attempt {
 	size_t commands, store_commands;        /* of the last run */
 	unsigned conflicts;             /* on keys that the commands read */
 	uint64_t blocked_ns;            /* when another process's turn first failed a commit; 0: never */
+	bool has_awaited_turn;          /* before a commit that cannot test the turn itself */
 	bool disk_full;                 /* commands that store a value get `error` */
 	char error[BACKEND_ERROR_BYTES];
 };
@@ -189,10 +190,15 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 	enum backend_outcome outcome;
 
 	do {
+		/* Any wait for the store invalidates the run's values, so none may come between a run and its commit. */
+		turn_renew(&r->turn, r->backend);
 		run_members(a);
 		if (transaction_needs_fetch(&a->transaction)) {
 			outcome = transaction_fetch(&a->transaction);
 			watch_sets_notice_fetch(r->watch_sets, &r->view);
+		} else if (!a->has_awaited_turn && transaction_omits_turn(&a->transaction)) {
+			a->has_awaited_turn = true;
+			outcome = turn_await(&r->turn, r->backend, monotonic_ns());
 		} else {
 			outcome = transaction_commit(&a->transaction);
 			if (r->view.changes && (outcome == BACKEND_OK || outcome == BACKEND_UNKNOWN))

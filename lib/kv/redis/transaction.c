@@ -187,7 +187,6 @@ enum backend_outcome transaction_fetch(struct transaction *t)
 		return outcome;
 	if (!is_batched(t))
 		return fetch_key_by_key(t);
-	turn_renew(t->turn, t->backend);
 	outcome = fetch_batch(t->backend, t->view);
 	t->batches = outcome == BACKEND_OK ? t->batches + 1 : 0;
 	return outcome;
@@ -262,6 +261,13 @@ static enum backend_outcome identify_conflict(struct transaction *t, bool requir
 	return is_batched(t) && found_null(t->backend) ? reject_batch(t->backend) : BACKEND_CONFLICT;
 }
 
+bool transaction_omits_turn(const struct transaction *t)
+{
+	const struct view *v = t->view;
+
+	return v->changes && !t->turn->held && count_operations(v) == REDIS_OPERATIONS_MAX;
+}
+
 enum backend_outcome transaction_commit(struct transaction *t)
 {
 	const struct view *v = t->view;
@@ -276,7 +282,6 @@ enum backend_outcome transaction_commit(struct transaction *t)
 		return outcome;
 	if (operations > REDIS_OPERATIONS_MAX)
 		return too_many_keys(t->backend);
-	turn_renew(t->turn, t->backend);
 	r = backend_begin(t->backend, "txn");
 	if (requires_free_turn)
 		put_missing(r, wire_text_of(TURN_KEY));

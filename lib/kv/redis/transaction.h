@@ -31,6 +31,8 @@ bool transaction_needs_fetch(const struct transaction *);
 /* Fetches every key that the view's runs have read. */
 enum backend_outcome transaction_fetch(struct transaction *);
 
+/* True if the last run's commit has no room for the condition on the turn. */
+bool transaction_omits_turn(const struct transaction *);
 /* Commits the last run, which needs no fetch.  A run without changes is only verified, as far as that is necessary. */
 enum backend_outcome transaction_commit(struct transaction *);
 

@@ -20,8 +20,8 @@ struct turn {
 };
 
 /*
- * Waits until the lock is free, after a commit found it held.  If every such process queued, the lock would never be
- * free again.  So it acquires the turn only if it has been blocked for long.  `since_ns` is when it was first blocked.
+ * Waits until the lock is free.  If every blocked process queued, the lock would never be free again.  So a process
+ * acquires the turn only if it has been blocked for long.  `since_ns` is when it was first blocked.
  */
 enum backend_outcome turn_await(struct turn *, struct backend *, uint64_t since_ns);
 
