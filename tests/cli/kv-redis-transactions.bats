@@ -196,3 +196,26 @@ setup_file() {
 		equal([client('DEL', *values), client('EXISTS', *values)], [5, 0])
 	END
 }
+
+@test "a short-lived key that a listing has found aborts EXEC" {
+	scenario <<-'END'
+		client = Client()
+		for listing in ['KEYS', '*'], ['SCAN', 0, 'MATCH', 'brief'], ['DBSIZE'], ['FLUSHDB']:
+		    equal(client('WATCH', 'brief'), OK)
+		    kv('put', 'brief', '1')
+		    Client()(*listing)
+		    request({'type': 'delete', 'key': 'brief'})
+		    equal((listing, client.pipeline([['MULTI'], ['EXEC']])), (listing, [OK, None]))
+	END
+}
+
+@test "a WATCH of a key that is too long aborts the next EXEC, and no other" {
+	scenario <<-'END'
+		client = Client()
+		transaction, watch = [['MULTI'], ['INCR', 'guarded'], ['EXEC']], ['WATCH', 'guarded', 'x' * 70000]
+		replies = client.pipeline([['WATCH', 'guarded'], *transaction, watch, *transaction, *transaction])
+		starts(replies[4], '-ERR key exceeds')
+		equal([replies[3], replies[7], replies[10]], [[1], None, [2]])
+		equal(client.pipeline([watch, ['UNWATCH'], *transaction])[-1], [3])
+	END
+}

@@ -106,6 +106,11 @@ size_t call_keys_end(const struct redis_command *command, size_t argc)
 	return command->last_key < 0 ? argc : (size_t)command->last_key + 1;
 }
 
+bool call_is_watch(const struct call *c)
+{
+	return c->command && c->command->run == redis_watch_in_multi;
+}
+
 /* --- Resolving --- */
 
 static void describe_unknown(const struct call *c, char error[static CALL_ERROR_BYTES])

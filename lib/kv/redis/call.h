@@ -23,6 +23,7 @@ struct call_state {
 	int protocol;
 	bool quit;
 	bool watching;                  /* false: the watch set is to be cleared */
+	bool watch_failed;              /* a pipeline ignores that error, so its EXEC must abort */
 	/* The commands of a MULTI stay in the parser's queue, and EXEC reads them from there. */
 	struct call_multi {
 		bool open, failed;
@@ -81,6 +82,7 @@ extern const struct redis_command redis_commands[];
 
 /* Returns the entry with this name, or NULL. */
 const struct redis_command *call_find(const struct redis_command *table, struct wire_text name);
+bool call_is_watch(const struct call *);
 bool call_has_arity(const struct redis_command *, size_t argc);
 /* Returns the position after the last key. */
 size_t call_keys_end(const struct redis_command *, size_t argc);

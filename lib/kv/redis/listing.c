@@ -15,6 +15,7 @@ enum { FIRST_PAGE_KEYS = 16, PAGE_GROWTH = 3, PAGE_KEYS_MAX = REDIS_OPERATIONS_M
 struct listing {
 	enum listing_kind { LISTING_KEYS, LISTING_SCAN, LISTING_DBSIZE, LISTING_FLUSHDB } kind;
 	struct pages pages;
+	struct watch_sets *watch_sets;
 	size_t examined_max;            /* SCAN's COUNT */
 	size_t steps, found;
 	struct buf keys;                /* KEYS and SCAN: the reply's elements.  FLUSHDB: the page's keys as JSON. */
@@ -94,11 +95,12 @@ static const char *begin(struct listing *l, const struct call *c, struct cursors
 	return begin_pages(l, c, wire_text_of("*"));
 }
 
-struct listing *listing_new(struct call *c, struct cursors *cursors)
+struct listing *listing_new(struct call *c, struct cursors *cursors, struct watch_sets *watch_sets)
 {
 	struct listing *l = must_calloc(1, sizeof(*l));
 	const char *error = begin(l, c, cursors);
 
+	l->watch_sets = watch_sets;
 	if (!error)
 		return l;
 	resp_put_error(c->out, "%s", error);
@@ -162,6 +164,7 @@ static void collect(void *visitor, struct wire_text key, struct wire_text json)
 
 	if (l->kind == LISTING_FLUSHDB && l->found == PAGE_KEYS_MAX)
 		return;
+	watch_sets_notice_key(l->watch_sets, json);
 	l->found++;
 	if (l->kind == LISTING_FLUSHDB) {
 		buf_add(&l->keys, json.p, json.len);

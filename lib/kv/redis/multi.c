@@ -6,7 +6,7 @@
 void redis_multi_end(struct call_state *state)
 {
 	state->multi = (struct call_multi){ 0 };
-	state->watching = false;
+	state->watching = state->watch_failed = false;
 }
 
 void redis_multi(struct call *c)
@@ -36,7 +36,7 @@ void redis_watch_in_multi(struct call *c)
 
 void redis_unwatch(struct call *c)
 {
-	c->state->watching = false;
+	c->state->watching = c->state->watch_failed = false;
 	resp_put_status(c->out, "OK");
 }
 
@@ -66,6 +66,8 @@ static void run_queue(const struct call *exec, struct call_multi multi)
 /* Returns false if a watched key is known to have changed.  Otherwise the commit checks the keys. */
 static bool guard_watched_keys(struct call *c)
 {
+	if (c->state->watch_failed)
+		return false;
 	if (!c->state->watching)
 		return true;
 	if (c->watches->broken || watch_set_is_changed(c->watches, c->view))

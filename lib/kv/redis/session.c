@@ -112,6 +112,7 @@ static void reject(struct call *c, const char *why)
 	}
 	resp_put_error(c->out, "ERR %s", why);
 	c->state->multi.failed = c->state->multi.open;
+	c->state->watch_failed |= call_is_watch(c) && c->argc > 1;
 }
 
 static void enqueue(struct call *c)
@@ -140,9 +141,7 @@ static void fail(struct call *c, const char *error)
 	resp_put_error(c->out, "%s", error);
 	if (is_exec(c))
 		redis_multi_end(c->state);
-	/* A pipeline or a script ignores the error, and its EXEC must not run without the condition. */
-	if (c->command->run == redis_watch_in_multi)
-		c->state->watching = c->watches->broken = true;
+	c->state->watch_failed |= call_is_watch(c);
 }
 
 /* --- Runs --- */

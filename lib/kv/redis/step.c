@@ -22,7 +22,7 @@ static enum backend_outcome watch_key(struct stepper *st, struct watch_set *set,
 	if (outcome != BACKEND_OK)
 		return outcome;
 	if (index)
-		watch_sets_notice_key(st->watch_sets, key, index);
+		watch_sets_notice_key(st->watch_sets, key);
 	watch_set_add(set, st->watch_sets, key, index);
 	return BACKEND_OK;
 }
@@ -41,7 +41,7 @@ static enum backend_outcome step_watch(struct stepper *st, struct redis_session 
 	else
 		outcome = watch_key(st, &s->watches, (struct wire_text){ key.at, key.len });
 	buf_release(&key);
-	s->watches.broken |= outcome != BACKEND_OK;
+	c->state->watch_failed |= outcome != BACKEND_OK;
 	*is_complete = s->steps + 1 == c->argc;
 	if (outcome == BACKEND_OK && *is_complete)
 		resp_put_status(c->out, "OK");
@@ -53,7 +53,7 @@ static enum backend_outcome step_listing(struct stepper *st, struct redis_sessio
 	enum backend_outcome outcome;
 
 	if (!s->listing)
-		s->listing = listing_new(c, &st->cursors);
+		s->listing = listing_new(c, &st->cursors, st->watch_sets);
 	*is_complete = !s->listing;
 	if (*is_complete)
 		return BACKEND_OK;
@@ -72,7 +72,7 @@ void stepper_run(struct stepper *st, struct redis_session *s)
 	struct call c;
 
 	redis_session_begin_step(s, &c);
-	if (c.command->run == redis_watch_in_multi)
+	if (call_is_watch(&c))
 		outcome = step_watch(st, s, &c, &is_complete);
 	else
 		outcome = step_listing(st, s, &c, &is_complete);

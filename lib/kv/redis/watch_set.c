@@ -67,11 +67,11 @@ void watch_sets_notice_commit(struct watch_sets *all, const struct view *view)
 		set->broken = set->broken || watch_set_is_changed(set, view);
 }
 
-void watch_sets_notice_key(struct watch_sets *all, struct wire_text key, uint64_t index)
+void watch_sets_notice_key(struct watch_sets *all, struct wire_text key)
 {
 	struct watch_set *set;
 
 	LIST_FOREACH(set, all, link)
 		for (size_t i = 0; i < set->count; i++)
-			set->broken |= set->keys[i].index != index && wire_text_equal(watch_set_key(set, i), key);
+			set->broken |= !set->keys[i].index && wire_text_equal(watch_set_key(set, i), key);
 }

@@ -38,7 +38,7 @@ bool watch_set_is_changed(const struct watch_set *, const struct view *);
 /* These break the sets that the view's last fetch, or the commit of its last run, has invalidated. */
 void watch_sets_notice_fetch(struct watch_sets *, const struct view *);
 void watch_sets_notice_commit(struct watch_sets *, const struct view *);
-/* The same for an existing key that WATCH has read. */
-void watch_sets_notice_key(struct watch_sets *, struct wire_text key, uint64_t index);
+/* The same for an existing key that WATCH or a listing has found. */
+void watch_sets_notice_key(struct watch_sets *, struct wire_text key);
 
 #endif
