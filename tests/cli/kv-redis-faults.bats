@@ -202,3 +202,54 @@ setup_file() {
 		eventually(lambda: OK in replies)
 	END
 }
+
+@test "WATCH pipelines its reads, and guards each key although replies are lost or repeated" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		keys = [f'piped{n}' for n in range(39)] + ['long' * KIB]
+		equal(client('MSET', *[word for key in keys[::2] for word in (key, key)]), OK)
+
+		def on_reply(body):
+		    if body.get('value') == keys[0]:
+		        eventually(lambda: any(sent.get('key') == keys[9] for sent in relay.requests))
+		    if body.get('value') in to_lose:
+		        to_lose.clear()
+		        return 0
+		    return 2
+
+		to_lose, relay.on_reply = [keys[4]], on_reply
+		for changed in keys[4], keys[0], keys[1], keys[39], 'unwatched':
+		    equal(client('WATCH', *keys), OK)
+		    request({'type': 'write', 'key': changed, 'value': changed})
+		    equal(client.pipeline([['MULTI'], ['EXEC']]), [OK, None if changed in keys else []])
+	END
+}
+
+@test "a write does not wait for the listings of all other connections" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address)
+		writer, *scanners = [server.client() for _ in range(21)]
+		await_commit, release = relay.hold(is_commit)
+		start = time.monotonic()
+		writer.send(['SET', 'k', 1])
+		await_commit()
+		for scanner in scanners:
+		    scanner.send(['PING'], ['SCAN', 0])
+		    equal(scanner.reply(), '+PONG')
+		await_list, release_list = relay.hold(lambda body: body['type'] == 'list')
+		release()
+		await_list()
+		writer.send(['PING'], ['SET', 'k', 2])
+		equal(writer.replies(2), [OK, '+PONG'])
+		# The first page takes longer than the round before it, and so uses up the time for listings.
+		time.sleep(time.monotonic() - start)
+		relay.requests.clear()
+		relay.on_request = lambda body: time.sleep(0.01) or 1
+		release_list()
+		equal(writer.reply(), OK)
+		kinds = [body['type'] for body in relay.requests]
+		assert kinds[:kinds.index('txn')].count('list') < 10, kinds
+	END
+}

@@ -245,10 +245,15 @@ void backend_connect(struct backend *b)
 	require_link(b);
 }
 
+static bool needs_fence(const struct backend *b)
+{
+	return is_down(b) || b->fence.seq;
+}
+
 /* Returns false if no new request may be sent.  While the cluster is down, that keeps commits from becoming unknown. */
 static bool prepare(struct backend *b)
 {
-	bool needs_fence = is_down(b) || b->fence.seq;
+	bool must_fence = needs_fence(b);
 
 	if (is_overdue(b)) {
 		note_timeout(b);
@@ -256,7 +261,7 @@ static bool prepare(struct backend *b)
 	}
 	if (!b->checked_for_ring && !check_for_ring(b))
 		return false;
-	return !needs_fence || send_fence(b);
+	return !must_fence || send_fence(b);
 }
 
 /* --- Requests --- */
@@ -316,20 +321,27 @@ enum backend_outcome backend_commit(struct backend *b)
 	return outcome == BACKEND_DISK_FULL ? resolve_disk_full(b) : outcome;
 }
 
-void backend_notify(struct backend *b)
+uint64_t backend_send(struct backend *b)
 {
+	if (b->client.link.out < 0 || !b->checked_for_ring || needs_fence(b))
+		return 0;
 	b->request.first_to = leader_name(&b->leader);
-	if (b->client.link.out >= 0 && !is_down(b))
-		(void)!client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);
+	return client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);
+}
+
+void backend_begin_read(struct backend *b, struct wire_text key)
+{
+	struct request *r = backend_begin(b, "read");
+
+	request_json(r, "key", key);
+	request_flag(r, "index", true);
 }
 
 enum backend_outcome backend_read(struct backend *b, struct wire_text key, struct wire_value *value, uint64_t *index)
 {
-	struct request *r = backend_begin(b, "read");
 	enum backend_outcome outcome;
 
-	request_json(r, "key", key);
-	request_flag(r, "index", true);
+	backend_begin_read(b, key);
 	outcome = backend_query(b);
 	*value = (struct wire_value){ .kind = WIRE_ABSENT };
 	*index = 0;

@@ -60,9 +60,11 @@ struct request *backend_begin(struct backend *, const char *type);
 enum backend_outcome backend_query(struct backend *);
 /* Sends a txn with changes. */
 enum backend_outcome backend_commit(struct backend *);
-/* Sends a request once, and does not wait for the reply. */
-void backend_notify(struct backend *);
+/* Sends a request once, and does not wait for the reply.  Returns its msg_id, or 0 if it cannot be sent now. */
+uint64_t backend_send(struct backend *);
 
+/* Starts the request that backend_read sends. */
+void backend_begin_read(struct backend *, struct wire_text key);
 /* Reads one key, given as JSON.  A missing key is BACKEND_OK with an absent value and the index 0. */
 enum backend_outcome backend_read(struct backend *, struct wire_text key, struct wire_value *value, uint64_t *index);
 

@@ -22,6 +22,7 @@ enum {
 
 /* The interval at which connections that wait for time are advanced. */
 static const uint64_t TIMER_NS = 100 * MS_NS;
+static const uint64_t STEPS_MIN_NS = MS_NS;
 
 TAILQ_HEAD(connections, redis_connection);
 
@@ -244,27 +245,45 @@ static void execute_round(struct server *s)
 	}
 }
 
-/* Runs one step for each connection that waits for one now. */
-static void execute_steps(struct server *s)
+/*
+ * Runs one step for the connections that wait for one now, in the order of the queue.  Steps get as much time as the
+ * last round took, so that neither kind of command delays the other for long.
+ */
+static void execute_steps(struct server *s, uint64_t round_ns)
 {
 	struct redis_connection *waiting[ROUND_COMMANDS_MAX], *c;
+	struct redis_session *sessions[ROUND_COMMANDS_MAX];
+	uint64_t until_ns = monotonic_ns() + later(round_ns, STEPS_MIN_NS);
 	size_t count = 0;
 
 	TAILQ_FOREACH(c, &s->ready, ready_link) {
 		if (!c->session.is_at_step || count == ROUND_COMMANDS_MAX)
 			continue;
 		c->is_executing = true;
+		sessions[count] = &c->session;
 		waiting[count++] = c;
 	}
+	if (!count)
+		return;
+	stepper_begin_pass(&s->stepper, sessions, count);
 	for (size_t i = 0; i < count; i++) {
 		c = waiting[i];
 		note_oldest_wait(s);
-		if (!stop_signal)
-			stepper_run(&s->stepper, &c->session);
+		if (stepper_run(&s->stepper, &c->session, i == 0 || monotonic_ns() < until_ns))
+			set_ready(s, c, false);
 		c->is_executing = false;
-		set_ready(s, c, false);
 		update(s, c);
 	}
+}
+
+static void execute(struct server *s)
+{
+	uint64_t start_ns = monotonic_ns();
+
+	execute_round(s);
+	execute_steps(s, monotonic_ns() - start_ns);
+	enforce_buffer_limit(s);
+	free_finished(s);
 }
 
 /* --- Start and end --- */
@@ -402,10 +421,7 @@ void redis_server_run(struct backend *backend, struct listeners *listeners)
 		await_events(s, &stop_signals);
 		handle_events(s);
 		if (!stop_signal)
-			execute_round(s);
-		execute_steps(s);
-		enforce_buffer_limit(s);
-		free_finished(s);
+			execute(s);
 		if (s->stdio && s->stdio->is_finished)
 			finish_stdio(s);
 	}

@@ -189,13 +189,13 @@ static bool run_next(struct redis_session *s, struct redis_run *run)
 static void begin_run(struct redis_session *s)
 {
 	s->draft = s->state;
-	s->is_at_step = false;
 	s->replies.len = s->final_bytes;
 }
 
 void redis_session_run(struct redis_session *s, struct redis_run *run)
 {
 	begin_run(s);
+	s->is_at_step = false;
 	while (run->commands < run->commands_max && run->input_bytes < run->input_bytes_max &&
 	       run->reply_bytes < run->reply_bytes_max && s->draft.next < s->parser.complete && !s->draft.quit &&
 	       run_next(s, run)) {

@@ -4,15 +4,24 @@
 
 #include "lib/kv/redis/backend.h"
 #include "lib/kv/redis/cursors.h"
+#include "lib/kv/redis/prefetch.h"
 #include "lib/kv/redis/session.h"
 
 struct stepper {
 	struct backend *backend;
 	struct watch_sets *watch_sets;
 	struct cursors cursors;
+	struct prefetch prefetch;
+	struct buf key;
 };
 
-/* Advances the session's next command, which is CALL_STEPPED, by one step. */
-void stepper_run(struct stepper *, struct redis_session *);
+/*
+ * Starts a pass over sessions whose next commands are CALL_STEPPED.  A pass may run each of these sessions once, and no
+ * other: a later WATCH must not use the indexes that this call reads.
+ */
+void stepper_begin_pass(struct stepper *, struct redis_session *const *, size_t count);
+
+/* Advances the session's next command by one step.  Returns false if that needs a request, and `may_wait` is false. */
+bool stepper_run(struct stepper *, struct redis_session *, bool may_wait);
 
 #endif

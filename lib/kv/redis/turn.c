@@ -56,7 +56,7 @@ enum backend_outcome turn_acquire(struct turn *t, struct backend *b)
 	/* `kv import` can copy the lock as an ordinary key, which never expires.  The store refuses to delete a real lock. */
 	if (outcome == BACKEND_REJECTED) {
 		request_json(backend_begin(b, "delete"), "key", wire_text_of(TURN_KEY));
-		backend_notify(b);
+		backend_send(b);
 	}
 	while (outcome == BACKEND_OK && !client_number(b->reply, "token", &token) &&
 	       pause_before_poll(b, start_ns, b->timeout_ns)) {
@@ -76,7 +76,7 @@ void turn_renew(struct turn *t, struct backend *b)
 		return;
 	t->renewed_ns = monotonic_ns();
 	request_string(backend_begin(b, "keep"), "lease", t->lease);
-	backend_notify(b);
+	backend_send(b);
 }
 
 /* If the request is lost, the lease expires. */
@@ -84,7 +84,7 @@ void turn_release(struct turn *t, struct backend *b)
 {
 	if (*t->lease) {
 		request_string(backend_begin(b, "release"), "lease", t->lease);
-		backend_notify(b);
+		backend_send(b);
 	}
 	*t->lease = '\0';
 	t->held = false;
