@@ -188,3 +188,33 @@ setup_file() {
 	assert_success
 	assert_output $'+PONG\r'
 }
+
+@test "SIGTERM lets a client read a long reply, and finishes a FLUSHDB" {
+	scenario <<-'END'
+		client = Client()
+		equal([client('SELECT', 7), client('MSET', 'long', b'x' * MIB, *range(200))], [OK, OK])
+		for command, expected in (['GETDEL', 'long'], b'x' * MIB), (['FLUSHDB'], OK):
+		    relay = Relay(command[0])
+		    server = Server('-s', relay.address)
+		    await_request, release = relay.hold(is_commit)
+		    busy = server.client()
+		    busy.send(['SELECT', 7], command)
+		    await_request()
+		    server.process.terminate()
+		    busy.send(['SET', 'too late', 1])
+		    release()
+		    eventually(lambda: not os.path.exists(server.path))
+		    equal([busy.replies(2), busy.rest()], [[OK, expected], b''])
+		    busy.close()
+		    equal(server.process.wait(PATIENCE), -signal.SIGTERM)
+		equal(client('DBSIZE'), 0)
+	END
+}
+
+@test "input that ends inside MULTI gets a warning" {
+	scenario <<-'END'
+		result = run_stdio(b'MULTI\nSET unfinished 1\n')
+		equal([result.returncode, Client()('GET', 'unfinished')], [0, None])
+		assert b'the input ends before EXEC' in result.stderr, result.stderr
+	END
+}

@@ -194,6 +194,16 @@ static enum connection_status linger(struct redis_connection *c)
 	return monotonic_ns() < c->linger_until_ns ? CONNECTION_TIMED : CONNECTION_FINISHED;
 }
 
+void connection_stop(struct redis_connection *c)
+{
+	struct redis_session *s = &c->session;
+
+	/* An idle client of a pool would not close its end, so its connection must not linger. */
+	if (!s->state.quit && !s->final_bytes && !redis_session_pending(s))
+		c->input_ended = true;
+	s->state.quit = true;
+}
+
 enum connection_status connection_advance(struct redis_connection *c)
 {
 	struct redis_session *s = &c->session;

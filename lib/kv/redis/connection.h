@@ -44,6 +44,9 @@ void connection_flush(struct redis_connection *);
 /* Also executes the commands that do not need the store. */
 enum connection_status connection_advance(struct redis_connection *);
 
+/* Executes no further command.  The connection finishes after it has sent its replies. */
+void connection_stop(struct redis_connection *);
+
 /* True if connection_read is to be called without waiting for an event. */
 bool connection_must_read(const struct redis_connection *);
 

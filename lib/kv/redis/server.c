@@ -23,6 +23,8 @@ enum {
 /* The interval at which connections that wait for time are advanced. */
 static const uint64_t TIMER_NS = 100 * MS_NS;
 static const uint64_t STEPS_MIN_NS = MS_NS;
+/* The time that clients get to read their last replies before the process stops. */
+static const uint64_t DRAIN_NS = 5 * SECOND_NS;
 
 TAILQ_HEAD(connections, redis_connection);
 
@@ -33,6 +35,7 @@ struct server {
 	struct connections open, ready, finished;
 	uint64_t timer_ns;              /* 0: no connection waits for time */
 	bool has_seen_http;
+	bool is_stopping;               /* only the listings in progress continue */
 	struct call_statistics statistics;
 
 	struct backend *backend;
@@ -115,6 +118,8 @@ static void update(struct server *s, struct redis_connection *c)
 		connection_flush(c);
 		return;
 	}
+	if (s->is_stopping && !c->session.listing)
+		connection_stop(c);
 	status = connection_advance(c);
 	account(s, c);
 	set_ready(s, c, status == CONNECTION_READY);
@@ -166,7 +171,7 @@ static void accept_connections(struct server *s)
 
 /* --- Events --- */
 
-static void run_timer(struct server *s)
+static void update_all(struct server *s)
 {
 	s->timer_ns = 0;
 	for (struct redis_connection *c = TAILQ_FIRST(&s->open), *next; c; c = next) {
@@ -197,7 +202,7 @@ static void handle_events(struct server *s)
 		update(s, s->stdio);
 	}
 	if (s->timer_ns && monotonic_ns() >= s->timer_ns)
-		run_timer(s);
+		update_all(s);
 	enforce_buffer_limit(s);
 	free_finished(s);
 	if (has_new_connections)
@@ -281,14 +286,15 @@ static void execute(struct server *s)
 	uint64_t start_ns = monotonic_ns();
 
 	execute_round(s);
-	execute_steps(s, monotonic_ns() - start_ns);
+	if (!stop_signal)
+		execute_steps(s, monotonic_ns() - start_ns);
 	enforce_buffer_limit(s);
 	free_finished(s);
 }
 
 /* --- Start and end --- */
 
-/* The first signal stops the process after the current round, and the second immediately. */
+/* The first signal stops the process after the commands in flight, and the second immediately. */
 static void on_stop_signal(int signal_number)
 {
 	if (stop_signal) {
@@ -364,6 +370,8 @@ static void finish_stdio(const struct server *s)
 		die(EXIT_DATA, "<stdin>: command %zu: protocol error: %s", number, session->parser.error);
 	if (!session->state.quit && resp_is_inside_command(&session->parser))
 		die(EXIT_DATA, "<stdin>: command %zu was not executed: the input ends before its last newline", number);
+	if (session->state.multi.open)
+		warn("<stdin>: the commands after the last MULTI were not executed: the input ends before EXEC");
 	finish(s->backend->has_failed ? EXIT_SYSTEM : EXIT_DONE);
 }
 
@@ -385,6 +393,23 @@ static void await_events(struct server *s, const sigset_t *stop_signals)
 	sigprocmask(SIG_SETMASK, &mask, NULL);
 	if (fds[1].revents)
 		backend_drain(s->backend);
+}
+
+/* Finishes the listings in progress, and sends the remaining replies. */
+static void drain(struct server *s)
+{
+	struct pollfd events = { .fd = s->epoll, .events = POLLIN };
+	uint64_t deadline_ns;
+
+	s->is_stopping = true;
+	update_all(s);
+	while (!TAILQ_EMPTY(&s->ready))
+		execute_steps(s, 0);
+	deadline_ns = monotonic_ns() + DRAIN_NS;
+	while (!TAILQ_EMPTY(&s->open) && monotonic_ns() < deadline_ns) {
+		poll(&events, 1, (int)(TIMER_NS / MS_NS));
+		handle_events(s);
+	}
 }
 
 static void init_server(struct server *s, struct backend *backend, struct listeners *listeners)
@@ -426,6 +451,7 @@ void redis_server_run(struct backend *backend, struct listeners *listeners)
 			finish_stdio(s);
 	}
 	close_listeners();
+	drain(s);
 	signal(stop_signal, SIG_DFL);
 	raise(stop_signal);
 	abort();
