@@ -217,3 +217,9 @@ setup_file() {
 		equal(other('GET', 'k'), b'a\r\nb c')
 	END
 }
+
+@test "COMMAND LIST names an option that it does not support" {
+	scenario <<-'END'
+		equal(Client()('COMMAND', 'LIST', 'FILTERBY', 'PATTERN', 'g*'), "-ERR kv-redis does not support option 'FILTERBY' of COMMAND LIST")
+	END
+}

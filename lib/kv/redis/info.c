@@ -162,7 +162,8 @@ void redis_command_count(struct call *c)
 void redis_command_list(struct call *c)
 {
 	if (c->argc > 2) {
-		resp_put_error(c->out, RESP_SYNTAX_ERROR);
+		resp_put_error(c->out, "ERR kv-redis does not support option '%.*s' of COMMAND LIST", resp_excerpt(c->argv[2]),
+			       c->argv[2].p);
 		return;
 	}
 	resp_put_array(c->out, count_commands());
