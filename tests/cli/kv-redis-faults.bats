@@ -183,23 +183,28 @@ setup_file() {
 	END
 }
 
-@test "a process recovers on a slow link while many clients retry WATCH" {
+@test "during an outage, each try lasts half the timeout, however many clients retry WATCH" {
 	scenario <<-'END'
 		relay = Relay()
 		server = Server('-s', relay.address, timeout='500ms')
+		insist(server.client(), 'GET', 'k')
 		relay.on_request = lambda body: 0
-		replies = []
+		replies, start = [], time.monotonic()
+		relay.requests.clear()
 
 		def retry(client):
 		    while OK not in replies:
 		        replies.append(client('WATCH', 'k'))
 
-		for _ in range(50):
-		    in_background(retry, server.client())
+		threads = [threading.Thread(target=retry, args=[server.client()], daemon=True) for _ in range(50)]
+		for thread in threads:
+		    thread.start()
 		    time.sleep(0.01)
 		eventually(lambda: len(replies) >= 50)
-		relay.on_request = lambda body: time.sleep(0.15 * (body['type'] == 'read')) or 1
-		eventually(lambda: OK in replies)
+		tries = eventually(lambda: sum(body.get('key') == ['redis', 'fence'] for body in relay.requests))
+		assert tries <= 3 + (time.monotonic() - start) / 0.25, tries
+		relay.heal()
+		eventually(lambda: OK in replies and not any(thread.is_alive() for thread in threads))
 	END
 }
 
