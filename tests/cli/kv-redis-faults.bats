@@ -212,7 +212,7 @@ setup_file() {
 	scenario <<-'END'
 		relay = Relay()
 		client = Server('-s', relay.address).client()
-		keys = [f'piped{n}' for n in range(39)] + ['long' * KIB]
+		keys = [f'piped{n}' for n in range(39)] + ['long' * 5 * KIB]
 		equal(client('MSET', *[word for key in keys[::2] for word in (key, key)]), OK)
 
 		def on_reply(body):
@@ -256,5 +256,23 @@ setup_file() {
 		equal(writer.reply(), OK)
 		kinds = [body['type'] for body in relay.requests]
 		assert kinds[:kinds.index('txn')].count('list') < 10, kinds
+	END
+}
+
+@test "WATCH does not pipeline the reads of large values" {
+	scenario <<-'END'
+		relay = Relay()
+		keys = [f'large{n}' for n in range(6)]
+		equal(Client().pipeline([['SET', key, b'x' * MIB] for key in keys]), [OK] * len(keys))
+		requested = []
+
+		def on_reply(body):
+		    if 'value' in body:
+		        requested.append({sent['key'] for sent in relay.requests if sent.get('key') in keys})
+		    return 1
+
+		relay.on_reply = on_reply
+		equal(Server('-s', relay.address).client()('WATCH', *keys), OK)
+		equal(requested[0], {keys[0]})
 	END
 }

@@ -245,15 +245,10 @@ void backend_connect(struct backend *b)
 	require_link(b);
 }
 
-static bool needs_fence(const struct backend *b)
-{
-	return is_down(b) || b->fence.seq;
-}
-
 /* Returns false if no new request may be sent.  While the cluster is down, that keeps commits from becoming unknown. */
 static bool prepare(struct backend *b)
 {
-	bool must_fence = needs_fence(b);
+	bool needs_fence = is_down(b) || b->fence.seq;
 
 	if (is_overdue(b)) {
 		note_timeout(b);
@@ -261,7 +256,7 @@ static bool prepare(struct backend *b)
 	}
 	if (!b->checked_for_ring && !check_for_ring(b))
 		return false;
-	return !must_fence || send_fence(b);
+	return !needs_fence || send_fence(b);
 }
 
 /* --- Requests --- */
@@ -323,7 +318,7 @@ enum backend_outcome backend_commit(struct backend *b)
 
 uint64_t backend_send(struct backend *b)
 {
-	if (b->client.link.out < 0 || !b->checked_for_ring || needs_fence(b))
+	if (b->client.link.out < 0 || is_down(b))
 		return 0;
 	b->request.first_to = leader_name(&b->leader);
 	return client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);

@@ -1,8 +1,9 @@
 /* prefetch: see prefetch.h */
 #include "lib/kv/redis/prefetch.h"
+#include "lib/kv/redis/transaction.h"
 
 /* All requests fit into a pipe, so sending them cannot block on a node that waits to send its replies. */
-enum { KEY_BYTES_MAX = 1024 };
+enum { KEY_BYTES_MAX = 16 << 10 };
 
 static struct wire_text key_of(const struct prefetched_key *k)
 {
@@ -19,10 +20,12 @@ static const struct prefetched_key *find_key(const struct prefetch *p, struct wi
 
 bool prefetch_add(struct prefetch *p, struct wire_text key)
 {
-	if (p->count == PREFETCH_KEYS_MAX || key.len > KEY_BYTES_MAX)
+	if (find_key(p, key))
+		return true;
+	if (p->count == PREFETCH_KEYS_MAX || p->key_bytes + key.len > KEY_BYTES_MAX)
 		return false;
-	if (!find_key(p, key))
-		buf_add(&p->keys[p->count++].key, key.p, key.len);
+	buf_add(&p->keys[p->count++].key, key.p, key.len);
+	p->key_bytes += key.len;
 	return true;
 }
 
@@ -42,7 +45,7 @@ void prefetch_clear(struct prefetch *p)
 		buf_release(&p->keys[i].key);
 		p->keys[i] = (struct prefetched_key){ 0 };
 	}
-	p->count = 0;
+	p->count = p->key_bytes = 0;
 }
 
 /* Returns true if the line is the first reply to one of the reads. */
@@ -61,10 +64,22 @@ static bool handle_reply(struct prefetch *p, const struct wire_line *line)
 	return false;
 }
 
-void prefetch_run(struct prefetch *p, struct backend *b)
+static enum backend_outcome check_size(const struct prefetch *p, struct backend *b)
+{
+	struct request *r = backend_begin(b, "txn");
+
+	for (const struct prefetched_key *k = p->keys; k < p->keys + p->count; k++) {
+		transaction_put_operation(r, "r", key_of(k));
+		buf_puts(&r->members, ",null]");
+	}
+	buf_putc(&r->members, ']');
+	return backend_query(b);
+}
+
+static void read_indexes(struct prefetch *p, struct backend *b, uint64_t round_trip_ns)
 {
 	uint64_t now = monotonic_ns(), deadline_ns = now + b->timeout_ns / 2;
-	uint64_t until_ns = now + b->client.patience_ns + b->round_trip_ns;
+	uint64_t until_ns = now + b->client.patience_ns + round_trip_ns;
 	struct wire_line line;
 	size_t pending = 0;
 
@@ -77,4 +92,12 @@ void prefetch_run(struct prefetch *p, struct backend *b)
 	}
 	while (pending && client_await(&b->client, &line, until_ns, deadline_ns) == 1)
 		pending -= handle_reply(p, &line);
+}
+
+void prefetch_run(struct prefetch *p, struct backend *b)
+{
+	uint64_t start_ns = monotonic_ns();
+
+	if (check_size(p, b) == BACKEND_OK)
+		read_indexes(p, b, monotonic_ns() - start_ns);
 }

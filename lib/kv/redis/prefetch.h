@@ -1,16 +1,18 @@
 /*
- * prefetch: reads the indexes of several watched keys in one round trip.
+ * prefetch: reads the indexes of several watched keys in two round trips.
  *
  * A transaction returns no indexes, so each key needs a request of its own.  These requests are pipelined, and are not
  * retried.  WATCH reads a key without a result in the usual way, which handles all failures.
+ *
+ * Each reply includes the key's value, and many large replies at once would stall the leader.  So one transaction reads
+ * all the keys first.  The store rejects it if the values exceed 4 MiB, and then no key gets a result.
  */
 #ifndef KV_REDIS_PREFETCH_H
 #define KV_REDIS_PREFETCH_H
 
 #include "lib/kv/redis/backend.h"
 
-/* Each reply includes the key's value, so the limit also bounds the bytes in flight. */
-enum { PREFETCH_KEYS_MAX = 32 };
+enum { PREFETCH_KEYS_MAX = 128, PREFETCH_ROUND_TRIPS = 2 };
 
 /* All zero is empty. */
 struct prefetch {
@@ -20,7 +22,7 @@ struct prefetch {
 		bool has_result;
 		uint64_t index;         /* 0: the key is missing */
 	} keys[PREFETCH_KEYS_MAX];
-	size_t count;
+	size_t count, key_bytes;
 };
 
 /* Adds a key, given as JSON, unless it is present.  Returns false if it does not fit. */

@@ -258,7 +258,7 @@ static void execute_steps(struct server *s, uint64_t round_ns)
 {
 	struct redis_connection *waiting[ROUND_COMMANDS_MAX], *c;
 	struct redis_session *sessions[ROUND_COMMANDS_MAX];
-	uint64_t until_ns = monotonic_ns() + later(round_ns, STEPS_MIN_NS);
+	uint64_t until_ns;
 	size_t count = 0;
 
 	TAILQ_FOREACH(c, &s->ready, ready_link) {
@@ -270,7 +270,9 @@ static void execute_steps(struct server *s, uint64_t round_ns)
 	}
 	if (!count)
 		return;
+	note_oldest_wait(s);
 	stepper_begin_pass(&s->stepper, sessions, count);
+	until_ns = monotonic_ns() + later(round_ns, STEPS_MIN_NS);
 	for (size_t i = 0; i < count; i++) {
 		c = waiting[i];
 		note_oldest_wait(s);

@@ -33,7 +33,7 @@ void stepper_begin_pass(struct stepper *st, struct redis_session *const *session
 			reads++;
 		}
 	}
-	if (reads > 1)
+	if (reads > PREFETCH_ROUND_TRIPS)
 		prefetch_run(p, st->backend);
 }
 
