@@ -218,3 +218,33 @@ setup_file() {
 		assert b'the input ends before EXEC' in result.stderr, result.stderr
 	END
 }
+
+@test "after SIGTERM, a further command does not reset a TCP connection that has a reply in transit" {
+	scenario <<-'END'
+		server = Server('--listen', 'tcp:127.0.0.1:0')
+		client, idle = Client(server.tcp_address()), server.client()
+		equal([client('SET', 'in transit', b'x' * MIB), idle('PING')], [OK, '+PONG'])
+		client.send(['GETDEL', 'in transit'])
+		client.input.peek(1)
+		server.process.terminate()
+		equal(idle.rest(), b'')
+		client.offer(b'PING\n')
+		equal([client.reply(), server.process.wait(PATIENCE)], [b'x' * MIB, -signal.SIGTERM])
+	END
+}
+
+@test "a FLUSHDB that has started does not pause when its client resumes reading" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address)
+		client, busy = Client(), server.client()
+		equal([client('SELECT', 8), client('MSET', *range(200))], [OK, OK])
+		await_request, release = relay.hold(is_commit)
+		busy.send(['SELECT', 8], ['ECHO', b'x' * 3 * MIB], ['FLUSHDB'])
+		await_request()
+		busy.input.read(MIB)
+		server.process.terminate()
+		release()
+		eventually(lambda: client('DBSIZE') == 0)
+	END
+}

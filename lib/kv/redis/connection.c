@@ -5,8 +5,10 @@
 #include "lib/kv/link.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -151,6 +153,9 @@ static bool is_paused(const struct redis_connection *c)
 {
 	size_t unread = c->session.final_bytes;
 
+	/* A command that has started runs to its end. */
+	if (c->session.listing)
+		return false;
 	return unread >= REDIS_UNREAD_BYTES_MAX || (unread >= PAUSE_BYTES && !has_stopped_reading(c));
 }
 
@@ -183,9 +188,19 @@ static void report_parser_failure(struct redis_session *s)
 	s->state.quit = s->ended_by_failure = true;
 }
 
+static bool has_undelivered_output(const struct redis_connection *c)
+{
+	int bytes;
+
+	return !ioctl(c->out, SIOCOUTQ, &bytes) && bytes > 0;
+}
+
 static enum connection_status linger(struct redis_connection *c)
 {
 	if (c->input_ended || !is_socket(c))
+		return CONNECTION_FINISHED;
+	/* An idle client of a pool would not close its end, and must not delay the exit. */
+	if (c->is_stopping && !has_undelivered_output(c))
 		return CONNECTION_FINISHED;
 	if (!c->linger_until_ns) {
 		shutdown(c->out, SHUT_WR);
@@ -196,12 +211,7 @@ static enum connection_status linger(struct redis_connection *c)
 
 void connection_stop(struct redis_connection *c)
 {
-	struct redis_session *s = &c->session;
-
-	/* An idle client of a pool would not close its end, so its connection must not linger. */
-	if (!s->state.quit && !s->final_bytes && !redis_session_pending(s))
-		c->input_ended = true;
-	s->state.quit = true;
+	c->is_stopping = c->session.state.quit = true;
 }
 
 enum connection_status connection_advance(struct redis_connection *c)
