@@ -102,11 +102,12 @@ static inline bool skip_comma(struct skip *s)
 /* The name at s->p; moves to its value. */
 static inline bool skip_name(struct skip *s, struct skip_name *name)
 {
-	const char *text = s->p + 1, *p;
+	const char *text, *p;
 
 	name->escaped = false;
 	if (UNLIKELY(s->p == s->end || *s->p != '"'))
 		return false;
+	text = s->p + 1;
 	p = skip_string(s, text, &name->escaped);
 	if (UNLIKELY(!p))
 		return false;
