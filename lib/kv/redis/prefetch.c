@@ -68,10 +68,8 @@ static enum backend_outcome check_size(const struct prefetch *p, struct backend 
 {
 	struct request *r = backend_begin(b, "txn");
 
-	for (const struct prefetched_key *k = p->keys; k < p->keys + p->count; k++) {
-		transaction_put_operation(r, "r", key_of(k));
-		buf_puts(&r->members, ",null]");
-	}
+	for (const struct prefetched_key *k = p->keys; k < p->keys + p->count; k++)
+		transaction_put_read(r, key_of(k));
 	buf_putc(&r->members, ']');
 	return backend_query(b);
 }

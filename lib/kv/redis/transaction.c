@@ -23,6 +23,12 @@ void transaction_put_operation(struct request *r, const char *name, struct wire_
 	buf_add(&r->members, key.p, key.len);
 }
 
+void transaction_put_read(struct request *r, struct wire_text key)
+{
+	transaction_put_operation(r, "r", key);
+	buf_puts(&r->members, ",null]");
+}
+
 static void put_missing(struct request *r, struct wire_text key)
 {
 	transaction_put_operation(r, "missing", key);
@@ -144,8 +150,7 @@ static enum backend_outcome fetch_batch(struct backend *b, struct view *v)
 			put_missing(r, view_key(v, e));
 			continue;
 		}
-		transaction_put_operation(r, "r", view_key(v, e));
-		buf_puts(&r->members, ",null]");
+		transaction_put_read(r, view_key(v, e));
 	}
 	outcome = send_txn(b, false);
 	if (outcome != BACKEND_CONFLICT)

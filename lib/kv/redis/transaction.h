@@ -38,5 +38,7 @@ enum backend_outcome transaction_commit(struct transaction *);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
 void transaction_put_operation(struct request *, const char *name, struct wire_text key);
+/* Appends a whole `r` operation. */
+void transaction_put_read(struct request *, struct wire_text key);
 
 #endif
