@@ -5,8 +5,8 @@
 #include <sodium.h>
 
 /* The fields of a record.  The first one that is present gives the record its kind and its name. */
-enum field { KEY, SESSION, LOCK, LEASE, INSTANCE, RESERVED, VERSION, FORGOTTEN, STATE, KINDS,
-	     INDEX = KINDS, TOKEN, OFFSET, FIELDS };
+enum field { KEY, SESSION, LOCK, LEASE, INSTANCE, RESERVED, VERSION, FORGOTTEN, STATE, DELETED, KINDS,
+	     INDEX = KINDS, TOKEN, FIELDS };
 
 /* A snapshot has its records in this order. */
 enum rank { RANK_VERSION_3, RANK_FORGOTTEN, RANK_VERSION_2, RANK_LEASE, RANK_OTHER };
@@ -63,7 +63,7 @@ static enum rank rank_of(enum field kind, const struct wire_value *field)
 {
 	switch (kind) {
 	case VERSION:
-		return wire_text_is(field[VERSION].json, "3") ? RANK_VERSION_3 : RANK_VERSION_2;
+		return wire_text_is(field[VERSION].json, "2") ? RANK_VERSION_2 : RANK_VERSION_3;
 	case STATE:
 		return RANK_VERSION_3;
 	case FORGOTTEN:
@@ -77,17 +77,22 @@ static enum rank rank_of(enum field kind, const struct wire_value *field)
 
 static bool belongs(const struct contents *c, enum field kind)
 {
-	if (kind == KEY || kind == LOCK || kind == LEASE || kind == VERSION)
+	if (kind == KEY || kind == LOCK || kind == LEASE || kind == VERSION || kind == DELETED)
 		return !c->program;
 	return kind != STATE || c->program;
 }
 
-static const char *add_version(struct contents *c, const struct wire_value *field)
+static const char *add_version(struct contents *c, struct wire_text record, struct wire_text version)
 {
-	bool known = wire_text_is(field[VERSION].json, "2") ||
-		     (wire_text_is(field[VERSION].json, "3") && wire_u64(&field[OFFSET], &c->offset));
+	struct wire_value offset;
 
-	return known ? add_name(c, VERSION, field[VERSION].json) : "the state is of a later version of this program";
+	if (wire_text_is(version, "2"))
+		return add_name(c, VERSION, version);
+	wire_body(WIRE_NAMES("offset"), record, &offset);
+	if ((!wire_text_is(version, "3") && !wire_text_is(version, "4")) || !wire_u64(&offset, &c->offset))
+		return "the state is of a later version of this program";
+	/* The record of version 4 replaces that of version 3. */
+	return add_name(c, VERSION, wire_text_of("3"));
 }
 
 /* Leases are in the order of their creation. */
@@ -120,7 +125,7 @@ const char *contents_add(struct contents *c, struct wire_text record)
 	if (*record.p != '{')
 		return unknown;
 	wire_body(WIRE_NAMES("key", "session", "lock", "lease", "instance", "reserved", "version", "forgotten", "state",
-			     "index", "token", "offset"), record, field);
+			     "deleted", "index", "token"), record, field);
 	while (kind < KINDS && field[kind].kind == WIRE_ABSENT)
 		kind++;
 	if (kind == KINDS || !belongs(c, kind))
@@ -136,7 +141,7 @@ const char *contents_add(struct contents *c, struct wire_text record)
 	c->registers += kind == INSTANCE;
 	switch (kind) {
 	case VERSION:
-		return add_version(c, field);
+		return add_version(c, record, field[VERSION].json);
 	case LEASE:
 		return add_lease(c, field);
 	case LOCK:
@@ -144,6 +149,7 @@ const char *contents_add(struct contents *c, struct wire_text record)
 	case KEY:
 	case SESSION:
 	case INSTANCE:
+	case DELETED:
 		return add_name(c, kind, field[kind].json);
 	default:
 		return add_name(c, kind, wire_text_of(""));

@@ -12,7 +12,8 @@ static inline bool command_is_mark(struct wire_text json)
 
 	if (*json.p != '[')
 		return false;
-	return WIRE_TAKE(&w, KV_COMMAND_VERSION) || WIRE_TAKE(&w, "[\"version\",3,");
+	return WIRE_TAKE(&w, KV_COMMAND_VERSION) || WIRE_TAKE(&w, KV_COMMAND_VERSION_4) ||
+	       WIRE_TAKE(&w, "[\"version\",3,");
 }
 
 static inline bool command_is_one(const struct wire_value *v)

@@ -16,6 +16,7 @@ struct node;
 enum machine_class {
 	MACHINE_READ, MACHINE_WRITE,
 	MACHINE_WRITE_2,        /* nodes of release 0.1.0 do not understand it: see consensus/upgrade.c */
+	MACHINE_WRITE_4,        /* likewise for releases up to 0.3.0 */
 	MACHINE_KEEP,           /* of a lease: for the leader, see requests/lease.c */
 	MACHINE_UNKNOWN,
 };
@@ -57,7 +58,7 @@ struct machine {
 
 	/* NULL, or the store whose changes can be watched. */
 	struct kv *(*store)(void *);
-	/* NULL, or which commands the state has seen; and what of such a one is of version 2, as `lease`, or `add` in a txn. */
+	/* NULL, or which commands the state has seen; and what of such a one needs its version, as `lease`, or `add` in a txn. */
 	uint32_t (*version)(void *);
 	struct wire_text (*newest)(struct wire_text body);
 	/* NULL, or: has the state seen the entry of version 3? */

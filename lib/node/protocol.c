@@ -153,9 +153,9 @@ void node_heard_version(struct node *node, const struct wire_line *line)
 	consensus_note_version(node->consensus, line);
 }
 
-void node_marked(struct node *node)
+void node_marked(struct node *node, struct wire_text mark)
 {
-	consensus_record_version_mark(node->consensus);
+	consensus_record_version_mark(node->consensus, wire_text_is(mark, KV_COMMAND_VERSION_4) ? 4 : 2);
 }
 
 /* --- Lineage --- */

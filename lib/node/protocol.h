@@ -270,7 +270,7 @@ void node_put_version(struct buf *);
 void node_heard_version(struct node *, const struct wire_line *);
 
 /* Before the record of an entry that older nodes do not take: from then on they have to refuse the directory. */
-void node_marked(struct node *);
+void node_marked(struct node *, struct wire_text mark);
 
 /* The number of a new cluster, to the log. */
 void node_new_cluster(struct node *);

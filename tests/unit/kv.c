@@ -58,7 +58,7 @@ static void a_request_is_told_by_its_type(void **state)
 	}
 }
 
-#define UNKNOWN_OPERATION "'txn' has an unknown operation: use r, w, append, d, add, bind, session, is, missing or unchanged"
+#define UNKNOWN_OPERATION "'txn' has an unknown operation: use r, get, w, append, d, add, ttl, bind, session, is, missing, unchanged or absent"
 
 static const struct {
 	const char *type, *rest, *error;
@@ -86,8 +86,8 @@ static const struct {
 	{ "txn", "\"txn\":[[\"r\",1,null],[\"x\",1,null]]", UNKNOWN_OPERATION },
 	{ "txn", "\"txn\":[[1,1,null]]", UNKNOWN_OPERATION },
 	{ "txn", "\"txn\":[[\"r\",1,2]]", "the value of a read in 'txn' must be null" },
-	{ "txn", "\"txn\":[[\"d\",1,null]]", "'d' and 'missing' in 'txn' take exactly one argument, the key" },
-	{ "txn", "\"txn\":[[\"missing\"]]", "'d' and 'missing' in 'txn' take exactly one argument, the key" },
+	{ "txn", "\"txn\":[[\"d\",1,null]]", "'d', 'get' and 'missing' in 'txn' take exactly one argument, the key" },
+	{ "txn", "\"txn\":[[\"missing\"]]", "'d', 'get' and 'missing' in 'txn' take exactly one argument, the key" },
 	{ "txn", "\"txn\":[[\"add\",1,1.0]]", "'add' in 'txn' needs an integer from -2^53 to 2^53" },
 	{ "txn", "\"txn\":[[\"add\",1,-9007199254740993]]", "'add' in 'txn' needs an integer from -2^53 to 2^53" },
 	{ "txn", "\"txn\":[[\"add\",1,\"1\"]]", "'add' in 'txn' needs an integer from -2^53 to 2^53" },

@@ -167,7 +167,7 @@ static void default_page_of_sessions_fits_into_one_txn(void **state)
 	start(&from, VERSION_3);
 	start(&to, VERSION_3);
 	apply(&from, ADD);
-	read_large(&from, 1, KV_TXN_OPS_MAX, 1);
+	read_large(&from, 1, KV_TXN_OPS_3_MAX, 1);
 	move_page(&from, &to, "{\"type\":\"sessions\"}");
 	machine_release(&from);
 	machine_release(&to);

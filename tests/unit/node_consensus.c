@@ -263,14 +263,14 @@ static void a_member_is_outdated_until_it_states_its_version(void **state)
 	(void)state;
 	start();
 	consensus_note_version(node.consensus, line_from("n2", "{'type':'status_ok','understands':2}"));
-	assert_true(consensus_find_outdated(node.consensus, SECOND, &found));
-	assert_true(consensus_find_outdated(node.consensus, SECOND, &found));
+	assert_true(consensus_find_outdated(node.consensus, 2, SECOND, &found));
+	assert_true(consensus_find_outdated(node.consensus, 2, SECOND, &found));
 	assert_string_equal(found.name, "n3");
 	expect_sent("n3", "{'type':'status'}");
 	expect_nothing_sent("n3");
 	expect_nothing_sent("n2");
 	consensus_note_version(node.consensus, line_from("n3", "{'type':'status_ok','understands':3}"));
-	assert_false(consensus_find_outdated(node.consensus, SECOND, &found));
+	assert_false(consensus_find_outdated(node.consensus, 2, SECOND, &found));
 }
 
 /* --- Postponed elections --- */
@@ -377,7 +377,7 @@ static void a_new_segment_repeats_the_records_of_the_older_ones(void **state)
 	(void)state;
 	start();
 	consensus_admits(node.consensus, line_from("n2", "{'type':'append','cluster_id':7,'cluster':5}"), true, true);
-	consensus_record_version_mark(node.consensus);
+	consensus_record_version_mark(node.consensus, 2);
 	elect("n1");
 	commit(propose(1));
 	settle();

@@ -46,6 +46,12 @@ enum wire_code {
 
 /* How the text of error 11 begins if a node lacks disk space. */
 #define WIRE_DISK_FULL "disk full: "
+/* What the text of error 11 contains if a member lacks a feature, or if its version is not known. */
+#define WIRE_OUTDATED "' is not supported by node '"
+#define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"
+
+/* The longest time to live of a key: 3653 days, which cover any ten years. */
+#define WIRE_TTL_MS_MAX UINT64_C(315619200000)
 
 struct wire_line {
 	struct wire_text src, dest, type;       /* decoded where they were escaped: then in `decoded` */

@@ -1,6 +1,7 @@
 /* query: the calls to the state machine that do not change its state. */
 #include "lib/base/clock.h"
 #include "lib/node/apply/state.h"
+#include "lib/node/keys/expiry.h"
 
 enum machine_class apply_classify(const struct apply *a, struct wire_text type, struct wire_text body,
 				  const struct wire_line *line, struct kv_places *places, const char **error)
@@ -12,6 +13,10 @@ enum machine_class apply_classify(const struct apply *a, struct wire_text type, 
 
 void apply_read(const struct apply *a, struct wire_text body, struct buf *fields)
 {
+	struct kv *keys = apply_keys(a);
+
+	if (keys)
+		kv_set_time(keys, a->env->now_ns);
 	a->machine->read(a->machine_state, body, fields);
 }
 
@@ -20,9 +25,9 @@ struct kv *apply_keys(const struct apply *a)
 	return a->machine->store ? a->machine->store(a->machine_state) : NULL;
 }
 
-bool cluster_has_version_2(const struct apply *a)
+bool cluster_has_version(const struct apply *a, uint32_t version)
 {
-	return !a->machine->version || a->machine->version(a->machine_state) >= 2;
+	return !a->machine->version || a->machine->version(a->machine_state) >= version;
 }
 
 struct wire_text apply_newest_feature(const struct apply *a, struct wire_text body)

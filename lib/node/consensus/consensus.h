@@ -210,8 +210,10 @@ struct peer_version {
 void consensus_ask_version(struct consensus *, const char *name);
 /* Stores the version that a peer states in a message, and returns it. */
 uint64_t consensus_note_version(struct consensus *, const struct wire_line *);
-/* Finds a member that is not known to understand version 2, and asks all such members at this interval. */
-bool consensus_find_outdated(struct consensus *, uint64_t ask_every_ns, struct peer_version *found);
+/* Finds a member that is not known to understand this version, and asks all such members at this interval. */
+bool consensus_find_outdated(struct consensus *, uint32_t version, uint64_t ask_every_ns, struct peer_version *found);
+/* Asks the members that were not asked since this time.  Returns true if all have replied since then. */
+bool consensus_refresh_versions(struct consensus *, uint64_t since_ns);
 
 /* --- For the protocol's driver, through the node_* functions that protocol.h describes --- */
 
@@ -222,8 +224,8 @@ void consensus_progressed(struct consensus *, const struct progress *);
 void consensus_stepped(struct consensus *, const struct stepped *);
 /* The last record is a vote.  Elections are postponed while it waits for a slow disk. */
 void consensus_vote_recorded(struct consensus *);
-/* Appends the record that makes release 0.1.0 refuse this directory, unless the log already has it. */
-void consensus_record_version_mark(struct consensus *);
+/* Appends the record that makes releases without version 2 or 4 refuse this directory, unless the log has it. */
+void consensus_record_version_mark(struct consensus *, uint32_t version);
 
 /* --- Also for the driver: the lineage, a history of elections by which nodes detect that their logs differ --- */
 

@@ -14,35 +14,42 @@
  * Version 3 does not wait for a command that needs it.  A new cluster starts with it, and the leader of an older
  * cluster polls the members until all understand it.  Its entry, which implies version 2, carries the cluster id
  * (identity.c).
+ *
+ * Version 4 (MACHINE_WRITE_4) is guarded like version 2, against releases up to 0.3.0, by the mark `["version",4]`.  That
+ * mark follows the entry of version 3.  A cluster that needs no such command can still be downgraded.
  */
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"
 
 enum { PEERS_MAX = 2 * NODE_MEMBERS_MAX };
 static const uint64_t POLL_NS = UINT64_C(1000000000);
-#define RECORD "{\"version\":2}"
+#define RECORD_2 "{\"version\":2}"
+#define RECORD_4 "{\"version\":4}"
 
 /* --- The record --- */
 
 void upgrade_record(struct consensus *c)
 {
 	if (c->upgrade.recorded)
-		storage_append_text(c->storage, TEXT(RECORD));
+		storage_append_text(c->storage, c->upgrade.recorded == 4 ? TEXT(RECORD_4) : TEXT(RECORD_2));
 }
 
-void consensus_record_version_mark(struct consensus *c)
+void consensus_record_version_mark(struct consensus *c, uint32_t version)
 {
-	if (c->upgrade.recorded)
+	if (c->upgrade.recorded >= version)
 		return;
-	c->upgrade.recorded = true;
+	c->upgrade.recorded = version;
 	upgrade_record(c);
 }
 
 bool upgrade_load(struct consensus *c, struct wire_text json)
 {
-	if (!wire_text_is(json, RECORD))
+	if (wire_text_is(json, RECORD_2))
+		c->upgrade.recorded = 2;
+	else if (wire_text_is(json, RECORD_4))
+		c->upgrade.recorded = 4;
+	else
 		return false;
-	c->upgrade.recorded = true;
 	return true;
 }
 
@@ -82,7 +89,7 @@ void consensus_ask_version(struct consensus *c, const char *name)
 }
 
 /* Prefers the member that has replied most recently. */
-bool consensus_find_outdated(struct consensus *c, uint64_t ask_every_ns, struct peer_version *found)
+bool consensus_find_outdated(struct consensus *c, uint32_t version, uint64_t ask_every_ns, struct peer_version *found)
 {
 	struct standing standing;
 
@@ -95,7 +102,7 @@ bool consensus_find_outdated(struct consensus *c, uint64_t ask_every_ns, struct 
 		if (env_is_self(c->env, name))
 			continue;
 		peer = peer_of(&c->upgrade, wire_text_of(name));
-		if (peer->version >= 2)
+		if (peer->version >= version)
 			continue;
 		if (!peer->asked_ns || c->env->now_ns - peer->asked_ns >= ask_every_ns) {
 			consensus_ask_version(c, name);
@@ -105,6 +112,30 @@ bool consensus_find_outdated(struct consensus *c, uint64_t ask_every_ns, struct 
 			*found = *peer;
 	}
 	return *found->name;
+}
+
+bool consensus_refresh_versions(struct consensus *c, uint64_t since_ns)
+{
+	struct standing standing;
+	bool complete = true;
+
+	consensus_standing(c, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++) {
+		const char *name = standing.members.member[i].name;
+		struct peer_version *peer;
+
+		if (env_is_self(c->env, name))
+			continue;
+		peer = peer_of(&c->upgrade, wire_text_of(name));
+		if (peer->replied_ns >= since_ns)
+			continue;
+		complete = false;
+		if (peer->asked_ns < since_ns) {
+			consensus_ask_version(c, name);
+			peer->asked_ns = c->env->now_ns;
+		}
+	}
+	return complete;
 }
 
 /* Only recent replies count: a member may have gone back to the older release. */
@@ -129,7 +160,7 @@ bool upgrade_is_complete(struct consensus *c)
 		if (env_is_self(c->env, name))
 			continue;
 		peer = peer_of(upgrade, wire_text_of(name));
-		complete &= peer->version >= NODE_VERSION && now_ns - peer->replied_ns < recent_ns;
+		complete &= peer->version >= 3 && now_ns - peer->replied_ns < recent_ns;
 		if (poll)
 			consensus_ask_version(c, name);
 	}

@@ -8,12 +8,12 @@
 struct upgrade {
 	struct peer_version *peer;
 	size_t peers;
-	bool recorded;                  /* the log has the version record */
+	uint32_t recorded;              /* the newest version that the log has a record for, or 0 */
 	uint64_t poll_due_ns;           /* when the members' versions are checked next */
 	bool has_news;                  /* a version has arrived since the last check */
 };
 
-/* Polls the members from time to time.  Returns true if all of them understand NODE_VERSION. */
+/* Polls the members from time to time.  Returns true if all of them understand version 3. */
 bool upgrade_is_complete(struct consensus *);
 /* Loads a record of the log.  Returns false for a record of another kind. */
 bool upgrade_load(struct consensus *, struct wire_text json);

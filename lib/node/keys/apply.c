@@ -19,6 +19,13 @@ static bool is_lock(const struct record *r, struct buf *answer)
 	return true;
 }
 
+/* Before version 4, a `ttl` comes from a leader that ignored the field. */
+static void set_timer(struct kv *kv, uint64_t index, const struct request *q, struct record *r)
+{
+	if (q->ttl_ms && kv->version >= 4)
+		timers_set_pending(&kv->expiry.timers, (struct pending_timer){ r, q->ttl_ms, index });
+}
+
 static void write_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
 {
 	struct key key = key_of(q);
@@ -26,7 +33,8 @@ static void write_apply(struct kv *kv, uint64_t index, const struct request *q, 
 
 	if (is_lock(r, answer))
 		return;
-	state_put(kv, index, &key, r, (struct value){ .head = q->value });
+	r = state_put(kv, index, &key, r, (struct value){ .head = q->value });
+	set_timer(kv, index, q, r);
 	answer_constant(answer, ANSWER_WRITE_OK);
 }
 
@@ -58,7 +66,8 @@ static void cas_apply(struct kv *kv, uint64_t index, const struct request *q, st
 		answer_unequal(answer, q->from, record_value(r));
 		return;
 	}
-	state_put(kv, index, &key, r, (struct value){ .head = q->to });
+	r = state_put(kv, index, &key, r, (struct value){ .head = q->to });
+	set_timer(kv, index, q, r);
 	answer_constant(answer, ANSWER_CAS_OK);
 }
 
@@ -131,6 +140,9 @@ static void apply_request(struct kv *kv, uint64_t index, const struct request *q
 		break;
 	case REQUEST_EXPIRE:
 		expire_apply(kv, index, q, answer);
+		break;
+	case REQUEST_TICK:
+		expiry_apply_tick(kv, index, q->body, answer);
 		break;
 	default:
 		read_request(kv, q, answer);
@@ -231,7 +243,7 @@ static const char *read_body(const struct kv *kv, struct request *q, const char 
 static void place(const struct kv *kv, struct request *q, const char *body, const struct kv_places *places)
 {
 	q->type = REQUEST_WRITE;
-	q->seq = 0;
+	q->seq = q->ttl_ms = 0;
 	q->second = false;
 	q->needs = (struct wire_text){ places->needs_len ? body + places->needs : NULL, places->needs_len };
 	q->scratch[0] = q->scratch[1] = (struct buf){ 0 };

@@ -4,6 +4,7 @@
 
 /* Typical bytes of a snapshot's line, apart from a key, a value, an index and long answers. */
 enum { KEY_LINE_BYTES = 37, SESSION_LINE_BYTES = 192, LEASE_LINE_BYTES = 256, OTHER_BYTES = 1024 };
+enum { TIMER_BYTES = 28, DELETION_BYTES = 9 };
 
 uint64_t kv_snapshot_bytes(const struct kv *kv)
 {
@@ -12,6 +13,7 @@ uint64_t kv_snapshot_bytes(const struct kv *kv)
 	for (uint64_t index = kv->applied; index >= 10; index /= 10)
 		digits++;
 	return kv->records.bytes + kv->records.count * (KEY_LINE_BYTES + digits) + kv->sessions.kept_bytes +
+	       kv_timers(kv) * TIMER_BYTES + kv->deletions.used * (DELETION_BYTES + digits) +
 	       kv->sessions.count * SESSION_LINE_BYTES + (uint64_t)kv->leases.count * LEASE_LINE_BYTES + OTHER_BYTES;
 }
 
@@ -24,7 +26,7 @@ static bool txn_grows(struct wire_text txn)
 	if (!wire_walk_init(&walk, txn))
 		return true;
 	while (op_next(&walk, &op, &fault))
-		if (fault || (op_changes(&op) && op.kind != OP_DELETE))
+		if (fault || (op_changes(&op) && op.kind != OP_DELETE && op.kind != OP_TTL))
 			return true;
 	return false;
 }

@@ -38,6 +38,8 @@ void kv_free(struct kv *kv)
 		request_release(&kv->expected[i].q);
 	snapshot_release(&kv->snapshot);
 	leases_release(&kv->leases);
+	timers_release(&kv->expiry.timers);
+	deletions_reset(&kv->deletions, 0);
 	sessions_release(&kv->sessions);
 	records_release(&kv->records);
 	changes_free(kv->changes);
@@ -46,23 +48,39 @@ void kv_free(struct kv *kv)
 
 /* --- Changes --- */
 
-struct record *state_put(struct kv *kv, uint64_t index, const struct key *key, struct record *r, struct value value)
+struct record *state_update(struct kv *kv, uint64_t index, const struct key *key, struct record *r, struct value value)
 {
 	changes_add(kv->changes, index, key, r, value);
 	if (r && kv->snapshot.on)
 		snapshot_before_record(kv, r);
 	if (r && r->bound)
 		lease_unbind(kv, key->hash, r);
-	return records_put(&kv->records, key, r, value, index);
+	r = records_put(&kv->records, key, r, value, index);
+	if (r->timer)
+		timers_relocate(&kv->expiry.timers, r);
+	return r;
+}
+
+struct record *state_put(struct kv *kv, uint64_t index, const struct key *key, struct record *r, struct value value)
+{
+	r = state_update(kv, index, key, r, value);
+	if (r->timer)
+		timers_remove(&kv->expiry.timers, r);
+	return r;
 }
 
 void state_delete(struct kv *kv, uint64_t index, const struct key *key, struct record *r)
 {
+	if (kv->version >= 4)
+		deletions_record(&kv->deletions, key->text, index);
+	if (!r)
+		return;
 	changes_add(kv->changes, index, key, r, (struct value){ 0 });
 	if (kv->snapshot.on)
 		snapshot_before_record(kv, r);
 	if (r->bound)
 		lease_unbind(kv, key->hash, r);
+	timers_remove(&kv->expiry.timers, r);
 	records_take(&kv->records, key, r);
 	free(r);
 }
@@ -131,6 +149,28 @@ static uint64_t lease_fingerprint(const struct lease *lease)
 	return hash;
 }
 
+static uint64_t expiry_fingerprint(const struct expiry *e)
+{
+	const struct timers *t = &e->timers;
+	uint64_t sum = fold(e->clock_us, e->last_tick, wire_text_of("clock"));
+
+	for (size_t i = 0; i < t->pending_count; i++)
+		sum += fold(t->pending[i].ttl_ms, t->pending[i].index, record_key(t->pending[i].record));
+	for (size_t i = 0; i < t->running_count; i++)
+		sum += fold(t->running[i].deadline_us, 0, record_key(t->running[i].record));
+	return sum;
+}
+
+static uint64_t deletions_fingerprint(const struct deletions *d)
+{
+	uint64_t sum = fold(d->floor, 0, wire_text_of("floor"));
+
+	for (size_t bucket = 0; d->index && bucket < KV_DELETION_BUCKETS; bucket++)
+		if (d->index[bucket])
+			sum += fold(bucket, d->index[bucket], wire_text_of("deleted"));
+	return sum;
+}
+
 /* A sum, so that no order matters. */
 uint64_t kv_fingerprint(const struct kv *kv)
 {
@@ -147,6 +187,8 @@ uint64_t kv_fingerprint(const struct kv *kv)
 		sum += lease_fingerprint(lease);
 	if (kv->version >= 3)
 		sum += fold(kv->offset, kv->jumped, (struct wire_text){ "offset", 6 });
+	if (kv->version >= 4)
+		sum += expiry_fingerprint(&kv->expiry) + deletions_fingerprint(&kv->deletions);
 	if (kv->sessions.strict)
 		sum += fold(kv->sessions.forgotten, kv->sessions.stamp, (struct wire_text){ "stamp", 5 });
 	return kv->version == 1 ? sum : fold(sum, kv->leases.since, (struct wire_text){ 0 });

@@ -36,11 +36,14 @@ enum {
 	KV_ANSWERS_KEPT = 16,                   /* of a session */
 	KV_DEPTH_MAX = 100,                     /* containers in each other, of a key or a value: more than wire lets pass */
 	KV_LIST_LIMIT_MAX = 10000, KV_LIST_LIMIT = 1000,
-	KV_TXN_OPS_MAX = 1000,
-	KV_NEEDS_MAX = KV_TXN_OPS_MAX,          /* keys in `needs` */
+	KV_TXN_OPS_MAX = 100000,
+	KV_TXN_OPS_3_MAX = 1000,                /* a longer txn is a command of version 4 */
+	KV_NEEDS_MAX = 1000,                    /* keys in `needs` */
 	KV_LEASE_BYTES_MAX = 64,                /* of a name */
 	KV_LEASE_TTL_MS_MIN = 100, KV_LEASE_TTL_MS_MAX = 24 * 60 * 60 * 1000,
 };
+/* The clock stops after 275 years, so that deadlines stay below 2^53. */
+#define KV_CLOCK_US_MAX (WIRE_NUMBER_MAX - 1000 * WIRE_TTL_MS_MAX - 1)
 #define KV_SESSIONS_MAX KNOB(KV_SESSIONS_MAX, 65536)  /* more: the one longest unused goes */
 #define KV_SESSION_ENTRIES KNOB(KV_SESSION_ENTRIES, 1 << 22)  /* a session unused for so many entries goes */
 /* of one that is kept; a repeat of a longer one gets error 13 */
@@ -74,6 +77,7 @@ enum kv_class {
 	KV_READ,                /* read, list, sessions, and a txn that changes nothing, without a session: needs no log entry */
 	KV_WRITE,               /* goes through the log: write, cas, delete, txn, and whatever has a session */
 	KV_WRITE_2,             /* the same, of version 2: see kv_version */
+	KV_WRITE_4,             /* the same, of version 4 */
 	KV_KEEP,                /* keep: for the leader, which answers by kv_keep */
 	KV_UNKNOWN,             /* none of the machine's types */
 };
@@ -95,6 +99,9 @@ struct kv_places { uint32_t key, key_len, value, value_len, needs, needs_len; };
 struct wire_line;
 enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
 
+/* Returns the name of a feature for which this KV_WRITE_4 needs its version, or NULL for any other request. */
+const char *kv_feature_of_version_4(struct wire_text body);
+
 /* Can this write make the state larger, apart from its session?  Deletes and renewals cannot. */
 bool kv_grows(const struct kv *, struct wire_text body);
 
@@ -102,11 +109,14 @@ bool kv_grows(const struct kv *, struct wire_text body);
 
 /* The command, no object, that makes the state one of version 2 and does nothing else.  Release 0.1.0 does not take it into its log. */
 #define KV_COMMAND_VERSION "[\"version\",2]"
+/* The same for version 4, which releases up to 0.3.0 reject.  It has no effect before version 3. */
+#define KV_COMMAND_VERSION_4 "[\"version\",4]"
 
 /*
  * Which commands the state has seen: 1, those of release 0.1.0; 2, conditions, leases and locks too.  A node of that release gives another
  * answer to a command of version 2 than this one, so none may be in a log that it reads.
  * 3: the entry ["version",3,ID,JUMP] was applied (consensus/upgrade.c).
+ * 4: KV_COMMAND_VERSION_4 was applied.  It adds timers (expiry.h), `get`, `absent`, `brief` and long transactions.
  */
 uint32_t kv_version(const struct kv *);
 

@@ -1,6 +1,7 @@
 /* kv_machine: lib/node/keys behind machine.h. */
 #include "lib/node/keys/kv.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/expiry.h"
 #include "lib/node/machine.h"
 
 #include <stdlib.h>
@@ -12,7 +13,7 @@ struct kv_state {
 
 static const enum machine_class class[] = {
 	[KV_READ] = MACHINE_READ, [KV_WRITE] = MACHINE_WRITE, [KV_WRITE_2] = MACHINE_WRITE_2, [KV_KEEP] = MACHINE_KEEP,
-	[KV_UNKNOWN] = MACHINE_UNKNOWN,
+	[KV_WRITE_4] = MACHINE_WRITE_4, [KV_UNKNOWN] = MACHINE_UNKNOWN,
 };
 
 static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
@@ -122,7 +123,10 @@ static struct wire_text newest(struct wire_text body)
 	static const char *const fields[] = { "type", "txn", "needs", NULL };
 	struct wire_value field[3], op, name;
 	struct wire_walk all, one;
+	const char *feature = kv_feature_of_version_4(body);
 
+	if (feature)
+		return wire_text_of(feature);
 	wire_fields(fields, body, field);
 	if (field[1].kind == WIRE_OTHER && wire_walk_init(&all, field[1].json))
 		while (wire_walk_next(&all, &op))
@@ -143,6 +147,8 @@ static void status(void *m, json_t *o)
 	json_object_set_new(o, "sessions", json_integer((json_int_t)kv_sessions(s->kv)));
 	json_object_set_new(o, "stamp", json_integer((json_int_t)kv_stamp(s->kv)));
 	json_object_set_new(o, "leases", json_integer((json_int_t)kv_leases(s->kv)));
+	if (kv_version(s->kv) >= 4)
+		json_object_set_new(o, "timers", json_integer((json_int_t)kv_timers(s->kv)));
 }
 
 static void close_kv(void *m)

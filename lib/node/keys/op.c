@@ -9,6 +9,19 @@
 
 enum { ELEMENTS_MAX = 4, KIND_BYTES_MAX = 9 };
 
+static const struct wire_text kinds[] = {
+	[OP_READ] = { "r", 1 }, [OP_WRITE] = { "w", 1 }, [OP_APPEND] = { "append", 6 },
+	[OP_DELETE] = { "d", 1 }, [OP_ADD] = { "add", 3 }, [OP_BIND] = { "bind", 4 },
+	[OP_SESSION] = { "session", 7 }, [OP_TTL] = { "ttl", 3 }, [OP_GET] = { "get", 3 },
+	[OP_IS] = { "is", 2 }, [OP_MISSING] = { "missing", 7 }, [OP_UNCHANGED] = { "unchanged", 9 },
+	[OP_ABSENT] = { "absent", 6 },
+};
+
+const char *op_feature_of_version_4(const struct op *op)
+{
+	return op->kind == OP_TTL || op->kind == OP_GET || op->kind == OP_ABSENT ? kinds[op->kind].p : NULL;
+}
+
 static const char *after_space(const char *p)
 {
 	while ((unsigned char)*p <= ' ')
@@ -53,12 +66,6 @@ static int elements_of(struct wire_walk *walk, struct wire_value element[ELEMENT
 
 static bool kind_of(const struct wire_value *name, enum op_kind *kind)
 {
-	static const struct wire_text kinds[] = {
-		[OP_READ] = { "r", 1 }, [OP_WRITE] = { "w", 1 }, [OP_APPEND] = { "append", 6 },
-		[OP_DELETE] = { "d", 1 }, [OP_ADD] = { "add", 3 }, [OP_BIND] = { "bind", 4 },
-		[OP_SESSION] = { "session", 7 },
-		[OP_IS] = { "is", 2 }, [OP_MISSING] = { "missing", 7 }, [OP_UNCHANGED] = { "unchanged", 9 },
-	};
 	struct wire_text text = { .p = name->json.p + 1, .len = name->json.len - 2 };
 	char decoded[KIND_BYTES_MAX + 1];
 
@@ -72,6 +79,21 @@ static bool kind_of(const struct wire_value *name, enum op_kind *kind)
 			return true;
 		}
 	return false;
+}
+
+static const char *parse_ttl(struct op *op, const struct wire_value *value)
+{
+	uint64_t ttl_ms;
+
+	if (request_parse_ttl(value, &ttl_ms))
+		op->number = (int64_t)ttl_ms;
+	else if (wire_null(value))
+		op->number = TTL_NONE;
+	else if (wire_is(value, "keep"))
+		op->number = TTL_KEEP;
+	else
+		return "'ttl' in 'txn' needs " REQUEST_TTL_RANGE ", \"keep\" or null";
+	return NULL;
 }
 
 static const char *take_value(struct op *op, const struct wire_value *value)
@@ -90,6 +112,11 @@ static const char *take_value(struct op *op, const struct wire_value *value)
 	case OP_UNCHANGED:
 		return wire_i64(value, &op->number) && op->number >= 0 ? NULL :
 		       "'unchanged' in 'txn' needs an index, a non-negative integer";
+	case OP_ABSENT:
+		return wire_i64(value, &op->number) && op->number >= 0 ? NULL :
+		       "'absent' in 'txn' needs an index, a non-negative integer";
+	case OP_TTL:
+		return parse_ttl(op, value);
 	default:
 		return request_value_fault(op->value);
 	}
@@ -112,17 +139,17 @@ static const char *take(struct op *op, const struct wire_value *element, int ele
 	bool known = elements && kind_of(&element[0], &op->kind);
 
 	op->value = (struct wire_text){ 0 };
-	if (known && (op->kind == OP_DELETE || op->kind == OP_MISSING)) {
+	if (known && (op->kind == OP_DELETE || op->kind == OP_GET || op->kind == OP_MISSING)) {
 		if (elements != 2)
-			return "'d' and 'missing' in 'txn' take exactly one argument, the key";
+			return "'d', 'get' and 'missing' in 'txn' take exactly one argument, the key";
 		op->key = element[1].json;
 		return NULL;
 	}
 	if (elements != (known && op->kind == OP_SESSION ? 4 : 3))
 		return "'txn' has an operation with the wrong number of elements";
 	if (!known)
-		return "'txn' has an unknown operation: use r, w, append, d, add, bind, session, is, "
-		       "missing or unchanged";
+		return "'txn' has an unknown operation: use r, get, w, append, d, add, ttl, bind, session, is, "
+		       "missing, unchanged or absent";
 	if (op->kind == OP_SESSION)
 		return take_session(op, element);
 	op->key = element[1].json;

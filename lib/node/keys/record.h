@@ -6,10 +6,14 @@
 
 #include "lib/base/json/wire.h"
 
+enum timer_state { TIMER_NONE, TIMER_PENDING, TIMER_RUNNING };
+
 struct record {
 	uint64_t index;         /* of the command that last changed it */
 	uint32_t key_len, value_len;
-	uint32_t room : 30;     /* for the value */
+	uint32_t timer_place;   /* with a timer: see timers.h */
+	uint32_t room : 28;     /* for the value */
+	uint32_t timer : 2;     /* enum timer_state */
 	uint32_t bound : 1;     /* it goes with a lease: lease.h */
 	uint32_t lock : 1;      /* its value is the name of a lease, and no command can change it */
 	char text[];            /* the key in canonical form, then the value as it came */

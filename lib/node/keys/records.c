@@ -74,11 +74,13 @@ static struct record *record_new(struct wire_text key, size_t room)
 	struct record *r = must_malloc(bytes < sizeof(*r) ? sizeof(*r) : bytes);
 
 	room = bytes - offsetof(struct record, text) - key.len;
-	assert(key.len <= UINT32_MAX && room < UINT32_C(1) << 30);
+	assert(key.len <= UINT32_MAX && room < UINT32_C(1) << 28);
 	r->key_len = (uint32_t)key.len;
 	r->room = (uint32_t)room;
 	r->value_len = 0;
 	r->bound = r->lock = false;
+	r->timer = TIMER_NONE;
+	r->timer_place = 0;
 	memcpy(r->text, key.p, key.len);
 	return r;
 }
@@ -120,6 +122,8 @@ struct record *records_put(struct records *records, const struct key *key, struc
 	r = record_new(key->text, old ? len + len / 4 : len);
 	record_set(r, value, index);
 	if (old) {
+		r->timer = old->timer;
+		r->timer_place = old->timer_place;
 		records->bytes = records->bytes - old->value_len + len;
 		table_replace(&records->table, key->hash, old, r);
 		tree_replace(&records->tree, key->text, r);
@@ -133,7 +137,7 @@ struct record *records_put(struct records *records, const struct key *key, struc
 	return r;
 }
 
-bool records_load(struct records *records, const struct key *key, struct wire_text value, uint64_t index)
+struct record *records_load(struct records *records, const struct key *key, struct wire_text value, uint64_t index)
 {
 	struct record *r = record_new(key->text, value.len);
 
@@ -142,7 +146,7 @@ bool records_load(struct records *records, const struct key *key, struct wire_te
 		settle(records);
 		if (records_find(records, key)) {
 			free(r);
-			return false;
+			return NULL;
 		}
 		tree_add(&records->tree, r);
 	}
@@ -153,7 +157,7 @@ bool records_load(struct records *records, const struct key *key, struct wire_te
 	records->soon[records->soons++].r = r;
 	if (records->soons == RECORDS_SOON)
 		settle(records);
-	return true;
+	return r;
 }
 
 void records_take(struct records *records, const struct key *key, struct record *r)

@@ -80,9 +80,9 @@ struct value {
 /* Stores the value; r is what records_find gave.  Returns the record, which may have moved. */
 struct record *records_put(struct records *, const struct key *, struct record *r, struct value, uint64_t index);
 
-/* One of a snapshot, whose keys mostly come in order.  False: the key is there. */
+/* One of a snapshot, whose keys mostly come in order.  NULL: the key is there. */
 __attribute__((warn_unused_result))
-bool records_load(struct records *, const struct key *, struct wire_text value, uint64_t index);
+struct record *records_load(struct records *, const struct key *, struct wire_text value, uint64_t index);
 
 /* Takes the record out; the caller frees it. */
 void records_take(struct records *, const struct key *, struct record *r);

@@ -1,5 +1,5 @@
 /*
- * A body is read with a set of eleven names, the ones that most requests have; list and txn, which are
+ * A body is read with a set of twelve names, the ones that most requests have; list and txn, which are
  * rarer, with another.
  *
  * Invariant: what request_read lets pass can be applied; only the state can say no to it.
@@ -11,20 +11,20 @@
 
 #include <string.h>
 
-enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP };        /* as in common_names */
-enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID };       /* as in read_rare */
+enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP, KEY_TTL };       /* as in common_names */
+enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID, BRIEF };        /* as in read_rare */
 enum { MOVABLE_DEPTH_MAX = WIRE_DEPTH_MAX - 4 };        /* the deepest that a txn can carry to another group */
 
 static const struct wire_names *common_names(void)
 {
 	return WIRE_NAMES("type", "key", "value", "from", "to", "create_if_not_exists", "session", "seq", "index",
-			  "needs", "stamp");
+			  "needs", "stamp", "ttl");
 }
 
 static void read_rare(struct wire_text body, struct wire_value out[WIRE_FIELDS_MAX])
 {
-	wire_body(WIRE_NAMES("prefix", "after", "limit", "txn", "lease", "ttl", "lock", "new", "since", "lease_id"),
-		  body, out);
+	wire_body(WIRE_NAMES("prefix", "after", "limit", "txn", "lease", "ttl", "lock", "new", "since", "lease_id",
+			     "brief"), body, out);
 }
 
 static enum request_type request_type(const char *name, size_t len)
@@ -36,7 +36,7 @@ static enum request_type request_type(const char *name, size_t len)
 		[REQUEST_WRITE] = { "write", 5 }, [REQUEST_READ] = { "read", 4 }, [REQUEST_CAS] = { "cas", 3 },
 		[REQUEST_DELETE] = { "delete", 6 }, [REQUEST_LIST] = { "list", 4 }, [REQUEST_SESSIONS] = { "sessions", 8 }, [REQUEST_TXN] = { "txn", 3 },
 		[REQUEST_LEASE] = { "lease", 5 }, [REQUEST_KEEP] = { "keep", 4 }, [REQUEST_RELEASE] = { "release", 7 },
-		[REQUEST_EXPIRE] = { "expire", 6 },
+		[REQUEST_EXPIRE] = { "expire", 6 }, [REQUEST_TICK] = { "tick", 4 },
 	};
 	unsigned i;
 
@@ -176,17 +176,45 @@ static const char *take_txn(struct request *q, const struct wire_value *txn)
 	q->reads_only = true;
 	for (q->ops = 0; op_next(&walk, &op, &fault); q->ops++) {
 		if (q->ops == KV_TXN_OPS_MAX)
-			return "'txn' has too many operations";
+			return "'txn' has more than 100000 operations";
 		if (!fault)
 			fault = key_fault(op.key);
 		if (fault)
 			return fault;
 		q->reads_only &= !op_changes(&op);
 		q->second |= op.kind > OP_APPEND;
+		if (!q->fourth && op.kind >= OP_TTL)
+			q->fourth = op_feature_of_version_4(&op);
 		q->appends_deep |= op.kind == OP_APPEND && is_deeper(op.value, MOVABLE_DEPTH_MAX - 1);
 	}
 	q->second &= !q->reads_only || q->seq;
+	if (!q->fourth && q->ops > KV_TXN_OPS_3_MAX)
+		q->fourth = "txn of more than 1000 operations";
 	return NULL;
+}
+
+static void parse_brief(struct request *q, const struct wire_value *brief)
+{
+	q->brief = wire_true(brief);
+	if (q->brief && !q->fourth)
+		q->fourth = "brief";
+}
+
+/* A request that stores a value must not ignore a time to live. */
+static void parse_key_ttl(struct request *q, const struct wire_value *ttl)
+{
+	uint64_t ttl_ms;
+
+	if (q->type == REQUEST_TXN)
+		q->ttl_fault = "a 'txn' has no field 'ttl': use the operation [\"ttl\",KEY,MILLISECONDS]";
+	if (q->type != REQUEST_WRITE && q->type != REQUEST_CAS)
+		return;
+	if (!request_parse_ttl(ttl, &ttl_ms)) {
+		q->ttl_fault = "'ttl' must be " REQUEST_TTL_RANGE;
+		return;
+	}
+	q->ttl_ms = ttl_ms;
+	q->fourth = "ttl";
 }
 
 /* --- Leases --- */
@@ -272,7 +300,7 @@ static const char *admission_fault(const struct request *q)
 		return "the value is nested too deeply";
 	if (q->seq && q->stamp.kind != WIRE_ABSENT && !session_stamp(&q->stamp))
 		return "'stamp' must be an integer from 1 to 2^53";
-	return needs_fault(q);
+	return q->ttl_fault ? q->ttl_fault : needs_fault(q);
 }
 
 static const char *take_rare(struct request *q, const struct wire_value *rare, const struct wire_value *field)
@@ -281,8 +309,14 @@ static const char *take_rare(struct request *q, const struct wire_value *rare, c
 		return take_list(q, rare);
 	if (q->type == REQUEST_SESSIONS)
 		return take_sessions(q, rare);
-	if (q->type == REQUEST_TXN)
-		return take_txn(q, &rare[TXN]);
+	if (q->type == REQUEST_TXN) {
+		const char *fault = take_txn(q, &rare[TXN]);
+
+		parse_brief(q, &rare[BRIEF]);
+		return fault;
+	}
+	if (q->type == REQUEST_TICK)
+		return NULL;
 	q->second = q->type != REQUEST_KEEP;
 	if (q->type == REQUEST_LEASE)
 		return take_lease(q, rare);
@@ -300,6 +334,10 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 	q->create = q->second = q->with_index = q->appends_deep = false;
 	q->needs = field[NEEDS].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[NEEDS].json;
 	q->stamp = field[STAMP];
+	q->fourth = q->ttl_fault = NULL;
+	q->ttl_ms = 0;
+	if (field[KEY_TTL].kind != WIRE_ABSENT && !wire_null(&field[KEY_TTL]))
+		parse_key_ttl(q, &field[KEY_TTL]);
 	if (*text.p != '{')
 		q->second = wire_text_is(text, KV_COMMAND_VERSION);
 	fault = session_of(&field[SESSION], &field[SEQ], q->session, &q->seq);
@@ -342,6 +380,8 @@ static enum kv_class class_of(const struct request *q, const char *error)
 
 	if (reads_only && !q->seq)
 		return KV_READ;
+	if (q->fourth)
+		return KV_WRITE_4;
 	return q->second || q->needs.p ? KV_WRITE_2 : KV_WRITE;
 }
 
@@ -371,7 +411,7 @@ enum kv_class kv_classify_line(const struct wire_line *line, struct kv_places *p
 	*error = take(&q, line->body, field);
 	if (!*error)
 		*error = admission_fault(&q);
-	if (!*error && q.type == REQUEST_WRITE && !q.seq && q.key.p == field[KEY].json.p)
+	if (!*error && q.type == REQUEST_WRITE && !q.seq && !q.ttl_ms && q.key.p == field[KEY].json.p)
 		*places = (struct kv_places){
 			.key = (uint32_t)(q.key.p - line->body.p), .key_len = (uint32_t)q.key.len,
 			.value = (uint32_t)(q.value.p - line->body.p), .value_len = (uint32_t)q.value.len,
@@ -379,6 +419,15 @@ enum kv_class kv_classify_line(const struct wire_line *line, struct kv_places *p
 		};
 	request_release(&q);
 	return class_of(&q, *error);
+}
+
+const char *kv_feature_of_version_4(struct wire_text body)
+{
+	struct request q;
+	const char *fault = request_read(&q, body.p, body.len);
+
+	request_release(&q);
+	return fault ? NULL : q.fourth;
 }
 
 enum kv_class kv_classify(const char *type, size_t type_len, const char *body, size_t len, const char **error)

@@ -10,7 +10,7 @@
 
 enum request_type {
 	REQUEST_WRITE, REQUEST_READ, REQUEST_CAS, REQUEST_DELETE, REQUEST_LIST, REQUEST_SESSIONS, REQUEST_TXN,
-	REQUEST_LEASE, REQUEST_KEEP, REQUEST_RELEASE, REQUEST_EXPIRE,
+	REQUEST_LEASE, REQUEST_KEEP, REQUEST_RELEASE, REQUEST_EXPIRE, REQUEST_TICK,
 	REQUEST_UNKNOWN,
 };
 
@@ -31,9 +31,12 @@ struct request {
 	bool appends_deep;              /* one of them makes a list too deep to move */
 	bool with_index;                /* of read: the answer has the index of the last change */
 	bool second;                    /* release 0.1.0 does not know it, or answers it in another way: KV_WRITE_2 */
+	const char *fourth;             /* NULL, or the name of a feature that makes it a KV_WRITE_4 */
+	bool brief;                     /* of txn: the reply has only the operations that return something */
+	const char *ttl_fault;          /* refuses a new request; an older leader may have logged one, and ignored its `ttl` */
 	struct wire_text needs;         /* an array of keys that have to exist, as they came; p NULL: it does not say */
 	char lease[KV_LEASE_BYTES_MAX + 1];     /* of lease, keep, release, expire, where it may be empty */
-	uint64_t ttl_ms;                /* of lease */
+	uint64_t ttl_ms;                /* of lease; of write and cas, where 0 is none */
 	uint64_t index, since;          /* of expire */
 	struct wire_text body;          /* of the types that have rare fields */
 	struct wire_value lease_name, lease_id; /* of these: the fields as they came; lease.c reads them */
@@ -74,6 +77,13 @@ const char *request_keep(struct wire_text body, char *name, struct wire_walk *na
 static inline bool request_ttl_is_good(uint64_t ttl_ms)
 {
 	return ttl_ms >= KV_LEASE_TTL_MS_MIN && ttl_ms <= KV_LEASE_TTL_MS_MAX;
+}
+
+/* Parses the time to live of a key. */
+#define REQUEST_TTL_RANGE "an integer from 1 to 315619200000 (milliseconds, up to ten years)"
+static inline bool request_parse_ttl(const struct wire_value *value, uint64_t *ttl_ms)
+{
+	return wire_u64(value, ttl_ms) && *ttl_ms >= 1 && *ttl_ms <= WIRE_TTL_MS_MAX;
 }
 
 /* NULL, or what is wrong with a key or a value. */

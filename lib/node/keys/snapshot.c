@@ -4,6 +4,8 @@
  *     {"session":"c1","last":17,"seq":3,"stamp":1798231132000000,"answers":[{"type":"write_ok"},...]}
  *     {"key":"x","value":[1,2],"index":18}
  *     {"key":"y","value":1,"index":19,"lease":"a"}
+ *     {"key":"running","value":1,"index":20,"deadline":61750018}
+ *     {"key":"pending","value":1,"index":23,"ttl":500,"set":22}
  *
  * A session's answers are those to its last requests, at most KV_ANSWERS_KEPT, the oldest first; `last` is
  * the index of the command that last used it.  A key is in canonical form, its value as it came, `index`
@@ -11,6 +13,7 @@
  * says nothing.  Leases come before them, locks behind them (lease_snapshot.c).
  */
 #include "lib/node/keys/state.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <assert.h>
 
@@ -26,6 +29,8 @@ static void put_record(const struct kv *kv, struct buf *lines, const struct reco
 	answer_text(lines, record_value(r));
 	answer_constant(lines, ",\"index\":");
 	buf_u64(lines, r->index);
+	if (r->timer)
+		expiry_write_timer(&kv->expiry, r, lines);
 	if (r->bound) {
 		answer_constant(lines, ",\"lease\":");
 		wire_put_string(lines, lease_of(kv, r)->name, lease_of(kv, r)->name_len);
@@ -40,15 +45,48 @@ static struct wire_text cursor(const struct snapshot *snapshot)
 	return (struct wire_text){ .p = snapshot->key.at, .len = snapshot->key.len };
 }
 
+static bool same_address(const void *item, const void *key)
+{
+	return item == key;
+}
+
+static uint64_t address_hash(const struct record *r)
+{
+	return splitmix_mix((uintptr_t)r);
+}
+
+/* True for a key that the snapshot needs in its present state.  A record that reuses an address has a newer index. */
+static bool is_as_at_start(const struct snapshot *snapshot, const struct record *r)
+{
+	if (r->index > snapshot->index || r->lock)
+		return false;
+	return !r->timer || !snapshot->started.directory || !table_find(&snapshot->started, address_hash(r), same_address, r);
+}
+
+static bool is_unwritten(const struct snapshot *snapshot, const struct record *r)
+{
+	if (snapshot->keys_done || !is_as_at_start(snapshot, r))
+		return false;
+	return !snapshot->key.len || canon_order(record_key(r), cursor(snapshot)) > 0;
+}
+
 void snapshot_before_record(struct kv *kv, const struct record *r)
+{
+	if (is_unwritten(&kv->snapshot, r))
+		put_record(kv, &kv->snapshot.early, r);
+}
+
+/* The start of a timer does not change the key's index, so the snapshot must remember that it has the key. */
+void snapshot_before_timer_start(struct kv *kv, struct record *r)
 {
 	struct snapshot *snapshot = &kv->snapshot;
 
-	if (r->index > snapshot->index || snapshot->keys_done || r->lock)
-		return;
-	if (snapshot->key.len && canon_order(record_key(r), cursor(snapshot)) <= 0)
+	if (!is_unwritten(snapshot, r))
 		return;
 	put_record(kv, &snapshot->early, r);
+	if (!snapshot->started.directory)
+		table_init(&snapshot->started);
+	table_add(&snapshot->started, address_hash(r), r);
 }
 
 /* The sessions after it in the order of last use, as far as they are part of the snapshot and not written yet. */
@@ -88,6 +126,7 @@ void kv_snapshot_begin(struct kv *kv)
 	*snapshot = (struct snapshot){ .on = true, .index = kv->applied, .session = kv->sessions.oldest };
 	version_write(kv, &snapshot->early);
 	leases_write(kv, &snapshot->early, &snapshot->last);
+	deletions_write(&kv->deletions, &snapshot->early);
 }
 
 void snapshot_release(struct snapshot *snapshot)
@@ -95,6 +134,8 @@ void snapshot_release(struct snapshot *snapshot)
 	buf_release(&snapshot->key);
 	buf_release(&snapshot->early);
 	buf_release(&snapshot->last);
+	if (snapshot->started.directory)
+		table_release(&snapshot->started);
 	*snapshot = (struct snapshot){ .on = false };
 }
 
@@ -142,7 +183,7 @@ static void give_keys(struct kv *kv, size_t end, struct buf *lines)
 	tree_seek(&walk, &kv->records.tree, cursor(snapshot), true);
 	while (lines->len + passed < end && (r = tree_next(&walk))) {
 		last = r;
-		if (r->index <= snapshot->index && !r->lock)
+		if (is_as_at_start(snapshot, r))
 			put_record(kv, lines, r);
 		else
 			passed += PASSED_BYTES;

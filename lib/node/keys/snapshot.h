@@ -1,7 +1,7 @@
 /*
  * snapshot: inside the kv module, a snapshot under way.
  *
- * Nothing but the leases is copied at its beginning.  Sessions are handed out from the oldest on, then keys in order; both
+ * Nothing but the leases and deletions is copied at its beginning.  Sessions are handed out from the oldest on, then keys in order; both
  * carry the index of their last change, which tells what is newer than the snapshot and so no part of it.  What is
  * about to change, is part of it, and was not handed out yet, is written to `early` first.
  */
@@ -10,6 +10,7 @@
 
 #include "lib/node/keys/record.h"
 #include "lib/node/keys/session.h"
+#include "lib/node/keys/table.h"
 
 struct snapshot {
 	bool on;
@@ -19,12 +20,14 @@ struct snapshot {
 	struct buf key;                 /* the last one handed out; empty: none was */
 	struct buf early;               /* lines */
 	struct buf last;                /* lines that come behind all keys */
+	struct table started;           /* the records that snapshot_before_timer_start has written; no directory: none */
 };
 
 void snapshot_release(struct snapshot *);
 
 /* Before a change of it, if a snapshot is on. */
 void snapshot_before_record(struct kv *, const struct record *);
+void snapshot_before_timer_start(struct kv *, struct record *);
 void snapshot_before_session(void *kv, struct session *);
 
 #endif

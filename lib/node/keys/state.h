@@ -7,6 +7,8 @@
 #include "lib/node/keys/kv.h"
 #include "lib/base/json/answer.h"
 #include "lib/node/keys/changes.h"
+#include "lib/node/keys/deletions.h"
+#include "lib/node/keys/expiry.h"
 #include "lib/node/keys/lease.h"
 #include "lib/node/keys/records.h"
 #include "lib/node/keys/request.h"
@@ -27,6 +29,8 @@ struct kv {
 	struct records records;
 	struct sessions sessions;
 	struct leases leases;
+	struct expiry expiry;
+	struct deletions deletions;     /* from version 4 on */
 	struct snapshot snapshot;
 	uint64_t snapshots;             /* how many have begun: the number of the last */
 	uint32_t version;               /* kv_version */
@@ -38,14 +42,17 @@ struct kv {
 
 /* Stores the value; r is the key's record or NULL.  Returns the record as it is then.  What the key went with is over. */
 struct record *state_put(struct kv *, uint64_t index, const struct key *, struct record *r, struct value);
+/* The same, but the key keeps its timer. */
+struct record *state_update(struct kv *, uint64_t index, const struct key *, struct record *r, struct value);
+/* With r NULL, this only records the deletion for `absent`. */
 void state_delete(struct kv *, uint64_t index, const struct key *, struct record *r);
 
 /* Do all keys in the request's `needs` exist?  If not, it is answered. */
 bool has_needs(const struct kv *, const struct request *, struct buf *answer);
 
-/* Applies the entry ["version",3,ID,JUMP] at kv->applied.  False: the command is another one. */
+/* Applies the mark of version 3 or 4 at kv->applied.  False: the command is another one. */
 bool version_apply(struct kv *, struct wire_text command);
-/* The first line of a snapshot of version 3. */
+/* The first lines of a snapshot, from version 3 on. */
 void version_write(const struct kv *, struct buf *lines);
 /* Loads a line that has the field `version`.  False: it is invalid, and nothing has changed. */
 __attribute__((warn_unused_result))

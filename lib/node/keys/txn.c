@@ -9,8 +9,7 @@
  *
  * Invariant: until then nothing in the kv has changed, so texts may be slices of records.
  */
-#include "lib/node/keys/state.h"
-#include "lib/node/keys/op.h"
+#include "lib/node/keys/txn.h"
 #include "lib/base/err.h"
 
 #include <assert.h>
@@ -18,20 +17,9 @@
 #include <stdlib.h>
 
 enum {
-	NUMBER_BYTES = 24,
+	ECHO_BYTES = 256 << 10,                 /* room in an answer for the keys beside the largest value */
 	STEP = 4,                               /* operations between two steps of records_expect */
 	AHEAD = STEP * RECORDS_STEPS,
-};
-
-struct entry {
-	struct key key;
-	struct buf canonical;           /* the key's text, where it did not come so */
-	struct record *record;          /* or NULL */
-	bool changed;
-	struct lease *lease;            /* what it goes with after a change, or NULL */
-	struct wire_text head;          /* the value, or its beginning; p NULL: missing */
-	struct buf tail;                /* what was appended, and the end of the list; or empty */
-	char number[NUMBER_BYTES];      /* a sum */
 };
 
 /* An operation that is read and whose turn comes soon. */
@@ -39,22 +27,6 @@ struct soon {
 	struct op op;
 	struct key key;
 	struct buf canonical;
-};
-
-struct txn {
-	const struct kv *kv;
-	struct entry *entry;
-	uint32_t entries;
-	uint32_t mask;
-	uint32_t *place;                /* by hash, mask + 1: an entry's number, from 1 on; 0: free */
-	struct buf *answer;
-	size_t start;                   /* of the answer */
-	bool second;                    /* of version 2 */
-	size_t read;                    /* bytes of values in the answer */
-	uint32_t binds;
-	size_t answers;                 /* bytes that sessions bring */
-	uint64_t known;                 /* the greatest index that its client can have seen */
-	const char *session;            /* of the request; NULL: it has none */
 };
 
 /* --- Keys --- */
@@ -104,6 +76,7 @@ static struct entry *entry_of(struct txn *txn, struct soon *soon)
 	e->record = records_find(&txn->kv->records, &e->key);
 	e->changed = false;
 	e->lease = NULL;
+	e->ttl = TTL_KEEP;
 	e->head = e->record ? record_value(e->record) : (struct wire_text){ 0 };
 	e->tail = (struct buf){ 0 };
 	return e;
@@ -131,11 +104,52 @@ static bool refuse_lock(struct txn *txn, const struct op *op)
 	return false;
 }
 
-static void add_value(struct buf *out, const struct entry *e)
+static bool returns_value(const struct op *op)
 {
-	answer_text(out, e->head);
-	if (e->tail.len)
-		buf_add(out, e->tail.at, e->tail.len);
+	return op->kind == OP_READ || op->kind == OP_GET;
+}
+
+static void put_separator(struct txn *txn, const struct op *op)
+{
+	if (txn->is_brief && !returns_value(op) && op->kind != OP_ADD)
+		return;
+	if (txn->results++)
+		buf_putc(txn->answer, ',');
+}
+
+/* Repeats an operation that returns nothing. */
+static void echo(struct txn *txn, const struct op *op)
+{
+	if (!txn->is_brief)
+		answer_text(txn->answer, op->json);
+}
+
+static uint64_t remaining_ms(const struct txn *txn, const struct entry *e)
+{
+	if (e->ttl != TTL_KEEP)
+		return (uint64_t)e->ttl;
+	return e->record ? expiry_remaining_ms(&txn->kv->expiry, e->record, txn->is_logged) : 0;
+}
+
+/* `["get",KEY,INDEX]`, with the value if the key exists, and then with the remaining time if it has a timer. */
+static void answer_get(struct txn *txn, const struct op *op, const struct entry *e)
+{
+	struct buf *answer = txn->answer;
+	uint64_t ttl_ms = remaining_ms(txn, e);
+
+	answer_constant(answer, "[\"get\",");
+	answer_text(answer, op->key);
+	buf_putc(answer, ',');
+	buf_u64(answer, e->head.p ? index_of(txn, e) : txn->kv->applied);
+	if (e->head.p) {
+		buf_putc(answer, ',');
+		add_value(answer, e);
+	}
+	if (ttl_ms) {
+		buf_putc(answer, ',');
+		buf_u64(answer, ttl_ms);
+	}
+	buf_putc(answer, ']');
 }
 
 /* `["KIND",KEY,VALUE]`, with one more element perhaps. */
@@ -143,8 +157,12 @@ static void answer_op(struct txn *txn, const struct op *op, const struct entry *
 {
 	struct buf *answer = txn->answer;
 
+	if (op->kind == OP_GET) {
+		answer_get(txn, op, e);
+		return;
+	}
 	if (op->kind != OP_READ && op->kind != OP_ADD) {
-		answer_text(answer, op->json);
+		echo(txn, op);
 		return;
 	}
 	if (op->kind == OP_READ)
@@ -162,78 +180,6 @@ static void answer_op(struct txn *txn, const struct op *op, const struct entry *
 	else
 		answer_constant(answer, "null");
 	buf_putc(answer, ']');
-}
-
-/* --- Conditions --- */
-
-/* When it was last changed: in this txn, perhaps. */
-static uint64_t index_of(const struct txn *txn, const struct entry *e)
-{
-	return e->changed ? txn->kv->applied : e->record->index;
-}
-
-static bool is_from_future(const struct txn *txn, const struct op *op)
-{
-	return op->kind == OP_UNCHANGED && txn->kv->version >= 3 && (uint64_t)op->number > txn->known;
-}
-
-static bool holds(const struct op *op, const struct entry *e, struct wire_text found)
-{
-	if (op->kind == OP_MISSING)
-		return !found.p;
-	if (!found.p)
-		return false;
-	if (op->kind == OP_IS)
-		return canon_equal(op->value, found);
-	return !e->changed && e->record->index <= (uint64_t)op->number;
-}
-
-/* The answer to a txn whose operation `at` is a condition that does not hold. */
-static void answer_failed(struct txn *txn, uint32_t at, const struct op *op, const struct entry *e, struct wire_text found)
-{
-	struct buf *answer = txn->answer, text = { 0 };
-
-	answer_shown(&text, op->json);
-	if (!found.p) {
-		buf_puts(&text, ": the key does not exist");
-	} else if (is_from_future(txn, op)) {
-		buf_puts(&text, ": the index is in the future");
-	} else if (op->kind == OP_UNCHANGED) {
-		buf_puts(&text, ": changed at ");
-		buf_u64(&text, index_of(txn, e));
-	} else {
-		buf_puts(&text, ": found ");
-		answer_shown(&text, found);
-	}
-	answer->len = txn->start;
-	answer_constant(answer, "\"type\":\"error\",\"code\":22,\"text\":");
-	wire_put_string(answer, text.at, text.len);
-	answer_constant(answer, ",\"operation\":");
-	buf_u64(answer, at);
-	if (found.p) {
-		answer_constant(answer, ",\"found\":");
-		answer_text(answer, found);
-		answer_constant(answer, ",\"index\":");
-		buf_u64(answer, index_of(txn, e));
-	}
-	buf_release(&text);
-}
-
-static bool check(struct txn *txn, uint32_t at, const struct op *op, const struct entry *e)
-{
-	struct wire_text found = e->head;
-	struct buf whole = { 0 };
-	bool good;
-
-	if (e->tail.len) {
-		add_value(&whole, e);
-		found = (struct wire_text){ .p = whole.at, .len = whole.len };
-	}
-	good = holds(op, e, found) && !is_from_future(txn, op);
-	if (!good)
-		answer_failed(txn, at, op, e, found);
-	buf_release(&whole);
-	return good;
 }
 
 /* --- Changes: NULL, or why the txn is refused --- */
@@ -299,16 +245,34 @@ static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
 	return e->lease->bound_count + ++txn->binds > KV_LEASE_KEYS_MAX ? "too many keys are bound to the lease" : NULL;
 }
 
+/* Unlike other changes, this one leaves the key bound to its lease. */
+static const char *set_ttl(const struct txn *txn, struct entry *e, const struct op *op)
+{
+	if (txn->kv->version < 4)
+		return "'ttl' before the log has the mark of version 4";
+	if (!e->head.p)
+		return "'ttl' for a key that does not exist";
+	if (!e->changed && e->record->bound)
+		e->lease = lease_of(txn->kv, e->record);
+	e->changed = true;
+	e->ttl = op->number;
+	return NULL;
+}
+
 static const char *change(struct txn *txn, struct entry *e, const struct op *op)
 {
+	if (op->kind == OP_TTL)
+		return set_ttl(txn, e, op);
 	e->changed = true;
 	e->lease = NULL;
 	switch (op->kind) {
 	case OP_WRITE:
 		set(e, op->value);
+		e->ttl = TTL_NONE;
 		return NULL;
 	case OP_DELETE:
 		set(e, (struct wire_text){ 0 });
+		e->ttl = TTL_NONE;
 		return NULL;
 	case OP_APPEND:
 		return append(e, op);
@@ -337,7 +301,7 @@ static bool run_session(struct txn *txn, const struct op *op)
 		return refuse(txn, "the answers of its sessions are too long");
 	if (txn->session && wire_string(&name, id, KV_SESSION_ID_BYTES_MAX) && !strcmp(id, txn->session))
 		return refuse(txn, "the session is that of the request itself");
-	answer_text(txn->answer, op->json);
+	echo(txn, op);
 	return true;
 }
 
@@ -361,8 +325,12 @@ static void merge_sessions(struct kv *kv, uint64_t index, const struct request *
 /* What was sent comes back at any length; but release 0.1.0 counts it, and has to give the same answers. */
 static bool is_too_long(const struct txn *txn, const struct op *op, const struct entry *e)
 {
-	size_t more = op->json.len + (op->kind == OP_READ ? e->head.len + e->tail.len : 0);
+	size_t more = op->json.len + (returns_value(op) ? e->head.len + e->tail.len : 0);
 
+	/* One operation alone can read any value. */
+	if (txn->fourth)
+		return (txn->read > KV_TXN_BYTES_MAX && txn->ops > 1) ||
+		       txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX + ECHO_BYTES;
 	/* A reply has to fit into a line between nodes, which has room for a request and a little more. */
 	if (txn->kv->version >= 3 && txn->read > KV_TXN_BYTES_MAX / 8 &&
 	    txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX)
@@ -377,15 +345,16 @@ static bool op_run(struct txn *txn, uint32_t at, struct soon *soon)
 	const char *refusal = NULL;
 	struct entry *e;
 
+	put_separator(txn, op);
 	if (op->kind == OP_SESSION)
 		return run_session(txn, op);
 	e = entry_of(txn, soon);
-	if (op->kind == OP_READ)
+	if (returns_value(op))
 		txn->read += e->head.len + e->tail.len;
 	/* Before the value is added: a txn may read a large one many times. */
 	if (is_too_long(txn, op, e))
 		return refuse(txn, "the answer would be too long");
-	if (op->kind >= OP_IS && !check(txn, at, op, e))
+	if (op->kind >= OP_IS && !txn_check(txn, at, op, e))
 		return false;
 	if (op_changes(op) && e->record && e->record->lock)
 		return refuse_lock(txn, op);
@@ -418,6 +387,10 @@ static bool txn_run(struct txn *txn, const struct request *q)
 	if (!lease_guard(txn->kv, q, txn->answer))
 		return false;
 	txn->second = q->second;
+	/* An entry before the mark comes from a leader that ignored `brief`. */
+	txn->fourth = q->fourth && (txn->kv->version >= 4 || !txn->is_logged);
+	txn->is_brief = txn->fourth && q->brief;
+	txn->ops = q->ops;
 	txn->session = q->seq ? q->session : NULL;
 	answer_constant(txn->answer, "\"type\":\"txn_ok\",\"txn\":[");
 	for (uint32_t i = 0, read = 0; i < q->ops; i++) {
@@ -426,8 +399,6 @@ static bool txn_run(struct txn *txn, const struct request *q)
 		for (uint32_t step = 0, at = i + AHEAD; step < RECORDS_STEPS; step++, at -= STEP)
 			if (at < q->ops)
 				records_expect(&txn->kv->records, soon[at % (AHEAD + 1)].key.hash, step);
-		if (i && good)
-			buf_putc(txn->answer, ',');
 		good = good && op_run(txn, i, &soon[i % (AHEAD + 1)]);
 		buf_release(&soon[i % (AHEAD + 1)].canonical);
 	}
@@ -441,10 +412,16 @@ static void store(struct kv *kv, uint64_t index, const struct entry *e)
 	struct value value = { .head = e->head, .tail = { .p = e->tail.at, .len = e->tail.len } };
 	struct record *r = e->record;
 
-	if (e->head.p)
-		r = state_put(kv, index, &e->key, r, value);
-	else if (r)
+	if (!e->head.p) {
 		state_delete(kv, index, &e->key, r);
+		return;
+	}
+	if (e->ttl == TTL_KEEP)
+		r = state_update(kv, index, &e->key, r, value);
+	else
+		r = state_put(kv, index, &e->key, r, value);
+	if (e->ttl > 0)
+		timers_set_pending(&kv->expiry.timers, (struct pending_timer){ r, (uint64_t)e->ttl, index });
 	if (e->lease)
 		lease_bind(kv, e->lease, e->key.hash, r);
 }
@@ -467,6 +444,7 @@ void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct bu
 
 	txn_init(&txn, kv, q->ops, answer);
 	txn.known = index - 1;
+	txn.is_logged = true;
 	if (txn_run(&txn, q)) {
 		store_all(kv, index, &txn);
 		if (txn.answers)

@@ -1,5 +1,5 @@
 /*
- * Version 3 of the state, and the jump of the index after a restore.
+ * Versions 3 and 4 of the state, and the jump of the index after a restore.
  *
  * Every index in the state and in replies is a log index plus kv->offset.  The entry ["version",3,ID,JUMP] raises the
  * offset so that its own index is JUMP, which is greater than any index of the former cluster.  Every key then counts
@@ -8,7 +8,12 @@
  * A snapshot of version 3 starts with this line and that of sessions_write_head, which older releases refuse:
  *
  *     {"version":3,"offset":1798231132000000,"jumped":1798231132000057}
+ *
+ * Version 4 adds the clock, its last tick (expiry.h) and the floor of the deletions (deletions.h) to that line:
+ *
+ *     {"version":4,"offset":0,"jumped":0,"clock":61250017,"tick":912,"floor":40}
  */
+#include "lib/base/clock.h"
 #include "lib/node/keys/state.h"
 
 /* A greater JUMP is ignored: it would leave too few indexes below 2^53. */
@@ -36,6 +41,7 @@ static void jump(struct kv *kv, uint64_t index)
 		r->index = index;
 	}
 	sessions_jump(&kv->sessions, kv->applied, index);
+	deletions_reset(&kv->deletions, index);
 	kv->offset += index - kv->applied;
 	kv->jumped = kv->applied = index;
 }
@@ -46,9 +52,15 @@ bool version_apply(struct kv *kv, struct wire_text command)
 	struct wire_value id;
 	uint64_t index;
 
+	if (kv->version == 3 && wire_text_is(command, KV_COMMAND_VERSION_4)) {
+		kv->version = 4;
+		deletions_reset(&kv->deletions, kv->applied - 1);
+		return true;
+	}
 	if (!WIRE_TAKE(&walk, "[\"version\",3,") || !wire_walk_next(&walk, &id))
 		return false;
-	kv->version = 3;
+	if (kv->version < 3)
+		kv->version = 3;
 	kv->sessions.strict = true;
 	if (wire_take_u64(&walk, &index) && index > kv->applied && index <= JUMP_MAX)
 		jump(kv, index);
@@ -59,10 +71,30 @@ bool version_apply(struct kv *kv, struct wire_text command)
 
 void version_write(const struct kv *kv, struct buf *lines)
 {
-	if (kv->version >= 3)
-		buf_printf(lines, "{\"version\":3,\"offset\":%ju,\"jumped\":%ju}\n", (uintmax_t)kv->offset,
+	if (kv->version >= 3) {
+		buf_printf(lines, "{\"version\":%u,\"offset\":%ju,\"jumped\":%ju", kv->version, (uintmax_t)kv->offset,
 			   (uintmax_t)kv->jumped);
+		if (kv->version >= 4)
+			buf_printf(lines, ",\"clock\":%ju,\"tick\":%ju,\"floor\":%ju", (uintmax_t)kv->expiry.clock_us,
+				   (uintmax_t)kv->expiry.last_tick, (uintmax_t)kv->deletions.floor);
+		answer_constant(lines, "}\n");
+	}
 	sessions_write_head(&kv->sessions, lines);
+}
+
+static bool load_version_4(struct kv *kv, struct wire_text line)
+{
+	struct wire_value field[3];
+	uint64_t clock_us, last_tick, floor;
+
+	wire_body(WIRE_NAMES("clock", "tick", "floor"), line, field);
+	if (!wire_u64(&field[0], &clock_us) || clock_us > KV_CLOCK_US_MAX || !wire_u64(&field[1], &last_tick) ||
+	    !wire_u64(&field[2], &floor))
+		return false;
+	kv->expiry.clock_us = clock_us;
+	kv->expiry.last_tick = last_tick;
+	deletions_reset(&kv->deletions, floor);
+	return true;
 }
 
 bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
@@ -79,12 +111,14 @@ bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 		kv->leases.since = *newest;
 		return true;
 	}
-	if (version != 3 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) ||
+	if (version < 3 || version > 4 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) ||
 	    !wire_u64(&field[JUMPED], &jumped) || offset > jumped || jumped > JUMP_MAX)
 		return false;
-	kv->version = 3;
+	if (version == 4 && !load_version_4(kv, line))
+		return false;
+	kv->version = (uint32_t)version;
 	kv->offset = offset;
 	kv->jumped = jumped;
-	*newest = jumped;
+	*newest = later(jumped, later(kv->expiry.last_tick, kv->deletions.floor));
 	return true;
 }

@@ -99,6 +99,7 @@ static const struct help helps[] = {
 	{ "sessions", "Client sessions retained to detect retries." },
 	{ "stamp", "Highest session stamp of any applied request; 0 if there is none." },
 	{ "leases", "Number of active leases." },
+	{ "timers", "Number of keys with a time to live." },
 	{ "machine_commands", "Commands sent to the --machine program." },
 	{ "answers_differ", "Commands for which the local --machine program's reply differed from the leader's." },
 };

@@ -21,7 +21,8 @@ struct waiting {
 	uint64_t deadline_ns, postponed_ns, arrival;
 	uint64_t forward, process;
 	uint32_t src_len, msg_id_len, body_len;
-	bool sent, admin, keep;         /* see struct origin */
+	bool sent : 1, admin : 1, keep : 1;     /* see struct origin */
+	uint8_t version;
 	bool done;                      /* answered or moved; stays queued until it reaches the front */
 };
 
@@ -72,6 +73,7 @@ static inline struct origin waiting_origin(const struct waiting *w)
 		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
 		.admin = w->admin, .keep = w->keep, .arrival = w->arrival, .postponed_ns = w->postponed_ns,
+		.version = w->version,
 	};
 }
 

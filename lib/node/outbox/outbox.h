@@ -117,6 +117,7 @@ struct outbox_forward {
 	uint64_t process;               /* a random id of this process, which the reply repeats */
 	uint64_t number;                /* of the request, unique within that process */
 	struct wire_text body;
+	bool needs_version_4;           /* an older leader must not run it: see requests/forward.c */
 };
 
 void outbox_forward(struct outbox *, const struct outbox_forward *);

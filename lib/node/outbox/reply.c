@@ -63,6 +63,8 @@ void outbox_forward(struct outbox *o, const struct outbox_forward *request)
 	address_batch(o, &o->requests, wire_text_of(request->leader), request->process, request->epoch);
 	b = begin_item(&o->requests, request->number);
 	buf_puts(b, ",\"body\":");
+	if (request->needs_version_4)
+		buf_puts(b, "{\"type\":\"version_4\"},\"version_4\":");
 	buf_add(b, request->body.p, request->body.len);
 	end_item(o, &o->requests, request->epoch);
 }

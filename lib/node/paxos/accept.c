@@ -78,7 +78,7 @@ static void put_slot(struct paxos_driver *d, paxos_slot slot, const struct paxos
 	struct store_pos pos, was = { 0 };
 
 	if (command_is_mark(text))
-		node_marked(d->node);
+		node_marked(d->node, text);
 	paxos_record_entry(&d->text, slot, ballot);
 	if (is_next) {
 		struct store_part part[3] = { { d->text.at, d->text.len }, { text.p, text.len }, { "}", 1 } };

@@ -80,7 +80,7 @@ static void put_entry(struct raft_driver *d, raft_index index, raft_term term, s
 	};
 
 	if (command_is_mark(command))
-		node_marked(d->node);
+		node_marked(d->node, command);
 	node_append(d->node, index, part, 3, 1);
 }
 

@@ -27,8 +27,7 @@ static bool accepts_writes(const struct requests *r)
 /* A leader holds a read back while it holds an earlier write of that client. */
 static bool read_follows_write(const struct requests *r, const struct origin *from)
 {
-	return r->view->leads &&
-	       (unrouted_has_write_of(r, from) || upgrade_wait_deadline(r) <= unrouted_last_write_ns(r, from));
+	return r->view->leads && (unrouted_has_write_of(r, from) || upgrade_wait_has_write_of(r, from));
 }
 
 static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text body)
@@ -86,6 +85,26 @@ static bool has_room(struct requests *r, const struct origin *from, struct wire_
 	return verdict == SPACE_ACCEPT;
 }
 
+/* Returns the version that writes of this class need, or 0 if its mark is applied. */
+static uint8_t lacking_version(const struct requests *r, enum machine_class class)
+{
+	uint8_t version = class == MACHINE_WRITE_4 ? 4 : 2;
+
+	return class == MACHINE_WRITE || cluster_has_version(r->apply, version) ? 0 : version;
+}
+
+static void dispatch_write(struct requests *r, const struct origin *from, enum machine_class class, struct wire_text body,
+			   const struct kv_places *places)
+{
+	struct origin write = *from;
+
+	write.version = lacking_version(r, class);
+	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from))
+		defer_write(r, &write, body);
+	else if (has_room(r, &write, body))
+		write_add_to_batch(r, from, body, places);
+}
+
 static void dispatch_to_class(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	struct origin admin = *from;
@@ -122,11 +141,8 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 		dispatch_keep(r, from, body);
 	else if (duplicate_attach(r, from, body))
 		return;
-	else if (!accepts_writes(r) || unrouted_has_write_of(r, from) ||
-		 (class != MACHINE_WRITE && !cluster_has_version_2(r->apply)))
-		defer_write(r, from, body);
-	else if (has_room(r, from, body))
-		write_add_to_batch(r, from, body, &places);
+	else
+		dispatch_write(r, from, class, body, &places);
 }
 
 struct queue dispatch_unrouted(struct requests *r)

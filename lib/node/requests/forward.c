@@ -13,6 +13,9 @@
  * evicted from its table, numbers start from the clock: those of a later process are greater, unless the clock was set
  * back.  In lockstep both values come from the lines' time, which never goes back.
  *
+ * An older leader would ignore the `ttl` of a write.  So until the mark of version 4, such a request is sent as
+ * {"id":7,"body":{"type":"version_4"},"version_4":{...}}, which that leader refuses as unknown.
+ *
  * An answer without a body returns the request: the receiver led in that epoch, and did not propose it.  With
  * "sent":true it began a membership change and then lost the leadership.  A request whose reply may be lost with its
  * leader is sent to the next one only if that is harmless: it has a session, or changes nothing.  Any other request
@@ -112,6 +115,7 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	}
 	r->env->counters->forwarded++;
 	request = address_to_leader(r, body);
+	request.needs_version_4 = from->version == 4;
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;
 	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake(r, &request))

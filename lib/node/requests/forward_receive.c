@@ -132,7 +132,7 @@ static void receive_request(struct requests *r, const struct origin *from, struc
 static void receive_requests(struct requests *r, const struct wire_line *line, struct wire_walk items, uint64_t process)
 {
 	struct sender *sender = sender_of(r->forward_history, line->src, process);
-	struct wire_value item, field[2];
+	struct wire_value item, field[3];
 	struct origin from = {
 		.src = line->src, .process = process, .deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns,
 		.arrival = r->env->counters->lines,
@@ -141,7 +141,9 @@ static void receive_requests(struct requests *r, const struct wire_line *line, s
 	while (wire_walk_next(&items, &item)) {
 		if (!is_object(&item))
 			continue;
-		wire_body(WIRE_NAMES("id", "body"), item.json, field);
+		wire_body(WIRE_NAMES("id", "body", "version_4"), item.json, field);
+		if (field[2].kind != WIRE_ABSENT)
+			field[1] = field[2];
 		if (wire_u64(&field[0], &from.forward) && from.forward && is_object(&field[1]) && is_first(sender, from.forward))
 			receive_request(r, &from, field[1].json, line->deep);
 	}

@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/progress.h"
+#include "lib/node/requests/upgrade_wait.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -191,9 +192,11 @@ static bool is_in_other_cluster(const struct requests *r, const struct wire_valu
 
 static uint64_t needed_version(const struct requests *r)
 {
+	if (apply_keys(r->apply) && (cluster_has_version(r->apply, 4) || upgrade_wait_has_proposed(r, 4)))
+		return 4;
 	if (identity_is_id(r->view->cluster_id))
-		return NODE_VERSION;
-	return apply_keys(r->apply) && cluster_has_version_2(r->apply) ? 2 : 0;
+		return 3;
+	return apply_keys(r->apply) && cluster_has_version(r->apply, 2) ? 2 : 0;
 }
 
 static void check_cluster(const struct requests *r, struct joiner *j, const struct wire_line *line)

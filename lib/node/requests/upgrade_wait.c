@@ -1,8 +1,9 @@
 /*
- * upgrade_wait: commands of version 2 that wait at the leader while a member may run release 0.1.0.
+ * upgrade_wait: commands of version 2 or 4 that wait at the leader while a member may run a release without them.
  *
  * The leader asks the members for their versions (consensus/upgrade.c).  If all are new enough, it proposes the version
  * mark, and dispatches the commands again once that is applied.  Otherwise it refuses them, and names the node to upgrade.
+ * Later writes of their clients wait here too, so that they keep their order.
  */
 #include "lib/node/requests/upgrade_wait.h"
 #include "lib/base/err.h"
@@ -16,16 +17,24 @@ enum { WHY_BYTES = 2 * WIRE_NAME_BYTES_MAX + 100 };
 struct upgrade_wait {
 	struct queue queue;             /* key: the time of arrival */
 	uint64_t proposed_epoch;        /* the epoch in which this node proposed the version mark */
+	uint32_t proposed_version;      /* of that mark */
 };
+
+bool upgrade_wait_has_proposed(const struct requests *r, uint32_t version)
+{
+	return r->upgrade_wait->proposed_epoch == r->view->epoch && r->upgrade_wait->proposed_version >= version;
+}
 
 void upgrade_wait_push(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	queue_push(&r->upgrade_wait->queue, r->env->now_ns, from, body);
 }
 
-uint64_t upgrade_wait_deadline(const struct requests *r)
+bool upgrade_wait_has_write_of(const struct requests *r, const struct origin *from)
 {
-	return queue_deadline(&r->upgrade_wait->queue);
+	const struct queue *queue = &r->upgrade_wait->queue;
+
+	return queue->count && queue_deadline(queue) <= unrouted_last_write_ns(r, from);
 }
 
 /* How long a command waits for a member that does not reply. */
@@ -45,8 +54,8 @@ static void refuse(struct requests *r, const struct origin *from, struct wire_te
 	struct wire_text what = apply_newest_feature(r->apply, body);
 
 	snprintf(why, sizeof(why),
-		 replied ? "'%.*s' is not supported by node '%s': upgrade that node" :
-		 "'%.*s' requires every node to be upgraded, and node '%s' is not responding",
+		 replied ? "'%.*s" WIRE_OUTDATED "%s': upgrade that node" :
+		 "'%.*s" WIRE_MAYBE_OUTDATED ", and node '%s' is not responding",
 		 (int)what.len, what.p, name);
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, why);
 }
@@ -65,27 +74,50 @@ bool upgrade_wait_explain_refusal(struct requests *r, const struct origin *from,
 		return false;
 	wire_body(WIRE_NAMES("type"), request, &type);
 	class = apply_classify(r->apply, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, NULL, NULL, &fault);
-	if (class != MACHINE_WRITE_2 && class != MACHINE_KEEP)
+	if (class != MACHINE_WRITE_2 && class != MACHINE_WRITE_4 && class != MACHINE_KEEP)
 		return false;
 	refuse(r, from, request, r->view->leader, true);
 	return true;
 }
 
-/* Refuses the commands that arrived before the member's last reply, or have waited too long for one. */
-static void refuse_for(struct requests *r, const struct peer_version *outdated)
+/* Refuses the commands that need the first one's version, once the member has replied or has been silent for too long. */
+static void refuse_for(struct requests *r, const struct waiting *first, const struct peer_version *outdated)
 {
 	struct queue *queue = &r->upgrade_wait->queue;
+	bool replied = outdated->replied_ns && outdated->replied_ns + poll_ns(r) > first->key;
 
-	for (struct waiting *w; (w = queue_front(queue)); queue_pop(queue)) {
+	if (!replied && r->env->now_ns - first->key < silence_ns(r))
+		return;
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
 		struct origin from = waiting_origin(w);
-		bool replied = outdated->replied_ns && outdated->replied_ns + poll_ns(r) > w->key;
 
-		if (w->done)
+		if (w->done || w->version < first->version)
 			continue;
-		if (!replied && r->env->now_ns - w->key < silence_ns(r))
-			return;
 		refuse(r, &from, waiting_body(w), outdated->name, replied);
+		w->done = true;
 	}
+	unrouted_requeue(r, queue);
+}
+
+/* A member may have been downgraded since it stated version 4, so all are asked again.  A silent one is not awaited long. */
+static bool may_propose_version_4(struct requests *r, uint64_t arrival_ns)
+{
+	bool all_replied = consensus_refresh_versions(r->consensus, arrival_ns);
+
+	return cluster_has_version(r->apply, 3) && (all_replied || r->env->now_ns - arrival_ns >= poll_ns(r));
+}
+
+static void propose_mark(struct requests *r, const struct waiting *first)
+{
+	struct wire_text mark = first->version == 4 ? TEXT(KV_COMMAND_VERSION_4) : TEXT(KV_COMMAND_VERSION);
+	uint32_t version = first->version;
+
+	if (upgrade_wait_has_proposed(r, version) || (version == 4 && !may_propose_version_4(r, first->key)))
+		return;
+	if (!consensus_propose(r->consensus, &mark, 1))
+		return;
+	r->upgrade_wait->proposed_epoch = r->view->epoch;
+	r->upgrade_wait->proposed_version = version;
 }
 
 /* --- The class --- */
@@ -103,17 +135,20 @@ static void close_class(struct requests *r)
 
 static void turn(struct requests *r)
 {
-	struct upgrade_wait *wait = r->upgrade_wait;
+	struct queue *queue = &r->upgrade_wait->queue;
 	struct peer_version outdated;
+	const struct waiting *first;
 
-	if (!wait->queue.count)
+	queue_pop_done(queue);
+	first = queue_front(queue);
+	if (!first)
 		return;
-	if (!r->view->leads || cluster_has_version_2(r->apply))
-		unrouted_requeue(r, &wait->queue);
-	else if (consensus_find_outdated(r->consensus, poll_ns(r), &outdated))
-		refuse_for(r, &outdated);
-	else if (wait->proposed_epoch != r->view->epoch && consensus_propose(r->consensus, &TEXT(KV_COMMAND_VERSION), 1))
-		wait->proposed_epoch = r->view->epoch;
+	if (!r->view->leads || cluster_has_version(r->apply, first->version))
+		unrouted_requeue(r, queue);
+	else if (consensus_find_outdated(r->consensus, first->version, poll_ns(r), &outdated))
+		refuse_for(r, first, &outdated);
+	else
+		propose_mark(r, first);
 }
 
 static uint64_t deadline(const struct requests *r)

@@ -25,6 +25,7 @@
 	X(held_reads) \
 	X(read_index) \
 	X(lease_timers) \
+	X(ticks) \
 	X(admin) \
 	X(backups) \
 	X(watches)

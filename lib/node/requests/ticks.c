@@ -1,0 +1,116 @@
+/*
+ * ticks: decides when the leader proposes a tick of the clock on which keys expire.  keys/expiry.h has the rules.
+ *
+ * One tick is in flight at a time, and a store without timers gets none.  A tick is proposed when it would start a timer
+ * or delete a key.  Further ticks only record the time, because a node that restarts, or loads a backup, loses the time
+ * since the last one.  None of these choices affects safety.
+ */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/keys/expiry.h"
+#include "lib/node/requests/wait_class.h"
+
+#include <stdlib.h>
+
+#define MS_NS UINT64_C(1000000)
+
+static const uint64_t GAP_NS = 10 * MS_NS;              /* between ticks, unless keys are overdue */
+static const uint64_t RETRY_NS = 250 * MS_NS;           /* after a tick could not be proposed */
+static const uint64_t RECORD_MIN_NS = 500 * MS_NS, RECORD_MAX_NS = 10000 * MS_NS;
+
+enum {
+	RECORD_FRACTION = 10,           /* the interval is this fraction of the time until the next key expires */
+	TICK_BYTES = 256,               /* of a tick in the log */
+};
+
+struct ticks {
+	uint64_t epoch;                 /* the leadership that the other fields belong to */
+	bool inherited_timers;          /* keys had timers at its start */
+	uint64_t takeover_ns;
+	uint64_t last_index, last_ns;   /* of the last proposal; index 0: there was none */
+	uint64_t retry_ns;
+	uint64_t due_ns;                /* of the next proposal, as of the last turn */
+};
+
+/* A new leader starts with short intervals, so that keys expire even while the nodes keep restarting. */
+static uint64_t record_interval_ns(const struct ticks *t, uint64_t useful_ns)
+{
+	uint64_t interval_ns = (useful_ns - earlier(useful_ns, t->last_ns)) / RECORD_FRACTION;
+
+	interval_ns = earlier(later(interval_ns, RECORD_MIN_NS), RECORD_MAX_NS);
+	if (t->inherited_timers)
+		return earlier(interval_ns, t->last_ns - t->takeover_ns);
+	return interval_ns;
+}
+
+static uint64_t next_tick_ns(const struct ticks *t, const struct kv *keys)
+{
+	uint64_t useful_ns = kv_tick_useful_ns(keys);
+
+	if (!t->last_index || kv_expiry_is_behind(keys))
+		return 0;
+	return later(t->last_ns + GAP_NS, earlier(useful_ns, t->last_ns + record_interval_ns(t, useful_ns)));
+}
+
+static void propose_tick(struct requests *r, struct kv *keys)
+{
+	struct ticks *t = r->ticks;
+	struct buf command = { 0 };
+
+	t->last_index = 0;
+	t->last_ns = r->env->now_ns;
+	if (space_log_fits(r->space, TICK_BYTES)) {
+		kv_tick_prepare(keys, &command);
+		t->last_index = consensus_propose(r->consensus, &(struct wire_text){ command.at, command.len }, 1);
+		buf_release(&command);
+	}
+	if (!t->last_index)
+		t->due_ns = t->retry_ns = r->env->now_ns + RETRY_NS;
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->ticks = must_malloc(sizeof(*r->ticks));
+	*r->ticks = (struct ticks){ .due_ns = UINT64_MAX };
+	return NULL;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->ticks);
+}
+
+static void turn(struct requests *r)
+{
+	struct kv *keys = apply_keys(r->apply);
+	uint64_t now_ns = r->env->now_ns, applied = apply_index(r->apply), due_ns;
+	struct ticks *t = r->ticks;
+
+	if (!keys)
+		return;
+	kv_set_time(keys, now_ns);
+	t->due_ns = UINT64_MAX;
+	if (!view_can_propose(r->view) || applied < r->view->inherited)
+		return;
+	if (t->epoch != r->view->epoch)
+		*t = (struct ticks){
+			.epoch = r->view->epoch, .inherited_timers = kv_timers(keys), .takeover_ns = now_ns,
+			.due_ns = UINT64_MAX,
+		};
+	if (!kv_timers(keys) || applied < t->last_index)
+		return;
+	due_ns = later(next_tick_ns(t, keys), t->retry_ns);
+	if (due_ns <= now_ns)
+		propose_tick(r, keys);
+	else
+		t->due_ns = due_ns;
+}
+
+static uint64_t deadline(const struct requests *r)
+{
+	return r->ticks->due_ns;
+}
+
+const struct wait_class ticks_class = { .open = open_class, .close = close_class, .turn = turn, .deadline = deadline };
