@@ -46,8 +46,8 @@ static const struct opt options[] = {
 	{ OPT_LEASE, "lease", "NAME", "put: delete the key when this lease ends", OPT_TEXT, NULL, NULL },
 	{ OPT_LEASE_ID, "lease-id", "ID", "put, keep, release: fail unless the lease has this id", OPT_TEXT, NULL,
 	  NULL },
-	{ OPT_TTL, "ttl", "T", "lock, elect, lease: expire T after the last renewal (default: 10s)", OPT_TEXT, NULL,
-	  "Locks and leases" },
+	{ OPT_TTL, "ttl", "T", "put: delete the key after T (default: never); lock, elect, lease: expire T after the last "
+	  "renewal (default: 10s)", OPT_TEXT, NULL, "Locks and leases" },
 	{ OPT_WAIT, "wait", "T", "lock, elect: wait at most T for the lock, which may be 0s (default: no limit)",
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits "
@@ -75,7 +75,7 @@ static const struct verb {
 } verbs[] = {
 	{ { "get", "K ...", "print the values of keys", "json json-keys stale binary index",
 	    "cat read show fetch mget", "Keys" }, command_get, 1, SIZE_MAX, NULL },
-	{ { "put", "K V", "set a key to a value", "raw json-keys from binary lease lease-id",
+	{ { "put", "K V", "set a key to a value", "raw json-keys from binary ttl lease lease-id",
 	    "set write store update mset", NULL }, command_put, 1, 2, NULL },
 	{ { "add", "K [N]", "add the integer N (default: 1) to a key, and print the sum", "json-keys",
 	    "incr incrby increment decr", NULL }, command_add, 1, 2, NULL },
@@ -181,6 +181,7 @@ static const char first_steps[] =
 
 /* What the options fill, before they are looked at together. */
 struct setup {
+	struct opt_state ttl;           /* --ttl, until the command is known; its argument may be NULL */
 	struct command command;
 	struct buf servers;             /* with commas */
 	bool given[OPTIONS];
@@ -258,7 +259,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_CHECK: s->command.check = true; break;
 	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;
-	case OPT_TTL: s->command.ttl_ns = duration_option(o, SECOND_NS / 10, UINT64_C(24) * 3600 * SECOND_NS); break;
+	case OPT_TTL: s->ttl = (struct opt_state){ .given = "--ttl", .argument = o->argument }; break;
 	case OPT_MIN_HOLD: s->command.min_hold_ns = duration_option(o, 0, UINT64_C(24) * 3600 * SECOND_NS); break;
 	case OPT_WAIT: s->command.wait_ns = duration_option(o, 0, UINT64_C(365) * 24 * 3600 * SECOND_NS); break;
 	}
@@ -297,6 +298,14 @@ static void expand_abbreviations(int argc, char **argv)
 	free(words.operand);
 }
 
+/* The range and the default depend on the command. */
+static uint64_t parse_ttl(const struct opt_state *ttl, const struct verb *verb)
+{
+	if (verb->run == command_put)
+		return ttl->argument ? duration_option(ttl, MS_NS, WIRE_TTL_MS_MAX * MS_NS) : 0;
+	return ttl->argument ? duration_option(ttl, SECOND_NS / 10, UINT64_C(24) * 3600 * SECOND_NS) : 10 * SECOND_NS;
+}
+
 static const struct verb *parse(struct setup *s, int argc, char **argv)
 {
 	const struct verb *verb;
@@ -316,6 +325,7 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	if (o.operand == argc)
 		die_usage("no command");
 	verb = find_verb(s, argv[o.operand]);
+	command->ttl_ns = parse_ttl(&s->ttl, verb);
 	command->name = verb->is.name;
 	command->operand = argv + o.operand + 1;
 	command->operands = (size_t)(argc - o.operand - 1);
@@ -354,7 +364,7 @@ static void offer(const struct opt_asked *asked)
 
 int main(int argc, char **argv)
 {
-	static struct setup s = { .command = { .ttl_ns = 10 * SECOND_NS, .wait_ns = UINT64_MAX } };
+	static struct setup s = { .command = { .wait_ns = UINT64_MAX } };
 	const struct verb *verb;
 
 	hold_descriptors();

@@ -132,5 +132,7 @@ bool client_number(const struct wire_line *, const char *name, uint64_t *);
 bool client_error(const struct wire_line *, uint64_t *code, char text[CLIENT_TEXT_BYTES]);
 /* Is it an error with this code? */
 bool client_is_error(const struct wire_line *, enum wire_code);
+/* True for the errors with which only releases up to 0.3.0 refuse an unknown operation or a long txn. */
+bool client_is_old_txn_refusal(const struct wire_line *);
 
 #endif

@@ -61,3 +61,20 @@ bool client_is_reply(const struct wire_line *message, uint64_t msg_id)
 
 	return wire_u64(&message->in_reply_to, &id) && id == msg_id;
 }
+
+bool client_is_old_txn_refusal(const struct wire_line *reply)
+{
+	static const char *const starts[] = {
+		"an operation of 'txn' is no", "'txn' has an operation that is none of",
+		"'txn' has an operation with too few", "'txn' has too many operations",
+	};
+	char text[CLIENT_TEXT_BYTES];
+	uint64_t code;
+
+	if (!client_error(reply, &code, text) || code != WIRE_MALFORMED)
+		return false;
+	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++)
+		if (!strncmp(text, starts[i], strlen(starts[i])))
+			return true;
+	return false;
+}

@@ -132,6 +132,9 @@ enum exit_status command_expect(const struct command *c, const struct wire_line 
 		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is too old for this request: upgrade it", c->name,
 		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len,
 		    answer->src.p);
+	if (client_is_old_txn_refusal(answer))
+		snprintf(text + strlen(text), sizeof(text) - strlen(text),
+			 "; node '%.*s' runs an older release without timers: upgrade it", (int)answer->src.len, answer->src.p);
 	if (code == WIRE_CRASH)
 		warn("%s%s%s%s may or may not have taken effect: %s", c->name, c->about ? " '" : "",
 		     c->about ? c->about : "", c->about ? "'" : "", text);

@@ -26,7 +26,7 @@ struct command {
 	const char *from;               /* of put: a file; of watch: an index; or NULL */
 	const char *prefix, *lease, *exec, *since, *condition;  /* or NULL */
 	const char *lease_id;           /* or NULL */
-	uint64_t ttl_ns, wait_ns;       /* wait_ns UINT64_MAX: for ever */
+	uint64_t ttl_ns, wait_ns;       /* ttl_ns 0: put sets no timer; wait_ns UINT64_MAX: for ever */
 	uint64_t min_hold_ns;           /* 0: the lock is released when the command exits */
 	char node[WIRE_NAME_BYTES_MAX + 1];     /* that has what is asked for in pieces */
 	const char *about;              /* the operand that messages name, or NULL */

@@ -180,8 +180,11 @@ static void put_new_value(struct buf *b, const struct command *c)
 		value_put(b, c->operand[1], !c->raw);
 }
 
-/* Writes the key and binds it to the lease, in one txn. */
-static void put_bound(struct request *r, struct command *c)
+/*
+ * Writes the key and gives it its timer and lease, in one txn.  An older node would ignore the `ttl` field of a `write`,
+ * but refuses the operation.
+ */
+static void put_expiring(struct request *r, struct command *c)
 {
 	struct buf *b = request_field(r, "txn");
 
@@ -189,24 +192,35 @@ static void put_bound(struct request *r, struct command *c)
 	data_put_key(b, c, c->operand[0]);
 	buf_putc(b, ',');
 	put_new_value(b, c);
-	buf_puts(b, "],[\"bind\",");
-	data_put_key(b, c, c->operand[0]);
-	buf_putc(b, ',');
-	value_put(b, c->lease, false);
+	if (c->ttl_ns) {
+		buf_puts(b, "],[\"ttl\",");
+		data_put_key(b, c, c->operand[0]);
+		buf_putc(b, ',');
+		buf_u64(b, (c->ttl_ns + MS_NS - 1) / MS_NS);
+	}
+	if (c->lease) {
+		buf_puts(b, "],[\"bind\",");
+		data_put_key(b, c, c->operand[0]);
+		buf_putc(b, ',');
+		value_put(b, c->lease, false);
+	}
 	buf_puts(b, "]]");
-	lease_put_guard(r, c);
+	request_flag(r, "brief", c->ttl_ns);
+	if (c->lease)
+		lease_put_guard(r, c);
 }
 
 void command_put(struct command *c)
 {
-	struct request r = { .type = c->lease ? "txn" : "write", .once = true };
+	bool expires = c->lease || c->ttl_ns;
+	struct request r = { .type = expires ? "txn" : "write", .once = true };
 
 	if (c->operands != (c->from ? 1 : 2))
 		die_usage("put takes K V, or K --from FILE");
 	if (c->lease_id && !c->lease)
 		die_usage("put takes --lease-id only with --lease");
-	if (c->lease) {
-		put_bound(&r, c);
+	if (expires) {
+		put_expiring(&r, c);
 	} else {
 		data_put_key(request_field(&r, "key"), c, c->operand[0]);
 		put_new_value(request_field(&r, "value"), c);

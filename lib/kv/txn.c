@@ -76,13 +76,28 @@ static void put_stdin(struct buf *b, const struct command *c)
 	buf_release(&text);
 }
 
+static bool has_only_gets(struct wire_text operations)
+{
+	struct wire_value operation, name;
+	struct wire_walk walk;
+	bool any = false;
+
+	if (!wire_walk_init(&walk, operations))
+		return false;
+	for (; wire_walk_next(&walk, &operation); any = true)
+		if (!value_elements(operation, &name, 1) || !wire_is(&name, "get"))
+			return false;
+	return any;
+}
+
 void command_txn(struct command *c)
 {
-	struct request r = { .type = "txn", .once = true };
+	struct request r = { .type = "txn" };
 	struct buf operations = { 0 };
 	struct wire_value operation;
 	struct wire_walk walk;
 	struct json_scan why;
+	size_t start;
 
 	for (size_t i = 0; i < c->operands; i++)
 		if (!put_operations(&operations, c->operand[i], strlen(c->operand[i]), &why))
@@ -91,9 +106,12 @@ void command_txn(struct command *c)
 		die_usage("txn: '--server -' uses standard input, so pass the operations as operands");
 	if (!c->operands)
 		put_stdin(&operations, c);
-	buf_putc(request_field(&r, "txn"), '[');
+	start = request_field(&r, "txn")->len;
+	buf_putc(&r.members, '[');
 	buf_add(&r.members, operations.at, operations.len);
 	buf_putc(&r.members, ']');
+	/* With a session, a `get` would be logged, and would return the remaining time as of the last tick. */
+	r.once = !has_only_gets((struct wire_text){ r.members.at + start, r.members.len - start });
 	buf_release(&operations);
 	lease_put_guard(&r, c);
 	walk = data_array(c, command_call(c, &r), "txn");
