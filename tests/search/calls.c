@@ -160,6 +160,7 @@ static void judge_read(struct call *c)
 	if (!same_answer(right, c->reply))
 		wrong(c, text_of("wrong answer to %s", string_of(field(c->request, "type"))),
 		      text_of(", not %s", shown(right)));
+	judge_remaining_times(c, history->entry[at].state);
 	if (has_type(c->reply, "sessions_ok") && !may_be_forwarded(c))
 		sessions_judge_page(history, at, c->request, c->reply);
 	if (has_type(c->reply, "txn_ok") && visible(at) <= history->floor && !field(c->request, "stale") &&
@@ -170,15 +171,18 @@ static void judge_read(struct call *c)
 static void judge_status(const struct call *c)
 {
 	const struct state *state = history->entry[c->node->applied].state;
-	uint64_t keys = 0;
+	uint64_t keys = 0, timers = 0;
 
-	for (int key = 0; key < KEYS_MAX; key++)
+	for (int key = 0; key < KEYS_MAX; key++) {
 		keys += state->cell[key].value != NULL;
+		timers += state->cell[key].timer.ttl_ms != 0;
+	}
 	if (status_differs(c->reply))
 		wrong(c, "equal replicas are reported to differ", "");
 	if (!has_type(c->reply, "status_ok") || set.machine)
 		return;
 	if (number_in(c->reply, "keys") != keys || number_in(c->reply, "leases") != state->leases ||
+	    number_in(c->reply, "timers") != timers ||
 	    (!sessions_may_forget() && number_in(c->reply, "sessions") != sessions_count(history, c->node->applied)))
 		wrong(c, "wrong answer to status", "");
 }

@@ -29,6 +29,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_catching_up", "snapshots big small members", "knobs many_keys wipes crashes live_damage aimed probes" },
 	{ "on_repairs", "snapshots live_damage members probes aimed", "knobs backups crashes idle" },
 	{ "on_leases", "leases watches", "txn churn few_changes transfers pauses clocks clogs knobs" },
+	{ "on_expiry", "expiry txn", "watches leases many_keys snapshots knobs backups restore crashes clocks churn" },
+	{ "on_ticks", "expiry cuts aimed", "paxos transfers holds pauses probes bursts" },
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
 	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
@@ -59,6 +61,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.knobs, "KV_LEASE_KEYS_MAX", 1, 3 }, { &with.knobs, "FORWARD_LINE_BYTES", 1, 128 },
 	{ &with.knobs, "PAXOS_TEXT_BYTES_MAX", 100, 1000 }, { &with.machine, "MACHINE_WAITING_MAX", 1, 3 },
 	{ &with.knobs, "DUPLICATE_BYTES", 1, 200 },
+	{ &with.expiry, "KV_TICK_BUDGET", 1, 1200 }, { &with.expiry, "KV_DELETION_BUCKETS", 2, 16 },
 	{ &with.few_sessions, "KV_SESSIONS_MAX", 3, 8 }, { &with.few_sessions, "KV_SESSION_ENTRIES", 10, 50 },
 	{ &with.few_sessions, "KV_SESSIONS_TOLD_MAX", 2, 5 },
 	{ &with.few_changes, "KV_CHANGES_BYTES_MAX", 2 << 10, 16 << 10 },
@@ -160,7 +163,7 @@ static void draw_features(void)
 	if (!with.paxos)
 		with.quorums = with.grid = with.roles = with.registers = with.other_quorums = false;
 	if (with.machine)
-		with.txn = with.leases = with.watches = with.needs = with.merges = with.same_text = false;
+		with.txn = with.leases = with.watches = with.needs = with.merges = with.same_text = with.expiry = false;
 	else
 		with.bad_programs = with.bad_commands = false;
 	with.quorums &= !with.grid;
@@ -279,6 +282,7 @@ static void draw_surroundings(void)
 	put("fills_last", with.full_disks && draw_chance(50));
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
+	put("expiry", with.expiry);
 	put("churn", with.churn ? DRAW(1, 2) : 0);
 }
 

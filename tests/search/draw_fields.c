@@ -146,10 +146,27 @@ static void repeat(const struct call *c, bool same_id)
 
 /* --- Keys --- */
 
+/* Equal times make several keys due at one tick. The longest time outlasts every run. */
+static const char *draw_ttl(void)
+{
+	if (draw_chance(10))
+		return draw_chance(70) ? "null" : "315619200000";
+	if (draw_chance(50))
+		return text_of("%" PRIu64, DRAW(20, 300, 1000));
+	return text_of("%" PRIu64, draw_scale(SHORT_TTL_MS_MAX));
+}
+
+static void draw_ttl_field(void)
+{
+	if (with.expiry && draw_chance(60))
+		buf_printf(out, ",\"ttl\":%s", with.same_text ? "100" : draw_ttl());
+}
+
 static void draw_write(void)
 {
 	buf_printf(out, ",\"key\":%s", draw_key());
 	buf_printf(out, ",\"value\":%s", draw_value());
+	draw_ttl_field();
 }
 
 static void draw_delete(void)
@@ -171,6 +188,7 @@ static void draw_cas(void)
 	buf_printf(out, ",\"key\":%s,\"from\":%s", key, seen_value(key));
 	buf_printf(out, ",\"to\":%s", draw_value());
 	draw_maybe(30, ",\"create_if_not_exists\":true");
+	draw_ttl_field();
 }
 
 static void draw_list(void)
@@ -252,6 +270,26 @@ static void draw_operation(const char *key)
 	}
 }
 
+/* Often the lowest index with which `absent` holds, or the one before it. */
+static uint64_t draw_absent_index(const char *key)
+{
+	uint64_t lowest = model_last_deletion(latest()->state, key_number(json_loads(key, JSON_DECODE_ANY, NULL)));
+
+	return lowest && draw_chance(60) ? lowest - draw_chance(30) : draw_index();
+}
+
+static void draw_expiry_operation(const char *key)
+{
+	switch (draw_below(5)) {
+	case 0: case 1: buf_printf(out, "[\"get\",%s]", key); break;
+	case 2: buf_printf(out, "[\"absent\",%s,%" PRIu64 "]", key, draw_absent_index(key)); break;
+	default:
+		if (draw_chance(cell_of(key)->value ? 30 : 85))
+			buf_printf(out, "[\"w\",%s,%s],", key, draw_value());
+		buf_printf(out, "[\"ttl\",%s,%s]", key, draw_chance(25) ? "\"keep\"" : draw_ttl());
+	}
+}
+
 static void draw_txn(void)
 {
 	const char *key = draw_key(), *lease = PICK(leases).name;
@@ -259,9 +297,14 @@ static void draw_txn(void)
 	buf_puts(out, ",\"txn\":[");
 	for (uint64_t i = draw_merge(), count = DRAW(1, 1, 2, 3, 6); i < count; i++) {
 		draw_maybe(i ? 100 : 0, ",");
-		draw_operation(draw_chance(50) ? key : draw_key());
+		if (with.expiry && draw_chance(50))
+			draw_expiry_operation(draw_chance(50) ? key : draw_key());
+		else
+			draw_operation(draw_chance(50) ? key : draw_key());
 	}
 	buf_putc(out, ']');
+	if (with.expiry)
+		draw_maybe(25, ",\"brief\":true");
 	if (with.leases && draw_chance(10))
 		buf_printf(out, ",\"lease\":\"%s\",\"lease_id\":%" PRIu64, lease, lease_id(lease));
 }
@@ -434,6 +477,8 @@ static void draw_malformed(void)
 		"\"propose\",\"instance\":\"\",\"value\":1", "\"change\",\"instance\":\"r1\",\"to\":1",
 		"\"write\",\"key\":1,\"value\":1,\"seq\":1", "\"delete\",\"key\":1,\"session\":\"s\",\"seq\":0",
 		"\"list\",\"limit\":0", "\"read\",\"key\":1,\"needs\":1", "\"forward\",\"epoch\":1,\"requests\":[]",
+		"\"tick\",\"after\":0,\"elapsed\":9000000,\"upto\":999", "\"write\",\"key\":1,\"value\":1,\"ttl\":0",
+		"\"txn\",\"txn\":[[\"ttl\",1,315619200001]]", "\"txn\",\"txn\":[[\"w\",1,1]],\"ttl\":5",
 	};
 
 	out->len = 0;

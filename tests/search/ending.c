@@ -329,20 +329,51 @@ static bool the_leader_changes(void)
 	return !next || set.disk_us > 15000 || has_changed(&transfer, "to", next);
 }
 
-static bool leases_have_ended(void)
+static void churn_leaders(void)
 {
-	static struct probe last = { .type = "lease", .fields = ",\"lease\":\"last\",\"ttl\":1000" };
 	static uint64_t transfer_ns;
 
-	if (set.churn && !set.machine && !last.done && (!leader() || !has_worked(&last, leader())))
-		return false;
-	waiting = "a lease does not end";
 	if (set.churn && leader() && world.now_ns >= transfer_ns) {
 		call_own(leader(), "transfer", "");
 		transfer_ns = world.now_ns + (set.churn == 1 ? 400 : 50) * MS + 12000 * set.disk_us + 8000 * set.delay_us +
 			      bandwidth_time_ns(16000, set.rate_kbit);
 	}
+}
+
+static bool leases_have_ended(void)
+{
+	static struct probe last = { .type = "lease", .fields = ",\"lease\":\"last\",\"ttl\":1000" };
+
+	if (set.churn && !set.machine && !last.done && (!leader() || !has_worked(&last, leader())))
+		return false;
+	waiting = "a lease does not end";
+	churn_leaders();
 	return !latest()->state->leases;
+}
+
+static bool keys_have_expired(void)
+{
+	waiting = "a key does not expire";
+	for (int key = 0; key < KEYS_MAX; key++) {
+		uint64_t ttl_ms = latest()->state->cell[key].timer.ttl_ms;
+
+		if (ttl_ms && ttl_ms <= SHORT_TTL_MS_MAX)
+			return false;
+	}
+	return true;
+}
+
+/* The mark of version 4 may need a reply from every member. */
+static bool a_new_key_expires(void)
+{
+	static struct probe last = { .type = "write", .fields = ",\"key\":\"probe\",\"value\":1,\"ttl\":500" };
+
+	if (!set.expiry || (latest()->state->version < 4 && healthy() != members()))
+		return keys_have_expired();
+	if (!last.done && (!leader() || !has_worked(&last, leader())))
+		return false;
+	churn_leaders();
+	return keys_have_expired();
 }
 
 static bool have_caught_up(void)
@@ -473,7 +504,8 @@ bool ending(void)
 	reached = (set.idle || reach(a_healthy_node_leads)) && reach(are_taken_in) &&
 		  reach(a_node_joins_and_leaves) && reach(the_leader_changes);
 	loads = false;
-	if (!reached || !reach(all_requests_work) || !reach(leases_have_ended) || !reach(have_caught_up))
+	if (!reached || !reach(keys_have_expired) || !reach(all_requests_work) || !reach(leases_have_ended) ||
+	    !reach(a_new_key_expires) || !reach(have_caught_up))
 		return false;
 	if (set.fills_last && !set.machine && !set.in_memory && !survives_full_disks())
 		return false;

@@ -29,18 +29,20 @@ static void take_id(const json_t *command, uint64_t at)
 		found("two clusters have the same id", "%s", shown(command));
 }
 
-/* ["version",3,ID,JUMP] */
+/* ["version",3,ID,JUMP] or ["version",4] */
 static void take_version(struct state *s, const json_t *command, uint64_t at)
 {
 	uint64_t version = (uint64_t)json_integer_value(json_array_get(command, 1));
 	uint64_t jump = (uint64_t)json_integer_value(json_array_get(command, 3));
 
+	if (version == 4 && s->version < 4)
+		s->deletions_floor = at + s->offset - 1;
 	if (version > s->version)
 		s->version = (unsigned)version;
 	if (jump <= at + s->offset)
 		return;
 	s->offset = jump - at;
-	s->jumped = jump;
+	s->jumped = s->deletions_floor = jump;
 	for (int key = 0; key < KEYS_MAX; key++)
 		s->cell[key].index = jump;
 }
@@ -94,6 +96,13 @@ static void take_request(struct entry *e, uint64_t at, const struct state *befor
 		found("indexes go back in a new cluster", "%" PRIu64 " after %" PRIu64, visible(at), history->floor);
 }
 
+static void take_tick(struct entry *e, uint64_t at)
+{
+	if (at > history->base)
+		judge_expired_keys(at);
+	model_tick(e->state, e->command, at, e->answer);
+}
+
 static void append(struct entry new)
 {
 	uint64_t at = history->top + 1;
@@ -116,6 +125,8 @@ static void append(struct entry new)
 		take_config(e, at);
 	else if (set.machine && at > history->base)
 		machine_decide(history, e->command);
+	else if (has_type(e->command, "tick"))
+		take_tick(e, at);
 	else if (!set.machine && !has_type(e->command, "noop"))
 		take_request(e, at, e[-1].state);
 }

@@ -12,6 +12,14 @@
 enum { KEYS_MAX = 64, LEASES_MAX = 16, NO_KEY = -1 };
 enum { TIMEOUT = 0, UNSUPPORTED = 10, UNAVAILABLE = 11, MALFORMED = 12, FORGOTTEN = 13, ABORT = 14, MISSING = 20,
        UNEQUAL = 22, NO_ERROR = -1 };
+enum { GET_REMAINING = 4 };             /* the position of MS in ["get",KEY,INDEX,VALUE,MS] */
+enum { SHORT_TTL_MS_MAX = 5000 };       /* the end of a run waits for timers up to this length */
+
+struct key_timer {
+	uint64_t ttl_ms;                /* 0: the key has no timer */
+	uint64_t index, entry;          /* where it was set: as clients see it, and in the log */
+	uint64_t deadline_us;           /* 0: no tick has started it */
+};
 
 /* In a state, indexes are those that clients see: the index in the log plus `offset`. */
 struct cell {
@@ -19,6 +27,7 @@ struct cell {
 	uint64_t index;
 	const char *lease;              /* to which it is bound */
 	bool lock;
+	struct key_timer timer;
 };
 
 struct lease {
@@ -33,6 +42,9 @@ struct state {
 	struct lease lease[LEASES_MAX]; /* the oldest first */
 	unsigned leases, version;
 	uint64_t offset, jumped;
+	uint64_t clock_us, last_tick;
+	uint64_t deleted[KEYS_MAX];     /* the index of each key's last deletion */
+	uint64_t deletions_floor;       /* any key may have been deleted up to this index */
 	uint64_t changed;               /* a bit for each key that the last entry has changed */
 };
 
@@ -135,6 +147,9 @@ const char *json_text(const json_t *);
 /* The same, cut short for a finding. */
 const char *shown(const json_t *);
 int key_number(const json_t *key);
+const char *key_text(int key);
+/* Compares two key numbers, for qsort. */
+int key_order(const void *, const void *);
 bool key_has_prefix(int key, const json_t *prefix);
 /* Compares two answers, but for their texts for people and in_reply_to. */
 bool same_answer(const json_t *, const json_t *);
@@ -149,8 +164,21 @@ bool model_only_reads(const json_t *request);
  * decides what the manual leaves open, such as where a page ends.
  */
 json_t *model_run(struct state *, const json_t *request, uint64_t at, bool logged, json_t *said);
-json_t *model_txn(struct state *, const json_t *request, uint64_t index, bool logged);
+json_t *model_txn(struct state *, const json_t *request, uint64_t index, bool logged, const json_t *said);
+/* A cell without a value deletes the key at the cell's index. */
 void model_put(struct state *, int key, struct cell);
+
+/* --- model_expiry.c --- */
+/* The lowest index with which `absent` holds for a missing key. */
+uint64_t model_last_deletion(const struct state *, int key);
+/* True if `absent` with this index may fail because another key was deleted. */
+bool model_may_collide(const struct state *, uint64_t index);
+/* Returns no timer unless `ttl` is a number. */
+struct key_timer model_new_timer(const struct state *, const json_t *ttl, uint64_t index);
+/* As of the last tick; 0 without a timer. */
+uint64_t model_remaining_ms(const struct state *, const struct key_timer *);
+/* Applies the tick as the entry `at`, and checks the node's reply. */
+void model_tick(struct state *, const json_t *tick, uint64_t at, const json_t *reply);
 
 /* --- model_sessions.c --- */
 /* Checks what the session of the entry made of it. `before` is the state before it. */
@@ -209,6 +237,11 @@ void rollback_answered(struct node *, const json_t *reply, const char *client);
 void lease_promise(uint64_t began, uint64_t sent_ns, uint64_t ttl_ms);
 void lease_expired(uint64_t began);
 void judge_keep(const struct call *);
+
+/* The first node has just applied the tick of this entry. */
+void judge_expired_keys(uint64_t at);
+/* The call has read this state without an entry. */
+void judge_remaining_times(const struct call *, const struct state *);
 
 void quorums_note(struct node *, const struct report *);
 void quorums_note_reply(struct call *);

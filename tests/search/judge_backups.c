@@ -7,11 +7,18 @@ enum { CHECKSUM_BYTES = 9 };
 
 struct backup last_backup;
 
+static bool is_right_timer(const struct key_timer *timer, const json_t *record)
+{
+	if (number_in(record, "deadline") != timer->deadline_us)
+		return false;
+	return timer->deadline_us || (number_in(record, "ttl") == timer->ttl_ms && number_in(record, "set") == timer->index);
+}
+
 static bool is_right_key(const struct state *state, const json_t *record)
 {
 	const struct cell *cell = &state->cell[key_number(field(record, "key"))];
 
-	return json_equal(cell->value, field(record, "value")) &&
+	return json_equal(cell->value, field(record, "value")) && is_right_timer(&cell->timer, record) &&
 	       !strcmp(cell->lease ? cell->lease : "", string_of(field(record, "lease")));
 }
 

@@ -65,7 +65,7 @@ static void note(const struct outcome *outcome, unsigned i, const char *source, 
 
 static void run_seeds(void)
 {
-	uint64_t runs = 0, live = 0, entries = 0, steps = 0, fragmented = 0;
+	uint64_t runs = 0, live = 0, entries = 0, steps = 0, fragmented = 0, expiries = 0;
 	double began = trial_seconds();
 	size_t kinds_before = kind_count;
 	char name[64];
@@ -80,13 +80,14 @@ static void run_seeds(void)
 		live += outcome->live;
 		entries += outcome->entries;
 		steps += outcome->steps;
+		expiries += outcome->expiries;
 		fragmented += outcome->joined > 0;
 		if (options.first && kind_count)
 			break;
 	}
 	printf("# %" PRIu64 " seeds in %.1f s of processor time: %" PRIu64 " entries, %" PRIu64 " steps, %" PRIu64
-	       " seeds checked for progress, %" PRIu64 " with fragments\n", runs, trial_seconds() - began, entries, steps,
-	       live, fragmented);
+	       " seeds checked for progress, %" PRIu64 " with fragments, %" PRIu64 " expired keys\n", runs,
+	       trial_seconds() - began, entries, steps, live, fragmented, expiries);
 	result(kind_count == kinds_before, "the seeds of the search break no promise");
 }
 

@@ -40,6 +40,11 @@ int key_number(const json_t *key)
 	return key_count++;
 }
 
+const char *key_text(int key)
+{
+	return keys[key].text;
+}
+
 bool key_has_prefix(int key, const json_t *prefix)
 {
 	size_t len = json_string_length(prefix);
@@ -48,7 +53,7 @@ bool key_has_prefix(int key, const json_t *prefix)
 }
 
 /* Strings first, then by the text. */
-static int key_order(const void *first, const void *second)
+int key_order(const void *first, const void *second)
 {
 	const char *a = keys[*(const int *)first].text, *b = keys[*(const int *)second].text;
 
@@ -93,6 +98,8 @@ void model_put(struct state *s, int key, struct cell cell)
 {
 	if (cell.value || s->cell[key].value)
 		s->changed |= UINT64_C(1) << key;
+	if (!cell.value)
+		s->deleted[key] = cell.index;
 	s->cell[key] = cell;
 }
 
@@ -132,6 +139,8 @@ static json_t *change_key(struct state *s, const json_t *request, uint64_t index
 	if (is_cas && cell->value && !json_equal(cell->value, field(request, "from")))
 		return model_error(UNEQUAL);
 	model_put(s, key, (struct cell){ .value = field(request, is_cas ? "to" : "value"), .index = index });
+	if (cell->value)
+		s->cell[key].timer = model_new_timer(s, field(request, "ttl"), index);
 	return okay(request);
 }
 
@@ -176,7 +185,7 @@ json_t *model_token(const struct state *s, const struct lease *lease)
 /* Gives the lock to the oldest lease that wants it, if any does. */
 static void pass_lock(struct state *s, int lock, uint64_t index)
 {
-	struct cell cell = { 0 };
+	struct cell cell = { .index = index };
 
 	for (unsigned i = s->leases; i-- > 0;)
 		if (s->lease[i].lock == lock)
@@ -191,7 +200,7 @@ static void end_lease(struct state *s, const struct lease *lease, uint64_t index
 
 	for (int key = 0; key < key_count; key++)
 		if (s->cell[key].lease && !strcmp(s->cell[key].lease, lease->name))
-			model_put(s, key, (struct cell){ 0 });
+			model_put(s, key, (struct cell){ .index = index });
 	memmove(s->lease + at, s->lease + at + 1, (--s->leases - at) * sizeof(*lease));
 	if (held != NO_KEY)
 		pass_lock(s, held, index);
@@ -249,7 +258,7 @@ json_t *model_run(struct state *s, const json_t *request, uint64_t at, bool logg
 	if (has_type(request, "list"))
 		return list(s, request, said);
 	if (has_type(request, "txn"))
-		return model_txn(s, request, index, logged);
+		return model_txn(s, request, index, logged, said);
 	if (has_type(request, "lease"))
 		return begin_lease(s, request, at);
 	/* Whether a leader may end a lease is a matter of time, which judge_leases.c checks. */

@@ -5,7 +5,10 @@ static const json_int_t NUMBER_MAX = (json_int_t)1 << 53;
 
 struct txn {
 	struct state state;
+	const struct state *before;
 	const json_t *request;
+	bool logged;
+	bool node_failed;               /* the node reports that the current operation is a condition that fails */
 	uint64_t index;
 	uint64_t newest;                /* the highest index that is not in the future */
 	uint64_t touched;               /* a bit for each key */
@@ -18,7 +21,12 @@ static bool is(const json_t *operation, const char *name)
 
 static bool is_condition(const json_t *operation)
 {
-	return is(operation, "is") || is(operation, "missing") || is(operation, "unchanged");
+	return is(operation, "is") || is(operation, "missing") || is(operation, "unchanged") || is(operation, "absent");
+}
+
+static bool is_read(const json_t *operation)
+{
+	return is(operation, "r") || is(operation, "get");
 }
 
 bool model_only_reads(const json_t *request)
@@ -26,9 +34,21 @@ bool model_only_reads(const json_t *request)
 	const json_t *operations = field(request, "txn");
 
 	for (size_t i = 0; i < json_array_size(operations); i++)
-		if (!is(json_array_get(operations, i), "r") && !is_condition(json_array_get(operations, i)))
+		if (!is_read(json_array_get(operations, i)) && !is_condition(json_array_get(operations, i)))
 			return false;
 	return true;
+}
+
+/* Nodes record no deletions before version 4. */
+static bool is_absent_since(const struct txn *t, int key, uint64_t index)
+{
+	if (t->state.cell[key].value || t->touched >> key & 1 || (t->state.version >= 3 && index > t->newest))
+		return false;
+	if (t->state.version < 4)
+		return index >= t->index;
+	if (t->node_failed && model_may_collide(&t->state, index))
+		return false;
+	return index >= model_last_deletion(&t->state, key);
 }
 
 static bool holds(const struct txn *t, const json_t *operation, int key)
@@ -37,6 +57,8 @@ static bool holds(const struct txn *t, const json_t *operation, int key)
 	const json_t *operand = json_array_get(operation, 2);
 	uint64_t index = (uint64_t)json_integer_value(operand);
 
+	if (is(operation, "absent"))
+		return is_absent_since(t, key, index);
 	if (is(operation, "missing") || !cell->value)
 		return is(operation, "missing") && !cell->value;
 	if (is(operation, "is"))
@@ -56,10 +78,23 @@ static json_t *failed_condition(const struct cell *cell, size_t place)
 	return answer;
 }
 
+static struct key_timer timer_after(const struct txn *t, const json_t *operation, int key)
+{
+	const json_t *operand = json_array_get(operation, 2);
+
+	if (is(operation, "w") || is(operation, "d"))
+		return (struct key_timer){ 0 };
+	if (!is(operation, "ttl"))
+		return t->state.cell[key].timer;
+	if (!strcmp(string_of(operand), "keep"))
+		return t->before->cell[key].timer;
+	return model_new_timer(&t->state, operand, t->index);
+}
+
 /* False: the operation is not possible. `echo` is its copy for the answer. */
 static bool change(struct txn *t, json_t *echo, int key)
 {
-	struct cell *cell = &t->state.cell[key], new = { .index = t->index };
+	struct cell *cell = &t->state.cell[key], new = { .index = t->index, .timer = timer_after(t, echo, key) };
 	json_t *operand = json_array_get(echo, 2);
 
 	if (cell->lock)
@@ -82,14 +117,38 @@ static bool change(struct txn *t, json_t *echo, int key)
 		new.lease = string_of(operand);
 		if (!cell->value || !model_lease(&t->state, new.lease))
 			return false;
+	} else if (is(echo, "ttl")) {
+		new.value = cell->value;
+		new.lease = cell->lease;
+		if (!cell->value)
+			return false;
 	}
 	*cell = new;
 	t->touched |= UINT64_C(1) << key;
 	return true;
 }
 
-/* Returns NULL, or the error that refuses the transaction. */
-static json_t *run_operation(struct txn *t, json_t *echo, size_t place)
+/* A read without an entry deducts the node's time since the last tick, which judge_expiry.c checks. */
+static void get(const struct txn *t, json_t *echo, int key, const json_t *said)
+{
+	const struct cell *cell = &t->state.cell[key];
+	json_int_t remaining_ms = (json_int_t)model_remaining_ms(&t->state, &cell->timer);
+	json_int_t said_ms = json_integer_value(json_array_get(said, GET_REMAINING));
+
+	if (!cell->value) {
+		json_array_append_new(echo, json_integer((json_int_t)t->index));
+		return;
+	}
+	json_array_append_new(echo, json_integer((json_int_t)cell->index));
+	json_array_append(echo, cell->value);
+	if (!t->logged && cell->timer.deadline_us && said_ms > 0 && said_ms < remaining_ms)
+		remaining_ms = said_ms;
+	if (remaining_ms)
+		json_array_append_new(echo, json_integer(remaining_ms));
+}
+
+/* Returns NULL, or the error that refuses the transaction. `said` is the node's result for this operation. */
+static json_t *run_operation(struct txn *t, json_t *echo, size_t place, const json_t *said)
 {
 	json_t *value;
 	int key;
@@ -99,6 +158,10 @@ static json_t *run_operation(struct txn *t, json_t *echo, size_t place)
 	key = key_number(json_array_get(echo, 1));
 	if (is_condition(echo))
 		return holds(t, echo, key) ? NULL : failed_condition(&t->state.cell[key], place);
+	if (is(echo, "get")) {
+		get(t, echo, key, said);
+		return NULL;
+	}
 	if (!is(echo, "r"))
 		return change(t, echo, key) ? NULL : model_error(ABORT);
 	value = t->state.cell[key].value;
@@ -106,18 +169,24 @@ static json_t *run_operation(struct txn *t, json_t *echo, size_t place)
 	return NULL;
 }
 
-json_t *model_txn(struct state *s, const json_t *request, uint64_t index, bool logged)
+json_t *model_txn(struct state *s, const json_t *request, uint64_t index, bool logged, const json_t *said)
 {
-	struct txn t = { .state = *s, .request = request, .index = index, .newest = index - logged };
+	struct txn t = {
+		.state = *s, .before = s, .request = request, .logged = logged, .index = index, .newest = index - logged,
+	};
+	bool is_brief = json_is_true(field(request, "brief"));
 	const json_t *operations = field(request, "txn");
 	json_t *echoes = json_array();
 
 	for (size_t i = 0; i < json_array_size(operations); i++) {
-		json_t *echo = json_copy(json_array_get(operations, i)), *error = run_operation(&t, echo, i);
+		json_t *echo = json_copy(json_array_get(operations, i)), *error;
 
+		t.node_failed = code_of(said) == UNEQUAL && number_in(said, "operation") == i;
+		error = run_operation(&t, echo, i, json_array_get(field(said, "txn"), json_array_size(echoes)));
 		if (error)
 			return error;
-		json_array_append_new(echoes, echo);
+		if (!is_brief || is_read(echo) || is(echo, "add"))
+			json_array_append_new(echoes, echo);
 	}
 	for (int key = 0; key < KEYS_MAX; key++)
 		if (t.touched >> key & 1)

@@ -66,7 +66,8 @@
 	X(down_full, 0)                 /* they run, but their disks are full */ \
 	X(fills_last, 0)                /* the last stage fills all disks */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
-	X(churn, 0)                     /* leaders keep changing while the last leases end; 2: quickly */ \
+	X(expiry, 0)                    /* a key gets a timer in the end */ \
+	X(churn, 0)                     /* leaders keep changing while the last leases and timers end; 2: quickly */ \
 	X(bulk_bytes, 0)                /* the size of the values in the stage of bulk.c; 0: no such stage */ \
 	X(bulk_percent, 0)              /* of the bandwidth that they take */ \
 	X(bulk_forwarded, 0)            /* a follower gets the writes */ \
@@ -109,7 +110,7 @@ const char *plan_take(void);
 	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
 	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35) \
 	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
-	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0)
+	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35)
 
 struct features {
 #define X(name, percent) bool name;

@@ -64,6 +64,7 @@ void run_end(void)
 	outcome->entries = history->top;
 	outcome->steps = world.steps;
 	outcome->joined = world.joined;
+	outcome->expiries = world.expiries;
 	fflush(stdout);
 	_exit(0);
 }

@@ -85,6 +85,7 @@ struct world {
 	uint64_t dice;
 	uint64_t steps;
 	uint64_t joined;                /* messages that have arrived in fragments */
+	uint64_t expiries;              /* keys that ticks have deleted */
 	uint64_t epoch;                 /* the highest that a node has reported */
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
@@ -114,7 +115,7 @@ struct outcome {
 	unsigned findings;
 	struct { char kind[KIND_BYTES], detail[1000]; } finding[FINDINGS_MAX];
 	bool live;                      /* the manual promised progress in the end, and it was checked */
-	uint64_t entries, steps, joined;
+	uint64_t entries, steps, joined, expiries;
 	size_t plan_bytes;
 	char plan[PLAN_BYTES_MAX];
 };

@@ -50,4 +50,7 @@ ssize_t program_write(const void *from, size_t len);
 /* --- witness.c --- */
 void witness_report(void);
 
+/* --- expired.c --- */
+extern struct buf expired_keys;         /* separated by commas; the witness clears it after each entry */
+
 #endif

@@ -10,7 +10,8 @@
  *     !joined HASH                   fragments have formed a message
  *
  * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
- * program answers later, so its entries have no answer here.
+ * program answers later, so its entries have no answer here. The answer to a tick gets the field `expired`, which lists the
+ * keys that the tick has deleted.
  */
 #include "lib/core/flow/lane.h"
 #include "lib/node/keys/session.h"
@@ -64,10 +65,13 @@ static void tell_applied(void *m, uint64_t index, struct wire_text command, cons
 		buf_add(&output, command.p, command.len);
 		buf_putc(&output, '{');
 		buf_add(&output, answer->at, answer_len);
+		if (expired_keys.len)
+			buf_printf(&output, ",\"expired\":[%.*s]", (int)expired_keys.len, expired_keys.at);
 		buf_putc(&output, '}');
 	}
 	buf_putc(&output, '\n');
 	entered = false;
+	expired_keys.len = 0;
 }
 
 static bool apply(void *m, uint64_t index, struct wire_text command, struct buf *answer)
