@@ -35,8 +35,8 @@ write_page() {
 	done
 }
 
-@test "no page about the nodes is longer than 5,500 words" {
-	for page in man1/{raft,paxos}-node.1 man5/faultline-machine.5 man7/faultline-{cluster,recovery}.7; do
+@test "no page about the nodes or kv is longer than 5,500 words" {
+	for page in man1/{kv,raft-node,paxos-node}.1 man5/faultline-machine.5 man7/faultline-{cluster,recovery}.7; do
 		words=$(mandoc -T ascii "$top/man/$page" | wc -w)
 		((words > 0 && words <= 5500)) || fail "$page has $words words"
 	done
