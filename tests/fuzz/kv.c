@@ -4,7 +4,8 @@
  * whatever lines are taken for a snapshot, what they make is a state as any other.
  *
  * An input is lines.  One that is a body once it stands in an envelope is a command; any other may be a line
- * of a snapshot.  A snapshot begins at the first line that starts with '#', and goes on with one slice a command.
+ * of a snapshot.  A snapshot begins at the first line that starts with '#', and goes on with one slice a command.  A line
+ * that starts with '!' applies the marks of versions 3 and 4.
  */
 #include "lib/node/keys/filter.h"
 #include "lib/node/keys/kv.h"
@@ -117,6 +118,27 @@ static void check_time(struct play *p, const char *body, size_t len)
 	buf_release(&command);
 }
 
+/* An older leader may have logged a command with an invalid field that it did not know. */
+static bool is_checked_only_on_arrival(const char *error)
+{
+	return strstr(error, "'needs'") || strstr(error, "no field 'ttl'") || strstr(error, "'ttl' must be an integer from 1 to");
+}
+
+static bool is_from_leader(const struct wire_text *type)
+{
+	return is(type, "expire") || is(type, "tick");
+}
+
+static void apply_marks(struct play *p)
+{
+	static const char *const marks[] = { "[\"version\",3,7,0]", KV_COMMAND_VERSION_4 };
+
+	for (size_t i = 0; i < sizeof(marks) / sizeof(*marks); i++) {
+		kv_apply(p->kv, ++p->index, marks[i], strlen(marks[i]), &p->answer);
+		kv_apply(p->twin, p->index, marks[i], strlen(marks[i]), &p->twin_answer);
+	}
+}
+
 static void command(struct play *p, const struct wire_line *line)
 {
 	const char *body = line->body.p, *error, *same_error;
@@ -138,10 +160,9 @@ static void command(struct play *p, const struct wire_line *line)
 	kv_expect(p->twin, p->index, body, len, &places);
 	kv_apply(p->twin, p->index, body, len, &p->twin_answer);
 	check_same(p);
-	/* A command is taken as by a node that does not know this member. */
-	if (error && strstr(error, "'needs'"))
+	if (error && is_checked_only_on_arrival(error))
 		error = NULL;
-	else if (error || class == KV_READ || class == KV_KEEP || (class == KV_UNKNOWN && !is(&line->type, "expire")))
+	else if (error || class == KV_READ || class == KV_KEEP || (class == KV_UNKNOWN && !is_from_leader(&line->type)))
 		CHECK(kv_fingerprint(p->kv) == before);
 	if (error)
 		CHECK(memmem(p->answer.at, p->answer.len, "\"code\":12", 9) != NULL);
@@ -169,6 +190,8 @@ static void input_line(struct play *p, const char *text, size_t len)
 	buf_puts(&whole, "}");
 	if (*text == '#')
 		snapshot_begin(p);
+	else if (*text == '!')
+		apply_marks(p);
 	else if (!wire_parse(&line, whole.at, whole.len))
 		command(p, &line);
 	else
