@@ -86,6 +86,17 @@ overwrite() {
 	assert_no_exit
 }
 
+@test "on full volumes a key can get a timer and expires, but a new key with a timer is refused" {
+	start_on 8m 8m 8m
+	kv put old --from value
+	kv wait caught-up
+	fill n1 n2 n3
+	assert_refused put new 1 --ttl 1h
+	kv txn '["ttl","old",50]'
+	eventually request_has '"type":"read","key":"old"' '"code":20'
+	assert_no_exit
+}
+
 @test "a leader with a full volume hands over, does not stop the majority, and catches up when it has room" {
 	start_on 8m 64m 64m
 	kv transfer n1

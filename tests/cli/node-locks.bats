@@ -5,6 +5,7 @@
 
 # shellcheck disable=SC2154       # node.bash sets them
 load node.bash
+load timeline.bash
 
 setup() {
 	node_setup
@@ -12,32 +13,6 @@ setup() {
 
 teardown() {
 	node_teardown
-}
-
-# timeline OPTION...: what happens to n1, n2 and n3, a line each: `MS DEST BODY [-> PART]`.  PART is what the answer has to contain.  n1 leads
-# from 1 s on.  Behind `--` are options for the nodes.
-timeline() {
-	local options=()
-	while (($#)) && [ "$1" != -- ]; do
-		options+=("$1")
-		shift
-	done
-	{ echo '900 n2 {"type":"transfer","to":"n1"}' && cat; } >script
-	awk '!/^[\t ]*(#|$)/ {
-		sub(/ -> .*/, "")
-		at = $1; dest = $2
-		sub(/^[\t ]*[^ ]+ +[^ ]+ +{/, "")
-		printf "{\"src\":\"w\",\"dest\":\"%s\",\"at\":%d000000,\"body\":{\"msg_id\":%d,%s}\n", dest, at, NR, $0
-	}' script >input
-	run --separate-stderr timeout 300 netfault --lockstep --scratch --seed 7 --delay 1ms "${options[@]}" -n 3 -- "$NODE" "${@:2}" <input
-	assert_success
-	printf '%s\n' "$output" >said
-	run jq -R -r --slurpfile said said '
-		select(contains(" -> ")) | split(" -> ") as [$request, $part] | input_line_number as $id
-		| [$said[] | .body | select(.in_reply_to == $id)] as $answer
-		| select($answer | length != 1 or (.[0] | contains($part | fromjson) | not)) | "\($request): \($answer)"' script
-	assert_success
-	assert_output ""
 }
 
 @test "lease, keep, release; a queue of two; a lease that nobody keeps ends with what is bound to it, and in its time" {
