@@ -259,20 +259,13 @@ setup_file() {
 	END
 }
 
-@test "WATCH does not pipeline the reads of large values" {
+@test "WATCH guards keys whose values are too large for one batch" {
 	scenario <<-'END'
-		relay = Relay()
+		client = Client()
 		keys = [f'large{n}' for n in range(6)]
-		equal(Client().pipeline([['SET', key, b'x' * MIB] for key in keys]), [OK] * len(keys))
-		requested = []
-
-		def on_reply(body):
-		    if 'value' in body:
-		        requested.append({sent['key'] for sent in relay.requests if sent.get('key') in keys})
-		    return 1
-
-		relay.on_reply = on_reply
-		equal(Server('-s', relay.address).client()('WATCH', *keys), OK)
-		equal(requested[0], {keys[0]})
+		equal(client.pipeline([['SET', key, b'x' * MIB] for key in keys]), [OK] * len(keys))
+		equal(client.pipeline([['WATCH', *keys], ['MULTI'], ['EXEC'], ['WATCH', *keys]]), [OK, OK, [], OK])
+		kv('delete', keys[-1])
+		equal(client.pipeline([['MULTI'], ['EXEC']]), [OK, None])
 	END
 }

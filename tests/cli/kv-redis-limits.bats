@@ -32,21 +32,21 @@ setup_file() {
 	END
 }
 
-@test "a command or an EXEC has up to 1,000 store operations, and one beyond that fails alone" {
+@test "a command or an EXEC has up to 100,000 store operations, and one beyond that fails alone" {
 	scenario <<-'END'
 		client = Client()
-		keys = [f'op{i}' for i in range(1001)]
+		keys = [f'op{i}' for i in range(100001)]
 		pairs = [word for key in keys for word in (key, 1)]
-		equal(client('MSET', *pairs[:2000]), OK)
-		equal([client('MGET', *keys[:1000]), client('EXISTS', *keys[:1] * 5000)], [[b'1'] * 1000, 5000])
-		transaction = [['WATCH', 'op0'], ['MULTI'], *(['INCR', key] for key in keys[:500]), ['EXEC']]
-		for commands in [['MSET', *pairs]], [['MGET', *keys]], [['DEL', *keys[:501]]], [['MGET', *range(5000)]], transaction:
-		    replies = client.pipeline([['GET', 'op0'], *commands, ['GET', 'op0'], ['GET', 'op1000']])
+		equal(client('MSET', *pairs[:200000]), OK)
+		equal(client('MGET', *keys[:100000]), [b'1'] * 100000)
+		transaction = [['WATCH', 'op0'], ['MULTI'], ['DEL', *keys[:50000]], ['EXEC']]
+		for commands in [['MSET', *pairs]], [['MGET', *keys]], [['MGET', *range(200001)]], transaction:
+		    replies = client.pipeline([['GET', 'op0'], *commands, ['GET', 'op0'], ['GET', keys[-1]]])
 		    starts(replies[-3], '-ERR too many keys')
 		    equal([replies[0], *replies[-2:]], [b'1', b'1', None])
-		equal([client.pipeline(transaction[1:])[-1], client('DEL', *keys[:500])], [[2] * 500, 500])
+		equal([client.pipeline(transaction[1:])[-1], client('DEL', *keys[50000:100000])], [[50000], 50000])
 		equal([client('WATCH', *keys[:1000]), client('MULTI'), client('EXEC')], [OK, OK, []])
-		starts(client('WATCH', *keys), '-ERR too many keys')
+		starts(client('WATCH', *keys[:1001]), '-ERR too many keys')
 	END
 }
 

@@ -49,22 +49,12 @@ setup_file() {
 	END
 }
 
-@test "MGET finishes although another client creates one of its missing keys before each request" {
+@test "MGET distinguishes a stored null from a missing key in one request" {
 	scenario <<-'END'
 		relay = Relay()
-		keys = [f'created{n}' for n in range(100)]
-
-		def create_a_missing_key(body):
-		    missing = [operation[1] for operation in body.get('txn', []) if operation[0] == 'missing']
-		    if missing:
-		        request({'type': 'write', 'key': missing[0], 'value': 1})
-		    return 1
-
-		relay.on_request = create_a_missing_key
-		values = Server('-s', relay.address).client()('MGET', *keys)
-		assert isinstance(values, list), values
-		created = values.count(b'1')
-		equal(values, [b'1'] * created + [None] * (len(keys) - created))
+		kv('put', 'nothing', 'null')
+		equal(Server('-s', relay.address).client()('MGET', 'nothing', 'nowhere'), [b'null', None])
+		equal({str(body['txn']) for body in relay.requests if 'txn' in body}, {"[['get', 'nothing'], ['get', 'nowhere']]"})
 	END
 }
 
@@ -72,8 +62,8 @@ setup_file() {
 	scenario <<-'END'
 		relay = Relay()
 		keys = [f'slow{n}' for n in range(10)]
-		# A stored null makes the process fetch the keys one by one.
-		request({'type': 'write', 'key': keys[0], 'value': None})
+		# These values make the process fetch the keys in several requests.
+		equal(Client().pipeline([['SET', key, b'x' * 3 * MIB] for key in keys[2:4]]), [OK, OK])
 
 		def has_sent(kind):
 		    return any(body['type'] == kind for body in relay.requests)
@@ -81,12 +71,12 @@ setup_file() {
 		def on_request(body):
 		    if body['type'] == 'txn' and not has_sent('lease'):
 		        request({'type': 'write', 'key': keys[1], 'value': 1})
-		    if body['type'] == 'read' and has_sent('lease') and not has_sent('keep'):
-		        time.sleep(0.1)
+		    if body['type'] in ('read', 'txn') and has_sent('lease') and not has_sent('keep'):
+		        time.sleep(0.3)
 		    return 1
 
 		relay.on_request = on_request
-		equal(Server('-s', relay.address).client()('MGET', *keys), [b'null', b'1'] + [None] * 8)
+		equal(Server('-s', relay.address).client()('EXISTS', *keys), 3)
 		eventually(lambda: has_sent('keep'))
 	END
 }

@@ -32,7 +32,7 @@ setup_file() {
 
 @test "a command that cannot be queued aborts the transaction" {
 	local command
-	for command in nosuch GET 'CLIENT nosuch' 'SET l v EX 1' 'KEYS *' 'SCAN 0' DBSIZE FLUSHDB; do
+	for command in nosuch GET 'CLIENT nosuch' 'KEYS *' 'SCAN 0' DBSIZE FLUSHDB; do
 		echo "MULTI ; INCR k ; $command ; INCR k -> +OK +QUEUED -ERR ... +QUEUED"
 		echo 'EXEC ; GET k -> -EXECABORT Transaction discarded because of previous errors. $-1'
 	done | converse --twice
@@ -194,18 +194,6 @@ setup_file() {
 		assert client('MGET', *values) == list(values.values())
 		equal(client.pipeline([['MULTI'], *(['STRLEN', key] for key in values), ['INCR', 'big0'], ['EXEC']])[-1][:5], [MIB] * 5)
 		equal([client('DEL', *values), client('EXISTS', *values)], [5, 0])
-	END
-}
-
-@test "a short-lived key that a listing has found aborts EXEC" {
-	scenario <<-'END'
-		client = Client()
-		for listing in ['KEYS', '*'], ['SCAN', 0, 'MATCH', 'brief'], ['DBSIZE'], ['FLUSHDB']:
-		    equal(client('WATCH', 'brief'), OK)
-		    kv('put', 'brief', '1')
-		    Client()(*listing)
-		    request({'type': 'delete', 'key': 'brief'})
-		    equal((listing, client.pipeline([['MULTI'], ['EXEC']])), (listing, [OK, None]))
 	END
 }
 

@@ -43,8 +43,8 @@ cli() {
 @test "redis-cli -e fails with an error that names an unsupported command or option" {
 	run -1 cli -e lpush list 1
 	assert_output --partial "ERR unknown command 'lpush'"
-	run -1 cli -e set key value EX 10
-	assert_output --regexp '^ERR .*\bEX\b'
+	run -1 cli -e expire key 10 SOON
+	assert_output --regexp '^ERR .*\bSOON\b'
 }
 
 @test "redis-cli -3 receives the maps and nulls of RESP3" {
@@ -113,4 +113,8 @@ benchmark() {
 
 @test "node-redis works over a Unix socket" {
 	NODE_PATH=/usr/share/nodejs node "$BATS_TEST_DIRNAME/kv-redis/client.cjs" "$socket"
+}
+
+@test "Django keeps its cache and sessions in the store" {
+	timeout 300 /usr/bin/python3 -B "$BATS_TEST_DIRNAME/kv-redis/django_cache.py" "redis://127.0.0.1:$port/1"
 }

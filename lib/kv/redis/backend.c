@@ -2,6 +2,7 @@
 #include "lib/kv/redis/backend.h"
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
+#include "lib/kv/redis/limits.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -15,6 +16,7 @@ static const uint64_t CONNECT_NS = SECOND_NS;
 static const char FENCE_FIELDS[] = "\"key\":[\"redis\",\"fence\"]";
 
 enum { KEPT_BYTES = 2 << 20 };
+enum { ENVELOPE_BYTES = 1024 };         /* more than a txn request needs besides its operations */
 
 void backend_init(struct backend *b, const char *servers, uint64_t timeout_ns)
 {
@@ -57,13 +59,20 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 	snprintf(error, BACKEND_ERROR_BYTES, "%s %s", prefix, b->why);
 }
 
-static bool is_disk_full(const struct wire_line *reply)
+static bool is_disk_full(const char *text)
+{
+	return !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
+}
+
+/* True for an error 11 that lasts until an operator acts. */
+static bool is_lasting_refusal(const struct wire_line *reply)
 {
 	char text[CLIENT_TEXT_BYTES];
 	uint64_t code;
 
-	return client_error(reply, &code, text) && code == WIRE_UNAVAILABLE &&
-	       !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
+	if (!client_error(reply, &code, text) || code != WIRE_UNAVAILABLE)
+		return false;
+	return is_disk_full(text) || strstr(text, WIRE_OUTDATED) || strstr(text, WIRE_MAYBE_OUTDATED);
 }
 
 /* A session's reply is lost.  Retries would get the same error. */
@@ -72,9 +81,23 @@ static bool is_reply_lost(const struct wire_line *reply)
 	return client_is_error(reply, WIRE_CRASH);
 }
 
-static bool is_disk_full_or_reply_lost(const struct wire_line *reply)
+static bool is_refused_or_reply_lost(const struct wire_line *reply)
 {
-	return is_disk_full(reply) || is_reply_lost(reply);
+	return is_lasting_refusal(reply) || is_reply_lost(reply);
+}
+
+/* The nodes' error starts with the quoted name of an operation, which means nothing to a Redis client. */
+static enum backend_outcome reword_outdated(struct backend *b)
+{
+	char rest[sizeof(b->why)] = "";
+
+	if (client_is_old_txn_refusal(b->reply))
+		snprintf(rest, sizeof(rest), WIRE_OUTDATED "%.*s': upgrade that node", (int)b->reply->src.len, b->reply->src.p);
+	else
+		snprintf(rest, sizeof(rest), "%s", strchrnul(b->why + 1, '\''));
+	b->has_version_4 = false;
+	return backend_fail(b, BACKEND_OUTDATED, "expiry, or a transaction of more than %d operations,%s",
+			    REDIS_BATCH_OPERATIONS, rest + 1);
 }
 
 static enum backend_outcome classify(struct backend *b)
@@ -94,7 +117,9 @@ static enum backend_outcome classify(struct backend *b)
 	case WIRE_PRECONDITION:
 		return BACKEND_CONFLICT;
 	case WIRE_UNAVAILABLE:
-		return BACKEND_DISK_FULL;
+		return is_disk_full(b->why) ? BACKEND_DISK_FULL : reword_outdated(b);
+	case WIRE_MALFORMED:
+		return client_is_old_txn_refusal(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
 	case WIRE_NO_NODE:
 		return BACKEND_UNAVAILABLE;
 	case WIRE_CRASH:
@@ -175,6 +200,8 @@ static bool exchange(struct backend *b, struct request *r)
 		leader_forget(&b->leader);
 		b->session_expiry_ns = 0;
 	}
+	if (!was_connected)
+		b->has_version_4 = false;
 	if (!b->reply) {
 		note_timeout(b);
 		return false;
@@ -270,14 +297,14 @@ struct request *backend_begin(struct backend *b, const char *type)
 
 enum backend_outcome backend_query(struct backend *b)
 {
-	b->request.is_final = is_disk_full;
+	b->request.is_final = is_lasting_refusal;
 	if (!prepare(b) || !exchange(b, &b->request))
 		return BACKEND_UNAVAILABLE;
 	return classify(b);
 }
 
-/* One try was refused for lack of space, but another may have run.  The fence needs no space, and decides. */
-static enum backend_outcome resolve_disk_full(struct backend *b)
+/* One try was refused, but another may have run.  The fence needs no space, and decides. */
+static enum backend_outcome resolve_refusal(struct backend *b, enum backend_outcome outcome)
 {
 	char refusal[sizeof(b->why)];
 
@@ -285,7 +312,7 @@ static enum backend_outcome resolve_disk_full(struct backend *b)
 	if (!send_fence(b))
 		return BACKEND_UNKNOWN;
 	if (client_is(b->reply, "read_ok") || client_is_error(b->reply, WIRE_NO_KEY))
-		return backend_fail(b, BACKEND_DISK_FULL, "%s", refusal);
+		return backend_fail(b, outcome, "%s", refusal);
 	return classify(b);
 }
 
@@ -293,10 +320,11 @@ enum backend_outcome backend_commit(struct backend *b)
 {
 	struct request *r = &b->request;
 	enum backend_outcome outcome;
+	bool is_refused;
 
 	assert(!strcmp(r->type, "txn"));
 	r->once = true;
-	r->is_final = is_disk_full_or_reply_lost;
+	r->is_final = is_refused_or_reply_lost;
 	if (!prepare(b))
 		return BACKEND_UNAVAILABLE;
 	if (b->client.link.in < 0 || monotonic_ns() >= b->session_expiry_ns)
@@ -306,14 +334,15 @@ enum backend_outcome backend_commit(struct backend *b)
 	else
 		outcome = r->seq ? BACKEND_UNKNOWN : BACKEND_UNAVAILABLE;
 	b->session_expiry_ns = monotonic_ns() + SESSION_IDLE_NS;
-	if (!b->reply || outcome == BACKEND_DISK_FULL) {
+	is_refused = outcome == BACKEND_DISK_FULL || outcome == BACKEND_OUTDATED;
+	if (!b->reply || is_refused) {
 		b->fence.seq = r->seq;
 		b->fence.stamp = r->stamp;
 	} else if (client_is(b->reply, "error") && outcome != BACKEND_CONFLICT) {
 		/* The request may not have used up its seq. */
 		client_new_session(&b->client);
 	}
-	return outcome == BACKEND_DISK_FULL ? resolve_disk_full(b) : outcome;
+	return is_refused ? resolve_refusal(b, outcome) : outcome;
 }
 
 uint64_t backend_send(struct backend *b)
@@ -324,28 +353,41 @@ uint64_t backend_send(struct backend *b)
 	return client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);
 }
 
-void backend_begin_read(struct backend *b, struct wire_text key)
+void backend_put_operation(struct request *r, const char *name, struct wire_text key)
+{
+	buf_puts(&r->members, r->members.len ? ",[\"" : "\"txn\":[[\"");
+	buf_puts(&r->members, name);
+	buf_puts(&r->members, "\",");
+	buf_add(&r->members, key.p, key.len);
+}
+
+enum backend_outcome backend_send_txn(struct backend *b, bool has_changes)
+{
+	buf_putc(&b->request.members, ']');
+	if (b->request.members.len > REDIS_COMMIT_BYTES_MAX - ENVELOPE_BYTES)
+		return backend_fail(b, BACKEND_REJECTED, "the command is too large: a transaction has at most %d MiB as JSON",
+				    REDIS_COMMIT_BYTES_MAX >> 20);
+	request_flag(&b->request, "brief", b->has_version_4);
+	return has_changes ? backend_commit(b) : backend_query(b);
+}
+
+enum backend_outcome backend_read(struct backend *b, struct wire_text key, struct stored_key *stored)
 {
 	struct request *r = backend_begin(b, "read");
+	enum backend_outcome outcome;
 
 	request_json(r, "key", key);
 	request_flag(r, "index", true);
-}
-
-enum backend_outcome backend_read(struct backend *b, struct wire_text key, struct wire_value *value, uint64_t *index)
-{
-	enum backend_outcome outcome;
-
-	backend_begin_read(b, key);
 	outcome = backend_query(b);
-	*value = (struct wire_value){ .kind = WIRE_ABSENT };
-	*index = 0;
+	*stored = (struct stored_key){ 0 };
 	if (outcome == BACKEND_MISSING)
 		return BACKEND_OK;
 	if (outcome != BACKEND_OK)
 		return outcome;
-	*value = client_field(b->reply, "value");
-	if (!value->kind || !client_number(b->reply, "index", index))
+	stored->value = client_field(b->reply, "value");
+	if (!client_number(b->reply, "ttl", &stored->ttl_ms))
+		stored->ttl_ms = 0;
+	if (!stored->value.kind || !client_number(b->reply, "index", &stored->index))
 		return backend_fail(b, BACKEND_REJECTED, "node '%.*s' is too old for kv-redis: upgrade it",
 				    (int)b->reply->src.len, b->reply->src.p);
 	return BACKEND_OK;

@@ -12,12 +12,14 @@
 
 #include "lib/kv/client.h"
 #include "lib/kv/redis/leader.h"
+#include "lib/kv/redis/stored_key.h"
 
 enum backend_outcome {
 	BACKEND_OK,
 	BACKEND_MISSING,                /* error 20 */
 	BACKEND_CONFLICT,               /* error 22 */
 	BACKEND_REJECTED,               /* a retry cannot help, but a smaller request may succeed */
+	BACKEND_OUTDATED,               /* a node may lack version 4: see version.h */
 	BACKEND_DISK_FULL,
 	BACKEND_UNAVAILABLE,
 	BACKEND_UNKNOWN,
@@ -42,6 +44,10 @@ struct backend {
 	bool checked_for_ring;
 	uint64_t replied_ns, timed_out_ns;      /* the last time of each */
 	uint64_t session_expiry_ns;     /* a later commit starts a new session */
+
+	bool has_version_4;             /* false again after a lost connection, because the cluster may be another one */
+	char refusal[CLIENT_TEXT_BYTES];        /* why the cluster last refused that version */
+	uint64_t refused_until_ns;
 };
 
 /* The caller has initialized the client and its link. */
@@ -63,10 +69,13 @@ enum backend_outcome backend_commit(struct backend *);
 /* Sends a request once, and does not wait for the reply.  Returns its msg_id, or 0 if it cannot be sent now. */
 uint64_t backend_send(struct backend *);
 
-/* Starts the request that backend_read sends. */
-void backend_begin_read(struct backend *, struct wire_text key);
+/* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
+void backend_put_operation(struct request *, const char *name, struct wire_text key);
+/* Ends the operations, and sends the txn as a commit or as a query. */
+enum backend_outcome backend_send_txn(struct backend *, bool has_changes);
+
 /* Reads one key, given as JSON.  A missing key is BACKEND_OK with an absent value and the index 0. */
-enum backend_outcome backend_read(struct backend *, struct wire_text key, struct wire_value *value, uint64_t *index);
+enum backend_outcome backend_read(struct backend *, struct wire_text key, struct stored_key *);
 
 /* Sets `why`, and returns the outcome. */
 __attribute__((format(printf, 3, 4)))

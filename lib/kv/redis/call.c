@@ -9,6 +9,7 @@ enum {
 	STORE = CALL_WRITES | CALL_GROWS,
 	UPDATE = CALL_READS | CALL_WRITES | CALL_GROWS,
 	DELETE = CALL_READS | CALL_WRITES,
+	TIMER = CALL_READS | CALL_WRITES,
 	LIST = CALL_READS | CALL_STEPPED,
 };
 
@@ -61,6 +62,17 @@ const struct redis_command redis_commands[] = {
 	{ "append", redis_append, 3, UPDATE, ONE_KEY, NULL },
 	{ "strlen", redis_strlen, 2, READ, ONE_KEY, NULL },
 	{ "type", redis_type, 2, READ, ONE_KEY, NULL },
+
+	{ "setex", redis_setex, 4, STORE, ONE_KEY, NULL },
+	{ "psetex", redis_psetex, 4, STORE, ONE_KEY, NULL },
+	{ "getex", redis_getex, -2, TIMER, ONE_KEY, NULL },
+	{ "expire", redis_expire, -3, TIMER, ONE_KEY, NULL },
+	{ "pexpire", redis_pexpire, -3, TIMER, ONE_KEY, NULL },
+	{ "expireat", redis_expireat, -3, TIMER, ONE_KEY, NULL },
+	{ "pexpireat", redis_pexpireat, -3, TIMER, ONE_KEY, NULL },
+	{ "persist", redis_persist, 2, TIMER, ONE_KEY, NULL },
+	{ "ttl", redis_ttl, 2, READ, ONE_KEY, NULL },
+	{ "pttl", redis_pttl, 2, READ, ONE_KEY, NULL },
 
 	{ "multi", redis_multi, 1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "exec", redis_exec, 1, CALL_UNQUEUED, NO_KEYS, NULL },
@@ -143,12 +155,7 @@ static void describe_unknown_subcommand(const struct call *c, char error[static 
 static bool is_supported(const struct call *c, char error[static CALL_ERROR_BYTES])
 {
 	const struct redis_command *command = c->command;
-	const char *option = command->run == redis_set ? redis_set_expiry_option(c) : NULL;
 
-	if (option) {
-		snprintf(error, CALL_ERROR_BYTES, "kv-redis does not support expiry: option '%s' of SET", option);
-		return false;
-	}
 	for (size_t i = (size_t)command->first_key; i < call_keys_end(command, c->argc); i += (size_t)command->key_step) {
 		if (!encoding_key_fits(c->state->database, c->argv[i])) {
 			snprintf(error, CALL_ERROR_BYTES, "key exceeds maximum allowed size (%d KiB as JSON)",

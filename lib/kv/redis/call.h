@@ -94,6 +94,18 @@ size_t call_keys_end(const struct redis_command *, size_t argc);
 enum { CALL_ERROR_BYTES = 512 };
 bool call_resolve(struct call *, char error[static CALL_ERROR_BYTES]);
 
+/* Returns the entry of the key at this position of the arguments, valid until the next call. */
+static inline struct view_entry *call_key(struct call *c, size_t position)
+{
+	return view_entry(c->view, c->state->database, c->argv[position]);
+}
+
+/* Reads the key.  Returns its value, or p NULL. */
+static inline struct wire_text call_value(struct call *c, struct view_entry *e)
+{
+	return view_get(c->view, e, c->command->flags & CALL_WRITES);
+}
+
 /* Replies with a value, or with null if p is NULL. */
 void call_put_value(struct call *, struct wire_text value);
 /* Returns true, and fails the run, if the reply has exceeded its limit. */
@@ -101,9 +113,12 @@ bool call_reply_is_too_long(struct call *);
 
 /* strings.c */
 call_function redis_get, redis_mget, redis_set, redis_setnx, redis_getset, redis_getdel, redis_mset, redis_msetnx,
-	redis_del, redis_delifeq, redis_exists, redis_incr, redis_decr, redis_append, redis_strlen, redis_type;
-/* Returns the first expiry option of a SET, or NULL. */
-const char *redis_set_expiry_option(const struct call *);
+	redis_del, redis_delifeq, redis_exists, redis_incr, redis_decr, redis_append, redis_strlen, redis_type,
+	redis_setex, redis_psetex;
+
+/* expiry.c */
+call_function redis_expire, redis_pexpire, redis_expireat, redis_pexpireat, redis_ttl, redis_pttl, redis_persist,
+	redis_getex;
 
 /* multi.c */
 call_function redis_multi, redis_exec, redis_discard, redis_watch_in_multi, redis_unwatch;

@@ -177,8 +177,8 @@ void redis_command_info(struct call *c)
 		redis_command_all(c);
 		return;
 	}
-	if (c->argc - 2 > REDIS_OPERATIONS_MAX) {
-		resp_put_error(c->out, "ERR COMMAND INFO accepts at most %d names", REDIS_OPERATIONS_MAX);
+	if (c->argc - 2 > REDIS_COMMAND_NAMES_MAX) {
+		resp_put_error(c->out, "ERR COMMAND INFO accepts at most %d names", REDIS_COMMAND_NAMES_MAX);
 		return;
 	}
 	resp_put_array(c->out, c->argc - 2);

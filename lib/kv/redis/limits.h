@@ -14,7 +14,9 @@ enum {
 	/* Beyond these, the command fails. */
 	REDIS_KEY_BYTES_MAX = 64 << 10,         /* as JSON; the store's limit */
 	REDIS_VALUE_BYTES_MAX = 4 << 20,
-	REDIS_OPERATIONS_MAX = 1000,            /* of a transaction; the store's limit */
+	REDIS_OPERATIONS_MAX = 100000,          /* of a transaction; the store's limit */
+	REDIS_WATCHED_KEYS_MAX = 1000,          /* of a connection */
+	REDIS_COMMAND_NAMES_MAX = 1000,         /* of COMMAND INFO */
 	REDIS_COMMIT_BYTES_MAX = 12 << 20,      /* of a transaction as JSON; the nodes' default limit */
 	REDIS_REPLY_BYTES_MAX = 64 << 20,       /* also of the values that one command reads */
 	REDIS_MULTI_BYTES_MAX = 16 << 20,
@@ -22,6 +24,8 @@ enum {
 	REDIS_DATABASES = 16,
 
 	REDIS_CURSORS_MAX = 4096,               /* beyond this, an old cursor of SCAN expires */
+	/* Of a round with several commands, and of a page of FLUSHDB.  Every release of the nodes accepts that many. */
+	REDIS_BATCH_OPERATIONS = 1000,
 };
 
 #endif

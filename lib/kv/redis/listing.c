@@ -4,18 +4,16 @@
 #include "lib/base/json/answer.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kv/redis/pages.h"
-#include "lib/kv/redis/transaction.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 /* A page includes values, and may extend into other databases.  So pages start small, and grow with the keys found. */
-enum { FIRST_PAGE_KEYS = 16, PAGE_GROWTH = 3, PAGE_KEYS_MAX = REDIS_OPERATIONS_MAX, SCAN_COUNT = 10 };
+enum { FIRST_PAGE_KEYS = 16, PAGE_GROWTH = 3, PAGE_KEYS_MAX = REDIS_BATCH_OPERATIONS, SCAN_COUNT = 10 };
 
 struct listing {
 	enum listing_kind { LISTING_KEYS, LISTING_SCAN, LISTING_DBSIZE, LISTING_FLUSHDB } kind;
 	struct pages pages;
-	struct watch_sets *watch_sets;
 	size_t examined_max;            /* SCAN's COUNT */
 	size_t steps, found;
 	struct buf keys;                /* KEYS and SCAN: the reply's elements.  FLUSHDB: the page's keys as JSON. */
@@ -95,12 +93,11 @@ static const char *begin(struct listing *l, const struct call *c, struct cursors
 	return begin_pages(l, c, wire_text_of("*"));
 }
 
-struct listing *listing_new(struct call *c, struct cursors *cursors, struct watch_sets *watch_sets)
+struct listing *listing_new(struct call *c, struct cursors *cursors)
 {
 	struct listing *l = must_calloc(1, sizeof(*l));
 	const char *error = begin(l, c, cursors);
 
-	l->watch_sets = watch_sets;
 	if (!error)
 		return l;
 	resp_put_error(c->out, "%s", error);
@@ -129,7 +126,7 @@ static enum backend_outcome delete_keys(struct listing *l, struct backend *b, si
 	struct request *r = backend_begin(b, "txn");
 
 	for (const size_t *end = l->key_ends + first; end < l->key_ends + first + count; end++) {
-		transaction_put_operation(r, "d", (struct wire_text){ l->keys.at + end[0], end[1] - end[0] });
+		backend_put_operation(r, "d", (struct wire_text){ l->keys.at + end[0], end[1] - end[0] });
 		buf_putc(&r->members, ']');
 	}
 	buf_putc(&r->members, ']');
@@ -164,7 +161,6 @@ static void collect(void *visitor, struct wire_text key, struct wire_text json)
 
 	if (l->kind == LISTING_FLUSHDB && l->found == PAGE_KEYS_MAX)
 		return;
-	watch_sets_notice_key(l->watch_sets, json);
 	l->found++;
 	if (l->kind == LISTING_FLUSHDB) {
 		buf_add(&l->keys, json.p, json.len);

@@ -9,7 +9,7 @@
 struct listing;
 
 /* Returns NULL after it has replied with an error. */
-struct listing *listing_new(struct call *, struct cursors *, struct watch_sets *);
+struct listing *listing_new(struct call *, struct cursors *);
 /* Accepts NULL. */
 void listing_free(struct listing *);
 /* Returns the memory in use for collected keys.  Accepts NULL. */

@@ -1,6 +1,7 @@
 /* round: see round.h */
 #include "lib/kv/redis/round.h"
 #include "lib/kv/redis/transaction.h"
+#include "lib/kv/redis/version.h"
 
 enum {
 	INPUT_BYTES = 512 << 10, REPLY_BYTES = 8 << 20,         /* a round ends with the command that reaches either */
@@ -143,20 +144,6 @@ static enum backend_outcome handle_conflict(struct attempt *a)
 	return turn_await(&r->turn, r->backend, a->blocked_ns);
 }
 
-/* Isolates the command at fault.  Its keys may only be too large for a batched fetch. */
-static enum backend_outcome handle_rejection(struct attempt *a)
-{
-	struct view *view = &a->round->view;
-
-	if (a->store_commands > 1)
-		return split(a);
-	if (a->transaction.key_by_key || view->wanted <= 1 || view->operations > REDIS_OPERATIONS_MAX + view->misses)
-		return BACKEND_REJECTED;
-	a->transaction.key_by_key = true;
-	view_clear(view);
-	return BACKEND_OK;
-}
-
 /* Lets reads and deletions continue. */
 static enum backend_outcome handle_disk_full(struct attempt *a)
 {
@@ -174,7 +161,9 @@ static enum backend_outcome react(struct attempt *a, enum backend_outcome outcom
 	case BACKEND_CONFLICT:
 		return handle_conflict(a);
 	case BACKEND_REJECTED:
-		return handle_rejection(a);
+	case BACKEND_OUTDATED:
+		/* Smaller rounds isolate the command at fault. */
+		return a->store_commands > 1 ? split(a) : outcome;
 	case BACKEND_DISK_FULL:
 		return handle_disk_full(a);
 	default:
@@ -193,9 +182,10 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 		/* Any wait for the store invalidates the run's values, so none may come between a run and its commit. */
 		turn_renew(&r->turn, r->backend);
 		run_members(a);
-		if (transaction_needs_fetch(&a->transaction)) {
-			outcome = transaction_fetch(&a->transaction);
-			watch_sets_notice_fetch(r->watch_sets, &r->view);
+		if (r->view.misses) {
+			outcome = transaction_fetch(&a->transaction, a->store_commands <= 1);
+		} else if (!r->backend->has_version_4 && transaction_needs_version_4(&a->transaction)) {
+			outcome = version_require_4(r->backend);
 		} else if (!a->has_awaited_turn && transaction_omits_turn(&a->transaction)) {
 			a->has_awaited_turn = true;
 			outcome = turn_await(&r->turn, r->backend, monotonic_ns());

@@ -17,7 +17,7 @@
 #include "lib/kv/redis/session.h"
 #include "lib/kv/redis/turn.h"
 
-enum { ROUND_COMMANDS_MAX = REDIS_OPERATIONS_MAX };
+enum { ROUND_COMMANDS_MAX = REDIS_BATCH_OPERATIONS };
 
 struct round_member {
 	struct redis_session *session;

@@ -89,7 +89,7 @@ static unsigned effective_flags(const struct call *c)
 	return is_exec(c) && !multi->failed ? multi->flags | CALL_READS : 0;
 }
 
-/* Returns an upper bound of the command's store operations. */
+/* Returns an upper bound of the command's store operations, apart from those for timers. */
 static size_t count_operations(const struct call *c)
 {
 	const struct redis_command *command = c->command;
@@ -149,7 +149,7 @@ static void fail(struct call *c, const char *error)
 /* One operation is reserved for the turn. */
 static bool fits(const struct view *view, const struct call *c)
 {
-	return view && (!view->operations || view->operations + count_operations(c) < REDIS_OPERATIONS_MAX);
+	return view && (!view->operations || view->operations + count_operations(c) < REDIS_BATCH_OPERATIONS);
 }
 
 /* Returns false if the command must wait for another run. */

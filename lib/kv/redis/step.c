@@ -1,11 +1,15 @@
 /* step: see step.h */
 #include "lib/kv/redis/step.h"
 #include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/fetch.h"
 #include "lib/kv/redis/listing.h"
+#include "lib/kv/redis/version.h"
+
+enum { PREFETCH_KEYS = 1000, PREFETCH_KEY_BYTES = 256 << 10 };
 
 static enum backend_outcome too_many_watched_keys(struct backend *b)
 {
-	return backend_fail(b, BACKEND_REJECTED, "too many keys: a connection watches at most %d", REDIS_OPERATIONS_MAX);
+	return backend_fail(b, BACKEND_REJECTED, "too many keys: a connection watches at most %d", REDIS_WATCHED_KEYS_MAX);
 }
 
 /* Returns the key at this position of the arguments as JSON, valid until the next call. */
@@ -16,52 +20,85 @@ static struct wire_text encode_key(struct stepper *st, const struct call *c, siz
 	return (struct wire_text){ st->key.at, st->key.len };
 }
 
+static const struct view_entry *want_key(struct view *v, const struct call *c, size_t position)
+{
+	struct view_entry *e = view_entry(v, c->state->database, c->argv[position]);
+
+	view_get(v, e, false);
+	return e;
+}
+
+static bool is_full(const struct view *prefetched)
+{
+	return prefetched->count == PREFETCH_KEYS || prefetched->keys.len > PREFETCH_KEY_BYTES;
+}
+
 void stepper_begin_pass(struct stepper *st, struct redis_session *const *sessions, size_t count)
 {
-	struct prefetch *p = &st->prefetch;
+	struct view *v = &st->prefetched;
 	size_t reads = 0;
 	struct call c;
 
-	prefetch_clear(p);
-	for (size_t i = 0; i < count && p->count < PREFETCH_KEYS_MAX; i++) {
+	view_clear(v);
+	if (!st->backend->has_version_4)
+		return;
+	for (size_t i = 0; i < count && !is_full(v); i++) {
 		redis_session_begin_step(sessions[i], &c);
 		if (!call_is_watch(&c))
 			continue;
-		for (size_t k = sessions[i]->steps + 1; k < c.argc; k++) {
-			if (!prefetch_add(p, encode_key(st, &c, k)))
-				break;
-			reads++;
-		}
+		for (size_t k = sessions[i]->steps + 1; k < c.argc && !is_full(v); k++, reads++)
+			want_key(v, &c, k);
 	}
-	if (reads > PREFETCH_ROUND_TRIPS)
-		prefetch_run(p, st->backend);
+	/* After a failure, each key is read alone, which reports any error. */
+	if (reads > 1 && fetch_batch(st->backend, v) != BACKEND_OK)
+		view_clear(v);
+}
+
+static const struct stored_key *find_prefetched(const struct stepper *st, struct wire_text key)
+{
+	const struct view_entry *e = view_find(&st->prefetched, key);
+
+	return e && e->fetched ? &e->stored : NULL;
 }
 
 static bool is_next_key_prefetched(struct stepper *st, const struct redis_session *s, const struct call *c)
 {
-	uint64_t index;
-
-	return call_is_watch(c) && prefetch_find(&st->prefetch, encode_key(st, c, s->steps + 1), &index);
+	return call_is_watch(c) && find_prefetched(st, encode_key(st, c, s->steps + 1));
 }
 
-static enum backend_outcome watch_key(struct stepper *st, struct watch_set *set, struct wire_text key)
+/* The store records deletions only from version 4 on, so that version must precede the read. */
+static enum backend_outcome read_single(struct stepper *st, const struct call *c, size_t position, struct stored_key *stored)
 {
-	enum backend_outcome outcome = BACKEND_OK;
-	struct wire_value value;
-	uint64_t index;
+	const struct view_entry *e = want_key(&st->single, c, position);
+	enum backend_outcome outcome = version_require_4(st->backend);
 
-	if (watch_set_has(set, key))
+	if (outcome == BACKEND_OK)
+		outcome = fetch_batch(st->backend, &st->single);
+	*stored = e->stored;
+	if (outcome == BACKEND_OUTDATED)
+		outcome = backend_read(st->backend, view_key(&st->single, e), stored);
+	view_clear(&st->single);
+	return outcome;
+}
+
+static enum backend_outcome watch_next_key(struct stepper *st, struct redis_session *s, const struct call *c)
+{
+	struct wire_text key = encode_key(st, c, ++s->steps);
+	const struct stored_key *prefetched = find_prefetched(st, key);
+	enum backend_outcome outcome = BACKEND_OK;
+	struct stored_key stored;
+
+	if (watch_set_has(&s->watches, key))
 		return BACKEND_OK;
-	if (set->count == REDIS_OPERATIONS_MAX)
+	if (s->watches.count == REDIS_WATCHED_KEYS_MAX)
 		return too_many_watched_keys(st->backend);
-	if (!prefetch_find(&st->prefetch, key, &index))
-		outcome = backend_read(st->backend, key, &value, &index);
-	if (outcome != BACKEND_OK)
-		return outcome;
-	if (index)
-		watch_sets_notice_key(st->watch_sets, key);
-	watch_set_add(set, st->watch_sets, key, index);
-	return BACKEND_OK;
+	if (prefetched)
+		stored = *prefetched;
+	else
+		outcome = read_single(st, c, s->steps, &stored);
+	if (outcome == BACKEND_OK)
+		watch_set_add(&s->watches, st->watch_sets, key, &stored);
+	return outcome;
 }
 
 /* Watches the next keys as far as they are prefetched, or else one key.  A wait for the store invalidates the arguments. */
@@ -69,12 +106,12 @@ static enum backend_outcome watch_next_keys(struct stepper *st, struct redis_ses
 {
 	enum backend_outcome outcome = BACKEND_OK;
 
-	if (c->argc - 1 > REDIS_OPERATIONS_MAX)
+	if (c->argc - 1 > REDIS_WATCHED_KEYS_MAX)
 		return too_many_watched_keys(st->backend);
 	if (!is_next_key_prefetched(st, s, c))
-		return watch_key(st, &s->watches, encode_key(st, c, ++s->steps));
+		return watch_next_key(st, s, c);
 	while (outcome == BACKEND_OK && s->steps + 1 < c->argc && is_next_key_prefetched(st, s, c))
-		outcome = watch_key(st, &s->watches, encode_key(st, c, ++s->steps));
+		outcome = watch_next_key(st, s, c);
 	return outcome;
 }
 
@@ -97,7 +134,7 @@ static enum backend_outcome step_listing(struct stepper *st, struct redis_sessio
 	enum backend_outcome outcome;
 
 	if (!s->listing)
-		s->listing = listing_new(c, &st->cursors, st->watch_sets);
+		s->listing = listing_new(c, &st->cursors);
 	*is_complete = !s->listing;
 	if (*is_complete)
 		return BACKEND_OK;

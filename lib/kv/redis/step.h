@@ -4,14 +4,14 @@
 
 #include "lib/kv/redis/backend.h"
 #include "lib/kv/redis/cursors.h"
-#include "lib/kv/redis/prefetch.h"
 #include "lib/kv/redis/session.h"
 
 struct stepper {
 	struct backend *backend;
 	struct watch_sets *watch_sets;
 	struct cursors cursors;
-	struct prefetch prefetch;
+	struct view prefetched;         /* the keys that the sessions of this pass watch next */
+	struct view single;             /* for a key that is not among them */
 	struct buf key;
 };
 

@@ -1,17 +1,5 @@
 /* strings: the commands on keys and their values. */
-#include "lib/kv/redis/call.h"
-
-static const struct wire_text DELETED;
-
-static struct view_entry *key_at(struct call *c, size_t position)
-{
-	return view_entry(c->view, c->state->database, c->argv[position]);
-}
-
-static struct wire_text value_of(struct call *c, struct view_entry *e)
-{
-	return view_get(c->view, e, c->command->flags & CALL_WRITES);
-}
+#include "lib/kv/redis/expiry.h"
 
 static bool has_value(struct wire_text value, struct wire_text expected)
 {
@@ -22,14 +10,14 @@ static bool has_value(struct wire_text value, struct wire_text expected)
 
 void redis_get(struct call *c)
 {
-	call_put_value(c, value_of(c, key_at(c, 1)));
+	call_put_value(c, call_value(c, call_key(c, 1)));
 }
 
 void redis_mget(struct call *c)
 {
 	resp_put_array(c->out, c->argc - 1);
 	for (size_t i = 1; i < c->argc; i++)
-		call_put_value(c, value_of(c, key_at(c, i)));
+		call_put_value(c, call_value(c, call_key(c, i)));
 }
 
 void redis_exists(struct call *c)
@@ -37,18 +25,18 @@ void redis_exists(struct call *c)
 	int64_t count = 0;
 
 	for (size_t i = 1; i < c->argc; i++)
-		count += value_of(c, key_at(c, i)).p != NULL;
+		count += call_value(c, call_key(c, i)).p != NULL;
 	resp_put_integer(c->out, count);
 }
 
 void redis_strlen(struct call *c)
 {
-	resp_put_integer(c->out, (int64_t)value_of(c, key_at(c, 1)).len);
+	resp_put_integer(c->out, (int64_t)call_value(c, call_key(c, 1)).len);
 }
 
 void redis_type(struct call *c)
 {
-	resp_put_status(c->out, value_of(c, key_at(c, 1)).p ? "string" : "none");
+	resp_put_status(c->out, call_value(c, call_key(c, 1)).p ? "string" : "none");
 }
 
 /* --- SET --- */
@@ -56,21 +44,9 @@ void redis_type(struct call *c)
 struct set_options {
 	enum set_condition { SET_ALWAYS, SET_NX, SET_XX, SET_IFEQ } condition;
 	struct wire_text expected;      /* of IFEQ */
-	bool get;
+	bool get, keep_ttl;
+	struct expiry_time time;
 };
-
-const char *redis_set_expiry_option(const struct call *c)
-{
-	static const struct { const char *word, *name; } options[] = {
-		{ "ex", "EX" }, { "px", "PX" }, { "exat", "EXAT" }, { "pxat", "PXAT" }, { "keepttl", "KEEPTTL" },
-	};
-
-	for (size_t i = 3; i < c->argc; i += resp_is_word(c->argv[i], "ifeq") ? 2 : 1)
-		for (size_t k = 0; k < sizeof(options) / sizeof(*options); k++)
-			if (resp_is_word(c->argv[i], options[k].word))
-				return options[k].name;
-	return NULL;
-}
 
 static bool parse_set_options(const struct call *c, struct set_options *o)
 {
@@ -86,44 +62,78 @@ static bool parse_set_options(const struct call *c, struct set_options *o)
 		} else if (resp_is_word(c->argv[i], "ifeq") && i + 1 < c->argc && earlier != SET_IFEQ) {
 			o->condition = SET_IFEQ;
 			o->expected = c->argv[++i];
-		} else {
+		} else if (resp_is_word(c->argv[i], "keepttl")) {
+			o->keep_ttl = true;
+		} else if (!expiry_parse_option(c, &i, &o->time)) {
 			return false;
 		}
 		if (earlier != SET_ALWAYS && earlier != o->condition)
 			return false;
 	}
-	return true;
+	return !(o->keep_ttl && o->time.unit);
 }
 
 /* Returns true if the condition held. */
 static bool set_if(struct call *c, const struct set_options *o)
 {
-	struct view_entry *e = key_at(c, 1);
+	struct view_entry *e = call_key(c, 1);
 	bool holds = true;
 
 	if (o->condition == SET_IFEQ)
-		holds = has_value(value_of(c, e), o->expected);
+		holds = has_value(call_value(c, e), o->expected);
 	else if (o->condition != SET_ALWAYS)
-		holds = (value_of(c, e).p != NULL) == (o->condition == SET_XX);
+		holds = (call_value(c, e).p != NULL) == (o->condition == SET_XX);
 	if (o->get)
-		call_put_value(c, value_of(c, e));
-	if (holds)
+		call_put_value(c, call_value(c, e));
+	if (!holds)
+		return false;
+	if (o->keep_ttl && call_value(c, e).p)
+		view_update(c->view, e, c->argv[2]);
+	else
 		view_set(c->view, e, c->argv[2]);
-	return holds;
+	expiry_apply(c, e, &o->time);
+	return true;
 }
 
 void redis_set(struct call *c)
 {
 	struct set_options o = { .condition = SET_ALWAYS };
 
-	if (!parse_set_options(c, &o))
+	if (!parse_set_options(c, &o)) {
 		resp_put_error(c->out, RESP_SYNTAX_ERROR);
-	else if (o.get)
+		return;
+	}
+	if (!expiry_resolve(c, &o.time))
+		return;
+	if (o.get)
 		set_if(c, &o);
 	else if (set_if(c, &o))
 		resp_put_status(c->out, "OK");
 	else
 		resp_put_null(c->out, c->state->protocol);
+}
+
+static void set_with_time(struct call *c, enum expiry_unit unit)
+{
+	struct expiry_time time = { .unit = unit, .argument = c->argv[2] };
+	struct view_entry *e;
+
+	if (!expiry_resolve(c, &time))
+		return;
+	e = call_key(c, 1);
+	view_set(c->view, e, c->argv[3]);
+	expiry_apply(c, e, &time);
+	resp_put_status(c->out, "OK");
+}
+
+void redis_setex(struct call *c)
+{
+	set_with_time(c, EXPIRY_EX);
+}
+
+void redis_psetex(struct call *c)
+{
+	set_with_time(c, EXPIRY_PX);
 }
 
 void redis_setnx(struct call *c)
@@ -148,7 +158,7 @@ static bool require_pairs(struct call *c)
 static void set_pairs(struct call *c)
 {
 	for (size_t i = 1; i < c->argc; i += 2)
-		view_set(c->view, key_at(c, i), c->argv[i + 1]);
+		view_set(c->view, call_key(c, i), c->argv[i + 1]);
 }
 
 void redis_mset(struct call *c)
@@ -166,7 +176,7 @@ void redis_msetnx(struct call *c)
 	if (!require_pairs(c))
 		return;
 	for (size_t i = 1; i < c->argc; i += 2)
-		all_missing &= !value_of(c, key_at(c, i)).p;
+		all_missing &= !call_value(c, call_key(c, i)).p;
 	if (all_missing)
 		set_pairs(c);
 	resp_put_integer(c->out, all_missing);
@@ -179,11 +189,11 @@ void redis_del(struct call *c)
 	int64_t count = 0;
 
 	for (size_t i = 1; i < c->argc; i++) {
-		struct view_entry *e = key_at(c, i);
+		struct view_entry *e = call_key(c, i);
 
-		if (!value_of(c, e).p)
+		if (!call_value(c, e).p)
 			continue;
-		view_set(c->view, e, DELETED);
+		view_set(c->view, e, VIEW_DELETED);
 		count++;
 	}
 	resp_put_integer(c->out, count);
@@ -191,21 +201,21 @@ void redis_del(struct call *c)
 
 void redis_getdel(struct call *c)
 {
-	struct view_entry *e = key_at(c, 1);
-	struct wire_text value = value_of(c, e);
+	struct view_entry *e = call_key(c, 1);
+	struct wire_text value = call_value(c, e);
 
 	call_put_value(c, value);
 	if (value.p)
-		view_set(c->view, e, DELETED);
+		view_set(c->view, e, VIEW_DELETED);
 }
 
 void redis_delifeq(struct call *c)
 {
-	struct view_entry *e = key_at(c, 1);
-	bool is_equal = has_value(value_of(c, e), c->argv[2]);
+	struct view_entry *e = call_key(c, 1);
+	bool is_equal = has_value(call_value(c, e), c->argv[2]);
 
 	if (is_equal)
-		view_set(c->view, e, DELETED);
+		view_set(c->view, e, VIEW_DELETED);
 	resp_put_integer(c->out, is_equal);
 }
 
@@ -213,8 +223,8 @@ void redis_delifeq(struct call *c)
 
 static void add(struct call *c, int64_t amount)
 {
-	struct view_entry *e = key_at(c, 1);
-	struct wire_text value = value_of(c, e);
+	struct view_entry *e = call_key(c, 1);
+	struct wire_text value = call_value(c, e);
 	int64_t sum = 0;
 
 	if (value.p && !resp_parse_integer(value, &sum)) {
@@ -253,8 +263,8 @@ void redis_decr(struct call *c)
 
 void redis_append(struct call *c)
 {
-	struct view_entry *e = key_at(c, 1);
-	size_t len = value_of(c, e).len + c->argv[2].len;
+	struct view_entry *e = call_key(c, 1);
+	size_t len = call_value(c, e).len + c->argv[2].len;
 
 	if (len > REDIS_VALUE_BYTES_MAX) {
 		resp_put_error(c->out, "ERR string exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);

@@ -23,13 +23,12 @@ static bool pause_before_poll(struct backend *b, uint64_t start_ns, uint64_t lim
 enum backend_outcome turn_await(struct turn *t, struct backend *b, uint64_t since_ns)
 {
 	uint64_t patience_ns = earlier(later(PATIENCE_ROUND_TRIPS * b->round_trip_ns, PATIENCE_MIN_NS), PATIENCE_MAX_NS);
-	struct wire_value holder;
-	uint64_t index;
+	struct stored_key holder;
 
 	while (pause_before_poll(b, since_ns, patience_ns)) {
-		if (backend_read(b, wire_text_of(TURN_KEY), &holder, &index) == BACKEND_UNAVAILABLE)
+		if (backend_read(b, wire_text_of(TURN_KEY), &holder) == BACKEND_UNAVAILABLE)
 			return BACKEND_UNAVAILABLE;
-		if (!holder.kind)
+		if (!holder.value.kind)
 			return BACKEND_OK;
 	}
 	return turn_acquire(t, b);

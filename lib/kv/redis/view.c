@@ -1,28 +1,34 @@
 /* view: see view.h */
 #include "lib/kv/redis/view.h"
 #include "lib/base/err.h"
-#include "lib/core/kit/splitmix.h"
 #include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/limits.h"
 
 #include <assert.h>
+#include <sodium.h>
+#include <stdlib.h>
 
-enum { SLOTS = 2 * VIEW_ENTRIES_MAX, KEPT_BYTES = 1 << 20 };
+enum {
+	ENTRIES_MAX = 2 * REDIS_OPERATIONS_MAX,         /* discarded runs leave entries behind */
+	KEPT_ENTRIES = 4096, KEPT_BYTES = 1 << 20,
+	INTEGER_BYTES = 20,
+};
 
 /* --- Entries --- */
 
-/* The table is small enough that colliding keys cannot slow it much, so the hash needs no secret. */
-static uint32_t hash_of(struct wire_text key)
+/* The hash has a secret, so that an application's users cannot choose keys that collide. */
+static uint64_t hash_of(struct wire_text key)
 {
-	uint64_t hash = key.len, word;
-	size_t at = 0;
+	static uint8_t secret[crypto_shorthash_KEYBYTES];
+	static bool has_secret;
+	uint64_t hash;
 
-	for (; at + sizeof(word) <= key.len; at += sizeof(word)) {
-		memcpy(&word, key.p + at, sizeof(word));
-		hash = splitmix_mix(hash ^ word);
+	if (!has_secret) {
+		crypto_shorthash_keygen(secret);
+		has_secret = true;
 	}
-	for (word = 0; at < key.len; at++)
-		word = word << 8 | (unsigned char)key.p[at];
-	return (uint32_t)splitmix_mix(hash ^ word);
+	crypto_shorthash((uint8_t *)&hash, (const uint8_t *)key.p, key.len, secret);
+	return hash;
 }
 
 struct wire_text view_key(const struct view *v, const struct view_entry *e)
@@ -30,44 +36,46 @@ struct wire_text view_key(const struct view *v, const struct view_entry *e)
 	return (struct wire_text){ v->keys.at + e->key_offset, e->key_len };
 }
 
-/* Returns the slot that has the key, or the free slot for it. */
-static uint32_t slot_of(const struct view *v, struct wire_text key)
+static struct view_entry *find_entry(const struct view *v, struct wire_text key, uint64_t hash)
 {
-	uint32_t slot = hash_of(key) % SLOTS;
+	uint32_t id;
 
-	while (v->slots[slot] && !wire_text_equal(view_key(v, &v->entries[v->slots[slot] - 1]), key))
-		slot = (slot + 1) % SLOTS;
-	return slot;
+	for (struct index_probe p = index_probe(&v->by_key, hash); index_next(&p, &id); )
+		if (wire_text_equal(view_key(v, &v->entries[id]), key))
+			return &v->entries[id];
+	return NULL;
 }
 
 const struct view_entry *view_find(const struct view *v, struct wire_text key)
 {
-	uint16_t number = v->slots[slot_of(v, key)];
-
-	return number ? &v->entries[number - 1] : NULL;
+	return find_entry(v, key, hash_of(key));
 }
 
 struct view_entry *view_entry(struct view *v, unsigned database, struct wire_text key)
 {
-	size_t offset = v->keys.len, len;
-	struct view_entry *e = &v->entries[v->count];
-	uint32_t slot;
+	size_t offset = v->keys.len;
+	struct view_entry *e;
+	struct wire_text json;
+	uint64_t hash;
 
 	encoding_put_key(&v->keys, database, key);
-	len = v->keys.len - offset;
-	slot = slot_of(v, (struct wire_text){ v->keys.at + offset, len });
-	if (v->slots[slot]) {
-		v->keys.len = offset;
-		return &v->entries[v->slots[slot] - 1];
-	}
-	*e = (struct view_entry){ .key_offset = offset, .key_len = len, .slot = slot, .storage = e->storage };
-	if (v->count < VIEW_ENTRIES_MAX) {
-		v->slots[slot] = (uint16_t)++v->count;
-	} else {
-		v->keys.len = offset;
+	json = (struct wire_text){ v->keys.at + offset, v->keys.len - offset };
+	hash = hash_of(json);
+	e = find_entry(v, json, hash);
+	if (!e && v->count == ENTRIES_MAX) {
 		v->too_many_keys = true;
+		e = &v->overflow;
+		*e = (struct view_entry){ .storage = e->storage };
 	}
-	return e;
+	if (e) {
+		v->keys.len = offset;
+		return e;
+	}
+	MUST_RESERVE(v->entries, v->room, v->count + 1);
+	if (!index_add(&v->by_key, &v->memory, hash, (uint32_t)v->count))
+		die(EXIT_SYSTEM, "out of memory");
+	v->entries[v->count] = (struct view_entry){ .key_offset = offset, .key_len = json.len };
+	return &v->entries[v->count++];
 }
 
 /* --- Commands --- */
@@ -80,7 +88,7 @@ static void reserve_change(struct view *v, struct view_entry *e)
 
 struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
 {
-	struct wire_value stored;
+	struct wire_value stored = e->stored.value;
 
 	if (may_change)
 		reserve_change(v, e);
@@ -91,23 +99,48 @@ struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
 	v->misses += !e->fetched;
 	v->wanted += !e->wanted;
 	e->wanted = true;
-	stored = view_stored(v, e);
-	e->value = stored.kind ? encoding_decode_value(&stored, &e->storage) : (struct wire_text){ 0 };
+	e->value = VIEW_DELETED;
+	e->ttl_ms = 0;
+	if (e->fetched && stored.kind) {
+		stored.json.p = v->fetched.at + e->stored_offset;
+		e->value = encoding_decode_value(&stored, &e->storage);
+		e->ttl_ms = e->stored.ttl_ms;
+	}
 	return e->value;
 }
 
-void view_set(struct view *v, struct view_entry *e, struct wire_text value)
+static void mark_changed(struct view *v, struct view_entry *e)
 {
 	reserve_change(v, e);
 	v->changes += !e->changed;
 	e->changed = true;
+}
+
+void view_set_ttl(struct view *v, struct view_entry *e, uint64_t ttl_ms)
+{
+	mark_changed(v, e);
+	e->ttl_changed = true;
+	e->ttl_ms = ttl_ms;
+}
+
+void view_update(struct view *v, struct view_entry *e, struct wire_text value)
+{
+	assert(e->read || e->changed);
+	mark_changed(v, e);
+	e->value_changed = true;
 	e->value = value;
+}
+
+void view_set(struct view *v, struct view_entry *e, struct wire_text value)
+{
+	view_set_ttl(v, e, 0);
+	view_update(v, e, value);
 }
 
 void view_set_integer(struct view *v, struct view_entry *e, int64_t number)
 {
 	uint64_t magnitude = number < 0 ? -(uint64_t)number : (uint64_t)number;
-	char *end = e->integer + sizeof(e->integer), *start = end;
+	char digits[INTEGER_BYTES], *end = digits + sizeof(digits), *start = end;
 
 	do {
 		*--start = (char)('0' + magnitude % 10);
@@ -115,7 +148,9 @@ void view_set_integer(struct view *v, struct view_entry *e, int64_t number)
 	} while (magnitude);
 	if (number < 0)
 		*--start = '-';
-	view_set(v, e, (struct wire_text){ start, (size_t)(end - start) });
+	e->storage.len = 0;
+	buf_add(&e->storage, start, (size_t)(end - start));
+	view_update(v, e, (struct wire_text){ e->storage.at, e->storage.len });
 }
 
 void view_append(struct view *v, struct view_entry *e, struct wire_text suffix)
@@ -128,7 +163,7 @@ void view_append(struct view *v, struct view_entry *e, struct wire_text suffix)
 	/* An empty value needs an address too. */
 	(void)buf_room(&e->storage, suffix.len);
 	buf_add(&e->storage, suffix.p, suffix.len);
-	view_set(v, e, (struct wire_text){ e->storage.at, e->storage.len });
+	view_update(v, e, (struct wire_text){ e->storage.at, e->storage.len });
 }
 
 void view_guard(struct view *v, struct watch_set *set, size_t count)
@@ -145,7 +180,7 @@ void view_begin_run(struct view *v)
 	for (size_t i = 0; i < v->count; i++) {
 		struct view_entry *e = &v->entries[i];
 
-		e->read = e->changed = e->may_change = false;
+		e->read = e->changed = e->value_changed = e->ttl_changed = e->may_change = false;
 	}
 	v->misses = v->changes = v->operations = v->guard_count = 0;
 	v->too_many_keys = v->reply_too_long = false;
@@ -160,34 +195,26 @@ void view_forget(struct view *v)
 
 void view_clear(struct view *v)
 {
-	for (size_t i = 0; i < v->count; i++) {
-		v->slots[v->entries[i].slot] = 0;
+	for (size_t i = 0; i < v->count; i++)
 		buf_release(&v->entries[i].storage);
+	buf_release(&v->overflow.storage);
+	index_release(&v->by_key, &v->memory);
+	if (v->room > KEPT_ENTRIES) {
+		free(v->entries);
+		v->entries = NULL;
+		v->room = 0;
 	}
-	buf_release(&v->entries[VIEW_ENTRIES_MAX].storage);
 	v->count = v->wanted = 0;
 	buf_clear(&v->keys, KEPT_BYTES);
 	buf_clear(&v->fetched, KEPT_BYTES);
 	view_begin_run(v);
 }
 
-void view_store(struct view *v, struct view_entry *e, struct wire_value value, uint64_t index)
+void view_store(struct view *v, struct view_entry *e, const struct stored_key *stored)
 {
 	e->fetched = true;
-	e->may_be_null = false;
-	e->stored = value;
+	e->stored = *stored;
 	e->stored_offset = v->fetched.len;
-	e->index = index;
-	if (value.kind)
-		buf_add(&v->fetched, value.json.p, value.json.len);
-}
-
-struct wire_value view_stored(const struct view *v, const struct view_entry *e)
-{
-	struct wire_value value = e->stored;
-
-	if (!e->fetched || !value.kind)
-		return (struct wire_value){ .kind = WIRE_ABSENT };
-	value.json.p = v->fetched.at + e->stored_offset;
-	return value;
+	if (stored->value.kind)
+		buf_add(&v->fetched, stored->value.json.p, stored->value.json.len);
 }

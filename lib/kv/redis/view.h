@@ -11,44 +11,43 @@
 #define KV_REDIS_VIEW_H
 
 #include "lib/base/buf.h"
-#include "lib/base/json/value.h"
+#include "lib/core/kit/index.h"
+#include "lib/kv/redis/stored_key.h"
 
-/* Discarded runs leave entries behind, so the limit is well above that of a transaction. */
-enum { VIEW_ENTRIES_MAX = 4096, VIEW_INTEGER_BYTES = 20 };
+#define VIEW_DELETED ((struct wire_text){ 0 })
 
 struct view_entry {
 	size_t key_offset, key_len;     /* the key as JSON, in the view's `keys` */
-	uint32_t slot;
 	bool wanted;                    /* some run has read it, so each fetch includes it */
 
 	/* From the last fetch */
 	bool fetched;
-	bool may_be_null;               /* it counts as missing, but a stored null would look the same */
-	struct wire_value stored;       /* absent: missing.  Its text is at `stored_offset` of the view's `fetched`. */
+	struct stored_key stored;       /* the value's text is at `stored_offset` of the view's `fetched` */
 	size_t stored_offset;
-	uint64_t index;                 /* of the key's last change; 0: not known */
 
 	/* From the current run */
 	bool read;                      /* the run depends on the stored value */
-	bool changed;
+	bool changed, value_changed, ttl_changed;       /* the first is set with either of the others */
 	bool may_change;                /* it counts in the view's `operations` as a change */
 	struct wire_text value;         /* if read or changed; p NULL: missing */
-	struct buf storage;             /* of a value that was decoded or appended to */
-	char integer[VIEW_INTEGER_BYTES];
+	struct buf storage;             /* of a value that was decoded or computed */
+	uint64_t ttl_ms;                /* if read or changed: the remaining time; 0: no timer */
 };
 
 struct watch_set;
 
 /* All zero is an empty view. */
 struct view {
-	struct view_entry entries[VIEW_ENTRIES_MAX + 1];        /* the last one absorbs an overflow */
-	uint16_t slots[2 * VIEW_ENTRIES_MAX];   /* by hash: an entry's number, from 1; 0: free */
-	size_t count, wanted;
+	struct view_entry *entries;
+	size_t count, room, wanted;
+	struct view_entry overflow;     /* absorbs the keys beyond the limit */
+	struct index by_key;
+	struct memory memory;           /* of that index */
 	struct buf keys, fetched;
 
 	/* From the current run */
 	size_t misses, changes;
-	size_t operations;              /* an upper bound of the transaction's size */
+	size_t operations;              /* an upper bound of the transaction's size, apart from timers */
 	bool too_many_keys, reply_too_long;
 	struct watch_set **guards;      /* the watched keys of each EXEC that ran */
 	size_t guard_count, guard_room;
@@ -56,16 +55,19 @@ struct view {
 
 /* --- For commands --- */
 
-/* Returns the key's entry, which is valid until view_clear. */
+/* Returns the key's entry, which is valid until the next call. */
 struct view_entry *view_entry(struct view *, unsigned database, struct wire_text key);
 
 /* Returns the value, or p NULL.  `may_change` reserves an operation for a later change. */
 struct wire_text view_get(struct view *, struct view_entry *, bool may_change);
-/* A value with p NULL deletes the key. */
+/* Replaces the value, and removes the timer.  VIEW_DELETED deletes the key. */
 void view_set(struct view *, struct view_entry *, struct wire_text value);
+/* These keep the timer.  The entry's value must have been read with view_get. */
+void view_update(struct view *, struct view_entry *, struct wire_text value);
 void view_set_integer(struct view *, struct view_entry *, int64_t);
-/* The entry's value must have been read with view_get. */
 void view_append(struct view *, struct view_entry *, struct wire_text suffix);
+/* Sets the timer of an existing key, or removes it with 0. */
+void view_set_ttl(struct view *, struct view_entry *, uint64_t ttl_ms);
 
 /* Makes the commit depend on the watched keys.  `count` is their number. */
 void view_guard(struct view *, struct watch_set *, size_t count);
@@ -78,9 +80,8 @@ void view_begin_run(struct view *);
 void view_forget(struct view *);
 void view_clear(struct view *);
 
-/* Copies a fetched value, or an absent one. */
-void view_store(struct view *, struct view_entry *, struct wire_value, uint64_t index);
-struct wire_value view_stored(const struct view *, const struct view_entry *);
+/* Copies the fetched state of a key. */
+void view_store(struct view *, struct view_entry *, const struct stored_key *);
 
 struct wire_text view_key(const struct view *, const struct view_entry *);
 /* Returns the entry of a key given as JSON, or NULL. */

@@ -17,12 +17,14 @@ bool watch_set_has(const struct watch_set *set, struct wire_text key)
 	return false;
 }
 
-void watch_set_add(struct watch_set *set, struct watch_sets *all, struct wire_text key, uint64_t index)
+void watch_set_add(struct watch_set *set, struct watch_sets *all, struct wire_text key, const struct stored_key *stored)
 {
 	if (!set->count)
 		LIST_INSERT_HEAD(all, set, link);
 	MUST_RESERVE(set->keys, set->room, set->count + 1);
-	set->keys[set->count++] = (struct watched_key){ .offset = set->text.len, .len = key.len, .index = index };
+	set->keys[set->count++] = (struct watched_key){
+		.offset = set->text.len, .len = key.len, .existed = stored->value.kind, .index = stored->index,
+	};
 	buf_add(&set->text, key.p, key.len);
 }
 
@@ -46,32 +48,10 @@ bool watch_set_is_changed(const struct watch_set *set, const struct view *view)
 	return false;
 }
 
-void watch_sets_notice_fetch(struct watch_sets *all, const struct view *view)
-{
-	struct watch_set *set;
-
-	LIST_FOREACH(set, all, link) {
-		for (size_t i = 0; i < set->count && !set->broken; i++) {
-			const struct view_entry *e = set->keys[i].index ? NULL : view_find(view, watch_set_key(set, i));
-
-			set->broken = e && view_stored(view, e).kind;
-		}
-	}
-}
-
 void watch_sets_notice_commit(struct watch_sets *all, const struct view *view)
 {
 	struct watch_set *set;
 
 	LIST_FOREACH(set, all, link)
 		set->broken = set->broken || watch_set_is_changed(set, view);
-}
-
-void watch_sets_notice_key(struct watch_sets *all, struct wire_text key)
-{
-	struct watch_set *set;
-
-	LIST_FOREACH(set, all, link)
-		for (size_t i = 0; i < set->count; i++)
-			set->broken |= !set->keys[i].index && wire_text_equal(watch_set_key(set, i), key);
 }

@@ -1,8 +1,8 @@
 /*
- * watch_set: the keys that one connection watches, each with the index of its last change before WATCH.
+ * watch_set: the keys that one connection watches, each with the index that WATCH has read.
  *
- * The commit of an EXEC requires that each key is `unchanged` or still `missing`.  The latter overlooks a key that was
- * created and deleted.  So the process also breaks a set whenever a round changes such a key, or finds it in the store.
+ * The commit of an EXEC requires that each key is `unchanged` or `absent`.  The process also breaks a set when a round
+ * changes one of its keys, which saves a commit that would fail.
  */
 #ifndef KV_REDIS_WATCH_SET_H
 #define KV_REDIS_WATCH_SET_H
@@ -13,7 +13,8 @@
 
 struct watched_key {
 	size_t offset, len;             /* the key as JSON, in the set's `text` */
-	uint64_t index;                 /* 0: the key was missing */
+	bool existed;
+	uint64_t index;                 /* 0: the cluster lacks `absent`, so the key must only be missing again */
 };
 
 /* All zero is an empty set. */
@@ -29,16 +30,13 @@ LIST_HEAD(watch_sets, watch_set);
 
 struct wire_text watch_set_key(const struct watch_set *, size_t i);
 bool watch_set_has(const struct watch_set *, struct wire_text key);
-void watch_set_add(struct watch_set *, struct watch_sets *all, struct wire_text key, uint64_t index);
+void watch_set_add(struct watch_set *, struct watch_sets *all, struct wire_text key, const struct stored_key *);
 void watch_set_clear(struct watch_set *);
 
 /* True if the current run has changed one of the keys. */
 bool watch_set_is_changed(const struct watch_set *, const struct view *);
 
-/* These break the sets that the view's last fetch, or the commit of its last run, has invalidated. */
-void watch_sets_notice_fetch(struct watch_sets *, const struct view *);
+/* Breaks the sets that the commit of the view's last run has invalidated. */
 void watch_sets_notice_commit(struct watch_sets *, const struct view *);
-/* The same for an existing key that WATCH or a listing has found. */
-void watch_sets_notice_key(struct watch_sets *, struct wire_text key);
 
 #endif

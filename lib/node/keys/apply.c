@@ -101,6 +101,10 @@ static void read_answer(const struct kv *kv, const struct request *q, struct buf
 		answer_constant(answer, ",\"index\":");
 		buf_u64(answer, r->index);
 	}
+	if (q->with_index && r->timer) {
+		answer_constant(answer, ",\"ttl\":");
+		buf_u64(answer, expiry_remaining_ms(&kv->expiry, r, false));
+	}
 }
 
 static void read_request(const struct kv *kv, const struct request *q, struct buf *answer)

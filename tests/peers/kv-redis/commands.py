@@ -3,6 +3,7 @@
 To add a command, add a template to TEMPLATES. If Redis does not define its reply byte for byte, add a mask to MASKS.
 """
 import re
+import time
 
 from resp import Reply
 
@@ -29,6 +30,17 @@ TEMPLATES = [
     (10, "APPEND key value"),
     (5, "STRLEN key"),
     (3, "TYPE key"),
+    (12, "SET key value expiry set_option?"),
+    (3, "SETEX key seconds value"),
+    (3, "PSETEX key milliseconds value"),
+    (6, "GETEX key getex_option*"),
+    (6, "EXPIRE key seconds expire_option*"),
+    (4, "PEXPIRE key milliseconds expire_option?"),
+    (3, "EXPIREAT key unix_seconds expire_option?"),
+    (3, "PEXPIREAT key unix_milliseconds expire_option*"),
+    (4, "PERSIST key"),
+    (12, "TTL key"),
+    (6, "PTTL key"),
     (10, "WATCH key key*"),
     (2, "UNWATCH"),
     (2, "MULTI"),
@@ -68,7 +80,11 @@ FIXED_ARITY = ("HELLO protocol ", "COMMAND GETKEYS")
 
 # Only the start of these errors is compared. kv-redis adds its subcommands or its limit, and shortens a long option.
 ERROR_STARTS = re.compile(
-    rb"-ERR (unknown subcommand '.*?'\.|Protocol error: invalid bulk length|Syntax error in HELLO option '.{128})")
+    rb"-ERR (unknown subcommand '.*?'\.|Protocol error: invalid bulk length|Syntax error in HELLO option '.{128}"
+    rb"|Unsupported option .{128})")
+
+# Times are multiples of this many seconds, so that the speed of the test changes no reply.
+TIME_STEP = 1000
 
 # Both servers reply with a protocol error and close the connection.
 MALFORMED = [
@@ -188,7 +204,34 @@ class Vocabulary:
         return self.one_of("CLIENT", "COMMAND", "CONFIG")
 
     def set_option(self):
-        return self.one_of("NX", "XX", "GET", "NX", "XX", "GET", "unknown")
+        return self.one_of("NX", "XX", "GET", "NX", "XX", "GET", "unknown", "KEEPTTL", "KEEPTTL", "expiry")
+
+    def expiry_time(self, units_per_second, origin):
+        if self.random.random() < 0.15:
+            return self.random.choice([b"0", b"-1", b"%d" % -2**63, b"%d" % 2**63, b"", b"1.5"])
+        return b"%d" % ((origin + TIME_STEP * self.random.randint(1, 300000)) * units_per_second)
+
+    def seconds(self):
+        return self.expiry_time(1, 0)
+
+    def milliseconds(self):
+        return self.expiry_time(1000, 0)
+
+    def unix_seconds(self):
+        return self.expiry_time(1, time.time())
+
+    def unix_milliseconds(self):
+        return self.expiry_time(1000, time.time())
+
+    def expiry(self):
+        return self.one_of("EX seconds", "PX milliseconds", "EXAT unix_seconds", "PXAT unix_milliseconds")
+
+    def getex_option(self):
+        # Only GETEX gets a past Unix time: after such a SET, Redis' DBSIZE counts the key for a while.
+        return self.one_of("expiry", "expiry", "expiry", "PERSIST", "PERSIST", "PXAT 1", "KEEPTTL")
+
+    def expire_option(self):
+        return self.one_of("NX", "XX", "GT", "LT", "GT", "LT", "unknown")
 
     def scan_option(self):
         return self.one_of("MATCH pattern", "MATCH pattern", "COUNT integer", "TYPE STRING", "TYPE HASH", "unknown")
@@ -211,6 +254,15 @@ def unordered(reply):
     return reply._replace(elements=tuple(sorted(reply.elements)))
 
 
+def in_steps(units_per_second):
+    """Rounds a remaining time to a multiple of TIME_STEP."""
+    def mask(reply):
+        if int(reply.head[1:]) < 0:
+            return reply
+        return Reply(b"(%d steps)" % round(int(reply.head[1:]) / units_per_second / TIME_STEP))
+    return mask
+
+
 def without_identity(reply):
     """Masks the fields of HELLO that differ between servers."""
     elements = list(reply.elements)
@@ -230,6 +282,8 @@ def arity_and_keys(reply):
 # A mask applies to a command or a subcommand, and never to an error reply.
 MASKS = {
     b"KEYS": unordered,
+    b"TTL": in_steps(1),
+    b"PTTL": in_steps(1000),
     b"HELLO": without_identity,
     b"INFO": type_only,
     b"CLIENT ID": type_only,

@@ -91,7 +91,8 @@ class Planner:
 
     def final_reads(self, database):
         reads = [plain(b"SELECT", b"%d" % database), plain(b"KEYS", b"*"), plain(b"MGET", *self.vocabulary.keys)]
-        return Pipeline(CONNECTIONS, reads)
+        timers = [plain(b"TTL", key) for key in self.vocabulary.keys]
+        return Pipeline(CONNECTIONS, reads + timers)
 
     def plan(self):
         return [self.pipeline() for _ in range(PIPELINES)] + list(map(self.final_reads, self.databases))

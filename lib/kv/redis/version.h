@@ -1,0 +1,15 @@
+/*
+ * version: moves the cluster to version 4 of the store, which has timers, `absent`, `brief` and long transactions.
+ *
+ * The nodes log that version at its first use, and cannot be downgraded afterwards.  So kv-redis requests it only for
+ * a command that needs it.  The request is harmless, so a refusal leaves no commit in doubt.
+ */
+#ifndef KV_REDIS_VERSION_H
+#define KV_REDIS_VERSION_H
+
+#include "lib/kv/redis/backend.h"
+
+/* Sets the backend's `has_version_4`.  After BACKEND_OUTDATED, `why` names the node to upgrade. */
+enum backend_outcome version_require_4(struct backend *);
+
+#endif
