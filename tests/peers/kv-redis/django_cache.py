@@ -1,4 +1,4 @@
-"""Uses Django's own Redis backend for a cache and a login session. The argument is the server's URL."""
+"""Uses Django with django-redis for a cache and a login session. The argument is the server's URL."""
 import sys
 import time
 
@@ -6,7 +6,7 @@ from django.conf import settings
 from django.contrib.sessions.backends.cache import SessionStore
 from django.core.cache import cache
 
-BACKEND = {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": sys.argv[1], "TIMEOUT": 86400}
+BACKEND = {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": sys.argv[1], "TIMEOUT": 86400}
 settings.configure(SECRET_KEY="test", CACHES={"default": BACKEND})
 
 session = SessionStore()
@@ -14,7 +14,7 @@ session["name"] = "guest"
 session.create()
 assert SessionStore(session.session_key)["name"] == "guest"
 
-# This is one MULTI with an MSET, and an EXPIRE for each key.
+# This is one MULTI with a SET for each key.
 pages = {f"page{number}": {"number": number} for number in range(2000)}
 cache.set_many(pages)
 assert cache.get_many(pages) == pages
