@@ -195,6 +195,29 @@ crash_all() {
 	done
 }
 
+@test "a pipelined read sees the write that waits for the mark of version 4" {
+	for id in n1 n2; do
+		timeline <<-EOF
+			2000 $id {"type":"write","key":"a","value":1,"ttl":1000} -> {"type":"write_ok"}
+			2000 $id {"type":"read","key":"a"} -> {"value":1}
+		EOF
+	done
+}
+
+@test "a timer that waits for a silent member delays a follower's other writes briefly, and only once" {
+	timeline <<-'EOF'
+		2000 net {"type":"crash","node":"*"}
+		2100 net {"type":"restart","node":["n1","n2"]}
+		3000 n1 {"type":"transfer","to":"n1"}
+		4000 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"code":11}
+		4010 n2 {"type":"write","key":"b","value":1}
+		4400 n1 {"type":"read","key":"b"} -> {"value":1}
+		4500 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"code":11}
+		4510 n2 {"type":"write","key":"b","value":2}
+		4520 n1 {"type":"read","key":"b"} -> {"value":2}
+	EOF
+}
+
 @test "the first timer works with a follower or the former leader down" {
 	for id in n3 n1; do
 		timeline <<-EOF

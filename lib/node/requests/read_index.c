@@ -7,6 +7,7 @@
  */
 #include "lib/node/requests/overtake.h"
 #include "lib/node/requests/read.h"
+#include "lib/node/requests/upgrade_wait.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,6 +21,8 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	wire_body(WIRE_NAMES("unordered"), body, &unordered);
 	if (wire_true(&unordered))
 		read_barrier_unordered(r, WAIT_CLASS_read_index, from, body);
+	else if (upgrade_wait_has_write_of(r, from))
+		upgrade_wait_push(r, from, body);
 	else
 		read_barrier(r, WAIT_CLASS_read_index, from, body);
 	return true;

@@ -3,7 +3,7 @@
  *
  * The leader asks the members for their versions (consensus/upgrade.c).  If all are new enough, it proposes the version
  * mark, and dispatches the commands again once that is applied.  Otherwise it refuses them, and names the node to upgrade.
- * Later writes of their clients wait here too, so that they keep their order.
+ * Later requests of their clients wait here too, so that they keep their order.
  */
 #include "lib/node/requests/upgrade_wait.h"
 #include "lib/base/err.h"
@@ -18,6 +18,8 @@ struct upgrade_wait {
 	struct queue queue;             /* key: the time of arrival */
 	uint64_t proposed_epoch;        /* the epoch in which this node proposed the version mark */
 	uint32_t proposed_version;      /* of that mark */
+	bool holds_others;              /* the queue has a forwarded request that needs no mark */
+	uint64_t silent_until_ns;       /* until then, a member counts as known to be silent */
 };
 
 bool upgrade_wait_has_proposed(const struct requests *r, uint32_t version)
@@ -27,7 +29,12 @@ bool upgrade_wait_has_proposed(const struct requests *r, uint32_t version)
 
 void upgrade_wait_push(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	queue_push(&r->upgrade_wait->queue, r->env->now_ns, from, body);
+	struct upgrade_wait *wait = r->upgrade_wait;
+
+	if (!wait->queue.count)
+		wait->holds_others = false;
+	wait->holds_others |= from->forward && !from->version;
+	queue_push(&wait->queue, r->env->now_ns, from, body);
 }
 
 bool upgrade_wait_has_write_of(const struct requests *r, const struct origin *from)
@@ -46,6 +53,14 @@ static uint64_t silence_ns(const struct requests *r)
 static uint64_t poll_ns(const struct requests *r)
 {
 	return silence_ns(r) / 8;
+}
+
+/* A follower counts as one client.  Its other clients must not wait long, nor again for each retry of the command. */
+static uint64_t patience_ns(const struct requests *r)
+{
+	if (!r->upgrade_wait->holds_others)
+		return silence_ns(r);
+	return r->env->now_ns < r->upgrade_wait->silent_until_ns ? 0 : poll_ns(r);
 }
 
 static void refuse(struct requests *r, const struct origin *from, struct wire_text body, const char *name, bool replied)
@@ -86,8 +101,10 @@ static void refuse_for(struct requests *r, const struct waiting *first, const st
 	struct queue *queue = &r->upgrade_wait->queue;
 	bool replied = outdated->replied_ns && outdated->replied_ns + poll_ns(r) > first->key;
 
-	if (!replied && r->env->now_ns - first->key < silence_ns(r))
+	if (!replied && r->env->now_ns - first->key < patience_ns(r))
 		return;
+	if (!replied)
+		r->upgrade_wait->silent_until_ns = r->env->now_ns + silence_ns(r);
 	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
 		struct origin from = waiting_origin(w);
 
