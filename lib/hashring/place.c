@@ -163,6 +163,9 @@ static enum wire_code add_operations(struct place *p, const struct wire_value *t
 		if (p->needs && wire_is(&name, "unchanged"))
 			return refuse(p, WIRE_ABORT, "a log index is valid in one group only, and keys can move: "
 						     "use \"is\" in place of \"unchanged\"");
+		if (p->needs && wire_is(&name, "absent"))
+			return refuse(p, WIRE_ABORT, "a log index is valid in one group only, and keys can move: "
+						     "use \"missing\" in place of \"absent\"");
 		if (first.kind == WIRE_ABSENT)
 			first = key;
 		code = add_key(p, &key, &first);

@@ -143,6 +143,12 @@ hashring: 6 more lines could not be routed"
 	done
 }
 
+@test "--needs refuses absent, whose index is valid in one group only" {
+	asked '{"type":"txn","msg_id":1,"txn":[["absent","x",7]]}' >lines
+	run answers -a redis -n a:1 --needs <lines
+	assert_output --regexp '^14 .* use "missing" in place of "absent"$'
+}
+
 @test "--needs: an index is good in one group alone, and other layouts have no slots that move" {
 	asked '{"type":"txn","msg_id":1,"txn":[["unchanged","x",7]]}' >lines
 	run answers -a redis -n a:1 --needs <lines
