@@ -338,7 +338,7 @@ static void check_condition(const char *text)
 	struct wire_value condition = value_read(text, strlen(text), &why), kind;
 
 	if (!value_elements(condition, &kind, 1) ||
-	    (!wire_is(&kind, "is") && !wire_is(&kind, "missing") && !wire_is(&kind, "unchanged")))
+	    (!wire_is(&kind, "is") && !wire_is(&kind, "missing") && !wire_is(&kind, "unchanged") && !wire_is(&kind, "absent")))
 		die_usage("--if '%s': not a condition such as [\"is\",\"KEY\",\"VALUE\"]", text);
 }
 

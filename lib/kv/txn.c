@@ -76,18 +76,25 @@ static void put_stdin(struct buf *b, const struct command *c)
 	buf_release(&text);
 }
 
-static bool has_only_gets(struct wire_text operations)
+/* True if the operations change nothing, and one of them is a `get` or an `absent`. */
+static bool is_read_of_version_4(struct wire_text operations)
 {
 	struct wire_value operation, name;
 	struct wire_walk walk;
-	bool any = false;
+	bool found = false;
 
 	if (!wire_walk_init(&walk, operations))
 		return false;
-	for (; wire_walk_next(&walk, &operation); any = true)
-		if (!value_elements(operation, &name, 1) || !wire_is(&name, "get"))
+	while (wire_walk_next(&walk, &operation)) {
+		if (!value_elements(operation, &name, 1))
 			return false;
-	return any;
+		if (wire_is(&name, "get") || wire_is(&name, "absent"))
+			found = true;
+		else if (!wire_is(&name, "r") && !wire_is(&name, "is") && !wire_is(&name, "missing") &&
+			 !wire_is(&name, "unchanged"))
+			return false;
+	}
+	return found;
 }
 
 void command_txn(struct command *c)
@@ -110,8 +117,8 @@ void command_txn(struct command *c)
 	buf_putc(&r.members, '[');
 	buf_add(&r.members, operations.at, operations.len);
 	buf_putc(&r.members, ']');
-	/* With a session, a `get` would be logged, and would return the remaining time as of the last tick. */
-	r.once = !has_only_gets((struct wire_text){ r.members.at + start, r.members.len - start });
+	/* With a session, the read would be logged: it would need the mark of version 4, and return stale times. */
+	r.once = !is_read_of_version_4((struct wire_text){ r.members.at + start, r.members.len - start });
 	buf_release(&operations);
 	lease_put_guard(&r, c);
 	walk = data_array(c, command_call(c, &r), "txn");

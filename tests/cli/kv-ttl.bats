@@ -88,10 +88,10 @@ has_no_keys() {
 	assert_equal "$(kv status | jq -c '[.keys, .timers]')" '[5,1]'
 }
 
-@test "txn with only gets prints indexes and values, and logs nothing" {
+@test "txn with gets and no change prints indexes and values, and logs nothing" {
 	kv put a hello
 	index=$(kv get --index a | cut -f 1)
-	run -0 kv txn '["get","a"]' '["get","b"]'
+	run -0 kv txn '["get","a"]' '["get","b"]' '["is","a","hello"]'
 	assert_line --index 0 "[\"get\",\"a\",$index,\"hello\"]"
 	assert_line --index 1 "[\"get\",\"b\",$index]"
 	assert_equal "$(kv status | jq -c '[.last_index, .timers]')" "[$index,null]"
@@ -102,5 +102,6 @@ has_no_keys() {
 	kv txn "[\"absent\",\"a\",$index]" '["w","a",1]' '["ttl","a",1]'
 	eventually has_no_keys
 	run -1 kv txn "[\"absent\",\"a\",$index]" '["w","a",2]'
+	run -1 kv import --if "[\"absent\",\"a\",$index]" <<<'["a",3]'
 	run -1 kv txn '["ttl","a",1000]'
 }

@@ -44,9 +44,10 @@ static bool convert(struct call *c, struct expiry_time *time, bool must_be_posit
 	if (is_unix_time && ms > 0)
 		ms -= (int64_t)(realtime_us() / US_PER_MS);
 	if (ms > (int64_t)WIRE_TTL_MS_MAX) {
-		resp_put_error(c->out, INVALID_TIME "%s", c->command->name,
-			       /* Where Redis refuses the time too, the text is its own. */
-			       ms > INT64_MAX / 2 ? "" : ": the limit is ten years from now");
+		/* Redis too refuses a time near the end of its range, so that error has its text. */
+		const char *reason = ms > INT64_MAX / 2 ? "" : ": the limit is ten years from now";
+
+		resp_put_error(c->out, INVALID_TIME "%s", c->command->name, reason);
 		return false;
 	}
 	time->ttl_ms = ms;
