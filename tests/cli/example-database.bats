@@ -68,6 +68,28 @@ assert_served() {
 	assert_equal "$(kv get small{1..20})" "$(seq 20)"
 }
 
+# timers_in GROUP: prints the number of timers, or null if the group has never had one.
+timers_in() {
+	kv --to "$1" status | jq -s 'max_by(.last_applied).timers'
+}
+
+# remaining_ms JSON-KEY: prints null for a key without a timer.
+remaining_ms() {
+	kv txn "[\"get\",$1]" | jq '.[4]'
+}
+
+uptime_ms() {
+	awk '{ printf "%.0f", $1 * 1000 }' /proc/uptime
+}
+
+# expire GROUP KEY: lets the key expire now, even while it is frozen.
+expire() {
+	local kv=("$BUILD/bin/kv" -t 60s -s "unix:$DIR/groups/$1/net")
+
+	"${kv[@]}" txn "[\"ttl\",\"$2\",1]" >/dev/null
+	while "${kv[@]}" get "$2" &>/dev/null; do sleep 0.02; done
+}
+
 # repeat TEXT COUNT
 repeat() {
 	yes "$1" | head -n "$2" | tr -d '\n'
@@ -228,6 +250,7 @@ $second"
 	run -0 faultline database add n2
 	assert_output ''
 	faultline database remove 0
+	assert_equal "$(timers_in n2)" null
 	assert_served
 }
 
@@ -263,6 +286,7 @@ $second"
 	} | kv import
 	kv txn "[\"append\",\"${tag}list\",1]"
 	run -1 kv txn "[\"append\",\"${tag}list\",1]"
+	printf '["ttl",%s,3600000]\n' "$longest" "\"$tag"{1,2,3}\" | kv txn >/dev/null
 	for key in '""' 0 -7 9007199254740993 "$(repeat 9 400)"; do kv --json-keys put -- "$key" null; done
 	faultline database list >before
 	assert_equal "$(wc -l <before)" 32
@@ -275,6 +299,7 @@ $second"
 	faultline database list | cmp - before
 	assert_served
 	assert_equal "$(kv get "${tag}list" | wc -c)" $limit
+	assert_equal "$(timers_in b)" 4
 }
 
 @test "start completes an interrupted removal, and does not depend on the size of any value" {
@@ -300,10 +325,64 @@ $second"
 	run -1 faultline database remove a
 	assert_line "database: cannot move: the group 'a' has keys that are locks or have a lease (1 in all), such as [\"$key\"]"
 	kv --to a release mine
+	kv --to a lease mine --ttl 1h
+	kv put --lease mine --ttl 1h "$key" 1
+	run -1 faultline database remove a
+	assert_line --partial 'are locks or have a lease (1 in all)'
+	kv --to a release mine
 	run -1 kv --to a lock "$key" -- faultline database remove a
 	assert_line --partial 'are locks or have a lease (1 in all)'
 	assert_equal "$(kv --to meta get --index ring)" "$ring"
 	faultline database remove a
+}
+
+@test "keys keep their timers in a move, and in a cancelled move" {
+	start_own
+	tag="{$(key_of a)}" hour=3600000 start=$(uptime_ms)
+	number=$(seq 100 | hashring --state places --only a | sed -n 1p)
+	keys=("\"$tag\"" "\"$tag\\\",7],\\\\\"" "$number")
+	kv --json-keys put --ttl 1h "${keys[0]}" 5
+	kv --json-keys put --ttl 1h "${keys[1]}" '[1,2]'
+	echo '{"src":"c","dest":"n1","body":{"type":"write","msg_id":1,"key":'"$number"',"value":null,"ttl":'$hour'}}' |
+		socat -t 60 - "UNIX-CONNECT:$DIR/front" | grep write_ok
+	kv put --ttl 315619200s "${tag}longest" 1
+	kv put "${tag}plain" '{"index":1,"deadline":2}'
+	seq 3000 | sed "s/.*/[\"w\",\"$tag&\",&]\n[\"ttl\",\"$tag&\",$hour]/" | kv import --operations
+	faultline database list >before
+
+	# The move fails when it has copied the first batch of timers.
+	run -1 intercept '*groups/a/net txn' '"$BUILD/bin/kv" "$@" | sed "\$a [\"get\",\"none\",1,1,1]"; exit' remove a
+	assert_line --partial 'the move is cancelled'
+	assert_equal "$(timers_in a) $(timers_in b)" '3004 0'
+
+	faultline database remove a
+	faultline database list | cmp - before
+	assert_equal "$(timers_in b) $(remaining_ms "\"${tag}plain\"")" '3004 null'
+	for key in "${keys[@]}"; do
+		left=$(remaining_ms "$key")
+		assert [ "$left" -le $hour ]
+		assert [ "$left" -ge $((start + hour - $(uptime_ms) - 10)) ]
+	done
+}
+
+@test "a key that expires during the copy, or while the mover is dead, does not stay in the new group" {
+	start_own
+	export -f expire
+	first=$(key_of a 1) other=$(key_of a 2)
+	kv put --ttl 1h "$first" 1
+	kv put --ttl 1h "$other" 2
+	intercept '*groups/a/net txn' "expire a $first" remove a
+	assert_equal "$(faultline database list)" "[\"$other\",2]"
+
+	# The mover dies between a value and its timer.  The source has no timer left when the move resumes.
+	faultline database add a
+	source=$(kv --to meta get ring >places && hashring --state places <<<"$other" | cut -f 2)
+	run intercept "*groups/$source/net txn" 'kill -KILL 0' remove "$source"
+	assert_failure 137
+	assert_equal "$(kv --to a get "$other") $(kv --to b get "$other")" '2 2'
+	expire "$source" "$other"
+	run -0 faultline database list
+	assert_output ''
 }
 
 @test "keys outside a group's slots stay in it, and are never dropped or overwritten" {
