@@ -75,6 +75,70 @@ roll() {
 	roll paxos-node
 }
 
+# --- kv-redis ---
+
+# redis COMMAND...: sends the commands on one connection, and prints the replies on one line.
+redis() {
+	printf '%s\n' "$@" | redis-cli -s redis | paste -s -d ' '
+}
+
+# serves_redis PREFIX: the commands that need no timer.
+serves_redis() {
+	assert_equal "$(redis "SET $1 1" "INCR $1" "MGET $1 missing $1")" 'OK 2 2  2'
+	assert_equal "$(redis "WATCH $1" MULTI "INCR $1" EXEC)" 'OK OK QUEUED 3'
+	assert_equal "$(redis "WATCH $1-new" MULTI "INCR $1-new" EXEC)" 'OK OK QUEUED 1'
+	assert_equal "$(redis "WATCH $1" "SET $1 7" MULTI "INCR $1" EXEC "GET $1")" 'OK OK OK QUEUED  7'
+}
+
+# redis_replies COMMAND PATTERN
+redis_replies() {
+	local text
+	text=$(redis "$1")
+	echo "$text"
+	[[ $text =~ $2 ]]
+}
+
+# redis_refuses_timers MEMBERS
+redis_refuses_timers() {
+	eventually redis_replies 'SET timed 1 EX 3600' "^ERR .*node '($1)'"
+	assert_equal "$(redis 'EXISTS timed')" 0
+}
+
+roll_under_kv_redis() {
+	command -v redis-cli >/dev/null || skip "redis-cli is not installed"
+	from aa330d5f
+	begin "$1"
+	stop load
+	spawn redis kv-redis -s unix:clients --timeout 60s --listen unix:redis
+	eventually listening redis
+	serves_redis all-old
+	redis_refuses_timers 'n1|n2|n3'
+
+	restart n2
+	leads n1
+	serves_redis old-leader
+	redis_refuses_timers 'n1|n3'
+
+	leads n2
+	restart n3
+	serves_redis new-leader
+	redis_refuses_timers n1
+
+	restart n1
+	eventually redis_replies 'SET timed 1 EX 3600' '^OK$'
+	assert_regex "$(redis 'INCR timed' 'TTL timed' 'SET short 1 PX 10')" '^2 [0-9]+ OK$'
+	eventually redis_replies 'EXISTS short' '^0$'
+	serves_redis all-new
+}
+
+@test "raft-node: one kv-redis serves throughout an upgrade from 0.3.0, and accepts timers after it" {
+	roll_under_kv_redis raft-node
+}
+
+@test "paxos-node: one kv-redis serves throughout an upgrade from 0.3.0, and accepts timers after it" {
+	roll_under_kv_redis paxos-node
+}
+
 # --- Single steps in virtual time, where the leader is certain ---
 
 # request SECOND NODE FIELDS: the second is also the request's id.
