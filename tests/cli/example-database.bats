@@ -150,6 +150,8 @@ $second"
 @test "what a ring cannot do is refused with the way to do it" {
 	run -2 kv -s "$front" list
 	assert_output --partial '--to'
+	run -1 kv -s "$front" txn '["absent","nothing",1]'
+	assert_output --partial 'use "missing"'
 	run -0 kv -s "$front" --to a wait leader
 	run -0 kv -s "$front" --to meta lock job echo alone
 	assert_output alone
