@@ -168,6 +168,7 @@ static void send_large(void *arg)
 static void flood(struct node *n, const uint64_t *arg, int unused)
 {
 	(void)unused;
+	world.flood_bytes += arg[1] * FLOOD_BYTES;
 	for (uint64_t i = 0; i < arg[1]; i++)
 		after(arg[0] * MS * i / arg[1], send_large, n);
 }

@@ -397,7 +397,8 @@ static uint64_t all_applied(void)
 /* False: the stage was not reached. That is a finding if the manual still promises it. */
 static bool reach(bool (*is_reached)(void))
 {
-	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
+	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS +
+				     bandwidth_time_ns(world.flood_bytes, set.rate_kbit);
 	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
 	bool is_tiny = plan_knob("WINDOW_MESSAGES", 0) || plan_knob("MESSAGE_BYTES", 0);
 	bool is_slow = set.disk_us >= 100000 || (is_tiny && (set.far || count_of(latest()->voters) == 1));

@@ -86,6 +86,7 @@ struct world {
 	uint64_t steps;
 	uint64_t joined;                /* messages that have arrived in fragments */
 	uint64_t expiries;              /* keys that ticks have deleted */
+	uint64_t flood_bytes;           /* of all floods; a slow link may still have to carry them in the end */
 	uint64_t epoch;                 /* the highest that a node has reported */
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
