@@ -253,3 +253,26 @@ crash_all() {
 	run jq -sc 'map(.body | .code // .txn // .keys)' said
 	assert_output '[12,[],50000,0]'
 }
+
+@test "a follower that restarts and then leads does not set the timers back" {
+	timeline <<-'EOF'
+		2000 n1 {"type":"write","key":"a","value":1,"ttl":30000} -> {"type":"write_ok"}
+		3500 net {"type":"crash","node":"n2"}
+		4000 net {"type":"restart","node":"n2"}
+		4700 n1 {"type":"transfer","to":"n2"} -> {"type":"transfer_ok"}
+		31990 n1 {"type":"read","key":"a"} -> {"value":1}
+		32050 n1 {"type":"read","key":"a"} -> {"code":20}
+	EOF
+}
+
+@test "a pause delays expiry by up to a second, and ends with its key" {
+	timeline <<-'EOF'
+		2000 n1 {"type":"txn","txn":[["w","a",1],["ttl","a",200],["w","b",1],["ttl","b",1200]]} -> {"type":"txn_ok"}
+		2100 n1 {"type":"write","key":["expiry","pause"],"value":true,"ttl":1000}
+		2900 n1 {"type":"read","key":"a"} -> {"value":1}
+		3100 n1 {"type":"read","key":"a"} -> {"code":20}
+		3400 n1 {"type":"read","key":"b"} -> {"value":1}
+		3500 n1 {"type":"delete","key":["expiry","pause"]} -> {"type":"delete_ok"}
+		3550 n1 {"type":"read","key":"b"} -> {"code":20}
+	EOF
+}

@@ -52,6 +52,8 @@ enum wire_code {
 
 /* The longest time to live of a key: 3653 days, which cover any ten years. */
 #define WIRE_TTL_MS_MAX UINT64_C(315619200000)
+/* While this key has a timer, other keys expire only once per second. */
+#define WIRE_EXPIRY_PAUSE_KEY "[\"expiry\",\"pause\"]"
 
 struct wire_line {
 	struct wire_text src, dest, type;       /* decoded where they were escaped: then in `decoded` */

@@ -24,7 +24,7 @@ static uint64_t cost_of(const struct record *r)
 /* Returns the cost of the keys whose timers have started. */
 static uint64_t start_timers(struct kv *kv, uint64_t upto)
 {
-	struct timers *timers = &kv->expiry.timers;
+	struct key_timers *timers = &kv->expiry.timers;
 	uint64_t cost = 0;
 
 	for (size_t i = timers->pending_count; i-- > 0; ) {
@@ -133,6 +133,14 @@ uint64_t kv_tick_useful_ns(const struct kv *kv)
 	if (!e->timers.running_count)
 		return UINT64_MAX;
 	return (e->base_us + e->timers.running[0].deadline_us - e->clock_us) * NS_PER_US;
+}
+
+bool kv_expiry_is_paused(const struct kv *kv)
+{
+	struct key key = key_make(&kv->records, wire_text_of(WIRE_EXPIRY_PAUSE_KEY));
+	const struct record *r = records_find(&kv->records, &key);
+
+	return r && r->timer;
 }
 
 void kv_tick_prepare(struct kv *kv, struct buf *command)

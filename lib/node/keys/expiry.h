@@ -36,6 +36,8 @@ uint64_t kv_timers(const struct kv *);
 uint64_t kv_tick_useful_ns(const struct kv *);
 /* True if the last tick has left keys that are due. */
 bool kv_expiry_is_behind(const struct kv *);
+/* True while WIRE_EXPIRY_PAUSE_KEY has a timer. */
+bool kv_expiry_is_paused(const struct kv *);
 /* Appends the tick for the current time, which the caller proposes. */
 void kv_tick_prepare(struct kv *, struct buf *command);
 
@@ -45,7 +47,7 @@ struct tick { uint64_t after, elapsed_us, upto; };
 
 /* All zero is the state before the first tick. */
 struct expiry {
-	struct timers timers;
+	struct key_timers timers;
 	uint64_t clock_us;
 	uint64_t last_tick;             /* the index of the last effective tick, or 0 */
 

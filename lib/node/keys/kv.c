@@ -151,7 +151,7 @@ static uint64_t lease_fingerprint(const struct lease *lease)
 
 static uint64_t expiry_fingerprint(const struct expiry *e)
 {
-	const struct timers *t = &e->timers;
+	const struct key_timers *t = &e->timers;
 	uint64_t sum = fold(e->clock_us, e->last_tick, wire_text_of("clock"));
 
 	for (size_t i = 0; i < t->pending_count; i++)

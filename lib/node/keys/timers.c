@@ -27,13 +27,13 @@ static void store_place(const void *item, size_t place)
 
 static const struct heap_order by_deadline = { sizeof(struct running_timer), expires_before, store_place };
 
-void timers_release(struct timers *t)
+void timers_release(struct key_timers *t)
 {
 	free(t->pending);
 	free(t->running);
 }
 
-void timers_set_pending(struct timers *t, struct pending_timer timer)
+void timers_set_pending(struct key_timers *t, struct pending_timer timer)
 {
 	timers_remove(t, timer.record);
 	assert(t->pending_count < UINT32_MAX);
@@ -43,7 +43,7 @@ void timers_set_pending(struct timers *t, struct pending_timer timer)
 	t->pending[t->pending_count++] = timer;
 }
 
-void timers_set_running(struct timers *t, struct running_timer timer)
+void timers_set_running(struct key_timers *t, struct running_timer timer)
 {
 	timers_remove(t, timer.record);
 	assert(t->running_count < UINT32_MAX);
@@ -62,7 +62,7 @@ static void *shrink(void *array, size_t *room, size_t count, size_t item_bytes)
 	return must_realloc(array, *room * item_bytes);
 }
 
-void timers_remove(struct timers *t, struct record *r)
+void timers_remove(struct key_timers *t, struct record *r)
 {
 	if (r->timer == TIMER_PENDING) {
 		struct pending_timer *hole = &t->pending[r->timer_place];
@@ -79,7 +79,7 @@ void timers_remove(struct timers *t, struct record *r)
 	r->timer = TIMER_NONE;
 }
 
-void timers_relocate(struct timers *t, struct record *r)
+void timers_relocate(struct key_timers *t, struct record *r)
 {
 	assert(r->timer != TIMER_NONE);
 	if (r->timer == TIMER_PENDING)

@@ -23,21 +23,21 @@ struct running_timer {
 };
 
 /* All zero is empty. */
-struct timers {
+struct key_timers {
 	struct pending_timer *pending;  /* in no order */
 	size_t pending_count, pending_room;
 	struct running_timer *running;  /* a heap by deadline and then key, so its first timer is the same on all nodes */
 	size_t running_count, running_room;
 };
 
-void timers_release(struct timers *);
+void timers_release(struct key_timers *);
 
 /* Both replace any timer that the record has. */
-void timers_set_pending(struct timers *, struct pending_timer);
-void timers_set_running(struct timers *, struct running_timer);
+void timers_set_pending(struct key_timers *, struct pending_timer);
+void timers_set_running(struct key_timers *, struct running_timer);
 /* Removes the record's timer, if any.  The last pending timer fills the place of a pending one. */
-void timers_remove(struct timers *, struct record *);
+void timers_remove(struct key_timers *, struct record *);
 /* Call when a record with a timer has a new address. */
-void timers_relocate(struct timers *, struct record *);
+void timers_relocate(struct key_timers *, struct record *);
 
 #endif

@@ -3,7 +3,10 @@
  *
  * One tick is in flight at a time, and a store without timers gets none.  A tick is proposed when it would start a timer
  * or delete a key.  Further ticks only record the time, because a node that restarts, or loads a backup, loses the time
- * since the last one.  None of these choices affects safety.
+ * since the last one.  For the same reason, a follower sends `tick_wanted` when it has caught up after a start.
+ *
+ * A long optimistic transaction cannot commit while its keys keep expiring, so its client can pause the ticks.
+ * None of these choices affects safety.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -15,6 +18,7 @@
 #define MS_NS UINT64_C(1000000)
 
 static const uint64_t GAP_NS = 10 * MS_NS;              /* between ticks, unless keys are overdue */
+static const uint64_t PAUSED_GAP_NS = 1000 * MS_NS;
 static const uint64_t RETRY_NS = 250 * MS_NS;           /* after a tick could not be proposed */
 static const uint64_t RECORD_MIN_NS = 500 * MS_NS, RECORD_MAX_NS = 10000 * MS_NS;
 
@@ -24,11 +28,15 @@ enum {
 };
 
 struct ticks {
-	uint64_t epoch;                 /* the leadership that the other fields belong to */
+	bool has_caught_up;             /* since this process started */
+	uint64_t catch_up_index;        /* the end of its log when it first knew a leader, or 0 */
+
+	uint64_t epoch;                 /* the leadership that the following fields belong to */
 	bool inherited_timers;          /* keys had timers at its start */
 	uint64_t takeover_ns;
 	uint64_t last_index, last_ns;   /* of the last proposal; index 0: there was none */
 	uint64_t retry_ns;
+	bool is_wanted;                 /* by a follower */
 	uint64_t due_ns;                /* of the next proposal, as of the last turn */
 };
 
@@ -47,8 +55,12 @@ static uint64_t next_tick_ns(const struct ticks *t, const struct kv *keys)
 {
 	uint64_t useful_ns = kv_tick_useful_ns(keys);
 
+	if (t->last_index && kv_expiry_is_paused(keys))
+		return t->last_ns + PAUSED_GAP_NS;
 	if (!t->last_index || kv_expiry_is_behind(keys))
 		return 0;
+	if (t->is_wanted)
+		return t->last_ns + GAP_NS;
 	return later(t->last_ns + GAP_NS, earlier(useful_ns, t->last_ns + record_interval_ns(t, useful_ns)));
 }
 
@@ -58,6 +70,7 @@ static void propose_tick(struct requests *r, struct kv *keys)
 	struct buf command = { 0 };
 
 	t->last_index = 0;
+	t->is_wanted = false;
 	t->last_ns = r->env->now_ns;
 	if (space_log_fits(r->space, TICK_BYTES)) {
 		kv_tick_prepare(keys, &command);
@@ -68,7 +81,31 @@ static void propose_tick(struct requests *r, struct kv *keys)
 		t->due_ns = t->retry_ns = r->env->now_ns + RETRY_NS;
 }
 
+/* The request is not retried: without it, the next tick is only later. */
+static void request_tick_after_start(struct requests *r, const struct kv *keys)
+{
+	struct ticks *t = r->ticks;
+
+	if (t->has_caught_up || !consensus_can_forward(r->consensus))
+		return;
+	if (!t->catch_up_index)
+		t->catch_up_index = storage_last_index(r->storage);
+	t->has_caught_up = apply_index(r->apply) >= later(t->catch_up_index, r->view->commit);
+	if (t->has_caught_up && kv_timers(keys))
+		outbox_send(r->outbox, r->view->leader, "\"type\":\"tick_wanted\",\"msg_id\":1");
+}
+
 /* --- The class --- */
+
+static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
+{
+	(void)from;
+	(void)body;
+	if (!wire_text_is(type, "tick_wanted"))
+		return false;
+	r->ticks->is_wanted = true;
+	return true;
+}
 
 static struct queue *open_class(struct requests *r)
 {
@@ -91,13 +128,14 @@ static void turn(struct requests *r)
 	if (!keys)
 		return;
 	kv_set_time(keys, now_ns);
+	request_tick_after_start(r, keys);
 	t->due_ns = UINT64_MAX;
 	if (!view_can_propose(r->view) || applied < r->view->inherited)
 		return;
 	if (t->epoch != r->view->epoch)
 		*t = (struct ticks){
 			.epoch = r->view->epoch, .inherited_timers = kv_timers(keys), .takeover_ns = now_ns,
-			.due_ns = UINT64_MAX,
+			.due_ns = UINT64_MAX, .has_caught_up = true,
 		};
 	if (!kv_timers(keys) || applied < t->last_index)
 		return;
@@ -113,4 +151,6 @@ static uint64_t deadline(const struct requests *r)
 	return r->ticks->due_ns;
 }
 
-const struct wait_class ticks_class = { .open = open_class, .close = close_class, .turn = turn, .deadline = deadline };
+const struct wait_class ticks_class = {
+	.open = open_class, .close = close_class, .receive = receive, .turn = turn, .deadline = deadline,
+};
