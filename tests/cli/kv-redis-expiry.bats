@@ -139,3 +139,25 @@ setup_file() {
 		equal(client('DEL', *keys), len(keys))
 	END
 }
+
+@test "a command whose keys keep expiring pauses expiry until it has committed" {
+	scenario <<-'END'
+		relay = Relay()
+		keys = [f'fading{n}' for n in range(40)]
+		equal(set(Client().pipeline([['SET', key, 1, 'EX', 5999999] for key in keys])), {OK})
+		left, seen = list(keys), set()
+
+		def has_sent(kind):
+		    return any(body['type'] == kind and body.get('key') == ['expiry', 'pause'] for body in relay.requests)
+
+		def remove_a_key(body):
+		    if is_commit(body) and body['stamp'] not in seen and not has_sent('write'):
+		        seen.add(body['stamp'])
+		        request({'type': 'delete', 'key': left.pop()})
+		    return 1
+
+		relay.on_request = remove_a_key
+		equal(Server('-s', relay.address).client()('DEL', *keys), len(left))
+		eventually(lambda: has_sent('delete'))
+	END
+}

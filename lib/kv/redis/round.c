@@ -7,6 +7,7 @@ enum {
 	INPUT_BYTES = 512 << 10, REPLY_BYTES = 8 << 20,         /* a round ends with the command that reaches either */
 	/* Native clients ignore the turn.  A smaller round conflicts less, and a single command eventually fails. */
 	CONFLICTS_BEFORE_TURN = 2, CONFLICTS_BEFORE_SPLIT = 8, CONFLICTS_BEFORE_FAILURE = 32,
+	EXPIRIES_BEFORE_PAUSE = 2, PAUSE_TTL_MS = 1000,
 };
 
 /* The state of one round across its runs. */
@@ -15,6 +16,7 @@ struct attempt {
 	struct transaction transaction;
 	size_t commands, store_commands;        /* of the last run */
 	unsigned conflicts;             /* on keys that the commands read */
+	unsigned expiries;              /* those conflicts in which the key may have expired */
 	uint64_t blocked_ns;            /* when another process's turn first failed a commit; 0: never */
 	bool has_awaited_turn;          /* before a commit that cannot test the turn itself */
 	bool disk_full;                 /* commands that store a value get `error` */
@@ -130,6 +132,29 @@ static enum backend_outcome handle_changed_key(struct attempt *a)
 	return BACKEND_OK;
 }
 
+/* The turn does not stop keys from expiring.  If this process dies, the pause ends with its key's timer. */
+static enum backend_outcome handle_expired_key(struct attempt *a)
+{
+	struct backend *b = a->round->backend;
+
+	if (++a->expiries >= EXPIRIES_BEFORE_PAUSE) {
+		struct request *pause = backend_begin(b, "write");
+
+		request_json(pause, "key", wire_text_of(WIRE_EXPIRY_PAUSE_KEY));
+		request_flag(pause, "value", true);
+		request_number(pause, "ttl", PAUSE_TTL_MS);
+		if (backend_query(b) == BACKEND_UNAVAILABLE)
+			return BACKEND_UNAVAILABLE;
+	}
+	return handle_changed_key(a);
+}
+
+static void resume_expiry(struct backend *b)
+{
+	request_json(backend_begin(b, "delete"), "key", wire_text_of(WIRE_EXPIRY_PAUSE_KEY));
+	backend_send(b);
+}
+
 static enum backend_outcome handle_conflict(struct attempt *a)
 {
 	struct round *r = a->round;
@@ -139,6 +164,8 @@ static enum backend_outcome handle_conflict(struct attempt *a)
 		return BACKEND_OK;
 	if (a->transaction.conflict == CONFLICT_READ)
 		return handle_changed_key(a);
+	if (a->transaction.conflict == CONFLICT_EXPIRY)
+		return handle_expired_key(a);
 	if (!a->blocked_ns)
 		a->blocked_ns = monotonic_ns();
 	return turn_await(&r->turn, r->backend, a->blocked_ns);
@@ -212,6 +239,8 @@ void round_execute(struct round *r)
 		fail_members(&a, outcome);
 	for (size_t i = 0; i < r->count; i++)
 		redis_session_accept(r->members[i].session);
+	if (a.expiries >= EXPIRIES_BEFORE_PAUSE)
+		resume_expiry(r->backend);
 	turn_release(&r->turn, r->backend);
 	view_clear(&r->view);
 	r->commands_max = earlier(2 * r->commands_max, ROUND_COMMANDS_MAX);

@@ -152,6 +152,17 @@ static void put_changes(struct request *r, const struct view *v)
 	}
 }
 
+/* True if the key at this position among those read had a timer, and is now missing. */
+static bool may_have_expired(const struct transaction *t, uint64_t position)
+{
+	const struct view *v = t->view;
+
+	for (size_t i = 0; i < v->count; i++)
+		if (v->entries[i].read && position-- == 0)
+			return v->entries[i].stored.ttl_ms && !client_field(t->backend->reply, "found").kind;
+	return false;
+}
+
 static enum backend_outcome identify_conflict(struct transaction *t, bool requires_free_turn)
 {
 	const struct view *v = t->view;
@@ -169,7 +180,7 @@ static enum backend_outcome identify_conflict(struct transaction *t, bool requir
 			return BACKEND_CONFLICT;
 		}
 	}
-	t->conflict = CONFLICT_READ;
+	t->conflict = may_have_expired(t, position) ? CONFLICT_EXPIRY : CONFLICT_READ;
 	return BACKEND_CONFLICT;
 }
 

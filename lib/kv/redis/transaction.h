@@ -20,7 +20,7 @@ struct transaction {
 	struct view *view;
 	size_t fetch_requests;          /* of the last fetch */
 	/* After BACKEND_CONFLICT.  For a watched key, its set has been broken. */
-	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ } conflict;
+	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ, CONFLICT_EXPIRY } conflict;
 };
 
 /* Fetches every key that the view's runs have read.  See fetch_all for `may_divide`. */
