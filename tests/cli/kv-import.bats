@@ -161,7 +161,8 @@ kv: keys: all other lines up to 1999 are stored"
 	for options in '' --operations; do
 		kv -s unix:lossy net link 'n1>client' loss=1 for 300ms
 		[ -z "$options" ] || sed -i 's/^\["long"/["w","long"/' long
-		run kv -s unix:lossy -t 20s import $options --if '["missing","owner"]' long
+		# kv allows 20 s for the transfer of this request and its reply before it retries.
+		run kv -s unix:lossy -t 120s import $options --if '["missing","owner"]' long
 		assert_success
 	done
 	kv -s unix:lossy get long >there
