@@ -74,6 +74,16 @@ const struct redis_command redis_commands[] = {
 	{ "ttl", redis_ttl, 2, READ, ONE_KEY, NULL },
 	{ "pttl", redis_pttl, 2, READ, ONE_KEY, NULL },
 
+	{ "hget", redis_hget, 3, READ, ONE_KEY, NULL },
+	{ "hset", redis_hset, -4, UPDATE, ONE_KEY, NULL },
+	{ "hmget", redis_hmget, -3, READ, ONE_KEY, NULL },
+	{ "hmset", redis_hmset, -4, UPDATE, ONE_KEY, NULL },
+	{ "hgetall", redis_hgetall, 2, READ, ONE_KEY, NULL },
+	{ "hincrby", redis_hincrby, 4, UPDATE, ONE_KEY, NULL },
+	{ "hdel", redis_hdel, -3, DELETE, ONE_KEY, NULL },
+	{ "hexists", redis_hexists, 3, READ, ONE_KEY, NULL },
+	{ "hlen", redis_hlen, 2, READ, ONE_KEY, NULL },
+
 	{ "multi", redis_multi, 1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "exec", redis_exec, 1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "discard", redis_discard, 1, CALL_UNQUEUED, NO_KEYS, NULL },
@@ -201,6 +211,23 @@ bool call_resolve(struct call *c, char error[static CALL_ERROR_BYTES])
 }
 
 /* --- Replies --- */
+
+bool call_require_string(struct call *c, struct view_entry *e)
+{
+	call_value(c, e);
+	if (e->is_hash)
+		resp_put_error(c->out, RESP_WRONG_TYPE);
+	return !e->is_hash;
+}
+
+bool call_require_pairs(struct call *c, size_t first)
+{
+	bool has_pairs = (c->argc - first) % 2 == 0;
+
+	if (!has_pairs)
+		resp_put_error(c->out, "ERR wrong number of arguments for '%s' command", c->command->name);
+	return has_pairs;
+}
 
 bool call_reply_is_too_long(struct call *c)
 {

@@ -106,6 +106,11 @@ static inline struct wire_text call_value(struct call *c, struct view_entry *e)
 	return view_get(c->view, e, c->command->flags & CALL_WRITES);
 }
 
+/* Reads the key.  Replies with an error, and returns false, if it holds a hash. */
+bool call_require_string(struct call *, struct view_entry *);
+/* Replies with an error, and returns false, unless the arguments from this position on are pairs. */
+bool call_require_pairs(struct call *, size_t first);
+
 /* Replies with a value, or with null if p is NULL. */
 void call_put_value(struct call *, struct wire_text value);
 /* Returns true, and fails the run, if the reply has exceeded its limit. */
@@ -115,6 +120,10 @@ bool call_reply_is_too_long(struct call *);
 call_function redis_get, redis_mget, redis_set, redis_setnx, redis_getset, redis_getdel, redis_mset, redis_msetnx,
 	redis_del, redis_delifeq, redis_exists, redis_incr, redis_decr, redis_append, redis_strlen, redis_type,
 	redis_setex, redis_psetex;
+
+/* hashes.c */
+call_function redis_hget, redis_hmget, redis_hgetall, redis_hexists, redis_hlen, redis_hset, redis_hmset, redis_hdel,
+	redis_hincrby;
 
 /* expiry.c */
 call_function redis_expire, redis_pexpire, redis_expireat, redis_pexpireat, redis_ttl, redis_pttl, redis_persist,

@@ -129,3 +129,61 @@ struct wire_text encoding_decode_value(const struct wire_value *value, struct bu
 		return value->json;
 	return (struct wire_text){ scratch->at, scratch->len };
 }
+
+/* --- Hashes --- */
+
+void encoding_put_hash(struct buf *out, const struct fields *fields)
+{
+	const char *separator = "{\"hash\":[[";
+	struct wire_text name, value;
+
+	for (size_t cursor = 0; fields_next(fields, &cursor, &name, &value); separator = "],[") {
+		buf_puts(out, separator);
+		encoding_put_key(out, 0, name);
+		buf_putc(out, ',');
+		encoding_put_value(out, value);
+	}
+	buf_puts(out, "]]}");
+}
+
+/* Starts a walk over the array in {"hash":[...]}.  Returns false for any other value. */
+static bool walk_pairs(struct wire_walk *pairs, const struct wire_value *value)
+{
+	struct wire_value array, more;
+	struct wire_text name;
+	struct wire_walk walk;
+
+	if (value->kind != WIRE_OTHER || !wire_walk_object(&walk, value->json) || !wire_walk_member(&walk, &name, &array))
+		return false;
+	return wire_text_is(name, "hash") && !wire_walk_member(&walk, &name, &more) && wire_walk_init(pairs, array.json);
+}
+
+bool encoding_is_hash(const struct wire_value *value)
+{
+	struct wire_value pair, part[3];
+	struct wire_walk pairs;
+	bool has_fields = false;
+
+	if (!walk_pairs(&pairs, value))
+		return false;
+	while (wire_walk_next(&pairs, &pair)) {
+		if (value_elements(pair, part, 3) != 2)
+			return false;
+		has_fields = true;
+	}
+	return has_fields;
+}
+
+void encoding_decode_hash(const struct wire_value *value, struct fields *fields)
+{
+	struct buf name_scratch = { 0 }, value_scratch = { 0 };
+	struct wire_value pair, part[2];
+	struct wire_walk pairs;
+
+	if (!walk_pairs(&pairs, value))
+		return;
+	while (wire_walk_next(&pairs, &pair) && value_elements(pair, part, 2) == 2)
+		fields_set(fields, encoding_decode_value(&part[0], &name_scratch), encoding_decode_value(&part[1], &value_scratch));
+	buf_release(&name_scratch);
+	buf_release(&value_scratch);
+}

@@ -6,6 +6,8 @@
  *     12                "12"                  ["db",3,"12"]                  12
  *     \xff              {"base64":"/w=="}     ["db",3,{"base64":"/w=="}]     {"base64":"/w=="}
  *
+ * A hash is the value {"hash":[[NAME,VALUE],...]}.  Its names are encoded as keys of database 0.
+ *
  * Each key has exactly one encoding, which is in the store's canonical form.  Any JSON value can be decoded.
  */
 #ifndef KV_REDIS_ENCODING_H
@@ -13,6 +15,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/json/value.h"
+#include "lib/kv/redis/fields.h"
 
 void encoding_put_key(struct buf *, unsigned database, struct wire_text key);
 /* Appends the text before the key's own encoding: `["db",3,`, or nothing for database 0. */
@@ -26,5 +29,11 @@ bool encoding_decode_key(struct buf *, unsigned database, struct wire_value key)
 void encoding_put_value(struct buf *, struct wire_text value);
 /* Returns the bytes of a value, which point into the JSON or into `scratch`.  Foreign JSON is returned as its text. */
 struct wire_text encoding_decode_value(const struct wire_value *, struct buf *scratch);
+
+void encoding_put_hash(struct buf *, const struct fields *);
+/* True if the value has the form of a hash with at least one field.  Any other value is a string to Redis clients. */
+bool encoding_is_hash(const struct wire_value *);
+/* Adds the fields of such a value. */
+void encoding_decode_hash(const struct wire_value *, struct fields *);
 
 #endif

@@ -208,7 +208,9 @@ void redis_getex(struct call *c)
 		return;
 	}
 	e = call_key(c, 1);
-	value = call_value(c, e);
+	if (!call_require_string(c, e))
+		return;
+	value = e->value;
 	if (value.p && !expiry_resolve(c, &time))
 		return;
 	call_put_value(c, value);

@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/answer.h"
 #include "lib/core/kit/digits.h"
+#include "lib/kv/redis/encoding.h"
 #include "lib/kv/redis/pages.h"
 
 #include <stdio.h>
@@ -15,6 +16,7 @@ struct listing {
 	enum listing_kind { LISTING_KEYS, LISTING_SCAN, LISTING_DBSIZE, LISTING_FLUSHDB } kind;
 	struct pages pages;
 	size_t examined_max;            /* SCAN's COUNT */
+	bool omits_strings, omits_hashes;       /* SCAN's TYPE */
 	size_t steps, found;
 	struct buf keys;                /* KEYS and SCAN: the reply's elements.  FLUSHDB: the page's keys as JSON. */
 	size_t key_ends[PAGE_KEYS_MAX + 1];     /* FLUSHDB: key i is between the offsets i and i + 1 */
@@ -23,8 +25,14 @@ struct listing {
 
 /* --- Arguments --- */
 
+static void select_type(struct listing *l, struct wire_text type)
+{
+	l->omits_strings = !resp_is_word(type, "string");
+	l->omits_hashes = !resp_is_word(type, "hash");
+}
+
 /* Returns NULL, or the error. */
-static const char *parse_scan_options(struct listing *l, const struct call *c, struct wire_text *pattern, bool *is_empty)
+static const char *parse_scan_options(struct listing *l, const struct call *c, struct wire_text *pattern)
 {
 	int64_t count = SCAN_COUNT;
 
@@ -34,7 +42,7 @@ static const char *parse_scan_options(struct listing *l, const struct call *c, s
 		if (resp_is_word(c->argv[i], "match"))
 			*pattern = c->argv[i + 1];
 		else if (resp_is_word(c->argv[i], "type"))
-			*is_empty = !resp_is_word(c->argv[i + 1], "string");
+			select_type(l, c->argv[i + 1]);
 		else if (!resp_is_word(c->argv[i], "count"))
 			return RESP_SYNTAX_ERROR;
 		else if (!resp_parse_integer(c->argv[i + 1], &count))
@@ -57,20 +65,19 @@ static const char *begin_pages(struct listing *l, const struct call *c, struct w
 static const char *begin_scan(struct listing *l, const struct call *c, struct cursors *cursors)
 {
 	struct wire_text pattern = wire_text_of("*"), cursor = c->argv[1];
-	bool is_empty = false;
 	const char *error;
 	uint64_t number;
 
 	if (digits_read(cursor.p, cursor.p + cursor.len, &number) != cursor.p + cursor.len)
 		return "ERR invalid cursor";
-	error = parse_scan_options(l, c, &pattern, &is_empty);
+	error = parse_scan_options(l, c, &pattern);
 	if (!error)
 		error = begin_pages(l, c, pattern);
 	if (error)
 		return error;
 	if (number && !cursors_find(cursors, number, &l->pages.after))
 		return "ERR invalid cursor: it has expired, or belongs to another kv-redis process";
-	l->pages.ended = is_empty;
+	l->pages.ended = l->omits_strings && l->omits_hashes;
 	return NULL;
 }
 
@@ -155,10 +162,12 @@ static enum backend_outcome delete_page(struct listing *l, struct backend *b)
 
 /* --- Steps --- */
 
-static void collect(void *visitor, struct wire_text key, struct wire_text json)
+static void collect(void *visitor, struct wire_text key, struct wire_text json, const struct wire_value *value)
 {
 	struct listing *l = visitor;
 
+	if ((l->omits_strings || l->omits_hashes) && encoding_is_hash(value) == l->omits_hashes)
+		return;
 	if (l->kind == LISTING_FLUSHDB && l->found == PAGE_KEYS_MAX)
 		return;
 	l->found++;

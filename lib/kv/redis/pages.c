@@ -126,7 +126,7 @@ static enum backend_outcome request_page(const struct pages *p, struct backend *
 	return backend_query(b);
 }
 
-static void examine(struct pages *p, struct wire_value key, pages_visit *visit, void *visitor)
+static void examine(struct pages *p, struct wire_value key, const struct wire_value *value, pages_visit *visit, void *visitor)
 {
 	const struct key_range *range = range_from(p, key.json);
 
@@ -136,7 +136,7 @@ static void examine(struct pages *p, struct wire_value key, pages_visit *visit, 
 	p->examined++;
 	p->key.len = 0;
 	if (encoding_decode_key(&p->key, p->database, key) && pattern_matches(text_of(&p->pattern), text_of(&p->key)))
-		visit(visitor, text_of(&p->key), key.json);
+		visit(visitor, text_of(&p->key), key.json, value);
 }
 
 enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit, pages_visit *visit, void *visitor)
@@ -155,9 +155,12 @@ enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit
 	if (!wire_walk_init(&walk, client_field(b->reply, "items").json))
 		return backend_malformed(b);
 	while (!p->ended && wire_walk_next(&walk, &item)) {
-		if (!value_elements(item, &key, 1))
+		struct wire_value part[2];
+
+		if (value_elements(item, part, 2) != 2)
 			return backend_malformed(b);
-		examine(p, key, visit, visitor);
+		key = part[0];
+		examine(p, key, &part[1], visit, visitor);
 	}
 	more = client_field(b->reply, "more");
 	p->ended |= !wire_true(&more) || !key.kind;

@@ -7,6 +7,8 @@
 
 #define RESP_SYNTAX_ERROR "ERR syntax error"
 #define RESP_NOT_INTEGER "ERR value is not an integer or out of range"
+#define RESP_OVERFLOW "ERR increment or decrement would overflow"
+#define RESP_WRONG_TYPE "WRONGTYPE Operation against a key holding the wrong kind of value"
 
 void resp_put_status(struct buf *, const char *text);
 /* The text starts with its prefix, such as ERR.  CR and LF become spaces, so that a client's text cannot forge a reply. */

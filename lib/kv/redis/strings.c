@@ -10,14 +10,21 @@ static bool has_value(struct wire_text value, struct wire_text expected)
 
 void redis_get(struct call *c)
 {
-	call_put_value(c, call_value(c, call_key(c, 1)));
+	struct view_entry *e = call_key(c, 1);
+
+	if (call_require_string(c, e))
+		call_put_value(c, e->value);
 }
 
 void redis_mget(struct call *c)
 {
 	resp_put_array(c->out, c->argc - 1);
-	for (size_t i = 1; i < c->argc; i++)
-		call_put_value(c, call_value(c, call_key(c, i)));
+	for (size_t i = 1; i < c->argc; i++) {
+		struct view_entry *e = call_key(c, i);
+		struct wire_text value = call_value(c, e);
+
+		call_put_value(c, e->is_hash ? VIEW_DELETED : value);
+	}
 }
 
 void redis_exists(struct call *c)
@@ -31,12 +38,20 @@ void redis_exists(struct call *c)
 
 void redis_strlen(struct call *c)
 {
-	resp_put_integer(c->out, (int64_t)call_value(c, call_key(c, 1)).len);
+	struct view_entry *e = call_key(c, 1);
+
+	if (call_require_string(c, e))
+		resp_put_integer(c->out, (int64_t)e->value.len);
 }
 
 void redis_type(struct call *c)
 {
-	resp_put_status(c->out, call_value(c, call_key(c, 1)).p ? "string" : "none");
+	struct view_entry *e = call_key(c, 1);
+
+	if (!call_value(c, e).p)
+		resp_put_status(c->out, "none");
+	else
+		resp_put_status(c->out, e->is_hash ? "hash" : "string");
 }
 
 /* --- SET --- */
@@ -105,6 +120,8 @@ void redis_set(struct call *c)
 	}
 	if (!expiry_resolve(c, &o.time))
 		return;
+	if ((o.get || o.condition == SET_IFEQ) && !call_require_string(c, call_key(c, 1)))
+		return;
 	if (o.get)
 		set_if(c, &o);
 	else if (set_if(c, &o))
@@ -143,17 +160,11 @@ void redis_setnx(struct call *c)
 
 void redis_getset(struct call *c)
 {
-	set_if(c, &(struct set_options){ .get = true });
+	if (call_require_string(c, call_key(c, 1)))
+		set_if(c, &(struct set_options){ .get = true });
 }
 
 /* --- MSET --- */
-
-static bool require_pairs(struct call *c)
-{
-	if (c->argc % 2 == 0)
-		resp_put_error(c->out, "ERR wrong number of arguments for '%s' command", c->command->name);
-	return c->argc % 2;
-}
 
 static void set_pairs(struct call *c)
 {
@@ -163,7 +174,7 @@ static void set_pairs(struct call *c)
 
 void redis_mset(struct call *c)
 {
-	if (!require_pairs(c))
+	if (!call_require_pairs(c, 1))
 		return;
 	set_pairs(c);
 	resp_put_status(c->out, "OK");
@@ -173,7 +184,7 @@ void redis_msetnx(struct call *c)
 {
 	bool all_missing = true;
 
-	if (!require_pairs(c))
+	if (!call_require_pairs(c, 1))
 		return;
 	for (size_t i = 1; i < c->argc; i += 2)
 		all_missing &= !call_value(c, call_key(c, i)).p;
@@ -202,18 +213,22 @@ void redis_del(struct call *c)
 void redis_getdel(struct call *c)
 {
 	struct view_entry *e = call_key(c, 1);
-	struct wire_text value = call_value(c, e);
 
-	call_put_value(c, value);
-	if (value.p)
+	if (!call_require_string(c, e))
+		return;
+	call_put_value(c, e->value);
+	if (e->value.p)
 		view_set(c->view, e, VIEW_DELETED);
 }
 
 void redis_delifeq(struct call *c)
 {
 	struct view_entry *e = call_key(c, 1);
-	bool is_equal = has_value(call_value(c, e), c->argv[2]);
+	bool is_equal;
 
+	if (!call_require_string(c, e))
+		return;
+	is_equal = has_value(e->value, c->argv[2]);
 	if (is_equal)
 		view_set(c->view, e, VIEW_DELETED);
 	resp_put_integer(c->out, is_equal);
@@ -224,13 +239,14 @@ void redis_delifeq(struct call *c)
 static void add(struct call *c, int64_t amount)
 {
 	struct view_entry *e = call_key(c, 1);
-	struct wire_text value = call_value(c, e);
 	int64_t sum = 0;
 
-	if (value.p && !resp_parse_integer(value, &sum)) {
+	if (!call_require_string(c, e))
+		return;
+	if (e->value.p && !resp_parse_integer(e->value, &sum)) {
 		resp_put_error(c->out, RESP_NOT_INTEGER);
 	} else if (__builtin_add_overflow(sum, amount, &sum)) {
-		resp_put_error(c->out, "ERR increment or decrement would overflow");
+		resp_put_error(c->out, RESP_OVERFLOW);
 	} else {
 		view_set_integer(c->view, e, sum);
 		resp_put_integer(c->out, sum);
@@ -264,8 +280,11 @@ void redis_decr(struct call *c)
 void redis_append(struct call *c)
 {
 	struct view_entry *e = call_key(c, 1);
-	size_t len = call_value(c, e).len + c->argv[2].len;
+	size_t len;
 
+	if (!call_require_string(c, e))
+		return;
+	len = e->value.len + c->argv[2].len;
 	if (len > REDIS_VALUE_BYTES_MAX) {
 		resp_put_error(c->out, "ERR string exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);
 		return;

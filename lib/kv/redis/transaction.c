@@ -120,13 +120,15 @@ static void put_conditions(struct request *r, const struct view *v)
 	}
 }
 
-static void put_value(struct request *r, struct wire_text key, struct wire_text value)
+static void put_value(struct request *r, struct wire_text key, const struct view_entry *e)
 {
-	backend_put_operation(r, value.p ? "w" : "d", key);
-	if (value.p) {
+	backend_put_operation(r, e->value.p ? "w" : "d", key);
+	if (e->value.p)
 		buf_putc(&r->members, ',');
-		encoding_put_value(&r->members, value);
-	}
+	if (e->is_hash)
+		encoding_put_hash(&r->members, e->fields);
+	else if (e->value.p)
+		encoding_put_value(&r->members, e->value);
 	buf_putc(&r->members, ']');
 }
 
@@ -146,7 +148,7 @@ static void put_changes(struct request *r, const struct view *v)
 		const struct view_entry *e = &v->entries[i];
 
 		if (e->value_changed)
-			put_value(r, view_key(v, e), e->value);
+			put_value(r, view_key(v, e), e);
 		if (needs_ttl_operation(e))
 			put_timer(r, view_key(v, e), e);
 	}

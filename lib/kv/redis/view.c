@@ -2,10 +2,10 @@
 #include "lib/kv/redis/view.h"
 #include "lib/base/err.h"
 #include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/keyed_hash.h"
 #include "lib/kv/redis/limits.h"
 
 #include <assert.h>
-#include <sodium.h>
 #include <stdlib.h>
 
 enum {
@@ -14,22 +14,10 @@ enum {
 	INTEGER_BYTES = 20,
 };
 
+/* The value of a hash, which only shows that the key exists. */
+static const struct wire_text HASH_VALUE = { "", 0 };
+
 /* --- Entries --- */
-
-/* The hash has a secret, so that an application's users cannot choose keys that collide. */
-static uint64_t hash_of(struct wire_text key)
-{
-	static uint8_t secret[crypto_shorthash_KEYBYTES];
-	static bool has_secret;
-	uint64_t hash;
-
-	if (!has_secret) {
-		crypto_shorthash_keygen(secret);
-		has_secret = true;
-	}
-	crypto_shorthash((uint8_t *)&hash, (const uint8_t *)key.p, key.len, secret);
-	return hash;
-}
 
 struct wire_text view_key(const struct view *v, const struct view_entry *e)
 {
@@ -48,7 +36,7 @@ static struct view_entry *find_entry(const struct view *v, struct wire_text key,
 
 const struct view_entry *view_find(const struct view *v, struct wire_text key)
 {
-	return find_entry(v, key, hash_of(key));
+	return find_entry(v, key, keyed_hash(key));
 }
 
 struct view_entry *view_entry(struct view *v, unsigned database, struct wire_text key)
@@ -60,12 +48,12 @@ struct view_entry *view_entry(struct view *v, unsigned database, struct wire_tex
 
 	encoding_put_key(&v->keys, database, key);
 	json = (struct wire_text){ v->keys.at + offset, v->keys.len - offset };
-	hash = hash_of(json);
+	hash = keyed_hash(json);
 	e = find_entry(v, json, hash);
 	if (!e && v->count == ENTRIES_MAX) {
 		v->too_many_keys = true;
 		e = &v->overflow;
-		*e = (struct view_entry){ .storage = e->storage };
+		*e = (struct view_entry){ .storage = e->storage, .fields = e->fields };
 	}
 	if (e) {
 		v->keys.len = offset;
@@ -86,10 +74,37 @@ static void reserve_change(struct view *v, struct view_entry *e)
 	e->may_change = true;
 }
 
-struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
+struct fields *view_fields(struct view_entry *e)
+{
+	if (!e->fields)
+		e->fields = must_calloc(1, sizeof(*e->fields));
+	return e->fields;
+}
+
+static void clear_hash(struct view_entry *e)
+{
+	if (e->fields)
+		fields_release(e->fields);
+	e->is_hash = false;
+}
+
+static void decode_stored(const struct view *v, struct view_entry *e)
 {
 	struct wire_value stored = e->stored.value;
 
+	stored.json.p = v->fetched.at + e->stored_offset;
+	e->ttl_ms = e->stored.ttl_ms;
+	e->is_hash = encoding_is_hash(&stored);
+	if (e->is_hash) {
+		encoding_decode_hash(&stored, view_fields(e));
+		e->value = HASH_VALUE;
+	} else {
+		e->value = encoding_decode_value(&stored, &e->storage);
+	}
+}
+
+struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
+{
 	if (may_change)
 		reserve_change(v, e);
 	if (e->read || e->changed)
@@ -101,11 +116,9 @@ struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
 	e->wanted = true;
 	e->value = VIEW_DELETED;
 	e->ttl_ms = 0;
-	if (e->fetched && stored.kind) {
-		stored.json.p = v->fetched.at + e->stored_offset;
-		e->value = encoding_decode_value(&stored, &e->storage);
-		e->ttl_ms = e->stored.ttl_ms;
-	}
+	clear_hash(e);
+	if (e->fetched && e->stored.value.kind)
+		decode_stored(v, e);
 	return e->value;
 }
 
@@ -129,6 +142,7 @@ void view_update(struct view *v, struct view_entry *e, struct wire_text value)
 	mark_changed(v, e);
 	e->value_changed = true;
 	e->value = value;
+	clear_hash(e);
 }
 
 void view_set(struct view *v, struct view_entry *e, struct wire_text value)
@@ -166,6 +180,18 @@ void view_append(struct view *v, struct view_entry *e, struct wire_text suffix)
 	view_update(v, e, (struct wire_text){ e->storage.at, e->storage.len });
 }
 
+void view_update_hash(struct view *v, struct view_entry *e)
+{
+	assert(e->read || e->changed);
+	if (!e->fields->count) {
+		view_set(v, e, VIEW_DELETED);
+		return;
+	}
+	mark_changed(v, e);
+	e->value_changed = e->is_hash = true;
+	e->value = HASH_VALUE;
+}
+
 void view_guard(struct view *v, struct watch_set *set, size_t count)
 {
 	MUST_RESERVE(v->guards, v->guard_room, v->guard_count + 1);
@@ -193,11 +219,19 @@ void view_forget(struct view *v)
 	buf_clear(&v->fetched, KEPT_BYTES);
 }
 
+static void release_entry(struct view_entry *e)
+{
+	buf_release(&e->storage);
+	clear_hash(e);
+	free(e->fields);
+	e->fields = NULL;
+}
+
 void view_clear(struct view *v)
 {
 	for (size_t i = 0; i < v->count; i++)
-		buf_release(&v->entries[i].storage);
-	buf_release(&v->overflow.storage);
+		release_entry(&v->entries[i]);
+	release_entry(&v->overflow);
 	index_release(&v->by_key, &v->memory);
 	if (v->room > KEPT_ENTRIES) {
 		free(v->entries);

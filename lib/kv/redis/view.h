@@ -12,6 +12,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/core/kit/index.h"
+#include "lib/kv/redis/fields.h"
 #include "lib/kv/redis/stored_key.h"
 
 #define VIEW_DELETED ((struct wire_text){ 0 })
@@ -29,7 +30,9 @@ struct view_entry {
 	bool read;                      /* the run depends on the stored value */
 	bool changed, value_changed, ttl_changed;       /* the first is set with either of the others */
 	bool may_change;                /* it counts in the view's `operations` as a change */
-	struct wire_text value;         /* if read or changed; p NULL: missing */
+	struct wire_text value;         /* if read or changed; p NULL: missing; empty for a hash */
+	bool is_hash;
+	struct fields *fields;          /* NULL or empty, unless it is a hash */
 	struct buf storage;             /* of a value that was decoded or computed */
 	uint64_t ttl_ms;                /* if read or changed: the remaining time; 0: no timer */
 };
@@ -66,6 +69,10 @@ void view_set(struct view *, struct view_entry *, struct wire_text value);
 void view_update(struct view *, struct view_entry *, struct wire_text value);
 void view_set_integer(struct view *, struct view_entry *, int64_t);
 void view_append(struct view *, struct view_entry *, struct wire_text suffix);
+/* Returns the fields of a key that view_get has found to be a hash or missing. */
+struct fields *view_fields(struct view_entry *);
+/* Records a change of those fields.  It keeps the timer, or deletes the key if no field is left. */
+void view_update_hash(struct view *, struct view_entry *);
 /* Sets the timer of an existing key, or removes it with 0. */
 void view_set_ttl(struct view *, struct view_entry *, uint64_t ttl_ms);
 
