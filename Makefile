@@ -1,5 +1,5 @@
 # faultline.  `make help` lists what can be asked for.
-# Yours to set: CC CPPFLAGS CFLAGS LDFLAGS PREFIX DESTDIR WERROR=1 SAN=address,undefined BUILD=DIR.
+# Yours to set: CC CPPFLAGS CFLAGS LDFLAGS LUA_LIBS PREFIX DESTDIR WERROR=1 SAN=address,undefined BUILD=DIR.
 
 # With its built-in rules, make needs ten times as long to find that nothing has changed.
 MAKEFLAGS += --no-builtin-rules
@@ -10,7 +10,7 @@ CFLAGS ?= -O2 -g
 BUILD  ?= build$(if $(SAN),/san)
 
 # What building and the demo need.
-PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev libyaml-dev jq
+PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev libyaml-dev liblua5.1-0-dev jq
 ifeq ($(CC),clang)
 PACKAGES += clang
 endif
@@ -39,6 +39,8 @@ NM  ?= nm
 LIBS = -ljansson -lsodium -luv -lm
 # Only lib/hashring uses libyaml. A test links with all modules, and depends on libyaml only if it calls that code.
 YAML_LIBS = -Wl,--as-needed -lyaml
+# The same holds for kv-redis and Lua 5.1, whose library has several names.
+LUA_LIBS ?= $(shell pkg-config --libs lua5.1 2>/dev/null || pkg-config --libs lua-5.1 2>/dev/null || echo -llua5.1)
 
 TOOLS   = $(basename $(notdir $(wildcard cmd/*.c)))
 LIB_FILES := $(sort $(shell find lib -name '*.[ch]'))
@@ -91,7 +93,8 @@ Q = $(if $(V),,@echo "  $(1)  $(patsubst $(BUILD)/%,%,$@)";)
 define LINK
 @mkdir -p $(@D)
 $(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(OWN_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(OWN_LIBS) $(LIBS) \
-	$(if $(filter %/hashring.a $(BUILD)/libfaultline.a,$^),$(YAML_LIBS))
+	$(if $(filter %/hashring.a $(BUILD)/libfaultline.a,$^),$(YAML_LIBS)) \
+	$(if $(filter %/cmd/kv-redis.o $(BUILD)/libfaultline.a,$^),-Wl$(COMMA)--as-needed $(LUA_LIBS))
 endef
 ARCHIVE = $(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
 
@@ -367,7 +370,7 @@ fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 build/fuzz/%: tests/fuzz/%.c $(SOURCES)
 	@mkdir -p $(@D)
 	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(OWN_LDFLAGS) \
-		-o $@ $^ $(LIBS) $(YAML_LIBS)
+		-o $@ $^ $(LIBS) $(YAML_LIBS) $(LUA_LIBS)
 
 # This target shrinks the limits of lib/node/keys.
 build/fuzz/kv_limits: OWN_LDFLAGS = -DFAULTLINE_KNOBS

@@ -6,7 +6,7 @@
 #include "lib/kv/redis/server.h"
 #include "lib/kv/servers.h"
 
-enum option { OPT_LISTEN = 256 };
+enum option { OPT_LISTEN = 256, OPT_NO_SCRIPTS };
 
 static const uint64_t DEFAULT_TIMEOUT_NS = 5 * SECOND_NS;
 
@@ -16,6 +16,8 @@ static const struct opt options[] = {
 	{ OPT_LISTEN, "listen", "ADDR", "accept Redis clients at unix:PATH or tcp:HOST:PORT; may be repeated (default: serve "
 	  "one client on standard input and output)", OPT_TEXT, NULL, NULL },
 	{ 't', "timeout", "T", "fail a command after T without a reply from the cluster (default: 5s)", OPT_TEXT, NULL, NULL },
+	{ OPT_NO_SCRIPTS, "no-scripts", NULL, "refuse EVAL, EVALSHA and SCRIPT; Lua scripts are for trusted clients only",
+	  OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_guess guesses[] = {
@@ -26,7 +28,7 @@ static const struct opt_guess guesses[] = {
 
 static const struct opt_tool tool = {
 	.name = "kv-redis",
-	.usage = "kv-redis [-s ADDR] [-t T] [--listen ADDR]",
+	.usage = "kv-redis [-s ADDR] [-t T] [--listen ADDR] [--no-scripts]",
 	.purpose = "Serves the keys of raft-node or paxos-node to Redis clients.  Commands are linearizable, and take effect "
 		   "exactly once across leader changes.",
 	.options = options,
@@ -42,6 +44,7 @@ struct setup {
 	size_t addresses;
 	struct listeners listeners;
 	uint64_t timeout_ns;            /* 0: not given */
+	bool scripts_are_disabled;
 };
 
 static void parse(struct setup *s, int argc, char **argv)
@@ -55,6 +58,8 @@ static void parse(struct setup *s, int argc, char **argv)
 			servers_add(&s->servers, o.argument);
 		else if (id == 't')
 			s->timeout_ns = duration_option(&o, MS_NS, UINT64_C(24) * 3600 * SECOND_NS);
+		else if (id == OPT_NO_SCRIPTS)
+			s->scripts_are_disabled = true;
 		else
 			listeners_add(&s->listeners, o.argument);
 	}
@@ -88,5 +93,5 @@ int main(int argc, char **argv)
 	backend.client.extends = !s.timeout_ns;
 	open_link(&s, &backend.client.link);
 	backend_init(&backend, s.servers.at, s.timeout_ns ? s.timeout_ns : DEFAULT_TIMEOUT_NS);
-	redis_server_run(&backend, &s.listeners);
+	redis_server_run(&backend, &s.listeners, s.scripts_are_disabled);
 }

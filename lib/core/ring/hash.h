@@ -53,6 +53,8 @@ uint32_t murmur2(const void *p, size_t len);
 uint32_t murmur2_kafka(const void *p, size_t len);              /* Kafka's seed, and the low 31 bits */
 uint32_t java_hash_code(const void *p, size_t len);             /* String.hashCode of the UTF-8 text */
 uint32_t md5_word(const void *p, size_t len);
+enum { SHA1_WORDS = 5 };
+void sha1(const void *p, size_t len, uint32_t digest[SHA1_WORDS]);
 uint32_t sha1_word(const void *p, size_t len);                  /* the first, read big-endian */
 uint32_t crc32_key(const void *p, size_t len);
 uint32_t crc32_part(const void *p, size_t len);                 /* 15 bits of it: libhashkit's crc */

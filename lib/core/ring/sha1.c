@@ -1,11 +1,11 @@
-/* sha1: the first word of SHA-1 (FIPS 180-4), from which Dalli derives its points. */
+/* sha1: SHA-1 (FIPS 180-4), from which Dalli derives its points and Redis the names of scripts. */
 #include "lib/core/ring/hash.h"
 
 #include <string.h>
 
-enum { BLOCK = 64, WORDS = 5, ROUNDS = 80 };
+enum { BLOCK = 64, ROUNDS = 80 };
 
-static void sha1_block(uint32_t h[WORDS], const uint8_t *p)
+static void sha1_block(uint32_t h[SHA1_WORDS], const uint8_t *p)
 {
 	static const uint32_t k[4] = { 0x5a827999, 0x6ed9eba1, 0x8f1bbcdc, 0xca62c1d6 };
 	uint32_t w[ROUNDS], a = h[0], b = h[1], c = h[2], d = h[3], e = h[4];
@@ -32,9 +32,9 @@ static void sha1_block(uint32_t h[WORDS], const uint8_t *p)
 	h[4] += e;
 }
 
-uint32_t sha1_word(const void *data, size_t len)
+void sha1(const void *data, size_t len, uint32_t digest[SHA1_WORDS])
 {
-	uint32_t h[WORDS] = { 0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0 };
+	uint32_t h[SHA1_WORDS] = { 0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0 };
 	const uint8_t *p = data;
 	uint64_t bits = (uint64_t)len * 8;
 	uint8_t end[2 * BLOCK] = { 0 };
@@ -50,5 +50,13 @@ uint32_t sha1_word(const void *data, size_t len)
 	sha1_block(h, end);
 	if (ends > BLOCK)
 		sha1_block(h, end + BLOCK);
-	return h[0];
+	memcpy(digest, h, sizeof(h));
+}
+
+uint32_t sha1_word(const void *data, size_t len)
+{
+	uint32_t digest[SHA1_WORDS];
+
+	sha1(data, len, digest);
+	return digest[0];
 }

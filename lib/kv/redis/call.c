@@ -1,6 +1,7 @@
 /* call: see call.h */
 #include "lib/kv/redis/call.h"
 #include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/script/scripts.h"
 
 #include <stdio.h>
 
@@ -11,6 +12,8 @@ enum {
 	DELETE = CALL_READS | CALL_WRITES,
 	TIMER = CALL_READS | CALL_WRITES,
 	LIST = CALL_READS | CALL_STEPPED,
+	EVAL_READ_ONLY = CALL_READS | CALL_SCRIPTING | CALL_SCRIPT_KEYS,
+	EVAL = EVAL_READ_ONLY | CALL_WRITES,
 };
 
 #define NO_KEYS 0, 0, 0
@@ -19,11 +22,11 @@ enum {
 #define KEY_VALUE_PAIRS 1, -1, 2
 
 static const struct redis_command client_subcommands[] = {
-	{ "id", redis_client_id, 2, 0, NO_KEYS, NULL },
-	{ "getname", redis_client_getname, 2, 0, NO_KEYS, NULL },
-	{ "setname", redis_client_setname, 3, 0, NO_KEYS, NULL },
-	{ "setinfo", redis_client_setinfo, 4, 0, NO_KEYS, NULL },
-	{ "info", redis_client_info, 2, 0, NO_KEYS, NULL },
+	{ "id", redis_client_id, 2, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
+	{ "getname", redis_client_getname, 2, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
+	{ "setname", redis_client_setname, 3, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
+	{ "setinfo", redis_client_setinfo, 4, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
+	{ "info", redis_client_info, 2, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
 	{ 0 },
 };
 
@@ -37,7 +40,14 @@ static const struct redis_command command_subcommands[] = {
 };
 
 static const struct redis_command config_subcommands[] = {
-	{ "get", redis_config_get, -3, 0, NO_KEYS, NULL },
+	{ "get", redis_config_get, -3, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
+	{ 0 },
+};
+
+static const struct redis_command script_subcommands[] = {
+	{ "load", redis_script_load, 3, UPDATE | CALL_SCRIPTING, NO_KEYS, NULL },
+	{ "exists", redis_script_exists, -3, READ | CALL_SCRIPTING, NO_KEYS, NULL },
+	{ "flush", redis_script_flush, -2, UPDATE | CALL_SCRIPTING, NO_KEYS, NULL },
 	{ 0 },
 };
 
@@ -45,6 +55,8 @@ static const struct redis_command config_subcommands[] = {
 const struct redis_command redis_commands[] = {
 	{ "get", redis_get, 2, READ, ONE_KEY, NULL },
 	{ "set", redis_set, -3, UPDATE, ONE_KEY, NULL },
+	{ "evalsha", redis_evalsha, -3, EVAL, NO_KEYS, NULL },
+	{ "eval", redis_eval, -3, EVAL, NO_KEYS, NULL },
 	{ "incr", redis_incr, 2, UPDATE, ONE_KEY, NULL },
 	{ "incrby", redis_incr, 3, UPDATE, ONE_KEY, NULL },
 	{ "del", redis_del, -2, DELETE, ALL_KEYS, NULL },
@@ -84,11 +96,16 @@ const struct redis_command redis_commands[] = {
 	{ "hexists", redis_hexists, 3, READ, ONE_KEY, NULL },
 	{ "hlen", redis_hlen, 2, READ, ONE_KEY, NULL },
 
+	{ "evalsha_ro", redis_evalsha, -3, EVAL_READ_ONLY, NO_KEYS, NULL },
+	{ "eval_ro", redis_eval, -3, EVAL_READ_ONLY, NO_KEYS, NULL },
+	{ "script", NULL, -2, 0, NO_KEYS, script_subcommands },
+	{ "time", redis_time, 1, 0, NO_KEYS, NULL },
+
 	{ "multi", redis_multi, 1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "exec", redis_exec, 1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "discard", redis_discard, 1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "watch", redis_watch_in_multi, -2, LIST | CALL_UNQUEUED, ALL_KEYS, NULL },
-	{ "unwatch", redis_unwatch, 1, 0, NO_KEYS, NULL },
+	{ "unwatch", redis_unwatch, 1, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
 
 	{ "keys", NULL, 2, LIST, NO_KEYS, NULL },
 	{ "scan", NULL, -2, LIST, NO_KEYS, NULL },
@@ -97,8 +114,8 @@ const struct redis_command redis_commands[] = {
 
 	{ "ping", redis_ping, -1, 0, NO_KEYS, NULL },
 	{ "echo", redis_echo, 2, 0, NO_KEYS, NULL },
-	{ "hello", redis_hello, -1, 0, NO_KEYS, NULL },
-	{ "auth", redis_auth, -2, 0, NO_KEYS, NULL },
+	{ "hello", redis_hello, -1, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
+	{ "auth", redis_auth, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
 	{ "select", redis_select, 2, 0, NO_KEYS, NULL },
 	{ "quit", redis_quit, -1, CALL_UNQUEUED, NO_KEYS, NULL },
 	{ "client", NULL, -2, 0, NO_KEYS, client_subcommands },
@@ -126,6 +143,15 @@ size_t call_keys_end(const struct redis_command *command, size_t argc)
 	if (!command->first_key)
 		return 0;
 	return command->last_key < 0 ? argc : (size_t)command->last_key + 1;
+}
+
+size_t call_script_keys(const struct wire_text *argv, size_t argc)
+{
+	int64_t count;
+
+	if (!resp_parse_integer(argv[CALL_SCRIPT_FIRST_KEY - 1], &count) || (uint64_t)count > argc - CALL_SCRIPT_FIRST_KEY)
+		return 0;
+	return (size_t)count;
 }
 
 bool call_is_watch(const struct call *c)
@@ -166,6 +192,10 @@ static bool is_supported(const struct call *c, char error[static CALL_ERROR_BYTE
 {
 	const struct redis_command *command = c->command;
 
+	if (command->flags & CALL_SCRIPTING && c->scripts->are_disabled) {
+		snprintf(error, CALL_ERROR_BYTES, "scripts are disabled: kv-redis runs with --no-scripts");
+		return false;
+	}
 	for (size_t i = (size_t)command->first_key; i < call_keys_end(command, c->argc); i += (size_t)command->key_step) {
 		if (!encoding_key_fits(c->state->database, c->argv[i])) {
 			snprintf(error, CALL_ERROR_BYTES, "key exceeds maximum allowed size (%d KiB as JSON)",

@@ -14,6 +14,9 @@
 
 /* The Redis version whose replies these are.  Clients choose their commands by it. */
 #define REDIS_VERSION "7.0.0"
+enum { REDIS_VERSION_NUMBER = 0x070000 };
+
+struct scripts;
 
 /* The part of a connection that commands change.  A run works on a copy. */
 struct call_state {
@@ -55,6 +58,8 @@ struct call {
 	const struct resp_parser *parser;
 	struct watch_set *watches;
 	const struct call_statistics *statistics;
+	struct scripts *scripts;
+	bool is_in_script;
 };
 
 enum {
@@ -63,6 +68,9 @@ enum {
 	CALL_GROWS = 1 << 2,            /* it stores a value, which a full disk refuses */
 	CALL_STEPPED = 1 << 3,          /* it runs between rounds, and is refused in MULTI */
 	CALL_UNQUEUED = 1 << 4,         /* it runs immediately in MULTI */
+	CALL_NOT_IN_SCRIPT = 1 << 5,    /* CALL_STEPPED, CALL_UNQUEUED and CALL_SCRIPTING imply that */
+	CALL_SCRIPTING = 1 << 6,        /* --no-scripts refuses it */
+	CALL_SCRIPT_KEYS = 1 << 7,      /* an argument gives the number of its keys */
 	CALL_USES_STORE = CALL_READS | CALL_WRITES,
 };
 
@@ -86,6 +94,9 @@ bool call_is_watch(const struct call *);
 bool call_has_arity(const struct redis_command *, size_t argc);
 /* Returns the position after the last key. */
 size_t call_keys_end(const struct redis_command *, size_t argc);
+/* Returns the number of keys that a command with CALL_SCRIPT_KEYS declares, or 0 if that argument is invalid. */
+enum { CALL_SCRIPT_FIRST_KEY = 3 };
+size_t call_script_keys(const struct wire_text *argv, size_t argc);
 
 /*
  * Sets `command` from the arguments.  Returns false, and writes the error's text without its prefix, if the command is
@@ -133,6 +144,9 @@ call_function redis_expire, redis_pexpire, redis_expireat, redis_pexpireat, redi
 call_function redis_multi, redis_exec, redis_discard, redis_watch_in_multi, redis_unwatch;
 /* Ends the MULTI and the watches. */
 void redis_multi_end(struct call_state *);
+
+/* script/scripts.c */
+call_function redis_eval, redis_evalsha, redis_script_load, redis_script_exists, redis_script_flush, redis_time;
 
 /* handshake.c */
 call_function redis_ping, redis_echo, redis_hello, redis_auth, redis_select, redis_quit, redis_client_id,

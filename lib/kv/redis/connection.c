@@ -28,12 +28,13 @@ static bool is_socket(const struct redis_connection *c)
 	return c->in == c->out;
 }
 
-struct redis_connection *connection_new(int epoll, int in, int out, uint64_t id, struct call_statistics *statistics)
+struct redis_connection *connection_new(int epoll, int in, int out, uint64_t id, struct call_statistics *statistics,
+					struct scripts *scripts)
 {
 	struct redis_connection *c = must_malloc(sizeof(*c));
 
 	*c = (struct redis_connection){ .epoll = epoll, .in = in, .out = out, .must_read = in != out };
-	redis_session_init(&c->session, id, statistics);
+	redis_session_init(&c->session, id, statistics, scripts);
 	return c;
 }
 

@@ -34,7 +34,7 @@ struct redis_connection {
 };
 
 /* The connection owns the descriptors, which do not block.  Its events have it as their pointer. */
-struct redis_connection *connection_new(int epoll, int in, int out, uint64_t id, struct call_statistics *);
+struct redis_connection *connection_new(int epoll, int in, int out, uint64_t id, struct call_statistics *, struct scripts *);
 void connection_free(struct redis_connection *);
 
 /* Reads once, if there is room. */

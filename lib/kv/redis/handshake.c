@@ -122,7 +122,7 @@ void redis_client_info(struct call *c)
 	buf_printf(&line, "id=%ju addr= laddr= fd=0 name=%s age=0 idle=0 flags=N db=%u sub=0 psub=0 ssub=0 multi=-1 qbuf=0 "
 		   "qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client|info user=default "
 		   "redir=-1 resp=%d\n", (uintmax_t)c->client_id, c->state->name, c->state->database, c->state->protocol);
-	resp_put_verbatim(c->out, c->state->protocol, (struct wire_text){ line.at, line.len });
+	resp_put_verbatim(c->out, c->state->protocol, "txt", (struct wire_text){ line.at, line.len });
 	buf_release(&line);
 }
 

@@ -4,7 +4,6 @@
 #include "lib/kv/redis/pattern.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <unistd.h>
 
 /* --- INFO --- */
@@ -48,7 +47,7 @@ void redis_info(struct call *c)
 		buf_puts(&text, "role:master\r\nconnected_slaves:0\r\n");
 	if (begin_section(c, &text, "cluster"))
 		buf_puts(&text, "cluster_enabled:0\r\n");
-	resp_put_verbatim(c->out, c->state->protocol, (struct wire_text){ text.at, text.len });
+	resp_put_verbatim(c->out, c->state->protocol, "txt", (struct wire_text){ text.at, text.len });
 	buf_release(&text);
 }
 
@@ -70,11 +69,11 @@ static bool is_requested(const struct call *c, const char *patterns, const char 
 
 static void put_parameter(struct buf *out, const struct parameter *p)
 {
-	char number[24];
-
-	snprintf(number, sizeof(number), "%zu", p->number);
 	resp_put_string(out, p->name);
-	resp_put_string(out, p->text ? p->text : number);
+	if (p->text)
+		resp_put_string(out, p->text);
+	else
+		resp_put_decimal(out, p->number);
 }
 
 void redis_config_get(struct call *c)
@@ -124,11 +123,14 @@ static size_t count_commands(void)
 
 static void put_flags(struct call *c, unsigned flags)
 {
-	resp_put_set(c->out, c->state->protocol, (size_t)!!(flags & CALL_USES_STORE) + !!(flags & CALL_GROWS));
+	resp_put_set(c->out, c->state->protocol,
+		     (size_t)!!(flags & CALL_USES_STORE) + !!(flags & CALL_GROWS) + !!(flags & CALL_SCRIPT_KEYS));
 	if (flags & CALL_USES_STORE)
 		resp_put_status(c->out, flags & CALL_WRITES ? "write" : "readonly");
 	if (flags & CALL_GROWS)
 		resp_put_status(c->out, "denyoom");
+	if (flags & CALL_SCRIPT_KEYS)
+		resp_put_status(c->out, "movablekeys");
 }
 
 /* The last four fields are empty: ACL categories, tips, key specifications and subcommands. */
@@ -201,6 +203,11 @@ static void put_keys(struct buf *out, const struct redis_command *command, const
 {
 	size_t first = (size_t)command->first_key, step = (size_t)command->key_step, end = call_keys_end(command, argc);
 
+	if (command->flags & CALL_SCRIPT_KEYS) {
+		first = CALL_SCRIPT_FIRST_KEY;
+		step = 1;
+		end = first + call_script_keys(argv, argc);
+	}
 	resp_put_array(out, (end - first + step - 1) / step);
 	for (size_t i = first; i < end; i += step)
 		resp_put_bulk(out, argv[i]);
@@ -212,7 +219,7 @@ void redis_command_getkeys(struct call *c)
 
 	if (!command)
 		resp_put_error(c->out, "ERR Invalid command specified");
-	else if (!command->first_key)
+	else if (!command->first_key && !(command->flags & CALL_SCRIPT_KEYS))
 		resp_put_error(c->out, "ERR The command has no key arguments");
 	else if (!call_has_arity(command, c->argc - 2))
 		resp_put_error(c->out, "ERR Invalid number of arguments specified for command");

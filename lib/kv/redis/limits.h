@@ -22,6 +22,13 @@ enum {
 	REDIS_MULTI_BYTES_MAX = 16 << 20,
 	REDIS_NAME_BYTES_MAX = 255,             /* of CLIENT SETNAME */
 	REDIS_DATABASES = 16,
+	REDIS_SCRIPT_MS_MAX = 1000,             /* of CPU time */
+	REDIS_SCRIPT_MEMORY_BYTES_MAX = 64 << 20,       /* of Lua; also of the values that a script writes */
+	REDIS_SCRIPT_DISCOVERIES = 16,          /* fetches of undeclared keys; more only within REDIS_SCRIPT_MS_MAX */
+
+	/* Beyond these, old scripts are forgotten. */
+	REDIS_LOADED_SCRIPTS_MAX = 10000,
+	REDIS_SCRIPT_CACHE_BYTES_MAX = 32 << 20,
 
 	REDIS_CURSORS_MAX = 4096,               /* beyond this, an old cursor of SCAN expires */
 	/* Of a round with several commands, and of a page of FLUSHDB.  Every release of the nodes accepts that many. */

@@ -6,7 +6,6 @@
 #include "lib/kv/redis/encoding.h"
 #include "lib/kv/redis/pages.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 /* A page includes values, and may extend into other databases.  So pages start small, and grow with the keys found. */
@@ -205,10 +204,8 @@ bool listing_is_complete(const struct listing *l)
 static void put_cursor(const struct listing *l, struct cursors *cursors, struct buf *out)
 {
 	struct wire_text after = { l->pages.after.at, l->pages.after.len };
-	char number[24];
 
-	snprintf(number, sizeof(number), "%ju", (uintmax_t)(l->pages.ended ? 0 : cursors_add(cursors, after)));
-	resp_put_string(out, number);
+	resp_put_decimal(out, l->pages.ended ? 0 : cursors_add(cursors, after));
 }
 
 void listing_put_reply(const struct listing *l, struct cursors *cursors, struct buf *out)

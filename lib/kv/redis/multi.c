@@ -1,5 +1,5 @@
 /* multi: MULTI, EXEC, DISCARD and UNWATCH.  session.c queues the commands in between, and step.c runs WATCH. */
-#include "lib/kv/redis/call.h"
+#include "lib/kv/redis/script/scripts.h"
 
 #include <stdlib.h>
 
@@ -40,6 +40,11 @@ void redis_unwatch(struct call *c)
 	resp_put_status(c->out, "OK");
 }
 
+static bool is_discarded(struct call *c)
+{
+	return call_reply_is_too_long(c) || c->scripts->progress.abort;
+}
+
 static void run_queue(const struct call *exec, struct call_multi multi)
 {
 	struct resp_arguments arguments = { 0 };
@@ -47,7 +52,7 @@ static void run_queue(const struct call *exec, struct call_multi multi)
 	struct call c = *exec;
 
 	resp_put_array(c.out, multi.count);
-	for (size_t offset = multi.first, left = multi.count; left && !call_reply_is_too_long(&c); ) {
+	for (size_t offset = multi.first, left = multi.count; left && !is_discarded(&c); ) {
 		offset = resp_read(c.parser, offset, &arguments);
 		c.argv = arguments.at;
 		c.argc = arguments.count;

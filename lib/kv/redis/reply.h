@@ -14,11 +14,18 @@ void resp_put_status(struct buf *, const char *text);
 /* The text starts with its prefix, such as ERR.  CR and LF become spaces, so that a client's text cannot forge a reply. */
 __attribute__((format(printf, 2, 3)))
 void resp_put_error(struct buf *, const char *format, ...);
+/* Appends a status with the type '+', or an error with '-', of any length.  CR and LF become spaces. */
+void resp_put_line(struct buf *, char type, struct wire_text);
 void resp_put_integer(struct buf *, int64_t);
 void resp_put_bulk(struct buf *, struct wire_text);
 void resp_put_string(struct buf *, const char *text);
-/* Text for people. */
-void resp_put_verbatim(struct buf *, int protocol, struct wire_text);
+/* Appends a number as a bulk string. */
+void resp_put_decimal(struct buf *, uint64_t);
+/* Text for people.  The format has three characters, such as "txt". */
+void resp_put_verbatim(struct buf *, int protocol, const char *format, struct wire_text);
+void resp_put_boolean(struct buf *, int protocol, bool);
+void resp_put_double(struct buf *, int protocol, double);
+void resp_put_big_number(struct buf *, int protocol, struct wire_text digits);
 void resp_put_null(struct buf *, int protocol);
 void resp_put_null_array(struct buf *, int protocol);
 

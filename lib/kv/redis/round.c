@@ -1,5 +1,6 @@
 /* round: see round.h */
 #include "lib/kv/redis/round.h"
+#include "lib/kv/redis/script/scripts.h"
 #include "lib/kv/redis/transaction.h"
 #include "lib/kv/redis/version.h"
 
@@ -23,10 +24,11 @@ struct attempt {
 	char error[BACKEND_ERROR_BYTES];
 };
 
-void round_init(struct round *r, struct backend *backend, struct watch_sets *watch_sets)
+void round_init(struct round *r, struct backend *backend, struct watch_sets *watch_sets, struct scripts *scripts)
 {
 	r->backend = backend;
 	r->watch_sets = watch_sets;
+	r->scripts = scripts;
 	r->commands_max = ROUND_COMMANDS_MAX;
 }
 
@@ -60,6 +62,7 @@ static void run_members(struct attempt *a)
 	struct round *r = a->round;
 	size_t input_bytes = 0, reply_bytes = 0;
 
+	scripts_begin_run(r->scripts, r->view.misses, a->disk_full ? a->error : NULL);
 	view_begin_run(&r->view);
 	a->commands = a->store_commands = 0;
 	for (struct round_member *m = r->members; m < r->members + r->count; m++) {
@@ -209,7 +212,10 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 		/* Any wait for the store invalidates the run's values, so none may come between a run and its commit. */
 		turn_renew(&r->turn, r->backend);
 		run_members(a);
-		if (r->view.misses) {
+		if (r->scripts->progress.abort) {
+			view_clear(&r->view);
+			outcome = BACKEND_OK;
+		} else if (r->view.misses) {
 			outcome = transaction_fetch(&a->transaction, a->store_commands <= 1);
 		} else if (!r->backend->has_version_4 && transaction_needs_version_4(&a->transaction)) {
 			outcome = version_require_4(r->backend);
@@ -234,8 +240,11 @@ void round_execute(struct round *r)
 	enum backend_outcome outcome;
 
 	assign_shares(r);
+	progress_begin_round(&r->scripts->progress);
 	outcome = run_until_committed(&a);
-	if (outcome != BACKEND_OK)
+	if (outcome == BACKEND_OK)
+		scripts_accept(r->scripts);
+	else
 		fail_members(&a, outcome);
 	for (size_t i = 0; i < r->count; i++)
 		redis_session_accept(r->members[i].session);

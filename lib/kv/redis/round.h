@@ -2,6 +2,7 @@
  * round: executes the waiting commands of many connections as one optimistic transaction.
  *
  *     run the commands against the view --+-- misses: fetch the keys, and run again
+ *                                         +-- a script exceeds a limit: run again, with an error for its reply
  *                                         +-- commit --+-- a conflict: fetch and run again
  *                                                      +-- rejected: run the first half again
  *                                                      +-- a failure: run again, with errors for replies
@@ -28,6 +29,7 @@ struct round_member {
 struct round {
 	struct backend *backend;
 	struct watch_sets *watch_sets;
+	struct scripts *scripts;
 	size_t commands_max;            /* halved when the store rejects a round, and doubled after each round */
 	struct turn turn;
 	struct view view;
@@ -37,7 +39,7 @@ struct round {
 };
 
 /* The round must be zeroed. */
-void round_init(struct round *, struct backend *, struct watch_sets *);
+void round_init(struct round *, struct backend *, struct watch_sets *, struct scripts *);
 
 /* Executes at least one command.  The next command of each member must not be CALL_STEPPED. */
 void round_execute(struct round *);

@@ -4,6 +4,7 @@
 #include "lib/base/own.h"
 #include "lib/kv/redis/connection.h"
 #include "lib/kv/redis/round.h"
+#include "lib/kv/redis/script/scripts.h"
 #include "lib/kv/redis/step.h"
 
 #include <errno.h>
@@ -40,6 +41,7 @@ struct server {
 
 	struct backend *backend;
 	struct watch_sets watch_sets;
+	struct scripts scripts;
 	struct stepper stepper;
 	struct round round;
 };
@@ -131,7 +133,8 @@ static void update(struct server *s, struct redis_connection *c)
 
 static struct redis_connection *add_connection(struct server *s, int in, int out)
 {
-	struct redis_connection *c = connection_new(s->epoll, in, out, ++s->statistics.connections_received, &s->statistics);
+	uint64_t id = ++s->statistics.connections_received;
+	struct redis_connection *c = connection_new(s->epoll, in, out, id, &s->statistics, &s->scripts);
 
 	TAILQ_INSERT_TAIL(&s->open, c, link);
 	s->statistics.connections++;
@@ -311,6 +314,8 @@ static void catch_stop_signals(sigset_t *caught)
 	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
 	struct sigaction action = { .sa_handler = on_stop_signal }, old;
 
+	/* The timer of scripts must not jump out of this handler. */
+	sigfillset(&action.sa_mask);
 	sigemptyset(caught);
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++) {
 		if (sigaction(signals[i], NULL, &old) || old.sa_handler == SIG_IGN)
@@ -426,15 +431,16 @@ static void init_server(struct server *s, struct backend *backend, struct listen
 	TAILQ_INIT(&s->open);
 	TAILQ_INIT(&s->ready);
 	TAILQ_INIT(&s->finished);
-	round_init(&s->round, backend, &s->watch_sets);
+	round_init(&s->round, backend, &s->watch_sets, &s->scripts);
 }
 
-void redis_server_run(struct backend *backend, struct listeners *listeners)
+void redis_server_run(struct backend *backend, struct listeners *listeners, bool scripts_are_disabled)
 {
 	struct server *s = &server;
 	sigset_t stop_signals;
 
 	init_server(s, backend, listeners);
+	scripts_init(&s->scripts, scripts_are_disabled);
 	catch_stop_signals(&stop_signals);
 	if (listeners->count) {
 		open_listeners(s);

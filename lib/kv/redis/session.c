@@ -1,6 +1,7 @@
 /* session: see session.h */
 #include "lib/kv/redis/session.h"
 #include "lib/kv/redis/listing.h"
+#include "lib/kv/redis/script/scripts.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -9,9 +10,9 @@ enum { KEPT_BYTES = 8 << 10, KEPT_ARGUMENTS = 256 };
 
 static const char REFUSED[] = "TRYAGAIN the command was not executed: an earlier command of this connection failed";
 
-void redis_session_init(struct redis_session *s, uint64_t id, struct call_statistics *statistics)
+void redis_session_init(struct redis_session *s, uint64_t id, struct call_statistics *statistics, struct scripts *scripts)
 {
-	*s = (struct redis_session){ .id = id, .statistics = statistics, .state.protocol = 2 };
+	*s = (struct redis_session){ .id = id, .statistics = statistics, .scripts = scripts, .state.protocol = 2 };
 }
 
 void redis_session_release(struct redis_session *s)
@@ -58,7 +59,7 @@ static size_t peek(struct redis_session *s, struct call *c)
 	*c = (struct call){
 		.argv = s->arguments.at, .argc = s->arguments.count, .state = &s->draft, .out = &s->replies,
 		.reply_start = s->replies.len, .client_id = s->id, .parser = &s->parser, .watches = &s->watches,
-		.statistics = s->statistics,
+		.statistics = s->statistics, .scripts = s->scripts,
 	};
 	return end;
 }
@@ -89,7 +90,7 @@ static unsigned effective_flags(const struct call *c)
 	return is_exec(c) && !multi->failed ? multi->flags | CALL_READS : 0;
 }
 
-/* Returns an upper bound of the command's store operations, apart from those for timers. */
+/* Returns an upper bound of the command's store operations, apart from those for timers and undeclared keys. */
 static size_t count_operations(const struct call *c)
 {
 	const struct redis_command *command = c->command;
@@ -97,6 +98,8 @@ static size_t count_operations(const struct call *c)
 
 	if (is_exec(c))
 		return c->state->multi.operations + c->watches->count;
+	if (command->flags & CALL_SCRIPT_KEYS)
+		return 2 * call_script_keys(c->argv, c->argc);
 	if (!command->first_key)
 		return 0;
 	keys = (call_keys_end(command, c->argc) - 1) / (size_t)command->key_step;
@@ -149,7 +152,23 @@ static void fail(struct call *c, const char *error)
 /* One operation is reserved for the turn. */
 static bool fits(const struct view *view, const struct call *c)
 {
-	return view && (!view->operations || view->operations + count_operations(c) < REDIS_BATCH_OPERATIONS);
+	if (!view || progress_ends_round(&c->scripts->progress))
+		return false;
+	return !view->operations || view->operations + count_operations(c) < REDIS_BATCH_OPERATIONS;
+}
+
+static void execute(struct redis_session *s, struct redis_run *run, struct call *c, unsigned flags)
+{
+	c->view = run->view;
+	c->command->run(c);
+	if (!(flags & CALL_USES_STORE))
+		return;
+	run->store_commands++;
+	run->may_have_changed |= flags & CALL_WRITES;
+	if (s->scripts->progress.abort) {
+		s->aborted.number = s->draft.executed - 1;
+		s->aborted.error = s->scripts->progress.abort;
+	}
 }
 
 /* Returns false if the command must wait for another run. */
@@ -164,6 +183,8 @@ static bool run_next(struct redis_session *s, struct redis_run *run)
 
 	if (flags & CALL_USES_STORE && is_refused(s))
 		error = REFUSED;
+	else if (s->aborted.error && s->aborted.number == s->draft.executed)
+		error = s->aborted.error;
 	else if (flags & run->error_flags && !(flags & CALL_STEPPED))
 		error = run->error;
 	s->is_at_step = !error && flags & CALL_STEPPED;
@@ -178,10 +199,7 @@ static bool run_next(struct redis_session *s, struct redis_run *run)
 	} else if (s->draft.multi.open && !(c.command->flags & CALL_UNQUEUED)) {
 		enqueue(&c);
 	} else {
-		c.view = run->view;
-		c.command->run(&c);
-		run->store_commands += !!(flags & CALL_USES_STORE);
-		run->may_have_changed |= flags & CALL_WRITES;
+		execute(s, run, &c, flags);
 	}
 	return true;
 }
@@ -224,6 +242,7 @@ void redis_session_accept(struct redis_session *s)
 
 	s->statistics->commands += s->draft.executed - state->executed;
 	*state = s->draft;
+	s->aborted.error = NULL;
 	s->final_bytes = s->replies.len;
 	if (!state->watching)
 		watch_set_clear(&s->watches);

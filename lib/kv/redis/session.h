@@ -14,6 +14,7 @@ struct listing;
 struct redis_session {
 	uint64_t id;
 	struct call_statistics *statistics;
+	struct scripts *scripts;
 	struct resp_parser parser;
 	struct call_state state, draft;
 	struct watch_set watches;
@@ -21,6 +22,8 @@ struct redis_session {
 	struct listing *listing;        /* the listing in progress, or NULL */
 	size_t steps;                   /* of the WATCH in progress */
 	size_t refused_until;           /* commands up to this number get TRYAGAIN if they use the store */
+	/* In this round, the command with this number gets the error with which its script was aborted. */
+	struct { size_t number; const char *error; } aborted;
 	bool ended_by_failure;          /* `state.quit` was set by a failure of the parser, not by QUIT */
 
 	struct buf replies;
@@ -40,7 +43,7 @@ struct redis_run {
 	bool may_have_changed;          /* a command that can write has run */
 };
 
-void redis_session_init(struct redis_session *, uint64_t id, struct call_statistics *);
+void redis_session_init(struct redis_session *, uint64_t id, struct call_statistics *, struct scripts *);
 void redis_session_release(struct redis_session *);
 
 /* The memory in use for commands, watched keys and replies. */

@@ -39,17 +39,13 @@ const struct view_entry *view_find(const struct view *v, struct wire_text key)
 	return find_entry(v, key, keyed_hash(key));
 }
 
-struct view_entry *view_entry(struct view *v, unsigned database, struct wire_text key)
+/* Returns the entry of the key that has been appended to `keys` at this offset. */
+static struct view_entry *find_or_add_entry(struct view *v, size_t offset)
 {
-	size_t offset = v->keys.len;
-	struct view_entry *e;
-	struct wire_text json;
-	uint64_t hash;
+	struct wire_text json = { v->keys.at + offset, v->keys.len - offset };
+	uint64_t hash = keyed_hash(json);
+	struct view_entry *e = find_entry(v, json, hash);
 
-	encoding_put_key(&v->keys, database, key);
-	json = (struct wire_text){ v->keys.at + offset, v->keys.len - offset };
-	hash = keyed_hash(json);
-	e = find_entry(v, json, hash);
 	if (!e && v->count == ENTRIES_MAX) {
 		v->too_many_keys = true;
 		e = &v->overflow;
@@ -64,6 +60,22 @@ struct view_entry *view_entry(struct view *v, unsigned database, struct wire_tex
 		die(EXIT_SYSTEM, "out of memory");
 	v->entries[v->count] = (struct view_entry){ .key_offset = offset, .key_len = json.len };
 	return &v->entries[v->count++];
+}
+
+struct view_entry *view_entry(struct view *v, unsigned database, struct wire_text key)
+{
+	size_t offset = v->keys.len;
+
+	encoding_put_key(&v->keys, database, key);
+	return find_or_add_entry(v, offset);
+}
+
+struct view_entry *view_json_entry(struct view *v, struct wire_text key)
+{
+	size_t offset = v->keys.len;
+
+	buf_add(&v->keys, key.p, key.len);
+	return find_or_add_entry(v, offset);
 }
 
 /* --- Commands --- */
@@ -122,6 +134,14 @@ struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
 	return e->value;
 }
 
+bool view_prefetch(struct view *v, struct view_entry *e)
+{
+	if (e->fetched || e->changed)
+		return true;
+	view_get(v, e, true);
+	return false;
+}
+
 static void mark_changed(struct view *v, struct view_entry *e)
 {
 	reserve_change(v, e);
@@ -136,13 +156,35 @@ void view_set_ttl(struct view *v, struct view_entry *e, uint64_t ttl_ms)
 	e->ttl_ms = ttl_ms;
 }
 
+static void account_storage(struct view *v, struct view_entry *e)
+{
+	v->storage_bytes -= e->storage_bytes;
+	e->storage_bytes = e->storage.room;
+	if (e->fields)
+		e->storage_bytes += fields_memory_bytes(e->fields);
+	v->storage_bytes += e->storage_bytes;
+}
+
+/* Returns a copy in the entry's storage, unless the value is there already. */
+static struct wire_text copy_value(struct view_entry *e, struct wire_text value)
+{
+	if (value.p && value.p == e->storage.at)
+		return value;
+	e->storage.len = 0;
+	/* An empty value needs an address too. */
+	(void)buf_room(&e->storage, value.len);
+	buf_add(&e->storage, value.p, value.len);
+	return (struct wire_text){ e->storage.at, e->storage.len };
+}
+
 void view_update(struct view *v, struct view_entry *e, struct wire_text value)
 {
 	assert(e->read || e->changed);
 	mark_changed(v, e);
 	e->value_changed = true;
-	e->value = value;
+	e->value = v->copies_values && value.p ? copy_value(e, value) : value;
 	clear_hash(e);
+	account_storage(v, e);
 }
 
 void view_set(struct view *v, struct view_entry *e, struct wire_text value)
@@ -162,20 +204,13 @@ void view_set_integer(struct view *v, struct view_entry *e, int64_t number)
 	} while (magnitude);
 	if (number < 0)
 		*--start = '-';
-	e->storage.len = 0;
-	buf_add(&e->storage, start, (size_t)(end - start));
-	view_update(v, e, (struct wire_text){ e->storage.at, e->storage.len });
+	view_update(v, e, copy_value(e, (struct wire_text){ start, (size_t)(end - start) }));
 }
 
 void view_append(struct view *v, struct view_entry *e, struct wire_text suffix)
 {
 	assert(e->read || e->changed);
-	if (!e->value.p || e->value.p != e->storage.at) {
-		e->storage.len = 0;
-		buf_add(&e->storage, e->value.p, e->value.len);
-	}
-	/* An empty value needs an address too. */
-	(void)buf_room(&e->storage, suffix.len);
+	copy_value(e, e->value);
 	buf_add(&e->storage, suffix.p, suffix.len);
 	view_update(v, e, (struct wire_text){ e->storage.at, e->storage.len });
 }
@@ -190,6 +225,7 @@ void view_update_hash(struct view *v, struct view_entry *e)
 	mark_changed(v, e);
 	e->value_changed = e->is_hash = true;
 	e->value = HASH_VALUE;
+	account_storage(v, e);
 }
 
 void view_guard(struct view *v, struct watch_set *set, size_t count)
@@ -207,8 +243,9 @@ void view_begin_run(struct view *v)
 		struct view_entry *e = &v->entries[i];
 
 		e->read = e->changed = e->value_changed = e->ttl_changed = e->may_change = false;
+		e->storage_bytes = 0;
 	}
-	v->misses = v->changes = v->operations = v->guard_count = 0;
+	v->misses = v->changes = v->operations = v->guard_count = v->storage_bytes = 0;
 	v->too_many_keys = v->reply_too_long = false;
 }
 

@@ -5,7 +5,8 @@
  * finds nothing, so a run with misses must be discarded.  A run without misses leaves the transaction to commit: the
  * entries that are `read`, the guards, and the entries that are `changed`.
  *
- * Values are not copied.  They are valid until the run's input changes, which can happen during any wait for the store.
+ * Only the values from scripts are copied.  The others are valid until the run's input changes, which can happen during
+ * any wait for the store.
  */
 #ifndef KV_REDIS_VIEW_H
 #define KV_REDIS_VIEW_H
@@ -34,6 +35,7 @@ struct view_entry {
 	bool is_hash;
 	struct fields *fields;          /* NULL or empty, unless it is a hash */
 	struct buf storage;             /* of a value that was decoded or computed */
+	size_t storage_bytes;           /* its part of the view's `storage_bytes` */
 	uint64_t ttl_ms;                /* if read or changed: the remaining time; 0: no timer */
 };
 
@@ -51,6 +53,8 @@ struct view {
 	/* From the current run */
 	size_t misses, changes;
 	size_t operations;              /* an upper bound of the transaction's size, apart from timers */
+	size_t storage_bytes;           /* the memory of the changed values */
+	bool copies_values;             /* set while a script runs */
 	bool too_many_keys, reply_too_long;
 	struct watch_set **guards;      /* the watched keys of each EXEC that ran */
 	size_t guard_count, guard_room;
@@ -60,7 +64,11 @@ struct view {
 
 /* Returns the key's entry, which is valid until the next call. */
 struct view_entry *view_entry(struct view *, unsigned database, struct wire_text key);
+/* The same for a key that is given as canonical JSON. */
+struct view_entry *view_json_entry(struct view *, struct wire_text key);
 
+/* Returns true if a read of the key would not miss.  Otherwise it counts a miss.  The commit does not depend on the key. */
+bool view_prefetch(struct view *, struct view_entry *);
 /* Returns the value, or p NULL.  `may_change` reserves an operation for a later change. */
 struct wire_text view_get(struct view *, struct view_entry *, bool may_change);
 /* Replaces the value, and removes the timer.  VIEW_DELETED deletes the key. */
