@@ -170,3 +170,22 @@ setup_file() {
 		    equal(client.pipeline([['DBSIZE'], ['FLUSHDB'], ['EXISTS', *texts]]), [len(texts), OK, 0])
 	END
 }
+
+@test "GETRANGE counts negative positions from the end, and clips the range" {
+	converse --twice <<-'END'
+		GETRANGE k 0 -1 ; SET k abcdef ; GETRANGE k 1 -2        -> $0  +OK $4 bcde
+		GETRANGE k -99 9223372036854775807 ; GETRANGE k 0 -99   -> $6 abcdef $1 a
+		GETRANGE k 3 2 ; GETRANGE k 6 9 ; GETRANGE k -8 -9      -> $0  $0  $0...
+		GETRANGE k 0 x                                          -> -ERR value is not an integer or out of range
+	END
+}
+
+@test "INCRBYFLOAT stores a decimal without an exponent, and keeps the timer" {
+	converse --twice <<-'END'
+		INCRBYFLOAT k 1.5 ; EXPIRE k 5999999 ; INCRBYFLOAT k 5e3 -> $3 1.5 :1 $6 5001.5
+		INCRBYFLOAT k -1.5 ; INCR k ; TTL k                     -> $4 5000 :5001 :599...
+		INCRBYFLOAT k inf                                       -> -ERR increment would produce NaN or Infinity
+		INCRBYFLOAT k " 1" ; INCRBYFLOAT k nan ; GET k          -> -ERR value is not a valid float -ERR value... $4 5001
+		INCRBYFLOAT zero -1e-30                                 -> $1 0
+	END
+}

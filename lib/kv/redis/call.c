@@ -71,8 +71,10 @@ const struct redis_command redis_commands[] = {
 	{ "delifeq", redis_delifeq, 3, DELETE, ONE_KEY, NULL },
 	{ "decr", redis_decr, 2, UPDATE, ONE_KEY, NULL },
 	{ "decrby", redis_decr, 3, UPDATE, ONE_KEY, NULL },
+	{ "incrbyfloat", redis_incrbyfloat, 3, UPDATE, ONE_KEY, NULL },
 	{ "append", redis_append, 3, UPDATE, ONE_KEY, NULL },
 	{ "strlen", redis_strlen, 2, READ, ONE_KEY, NULL },
+	{ "getrange", redis_getrange, 4, READ, ONE_KEY, NULL },
 	{ "type", redis_type, 2, READ, ONE_KEY, NULL },
 
 	{ "setex", redis_setex, 4, STORE, ONE_KEY, NULL },

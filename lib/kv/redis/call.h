@@ -129,8 +129,11 @@ bool call_reply_is_too_long(struct call *);
 
 /* strings.c */
 call_function redis_get, redis_mget, redis_set, redis_setnx, redis_getset, redis_getdel, redis_mset, redis_msetnx,
-	redis_del, redis_delifeq, redis_exists, redis_incr, redis_decr, redis_append, redis_strlen, redis_type,
-	redis_setex, redis_psetex;
+	redis_del, redis_delifeq, redis_exists, redis_append, redis_strlen, redis_getrange, redis_type, redis_setex,
+	redis_psetex;
+
+/* counters.c */
+call_function redis_incr, redis_decr, redis_incrbyfloat;
 
 /* hashes.c */
 call_function redis_hget, redis_hmget, redis_hgetall, redis_hexists, redis_hlen, redis_hset, redis_hmset, redis_hdel,

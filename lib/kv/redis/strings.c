@@ -1,4 +1,5 @@
 /* strings: the commands on keys and their values. */
+#include "lib/base/clock.h"
 #include "lib/kv/redis/expiry.h"
 
 static bool has_value(struct wire_text value, struct wire_text expected)
@@ -42,6 +43,34 @@ void redis_strlen(struct call *c)
 
 	if (call_require_string(c, e))
 		resp_put_integer(c->out, (int64_t)e->value.len);
+}
+
+/* A negative position counts from the end. */
+static uint64_t position_in(struct wire_text value, int64_t position)
+{
+	if (position < 0)
+		position += (int64_t)value.len;
+	return position < 0 ? 0 : (uint64_t)position;
+}
+
+void redis_getrange(struct call *c)
+{
+	struct view_entry *e = call_key(c, 1);
+	uint64_t start, end;
+	int64_t first, last;
+
+	if (!resp_parse_integer(c->argv[2], &first) || !resp_parse_integer(c->argv[3], &last)) {
+		resp_put_error(c->out, RESP_NOT_INTEGER);
+		return;
+	}
+	if (!call_require_string(c, e))
+		return;
+	start = position_in(e->value, first);
+	end = earlier(position_in(e->value, last) + 1, e->value.len);
+	if (start >= end || (first < 0 && first > last))
+		resp_put_string(c->out, "");
+	else
+		call_put_value(c, (struct wire_text){ e->value.p + start, end - start });
 }
 
 void redis_type(struct call *c)
@@ -235,47 +264,6 @@ void redis_delifeq(struct call *c)
 }
 
 /* --- Updating --- */
-
-static void add(struct call *c, int64_t amount)
-{
-	struct view_entry *e = call_key(c, 1);
-	int64_t sum = 0;
-
-	if (!call_require_string(c, e))
-		return;
-	if (e->value.p && !resp_parse_integer(e->value, &sum)) {
-		resp_put_error(c->out, RESP_NOT_INTEGER);
-	} else if (__builtin_add_overflow(sum, amount, &sum)) {
-		resp_put_error(c->out, RESP_OVERFLOW);
-	} else {
-		view_set_integer(c->view, e, sum);
-		resp_put_integer(c->out, sum);
-	}
-}
-
-/* INCR and INCRBY */
-void redis_incr(struct call *c)
-{
-	int64_t amount = 1;
-
-	if (c->argc > 2 && !resp_parse_integer(c->argv[2], &amount))
-		resp_put_error(c->out, RESP_NOT_INTEGER);
-	else
-		add(c, amount);
-}
-
-/* DECR and DECRBY */
-void redis_decr(struct call *c)
-{
-	int64_t amount = 1;
-
-	if (c->argc > 2 && !resp_parse_integer(c->argv[2], &amount))
-		resp_put_error(c->out, RESP_NOT_INTEGER);
-	else if (amount == INT64_MIN)
-		resp_put_error(c->out, "ERR decrement would overflow");
-	else
-		add(c, -amount);
-}
 
 void redis_append(struct call *c)
 {

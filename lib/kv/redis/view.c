@@ -187,6 +187,11 @@ void view_update(struct view *v, struct view_entry *e, struct wire_text value)
 	account_storage(v, e);
 }
 
+void view_update_copy(struct view *v, struct view_entry *e, struct wire_text value)
+{
+	view_update(v, e, copy_value(e, value));
+}
+
 void view_set(struct view *v, struct view_entry *e, struct wire_text value)
 {
 	view_set_ttl(v, e, 0);
@@ -204,7 +209,7 @@ void view_set_integer(struct view *v, struct view_entry *e, int64_t number)
 	} while (magnitude);
 	if (number < 0)
 		*--start = '-';
-	view_update(v, e, copy_value(e, (struct wire_text){ start, (size_t)(end - start) }));
+	view_update_copy(v, e, (struct wire_text){ start, (size_t)(end - start) });
 }
 
 void view_append(struct view *v, struct view_entry *e, struct wire_text suffix)

@@ -75,6 +75,7 @@ struct wire_text view_get(struct view *, struct view_entry *, bool may_change);
 void view_set(struct view *, struct view_entry *, struct wire_text value);
 /* These keep the timer.  The entry's value must have been read with view_get. */
 void view_update(struct view *, struct view_entry *, struct wire_text value);
+void view_update_copy(struct view *, struct view_entry *, struct wire_text value);
 void view_set_integer(struct view *, struct view_entry *, int64_t);
 void view_append(struct view *, struct view_entry *, struct wire_text suffix);
 /* Returns the fields of a key that view_get has found to be a hash or missing. */

@@ -29,6 +29,8 @@ TEMPLATES = [
     (10, "DECRBY key integer"),
     (10, "APPEND key value"),
     (5, "STRLEN key"),
+    (5, "GETRANGE key integer integer"),
+    (6, "INCRBYFLOAT key real"),
     (3, "TYPE key"),
     (12, "SET key value expiry set_option?"),
     (3, "SETEX key seconds value"),
@@ -41,6 +43,19 @@ TEMPLATES = [
     (4, "PERSIST key"),
     (12, "TTL key"),
     (6, "PTTL key"),
+    (12, "HSET key field value field_pair*"),
+    (2, "HMSET key field_pair field_pair*"),
+    (5, "HGET key field"),
+    (3, "HMGET key field field*"),
+    (6, "HGETALL key"),
+    (6, "HDEL key field field*"),
+    (2, "HEXISTS key field"),
+    (2, "HLEN key"),
+    (6, "HINCRBY key field integer"),
+    (25, "EVAL script key_count key value*"),
+    (3, "EVAL_RO script key_count key value*"),
+    (20, "EVAL call_script 0 script_command"),
+    (1, "TIME"),
     (10, "WATCH key key*"),
     (2, "UNWATCH"),
     (2, "MULTI"),
@@ -69,6 +84,12 @@ TEMPLATES = [
     (1, "container unknown value?"),
     (1, "unknown value*"),
     (1, "QUIT"),
+]
+
+# Scripts also run these commands, with undeclared keys.
+SCRIPT_TEMPLATES = [
+    template for _, template in TEMPLATES
+    if template.split()[1:2] in (["key"], ["pair"]) and template.split()[0] not in ("TTL", "PTTL", "HGETALL")
 ]
 
 # kv-redis refuses these commands in MULTI, and Redis does not.
@@ -112,6 +133,20 @@ GLOB_PARTS = [
     b"*", b"*", b"*", b"?", b"a", b"b", b"c", b"1", b"\xff", b"\xc3", b"\0", b"[ab]", b"[^a]", b"[a-c]", b"[c-a]",
     b"[a-]", b"[]", b"[^]", b"[\\]]", b"[\x80-\xff]", b"[", b"]", b"\\", b"\\*", b"\\a",
 ]
+LUA_VALUES = [
+    "nil", "true", "false", "0", "-1.9", "2^53", "1e15", "0.1", "''", "'a\\0b'", "'a b\\r\\nc'", "KEYS", "ARGV", "KEYS[1]",
+    "ARGV[1]", "#ARGV", "tonumber(ARGV[1])", "type", "{}", "no_such_global",
+]
+# Each placeholder is another expression.
+LUA_EXPRESSIONS = [
+    "{%s, %s}", "{%s, {%s}, %s}", "{ok = tostring(#{%s})}", "{err = 'E ' .. type(%s)}", "{double = %s}", "{map = {a = %s}}",
+    "{set = {a = %s}}", "{big_number = '1'}", "{verbatim_string = {format = 'txt', string = %s}}", "type(%s)",
+    "{pcall(error, %s)}", "redis.sha1hex(%s)", "redis.status_reply('a')", "redis.error_reply('a')",
+    "redis.error_reply('-A b')", "redis.call('echo', %s)", "redis.call('get', KEYS[1])", "redis.pcall('get', %s)",
+    "redis.call('set', KEYS[1], %s)", "redis.pcall('incrby', KEYS[1], %s)", "#redis.call('hgetall', KEYS[1])",
+    "redis.call('hset', KEYS[1], 'a', %s)", "{pcall(redis.call, 'incr', KEYS[1])}", "redis.pcall('multi')",
+    "redis.call('get')", "{redis.setresp(3)}", "{unpack(ARGV)}", "error('x')",
+]
 COMMAND_NAMES = sorted({template.split()[0].encode() for _, template in TEMPLATES if template[0].isupper()})
 
 
@@ -151,6 +186,33 @@ class Vocabulary:
 
     def pair(self):
         return [self.key(), self.value()]
+
+    def real(self):
+        return self.random.choice([b"0.1", b"-1.5e3", b"1e-18", b"1e4000", b"1e5000", b"inf", b"nan", self.integer()])
+
+    def field(self):
+        return self.random.choice(self.keys[:3])
+
+    def field_pair(self):
+        return [self.field(), self.value()]
+
+    def lua_expression(self, depth):
+        if not depth or self.random.random() < 0.25:
+            return self.random.choice(LUA_VALUES)
+        form = self.random.choice(LUA_EXPRESSIONS)
+        return form % tuple(self.lua_expression(depth - 1) for _ in range(form.count("%s")))
+
+    def script(self):
+        return f"local first = {self.lua_expression(2)}\nreturn {self.lua_expression(3)}".encode()
+
+    def key_count(self):
+        return self.random.choice([b"1"] * 20 + [b"0", b"2", b"9", b"-1", b"x"])
+
+    def call_script(self):
+        return self.random.choice([b"return redis.call(unpack(ARGV))", b"return redis.pcall(unpack(ARGV))"])
+
+    def script_command(self):
+        return self.one_of(*SCRIPT_TEMPLATES)
 
     def integer(self):
         kind = self.random.random()
@@ -254,6 +316,12 @@ def unordered(reply):
     return reply._replace(elements=tuple(sorted(reply.elements)))
 
 
+def unordered_pairs(reply):
+    """Redis keeps the order of insertion only while all fields and values are short."""
+    pairs = sorted(zip(reply.elements[::2], reply.elements[1::2]))
+    return reply._replace(elements=tuple(element for pair in pairs for element in pair))
+
+
 def in_steps(units_per_second):
     """Rounds a remaining time to a multiple of TIME_STEP."""
     def mask(reply):
@@ -284,6 +352,8 @@ MASKS = {
     b"KEYS": unordered,
     b"TTL": in_steps(1),
     b"PTTL": in_steps(1000),
+    b"HGETALL": unordered_pairs,
+    b"TIME": type_only,
     b"HELLO": without_identity,
     b"INFO": type_only,
     b"CLIENT ID": type_only,
