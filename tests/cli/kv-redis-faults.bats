@@ -269,3 +269,16 @@ setup_file() {
 		equal(client.pipeline([['MULTI'], ['EXEC']]), [OK, None])
 	END
 }
+
+@test "a script runs once although its commit is repeated, and gets UNKNOWN if the commit has no reply" {
+	scenario <<-'END'
+		relay, script = Relay(), ['EVAL', "return redis.call('incr', KEYS[1])", 1, 'script']
+		relay.on_request = lambda body: 2
+		equal(Server('-s', relay.address).client().pipeline([script] * 2), [1, 2])
+		client = Server('-s', relay.address, timeout='200ms').client()
+		relay.on_request = lambda body: not is_commit(body)
+		eventually(lambda: client(*script).startswith('-UNKNOWN'))
+		relay.heal()
+		equal(insist(client, 'GET', 'script'), b'2')
+	END
+}

@@ -156,3 +156,24 @@ setup_file() {
 		equal([c('GET', 'never'), len(c('TIME'))], [None, 2])
 	END
 }
+
+@test "a script that outlasts the usual turn commits although another process keeps changing its key" {
+	scenario <<-'END'
+		empty_databases()
+		rival, counts, done = Client('../other'), [], threading.Event()
+
+		def increment():
+		    while not done.is_set():
+		        counts.append(rival('INCR', 'busy'))
+
+		in_background(increment)
+		eventually(lambda: counts)
+		slow = """
+		    local function now() local t = redis.call('time') return t[1] + t[2] / 1e6 end
+		    local start = now() while now() < start + 0.7 do end
+		    return redis.call('incrby', KEYS[1], 1e9)"""
+		reply = Client()('EVAL', slow, 1, 'busy')
+		done.set()
+		assert isinstance(reply, int) and 10**9 < reply < 2 * 10**9, reply
+	END
+}

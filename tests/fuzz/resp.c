@@ -1,7 +1,7 @@
 /* tags=tool:kv-redis,tier:quick */
 /*
  * libFuzzer: the parts of kv-redis that read a client's bytes.  The parser finds the same commands however the input is cut,
- * and returns any arguments unchanged.  The glob matcher agrees with a table of all prefixes.  Any key and value survive
+ * and returns any arguments unchanged.  The glob matcher agrees with a table of all prefixes.  Any key, value and hash survive
  * their encoding as JSON, and any JSON key that decodes has no other encoding.
  */
 #include <string.h>
@@ -235,6 +235,27 @@ static void check_value(struct wire_text bytes)
 	buf_release(&scratch);
 }
 
+/* The hash has two fields, unless the texts are equal. */
+static void check_hash(struct wire_text a, struct wire_text b)
+{
+	struct fields original = { 0 }, decoded = { 0 };
+	struct buf json = { 0 };
+	struct wire_value value;
+
+	fields_set(&original, a, a);
+	fields_set(&original, b, a);
+	fields_set(&original, a, b);
+	encoding_put_hash(&json, &original);
+	value = read_canonical(&json);
+	CHECK(encoding_is_hash(&value));
+	encoding_decode_hash(&value, &decoded);
+	CHECK(decoded.count == original.count && decoded.size == original.size);
+	CHECK(wire_text_equal(fields_get(&decoded, a), b) && wire_text_equal(fields_get(&decoded, b), a));
+	fields_release(&original);
+	fields_release(&decoded);
+	buf_release(&json);
+}
+
 /* A listing must show only the keys that a command can reach.  A value without an address would count as missing. */
 static void check_foreign_json(struct wire_text text, unsigned database)
 {
@@ -277,6 +298,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_key(first, 0);
 	check_key(rest, size % REDIS_DATABASES);
 	check_value(rest);
+	check_hash(first, rest);
 	check_foreign_json(first, 0);
 	check_foreign_json(first, 1);
 	return 0;

@@ -11,6 +11,9 @@ enum {
 	EXPIRIES_BEFORE_PAUSE = 2, PAUSE_TTL_MS = 1000,
 };
 
+/* A longer run means that the process was suspended, which must not lengthen its turn. */
+static const uint64_t RUN_NS_MAX = 2 * SECOND_NS;
+
 /* The state of one round across its runs. */
 struct attempt {
 	struct round *round;
@@ -61,6 +64,7 @@ static void run_members(struct attempt *a)
 {
 	struct round *r = a->round;
 	size_t input_bytes = 0, reply_bytes = 0;
+	uint64_t start_ns = monotonic_ns();
 
 	scripts_begin_run(r->scripts, r->view.misses, a->disk_full ? a->error : NULL);
 	view_begin_run(&r->view);
@@ -83,6 +87,7 @@ static void run_members(struct attempt *a)
 		input_bytes += run.input_bytes;
 		reply_bytes += run.reply_bytes;
 	}
+	r->turn.run_ns = later(r->turn.run_ns, earlier(monotonic_ns() - start_ns, RUN_NS_MAX));
 }
 
 /*
@@ -240,6 +245,7 @@ void round_execute(struct round *r)
 	enum backend_outcome outcome;
 
 	assign_shares(r);
+	r->turn.run_ns = 0;
 	progress_begin_round(&r->scripts->progress);
 	outcome = run_until_committed(&a);
 	if (outcome == BACKEND_OK)

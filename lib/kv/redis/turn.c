@@ -5,6 +5,8 @@
 
 /* A lease must outlast the requests between its renewals.  It also delays the other processes if its holder dies. */
 static const uint64_t TTL_ROUND_TRIPS = 6, TTL_MIN_NS = 500 * MS_NS, TTL_MAX_NS = 3 * SECOND_NS;
+/* No renewal is possible while a slow script runs. */
+static const uint64_t TTL_RUNS = 2;
 /* The time for several turns of other processes. */
 static const uint64_t PATIENCE_ROUND_TRIPS = 32, PATIENCE_MIN_NS = 100 * MS_NS, PATIENCE_MAX_NS = SECOND_NS;
 static const uint64_t POLL_MIN_NS = MS_NS / 5, POLL_MAX_NS = 10 * MS_NS;
@@ -39,7 +41,7 @@ static enum backend_outcome enqueue(struct turn *t, struct backend *b)
 {
 	struct request *r = backend_begin(b, "lease");
 
-	t->ttl_ns = earlier(later(TTL_ROUND_TRIPS * b->round_trip_ns, TTL_MIN_NS), TTL_MAX_NS);
+	t->ttl_ns = earlier(later(TTL_ROUND_TRIPS * b->round_trip_ns, TTL_MIN_NS), TTL_MAX_NS) + TTL_RUNS * t->run_ns;
 	snprintf(t->lease, sizeof(t->lease), "%s-redis-%ju", b->client.name, (uintmax_t)++t->leases);
 	request_string(r, "lease", t->lease);
 	request_number(r, "ttl", t->ttl_ns / MS_NS);

@@ -17,6 +17,7 @@ struct turn {
 	char lease[WIRE_NAME_BYTES_MAX + 1];    /* its name, or empty */
 	uint64_t leases;                /* the number created */
 	uint64_t ttl_ns, acquired_ns, renewed_ns;
+	uint64_t run_ns;                /* set by the caller: the longest time that it has computed between two requests */
 };
 
 /*
