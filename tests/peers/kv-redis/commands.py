@@ -134,14 +134,14 @@ GLOB_PARTS = [
     b"[a-]", b"[]", b"[^]", b"[\\]]", b"[\x80-\xff]", b"[", b"]", b"\\", b"\\*", b"\\a",
 ]
 LUA_VALUES = [
-    "nil", "true", "false", "0", "-1.9", "2^53", "1e15", "0.1", "''", "'a\\0b'", "'a b\\r\\nc'", "KEYS", "ARGV", "KEYS[1]",
-    "ARGV[1]", "#ARGV", "tonumber(ARGV[1])", "type", "{}", "no_such_global",
+    "nil", "true", "false", "0", "-1.9", "2^53", "1e15", "0.1", "''", "'a\\0b'", "'a b\\r\\nc'", "KEYS", "ARGV",
+    "KEYS[1]", "ARGV[1]", "#ARGV", "tonumber(ARGV[1])", "type", "{}", "no_such_global",
 ]
 # Each placeholder is another expression.
 LUA_EXPRESSIONS = [
-    "{%s, %s}", "{%s, {%s}, %s}", "{ok = tostring(#{%s})}", "{err = 'E ' .. type(%s)}", "{double = %s}", "{map = {a = %s}}",
-    "{set = {a = %s}}", "{big_number = '1'}", "{verbatim_string = {format = 'txt', string = %s}}", "type(%s)",
-    "{pcall(error, %s)}", "redis.sha1hex(%s)", "redis.status_reply('a')", "redis.error_reply('a')",
+    "{%s, %s}", "{%s, {%s}, %s}", "{ok = tostring(#{%s})}", "{err = 'E ' .. type(%s)}", "{double = %s}",
+    "{map = {a = %s}}", "{set = {a = %s}}", "{big_number = '1'}", "{verbatim_string = {format = 'txt', string = %s}}",
+    "type(%s)", "{pcall(error, %s)}", "redis.sha1hex(%s)", "redis.status_reply('a')", "redis.error_reply('a')",
     "redis.error_reply('-A b')", "redis.call('echo', %s)", "redis.call('get', KEYS[1])", "redis.pcall('get', %s)",
     "redis.call('set', KEYS[1], %s)", "redis.pcall('incrby', KEYS[1], %s)", "#redis.call('hgetall', KEYS[1])",
     "redis.call('hset', KEYS[1], 'a', %s)", "{pcall(redis.call, 'incr', KEYS[1])}", "redis.pcall('multi')",
