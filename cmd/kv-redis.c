@@ -3,10 +3,12 @@
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
 #include "lib/base/own.h"
+#include "lib/kv/connector.h"
+#include "lib/kv/isolation.h"
 #include "lib/kv/redis/server.h"
 #include "lib/kv/servers.h"
 
-enum option { OPT_LISTEN = 256, OPT_NO_SCRIPTS };
+enum option { OPT_LISTEN = 256, OPT_NO_SCRIPTS, OPT_ISOLATE, OPT_CHECK_ISOLATION };
 
 static const uint64_t DEFAULT_TIMEOUT_NS = 5 * SECOND_NS;
 
@@ -18,6 +20,9 @@ static const struct opt options[] = {
 	{ 't', "timeout", "T", "fail a command after T without a reply from the cluster (default: 5s)", OPT_TEXT, NULL, NULL },
 	{ OPT_NO_SCRIPTS, "no-scripts", NULL, "refuse EVAL, EVALSHA and SCRIPT; Lua scripts are for trusted clients only",
 	  OPT_TEXT, NULL, NULL },
+	{ OPT_ISOLATE, "isolate", NULL, "give up all access to files, other processes and other sockets; needs Unix sockets "
+	  "for --server and --listen", OPT_TEXT, NULL, NULL },
+	{ OPT_CHECK_ISOLATION, "check-isolation", NULL, "check that this system supports --isolate, and exit", OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_guess guesses[] = {
@@ -28,7 +33,7 @@ static const struct opt_guess guesses[] = {
 
 static const struct opt_tool tool = {
 	.name = "kv-redis",
-	.usage = "kv-redis [-s ADDR] [-t T] [--listen ADDR] [--no-scripts]",
+	.usage = "kv-redis [-s ADDR] [-t T] [--listen ADDR] [--no-scripts] [--isolate]",
 	.purpose = "Serves the keys of raft-node or paxos-node to Redis clients.  Commands are linearizable, and take effect "
 		   "exactly once across leader changes.",
 	.options = options,
@@ -45,7 +50,16 @@ struct setup {
 	struct listeners listeners;
 	uint64_t timeout_ns;            /* 0: not given */
 	bool scripts_are_disabled;
+	bool is_isolated;
 };
+
+__attribute__((noreturn))
+static void check_isolation(void)
+{
+	isolation_close_inherited();
+	isolation_enter();
+	finish(EXIT_DONE);
+}
 
 static void parse(struct setup *s, int argc, char **argv)
 {
@@ -60,6 +74,10 @@ static void parse(struct setup *s, int argc, char **argv)
 			s->timeout_ns = duration_option(&o, MS_NS, UINT64_C(24) * 3600 * SECOND_NS);
 		else if (id == OPT_NO_SCRIPTS)
 			s->scripts_are_disabled = true;
+		else if (id == OPT_ISOLATE)
+			s->is_isolated = true;
+		else if (id == OPT_CHECK_ISOLATION)
+			check_isolation();
 		else
 			listeners_add(&s->listeners, o.argument);
 	}
@@ -82,6 +100,23 @@ static void open_link(const struct setup *s, struct link *link)
 	link_init_given(link, in, out);
 }
 
+/* The connector starts first, so that it does not inherit the listeners. */
+static void isolate(struct setup *s, struct link *link)
+{
+	if (s->addresses != 1 || !s->address->is_unix)
+		die_usage("--isolate needs exactly one server, of the form unix:PATH");
+	if (!s->listeners.count)
+		die_usage("--isolate needs --listen unix:PATH");
+	for (size_t i = 0; i < s->listeners.count; i++)
+		if (!s->listeners.address[i].is_unix)
+			die_usage("--listen '%s': must be unix:PATH with --isolate", s->listeners.address[i].text);
+	isolation_close_inherited();
+	connector_start(s->address);
+	link->connect = connector_connect;
+	listeners_open(&s->listeners);
+	isolation_enter();
+}
+
 int main(int argc, char **argv)
 {
 	static struct backend backend;
@@ -93,5 +128,7 @@ int main(int argc, char **argv)
 	backend.client.extends = !s.timeout_ns;
 	open_link(&s, &backend.client.link);
 	backend_init(&backend, s.servers.at, s.timeout_ns ? s.timeout_ns : DEFAULT_TIMEOUT_NS);
+	if (s.is_isolated)
+		isolate(&s, &backend.client.link);
 	redis_server_run(&backend, &s.listeners, s.scripts_are_disabled);
 }

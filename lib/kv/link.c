@@ -73,10 +73,19 @@ static int await(struct link *l, int fd, short events, uint64_t deadline_ns)
 
 /* --- Connecting --- */
 
+static void open_by_owner(struct link *l)
+{
+	l->in = l->out = l->connect();
+	if (l->in < 0)
+		l->why = strerror(errno);
+}
+
 int link_open(struct link *l, const char *greeting, size_t len, uint64_t deadline_ns)
 {
 	if (link_is_gone(l))
 		l->why = closed;
+	else if (l->in < 0 && l->connect)
+		open_by_owner(l);
 	else if (l->in < 0)
 		l->in = l->out = race_run(l, l->addresses > 1 ? greeting : NULL, len, deadline_ns);
 	return l->in < 0 ? -1 : 0;

@@ -32,6 +32,8 @@ struct link {
 	void (*while_waiting)(void *owner);
 	void *owner;
 	uint64_t hook_due_ns;
+	/* If set, this function connects to the only address.  It returns a socket that does not block, or -1 and sets errno. */
+	int (*connect)(void);
 };
 
 /* A transfer counts as running for this long after it last moved.  A running one is checked at the second interval. */

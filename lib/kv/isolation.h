@@ -1,0 +1,20 @@
+/*
+ * isolation: confines kv-redis to its sockets, so that a client that takes over the process gains only a client's rights.
+ *
+ * A seccomp filter allows the system calls that compute, wait, and use the open sockets.  Every other call fails with
+ * EPERM.  No allowed call takes a path, an address or another process, so the result is the same for root.
+ *
+ * A separate user would need privileges.  Landlock does not restrict connections to Unix sockets in Debian 12 or 13.
+ */
+#ifndef KV_ISOLATION_H
+#define KV_ISOLATION_H
+
+/* Both functions exit with status 4 if the system does not support them. */
+
+/* Closes all descriptors above standard error.  Call it before any is opened. */
+void isolation_close_inherited(void);
+
+/* Installs the filter, which cannot be removed.  The process must have one thread. */
+void isolation_enter(void);
+
+#endif
