@@ -125,6 +125,11 @@ set_plain() {
 		listen=$2 ;;
 	clients-port) whole_number "$1" "$2" 65535 && clients_port=$2 ;;
 	peers-port) whole_number "$1" "$2" 65535 && peers_port=$2 ;;
+	redis-port) whole_number "$1" "$2" 65535 && redis_port=$2 redis_line=$line_number ;;
+	redis-scripts)
+		[ "$2" = on ] || [ "$2" = off ] || wrong_line "redis-scripts '$2': must be on or off"
+		redis_scripts=$2 ;;
+	redis | kv-redis) wrong_line "unknown setting '$1': to run kv-redis, use a line such as 'redis-port 6379'" ;;
 	keep) whole_number "$1" "$2" 10000 && keep=$2 ;;
 	*) wrong_line "unknown setting '$1'" ;;
 	esac
@@ -142,6 +147,7 @@ settings_text() {
 read_settings() {
 	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
 	data=/var/lib/faultline backups=/var/backups/faultline line_number=0 warnings='' host_count=0
+	redis_port='' redis_scripts=''
 	[ -f "$settings" ] && [ -r "$settings" ] || die 2 "cannot read the settings: '$settings' is missing or unreadable"
 	while IFS='	 ' read -r key value; do
 		line_number=$((line_number + 1))
@@ -183,13 +189,14 @@ read_host() {
 	[ "$mode" = closed ] || [ "$clients_port" -ne "$peers_port" ] || die 2 "$settings: clients-port and peers-port must differ"
 }
 
-# Prints the warnings, and runs the checks that need other programs: openssl for the certificate, and the node for its
-# options.  If the certificate is outside its validity period, calls the command "$@" with a message.
+# Prints the warnings, and runs the checks that need other programs: openssl for the certificate, the node for its
+# options, and kv-redis.  If the certificate is outside its validity period, calls the command "$@" with a message.
 check_host() {
 	printf %s "$warnings" | while IFS= read -r warning; do say "$warning"; done
 	warn_of_shared_addresses
 	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
 	said=$(sh -c "$node$node_options --version" 2>&1) || die 2 "$settings: option: $(printf '%s\n' "$said" | head -n 1)"
+	check_redis
 }
 
 # verify ROLE OPTION...: verifies own.pem against the role's CA.  Fails and sets $invalid to a message if it is invalid.

@@ -34,11 +34,11 @@ keys() { printf %s ",cert=$(path "$certs/own.pem"),cafile=$(path "$certs/$1.pem"
 # tls_to NAME ADDRESS PORT TCP_OPTIONS: prints the socat address of a TLS connection to that host.
 tls_to() { printf %s "OPENSSL:$2:$3$(family "$2"),commonname=$1,connect-timeout=1,$4$(keys hosts)"; }
 
+# listen_options PORT TCP_OPTIONS MOST: prints the part of a socat address that accepts MOST connections at the port.
+listen_options() { printf %s "$1,bind=$listen$(family "$listen"),fork,reuseaddr,so-reuseport,backlog=4096,max-children=$3,$2"; }
+
 # tls_at PORT ROLE TCP_OPTIONS MOST: prints the socat address that accepts MOST connections with a certificate of ROLE.
-tls_at() {
-	printf %s "OPENSSL-LISTEN:$1,bind=$listen$(family "$listen"),fork,reuseaddr,so-reuseport,backlog=4096"
-	printf %s ",max-children=$4,$3,$handshake_timeout$(keys "$2")"
-}
+tls_at() { printf %s "OPENSSL-LISTEN:$(listen_options "$1" "$3" "$4"),$handshake_timeout$(keys "$2")"; }
 
 # --- socat's messages -----------------------------------------------------------------
 
@@ -162,6 +162,7 @@ renew_listeners() {
 	[ "$loaded" != "$(certificates_sum)" ] || return 0
 	loaded=$(certificates_sum)
 	touch "$run/reloading-clients" "$run/reloading-peers"
+	[ -z "$redis_port" ] || touch "$run/reloading-redis"
 	kill -s HUP $listeners
 }
 
