@@ -6,6 +6,11 @@
 # kv-redis runs the clients' scripts, so a client might take it over.  It therefore isolates itself (--isolate), and
 # gets no environment.  Only socat holds the TLS key.
 
+redis_clients_max=5000
+# A block must fit into a socket that is ready for writing.  Otherwise socat waits, and stops forwarding the commands of
+# a client that sends its whole pipeline before it reads a reply: a deadlock.
+redis_block_bytes=8192
+
 # Checks the Redis settings, and that this system can isolate kv-redis.
 check_redis() {
 	if [ -z "$redis_port" ]; then
@@ -51,10 +56,11 @@ start_redis() {
 	[ "$redis_scripts" != off ] || set -- --no-scripts
 	setsid setpriv --pdeathsig TERM "$0" supervise-redis $$ "$run" "$@" </dev/null &
 	redis=$!
-	# A new connection waits while kv-redis starts or restarts.
-	socket="UNIX-CONNECT:$(path "$run/redis"),retry=50,interval=0.1"
 	case $mode in
-	tls) start_listener redis "$(tls_at "$redis_port" clients "$client_tcp" 5000)" "$socket" ;;
-	trusted) start_listener redis "TCP-LISTEN:$(listen_options "$redis_port" "$client_tcp" 5000)" "$socket" ;;
+	tls) port=$(tls_at "$redis_port" clients "$client_tcp" $redis_clients_max) ;;
+	trusted) port=TCP-LISTEN:$(listen_options "$redis_port" "$client_tcp" $redis_clients_max) ;;
+	closed) return ;;
 	esac
+	# A new connection waits up to 5 s while kv-redis starts or restarts.
+	start_listener redis "$port" "UNIX-CONNECT:$(path "$run/redis"),retry=50,interval=0.1" $redis_block_bytes
 }

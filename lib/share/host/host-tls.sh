@@ -142,10 +142,10 @@ set_links() {
 	rm -f "$run"/refused-*
 }
 
-# start_listener WHO FROM TO.  socat derives the names of the variables that `accept` reads from its -lp option.
+# start_listener WHO FROM TO [BLOCK_BYTES].  socat derives the names of the variables that `accept` reads from its -lp option.
 start_listener() {
 	FAULTLINE_RUN=$run setsid setpriv --pdeathsig TERM "$0" listener $$ "$run/reloading-$1" \
-		socat $(no_warnings) -b 65536 -lp "faultline_$1" "$2" "$3" &
+		socat $(no_warnings) -b "${4:-65536}" -lp "faultline_$1" "$2" "$3" &
 	listeners="$listeners $!"
 }
 
