@@ -61,7 +61,7 @@ static const uint32_t harmless_calls[] = {
 	/* the process itself */
 	SYS_getpid, SYS_gettid, SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_exit, SYS_exit_group,
 	/* time and random numbers */
-	SYS_clock_gettime, SYS_gettimeofday, SYS_getrandom,
+	SYS_clock_gettime, SYS_gettimeofday, SYS_setitimer, SYS_getrandom,
 };
 
 static void add(struct filter *f, struct sock_filter instruction)
@@ -122,6 +122,7 @@ static void add_restricted_calls(struct filter *f)
 		{ SYS_recvfrom, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_recvmsg, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_mmap, 3, BPF_JSET, MAP_ANONYMOUS },
+		{ SYS_madvise, 2, BPF_JEQ, MADV_DONTNEED },
 		{ SYS_ioctl, 1, BPF_JEQ, SIOCOUTQ },
 		/* send, which has no address */
 		{ SYS_sendto, 5, BPF_JEQ, 0 },
