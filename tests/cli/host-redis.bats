@@ -110,6 +110,21 @@ children_of() { xargs <"/proc/$1/task/$1/children"; }
 	assert_equal "$(on_host n1 get a)" 2
 }
 
+@test "scripts run within their limits in the isolated process, unless redis-scripts is off" {
+	make_redis_cluster n1
+	start_redis_host n1
+	run send UNIX-CONNECT:n1/run/redis 'EVAL "while true do end" 0' "EVAL \"return ('x'):rep(2^27)\" 0" \
+		"EVAL \"return redis.call('incr', 'a')\" 0"
+	assert_line -n 0 --partial 'CPU time'
+	assert_line -n 1 --partial 'of memory'
+	assert_line -n 2 :1
+	stop_host n1
+	echo 'redis-scripts off' >>n1/host
+	start_redis_host n1
+	run send UNIX-CONNECT:n1/run/redis 'EVAL "return 1" 0'
+	assert_output --partial 'scripts are disabled'
+}
+
 @test "a Redis port that is in use fails the start" {
 	make_redis_cluster n1
 	socat "TCP-LISTEN:$redis_port,bind=$(address_of n1),fork,reuseaddr" /dev/null 2>other.log 3>&- &

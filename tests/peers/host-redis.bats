@@ -14,7 +14,10 @@ tls_cli() { redis-cli -h "$(address_of "$1")" -p "$redis_port" --tls --cacert al
 # cli CLIENT HOST ARGUMENT...
 cli() { tls_cli "$2" --cert "$1/certs/own.pem" --key "$1/certs/own.pem" "${@:3}"; }
 
-redis_py() { /usr/bin/python3 "$BATS_TEST_DIRNAME/host_redis_client.py" "$(address_of n1)" "$redis_port" alice/certs "$1"; }
+# redis_py CASE: a test may set in_network to a command that enters the host's network namespace.
+redis_py() {
+	"${in_network[@]}" /usr/bin/python3 "$BATS_TEST_DIRNAME/host_redis_client.py" "$(address_of n1)" "$redis_port" alice/certs "$1"
+}
 
 start_cluster() {
 	local name
@@ -84,4 +87,18 @@ start_cluster() {
 	redis_py long_pipeline
 	redis_py idle_connection
 	run ! grep faultline_redis n1.log
+}
+
+@test "a long pipeline does not deadlock on a link with small send buffers" {
+	unshare -rn tc qdisc add dev lo root tbf rate 400mbit burst 32k latency 5ms || skip 'cannot shape a network namespace'
+	make_redis_cluster n1
+	unshare -rn sh -ec 'ip link set lo up mtu 1500 gso_max_segs 1
+		tc qdisc add dev lo root tbf rate 400mbit burst 32k latency 5ms
+		echo 4096 16384 46080 >/proc/sys/net/ipv4/tcp_wmem
+		exec faultline-host -f n1/host run' 2>n1.log 3>&- &
+	started+=($!)
+	eventually is_serving n1
+	in_network=(nsenter --target $! --user --net --preserve-credentials)
+	eventually redis_py strict_verification
+	redis_py long_pipeline
 }
