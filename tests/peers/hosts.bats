@@ -32,6 +32,10 @@ setup() {
 	as_the_page_says 'Check the cluster'
 }
 
+@test "one setting serves redis-cli and redis-py over TLS" {
+	as_the_page_says 'Serve Redis clients'
+}
+
 # nothing COMMAND: it gets no line from a port, whatever it says there.
 nothing() {
 	echo "$1"

@@ -73,6 +73,12 @@ has_series() { [ "$(query "$2")" = "$1" ]; }
 	run ! on n1 "runuser -u nobody -- kv -s unix:/run/faultline/clients -t 1s get a"
 }
 
+@test "the guide's setting serves Redis clients over TLS, and the group faultline at a socket" {
+	as_the_guide_says 'Redis clients'
+	assert_equal "$(on n1 'runuser -u bob -- redis-cli -s /run/faultline/redis get a')" 1
+	run ! on n1 'runuser -u nobody -- redis-cli -s /run/faultline/redis get a'
+}
+
 @test "cron runs the guide's job on one host" {
 	local line n
 	line=$(sed -n 's/^    0 3 \* \* \* //p' "$guide")

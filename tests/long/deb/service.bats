@@ -29,6 +29,15 @@ setup() {
 	[ "$(find /var/backups/faultline -name 'n1-*' | wc -l)" = 1 ]
 }
 
+@test "with redis-port, kv-redis isolates itself within the unit's restrictions, and runs a script over TLS" {
+	certs=cluster/clients/alice/certs
+	echo 'redis-port 6379' >>/etc/faultline/host
+	systemctl restart faultline
+	systemctl reload faultline
+	printf '%s\n' "EVAL \"return redis.call('get', 'greeting')\" 0" QUIT |
+		socat -t 60 - "OPENSSL:127.0.0.1:6379,cert=$certs/own.pem,cafile=$certs/hosts.pem,shut-none,retry=60" | grep 'hello, world'
+}
+
 @test "an upgrade leaves the service running, and the next start has its data" {
 	pid=$(systemctl show -P MainPID faultline)
 	dpkg-deb -R "$BATS_TEST_DIRNAME"/faultline_*.deb newer
