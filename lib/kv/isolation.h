@@ -4,7 +4,7 @@
  * A seccomp filter allows the system calls that compute, wait, and use the open sockets.  Every other call fails with
  * EPERM.  No allowed call takes a path, an address or another process, so the result is the same for root.
  *
- * A separate user would need privileges.  Landlock does not restrict connections to Unix sockets in Debian 12 or 13.
+ * A separate user would need privileges.  In Debian 12 and 13, Landlock cannot deny a connection to a socket file.
  */
 #ifndef KV_ISOLATION_H
 #define KV_ISOLATION_H

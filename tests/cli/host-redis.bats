@@ -194,7 +194,7 @@ children_of() { xargs <"/proc/$1/task/$1/children"; }
 
 	# The same attempts succeed without --isolate.
 	mkdir -p open/run
-	kv-redis -s unix:n1/run/clients --listen unix:open/run/redis 2>open.log 3>&- &
+	setpriv --pdeathsig KILL kv-redis -s unix:n1/run/clients --listen unix:open/run/redis 2>open.log 3>&- &
 	eventually is_serving open
 	kill -USR1 $!
 	eventually grep -qx probed open.log
