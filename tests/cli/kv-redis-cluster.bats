@@ -76,21 +76,24 @@ teardown() {
 	volumes_setup
 	start_on 4m
 	kv txn '["w","a",1]' '["w","b",2]' '["w","c",3]' '["w",["db",1,"e"],4]' '["w",["db",1,"f"],5]'
+	kv-redis -t 60s <<<$'SELECT 1\nHSET h a 1 b 2'
 	fill n1
 	assert_refused put probe 1
 	printf '%s\n' 'GET a' 'SET a 2' 'INCR a' 'DEL b' 'MULTI' 'DEL c' 'SET d 1' 'EXEC' 'MGET a b c d' FLUSHDB >commands
 	run -4 kv-redis -t 60s <commands
 	assert_equal "$(tr -d '\r' <<<"$output" | cut -d ' ' -f 1 | paste -sd ' ')" \
 		"\$1 1 -MISCONF -MISCONF :1 +OK +QUEUED +QUEUED -MISCONF *4 \$1 1 \$-1 \$1 3 \$-1 +OK"
-	# A script that stores a value is refused as a whole.  The others in its round succeed.
+	# A script that stores a value is refused as a whole, as is an HDEL that leaves a field.  The others succeed.
 	cat >commands <<-'END'
 		SELECT 1
 		EVAL "return redis.call('del', 'e')" 0
 		EVAL "redis.call('del', 'f') redis.pcall('set', 'g', 1)" 0
 		EVAL "return redis.call('exists', 'f', 'g')" 0
+		HDEL h a
+		DEL f
 	END
 	run -4 kv-redis -t 60s <commands
-	assert_equal "$(tr -d '\r' <<<"$output" | cut -d ' ' -f 1 | paste -sd ' ')" '+OK :1 -MISCONF :1'
+	assert_equal "$(tr -d '\r' <<<"$output" | cut -d ' ' -f 1 | paste -sd ' ')" '+OK :1 -MISCONF :1 -MISCONF :1'
 	empty n1
 	kv put a 5
 	run -0 kv-redis -t 60s <<<'INCR a'

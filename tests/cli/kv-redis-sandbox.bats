@@ -75,6 +75,7 @@ setup_file() {
 		    ("while true do redis.call('incr', KEYS[1]) end", 'CPU time'),
 		    ("local s = 'x' while true do pcall(function() s = s .. s end) end", 'memory'),
 		    ("local s = ('x'):rep(1024):rep(1024) for i = 1, 1e9 do redis.call('set', i, s) end", 'memory'),
+		    ("local k = ('k'):rep(60000) for i = 1, 1e9 do redis.call('set', k .. i, 1) end", 'names are too long'),
 		    ("local t = {('x'):rep(1024):rep(1024)} for i = 1, 60 do t = {t, t} end return t", 'longer than 64 MiB'),
 		]
 		for number, (script, limit) in enumerate(cases):
@@ -109,8 +110,33 @@ setup_file() {
 	END
 }
 
+@test "the runs that a script repeats for undeclared keys share a limit of CPU time" {
+	scenario <<-'END'
+		empty_databases()
+		c = Client()
+		equal(c('MSET', *(word for i in range(16) for word in (f'link{i}', i + 1))), OK)
+		server = Server()
+		c, stat = server.client(), f'/proc/{server.process.pid}/stat'
+
+		def cpu_seconds():
+		    return sum(map(int, open(stat).read().rpartition(')')[2].split()[11:13])) / os.sysconf('SC_CLK_TCK')
+
+		# The loop is sized to this machine, so that one run is within the limit and 16 are not.
+		work, steps = 'for i = 1, ARGV[1] do end ', 10**6
+		used = 0
+		while used < 0.15:
+		    steps, before = 2 * steps, cpu_seconds()
+		    equal(c('EVAL', work, 0, steps), None)
+		    used = cpu_seconds() - before
+		follow = "local at = 0 for i = 1, 16 do at = redis.call('get', 'link' .. at) + 0 end"
+		starts(c('EVAL', work + follow, 0, steps), '-ERR the script was stopped, and wrote nothing: it kept reading keys')
+	END
+}
+
 @test "garbage does not count toward the limit of memory" {
 	converse <<-'END'
 		EVAL "local s = ('x'):rep(1024):rep(256) for i = 1, 400 do local t = s .. i end return #s" 0 -> :262144
+		EVAL "local s = ('x'):rep(1024):rep(256) for i = 1, 400 do s = s .. 'x' redis.call('hset', 'h', 'a', 1, 'f', s) end" 0 -> $-1
+		EVAL "return {redis.call('hget', 'h', 'a'), #redis.call('hget', 'h', 'f')}" 0 -> *2 $1 1 :262544
 	END
 }

@@ -15,7 +15,7 @@ setup_file() {
 		EVAL "return {KEYS, ARGV}" 2 a b "" c                           -> *2 *2 $1 a $1 b *2 $0  $1 c
 		EVAL "" 0 ; EVAL "return type" 0 ; EVAL "return 2^63" 0         -> $-1 $-1 :-9223372036854775808
 		EVAL "return {{ok = ARGV[1]}, {err = ARGV[1]}}" 0 "A\r\n:1"     -> *2 +A  :1 -A  :1
-		EVAL "return {redis.status_reply('a'), redis.error_reply('a'), redis.error_reply('-B c')}" 0 -> *3 +a -ERR a -B c
+		EVAL "return {redis.status_reply('a'), redis.error_reply('a'), redis.error_reply(ARGV[1])}" 0 "-B c\r\n" -> *3 +a -ERR a -B c
 		EVAL "return {{double = 1.5}, {map = {a = 1}}, {set = {a = 1}}}" 0 -> *3 $3 1.5 *2 $1 a :1 *1 $1 a
 		EVAL "return setmetatable({}, {__index = error})" 0             -> *0
 		HELLO 3 ; EVAL "return {false, {map = {a = 1}}}" 0              -> ... *2 _ %1 $1 a :1
@@ -175,5 +175,26 @@ setup_file() {
 		reply = Client()('EVAL', slow, 1, 'busy')
 		done.set()
 		assert isinstance(reply, int) and 10**9 < reply < 2 * 10**9, reply
+	END
+}
+
+@test "TIME never goes back within a pipeline whose script needs many fetches" {
+	scenario <<-'END'
+		empty_databases()
+		c, clock = Client(), ['EVAL', "return redis.call('time')", 0]
+		equal(c('MSET', *(word for i in range(6) for word in (f'link{i}', i + 1))), OK)
+		follow = "local at = 0 for i = 1, 6 do at = redis.call('get', 'link' .. at) + 0 end return redis.call('time')"
+		times = [list(map(int, reply)) for reply in c.pipeline([clock, ['EVAL', follow, 0], ['TIME'], clock]) + [c('TIME')]]
+		equal(times, sorted(times))
+	END
+}
+
+@test "scripts that are each within 1,000 operations do not move the cluster to version 4" {
+	scenario <<-'END'
+		relay = Relay()
+		c, write = Server('-s', relay.address).client(), "for i = 1, 600 do redis.call('set', ARGV[1] .. i, 1) end return 1"
+		equal(c.pipeline([['EVAL', write, 0, 'a'], ['EVAL', write, 0, 'b']]), [1, 1])
+		equal([len(body['txn']) for body in relay.requests if is_commit(body)], [602, 602])
+		assert 'version' not in str([body['txn'] for body in relay.requests if body['type'] == 'txn'])
 	END
 }

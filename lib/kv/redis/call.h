@@ -50,7 +50,7 @@ struct call {
 	size_t argc;
 
 	struct call_state *state;
-	struct view *view;              /* NULL unless the command uses keys */
+	struct view *view;              /* NULL outside a round */
 	struct buf *out;
 	size_t reply_start;             /* in `out`; within an EXEC, that of the EXEC */
 
@@ -59,7 +59,6 @@ struct call {
 	struct watch_set *watches;
 	const struct call_statistics *statistics;
 	struct scripts *scripts;
-	bool is_in_script;
 };
 
 enum {

@@ -85,6 +85,19 @@ static void insert(struct fields *f, struct field *field)
 	f->size += field->name.len + field->value.len + FIELDS_OVERHEAD_BYTES;
 }
 
+static void compact(struct fields *f)
+{
+	struct fields old = { .text = f->text };
+
+	f->text = (struct buf){ 0 };
+	f->replaced_bytes = 0;
+	for (struct field *field = f->known; field < f->known + f->known_count; field++) {
+		field->name = store(f, text_of(&old, field->name));
+		field->value = store(f, text_of(&old, field->value));
+	}
+	buf_release(&old.text);
+}
+
 bool fields_set(struct fields *f, struct wire_text name, struct wire_text value)
 {
 	struct field *field = find_or_add(f, name);
@@ -93,12 +106,10 @@ bool fields_set(struct fields *f, struct wire_text name, struct wire_text value)
 	if (is_new)
 		insert(f, field);
 	f->size = f->size - field->value.len + value.len;
-	if (value.len && value.len <= field->value.len) {
-		memcpy(f->text.at + field->value.offset, value.p, value.len);
-		field->value.len = value.len;
-	} else {
-		field->value = store(f, value);
-	}
+	f->replaced_bytes += field->value.len;
+	field->value = store(f, value);
+	if (f->replaced_bytes > f->text.len / 2 + f->known_count)
+		compact(f);
 	return is_new;
 }
 

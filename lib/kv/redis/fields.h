@@ -25,6 +25,7 @@ struct fields {
 	struct index by_name;
 	struct memory memory;           /* of that index */
 	struct buf text;
+	size_t replaced_bytes;          /* of the values in `text` that no field has any more */
 };
 
 /* Leaves the fields empty. */

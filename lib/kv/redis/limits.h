@@ -24,6 +24,7 @@ enum {
 	REDIS_DATABASES = 16,
 	REDIS_SCRIPT_MS_MAX = 1000,             /* of CPU time */
 	REDIS_SCRIPT_MEMORY_BYTES_MAX = 64 << 20,       /* of Lua; also of the values that a script writes */
+	REDIS_SCRIPT_KEY_BYTES_MAX = 16 << 20,  /* of all its keys as JSON */
 	REDIS_SCRIPT_DISCOVERIES = 16,          /* fetches of undeclared keys; more only within REDIS_SCRIPT_MS_MAX */
 
 	/* Beyond these, old scripts are forgotten. */

@@ -179,11 +179,11 @@ static enum backend_outcome handle_conflict(struct attempt *a)
 	return turn_await(&r->turn, r->backend, a->blocked_ns);
 }
 
-/* Lets reads and deletions continue. */
+/* Lets reads and deletions continue.  A second refusal comes from a command such as HDEL, which only sometimes stores. */
 static enum backend_outcome handle_disk_full(struct attempt *a)
 {
 	if (a->disk_full)
-		return BACKEND_DISK_FULL;
+		return a->store_commands > 1 ? split(a) : BACKEND_DISK_FULL;
 	a->disk_full = true;
 	backend_describe(a->round->backend, BACKEND_DISK_FULL, a->error);
 	view_clear(&a->round->view);
@@ -223,7 +223,8 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 		} else if (r->view.misses) {
 			outcome = transaction_fetch(&a->transaction, a->store_commands <= 1);
 		} else if (!r->backend->has_version_4 && transaction_needs_version_4(&a->transaction)) {
-			outcome = version_require_4(r->backend);
+			/* The version ends downgrades, so one command alone must need it. */
+			outcome = a->store_commands > 1 ? split(a) : version_require_4(r->backend);
 		} else if (!a->has_awaited_turn && transaction_omits_turn(&a->transaction)) {
 			a->has_awaited_turn = true;
 			outcome = turn_await(&r->turn, r->backend, monotonic_ns());

@@ -36,7 +36,6 @@ void api_begin(const struct call *c, bool is_read_only)
 	script.call.state = &script.state;
 	script.call.out = &script.reply;
 	script.call.reply_start = 0;
-	script.call.is_in_script = true;
 	script.is_read_only = is_read_only;
 	shorten_after_miss();
 }
@@ -118,6 +117,17 @@ static bool resolve(struct call *c)
 	return false;
 }
 
+/* This limit also holds in a run with misses, because their fetch would be slow or fail. */
+static void check_keys(struct call *c)
+{
+	const struct view *v = c->view;
+
+	if (!v->too_many_keys && v->wanted <= REDIS_OPERATIONS_MAX && v->keys.len <= REDIS_SCRIPT_KEY_BYTES_MAX)
+		return;
+	c->scripts->progress.abort = SANDBOX_ERROR "it uses too many keys, or their names are too long";
+	sandbox_stop(c->scripts->progress.abort);
+}
+
 static void execute(struct call *c)
 {
 	const char *growth_error = c->scripts->progress.growth_error;
@@ -125,11 +135,10 @@ static void execute(struct call *c)
 	if (c->command->flags & CALL_GROWS && growth_error)
 		sandbox_stop(growth_error);
 	c->command->run(c);
+	check_keys(c);
 	convert_check_length(c);
 	if (c->view->storage_bytes > REDIS_SCRIPT_MEMORY_BYTES_MAX)
 		sandbox_stop_for_memory();
-	if (c->view->too_many_keys)
-		sandbox_stop("ERR the script was stopped, and wrote nothing: it uses too many keys");
 	shorten_after_miss();
 }
 

@@ -13,7 +13,7 @@ enum {
 void convert_check_length(struct call *c)
 {
 	if (call_reply_is_too_long(c))
-		sandbox_stop("ERR the script was stopped, and wrote nothing: a reply would be longer than 64 MiB");
+		sandbox_stop(SANDBOX_ERROR "a reply would be longer than 64 MiB");
 }
 
 /* --- From Redis to Lua.  Each function returns the end of the reply. --- */
@@ -207,10 +207,19 @@ static bool put_verbatim(struct conversion *c)
 	return is_verbatim;
 }
 
+static void put_error(struct conversion *c, const char *text)
+{
+	struct wire_text trimmed = wire_text_of(text);
+
+	while (trimmed.len && strchr("\r\n", text[trimmed.len - 1]))
+		trimmed.len--;
+	resp_put_line(c->out, '-', trimmed);
+}
+
 static void put_table(struct conversion *c)
 {
 	if (convert_get_field(c->lua, "err", LUA_TSTRING))
-		resp_put_line(c->out, '-', wire_text_of(lua_tostring(c->lua, -1)));
+		put_error(c, lua_tostring(c->lua, -1));
 	else if (convert_get_field(c->lua, "ok", LUA_TSTRING))
 		resp_put_line(c->out, '+', wire_text_of(lua_tostring(c->lua, -1)));
 	else if (convert_get_field(c->lua, "double", LUA_TNUMBER))

@@ -10,13 +10,12 @@
 #include <sodium.h>
 
 enum {
-	TICKS_PER_ROUND = 2,
+	TICKS_MAX = REDIS_SCRIPT_MS_MAX / SANDBOX_TICK_MS, TICKS_PER_ROUND = 2,
 	DISCOVERIES_BEFORE_FREEZE = 2, DISCOVERIES_PER_ROUND = 8,
 	LOG_BYTES_MAX = 64 << 10, LOG_LINE_BYTES_MAX = 1024,
 };
 
-static const char TOO_MANY_DISCOVERIES[] = "ERR the script was stopped, and wrote nothing: it kept reading keys that it "
-	"has not declared; pass them in KEYS";
+static const char TOO_MANY_DISCOVERIES[] = SANDBOX_ERROR "it kept reading keys that it has not declared; pass them in KEYS";
 
 /* --- Rounds --- */
 
@@ -31,8 +30,9 @@ void progress_begin_run(struct script_progress *p, bool follows_misses, const ch
 {
 	if (follows_misses) {
 		p->discoveries += p->has_missed;
+		p->earlier_ticks += p->ticks;
 	} else {
-		p->discoveries = 0;
+		p->discoveries = p->earlier_ticks = 0;
 		p->frozen_us = 0;
 		p->first_to_miss.script = 0;
 	}
@@ -68,7 +68,7 @@ uint64_t progress_begin_script(struct script_progress *p)
 /* Earlier commands of the round have used less than TICKS_PER_ROUND. */
 unsigned progress_remaining_ticks(const struct script_progress *p)
 {
-	const unsigned limit = REDIS_SCRIPT_MS_MAX / SANDBOX_TICK_MS + TICKS_PER_ROUND;
+	const unsigned limit = TICKS_MAX + TICKS_PER_ROUND;
 
 	return limit - (unsigned)earlier(p->ticks, limit);
 }
@@ -76,6 +76,8 @@ unsigned progress_remaining_ticks(const struct script_progress *p)
 /* Only the first script to miss is charged, because the later ones have seen its tentative writes. */
 void progress_note_miss(struct script_progress *p, bool is_first)
 {
+	bool has_fetched_too_long;
+
 	p->has_missed = true;
 	if (!is_first)
 		return;
@@ -84,17 +86,19 @@ void progress_note_miss(struct script_progress *p, bool is_first)
 		p->first_to_miss.discoveries = 0;
 		p->first_to_miss.since_ns = monotonic_ns();
 	}
-	if (++p->first_to_miss.discoveries > REDIS_SCRIPT_DISCOVERIES &&
-	    monotonic_ns() - p->first_to_miss.since_ns > REDIS_SCRIPT_MS_MAX * MS_NS)
+	p->first_to_miss.discoveries++;
+	has_fetched_too_long = p->first_to_miss.discoveries > REDIS_SCRIPT_DISCOVERIES &&
+			       monotonic_ns() - p->first_to_miss.since_ns > REDIS_SCRIPT_MS_MAX * MS_NS;
+	if (has_fetched_too_long || p->earlier_ticks + p->ticks > TICKS_MAX)
 		p->abort = TOO_MANY_DISCOVERIES;
 }
 
 uint64_t progress_time_us(const struct script_progress *p)
 {
 	/* A script that waits for the clock must still end. */
-	if (p->frozen_us)
-		return p->frozen_us + (uint64_t)sandbox_ticks() * SANDBOX_TICK_MS * 1000;
-	return realtime_us();
+	uint64_t used_us = (uint64_t)(p->ticks + sandbox_ticks()) * SANDBOX_TICK_MS * 1000, now_us = realtime_us();
+
+	return p->frozen_us ? earlier(p->frozen_us + used_us, now_us) : now_us;
 }
 
 void progress_log(struct script_progress *p, const char *text)

@@ -21,6 +21,7 @@ struct script_progress {
 
 	/* Since the round's last run without misses */
 	unsigned discoveries;
+	unsigned earlier_ticks;         /* of the runs before the current one */
 	uint64_t frozen_us;             /* 0: TIME reads the clock */
 	struct { size_t script; unsigned discoveries; uint64_t since_ns; } first_to_miss;
 
@@ -46,6 +47,7 @@ unsigned progress_remaining_ticks(const struct script_progress *);
 /* Records that the script has made a miss.  `is_first` is true if the run had none before. */
 void progress_note_miss(struct script_progress *, bool is_first);
 
+/* The time of day for all commands of the round. */
 uint64_t progress_time_us(const struct script_progress *);
 void progress_log(struct script_progress *, const char *text);
 

@@ -13,10 +13,11 @@
 #include <string.h>
 #include <sys/time.h>
 
-static const char OUT_OF_TIME[] = "ERR the script was stopped, and wrote nothing: it used more than 1 second of CPU time";
-static const char OUT_OF_MEMORY[] = "ERR the script was stopped, and wrote nothing: it needs more than 64 MiB of memory";
+static const char OUT_OF_TIME[] = SANDBOX_ERROR "it used more than 1 second of CPU time";
+static const char OUT_OF_MEMORY[] = SANDBOX_ERROR "it needs more than 64 MiB of memory";
 _Static_assert(REDIS_SCRIPT_MS_MAX == 1000 && REDIS_SCRIPT_MEMORY_BYTES_MAX == 64 << 20, "the errors state the limits");
 
+static bool is_running;
 static sigjmp_buf exit_point;
 static const char *volatile stop_error;
 static volatile sig_atomic_t ticks, ticks_limit;        /* of the current run */
@@ -56,7 +57,7 @@ void sandbox_resume(void)
 
 unsigned sandbox_ticks(void)
 {
-	return (unsigned)ticks;
+	return is_running ? (unsigned)ticks : 0;
 }
 
 void sandbox_shorten(unsigned remaining)
@@ -113,6 +114,7 @@ const char *sandbox_run(void (*function)(void *), void *argument, unsigned ticks
 	if (!has_timer)
 		start_timer();
 	has_timer = true;
+	is_running = true;
 	stop_error = NULL;
 	ticks = 0;
 	ticks_limit = (sig_atomic_t)ticks_max;
@@ -121,6 +123,7 @@ const char *sandbox_run(void (*function)(void *), void *argument, unsigned ticks
 		function(argument);
 		sandbox_defer();
 	}
+	is_running = false;
 	*ticks_used += (unsigned)ticks;
 	return stop_error;
 }

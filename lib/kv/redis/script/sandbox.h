@@ -13,11 +13,15 @@
 
 #include <stddef.h>
 
+#define SANDBOX_ERROR "ERR the script was stopped, and wrote nothing: "
+
 /* CPU time is counted in ticks. */
 enum { SANDBOX_TICK_MS = 10 };
 
 /* Returns NULL if the function has returned, or else the error that stopped it.  Adds the time used to *ticks_used. */
 const char *sandbox_run(void (*function)(void *), void *argument, unsigned ticks_max, unsigned *ticks_used);
+/* The time that the current run has used, or 0 outside a run. */
+unsigned sandbox_ticks(void);
 
 /* --- Within sandbox_run --- */
 
@@ -30,8 +34,6 @@ void sandbox_resume(void);
 /* Stops the run if its time has ended, even while that is deferred. */
 void sandbox_check_time(void);
 
-/* The time that the run has used. */
-unsigned sandbox_ticks(void);
 /* Lowers the remaining time to at most this. */
 void sandbox_shorten(unsigned ticks);
 /* The text is a Redis error, and must outlast the round. */

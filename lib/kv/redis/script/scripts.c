@@ -247,7 +247,7 @@ void redis_script_flush(struct call *c)
 void redis_time(struct call *c)
 {
 	enum { US_PER_SECOND = 1000000 };
-	uint64_t us = c->is_in_script ? progress_time_us(&c->scripts->progress) : realtime_us();
+	uint64_t us = c->view ? progress_time_us(&c->scripts->progress) : realtime_us();
 
 	resp_put_array(c->out, 2);
 	resp_put_decimal(c->out, us / US_PER_SECOND);
