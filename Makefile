@@ -21,7 +21,8 @@ PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go no
 	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
 	nginx-light haproxy nutcracker memcached libmemcached-dev libmemcached-tools python3-pylibmc python3-pymemcache \
 	python3-uhashring python3-redis node-redis librdkafka1 sqlite3 prometheus prometheus-node-exporter chromium \
-	etcd-server python3-django-redis
+	etcd-server python3-django-redis python3-limits php-cli php-redis php-illuminate-cache php-illuminate-redis \
+	php-malkusch-lock ruby-redis ruby-rack-attack
 # The headers that the C files under tests include.
 TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
