@@ -15,8 +15,8 @@ setup() {
 
 @test "every command of every guide prints what the guide shows" {
 	for guide in "$top"/man/guide/*.md; do
-		# This guide needs Redis, so tests/peers/recipes-redis.bats runs it.
-		[[ $guide != */real-servers.md ]] || continue
+		# These guides need Redis, so tests/peers/recipes-redis.bats and guide-clients.bats run them.
+		[[ $guide != */real-servers.md && $guide != */clients.md ]] || continue
 		run follow "$guide"
 		assert_success
 		assert_output "${guide##*/}.page: $(($(grep -c '^\$ \|^!\[' "$guide") + 1)) examples"

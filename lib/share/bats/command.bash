@@ -39,6 +39,10 @@ faultline_help() {
 
 	  faultline hosts-kv-redis raft-node | paxos-node
 
+	A Redis lock under faults, on Sentinel or kv-redis (see the guide clients.md):
+
+	  faultline hosts-lock sentinel | raft-node | paxos-node
+
 	Clusters made of standard tools (see the guide pipes.md):
 
 	  faultline pipes-fifo | pipes-socat | pipes-shards

@@ -1,0 +1,86 @@
+#!/usr/bin/env bats
+# The recipe hosts-lock: redis-py's Lock gets two holders on Redis with Sentinel, and never on kv-redis.
+# bats file_tags=tool:kv-redis,tool:netfault,tool:simtime,tier:peers
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+# Finds the first seed that has partitions and crashes, and two holders with Sentinel. Its report is in the directory `sentinel`.
+setup_file() {
+	FAULTLINE_BIN=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+	export PATH=$FAULTLINE_BIN:$PATH sentinel=$BATS_FILE_TMPDIR/sentinel seed
+	cd "$BATS_FILE_TMPDIR" || return
+	for seed in {1..20}; do
+		rm -rf "$sentinel"
+		faultline hosts-lock sentinel --seeds "$seed" --shrink 0s --keep "$sentinel" >report || [ $? = 1 ]
+		if grep -q 'fails: lincheck: two holders of a lock' report && has_partition_and_crash "$sentinel/trace"; then
+			return
+		fi
+	done
+	fail "no seed has two holders; the last report: $(cat report)"
+}
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# faults TRACE
+faults() {
+	grep '"event":"fault"' "$1"
+}
+
+# has_partition_and_crash TRACE
+has_partition_and_crash() {
+	faults "$1" | jq -es 'map(.fault.type) | index("partition") and index("crash")' >/dev/null
+}
+
+# Prints a line for each time that the lock passed to another client: the type of a fault that was in force, or "calm" after
+# the last fault. The clock of the history is 1000 s ahead of that of the trace.
+handovers() {
+	faults trace | jq -rn --slurpfile history history '
+		[inputs] as $faults
+		| [$faults[] | select(.ends) as $last | first($faults[] | select(.fault.id == $last.fault.id))
+			| {type: .fault.type, from: .at, to: $last.at}] as $spans
+		| [$history[] | select(.f == "acquire" and .type == "ok")] as $turns
+		| range(1; $turns | length) | select($turns[.].process != $turns[. - 1].process)
+		| ($turns[.].time - 1e12) as $at
+		| ($spans[], {type: "calm", from: $faults[-1].at, to: infinite})
+		| select(.from < $at and $at < .to).type'
+}
+
+# A search keeps no files of a seed that passes, so the judge copies them.
+has_one_holder() {
+	# shellcheck disable=SC2016 # netfault sets the variable
+	run -0 faultline hosts-lock "$1" --seeds "$seed" --judge 'lincheck --model lock history && cp history trace "$FAULTLINE_HOME"'
+	assert_line '1 seed, none fails'
+	diff <(faults "$sentinel/trace") <(faults trace)
+
+	run -0 handovers
+	assert [ "$(grep -cv calm <<<"$output")" -ge 5 ]
+	assert [ "$(grep -c calm <<<"$output")" -ge 5 ]
+}
+
+@test "hosts-lock with raft-node has one holder at a time under the faults at which Sentinel has two" {
+	has_one_holder raft-node
+}
+
+@test "hosts-lock with paxos-node has one holder at a time under the faults at which Sentinel has two" {
+	has_one_holder paxos-node
+}
+
+# Without the fourth client, the run ends after about 19 seconds.
+@test "hosts-lock fails a run in which the lock stays taken" {
+	run -1 faultline hosts-lock sentinel --seeds 1 --shrink 0s --calm 1ms --until 25s \
+		--client 'c4=until redis-cli -h n1 set lock forever nx | grep -q OK; do sleep 0.1; done'
+	assert_output --partial 'not finished'
+}
+
+@test "hosts-lock reports a missing program or a wrong argument in one line" {
+	mkdir bin
+	ln -s "$(command -v netfault)" "$(command -v dirname)" "$(command -v realpath)" bin
+	run -2 env PATH="$PWD/bin" "$BATS_TEST_DIRNAME/../../lib/share/examples/hosts-lock" sentinel
+	assert_output "hosts-lock: cannot run 'redis-server --version': install redis-server"
+	run -2 faultline hosts-lock safe
+	assert_output 'usage: hosts-lock sentinel|raft-node|paxos-node [NETFAULT-OPTION...]'
+}
