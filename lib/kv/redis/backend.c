@@ -361,14 +361,15 @@ void backend_put_operation(struct request *r, const char *name, struct wire_text
 	buf_add(&r->members, key.p, key.len);
 }
 
-enum backend_outcome backend_send_txn(struct backend *b, bool has_changes)
+enum backend_outcome backend_send_txn(struct backend *b, enum txn_kind kind)
 {
 	buf_putc(&b->request.members, ']');
 	if (b->request.members.len > REDIS_COMMIT_BYTES_MAX - ENVELOPE_BYTES)
 		return backend_fail(b, BACKEND_REJECTED, "the command is too large: a transaction has at most %d MiB as JSON",
 				    REDIS_COMMIT_BYTES_MAX >> 20);
 	request_flag(&b->request, "brief", b->has_version_4);
-	return has_changes ? backend_commit(b) : backend_query(b);
+	request_flag(&b->request, "stale", kind == TXN_STALE_QUERY);
+	return kind == TXN_COMMIT ? backend_commit(b) : backend_query(b);
 }
 
 enum backend_outcome backend_read(struct backend *b, struct wire_text key, struct stored_key *stored)

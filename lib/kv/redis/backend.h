@@ -71,8 +71,9 @@ uint64_t backend_send(struct backend *);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
 void backend_put_operation(struct request *, const char *name, struct wire_text key);
-/* Ends the operations, and sends the txn as a commit or as a query. */
-enum backend_outcome backend_send_txn(struct backend *, bool has_changes);
+/* Ends the operations, and sends the txn. */
+enum txn_kind { TXN_COMMIT, TXN_QUERY, TXN_STALE_QUERY };
+enum backend_outcome backend_send_txn(struct backend *, enum txn_kind);
 
 /* Reads one key, given as JSON.  A missing key is BACKEND_OK with an absent value and the index 0. */
 enum backend_outcome backend_read(struct backend *, struct wire_text key, struct stored_key *);

@@ -11,6 +11,7 @@ struct fetch {
 	struct backend *backend;
 	struct view *view;
 	size_t next, remaining;         /* the next entry to examine, and the number of wanted ones from there on */
+	bool is_stale;
 };
 
 static struct view_entry *next_wanted(struct fetch *f)
@@ -48,7 +49,7 @@ static enum backend_outcome get_next_keys(struct fetch *f, size_t count)
 		backend_put_operation(r, "get", view_key(f->view, next_wanted(&ahead)));
 		buf_putc(&r->members, ']');
 	}
-	outcome = backend_send_txn(b, false);
+	outcome = backend_send_txn(b, f->is_stale ? TXN_STALE_QUERY : TXN_QUERY);
 	if (outcome != BACKEND_OK)
 		return outcome;
 	if (!wire_walk_init(&walk, client_field(b->reply, "txn").json))
@@ -79,6 +80,12 @@ enum backend_outcome fetch_batch(struct backend *b, struct view *v)
 {
 	view_forget(v);
 	return get_next_keys(&(struct fetch){ .backend = b, .view = v, .remaining = v->wanted }, v->wanted);
+}
+
+enum backend_outcome fetch_stale(struct backend *b, struct view *v)
+{
+	view_forget(v);
+	return get_next_keys(&(struct fetch){ .backend = b, .view = v, .remaining = v->wanted, .is_stale = true }, v->wanted);
 }
 
 enum backend_outcome fetch_all(struct backend *b, struct turn *turn, struct view *v, bool may_divide, size_t *requests)

@@ -13,6 +13,9 @@
 /* Fetches all keys in one batch.  A missing key gets the store's current index. */
 enum backend_outcome fetch_batch(struct backend *, struct view *);
 
+/* The same from the local state of the node that is addressed, without a majority's confirmation. */
+enum backend_outcome fetch_stale(struct backend *, struct view *);
+
 /*
  * Fetches all keys, and renews the turn meanwhile.  Unless `may_divide` is set, it fails if the values are too large for
  * one batch.  *requests is set to the number of requests whose results the view has.

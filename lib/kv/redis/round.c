@@ -11,6 +11,8 @@ enum {
 	EXPIRIES_BEFORE_PAUSE = 2, PAUSE_TTL_MS = 1000,
 };
 
+/* A round that starts so soon after a change is likely to change keys too, and to find the same leader. */
+static const uint64_t BUSY_NS = 2 * MS_NS;
 /* A longer run means that the process was suspended, which must not lengthen its turn. */
 static const uint64_t RUN_NS_MAX = 2 * SECOND_NS;
 
@@ -65,6 +67,7 @@ static void run_members(struct attempt *a)
 	struct round *r = a->round;
 	size_t input_bytes = 0, reply_bytes = 0;
 	uint64_t start_ns = monotonic_ns();
+	bool has_writes = false;
 
 	scripts_begin_run(r->scripts, r->view.misses, a->disk_full ? a->error : NULL);
 	view_begin_run(&r->view);
@@ -82,11 +85,13 @@ static void run_members(struct attempt *a)
 		m->commands = run.commands;
 		m->uses_store = run.store_commands;
 		m->may_have_changed = run.may_have_changed && r->view.changes;
+		has_writes |= run.may_have_changed;
 		a->commands += run.commands;
 		a->store_commands += run.store_commands;
 		input_bytes += run.input_bytes;
 		reply_bytes += run.reply_bytes;
 	}
+	a->transaction.expects_changes &= has_writes;
 	r->turn.run_ns = later(r->turn.run_ns, earlier(monotonic_ns() - start_ns, RUN_NS_MAX));
 }
 
@@ -232,6 +237,8 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 			outcome = transaction_commit(&a->transaction);
 			if (r->view.changes && (outcome == BACKEND_OK || outcome == BACKEND_UNKNOWN))
 				watch_sets_notice_commit(r->watch_sets, &r->view);
+			if (r->view.changes && outcome == BACKEND_OK)
+				r->changed_ns = monotonic_ns();
 			if (outcome == BACKEND_OK)
 				return outcome;
 		}
@@ -246,6 +253,7 @@ void round_execute(struct round *r)
 	enum backend_outcome outcome;
 
 	assign_shares(r);
+	a.transaction.expects_changes = monotonic_ns() - r->changed_ns < BUSY_NS;
 	r->turn.run_ns = 0;
 	progress_begin_round(&r->scripts->progress);
 	outcome = run_until_committed(&a);

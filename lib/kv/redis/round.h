@@ -31,6 +31,7 @@ struct round {
 	struct watch_sets *watch_sets;
 	struct scripts *scripts;
 	size_t commands_max;            /* halved when the store rejects a round, and doubled after each round */
+	uint64_t changed_ns;            /* when a round last committed a change */
 	struct turn turn;
 	struct view view;
 

@@ -45,16 +45,27 @@ static enum backend_outcome check_run(const struct transaction *t)
 /* True if the last run needs no transaction, because it has only read, and all at one instant. */
 static bool is_snapshot(const struct transaction *t)
 {
-	return !t->view->changes && !t->view->guard_count && t->fetch_requests <= 1;
+	return !t->view->changes && !t->view->guard_count && t->is_fetch_linearizable;
 }
 
 enum backend_outcome transaction_fetch(struct transaction *t, bool may_divide)
 {
 	enum backend_outcome outcome = check_run(t);
+	size_t requests;
 
 	if (outcome != BACKEND_OK)
 		return outcome;
-	return fetch_all(t->backend, t->turn, t->view, may_divide, &t->fetch_requests);
+	t->is_fetch_linearizable = false;
+	if (t->expects_changes && leader_name(&t->backend->leader)) {
+		outcome = fetch_stale(t->backend, t->view);
+		/* Old nodes and large values need the usual fetch. */
+		t->expects_changes = outcome == BACKEND_OK;
+		if (outcome == BACKEND_OK || outcome == BACKEND_UNAVAILABLE)
+			return outcome;
+	}
+	outcome = fetch_all(t->backend, t->turn, t->view, may_divide, &requests);
+	t->is_fetch_linearizable = requests <= 1;
+	return outcome;
 }
 
 /* --- Committing --- */
@@ -216,6 +227,7 @@ enum backend_outcome transaction_commit(struct transaction *t)
 		put_missing(r, wire_text_of(TURN_KEY));
 	put_conditions(r, v);
 	put_changes(r, v);
-	outcome = backend_send_txn(t->backend, v->changes);
+	outcome = backend_send_txn(t->backend, v->changes ? TXN_COMMIT : TXN_QUERY);
+	t->expects_changes = false;
 	return outcome == BACKEND_CONFLICT ? identify_conflict(t, requires_free_turn) : outcome;
 }

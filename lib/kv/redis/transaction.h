@@ -6,7 +6,8 @@
  *     ["unchanged",K,INDEX] or ["missing",K]      for each key read
  *     ["w",K,V] or ["d",K], and ["ttl",K,TIME]    for each key changed
  *
- * A run without changes needs that transaction only for watched keys, or if its fetch took several requests.
+ * A run without changes needs that transaction only for watched keys, or if its fetch was stale or took several requests.
+ * A stale fetch saves the round trip to a majority.  It is safe, because the transaction tests every key that was read.
  */
 #ifndef KV_REDIS_TRANSACTION_H
 #define KV_REDIS_TRANSACTION_H
@@ -18,7 +19,8 @@ struct transaction {
 	struct backend *backend;
 	struct turn *turn;
 	struct view *view;
-	size_t fetch_requests;          /* of the last fetch */
+	bool expects_changes;           /* set by the caller: the next fetch may be stale */
+	bool is_fetch_linearizable;     /* the last fetch read all its keys at one instant of the round */
 	/* After BACKEND_CONFLICT.  For a watched key, its set has been broken. */
 	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ, CONFLICT_EXPIRY } conflict;
 };
