@@ -18,12 +18,15 @@
 
 enum {
 	EVENTS = 1024,
+	GATHER_COMMANDS_MAX = 100,      /* after a larger round, a flush costs less than the wait for the clients */
 	OTHER_DESCRIPTORS = 32,         /* listeners, connections to the cluster, and so on */
 };
 
 /* The interval at which connections that wait for time are advanced. */
 static const uint64_t TIMER_NS = 100 * MS_NS;
 static const uint64_t STEPS_MIN_NS = MS_NS;
+/* A longer pause between two commands ends the gathering of a round. */
+static const uint64_t GATHER_GAP_NS = MS_NS / 10, GATHER_NS_MAX = 5 * MS_NS;
 /* The time that clients get to read their last replies before the process stops. */
 static const uint64_t DRAIN_NS = 5 * SECOND_NS;
 
@@ -34,6 +37,8 @@ struct server {
 	struct listeners *listeners;
 	struct redis_connection *stdio;         /* or NULL */
 	struct connections open, ready, finished;
+	size_t ready_count;
+	struct { size_t ready_count; uint64_t until_ns; } gather;       /* the two conditions that end it */
 	uint64_t timer_ns;              /* 0: no connection waits for time */
 	bool has_seen_http;
 	bool is_stopping;               /* only the listings in progress continue */
@@ -56,8 +61,10 @@ static void set_ready(struct server *s, struct redis_connection *c, bool is_read
 	if (is_ready && !c->is_ready) {
 		c->ready_ns = monotonic_ns();
 		TAILQ_INSERT_TAIL(&s->ready, c, ready_link);
+		s->ready_count++;
 	} else if (!is_ready && c->is_ready) {
 		TAILQ_REMOVE(&s->ready, c, ready_link);
+		s->ready_count--;
 	}
 	c->is_ready = is_ready;
 }
@@ -226,7 +233,36 @@ static void note_oldest_wait(struct server *s)
 		s->backend->waiting_since_ns = TAILQ_FIRST(&s->ready)->ready_ns;
 }
 
-static void execute_round(struct server *s)
+/*
+ * Group commit.  Busy clients would otherwise form two groups that alternate, each with its own flush: those that arrive
+ * during a round, and those that return after it.  The wait is never longer than the round before it.
+ */
+static void gather(struct server *s)
+{
+	struct pollfd events = { .fd = s->epoll, .events = POLLIN };
+	const struct timespec gap = link_timespec(GATHER_GAP_NS);
+
+	while (s->ready_count && s->ready_count < s->gather.ready_count && monotonic_ns() < s->gather.until_ns &&
+	       ppoll(&events, 1, &gap, NULL) > 0)
+		handle_events(s);
+}
+
+static void plan_gathering(struct server *s, uint64_t round_start_ns)
+{
+	uint64_t now_ns = monotonic_ns();
+	size_t commands = 0;
+
+	for (size_t i = 0; i < s->round.count; i++)
+		commands += s->round.members[i].commands;
+	if (s->round.changed_ns < round_start_ns || commands > GATHER_COMMANDS_MAX)
+		return;
+	/* The count includes the round's members, which are still in the queue. */
+	handle_events(s);
+	s->gather.ready_count = s->ready_count;
+	s->gather.until_ns = now_ns + earlier(now_ns - round_start_ns, GATHER_NS_MAX);
+}
+
+static void execute_round(struct server *s, uint64_t start_ns)
 {
 	struct redis_connection *members[ROUND_COMMANDS_MAX], *c;
 	struct round *r = &s->round;
@@ -243,7 +279,9 @@ static void execute_round(struct server *s)
 		return;
 	r->count = count;
 	note_oldest_wait(s);
+	s->gather.ready_count = 0;
 	round_execute(r);
+	plan_gathering(s, start_ns);
 	/* A connection that got no share keeps its place in the queue. */
 	for (size_t i = 0; i < count; i++) {
 		members[i]->is_executing = false;
@@ -290,7 +328,7 @@ static void execute(struct server *s)
 {
 	uint64_t start_ns = monotonic_ns();
 
-	execute_round(s);
+	execute_round(s, start_ns);
 	if (!stop_signal)
 		execute_steps(s, monotonic_ns() - start_ns);
 	enforce_buffer_limit(s);
@@ -453,6 +491,7 @@ void redis_server_run(struct backend *backend, struct listeners *listeners, bool
 	while (!stop_signal) {
 		await_events(s, &stop_signals);
 		handle_events(s);
+		gather(s);
 		if (!stop_signal)
 			execute(s);
 		if (s->stdio && s->stdio->is_finished)
