@@ -282,3 +282,21 @@ setup_file() {
 		equal(insist(client, 'GET', 'script'), b'2')
 	END
 }
+
+@test "after a stale fetch, a round that changes nothing verifies its keys, and a round that only reads is never stale" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+
+		def last_requests(command):
+		    """The command follows a full round immediately."""
+		    relay.requests.clear()
+		    client.pipeline([['INCR', 'busy']] * 1000 + [command])
+		    return [body for body in relay.requests if body['type'] in ('txn', 'read')][-2:]
+
+		fetch, check = eventually(lambda: (last := last_requests(['SETNX', 'busy', 1]))[0].get('stale') and last)
+		equal([fetch['txn'], check['txn'][0][:2], 'stale' in check], [[['get', 'busy']], ['unchanged', 'busy'], False])
+		commit, read = last_requests(['GET', 'busy'])
+		equal([is_commit(commit), read['type'], 'stale' in read], [True, 'read', False])
+	END
+}
