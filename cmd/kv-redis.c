@@ -3,8 +3,8 @@
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
 #include "lib/base/own.h"
+#include "lib/kv/confinement.h"
 #include "lib/kv/connector.h"
-#include "lib/kv/isolation.h"
 #include "lib/kv/redis/server.h"
 #include "lib/kv/servers.h"
 
@@ -56,8 +56,8 @@ struct setup {
 __attribute__((noreturn))
 static void check_isolation(void)
 {
-	isolation_close_inherited();
-	isolation_enter();
+	confinement_close_inherited();
+	confinement_enter();
 	finish(EXIT_DONE);
 }
 
@@ -110,11 +110,11 @@ static void isolate(struct setup *s, struct link *link)
 	for (size_t i = 0; i < s->listeners.count; i++)
 		if (!s->listeners.address[i].is_unix)
 			die_usage("--listen '%s': must be unix:PATH with --isolate", s->listeners.address[i].text);
-	isolation_close_inherited();
+	confinement_close_inherited();
 	connector_start(s->address);
 	link->connect = connector_connect;
 	listeners_open(&s->listeners);
-	isolation_enter();
+	confinement_enter();
 }
 
 int main(int argc, char **argv)

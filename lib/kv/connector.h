@@ -1,7 +1,7 @@
 /*
  * connector: a child process that connects to one Unix socket on behalf of its parent.
  *
- * An isolated process (isolation.h) cannot connect by itself, because a seccomp filter cannot compare paths.  It sends
+ * An isolated process (confinement.h) cannot connect by itself, because a seccomp filter cannot compare paths.  It sends
  * one byte to the connector, and receives an errno and, on success, the connected socket.  The connector ignores the
  * byte's value, so the parent has no influence on the address.  The connector exits when the parent does.
  */

@@ -1,5 +1,5 @@
-/* isolation: see isolation.h */
-#include "lib/kv/isolation.h"
+/* confinement: see confinement.h */
+#include "lib/kv/confinement.h"
 #include "lib/base/err.h"
 
 #include <assert.h>
@@ -145,13 +145,13 @@ static void add_descriptor_limit(struct filter *f)
 	add_return(f, SECCOMP_RET_ALLOW);
 }
 
-void isolation_close_inherited(void)
+void confinement_close_inherited(void)
 {
 	if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0))
 		fail("close_range", strerror(errno));
 }
 
-void isolation_enter(void)
+void confinement_enter(void)
 {
 	struct filter f = { .count = 0 };
 	struct sock_fprog program = { .filter = f.code };
@@ -172,12 +172,12 @@ void isolation_enter(void)
 
 #else
 
-void isolation_close_inherited(void)
+void confinement_close_inherited(void)
 {
-	isolation_enter();
+	confinement_enter();
 }
 
-void isolation_enter(void)
+void confinement_enter(void)
 {
 	fail("seccomp", "the filter needs x86-64 or arm64, and Linux 5.9 or later");
 }
