@@ -59,6 +59,18 @@ crash_all() {
 	EOF
 }
 
+@test "a follower that was cut off counts a timer correctly once it has caught up" {
+	timeline <<-'EOF'
+		1500 n1 {"type":"transfer","to":"n1"} -> {"type":"transfer_ok"}
+		1900 net {"type":"isolate","node":"n3"}
+		2000 n1 {"type":"write","key":"a","value":1,"ttl":60000} -> {"type":"write_ok"}
+		6000 net {"type":"heal"}
+		7000 n3 {"type":"transfer","to":"n3"} -> {"type":"transfer_ok"}
+		61999 n3 {"type":"read","key":"a"} -> {"value":1}
+		62150 n3 {"type":"read","key":"a"} -> {"code":20}
+	EOF
+}
+
 @test "frequent transfers do not restart a timer" {
 	{
 		echo '2000 n1 {"type":"write","key":"a","value":1,"ttl":3000} -> {"type":"write_ok"}'

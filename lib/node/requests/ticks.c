@@ -3,7 +3,8 @@
  *
  * One tick is in flight at a time, and a store without timers gets none.  A tick is proposed when it would start a timer
  * or delete a key.  Further ticks only record the time, because a node that restarts, or loads a backup, loses the time
- * since the last one.  For the same reason, a follower sends `tick_wanted` when it has caught up after a start.
+ * since the last one.  A follower that applies a tick late loses time too.  So it sends `tick_wanted` when it has caught
+ * up after a start, or after a time without a leader.
  *
  * A long optimistic transaction cannot commit while its keys keep expiring, so its client can pause the ticks.
  * None of these choices affects safety.
@@ -28,8 +29,8 @@ enum {
 };
 
 struct ticks {
-	bool has_caught_up;             /* since this process started */
-	uint64_t catch_up_index;        /* the end of its log when it first knew a leader, or 0 */
+	bool has_caught_up;             /* since it last had no leader to follow */
+	uint64_t catch_up_index;        /* the end of its log when it found that leader, or 0 */
 
 	uint64_t epoch;                 /* the leadership that the following fields belong to */
 	bool inherited_timers;          /* keys had timers at its start */
@@ -82,11 +83,16 @@ static void propose_tick(struct requests *r, struct kv *keys)
 }
 
 /* The request is not retried: without it, the next tick is only later. */
-static void request_tick_after_start(struct requests *r, const struct kv *keys)
+static void request_tick_after_catch_up(struct requests *r, const struct kv *keys)
 {
 	struct ticks *t = r->ticks;
 
-	if (t->has_caught_up || !consensus_can_forward(r->consensus))
+	if (!consensus_can_forward(r->consensus)) {
+		t->has_caught_up = false;
+		t->catch_up_index = 0;
+		return;
+	}
+	if (t->has_caught_up)
 		return;
 	if (!t->catch_up_index)
 		t->catch_up_index = storage_last_index(r->storage);
@@ -128,14 +134,14 @@ static void turn(struct requests *r)
 	if (!keys)
 		return;
 	kv_set_time(keys, now_ns);
-	request_tick_after_start(r, keys);
+	request_tick_after_catch_up(r, keys);
 	t->due_ns = UINT64_MAX;
 	if (!view_can_propose(r->view) || applied < r->view->inherited)
 		return;
 	if (t->epoch != r->view->epoch)
 		*t = (struct ticks){
 			.epoch = r->view->epoch, .inherited_timers = kv_timers(keys), .takeover_ns = now_ns,
-			.due_ns = UINT64_MAX, .has_caught_up = true,
+			.due_ns = UINT64_MAX,
 		};
 	if (!kv_timers(keys) || applied < t->last_index)
 		return;
