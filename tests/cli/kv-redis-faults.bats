@@ -300,3 +300,21 @@ setup_file() {
 		equal([is_commit(commit), read['type'], 'stale' in read], [True, 'read', False])
 	END
 }
+
+@test "a script or reply fails by a limit only after a linearizable fetch" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		equal(client('SET', 'big', 'x' * MIB), OK)
+
+		def fetches_if_first_is_stale(commands):
+		    relay.requests.clear()
+		    starts(client.pipeline([['INCR', 'busy']] * 1000 + commands)[-1], '-ERR')
+		    stale = ['stale' in body for body in relay.requests if "'big'" in str(body)]
+		    return stale[0] and stale
+
+		script = [['EVAL', "local s = redis.call('get', KEYS[1]) while true do s = s .. s end", 1, 'big']]
+		for commands in script, [['MULTI'], ['DEL', 'no'], ['MGET'] + ['big'] * 65, ['EXEC']]:
+		    equal(eventually(lambda: fetches_if_first_is_stale(commands)), [True, False])
+	END
+}

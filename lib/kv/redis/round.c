@@ -69,7 +69,10 @@ static void run_members(struct attempt *a)
 	uint64_t start_ns = monotonic_ns();
 	bool has_writes = false;
 
-	scripts_begin_run(r->scripts, r->view.misses, a->disk_full ? a->error : NULL);
+	scripts_begin_run(r->scripts, (struct run_conditions){
+		.follows_misses = r->view.misses, .is_stale = a->transaction.is_fetch_stale,
+		.growth_error = a->disk_full ? a->error : NULL,
+	});
 	view_begin_run(&r->view);
 	a->commands = a->store_commands = 0;
 	for (struct round_member *m = r->members; m < r->members + r->count; m++) {
@@ -125,6 +128,14 @@ static enum backend_outcome split(struct attempt *a)
 {
 	a->round->commands_max = a->commands / 2;
 	a->conflicts = 0;
+	view_clear(&a->round->view);
+	return BACKEND_OK;
+}
+
+/* Follows a failure that the fetched values may have caused.  No transaction verifies those, so none may be stale. */
+static enum backend_outcome restart(struct attempt *a)
+{
+	a->transaction.expects_changes = a->transaction.is_fetch_stale = false;
 	view_clear(&a->round->view);
 	return BACKEND_OK;
 }
@@ -202,6 +213,8 @@ static enum backend_outcome react(struct attempt *a, enum backend_outcome outcom
 		return handle_conflict(a);
 	case BACKEND_REJECTED:
 	case BACKEND_OUTDATED:
+		if (a->transaction.is_fetch_stale)
+			return restart(a);
 		/* Smaller rounds isolate the command at fault. */
 		return a->store_commands > 1 ? split(a) : outcome;
 	case BACKEND_DISK_FULL:
@@ -223,8 +236,7 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 		turn_renew(&r->turn, r->backend);
 		run_members(a);
 		if (r->scripts->progress.abort) {
-			view_clear(&r->view);
-			outcome = BACKEND_OK;
+			outcome = restart(a);
 		} else if (r->view.misses) {
 			outcome = transaction_fetch(&a->transaction, a->store_commands <= 1);
 		} else if (!r->backend->has_version_4 && transaction_needs_version_4(&a->transaction)) {

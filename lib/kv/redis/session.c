@@ -165,7 +165,7 @@ static void execute(struct redis_session *s, struct redis_run *run, struct call 
 		return;
 	run->store_commands++;
 	run->may_have_changed |= flags & CALL_WRITES;
-	if (s->scripts->progress.abort) {
+	if (s->scripts->progress.abort && !s->scripts->progress.run.is_stale) {
 		s->aborted.number = s->draft.executed - 1;
 		s->aborted.error = s->scripts->progress.abort;
 	}

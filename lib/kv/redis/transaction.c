@@ -55,11 +55,11 @@ enum backend_outcome transaction_fetch(struct transaction *t, bool may_divide)
 
 	if (outcome != BACKEND_OK)
 		return outcome;
-	t->is_fetch_linearizable = false;
+	t->is_fetch_linearizable = t->is_fetch_stale = false;
 	if (t->expects_changes && leader_name(&t->backend->leader)) {
 		outcome = fetch_stale(t->backend, t->view);
 		/* Old nodes and large values need the usual fetch. */
-		t->expects_changes = outcome == BACKEND_OK;
+		t->expects_changes = t->is_fetch_stale = outcome == BACKEND_OK;
 		if (outcome == BACKEND_OK || outcome == BACKEND_UNAVAILABLE)
 			return outcome;
 	}

@@ -20,6 +20,7 @@ struct transaction {
 	struct turn *turn;
 	struct view *view;
 	bool expects_changes;           /* set by the caller: the next fetch may be stale */
+	bool is_fetch_stale;
 	bool is_fetch_linearizable;     /* the last fetch read all its keys at one instant of the round */
 	/* After BACKEND_CONFLICT.  For a watched key, its set has been broken. */
 	enum transaction_conflict { CONFLICT_TURN, CONFLICT_WATCH, CONFLICT_READ, CONFLICT_EXPIRY } conflict;

@@ -10,8 +10,6 @@
 
 enum log_level { LEVEL_DEBUG, LEVEL_VERBOSE, LEVEL_NOTICE, LEVEL_WARNING };
 
-/* After a miss, a script runs only to find further keys.  Its false inputs may make it loop. */
-enum { TICKS_AFTER_MISS = 5 };
 enum { KEPT_BYTES = 64 << 10 };
 
 /* The running script.  The buffers are here because a script can be stopped at any point. */
@@ -23,10 +21,11 @@ static struct {
 	struct buf reply;
 } script;
 
+/* After a miss, a script runs only to find further keys. */
 static void shorten_after_miss(void)
 {
 	if (script.call.view->misses)
-		sandbox_shorten(TICKS_AFTER_MISS);
+		sandbox_shorten(PROGRESS_TENTATIVE_TICKS);
 }
 
 void api_begin(const struct call *c, bool is_read_only)
@@ -130,7 +129,7 @@ static void check_keys(struct call *c)
 
 static void execute(struct call *c)
 {
-	const char *growth_error = c->scripts->progress.growth_error;
+	const char *growth_error = c->scripts->progress.run.growth_error;
 
 	if (c->command->flags & CALL_GROWS && growth_error)
 		sandbox_stop(growth_error);

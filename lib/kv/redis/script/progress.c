@@ -26,9 +26,9 @@ void progress_begin_round(struct script_progress *p)
 	p->seed = splitmix_mix(p->seed + SPLITMIX_GAMMA);
 }
 
-void progress_begin_run(struct script_progress *p, bool follows_misses, const char *growth_error)
+void progress_begin_run(struct script_progress *p, struct run_conditions run)
 {
-	if (follows_misses) {
+	if (run.follows_misses) {
 		p->discoveries += p->has_missed;
 		p->earlier_ticks += p->ticks;
 	} else {
@@ -38,7 +38,7 @@ void progress_begin_run(struct script_progress *p, bool follows_misses, const ch
 	}
 	if (p->discoveries >= DISCOVERIES_BEFORE_FREEZE && !p->frozen_us)
 		p->frozen_us = realtime_us();
-	p->growth_error = growth_error;
+	p->run = run;
 	p->scripts = p->ticks = 0;
 	p->has_missed = false;
 	p->abort = NULL;
@@ -68,7 +68,7 @@ uint64_t progress_begin_script(struct script_progress *p)
 /* Earlier commands of the round have used less than TICKS_PER_ROUND. */
 unsigned progress_remaining_ticks(const struct script_progress *p)
 {
-	const unsigned limit = TICKS_MAX + TICKS_PER_ROUND;
+	unsigned limit = p->run.is_stale ? PROGRESS_TENTATIVE_TICKS : TICKS_MAX + TICKS_PER_ROUND;
 
 	return limit - (unsigned)earlier(p->ticks, limit);
 }

@@ -14,10 +14,18 @@
 #include "lib/base/buf.h"
 #include "lib/base/json/value.h"
 
+/* The time of a script whose inputs may be false, and may make it loop. */
+enum { PROGRESS_TENTATIVE_TICKS = 5 };
+
+struct run_conditions {
+	bool follows_misses;
+	bool is_stale;                  /* its fetch was; an abort then only repeats the run */
+	const char *growth_error;       /* if not NULL, a script that stores a value is aborted with it */
+};
+
 /* All zero is the state before the first round. */
 struct script_progress {
 	uint64_t seed;
-	const char *growth_error;       /* if not NULL, a script that stores a value is aborted with it */
 
 	/* Since the round's last run without misses */
 	unsigned discoveries;
@@ -26,6 +34,7 @@ struct script_progress {
 	struct { size_t script; unsigned discoveries; uint64_t since_ns; } first_to_miss;
 
 	/* Of the current run */
+	struct run_conditions run;
 	size_t scripts;
 	unsigned ticks;
 	bool has_missed;
@@ -34,7 +43,7 @@ struct script_progress {
 };
 
 void progress_begin_round(struct script_progress *);
-void progress_begin_run(struct script_progress *, bool follows_misses, const char *growth_error);
+void progress_begin_run(struct script_progress *, struct run_conditions);
 /* True if the run must not start another command that uses the store. */
 bool progress_ends_round(const struct script_progress *);
 /* Prints the log of the run that was committed. */

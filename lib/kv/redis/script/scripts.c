@@ -16,10 +16,10 @@ void scripts_init(struct scripts *s, bool are_disabled)
 	cache_init(&s->cache);
 }
 
-void scripts_begin_run(struct scripts *s, bool follows_misses, const char *growth_error)
+void scripts_begin_run(struct scripts *s, struct run_conditions run)
 {
 	cache_discard(&s->cache);
-	progress_begin_run(&s->progress, follows_misses, growth_error);
+	progress_begin_run(&s->progress, run);
 }
 
 void scripts_accept(struct scripts *s)

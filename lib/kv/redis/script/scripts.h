@@ -22,8 +22,8 @@ struct scripts {
 
 /* The struct must be zeroed. */
 void scripts_init(struct scripts *, bool are_disabled);
-/* Discards the effects of the last run.  See progress.h for the arguments. */
-void scripts_begin_run(struct scripts *, bool follows_misses, const char *growth_error);
+/* Discards the effects of the last run. */
+void scripts_begin_run(struct scripts *, struct run_conditions);
 /* Makes the effects of the last run final. */
 void scripts_accept(struct scripts *);
 
