@@ -61,7 +61,7 @@ crash_all() {
 
 @test "a follower that was cut off counts a timer correctly once it has caught up" {
 	timeline <<-'EOF'
-		1500 n1 {"type":"transfer","to":"n1"} -> {"type":"transfer_ok"}
+		1500 n1 {"type":"write","key":"first","value":1,"ttl":1} -> {"type":"write_ok"}
 		1900 net {"type":"isolate","node":"n3"}
 		2000 n1 {"type":"write","key":"a","value":1,"ttl":60000} -> {"type":"write_ok"}
 		6000 net {"type":"heal"}
@@ -158,8 +158,9 @@ crash_all() {
 		34000 n1 {"type":"txn","txn":[["ttl","a",null]]} -> {"type":"txn_ok"}
 		45000 n1 {"type":"status"} -> {"keys":1,"timers":0}
 	EOF
-	# The three entries are the mark, the write and the tick that starts the timer.  The last entry is the txn.
-	assert_equal "$(log_growth | xargs)" "0 3 2 1"
+	# The four entries are the mark, the write, the tick that starts the timer, and one that the followers request.
+	# The last entry is the txn.
+	assert_equal "$(log_growth | xargs)" "0 4 2 1"
 }
 
 @test "a client's tick is refused and not logged" {

@@ -29,7 +29,7 @@ enum {
 };
 
 struct ticks {
-	bool has_caught_up;             /* since it last had no leader to follow */
+	bool has_requested;             /* a tick, since it last had no leader to follow */
 	uint64_t catch_up_index;        /* the end of its log when it found that leader, or 0 */
 
 	uint64_t epoch;                 /* the leadership that the following fields belong to */
@@ -88,16 +88,17 @@ static void request_tick_after_catch_up(struct requests *r, const struct kv *key
 	struct ticks *t = r->ticks;
 
 	if (!consensus_can_forward(r->consensus)) {
-		t->has_caught_up = false;
+		t->has_requested = false;
 		t->catch_up_index = 0;
 		return;
 	}
-	if (t->has_caught_up)
+	if (t->has_requested)
 		return;
 	if (!t->catch_up_index)
 		t->catch_up_index = storage_last_index(r->storage);
-	t->has_caught_up = apply_index(r->apply) >= later(t->catch_up_index, r->view->commit);
-	if (t->has_caught_up && kv_timers(keys))
+	/* The first timer may be among entries that the follower does not yet know that it has missed. */
+	t->has_requested = kv_timers(keys) && apply_index(r->apply) >= later(t->catch_up_index, r->view->commit);
+	if (t->has_requested)
 		outbox_send(r->outbox, r->view->leader, "\"type\":\"tick_wanted\",\"msg_id\":1");
 }
 
