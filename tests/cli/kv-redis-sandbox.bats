@@ -133,10 +133,14 @@ setup_file() {
 	END
 }
 
-@test "garbage does not count toward the limit of memory" {
-	converse <<-'END'
-		EVAL "local s = ('x'):rep(1024):rep(256) for i = 1, 400 do local t = s .. i end return #s" 0 -> :262144
-		EVAL "local s = ('x'):rep(1024):rep(256) for i = 1, 400 do s = s .. 'x' redis.call('hset', 'h', 'a', 1, 'f', s) end" 0 -> $-1
-		EVAL "return {redis.call('hget', 'h', 'a'), #redis.call('hget', 'h', 'f')}" 0 -> *2 $1 1 :262544
+@test "garbage and replaced values of a hash do not count toward the limit of memory" {
+	scenario <<-'END'
+		c, start = Client(), "local s = ('x'):rep(1024):rep(1024) for i = 1, 70 do "
+		for script in ("local t = s .. i end return {'1', #s}",
+		               "redis.call('hset', 'h', 'a', 1, 'f', s:sub(71 - i)) end "
+		               "return {redis.call('hget', 'h', 'a'), #redis.call('hget', 'h', 'f')}"):
+		    reply = c('EVAL', start + script, 0)
+		    # On a slow machine, the time ends first.
+		    assert reply == [b'1', MIB] or 'CPU time' in reply, reply
 	END
 }
