@@ -6,6 +6,7 @@
 #include "lib/kv/redis/round.h"
 #include "lib/kv/redis/script/scripts.h"
 #include "lib/kv/redis/step.h"
+#include "lib/kv/redis/stop_signal.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -52,7 +53,6 @@ struct server {
 };
 
 static struct server server;
-static volatile sig_atomic_t stop_signal;
 
 /* --- Connections --- */
 
@@ -337,32 +337,6 @@ static void execute(struct server *s)
 
 /* --- Start and end --- */
 
-/* The first signal stops the process after the commands in flight, and the second immediately. */
-static void on_stop_signal(int signal_number)
-{
-	if (stop_signal) {
-		signal(signal_number, SIG_DFL);
-		raise(signal_number);
-	}
-	stop_signal = signal_number;
-}
-
-static void catch_stop_signals(sigset_t *caught)
-{
-	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
-	struct sigaction action = { .sa_handler = on_stop_signal }, old;
-
-	/* The timer of scripts must not jump out of this handler. */
-	sigfillset(&action.sa_mask);
-	sigemptyset(caught);
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++) {
-		if (sigaction(signals[i], NULL, &old) || old.sa_handler == SIG_IGN)
-			continue;
-		sigaction(signals[i], &action, NULL);
-		sigaddset(caught, signals[i]);
-	}
-}
-
 /* Raises the limit of open files as far as needed and allowed.  Returns the number of connections that fit. */
 static size_t reserve_descriptors(void)
 {
@@ -479,7 +453,7 @@ void redis_server_run(struct backend *backend, struct listeners *listeners, bool
 
 	init_server(s, backend, listeners);
 	scripts_init(&s->scripts, scripts_are_disabled);
-	catch_stop_signals(&stop_signals);
+	stop_signal_catch(&stop_signals);
 	if (listeners->count) {
 		open_listeners(s);
 		backend_connect(backend);
