@@ -132,7 +132,7 @@ static enum backend_outcome split(struct attempt *a)
 	return BACKEND_OK;
 }
 
-/* Follows a failure that the fetched values may have caused.  No transaction verifies those, so none may be stale. */
+/* No transaction verifies the values that have caused a failure, so the next run must not use stale ones. */
 static enum backend_outcome restart(struct attempt *a)
 {
 	a->transaction.expects_changes = a->transaction.is_fetch_stale = false;
