@@ -273,6 +273,17 @@ static size_t bury_ended(struct lockstep *l)
 	return left;
 }
 
+/* A process may only be slow to exit, for example while it closes its files on a busy disk.  SIGKILL then changes nothing. */
+static void kill_overdue(struct party *p)
+{
+	bool left_children = ended(p) && !all_ended(p);
+	int status = process_bury(p);
+
+	if (left_children || (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL))
+		router_warn(&p->l->router, "%s did not end within %d ms of SIGTERM: it is killed", p->end.label,
+			    LOCKSTEP_GRACE_MS);
+}
+
 void process_end_all(struct lockstep *l)
 {
 	unsigned ticks = signals_ticks();
@@ -286,13 +297,9 @@ void process_end_all(struct lockstep *l)
 	}
 	while (bury_ended(l) && !signals_again() && (signals_ticks() - ticks) * LOCKSTEP_TICK_MS < LOCKSTEP_GRACE_MS)
 		usleep(1000);
-	for (struct party *p = l->party; p < l->party + l->parties && !signals_again(); p++) {
-		if (!p->pid)
-			continue;
-		router_warn(&l->router, "%s did not end within %d ms of SIGTERM: it is killed", p->end.label,
-			    LOCKSTEP_GRACE_MS);
-		process_bury(p);
-	}
+	for (struct party *p = l->party; p < l->party + l->parties && !signals_again(); p++)
+		if (p->pid)
+			kill_overdue(p);
 	process_kill_all(l);
 }
 

@@ -252,6 +252,9 @@ static void buried(struct child *c, int status)
 	port_read_rest(&c->port);
 	down(c);
 	last_words(c);
+	/* A process may only have been slow to exit, for example on a busy disk.  SIGKILL then changed nothing. */
+	if (c->overdue && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
+		warn("%s did not end within %d ms of SIGTERM: it is killed", c->port.end.label, NET_GRACE_MS);
 	judge(c, status);
 	port_lose_queue(&c->port);
 	port_close(&c->port);

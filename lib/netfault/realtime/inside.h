@@ -72,6 +72,7 @@ struct child {
 	char **argv;
 	pid_t pid;                      /* 0: there is no process */
 	bool asked_to_end;              /* what ends it is ours */
+	bool overdue;                   /* it still ran when the grace period after SIGTERM expired */
 	bool paused;                    /* by SIGSTOP */
 	bool by_fault;                  /* a plan or the nemesis ends it: that is no news */
 	struct watch *err;              /* its stderr */

@@ -25,9 +25,7 @@ static void on_grace_over(void *owner)
 
 	child_reap(n);          /* where we were kept from running, some may have ended in time */
 	for (size_t i = 0; i < n->children; i++) {
-		if (!n->child[i].pid)
-			continue;
-		warn("%s did not end within %d ms of SIGTERM: it is killed", n->child[i].port.end.label, NET_GRACE_MS);
+		n->child[i].overdue = true;
 		child_signal(&n->child[i], SIGKILL);
 	}
 }

@@ -1,0 +1,30 @@
+#!/usr/bin/env bats
+# netfault: after the grace period that follows SIGTERM, it warns only of the nodes that SIGKILL had to stop.
+# bats file_tags=tool:netfault,tier:quick
+
+load netfault
+
+slow_exit=$BATS_TEST_DIRNAME/../fixtures/nodes/slow_exit.py
+idle='{"src":"n1","dest":"net","body":{"type":"idle"}}'
+
+is_ready() {
+	[ -e traced ] || [ -e untraceable ]
+}
+
+@test "a node that is only slow to exit causes no warning" {
+	run -0 netfault --drain 200ms -n 1 -- python3 "$slow_exit" < <(eventually is_ready)
+	[ -e traced ] || skip "ptrace is not permitted"
+	refute_output --partial SIGTERM
+}
+
+@test "--lockstep: a node that is only slow to exit causes no warning" {
+	run -0 netfault --lockstep --seed 1 --until 1ms -n 1 -- python3 "$slow_exit" --lockstep </dev/null
+	[ -e traced ] || skip "ptrace is not permitted"
+	refute_output --partial SIGTERM
+}
+
+@test "--lockstep: a node that ignores SIGTERM is killed with a warning" {
+	run netfault --lockstep --seed 1 --until 1ms -n 1 -- \
+		sh -c "trap '' TERM; while read -r _; do echo '$idle'; done; exec sleep 600" </dev/null
+	assert_line "netfault: node 'n1' did not end within 2000 ms of SIGTERM: it is killed"
+}
