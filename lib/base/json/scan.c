@@ -12,7 +12,9 @@
  */
 #include "lib/base/json/scan.h"
 #include "lib/base/json/block.h"
+#include "lib/base/json/compact.h"
 #include "lib/base/json/names.h"
+#include "lib/base/json/token.h"
 
 #include <assert.h>
 #include <string.h>
@@ -62,11 +64,6 @@ static inline bool is_space(char c)
 	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-static inline bool is_digit(char c)
-{
-	return c >= '0' && c <= '9';
-}
-
 /* Beyond white space; there is something else before the end. */
 static inline const char *space(const char *p)
 {
@@ -113,7 +110,7 @@ static void paths_meet_element(struct walk *w)
 static inline struct wire_value scalar_value(const char *p, size_t len, bool escaped)
 {
 	return (struct wire_value){
-		.kind = *p == '"' ? WIRE_STRING : *p == '-' || is_digit(*p) ? WIRE_NUMBER : WIRE_OTHER,
+		.kind = *p == '"' ? WIRE_STRING : *p == '-' || token_is_digit(*p) ? WIRE_NUMBER : WIRE_OTHER,
 		.json = { .p = p, .len = len }, .escaped = escaped,
 	};
 }
@@ -192,46 +189,18 @@ static inline const char *string_end(struct walk *w, const char *p, bool *escape
 	}
 }
 
-static inline const char *digits_end(const char *p)
-{
-	while (is_digit(*p))
-		p++;
-	return p;
-}
-
 static inline const char *number_end(struct walk *w, const char *p)
 {
-	const char *digits = p + (*p == '-');
+	const char *wrong = p, *end = token_number_end(p, &wrong);
 
-	p = *digits == '0' ? digits + 1 : digits_end(digits);
-	if (UNLIKELY(p == digits))
-		return fail(w, p, "a digit expected");
-	if (*p == '.') {
-		digits = p + 1;
-		p = digits_end(digits);
-		if (p == digits)
-			return fail(w, p, "a digit expected");
-	}
-	if ((*p | 0x20) == 'e') {
-		digits = p + 1;
-		if (*digits == '+' || *digits == '-')
-			digits++;
-		p = digits_end(digits);
-		if (p == digits)
-			return fail(w, p, "a digit expected");
-	}
-	return p;
+	return LIKELY(end) ? end : fail(w, wrong, "a digit expected");
 }
 
 static inline const char *literal_end(struct walk *w, const char *p)
 {
-	size_t left = (size_t)(w->end - p);
+	const char *end = token_literal_end(p, w->end);
 
-	if (left >= 4 && (!memcmp(p, "true", 4) || !memcmp(p, "null", 4)))
-		return p + 4;
-	if (left >= 5 && !memcmp(p, "false", 5))
-		return p + 5;
-	return fail(w, p, "a value expected");
+	return LIKELY(end) ? end : fail(w, p, "a value expected");
 }
 
 /* Beyond the value at p, which is no container, or NULL. */
@@ -244,7 +213,7 @@ static inline const char *scalar(struct walk *w, const char *p)
 		p = string_end(w, p + 1, &escaped);
 		if (LIKELY(p))
 			p++;
-	} else if (is_digit(*p) || *p == '-') {
+	} else if (token_is_digit(*p) || *p == '-') {
 		p = number_end(w, p);
 	} else {
 		p = literal_end(w, p);
@@ -437,6 +406,8 @@ int json_scan_members(struct json_scan *result, const char *line, size_t len, st
 	struct walk w;
 	int rc;
 
+	if (LIKELY(json_scan_compact(line, len, members)))
+		return 0;
 	w.members = members;
 	w.told = &w.level[3];
 	w.paths = 0;
