@@ -11,13 +11,6 @@
 
 enum { FIRST_ROOM = 256 };
 
-void buf_release(struct buf *b)
-{
-	if (b->at)
-		free(b->at - b->start);
-	*b = (struct buf){ 0 };
-}
-
 char *buf_grow(struct buf *b, size_t n)
 {
 	size_t room = b->room ? b->room : FIRST_ROOM;
@@ -47,15 +40,28 @@ void buf_excerpt(struct buf *b, const char *text, size_t len, size_t most)
 	buf_puts(b, n < len ? "..." : "");
 }
 
+static size_t count_digits(uint64_t x)
+{
+	size_t count = 0;
+
+	for (; x >= 10000; x /= 10000)
+		count += 4;
+	return count + 1 + (x >= 10) + (x >= 100) + (x >= 1000);
+}
+
 void buf_u64(struct buf *b, uint64_t x)
 {
-	char digits[20], *p = digits + sizeof(digits);
+	static const char pairs[] =
+		"0001020304050607080910111213141516171819202122232425262728293031323334353637383940414243444546474849"
+		"5051525354555657585960616263646566676869707172737475767778798081828384858687888990919293949596979899";
+	size_t len = count_digits(x);
+	char *digits = buf_room(b, len);
 
-	do {
-		*--p = (char)('0' + x % 10);
-		x /= 10;
-	} while (x);
-	buf_add(b, p, (size_t)(digits + sizeof(digits) - p));
+	b->len += len;
+	for (; len >= 2; len -= 2, x /= 100)
+		memcpy(digits + len - 2, pairs + 2 * (x % 100), 2);
+	if (len)
+		*digits = (char)('0' + x);
 }
 
 void buf_size(struct buf *b, uint64_t bytes)

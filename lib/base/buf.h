@@ -8,6 +8,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 struct buf {
@@ -18,7 +19,12 @@ struct buf {
 };
 
 /* All zero is an empty one. */
-void buf_release(struct buf *);
+static inline void buf_release(struct buf *b)
+{
+	if (b->at)
+		free(b->at - b->start);
+	*b = (struct buf){ 0 };
+}
 
 /* Room for n more bytes, at the end of those there; the caller adds to len what it wrote. */
 char *buf_grow(struct buf *, size_t n);

@@ -44,9 +44,23 @@ bool wire_walk_next(struct wire_walk *walk, struct wire_value *element)
 	return take_value(walk, &s, element);
 }
 
-bool wire_walk_ended(const struct wire_walk *walk)
+size_t wire_walk_tuple(struct wire_walk *walk, struct wire_text *json, struct wire_value *elements, size_t most)
 {
-	return walk->p == walk->end;
+	struct skip s = skip_of(walk);
+	struct wire_value unused = { 0 };
+	size_t count = 0;
+
+	if (UNLIKELY(*s.p != '[')) {
+		(void)wire_walk_next(walk, &unused);
+		*json = unused.json;
+		return 0;
+	}
+	for (bool more = skip_open(&s, '['); more; more = skip_comma(&s))
+		count += skip_value(&s, count < most ? &elements[count] : &unused);
+	s.p++;
+	*json = (struct wire_text){ walk->p, (size_t)(s.p - walk->p) };
+	walk->p = skip_comma(&s) ? s.p : s.end;
+	return count;
 }
 
 bool wire_walk_object(struct wire_walk *walk, struct wire_text object)
@@ -65,14 +79,19 @@ bool wire_walk_member(struct wire_walk *walk, struct wire_text *name, struct wir
 	return take_value(walk, &s, value);
 }
 
-bool wire_take_scalar(struct wire_walk *walk, struct wire_value *scalar)
+bool wire_take_value(struct wire_walk *walk, struct wire_value *value)
 {
 	struct skip s = skip_of(walk);
 
-	if (s.p == s.end || *s.p == '{' || *s.p == '[' || !skip_value(&s, scalar))
+	if (!skip_value(&s, value))
 		return false;
 	walk->p = s.p;
 	return true;
+}
+
+bool wire_take_scalar(struct wire_walk *walk, struct wire_value *scalar)
+{
+	return walk->p != walk->end && *walk->p != '{' && *walk->p != '[' && wire_take_value(walk, scalar);
 }
 
 bool wire_take_string(struct wire_walk *walk, struct wire_value *string)

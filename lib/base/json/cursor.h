@@ -23,7 +23,16 @@ struct wire_walk { const char *p, *end; };
 bool wire_walk_init(struct wire_walk *, struct wire_text array);
 /* The next element; false at the end. */
 bool wire_walk_next(struct wire_walk *, struct wire_value *element);
-bool wire_walk_ended(const struct wire_walk *);
+/*
+ * Consumes the next element, which must exist, and reads its own elements in the same pass.  Stores at most `most` of them.
+ * Returns how many it has, or 0 if it is not an array.
+ */
+size_t wire_walk_tuple(struct wire_walk *, struct wire_text *json, struct wire_value *elements, size_t most);
+
+static inline bool wire_walk_ended(const struct wire_walk *walk)
+{
+	return walk->p == walk->end;
+}
 
 /* The same for an object. A field's name comes without quotes, and its escapes are not decoded. */
 bool wire_walk_object(struct wire_walk *, struct wire_text object);
@@ -57,6 +66,8 @@ static inline bool wire_take_u64(struct wire_walk *walk, uint64_t *number)
 
 /* Takes a string, number, true, false or null from validated text. */
 bool wire_take_scalar(struct wire_walk *, struct wire_value *);
+/* The same for any value. */
+bool wire_take_value(struct wire_walk *, struct wire_value *);
 /* Take any string, or only one of printable ASCII without escapes, which needs no validation. */
 bool wire_take_string(struct wire_walk *, struct wire_value *);
 bool wire_take_plain(struct wire_walk *, struct wire_value *);

@@ -27,7 +27,7 @@ struct skip_name {
 
 static inline const char *skip_space(const char *p, const char *end)
 {
-	while (p != end && (unsigned char)*p <= ' ')
+	while (p != end && UNLIKELY((unsigned char)*p <= ' '))
 		p++;
 	return p;
 }
@@ -62,6 +62,7 @@ static inline const char *skip_scalar(const struct skip *s, const char *p)
 }
 
 /* Reads the value at s->p and moves beyond it; false where none ends before the text does. */
+__attribute__((always_inline))
 static inline bool skip_value(struct skip *s, struct wire_value *value)
 {
 	const char *p = s->p, *end;
@@ -92,9 +93,11 @@ static inline bool skip_value(struct skip *s, struct wire_value *value)
 /* To what follows the comma at s->p; false where there is none. */
 static inline bool skip_comma(struct skip *s)
 {
-	s->p = skip_space(s->p, s->end);
-	if (s->p == s->end || *s->p != ',')
-		return false;
+	if (s->p == s->end || *s->p != ',') {
+		s->p = skip_space(s->p, s->end);
+		if (s->p == s->end || *s->p != ',')
+			return false;
+	}
 	s->p = skip_space(s->p + 1, s->end);
 	return true;
 }

@@ -8,7 +8,8 @@
 /* Escaped at once: a longer text takes no more room than it needs. */
 enum { PIECE_BYTES = 4096 };
 
-void wire_put_string(struct buf *b, const char *s, size_t len)
+__attribute__((noinline))
+static void put_long_string(struct buf *b, const char *s, size_t len)
 {
 	/* Nearly all are plain; an empty one may be no pointer. */
 	if (len && len <= PIECE_BYTES && plain_end(s, s, s + len) == s + len) {
@@ -31,6 +32,27 @@ void wire_put_string(struct buf *b, const char *s, size_t len)
 		len -= n;
 	}
 	buf_putc(b, '"');
+}
+
+/* For a text as short as a node's name, one loop that checks and copies is faster than calls. */
+static inline bool put_short_string(struct buf *b, const char *s, size_t len)
+{
+	char *out = buf_room(b, len + 2);
+
+	for (size_t i = 0; i < len; i++) {
+		if (!is_plain(s[i]))
+			return false;
+		out[i + 1] = s[i];
+	}
+	out[0] = out[len + 1] = '"';
+	b->len += len + 2;
+	return true;
+}
+
+void wire_put_string(struct buf *b, const char *s, size_t len)
+{
+	if (len >= BLOCK || !put_short_string(b, s, len))
+		put_long_string(b, s, len);
 }
 
 void wire_begin(struct buf *b, const char *src, size_t src_len, const char *dest, size_t dest_len)
