@@ -31,8 +31,8 @@ static struct piece *current_piece(struct store *s)
 	return &b->piece[b->pieces++];
 }
 
-/* The record of json_len bytes whose JSON, of this checksum, stands in the room at the end of the batch. */
-static struct store_pos add_record(struct store *s, size_t json_len, uint32_t crc)
+/* The record of json_len bytes whose JSON stands in the room at the end of the batch. */
+static struct store_pos add_record(struct store *s, size_t json_len)
 {
 	struct piece *piece = current_piece(s);
 	struct segment *newest = store_newest(s);
@@ -40,7 +40,7 @@ static struct store_pos add_record(struct store *s, size_t json_len, uint32_t cr
 	char *line = s->pending.bytes.at + s->pending.bytes.len;
 	size_t len = json_len + RECORD_EXTRA_BYTES;
 
-	record_seal(line, json_len, crc);
+	record_seal(line, json_len);
 	s->chain = record_crc_extend(s->chain, line, RECORD_CRC_BYTES);
 	s->pending.bytes.len += len;
 	s->appended += len;
@@ -53,7 +53,8 @@ static void add_own(struct store *s)
 {
 	char *line = buf_room(&s->pending.bytes, s->text.len + RECORD_EXTRA_BYTES);
 
-	add_record(s, s->text.len, record_copy(0, line + RECORD_HEAD_BYTES, s->text.at, s->text.len));
+	memcpy(line + RECORD_HEAD_BYTES, s->text.at, s->text.len);
+	add_record(s, s->text.len);
 }
 
 static void begin_segment(struct store *s)
@@ -74,7 +75,6 @@ static void begin_segment(struct store *s)
 struct store_pos store_append(struct store *s, const struct store_part *part, size_t parts, bool *rotated)
 {
 	size_t len = 0;
-	uint32_t crc = 0;
 	char *to;
 
 	assert(s->replayed);
@@ -95,11 +95,11 @@ struct store_pos store_append(struct store *s, const struct store_part *part, si
 	s->stated = true;
 	to = buf_room(&s->pending.bytes, len + RECORD_EXTRA_BYTES) + RECORD_HEAD_BYTES;
 	for (size_t i = 0; i < parts; i++) {
-		crc = record_copy(crc, to, part[i].p, part[i].len);
+		memcpy(to, part[i].p, part[i].len);
 		to += part[i].len;
 	}
 	assert(len && to[-(ptrdiff_t)len] == '{' && !own_is(to - len, len));
-	return add_record(s, len, crc);
+	return add_record(s, len);
 }
 
 uint32_t store_segment_bytes(const struct store *s)

@@ -7,6 +7,7 @@
 #include "lib/format/log/record.h"
 #include "lib/format/log/store.h"
 
+#include <endian.h>
 #include <pthread.h>
 #include <string.h>
 
@@ -50,48 +51,30 @@ uint32_t record_crc_software(uint32_t crc, const char *text, size_t n)
 #ifdef __x86_64__
 #include <nmmintrin.h>
 
-/* `to`: where the bytes are copied as they pass; or NULL. */
-__attribute__((target("sse4.2"), always_inline))
-static inline uint32_t crc_sse(uint32_t start, char *to, const char *p, size_t n)
+__attribute__((target("sse4.2")))
+static uint32_t extend_sse(uint32_t start, const char *p, size_t n)
 {
 	uint64_t crc = (uint32_t)~start, eight;
 	uint32_t four;
+	uint16_t two;
 
-	for (; n >= 8; p += 8, n -= 8) {
+	for (const char *end = p + (n & ~(size_t)7); p != end; p += 8) {
 		memcpy(&eight, p, 8);
 		crc = _mm_crc32_u64(crc, eight);
-		if (to) {
-			memcpy(to, &eight, 8);
-			to += 8;
-		}
 	}
 	if (n & 4) {
 		memcpy(&four, p, 4);
 		crc = _mm_crc32_u32((uint32_t)crc, four);
-		if (to) {
-			memcpy(to, &four, 4);
-			to += 4;
-		}
 		p += 4;
 	}
-	for (n &= 3; n; p++, n--) {
-		crc = _mm_crc32_u8((uint32_t)crc, (unsigned char)*p);
-		if (to)
-			*to++ = *p;
+	if (n & 2) {
+		memcpy(&two, p, 2);
+		crc = _mm_crc32_u16((uint32_t)crc, two);
+		p += 2;
 	}
+	if (n & 1)
+		crc = _mm_crc32_u8((uint32_t)crc, (unsigned char)*p);
 	return ~(uint32_t)crc;
-}
-
-__attribute__((target("sse4.2")))
-static uint32_t extend_sse(uint32_t crc, const char *p, size_t n)
-{
-	return crc_sse(crc, NULL, p, n);
-}
-
-__attribute__((target("sse4.2")))
-static uint32_t copy_sse(uint32_t crc, char *to, const char *p, size_t n)
-{
-	return crc_sse(crc, to, p, n);
 }
 #endif
 
@@ -104,16 +87,6 @@ uint32_t record_crc_extend(uint32_t crc, const char *p, size_t n)
 	return record_crc_software(crc, p, n);
 }
 
-uint32_t record_copy(uint32_t crc, char *to, const char *p, size_t n)
-{
-#ifdef __x86_64__
-	if (__builtin_cpu_supports("sse4.2"))
-		return copy_sse(crc, to, p, n);
-#endif
-	memcpy(to, p, n);
-	return record_crc_software(crc, p, n);
-}
-
 uint32_t store_crc32c(const char *p, size_t n)
 {
 	return record_crc_extend(0, p, n);
@@ -121,13 +94,21 @@ uint32_t store_crc32c(const char *p, size_t n)
 
 void record_hex(char *out, uint32_t x)
 {
-	for (int i = 0; i < RECORD_CRC_BYTES; i++, x <<= 4)
-		out[i] = "0123456789abcdef"[x >> 28];
+	const uint64_t ones = UINT64_C(0x0101010101010101);
+	uint64_t digits = x, letters;
+
+	/* Spreads the eight digits over eight bytes, and converts them all at once. */
+	digits = (digits | digits << 16) & UINT64_C(0x0000ffff0000ffff);
+	digits = (digits | digits << 8) & UINT64_C(0x00ff00ff00ff00ff);
+	digits = (digits | digits << 4) & 0x0f * ones;
+	letters = (digits + 6 * ones) >> 4 & ones;
+	digits = htobe64(digits + '0' * ones + ('a' - '0' - 10) * letters);
+	memcpy(out, &digits, RECORD_CRC_BYTES);
 }
 
-void record_seal(char *line, size_t json_len, uint32_t crc)
+void record_seal(char *line, size_t json_len)
 {
-	record_hex(line, crc);
+	record_hex(line, store_crc32c(line + RECORD_HEAD_BYTES, json_len));
 	line[RECORD_CRC_BYTES] = ' ';
 	line[RECORD_HEAD_BYTES + json_len] = '\n';
 }
@@ -145,6 +126,6 @@ bool record_whole(const char *line, size_t len)
 char *store_snapshot_line(char *out, const char *json, size_t len)
 {
 	memmove(out + RECORD_HEAD_BYTES, json, len);
-	record_seal(out, len, store_crc32c(out + RECORD_HEAD_BYTES, len));
+	record_seal(out, len);
 	return out + len + RECORD_EXTRA_BYTES;
 }

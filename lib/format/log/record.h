@@ -25,11 +25,8 @@ uint32_t record_crc_software(uint32_t crc, const char *, size_t);
 /* Eight digits. */
 void record_hex(char *out, uint32_t);
 
-/* record_crc_extend, which copies the bytes to `to` in the same pass. */
-uint32_t record_copy(uint32_t crc, char *to, const char *, size_t);
-
 /* Puts its checksum before and the newline after the JSON that stands at line + RECORD_HEAD_BYTES. */
-void record_seal(char *line, size_t json_len, uint32_t crc);
+void record_seal(char *line, size_t json_len);
 
 /* Is this, without its newline, a whole record? */
 bool record_whole(const char *line, size_t len);
