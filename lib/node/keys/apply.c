@@ -260,6 +260,7 @@ static void place(const struct kv *kv, struct request *q, const char *body, cons
 void kv_expect(struct kv *kv, uint64_t index, const char *body, size_t len, const struct kv_places *places)
 {
 	struct expected *e = &kv->expected[index % KV_AHEAD];
+	struct kv_places located;
 
 	request_release(&e->q);
 	e->index = index;
@@ -267,6 +268,8 @@ void kv_expect(struct kv *kv, uint64_t index, const char *body, size_t len, cons
 	e->fault = NULL;
 	if (places->key_len)
 		place(kv, &e->q, body, places);
+	else if (request_locate_write((struct wire_text){ body, len }, &located))
+		place(kv, &e->q, body, &located);
 	else
 		e->fault = read_body(kv, &e->q, body, len);
 	for (uint64_t step = 0; step < RECORDS_STEPS && 2 * step < index; step++) {

@@ -22,48 +22,6 @@ const char *op_feature_of_version_4(const struct op *op)
 	return op->kind == OP_TTL || op->kind == OP_GET || op->kind == OP_ABSENT ? kinds[op->kind].p : NULL;
 }
 
-static const char *after_space(const char *p)
-{
-	while ((unsigned char)*p <= ' ')
-		p++;
-	return p;
-}
-
-/* Advances the walk past `end`, the last byte of the current element. */
-static void go_on(struct wire_walk *walk, const char *end)
-{
-	end = after_space(end + 1);
-	walk->p = *end == ',' ? after_space(end + 1) : walk->end;
-}
-
-/* Consumes the next value.  Returns its number of elements, capped at ELEMENTS_MAX + 1, or 0 if it is not an array. */
-static int elements_of(struct wire_walk *walk, struct wire_value element[ELEMENTS_MAX + 1], struct wire_text *json)
-{
-	const char *start = walk->p, *end = after_space(start + 1);
-	struct wire_walk inside = { .p = end, .end = walk->end };
-	int n = 0;
-
-	if (*start != '[' || *end == ']') {
-		(void)wire_walk_next(walk, &element[0]);
-		*json = element[0].json;
-		return 0;
-	}
-	do {
-		bool more = wire_walk_next(&inside, &element[n]);
-
-		assert(more);
-		end = after_space(element[n].json.p + element[n].json.len);
-		n += n <= ELEMENTS_MAX;
-	} while (*end != ']' && n <= ELEMENTS_MAX);
-	if (n > ELEMENTS_MAX) {
-		(void)wire_walk_next(walk, &element[0]);
-		return n;
-	}
-	*json = (struct wire_text){ .p = start, .len = (size_t)(end + 1 - start) };
-	go_on(walk, end);
-	return n;
-}
-
 static bool kind_of(const struct wire_value *name, enum op_kind *kind)
 {
 	struct wire_text text = { .p = name->json.p + 1, .len = name->json.len - 2 };
@@ -74,7 +32,7 @@ static bool kind_of(const struct wire_value *name, enum op_kind *kind)
 	if (name->escaped)
 		text = (struct wire_text){ .p = decoded, .len = strlen(decoded) };
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (wire_text_equal(text, kinds[i])) {
+		if (text.len == kinds[i].len && *text.p == *kinds[i].p && (text.len == 1 || wire_text_equal(text, kinds[i]))) {
 			*kind = (enum op_kind)i;
 			return true;
 		}
@@ -100,7 +58,6 @@ static const char *take_value(struct op *op, const struct wire_value *value)
 {
 	char name[KV_LEASE_BYTES_MAX + 1];
 
-	op->value = value->json;
 	switch (op->kind) {
 	case OP_READ:
 		return wire_null(value) ? NULL : "the value of a read in 'txn' must be null";
@@ -134,11 +91,12 @@ static const char *take_session(struct op *op, const struct wire_value *element)
 	return fault ? fault : session_answers_fault(seq, op->value);
 }
 
-static const char *take(struct op *op, const struct wire_value *element, int elements)
+static const char *take(struct op *op, const struct wire_value *element, size_t elements)
 {
 	bool known = elements && kind_of(&element[0], &op->kind);
 
 	op->value = (struct wire_text){ 0 };
+	op->is_key_plain = elements > 1 && element[1].kind == WIRE_STRING && !element[1].escaped;
 	if (known && (op->kind == OP_DELETE || op->kind == OP_GET || op->kind == OP_MISSING)) {
 		if (elements != 2)
 			return "'d', 'get' and 'missing' in 'txn' take exactly one argument, the key";
@@ -153,17 +111,18 @@ static const char *take(struct op *op, const struct wire_value *element, int ele
 	if (op->kind == OP_SESSION)
 		return take_session(op, element);
 	op->key = element[1].json;
-	return take_value(op, &element[2]);
+	op->value = element[2].json;
+	return op->kind == OP_WRITE ? request_value_fault(op->value) : take_value(op, &element[2]);
 }
 
 bool op_next(struct wire_walk *walk, struct op *op, const char **fault)
 {
-	struct wire_value element[ELEMENTS_MAX + 1];
-	int elements;
+	struct wire_value element[ELEMENTS_MAX];
+	size_t elements;
 
 	if (wire_walk_ended(walk))
 		return false;
-	elements = elements_of(walk, element, &op->json);
+	elements = wire_walk_tuple(walk, &op->json, element, ELEMENTS_MAX);
 	*fault = take(op, element, elements);
 	return true;
 }

@@ -17,6 +17,7 @@ struct op {
 	enum op_kind kind;
 	struct wire_text json;          /* the whole operation */
 	struct wire_text key, value;    /* verbatim; delete, get, missing: no value; session: its name and answers */
+	bool is_key_plain;              /* a string without escapes, which is its own canonical form */
 	int64_t number;                 /* of add, ttl, unchanged, absent and session */
 };
 

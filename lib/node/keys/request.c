@@ -178,7 +178,7 @@ static const char *take_txn(struct request *q, const struct wire_value *txn)
 		if (q->ops == KV_TXN_OPS_MAX)
 			return "'txn' has more than 100000 operations";
 		if (!fault)
-			fault = key_fault(op.key);
+			fault = op.is_key_plain ? request_key_fault(op.key) : key_fault(op.key);
 		if (fault)
 			return fault;
 		q->reads_only &= !op_changes(&op);
@@ -371,6 +371,24 @@ const char *request_read(struct request *q, const char *body, size_t len)
 
 	wire_body(common_names(), text, field);
 	return take(q, text, field);
+}
+
+bool request_locate_write(struct wire_text body, struct kv_places *places)
+{
+	struct wire_walk w = { body.p, body.p + body.len };
+	struct wire_value id, key, value;
+
+	if (!WIRE_TAKE(&w, "{\"type\":\"write\",") ||
+	    (WIRE_TAKE(&w, "\"msg_id\":") && !(wire_take_value(&w, &id) && WIRE_TAKE(&w, ","))) ||
+	    !WIRE_TAKE(&w, "\"key\":") || !wire_take_plain(&w, &key) ||
+	    !WIRE_TAKE(&w, ",\"value\":") || !wire_take_value(&w, &value) || !WIRE_TAKE(&w, "}") ||
+	    request_key_fault(key.json) || request_value_fault(value.json))
+		return false;
+	*places = (struct kv_places){
+		.key = (uint32_t)(key.json.p - body.p), .key_len = (uint32_t)key.json.len,
+		.value = (uint32_t)(value.json.p - body.p), .value_len = (uint32_t)value.json.len,
+	};
+	return true;
 }
 
 static enum kv_class class_of(const struct request *q, const char *error)

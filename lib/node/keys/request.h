@@ -50,6 +50,12 @@ struct request {
 __attribute__((warn_unused_result))
 const char *request_read(struct request *, const char *body, size_t len);
 
+/*
+ * The fast path for the most common entry: a valid write with only type, msg_id, key and value, in this order and without
+ * white space.  Returns false for any other body.
+ */
+bool request_locate_write(struct wire_text body, struct kv_places *);
+
 static inline void request_release(struct request *q)
 {
 	if (q->scratch[0].at || q->scratch[1].at) {

@@ -373,7 +373,7 @@ static void read_soon(const struct txn *txn, struct wire_walk *walk, struct soon
 
 	assert(more && !fault);
 	soon->canonical = (struct buf){ 0 };
-	soon->key = key_make(&txn->kv->records, canon(soon->op.key, &soon->canonical));
+	soon->key = key_make(&txn->kv->records, soon->op.is_key_plain ? soon->op.key : canon(soon->op.key, &soon->canonical));
 }
 
 /* What an operation will look at is on its way from memory while those before it are run. */

@@ -99,7 +99,7 @@ bool members_are_in(struct wire_text text)
 	enum { TYPE_AT = 9 };
 	static const char begin[] = "{\"type\":\"config\"";
 	struct wire_value type;
-	size_t same = 0;
+	size_t same = text.len > TYPE_AT && !memcmp(text.p, begin, TYPE_AT) ? TYPE_AT : 0;
 
 	/* Fast path: nearly all entries start with their type, written without escapes. */
 	while (same < sizeof(begin) - 1 && same < text.len && text.p[same] == begin[same])

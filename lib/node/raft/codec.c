@@ -133,9 +133,37 @@ void raft_texts_add(struct raft_texts *t, uint64_t term, struct wire_text comman
 		e->config = config;
 }
 
-static bool read_entries(const struct wire_value *list, struct raft_texts *out)
+/* The fast path, for an entry that is formatted as a node writes it.  After a mismatch, the walk is unchanged. */
+static bool take_entry(struct wire_walk *walk, uint64_t *term, struct wire_value *command)
+{
+	struct wire_walk w = *walk;
+
+	if (!WIRE_TAKE(&w, "{\"term\":") || !wire_take_u64(&w, term) || !WIRE_TAKE(&w, ",\"command\":") ||
+	    *w.p != '{' || !wire_take_value(&w, command) || !WIRE_TAKE(&w, "}"))
+		return false;
+	if (WIRE_TAKE(&w, ",{"))
+		w.p--;
+	else if (!WIRE_TAKE(&w, "]"))
+		return false;
+	*walk = w;
+	return true;
+}
+
+static bool read_entry(struct wire_walk *walk, uint64_t *term, struct wire_value *command)
 {
 	struct wire_value field[2];
+
+	if (take_entry(walk, term, command))
+		return true;
+	if (!wire_walk_body(walk, WIRE_NAMES("term", "command"), field))
+		return false;
+	*command = field[1];
+	return wire_u64(&field[0], term) && command_is_one(command);
+}
+
+static bool read_entries(const struct wire_value *list, struct raft_texts *out)
+{
+	struct wire_value command;
 	struct wire_walk walk;
 	uint64_t term;
 
@@ -143,12 +171,12 @@ static bool read_entries(const struct wire_value *list, struct raft_texts *out)
 		return true;
 	if (list->kind != WIRE_OTHER || *list->json.p != '[' || !wire_walk_init(&walk, list->json))
 		return false;
-	while (wire_walk_body(&walk, WIRE_NAMES("term", "command"), field)) {
-		if (!wire_u64(&field[0], &term) || !command_is_one(&field[1]))
+	while (!wire_walk_ended(&walk)) {
+		if (!read_entry(&walk, &term, &command))
 			return false;
-		raft_texts_add(out, term, field[1].json);
+		raft_texts_add(out, term, command.json);
 	}
-	return wire_walk_ended(&walk);
+	return true;
 }
 
 /* --- Bodies --- */
