@@ -205,6 +205,11 @@ void node_send_end(struct node *node, const struct shipment *shipment)
 		outbox_end(node->outbox);
 }
 
+void node_send_end_commit_notice(struct node *node)
+{
+	outbox_end_commit_notice(node->outbox);
+}
+
 struct flow_transit node_in_transit(const struct node *node, const char *peer, enum lane lane, uint64_t subject,
 				    uint64_t position)
 {

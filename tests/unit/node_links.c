@@ -93,7 +93,7 @@ static void a_long_message_waits_for_its_flush_and_an_urgent_one_overtakes_it(vo
 static void send_piece(void *bytes, uint64_t position)
 {
 	buf_printf(&pieces, "%s%" PRIu64, pieces.len ? " " : "", position);
-	ship(false, *(size_t *)bytes, &(struct shipment){ LANE_TRANSFERS, { SUBJECT, position, position + 1 }, true });
+	ship(false, *(size_t *)bytes, &(struct shipment){ LANE_TRANSFERS, { SUBJECT, position, position + 1 }, .tracked = true });
 }
 
 static const char *pieces_for(uint64_t position, uint64_t end, size_t bytes)

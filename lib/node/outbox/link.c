@@ -8,6 +8,7 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/outbox/commit_notice.h"
 #include "lib/node/outbox/fragment.h"
 #include "lib/node/outbox/state.h"
 
@@ -28,6 +29,7 @@ struct link {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct flow_sender *sender;
 	struct flow_receiver *receiver;
+	struct commit_notice notice;
 	uint64_t used_ns;
 	uint64_t arrived_ns[LANES];
 };
@@ -55,6 +57,7 @@ static void close_link(struct link *l)
 {
 	flow_sender_free(l->sender);
 	flow_receiver_free(l->receiver);
+	buf_release(&l->notice.fields);
 }
 
 void links_release(struct links *all)
@@ -102,11 +105,40 @@ static struct link *open_link(struct outbox *o, struct wire_text name)
 	return l;
 }
 
+/* --- Commit notices --- */
+
+bool links_delay_notice(struct outbox *o, const char *peer, struct wire_text fields)
+{
+	struct link *l = find(o, wire_text_of(peer));
+
+	return l && commit_notice_offer(&l->notice, fields, o->env->now_ns);
+}
+
+void links_hurry_notice(struct outbox *o, const char *peer)
+{
+	struct link *l = find(o, wire_text_of(peer));
+
+	if (l)
+		commit_notice_hurry(&l->notice);
+}
+
+static void run_notice(struct outbox *o, struct link *l)
+{
+	struct wire_text fields = commit_notice_next(&l->notice, o->env->now_ns);
+
+	if (fields.len) {
+		buf_add(outbox_begin(o, l->name, false), fields.p, fields.len);
+		outbox_end(o);
+	}
+	o->links.deadline_ns = earlier(o->links.deadline_ns, commit_notice_deadline(&l->notice));
+}
+
 /* --- Sending --- */
 
 bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipment, struct wire_text line, bool is_held)
 {
 	struct link *l;
+	bool passes;
 
 	if (is_held && line.len <= SHORT_BYTES)
 		return true;
@@ -117,10 +149,13 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 		o->env->counters->dropped_bytes += line.len;
 		return false;
 	}
-	return flow_sender_offer(l->sender, &(struct flow_message){
+	passes = flow_sender_offer(l->sender, &(struct flow_message){
 		.text = line.p, .len = line.len, .lane = shipment->lane, .label = shipment->label,
 		.tracked = shipment->tracked, .gate = is_held ? storage_records(o->storage) : 0,
 	}, o->env->now_ns);
+	if (passes && shipment->has_commit)
+		commit_notice_replace(&l->notice, o->env->now_ns);
+	return passes;
 }
 
 static void send_output(struct outbox *o, const char *peer, const struct flow_output *out)
@@ -159,13 +194,16 @@ void outbox_run_links(struct outbox *o)
 		while (flow_sender_next(l->sender, now_ns, &out))
 			send_output(o, l->name, &out);
 		o->links.deadline_ns = earlier(o->links.deadline_ns, flow_sender_deadline(l->sender));
+		run_notice(o, l);
 	}
 }
 
 void outbox_finish_links(struct outbox *o)
 {
-	for (size_t i = 0; i < o->links.count; i++)
+	for (size_t i = 0; i < o->links.count; i++) {
 		flow_sender_stop_asking(o->links.link[i].sender, o->env->now_ns);
+		commit_notice_hurry(&o->links.link[i].notice);
+	}
 	outbox_run_links(o);
 }
 

@@ -86,6 +86,7 @@ static struct buf *begin_line(struct outbox *o, struct buf *b, struct wire_text 
 	o->line_buffer = b;
 	o->line_start = b->len;
 	wire_begin(b, o->env->id, o->env->id_len, dest.p, dest.len);
+	o->fields_start = b->len;
 	return b;
 }
 
@@ -115,6 +116,7 @@ static void complete_message(struct outbox *o)
 	struct buf *b = o->line_buffer;
 
 	assert(b);
+	links_hurry_notice(o, o->line_dest);
 	o->hooks->put_common_fields(o->env->node, o->line_dest, b);
 	wire_end(b);
 }
@@ -125,6 +127,23 @@ void outbox_end(struct outbox *o)
 	keep_or_drop_line(o);
 }
 
+static void discard_line(struct outbox *o)
+{
+	o->line_buffer->len = o->line_start;
+	o->line_buffer = NULL;
+}
+
+void outbox_end_commit_notice(struct outbox *o)
+{
+	struct buf *b = o->line_buffer;
+	struct wire_text fields = { b->at + o->fields_start, b->len - o->fields_start };
+
+	if (b == &o->ready && links_delay_notice(o, o->line_dest, fields))
+		discard_line(o);
+	else
+		outbox_end(o);
+}
+
 void outbox_ship(struct outbox *o, const struct shipment *shipment)
 {
 	struct buf *b = o->line_buffer;
@@ -132,12 +151,10 @@ void outbox_ship(struct outbox *o, const struct shipment *shipment)
 
 	complete_message(o);
 	line = (struct wire_text){ b->at + o->line_start, b->len - o->line_start - 1 };
-	if (links_pass(o, o->line_dest, shipment, line, b != &o->ready)) {
+	if (links_pass(o, o->line_dest, shipment, line, b != &o->ready))
 		keep_or_drop_line(o);
-		return;
-	}
-	b->len = o->line_start;
-	o->line_buffer = NULL;
+	else
+		discard_line(o);
 }
 
 void outbox_add_message(struct outbox *o, struct wire_text line)

@@ -52,6 +52,8 @@ void outbox_free(struct outbox *);
 struct buf *outbox_begin(struct outbox *, const char *dest, bool after_flush);
 void outbox_end(struct outbox *);
 void outbox_ship(struct outbox *, const struct shipment *);
+/* Ends a leader's message that has only its commit index.  It may be delayed or replaced: see commit_notice.h. */
+void outbox_end_commit_notice(struct outbox *);
 /* Sends a message whose fields are known in advance, without waiting for a flush. */
 void outbox_send(struct outbox *, const char *dest, const char *fields);
 

@@ -36,6 +36,7 @@ struct outbox {
 
 	struct buf *line_buffer;        /* holds the line that is being written; NULL: none is */
 	size_t line_start;              /* that line's offset in the buffer */
+	size_t fields_start;            /* the offset of its body's first field */
 	const char *line_dest;          /* its destination, if that is a peer */
 
 	struct forward_batch requests, replies;
@@ -47,6 +48,10 @@ void outbox_add_message(struct outbox *, struct wire_text line);
 
 /* link.c: returns true if the line may stay in its buffer.  `is_held`: that buffer waits for a flush. */
 bool links_pass(struct outbox *, const char *peer, const struct shipment *, struct wire_text line, bool is_held);
+/* Returns true if the peer's link delays the notice. */
+bool links_delay_notice(struct outbox *, const char *peer, struct wire_text fields);
+/* Makes a delayed notice leave at the end of the turn. */
+void links_hurry_notice(struct outbox *, const char *peer);
 void links_release(struct links *);
 
 #endif

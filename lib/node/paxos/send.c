@@ -125,7 +125,10 @@ static void send_line(struct paxos_driver *d, const struct paxos_message *m, str
 		node_put_version(b);
 	}
 	paxos_driver_put_lineage(d, b, m);
-	node_send_end(d->node, shipment);
+	if (m->type == PAXOS_CHOSEN && !m->instance && !m->round)
+		node_send_end_commit_notice(d->node);
+	else
+		node_send_end(d->node, shipment);
 }
 
 /* --- Lanes --- */
@@ -177,7 +180,9 @@ static void send_accept(struct paxos_driver *d, const struct paxos_message *m)
 
 		part.count = (uint32_t)(end - part.slot);
 		next = part.slot + write_list(d, &part);
-		send_line(d, &part, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_LOG, part.slot, next } });
+		send_line(d, &part, &(struct shipment){
+			.lane = LANE_ENTRIES, .label = { SUBJECT_LOG, part.slot, next }, .has_commit = true,
+		});
 		part.slot = next;
 	}
 }

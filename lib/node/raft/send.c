@@ -49,7 +49,10 @@ static void send_line(struct raft_driver *d, const struct raft_message *m, struc
 	else if (node_cluster_id(d->node) == IDENTITY_FOUNDING)
 		raft_driver_put_echo(d, b, m->peer);
 	raft_driver_put_lineage(d, b, m);
-	node_send_end(d->node, shipment);
+	if (!shipment && m->type == RAFT_APPEND_ENTRIES && !m->round)
+		node_send_end_commit_notice(d->node);
+	else
+		node_send_end(d->node, shipment);
 }
 
 /* --- Entries --- */
@@ -73,7 +76,7 @@ static void send_entries(struct raft_driver *d, const struct raft_message *m)
 		rest.count = (uint32_t)(end - first);
 		m = &rest;
 	}
-	send_line(d, m, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_LOG, first, end } });
+	send_line(d, m, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_LOG, first, end }, .has_commit = true });
 }
 
 /* A probe asks whether the entries in flight have arrived, so it must not overtake them.  A heartbeat may. */
