@@ -1,0 +1,338 @@
+/*
+ * pool: see pool.h.
+ *
+ * Slabs are cut from regions of the size of a huge page, and are aligned to their size.  So an object's address leads to
+ * its slab, and objects need no header.
+ *
+ * Invariant: a slab is in at most one list.  Full slabs are in none, and vacant slabs have no valid header.
+ */
+#include "lib/node/keys/pool.h"
+#include "lib/base/err.h"
+
+#include <assert.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+/* AddressSanitizer must know which objects are live, and that they point to memory from malloc. */
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/asan_interface.h>
+#include <sanitizer/lsan_interface.h>
+#define POISON(at, bytes) __asan_poison_memory_region(at, bytes)
+#define UNPOISON(at, bytes) __asan_unpoison_memory_region(at, bytes)
+#define ADD_ROOTS(at, bytes) __lsan_register_root_region(at, bytes)
+#define REMOVE_ROOTS(at, bytes) __lsan_unregister_root_region(at, bytes)
+#else
+#define POISON(at, bytes) ((void)0)
+#define UNPOISON(at, bytes) ((void)0)
+#define ADD_ROOTS(at, bytes) ((void)0)
+#define REMOVE_ROOTS(at, bytes) ((void)0)
+#endif
+
+enum {
+	REGION_BYTES = 2 << 20,
+	SMALL_REGIONS = 8,              /* the first regions have small pages, so that a small store stays small */
+	HEADER_BYTES = 64,
+	GRAIN_BITS = 4,                 /* sizes are multiples of 16 */
+	CLASS_BITS = 4,                 /* there are 16 classes from one power of two to the next */
+};
+
+struct free_object {
+	struct free_object *next;
+};
+
+struct slab {
+	LIST_ENTRY(slab) link;
+	struct free_object *free;
+	uint32_t object_bytes;
+	uint32_t objects;
+	uint32_t used_bytes;            /* the offset of the first object that was never allocated */
+	uint32_t resident_bytes;        /* at least used_bytes; more if the slab was reused or has a huge page */
+	bool is_sparse;
+};
+
+_Static_assert(sizeof(struct slab) <= HEADER_BYTES, "the objects start after the header");
+
+/* --- Size classes --- */
+
+/* The sizes of neighbouring classes differ by 2 to the power of the result. */
+static unsigned step_bits(size_t bytes)
+{
+	unsigned top_bit = 31 - (unsigned)__builtin_clz((unsigned)(bytes - 1) | 1U << (GRAIN_BITS + CLASS_BITS));
+
+	return top_bit - CLASS_BITS;
+}
+
+static size_t class_of(size_t bytes)
+{
+	unsigned bits = step_bits(bytes);
+
+	return ((size_t)(bits - GRAIN_BITS) << CLASS_BITS) + ((bytes - 1) >> bits);
+}
+
+size_t pool_usable_bytes(size_t bytes)
+{
+	assert(bytes);
+	if (bytes > POOL_OBJECT_BYTES_MAX)
+		return bytes;
+	return ((bytes - 1) | (((size_t)1 << step_bits(bytes)) - 1)) + 1;
+}
+
+/* --- Regions --- */
+
+static void *align_down(void *address, size_t alignment)
+{
+	return (char *)address - (uintptr_t)address % alignment;
+}
+
+static char *map_region(void)
+{
+	size_t bytes = 2 * (size_t)REGION_BYTES;
+	char *start = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	char *region, *end;
+
+	if (start == MAP_FAILED)
+		die_of_memory(bytes);
+	region = align_down(start + REGION_BYTES, REGION_BYTES);
+	end = region + REGION_BYTES;
+	(void)munmap(start, (size_t)(region - start));
+	if (end < start + bytes)
+		(void)munmap(end, (size_t)(start + bytes - end));
+	ADD_ROOTS(region, REGION_BYTES);
+	return region;
+}
+
+static void add_vacant(struct pool *pool, void *slab)
+{
+	MUST_RESERVE(pool->vacant.at, pool->vacant.room, pool->vacant.count + 1);
+	pool->vacant.at[pool->vacant.count++] = slab;
+}
+
+static void add_empty(struct pool *pool, struct slab *slab)
+{
+	LIST_INSERT_HEAD(&pool->empty, slab, link);
+	pool->empty_bytes += slab->resident_bytes;
+}
+
+/* Huge pages save page faults and TLB misses.  Their slabs are resident from the start. */
+static void add_region(struct pool *pool)
+{
+	char *region = map_region();
+	bool is_huge = pool->regions.count >= SMALL_REGIONS;
+
+	MUST_RESERVE(pool->regions.at, pool->regions.room, pool->regions.count + 1);
+	pool->regions.at[pool->regions.count++] = region;
+	(void)madvise(region, REGION_BYTES, is_huge ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+	for (size_t end = REGION_BYTES; end; end -= POOL_SLAB_BYTES) {
+		struct slab *slab = (void *)(region + end - POOL_SLAB_BYTES);
+
+		if (is_huge) {
+			slab->resident_bytes = POOL_SLAB_BYTES;
+			pool->resident_bytes += POOL_SLAB_BYTES;
+			add_empty(pool, slab);
+		} else {
+			add_vacant(pool, slab);
+		}
+	}
+}
+
+void pool_release(struct pool *pool)
+{
+	for (size_t i = 0; i < pool->regions.count; i++) {
+		REMOVE_ROOTS(pool->regions.at[i], REGION_BYTES);
+		UNPOISON(pool->regions.at[i], REGION_BYTES);
+		(void)munmap(pool->regions.at[i], REGION_BYTES);
+	}
+	free((void *)pool->regions.at);
+	free((void *)pool->vacant.at);
+	*pool = (struct pool){ 0 };
+}
+
+/* --- Slabs --- */
+
+static struct slab *take_empty(struct pool *pool)
+{
+	struct slab *slab = LIST_FIRST(&pool->empty);
+
+	LIST_REMOVE(slab, link);
+	pool->empty_bytes -= slab->resident_bytes;
+	return slab;
+}
+
+/* An evacuation prefers vacant slabs: a few objects in a reused slab would keep all its pages resident. */
+static struct slab *take_unused(struct pool *pool)
+{
+	struct slab *slab;
+
+	if (LIST_EMPTY(&pool->empty) && !pool->vacant.count)
+		add_region(pool);
+	if (!pool->vacant.count || (!pool->evacuating && !LIST_EMPTY(&pool->empty)))
+		return take_empty(pool);
+	slab = pool->vacant.at[--pool->vacant.count];
+	slab->resident_bytes = 0;
+	return slab;
+}
+
+static void add_partial(struct pool *pool, struct slab *slab)
+{
+	LIST_INSERT_HEAD(&pool->partial[class_of(slab->object_bytes)], slab, link);
+}
+
+static struct slab *start_slab(struct pool *pool, size_t bytes)
+{
+	struct slab *slab = take_unused(pool);
+
+	*slab = (struct slab){
+		.object_bytes = (uint32_t)pool_usable_bytes(bytes),
+		.used_bytes = HEADER_BYTES,
+		.resident_bytes = slab->resident_bytes,
+	};
+	POISON((char *)slab + HEADER_BYTES, POOL_SLAB_BYTES - HEADER_BYTES);
+	add_partial(pool, slab);
+	return slab;
+}
+
+static bool is_full(const struct slab *slab)
+{
+	return !slab->free && slab->used_bytes + slab->object_bytes > POOL_SLAB_BYTES;
+}
+
+/* --- Objects --- */
+
+static void *take_object(struct pool *pool, struct slab *slab)
+{
+	struct free_object *object = slab->free;
+
+	if (object) {
+		UNPOISON(object, slab->object_bytes);
+		slab->free = object->next;
+		return object;
+	}
+	object = (void *)((char *)slab + slab->used_bytes);
+	UNPOISON(object, slab->object_bytes);
+	slab->used_bytes += slab->object_bytes;
+	if (slab->used_bytes > slab->resident_bytes) {
+		pool->resident_bytes += slab->used_bytes - slab->resident_bytes;
+		slab->resident_bytes = slab->used_bytes;
+	}
+	return object;
+}
+
+void *pool_alloc(struct pool *pool, size_t bytes)
+{
+	struct slab *slab;
+	void *object;
+
+	assert(bytes);
+	if (bytes > POOL_OBJECT_BYTES_MAX)
+		return must_malloc(bytes);
+	slab = LIST_FIRST(&pool->partial[class_of(bytes)]);
+	if (!slab)
+		slab = start_slab(pool, bytes);
+	object = take_object(pool, slab);
+	slab->objects++;
+	pool->live_bytes += slab->object_bytes;
+	if (is_full(slab))
+		LIST_REMOVE(slab, link);
+	return object;
+}
+
+static void free_in_slab(struct pool *pool, struct slab *slab, struct free_object *object)
+{
+	assert(slab->objects);
+	if (is_full(slab))
+		add_partial(pool, slab);
+	object->next = slab->free;
+	slab->free = object;
+	POISON(object, slab->object_bytes);
+	pool->live_bytes -= slab->object_bytes;
+	slab->objects--;
+	if (slab->objects)
+		return;
+	LIST_REMOVE(slab, link);
+	add_empty(pool, slab);
+}
+
+void pool_free(struct pool *pool, void *object, size_t bytes)
+{
+	if (bytes > POOL_OBJECT_BYTES_MAX)
+		free(object);
+	else
+		free_in_slab(pool, align_down(object, POOL_SLAB_BYTES), object);
+}
+
+/* --- Returning memory --- */
+
+bool pool_has_surplus(const struct pool *pool)
+{
+	return pool->empty_bytes > POOL_SLACK_BYTES + pool->live_bytes / 8;
+}
+
+bool pool_purge(struct pool *pool, size_t count)
+{
+	if (LIST_EMPTY(&pool->empty))
+		return false;
+	for (; count && !LIST_EMPTY(&pool->empty); count--) {
+		struct slab *slab = take_empty(pool);
+
+		pool->resident_bytes -= slab->resident_bytes;
+		/* Otherwise khugepaged would fill the gap again. */
+		(void)madvise(align_down(slab, REGION_BYTES), REGION_BYTES, MADV_NOHUGEPAGE);
+		(void)madvise(slab, POOL_SLAB_BYTES, MADV_DONTNEED);
+		add_vacant(pool, slab);
+	}
+	return true;
+}
+
+/* An evacuation leaves gaps of at most a third of the live bytes, so it does not cause the next one. */
+bool pool_is_fragmented(const struct pool *pool)
+{
+	size_t gap_bytes = pool->resident_bytes - pool->empty_bytes - pool->live_bytes;
+
+	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / 2;
+}
+
+void pool_begin_evacuation(struct pool *pool)
+{
+	struct slab *next;
+
+	assert(!pool->evacuating);
+	pool->evacuating = true;
+	for (size_t i = 0; i < POOL_CLASSES; i++) {
+		for (struct slab *slab = LIST_FIRST(&pool->partial[i]); slab; slab = next) {
+			next = LIST_NEXT(slab, link);
+			if (slab->objects * slab->object_bytes >= slab->resident_bytes / 4 * 3)
+				continue;
+			LIST_REMOVE(slab, link);
+			LIST_INSERT_HEAD(&pool->sparse, slab, link);
+			slab->is_sparse = true;
+		}
+	}
+}
+
+void *pool_move(struct pool *pool, void *object, size_t bytes)
+{
+	struct slab *slab = align_down(object, POOL_SLAB_BYTES);
+	void *moved;
+
+	if (bytes > POOL_OBJECT_BYTES_MAX || !slab->is_sparse)
+		return object;
+	moved = pool_alloc(pool, bytes);
+	memcpy(moved, object, slab->object_bytes);
+	free_in_slab(pool, slab, object);
+	return moved;
+}
+
+void pool_end_evacuation(struct pool *pool)
+{
+	assert(pool->evacuating);
+	pool->evacuating = false;
+	while (!LIST_EMPTY(&pool->sparse)) {
+		struct slab *slab = LIST_FIRST(&pool->sparse);
+
+		LIST_REMOVE(slab, link);
+		slab->is_sparse = false;
+		add_partial(pool, slab);
+	}
+}
