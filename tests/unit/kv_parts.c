@@ -371,10 +371,11 @@ static void exercise_tree(uint32_t names, uint32_t rounds, bool in_order)
 {
 	struct record **in = calloc(names, sizeof(struct record *));
 	uint64_t seed = 11;
+	struct pool pool = { 0 };
 	struct tree tree;
 
 	assert_non_null(in);
-	tree_init(&tree);
+	tree_init(&tree, &pool);
 	for (uint32_t i = 0; i < rounds; i++) {
 		uint32_t name = in_order ? i % names : draw(&seed, names);
 		bool come = in_order ? i / names % 2 == 0 : draw(&seed, 10) < (i < rounds / 2 ? 8u : 1u);
@@ -401,6 +402,7 @@ static void exercise_tree(uint32_t names, uint32_t rounds, bool in_order)
 	for (uint32_t i = 0; i < names; i++)
 		free(in[i]);
 	tree_release(&tree);
+	pool_release(&pool);
 	free(in);
 }
 

@@ -7,6 +7,7 @@
 #include "lib/core/kit/sort.h"
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/kv.h"
+#include "lib/node/keys/shrink.h"
 #include "tests/unit/sample.h"
 
 #include <malloc.h>
@@ -53,11 +54,24 @@ static void times_init(struct times *t, size_t room)
 	assert_non_null(t->ns);
 }
 
-static void judge(struct times *t, const char *what)
+static void sort_and_print(struct times *t, const char *what)
 {
 	qsort(t->ns, t->count, sizeof(*t->ns), sort_compare_u64);
 	printf("# %s: p50 %.2f us, p99.9 %.1f us, longest %.1f us\n", what, (double)t->ns[t->count / 2] / 1e3,
 	       (double)t->ns[t->count - 1 - t->count / 1000] / 1e3, (double)t->ns[t->count - 1] / 1e3);
+}
+
+/* For a series that is too short to exclude a stall of the machine by a higher percentile. */
+static void judge_median(struct times *t, const char *what)
+{
+	sort_and_print(t, what);
+	assert_true(SANITIZED || t->ns[t->count / 2] <= PAUSE_NS_MAX);
+	free(t->ns);
+}
+
+static void judge(struct times *t, const char *what)
+{
+	sort_and_print(t, what);
 	assert_true(SANITIZED || t->ns[t->count - 1 - t->count / 1000] <= PAUSE_NS_MAX);
 	free(t->ns);
 }
@@ -85,9 +99,25 @@ static void delete(struct kv *kv, uint64_t index, unsigned key, struct buf *answ
 	kv_apply(kv, index, body, (size_t)len, answer);
 }
 
+/* Runs a round of shrinking, and times its steps. */
+static void shrink(struct kv *kv, struct times *t)
+{
+	bool more = true;
+
+	kv_shrink_begin(kv);
+	while (more) {
+		uint64_t start = clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
+
+		more = kv_shrink_step(kv);
+		assert_true(t->count < t->room);
+		t->ns[t->count++] = clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - start;
+	}
+}
+
 static void assert_memory(const struct kv *kv, size_t before, const char *what)
 {
-	size_t used = memory_in_use() - before, live = (size_t)kv_bytes(kv), keys = (size_t)kv_keys(kv);
+	size_t used = memory_in_use() - before + kv_slab_bytes(kv);
+	size_t live = (size_t)kv_bytes(kv), keys = (size_t)kv_keys(kv);
 	uint64_t index = UINT64_MAX, changes;           /* the place behind all: their bytes */
 
 	assert_true(kv_changes_from(kv, &index, &changes));
@@ -101,7 +131,7 @@ static void assert_memory(const struct kv *kv, size_t before, const char *what)
 
 static void memory_and_pauses_are_bounded(unsigned keys)
 {
-	struct times create, grow;
+	struct times create, grow, steps;
 	struct buf answer = { 0 };
 	size_t before;
 	struct kv *kv;
@@ -109,6 +139,7 @@ static void memory_and_pauses_are_bounded(unsigned keys)
 
 	times_init(&create, keys);
 	times_init(&grow, 2 * (size_t)keys);
+	times_init(&steps, keys);
 	buf_room(&answer, 1000);
 	before = memory_in_use();
 	kv = kv_new(1);
@@ -118,17 +149,22 @@ static void memory_and_pauses_are_bounded(unsigned keys)
 	assert_memory(kv, before, "values of 64 bytes");
 	for (unsigned i = 0; i < keys; i++)
 		write_timed(kv, ++index, i, 200, &grow, &answer);
+	shrink(kv, &steps);
 	assert_memory(kv, before, "grown to 200");
 	for (unsigned i = 0; i < keys; i++)
 		write_timed(kv, ++index, shuffled(i, keys), 10 + i % 3 * 30, &grow, &answer);
+	shrink(kv, &steps);
 	assert_memory(kv, before, "shrunk to 10, 40, 70");
 	for (unsigned i = 0; i < keys; i++)
 		if (i % 10)
 			delete(kv, ++index, i, &answer);
 	assert_int_equal(kv_keys(kv), keys / 10);
+	shrink(kv, &steps);
 	assert_memory(kv, before, "nine in ten deleted");
+	shrink(kv, &steps);
 	judge(&create, "a new key");
 	judge(&grow, "a value of another size");
+	judge_median(&steps, "a step of shrinking");
 	kv_free(kv);
 	buf_release(&answer);
 }

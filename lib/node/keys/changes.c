@@ -6,10 +6,14 @@
  * value of the key's next other change.  So the appends to a key form a chain.  The last append points to that other
  * change, or is in the table `appended` while there is none.
  *
+ * While the node has few writes, complete blocks are compressed.  A reader expands a block again.  The blocks that have
+ * a link of a chain stay as they are, because their items point to each other.
+ *
  * Invariant: all changes from the index `first` on are stored.
  */
 #include "lib/node/keys/changes.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/lz.h"
 #include "lib/node/keys/state.h"
 
 #include <assert.h>
@@ -18,6 +22,8 @@
 enum {
 	PIECES_MAX = 64,                /* at least KV_CHANGES_BYTES_MAX / PIECE_BYTES, also with knobs */
 	AHEAD_BYTES = 256,
+	PACK_STEP_BYTES = 256 << 10,
+	QUIET_PIECES_MAX = 2,           /* started or expanded between two rounds of compression */
 };
 #define PIECE_BYTES KNOB(CHANGES_PIECE_BYTES, 1 << 20)
 /* appends to lists of this size or more are chained; shorter lists are faster to copy */
@@ -25,7 +31,7 @@ enum {
 
 struct item {
 	uint64_t index;
-	uint64_t hash;                  /* of the key */
+	uint64_t hash;                  /* APPEND: of the key; otherwise 0, which compresses well */
 	struct item *next;              /* APPEND: a later append, or the change that ended the chain, or NULL */
 	uint32_t key_len;
 	uint32_t before_len, value_len; /* APPEND: the old list without its closing bracket; the new list */
@@ -34,11 +40,14 @@ struct item {
 };
 
 struct piece {
-	char *at;
+	char *at;                       /* NULL while the piece is compressed */
 	size_t len, room;
 	uint64_t place;                 /* of its first change */
 	uint64_t last;                  /* the index of its last change */
 	size_t appends;
+	bool stays_plain;               /* it has a link of a chain, or compression saves too little */
+	struct buf packed;              /* the first packed_upto bytes, compressed */
+	size_t packed_upto;
 };
 
 struct changes {
@@ -48,6 +57,8 @@ struct changes {
 	uint64_t end;                   /* the place of the next change */
 	struct table appended;
 	size_t chains;                  /* the number of items in `appended` */
+	size_t activity;                /* the pieces that were started or expanded since changes_begin_packing */
+	bool was_quiet;                 /* in the period before that call */
 };
 
 struct changes *changes_new(void)
@@ -63,8 +74,10 @@ void changes_free(struct changes *c)
 {
 	if (!c)
 		return;
-	for (size_t i = 0; i < c->pieces; i++)
+	for (size_t i = 0; i < c->pieces; i++) {
 		free(c->piece[i].at);
+		buf_release(&c->piece[i].packed);
+	}
 	table_release(&c->appended);
 	free(c);
 }
@@ -106,13 +119,14 @@ static void forget_chains(struct changes *c, const struct piece *p)
 	}
 }
 
-/* The caller owns the memory of the returned piece. */
+/* The caller owns the uncompressed memory of the returned piece, if it has any. */
 static struct piece forget_oldest(struct changes *c)
 {
 	struct piece oldest = c->piece[0];
 
 	if (oldest.appends)
 		forget_chains(c, &oldest);
+	buf_release(&oldest.packed);
 	c->first = oldest.last + 1;
 	c->bytes -= oldest.room;
 	memmove(c->piece, c->piece + 1, --c->pieces * sizeof(*c->piece));
@@ -131,13 +145,14 @@ static struct piece *piece_with_room(struct changes *c, size_t bytes)
 		old = forget_oldest(c);
 	}
 	/* Reusing the dropped block is faster than allocating a new one. */
-	if (old.room != room) {
+	if (!old.at || old.room != room) {
 		free(old.at);
 		old.at = must_malloc(room);
 	}
 	p = &c->piece[c->pieces++];
 	*p = (struct piece){ .at = old.at, .room = room, .place = c->end };
 	c->bytes += room;
+	c->activity++;
 	return p;
 }
 
@@ -156,6 +171,9 @@ static void add_to_chain(struct changes *c, const struct key *key, struct item *
 {
 	struct item *last = c->chains ? table_find(&c->appended, key->hash, same, &key->text) : NULL;
 
+	if (!last && item->kind != APPEND)
+		return;
+	c->piece[c->pieces - 1].stays_plain = true;
 	if (last)
 		last->next = item;
 	if (last && item->kind == APPEND) {
@@ -163,7 +181,7 @@ static void add_to_chain(struct changes *c, const struct key *key, struct item *
 	} else if (last) {
 		table_remove(&c->appended, key->hash, last);
 		c->chains--;
-	} else if (item->kind == APPEND) {
+	} else {
 		table_add(&c->appended, key->hash, item);
 		c->chains++;
 	}
@@ -180,7 +198,7 @@ void changes_add(struct changes *c, uint64_t index, const struct key *key, const
 {
 	struct wire_text old = r ? record_value(r) : (struct wire_text){ 0 };
 	struct item new = {
-		.index = index, .hash = key->hash, .key_len = (uint32_t)key->text.len, .before_len = (uint32_t)old.len,
+		.index = index, .key_len = (uint32_t)key->text.len, .before_len = (uint32_t)old.len,
 		.value_len = (uint32_t)(value.head.len + value.tail.len),
 		.kind = !value.head.p ? DELETE : !r ? CREATE :
 			value.tail.len && value.head.p == old.p && old.len >= LONG_BYTES ? APPEND : PUT,
@@ -190,8 +208,10 @@ void changes_add(struct changes *c, uint64_t index, const struct key *key, const
 
 	if (index < c->first)
 		return;
-	if (new.kind == APPEND)
+	if (new.kind == APPEND) {
+		new.hash = key->hash;
 		new.before_len = (uint32_t)value.head.len;
+	}
 	p = piece_with_room(c, size_of(&new));
 	if (index < c->first) {
 		give_up(c, index);
@@ -200,6 +220,7 @@ void changes_add(struct changes *c, uint64_t index, const struct key *key, const
 	item = item_at(p, p->len);
 	__builtin_prefetch((char *)item + AHEAD_BYTES, 1);
 	__builtin_prefetch((char *)item + AHEAD_BYTES + 64, 1);
+	memset((char *)item + size_of(&new) - 8, 0, 8);         /* the padding is compressed too */
 	*item = new;
 	text = put(item->text, key->text);
 	if (new.kind == APPEND)
@@ -210,6 +231,84 @@ void changes_add(struct changes *c, uint64_t index, const struct key *key, const
 	p->last = index;
 	c->end += size_of(&new);
 	add_to_chain(c, key, item);
+}
+
+/* --- Compression --- */
+
+/* The number of the oldest piece that is to be compressed, or c->pieces. */
+static size_t first_to_pack(const struct changes *c)
+{
+	for (size_t i = 0; i < c->pieces; i++) {
+		const struct piece *p = &c->piece[i];
+		bool is_complete = i + 1 < c->pieces || p->len == p->room;
+
+		if (is_complete && p->at && !p->stays_plain)
+			return i;
+	}
+	return c->pieces;
+}
+
+bool changes_can_pack(const struct changes *c)
+{
+	return first_to_pack(c) < c->pieces;
+}
+
+void changes_begin_packing(struct changes *c)
+{
+	c->was_quiet = c->activity <= QUIET_PIECES_MAX;
+	c->activity = 0;
+}
+
+/* Keeps the compressed form, without spare room, if it saves a sixteenth. */
+static void finish_packing(struct piece *p)
+{
+	if (p->packed.len > p->len - p->len / 16) {
+		p->stays_plain = true;
+		buf_release(&p->packed);
+		return;
+	}
+	p->packed.at = must_realloc(p->packed.at, p->packed.len);
+	p->packed.room = p->packed.len;
+	free(p->at);
+	p->at = NULL;
+}
+
+bool changes_pack(struct changes *c)
+{
+	struct piece *p = c->piece + first_to_pack(c);
+	size_t len;
+
+	if (!c->was_quiet || c->activity > QUIET_PIECES_MAX || p == c->piece + c->pieces)
+		return false;
+	len = p->len - p->packed_upto;
+	if (len > PACK_STEP_BYTES)
+		len = PACK_STEP_BYTES;
+	lz_compress(p->at + p->packed_upto, len, &p->packed);
+	p->packed_upto += len;
+	if (p->packed_upto == p->len)
+		finish_packing(p);
+	return true;
+}
+
+static void expand_if_packed(struct changes *c, struct piece *p)
+{
+	if (p->at)
+		return;
+	p->at = must_malloc(p->room);
+	lz_expand(p->packed.at, p->packed.len, p->at, p->len);
+	buf_release(&p->packed);
+	p->packed_upto = 0;
+	c->activity++;
+}
+
+size_t kv_history_bytes(const struct kv *kv)
+{
+	const struct changes *c = kv->changes;
+	size_t bytes = 0;
+
+	for (const struct piece *p = c->piece; p < c->piece + c->pieces; p++)
+		bytes += p->packed.len + (p->at ? p->room : 0);
+	return bytes;
 }
 
 /* --- Reading --- */
@@ -223,8 +322,8 @@ void kv_changes_begin(struct kv *kv, uint64_t index)
 
 bool kv_changes_from(const struct kv *kv, uint64_t *index, uint64_t *place)
 {
-	const struct changes *c = kv->changes;
-	const struct piece *p = c->piece + c->pieces;
+	struct changes *c = kv->changes;
+	struct piece *p = c->piece + c->pieces;
 	size_t at = 0;
 
 	if (*index < c->first) {
@@ -236,6 +335,7 @@ bool kv_changes_from(const struct kv *kv, uint64_t *index, uint64_t *place)
 		p--;
 	if (p == c->piece + c->pieces)
 		return true;
+	expand_if_packed(c, p);
 	while (item_at(p, at)->index < *index)
 		at += size_of(item_at(p, at));
 	*place = p->place + at;
@@ -288,8 +388,8 @@ static void read_item(const struct kv *kv, struct item *item, struct kv_change *
 
 enum kv_next kv_change_next(const struct kv *kv, uint64_t *place, struct kv_change *change)
 {
-	const struct changes *c = kv->changes;
-	const struct piece *p = c->piece + c->pieces;
+	struct changes *c = kv->changes;
+	struct piece *p = c->piece + c->pieces;
 	struct item *item;
 
 	if (*place == c->end)
@@ -299,6 +399,7 @@ enum kv_next kv_change_next(const struct kv *kv, uint64_t *place, struct kv_chan
 	do
 		p--;
 	while (*place < p->place);
+	expand_if_packed(c, p);
 	item = item_at(p, *place - p->place);
 	*place += size_of(item);
 	read_item(kv, item, change);

@@ -2,7 +2,8 @@
  * changes: an in-memory history of recent key changes, for watches that start in the past or lag behind.
  *
  * The history has all changes from some index on, in log order.  It is the same on every node, except for how far back
- * it reaches.  It takes at most KV_CHANGES_BYTES_MAX; the oldest changes are dropped first.
+ * it reaches.  It takes at most KV_CHANGES_BYTES_MAX; the oldest changes are dropped first.  That limit counts
+ * the uncompressed size, so compression saves memory and does not change how far back the history reaches.
  */
 #ifndef KEYS_CHANGES_H
 #define KEYS_CHANGES_H
@@ -53,5 +54,12 @@ void changes_free(struct changes *);
  * An append to a long list does not copy the list.
  */
 void changes_add(struct changes *, uint64_t index, const struct key *, const struct record *r, struct value);
+
+/* True if a complete block has not been compressed yet. */
+bool changes_can_pack(const struct changes *);
+/* Permits compression if the history was nearly unused since the last call, and until it is used more. */
+void changes_begin_packing(struct changes *);
+/* Compresses a part of the history.  False: none is left, or compression is not permitted. */
+bool changes_pack(struct changes *);
 
 #endif

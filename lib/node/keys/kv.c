@@ -43,6 +43,7 @@ void kv_free(struct kv *kv)
 	sessions_release(&kv->sessions);
 	records_release(&kv->records);
 	changes_free(kv->changes);
+	buf_release(&kv->shrink.key);
 	free(kv);
 }
 
@@ -81,8 +82,7 @@ void state_delete(struct kv *kv, uint64_t index, const struct key *key, struct r
 	if (r->bound)
 		lease_unbind(kv, key->hash, r);
 	timers_remove(&kv->expiry.timers, r);
-	records_take(&kv->records, key, r);
-	free(r);
+	records_delete(&kv->records, key, r);
 }
 
 /* --- Figures --- */

@@ -21,7 +21,7 @@ struct lock {
 	struct lease *holder, *last;            /* the head and the tail of the queue */
 };
 
-/* A key bound to a lease.  The record pointer stays valid, because any change of the key ends the binding. */
+/* A key bound to a lease.  Any change of the key ends the binding, so only shrink.c updates the record pointer. */
 struct bound {
 	struct record *record;
 	uint64_t hash;                          /* of its key */

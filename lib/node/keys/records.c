@@ -1,17 +1,15 @@
 /*
  * A value that fits is written over the one before.  One that does not moves its record to memory with a
  * quarter more than it needs, so that values which grow do not move every time; one that leaves more than
- * half of the room empty moves it, too.
+ * half of the room empty moves it, too.  The pool rounds a size up by as much as a sixteenth, also that of a long key.
  *
  * Invariant: a record is in the table and in the tree, or in neither.
  */
 #include "lib/node/keys/records.h"
-#include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
 
 #include <assert.h>
 #include <stddef.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -25,9 +23,20 @@ void records_init(struct records *records, uint64_t seed)
 
 	_Static_assert(sizeof(words) == sizeof(records->seed), "two words");
 	memcpy(records->seed, words, sizeof(words));
-	table_init(&records->table);
-	tree_init(&records->tree);
+	records->pool = (struct pool){ 0 };
+	table_init_in_pool(&records->table, &records->pool);
+	tree_init(&records->tree, &records->pool);
 	records->count = records->bytes = 0;
+}
+
+static size_t record_bytes(const struct record *r)
+{
+	return offsetof(struct record, text) + r->key_len + r->room;
+}
+
+static void record_free(struct records *records, struct record *r)
+{
+	pool_free(&records->pool, r, record_bytes(r));
 }
 
 void records_release(struct records *records)
@@ -37,9 +46,10 @@ void records_release(struct records *records)
 
 	tree_seek(&walk, &records->tree, (struct wire_text){ 0 }, false);
 	while ((r = tree_next(&walk)))
-		free(r);
+		record_free(records, r);
 	tree_release(&records->tree);
 	table_release(&records->table);
+	pool_release(&records->pool);
 }
 
 /* Of one hash: nearly always the record, and looking at its key would be waiting for it. */
@@ -67,11 +77,10 @@ void records_expect(const struct records *records, uint64_t hash, enum records_s
 	}
 }
 
-static struct record *record_new(struct wire_text key, size_t room)
+static struct record *record_new(struct records *records, struct wire_text key, size_t room)
 {
-	/* What malloc would round up to is used. */
-	size_t bytes = (offsetof(struct record, text) + key.len + room + 8 + 15) / 16 * 16 - 8;
-	struct record *r = must_malloc(bytes < sizeof(*r) ? sizeof(*r) : bytes);
+	size_t bytes = pool_usable_bytes(offsetof(struct record, text) + key.len + room);
+	struct record *r = pool_alloc(&records->pool, bytes);
 
 	room = bytes - offsetof(struct record, text) - key.len;
 	assert(key.len <= UINT32_MAX && room < UINT32_C(1) << 28);
@@ -114,12 +123,12 @@ struct record *records_put(struct records *records, const struct key *key, struc
 	struct record *old = r;
 
 	settle(records);
-	if (r && len <= r->room && r->room <= 2 * len + SPARE_BYTES) {
+	if (r && len <= r->room && r->room <= 2 * len + SPARE_BYTES + r->key_len / 16) {
 		records->bytes = records->bytes - r->value_len + len;
 		record_set(r, value, index);
 		return r;
 	}
-	r = record_new(key->text, old ? len + len / 4 : len);
+	r = record_new(records, key->text, old ? len + len / 4 : len);
 	record_set(r, value, index);
 	if (old) {
 		r->timer = old->timer;
@@ -127,7 +136,7 @@ struct record *records_put(struct records *records, const struct key *key, struc
 		records->bytes = records->bytes - old->value_len + len;
 		table_replace(&records->table, key->hash, old, r);
 		tree_replace(&records->tree, key->text, r);
-		free(old);
+		record_free(records, old);
 		return r;
 	}
 	records->bytes += r->key_len + len;
@@ -139,13 +148,13 @@ struct record *records_put(struct records *records, const struct key *key, struc
 
 struct record *records_load(struct records *records, const struct key *key, struct wire_text value, uint64_t index)
 {
-	struct record *r = record_new(key->text, value.len);
+	struct record *r = record_new(records, key->text, value.len);
 
 	record_set(r, (struct value){ .head = value }, index);
 	if (!tree_add_last(&records->tree, r)) {
 		settle(records);
 		if (records_find(records, key)) {
-			free(r);
+			record_free(records, r);
 			return NULL;
 		}
 		tree_add(&records->tree, r);
@@ -160,11 +169,25 @@ struct record *records_load(struct records *records, const struct key *key, stru
 	return r;
 }
 
-void records_take(struct records *records, const struct key *key, struct record *r)
+void records_delete(struct records *records, const struct key *key, struct record *r)
 {
 	settle(records);
 	table_remove(&records->table, key->hash, r);
 	tree_remove(&records->tree, key->text);
 	records->bytes -= r->key_len + r->value_len;
 	records->count--;
+	record_free(records, r);
+}
+
+struct record *records_move(struct records *records, uint64_t hash, struct record *r)
+{
+	struct record **item, *moved;
+
+	settle(records);
+	item = tree_move_path(&records->tree, record_key(r));
+	moved = pool_move(&records->pool, r, record_bytes(r));
+	if (moved != r)
+		table_replace(&records->table, hash, r, moved);
+	*item = moved;
+	return moved;
 }

@@ -5,6 +5,7 @@
 #define KEYS_RECORDS_H
 
 #include "lib/base/json/canon.h"
+#include "lib/node/keys/pool.h"
 #include "lib/node/keys/record.h"
 #include "lib/node/keys/table.h"
 #include "lib/node/keys/tree.h"
@@ -17,6 +18,7 @@ enum { RECORDS_SOON = 16 };
 
 struct records {
 	uint8_t seed[crypto_shorthash_KEYBYTES];
+	struct pool pool;               /* of the records, the table and the tree */
 	struct table table;
 	struct tree tree;
 	uint64_t count, bytes;          /* bytes: of keys and values */
@@ -84,7 +86,10 @@ struct record *records_put(struct records *, const struct key *, struct record *
 __attribute__((warn_unused_result))
 struct record *records_load(struct records *, const struct key *, struct wire_text value, uint64_t index);
 
-/* Takes the record out; the caller frees it. */
-void records_take(struct records *, const struct key *, struct record *r);
+/* Removes the record and frees it.  The key's text may be part of the record. */
+void records_delete(struct records *, const struct key *, struct record *r);
+
+/* Passes the record, and the tree's nodes above it, to pool_move.  `hash` is that of its key.  Returns its address. */
+struct record *records_move(struct records *, uint64_t hash, struct record *);
 
 #endif

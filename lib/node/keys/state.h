@@ -13,6 +13,7 @@
 #include "lib/node/keys/records.h"
 #include "lib/node/keys/request.h"
 #include "lib/node/keys/session.h"
+#include "lib/node/keys/shrink.h"
 #include "lib/node/keys/snapshot.h"
 
 enum { KV_AHEAD = 16 };         /* a power of two, more than kv_expect is ahead of kv_apply */
@@ -35,6 +36,7 @@ struct kv {
 	uint64_t snapshots;             /* how many have begun: the number of the last */
 	uint32_t version;               /* kv_version */
 	struct changes *changes;
+	struct shrink shrink;
 	uint64_t applied;               /* the index of the last command, with the offset; 0 before the first */
 	uint64_t offset, jumped;        /* kv_offset, kv_jumped */
 	struct expected expected[KV_AHEAD];     /* by index */

@@ -4,6 +4,7 @@
  */
 #include "lib/node/keys/table.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/pool.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -14,10 +15,25 @@ enum {
 	MERGED_MAX = TABLE_SEGMENT_SLOTS / 2,   /* items of two buddies that become one */
 };
 
-static struct table_segment *segment_new(uint32_t slots, uint32_t depth)
+static size_t segment_bytes(uint32_t slots)
 {
-	struct table_segment *segment = must_calloc(1, sizeof(*segment) + slots * sizeof(segment->slot[0]));
+	return sizeof(struct table_segment) + slots * sizeof(struct table_slot);
+}
 
+static void segment_free(struct table *table, struct table_segment *segment)
+{
+	if (table->pool)
+		pool_free(table->pool, segment, segment_bytes(segment->mask + 1));
+	else
+		free(segment);
+}
+
+static struct table_segment *segment_new(struct table *table, uint32_t slots, uint32_t depth)
+{
+	size_t bytes = segment_bytes(slots);
+	struct table_segment *segment = table->pool ? pool_alloc(table->pool, bytes) : must_malloc(bytes);
+
+	memset(segment, 0, bytes);
 	segment->mask = slots - 1;
 	segment->depth = depth;
 	return segment;
@@ -49,9 +65,15 @@ static bool is_full(const struct table_segment *segment)
 
 void table_init(struct table *table)
 {
+	table_init_in_pool(table, NULL);
+}
+
+void table_init_in_pool(struct table *table, struct pool *pool)
+{
+	table->pool = pool;
 	table->depth = 0;
 	table->directory = must_malloc(sizeof(table->directory[0]));
-	table->directory[0] = segment_new(FIRST_SLOTS, 0);
+	table->directory[0] = segment_new(table, FIRST_SLOTS, 0);
 }
 
 /* How many places the segment has. */
@@ -66,7 +88,7 @@ void table_release(struct table *table)
 
 	for (size_t i = 0; i < places; i = next) {
 		next = i + share(table, table->directory[i]);
-		free(table->directory[i]);
+		segment_free(table, table->directory[i]);
 	}
 	free(table->directory);
 }
@@ -79,6 +101,13 @@ static void directory_double(struct table *table)
 	for (size_t i = places; i-- > 0; )
 		table->directory[2 * i] = table->directory[2 * i + 1] = table->directory[i];
 	table->depth++;
+}
+
+/* Only one segment is left. */
+static void directory_reset(struct table *table)
+{
+	table->directory = must_realloc(table->directory, sizeof(table->directory[0]));
+	table->depth = 0;
 }
 
 /* All places of hashes that agree with this one in `depth` bits get the segment. */
@@ -105,40 +134,53 @@ static void split(struct table *table, uint64_t hash)
 	if (old->depth == table->depth)
 		directory_double(table);
 	for (int i = 0; i < 2; i++)
-		half[i] = segment_new(TABLE_SEGMENT_SLOTS, old->depth + 1);
+		half[i] = segment_new(table, TABLE_SEGMENT_SLOTS, old->depth + 1);
 	for (uint32_t i = 0; i <= old->mask; i++)
 		if (old->slot[i].item)
 			segment_add(half[!!(old->slot[i].hash & bit)], old->slot[i].hash, old->slot[i].item);
 	directory_set(table, hash & ~bit, half[0]);
 	directory_set(table, hash | bit, half[1]);
-	free(old);
+	segment_free(table, old);
 }
 
 static void double_segment(struct table *table, uint64_t hash)
 {
 	struct table_segment *old = *table_place(table, hash);
-	struct table_segment *segment = segment_new(2 * (old->mask + 1), old->depth);
+	struct table_segment *segment = segment_new(table, 2 * (old->mask + 1), old->depth);
 
 	segment_add_all(segment, old);
 	directory_set(table, hash, segment);
-	free(old);
+	segment_free(table, old);
 }
 
-static void merge_if_small(struct table *table, uint64_t hash)
+static bool merge_if_small(struct table *table, uint64_t hash)
 {
 	struct table_segment *a = *table_place(table, hash), *b, *both;
 
 	if (!a->depth || a->count > MERGED_MAX / 2)
-		return;
+		return false;
 	b = *table_place(table, hash ^ split_bit(a->depth - 1));
 	if (b->depth != a->depth || a->count + b->count > MERGED_MAX)
-		return;
-	both = segment_new(TABLE_SEGMENT_SLOTS, a->depth - 1);
+		return false;
+	both = segment_new(table, TABLE_SEGMENT_SLOTS, a->depth - 1);
 	segment_add_all(both, a);
 	segment_add_all(both, b);
 	directory_set(table, hash, both);
-	free(a);
-	free(b);
+	segment_free(table, a);
+	segment_free(table, b);
+	if (!both->depth)
+		directory_reset(table);
+	return true;
+}
+
+bool table_move_segment(struct table *table, uint64_t *hash)
+{
+	struct table_segment *segment = *table_place(table, *hash);
+
+	segment = pool_move(table->pool, segment, segment_bytes(segment->mask + 1));
+	directory_set(table, *hash, segment);
+	*hash = (*hash | UINT64_MAX >> segment->depth) + 1;
+	return *hash != 0;
 }
 
 /* --- Items --- */
@@ -191,5 +233,6 @@ void table_remove(struct table *table, uint64_t hash, const void *item)
 	}
 	segment->slot[hole].item = NULL;
 	segment->count--;
-	merge_if_small(table, hash);
+	while (merge_if_small(table, hash))
+		;
 }

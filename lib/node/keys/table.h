@@ -21,6 +21,8 @@ enum {
 	TABLE_DEPTH_MAX = 20,           /* beyond, from 10^8 items on, a full segment doubles again */
 };
 
+struct pool;
+
 struct table_slot {
 	uint64_t hash;
 	void *item;                     /* NULL: free */
@@ -36,15 +38,23 @@ struct table_segment {
 struct table {
 	struct table_segment **directory;       /* 2^depth; a segment of depth d is in 2^(depth - d) places of it */
 	uint32_t depth;
+	struct pool *pool;                      /* of the segments; NULL: they come from malloc */
 };
 
 void table_init(struct table *);
+void table_init_in_pool(struct table *, struct pool *);
 void table_release(struct table *);
 
 /* Of items that are not in it, or are. */
 void table_add(struct table *, uint64_t hash, void *item);
 void table_replace(struct table *, uint64_t hash, const void *item, void *by);
 void table_remove(struct table *, uint64_t hash, const void *item);
+
+/*
+ * Passes the segment of *hash to pool_move, and sets *hash to the first hash of the next segment.  False: that was the
+ * last segment.  The table must have a pool.
+ */
+bool table_move_segment(struct table *, uint64_t *hash);
 
 static inline struct table_segment **table_place(const struct table *table, uint64_t hash)
 {

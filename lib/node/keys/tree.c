@@ -6,20 +6,27 @@
  * items of child i are before item i, those of child i + 1 after it.
  */
 #include "lib/node/keys/tree.h"
-#include "lib/base/err.h"
 #include "lib/base/json/canon.h"
 
 #include <assert.h>
 #include <endian.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { NODE_BYTES = sizeof(struct tree_node) + (TREE_ITEMS_MAX + 1) * sizeof(struct tree_node *) };
 
-static struct tree_node *node_new(bool leaf)
+static size_t node_bytes(bool leaf)
 {
-	size_t children = leaf ? 0 : TREE_ITEMS_MAX + 1;
-	struct tree_node *node = must_malloc(sizeof(*node) + children * sizeof(node->child[0]));
+	return leaf ? sizeof(struct tree_node) : NODE_BYTES;
+}
+
+static void node_free(struct tree *tree, struct tree_node *node)
+{
+	pool_free(tree->pool, node, node_bytes(node->leaf));
+}
+
+static struct tree_node *node_new(struct tree *tree, bool leaf)
+{
+	struct tree_node *node = pool_alloc(tree->pool, node_bytes(leaf));
 
 	node->count = 0;
 	node->leaf = leaf;
@@ -104,9 +111,10 @@ static unsigned place(const struct tree_node *node, struct wire_text key, bool *
 	return low;
 }
 
-void tree_init(struct tree *tree)
+void tree_init(struct tree *tree, struct pool *pool)
 {
-	tree->root = node_new(true);
+	tree->pool = pool;
+	tree->root = node_new(tree, true);
 }
 
 void tree_release(struct tree *tree)
@@ -123,7 +131,7 @@ void tree_release(struct tree *tree)
 			at[++depth] = 0;
 			continue;
 		}
-		free(node);
+		node_free(tree, node);
 		if (!depth--)
 			break;
 	}
@@ -173,9 +181,9 @@ static void child_take(struct tree_node *node, unsigned at)
 }
 
 /* The full child i becomes two, with its middle item between them. */
-static void split_child(struct tree_node *node, unsigned i)
+static void split_child(struct tree *tree, struct tree_node *node, unsigned i)
 {
-	struct tree_node *left = node->child[i], *right = node_new(left->leaf);
+	struct tree_node *left = node->child[i], *right = node_new(tree, left->leaf);
 	unsigned middle = TREE_ITEMS_MIN;
 
 	assert(left->count == TREE_ITEMS_MAX && node->count < TREE_ITEMS_MAX);
@@ -194,7 +202,7 @@ static void split_child(struct tree_node *node, unsigned i)
 }
 
 /* Child i, item i and child i + 1 become one, which is returned. */
-static struct tree_node *merge_children(struct tree_node *node, unsigned i)
+static struct tree_node *merge_children(struct tree *tree, struct tree_node *node, unsigned i)
 {
 	struct tree_node *left = node->child[i], *right = node->child[i + 1];
 
@@ -205,14 +213,14 @@ static struct tree_node *merge_children(struct tree_node *node, unsigned i)
 		memcpy(&left->child[left->count + 1], right->child, (right->count + 1u) * sizeof(right->child[0]));
 	left->count = (uint16_t)(left->count + 1 + right->count);
 	mark_all(left);
-	free(right);
+	node_free(tree, right);
 	child_take(node, i + 1);
 	item_take(node, i);
 	return left;
 }
 
 /* Child i, with an item from a neighbour or merged with one if it has the fewest. */
-static struct tree_node *enter_child(struct tree_node *node, unsigned i)
+static struct tree_node *enter_child(struct tree *tree, struct tree_node *node, unsigned i)
 {
 	struct tree_node *child = node->child[i];
 	struct tree_node *left = i > 0 ? node->child[i - 1] : NULL;
@@ -237,7 +245,7 @@ static struct tree_node *enter_child(struct tree_node *node, unsigned i)
 		item_take(right, 0);
 		return child;
 	}
-	return merge_children(node, left ? i - 1 : i);
+	return merge_children(tree, node, left ? i - 1 : i);
 }
 
 /* --- Changes --- */
@@ -249,9 +257,9 @@ void tree_add(struct tree *tree, struct record *r)
 	unsigned i;
 
 	if (node->count == TREE_ITEMS_MAX) {
-		tree->root = node_new(false);
+		tree->root = node_new(tree, false);
 		tree->root->child[0] = node;
-		split_child(tree->root, 0);
+		split_child(tree, tree->root, 0);
 		node = tree->root;
 	}
 	for (;;) {
@@ -263,7 +271,7 @@ void tree_add(struct tree *tree, struct record *r)
 		for (size_t at = 0; at < NODE_BYTES; at += 64)
 			__builtin_prefetch((const char *)node->child[i] + at);
 		if (node->child[i]->count == TREE_ITEMS_MAX) {
-			split_child(node, i);
+			split_child(tree, node, i);
 			i += canon_order(record_key(node->item[i]), record_key(r)) < 0;
 		}
 		node = node->child[i];
@@ -290,16 +298,16 @@ bool tree_add_last(struct tree *tree, struct record *r)
  * Item i of an inner node gives way to its neighbour in order, taken from a leaf: NULL.  Or, where neither
  * child could spare one, it has moved into the node that is returned.
  */
-static struct tree_node *remove_inner(struct tree_node *node, unsigned i)
+static struct tree_node *remove_inner(struct tree *tree, struct tree_node *node, unsigned i)
 {
 	struct tree_node *gap = node;
 	bool before = node->child[i]->count > TREE_ITEMS_MIN;
 
 	if (!before && node->child[i + 1]->count == TREE_ITEMS_MIN)
-		return merge_children(node, i);
+		return merge_children(tree, node, i);
 	node = node->child[before ? i : i + 1];
 	while (!node->leaf)
-		node = enter_child(node, before ? node->count : 0);
+		node = enter_child(tree, node, before ? node->count : 0);
 	item_set(gap, i, node->item[before ? node->count - 1 : 0]);
 	item_take(node, before ? node->count - 1u : 0);
 	return NULL;
@@ -318,11 +326,11 @@ void tree_remove(struct tree *tree, struct wire_text key)
 			item_take(node, i);
 			break;
 		}
-		node = exact ? remove_inner(node, i) : enter_child(node, i);
+		node = exact ? remove_inner(tree, node, i) : enter_child(tree, node, i);
 	}
 	if (!root->count && !root->leaf) {
 		tree->root = root->child[0];
-		free(root);
+		node_free(tree, root);
 	}
 }
 
@@ -338,6 +346,35 @@ void tree_replace(struct tree *tree, struct wire_text key, struct record *by)
 		i = place(node, key, &exact);
 	}
 	node->item[i] = by;
+}
+
+/* --- Evacuation --- */
+
+static struct tree_node *node_move(struct tree *tree, struct tree_node *node)
+{
+	return pool_move(tree->pool, node, node_bytes(node->leaf));
+}
+
+void tree_move_root(struct tree *tree)
+{
+	tree->root = node_move(tree, tree->root);
+}
+
+struct record **tree_move_path(struct tree *tree, struct wire_text key)
+{
+	struct tree_node **link = &tree->root;
+
+	for (;;) {
+		struct tree_node *node = node_move(tree, *link);
+		bool exact;
+		unsigned i = place(node, key, &exact);
+
+		*link = node;
+		if (exact)
+			return &node->item[i];
+		assert(!node->leaf);
+		link = &node->child[i];
+	}
 }
 
 /* --- In order --- */

@@ -9,6 +9,7 @@
 #ifndef KEYS_TREE_H
 #define KEYS_TREE_H
 
+#include "lib/node/keys/pool.h"
 #include "lib/node/keys/record.h"
 
 #include <stdbool.h>
@@ -32,9 +33,10 @@ struct tree_node {
 
 struct tree {
 	struct tree_node *root;
+	struct pool *pool;              /* of the nodes */
 };
 
-void tree_init(struct tree *);
+void tree_init(struct tree *, struct pool *);
 void tree_release(struct tree *);       /* not the records */
 
 void tree_add(struct tree *, struct record *);          /* its key is not there */
@@ -43,6 +45,11 @@ bool tree_add_last(struct tree *, struct record *);
 void tree_remove(struct tree *, struct wire_text key);  /* it is */
 /* The record of the key is now this one. */
 void tree_replace(struct tree *, struct wire_text key, struct record *by);
+
+/* Passes the root to pool_move. */
+void tree_move_root(struct tree *);
+/* The same for each node down to the key, which must exist.  Returns where the tree points to the key's record. */
+struct record **tree_move_path(struct tree *, struct wire_text key);
 
 /* A place in the tree; any change of the tree ends it. */
 struct tree_walk {

@@ -51,10 +51,12 @@ void huge_pages_grow(struct huge_pages *h)
 
 	if (h->turns++ < SMALL_TURNS)
 		return;
-	if (!h->end)
+	if (!h->end) {
 		mallopt(M_TOP_PAD, STEP_BYTES);
-	else if (end > h->end)
+		h->start = end;
+	} else if (end > h->end) {
 		grown(h->end, (size_t)(end - h->end), h->steps++ > 0);
+	}
 	h->end = end;
 }
 
@@ -62,6 +64,9 @@ void huge_pages_stop(struct huge_pages *h)
 {
 	if (h->end)
 		mallopt(M_TOP_PAD, PAD_BYTES);
+	/* The huge pages stay, but khugepaged must not fill the gaps that malloc_trim leaves later. */
+	if (h->end && h->end > h->start)
+		(void)madvise(h->start, (size_t)(h->end - h->start), MADV_NOHUGEPAGE);
 	h->end = NULL;
 	h->until_index = 0;
 }
