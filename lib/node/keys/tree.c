@@ -13,6 +13,7 @@
 #include <string.h>
 
 enum { NODE_BYTES = sizeof(struct tree_node) + (TREE_ITEMS_MAX + 1) * sizeof(struct tree_node *) };
+enum { AHEAD_ITEMS = 4 };       /* that a walk prefetches */
 
 static size_t node_bytes(bool leaf)
 {
@@ -422,6 +423,11 @@ struct record *tree_next(struct tree_walk *walk)
 	node = walk->node[walk->depth - 1];
 	i = walk->at[walk->depth - 1]++;
 	r = node->item[i];
+	if (node->leaf && i + AHEAD_ITEMS < node->count) {
+		/* Records lie in the order of their creation, so nearly each one would be a cache miss for the caller. */
+		__builtin_prefetch(node->item[i + AHEAD_ITEMS]);
+		__builtin_prefetch((const char *)node->item[i + AHEAD_ITEMS] + 64);
+	}
 	if (!node->leaf) {
 		for (node = node->child[i + 1]; !node->leaf; node = node->child[0])
 			walk_enter(walk, node, 0);
