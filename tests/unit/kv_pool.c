@@ -85,6 +85,7 @@ static void empty_slabs_are_reused_and_then_returned_in_steps(void **state)
 	size_t full_bytes = 0;
 
 	(void)state;
+	pool_use_huge_pages(true);
 	for (int round = 0; round < 2; round++) {
 		fill(&pool);
 		assert_false(pool_has_surplus(&pool));
@@ -101,6 +102,7 @@ static void empty_slabs_are_reused_and_then_returned_in_steps(void **state)
 	assert_int_equal(pool.resident_bytes, 0);
 	for (size_t i = 0; i < OBJECTS; i += 100)
 		assert_false(is_resident(objects[i]));
+	pool_use_huge_pages(false);
 	pool_release(&pool);
 }
 

@@ -32,7 +32,7 @@
 
 enum {
 	REGION_BYTES = 2 << 20,
-	SMALL_REGIONS = 8,              /* the first regions have small pages, so that a small store stays small */
+	SMALL_REGIONS = 2,              /* the first regions have small pages, so that a small store stays small */
 	HEADER_BYTES = 64,
 	GRAIN_BITS = 4,                 /* sizes are multiples of 16 */
 	CLASS_BITS = 4,                 /* there are 16 classes from one power of two to the next */
@@ -53,6 +53,8 @@ struct slab {
 };
 
 _Static_assert(sizeof(struct slab) <= HEADER_BYTES, "the objects start after the header");
+
+static bool uses_huge_pages;
 
 /* --- Size classes --- */
 
@@ -115,15 +117,23 @@ static void add_empty(struct pool *pool, struct slab *slab)
 	pool->empty_bytes += slab->resident_bytes;
 }
 
-/* Huge pages save page faults and TLB misses.  Their slabs are resident from the start. */
+void pool_use_huge_pages(bool on)
+{
+	uses_huge_pages = on;
+}
+
+/* The slabs of a huge page are resident from the start. */
 static void add_region(struct pool *pool)
 {
 	char *region = map_region();
-	bool is_huge = pool->regions.count >= SMALL_REGIONS;
+	bool is_small = pool->regions.count < SMALL_REGIONS, is_huge = !is_small && uses_huge_pages;
 
 	MUST_RESERVE(pool->regions.at, pool->regions.room, pool->regions.count + 1);
 	pool->regions.at[pool->regions.count++] = region;
-	(void)madvise(region, REGION_BYTES, is_huge ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+	if (is_small)
+		(void)madvise(region, REGION_BYTES, MADV_NOHUGEPAGE);
+	else if (is_huge)
+		(void)madvise(region, REGION_BYTES, MADV_HUGEPAGE);
 	for (size_t end = REGION_BYTES; end; end -= POOL_SLAB_BYTES) {
 		struct slab *slab = (void *)(region + end - POOL_SLAB_BYTES);
 

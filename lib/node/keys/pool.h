@@ -37,6 +37,9 @@ struct pool {
 	bool evacuating;
 };
 
+/* Makes all large pools of the process grow in huge pages, which are faster, but can take milliseconds each to fault in. */
+void pool_use_huge_pages(bool);
+
 /* Unmaps the slabs.  The caller must have freed the objects above POOL_OBJECT_BYTES_MAX. */
 void pool_release(struct pool *);
 

@@ -3,10 +3,11 @@
  *
  * Millions of keys are scattered over memory, and huge pages cut the time to load them by a third.  Huge pages must be
  * requested before the memory is used, so the heap grows in large steps during a long load.  A small node keeps small
- * pages.  The kernel clears a page on first use, so another thread touches the pages in advance.
+ * pages.  The kernel clears a page on first use, so another thread touches the heap's pages in advance.
  */
 #include "lib/node/startup/huge_pages.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/pool.h"
 
 #include <malloc.h>
 #include <pthread.h>
@@ -53,6 +54,7 @@ void huge_pages_grow(struct huge_pages *h)
 		return;
 	if (!h->end) {
 		mallopt(M_TOP_PAD, STEP_BYTES);
+		pool_use_huge_pages(true);
 		h->start = end;
 	} else if (end > h->end) {
 		grown(h->end, (size_t)(end - h->end), h->steps++ > 0);
@@ -67,6 +69,7 @@ void huge_pages_stop(struct huge_pages *h)
 	/* The huge pages stay, but khugepaged must not fill the gaps that malloc_trim leaves later. */
 	if (h->end && h->end > h->start)
 		(void)madvise(h->start, (size_t)(h->end - h->start), MADV_NOHUGEPAGE);
+	pool_use_huge_pages(false);
 	h->end = NULL;
 	h->until_index = 0;
 }

@@ -1,4 +1,4 @@
-/* huge_pages: makes the heap grow in huge pages while a large state is loaded. */
+/* huge_pages: makes the heap and the store's slabs grow in huge pages while a large state is loaded. */
 #ifndef NODE_STARTUP_HUGE_PAGES_H
 #define NODE_STARTUP_HUGE_PAGES_H
 
