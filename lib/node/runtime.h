@@ -10,6 +10,7 @@
 #include "lib/base/line.h"
 #include "lib/node/kit/queue.h"
 #include "lib/node/monitor.h"
+#include "lib/node/reclaim.h"
 #include "lib/node/requests/requests.h"
 #include "lib/node/startup/huge_pages.h"
 
@@ -44,6 +45,7 @@ struct node {
 	bool repeat_turn;               /* another turn is due immediately */
 	bool output_closed;             /* stdout has no reader, so the node is stopping */
 	struct monitor monitor;
+	struct reclaim reclaim;
 	struct state_log *state_log;    /* NULL before the protocol's first step, and with --quiet */
 
 	/* loop.c, lockstep.c */

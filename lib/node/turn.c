@@ -49,6 +49,7 @@ static void serve(struct node *node, bool defer_tick)
 	storage_turn(node->storage);
 	requests_expire(node->requests);
 	monitor_turn(node);
+	reclaim_turn(node);
 	input_end_turn(node);
 	node->repeat_turn |= apply_is_behind(node->apply) || requests_need_turn(node->requests);
 }
@@ -82,9 +83,9 @@ uint64_t turn_deadline(const struct node *node)
 	first = earlier(first, requests_deadline(node->requests));
 	first = earlier(first, outbox_links_deadline(node->outbox));
 	first = earlier(first, node->monitor.due_ns);
-	/* Held log lines wait for the next tick, if one is due, so that they change no timing. */
+	/* Held log lines and unused memory wait for the next tick, if one is due, so that they change no timing. */
 	if (node->env.real_time && tick_ns == UINT64_MAX)
-		first = earlier(first, state_log_deadline(node));
+		first = earlier(first, earlier(state_log_deadline(node), reclaim_deadline(node)));
 	return first;
 }
 

@@ -1,0 +1,41 @@
+/* reclaim: see reclaim.h.  lib/node/keys/shrink.h describes the steps. */
+#include "lib/node/reclaim.h"
+#include "lib/node/keys/shrink.h"
+#include "lib/node/runtime.h"
+
+#include <malloc.h>
+
+static const uint64_t PERIOD_NS = 1000000000;
+
+void reclaim_turn(struct node *node)
+{
+	struct reclaim *reclaim = &node->reclaim;
+	struct kv *kv;
+
+	if (!reclaim->running && node->env.now_ns < reclaim->due_ns)
+		return;
+	reclaim->due_ns = node->env.now_ns + PERIOD_NS;
+	kv = apply_keys(node->apply);
+	if (!kv)
+		return;
+	if (!reclaim->running)
+		kv_shrink_begin(kv);
+	if (kv_shrink_step(kv)) {
+		reclaim->running = true;
+		node->repeat_turn = true;
+		return;
+	}
+	/* The keys are not in malloc's heap, so this call is short. */
+	if (reclaim->running)
+		malloc_trim(0);
+	reclaim->running = false;
+}
+
+uint64_t reclaim_deadline(const struct node *node)
+{
+	const struct kv *kv = apply_keys(node->apply);
+
+	if (!kv || !kv_can_shrink(kv))
+		return UINT64_MAX;
+	return node->reclaim.due_ns;
+}
