@@ -16,7 +16,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { SMALL_TURNS = 16, STEP_BYTES = 64 << 20, PAD_BYTES = 128 << 10 };
+enum { SMALL_TURNS = 16, STEP_BYTES = 64 << 20, PAD_BYTES = 128 << 10, MMAP_MAX_DEFAULT = 65536 };
 
 struct step { char *at; size_t len; };
 
@@ -46,6 +46,14 @@ static void grown(char *at, size_t len, bool large)
 		pthread_detach(thread);
 }
 
+/* The keys are in slabs, and malloc maps the blocks of their history one by one unless the heap has room for them. */
+static void take_first_step(void)
+{
+	mallopt(M_MMAP_MAX, 0);
+	free(must_malloc(STEP_BYTES));
+	mallopt(M_MMAP_MAX, MMAP_MAX_DEFAULT);
+}
+
 void huge_pages_grow(struct huge_pages *h)
 {
 	char *end = sbrk(0);
@@ -54,6 +62,7 @@ void huge_pages_grow(struct huge_pages *h)
 		return;
 	if (!h->end) {
 		mallopt(M_TOP_PAD, STEP_BYTES);
+		take_first_step();
 		pool_use_huge_pages(true);
 		h->start = end;
 	} else if (end > h->end) {
