@@ -3,10 +3,11 @@
  *
  * Millions of keys are scattered over memory, and huge pages cut the time to load them by a third.  Huge pages must be
  * requested before the memory is used, so the heap grows in large steps during a long load.  A small node keeps small
- * pages.  The kernel clears a page on first use, so another thread touches the pages in advance.
+ * pages.  The kernel clears a page on first use, so another thread touches the heap's pages in advance.
  */
 #include "lib/node/startup/huge_pages.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/pool.h"
 
 #include <malloc.h>
 #include <pthread.h>
@@ -15,7 +16,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { SMALL_TURNS = 16, STEP_BYTES = 64 << 20, PAD_BYTES = 128 << 10 };
+enum { SMALL_TURNS = 16, STEP_BYTES = 64 << 20, PAD_BYTES = 128 << 10, MMAP_MAX_DEFAULT = 65536 };
 
 struct step { char *at; size_t len; };
 
@@ -45,16 +46,28 @@ static void grown(char *at, size_t len, bool large)
 		pthread_detach(thread);
 }
 
+/* The keys are in slabs, and malloc maps the blocks of their history one by one unless the heap has room for them. */
+static void take_first_step(void)
+{
+	mallopt(M_MMAP_MAX, 0);
+	free(must_malloc(STEP_BYTES));
+	mallopt(M_MMAP_MAX, MMAP_MAX_DEFAULT);
+}
+
 void huge_pages_grow(struct huge_pages *h)
 {
 	char *end = sbrk(0);
 
 	if (h->turns++ < SMALL_TURNS)
 		return;
-	if (!h->end)
+	if (!h->end) {
 		mallopt(M_TOP_PAD, STEP_BYTES);
-	else if (end > h->end)
+		take_first_step();
+		pool_use_huge_pages(true);
+		h->start = end;
+	} else if (end > h->end) {
 		grown(h->end, (size_t)(end - h->end), h->steps++ > 0);
+	}
 	h->end = end;
 }
 
@@ -62,6 +75,10 @@ void huge_pages_stop(struct huge_pages *h)
 {
 	if (h->end)
 		mallopt(M_TOP_PAD, PAD_BYTES);
+	/* The huge pages stay, but khugepaged must not fill the gaps that malloc_trim leaves later. */
+	if (h->end && h->end > h->start)
+		(void)madvise(h->start, (size_t)(h->end - h->start), MADV_NOHUGEPAGE);
+	pool_use_huge_pages(false);
 	h->end = NULL;
 	h->until_index = 0;
 }
