@@ -477,4 +477,4 @@ help:  ## show this
 .PHONY: all demo sim check check-peers check-long compile fixtures check-pure deps check-deps peers-deps lint-deps html
 .PHONY: bench bench-build soak mutants fuzz install install-folders uninstall deb clean help FORCE
 .SECONDARY:
--include $(shell find $(BUILD) -path build/deb -prune -o -name '*.d' -print 2>/dev/null)
+-include $(shell find $(BUILD) -path build/deb -prune -o -path $(BUILD)/bench -prune -o -name '*.d' -print 2>/dev/null)

@@ -2,8 +2,9 @@
 
     links_etcd.py node              runs this host's member, and kills or restarts it on request
     links_etcd.py ARGUMENT...       is the client, with the arguments of links_client.py
+
+etcd and etcdload have to be in PATH.  Reads and writes use gRPC, through `etcdload relay`.
 """
-import base64
 import http.client
 import json
 import queue
@@ -34,9 +35,9 @@ def supervise():
         control.accept()
 
 
-def call(node, path, body=None):
+def fetch_metrics(node):
     connection = http.client.HTTPConnection(node, CLIENT_PORT, timeout=REPLY_SECONDS_MAX)
-    connection.request("GET" if body is None else "POST", path, body and json.dumps(body))
+    connection.request("GET", "/metrics")
     return connection.getresponse().read().decode()
 
 
@@ -44,50 +45,52 @@ def metric(text, name):
     return sum(float(line.split()[-1]) for line in text.splitlines() if line.startswith(name))
 
 
-def encode(text):
-    return base64.b64encode(text.encode()).decode()
-
-
 def status(node):
     """Returns those fields of a faultline node's status that the experiments use."""
-    metrics = call(node, "/metrics")
+    metrics = fetch_metrics(node)
     return {"role": "leader" if metric(metrics, "etcd_server_is_leader") else "follower",
             "last_applied": metric(metrics, "etcd_server_proposals_applied_total"),
             "counters": {"bytes_in": metric(metrics, "etcd_network_peer_received_bytes_total"),
                          "snapshots_installed": metric(metrics, "etcd_network_snapshot_receive_success")}}
 
 
-def perform(node, kind, fields):
-    if kind == "status":
-        return status(node)
-    if node == "net":
+def control(node, kind, fields):
+    """Performs a request that is not a read or a write, and returns the reply."""
+    try:
+        if kind == "status":
+            return {"type": "ok"} | status(node)
         socket.create_connection((fields["node"], CONTROL_PORT)).close()
-        return {}
-    path = "/v3/kv/put" if kind == "write" else "/v3/kv/range"
-    reply = json.loads(call(node, path, {name: encode(text) for name, text in fields.items()}))
-    return {"type": "error", "text": reply["error"]} if "error" in reply else {}
+        return {"type": "ok"}
+    except (OSError, http.client.HTTPException) as error:
+        return {"type": "error", "text": str(error)}
+
+
+def in_background(function):
+    threading.Thread(target=function, daemon=True).start()
 
 
 class EtcdClient(Client):
-    """Performs each request in a thread of its own."""
-
     def __init__(self):
         super().__init__()
         self.replies = queue.Queue()
         self.start_ns = time.monotonic_ns()
         self.now_ns = 0
+        self.relay = subprocess.Popen(["etcdload", "relay"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        in_background(self.collect_replies)
+
+    def collect_replies(self):
+        for reply in map(json.loads, self.relay.stdout):
+            self.replies.put((reply["id"], reply))
 
     def send(self, node, kind, fields=""):
-        def work():
-            try:
-                reply = {"type": "ok"} | perform(node, kind, json.loads(f"{{{fields}}}"))
-            except (OSError, http.client.HTTPException) as error:
-                reply = {"type": "error", "text": str(error)}
-            self.replies.put((number, reply))
-
         number = next(self.numbers)
         self.pending[number] = Request(self.now_ns, len(fields))
-        threading.Thread(target=work, daemon=True).start()
+        fields = json.loads(f"{{{fields}}}")
+        if kind in ("read", "write"):
+            request = {"id": number, "endpoint": f"{node}:{CLIENT_PORT}", "type": kind} | fields
+            print(json.dumps(request), file=self.relay.stdin, flush=True)
+        else:
+            in_background(lambda: self.replies.put((number, control(node, kind, fields))))
         return self.pending[number]
 
     def receive(self, wake_ns):

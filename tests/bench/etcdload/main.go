@@ -1,0 +1,116 @@
+// etcdload drives etcd by gRPC, through etcd's own client.  tests/bench/prepare-etcd builds it.
+//
+//	etcdload [OPTION...] COMMAND ENDPOINT...
+//
+// These commands use the leader among the endpoints, and wait until there is one:
+//
+//	fill          stores every key, and the key that the conditions of txn read
+//	put, get      writes or linearizably reads a random key
+//	txn           writes a random key under two conditions
+//	lock-client   acquires and releases one lock with the client's concurrency package
+//	lock-service  does the same with the server's lock service
+//	lock-txn      does the same with one transaction and one delete; it has no queue, so it needs -clients 1
+//	grant         creates the leases 1 to -keys
+//	renew         renews these leases in turn on one stream, at -rate, and prints the renewals per second
+//
+// put, get, txn and the locks run in a closed loop.  They print the operations per second, and the median and the 99th
+// percentile of the latency in milliseconds.  Any error ends the program with status 4.
+//
+// The command relay takes no endpoints.  relay.go describes it.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"runtime/debug"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/clientv3"
+	"go.uber.org/zap"
+)
+
+const leaderTimeout = 30 * time.Second
+
+var (
+	clients     = flag.Int("clients", 1, "keep this many operations in flight")
+	connections = flag.Int("connections", 1, "spread the clients over this many connections")
+	keyCount    = flag.Int("keys", 10000, "use this many keys or leases")
+	duration    = flag.Duration("time", 2*time.Second, "measure for this long")
+	warmup      = flag.Duration("warmup", 0, "run for this long before measuring")
+	rate        = flag.Int("rate", 500, "renew this many leases per second")
+)
+
+var background = context.Background()
+
+func check(err error) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "etcdload:", err)
+		os.Exit(4)
+	}
+}
+
+func usage() {
+	fmt.Fprintln(os.Stderr, "usage: etcdload [OPTION...] COMMAND ENDPOINT...")
+	flag.PrintDefaults()
+	os.Exit(2)
+}
+
+func connect(endpoint string) *clientv3.Client {
+	// The client would log a warning for each attempt to reach a member that is still starting.
+	logging := zap.NewProductionConfig()
+	logging.Level.SetLevel(zap.ErrorLevel)
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, LogConfig: &logging})
+	check(err)
+	return client
+}
+
+func isLeader(endpoint string) bool {
+	client := connect(endpoint)
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(background, time.Second)
+	defer cancel()
+	status, err := client.Status(ctx, endpoint)
+	return err == nil && status.Leader == status.Header.MemberId
+}
+
+func findLeader(endpoints []string) string {
+	for start := time.Now(); time.Since(start) < leaderTimeout; time.Sleep(50 * time.Millisecond) {
+		for _, endpoint := range endpoints {
+			if isLeader(endpoint) {
+				return endpoint
+			}
+		}
+	}
+	check(fmt.Errorf("no leader after %v", leaderTimeout))
+	return ""
+}
+
+func main() {
+	flag.Usage = usage
+	flag.Parse()
+	// The client shares the processors with etcd, so it spends memory to save garbage collections.
+	debug.SetGCPercent(1000)
+	command := flag.Arg(0)
+	if command == "relay" {
+		relay()
+		return
+	}
+	if flag.NArg() < 2 || *clients < 1 || *connections < 1 || *keyCount < 1 || *rate < 1 {
+		usage()
+	}
+	endpoints := flag.Args()[1:]
+	switch {
+	case command == "fill":
+		fill(connect(findLeader(endpoints)))
+	case command == "grant":
+		grant(connect(findLeader(endpoints)))
+	case command == "renew":
+		renew(connect(findLeader(endpoints)))
+	case workloads[command] != nil:
+		measure(findLeader(endpoints), workloads[command])
+	default:
+		usage()
+	}
+}
