@@ -107,7 +107,7 @@ function speeds(in_section,    v, name, cells)
 			continue
 		}
 		row(label[v] "|||" cells)
-		if (known(id[v - 1]))
+		if (known(id[v - 1]) && lookups(id[v - 1]) > 0)
 			row(speed_cells("lookups alone", lookups(id[v - 1]), "|||", base[v - 1]))
 	}
 	flush_table()
