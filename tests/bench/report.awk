@@ -168,7 +168,7 @@ function table(names, how)
 	columns = split(names, cell, "|")
 	for (c = 1; c <= columns; c++) {
 		title[c] = cell[c]
-		width[c] = length(cell[c])
+		width[c] = length(cell[c]) < 2 ? 2 : length(cell[c])
 		align[c] = substr(how, c, 1)
 	}
 }
