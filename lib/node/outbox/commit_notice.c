@@ -1,5 +1,6 @@
 /* commit_notice: see commit_notice.h. */
 #include "lib/node/outbox/commit_notice.h"
+#include "lib/base/clock.h"
 #include "lib/core/kit/knob.h"
 
 #define CREDIT_TO_DELAY KNOB(COMMIT_NOTICE_CREDIT, 32)
@@ -21,7 +22,7 @@ void commit_notice_replace(struct commit_notice *n, uint64_t now_ns)
 	if (!n->expires_ns)
 		return;
 	if (now_ns >= n->expires_ns)
-		n->credit /= 2;
+		n->credit -= earlier(n->credit, CREDIT_TO_DELAY / 2);
 	else if (n->credit < 2 * CREDIT_TO_DELAY)
 		n->credit++;
 	n->expires_ns = 0;

@@ -6,7 +6,7 @@
  * So while entries keep following promptly, a notice waits for up to COMMIT_NOTICE_DELAY_NS, and entries replace it.
  *
  * The next write may instead depend on the notice, for example on a watch at the follower.  Each wait in vain therefore
- * halves the credit, and notices leave immediately until many prompt writes have restored it.
+ * costs the credit of many prompt writes.  Notices leave immediately while the credit is low.
  */
 #ifndef NODE_OUTBOX_COMMIT_NOTICE_H
 #define NODE_OUTBOX_COMMIT_NOTICE_H
@@ -21,7 +21,7 @@ struct commit_notice {
 	struct buf fields;              /* of the delayed notice; empty: none waits */
 	uint64_t expires_ns;            /* entries until then follow the last notice promptly; 0: none is expected */
 	bool is_hurried;
-	unsigned credit;
+	uint64_t credit;
 };
 
 /* Returns true if it has kept the notice.  Otherwise the caller sends it now. */
