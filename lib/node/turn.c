@@ -7,6 +7,7 @@
 #include "lib/node/state_log.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -29,13 +30,27 @@ static void tune_heap(struct node *node)
 		huge_pages_grow(&node->huge_pages);
 }
 
-/* Every step that can append a record precedes storage_turn, so that one flush covers the whole turn. */
+/*
+ * A follower learns of a commit from the message with the next entries.  It applies while the disk stores those.  The
+ * kernel often wakes the worker thread on this processor, where it would wait for the end of the turn.
+ */
+static void flush_before_applying(struct node *node)
+{
+	if (!node->env.real_time || consensus_view(node->consensus)->leads || !apply_is_behind(node->apply) ||
+	    storage_is_busy(node->storage) || !storage_pending_bytes(node->storage))
+		return;
+	storage_turn(node->storage);
+	sched_yield();
+}
+
+/* Every step that can append a record precedes the last storage_turn, so that no record waits for a later turn. */
 static void serve(struct node *node, bool defer_tick)
 {
 	consensus_watch_disk(node->consensus);
 	if (tick_is_due(node, defer_tick))
 		consensus_step(node->consensus, &(struct event){ .kind = EVENT_TICK });
 	requests_propose(node->requests);
+	flush_before_applying(node);
 	tune_heap(node);
 	apply_run(node->apply);
 	requests_run_reads(node->requests);
