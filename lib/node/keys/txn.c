@@ -20,6 +20,13 @@ enum {
 	ECHO_BYTES = 256 << 10,                 /* room in an answer for the keys beside the largest value */
 	STEP = 4,                               /* operations between two steps of records_expect */
 	AHEAD = STEP * RECORDS_STEPS,
+	LOCAL_OPS = 1024,
+};
+
+/* Stack memory for a txn of the usual size.  malloc would map and clear new pages for each one. */
+struct local_memory {
+	struct entry entry[LOCAL_OPS + 1];
+	uint32_t place[2 * LOCAL_OPS];
 };
 
 /* An operation that is read and whose turn comes soon. */
@@ -31,7 +38,7 @@ struct soon {
 
 /* --- Keys --- */
 
-static void txn_init(struct txn *txn, const struct kv *kv, uint32_t ops, struct buf *answer)
+static void txn_init(struct txn *txn, const struct kv *kv, uint32_t ops, struct buf *answer, struct local_memory *local)
 {
 	uint32_t places = 2;
 
@@ -39,16 +46,23 @@ static void txn_init(struct txn *txn, const struct kv *kv, uint32_t ops, struct 
 		places *= 2;
 	*txn = (struct txn){ .kv = kv, .mask = places - 1, .answer = answer, .start = answer->len };
 	txn->known = kv->applied;
-	txn->entry = must_malloc((ops + 1u) * sizeof(*txn->entry));
-	txn->place = must_calloc(places, sizeof(*txn->place));
+	if (ops <= LOCAL_OPS) {
+		txn->entry = local->entry;
+		txn->place = memset(local->place, 0, places * sizeof(*txn->place));
+	} else {
+		txn->entry = must_malloc((ops + 1u) * sizeof(*txn->entry));
+		txn->place = must_calloc(places, sizeof(*txn->place));
+	}
 }
 
-static void txn_release(struct txn *txn)
+static void txn_release(struct txn *txn, const struct local_memory *local)
 {
 	for (uint32_t i = 0; i < txn->entries; i++) {
 		buf_release(&txn->entry[i].canonical);
 		buf_release(&txn->entry[i].tail);
 	}
+	if (txn->entry == local->entry)
+		return;
 	free(txn->entry);
 	free(txn->place);
 }
@@ -430,7 +444,7 @@ static void store_all(struct kv *kv, uint64_t index, const struct txn *txn)
 {
 	for (uint32_t i = 0; i < txn->entries; i++) {
 		/* In a long txn they have left the cache since they were found. */
-		for (uint32_t step = 0, at = i + AHEAD; step < RECORDS_STEPS; step++, at -= STEP)
+		for (uint32_t step = 0, at = i + AHEAD; step < RECORDS_STEPS && txn->entries > LOCAL_OPS; step++, at -= STEP)
 			if (at < txn->entries)
 				records_expect(&kv->records, txn->entry[at].key.hash, step);
 		if (txn->entry[i].changed)
@@ -440,9 +454,10 @@ static void store_all(struct kv *kv, uint64_t index, const struct txn *txn)
 
 void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
 {
+	struct local_memory local;
 	struct txn txn;
 
-	txn_init(&txn, kv, q->ops, answer);
+	txn_init(&txn, kv, q->ops, answer, &local);
 	txn.known = index - 1;
 	txn.is_logged = true;
 	if (txn_run(&txn, q)) {
@@ -450,15 +465,16 @@ void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct bu
 		if (txn.answers)
 			merge_sessions(kv, index, q);
 	}
-	txn_release(&txn);
+	txn_release(&txn, &local);
 }
 
 void txn_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
+	struct local_memory local;
 	struct txn txn;
 
-	txn_init(&txn, kv, q->ops, answer);
+	txn_init(&txn, kv, q->ops, answer, &local);
 	/* Refused or not: the answer says it. */
 	(void)txn_run(&txn, q);
-	txn_release(&txn);
+	txn_release(&txn, &local);
 }
