@@ -1,6 +1,5 @@
 /* fetch: see fetch.h */
 #include "lib/kv/redis/fetch.h"
-#include "lib/base/value.h"
 #include "lib/kv/redis/limits.h"
 
 /* After a part with fewer bytes of values, the next has twice as many keys. */
@@ -23,11 +22,12 @@ static struct view_entry *next_wanted(struct fetch *f)
 }
 
 /* ["get",KEY,INDEX], followed by the value if the key exists, and by the remaining time if it has a timer. */
-static bool parse_get(struct wire_value operation, struct stored_key *key)
+static bool parse_get(struct wire_walk *walk, struct stored_key *key)
 {
 	enum { INDEX = 2, VALUE, TTL, ELEMENTS };
 	struct wire_value element[ELEMENTS];
-	size_t count = value_elements(operation, element, ELEMENTS);
+	struct wire_text operation;
+	size_t count = wire_walk_tuple(walk, &operation, element, ELEMENTS);
 
 	*key = (struct stored_key){ 0 };
 	if (count <= INDEX || !wire_u64(&element[INDEX], &key->index))
@@ -55,10 +55,9 @@ static enum backend_outcome get_next_keys(struct fetch *f, size_t count)
 	if (!wire_walk_init(&walk, client_field(b->reply, "txn").json))
 		return backend_malformed(b);
 	for (size_t i = 0; i < count; i++) {
-		struct wire_value operation;
 		struct stored_key key;
 
-		if (!wire_walk_next(&walk, &operation) || !parse_get(operation, &key))
+		if (wire_walk_ended(&walk) || !parse_get(&walk, &key))
 			return backend_malformed(b);
 		view_store(f->view, next_wanted(f), &key);
 	}
