@@ -10,7 +10,7 @@ CFLAGS ?= -O2 -g
 BUILD  ?= build$(if $(SAN),/san)
 
 # What building and the demo need.
-PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev libyaml-dev liblua5.1-0-dev jq
+PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev liblz4-dev libyaml-dev liblua5.1-0-dev jq
 ifeq ($(CC),clang)
 PACKAGES += clang
 endif
@@ -40,6 +40,8 @@ NM  ?= nm
 LIBS = -ljansson -lsodium -luv -lm
 # Only lib/hashring uses libyaml. A test links with all modules, and depends on libyaml only if it calls that code.
 YAML_LIBS = -Wl,--as-needed -lyaml
+# The same holds for lib/node and liblz4.
+LZ4_LIBS = -Wl,--as-needed -llz4
 # The same holds for kv-redis and Lua 5.1, whose library has several names.
 LUA_LIBS ?= $(shell pkg-config --libs lua5.1 2>/dev/null || pkg-config --libs lua-5.1 2>/dev/null || echo -llua5.1)
 
@@ -95,6 +97,7 @@ define LINK
 @mkdir -p $(@D)
 $(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(OWN_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(OWN_LIBS) $(LIBS) \
 	$(if $(filter %/hashring.a $(BUILD)/libfaultline.a,$^),$(YAML_LIBS)) \
+	$(if $(filter %/node.a $(BUILD)/libfaultline.a,$^),$(LZ4_LIBS)) \
 	$(if $(filter %/cmd/kv-redis.o $(BUILD)/libfaultline.a,$^),-Wl$(COMMA)--as-needed $(LUA_LIBS))
 endef
 ARCHIVE = $(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
@@ -221,7 +224,7 @@ $(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 VIRTUAL_SOURCES = $(wildcard tests/search/virtual/*.c)
 VIRTUAL_OBJECTS = $(VIRTUAL_SOURCES:%.c=$(SEARCH)/%.o)
 VIRTUAL_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,-static) -o $@ $(filter %.o,$^) $(filter %.a,$^) \
-	$(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' $(VIRTUAL_SOURCES)) $(filter-out -luv,$(LIBS))
+	$(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' $(VIRTUAL_SOURCES)) $(filter-out -luv,$(LIBS)) $(LZ4_LIBS)
 SEARCH_PROGRAMS = $(SEARCH_TOOLS:%=bin/%) virtual/raft-node virtual/paxos-node
 SEARCH_CONDUCTOR = $(SEARCH)/search $(SEARCH)/virtual/raft-node $(SEARCH)/virtual/paxos-node
 
@@ -371,7 +374,7 @@ fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 build/fuzz/%: tests/fuzz/%.c $(SOURCES)
 	@mkdir -p $(@D)
 	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(OWN_LDFLAGS) \
-		-o $@ $^ $(LIBS) $(YAML_LIBS) $(LUA_LIBS)
+		-o $@ $^ $(LIBS) $(YAML_LIBS) $(LZ4_LIBS) $(LUA_LIBS)
 
 # This target shrinks the limits of lib/node/keys.
 build/fuzz/kv_limits: OWN_LDFLAGS = -DFAULTLINE_KNOBS

@@ -6,26 +6,27 @@
  * value of the key's next other change.  So the appends to a key form a chain.  The last append points to that other
  * change, or is in the table `appended` while there is none.
  *
- * While the node has few writes, complete blocks are compressed.  A reader expands a block again.  The blocks that have
- * a link of a chain stay as they are, because their items point to each other.
+ * While the node has few writes, complete blocks are compressed with LZ4, one chunk per step.  A reader expands a block
+ * again.  The blocks that have a link of a chain stay as they are, because their items point to each other.
  *
  * Invariant: all changes from the index `first` on are stored.
  */
 #include "lib/node/keys/changes.h"
 #include "lib/base/err.h"
-#include "lib/node/keys/lz.h"
 #include "lib/node/keys/state.h"
 
 #include <assert.h>
+#include <lz4.h>
 #include <stdlib.h>
 
 enum {
 	PIECES_MAX = 64,                /* at least KV_CHANGES_BYTES_MAX / PIECE_BYTES, also with knobs */
 	AHEAD_BYTES = 256,
-	PACK_STEP_BYTES = 256 << 10,
 	QUIET_PIECES_MAX = 2,           /* started or expanded between two rounds of compression */
 };
 #define PIECE_BYTES KNOB(CHANGES_PIECE_BYTES, 1 << 20)
+/* the uncompressed size of a chunk; LZ4 needs less than a millisecond for it */
+#define CHUNK_BYTES KNOB(CHANGES_CHUNK_BYTES, 256 << 10)
 /* appends to lists of this size or more are chained; shorter lists are faster to copy */
 #define LONG_BYTES KNOB(CHANGES_LONG_BYTES, 512)
 
@@ -46,7 +47,7 @@ struct piece {
 	uint64_t last;                  /* the index of its last change */
 	size_t appends;
 	bool stays_plain;               /* it has a link of a chain, or compression saves too little */
-	struct buf packed;              /* the first packed_upto bytes, compressed */
+	struct buf packed;              /* the first packed_upto bytes as chunks: an int with the size, then an LZ4 block */
 	size_t packed_upto;
 };
 
@@ -259,6 +260,39 @@ void changes_begin_packing(struct changes *c)
 	c->activity = 0;
 }
 
+/* The uncompressed size of the chunk that starts at this offset. */
+static int chunk_len(const struct piece *p, size_t at)
+{
+	return (int)(p->len - at < CHUNK_BYTES ? p->len - at : CHUNK_BYTES);
+}
+
+static void pack_chunk(struct piece *p)
+{
+	int len = chunk_len(p, p->packed_upto), room = LZ4_compressBound(len), packed_len;
+	char *chunk = buf_room(&p->packed, sizeof(packed_len) + (size_t)room);
+
+	packed_len = LZ4_compress_default(p->at + p->packed_upto, chunk + sizeof(packed_len), len, room);
+	assert(packed_len > 0);
+	memcpy(chunk, &packed_len, sizeof(packed_len));
+	p->packed.len += sizeof(packed_len) + (size_t)packed_len;
+	p->packed_upto += (size_t)len;
+}
+
+static void expand_chunks(struct piece *p)
+{
+	const char *chunk = p->packed.at;
+
+	for (size_t at = 0; at < p->len; at += CHUNK_BYTES) {
+		int len, packed_len;
+
+		memcpy(&packed_len, chunk, sizeof(packed_len));
+		chunk += sizeof(packed_len);
+		len = LZ4_decompress_safe(chunk, p->at + at, packed_len, chunk_len(p, at));
+		assert(len == chunk_len(p, at));
+		chunk += packed_len;
+	}
+}
+
 /* Keeps the compressed form, without spare room, if it saves a sixteenth. */
 static void finish_packing(struct piece *p)
 {
@@ -276,15 +310,10 @@ static void finish_packing(struct piece *p)
 bool changes_pack(struct changes *c)
 {
 	struct piece *p = c->piece + first_to_pack(c);
-	size_t len;
 
 	if (!c->was_quiet || c->activity > QUIET_PIECES_MAX || p == c->piece + c->pieces)
 		return false;
-	len = p->len - p->packed_upto;
-	if (len > PACK_STEP_BYTES)
-		len = PACK_STEP_BYTES;
-	lz_compress(p->at + p->packed_upto, len, &p->packed);
-	p->packed_upto += len;
+	pack_chunk(p);
 	if (p->packed_upto == p->len)
 		finish_packing(p);
 	return true;
@@ -295,7 +324,7 @@ static void expand_if_packed(struct changes *c, struct piece *p)
 	if (p->at)
 		return;
 	p->at = must_malloc(p->room);
-	lz_expand(p->packed.at, p->packed.len, p->at, p->len);
+	expand_chunks(p);
 	buf_release(&p->packed);
 	p->packed_upto = 0;
 	c->activity++;
