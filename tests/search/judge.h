@@ -177,6 +177,8 @@ bool model_may_collide(const struct state *, uint64_t index);
 struct key_timer model_new_timer(const struct state *, const json_t *ttl, uint64_t index);
 /* As of the last tick; 0 without a timer. */
 uint64_t model_remaining_ms(const struct state *, const struct key_timer *);
+/* A read without an entry deducts the node's time since the last tick, which judge_remaining_times checks. */
+uint64_t model_unlogged_remaining_ms(const struct state *, const struct key_timer *, const json_t *reported);
 /* Applies the tick as the entry `at`, and checks the node's reply. */
 void model_tick(struct state *, const json_t *tick, uint64_t at, const json_t *reply);
 

@@ -38,21 +38,29 @@ void judge_expired_keys(uint64_t at)
 	}
 }
 
+static void judge_remaining_time(const struct call *c, const struct state *state, const json_t *key, const json_t *remaining)
+{
+	uint64_t remaining_ms = (uint64_t)json_integer_value(remaining);
+	const struct key_timer *timer;
+
+	if (!remaining_ms)
+		return;
+	timer = &state->cell[key_number(key)].timer;
+	/* The reply is rounded down. */
+	if (age_ns(timer) + (remaining_ms + 1) * MS < timer->ttl_ms * MS)
+		found("a timer runs too fast", "%s has %" PRIu64 " ms left at %s, after %" PRIu64 " of %" PRIu64 " ms", shown(key),
+		      remaining_ms, c->node->name, age_ns(timer) / MS, timer->ttl_ms);
+}
+
 void judge_remaining_times(const struct call *c, const struct state *state)
 {
 	const json_t *results = field(c->reply, "txn");
 
+	if (has_type(c->reply, "read_ok"))
+		judge_remaining_time(c, state, field(c->request, "key"), field(c->reply, "ttl"));
 	for (size_t i = 0; i < json_array_size(results); i++) {
 		const json_t *result = json_array_get(results, i);
-		uint64_t remaining_ms = (uint64_t)json_integer_value(json_array_get(result, GET_REMAINING));
-		const struct key_timer *timer;
 
-		if (!remaining_ms)
-			continue;
-		timer = &state->cell[key_number(json_array_get(result, 1))].timer;
-		/* The reply is rounded down. */
-		if (age_ns(timer) + (remaining_ms + 1) * MS < timer->ttl_ms * MS)
-			found("a timer runs too fast", "%s at %s, after %" PRIu64 " of %" PRIu64 " ms", shown(result),
-			      c->node->name, age_ns(timer) / MS, timer->ttl_ms);
+		judge_remaining_time(c, state, json_array_get(result, 1), json_array_get(result, GET_REMAINING));
 	}
 }

@@ -113,7 +113,7 @@ bool model_lacks(const struct state *s, const json_t *request)
 	return false;
 }
 
-static json_t *read_key(const struct state *s, const json_t *request)
+static json_t *read_key(const struct state *s, const json_t *request, const json_t *said)
 {
 	const struct cell *cell = &s->cell[key_number(field(request, "key"))];
 	json_t *answer;
@@ -121,8 +121,11 @@ static json_t *read_key(const struct state *s, const json_t *request)
 	if (!cell->value)
 		return model_error(MISSING);
 	answer = json_pack("{s:s,s:O}", "type", "read_ok", "value", cell->value);
-	if (json_is_true(field(request, "index")) && !field(request, "session"))
-		put_number(answer, "index", cell->index);
+	if (!json_is_true(field(request, "index")) || field(request, "session"))
+		return answer;
+	put_number(answer, "index", cell->index);
+	if (cell->timer.ttl_ms)
+		put_number(answer, "ttl", model_unlogged_remaining_ms(s, &cell->timer, field(said, "ttl")));
 	return answer;
 }
 
@@ -252,7 +255,7 @@ json_t *model_run(struct state *s, const json_t *request, uint64_t at, bool logg
 	if (s->version >= 3 && field(request, "lease_id") && (!lease || lease->id != number_in(request, "lease_id")))
 		return model_error(has_type(request, "txn") ? ABORT : MISSING);
 	if (has_type(request, "read"))
-		return read_key(s, request);
+		return read_key(s, request, said);
 	if (has_type(request, "write") || has_type(request, "cas") || has_type(request, "delete"))
 		return change_key(s, request, index);
 	if (has_type(request, "list"))

@@ -46,6 +46,13 @@ uint64_t model_remaining_ms(const struct state *s, const struct key_timer *timer
 	return (timer->deadline_us - s->clock_us) / US_PER_MS;
 }
 
+uint64_t model_unlogged_remaining_ms(const struct state *s, const struct key_timer *timer, const json_t *reported)
+{
+	uint64_t most_ms = model_remaining_ms(s, timer), reported_ms = (uint64_t)json_integer_value(reported);
+
+	return timer->deadline_us && reported_ms && reported_ms < most_ms ? reported_ms : most_ms;
+}
+
 /* --- Ticks --- */
 
 static void advance_clock(struct state *s, const json_t *tick, uint64_t index)

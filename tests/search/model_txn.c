@@ -128,12 +128,11 @@ static bool change(struct txn *t, json_t *echo, int key)
 	return true;
 }
 
-/* A read without an entry deducts the node's time since the last tick, which judge_expiry.c checks. */
 static void get(const struct txn *t, json_t *echo, int key, const json_t *said)
 {
 	const struct cell *cell = &t->state.cell[key];
-	json_int_t remaining_ms = (json_int_t)model_remaining_ms(&t->state, &cell->timer);
-	json_int_t said_ms = json_integer_value(json_array_get(said, GET_REMAINING));
+	uint64_t remaining_ms = t->logged ? model_remaining_ms(&t->state, &cell->timer) :
+		model_unlogged_remaining_ms(&t->state, &cell->timer, json_array_get(said, GET_REMAINING));
 
 	if (!cell->value) {
 		json_array_append_new(echo, json_integer((json_int_t)t->index));
@@ -141,10 +140,8 @@ static void get(const struct txn *t, json_t *echo, int key, const json_t *said)
 	}
 	json_array_append_new(echo, json_integer((json_int_t)cell->index));
 	json_array_append(echo, cell->value);
-	if (!t->logged && cell->timer.deadline_us && said_ms > 0 && said_ms < remaining_ms)
-		remaining_ms = said_ms;
 	if (remaining_ms)
-		json_array_append_new(echo, json_integer(remaining_ms));
+		json_array_append_new(echo, json_integer((json_int_t)remaining_ms));
 }
 
 /* Returns NULL, or the error that refuses the transaction. `said` is the node's result for this operation. */
