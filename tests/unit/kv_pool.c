@@ -1,6 +1,7 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* The slab allocator of the store: size classes, reuse, purging and evacuation. */
 #include "lib/node/keys/pool.h"
+#include "tests/unit/sample.h"
 #include "tests/unit/xorshift.h"
 
 #include <setjmp.h>
@@ -9,6 +10,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 #include <cmocka.h>
+#if SANITIZED
+#include <sanitizer/asan_interface.h>
+#endif
 
 enum { OBJECTS = 40000, OBJECT_BYTES = 512 };   /* enough to reach the regions with huge pages */
 
@@ -130,6 +134,20 @@ static void an_evacuation_empties_sparse_slabs_and_tolerates_a_missed_object(voi
 	pool_release(&pool);
 }
 
+#if SANITIZED
+static void address_sanitizer_knows_that_an_object_is_freed(void **state)
+{
+	struct pool pool = { 0 };
+	void *object = pool_alloc(&pool, OBJECT_BYTES);
+
+	(void)state;
+	assert_false(__asan_address_is_poisoned(object));
+	pool_free(&pool, object, OBJECT_BYTES);
+	assert_true(__asan_address_is_poisoned(object));
+	pool_release(&pool);
+}
+#endif
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +155,9 @@ int main(void)
 		cmocka_unit_test(objects_of_random_sizes_do_not_overlap),
 		cmocka_unit_test(empty_slabs_are_reused_and_then_returned_in_steps),
 		cmocka_unit_test(an_evacuation_empties_sparse_slabs_and_tolerates_a_missed_object),
+#if SANITIZED
+		cmocka_unit_test(address_sanitizer_knows_that_an_object_is_freed),
+#endif
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,8 +15,17 @@
 #include <string.h>
 #include <sys/mman.h>
 
+/* gcc announces AddressSanitizer by a macro, and clang, which builds the fuzzers, by a feature. */
+#if defined(__SANITIZE_ADDRESS__)
+#define HAS_ADDRESS_SANITIZER
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define HAS_ADDRESS_SANITIZER
+#endif
+#endif
+
 /* AddressSanitizer must know which objects are live, and that they point to memory from malloc. */
-#ifdef __SANITIZE_ADDRESS__
+#ifdef HAS_ADDRESS_SANITIZER
 #include <sanitizer/asan_interface.h>
 #include <sanitizer/lsan_interface.h>
 #define POISON(at, bytes) __asan_poison_memory_region(at, bytes)
