@@ -1,11 +1,12 @@
 /* reclaim: see reclaim.h.  lib/node/keys/shrink.h describes the steps. */
 #include "lib/node/reclaim.h"
+#include "lib/core/kit/knob.h"
 #include "lib/node/keys/shrink.h"
 #include "lib/node/runtime.h"
 
 #include <malloc.h>
 
-static const uint64_t PERIOD_NS = 1000000000;
+#define PERIOD_NS KNOB(RECLAIM_PERIOD_NS, 1000000000)
 
 void reclaim_turn(struct node *node)
 {

@@ -69,6 +69,9 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.few_waiting, "NODE_CHANGES_MAX", 2, 3 }, { &with.few_waiting, "KV_LEASES_MAX", 2, 3 },
 	{ &with.few_waiting, "NODE_BACKLOG_BYTES", 1000, 8000 },
 	{ &with.few_waiting, "NODE_REQUEST_BYTES_MAX", 16 << 10, 64 << 10 },
+	{ &with.knobs, "COMMIT_NOTICE_CREDIT", 1, 2 },
+	{ &with.knobs, "POOL_SLACK_BYTES", 1, 200 }, { &with.knobs, "SHRINK_STEP_BYTES", 1, 200 },
+	{ &with.knobs, "RECLAIM_PERIOD_NS", 20 * MS, 200 * MS }, { &with.knobs, "CHANGES_CHUNK_BYTES", 100, 200 },
 };
 
 uint64_t draw_below(uint64_t limit)
@@ -355,5 +358,7 @@ void draw_settings(uint64_t seed, struct buf *text)
 		buf_printf(plan, "knob %s %" PRIu64 "\n", knobs[i].name, value);
 		if (knobs[i].feature == &with.few_changes)
 			buf_puts(plan, "knob CHANGES_PIECE_BYTES 256\n");
+		if (!strcmp(knobs[i].name, "POOL_SLACK_BYTES"))
+			buf_puts(plan, "knob POOL_LIVE_PER_GAP 1000\n");
 	}
 }

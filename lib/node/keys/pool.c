@@ -47,6 +47,9 @@ enum {
 	CLASS_BITS = 4,                 /* there are 16 classes from one power of two to the next */
 };
 
+/* a pool is fragmented if it has fewer live bytes than this per byte of its gaps, not counting the slack */
+#define LIVE_PER_GAP KNOB(POOL_LIVE_PER_GAP, 2)
+
 struct free_object {
 	struct free_object *next;
 };
@@ -309,7 +312,7 @@ bool pool_is_fragmented(const struct pool *pool)
 {
 	size_t gap_bytes = pool->resident_bytes - pool->empty_bytes - pool->live_bytes;
 
-	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / 2;
+	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / LIVE_PER_GAP;
 }
 
 void pool_begin_evacuation(struct pool *pool)

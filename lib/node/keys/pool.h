@@ -14,6 +14,8 @@
 #ifndef KEYS_POOL_H
 #define KEYS_POOL_H
 
+#include "lib/core/kit/knob.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/queue.h>
@@ -22,8 +24,9 @@ enum {
 	POOL_SLAB_BYTES = 256 << 10,
 	POOL_OBJECT_BYTES_MAX = 32 << 10,
 	POOL_CLASSES = 128,
-	POOL_SLACK_BYTES = 1 << 20,             /* unused memory up to this size is not worth returning */
 };
+/* unused memory up to this size is not worth returning */
+#define POOL_SLACK_BYTES KNOB(POOL_SLACK_BYTES, 1 << 20)
 
 LIST_HEAD(slab_list, slab);
 

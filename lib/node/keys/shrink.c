@@ -5,7 +5,8 @@
 #include <assert.h>
 
 /* The most that one step does. */
-enum { STEP_SLABS = 16, STEP_SEGMENTS = 128, STEP_RECORDS = 1024, STEP_RECORD_BYTES = 512 << 10 };
+enum { STEP_SLABS = 16, STEP_SEGMENTS = 128, STEP_RECORDS = 1024 };
+#define STEP_RECORD_BYTES KNOB(SHRINK_STEP_BYTES, 512 << 10)
 
 /* --- Evacuation --- */
 
