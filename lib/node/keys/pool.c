@@ -15,8 +15,17 @@
 #include <string.h>
 #include <sys/mman.h>
 
+/* gcc announces AddressSanitizer by a macro, and clang, which builds the fuzzers, by a feature. */
+#if defined(__SANITIZE_ADDRESS__)
+#define HAS_ADDRESS_SANITIZER
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define HAS_ADDRESS_SANITIZER
+#endif
+#endif
+
 /* AddressSanitizer must know which objects are live, and that they point to memory from malloc. */
-#ifdef __SANITIZE_ADDRESS__
+#ifdef HAS_ADDRESS_SANITIZER
 #include <sanitizer/asan_interface.h>
 #include <sanitizer/lsan_interface.h>
 #define POISON(at, bytes) __asan_poison_memory_region(at, bytes)
@@ -37,6 +46,9 @@ enum {
 	GRAIN_BITS = 4,                 /* sizes are multiples of 16 */
 	CLASS_BITS = 4,                 /* there are 16 classes from one power of two to the next */
 };
+
+/* a pool is fragmented if it has fewer live bytes than this per byte of its gaps, not counting the slack */
+#define LIVE_PER_GAP KNOB(POOL_LIVE_PER_GAP, 2)
 
 struct free_object {
 	struct free_object *next;
@@ -300,7 +312,7 @@ bool pool_is_fragmented(const struct pool *pool)
 {
 	size_t gap_bytes = pool->resident_bytes - pool->empty_bytes - pool->live_bytes;
 
-	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / 2;
+	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / LIVE_PER_GAP;
 }
 
 void pool_begin_evacuation(struct pool *pool)
