@@ -139,6 +139,25 @@ static void a_stale_read_needs_no_leader(void **state)
 
 /* --- Other requests behind the barrier --- */
 
+static void a_watch_reads_a_long_history_of_large_values_in_several_turns(void **state)
+{
+	struct buf write = { 0 };
+	int turns = 1;
+
+	(void)state;
+	start("n2");
+	buf_printf(&write, "{\"type\":\"write\",\"key\":\"other\",\"value\":\"%*s\"}", 100000, "");
+	for (int i = 0; i < 100; i++)
+		apply_entry((struct wire_text){ write.at, write.len });
+	buf_release(&write);
+	request("c1", "{'type':'watch','key':'x','from':1}");
+	answer_read_index("n2", expect_forward("n2", "read_index"), storage_last_index(node.storage));
+	expect_sent("c1", "{'type':'watch_ok'}");
+	while (requests_catch_up_watches(node.requests))
+		turns++;
+	assert_in_range(turns, 2, 10);
+}
+
 static void a_watch_starts_after_the_barrier_and_gets_only_later_changes(void **state)
 {
 	(void)state;
@@ -256,6 +275,7 @@ int main(void)
 		NODE_TEST(a_follower_asks_again_and_still_accepts_the_first_reply),
 		NODE_TEST(an_index_that_was_requested_before_a_read_does_not_confirm_it),
 		NODE_TEST(a_stale_read_needs_no_leader),
+		NODE_TEST(a_watch_reads_a_long_history_of_large_values_in_several_turns),
 		NODE_TEST(a_watch_starts_after_the_barrier_and_gets_only_later_changes),
 		NODE_TEST(a_backup_includes_all_that_was_committed_when_it_was_requested),
 		NODE_TEST(a_transfer_succeeds_once_the_barrier_has_confirmed_the_new_leader),

@@ -25,6 +25,7 @@
 enum { WATCH_BYTES_MAX = 4096 };
 #define PIECE_BYTES KNOB(WATCH_PIECE_BYTES, 1 << 20)    /* of output, after which other work has its turn */
 #define CHANGES_A_TURN KNOB(CHANGES_A_TURN, 10000)      /* that the watches which are behind examine per turn */
+enum { CHANGE_BYTES = 512 };    /* a longer change counts as several, because reading it may decompress the history */
 #define AHEAD_BYTES KNOB(WATCH_AHEAD_BYTES, 1 << 20)
 
 static const uint64_t MS = 1000000, FOR_MS_MAX = UINT64_C(24) * 3600 * 1000;
@@ -374,7 +375,7 @@ static bool catch_up(struct requests *r, size_t at, int *budget)
 	struct watch *w = &r->watches->watch[at];
 	struct kv_change change;
 
-	for (; *budget && may_send(r, w); --*budget) {
+	for (; *budget > 0 && may_send(r, w); --*budget) {
 		uint64_t position = w->position;
 		enum kv_next next = kv_change_next(apply_keys(r->apply), &position, &change);
 
@@ -382,6 +383,7 @@ static bool catch_up(struct requests *r, size_t at, int *budget)
 			end_compacted(r, at);
 			return false;
 		}
+		*budget -= (int)((position - w->position) / CHANGE_BYTES);
 		w->behind = next == KV_CHANGE;
 		if (!w->behind || !advance(r, w, &change, position))
 			break;
