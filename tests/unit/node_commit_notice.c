@@ -100,6 +100,15 @@ static void another_message_to_the_follower_releases_the_notice(void **state)
 	expect_sent("n2", "{'type':'notice','commit':7}");
 }
 
+static void a_released_notice_is_not_delayed_again_by_a_newer_one(void **state)
+{
+	(void)state;
+	start_with_delayed_notice();
+	outbox_send(node.outbox, "n2", "\"type\":\"read_index_ok\"");
+	assert_true(send_notice(8));
+	expect_sent("n2", "{'type':'notice','commit':8}");
+}
+
 static void the_end_of_the_input_releases_the_notice(void **state)
 {
 	(void)state;
@@ -116,6 +125,7 @@ int main(void)
 		NODE_TEST(the_newest_notice_leaves_at_the_deadline_of_the_first),
 		NODE_TEST(a_wait_in_vain_suspends_the_delay_for_many_writes),
 		NODE_TEST(another_message_to_the_follower_releases_the_notice),
+		NODE_TEST(a_released_notice_is_not_delayed_again_by_a_newer_one),
 		NODE_TEST(the_end_of_the_input_releases_the_notice),
 	};
 

@@ -9,8 +9,8 @@ bool commit_notice_offer(struct commit_notice *n, struct wire_text fields, uint6
 {
 	if (!n->expires_ns)
 		n->expires_ns = now_ns + COMMIT_NOTICE_DELAY_NS;
+	n->is_hurried &= n->fields.len > 0;
 	n->fields.len = 0;
-	n->is_hurried = false;
 	if (n->credit < CREDIT_TO_DELAY || now_ns >= n->expires_ns)
 		return false;
 	buf_add(&n->fields, fields.p, fields.len);
