@@ -13,7 +13,6 @@
 #define JSON_CURSOR_H
 
 #include "lib/base/json/value.h"
-#include "lib/core/kit/digits.h"
 
 #include <string.h>
 
@@ -54,10 +53,13 @@ static inline bool wire_take(struct wire_walk *walk, const char *text, size_t le
 /* A whole number 0 .. WIRE_NUMBER_MAX. */
 static inline bool wire_take_u64(struct wire_walk *walk, uint64_t *number)
 {
-	uint64_t x;
-	const char *p = walk->p < walk->end ? digits_read(walk->p, walk->end, &x) : NULL;
+	enum { DIGITS_MAX = 17 };       /* one more than the limit has, and too few to overflow */
+	const char *p = walk->p, *end = walk->end - p > DIGITS_MAX ? p + DIGITS_MAX : walk->end;
+	uint64_t x = 0;
 
-	if (!p || x > WIRE_NUMBER_MAX || (*walk->p == '0' && p > walk->p + 1))
+	for (unsigned digit; p < end && (digit = (unsigned char)*p - (unsigned)'0') < 10; p++)
+		x = 10 * x + digit;
+	if (p == walk->p || x > WIRE_NUMBER_MAX || (*walk->p == '0' && p > walk->p + 1))
 		return false;
 	walk->p = p;
 	*number = x;

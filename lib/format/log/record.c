@@ -58,6 +58,7 @@ static uint32_t extend_sse(uint32_t start, const char *p, size_t n)
 	uint32_t four;
 	uint16_t two;
 
+#pragma GCC unroll 4
 	for (const char *end = p + (n & ~(size_t)7); p != end; p += 8) {
 		memcpy(&eight, p, 8);
 		crc = _mm_crc32_u64(crc, eight);

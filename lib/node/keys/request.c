@@ -376,10 +376,11 @@ const char *request_read(struct request *q, const char *body, size_t len)
 bool request_locate_write(struct wire_text body, struct kv_places *places)
 {
 	struct wire_walk w = { body.p, body.p + body.len };
-	struct wire_value id, key, value;
+	struct wire_value key, value;
+	uint64_t id;
 
 	if (!WIRE_TAKE(&w, "{\"type\":\"write\",") ||
-	    (WIRE_TAKE(&w, "\"msg_id\":") && !(wire_take_value(&w, &id) && WIRE_TAKE(&w, ","))) ||
+	    (WIRE_TAKE(&w, "\"msg_id\":") && !(wire_take_u64(&w, &id) && WIRE_TAKE(&w, ","))) ||
 	    !WIRE_TAKE(&w, "\"key\":") || !wire_take_plain(&w, &key) ||
 	    !WIRE_TAKE(&w, ",\"value\":") || !wire_take_value(&w, &value) || !WIRE_TAKE(&w, "}") ||
 	    request_key_fault(key.json) || request_value_fault(value.json))
