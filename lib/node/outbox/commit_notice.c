@@ -3,7 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/core/kit/knob.h"
 
-#define CREDIT_TO_DELAY KNOB(COMMIT_NOTICE_CREDIT, 32)
+#define CREDIT_TO_DELAY KNOB(COMMIT_NOTICE_CREDIT, UINT64_C(32))
 
 bool commit_notice_offer(struct commit_notice *n, struct wire_text fields, uint64_t now_ns)
 {
