@@ -49,7 +49,7 @@ static void explain_text(FILE *out, const struct fleet *fl, const struct route *
 	fprintf(out, "key        ");
 	fwrite(key->p, 1, key->len, out);
 	fprintf(out, "\nalgorithm  %s: %s\n", ring_algo_name(fl->state.algo),
-		*fl->state.like.said ? fl->state.like.said : ring_algo_summary(fl->state.algo));
+		*fl->state.like.summary ? fl->state.like.summary : ring_algo_summary(fl->state.algo));
 	print_place(out, "hash", why->hash, why, bits);
 	if (why->has_point)
 		print_place(out, "point", why->point, why, "");

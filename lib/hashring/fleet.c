@@ -10,9 +10,9 @@
 
 #include "lib/base/opt.h"
 #include "lib/hashring/census.h"
-#include "lib/hashring/doubt.h"
 #include "lib/hashring/fleet_read.h"
 #include "lib/hashring/like_envoy.h"
+#include "lib/hashring/warnings.h"
 
 unsigned fleet_cpu(void)
 {
@@ -122,7 +122,7 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 	unsigned traits = ring_algo_traits(s->algo);
 	int rc;
 
-	doubt_layout(s, conf->like);
+	warnings_check_layout(s, conf->like);
 	envoy_check_table(&s->like, ring.table);
 	if (traits & RING_TOKENED && set_cassandra(fl, conf, f))
 		return -1;
@@ -150,7 +150,7 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 	if (rc != RING_OK)
 		return fail_ring(f, rc, s->algo, conf, &s->nodes);
 	if (conf->warn_size)
-		doubt_size(fl);
+		warnings_check_size(fl);
 	return 0;
 }
 
@@ -195,8 +195,8 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 	servers = s->nodes.n - s->like.placeholders;
 	if (s->like.out)
 		snprintf(out, sizeof out, ", %u of them down or backup", s->like.out);
-	warn("%s: %s: %u server%s%s", conf->list ? given : conf->file, *s->like.said ? s->like.said : ring_algo_name(s->algo),
-	     servers, servers == 1 ? "" : "s", out);
+	warn("%s: %s: %u server%s%s", conf->list ? given : conf->file,
+	     *s->like.summary ? s->like.summary : ring_algo_name(s->algo), servers, servers == 1 ? "" : "s", out);
 	return 0;
 }
 
@@ -371,7 +371,7 @@ void fleet_update(const struct fleet_conf *conf)
 	fleet_or_die(build(&fl, conf, &f), &f);
 	state_save(&fl.state, begun);
 	what = ring_algo_traits(fl.state.algo) & RING_TABLE ? "slots" : "buckets";
-	doubt_numbering(&fl.state);
+	warnings_check_numbering(&fl.state);
 	if (was.algo)
 		warn("changed '%s': %u nodes, %u of %u %s changed owner", conf->state, fl.state.nodes.n,
 		     moved_buckets(&was, &fl.state), was.numbering.buckets > fl.state.numbering.buckets

@@ -13,10 +13,10 @@
 
 #include "lib/base/opt.h"
 #include "lib/base/text.h"
-#include "lib/hashring/doubt.h"
 #include "lib/hashring/flow.h"
 #include "lib/hashring/mistake.h"
 #include "lib/hashring/source.h"
+#include "lib/hashring/warnings.h"
 
 enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096 };
 
@@ -92,7 +92,7 @@ int fleet_read_list(struct nodes *nodes, const char *given, const char *list, st
 
 	if (nodes_parse_list(nodes, opt_list_trim(list), &fault) || nodes_end(nodes, &fault))
 		return fail_nodes(f, given, false, &fault);
-	doubt_names(nodes, given);
+	warnings_check_names(nodes, given);
 	if (nodes->n == 1)
 		mistake_single_node(given, list);
 	return 0;
@@ -148,6 +148,6 @@ int fleet_read_file(struct state *s, const char *path, struct fleet_fault *f)
 			mistake_suggest_like(s->nodes.algo, path, &fault);
 	}
 	free(text);
-	doubt_names(&s->nodes, path);   /* before an error too: the second fence of Markdown is "listed twice" */
+	warnings_check_names(&s->nodes, path); /* before an error too: the second fence of Markdown is "listed twice" */
 	return rc ? fail_nodes(f, path, true, &fault) : 0;
 }

@@ -14,7 +14,7 @@
 enum { UNKNOWN_SHOWN_MAX = 5 };
 
 struct identify {
-	struct state given;                     /* the nodes, and the numbering if they are from a state file */
+	struct state input;                     /* the nodes, and the numbering if they are from a state file */
 	struct evidence evidence;
 	struct owners owners;
 	bool hash_tag;
@@ -159,7 +159,7 @@ static void identify_free(struct identify *id)
 	sample_release(&id->evidence.sample);
 	owners_release(&id->owners);
 	memory_release(&id->memory);
-	state_release(&id->given);
+	state_release(&id->input);
 	free(id);
 }
 
@@ -184,11 +184,11 @@ enum exit_status identify_run(const struct job *j)
 	id->hash_tag = j->hash_tag;
 	/* The limit on nodes is that of the default ring.  With more --points, only that layout is skipped. */
 	fleet.ring.points = 0;
-	id->given.nodes.limit_of = "--identify";
-	fleet_load_nodes(&id->given, &fleet);
-	id->evidence.nodes = &id->given.nodes;
-	owners_init(&id->owners, &id->given.nodes);
-	add_trials(&id->evidence, &id->given, &j->fleet.ring);
+	id->input.nodes.limit_of = "--identify";
+	fleet_load_nodes(&id->input, &fleet);
+	id->evidence.nodes = &id->input.nodes;
+	owners_init(&id->owners, &id->input.nodes);
+	add_trials(&id->evidence, &id->input, &j->fleet.ring);
 	if (!id->evidence.scores)
 		die(j->fleet.file ? EXIT_DATA : EXIT_USAGE, "%s: every node has weight 0, so no key has an owner",
 		    j->fleet.file ? j->fleet.file : "--nodes");

@@ -87,7 +87,7 @@ static bool remove_idle_nodes(struct variant *v)
 	return changed;
 }
 
-static bool take_hash_tags(struct variant *v)
+static bool apply_hash_tags(struct variant *v)
 {
 	bool changed = false;
 
@@ -250,7 +250,7 @@ bool identify_hint(const struct sample *sample, const struct nodes *given, const
 		{ add_ports, "if the nodes are written with the port, as HOST" MEMCACHED_PORT },
 		{ remove_weights, "if the nodes have no weights" },
 		{ remove_idle_nodes, "without the nodes that own no key in the input, which may be down" },
-		{ take_hash_tags, "with --hash-tag" },
+		{ apply_hash_tags, "with --hash-tag" },
 		{ remove_prefixes, "if each key's prefix, up to and including its first colon, is removed" },
 	};
 	const struct chance chance = sample_chance(sample, given);

@@ -92,7 +92,7 @@ static void warn_of_ties(const struct evidence *e)
 		     tied);
 }
 
-static void warn_of_doubt(const struct evidence *e, struct chance chance)
+static void warn_if_inconclusive(const struct evidence *e, struct chance chance)
 {
 	if (chance.log_all == 0)
 		warn("only one node has weight, so every layout explains all keys: list all nodes of the fleet");
@@ -153,6 +153,6 @@ bool identify_report(struct evidence *e, const struct ring_conf *ring, bool json
 		warn_of_failure(e, ring, chance);
 		return false;
 	}
-	warn_of_doubt(e, chance);
+	warn_if_inconclusive(e, chance);
 	return true;
 }

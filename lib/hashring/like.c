@@ -11,13 +11,13 @@
 #include "lib/base/err.h"
 #include "lib/core/kit/digits.h"
 
-void like_say(struct like *like, const char *fmt, ...)
+void like_summarize(struct like *like, const char *fmt, ...)
 {
-	size_t len = strlen(like->said);
+	size_t len = strlen(like->summary);
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(like->said + len, sizeof like->said - len, fmt, ap);
+	vsnprintf(like->summary + len, sizeof like->summary - len, fmt, ap);
 	va_end(ap);
 }
 

@@ -24,7 +24,7 @@ struct like {
 	struct ring_region *region;
 	uint16_t *region_of;
 	uint32_t *slot;                 /* set.slot or set.entry */
-	char said[400];                 /* a summary of the settings; the caller adds the server count */
+	char summary[400];              /* a summary of the settings; the caller adds the server count */
 	bool addresses;                 /* binary addresses are hashed, so other keys are refused */
 	uint32_t out;                   /* servers that are down, disabled or a backup */
 	uint32_t placeholders;          /* nodes that are not servers */
@@ -84,9 +84,9 @@ void like_warn(struct like *, size_t line, const char *fmt, ...);
 __attribute__((warn_unused_result))
 int like_unknown(struct like *, const char *kind, const struct wire_text *, const char *relevant, struct nodes_fault *);
 
-/* Appends to like->said. */
+/* Appends to like->summary. */
 __attribute__((format(printf, 2, 3)))
-void like_say(struct like *, const char *fmt, ...);
+void like_summarize(struct like *, const char *fmt, ...);
 
 /*
  * Splits the text at white space, up to the `comment` character (0: none).  Quotes and backslashes protect both, as in

@@ -102,8 +102,8 @@ static const char *rack_end(const struct wire_text *status)
 }
 
 /* Parses ADDRESS RACK STATUS STATE LOAD OWNS TOKEN; RACK is any words, LOAD one or two.  Returns 1 for other lines. */
-static int take_line(struct like *like, struct nodes *nodes, const struct wire_text *w, size_t n, struct centre *centre,
-		     struct nodes_fault *f)
+static int parse_line(struct like *like, struct nodes *nodes, const struct wire_text *w, size_t n,
+		      struct centre *centre, struct nodes_fault *f)
 {
 	const size_t load = n > 5 && word_among(&w[n - 3], "bytes KB MB GB TB KiB MiB GiB TiB") ? n - 4 : n - 3;
 	const char *rack, *end, *p = w[n - 1].p;
@@ -173,7 +173,7 @@ int like_cassandra(struct like *like, struct nodes *nodes, const char *text, siz
 		} else if (n == 1 && *w->p != '=') {
 			centre.last = *w;
 		} else if (n > 1 && !word_among(w, "Address Warning: To Note:")) {
-			rc = take_line(like, nodes, w, n, &centre, f);
+			rc = parse_line(like, nodes, w, n, &centre, f);
 			if (rc > 0 && *w->p == '|')
 				rc = nodes_fail(f, "this is the output of `nodetool status`, which has no tokens: use `nodetool ring`");
 			if (rc > 0)
@@ -185,6 +185,7 @@ int like_cassandra(struct like *like, struct nodes *nodes, const char *text, siz
 	}
 	if (end_centre(like, &centre, f))
 		return -1;
-	like_say(like, "nodetool ring, %u data centre%s, %u tokens", centre.n, centre.n == 1 ? "" : "s", like->set.tokens);
+	like_summarize(like, "nodetool ring, %u data centre%s, %u tokens", centre.n, centre.n == 1 ? "" : "s",
+		       like->set.tokens);
 	return 0;
 }

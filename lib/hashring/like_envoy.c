@@ -236,7 +236,7 @@ static void read_cluster(struct envoy_reader *r)
 	if (!MEMORY_NEW(&r->nodes->memory, r->set, 1))
 		die_of_memory(sizeof *r->set);
 	r->like->set.envoy = r->set;
-	like_say(r->like, "cluster%s%.150s", *r->name ? " " : "", r->name);
+	like_summarize(r->like, "cluster%s%.150s", *r->name ? " " : "", r->name);
 	envoy_read_policy(r);
 	r->like->algo = ring_algo_find(r->policy == ENVOY_MAGLEV ? "envoy-maglev" : "envoy-ring");
 	if (r->policy != asked && r->cluster)

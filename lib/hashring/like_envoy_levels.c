@@ -226,7 +226,7 @@ static void add_level(struct levels *l, uint32_t percent)
 		check_ring(l, level);
 	credit_nodes(l, level, percent);
 	if (percent < ENVOY_PERCENTS || l->priority)
-		like_say(r->like, ", %u %% to priority %u", percent, l->priority);
+		like_summarize(r->like, ", %u %% to priority %u", percent, l->priority);
 	if (l->panic)
 		like_warn(r->like, r->assignment->line, "less than %u %% of the endpoints of priority %u are healthy, so Envoy is "
 			  "in panic mode, and unhealthy endpoints own keys too (see healthy_panic_threshold)",

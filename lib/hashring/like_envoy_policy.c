@@ -81,7 +81,7 @@ static uint32_t read_size(struct envoy_reader *r, const struct yaml_value *confi
 	uint32_t size = envoy_number(r, config, name, range);
 
 	if (size != range.absent)
-		like_say(r->like, ", %s %u", name, size);
+		like_summarize(r->like, ", %s %u", name, size);
 	return size;
 }
 
@@ -100,7 +100,7 @@ static void read_ring(struct envoy_reader *r, const struct yaml_value *config, c
 			   set->ring_size_min, set->ring_size_max);
 	set->murmur_points = !strcmp(functions[envoy_enum(r, config, "hash_function", functions)], "MURMUR_HASH_2");
 	if (set->murmur_points)
-		like_say(r->like, ", MURMUR_HASH_2");
+		like_summarize(r->like, ", MURMUR_HASH_2");
 }
 
 static void read_table(struct envoy_reader *r, const struct yaml_value *config)
@@ -120,7 +120,7 @@ static void read_hashing(struct envoy_reader *r, const struct yaml_value *config
 	r->use_hostname = envoy_boolean(r, config, "use_hostname_for_hashing");
 	r->hash_policy = envoy_field(config, "hash_policy");
 	if (r->use_hostname)
-		like_say(r->like, ", use_hostname_for_hashing");
+		like_summarize(r->like, ", use_hostname_for_hashing");
 	if (factor)
 		like_warn(r->like, envoy_field(config, "hash_balance_factor")->line,
 			  "with hash_balance_factor, Envoy sends a request to another endpoint while its owner has more than "
@@ -210,13 +210,13 @@ void envoy_read_policy(struct envoy_reader *r)
 	*r->set = (struct ring_envoy){
 		.ring_size_min = ENVOY_RING_SIZE_MIN, .ring_size_max = ENVOY_RING_SIZE_MAX, .table_size = RING_TABLE_DEFAULT,
 	};
-	like_say(r->like, ", %s", r->policy == ENVOY_MAGLEV ? "MAGLEV" : "RING_HASH");
+	like_summarize(r->like, ", %s", r->policy == ENVOY_MAGLEV ? "MAGLEV" : "RING_HASH");
 	if (typed)
 		read_typed(r, common, find_typed(typed));
 	else
 		read_classic(r, common);
 	if (r->locality_weighted)
-		like_say(r->like, ", locality weights");
+		like_summarize(r->like, ", locality weights");
 	r->panic_threshold = read_panic_threshold(r, common);
 }
 

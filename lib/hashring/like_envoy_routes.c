@@ -121,7 +121,7 @@ static void check_redis(struct envoy_reader *r, struct users *users, const struc
 	r->like->set.part = redis_key;
 	if (tags)
 		memcpy(r->like->set.tag, "{}", 2);
-	like_say(r->like, ", Redis proxy%s", tags ? " with hash tags" : "");
+	like_summarize(r->like, ", Redis proxy%s", tags ? " with hash tags" : "");
 }
 
 /* The HTTP router has its action in the field `route`.  The TCP and UDP proxies name the cluster themselves. */

@@ -119,7 +119,7 @@ struct backend {
 	struct nodes_fault balance_fault, type_fault;   /* line 0: none; a later line with the same keyword clears it */
 };
 
-static int take_hash_type(struct backend *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
+static int parse_hash_type(struct backend *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	static const struct { const char *name; ring_key_hash *hash; } functions[] = {
 		{ "sdbm", sdbm }, { "djb2", djb2 }, { "wt6", wt6 }, { "crc32", crc32_key },
@@ -153,14 +153,14 @@ static struct setting *find_setting(struct backend *b, const struct wire_text *k
 	return NULL;
 }
 
-static int take_line(struct like *like, struct backend *b, const struct haproxy_line *l, struct nodes_fault *f)
+static int parse_line(struct like *like, struct backend *b, const struct haproxy_line *l, struct nodes_fault *f)
 {
 	const struct wire_text *w = l->word, *last = &w[l->n - 1];
 	struct setting *setting;
 
 	f->line = l->number;
 	if (word_among(w, "server server-template default-server"))
-		return haproxy_take_server(&b->servers, l, f);
+		return haproxy_parse_server(&b->servers, l, f);
 	setting = find_setting(b, w);
 	if (!setting)
 		return word_among(w, other_keywords) ? 0 : like_unknown(like, "keyword", w, placement_keywords, f);
@@ -171,15 +171,15 @@ static int take_line(struct like *like, struct backend *b, const struct haproxy_
 	if (setting == &b->method)
 		b->balance_fault = haproxy_balance(&b->balance, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
 	if (setting == &b->type)
-		b->type_fault = take_hash_type(b, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
+		b->type_fault = parse_hash_type(b, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
 	if (setting == &b->type && l->n > 3 && !word_is(&w[3], "avalanche"))
 		like_warn(like, l->number, "ignored the hash-type modifier '%.*s': if it stands for 'avalanche', which changes the "
 			  "owners, write that word in a copy of the file", WORD_ARG(w[3]));
 	return 0;
 }
 
-static int take_section(struct like *like, struct backend *b, const struct haproxy_file *file,
-			const struct haproxy_section *s, struct nodes_fault *f)
+static int parse_section(struct like *like, struct backend *b, const struct haproxy_file *file,
+			 const struct haproxy_section *s, struct nodes_fault *f)
 {
 	struct haproxy_line l;
 
@@ -190,15 +190,15 @@ static int take_section(struct like *like, struct backend *b, const struct hapro
 	for (haproxy_lines(&l, file, s); haproxy_next(&l); ) {
 		if (s->kind == HAPROXY_DEFAULTS && haproxy_count_servers(&l))
 			continue;
-		if (take_line(like, b, &l, f))
+		if (parse_line(like, b, &l, f))
 			return -1;
 	}
 	return 0;
 }
 
 /* Reads the defaults that the backend inherits, the most distant first, and then the backend itself. */
-static int take_backend(struct like *like, struct backend *b, const struct haproxy_file *file,
-			const struct haproxy_section *backend, struct nodes_fault *f)
+static int parse_backend(struct like *like, struct backend *b, const struct haproxy_file *file,
+			 const struct haproxy_section *backend, struct nodes_fault *f)
 {
 	uint32_t *chain = must_calloc(file->sections, sizeof *chain), n = 0;
 	int rc = 0;
@@ -211,7 +211,7 @@ static int take_backend(struct like *like, struct backend *b, const struct hapro
 		if (s->branch && s->branch != backend->branch)
 			like_warn(like, s->line, "the backend inherits these defaults only if the branch on line %zu is taken, "
 				  "which hashring assumes", s->branch);
-		rc = take_section(like, b, file, s, f);
+		rc = parse_section(like, b, file, s, f);
 	}
 	free(chain);
 	if (rc || (!b->balance_fault.line && !b->type_fault.line))
@@ -249,10 +249,10 @@ static void check_settings(struct like *like, const struct backend *b, bool bare
 static void describe(struct like *like, const struct backend *b, const struct haproxy_section *s)
 {
 	if (s->name.len)
-		like_say(like, "backend %.*s, balance %.*s, hash-type %.*s", WORD_ARG(s->name), WORD_ARG(b->balance.name),
-			 WORD_ARG(b->type.arguments));
+		like_summarize(like, "backend %.*s, balance %.*s, hash-type %.*s", WORD_ARG(s->name),
+			       WORD_ARG(b->balance.name), WORD_ARG(b->type.arguments));
 	if (s->name.len && word_starts(&b->balance.name, "hash"))
-		like_say(like, " (each key is a value of the expression)");
+		like_summarize(like, " (each key is a value of the expression)");
 }
 
 static int read_backend(struct like *like, struct nodes *nodes, const struct haproxy_file *file,
@@ -262,7 +262,7 @@ static int read_backend(struct like *like, struct nodes *nodes, const struct hap
 	int rc;
 
 	haproxy_find_disabled(&b.servers, file);
-	rc = take_backend(like, &b, file, s, f);
+	rc = parse_backend(like, &b, file, s, f);
 	haproxy_servers_end(&b.servers);
 	if (rc || haproxy_check_rules(like, file, s, &b.balance, f))
 		return -1;

@@ -125,7 +125,7 @@ void haproxy_find_disabled(struct haproxy_servers *, const struct haproxy_file *
 uint32_t haproxy_count_servers(const struct haproxy_line *);
 /* Applies a `default-server`, `server` or `server-template` line. */
 __attribute__((warn_unused_result))
-int haproxy_take_server(struct haproxy_servers *, const struct haproxy_line *, struct nodes_fault *);
+int haproxy_parse_server(struct haproxy_servers *, const struct haproxy_line *, struct nodes_fault *);
 /* Completes the seeds, and releases the rest. */
 void haproxy_servers_end(struct haproxy_servers *);
 

@@ -125,7 +125,7 @@ struct wire_text haproxy_argument(const struct wire_text *w)
 	return word_before(&rest, ')');
 }
 
-static void take_inputs(struct haproxy_balance *b, const struct wire_text *name, const struct wire_text *expression)
+static void set_inputs(struct haproxy_balance *b, const struct wire_text *name, const struct wire_text *expression)
 {
 	for (const struct fetch *x = fetches; x < fetches + sizeof fetches / sizeof *fetches; x++) {
 		if (!word_among(name, x->names))
@@ -143,14 +143,14 @@ static int fail_expression(const char *kind, const struct wire_text *name, struc
 			  "are known to yield text or an IP address", kind, WORD_ARG(*name));
 }
 
-static int take_expression(struct haproxy_balance *b, const struct wire_text *w, struct nodes_fault *f)
+static int parse_expression(struct haproxy_balance *b, const struct wire_text *w, struct nodes_fault *f)
 {
 	const char *at = w->p, *end = at + w->len;
 	struct wire_text name;
 	const char *converters;
 
 	next_name(&at, end, &name);
-	take_inputs(b, &name, w);
+	set_inputs(b, &name, w);
 	b->addresses = word_among(&name, addresses);
 	converters = b->addresses ? "ipmask" : text_converters;
 	if (b->addresses)
@@ -170,10 +170,10 @@ bool haproxy_is_text(const struct wire_text *expression)
 	struct haproxy_balance b = { 0 };
 	struct nodes_fault ignored;
 
-	return !take_expression(&b, expression, &ignored) && !b.addresses && !(b.inputs & HAPROXY_VARIABLE);
+	return !parse_expression(&b, expression, &ignored) && !b.addresses && !(b.inputs & HAPROXY_VARIABLE);
 }
 
-static int take_uri(struct haproxy_balance *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
+static int parse_uri(struct haproxy_balance *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	b->part = uri_part;
 	for (size_t i = 0; i < n; i++) {
@@ -214,17 +214,17 @@ int haproxy_balance(struct haproxy_balance *b, const struct wire_text *w, size_t
 	} else if (word_is(&by, "url_param")) {
 		b->inputs = HAPROXY_PARAMETER;
 	} else if (word_is(&by, "uri")) {
-		return take_uri(b, w + 2, n - 2, f);
+		return parse_uri(b, w + 2, n - 2, f);
 	} else if (word_is(&by, "hdr")) {
 		b->part = first_value;
-		take_inputs(b, &by, &w[1]);
+		set_inputs(b, &by, &w[1]);
 		if (n > 2)
 			return nodes_fail(f, "the argument '%.*s' of 'balance hdr' is not supported", WORD_ARG(w[2]));
 	} else if (word_is(&by, "hash")) {
 		if (n < 3)
 			return nodes_fail(f, "'balance hash' needs a sample expression");
 		b->name.len = (size_t)(w[2].p + w[2].len - b->name.p);
-		return take_expression(b, &w[2], f);
+		return parse_expression(b, &w[2], f);
 	}
 	return 0;
 }

@@ -51,7 +51,7 @@ static void open_branch(struct parser *p, const struct wire_text *w, size_t n, s
 	b->branch = b->uncertain ? line : b[-1].branch;
 }
 
-static int take_conditional(struct parser *p, const struct wire_text *w, size_t n, struct nodes_fault *f)
+static int parse_conditional(struct parser *p, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	const struct haproxy_section *s = &p->file->section[p->file->sections - 1];
 
@@ -121,7 +121,7 @@ static struct haproxy_section *add_section(struct parser *p, enum haproxy_kind k
 	return &file->section[file->sections++];
 }
 
-static void take_header(struct parser *p, const struct wire_text *w, size_t n, size_t line)
+static void parse_header(struct parser *p, const struct wire_text *w, size_t n, size_t line)
 {
 	static const char *const names[] = { "", "defaults", "frontend", "backend", "listen" };
 	enum haproxy_kind kind = HAPROXY_LISTEN;
@@ -137,7 +137,7 @@ static void take_header(struct parser *p, const struct wire_text *w, size_t n, s
 }
 
 /* Adds a line to the current section.  After a conditional header's branch, the line may belong to an earlier one. */
-static void take_line(struct parser *p, struct wire_text text, const struct wire_text *keyword, size_t line)
+static void add_line(struct parser *p, struct wire_text text, const struct wire_text *keyword, size_t line)
 {
 	struct haproxy_file *file = p->file;
 	struct haproxy_section *s = &file->section[file->sections - 1];
@@ -156,7 +156,7 @@ static void take_line(struct parser *p, struct wire_text text, const struct wire
 	run->text.len = (size_t)(text.p + text.len - run->text.p);
 }
 
-static int take_lines(struct parser *p, struct wire_text text, struct nodes_fault *f)
+static int parse_lines(struct parser *p, struct wire_text text, struct nodes_fault *f)
 {
 	struct wire_text line, w[LIKE_WORDS_MAX];
 	size_t directives = 0;
@@ -167,7 +167,7 @@ static int take_lines(struct parser *p, struct wire_text text, struct nodes_faul
 		if (n && ++directives > HAPROXY_DIRECTIVES_MAX)
 			return nodes_fail(f, "more than %d directives", HAPROXY_DIRECTIVES_MAX);
 		if (n && word_among(w, ".if .elif .else .endif")) {
-			if (take_conditional(p, w, n, f))
+			if (parse_conditional(p, w, n, f))
 				return -1;
 			continue;
 		}
@@ -176,9 +176,9 @@ static int take_lines(struct parser *p, struct wire_text text, struct nodes_faul
 		if (p->file->sections > HAPROXY_SECTIONS_MAX || p->file->runs > 2 * HAPROXY_SECTIONS_MAX)
 			return nodes_fail(f, "more than %d sections and conditional blocks", HAPROXY_SECTIONS_MAX);
 		if (word_among(w, "defaults frontend backend listen") || word_among(w, other_sections))
-			take_header(p, w, n, f->line);
+			parse_header(p, w, n, f->line);
 		else
-			take_line(p, line, w, f->line);
+			add_line(p, line, w, f->line);
 	}
 	f->line = p->block[p->depth].line;
 	return p->depth ? nodes_fail(f, "'.if' has no matching '.endif'") : 0;
@@ -192,7 +192,7 @@ int haproxy_file_read(struct haproxy_file *file, struct wire_text text, struct n
 	*file = (struct haproxy_file){ 0 };
 	MUST_RESERVE(file->run, file->runs_room, 1);
 	add_section(&p, HAPROXY_BACKEND, 0);
-	rc = take_lines(&p, text, f);
+	rc = parse_lines(&p, text, f);
 	memory_release(&p.memory);
 	free(p.named);
 	return rc;

@@ -29,7 +29,7 @@ static const char with_value[] =
 	"resolve-prefer resolvers rise set-proxy-v2-tlv-fmt shard sigalgs slowstart sni socks4 source ssl-max-ver "
 	"ssl-min-ver tcp-md5sig tcp-ut track usesrc verify verifyhost weight ws";
 
-static int take_key(struct haproxy_server *s, const struct wire_text *w, struct nodes_fault *f)
+static int parse_hash_key(struct haproxy_server *s, const struct wire_text *w, struct nodes_fault *f)
 {
 	static const char *const keys[] = { "id", "id32", "addr", "addr-port", "guid" };
 
@@ -40,8 +40,8 @@ static int take_key(struct haproxy_server *s, const struct wire_text *w, struct 
 }
 
 /* Parses the value of `id` or `weight`. */
-static int take_number(uint32_t *to, const struct wire_text *name, const struct wire_text *value, int64_t most,
-		       struct nodes_fault *f)
+static int parse_number(uint32_t *to, const struct wire_text *name, const struct wire_text *value, int64_t most,
+			struct nodes_fault *f)
 {
 	int64_t number = word_number(value, most);
 
@@ -52,7 +52,7 @@ static int take_number(uint32_t *to, const struct wire_text *name, const struct 
 	return 0;
 }
 
-static void take_flag(struct haproxy_server *s, const struct wire_text *name)
+static void parse_flag(struct haproxy_server *s, const struct wire_text *name)
 {
 	if (word_among(name, "backup no-backup"))
 		s->backup = word_is(name, "backup");
@@ -62,15 +62,15 @@ static void take_flag(struct haproxy_server *s, const struct wire_text *name)
 		s->agent = word_is(name, "agent-check");
 }
 
-static int take_value(struct haproxy_server *s, const struct wire_text *name, const struct wire_text *value,
-		      struct nodes_fault *f)
+static int parse_value(struct haproxy_server *s, const struct wire_text *name, const struct wire_text *value,
+		       struct nodes_fault *f)
 {
 	if (word_is(name, "id"))
-		return take_number(&s->id, name, value, INT32_MAX, f);
+		return parse_number(&s->id, name, value, INT32_MAX, f);
 	if (word_is(name, "weight"))
-		return take_number(&s->weight, name, value, 256, f);
+		return parse_number(&s->weight, name, value, 256, f);
 	if (word_is(name, "hash-key"))
-		return take_key(s, value, f);
+		return parse_hash_key(s, value, f);
 	if (word_is(name, "guid"))
 		s->guid = *value;
 	if (word_is(name, "track"))
@@ -80,8 +80,8 @@ static int take_value(struct haproxy_server *s, const struct wire_text *name, co
 	return 0;
 }
 
-static int take_parameters(struct like *like, struct haproxy_server *s, const struct wire_text *w, size_t n,
-			   struct nodes_fault *f)
+static int parse_parameters(struct like *like, struct haproxy_server *s, const struct wire_text *w, size_t n,
+			    struct nodes_fault *f)
 {
 	bool after_unknown = false;     /* the next word may be the value of an unknown parameter */
 
@@ -92,9 +92,9 @@ static int take_parameters(struct like *like, struct haproxy_server *s, const st
 
 		after_unknown = false;
 		if (word_among(&name, flags)) {
-			take_flag(s, &name);
+			parse_flag(s, &name);
 		} else if (word_among(&name, with_value)) {
-			if (take_value(s, &name, &value, f))
+			if (parse_value(s, &name, &value, f))
 				return -1;
 			i++;
 		} else if (!may_be_value) {
@@ -107,8 +107,8 @@ static int take_parameters(struct like *like, struct haproxy_server *s, const st
 }
 
 /* Computes the seed of a server's points. 0 means that the seed comes from the server's id. */
-static int take_seed(const struct haproxy_server *s, const struct wire_text *address, uint32_t *seed,
-		     struct nodes_fault *f)
+static int compute_seed(const struct haproxy_server *s, const struct wire_text *address, uint32_t *seed,
+			struct nodes_fault *f)
 {
 	const char *colon = memrchr(address->p, ':', address->len);
 	struct wire_text host = { address->p, colon ? (size_t)(colon - address->p) : address->len };
@@ -234,11 +234,11 @@ static bool may_be_disabled(const struct haproxy_servers *all, const struct wire
 	return all->disabled && (all->all_suspect || numbering_find(&all->suspects, xxh64(name.p, name.len, 0)) != INDEX_NONE);
 }
 
-static int take_defaults(struct haproxy_servers *all, const struct haproxy_line *l, struct nodes_fault *f)
+static int parse_defaults(struct haproxy_servers *all, const struct haproxy_line *l, struct nodes_fault *f)
 {
 	const struct haproxy_server was = all->defaults, *is = &all->defaults;
 
-	if (take_parameters(all->like, &all->defaults, l->word + 1, l->n - 1, f))
+	if (parse_parameters(all->like, &all->defaults, l->word + 1, l->n - 1, f))
 		return -1;
 	if (l->condition && (is->weight != was.weight || is->key != was.key || is->disabled != was.disabled ||
 			     is->backup != was.backup))
@@ -258,7 +258,7 @@ static void check_server(struct haproxy_servers *all, const struct haproxy_serve
 	all->cookie |= s->cookie;
 }
 
-int haproxy_take_server(struct haproxy_servers *all, const struct haproxy_line *l, struct nodes_fault *f)
+int haproxy_parse_server(struct haproxy_servers *all, const struct haproxy_line *l, struct nodes_fault *f)
 {
 	const struct wire_text *w = l->word;
 	const size_t fixed = word_is(w, "server-template") ? 4 : 3;
@@ -266,7 +266,7 @@ int haproxy_take_server(struct haproxy_servers *all, const struct haproxy_line *
 	uint32_t seed;
 
 	if (word_is(w, "default-server"))
-		return take_defaults(all, l, f);
+		return parse_defaults(all, l, f);
 	if (l->condition)
 		return haproxy_fail_condition(l, f);
 	if (l->n < fixed)
@@ -276,7 +276,7 @@ int haproxy_take_server(struct haproxy_servers *all, const struct haproxy_line *
 		if (strchr("$\"'\\", w[1].p[i]))
 			return nodes_fail(f, "the server name %.*s contains a variable or quotes: replace it with the plain name",
 					  WORD_ARG(w[1]));
-	if (take_parameters(all->like, &s, w + fixed, l->n - fixed, f) || take_seed(&s, &w[fixed - 1], &seed, f))
+	if (parse_parameters(all->like, &s, w + fixed, l->n - fixed, f) || compute_seed(&s, &w[fixed - 1], &seed, f))
 		return -1;
 	check_server(all, &s, l->number);
 	return fixed == 4 ? add_template(all, w, &s, seed, f) : add_server(all, &w[1], &s, seed, f);

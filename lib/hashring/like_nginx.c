@@ -135,14 +135,14 @@ struct reader {
 	size_t includes;
 };
 
-static int take_statement(struct reader *r, const struct nginx_statement *s, struct nodes_fault *f)
+static int parse_statement(struct reader *r, const struct nginx_statement *s, struct nodes_fault *f)
 {
 	f->line = s->line;
 	survey(&r->upstream, s);
 	if (r->upstream.servers > LIKE_SERVERS_MAX)
 		return nodes_fail(f, "the upstream has more than %d servers", LIKE_SERVERS_MAX);
 	if (word_is(s->word, "server"))
-		return nginx_take_server(&r->servers, s, f);
+		return nginx_parse_server(&r->servers, s, f);
 	if (word_among(s->word, methods))
 		r->sticky = 0;
 	else if (word_among(s->word, "sticky session_sticky"))
@@ -168,18 +168,18 @@ static int check_ending(const struct nginx_statement *s, char expected, struct n
 	return nodes_fail(f, s->ending ? "unexpected brace" : "the file ends before the upstream's '}'");
 }
 
-static int take_included_file(struct reader *r, struct nginx_cursor c, struct nodes_fault *f)
+static int parse_included_file(struct reader *r, struct nginx_cursor c, struct nodes_fault *f)
 {
 	struct nginx_statement s;
 
 	for (nginx_next(&c, &s); s.ending == ';'; nginx_next(&c, &s))
-		if (take_statement(r, &s, f))
+		if (parse_statement(r, &s, f))
 			return -1;
 	return check_ending(&s, '\0', f);
 }
 
 /* Reads the matching files from the output of `nginx -T`.  A relative pattern starts at the first file's directory. */
-static int take_include(struct reader *r, const struct nginx_statement *s, struct nodes_fault *f)
+static int parse_include(struct reader *r, const struct nginx_statement *s, struct nodes_fault *f)
 {
 	struct nginx_cursor all = r->text, content;
 	const struct wire_text *given = &s->word[1];
@@ -200,7 +200,7 @@ static int take_include(struct reader *r, const struct nginx_statement *s, struc
 		if (fnmatch(pattern, name, FNM_PATHNAME))
 			continue;
 		found = true;
-		if (take_included_file(r, content, f))
+		if (parse_included_file(r, content, f))
 			return -1;
 	}
 	if (found)
@@ -214,13 +214,13 @@ static int take_include(struct reader *r, const struct nginx_statement *s, struc
 			  "of `nginx -T` to -f", WORD_ARG(*given));
 }
 
-static int take_body(struct reader *r, const struct upstream *u, struct nodes_fault *f)
+static int parse_body(struct reader *r, const struct upstream *u, struct nodes_fault *f)
 {
 	struct nginx_cursor c = u->body;
 	struct nginx_statement s;
 
 	for (nginx_next(&c, &s); s.ending == ';'; nginx_next(&c, &s))
-		if (s.n == 2 && word_is(s.word, "include") ? take_include(r, &s, f) : take_statement(r, &s, f))
+		if (s.n == 2 && word_is(s.word, "include") ? parse_include(r, &s, f) : parse_statement(r, &s, f))
 			return -1;
 	if (check_ending(&s, u->block ? '}' : '\0', f))
 		return -1;
@@ -232,7 +232,7 @@ static int take_body(struct reader *r, const struct upstream *u, struct nodes_fa
 	return nginx_place_servers(&r->servers, f);
 }
 
-static int take_key(struct like *like, const struct upstream *u, struct nodes_fault *f)
+static int parse_hash_key(struct like *like, const struct upstream *u, struct nodes_fault *f)
 {
 	if (!word_has(&u->key, "binary_remote_addr"))
 		return 0;
@@ -259,9 +259,9 @@ int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t 
 	if (u.servers > LIKE_SERVERS_MAX)
 		return nodes_fail(f, "the upstream has more than %d servers", LIKE_SERVERS_MAX);
 	r.servers.consistent = (u.hashing ? u.hashing : named_hashing(like)) == CONSISTENT;
-	rc = take_body(&r, &u, f);
+	rc = parse_body(&r, &u, f);
 	free(r.servers.peer);
-	if (rc || take_key(like, &r.upstream, f))
+	if (rc || parse_hash_key(like, &r.upstream, f))
 		return -1;
 	if (r.sticky)
 		like_warn(like, r.sticky, "'sticky' sends a request to the server of its session: the owners hold only for "
@@ -269,7 +269,7 @@ int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t 
 	if (!u.block)
 		return 0;
 	nginx_check_rules(like, r.text, u.name, r.upstream.key);
-	like_say(like, "upstream %.*s, hash %.*s%s", WORD_ARG(u.name), WORD_ARG(r.upstream.key),
-		 r.servers.consistent ? " consistent" : " (modulo)");
+	like_summarize(like, "upstream %.*s, hash %.*s%s", WORD_ARG(u.name), WORD_ARG(r.upstream.key),
+		       r.servers.consistent ? " consistent" : " (modulo)");
 	return 0;
 }

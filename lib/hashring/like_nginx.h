@@ -43,7 +43,7 @@ struct nginx_servers {
 };
 
 __attribute__((warn_unused_result))
-int nginx_take_server(struct nginx_servers *, const struct nginx_statement *, struct nodes_fault *);
+int nginx_parse_server(struct nginx_servers *, const struct nginx_statement *, struct nodes_fault *);
 /* Sets the layout and the nodes' weights after the last server.  fault->line is the upstream's line. */
 __attribute__((warn_unused_result))
 int nginx_place_servers(const struct nginx_servers *, struct nodes_fault *);

@@ -39,7 +39,7 @@ bool nginx_walk(struct nginx_walk *w)
 }
 
 /* location [MODIFIER] PATH, where the modifier may also be attached to the path */
-static void take_location(struct nginx_scope *scope, const struct nginx_statement *s)
+static void parse_location(struct nginx_scope *scope, const struct nginx_statement *s)
 {
 	scope->path = s->word[s->n - 1];
 	scope->match = NGINX_PREFIX;
@@ -60,7 +60,7 @@ static void add_scope(struct nginx_scopes *all, const struct nginx_walk *w)
 	struct nginx_scope scope = { .parent = w->scope, .server = all->n };
 
 	if (word_is(w->statement.word, "location")) {
-		take_location(&scope, &w->statement);
+		parse_location(&scope, &w->statement);
 		scope.server = all->at[w->scope].server;
 	}
 	MUST_RESERVE(all->at, all->room, all->n + 1);

@@ -11,7 +11,7 @@ struct server {
 	bool down, backup, resolve, service, limited;
 };
 
-static int take_parameter(struct like *like, struct server *server, const struct wire_text *w, struct nodes_fault *f)
+static int parse_parameter(struct like *like, struct server *server, const struct wire_text *w, struct nodes_fault *f)
 {
 	const struct wire_text name = word_before(w, '='), value = word_from(w, name.len + 1);
 
@@ -72,7 +72,7 @@ static void check_server(struct nginx_servers *all, const struct nginx_statement
 	}
 }
 
-int nginx_take_server(struct nginx_servers *all, const struct nginx_statement *s, struct nodes_fault *f)
+int nginx_parse_server(struct nginx_servers *all, const struct nginx_statement *s, struct nodes_fault *f)
 {
 	const struct wire_text *name = &s->word[1];
 	struct server server = { .weight = 1 };
@@ -84,7 +84,7 @@ int nginx_take_server(struct nginx_servers *all, const struct nginx_statement *s
 	if (s->n == LIKE_WORDS_MAX)
 		return nodes_fail(f, "'server' has more than %d parameters", LIKE_WORDS_MAX - 3);
 	for (size_t i = 2; i < s->n; i++)
-		if (take_parameter(all->like, &server, &s->word[i], f))
+		if (parse_parameter(all->like, &server, &s->word[i], f))
 			return -1;
 	check_server(all, s, &server);
 	node = nodes->n ? nodes_find(nodes, name->p, name->len) : RING_NONE;

@@ -33,7 +33,7 @@ static void skip_space(struct nginx_cursor *c)
 }
 
 /* Only white space, ';' and '{' end an unquoted word, and the brace of a ${variable} does not. */
-static struct wire_text take_word(struct nginx_cursor *c)
+static struct wire_text scan_word(struct nginx_cursor *c)
 {
 	struct wire_text w = { c->at, 0 };
 	char quote = *c->at;
@@ -92,7 +92,7 @@ static bool skip_lua_text(struct nginx_cursor *c)
 }
 
 /* The body of a *_by_lua_block follows Lua's rules for quotes and comments, and not those of nginx. */
-static struct wire_text take_lua(struct nginx_cursor *c)
+static struct wire_text scan_lua_block(struct nginx_cursor *c)
 {
 	const char *body = c->at;
 
@@ -120,12 +120,12 @@ void nginx_next(struct nginx_cursor *c, struct nginx_statement *s)
 			s->ending = *c->at++;
 			break;
 		}
-		w = take_word(c);
+		w = scan_word(c);
 		if (s->n < LIKE_WORDS_MAX)
 			s->word[s->n++] = w;
 	}
 	if (s->ending == '{' && word_has(s->word, "_by_lua_block")) {
-		s->lua = take_lua(c);
+		s->lua = scan_lua_block(c);
 		s->ending = ';';
 	}
 }

@@ -81,7 +81,7 @@ static int fail_slots(const struct wire_text *w, struct nodes_fault *f)
 }
 
 /* Parses [N->-ID] or [N-<-ID].  The slot keeps its owner until the migration is complete. */
-static int take_transfer(struct cluster *c, const struct wire_text *w, struct nodes_fault *f)
+static int parse_transfer(struct cluster *c, const struct wire_text *w, struct nodes_fault *f)
 {
 	const struct wire_text inside = word_from(w, 1), number = word_before(&inside, '-');
 	const struct wire_text rest = word_from(&inside, number.len), after_arrow = word_from(&rest, 3);
@@ -98,7 +98,7 @@ static int take_transfer(struct cluster *c, const struct wire_text *w, struct no
 }
 
 /* Gives the slots N or N-M to the last master. */
-static int take_range(struct cluster *c, const struct wire_text *w, struct nodes_fault *f)
+static int parse_range(struct cluster *c, const struct wire_text *w, struct nodes_fault *f)
 {
 	const struct wire_text from = word_before(w, '-'), to = from.len < w->len ? word_from(w, from.len + 1) : from;
 	const int64_t first = word_number(&from, SLOTS - 1), last = word_number(&to, SLOTS - 1);
@@ -116,7 +116,7 @@ static int take_range(struct cluster *c, const struct wire_text *w, struct nodes
 	return 0;
 }
 
-static int take_node(struct cluster *c, struct wire_text line, struct nodes_fault *f)
+static int parse_node(struct cluster *c, struct wire_text line, struct nodes_fault *f)
 {
 	struct wire_text field[FIELDS], w;
 	size_t n = 0;
@@ -137,12 +137,12 @@ static int take_node(struct cluster *c, struct wire_text line, struct nodes_faul
 		.id = field[0], .address = field[1], .line = f->line, .failed = has_flag(field[2], "fail"), .node = RING_NONE,
 	};
 	for (; more; more = word_next(&line, &w))
-		if (*w.p == '[' ? take_transfer(c, &w, f) : take_range(c, &w, f))
+		if (*w.p == '[' ? parse_transfer(c, &w, f) : parse_range(c, &w, f))
 			return -1;
 	return 0;
 }
 
-static int take_lines(struct like *like, struct cluster *c, struct wire_text text, struct nodes_fault *f)
+static int parse_lines(struct like *like, struct cluster *c, struct wire_text text, struct nodes_fault *f)
 {
 	struct wire_text line;
 
@@ -155,7 +155,7 @@ static int take_lines(struct like *like, struct cluster *c, struct wire_text tex
 		if (!is_id(&first))
 			like_warn(like, f->line, "ignored a line that starts with '%.*s' and not with a node ID",
 				  WORD_ARG(first));
-		else if (take_node(c, line, f))
+		else if (parse_node(c, line, f))
 			return -1;
 	}
 	f->line = 0;
@@ -279,7 +279,7 @@ static int read_list(struct like *like, struct nodes *nodes, struct wire_text te
 		if (is_other_reply(text))
 			like_warn(like, 0, "the file looks like the output of `cluster slots` or `cluster shards`, but is read as a "
 				  "list of masters: pass the output of `redis-cli cluster nodes` instead");
-		like_say(like, "list of masters, with the slots of a new cluster");
+		like_summarize(like, "list of masters, with the slots of a new cluster");
 		return 0;
 	}
 	len = strlen(f->why);
@@ -300,11 +300,11 @@ int like_redis(struct like *like, struct nodes *nodes, const char *text, size_t 
 	c.owner = must_malloc(SLOTS * sizeof *c.owner);
 	for (uint32_t slot = 0; slot < SLOTS; slot++)
 		c.owner[slot] = RING_NONE;
-	if (!take_lines(like, &c, all, f) && !add_nodes(like, nodes, &c, f)) {
+	if (!parse_lines(like, &c, all, f) && !add_nodes(like, nodes, &c, f)) {
 		warn_transfer(like, nodes, &c, &c.migrating, "migrating to");
 		warn_transfer(like, nodes, &c, &c.importing, "being imported from");
 		warn_unassigned(like, &c);
-		like_say(like, "cluster nodes, %u of %d slots assigned", c.assigned, SLOTS);
+		like_summarize(like, "cluster nodes, %u of %d slots assigned", c.assigned, SLOTS);
 		rc = 0;
 	}
 	free(c.master);

@@ -52,7 +52,7 @@ static bool is_centre(const struct ring_node *zone, const struct wire_text *name
 }
 
 /* Sets the replication factor of the named data centre, or of all if `centre` is NULL. False: none matches. */
-static bool want(struct like *like, const struct nodes *nodes, const struct wire_text *centre, uint32_t copies)
+static bool set_factor(struct like *like, const struct nodes *nodes, const struct wire_text *centre, uint32_t copies)
 {
 	bool found = false;
 
@@ -85,7 +85,7 @@ static int count_copies(struct like *like, const struct nodes *nodes, const char
 }
 
 /* Splits the text, or its part in braces, into alternating keys and values, which may be quoted. */
-static size_t take_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
+static size_t split_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
 {
 	static const char between[] = " \t\n,:=";
 	const char *brace = strchr(text, '{');
@@ -122,7 +122,7 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 {
 	static const struct wire_text factor = { "replication_factor", 18 };
 	struct wire_text w[LIKE_WORDS_MAX];
-	size_t n = take_map(text, w);
+	size_t n = split_map(text, w);
 	const int simple = strategy(w, n);
 
 	make_regions(like, nodes);
@@ -155,7 +155,7 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 			like->region[0].copies = (uint32_t)copies;
 		else if (simple)
 			return nodes_fail(f, "SimpleStrategy takes only 'replication_factor', and not '%.*s'", WORD_ARG(w[i]));
-		else if (!want(like, nodes, all ? NULL : &w[i], (uint32_t)copies))
+		else if (!set_factor(like, nodes, all ? NULL : &w[i], (uint32_t)copies))
 			return nodes_fail(f, "no node is in the data centre '%.*s'", WORD_ARG(w[i]));
 	}
 	return count_copies(like, nodes, text, f);

@@ -21,7 +21,7 @@ static struct ring_key tagged(const struct ring_settings *set, struct ring_key k
 	return like_tag(key, set->tag[0], set->tag[1]);
 }
 
-static int take_hash(struct like *like, const struct wire_text *value, struct nodes_fault *f)
+static int parse_hash(struct like *like, const struct wire_text *value, struct nodes_fault *f)
 {
 	static const struct { const char *name; ring_key_hash *hash; } hashes[] = {
 		{ "one_at_a_time", one_at_a_time }, { "md5", md5_word }, { "crc16", crc16_wide }, { "crc32", crc32_part },
@@ -39,7 +39,7 @@ static int take_hash(struct like *like, const struct wire_text *value, struct no
 			  "fnv1a_64, fnv1_32, fnv1a_32, hsieh, murmur and jenkins", WORD_ARG(*value));
 }
 
-static int take_tag(struct like *like, const struct wire_text *value, struct nodes_fault *f)
+static int parse_tag(struct like *like, const struct wire_text *value, struct nodes_fault *f)
 {
 	if (value->len != 2)
 		return nodes_fail(f, "hash_tag '%.*s' must be two characters, such as \"{}\"", WORD_ARG(*value));
@@ -48,7 +48,7 @@ static int take_tag(struct like *like, const struct wire_text *value, struct nod
 	return 0;
 }
 
-static int take_distribution(struct like *like, const struct wire_text *value, struct nodes_fault *f)
+static int parse_distribution(struct like *like, const struct wire_text *value, struct nodes_fault *f)
 {
 	if (word_is(value, "random"))
 		return nodes_fail(f, "distribution 'random' sends each request to a random server, so keys have no owner");
@@ -59,7 +59,7 @@ static int take_distribution(struct like *like, const struct wire_text *value, s
 }
 
 /* Parses HOST:PORT:WEIGHT or PATH:WEIGHT, with an optional name.  The text must outlive the nodes. */
-static int take_server(struct like *like, struct nodes *nodes, struct wire_text line, struct nodes_fault *f)
+static int parse_server(struct like *like, struct nodes *nodes, struct wire_text line, struct nodes_fault *f)
 {
 	const char *space = memrchr(line.p, ' ', line.len), *end = space ? space : line.p + line.len;
 	const char *colon = memrchr(line.p, ':', (size_t)(end - line.p));
@@ -83,7 +83,8 @@ static int take_server(struct like *like, struct nodes *nodes, struct wire_text 
 	return nodes_add(nodes, line.p, (size_t)(colon - line.p), (uint64_t)weight, NULL, 0, f);
 }
 
-static int take_servers(struct like *like, struct nodes *nodes, const struct yaml_value *servers, struct nodes_fault *f)
+static int parse_servers(struct like *like, struct nodes *nodes, const struct yaml_value *servers,
+			 struct nodes_fault *f)
 {
 	if (servers->kind != YAML_SEQUENCE && servers->len)
 		return nodes_fail(f, "servers must be a list: write one '- HOST:PORT:WEIGHT' per line");
@@ -96,7 +97,7 @@ static int take_servers(struct like *like, struct nodes *nodes, const struct yam
 		if (nodes->n == SERVERS_MAX)
 			return nodes_fail(f, "the pool has more than %d servers", SERVERS_MAX);
 		text.p = nodes_keep(nodes, text.p, text.len);
-		if (take_server(like, nodes, text, f))
+		if (parse_server(like, nodes, text, f))
 			return -1;
 	}
 	return 0;
@@ -118,45 +119,47 @@ static bool is_setting(const struct wire_text *name)
 }
 
 /* Ignores the settings that do not affect the owners. */
-static int take_value(struct like *like, const struct wire_text *name, const struct wire_text *value, struct nodes_fault *f)
+static int parse_value(struct like *like, const struct wire_text *name, const struct wire_text *value,
+		       struct nodes_fault *f)
 {
 	if (!word_among(name, "hash hash_tag distribution"))
 		return 0;
-	like_say(like, "%s%.*s %.*s", *like->said ? ", " : "", WORD_ARG(*name), WORD_ARG(*value));
+	like_summarize(like, "%s%.*s %.*s", *like->summary ? ", " : "", WORD_ARG(*name), WORD_ARG(*value));
 	if (word_is(name, "hash"))
-		return take_hash(like, value, f);
+		return parse_hash(like, value, f);
 	if (word_is(name, "hash_tag"))
-		return take_tag(like, value, f);
-	return take_distribution(like, value, f);
+		return parse_tag(like, value, f);
+	return parse_distribution(like, value, f);
 }
 
-static int take_setting(struct like *like, struct nodes *nodes, const struct yaml_value *key, struct nodes_fault *f)
+static int parse_setting(struct like *like, struct nodes *nodes, const struct yaml_value *key, struct nodes_fault *f)
 {
 	struct wire_text name = yaml_text(key), value = setting_text(yaml_after(key));
 
 	f->line = key->line;
 	if (word_is(&name, "servers"))
-		return take_servers(like, nodes, yaml_after(key), f);
+		return parse_servers(like, nodes, yaml_after(key), f);
 	if (word_is(&name, "<<"))
 		return nodes_fail(f, "twemproxy does not support merge keys (<<): write the settings in the pool");
 	if (!is_setting(&name))
 		like_warn(like, key->line, "'%.100s' is not a setting of twemproxy and is ignored: check its spelling", name.p);
-	return take_value(like, &name, &value, f);
+	return parse_value(like, &name, &value, f);
 }
 
-static int take_pool(struct like *like, struct nodes *nodes, const struct yaml_value *pool, struct nodes_fault *f)
+static int parse_pool(struct like *like, struct nodes *nodes, const struct yaml_value *pool, struct nodes_fault *f)
 {
 	f->line = pool->line;
 	if (pool->kind != YAML_MAPPING)
-		return take_servers(like, nodes, pool, f);
+		return parse_servers(like, nodes, pool, f);
 	YAML_EACH_KEY(key, pool)
-		if (take_setting(like, nodes, key, f))
+		if (parse_setting(like, nodes, key, f))
 			return -1;
 	return 0;
 }
 
 /* The documents map the names of pools to their settings.  A lone pool may lack its name. */
-static int take_documents(struct like *like, struct nodes *nodes, const struct yaml_value *documents, struct nodes_fault *f)
+static int parse_documents(struct like *like, struct nodes *nodes, const struct yaml_value *documents,
+			   struct nodes_fault *f)
 {
 	const struct yaml_value *chosen = NULL;
 	struct like_sections pools = { 0 };
@@ -165,7 +168,7 @@ static int take_documents(struct like *like, struct nodes *nodes, const struct y
 		if (document->kind != YAML_MAPPING)
 			continue;
 		if (!like->section && yaml_is(yaml_find(document, "servers", yaml_equals), YAML_SEQUENCE))
-			return take_pool(like, nodes, document, f);
+			return parse_pool(like, nodes, document, f);
 		YAML_EACH_KEY(key, document) {
 			struct wire_text name = yaml_text(key);
 
@@ -177,8 +180,8 @@ static int take_documents(struct like *like, struct nodes *nodes, const struct y
 	}
 	if (like_sections_end(&pools, like, "pool", "", f) || !chosen)
 		return -1;
-	like_say(like, "pool %s", chosen->text);
-	return take_pool(like, nodes, yaml_after(chosen), f);
+	like_summarize(like, "pool %s", chosen->text);
+	return parse_pool(like, nodes, yaml_after(chosen), f);
 }
 
 static struct wire_text unquoted(struct wire_text text)
@@ -217,30 +220,30 @@ static bool starts_pool(const struct yaml_line *line, const char *text, struct w
 	return (line->text.p == text || line->text.p[-1] == '\n') && split_pair(line->text, name, &value);
 }
 
-static int take_line(struct like *like, struct nodes *nodes, struct wire_text line, struct nodes_fault *f)
+static int parse_line(struct like *like, struct nodes *nodes, struct wire_text line, struct nodes_fault *f)
 {
 	struct wire_text name, value;
 
 	if (!split_pair(line, &name, &value))
-		return take_server(like, nodes, unquoted(word_starts(&line, "- ") ? word_from(&line, 2) : line), f);
+		return parse_server(like, nodes, unquoted(word_starts(&line, "- ") ? word_from(&line, 2) : line), f);
 	if (!is_setting(&name) || (word_is(&name, "servers") && value.len))
 		return nodes_fail(f, "unexpected '%.*s': write one setting of twemproxy or one server per line", WORD_ARG(line));
-	return take_value(like, &name, &value, f);
+	return parse_value(like, &name, &value, f);
 }
 
 /* `line` is the first line of the list. */
-static int take_list(struct like *like, struct nodes *nodes, struct yaml_line line, struct nodes_fault *f)
+static int parse_list(struct like *like, struct nodes *nodes, struct yaml_line line, struct nodes_fault *f)
 {
 	do {
 		f->line = line.number;
-		if (take_line(like, nodes, line.text, f))
+		if (parse_line(like, nodes, line.text, f))
 			return -1;
 	} while (next_line(&line));
 	return 0;
 }
 
 /* Reads the lines of the selected pool, or all lines if the text names no pool. */
-static int take_lines(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+static int parse_lines(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	struct yaml_line line = { .next = text, .end = text + len }, first = line;
 	struct like_sections pools = { 0 };
@@ -250,14 +253,14 @@ static int take_lines(struct like *like, struct nodes *nodes, const char *text, 
 		if (!starts_pool(&line, text, &name) || (like->section && !word_is(&name, like->section)))
 			continue;
 		like_section(&pools, &name);
-		like_say(like, "pool %.*s", WORD_ARG(name));
+		like_summarize(like, "pool %.*s", WORD_ARG(name));
 		first = line;
 	}
 	if ((pools.n || like->section) && like_sections_end(&pools, like, "pool", "", f))
 		return -1;
 	for (line = first; next_line(&line) && !starts_pool(&line, text, &name); ) {
 		f->line = line.number;
-		if (take_line(like, nodes, line.text, f))
+		if (parse_line(like, nodes, line.text, f))
 			return -1;
 	}
 	return 0;
@@ -287,11 +290,12 @@ static bool has_joined_servers(const struct yaml_value *root, struct nodes_fault
 }
 
 /* The fault has the syntax error, and keeps it if the lines do not make a pool either. */
-static int take_invalid(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+static int parse_invalid_yaml(struct like *like, struct nodes *nodes, const char *text, size_t len,
+			      struct nodes_fault *f)
 {
 	struct nodes_fault unused = { 0 };
 
-	if (take_lines(like, nodes, text, len, &unused) || !nodes->n)
+	if (parse_lines(like, nodes, text, len, &unused) || !nodes->n)
 		return -1;
 	like_warn(like, f->line, "%s; twemproxy would refuse this file, so check the summary of what hashring read", f->why);
 	return 0;
@@ -304,15 +308,16 @@ int like_twemproxy(struct like *like, struct nodes *nodes, const char *text, siz
 	int rc;
 
 	if (next_line(&line) && !like->section && *line.text.p != '{' && !yaml_starts_mapping(line.text))
-		return word_has(&line.text, ":") ? take_list(like, nodes, line, f) : take_lines(like, nodes, text, len, f);
+		return word_has(&line.text, ":") ? parse_list(like, nodes, line, f) :
+		       parse_lines(like, nodes, text, len, f);
 	if (len > FILE_BYTES_MAX)
 		return nodes_fail(f, "the YAML is larger than %d MiB: remove the pools that are not needed", FILE_BYTES_MAX >> 20);
 	if (yaml_tree_parse(&tree, text, len, f))
-		rc = tree.invalid ? take_invalid(like, nodes, text, len, f) : -1;
+		rc = tree.invalid ? parse_invalid_yaml(like, nodes, text, len, f) : -1;
 	else if (has_joined_servers(tree.root, f))
-		rc = take_invalid(like, nodes, text, len, f);
+		rc = parse_invalid_yaml(like, nodes, text, len, f);
 	else
-		rc = take_documents(like, nodes, tree.root, f);
+		rc = parse_documents(like, nodes, tree.root, f);
 	yaml_tree_release(&tree);
 	return rc;
 }

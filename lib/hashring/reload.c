@@ -76,7 +76,7 @@ static bool has_changed(struct reload *r)
 
 /* --- Nodes --- */
 
-void reload_begin(struct reload *r, const struct job *j)
+void reload_init(struct reload *r, const struct job *j)
 {
 	*r = (struct reload){ .conf = &j->fleet, .fleet = r->room };
 	if (j->reload) {
@@ -119,7 +119,7 @@ static int load(const struct reload *r, struct fleet *next, struct fleet_fault *
 	return -1;
 }
 
-bool reload_look(struct reload *r)
+bool reload_poll(struct reload *r)
 {
 	struct fleet *next = &r->room[r->fleet == r->room];
 	struct fleet_fault fault;
@@ -128,18 +128,18 @@ bool reload_look(struct reload *r)
 	if (!r->path || !has_changed(r))
 		return false;
 	if (load(r, next, &fault)) {
-		if (strcmp(r->told.why, fault.why) != 0)
+		if (strcmp(r->logged.why, fault.why) != 0)
 			warn("%s (keeping the previous nodes)", fault.why);
-		r->told = fault;
+		r->logged = fault;
 		return false;
 	}
 	warn("%s: reloaded: %u node%s", r->path, next->state.nodes.n, next->state.nodes.n == 1 ? "" : "s");
-	*r->told.why = '\0';
+	*r->logged.why = '\0';
 	r->fleet = next;
 	return true;
 }
 
-void reload_end(struct reload *r)
+void reload_release(struct reload *r)
 {
 	fleet_release(&r->room[0]);
 	fleet_release(&r->room[1]);
@@ -157,7 +157,7 @@ struct lines {
 	void *scratch;                  /* the sink's */
 };
 
-static void lines_begin(struct lines *l)
+static void lines_init(struct lines *l)
 {
 	const struct job *j = l->job;
 
@@ -168,7 +168,7 @@ static void lines_begin(struct lines *l)
 	l->scratch = l->sink.open(l->sink.self);
 }
 
-static void lines_end(struct lines *l)
+static void lines_release(struct lines *l)
 {
 	l->sink.close(l->sink.self, l->scratch);
 	emit_release(&l->emit);
@@ -179,9 +179,9 @@ static size_t lines_batch(void *self, struct flow_work *w, const struct ring_key
 {
 	struct lines *l = self;
 
-	if (n && !w->records && reload_look(&l->reload)) {
-		lines_end(l);
-		lines_begin(l);
+	if (n && !w->records && reload_poll(&l->reload)) {
+		lines_release(l);
+		lines_init(l);
 	}
 	w->scratch = l->scratch;
 	return l->sink.batch(l->sink.self, w, record, n);
@@ -193,10 +193,10 @@ enum exit_status reload_run(const struct job *j)
 	struct lines l = { .job = j };
 	struct flow_sink sink = { .self = &l, .batch = lines_batch };
 
-	reload_begin(&l.reload, j);
-	lines_begin(&l);
+	reload_init(&l.reload, j);
+	lines_init(&l);
 	flow_run(&input, &sink, 1);
-	lines_end(&l);
-	reload_end(&l.reload);
+	lines_release(&l);
+	reload_release(&l.reload);
 	return EXIT_DONE;
 }

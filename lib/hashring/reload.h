@@ -17,15 +17,15 @@ struct reload {
 	struct stat seen;               /* the file at the last check; all zero if it was missing */
 	bool young;                     /* changed so recently that `seen` could miss another change */
 	uint8_t digest[32];             /* of its text */
-	struct fleet_fault told;        /* why the last reload failed, or "" */
+	struct fleet_fault logged;      /* why the last reload failed, or "" */
 };
 
 /* Loads the nodes, and remembers their file if the job has --reload.  Exits on failure, as fleet_load does. */
-void reload_begin(struct reload *, const struct job *);
+void reload_init(struct reload *, const struct job *);
 
 /* True if reload->fleet has new nodes.  Release everything derived from the old nodes before the next call. */
-bool reload_look(struct reload *);
-void reload_end(struct reload *);
+bool reload_poll(struct reload *);
+void reload_release(struct reload *);
 
 /* Prints the lines of standard input with their owners. */
 enum exit_status reload_run(const struct job *);

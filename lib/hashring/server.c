@@ -13,7 +13,7 @@ uint64_t server_number(const char *s, size_t len)
 	return len <= 18 && digits_read(s, s + len, &v) == s + len ? v : UINT64_MAX;
 }
 
-static const char *behind_host(const char *name, const char *end)
+static const char *colon_after_host(const char *name, const char *end)
 {
 	const char *host = *name == '[' ? memchr(name, ']', (size_t)(end - name)) : name;
 
@@ -23,7 +23,7 @@ static const char *behind_host(const char *name, const char *end)
 size_t server_weight(const struct ring_algo *algo, const char *name, size_t len, uint64_t *weight)
 {
 	const bool path = *name == '/' && strncmp(ring_algo_name(algo), "spymemcached", 12) != 0;
-	const char *end = name + len, *last = memrchr(name, ':', len), *port = len ? behind_host(name, end) : NULL;
+	const char *end = name + len, *last = memrchr(name, ':', len), *port = len ? colon_after_host(name, end) : NULL;
 	const char *query = memmem(name, len, "/?", 2);
 
 	if (query && query > name) {
@@ -69,7 +69,7 @@ bool server_is(const struct ring_algo *algo, const char *name, size_t len)
 		return true;
 	if (slash)
 		name = slash + 1;
-	colon = name < end ? behind_host(name, end) : NULL;
+	colon = name < end ? colon_after_host(name, end) : NULL;
 	last = memrchr(name, ':', (size_t)(end - name));
 	if (*name == '[')
 		return end[-1] == ']' || (colon && colon[-1] == ']' && is_port(colon + 1, end));

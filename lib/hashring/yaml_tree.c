@@ -43,7 +43,7 @@ struct builder {
 	struct index anchor_index;
 };
 
-static const char *keep_text(struct builder *b, const void *text, size_t len)
+static const char *copy_text(struct builder *b, const void *text, size_t len)
 {
 	char *copy;
 
@@ -123,9 +123,9 @@ static int define_anchor(struct builder *b, struct anchor anchor)
 	return 0;
 }
 
-static const char *keep_name(struct builder *b, const yaml_char_t *name)
+static const char *copy_name(struct builder *b, const yaml_char_t *name)
 {
-	return name ? keep_text(b, name, strlen((const char *)name)) : NULL;
+	return name ? copy_text(b, name, strlen((const char *)name)) : NULL;
 }
 
 /* Tags count as text, because libyaml copies the prefix of a %TAG directive into each of them. */
@@ -143,11 +143,11 @@ static int add_scalar(struct builder *b, const yaml_event_t *e)
 	if (reserve(b, 1, 0) || count_bytes(b, len + tag_bytes(e->data.scalar.tag)))
 		return -1;
 	b->tree->root[b->values++] = (struct yaml_value){
-		.text = keep_text(b, e->data.scalar.value, len), .len = (uint32_t)len, .line = b->fault->line,
+		.text = copy_text(b, e->data.scalar.value, len), .len = (uint32_t)len, .line = b->fault->line,
 		.kind = YAML_SCALAR, .plain = e->data.scalar.style == YAML_PLAIN_SCALAR_STYLE,
 		.ignored = tag && !strcmp(tag, "!ignore"),
 	};
-	return define_anchor(b, (struct anchor){ keep_name(b, e->data.scalar.anchor), at, (uint32_t)len, 0 });
+	return define_anchor(b, (struct anchor){ copy_name(b, e->data.scalar.anchor), at, (uint32_t)len, 0 });
 }
 
 static int add_alias(struct builder *b, const char *name)
@@ -172,7 +172,7 @@ static int open_collection(struct builder *b, enum yaml_kind kind, const yaml_ch
 {
 	if (reserve(b, 1, 1) || count_bytes(b, tag_bytes(tag)))
 		return -1;
-	b->open[++b->depth] = (struct open){ { keep_name(b, anchor), b->values, 0, 1 }, b->bytes };
+	b->open[++b->depth] = (struct open){ { copy_name(b, anchor), b->values, 0, 1 }, b->bytes };
 	b->tree->root[b->values++] = (struct yaml_value){ .text = "", .line = b->fault->line, .kind = kind };
 	return 0;
 }

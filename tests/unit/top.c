@@ -16,7 +16,7 @@
 static const uint8_t secret[TOP_SECRET_BYTES] = "any sixteen byte";
 static uint64_t seed = 17;
 
-static uint64_t draw(uint64_t below)
+static uint64_t random_below(uint64_t below)
 {
 	return splitmix_mix(seed += UINT64_C(0x9e3779b97f4a7c15)) % below;
 }
@@ -49,10 +49,10 @@ static void counts_are_exact_while_all_keys_have_room(void **state)
 	top_init(&t[0], secret, 0);
 	top_init(&t[1], secret, 0);
 	for (int i = 0; i < ADDED; i++) {
-		uint64_t key = draw(1 + draw(KEYS));
+		uint64_t key = random_below(1 + random_below(KEYS));
 
 		count[key]++;
-		add_number(&t[draw(2)], key);
+		add_number(&t[random_below(2)], key);
 	}
 	top_merge(&t[0], &t[1]);
 	top_sort(&t[0]);
@@ -83,7 +83,7 @@ static void hot_keys_are_found_among_more_than_have_room(void **state)
 	top_init(&t[0], secret, 0);
 	top_init(&t[1], secret, 0);
 	for (uint64_t i = 0; i < ADDED; i++) {
-		uint64_t hot = draw(1 + draw(HOT));
+		uint64_t hot = random_below(1 + random_below(HOT));
 
 		count[hot]++;
 		add_number(&t[i & 1], hot);

@@ -1,5 +1,5 @@
-/* doubt: see doubt.h */
-#include "lib/hashring/doubt.h"
+/* warnings: see warnings.h */
+#include "lib/hashring/warnings.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
  * The ketama layouts compute a server's number of points in floating point.  At some cluster sizes, rounding gives
  * equal servers 156 points instead of 160.
  */
-void doubt_size(const struct fleet *fl)
+void warnings_check_size(const struct fleet *fl)
 {
 	const struct nodes *nodes = &fl->state.nodes;
 	uint32_t fewer = 0, live = 0, most = 0;
@@ -40,16 +40,16 @@ void doubt_size(const struct fleet *fl)
 }
 
 /* Where the program whose layout it is may do something else, once. */
-void doubt_layout(const struct state *s, bool like)
+void warnings_check_layout(const struct state *s, bool like)
 {
 	static const char *const makes[] = { "", "treats it as 1", "still counts the server when it divides the points", "refuses it" };
-	static bool told;
+	static bool warned;
 	const char *name = ring_algo_name(s->algo);
 	uint32_t drained = 0;
 
-	if (told)
+	if (warned)
 		return;
-	told = true;
+	warned = true;
 	for (uint32_t i = 0; i < s->nodes.n; i++)
 		drained += !s->nodes.at[i].weight;
 	if (drained && !like && ring_algo_zero(s->algo) != RING_ZERO_DRAINS)
@@ -69,7 +69,7 @@ void doubt_layout(const struct state *s, bool like)
 		     "or read the configuration with --like haproxy");
 }
 
-void doubt_names(const struct nodes *nodes, const char *source)
+void warnings_check_names(const struct nodes *nodes, const char *source)
 {
 	char line[24] = "", more[64] = "";
 
@@ -83,9 +83,9 @@ void doubt_names(const struct nodes *nodes, const char *source)
 }
 
 /* Warns if a node has no slot, or if so many buckets are empty that look-ups become slow. */
-void doubt_numbering(const struct state *s)
+void warnings_check_numbering(const struct state *s)
 {
-	enum { DRAWS_MAX = 16 };
+	enum { ATTEMPTS_MAX = 16 };
 	const struct ring_state *n = &s->numbering;
 	uint32_t *owned = must_calloc(s->nodes.n, sizeof *owned), none = 0, live = 0;
 
@@ -100,7 +100,7 @@ void doubt_numbering(const struct state *s)
 	free(owned);
 	if (none)
 		warn("%u nodes own no keys because there are too few slots; use a larger --capacity", none);
-	if (!n->removed_n && live && n->buckets / live > DRAWS_MAX)
+	if (!n->removed_n && live && n->buckets / live > ATTEMPTS_MAX)
 		warn("%u of %u buckets are empty: a lookup needs about %u attempts; a new state file is faster but moves keys",
 		     n->buckets - live, n->buckets, n->buckets / live);
 }
