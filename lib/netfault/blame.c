@@ -153,7 +153,7 @@ static bool is_silent(const struct limit *l)
  * Returns the limit that probably explains a crash, or NULL.  A failed exec, and a runtime that cannot create its
  * threads, crash at the start.  A program that does not check malloc crashes when it has grown close to the limit.
  */
-static const struct limit *limit_behind_crash(bool at_start)
+static const struct limit *limit_causing_crash(bool at_start)
 {
 	struct rusage used;
 
@@ -182,7 +182,7 @@ void blame_exit(int status, const char *error, bool at_start)
 	blame_output(text, strlen(text));
 	blame_sample();
 	if (evidence.open && !evidence.suspected && (signal == SIGSEGV || signal == SIGABRT))
-		evidence.suspected = limit_behind_crash(at_start);
+		evidence.suspected = limit_causing_crash(at_start);
 }
 
 /* --- The decision --- */

@@ -200,7 +200,7 @@ static void read_replay(struct net_options *o)
 }
 
 /* A replay starts at the date of its trace, unless --start gives another.  A new trace records that date too. */
-static void take_replayed_start(struct net_setup *s)
+static void use_replayed_start(struct net_setup *s)
 {
 	const char *date = trace_replay_start(s->options.replayed), **word = s->traced;
 
@@ -220,7 +220,7 @@ void net_setup_seed(struct net_setup *s)
 
 	if (s->options.replay) {
 		read_replay(&s->options);
-		take_replayed_start(s);
+		use_replayed_start(s);
 		return;
 	}
 	/* The seed need not be secret, so the pid is an adequate fallback. */

@@ -25,7 +25,7 @@ wire() {
 	pid=$!
 	pids+=("$pid")
 	find_port
-	eventually pgrep -P "$pid" >/dev/null   # the carriers start after the port is printed
+	eventually pgrep -P "$pid" >/dev/null   # the workers start after the port is printed
 }
 
 # behind COMMAND: for each connection to unix:server, with the connection as its stdin and stdout.
@@ -156,18 +156,18 @@ spent() {
 }
 
 @test "what it hears at the end is told by the server's name" {
-	local carriers
+	local workers
 	wire unix:nothing --listen unix:net
-	kv -s unix:net net nodes >/dev/null     # netfault replies only after it has started all carriers
-	carriers=$(pgrep -P "$pid")
+	kv -s unix:net net nodes >/dev/null     # netfault replies only after it has started all workers
+	workers=$(pgrep -P "$pid")
 	# shellcheck disable=SC2086 # words
-	kill -STOP $carriers
+	kill -STOP $workers
 	exec 6<>"/dev/tcp/127.0.0.1/$port"
 	kv -s unix:net net nodes >/dev/null     # the connection was taken before
 	kill "$pid"
 	eventually closed
 	# shellcheck disable=SC2086 # words
-	kill -CONT $carriers
+	kill -CONT $workers
 	exec 6>&-
 	reap "$pid"
 	run grep -v "^netfault: server 'server': " err
@@ -183,7 +183,7 @@ closed() {
 	behind cat
 	for signal in TERM KILL; do
 		wire unix:server
-		carrier=$(pgrep -P "$pid" | head -n 1)
+		worker=$(pgrep -P "$pid" | head -n 1)
 		exec 6<>"/dev/tcp/127.0.0.1/$port"
 		echo half >&6
 		read -r line <&6
@@ -191,7 +191,7 @@ closed() {
 		run timeout "$patience" cat <&6
 		exec 6>&-
 		assert_equal "$line $output" "half cat: -: Connection reset by peer"
-		eventually gone "$carrier"
+		eventually gone "$worker"
 	done
 	wire unix:server
 	kill -KILL "$(pgrep -P "$pid" | head -n 1)"

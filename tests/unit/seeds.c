@@ -98,8 +98,8 @@ static void the_reason_is_the_recorded_failure_after_the_line_before_it(void **s
 static struct verdict verdict_of_exit(enum failure_source source, const char *label, int status)
 {
 	struct verdict v = { .status = 1 };
-	int fd = nameless_new();
-	const char *path = nameless_path(fd);
+	int fd = must_memfd();
+	const char *path = memfd_path(fd);
 	pid_t pid = fork();
 
 	if (!pid) {
@@ -150,7 +150,7 @@ static void a_seed_has_some_of_the_kinds_that_are_asked_for(void **state)
 	net.options.fault.nemesis = asked;
 	for (uint64_t seed = 0; seed < 400; seed++) {
 		struct plan_error e;
-		struct recipe r = draw_recipe(&o, seed);
+		struct recipe r = recipe_for_seed(&o, seed);
 
 		assert_int_equal(plan_nemesis(recipe_find(&r, "nemesis"), &kinds, &e), 0);
 		assert_true(kinds && !(kinds & ~asked));

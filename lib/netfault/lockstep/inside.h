@@ -230,7 +230,7 @@ void process_words(struct party *);
 char *notices_variable(struct party *);
 void notices_inherit(void);
 /* Call this after the party's process has ended.  Ends the run if a simtime has failed. */
-void notices_take(struct party *, int status);
+void notices_collect(struct party *, int status);
 
 /* --- spin.c --- */
 
@@ -240,11 +240,11 @@ void spin_sample(struct lockstep *);    /* at each tick; may end the run */
 void spin_probe(struct lockstep *);     /* between turns: does a process of a slow run still use CPU time? */
 void spin_fail(struct party *);         /* ends the run with a verdict */
 
-/* --- standing.c --- */
+/* --- freeze.c --- */
 
 /* At --until, all processes stand still, for debuggers, until they have been ended or we are. */
-void leave_standing(struct lockstep *);
-bool standing_happened(void);
+void lockstep_freeze(struct lockstep *);
+bool lockstep_was_frozen(void);
 
 /* --- pipe.c --- */
 

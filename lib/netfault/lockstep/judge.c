@@ -169,7 +169,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	return blame_settle(EXIT_NO);
 }
 
-static bool keep(const struct net_options *o, const char *directory)
+static bool copy_to_output_dir(const struct net_options *o, const char *directory)
 {
 	const char *here = getenv("FAULTLINE_HOME");
 	const char *to = *o->keep == '/' ? o->keep : scratch_text("%s/%s", here ? here : ".", o->keep);
@@ -190,7 +190,7 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 	/* What a client recorded before it was cut off can already prove a violation. */
 	const bool judged = status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF;
 
-	if (o->judge && judged && !signals_came() && !standing_happened()) {
+	if (o->judge && judged && !signals_came() && !lockstep_was_frozen()) {
 		enum exit_status verdict = judge(o, directory);
 
 		status = verdict == EXIT_DONE ? status : verdict;
@@ -198,8 +198,8 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 	if (o->over.judge)
 		status = o->over.judge(o->over.what, directory, status);
 	/* A workload's files are useful even after an interrupt, and an interrupt is the normal end of --stop. */
-	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came() || standing_happened()) &&
-	    !keep(o, directory))
+	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came() || lockstep_was_frozen()) &&
+	    !copy_to_output_dir(o, directory))
 		status = EXIT_SYSTEM;
 	return status;
 }

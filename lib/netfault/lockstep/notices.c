@@ -33,7 +33,7 @@ static void fail(struct party *p, const char *why)
 	run_stop(p->l, EXIT_SYSTEM);
 }
 
-static void take(struct lockstep *l, const char *line)
+static void handle_notice(struct lockstep *l, const char *line)
 {
 	struct failure *f = failure_record();
 	char *rest;
@@ -58,11 +58,11 @@ static void read_all(struct lockstep *l)
 		lines.len += (size_t)got;
 	buf_putc(&lines, '\0');
 	for (char *rest = lines.at; rest;)
-		take(l, strsep(&rest, "\n"));
+		handle_notice(l, strsep(&rest, "\n"));
 	buf_release(&lines);
 }
 
-void notices_take(struct party *p, int status)
+void notices_collect(struct party *p, int status)
 {
 	const char *error = failure_error(p->end.name);
 

@@ -228,7 +228,7 @@ int process_bury(struct party *p)
 		spawn_wait(orphan);
 	process_words(p);
 	words_end(&p->words);
-	notices_take(p, status);
+	notices_collect(p, status);
 	close_one(&p->in);
 	close_one(&p->out);
 	close_one(&p->err);

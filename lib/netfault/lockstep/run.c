@@ -311,11 +311,11 @@ static enum exit_status run_once(const struct net_options *options, const struct
 		party_start(&l.party[i]);
 	loop(&l);
 	if (options->stop)
-		leave_standing(&l);
+		lockstep_freeze(&l);
 	if (options->hosts && l.router.now_ns == options->until_ns)
 		cut_off_clients(&l);
 	if (options->hosts && options->fault.nemesis && !l.router.faulted && l.status == EXIT_DONE &&
-	    !standing_happened())
+	    !lockstep_was_frozen())
 		warn_of_no_fault(&l);
 	/* A server cannot shut down cleanly once its network and its clock have stopped. */
 	if (options->hosts)

@@ -86,7 +86,7 @@ static void count(struct port *p)
 	p->counted = room;
 }
 
-void bounds_give_back(size_t bytes)
+void bounds_trim_heap(size_t bytes)
 {
 	if (bytes >= LARGE_BYTES)
 		malloc_trim(0);
@@ -99,7 +99,7 @@ void bounds_drop(struct port *p, size_t keep)
 	buf_clear(&p->partial, keep);
 	count(p);
 	if (!keep)
-		bounds_give_back(had);
+		bounds_trim_heap(had);
 }
 
 /* True if `p` holds at least `share` bytes and has waited longer than `than`. Empty buffers are freed first. */
@@ -138,7 +138,7 @@ static void make_room(struct net *n, size_t bytes)
 	}
 }
 
-void bounds_keep(struct port *p, const char *bytes, size_t len)
+void bounds_add_partial(struct port *p, const char *bytes, size_t len)
 {
 	size_t room = p->partial.room ? p->partial.room : BUF_BYTES, all = p->partial.len + len;
 
@@ -239,7 +239,7 @@ void bounds_refused(struct listener *l)
 	     (uintmax_t)l->refused, l->connections, is_full(l) ? "that is the limit" : "`ulimit -Hn` allows no more");
 }
 
-void bounds_tell(const struct net *n)
+void bounds_log_closed(const struct net *n)
 {
 	static const char *const why[CLOSINGS] = {
 		[CLOSED_FOREIGN] = "that began as HTTP, TLS or SSH", [CLOSED_SLOW] = "whose lines did not end", [CLOSED_UNREAD] = "that did not read",

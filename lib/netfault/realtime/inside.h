@@ -2,8 +2,8 @@
  * inside: the network in real time: its structures, and what its files offer each other.
  *
  * A turn of the loop: every end that has something is read once, and its lines go to the queues of other ends (router.h);
- * and before the loop waits again, what is due is done (due) and every queue is written (port).  So all that came together
- * leaves in one write an end, and a single line leaves at once.
+ * and before the loop waits again, what is due is done (scheduler) and every queue is written (port).  So all that
+ * came together leaves in one write an end, and a single line leaves at once.
  *
  * Invariant: memory of a port is freed, and one whose output failed is closed, at the end of a turn alone.
  */
@@ -122,7 +122,7 @@ struct listener {
 	ino_t ino;
 };
 
-struct tcps;
+struct proxy_set;
 
 struct net {
 	struct router router;           /* first: the router's calls find the net by it */
@@ -136,7 +136,7 @@ struct net {
 	size_t peers;
 	struct listener listener[NET_LISTENS_MAX];
 	size_t listeners;
-	struct tcps *tcp;               /* NULL: there is no --tcp */
+	struct proxy_set *tcp;          /* NULL: there is no --tcp */
 	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
 	size_t client_count;
 	size_t descriptors;             /* that we may have */
@@ -184,15 +184,15 @@ void port_release_all(struct port *);
 /* Counts the lines in its queue as lost. */
 void port_lose_queue(const struct port *);
 
-/* --- due.c --- */
+/* --- scheduler.c --- */
 
 /* Time begins. */
-void due_start(struct net *);
+void net_scheduler_start(struct net *);
 /* Brings the router's time up to date: its call. */
-void due_look(struct router *);
+void net_update_clock(struct router *);
 /* At the end of a turn: what is due. */
-void due_turn(struct net *);
-void due_end(struct net *);
+void net_scheduler_turn(struct net *);
+void net_scheduler_stop(struct net *);
 
 /* --- child.c --- */
 
@@ -226,11 +226,11 @@ const char *peer_set(struct router *, const struct net_peer *);
 /* The first bytes of a connection: true where they are no lines but another protocol.  It is closed at the end of the turn. */
 bool bounds_foreign(struct port *, const char *bytes, size_t len);
 /* More of a line that has not ended.  Where that is too much of all of them, the slowest are closed at the end of the turn. */
-void bounds_keep(struct port *, const char *bytes, size_t len);
+void bounds_add_partial(struct port *, const char *bytes, size_t len);
 /* The line has ended, or is dropped; memory up to `keep` bytes stays. */
 void bounds_drop(struct port *, size_t keep);
 /* Who had so many is gone: the system gets them, however the heap lies. */
-void bounds_give_back(size_t bytes);
+void bounds_trim_heap(size_t bytes);
 /* More waits for it, or less.  Where that is too much for all connections, those that have not read for longest are closed. */
 void bounds_weigh(struct port *);
 /* Is there room for one more connection?  One that has said nothing makes some. */
@@ -238,7 +238,7 @@ bool bounds_admit(struct net *, const struct listener *);
 /* One that was not let in. */
 void bounds_refused(struct listener *);
 /* At the end: how many were closed. */
-void bounds_tell(const struct net *);
+void bounds_log_closed(const struct net *);
 
 /* --- client.c --- */
 
@@ -262,12 +262,12 @@ void client_close_all(struct net *);
 
 /* Opens the proxies of --tcp.  Exits if an address cannot be used. */
 void tcp_open(struct net *);
-/* Starts the carriers.  Call it after client_listen: they must know the control sockets. */
+/* Starts the workers.  Call it after client_listen: they must know the control sockets. */
 void tcp_start(struct net *);
 /* The router's call to add or remove a proxy. */
 const char *tcp_set_proxy(struct router *, const struct net_tcp *, enum wire_code *);
 void tcp_close(struct net *);
-/* Sends changed faults to the carriers: the router's call. */
+/* Sends changed faults to the workers: the router's call. */
 void tcp_faults_changed(struct router *);
 /* Crash, restart, pause and resume of a server. */
 void tcp_apply_fault(struct router_end *, const struct fault_order *);

@@ -66,7 +66,7 @@ static void stop(struct net *n, int sig)
 
 static void on_turn(uv_prepare_t *handle)
 {
-	due_turn(handle->data);
+	net_scheduler_turn(handle->data);
 	port_turn(handle->data);
 }
 
@@ -166,15 +166,15 @@ static void on_show(void *owner)
 {
 	struct net *n = owner;
 
-	due_look(&n->router);
+	net_update_clock(&n->router);
 	n->options->over.show(n->options->over.what, n->router.now_ns);
 }
 
 static struct net *open_net(const struct net_options *options)
 {
 	static const struct router_calls calls = {
-		.look = due_look, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse, .peer = peer_set,
-		.proxy = tcp_set_proxy, .faults_changed = tcp_faults_changed, .end = end_run,
+		.look = net_update_clock, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse,
+		.peer = peer_set, .proxy = tcp_set_proxy, .faults_changed = tcp_faults_changed, .end = end_run,
 	};
 	struct net *n = must_calloc(1, sizeof(*n));
 
@@ -215,9 +215,9 @@ enum exit_status net_run(const struct net_options *options)
 	int sig;
 
 	if (!n->ending) {
-		due_start(n);
+		net_scheduler_start(n);
 		start_children(n);
-		due_turn(n);            /* a file is read before the first turn ends */
+		net_scheduler_turn(n);  /* a file is read before the first turn ends */
 	}
 	if (options->over.show)
 		timer_set(&show, &n->loop, SHOW_MS, true, on_show, n);
@@ -228,11 +228,11 @@ enum exit_status net_run(const struct net_options *options)
 	port_turn(n);
 	tcp_close(n);
 	peer_close_all(n);
-	due_end(n);
+	net_scheduler_stop(n);
 	/* Once a workload is over, nobody waits for what nodes still say to each other. */
 	if (options->workload)
 		n->router.lost[LOSS_DOWN] = n->lost_down;
-	bounds_tell(n);
+	bounds_log_closed(n);
 	status = router_close(&n->router, n->status);
 	sig = n->signal;
 	free_net(n);

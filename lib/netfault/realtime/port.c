@@ -41,7 +41,7 @@ static void take(struct port *p, char *bytes, size_t len)
 	if (p->partial.len || p->skipping) {
 		newline = memchr(bytes, '\n', len);
 		if (!p->skipping)
-			bounds_keep(p, bytes, newline ? (size_t)(newline + 1 - bytes) : len);
+			bounds_add_partial(p, bytes, newline ? (size_t)(newline + 1 - bytes) : len);
 		if (!p->skipping && p->partial.len > WIRE_LINE_BYTES_MAX + 1) {
 			router_too_long(&p->end);
 			p->skipping = true;
@@ -61,7 +61,7 @@ static void take(struct port *p, char *bytes, size_t len)
 		bytes = newline + 1;
 	}
 	if (bytes < end)
-		bounds_keep(p, bytes, (size_t)(end - bytes));
+		bounds_add_partial(p, bytes, (size_t)(end - bytes));
 }
 
 /* What follows the last newline is a line too, unless its writer was ended within it. */
@@ -298,6 +298,6 @@ void port_close(struct port *p)
 	buf_release(&p->queue);
 	bounds_weigh(p);
 	bounds_drop(p, 0);
-	bounds_give_back(had);
+	bounds_trim_heap(had);
 	port_release_all(p);
 }

@@ -28,26 +28,26 @@ enum {
 	GROWTH_CYCLE = 1000,            /* then it is short again, so that a range from 5000 on also starts small */
 };
 
-struct die { struct fault_stream stream; uint64_t n; };
+struct rng { struct fault_stream stream; uint64_t n; };
 
-static uint64_t roll(struct die *d, uint64_t bound)
+static uint64_t rng_below(struct rng *rng, uint64_t bound)
 {
-	return fault_below(d->stream, d->n++, bound);
+	return fault_below(rng->stream, rng->n++, bound);
 }
 
 /* A chain chooses among the kinds itself, so it gets the `whole` set. */
-static unsigned draw_kinds(struct die *d, unsigned of, bool whole)
+static unsigned choose_kinds(struct rng *rng, unsigned of, bool whole)
 {
 	unsigned kinds = 0;
 
 	/* "all" omits link faults, so that a plain --seed keeps its faults. A search can include them. */
 	if ((of & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
 		of |= FAULT_NEMESIS_LINKS;
-	if (whole || !roll(d, ALL_OF))
+	if (whole || !rng_below(rng, ALL_OF))
 		return of;
 	while (!kinds)
 		for (unsigned bits = of; bits; bits &= bits - 1)
-			kinds |= roll(d, 2) ? bits & -bits : 0;
+			kinds |= rng_below(rng, 2) ? bits & -bits : 0;
 	return kinds;
 }
 
@@ -66,48 +66,48 @@ static bool may_chain(const struct maelstrom_options *w, const struct recipe *r,
 	       !has_timing(r) && !has_timing(drawn) && !recipe_find(drawn, "workload") && r->seed % UNCHAINED_EVERY;
 }
 
-static void draw_chain(const struct net_setup *o, struct die *d, struct recipe *r)
+static void choose_chain(const struct net_setup *o, struct rng *rng, struct recipe *r)
 {
 	static const char *const rate[] = { "10", "20", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
 	uint64_t growth = r->seed % GROWTH_CYCLE / SEEDS_PER_FAULT;
 	char number[32];
 
-	snprintf(number, sizeof(number), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)(CHAIN_MIN + rng_below(rng, 1 + growth)));
 	recipe_add(r, "fault-chain", number);
-	recipe_set_default(r, "rate", rate[roll(d, 4)]);
+	recipe_set_default(r, "rate", rate[rng_below(rng, 4)]);
 	/* A node that is cut off holds its requests, and must still get more. But kafka's checks follow each client. */
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->options.nodes, 1)));
 	if (strcmp(maelstrom_workload_name(o->workload.workload), "kafka") != 0)
 		recipe_set_default(r, "clients", number);
 	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
 	if (!recipe_find(r, "delay"))
-		recipe_add(r, "delay", delay[roll(d, 4)]);
+		recipe_add(r, "delay", delay[rng_below(rng, 4)]);
 }
 
-static void draw_nemesis(const struct net_setup *o, bool chains, struct recipe *r)
+static void choose_nemesis(const struct net_setup *o, bool chains, struct recipe *r)
 {
 	const struct fault_options *fault = &o->options.fault;
-	struct die d = { fault_stream(r->seed, "seeds", "", 0, "", 0), 0 };
+	struct rng rng = { fault_stream(r->seed, "seeds", "", 0, "", 0), 0 };
 	char every[DURATION_BYTES];
 	struct buf kinds = { 0 };
 
 	if (!fault->nemesis)
 		return;
-	plan_nemesis_print(&kinds, draw_kinds(&d, fault->nemesis, chains));
+	plan_nemesis_print(&kinds, choose_kinds(&rng, fault->nemesis, chains));
 	buf_putc(&kinds, '\0');
 	recipe_add(r, "nemesis", kinds.at);
 	buf_release(&kinds);
 	/* From a quarter of --every to twice --every. In a chain, --every is only a time limit. */
-	duration_write(every, chains ? fault->every_ns : (fault->every_ns / 4) << roll(&d, 4));
+	duration_write(every, chains ? fault->every_ns : (fault->every_ns / 4) << rng_below(&rng, 4));
 	recipe_add(r, "every", every);
 	if (chains)
-		draw_chain(o, &d, r);
+		choose_chain(o, &rng, r);
 }
 
 /* --- The command of --draw --- */
 
 /* A line is an option, or a fault of a plan. */
-static void take_line(struct recipe *r, const char *line)
+static void parse_line(struct recipe *r, const char *line)
 {
 	if (*line == '{')
 		buf_printf(&r->plan, "%s\n", line);
@@ -119,7 +119,7 @@ static void take_line(struct recipe *r, const char *line)
 		die(EXIT_USAGE, "--draw: '%s' is no --OPTION, no --OPTION=ARGUMENT and no fault", line);
 }
 
-static void draw_by_command(const struct seeds_options *o, const char *seed, struct recipe *r)
+static void run_draw_command(const struct seeds_options *o, const char *seed, struct recipe *r)
 {
 	struct buf printed = { 0 };
 	char *rest;
@@ -135,11 +135,11 @@ static void draw_by_command(const struct seeds_options *o, const char *seed, str
 	buf_putc(&printed, '\0');
 	rest = printed.at;
 	for (char *line; (line = strsep(&rest, "\n"));)
-		take_line(r, line);
+		parse_line(r, line);
 	buf_release(&printed);
 }
 
-struct recipe draw_recipe(const struct seeds_options *o, uint64_t seed)
+struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 {
 	struct recipe r = { .seed = seed, .argv = o->net->options.argv }, drawn = { .argv = NULL };
 	char number[32];
@@ -156,8 +156,8 @@ struct recipe draw_recipe(const struct seeds_options *o, uint64_t seed)
 	else if (!recipe_find(&r, "scratch judge"))
 		recipe_add(&r, "scratch", NULL);
 	if (o->draw)
-		draw_by_command(o, number, &drawn);
-	draw_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
+		run_draw_command(o, number, &drawn);
+	choose_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
 	buf_add(&r.words, drawn.words.at, drawn.words.len);
 	buf_release(&drawn.words);
 	r.plan = drawn.plan;

@@ -73,13 +73,13 @@ struct pool {
 	uint64_t runs;                  /* finished runs of the search, and then of the shrinking */
 	struct buf broken;              /* the obstacle of a broken run that has ended the shrinking; or empty */
 	bool shows;                     /* there is a progress line on stderr */
-	uint64_t began_ns, seed;        /* for that line: when the search or the shrinking started; the failing seed */
+	uint64_t started_ns, seed;      /* for that line: when the search or the shrinking started; the failing seed */
 };
 
 /* Returns the descriptor of a new file in memory, or exits. */
-int nameless_new(void);
+int must_memfd(void);
 /* Returns the path by which a run can open that file.  It is valid until the next call. */
-const char *nameless_path(int fd);
+const char *memfd_path(int fd);
 
 void pool_open(struct pool *, unsigned jobs);
 /* Erases the progress line, and shows no more. */
@@ -97,7 +97,7 @@ uint64_t pool_first(struct pool *, uint64_t count, pool_make *, pool_is *, void 
 /* --- draw.c --- */
 
 /* Builds the recipe of a seed from the options. */
-struct recipe draw_recipe(const struct seeds_options *, uint64_t seed);
+struct recipe recipe_for_seed(const struct seeds_options *, uint64_t seed);
 
 /* --- items.c: the parts of a run that shrinking can remove --- */
 
@@ -122,7 +122,7 @@ size_t items_left(const struct items *, enum item_kind);
 /* Adds the faults of a trace. */
 struct extent items_read_trace(struct items *, const char *path);
 /* Moves the options that only cause faults from a copy of a recipe to the items, which point into the original. */
-void items_take_options(struct items *, struct recipe *copy, const struct recipe *original);
+void items_move_options(struct items *, struct recipe *copy, const struct recipe *original);
 void items_add_requests(struct items *, uint64_t count);
 /* Returns a copy of the recipe with the remaining items. */
 struct recipe items_put(const struct items *, const struct recipe *);

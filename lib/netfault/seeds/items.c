@@ -102,7 +102,7 @@ struct extent items_read_trace(struct items *all, const char *path)
 
 /* --- From the options --- */
 
-void items_take_options(struct items *all, struct recipe *copy, const struct recipe *original)
+void items_move_options(struct items *all, struct recipe *copy, const struct recipe *original)
 {
 	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate", NULL };
 

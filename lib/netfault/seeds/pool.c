@@ -34,8 +34,8 @@ void pool_open(struct pool *p, unsigned jobs)
 	struct sigaction old;
 	cpu_set_t cpus;
 
-	setenv(SPIN_ENV, nameless_path(spin_open()), 1);
-	*p = (struct pool){ .jobs = jobs, .input = -1, .shows = isatty(STDERR_FILENO), .began_ns = monotonic_ns() };
+	setenv(SPIN_ENV, memfd_path(spin_open()), 1);
+	*p = (struct pool){ .jobs = jobs, .input = -1, .shows = isatty(STDERR_FILENO), .started_ns = monotonic_ns() };
 	if (!jobs)
 		p->jobs = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 : (unsigned)CPU_COUNT(&cpus);
 	router_raise_limit();           /* each job holds three descriptors */
@@ -52,7 +52,7 @@ void pool_open(struct pool *p, unsigned jobs)
 
 static void show(const struct pool *p, uint64_t count)
 {
-	const uintmax_t spent_s = (monotonic_ns() - p->began_ns) / 1000000000, done = p->runs;
+	const uintmax_t spent_s = (monotonic_ns() - p->started_ns) / 1000000000, done = p->runs;
 	const uintmax_t left_s = done ? spent_s * (count - done) / done : 0;
 
 	/* Only shrinking has a deadline. */
@@ -74,7 +74,7 @@ void pool_hide(struct pool *p)
 
 /* --- A run --- */
 
-int nameless_new(void)
+int must_memfd(void)
 {
 	int fd = memfd_create("netfault", MFD_CLOEXEC);
 
@@ -83,7 +83,7 @@ int nameless_new(void)
 	return fd;
 }
 
-const char *nameless_path(int fd)
+const char *memfd_path(int fd)
 {
 	static char path[PATH_BYTES];
 
@@ -107,7 +107,7 @@ static void pin(void *slot)
 /* Takes the recipe. */
 static struct job start(const struct pool *p, size_t slot, uint64_t number, struct recipe r)
 {
-	struct job j = { .number = number, .log = nameless_new(), .plan = nameless_new(), .failure = nameless_new() };
+	struct job j = { .number = number, .log = must_memfd(), .plan = must_memfd(), .failure = must_memfd() };
 	char variable[sizeof(FAILURE_ENV "=") + PATH_BYTES], **argv;
 	struct spawn s = {
 		.program = "/proc/self/exe", .function = pin, .with = &slot, .more = (char *[]){ variable, NULL },
@@ -118,13 +118,13 @@ static struct job start(const struct pool *p, size_t slot, uint64_t number, stru
 	if (!write_all(j.plan, r.plan.at, r.plan.len))
 		die(EXIT_SYSTEM, "no memory for a plan: %s", strerror(errno));
 	if (r.plan.len)
-		recipe_add(&r, "plan", nameless_path(j.plan));
-	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", nameless_path(j.failure));
+		recipe_add(&r, "plan", memfd_path(j.plan));
+	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", memfd_path(j.failure));
 	recipe_words(&words, &r);
 	s.argv = argv = must_calloc(argz_count(words.at, words.len) + 1, sizeof(*argv));
 	argz_extract(words.at, words.len, argv);
 	/* Each run opens the input again, for a position of its own. */
-	s.in = open(p->input < 0 ? "/dev/null" : nameless_path(p->input), O_RDONLY | O_CLOEXEC);
+	s.in = open(p->input < 0 ? "/dev/null" : memfd_path(p->input), O_RDONLY | O_CLOEXEC);
 	if (s.in < 0)
 		die(EXIT_SYSTEM, "cannot start a run: %s", strerror(errno));
 	j.pid = spawn_must_start(&s, "start a run");
@@ -150,7 +150,7 @@ static bool reap(const struct job *j, struct verdict *v)
 }
 
 /* Copies a verdict, and adds the job's log. */
-static void keep_verdict(const struct job *j, const struct verdict *v, struct verdict *kept)
+static void copy_verdict(const struct job *j, const struct verdict *v, struct verdict *kept)
 {
 	off_t size = lseek(j->log, 0, SEEK_END), skipped = size > LOG_BYTES_MAX ? size - LOG_BYTES_MAX : 0;
 	struct failure *f = &kept->failure;
@@ -177,7 +177,7 @@ static void release(struct job *j)
 /* --- Many runs --- */
 
 /* Cancels the runs from `number` on. Each run stops its own nodes. */
-static void end_from(const struct pool *p, struct job *job, uint64_t number)
+static void cancel_from(const struct pool *p, struct job *job, uint64_t number)
 {
 	for (size_t i = 0; i < p->jobs; i++)
 		if (job[i].pid && job[i].number >= number)
@@ -197,7 +197,7 @@ static void wait_for_some(const struct pool *p, struct job *job)
 	spin_print();
 	if (sig <= 0 || sig == SIGCHLD)
 		return;
-	end_from(p, job, 0);
+	cancel_from(p, job, 0);
 	signal(sig, SIG_DFL);
 	raise(sig);
 	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
@@ -208,7 +208,7 @@ static void stop_shrinking(struct pool *p, const struct job *j, const struct ver
 {
 	struct verdict logged = { .status = 0 };
 
-	keep_verdict(j, v, &logged);
+	copy_verdict(j, v, &logged);
 	p->broken.len = 0;
 	verdict_obstacle(&logged, &p->broken);
 	p->until_ns = monotonic_ns();
@@ -241,16 +241,16 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 			if (!is || is(what, j->number, &v))
 				found = j->number;
 			if (first && found == j->number)
-				keep_verdict(j, &v, first);
+				copy_verdict(j, &v, first);
 			if (p->until_ns && verdict_is_broken(&v))
 				stop_shrinking(p, j, &v);
 			release(j);
-			end_from(p, job, found);
+			cancel_from(p, job, found);
 		}
 		if (p->shows)
 			show(p, count);
 	} while (!p->until_ns || monotonic_ns() < p->until_ns);
-	end_from(p, job, 0);
+	cancel_from(p, job, 0);
 	free(job);
 	return found;
 }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-struct hunt {
+struct search {
 	const struct seeds_options *options;
 	uint64_t warned, first_warned;  /* the number of runs that passed with a warning, and the lowest of them */
 	struct failure warning;         /* of that run */
@@ -15,38 +15,38 @@ struct hunt {
 
 static struct recipe make(void *what, uint64_t i)
 {
-	const struct hunt *h = what;
+	const struct search *s = what;
 
-	return draw_recipe(h->options, seeds_range_at(&h->options->range, i));
+	return recipe_for_seed(s->options, seeds_range_at(&s->options->range, i));
 }
 
 static bool fails(void *what, uint64_t i, const struct verdict *v)
 {
-	struct hunt *h = what;
+	struct search *s = what;
 
-	if (!v->status && *v->failure.rows && (!h->warned++ || i < h->first_warned)) {
-		h->first_warned = i;
-		h->warning = v->failure;
+	if (!v->status && *v->failure.rows && (!s->warned++ || i < s->first_warned)) {
+		s->first_warned = i;
+		s->warning = v->failure;
 	}
 	return v->status;
 }
 
-static void print_passed(const struct hunt *h)
+static void print_passed(const struct search *s)
 {
-	const struct seeds_range *range = &h->options->range;
+	const struct seeds_range *range = &s->options->range;
 
 	printf("%ju seed%s, none fails", (uintmax_t)range->count, range->count == 1 ? "" : "s");
-	if (h->warned)
-		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)h->warned,
-		       (uintmax_t)seeds_range_at(range, h->first_warned));
+	if (s->warned)
+		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warned,
+		       (uintmax_t)seeds_range_at(range, s->first_warned));
 	putchar('\n');
-	visible_print(stdout, h->warning.rows, strlen(h->warning.rows));
+	visible_print(stdout, s->warning.rows, strlen(s->warning.rows));
 }
 
 /* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
 static int read_input(void)
 {
-	int fd = isatty(STDIN_FILENO) ? -1 : nameless_new();
+	int fd = isatty(STDIN_FILENO) ? -1 : must_memfd();
 
 	if (fd >= 0 && !write_from(fd, STDIN_FILENO))
 		die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
@@ -54,8 +54,8 @@ static int read_input(void)
 }
 
 /* Shrinks and reports a failure.  A system error on the way does not hide it, but decides the exit status. */
-static enum exit_status tell(struct pool *p, const struct seeds_options *o, struct recipe recipe,
-			     const struct verdict *v)
+static enum exit_status report_failure(struct pool *p, const struct seeds_options *o, struct recipe recipe,
+				       const struct verdict *v)
 {
 	const struct shrunk shrunk = shrink(p, o, &recipe, v);
 	bool complete = !p->broken.len;
@@ -70,7 +70,7 @@ static enum exit_status tell(struct pool *p, const struct seeds_options *o, stru
 }
 
 /* Explains a run that has tested nothing.  Its options came from this command line, so a usage error is the user's. */
-static enum exit_status tell_obstacle(uint64_t seed, const struct verdict *v)
+static enum exit_status report_obstacle(uint64_t seed, const struct verdict *v)
 {
 	struct buf why = { 0 };
 
@@ -85,7 +85,7 @@ static enum exit_status tell_obstacle(uint64_t seed, const struct verdict *v)
 
 enum exit_status seeds_run(const struct seeds_options *o)
 {
-	struct hunt hunt = { .options = o };
+	struct search search = { .options = o };
 	struct verdict verdict = { .status = 0 };
 	enum exit_status status = EXIT_DONE;
 	struct pool pool;
@@ -95,15 +95,15 @@ enum exit_status seeds_run(const struct seeds_options *o)
 		die_usage("--plan '-' and --seeds do not go together: each run would have to read it");
 	pool_open(&pool, o->jobs);
 	pool.input = o->net->options.hosts ? -1 : read_input();
-	first = pool_first(&pool, o->range.count, make, fails, &hunt, &verdict);
+	first = pool_first(&pool, o->range.count, make, fails, &search, &verdict);
 	if (!verdict.status) {
 		pool_hide(&pool);
-		print_passed(&hunt);
+		print_passed(&search);
 	} else if (verdict.status == EXIT_NO) {
-		status = tell(&pool, o, make(&hunt, first), &verdict);
+		status = report_failure(&pool, o, make(&search, first), &verdict);
 	} else {
 		pool_hide(&pool);
-		status = tell_obstacle(seeds_range_at(&o->range, first), &verdict);
+		status = report_obstacle(seeds_range_at(&o->range, first), &verdict);
 	}
 	if (pool.input >= 0)
 		close(pool.input);

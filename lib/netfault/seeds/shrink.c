@@ -31,7 +31,7 @@ struct shrinker {
 	const struct verdict *verdict;  /* of the original run */
 
 	/* The current pass: pieces of `size` remaining items, starting from the end. */
-	size_t *live, lives, size, skipped;
+	size_t *live, live_count, size, skipped;
 
 	/* The size of the smallest failing run so far, and the control run. */
 	uint64_t requests, until_ns;
@@ -118,14 +118,14 @@ static void measure(struct shrinker *s, struct extent e)
 /* Repeats the run and reads its trace. Returns true if it fails in the same way. */
 static bool record(struct shrinker *s, const struct recipe *r)
 {
-	int fd = nameless_new();
+	int fd = must_memfd();
 	struct recipe traced = recipe_copy(r);
 	bool again;
 
-	recipe_add(&traced, "trace", nameless_path(fd));
+	recipe_add(&traced, "trace", memfd_path(fd));
 	again = holds(s, &traced, NULL);
 	if (again)
-		measure(s, items_read_trace(&s->items, nameless_path(fd)));
+		measure(s, items_read_trace(&s->items, memfd_path(fd)));
 	recipe_release(&traced);
 	close(fd);
 	return again;
@@ -135,7 +135,7 @@ static bool record(struct shrinker *s, const struct recipe *r)
 
 static void set_piece(struct shrinker *s, uint64_t number, bool off)
 {
-	size_t end = s->lives - number * s->size, from = end > s->size ? end - s->size : 0;
+	size_t end = s->live_count - number * s->size, from = end > s->size ? end - s->size : 0;
 
 	for (size_t i = from; i < end; i++)
 		s->items.item[s->live[i]].off = off;
@@ -154,10 +154,10 @@ static struct recipe without_piece(void *what, uint64_t i)
 
 static void list_live(struct shrinker *s, bool requests)
 {
-	s->lives = 0;
+	s->live_count = 0;
 	for (size_t i = 0; i < s->items.count; i++)
 		if (!s->items.item[i].off && (s->items.item[i].kind == ITEM_REQUEST) == requests)
-			s->live[s->lives++] = i;
+			s->live[s->live_count++] = i;
 }
 
 /* Tries to remove each piece of this size, but never the last request. Returns true if any was removed. */
@@ -167,8 +167,8 @@ static bool drop_pieces(struct shrinker *s, size_t size, bool requests)
 
 	list_live(s, requests);
 	s->size = size;
-	for (s->skipped = 0; s->skipped * size < s->lives && !over(s); s->skipped++) {
-		uint64_t left = (s->lives + size - 1) / size - s->skipped, found;
+	for (s->skipped = 0; s->skipped * size < s->live_count && !over(s); s->skipped++) {
+		uint64_t left = (s->live_count + size - 1) / size - s->skipped, found;
 
 		if (requests && items_left(&s->items, ITEM_REQUEST) <= size)
 			break;
@@ -189,7 +189,7 @@ static bool drop_items(struct shrinker *s, bool requests)
 
 	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
 	list_live(s, requests);
-	for (size_t size = s->lives; size > 1; size = (size + 1) / 2)
+	for (size_t size = s->live_count; size > 1; size = (size + 1) / 2)
 		any |= drop_pieces(s, size, requests);
 	while (drop_pieces(s, 1, requests))
 		any = true;
@@ -258,7 +258,7 @@ static struct recipe resized(const struct shrinker *s, const struct recipe *from
 }
 
 /* Changes the base and the control, and keeps the change if the run still fails. */
-static bool enough(struct shrinker *s, const char *option, uint64_t number)
+static bool try_size(struct shrinker *s, const char *option, uint64_t number)
 {
 	struct recipe base = resized(s, &s->base, option, number), control = resized(s, &s->control, option, number);
 	bool fails = (s->controlled || !s->needs_control) && holds(s, &base, s->needs_control ? &control : NULL);
@@ -280,7 +280,7 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 	while (found - too_few > found / 8 + unit && !over(s)) {
 		uint64_t middle = (too_few + found) / 2 / unit * unit;
 
-		if (enough(s, option, middle))
+		if (try_size(s, option, middle))
 			found = middle;
 		else
 			too_few = middle;
@@ -303,7 +303,7 @@ static void shorten(struct shrinker *s, bool bisect)
 	const char *option = s->workload ? load_time : "until";
 	uint64_t cut_ns = ms_after(s->failed_ns);
 
-	if (s->failed_ns && cut_ns <= s->until_ns && enough(s, option, cut_ns))
+	if (s->failed_ns && cut_ns <= s->until_ns && try_size(s, option, cut_ns))
 		s->until_ns = cut_ns;
 	else if (s->load_ns)
 		shorten_hosts(s);
@@ -318,7 +318,7 @@ static void drop_clients(struct shrinker *s)
 	if (s->workload)
 		(void)find_least(s, load_clients, s->workload->clients, 1);
 	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);)
-		(void)enough(s, spare_client, i);
+		(void)try_size(s, spare_client, i);
 }
 
 /* Turns a workload's requests into items. Returns false if the run then fails differently or not at all. */
@@ -329,7 +329,7 @@ static bool select_requests(struct shrinker *s)
 	if (!s->workload || s->needs_control || s->requests > REQUEST_ITEMS_MAX)
 		return false;
 	items_add_requests(&s->items, s->requests);
-	if (enough(s, load_time, s->until_ns))
+	if (try_size(s, load_time, s->until_ns))
 		return true;
 	s->items.count = before;
 	return false;
@@ -346,7 +346,7 @@ static bool fails_as_plan(struct shrinker *s, const struct recipe *original)
 	if (s->calm_ns)
 		set_number(&s->base, "calm", s->calm_ns);
 	buf_release(&s->base.plan);
-	items_take_options(&s->items, &s->base, original);
+	items_move_options(&s->items, &s->base, original);
 	return holds(s, &s->base, NULL);
 }
 
@@ -394,8 +394,8 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	}
 	pool->runs = 0;
 	pool->seed = r->seed;
-	pool->began_ns = monotonic_ns();
-	pool->until_ns = pool->began_ns + o->shrink_ns;
+	pool->started_ns = monotonic_ns();
+	pool->until_ns = pool->started_ns + o->shrink_ns;
 	s.base = recipe_copy(r);
 	s.load_ns = o->net->options.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
 	again = record(&s, r);

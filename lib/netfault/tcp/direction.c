@@ -135,7 +135,7 @@ static uint64_t due_time(struct direction *d, const struct piece *p, struct faul
 	uint64_t sent_ns = p->read_ns, gap_ns = p->len ? s.chunk_ns : 0;
 
 	s.queue_bytes = 0;              /* a full queue slows the sender and drops nothing */
-	d->link.messages = p->draw;
+	d->link.messages = p->random_index;
 	for (int i = 0; i < RESENDS_MAX; i++) {
 		fault_fate(&d->link, &s, sent_ns, p->len, fate);
 		if (fate->why == FAULT_PASSES)
@@ -153,7 +153,7 @@ static void put_piece(struct direction *d, const char *bytes, size_t len)
 	struct piece *p = must_malloc(sizeof(*p) + len);
 	struct fault_fate fate;
 
-	*p = (struct piece){ .seq = d->seq, .read_ns = tcp_process.now_ns, .draw = d->link.messages,
+	*p = (struct piece){ .seq = d->seq, .read_ns = tcp_process.now_ns, .random_index = d->link.messages,
 			     .chunk_bytes = d->settings.chunk_bytes, .len = len };
 	memcpy(p->bytes, bytes, len);
 	d->due_ns = p->due_ns = due_time(d, p, &fate);
@@ -181,7 +181,7 @@ static void schedule_again(struct direction *d)
 static void send_on(struct direction *d, const char *bytes, size_t len)
 {
 	const struct fault_settings *s = &d->settings;
-	size_t most = tcp_process.options->tells ? TCP_EVENT_BYTES_MAX : SIZE_MAX;
+	size_t most = tcp_process.options->traces ? TCP_EVENT_BYTES_MAX : SIZE_MAX;
 
 	if (s->rate_bits)
 		most = least(most, later(s->rate_bits / 8 / RATE_PIECES, RATE_BYTES_MIN));
@@ -189,7 +189,7 @@ static void send_on(struct direction *d, const char *bytes, size_t len)
 		most = least(most, s->chunk_bytes);
 	for (size_t n; len; bytes += n, len -= n) {
 		n = least(len, most);
-		tcp_tell(d, TCP_SENT, ++d->seq, bytes, n, 0);
+		tcp_report_event(d, TCP_SENT, ++d->seq, bytes, n, 0);
 		put_piece(d, bytes, n);
 	}
 }
@@ -229,10 +229,10 @@ void tcp_apply_faults(struct direction *d)
 	uint64_t limit_order = s->set & FAULT_SET_LIMIT_RELATIVE ? f.limit_order : 0;
 
 	if (d->reset_ns <= tcp_process.now_ns)
-		return;                 /* a reset that is due happens, even if the carrier is late */
-	d->reset_ns = s->reset_ns ? d->c->began_ns + s->reset_ns : UINT64_MAX;
+		return;                 /* a reset that is due happens, even if the worker is late */
+	d->reset_ns = s->reset_ns ? d->c->opened_ns + s->reset_ns : UINT64_MAX;
 	if (s->set & FAULT_SET_RESET_RELATIVE)
-		d->reset_ns = later(d->c->began_ns, f.reset_since_ns) + s->reset_ns;
+		d->reset_ns = later(d->c->opened_ns, f.reset_since_ns) + s->reset_ns;
 	if (!limit_order)
 		d->limit = s->limit_bytes ? s->limit_bytes : UINT64_MAX;
 	else if (limit_order != d->limit_order)
@@ -246,7 +246,7 @@ void tcp_apply_faults(struct direction *d)
 /* True if bytes can bypass the queue: it is empty, no fault is active, and there is no trace. */
 static bool is_free(const struct direction *d)
 {
-	return !d->first && d->quiet && !d->broken && !tcp_process.options->tells;
+	return !d->first && d->quiet && !d->broken && !tcp_process.options->traces;
 }
 
 static void reach_limit(struct connection *c)
@@ -277,7 +277,7 @@ static void deliver_due(struct direction *d)
 		d->queued -= sizeof(*p) + p->len;
 		if (!p->len)
 			continue;
-		tcp_tell(d, TCP_DELIVERED, p->seq, NULL, 0, 0);
+		tcp_report_event(d, TCP_DELIVERED, p->seq, NULL, 0, 0);
 		deliver(d, p->bytes, p->len);
 	}
 }
@@ -305,7 +305,7 @@ static void pass_end(struct direction *d)
 
 	if (is_done(d) && !d->resets && !d->shut) {
 		d->shut = true;
-		tcp_tell(d, TCP_CLOSED, 0, NULL, 0, (int)d->by);
+		tcp_report_event(d, TCP_CLOSED, 0, NULL, 0, (int)d->by);
 		shutdown(d->to->fd, SHUT_WR);
 	}
 	if (d->shut && back->shut)

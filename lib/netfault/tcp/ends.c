@@ -1,4 +1,4 @@
-/* ends: the sockets and timers of a carrier's connections: see tcp/inside.h */
+/* ends: the sockets and timers of a worker's connections: see tcp/inside.h */
 #include "lib/base/err.h"
 #include "lib/core/kit/heap.h"
 #include "lib/netfault/tcp/inside.h"
@@ -10,7 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-void tcp_tell(const struct direction *d, enum tcp_event_kind kind, uint64_t seq, const char *bytes, size_t len, int why)
+void tcp_report_event(const struct direction *d, enum tcp_event_kind kind, uint64_t seq, const char *bytes, size_t len,
+		      int why)
 {
 	const struct connection *c = d->c;
 	struct tcp_event event = {
@@ -21,10 +22,10 @@ void tcp_tell(const struct direction *d, enum tcp_event_kind kind, uint64_t seq,
 	struct iovec part[2] = { { &event, sizeof(event) }, { (void *)(uintptr_t)bytes, len } };
 	struct msghdr message = { .msg_iov = part, .msg_iovlen = 2 };
 
-	if (!tcp_process.options->tells && kind != TCP_FAILED)
+	if (!tcp_process.options->traces && kind != TCP_FAILED)
 		return;
 	memcpy(event.server, c->server->state.name, sizeof(event.server));
-	while (sendmsg(TCP_ORDERS_FD, &message, MSG_NOSIGNAL) < 0 && errno == EINTR)
+	while (sendmsg(TCP_COMMANDS_FD, &message, MSG_NOSIGNAL) < 0 && errno == EINTR)
 		;
 }
 
@@ -72,7 +73,7 @@ void tcp_wake_at(struct connection *c, uint64_t at_ns)
 	heap_put(&by_wake, NULL, tcp_process.timers, tcp_process.connections, c->place, &c);
 }
 
-void tcp_enlist(struct connection *c)
+void tcp_register_connection(struct connection *c)
 {
 	MUST_RESERVE(tcp_process.timers, tcp_process.room, tcp_process.connections + 1);
 	c->place = tcp_process.connections++;
@@ -113,7 +114,7 @@ void tcp_reset(struct direction *d, enum tcp_by by)
 {
 	if (d->c->over)
 		return;
-	tcp_tell(d, TCP_RESET, 0, NULL, 0, (int)by);
+	tcp_report_event(d, TCP_RESET, 0, NULL, 0, (int)by);
 	tcp_finish(d->c, true);
 }
 

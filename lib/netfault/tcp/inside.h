@@ -1,7 +1,7 @@
 /*
- * Private to a carrier process: see tcp.h.
+ * Private to a worker process: see tcp.h.
  *
- *     carrier.c     the event loop, orders, name lookups, and connecting to servers
+ *     worker.c      the event loop, commands, name lookups, and connecting to servers
  *     direction.c   forwards bytes in one direction, and applies faults to them
  *     ends.c        watches and closes sockets, keeps the timers, and reports events
  */
@@ -27,7 +27,7 @@ struct end {
 struct piece {
 	struct piece *next;
 	uint64_t seq, read_ns, due_ns;
-	uint64_t draw;                  /* its position in the link's random streams */
+	uint64_t random_index;          /* its position in the link's random streams */
 	uint64_t chunk_bytes;           /* the setting when it was read */
 	size_t len;
 	char bytes[];
@@ -58,7 +58,7 @@ struct direction {
 struct connection {
 	struct server *server;
 	struct connection *before, *next;
-	uint64_t number, began_ns;
+	uint64_t number, opened_ns;
 	struct fault_stream share;      /* value 0 is compared with the link's share, and value ID with that fault's */
 	struct end end[TCP_DIRS];       /* client, server; direction i reads from end i */
 	struct direction dir[TCP_DIRS];
@@ -79,7 +79,7 @@ struct server {
 };
 
 extern struct tcp_process {
-	const struct tcp_carrier *options;
+	const struct tcp_worker_options *options;
 	struct server server[NET_TCPS_MAX];
 	int epoll;
 	int pipe[2];                    /* empty between two reads */
@@ -103,12 +103,13 @@ void tcp_finish(struct connection *, bool reset);
 void tcp_reset(struct direction *, enum tcp_by);
 void tcp_free_finished(void);
 /* Links a new connection to its server and to the timers. */
-void tcp_enlist(struct connection *);
+void tcp_register_connection(struct connection *);
 void tcp_wake_at(struct connection *, uint64_t at_ns);
 /* Frees the queued and the unwritten bytes. */
 void tcp_drop_held(struct direction *);
 /* Sends an event to the main process for the trace. Without a trace, only TCP_FAILED is sent. */
-void tcp_tell(const struct direction *, enum tcp_event_kind, uint64_t seq, const char *bytes, size_t len, int why);
+void tcp_report_event(const struct direction *, enum tcp_event_kind, uint64_t seq, const char *bytes, size_t len,
+		      int why);
 
 /* --- Bytes --- */
 

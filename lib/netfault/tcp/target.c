@@ -39,7 +39,7 @@ struct tcp_place tcp_place_of(const struct address *a, int listener)
 	return place(a, a->is_unix ? NULL : &at);
 }
 
-int tcp_forbidden(const struct tcp_carrier *c, const struct tcp_state *s, const struct addrinfo *host)
+int tcp_forbidden(const struct tcp_worker_options *c, const struct tcp_state *s, const struct addrinfo *host)
 {
 	struct tcp_place to = place(&s->server, host ? (const void *)host->ai_addr : NULL);
 

@@ -13,13 +13,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, END_MS = 1000 };
+enum { WORKERS_MIN = 2, WORKERS_MAX = 8, CONNECTIONS = 10000, END_MS = 1000 };
 enum { ACCEPTS_MAX = 64, EVENTS_MAX = 512 };    /* per turn */
 enum { DESCRIPTORS = 1024 };    /* more than are open at startup */
 
-struct carrier {
+struct worker {
 	struct net *net;
-	struct watch *events;           /* the socket, for orders too */
+	struct watch *events;           /* the socket, for commands too */
 };
 
 struct server {
@@ -27,30 +27,30 @@ struct server {
 	struct listener listener;       /* without a watch, the slot is free */
 	struct tcp_state state;
 	uint64_t connections;
-	bool paused, told;
+	bool paused, warned;
 };
 
-struct tcps {
+struct proxy_set {
 	struct server server[NET_TCPS_MAX];
-	struct tcp_carrier options;
-	struct carrier carrier[CARRIERS_MAX];
-	size_t carriers, next;
+	struct tcp_worker_options options;
+	struct worker worker[WORKERS_MAX];
+	size_t workers, next;
 	uint64_t numbered;              /* the last connection of a removed proxy; a trace needs unique names */
 	char bytes[TCP_EVENT_BYTES_MAX];
 	char why[2 * ADDRESS_BYTES_MAX];
 };
 
-/* --- To the carriers --- */
+/* --- To the workers --- */
 
-static bool take_events(struct carrier *);
+static bool receive_events(struct worker *);
 
-/* Sends an order. Reads events while the socket is full, because the carrier may be blocked on sending them. */
-static void say(struct carrier *c, const struct tcp_order *o, int fd)
+/* Sends a command. Reads events while the socket is full, because the worker may be blocked on sending them. */
+static void send_command(struct worker *w, const struct tcp_command *o, int fd)
 {
 	struct iovec part = { (void *)(uintptr_t)o, sizeof(*o) };
 	union { struct cmsghdr header; char room[CMSG_SPACE(sizeof(int))]; } control;
 	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
-	struct pollfd ready = { .fd = c->events->fd, .events = POLLIN | POLLOUT };
+	struct pollfd ready = { .fd = w->events->fd, .events = POLLIN | POLLOUT };
 
 	if (fd >= 0) {
 		message.msg_control = &control;
@@ -58,8 +58,9 @@ static void say(struct carrier *c, const struct tcp_order *o, int fd)
 		control.header = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(fd)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS };
 		memcpy(CMSG_DATA(&control.header), &fd, sizeof(fd));
 	}
-	while (sendmsg(c->events->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && (errno == EAGAIN || errno == EINTR)) {
-		if (!take_events(c))
+	while (sendmsg(w->events->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 &&
+	       (errno == EAGAIN || errno == EINTR)) {
+		if (!receive_events(w))
 			return;
 		poll(&ready, 1, -1);
 	}
@@ -68,21 +69,23 @@ static void say(struct carrier *c, const struct tcp_order *o, int fd)
 static void on_connection(void *owner)
 {
 	struct server *s = owner;
-	struct tcps *t = s->listener.net->tcp;
+	struct proxy_set *t = s->listener.net->tcp;
 
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
 		int fd = accept4(s->listener.watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-		struct tcp_order o = { .what = TCP_TAKE, .server = (uint32_t)(s - t->server), .connection = s->connections + 1 };
+		struct tcp_command o = {
+			.what = TCP_ADD, .server = (uint32_t)(s - t->server), .connection = s->connections + 1,
+		};
 
 		if (fd < 0)
 			return;
 		s->connections++;
-		say(&t->carrier[t->next++ % t->carriers], &o, fd);
+		send_command(&t->worker[t->next++ % t->workers], &o, fd);
 		close(fd);
 	}
 }
 
-/* --- Events from the carriers --- */
+/* --- Events from the workers --- */
 
 static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 {
@@ -95,7 +98,7 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 						    (struct trace_link){ server, client };
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
 
-	/* Events of different carriers can arrive out of order, but the trace's time must not decrease. */
+	/* Events of different workers can arrive out of order, but the trace's time must not decrease. */
 	n->router.now_ns = later(n->router.now_ns, at);
 	if (e->kind == TCP_SENT)
 		trace_send(trace, n->router.now_ns, link, e->seq, bytes, e->len);
@@ -115,23 +118,23 @@ static struct server *find(struct router *r, const char *name)
 	return e && e->kind == ROUTER_TCP ? (struct server *)e : NULL;
 }
 
-/* Reads up to EVENTS_MAX waiting events. Returns false if the carrier has exited. */
-static bool take_events(struct carrier *c)
+/* Reads up to EVENTS_MAX waiting events. Returns false if the worker has exited. */
+static bool receive_events(struct worker *w)
 {
-	struct net *n = c->net;
+	struct net *n = w->net;
 	struct tcp_event e;
 	struct iovec part[2] = { { &e, sizeof(e) }, { n->tcp->bytes, TCP_EVENT_BYTES_MAX } };
 	struct msghdr message = { .msg_iov = part, .msg_iovlen = 2 };
 
 	for (int i = 0; i < EVENTS_MAX; i++) {
-		ssize_t got = recvmsg(c->events->fd, &message, MSG_DONTWAIT);
+		ssize_t got = recvmsg(w->events->fd, &message, MSG_DONTWAIT);
 		struct server *s;
 
 		if (got <= 0)
 			return got < 0 && (errno == EAGAIN || errno == EINTR);
 		s = e.kind == TCP_FAILED ? find(&n->router, e.server) : NULL;
-		if (s && !s->told) {
-			s->told = true;
+		if (s && !s->warned) {
+			s->warned = true;
 			warn("server '%s': cannot connect to '%s': %s", e.server, s->is.server, tcp_error_text(e.why));
 		}
 		if (n->router.faults.trace)
@@ -142,34 +145,34 @@ static bool take_events(struct carrier *c)
 
 static void on_events(void *owner)
 {
-	struct carrier *c = owner;
+	struct worker *w = owner;
 
-	if (take_events(c))
+	if (receive_events(w))
 		return;
-	watch_for(c->events, 0);
-	if (c->net->ending)
+	watch_for(w->events, 0);
+	if (w->net->ending)
 		return;
 	warn("a process that carries connections has ended");
-	c->net->status = EXIT_SYSTEM;
-	net_end(c->net);
+	w->net->status = EXIT_SYSTEM;
+	net_end(w->net);
 }
 
 /* --- Faults --- */
 
-static void say_to_all(struct server *s, struct tcp_order o)
+static void broadcast(struct server *s, struct tcp_command o)
 {
-	struct tcps *t = s->listener.net->tcp;
+	struct proxy_set *t = s->listener.net->tcp;
 
 	o.server = (uint32_t)(s - t->server);
-	for (size_t i = 0; i < t->carriers; i++)
-		say(&t->carrier[i], &o, -1);
+	for (size_t i = 0; i < t->workers; i++)
+		send_command(&t->worker[i], &o, -1);
 }
 
-/* Merging keeps the work of the carriers constant while a plan adds thousands of orders to one link. */
-static void say_faults(struct server *s, enum tcp_direction dir, const struct fault_out *out)
+/* Merging keeps the work of the workers constant while a plan adds thousands of orders to one link. */
+static void send_faults(struct server *s, enum tcp_direction dir, const struct fault_out *out)
 {
-	const struct tcp_order none = { .what = TCP_FAULT, .fault.dir = dir };
-	struct tcp_order merged = none;
+	const struct tcp_command none = { .what = TCP_FAULT, .fault.dir = dir };
+	struct tcp_command merged = none;
 	uint64_t started_ns = s->listener.net->started_ns;
 
 	for (size_t i = 0; i < out->count; i++) {
@@ -180,15 +183,15 @@ static void say_faults(struct server *s, enum tcp_direction dir, const struct fa
 			tcp_fault_add(&merged.fault, &f);
 			continue;
 		}
-		say_to_all(s, merged);
-		say_to_all(s, (struct tcp_order){ .what = TCP_FAULT, .fault = f });
+		broadcast(s, merged);
+		broadcast(s, (struct tcp_command){ .what = TCP_FAULT, .fault = f });
 		merged = none;
 	}
-	say_to_all(s, merged);
+	broadcast(s, merged);
 }
 
-/* Sends the carriers the faults that currently apply to the server's connections. */
-static void tell_state(struct server *s)
+/* Sends the workers the faults that currently apply to the server's connections. */
+static void send_state(struct server *s)
 {
 	struct fault_net *faults = s->is.end.router->faults.traffic->net;
 	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
@@ -200,20 +203,20 @@ static void tell_state(struct server *s)
 		s->state.silent[dir] = s->paused || fault_net_cut(faults, fault_net_node(faults, from, strlen(from)),
 								  fault_net_node(faults, to, strlen(to)));
 		fault_net_list(faults, 0, from, to, &out);
-		say_faults(s, dir, &out);
+		send_faults(s, dir, &out);
 	}
 	s->state.down = s->is.end.refuses;
-	say_to_all(s, (struct tcp_order){ .what = TCP_STATE, .state = s->state });
+	broadcast(s, (struct tcp_command){ .what = TCP_STATE, .state = s->state });
 }
 
 void tcp_faults_changed(struct router *r)
 {
 	for (size_t i = 0; i < r->proxies; i++)
-		tell_state((struct server *)r->proxy[i]);
+		send_state((struct server *)r->proxy[i]);
 }
 
 /* Returns NULL, or why the proxy cannot listen. */
-static const char *listen_anew(struct server *s)
+static const char *open_listener(struct server *s)
 {
 	const char *why = listener_open(&s->listener, s->listener.net, on_connection, s);
 
@@ -238,13 +241,13 @@ static void refuse(struct server *s, bool down)
 	if (down)
 		shutdown(s->listener.watch->fd, SHUT_RD);
 	else if (s->listener.address.is_unix)
-		why = listen_anew(s);
+		why = open_listener(s);
 	else if (listen(s->listener.watch->fd, SOMAXCONN))
 		why = strerror(errno);
 	if (why)
 		warn("cannot listen at '%s' again: %s", s->is.listen, why);
 	watch_for(s->listener.watch, down || why ? 0 : UV_READABLE);
-	tell_state(s);
+	send_state(s);
 }
 
 void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
@@ -264,7 +267,7 @@ void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
 /* --- Adding and removing proxies --- */
 
 /* Applies tcp_forbidden early, for a clear error, if the server's addresses are known without waiting for DNS. */
-static int forbidden(const struct tcp_carrier *c, const struct tcp_state *s)
+static int forbidden(const struct tcp_worker_options *c, const struct tcp_state *s)
 {
 	const struct addrinfo want = { .ai_flags = strcmp(s->server.host, "localhost") ? AI_NUMERICHOST : 0 };
 	struct addrinfo *all;
@@ -282,14 +285,14 @@ static int forbidden(const struct tcp_carrier *c, const struct tcp_state *s)
 static const char *start_listening(struct server *s)
 {
 	struct listener *l = &s->listener;
-	const char *why = listen_anew(s);
+	const char *why = open_listener(s);
 	int error;
 
 	/* Bind a free port again by number: shutdown releases a port that the kernel chose, but not an explicit one. */
 	if (!why && !strcmp(l->address.port, "0")) {
 		snprintf(l->address.port, sizeof(l->address.port), "%u", address_port(l->watch->fd) & 0xffff);
 		listener_close(l);
-		if (!(why = listen_anew(s)))
+		if (!(why = open_listener(s)))
 			warn("server '%s': listening at '%s'", s->state.name, l->bound);
 	}
 	error = why ? 0 : forbidden(&l->net->tcp->options, &s->state);
@@ -301,7 +304,7 @@ static const char *start_listening(struct server *s)
 /* Opens a proxy in a free slot. Returns NULL, or the reason for a refusal and its code. */
 static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *code)
 {
-	struct tcps *t = n->tcp;
+	struct proxy_set *t = n->tcp;
 	struct server *s = t->server;
 	char listen[ADDRESS_BYTES_MAX + 1];
 	const char *why;
@@ -332,14 +335,14 @@ static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *c
 }
 
 /* Resets its connections: after a normal close, a partial reply would look complete. */
-static void take_out(struct net *n, struct server *s)
+static void remove_proxy(struct net *n, struct server *s)
 {
 	struct router *r = &n->router;
 	size_t kept = 0;
 
 	listener_close(&s->listener);
 	s->is.end.refuses = true;
-	tell_state(s);
+	send_state(s);
 	n->tcp->numbered = later(n->tcp->numbered, s->connections);
 	traffic_remove_node(r->faults.traffic, s->state.name);
 	names_drop(&r->names, s->state.name, strlen(s->state.name));
@@ -365,53 +368,55 @@ const char *tcp_set_proxy(struct router *r, const struct net_tcp *o, enum wire_c
 	router_look(r);
 	router_faults(r);               /* brings the time of the faults up to date */
 	if (!o->server)
-		take_out(n, find(r, o->name));
+		remove_proxy(n, find(r, o->name));
 	else if ((why = add(n, o, code)) || !traffic_add_node(r->faults.traffic, find(r, o->name)->state.name, true))
 		return why;             /* the traffic has room for NET_TCPS_MAX servers */
 	if (r->faults.trace)
 		trace_peer(traffic_trace(r->faults.traffic), r->now_ns, o->name, !o->server);
-	router_faults(r);               /* traces the faults that ended, and updates the carriers */
+	router_faults(r);               /* traces the faults that ended, and updates the workers */
 	return NULL;
 }
 
 /* --- Opening and closing --- */
 
-static void become_carrier(void *net)
+static void become_worker(void *net)
 {
 	const struct net *n = net;
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGPIPE };
 
-	/* A carrier ignores the terminal's signals. It exits when the main process closes the socket. */
+	/* A worker ignores the terminal's signals. It exits when the main process closes the socket. */
 	prctl(PR_SET_NAME, "netfault-tcp");
 	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
 		signal(ignored[i], SIG_IGN);
-	for (int fd = TCP_ORDERS_FD + 1; fd < DESCRIPTORS; fd++)
+	for (int fd = TCP_COMMANDS_FD + 1; fd < DESCRIPTORS; fd++)
 		close(fd);
-	tcp_carry(&n->tcp->options);
+	tcp_worker_run(&n->tcp->options);
 }
 
-static void start_carrier(struct net *n)
+static void start_worker(struct net *n)
 {
-	struct carrier *c = &n->tcp->carrier[n->tcp->carriers++];
-	struct spawn s = { .function = become_carrier, .with = n, .inherited_as = TCP_ORDERS_FD, .keep_signals = true };
+	struct worker *w = &n->tcp->worker[n->tcp->workers++];
+	struct spawn s = {
+		.function = become_worker, .with = n, .inherited_as = TCP_COMMANDS_FD, .keep_signals = true,
+	};
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
-	c->net = n;
+	w->net = n;
 	s.inherited = pair[1];
 	spawn_must_start(&s, "start a process");
 	close(pair[1]);
-	c->events = watch_new(&n->loop, pair[0], on_events, c);
-	watch_for(c->events, UV_READABLE);
+	w->events = watch_new(&n->loop, pair[0], on_events, w);
+	watch_for(w->events, UV_READABLE);
 }
 
-/* One carrier per processor, or more if the descriptor limit is low: each connection needs two descriptors. */
-static size_t carriers_wanted(const struct net *n)
+/* One worker per processor, or more if the descriptor limit is low: each connection needs two descriptors. */
+static size_t worker_count(const struct net *n)
 {
 	size_t cpus = (size_t)sysconf(_SC_NPROCESSORS_ONLN), full = CONNECTIONS / (n->descriptors / 2 + 1) + 1;
 
-	return least(later(later(cpus, full), CARRIERS_MIN), CARRIERS_MAX);
+	return least(later(later(cpus, full), WORKERS_MIN), WORKERS_MAX);
 }
 
 void tcp_open(struct net *n)
@@ -434,33 +439,33 @@ void tcp_open(struct net *n)
 
 void tcp_start(struct net *n)
 {
-	struct tcp_carrier *c = &n->tcp->options;
+	struct tcp_worker_options *c = &n->tcp->options;
 
-	*c = (struct tcp_carrier){ .seed = n->router.faults.seed, .tells = n->options->trace };
+	*c = (struct tcp_worker_options){ .seed = n->router.faults.seed, .traces = n->options->trace };
 	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
 		if (n->listener[i].manages)
 			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);
-	for (size_t wanted = carriers_wanted(n); n->tcp->carriers < wanted;)
-		start_carrier(n);
+	for (size_t wanted = worker_count(n); n->tcp->workers < wanted;)
+		start_worker(n);
 	tcp_faults_changed(&n->router);
 }
 
 void tcp_close(struct net *n)
 {
-	struct tcps *t = n->tcp;
+	struct proxy_set *t = n->tcp;
 
 	if (!t)
 		return;
 	for (size_t i = 0; i < n->router.proxies; i++)
 		listener_close(&((struct server *)n->router.proxy[i])->listener);
-	for (size_t i = 0; i < t->carriers; i++) {
-		struct pollfd ready = { .fd = t->carrier[i].events->fd, .events = POLLIN };
+	for (size_t i = 0; i < t->workers; i++) {
+		struct pollfd ready = { .fd = t->worker[i].events->fd, .events = POLLIN };
 
-		/* Make the carrier exit, and record its remaining events. */
+		/* Make the worker exit, and record its remaining events. */
 		shutdown(ready.fd, SHUT_WR);
-		while (poll(&ready, 1, END_MS) > 0 && take_events(&t->carrier[i]))
+		while (poll(&ready, 1, END_MS) > 0 && receive_events(&t->worker[i]))
 			;
-		watch_free(&t->carrier[i].events);
+		watch_free(&t->worker[i].events);
 	}
 	n->router.proxies = 0;
 	free(t);

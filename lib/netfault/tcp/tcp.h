@@ -1,12 +1,12 @@
 /*
  * tcp: a TCP proxy that injects faults in each direction: `--tcp 6380=localhost:6379`.
  *
- * Worker processes, the carriers (carrier.c), forward the bytes. The proxy can therefore use all processors and exceed
- * one process's descriptor limit. The main process (tcp.c) accepts connections, distributes them round-robin, and sends
- * the carriers the active faults:
+ * Worker processes (worker.c) forward the bytes. The proxy can therefore use all processors and exceed one process's
+ * descriptor limit. The main process (tcp.c) accepts connections, distributes them round-robin, and sends the workers
+ * the active faults:
  *
- *     main process -> carrier   struct tcp_order, with the connection's descriptor
- *     carrier -> main process   struct tcp_event, for the trace
+ *     main process -> worker    struct tcp_command, with the connection's descriptor
+ *     worker -> main process    struct tcp_event, for the trace
  */
 #ifndef TCP_TCP_H
 #define TCP_TCP_H
@@ -20,7 +20,7 @@
 enum tcp_direction { TCP_UP, TCP_DOWN, TCP_DIRS };    /* UP: from the client to the server */
 
 enum {
-	TCP_ORDERS_FD = 3,              /* a carrier's socket to the main process */
+	TCP_COMMANDS_FD = 3,            /* a worker's socket to the main process */
 	TCP_EVENT_BYTES_MAX = 1 << 15,
 	TCP_NAME_BYTES_MAX = 40,        /* of a server; its clients are named SERVER.NUMBER */
 };
@@ -30,7 +30,7 @@ struct tcp_place { struct in6_addr host; uint64_t port, device, inode; };
 
 struct tcp_state {
 	char name[TCP_NAME_BYTES_MAX + 1];
-	struct address server;          /* `text` is not valid in a carrier */
+	struct address server;          /* `text` is not valid in a worker */
 	struct tcp_place own;           /* where the proxy listens */
 	bool silent[TCP_DIRS];          /* no bytes pass; they wait */
 	bool down;                      /* crashed or removed: existing connections are reset */
@@ -53,11 +53,11 @@ static inline void tcp_fault_add(struct tcp_fault *f, const struct tcp_fault *ov
 }
 
 /* A STATE replaces the proxy's faults with the FAULTs that precede it.  A later fault overrides an earlier one. */
-struct tcp_order {
-	enum { TCP_TAKE, TCP_FAULT, TCP_STATE } what;
+struct tcp_command {
+	enum { TCP_ADD, TCP_FAULT, TCP_STATE } what;
 	uint32_t server;                /* below NET_TCPS_MAX */
 	union {
-		uint64_t connection;    /* TAKE: from 1 */
+		uint64_t connection;    /* ADD: from 1 */
 		struct tcp_fault fault;
 		struct tcp_state state;
 	};
@@ -75,16 +75,16 @@ struct tcp_event {
 	size_t len;                     /* SENT: bytes that follow */
 };
 
-/* The configuration of a carrier. */
-struct tcp_carrier {
+/* The configuration of a worker. */
+struct tcp_worker_options {
 	uint64_t seed;
 	struct tcp_place control[NET_LISTENS_MAX];      /* the sockets that manage proxies */
 	size_t controls;
-	bool tells;                     /* send events for the trace */
+	bool traces;                    /* send events for the trace */
 };
 
-/* The main function of a carrier. It exits when the main process closes the socket. */
-_Noreturn void tcp_carry(const struct tcp_carrier *);
+/* The main function of a worker. It exits when the main process closes the socket. */
+_Noreturn void tcp_worker_run(const struct tcp_worker_options *);
 
 /* --- target.c: where a proxy must not connect --- */
 
@@ -92,7 +92,7 @@ enum { TCP_TO_ITSELF = 1 << 16, TCP_TO_CONTROL };       /* above each errno */
 
 struct tcp_place tcp_place_of(const struct address *, int listener);
 /* Returns 0, TCP_TO_ITSELF or TCP_TO_CONTROL for one address of the server.  `host` is NULL for a Unix socket. */
-int tcp_forbidden(const struct tcp_carrier *, const struct tcp_state *, const struct addrinfo *host);
+int tcp_forbidden(const struct tcp_worker_options *, const struct tcp_state *, const struct addrinfo *host);
 /* Describes one of those two, an errno, or an error of getaddrinfo, which is negative. */
 const char *tcp_error_text(int why);
 

@@ -7,27 +7,27 @@
 
 struct trial {
 	struct net_options net;
-	struct maelstrom_options asked;
+	struct maelstrom_options options;
 	struct maelstrom *workload;
 	const char *name;               /* of the workload */
-	char *folder;                   /* the output directory, or a temporary one; or NULL */
+	char *directory;                /* the output directory, or a temporary one; or NULL */
 	char *trace, *history;          /* real time only: their paths */
 	struct report report;
 	size_t printed;                 /* bytes of report.rows */
 	struct buf warnings;            /* JSON strings, separated by commas */
-	bool began;                     /* nodes have run; otherwise the directory is removed */
+	bool started;                   /* nodes have run; otherwise the directory is removed */
 	bool unread;                    /* the reader of stdout has closed it */
 	bool made;                      /* this run created the directory */
 };
 
-/* --- kept.c --- */
+/* --- output_dir.c --- */
 
 /* Creates the output directory, and sets up the files that are written while the nodes run. */
-void kept_open(struct trial *);
+void output_dir_open(struct trial *);
 /* Removes a directory that this run created, if nothing ran or nothing is to be kept. */
-void kept_forget(struct trial *);
+void output_dir_discard(struct trial *);
 /* In real time, the file of --trace replaces the directory's trace, which then becomes a link to that file. */
-void kept_link_trace(const struct trial *);
+void output_dir_link_trace(const struct trial *);
 
 /* --- results.c --- */
 

@@ -91,8 +91,8 @@ void results_json(const struct maelstrom_results *r, const struct trial *t, cons
 	buf_printf(b, "{\"workload\":\"%s\",\"valid\":%s,\"why\":", t->name, t->report.failed ? "false" : "true");
 	wire_put_string(b, why->at, why->len);
 	buf_printf(b, ",\"seed\":%ju,\"nodes\":%zu,\"seconds\":%.3f,\"ops\":%ju,\"ok\":%ju,\"failed\":%ju,\"unknown\":%ju",
-		   (uintmax_t)t->asked.seed, t->asked.nodes, (double)c->spent_ns / 1e9, (uintmax_t)c->ops, (uintmax_t)c->ok,
-		   (uintmax_t)c->failed, (uintmax_t)c->unknown);
+		   (uintmax_t)t->options.seed, t->options.nodes, (double)c->spent_ns / 1e9, (uintmax_t)c->ops,
+		   (uintmax_t)c->ok, (uintmax_t)c->failed, (uintmax_t)c->unknown);
 	buf_printf(b, ",\"availability\":%.6g,\"messages_per_op\":%.6g", r->availability, r->messages);
 	put_times(b, "latency", r->latency);
 	if (r->delay)

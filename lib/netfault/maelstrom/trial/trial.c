@@ -22,16 +22,16 @@
 /* For atexit: an exit before any node has run removes the directory. */
 static struct trial *running;
 
-static void forget_all(void)
+static void discard_unless_started(void)
 {
-	if (!running->began)
-		kept_forget(running);
+	if (!running->started)
+		output_dir_discard(running);
 }
 
 /* --- The verdict --- */
 
 /* lincheck's exit status decides. `why` has its option or nothing, and gets its verdict or its error. */
-static bool judge_history(struct report *report, struct buf *why)
+static bool check_history(struct report *report, struct buf *why)
 {
 	static const char tool[] = "lincheck: ";
 	char option[48], arguments[64];
@@ -55,7 +55,7 @@ static bool judge_history(struct report *report, struct buf *why)
 	return !status;
 }
 
-static bool is_right(struct trial *t, const struct maelstrom_finding *found, struct buf *why)
+static bool check_workload(struct trial *t, const struct maelstrom_finding *found, struct buf *why)
 {
 	enum maelstrom_verdict verdict = maelstrom_judge(t->workload, why);
 	struct report *r = &t->report;
@@ -71,7 +71,7 @@ static bool is_right(struct trial *t, const struct maelstrom_finding *found, str
 		snprintf(r->node, sizeof(r->node), "%.*s", (int)strcspn(why->at, " "), why->at);
 	if (*r->node && *failure_error(r->node))
 		buf_printf(why, "; its stderr: %s", failure_error(r->node));
-	return verdict == MAELSTROM_BY_HISTORY ? judge_history(r, why) : verdict == MAELSTROM_YES;
+	return verdict == MAELSTROM_BY_HISTORY ? check_history(r, why) : verdict == MAELSTROM_YES;
 }
 
 /* Adds the reasons why a pass proves little to the rows, and to the results. */
@@ -98,7 +98,7 @@ static void withhold_verdict(struct trial *t, struct buf *why)
 }
 
 /* Prints the verdict, and records it for a search and for the report. */
-static void tell(struct trial *t, const struct maelstrom_results *r, bool right, struct buf *why)
+static void print_verdict(struct trial *t, const struct maelstrom_results *r, bool right, struct buf *why)
 {
 	struct buf passed = { 0 };
 
@@ -108,7 +108,7 @@ static void tell(struct trial *t, const struct maelstrom_results *r, bool right,
 	else
 		failure_warn(FAILURE_WORKLOAD, r->finding->anomaly ? r->finding->check : "result ", "%s%s: %.*s",
 			     t->name, failure_is_wanted() ? "" : " fails", (int)why->len, why->at);
-	results_passed(r, &t->asked.limits, &passed);
+	results_passed(r, &t->options.limits, &passed);
 	if (passed.len) {
 		failure_warn(FAILURE_JUDGE, "", "%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
 		buf_printf(why, "; outside its limits: %.*s", (int)passed.len, passed.at);
@@ -137,8 +137,8 @@ static void print_rows(struct trial *t, bool recorded)
 	t->unread |= flush_answers() == EPIPE;
 }
 
-static bool keep_results(struct trial *t, const struct maelstrom_results *r, const struct buf *why,
-			 enum exit_status status)
+static bool write_results(struct trial *t, const struct maelstrom_results *r, const struct buf *why,
+			  enum exit_status status)
 {
 	struct failure *f = failure_record();
 	struct buf json = { 0 };
@@ -165,7 +165,7 @@ static void show(void *what, uint64_t now_ns)
 }
 
 /* Called after the nodes have exited: see struct net_over. */
-static enum exit_status judge(void *what, const char *directory, enum exit_status status)
+static enum exit_status finish_run(void *what, const char *directory, enum exit_status status)
 {
 	struct trial *t = what;
 	struct buf why = { 0 };
@@ -174,34 +174,34 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
-	t->began = true;
+	t->started = true;
 	if (t->net.over.show)
 		fputs("\033[K", stderr);
-	t->report.directory = directory ? directory : t->folder;
+	t->report.directory = directory ? directory : t->directory;
 	t->report.kept = t->net.keep;
-	kept_link_trace(t);
+	output_dir_link_trace(t);
 	t->report.unrepeatable = failure_record()->unrepeatable;
-	right = is_right(t, r.finding, &why);
+	right = check_workload(t, r.finding, &why);
 	if (blame_settle(right || status != EXIT_DONE ? status : EXIT_NO) == EXIT_SYSTEM)
 		status = EXIT_SYSTEM;
 	broken = !right && status == EXIT_SYSTEM;
 	if (broken)
 		withhold_verdict(t, &why);
 	else
-		tell(t, &r, right, &why);
+		print_verdict(t, &r, right, &why);
 	/* A search needs only the verdict. */
 	if (!broken && (t->net.keep || (t->report.failed && !failure_is_wanted())))
 		report_explain(&t->report, failure_record());
 	print_rows(t, true);
 	results_rows(&r, &t->report.rows);
 	print_rows(t, false);
-	if (t->net.keep && !keep_results(t, &r, &why, status))
+	if (t->net.keep && !write_results(t, &r, &why, status))
 		status = EXIT_SYSTEM;
 	report_unrepeatable(&t->report, &t->report.rows);
 	print_rows(t, false);
 	buf_release(&why);
 	if (!t->net.keep && !t->net.lockstep)
-		kept_forget(t);
+		output_dir_discard(t);
 	return blame_settle(t->report.failed && status == EXIT_DONE ? EXIT_NO : status);
 }
 
@@ -228,9 +228,9 @@ static bool is_transient(const char *path)
 /* Writes a file of the run's directory, and appends its path to the command. The caller frees the path. */
 static char *put_copy(struct trial *t, const char *name, const struct buf *text)
 {
-	char *path = path_of(t->folder, name);
+	char *path = path_of(t->directory, name);
 
-	if (!path_write(t->folder, name, text->at, text->len))
+	if (!path_write(t->directory, name, text->at, text->len))
 		exit(EXIT_SYSTEM);
 	buf_put_shell_word(&t->report.command, path);
 	return path;
@@ -255,7 +255,7 @@ static void put_plan(struct trial *t, const char *file, int number)
 static void put_command(struct trial *t, const struct net_options *o)
 {
 	struct buf *b = &t->report.command;
-	char *trace = path_of(t->folder, "trace"), *copy = NULL;
+	char *trace = path_of(t->directory, "trace"), *copy = NULL;
 	struct input input = { .count = 0 };
 	int plans = 0;
 
@@ -287,34 +287,36 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	struct net_options *o = &t.net;
 	enum exit_status status;
 
-	t = (struct trial){ .net = *options, .asked = *workload, .name = maelstrom_workload_name(workload->workload) };
+	t = (struct trial){
+		.net = *options, .options = *workload, .name = maelstrom_workload_name(workload->workload),
+	};
 	for (size_t i = 0; i < o->nodes; i++)
 		if (!o->node[i].command)
-			nodes[t.asked.nodes++] = o->node[i].name;
-	if (!t.asked.nodes)
+			nodes[t.options.nodes++] = o->node[i].name;
+	if (!t.options.nodes)
 		die_usage("--workload %s: there are no nodes to test: give -n COUNT -- COMMAND", t.name);
-	if (t.asked.clients > MAELSTROM_CLIENTS_MAX / t.asked.nodes)
+	if (t.options.clients > MAELSTROM_CLIENTS_MAX / t.options.nodes)
 		die_usage("--workload %s: %ju clients per node on %zu nodes exceed the limit of %d", t.name,
-			  (uintmax_t)t.asked.clients, t.asked.nodes, MAELSTROM_CLIENTS_MAX);
-	t.asked.node = nodes;
-	t.asked.seed = o->fault.seed;
-	t.asked.faultless = !o->fault.nemesis && !o->fault.order_count && !o->fault.clients && !o->listens &&
+			  (uintmax_t)t.options.clients, t.options.nodes, MAELSTROM_CLIENTS_MAX);
+	t.options.node = nodes;
+	t.options.seed = o->fault.seed;
+	t.options.faultless = !o->fault.nemesis && !o->fault.order_count && !o->fault.clients && !o->listens &&
 			    !o->replay && !o->restart;
 	t.report.virtual_time = o->lockstep;
 	running = &t;
-	atexit(forget_all);
+	atexit(discard_unless_started);
 	/* Virtual time starts only at the end of stdin. A user at a terminal should not have to type EOF. */
 	if (o->lockstep && isatty(STDIN_FILENO))
 		read_stdin_from("/dev/null");
-	kept_open(&t);
+	output_dir_open(&t);
 	if (o->keep)
 		put_command(&t, options);
 	if (!o->trace)
 		o->trace = t.trace;
 	o->history = t.history;
-	o->workload = t.workload = maelstrom_new(&t.asked);
-	o->again = o->twice ? maelstrom_new(&t.asked) : NULL;
-	o->over = (struct net_over){ judge, isatty(STDERR_FILENO) ? show : NULL, &t };
+	o->workload = t.workload = maelstrom_new(&t.options);
+	o->again = o->twice ? maelstrom_new(&t.options) : NULL;
+	o->over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : NULL, &t };
 	status = o->lockstep ? lockstep_run(o) : net_run(o);
 	maelstrom_free(o->workload);
 	maelstrom_free(o->again);

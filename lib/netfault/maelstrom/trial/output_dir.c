@@ -1,5 +1,5 @@
 /*
- * kept: the output directory of a run, with its logs, trace, history, results and report.
+ * output_dir: the output directory of a run, with its logs, trace, history, results and report.
  *
  * In real time the nodes run in this directory. In virtual time they run in a scratch directory, which is copied here
  * at the end. In both cases they cannot find files of an earlier run, which would cause wrong replies.
@@ -26,8 +26,9 @@ static void make(struct trial *t)
 {
 	const char *keep = t->net.keep;
 
-	t->folder = keep ? must_strdup(keep) : path_make_new(t->name);
-	t->made = keep ? !mkdir(keep, 0777) || (errno == EEXIST && !rmdir(keep) && !mkdir(keep, 0777)) : t->folder != NULL;
+	t->directory = keep ? must_strdup(keep) : path_make_new(t->name);
+	t->made = keep ? !mkdir(keep, 0777) || (errno == EEXIST && !rmdir(keep) && !mkdir(keep, 0777)) :
+		  t->directory != NULL;
 	if (t->made || (keep && t->net.lockstep && errno == ENOTEMPTY))
 		return;
 	/* The nodes would read the files of an earlier run. */
@@ -37,7 +38,7 @@ static void make(struct trial *t)
 }
 
 /* Creates a temporary directory, for a history that is checked but not kept. */
-static char *make_for_now(void)
+static char *make_temporary(void)
 {
 	const char *parent = getenv("TMPDIR");
 	char *path = path_of(parent && *parent ? parent : "/tmp", "netfault.XXXXXX");
@@ -47,9 +48,9 @@ static char *make_for_now(void)
 	return path;
 }
 
-static void open_log(const char *folder)
+static void open_log(const char *directory)
 {
-	char *path = path_of(folder, "log");
+	char *path = path_of(directory, "log");
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
 
 	if (fd < 0)
@@ -58,52 +59,52 @@ static void open_log(const char *folder)
 	free(path);
 }
 
-/* Makes the nodes run in `folder`. Paths in their command still refer to the current directory. */
-static void run_in(struct net_options *o, const char *folder)
+/* Makes the nodes run in `directory`. Paths in their command still refer to the current directory. */
+static void run_in(struct net_options *o, const char *directory)
 {
 	char **argv = router_words(o, &(struct net_node){ .name = (char[]){ "{id}" } });        /* an unchanged copy */
 
 	scratch_home();
 	scratch_words(argv);
 	o->argv = argv;
-	o->directory = folder;
+	o->directory = directory;
 }
 
-void kept_open(struct trial *t)
+void output_dir_open(struct trial *t)
 {
 	bool kept = !t->net.keep || strcmp(t->net.keep, nothing) != 0;
 
 	if (kept) {
 		make(t);
-		open_log(t->folder);
-		words_keep(t->folder, &t->net);
+		open_log(t->directory);
+		words_keep(t->directory, &t->net);
 	} else if (!t->net.lockstep) {
-		t->folder = make_for_now();
+		t->directory = make_temporary();
 		t->made = true;
 	}
-	t->net.keep = kept ? t->folder : NULL;
+	t->net.keep = kept ? t->directory : NULL;
 	if (t->net.lockstep)
 		return;
-	run_in(&t->net, t->folder);
-	blame_watch(t->folder, "give --keep a directory with more room");
-	t->history = path_of(t->folder, "history");
+	run_in(&t->net, t->directory);
+	blame_watch(t->directory, "give --keep a directory with more room");
+	t->history = path_of(t->directory, "history");
 	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
 	kept |= t->net.fault.nemesis || t->net.fault.order_count || t->net.fault.settings.set || t->net.replay;
-	t->trace = kept ? path_of(t->folder, "trace") : must_strdup(nothing);
+	t->trace = kept ? path_of(t->directory, "trace") : must_strdup(nothing);
 }
 
-void kept_forget(struct trial *t)
+void output_dir_discard(struct trial *t)
 {
 	struct stat st;
 
 	/* A partly written history is still useful, so keep it. */
 	if (!t->made || (t->net.keep && t->history && !stat(t->history, &st) && st.st_size))
 		return;
-	scratch_remove_tree(t->folder);
+	scratch_remove_tree(t->directory);
 	t->made = false;
 }
 
-void kept_link_trace(const struct trial *t)
+void output_dir_link_trace(const struct trial *t)
 {
 	char target[PATH_MAX];
 	struct stat st;

@@ -1,5 +1,5 @@
 /*
- * carrier: a worker process that forwards connections: see tcp.h.
+ * worker: a process that forwards connections: see tcp.h.
  *
  * The server's name is resolved for each new connection. A lookup runs in its own thread, so a slow name delays nothing
  * else. Connections that arrive during a lookup share its result. "localhost" cannot move (RFC 6761), so its addresses
@@ -35,9 +35,9 @@ struct tcp_process tcp_process;
 
 /* --- Connections to servers --- */
 
-static void give_up(struct connection *c, int why)
+static void fail_connection(struct connection *c, int why)
 {
-	tcp_tell(&c->dir[TCP_DOWN], TCP_FAILED, 0, NULL, 0, why);
+	tcp_report_event(&c->dir[TCP_DOWN], TCP_FAILED, 0, NULL, 0, why);
 	tcp_finish(c, true);
 }
 
@@ -60,7 +60,7 @@ static void connect_next(struct connection *c, int why)
 		}
 		why = why ? why : errno;
 	}
-	give_up(c, why);
+	fail_connection(c, why);
 }
 
 /* A server that accepted the connection and has already reset it may have sent a reply first. */
@@ -111,7 +111,7 @@ static void use_lookup(struct lookup *l)
 	free(l);
 }
 
-static void look_up(struct server *s)
+static void start_lookup(struct server *s)
 {
 	struct lookup *l = s->lookup = must_malloc(sizeof(*l));
 	pthread_t thread;
@@ -141,7 +141,7 @@ static void ready(struct end *e, uint32_t events)
 	tcp_advance(c);
 }
 
-/* --- Orders --- */
+/* --- Commands --- */
 
 static void apply_faults(struct connection *c)
 {
@@ -150,7 +150,7 @@ static void apply_faults(struct connection *c)
 	tcp_advance(c);
 }
 
-static void take(struct server *s, uint64_t number, int fd)
+static void add_connection(struct server *s, uint64_t number, int fd)
 {
 	struct connection *c = must_calloc(1, sizeof(*c));
 	const char *server = s->state.name;
@@ -160,7 +160,7 @@ static void take(struct server *s, uint64_t number, int fd)
 
 	c->server = s;
 	c->number = number;
-	c->began_ns = tcp_process.now_ns;
+	c->opened_ns = tcp_process.now_ns;
 	for (int i = 0; i < TCP_DIRS; i++) {
 		c->end[i] = (struct end){ .c = c, .fd = -1 };
 		c->dir[i] = (struct direction){ .c = c, .from = &c->end[i], .to = &c->end[!i], .reset_ns = UINT64_MAX };
@@ -170,16 +170,16 @@ static void take(struct server *s, uint64_t number, int fd)
 	fault_link_init(&c->dir[TCP_DOWN].link, seed, server, strlen(server), name, len);
 	c->end[TCP_UP].fd = fd;
 	c->end[TCP_UP].connected = true;
-	tcp_enlist(c);
+	tcp_register_connection(c);
 	address_no_delay(fd);
-	tcp_tell(&c->dir[TCP_UP], TCP_CONNECTED, 0, NULL, 0, 0);
+	tcp_report_event(&c->dir[TCP_UP], TCP_CONNECTED, 0, NULL, 0, 0);
 	if (fd < 0)
-		give_up(c, EMFILE);     /* no descriptor was free to receive it */
+		fail_connection(c, EMFILE);     /* no descriptor was free to receive it */
 	apply_faults(c);
 	if (!c->over && s->fixed)
 		connect_next(c, 0);
 	else if (!c->over && !s->lookup)
-		look_up(s);
+		start_lookup(s);
 }
 
 static void change(struct server *s, const struct tcp_state *state)
@@ -202,48 +202,48 @@ static void change(struct server *s, const struct tcp_state *state)
 }
 
 /* The main process has gone. Reset all connections: after a normal close, a partial reply would look complete. */
-_Noreturn static void end(void)
+_Noreturn static void exit_worker(void)
 {
 	while (tcp_process.connections)
 		tcp_finish(tcp_process.timers[0], true);
 	_exit(EXIT_DONE);
 }
 
-/* Executes one order. Returns false if none is waiting. */
-static bool obey(void)
+/* Executes one command. Returns false if none is waiting. */
+static bool handle_command(void)
 {
-	struct tcp_order o;
+	struct tcp_command o;
 	struct iovec part = { &o, sizeof(o) };
 	union { struct cmsghdr header; char room[CMSG_SPACE(sizeof(int))]; } control;
 	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control) };
-	ssize_t got = recvmsg(TCP_ORDERS_FD, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+	ssize_t got = recvmsg(TCP_COMMANDS_FD, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
 	const struct cmsghdr *with = CMSG_FIRSTHDR(&message);
 	int fd = -1;
 
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
 	if (got != sizeof(o))
-		end();
+		exit_worker();
 	if (with && with->cmsg_type == SCM_RIGHTS)
 		memcpy(&fd, CMSG_DATA(with), sizeof(fd));
-	tcp_process.now_ns = monotonic_ns();    /* the order may be newer than this turn */
+	tcp_process.now_ns = monotonic_ns();    /* the command may be newer than this turn */
 	if (o.what == TCP_STATE)
 		change(&tcp_process.server[o.server], &o.state);
 	else if (o.what == TCP_FAULT)
 		buf_add(&tcp_process.server[o.server].next_faults, &o.fault, sizeof(o.fault));
 	else
-		take(&tcp_process.server[o.server], o.connection, fd);
+		add_connection(&tcp_process.server[o.server], o.connection, fd);
 	return true;
 }
 
-/* Executes the orders that are waiting now. Later orders wait for the next turn, so that they cannot starve the connections. */
-static void obey_waiting(void)
+/* Executes the waiting commands. Later ones wait for the next turn, so that they cannot starve the connections. */
+static void handle_commands(void)
 {
 	int bytes = 0;
 
-	ioctl(TCP_ORDERS_FD, FIONREAD, &bytes);
-	while (obey() && bytes > (int)sizeof(struct tcp_order))
-		bytes -= (int)sizeof(struct tcp_order);
+	ioctl(TCP_COMMANDS_FD, FIONREAD, &bytes);
+	while (handle_command() && bytes > (int)sizeof(struct tcp_command))
+		bytes -= (int)sizeof(struct tcp_command);
 }
 
 /* --- The loop --- */
@@ -270,10 +270,10 @@ static int await(struct epoll_event *events)
 	return got;
 }
 
-_Noreturn void tcp_carry(const struct tcp_carrier *options)
+_Noreturn void tcp_worker_run(const struct tcp_worker_options *options)
 {
 	struct epoll_event events[EVENTS];
-	struct end orders = { .fd = TCP_ORDERS_FD }, found = { 0 };
+	struct end commands = { .fd = TCP_COMMANDS_FD }, found = { 0 };
 	void *lookup;
 
 	tcp_process.options = options;
@@ -282,19 +282,19 @@ _Noreturn void tcp_carry(const struct tcp_carrier *options)
 		die(EXIT_SYSTEM, "cannot watch connections: %s", strerror(errno));
 	fcntl(tcp_process.pipe[1], F_SETPIPE_SZ, PIPE_BYTES);
 	found.fd = tcp_process.found[0];
-	tcp_watch(&orders, EPOLLIN);
+	tcp_watch(&commands, EPOLLIN);
 	tcp_watch(&found, EPOLLIN);
 	for (;;) {
 		int got = await(events);
 
-		/* Orders come first: a fault that kv has confirmed must apply to the bytes that are sent after it. */
+		/* Commands come first: a fault that kv has confirmed must apply to the bytes that are sent after it. */
 		for (int i = 0; i < got; i++)
-			if (events[i].data.ptr == &orders)
-				obey_waiting();
+			if (events[i].data.ptr == &commands)
+				handle_commands();
 		for (int i = 0; i < got; i++) {
 			if (events[i].data.ptr == &found && read(found.fd, &lookup, sizeof(lookup)) > 0)
 				use_lookup(lookup);
-			if (events[i].data.ptr != &found && events[i].data.ptr != &orders)
+			if (events[i].data.ptr != &found && events[i].data.ptr != &commands)
 				ready(events[i].data.ptr, events[i].events);
 		}
 		while (next_wake() <= tcp_process.now_ns)

@@ -1,5 +1,5 @@
 /*
- * due: the real-time scheduler for message arrivals, the starts and ends of faults, and the end of the run.
+ * scheduler: the real-time scheduler for message arrivals, the starts and ends of faults, and the end of the run.
  *
  * Due events run in time order at the end of each turn of the loop. One timerfd wakes the loop for the next event,
  * because libuv's timers have only millisecond resolution.
@@ -22,7 +22,7 @@ enum {
 	FAULT_LAG_NS = 1000000000,      /* other events do not wait for a backlog of faults that is older */
 };
 
-void due_look(struct router *r)
+void net_update_clock(struct router *r)
 {
 	const struct net *n = (const struct net *)r;
 	uint64_t now = n->started_ns ? monotonic_ns() - n->started_ns : 0;
@@ -35,7 +35,7 @@ static void on_due(void *owner)
 	struct net *n = owner;
 	uint64_t times;
 
-	/* due_turn runs the events at the end of the turn. */
+	/* net_scheduler_turn runs the events at the end of the turn. */
 	if (read(n->due->fd, &times, sizeof(times)) == sizeof(times))
 		n->due_ns = FAULT_NEVER;
 }
@@ -54,7 +54,7 @@ static void wake_at(struct net *n, uint64_t ns)
 }
 
 /* Resumes reading from clients once the congestion has cleared. */
-static void go_on(struct net *n)
+static void resume_clients(struct net *n)
 {
 	if (!n->crowded || n->router.faults.traffic->bytes > n->options->queue_bytes_max / 4)
 		return;
@@ -77,7 +77,7 @@ static void arrive(struct net *n)
 }
 
 /* A wire drops nothing: messages that are due stay in flight while stdout is full. */
-static bool takes(const struct net *n)
+static bool can_deliver(const struct net *n)
 {
 	if (!n->router.wire || !n->own)
 		return true;
@@ -89,7 +89,7 @@ static bool takes(const struct net *n)
 /* Returns the time of the next event that is not a fault. */
 static uint64_t next_other(const struct net *n)
 {
-	uint64_t arrival = takes(n) ? traffic_next(n->router.faults.traffic) : FAULT_NEVER;
+	uint64_t arrival = can_deliver(n) ? traffic_next(n->router.faults.traffic) : FAULT_NEVER;
 
 	return least(least(n->until_ns, router_inside_due(&n->router)), arrival);
 }
@@ -123,7 +123,7 @@ static bool run_next(struct net *n, uint64_t *clock)
 	return true;
 }
 
-void due_turn(struct net *n)
+void net_scheduler_turn(struct net *n)
 {
 	uint64_t clock = 0;
 
@@ -133,7 +133,7 @@ void due_turn(struct net *n)
 	for (size_t left = n->router.faults.traffic->queue.count + EVENTS_MAX; left; left--)
 		if (!run_next(n, &clock))
 			break;
-	go_on(n);
+	resume_clients(n);
 	wake_at(n, least(router_faults_due(&n->router), next_other(n)));
 }
 
@@ -144,7 +144,7 @@ static void on_flush(void *owner)
 	fault_setup_flush(&n->router.faults);
 }
 
-void due_start(struct net *n)
+void net_scheduler_start(struct net *n)
 {
 	int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 
@@ -159,7 +159,7 @@ void due_start(struct net *n)
 		timer_set(&n->flush, &n->loop, FLUSH_MS, true, on_flush, n);
 }
 
-void due_end(struct net *n)
+void net_scheduler_stop(struct net *n)
 {
 	watch_free(&n->due);
 	timer_free(&n->flush);

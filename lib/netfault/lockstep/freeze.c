@@ -1,5 +1,5 @@
 /*
- * standing: --stop leaves the processes stopped at the end of a run, so that a debugger can attach.
+ * freeze: --stop leaves the processes stopped at the end of a run, so that a debugger can attach.
  *
  * simtime detaches from its processes and prints their ids. A process that implements lockstep itself gets SIGSTOP.
  */
@@ -28,23 +28,23 @@ static void stop(struct party *p)
 	router_warn(&p->l->router, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
 }
 
-static bool stood;
+static bool frozen;
 
-bool standing_happened(void)
+bool lockstep_was_frozen(void)
 {
-	return stood;
+	return frozen;
 }
 
-void leave_standing(struct lockstep *l)
+void lockstep_freeze(struct lockstep *l)
 {
 	char at[DURATION_BYTES];
 	size_t left;
 
-	stood = l->router.now_ns == l->options->until_ns;
+	frozen = l->router.now_ns == l->options->until_ns;
 	duration_write(at, l->router.now_ns / 1000000 * 1000000);
-	if (!stood && !signals_came())
+	if (!frozen && !signals_came())
 		warn("--stop has had no effect, because the run ended at %s: give an earlier --until", at);
-	if (!stood)
+	if (!frozen)
 		return;
 	for (size_t i = 0; i < l->parties; i++)
 		stop(&l->party[i]);
