@@ -13,14 +13,14 @@ static void serve(struct system *s, struct maelstrom *m, uint64_t now_ns, const 
 		newline = memchr(p, '\n', (size_t)(end - p));
 		answer = reply(s, p, (size_t)(newline - p));
 		if (answer.len)
-			maelstrom_answer(m, now_ns + 1000000, answer.at, answer.len - 1);
+			maelstrom_receive(m, now_ns + 1000000, answer.at, answer.len - 1);
 		buf_release(&answer);
 	}
 }
 
 static struct maelstrom *run(const char *workload, const char *flaw)
 {
-	struct maelstrom *m = begin(workload, 1);
+	struct maelstrom *m = start_workload(workload, 1);
 	struct system *s = calloc(1, sizeof(*s));
 	struct buf lines = { 0 };
 
@@ -43,7 +43,7 @@ static void assert_verdict(const char *workload, const char *flaw, enum maelstro
 	struct maelstrom *m = run(workload, flaw);
 	struct buf said = { 0 };
 
-	assert_int_equal(maelstrom_judge(m, &said), verdict);
+	assert_int_equal(maelstrom_check(m, &said), verdict);
 	buf_putc(&said, '\0');
 	assert_string_equal(said.at, why);
 	assert_true(verdict == MAELSTROM_YES ? !m->finding.anomaly : strstr(why, m->finding.anomaly) == why);
@@ -136,11 +136,11 @@ static void turn(struct maelstrom *m, struct system *s, uint64_t now_ns, struct 
 	buf_putc(lines, '\0');
 }
 
-static void a_node_that_begins_again_is_told_again_and_owes_no_answer(void **state)
+static void a_restarted_node_gets_the_topology_again_and_owes_no_reply(void **state)
 {
 	static const char topology[] = "\"dest\":\"n1\",\"body\":{\"type\":\"topology\",\"topology\":{\"n0\":[\"n1\",\"n2\"],";
 	struct system *s = calloc(1, sizeof(*s));
-	struct maelstrom *m = begin("broadcast:clients=1,rate=10", 1);
+	struct maelstrom *m = start_workload("broadcast:clients=1,rate=10", 1);
 	struct buf lines = { 0 };
 
 	(void)state;
@@ -152,7 +152,7 @@ static void a_node_that_begins_again_is_told_again_and_owes_no_answer(void **sta
 		turn(m, s, now_ns, &lines);
 	assert_int_equal(maelstrom_count(m).failed + maelstrom_count(m).unknown, 0);
 	s->flaw = "";
-	maelstrom_begun(m, SECOND, "n1");
+	maelstrom_node_started(m, SECOND, "n1");
 	assert_int_equal(maelstrom_count(m).failed + maelstrom_count(m).unknown, 1);
 	turn(m, s, 2 * SECOND, &lines);
 	assert_non_null(strstr(lines.at, topology));
@@ -170,7 +170,7 @@ int main(void)
 		cmocka_unit_test(what_is_right_passes),
 		cmocka_unit_test(what_is_wrong_is_named),
 		cmocka_unit_test(what_never_works_is_not_right),
-		cmocka_unit_test(a_node_that_begins_again_is_told_again_and_owes_no_answer),
+		cmocka_unit_test(a_restarted_node_gets_the_topology_again_and_owes_no_reply),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

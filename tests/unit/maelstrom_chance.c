@@ -9,12 +9,12 @@
 
 enum { LINES_MAX = 4096 };
 
-static struct fault_stream draws;
-static uint64_t drawn;
+static struct fault_stream stream;
+static uint64_t stream_index;
 
 static uint64_t any_below(uint64_t bound)
 {
-	return fault_below(draws, drawn++, bound);
+	return fault_below(stream, stream_index++, bound);
 }
 
 static bool chance(uint32_t of_1000)
@@ -23,7 +23,7 @@ static bool chance(uint32_t of_1000)
 }
 
 /* A request or an answer on its way. */
-struct late { uint64_t at_ns; bool answers; struct buf line; };
+struct late { uint64_t at_ns; bool is_reply; struct buf line; };
 
 struct net { struct late late[LINES_MAX]; size_t count; bool calm; };
 
@@ -35,7 +35,8 @@ static void put(struct net *net, uint64_t now_ns, bool answers, const char *line
 	if (!net->calm && chance(50))
 		return;
 	assert_true(net->count++ < LINES_MAX);
-	*l = (struct late){ .at_ns = now_ns + any_below(!net->calm && chance(50) ? 8000 * MS : 20 * MS), .answers = answers };
+	*l = (struct late){ .at_ns = now_ns + any_below(!net->calm &&
+							chance(50) ? 8000 * MS : 20 * MS), .is_reply = answers };
 	buf_add(&l->line, line, len);
 	if (answers && !net->calm && chance(50))
 		put(net, now_ns, answers, line, len);
@@ -82,8 +83,8 @@ static void arrive(struct net *net, struct system *s, struct maelstrom *m)
 	struct buf answer;
 
 	net->late[i] = net->late[--net->count];
-	if (l.answers) {
-		maelstrom_answer(m, l.at_ns, l.line.at, l.line.len);
+	if (l.is_reply) {
+		maelstrom_receive(m, l.at_ns, l.line.at, l.line.len);
 	} else {
 		answer = !net->calm && chance(50) && !memmem(l.line.at, l.line.len, "topology", 8) ? refuse(s, &l.line) : reply(s, l.line.at, l.line.len);
 		put(net, l.at_ns, true, answer.at, answer.len - 1);
@@ -94,13 +95,13 @@ static void arrive(struct net *net, struct system *s, struct maelstrom *m)
 
 static void run(const char *workload, uint64_t seed)
 {
-	struct maelstrom *m = begin(workload, seed);
+	struct maelstrom *m = start_workload(workload, seed);
 	struct system *s = calloc(1, sizeof(*s));
 	struct net *net = calloc(1, sizeof(*net));
 	struct buf lines = { 0 }, why = { 0 };
 	uint64_t now_ns = 0;
 
-	draws = fault_stream(seed, "chance", "", 0, "", 0);
+	stream = fault_stream(seed, "chance", "", 0, "", 0);
 	*s = (struct system){ .workload = maelstrom_workload_name(m->workload), .flaw = "" };
 	while (!maelstrom_over(m)) {
 		maelstrom_turn(m, now_ns, &lines);
@@ -113,9 +114,9 @@ static void run(const char *workload, uint64_t seed)
 			arrive(net, s, m);
 		}
 		if (!net->calm && chance(2))
-			maelstrom_begun(m, now_ns, names[any_below(NODES)]);
+			maelstrom_node_started(m, now_ns, names[any_below(NODES)]);
 	}
-	if (maelstrom_judge(m, &why) != MAELSTROM_YES)
+	if (maelstrom_check(m, &why) != MAELSTROM_YES)
 		fail_msg("%s, seed %ju: %.*s", workload, (uintmax_t)seed, (int)why.len, why.at);
 	assert_true(maelstrom_count(m).unknown && maelstrom_count(m).ok);
 	for (size_t i = 0; i < net->count; i++)

@@ -136,7 +136,7 @@ static json_t *list_committed(const struct store *s, const json_t *body)
 	return json_pack("{s:s,s:o}", "type", "list_committed_offsets_ok", "offsets", offsets);
 }
 
-static json_t *answer(struct store *s, const json_t *body)
+static json_t *reply_to(struct store *s, const json_t *body)
 {
 	const char *type = json_string_value(json_object_get(body, "type"));
 
@@ -154,15 +154,15 @@ static json_t *answer(struct store *s, const json_t *body)
 	return json_pack("{s:s}", "type", "commit_offsets_ok");
 }
 
-static void answer_line(struct store *s, struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
+static void handle_line(struct store *s, struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
 {
-	json_t *line = json_loadb(text, len, 0, NULL), *body = json_object_get(line, "body"), *back = answer(s, body);
+	json_t *line = json_loadb(text, len, 0, NULL), *body = json_object_get(line, "body"), *back = reply_to(s, body);
 	char *said;
 
 	json_object_set(back, "in_reply_to", json_object_get(body, "msg_id"));
 	back = json_pack("{s:O,s:O,s:o}", "src", json_object_get(line, "dest"), "dest", json_object_get(line, "src"), "body", back);
 	said = json_dumps(back, JSON_COMPACT);
-	maelstrom_answer(m, now_ns, said, strlen(said));
+	maelstrom_receive(m, now_ns, said, strlen(said));
 	free(said);
 	json_decref(back);
 	json_decref(line);
@@ -180,7 +180,7 @@ static void run(struct store *s, struct maelstrom *m)
 		now_ns = lines.len || maelstrom_due(m) == NEVER ? now_ns + 1000000 : maelstrom_due(m);
 		for (const char *at = lines.at, *end; at && at < lines.at + lines.len; at = end + 1) {
 			end = memchr(at, '\n', (size_t)(lines.at + lines.len - at));
-			answer_line(s, m, now_ns, at, (size_t)(end - at));
+			handle_line(s, m, now_ns, at, (size_t)(end - at));
 		}
 	}
 	buf_release(&lines);
@@ -198,7 +198,7 @@ static void assert_verdict(enum flaw flaw, enum maelstrom_verdict verdict, const
 	struct buf why = { 0 };
 
 	run(&store, m);
-	assert_int_equal(maelstrom_judge(m, &why), verdict);
+	assert_int_equal(maelstrom_check(m, &why), verdict);
 	buf_putc(&why, '\0');
 	if (!strstr(why.at, reason))
 		fail_msg("'%s' does not say '%s'", why.at, reason);
@@ -240,7 +240,7 @@ static void each_flaw_is_found_and_named(void **state)
 		assert_verdict(cases[i].flaw, MAELSTROM_NO, cases[i].reason);
 }
 
-static void answers_of_another_form_are_told_with_what_was_expected(void **state)
+static void a_malformed_reply_is_reported_with_the_expected_form(void **state)
 {
 	(void)state;
 	assert_verdict(WITHOUT_MSGS, MAELSTROM_NO, "msgs must be an object");
@@ -253,7 +253,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_right_passes),
 		cmocka_unit_test(each_flaw_is_found_and_named),
-		cmocka_unit_test(answers_of_another_form_are_told_with_what_was_expected),
+		cmocka_unit_test(a_malformed_reply_is_reported_with_the_expected_form),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,7 @@ static bool is(const struct system *s, const char *flaw)
 
 static int64_t number(const struct wire_line *line, const char *member)
 {
-	struct wire_value value = maelstrom_member(line, member);
+	struct wire_value value = maelstrom_field(line, member);
 	int64_t number = 0;
 
 	assert_true(wire_i64(&value, &number));
@@ -46,7 +46,7 @@ static int64_t number(const struct wire_line *line, const char *member)
 
 static void echo(const struct system *s, const struct wire_line *line, struct buf *body)
 {
-	struct wire_value said = maelstrom_member(line, "echo");
+	struct wire_value said = maelstrom_field(line, "echo");
 
 	buf_puts(body, "\"type\":\"echo_ok\",\"echo\":");
 	if (is(s, "says something else"))
@@ -101,7 +101,7 @@ static void read_counter(const struct system *s, bool n1, struct buf *body)
 }
 
 /* Nothing: it does not answer. */
-static void answer(struct system *s, const struct wire_line *line, const char *type, struct buf *body)
+static void write_reply(struct system *s, const struct wire_line *line, const char *type, struct buf *body)
 {
 	bool broadcasts = !strcmp(s->workload, "broadcast"), sets = broadcasts || !strcmp(s->workload, "g-set");
 	bool n1 = !memcmp(line->dest.p, "n1", 2), third = ++s->requests % 3 == 0 && !s->rests;
@@ -139,7 +139,7 @@ static struct buf reply(struct system *s, const char *request, size_t len)
 
 	assert_int_equal(wire_parse(&line, request, len), 0);
 	snprintf(type, sizeof(type), "%.*s", (int)line.type.len, line.type.p);
-	answer(s, &line, type, &body);
+	write_reply(s, &line, type, &body);
 	if (body.len) {
 		wire_begin(&out, line.dest.p, line.dest.len, line.src.p, line.src.len);
 		buf_add(&out, body.at, body.len);
@@ -150,7 +150,7 @@ static struct buf reply(struct system *s, const char *request, size_t len)
 	return out;
 }
 
-static struct maelstrom *begin(const char *workload, uint64_t seed)
+static struct maelstrom *start_workload(const char *workload, uint64_t seed)
 {
 	struct maelstrom_options options = { 0 };
 	char text[128];

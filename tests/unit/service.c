@@ -12,7 +12,7 @@
 
 /* The body of the answer to a request of that client; valid until the next one. */
 __attribute__((format(printf, 3, 4)))
-static const char *ask(struct service *s, int client, const char *members, ...)
+static const char *request(struct service *s, int client, const char *members, ...)
 {
 	static char body[1024], line[2048], answer[2048];
 	struct buf lines = { 0 };
@@ -24,7 +24,7 @@ static const char *ask(struct service *s, int client, const char *members, ...)
 	va_end(args);
 	snprintf(line, sizeof(line), "{\"src\":\"c%d\",\"dest\":\"x\",\"body\":{%s,\"msg_id\":7}}", client, body);
 	assert_int_equal(wire_parse(&parsed, line, strlen(line)), 0);
-	service_answer(s, &parsed, &lines);
+	service_handle(s, &parsed, &lines);
 	assert_true(lines.len > 1 && lines.at[lines.len - 1] == '\n');
 	assert_int_equal(wire_parse(&parsed, lines.at, lines.len - 1), 0);
 	assert_int_equal(*parsed.in_reply_to.json.p, '7');
@@ -37,7 +37,7 @@ static const char *ask(struct service *s, int client, const char *members, ...)
 static int read_number(struct service *s, int client, int key)
 {
 	static const char ok[] = "\"type\":\"read_ok\",\"value\":";
-	const char *answer = ask(s, client, "\"type\":\"read\",\"key\":%d", key);
+	const char *answer = request(s, client, "\"type\":\"read\",\"key\":%d", key);
 
 	if (!strncmp(answer, ok, sizeof(ok) - 1))
 		return atoi(answer + sizeof(ok) - 1);
@@ -51,9 +51,9 @@ static int read_number(struct service *s, int client, int key)
 #define READ_OK(value) "\"type\":\"read_ok\",\"value\":" value
 #define ERROR(code, text) "\"type\":\"error\",\"code\":" code ",\"text\":\"" text "\""
 
-static void requests_are_answered_as_maelstrom_does(void **state)
+static void replies_match_those_of_maelstrom(void **state)
 {
-	static const struct { const char *asked, *answer; } table[] = {
+	static const struct { const char *request, *reply; } table[] = {
 		{ READ("\"a\""), ERROR("20", "key does not exist") },
 		{ CAS("\"a\"", "1", "2"), ERROR("20", "key does not exist") },
 		{ CAS("\"a\"", "1", "2") ",\"create_if_not_exists\":true", "\"type\":\"cas_ok\"" },
@@ -80,14 +80,14 @@ static void requests_are_answered_as_maelstrom_does(void **state)
 	/* Who wrote last sees what he wrote, in seq-kv too. */
 	for (size_t i = 0; i < sizeof table / sizeof *table; i++)
 		for (int k = 0; k < 2; k++)
-			assert_string_equal(ask(kv[k], 1, "%s", table[i].asked), table[i].answer);
+			assert_string_equal(request(kv[k], 1, "%s", table[i].request), table[i].reply);
 	for (int i = 0; i < 5; i++) {
 		char ts[32];
 
 		snprintf(ts, sizeof(ts), "\"type\":\"ts_ok\",\"ts\":%d", i);
-		assert_string_equal(ask(tso, i, "\"type\":\"ts\""), ts);
+		assert_string_equal(request(tso, i, "\"type\":\"ts\""), ts);
 	}
-	assert_string_equal(ask(tso, 1, READ("1")), ERROR("10", "not supported"));
+	assert_string_equal(request(tso, 1, READ("1")), ERROR("10", "not supported"));
 	service_free(kv[0]);
 	service_free(kv[1]);
 	service_free(tso);
@@ -115,7 +115,8 @@ static struct seen history_of(const char *name, uint64_t seed)
 		int client = (int)fault_below(draws, 3 * n, CLIENTS), key = (int)fault_below(draws, 3 * n + 1, KEYS), got;
 
 		if (!fault_below(draws, 3 * n + 2, 4)) {
-			assert_string_equal(ask(s, client, "\"type\":\"write\",\"key\":%d,\"value\":%d", key, changes + 1), "\"type\":\"write_ok\"");
+			assert_string_equal(request(s, client, "\"type\":\"write\",\"key\":%d,\"value\":%d", key,
+						    changes + 1), "\"type\":\"write_ok\"");
 			memcpy(value[changes + 1], value[changes], sizeof(value[0]));
 			changes++;
 			value[changes][key] = knows[client] = changes;
@@ -158,12 +159,12 @@ static void seq_kv_shows_the_newest_after_a_new_write_or_many_reads(void **state
 
 	(void)state;
 	for (int i = 1; i <= 100; i++) {
-		ask(s, 1, WRITE("1", "%d"), i);
+		request(s, 1, WRITE("1", "%d"), i);
 		assert_true(read_number(s, 2, 1) >= i - 31);
 		assert_int_equal(read_number(s, 1, 1), i);
-		ask(s, 3, WRITE("3", "%d"), i);
+		request(s, 3, WRITE("3", "%d"), i);
 		assert_int_equal(read_number(s, 3, 1), i);
-		ask(s, 4, WRITE("4", "1"));     /* the same value again is not a change */
+		request(s, 4, WRITE("4", "1")); /* the same value again is not a change */
 		stale += read_number(s, 4, 1) < i;
 	}
 	assert_true(stale > 0);
@@ -183,10 +184,11 @@ static void lww_kv_forgets_writes_that_it_acknowledged_and_agrees_in_the_end(voi
 		int last;
 
 		for (int i = 1; i <= 5; i++)
-			assert_string_equal(ask(s, 1, WRITE("1", "%d"), i), "\"type\":\"write_ok\"");
+			assert_string_equal(request(s, 1, WRITE("1", "%d"), i), "\"type\":\"write_ok\"");
 		behind += read_number(s, 1, 1) != 5;
 		/* It never creates by cas. */
-		assert_string_equal(ask(s, 1, CAS("2", "1", "2") ",\"create_if_not_exists\":true"), ERROR("20", "key does not exist"));
+		assert_string_equal(request(s, 1, CAS("2", "1", "2") ",\"create_if_not_exists\":true"),
+				    ERROR("20", "key does not exist"));
 		for (int i = 0; i < 300; i++)
 			read_number(s, 1, 1);
 		last = read_number(s, 1, 1);
@@ -195,7 +197,7 @@ static void lww_kv_forgets_writes_that_it_acknowledged_and_agrees_in_the_end(voi
 		for (int i = 0; i < 20; i++)
 			assert_int_equal(read_number(s, i, 1), last);
 		/* A write of who has heard of the last one is later. */
-		ask(s, 1, CAS("1", "%d", "6"), last);
+		request(s, 1, CAS("1", "%d", "6"), last);
 		for (int i = 0; i < 300; i++)
 			read_number(s, 1, 1);
 		assert_int_equal(read_number(s, 1, 1), 6);
@@ -208,7 +210,7 @@ static void lww_kv_forgets_writes_that_it_acknowledged_and_agrees_in_the_end(voi
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(requests_are_answered_as_maelstrom_does),
+		cmocka_unit_test(replies_match_those_of_maelstrom),
 		cmocka_unit_test(lin_kv_has_no_stale_read),
 		cmocka_unit_test(seq_kv_is_sequentially_consistent_and_not_linearizable),
 		cmocka_unit_test(seq_kv_shows_the_newest_after_a_new_write_or_many_reads),

@@ -35,7 +35,7 @@ static uint64_t window_ns(const struct arrivals *a, uint64_t block)
 	return a->start_ns + (uint64_t)((unsigned __int128)block * ARRIVALS_BLOCK * second_millionths / a->rate);
 }
 
-static void draw_block(struct arrivals *a, uint64_t block)
+static void generate_block(struct arrivals *a, uint64_t block)
 {
 	struct fault_stream s = { fault_bits(a->stream, 2 * block) };
 	uint64_t from_ns = window_ns(a, block), to_ns = window_ns(a, block + 1);
@@ -55,10 +55,10 @@ void arrivals_advance(struct arrivals *a)
 	uint64_t index = a->number++;
 
 	if (index % ARRIVALS_BLOCK == 0)
-		draw_block(a, index / ARRIVALS_BLOCK);
+		generate_block(a, index / ARRIVALS_BLOCK);
 	if (a->number > a->to && a->only)
 		a->only = read_range(a->only, &a->from, &a->to);
-	a->draws = (struct fault_stream){ fault_bits(a->stream, 2 * index + 1) };
+	a->choices = (struct fault_stream){ fault_bits(a->stream, 2 * index + 1) };
 	a->selected = a->number >= a->from;
 	a->next_ns = a->only ? a->block_ns[index % ARRIVALS_BLOCK] : UINT64_MAX;
 }

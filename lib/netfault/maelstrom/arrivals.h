@@ -17,7 +17,7 @@ enum { ARRIVALS_BLOCK = 10 };
 struct arrivals {
 	/* The next operation: */
 	uint64_t number, next_ns;       /* the first has number 1; UINT64_MAX: there is none */
-	struct fault_stream draws;
+	struct fault_stream choices;
 	bool selected;                  /* false if `only` leaves it out */
 
 	struct fault_stream stream;

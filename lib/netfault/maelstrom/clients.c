@@ -17,13 +17,13 @@ struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
 	assert(o->nodes && o->clients && o->clients * o->nodes <= MAELSTROM_CLIENTS_MAX);
 	m->options = *o;
 	m->workload = o->workload;
-	m->draws = fault_stream(o->seed, "workload", "", 0, "", 0);
+	m->random = fault_stream(o->seed, "workload", "", 0, "", 0);
 	m->clients = (uint32_t)(o->clients * o->nodes);
 	m->client = must_calloc(m->clients, sizeof(*m->client));
 	for (uint32_t i = 0; i < m->clients; i++) {
 		m->client[i].node = i % (uint32_t)o->nodes;
 		m->client[i].process = ++m->processes;
-		m->client[i].told = !m->workload->tell;
+		m->client[i].set_up = !m->workload->write_setup;
 	}
 	m->since_ns = m->late_ns = NEVER;
 	m->self = must_calloc(1, m->workload->self_bytes);
@@ -40,7 +40,7 @@ void maelstrom_free(struct maelstrom *m)
 		m->workload->close(m);
 	free(m->self);
 	for (uint32_t i = 0; i < m->clients; i++)
-		buf_release(&m->client[i].asked);
+		buf_release(&m->client[i].invoke);
 	free(m->client);
 	buf_release(&m->request);
 	buf_release(&m->out);
@@ -50,7 +50,7 @@ void maelstrom_free(struct maelstrom *m)
 	free(m);
 }
 
-struct wire_value maelstrom_member(const struct wire_line *line, const char *name)
+struct wire_value maelstrom_field(const struct wire_line *line, const char *name)
 {
 	struct wire_value value, none = { .kind = WIRE_ABSENT };
 	struct wire_text member;
@@ -65,7 +65,7 @@ struct wire_value maelstrom_member(const struct wire_line *line, const char *nam
 struct wire_value maelstrom_result(struct op *op, const struct wire_line *line, const char *name)
 {
 	op->field = name;
-	return maelstrom_member(line, name);
+	return maelstrom_field(line, name);
 }
 
 /* --- The history --- */
@@ -106,16 +106,16 @@ static struct kind *kind_of(struct maelstrom *m, const char *type)
 	return k;
 }
 
-void maelstrom_ask(struct maelstrom *m, struct op *op, bool telling)
+void maelstrom_send(struct maelstrom *m, struct op *op, bool setup)
 {
 	const char *node = node_of(m, op);
 
-	op->kind = kind_of(m, telling ? m->workload->tell(m) : op->next ? op->next : op->f);
-	op->kind->begun++;
-	m->asking += !op->asking;
-	op->asking = true;
-	op->telling = telling;
-	op->asked_ns = m->now_ns;
+	op->kind = kind_of(m, setup ? m->workload->write_setup(m) : op->next ? op->next : op->f);
+	op->kind->sent++;
+	m->in_flight += !op->in_flight;
+	op->in_flight = true;
+	op->in_setup = setup;
+	op->sent_ns = m->now_ns;
 	m->late_ns = least(m->late_ns, m->now_ns + m->options.timeout_ns);
 	op->msg_id++;
 	op->field = op->next = NULL;
@@ -127,30 +127,30 @@ void maelstrom_ask(struct maelstrom *m, struct op *op, bool telling)
 	m->request.len = 0;
 }
 
-void maelstrom_begin(struct maelstrom *m, struct op *op, uint64_t began_ns, bool last)
+void maelstrom_start_op(struct maelstrom *m, struct op *op, uint64_t start_ns, bool last)
 {
-	op->began_ns = began_ns;
+	op->start_ns = start_ns;
 	op->last = last;
 	op->step = 0;
-	buf_clear(&op->asked, 1 << 10);
-	m->workload->draw(m, op);
+	buf_clear(&op->invoke, 1 << 10);
+	m->workload->generate(m, op);
 	m->count.ops += !last;
-	record(m, op, HISTORY_LINE_INVOKE, &op->asked, -1);
-	maelstrom_ask(m, op, false);
+	record(m, op, HISTORY_LINE_INVOKE, &op->invoke, -1);
+	maelstrom_send(m, op, false);
 }
 
 /* --- The end of an operation --- */
 
-static void stop_asking(struct maelstrom *m, struct op *op)
+static void clear_in_flight(struct maelstrom *m, struct op *op)
 {
-	m->asking -= op->asking;
-	op->asking = op->telling = false;
+	m->in_flight -= op->in_flight;
+	op->in_flight = op->in_setup = false;
 }
 
-static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answered)
+static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *completion)
 {
-	stop_asking(m, op);
-	record(m, op, HISTORY_LINE_OK, answered->len ? answered : &op->asked, -1);
+	clear_in_flight(m, op);
+	record(m, op, HISTORY_LINE_OK, completion->len ? completion : &op->invoke, -1);
 	if (op->last) {
 		op->has_read = true;
 		op->free_ns = m->now_ns + again_ns;
@@ -158,35 +158,35 @@ static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answere
 		return;
 	}
 	m->count.ok++;
-	m->count.answered++;
-	histogram_add(&m->latency, m->now_ns - op->began_ns);
+	m->count.served++;
+	histogram_add(&m->latency, m->now_ns - op->start_ns);
 }
 
 /*
  * Ends an operation that failed or has an unknown outcome. After an unknown outcome, the client continues as a new
  * process. An unanswered read changed nothing, so it counts as failed. A final read is retried.
  */
-static void end_without(struct maelstrom *m, struct op *op, bool unknown, int code)
+static void complete_without_result(struct maelstrom *m, struct op *op, bool unknown, int code)
 {
 	unknown &= !is_read(op) && strcmp(op->f, "assign") != 0;
-	stop_asking(m, op);
+	clear_in_flight(m, op);
 	op->free_ns = m->now_ns + again_ns;
-	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->asked, code);
+	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->invoke, code);
 	if (unknown)
 		op->process = ++m->processes;
-	if (m->workload->lose)
-		m->workload->lose(m, op, unknown);
+	if (m->workload->handle_failure)
+		m->workload->handle_failure(m, op, unknown);
 	m->count.unknown += !op->last && unknown;
 	m->count.failed += !op->last && !unknown;
 }
 
-void maelstrom_give_up(struct maelstrom *m, struct op *op)
+void maelstrom_abandon(struct maelstrom *m, struct op *op)
 {
 	maelstrom_trouble(m, op, NULL, NULL);
-	if (op->telling)
-		stop_asking(m, op);
+	if (op->in_setup)
+		clear_in_flight(m, op);
 	else
-		end_without(m, op, true, -1);
+		complete_without_result(m, op, true, -1);
 }
 
 /* --- Replies --- */
@@ -201,7 +201,7 @@ static bool is_definite(int code)
 /* Returns -1 if the code is missing or not a natural number. Maelstrom's Go library omits code 0. */
 static int code_of(const struct wire_line *line)
 {
-	struct wire_value member = maelstrom_member(line, "code");
+	struct wire_value member = maelstrom_field(line, "code");
 	uint64_t code;
 
 	return !wire_u64(&member, &code) ? -1 : code < INT32_MAX ? (int)code : INT32_MAX;
@@ -215,17 +215,17 @@ static bool is_result(const struct maelstrom *m, const struct op *op, int code)
 	return m->workload == &maelstrom_lin_kv && is_read(op) && code == WIRE_NO_KEY;
 }
 
-static void take_error(struct maelstrom *m, struct op *op, const struct wire_line *line)
+static void handle_error(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	int code = code_of(line);
 
 	if (is_result(m, op, code)) {
 		op->kind->served++;
-		m->count.answered++;
+		m->count.served++;
 	} else {
 		maelstrom_trouble(m, op, line, NULL);
 	}
-	end_without(m, op, !is_definite(code), op->new_key && code == WIRE_PRECONDITION ? -1 : code);
+	complete_without_result(m, op, !is_definite(code), op->new_key && code == WIRE_PRECONDITION ? -1 : code);
 }
 
 static bool is_ok(const struct op *op, struct wire_text type)
@@ -254,47 +254,47 @@ static void count_served(struct maelstrom *m, const struct op *op, const struct 
 }
 
 /* Handles the reply to a setup message. After error 11, the message is sent again. */
-static void take_told(struct maelstrom *m, struct op *op, const struct wire_line *line)
+static void handle_setup_reply(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	bool error = wire_text_is(line->type, "error");
 
-	op->told = is_ok(op, line->type);
-	if (op->told) {
+	op->set_up = is_ok(op, line->type);
+	if (op->set_up) {
 		count_served(m, op, line);
 	} else if (!error || code_of(line) != WIRE_UNAVAILABLE) {
 		op->kind->trouble = TROUBLE_NONE;       /* the verdict quotes this reply */
 		maelstrom_trouble(m, op, line, error ? NULL : wrong_type);
 		maelstrom_unserved(m, op->kind, "%s did not accept the topology", node_of(m, op));
 	}
-	stop_asking(m, op);
+	clear_in_flight(m, op);
 	op->free_ns = m->now_ns + again_ns;
 }
 
 /* As in Maelstrom, an invalid reply only leaves the outcome unknown. The run fails if no reply of a type is valid. */
-static void take_result(struct maelstrom *m, struct op *op, const struct wire_line *line)
+static void handle_result(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
-	struct buf answered = { 0 };
+	struct buf completion = { 0 };
 	const char *rule;
 
-	rule = is_ok(op, line->type) ? m->workload->take(m, op, line, &answered) : wrong_type;
+	rule = is_ok(op, line->type) ? m->workload->handle_reply(m, op, line, &completion) : wrong_type;
 	if (rule) {
 		maelstrom_trouble(m, op, line, rule);
 		maelstrom_warn(m, "invalid reply", "the outcome of a '%s' request is unknown because %s", op->kind->f,
 			       op->kind->error);
-		end_without(m, op, true, -1);
+		complete_without_result(m, op, true, -1);
 	} else {
 		count_served(m, op, line);
 		op->step++;
 		if (op->next)
-			maelstrom_ask(m, op, false);
+			maelstrom_send(m, op, false);
 		else
-			end_ok(m, op, &answered);
+			complete_ok(m, op, &completion);
 	}
-	buf_release(&answered);
+	buf_release(&completion);
 }
 
 /* Ignores a line that is not the awaited reply. One with a wrong in_reply_to explains the timeout that may follow. */
-static void take_reply(struct maelstrom *m, struct op *op, const struct wire_line *line)
+static void handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	uint64_t msg_id = UINT64_MAX;
 
@@ -302,16 +302,16 @@ static void take_reply(struct maelstrom *m, struct op *op, const struct wire_lin
 	if (msg_id != op->msg_id) {
 		if (msg_id > op->msg_id && is_ok(op, line->type))
 			maelstrom_trouble(m, op, line, "in_reply_to must be the msg_id of the request");
-	} else if (op->telling) {
-		take_told(m, op, line);
+	} else if (op->in_setup) {
+		handle_setup_reply(m, op, line);
 	} else if (wire_text_is(line->type, "error")) {
-		take_error(m, op, line);
+		handle_error(m, op, line);
 	} else {
-		take_result(m, op, line);
+		handle_result(m, op, line);
 	}
 }
 
-void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
+void maelstrom_receive(struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
 {
 	struct wire_line line;
 	bool valid = !wire_parse(&line, text, len);
@@ -319,29 +319,29 @@ void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, si
 	uint64_t client;
 
 	m->now_ns = now_ns;
-	if (*m->wrong || !line.dest.p)
+	if (*m->violation || !line.dest.p)
 		return;
 	name = (struct wire_walk){ line.dest.p, line.dest.p + line.dest.len };
 	if (!WIRE_TAKE(&name, client_name) || !wire_take_u64(&name, &client) || !client || client > m->clients ||
-	    !m->client[client - 1].asking)
+	    !m->client[client - 1].in_flight)
 		return;
 	if (valid) {
-		take_reply(m, &m->client[client - 1], &line);
+		handle_reply(m, &m->client[client - 1], &line);
 		return;
 	}
 	line.body = wire_text_of("a line");     /* its text need not even be UTF-8 */
 	maelstrom_trouble(m, &m->client[client - 1], &line, line.error);
 }
 
-void maelstrom_begun(struct maelstrom *m, uint64_t now_ns, const char *node)
+void maelstrom_node_started(struct maelstrom *m, uint64_t now_ns, const char *node)
 {
 	m->now_ns = now_ns;
 	for (uint32_t i = 0; i < m->clients; i++) {
 		if (strcmp(m->options.node[m->client[i].node], node) != 0)
 			continue;
-		m->client[i].told = !m->workload->tell;
-		if (m->client[i].asking)
-			maelstrom_give_up(m, &m->client[i]);
+		m->client[i].set_up = !m->workload->write_setup;
+		if (m->client[i].in_flight)
+			maelstrom_abandon(m, &m->client[i]);
 	}
 }
 

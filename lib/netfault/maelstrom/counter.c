@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-enum { DELTA_MAX = 5, RANGES_TOLD = 4 };
+enum { DELTA_MAX = 5, RANGES_SHOWN = 4 };
 
 struct counter {
 	int64_t sum;                    /* of the acknowledged additions */
@@ -24,20 +24,21 @@ static void count(struct counter *c, int64_t delta, int sign)
 	*(delta < 0 ? &c->down : &c->up) += sign * delta;
 }
 
-static void draw(struct maelstrom *m, struct op *op)
+static void generate(struct maelstrom *m, struct op *op)
 {
 	bool falls = m->workload == &maelstrom_pn_counter;
 
-	op->f = op->last || maelstrom_draw(m, 2) ? "read" : "add";
-	op->value = (int64_t)maelstrom_draw(m, falls ? 2 * DELTA_MAX : DELTA_MAX) - (falls ? DELTA_MAX : 0);
+	op->f = op->last || maelstrom_random(m, 2) ? "read" : "add";
+	op->value = (int64_t)maelstrom_random(m, falls ? 2 * DELTA_MAX : DELTA_MAX) - (falls ? DELTA_MAX : 0);
 	if (is_read(op))
 		return;
 	count(m->self, op->value, 1);
-	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
+	buf_printf(&op->invoke, "\"value\":%jd", (intmax_t)op->value);
 	buf_printf(&m->request, ",\"delta\":%jd", (intmax_t)op->value);
 }
 
-static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line,
+				struct buf *completion)
 {
 	struct counter *c = m->self;
 	struct wire_value value;
@@ -51,15 +52,15 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	if (!wire_i64(&value, &number))
 		return "value must be an integer";
 	if (number < c->down || number > c->up)
-		maelstrom_wrong(m, "garbage read", LINES(op->line),
-				"%s returned %jd, but the additions so far allow only %jd to %jd", node_of(m, op),
-				(intmax_t)number, (intmax_t)c->down, (intmax_t)c->up);
+		maelstrom_violation(m, "garbage read", LINES(op->line),
+				    "%s returned %jd, but the additions so far allow only %jd to %jd", node_of(m, op),
+				    (intmax_t)number, (intmax_t)c->down, (intmax_t)c->up);
 	op->value = number;
-	buf_printf(answered, "\"value\":%jd", (intmax_t)number);
+	buf_printf(completion, "\"value\":%jd", (intmax_t)number);
 	return NULL;
 }
 
-static void lose(struct maelstrom *m, const struct op *op, bool unknown)
+static void handle_failure(struct maelstrom *m, const struct op *op, bool unknown)
 {
 	struct counter *c = m->self;
 
@@ -112,18 +113,18 @@ static bool is_possible(const struct sums *s, int64_t sum)
 /* Appends the sums in the form `7 or 9 to 12`. */
 static void put_sums(struct buf *b, const struct sums *s)
 {
-	int told = 0;
+	int shown = 0;
 
 	for (size_t i = 0, end; i < s->count; i = end + 1) {
 		for (end = i; end < s->count && s->sum[end]; end++)
 			;
 		if (end == i)
 			continue;
-		if (told++ == RANGES_TOLD) {
+		if (shown++ == RANGES_SHOWN) {
 			buf_puts(b, " ...");
 			return;
 		}
-		buf_printf(b, "%s%jd", told > 1 ? " or " : "", (intmax_t)(s->least + (int64_t)i));
+		buf_printf(b, "%s%jd", shown > 1 ? " or " : "", (intmax_t)(s->least + (int64_t)i));
 		if (end > i + 1)
 			buf_printf(b, " to %jd", (intmax_t)(s->least + (int64_t)end - 1));
 	}
@@ -133,7 +134,7 @@ static void put_sums(struct buf *b, const struct sums *s)
  * The last operation of each node's first client is the final read. As in Maelstrom, nodes may differ in which
  * additions with an unknown outcome they count.
  */
-static void judge(struct maelstrom *m, struct buf *why)
+static void check(struct maelstrom *m, struct buf *why)
 {
 	struct sums sums = possible_sums(m->self);
 	const struct op *first = m->client;
@@ -145,9 +146,9 @@ static void judge(struct maelstrom *m, struct buf *why)
 		bool lost = m->workload == &maelstrom_g_counter && op->value < sums.least;
 
 		if (!is_possible(&sums, op->value))
-			maelstrom_wrong(m, lost ? "lost update" : "wrong sum", LINES(op->line),
-					"the final read of %s returned %jd, but the sum of the additions is %.*s",
-					node_of(m, op), (intmax_t)op->value, (int)possible.len, possible.at);
+			maelstrom_violation(m, lost ? "lost update" : "wrong sum", LINES(op->line),
+					    "the final read of %s returned %jd, but the sum of the additions is %.*s",
+					    node_of(m, op), (intmax_t)op->value, (int)possible.len, possible.at);
 		agree &= op->value == first->value;
 		if (!agree)
 			maelstrom_warn(m, "no convergence", "the final reads returned %jd on %s and %jd on %s",
@@ -159,10 +160,10 @@ static void judge(struct maelstrom *m, struct buf *why)
 }
 
 const struct maelstrom_workload maelstrom_g_counter = {
-	.name = "g-counter", .self_bytes = sizeof(struct counter), .draw = draw, .take = take,
-	.lose = lose, .judge = judge, .last = true,
+	.name = "g-counter", .self_bytes = sizeof(struct counter), .generate = generate, .handle_reply = handle_reply,
+	.handle_failure = handle_failure, .check = check, .last = true,
 };
 const struct maelstrom_workload maelstrom_pn_counter = {
-	.name = "pn-counter", .self_bytes = sizeof(struct counter), .draw = draw, .take = take,
-	.lose = lose, .judge = judge, .last = true,
+	.name = "pn-counter", .self_bytes = sizeof(struct counter), .generate = generate, .handle_reply = handle_reply,
+	.handle_failure = handle_failure, .check = check, .last = true,
 };

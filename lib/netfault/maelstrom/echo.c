@@ -3,15 +3,16 @@
 
 #include <stdio.h>
 
-static void draw(struct maelstrom *m, struct op *op)
+static void generate(struct maelstrom *m, struct op *op)
 {
 	op->f = "echo";
-	op->value = (int64_t)maelstrom_draw(m, 1000);
-	buf_printf(&op->asked, "\"value\":\"Please echo %jd\"", (intmax_t)op->value);
-	buf_printf(&m->request, ",\"echo\":%.*s", WHOLE(asked_value(op)));
+	op->value = (int64_t)maelstrom_random(m, 1000);
+	buf_printf(&op->invoke, "\"value\":\"Please echo %jd\"", (intmax_t)op->value);
+	buf_printf(&m->request, ",\"echo\":%.*s", WHOLE(invoke_value(op)));
 }
 
-static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line,
+				struct buf *completion)
 {
 	struct wire_value echo = maelstrom_result(op, line, "echo");
 	char sent[64];
@@ -20,14 +21,14 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 		return "the echo field is missing";
 	snprintf(sent, sizeof(sent), "Please echo %jd", (intmax_t)op->value);
 	if (!wire_is(&echo, sent))
-		maelstrom_wrong(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op),
-				SHOWN(echo.json), sent);
-	buf_printf(answered, "\"value\":%.*s", WHOLE(echo.json));
+		maelstrom_violation(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op),
+				    SHOWN(echo.json), sent);
+	buf_printf(completion, "\"value\":%.*s", WHOLE(echo.json));
 	return NULL;
 }
 
 /* Maelstrom requires every echo to succeed, but none of its faults can hit a client's request. */
-static void judge(struct maelstrom *m, struct buf *why)
+static void check(struct maelstrom *m, struct buf *why)
 {
 	uint64_t missing = m->count.failed + m->count.unknown;
 
@@ -37,4 +38,6 @@ static void judge(struct maelstrom *m, struct buf *why)
 	buf_printf(why, "%ju replies match their requests", (uintmax_t)m->count.ok);
 }
 
-const struct maelstrom_workload maelstrom_echo = { .name = "echo", .draw = draw, .take = take, .judge = judge };
+const struct maelstrom_workload maelstrom_echo = {
+	.name = "echo", .generate = generate, .handle_reply = handle_reply, .check = check,
+};

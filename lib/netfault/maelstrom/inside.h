@@ -21,29 +21,29 @@ enum {
 	CHANCES_MIN = 20,               /* reads that must all have missed a write before a pass counts as vacuous */
 };
 
-enum phase { PHASE_TELL, PHASE_LOAD, PHASE_RETRY, PHASE_REST, PHASE_LAST, PHASE_OVER };
+enum phase { PHASE_SETUP, PHASE_LOAD, PHASE_RETRY, PHASE_REST, PHASE_LAST, PHASE_OVER };
 
 /* A client and its current operation. A client has one request in flight at most. */
 struct op {
-	bool asking, telling;           /* a request is in flight; it is the setup message */
+	bool in_flight, in_setup;       /* a request is in flight; it is the setup message */
 	bool last;                      /* the operation is a final read */
 	uint32_t node;                  /* the only node that this client uses */
 	uint64_t process, line;         /* in the history; line: the number of the invoke line */
-	uint64_t msg_id, asked_ns;      /* of the last request */
+	uint64_t msg_id, sent_ns;       /* of the last request */
 	struct kind *kind;              /* of the last request */
 	const char *field;              /* the field that the reply may have beside its type and ids; or NULL */
 	uint64_t free_ns;               /* the earliest retry of a setup message or a final read */
-	uint64_t began_ns;              /* the scheduled start, from which latency is measured */
-	const char *f;                  /* in the history; a constant, set by `draw` */
+	uint64_t start_ns;              /* the scheduled start, from which latency is measured */
+	const char *f;                  /* in the history; a constant, set by `generate` */
 	/* Only in a node's first client: the node accepted the setup; a final read succeeded; no other is needed. */
-	bool told, has_read, done;
+	bool set_up, has_read, done;
 	/* For the workload's use: */
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
 	const char *next;               /* the type of the request to send, a constant; NULL while it is in flight */
 	bool again;                     /* this final read is repeated after a pause */
 	bool new_key;                   /* the key may not exist, so error 22 does not show that it has a value */
-	struct buf asked;               /* the fields of its history line, such as `"value":3` */
+	struct buf invoke;              /* the fields of its history line, such as `"value":3` */
 };
 
 /* Why a request did not succeed. A later constant explains more. */
@@ -52,7 +52,7 @@ enum trouble { TROUBLE_NONE, TROUBLE_TIMEOUT, TROUBLE_ERROR, TROUBLE_INVALID };
 /* Statistics for the requests of one type. */
 struct kind {
 	const char *f;                  /* the type; a constant */
-	uint64_t begun, served;         /* served: succeeded, or failed on the data, like a cas mismatch */
+	uint64_t sent, served;          /* served: succeeded, or failed on the data, like a cas mismatch */
 	enum trouble trouble;           /* of the request that best explains a failure */
 	uint64_t line;                  /* its invoke line */
 	char error[ERROR_BYTES];        /* its node and reply */
@@ -64,15 +64,15 @@ struct maelstrom {
 	void *self;                     /* the workload's state */
 	struct op *client;              /* client i is c(i+1), of node i % nodes */
 	uint32_t clients;
-	uint32_t asking;                /* clients with a request in flight */
+	uint32_t in_flight;             /* clients with a request in flight */
 	uint64_t late_ns;               /* no request times out before this */
 	struct kind kind[KINDS_MAX];
 	enum phase phase;
 	uint64_t now_ns, since_ns;      /* since: the start of the phase, or NEVER */
 	struct arrivals arrivals;
 	bool recovered;                 /* see maelstrom_recovered */
-	struct fault_stream draws;
-	uint64_t drawn;
+	struct fault_stream random;
+	uint64_t random_index;
 	uint64_t processes, lines;      /* in the history */
 	uint64_t *ended_ns;             /* by invoke line: when the operation ended, or NEVER */
 	size_t ended_room;
@@ -80,7 +80,7 @@ struct maelstrom {
 	struct buf out, history, warnings;
 	struct maelstrom_count count;
 	struct histogram latency, delay;
-	char wrong[MAELSTROM_WHY_BYTES];        /* the first violation, which ends the run; or empty */
+	char violation[MAELSTROM_WHY_BYTES];    /* the first violation, which ends the run; or empty */
 	struct maelstrom_finding finding;
 };
 
@@ -89,31 +89,31 @@ struct maelstrom_workload {
 	size_t self_bytes;                      /* the size of its state, which starts as zeros */
 	void (*open)(struct maelstrom *), (*close)(struct maelstrom *);         /* each may be NULL */
 	/* Writes m->request for a node's setup message, and returns its type. May be NULL. */
-	const char *(*tell)(struct maelstrom *);
+	const char *(*write_setup)(struct maelstrom *);
 	/*
-	 * Generates the next operation, or a final read: sets f, its own fields and, unless the value is null, `asked`.
-	 * Writes m->request for its first request, whose type is f unless it sets op->next.
+	 * Generates the next operation, or a final read: sets f, its own fields and, unless the value is null,
+	 * `invoke`. Writes m->request for its first request, whose type is f unless it sets op->next.
 	 */
-	void (*draw)(struct maelstrom *, struct op *);
+	void (*generate)(struct maelstrom *, struct op *);
 	/*
 	 * Handles a reply of the expected type, such as `read_ok`. Writes the fields of the history's completion line to
-	 * `answered`, unless they are those of `asked`. Returns NULL, or the rule that an invalid reply breaks, which
-	 * leaves the outcome unknown. Setting op->next and m->request continues with the next step.
+	 * `completion`, unless they are those of `invoke`. Returns NULL, or the rule that an invalid reply breaks,
+	 * which leaves the outcome unknown. Setting op->next and m->request continues with the next step.
 	 */
-	const char *(*take)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *answered);
+	const char *(*handle_reply)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *completion);
 	/* Called when an operation fails or its outcome is unknown. May be NULL. */
-	void (*lose)(struct maelstrom *, const struct op *, bool unknown);
-	/* Reports a violation with maelstrom_wrong, which overrides `why`. */
-	void (*judge)(struct maelstrom *, struct buf *why);
+	void (*handle_failure)(struct maelstrom *, const struct op *, bool unknown);
+	/* Reports a violation with maelstrom_violation, which overrides `why`. */
+	void (*check)(struct maelstrom *, struct buf *why);
 	const struct histogram *(*measure_delay)(struct maelstrom *);   /* fills and returns `delay`; or NULL */
 	bool last;                      /* each node gets a final read after the rest phase */
 	bool lincheck;                  /* without a violation, the verdict is MAELSTROM_BY_HISTORY */
 };
 
 /* Returns a uniform random number below `bound`. */
-static inline uint64_t maelstrom_draw(struct maelstrom *m, uint64_t bound)
+static inline uint64_t maelstrom_random(struct maelstrom *m, uint64_t bound)
 {
-	return fault_below(m->draws, m->drawn++, bound);
+	return fault_below(m->random, m->random_index++, bound);
 }
 
 static inline bool is_read(const struct op *op)
@@ -121,25 +121,25 @@ static inline bool is_read(const struct op *op)
 	return !strcmp(op->f, "read");
 }
 
-/* Returns the value in `asked`, which must have no other field. */
-static inline struct wire_text asked_value(const struct op *op)
+/* Returns the value in `invoke`, which must have no other field. */
+static inline struct wire_text invoke_value(const struct op *op)
 {
-	return (struct wire_text){ op->asked.at + strlen("\"value\":"), op->asked.len - strlen("\"value\":") };
+	return (struct wire_text){ op->invoke.at + strlen("\"value\":"), op->invoke.len - strlen("\"value\":") };
 }
 
 /* Generates the client's next operation, or with `last` its final read, and sends the first request. */
-void maelstrom_begin(struct maelstrom *, struct op *, uint64_t began_ns, bool last);
-/* Sends the operation's next request or, with `telling`, the setup message. */
-void maelstrom_ask(struct maelstrom *, struct op *, bool telling);
+void maelstrom_start_op(struct maelstrom *, struct op *, uint64_t start_ns, bool last);
+/* Sends the operation's next request or, with `setup`, the setup message. */
+void maelstrom_send(struct maelstrom *, struct op *, bool setup);
 /* Stops waiting for a reply. A setup message is sent again later. */
-void maelstrom_give_up(struct maelstrom *, struct op *);
+void maelstrom_abandon(struct maelstrom *, struct op *);
 
 /* The invoke lines of contradicting operations. The last one shows the anomaly. Zeros and repeats are ignored. */
 #define LINES(...) ((const uint64_t[MAELSTROM_LINES_MAX]){ __VA_ARGS__ })
 
 /* Records a violation, which ends the run. The first violation is the reason in the verdict. */
 __attribute__((format(printf, 4, 5)))
-void maelstrom_wrong(struct maelstrom *, const char *anomaly, const uint64_t *lines, const char *fmt, ...);
+void maelstrom_violation(struct maelstrom *, const char *anomaly, const uint64_t *lines, const char *fmt, ...);
 /* Records a warning, unless one of this name exists. */
 __attribute__((format(printf, 3, 4)))
 void maelstrom_warn(struct maelstrom *, const char *name, const char *fmt, ...);
@@ -151,7 +151,7 @@ __attribute__((format(printf, 3, 4)))
 void maelstrom_unserved(struct maelstrom *, const struct kind *, const char *fmt, ...);
 
 /* Returns a field of the body, of kind WIRE_ABSENT if it is missing. */
-struct wire_value maelstrom_member(const struct wire_line *, const char *name);
+struct wire_value maelstrom_field(const struct wire_line *, const char *name);
 /* The same for the one field that the schema of a reply has. */
 struct wire_value maelstrom_result(struct op *, const struct wire_line *, const char *name);
 

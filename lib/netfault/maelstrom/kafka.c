@@ -49,7 +49,7 @@ static struct reader *reader_of(struct maelstrom *m, const struct op *op)
 	return &k->reader[op - m->client];
 }
 
-static void take_up(struct reader *r, int64_t log)
+static void assign_log(struct reader *r, int64_t log)
 {
 	MUST_RESERVE(r->place, r->room, r->places + 1);
 	r->place[r->places++] = (struct place){ .log = log };
@@ -95,29 +95,29 @@ static void request_offsets(struct maelstrom *m, struct op *op, bool commit)
 	buf_putc(&m->request, '}');
 }
 
-static void draw_assign(struct maelstrom *m, struct op *op)
+static void generate_assign(struct maelstrom *m, struct op *op)
 {
-	uint64_t keys = m->options.keys, count = 1 + maelstrom_draw(m, keys < ASSIGNED_MAX ? keys : ASSIGNED_MAX);
-	uint64_t first = maelstrom_draw(m, keys);
+	uint64_t keys = m->options.keys, count = 1 + maelstrom_random(m, keys < ASSIGNED_MAX ? keys : ASSIGNED_MAX);
+	uint64_t first = maelstrom_random(m, keys);
 	struct reader *r = reader_of(m, op);
 	struct kafka *k = m->self;
 
 	op->f = "assign";
 	r->places = 0;
-	buf_puts(&op->asked, "\"value\":[");
+	buf_puts(&op->invoke, "\"value\":[");
 	for (uint64_t i = 0; i < count; i++) {
-		take_up(r, k->open[(first + i) % keys]);
-		buf_printf(&op->asked, "%s\"%jd\"", i ? "," : "", (intmax_t)r->place[i].log);
+		assign_log(r, k->open[(first + i) % keys]);
+		buf_printf(&op->invoke, "%s\"%jd\"", i ? "," : "", (intmax_t)r->place[i].log);
 	}
-	buf_putc(&op->asked, ']');
+	buf_putc(&op->invoke, ']');
 	op->next = "list_committed_offsets";
-	buf_printf(&m->request, ",\"keys\":%.*s", WHOLE(asked_value(op)));
+	buf_printf(&m->request, ",\"keys\":%.*s", WHOLE(invoke_value(op)));
 }
 
-static void draw_send(struct maelstrom *m, struct op *op)
+static void generate_send(struct maelstrom *m, struct op *op)
 {
 	struct kafka *k = m->self;
-	int64_t *log = &k->open[maelstrom_draw(m, m->options.keys)];
+	int64_t *log = &k->open[maelstrom_random(m, m->options.keys)];
 
 	if (k->log[*log].sent++ == MESSAGES_MAX) {
 		*log = kafka_log(k);
@@ -126,31 +126,31 @@ static void draw_send(struct maelstrom *m, struct op *op)
 	op->f = "send";
 	op->key = *log;
 	op->value = kafka_message(m, op);
-	buf_printf(&op->asked, "\"value\":[[\"send\",\"%jd\",%jd]]", (intmax_t)op->key, (intmax_t)op->value);
+	buf_printf(&op->invoke, "\"value\":[[\"send\",\"%jd\",%jd]]", (intmax_t)op->key, (intmax_t)op->value);
 	buf_printf(&m->request, ",\"key\":\"%jd\",\"msg\":%jd", (intmax_t)op->key, (intmax_t)op->value);
 }
 
 /* As in Maelstrom, a client may poll before it has any log. The final reads poll all logs from the start. */
-static void draw(struct maelstrom *m, struct op *op)
+static void generate(struct maelstrom *m, struct op *op)
 {
 	struct reader *r = reader_of(m, op);
 	const struct kafka *k = m->self;
 
-	if (!op->last && !maelstrom_draw(m, r->places ? 16 : 2)) {
-		draw_assign(m, op);
+	if (!op->last && !maelstrom_random(m, r->places ? 16 : 2)) {
+		generate_assign(m, op);
 		return;
 	}
-	if (!op->last && maelstrom_draw(m, 2)) {
-		draw_send(m, op);
+	if (!op->last && maelstrom_random(m, 2)) {
+		generate_send(m, op);
 		return;
 	}
 	op->f = "poll";
-	buf_puts(&op->asked, "\"value\":[[\"poll\"]]");
+	buf_puts(&op->invoke, "\"value\":[[\"poll\"]]");
 	if (op->last && !r->last) {
 		r->last = true;
 		r->places = 0;
 		for (size_t i = 0; i < k->logs; i++)
-			take_up(r, (int64_t)i);
+			assign_log(r, (int64_t)i);
 	}
 	request_offsets(m, op, false);
 }
@@ -168,7 +168,7 @@ static bool read_offset(const struct wire_value *value, int64_t *offset)
 	return end == value->json.p + value->json.len && *offset < INT64_MAX;
 }
 
-static const char *take_send(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_send(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *completion)
 {
 	struct wire_value member = maelstrom_result(op, line, "offset");
 	int64_t offset;
@@ -176,7 +176,7 @@ static const char *take_send(struct maelstrom *m, struct op *op, const struct wi
 	if (!read_offset(&member, &offset) || offset < 0)
 		return "offset must be an integer from 0 to 2^63 - 2";
 	kafka_place(m, op, op->value, offset);
-	buf_printf(answered, "\"value\":[[\"send\",\"%jd\",[%jd,%jd]]]", (intmax_t)op->key, (intmax_t)offset,
+	buf_printf(completion, "\"value\":[[\"send\",\"%jd\",[%jd,%jd]]]", (intmax_t)op->key, (intmax_t)offset,
 		   (intmax_t)op->value);
 	return NULL;
 }
@@ -190,7 +190,7 @@ static bool walk_map(struct wire_walk *walk, struct wire_value *map)
 }
 
 /* Nodes report "no commit" in several ways: a missing key, null, 0 or -1. */
-static const char *take_assign(struct maelstrom *m, struct op *op, const struct wire_line *line)
+static const char *handle_assign(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	struct wire_value offsets = maelstrom_result(op, line, "offsets"), value;
 	struct reader *r = reader_of(m, op);
@@ -211,11 +211,11 @@ static const char *take_assign(struct maelstrom *m, struct op *op, const struct 
 		kafka_list(m, op, place, offset);
 	}
 	for (size_t i = 0; i < r->places; i++)
-		k->chances += k->log[r->place[i].log].kept;
+		k->chances += k->log[r->place[i].log].has_commit;
 	return NULL;
 }
 
-static bool take_pairs(struct maelstrom *m, const struct op *op, struct place *place, struct wire_text list)
+static bool parse_pairs(struct maelstrom *m, const struct op *op, struct place *place, struct wire_text list)
 {
 	struct wire_value pair, part[3];        /* offset and message; a third element makes the pair invalid */
 	struct wire_walk pairs;
@@ -251,7 +251,7 @@ static void continue_poll(struct maelstrom *m, struct op *op)
 }
 
 /* The history records a poll even if its commit fails. Keys that the client did not request are ignored. */
-static const char *take_poll(struct maelstrom *m, struct op *op, const struct wire_line *line)
+static const char *handle_poll(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	struct wire_value msgs = maelstrom_result(op, line, "msgs"), list;
 	struct reader *r = reader_of(m, op);
@@ -265,37 +265,38 @@ static const char *take_poll(struct maelstrom *m, struct op *op, const struct wi
 	while (wire_walk_member(&logs, &name, &list)) {
 		struct place *place = place_in(r, name);
 
-		if (place && !wire_null(&list) && !take_pairs(m, op, place, list.json))
+		if (place && !wire_null(&list) && !parse_pairs(m, op, place, list.json))
 			return "each value of msgs must be a list of [offset, message]";
 	}
 	if (op->step) {
-		op->asked.len--;
-		buf_puts(&op->asked, ",[\"poll\",");
+		op->invoke.len--;
+		buf_puts(&op->invoke, ",[\"poll\",");
 	} else {
-		buf_clear(&op->asked, SIZE_MAX);
-		buf_puts(&op->asked, "\"value\":[[\"poll\",");
+		buf_clear(&op->invoke, SIZE_MAX);
+		buf_puts(&op->invoke, "\"value\":[[\"poll\",");
 	}
-	buf_printf(&op->asked, "%.*s]]", WHOLE(msgs.json));
+	buf_printf(&op->invoke, "%.*s]]", WHOLE(msgs.json));
 	continue_poll(m, op);
 	return NULL;
 }
 
-static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line,
+				struct buf *completion)
 {
 	const struct reader *r = reader_of(m, op);
 	struct kafka *k = m->self;
 
 	if (*op->f == 's')
-		return take_send(m, op, line, answered);
+		return handle_send(m, op, line, completion);
 	if (!op->step || op->last)
-		return *op->f == 'a' ? take_assign(m, op, line) : take_poll(m, op, line);
+		return *op->f == 'a' ? handle_assign(m, op, line) : handle_poll(m, op, line);
 	for (size_t i = 0; i < r->places; i++)
-		k->log[r->place[i].log].kept |= r->place[i].moved && r->place[i].next - 1 > 1;
+		k->log[r->place[i].log].has_commit |= r->place[i].moved && r->place[i].next - 1 > 1;
 	return NULL;
 }
 
 /* After an unknown outcome the client is a new process, which has no logs. After a failed assign, it polls from 0. */
-static void lose(struct maelstrom *m, const struct op *op, bool is_unknown)
+static void handle_failure(struct maelstrom *m, const struct op *op, bool is_unknown)
 {
 	struct kafka *k = m->self;
 
@@ -306,6 +307,7 @@ static void lose(struct maelstrom *m, const struct op *op, bool is_unknown)
 }
 
 const struct maelstrom_workload maelstrom_kafka = {
-	.name = "kafka", .self_bytes = sizeof(struct kafka), .open = open_kafka, .close = close_kafka, .draw = draw,
-	.take = take, .lose = lose, .judge = kafka_judge, .last = true,
+	.name = "kafka", .self_bytes = sizeof(struct kafka), .open = open_kafka, .close = close_kafka,
+	.generate = generate, .handle_reply = handle_reply, .handle_failure = handle_failure, .check = kafka_check,
+	.last = true,
 };

@@ -28,7 +28,7 @@ struct kafka_log {
 	int64_t sent, newest;           /* how many messages were sent to it; the last of them, or 0 */
 	int64_t end;                    /* the highest offset known before the final reads, plus 1 */
 	int64_t committed;              /* the highest requested commit, plus 1 */
-	bool kept;                      /* a commit above offset 1 was acknowledged; 0 and 1 may stand for no commit */
+	bool has_commit;                /* a commit above offset 1 was acknowledged; 0 and 1 may stand for no commit */
 };
 
 /* A client's position in a log. moved: the last poll returned a message. */
@@ -52,7 +52,7 @@ struct kafka {
 	size_t logs, log_room;
 	int64_t *open;                  /* logs that messages are sent to */
 	struct reader *reader;          /* by client */
-	uint64_t chances;               /* how often the committed offset of a log with `kept` was requested */
+	uint64_t chances;               /* how often the committed offset of a log with `has_commit` was requested */
 	bool listed;                    /* a list has had a commit */
 };
 
@@ -69,6 +69,6 @@ void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t o
 void kafka_list(struct maelstrom *, const struct op *, struct place *, int64_t offset);
 
 /* Call after the final reads, in which each node's first client reads all logs from the start. */
-void kafka_judge(struct maelstrom *, struct buf *why);
+void kafka_check(struct maelstrom *, struct buf *why);
 
 #endif

@@ -36,9 +36,9 @@ void kafka_place(struct maelstrom *m, const struct op *op, int64_t value, int64_
 		message->offset = offset;
 		message->placed = op->line;
 	} else if (message->offset != offset) {
-		maelstrom_wrong(m, "duplicate message", LINES(message->sent, message->placed, op->line),
-				"message %jd is at offsets %jd and %jd of log %jd", (intmax_t)message->value,
-				(intmax_t)message->offset, (intmax_t)offset, (intmax_t)message->log);
+		maelstrom_violation(m, "duplicate message", LINES(message->sent, message->placed, op->line),
+				    "message %jd is at offsets %jd and %jd of log %jd", (intmax_t)message->value,
+				    (intmax_t)message->offset, (intmax_t)offset, (intmax_t)message->log);
 	}
 }
 
@@ -61,16 +61,17 @@ void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, i
 	uint64_t number;
 
 	if (offset < place->next)
-		maelstrom_wrong(m, "nonmonotonic poll", LINES(op->line),
-				"%s returned offset %jd of log %jd %s offset %jd", node_of(m, op), (intmax_t)offset,
-				(intmax_t)place->log, place->moved ? "after" : "to a poll from",
-				(intmax_t)place->next - place->moved);
+		maelstrom_violation(m, "nonmonotonic poll", LINES(op->line),
+				    "%s returned offset %jd of log %jd %s offset %jd", node_of(m, op), (intmax_t)offset,
+				    (intmax_t)place->log, place->moved ? "after" : "to a poll from",
+				    (intmax_t)place->next - place->moved);
 	add_gap(k, op, place->log, place->next, offset);
 	place->next = offset + 1;
 	place->moved = true;
 	if (!wire_u64(value, &number) || !number || number > k->messages || k->message[number - 1].log != place->log) {
-		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %.*s, which no client sent to log %jd",
-				node_of(m, op), SHOWN(value->json), (intmax_t)place->log);
+		maelstrom_violation(m, "garbage read", LINES(op->line),
+				    "%s returned %.*s, which no client sent to log %jd",
+				    node_of(m, op), SHOWN(value->json), (intmax_t)place->log);
 		return;
 	}
 	message = &k->message[number - 1];
@@ -103,19 +104,20 @@ static void check_message(struct maelstrom *m, const struct kafka_message *b)
 {
 	for (const struct kafka_message *a = b; (a = known_from(m->self, a->older));) {
 		if (a->offset == b->offset)
-			maelstrom_wrong(m, "inconsistent offsets", LINES(a->sent, a->placed, b->sent, b->placed),
-					"messages %jd and %jd are both at offset %jd of log %jd", (intmax_t)a->value,
-					(intmax_t)b->value, (intmax_t)a->offset, (intmax_t)a->log);
+			maelstrom_violation(m, "inconsistent offsets", LINES(a->sent, a->placed, b->sent, b->placed),
+					    "messages %jd and %jd are both at offset %jd of log %jd",
+					    (intmax_t)a->value, (intmax_t)b->value, (intmax_t)a->offset,
+					    (intmax_t)a->log);
 		if (a->process == b->process && a->offset > b->offset)
-			maelstrom_wrong(m, "nonmonotonic send", LINES(a->sent, a->placed, b->sent, b->placed),
-					"a client sent message %jd and then %jd to log %jd, but their offsets are "
-					"%jd and %jd", (intmax_t)a->value, (intmax_t)b->value, (intmax_t)a->log,
-					(intmax_t)a->offset, (intmax_t)b->offset);
+			maelstrom_violation(m, "nonmonotonic send", LINES(a->sent, a->placed, b->sent, b->placed),
+					    "a client sent message %jd and then %jd to log %jd, but their offsets are "
+					    "%jd and %jd", (intmax_t)a->value, (intmax_t)b->value, (intmax_t)a->log,
+					    (intmax_t)a->offset, (intmax_t)b->offset);
 	}
 	if (b->failed && b->seen)
-		maelstrom_wrong(m, "aborted read", LINES(b->sent, b->seen),
-				"a poll of log %jd returned message %jd, whose send failed with a definite error",
-				(intmax_t)b->log, (intmax_t)b->value);
+		maelstrom_violation(m, "aborted read", LINES(b->sent, b->seen),
+				    "a poll of log %jd returned message %jd, whose send failed with a definite error",
+				    (intmax_t)b->log, (intmax_t)b->value);
 }
 
 /* Returns the first message of the log after this offset, or NULL. */
@@ -139,12 +141,14 @@ static void check_gaps(struct maelstrom *m)
 
 		if (!skipped || skipped->offset >= gap->before)
 			continue;
-		maelstrom_wrong(m, gap->committed ? "uncommitted offset" : skipped->seen ? "poll skip" : "lost write",
-				LINES(skipped->sent, skipped->placed, gap->line),
-				"%s %s offset %jd of log %jd, which skips message %jd at offset %jd",
-				m->options.node[gap->node],
-				gap->committed ? "listed the committed" : "continued a poll at", (intmax_t)gap->before,
-				(intmax_t)gap->log, (intmax_t)skipped->value, (intmax_t)skipped->offset);
+		maelstrom_violation(m, gap->committed ? "uncommitted offset" :
+				    skipped->seen ? "poll skip" : "lost write",
+				    LINES(skipped->sent, skipped->placed, gap->line),
+				    "%s %s offset %jd of log %jd, which skips message %jd at offset %jd",
+				    m->options.node[gap->node],
+				    gap->committed ? "listed the committed" : "continued a poll at",
+				    (intmax_t)gap->before, (intmax_t)gap->log, (intmax_t)skipped->value,
+				    (intmax_t)skipped->offset);
 	}
 }
 
@@ -166,16 +170,17 @@ static bool check_end(struct maelstrom *m, int64_t log)
 		return true;
 	missing = next_known(k, log, k->reader[best].place[log].next - 1);
 	if (missing)
-		maelstrom_wrong(m, "lost write", LINES(missing->sent, missing->placed, m->client[best].line),
-				"message %jd was %s at offset %jd of log %jd, but no final poll returned it",
-				(intmax_t)missing->value, missing->placed == missing->sent ? "acknowledged" : "read",
-				(intmax_t)missing->offset, (intmax_t)log);
+		maelstrom_violation(m, "lost write", LINES(missing->sent, missing->placed, m->client[best].line),
+				    "message %jd was %s at offset %jd of log %jd, but no final poll returned it",
+				    (intmax_t)missing->value,
+				    missing->placed == missing->sent ? "acknowledged" : "read",
+				    (intmax_t)missing->offset, (intmax_t)log);
 	maelstrom_warn(m, "no convergence", "the final polls of %s did not reach offset %jd of log %jd",
 		       m->options.node[worst], (intmax_t)k->log[log].end - 1, (intmax_t)log);
 	return false;
 }
 
-void kafka_judge(struct maelstrom *m, struct buf *why)
+void kafka_check(struct maelstrom *m, struct buf *why)
 {
 	const struct kafka *k = m->self;
 	bool everywhere = true;

@@ -1,7 +1,7 @@
 /*
  * maelstrom: Maelstrom's workloads. Clients send requests to the nodes, record a history and return a verdict.
  *
- *     tell    each node receives a setup message, such as the topology, and replies
+ *     setup   each node receives a setup message, such as the topology, and replies
  *     load    operations arrive at random times; an idle client sends the next one to its own node
  *     retry   all faults have ended; the load continues while some kind of operation has never succeeded
  *     rest    no operation starts
@@ -54,7 +54,7 @@ struct maelstrom_options {
 	const char *only;               /* the numbers of the operations to send, as 1-3+7, up to a comma; NULL: all */
 	bool timed;                     /* the settings give the length of the load phase */
 	bool chained;                   /* unless `timed`, the load phase lasts until maelstrom_recovered */
-	bool patient;                   /* there is a retry phase */
+	bool retries;                   /* there is a retry phase */
 	bool faultless;                 /* no fault can hit a request or a node, so every echo must succeed */
 };
 
@@ -71,9 +71,9 @@ void maelstrom_free(struct maelstrom *);
 /* Does all work that is due, and appends the clients' requests to `lines`. First call it when all nodes are ready. */
 void maelstrom_turn(struct maelstrom *, uint64_t now_ns, struct buf *lines);
 /* Handles a line for one of the clients. The next turn sends any resulting request. */
-void maelstrom_answer(struct maelstrom *, uint64_t now_ns, const char *line, size_t len);
+void maelstrom_receive(struct maelstrom *, uint64_t now_ns, const char *line, size_t len);
 /* Call when a node has started or restarted. Its pending requests are abandoned, and it gets the setup message. */
-void maelstrom_begun(struct maelstrom *, uint64_t now_ns, const char *node);
+void maelstrom_node_started(struct maelstrom *, uint64_t now_ns, const char *node);
 /* Ends the run with a negative verdict because a node failed. `how` is the reason. */
 void maelstrom_failed(struct maelstrom *, uint64_t now_ns, const char *node, const char *how);
 /* Call when the nodes have recovered from a chain of faults, or no chain can follow. */
@@ -91,7 +91,7 @@ struct buf *maelstrom_history(struct maelstrom *);
 
 struct maelstrom_count {
 	uint64_t ops, ok, failed, unknown;
-	uint64_t answered;              /* ok, or failed on the data, like a cas mismatch */
+	uint64_t served;                /* ok, or failed on the data, like a cas mismatch */
 	uint64_t messages;              /* between nodes, and with services */
 	uint64_t spent_ns;              /* duration of the load phase */
 };
@@ -104,7 +104,7 @@ enum maelstrom_verdict {
 	MAELSTROM_BY_HISTORY,           /* lincheck must check the history; `why` has its options */
 };
 /* Returns the verdict, and appends its explanation to `why`. For MAELSTROM_NO, that starts with the anomaly. */
-enum maelstrom_verdict maelstrom_judge(struct maelstrom *, struct buf *why);
+enum maelstrom_verdict maelstrom_check(struct maelstrom *, struct buf *why);
 
 enum { MAELSTROM_LINES_MAX = 8 };
 
@@ -124,7 +124,7 @@ struct maelstrom_results {
 	const struct histogram *latency;        /* from an operation's scheduled start to its reply */
 	/* Until an acknowledged element was visible on all nodes, as far as the reads show; NULL: not measured. */
 	const struct histogram *delay;
-	/* maelstrom_judge completes these: */
+	/* maelstrom_check completes these: */
 	const struct maelstrom_finding *finding;
 	struct buf *warnings;           /* a line for each reason why a pass proves little; the caller may change it */
 };

@@ -50,7 +50,7 @@ static uint64_t level(const struct opt_state *o, uint64_t min, uint64_t max)
 }
 
 /* Accepts 0.99, 99%, or "total", which is Maelstrom's word for 1. */
-static uint64_t share(const struct opt_state *o, uint64_t min, uint64_t max)
+static uint64_t fraction(const struct opt_state *o, uint64_t min, uint64_t max)
 {
 	struct opt_state number = *o;
 	size_t len = strlen(o->argument);
@@ -88,12 +88,12 @@ static const struct setting {
 	{ "messages", AT(limits.messages), opt_millionths, 1, UINT64_C(1000000000000) },
 	{ "median", AT(limits.median_ns), duration_option, 1, HOUR },
 	{ "max", AT(limits.max_ns), duration_option, 1, HOUR },
-	{ "availability", AT(limits.availability), share, 0, 1000000 },
+	{ "availability", AT(limits.availability), fraction, 0, 1000000 },
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 
 /* `text` is a copy of the setting that starts at `original` in the argument. */
-static void take_setting(struct maelstrom_options *w, const struct opt_state *o, const char *original, char *text)
+static void parse_setting(struct maelstrom_options *w, const struct opt_state *o, const char *original, char *text)
 {
 	const char *names[SETTINGS + 1] = { NULL };
 	char *value = strchr(text, '='), given[64];
@@ -130,7 +130,7 @@ void maelstrom_read(struct maelstrom_options *w, const struct opt_state *o)
 	while (rest && *rest) {
 		const char *original = o->argument + (rest - text);
 
-		take_setting(w, o, original, strsep(&rest, ","));
+		parse_setting(w, o, original, strsep(&rest, ","));
 	}
 	if (w->level && w->workload != &maelstrom_txn_list_append && w->workload != &maelstrom_txn_rw_register)
 		die_usage("%s '%s': a level is for transactions: those of txn-list-append and txn-rw-register", o->given, o->argument);

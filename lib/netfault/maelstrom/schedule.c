@@ -2,7 +2,7 @@
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/netfault/net.h"
 
-static const uint64_t tell_ns = 20000000000;    /* for all nodes to accept the setup */
+static const uint64_t setup_ns = 20000000000;   /* for all nodes to accept the setup */
 static const uint64_t chained_retry_ns = 20000000000;   /* a chain may leave the nodes no time without faults */
 
 static bool is_loading(const struct maelstrom *m)
@@ -20,7 +20,7 @@ static void enter(struct maelstrom *m, enum phase phase)
 		arrivals_init(&m->arrivals, m->now_ns, &m->options);
 }
 
-static void give_up_late(struct maelstrom *m)
+static void expire_requests(struct maelstrom *m)
 {
 	if (m->now_ns < m->late_ns)
 		return;
@@ -28,35 +28,35 @@ static void give_up_late(struct maelstrom *m)
 	for (uint32_t i = 0; i < m->clients; i++) {
 		struct op *op = &m->client[i];
 
-		if (op->asking && m->now_ns >= op->asked_ns + m->options.timeout_ns)
-			maelstrom_give_up(m, op);
-		else if (op->asking)
-			m->late_ns = least(m->late_ns, op->asked_ns + m->options.timeout_ns);
+		if (op->in_flight && m->now_ns >= op->sent_ns + m->options.timeout_ns)
+			maelstrom_abandon(m, op);
+		else if (op->in_flight)
+			m->late_ns = least(m->late_ns, op->sent_ns + m->options.timeout_ns);
 	}
 }
 
 /* True if the node still needs the setup message or its final read. Its first client sends both. */
-static bool wants(const struct maelstrom *m, size_t node)
+static bool needs_request(const struct maelstrom *m, size_t node)
 {
-	return !m->client[node].told || (m->phase == PHASE_LAST && m->workload->last && !m->client[node].done);
+	return !m->client[node].set_up || (m->phase == PHASE_LAST && m->workload->last && !m->client[node].done);
 }
 
-static void ask_nodes(struct maelstrom *m)
+static void send_node_requests(struct maelstrom *m)
 {
 	for (struct op *op = m->client; op < m->client + m->options.nodes; op++) {
-		if (!wants(m, op->node) || op->asking || m->now_ns < op->free_ns)
+		if (!needs_request(m, op->node) || op->in_flight || m->now_ns < op->free_ns)
 			continue;
-		if (op->told)
-			maelstrom_begin(m, op, m->now_ns, true);
+		if (op->set_up)
+			maelstrom_start_op(m, op, m->now_ns, true);
 		else
-			maelstrom_ask(m, op, true);
+			maelstrom_send(m, op, true);
 	}
 }
 
-static bool somebody_wants(const struct maelstrom *m)
+static bool any_needs_request(const struct maelstrom *m)
 {
 	for (size_t i = 0; i < m->options.nodes; i++)
-		if (wants(m, i))
+		if (needs_request(m, i))
 			return true;
 	return false;
 }
@@ -88,7 +88,7 @@ static bool all_kinds_served(const struct maelstrom *m)
 /* Faults, or a slow start, can keep a correct program from serving anything. The retry phase prevents that verdict. */
 static bool load_is_over(const struct maelstrom *m)
 {
-	if (m->phase == PHASE_RETRY && (!m->options.patient || m->options.only || all_kinds_served(m)))
+	if (m->phase == PHASE_RETRY && (!m->options.retries || m->options.only || all_kinds_served(m)))
 		return true;
 	return m->now_ns >= load_ends_ns(m) || (m->options.ops && m->count.ops >= m->options.ops);
 }
@@ -99,13 +99,13 @@ static bool load_is_over(const struct maelstrom *m)
  */
 static struct op *idle_client(const struct maelstrom *m)
 {
-	uint64_t bits = fault_bits(m->arrivals.draws, 0), nodes = m->options.nodes, each = m->options.clients;
+	uint64_t bits = fault_bits(m->arrivals.choices, 0), nodes = m->options.nodes, each = m->options.clients;
 
-	for (uint64_t i = 0; i < m->clients && m->asking < m->clients; i++) {
+	for (uint64_t i = 0; i < m->clients && m->in_flight < m->clients; i++) {
 		uint64_t node = ((bits & UINT32_MAX) + i / each) % nodes;
 		uint64_t client = ((bits >> 32) + i) % each * nodes + node;
 
-		if (!m->client[client].asking && m->client[node].told)
+		if (!m->client[client].in_flight && m->client[node].set_up)
 			return &m->client[client];
 	}
 	return NULL;
@@ -115,10 +115,10 @@ static struct op *idle_client(const struct maelstrom *m)
 static void leave_out(struct maelstrom *m, struct op *op)
 {
 	op->last = false;
-	op->asked.len = 0;
-	m->workload->draw(m, op);
-	if (m->workload->lose)
-		m->workload->lose(m, op, false);
+	op->invoke.len = 0;
+	m->workload->generate(m, op);
+	if (m->workload->handle_failure)
+		m->workload->handle_failure(m, op, false);
 	op->next = NULL;
 	m->request.len = 0;
 }
@@ -128,10 +128,10 @@ static void load(struct maelstrom *m)
 	struct op *op;
 
 	while (m->arrivals.next_ns <= m->now_ns && !load_is_over(m) && (op = idle_client(m))) {
-		m->draws = m->arrivals.draws;
-		m->drawn = 1;
+		m->random = m->arrivals.choices;
+		m->random_index = 1;
 		if (m->arrivals.selected)
-			maelstrom_begin(m, op, m->arrivals.next_ns, false);
+			maelstrom_start_op(m, op, m->arrivals.next_ns, false);
 		else
 			leave_out(m, op);
 		arrivals_advance(&m->arrivals);
@@ -142,19 +142,19 @@ static void load(struct maelstrom *m)
 static bool phase_is_over(const struct maelstrom *m)
 {
 	switch (m->phase) {
-	case PHASE_TELL:
-		return !somebody_wants(m);
+	case PHASE_SETUP:
+		return !any_needs_request(m);
 	case PHASE_LOAD:
 	case PHASE_RETRY:
 		return load_is_over(m);
 	case PHASE_REST:
 		/* After the recovery from a chain, a reply that is still missing is not worth waiting for. */
 		if (!m->workload->last)
-			return !m->asking || ends_with_chain(m);
-		return !m->asking && m->now_ns >= m->since_ns + m->options.rest_ns;
+			return !m->in_flight || ends_with_chain(m);
+		return !m->in_flight && m->now_ns >= m->since_ns + m->options.rest_ns;
 	case PHASE_LAST:
-		return !somebody_wants(m) ||
-		       (!m->asking && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
+		return !any_needs_request(m) ||
+		       (!m->in_flight && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
 	default:
 		return false;
 	}
@@ -162,17 +162,17 @@ static bool phase_is_over(const struct maelstrom *m)
 
 static void step(struct maelstrom *m)
 {
-	if (m->phase == PHASE_TELL && m->now_ns >= m->since_ns + tell_ns)
+	if (m->phase == PHASE_SETUP && m->now_ns >= m->since_ns + setup_ns)
 		for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
-			if (!op->told)
+			if (!op->set_up)
 				maelstrom_unserved(m, op->kind, "%s did not accept the topology", node_of(m, op));
-	while (phase_is_over(m) && !*m->wrong)
+	while (phase_is_over(m) && !*m->violation)
 		enter(m, m->phase + 1);
-	if (*m->wrong)
+	if (*m->violation)
 		enter(m, PHASE_OVER);
 	if (m->phase == PHASE_OVER)
 		return;
-	ask_nodes(m);
+	send_node_requests(m);
 	if (is_loading(m))
 		load(m);
 }
@@ -183,7 +183,7 @@ void maelstrom_turn(struct maelstrom *m, uint64_t now_ns, struct buf *lines)
 	if (m->since_ns == NEVER)
 		m->since_ns = now_ns;
 	if (m->phase != PHASE_OVER) {
-		give_up_late(m);
+		expire_requests(m);
 		step(m);
 	}
 	buf_add(lines, m->out.at, m->out.len);
@@ -196,10 +196,10 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 
 	if (m->phase == PHASE_OVER)
 		return NEVER;
-	if (m->since_ns == NEVER || *m->wrong || phase_is_over(m))
+	if (m->since_ns == NEVER || *m->violation || phase_is_over(m))
 		return m->now_ns;
-	if (m->phase == PHASE_TELL) {
-		due = least(due, m->since_ns + tell_ns);
+	if (m->phase == PHASE_SETUP) {
+		due = least(due, m->since_ns + setup_ns);
 	} else if (is_loading(m)) {
 		due = least(due, load_ends_ns(m));
 		if (idle_client(m))
@@ -208,7 +208,7 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 		due = least(due, m->since_ns + m->options.rest_ns);
 	}
 	for (uint32_t i = 0; i < m->options.nodes; i++)
-		if (wants(m, i) && !m->client[i].asking)
+		if (needs_request(m, i) && !m->client[i].in_flight)
 			due = least(due, m->client[i].free_ns);
 	return later(due, m->now_ns);
 }

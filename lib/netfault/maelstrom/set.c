@@ -32,22 +32,22 @@ static void close_set(struct maelstrom *m)
 	free(((struct set *)m->self)->element);
 }
 
-static void draw(struct maelstrom *m, struct op *op)
+static void generate(struct maelstrom *m, struct op *op)
 {
 	struct set *s = m->self;
 
 	op->f = "read";
-	if (op->last || maelstrom_draw(m, 2))
+	if (op->last || maelstrom_random(m, 2))
 		return;
 	op->f = m->workload == &maelstrom_broadcast ? "broadcast" : "add";
 	op->value = (int64_t)s->count;
 	MUST_RESERVE(s->element, s->room, s->count + 1);
 	s->element[s->count++] = (struct element){ .known_ns = NEVER, .added = m->lines + 1 };
-	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
+	buf_printf(&op->invoke, "\"value\":%jd", (intmax_t)op->value);
 	buf_printf(&m->request, ",\"%s\":%jd", *op->f == 'a' ? "element" : "message", (intmax_t)op->value);
 }
 
-static void know(const struct maelstrom *m, const struct op *op, struct element *e)
+static void mark_known(const struct maelstrom *m, const struct op *op, struct element *e)
 {
 	if (e->known_ns != NEVER)
 		return;
@@ -60,21 +60,21 @@ static void know(const struct maelstrom *m, const struct op *op, struct element 
 /* Call for an element that a read has returned, and whose addition has failed. */
 static void report_aborted(struct maelstrom *m, const struct element *e, uint64_t number)
 {
-	maelstrom_wrong(m, "aborted read", LINES(e->added, e->shown),
-			"%s returned %ju, whose addition failed with a definite error", m->options.node[e->known_by],
-			(uintmax_t)number);
+	maelstrom_violation(m, "aborted read", LINES(e->added, e->shown),
+			    "%s returned %ju, whose addition failed with a definite error",
+			    m->options.node[e->known_by], (uintmax_t)number);
 }
 
-static void see(struct maelstrom *m, const struct op *op, const struct wire_value *value)
+static void mark_seen(struct maelstrom *m, const struct op *op, const struct wire_value *value)
 {
 	struct set *s = m->self;
 	struct element *e;
 	uint64_t number;
 
 	if (!wire_u64(value, &number) || number >= s->count) {
-		maelstrom_wrong(m, "garbage read", LINES(op->line),
-				"%s returned %.*s, which is not an integer that a client added", node_of(m, op),
-				SHOWN(value->json));
+		maelstrom_violation(m, "garbage read", LINES(op->line),
+				    "%s returned %.*s, which is not an integer that a client added", node_of(m, op),
+				    SHOWN(value->json));
 		return;
 	}
 	e = &s->element[number];
@@ -82,15 +82,15 @@ static void see(struct maelstrom *m, const struct op *op, const struct wire_valu
 		maelstrom_warn(m, "duplicate element", "%s returned %ju twice in one read", node_of(m, op),
 			       (uintmax_t)number);
 	e->seen = s->reads;
-	know(m, op, e);
+	mark_known(m, op, e);
 	if (e->failed)
 		report_aborted(m, e, number);
 }
 
-static void miss(const struct op *op, struct element *e)
+static void mark_missed(const struct op *op, struct element *e)
 {
-	if (e->known_ns <= op->asked_ns && op->asked_ns > e->missed_ns)
-		e->missed_ns = op->asked_ns;
+	if (e->known_ns <= op->sent_ns && op->sent_ns > e->missed_ns)
+		e->missed_ns = op->sent_ns;
 	/* A read need not return an element that became known only while the read was in flight. */
 	if (!op->last || e->known_ns == NEVER || e->known_lines >= op->line)
 		return;
@@ -98,7 +98,7 @@ static void miss(const struct op *op, struct element *e)
 	e->missing_on = op->node;
 }
 
-static void take_read(struct maelstrom *m, const struct op *op, struct wire_text list)
+static void record_read(struct maelstrom *m, const struct op *op, struct wire_text list)
 {
 	struct set *s = m->self;
 	struct wire_value value;
@@ -106,20 +106,21 @@ static void take_read(struct maelstrom *m, const struct op *op, struct wire_text
 
 	s->reads++;
 	for (bool more = wire_walk_init(&walk, list); more && wire_walk_next(&walk, &value);)
-		see(m, op, &value);
+		mark_seen(m, op, &value);
 	for (size_t i = 0; i < s->count; i++)
 		if (s->element[i].seen != s->reads)
-			miss(op, &s->element[i]);
+			mark_missed(op, &s->element[i]);
 }
 
-static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line,
+				struct buf *completion)
 {
 	bool broadcasts = m->workload == &maelstrom_broadcast;
 	struct set *s = m->self;
 	struct wire_value list;
 
 	if (!is_read(op)) {
-		know(m, op, &s->element[op->value]);
+		mark_known(m, op, &s->element[op->value]);
 		return NULL;
 	}
 	list = maelstrom_result(op, line, broadcasts ? "messages" : "value");
@@ -127,12 +128,12 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 		list.json = (struct wire_text){ "[]", 2 };      /* Go writes an empty slice as null */
 	if (list.kind != WIRE_OTHER || *list.json.p != '[')
 		return broadcasts ? "messages must be a list" : "value must be a list";
-	take_read(m, op, list.json);
-	buf_printf(answered, "\"value\":%.*s", WHOLE(list.json));
+	record_read(m, op, list.json);
+	buf_printf(completion, "\"value\":%.*s", WHOLE(list.json));
 	return NULL;
 }
 
-static void lose(struct maelstrom *m, const struct op *op, bool unknown)
+static void handle_failure(struct maelstrom *m, const struct op *op, bool unknown)
 {
 	struct set *s = m->self;
 	struct element *e;
@@ -152,15 +153,15 @@ static void report_lost(struct maelstrom *m, size_t number, size_t lost, size_t 
 	char when[DURATION_BYTES];
 
 	duration_write(when, e->known_ns / 1000000 * 1000000);
-	maelstrom_wrong(m, m->workload == &maelstrom_broadcast ? "lost message" : "lost element",
-			LINES(e->added, e->shown, m->client[e->missing_on].line),
-			"%s %s %zu at %s, but the final read of %s lacks it (missing on %u of %zu nodes; "
-			"%zu of %zu lost)", m->options.node[e->known_by],
-			e->shown == e->added ? "acknowledged" : "returned", number, when,
-			m->options.node[e->missing_on], e->missing, m->options.nodes, lost, known);
+	maelstrom_violation(m, m->workload == &maelstrom_broadcast ? "lost message" : "lost element",
+			    LINES(e->added, e->shown, m->client[e->missing_on].line),
+			    "%s %s %zu at %s, but the final read of %s lacks it (missing on %u of %zu nodes; "
+			    "%zu of %zu lost)", m->options.node[e->known_by],
+			    e->shown == e->added ? "acknowledged" : "returned", number, when,
+			    m->options.node[e->missing_on], e->missing, m->options.nodes, lost, known);
 }
 
-static void judge(struct maelstrom *m, struct buf *why)
+static void check(struct maelstrom *m, struct buf *why)
 {
 	struct set *s = m->self;
 	size_t lost = 0, known = 0, first = 0;
@@ -195,7 +196,7 @@ static const struct histogram *measure_delay(struct maelstrom *m)
 /* --- The broadcast topology --- */
 
 /* True if the nodes are neighbours. A tree is numbered like a heap, and a grid is as square as possible. */
-static bool near(const struct maelstrom *m, size_t a, size_t b)
+static bool are_neighbours(const struct maelstrom *m, size_t a, size_t b)
 {
 	size_t side = 1, low = a < b ? a : b, high = a < b ? b : a, branches;
 
@@ -214,7 +215,7 @@ static bool near(const struct maelstrom *m, size_t a, size_t b)
 	}
 }
 
-static const char *tell(struct maelstrom *m)
+static const char *write_topology(struct maelstrom *m)
 {
 	struct buf *body = &m->request;
 
@@ -226,7 +227,7 @@ static const char *tell(struct maelstrom *m)
 		wire_put_string(body, m->options.node[i], strlen(m->options.node[i]));
 		buf_puts(body, ":[");
 		for (size_t k = 0; k < m->options.nodes; k++) {
-			if (!near(m, i, k))
+			if (!are_neighbours(m, i, k))
 				continue;
 			buf_puts(body, comma);
 			wire_put_string(body, m->options.node[k], strlen(m->options.node[k]));
@@ -239,10 +240,12 @@ static const char *tell(struct maelstrom *m)
 }
 
 const struct maelstrom_workload maelstrom_g_set = {
-	.name = "g-set", .self_bytes = sizeof(struct set), .close = close_set, .draw = draw, .take = take,
-	.lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
+	.name = "g-set", .self_bytes = sizeof(struct set), .close = close_set, .generate = generate,
+	.handle_reply = handle_reply, .handle_failure = handle_failure, .check = check, .measure_delay = measure_delay,
+	.last = true,
 };
 const struct maelstrom_workload maelstrom_broadcast = {
-	.name = "broadcast", .self_bytes = sizeof(struct set), .close = close_set, .tell = tell, .draw = draw,
-	.take = take, .lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
+	.name = "broadcast", .self_bytes = sizeof(struct set), .close = close_set, .write_setup = write_topology,
+	.generate = generate, .handle_reply = handle_reply, .handle_failure = handle_failure, .check = check,
+	.measure_delay = measure_delay, .last = true,
 };

@@ -28,7 +28,7 @@ struct store {
 	uint32_t *writer;               /* transactions: by value, the node that was asked to write it */
 	size_t writer_room;
 	/* Reads that could have returned a write, and whether one did: of another transaction; of another node. */
-	struct { uint64_t chances; bool seen; } kept, replicated;
+	struct { uint64_t chances; bool seen; } stored, replicated;
 };
 
 static void open_store(struct maelstrom *m)
@@ -52,12 +52,12 @@ static void close_store(struct maelstrom *m)
  * Chooses one of the active keys, and counts the write if `writes`. Later writes soon hide a lost write to a contended
  * key. With `spread`, a write therefore goes to any key, and a read to the key of a recent write.
  */
-static const struct slot *draw_slot(struct maelstrom *m, bool writes, bool spread)
+static const struct slot *choose_slot(struct maelstrom *m, bool writes, bool spread)
 {
 	struct store *s = m->self;
-	size_t i = !spread ? 0 : writes ? maelstrom_draw(m, m->options.keys) : s->recent[maelstrom_draw(m, RECENT)];
+	size_t i = !spread ? 0 : writes ? maelstrom_random(m, m->options.keys) : s->recent[maelstrom_random(m, RECENT)];
 
-	while (!spread && i + 1 < m->options.keys && maelstrom_draw(m, 2))
+	while (!spread && i + 1 < m->options.keys && maelstrom_random(m, 2))
 		i++;
 	if (writes && s->slot[i].writes++ == WRITES_MAX)
 		s->slot[i] = (struct slot){ .key = s->keys++, .writes = 1, .written = -1, .before = -1 };
@@ -90,34 +90,35 @@ static void acknowledge(struct store *s, struct slot *slot, int64_t value)
  * One cas in four expects an old value, so that it fails. Like Maelstrom, the clients also send a cas for a key that
  * may not exist, and use the value 0: once per key. Both find programs that confuse 0 with a missing key.
  */
-static void draw_lin_kv(struct maelstrom *m, struct op *op)
+static void generate_lin_kv(struct maelstrom *m, struct op *op)
 {
 	static const char *const f[] = { "read", "read", "write", "cas" };
 	struct store *s = m->self;
 	const struct slot *slot;
 
-	op->f = f[maelstrom_draw(m, 4)];
-	slot = draw_slot(m, *op->f != 'r', maelstrom_draw(m, 4));
+	op->f = f[maelstrom_random(m, 4)];
+	slot = choose_slot(m, *op->f != 'r', maelstrom_random(m, 4));
 	op->new_key = slot->written < 0;
-	if (*op->f == 'c' && op->new_key && maelstrom_draw(m, 2))
+	if (*op->f == 'c' && op->new_key && maelstrom_random(m, 2))
 		op->f = "write";
 	op->key = slot->key;
 	op->value = slot->writes == WRITES_MAX / 2 ? 0 : ++s->values;
-	op->from = op->new_key ? 0 : slot->before >= 0 && !maelstrom_draw(m, 4) ? slot->before : slot->written;
-	buf_printf(&op->asked, "\"key\":%jd,\"value\":", (intmax_t)op->key);
+	op->from = op->new_key ? 0 : slot->before >= 0 && !maelstrom_random(m, 4) ? slot->before : slot->written;
+	buf_printf(&op->invoke, "\"key\":%jd,\"value\":", (intmax_t)op->key);
 	buf_printf(&m->request, ",\"key\":%jd", (intmax_t)op->key);
 	if (*op->f == 'r') {
-		buf_puts(&op->asked, "null");
+		buf_puts(&op->invoke, "null");
 	} else if (*op->f == 'w') {
-		buf_printf(&op->asked, "%jd", (intmax_t)op->value);
+		buf_printf(&op->invoke, "%jd", (intmax_t)op->value);
 		buf_printf(&m->request, ",\"value\":%jd", (intmax_t)op->value);
 	} else {
-		buf_printf(&op->asked, "[%jd,%jd]", (intmax_t)op->from, (intmax_t)op->value);
+		buf_printf(&op->invoke, "[%jd,%jd]", (intmax_t)op->from, (intmax_t)op->value);
 		buf_printf(&m->request, ",\"from\":%jd,\"to\":%jd", (intmax_t)op->from, (intmax_t)op->value);
 	}
 }
 
-static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_lin_kv(struct maelstrom *m, struct op *op, const struct wire_line *line,
+				 struct buf *completion)
 {
 	struct store *s = m->self;
 	struct wire_value value;
@@ -129,39 +130,39 @@ static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct 
 	value = maelstrom_result(op, line, "value");
 	if (value.kind == WIRE_ABSENT)
 		return "the value field is missing";
-	s->kept.seen |= !wire_null(&value);
-	buf_printf(answered, "\"key\":%jd,\"value\":%.*s", (intmax_t)op->key, WHOLE(value.json));
+	s->stored.seen |= !wire_null(&value);
+	buf_printf(completion, "\"key\":%jd,\"value\":%.*s", (intmax_t)op->key, WHOLE(value.json));
 	return NULL;
 }
 
 /* --- Transactions --- */
 
 /* The transaction writes the values after op->from, up to op->value. */
-static void draw_txn(struct maelstrom *m, struct op *op)
+static void generate_txn(struct maelstrom *m, struct op *op)
 {
 	const char *write = m->workload == &maelstrom_txn_list_append ? "append" : "w";
 	struct store *s = m->self;
-	uint64_t count = 1 + maelstrom_draw(m, m->options.txn_ops);
+	uint64_t count = 1 + maelstrom_random(m, m->options.txn_ops);
 
 	op->f = "txn";
 	op->from = s->values;
 	MUST_RESERVE(s->writer, s->writer_room, (size_t)s->values + count + 1);
-	buf_puts(&op->asked, "\"value\":[");
+	buf_puts(&op->invoke, "\"value\":[");
 	for (uint64_t i = 0; i < count; i++) {
-		bool writes = maelstrom_draw(m, 2);
-		int64_t key = draw_slot(m, writes, false)->key;
+		bool writes = maelstrom_random(m, 2);
+		int64_t key = choose_slot(m, writes, false)->key;
 
-		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "", writes ? write : "r", (intmax_t)key);
+		buf_printf(&op->invoke, "%s[\"%s\",%jd,", i ? "," : "", writes ? write : "r", (intmax_t)key);
 		if (writes) {
 			s->writer[++s->values] = op->node;
-			buf_printf(&op->asked, "%jd]", (intmax_t)s->values);
+			buf_printf(&op->invoke, "%jd]", (intmax_t)s->values);
 		} else {
-			buf_puts(&op->asked, "null]");
+			buf_puts(&op->invoke, "null]");
 		}
 	}
 	op->value = s->values;
-	buf_putc(&op->asked, ']');
-	buf_printf(&m->request, ",\"txn\":%.*s", WHOLE(asked_value(op)));
+	buf_putc(&op->invoke, ']');
+	buf_printf(&m->request, ",\"txn\":%.*s", WHOLE(invoke_value(op)));
 }
 
 static bool is_own(const struct op *op, int64_t value)
@@ -170,26 +171,27 @@ static bool is_own(const struct op *op, int64_t value)
 }
 
 /* Notes whose write a read has returned. Returns false if no client has asked to write the value. */
-static bool see(struct store *s, const struct op *op, const struct wire_value *read)
+static bool record_read(struct store *s, const struct op *op, const struct wire_value *read)
 {
 	int64_t value;
 
 	if (!wire_i64(read, &value) || value < 1 || value > s->values)
 		return false;
-	s->kept.seen |= !is_own(op, value);
+	s->stored.seen |= !is_own(op, value);
 	s->replicated.seen |= s->writer[value] != op->node;
 	return true;
 }
 
 /* Like Maelstrom, this accepts 0 for a missing register, which some languages return. Values start at 1. */
-static const char *take_read(struct maelstrom *m, const struct op *op, const struct slot *slot, struct wire_value *read)
+static const char *handle_read(struct maelstrom *m, const struct op *op, const struct slot *slot,
+			       struct wire_value *read)
 {
 	struct store *s = m->self;
 	struct wire_value element;
 	struct wire_walk walk;
 
 	if (slot && slot->written > 0 && !is_own(op, slot->written)) {
-		s->kept.chances++;
+		s->stored.chances++;
 		s->replicated.chances += s->writer[slot->written] != op->node;
 	}
 	if (wire_null(read))
@@ -198,13 +200,13 @@ static const char *take_read(struct maelstrom *m, const struct op *op, const str
 		if (!wire_walk_init(&walk, read->json))
 			return "a read must return a list or null";
 		while (wire_walk_next(&walk, &element))
-			see(s, op, &element);
+			record_read(s, op, &element);
 	} else if (wire_text_is(read->json, "0")) {
 		read->json = (struct wire_text){ "null", 4 };
-	} else if (!see(s, op, read)) {
-		maelstrom_wrong(m, "garbage read", LINES(op->line),
-				"%s returned %.*s, which no client wrote; a missing key reads as null", node_of(m, op),
-				SHOWN(read->json));
+	} else if (!record_read(s, op, read)) {
+		maelstrom_violation(m, "garbage read", LINES(op->line),
+				    "%s returned %.*s, which no client wrote; a missing key reads as null",
+				    node_of(m, op), SHOWN(read->json));
 	}
 	return NULL;
 }
@@ -212,14 +214,14 @@ static const char *take_read(struct maelstrom *m, const struct op *op, const str
 /* A reply for another transaction fits Maelstrom's schema. As an unknown outcome, it would hide its reads. */
 static const char *differs(struct maelstrom *m, const struct op *op, struct wire_text reply, const char *rule)
 {
-	maelstrom_wrong(m, "wrong transaction", LINES(op->line), "%s returned %.*s, but %s", node_of(m, op),
-			SHOWN(reply), rule);
+	maelstrom_violation(m, "wrong transaction", LINES(op->line), "%s returned %.*s, but %s", node_of(m, op),
+			    SHOWN(reply), rule);
 	return rule;
 }
 
 /* Adds one operation of a reply to the history. Only the value of a read may differ from the request. */
-static const char *take_micro(struct maelstrom *m, const struct op *op, struct wire_value asked,
-			      struct wire_value reply, struct buf *answered)
+static const char *handle_micro_op(struct maelstrom *m, const struct op *op, struct wire_value request,
+				   struct wire_value reply, struct buf *completion)
 {
 	const char *rule = NULL;
 	struct wire_value a[3], b[4];   /* function, key and value; a fourth element makes the reply invalid */
@@ -227,36 +229,37 @@ static const char *take_micro(struct maelstrom *m, const struct op *op, struct w
 
 	if (value_elements(reply, b, 4) != 3)
 		return "each operation must be a list of function, key and value";
-	if (value_elements(asked, a, 3) != 3 || !canon_equal(a[0].json, b[0].json) || !canon_equal(a[1].json, b[1].json))
+	if (value_elements(request, a, 3) != 3 || !canon_equal(a[0].json, b[0].json) ||
+	    !canon_equal(a[1].json, b[1].json))
 		return differs(m, op, reply.json, "the functions and keys must be those of the request");
 	wire_i64(&a[1], &key);
 	if (!wire_i64(&a[2], &value))
-		rule = take_read(m, op, slot_of(m, key), &b[2]);
+		rule = handle_read(m, op, slot_of(m, key), &b[2]);
 	else if (canon_equal(a[2].json, b[2].json))
 		acknowledge(m->self, slot_of(m, key), value);
 	else
 		return differs(m, op, reply.json, "the written values must be those of the request");
-	buf_printf(answered, "[%.*s,%jd,%.*s]", WHOLE(a[0].json), (intmax_t)key, WHOLE(b[2].json));
+	buf_printf(completion, "[%.*s,%jd,%.*s]", WHOLE(a[0].json), (intmax_t)key, WHOLE(b[2].json));
 	return rule;
 }
 
-static const char *take_txn(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_txn(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *completion)
 {
 	struct wire_value txn = maelstrom_result(op, line, "txn"), a, b;
-	struct wire_walk asked, done;
+	struct wire_walk request, done;
 	const char *rule = NULL;
 
-	wire_walk_init(&asked, asked_value(op));
+	wire_walk_init(&request, invoke_value(op));
 	if (txn.kind != WIRE_OTHER || !wire_walk_init(&done, txn.json))
 		return "txn must be a list of operations";
-	buf_puts(answered, "\"value\":[");
-	for (const char *comma = ""; !rule && wire_walk_next(&asked, &a); comma = ",") {
+	buf_puts(completion, "\"value\":[");
+	for (const char *comma = ""; !rule && wire_walk_next(&request, &a); comma = ",") {
 		if (!wire_walk_next(&done, &b))
 			return differs(m, op, txn.json, "txn has fewer operations than the request");
-		buf_puts(answered, comma);
-		rule = take_micro(m, op, a, b, answered);
+		buf_puts(completion, comma);
+		rule = handle_micro_op(m, op, a, b, completion);
 	}
-	buf_putc(answered, ']');
+	buf_putc(completion, ']');
 	if (!rule && wire_walk_next(&done, &b))
 		return differs(m, op, txn.json, "txn has more operations than the request");
 	return rule;
@@ -264,18 +267,18 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 
 /* --- The verdict --- */
 
-static void judge(struct maelstrom *m, struct buf *why)
+static void check(struct maelstrom *m, struct buf *why)
 {
 	/* A correct store may need this long. Faults hold up its messages, and a chain may do so throughout. */
 	const uint64_t second_ns = 1000000000, replicates_ns =
 		m->options.faultless || !m->count.messages ? second_ns : m->options.chained ? NEVER : 15 * second_ns;
 	const struct store *s = m->self;
 
-	if (!s->kept.seen && m->workload == &maelstrom_lin_kv && m->count.answered >= 2 * (uint64_t)CHANCES_MIN)
+	if (!s->stored.seen && m->workload == &maelstrom_lin_kv && m->count.served >= 2 * (uint64_t)CHANCES_MIN)
 		maelstrom_warn(m, "vacuous pass", "no read returned a value; the store may forget everything");
-	if (!s->kept.seen && s->kept.chances >= CHANCES_MIN)
+	if (!s->stored.seen && s->stored.chances >= CHANCES_MIN)
 		maelstrom_warn(m, "vacuous pass", "no read returned a write of another transaction, although %ju reads "
-			       "followed one; the store may forget everything", (uintmax_t)s->kept.chances);
+			       "followed one; the store may forget everything", (uintmax_t)s->stored.chances);
 	if (!s->replicated.seen && s->replicated.chances >= CHANCES_MIN && m->count.spent_ns >= replicates_ns)
 		maelstrom_warn(m, "vacuous pass", "no read returned a write from another node, although %ju reads "
 			       "followed one; the store may not replicate", (uintmax_t)s->replicated.chances);
@@ -284,14 +287,14 @@ static void judge(struct maelstrom *m, struct buf *why)
 }
 
 #define STORE \
-	.self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge, .lincheck = true
+	.self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .check = check, .lincheck = true
 
 const struct maelstrom_workload maelstrom_lin_kv = {
-	.name = "lin-kv", STORE, .draw = draw_lin_kv, .take = take_lin_kv,
+	.name = "lin-kv", STORE, .generate = generate_lin_kv, .handle_reply = handle_lin_kv,
 };
 const struct maelstrom_workload maelstrom_txn_list_append = {
-	.name = "txn-list-append", STORE, .draw = draw_txn, .take = take_txn,
+	.name = "txn-list-append", STORE, .generate = generate_txn, .handle_reply = handle_txn,
 };
 const struct maelstrom_workload maelstrom_txn_rw_register = {
-	.name = "txn-rw-register", STORE, .draw = draw_txn, .take = take_txn,
+	.name = "txn-rw-register", STORE, .generate = generate_txn, .handle_reply = handle_txn,
 };

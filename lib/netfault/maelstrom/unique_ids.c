@@ -10,13 +10,14 @@ static void close_ids(struct maelstrom *m)
 	json_decref(*(json_t **)m->self);
 }
 
-static void draw(struct maelstrom *m, struct op *op)
+static void generate(struct maelstrom *m, struct op *op)
 {
 	(void)m;
 	op->f = "generate";
 }
 
-static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line,
+				struct buf *completion)
 {
 	struct wire_value id = maelstrom_result(op, line, "id");
 	uint64_t nodes = m->options.nodes, origin = op->line * nodes + op->node, first;
@@ -30,22 +31,22 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	buf_putc(&text, '\0');
 	first = (uint64_t)json_integer_value(json_object_get(*ids, text.at));
 	if (first)
-		maelstrom_wrong(m, "duplicate id", LINES(first / nodes, op->line),
-				"%s returned %.*s, which %s had already returned", node_of(m, op), SHOWN(id.json),
-				m->options.node[first % nodes]);
+		maelstrom_violation(m, "duplicate id", LINES(first / nodes, op->line),
+				    "%s returned %.*s, which %s had already returned", node_of(m, op), SHOWN(id.json),
+				    m->options.node[first % nodes]);
 	else
 		json_object_set_new(*ids, text.at, json_integer((json_int_t)origin));
 	buf_release(&text);
-	buf_printf(answered, "\"value\":%.*s", WHOLE(id.json));
+	buf_printf(completion, "\"value\":%.*s", WHOLE(id.json));
 	return NULL;
 }
 
-static void judge(struct maelstrom *m, struct buf *why)
+static void check(struct maelstrom *m, struct buf *why)
 {
 	buf_printf(why, "%ju ids are unique", (uintmax_t)m->count.ok);
 }
 
 const struct maelstrom_workload maelstrom_unique_ids = {
-	.name = "unique-ids", .self_bytes = sizeof(json_t *), .close = close_ids, .draw = draw, .take = take,
-	.judge = judge,
+	.name = "unique-ids", .self_bytes = sizeof(json_t *), .close = close_ids, .generate = generate,
+	.handle_reply = handle_reply, .check = check,
 };

@@ -23,18 +23,18 @@ static void set_finding(struct maelstrom *m, const char *anomaly, const uint64_t
 	f->ns = f->lines ? f->ns : m->now_ns;
 }
 
-void maelstrom_wrong(struct maelstrom *m, const char *anomaly, const uint64_t *lines, const char *fmt, ...)
+void maelstrom_violation(struct maelstrom *m, const char *anomaly, const uint64_t *lines, const char *fmt, ...)
 {
 	size_t len = strlen(anomaly) + 2;
 	va_list args;
 
-	if (*m->wrong)
+	if (*m->violation)
 		return;
 	set_finding(m, anomaly, lines);
 	snprintf(m->finding.check, sizeof(m->finding.check), "%s", anomaly);
-	snprintf(m->wrong, sizeof(m->wrong), "%s: ", anomaly);
+	snprintf(m->violation, sizeof(m->violation), "%s: ", anomaly);
 	va_start(args, fmt);
-	vsnprintf(m->wrong + len, sizeof(m->wrong) - len, fmt, args);
+	vsnprintf(m->violation + len, sizeof(m->violation) - len, fmt, args);
 	va_end(args);
 }
 
@@ -55,10 +55,10 @@ void maelstrom_warn(struct maelstrom *m, const char *name, const char *fmt, ...)
 void maelstrom_failed(struct maelstrom *m, uint64_t now_ns, const char *node, const char *how)
 {
 	m->now_ns = now_ns;
-	if (*m->wrong)
+	if (*m->violation)
 		return;
-	maelstrom_wrong(m, "node failure", LINES(0), "%s", how);
-	snprintf(m->wrong, sizeof(m->wrong), "%s %s", node, how);
+	maelstrom_violation(m, "node failure", LINES(0), "%s", how);
+	snprintf(m->violation, sizeof(m->violation), "%s %s", node, how);
 }
 
 /* Keeps the first request that explains most. But if the type works, the latest failed final read is kept. */
@@ -71,7 +71,7 @@ void maelstrom_trouble(struct maelstrom *m, const struct op *op, const struct wi
 	if (trouble <= k->trouble && !(op->last && k->served && op->line != k->line))
 		return;
 	k->trouble = trouble;
-	k->line = op->telling ? 0 : op->line;
+	k->line = op->in_setup ? 0 : op->line;
 	if (reply)
 		buf_excerpt(&body, reply->body.p, reply->body.len, EXCERPT_BYTES);
 	snprintf(k->error, sizeof(k->error), reply ? "%s replied with %.*s%s%s" : "%s did not reply", node_of(m, op),
@@ -85,12 +85,12 @@ void maelstrom_unserved(struct maelstrom *m, const struct kind *k, const char *f
 	char what[ERROR_BYTES];
 	va_list args;
 
-	if (*m->wrong)
+	if (*m->violation)
 		return;
 	va_start(args, fmt);
 	vsnprintf(what, sizeof(what), fmt, args);
 	va_end(args);
-	maelstrom_wrong(m, anomaly, LINES(k->line), "%s%s%s", what, k->trouble ? ": " : "", k->error);
+	maelstrom_violation(m, anomaly, LINES(k->line), "%s%s%s", what, k->trouble ? ": " : "", k->error);
 	/* Shrinking keeps a failure only if this name stays the same. */
 	snprintf(m->finding.check, sizeof(m->finding.check), "%s %s %s", anomaly, k->f, k->served ? "some" : "all");
 }
@@ -113,7 +113,7 @@ struct maelstrom_results maelstrom_results(struct maelstrom *m)
 
 	c.unknown = c.ops - c.ok - c.failed;
 	return (struct maelstrom_results){
-		.count = c, .availability = c.ops ? (double)c.answered / (double)c.ops : 1,
+		.count = c, .availability = c.ops ? (double)c.served / (double)c.ops : 1,
 		.messages = c.ops ? (double)c.messages / (double)c.ops : 0, .latency = &m->latency,
 		.delay = m->workload->measure_delay ? m->workload->measure_delay(m) : NULL,
 		.finding = &m->finding, .warnings = &m->warnings,
@@ -126,27 +126,27 @@ struct maelstrom_results maelstrom_results(struct maelstrom *m)
 static void check_served(struct maelstrom *m)
 {
 	if (m->phase != PHASE_OVER)
-		maelstrom_wrong(m, "incomplete run", LINES(0), "it was stopped before the workload had finished");
+		maelstrom_violation(m, "incomplete run", LINES(0), "it was stopped before the workload had finished");
 	if (!m->count.ops)
-		maelstrom_wrong(m, "empty run", LINES(0), "no operation started");
+		maelstrom_violation(m, "empty run", LINES(0), "no operation started");
 	for (const struct kind *k = m->kind; k->f; k++)
 		if (!k->served && !m->options.only)
-			maelstrom_unserved(m, k, "0 of %ju '%s' requests succeeded", (uintmax_t)k->begun, k->f);
-	for (size_t i = 0; i < m->options.nodes && m->workload->last && !*m->wrong; i++)
+			maelstrom_unserved(m, k, "0 of %ju '%s' requests succeeded", (uintmax_t)k->sent, k->f);
+	for (size_t i = 0; i < m->options.nodes && m->workload->last && !*m->violation; i++)
 		if (!m->client[i].has_read)
 			maelstrom_unserved(m, m->client[i].kind, "a final read failed");
 }
 
-enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
+enum maelstrom_verdict maelstrom_check(struct maelstrom *m, struct buf *why)
 {
 	size_t before = why->len;
 
 	check_served(m);
-	if (!*m->wrong)
-		m->workload->judge(m, why);
-	if (!*m->wrong)
+	if (!*m->violation)
+		m->workload->check(m, why);
+	if (!*m->violation)
 		return m->workload->lincheck ? MAELSTROM_BY_HISTORY : MAELSTROM_YES;
 	why->len = before;
-	buf_puts(why, m->wrong);
+	buf_puts(why, m->violation);
 	return MAELSTROM_NO;
 }

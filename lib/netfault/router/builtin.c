@@ -90,9 +90,9 @@ static void serve(struct router_inside *i, const char *line, size_t len, struct 
 
 	i->end.lines++;
 	if (!i->service)
-		maelstrom_answer(i->end.router->options->workload, i->end.router->now_ns, line, len);
+		maelstrom_receive(i->end.router->options->workload, i->end.router->now_ns, line, len);
 	else if (!router_parse(&request, line, len))
-		service_answer(i->service, &request, answers);
+		service_handle(i->service, &request, answers);
 }
 
 /* All faults end with the load phase, so that the nodes can converge. */

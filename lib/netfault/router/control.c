@@ -254,7 +254,7 @@ void router_hear(struct router_end *node, const char *text, size_t len)
 		node->begun = true;
 		router_is_ready(node);
 		if (r->options->workload)
-			maelstrom_begun(r->options->workload, r->now_ns, node->name);
+			maelstrom_node_started(r->options->workload, r->now_ns, node->name);
 	}
 	if (!wire_text_is(line.type, "error") || !wire_u64(&line.in_reply_to, &msg_id) || msg_id != INIT_MSG_ID)
 		return;

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { STATES = 32, REPLICAS = 5, TELLS_MAX = 64 };
+enum { STATES = 32, REPLICAS = 5, EXCHANGES_MAX = 64 };
 
 struct service {
 	enum { LIN_KV, SEQ_KV, LWW_KV, LIN_TSO } kind;  /* the index in service_name */
-	struct fault_stream draws;
-	uint64_t drawn;
+	struct fault_stream random;
+	uint64_t random_index;
 	json_t *keys;                   /* maps canonical keys to strings with the values' original JSON */
 	uint64_t count;                 /* changes, requests or timestamps, depending on the service */
 	json_t *seen;                   /* seq-kv: per client, the newest state that it has seen */
@@ -35,7 +35,7 @@ struct service *service_new(const char *name, uint64_t seed)
 
 	while (strcmp(service_name[s->kind], name) != 0)
 		s->kind++;
-	s->draws = fault_stream(seed, "service", name, strlen(name), "", 0);
+	s->random = fault_stream(seed, "service", name, strlen(name), "", 0);
 	s->keys = json_object();
 	s->seen = json_object();
 	return s;
@@ -53,9 +53,9 @@ void service_free(struct service *s)
 }
 
 /* Returns a uniform random number below `bound`. */
-static uint64_t service_draw(struct service *s, uint64_t bound)
+static uint64_t service_random(struct service *s, uint64_t bound)
 {
-	return fault_below(s->draws, s->drawn++, bound);
+	return fault_below(s->random, s->random_index++, bound);
 }
 
 /* --- What a request does to its key --- */
@@ -162,13 +162,13 @@ static const json_t *value_in(const struct service *s, const char *key, uint64_t
 }
 
 /* Chooses a state from the last one that the client saw to the newest one. */
-static uint64_t draw_state(struct service *s, const char *client)
+static uint64_t choose_state(struct service *s, const char *client)
 {
 	uint64_t least = (uint64_t)json_integer_value(json_object_get(s->seen, client));
 
 	if (s->count >= STATES && least < s->count - STATES + 1)
 		least = s->count - STATES + 1;
-	return least + service_draw(s, s->count - least + 1);
+	return least + service_random(s, s->count - least + 1);
 }
 
 static void seq_kv(struct service *s, const struct service_request *r, struct buf *answer)
@@ -181,7 +181,7 @@ static void seq_kv(struct service *s, const struct service_request *r, struct bu
 
 	memcpy(client, r->src.p, r->src.len);
 	client[r->src.len] = '\0';
-	state = draw_state(s, client);
+	state = choose_state(s, client);
 	then = value_in(s, r->key, state);
 	next = service_act(r, then, answer);
 	/* A change is executed on the newest state. Writing the value that the old state has is not a change. */
@@ -230,12 +230,12 @@ static json_t *key_of(struct service *s, const char *key)
 	return k;
 }
 
-static void hear(struct service *s, json_t *k)
+static void gossip_versions(struct service *s, json_t *k)
 {
-	uint64_t tells = s->count - (uint64_t)json_integer_value(json_array_get(k, 0));
+	uint64_t exchanges = s->count - (uint64_t)json_integer_value(json_array_get(k, 0));
 
-	for (uint64_t i = 0; i < tells && i < TELLS_MAX; i++) {
-		size_t from = 1 + service_draw(s, REPLICAS), to = 1 + service_draw(s, REPLICAS);
+	for (uint64_t i = 0; i < exchanges && i < EXCHANGES_MAX; i++) {
+		size_t from = 1 + service_random(s, REPLICAS), to = 1 + service_random(s, REPLICAS);
 		json_t *version = json_array_get(k, from);
 
 		if (is_later(version, json_array_get(k, to)))
@@ -244,9 +244,9 @@ static void hear(struct service *s, json_t *k)
 	json_array_set_new(k, 0, json_integer((json_int_t)s->count));
 }
 
-static void tell_time(struct service *s)
+static void gossip_clock(struct service *s)
 {
-	uint64_t from = service_draw(s, REPLICAS), to = service_draw(s, REPLICAS);
+	uint64_t from = service_random(s, REPLICAS), to = service_random(s, REPLICAS);
 
 	if (s->clock[to] < s->clock[from])
 		s->clock[to] = s->clock[from];
@@ -258,10 +258,10 @@ static void lww_kv(struct service *s, const struct service_request *r, struct bu
 	size_t replica;
 
 	s->count++;
-	tell_time(s);
+	gossip_clock(s);
 	k = key_of(s, r->key);
-	hear(s, k);
-	replica = service_draw(s, REPLICAS);
+	gossip_versions(s, k);
+	replica = service_random(s, REPLICAS);
 	now = json_array_get(k, replica + 1);
 	next = service_act(r, json_array_get(now, 1), answer);
 	if (!next)
@@ -287,7 +287,7 @@ static struct wire_text or_null(struct wire_value value)
 	return value.kind == WIRE_ABSENT ? (struct wire_text){ "null", 4 } : value.json;
 }
 
-void service_answer(struct service *s, const struct wire_line *line, struct buf *lines)
+void service_handle(struct service *s, const struct wire_line *line, struct buf *lines)
 {
 	struct wire_value member[5];
 	struct service_request r = { .src = line->src, .type = line->type };

@@ -31,6 +31,6 @@ struct service *service_new(const char *name, uint64_t seed);
 void service_free(struct service *);
 
 /* Executes the request and appends its reply to `lines`. Without msg_id, in_reply_to is null. */
-void service_answer(struct service *, const struct wire_line *request, struct buf *lines);
+void service_handle(struct service *, const struct wire_line *request, struct buf *lines);
 
 #endif

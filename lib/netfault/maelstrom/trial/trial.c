@@ -57,7 +57,7 @@ static bool check_history(struct report *report, struct buf *why)
 
 static bool check_workload(struct trial *t, const struct maelstrom_finding *found, struct buf *why)
 {
-	enum maelstrom_verdict verdict = maelstrom_judge(t->workload, why);
+	enum maelstrom_verdict verdict = maelstrom_check(t->workload, why);
 	struct report *r = &t->report;
 
 	if (found->anomaly) {
