@@ -17,15 +17,15 @@ static struct net_node node[NODES];
 static struct net_options options;
 static struct router router;
 static struct router_end ends[NODES], client, other;
-static struct buf heard;                /* `NAME<LINES` of each piece that was put */
-static struct router_asker *waits;      /* for a node to be down */
+static struct buf received;             /* `NAME<LINES` of each piece that was put */
+static struct router_requester *waits;  /* for a node to be down */
 
 static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
 	(void)from;
-	buf_printf(&heard, "%s<", to->label);
-	buf_add(&heard, lines, len);
-	return ROUTER_TAKEN;
+	buf_printf(&received, "%s<", to->label);
+	buf_add(&received, lines, len);
+	return ROUTER_DELIVERED;
 }
 
 /* A crash takes time: the end is heard of later. */
@@ -68,7 +68,7 @@ static int open_router(void **state)
 static int close_router(void **state)
 {
 	(void)state;
-	buf_release(&heard);
+	buf_release(&received);
 	return router_close(&router, EXIT_DONE);
 }
 
@@ -78,7 +78,7 @@ static void line(struct buf *b, const char *src, const char *dest, const char *b
 	buf_printf(b, "{\"src\":\"%s\",\"dest\":\"%s\",\"body\":{%s}}\n", src, dest, body);
 }
 
-static void says(struct router_end *from, const char *src, const char *dest, const char *body)
+static void send_line(struct router_end *from, const char *src, const char *dest, const char *body)
 {
 	struct buf b = { 0 };
 
@@ -87,7 +87,7 @@ static void says(struct router_end *from, const char *src, const char *dest, con
 	buf_release(&b);
 }
 
-static void assert_heard(const char *by, const char *src, const char *dest, const char *body)
+static void assert_received(const char *by, const char *src, const char *dest, const char *body)
 {
 	struct buf b = { 0 };
 
@@ -95,53 +95,53 @@ static void assert_heard(const char *by, const char *src, const char *dest, cons
 		buf_printf(&b, "%s<", by);
 		line(&b, src, dest, body);
 	}
-	assert_int_equal(heard.len, b.len);
-	assert_true(!b.len || !memcmp(heard.at, b.at, b.len));
+	assert_int_equal(received.len, b.len);
+	assert_true(!b.len || !memcmp(received.at, b.at, b.len));
 	buf_release(&b);
-	heard.len = 0;
+	received.len = 0;
 }
 
 static void a_name_leads_to_the_client_that_used_it_last_and_a_node_keeps_its_own(void **state)
 {
 	(void)state;
-	says(&client, "c1", "n1", "");
-	assert_heard("node 'n1'", "c1", "n1", "");
-	says(&ends[0], "n1", "c1", "");
-	assert_heard("client", "n1", "c1", "");
-	says(&other, "c1", "n1", "");
-	assert_heard("node 'n1'", "c1", "n1", "");
-	says(&ends[0], "n1", "c1", "");
-	assert_heard("other", "n1", "c1", "");
-	says(&other, "n2", "n1", "");
-	assert_heard("node 'n1'", "n2", "n1", "");
-	says(&ends[0], "n1", "n2", "");
-	assert_heard("node 'n2'", "n1", "n2", "");
+	send_line(&client, "c1", "n1", "");
+	assert_received("node 'n1'", "c1", "n1", "");
+	send_line(&ends[0], "n1", "c1", "");
+	assert_received("client", "n1", "c1", "");
+	send_line(&other, "c1", "n1", "");
+	assert_received("node 'n1'", "c1", "n1", "");
+	send_line(&ends[0], "n1", "c1", "");
+	assert_received("other", "n1", "c1", "");
+	send_line(&other, "n2", "n1", "");
+	assert_received("node 'n1'", "n2", "n1", "");
+	send_line(&ends[0], "n1", "n2", "");
+	assert_received("node 'n2'", "n1", "n2", "");
 }
 
-static void a_client_of_anyone_stays_with_a_node_until_it_is_down_or_declines(void **state)
+static void a_client_of_any_node_stays_with_one_until_it_is_down_or_declines(void **state)
 {
 	(void)state;
 	for (int i = 0; i < 2; i++) {
-		says(&client, "c1", "*", "\"type\":\"ask\",\"msg_id\":1");
-		assert_heard("node 'n1'", "c1", "*", "\"type\":\"ask\",\"msg_id\":1");
+		send_line(&client, "c1", "*", "\"type\":\"ask\",\"msg_id\":1");
+		assert_received("node 'n1'", "c1", "*", "\"type\":\"ask\",\"msg_id\":1");
 	}
-	says(&ends[0], "n1", "c1", "\"type\":\"error\",\"in_reply_to\":1,\"code\":111");
+	send_line(&ends[0], "n1", "c1", "\"type\":\"error\",\"in_reply_to\":1,\"code\":111");
 	assert_ptr_equal(client.preferred, &ends[0]);
-	says(&ends[0], "n1", "c1", "\"type\":\"error\",\"in_reply_to\":1,\"code\":11");
+	send_line(&ends[0], "n1", "c1", "\"type\":\"error\",\"in_reply_to\":1,\"code\":11");
 	assert_ptr_equal(client.preferred, &ends[1]);
-	assert_int_equal(client.asked, 2);
-	assert_int_equal(client.answered, 2);
-	heard.len = 0;
+	assert_int_equal(client.requests, 2);
+	assert_int_equal(client.replies, 2);
+	received.len = 0;
 	/* n3 is none of the members: it is asked where there is no other. */
 	ends[1].up = false;
-	says(&client, "c1", "*", "");
-	assert_heard("node 'n1'", "c1", "*", "");
+	send_line(&client, "c1", "*", "");
+	assert_received("node 'n1'", "c1", "*", "");
 	ends[0].up = false;
-	says(&client, "c1", "*", "");
-	assert_heard("node 'n3'", "c1", "*", "");
+	send_line(&client, "c1", "*", "");
+	assert_received("node 'n3'", "c1", "*", "");
 	ends[2].up = false;
-	says(&client, "c1", "*", "");
-	assert_heard(NULL, "", "", "");
+	send_line(&client, "c1", "*", "");
+	assert_received(NULL, "", "", "");
 	assert_int_equal(router.lost[LOSS_DOWN], 1);
 }
 
@@ -163,27 +163,27 @@ static void neighbours_for_one_end_are_one_piece_and_none_passes_another(void **
 	line(&all, "c\\u0031", "n1", "\"type\":\"x\"");
 	buf_puts(&all, "node 'n1'<");
 	line(&all, "c1", "n1", "\"i\":4");
-	assert_int_equal(heard.len, all.len);
-	assert_memory_equal(heard.at, all.at, all.len);
+	assert_int_equal(received.len, all.len);
+	assert_memory_equal(received.at, all.at, all.len);
 	assert_int_equal(router.lost[LOSS_NO_MESSAGE], 1);
 	assert_int_equal(client.lines, 5);
 	buf_release(&lines);
 	buf_release(&all);
 }
 
-static void a_crash_is_answered_when_the_node_is_down(void **state)
+static void a_crash_request_gets_its_reply_when_the_node_is_down(void **state)
 {
 	(void)state;
-	says(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":7,\"node\":\"n2\"");
-	assert_heard(NULL, "", "", "");
+	send_line(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":7,\"node\":\"n2\"");
+	assert_received(NULL, "", "", "");
 	router_waited(&router, waits, 0);
-	assert_heard("client", "net", "c1", "\"type\":\"crash_ok\",\"in_reply_to\":7");
-	says(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":8,\"node\":\"n2\"");
-	assert_heard("client", "net", "c1",
-		     "\"type\":\"error\",\"in_reply_to\":8,\"code\":22,\"text\":\"the node is down\"");
+	assert_received("client", "net", "c1", "\"type\":\"crash_ok\",\"in_reply_to\":7");
+	send_line(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":8,\"node\":\"n2\"");
+	assert_received("client", "net", "c1",
+			"\"type\":\"error\",\"in_reply_to\":8,\"code\":22,\"text\":\"the node is down\"");
 }
 
-static void a_partition_holds_from_the_line_after_the_one_that_asks_for_it(void **state)
+static void a_partition_applies_from_the_line_after_its_request(void **state)
 {
 	struct buf lines = { 0 };
 
@@ -192,7 +192,7 @@ static void a_partition_holds_from_the_line_after_the_one_that_asks_for_it(void 
 	line(&lines, "c1", "net", "\"type\":\"partition\",\"groups\":[[\"n1\"],[\"n2\",\"n3\"]]");
 	line(&lines, "n2", "n1", "\"i\":2");
 	router_lines(&other, lines.at, lines.at + lines.len);
-	assert_heard("node 'n1'", "n2", "n1", "\"i\":1");
+	assert_received("node 'n1'", "n2", "n1", "\"i\":1");
 	buf_release(&lines);
 }
 
@@ -204,17 +204,17 @@ static void names_that_a_client_has_not_used_for_long_make_room(void **state)
 	(void)state;
 	for (int i = 0; i < NAMES_MAX + NAMES_MAX / 4; i++) {
 		snprintf(name, sizeof(name), "c%d", i);
-		says(&client, name, "n1", "");
+		send_line(&client, name, "n1", "");
 		if (i % 10000 == 0)
-			says(&client, "busy", "n1", "");
-		heard.len = 0;
+			send_line(&client, "busy", "n1", "");
+		received.len = 0;
 	}
-	assert_int_equal(client.wrong, 0);
+	assert_int_equal(client.malformed, 0);
 	assert_true(router.names.owned <= NAMES_MAX);
-	says(&ends[0], "n1", "busy", "");
-	assert_heard("client", "n1", "busy", "");
-	says(&ends[0], "n1", name, "");
-	assert_heard("client", "n1", name, "");
+	send_line(&ends[0], "n1", "busy", "");
+	assert_received("client", "n1", "busy", "");
+	send_line(&ends[0], "n1", name, "");
+	assert_received("client", "n1", name, "");
 }
 
 /* --- What `net` says --- */
@@ -223,19 +223,19 @@ static void init_lists_the_members_and_no_other(void **state)
 {
 	(void)state;
 	router_started(&ends[2]);
-	assert_heard("node 'n3'", "net", "n3",
-		     "\"type\":\"init\",\"msg_id\":1,\"node_id\":\"n3\",\"node_ids\":[\"n1\",\"n2\"]");
+	assert_received("node 'n3'", "net", "n3",
+			"\"type\":\"init\",\"msg_id\":1,\"node_id\":\"n3\",\"node_ids\":[\"n1\",\"n2\"]");
 }
 
-static void a_node_hears_who_is_gone(void **state)
+static void a_node_is_notified_when_a_peer_is_down(void **state)
 {
 	(void)state;
 	ends[1].up = ends[2].up = false;
 	router_down(&ends[1], true);
-	assert_heard("node 'n1'", "net", "n1", "\"type\":\"peer_down\",\"node\":\"n2\"");
+	assert_received("node 'n1'", "net", "n1", "\"type\":\"peer_down\",\"node\":\"n2\"");
 }
 
-static void only_an_error_that_answers_init_is_reported(void **state)
+static void only_an_error_in_reply_to_init_is_reported(void **state)
 {
 	static const struct { const char *body, *why; } cases[] = {
 		{ "\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no \\u00e9\"", "error: no \xc3\xa9" },
@@ -250,7 +250,7 @@ static void only_an_error_that_answers_init_is_reported(void **state)
 	router.quiet = false;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		*message = '\0';
-		says(&ends[0], "n1", "net", cases[i].body);
+		send_line(&ends[0], "n1", "net", cases[i].body);
 		assert_true(cases[i].why ? strstr(message, cases[i].why) != NULL : !*message);
 	}
 }
@@ -259,27 +259,27 @@ static void nodes_lists_all_nodes_and_those_that_are_down(void **state)
 {
 	(void)state;
 	ends[1].up = false;
-	says(&client, "c1", "net", "\"type\":\"nodes\",\"msg_id\":7");
-	assert_heard("client", "net", "c1",
-		     "\"type\":\"nodes_ok\",\"in_reply_to\":7,\"nodes\":[\"n1\",\"n2\",\"n3\"],\"down\":[\"n2\"]");
+	send_line(&client, "c1", "net", "\"type\":\"nodes\",\"msg_id\":7");
+	assert_received("client", "net", "c1",
+			"\"type\":\"nodes_ok\",\"in_reply_to\":7,\"nodes\":[\"n1\",\"n2\",\"n3\"],\"down\":[\"n2\"]");
 }
 
 static void a_reply_has_the_id_of_a_fault_that_lasts_and_of_no_other(void **state)
 {
 	(void)state;
-	says(&client, "c1", "net", "\"type\":\"pause\",\"msg_id\":7,\"node\":\"n2\"");
-	assert_heard("client", "net", "c1", "\"type\":\"pause_ok\",\"in_reply_to\":7,\"id\":1");
-	says(&client, "c1", "net", "\"type\":\"heal\",\"msg_id\":8");
-	assert_heard("client", "net", "c1", "\"type\":\"heal_ok\",\"in_reply_to\":8");
+	send_line(&client, "c1", "net", "\"type\":\"pause\",\"msg_id\":7,\"node\":\"n2\"");
+	assert_received("client", "net", "c1", "\"type\":\"pause_ok\",\"in_reply_to\":7,\"id\":1");
+	send_line(&client, "c1", "net", "\"type\":\"heal\",\"msg_id\":8");
+	assert_received("client", "net", "c1", "\"type\":\"heal_ok\",\"in_reply_to\":8");
 }
 
 static void assert_links(const char *faults)
 {
 	char body[512];
 
-	says(&client, "c1", "net", "\"type\":\"links\",\"msg_id\":7");
+	send_line(&client, "c1", "net", "\"type\":\"links\",\"msg_id\":7");
 	snprintf(body, sizeof(body), "\"type\":\"links_ok\",\"in_reply_to\":7,\"faults\":[%s]", faults);
-	assert_heard("client", "net", "c1", body);
+	assert_received("client", "net", "c1", body);
 }
 
 static void links_lists_the_settings_of_the_options_until_all_is_calm(void **state)
@@ -287,10 +287,10 @@ static void links_lists_the_settings_of_the_options_until_all_is_calm(void **sta
 	*state = &(struct fault_settings){ .set = FAULT_SET_LOSS, .loss.p = 0.5 };
 	open_router(state);
 	assert_links("{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"}");
-	says(&client, "c1", "net", "\"type\":\"pause\",\"node\":\"n2\"");
+	send_line(&client, "c1", "net", "\"type\":\"pause\",\"node\":\"n2\"");
 	assert_links("{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"},"
 		     "{\"type\":\"pause\",\"id\":1,\"node\":\"n2\"}");
-	says(&client, "c1", "net", "\"type\":\"calm\"");
+	send_line(&client, "c1", "net", "\"type\":\"calm\"");
 	assert_links("");
 }
 
@@ -299,13 +299,14 @@ static void links_lists_the_settings_of_the_options_until_all_is_calm(void **sta
 static const char read_1[] = "\"type\":\"read\",\"msg_id\":1", reply_1[] = "\"type\":\"read_ok\",\"in_reply_to\":1";
 
 /* Sends a request, and stores the src with which n1 gets it. */
-static void asks_as(struct router_end *from, const char *name, const char *body, char src[static WIRE_NAME_BYTES_MAX + 1])
+static void request_as(struct router_end *from, const char *name, const char *body,
+		       char src[static WIRE_NAME_BYTES_MAX + 1])
 {
-	says(from, name, "n1", body);
-	buf_putc(&heard, '\0');
-	assert_int_equal(sscanf(heard.at, "node 'n1'<{\"src\":\"%64[^\"]", src), 1);
-	heard.len--;
-	assert_heard("node 'n1'", src, "n1", body);
+	send_line(from, name, "n1", body);
+	buf_putc(&received, '\0');
+	assert_int_equal(sscanf(received.at, "node 'n1'<{\"src\":\"%64[^\"]", src), 1);
+	received.len--;
+	assert_received("node 'n1'", src, "n1", body);
 }
 
 static void two_clients_of_one_name_get_their_own_replies(void **state)
@@ -315,13 +316,13 @@ static void two_clients_of_one_name_get_their_own_replies(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < 2; i++) {
-		asks_as(&client, name[i], read_1, first);
-		asks_as(&other, name[i], read_1, second);
+		request_as(&client, name[i], read_1, first);
+		request_as(&other, name[i], read_1, second);
 		assert_string_equal(first, name[i]);
-		says(&ends[0], "n1", first, reply_1);
-		assert_heard("client", "n1", name[i], reply_1);
-		says(&ends[0], "n1", second, reply_1);
-		assert_heard("other", "n1", name[i], reply_1);
+		send_line(&ends[0], "n1", first, reply_1);
+		assert_received("client", "n1", name[i], reply_1);
+		send_line(&ends[0], "n1", second, reply_1);
+		assert_received("other", "n1", name[i], reply_1);
 	}
 }
 
@@ -330,17 +331,17 @@ static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(v
 	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
 
 	(void)state;
-	asks_as(&client, "c1", read_1, first);
+	request_as(&client, "c1", read_1, first);
 	names_forget(&router.names, &client, router_owed(&client));
-	says(&other, "c1", "n1", "\"type\":\"write\"");
-	heard.len = 0;
-	asks_as(&other, "c1", read_1, second);
-	says(&ends[0], "n1", first, reply_1);
-	assert_heard(NULL, NULL, NULL, NULL);
-	says(&ends[0], "n1", second, reply_1);
-	assert_heard("other", "n1", "c1", reply_1);
-	says(&ends[0], "n1", "c1", "\"type\":\"news\"");
-	assert_heard("other", "n1", "c1", "\"type\":\"news\"");
+	send_line(&other, "c1", "n1", "\"type\":\"write\"");
+	received.len = 0;
+	request_as(&other, "c1", read_1, second);
+	send_line(&ends[0], "n1", first, reply_1);
+	assert_received(NULL, NULL, NULL, NULL);
+	send_line(&ends[0], "n1", second, reply_1);
+	assert_received("other", "n1", "c1", reply_1);
+	send_line(&ends[0], "n1", "c1", "\"type\":\"news\"");
+	assert_received("other", "n1", "c1", "\"type\":\"news\"");
 }
 
 /* A half-closed connection is closed when its counts are equal. */
@@ -349,14 +350,14 @@ static void under_a_fault_a_reply_for_a_client_that_left_is_not_counted_for_the_
 	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
 
 	(void)state;
-	says(&other, "c2", "net", "\"type\":\"partition\",\"groups\":[[\"n1\"],[\"n2\",\"n3\"]]");
-	asks_as(&client, "c1", read_1, first);
+	send_line(&other, "c2", "net", "\"type\":\"partition\",\"groups\":[[\"n1\"],[\"n2\",\"n3\"]]");
+	request_as(&client, "c1", read_1, first);
 	names_forget(&router.names, &client, router_owed(&client));
-	asks_as(&other, "c1", read_1, second);
-	says(&ends[0], "n1", first, reply_1);
-	assert_int_equal(other.asked - other.answered, 1);
-	says(&ends[0], "n1", second, reply_1);
-	assert_int_equal(other.asked - other.answered, 0);
+	request_as(&other, "c1", read_1, second);
+	send_line(&ends[0], "n1", first, reply_1);
+	assert_int_equal(other.requests - other.replies, 1);
+	send_line(&ends[0], "n1", second, reply_1);
+	assert_int_equal(other.requests - other.replies, 0);
 }
 
 static void events_reach_only_the_client_that_started_the_watch(void **state)
@@ -365,16 +366,16 @@ static void events_reach_only_the_client_that_started_the_watch(void **state)
 	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
 
 	(void)state;
-	asks_as(&client, "c1", "\"type\":\"watch\",\"msg_id\":1", first);
-	says(&ends[0], "n1", first, reply_1);
-	heard.len = 0;
-	asks_as(&other, "c1", read_1, second);
-	says(&ends[0], "n1", first, event);
-	assert_heard("client", "n1", "c1", event);
+	request_as(&client, "c1", "\"type\":\"watch\",\"msg_id\":1", first);
+	send_line(&ends[0], "n1", first, reply_1);
+	received.len = 0;
+	request_as(&other, "c1", read_1, second);
+	send_line(&ends[0], "n1", first, event);
+	assert_received("client", "n1", "c1", event);
 	names_forget(&router.names, &client, router_owed(&client));
-	asks_as(&other, "c1", read_1, second);
-	says(&ends[0], "n1", first, event);
-	assert_heard(NULL, NULL, NULL, NULL);
+	request_as(&other, "c1", read_1, second);
+	send_line(&ends[0], "n1", first, event);
+	assert_received(NULL, NULL, NULL, NULL);
 }
 
 static void a_name_without_a_conflict_or_a_random_name_gets_no_alias(void **state)
@@ -382,16 +383,16 @@ static void a_name_without_a_conflict_or_a_random_name_gets_no_alias(void **stat
 	char src[WIRE_NAME_BYTES_MAX + 1];
 
 	(void)state;
-	asks_as(&client, "c1", read_1, src);
-	says(&ends[0], "n1", src, reply_1);
-	heard.len = 0;
+	request_as(&client, "c1", read_1, src);
+	send_line(&ends[0], "n1", src, reply_1);
+	received.len = 0;
 	names_forget(&router.names, &client, router_owed(&client));
-	asks_as(&other, "c1", read_1, src);
+	request_as(&other, "c1", read_1, src);
 	assert_string_equal(src, "c1");
-	asks_as(&other, "kv-0123456789abcdef", read_1, src);
-	asks_as(&client, "kv-0123456789abcdef", read_1, src);
-	says(&ends[0], "n1", "kv-0123456789abcdef", reply_1);
-	assert_heard("client", "n1", "kv-0123456789abcdef", reply_1);
+	request_as(&other, "kv-0123456789abcdef", read_1, src);
+	request_as(&client, "kv-0123456789abcdef", read_1, src);
+	send_line(&ends[0], "n1", "kv-0123456789abcdef", reply_1);
+	assert_received("client", "n1", "kv-0123456789abcdef", reply_1);
 }
 
 static void a_node_that_is_not_a_peer_keeps_its_name_when_it_reconnects(void **state)
@@ -399,12 +400,12 @@ static void a_node_that_is_not_a_peer_keeps_its_name_when_it_reconnects(void **s
 	char src[WIRE_NAME_BYTES_MAX + 1];
 
 	(void)state;
-	asks_as(&client, "n9", "\"type\":\"status\",\"msg_id\":1", src);
-	asks_as(&other, "n9", "\"type\":\"status\",\"msg_id\":1", src);
-	asks_as(&other, "n9", "\"type\":\"forward\",\"requests\":[{\"body\":{\"msg_id\":1}}]", src);
+	request_as(&client, "n9", "\"type\":\"status\",\"msg_id\":1", src);
+	request_as(&other, "n9", "\"type\":\"status\",\"msg_id\":1", src);
+	request_as(&other, "n9", "\"type\":\"forward\",\"requests\":[{\"body\":{\"msg_id\":1}}]", src);
 	assert_string_equal(src, "n9");
-	says(&ends[0], "n1", "n9", "\"type\":\"forward_ok\"");
-	assert_heard("other", "n1", "n9", "\"type\":\"forward_ok\"");
+	send_line(&ends[0], "n1", "n9", "\"type\":\"forward_ok\"");
+	assert_received("other", "n1", "n9", "\"type\":\"forward_ok\"");
 }
 
 #define WITH_ROUTER(test) cmocka_unit_test_setup_teardown(test, open_router, close_router)
@@ -414,17 +415,18 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_name_leads_to_the_client_that_used_it_last_and_a_node_keeps_its_own, open_router,
 						close_router),
-		cmocka_unit_test_setup_teardown(a_client_of_anyone_stays_with_a_node_until_it_is_down_or_declines, open_router,
-						close_router),
+		cmocka_unit_test_setup_teardown(a_client_of_any_node_stays_with_one_until_it_is_down_or_declines,
+						open_router, close_router),
 		cmocka_unit_test_setup_teardown(neighbours_for_one_end_are_one_piece_and_none_passes_another, open_router,
 						close_router),
-		cmocka_unit_test_setup_teardown(a_crash_is_answered_when_the_node_is_down, open_router, close_router),
+		cmocka_unit_test_setup_teardown(a_crash_request_gets_its_reply_when_the_node_is_down, open_router,
+						close_router),
 		cmocka_unit_test_setup_teardown(names_that_a_client_has_not_used_for_long_make_room, open_router, close_router),
-		cmocka_unit_test_setup_teardown(a_partition_holds_from_the_line_after_the_one_that_asks_for_it, open_router,
+		cmocka_unit_test_setup_teardown(a_partition_applies_from_the_line_after_its_request, open_router,
 						close_router),
 		WITH_ROUTER(init_lists_the_members_and_no_other),
-		WITH_ROUTER(a_node_hears_who_is_gone),
-		WITH_ROUTER(only_an_error_that_answers_init_is_reported),
+		WITH_ROUTER(a_node_is_notified_when_a_peer_is_down),
+		WITH_ROUTER(only_an_error_in_reply_to_init_is_reported),
 		WITH_ROUTER(nodes_lists_all_nodes_and_those_that_are_down),
 		WITH_ROUTER(a_reply_has_the_id_of_a_fault_that_lasts_and_of_no_other),
 		cmocka_unit_test_teardown(links_lists_the_settings_of_the_options_until_all_is_calm, close_router),

@@ -63,8 +63,8 @@ static void a_run_is_the_same_words_for_execv_and_for_a_shell(void **state)
 }
 
 /* The run logged `before`, then the recorded message, then `after`. */
-static void says(enum failure_source source, const char *before, const char *message, const char *after,
-		 const char *reason)
+static void assert_reason(enum failure_source source, const char *before, const char *message, const char *after,
+			  const char *reason)
 {
 	struct verdict v = { .status = 1, .failure = { .source = source, .log_bytes = (off_t)strlen(before) } };
 	struct buf said = { 0 };
@@ -83,15 +83,16 @@ static void says(enum failure_source source, const char *before, const char *mes
 static void the_reason_is_the_recorded_failure_after_the_line_before_it(void **state)
 {
 	(void)state;
-	says(FAILURE_NODE, "n1: hello\nn2: two leaders in term 3\n", "node 'n2' ended with status 1",
-	     "n1: bye\nnetfault: lines lost: 1 for nobody\n", "n2: two leaders in term 3; node 'n2' ended with status 1");
-	says(FAILURE_JUDGE, "netfault: node 'n1' was killed by signal 9\nlincheck: line 7: no\n",
-	     "the judge ended with status 1", "", "lincheck: line 7: no; the judge ended with status 1");
-	says(FAILURE_WARNING, "netfault: seed 7\n", "client 'c1' waits for what will not come", "",
-	     "client 'c1' waits for what will not come");
-	says(FAILURE_NONE, "n1: hello\nnetfault: no memory\n", "", "", "no memory");
-	says(FAILURE_NONE, "torn", "", "", "torn");
-	says(FAILURE_NONE, "", "", "", "status 1");
+	assert_reason(FAILURE_NODE, "n1: hello\nn2: two leaders in term 3\n", "node 'n2' ended with status 1",
+		      "n1: bye\nnetfault: lines lost: 1 for nobody\n",
+		      "n2: two leaders in term 3; node 'n2' ended with status 1");
+	assert_reason(FAILURE_JUDGE, "netfault: node 'n1' was killed by signal 9\nlincheck: line 7: no\n",
+		      "the judge ended with status 1", "", "lincheck: line 7: no; the judge ended with status 1");
+	assert_reason(FAILURE_WARNING, "netfault: seed 7\n", "client 'c1' waits for what will not come", "",
+		      "client 'c1' waits for what will not come");
+	assert_reason(FAILURE_NONE, "n1: hello\nnetfault: no memory\n", "", "", "no memory");
+	assert_reason(FAILURE_NONE, "torn", "", "", "torn");
+	assert_reason(FAILURE_NONE, "", "", "", "status 1");
 }
 
 /* A child process records that `label` ended with this status of waitpid, between a warning and a second failure. */
@@ -138,7 +139,7 @@ static void two_failures_are_the_same_if_only_their_numbers_differ(void **state)
 }
 
 /* Of the kinds asked for each seed has one at least, many have several, and none has another one. */
-static void a_seed_has_some_of_the_kinds_that_are_asked_for(void **state)
+static void a_seed_has_a_subset_of_the_requested_kinds(void **state)
 {
 	static struct net_word none[1];
 	static struct net_setup net = { .word = none, .options.fault.every_ns = 4000 };
@@ -171,7 +172,7 @@ int main(void)
 		cmocka_unit_test(a_run_is_the_same_words_for_execv_and_for_a_shell),
 		cmocka_unit_test(the_reason_is_the_recorded_failure_after_the_line_before_it),
 		cmocka_unit_test(two_failures_are_the_same_if_only_their_numbers_differ),
-		cmocka_unit_test(a_seed_has_some_of_the_kinds_that_are_asked_for),
+		cmocka_unit_test(a_seed_has_a_subset_of_the_requested_kinds),
 	};
 
 	return cmocka_run_group_tests_name("seeds", tests, NULL, NULL);

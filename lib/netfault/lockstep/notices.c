@@ -70,7 +70,7 @@ void notices_collect(struct party *p, int status)
 		return;
 	read_all(p->l);
 	/* The host's namespaces, the exec or the dynamic loader have failed. */
-	if (p->unconfirmed && !router_obeyed(status))
+	if (p->unconfirmed && !is_expected_exit(status))
 		fail(p, *error ? error : WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it cannot start");
 	p->unconfirmed = false;
 }

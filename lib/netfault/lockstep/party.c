@@ -132,7 +132,7 @@ static void died(struct party *p)
 			failure_narrow(failure_error(p->end.name));
 		return;
 	}
-	router_ended(&p->end, status, false);
+	router_exited(&p->end, status, false);
 	words_last(&p->words);
 	party_log_exit(p, status, !l->options->restart, l->options->restart);
 	if (l->options->restart)
@@ -149,7 +149,7 @@ static void bury(struct party *p)
 	if (p->pid) {
 		status = process_bury(p);
 		if (!p->killed) {
-			router_ended(&p->end, status, true);
+			router_exited(&p->end, status, true);
 			router_down(&p->end, true);
 		}
 	}
@@ -277,7 +277,7 @@ static void kill_processes(struct party *p)
 	if (!p->l->options->hosts || !p->pid) {
 		bury(p);
 	} else if (runs) {
-		router_ended(&p->end, SIGKILL, true);
+		router_exited(&p->end, SIGKILL, true);
 		p->paused = false;
 		p->kill_due = true;
 		act(p, NULL, 0);

@@ -63,13 +63,13 @@ enum router_loss post_put(struct router_end *e, struct router_end *from, const c
 	(void)from;
 	if (to == &l->own) {
 		print(l, line, len);
-		return ROUTER_TAKEN;
+		return ROUTER_DELIVERED;
 	}
 	if (to->held.len + to->input.len > l->options->queue_bytes_max || l->ready.len > 2 * l->options->queue_bytes_max)
 		return LOSS_QUEUE;
 	buf_add(&l->ready, &r, sizeof(r));
 	buf_add(&l->ready, line, len);
-	return ROUTER_TAKEN;
+	return ROUTER_DELIVERED;
 }
 
 void post_ready(struct lockstep *l)
@@ -114,7 +114,7 @@ void post_lines(struct party *from, const char *lines, size_t len)
 
 		if (!newline) {
 			from->end.lines++;
-			router_wrong(&from->end, "it ends in the midst");
+			router_malformed(&from->end, "it ends in the midst");
 			return;
 		}
 		if (may_send(from, lines, (size_t)(newline - lines)))

@@ -191,7 +191,7 @@ bool process_gone(const struct party *p, bool about_to)
 static void look_at_last(struct party *p)
 {
 	if (p->output.len && p->output.at[p->output.len - 1] != '\n')
-		router_unended(&p->end);
+		router_warn_partial_line(&p->end);
 }
 
 void process_look_at_last(struct lockstep *l)
@@ -267,7 +267,7 @@ static size_t bury_ended(struct lockstep *l)
 		p->output.len = 0;      /* the run is over */
 		if (!all_ended(p))
 			left++;
-		else if (!router_obeyed(status = process_bury(p)))
+		else if (!is_expected_exit(status = process_bury(p)))
 			party_log_exit(p, status, !l->options->workload, false);
 	}
 	return left;

@@ -44,7 +44,8 @@ uint64_t run_until(const struct lockstep *l)
 
 	if (l->ready.len)
 		return l->router.now_ns;
-	return least(least(least(traffic_next(t), router_faults_due(&l->router)), least(l->options->until_ns, router_inside_due(&l->router))),
+	return least(least(least(traffic_next(t), router_faults_due(&l->router)),
+			   least(l->options->until_ns, router_builtin_due(&l->router))),
 		     least(next_input(l), l->router.now_ns + LOCKSTEP_SLICE_NS));
 }
 
@@ -59,7 +60,7 @@ static void look_at_end(struct lockstep *l)
 		return;
 	if (l->drain_ns == FAULT_NEVER)
 		l->drain_ns = l->router.now_ns + l->options->drain_ms * ms_ns;
-	if (l->own.end.answered >= l->own.end.asked && !traffic_clients_under_way(l->router.faults.traffic))
+	if (l->own.end.replies >= l->own.end.requests && !traffic_clients_under_way(l->router.faults.traffic))
 		l->over = true;
 }
 
@@ -67,12 +68,13 @@ static void end_of_drain(struct lockstep *l)
 {
 	const struct router_end *own = &l->own.end;
 
-	if (own->asked > own->answered)
+	if (own->requests > own->replies)
 		router_warn(&l->router, "stdin: %ju of %ju requests have no answer after %ju ms",
-			    (uintmax_t)(own->asked - own->answered), (uintmax_t)own->asked, (uintmax_t)l->options->drain_ms);
+			    (uintmax_t)(own->requests - own->replies), (uintmax_t)own->requests,
+			    (uintmax_t)l->options->drain_ms);
 	process_look_at_last(l);
-	if (own->asked > own->answered)
-		router_unanswered(&l->router);
+	if (own->requests > own->replies)
+		router_hint_no_reply(&l->router);
 	l->over = true;
 }
 
@@ -123,7 +125,7 @@ static void step(struct lockstep *l)
 {
 	struct traffic *t = l->router.faults.traffic;
 	uint64_t arrival = traffic_next(t), fault = router_faults_due(&l->router), due = l->heap[0]->due_ns;
-	uint64_t inside = router_inside_due(&l->router), input = next_input(l), next;
+	uint64_t inside = router_builtin_due(&l->router), input = next_input(l), next;
 
 	if (l->ready.len) {
 		if (moves(l, l->router.now_ns))
@@ -147,7 +149,7 @@ static void step(struct lockstep *l)
 	if (fault == next && !(least(arrival, least(due, input)) == next && replay_waits(l, next)))
 		router_faults(&l->router);
 	else if (inside == next)
-		router_inside_turn(&l->router);
+		router_builtin_turn(&l->router);
 	else if (input == next)
 		send_input(l);
 	else if (arrival == next)

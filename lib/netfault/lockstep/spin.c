@@ -61,7 +61,7 @@ static void hint(struct party *p, const char *under_virtual, const char *in_lock
 void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 {
 	struct spin *s = &p->spin;
-	const uint64_t most_ns = least(POLLING_MS, ALL_POLLING_MS / (p->end.begun ? p->l->nodes : 1)) * MS;
+	const uint64_t most_ns = least(POLLING_MS, ALL_POLLING_MS / (p->end.initialized ? p->l->nodes : 1)) * MS;
 	/* More than a slice passes only if simtime skips time for a thread that computes. */
 	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
 	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
@@ -154,7 +154,7 @@ void spin_sample(struct lockstep *l)
 		s->from_ns = s->from_ns ? s->from_ns : ns;
 		s->used_ms = (ns - least(ns, s->from_ns + s->excused_ns)) / MS;
 		/* Nodes that spin take turns, so their times add up.  Nodes that are only starting do not count. */
-		all_ms += p->end.begun ? s->used_ms : 0;
+		all_ms += p->end.initialized ? s->used_ms : 0;
 		if (s->used_ms > least(limit_ms, again_ms ? again_ms : UINT64_MAX))
 			spin_fail(p);
 		else if (s->used_ms && later(s->used_ms, all_ms) > limit_ms / 6)

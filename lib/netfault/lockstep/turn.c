@@ -20,7 +20,7 @@ static bool goes_on(struct party *p, unsigned began)
 	const bool floods = p->output.len > LOCKSTEP_TURN_BYTES_MAX;
 
 	run_tick(l);
-	if (floods && !l->over && (p->talk >= 0 || p->end.begun))
+	if (floods && !l->over && (p->talk >= 0 || p->end.initialized))
 		spin_fail(p);
 	if (signals_came() || l->over)
 		return false;
@@ -154,7 +154,7 @@ static void end_output(struct party *p)
 	}
 	if (p->output.len && p->output.at[p->output.len - 1] == '}') {
 		buf_putc(&p->output, '\n');
-		router_unended(&p->end);
+		router_warn_partial_line(&p->end);
 	}
 	p->turn_end = p->turn_next = p->output.len;
 }

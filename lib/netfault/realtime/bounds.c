@@ -3,7 +3,7 @@
  *
  * No connection is closed only for being idle or slow. When memory is short, the connection that has waited longest for
  * the next piece of its line is closed. When slots are short, the newest connection that has sent nothing, or only part
- * of a line, is closed. Each kind of listener has its own limit (access_share).
+ * of a line, is closed. Each kind of listener has its own limit (access_quota).
  *
  * Invariant: unread_bytes is the sum of `weighed`, and unfinished_bytes is the sum of `counted`. Both are within their
  * limits at the end of a turn.
@@ -205,7 +205,7 @@ static bool lacks_descriptors(const struct net *n, enum access access)
 {
 	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + OWN_DESCRIPTORS;
 
-	return descriptors >= access_share(access, n->descriptors);
+	return descriptors >= access_quota(access, n->descriptors);
 }
 
 bool bounds_admit(struct net *n, const struct listener *l)

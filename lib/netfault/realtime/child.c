@@ -31,7 +31,7 @@ static void on_stderr(void *owner)
 {
 	struct child *c = owner;
 
-	router_look(&c->port.net->router);
+	router_update_clock(&c->port.net->router);
 	if (!words_read(&c->words, c->err->fd))
 		end_stderr(c);
 }
@@ -108,7 +108,7 @@ static void restart_or_tell(struct child *c)
 /* Kills it, and starts it again where that is asked for, or just that where it does not run. */
 static void end(struct child *c, bool restart)
 {
-	bool asked = c->port.net->router.asker;
+	bool asked = c->port.net->router.requester;
 
 	if ((restart || (c->pid && asked)) && c->ask_count < NET_ASKS_MAX)
 		c->ask[c->ask_count++] = (struct ask){ restart, router_wait(&c->port.net->router) };
@@ -206,7 +206,7 @@ static bool cannot_start(struct child *c, int status)
 {
 	const struct router_end *e = &c->port.end;
 	bool wrote = e->lines > c->lines_before, lasted = (e->router->now_ns - e->started_ns) / 1000000 >= START_MS;
-	bool killed = WIFSIGNALED(status) && router_obeyed(status);
+	bool killed = WIFSIGNALED(status) && is_expected_exit(status);
 
 	c->has_served |= wrote && lasted;
 	if ((wrote && (lasted || killed)) || (c->has_served && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SYSTEM))
@@ -220,11 +220,11 @@ static bool cannot_start(struct child *c, int status)
 static void judge(struct child *c, int status)
 {
 	struct net *n = c->port.net;
-	bool as_asked = c->asked_to_end && router_obeyed(status);
+	bool as_asked = c->asked_to_end && is_expected_exit(status);
 	bool again = n->options->restart && !c->asked_to_end && !n->ending;
 	bool fails = !again && !as_asked && !(n->ending && n->options->workload);
 
-	router_ended(&c->port.end, status, c->asked_to_end);
+	router_exited(&c->port.end, status, c->asked_to_end);
 	if (again && n->options->supervise && cannot_start(c, status)) {
 		router_log_exit(&c->port.end, status, true, false);
 		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);

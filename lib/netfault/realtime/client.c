@@ -57,8 +57,8 @@ static void tell_unanswered(struct net *n)
 {
 	for (size_t i = 0; i < n->children; i++)
 		if (n->child[i].port.partial.len)
-			router_unended(&n->child[i].port.end);
-	router_unanswered(&n->router);
+			router_warn_partial_line(&n->child[i].port.end);
+	router_hint_no_reply(&n->router);
 }
 
 static void close_client(struct port *p)
@@ -68,7 +68,7 @@ static void close_client(struct port *p)
 	if (p->gone)
 		return;
 	p->gone = true;
-	if (!p->broken && p->end.asked > p->end.answered)
+	if (!p->broken && p->end.requests > p->end.replies)
 		tell_unanswered(n);
 	timer_free(&p->drain);
 	names_forget(&n->router.names, &p->end, router_owed(&p->end));
@@ -81,7 +81,7 @@ static void close_client(struct port *p)
 	if (p != n->own)
 		return;
 	n->own = NULL;
-	n->router.deaf = n->ending;
+	n->router.closing = n->ending;
 	if (!n->listeners)
 		net_end(n);
 }
@@ -130,7 +130,7 @@ static bool settled(const struct port *p)
 		return false;
 	if (p->net->router.wire)
 		return !t->queue.count;
-	return nobody(p->net) || (p->end.answered >= p->end.asked && (p != p->net->own || !unread(p->net)));
+	return nobody(p->net) || (p->end.replies >= p->end.requests && (p != p->net->own || !unread(p->net)));
 }
 
 static void on_drain(void *owner)
@@ -149,9 +149,10 @@ static void on_drain(void *owner)
 	if (!settled(p) && (in_time || p->net->router.wire || (p == p->net->own && p->queue.len)))
 		return;
 	/* What another client misses it knows itself: it may have asked again, by another number or connection, and been answered. */
-	if (p == p->net->own && p->end.asked > p->end.answered)
-		warn("stdin: %ju of %ju requests have no answer after %ju ms", (uintmax_t)(p->end.asked - p->end.answered),
-		     (uintmax_t)p->end.asked, (uintmax_t)p->net->options->drain_ms);
+	if (p == p->net->own && p->end.requests > p->end.replies)
+		warn("stdin: %ju of %ju requests have no answer after %ju ms",
+		     (uintmax_t)(p->end.requests - p->end.replies), (uintmax_t)p->end.requests,
+		     (uintmax_t)p->net->options->drain_ms);
 	close_client(p);
 }
 

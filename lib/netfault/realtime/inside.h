@@ -64,7 +64,7 @@ struct port {
 /* What is to be done when a node is down. */
 struct ask {
 	bool restart;
-	struct router_asker *asker;     /* or NULL: a fault of its own */
+	struct router_requester *asker; /* or NULL: a fault of its own */
 };
 
 struct child {

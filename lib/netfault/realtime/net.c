@@ -35,7 +35,7 @@ void net_end(struct net *n)
 	if (n->ending)
 		return;
 	n->ending = true;
-	n->router.deaf = !n->own;
+	n->router.closing = !n->own;
 	n->lost_down = n->router.lost[LOSS_DOWN];
 	for (size_t i = 0; i < n->children; i++) {
 		n->child[i].asked_to_end = true;
@@ -173,7 +173,7 @@ static void on_show(void *owner)
 static struct net *open_net(const struct net_options *options)
 {
 	static const struct router_calls calls = {
-		.look = net_update_clock, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse,
+		.update_clock = net_update_clock, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse,
 		.peer = peer_set, .proxy = tcp_set_proxy, .faults_changed = tcp_faults_changed, .end = end_run,
 	};
 	struct net *n = must_calloc(1, sizeof(*n));

@@ -70,11 +70,11 @@ static void take_last(struct port *p)
 	struct wire_line line;
 
 	if (p->partial.len && (p->net->router.wire || !wire_parse(&line, p->partial.at, p->partial.len))) {
-		router_unended(&p->end);
+		router_warn_partial_line(&p->end);
 		take(p, (char[]){ '\n' }, 1);
 	} else if (p->partial.len) {
 		p->end.lines++;
-		router_wrong(&p->end, "it ends in the midst");
+		router_malformed(&p->end, "it ends in the midst");
 	}
 	bounds_drop(p, 0);
 	p->skipping = false;
@@ -193,7 +193,7 @@ enum router_loss port_put(struct router_end *to, struct router_end *from, const 
 	size_t at_once = 0;
 
 	if (!p->out || p->broken)
-		return p == n->own ? LOSS_TOLD : port_is_node(p) ? LOSS_DOWN : LOSS_LEFT;
+		return p == n->own ? LOSS_REPORTED : port_is_node(p) ? LOSS_DOWN : LOSS_LEFT;
 	if (p->queue.len >= n->options->queue_bytes_max && !n->router.wire) {
 		if (!p->overflowed)
 			warn("%s does not read: %zu bytes wait, and what is sent to it meanwhile is lost",
@@ -212,7 +212,7 @@ enum router_loss port_put(struct router_end *to, struct router_end *from, const 
 		port_flush(p, false);
 	if (client && port_is_node(p) && p->queue.len > n->hold_bytes && !paused(p))
 		client->held_by = p;
-	return ROUTER_TAKEN;
+	return ROUTER_DELIVERED;
 }
 
 void port_flush(struct port *p, bool wait)

@@ -91,7 +91,7 @@ static uint64_t next_other(const struct net *n)
 {
 	uint64_t arrival = can_deliver(n) ? traffic_next(n->router.faults.traffic) : FAULT_NEVER;
 
-	return least(least(n->until_ns, router_inside_due(&n->router)), arrival);
+	return least(least(n->until_ns, router_builtin_due(&n->router)), arrival);
 }
 
 /* Runs the next event. Returns false if none can run in this turn. `clock` caches the time. */
@@ -112,8 +112,8 @@ static bool run_next(struct net *n, uint64_t *clock)
 	r->now_ns = later(r->now_ns, next);
 	if (next == fault) {
 		router_faults(r);
-	} else if (next == router_inside_due(r)) {
-		router_inside_turn(r);
+	} else if (next == router_builtin_due(r)) {
+		router_builtin_turn(r);
 	} else if (next == n->until_ns) {
 		n->until_ns = FAULT_NEVER;
 		net_end(n);

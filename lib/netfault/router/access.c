@@ -144,7 +144,7 @@ static bool has_letter(const char *p, const char *end)
 }
 
 /* If the line starts with `{"src":"S","dest":"D","body":{"type":"T"`, sets *type and returns its start. Else NULL. */
-static const char *behind_head(const struct access_line *l, struct wire_text *type)
+static const char *parse_head(const struct access_line *l, struct wire_text *type)
 {
 	static const char body[] = "\",\"body\":{\"type\":\"";
 	const char *end = l->text + l->len, *p = l->dest.p + l->dest.len, *quote;
@@ -175,7 +175,7 @@ static bool is_sure_request(const struct access_line *l)
 
 	if (l->src_is != ACCESS_CLIENT || l->dest_is == ACCESS_CLIENT || l->dest_is == ACCESS_NET)
 		return false;
-	rest = behind_head(l, &type);
+	rest = parse_head(l, &type);
 	return rest && access_type(type) <= ACCESS_STATUS &&
 	       (!has_word(rest, l->text + l->len, PAIRS) || !has_word(rest, l->text + l->len, SRC | TYPE | REPLY));
 }
@@ -187,7 +187,7 @@ static bool is_sure_of_peers(const struct access_line *l)
 
 	if ((l->src_is != ACCESS_CLIENT && l->src_is != ACCESS_PEER) || l->dest_is == ACCESS_NET)
 		return false;
-	rest = behind_head(l, &type);
+	rest = parse_head(l, &type);
 	return rest && !has_word(rest, l->text + l->len, SRC);
 }
 
@@ -250,7 +250,7 @@ static bool is_init(struct wire_text object, bool inside)
 
 static enum access_why of_peers(const struct access_line *l, const struct wire_line *parsed)
 {
-	if (l->src_is == ACCESS_NODE || l->src_is == ACCESS_ANYONE)
+	if (l->src_is == ACCESS_NODE || l->src_is == ACCESS_ANY_NODE)
 		return ACCESS_OF_OURS;
 	/* A remote `net` may only report a node that is down, or an error. */
 	if (l->src_is == ACCESS_NET && !wire_text_is(parsed->type, "peer_down") && !wire_text_is(parsed->type, "error"))
@@ -308,7 +308,7 @@ const char *access_text(enum access_why why)
 	return text[why];
 }
 
-size_t access_share(enum access access, size_t all)
+size_t access_quota(enum access access, size_t all)
 {
 	static const size_t eighths[ACCESS_KINDS] = {
 		[ACCESS_NONE] = 8, [ACCESS_CONTROL] = 8, [ACCESS_PEERS] = 7, [ACCESS_ALL] = 6, [ACCESS_CLIENTS] = 5,

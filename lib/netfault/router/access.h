@@ -22,7 +22,7 @@
 enum access { ACCESS_NONE, ACCESS_ALL, ACCESS_CONTROL, ACCESS_CLIENTS, ACCESS_PEERS, ACCESS_KINDS };
 
 /* What a name refers to. NODE: local; ANYONE: "*". */
-enum access_name { ACCESS_CLIENT, ACCESS_NODE, ACCESS_PEER, ACCESS_NET, ACCESS_ANYONE };
+enum access_name { ACCESS_CLIENT, ACCESS_NODE, ACCESS_PEER, ACCESS_NET, ACCESS_ANY_NODE };
 
 /* The class of a message type for raft-node and paxos-node. */
 enum access_type {
@@ -59,7 +59,7 @@ const char *access_text(enum access_why);
 enum access_type access_type(struct wire_text type);
 
 /* Returns how much of a resource this kind of connection may use. Less trusted kinds leave some for the others. */
-size_t access_share(enum access, size_t all);
+size_t access_quota(enum access, size_t all);
 
 /* Returns the netfault option that opens such a listener. */
 const char *access_option(enum access);

@@ -1,20 +1,20 @@
 /* router: see router.h. Applies the access rules (access.h) of the connection that a line arrived on. */
 #include "lib/netfault/router/router.h"
 
-enum access_name router_whose(const struct router_end *owner, struct wire_text name)
+enum access_name router_classify(const struct router_end *owner, struct wire_text name)
 {
 	if (owner && router_owns(owner, name))
 		return owner->kind == ROUTER_PEER ? ACCESS_PEER : ACCESS_NODE;
-	return wire_text_is(name, "net") ? ACCESS_NET : wire_text_is(name, "*") ? ACCESS_ANYONE : ACCESS_CLIENT;
+	return wire_text_is(name, "net") ? ACCESS_NET : wire_text_is(name, "*") ? ACCESS_ANY_NODE : ACCESS_CLIENT;
 }
 
-enum access_name router_speaker(const struct router_end *from, enum access_name src_is, enum access_name dest_is)
+enum access_name router_sender_class(const struct router_end *from, enum access_name src_is, enum access_name dest_is)
 {
 	return from->group && dest_is == ACCESS_CLIENT && src_is != ACCESS_NET ? ACCESS_PEER : src_is;
 }
 
 /* Replies on the sender's own connection, whatever src the line has. */
-static void answer(struct router_end *from, const struct wire_line *line, enum wire_code code, const char *text)
+static void reply_error(struct router_end *from, const struct wire_line *line, enum wire_code code, const char *text)
 {
 	struct router *r = from->router;
 
@@ -29,15 +29,15 @@ static void refuse(struct router_end *from, const struct wire_line *line, enum a
 	bool answered = line->msg_id.kind != WIRE_ABSENT && line->in_reply_to.kind == WIRE_ABSENT;
 
 	if (answered)
-		answer(from, line, WIRE_NOT_SUPPORTED, access_text(why));
+		reply_error(from, line, WIRE_NOT_SUPPORTED, access_text(why));
 	else
 		r->lost[LOSS_REFUSED]++;
 	/* A node ignores such a reply, so log it too: its host was configured with the wrong listener's address. */
 	if (answered && why != ACCESS_OF_NODE)
 		return;
-	if (!r->told_refused[why])
+	if (!r->warned_refused[why])
 		router_warn(r, "%s: line %ju is refused: %s", from->label, (uintmax_t)from->lines, access_text(why));
-	r->told_refused[why] = true;
+	r->warned_refused[why] = true;
 }
 
 /* As many names as fit on a terminal line. */
@@ -67,7 +67,7 @@ static void put_groups(struct buf *b, const struct router *r)
 }
 
 /* A late line for a client that has left gets no reply. Nor does stdin, whose lines are often generated. */
-bool router_asks_nobody(struct router_end *from, const char *text, size_t len, struct wire_text dest)
+bool router_reject_unknown_dest(struct router_end *from, const char *text, size_t len, struct wire_text dest)
 {
 	struct wire_line line;
 	struct buf why = { 0 };
@@ -83,18 +83,18 @@ bool router_asks_nobody(struct router_end *from, const char *text, size_t len, s
 		put_nodes(&why, from->router);
 	}
 	buf_putc(&why, '\0');
-	answer(from, &line, WIRE_NO_NODE, why.at);
+	reply_error(from, &line, WIRE_NO_NODE, why.at);
 	buf_release(&why);
 	return true;
 }
 
-bool router_lets_in(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest)
+bool router_admit(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest)
 {
 	const struct names *names = &from->router->names;
-	enum access_name dest_is = router_whose(names_find(names, dest.p, dest.len), dest);
+	enum access_name dest_is = router_classify(names_find(names, dest.p, dest.len), dest);
 	const struct access_line l = {
 		.text = line, .len = len, .src = src, .dest = dest,
-		.src_is = router_speaker(from, router_whose(names_find(names, src.p, src.len), src), dest_is),
+		.src_is = router_sender_class(from, router_classify(names_find(names, src.p, src.len), src), dest_is),
 		.dest_is = dest_is,
 	};
 	struct wire_line parsed;
@@ -105,15 +105,15 @@ bool router_lets_in(struct router_end *from, const char *line, size_t len, struc
 	if (!wire_parse(&parsed, line, len)) {
 		why = access_refuses(from->access, &l, &parsed);
 		if (why == ACCESS_TO_CLIENT && !names_find(names, dest.p, dest.len) &&
-		    router_asks_nobody(from, line, len, dest))
+		    router_reject_unknown_dest(from, line, len, dest))
 			return false;
 		if (why)
 			refuse(from, &parsed, why);
 		return !why;
 	}
 	if (parsed.src.p && parsed.msg_id.kind != WIRE_ABSENT)
-		answer(from, &parsed, WIRE_MALFORMED, parsed.error);
+		reply_error(from, &parsed, WIRE_MALFORMED, parsed.error);
 	else
-		router_wrong(from, parsed.error);
+		router_malformed(from, parsed.error);
 	return false;
 }

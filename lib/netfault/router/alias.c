@@ -36,17 +36,17 @@ bool router_learn(struct router_end *from, struct wire_text src, const struct ro
 	struct names *names = &from->router->names;
 	bool room;
 
-	if (owner == from || from->group || router_whose(owner, src) != ACCESS_CLIENT)
+	if (owner == from || from->group || router_classify(owner, src) != ACCESS_CLIENT)
 		return true;
 	warn_of_missed_fault(from, src);
-	room = owner || names->owned < access_share(from->access, NAMES_MAX);
+	room = owner || names->owned < access_quota(from->access, NAMES_MAX);
 	/* All clients of another netfault share one long-lived connection, so their names must expire. */
 	if (!room && from->kind == ROUTER_CLIENT)
 		room = names_drop_idle(names, from);
 	return room && names_put(names, src.p, src.len, from);
 }
 
-bool router_asks(struct router_end *from, const char *line, size_t len, const char *dest_end)
+bool router_track_request(struct router_end *from, const char *line, size_t len, const char *dest_end)
 {
 	static const char member[11] = "\",\"msg_id\":";
 	const char *type = router_type_at(line, len, dest_end), *end = line + len;
@@ -99,7 +99,7 @@ uint64_t router_owed(const struct router_end *e)
 	bool in_flight = e->router->held.len || traffic_clients_under_way(e->router->faults.traffic);
 
 	/* The counts of another netfault are sums over its clients, and can be equal by chance. */
-	return e->reach == UINT64_MAX || e->asked != e->answered || e->access == ACCESS_PEERS || in_flight ?
+	return e->reach == UINT64_MAX || e->requests != e->replies || e->access == ACCESS_PEERS || in_flight ?
 	       e->reach : 0;
 }
 
@@ -119,7 +119,7 @@ bool router_claim(struct router_end *from, const char **line, size_t len, struct
 	struct wire_line parsed;
 
 	/* A node that is not a configured peer looks like a client. It keeps its name in messages to other nodes. */
-	if (!conflict || from->kind != ROUTER_CLIENT || router_whose(owner, src) != ACCESS_CLIENT ||
+	if (!conflict || from->kind != ROUTER_CLIENT || router_classify(owner, src) != ACCESS_CLIENT ||
 	    names_is_unique(src.p, src.len) || wire_parse(&parsed, *line, len) || parsed.in_reply_to.kind ||
 	    (!parsed.msg_id.kind && access_type(parsed.type) == ACCESS_BETWEEN))
 		return router_learn(from, src, owner);

@@ -42,7 +42,7 @@ struct router_end *router_serving(struct router_end *to)
 	return to->kind == ROUTER_GROUP ? g->serves = one_of(g, g->serves) : to;
 }
 
-struct router_end *router_anyone(struct router_end *client)
+struct router_end *router_any_node(struct router_end *client)
 {
 	struct router *r = client->router;
 

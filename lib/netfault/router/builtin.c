@@ -14,7 +14,7 @@
 
 enum { HISTORY_BYTES = 1 << 16 };
 
-struct router_inside {
+struct builtin_endpoint {
 	struct router_end end;          /* must be first: the router casts it */
 	struct buf inbox;
 	struct service *service;        /* NULL: the clients of the workload */
@@ -22,21 +22,21 @@ struct router_inside {
 
 /* --- Opening and closing --- */
 
-static struct router_inside *add(struct router *r, enum router_kind kind, const char *label)
+static struct builtin_endpoint *add(struct router *r, enum router_kind kind, const char *label)
 {
-	struct router_inside *i = &r->inside[r->insides++];
+	struct builtin_endpoint *i = &r->builtin[r->builtins++];
 
 	i->end = (struct router_end){ .router = r, .kind = kind, .label = must_strdup(label), .up = true, .inbox = &i->inbox };
 	return i;
 }
 
-void router_open_inside(struct router *r)
+void router_builtin_open(struct router *r)
 {
 	const struct net_options *o = r->options;
 
-	r->inside = must_calloc(SERVICES + 1, sizeof(*r->inside));
+	r->builtin = must_calloc(SERVICES + 1, sizeof(*r->builtin));
 	for (int i = 0; i < SERVICES; i++) {
-		struct router_inside *s;
+		struct builtin_endpoint *s;
 
 		if (!(o->services >> i & 1))
 			continue;
@@ -53,7 +53,7 @@ void router_open_inside(struct router *r)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", o->history, strerror(errno));
 }
 
-/* router_close_inside reports a write error. */
+/* router_builtin_close reports a write error. */
 static void write_history(struct router *r, size_t least)
 {
 	struct buf *b = r->history ? maelstrom_history(r->options->workload) : NULL;
@@ -64,27 +64,27 @@ static void write_history(struct router *r, size_t least)
 	router_blank(b);
 }
 
-void router_close_inside(struct router *r)
+void router_builtin_close(struct router *r)
 {
 	if (r->options->workload)
 		maelstrom_messages(r->options->workload, r->between);
 	write_history(r, 0);
 	if (r->history && (ferror(r->history) | fclose(r->history)))
 		die(EXIT_SYSTEM, "cannot write '%s': %s", r->options->history, strerror(errno));
-	for (size_t i = 0; i < r->insides; i++) {
-		free(r->inside[i].end.label);
-		buf_release(&r->inside[i].inbox);
-		if (r->inside[i].service)
-			service_free(r->inside[i].service);
+	for (size_t i = 0; i < r->builtins; i++) {
+		free(r->builtin[i].end.label);
+		buf_release(&r->builtin[i].inbox);
+		if (r->builtin[i].service)
+			service_free(r->builtin[i].service);
 	}
-	free(r->inside);
+	free(r->builtin);
 	buf_release(&r->held);
 	buf_release(&r->numbered);
 }
 
 /* --- Services, and clients --- */
 
-static void serve(struct router_inside *i, const char *line, size_t len, struct buf *answers)
+static void serve(struct builtin_endpoint *i, const char *line, size_t len, struct buf *answers)
 {
 	struct wire_line request;
 
@@ -107,13 +107,13 @@ static void calm(struct router *r)
 		r->calls->end(r, EXIT_DONE);
 }
 
-void router_inside_turn(struct router *r)
+void router_builtin_turn(struct router *r)
 {
 	struct buf lines = { 0 };
 
-	router_look(r);
-	for (size_t k = 0; k < r->insides; k++) {
-		struct router_inside *i = &r->inside[k];
+	router_update_clock(r);
+	for (size_t k = 0; k < r->builtins; k++) {
+		struct builtin_endpoint *i = &r->builtin[k];
 		struct buf inbox = i->inbox;
 
 		i->inbox = (struct buf){ 0 };
@@ -132,14 +132,14 @@ void router_inside_turn(struct router *r)
 	if (r->options->workload)
 		calm(r);
 	if (router_next_init(r) <= r->now_ns)
-		router_look_at_inits(r);
+		router_check_inits(r);
 	write_history(r, HISTORY_BYTES);
 }
 
-uint64_t router_inside_due(const struct router *r)
+uint64_t router_builtin_due(const struct router *r)
 {
-	for (size_t i = 0; i < r->insides; i++)
-		if (r->inside[i].inbox.len)
+	for (size_t i = 0; i < r->builtins; i++)
+		if (r->builtin[i].inbox.len)
 			return r->now_ns;
 	return least(router_next_init(r),
 		     r->options->workload && r->all_ready ? maelstrom_due(r->options->workload) : FAULT_NEVER);

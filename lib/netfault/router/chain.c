@@ -51,34 +51,34 @@ struct step {
 	enum move move;
 	bool at_hub;
 	uint64_t replies, after_takeover, reactions;
-	uint64_t patience;              /* the time limit, as a multiple of reaction_ns */
+	uint64_t limit_factor;          /* the time limit, as a multiple of reaction_ns */
 };
 
 struct node {
 	uint64_t sent[TYPES_MAX];       /* while the chain learns the hub's type */
 	size_t last_type;
 	uint64_t forwards_ns;           /* until then, the node may be forwarding a client's request */
-	uint64_t asked_ns[REWOUND_REQUESTS];    /* the times of its last requests, the oldest first */
+	uint64_t request_ns[REWOUND_REQUESTS];  /* the times of its last requests, the oldest first */
 	uint64_t silent_until;          /* the number of the step that ends its silence */
 };
 
 struct chain {
 	struct fault_options options;
 	struct fault_stream stream;
-	uint64_t drawn, length;
+	uint64_t random_index, length;
 	struct { uint64_t hash; bool of_clients, routine; } type[TYPES_MAX];
 	size_t types, hub_type;         /* hub_type: 0 while it is unknown */
 	uint64_t hub_sent;              /* the highest count in any node's `sent` */
 	size_t hub, reactor;            /* reactor: the node that reacted last */
 	uint64_t reaction_ns;           /* the longest time from silencing the hub to a reaction; 0: unknown */
-	bool talks;                     /* a node has sent a message to another node */
+	bool has_peer_traffic;          /* a node has sent a message to another node */
 	struct { bool waits; size_t node; uint64_t by_ns; } rewind;     /* by_ns: the next step rewinds the node */
 
 	enum style style;
 	struct step last;               /* the step of the last fault other than a rewind; patience 0: none */
 	struct step left;               /* what the current step still waits for */
 	uint64_t steps, faults;         /* so far; `faults` counts those of the current chain */
-	uint64_t began_ns, due_ns, messages_left;
+	uint64_t started_ns, due_ns, messages_left;
 	size_t first_hub;               /* of the current step */
 	bool taken_over, reacted, served;       /* in the current step; served: a client's request has succeeded */
 	bool learning, recovering;      /* the current step is the first one without faults; it follows a chain */
@@ -86,9 +86,9 @@ struct chain {
 	struct node node[];
 };
 
-static uint64_t roll(struct chain *c, uint64_t bound)
+static uint64_t random_below(struct chain *c, uint64_t bound)
 {
-	return fault_below(c->stream, c->drawn++, bound);
+	return fault_below(c->stream, c->random_index++, bound);
 }
 
 struct chain *chain_new(const struct fault_options *o, uint64_t length)
@@ -98,11 +98,11 @@ struct chain *chain_new(const struct fault_options *o, uint64_t length)
 	c->options = *o;
 	c->stream = fault_stream(o->seed, "chain", "", 0, "", 0);
 	c->length = length;
-	c->hub = c->first_hub = roll(c, o->node_count);
-	c->style = styles[roll(c, STYLES)];
-	c->left.replies = 3 + roll(c, RECOVERY_REPLIES);
+	c->hub = c->first_hub = random_below(c, o->node_count);
+	c->style = styles[random_below(c, STYLES)];
+	c->left.replies = 3 + random_below(c, RECOVERY_REPLIES);
 	/* Some chains hit the nodes while they form the cluster. */
-	c->learning = c->style == CHASE || (c->style == MIXED && roll(c, 4));
+	c->learning = c->style == CHASE || (c->style == MIXED && random_below(c, 4));
 	c->messages_left = STORM_MESSAGES * o->node_count;
 	c->due_ns = c->learning ? o->every_ns : 0;
 	return c;
@@ -146,26 +146,26 @@ static void count_down(struct chain *c, uint64_t *left, uint64_t now_ns)
 
 static void limit_step(struct chain *c, uint64_t now_ns)
 {
-	if (c->reaction_ns && c->left.patience)
-		end_step_at(c, later(now_ns, c->began_ns + c->left.patience * c->reaction_ns));
+	if (c->reaction_ns && c->left.limit_factor)
+		end_step_at(c, later(now_ns, c->started_ns + c->left.limit_factor * c->reaction_ns));
 }
 
-static void see_reaction(struct chain *c, uint64_t now_ns, size_t from)
+static void observe_reaction(struct chain *c, uint64_t now_ns, size_t from)
 {
 	c->reactor = from;
 	count_down(c, &c->left.reactions, now_ns);
 	if (c->reacted || !is_silent(c, c->first_hub))
 		return;
 	c->reacted = true;
-	c->reaction_ns = later(c->reaction_ns, now_ns - c->began_ns);
+	c->reaction_ns = later(c->reaction_ns, now_ns - c->started_ns);
 	limit_step(c, now_ns);
 }
 
-static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t type)
+static void observe_message(struct chain *c, uint64_t now_ns, size_t from, size_t type)
 {
 	struct node *n = &c->node[from];
 
-	c->talks = true;
+	c->has_peer_traffic = true;
 	if (c->learning && ++n->sent[type] >= c->hub_sent) {
 		c->hub_sent = n->sent[type];
 		c->hub_type = type;
@@ -180,26 +180,26 @@ static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t ty
 	if (now_ns < n->forwards_ns)
 		return;
 	if (type != n->last_type && from != c->first_hub && !c->type[type].routine)
-		see_reaction(c, now_ns, from);
+		observe_reaction(c, now_ns, from);
 	n->last_type = type;
 }
 
-static void see_request(struct chain *c, uint64_t now_ns, size_t to)
+static void observe_request(struct chain *c, uint64_t now_ns, size_t to)
 {
 	struct node *n = &c->node[to];
 
 	n->forwards_ns = now_ns + MS;
-	if (c->rewind.waits && n->asked_ns[0] && n->asked_ns[0] < now_ns) {
+	if (c->rewind.waits && n->request_ns[0] && n->request_ns[0] < now_ns) {
 		c->rewind.waits = false;
 		c->rewind.node = to;
-		c->rewind.by_ns = now_ns - n->asked_ns[0];
+		c->rewind.by_ns = now_ns - n->request_ns[0];
 		end_step_at(c, now_ns);
 	}
-	memmove(n->asked_ns, n->asked_ns + 1, sizeof(n->asked_ns) - sizeof(*n->asked_ns));
-	n->asked_ns[REWOUND_REQUESTS - 1] = now_ns;
+	memmove(n->request_ns, n->request_ns + 1, sizeof(n->request_ns) - sizeof(*n->request_ns));
+	n->request_ns[REWOUND_REQUESTS - 1] = now_ns;
 }
 
-void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *text, size_t len)
+void chain_observe(struct chain *c, uint64_t now_ns, int from, int to, const char *text, size_t len)
 {
 	struct wire_line line;
 	size_t type;
@@ -209,11 +209,11 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 		return;
 	type = type_of(c, line.type);
 	if (from < 0 && to >= 0)
-		see_request(c, now_ns, (size_t)to);
+		observe_request(c, now_ns, (size_t)to);
 	/* A request or reply that a node forwards shows nothing about its role. */
 	c->type[type].of_clients |= from < 0 || to < 0;
 	if (!c->type[type].of_clients)
-		see_message(c, now_ns, (size_t)from, type);
+		observe_message(c, now_ns, (size_t)from, type);
 	if (from < 0 || to >= 0 || line.in_reply_to.kind == WIRE_ABSENT || wire_text_is(line.type, "error"))
 		return;
 	c->served = true;
@@ -227,7 +227,7 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 /* --- Choosing a fault --- */
 
 /* Chooses one of these moves by weight. If --nemesis allows none of them, it chooses among all. */
-static enum move draw_move(struct chain *c, unsigned among)
+static enum move choose_move(struct chain *c, unsigned among)
 {
 	enum move chosen = MOVES;
 	uint64_t total = 0;
@@ -235,35 +235,35 @@ static enum move draw_move(struct chain *c, unsigned among)
 	for (unsigned set = among; chosen == MOVES; set = ANY)
 		for (enum move m = 0; m < MOVES; m++)
 			if (set >> m & 1 && moves[m].kinds & c->options.nemesis &&
-			    roll(c, total += moves[m].weight) < moves[m].weight)
+			    random_below(c, total += moves[m].weight) < moves[m].weight)
 				chosen = m;
 	return chosen;
 }
 
 /* `faulty`: an earlier fault stays in force. A second cut would then only leave the nodes unconnected. */
-static struct step draw_step(struct chain *c, bool faulty)
+static struct step choose_step(struct chain *c, bool faulty)
 {
-	struct step s = { .at_hub = true, .replies = 3U << roll(c, 3), .patience = 8 };
-	uint64_t end = roll(c, 4);
+	struct step s = { .at_hub = true, .replies = 3U << random_below(c, 3), .limit_factor = 8 };
+	uint64_t end = random_below(c, 4);
 
 	if (c->rewind.by_ns) {
 		s.move = REWIND;
 	} else if (c->style == CHASE) {
-		s.move = c->faults && c->last.patience ? c->last.move : draw_move(c, SILENCING);
+		s.move = c->faults && c->last.limit_factor ? c->last.move : choose_move(c, SILENCING);
 		/* The hub's messages arrive after its successor's, also if it notices that it is cut off. */
 		if (c->faults == 1 && c->reaction_ns && c->options.nemesis & FAULT_NEMESIS_SLOW && end == 0)
 			s.move = HOLD;
 	} else if (c->style == SPLIT && c->faults < 2) {
-		s.move = draw_move(c, 1U << (c->faults ? PAUSE : BRIDGE));
+		s.move = choose_move(c, 1U << (c->faults ? PAUSE : BRIDGE));
 		s.reactions = c->options.node_count - 1;
-	} else if (c->faults && c->last.patience && !faulty && !roll(c, 3)) {
+	} else if (c->faults && c->last.limit_factor && !faulty && !random_below(c, 3)) {
 		s = c->last;
 	} else {
-		s.move = draw_move(c, faulty ? ANY & ~CUTS : ANY);
-		s.at_hub = roll(c, 4);
-		s.patience = 2U << roll(c, 3);
-		s.after_takeover = end == 0 ? 1 : end == 1 ? 1 + roll(c, 4 * c->options.node_count) : 0;
-		s.reactions = end == 2 ? 1 + roll(c, c->options.node_count) : 0;
+		s.move = choose_move(c, faulty ? ANY & ~CUTS : ANY);
+		s.at_hub = random_below(c, 4);
+		s.limit_factor = 2U << random_below(c, 3);
+		s.after_takeover = end == 0 ? 1 : end == 1 ? 1 + random_below(c, 4 * c->options.node_count) : 0;
+		s.reactions = end == 2 ? 1 + random_below(c, c->options.node_count) : 0;
 	}
 	return s;
 }
@@ -301,8 +301,8 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 		      struct buf *b)
 {
 	uint64_t scale_ms = 1 + (c->reaction_ns ? c->reaction_ns : c->options.every_ns / 16) / MS;
-	uint64_t some_ns = (1 + roll(c, scale_ms)) * MS;
-	bool brief = move == CRASH_ALL || (c->style != CHASE && roll(c, 2));
+	uint64_t some_ns = (1 + random_below(c, scale_ms)) * MS;
+	bool brief = move == CRASH_ALL || (c->style != CHASE && random_below(c, 2));
 
 	if (CUTS >> move & 1) {
 		put_network_fault(c, move, target, count, o, b);
@@ -315,10 +315,10 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 		/* A node that returns immediately meets the messages that were sent to its last incarnation. */
 		*o = (struct fault_order){ .kind = FAULT_ORDER_CRASH, .for_ns = brief ? MS : 0 };
 		o->kills = move == CRASH && c->options.nemesis & FAULT_NEMESIS_KILL &&
-			   (!(c->options.nemesis & FAULT_NEMESIS_CRASH) || roll(c, 2));
+			   (!(c->options.nemesis & FAULT_NEMESIS_CRASH) || random_below(c, 2));
 	} else if (move == SKEW) {
 		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .drift = 1 };
-		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 8 : -8);
+		o->offset_ns = (int64_t)some_ns * (random_below(c, 2) ? 8 : -8);
 	} else if (move == REWIND) {
 		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .offset_ns = -(int64_t)c->rewind.by_ns, .drift = 1 };
 	} else {
@@ -333,10 +333,11 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 
 static void start_fault(struct chain *c, bool faulty, struct router *r)
 {
-	const struct step s = c->left = draw_step(c, faulty);
-	size_t nodes = c->options.node_count, target = s.at_hub ? c->hub : roll(c, 2) ? c->reactor : roll(c, nodes);
-	bool groups = s.move == CUT && nodes > 4 && c->options.nemesis & FAULT_NEMESIS_PARTITION && roll(c, 2);
-	bool lingers = c->style == MIXED && s.move != PAUSE && s.move != CRASH && !roll(c, 4);
+	const struct step s = c->left = choose_step(c, faulty);
+	size_t nodes = c->options.node_count;
+	size_t target = s.at_hub ? c->hub : random_below(c, 2) ? c->reactor : random_below(c, nodes);
+	bool groups = s.move == CUT && nodes > 4 && c->options.nemesis & FAULT_NEMESIS_PARTITION && random_below(c, 2);
+	bool lingers = c->style == MIXED && s.move != PAUSE && s.move != CRASH && !random_below(c, 4);
 	size_t count = groups ? (nodes - 1) / 2 : 1;
 	uint64_t until = c->steps + (s.move == BRIDGE ? SPAN_MAX : lingers ? 2 : 1);
 	struct fault_order o = { .nodes = NULL };
@@ -354,7 +355,7 @@ static void start_fault(struct chain *c, bool faulty, struct router *r)
 	for (size_t i = 0; i < count && SILENCING >> s.move & 1 && !o.for_ns; i++)
 		c->node[(target + i) % nodes].silent_until = until;
 	if (c->style == SPLIT && !c->faults)
-		end_step_at(c, c->began_ns);
+		end_step_at(c, c->started_ns);
 	c->faults++;
 	buf_release(&names);
 }
@@ -379,7 +380,8 @@ static bool end_faults(struct chain *c, struct router *r)
 /* True if the step is to wait for the request that a rewind needs. */
 static bool prepares_rewind(struct chain *c)
 {
-	return !c->talks && c->node[c->hub].asked_ns[0] && c->options.nemesis & FAULT_NEMESIS_SKEW && roll(c, 2);
+	return !c->has_peer_traffic && c->node[c->hub].request_ns[0] && c->options.nemesis & FAULT_NEMESIS_SKEW &&
+	       random_below(c, 2);
 }
 
 bool chain_step(struct chain *c, struct router *r)
@@ -388,16 +390,16 @@ bool chain_step(struct chain *c, struct router *r)
 	bool recovered = c->recovering, faulty, gap;
 
 	c->steps++;
-	c->began_ns = now_ns;
+	c->started_ns = now_ns;
 	c->due_ns = now_ns + c->options.every_ns;
 	c->messages_left = STORM_MESSAGES * c->options.node_count;
 	c->first_hub = c->hub;
 	c->taken_over = c->reacted = c->served = false;
-	c->left = (struct step){ .replies = RECOVERY_REPLIES, .patience = 8 };
+	c->left = (struct step){ .replies = RECOVERY_REPLIES, .limit_factor = 8 };
 	faulty = end_faults(c, r);
-	gap = c->style == SPLIT ? faulty && c->faults == 2 : c->style == MIXED && c->faults && !roll(c, 4);
+	gap = c->style == SPLIT ? faulty && c->faults == 2 : c->style == MIXED && c->faults && !random_below(c, 4);
 	if (recovered)
-		c->style = styles[roll(c, STYLES)];
+		c->style = styles[random_below(c, STYLES)];
 	c->recovering = c->faults == c->length && !faulty;
 	c->rewind.waits = false;
 	if (c->recovering) {

@@ -33,7 +33,7 @@ struct router;
 struct chain *chain_new(const struct fault_options *, uint64_t length);
 
 /* Call for each line that is sent. `from` and `to` are indexes of nodes, or -1. */
-void chain_see(struct chain *, uint64_t now_ns, int from, int to, const char *line, size_t len);
+void chain_observe(struct chain *, uint64_t now_ns, int from, int to, const char *line, size_t len);
 
 /* Returns the time at which the current step ends. */
 uint64_t chain_due(const struct chain *);

@@ -19,7 +19,7 @@ enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 10000 };
 
 /* --- To nodes --- */
 
-void router_say(struct router_end *to, const char *src, struct wire_text dest)
+void router_send_direct(struct router_end *to, const char *src, struct wire_text dest)
 {
 	struct router *r = to->router;
 	struct traffic_link *link = router_trace(r, wire_text_of(src), dest, r->line.at, r->line.len - 1);
@@ -38,17 +38,17 @@ static void send_init(struct router_end *e)
 	buf_printf(line, "\"type\":\"init\",\"msg_id\":%d,\"node_id\":", INIT_MSG_ID);
 	wire_put_string(line, e->name, strlen(e->name));
 	buf_printf(line, ",\"node_ids\":%.*s", (int)e->in->members.len, e->in->members.at);
-	if (!r->options->maelstrom && e->begun && (r->nodes > r->here || r->options->peers))
+	if (!r->options->maelstrom && e->initialized && (r->nodes > r->here || r->options->peers))
 		buf_puts(line, ",\"restarted\":true");
 	wire_end(line);
-	router_say(e, from, wire_text_of(e->name));
+	router_send_direct(e, from, wire_text_of(e->name));
 }
 
 void router_started(struct router_end *e)
 {
 	struct router *r = e->router;
 
-	router_look(r);
+	router_update_clock(r);
 	e->started_ns = r->now_ns;
 	e->hinted_ns = FAULT_NEVER;
 	if (r->faults.trace)
@@ -61,20 +61,20 @@ void router_started(struct router_end *e)
 	r->unready += r->options->maelstrom;
 }
 
-void router_ended(struct router_end *e, int status, bool asked)
+void router_exited(struct router_end *e, int status, bool requested)
 {
 	struct router *r = e->router;
 
-	router_look(r);
-	if (!asked && !r->options->restart && !e->ready)
+	router_update_clock(r);
+	if (!requested && !r->options->restart && !e->ready)
 		router_no_init(e, "ended before it answered its init");
-	else if (!asked && !r->options->restart && r->options->workload)
+	else if (!requested && !r->options->restart && r->options->workload)
 		maelstrom_failed(r->options->workload, r->now_ns, e->name, "ended by itself");
 	router_is_ready(e);
-	if (!asked || (WIFEXITED(status) && !router_obeyed(status)))
-		router_ended_itself(e, status);
+	if (!requested || (WIFEXITED(status) && !is_expected_exit(status)))
+		router_hint_exit(e, status);
 	if (r->faults.trace)
-		trace_death(traffic_trace(r->faults.traffic), r->now_ns, e->name, status, asked);
+		trace_death(traffic_trace(r->faults.traffic), r->now_ns, e->name, status, requested);
 }
 
 /* Clients and hosts get no init to reply to. */
@@ -82,7 +82,7 @@ static bool is_starting(const struct router_end *e)
 {
 	enum { START_NS = 100000000 };
 
-	return e->kind == ROUTER_NODE && !e->router->options->hosts ? !e->begun : e->router->now_ns < START_NS;
+	return e->kind == ROUTER_NODE && !e->router->options->hosts ? !e->initialized : e->router->now_ns < START_NS;
 }
 
 void router_log_exit(struct router_end *e, int status, bool fails, bool restarts)
@@ -103,7 +103,7 @@ void router_log_exit(struct router_end *e, int status, bool fails, bool restarts
 		failure_warn_exit(source, e->name, e->label, status, suffix);
 }
 
-bool router_obeyed(int status)
+bool is_expected_exit(int status)
 {
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == 128 + SIGTERM;
@@ -136,7 +136,7 @@ void router_down(struct router_end *gone, bool everywhere)
 		buf_puts(&r->line, "\"type\":\"peer_down\",\"node\":");
 		wire_put_string(&r->line, gone->name, strlen(gone->name));
 		wire_end(&r->line);
-		router_say(e, "net", wire_text_of(e->name));
+		router_send_direct(e, "net", wire_text_of(e->name));
 		if (e->hinted_ns == FAULT_NEVER)
 			e->hinted_ns = r->now_ns;
 	}
@@ -145,7 +145,7 @@ void router_down(struct router_end *gone, bool everywhere)
 /* --- Faults --- */
 
 /* The apply_fault callback must not issue another order, which would invalidate `out`. */
-static void carry_out(struct router *r, const struct fault_out *out)
+static void apply_orders(struct router *r, const struct fault_out *out)
 {
 	for (size_t i = 0; r->faults.trace && i < out->count; i++)
 		trace_fault(traffic_trace(r->faults.traffic), r->now_ns, &out->orders[i]);
@@ -175,7 +175,7 @@ static void carry_out(struct router *r, const struct fault_out *out)
 
 static bool is_real_time(const struct router *r)
 {
-	return r->calls->look;
+	return r->calls->update_clock;
 }
 
 /*
@@ -191,7 +191,7 @@ static uint64_t advance(struct router *r)
 	do {
 		until_ns = is_real_time(r) ? least(fault_net_deadline(net), r->now_ns) : r->now_ns;
 		fault_net_advance(net, until_ns, &out);
-		carry_out(r, &out);
+		apply_orders(r, &out);
 		r->fault_steps -= r->fault_steps > 0;
 	} while (until_ns < r->now_ns && r->fault_steps);
 	return fault_net_deadline(net) <= r->now_ns ? until_ns : r->now_ns;
@@ -206,7 +206,7 @@ const char *router_order(struct router *r, const struct fault_order *o, uint64_t
 	const char *why;
 
 	*id = 0;
-	router_look(r);
+	router_update_clock(r);
 	at_ns = is_real_time(r) && fault_net_deadline(net) <= r->now_ns ? advance(r) : r->now_ns;
 	why = fault_net_order(net, at_ns, o, &out);
 	if (why)
@@ -214,7 +214,7 @@ const char *router_order(struct router *r, const struct fault_order *o, uint64_t
 	for (size_t i = 0; i < out.count; i++)
 		if (!out.orders[i].ends && out.orders[i].kind == o->kind)
 			*id = out.orders[i].id;
-	carry_out(r, &out);
+	apply_orders(r, &out);
 	return NULL;
 }
 
@@ -240,7 +240,7 @@ void router_faults(struct router *r)
 
 /* --- From nodes --- */
 
-void router_hear(struct router_end *node, const char *text, size_t len)
+void router_handle_init_reply(struct router_end *node, const char *text, size_t len)
 {
 	struct router *r = node->router;
 	struct wire_line line;
@@ -251,7 +251,7 @@ void router_hear(struct router_end *node, const char *text, size_t len)
 	if (router_parse(&line, text, len))
 		return;
 	if (wire_text_is(line.type, "init_ok")) {
-		node->begun = true;
+		node->initialized = true;
 		router_is_ready(node);
 		if (r->options->workload)
 			maelstrom_node_started(r->options->workload, r->now_ns, node->name);
@@ -261,6 +261,6 @@ void router_hear(struct router_end *node, const char *text, size_t len)
 	wire_line_body(WIRE_NAMES("text"), &line, &value);
 	router_warn(r, "%s answers init with an error: %s", node->label,
 		    wire_string(&value, why, sizeof(why) - 1) ? why : "it does not say which");
-	r->told_maelstrom = true;       /* the hint would add nothing */
+	r->hinted_maelstrom = true;     /* the hint would add nothing */
 	router_no_init(node, "answered its init with an error");
 }

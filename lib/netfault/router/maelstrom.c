@@ -15,7 +15,7 @@ static const uint64_t init_s = 10;              /* Maelstrom's init timeout */
 /* --- Initialization --- */
 
 /* Ends the run if a node has missed its init deadline, and logs the first such node. */
-void router_look_at_inits(struct router *r)
+void router_check_inits(struct router *r)
 {
 	for (size_t i = 0; i < r->here; i++) {
 		struct router_end *e = r->node[i];
@@ -107,17 +107,17 @@ bool router_holds(struct router_end *from, const struct router_end *to, const ch
 
 /* --- Nodes that were written for Maelstrom, without its option --- */
 
-void router_unanswered(struct router *r)
+void router_hint_no_reply(struct router *r)
 {
-	router_look(r);
+	router_update_clock(r);
 	/* In real time, a node may just be slow to start. */
 	if (r->options->maelstrom || r->options->hosts || (r->now_ns < second_ns && !r->options->lockstep))
 		return;
-	for (size_t i = 0; i < r->here && !r->told_maelstrom; i++) {
-		if (r->node[i]->begun || !r->node[i]->up)
+	for (size_t i = 0; i < r->here && !r->hinted_maelstrom; i++) {
+		if (r->node[i]->initialized || !r->node[i]->up)
 			continue;
 		router_warn(r, "%s has not answered its init: what is written for Maelstrom wants --maelstrom", r->node[i]->label);
-		r->told_maelstrom = true;
+		r->hinted_maelstrom = true;
 	}
 }
 
@@ -127,20 +127,20 @@ static bool killed(int status)
 	return WIFSIGNALED(status) && (WTERMSIG(status) == SIGKILL || WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT);
 }
 
-void router_ended_itself(struct router_end *e, int status)
+void router_hint_exit(struct router_end *e, int status)
 {
 	struct router *r = e->router;
 	const uint64_t soon_ns = r->options->lockstep ? second_ns / 100 : 5 * second_ns;        /* allows for load */
 
 	/* A node reads init first, so an exit before its reply has another cause, such as a wrong option. */
-	if (!e->begun) {
-		r->told_maelstrom |= WIFEXITED(status) && WEXITSTATUS(status) == EXIT_USAGE;
+	if (!e->initialized) {
+		r->hinted_maelstrom |= WIFEXITED(status) && WEXITSTATUS(status) == EXIT_USAGE;
 		return;
 	}
-	if (r->told_maelstrom || e->hinted_ns == FAULT_NEVER || r->now_ns - e->hinted_ns > soon_ns || killed(status))
+	if (r->hinted_maelstrom || e->hinted_ns == FAULT_NEVER || r->now_ns - e->hinted_ns > soon_ns || killed(status))
 		return;
 	router_warn(r, "%s exited soon after peer_down; if it was written for Maelstrom, use --maelstrom", e->label);
-	r->told_maelstrom = true;
+	r->hinted_maelstrom = true;
 }
 
 /* --- Message ids --- */

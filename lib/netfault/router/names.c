@@ -88,7 +88,7 @@ static size_t place(const struct names *b, const char *name, size_t len, uint32_
 /* Age is measured in new names, because nothing needs to expire while none are added. */
 static uint64_t age(const struct names *b)
 {
-	return b->given >> AGE_BITS;
+	return b->assigned >> AGE_BITS;
 }
 
 void *names_find(const struct names *b, const char *name, size_t len)
@@ -151,7 +151,7 @@ bool names_put(struct names *b, const char *name, size_t len, void *owner)
 	}
 	b->used += !b->hash[i];
 	b->owned += !b->owner[i];
-	b->given += !b->owner[i];
+	b->assigned += !b->owner[i];
 	b->hash[i] = h;
 	b->owner[i] = owner;
 	b->entry[i].asked = age(b);

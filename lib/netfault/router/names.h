@@ -20,7 +20,7 @@ struct names {
 	size_t mask;
 	size_t used, owned;             /* entries with a name; entries with an owner */
 	uint64_t left;                  /* how often a name has lost its owner */
-	uint64_t given;                 /* how often a name has gained an owner */
+	uint64_t assigned;              /* how often a name has gained an owner */
 	size_t hand;                    /* the next entry that names_drop_idle examines */
 	uint64_t seed;                  /* random, so that clients cannot choose colliding names */
 	uint64_t *owed;                 /* by a name's hash: see names_owed */

@@ -163,7 +163,7 @@ bool router_add_peer(struct router *r, struct router_end *e)
 	return true;
 }
 
-static void take_out(struct router_end **list, size_t count, const struct router_end *e)
+static void remove_from(struct router_end **list, size_t count, const struct router_end *e)
 {
 	for (size_t i = 0, kept = 0; i < count; i++)
 		if (list[i] != e)
@@ -172,8 +172,8 @@ static void take_out(struct router_end **list, size_t count, const struct router
 
 void router_remove_peer(struct router *r, struct router_end *e)
 {
-	take_out(r->node, r->nodes, e);
-	take_out(r->listed, r->nodes, e);
+	remove_from(r->node, r->nodes, e);
+	remove_from(r->listed, r->nodes, e);
 	r->nodes--;
 	nodes_changed(r);
 	names_forget(&r->names, e, 0);
@@ -270,13 +270,13 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	(void)!getrandom(&seed, sizeof(seed), GRND_NONBLOCK);
 	names_init(&r->names, seed);
 	open_groups(r);
-	router_open_inside(r);
+	router_builtin_open(r);
 }
 
-static void tell_losses(struct router *r)
+static void log_losses(struct router *r)
 {
 	static const char *const why[LOSSES] = {
-		[LOSS_NOBODY] = "for nobody", [LOSS_LEFT] = "for clients that had gone",
+		[LOSS_UNKNOWN_DEST] = "for nobody", [LOSS_LEFT] = "for clients that had gone",
 		[LOSS_DOWN] = "for nodes that were down", [LOSS_QUEUE] = "for those that did not read",
 		[LOSS_NO_MESSAGE] = "that were no messages", [LOSS_REFUSED] = "that were refused",
 	};
@@ -296,8 +296,8 @@ static void tell_losses(struct router *r)
 
 enum exit_status router_close(struct router *r, enum exit_status status)
 {
-	tell_losses(r);
-	router_look(r);
+	log_losses(r);
+	router_update_clock(r);
 	status = fault_setup_close(&r->faults, r->now_ns, status);
 	for (size_t i = 0; i < r->nodes; i++)
 		free(r->node[i]->label);
@@ -306,7 +306,7 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 	for (size_t i = 0; i < r->options->groups; i++)
 		buf_release(&r->group[i].members);
 	free(r->group);
-	router_close_inside(r);
+	router_builtin_close(r);
 	buf_release(&r->line);
 	buf_release(&r->for_any);
 	buf_release(&r->aliased);

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 
 /* A client that asked for a crash or a restart of one or more nodes. */
-struct router_asker {
+struct router_requester {
 	struct buf src, msg_id;         /* msg_id is empty if no reply is wanted */
 	size_t left;                    /* nodes that are not yet down, or not yet up again */
 	const char *type;               /* of the request */
@@ -56,7 +56,7 @@ static void put_faults(struct router *r, bool links)
 {
 	struct fault_out out;
 
-	router_look(r);
+	router_update_clock(r);
 	fault_net_list(r->faults.traffic->net, r->now_ns, NULL, NULL, &out);
 	buf_puts(&r->line, ",\"faults\":[");
 	for (size_t i = 0; i < out.count; i++) {
@@ -97,23 +97,23 @@ static bool is_either(struct wire_text type, const char *a, const char *b)
 }
 
 /* Sends r->line to the client that used this name last. */
-static void answer(struct router *r, struct wire_text src)
+static void reply(struct router *r, struct wire_text src)
 {
 	struct router_end *to = names_find(&r->names, src.p, src.len);
 
 	if (!to || to->kind != ROUTER_CLIENT)
 		return;
-	to->answered++;
-	router_say(to, "net", src);
+	to->replies++;
+	router_send_direct(to, "net", src);
 }
 
-static void answer_error(struct router *r, struct wire_text src, struct wire_text msg_id, enum wire_code code,
-			 const char *text)
+static void reply_error(struct router *r, struct wire_text src, struct wire_text msg_id, enum wire_code code,
+			const char *text)
 {
 	if (!msg_id.len)
 		return;
 	wire_error(router_blank(&r->line), "net", src, msg_id, code, text);
-	answer(r, src);
+	reply(r, src);
 }
 
 void router_unserved(struct router *r, const char *group, const char *text, size_t len)
@@ -124,12 +124,12 @@ void router_unserved(struct router *r, const char *group, const char *text, size
 	if (router_parse(&line, text, len) || line.in_reply_to.kind != WIRE_ABSENT)
 		return;
 	snprintf(why, sizeof(why), "no node of '%s' can be reached", group);
-	answer_error(r, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
+	reply_error(r, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
 }
 
 /* Replies with TYPE_ok, and with the fault's id unless it is 0, and the warning unless it is NULL. Some types have lists. */
-static void answer_ok(struct router *r, struct wire_text type, struct wire_text src, struct wire_text msg_id,
-		      uint64_t id, const char *warning)
+static void reply_ok(struct router *r, struct wire_text type, struct wire_text src, struct wire_text msg_id,
+		     uint64_t id, const char *warning)
 {
 	if (!msg_id.len)
 		return;
@@ -148,19 +148,19 @@ static void answer_ok(struct router *r, struct wire_text type, struct wire_text 
 		put_proxies(r, wire_text_is(type, "proxy"));
 	}
 	wire_end(&r->line);
-	answer(r, src);
+	reply(r, src);
 }
 
 /* --- Faults --- */
 
-struct router_asker *router_wait(struct router *r)
+struct router_requester *router_wait(struct router *r)
 {
-	if (r->asker)
-		r->asker->left++;
-	return r->asker;
+	if (r->requester)
+		r->requester->left++;
+	return r->requester;
 }
 
-void router_waited(struct router *r, struct router_asker *a, int why)
+void router_waited(struct router *r, struct router_requester *a, int why)
 {
 	struct wire_text src, msg_id;
 
@@ -173,9 +173,9 @@ void router_waited(struct router *r, struct router_asker *a, int why)
 	src = (struct wire_text){ a->src.at, a->src.len };
 	msg_id = (struct wire_text){ a->msg_id.at, a->msg_id.len };
 	if (a->why)
-		answer_error(r, src, msg_id, WIRE_ABORT, strerror(a->why));
+		reply_error(r, src, msg_id, WIRE_ABORT, strerror(a->why));
 	else
-		answer_ok(r, wire_text_of(a->type), src, msg_id, 0, a->warning.count ? a->warning.text : NULL);
+		reply_ok(r, wire_text_of(a->type), src, msg_id, 0, a->warning.count ? a->warning.text : NULL);
 	buf_release(&a->src);
 	buf_release(&a->msg_id);
 	free(a);
@@ -193,7 +193,7 @@ static const char *order_fault(struct router *r, const struct fault_order *o, ui
 static const char *kill_nodes(struct router *r, const struct wire_line *line, const struct fault_order *o,
 			      const struct plan_warning *warning)
 {
-	struct router_asker *a = must_calloc(1, sizeof(*a));
+	struct router_requester *a = must_calloc(1, sizeof(*a));
 	const char *why;
 	uint64_t id = 0;
 
@@ -202,9 +202,9 @@ static const char *kill_nodes(struct router *r, const struct wire_line *line, co
 	a->left = 1;                    /* delays the reply until all nodes have the order */
 	buf_add(&a->src, line->src.p, line->src.len);
 	buf_add(&a->msg_id, line->msg_id.json.p, line->msg_id.json.len);
-	r->asker = a;
+	r->requester = a;
 	why = order_fault(r, o, &id);
-	r->asker = NULL;
+	r->requester = NULL;
 	if (why)
 		buf_release(&a->msg_id);        /* the caller replies with the error instead */
 	router_waited(r, a, 0);
@@ -243,17 +243,18 @@ static void order(struct router *r, const struct wire_line *line)
 	bool kills;
 
 	if (plan_parse(&o, line->body.p, line->body.len, true, &error)) {
-		answer_error(r, src, msg_id, WIRE_MALFORMED, error.why);
+		reply_error(r, src, msg_id, WIRE_MALFORMED, error.why);
 		return;
 	}
 	kills = o.kind == FAULT_ORDER_CRASH || o.kind == FAULT_ORDER_RESTART;
 	if (kills && (why = refused(r, &o))) {
-		answer_error(r, src, msg_id, WIRE_PRECONDITION, why);
+		reply_error(r, src, msg_id, WIRE_PRECONDITION, why);
 	} else if ((why = kills ? kill_nodes(r, line, &o, &error.warning) : order_fault(r, &o, &id))) {
 		/* A well-formed heal can fail only because its fault has ended or never existed. */
-		answer_error(r, src, msg_id, o.kind == FAULT_ORDER_HEAL ? WIRE_PRECONDITION : WIRE_MALFORMED, why);
+		reply_error(r, src, msg_id, o.kind == FAULT_ORDER_HEAL ? WIRE_PRECONDITION : WIRE_MALFORMED, why);
 	} else if (!kills) {
-		answer_ok(r, line->type, src, msg_id, id, error.warning.count ? error.warning.text : without_effect(r, &o));
+		reply_ok(r, line->type, src, msg_id, id,
+			 error.warning.count ? error.warning.text : without_effect(r, &o));
 	}
 	fault_order_release(&o);
 }
@@ -280,7 +281,7 @@ static const char *set_peer(struct router *r, const struct net_peer *is, enum wi
 	why = r->calls->peer(r, is);
 	if (why || !r->faults.trace || !was == !is->address)
 		return why;
-	router_look(r);
+	router_update_clock(r);
 	trace_peer(traffic_trace(r->faults.traffic), r->now_ns, is->name, !is->address);
 	return NULL;
 }
@@ -325,7 +326,7 @@ static const char *read_proxy(struct router_end *from, const struct wire_line *l
 		return "proxies can change only with --proxies or --tcp, and without nodes, peers or services";
 	if (!from->manages)
 		return "only a Unix or loopback address of --listen-control or --listen accepts this request";
-	if (from->wrong)
+	if (from->malformed)
 		return "this connection has sent a malformed line";
 	*code = WIRE_MALFORMED;
 	for (int i = NODE; i <= (adds ? SERVER : NODE); i++)
@@ -346,9 +347,9 @@ void router_request(struct router_end *from, const char *text, size_t len)
 
 	if (!line.src.p)
 		return;
-	from->asked += line.msg_id.json.len > 0;
+	from->requests += line.msg_id.json.len > 0;
 	if (malformed) {
-		answer_error(from->router, line.src, line.msg_id.json, WIRE_MALFORMED, line.error);
+		reply_error(from->router, line.src, line.msg_id.json, WIRE_MALFORMED, line.error);
 		return;
 	}
 	if (plan_type(line.type.p, line.type.len)) {
@@ -363,7 +364,7 @@ void router_request(struct router_end *from, const char *text, size_t len)
 	else if (!is_either(line.type, "nodes", "proxies") && !is_either(line.type, "links", "faults"))
 		why = wire_code_text(code);
 	if (why)
-		answer_error(from->router, line.src, line.msg_id.json, code, why);
+		reply_error(from->router, line.src, line.msg_id.json, code, why);
 	else
-		answer_ok(from->router, line.type, line.src, line.msg_id.json, 0, NULL);
+		reply_ok(from->router, line.type, line.src, line.msg_id.json, 0, NULL);
 }

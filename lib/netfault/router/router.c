@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-enum { TOLD_MAX = 100, EXCERPT_BYTES = 60 };
+enum { WARNINGS_MAX = 100, EXCERPT_BYTES = 60 };
 
 /* --- Finding a field without parsing: a false match only causes a needless wait --- */
 
 /* The field usually follows the type directly, but may be anywhere. */
-static bool has_member(const char *line, size_t len, const char *dest_end, const char *name, size_t name_len)
+static bool has_field(const char *line, size_t len, const char *dest_end, const char *name, size_t name_len)
 {
 	const char *p = router_type_at(line, len, dest_end), *end = line + len, *quote;
 
@@ -20,17 +20,17 @@ static bool has_member(const char *line, size_t len, const char *dest_end, const
 	return memmem(line, len, name, name_len) != NULL;
 }
 
-#define HAS_MEMBER(line, len, dest_end, name) has_member(line, len, dest_end, name, sizeof(name) - 1)
+#define HAS_FIELD(line, len, dest_end, name) has_field(line, len, dest_end, name, sizeof(name) - 1)
 
 /* --- Lost lines --- */
 
-void router_wrong(struct router_end *from, const char *why)
+void router_malformed(struct router_end *from, const char *why)
 {
 	struct router *r = from->router;
 
 	r->lost[LOSS_NO_MESSAGE]++;
-	/* TOLD_MAX keeps a client that reconnects repeatedly from filling the log. */
-	if (!from->wrong++ && (from->kind != ROUTER_CLIENT || r->told_wrong++ < TOLD_MAX))
+	/* WARNINGS_MAX keeps a client that reconnects repeatedly from filling the log. */
+	if (!from->malformed++ && (from->kind != ROUTER_CLIENT || r->malformed_clients++ < WARNINGS_MAX))
 		router_warn(r, "%s: line %ju is no message: %s", from->label, (uintmax_t)from->lines, why);
 }
 
@@ -38,26 +38,26 @@ void router_wrong(struct router_end *from, const char *why)
  * Counts a line for an unknown name. Returns a description of the name if the line is to be logged, else NULL. A late
  * line for a former client is normal.
  */
-static const char *nobody(struct router *r, struct wire_text dest)
+static const char *count_unknown_dest(struct router *r, struct wire_text dest)
 {
 	bool left = names_has_left(&r->names, dest.p, dest.len);
 
-	if (r->deaf)
+	if (r->closing)
 		return NULL;
-	r->lost[left ? LOSS_LEFT : LOSS_NOBODY]++;
-	if (left || r->lost[LOSS_NOBODY] > 1)
+	r->lost[left ? LOSS_LEFT : LOSS_UNKNOWN_DEST]++;
+	if (left || r->lost[LOSS_UNKNOWN_DEST] > 1)
 		return NULL;
 	return r->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
 						      : "which is no node, and no client has that name";
 }
 
-enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len)
+enum router_loss router_deliver(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
 	struct router *r = to->router;
 
 	if (to->inbox) {
 		buf_add(to->inbox, lines, len);
-		return ROUTER_TAKEN;
+		return ROUTER_DELIVERED;
 	}
 	if (r->options->maelstrom && to->kind == ROUTER_NODE)
 		lines = router_number(r, lines, &len);
@@ -68,16 +68,16 @@ enum router_loss router_put(struct router *r, struct traffic_link *link, struct 
 			    const char *line, size_t len)
 {
 	static const char *const reason[LOSSES] = {
-		[LOSS_LEFT] = "down", [LOSS_DOWN] = "down", [LOSS_QUEUE] = "queue", [LOSS_TOLD] = "nobody",
+		[LOSS_LEFT] = "down", [LOSS_DOWN] = "down", [LOSS_QUEUE] = "queue", [LOSS_REPORTED] = "nobody",
 	};
 	enum router_loss why = to->kind == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN;
 
 	if (to->tag)
 		line = router_unalias(to, line, &len);
 	if (to->up)
-		why = router_carry(to, from, line, len + 1);
+		why = router_deliver(to, from, line, len + 1);
 	r->lost[why]++;
-	if (why != ROUTER_TAKEN && link)
+	if (why != ROUTER_DELIVERED && link)
 		traffic_undelivered(r->faults.traffic, r->now_ns, link, reason[why]);
 	return why;
 }
@@ -85,7 +85,7 @@ enum router_loss router_put(struct router *r, struct traffic_link *link, struct 
 /* --- Lines for "*" or a group --- */
 
 /* If there are only groups, and more than one, "*" is ambiguous and means no node. */
-static bool is_for_anyone(const struct router_end *from, struct wire_text dest)
+static bool is_for_any_node(const struct router_end *from, struct wire_text dest)
 {
 	return from->kind == ROUTER_CLIENT && wire_text_is(dest, "*") && !from->router->unclear;
 }
@@ -97,7 +97,8 @@ static bool is_from_network(struct wire_text said)
 }
 
 /* A client got an answer. */
-static void got_answer(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
+static void note_reply(struct router_end *client, struct router_end *by, const char *line, size_t len,
+		       const char *dest_end)
 {
 	if (by && (client->preferred == by || (by->in && by->in->serves == by)))
 		router_declined(client, by, line, len, dest_end);
@@ -125,7 +126,7 @@ static void deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	struct router_end *to = end_of(r, link, dest), *from = names_find(&r->names, src.p, src.len);
 
 	if (!to) {
-		const char *who = nobody(r, dest);
+		const char *who = count_unknown_dest(r, dest);
 
 		if (who)
 			router_warn(r, "a line of '%.*s' is for '%.*s', %s", (int)src.len, src.p,
@@ -136,33 +137,33 @@ static void deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	}
 	if (to->tag)
 		to = router_recipient(to, dest, line, len);
-	if (router_put(r, link, to, from, line, len) != ROUTER_TAKEN)
+	if (router_put(r, link, to, from, line, len) != ROUTER_DELIVERED)
 		return;
-	if (to->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, NULL, "\"in_reply_to\"")) {
-		to->answered += !link || r->options->lockstep;
-		got_answer(to, from, line, len, NULL);
+	if (to->kind == ROUTER_CLIENT && HAS_FIELD(line, len, NULL, "\"in_reply_to\"")) {
+		to->replies += !link || r->options->lockstep;
+		note_reply(to, from, line, len, NULL);
 	}
 	if (from && from->kind == ROUTER_CLIENT)
-		from->asked += HAS_MEMBER(line, len, NULL, "\"msg_id\"");
+		from->requests += HAS_FIELD(line, len, NULL, "\"msg_id\"");
 }
 
 void router_too_long(struct router_end *from)
 {
 	from->lines++;
 	if (!from->router->wire)
-		router_wrong(from, "it is longer than 16 MiB");
-	else if (!from->wrong++)
+		router_malformed(from, "it is longer than 16 MiB");
+	else if (!from->malformed++)
 		router_warn(from->router, "%s: a line is longer than 16 MiB: it is lost", from->label);
 }
 
-void router_unended(struct router_end *from)
+void router_warn_partial_line(struct router_end *from)
 {
 	struct router *r = from->router;
 
-	if (from->kind != ROUTER_NODE || from->unended)
+	if (from->kind != ROUTER_NODE || from->warned_partial)
 		return;
 	router_warn(r, "%s: its last line has no newline at its end", from->label);
-	from->unended = r->told_maelstrom = true;       /* why answers are missing has been said */
+	from->warned_partial = r->hinted_maelstrom = true;      /* why answers are missing has been said */
 }
 
 void router_arrival(struct router *r)
@@ -181,7 +182,7 @@ struct traffic_link *router_trace(struct router *r, struct wire_text src, struct
 
 	if (!r->faults.trace)
 		return NULL;
-	router_look(r);
+	router_update_clock(r);
 	link = traffic_link(r->faults.traffic, src, dest);
 	traffic_tell(r->faults.traffic, r->now_ns, link, line, len);
 	return link;
@@ -199,7 +200,7 @@ static void before_faults(struct router_end *from, struct traffic_link *link, st
 	if (to && to->tag)
 		to = router_recipient(to, dest, line, len);
 	if (to && to->kind == ROUTER_CLIENT)
-		to->answered += HAS_MEMBER(line, len, NULL, "\"in_reply_to\"");
+		to->replies += HAS_FIELD(line, len, NULL, "\"in_reply_to\"");
 }
 
 /* `said` is the src field of the line. */
@@ -213,30 +214,32 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 	struct router_end *to;
 
 	if (from->kind == ROUTER_CLIENT && names_find(&r->names, src.p, src.len) == from)
-		(void)router_asks(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
+		(void)router_track_request(from, line, len,
+					   dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
 	if (wire_text_is(dest, "net") ||
 	    (from->kind == ROUTER_NODE && !from->ready && wire_text_is(dest, router_init_from(r)))) {
 		router_trace(r, src, dest, line, len);
 		if (from->kind == ROUTER_NODE)
-			router_hear(from, line, len);
+			router_handle_init_reply(from, line, len);
 		else
 			router_request(from, line, len);
 		return;
 	}
-	if (is_for_anyone(from, dest)) {
-		to = router_anyone(from);
+	if (is_for_any_node(from, dest)) {
+		to = router_any_node(from);
 		if (!to)
 			return;
 		dest = wire_text_of(to->name);
 	} else {
 		to = names_find(&r->names, dest.p, dest.len);
-		if (!to && router_asks_nobody(from, line, len, dest))
+		if (!to && router_reject_unknown_dest(from, line, len, dest))
 			return;
 		if (to && to->group && is_from_network(said))
 			return;
 		if (to && to->group) {
 			if (!router_serving(to)->up) {
-				from->asked += from->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, NULL, "\"msg_id\"");
+				from->requests += from->kind == ROUTER_CLIENT &&
+						  HAS_FIELD(line, len, NULL, "\"msg_id\"");
 				router_unserved(r, to->name, line, len);
 			}
 			line = router_for_any(r, line, &len, dest);
@@ -268,13 +271,13 @@ static void no_message(struct router_end *from, const char *line, size_t len, co
 	struct buf why = { 0 };
 
 	buf_puts(&why, error);
-	if (len && from->router->options->maelstrom && from->kind == ROUTER_NODE && !from->wrong) {
+	if (len && from->router->options->maelstrom && from->kind == ROUTER_NODE && !from->malformed) {
 		buf_puts(&why, ": '");
 		buf_excerpt(&why, line, len, EXCERPT_BYTES);
 		buf_puts(&why, *line == '{' ? "'" : "'; what is for people belongs on standard error");
 	}
 	buf_putc(&why, '\0');
-	router_wrong(from, why.at);
+	router_malformed(from, why.at);
 	buf_release(&why);
 }
 
@@ -294,13 +297,13 @@ void router_line(struct router_end *from, const char *line, size_t len)
 		dest = parsed.dest;
 	}
 	if (!src.len)
-		router_wrong(from, "src is empty");
+		router_malformed(from, "src is empty");
 	else if (len > WIRE_LINE_BYTES_MAX)
-		router_wrong(from, "it is longer than 16 MiB");
-	else if (from->access && !router_lets_in(from, line, len, src, dest))
+		router_malformed(from, "it is longer than 16 MiB");
+	else if (from->access && !router_admit(from, line, len, src, dest))
 		return;
 	else if (from->kind != ROUTER_NODE && !router_claim(from, &claimed, len, src))
-		router_wrong(from, "there are too many names");
+		router_malformed(from, "there are too many names");
 	else if (claimed == line)
 		send(from, src, dest, line, len);
 	else
@@ -363,7 +366,8 @@ struct last {
 };
 
 /* Looks up a dest that is not cached. Returns NULL if the line got an error reply or was counted as lost. */
-static struct router_end *look_up(struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
+static struct router_end *resolve_dest(struct router_end *from, const char *line, size_t len, struct wire_text dest,
+				       struct last *last)
 {
 	struct router *r = from->router;
 	struct router_end *to = names_find(&r->names, dest.p, dest.len);
@@ -372,28 +376,29 @@ static struct router_end *look_up(struct router_end *from, const char *line, siz
 	last->group = to && to->group ? to : NULL;
 	if (last->group)
 		return router_serving(to);
-	if (!to && is_for_anyone(from, dest))
-		return router_anyone(from);
+	if (!to && is_for_any_node(from, dest))
+		return router_any_node(from);
 	if (to && to->up)
 		return to;
 	if (to)
 		r->lost[to->kind == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN]++;
-	else if (!router_asks_nobody(from, line, len, dest) && (who = nobody(r, dest)))
+	else if (!router_reject_unknown_dest(from, line, len, dest) && (who = count_unknown_dest(r, dest)))
 		router_warn(r, "%s: line %ju is for '%.*s', %s", from->label, (uintmax_t)from->lines,
 			    (int)dest.len, dest.p, who);
 	return NULL;
 }
 
 /* True if the fast access check accepts the line. */
-static bool may_say(const struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
+static bool passes_fast_check(const struct router_end *from, const char *line, size_t len, struct wire_text dest,
+			      struct last *last)
 {
 	enum access_name src_is;
 
 	if (!from->access || (from->access == ACCESS_ALL && last->quiet))
 		return true;
 	if (!wire_text_equal(dest, last->dest))
-		last->dest_is = router_whose(names_find(&from->router->names, dest.p, dest.len), dest);
-	src_is = router_speaker(from, last->src_is, last->dest_is);
+		last->dest_is = router_classify(names_find(&from->router->names, dest.p, dest.len), dest);
+	src_is = router_sender_class(from, last->src_is, last->dest_is);
 	return access_is_sure(from->access, &(struct access_line){ line, len, last->src, dest,
 								  src_is, last->dest_is, last->quiet });
 }
@@ -403,7 +408,7 @@ static void put_to_group(struct router_end *from, const char *line, size_t len, 
 	struct router *r = from->router;
 
 	line = router_for_any(r, line, &len, dest);
-	if (router_put(r, NULL, last->to, from, line, len) != ROUTER_TAKEN)
+	if (router_put(r, NULL, last->to, from, line, len) != ROUTER_DELIVERED)
 		router_unserved(r, last->group->name, line, len);
 }
 
@@ -422,28 +427,28 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 	if (from->kind != ROUTER_NODE && !wire_text_equal(src, last->src)) {
 		owner = names_find(names, src.p, src.len);
 		last->src = src;
-		last->src_is = router_whose(owner, src);
+		last->src_is = router_classify(owner, src);
 		last->of_client = from->kind == ROUTER_CLIENT && last->src_is == ACCESS_CLIENT;
 	}
 	if (last->of_client && (from->tag || (owner != from && (owner || names_owed(names, src.p, src.len)))))
 		return false;           /* it may need an alias */
-	if (!may_say(from, line, len, dest, last) || (owner != from && !router_learn(from, src, owner)))
+	if (!passes_fast_check(from, line, len, dest, last) || (owner != from && !router_learn(from, src, owner)))
 		return false;
 	from->lines++;
 	if (!last->to || !wire_text_equal(dest, last->dest)) {
-		last->to = look_up(from, line, len, dest, last);
+		last->to = resolve_dest(from, line, len, dest, last);
 		last->dest = dest;
 	}
 	if (last->to && last->to->tag) {
 		from->lines--;
 		return false;
 	}
-	if (last->to && last->to->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, dest.p + dest.len, "\"in_reply_to\"")) {
-		last->to->answered++;
-		got_answer(last->to, from, line, len, dest.p + dest.len);
+	if (last->to && last->to->kind == ROUTER_CLIENT && HAS_FIELD(line, len, dest.p + dest.len, "\"in_reply_to\"")) {
+		last->to->replies++;
+		note_reply(last->to, from, line, len, dest.p + dest.len);
 	}
 	if (last->to && last->of_client)
-		from->asked += router_asks(from, line, len, dest.p + dest.len);
+		from->requests += router_track_request(from, line, len, dest.p + dest.len);
 	*to = last->group ? NULL : last->to;
 	if (last->group && last->to && !is_from_network(src))
 		put_to_group(from, line, len, dest, last);
@@ -455,7 +460,7 @@ static void pass(struct router_end *from, const struct run *run, const char *end
 	struct router *r = from->router;
 
 	if (run->to)
-		r->lost[router_carry(run->to, from, run->start, (size_t)(end - run->start))] += run->lines;
+		r->lost[router_deliver(run->to, from, run->start, (size_t)(end - run->start))] += run->lines;
 }
 
 void router_lines(struct router_end *from, const char *lines, const char *end)
@@ -470,7 +475,7 @@ void router_lines(struct router_end *from, const char *lines, const char *end)
 	struct last last = none;
 
 	if (!idle)
-		router_look(r);
+		router_update_clock(r);
 	if (r->wire) {
 		wire_lines(from, lines, end);
 		return;

@@ -35,14 +35,14 @@ enum router_kind {
 
 /* Why a line was not delivered. */
 enum router_loss {
-	ROUTER_TAKEN,                   /* not lost */
-	LOSS_NOBODY,                    /* its dest is neither a node nor a client */
+	ROUTER_DELIVERED,               /* not lost */
+	LOSS_UNKNOWN_DEST,              /* its dest is neither a node nor a client */
 	LOSS_LEFT,                      /* the client disconnected before the reply */
 	LOSS_DOWN,                      /* the node does not run */
 	LOSS_QUEUE,                     /* the queue is full */
 	LOSS_NO_MESSAGE,                /* it has no src or no dest, or is too long */
 	LOSS_REFUSED,                   /* it broke an access rule (access.h) and was not a request */
-	LOSS_TOLD,                      /* stdout failed; that was reported, so the lines are not */
+	LOSS_REPORTED,                  /* stdout failed; that was reported, so the lines are not */
 	LOSSES,
 };
 
@@ -60,21 +60,21 @@ struct router_end {
 	bool up;                        /* lines can be delivered to it */
 	bool refuses;                   /* a TCP server that currently refuses connections */
 	bool outside;                   /* a node that --members does not list */
-	bool begun;                     /* a local node that has replied to init, in any incarnation */
+	bool initialized;               /* a local node that has replied to init, in any incarnation */
 	bool ready;                     /* with --maelstrom: this incarnation has replied */
 	uint64_t init_by_ns;            /* with --maelstrom: the run ends if it is not ready by then */
 	uint64_t hinted_ns;             /* when this incarnation first got peer_down, or FAULT_NEVER */
 	uint64_t started_ns;            /* when this incarnation started */
 	uint64_t restart_ms;            /* --restart: the last delay */
-	bool unended;                   /* its missing final newline has been reported */
+	bool warned_partial;            /* its missing final newline has been reported */
 	struct buf *inbox;              /* of a built-in end: its lines wait here until the turn ends */
-	uint64_t lines, wrong;          /* lines that it wrote; how many of them were malformed */
+	uint64_t lines, malformed;      /* lines that it wrote; how many of them were malformed */
 
 	/* Clients only: */
 	bool manages;                   /* it came through a Unix or loopback listener that allows control */
 	bool has_other_name;            /* a --client that has sent a line under another name than its own */
 	struct router_end *preferred;   /* the node that gets its lines to "*" */
-	uint64_t asked, answered;       /* requests that reached a node; replies that reached the client */
+	uint64_t requests, replies;     /* requests that reached a node; replies that reached the client */
 	uint64_t reach;                 /* above each msg_id that it has used; UINT64_MAX: unknown, or it has a watch */
 	uint64_t tag;                   /* of its aliases; 0: none of its names was in conflict */
 	uint64_t rival;                 /* the tag of the last client that found one of its names taken */
@@ -100,7 +100,7 @@ struct router_proxy {
 
 struct router_calls {
 	/* Updates now_ns. NULL if now_ns is always current. */
-	void (*look)(struct router *);
+	void (*update_clock)(struct router *);
 	/* Delivers whole lines to an end that is up. `from` is NULL for the router or a sender that has left. */
 	enum router_loss (*put)(struct router_end *to, struct router_end *from, const char *lines, size_t len);
 	/* Applies a process fault, such as a crash or a pause, to a local node or a TCP server. */
@@ -128,7 +128,7 @@ struct router {
 	uint64_t now_ns;                /* since the start; never decreases */
 	size_t fault_steps;             /* real time: how many more deadlines of faults this turn may apply */
 	bool quiet;                     /* print no warnings: the second run of --twice */
-	bool deaf;                      /* shutting down: lines for unknown names do not count as lost */
+	bool closing;                   /* shutting down: lines for unknown names do not count as lost */
 	struct fault_setup faults;
 	struct names names;             /* maps names to ends; nodes and peers keep their names */
 	struct router_end *node[FAULT_NODES_MAX];       /* local nodes, then peers, in the order given */
@@ -144,12 +144,12 @@ struct router {
 	struct traffic_link *unnamed;   /* the link of the wire's lines without src and dest */
 	uint64_t lost[LOSSES];
 	bool faulted;                   /* the plan or the nemesis has started a fault */
-	bool told_maelstrom;            /* the hint about --maelstrom was printed or is not needed */
-	uint64_t told_wrong;            /* clients that have sent a malformed line */
-	bool told_refused[ACCESS_WHYS];
-	struct router_asker *asker;     /* the client whose crash or restart is being applied */
-	struct router_inside *inside;   /* built-in ends: services, and the workload's clients */
-	size_t insides;
+	bool hinted_maelstrom;          /* the hint about --maelstrom was printed or is not needed */
+	uint64_t malformed_clients;     /* clients that have sent a malformed line */
+	bool warned_refused[ACCESS_WHYS];
+	struct router_requester *requester;     /* the client whose crash or restart is being applied */
+	struct builtin_endpoint *builtin;       /* built-in ends: services, and the workload's clients */
+	size_t builtins;
 	size_t unready;                 /* running local nodes that have not replied to init */
 	bool all_ready;                 /* all nodes were ready at some point */
 	struct buf held;                /* requests that wait for a node to be ready, with newlines */
@@ -196,10 +196,10 @@ void router_lines(struct router_end *from, const char *lines, const char *end);
 /* Routes one line. line[len] is its newline. */
 void router_line(struct router_end *from, const char *line, size_t len);
 /* Counts a malformed line, and logs why. */
-void router_wrong(struct router_end *from, const char *why);
+void router_malformed(struct router_end *from, const char *why);
 void router_too_long(struct router_end *from);
 /* Logs that a node's last output lacks a newline. Called when the output ends or a reply is overdue. */
-void router_unended(struct router_end *from);
+void router_warn_partial_line(struct router_end *from);
 /* Delivers the next message that is due. */
 void router_arrival(struct router *);
 
@@ -210,7 +210,7 @@ void router_arrival(struct router *);
  */
 bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner);
 /* True if the client's line has a msg_id. Raises the client's `reach` to cover it. */
-bool router_asks(struct router_end *from, const char *line, size_t len, const char *dest_end);
+bool router_track_request(struct router_end *from, const char *line, size_t len, const char *dest_end);
 /* As router_learn.  If the name is in conflict, the line is replaced by `aliased`, valid until the next call. */
 bool router_claim(struct router_end *from, const char **line, size_t len, struct wire_text src);
 /* Returns the recipient of a line for a name of `to`, which has a tag. For a former client, that end is down. */
@@ -224,7 +224,7 @@ void router_readdress(struct buf *line, struct wire_text src, struct wire_text d
 /* --- router/any.c: lines for "*" or a group --- */
 
 /* Returns the node for a client's line to "*". If there is none, counts the line as lost and returns NULL. */
-struct router_end *router_anyone(struct router_end *client);
+struct router_end *router_any_node(struct router_end *client);
 /* For a local group, returns the node that serves it, which is up if any is. Returns any other end itself. */
 struct router_end *router_serving(struct router_end *);
 /* Examines a reply from the node that serves the client. After error 11, later requests go to another node. */
@@ -238,17 +238,17 @@ const char *router_for_any(struct router *, const char *line, size_t *len, struc
 /* --- router/admit.c: enforcing the access rules --- */
 
 /* Classifies a name. `owner` may be NULL. */
-enum access_name router_whose(const struct router_end *owner, struct wire_text name);
+enum access_name router_classify(const struct router_end *owner, struct wire_text name);
 /*
  * Returns the class of the sender for the access rules. A remote group has its own namespace, so a reply from one of
  * its nodes to a client is accepted even if a local node has the same name.
  */
-enum access_name router_speaker(const struct router_end *from, enum access_name src_is, enum access_name dest_is);
+enum access_name router_sender_class(const struct router_end *from, enum access_name src_is, enum access_name dest_is);
 /* True if the line is accepted. A refused line gets an error reply, or is counted as lost. */
-bool router_lets_in(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest);
+bool router_admit(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest);
 
 /* Replies to a connection's request for an unknown dest with the list of nodes. Returns false if it sent no reply. */
-bool router_asks_nobody(struct router_end *from, const char *line, size_t len, struct wire_text dest);
+bool router_reject_unknown_dest(struct router_end *from, const char *line, size_t len, struct wire_text dest);
 
 /* --- router/control.c: faults, and messages between `net` and the nodes --- */
 
@@ -257,11 +257,11 @@ void router_faults(struct router *);
 uint64_t router_faults_due(const struct router *);
 /* Call when a node's process has started, to send its init, and when it has exited, with the status of waitpid. */
 void router_started(struct router_end *);
-void router_ended(struct router_end *, int status, bool asked);
+void router_exited(struct router_end *, int status, bool requested);
 /* Logs how a process ended.  `fails`: this fails the run.  `restarts`: also sets and logs the end's next restart_ms. */
 void router_log_exit(struct router_end *, int status, bool fails, bool restarts);
 /* True if the status of waitpid is a normal reaction to SIGTERM or SIGKILL. */
-bool router_obeyed(int status);
+bool is_expected_exit(int status);
 /* Logs the errno of a process that did not start.  Returns EXIT_SYSTEM if a retry may help, else EXIT_USAGE. */
 enum exit_status router_cannot_start(const struct router_end *, const char *program, int why);
 /* Returns the cause if the process has exited because a script cannot run (lib/base/script.h), and otherwise NULL. */
@@ -271,9 +271,9 @@ void router_down(struct router_end *, bool everywhere);
 /* Applies a fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */
 const char *router_order(struct router *, const struct fault_order *, uint64_t *id);
 /* Handles a node's line for `net`: the reply to init. */
-void router_hear(struct router_end *node, const char *line, size_t len);
+void router_handle_init_reply(struct router_end *node, const char *line, size_t len);
 /* Sends router.line, which bypasses the faults. */
-void router_say(struct router_end *to, const char *src, struct wire_text dest);
+void router_send_direct(struct router_end *to, const char *src, struct wire_text dest);
 
 /* --- router/request.c: clients' requests to `net` --- */
 
@@ -285,8 +285,8 @@ void router_put_name(struct buf *array, const char *name);
  * The reply to a client's crash or restart waits until all named nodes are down or up. A callback that finishes later
  * calls router_wait, and passes the result to router_waited when it is done. `why` is 0 or an errno value.
  */
-struct router_asker *router_wait(struct router *);
-void router_waited(struct router *, struct router_asker *, int why);
+struct router_requester *router_wait(struct router *);
+void router_waited(struct router *, struct router_requester *, int why);
 
 /*
  * Replies with error 11 to a request that no node of the group could be given, even if another netfault forwarded it.
@@ -296,11 +296,11 @@ void router_unserved(struct router *, const char *group, const char *line, size_
 
 /* --- router/builtin.c: services, and the clients of a workload --- */
 
-void router_open_inside(struct router *);
-void router_close_inside(struct router *);
-/* Runs the built-in services and clients. router_inside_due returns the time of their next turn, or FAULT_NEVER. */
-void router_inside_turn(struct router *);
-uint64_t router_inside_due(const struct router *);
+void router_builtin_open(struct router *);
+void router_builtin_close(struct router *);
+/* Runs the built-in services and clients. router_builtin_due returns the time of their next turn, or FAULT_NEVER. */
+void router_builtin_turn(struct router *);
+uint64_t router_builtin_due(const struct router *);
 
 /* --- router/maelstrom.c: how Maelstrom treats its nodes --- */
 
@@ -310,17 +310,17 @@ void router_is_ready(struct router_end *);
 void router_no_init(struct router_end *, const char *how);
 /* Suspends the init timeout of a paused node, and restarts it when the node resumes. */
 void router_hold_init(struct router_end *, bool stands);
-/* Returns the earliest init deadline, or FAULT_NEVER. Call router_look_at_inits when it has passed. */
+/* Returns the earliest init deadline, or FAULT_NEVER. Call router_check_inits when it has passed. */
 uint64_t router_next_init(const struct router *);
-void router_look_at_inits(struct router *);
+void router_check_inits(struct router *);
 /* Holds back a client's request until the nodes have replied to init. Returns false if it need not wait. */
 bool router_holds(struct router_end *from, const struct router_end *to, const char *line, size_t len);
 /*
  * Call when a client's replies are overdue, or a node has exited by itself. If the cause may be a Maelstrom node that
  * runs without --maelstrom, these suggest the option, once.
  */
-void router_unanswered(struct router *);
-void router_ended_itself(struct router_end *, int status);
+void router_hint_no_reply(struct router *);
+void router_hint_exit(struct router_end *, int status);
 /* As wire_parse, but reads a null msg_id or in_reply_to as absent, as Maelstrom does. */
 int router_parse(struct wire_line *, const char *text, size_t len);
 /* Returns the lines, each with a Maelstrom "id" field. The result is valid until the next call. */
@@ -329,7 +329,7 @@ const char *router_number(struct router *, const char *lines, size_t *len);
 /* --- Shared by the router's files --- */
 
 /* Delivers lines to an end that is up, through its inbox or the `put` callback. */
-enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len);
+enum router_loss router_deliver(struct router_end *to, struct router_end *from, const char *lines, size_t len);
 
 /* Traces a line that bypasses the faults. Returns its link, or NULL if there is no trace. */
 struct traffic_link *router_trace(struct router *, struct wire_text src, struct wire_text dest, const char *line, size_t len);
@@ -368,10 +368,10 @@ static inline const char *router_type_at(const char *line, size_t len, const cha
 	return dest_end + sizeof(before);
 }
 
-static inline void router_look(struct router *r)
+static inline void router_update_clock(struct router *r)
 {
-	if (r->calls->look)
-		r->calls->look(r);
+	if (r->calls->update_clock)
+		r->calls->update_clock(r);
 }
 
 #endif

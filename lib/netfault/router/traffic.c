@@ -317,7 +317,7 @@ bool traffic_send(struct traffic *t, uint64_t now_ns, struct traffic_link *l, co
 
 	begin(t, now_ns, l, line, len);
 	if (t->options.chain)
-		chain_see(t->options.chain, now_ns, l->from_index, l->to_index, line, len);
+		chain_observe(t->options.chain, now_ns, l->from_index, l->to_index, line, len);
 	if (t->options.replay && trace_replay_fate(t->options.replay, l->names, l->seq, &told))
 		return send_replayed(t, now_ns, l, (struct wire_text){ line, len }, &told);
 	return send_drawn(t, now_ns, l, (struct wire_text){ line, len });

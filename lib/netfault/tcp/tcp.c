@@ -365,7 +365,7 @@ const char *tcp_set_proxy(struct router *r, const struct net_tcp *o, enum wire_c
 		return REFUSAL(n->tcp, o->server ? "the name '%s' is in use" : "there is no proxy '%s'", o->name);
 	if (o->server && r->proxies == NET_TCPS_MAX)
 		return REFUSAL(n->tcp, "there are %d proxies already, which is the limit", NET_TCPS_MAX);
-	router_look(r);
+	router_update_clock(r);
 	router_faults(r);               /* brings the time of the faults up to date */
 	if (!o->server)
 		remove_proxy(n, find(r, o->name));

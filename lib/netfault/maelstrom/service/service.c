@@ -200,7 +200,7 @@ static void seq_kv(struct service *s, const struct service_request *r, struct bu
  * A random replica serves each request, and stamps a write with its Lamport clock. Per request, one random replica
  * gossips to another, and the value with the later timestamp wins.
  *
- * Gossip is lazy: a request for a key first runs the rounds that the key has missed. After TELLS_MAX rounds, the
+ * Gossip is lazy: a request for a key first runs the rounds that the key has missed. After EXCHANGES_MAX rounds, the
  * replicas have almost certainly converged.
  *
  * A key is stored as an array: the request count at its last access, then null or [time, value] per replica.

@@ -1,5 +1,5 @@
 /* tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:quick */
-/* door: what passes where, lines that are made to look like others, and that no type of nodes is forgotten. */
+/* access: the lines that each listener accepts, ambiguous lines, and the classes of all message types of the nodes. */
 #include "lib/netfault/router/router.h"
 #include "lib/node/paxos/codec.h"
 #include "lib/node/raft/codec.h"
@@ -21,14 +21,14 @@ static struct net_node node[2];
 static struct net_options options;
 static struct router router;
 static struct router_end n1, n2, n3, client, other;
-static struct buf heard;                /* by nodes and the other client */
-static struct buf answer;               /* to the client that speaks */
+static struct buf to_nodes;             /* lines for the nodes and the other client */
+static struct buf to_client;            /* replies to the sending client */
 
 static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
 	(void)from;
-	buf_add(to == &client ? &answer : &heard, lines, len);
-	return ROUTER_TAKEN;
+	buf_add(to == &client ? &to_client : &to_nodes, lines, len);
+	return ROUTER_DELIVERED;
 }
 
 /* n1 and n2 run here, n3 elsewhere; `other` is known as c9. */
@@ -54,15 +54,15 @@ static int open_router(void **state)
 	client = (struct router_end){ .router = &router, .kind = ROUTER_CLIENT, .label = label, .up = true };
 	other = (struct router_end){ .router = &router, .kind = ROUTER_CLIENT, .label = other_label, .up = true };
 	router_lines(&other, hello, hello + strlen(hello));
-	heard.len = 0;
+	to_nodes.len = 0;
 	return 0;
 }
 
 static int close_router(void **state)
 {
 	(void)state;
-	buf_release(&heard);
-	buf_release(&answer);
+	buf_release(&to_nodes);
+	buf_release(&to_client);
 	return router_close(&router, EXIT_DONE);
 }
 
@@ -74,14 +74,14 @@ static bool passes(enum access access, const char *line)
 
 	client.access = access;
 	buf_printf(&b, "%s\n", line);
-	heard.len = answer.len = 0;
+	to_nodes.len = to_client.len = 0;
 	router_line(&client, b.at, b.len - 1);
-	alone = heard.len == b.len && !memcmp(heard.at, b.at, b.len);
-	heard.len = answer.len = 0;
+	alone = to_nodes.len == b.len && !memcmp(to_nodes.at, b.at, b.len);
+	to_nodes.len = to_client.len = 0;
 	router_lines(&client, b.at, b.at + b.len);
-	among = heard.len == b.len && !memcmp(heard.at, b.at, b.len);
-	if (alone != among || (!alone && heard.len))
-		fail_msg("door %d: %d and %d: %s", access, alone, among, line);
+	among = to_nodes.len == b.len && !memcmp(to_nodes.at, b.at, b.len);
+	if (alone != among || (!alone && to_nodes.len))
+		fail_msg("listener %d: %d and %d: %s", access, alone, among, line);
 	buf_release(&b);
 	return alone;
 }
@@ -101,7 +101,7 @@ static void check(const struct line *line, size_t count)
 #define TO(dest, body) "{\"src\":\"c1\",\"dest\":\"" dest "\",\"body\":" body "}"
 #define FROM(src, body) "{\"src\":\"" src "\",\"dest\":\"n1\",\"body\":" body "}"
 
-static void each_address_takes_the_lines_of_those_it_is_for(void **state)
+static void each_listener_accepts_only_its_own_kinds_of_lines(void **state)
 {
 	static const struct line lines[] = {
 		{ ALL | CLIENTS | PEERS, TO("n1", "{\"type\":\"read\",\"msg_id\":1,\"key\":\"x\"}") },
@@ -133,7 +133,7 @@ static void each_address_takes_the_lines_of_those_it_is_for(void **state)
 }
 
 /* Some readers take the last of two members, do not mind capital letters, or read on where a text has ended. */
-static void no_line_says_one_thing_here_and_another_to_a_node(void **state)
+static void an_ambiguous_line_is_refused(void **state)
 {
 	static const struct line lines[] = {
 		{ 0, TO("n1", "{\"type\":\"init\",\"msg_id\":1}") },
@@ -180,27 +180,27 @@ static void no_line_says_one_thing_here_and_another_to_a_node(void **state)
 	CHECK(lines);
 }
 
-static void assert_answered(const char *text)
+static void assert_reply(const char *text)
 {
-	buf_putc(&answer, '\0');
-	if (!strstr(answer.at, text))
-		fail_msg("expected %s: %s", text, answer.at);
+	buf_putc(&to_client, '\0');
+	if (!strstr(to_client.at, text))
+		fail_msg("expected %s: %s", text, to_client.at);
 }
 
-static void a_request_that_is_refused_is_answered_and_anything_else_is_counted(void **state)
+static void a_refused_request_gets_a_reply_and_other_refused_lines_are_counted(void **state)
 {
 	uint64_t lost = router.lost[LOSS_REFUSED];
 
 	(void)state;
 	assert_false(passes(ACCESS_CLIENTS, FROM("n2", "{\"type\":\"join\",\"msg_id\":7}")));
-	assert_answered("\"dest\":\"n2\",\"body\":{\"type\":\"error\",\"in_reply_to\":7,\"code\":10,\"text\":\"nobody speaks for a node");
+	assert_reply("\"dest\":\"n2\",\"body\":{\"type\":\"error\",\"in_reply_to\":7,\"code\":10,\"text\":\"nobody speaks for a node");
 	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":\"a\"}")));
-	assert_answered("\"in_reply_to\":\"a\",\"code\":10,\"text\":\"this address does not take such a request; that of --listen-control does");
+	assert_reply("\"in_reply_to\":\"a\",\"code\":10,\"text\":\"this address does not take such a request; that of --listen-control does");
 	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":1,}")));
-	assert_answered("\"code\":12,");
+	assert_reply("\"code\":12,");
 	assert_int_equal(router.lost[LOSS_REFUSED], lost);
 	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\"}")));
-	assert_int_equal(answer.len, 0);
+	assert_int_equal(to_client.len, 0);
 	assert_int_equal(router.lost[LOSS_REFUSED], lost + 2);
 	/* Whoever was refused has not got the name. */
 	assert_ptr_equal(names_find(&router.names, "c9", 2), &other);
@@ -209,31 +209,31 @@ static void a_request_that_is_refused_is_answered_and_anything_else_is_counted(v
 }
 
 /* n3 says it, on the connection that we made. */
-static bool peer_says(const char *line)
+static bool send_from_peer(const char *line)
 {
 	struct buf b = { 0 };
 
 	buf_printf(&b, "%s\n", line);
-	heard.len = 0;
+	to_nodes.len = 0;
 	router_lines(&n3, b.at, b.at + b.len);
 	buf_release(&b);
-	return heard.len;
+	return to_nodes.len;
 }
 
 static void what_comes_from_a_peer_is_no_init_and_nothing_for_the_network(void **state)
 {
 	(void)state;
-	assert_true(peer_says("{\"src\":\"n3\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1}}"));
-	assert_true(peer_says("{\"src\":\"n3\",\"dest\":\"c9\",\"body\":{\"type\":\"read_ok\",\"in_reply_to\":1}}"));
-	assert_true(peer_says("{\"src\":\"net\",\"dest\":\"c9\",\"body\":{\"type\":\"error\",\"in_reply_to\":1,\"code\":10}}"));
-	assert_false(peer_says("{\"src\":\"n3\",\"dest\":\"n1\",\"body\":{\"type\":\"init\",\"node_id\":\"n9\"}}"));
-	assert_false(peer_says("{\"src\":\"net\",\"dest\":\"n1\",\"body\":{\"type\":\"init\",\"node_id\":\"n9\"}}"));
-	assert_false(peer_says("{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1}}"));
-	assert_false(peer_says("{\"src\":\"n3\",\"dest\":\"net\",\"body\":{\"type\":\"crash\",\"node\":\"n1\"}}"));
+	assert_true(send_from_peer("{\"src\":\"n3\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1}}"));
+	assert_true(send_from_peer("{\"src\":\"n3\",\"dest\":\"c9\",\"body\":{\"type\":\"read_ok\",\"in_reply_to\":1}}"));
+	assert_true(send_from_peer("{\"src\":\"net\",\"dest\":\"c9\",\"body\":{\"type\":\"error\",\"in_reply_to\":1,\"code\":10}}"));
+	assert_false(send_from_peer("{\"src\":\"n3\",\"dest\":\"n1\",\"body\":{\"type\":\"init\",\"node_id\":\"n9\"}}"));
+	assert_false(send_from_peer("{\"src\":\"net\",\"dest\":\"n1\",\"body\":{\"type\":\"init\",\"node_id\":\"n9\"}}"));
+	assert_false(send_from_peer("{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1}}"));
+	assert_false(send_from_peer("{\"src\":\"n3\",\"dest\":\"net\",\"body\":{\"type\":\"crash\",\"node\":\"n1\"}}"));
 	assert_true(n1.up);
 }
 
-static void what_nodes_say_to_each_other_is_known_here(void **state)
+static void every_message_type_between_nodes_is_classified(void **state)
 {
 	static const char *const others[] = { "forward", "forward_ok", "peer_down", "long_line", "flushing", "identity", "tick", "error",
 					      "fragment", "fragment_ok" };
@@ -256,7 +256,7 @@ static void what_nodes_say_to_each_other_is_known_here(void **state)
 
 /* --- Lines at random --- */
 
-static uint32_t draw(uint32_t below)
+static uint32_t random_below(uint32_t below)
 {
 	static uint32_t x = 1;
 
@@ -266,16 +266,16 @@ static uint32_t draw(uint32_t below)
 	return x % below;
 }
 
-#define ONE_OF(list) list[draw(sizeof(list) / sizeof(*(list)))]
+#define ONE_OF(list) list[random_below(sizeof(list) / sizeof(*(list)))]
 
 static void put_body(struct buf *b)
 {
 	static const char *const name[] = { "type", "type", "Type", "\\u0074ype", "in_reply_to", "IN_reply_to", "msg_id", "key", "x" };
 	static const char *const value[] = { "\"read\"", "\"join\"", "\"init\"", "\"prepare\"", "\"\\u0069nit\"", "1", "\"status\"", "{}" };
 
-	buf_puts(b, draw(2) ? "{\"type\":\"read\"" : "{\"y\":\"\\n\"");
-	for (uint32_t more = draw(4); more; more--)
-		buf_printf(b, ",%s\"%s\":%s", draw(4) ? "" : " ", ONE_OF(name), ONE_OF(value));
+	buf_puts(b, random_below(2) ? "{\"type\":\"read\"" : "{\"y\":\"\\n\"");
+	for (uint32_t more = random_below(4); more; more--)
+		buf_printf(b, ",%s\"%s\":%s", random_below(4) ? "" : " ", ONE_OF(name), ONE_OF(value));
 	buf_putc(b, '}');
 }
 
@@ -284,9 +284,10 @@ static void put_line(struct buf *b)
 	static const char *const name[] = { "src", "SRC", "sr\\u0063", "dest", "body", "BODY", "at" };
 	static const char *const value[] = { "\"c1\"", "\"n2\"", "\"n1\"", "\"\\u006e2\"", "\"net\"", "1" };
 
-	buf_puts(b, draw(8) ? "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":" : "{\"dest\":\"n1\",\"src\":\"c1\",\"body\":");
+	buf_puts(b, random_below(8) ? "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":" :
+		    "{\"dest\":\"n1\",\"src\":\"c1\",\"body\":");
 	put_body(b);
-	for (uint32_t more = draw(3); more; more--) {
+	for (uint32_t more = random_below(3); more; more--) {
 		const char *which = ONE_OF(name);
 
 		buf_printf(b, ",\"%s\":", which);
@@ -341,11 +342,11 @@ static void what_passes_is_a_request_of_a_client_however_it_is_read(void **state
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_address_takes_the_lines_of_those_it_is_for),
-		cmocka_unit_test(no_line_says_one_thing_here_and_another_to_a_node),
-		cmocka_unit_test(a_request_that_is_refused_is_answered_and_anything_else_is_counted),
+		cmocka_unit_test(each_listener_accepts_only_its_own_kinds_of_lines),
+		cmocka_unit_test(an_ambiguous_line_is_refused),
+		cmocka_unit_test(a_refused_request_gets_a_reply_and_other_refused_lines_are_counted),
 		cmocka_unit_test(what_comes_from_a_peer_is_no_init_and_nothing_for_the_network),
-		cmocka_unit_test(what_nodes_say_to_each_other_is_known_here),
+		cmocka_unit_test(every_message_type_between_nodes_is_classified),
 		cmocka_unit_test(what_passes_is_a_request_of_a_client_however_it_is_read),
 	};
 
