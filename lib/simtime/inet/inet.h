@@ -7,6 +7,16 @@
  *
  * Packets between hosts are netfault's lines.  Packets within a host, or within a run without --hosts, arrive at once.
  * Without --hosts, the tracer also opens the real ports, so that peers outside the run stay reachable.
+ *
+ * This is the only header for code outside this directory.  Inside it, from the program down to the network:
+ *
+ *     calls                              the entry points of the system calls
+ *     connection  transfer  options      what these calls do; `stream` has the reads and writes of TCP
+ *     tcp  udp  netlink                  the protocols
+ *     ports  route  packet  real         addressing and delivery
+ *     sock  pair  endpoint               the sockets, the pairs that stand for them, and their addresses
+ *
+ * Functions that return int or long return -errno on failure.
  */
 #ifndef SIMTIME_INET_H
 #define SIMTIME_INET_H
@@ -14,31 +24,56 @@
 #include "lib/base/buf.h"
 #include "lib/simtime/inside.h"
 
+/* --- System calls.  A handler leaves a call on any other kind of descriptor to the later handlers. --- */
+
+void inet_sys_socket(struct thread *);
+void inet_sys_bind(struct thread *);
+void inet_sys_listen(struct thread *);
+void inet_sys_accept(struct thread *);          /* also accept4 */
+void inet_sys_connect(struct thread *);
+void inet_sys_shutdown(struct thread *);
+void inet_sys_getsockname(struct thread *);
+void inet_sys_getpeername(struct thread *);
+void inet_sys_setsockopt(struct thread *);
+void inet_sys_getsockopt(struct thread *);
+void inet_sys_fcntl(struct thread *);
+void inet_sys_ioctl(struct thread *);
+void inet_sys_send(struct thread *);            /* write, writev, pwritev2, sendto, sendmsg and sendmmsg */
+void inet_sys_recv(struct thread *);            /* read, readv, recvfrom, recvmsg and recvmmsg */
+void inet_sys_sendfile(struct thread *);
+void inet_sys_splice(struct thread *);
+
 extern const struct handler inet_calls[];
+
+/* --- Sockets --- */
 
 bool inet_has(uint64_t inode);          /* is this Unix socket an emulated one? */
 /* True if the descriptor's socket has had a peer outside the run. */
 bool inet_is_outside(const struct thread *, int fd);
-/* Returns a descriptor that is readable when inet_pump has work, or -1. */
-int inet_descriptor(void);
 /* Sends what the thread has written to a KIND_OPEN socket without a stop. */
 void inet_write(struct thread *, int fd, const void *data, size_t n);
-
-/* Handles what happened outside the handlers: closes, reads that made room, and outside peers.  May set sim.changed. */
-void inet_pump(void);
-void inet_ring(void);                   /* runs the timers that are due */
-/* Returns the earlier of `wake_ns` and the next timer.  A host sends the acknowledgments that would wake it before. */
-uint64_t inet_rest(uint64_t wake_ns);
-
-/* Processes the packets that netfault has announced. */
-void inet_receive(void);
-/* Writes the packets for other hosts to stdout, and sets sim.spoke if there were any. */
-void inet_flush(void);
 /* True if a connection has data that its peer has not acknowledged. */
 bool inet_is_sending(void);
 /* Closes all sockets, as the death of their processes does. */
 void inet_close_all(void);
 
+/* --- Events and timers --- */
+
+/* Returns a descriptor that is readable when inet_pump has work, or -1. */
+int inet_descriptor(void);
+/* Handles what happened outside the handlers: closes, reads that made room, and outside peers.  May set sim.changed. */
+void inet_pump(void);
+/* Runs the timers that are due. */
+void tcp_run_timers(void);
+/* Returns the earlier of `wake_ns` and the next timer.  A host sends the acknowledgments that would wake it before. */
+uint64_t tcp_next_deadline(uint64_t wake_ns);
+
+/* --- Hosts --- */
+
+/* Processes the packets that netfault has announced. */
+void inet_receive(void);
+/* Writes the packets for other hosts to stdout, and sets sim.spoke if there were any. */
+void inet_flush(void);
 /* Writes the text of a host's /proc/net/if_inet6. */
 void interfaces_list(struct buf *);
 

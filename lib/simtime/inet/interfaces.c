@@ -1,250 +1,223 @@
-/* interfaces: a host's two network interfaces, as rtnetlink(7), netdevice(7) and /proc show them. */
-#include "lib/simtime/inet/inside.h"
+/* interfaces: see interfaces.h. */
+#include "lib/simtime/inet/interfaces.h"
+#include "lib/simtime/host.h"
+#include "lib/simtime/inet/sock.h"
 
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-enum { LOOPBACK = 1, ETHERNET = 2, INTERFACES = 2, MAC_BYTES = 6, LOWER_UP = 1 << 16, STATE_UP = 6 };
-enum { WORKS = IFF_UP | IFF_RUNNING };
+enum { MAC_LOCALLY_ADMINISTERED = 2, IPV6_SCOPE_HOST = 0x10, IPV6_SCOPE_GLOBAL = 0 };
 
-/* The index of an interface counts from 1. */
-static const struct interface {
-	const char *name;
-	unsigned flags, mtu;
-	unsigned short type;
-	unsigned char prefix[2], scope;         /* prefix: for IPv6 and IPv4 */
-} interfaces[1 + INTERFACES] = {
-	[LOOPBACK] = { "lo", WORKS | IFF_LOOPBACK, 65536, ARPHRD_LOOPBACK, { 128, 8 }, RT_SCOPE_HOST },
-	[ETHERNET] = { "eth0", WORKS | IFF_BROADCAST, 1500, ARPHRD_ETHER, { 64, 16 }, RT_SCOPE_UNIVERSE },
-};
-
-static struct endpoint address_of(int index, bool v4)
+static struct in_addr netmask_of(unsigned prefix)
 {
-	return endpoint_of_host(index == ETHERNET ? hosts.own : 0, v4);
+	return (struct in_addr){ htonl(UINT32_MAX << (32 - prefix)) };
 }
 
-static uint32_t mask_of(int index)
+static struct interface loopback(void)
 {
-	return htonl(UINT32_MAX << (32 - interfaces[index].prefix[true]));
+	struct interface i = {
+		.name = "lo",
+		.flags = IFF_UP | IFF_RUNNING | IFF_LOOPBACK,
+		.mtu = 65536,
+		.type = ARPHRD_LOOPBACK,
+		.prefix4 = 8,
+		.prefix6 = 128,
+		.scope = RT_SCOPE_HOST,
+		.address4 = endpoint_loopback(true),
+		.address6 = endpoint_loopback(false),
+	};
+
+	i.netmask = netmask_of(i.prefix4);
+	return i;
 }
 
-/* A locally administered address that ends with the IPv4 address. */
-static void write_mac(char mac[MAC_BYTES], int index)
+/* The MAC address ends with the IPv4 address. */
+static struct interface ethernet(void)
 {
-	memset(mac, 0, MAC_BYTES);
-	if (index == ETHERNET) {
-		mac[0] = 2;
-		memcpy(mac + 2, &(uint32_t){ htonl(HOST_NET4 + hosts.own) }, sizeof(uint32_t));
-	}
+	struct interface i = {
+		.name = "eth0",
+		.flags = IFF_UP | IFF_RUNNING | IFF_BROADCAST,
+		.mtu = 1500,
+		.type = ARPHRD_ETHER,
+		.prefix4 = 16,
+		.prefix6 = 64,
+		.scope = RT_SCOPE_UNIVERSE,
+		.address4 = endpoint_of_host(hosts.own, true),
+		.address6 = endpoint_of_host(hosts.own, false),
+		.mac = { MAC_LOCALLY_ADMINISTERED },
+	};
+	const struct in_addr address = endpoint_ipv4(&i.address4);
+
+	i.netmask = netmask_of(i.prefix4);
+	i.broadcast.s_addr = address.s_addr | ~i.netmask.s_addr;
+	memcpy(i.mac + sizeof(i.mac) - sizeof(address), &address, sizeof(address));
+	return i;
+}
+
+struct interface interface_by_index(int index)
+{
+	if (index == INTERFACE_LOOPBACK)
+		return loopback();
+	return ethernet();
+}
+
+int interface_towards(const struct endpoint *e)
+{
+	if (endpoint_is_own(e))
+		return INTERFACE_LOOPBACK;
+	return INTERFACE_ETHERNET;
 }
 
 void interfaces_list(struct buf *text)
 {
 	for (int index = 1; index <= INTERFACES; index++) {
-		const struct endpoint e = address_of(index, false);
+		const struct interface i = interface_by_index(index);
+		int scope = IPV6_SCOPE_GLOBAL;
 
-		for (size_t i = 0; i < sizeof(e.ip); i++)
-			buf_printf(text, "%02x", e.ip.s6_addr[i]);
-		buf_printf(text, " %02x %02x %s 80 %8s\n", index, interfaces[index].prefix[false],
-			   index == LOOPBACK ? "10" : "00", interfaces[index].name);
+		if (i.scope == RT_SCOPE_HOST)
+			scope = IPV6_SCOPE_HOST;
+		for (size_t byte = 0; byte < sizeof(i.address6.ip); byte++)
+			buf_printf(text, "%02x", i.address6.ip.s6_addr[byte]);
+		buf_printf(text, " %02x %02x %02x %02x %8s\n", index, i.prefix6, scope, IFA_F_PERMANENT, i.name);
 	}
-}
-
-/* --- Netlink --- */
-
-struct reply { struct buf text; struct nlmsghdr header; size_t start; };
-
-static void add(struct reply *r, const void *bytes, size_t len)
-{
-	buf_add(&r->text, bytes, len);
-	buf_add(&r->text, "\0\0\0", NLMSG_ALIGN(len) - len);
-	r->header.nlmsg_len = (uint32_t)(r->text.len - r->start);
-	memcpy(r->text.at + r->start, &r->header, sizeof(r->header));
-}
-
-static void begin(struct reply *r, uint16_t type, const void *body, size_t len)
-{
-	r->start = r->text.len;
-	r->header.nlmsg_type = type;
-	add(r, &r->header, sizeof(r->header));
-	add(r, body, len);
-}
-
-static void add_attribute(struct reply *r, unsigned short type, const void *value, size_t len)
-{
-	add(r, &(struct rtattr){ (unsigned short)RTA_LENGTH(len), type }, sizeof(struct rtattr));
-	add(r, value, len);
-}
-
-static void add_link(struct reply *r, int index)
-{
-	const struct interface *i = &interfaces[index];
-	const struct ifinfomsg link = { .ifi_type = i->type, .ifi_index = index, .ifi_flags = i->flags | LOWER_UP };
-	char mac[MAC_BYTES];
-
-	write_mac(mac, index);
-	begin(r, RTM_NEWLINK, &link, sizeof(link));
-	add_attribute(r, IFLA_IFNAME, i->name, strlen(i->name) + 1);
-	add_attribute(r, IFLA_MTU, &i->mtu, sizeof(i->mtu));
-	add_attribute(r, IFLA_TXQLEN, &(int){ 1000 }, sizeof(int));
-	add_attribute(r, IFLA_OPERSTATE, &(char){ STATE_UP }, 1);
-	add_attribute(r, IFLA_ADDRESS, mac, sizeof(mac));
-}
-
-static void add_address(struct reply *r, int index, bool v4)
-{
-	const struct interface *i = &interfaces[index];
-	const struct ifaddrmsg a = { v4 ? AF_INET : AF_INET6, i->prefix[v4], IFA_F_PERMANENT, i->scope, (__u32)index };
-	const struct endpoint e = address_of(index, v4);
-
-	begin(r, RTM_NEWADDR, &a, sizeof(a));
-	add_attribute(r, IFA_ADDRESS, e.ip.s6_addr + (v4 ? 12 : 0), v4 ? 4 : 16);
-	if (!v4)
-		return;
-	add_attribute(r, IFA_LOCAL, e.ip.s6_addr + 12, 4);
-	if (index == ETHERNET)
-		add_attribute(r, IFA_BROADCAST, &(uint32_t){ e.ip.s6_addr32[3] | ~mask_of(index) }, 4);
-	add_attribute(r, IFA_LABEL, i->name, strlen(i->name) + 1);
-}
-
-/* Programs look for the default route to choose their interface. */
-static void add_route(struct reply *r, bool v4)
-{
-	const struct rtmsg route = {
-		.rtm_family = v4 ? AF_INET : AF_INET6, .rtm_table = RT_TABLE_MAIN, .rtm_protocol = RTPROT_BOOT,
-		.rtm_type = RTN_UNICAST,
-	};
-
-	begin(r, RTM_NEWROUTE, &route, sizeof(route));
-	add_attribute(r, RTA_OIF, &(int){ ETHERNET }, sizeof(int));
-}
-
-/* True if a request that is no dump names this link, by index or by name. */
-static bool asks_for(const char *request, size_t len, int index)
-{
-	const char *name = interfaces[index].name;
-	struct ifinfomsg link = { 0 };
-
-	memcpy(&link, request + NLMSG_HDRLEN, earlier(len - NLMSG_HDRLEN, sizeof(link)));
-	return link.ifi_index == index || memmem(request, len, name, strlen(name) + 1);
-}
-
-static void send_reply(struct sock *s, struct reply *r)
-{
-	if (r->text.len)
-		datagram_queue(s, &(struct packet){ .len = r->text.len }, r->text.at);
-	buf_release(&r->text);
-}
-
-void interfaces_reply(struct sock *s, const char *request, size_t len)
-{
-	struct nlmsgerr failure = { .error = -EOPNOTSUPP };
-	struct reply r = { .start = 0 };
-	bool dumps;
-
-	if (len <= NLMSG_HDRLEN)
-		return;
-	memcpy(&failure.msg, request, sizeof(failure.msg));
-	dumps = failure.msg.nlmsg_flags & NLM_F_DUMP && failure.msg.nlmsg_type % 4 == RTM_GETLINK % 4;
-	r.header = (struct nlmsghdr){ 0, 0, dumps ? NLM_F_MULTI : 0, failure.msg.nlmsg_seq, s->here.port };
-	for (int index = 1; index <= INTERFACES && failure.msg.nlmsg_type == RTM_GETLINK; index++)
-		if (dumps || asks_for(request, len, index))
-			add_link(&r, index);
-	for (int v4 = 1; v4 >= 0 && dumps; v4--) {
-		if (request[NLMSG_HDRLEN] == (v4 ? AF_INET6 : AF_INET))
-			continue;
-		for (int index = 1; index <= INTERFACES && failure.msg.nlmsg_type == RTM_GETADDR; index++)
-			add_address(&r, index, v4);
-		if (failure.msg.nlmsg_type == RTM_GETROUTE)
-			add_route(&r, v4);
-	}
-	if (!dumps && !r.text.len) {
-		failure.error = failure.msg.nlmsg_type == RTM_GETLINK ? -ENODEV : failure.error;
-		begin(&r, NLMSG_ERROR, &failure, sizeof(failure));
-	}
-	send_reply(s, &r);
-	if (dumps)
-		begin(&r, NLMSG_DONE, &(int){ 0 }, sizeof(int));
-	send_reply(s, &r);
 }
 
 /* --- ioctl --- */
 
-static int describe(struct ifreq *r, unsigned what, int index)
+static void set_address(struct ifreq *r, struct in_addr ip)
 {
-	const struct interface *i = &interfaces[index];
-	struct sockaddr_in a = { .sin_family = AF_INET, .sin_addr = { address_of(index, true).ip.s6_addr32[3] } };
+	const struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr = ip };
 
-	switch (what) {
-	case SIOCGIFNAME: strncpy(r->ifr_name, i->name, sizeof(r->ifr_name) - 1); return 0;
-	case SIOCGIFINDEX: r->ifr_ifindex = index; return 0;
-	case SIOCGIFFLAGS: r->ifr_flags = (short)i->flags; return 0;
-	case SIOCGIFMTU: r->ifr_mtu = (int)i->mtu; return 0;
-	case SIOCGIFMETRIC: r->ifr_metric = 0; return 0;
-	case SIOCGIFTXQLEN: r->ifr_qlen = 1000; return 0;
-	case SIOCGIFHWADDR: r->ifr_hwaddr.sa_family = i->type; write_mac(r->ifr_hwaddr.sa_data, index); return 0;
-	case SIOCGIFNETMASK: a.sin_addr.s_addr = mask_of(index); break;
-	case SIOCGIFBRDADDR: a.sin_addr.s_addr = index == ETHERNET ? a.sin_addr.s_addr | ~mask_of(index) : 0; break;
-	case SIOCGIFADDR: case SIOCGIFDSTADDR: break;
-	default: return -EPERM;
-	}
-	memcpy(&r->ifr_addr, &a, sizeof(a));
-	return 0;
+	memcpy(&r->ifr_addr, &address, sizeof(address));
 }
 
-static long list_all(const struct thread *t, uint64_t at)
+static int fill_ifreq(struct ifreq *r, unsigned request, int index)
+{
+	const struct interface i = interface_by_index(index);
+
+	switch (request) {
+	case SIOCGIFNAME:
+		strncpy(r->ifr_name, i.name, sizeof(r->ifr_name) - 1);
+		return 0;
+	case SIOCGIFINDEX:
+		r->ifr_ifindex = index;
+		return 0;
+	case SIOCGIFFLAGS:
+		r->ifr_flags = (short)i.flags;
+		return 0;
+	case SIOCGIFMTU:
+		r->ifr_mtu = (int)i.mtu;
+		return 0;
+	case SIOCGIFMETRIC:
+		r->ifr_metric = 0;
+		return 0;
+	case SIOCGIFTXQLEN:
+		r->ifr_qlen = INTERFACE_TXQLEN;
+		return 0;
+	case SIOCGIFHWADDR:
+		r->ifr_hwaddr.sa_family = i.type;
+		memcpy(r->ifr_hwaddr.sa_data, i.mac, sizeof(i.mac));
+		return 0;
+	case SIOCGIFNETMASK:
+		set_address(r, i.netmask);
+		return 0;
+	case SIOCGIFBRDADDR:
+		set_address(r, i.broadcast);
+		return 0;
+	case SIOCGIFADDR:
+	case SIOCGIFDSTADDR:
+		set_address(r, endpoint_ipv4(&i.address4));
+		return 0;
+	default:
+		return -EPERM;
+	}
+}
+
+/* SIOCGIFCONF.  Without a buffer, it returns only the length. */
+static int list_addresses(const struct thread *t, uint64_t at)
 {
 	struct ifreq all[INTERFACES] = { 0 };
+	size_t len = sizeof(all);
 	struct ifconf list;
 
 	for (int index = 1; index <= INTERFACES; index++) {
-		describe(&all[index - 1], SIOCGIFNAME, index);
-		describe(&all[index - 1], SIOCGIFADDR, index);
+		fill_ifreq(&all[index - 1], SIOCGIFNAME, index);
+		fill_ifreq(&all[index - 1], SIOCGIFADDR, index);
 	}
 	if (!tracee_get(t, at, &list, sizeof(list)))
 		return -EFAULT;
-	list.ifc_len = (int)earlier(list.ifc_buf ? (unsigned)list.ifc_len : NEVER, sizeof(all));
-	list.ifc_len -= list.ifc_len % (int)sizeof(*all);
-	if (list.ifc_buf && !tracee_store(t, (uintptr_t)list.ifc_buf, all, (size_t)list.ifc_len))
+	if (list.ifc_buf) {
+		len = MIN(len, (unsigned)list.ifc_len);
+		len -= len % sizeof(*all);
+		if (!tracee_store(t, (uintptr_t)list.ifc_buf, all, len))
+			return -EFAULT;
+	}
+	list.ifc_len = (int)len;
+	if (!tracee_store(t, at, &list, sizeof(list)))
 		return -EFAULT;
-	return tracee_store(t, at, &list, sizeof(list)) ? 0 : -EFAULT;
+	return 0;
 }
 
-static int look_up(struct ifreq *r, unsigned what)
+static bool selects(const struct ifreq *r, unsigned request, int index)
+{
+	if (request == SIOCGIFNAME)
+		return r->ifr_ifindex == index;
+	return !strcmp(r->ifr_name, interface_by_index(index).name);
+}
+
+static int query_host(struct ifreq *r, unsigned request)
 {
 	for (int index = 1; index <= INTERFACES; index++)
-		if (what == SIOCGIFNAME ? r->ifr_ifindex == index : !strcmp(r->ifr_name, interfaces[index].name))
-			return describe(r, what, index);
+		if (selects(r, request, index))
+			return fill_ifreq(r, request, index);
 	return -ENODEV;
 }
 
-/* Without --hosts the interfaces are the machine's, but the pair cannot tell their IPv4 addresses. */
-static int ask_machine(struct ifreq *r, unsigned what)
+static int query_machine(struct ifreq *r, unsigned request)
 {
-	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error = ioctl(fd, what, r) ? -errno : 0;
+	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	int error = 0;
 
+	if (ioctl(fd, request, r))
+		error = -errno;
 	close(fd);
 	return error;
 }
 
+static int run_query(const struct thread *t, int (*query)(struct ifreq *, unsigned request))
+{
+	const uint64_t at = t->call.a[2];
+	struct ifreq r;
+	int error;
+
+	if (!tracee_get(t, at, &r, sizeof(r)))
+		return -EFAULT;
+	error = query(&r, (unsigned)t->call.a[1]);
+	if (error)
+		return error;
+	if (!tracee_store(t, at, &r, sizeof(r)))
+		return -EFAULT;
+	return 0;
+}
+
+/* Without --hosts the interfaces are the machine's, but the pair cannot report their IPv4 addresses. */
 void interfaces_ioctl(struct thread *t)
 {
-	const unsigned what = (unsigned)t->call.a[1];
-	const uint64_t at = t->call.a[2];
-	const enum kind kind = descriptor_kind(t, (int)t->call.a[0]);
-	struct ifreq r;
+	const int fd = (int)t->call.a[0];
+	const unsigned request = (unsigned)t->call.a[1];
+	const bool needs_ipv4 = request >= SIOCGIFADDR && request <= SIOCSIFNETMASK;
+	const enum kind kind = descriptor_kind(t, fd);
 
 	if (kind != KIND_INET && kind != KIND_SOCKET && kind != KIND_OUTSIDE)
 		return;
-	if (sim.host && what == SIOCGIFCONF) {
-		call_answer(t, list_all(t, at));
-	} else if (sim.host || (what >= SIOCGIFADDR && what <= SIOCSIFNETMASK && sock_of(t, (int)t->call.a[0]))) {
-		const int error = !tracee_get(t, at, &r, sizeof(r)) ? -EFAULT :
-			sim.host ? look_up(&r, what) : ask_machine(&r, what);
-
-		call_answer(t, error ? error : tracee_store(t, at, &r, sizeof(r)) ? 0 : -EFAULT);
-	}
+	if (sim.host && request == SIOCGIFCONF)
+		call_answer(t, list_addresses(t, t->call.a[2]));
+	else if (sim.host)
+		call_answer(t, run_query(t, query_host));
+	else if (needs_ipv4 && sock_of_fd(t, fd))
+		call_answer(t, run_query(t, query_machine));
 }

@@ -1,50 +1,65 @@
-/*
- * options: setsockopt and getsockopt.
- *
- * Each call runs on a kernel socket of the same kind, which is never connected.  The kernel thus checks the values and
- * supplies the defaults.  The emulated socket keeps a list of what was set, and acts on the options that it knows.
- */
-#include "lib/simtime/inet/inside.h"
+/* options: see options.h. */
+#include "lib/simtime/inet/options.h"
+#include "lib/simtime/inet/pair.h"
 
 #include <netinet/udp.h>
-#include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum { VALUE_BYTES_MAX = 512 };
 
-struct sock_option *option_find(const struct sock *s, int level, int name)
+union value {
+	char bytes[VALUE_BYTES_MAX];
+	int number;
+	uint64_t cookie;
+	struct tcp_info info;
+};
+
+/* --- The list --- */
+
+struct sockopt *sockopt_find(const struct sock *s, int level, int name)
 {
-	for (struct sock_option *o = s->option; o && o < s->option + s->options; o++)
-		if (o->level == level && o->name == name)
-			return o;
+	for (size_t i = 0; i < s->option_count; i++)
+		if (s->options[i].level == level && s->options[i].name == name)
+			return &s->options[i];
 	return NULL;
 }
 
-int option_of(const struct sock *s, int level, int name, int otherwise)
+int sockopt_int(const struct sock *s, int level, int name, int otherwise)
 {
-	const struct sock_option *o = option_find(s, level, name);
+	const struct sockopt *option = sockopt_find(s, level, name);
 
-	return o ? o->value[0] : otherwise;
+	if (!option)
+		return otherwise;
+	return option->value[0];
 }
 
-static void keep(struct sock *s, const struct sock_option *option)
+bool sockopt_is_on(const struct sock *s, int level, int name)
 {
-	struct sock_option *o = option_find(s, option->level, option->name);
+	return sockopt_int(s, level, name, 0) != 0;
+}
 
-	if (!o) {
-		s->option = must_realloc(s->option, (s->options + 1) * sizeof(*o));
-		o = &s->option[s->options++];
+static void store(struct sock *s, const struct sockopt *option)
+{
+	struct sockopt *slot = sockopt_find(s, option->level, option->name);
+
+	if (!slot) {
+		s->options = must_realloc(s->options, (s->option_count + 1) * sizeof(*slot));
+		slot = &s->options[s->option_count++];
 	}
-	*o = *option;
+	*slot = *option;
 }
 
-void option_inherit(struct sock *s, const struct sock *listener)
+void sockopt_inherit(struct sock *s, const struct sock *listener)
 {
-	for (size_t i = 0; i < listener->options; i++)
-		keep(s, &listener->option[i]);
+	for (size_t i = 0; i < listener->option_count; i++)
+		store(s, &listener->options[i]);
 }
 
-static bool is_of_pair(int level, int name)
+/* --- Classes of options --- */
+
+/* The program's end of the pair implements these. */
+static bool belongs_to_pair(int level, int name)
 {
 	return level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO || name == SO_OOBINLINE);
 }
@@ -52,139 +67,194 @@ static bool is_of_pair(int level, int name)
 /* On a host, these would act on the machine's interfaces.  They succeed without effect. */
 static bool is_ignored(const struct sock *s, int level, int name)
 {
-	if (!sim.host || level == SOL_SOCKET)
-		return sim.host && (name == SO_BINDTODEVICE || name == SO_BINDTOIFINDEX);
-	if (level == IPPROTO_IPV6)
-		return name == IPV6_JOIN_GROUP || name == IPV6_LEAVE_GROUP || name == IPV6_JOIN_ANYCAST ||
-			(name >= MCAST_JOIN_GROUP && name <= MCAST_MSFILTER);
-	if (level == IPPROTO_IP)
+	if (!sim.host)
+		return false;
+	switch (level) {
+	case SOL_SOCKET:
+		return name == SO_BINDTODEVICE || name == SO_BINDTOIFINDEX;
+	case IPPROTO_IP:
 		return name == IP_MULTICAST_IF || (name >= IP_ADD_MEMBERSHIP && name <= MCAST_MSFILTER);
-	return s->family == AF_NETLINK;
+	case IPPROTO_IPV6:
+		return name == IPV6_JOIN_GROUP || name == IPV6_LEAVE_GROUP || name == IPV6_JOIN_ANYCAST ||
+		       (name >= MCAST_JOIN_GROUP && name <= MCAST_MSFILTER);
+	default:
+		return s->family == AF_NETLINK;
+	}
 }
 
 /* These would change what sends and receives mean.  Programs do without them on older kernels too. */
 static bool is_refused(int level, int name)
 {
-	if (level == SOL_SOCKET)
+	switch (level) {
+	case SOL_SOCKET:
 		return name == SO_ZEROCOPY || name == SO_TIMESTAMPING || name == SO_ATTACH_FILTER ||
-			name == SO_ATTACH_BPF || name == SO_ATTACH_REUSEPORT_CBPF || name == SO_ATTACH_REUSEPORT_EBPF;
-	if (level == IPPROTO_TCP)
+		       name == SO_ATTACH_BPF || name == SO_ATTACH_REUSEPORT_CBPF || name == SO_ATTACH_REUSEPORT_EBPF;
+	case IPPROTO_TCP:
 		return name == TCP_ULP || name == TCP_REPAIR || name == TCP_ZEROCOPY_RECEIVE;
-	return level == IPPROTO_UDP && (name == UDP_SEGMENT || name == UDP_GRO || name == UDP_CORK);
+	case IPPROTO_UDP:
+		return name == UDP_SEGMENT || name == UDP_GRO || name == UDP_CORK;
+	default:
+		return false;
+	}
 }
 
-void option_apply(const struct sock *s, int fd, bool of_pair)
+/* True for frequent calls on a TCP socket whose result depends on no earlier option. */
+static bool is_stateless(long nr, int level, int name)
 {
-	for (const struct sock_option *o = s->option; o && o < s->option + s->options; o++)
-		if (of_pair ? is_of_pair(o->level, o->name) : !is_ignored(s, o->level, o->name))
-			setsockopt(fd, o->level, o->name, o->value, o->len);
+	if (nr == SYS_getsockopt)
+		return level == SOL_SOCKET && name == SO_ERROR;
+	if (level == IPPROTO_TCP)
+		return name <= TCP_KEEPCNT;
+	return level == SOL_SOCKET && name == SO_KEEPALIVE;
 }
 
-int option_socket(const struct sock *s)
+/* --- Kernel sockets --- */
+
+static void apply(const struct sockopt *option, int fd)
 {
-	const int type = (s->datagrams ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC | SOCK_NONBLOCK;
-	int fd = socket(s->family, type, 0);
+	setsockopt(fd, option->level, option->name, option->value, option->len);
+}
+
+void sockopt_apply_to_pair(const struct sock *s, int fd)
+{
+	for (size_t i = 0; i < s->option_count; i++)
+		if (belongs_to_pair(s->options[i].level, s->options[i].name))
+			apply(&s->options[i], fd);
+}
+
+static int open_kernel_socket(int family, int type)
+{
+	const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK;
+	const int fd = socket(family, type | flags, 0);
 
 	/* Hosts have IPv6 even if the machine does not. */
 	if (fd < 0 && sim.host)
-		fd = socket(AF_INET, type, 0);
-	option_apply(s, fd, false);
+		return socket(AF_INET, type | flags, 0);
 	return fd;
 }
 
-/* Returns a socket that is kept for frequent calls whose result depends on no earlier option, or -1. */
-static int kept_socket(const struct sock *s, const struct thread *t)
+int sockopt_kernel_socket(const struct sock *s)
 {
-	static int kept[2];             /* 1 + a TCP socket of IPv4 and of IPv6 */
-	const int level = (int)t->call.a[1], name = (int)t->call.a[2];
-	const bool is_simple = level == IPPROTO_TCP ? name <= TCP_KEEPCNT : level == SOL_SOCKET && name == SO_KEEPALIVE;
-	int *fd = &kept[s->family == AF_INET6];
+	int type = SOCK_STREAM, fd;
 
-	if (s->datagrams || !(t->call.nr == SYS_setsockopt ? is_simple : level == SOL_SOCKET && name == SO_ERROR))
+	if (s->datagrams)
+		type = SOCK_DGRAM;
+	fd = open_kernel_socket(s->family, type);
+	if (fd < 0)
 		return -1;
-	*fd = *fd ? *fd : 1 + option_socket(&(struct sock){ .family = s->family });
-	return *fd - 1;
+	for (size_t i = 0; i < s->option_count; i++)
+		if (!is_ignored(s, s->options[i].level, s->options[i].name))
+			apply(&s->options[i], fd);
+	return fd;
+}
+
+/* Returns a kernel socket that stays open and can run the thread's call, or -1. */
+static int lasting_socket(const struct sock *s, const struct thread *t)
+{
+	static int shared[2] = { -1, -1 };      /* TCP sockets of IPv4 and of IPv6 */
+	int *fd = &shared[s->family == AF_INET6];
+
+	if (s->real_fd >= 0)
+		return s->real_fd;
+	if (s->datagrams || !is_stateless(t->call.nr, (int)t->call.a[1], (int)t->call.a[2]))
+		return -1;
+	if (*fd < 0)
+		*fd = open_kernel_socket(s->family, SOCK_STREAM);
+	return *fd;
 }
 
 /* Runs the thread's call on a kernel socket.  `len` is the value's length, or a pointer to it. */
-static long ask_kernel(const struct sock *s, const struct thread *t, void *value, uintptr_t len)
+static int run_in_kernel(const struct sock *s, const struct thread *t, union value *value, uintptr_t len)
 {
-	const int kept = s->real >= 0 ? s->real : kept_socket(s, t), fd = kept >= 0 ? kept : option_socket(s);
-	long result = syscall(t->call.nr, fd, t->call.a[1], t->call.a[2], value, len) ? -errno : 0;
+	int fd = lasting_socket(s, t), error = 0;
+	const bool temporary = fd < 0;
 
-	if (fd != kept)
+	if (temporary)
+		fd = sockopt_kernel_socket(s);
+	if (syscall(t->call.nr, fd, t->call.a[1], t->call.a[2], value, len))
+		error = -errno;
+	if (temporary)
 		close(fd);
-	return result;
+	return error;
 }
 
-long option_set(struct sock *s, struct thread *t)
-{
-	const uint64_t *a = t->call.a;
-	struct sock_option o = { .level = (int)a[1], .name = (int)a[2] };
-	const size_t len = earlier((socklen_t)a[4], VALUE_BYTES_MAX);
-	const bool v6_only = o.level == IPPROTO_IPV6 && o.name == IPV6_V6ONLY && s->family == AF_INET6;
-	char value[VALUE_BYTES_MAX];
-	long result = 0;
+/* --- The calls --- */
 
-	if ((int)a[4] < 0 || (v6_only && (s->bound || len < sizeof(int))))
+long sock_setsockopt(struct sock *s, struct thread *t)
+{
+	struct sockopt option = { .level = (int)t->call.a[1], .name = (int)t->call.a[2] };
+	const bool is_v6only = option.level == IPPROTO_IPV6 && option.name == IPV6_V6ONLY && s->family == AF_INET6;
+	const int full_len = (int)t->call.a[4];
+	const size_t len = MIN((size_t)full_len, VALUE_BYTES_MAX);
+	union value value;
+	int error = 0;
+
+	if (full_len < 0)
 		return -EINVAL;
-	if (is_refused(o.level, o.name))
+	if (is_v6only && (s->bound || len < sizeof(int)))
+		return -EINVAL;
+	if (is_refused(option.level, option.name))
 		return -ENOPROTOOPT;
-	if (!tracee_get(t, a[3], value, len))
+	if (!tracee_get(t, t->call.a[3], &value, len))
 		return -EFAULT;
-	if (!is_ignored(s, o.level, o.name))
-		result = ask_kernel(s, t, value, len);
-	if (result && !v6_only)
-		return result;
-	o.len = (socklen_t)earlier(len, sizeof(o.value));
-	memcpy(o.value, value, o.len);
-	keep(s, &o);
-	sock_resize(s);
-	stream_retime();
-	return is_of_pair(o.level, o.name) ? call_make(t, &t->call) : 0;
+	if (!is_ignored(s, option.level, option.name))
+		error = run_in_kernel(s, t, &value, len);
+	/* IPV6_V6ONLY must work on a machine without IPv6 too. */
+	if (error && !is_v6only)
+		return error;
+
+	option.len = (socklen_t)MIN(len, sizeof(option.value));
+	memcpy(option.value, &value, option.len);
+	store(s, &option);
+	pair_resize(s);
+	tcp_timers_changed();
+	if (belongs_to_pair(option.level, option.name))
+		return call_make(t, &t->call);
+	return 0;
 }
 
-static void describe(const struct sock *s, struct tcp_info *info)
+/* Replaces the kernel's value where it depends on the state of the emulated socket. */
+static void override_value(struct sock *s, struct thread *t, int level, int name, union value *value)
 {
-	const struct tcp *c = &s->tcp;
-	const int closing = c->fin_got ? (c->closes_first ? TCP_CLOSING : TCP_LAST_ACK) :
-			    c->fin_acked ? TCP_FIN_WAIT2 : TCP_FIN_WAIT1;
-
-	info->tcpi_state = (uint8_t)(s->state != TCP_ESTABLISHED ? s->state : c->fin_queued ? closing :
-				     c->fin_got ? TCP_CLOSE_WAIT : TCP_ESTABLISHED);
-	info->tcpi_retransmits = info->tcpi_backoff = (uint8_t)c->retries;
-	info->tcpi_probes = (uint8_t)c->probes;
-	info->tcpi_rtt = (uint32_t)(c->rtt_ns / 1000);
-	info->tcpi_rttvar = (uint32_t)(c->rtt_variance_ns / 1000);
-	info->tcpi_unacked = s->state == TCP_LISTEN ? (uint32_t)s->queued : c->sent > c->out_seq;
-	info->tcpi_sacked = (uint32_t)s->backlog;
-	info->tcpi_last_data_sent = (uint32_t)((sim.now_ns - c->stuck_ns) / MS_NS);
-	info->tcpi_last_data_recv = info->tcpi_last_ack_recv = (uint32_t)((sim.now_ns - c->heard_ns) / MS_NS);
+	if (level == IPPROTO_TCP && name == TCP_INFO)
+		tcp_get_info(s, &value->info);
+	if (level != SOL_SOCKET)
+		return;
+	switch (name) {
+	case SO_ERROR:
+		value->number = sock_error(s, t, (int)t->call.a[0]);
+		break;
+	case SO_ACCEPTCONN:
+		value->number = s->state == TCP_LISTEN;
+		break;
+	case SO_DOMAIN:
+		value->number = s->family;
+		break;
+	case SO_COOKIE:
+		value->cookie = s->tcp.id;
+		break;
+	default:
+		break;
+	}
 }
 
-long option_get(struct sock *s, struct thread *t)
+long sock_getsockopt(struct sock *s, struct thread *t)
 {
-	const uint64_t *a = t->call.a;
-	const int level = (int)a[1], name = (int)a[2];
-	union { int number; struct tcp_info info; char bytes[VALUE_BYTES_MAX]; } value = { .bytes = { 0 } };
-	long result;
-	int len;
+	const int level = (int)t->call.a[1], name = (int)t->call.a[2];
+	const uint64_t value_at = t->call.a[3], len_at = t->call.a[4];
+	union value value = { .bytes = { 0 } };
+	int len, error;
 
-	if (!tracee_get(t, a[4], &len, sizeof(len)))
+	if (!tracee_get(t, len_at, &len, sizeof(len)))
 		return -EFAULT;
-	len = len < VALUE_BYTES_MAX ? len : VALUE_BYTES_MAX;
-	result = is_refused(level, name) ? -ENOPROTOOPT : ask_kernel(s, t, &value, (uintptr_t)&len);
-	if (result)
-		return result;
-	if (level == SOL_SOCKET && name == SO_ERROR)
-		value.number = sock_take_error(s, t, (int)a[0]);
-	else if (level == SOL_SOCKET && name == SO_ACCEPTCONN)
-		value.number = s->state == TCP_LISTEN;
-	else if (level == SOL_SOCKET && name == SO_DOMAIN)
-		value.number = s->family;
-	else if (level == SOL_SOCKET && name == SO_COOKIE)
-		memcpy(&value, &s->tcp.id, sizeof(s->tcp.id));
-	else if (level == IPPROTO_TCP && name == TCP_INFO)
-		describe(s, &value.info);
-	return tracee_store(t, a[3], &value, (size_t)len) && tracee_store(t, a[4], &len, sizeof(len)) ? 0 : -EFAULT;
+	if (is_refused(level, name))
+		return -ENOPROTOOPT;
+	len = MIN(len, VALUE_BYTES_MAX);
+	error = run_in_kernel(s, t, &value, (uintptr_t)&len);
+	if (error)
+		return error;
+	override_value(s, t, level, name, &value);
+	if (!tracee_store(t, value_at, &value, (size_t)len) || !tracee_store(t, len_at, &len, sizeof(len)))
+		return -EFAULT;
+	return 0;
 }

@@ -4,28 +4,54 @@
  *   {"src":"n1","dest":"n2","body":{"type":"data","from":32768,"to":80,"id":7,"win":131072,"data":"GET%0A","sum":1}}
  *
  * The fields have a fixed order, and numbers that are 0 are left out.  `data` is percent-encoded.  `sum` is a checksum
- * of the text before it.  Only this file writes such lines, so a line with a correct sum is well-formed.
+ * of the text before it.  A line is dropped unless its sum is correct.  The closing braces are not checked.
  */
-#include "lib/simtime/inet/inside.h"
+#include "lib/simtime/inet/packet.h"
+#include "lib/base/json/cursor.h"
 #include "lib/base/write.h"
 #include "lib/format/virtual.h"
+#include "lib/simtime/host.h"
+#include "lib/simtime/inet/tcp.h"
+#include "lib/simtime/inet/udp.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
-#define SUM ",\"sum\":"
+#define SRC_KEY "{\"src\":"
+#define DEST_KEY ",\"dest\":"
+#define TYPE_KEY ",\"body\":{\"type\":"
+#define DATA_KEY ",\"data\":"
+#define SUM_KEY ",\"sum\":"
 
-enum { DELAYED, FROM, TO, IP, ID, SEQ, ACK, WINDOW, STAMP, ECHO, URGENT, NUMBERS };
-static const char *const keys[NUMBERS] = {
-	",\"delayed\":", ",\"from\":", ",\"to\":", ",\"ip\":", ",\"id\":", ",\"seq\":", ",\"ack\":", ",\"win\":",
-	",\"ts\":", ",\"echo\":", ",\"urg\":",
-};
-static const char *const types[PACKET_TYPES] = {
-	"syn", "syn_ack", "data", "ack", "probe", "fin", "rst", "udp", "unreachable",
+enum { DELAYED, FROM, TO, IP, ID, SEQ, ACK, WINDOW, TSVAL, TSECR, URGENT, NUMBERS };
+
+static const char *const number_keys[NUMBERS] = {
+	[DELAYED] = ",\"delayed\":",
+	[FROM] = ",\"from\":",
+	[TO] = ",\"to\":",
+	[IP] = ",\"ip\":",
+	[ID] = ",\"id\":",
+	[SEQ] = ",\"seq\":",
+	[ACK] = ",\"ack\":",
+	[WINDOW] = ",\"win\":",
+	[TSVAL] = ",\"ts\":",
+	[TSECR] = ",\"echo\":",
+	[URGENT] = ",\"urg\":",
 };
 
-static struct buf lines;                /* for netfault */
-static struct buf looped;               /* for this host: each packet is followed by its data */
+static const char *const type_names[PACKET_TYPES] = {
+	[PACKET_SYN] = "syn",
+	[PACKET_SYN_ACK] = "syn_ack",
+	[PACKET_DATA] = "data",
+	[PACKET_ACK] = "ack",
+	[PACKET_PROBE] = "probe",
+	[PACKET_FIN] = "fin",
+	[PACKET_RST] = "rst",
+	[PACKET_UDP] = "udp",
+	[PACKET_UNREACHABLE] = "unreachable",
+};
+
+static struct buf output;               /* lines for netfault */
+static struct buf loopback;             /* packets for this host, each followed by its data */
 
 /* FNV-1a. */
 static uint32_t checksum(const char *text, size_t len)
@@ -37,188 +63,293 @@ static uint32_t checksum(const char *text, size_t len)
 	return sum;
 }
 
-static void take(const struct packet *p, const char *data)
+static void deliver(const struct packet *p, const char *data)
 {
-	if (p->type >= PACKET_UDP)
-		datagram_take(p, data);
+	if (p->type == PACKET_UDP || p->type == PACKET_UNREACHABLE)
+		udp_input(p, data);
 	else
-		stream_take(p, data);
+		tcp_input(p, data);
 }
 
-/* --- Sending --- */
+/* --- Percent-encoding --- */
 
-static void put_data(const char *data, size_t len)
+static bool needs_escape(unsigned char c)
 {
-	char *to = buf_room(&lines, 3 * len);
+	return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '%';
+}
+
+static void percent_encode(struct buf *out, const char *data, size_t len)
+{
+	static const char hex[] = "0123456789ABCDEF";
+	char *to = buf_room(out, 3 * len);
 
 	for (size_t i = 0; i < len; i++) {
 		const unsigned char c = (unsigned char)data[i];
 
-		if (c >= ' ' && c <= '~' && c != '"' && c != '\\' && c != '%') {
+		if (needs_escape(c)) {
+			*to++ = '%';
+			*to++ = hex[c >> 4];
+			*to++ = hex[c & 15];
+		} else {
 			*to++ = (char)c;
-			continue;
 		}
-		*to++ = '%';
-		*to++ = "0123456789ABCDEF"[c >> 4];
-		*to++ = "0123456789ABCDEF"[c & 15];
 	}
-	lines.len = (size_t)(to - lines.at);
+	out->len = (size_t)(to - out->at);
 }
 
-static void put_line(const struct packet *p, const char *data, unsigned to)
+static int hex_value(char digit)
 {
-	const uint64_t number[NUMBERS] = {
-		p->delayed, p->from.port, p->to.port, endpoint_is_v4(&p->to) ? 0 : 6, p->id, p->seq, p->ack, p->window,
-		p->stamp_us, p->echo_us, p->urgent,
-	};
-	const size_t start = lines.len;
+	if (digit >= 'A')
+		return digit - 'A' + 10;
+	return digit - '0';
+}
 
-	buf_printf(&lines, "{\"src\":\"%s\",\"dest\":\"%s\",\"body\":{\"type\":\"%s\"", hosts.name[hosts.own],
-		   hosts.name[to], types[p->type]);
+/* Replaces the contents of `out`. */
+static void percent_decode(struct buf *out, struct wire_text text)
+{
+	const char *from = text.p, *end = text.p + text.len;
+	char *to;
+
+	out->len = 0;
+	to = buf_room(out, text.len);
+	while (from < end) {
+		if (*from == '%' && end - from >= 3) {
+			*to++ = (char)(16 * hex_value(from[1]) + hex_value(from[2]));
+			from += 3;
+		} else {
+			*to++ = *from++;
+		}
+	}
+	out->len = (size_t)(to - out->at);
+}
+
+/* --- Sending --- */
+
+static void write_numbers(const struct packet *p)
+{
+	uint64_t number[NUMBERS] = {
+		[DELAYED] = p->delayed,
+		[FROM] = p->from.port,
+		[TO] = p->to.port,
+		[ID] = p->id,
+		[SEQ] = p->seq,
+		[ACK] = p->ack,
+		[WINDOW] = p->window,
+		[TSVAL] = p->tsval_us,
+		[TSECR] = p->tsecr_us,
+		[URGENT] = p->urgent,
+	};
+
+	if (!endpoint_is_v4(&p->to))
+		number[IP] = 6;
 	for (int i = 0; i < NUMBERS; i++) {
 		if (!number[i])
 			continue;
-		buf_puts(&lines, keys[i]);
-		buf_u64(&lines, number[i]);
+		buf_puts(&output, number_keys[i]);
+		buf_u64(&output, number[i]);
 	}
+}
+
+static void write_line(const struct packet *p, const char *data, unsigned dest)
+{
+	const size_t start = output.len;
+	uint32_t sum;
+
+	buf_printf(&output, SRC_KEY "\"%s\"" DEST_KEY "\"%s\"" TYPE_KEY "\"%s\"", hosts.name[hosts.own],
+		   hosts.name[dest], type_names[p->type]);
+	write_numbers(p);
 	if (p->len) {
-		buf_puts(&lines, ",\"data\":\"");
-		put_data(data, p->len);
-		buf_putc(&lines, '"');
+		buf_puts(&output, DATA_KEY "\"");
+		percent_encode(&output, data, p->len);
+		buf_putc(&output, '"');
 	}
-	buf_printf(&lines, SUM "%u}}\n", checksum(lines.at + start, lines.len - start));
+	sum = checksum(output.at + start, output.len - start);
+	buf_printf(&output, SUM_KEY "%u}}\n", sum);
 }
 
 void packet_send(const struct packet *p, const char *data)
 {
-	const unsigned to = endpoint_host(&p->to);
+	const unsigned dest = endpoint_host(&p->to);
 
-	if (to && to != hosts.own) {
-		put_line(p, data, to);
+	if (dest && dest != hosts.own) {
+		write_line(p, data, dest);
 		return;
 	}
-	buf_add(&looped, p, sizeof(*p));
-	buf_add(&looped, data, p->len);
+	buf_add(&loopback, p, sizeof(*p));
+	buf_add(&loopback, data, p->len);
 }
 
 void packet_send_orphan(const char *record, size_t len)
 {
-	buf_puts(&lines, VIRTUAL_ORPHAN);
-	put_data(record, len);
-	buf_puts(&lines, "\"\n");
+	buf_puts(&output, VIRTUAL_ORPHAN);
+	percent_encode(&output, record, len);
+	buf_puts(&output, "\"\n");
 }
 
-void packets_settle(void)
+/* The data is copied, because a reply may move the queue. */
+void packet_run_loopback(void)
 {
 	static struct buf data;
 
-	while (looped.len) {
+	while (loopback.len) {
 		struct packet p;
 
-		memcpy(&p, looped.at, sizeof(p));
+		memcpy(&p, loopback.at, sizeof(p));
 		data.len = 0;
-		buf_add(&data, looped.at + sizeof(p), p.len);
-		buf_drop(&looped, sizeof(p) + p.len);
-		take(&p, data.at);
+		buf_add(&data, loopback.at + sizeof(p), p.len);
+		buf_drop(&loopback, sizeof(p) + p.len);
+		deliver(&p, data.at);
 	}
 }
 
 void inet_flush(void)
 {
-	sim.spoke |= lines.len > 0;
-	if (!write_buf(STDOUT_FILENO, &lines))
+	if (output.len)
+		sim.spoke = true;
+	if (!write_buf(STDOUT_FILENO, &output))
 		_exit(EXIT_SYSTEM);     /* netfault has exited */
 }
 
 /* --- Receiving --- */
 
-static bool skip(char **at, const char *text)
+/* Checks the sum at the end of the line, and shortens the line to the text that the sum covers. */
+static bool verify_checksum(struct wire_walk *line)
 {
-	const size_t len = strlen(text);
-	const bool is = !strncmp(*at, text, len);
+	const char *comma = memrchr(line->p, ',', (size_t)(line->end - line->p));
+	struct wire_walk field = { comma, line->end };
+	uint64_t sum;
 
-	*at += is ? len : 0;
-	return is;
+	if (!comma || !WIRE_TAKE(&field, SUM_KEY) || !wire_take_u64(&field, &sum))
+		return false;
+	line->end = comma;
+	return sum == checksum(line->p, (size_t)(comma - line->p));
 }
 
-/* Reads the rest of a string, and returns its index among the names, or `count`. */
-static unsigned get_name(char **at, const char *const *names, unsigned count)
+/* Reads a key and its string.  The text is without the quotes. */
+static bool parse_string(struct wire_walk *line, const char *key, struct wire_text *text)
 {
-	const char *name = strsep(at, "\"");
-	unsigned i = 0;
+	struct wire_value string;
 
-	while (i < count && strcmp(names[i], name) != 0)
-		i++;
-	return i;
+	if (!wire_take(line, key, strlen(key)) || !wire_take_plain(line, &string))
+		return false;
+	*text = (struct wire_text){ string.json.p + 1, string.json.len - 2 };
+	return true;
 }
 
-/* Decodes the rest of a string in place, and returns its length. */
-static size_t get_data(char *data)
+/* Returns the index of the name, or `count` if it is not listed. */
+static unsigned find_name(const char *const *names, unsigned count, struct wire_text name)
 {
-	char *to = data;
+	for (unsigned i = 0; i < count; i++)
+		if (wire_text_is(name, names[i]))
+			return i;
+	return count;
+}
 
-	for (const char *from = data; *from != '"'; to++) {
-		const int c = (unsigned char)*from++;
-
-		*to = (char)(c == '%' ? (from[0] % 16 + from[0] / 64 * 9) * 16 + from[1] % 16 + from[1] / 64 * 9 : c);
-		from += c == '%' ? 2 : 0;
+static bool parse_numbers(struct wire_walk *line, uint64_t number[NUMBERS])
+{
+	for (int i = 0; i < NUMBERS; i++) {
+		number[i] = 0;
+		if (wire_take(line, number_keys[i], strlen(number_keys[i])) && !wire_take_u64(line, &number[i]))
+			return false;
 	}
-	return (size_t)(to - data);
+	return true;
 }
 
-/* `end` is the line's NUL. */
-static void take_packet(char *at, char *end)
+/* Reads the fields before `data`. */
+static bool parse_header(struct wire_walk *line, struct packet *p)
 {
-	char *sum = memrchr(at, ',', (size_t)(end - at));
-	const uint32_t expected = sum ? checksum(at, (size_t)(sum - at)) : 0;
-	uint64_t n[NUMBERS] = { 0 };
-	struct packet p;
-	unsigned from, type;
+	struct wire_text src, dest, type_name;
+	uint64_t number[NUMBERS];
+	unsigned sender, type;
 
-	if (!sum || !skip(&sum, SUM) || strtoull(sum, NULL, 10) != expected || !skip(&at, "{\"src\":\""))
-		return;
-	from = 1 + get_name(&at, (const char *const *)hosts.name + 1, hosts.count);
-	at = strstr(at, "{\"type\":\"") + strlen("{\"type\":\"");
-	type = get_name(&at, types, PACKET_TYPES);
-	for (int i = 0; i < NUMBERS; i++)
-		if (skip(&at, keys[i]))
-			n[i] = strtoull(at, &at, 10);
-	p = (struct packet){
-		.type = type, .from = endpoint_of_host(from, !n[IP]), .to = endpoint_of_host(hosts.own, !n[IP]),
-		.id = n[ID], .seq = n[SEQ], .ack = n[ACK], .window = n[WINDOW], .stamp_us = n[STAMP],
-		.echo_us = n[ECHO], .urgent = n[URGENT], .len = skip(&at, ",\"data\":\"") ? get_data(at) : 0,
+	if (!parse_string(line, SRC_KEY, &src) || !parse_string(line, DEST_KEY, &dest))
+		return false;
+	if (!parse_string(line, TYPE_KEY, &type_name) || !parse_numbers(line, number))
+		return false;
+	sender = 1 + find_name((const char *const *)hosts.name + 1, hosts.count, src);
+	type = find_name(type_names, PACKET_TYPES, type_name);
+	if (sender > hosts.count || type == PACKET_TYPES)
+		return false;
+
+	*p = (struct packet){
+		.type = type,
+		.from = endpoint_of_host(sender, !number[IP]),
+		.to = endpoint_of_host(hosts.own, !number[IP]),
+		.id = number[ID],
+		.seq = number[SEQ],
+		.ack = number[ACK],
+		.window = number[WINDOW],
+		.tsval_us = number[TSVAL],
+		.tsecr_us = number[TSECR],
+		.urgent = number[URGENT],
 	};
-	p.from.port = (uint16_t)n[FROM];
-	p.to.port = (uint16_t)n[TO];
-	take(&p, at);
+	p->from.port = (uint16_t)number[FROM];
+	p->to.port = (uint16_t)number[TO];
+	return true;
 }
 
-static void take_line(char *at, char *end)
+static void receive_packet(struct wire_walk line)
 {
-	if (skip(&at, VIRTUAL_ORPHAN))
-		orphans_adopt(at, get_data(at));
-	else if (skip(&at, VIRTUAL_HAND_OVER))
-		orphans_hand_over();
+	static struct buf data;
+	struct wire_text encoded;
+	struct packet p;
+
+	if (!verify_checksum(&line) || !parse_header(&line, &p))
+		return;
+	if (parse_string(&line, DATA_KEY, &encoded)) {
+		percent_decode(&data, encoded);
+		p.len = data.len;
+	}
+	deliver(&p, data.at);
+}
+
+/* The rest of the line is the record and a closing quote. */
+static void receive_orphan(struct wire_walk line)
+{
+	struct buf record = { 0 };
+
+	if (wire_walk_ended(&line))
+		return;
+	percent_decode(&record, (struct wire_text){ line.p, (size_t)(line.end - line.p) - 1 });
+	tcp_import_orphan(record.at, record.len);
+	buf_release(&record);
+}
+
+static void receive_line(struct wire_walk line)
+{
+	if (WIRE_TAKE(&line, VIRTUAL_ORPHAN))
+		receive_orphan(line);
+	else if (WIRE_TAKE(&line, VIRTUAL_HAND_OVER))
+		tcp_export_orphans();
 	else
-		take_packet(at, end);
+		receive_packet(line);
+}
+
+static void read_announced(struct buf *input)
+{
+	while (sim.told) {
+		const ssize_t got = read(STDIN_FILENO, buf_room(input, sim.told), sim.told);
+
+		if (got < 0 && errno == EINTR)
+			continue;
+		if (got <= 0)
+			_exit(EXIT_SYSTEM);     /* netfault has exited */
+		input->len += (size_t)got;
+		sim.told -= (size_t)got;
+	}
 }
 
 void inet_receive(void)
 {
-	static struct buf in;
-	char *end;
+	static struct buf input;
 
-	while (sim.told) {
-		const ssize_t got = read(STDIN_FILENO, buf_room(&in, sim.told), sim.told);
+	read_announced(&input);
+	while (input.len) {
+		const char *newline = memchr(input.at, '\n', input.len);
 
-		if (!got || (got < 0 && errno != EINTR))
-			_exit(EXIT_SYSTEM);
-		in.len += got > 0 ? (size_t)got : 0;
-		sim.told -= got > 0 ? (size_t)got : 0;
-	}
-	while (in.len && (end = memchr(in.at, '\n', in.len))) {
-		*end = '\0';
-		take_line(in.at, end);
-		buf_drop(&in, (size_t)(end + 1 - in.at));
+		if (!newline)
+			break;
+		receive_line((struct wire_walk){ input.at, newline });
+		buf_drop(&input, (size_t)(newline + 1 - input.at));
 	}
 }

@@ -1,132 +1,214 @@
-/* ports: which socket holds which port, by the rules of ip(7) and socket(7). */
-#include "lib/simtime/inet/inside.h"
+/* ports: see ports.h. */
+#include "lib/simtime/inet/ports.h"
 #include "lib/core/kit/splitmix.h"
+#include "lib/simtime/inet/options.h"
+#include "lib/simtime/inet/real.h"
 
-enum { PORTS = 1 << 16, EPHEMERALS = 28232, TIME_WAIT_S = 60 };
+enum { PORTS = 1 << 16, EPHEMERAL_PORTS = 28232, TIME_WAIT_S = 60 };
 
 /* TIME_WAIT only keeps a port from being bound, so it needs no socket. */
-static uint64_t time_wait_ns[PORTS];
-static bool used[2][PORTS];             /* by `datagrams` */
+static uint64_t time_wait_end_ns[PORTS];
+static bool was_used[2][PORTS];         /* by `datagrams` */
 
+/* True if the socket, when bound to `own`, receives what is sent to the address `other`. */
 static bool covers(const struct sock *s, const struct endpoint *own, const struct endpoint *other)
 {
 	if (!endpoint_is_any(own))
 		return IN6_ARE_ADDR_EQUAL(&own->ip, &other->ip);
-	return endpoint_is_v4(other) ? !option_of(s, IPPROTO_IPV6, IPV6_V6ONLY, 0) : !endpoint_is_v4(own);
+	if (endpoint_is_v4(other))
+		return !sockopt_is_on(s, IPPROTO_IPV6, IPV6_V6ONLY);
+	return !endpoint_is_v4(own);
 }
 
-static bool is_on(const struct sock *s, int name)
+static bool reuses_address(const struct sock *s)
 {
-	return option_of(s, SOL_SOCKET, name, 0);
+	return sockopt_is_on(s, SOL_SOCKET, SO_REUSEADDR);
 }
 
-static bool holds(const struct sock *o, const struct sock *like, uint16_t port)
+static bool reuses_port(const struct sock *s)
 {
-	return o->here.port == port && o->bound && o != like && o->datagrams == like->datagrams;
+	return sockopt_is_on(s, SOL_SOCKET, SO_REUSEPORT);
+}
+
+/* --- Binding --- */
+
+/* True if `other` holds the port that `s` wants. */
+static bool competes(const struct sock *other, const struct sock *s, uint16_t port)
+{
+	return other->local.port == port && other->bound && other != s && other->datagrams == s->datagrams;
+}
+
+static bool may_share(const struct sock *s, const struct sock *holder)
+{
+	if (reuses_port(s) && reuses_port(holder))
+		return true;
+	return reuses_address(s) && reuses_address(holder) && holder->state != TCP_LISTEN;
 }
 
 bool port_conflicts(const struct sock *s, const struct endpoint *e)
 {
-	const bool shares = is_on(s, SO_REUSEPORT), reuses = is_on(s, SO_REUSEADDR);
-
-	for (const struct sock *o = socks; o; o = o->next)
-		if (holds(o, s, e->port) && (covers(o, &o->here, e) || covers(s, e, &o->here)) &&
-		    !(shares && is_on(o, SO_REUSEPORT)) &&
-		    !(reuses && is_on(o, SO_REUSEADDR) && o->state != TCP_LISTEN))
+	for (const struct sock *other = sock_list; other; other = other->next) {
+		if (!competes(other, s, e->port) || may_share(s, other))
+			continue;
+		if (covers(other, &other->local, e) || covers(s, e, &other->local))
 			return true;
-	return !s->datagrams && time_wait_ns[e->port] > sim.now_ns && !reuses && !shares;
+	}
+	if (s->datagrams || reuses_address(s) || reuses_port(s))
+		return false;
+	return time_wait_end_ns[e->port] > sim.now_ns;
+}
+
+bool port_was_used(const struct sock *s, uint16_t port)
+{
+	return was_used[s->datagrams][port];
+}
+
+static bool is_free(const struct sock *s, uint16_t port)
+{
+	if (!port_was_used(s, port))
+		return true;
+	for (const struct sock *other = sock_list; other; other = other->next)
+		if (competes(other, s, port))
+			return false;
+	return true;
 }
 
 /* Ephemeral ports count up from a random one.  Returns 0 if all are in use. */
-static uint16_t choose(const struct sock *s)
+static uint16_t choose_ephemeral(const struct sock *s)
 {
 	static uint64_t next;
 
-	next = next ? next : 1 + random_draw() % EPHEMERALS;
-	for (int i = 0; i < EPHEMERALS; i++) {
-		const uint16_t port = (uint16_t)(EPHEMERAL_MIN + next++ % EPHEMERALS);
-		const struct sock *o = used[s->datagrams][port] ? socks : NULL;
+	if (!next)
+		next = 1 + random_draw() % EPHEMERAL_PORTS;
+	for (int i = 0; i < EPHEMERAL_PORTS; i++) {
+		const uint16_t port = (uint16_t)(PORT_EPHEMERAL_MIN + next % EPHEMERAL_PORTS);
 
-		while (o && !holds(o, s, port))
-			o = o->next;
-		if (!o)
+		next++;
+		if (is_free(s, port))
 			return port;
 	}
 	return 0;
 }
 
-int port_need(struct sock *s)
+static void hold_port(struct sock *s)
 {
-	if (!s->bound && !s->chosen.port)
-		s->here.port = choose(s);
-	s->bound = used[s->datagrams][s->here.port] = s->here.port;
-	return s->bound ? 0 : -EADDRNOTAVAIL;
+	s->bound = true;
+	was_used[s->datagrams][s->local.port] = true;
+}
+
+int port_autobind(struct sock *s)
+{
+	if (!s->bound && !s->requested.port)
+		s->local.port = choose_ephemeral(s);
+	if (!s->local.port)
+		return -EADDRNOTAVAIL;
+	hold_port(s);
+	return 0;
+}
+
+static int check_bind(const struct sock *s, const struct endpoint *e)
+{
+	const bool is_foreign = sim.host && !endpoint_is_any(e) && !endpoint_is_own(e);
+
+	if (s->bound || s->connect_state != SOCK_UNCONNECTED)
+		return -EINVAL;
+	if (endpoint_is_v4(e) && sockopt_is_on(s, IPPROTO_IPV6, IPV6_V6ONLY))
+		return -EINVAL;
+	if (is_foreign && !sockopt_is_on(s, IPPROTO_IP, IP_FREEBIND))
+		return -EADDRNOTAVAIL;
+	if (e->port && port_conflicts(s, e))
+		return -EADDRINUSE;
+	return 0;
 }
 
 int port_bind(struct sock *s, struct endpoint e)
 {
-	const bool is_free = option_of(s, IPPROTO_IP, IP_FREEBIND, 0);
-	const bool v6_only = option_of(s, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-	int error = 0;
+	int error = check_bind(s, &e);
 
-	if (s->bound || s->reported != SOCK_UNCONNECTED || (endpoint_is_v4(&e) && v6_only))
-		return -EINVAL;
-	if (sim.host && !is_free && !endpoint_is_any(&e) && endpoint_host(&e) != hosts.own)
-		return -EADDRNOTAVAIL;
-	if (e.port && port_conflicts(s, &e))
-		return -EADDRINUSE;
-	s->chosen = e;
-	e.port = e.port ? e.port : choose(s);
-	if (!e.port || (error = real_bind(s, &e))) {
-		s->chosen = s->here;
-		return e.port ? error : -EADDRINUSE;
+	if (error)
+		return error;
+	s->requested = e;
+	if (!e.port)
+		e.port = choose_ephemeral(s);
+	if (e.port)
+		error = real_bind(s, &e);
+	else
+		error = -EADDRINUSE;
+	if (error) {
+		s->requested = s->local;
+		return error;
 	}
-	s->here = e;
-	s->bound = true;
-	return port_need(s);
+	s->local = e;
+	hold_port(s);
+	return 0;
 }
 
-void port_release(struct sock *s, bool time_wait)
+void port_release(struct sock *s)
 {
-	if (time_wait)
-		time_wait_ns[s->here.port] = clock_after(TIME_WAIT_S * SECOND_NS);
 	s->bound = false;
 	real_close(s);
 }
 
-bool port_was_used(const struct sock *s, uint16_t port)
+void port_enter_time_wait(const struct sock *s)
 {
-	return used[s->datagrams][port];
+	time_wait_end_ns[s->local.port] = clock_after(TIME_WAIT_S * SECOND_NS);
 }
 
-/* A more specific socket ranks higher.  0: the socket does not take the packet. */
-static unsigned rank(const struct sock *s, const struct packet *p)
-{
-	const bool connected = s->state == TCP_ESTABLISHED;
+/* --- Finding the receiver --- */
 
-	if (s->here.port != p->to.port || !s->bound || s->family == AF_NETLINK || !covers(s, &s->here, &p->to))
-		return 0;
-	if (p->type == PACKET_SYN ? s->state != TCP_LISTEN :
-	    !s->datagrams || (connected && !endpoint_is(&s->there, &p->from)))
-		return 0;
-	return 1 + (s->family == AF_INET) + 2 * !endpoint_is_any(&s->here) + 4 * connected;
+static bool receives(const struct sock *s, const struct packet *p)
+{
+	if (s->local.port != p->to.port || !s->bound || s->family == AF_NETLINK)
+		return false;
+	if (!covers(s, &s->local, &p->to))
+		return false;
+	if (p->type == PACKET_SYN)
+		return s->state == TCP_LISTEN;
+	if (!s->datagrams)
+		return false;
+	return s->state != TCP_ESTABLISHED || endpoint_equal(&s->remote, &p->from);
+}
+
+/* A more specific socket scores higher, as in Linux's compute_score. */
+static unsigned compute_score(const struct sock *s)
+{
+	unsigned score = 1;
+
+	if (s->family == AF_INET)
+		score += 1;
+	if (!endpoint_is_any(&s->local))
+		score += 2;
+	if (s->state == TCP_ESTABLISHED)
+		score += 4;
+	return score;
+}
+
+/* Reservoir sampling by the sender's port: the nth of the sockets replaces the choice for one port in n. */
+static bool wins_reuseport(const struct packet *p, uint64_t nth)
+{
+	return splitmix_mix(p->from.port + (nth << 16)) % nth == 0;
 }
 
 /* Among equals, the sender's port selects one under SO_REUSEPORT.  Otherwise the newest wins. */
-struct sock *port_find(const struct packet *p)
+struct sock *port_lookup(const struct packet *p)
 {
 	struct sock *best = NULL;
-	unsigned best_rank = 1;
+	unsigned best_score = 0;
 	uint64_t equals = 0;
 
-	for (struct sock *s = socks; s; s = s->next) {
-		const unsigned r = rank(s, p);
+	for (struct sock *s = sock_list; s; s = s->next) {
+		unsigned score;
 
-		if (r < best_rank)
+		if (!receives(s, p))
 			continue;
-		equals = r == best_rank ? equals + 1 : 1;
-		best_rank = r;
-		if (!is_on(s, SO_REUSEPORT) || !(splitmix_mix(p->from.port + (equals << 16)) % equals))
+		score = compute_score(s);
+		if (score < best_score)
+			continue;
+		if (score > best_score)
+			equals = 0;
+		equals++;
+		best_score = score;
+		if (!reuses_port(s) || wins_reuseport(p, equals))
 			best = s;
 	}
 	return best;

@@ -1,314 +1,228 @@
-/* sock: the table of emulated sockets, and the Unix socket pairs that stand for them. */
-#include "lib/simtime/inet/inside.h"
-#include "lib/simtime/copies.h"
+/*
+ * sock: see sock.h.
+ *
+ * The table is a list in order of creation, which makes every search deterministic.  Two direct-mapped caches make
+ * the frequent searches fast.  An entry of a cache is checked before it is used.
+ */
+#include "lib/simtime/inet/sock.h"
+#include "lib/simtime/inet/pair.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/epoll.h>
-#include <sys/ioctl.h>
-#include <sys/un.h>
-#include <unistd.h>
+#include <sys/param.h>
 
 enum {
-	RECENT = 1 << 12,
-	PLUG_BYTES = 4096,              /* a Unix socket is not writable while a quarter of its buffer is in use */
-	PAIR_BYTES = 104 << 10,         /* stream data in the pair; the kernel doubles this */
-	EVENTS_MAX = 256,
+	CACHE_SLOTS = 1 << 12,
+	COLLECT_SLACK = 32,             /* new sockets between two collections, at least */
+	RFC2133_BYTES = 24,             /* the shortest sockaddr_in6 has no scope */
 };
 
-struct sock *socks;
-static struct sock **socks_end = &socks;
-static size_t sock_count, sweep_at;
-static struct sock *by_inode[RECENT], *by_id[RECENT];   /* caches in front of the list */
-
-/* `watch` has the tracer's descriptors.  `held` has the program's ends, and the kernel drops each at its last close. */
-static int watch = -1, held = -1;
+struct sock *sock_list;
+static struct sock **list_end = &sock_list;
+static size_t sock_count, collect_above;
+static struct sock *by_inode[CACHE_SLOTS], *by_id[CACHE_SLOTS];
 
 /* --- The table --- */
-
-static void mark_held(void)
-{
-	FILE *info = fopen(KERNEL_PATH("/proc/self/fdinfo/%d", held), "re");
-	char line[256];
-	void *s;
-
-	if (!info)
-		die(EXIT_SYSTEM, "cannot list the program's sockets: %s", strerror(errno));
-	while (fgets(line, sizeof(line), info))
-		if (sscanf(line, "tfd: %*d events: %*x data: %p", &s) == 1)
-			((struct sock *)s)->marked = true;
-	fclose(info);
-}
-
-/* Frees the sockets that neither the program nor the network needs. */
-static void sweep(void)
-{
-	mark_held();
-	for (struct sock *s = *(socks_end = &socks); s; s = *socks_end) {
-		if (s->marked || s->fd >= 0 || s->state != TCP_CLOSE || s->listener) {
-			s->marked = false;
-			socks_end = &s->next;
-			continue;
-		}
-		*socks_end = s->next;
-		sock_count--;
-		buf_release(&s->queue);
-		free(s->option);
-		free(s);
-	}
-	sweep_at = 2 * sock_count + 32;
-	memset(by_inode, 0, sizeof(by_inode));
-	memset(by_id, 0, sizeof(by_id));
-}
 
 struct sock *sock_new(int family, bool datagrams)
 {
 	struct sock *s = must_calloc(1, sizeof(*s));
 
-	if (watch < 0 && ((watch = epoll_create1(EPOLL_CLOEXEC)) < 0 || (held = epoll_create1(EPOLL_CLOEXEC)) < 0))
-		die(EXIT_SYSTEM, "cannot watch sockets: %s", strerror(errno));
-	*s = (struct sock){ .family = family, .datagrams = datagrams, .state = TCP_CLOSE, .fd = -1, .real = -1 };
-	s->here.ip = s->chosen.ip = family == AF_INET ? endpoint_any4 : in6addr_any;
-	*socks_end = s;
-	socks_end = &s->next;
+	pair_init();
+	s->family = family;
+	s->datagrams = datagrams;
+	s->state = TCP_CLOSE;
+	s->local = endpoint_any(family == AF_INET);
+	s->requested = s->local;
+	s->pair.fd = -1;
+	s->real_fd = -1;
+
+	*list_end = s;
+	list_end = &s->next;
 	sock_count++;
 	return s;
 }
 
-static struct sock *find(uint64_t inode)
+static void sock_free(struct sock *s)
 {
-	struct sock **recent = &by_inode[inode % RECENT];
-
-	if (!*recent || (*recent)->inode != inode)
-		for (*recent = socks; *recent && (*recent)->inode != inode;)
-			*recent = (*recent)->next;
-	return *recent;
+	buf_release(&s->udp.queue);
+	free(s->options);
+	free(s);
+	sock_count--;
 }
 
-bool inet_has(uint64_t inode)
+static bool is_needed(const struct sock *s)
 {
-	return find(inode);
+	return s->pair.held || s->pair.fd >= 0 || s->state != TCP_CLOSE || s->listener;
 }
 
-struct sock *sock_of(const struct thread *t, int fd)
+void sock_collect(void)
 {
-	return socks && descriptor_kind(t, fd) == KIND_INET ? find(descriptor_inode(t, fd)) : NULL;
+	struct sock **link = &sock_list;
+
+	if (sock_count <= collect_above)
+		return;
+	pair_mark_held();
+	while (*link) {
+		struct sock *s = *link;
+
+		if (is_needed(s)) {
+			link = &s->next;
+		} else {
+			*link = s->next;
+			sock_free(s);
+		}
+	}
+	list_end = link;
+	collect_above = 2 * sock_count + COLLECT_SLACK;
+	memset(by_inode, 0, sizeof(by_inode));
+	memset(by_id, 0, sizeof(by_id));
 }
 
-bool inet_is_outside(const struct thread *t, int fd)
+void sock_set_inode(struct sock *s, uint64_t inode)
 {
-	const struct sock *s = sock_of(t, fd);
-
-	return s && s->outside;
+	s->pair.inode = inode;
+	by_inode[inode % CACHE_SLOTS] = s;
 }
 
-static bool is_for(const struct sock *s, const struct packet *p)
+static struct sock *sock_of_inode(uint64_t inode)
 {
-	return s->tcp.id == p->id && s->state != TCP_CLOSE && endpoint_is(&s->here, &p->to) &&
-		endpoint_is(&s->there, &p->from);
+	struct sock **cached = &by_inode[inode % CACHE_SLOTS];
+	struct sock *s = sock_list;
+
+	if (*cached && (*cached)->pair.inode == inode)
+		return *cached;
+	while (s && s->pair.inode != inode)
+		s = s->next;
+	*cached = s;
+	return s;
+}
+
+struct sock *sock_of_fd(const struct thread *t, int fd)
+{
+	if (!sock_list || descriptor_kind(t, fd) != KIND_INET)
+		return NULL;
+	return sock_of_inode(descriptor_inode(t, fd));
+}
+
+static bool is_connection_of(const struct sock *s, const struct packet *p)
+{
+	if (s->tcp.id != p->id || s->state == TCP_CLOSE || s->datagrams)
+		return false;
+	return endpoint_equal(&s->local, &p->to) && endpoint_equal(&s->remote, &p->from);
 }
 
 struct sock *sock_of_packet(const struct packet *p)
 {
-	struct sock **recent = &by_id[(p->id + p->to.port) % RECENT];
+	struct sock **cached = &by_id[(p->id + p->to.port) % CACHE_SLOTS];
+	struct sock *s = sock_list;
 
-	if (!*recent || !is_for(*recent, p))
-		for (*recent = socks; *recent && !is_for(*recent, p);)
-			*recent = (*recent)->next;
-	return *recent;
+	if (*cached && is_connection_of(*cached, p))
+		return *cached;
+	while (s && !is_connection_of(s, p))
+		s = s->next;
+	*cached = s;
+	return s;
 }
 
-void sock_demote(struct sock *s)
+bool inet_has(uint64_t inode)
 {
-	for (struct process *p = sim.processes; p && s->open; p = p->next)
-		for (int fd = 0; fd < KINDS_MAX; fd++)
-			if (p->kind[fd] == KIND_OPEN && p->known[fd].inode == s->inode)
-				p->kind[fd] = KIND_STREAM;
-	s->open = false;
+	return sock_of_inode(inode) != NULL;
 }
 
-/* --- The pair --- */
-
-static void set_buffer(int fd, int bytes)
+bool inet_is_outside(const struct thread *t, int fd)
 {
-	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
+	const struct sock *s = sock_of_fd(t, fd);
+
+	return s && s->outside;
 }
 
-void sock_resize(const struct sock *s)
+/* --- Steps that several calls share --- */
+
+void sock_trap_writes(struct sock *s)
 {
-	set_buffer(s->fd, (int)earlier((unsigned)option_of(s, SOL_SOCKET, SO_RCVBUF, PAIR_BYTES), PAIR_BYTES));
-}
-
-void sock_watch(struct sock *s, int fd, int operation, uint32_t events)
-{
-	if (epoll_ctl(watch, operation, fd, &(struct epoll_event){ .events = events, .data.ptr = s }))
-		die(EXIT_SYSTEM, "cannot watch a socket: %s", strerror(errno));
-}
-
-/*
- * The thread creates its own end, and the tracer connects a copy of it to its own listener.  That takes a quarter of
- * the stops of descriptor_give.  Returns the thread's descriptor, or -1 if the system does not allow this.
- */
-static long connect_pair(struct thread *t, int flags, int pair[2])
-{
-	static struct sockaddr_un name = { .sun_family = AF_UNIX };
-	static socklen_t len = sizeof(name);
-	static int listener = -1;
-	struct ucred peer = { 0 };
-	long fd;
-
-	if (listener < 0) {
-		listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-		/* Linux chooses a free abstract name. */
-		if (bind(listener, (void *)&name, sizeof(name.sun_family)) || listen(listener, SOMAXCONN) ||
-		    getsockname(listener, (void *)&name, &len))
-			len = 0;
-	}
-	fd = len ? call_make_other(t, (struct call){ SYS_socket, { AF_UNIX, (uint64_t)(SOCK_STREAM | flags) } }) : -1;
-	if (fd < 0)
-		return -1;
-	pair[0] = descriptor_copy(t->process, (int)fd);
-	pair[1] = connect(pair[0], (void *)&name, len) ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC);
-	getsockopt(pair[1], SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) });
-	descriptor_found(t, (int)fd, KIND_UNKNOWN);
-	if (peer.pid == getpid())
-		return fd;
-	len = 0;
-	close(pair[0]);
-	close(pair[1]);
-	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
-	return -1;
-}
-
-long sock_attach(struct sock *s, struct thread *t, int at, int flags)
-{
-	const int nonblocking = s->nonblocking ? SOCK_NONBLOCK : 0;
-	struct stat st;
-	int pair[2];
-	long fd = sim.host && at < 0 ? connect_pair(t, flags | nonblocking, pair) : -1;
-
-	if (fd < 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | nonblocking, 0, pair))
-		return -ENFILE;
-	set_buffer(pair[0], 2 * PLUG_BYTES);
-	option_apply(s, pair[0], true);
-	if (write(pair[0], "", 1) != 1 || fstat(pair[0], &st))
-		fd = -ENOBUFS;
-	else if (fd < 0)
-		fd = descriptor_give(t, pair[0], at, flags);
-	if (fd >= 0) {
-		epoll_ctl(held, EPOLL_CTL_ADD, pair[0], &(struct epoll_event){ .data.ptr = s });
-		sock_watch(s, pair[1], EPOLL_CTL_ADD, 0);
-		s->inode = st.st_ino;
-		s->fd = pair[1];
-		sock_resize(s);
-		by_inode[s->inode % RECENT] = s;
-	} else {
-		close(pair[1]);
-	}
-	close(pair[0]);
-	return fd;
-}
-
-/* Reads what the program's end has sent, except for `left` bytes. */
-static void drain(struct sock *s, int left)
-{
-	char bytes[PLUG_BYTES + 2];
-
-	recv(s->fd, bytes, (size_t)((s->plugged ? PLUG_BYTES + 2 : 1) - left), MSG_DONTWAIT);
-	s->plugged = false;
-	sim.changed = true;
-}
-
-void sock_detach(struct sock *s)
-{
-	if (s->fd < 0)
+	if (!s->untrapped_writes)
 		return;
-	/* Received data stays readable after a reset, so the pair makes room for a whole window. */
-	set_buffer(s->fd, PAIR_BYTES + WINDOW_BYTES_MAX);
-	stream_give(s);
-	if (!s->error)
-		drain(s, 0);
-	close(s->fd);
-	s->fd = -1;
-	s->plugged = s->backed_up = false;
-	sim.changed = true;
+	for (struct process *p = sim.processes; p; p = p->next)
+		for (int fd = 0; fd < KINDS_MAX; fd++)
+			if (p->kind[fd] == KIND_OPEN && p->known[fd].inode == s->pair.inode)
+				p->kind[fd] = KIND_STREAM;
+	s->untrapped_writes = false;
 }
 
-/* The last byte is sent by itself, because the kernel accounts for a whole send until all of it is read. */
-void sock_plug(struct sock *s, struct thread *t, int fd)
+int sock_error(struct sock *s, struct thread *t, int fd)
 {
-	static char plug[PLUG_BYTES];
+	const int error = s->error;
 
-	for (size_t n = PLUG_BYTES; n && !s->plugged && s->fd >= 0; n /= PLUG_BYTES)
-		descriptor_ask(t, (struct call){ SYS_sendto, { (uint64_t)fd, 0, n, MSG_DONTWAIT } }, 1U << 1, plug, n);
-	s->plugged = s->fd >= 0;
-}
-
-void sock_unplug(struct sock *s)
-{
-	if (s->plugged)
-		drain(s, 1);
-}
-
-/* Each token is an edge for EPOLLET.  If the pair is full, the socket is readable anyway. */
-void sock_add_token(struct sock *s)
-{
-	send(s->fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-	sim.changed = true;
-}
-
-void sock_clear_tokens(struct thread *t)
-{
-	char tokens[PLUG_BYTES];
-	const struct call read_all = { SYS_recvfrom, { t->call.a[0], 0, sizeof(tokens), MSG_DONTWAIT } };
-
-	descriptor_ask(t, read_all, 1U << 1, tokens, sizeof(tokens));
-}
-
-int sock_take_error(struct sock *s, struct thread *t, int fd)
-{
-	int error = s->error, of_pair;
-
-	if (error && s->datagrams && !s->queue.len)
-		sock_clear_tokens(t);
-	if (error)
-		descriptor_option(t, fd, SO_ERROR, &of_pair, sizeof(of_pair));
+	if (!error)
+		return 0;
+	if (s->datagrams && !s->udp.queue.len)
+		pair_clear_tokens(t, fd);
+	pair_clear_error(t, fd);
 	s->error = 0;
 	return error;
 }
 
-/* --- Events --- */
-
-int inet_descriptor(void)
+bool sock_blocks(const struct sock *s, int flags)
 {
-	return watch;
+	return !s->nonblocking && !(flags & MSG_DONTWAIT);
 }
 
-static void serve(struct sock *s, uint32_t events)
+long sock_wait(const struct sock *s, struct thread *t, int fd, short events, int flags)
 {
-	if (events & EPOLLHUP && s->fd >= 0)
-		stream_close(s, events & EPOLLERR);
-	else if (events & EPOLLOUT)
-		stream_give(s);
-	else if (s->real >= 0)
-		real_receive(s);
+	if (!sock_blocks(s, flags))
+		return sock_partial_result(t, -EAGAIN);
+	transfer_wait(t, fd, events);
+	return SOCK_NO_RESULT;
 }
 
-void inet_pump(void)
+long sock_partial_result(const struct thread *t, long otherwise)
 {
-	static uint64_t pumped;
-	struct epoll_event event[EVENTS_MAX];
-	int count = EVENTS_MAX;
+	if (t->done)
+		return (long)t->done;
+	return otherwise;
+}
 
-	if (sim.host && pumped == sim.epoch)
-		return;
-	pumped = sim.epoch;
-	while (watch >= 0 && count == EVENTS_MAX) {
-		count = epoll_wait(watch, event, EVENTS_MAX, 0);
-		for (int i = 0; i < count; i++)
-			serve(event[i].data.ptr, event[i].events);
-		packets_settle();
-	}
-	if (sock_count > sweep_at)
-		sweep();
+/* --- Addresses in the program's memory --- */
+
+int sock_read_address(const struct sock *s, const struct thread *t, uint64_t at, uint64_t len, struct endpoint *e)
+{
+	struct sockaddr_storage address = { 0 };
+	const socklen_t bytes = (socklen_t)len;
+	int family = s->family;
+
+	if (bytes < sizeof(address.ss_family) || bytes > sizeof(address))
+		return -EINVAL;
+	if (!tracee_get(t, at, &address, bytes))
+		return -EFAULT;
+	*e = endpoint_from_sockaddr(&address);
+	if (address.ss_family == AF_UNSPEC)
+		return SOCK_ADDRESS_UNSPEC;
+
+	/* An IPv6 datagram socket also accepts an IPv4 destination. */
+	if (address.ss_family == AF_INET && s->datagrams && t->call.nr != SYS_bind)
+		family = AF_INET;
+	if (family == AF_INET && bytes < sizeof(struct sockaddr_in))
+		return -EINVAL;
+	if (family != AF_INET && bytes < RFC2133_BYTES)
+		return -EINVAL;
+	if (address.ss_family != family)
+		return -EAFNOSUPPORT;
+	return 0;
+}
+
+int sock_write_address(const struct sock *s, const struct thread *t, uint64_t at, uint64_t len_at,
+		       const struct endpoint *e)
+{
+	struct sockaddr_storage address;
+	const socklen_t len = endpoint_to_sockaddr(&address, s->family, e);
+	int room;
+
+	if (!tracee_get(t, len_at, &room, sizeof(room)))
+		return -EFAULT;
+	if (room < 0)
+		return -EINVAL;
+	if (!tracee_store(t, at, &address, MIN((socklen_t)room, len)))
+		return -EFAULT;
+	if (!tracee_store(t, len_at, &len, sizeof(len)))
+		return -EFAULT;
+	return 0;
 }

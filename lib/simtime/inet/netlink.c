@@ -1,0 +1,75 @@
+/* netlink: see netlink.h.  Only the first message of a datagram is handled. */
+#include "lib/simtime/inet/netlink.h"
+#include "lib/simtime/inet/udp.h"
+
+/* Appends padded bytes to the last message, and updates the length in its header. */
+static void append(struct netlink_reply *r, const void *bytes, size_t len)
+{
+	static const char padding[NLMSG_ALIGNTO];
+
+	buf_add(&r->datagram, bytes, len);
+	buf_add(&r->datagram, padding, NLMSG_ALIGN(len) - len);
+	r->header.nlmsg_len = (uint32_t)(r->datagram.len - r->header_offset);
+	memcpy(r->datagram.at + r->header_offset, &r->header, sizeof(r->header));
+}
+
+void netlink_put_message(struct netlink_reply *r, uint16_t type, const void *payload, size_t len)
+{
+	r->header_offset = r->datagram.len;
+	r->header.nlmsg_type = type;
+	append(r, &r->header, sizeof(r->header));
+	append(r, payload, len);
+}
+
+void netlink_put_attribute(struct netlink_reply *r, uint16_t type, const void *value, size_t len)
+{
+	const struct nlattr attribute = { .nla_len = (uint16_t)(NLA_HDRLEN + len), .nla_type = type };
+
+	append(r, &attribute, sizeof(attribute));
+	append(r, value, len);
+}
+
+void netlink_put_error(struct netlink_reply *r, const struct netlink_request *request, int error)
+{
+	const struct nlmsgerr payload = { .error = error, .msg = request->header };
+
+	netlink_put_message(r, NLMSG_ERROR, &payload, sizeof(payload));
+}
+
+static void send_datagram(struct netlink_reply *r)
+{
+	const struct packet p = { .type = PACKET_UDP, .len = r->datagram.len };
+
+	if (p.len)
+		udp_enqueue(r->sock, &p, r->datagram.at);
+	buf_release(&r->datagram);
+}
+
+void netlink_begin_dump(struct netlink_reply *r)
+{
+	r->header.nlmsg_flags = NLM_F_MULTI;
+}
+
+void netlink_end_dump(struct netlink_reply *r)
+{
+	const int error = 0;
+
+	send_datagram(r);
+	netlink_put_message(r, NLMSG_DONE, &error, sizeof(error));
+}
+
+void netlink_request(struct sock *s, const char *data, size_t len)
+{
+	struct netlink_reply reply = { .sock = s };
+	struct netlink_request request;
+
+	if (len <= NLMSG_HDRLEN)
+		return;
+	memcpy(&request.header, data, sizeof(request.header));
+	request.payload = data + NLMSG_HDRLEN;
+	request.payload_len = len - NLMSG_HDRLEN;
+	reply.header.nlmsg_seq = request.header.nlmsg_seq;
+	reply.header.nlmsg_pid = s->local.port;
+	netlink_route_request(&reply, &request);
+	send_datagram(&reply);
+}

@@ -1,0 +1,27 @@
+/*
+ * ports: which socket holds which port, by the rules of ip(7) and socket(7).
+ *
+ * A socket holds local.port while it is `bound`.  Streams and datagrams have separate ports.
+ */
+#ifndef SIMTIME_INET_PORTS_H
+#define SIMTIME_INET_PORTS_H
+
+#include "lib/simtime/inet/sock.h"
+
+enum { PORT_EPHEMERAL_MIN = 32768 };
+
+int port_bind(struct sock *, struct endpoint);
+/* Binds the socket to an ephemeral port unless it has a port. */
+int port_autobind(struct sock *);
+void port_release(struct sock *);
+/* Reserves the port of a connection that has closed first. */
+void port_enter_time_wait(const struct sock *);
+
+/* True if the socket may not share the address with its present holders. */
+bool port_conflicts(const struct sock *, const struct endpoint *);
+/* True if a socket of the same type has ever held the port in this run. */
+bool port_was_used(const struct sock *, uint16_t port);
+/* Returns the listener or datagram socket that receives the packet, or NULL. */
+struct sock *port_lookup(const struct packet *);
+
+#endif
