@@ -5,8 +5,10 @@
  * threads wait and one waits for stdin.  The run thus depends on the input, but not on its timing.  While a thread
  * waits for anything else outside the run, virtual time follows real time.
  */
+#include "lib/simtime/input.h"
 #include "lib/simtime/inet/inet.h"
-#include "lib/simtime/copies.h"
+#include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/unrepeatable.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -32,7 +34,7 @@ static struct {
 	struct buf unfed;
 } input = { .from = -1, .to = -1 };
 
-void stdin_open(void)
+void input_open(void)
 {
 	struct stat st;
 	int pipes[2], domain = 0;
@@ -53,30 +55,35 @@ void stdin_open(void)
 /* --- Lines --- */
 
 /* Returns the length of the next line, or of the rest if no more can come or fit; 0: no line yet. */
-static size_t line(void)
+static size_t next_line_bytes(void)
 {
 	const struct buf *b = &input.unfed;
 	const char *newline = b->len ? memchr(b->at, '\n', b->len) : NULL;
 
-	return newline ? (size_t)(newline - b->at) + 1 : input.from < 0 || b->len == LINE_BYTES_MAX ? b->len : 0;
+	if (newline)
+		return (size_t)(newline - b->at) + 1;
+	if (input.from < 0 || b->len == LINE_BYTES_MAX)
+		return b->len;
+	return 0;
 }
 
 /* Reads more input, waiting up to SILENT_TICKS if wait_ms is set.  False: none came. */
-static bool read_on(int wait_ms)
+static bool read_more(int wait_ms)
 {
 	struct pollfd f = { .fd = input.from, .events = POLLIN };
-	unsigned began = (unsigned)sim.ticks;
+	unsigned began = (unsigned)tracer.ticks;
 	ssize_t got;
 
 	while (poll(&f, 1, wait_ms) < 1)
-		if (!wait_ms || (unsigned)sim.ticks - began > SILENT_TICKS)
+		if (!wait_ms || (unsigned)tracer.ticks - began > SILENT_TICKS)
 			return false;
 	got = read(input.from, buf_room(&input.unfed, LINE_BYTES_MAX), LINE_BYTES_MAX - input.unfed.len);
-	if (got <= 0) {
+	if (got > 0) {
+		input.unfed.len += (size_t)got;
+	} else {
 		close(input.from);
 		input.from = -1;
 	}
-	input.unfed.len += got > 0 ? (size_t)got : 0;
 	return true;
 }
 
@@ -88,14 +95,15 @@ static bool feed(void)
 
 	if (ioctl(STDIN_FILENO, FIONREAD, &left) || left)
 		return false;
-	while (!(n = line()) && input.from >= 0)
-		if (!read_on(input.silent ? 0 : NAP_MS)) {
+	while (!next_line_bytes() && input.from >= 0)
+		if (!read_more(input.silent ? 0 : NAP_MS)) {
 			if (!input.silent)
-				run_unrepeatable("its input has been silent for seconds, "
+				mark_unrepeatable("its input has been silent for seconds, "
 						 "so that time passes as it really does");
 			input.silent = true;
 			return false;
 		}
+	n = next_line_bytes();
 	if (n && write(input.to, input.unfed.at, n) != (ssize_t)n)
 		die(EXIT_SYSTEM, "cannot pass on the input: %s", strerror(errno));
 	buf_drop(&input.unfed, n);
@@ -103,7 +111,8 @@ static bool feed(void)
 		close(input.to);
 		input.to = -1;
 	}
-	return sim.changed = true;
+	sched.fds_changed = true;
+	return true;
 }
 
 /* --- What the threads wait for --- */
@@ -112,16 +121,18 @@ struct waits { bool input, outside, others; };
 
 static void add(struct waits *w, const struct thread *t, int fd)
 {
-	const enum kind kind = descriptor_kind(t, fd);
+	const enum fd_kind kind = descriptor_kind(t, fd);
 
-	w->input = w->input || (kind == KIND_INPUT && input.to >= 0);
-	w->outside = w->outside || kind == KIND_OUTSIDE || inet_is_outside(t, fd);
+	if (kind == KIND_INPUT && input.to >= 0)
+		w->input = true;
+	if (kind == KIND_OUTSIDE || inet_is_outside(t, fd))
+		w->outside = true;
 }
 
 /* Adds the descriptors that an epoll instance watches, as listed in /proc. */
 static void add_watched(struct thread *t, int fd, struct waits *w)
 {
-	FILE *info = fopen(KERNEL_PATH("/proc/%d/fdinfo/%d", t->process->pid, fd), "re");
+	FILE *info = fopen(PROCFS_PATH("/proc/%d/fdinfo/%d", t->process->pid, fd), "re");
 	char text[256];
 	unsigned events;
 	int watched;
@@ -134,22 +145,24 @@ static void add_watched(struct thread *t, int fd, struct waits *w)
 }
 
 /* `others`: all threads wait only for other threads. */
-static struct waits look_at_waits(void)
+static struct waits classify_waits(void)
 {
 	static struct pollfd polled[POLLED_MAX];
 	struct waits w = { false, false, true };
 
-	for (struct thread *t = sim.threads; t; t = t->next) {
-		size_t n = polls_of(t, polled);
+	for (struct thread *t = tasks.threads; t; t = t->next) {
+		const enum wait_kind kind = t->wait.kind;
+		const size_t n = polls_of(t, polled);
 
-		w.others = w.others && (t->wait.kind == WAIT_FUTEX || t->wait.kind == WAIT_CHILD || t->wait.kind == WAIT_VFORK ||
-					t->wait.kind == WAIT_END);
-		w.outside = w.outside || (t->wait.kind == WAIT_AGAIN && t->patient);
+		if (kind != WAIT_FUTEX && kind != WAIT_CHILD && kind != WAIT_VFORK && kind != WAIT_EXITED)
+			w.others = false;
+		if (kind == WAIT_RETRY && t->may_block_outside)
+			w.outside = true;
 		for (size_t i = 0; i < n; i++) {
 			if (!(polled[i].events & POLLIN))
 				continue;
 			add(&w, t, polled[i].fd);
-			if (descriptor_kind(t, polled[i].fd) == KIND_OTHER && (input.to >= 0 || sim.unrepeatable))
+			if (descriptor_kind(t, polled[i].fd) == KIND_OTHER && (input.to >= 0 || unrepeatable.marked))
 				add_watched(t, polled[i].fd, &w);
 		}
 	}
@@ -165,8 +178,8 @@ static void refuse_deadlock(void)
 	};
 	struct buf list = { 0 };
 
-	for (const struct thread *t = sim.threads; t; t = t->next)
-		if (t->wait.kind != WAIT_END)
+	for (const struct thread *t = tasks.threads; t; t = t->next)
+		if (t->wait.kind != WAIT_EXITED)
 			buf_printf(&list, "%s%d %s", list.len ? ", " : "", t->id, waits[t->wait.kind]);
 	buf_putc(&list, '\0');
 	die(EXIT_SYSTEM, "all threads wait for each other, for ever: %s", list.at);
@@ -174,52 +187,49 @@ static void refuse_deadlock(void)
 
 /* --- Real time --- */
 
-/* Sleeps until an awaited descriptor is ready or until `due`, but only briefly, because signals may arrive. */
-static void pass_real_time(uint64_t due)
+/* Sleeps until an awaited descriptor is ready or until `due_ns`, but only briefly, because signals may arrive. */
+static void pass_real_time(uint64_t due_ns)
 {
 	static struct pollfd polled[POLLED_MAX], all[POLLED_MAX];
-	uint64_t began = monotonic_ns(), left = due - sim.now_ns, most = NAP_MS * UINT64_C(1000000);
+	uint64_t began = monotonic_ns(), left = due_ns - sched.now_ns, most = NAP_MS * UINT64_C(1000000);
 	size_t count = 1;
 
 	all[0] = (struct pollfd){ .fd = inet_descriptor(), .events = POLLIN };
-	for (struct thread *t = sim.threads; t; t = t->next) {
+	for (struct thread *t = tasks.threads; t; t = t->next) {
 		size_t n = polls_of(t, polled);
 
 		for (size_t i = 0; i < n && count < POLLED_MAX; i++) {
 			all[count] = polled[i];
-			all[count].fd = descriptor_copy(t->process, polled[i].fd);
-			most = all[count++].fd < 0 ? 1000000 : most;
+			all[count].fd = remote_fd_copy(t->process, polled[i].fd);
+			/* Without a copy, the descriptor is checked after each millisecond. */
+			if (all[count].fd < 0)
+				most = 1000000;
+			count++;
 		}
 	}
 	ppoll(all, count, &(struct timespec){ .tv_nsec = (long)earlier(left, most) }, NULL);
 	while (count > 1)
 		close(all[--count].fd);
-	sim.now_ns += earlier(monotonic_ns() - began, left);
-	sim.changed = true;
-	sim.taken++;                    /* so that locks are retried */
+	sched.now_ns += earlier(monotonic_ns() - began, left);
+	sched.fds_changed = true;
+	sched.steps++;                    /* so that locks are retried */
 }
 
-void outside_heard(void)
-{
-	if (!sim.outside)
-		run_unrepeatable("it waits for what is outside, so that time passes as it really does");
-}
-
-bool outside_wait(uint64_t due)
+bool input_wait(uint64_t due_ns)
 {
 	struct waits w;
 
-	if (sim.control >= 0 || due <= sim.now_ns)
+	if (sim.netfault || due_ns <= sched.now_ns)
 		return false;
-	w = look_at_waits();
+	w = classify_waits();
 	if (w.input && feed())
 		return true;
-	if (w.others && due == NEVER)
+	if (w.others && due_ns == NEVER)
 		refuse_deadlock();
-	if (!w.outside && !(w.input && input.silent) && due != NEVER)
+	if (!w.outside && !(w.input && input.silent) && due_ns != NEVER)
 		return false;
 	if (w.outside)
-		outside_heard();
-	pass_real_time(due);
+		outside_report_wait();
+	pass_real_time(due_ns);
 	return true;
 }

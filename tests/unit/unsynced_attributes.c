@@ -91,7 +91,7 @@ static void crash_in(const char *directory)
 		assert_int_equal(nftw(".", remove_entry, 16, FTW_DEPTH | FTW_PHYS), 0);
 		make_items();
 		if (!fork())
-			tracer(&script);
+			run_tracer(&script);
 		assert_true(wait(&status) > 0 && !status);
 		assert_int_equal(unsynced_crash(journal, &loss, &undone), 0);
 	} while (!check_items());

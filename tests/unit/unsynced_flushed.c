@@ -48,7 +48,7 @@ static void check_sequence(uint64_t sequence)
 
 	empty();
 	if (!fork())
-		tracer(&script);
+		run_tracer(&script);
 	assert_true(wait(&status) > 0 && !status);
 	snprintf(journal, sizeof(journal), "%s/j", top);
 	head = journal_map(journal, 0);

@@ -5,7 +5,8 @@
 #ifndef UNIT_UNSYNCED_RIG_H
 #define UNIT_UNSYNCED_RIG_H
 
-#include "lib/simtime/inside.h"
+#include "lib/simtime/files/files.h"
+#include "lib/simtime/realtime.h"
 #include "lib/format/unsynced/inside.h"
 #include "tests/unit/sample.h"
 
@@ -54,16 +55,15 @@ static inline void child(void *script)
 
 /* What simtime does under netfault --lockstep --lose-unsynced. */
 __attribute__((noreturn))
-static inline void tracer(struct script *s)
+static inline void run_tracer(struct script *s)
 {
 	char where[PATH_MAX];
 	int status;
 
 	snprintf(where, sizeof(where), "%s/j", top);
 	setenv(UNSYNCED_ENV, where, 1);
-	sim.control = -1;
-	calls_open();
-	status = follow_program(child, s);
+	journal_begin();
+	status = realtime_run(child, s);
 	_exit(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL ? 0 : 1);
 }
 
@@ -79,7 +79,7 @@ static inline uint64_t crash(void (*script)(void *), void *with, uint64_t seed)
 	snprintf(where, sizeof(where), "%s/j", top);
 	pid = fork();
 	if (pid == 0)
-		tracer(&s);
+		run_tracer(&s);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);
 	assert_int_equal(unsynced_crash(where, &(struct unsynced_loss){ .seed = seed }, &undone), 0);
