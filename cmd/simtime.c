@@ -9,7 +9,7 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
-#include "lib/simtime/notice.h"
+#include "lib/simtime/kit/notice.h"
 #include "lib/simtime/simtime.h"
 #include "lib/base/script.h"
 #include "lib/format/virtual.h"

@@ -3,6 +3,7 @@
 #include "lib/netfault/failure.h"
 
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 enum { FULL_BYTES = 1 << 20, TIGHT_BYTES = 512 << 20, TEXT_BYTES = 160, SHELL_SIGNAL = 128 };
+enum { REFUSALS_MAX = 64, REFUSALS_SHOWN = 3 };
 
 /* Some phrases lack their first letter, which is in lower case in some languages. */
 static const char *const no_space[] = { "o space left on device", "isk quota exceeded", "disk is full", "ENOSPC", NULL };
@@ -58,6 +60,8 @@ static struct {
 	const struct limit *reached, *suspected;
 	char directory[PATH_MAX], remedy[TEXT_BYTES];
 	bool full;
+	struct refusal { char name[FAILURE_NAME_BYTES], text[TEXT_BYTES]; } refusal[REFUSALS_MAX];
+	size_t refusals;
 } evidence;
 
 /* --- Collecting evidence --- */
@@ -185,6 +189,19 @@ void blame_exit(int status, const char *error, bool at_start)
 		evidence.suspected = limit_causing_crash(at_start);
 }
 
+void blame_refusal(const char *name, const char *text)
+{
+	struct refusal *r = evidence.refusal, *end = r + evidence.refusals;
+
+	while (r < end && (strcmp(r->name, name) != 0 || strcmp(r->text, text) != 0))
+		r++;
+	if (r < end || evidence.refusals == REFUSALS_MAX)
+		return;
+	snprintf(r->name, sizeof(r->name), "%s", name);
+	snprintf(r->text, sizeof(r->text), "%s", text);
+	evidence.refusals++;
+}
+
 /* --- The decision --- */
 
 const char *blame_limits(void)
@@ -199,6 +216,45 @@ const char *blame_limits(void)
 	return text;
 }
 
+__attribute__((format(printf, 2, 3)))
+static void add_hint(struct failure *f, const char *fmt, ...)
+{
+	const size_t len = strlen(f->hint);
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(f->hint + len, sizeof(f->hint) - len, fmt, args);
+	va_end(args);
+}
+
+static bool has_refusals(const char *name)
+{
+	for (size_t i = 0; i < evidence.refusals; i++)
+		if (!strcmp(evidence.refusal[i].name, name))
+			return true;
+	return false;
+}
+
+/* Names the latest refusals: those of the process that died, or else of any, because a client may wait for a server. */
+static void hint_at_refusals(struct failure *f)
+{
+	const bool only_dead = has_refusals(f->dead);
+	size_t shown = 0;
+
+	for (size_t i = evidence.refusals; i-- && shown < REFUSALS_SHOWN;) {
+		const struct refusal *r = &evidence.refusal[i];
+
+		if ((only_dead && strcmp(r->name, f->dead) != 0) || strstr(f->hint, r->text))
+			continue;
+		if (shown)
+			add_hint(f, ", and ");
+		else
+			add_hint(f, "%ssimtime has refused ", *f->hint ? "; " : "");
+		add_hint(f, "%s on %s", r->text, r->name);
+		shown++;
+	}
+}
+
 static void record_hint(void)
 {
 	struct failure *f = failure_record();
@@ -206,11 +262,19 @@ static void record_hint(void)
 
 	for (size_t i = 0; i < LIMITS; i++)
 		silent |= is_silent(&limits[i]);
+	*f->hint = '\0';
 	if (evidence.early_date)
 		snprintf(f->hint, sizeof(f->hint), "a certificate is not yet valid, because the virtual date is "
 			 "2023-11-14: add --start now");
 	else if (silent)
 		snprintf(f->hint, sizeof(f->hint), "the programs have inherited these limits: %s", blame_limits());
+	hint_at_refusals(f);
+}
+
+void blame_interrupted(void)
+{
+	*failure_record()->hint = '\0';
+	hint_at_refusals(failure_record());
 }
 
 enum exit_status blame_settle(enum exit_status status)

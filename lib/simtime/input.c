@@ -8,6 +8,7 @@
 #include "lib/simtime/input.h"
 #include "lib/simtime/inet/inet.h"
 #include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/refusals.h"
 #include "lib/simtime/kit/unrepeatable.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
@@ -182,6 +183,7 @@ static void refuse_deadlock(void)
 		if (t->wait.kind != WAIT_EXITED)
 			buf_printf(&list, "%s%d %s", list.len ? ", " : "", t->id, waits[t->wait.kind]);
 	buf_putc(&list, '\0');
+	refusals_report();
 	die(EXIT_SYSTEM, "all threads wait for each other, for ever: %s", list.at);
 }
 

@@ -6,6 +6,14 @@
 #include "lib/simtime/process/handlers.h"
 #include "lib/simtime/time/handlers.h"
 
+#include <errno.h>
+
+/* Many kernels are built without the refused calls, or deny them, so most programs have a fallback. */
+static void sys_ni_syscall(struct thread *t)
+{
+	call_refuse(t, syscall_table[t->call.nr].name, ENOSYS);
+}
+
 #define CALL(call, ...) [SYS_##call] = { .name = #call, __VA_ARGS__ }
 
 const struct syscall syscall_table[SYSCALLS_MAX] = {
@@ -227,7 +235,7 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	/* Refused.  Asynchronous I/O would also bypass the journal in real time. */
 	CALL(io_setup, .journal = sys_ni_syscall, .handle = sys_ni_syscall),
 	CALL(io_uring_setup, .journal = sys_ni_syscall, .handle = sys_ni_syscall),
-	CALL(rseq, .handle = sys_ni_syscall),
+	CALL(rseq, .handle = sys_rseq),
 	CALL(perf_event_open, .handle = sys_ni_syscall),
 	CALL(userfaultfd, .handle = sys_ni_syscall),
 	CALL(fanotify_init, .handle = sys_ni_syscall),

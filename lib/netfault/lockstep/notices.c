@@ -43,6 +43,8 @@ static void handle_notice(struct lockstep *l, const char *line)
 		return;
 	if (*rest == NOTICE_STARTED)
 		l->party[number].unconfirmed = false;
+	else if (*rest == NOTICE_REFUSED)
+		blame_refusal(l->party[number].end.name, rest + 1);
 	else if (*rest == NOTICE_FAILED)
 		fail(&l->party[number], rest + 1);
 	else if (*rest == NOTICE_UNREPEATABLE && !*f->unrepeatable)

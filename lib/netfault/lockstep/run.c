@@ -425,7 +425,9 @@ enum exit_status lockstep_run(const struct net_options *options)
 	signals_begin();
 	o.history = o.workload ? scratch_path("run/history") : NULL;
 	status = judged ? run_judged(o, &input, &traced) : run_once(&o, &input, false);
-	if (status == EXIT_NO && *failure_record()->hint && !o.workload && !failure_is_wanted())
+	if (signals_came())
+		blame_interrupted();
+	if ((status == EXIT_NO || signals_came()) && *failure_record()->hint && !o.workload && !failure_is_wanted())
 		warn("hint: %s", failure_record()->hint);
 	input_release(&input);
 	scratch_remove();

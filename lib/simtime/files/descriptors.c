@@ -143,7 +143,7 @@ void sys_ioctl(struct thread *t)
 
 	/* FIONREAD on an empty stdin is a poll. */
 	if (request == FIONREAD && !turn.stdin_bytes_pending && descriptor_kind(t, (int)t->call.args[0]) == KIND_STDIN)
-		charge_clock_read();
+		charge_clock_read(t);
 	else if (request == TIOCSPTLCK)
 		pty_created();
 	else

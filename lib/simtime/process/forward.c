@@ -5,7 +5,8 @@
 
 #include <errno.h>
 
-static volatile sig_atomic_t forwarded;
+static volatile sig_atomic_t forwarded;         /* since the last signals_poll_outside */
+static volatile sig_atomic_t ever_forwarded;
 
 /* Terminals, timeout(1) and netfault signal the whole group.  The program's copy is still pending, so the two merge. */
 static void forward(int signal)
@@ -15,6 +16,7 @@ static void forward(int signal)
 	if (tasks.root && !tasks.root->exited)
 		kill(tasks.root->pid, signal);
 	forwarded = 1;
+	ever_forwarded = 1;
 	errno = saved;
 }
 
@@ -27,6 +29,11 @@ void signals_forward(void)
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
 		if (!sigaction(signals[i], NULL, &old) && old.sa_handler != SIG_IGN)
 			sigaction(signals[i], &action, NULL);
+}
+
+bool signals_were_forwarded(void)
+{
+	return ever_forwarded;
 }
 
 /* Outside signals are unrepeatable.  Under netfault one marks the end of the run, so time then passes freely. */

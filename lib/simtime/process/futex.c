@@ -283,6 +283,8 @@ void sys_futex(struct thread *t)
 	case FUTEX_LOCK_PI: case FUTEX_LOCK_PI2: lock(t, false); return;
 	case FUTEX_TRYLOCK_PI: lock(t, true); return;
 	case FUTEX_UNLOCK_PI: unlock(t); return;
+	case FUTEX_WAIT_REQUEUE_PI: call_refuse(t, "FUTEX_WAIT_REQUEUE_PI", ENOSYS); return;
+	case FUTEX_CMP_REQUEUE_PI: call_refuse(t, "FUTEX_CMP_REQUEUE_PI", ENOSYS); return;
 	default: call_return(t, -ENOSYS);
 	}
 }

@@ -38,7 +38,7 @@ syscall_handler sys_sched_setaffinity;
 syscall_handler sys_getcpu;
 syscall_handler sys_sysinfo;
 syscall_handler sys_restart_syscall;
-syscall_handler sys_ni_syscall;
+syscall_handler sys_rseq;
 syscall_handler sys_prctl;
 syscall_handler sys_ptrace;
 syscall_handler sys_unrepeatable;

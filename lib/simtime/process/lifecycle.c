@@ -57,6 +57,7 @@ static struct process *add_forked(int pid, struct process *parent)
 	struct process *p = process_add(pid, parent);
 
 	p->vdso = parent->vdso;
+	p->tried_rseq = parent->tried_rseq;
 	p->polls_in_tracee = parent->polls_in_tracee;
 	page_share(p, parent);
 	outside_add_own_pid(p);
@@ -129,6 +130,7 @@ void process_exec(struct thread *t)
 	}
 	process_open_memory(p);
 	memset(p->fd_kind, 0, sizeof(p->fd_kind));
+	p->tried_rseq = false;
 	timers_exec(p);
 	epoll_cache_close(p);
 	page_close(p);

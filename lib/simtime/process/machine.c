@@ -92,10 +92,14 @@ void sys_restart_syscall(struct thread *t)
 	call_return(t, -EINTR);
 }
 
-/* Many kernels are built without these calls, or deny them, so most programs have a fallback. */
-void sys_ni_syscall(struct thread *t)
+/* glibc tries rseq at the start of each program, so only a second attempt is the program's own. */
+void sys_rseq(struct thread *t)
 {
-	call_return(t, -ENOSYS);
+	if (t->process->tried_rseq)
+		call_refuse(t, "rseq", ENOSYS);
+	else
+		call_return(t, -ENOSYS);
+	t->process->tried_rseq = true;
 }
 
 /* PR_SET_DUMPABLE is ignored, because it could hide the memory from a tracer that is not root. */

@@ -49,6 +49,7 @@ bool signalfd_read(struct thread *);
 void signals_forward(void);
 /* Scans for signals that no trapped call has sent.  True if one was forwarded. */
 bool signals_poll_outside(void);
+bool signals_were_forwarded(void);
 
 /* --- futex.c: both are for a thread that exits --- */
 

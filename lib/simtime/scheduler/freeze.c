@@ -5,6 +5,7 @@
  * nothing handles their trapped calls, and they are killed when simtime exits.
  */
 #include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/refusals.h"
 #include "lib/simtime/scheduler/scheduler.h"
 #include "lib/base/clock.h"
 #include "lib/base/duration.h"
@@ -82,6 +83,7 @@ void freeze_now(void)
 	for (const struct thread *t = tasks.threads; t; t = t->next)
 		if (t->process && t->process->pid == t->tid)
 			report_frozen(t->process);
+	refusals_report();
 	while (!ended_by && (waitpid(-1, NULL, 0) >= 0 || errno == EINTR))
 		;
 	for (const struct process *p = tasks.processes; p; p = p->next)

@@ -32,14 +32,6 @@ uint64_t deadline_after(uint64_t ns)
 	return sched.now_ns + ns;
 }
 
-/* netfault must see any output before time advances, and must permit the advance. */
-void charge_clock_read(void)
-{
-	sched.now_ns += sim.clock_read_ns;
-	if (sim.netfault && (turn.wrote_stdout || sched.now_ns >= turn.busy_until_ns))
-		sched.hooks->end_turn(sched.now_ns);
-}
-
 static bool is_runnable(const struct thread *t)
 {
 	return t->wait.kind == WAIT_NONE || t->wait.ready;

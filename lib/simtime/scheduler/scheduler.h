@@ -64,8 +64,18 @@ uint64_t schedule_due(const struct thread *except);
 void schedule_pass_over(const struct thread *);
 /* Returns the time `ns` from now, or NEVER. */
 uint64_t deadline_after(uint64_t ns);
-/* Advances time by the cost of a clock read. */
-void charge_clock_read(void);
+
+/* --- clock_spin.c --- */
+
+uint64_t clock_read_cost(const struct thread *);
+/* Returns the time at which the thread's clock reads must stop it, given that something else is due at `due_ns`. */
+uint64_t clock_read_limit(const struct thread *, uint64_t due_ns);
+/* Advances time by the cost of a trapped read. */
+void charge_clock_read(struct thread *);
+/* Advances time to `now_ns`, which the thread's reads have reached without a stop. */
+void charge_fast_reads(struct thread *, uint64_t now_ns);
+/* For a read with a cost of its own: charges the usual cost too, but only if the thread keeps reading. */
+void count_clock_read(struct thread *);
 
 /* --- wait.c --- */
 

@@ -32,6 +32,7 @@ static void note_blocked(struct thread *t, enum wait_kind kind)
 	else if (t->polls > 0)
 		t->polls = 0;
 	t->stretch_ns = 0;
+	t->clock_reads = 0;
 }
 
 static uint64_t grow(uint64_t stretch_ns)

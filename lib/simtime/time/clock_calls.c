@@ -23,7 +23,7 @@ void sys_clock_gettime(struct thread *t)
 
 	if (!clock_exists(clock))
 		return;
-	charge_clock_read();
+	charge_clock_read(t);
 	if (clock_counts_cpu(clock))
 		ns = clock_cpu();
 	else
@@ -40,15 +40,15 @@ void sys_clock_getres(struct thread *t)
 		call_copy_optional(t, t->call.args[1], &resolution, sizeof(resolution), 0);
 }
 
-static struct timeval time_of_day(void)
+static struct timeval time_of_day(struct thread *t)
 {
-	charge_clock_read();
+	charge_clock_read(t);
 	return to_timeval(clock_wall());
 }
 
 void sys_gettimeofday(struct thread *t)
 {
-	const struct timeval now = time_of_day();
+	const struct timeval now = time_of_day(t);
 	const struct timezone utc = { 0, 0 };
 
 	call_copy_optional(t, t->call.args[0], &now, sizeof(now), 0);
@@ -57,7 +57,7 @@ void sys_gettimeofday(struct thread *t)
 
 void sys_time(struct thread *t)
 {
-	const time_t now = time_of_day().tv_sec;
+	const time_t now = time_of_day(t).tv_sec;
 
 	call_copy_optional(t, t->call.args[0], &now, sizeof(now), now);
 }
@@ -67,7 +67,7 @@ void sys_times(struct thread *t)
 	const uint64_t tick_ns = SECOND_NS / 100;
 	struct tms used = { 0 };
 
-	charge_clock_read();
+	charge_clock_read(t);
 	used.tms_utime = (clock_t)(clock_cpu() / tick_ns);
 	call_copy_optional(t, t->call.args[0], &used, sizeof(used), (long)((BOOT_NS + sched.now_ns) / tick_ns));
 }
@@ -79,6 +79,7 @@ void sys_getrusage(struct thread *t)
 
 	if (who < RUSAGE_CHILDREN || who > RUSAGE_THREAD)
 		return;
+	count_clock_read(t);
 	if (who != RUSAGE_CHILDREN)
 		usage.ru_utime = to_timeval(clock_cpu());
 	call_copy_out(t, t->call.args[1], &usage, sizeof(usage), 0);
@@ -87,17 +88,17 @@ void sys_getrusage(struct thread *t)
 /* The program may not set the clock. */
 void sys_clock_settime(struct thread *t)
 {
-	call_return(t, -EPERM);
+	call_refuse(t, t->call.nr == SYS_clock_settime ? "clock_settime" : "settimeofday", EPERM);
 }
 
 /* The program may read the state of the clock, which is synchronized and needs no adjustment. */
 static void adjust(struct thread *t, int clock, uint64_t at)
 {
-	struct timex state = { .time = time_of_day(), .precision = 1, .tolerance = 500 << 16, .tick = 10000 };
+	struct timex state = { .time = time_of_day(t), .precision = 1, .tolerance = 500 << 16, .tick = 10000 };
 
 	tracee_read(t, at, &state.modes, sizeof(state.modes));
 	if (state.modes && state.modes != ADJ_OFFSET_SS_READ)
-		call_return(t, -EPERM);
+		call_refuse(t, "adjtimex", EPERM);
 	else if (!clock_exists(clock))
 		call_return(t, -EINVAL);
 	else if (clock != CLOCK_REALTIME)

@@ -20,9 +20,10 @@
 
 enum { BLOCK = 64 };            /* bytes scanned at a time; zeros pad the code at both ends */
 
-static uint64_t read_clock(void)
+static uint64_t read_clock(struct thread *t)
 {
 	sched.now_ns += sim.poll_ns;
+	count_clock_read(t);
 	return BOOT_NS + sched.now_ns;
 }
 
@@ -129,7 +130,7 @@ static unsigned emulate_instruction(struct thread *t)
 	}
 	if (code[0] != 0x0f || (code[1] != 0xff && code[1] != 0x31 && (code[1] != 0x01 || code[2] != 0xf9)))
 		return 0;
-	reading = read_clock();
+	reading = read_clock(t);
 	r->rax = (uint32_t)reading;
 	r->rdx = reading >> 32;
 	if (code[2] != 0xf9)
@@ -170,7 +171,7 @@ static unsigned emulate_instruction(struct thread *t)
 	if (what == NO_RANDOM)
 		r->pstate &= ~flags;
 	if ((word & REGISTER) != REGISTER)
-		r->regs[word & REGISTER] = what == NO_RANDOM ? rng_u64() : read_clock();
+		r->regs[word & REGISTER] = what == NO_RANDOM ? rng_u64() : read_clock(t);
 	return 4;
 }
 

@@ -1,4 +1,5 @@
 /* inject: skips or replaces the call at which a thread is stopped, and runs extra calls in the thread. */
+#include "lib/simtime/kit/refusals.h"
 #include "lib/simtime/tracer/scratch.h"
 
 #include <errno.h>
@@ -25,6 +26,12 @@ void call_copy_optional(struct thread *t, uint64_t at, const void *from, size_t 
 		call_copy_out(t, at, from, n, result);
 	else
 		call_return(t, result);
+}
+
+void call_refuse(struct thread *t, const char *what, int error)
+{
+	refusal_record(t->process->pid, what, error);
+	call_return(t, -error);
 }
 
 /* Runs the thread to the exit of its current call.  Returns false if the thread has exited. */

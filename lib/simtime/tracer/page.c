@@ -68,7 +68,7 @@ void page_grant(const struct thread *t, const struct page_grant *grant)
 	struct page *page = t->process->page;
 
 	page->now_ns = grant->now_ns;
-	page->read_ns = sim.clock_read_ns;
+	page->read_ns = grant->read_ns;
 	page->limit_ns = grant->limit_ns;
 	memcpy(page->base_ns, grant->clock_base_ns, sizeof(page->base_ns));
 	page->stdin_bytes = grant->stdin_bytes;

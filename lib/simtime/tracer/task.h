@@ -69,6 +69,7 @@ struct process {
 	/* process */
 	int group, session;             /* virtual ids */
 	int stop_signal;                /* the signal that stopped it, until SIGCONT; or 0 */
+	bool tried_rseq;                /* since its last exec */
 	int state_change;               /* a stop signal or SIGCONT that the parent has not waited for */
 };
 
@@ -140,6 +141,7 @@ struct thread {
 	uint64_t progress;              /* kept across retries of a call: usually the bytes transferred so far */
 	int64_t polls;                  /* since it last blocked; negative: credit */
 	uint64_t stretch_ns;            /* the duration of its last poll, if that was stretched; or 0 */
+	uint64_t clock_reads;           /* since it last blocked */
 
 	/* process */
 	struct priority priority;

@@ -97,6 +97,8 @@ void call_return(struct thread *, long result);
 void call_copy_out(struct thread *, uint64_t at, const void *from, size_t n, long result);
 /* The same for an optional output, which is omitted if `at` is 0. */
 void call_copy_optional(struct thread *, uint64_t at, const void *from, size_t n, long result);
+/* Fails a call that Linux could have run, and records that for the report of a failure.  `what` names the call. */
+void call_refuse(struct thread *, const char *what, int error);
 /* Runs `as` instead of the thread's call, stops after it, and returns the result. */
 long call_execute(struct thread *, const struct call *as);
 /* The same for a call that has already started, such as vfork. */
@@ -139,6 +141,7 @@ enum {
 /* What a thread may do until its next stop. */
 struct page_grant {
 	uint64_t now_ns;
+	uint64_t read_ns;               /* the cost of a clock read */
 	uint64_t limit_ns;              /* a clock read that reaches this time stops */
 	const uint64_t *clock_base_ns;  /* each clock's reading at time 0; NEVER: make the call */
 	uint64_t stdin_bytes;           /* of netfault's input, ready to read */

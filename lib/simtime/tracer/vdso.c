@@ -9,6 +9,7 @@
 #include "lib/simtime/tracer/page.h"
 
 #include <elf.h>
+#include <errno.h>
 
 enum { VDSO_BYTES_MAX = 1 << 16 };
 
@@ -132,6 +133,9 @@ static size_t make_jump_code(unsigned char code[16], uint32_t to)
 	return 7;
 }
 
+/* mov $-ENOSYS, %rax; ret */
+static const unsigned char enosys_code[] = { 0x48, 0xc7, 0xc0, 0x100 - ENOSYS, 0xff, 0xff, 0xff, 0xc3 };
+
 #define VDSO(name) "__vdso_" name
 
 #else
@@ -154,21 +158,23 @@ static size_t make_jump_code(unsigned char code[16], uint32_t to)
 	return sizeof(words);
 }
 
+/* mov x0, #-ENOSYS; ret */
+static const uint32_t enosys_code[] = { 0x92800000 | (ENOSYS - 1) << 5, 0xd65f03c0 };
+
 #define VDSO(name) "__kernel_" name
 
 #endif
 
 /* --- The vDSO: the same in each process, at another address --- */
 
-enum { GETTIME, TIMEVAL, FUNCTIONS = 6 };
+enum { GETTIME, TIMEVAL, GETRANDOM, FUNCTIONS = 6 };
 
 static struct function { const char *name; uint32_t nr; uint64_t at; } functions[FUNCTIONS] = {
 	[GETTIME] = { VDSO("clock_gettime"), SYS_clock_gettime, 0 },
 	[TIMEVAL] = { VDSO("gettimeofday"), SYS_gettimeofday, 0 },
+	[GETRANDOM] = { VDSO("getrandom"), SYS_getrandom, 0 },
 	{ VDSO("clock_getres"), SYS_clock_getres, 0 },
 	{ VDSO("getcpu"), SYS_getcpu, 0 },
-	/* getrandom keeps state of its own, so it becomes a call that fails with ENOSYS. */
-	{ VDSO("getrandom"), SYS_io_uring_setup, 0 },
 #ifdef SYS_time
 	{ VDSO("time"), SYS_time, 0 },
 #endif
@@ -256,6 +262,9 @@ void vdso_exec(struct thread *t)
 	for (int i = 0; i < FUNCTIONS; i++)
 		if (functions[i].at)
 			tracee_poke(t, t->process->vdso + functions[i].at, code, make_call_code(code, functions[i].nr));
+	/* getrandom keeps state of its own.  If it fails, the C library makes the system call instead. */
+	if (functions[GETRANDOM].at)
+		tracee_poke(t, t->process->vdso + functions[GETRANDOM].at, enosys_code, sizeof(enosys_code));
 }
 
 static void redirect(const struct thread *t, const struct function *f, const char *to)

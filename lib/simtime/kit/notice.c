@@ -1,5 +1,5 @@
 /* notice: see notice.h */
-#include "lib/simtime/notice.h"
+#include "lib/simtime/kit/notice.h"
 #include "lib/base/err.h"
 #include "lib/format/notice.h"
 
@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static int channel;
+static int channel = -1;
 static unsigned party;
 
 static void send_notice(enum notice_kind kind, const char *prefix, const char *text)
@@ -46,6 +46,14 @@ static void on_fatal_signal(int signal, siginfo_t *info, void *context)
 	if (info->si_code > 0 || info->si_pid == getpid())
 		send_notice(NOTICE_FAILED, "killed by a signal: ", sigdescr_np(signal));
 	raise(signal);
+}
+
+bool notice_refusal(const char *text)
+{
+	if (channel < 0)
+		return false;
+	send_notice(NOTICE_REFUSED, "", text);
+	return true;
 }
 
 void notice_open(void)

@@ -1,0 +1,12 @@
+/* notice: under netfault, reports simtime's own failures, refused calls and an unrepeatable run (lib/format/notice.h). */
+#ifndef SIMTIME_NOTICE_H
+#define SIMTIME_NOTICE_H
+
+#include <stdbool.h>
+
+/* Call this before the program starts.  Without netfault, it does nothing. */
+void notice_open(void);
+/* Returns false if netfault reads no notices. */
+bool notice_refusal(const char *text);
+
+#endif

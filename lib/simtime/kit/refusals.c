@@ -1,0 +1,36 @@
+/* refusals: see refusals.h. */
+#include "lib/simtime/kit/refusals.h"
+#include "lib/simtime/kit/notice.h"
+#include "lib/simtime/kit/procfs.h"
+#include "lib/base/err.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { REFUSALS_MAX = 32, TEXT_BYTES = 128 };
+
+static char refusals[REFUSALS_MAX][TEXT_BYTES];
+static size_t count;
+static bool sent;
+
+void refusal_record(int pid, const char *what, int error)
+{
+	char program[32], text[TEXT_BYTES];
+
+	if (count == REFUSALS_MAX)
+		return;
+	procfs_read(program, sizeof(program), PROCFS_PATH("/proc/%d/comm", pid));
+	program[strcspn(program, "\n")] = '\0';
+	snprintf(text, sizeof(text), "%s in '%s' (%s)", what, program, strerrorname_np(error));
+	for (size_t i = 0; i < count; i++)
+		if (!strcmp(refusals[i], text))
+			return;
+	memcpy(refusals[count++], text, sizeof(text));
+	sent = notice_refusal(text);
+}
+
+void refusals_report(void)
+{
+	for (size_t i = 0; i < count && !sent; i++)
+		warn("hint: simtime has refused %s", refusals[i]);
+}

@@ -1,0 +1,82 @@
+#!/usr/bin/env bats
+# A program that dies or hangs after a call that simtime has refused gets a hint that names the call.
+# shellcheck disable=SC2154     # run sets stderr
+# bats file_tags=tool:simtime,tool:netfault,tier:quick
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+HINT="simtime has refused io_uring_setup in 'perl' (ENOSYS)"
+
+setup() {
+	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+	export PATH="$bin:$PATH" LC_ALL=C TMPDIR=$BATS_TEST_TMPDIR
+	cd "$BATS_TEST_TMPDIR" || return
+	# io_uring_setup has the same number on all architectures.
+	echo 'syscall(425, 1, 0) for 1 .. 2; eval shift' >uring.pl
+	# Linux never sets the monotonic clock.
+	printf '#!/usr/bin/python3 -S\nimport time; time.clock_settime(time.CLOCK_MONOTONIC, 1)\n' >set-clock.py
+	chmod +x set-clock.py
+}
+
+# interrupt COMMAND...: sends SIGTERM to the command once its program has created the file `hung`.
+interrupt() {
+	"$@" </dev/null 2>&1 3>&- &
+	until [ -e hung ] || ! kill -0 $!; do sleep 0.05; done
+	kill $!
+	wait $!
+}
+
+@test "simtime names a refused call once after an error status or a fatal signal, also that of a child" {
+	run -3 simtime -- perl uring.pl 'exit 3' </dev/null
+	assert_output "simtime: hint: $HINT"
+	run -137 simtime -- perl uring.pl 'kill 9, $$' </dev/null
+	assert_output "simtime: hint: $HINT"
+	run -1 simtime -- sh -c 'perl uring.pl; false' </dev/null
+	assert_output "simtime: hint: $HINT"
+}
+
+@test "simtime names no call after a success or a closed pipe, nor glibc's attempt at rseq" {
+	run -0 simtime -- perl uring.pl </dev/null
+	assert_output ''
+	run -141 env --default-signal=PIPE simtime -- perl uring.pl 'kill PIPE, $$' </dev/null
+	assert_output ''
+	run -1 simtime -- sh -c '/bin/true; exec /bin/false' </dev/null
+	assert_output ''
+}
+
+@test "simtime names a refusal to set the clock" {
+	run -1 simtime -- ./set-clock.py </dev/null
+	assert_line "simtime: hint: simtime has refused clock_settime in 'set-clock.py' (EPERM)"
+}
+
+@test "simtime names the call after a deadlock, and when a hung program is stopped" {
+	run -4 simtime -- /usr/bin/python3 -Sc 'import _thread, ctypes
+ctypes.CDLL(None).syscall(425, 1, 0)
+lock = _thread.allocate_lock(); lock.acquire(); lock.acquire()' </dev/null
+	assert_line --partial "refused io_uring_setup in 'python3'"
+	# shellcheck disable=SC2016     # Perl's variable
+	run -0 interrupt simtime -- perl uring.pl '$SIG{TERM} = sub { exit }; open F, ">hung"; sleep'
+	assert_output "simtime: hint: $HINT"
+}
+
+@test "netfault names the refused call of the node that died, and not those of others" {
+	run -1 netfault --hosts --seed 1 -n "n1=perl uring.pl 'sleep 2; die'" -n 'n2=sleep 1; ./set-clock.py; sleep 9' </dev/null
+	assert_line "netfault: hint: $HINT on n1"
+	refute_line --partial 'n1: simtime'
+}
+
+@test "the report of a search names the refused call of a server that hangs" {
+	run -1 netfault --hosts --seeds 1 --shrink 0s --until 2s -n "n1=perl $PWD/uring.pl sleep" --client 'c1=sleep 9' </dev/null
+	assert_line "  hint          $HINT on n1"
+	grep -q 'refused io_uring_setup' seed-1/index.html
+}
+
+@test "netfault names the call when it is interrupted, but not after a pass" {
+	run -143 interrupt netfault --virtual --seed 1 -n 'n1=cat >/dev/null' \
+		--client "c1=perl uring.pl 'open F, q(>hung); sleep 1 while 1'"
+	assert_line "netfault: hint: $HINT on c1"
+	run -0 netfault --hosts --seed 1 -n 'n1=perl uring.pl sleep' --client 'c1=sleep 1' </dev/null
+	refute_output --partial refused
+}
