@@ -1,12 +1,14 @@
 /* hooks: see hooks.h. */
 #include "lib/simtime/hooks.h"
 #include "lib/simtime/control.h"
+#include "lib/simtime/files/files.h"
 #include "lib/simtime/inet/inet.h"
 #include "lib/simtime/input.h"
 #include "lib/simtime/kit/config.h"
 #include "lib/simtime/process/process.h"
 #include "lib/simtime/syscalls.h"
 #include "lib/simtime/time/time.h"
+#include "lib/base/clock.h"
 
 #include <sys/wait.h>
 
@@ -26,6 +28,7 @@ static void handle_stop(struct thread *t, int status)
 		break;
 	case PTRACE_EVENT_EXEC:
 		process_exec(t);
+		aio_release(t->process);
 		break;
 	case PTRACE_EVENT_STOP:
 		break;
@@ -35,6 +38,15 @@ static void handle_stop(struct thread *t, int status)
 	}
 }
 
+static void handle_exit(int tid, int status)
+{
+	const struct thread *t = thread_find(tid);
+
+	thread_exited(tid, status);
+	if (t && t->process && t->process->exited)
+		aio_release(t->process);
+}
+
 static bool others_wait(const struct thread *t)
 {
 	return schedule_due(t) != NEVER;
@@ -42,7 +54,7 @@ static bool others_wait(const struct thread *t)
 
 const struct tracer_hooks simtime_tracer_hooks = {
 	.stopped = handle_stop,
-	.exited = thread_exited,
+	.exited = handle_exit,
 	.others_wait = others_wait,
 	.is_emulated_socket = inet_has,
 	.send_queued = inet_write,
@@ -53,6 +65,12 @@ static void run_timers(void)
 	tcp_run_timers();
 	signals_poll_outside();
 	timers_run();
+	aio_complete_due();
+}
+
+static uint64_t next_timer(void)
+{
+	return earlier(timers_due(), aio_due());
 }
 
 static uint64_t prepare_idle(void)
@@ -65,14 +83,21 @@ static uint64_t prepare_idle(void)
 	return due_ns;
 }
 
+static bool finish_poll(struct thread *t, bool timed_out)
+{
+	if (aio_is_getevents(t))
+		return aio_finish_getevents(t, timed_out);
+	return poll_finish(t, timed_out);
+}
+
 const struct scheduler_hooks simtime_scheduler_hooks = {
 	.run_timers = run_timers,
-	.next_timer = timers_due,
+	.next_timer = next_timer,
 	.prepare_idle = prepare_idle,
 	.wait_outside = input_wait,
 	.end_turn = control_end_turn,
 	.retry_call = syscall_retry,
 	.finish_flush = syscall_finish_flush,
-	.finish_poll = poll_finish,
+	.finish_poll = finish_poll,
 	.child_ready = child_ready,
 };

@@ -150,6 +150,14 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(sync_file_range, .disk = disk_sys_sync_file_range, .journal = journal_sys_sync_file_range),
 	CALL(msync, .disk = disk_sys_msync, .journal = journal_sys_msync),
 
+	/* Linux AIO */
+	CALL(io_setup, .journal = journal_sys_io_setup, .handle = sys_io_setup),
+	CALL(io_destroy, .handle = sys_io_destroy),
+	CALL(io_submit, .handle = sys_io_submit),
+	CALL(io_cancel, .handle = sys_io_cancel),
+	CALL(io_getevents, .handle = sys_io_getevents),
+	CALL(io_pgetevents, .handle = sys_io_getevents),
+
 	/* Names of files */
 	CALL(open, .host = host_sys_open, .journal = journal_sys_open, .handle = sys_open, .is_lookup = true),
 	CALL(openat, .host = host_sys_open, .journal = journal_sys_open, .handle = sys_open, .is_lookup = true),
@@ -224,8 +232,7 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(semctl, .handle = sys_semctl),
 	CALL(shmctl, .handle = sys_shmctl),
 
-	/* Refused.  Asynchronous I/O would also bypass the journal in real time. */
-	CALL(io_setup, .journal = sys_ni_syscall, .handle = sys_ni_syscall),
+	/* Refused.  io_uring would also bypass the journal in real time. */
 	CALL(io_uring_setup, .journal = sys_ni_syscall, .handle = sys_ni_syscall),
 	CALL(rseq, .handle = sys_ni_syscall),
 	CALL(perf_event_open, .handle = sys_ni_syscall),

@@ -11,6 +11,7 @@ setup_file() {
 		#include <err.h>
 		#include <errno.h>
 		#include <fcntl.h>
+		#include <linux/aio_abi.h>
 		#include <linux/fs.h>
 		#include <stdio.h>
 		#include <stdlib.h>
@@ -18,6 +19,7 @@ setup_file() {
 		#include <sys/ioctl.h>
 		#include <sys/mman.h>
 		#include <sys/stat.h>
+		#include <sys/syscall.h>
 		#include <sys/uio.h>
 		#include <time.h>
 		#include <unistd.h>
@@ -29,6 +31,20 @@ setup_file() {
 			struct timespec t;
 			clock_gettime(CLOCK_MONOTONIC, &t);
 			return t.tv_sec * 1000000 + t.tv_nsec / 1000;
+		}
+		static aio_context_t context;
+		static long submit(int opcode, int fd, long n, long at, int flags)
+		{
+			struct iocb request = { .aio_lio_opcode = opcode, .aio_fildes = fd, .aio_buf = n ? (long)bytes : 0,
+				.aio_nbytes = n, .aio_offset = at, .aio_rw_flags = flags }, *list = &request;
+			if (!context && syscall(SYS_io_setup, 8, &context))
+				return -1;
+			return syscall(SYS_io_submit, context, 1, &list);
+		}
+		static long reap(void)
+		{
+			struct io_event event;
+			return syscall(SYS_io_getevents, context, 1, 1, &event, NULL) == 1 && event.res >= 0 ? 0 : -1;
 		}
 		static long run(char *op, char *a, char *b, char *c)
 		{
@@ -54,6 +70,16 @@ setup_file() {
 			if (IS("direct")) return pwrite(open(a, O_WRONLY | O_DIRECT), bytes, n, at);
 			if (IS("close")) { for (int fd = 3; fd < 99; fd++) close(fd); return 0; }
 			if (IS("rwf")) return pwritev2(open(a, O_WRONLY), &v, 1, at, RWF_DSYNC);
+			if (IS("aio-write")) return submit(IOCB_CMD_PWRITE, open(a, O_WRONLY), n, at, 0);
+			if (IS("aio-append")) return submit(IOCB_CMD_PWRITE, open(a, O_WRONLY), n, at, RWF_APPEND);
+			if (IS("aio-rwf")) return submit(IOCB_CMD_PWRITE, open(a, O_WRONLY), n, at, RWF_DSYNC | RWF_NOWAIT);
+			if (IS("aio-dsync")) return submit(IOCB_CMD_PWRITE, open(a, O_WRONLY | O_DSYNC), n, at, 0);
+			if (IS("aio-direct")) return submit(IOCB_CMD_PWRITE, open(a, O_WRONLY | O_DIRECT), n, at, 0);
+			if (IS("aio-fsync")) return submit(IOCB_CMD_FSYNC, open(a, O_RDONLY), 0, 0, 0);
+			if (IS("aio-fdsync")) return submit(IOCB_CMD_FDSYNC, open(a, O_RDONLY), 0, 0, 0);
+			if (IS("aio-destroy")) return syscall(SYS_io_destroy, context);
+			if (IS("noaio")) return syscall(SYS_io_setup, 8, &context) && errno == ENOSYS ? 0 : -1;
+			if (IS("reap")) return reap();
 			if (IS("tmpfile")) return write(unnamed = open(a, O_TMPFILE | O_WRONLY, 0666), bytes, n);
 			if (IS("name")) return sprintf(bytes, "/proc/self/fd/%d", unnamed),
 				linkat(AT_FDCWD, bytes, AT_FDCWD, a, AT_SYMLINK_FOLLOW);
@@ -67,6 +93,7 @@ setup_file() {
 			if (IS("range")) return sync_file_range(open(a, O_RDONLY), 0, 0, atoi(b));
 			if (IS("sync")) return sync(), 0;
 			if (IS("sleep")) return usleep(atol(a) * 1000);
+			if (IS("until")) return usleep(atol(a) * 1000 - now() % 1000000);
 			if (IS("fork")) return fork() ? 0 : (usleep(atol(a)), run("write", "f", b, c), _exit(0), 0);
 			if (IS("lap")) return n = now(), fprintf(stderr, "lap %s %ld\n", a, n - began), began = now();
 			if (IS("once")) return access(a, F_OK) ? 0 : (run(b, c, "", ""), pause());
@@ -348,4 +375,51 @@ ext4_exactly() {
 	assert_equal "$(head -n 204 disk/out | sort -u | wc -l)" 204
 	assert_equal "$(sed -n 205,208p disk/out | xargs)" "4096 8 4096 4096 8 4096 13893 32 4096 1 0 4096"
 	assert_equal "$(tail -n +209 disk/out | cut -d ' ' -f 1 | xargs)" "ext2/ext3 ext2/ext3 proc . .."
+}
+
+# ---- Linux AIO ----
+
+@test "aio: a completed write can be lost until it is flushed" {
+	UNIT=512 posix 'write f 0 a; sync; aio-write f 0 b; reap' f 'a b'
+	ext4_exactly 'write f 0 a; sync; aio-write f 0 b; reap' f 'a b'
+	ext4 'write f 0 a; sync; aio-append f 0 b; reap' f 'a (a0) ab'
+	dd if=/dev/zero of=probe bs=4096 count=1 oflag=direct || skip "no O_DIRECT on this file system"
+	ext4 'write f 0 a; sync; aio-direct f 0 b; reap' f 'a b'
+	ext4 'write f 0 a; sync; aio-direct f 0 b; reap; write g 0 x; fsync g' f b
+}
+
+@test "aio: a completed synchronous write or flush is never lost" {
+	for model in posix ext4; do
+		$model 'write f 0 a; sync; aio-rwf f 1 b; reap' f ab
+		$model 'write f 0 a; sync; aio-dsync f 1 b; reap' f ab
+		$model 'write f 0 a; sync; aio-write f 1 b; aio-fdsync f; reap; reap' f ab
+		$model 'write f 0 a; aio-fsync f; aio-fsync .; reap; reap' f a
+	done
+}
+
+@test "aio: a synchronous write flushes only its range, and a flush only earlier writes" {
+	ext4_exactly 'write f 0 aa; sync; write f 0 b; aio-rwf f 1 c; reap' f 'ac bc'
+	ext4_exactly 'write f 0 aa; sync; write f 0 b; aio-fdsync f; write f 1 c; reap' f 'ba bc'
+}
+
+@test "aio: on a host, a synchronous write or flush in flight can be lost" {
+	crash_at 100400us
+	ext4_exactly 'write f 0 a; sync; until 100; aio-rwf f 0 b; reap' f 'a b'
+	ext4_exactly 'write f 0 a; sync; until 100; write f 0 b; aio-fsync f; reap' f 'a b'
+}
+
+@test "aio: on a host, a flush takes virtual time, in which the submitter continues" {
+	local script='write f 0 a; lap start' step
+	for step in 'aio-rwf f 0 a' 'aio-dsync f 0 a' 'aio-fsync f' 'aio-fdsync f'; do
+		script+="; $step; lap fast; reap; lap slow"
+	done
+	script+='; aio-write f 0 a; reap; lap fast; aio-fsync f; aio-destroy; lap slow'
+	for lose in '' --lose-unsynced; do
+		netfault --hosts --scratch $lose --seed 1 --until 1s -n 1 -- ops 4096 "$script" 2>err
+		assert_equal "$(awk '/lap slow/ && $NF >= 490 && $NF < 5000 || /lap fast/ && $NF < 100' err | wc -l)" 10
+	done
+}
+
+@test "aio: in real time, io_setup is refused, because its writes would bypass the journal" {
+	power states 'write f 0 a; sync; noaio' f a --lockstep
 }

@@ -29,6 +29,8 @@ intercepted() {
 @test "processes and ids match Linux" { same processes; }
 @test "locks and message queues match Linux" { same locks; }
 @test "files match Linux" { same files; }
+@test "AIO matches Linux" { same aio; }
+@test "AIO on a host matches Linux" { same --host aio; }
 @test "pipes match Linux" { same pipes; }
 @test "TCP matches Linux" { wrapper=private-network same tcp; }
 @test "UDP matches Linux" { wrapper=private-network same udp; }

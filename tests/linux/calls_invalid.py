@@ -11,6 +11,7 @@ import socket
 import termios
 from socket import AF_INET, IPPROTO_TCP, MSG_DONTWAIT, SOCK_STREAM, SOL_SOCKET
 
+import aio
 from linux import (BAD, CLOSED, LONG, NOBODY, SHORT, address, kernel, pack, room, show, sigset, timespec, timeval,
                    unpack, when_blocked)
 from sockets import events, header, kept, name
@@ -448,6 +449,42 @@ def case_messages(s):
     s.fails(library.send, descriptor(s.tcp, s.file), readable(DATA), 4, MSG_DONTWAIT)
     s.fails(library.write, s.tcp, readable(DATA), Vary(4, -1))
     s.fails(library.recv, descriptor(s.tcp, s.file, s.listener), writable(), 4, Vary(0, socket.MSG_OOB))
+
+
+@with_state
+def case_aio(s):
+    ctx = aio.context()
+    context = Vary(ctx, 0, BAD, ctx + 8, READ_ONLY)
+    s.fails(kernel.io_setup, Vary(1, 0, HIGH, -1, 1 << 24), Vary(pack("Q", 0), BAD, READ_ONLY, pack("Q", 1)))
+    s.fails(kernel.io_destroy, context)
+    s.fails(kernel.io_submit, context, Vary(1, -1), readable(aio.pointers(aio.write(s.file, b"x")), aio.pointers(BAD)))
+    s.fails(kernel.io_cancel, context, readable(aio.write(s.file, b"x")), room())
+    for call in kernel.io_getevents, kernel.io_pgetevents:
+        s.fails(call, context, Vary(1, -1, 2), Vary(1, 0, -1), room(), readable(0), 0)
+    mask = sigset()
+    s.fails(kernel.io_pgetevents, ctx, 1, 1, room(), 0, readable(0, pack("qq", BAD, 8), pack("qq", address(mask), 4)))
+    aio.submit(ctx, aio.iocb(aio.PREAD, s.file, room(), 4))
+    s.fails(kernel.io_getevents, ctx, 1, 1, writable(), 0)
+    show(aio.reap(ctx))
+
+
+@with_state
+def case_aio_requests(s):
+    def submit(*fields):
+        return aio.submit(ctx, aio.iocb(*fields))
+    ctx = aio.context()
+    closed = [-1, CLOSED, s.path]
+    for opcode, wrong_mode in (aio.PREAD, s.writer), (aio.PWRITE, s.reader):
+        s.fails(submit, Vary(opcode, 4, aio.NOOP, 99), Vary(s.file, *closed, wrong_mode, s.directory),
+                Vary(DATA, -4096), Vary(4, -1), Vary(0, -1, -2, 2**63 - 2), 0, Vary(0, UNKNOWN_FLAG))
+    for opcode in aio.PREADV, aio.PWRITEV:
+        s.fails(submit, opcode, s.file, vector(), IOV_COUNT)
+    for opcode in aio.FSYNC, aio.FDSYNC:
+        s.fails(submit, opcode, Vary(s.file, *closed, s.pipe, s.tcp, s.eventfd), Vary(0, DATA), Vary(0, 1), Vary(0, 1),
+                0, Vary(0, os.RWF_DSYNC))
+    s.fails(submit, aio.PWRITE, s.file, DATA, 4, 0, 0, 0, aio.FLAG_RESFD | aio.FLAG_IOPRIO,
+            Vary(s.eventfd, -1, CLOSED, s.file, s.timerfd, s.signalfd), Vary(0, 5 << 13), Vary(0, 1))
+    show(aio.reap(ctx, 0, 1))
 
 
 @with_state

@@ -73,6 +73,12 @@ waits() {
 	"$top/tests/linux/private-network" docker "$top/tests/linux/run" tcp udp
 }
 
+@test "AIO matches Linux under Docker's rules, where only a thread can write to its eventfd" {
+	[ "$(uname -m)" = x86_64 ] || skip "tests/linux uses the calls of x86-64"
+	docker "$top/tests/linux/run" aio
+	docker "$top/tests/linux/run" --host aio
+}
+
 @test "for a user without rights, in a container too" {
 	waits "${nobody[@]}"
 	waits "${nobody[@]}" docker

@@ -4,6 +4,7 @@
  * The call runs first, without the machine's real flush.  The thread then waits, and the journal records the flush
  * when the wait ends.  A call that has run skips the later handlers, so these handlers call the journal's themselves.
  */
+#include "lib/simtime/files/disk.h"
 #include "lib/simtime/files/changes.h"
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/opened.h"
@@ -15,9 +16,14 @@
 
 enum { FLUSH_NS_MIN = 500000, FLUSH_NS_MAX = 4500000 };
 
+uint64_t disk_flush_deadline(void)
+{
+	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN));
+}
+
 static void await_flush(struct thread *t)
 {
-	wait_begin(t, WAIT_DISK, deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN)));
+	wait_begin(t, WAIT_DISK, disk_flush_deadline());
 }
 
 /* Runs the call without the bits `flags` of one argument, and then waits. */

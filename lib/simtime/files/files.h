@@ -53,6 +53,16 @@ bool poll_finish(struct thread *, bool timed_out);
 /* Lists the descriptors that the thread waits for, at most POLLED_MAX. */
 size_t polls_of(const struct thread *, struct pollfd *);
 
+/* --- aio.c and aio_context.c: Linux AIO --- */
+
+bool aio_is_getevents(const struct thread *);           /* is its call io_getevents or io_pgetevents? */
+/* Returns events to such a call, or a timeout, or EINTR.  False: the thread keeps waiting. */
+bool aio_finish_getevents(struct thread *, bool timed_out);
+uint64_t aio_due(void);                                 /* the time of the next completion, or NEVER */
+void aio_complete_due(void);
+/* Frees the contexts of a process after its exec or exit.  Its requests still complete, but without events. */
+void aio_release(const struct process *);
+
 /* --- metadata.c --- */
 
 void metadata_open(void);               /* at the start of the run */

@@ -4,6 +4,13 @@
 
 #include "lib/simtime/tracer/tracer.h"
 
+/* aio.c */
+syscall_handler sys_io_setup;
+syscall_handler sys_io_destroy;
+syscall_handler sys_io_submit;
+syscall_handler sys_io_cancel;
+syscall_handler sys_io_getevents;
+
 /* changes.c */
 syscall_handler sys_change_name;
 syscall_handler sys_utimensat;
@@ -44,6 +51,7 @@ syscall_handler journal_sys_mprotect;
 syscall_handler journal_sys_msync;
 syscall_handler journal_sys_ioctl;
 syscall_handler journal_sys_dup3;
+syscall_handler journal_sys_io_setup;
 syscall_handler journal_sys_change_name;
 syscall_handler journal_sys_open;
 

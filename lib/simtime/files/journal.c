@@ -5,12 +5,12 @@
  * fsync is recorded but not executed.  Only the process crashes, and the kernel's cache survives that.
  */
 #include "lib/simtime/files/closes.h"
+#include "lib/simtime/files/disk.h"
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/metadata.h"
 #include "lib/simtime/files/names.h"
 #include "lib/simtime/files/opened.h"
 #include "lib/base/err.h"
-#include "lib/format/unsynced/journal.h"
 #include "lib/format/unsynced/unsynced.h"
 
 #include <errno.h>
@@ -52,18 +52,25 @@ static void expect(struct thread *t, const struct change *change)
 	t->change = memcpy(must_malloc(sizeof(*change)), change, sizeof(*change));
 }
 
+static void expect_flush(struct thread *t, struct flush flush)
+{
+	expect(t, &(struct change){ .flush = flush });
+}
+
 /* to 0: up to the file's end.  Device 0: all files. */
-static void expect_flush(struct thread *t, const struct stat *st, off_t from, off_t to, unsigned flags)
+static struct flush begin_flush(const struct stat *st, off_t from, off_t to, unsigned flags)
 {
 	closes_check();
-	expect(t, &(struct change){ .flush = { st->st_dev, st->st_ino, from, to, journal_mark(), flags, false } });
+	return (struct flush){ st->st_dev, st->st_ino, from, to, journal_mark(), flags, false };
 }
 
 /* `flags` has those of sync_file_range. */
-static void expect_writeback(struct thread *t, const struct stat *st, off_t from, off_t to, unsigned flags)
+static struct flush begin_writeback(const struct stat *st, off_t from, off_t to, unsigned flags)
 {
-	expect_flush(t, st, from, to, flags);
-	t->change->flush.writeback = true;
+	struct flush flush = begin_flush(st, from, to, flags);
+
+	flush.writeback = true;
+	return flush;
 }
 
 /* --- Descriptors --- */
@@ -82,26 +89,36 @@ static bool read_writable(const struct thread *t, uint64_t fd, struct opened *o)
 
 /* --- Writes --- */
 
-/* at -1: the descriptor's offset.  `how` has the flags of pwritev2. */
-static void note_write(struct thread *t, uint64_t fd, int64_t at, size_t n, uint64_t how)
+bool journal_before_write(struct thread *t, uint64_t fd, int64_t at, size_t n, uint64_t rw_flags, struct flush *flush)
 {
 	struct opened o;
 
 	if (!n || (!sim.realtime && descriptor_kind(t, (int)fd) != KIND_FILE) || !read_writable(t, fd, &o))
-		return;
-	if (o.flags & O_APPEND || how & RWF_APPEND)
+		return false;
+	if (o.flags & O_APPEND || rw_flags & RWF_APPEND)
 		at = o.st.st_size;
 	else if (at < 0)
 		at = o.at;
 	n = MIN(n, WRITE_BYTES_MAX);
 	n = MIN(n, (uint64_t)(INT64_MAX - at) / 2);
 	journal_write(o.link.text, &o.st, at, n);
-	if ((o.flags & O_SYNC) == O_SYNC || how & RWF_SYNC)
-		expect_flush(t, &o.st, at, at + (off_t)n, 0);
-	else if (o.flags & O_DSYNC || how & RWF_DSYNC)
-		expect_flush(t, &o.st, at, at + (off_t)n, FLUSH_DATA);
+	if ((o.flags & O_SYNC) == O_SYNC || rw_flags & RWF_SYNC)
+		*flush = begin_flush(&o.st, at, at + (off_t)n, 0);
+	else if (o.flags & O_DSYNC || rw_flags & RWF_DSYNC)
+		*flush = begin_flush(&o.st, at, at + (off_t)n, FLUSH_DATA);
 	else if (o.flags & O_DIRECT)
-		expect_writeback(t, &o.st, at, at + (off_t)n, WRITE_AND_WAIT);
+		*flush = begin_writeback(&o.st, at, at + (off_t)n, WRITE_AND_WAIT);
+	else
+		return false;
+	return true;
+}
+
+static void note_write(struct thread *t, uint64_t fd, int64_t at, size_t n, uint64_t rw_flags)
+{
+	struct flush flush;
+
+	if (journal_before_write(t, fd, at, n, rw_flags, &flush))
+		expect_flush(t, flush);
 }
 
 void journal_sys_write(struct thread *t)
@@ -184,12 +201,21 @@ void journal_sys_fallocate(struct thread *t)
 		how |= CUT_ALLOCATES;
 	/* A shift cannot be undone, and earlier records do not fit after it. */
 	if (mode & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE))
-		expect_flush(t, &o.st, 0, 0, 0);
+		expect_flush(t, begin_flush(&o.st, 0, 0, 0));
 	else
 		journal_cut(o.link.text, &o.st, how, at, at + n);
 }
 
 /* --- Flushes --- */
+
+struct flush journal_before_fsync(const struct stat *st, bool data_only)
+{
+	if (S_ISDIR(st->st_mode))
+		return begin_flush(st, 0, 0, FLUSH_DIRECTORY);
+	if (data_only)
+		return begin_flush(st, 0, 0, FLUSH_DATA);
+	return begin_flush(st, 0, 0, 0);
+}
 
 /* On a host, disk.c completes the call, and the flush counts when its time has passed. */
 void journal_sys_fsync(struct thread *t)
@@ -199,11 +225,9 @@ void journal_sys_fsync(struct thread *t)
 	if (t->call.nr != SYS_sync && !opened_read(t, t->call.args[0], &o))
 		return;
 	if (t->call.nr == SYS_sync || t->call.nr == SYS_syncfs)
-		expect_flush(t, &(struct stat){ 0 }, 0, 0, 0);
-	else if (S_ISDIR(o.st.st_mode))
-		expect_flush(t, &o.st, 0, 0, FLUSH_DIRECTORY);
+		expect_flush(t, begin_flush(&(struct stat){ 0 }, 0, 0, 0));
 	else
-		expect_flush(t, &o.st, 0, 0, t->call.nr == SYS_fdatasync ? FLUSH_DATA : 0);
+		expect_flush(t, journal_before_fsync(&o.st, t->call.nr == SYS_fdatasync));
 	if (sim.host)
 		return;
 	journal_end(t, 0);
@@ -216,7 +240,7 @@ void journal_sys_sync_file_range(struct thread *t)
 	struct opened o;
 
 	if (at >= 0 && n >= 0 && n <= INT64_MAX - at && opened_read(t, t->call.args[0], &o))
-		expect_writeback(t, &o.st, at, n ? at + n : 0, (unsigned)t->call.args[3]);
+		expect_flush(t, begin_writeback(&o.st, at, n ? at + n : 0, (unsigned)t->call.args[3]));
 }
 
 /* --- Writes that the tracer cannot see --- */
@@ -287,6 +311,13 @@ void journal_sys_dup3(struct thread *t)
 	if (sim.realtime && (t->call.args[1] == STDOUT_FILENO || t->call.args[1] == STDERR_FILENO) &&
 	    read_writable(t, t->call.args[0], &o))
 		journal_blind(o.link.text, &o.st);
+}
+
+/* In real time, the kernel would perform the requests of Linux AIO. */
+void journal_sys_io_setup(struct thread *t)
+{
+	if (sim.realtime)
+		call_return(t, -ENOSYS);
 }
 
 /* --- Names --- */

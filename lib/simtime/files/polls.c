@@ -114,6 +114,8 @@ bool poll_finish(struct thread *t, bool timed_out)
 
 size_t polls_of(const struct thread *t, struct pollfd *polled)
 {
+	if (aio_is_getevents(t))
+		return 0;
 	switch (t->wait.kind) {
 	case WAIT_POLL: case WAIT_SELECT:
 		read_list(t);
