@@ -17,7 +17,7 @@ client() {
 	timeout 300 netfault --hosts --seed 1 -n 'n1=sleep 99' --client "c1=$1"
 }
 
-@test "a thread that spins until another one acts, as in MongoDB, is interrupted and reported" {
+@test "a thread that spins until another one acts is interrupted and reported" {
 	${CC:-cc} -O2 -pthread -o spinner -x c - <<-EOF
 		#include <pthread.h>
 		#include <stdio.h>

@@ -228,9 +228,10 @@ void sys_mmap(struct thread *t)
 	if (!(args[2] & PROT_EXEC) || args[3] & MAP_ANONYMOUS)
 		return;
 	at = call_execute(t, &t->call);
-	if (at > 0)
-		replace_all(t, (uint64_t)at, PROCFS_PATH("/proc/%d/fd/%d", t->process->pid, (int)args[4]),
-			    (off_t)args[5], args[1]);
+	if (at <= 0)
+		return;
+	replace_all(t, (uint64_t)at, PROCFS_PATH("/proc/%d/fd/%d", t->process->pid, (int)args[4]), (off_t)args[5], args[1]);
+	mutex_redirect(t, (uint64_t)at);
 }
 
 bool tsc_emulate(struct thread *t, int signal)

@@ -3,11 +3,22 @@
 #include "lib/simtime/kit/config.h"
 #include "lib/base/err.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { FAST_CALLS_MAX = 256 };          /* calls in a row without a stop; then other threads get a turn */
+enum {
+	FAST_CALLS_MAX = 256,           /* calls in a row without a stop; then other threads get a turn */
+	MUTEX_LOCKS_MAX = 10000,        /* the same for calls of pthread_mutex_lock */
+};
+
+/* Writes the code from `start` to `end` at the offset `at`.  The next part of the page is at `limit`. */
+static bool write_code(int fd, const char *start, const char *end, off_t at, off_t limit)
+{
+	assert(at + (end - start) <= limit);
+	return pwrite(fd, start, (size_t)(end - start), at) >= 0;
+}
 
 /* Fills the program's empty memfd, and maps it in the tracer. */
 static struct page *map(const struct thread *t, int fd)
@@ -16,8 +27,9 @@ static struct page *map(const struct thread *t, int fd)
 	struct page *page;
 
 	if (own < 0 || ftruncate(own, PAGE_BYTES) ||
-	    pwrite(own, vdso_code, (size_t)(vdso_code_end - vdso_code), CLOCK_CODE_AT) < 0 ||
-	    pwrite(own, fast_path_code, (size_t)(fast_path_code_end - fast_path_code), FAST_PATH_CODE_AT) < 0)
+	    !write_code(own, vdso_code, vdso_code_end, CLOCK_CODE_AT, FAST_PATH_CODE_AT) ||
+	    !write_code(own, fast_path_code, fast_path_code_end, FAST_PATH_CODE_AT, MUTEX_CODE_AT) ||
+	    !write_code(own, mutex_code, mutex_code_end, MUTEX_CODE_AT, QUEUE_AT))
 		die(EXIT_SYSTEM, "cannot share memory with a program: %s", strerror(errno));
 	page = mmap(NULL, PAGE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, own, 0);
 	close(own);
@@ -73,6 +85,9 @@ void page_grant(const struct thread *t, const struct page_grant *grant)
 	memcpy(page->base_ns, grant->clock_base_ns, sizeof(page->base_ns));
 	page->stdin_bytes = grant->stdin_bytes;
 	page->calls_left = grant->fast_calls ? FAST_CALLS_MAX : 0;
+	page->locks_left = INT32_MAX;
+	if (tasks.threads->next)
+		page->locks_left = MUTEX_LOCKS_MAX;
 	page->wrote_stdout = false;
 	memcpy(page->fd_kind, t->process->fd_kind, sizeof(page->fd_kind));
 }

@@ -10,6 +10,7 @@ enum {
 	/* Offsets in the page, which starts with a struct page. */
 	CLOCK_CODE_AT = 1 << 12,
 	FAST_PATH_CODE_AT = CLOCK_CODE_AT + 256,
+	MUTEX_CODE_AT = CLOCK_CODE_AT + 2048,
 	QUEUE_AT = 2 << 12,             /* writes to sockets: each is a struct queued_write and its data */
 };
 
@@ -37,6 +38,8 @@ struct page {
 	uint64_t go_call, go_result;    /* Go's call instruction, and the next one */
 	uint8_t fd_kind[CACHED_FDS_MAX];
 	struct patched_function function[FAST_FUNCTIONS];
+	uint64_t mutex_lock;            /* the C library's pthread_mutex_lock; 0: not redirected */
+	int32_t locks_left;             /* its calls before a yield */
 
 	/* Only the tracer uses these. */
 	unsigned sharers;               /* processes that share the page */
@@ -66,5 +69,9 @@ void vdso_redirect(const struct thread *);
 extern const char fast_path_code[], fast_path_code_end[];
 /* Returns the address from which the filter lets this call pass, or 0 if there is none. */
 uint32_t fast_path_call_site(uint32_t nr);
+
+/* --- mutex.c --- */
+
+extern const char mutex_code[], mutex_code_end[];
 
 #endif

@@ -164,6 +164,11 @@ void page_send_queued(struct thread *);                                 /* after
 void fast_path_patch(const struct thread *);
 bool fast_path_is_copy(uint64_t at);    /* x86-64: is this the instruction that copies the data of a write? */
 
+/* --- mutex.c --- */
+
+/* Call this after the thread's mmap has mapped code at `address`.  It acts only on the GNU C library. */
+void mutex_redirect(const struct thread *, uint64_t address);
+
 /* --- fd_kind.c: the cache of what the descriptors are --- */
 
 /* The subtype of a descriptor of KIND_OTHER.  A timerfd is emulated by an eventfd. */
