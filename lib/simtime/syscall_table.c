@@ -118,7 +118,7 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(close_range, .handle = sys_close_range),
 	CALL(dup2, .journal = journal_sys_dup3, .handle = sys_dup3),
 	CALL(dup3, .journal = journal_sys_dup3, .handle = sys_dup3),
-	CALL(fcntl, .inet = inet_sys_fcntl, .handle = sys_fcntl),
+	CALL(fcntl, .disk = direct_sys_fcntl, .inet = inet_sys_fcntl, .handle = sys_fcntl),
 	CALL(ioctl, .journal = journal_sys_ioctl, .inet = inet_sys_ioctl, .handle = sys_ioctl),
 	CALL(flock, .handle = sys_flock),
 	CALL(poll, .handle = sys_poll),
@@ -159,8 +159,10 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(io_pgetevents, .handle = sys_io_getevents),
 
 	/* Names of files */
-	CALL(open, .host = host_sys_open, .journal = journal_sys_open, .handle = sys_open, .is_lookup = true),
-	CALL(openat, .host = host_sys_open, .journal = journal_sys_open, .handle = sys_open, .is_lookup = true),
+	CALL(open, .host = host_sys_open, .disk = direct_sys_open, .journal = journal_sys_open, .handle = sys_open,
+	     .is_lookup = true),
+	CALL(openat, .host = host_sys_open, .disk = direct_sys_open, .journal = journal_sys_open, .handle = sys_open,
+	     .is_lookup = true),
 	CALL(openat2, .journal = journal_sys_open, .handle = sys_open),
 	CALL(creat, .journal = journal_sys_open, .handle = sys_open),
 	CALL(truncate, .journal = journal_sys_open, .handle = sys_change_name),

@@ -8,7 +8,7 @@
 struct syscall {
 	const char *name;
 	syscall_handler *host;          /* on a host: its name, files and limits */
-	syscall_handler *disk;          /* on a host: the duration of flushes */
+	syscall_handler *disk;          /* on a host: the duration of flushes, and O_DIRECT */
 	syscall_handler *journal;       /* with --lose-unsynced; the only one that runs in real time */
 	syscall_handler *inet;          /* the emulated sockets */
 	syscall_handler *handle;        /* everything else */

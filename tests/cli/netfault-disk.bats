@@ -334,6 +334,25 @@ ext4_exactly() {
 	assert_equal "$(xargs <out)" "10 10 10 refused a"
 }
 
+@test "on a host, O_DIRECT succeeds even if the real file system lacks it" {
+	local wrapper=(unshare --map-root-user --mount sh -c 'mount -t ramfs none ram && cd ram && exec "$@"' sh)
+	mkdir ram
+	"${wrapper[@]}" true || skip "cannot mount a ramfs"
+	! "${wrapper[@]}" dd if=/dev/zero of=probe bs=4096 count=1 oflag=direct || skip "ramfs has O_DIRECT"
+	cat >direct.py <<-'PY'
+		import fcntl, mmap, os
+		for path, flags in ("f", os.O_CREAT | os.O_EXCL), ("f", os.O_TRUNC), ("f", 0), (".", os.O_TMPFILE):
+		    fd = os.open(path, os.O_RDWR | os.O_DIRECT | flags)
+		    fcntl.fcntl(fd, fcntl.F_SETFL, os.O_DIRECT | os.O_APPEND)
+		    os.write(fd, mmap.mmap(-1, 4096))
+		    print(os.fstat(fd).st_size, int(os.fstat(fd).st_mtime), end=" ")
+	PY
+	for lose in '' --lose-unsynced; do
+		run -0 "${wrapper[@]}" netfault --hosts $lose --seed 1 -n 'n1=sleep 9' --client "c1=/usr/bin/python3 -IS $PWD/direct.py"
+		assert_output --partial 'c1: 4096 1700000000 4096 1700000000 8192 1700000000 4096 1700000000'
+	done
+}
+
 @test "a flush counts when it returns, and only for earlier writes" {
 	ext4 'write f 0 aa; sync; fork 200 1 c; write f 0 b; fsync f' f 'ba bc'
 	crash_at 400us

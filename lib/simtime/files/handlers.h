@@ -30,6 +30,10 @@ syscall_handler sys_close;
 syscall_handler sys_close_range;
 syscall_handler sys_dup3;
 
+/* direct.c */
+syscall_handler direct_sys_open;
+syscall_handler direct_sys_fcntl;
+
 /* disk.c */
 syscall_handler disk_sys_fsync;
 syscall_handler disk_sys_msync;
