@@ -126,7 +126,7 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(close_range, .handle = sys_close_range),
 	CALL(dup2, .journal = journal_sys_dup3, .handle = sys_dup3),
 	CALL(dup3, .journal = journal_sys_dup3, .handle = sys_dup3),
-	CALL(fcntl, .inet = inet_sys_fcntl, .handle = sys_fcntl),
+	CALL(fcntl, .disk = direct_sys_fcntl, .inet = inet_sys_fcntl, .handle = sys_fcntl),
 	CALL(ioctl, .journal = journal_sys_ioctl, .inet = inet_sys_ioctl, .handle = sys_ioctl),
 	CALL(flock, .handle = sys_flock),
 	CALL(poll, .handle = sys_poll),
@@ -158,9 +158,19 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(sync_file_range, .disk = disk_sys_sync_file_range, .journal = journal_sys_sync_file_range),
 	CALL(msync, .disk = disk_sys_msync, .journal = journal_sys_msync),
 
+	/* Linux AIO */
+	CALL(io_setup, .journal = journal_sys_io_setup, .handle = sys_io_setup),
+	CALL(io_destroy, .handle = sys_io_destroy),
+	CALL(io_submit, .handle = sys_io_submit),
+	CALL(io_cancel, .handle = sys_io_cancel),
+	CALL(io_getevents, .handle = sys_io_getevents),
+	CALL(io_pgetevents, .handle = sys_io_getevents),
+
 	/* Names of files */
-	CALL(open, .host = host_sys_open, .journal = journal_sys_open, .handle = sys_open, .is_lookup = true),
-	CALL(openat, .host = host_sys_open, .journal = journal_sys_open, .handle = sys_open, .is_lookup = true),
+	CALL(open, .host = host_sys_open, .disk = direct_sys_open, .journal = journal_sys_open, .handle = sys_open,
+	     .is_lookup = true),
+	CALL(openat, .host = host_sys_open, .disk = direct_sys_open, .journal = journal_sys_open, .handle = sys_open,
+	     .is_lookup = true),
 	CALL(openat2, .journal = journal_sys_open, .handle = sys_open),
 	CALL(creat, .journal = journal_sys_open, .handle = sys_open),
 	CALL(truncate, .journal = journal_sys_open, .handle = sys_change_name),
@@ -232,8 +242,7 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(semctl, .handle = sys_semctl),
 	CALL(shmctl, .handle = sys_shmctl),
 
-	/* Refused.  Asynchronous I/O would also bypass the journal in real time. */
-	CALL(io_setup, .journal = sys_ni_syscall, .handle = sys_ni_syscall),
+	/* Refused.  io_uring would also bypass the journal in real time. */
 	CALL(io_uring_setup, .journal = sys_ni_syscall, .handle = sys_ni_syscall),
 	CALL(rseq, .handle = sys_rseq),
 	CALL(perf_event_open, .handle = sys_ni_syscall),
