@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 enum { SHM_MAJOR = 60 };                /* Linux gives it to no device */
+enum { SOCKET_NUMBER_MIN = 1 << 30 };
 
 static struct inodes *inodes;
 static uint64_t began;                  /* real time */
@@ -54,13 +55,23 @@ static uint64_t birth_of(const struct statx *x)
 	return x->stx_mask & STATX_BTIME ? ns_of(x->stx_btime) : 0;
 }
 
+/* sock_diag(7) and ss(8) have only 32 bits for the inode number of a socket. */
+static uint64_t next_number(const struct statx *x)
+{
+	const uint64_t number = inodes_next_number(inodes, proc_has(dev_of(x)));
+
+	if (S_ISSOCK(x->stx_mode))
+		return SOCKET_NUMBER_MIN + number % SOCKET_NUMBER_MIN;
+	return number;
+}
+
 struct inode *metadata_add(const struct statx *x)
 {
 	const uint64_t now_ns = clock_wall();
 
 	return inodes_add(inodes, &(struct inode){
 		.dev = dev_of(x), .ino = x->stx_ino,
-		.number = is_new(x) ? inodes_next_number(inodes, proc_has(dev_of(x))) : 0,
+		.number = is_new(x) ? next_number(x) : 0,
 		.born_ns = now_ns, .accessed_ns = now_ns, .written_ns = now_ns, .changed_ns = now_ns,
 		.real_born_ns = birth_of(x), .noted = true,
 	});
