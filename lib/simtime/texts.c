@@ -5,6 +5,7 @@
  * A text is generated again for each read, and the kernel keeps the file offset.
  */
 #include "lib/simtime/disk.h"
+#include "lib/simtime/inet/inet.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 
@@ -235,7 +236,7 @@ static const struct { const char *name; bool of_process; void (*write)(struct te
 	{ "status", true, write_status }, { "maps", true, write_maps },
 	{ "io", true, write_counters }, { "schedstat", true, write_counters }, { "vmstat", false, write_counters },
 	{ "diskstats", false, write_counters }, { "interrupts", false, write_counters }, { "softirqs", false, write_counters },
-	{ "dev", true, write_counters }, { "sockstat", true, write_counters }, { "netstat", true, write_counters },
+	{ "dev", true, write_counters }, { "snmp6", true, write_counters }, { "netstat", true, write_counters },
 };
 
 /* Reads the kernel's text, and appends a NUL. */
@@ -282,12 +283,20 @@ void text_read(struct thread *t)
 {
 	char path[256];
 	const char *name;
+	const struct buf *sockets;
 	struct buf real = { 0 };
 	struct text x = { .t = t };
 
 	if (!kernel_link(path, sizeof(path), KERNEL_PATH(PROC "%d/fd/%d", t->tid, (int)t->call.a[0])))
 		return;
 	calls_watch(t);
+	/* Each lookup of a file in /proc/net makes its open descriptors appear as "NAME (deleted)". */
+	path[strcspn(path, " ")] = '\0';
+	sockets = inet_proc_net(t, path);
+	if (sockets) {
+		answer_text(t, sockets);
+		return;
+	}
 	name = strrchr(path, '/') + 1;
 	x.pid = atoi(path + strlen(PROC));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {

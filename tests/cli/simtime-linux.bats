@@ -32,6 +32,8 @@ intercepted() {
 @test "pipes match Linux" { same pipes; }
 @test "TCP matches Linux" { wrapper=private-network same tcp; }
 @test "UDP matches Linux" { wrapper=private-network same udp; }
+@test "the lists of sockets match Linux" { wrapper=private-network same lists; }
+@test "the lists of sockets on a host match Linux" { wrapper=private-network same --host lists; }
 @test "the run's own terminals match Linux" { same terminals; }
 @test "invalid calls fail as on Linux, and change nothing" { wrapper=private-network same invalid; }
 @test "invalid calls on a host fail as on Linux, and change nothing" { wrapper=private-network same --host invalid; }

@@ -44,6 +44,8 @@ static int classify(int family, int type, int protocol)
 {
 	if (family == AF_INET || family == AF_INET6)
 		return classify_ip(type, protocol);
+	if (family == AF_NETLINK && protocol == NETLINK_SOCK_DIAG)
+		return EMULATED;
 	if (!sim.host || family == AF_UNIX || family == AF_ALG)
 		return NATIVE;
 	if (family != AF_NETLINK)
@@ -80,7 +82,9 @@ void inet_sys_socket(struct thread *t)
 		call_answer(t, class);
 		return;
 	}
-	s = sock_new(family, type != SOCK_STREAM);
+	s = sock_new(family, family == AF_NETLINK || type == SOCK_DGRAM);
+	if (family == AF_NETLINK)
+		s->netlink_protocol = protocol;
 	s->nonblocking = flags & SOCK_NONBLOCK;
 	fd = pair_open(s, t, -1, flags & SOCK_CLOEXEC);
 	/* A program in a network namespace of its own keeps the kernel's sockets. */

@@ -13,6 +13,7 @@
  *     calls                              the entry points of the system calls
  *     connection  transfer  options      what these calls do; `stream` has the reads and writes of TCP
  *     tcp  udp  netlink                  the protocols
+ *     diag  proc_net                     the lists of sockets for ss(8) and its relatives
  *     ports  route  packet  real         addressing and delivery
  *     sock  pair  endpoint               the sockets, the pairs that stand for them, and their addresses
  *
@@ -56,6 +57,8 @@ void inet_write(struct thread *, int fd, const void *data, size_t n);
 bool inet_is_sending(void);
 /* Closes all sockets, as the death of their processes does. */
 void inet_close_all(void);
+/* The thread reads the file that has this real path.  Returns its whole text if it lists sockets, or else NULL. */
+const struct buf *inet_proc_net(struct thread *, const char *path);
 
 /* --- Events and timers --- */
 

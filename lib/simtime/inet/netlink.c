@@ -2,6 +2,18 @@
 #include "lib/simtime/inet/netlink.h"
 #include "lib/simtime/inet/udp.h"
 
+/* A datagram gets no further message at this size, so it fits into a reader's buffer of one page. */
+enum { DATAGRAM_FULL_BYTES = 3 << 10 };
+
+static void send_datagram(struct netlink_reply *r)
+{
+	const struct packet p = { .type = PACKET_UDP, .len = r->datagram.len };
+
+	if (p.len)
+		udp_enqueue(r->sock, &p, r->datagram.at);
+	buf_release(&r->datagram);
+}
+
 /* Appends padded bytes to the last message, and updates the length in its header. */
 static void append(struct netlink_reply *r, const void *bytes, size_t len)
 {
@@ -15,6 +27,8 @@ static void append(struct netlink_reply *r, const void *bytes, size_t len)
 
 void netlink_put_message(struct netlink_reply *r, uint16_t type, const void *payload, size_t len)
 {
+	if (r->datagram.len >= DATAGRAM_FULL_BYTES)
+		send_datagram(r);
 	r->header_offset = r->datagram.len;
 	r->header.nlmsg_type = type;
 	append(r, &r->header, sizeof(r->header));
@@ -36,15 +50,6 @@ void netlink_put_error(struct netlink_reply *r, const struct netlink_request *re
 	netlink_put_message(r, NLMSG_ERROR, &payload, sizeof(payload));
 }
 
-static void send_datagram(struct netlink_reply *r)
-{
-	const struct packet p = { .type = PACKET_UDP, .len = r->datagram.len };
-
-	if (p.len)
-		udp_enqueue(r->sock, &p, r->datagram.at);
-	buf_release(&r->datagram);
-}
-
 void netlink_begin_dump(struct netlink_reply *r)
 {
 	r->header.nlmsg_flags = NLM_F_MULTI;
@@ -63,13 +68,17 @@ void netlink_request(struct sock *s, const char *data, size_t len)
 	struct netlink_reply reply = { .sock = s };
 	struct netlink_request request;
 
-	if (len <= NLMSG_HDRLEN)
+	/* A reply is queued whole, however long it is. */
+	if (len <= NLMSG_HDRLEN || udp_queue_is_full(s))
 		return;
 	memcpy(&request.header, data, sizeof(request.header));
 	request.payload = data + NLMSG_HDRLEN;
 	request.payload_len = len - NLMSG_HDRLEN;
 	reply.header.nlmsg_seq = request.header.nlmsg_seq;
 	reply.header.nlmsg_pid = s->local.port;
-	netlink_route_request(&reply, &request);
+	if (s->netlink_protocol == NETLINK_SOCK_DIAG)
+		netlink_diag_request(&reply, &request);
+	else
+		netlink_route_request(&reply, &request);
 	send_datagram(&reply);
 }

@@ -37,8 +37,9 @@ void netlink_put_error(struct netlink_reply *, const struct netlink_request *, i
 void netlink_begin_dump(struct netlink_reply *);
 void netlink_end_dump(struct netlink_reply *);
 
-/* --- netlink_route.c --- */
+/* --- netlink_route.c and netlink_diag.c --- */
 
 void netlink_route_request(struct netlink_reply *, const struct netlink_request *);
+void netlink_diag_request(struct netlink_reply *, const struct netlink_request *);
 
 #endif

@@ -230,8 +230,12 @@ static void override_value(struct sock *s, struct thread *t, int level, int name
 	case SO_DOMAIN:
 		value->number = s->family;
 		break;
+	case SO_PROTOCOL:
+		if (s->family == AF_NETLINK)
+			value->number = s->netlink_protocol;
+		break;
 	case SO_COOKIE:
-		value->cookie = s->tcp.id;
+		value->cookie = s->cookie;
 		break;
 	default:
 		break;

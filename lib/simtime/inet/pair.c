@@ -163,36 +163,37 @@ static long create_in_thread(struct thread *t, int flags, struct ends *ends)
 	return -1;
 }
 
-static bool create_in_tracer(int flags, struct ends *ends)
+/* The program's end gets the thread's user, which may differ from the tracer's. */
+static bool create_in_tracer(const struct thread *t, int flags, struct ends *ends)
 {
+	struct stat thread;
 	int fds[2];
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0, fds))
 		return false;
 	*ends = (struct ends){ .program = fds[0], .tracer = fds[1] };
+	if (!stat(KERNEL_PATH("/proc/%d", t->tid), &thread))
+		(void)!fchown(ends->program, thread.st_uid, thread.st_gid);
 	return true;
 }
 
-/* Prepares the program's end, and sends the byte that stays unread.  Returns its inode, or 0 on failure. */
-static uint64_t prepare_program_end(const struct sock *s, int fd)
+/* Prepares the program's end, and sends the byte that stays unread.  Fills in its metadata. */
+static bool prepare_program_end(const struct sock *s, int fd, struct stat *st)
 {
-	struct stat st;
-
 	set_send_buffer(fd, 2 * PLUG_BYTES);
 	sockopt_apply_to_pair(s, fd);
-	if (write(fd, "", 1) != 1 || fstat(fd, &st))
-		return 0;
-	return st.st_ino;
+	return write(fd, "", 1) == 1 && !fstat(fd, st);
 }
 
-static void attach(struct sock *s, const struct ends *ends, uint64_t inode)
+static void attach(struct sock *s, const struct ends *ends, const struct stat *st)
 {
 	struct epoll_event held = { .data.ptr = s };
 
 	epoll_ctl(held_epoll, EPOLL_CTL_ADD, ends->program, &held);
 	pair_watch(s, ends->tracer, 0);
 	s->pair.fd = ends->tracer;
-	sock_set_inode(s, inode);
+	s->uid = st->st_uid;
+	sock_set_inode(s, st->st_ino);
 	pair_resize(s);
 }
 
@@ -200,23 +201,22 @@ long pair_open(struct sock *s, struct thread *t, int at, int flags)
 {
 	int status_flags = 0;
 	struct ends ends;
-	uint64_t inode;
+	struct stat st;
 	long fd = -1;
 
 	if (s->nonblocking)
 		status_flags = SOCK_NONBLOCK;
 	if (sim.host && at < 0)
 		fd = create_in_thread(t, flags | status_flags, &ends);
-	if (fd < 0 && !create_in_tracer(status_flags, &ends))
+	if (fd < 0 && !create_in_tracer(t, status_flags, &ends))
 		return -ENFILE;
 
-	inode = prepare_program_end(s, ends.program);
-	if (!inode)
+	if (!prepare_program_end(s, ends.program, &st))
 		fd = -ENOBUFS;
 	else if (fd < 0)
 		fd = descriptor_give(t, ends.program, at, flags);
 	if (fd >= 0)
-		attach(s, &ends, inode);
+		attach(s, &ends, &st);
 	else
 		close(ends.tracer);
 	close(ends.program);
@@ -303,6 +303,18 @@ size_t pair_unread_bytes(struct thread *t, int fd)
 	int bytes = 0;
 
 	descriptor_ask(t, query, 1U << 2, &bytes, sizeof(bytes));
+	return (size_t)bytes;
+}
+
+size_t pair_unread_bytes_of(const struct process *p, int fd)
+{
+	const int copy = descriptor_copy(p, fd);
+	int bytes = 0;
+
+	if (copy < 0)
+		return 0;
+	ioctl(copy, FIONREAD, &bytes);
+	close(copy);
 	return (size_t)bytes;
 }
 

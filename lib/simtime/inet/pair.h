@@ -35,6 +35,8 @@ void pair_watch_for_room(struct sock *, bool awaits_room);
 void pair_send_eof(struct sock *);
 bool pair_has_unread(const struct sock *);
 size_t pair_unread_bytes(struct thread *, int fd);
+/* The same without a stopped thread.  Returns 0 if the system denies the tracer a copy of the descriptor. */
+size_t pair_unread_bytes_of(const struct process *, int fd);
 
 void pair_plug(struct sock *, struct thread *, int fd);
 void pair_unplug(struct sock *);

@@ -6,8 +6,7 @@
 
 enum { PORTS = 1 << 16, EPHEMERAL_PORTS = 28232, TIME_WAIT_S = 60 };
 
-/* TIME_WAIT only keeps a port from being bound, so it needs no socket. */
-static uint64_t time_wait_end_ns[PORTS];
+static struct buf time_waits;           /* of struct port_time_wait, in the order in which they end */
 static bool was_used[2][PORTS];         /* by `datagrams` */
 
 /* True if the socket, when bound to `own`, receives what is sent to the address `other`. */
@@ -28,6 +27,59 @@ static bool reuses_address(const struct sock *s)
 static bool reuses_port(const struct sock *s)
 {
 	return sockopt_is_on(s, SOL_SOCKET, SO_REUSEPORT);
+}
+
+/* --- TIME_WAIT --- */
+
+static void expire_time_waits(void)
+{
+	while (time_waits.len) {
+		const struct port_time_wait *oldest = (const void *)time_waits.at;
+
+		if (oldest->end_ns > sim.now_ns)
+			break;
+		buf_drop(&time_waits, sizeof(*oldest));
+	}
+}
+
+void port_enter_time_wait(const struct sock *s)
+{
+	const struct port_time_wait tw = {
+		.family = s->family,
+		.local = s->local,
+		.remote = s->remote,
+		.cookie = s->cookie,
+		.end_ns = clock_after(TIME_WAIT_S * SECOND_NS),
+		.reuses_address = reuses_address(s),
+		.reuses_port = reuses_port(s),
+	};
+
+	expire_time_waits();
+	buf_add(&time_waits, &tw, sizeof(tw));
+}
+
+const struct port_time_wait *port_time_waits(size_t *count)
+{
+	expire_time_waits();
+	*count = time_waits.len / sizeof(struct port_time_wait);
+	return (const void *)time_waits.at;
+}
+
+/* As with an open connection, both sockets must have the option that lets them share the address. */
+static bool conflicts_with_time_wait(const struct sock *s, const struct endpoint *e)
+{
+	size_t count;
+	const struct port_time_wait *all = port_time_waits(&count);
+
+	for (size_t i = 0; i < count; i++) {
+		const struct port_time_wait *tw = &all[i];
+
+		if (tw->local.port != e->port || !covers(s, e, &tw->local))
+			continue;
+		if (!(tw->reuses_address && reuses_address(s)) && !(tw->reuses_port && reuses_port(s)))
+			return true;
+	}
+	return false;
 }
 
 /* --- Binding --- */
@@ -53,9 +105,7 @@ bool port_conflicts(const struct sock *s, const struct endpoint *e)
 		if (covers(other, &other->local, e) || covers(s, e, &other->local))
 			return true;
 	}
-	if (s->datagrams || reuses_address(s) || reuses_port(s))
-		return false;
-	return time_wait_end_ns[e->port] > sim.now_ns;
+	return !s->datagrams && conflicts_with_time_wait(s, e);
 }
 
 bool port_was_used(const struct sock *s, uint16_t port)
@@ -147,11 +197,6 @@ void port_release(struct sock *s)
 {
 	s->bound = false;
 	real_close(s);
-}
-
-void port_enter_time_wait(const struct sock *s)
-{
-	time_wait_end_ns[s->local.port] = clock_after(TIME_WAIT_S * SECOND_NS);
 }
 
 /* --- Finding the receiver --- */

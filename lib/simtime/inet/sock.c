@@ -24,9 +24,11 @@ static struct sock *by_inode[CACHE_SLOTS], *by_id[CACHE_SLOTS];
 
 struct sock *sock_new(int family, bool datagrams)
 {
+	static uint64_t created;
 	struct sock *s = must_calloc(1, sizeof(*s));
 
 	pair_init();
+	s->cookie = ++created;
 	s->family = family;
 	s->datagrams = datagrams;
 	s->state = TCP_CLOSE;

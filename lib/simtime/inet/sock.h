@@ -27,13 +27,17 @@ struct sock_pair {
 struct udp_sock {
 	struct buf queue;               /* received datagrams: see udp.c */
 	size_t queue_bytes;             /* as the kernel accounts for them */
+	unsigned drops;                 /* datagrams that found the queue full */
 	bool write_shut;
 };
 
 struct sock {
 	struct sock *next;              /* in order of creation */
-	int family;                     /* AF_INET, AF_INET6, or AF_NETLINK on a host */
+	int family;                     /* AF_INET, AF_INET6, or AF_NETLINK */
+	int netlink_protocol;           /* NETLINK_SOCK_DIAG, or on a host NETLINK_ROUTE */
 	bool datagrams;
+	uint64_t cookie;                /* counts the sockets from 1 */
+	uid_t uid;                      /* of its creator */
 	int state;                      /* TCP_CLOSE, TCP_LISTEN, TCP_SYN_SENT, TCP_SYN_RECV or TCP_ESTABLISHED */
 	/* What connect has reported to the program.  This lags behind `state`, as socket.state does in Linux. */
 	enum { SOCK_UNCONNECTED, SOCK_CONNECTING, SOCK_CONNECTED } connect_state;

@@ -230,6 +230,8 @@ long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 			return 0;
 		return -sock_error(s, t, fd);
 	}
+	if (s->tcp.fin_received && !s->tcp.rcv_buf.len && !pair_unread_bytes(t, fd))
+		s->tcp.fin_read = true;
 	if (must_wait_for_data(s, t, m))
 		return sock_wait(s, t, fd, POLLIN, 0);
 	t->checked = !s->nonblocking;

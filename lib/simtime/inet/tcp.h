@@ -64,6 +64,7 @@ struct tcp_sock {
 	uint64_t ts_recent_us;          /* the timestamp to echo */
 
 	bool fin_queued, fin_acked, fin_received;
+	bool fin_read;                  /* a trapped read has returned the end of the stream */
 	bool active_close;              /* this side has closed first, and so enters TIME_WAIT */
 
 	uint64_t retransmit_ns;         /* the deadline for a retransmission or a window probe; 0: off */
@@ -73,6 +74,13 @@ struct tcp_sock {
 	uint64_t srtt_ns, rttvar_ns;
 	unsigned retransmits;           /* timeouts without progress */
 	unsigned probes_out;            /* keepalive probes without a reply */
+};
+
+/* The timer that ss(8) shows.  The numbers of the kinds are Linux's. */
+struct tcp_timer_info {
+	enum { TCP_TIMER_NONE, TCP_TIMER_RETRANSMIT, TCP_TIMER_KEEPALIVE, TCP_TIMER_TIME_WAIT, TCP_TIMER_PROBE } kind;
+	uint64_t left_ns, rto_ns;
+	unsigned retransmits, probes;
 };
 
 /* --- tcp.c: opening and closing --- */
@@ -136,6 +144,7 @@ void tcp_start_delack_timer(struct sock *);
 void tcp_reset_keepalive(struct sock *);
 /* Call this when the deadline of an idle connection may have become earlier. */
 void tcp_timers_changed(void);
+struct tcp_timer_info tcp_get_timer_info(const struct sock *);
 
 /* --- tcp_orphans.c --- */
 

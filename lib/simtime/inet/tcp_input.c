@@ -236,6 +236,7 @@ static void tcp_listen_input(const struct packet *p)
 
 	s = sock_new(listener->family, false);
 	sockopt_inherit(s, listener);
+	s->uid = listener->uid;
 	s->listener = listener;
 	s->state = TCP_SYN_RECV;
 	s->local = p->to;

@@ -12,6 +12,7 @@ enum { EXPORT_BYTES_MAX = 64 << 20 };   /* netfault limits the output of a turn 
 /* A connection as it is handed over.  The bytes of tcp.snd_buf follow. */
 struct orphan {
 	int family;
+	uid_t uid;
 	struct endpoint local, remote;
 	struct tcp_sock tcp;
 };
@@ -26,7 +27,7 @@ void inet_close_all(void)
 
 static void export_orphan(const struct sock *s)
 {
-	const struct orphan orphan = { s->family, s->local, s->remote, s->tcp };
+	const struct orphan orphan = { s->family, s->uid, s->local, s->remote, s->tcp };
 	struct buf record = { 0 };
 
 	buf_add(&record, &orphan, sizeof(orphan));
@@ -60,6 +61,7 @@ void tcp_import_orphan(const char *record, size_t len)
 	memcpy(&orphan, record, sizeof(orphan));
 	s = sock_new(orphan.family, false);
 	s->state = TCP_ESTABLISHED;
+	s->uid = orphan.uid;
 	s->local = orphan.local;
 	s->remote = orphan.remote;
 	s->tcp = orphan.tcp;

@@ -196,6 +196,29 @@ static uint64_t main_deadline(const struct sock *s)
 	return idle_deadline(s);
 }
 
+struct tcp_timer_info tcp_get_timer_info(const struct sock *s)
+{
+	const struct tcp_sock *tp = &s->tcp;
+	struct tcp_timer_info info = { .kind = TCP_TIMER_NONE, .rto_ns = rto_ns(s) };
+
+	if (!has_timers(s) || main_deadline(s) == NEVER)
+		return info;
+	info.left_ns = later(main_deadline(s), sim.now_ns) - sim.now_ns;
+	if (tp->retransmit_ns && tp->snd_buf.len && !tp->snd_wnd) {
+		info.kind = TCP_TIMER_PROBE;
+		info.probes = tp->retransmits;
+	} else if (tp->retransmit_ns) {
+		info.kind = TCP_TIMER_RETRANSMIT;
+		info.retransmits = tp->retransmits;
+	} else if (tcp_is_orphan(s)) {
+		info.kind = TCP_TIMER_TIME_WAIT;
+	} else {
+		info.kind = TCP_TIMER_KEEPALIVE;
+		info.probes = tp->probes_out;
+	}
+	return info;
+}
+
 static void run_due_timers(struct sock *s)
 {
 	if (s->tcp.delack_ns && s->tcp.delack_ns <= sim.now_ns)

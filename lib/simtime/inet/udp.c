@@ -22,13 +22,21 @@ enum {
 
 /* --- The receive queue --- */
 
-void udp_enqueue(struct sock *s, const struct packet *p, const char *data)
+bool udp_queue_is_full(const struct sock *s)
 {
 	const size_t rcvbuf = (unsigned)sockopt_int(s, SOL_SOCKET, SO_RCVBUF, RCVBUF_BYTES);
+
+	return s->udp.queue_bytes > 2 * rcvbuf;
+}
+
+void udp_enqueue(struct sock *s, const struct packet *p, const char *data)
+{
 	const struct udp_datagram datagram = { .packet = *p, .arrival_us = clock_wall() / 1000 };
 
-	if (s->udp.queue_bytes > 2 * rcvbuf)
+	if (s->family != AF_NETLINK && udp_queue_is_full(s)) {
+		s->udp.drops++;
 		return;
+	}
 	buf_add(&s->udp.queue, &datagram, sizeof(datagram));
 	buf_add(&s->udp.queue, data, p->len);
 	s->udp.queue_bytes += p->len + OVERHEAD_BYTES;

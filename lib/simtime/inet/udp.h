@@ -1,5 +1,5 @@
 /*
- * udp: datagram sockets, as udp(7) describes them.  A host's netlink sockets use the same queues.
+ * udp: datagram sockets, as udp(7) describes them.  Netlink sockets use the same queues.
  *
  * The tracer keeps the datagrams and emulates every read.  The pair has a token while a datagram or an error waits.
  */
@@ -20,7 +20,8 @@ struct udp_datagram {
 /* --- udp.c --- */
 
 void udp_input(const struct packet *, const char *data);
-/* Appends a datagram to the socket's queue, or drops it if the queue is full. */
+bool udp_queue_is_full(const struct sock *);
+/* Appends a datagram to the socket's queue.  A UDP socket drops it if the queue is full. */
 void udp_enqueue(struct sock *, const struct packet *, const char *data);
 /* Returns the length of the first queued datagram, or 0. */
 size_t udp_next_len(const struct sock *);
