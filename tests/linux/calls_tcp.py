@@ -5,8 +5,8 @@ import signal
 import socket
 import time
 from socket import (AF_INET, AF_INET6, IPPROTO_IPV6, IPPROTO_TCP, MSG_DONTWAIT, MSG_NOSIGNAL, MSG_OOB, MSG_PEEK,
-                    MSG_WAITALL, SHUT_RD, SHUT_RDWR, SHUT_WR, SO_ERROR, SO_REUSEADDR, SO_REUSEPORT, SOCK_STREAM,
-                    SOL_SOCKET)
+                    MSG_TRUNC, MSG_WAITALL, SHUT_RD, SHUT_RDWR, SHUT_WR, SO_ERROR, SO_REUSEADDR, SO_REUSEPORT,
+                    SOCK_STREAM, SOL_SOCKET)
 
 from linux import (BAD, CLOSED, LONG, SHORT, catch, interrupt, kernel, pack, room, show, spawn, timed, timeval, unpack,
                    when_blocked)
@@ -80,6 +80,39 @@ def case_time_wait():
     show(kernel.close(accepted), kernel.read(client, room(), 1), kernel.close(client), kernel.bind(new(), at, 16))
 
 
+def port_in_time_wait(ip, reuse):
+    """The server listens on `ip`, and closes a connection to 127.0.0.1 first."""
+    server, client = new(), new()
+    if reuse:
+        set_option(server, SOL_SOCKET, reuse, 1)
+    kernel.bind(server, name(0, ip), 16), kernel.listen(server, 1)
+    port = unpack("!H", own_name(server), 2)[0]
+    kernel.connect(client, name(port), 16), kernel.close(kernel.accept(server, 0, 0)), kernel.close(server)
+    kernel.read(client, room(), 1), kernel.close(client)
+    return port
+
+
+def case_time_wait_addresses():
+    def bind(port, ip, reuse):
+        fd = new()
+        if reuse:
+            set_option(fd, SOL_SOCKET, reuse, 1)
+        result = kernel.bind(fd, name(port, ip), 16) or kernel.listen(fd, 1)
+        kernel.close(fd)
+        return result
+
+    for listened in "127.0.0.1", "0.0.0.0":
+        for before in 0, SO_REUSEADDR, SO_REUSEPORT:
+            port = port_in_time_wait(listened, before)
+            show([bind(port, ip, reuse) for ip in ("127.0.0.2", "127.0.0.1", "0.0.0.0")
+                  for reuse in (0, SO_REUSEADDR, SO_REUSEPORT)])
+    for ip, v6_only in ("::", 1), ("::", 0), ("::ffff:127.0.0.1", 0), ("::ffff:127.0.0.2", 0):
+        fd = kernel.socket(AF_INET6, SOCK_STREAM, 0)
+        if fd != "EAFNOSUPPORT":
+            set_option(fd, IPPROTO_IPV6, socket.IPV6_V6ONLY, v6_only)
+            show(kernel.bind(fd, name(port_in_time_wait("127.0.0.1", 0), ip), 28))
+
+
 def case_dual_stack():
     server, peer, size = kernel.socket(AF_INET6, SOCK_STREAM, 0), room(28), pack("i", 99)
     if server == "EAFNOSUPPORT":
@@ -133,6 +166,11 @@ def case_connect():
              option(fd, SOL_SOCKET, SO_ERROR))
 
 
+def case_disconnect_unconnected():
+    (_, at), fd = listener(), new()
+    show(kernel.bind(fd, name(0), 16), kernel.connect(fd, room(16), 16), kernel.connect(fd, at, 16))
+
+
 def case_backlog():
     server, at = listener(1)
     for _ in range(2):
@@ -152,13 +190,69 @@ def case_receive():
     show(interrupt(lambda: kernel.recvfrom(b, data, 9), lambda: kernel.write(a, b"abc", 3)))
     show(kernel.write(a, b"abcdef", 6), kernel.recvfrom(b, data, 2, MSG_PEEK), count(b, FIONREAD),
          kernel.read(b, BAD, 1))
-    show(kernel.recvfrom(b, data, 2, 0, room(), size), unpack("i", size), kernel.recvfrom(b, data, 1, socket.MSG_TRUNC))
+    show(kernel.recvfrom(b, data, 2, 0, room(), size), unpack("i", size), kernel.recvfrom(b, data, 1, MSG_TRUNC))
     when_blocked(lambda: kernel.write(a, b"ghi", 3))
     show(kernel.recvfrom(b, data, 6, MSG_WAITALL), data.value, kernel.recvmsg(b, header(data), socket.MSG_ERRQUEUE))
     show(kernel.sendmsg(a, header(b"jk", b"", b"l"), 0), kernel.recvmsg(b, header(data), 0), kernel.recvmsg(b, BAD, 0))
     show(kernel.sendmmsg(a, header(b"m"), 1, 0), kernel.recvmmsg(b, header(data), 1, 0, 0), kernel.write(a, BAD, 1))
     kernel.setsockopt(b, SOL_SOCKET, socket.SO_RCVTIMEO, timeval(SHORT * 4), 16)
     show(timed(lambda: kernel.read(b, data, 1)), kernel.write(a, b"x", 1), kernel.recvfrom(b, data, 9, MSG_WAITALL))
+
+
+def await_unread(fd, size):
+    while count(fd, FIONREAD)[0] < size:
+        time.sleep(SHORT)
+
+
+def send_singly(a, b, size):
+    data = bytes(i % 251 for i in range(size))
+    set_option(a, IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    for byte in data:
+        os.write(a, bytes([byte]))
+    await_unread(b, size)
+    return data
+
+
+def case_small_segments():
+    (a, b), data = pair(), room(4000)
+    sent = send_singly(a, b, 1000)
+    show(kernel.recvfrom(b, data, 4000, MSG_PEEK), data.raw[:1000] == sent, os.read(b, 4000) == sent)
+    for receive in (lambda: len(os.read(b, 4000)), lambda: kernel.recvmsg(b, header(data), MSG_PEEK | MSG_DONTWAIT),
+                    lambda: kernel.recvfrom(b, 0, 4000, MSG_TRUNC)):
+        send_singly(a, b, 1000), os.write(b, b"x")
+        show(receive())
+    a, b = pair()
+    sent = send_singly(a, b, 1000)
+    show(kernel.shutdown(a, SHUT_WR), await_events(b, select.POLLRDHUP), os.read(b, 4000) == sent, os.read(b, 1))
+    a, b = pair()
+    sent = send_singly(a, b, 1000)
+    show(reset(a), await_events(b, select.POLLERR), os.read(b, 4000) == sent)
+    a, b = pair()
+    sent = send_singly(a, b, 1000)
+    show(kernel.sendto(a, b"!", 1, MSG_OOB), await_events(b, select.POLLPRI), os.read(b, 4000) == sent)
+    show(kernel.recvfrom(b, data, 1, MSG_OOB), data.raw[:1])
+
+
+def case_discard():
+    (a, b), data, size = pair(), room(), pack("i", 16)
+    show(kernel.recvfrom(b, 0, 2, MSG_TRUNC | MSG_DONTWAIT), kernel.write(a, b"abcdefgh", 8))
+    show(kernel.recvfrom(b, 0, 2, MSG_TRUNC), kernel.recvfrom(b, data, 1, MSG_TRUNC, room(), size), unpack("i", size))
+    show(kernel.recvfrom(b, data, 99, MSG_TRUNC | MSG_PEEK), kernel.recvfrom(b, 0, 2, MSG_TRUNC | MSG_PEEK), data.value)
+    message = header(data, to=bytes(16), control=bytes(32))
+    show(kernel.recvmsg(b, message, MSG_TRUNC | MSG_PEEK), unpack("i", message, 8), unpack("qi", message, 40))
+    show(kernel.recvfrom(b, 0, 0, MSG_TRUNC), kernel.read(b, data, 2), data.value, kernel.recvfrom(b, 0, 99, MSG_TRUNC))
+    show(interrupt(lambda: kernel.recvfrom(b, 0, 9, MSG_TRUNC), lambda: kernel.write(a, b"abc", 3)))
+    kernel.write(a, b"abc", 3), when_blocked(lambda: kernel.write(a, room(1 << 20), 1 << 20))
+    show(kernel.recvfrom(b, 0, 2 + (1 << 20), MSG_TRUNC | MSG_WAITALL), kernel.recvfrom(b, 0, 9, MSG_TRUNC))
+    show(kernel.write(a, room(20000), 20000), await_unread(b, 20000))
+    show(kernel.recvfrom(b, 0, 30000, MSG_TRUNC | MSG_PEEK), kernel.recvfrom(b, 0, 30000, MSG_TRUNC))
+    show(kernel.sendto(a, b"ab!", 3, MSG_OOB), kernel.write(a, b"cd", 2), await_events(b, select.POLLPRI))
+    show(kernel.recvfrom(b, 0, 9, MSG_TRUNC), kernel.recvfrom(b, 0, 9, MSG_TRUNC | MSG_OOB))
+    show(kernel.recvfrom(b, 0, 9, MSG_TRUNC), kernel.write(a, b"end", 3), kernel.shutdown(a, SHUT_WR))
+    show(kernel.recvfrom(b, 0, 9, MSG_TRUNC | MSG_WAITALL), kernel.recvfrom(b, 0, 9, MSG_TRUNC))
+    a, b = pair()
+    show(kernel.write(a, b"abc", 3), reset(a), await_events(b, select.POLLERR))
+    show([kernel.recvfrom(b, 0, 9, MSG_TRUNC | MSG_WAITALL) for _ in range(3)])
 
 
 def case_full_buffers():
@@ -215,6 +309,27 @@ def case_edges():
     accepted = kernel.accept(server, 0, 0)
     for action in (lambda: kernel.write(accepted, b"x", 1),) * 2 + (lambda: kernel.close(accepted),):
         show(action(), poll.poll(LONG), poll.poll(0))
+
+
+def case_connect_edges():
+    (_, at), idle = listener(), new()
+    kernel.bind(idle, name(0), 16)
+    for flags in socket.SOCK_NONBLOCK, 0:
+        for wanted in select.EPOLLOUT, select.EPOLLOUT | select.EPOLLIN | select.EPOLLRDHUP:
+            for to in at, own_name(idle):
+                fd, poll = new(flags), select.epoll()
+                poll.register(fd, wanted | select.EPOLLET), poll.poll(0)
+                result = kernel.connect(fd, to, 16)
+                edges = [bits for _, bits in poll.poll(LONG)]
+                # A blocking connect has returned the error, and left the socket unconnected.
+                show(result, edges if flags else len(edges), poll.poll(0))
+
+
+def case_shutdown_edges():
+    for how in SHUT_RD, SHUT_WR, SHUT_RDWR:
+        (a, _), poll = pair(), select.epoll()
+        poll.register(a, select.EPOLLOUT | select.EPOLLIN | select.EPOLLET), poll.poll(0)
+        show(kernel.shutdown(a, how), [bits for _, bits in poll.poll(LONG)])
 
 
 def case_copies():

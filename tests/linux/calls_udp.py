@@ -1,12 +1,14 @@
 """UDP sockets within the run."""
+import os
 import select
 import socket
-from socket import AF_INET, MSG_DONTWAIT, MSG_NOSIGNAL, MSG_PEEK, MSG_TRUNC, SO_ERROR, SOCK_DGRAM, SOL_SOCKET
+from socket import (AF_INET, IPPROTO_UDP, MSG_DONTWAIT, MSG_MORE, MSG_NOSIGNAL, MSG_PEEK, MSG_TRUNC, SO_ERROR,
+                    SOCK_DGRAM, SOL_SOCKET)
 
 from linux import BAD, SHORT, address, interrupt, kernel, pack, room, show, timed, timeval, unpack, when_blocked
 from sockets import await_events, count, events, header, name, option, set_option
 
-FIONREAD, IP_PKTINFO, IP_RECVTTL = 0x541b, 8, 12
+FIONREAD, IP_PKTINFO, IP_RECVTTL, UDP_CORK = 0x541b, 8, 12, 1
 
 
 def new():
@@ -59,6 +61,32 @@ def case_several():
          unpack("i", into, 56), unpack("i", into, 120))
     show(kernel.recvmmsg(fd, into, 2, MSG_DONTWAIT, 0), kernel.sendmmsg(fd, out, 1, 0), kernel.sendmmsg(fd, out, 0, 0))
     show(kernel.recvmmsg(fd, into, 2, 0x10000, 0))      # MSG_WAITFORONE
+
+
+def case_more():
+    (fd, at), (other, other_at), sender = bound(), bound(), new()
+    show(kernel.sendto(sender, b"a", 1, MSG_MORE), kernel.sendto(sender, b"a", 1, MSG_MORE, at, 16), events(fd))
+    show(kernel.sendto(sender, b"b", 1, MSG_MORE, other_at, 16), kernel.write(sender, b"c", 1), os.read(fd, 9))
+    show(events(other), kernel.connect(sender, at, 16), kernel.sendto(sender, b"", 0, MSG_MORE), events(fd))
+    show(kernel.sendto(sender, b"", 0, 0), os.read(fd, 9))
+    show(kernel.sendto(sender, b"a", 1, MSG_MORE), kernel.write(sender, b"", 0), os.read(fd, 9))
+    for data, size in (room(65507), 65507), (room(70000), 70000), (BAD, 1), (room(65506), 65506):
+        show(kernel.sendto(sender, b"a", 1, MSG_MORE), kernel.sendto(sender, data, size, MSG_MORE),
+             kernel.write(sender, b"", 0), len(os.read(fd, 70000)))
+    both = pack("128s", header(b"a").raw + header(b"b").raw)
+    show(kernel.sendmmsg(sender, both, 2, MSG_MORE), kernel.sendmsg(sender, header(b"c"), 0), os.read(fd, 9))
+    show(kernel.sendto(sender, b"lost", 4, MSG_MORE), kernel.close(sender), events(fd))
+
+
+def case_cork():
+    (fd, at), sender = bound(), new()
+    show(kernel.connect(sender, at, 16), option(sender, IPPROTO_UDP, UDP_CORK))
+    show(set_option(sender, IPPROTO_UDP, UDP_CORK, 1), option(sender, IPPROTO_UDP, UDP_CORK))
+    show(kernel.write(sender, b"a", 1), kernel.sendto(sender, b"b", 1, MSG_MORE), kernel.write(sender, b"c", 1))
+    show(set_option(sender, IPPROTO_UDP, UDP_CORK, 1), events(fd))
+    show(set_option(sender, IPPROTO_UDP, UDP_CORK, 0), os.read(fd, 9))
+    show(set_option(sender, IPPROTO_UDP, UDP_CORK, 0), events(fd), kernel.sendto(sender, b"d", 1, MSG_MORE))
+    show(set_option(sender, IPPROTO_UDP, UDP_CORK, 0), os.read(fd, 9), kernel.write(sender, b"e", 1), os.read(fd, 9))
 
 
 def case_connect():

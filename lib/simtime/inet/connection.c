@@ -158,7 +158,7 @@ static void disconnect(struct sock *s)
 {
 	if (!s->datagrams && s->state != TCP_CLOSE)
 		tcp_abort(s, 0);
-	if (s->datagrams && !s->requested.port)
+	if (!s->requested.port)
 		port_release(s);
 	s->local = s->requested;
 	s->state = TCP_CLOSE;
@@ -222,11 +222,11 @@ static long connect_stream(struct sock *s, struct thread *t, const struct endpoi
 		if (result)
 			return result;
 		s->connect_state = SOCK_CONNECTING;
+		/* The removal of the plug is an edge for EPOLLET, even if the handshake completes at once. */
+		pair_plug(s, t, fd);
 		tcp_connect(s);
 		packet_run_loopback();
 	}
-	if (s->state == TCP_SYN_SENT)
-		pair_plug(s, t, fd);
 	if (s->nonblocking && is_first_call)
 		return -EINPROGRESS;
 	if (s->state != TCP_SYN_SENT)
@@ -269,12 +269,14 @@ static long shutdown_datagrams(struct sock *s, bool reads, bool writes)
 	return 0;
 }
 
-static void shutdown_established(struct sock *s, bool reads, bool writes)
+static void shutdown_established(struct sock *s, struct thread *t, bool reads, bool writes)
 {
 	s->read_shut |= reads;
 	s->connect_state = SOCK_CONNECTED;
-	if (writes)
+	if (writes) {
+		pair_plug(s, t, (int)t->call.a[0]);     /* tcp_shutdown removes it, which is an edge for EPOLLET */
 		tcp_shutdown(s);
+	}
 	if (s->read_shut && s->tcp.fin_queued)
 		tcp_detach(s);
 	tcp_deliver(s);
@@ -300,7 +302,7 @@ long sock_shutdown(struct sock *s, struct thread *t)
 		disconnect(s);
 		return 0;
 	default:
-		shutdown_established(s, reads, writes);
+		shutdown_established(s, t, reads, writes);
 		return 0;
 	}
 }

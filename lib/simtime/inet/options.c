@@ -1,6 +1,7 @@
 /* options: see options.h. */
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
+#include "lib/simtime/inet/udp.h"
 
 #include <netinet/udp.h>
 #include <sys/param.h>
@@ -92,7 +93,7 @@ static bool is_refused(int level, int name)
 	case IPPROTO_TCP:
 		return name == TCP_ULP || name == TCP_REPAIR || name == TCP_ZEROCOPY_RECEIVE;
 	case IPPROTO_UDP:
-		return name == UDP_SEGMENT || name == UDP_GRO || name == UDP_CORK;
+		return name == UDP_SEGMENT || name == UDP_GRO;
 	default:
 		return false;
 	}
@@ -208,6 +209,8 @@ long sock_setsockopt(struct sock *s, struct thread *t)
 	store(s, &option);
 	pair_resize(s);
 	tcp_timers_changed();
+	if (option.level == IPPROTO_UDP && option.name == UDP_CORK && !option.value[0])
+		udp_push_pending(s);
 	if (belongs_to_pair(option.level, option.name))
 		return call_make(t, &t->call);
 	return 0;

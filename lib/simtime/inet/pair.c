@@ -14,6 +14,7 @@
 enum {
 	PLUG_BYTES = 4096,              /* a Unix socket is not writable while a quarter of its buffer is in use */
 	STREAM_BYTES = 104 << 10,       /* of data in the pair; the kernel doubles this */
+	CHUNK_BYTES = 4096,             /* of a read for the tracer, which may borrow the thread's stack */
 };
 
 /* The tracer's descriptors of both ends, while it sets up a pair. */
@@ -316,6 +317,28 @@ size_t pair_unread_bytes_of(const struct process *p, int fd)
 	ioctl(copy, FIONREAD, &bytes);
 	close(copy);
 	return (size_t)bytes;
+}
+
+long pair_recv(struct thread *t, int fd, struct buf *to, size_t len, int flags)
+{
+	char chunk[CHUNK_BYTES];
+	const size_t wanted = MIN(len, sizeof(chunk));
+	const struct call receive = { SYS_recvfrom, { (uint64_t)fd, 0, wanted, (uint64_t)(flags | MSG_DONTWAIT) } };
+	const long got = descriptor_ask(t, receive, 1U << 1, chunk, wanted);
+
+	if (to && got > 0)
+		buf_add(to, chunk, (size_t)got);
+	sim.changed = true;
+	return got;
+}
+
+bool pair_is_at_mark(struct thread *t, int fd)
+{
+	const struct call query = { SYS_ioctl, { (uint64_t)fd, SIOCATMARK } };
+	int at_mark = 0;
+
+	descriptor_ask(t, query, 1U << 2, &at_mark, sizeof(at_mark));
+	return at_mark;
 }
 
 /* Each token is an edge for EPOLLET.  If the pair is full, the socket is readable anyway. */

@@ -46,6 +46,7 @@ struct sock *sock_new(int family, bool datagrams)
 static void sock_free(struct sock *s)
 {
 	buf_release(&s->udp.queue);
+	buf_release(&s->udp.pending_data);
 	free(s->options);
 	free(s);
 	sock_count--;
@@ -139,15 +140,25 @@ bool inet_is_outside(const struct thread *t, int fd)
 
 /* --- Steps that several calls share --- */
 
-void sock_trap_writes(struct sock *s)
+/* Lowers the kind of the socket's descriptors to `kind`, which has a shorter fast path or none. */
+static void limit_fast_path(struct sock *s, enum kind kind)
 {
-	if (!s->untrapped_writes)
-		return;
 	for (struct process *p = sim.processes; p; p = p->next)
 		for (int fd = 0; fd < KINDS_MAX; fd++)
-			if (p->kind[fd] == KIND_OPEN && p->known[fd].inode == s->pair.inode)
-				p->kind[fd] = KIND_STREAM;
+			if (p->kind[fd] > kind && p->known[fd].inode == s->pair.inode)
+				p->kind[fd] = (uint8_t)kind;
 	s->untrapped_writes = false;
+}
+
+void sock_trap_writes(struct sock *s)
+{
+	if (s->untrapped_writes)
+		limit_fast_path(s, KIND_STREAM);
+}
+
+void sock_trap_all(struct sock *s)
+{
+	limit_fast_path(s, KIND_INET);
 }
 
 int sock_error(struct sock *s, struct thread *t, int fd)

@@ -21,6 +21,7 @@ struct sock_pair {
 	uint64_t inode;                 /* of the program's end; 0: not accepted yet */
 	bool plugged;                   /* the program's end is not writable */
 	bool awaits_room;               /* the tracer's end is watched for EPOLLOUT */
+	bool fragmented;                /* it may have many small writes, which fill it with little data */
 	bool held;                      /* during sock_collect: the program still has its end */
 };
 
@@ -29,6 +30,12 @@ struct udp_sock {
 	size_t queue_bytes;             /* as the kernel accounts for them */
 	unsigned drops;                 /* datagrams that found the queue full */
 	bool write_shut;
+
+	/* The datagram that MSG_MORE or UDP_CORK holds back. */
+	bool pending;
+	bool pending_is_local;          /* as in struct route */
+	struct packet pending_header;
+	struct buf pending_data;
 };
 
 struct sock {
@@ -77,6 +84,8 @@ struct sock *sock_of_packet(const struct packet *);     /* its TCP connection */
 
 /* Makes the program's writes to the socket stop in the tracer again. */
 void sock_trap_writes(struct sock *);
+/* The same for its reads and writes. */
+void sock_trap_all(struct sock *);
 /* Returns and clears the pending error, which is positive or 0.  `fd` is the thread's descriptor of the socket. */
 int sock_error(struct sock *, struct thread *, int fd);
 /* True if a call with these MSG_ flags waits. */

@@ -28,6 +28,8 @@ static size_t writable_bytes(const struct sock *s)
 /* Records which calls on the descriptor need not stop in the tracer. */
 static void update_fast_path(struct sock *s, const struct thread *t, int fd)
 {
+	if (tcp_needs_collapse(s))
+		return;
 	if (sim.host && s->nonblocking && writable_bytes(s) > QUEUED_BYTES_MAX) {
 		descriptor_found(t, fd, KIND_OPEN);
 		s->untrapped_writes = true;
@@ -218,6 +220,72 @@ static bool must_wait_for_data(const struct sock *s, struct thread *t, const str
 	return !descriptor_ready(t, (int)t->call.a[0], POLLIN);
 }
 
+/* Clears what recvfrom and recvmsg return besides the data, as TCP does. */
+static void store_no_sender(const struct thread *t, const struct message *m)
+{
+	const socklen_t name_len = 0;
+	const size_t control_len = 0;
+	const int flags = m->flags & MSG_OOB;
+
+	if (m->header.msg_name)
+		tracee_store(t, m->name_len_at, &name_len, sizeof(name_len));
+	if (!m->header_at)
+		return;
+	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_controllen), &control_len, sizeof(control_len));
+	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_flags), &flags, sizeof(flags));
+}
+
+/* Reads and drops data up to the urgent mark.  Adds to the thread's `done`, and returns the last read's result. */
+static long drop_available(struct sock *s, struct thread *t, const struct message *m)
+{
+	const int fd = (int)t->call.a[0];
+
+	for (;;) {
+		const long got = pair_recv(t, fd, NULL, m->bytes - t->done, 0);
+
+		if (got <= 0)
+			return got;
+		t->done += (uint64_t)got;
+		tcp_deliver(s);
+		if (t->done == m->bytes || (s->tcp.rcv_up && pair_is_at_mark(t, fd)))
+			return got;
+		/* The next read would clear the pair's error. */
+		if (s->error && !pair_unread_bytes(t, fd))
+			return got;
+	}
+}
+
+static long peek_length(struct thread *t, const struct message *m)
+{
+	const int fd = (int)t->call.a[0];
+	const size_t unread = pair_unread_bytes(t, fd);
+
+	if (!unread)
+		return pair_recv(t, fd, NULL, 1, MSG_PEEK);     /* the end of the stream, or EAGAIN */
+	return (long)MIN(unread, m->bytes);
+}
+
+/* tcp(7): MSG_TRUNC discards the data, and needs no buffer.  A Unix socket would copy it. */
+static long discard(struct sock *s, struct thread *t, const struct message *m)
+{
+	const int fd = (int)t->call.a[0];
+	long result;
+
+	if (m->flags & MSG_OOB) {
+		result = pair_recv(t, fd, NULL, m->bytes, m->flags & (MSG_OOB | MSG_PEEK));
+	} else if (m->flags & MSG_PEEK) {
+		result = peek_length(t, m);
+	} else {
+		result = drop_available(s, t, m);
+		if (result == -EAGAIN && (!t->done || (m->flags & MSG_WAITALL)) && sock_blocks(s, m->flags))
+			return sock_wait(s, t, fd, POLLIN, 0);
+		result = sock_partial_result(t, result);
+	}
+	if (result >= 0)
+		store_no_sender(t, m);
+	return result;
+}
+
 long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 {
 	const int fd = (int)t->call.a[0];
@@ -234,6 +302,10 @@ long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 		s->tcp.fin_read = true;
 	if (must_wait_for_data(s, t, m))
 		return sock_wait(s, t, fd, POLLIN, 0);
+	if (tcp_needs_collapse(s))
+		tcp_collapse(s, t, fd);
+	if ((m->flags & MSG_TRUNC) && m->bytes)
+		return discard(s, t, m);
 	t->checked = !s->nonblocking;
 	update_fast_path(s, t, fd);
 	return SOCK_NO_RESULT;

@@ -115,6 +115,10 @@ void tcp_done(struct sock *, int error);
 void tcp_input(const struct packet *, const char *data);
 /* Moves rcv_buf into the pair, as far as that has room. */
 void tcp_deliver(struct sock *);
+/* True if small segments have filled the pair, so that a read would miss data that has arrived. */
+bool tcp_needs_collapse(const struct sock *);
+/* Takes the data out of the pair, and writes it back in large pieces.  `fd` is the thread's descriptor. */
+void tcp_collapse(struct sock *, struct thread *, int fd);
 
 /* --- tcp_output.c --- */
 

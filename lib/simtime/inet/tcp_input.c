@@ -13,7 +13,10 @@
 #include <assert.h>
 #include <sys/param.h>
 
-enum { DUPACK_THRESHOLD = 3 };
+enum {
+	DUPACK_THRESHOLD = 3,
+	SMALL_WRITE_BYTES = 4096,       /* the kernel charges the pair almost 1 KiB more for each write */
+};
 
 /* --- From rcv_buf to the program --- */
 
@@ -63,15 +66,42 @@ void tcp_deliver(struct sock *s)
 		if (!written)
 			break;
 		buf_drop(&tp->rcv_buf, written);
+		if (written < SMALL_WRITE_BYTES)
+			s->pair.fragmented = true;
 		sim.changed = true;
 	}
 	if (s->state == TCP_CLOSE)
 		return;
+	if (tcp_needs_collapse(s) && !s->pair.awaits_room)
+		sock_trap_all(s);
 	pair_watch_for_room(s, tp->rcv_buf.len > 0);
 	if (!tp->rcv_buf.len && (tp->fin_received || s->read_shut))
 		pair_send_eof(s);
 	if (tp->id && window_has_opened(s))
 		tcp_send_control(s, PACKET_ACK);
+}
+
+bool tcp_needs_collapse(const struct sock *s)
+{
+	return s->tcp.rcv_buf.len && s->pair.fragmented && s->pair.fd >= 0;
+}
+
+void tcp_collapse(struct sock *s, struct thread *t, int fd)
+{
+	struct tcp_sock *tp = &s->tcp;
+	const size_t unread = pair_unread_bytes(t, fd);
+	struct buf all = { 0 };
+
+	/* A read would lose the mark of an urgent byte, so the pair then stays as it is. */
+	if (!tp->rcv_up || tp->rcv_up + unread + tp->rcv_buf.len < tp->rcv_nxt) {
+		while (all.len < unread && pair_recv(t, fd, &all, unread - all.len, 0) > 0)
+			continue;
+		buf_add(&all, tp->rcv_buf.at, tp->rcv_buf.len);
+		buf_release(&tp->rcv_buf);
+		tp->rcv_buf = all;
+		tcp_deliver(s);
+	}
+	s->pair.fragmented = false;
 }
 
 /* --- Data --- */
@@ -129,6 +159,9 @@ static void tcp_data_queue(struct sock *s, const struct packet *p, const char *d
 	ofo_drain(tp);
 	ofo_check(tp);
 	tcp_start_delack_timer(s);
+	/* poll reports urgent data and the end of the stream at once, even if the pair was full. */
+	if (s->pair.awaits_room && (tp->fin_received || p->urgent))
+		pair_enlarge(s, TCP_WINDOW_BYTES_MAX);
 	tcp_deliver(s);
 	if (!tp->delack_ns)
 		return;                 /* a window update has carried the acknowledgment */

@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <netinet/udp.h>
 #include <sys/param.h>
 
 enum {
@@ -146,52 +147,104 @@ static size_t payload_bytes_max(const struct endpoint *to)
 	return IPV6_PAYLOAD_BYTES_MAX;
 }
 
-static int transmit(struct sock *s, const struct packet *p, const char *data, bool local)
+/* The first part of a datagram decides its addresses and its control values. */
+static int begin_datagram(struct sock *s, struct thread *t, const struct message *m)
 {
-	if (real_is_receiver(s, p, local))
-		return real_send(s, p, data);
-	packet_send(p, data);
-	return 0;
-}
-
-static int send_datagram(struct sock *s, struct thread *t, const struct message *m, const char *data)
-{
+	struct udp_sock *up = &s->udp;
 	struct route route;
-	struct packet p;
-	int error;
+	const int error = route_message(&route, s, t, m);
 
-	if (m->flags & MSG_OOB)
-		return -EOPNOTSUPP;
-	error = route_message(&route, s, t, m);
 	if (error)
 		return error;
 	if (m->bytes > payload_bytes_max(&route.to))
 		return -EMSGSIZE;
 	if (s->error)
 		return -sock_error(s, t, (int)t->call.a[0]);
-	if (s->udp.write_shut)
+	if (up->write_shut)
 		return -EPIPE;
-	p = (struct packet){ .type = PACKET_UDP, .from = route.from, .to = route.to, .len = m->bytes };
-	udp_cmsg_send(s, t, m, &p);
-	return transmit(s, &p, data, route.local);
+	up->pending = true;
+	up->pending_is_local = route.local;
+	up->pending_header = (struct packet){ .type = PACKET_UDP, .from = route.from, .to = route.to };
+	udp_cmsg_send(s, t, m, &up->pending_header);
+	return 0;
+}
+
+static int append_data(struct udp_sock *up, const struct thread *t, const struct message *m)
+{
+	if (up->pending_data.len + m->bytes > payload_bytes_max(&up->pending_header.to))
+		return -EMSGSIZE;
+	if (!message_get(m, t, 0, buf_room(&up->pending_data, m->bytes), m->bytes))
+		return -EFAULT;
+	up->pending_data.len += m->bytes;
+	return 0;
+}
+
+static void drop_pending(struct udp_sock *up)
+{
+	up->pending = false;
+	up->pending_data.len = 0;
+}
+
+int udp_push_pending(struct sock *s)
+{
+	struct udp_sock *up = &s->udp;
+	struct packet *p = &up->pending_header;
+	int error = 0;
+
+	if (!up->pending)
+		return 0;
+	p->len = up->pending_data.len;
+	if (real_is_receiver(s, p, up->pending_is_local))
+		error = real_send(s, p, up->pending_data.at);
+	else
+		packet_send(p, up->pending_data.at);
+	drop_pending(up);
+	return error;
+}
+
+/* As on Linux, a part that cannot be appended discards the earlier parts too. */
+static int send_datagram(struct sock *s, struct thread *t, const struct message *m)
+{
+	int error = 0;
+
+	if (m->flags & MSG_OOB)
+		return -EOPNOTSUPP;
+	if (!s->udp.pending)
+		error = begin_datagram(s, t, m);
+	if (!error)
+		error = append_data(&s->udp, t, m);
+	if (error) {
+		drop_pending(&s->udp);
+		return error;
+	}
+	if ((m->flags & MSG_MORE) || sockopt_is_on(s, IPPROTO_UDP, UDP_CORK))
+		return 0;
+	return udp_push_pending(s);
+}
+
+static int send_to_netlink(struct sock *s, const struct thread *t, const struct message *m)
+{
+	static char request[UDP_BUFFER_BYTES];
+
+	if (!message_get(m, t, 0, request, m->bytes))
+		return -EFAULT;
+	netlink_request(s, request, m->bytes);
+	return 0;
 }
 
 long udp_sendmsg(struct sock *s, struct thread *t, const struct message *m)
 {
-	static char data[UDP_BUFFER_BYTES];
 	int error;
 
-	if (m->bytes >= sizeof(data))
+	if (m->bytes >= UDP_BUFFER_BYTES)
 		return -EMSGSIZE;
-	if (!message_get(m, t, 0, data, m->bytes))
-		return -EFAULT;
 	error = port_autobind(s);
 	if (error)
 		return error;
 	if (s->family == AF_NETLINK)
-		netlink_request(s, data, m->bytes);
+		error = send_to_netlink(s, t, m);
 	else
-		error = send_datagram(s, t, m, data);
+		error = send_datagram(s, t, m);
 	if (error)
 		return error;
 	return (long)m->bytes;

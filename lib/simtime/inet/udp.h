@@ -26,6 +26,8 @@ void udp_enqueue(struct sock *, const struct packet *, const char *data);
 /* Returns the length of the first queued datagram, or 0. */
 size_t udp_next_len(const struct sock *);
 long udp_sendmsg(struct sock *, struct thread *, const struct message *);
+/* Sends the datagram that MSG_MORE or UDP_CORK has held back, if there is one. */
+int udp_push_pending(struct sock *);
 /* Never waits: it returns -EAGAIN if the queue is empty. */
 long udp_recvmsg(struct sock *, struct thread *, const struct message *);
 
