@@ -54,8 +54,42 @@ function node_breach(file, other,    from, to) {
 	return ""
 }
 
-function check_node(place, file, other, what,    why) {
-	why = node_breach(file, other)
+# The modules of lib/simtime, from the lowest up.  The top level is above all.
+BEGIN {
+	simtime_top = split("kit tracer scheduler time process files inet", module, " ") + 1
+	for (i in module)
+		simtime_level[module[i]] = i + 0
+	simtime_level[""] = simtime_top
+}
+
+# Returns the directory of lib/simtime that a file belongs to, or "" for the top level.  Its interface counts as kit.
+function simtime_part(file,    path) {
+	if (file == "lib/simtime/simtime.h")
+		return "kit"
+	return split(file, path, "/") > 3 ? path[3] : ""
+}
+
+# Returns why a file of lib/simtime may not use another one, or "" if it may.
+function simtime_breach(file, other,    from, to) {
+	if (file !~ /^lib\/simtime\// || other !~ /^lib\/simtime\//)
+		return ""
+	from = simtime_part(file)
+	to = simtime_part(other)
+	if (!(from in simtime_level))
+		return "lib/simtime/" from " is not in the list of modules in lib/layers.awk"
+	if (from == to || to == "kit")
+		return ""
+	if (simtime_level[to] > simtime_level[from])
+		return "lib/simtime/" from " may use only the modules below it; call the others through a hook"
+	if (file == "lib/simtime/syscall_table.c" && other ~ /\/handlers\.h$/)
+		return ""
+	if (other ~ /\.h$/ && other != "lib/simtime/" to "/" to ".h")
+		return "this header is private; include lib/simtime/" to "/" to ".h"
+	return ""
+}
+
+function check_modules(place, file, other, what,    why) {
+	why = node_breach(file, other) simtime_breach(file, other)
 	if (why == "")
 		return
 	print place ": " what ": " why " (see lib/README.md)"
@@ -70,7 +104,7 @@ function check_node(place, file, other, what,    why) {
 	if (!is_system && (header !~ "^\"lib/(" allowed(FILENAME) ")/" || header ~ /\/\.*\//))
 		report(FILENAME ":" FNR, FILENAME, "#include " header)
 	else
-		check_node(FILENAME ":" FNR, FILENAME, substr(header, 2, length(header) - 2), "#include " header)
+		check_modules(FILENAME ":" FNR, FILENAME, substr(header, 2, length(header) - 2), "#include " header)
 }
 
 FILENAME !~ /\.[ch]$/ {
@@ -87,8 +121,8 @@ END {
 		split(use, part, SUBSEP)
 		if (part[2] in definers && definers[part[2]] !~ " lib/(" allowed(part[1]) ")/")
 			report(part[1], part[1], part[2] " of" definers[part[2]])
-		else if (part[2] in definers && match(definers[part[2]], /lib\/node\/[^ ]*/))
-			check_node(part[1], part[1], substr(definers[part[2]], RSTART, RLENGTH), part[2] " of" definers[part[2]])
+		else if (part[2] in definers && match(definers[part[2]], /lib\/(node|simtime)\/[^ ]*/))
+			check_modules(part[1], part[1], substr(definers[part[2]], RSTART, RLENGTH), part[2] " of" definers[part[2]])
 	}
 	exit broken
 }

@@ -1,22 +1,22 @@
 /* host: see host.h. */
 #include "lib/simtime/host.h"
 #include "lib/simtime/inet/inet.h"
+#include "lib/simtime/kit/config.h"
 #include "lib/format/virtual.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-
-struct hosts hosts;
 
 void host_open(void)
 {
 	char *list = getenv(VIRTUAL_HOSTS_ENV), *own;
 
-	if (!list || sim.control < 0)
+	if (!list || !sim.netfault)
 		return;
 	list = must_strdup(list);
 	unsetenv(VIRTUAL_HOSTS_ENV);
@@ -39,12 +39,12 @@ void host_enter(void)
 		_exit(EXIT_SYSTEM);
 }
 
-static void on_uname(struct thread *t)
+void host_sys_uname(struct thread *t)
 {
 	const char *name = hosts.name[hosts.own];
 
-	if (!call_make(t, &t->call))
-		tracee_put(t, t->call.a[0] + offsetof(struct utsname, nodename), name, strlen(name) + 1);
+	if (!call_execute(t, &t->call))
+		tracee_poke(t, t->call.args[0] + offsetof(struct utsname, nodename), name, strlen(name) + 1);
 }
 
 /* Writes the host's own version of a file.  Returns false if the host has the machine's. */
@@ -86,41 +86,51 @@ static bool is_hidden(const char *path)
 	return false;
 }
 
-/* Names must work without namespaces too, so these files are not mounted. */
-static void on_open(struct thread *t)
+/* Opens a memfd with this text in the thread.  `name_at` is any string of the thread. */
+static long open_text(struct thread *t, uint64_t name_at, uint64_t flags, const struct buf *text)
 {
-	const uint64_t at = t->call.a[t->call.nr == SYS_openat], flags = t->call.a[1 + (t->call.nr == SYS_openat)];
-	struct buf text = { 0 };
-	char path[128];
-	int fd, own;
+	const uint64_t memfd_flags = flags & O_CLOEXEC ? MFD_CLOEXEC : 0;
+	long fd;
+	int own;
 
-	if (!tracee_get_text(t, at, path, sizeof(path)) || (!is_hidden(path) && !write_own(&text, path)))
-		return;
-	fd = is_hidden(path) ? -ENOENT : flags & O_ACCMODE ? -EROFS :
-		(int)call_make(t, &(struct call){ SYS_memfd_create, { at, !!(flags & O_CLOEXEC) } });
-	if (fd >= 0 && (own = open(KERNEL_PATH("/proc/%d/fd/%d", t->tid, fd), O_WRONLY | O_CLOEXEC)) >= 0) {
-		(void)!write(own, text.at, text.len);
+	if (flags & O_ACCMODE)
+		return -EROFS;
+	fd = call_execute(t, &(struct call){ SYS_memfd_create, { name_at, memfd_flags } });
+	if (fd < 0)
+		return fd;
+	own = open(descriptor_path(t, (int)fd).text, O_WRONLY | O_CLOEXEC);
+	if (own >= 0) {
+		(void)!write(own, text->at, text->len);
 		close(own);
 	}
+	return fd;
+}
+
+/* Names must work without namespaces too, so these files are not mounted. */
+void host_sys_open(struct thread *t)
+{
+	const uint64_t *args = t->call.args;
+	struct buf text = { 0 };
+	char path[128];
+
+	if (t->call.nr == SYS_openat)
+		args++;
+	if (!tracee_read_string(t, args[0], path, sizeof(path)))
+		return;
+	if (is_hidden(path))
+		call_return(t, -ENOENT);
+	else if (write_own(&text, path))
+		call_return(t, open_text(t, args[0], args[1], &text));
 	buf_release(&text);
-	call_answer(t, fd);
 }
 
 /* netfault cannot raise its caller's hard limit of open files, so a lower one is hidden. */
-static void on_prlimit(struct thread *t)
+void host_sys_prlimit64(struct thread *t)
 {
-	const uint64_t *a = t->call.a;
+	const uint64_t *args = t->call.args;
 	struct rlimit own, shown;
 
-	if (!(int)a[0] && (int)a[1] == RLIMIT_NOFILE && !a[2] && !getrlimit(RLIMIT_NOFILE, &own) &&
-	    !call_make(t, &t->call) && tracee_get(t, a[3], &shown, sizeof(shown)) && shown.rlim_cur == own.rlim_max)
-		tracee_put(t, a[3], &(struct rlimit){ VIRTUAL_FILES_MAX, VIRTUAL_FILES_MAX }, sizeof(shown));
+	if (!(int)args[0] && (int)args[1] == RLIMIT_NOFILE && !args[2] && !getrlimit(RLIMIT_NOFILE, &own) &&
+	    !call_execute(t, &t->call) && tracee_read(t, args[3], &shown, sizeof(shown)) && shown.rlim_cur == own.rlim_max)
+		tracee_poke(t, args[3], &(struct rlimit){ VIRTUAL_FILES_MAX, VIRTUAL_FILES_MAX }, sizeof(shown));
 }
-
-const struct handler host_calls[] = {
-	{ SYS_uname, on_uname }, { SYS_prlimit64, on_prlimit }, { SYS_openat, on_open },
-#ifdef SYS_open
-	{ SYS_open, on_open },
-#endif
-	{ 0, NULL },
-};

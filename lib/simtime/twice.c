@@ -4,11 +4,11 @@
  * Each run has its own process, so that both start from the same state, and gets the same input.  The outputs are saved
  * in files and compared line by line.
  */
+#include "lib/simtime/simtime.h"
 #include "lib/base/err.h"
 #include "lib/base/difference.h"
 #include "lib/base/spawn.h"
 #include "lib/base/write.h"
-#include "lib/simtime/simtime.h"
 
 #include <errno.h>
 #include <signal.h>

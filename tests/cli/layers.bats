@@ -77,6 +77,23 @@ calls() {
 	run -1 calls lib/node/keys/a.o lib/node/storage/b.o
 }
 
+@test "a module of lib/simtime may use only the modules below it, by their public headers" {
+	local lower=kit upper
+	for upper in tracer scheduler time process files inet; do
+		includes "lib/simtime/$upper/a.c" "\"lib/simtime/$lower/$lower.h\""
+		calls "lib/simtime/$upper/a.o" "lib/simtime/$lower/b.o"
+		run -1 includes "lib/simtime/$lower/a.c" "\"lib/simtime/$upper/$upper.h\""
+		[[ $output == *"lib/simtime/$lower may use only the modules below it"* ]]
+		run -1 calls "lib/simtime/$lower/a.o" "lib/simtime/$upper/b.o"
+		run -1 calls "lib/simtime/$upper/a.o" lib/simtime/run.o
+		run -1 includes lib/simtime/run.c "\"lib/simtime/$upper/handlers.h\""
+		[[ $output == *"this header is private; include lib/simtime/$upper/$upper.h"* ]]
+		includes lib/simtime/syscall_table.c "\"lib/simtime/$upper/handlers.h\""
+		lower=$upper
+	done
+	run -1 includes lib/simtime/unlisted/a.c '"lib/simtime/kit/config.h"'
+}
+
 @test "a protocol's driver reaches the runtime only through protocol.h" {
 	includes lib/node/raft/a.c '"lib/node/protocol.h"'
 	calls lib/node/raft/a.o lib/node/protocol.o

@@ -15,10 +15,10 @@ setup() {
 
 same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$@"; }
 
-# intercepted FIND-OPTION...: lists the calls in the handler tables of the selected files.
+# intercepted PATTERN: lists the calls whose row in simtime's table matches.
 intercepted() {
-	find "$root/lib/simtime" -name '*.c' "$@" -print0 |
-		xargs -0 sed -n '/^const struct handler .*{/,/};/p' | grep -oP '\{ SYS_\K\w+' | sort -u
+	# Older kernel headers have no numbers for the futex2 calls.
+	grep -P "$1" "$root/lib/simtime/syscall_table.c" | grep -oP '^\tCALL\(\K\w+' | grep -vx 'futex_\w*' | sort -u
 }
 
 @test "clocks and sleeps match Linux" { same clocks; }
@@ -46,19 +46,19 @@ intercepted() {
 	done
 }
 
-@test "each call in simtime's handler tables has a case" {
-	# The tables of hosts and of --lose-unsynced have their own suites.
-	intercepted ! -name 'host*' ! -name disk.c ! -name journal.c >handled
+@test "each call in simtime's table has a case" {
+	# The handlers for hosts and for --lose-unsynced have their own suites.
+	intercepted '\.(handle|inet|enables_lookups) =' >handled
 	(($(wc -l <handled) > 150))
 	"$root/tests/linux/run" --calls | sort >covered
 	run -0 comm -23 handled covered
 	assert_output ''
 }
 
-@test "each call in simtime's handler tables that can fail has an invalid case" {
+@test "each call in simtime's table that can fail has an invalid case" {
 	local infallible=(alarm exit exit_group fork getpgrp getpid getppid gettid pause restart_syscall sched_yield
 		set_tid_address sync vfork)
-	intercepted >handled
+	intercepted . >handled
 	(($(wc -l <handled) > 150))
 	{ "$root/tests/linux/run" --calls invalid refused && printf '%s\n' "${infallible[@]}"; } | sort -u >covered
 	run -0 comm -23 handled covered

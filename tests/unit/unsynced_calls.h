@@ -114,7 +114,7 @@ static inline void write_at(struct sequence *s, struct handle *h, int fd, const 
 static inline int reopen(const struct handle *h, int *fd, int flags)
 {
 	if (!*fd)
-		*fd = open(KERNEL_PATH("/proc/self/fd/%d", h->fd), O_WRONLY | flags);
+		*fd = open(PROCFS_PATH("/proc/self/fd/%d", h->fd), O_WRONLY | flags);
 	return *fd;
 }
 

@@ -141,7 +141,7 @@ static void trace_sequence(uint64_t seed)
 
 	empty();
 	if (!fork())
-		tracer(&script);
+		run_tracer(&script);
 	assert_true(wait(&status) > 0 && !status);
 }
 

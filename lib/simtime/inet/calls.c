@@ -4,12 +4,14 @@
  * When a handler returns, the loopback queue is empty.  The program thus sees all local effects of its call at once.
  */
 #include "lib/simtime/inet/connection.h"
+#include "lib/simtime/inet/handlers.h"
 #include "lib/simtime/inet/interfaces.h"
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/stream.h"
 #include "lib/simtime/inet/transfer.h"
 #include "lib/simtime/inet/udp.h"
+#include "lib/simtime/kit/config.h"
 
 #include <fcntl.h>
 #include <linux/netlink.h>
@@ -67,8 +69,8 @@ static bool machine_has_ipv6(void)
 
 void inet_sys_socket(struct thread *t)
 {
-	const int family = (int)t->call.a[0], protocol = (int)t->call.a[2];
-	const int type = (int)t->call.a[1] & SOCK_TYPE_MASK, flags = (int)t->call.a[1] & ~SOCK_TYPE_MASK;
+	const int family = (int)t->call.args[0], protocol = (int)t->call.args[2];
+	const int type = (int)t->call.args[1] & SOCK_TYPE_MASK, flags = (int)t->call.args[1] & ~SOCK_TYPE_MASK;
 	const int class = classify(family, type, protocol);
 	struct sock *s;
 	long fd;
@@ -79,7 +81,7 @@ void inet_sys_socket(struct thread *t)
 	if (family == AF_INET6 && !sim.host && !machine_has_ipv6())
 		return;
 	if (class < 0) {
-		call_answer(t, class);
+		call_return(t, class);
 		return;
 	}
 	s = sock_new(family, family == AF_NETLINK || type == SOCK_DGRAM);
@@ -90,7 +92,7 @@ void inet_sys_socket(struct thread *t)
 	/* A program in a network namespace of its own keeps the kernel's sockets. */
 	if (fd == -EXDEV && !sim.host)
 		return;
-	call_answer(t, fd);
+	call_return(t, fd);
 }
 
 /* --- fcntl and ioctl --- */
@@ -98,7 +100,7 @@ void inet_sys_socket(struct thread *t)
 /* The kernel then sets the flags of the program's end.  It refuses O_DIRECT for a socket. */
 static long sock_setfl(struct sock *s, struct thread *t)
 {
-	const uint64_t flags = t->call.a[2];
+	const uint64_t flags = t->call.args[2];
 
 	if (!(flags & O_DIRECT))
 		s->nonblocking = flags & O_NONBLOCK;
@@ -116,18 +118,18 @@ static size_t queued_bytes(const struct sock *s, struct thread *t, unsigned requ
 		return tp->snd_buf.len - in_flight;
 	if (s->datagrams)
 		return udp_next_len(s);
-	return pair_unread_bytes(t, (int)t->call.a[0]) + tp->rcv_buf.len;
+	return pair_unread_bytes(t, (int)t->call.args[0]) + tp->rcv_buf.len;
 }
 
 static long sock_ioctl(struct sock *s, struct thread *t)
 {
-	const unsigned request = (unsigned)t->call.a[1];
-	const uint64_t value_at = t->call.a[2];
+	const unsigned request = (unsigned)t->call.args[1];
+	const uint64_t value_at = t->call.args[2];
 	int value;
 
 	switch (request) {
 	case FIONBIO:
-		if (tracee_get(t, value_at, &value, sizeof(value)))
+		if (tracee_read(t, value_at, &value, sizeof(value)))
 			s->nonblocking = value;
 		return SOCK_NO_RESULT;
 	case SIOCINQ:
@@ -136,7 +138,7 @@ static long sock_ioctl(struct sock *s, struct thread *t)
 		if (s->state == TCP_LISTEN)
 			return -EINVAL;
 		value = (int)queued_bytes(s, t, request);
-		if (!tracee_store(t, value_at, &value, sizeof(value)))
+		if (!tracee_write(t, value_at, &value, sizeof(value)))
 			return -EFAULT;
 		return 0;
 	default:
@@ -151,7 +153,7 @@ typedef long sock_call(struct sock *, struct thread *);
 /* Runs the call if the descriptor in its argument `index` is an emulated socket. */
 static void dispatch(struct thread *t, int index, sock_call *call)
 {
-	struct sock *s = sock_of_fd(t, (int)t->call.a[index]);
+	struct sock *s = sock_of_fd(t, (int)t->call.args[index]);
 
 	if (s) {
 		const long result = call(s, t);
@@ -160,7 +162,7 @@ static void dispatch(struct thread *t, int index, sock_call *call)
 		if (call != sock_sendmsg && call != sock_recvmsg)
 			sock_trap_writes(s);
 		if (result != SOCK_NO_RESULT)
-			call_answer(t, result);
+			call_return(t, result);
 	}
 	packet_run_loopback();
 }
@@ -232,46 +234,16 @@ void inet_sys_splice(struct thread *t)
 
 void inet_sys_fcntl(struct thread *t)
 {
-	if ((int)t->call.a[1] == F_SETFL)
+	if ((int)t->call.args[1] == F_SETFL)
 		dispatch(t, 0, sock_setfl);
 }
 
 void inet_sys_ioctl(struct thread *t)
 {
-	const unsigned request = (unsigned)t->call.a[1];
+	const unsigned request = (unsigned)t->call.args[1];
 
 	if (request >= SIOCGIFNAME && request <= SIOCGIFTXQLEN)
 		interfaces_ioctl(t);
 	else
 		dispatch(t, 0, sock_ioctl);
 }
-
-const struct handler inet_calls[] = {
-	{ SYS_socket, inet_sys_socket },
-	{ SYS_bind, inet_sys_bind },
-	{ SYS_listen, inet_sys_listen },
-	{ SYS_accept, inet_sys_accept },
-	{ SYS_accept4, inet_sys_accept },
-	{ SYS_connect, inet_sys_connect },
-	{ SYS_shutdown, inet_sys_shutdown },
-	{ SYS_getsockname, inet_sys_getsockname },
-	{ SYS_getpeername, inet_sys_getpeername },
-	{ SYS_setsockopt, inet_sys_setsockopt },
-	{ SYS_getsockopt, inet_sys_getsockopt },
-	{ SYS_fcntl, inet_sys_fcntl },
-	{ SYS_ioctl, inet_sys_ioctl },
-	{ SYS_write, inet_sys_send },
-	{ SYS_writev, inet_sys_send },
-	{ SYS_pwritev2, inet_sys_send },
-	{ SYS_sendto, inet_sys_send },
-	{ SYS_sendmsg, inet_sys_send },
-	{ SYS_sendmmsg, inet_sys_send },
-	{ SYS_read, inet_sys_recv },
-	{ SYS_readv, inet_sys_recv },
-	{ SYS_recvfrom, inet_sys_recv },
-	{ SYS_recvmsg, inet_sys_recv },
-	{ SYS_recvmmsg, inet_sys_recv },
-	{ SYS_sendfile, inet_sys_sendfile },
-	{ SYS_splice, inet_sys_splice },
-	{ 0, NULL },
-};

@@ -17,7 +17,7 @@ static int reopen_if_closed(struct sock *s, struct thread *t)
 	s->error = 0;
 	s->tcp = (struct tcp_sock){ 0 };
 	s->local = s->requested;
-	if (pair_open(s, t, (int)t->call.a[0], 0) < 0)
+	if (pair_open(s, t, (int)t->call.args[0], 0) < 0)
 		return -ENOBUFS;
 	return 0;
 }
@@ -26,13 +26,13 @@ static int reopen_if_closed(struct sock *s, struct thread *t)
 
 long sock_bind(struct sock *s, struct thread *t)
 {
-	const socklen_t len = (socklen_t)t->call.a[2];
+	const socklen_t len = (socklen_t)t->call.args[2];
 	struct endpoint address;
 	int result;
 
 	if (s->family == AF_NETLINK)
 		return port_autobind(s);
-	result = sock_read_address(s, t, t->call.a[1], len, &address);
+	result = sock_read_address(s, t, t->call.args[1], len, &address);
 	if (result < 0)
 		return result;
 	/* For old programs, Linux treats AF_UNSPEC with the wildcard address as AF_INET. */
@@ -47,14 +47,14 @@ long sock_bind(struct sock *s, struct thread *t)
 
 long sock_getsockname(struct sock *s, struct thread *t)
 {
-	return sock_write_address(s, t, t->call.a[1], t->call.a[2], &s->local);
+	return sock_write_address(s, t, t->call.args[1], t->call.args[2], &s->local);
 }
 
 long sock_getpeername(struct sock *s, struct thread *t)
 {
 	if (s->state != TCP_ESTABLISHED)
 		return -ENOTCONN;
-	return sock_write_address(s, t, t->call.a[1], t->call.a[2], &s->remote);
+	return sock_write_address(s, t, t->call.args[1], t->call.args[2], &s->remote);
 }
 
 /* --- Servers --- */
@@ -75,7 +75,7 @@ static int claim_listening_port(struct sock *s)
 
 long sock_listen(struct sock *s, struct thread *t)
 {
-	const unsigned backlog = (unsigned)t->call.a[1];
+	const unsigned backlog = (unsigned)t->call.args[1];
 	int error;
 
 	if (s->datagrams)
@@ -90,7 +90,7 @@ long sock_listen(struct sock *s, struct thread *t)
 	if (error)
 		return error;
 	s->state = TCP_LISTEN;
-	pair_plug(s, t, (int)t->call.a[0]);     /* a listener is never writable */
+	pair_plug(s, t, (int)t->call.args[0]);     /* a listener is never writable */
 	return 0;
 }
 
@@ -114,14 +114,14 @@ static long accept_connection(struct sock *s, struct thread *t, int flags)
 	int address_error = 0;
 	long fd;
 
-	if (t->call.a[1])
-		address_error = sock_write_address(s, t, t->call.a[1], t->call.a[2], &s->remote);
+	if (t->call.args[1])
+		address_error = sock_write_address(s, t, t->call.args[1], t->call.args[2], &s->remote);
 	fd = open_accepted(s, t, flags);
 	if (fd < 0)
 		return fd;
 	tcp_accept_queue_remove(s);
 	if (!listener->accept_queue_len)
-		pair_clear_tokens(t, (int)t->call.a[0]);
+		pair_clear_tokens(t, (int)t->call.args[0]);
 	s->connect_state = SOCK_CONNECTED;
 	if (s->state == TCP_CLOSE)
 		tcp_done(s, s->error);          /* it was reset while it waited */
@@ -129,7 +129,7 @@ static long accept_connection(struct sock *s, struct thread *t, int flags)
 
 	/* Linux drops a connection whose address it cannot return. */
 	if (address_error) {
-		call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
+		inject_syscall(t, (struct call){ SYS_close, { (uint64_t)fd } });
 		return address_error;
 	}
 	return fd;
@@ -141,14 +141,14 @@ long sock_accept(struct sock *listener, struct thread *t)
 	int flags = 0;
 
 	if (t->call.nr == SYS_accept4)
-		flags = (int)t->call.a[3];
+		flags = (int)t->call.args[3];
 	if (listener->datagrams)
 		return -EOPNOTSUPP;
 	if (listener->state != TCP_LISTEN || (flags & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)))
 		return -EINVAL;
 	s = tcp_accept_queue_first(listener);
 	if (!s)
-		return sock_wait(listener, t, (int)t->call.a[0], POLLIN, 0);
+		return sock_wait(listener, t, (int)t->call.args[0], POLLIN, 0);
 	return accept_connection(s, t, flags);
 }
 
@@ -211,7 +211,7 @@ static long finish_connect(struct sock *s, struct thread *t, int fd)
 
 static long connect_stream(struct sock *s, struct thread *t, const struct endpoint *to)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 	const bool is_first_call = s->connect_state == SOCK_UNCONNECTED;
 
 	if (s->connect_state == SOCK_CONNECTED || s->state == TCP_LISTEN)
@@ -243,7 +243,7 @@ long sock_connect(struct sock *s, struct thread *t)
 
 	if (s->family == AF_NETLINK)
 		return port_autobind(s);
-	result = sock_read_address(s, t, t->call.a[1], t->call.a[2], &to);
+	result = sock_read_address(s, t, t->call.args[1], t->call.args[2], &to);
 	if (result < 0)
 		return result;
 	if (result == SOCK_ADDRESS_UNSPEC) {
@@ -274,7 +274,7 @@ static void shutdown_established(struct sock *s, struct thread *t, bool reads, b
 	s->read_shut |= reads;
 	s->connect_state = SOCK_CONNECTED;
 	if (writes) {
-		pair_plug(s, t, (int)t->call.a[0]);     /* tcp_shutdown removes it, which is an edge for EPOLLET */
+		pair_plug(s, t, (int)t->call.args[0]);     /* tcp_shutdown removes it, which is an edge for EPOLLET */
 		tcp_shutdown(s);
 	}
 	if (s->read_shut && s->tcp.fin_queued)
@@ -284,7 +284,7 @@ static void shutdown_established(struct sock *s, struct thread *t, bool reads, b
 
 long sock_shutdown(struct sock *s, struct thread *t)
 {
-	const int how = (int)t->call.a[1];
+	const int how = (int)t->call.args[1];
 	const bool reads = how != SHUT_WR, writes = how != SHUT_RD;
 
 	if (how < SHUT_RD || how > SHUT_RDWR)

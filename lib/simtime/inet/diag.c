@@ -2,7 +2,6 @@
 #include "lib/simtime/inet/diag.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/ports.h"
-#include "lib/simtime/metadata.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -11,7 +10,7 @@
 
 static void add_fds_of(struct buf *all, const struct process *p)
 {
-	DIR *dir = opendir(KERNEL_PATH("/proc/%d/fd", p->pid));
+	DIR *dir = opendir(PROCFS_PATH("/proc/%d/fd", p->pid));
 
 	if (!dir)
 		return;
@@ -60,8 +59,8 @@ struct diag_fds diag_find_fds(void)
 	struct buf all = { 0 };
 	struct diag_fds fds;
 
-	for (const struct process *p = sim.processes; p; p = p->next)
-		if (!p->ended)
+	for (const struct process *p = tasks.processes; p; p = p->next)
+		if (!p->exited)
 			add_fds_of(&all, p);
 	fds = (struct diag_fds){ (void *)all.at, all.len / sizeof(*fds.at) };
 	if (fds.count)
@@ -80,7 +79,7 @@ const struct diag_fd *diag_fd_of(const struct diag_fds *fds, uint64_t real_inode
 
 uint64_t diag_virtual_inode(const struct diag_fd *d)
 {
-	return file_number(KERNEL_PATH("/proc/%d/fd/%d", d->process->pid, d->fd));
+	return file_number(PROCFS_PATH("/proc/%d/fd/%d", d->process->pid, d->fd));
 }
 
 /* --- Sockets --- */
@@ -144,7 +143,7 @@ static void add_time_waits(struct buf *list, int family)
 			.local = all[i].local,
 			.remote = all[i].remote,
 			.cookie = all[i].cookie,
-			.timer = { .kind = TCP_TIMER_TIME_WAIT, .left_ns = all[i].end_ns - sim.now_ns },
+			.timer = { .kind = TCP_TIMER_TIME_WAIT, .left_ns = all[i].end_ns - sched.now_ns },
 		};
 
 		if (all[i].family == family)

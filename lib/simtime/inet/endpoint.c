@@ -1,6 +1,6 @@
 /* endpoint: see endpoint.h. */
 #include "lib/simtime/inet/endpoint.h"
-#include "lib/simtime/host.h"
+#include "lib/simtime/kit/config.h"
 
 #include <linux/netlink.h>
 

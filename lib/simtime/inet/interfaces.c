@@ -1,7 +1,7 @@
 /* interfaces: see interfaces.h. */
 #include "lib/simtime/inet/interfaces.h"
-#include "lib/simtime/host.h"
 #include "lib/simtime/inet/sock.h"
+#include "lib/simtime/kit/config.h"
 
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -148,16 +148,16 @@ static int list_addresses(const struct thread *t, uint64_t at)
 		fill_ifreq(&all[index - 1], SIOCGIFNAME, index);
 		fill_ifreq(&all[index - 1], SIOCGIFADDR, index);
 	}
-	if (!tracee_get(t, at, &list, sizeof(list)))
+	if (!tracee_read(t, at, &list, sizeof(list)))
 		return -EFAULT;
 	if (list.ifc_buf) {
 		len = MIN(len, (unsigned)list.ifc_len);
 		len -= len % sizeof(*all);
-		if (!tracee_store(t, (uintptr_t)list.ifc_buf, all, len))
+		if (!tracee_write(t, (uintptr_t)list.ifc_buf, all, len))
 			return -EFAULT;
 	}
 	list.ifc_len = (int)len;
-	if (!tracee_store(t, at, &list, sizeof(list)))
+	if (!tracee_write(t, at, &list, sizeof(list)))
 		return -EFAULT;
 	return 0;
 }
@@ -190,16 +190,16 @@ static int query_machine(struct ifreq *r, unsigned request)
 
 static int run_query(const struct thread *t, int (*query)(struct ifreq *, unsigned request))
 {
-	const uint64_t at = t->call.a[2];
+	const uint64_t at = t->call.args[2];
 	struct ifreq r;
 	int error;
 
-	if (!tracee_get(t, at, &r, sizeof(r)))
+	if (!tracee_read(t, at, &r, sizeof(r)))
 		return -EFAULT;
-	error = query(&r, (unsigned)t->call.a[1]);
+	error = query(&r, (unsigned)t->call.args[1]);
 	if (error)
 		return error;
-	if (!tracee_store(t, at, &r, sizeof(r)))
+	if (!tracee_write(t, at, &r, sizeof(r)))
 		return -EFAULT;
 	return 0;
 }
@@ -207,17 +207,17 @@ static int run_query(const struct thread *t, int (*query)(struct ifreq *, unsign
 /* Without --hosts the interfaces are the machine's, but the pair cannot report their IPv4 addresses. */
 void interfaces_ioctl(struct thread *t)
 {
-	const int fd = (int)t->call.a[0];
-	const unsigned request = (unsigned)t->call.a[1];
+	const int fd = (int)t->call.args[0];
+	const unsigned request = (unsigned)t->call.args[1];
 	const bool needs_ipv4 = request >= SIOCGIFADDR && request <= SIOCSIFNETMASK;
-	const enum kind kind = descriptor_kind(t, fd);
+	const enum fd_kind kind = descriptor_kind(t, fd);
 
 	if (kind != KIND_INET && kind != KIND_SOCKET && kind != KIND_OUTSIDE)
 		return;
 	if (sim.host && request == SIOCGIFCONF)
-		call_answer(t, list_addresses(t, t->call.a[2]));
+		call_return(t, list_addresses(t, t->call.args[2]));
 	else if (sim.host)
-		call_answer(t, run_query(t, query_host));
+		call_return(t, run_query(t, query_host));
 	else if (needs_ipv4 && sock_of_fd(t, fd))
-		call_answer(t, run_query(t, query_machine));
+		call_return(t, run_query(t, query_machine));
 }

@@ -4,8 +4,8 @@
  * A request for another family or protocol fails with ENOENT, as in a kernel without that module.  ss(8) then reads
  * /proc/net.  A request's filter program is ignored, because ss applies its filter to the replies too.
  */
-#include "lib/simtime/inet/netlink.h"
 #include "lib/simtime/inet/diag.h"
+#include "lib/simtime/inet/netlink.h"
 #include "lib/simtime/inet/options.h"
 
 #include <linux/inet_diag.h>

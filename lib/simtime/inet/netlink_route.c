@@ -3,8 +3,8 @@
  *
  * Nothing can be changed.  A dump of any other kind of object is empty.
  */
-#include "lib/simtime/inet/netlink.h"
 #include "lib/simtime/inet/interfaces.h"
+#include "lib/simtime/inet/netlink.h"
 
 #include <linux/rtnetlink.h>
 #include <sys/param.h>

@@ -2,6 +2,7 @@
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/udp.h"
+#include "lib/simtime/kit/config.h"
 
 #include <netinet/udp.h>
 #include <sys/param.h>
@@ -157,7 +158,7 @@ static int lasting_socket(const struct sock *s, const struct thread *t)
 
 	if (s->real_fd >= 0)
 		return s->real_fd;
-	if (s->datagrams || !is_stateless(t->call.nr, (int)t->call.a[1], (int)t->call.a[2]))
+	if (s->datagrams || !is_stateless(t->call.nr, (int)t->call.args[1], (int)t->call.args[2]))
 		return -1;
 	if (*fd < 0)
 		*fd = open_kernel_socket(s->family, SOCK_STREAM);
@@ -172,7 +173,7 @@ static int run_in_kernel(const struct sock *s, const struct thread *t, union val
 
 	if (temporary)
 		fd = sockopt_kernel_socket(s);
-	if (syscall(t->call.nr, fd, t->call.a[1], t->call.a[2], value, len))
+	if (syscall(t->call.nr, fd, t->call.args[1], t->call.args[2], value, len))
 		error = -errno;
 	if (temporary)
 		close(fd);
@@ -183,9 +184,9 @@ static int run_in_kernel(const struct sock *s, const struct thread *t, union val
 
 long sock_setsockopt(struct sock *s, struct thread *t)
 {
-	struct sockopt option = { .level = (int)t->call.a[1], .name = (int)t->call.a[2] };
+	struct sockopt option = { .level = (int)t->call.args[1], .name = (int)t->call.args[2] };
 	const bool is_v6only = option.level == IPPROTO_IPV6 && option.name == IPV6_V6ONLY && s->family == AF_INET6;
-	const int full_len = (int)t->call.a[4];
+	const int full_len = (int)t->call.args[4];
 	const size_t len = MIN((size_t)full_len, VALUE_BYTES_MAX);
 	union value value;
 	int error = 0;
@@ -196,7 +197,7 @@ long sock_setsockopt(struct sock *s, struct thread *t)
 		return -EINVAL;
 	if (is_refused(option.level, option.name))
 		return -ENOPROTOOPT;
-	if (!tracee_get(t, t->call.a[3], &value, len))
+	if (!tracee_read(t, t->call.args[3], &value, len))
 		return -EFAULT;
 	if (!is_ignored(s, option.level, option.name))
 		error = run_in_kernel(s, t, &value, len);
@@ -212,7 +213,7 @@ long sock_setsockopt(struct sock *s, struct thread *t)
 	if (option.level == IPPROTO_UDP && option.name == UDP_CORK && !option.value[0])
 		udp_push_pending(s);
 	if (belongs_to_pair(option.level, option.name))
-		return call_make(t, &t->call);
+		return call_execute(t, &t->call);
 	return 0;
 }
 
@@ -225,7 +226,7 @@ static void override_value(struct sock *s, struct thread *t, int level, int name
 		return;
 	switch (name) {
 	case SO_ERROR:
-		value->number = sock_error(s, t, (int)t->call.a[0]);
+		value->number = sock_error(s, t, (int)t->call.args[0]);
 		break;
 	case SO_ACCEPTCONN:
 		value->number = s->state == TCP_LISTEN;
@@ -247,12 +248,12 @@ static void override_value(struct sock *s, struct thread *t, int level, int name
 
 long sock_getsockopt(struct sock *s, struct thread *t)
 {
-	const int level = (int)t->call.a[1], name = (int)t->call.a[2];
-	const uint64_t value_at = t->call.a[3], len_at = t->call.a[4];
+	const int level = (int)t->call.args[1], name = (int)t->call.args[2];
+	const uint64_t value_at = t->call.args[3], len_at = t->call.args[4];
 	union value value = { .bytes = { 0 } };
 	int len, error;
 
-	if (!tracee_get(t, len_at, &len, sizeof(len)))
+	if (!tracee_read(t, len_at, &len, sizeof(len)))
 		return -EFAULT;
 	if (is_refused(level, name))
 		return -ENOPROTOOPT;
@@ -261,7 +262,7 @@ long sock_getsockopt(struct sock *s, struct thread *t)
 	if (error)
 		return error;
 	override_value(s, t, level, name, &value);
-	if (!tracee_store(t, value_at, &value, (size_t)len) || !tracee_store(t, len_at, &len, sizeof(len)))
+	if (!tracee_write(t, value_at, &value, (size_t)len) || !tracee_write(t, len_at, &len, sizeof(len)))
 		return -EFAULT;
 	return 0;
 }

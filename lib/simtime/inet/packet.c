@@ -7,12 +7,11 @@
  * of the text before it.  A line is dropped unless its sum is correct.  The closing braces are not checked.
  */
 #include "lib/simtime/inet/packet.h"
+#include "lib/simtime/inet/udp.h"
+#include "lib/simtime/kit/config.h"
 #include "lib/base/json/cursor.h"
 #include "lib/base/write.h"
 #include "lib/format/virtual.h"
-#include "lib/simtime/host.h"
-#include "lib/simtime/inet/tcp.h"
-#include "lib/simtime/inet/udp.h"
 
 #include <unistd.h>
 
@@ -205,7 +204,7 @@ void packet_run_loopback(void)
 void inet_flush(void)
 {
 	if (output.len)
-		sim.spoke = true;
+		turn.wrote_stdout = true;
 	if (!write_buf(STDOUT_FILENO, &output))
 		_exit(EXIT_SYSTEM);     /* netfault has exited */
 }
@@ -327,15 +326,15 @@ static void receive_line(struct wire_walk line)
 
 static void read_announced(struct buf *input)
 {
-	while (sim.told) {
-		const ssize_t got = read(STDIN_FILENO, buf_room(input, sim.told), sim.told);
+	while (turn.stdin_bytes_pending) {
+		const ssize_t got = read(STDIN_FILENO, buf_room(input, turn.stdin_bytes_pending), turn.stdin_bytes_pending);
 
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0)
 			_exit(EXIT_SYSTEM);     /* netfault has exited */
 		input->len += (size_t)got;
-		sim.told -= (size_t)got;
+		turn.stdin_bytes_pending -= (size_t)got;
 	}
 }
 

@@ -1,7 +1,7 @@
 /* pair: see pair.h. */
 #include "lib/simtime/inet/pair.h"
-#include "lib/simtime/copies.h"
 #include "lib/simtime/inet/options.h"
+#include "lib/simtime/kit/config.h"
 
 #include <linux/sockios.h>
 #include <stdio.h>
@@ -68,7 +68,7 @@ void pair_watch_for_room(struct sock *s, bool awaits_room)
 
 void pair_mark_held(void)
 {
-	FILE *info = fopen(KERNEL_PATH("/proc/self/fdinfo/%d", held_epoll), "re");
+	FILE *info = fopen(PROCFS_PATH("/proc/self/fdinfo/%d", held_epoll), "re");
 	char line[256];
 	void *data;
 
@@ -149,18 +149,18 @@ static long create_in_thread(struct thread *t, int flags, struct ends *ends)
 		rendezvous.failed = true;
 	if (rendezvous.failed)
 		return -1;
-	fd = call_make_other(t, (struct call){ SYS_socket, { AF_UNIX, (uint64_t)(SOCK_STREAM | flags) } });
+	fd = inject_syscall(t, (struct call){ SYS_socket, { AF_UNIX, (uint64_t)(SOCK_STREAM | flags) } });
 	if (fd < 0)
 		return -1;
-	descriptor_found(t, (int)fd, KIND_UNKNOWN);
-	ends->program = descriptor_copy(t->process, (int)fd);
+	descriptor_set_kind(t, (int)fd, KIND_UNKNOWN);
+	ends->program = remote_fd_copy(t->process, (int)fd);
 	if (connect_ends(ends))
 		return fd;
 
 	rendezvous.failed = true;
 	close(ends->program);
 	close(ends->tracer);
-	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
+	inject_syscall(t, (struct call){ SYS_close, { (uint64_t)fd } });
 	return -1;
 }
 
@@ -173,7 +173,7 @@ static bool create_in_tracer(const struct thread *t, int flags, struct ends *end
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0, fds))
 		return false;
 	*ends = (struct ends){ .program = fds[0], .tracer = fds[1] };
-	if (!stat(KERNEL_PATH("/proc/%d", t->tid), &thread))
+	if (!stat(PROCFS_PATH("/proc/%d", t->tid), &thread))
 		(void)!fchown(ends->program, thread.st_uid, thread.st_gid);
 	return true;
 }
@@ -215,7 +215,7 @@ long pair_open(struct sock *s, struct thread *t, int at, int flags)
 	if (!prepare_program_end(s, ends.program, &st))
 		fd = -ENOBUFS;
 	else if (fd < 0)
-		fd = descriptor_give(t, ends.program, at, flags);
+		fd = remote_fd_install(t, ends.program, at, flags);
 	if (fd >= 0)
 		attach(s, &ends, &st);
 	else
@@ -236,7 +236,7 @@ static void drain(struct sock *s, size_t keep)
 		unread = sizeof(bytes);
 	recv(s->pair.fd, bytes, unread - keep, MSG_DONTWAIT);
 	s->pair.plugged = false;
-	sim.changed = true;
+	sched.fds_changed = true;
 }
 
 static void send_from_program(struct thread *t, int fd, size_t bytes)
@@ -244,7 +244,7 @@ static void send_from_program(struct thread *t, int fd, size_t bytes)
 	static char zeros[PLUG_BYTES];
 	const struct call send_call = { SYS_sendto, { (uint64_t)fd, 0, bytes, MSG_DONTWAIT } };
 
-	descriptor_ask(t, send_call, 1U << 1, zeros, bytes);
+	remote_fd_call(t, send_call, 1U << 1, zeros, bytes);
 }
 
 /* The last byte is sent by itself, because the kernel accounts for a whole send until all of it is read. */
@@ -271,7 +271,7 @@ void pair_close(struct sock *s)
 	s->pair.fd = -1;
 	s->pair.plugged = false;
 	s->pair.awaits_room = false;
-	sim.changed = true;
+	sched.fds_changed = true;
 }
 
 void pair_clear_error(struct thread *t, int fd)
@@ -286,7 +286,7 @@ void pair_clear_error(struct thread *t, int fd)
 void pair_send_eof(struct sock *s)
 {
 	shutdown(s->pair.fd, SHUT_WR);
-	sim.changed = true;
+	sched.fds_changed = true;
 }
 
 /* The kernel counts what the program has not read as the tracer's unsent output. */
@@ -303,13 +303,13 @@ size_t pair_unread_bytes(struct thread *t, int fd)
 	const struct call query = { SYS_ioctl, { (uint64_t)fd, FIONREAD } };
 	int bytes = 0;
 
-	descriptor_ask(t, query, 1U << 2, &bytes, sizeof(bytes));
+	remote_fd_call(t, query, 1U << 2, &bytes, sizeof(bytes));
 	return (size_t)bytes;
 }
 
 size_t pair_unread_bytes_of(const struct process *p, int fd)
 {
-	const int copy = descriptor_copy(p, fd);
+	const int copy = remote_fd_copy(p, fd);
 	int bytes = 0;
 
 	if (copy < 0)
@@ -324,11 +324,11 @@ long pair_recv(struct thread *t, int fd, struct buf *to, size_t len, int flags)
 	char chunk[CHUNK_BYTES];
 	const size_t wanted = MIN(len, sizeof(chunk));
 	const struct call receive = { SYS_recvfrom, { (uint64_t)fd, 0, wanted, (uint64_t)(flags | MSG_DONTWAIT) } };
-	const long got = descriptor_ask(t, receive, 1U << 1, chunk, wanted);
+	const long got = remote_fd_call(t, receive, 1U << 1, chunk, wanted);
 
 	if (to && got > 0)
 		buf_add(to, chunk, (size_t)got);
-	sim.changed = true;
+	sched.fds_changed = true;
 	return got;
 }
 
@@ -337,7 +337,7 @@ bool pair_is_at_mark(struct thread *t, int fd)
 	const struct call query = { SYS_ioctl, { (uint64_t)fd, SIOCATMARK } };
 	int at_mark = 0;
 
-	descriptor_ask(t, query, 1U << 2, &at_mark, sizeof(at_mark));
+	remote_fd_call(t, query, 1U << 2, &at_mark, sizeof(at_mark));
 	return at_mark;
 }
 
@@ -345,7 +345,7 @@ bool pair_is_at_mark(struct thread *t, int fd)
 void pair_add_token(struct sock *s)
 {
 	send(s->pair.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-	sim.changed = true;
+	sched.fds_changed = true;
 }
 
 void pair_clear_tokens(struct thread *t, int fd)
@@ -353,5 +353,5 @@ void pair_clear_tokens(struct thread *t, int fd)
 	char tokens[PLUG_BYTES];
 	const struct call read_all = { SYS_recvfrom, { (uint64_t)fd, 0, sizeof(tokens), MSG_DONTWAIT } };
 
-	descriptor_ask(t, read_all, 1U << 1, tokens, sizeof(tokens));
+	remote_fd_call(t, read_all, 1U << 1, tokens, sizeof(tokens));
 }

@@ -1,8 +1,10 @@
 /* ports: see ports.h. */
 #include "lib/simtime/inet/ports.h"
-#include "lib/core/kit/splitmix.h"
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/real.h"
+#include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/rng.h"
+#include "lib/core/kit/splitmix.h"
 
 enum { PORTS = 1 << 16, EPHEMERAL_PORTS = 28232, TIME_WAIT_S = 60 };
 
@@ -36,7 +38,7 @@ static void expire_time_waits(void)
 	while (time_waits.len) {
 		const struct port_time_wait *oldest = (const void *)time_waits.at;
 
-		if (oldest->end_ns > sim.now_ns)
+		if (oldest->end_ns > sched.now_ns)
 			break;
 		buf_drop(&time_waits, sizeof(*oldest));
 	}
@@ -49,7 +51,7 @@ void port_enter_time_wait(const struct sock *s)
 		.local = s->local,
 		.remote = s->remote,
 		.cookie = s->cookie,
-		.end_ns = clock_after(TIME_WAIT_S * SECOND_NS),
+		.end_ns = deadline_after(TIME_WAIT_S * SECOND_NS),
 		.reuses_address = reuses_address(s),
 		.reuses_port = reuses_port(s),
 	};
@@ -129,7 +131,7 @@ static uint16_t choose_ephemeral(const struct sock *s)
 	static uint64_t next;
 
 	if (!next)
-		next = 1 + random_draw() % EPHEMERAL_PORTS;
+		next = 1 + rng_u64() % EPHEMERAL_PORTS;
 	for (int i = 0; i < EPHEMERAL_PORTS; i++) {
 		const uint16_t port = (uint16_t)(PORT_EPHEMERAL_MIN + next % EPHEMERAL_PORTS);
 

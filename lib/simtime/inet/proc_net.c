@@ -5,7 +5,7 @@
  * pieces thus gets whole lines, even if its sockets change in between.  Kernel addresses and table slots are shown as 0.
  */
 #include "lib/simtime/inet/diag.h"
-#include "lib/simtime/disk.h"
+#include "lib/simtime/kit/config.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -294,7 +294,7 @@ static struct net_file {
 
 static void generate(struct net_file *file)
 {
-	FILE *stream = fopen(KERNEL_PATH("/proc/self/net/%s", file->name), "re");
+	FILE *stream = fopen(PROCFS_PATH("/proc/self/net/%s", file->name), "re");
 	struct buf real = { 0 };
 
 	while (stream && !feof(stream) && !ferror(stream))
@@ -307,14 +307,10 @@ static void generate(struct net_file *file)
 	buf_release(&real);
 }
 
-static struct net_file *find_file(const char *path)
+static struct net_file *find_file(const char *name)
 {
-	const char *net = strstr(path, "/net/");
-
-	if (!net)
-		return NULL;
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
-		if (!strcmp(net + strlen("/net/"), files[i].name))
+		if (!strcmp(name, files[i].name))
 			return &files[i];
 	return NULL;
 }
@@ -322,20 +318,20 @@ static struct net_file *find_file(const char *path)
 /* Such a program has the kernel's sockets. */
 static bool has_own_network(const struct thread *t)
 {
-	struct stat program, tracer;
+	struct stat program, own;
 
-	if (sim.host || stat(KERNEL_PATH("/proc/%d/ns/net", t->tid), &program) || stat("/proc/self/ns/net", &tracer))
+	if (sim.host || stat(PROCFS_PATH("/proc/%d/ns/net", t->tid), &program) || stat("/proc/self/ns/net", &own))
 		return false;
-	return program.st_ino != tracer.st_ino;
+	return program.st_ino != own.st_ino;
 }
 
-const struct buf *inet_proc_net(struct thread *t, const char *path)
+const struct buf *inet_proc_net(const struct thread *t, const char *name, bool from_start)
 {
-	struct net_file *file = find_file(path);
+	struct net_file *file = find_file(name);
 
 	if (!file || has_own_network(t))
 		return NULL;
-	if (!file->text.len || file_seek(t, 0, SEEK_CUR) == 0)
+	if (from_start || !file->text.len)
 		generate(file);
 	return &file->text;
 }

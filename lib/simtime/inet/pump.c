@@ -5,6 +5,7 @@
  * datagram.  All of these are events of one epoll instance.
  */
 #include "lib/simtime/inet/real.h"
+#include "lib/simtime/kit/config.h"
 
 #include <sys/epoll.h>
 
@@ -27,9 +28,9 @@ void inet_pump(void)
 	int count;
 
 	/* A host has no outside peers, so only its own threads cause events. */
-	if (sim.host && pumped_epoch == sim.epoch)
+	if (sim.host && pumped_epoch == sched.epoch)
 		return;
-	pumped_epoch = sim.epoch;
+	pumped_epoch = sched.epoch;
 	if (inet_descriptor() < 0)
 		return;
 	do {

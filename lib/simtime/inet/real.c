@@ -1,10 +1,10 @@
 /* real: see real.h. */
 #include "lib/simtime/inet/real.h"
-#include "lib/simtime/copies.h"
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/ports.h"
 #include "lib/simtime/inet/udp.h"
+#include "lib/simtime/kit/config.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -114,7 +114,7 @@ long real_pass_to_program(const struct sock *s, struct thread *t, int at, int fl
 	if (s->nonblocking)
 		status_flags = O_NONBLOCK;
 	fcntl(s->real_fd, F_SETFL, status_flags);
-	return descriptor_give(t, s->real_fd, at, flags);
+	return remote_fd_install(t, s->real_fd, at, flags);
 }
 
 /* Connects the kernel's socket to a port of this machine.  Returns false if that fails. */
@@ -142,7 +142,7 @@ static bool is_peer_in_run(const struct sock *s)
 
 bool real_connect(struct sock *s, struct thread *t, bool local)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 	long result;
 
 	if (sim.host)
@@ -158,9 +158,9 @@ bool real_connect(struct sock *s, struct thread *t, bool local)
 
 	/* Without a result, the kernel runs the thread's connect on the new socket. */
 	if (result < 0)
-		call_answer(t, result);
+		call_return(t, result);
 	else if (local && s->nonblocking)
-		call_answer(t, -EINPROGRESS);
+		call_return(t, -EINPROGRESS);
 	if (local)
 		descriptor_kind(t, fd);         /* reports the peer */
 	return true;

@@ -1,8 +1,8 @@
 /* route: see route.h.  A host has two routes: loopback, and the link to the other hosts. */
 #include "lib/simtime/inet/route.h"
-#include "lib/simtime/host.h"
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/real.h"
+#include "lib/simtime/kit/config.h"
 
 static bool has_source(const struct sock *s)
 {

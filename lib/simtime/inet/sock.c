@@ -6,6 +6,7 @@
  */
 #include "lib/simtime/inet/sock.h"
 #include "lib/simtime/inet/pair.h"
+#include "lib/base/err.h"
 
 #include <sys/param.h>
 
@@ -141,12 +142,12 @@ bool inet_is_outside(const struct thread *t, int fd)
 /* --- Steps that several calls share --- */
 
 /* Lowers the kind of the socket's descriptors to `kind`, which has a shorter fast path or none. */
-static void limit_fast_path(struct sock *s, enum kind kind)
+static void limit_fast_path(struct sock *s, enum fd_kind kind)
 {
-	for (struct process *p = sim.processes; p; p = p->next)
-		for (int fd = 0; fd < KINDS_MAX; fd++)
-			if (p->kind[fd] > kind && p->known[fd].inode == s->pair.inode)
-				p->kind[fd] = (uint8_t)kind;
+	for (struct process *p = tasks.processes; p; p = p->next)
+		for (int fd = 0; fd < CACHED_FDS_MAX; fd++)
+			if (p->fd_kind[fd] > kind && p->fd_info[fd].inode == s->pair.inode)
+				p->fd_kind[fd] = (uint8_t)kind;
 	s->untrapped_writes = false;
 }
 
@@ -183,14 +184,14 @@ long sock_wait(const struct sock *s, struct thread *t, int fd, short events, int
 {
 	if (!sock_blocks(s, flags))
 		return sock_partial_result(t, -EAGAIN);
-	transfer_wait(t, fd, events);
+	wait_for_descriptor(t, fd, events);
 	return SOCK_NO_RESULT;
 }
 
 long sock_partial_result(const struct thread *t, long otherwise)
 {
-	if (t->done)
-		return (long)t->done;
+	if (t->progress)
+		return (long)t->progress;
 	return otherwise;
 }
 
@@ -204,7 +205,7 @@ int sock_read_address(const struct sock *s, const struct thread *t, uint64_t at,
 
 	if (bytes < sizeof(address.ss_family) || bytes > sizeof(address))
 		return -EINVAL;
-	if (!tracee_get(t, at, &address, bytes))
+	if (!tracee_read(t, at, &address, bytes))
 		return -EFAULT;
 	*e = endpoint_from_sockaddr(&address);
 	if (address.ss_family == AF_UNSPEC)
@@ -229,13 +230,13 @@ int sock_write_address(const struct sock *s, const struct thread *t, uint64_t at
 	const socklen_t len = endpoint_to_sockaddr(&address, s->family, e);
 	int room;
 
-	if (!tracee_get(t, len_at, &room, sizeof(room)))
+	if (!tracee_read(t, len_at, &room, sizeof(room)))
 		return -EFAULT;
 	if (room < 0)
 		return -EINVAL;
-	if (!tracee_store(t, at, &address, MIN((socklen_t)room, len)))
+	if (!tracee_write(t, at, &address, MIN((socklen_t)room, len)))
 		return -EFAULT;
-	if (!tracee_store(t, len_at, &len, sizeof(len)))
+	if (!tracee_write(t, len_at, &len, sizeof(len)))
 		return -EFAULT;
 	return 0;
 }

@@ -56,7 +56,7 @@ struct sock {
 	bool bound;                     /* it holds local.port */
 
 	struct sock_pair pair;
-	bool untrapped_writes;          /* a descriptor of it may be KIND_OPEN */
+	bool untrapped_writes;          /* a descriptor of it may be KIND_QUEUED_STREAM */
 	int real_fd;                    /* the kernel's socket with the same address, for outside peers; or -1 */
 	bool outside;                   /* it has had a peer outside the run */
 

@@ -1,7 +1,7 @@
 /* stream: see stream.h. */
 #include "lib/simtime/inet/stream.h"
-#include "lib/simtime/copies.h"
 #include "lib/simtime/inet/pair.h"
+#include "lib/simtime/kit/config.h"
 
 #include <fcntl.h>
 #include <sys/param.h>
@@ -31,10 +31,10 @@ static void update_fast_path(struct sock *s, const struct thread *t, int fd)
 	if (tcp_needs_collapse(s))
 		return;
 	if (sim.host && s->nonblocking && writable_bytes(s) > QUEUED_BYTES_MAX) {
-		descriptor_found(t, fd, KIND_OPEN);
+		descriptor_set_kind(t, fd, KIND_QUEUED_STREAM);
 		s->untrapped_writes = true;
 	} else {
-		descriptor_found(t, fd, KIND_STREAM);
+		descriptor_set_kind(t, fd, KIND_STREAM);
 		sock_trap_writes(s);
 	}
 }
@@ -50,8 +50,8 @@ static long wait_or_fail(struct sock *s, struct thread *t, int fd, int flags)
 		pair_plug(s, t, fd);
 		return sock_wait(s, t, fd, POLLOUT, flags);
 	}
-	if (t->done)
-		return (long)t->done;
+	if (t->progress)
+		return (long)t->progress;
 	error = sock_error(s, t, fd);
 	if (!error)
 		error = EPIPE;
@@ -64,8 +64,8 @@ static long wait_or_fail(struct sock *s, struct thread *t, int fd, int flags)
 static void commit(struct sock *s, struct thread *t, int fd, size_t n)
 {
 	s->tcp.snd_buf.len += n;
-	t->done += n;
-	sim.now_ns += n * BYTE_NS;
+	t->progress += n;
+	sched.now_ns += n * BYTE_NS;
 	tcp_push(s);
 	packet_run_loopback();
 	update_fast_path(s, t, fd);
@@ -86,25 +86,25 @@ void inet_write(struct thread *t, int fd, const void *data, size_t n)
 
 long stream_sendmsg(struct sock *s, struct thread *t, const struct message *m)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 	struct tcp_sock *tp = &s->tcp;
 
 	if (m->flags & MSG_FASTOPEN)
 		return -EOPNOTSUPP;
 	do {
-		const size_t room = writable_bytes(s), left = m->bytes - t->done;
+		const size_t room = writable_bytes(s), left = m->bytes - t->progress;
 		const size_t n = MIN(room, left);
 
 		if (!room)
 			return wait_or_fail(s, t, fd, m->flags);
-		if (!message_get(m, t, t->done, buf_room(&tp->snd_buf, n), n))
+		if (!message_get(m, t, t->progress, buf_room(&tp->snd_buf, n), n))
 			return sock_partial_result(t, -EFAULT);
 		/* The last byte of the message is the urgent one. */
 		if ((m->flags & MSG_OOB) && n > 0 && n == left)
 			tp->snd_up = tp->snd_una + tp->snd_buf.len + n;
 		commit(s, t, fd, n);
-	} while (t->done < m->bytes);
-	return (long)t->done;
+	} while (t->progress < m->bytes);
+	return (long)t->progress;
 }
 
 /* --- sendfile and splice: the tracer reads the source --- */
@@ -125,30 +125,30 @@ static long copy_chunk(struct sock *s, struct thread *t, struct copy *copy, size
 
 	if (copy->offset_at)
 		read_call.nr = SYS_pread64;
-	result = descriptor_ask(t, read_call, 1U << 1, buf_room(&s->tcp.snd_buf, n), n);
+	result = remote_fd_call(t, read_call, 1U << 1, buf_room(&s->tcp.snd_buf, n), n);
 	if (result > 0)
 		copied = (size_t)result;
 	copy->offset += copied;
 	if (copy->offset_at)
-		tracee_put(t, copy->offset_at, &copy->offset, sizeof(copy->offset));
+		tracee_poke(t, copy->offset_at, &copy->offset, sizeof(copy->offset));
 	commit(s, t, copy->out, copied);
-	sim.changed = true;
+	sched.fds_changed = true;
 	return result;
 }
 
 static long wait_for_pipe(struct thread *t, const struct copy *copy)
 {
-	if (t->done || copy->nonblocking || !descriptor_blocks(t, copy->in))
+	if (t->progress || copy->nonblocking || !descriptor_blocks(t, copy->in))
 		return sock_partial_result(t, -EAGAIN);
-	transfer_wait(t, copy->in, POLLIN);
+	wait_for_descriptor(t, copy->in, POLLIN);
 	return SOCK_NO_RESULT;
 }
 
 static long copy_to_socket(struct sock *s, struct thread *t, struct copy *copy)
 {
-	while (t->done < copy->bytes) {
+	while (t->progress < copy->bytes) {
 		const size_t room = writable_bytes(s);
-		const size_t wanted = MIN(copy->bytes - t->done, COPY_BYTES);
+		const size_t wanted = MIN(copy->bytes - t->progress, COPY_BYTES);
 		long result;
 
 		if (!room)
@@ -159,12 +159,12 @@ static long copy_to_socket(struct sock *s, struct thread *t, struct copy *copy)
 		if (result <= 0)
 			return sock_partial_result(t, result);
 	}
-	return (long)t->done;
+	return (long)t->progress;
 }
 
-static int check_source(const struct sock *s, const struct thread *t, int fd, enum kind expected)
+static int check_source(const struct sock *s, const struct thread *t, int fd, enum fd_kind expected)
 {
-	const enum kind kind = descriptor_kind(t, fd);
+	const enum fd_kind kind = descriptor_kind(t, fd);
 
 	if (kind == KIND_UNKNOWN)
 		return -EBADF;
@@ -175,26 +175,26 @@ static int check_source(const struct sock *s, const struct thread *t, int fd, en
 
 long stream_sendfile(struct sock *s, struct thread *t)
 {
-	const uint64_t *a = t->call.a;
-	struct copy copy = { .out = (int)a[0], .in = (int)a[1], .offset_at = a[2], .bytes = a[3] };
+	const uint64_t *args = t->call.args;
+	struct copy copy = { .out = (int)args[0], .in = (int)args[1], .offset_at = args[2], .bytes = args[3] };
 	const int error = check_source(s, t, copy.in, KIND_FILE);
 
 	if (error)
 		return error;
-	if (copy.offset_at && !tracee_get(t, copy.offset_at, &copy.offset, sizeof(copy.offset)))
+	if (copy.offset_at && !tracee_read(t, copy.offset_at, &copy.offset, sizeof(copy.offset)))
 		return -EFAULT;
 	return copy_to_socket(s, t, &copy);
 }
 
 long stream_splice(struct sock *s, struct thread *t)
 {
-	const uint64_t *a = t->call.a;
-	const uint64_t in_offset_at = a[1], out_offset_at = a[3];
-	const uint32_t flags = (uint32_t)a[5];
+	const uint64_t *args = t->call.args;
+	const uint64_t in_offset_at = args[1], out_offset_at = args[3];
+	const uint32_t flags = (uint32_t)args[5];
 	struct copy copy = {
-		.in = (int)a[0],
-		.out = (int)a[2],
-		.bytes = a[4],
+		.in = (int)args[0],
+		.out = (int)args[2],
+		.bytes = args[4],
 		.from_pipe = true,
 		.nonblocking = flags & SPLICE_F_NONBLOCK,
 	};
@@ -217,7 +217,7 @@ static bool must_wait_for_data(const struct sock *s, struct thread *t, const str
 {
 	if (!sock_blocks(s, m->flags) || (m->flags & MSG_OOB) || !m->bytes)
 		return false;
-	return !descriptor_ready(t, (int)t->call.a[0], POLLIN);
+	return !descriptor_ready(t, (int)t->call.args[0], POLLIN);
 }
 
 /* Clears what recvfrom and recvmsg return besides the data, as TCP does. */
@@ -228,26 +228,26 @@ static void store_no_sender(const struct thread *t, const struct message *m)
 	const int flags = m->flags & MSG_OOB;
 
 	if (m->header.msg_name)
-		tracee_store(t, m->name_len_at, &name_len, sizeof(name_len));
+		tracee_write(t, m->name_len_at, &name_len, sizeof(name_len));
 	if (!m->header_at)
 		return;
-	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_controllen), &control_len, sizeof(control_len));
-	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_flags), &flags, sizeof(flags));
+	tracee_write(t, m->header_at + offsetof(struct msghdr, msg_controllen), &control_len, sizeof(control_len));
+	tracee_write(t, m->header_at + offsetof(struct msghdr, msg_flags), &flags, sizeof(flags));
 }
 
 /* Reads and drops data up to the urgent mark.  Adds to the thread's `done`, and returns the last read's result. */
 static long drop_available(struct sock *s, struct thread *t, const struct message *m)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 
 	for (;;) {
-		const long got = pair_recv(t, fd, NULL, m->bytes - t->done, 0);
+		const long got = pair_recv(t, fd, NULL, m->bytes - t->progress, 0);
 
 		if (got <= 0)
 			return got;
-		t->done += (uint64_t)got;
+		t->progress += (uint64_t)got;
 		tcp_deliver(s);
-		if (t->done == m->bytes || (s->tcp.rcv_up && pair_is_at_mark(t, fd)))
+		if (t->progress == m->bytes || (s->tcp.rcv_up && pair_is_at_mark(t, fd)))
 			return got;
 		/* The next read would clear the pair's error. */
 		if (s->error && !pair_unread_bytes(t, fd))
@@ -257,7 +257,7 @@ static long drop_available(struct sock *s, struct thread *t, const struct messag
 
 static long peek_length(struct thread *t, const struct message *m)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 	const size_t unread = pair_unread_bytes(t, fd);
 
 	if (!unread)
@@ -268,7 +268,7 @@ static long peek_length(struct thread *t, const struct message *m)
 /* tcp(7): MSG_TRUNC discards the data, and needs no buffer.  A Unix socket would copy it. */
 static long discard(struct sock *s, struct thread *t, const struct message *m)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 	long result;
 
 	if (m->flags & MSG_OOB) {
@@ -277,7 +277,7 @@ static long discard(struct sock *s, struct thread *t, const struct message *m)
 		result = peek_length(t, m);
 	} else {
 		result = drop_available(s, t, m);
-		if (result == -EAGAIN && (!t->done || (m->flags & MSG_WAITALL)) && sock_blocks(s, m->flags))
+		if (result == -EAGAIN && (!t->progress || (m->flags & MSG_WAITALL)) && sock_blocks(s, m->flags))
 			return sock_wait(s, t, fd, POLLIN, 0);
 		result = sock_partial_result(t, result);
 	}
@@ -288,12 +288,12 @@ static long discard(struct sock *s, struct thread *t, const struct message *m)
 
 long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 
 	if (s->state == TCP_LISTEN || (s->connect_state == SOCK_UNCONNECTED && !s->error))
 		return -ENOTCONN;
 	/* The pair's only error is ECONNRESET, so the tracer reports the real one once the data is read. */
-	if (s->error && !t->done && !pair_unread_bytes(t, fd)) {
+	if (s->error && !t->progress && !pair_unread_bytes(t, fd)) {
 		if (s->tcp.fin_received)
 			return 0;
 		return -sock_error(s, t, fd);
@@ -306,7 +306,7 @@ long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 		tcp_collapse(s, t, fd);
 	if ((m->flags & MSG_TRUNC) && m->bytes)
 		return discard(s, t, m);
-	t->checked = !s->nonblocking;
+	t->known_ready = !s->nonblocking;
 	update_fast_path(s, t, fd);
 	return SOCK_NO_RESULT;
 }

@@ -10,7 +10,6 @@
 #define SIMTIME_INET_STREAM_H
 
 #include "lib/simtime/inet/sock.h"
-#include "lib/simtime/message.h"
 
 long stream_sendmsg(struct sock *, struct thread *, const struct message *);
 long stream_recvmsg(struct sock *, struct thread *, const struct message *);

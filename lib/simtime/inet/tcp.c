@@ -8,6 +8,7 @@
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/ports.h"
+#include "lib/simtime/kit/rng.h"
 
 #include <assert.h>
 
@@ -81,7 +82,7 @@ bool tcp_is_orphan(const struct sock *s)
 
 static uint32_t ms_since(uint64_t then_ns)
 {
-	return (uint32_t)((sim.now_ns - then_ns) / TCP_MS_NS);
+	return (uint32_t)((sched.now_ns - then_ns) / TCP_MS_NS);
 }
 
 void tcp_get_info(const struct sock *s, struct tcp_info *info)
@@ -110,7 +111,7 @@ void tcp_get_info(const struct sock *s, struct tcp_info *info)
 void tcp_connect(struct sock *s)
 {
 	assert(s->state == TCP_CLOSE);
-	s->tcp = (struct tcp_sock){ .id = 1 + random_draw() % CONNECTION_IDS };
+	s->tcp = (struct tcp_sock){ .id = 1 + rng_u64() % CONNECTION_IDS };
 	s->state = TCP_SYN_SENT;
 	tcp_send_handshake(s);
 }
@@ -244,7 +245,7 @@ void tcp_user_close(struct sock *s, bool unread)
 		return;
 	}
 	tcp_detach(s);
-	s->tcp.last_rcv_ns = sim.now_ns;        /* the wait for the peer's FIN starts now */
+	s->tcp.last_rcv_ns = sched.now_ns;        /* the wait for the peer's FIN starts now */
 	tcp_timers_changed();
 	tcp_shutdown(s);
 }

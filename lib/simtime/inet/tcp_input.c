@@ -4,11 +4,11 @@
  * A packet may be late, duplicated, or left over from an earlier connection with the same ports.  Its fields are
  * therefore never asserted.  The program gets each byte once and in order.
  */
-#include "lib/simtime/inet/tcp.h"
-#include "lib/base/clock.h"
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/ports.h"
+#include "lib/base/err.h"
+#include "lib/base/clock.h"
 
 #include <assert.h>
 #include <sys/param.h>
@@ -68,7 +68,7 @@ void tcp_deliver(struct sock *s)
 		buf_drop(&tp->rcv_buf, written);
 		if (written < SMALL_WRITE_BYTES)
 			s->pair.fragmented = true;
-		sim.changed = true;
+		sched.fds_changed = true;
 	}
 	if (s->state == TCP_CLOSE)
 		return;
@@ -174,7 +174,7 @@ static void tcp_data_queue(struct sock *s, const struct packet *p, const char *d
 /* RFC 6298 2.2 and 2.3. */
 static void tcp_rtt_estimator(struct tcp_sock *tp, uint64_t sent_us)
 {
-	const uint64_t rtt_ns = sim.now_ns - earlier(sent_us * 1000, sim.now_ns);
+	const uint64_t rtt_ns = sched.now_ns - earlier(sent_us * 1000, sched.now_ns);
 	const uint64_t deviation_ns = later(rtt_ns, tp->srtt_ns) - earlier(rtt_ns, tp->srtt_ns);
 
 	if (!tp->srtt_ns) {
@@ -231,7 +231,7 @@ static void tcp_ack(struct sock *s, const struct packet *p)
 	} else if (tp->snd_nxt == tp->snd_una) {
 		/* The peer is alive and has no room.  Window probes continue, unless the program has set a limit. */
 		if (!sockopt_is_on(s, IPPROTO_TCP, TCP_USER_TIMEOUT))
-			tp->progress_ns = sim.now_ns;
+			tp->progress_ns = sched.now_ns;
 		if (window_grew)
 			tcp_stop_retransmit_timer(s);
 	} else if (p->type == PACKET_ACK && p->ack == tp->snd_una && !window_grew) {

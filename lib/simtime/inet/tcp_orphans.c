@@ -4,7 +4,6 @@
  * Linux closes them as close(2) does, and keeps sending their data and their FIN.  A restart replaces the host's
  * simtime, so the old one hands these connections over to the new one (lib/format/virtual.h).  They then hold no port.
  */
-#include "lib/simtime/inet/tcp.h"
 #include "lib/simtime/inet/pair.h"
 
 enum { EXPORT_BYTES_MAX = 64 << 20 };   /* netfault limits the output of a turn */

@@ -4,7 +4,6 @@
  * Every packet acknowledges all that has arrived, and advertises the current window.  Data stays in snd_buf until it
  * is acknowledged, so a retransmission cuts new segments.
  */
-#include "lib/simtime/inet/tcp.h"
 #include "lib/simtime/inet/options.h"
 
 #include <assert.h>
@@ -57,7 +56,7 @@ static struct packet make_header(const struct sock *s, enum packet_type type)
 
 	/* Nothing acknowledges a pure ACK, so it needs no timestamp. */
 	if (type != PACKET_ACK)
-		p.tsval_us = 1 + sim.now_ns / 1000;
+		p.tsval_us = 1 + sched.now_ns / 1000;
 	if (tp->snd_up > tp->snd_una)
 		p.urgent = tp->snd_up;
 	return p;

@@ -4,9 +4,9 @@
  * A connection has the retransmission timer while something is unacknowledged, and otherwise the idle timer.  There is
  * no queue of timers.  No timer is earlier than `earliest_ns`, so the sockets are searched only when that is reached.
  */
-#include "lib/simtime/inet/tcp.h"
-#include "lib/base/clock.h"
 #include "lib/simtime/inet/options.h"
+#include "lib/simtime/kit/config.h"
+#include "lib/base/clock.h"
 
 #include <assert.h>
 #include <sys/param.h>
@@ -71,8 +71,8 @@ void tcp_start_retransmit_timer(struct sock *s)
 	struct tcp_sock *tp = &s->tcp;
 
 	if (!tp->retransmits)
-		tp->progress_ns = sim.now_ns;
-	tp->retransmit_ns = earlier(clock_after(rto_ns(s)), tp->progress_ns + user_timeout_ns(s));
+		tp->progress_ns = sched.now_ns;
+	tp->retransmit_ns = earlier(deadline_after(rto_ns(s)), tp->progress_ns + user_timeout_ns(s));
 	note_deadline(tp->retransmit_ns);
 }
 
@@ -93,7 +93,7 @@ static bool has_timed_out(const struct sock *s)
 {
 	if (s->state != TCP_ESTABLISHED && s->tcp.retransmits > handshake_retries(s))
 		return true;
-	return sim.now_ns >= s->tcp.progress_ns + user_timeout_ns(s);
+	return sched.now_ns >= s->tcp.progress_ns + user_timeout_ns(s);
 }
 
 static void tcp_retransmit_timer(struct sock *s)
@@ -123,7 +123,7 @@ static void tcp_retransmit_timer(struct sock *s)
 void tcp_start_delack_timer(struct sock *s)
 {
 	if (!s->tcp.delack_ns)
-		s->tcp.delack_ns = clock_after(DELACK_NS);
+		s->tcp.delack_ns = deadline_after(DELACK_NS);
 	note_deadline(s->tcp.delack_ns);
 }
 
@@ -146,9 +146,9 @@ static uint64_t idle_deadline(const struct sock *s)
 
 void tcp_reset_keepalive(struct sock *s)
 {
-	s->tcp.last_rcv_ns = sim.now_ns;
+	s->tcp.last_rcv_ns = sched.now_ns;
 	s->tcp.probes_out = 0;
-	note_deadline(clock_after(SECOND_NS));  /* the smallest TCP_KEEPIDLE */
+	note_deadline(deadline_after(SECOND_NS));  /* the smallest TCP_KEEPIDLE */
 }
 
 /* tcp(7): TCP_USER_TIMEOUT overrides the number of probes. */
@@ -157,7 +157,7 @@ static bool keepalive_has_failed(const struct sock *s)
 	const struct tcp_sock *tp = &s->tcp;
 
 	if (sockopt_is_on(s, IPPROTO_TCP, TCP_USER_TIMEOUT))
-		return tp->probes_out && sim.now_ns >= tp->last_rcv_ns + user_timeout_ns(s);
+		return tp->probes_out && sched.now_ns >= tp->last_rcv_ns + user_timeout_ns(s);
 	return tp->probes_out >= (unsigned)sockopt_int(s, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES);
 }
 
@@ -176,7 +176,7 @@ static void tcp_idle_timer(struct sock *s)
 	}
 	/* Keepalive may have been turned on long after the last packet.  The intervals count from the first probe. */
 	if (!tp->probes_out)
-		tp->last_rcv_ns += sim.now_ns - idle_deadline(s);
+		tp->last_rcv_ns += sched.now_ns - idle_deadline(s);
 	tp->probes_out++;
 	tcp_send_control(s, PACKET_PROBE);
 }
@@ -203,7 +203,7 @@ struct tcp_timer_info tcp_get_timer_info(const struct sock *s)
 
 	if (!has_timers(s) || main_deadline(s) == NEVER)
 		return info;
-	info.left_ns = later(main_deadline(s), sim.now_ns) - sim.now_ns;
+	info.left_ns = later(main_deadline(s), sched.now_ns) - sched.now_ns;
 	if (tp->retransmit_ns && tp->snd_buf.len && !tp->snd_wnd) {
 		info.kind = TCP_TIMER_PROBE;
 		info.probes = tp->retransmits;
@@ -221,9 +221,9 @@ struct tcp_timer_info tcp_get_timer_info(const struct sock *s)
 
 static void run_due_timers(struct sock *s)
 {
-	if (s->tcp.delack_ns && s->tcp.delack_ns <= sim.now_ns)
+	if (s->tcp.delack_ns && s->tcp.delack_ns <= sched.now_ns)
 		tcp_send_delayed_ack(s);
-	if (main_deadline(s) > sim.now_ns)
+	if (main_deadline(s) > sched.now_ns)
 		return;
 	if (s->tcp.retransmit_ns)
 		tcp_retransmit_timer(s);
@@ -250,13 +250,13 @@ uint64_t tcp_next_deadline(uint64_t wake_ns)
 
 void tcp_run_timers(void)
 {
-	if (sim.now_ns < earliest_ns)
+	if (sched.now_ns < earliest_ns)
 		return;
 	for (struct sock *s = sock_list; s; s = s->next)
 		if (has_timers(s))
 			run_due_timers(s);
 	packet_run_loopback();
-	tcp_next_deadline(sim.now_ns + 1);      /* updates earliest_ns */
+	tcp_next_deadline(sched.now_ns + 1);      /* updates earliest_ns */
 }
 
 bool inet_is_sending(void)

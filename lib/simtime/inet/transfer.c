@@ -2,7 +2,6 @@
 #include "lib/simtime/inet/transfer.h"
 #include "lib/simtime/inet/stream.h"
 #include "lib/simtime/inet/udp.h"
-#include "lib/simtime/linux.h"
 
 #include <sys/param.h>
 
@@ -40,14 +39,14 @@ static long receive_message(struct sock *s, struct thread *t, struct message *m,
 		return stream_recvmsg(s, t, m);
 	result = udp_recvmsg(s, t, m);
 	if (result == -EAGAIN && index == 0)
-		return sock_wait(s, t, (int)t->call.a[0], POLLIN, m->flags);
+		return sock_wait(s, t, (int)t->call.args[0], POLLIN, m->flags);
 	return result;
 }
 
 /* Like the kernel, this returns an error only for the first message.  A stream transfers just one. */
 static long transfer_several(struct sock *s, struct thread *t, message_call *transfer)
 {
-	unsigned count = MIN((unsigned)t->call.a[2], IOV_MAX);
+	unsigned count = MIN((unsigned)t->call.args[2], IOV_MAX);
 	struct message m;
 
 	if (!s->datagrams)
@@ -60,7 +59,7 @@ static long transfer_several(struct sock *s, struct thread *t, message_call *tra
 			return result;
 		if (result < 0)
 			return i;
-		tracee_put(t, m.header_at + offsetof(struct mmsghdr, msg_len), &len, sizeof(len));
+		tracee_poke(t, m.header_at + offsetof(struct mmsghdr, msg_len), &len, sizeof(len));
 	}
 	return count;
 }
@@ -72,8 +71,8 @@ long sock_sendmsg(struct sock *s, struct thread *t)
 	if (t->call.nr == SYS_sendmmsg)
 		return transfer_several(s, t, send_message);
 	if (t->call.nr == SYS_pwritev2) {
-		const int64_t offset = (int64_t)t->call.a[3];
-		const uint32_t flags = (uint32_t)t->call.a[5];
+		const int64_t offset = (int64_t)t->call.args[3];
+		const uint32_t flags = (uint32_t)t->call.args[5];
 
 		if (offset != -1)
 			return -ESPIPE;
@@ -90,7 +89,7 @@ long sock_recvmsg(struct sock *s, struct thread *t)
 
 	if (t->call.nr != SYS_recvmmsg)
 		return receive_message(s, t, &m, 0);
-	timeout_error = clock_check(t, t->call.a[4], 1);
+	timeout_error = timespec_check(t, t->call.args[4]);
 	if (timeout_error)
 		return timeout_error;
 	return transfer_several(s, t, receive_message);

@@ -1,7 +1,6 @@
 /*
  * transfer: the system calls that send and receive, in all their forms.
  *
- * Each form becomes one or several messages (lib/simtime/message.h), which stream.c or udp.c handles one at a time.
  */
 #ifndef SIMTIME_INET_TRANSFER_H
 #define SIMTIME_INET_TRANSFER_H

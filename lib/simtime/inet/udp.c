@@ -6,6 +6,8 @@
 #include "lib/simtime/inet/ports.h"
 #include "lib/simtime/inet/real.h"
 #include "lib/simtime/inet/route.h"
+#include "lib/simtime/kit/config.h"
+#include "lib/simtime/time/time.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -159,7 +161,7 @@ static int begin_datagram(struct sock *s, struct thread *t, const struct message
 	if (m->bytes > payload_bytes_max(&route.to))
 		return -EMSGSIZE;
 	if (s->error)
-		return -sock_error(s, t, (int)t->call.a[0]);
+		return -sock_error(s, t, (int)t->call.args[0]);
 	if (up->write_shut)
 		return -EPIPE;
 	up->pending = true;
@@ -275,7 +277,7 @@ static long copy_first(const struct sock *s, const struct thread *t, const struc
 
 long udp_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 {
-	const int fd = (int)t->call.a[0];
+	const int fd = (int)t->call.args[0];
 	long result;
 
 	if (s->error)

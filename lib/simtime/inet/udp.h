@@ -7,7 +7,6 @@
 #define SIMTIME_INET_UDP_H
 
 #include "lib/simtime/inet/sock.h"
-#include "lib/simtime/message.h"
 
 enum { UDP_BUFFER_BYTES = 1 << 16 };    /* more than any datagram has */
 

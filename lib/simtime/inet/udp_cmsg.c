@@ -3,9 +3,9 @@
  *
  * Unknown control messages are ignored.  The hop limit and the traffic class reach only a receiver on the same host.
  */
-#include "lib/simtime/inet/udp.h"
 #include "lib/simtime/inet/interfaces.h"
 #include "lib/simtime/inet/options.h"
+#include "lib/simtime/inet/udp.h"
 
 #include <sys/param.h>
 
@@ -57,7 +57,7 @@ static void parse_control(struct packet *p, const struct thread *t, const struct
 	const size_t len = MIN(m->header.msg_controllen, CONTROL_BYTES_MAX);
 	struct msghdr header = { .msg_control = &control, .msg_controllen = len };
 
-	if (!len || !tracee_get(t, (uintptr_t)m->header.msg_control, &control, len))
+	if (!len || !tracee_read(t, (uintptr_t)m->header.msg_control, &control, len))
 		return;
 	for (struct cmsghdr *c = CMSG_FIRSTHDR(&header); c; c = CMSG_NXTHDR(&header, c)) {
 		if (c->cmsg_level == IPPROTO_IP)
@@ -147,7 +147,7 @@ void udp_cmsg_recv(const struct sock *s, const struct thread *t, const struct me
 	put_ip_fields(&c, &datagram->packet);
 	if (datagram->packet.len > m->bytes)
 		c.flags |= MSG_TRUNC;
-	tracee_store(t, (uintptr_t)m->header.msg_control, c.bytes, c.len);
-	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_controllen), &c.len, sizeof(c.len));
-	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_flags), &c.flags, sizeof(c.flags));
+	tracee_write(t, (uintptr_t)m->header.msg_control, c.bytes, c.len);
+	tracee_write(t, m->header_at + offsetof(struct msghdr, msg_controllen), &c.len, sizeof(c.len));
+	tracee_write(t, m->header_at + offsetof(struct msghdr, msg_flags), &c.flags, sizeof(c.flags));
 }

@@ -1,0 +1,115 @@
+/*
+ * output_dir: the output directory of a run, with its logs, trace, history, results and report.
+ *
+ * In real time the nodes run in this directory. In virtual time they run in a scratch directory, which is copied here
+ * at the end. In both cases they cannot find files of an earlier run, which would cause wrong replies.
+ */
+#include "lib/base/err.h"
+#include "lib/base/path.h"
+#include "lib/netfault/blame.h"
+#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/router/router.h"
+#include "lib/netfault/words.h"
+#include "lib/netfault/maelstrom/trial/inside.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const char nothing[] = "/dev/null";
+
+/* Creates the directory of --keep, or one named after the workload: broadcast, broadcast.2 and so on. */
+static void make(struct trial *t)
+{
+	const char *keep = t->net.keep;
+
+	t->directory = keep ? must_strdup(keep) : path_make_new(t->name);
+	t->made = keep ? !mkdir(keep, 0777) || (errno == EEXIST && !rmdir(keep) && !mkdir(keep, 0777)) :
+		  t->directory != NULL;
+	if (t->made || (keep && t->net.lockstep && errno == ENOTEMPTY))
+		return;
+	/* The nodes would read the files of an earlier run. */
+	if (keep && errno == ENOTEMPTY)
+		die(EXIT_USAGE, "'%s' is not empty", keep);
+	die(EXIT_USAGE, "cannot create '%s': %s", keep ? keep : t->name, strerror(errno));
+}
+
+/* Creates a temporary directory, for a history that is checked but not kept. */
+static char *make_temporary(void)
+{
+	const char *parent = getenv("TMPDIR");
+	char *path = path_of(parent && *parent ? parent : "/tmp", "netfault.XXXXXX");
+
+	if (!mkdtemp(path))
+		die(EXIT_SYSTEM, "cannot create '%s': %s", path, strerror(errno));
+	return path;
+}
+
+static void open_log(const char *directory)
+{
+	char *path = path_of(directory, "log");
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0666);
+
+	if (fd < 0)
+		die(EXIT_USAGE, "cannot open '%s': %s", path, strerror(errno));
+	words_into(fd);
+	free(path);
+}
+
+/* Makes the nodes run in `directory`. Paths in their command still refer to the current directory. */
+static void run_in(struct net_options *o, const char *directory)
+{
+	char **argv = router_words(o, &(struct net_node){ .name = (char[]){ "{id}" } });        /* an unchanged copy */
+
+	scratch_home();
+	scratch_words(argv);
+	o->argv = argv;
+	o->directory = directory;
+}
+
+void output_dir_open(struct trial *t)
+{
+	bool kept = !t->net.keep || strcmp(t->net.keep, nothing) != 0;
+
+	if (kept) {
+		make(t);
+		open_log(t->directory);
+		words_keep(t->directory, &t->net);
+	} else if (!t->net.lockstep) {
+		t->directory = make_temporary();
+		t->made = true;
+	}
+	t->net.keep = kept ? t->directory : NULL;
+	if (t->net.lockstep)
+		return;
+	run_in(&t->net, t->directory);
+	blame_watch(t->directory, "give --keep a directory with more room");
+	t->history = path_of(t->directory, "history");
+	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
+	kept |= t->net.fault.nemesis || t->net.fault.order_count || t->net.fault.settings.set || t->net.replay;
+	t->trace = kept ? path_of(t->directory, "trace") : must_strdup(nothing);
+}
+
+void output_dir_discard(struct trial *t)
+{
+	struct stat st;
+
+	/* A partly written history is still useful, so keep it. */
+	if (!t->made || (t->net.keep && t->history && !stat(t->history, &st) && st.st_size))
+		return;
+	scratch_remove_tree(t->directory);
+	t->made = false;
+}
+
+void output_dir_link_trace(const struct trial *t)
+{
+	char target[PATH_MAX];
+	struct stat st;
+
+	if (t->trace && t->net.trace != t->trace && realpath(t->net.trace, target) &&
+	    !stat(target, &st) && S_ISREG(st.st_mode))
+		(void)!symlink(target, t->trace);
+}

@@ -1,0 +1,58 @@
+/* names: see names.h. */
+#include "lib/simtime/files/names.h"
+
+#include <stdio.h>
+
+struct call file_call_normalize(const struct thread *t)
+{
+	const uint64_t *args = t->call.args, here = (uint64_t)AT_FDCWD;
+	uint64_t flags = 0;
+
+	switch (t->call.nr) {
+	case SYS_open: return (struct call){ SYS_openat, { here, args[0], args[1] } };
+	case SYS_creat: return (struct call){ SYS_openat, { here, args[0], O_WRONLY | O_CREAT | O_TRUNC } };
+	case SYS_openat2:
+		tracee_read(t, args[2], &flags, sizeof(flags));
+		return (struct call){ SYS_openat, { args[0], args[1], flags } };
+	case SYS_stat: return (struct call){ SYS_newfstatat, { here, args[0], args[1] } };
+	case SYS_lstat: return (struct call){ SYS_newfstatat, { here, args[0], args[1], AT_SYMLINK_NOFOLLOW } };
+	case SYS_fstat: return (struct call){ SYS_newfstatat, { args[0], 0, args[1], AT_EMPTY_PATH } };
+	case SYS_statx: return (struct call){ SYS_newfstatat, { args[0], args[1], args[4], args[2] } };
+	case SYS_mkdir: case SYS_mknod: return (struct call){ SYS_mknodat, { here, args[0] } };
+	case SYS_mkdirat: return (struct call){ SYS_mknodat, { args[0], args[1] } };
+	case SYS_symlink: return (struct call){ SYS_mknodat, { here, args[1] } };
+	case SYS_symlinkat: return (struct call){ SYS_mknodat, { args[1], args[2] } };
+	case SYS_link: return (struct call){ SYS_linkat, { here, args[0], here, args[1] } };
+	case SYS_unlink: case SYS_rmdir: return (struct call){ SYS_unlinkat, { here, args[0] } };
+	case SYS_rename: return (struct call){ SYS_renameat2, { here, args[0], here, args[1] } };
+	case SYS_renameat: return (struct call){ SYS_renameat2, { args[0], args[1], args[2], args[3] } };
+	case SYS_utime: case SYS_utimes: return (struct call){ SYS_utimensat, { here, args[0], args[1] } };
+	case SYS_truncate: return (struct call){ SYS_truncate, { here, args[0], args[1] } };
+	default: return t->call;
+	}
+}
+
+enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FILE_PATH_BYTES])
+{
+	char text[FILE_PATH_BYTES - 64];
+
+	if (!at || !tracee_read_string(t, at, text, sizeof(text)))
+		text[0] = '\0';
+	proc_translate_path(t, dir, text, sizeof(text));
+	if (text[0] == '/')
+		snprintf(path, FILE_PATH_BYTES, "%s", text);
+	else
+		snprintf(path, FILE_PATH_BYTES, "%s%s%s", descriptor_path(t, dir).text, *text ? "/" : "", text);
+	if (*text)
+		return BY_PATH;
+	if (dir == AT_FDCWD)
+		return BY_NOTHING;
+	return BY_DESCRIPTOR;
+}
+
+long file_call_execute(struct thread *t, int dir, uint64_t at)
+{
+	if (proc_call(t, dir, at))
+		return registers_result(&t->regs);
+	return call_execute(t, &t->call);
+}

@@ -1,0 +1,27 @@
+/* names: turns the paths in a call into paths that the tracer can use. */
+#ifndef SIMTIME_NAMES_H
+#define SIMTIME_NAMES_H
+
+#include "lib/simtime/files/files.h"
+
+enum { FILE_PATH_BYTES = 4096 + 64 };
+
+enum named { BY_NOTHING, BY_DESCRIPTOR, BY_PATH };
+
+/*
+ * Returns the thread's call as one of a few general calls, which have each path after its directory: openat,
+ * newfstatat, mknodat for any new name, linkat, unlinkat, renameat2, utimensat and truncate.
+ */
+struct call file_call_normalize(const struct thread *);
+/* Resolves the program's `dir` and the path at `at` (0: the descriptor itself). */
+enum named file_path(const struct thread *, int dir, uint64_t at, char path[FILE_PATH_BYTES]);
+/* Runs the thread's call, with kernel ids in the path at `at`, and returns the result. */
+long file_call_execute(struct thread *, int dir, uint64_t at);
+
+/* --- proc.c --- */
+
+void proc_translate_path(const struct thread *, int dir, char *path, size_t n);         /* to kernel ids */
+/* Runs the call with kernel ids in the path at `at`.  Returns false, and does nothing, if the path has no ids. */
+bool proc_call(struct thread *, int dir, uint64_t at);
+
+#endif
