@@ -24,13 +24,14 @@ static void handle_event(struct sock *s, uint32_t events)
 void inet_pump(void)
 {
 	static uint64_t pumped_epoch;
+	const uint64_t epoch = sched.epoch + tracer.resumes;
 	struct epoll_event events[EVENTS_MAX];
 	int count;
 
 	/* A host has no outside peers, so only its own threads cause events. */
-	if (sim.host && pumped_epoch == sched.epoch)
+	if (sim.host && pumped_epoch == epoch)
 		return;
-	pumped_epoch = sched.epoch;
+	pumped_epoch = epoch;
 	if (inet_descriptor() < 0)
 		return;
 	do {
