@@ -13,6 +13,7 @@
  *     calls                              the entry points of the system calls
  *     connection  transfer  options      what these calls do; `stream` has the reads and writes of TCP
  *     tcp  udp  netlink                  the protocols
+ *     diag  proc_net                     the lists of sockets for ss(8) and its relatives
  *     ports  route  packet  real         addressing and delivery
  *     sock  pair  endpoint               the sockets, the pairs that stand for them, and their addresses
  *
@@ -35,6 +36,8 @@ void inet_write(struct thread *, int fd, const void *data, size_t n);
 bool inet_is_sending(void);
 /* Closes all sockets, as the death of their processes does. */
 void inet_close_all(void);
+/* Returns the whole text of a file in /proc/net for the thread's read, or NULL if it is not a list of sockets. */
+const struct buf *inet_proc_net(const struct thread *, const char *name, bool from_start);
 
 /* --- Events and timers --- */
 

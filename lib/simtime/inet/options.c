@@ -1,6 +1,7 @@
 /* options: see options.h. */
 #include "lib/simtime/inet/options.h"
 #include "lib/simtime/inet/pair.h"
+#include "lib/simtime/inet/udp.h"
 #include "lib/simtime/kit/config.h"
 
 #include <netinet/udp.h>
@@ -93,7 +94,7 @@ static bool is_refused(int level, int name)
 	case IPPROTO_TCP:
 		return name == TCP_ULP || name == TCP_REPAIR || name == TCP_ZEROCOPY_RECEIVE;
 	case IPPROTO_UDP:
-		return name == UDP_SEGMENT || name == UDP_GRO || name == UDP_CORK;
+		return name == UDP_SEGMENT || name == UDP_GRO;
 	default:
 		return false;
 	}
@@ -209,6 +210,8 @@ long sock_setsockopt(struct sock *s, struct thread *t)
 	store(s, &option);
 	pair_resize(s);
 	tcp_timers_changed();
+	if (option.level == IPPROTO_UDP && option.name == UDP_CORK && !option.value[0])
+		udp_push_pending(s);
 	if (belongs_to_pair(option.level, option.name))
 		return call_execute(t, &t->call);
 	return 0;
@@ -231,8 +234,12 @@ static void override_value(struct sock *s, struct thread *t, int level, int name
 	case SO_DOMAIN:
 		value->number = s->family;
 		break;
+	case SO_PROTOCOL:
+		if (s->family == AF_NETLINK)
+			value->number = s->netlink_protocol;
+		break;
 	case SO_COOKIE:
-		value->cookie = s->tcp.id;
+		value->cookie = s->cookie;
 		break;
 	default:
 		break;

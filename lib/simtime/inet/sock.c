@@ -25,9 +25,11 @@ static struct sock *by_inode[CACHE_SLOTS], *by_id[CACHE_SLOTS];
 
 struct sock *sock_new(int family, bool datagrams)
 {
+	static uint64_t created;
 	struct sock *s = must_calloc(1, sizeof(*s));
 
 	pair_init();
+	s->cookie = ++created;
 	s->family = family;
 	s->datagrams = datagrams;
 	s->state = TCP_CLOSE;
@@ -45,6 +47,7 @@ struct sock *sock_new(int family, bool datagrams)
 static void sock_free(struct sock *s)
 {
 	buf_release(&s->udp.queue);
+	buf_release(&s->udp.pending_data);
 	free(s->options);
 	free(s);
 	sock_count--;
@@ -138,15 +141,25 @@ bool inet_is_outside(const struct thread *t, int fd)
 
 /* --- Steps that several calls share --- */
 
-void sock_trap_writes(struct sock *s)
+/* Lowers the kind of the socket's descriptors to `kind`, which has a shorter fast path or none. */
+static void limit_fast_path(struct sock *s, enum fd_kind kind)
 {
-	if (!s->untrapped_writes)
-		return;
 	for (struct process *p = tasks.processes; p; p = p->next)
 		for (int fd = 0; fd < CACHED_FDS_MAX; fd++)
-			if (p->fd_kind[fd] == KIND_QUEUED_STREAM && p->fd_info[fd].inode == s->pair.inode)
-				p->fd_kind[fd] = KIND_STREAM;
+			if (p->fd_kind[fd] > kind && p->fd_info[fd].inode == s->pair.inode)
+				p->fd_kind[fd] = (uint8_t)kind;
 	s->untrapped_writes = false;
+}
+
+void sock_trap_writes(struct sock *s)
+{
+	if (s->untrapped_writes)
+		limit_fast_path(s, KIND_STREAM);
+}
+
+void sock_trap_all(struct sock *s)
+{
+	limit_fast_path(s, KIND_INET);
 }
 
 int sock_error(struct sock *s, struct thread *t, int fd)

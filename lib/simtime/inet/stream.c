@@ -28,6 +28,8 @@ static size_t writable_bytes(const struct sock *s)
 /* Records which calls on the descriptor need not stop in the tracer. */
 static void update_fast_path(struct sock *s, const struct thread *t, int fd)
 {
+	if (tcp_needs_collapse(s))
+		return;
 	if (sim.host && s->nonblocking && writable_bytes(s) > QUEUED_BYTES_MAX) {
 		descriptor_set_kind(t, fd, KIND_QUEUED_STREAM);
 		s->untrapped_writes = true;
@@ -218,6 +220,72 @@ static bool must_wait_for_data(const struct sock *s, struct thread *t, const str
 	return !descriptor_ready(t, (int)t->call.args[0], POLLIN);
 }
 
+/* Clears what recvfrom and recvmsg return besides the data, as TCP does. */
+static void store_no_sender(const struct thread *t, const struct message *m)
+{
+	const socklen_t name_len = 0;
+	const size_t control_len = 0;
+	const int flags = m->flags & MSG_OOB;
+
+	if (m->header.msg_name)
+		tracee_write(t, m->name_len_at, &name_len, sizeof(name_len));
+	if (!m->header_at)
+		return;
+	tracee_write(t, m->header_at + offsetof(struct msghdr, msg_controllen), &control_len, sizeof(control_len));
+	tracee_write(t, m->header_at + offsetof(struct msghdr, msg_flags), &flags, sizeof(flags));
+}
+
+/* Reads and drops data up to the urgent mark.  Adds to the thread's `done`, and returns the last read's result. */
+static long drop_available(struct sock *s, struct thread *t, const struct message *m)
+{
+	const int fd = (int)t->call.args[0];
+
+	for (;;) {
+		const long got = pair_recv(t, fd, NULL, m->bytes - t->progress, 0);
+
+		if (got <= 0)
+			return got;
+		t->progress += (uint64_t)got;
+		tcp_deliver(s);
+		if (t->progress == m->bytes || (s->tcp.rcv_up && pair_is_at_mark(t, fd)))
+			return got;
+		/* The next read would clear the pair's error. */
+		if (s->error && !pair_unread_bytes(t, fd))
+			return got;
+	}
+}
+
+static long peek_length(struct thread *t, const struct message *m)
+{
+	const int fd = (int)t->call.args[0];
+	const size_t unread = pair_unread_bytes(t, fd);
+
+	if (!unread)
+		return pair_recv(t, fd, NULL, 1, MSG_PEEK);     /* the end of the stream, or EAGAIN */
+	return (long)MIN(unread, m->bytes);
+}
+
+/* tcp(7): MSG_TRUNC discards the data, and needs no buffer.  A Unix socket would copy it. */
+static long discard(struct sock *s, struct thread *t, const struct message *m)
+{
+	const int fd = (int)t->call.args[0];
+	long result;
+
+	if (m->flags & MSG_OOB) {
+		result = pair_recv(t, fd, NULL, m->bytes, m->flags & (MSG_OOB | MSG_PEEK));
+	} else if (m->flags & MSG_PEEK) {
+		result = peek_length(t, m);
+	} else {
+		result = drop_available(s, t, m);
+		if (result == -EAGAIN && (!t->progress || (m->flags & MSG_WAITALL)) && sock_blocks(s, m->flags))
+			return sock_wait(s, t, fd, POLLIN, 0);
+		result = sock_partial_result(t, result);
+	}
+	if (result >= 0)
+		store_no_sender(t, m);
+	return result;
+}
+
 long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 {
 	const int fd = (int)t->call.args[0];
@@ -230,8 +298,14 @@ long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 			return 0;
 		return -sock_error(s, t, fd);
 	}
+	if (s->tcp.fin_received && !s->tcp.rcv_buf.len && !pair_unread_bytes(t, fd))
+		s->tcp.fin_read = true;
 	if (must_wait_for_data(s, t, m))
 		return sock_wait(s, t, fd, POLLIN, 0);
+	if (tcp_needs_collapse(s))
+		tcp_collapse(s, t, fd);
+	if ((m->flags & MSG_TRUNC) && m->bytes)
+		return discard(s, t, m);
 	t->known_ready = !s->nonblocking;
 	update_fast_path(s, t, fd);
 	return SOCK_NO_RESULT;

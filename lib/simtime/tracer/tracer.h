@@ -27,6 +27,8 @@ struct tracer_hooks {
 	/* True if a timer or another thread waits for the running thread to stop. */
 	bool (*others_wait)(const struct thread *);
 	bool (*is_emulated_socket)(uint64_t inode);
+	/* Returns the text of a file in /proc/net for a read, or NULL if it is not a list of sockets. */
+	const struct buf *(*list_sockets)(const struct thread *, const char *name, bool from_start);
 	/* Sends what the fast path has queued for a KIND_QUEUED_STREAM. */
 	void (*send_queued)(struct thread *, int fd, const void *data, size_t n);
 };
