@@ -202,6 +202,11 @@ void blame_refusal(const char *name, const char *text)
 	evidence.refusals++;
 }
 
+void blame_forget_refusals(void)
+{
+	evidence.refusals = 0;
+}
+
 /* --- The decision --- */
 
 const char *blame_limits(void)

@@ -27,6 +27,8 @@ void blame_output(const char *text, size_t len);        /* of a node, a client o
 void blame_exit(int status, const char *error, bool at_start);
 /* Records the text of a NOTICE_REFUSED, and the name of the node or client that it is about. */
 void blame_refusal(const char *name, const char *text);
+/* A checker has found a wrong result, which no refused call explains. */
+void blame_forget_refusals(void);
 
 /*
  * Returns the status of a run.  If the run has failed and the machine is to blame, prints and records the cause, and

@@ -80,3 +80,22 @@ lock = _thread.allocate_lock(); lock.acquire(); lock.acquire()' </dev/null
 	run -0 netfault --hosts --seed 1 -n 'n1=perl uring.pl sleep' --client 'c1=sleep 1' </dev/null
 	refute_output --partial refused
 }
+
+@test "netfault names a socket and a request on an interface that a host does not have" {
+	run -1 netfault --hosts --seed 1 -n 'n1=perl -e "socket S, 17, 3, 0 or die"' </dev/null
+	assert_line "netfault: hint: simtime has refused socket(17, 3, 0) in 'perl' (EAFNOSUPPORT) on n1"
+	# SIOCGIFMEM would change nothing on Linux either.
+	run -1 netfault --hosts --seed 1 -n 'n1=perl -e "socket S, 2, 2, 0; ioctl S, 0x891f, \$r = pack q(a40), lo or die"' </dev/null
+	assert_line --partial "refused ioctl on a network interface in 'perl' (EPERM)"
+}
+
+@test "a workload's report names the call after a hang, but not after a wrong result" {
+	run -1 netfault --virtual --seed 1 --keep /dev/null --workload echo:time=1s -n 1 -- perl uring.pl sleep </dev/null
+	assert_line "  hint          $HINT on n0"
+	# shellcheck disable=SC2016     # Perl's variables
+	run -1 netfault --virtual --seed 1 --keep /dev/null --workload echo:time=1s -n 1 -- perl uring.pl '$| = 1; while (<STDIN>) {
+		my ($to, $type, $id) = (/"src":"(\w+)"/, /"type":"(\w+)"/, /"msg_id":(\d+)/);
+		print qq({"src":"n0","dest":"$to","body":{"type":"${type}_ok","in_reply_to":$id,"echo":"wrong"}}\n) }' </dev/null
+	assert_output --partial wrong
+	refute_output --partial refused
+}

@@ -16,6 +16,7 @@
 #include <fcntl.h>
 #include <linux/netlink.h>
 #include <linux/sockios.h>
+#include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -67,6 +68,20 @@ static bool machine_has_ipv6(void)
 	return true;
 }
 
+/* Linux rejects an invalid socket too, and Go tries MPTCP for every listener, so neither is recorded. */
+static void refuse_socket(struct thread *t, int error)
+{
+	const int family = (int)t->call.args[0], type = (int)t->call.args[1] & SOCK_TYPE_MASK, protocol = (int)t->call.args[2];
+	char call[64];
+
+	if (error == EINVAL || protocol == PROTOCOL_MPTCP) {
+		call_return(t, -error);
+		return;
+	}
+	snprintf(call, sizeof(call), "socket(%d, %d, %d)", family, type, protocol);
+	call_refuse(t, call, error);
+}
+
 void inet_sys_socket(struct thread *t)
 {
 	const int family = (int)t->call.args[0], protocol = (int)t->call.args[2];
@@ -81,7 +96,7 @@ void inet_sys_socket(struct thread *t)
 	if (family == AF_INET6 && !sim.host && !machine_has_ipv6())
 		return;
 	if (class < 0) {
-		call_return(t, class);
+		refuse_socket(t, -class);
 		return;
 	}
 	s = sock_new(family, family == AF_NETLINK || type == SOCK_DGRAM);

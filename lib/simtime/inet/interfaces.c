@@ -204,6 +204,16 @@ static int run_query(const struct thread *t, int (*query)(struct ifreq *, unsign
 	return 0;
 }
 
+static void query_or_refuse(struct thread *t)
+{
+	const int result = run_query(t, query_host);
+
+	if (result == -EPERM)
+		call_refuse(t, "ioctl on a network interface", EPERM);
+	else
+		call_return(t, result);
+}
+
 /* Without --hosts the interfaces are the machine's, but the pair cannot report their IPv4 addresses. */
 void interfaces_ioctl(struct thread *t)
 {
@@ -217,7 +227,7 @@ void interfaces_ioctl(struct thread *t)
 	if (sim.host && request == SIOCGIFCONF)
 		call_return(t, list_addresses(t, t->call.args[2]));
 	else if (sim.host)
-		call_return(t, run_query(t, query_host));
+		query_or_refuse(t);
 	else if (needs_ipv4 && sock_of_fd(t, fd))
 		call_return(t, run_query(t, query_machine));
 }

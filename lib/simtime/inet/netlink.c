@@ -63,10 +63,10 @@ void netlink_end_dump(struct netlink_reply *r)
 	netlink_put_message(r, NLMSG_DONE, &error, sizeof(error));
 }
 
-void netlink_request(struct sock *s, const char *data, size_t len)
+void netlink_request(struct sock *s, const struct process *sender, const char *data, size_t len)
 {
 	struct netlink_reply reply = { .sock = s };
-	struct netlink_request request;
+	struct netlink_request request = { .sender = sender };
 
 	/* A reply is queued whole, however long it is. */
 	if (len <= NLMSG_HDRLEN || udp_queue_is_full(s))

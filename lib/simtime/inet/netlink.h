@@ -11,6 +11,7 @@
 #include <linux/netlink.h>
 
 struct netlink_request {
+	const struct process *sender;
 	struct nlmsghdr header;
 	const char *payload;            /* not aligned */
 	size_t payload_len;             /* at least 1 */
@@ -26,7 +27,7 @@ struct netlink_reply {
 
 /* --- netlink.c --- */
 
-void netlink_request(struct sock *, const char *data, size_t len);
+void netlink_request(struct sock *, const struct process *sender, const char *data, size_t len);
 
 /* Starts a message.  Attributes are added to the last message. */
 void netlink_put_message(struct netlink_reply *, uint16_t type, const void *payload, size_t len);

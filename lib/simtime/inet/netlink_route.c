@@ -5,6 +5,7 @@
  */
 #include "lib/simtime/inet/interfaces.h"
 #include "lib/simtime/inet/netlink.h"
+#include "lib/simtime/kit/refusals.h"
 
 #include <linux/rtnetlink.h>
 #include <sys/param.h>
@@ -112,6 +113,12 @@ static void get_link(struct netlink_reply *r, const struct netlink_request *requ
 		netlink_put_error(r, request, -ENODEV);
 }
 
+static void refuse(struct netlink_reply *r, const struct netlink_request *request)
+{
+	refusal_record(request->sender->pid, "an rtnetlink request", EOPNOTSUPP);
+	netlink_put_error(r, request, -EOPNOTSUPP);
+}
+
 void netlink_route_request(struct netlink_reply *r, const struct netlink_request *request)
 {
 	/* Each kind of object has four types of message: NEW, DEL, GET and SET. */
@@ -122,5 +129,5 @@ void netlink_route_request(struct netlink_reply *r, const struct netlink_request
 	else if (request->header.nlmsg_type == RTM_GETLINK)
 		get_link(r, request);
 	else
-		netlink_put_error(r, request, -EOPNOTSUPP);
+		refuse(r, request);
 }

@@ -230,7 +230,7 @@ static int send_to_netlink(struct sock *s, const struct thread *t, const struct 
 
 	if (!message_get(m, t, 0, request, m->bytes))
 		return -EFAULT;
-	netlink_request(s, request, m->bytes);
+	netlink_request(s, t->process, request, m->bytes);
 	return 0;
 }
 

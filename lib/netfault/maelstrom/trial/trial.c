@@ -182,6 +182,8 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	output_dir_link_trace(t);
 	t->report.unrepeatable = failure_record()->unrepeatable;
 	right = check_workload(t, r.finding, &why);
+	if (t->report.culprit)
+		blame_forget_refusals();
 	if (blame_settle(right || status != EXIT_DONE ? status : EXIT_NO) == EXIT_SYSTEM)
 		status = EXIT_SYSTEM;
 	broken = !right && status == EXIT_SYSTEM;
