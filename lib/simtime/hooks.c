@@ -57,6 +57,7 @@ const struct tracer_hooks simtime_tracer_hooks = {
 	.exited = handle_exit,
 	.others_wait = others_wait,
 	.is_emulated_socket = inet_has,
+	.list_sockets = inet_proc_net,
 	.send_queued = inet_write,
 };
 

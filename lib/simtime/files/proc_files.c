@@ -246,7 +246,7 @@ static const struct { const char *name; bool of_process; void (*write)(struct te
 	{ "status", true, write_status }, { "maps", true, write_maps },
 	{ "io", true, write_counters }, { "schedstat", true, write_counters }, { "vmstat", false, write_counters },
 	{ "diskstats", false, write_counters }, { "interrupts", false, write_counters }, { "softirqs", false, write_counters },
-	{ "dev", true, write_counters }, { "sockstat", true, write_counters }, { "netstat", true, write_counters },
+	{ "dev", true, write_counters }, { "snmp6", true, write_counters }, { "netstat", true, write_counters },
 };
 
 /* Reads the kernel's text, and appends a NUL. */
@@ -290,6 +290,18 @@ static void return_text(struct thread *t, const struct buf *out)
 	call_return(t, n);              /* again, in case the thread itself had to seek */
 }
 
+/* Returns false if the file in /proc/PID/net is not a list of sockets. */
+static bool read_socket_list(struct thread *t, const char *name)
+{
+	const bool from_start = file_seek(t, 0, SEEK_CUR) == 0;
+	const struct buf *text = tracer.hooks->list_sockets(t, name, from_start);
+
+	if (!text)
+		return false;
+	return_text(t, text);
+	return true;
+}
+
 void proc_file_read(struct thread *t)
 {
 	char path[256];
@@ -300,8 +312,12 @@ void proc_file_read(struct thread *t)
 	if (!procfs_readlink(path, sizeof(path), PROCFS_PATH(PROC "%d/fd/%d", t->tid, (int)t->call.args[0])))
 		return;
 	seccomp_trap_lookups(t);
+	/* Each lookup of a file in /proc/net makes its open descriptors appear as "NAME (deleted)". */
+	path[strcspn(path, " ")] = '\0';
 	name = strrchr(path, '/') + 1;
 	x.pid = atoi(path + strlen(PROC));
+	if (x.pid && strstr(path, "/net/") && read_socket_list(t, name))
+		return;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
 		if (strcmp(name, texts[i].name) != 0 || texts[i].of_process != (x.pid != 0))
 			continue;
