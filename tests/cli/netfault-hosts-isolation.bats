@@ -93,6 +93,22 @@ check_names() {
 	assert_equal "$(grep -c 'forbids namespaces' <<<"$output")" 1
 }
 
+@test "in a container, a timerfd keeps its expirations during a synchronous write" {
+	cat >ticks.py <<-'PY'
+		import ctypes, os, struct, time
+		libc = ctypes.CDLL(None)
+		file, timer = os.open("file", os.O_WRONLY | os.O_CREAT | os.O_DSYNC), libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
+		began = time.monotonic()
+		libc.timerfd_settime(timer, 0, struct.pack("4l", 0, 1000000, 0, 1000000), None)
+		for _ in range(20): os.write(file, b"x")
+		ticks, = struct.unpack("Q", os.read(timer, 8))
+		print("lost", int((time.monotonic() - began) * 1000) - ticks > 1)
+	PY
+	as=(docker)
+	run -0 hosts -n 'n1=sleep 9' --client 'c1=/usr/bin/python3 -S ticks.py'
+	assert_line 'c1: lost False'
+}
+
 @test "a limit of zero user namespaces counts as forbidden" {
 	need_namespaces
 	as=(unshare -Ur bash -c 'echo 0 | tee /proc/sys/user/max_{user,mnt}_namespaces >/dev/null && exec "$@"' sh)

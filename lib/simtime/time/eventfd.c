@@ -18,7 +18,7 @@ int eventfd_identity(const struct process *p, int fd)
 /* True if the thread is stopped before its own call, so that it can make one for the tracer. */
 static bool can_inject(const struct thread *t)
 {
-	return t->wait.kind > WAIT_NONE && t->wait.kind < WAIT_VFORK && !t->registers_dirty;
+	return t->wait.kind > WAIT_NONE && t->wait.kind < WAIT_VFORK && !t->registers_dirty && !t->after_syscall;
 }
 
 bool eventfd_add(const struct process *p, int fd, uint64_t count)
