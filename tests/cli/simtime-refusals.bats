@@ -67,6 +67,13 @@ lock = _thread.allocate_lock(); lock.acquire(); lock.acquire()' </dev/null
 	refute_line --partial 'n1: simtime'
 }
 
+@test "netfault names io_setup, which --lose-unsynced refuses in real time" {
+	local io_setup=206
+	[ "$(uname -m)" = x86_64 ] || io_setup=0
+	run -1 netfault --lockstep --lose-unsynced --seed 1 -n "n1=perl -e 'syscall($io_setup, 1, 0); exit 1'" </dev/null
+	assert_line "netfault: hint: simtime has refused io_setup in 'perl' (ENOSYS) on n1"
+}
+
 @test "the report of a search names the refused call of a server that hangs" {
 	run -1 netfault --hosts --seeds 1 --shrink 0s --until 2s -n "n1=perl $PWD/uring.pl sleep" --client 'c1=sleep 9' </dev/null
 	assert_line "  hint          $HINT on n1"

@@ -317,7 +317,7 @@ void journal_sys_dup3(struct thread *t)
 void journal_sys_io_setup(struct thread *t)
 {
 	if (sim.realtime)
-		call_return(t, -ENOSYS);
+		call_refuse(t, "io_setup", ENOSYS);
 }
 
 /* --- Names --- */
