@@ -13,10 +13,10 @@ setup() {
 	cp "$bin/../tests/fixtures/nodes/clock_loop" .
 }
 
-# on_host CLOCK OPTION...: runs the loop as a client, and sets `reads` and `late_us`.
+# on_host CLOCK OPTION...: runs the loop as a client, and sets `reads`, `late_us` and `switches`.
 on_host() {
 	run -0 netfault --hosts --seed 1 -n 'n1=sleep 99' --client "c1=./clock_loop $1" "${@:2}" </dev/null
-	read -r reads late_us < <(sed -n 's/^c1: //p' <<<"$output")
+	read -r reads late_us switches < <(sed -n 's/^c1: //p' <<<"$output")
 }
 
 @test "on a host, the reads of a loop grow to the cost of a poll, for each kind of clock" {
@@ -32,6 +32,12 @@ on_host() {
 		on_host monotonic --seed "$seed" --twice
 		((late_us < 200)) || fail "seed $seed: $late_us us late"
 	done
+}
+
+@test "two loops on the clock do not switch after each read" {
+	on_host 'monotonic monotonic' --twice
+	((switches > 100 && switches < reads / 20)) || fail "$switches switches in $reads reads"
+	((late_us < 500)) || fail "$late_us us late"
 }
 
 @test "a slow loop on the clock is not an endless computation" {

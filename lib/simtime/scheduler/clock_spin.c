@@ -32,9 +32,24 @@ uint64_t clock_read_cost(const struct thread *t)
 	return earlier(sim.clock_read_ns << doublings, sim.poll_ns);
 }
 
+/* True if other threads are runnable, and all of them spin.  A switch after each read would then gain nothing. */
+static bool only_spinners_wait_for(const struct thread *t)
+{
+	bool found = false;
+
+	for (const struct thread *other = tasks.threads; other; other = other->next) {
+		if (other == t || (other->wait.kind != WAIT_NONE && !other->wait.ready))
+			continue;
+		if (!is_spinning(other))
+			return false;
+		found = true;
+	}
+	return found;
+}
+
 uint64_t clock_read_limit(const struct thread *t, uint64_t due_ns)
 {
-	if (due_ns == sched.now_ns && !is_spinning(t))
+	if (due_ns == sched.now_ns && (!is_spinning(t) || only_spinners_wait_for(t)))
 		due_ns += SHARED_POLLS * sim.poll_ns;
 	if (sim.netfault && turn.wrote_stdout)
 		return 0;
