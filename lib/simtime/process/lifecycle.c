@@ -5,6 +5,7 @@
 #include "lib/simtime/process/process.h"
 #include "lib/simtime/time/time.h"
 
+#include <errno.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -64,6 +65,17 @@ static struct process *add_forked(int pid, struct process *parent)
 	return p;
 }
 
+/* SIGKILL may have ended the thread before its creator stopped, and the tracer then has already waited for it. */
+static void await_first_stop(struct thread *child)
+{
+	siginfo_t info;
+
+	if (waitid(P_PID, (id_t)child->tid, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) && errno == ECHILD)
+		thread_exited(child->tid, SIGKILL);
+	else
+		tracee_wait(child);
+}
+
 void process_cloned(struct thread *t, int event)
 {
 	static int clones;
@@ -72,13 +84,14 @@ void process_cloned(struct thread *t, int event)
 	unsigned long tid = 0;
 	struct thread *child;
 
-	ptrace(PTRACE_GETEVENTMSG, t->tid, NULL, &tid);
+	if (ptrace(PTRACE_GETEVENTMSG, t->tid, NULL, &tid))
+		return;                 /* the thread has been killed */
 	child = thread_add((int)tid, t->process);
 	child->priority = priority_inherit(t->priority);
 	if (!(flags & CLONE_THREAD))
 		child->process = add_forked((int)tid, t->process);
 	if (!child->started)
-		tracee_wait(child);
+		await_first_stop(child);
 	clones++;
 	child->id = tasks.root->id + clones;
 	if (!(flags & CLONE_THREAD))
@@ -94,6 +107,7 @@ void process_cloned(struct thread *t, int event)
 		t->wait.deadline_ns = NEVER;
 		t->wait.child_pid = child->process->pid;
 		t->wait.child_id = child->id;
+		t->wait.ready = child->removed;
 	}
 }
 
@@ -198,6 +212,8 @@ static void process_exited(struct process *p, int status)
 	page_close(p);
 	close(p->mem_fd);
 	close(p->pidfd);
+	p->mem_fd = -1;
+	p->pidfd = -1;
 	for (struct process *c = tasks.processes; c; c = c->next)
 		if (c->parent == p)
 			c->parent = NULL;

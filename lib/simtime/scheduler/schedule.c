@@ -104,17 +104,20 @@ static void check_waits(void)
 			t->wait.ready = wait_ready(t);
 }
 
-/* Ends the waits whose deadline has passed, and returns the number of runnable threads. */
-static size_t expire_waits(void)
+static void expire_waits(void)
+{
+	for (struct thread *t = tasks.threads; t; t = t->next)
+		if (is_blocked(t) && t->wait.deadline_ns <= sched.now_ns)
+			wait_time_out(t);
+}
+
+static size_t count_runnable(void)
 {
 	size_t runnable = 0;
 
-	for (struct thread *t = tasks.threads; t; t = t->next) {
-		if (is_blocked(t) && t->wait.deadline_ns <= sched.now_ns)
-			wait_time_out(t);
+	for (const struct thread *t = tasks.threads; t; t = t->next)
 		if (is_runnable(t))
 			runnable++;
-	}
 	return runnable;
 }
 
@@ -137,7 +140,7 @@ static struct thread *choose(size_t runnable)
 	return t;
 }
 
-/* Returns false if the thread has to wait after all, because another one has consumed what was ready. */
+/* Returns false if the thread has been killed, or has to wait because another one has consumed what was ready. */
 static bool prepare_to_run(struct thread *t)
 {
 	if (t->known_ready && t != sched.last && t->wait.kind == WAIT_NONE) {
@@ -146,7 +149,7 @@ static bool prepare_to_run(struct thread *t)
 		if (t->wait.kind != WAIT_NONE)
 			signals_scan(t->process);
 	}
-	return wait_end(t);
+	return wait_end(t) && !t->removed;
 }
 
 static void assert_invariants(void)
@@ -182,7 +185,8 @@ struct thread *schedule_next(void)
 			checked = true;
 			final_check = false;
 		}
-		runnable = expire_waits();
+		expire_waits();
+		runnable = count_runnable();
 		if (runnable) {
 			struct thread *t = choose(runnable);
 

@@ -83,7 +83,7 @@ long inject_syscall(struct thread *t, struct call other)
 	long result = -ESRCH;
 	int status;
 
-	if (thread_find(t->tid) != t)
+	if (t->removed)
 		return result;
 	/* Block signals, so that no handler runs between the two calls. */
 	ptrace(PTRACE_GETSIGMASK, t->tid, sizeof(mask), &mask);

@@ -160,7 +160,7 @@ void mutex_redirect(const struct thread *t, uint64_t address)
 	const struct symbol *symbol;
 	Elf64_Sym entry;
 
-	if (!page->mapped || page->mutex_lock || !is_libc(link.text))
+	if (!page || !page->mapped || page->mutex_lock || !is_libc(link.text))
 		return;
 	symbol = find_symbol(link.text);
 	if (!symbol || !tracee_read(t, base + symbol->at, &entry, sizeof(entry)))

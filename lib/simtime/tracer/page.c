@@ -20,12 +20,14 @@ static bool write_code(int fd, const char *start, const char *end, off_t at, off
 	return pwrite(fd, start, (size_t)(end - start), at) >= 0;
 }
 
-/* Fills the program's empty memfd, and maps it in the tracer. */
+/* Fills the program's empty memfd, and maps it in the tracer.  Returns NULL if the thread has been killed. */
 static struct page *map(const struct thread *t, int fd)
 {
 	int own = open(PROCFS_PATH("/proc/%d/fd/%d", t->process->pid, fd), O_RDWR | O_CLOEXEC);
 	struct page *page;
 
+	if (own < 0 && tracee_was_killed(t))
+		return NULL;
 	if (own < 0 || ftruncate(own, PAGE_BYTES) ||
 	    !write_code(own, vdso_code, vdso_code_end, CLOCK_CODE_AT, FAST_PATH_CODE_AT) ||
 	    !write_code(own, fast_path_code, fast_path_code_end, FAST_PATH_CODE_AT, MUTEX_CODE_AT) ||
@@ -48,14 +50,17 @@ void page_open(struct thread *t)
 
 	if (name)
 		fd = inject_syscall(t, (struct call){ SYS_memfd_create, { name, MFD_CLOEXEC } });
-	if (fd < 0) {
+	if (fd >= 0)
+		p->page = map(t, (int)fd);
+	if (!p->page) {
 		p->page = &unshared;
 		return;
 	}
-	p->page = map(t, (int)fd);
 	p->page->sharers = 1;
 	at = inject_syscall(t, (struct call){ SYS_mmap, { PAGE_AT, PAGE_BYTES, protection, flags, (uint64_t)fd } });
 	inject_syscall(t, (struct call){ SYS_close, { (uint64_t)fd } });
+	if (t->removed)
+		return;
 	p->page->mapped = at == PAGE_AT;
 	if (p->page->mapped)
 		vdso_redirect(t);

@@ -171,7 +171,8 @@ int tracee_wait(struct thread *t)
 	double began_ms = -1;
 
 	tracer.interrupted = false;
-
+	if (t->removed)
+		return -1;
 	for (;;) {
 		int status, tid = waitpid(-1, &status, __WALL);
 		struct thread *other;
@@ -187,7 +188,10 @@ int tracee_wait(struct thread *t)
 		}
 		if (WIFEXITED(status) || WIFSIGNALED(status)) {
 			tracer.hooks->exited(tid, status);
-			if (tid == t->tid)
+			/* A thread that is killed during exec exits under the id of the main thread. */
+			if (!t->removed && t->process && t->process->exited)
+				tracer.hooks->exited(t->tid, status);
+			if (t->removed)
 				return -1;
 			continue;
 		}
@@ -201,6 +205,13 @@ int tracee_wait(struct thread *t)
 			other = thread_add(tid, NULL);
 		other->started = true;
 	}
+}
+
+bool tracee_was_killed(const struct thread *t)
+{
+	unsigned long message;
+
+	return ptrace(PTRACE_GETEVENTMSG, t->tid, NULL, &message) && errno == ESRCH;
 }
 
 void tracee_await_exit(const struct process *p)

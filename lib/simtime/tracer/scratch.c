@@ -11,7 +11,9 @@ void scratch_borrow(struct thread *t, struct remote_scratch *scratch, const void
 	assert(bytes <= sizeof(scratch->saved));
 	scratch->at = (registers_stack_pointer(&t->regs) - RED_ZONE_BYTES - bytes) & ~UINT64_C(15);
 	scratch->bytes = bytes;
-	if (!tracee_read(t, scratch->at, scratch->saved, bytes) || !tracee_poke(t, scratch->at, from, bytes))
+	if (tracee_read(t, scratch->at, scratch->saved, bytes) && tracee_poke(t, scratch->at, from, bytes))
+		return;
+	if (!tracee_was_killed(t))
 		die(EXIT_SYSTEM, "thread %d has no room on its stack for a look at its descriptors", t->id);
 }
 

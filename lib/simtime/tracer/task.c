@@ -51,17 +51,33 @@ void thread_remove(struct thread *t)
 		at = &(*at)->next;
 	assert(*at);
 	*at = t->next;
+	t->removed = true;
 	t->next = removed;
 	removed = t;
 }
 
+/* False if the process has been killed. */
+static bool has_memory(const struct process *p)
+{
+	char status[4096];
+
+	procfs_read(status, sizeof(status), PROCFS_PATH("/proc/%d/status", p->pid));
+	return strstr(status, "VmSize:");
+}
+
 void process_open_memory(struct process *p)
 {
+	int error;
+
 	if (p->mem_fd >= 0)
 		close(p->mem_fd);
 	p->mem_fd = open(PROCFS_PATH("/proc/%d/mem", p->pid), O_RDWR | O_CLOEXEC);
-	if (p->mem_fd < 0)
-		report_ptrace_denied(p, strerror(errno));
+	error = errno;
+	/* For the first process, /proc itself may be missing. */
+	if (p->mem_fd >= 0 || (tasks.root && !has_memory(p)))
+		return;
+	errno = error;
+	report_ptrace_denied(p, strerror(error));
 }
 
 struct process *process_add(int pid, struct process *parent)

@@ -127,6 +127,7 @@ struct thread {
 	struct process *process;
 	struct thread *next;            /* in order of creation */
 	bool started;                   /* its first stop has been seen */
+	bool removed;                   /* it has exited, and is no longer in tasks.threads */
 	struct call call;               /* the call at which it is stopped */
 	struct registers regs;
 	bool after_syscall;             /* the kernel has run the call */

@@ -6,6 +6,7 @@
  *
  * Invariants:
  * - At most one thread runs.  All others are in a ptrace stop, before or after a call.
+ * - SIGKILL from outside can end a thread at any time.  Its calls then fail with ESRCH, and its handler continues.
  * - The real clock is read only to interrupt a thread that never stops, and the run is then reported as unrepeatable.
  *
  * Functions that return the result of a call return -errno on failure.
@@ -59,6 +60,8 @@ void tracee_resume(struct thread *);
 void tracee_resume_syscall(struct thread *);            /* it stops again at the exit of its call */
 /* Returns the waitpid status of the next stop; -1: the thread has exited. */
 int tracee_wait(struct thread *);
+/* True if a thread that was in a ptrace stop has been killed since, usually from outside the run. */
+bool tracee_was_killed(const struct thread *);
 /* Waits until a process that was killed has exited. */
 void tracee_await_exit(const struct process *);
 /* Waits for the exit of a main thread, which waitpid does not report while other threads remain. */
