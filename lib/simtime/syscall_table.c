@@ -93,10 +93,10 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	/* Signals */
 	CALL(kill, .handle = sys_kill),
 	CALL(tkill, .handle = sys_kill),
-	CALL(tgkill, .handle = sys_kill),
+	CALL(tgkill, .handle = sys_tgkill),
 	CALL(rt_sigqueueinfo, .handle = sys_kill),
-	CALL(rt_tgsigqueueinfo, .handle = sys_kill),
-	CALL(pidfd_send_signal, .handle = sys_kill),
+	CALL(rt_tgsigqueueinfo, .handle = sys_tgkill),
+	CALL(pidfd_send_signal, .handle = sys_pidfd_send_signal),
 	CALL(pause, .handle = sys_pause),
 	CALL(rt_sigsuspend, .handle = sys_rt_sigsuspend),
 	CALL(rt_sigtimedwait, .handle = sys_rt_sigtimedwait),

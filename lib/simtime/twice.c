@@ -77,6 +77,11 @@ static bool same(FILE *first, FILE *second, const char *what)
 	return false;
 }
 
+static bool is_failed_exec(int status)
+{
+	return WIFEXITED(status) && (WEXITSTATUS(status) == 126 || WEXITSTATUS(status) == 127);
+}
+
 enum exit_status simtime_twice(const struct simtime_options *options)
 {
 	struct run first, second;
@@ -90,9 +95,11 @@ enum exit_status simtime_twice(const struct simtime_options *options)
 	copy(fileno(first.printed[STDOUT_FILENO]), STDOUT_FILENO, "its output");
 	copy(fileno(first.printed[STDERR_FILENO]), STDERR_FILENO, "its errors");
 	/* A failure has already been reported, also that of exec. */
+	if (!WIFEXITED(first.status))
+		return EXIT_SYSTEM;
 	if (first.status)
-		return WIFEXITED(first.status) ? (enum exit_status)WEXITSTATUS(first.status) : EXIT_SYSTEM;
-	if (WIFEXITED(first.result->status) && WEXITSTATUS(first.result->status) / 2 == 126 / 2)
+		return (enum exit_status)WEXITSTATUS(first.status);
+	if (is_failed_exec(first.result->status))
 		return (enum exit_status)WEXITSTATUS(first.result->status);
 	run(&second, options, input);
 	rewind(first.printed[STDOUT_FILENO]);

@@ -11,6 +11,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sys/param.h>
 
 /* Returns the context that the first argument of the thread's call names, or NULL. */
 static struct aio_context *context_of(const struct thread *t)
@@ -162,7 +163,7 @@ static void interrupt(struct thread *t)
 
 bool aio_finish_getevents(struct thread *t, bool timed_out)
 {
-	const uint64_t min_nr = later(t->call.args[1], 1);
+	const uint64_t min_nr = MAX(t->call.args[1], 1);
 	const long error = reap(t);
 
 	if (error || timed_out || t->progress >= min_nr) {
@@ -194,7 +195,7 @@ static bool get_timeout(const struct thread *t, uint64_t at, uint64_t *timeout_n
 }
 
 /* The last argument of io_pgetevents points to the address and the size of a signal mask. */
-static long take_mask(struct thread *t)
+static long read_sigmask(struct thread *t)
 {
 	struct { uint64_t at, bytes; } mask;
 
@@ -217,7 +218,7 @@ static long check_getevents(struct thread *t, uint64_t *timeout_ns)
 
 	if (!get_timeout(t, t->call.args[4], timeout_ns))
 		return -EFAULT;
-	error = take_mask(t);
+	error = read_sigmask(t);
 	if (error)
 		return error;
 	if (min_nr < 0 || min_nr > nr)

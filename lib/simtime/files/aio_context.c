@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
@@ -118,7 +119,7 @@ long aio_context_reap(struct aio_context *context, const struct thread *t, uint6
 static size_t ring_bytes_for(uint32_t max_reqs)
 {
 	const size_t page = (size_t)getpagesize();
-	const uint32_t slots = 2 * (uint32_t)later(max_reqs, REQS_PER_CPU) + 2;
+	const uint32_t slots = 2 * (uint32_t)MAX(max_reqs, REQS_PER_CPU) + 2;
 
 	return (slot_offset(slots) + page - 1) / page * page;
 }

@@ -8,10 +8,10 @@
 #include "lib/simtime/files/changes.h"
 #include "lib/simtime/files/opened.h"
 #include "lib/simtime/kit/config.h"
-#include "lib/base/clock.h"
 
 #include <errno.h>
 #include <limits.h>
+#include <sys/param.h>
 #include <sys/uio.h>
 
 enum {
@@ -72,7 +72,7 @@ static long get_vector(const struct submission *s, struct vector *vector)
 			return -EINVAL;
 		if ((intptr_t)pieces[i].iov_base < 0)
 			return -EFAULT;
-		vector->bytes = earlier(vector->bytes + pieces[i].iov_len, INT32_MAX);
+		vector->bytes = MIN(vector->bytes + pieces[i].iov_len, INT32_MAX);
 	}
 	return 0;
 }

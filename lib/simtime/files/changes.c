@@ -155,10 +155,14 @@ void sys_utimensat(struct thread *t)
 	const enum named by = file_path(t, (int)c.args[0], c.args[1], path);
 	struct statx x;
 	struct inode *f;
+	int flags = 0;
 
 	before_change(t);
-	if (by == BY_NOTHING || hides(t, path, -EACCES) || call_execute(t, &t->call) ||
-	    !metadata_read(path, by == BY_PATH ? (int)c.args[3] & AT_SYMLINK_NOFOLLOW : 0, &x))
+	if (by == BY_NOTHING || hides(t, path, -EACCES) || call_execute(t, &t->call))
+		return;
+	if (by == BY_PATH)
+		flags = (int)c.args[3] & AT_SYMLINK_NOFOLLOW;
+	if (!metadata_read(path, flags, &x))
 		return;
 	if (t->call.nr == SYS_utimensat && c.args[2])
 		tracee_read(t, c.args[2], times, sizeof(times));
@@ -271,13 +275,15 @@ void sys_open(struct thread *t)
 void sys_bind(struct thread *t)
 {
 	struct sockaddr_un name = { 0 };
+	struct procfs_path directory = { "" };
 	char path[FILE_PATH_BYTES];
 
 	if (!tracee_read(t, t->call.args[1], &name, MIN((uint32_t)t->call.args[2], sizeof(name))) ||
 	    name.sun_family != AF_UNIX || !name.sun_path[0])
 		return;
-	snprintf(path, sizeof(path), "%s/%.*s", name.sun_path[0] == '/' ? "" : descriptor_path(t, AT_FDCWD).text,
-		 (int)sizeof(name.sun_path), name.sun_path);
+	if (name.sun_path[0] != '/')
+		directory = descriptor_path(t, AT_FDCWD);
+	snprintf(path, sizeof(path), "%s/%.*s", directory.text, (int)sizeof(name.sun_path), name.sun_path);
 	before_change(t);
 	if (!call_execute(t, &t->call))
 		note_created(path);

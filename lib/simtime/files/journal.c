@@ -125,7 +125,10 @@ void journal_sys_write(struct thread *t)
 {
 	const uint64_t *args = t->call.args;
 
-	note_write(t, args[0], t->call.nr == SYS_pwrite64 ? (int64_t)args[3] : -1, args[2], 0);
+	if (t->call.nr == SYS_pwrite64)
+		note_write(t, args[0], (int64_t)args[3], args[2], 0);
+	else
+		note_write(t, args[0], -1, args[2], 0);
 }
 
 void journal_sys_writev(struct thread *t)
@@ -138,7 +141,12 @@ void journal_sys_writev(struct thread *t)
 		return;
 	for (size_t i = 0; i < args[2]; i++)
 		n += piece[i].iov_len;
-	note_write(t, args[0], t->call.nr == SYS_writev ? -1 : (int64_t)args[3], n, t->call.nr == SYS_pwritev2 ? args[5] : 0);
+	if (t->call.nr == SYS_writev)
+		note_write(t, args[0], -1, n, 0);
+	else if (t->call.nr == SYS_pwritev)
+		note_write(t, args[0], (int64_t)args[3], n, 0);
+	else
+		note_write(t, args[0], (int64_t)args[3], n, args[5]);
 }
 
 static uint64_t bytes_after_offset(const struct opened *o)
@@ -330,19 +338,33 @@ static bool place_of(const struct thread *t, uint64_t dir, uint64_t at, struct p
 	if (!tracee_read_string(t, at, path, sizeof(path)))
 		return false;
 	proc_translate_path(t, (int)dir, path, sizeof(path));
-	link = *path == '/' ? procfs_path("/proc/%d/root", t->tid) : descriptor_path(t, (int)dir);
+	if (*path == '/')
+		link = procfs_path("/proc/%d/root", t->tid);
+	else
+		link = descriptor_path(t, (int)dir);
 	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
+}
+
+static enum record_kind naming_kind(const struct call *c)
+{
+	if (c->nr == SYS_unlinkat)
+		return RECORD_GONE;
+	if (c->nr != SYS_renameat2)
+		return RECORD_MADE;
+	if (c->args[4] & RENAME_EXCHANGE)
+		return RECORD_SWAPPED;
+	return RECORD_RENAMED;
 }
 
 void journal_sys_change_name(struct thread *t)
 {
 	const struct call c = file_call_normalize(t);
-	struct naming n = { c.nr == SYS_unlinkat ? RECORD_GONE : RECORD_MADE, .linked = c.nr == SYS_linkat };
-	const uint64_t *args = n.linked ? c.args + 2 : c.args;
+	struct naming n = { naming_kind(&c), .linked = c.nr == SYS_linkat };
+	const uint64_t *args = c.args;
 
 	closes_check();
-	if (c.nr == SYS_renameat2)
-		n.kind = args[4] & RENAME_EXCHANGE ? RECORD_SWAPPED : RECORD_RENAMED;
+	if (n.linked)
+		args += 2;              /* the new name */
 	if (!place_of(t, args[0], args[1], &n.from) || n.from.there == (n.kind == RECORD_MADE))
 		return;
 	n.to = n.from;

@@ -38,7 +38,9 @@ static int by_offset(const void *left, const void *right)
 {
 	const struct dirent *a = left, *b = right;
 
-	return a->d_off != b->d_off ? (int)(a->d_off - b->d_off) : strcmp(a->d_name, b->d_name);
+	if (a->d_off != b->d_off)
+		return (int)(a->d_off - b->d_off);
+	return strcmp(a->d_name, b->d_name);
 }
 
 static off_t offset_in(enum order order, const struct dirent *real, off_t position)
@@ -50,7 +52,9 @@ static off_t offset_in(enum order order, const struct dirent *real, off_t positi
 	if (order == ORDER_HASH)
 		return offset_of(real->d_name);
 	tid = atoi(real->d_name);
-	return tid ? FIRST_ID_OFFSET + (off_t)id_of(tid) : position;
+	if (!tid)
+		return position;
+	return FIRST_ID_OFFSET + (off_t)id_of(tid);
 }
 
 /* Appends the entries after the offset `at`, each as a whole struct dirent. */
@@ -124,7 +128,10 @@ void listing_read(struct thread *t, const char *path, bool in_proc)
 	}
 	if (tracee_write(t, args[1], out.at, bytes)) {
 		file_seek(t, at, SEEK_SET);
-		call_return(t, bytes || i == all.len ? (long)bytes : -EINVAL);
+		if (bytes || i == all.len)
+			call_return(t, (long)bytes);
+		else
+			call_return(t, -EINVAL);        /* the buffer is too small for one entry */
 	} else {
 		call_return(t, -EFAULT);
 	}

@@ -48,7 +48,11 @@ static bool is_on_no_disk(const struct statx *x)
 
 static bool is_new(const struct statx *x)
 {
-	return is_on_no_disk(x) || ns_of(x->stx_mask & STATX_BTIME ? x->stx_btime : x->stx_ctime) > began;
+	if (is_on_no_disk(x))
+		return true;
+	if (x->stx_mask & STATX_BTIME)
+		return metadata_is_recent(x->stx_btime);
+	return metadata_is_recent(x->stx_ctime);
 }
 
 static uint64_t birth_of(const struct statx *x)
@@ -110,14 +114,18 @@ uint64_t file_number(const char *path)
 {
 	struct statx x;
 
-	return metadata_read(path, 0, &x) ? metadata_of(&x, false)->number : 0;
+	if (!metadata_read(path, 0, &x))
+		return 0;
+	return metadata_of(&x, false)->number;
 }
 
 uint64_t file_entry_number(const char *path, uint64_t real)
 {
 	struct statx x;
 
-	return metadata_read(path, AT_SYMLINK_NOFOLLOW, &x) && is_new(&x) ? metadata_of(&x, true)->number : real;
+	if (!metadata_read(path, AT_SYMLINK_NOFOLLOW, &x) || !is_new(&x))
+		return real;
+	return metadata_of(&x, true)->number;
 }
 
 /* --- What programs see --- */
@@ -136,8 +144,10 @@ bool metadata_is_virtual(const struct statx *x)
 /* Replaces a timestamp that the real clock set during the run. */
 static void virtualize_time(const struct statx *x, struct statx_timestamp *at, uint64_t unix_ns)
 {
-	if (metadata_is_recent(*at) || is_on_no_disk(x))
-		*at = (struct statx_timestamp){ .tv_sec = (int64_t)(unix_ns / SECOND_NS), .tv_nsec = (uint32_t)(unix_ns % SECOND_NS) };
+	if (!metadata_is_recent(*at) && !is_on_no_disk(x))
+		return;
+	at->tv_sec = (int64_t)(unix_ns / SECOND_NS);
+	at->tv_nsec = (uint32_t)(unix_ns % SECOND_NS);
 }
 
 static bool is_shm_directory(const struct statx *x)
@@ -173,6 +183,9 @@ void metadata_virtualize(struct statx *x, bool by_name)
 	if (!sim.host || is_on_no_disk(x))
 		return;
 	x->stx_blksize = BLOCK_BYTES;
-	x->stx_size = S_ISDIR(x->stx_mode) ? BLOCK_BYTES : x->stx_size;
-	x->stx_blocks = S_ISLNK(x->stx_mode) ? 0 : (x->stx_size + BLOCK_BYTES - 1) / BLOCK_BYTES * (BLOCK_BYTES / 512);
+	if (S_ISDIR(x->stx_mode))
+		x->stx_size = BLOCK_BYTES;
+	x->stx_blocks = (x->stx_size + BLOCK_BYTES - 1) / BLOCK_BYTES * (BLOCK_BYTES / 512);
+	if (S_ISLNK(x->stx_mode))
+		x->stx_blocks = 0;
 }

@@ -114,9 +114,12 @@ bool proc_call(struct thread *t, int dir, uint64_t at)
 /* These calls need only their path translated.  The path is the first argument, or follows a directory. */
 void sys_with_path(struct thread *t)
 {
-	const bool at = t->call.nr == SYS_faccessat || t->call.nr == SYS_faccessat2;
+	const uint64_t *args = t->call.args;
 
-	proc_call(t, at ? (int)t->call.args[0] : AT_FDCWD, t->call.args[at]);
+	if (t->call.nr == SYS_faccessat || t->call.nr == SYS_faccessat2)
+		proc_call(t, (int)args[0], args[1]);
+	else
+		proc_call(t, AT_FDCWD, args[0]);
 }
 
 /* Reads the whole target of a link in /proc, because the program's buffer may hold only a part of an id. */
@@ -136,17 +139,21 @@ static void read_target(const struct thread *t, uint64_t name, const char *path,
 /* Translates ids (self, or a path in /proc) or an inode number (pipe:[1]).  Adds nothing if the target has neither. */
 static void translate_target(struct buf *shown, const char *path, char *target)
 {
-	char *id = target + (strncmp(target, PROC, strlen(PROC)) ? 0 : strlen(PROC)), *rest;
-	const char *bracket = *target == '/' ? NULL : strstr(target, ":[");
-	uint64_t number;
+	const char *bracket = strstr(target, ":[");
+	char *id = target, *rest;
 
+	if (!strncmp(target, PROC, strlen(PROC)))
+		id += strlen(PROC);
 	if (isdigit((unsigned char)*id)) {
 		buf_printf(shown, "%.*s%d", (int)(id - target), target, id_of((int)strtol(id, &rest, 10)));
 		if (!strncmp(rest, TASK, strlen(TASK)))
 			buf_printf(shown, TASK "%d", id_of((int)strtol(rest + strlen(TASK), &rest, 10)));
 		buf_puts(shown, rest);
-	} else if (bracket && isdigit((unsigned char)bracket[2]) && (number = file_number(path))) {
-		buf_printf(shown, "%.*s:[%" PRIu64 "]", (int)(bracket - target), target, number);
+	} else if (*target != '/' && bracket && isdigit((unsigned char)bracket[2])) {
+		const uint64_t number = file_number(path);
+
+		if (number)
+			buf_printf(shown, "%.*s:[%" PRIu64 "]", (int)(bracket - target), target, number);
 	}
 }
 

@@ -180,9 +180,12 @@ static bool is_one_of(const char *line, const char *const keys[])
 
 static void write_status(struct text *x)
 {
-	static const char *const ids[] = { "Tgid", "Pid", "PPid", "NStgid", "NSpid", "NSpgid", "NSsid", NULL },
-		*const memory[] = { "VmHWM", "VmRSS", "RssAnon", NULL }, *const none[] = { "RssFile", "RssShmem", "VmPTE", "VmSwap", NULL },
-		*const zero[] = { "TracerPid", "Ngid", "Cpus_allowed_list", "voluntary_ctxt_switches", "nonvoluntary_ctxt_switches", NULL };
+	static const char *const ids[] = { "Tgid", "Pid", "PPid", "NStgid", "NSpid", "NSpgid", "NSsid", NULL };
+	static const char *const memory[] = { "VmHWM", "VmRSS", "RssAnon", NULL };
+	static const char *const none[] = { "RssFile", "RssShmem", "VmPTE", "VmSwap", NULL };
+	static const char *const zero[] = {
+		"TracerPid", "Ngid", "Cpus_allowed_list", "voluntary_ctxt_switches", "nonvoluntary_ctxt_switches", NULL,
+	};
 
 	for (char *line = x->real, *end; (end = strchr(line, '\n')); line = end + 1) {
 		int key = (int)strcspn(line, ":") + 1;

@@ -85,7 +85,11 @@ void sys_getdents64(struct thread *t)
 {
 	const struct procfs_path dir = descriptor_path(t, (int)t->call.args[0]);
 	struct statx x;
+	bool in_proc;
 
-	if (metadata_read(dir.text, 0, &x) && x.stx_nlink && (sim.host || metadata_is_recent(x.stx_mtime) || procfs_has_device(dev_of(&x))))
-		listing_read(t, dir.text, procfs_has_device(dev_of(&x)));
+	if (!metadata_read(dir.text, 0, &x) || !x.stx_nlink)
+		return;
+	in_proc = procfs_has_device(dev_of(&x));
+	if (sim.host || in_proc || metadata_is_recent(x.stx_mtime))
+		listing_read(t, dir.text, in_proc);
 }

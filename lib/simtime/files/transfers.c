@@ -81,7 +81,9 @@ static long write_some(struct thread *t, uint64_t at, size_t n)
 	const struct call c = { SYS_write, { t->call.args[0], at, n } };
 
 	pty_sync(t);
-	return descriptor_ready(t, fd, POLLOUT) ? inject_nonblocking(t, fd, c) : -EAGAIN;
+	if (!descriptor_ready(t, fd, POLLOUT))
+		return -EAGAIN;
+	return inject_nonblocking(t, fd, c);
 }
 
 static long move_some(struct thread *t, uint64_t at, size_t n)
@@ -223,8 +225,12 @@ static long receive_nameless(struct thread *t, struct call c, const struct messa
 	    tracee_read(t, m->name_len_at, &len, sizeof(len)) && len >= 0)
 		tracee_poke(t, m->name_len_at, &(int){ 0 }, sizeof(len));
 	got = inject_syscall(t, c);
-	if (len >= 0)
-		tracee_poke(t, m->name_len_at, &(int){ got < 0 ? len : 0 }, sizeof(len));
+	if (len < 0)
+		return got;
+	/* A failed call leaves the length as it was. */
+	if (got >= 0)
+		len = 0;
+	tracee_poke(t, m->name_len_at, &len, sizeof(len));
 	return got;
 }
 
@@ -388,7 +394,10 @@ void sys_connect(struct thread *t)
 		result = inject_syscall(t, t->call);
 	if (!result || result == -EINPROGRESS) {
 		tracee_read(t, t->call.args[1], &to, MIN(t->call.args[2], sizeof(to)));
-		descriptor_set_kind(t, fd, outside_peer(t, fd, &to) ? KIND_OUTSIDE : KIND_SOCKET);
+		if (outside_peer(t, fd, &to))
+			descriptor_set_kind(t, fd, KIND_OUTSIDE);
+		else
+			descriptor_set_kind(t, fd, KIND_SOCKET);
 	}
 	if (blocks && (result == -EINPROGRESS || result == -EALREADY || result == -EAGAIN))
 		wait_for_descriptor(t, fd, POLLOUT);

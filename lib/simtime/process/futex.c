@@ -135,14 +135,15 @@ static void block(struct thread *t, uint32_t bits)
 {
 	const uint64_t *args = t->call.args, ns = timespec_read(t, args[3]);
 	const int command = (int)args[1] & FUTEX_CMD_MASK;
-	const int clock = args[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI ? CLOCK_REALTIME : CLOCK_MONOTONIC;
 
 	t->wait.futex = key_of(t, args[0]);
 	t->wait.futex_bitset = bits;
 	if (command == FUTEX_WAIT)
 		wait_begin(t, WAIT_FUTEX, deadline_after(ns));
+	else if (args[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI)
+		wait_until_clock(t, WAIT_FUTEX, CLOCK_REALTIME, ns);
 	else
-		wait_until_clock(t, WAIT_FUTEX, clock, ns);
+		wait_until_clock(t, WAIT_FUTEX, CLOCK_MONOTONIC, ns);
 }
 
 static void futex_wait(struct thread *t, uint32_t bits)

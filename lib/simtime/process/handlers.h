@@ -57,6 +57,8 @@ syscall_handler sys_sched_setattr;
 
 /* signals.c */
 syscall_handler sys_kill;
+syscall_handler sys_tgkill;
+syscall_handler sys_pidfd_send_signal;
 syscall_handler sys_rt_sigsuspend;
 syscall_handler sys_rt_sigtimedwait;
 syscall_handler sys_pause;

@@ -86,18 +86,26 @@ static uid_t user_of(const struct thread *t)
 	return (uid_t)procfs_number(text, "\nUid:", 10);
 }
 
+/* Returns the id by which a call of this kind selects the thread. */
+static int selector_of(const struct thread *t, int kind)
+{
+	switch (kind) {
+	case PRIO_PROCESS: return t->id;
+	case PRIO_PGRP: return t->process->group;
+	default: return (int)user_of(t);
+	}
+}
+
 /* True if the call of `t` applies to `other`. */
 static bool selects(const struct thread *t, const struct thread *other)
 {
-	const int id = (int)t->call.args[1];
+	const int kind = kind_of(&t->call), id = (int)t->call.args[1];
 
 	if (!other->process || other->wait.kind == WAIT_EXITED)
 		return false;
-	switch (kind_of(&t->call)) {
-	case PRIO_PROCESS: return other->id == (id ? id : t->id);
-	case PRIO_PGRP: return other->process->group == (id ? id : t->process->group);
-	default: return user_of(other) == (id ? (uid_t)id : user_of(t));
-	}
+	if (!id)
+		return selector_of(other, kind) == selector_of(t, kind);
+	return selector_of(other, kind) == id;
 }
 
 void sys_getpriority(struct thread *t)

@@ -156,31 +156,45 @@ static long send_to_many(struct thread *t, int id)
 	return result;
 }
 
+/* If the recipient is not a process of the run, the kernel returns the error. */
+static void send_if_known(struct thread *t, struct process *p, struct call c, int at)
+{
+	if (p)
+		call_return(t, send_to(t, p, c, at));
+	else
+		call_return(t, inject_syscall(t, c));
+}
+
+/* Handles the calls whose arguments start with an id and a signal. */
 void sys_kill(struct thread *t)
 {
+	const int id = (int)t->call.args[0];
+	const struct thread *to = thread_find(tid_of(id));
 	struct call c = t->call;
-	bool to_thread = c.nr == SYS_tgkill || c.nr == SYS_rt_tgsigqueueinfo;
-	int id = (int)c.args[0], at = to_thread ? 2 : 1;
-	struct process *p;
 
 	if (c.nr == SYS_kill && id <= 0 && id != INT32_MIN) {
 		call_return(t, send_to_many(t, id));
 		return;
 	}
-	if (c.nr == SYS_pidfd_send_signal) {
-		p = process_of_pidfd(t, id);
-	} else {
-		const struct thread *to = thread_find(tid_of(to_thread ? (int)c.args[1] : id));
+	c.args[0] = (uint64_t)(int64_t)tid_of(id);
+	send_if_known(t, to ? to->process : process_of(t, id), c, 1);
+}
 
-		p = to ? to->process : process_of(t, id);
-		c.args[0] = (uint64_t)(int64_t)tid_of(id);
-	}
-	if (to_thread)
-		c.args[1] = (uint64_t)(int64_t)tid_of((int)c.args[1]);
-	if (p)
-		call_return(t, send_to(t, p, c, at));
-	else
-		call_return(t, inject_syscall(t, c));
+/* Handles the calls whose arguments start with a process, a thread and a signal. */
+void sys_tgkill(struct thread *t)
+{
+	const int id = (int)t->call.args[0], tid = tid_of((int)t->call.args[1]);
+	const struct thread *to = thread_find(tid);
+	struct call c = t->call;
+
+	c.args[0] = (uint64_t)(int64_t)tid_of(id);
+	c.args[1] = (uint64_t)(int64_t)tid;
+	send_if_known(t, to ? to->process : process_of(t, id), c, 2);
+}
+
+void sys_pidfd_send_signal(struct thread *t)
+{
+	send_if_known(t, process_of_pidfd(t, (int)t->call.args[0]), t->call, 1);
 }
 
 /* --- Calls that wait --- */

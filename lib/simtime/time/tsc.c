@@ -203,7 +203,7 @@ static void replace_all(const struct thread *t, uint64_t address, const char *pa
 
 void tsc_exec(struct thread *t)
 {
-	char path[PATH_MAX + 64], line[PATH_MAX + 128], may[8];
+	char path[PATH_MAX + 64], line[PATH_MAX + 128], permissions[8];
 	unsigned long from, to, offset;
 	FILE *maps = fopen(PROCFS_PATH("/proc/%d/maps", t->process->pid), "re");
 
@@ -211,7 +211,9 @@ void tsc_exec(struct thread *t)
 		const char *name = strchr(line, '/');
 
 		/* The dynamic linker reads the clock only for its own statistics. */
-		if (!name || strstr(name, "/ld-linux") || sscanf(line, "%lx-%lx %7s %lx", &from, &to, may, &offset) != 4 || may[2] != 'x')
+		if (!name || strstr(name, "/ld-linux"))
+			continue;
+		if (sscanf(line, "%lx-%lx %7s %lx", &from, &to, permissions, &offset) != 4 || permissions[2] != 'x')
 			continue;
 		snprintf(path, sizeof(path), "/proc/%d/root%.*s", t->process->pid, (int)strcspn(name, "\n"), name);
 		replace_all(t, from, path, (off_t)offset, to - from);

@@ -97,7 +97,7 @@ static void assemble_fast_path(void)
 		"	xorl %ecx, %ecx\n"
 		"	.endm\n"
 
-		/* Runs the instructions that the patch has replaced, and then the rest of function `i`.  A wrapper has no flag. */
+		/* Runs the instructions that the patch has replaced, then the rest of function `i`.  A wrapper has no flag. */
 		"	.macro original i\n"
 		"9:	movq FLAG_AT + FUNCTION_SIZE * \\i, %rax\n"
 		"	testq %rax, %rax\n"

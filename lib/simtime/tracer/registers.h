@@ -44,7 +44,9 @@ static inline bool registers_write(int tid, struct registers *regs)
 
 static inline struct call registers_call(const struct registers *regs)
 {
-	return (struct call){ (long)regs->user.orig_rax, { regs->user.rdi, regs->user.rsi, regs->user.rdx, regs->user.r10, regs->user.r8, regs->user.r9 } };
+	const struct user_regs_struct *r = &regs->user;
+
+	return (struct call){ (long)r->orig_rax, { r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9 } };
 }
 
 static inline void registers_set_arguments(struct registers *regs, const struct call *c)

@@ -62,9 +62,8 @@ bool descriptor_permits(struct thread *t, int fd, short events)
 void descriptor_option(struct thread *t, int fd, int name, void *to, size_t bytes)
 {
 	struct option { char value[16]; socklen_t len; } option = { .len = (socklen_t)bytes };
-	const struct call c = {
-		SYS_getsockopt, { (uint64_t)fd, SOL_SOCKET, (uint64_t)name, offsetof(struct option, value), offsetof(struct option, len) }
-	};
+	const uint64_t value_at = offsetof(struct option, value), len_at = offsetof(struct option, len);
+	const struct call c = { SYS_getsockopt, { (uint64_t)fd, SOL_SOCKET, (uint64_t)name, value_at, len_at } };
 
 	assert(bytes <= sizeof(option.value));
 	remote_fd_call(t, c, POINTER_ARG(3) | POINTER_ARG(4), &option, sizeof(option));
