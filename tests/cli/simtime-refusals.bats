@@ -85,6 +85,7 @@ lock = _thread.allocate_lock(); lock.acquire(); lock.acquire()' </dev/null
 	run -1 netfault --hosts --seed 1 -n 'n1=perl -e "socket S, 17, 3, 0 or die"' </dev/null
 	assert_line "netfault: hint: simtime has refused socket(17, 3, 0) in 'perl' (EAFNOSUPPORT) on n1"
 	# SIOCGIFMEM would change nothing on Linux either.
+	# shellcheck disable=SC2016     # Perl's variable
 	run -1 netfault --hosts --seed 1 -n 'n1=perl -e "socket S, 2, 2, 0; ioctl S, 0x891f, \$r = pack q(a40), lo or die"' </dev/null
 	assert_line --partial "refused ioctl on a network interface in 'perl' (EPERM)"
 }
