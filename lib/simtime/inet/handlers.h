@@ -1,4 +1,4 @@
-/* handlers: the entry points for the calls on emulated sockets.  They leave any other descriptor to the later handlers. */
+/* handlers: the entry points for the calls on emulated sockets.  They leave other descriptors to the later handlers. */
 #ifndef SIMTIME_INET_HANDLERS_H
 #define SIMTIME_INET_HANDLERS_H
 

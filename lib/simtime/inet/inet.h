@@ -43,7 +43,7 @@ const struct buf *inet_proc_net(const struct thread *, const char *name, bool fr
 
 /* Returns a descriptor that is readable when inet_pump has work, or -1. */
 int inet_descriptor(void);
-/* Handles what happened outside the handlers: closes, reads that made room, and outside peers.  May set sched.fds_changed. */
+/* Handles closes, reads that made room, and outside peers.  May set sched.fds_changed. */
 void inet_pump(void);
 /* Runs the timers that are due. */
 void tcp_run_timers(void);

@@ -327,7 +327,8 @@ static void receive_line(struct wire_walk line)
 static void read_announced(struct buf *input)
 {
 	while (turn.stdin_bytes_pending) {
-		const ssize_t got = read(STDIN_FILENO, buf_room(input, turn.stdin_bytes_pending), turn.stdin_bytes_pending);
+		const size_t pending = turn.stdin_bytes_pending;
+		const ssize_t got = read(STDIN_FILENO, buf_room(input, pending), pending);
 
 		if (got < 0 && errno == EINTR)
 			continue;

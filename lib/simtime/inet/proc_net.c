@@ -2,7 +2,7 @@
  * proc_net: the lists and the counts of sockets in /proc/net, in the formats of proc_net(5).
  *
  * A text is generated when a read starts at offset 0, and kept for the following reads.  A program that reads it in
- * pieces thus gets whole lines, even if its sockets change in between.  Kernel addresses and table slots are shown as 0.
+ * pieces thus gets whole lines, even if its sockets change in between.  Kernel addresses are shown as 0.
  */
 #include "lib/simtime/inet/diag.h"
 #include "lib/simtime/kit/config.h"

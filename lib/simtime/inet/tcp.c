@@ -245,7 +245,7 @@ void tcp_user_close(struct sock *s, bool unread)
 		return;
 	}
 	tcp_detach(s);
-	s->tcp.last_rcv_ns = sched.now_ns;        /* the wait for the peer's FIN starts now */
+	s->tcp.last_rcv_ns = sched.now_ns;      /* the wait for the peer's FIN starts now */
 	tcp_timers_changed();
 	tcp_shutdown(s);
 }
