@@ -4,6 +4,13 @@
 
 #include "lib/simtime/tracer/tracer.h"
 
+/* aio.c */
+syscall_handler sys_io_setup;
+syscall_handler sys_io_destroy;
+syscall_handler sys_io_submit;
+syscall_handler sys_io_cancel;
+syscall_handler sys_io_getevents;
+
 /* changes.c */
 syscall_handler sys_change_name;
 syscall_handler sys_utimensat;
@@ -22,6 +29,10 @@ syscall_handler sys_ioctl;
 syscall_handler sys_close;
 syscall_handler sys_close_range;
 syscall_handler sys_dup3;
+
+/* direct.c */
+syscall_handler direct_sys_open;
+syscall_handler direct_sys_fcntl;
 
 /* disk.c */
 syscall_handler disk_sys_fsync;
@@ -44,6 +55,7 @@ syscall_handler journal_sys_mprotect;
 syscall_handler journal_sys_msync;
 syscall_handler journal_sys_ioctl;
 syscall_handler journal_sys_dup3;
+syscall_handler journal_sys_io_setup;
 syscall_handler journal_sys_change_name;
 syscall_handler journal_sys_open;
 

@@ -99,6 +99,8 @@ void call_return(struct thread *, long result);
 void call_copy_out(struct thread *, uint64_t at, const void *from, size_t n, long result);
 /* The same for an optional output, which is omitted if `at` is 0. */
 void call_copy_optional(struct thread *, uint64_t at, const void *from, size_t n, long result);
+/* Fails a call that Linux could have run, and records that for the report of a failure.  `what` names the call. */
+void call_refuse(struct thread *, const char *what, int error);
 /* Runs `as` instead of the thread's call, stops after it, and returns the result. */
 long call_execute(struct thread *, const struct call *as);
 /* The same for a call that has already started, such as vfork. */
@@ -141,6 +143,7 @@ enum {
 /* What a thread may do until its next stop. */
 struct page_grant {
 	uint64_t now_ns;
+	uint64_t read_ns;               /* the cost of a clock read */
 	uint64_t limit_ns;              /* a clock read that reaches this time stops */
 	const uint64_t *clock_base_ns;  /* each clock's reading at time 0; NEVER: make the call */
 	uint64_t stdin_bytes;           /* of netfault's input, ready to read */
@@ -165,6 +168,11 @@ void page_send_queued(struct thread *);                                 /* after
 /* After a trapped call: tries to patch its C function, so that later calls need not stop. */
 void fast_path_patch(const struct thread *);
 bool fast_path_is_copy(uint64_t at);    /* x86-64: is this the instruction that copies the data of a write? */
+
+/* --- mutex.c --- */
+
+/* Call this after the thread's mmap has mapped code at `address`.  It acts only on the GNU C library. */
+void mutex_redirect(const struct thread *, uint64_t address);
 
 /* --- fd_kind.c: the cache of what the descriptors are --- */
 
