@@ -189,7 +189,7 @@ int tracee_wait(struct thread *t)
 		if (WIFEXITED(status) || WIFSIGNALED(status)) {
 			tracer.hooks->exited(tid, status);
 			/* A thread that is killed during exec exits under the id of the main thread. */
-			if (!t->removed && t->process && t->process->exited)
+			if (!t->removed && t->process->exited)
 				tracer.hooks->exited(t->tid, status);
 			if (t->removed)
 				return -1;
