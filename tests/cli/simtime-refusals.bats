@@ -51,6 +51,15 @@ interrupt() {
 	assert_line "simtime: hint: simtime has refused clock_settime in 'set-clock.py' (EPERM)"
 }
 
+@test "simtime names a refused socket option and MSG_FASTOPEN" {
+	run -1 simtime -- /usr/bin/python3 -Sc 'import socket; socket.socket().setsockopt(socket.SOL_SOCKET, 60, 1)' </dev/null
+	assert_line "simtime: hint: simtime has refused setsockopt(level 1, option 60) in 'python3' (ENOPROTOOPT)"
+	run -1 simtime -- /usr/bin/python3 -Sc 'from socket import *
+server = create_server(("127.0.0.1", 0))
+socket().sendto(b"x", MSG_FASTOPEN, server.getsockname())' </dev/null
+	assert_line --partial 'refused a send with MSG_FASTOPEN'
+}
+
 @test "simtime names the call after a deadlock, and when a hung program is stopped" {
 	run -4 simtime -- /usr/bin/python3 -Sc 'import _thread, ctypes
 ctypes.CDLL(None).syscall(425, 1, 0)

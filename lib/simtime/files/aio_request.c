@@ -8,6 +8,7 @@
 #include "lib/simtime/files/changes.h"
 #include "lib/simtime/files/opened.h"
 #include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/refusals.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -82,8 +83,6 @@ static bool can_transfer(const struct submission *s)
 {
 	const enum fd_kind kind = descriptor_kind(s->thread, s->fd);
 
-	if (S_ISDIR(s->file.st.st_mode))
-		return false;
 	return kind == KIND_FILE || (kind == KIND_OUTSIDE && s->on_disk);
 }
 
@@ -101,8 +100,10 @@ static long check_transfer(const struct submission *s, struct vector *vector)
 		return -EOPNOTSUPP;
 	if ((s->file.flags & O_ACCMODE) == wrong_mode)
 		return -EBADF;
-	if (!can_transfer(s))
+	if (S_ISDIR(s->file.st.st_mode))
 		return -EINVAL;
+	if (!can_transfer(s))
+		return refusal_record(s->thread->process->pid, "io_submit on a pipe, socket or special file", EINVAL);
 	error = get_vector(s, vector);
 	if (error)
 		return error;
@@ -243,7 +244,9 @@ long aio_request_perform(struct thread *t, uint64_t at, struct aio_completion *c
 		return submit_flush(&s, SYS_fsync);
 	case IOCB_CMD_FDSYNC:
 		return submit_flush(&s, SYS_fdatasync);
+	case IOCB_CMD_POLL:
+		return refusal_record(t->process->pid, "io_submit with IOCB_CMD_POLL", EINVAL);  /* as before Linux 4.18 */
 	default:
-		return -EINVAL;         /* also IOCB_CMD_POLL, as before Linux 4.18 */
+		return -EINVAL;
 	}
 }

@@ -3,8 +3,10 @@
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/inet/udp.h"
 #include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/refusals.h"
 
 #include <netinet/udp.h>
+#include <stdio.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -98,6 +100,14 @@ static bool is_refused(int level, int name)
 	default:
 		return false;
 	}
+}
+
+static int refuse(const struct thread *t, const char *call)
+{
+	char what[64];
+
+	snprintf(what, sizeof(what), "%s(level %d, option %d)", call, (int)t->call.args[1], (int)t->call.args[2]);
+	return refusal_record(t->process->pid, what, ENOPROTOOPT);
 }
 
 /* True for frequent calls on a TCP socket whose result depends on no earlier option. */
@@ -196,7 +206,7 @@ long sock_setsockopt(struct sock *s, struct thread *t)
 	if (is_v6only && (s->bound || len < sizeof(int)))
 		return -EINVAL;
 	if (is_refused(option.level, option.name))
-		return -ENOPROTOOPT;
+		return refuse(t, "setsockopt");
 	if (!tracee_read(t, t->call.args[3], &value, len))
 		return -EFAULT;
 	if (!is_ignored(s, option.level, option.name))
@@ -256,7 +266,7 @@ long sock_getsockopt(struct sock *s, struct thread *t)
 	if (!tracee_read(t, len_at, &len, sizeof(len)))
 		return -EFAULT;
 	if (is_refused(level, name))
-		return -ENOPROTOOPT;
+		return refuse(t, "getsockopt");
 	len = MIN(len, VALUE_BYTES_MAX);
 	error = run_in_kernel(s, t, &value, (uintptr_t)&len);
 	if (error)

@@ -2,6 +2,7 @@
 #include "lib/simtime/inet/stream.h"
 #include "lib/simtime/inet/pair.h"
 #include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/refusals.h"
 
 #include <fcntl.h>
 #include <sys/param.h>
@@ -90,7 +91,7 @@ long stream_sendmsg(struct sock *s, struct thread *t, const struct message *m)
 	struct tcp_sock *tp = &s->tcp;
 
 	if (m->flags & MSG_FASTOPEN)
-		return -EOPNOTSUPP;
+		return refusal_record(t->process->pid, "a send with MSG_FASTOPEN", EOPNOTSUPP);
 	do {
 		const size_t room = writable_bytes(s), left = m->bytes - t->progress;
 		const size_t n = MIN(room, left);

@@ -7,8 +7,8 @@
 #ifndef SIMTIME_REFUSALS_H
 #define SIMTIME_REFUSALS_H
 
-/* `what` names the call.  Each call is recorded once per program name. */
-void refusal_record(int pid, const char *what, int error);
+/* `what` names the call.  Each call is recorded once per program name.  Returns -error. */
+int refusal_record(int pid, const char *what, int error);
 /* Prints the refusals, if there are any and netfault does not have them. */
 void refusals_report(void);
 

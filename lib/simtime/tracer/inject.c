@@ -30,8 +30,7 @@ void call_copy_optional(struct thread *t, uint64_t at, const void *from, size_t 
 
 void call_refuse(struct thread *t, const char *what, int error)
 {
-	refusal_record(t->process->pid, what, error);
-	call_return(t, -error);
+	call_return(t, refusal_record(t->process->pid, what, error));
 }
 
 /* Runs the thread to the exit of its current call.  Returns false if the thread has exited. */
