@@ -98,3 +98,16 @@ need() {
 	assert_output --regexp '^tcp +LISTEN .*,pid=PID,fd=[0-9]+\)\) *$'
 	assert_equal "${#lines[@]}" 1
 }
+
+@test "ss shows a listener on an IPv6 address as IPv6 only, as on Linux" {
+	command -v ss >/dev/null || skip "ss is not installed"
+	cat >listen.py <<-.
+		import os, socket
+		server = socket.socket(socket.AF_INET6)
+		server.bind(("::1", 7000))
+		server.listen()
+		os.system("ss -nlteH")
+	.
+	run -0 netfault --hosts --seed 1 -n 'n1=sleep 9' --client 'c1=/usr/bin/python3 -IS ./listen.py' </dev/null
+	assert_output --regexp '\[::1\]:7000 +\[::\]:\* .*v6only:1'
+}

@@ -20,7 +20,7 @@ on_host() {
 }
 
 @test "on a host, the reads of a loop grow to the cost of a poll, for each kind of clock" {
-	for clock in monotonic time rusage; do
+	for clock in monotonic time rusage sysinfo; do
 		on_host "$clock"
 		# At 100 ns each, there would be millions.
 		((reads > 90000 && reads < 120000)) || fail "$clock: $reads reads"

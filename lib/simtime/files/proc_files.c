@@ -25,12 +25,14 @@
 
 #define PROC "/proc/"
 
-struct text { const struct thread *t; int pid; char *real; struct buf out; };
+struct text { struct thread *t; int pid; char *real; struct buf out; };
 
 static void write_uptime(struct text *x)
 {
-	double s = (double)(BOOT_NS + sched.now_ns) / 1e9;
+	double s;
 
+	count_clock_read(x->t);
+	s = (double)(BOOT_NS + sched.now_ns) / 1e9;
 	buf_printf(&x->out, "%.2f %.2f\n", s, s);
 }
 

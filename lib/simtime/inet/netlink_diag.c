@@ -59,7 +59,9 @@ static void put_attributes(struct netlink_reply *r, const struct diag_entry *e, 
 {
 	const struct sock *s = e->sock;
 	const uint8_t shutdown = shutdown_bits(s);
-	const uint8_t v6only = sockopt_is_on(s, IPPROTO_IPV6, IPV6_V6ONLY);
+	/* Linux sets the option when a socket is bound to an address of IPv6. */
+	const bool has_ipv6_address = s->bound && !endpoint_is_any(&s->local) && !endpoint_is_v4(&s->local);
+	const uint8_t v6only = has_ipv6_address || sockopt_is_on(s, IPPROTO_IPV6, IPV6_V6ONLY);
 
 	netlink_put_attribute(r, INET_DIAG_SHUTDOWN, &shutdown, sizeof(shutdown));
 	if (s->family == AF_INET6 && (s->state == TCP_LISTEN || s->state == TCP_CLOSE))

@@ -78,6 +78,7 @@ void sys_sysinfo(struct thread *t)
 {
 	struct sysinfo info;
 
+	count_clock_read(t);
 	memset(&info, 0, sizeof(info));         /* the padding too */
 	info.uptime = (long)((BOOT_NS + sched.now_ns) / SECOND_NS);
 	info.totalram = MEMORY_BYTES;

@@ -32,6 +32,7 @@ static void get_time(struct thread *t, const struct timer *m)
 {
 	if (!m)
 		return;
+	count_clock_read(t);
 	if (t->call.args[1])
 		return_setting(t, t->call.args[1], m);
 	else
@@ -225,6 +226,7 @@ void sys_getitimer(struct thread *t)
 {
 	const uint32_t which = (uint32_t)t->call.args[0];
 
+	count_clock_read(t);
 	if (which <= ITIMER_PROF && t->call.args[1])
 		return_setting(t, t->call.args[1], interval_timer(t, (int)which));
 }
