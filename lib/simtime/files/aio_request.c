@@ -142,7 +142,7 @@ static void perform_write(struct submission *s, const struct vector *vector)
 
 static long submit_transfer(struct submission *s)
 {
-	struct vector vector;
+	struct vector vector = { 0 };
 	const long error = check_transfer(s, &vector);
 
 	if (error)

@@ -68,25 +68,24 @@ void charge_fast_reads(struct thread *t, uint64_t now_ns)
 }
 
 /* netfault must see any output before time advances, and must permit the advance. */
-static bool is_turn_over(void)
+static bool is_turn_over(uint64_t at_ns)
 {
-	return sim.netfault && (turn.wrote_stdout || sched.now_ns >= turn.busy_until_ns);
+	return sim.netfault && (turn.wrote_stdout || at_ns >= turn.busy_until_ns);
 }
 
 void charge_clock_read(struct thread *t)
 {
-	const uint64_t cost_ns = clock_read_cost(t);
+	const uint64_t end_ns = deadline_after(clock_read_cost(t));
 
-	sched.now_ns += cost_ns;
 	t->clock_reads++;
-	if (!is_spinning(t)) {
-		if (is_turn_over())
-			sched.hooks->end_turn(sched.now_ns);
-		return;
-	}
-	sched.last = NULL;
-	if (is_turn_over())
-		sched.hooks->end_turn(deadline_after(cost_ns));
+	/* For a thread that spins, netfault sees the duration of the read as a wait. */
+	if (is_spinning(t))
+		sched.last = NULL;
+	else
+		sched.now_ns = end_ns;
+	if (is_turn_over(end_ns))
+		sched.hooks->end_turn(end_ns);
+	sched.now_ns = later(sched.now_ns, end_ns);
 }
 
 void count_clock_read(struct thread *t)
