@@ -23,7 +23,7 @@ enum failure_source {
 	FAILURE_NONE, FAILURE_WARNING, FAILURE_CUT_OFF,
 	FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
 	FAILURE_TWICE,                  /* the two runs of --twice differ */
-	FAILURE_INPUT,                  /* a program is missing or misused, so the run has tested nothing */
+	FAILURE_INPUT,                  /* a program is missing, misused or never ready: nothing was tested */
 	FAILURE_STUCK,                  /* the run cannot continue with these options */
 	FAILURE_SYSTEM,                 /* netfault, simtime or the machine has failed */
 };
@@ -34,8 +34,10 @@ struct failure {
 	char message[PIPE_BUF];
 	off_t log_bytes;                /* the size of stderr before the message */
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
+	uint64_t ready_ns;              /* the run's time at which --ready succeeded, or 0 */
 	char dead[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES];      /* the process that died, and its error */
-	char rows[2 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass */
+	char rows[2 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass;
+					   with FAILURE_INPUT, the logs of a cluster that was never ready */
 	char unrepeatable[FAILURE_ERROR_BYTES]; /* why the seed may not reproduce the run; or empty */
 	char hint[FAILURE_ERROR_BYTES];         /* a possible cause outside the programs; or empty */
 };

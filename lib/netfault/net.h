@@ -133,6 +133,7 @@ struct net_options {
 	uint64_t look_ns;               /* what a look at the clock costs under virtual_time */
 	const struct net_node *client;  /* processes that are clients: no init, and the run ends when all of them have */
 	size_t clients;
+	const char *ready;              /* the command of --ready, whose host is the last client; or NULL */
 };
 
 /* Is it a filter for one direction of a wire, from stdin to stdout? */

@@ -180,6 +180,22 @@ void net_setup_client(struct net_setup *s, const struct opt_state *o)
 	s->client[s->options.clients++] = (struct net_node){ .name = name, .command = command };
 }
 
+void net_setup_ready(struct net_setup *s)
+{
+	static char name[] = "ready";
+	const char *command = s->options.ready;
+
+	if (!command)
+		return;
+	if (!*command)
+		die_usage("--ready '': the command is empty");
+	if (*owner_of(s, name))
+		die_usage("--ready runs on a host named '%s': give the %s another name", name, owner_of(s, name));
+	if (s->options.clients == NET_PROCESSES_MAX)
+		die_usage("--ready '%s': more than %d clients", command, NET_PROCESSES_MAX);
+	s->client[s->options.clients++] = (struct net_node){ .name = name, .command = command };
+}
+
 /* [NAME=]LISTEN=SERVER; LISTEN may be a port of this machine alone. */
 void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
 {

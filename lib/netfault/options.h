@@ -46,6 +46,8 @@ void net_setup_nodes(struct net_setup *, const struct opt_state *);
 void net_setup_peer(struct net_setup *, const struct opt_state *);
 void net_setup_group(struct net_setup *, const struct opt_state *);
 void net_setup_client(struct net_setup *, const struct opt_state *);
+/* Adds the client host of --ready, if that was given.  Call it after all other options. */
+void net_setup_ready(struct net_setup *);
 void net_setup_tcp(struct net_setup *, const struct opt_state *);
 void net_setup_service(struct net_setup *, const struct opt_state *);
 void net_setup_listen(struct net_setup *, const struct opt_state *, enum access);

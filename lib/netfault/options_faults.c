@@ -192,6 +192,8 @@ static void read_replay(struct net_options *o)
 		die(EXIT_SYSTEM, "cannot read '%s': %s", o->replay, why);
 	if (!o->replayed)
 		die(EXIT_DATA, "%s: %s", o->replay, why);
+	if (trace_replay_has_ready(o->replayed) && !o->ready)
+		die_usage("'%s' was recorded with --ready: give the same --ready", o->replay);
 	o->fault.seed = trace_replay_seed(o->replayed);
 	version = trace_replay_version(o->replayed);
 	if (strcmp(version, FAULTLINE_VERSION) != 0)

@@ -7,11 +7,13 @@
 
 #include <sys/types.h>
 
+enum { WORDS_LAST_BYTES = 1500 };
+
 struct words {
 	const char *name;               /* not copied; NULL: nothing is passed on */
 	struct buf partial;             /* an incomplete line */
 	struct buf tail;                /* the last lines */
-	char last[1500];                /* after words_end: the end of `tail` */
+	char last[WORDS_LAST_BYTES];    /* after words_end: the end of `tail` */
 };
 
 /* Reads once. Returns the number of bytes, 0 at the end, or -1 if nothing can be read yet. */

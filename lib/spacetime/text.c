@@ -213,6 +213,15 @@ static void put_connection(const struct spacetime *s, const struct trace_event *
 		put_line(s, out, &l);
 }
 
+/* The command of netfault --ready runs on the host "ready". */
+static void put_ready(const struct spacetime *s, const struct trace_event *e, FILE *out)
+{
+	struct line l = { .at = e->at, .src = wire_text_of("ready"), .arrow = "+++", .colour = FAULTY };
+
+	l.what = wire_text_of("succeeds");
+	put_line(s, out, &l);
+}
+
 void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	switch (e->kind) {
@@ -221,6 +230,7 @@ void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *
 	case TRACE_FAULT: put_fault(s, e, out); break;
 	case TRACE_START: case TRACE_DEATH: put_process(s, e, out); break;
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(s, e, out); break;
+	case TRACE_READY: put_ready(s, e, out); break;
 	case TRACE_HEADER: case TRACE_PEER: spacetime_add(s, e); break;
 	case TRACE_END: case TRACE_OTHER: break;
 	}

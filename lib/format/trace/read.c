@@ -231,7 +231,7 @@ static enum trace_event_kind kind_of(const struct wire_value *event)
 		{ "send", TRACE_SEND }, { "deliver", TRACE_DELIVER }, { "drop", TRACE_DROP }, { "duplicate", TRACE_DUPLICATE },
 		{ "corrupt", TRACE_CORRUPT }, { "fault", TRACE_FAULT }, { "start", TRACE_START }, { "death", TRACE_DEATH },
 		{ "peer", TRACE_PEER }, { "connect", TRACE_CONNECT }, { "close", TRACE_CLOSE }, { "reset", TRACE_RESET },
-		{ "end", TRACE_END },
+		{ "ready", TRACE_READY }, { "end", TRACE_END },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
@@ -260,7 +260,7 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 		if (read_ends(r, member, ev))
 			return -1;
 		return member[WHY].kind == WIRE_ABSENT ? 0 : read_why(r, &member[WHY], ev);
-	case TRACE_HEADER: case TRACE_END: case TRACE_OTHER:
+	case TRACE_HEADER: case TRACE_READY: case TRACE_END: case TRACE_OTHER:
 		break;
 	}
 	return 0;

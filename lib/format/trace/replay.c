@@ -19,7 +19,8 @@ struct trace_replay {
 	uint64_t seed;
 	char version[VERSION_BYTES_MAX + 1];
 	char start[OPTION_BYTES];
-	bool chained;
+	bool chained, has_ready;
+	uint64_t ready_ns;
 	struct trace_index messages;
 	char why[WHYS_MAX][TRACE_WHY_BYTES_MAX + 1];
 	size_t whys;
@@ -212,6 +213,11 @@ static int read_event(struct reading *r)
 		return read_send(r);
 	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP:
 		return read_about_message(r);
+	case TRACE_READY:
+		r->sending = NULL;
+		r->replay->has_ready = true;
+		r->replay->ready_ns = r->ev->at;
+		return 0;
 	case TRACE_FAULT:
 		r->sending = NULL;
 		return read_fault(r);
@@ -239,6 +245,11 @@ struct trace_replay *trace_replay_read(const char *path, char *why, size_t why_b
 	}
 	if (replay->orders)
 		qsort(replay->order, replay->orders, sizeof(*replay->order), compare_orders);
+	for (size_t i = 0; i < replay->orders; i++) {
+		uint64_t *at_ns = &replay->order[i].at_ns;
+
+		*at_ns = *at_ns > replay->ready_ns ? *at_ns - replay->ready_ns : 0;
+	}
 	return replay;
 }
 
@@ -266,6 +277,11 @@ const char *trace_replay_version(const struct trace_replay *replay)
 const char *trace_replay_start(const struct trace_replay *replay)
 {
 	return replay->start;
+}
+
+bool trace_replay_has_ready(const struct trace_replay *replay)
+{
+	return replay->has_ready;
 }
 
 bool trace_replay_chained(const struct trace_replay *replay)

@@ -9,6 +9,7 @@
  *     {"at":10,"event":"corrupt","src":"n1","dest":"n2","seq":1,"text":"{\"sr"}          what will arrive in its place
  *     {"at":25,"event":"deliver","src":"n1","dest":"n2","seq":1}
  *     {"at":26,"event":"drop","src":"n1","dest":"n2","seq":1,"copy":2,"why":"partition"}
+ *     {"at":28,"event":"ready"}                        the command of --ready has succeeded
  *     {"at":30,"event":"fault","fault":{"type":"crash","node":"n1","id":3,"for":"1s"}}   plan.h's print, no at
  *     {"at":30,"event":"death","node":"n1","signal":9,"asked":true}            or "status":3
  *     {"at":99,"event":"fault","fault":{"type":"restart",...},"ends":true}     by an earlier order's own time
@@ -47,6 +48,7 @@ enum trace_event_kind {
 	TRACE_DEATH, TRACE_END,
 	TRACE_PEER,
 	TRACE_CONNECT, TRACE_CLOSE, TRACE_RESET,        /* connections to servers */
+	TRACE_READY,
 	TRACE_OTHER,                    /* an event of a later version: to be passed over */
 };
 
@@ -91,6 +93,7 @@ void trace_death(struct trace *, uint64_t at, const char *node, int status, bool
 void trace_peer(struct trace *, uint64_t at, const char *node, bool gone);
 /* Its kind is CONNECT, CLOSE or RESET; why may be NULL. */
 void trace_connection(struct trace *, uint64_t at, enum trace_event_kind, struct trace_link, const char *why);
+void trace_ready(struct trace *, uint64_t at);
 void trace_end(struct trace *, uint64_t at);
 
 /* --- Reading --- */
@@ -167,7 +170,9 @@ const char *trace_replay_version(const struct trace_replay *);
 const char *trace_replay_start(const struct trace_replay *);
 /* True if the run used --fault-chain and reached its `calm`, which marks the end of a workload's load. */
 bool trace_replay_chained(const struct trace_replay *);
-/* Its faults, those that end others by time left out, with their times, which do not fall: a plan. */
+/* True if the trace has a `ready` event. */
+bool trace_replay_has_ready(const struct trace_replay *);
+/* Returns its faults as a plan, without those that end others by time.  Their times count from `ready`, if any. */
 const struct fault_order *trace_replay_orders(const struct trace_replay *, size_t *count);
 
 /* Texts are the replay's. */

@@ -291,6 +291,11 @@ void trace_connection(struct trace *t, uint64_t at, enum trace_event_kind kind, 
 	end(t, why ? PUT_TEXT(p, "why", text) : p);
 }
 
+void trace_ready(struct trace *t, uint64_t at)
+{
+	end(t, PUT(begin(t, at, 0), "ready\""));
+}
+
 void trace_end(struct trace *t, uint64_t at)
 {
 	end(t, PUT(begin(t, at, 0), "end\""));

@@ -40,7 +40,7 @@ void lockstep_freeze(struct lockstep *l)
 	char at[DURATION_BYTES];
 	size_t left;
 
-	frozen = l->router.now_ns == l->options->until_ns;
+	frozen = l->router.now_ns == l->until_ns;
 	duration_write(at, l->router.now_ns / 1000000 * 1000000);
 	if (!frozen && !signals_came())
 		warn("--stop has had no effect, because the run ended at %s: give an earlier --until", at);

@@ -13,6 +13,7 @@
 #include "lib/base/buf.h"
 #include "lib/format/inodes.h"
 #include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/lockstep/readiness.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/words.h"
 
@@ -112,6 +113,8 @@ struct lockstep {
 	uint64_t numbers;
 	struct buf ready;               /* records of lines that have arrived now */
 
+	struct readiness readiness;
+	uint64_t until_ns;              /* --until on the run's clock, or see readiness.h; FAULT_NEVER: none */
 	uint64_t drain_ns;              /* when answers are waited for no longer; FAULT_NEVER: not yet */
 	struct buf print;               /* for stdout */
 	int broken;                     /* errno of a write of it that failed */

@@ -60,6 +60,7 @@ bool party_start(struct party *p)
 	p->killed = false;
 	if (p->end.kind == ROUTER_NODE)
 		router_started(&p->end);
+	readiness_party_started(p);
 	party_schedule(p);
 	return true;
 }
@@ -119,6 +120,10 @@ static void died(struct party *p)
 		run_stop(l, EXIT_USAGE);
 		return;
 	}
+	if (p == l->readiness.probe) {
+		readiness_probe_exited(l, status);
+		return;
+	}
 	/* A host keeps its power, so a later crash can still lose what the process left unflushed. */
 	p->killed = l->options->hosts;
 	if (p->journal && !p->killed)
@@ -137,6 +142,8 @@ static void died(struct party *p)
 	party_log_exit(p, status, !l->options->restart, l->options->restart);
 	if (l->options->restart)
 		p->restart_ns = l->router.now_ns + p->end.restart_ms * 1000000;
+	else if (l->readiness.waiting)
+		l->over = true;
 	router_down(&p->end, true);
 }
 

@@ -45,15 +45,17 @@ uint64_t run_until(const struct lockstep *l)
 	if (l->ready.len)
 		return l->router.now_ns;
 	return least(least(least(traffic_next(t), router_faults_due(&l->router)),
-			   least(l->options->until_ns, router_builtin_due(&l->router))),
+			   least(l->until_ns, router_builtin_due(&l->router))),
 		     least(next_input(l), l->router.now_ns + LOCKSTEP_SLICE_NS));
 }
 
 /* Once stdin has been sent, answers are waited for a while. */
 static void look_at_end(struct lockstep *l)
 {
+	const bool has_clients = l->options->clients > (l->options->ready ? 1 : 0);
+
 	if (l->ready.len || l->options->workload || l->input_next < l->input->count || l->clients_left ||
-	    ((l->options->until_ns != FAULT_NEVER || l->options->hosts) && !l->options->clients))
+	    ((l->options->until_ns != FAULT_NEVER || l->options->hosts) && !has_clients))
 		return;
 	/* What could not be asked yet: the nodes have their time to begin first. */
 	if (l->router.held.len)
@@ -133,12 +135,17 @@ static void step(struct lockstep *l)
 		return;
 	}
 	next = least(least(arrival, fault), least(inside, least(due, input)));
-	if (next == FAULT_NEVER && l->options->until_ns == FAULT_NEVER) {
+	if (next == FAULT_NEVER && l->until_ns == FAULT_NEVER) {
 		asleep(l);
 		return;
 	}
-	if (next >= l->options->until_ns || next > l->drain_ns) {
-		l->router.now_ns = least(l->options->until_ns, l->drain_ns);
+	if (next >= l->until_ns && l->readiness.waiting) {
+		l->router.now_ns = l->until_ns;
+		readiness_expire(l);
+		return;
+	}
+	if (next >= l->until_ns || next > l->drain_ns) {
+		l->router.now_ns = least(l->until_ns, l->drain_ns);
 		if (l->router.now_ns == l->drain_ns)
 			end_of_drain(l);
 		l->over = true;
@@ -273,7 +280,7 @@ static void cut_off_clients(struct lockstep *l)
 {
 	char at[DURATION_BYTES];
 
-	duration_write(at, l->router.now_ns);
+	duration_write(at, l->options->until_ns);
 	for (struct party *p = l->party + l->nodes; p < l->party + l->parties && l->status == EXIT_DONE; p++) {
 		if (!p->pid)
 			continue;
@@ -281,6 +288,19 @@ static void cut_off_clients(struct lockstep *l)
 			failure_warn(FAILURE_CUT_OFF, "", "%s has not finished at --until %s", p->end.label, at);
 		l->status = EXIT_NO;
 	}
+}
+
+/* Ends a run whose clients and faults have started. */
+static void end_test(struct lockstep *l)
+{
+	const struct net_options *o = l->options;
+
+	if (o->stop)
+		lockstep_freeze(l);
+	if (o->hosts && l->router.now_ns == l->until_ns)
+		cut_off_clients(l);
+	if (o->hosts && o->fault.nemesis && !l->router.faulted && l->status == EXIT_DONE && !lockstep_was_frozen())
+		warn_of_no_fault(l);
 }
 
 static void end_run(struct router *r, enum exit_status status)
@@ -296,7 +316,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 		.put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse, .replayed = replay_order,
 		.end = end_run,
 	};
-	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER };
+	struct lockstep l = { .options = options, .input = input, .until_ns = options->until_ns, .drain_ns = FAULT_NEVER };
 
 	if (options->virtual_time) {
 		aslr_disable();
@@ -309,20 +329,15 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	running = &l;
 	make_all(&l);
 	replay_open(&l);
-	for (size_t i = 0; i < l.parties && !l.over && !signals_came(); i++)
-		party_start(&l.party[i]);
+	readiness_start(&l);
 	loop(&l);
-	if (options->stop)
-		lockstep_freeze(&l);
-	if (options->hosts && l.router.now_ns == options->until_ns)
-		cut_off_clients(&l);
-	if (options->hosts && options->fault.nemesis && !l.router.faulted && l.status == EXIT_DONE &&
-	    !lockstep_was_frozen())
-		warn_of_no_fault(&l);
+	if (!l.readiness.waiting)
+		end_test(&l);
 	/* A server cannot shut down cleanly once its network and its clock have stopped. */
 	if (options->hosts)
 		process_kill_all(&l);
 	process_end_all(&l);
+	readiness_finish(&l);
 	running = NULL;
 	post_flush(&l);
 	l.status = router_close(&l.router, l.status);

@@ -178,6 +178,16 @@ static bool is_real_time(const struct router *r)
 	return r->calls->update_clock;
 }
 
+/* Returns the fault model's next deadline on the run's clock. */
+static uint64_t next_deadline(const struct router *r)
+{
+	const uint64_t deadline_ns = fault_net_deadline(r->faults.traffic->net);
+
+	if (r->faults.traffic->faults_held || deadline_ns == FAULT_NEVER)
+		return FAULT_NEVER;
+	return r->fault_origin_ns + deadline_ns;
+}
+
 /*
  * Applies the faults that are due, and returns the time that it has reached. Real time takes one deadline per step, so
  * that a brief reset of a proxy does not start and end in one step. It takes one step even if the turn has none left.
@@ -189,12 +199,12 @@ static uint64_t advance(struct router *r)
 	uint64_t until_ns;
 
 	do {
-		until_ns = is_real_time(r) ? least(fault_net_deadline(net), r->now_ns) : r->now_ns;
-		fault_net_advance(net, until_ns, &out);
+		until_ns = is_real_time(r) ? least(next_deadline(r), r->now_ns) : r->now_ns;
+		fault_net_advance(net, until_ns - r->fault_origin_ns, &out);
 		apply_orders(r, &out);
 		r->fault_steps -= r->fault_steps > 0;
 	} while (until_ns < r->now_ns && r->fault_steps);
-	return fault_net_deadline(net) <= r->now_ns ? until_ns : r->now_ns;
+	return next_deadline(r) <= r->now_ns ? until_ns : r->now_ns;
 }
 
 /* An order takes effect immediately, ahead of the overdue faults for which this turn has no steps left. */
@@ -207,8 +217,8 @@ const char *router_order(struct router *r, const struct fault_order *o, uint64_t
 
 	*id = 0;
 	router_update_clock(r);
-	at_ns = is_real_time(r) && fault_net_deadline(net) <= r->now_ns ? advance(r) : r->now_ns;
-	why = fault_net_order(net, at_ns, o, &out);
+	at_ns = is_real_time(r) && next_deadline(r) <= r->now_ns ? advance(r) : r->now_ns;
+	why = fault_net_order(net, at_ns - r->fault_origin_ns, o, &out);
 	if (why)
 		return why;
 	for (size_t i = 0; i < out.count; i++)
@@ -228,7 +238,20 @@ uint64_t router_faults_due(const struct router *r)
 {
 	if (r->options->maelstrom && !r->all_ready)
 		return FAULT_NEVER;
-	return least(fault_net_deadline(r->faults.traffic->net), next_step(r));
+	return least(next_deadline(r), next_step(r));
+}
+
+void router_hold_faults(struct router *r)
+{
+	r->faults.traffic->faults_held = true;
+}
+
+void router_release_faults(struct router *r)
+{
+	r->faults.traffic->faults_held = false;
+	r->fault_origin_ns = r->now_ns;
+	if (r->faults.trace)
+		trace_ready(traffic_trace(r->faults.traffic), r->now_ns);
 }
 
 void router_faults(struct router *r)

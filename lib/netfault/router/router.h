@@ -126,6 +126,7 @@ struct router {
 	const struct net_options *options;
 	const struct router_calls *calls;
 	uint64_t now_ns;                /* since the start; never decreases */
+	uint64_t fault_origin_ns;       /* when the fault model's clock showed 0; not 0 only with --ready */
 	size_t fault_steps;             /* real time: how many more deadlines of faults this turn may apply */
 	bool quiet;                     /* print no warnings: the second run of --twice */
 	bool closing;                   /* shutting down: lines for unknown names do not count as lost */
@@ -255,6 +256,9 @@ bool router_reject_unknown_dest(struct router_end *from, const char *line, size_
 /* Applies the faults that are due. router_faults_due returns the time of the next one, or FAULT_NEVER. */
 void router_faults(struct router *);
 uint64_t router_faults_due(const struct router *);
+/* For --ready: no fault applies between these two calls.  The second one starts the fault model's clock. */
+void router_hold_faults(struct router *);
+void router_release_faults(struct router *);
 /* Call when a node's process has started, to send its init, and when it has exited, with the status of waitpid. */
 void router_started(struct router_end *);
 void router_exited(struct router_end *, int status, bool requested);

@@ -259,7 +259,9 @@ static bool send_drawn(struct traffic *t, uint64_t now, struct traffic_link *l, 
 	struct fault_fate fate = { .why = FAULT_PASSES, .copies = 1 };
 	bool goes = false;
 
-	if (l->version != fault_net_version(t->net)) {
+	if (t->faults_held) {
+		l->perfect = true;
+	} else if (l->version != fault_net_version(t->net)) {
 		l->version = fault_net_version(t->net);
 		fault_net_settings(t->net, l->names.src.p, l->names.src.len, l->from_index,
 				   l->names.dest.p, l->names.dest.len, l->to_index, &l->settings);

@@ -64,6 +64,7 @@ struct traffic_message {
 struct traffic {
 	struct traffic_options options;
 	struct fault_net *net;          /* the caller starts and ends its faults */
+	bool faults_held;               /* the caller's: the settings of links do not apply yet */
 	struct traffic_queue queue;     /* the messages under way */
 	size_t bytes, of_clients;       /* their size; how many are from or to a client */
 	uint64_t overflowed;            /* dropped as too much was under way */

@@ -85,9 +85,14 @@ struct extent items_read_trace(struct items *all, const char *path)
 	struct trace_reader *r = trace_reader_open(path);
 	struct extent extent = { .requests = 0 };
 	struct buf nodes = { 0 };
+	uint64_t ready_ns = 0;
 	struct trace_event e;
 
 	while (r && trace_next(r, &e) > 0) {
+		/* The times of a plan, --calm and --until count from readiness. */
+		if (e.kind == TRACE_READY)
+			ready_ns = e.at;
+		e.at -= ready_ns;
 		if (e.kind == TRACE_HEADER)
 			list_nodes(&e, &nodes);
 		if (e.kind == TRACE_FAULT && !e.ends)

@@ -64,6 +64,21 @@ static void print_shrunk(const struct shrunk *s, uint64_t until_ns)
 	}
 }
 
+/* Returns the length of the repeated run, as --until counts it. */
+static uint64_t duration_of(const struct report *page, const struct verdict *v)
+{
+	return page->bands.end_ns - least(page->bands.end_ns, v->failure.ready_ns);
+}
+
+/* The other rows count from the start of the run, as the trace and the logs do. */
+static void explain_readiness(struct report *page, uint64_t ready_ns)
+{
+	const uintmax_t ms = ready_ns / 1000000;
+
+	buf_printf(&page->rows, REPORT_ROW "at %ju.%03ju s; the plan, --calm and --until count from then\n", "ready",
+		   ms / 1000, ms % 1000);
+}
+
 /* Returns false if the runs have no input. */
 static bool write_input(struct pool *p, const char *directory)
 {
@@ -109,6 +124,8 @@ static bool explain(struct report *page, const char *judge, const struct verdict
 	    !fnmatch("lincheck?( *([!;&|<>$#`\n])) history", judge, FNM_EXTMATCH))
 		report_contradiction(page, judge + strlen("lincheck"), &why);
 	buf_release(&why);
+	if (v->failure.ready_ns)
+		explain_readiness(page, v->failure.ready_ns);
 	report_explain(page, &v->failure);
 	if (page->hosts)
 		quote_bad_input(page, &v->log);
@@ -185,7 +202,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	report_unrepeatable(&page, &page.rows);
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
-	print_shrunk(s, o->hosts && repeated ? page.bands.end_ns : s->after.until_ns);
+	print_shrunk(s, o->hosts && repeated ? duration_of(&page, &v) : s->after.until_ns);
 	visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	/* Without a directory, as in a read-only checkout, the printed report is all there is. */

@@ -79,6 +79,8 @@ static enum exit_status report_obstacle(uint64_t seed, const struct verdict *v)
 		fputs(v->log.at, stderr);
 	else
 		warn("seed %ju: %.*s", (uintmax_t)seed, (int)why.len, why.at);
+	if (v->failure.source == FAILURE_INPUT)
+		visible_print(stderr, v->failure.rows, strlen(v->failure.rows));
 	buf_release(&why);
 	return v->status < EXIT_SYSTEM ? (enum exit_status)v->status : EXIT_SYSTEM;
 }

@@ -50,7 +50,7 @@ static bool is_same(void *what, uint64_t i, const struct verdict *v)
 
 	(void)i;
 	if (same)
-		s->failed_ns = v->failure.at_ns;
+		s->failed_ns = v->failure.at_ns - least(v->failure.at_ns, v->failure.ready_ns);
 	return same;
 }
 

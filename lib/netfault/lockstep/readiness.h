@@ -1,0 +1,38 @@
+/*
+ * readiness: --ready runs its command, the probe, on a client host until it succeeds.
+ *
+ * Until then only the nodes run, on a network without faults.  The other clients and the faults start at that moment,
+ * and --until counts from it.  The trace, the logs and the histories keep counting from the start of the run.
+ *
+ * Invariant: while `waiting`, the run's until_ns is the deadline of the current attempt, or else the limit.
+ */
+#ifndef LOCKSTEP_READINESS_H
+#define LOCKSTEP_READINESS_H
+
+#include "lib/netfault/words.h"
+
+struct lockstep;
+struct party;
+
+struct readiness {
+	struct party *probe;            /* the last party; NULL without --ready */
+	bool waiting;                   /* the probe has not succeeded yet */
+	uint64_t limit_ns;              /* the time at which the run gives up */
+	uint64_t timeout_ns, pause_ns;  /* of the next attempt, and after it */
+	int status;                     /* of the last attempt that exited, as from waitpid */
+	bool hung;                      /* the last attempt did not exit in time */
+	char log[WORDS_LAST_BYTES];     /* the last output of the probe */
+};
+
+/* Starts the nodes and the probe.  Without --ready, it starts the nodes and the clients. */
+void readiness_start(struct lockstep *);
+/* Call when the process of a party has started. */
+void readiness_party_started(struct party *);
+/* Call when the probe has exited by itself, with the status of waitpid. */
+void readiness_probe_exited(struct lockstep *, int status);
+/* Call when a waiting run has reached its until_ns.  Kills the attempt, or ends the run. */
+void readiness_expire(struct lockstep *);
+/* Call after all hosts have ended.  Turns a run that was never ready into an error of the setup. */
+void readiness_finish(struct lockstep *);
+
+#endif
