@@ -54,6 +54,7 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	/* The last warning may be unrelated to the run's end. */
 	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
 	f.ready_ns = recorded.ready_ns;
+	f.coverage = recorded.coverage;
 	memcpy(f.unrepeatable, recorded.unrepeatable, sizeof(f.unrepeatable));
 	memcpy(f.hint, recorded.hint, sizeof(f.hint));
 	if (replaces || (recorded.source <= FAILURE_CUT_OFF && source >= recorded.source))

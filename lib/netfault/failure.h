@@ -7,6 +7,8 @@
 #ifndef NETFAULT_FAILURE_H
 #define NETFAULT_FAILURE_H
 
+#include "lib/netfault/coverage.h"
+
 #include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -40,6 +42,7 @@ struct failure {
 					   with FAILURE_INPUT, the logs of a cluster that was never ready */
 	char unrepeatable[FAILURE_ERROR_BYTES]; /* why the seed may not reproduce the run; or empty */
 	char hint[FAILURE_ERROR_BYTES];         /* a possible cause outside the programs; or empty */
+	struct coverage coverage;       /* of a run that has passed */
 };
 
 /* Call this before any process starts. */

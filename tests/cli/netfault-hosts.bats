@@ -418,6 +418,6 @@ delays() {
 	run -0 "${search[@]}" --every 1h </dev/null
 	assert_line '2 seeds, none fails; 2 passed with a warning, first seed 1'
 	assert_line --regexp 'warning +the nemesis started no fault'
-	run -0 "${search[@]}" --every 100ms </dev/null
+	run -0 --separate-stderr "${search[@]}" --every 100ms </dev/null
 	assert_output '2 seeds, none fails'
 }

@@ -12,6 +12,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/format/inodes.h"
+#include "lib/netfault/lockstep/census.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/lockstep/readiness.h"
 #include "lib/netfault/router/router.h"
@@ -63,6 +64,7 @@ struct party {
 	uint64_t requests;              /* of a client, so far */
 	bool cut_short;                 /* it had as many as it may: its input has ended */
 	bool told_late;                 /* that it prints when it is not its turn */
+	bool exchanged_data;            /* with another node, if the run has a census */
 	const char *journal;            /* --lose-unsynced: a directory */
 
 	/* Time. */
@@ -113,6 +115,7 @@ struct lockstep {
 	uint64_t numbers;
 	struct buf ready;               /* records of lines that have arrived now */
 
+	struct census census;
 	struct readiness readiness;
 	uint64_t until_ns;              /* --until on the run's clock, or see readiness.h; FAULT_NEVER: none */
 	uint64_t drain_ns;              /* when answers are waited for no longer; FAULT_NEVER: not yet */

@@ -60,13 +60,14 @@ enum router_loss post_put(struct router_end *e, struct router_end *from, const c
 	struct lockstep *l = to->l;
 	const struct ready r = { .to = to, .starts = to->starts, .len = len };
 
-	(void)from;
 	if (to == &l->own) {
 		print(l, line, len);
 		return ROUTER_DELIVERED;
 	}
 	if (to->held.len + to->input.len > l->options->queue_bytes_max || l->ready.len > 2 * l->options->queue_bytes_max)
 		return LOSS_QUEUE;
+	if (l->options->hosts)
+		census_packet((struct party *)from, to, line, len);
 	buf_add(&l->ready, &r, sizeof(r));
 	buf_add(&l->ready, line, len);
 	return ROUTER_DELIVERED;

@@ -314,7 +314,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 {
 	static const struct router_calls calls = {
 		.put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse, .replayed = replay_order,
-		.end = end_run,
+		.faults_applied = census_faults, .end = end_run,
 	};
 	struct lockstep l = { .options = options, .input = input, .until_ns = options->until_ns, .drain_ns = FAULT_NEVER };
 
@@ -329,6 +329,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	running = &l;
 	make_all(&l);
 	replay_open(&l);
+	census_open(&l);
 	readiness_start(&l);
 	loop(&l);
 	if (!l.readiness.waiting)
@@ -338,6 +339,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 		process_kill_all(&l);
 	process_end_all(&l);
 	readiness_finish(&l);
+	census_close(&l);
 	running = NULL;
 	post_flush(&l);
 	l.status = router_close(&l.router, l.status);

@@ -171,6 +171,8 @@ static void apply_orders(struct router *r, const struct fault_out *out)
 	}
 	if (r->calls->faults_changed)
 		r->calls->faults_changed(r);
+	if (r->calls->faults_applied)
+		r->calls->faults_applied(r, out);
 }
 
 static bool is_real_time(const struct router *r)

@@ -116,6 +116,8 @@ struct router_calls {
 	const char *(*proxy)(struct router *, const struct net_tcp *, enum wire_code *);
 	/* Called after faults have started or ended. May be NULL. */
 	void (*faults_changed)(struct router *);
+	/* The same, with the orders that were applied. May be NULL. */
+	void (*faults_applied)(struct router *, const struct fault_out *);
 	/* Ends the run with this status. */
 	void (*end)(struct router *, enum exit_status);
 	/* During a replay: true if the trace has the fault that a client requests. If NULL, the fault is applied. */

@@ -1,5 +1,6 @@
 /* seeds: see seeds.h. The search. */
 #include "lib/netfault/seeds/inside.h"
+#include "lib/netfault/seeds/summary.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 
@@ -11,6 +12,7 @@ struct search {
 	const struct seeds_options *options;
 	uint64_t warned, first_warned;  /* the number of runs that passed with a warning, and the lowest of them */
 	struct failure warning;         /* of that run */
+	struct summary summary;
 };
 
 static struct recipe make(void *what, uint64_t i)
@@ -28,6 +30,7 @@ static bool fails(void *what, uint64_t i, const struct verdict *v)
 		s->first_warned = i;
 		s->warning = v->failure;
 	}
+	summary_add(&s->summary, i, &v->failure.coverage);
 	return v->status;
 }
 
@@ -35,6 +38,8 @@ static void print_passed(const struct search *s)
 {
 	const struct seeds_range *range = &s->options->range;
 
+	/* The summary goes to stderr and comes first, because scripts match stdout or the last line. */
+	summary_print(&s->summary);
 	printf("%ju seed%s, none fails", (uintmax_t)range->count, range->count == 1 ? "" : "s");
 	if (s->warned)
 		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warned,

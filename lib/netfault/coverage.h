@@ -1,0 +1,26 @@
+/* coverage: what a passing run of --hosts has tested.  A run reports it to its search, in the failure record. */
+#ifndef NETFAULT_COVERAGE_H
+#define NETFAULT_COVERAGE_H
+
+#include "lib/base/json/wire.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum coverage_phase {
+	COVERAGE_BEFORE,                /* no fault has started yet */
+	COVERAGE_DURING,                /* at least one fault is in force */
+	COVERAGE_AFTER,                 /* between two faults, or after the last one */
+	COVERAGE_PHASES,
+};
+
+struct coverage {
+	bool measured;                  /* false: the other fields are 0 */
+	bool has_history;
+	bool write_before_fault;        /* some fault started after a write was acknowledged */
+	uint64_t faults;                /* started by the plan or the nemesis */
+	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */
+	char silent_node[WIRE_NAME_BYTES_MAX + 1];      /* the first that exchanged no data with another; or empty */
+};
+
+#endif

@@ -1,0 +1,61 @@
+/* summary: see summary.h */
+#include "lib/netfault/seeds/summary.h"
+#include "lib/base/err.h"
+
+#include <string.h>
+
+void summary_add(struct summary *s, uint64_t run, const struct coverage *c)
+{
+	if (!c->measured)
+		return;
+	s->runs++;
+	s->histories += c->has_history;
+	s->faults += c->faults;
+	for (int phase = 0; phase < COVERAGE_PHASES; phase++)
+		s->succeeded[phase] += c->succeeded[phase];
+	s->without_write += c->has_history && c->faults && !c->write_before_fault;
+	if (!*c->silent_node)
+		return;
+	if (!s->with_silent_node || run < s->silent_run) {
+		s->silent_run = run;
+		memcpy(s->silent_node, c->silent_node, sizeof(s->silent_node));
+	}
+	s->with_silent_node++;
+}
+
+static const char *plural(uint64_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
+static bool is_common(const struct summary *s, uint64_t runs)
+{
+	return 2 * runs >= s->runs;
+}
+
+static void print_counts(const struct summary *s)
+{
+	const uintmax_t before = s->succeeded[COVERAGE_BEFORE], during = s->succeeded[COVERAGE_DURING];
+	const uintmax_t after = s->succeeded[COVERAGE_AFTER], all = before + during + after, faults = s->faults;
+
+	if (s->histories)
+		warn("%ju operation%s succeeded: %ju before, %ju during and %ju after %ju fault%s", all, plural(all),
+		     before, during, after, faults, plural(faults));
+	else
+		warn("%ju fault%s; no operations to count, because no client wrote JSON lines to the file 'history'",
+		     faults, plural(faults));
+}
+
+void summary_print(const struct summary *s)
+{
+	if (!s->runs)
+		return;
+	print_counts(s);
+	if (is_common(s, s->without_write))
+		warn("warning: no write was acknowledged before a fault in %ju of %ju seed%s: "
+		     "use --ready, or raise --calm", (uintmax_t)s->without_write, (uintmax_t)s->runs, plural(s->runs));
+	if (is_common(s, s->with_silent_node))
+		warn("warning: a node, such as '%s', never exchanged data with another node in %ju of %ju seed%s: "
+		     "check that the nodes form one cluster", s->silent_node, (uintmax_t)s->with_silent_node,
+		     (uintmax_t)s->runs, plural(s->runs));
+}

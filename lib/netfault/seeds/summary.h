@@ -1,0 +1,25 @@
+/*
+ * summary: adds up what the passing runs of a search have tested, and warns if that is too little.
+ *
+ * Random faults leave a few seeds of any search without effect, so a warning needs at least half of the seeds.
+ */
+#ifndef SEEDS_SUMMARY_H
+#define SEEDS_SUMMARY_H
+
+#include "lib/netfault/coverage.h"
+
+struct summary {
+	uint64_t runs, histories, faults;
+	uint64_t succeeded[COVERAGE_PHASES];
+	uint64_t without_write;         /* runs with a history and faults, in which no fault followed a write */
+	uint64_t with_silent_node;
+	uint64_t silent_run;            /* the first of those runs, and its node */
+	char silent_node[WIRE_NAME_BYTES_MAX + 1];
+};
+
+/* Adds run number `run` of the search.  The order of the calls does not affect the result. */
+void summary_add(struct summary *, uint64_t run, const struct coverage *);
+/* Prints to stderr.  Prints nothing if no run was measured. */
+void summary_print(const struct summary *);
+
+#endif
