@@ -25,6 +25,11 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
+# schedule TRACE: prints the faults with their times since readiness.
+schedule() {
+	jq -cs 'first(.[] | select(.event == "ready").at) as $ready | .[] | select(.event == "fault") | .at -= $ready' "$1"
+}
+
 # faults TRACE
 faults() {
 	grep '"event":"fault"' "$1"
@@ -54,7 +59,8 @@ has_one_holder() {
 	# shellcheck disable=SC2016 # netfault sets the variable
 	run -0 faultline hosts-lock "$1" --seeds "$seed" --judge 'lincheck --model lock history && cp history trace "$FAULTLINE_HOME"'
 	assert_line '1 seed, none fails'
-	diff <(faults "$sentinel/trace") <(faults trace)
+	refute_output --partial warning
+	diff <(schedule "$sentinel/trace") <(schedule trace)
 
 	run -0 handovers
 	assert [ "$(grep -cv calm <<<"$output")" -ge 5 ]

@@ -20,6 +20,11 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
+# schedule TRACE: prints the faults with their times since readiness.
+schedule() {
+	jq -cs 'first(.[] | select(.event == "ready").at) as $ready | .[] | select(.event == "fault") | .at -= $ready' "$1"
+}
+
 # faults TRACE
 faults() {
 	grep '"event":"fault"' "$1"
@@ -46,8 +51,9 @@ loses_no_write() {
 	run -0 faultline hosts-kv-redis "$1" --seeds "$seed" \
 		--judge 'lincheck --model set history && cp history trace "$FAULTLINE_HOME"'
 	assert_line '1 seed, none fails'
+	refute_output --partial warning
 	faults trace | grep -q '"partition"'
-	diff <(faults "$sentinel/trace") <(faults trace)
+	diff <(schedule "$sentinel/trace") <(schedule trace)
 
 	run -0 adds
 	assert_line 'ok before'

@@ -23,6 +23,8 @@ setup() {
 	run --separate-stderr "$recipe" safe --seeds 2-3 --jobs 1 --shrink 0s
 	assert_success
 	assert_output '2 seeds, none fails'
+	assert_regex "$stderr" '[1-9][0-9]* operations succeeded'
+	refute_regex "$stderr" warning
 }
 
 @test "hosts-etcd gives the same trace and history for a seed, in any directory and environment" {

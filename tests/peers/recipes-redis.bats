@@ -22,6 +22,7 @@ loses_only_if_unsafe() {
 	xmllint --noout "seed-$seed"/{why,picture}.svg
 	run -0 "$@" safe --seeds "$seed"
 	assert_line '1 seed, none fails'
+	refute_output --partial warning
 }
 
 # repeats RECIPE FAULT: the safe setting passes a run with that fault, and all runs have the same trace.
