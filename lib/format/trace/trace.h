@@ -11,6 +11,7 @@
  *     {"at":26,"event":"drop","src":"n1","dest":"n2","seq":1,"copy":2,"why":"partition"}
  *     {"at":30,"event":"fault","fault":{"type":"crash","node":"n1","id":3,"for":"1s"}}   plan.h's print, no at
  *     {"at":30,"event":"death","node":"n1","signal":9,"asked":true}            or "status":3
+ *     {"at":30,"event":"lost","node":"n1","file":"log","change":"write","from":0,"to":9,"written":28,"why":"crash"}
  *     {"at":99,"event":"fault","fault":{"type":"restart",...},"ends":true}     by an earlier order's own time
  *     {"at":99,"event":"peer","node":"n4"}             a node elsewhere has come, or, "forget", has gone
  *     {"at":99,"event":"connect","src":"db.1","dest":"db"}       the first client of a server of --tcp; what it sends is text
@@ -88,6 +89,12 @@ void trace_fault(struct trace *, uint64_t at, const struct fault_order *);
 void trace_start(struct trace *, uint64_t at, const char *node);
 /* `status` as waitpid has it. */
 void trace_death(struct trace *, uint64_t at, const char *node, int status, bool asked);
+/* A change that a node's file has lost.  The reader returns this event as TRACE_OTHER. */
+struct trace_loss {
+	const char *node, *file, *change, *why;
+	uint64_t from, to, written;
+};
+void trace_lost(struct trace *, uint64_t at, const struct trace_loss *);
 void trace_peer(struct trace *, uint64_t at, const char *node, bool gone);
 /* Its kind is CONNECT, CLOSE or RESET; why may be NULL. */
 void trace_connection(struct trace *, uint64_t at, enum trace_event_kind, struct trace_link, const char *why);

@@ -272,6 +272,21 @@ void trace_death(struct trace *t, uint64_t at, const char *node, int status, boo
 	end(t, p);
 }
 
+void trace_lost(struct trace *t, uint64_t at, const struct trace_loss *loss)
+{
+	const struct wire_text node = wire_text_of(loss->node), file = wire_text_of(loss->file);
+	const struct wire_text change = wire_text_of(loss->change), why = wire_text_of(loss->why);
+	char *p = begin(t, at, text_room(node.len) + text_room(file.len) + text_room(change.len) + text_room(why.len));
+
+	p = PUT_TEXT(PUT(p, "lost\""), "node", node);
+	p = PUT_TEXT(p, "file", file);
+	p = PUT_TEXT(p, "change", change);
+	p = put_u64(PUT(p, ",\"from\":"), loss->from);
+	p = put_u64(PUT(p, ",\"to\":"), loss->to);
+	p = put_u64(PUT(p, ",\"written\":"), loss->written);
+	end(t, PUT_TEXT(p, "why", why));
+}
+
 void trace_peer(struct trace *t, uint64_t at, const char *node, bool gone)
 {
 	struct wire_text text = wire_text_of(node);

@@ -190,8 +190,12 @@ int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint
 			ext4_prepare(&c);
 			ext4_decide(&c, head->timed ? loss->now_ns : 0);
 		}
+		if (loss->lists)
+			losses_begin(&c);
 		undo_files(&c);
 		undo_names(&c);
+		if (loss->lists)
+			losses_list(&c);
 		munmap(head, (size_t)JOURNAL_BYTES_MAX);
 	}
 	free(c.move);
@@ -206,7 +210,7 @@ void unsynced_forget(const char *directory)
 	DIR *d = opendir(directory);
 
 	for (const struct dirent *e; d && (e = readdir(d));)
-		if (strncmp(e->d_name, WROTE_NAME, strlen(WROTE_NAME)) != 0)
+		if (strncmp(e->d_name, WROTE_NAME, strlen(WROTE_NAME)) != 0 && strcmp(e->d_name, LOST_NAME) != 0)
 			unlinkat(dirfd(d), e->d_name, 0);
 	if (d)
 		closedir(d);

@@ -33,6 +33,13 @@ struct file {
 	struct touch *touch;            /* by offset, and then by time */
 	size_t touches;
 
+	/* For the list of losses. */
+	char *old_path;                 /* before the undo; NULL: it had no name */
+	uint64_t old_size;
+	struct unsynced_range lost, regrown;    /* by lost writes, and by a lost truncation */
+	uint64_t name_lost_ns;          /* the time of its first lost change to a name, or 0 */
+	bool listed;
+
 	/* For the ext4 model. */
 	uint64_t first_size;
 	size_t *change, changes;        /* the indexes of the steps that change its data or length */
@@ -102,12 +109,18 @@ size_t touch_next_unit(const struct file *, size_t k);
 void touch_undo(const struct touch *, uint64_t unit, char *bytes);
 /* Turns the present contents of the unit whose first touch is k into the chosen version. */
 void undo_unit(const struct file *, size_t k, char *bytes);
-void undo_data(struct crash *, const struct file *, const char *path, const struct stat *);
+bool undo_changes_unit(const struct file *, size_t k);
+void undo_data(struct crash *, struct file *, const char *path, const struct stat *);
 
 /* Adds the moves of the program's entry. */
 void undo_track(struct crash *, struct entry *);
 /* Finds a present path of the file.  Returns false if it has none. */
 bool undo_find(const struct crash *, const struct file *, char path[PATH_MAX]);
 void undo_names(struct crash *);
+
+/* Call these before the undo, before the undo of each file's data, and after the undo. */
+void losses_begin(struct crash *);
+void losses_note_data(const struct crash *, struct file *, int fd);
+void losses_list(struct crash *);
 
 #endif

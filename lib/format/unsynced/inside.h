@@ -20,7 +20,7 @@
  *     CLOSED   the file was closed for the first time after a truncation to length 0
  *
  * A directory that lost its name also has a number N, but no saved.N.  DIRECTORY/wrote.HASH exists for each inode and
- * path that the node has written, and outlives the journal.
+ * path that the node has written, and outlives the journal.  So does DIRECTORY/lost, an array of struct unsynced_lost.
  */
 #ifndef UNSYNCED_INSIDE_H
 #define UNSYNCED_INSIDE_H
@@ -32,6 +32,7 @@
 #define JOURNAL_NAME "journal"
 #define SAVED_NAME "saved"
 #define WROTE_NAME "wrote"
+#define LOST_NAME "lost"
 
 enum {
 	SECTOR_BYTES = 512,
@@ -46,6 +47,7 @@ enum {
 enum {
 	DATA_PART = 1,                  /* it belongs to the preceding SIZE or CUT */
 	DATA_IMAGE = 2,                 /* untraced writes may follow */
+	DATA_CUT = 4,                   /* a part of a CUT */
 	MADE_LINK = 1,
 };
 
@@ -69,7 +71,7 @@ struct record {
 	uint64_t dev, ino;              /* of the file */
 	union {
 		struct { uint64_t dir, to_dir; };       /* for a name: the inodes of its old and new directory */
-		struct { uint64_t from, to; };          /* CUT, and `to` for DATA: the exact bytes */
+		struct { uint64_t from, to; };          /* CUT and DATA: the exact bytes of the call */
 	};
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */
@@ -127,5 +129,9 @@ int journal_link(const char *from, const char *to);
 struct attributes attributes_of(const struct stat *);
 /* Sets the attributes as far as this user may.  A symbolic link is not followed. */
 void attributes_set(const char *path, struct attributes);
+
+/* Extends the range to include the bytes of a write, if there are any. */
+void range_include(struct unsynced_range *, uint64_t from, uint64_t to, uint64_t ns);
+void losses_append(const char *directory, enum unsynced_change, const char *path, struct unsynced_range);
 
 #endif

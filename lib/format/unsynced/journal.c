@@ -142,7 +142,7 @@ static void find_written(const struct stat *st, const struct record *r)
 /* Saves the sectors that hold the bytes between these offsets. */
 static void put_data(struct seen *f, int fd, const struct stat *st, off_t from, off_t to, uint32_t flags)
 {
-	const off_t size = st->st_size, exact_to = to;
+	const off_t size = st->st_size, exact_from = from, exact_to = to;
 
 	to = (to + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
 	for (from -= from % SECTOR_BYTES; from < to;) {
@@ -152,8 +152,8 @@ static void put_data(struct seen *f, int fd, const struct stat *st, off_t from, 
 		const off_t span = most < DATA_BYTES_MAX || from >= size ? most : DATA_BYTES_MAX;
 		const off_t have = from >= size ? 0 : size - from < span ? size - from : span;
 		struct record fields = { RECORD_DATA, .dev = f->dev, .ino = f->ino, .at = (uint64_t)from,
-					 .span = (uint64_t)span, .to = (uint64_t)exact_to, .flags = flags,
-					 .extent = extent };
+					 .span = (uint64_t)span, .from = (uint64_t)exact_from, .to = (uint64_t)exact_to,
+					 .flags = flags, .extent = extent };
 		struct record *r = append(fields, (size_t)have);
 		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
 
@@ -243,7 +243,7 @@ void journal_cut(const char *path, const struct stat *st, unsigned how, off_t fr
 	put_size(f, (struct record){ RECORD_CUT, .from = (uint64_t)from, .to = (uint64_t)to, .flags = how },
 		 st->st_size, size);
 	if (how & (CUT_TRUNCATES | CUT_PUNCHES) && from < st->st_size)
-		put_data(f, fd, st, from, to < st->st_size ? to : st->st_size, DATA_PART);
+		put_data(f, fd, st, from, to < st->st_size ? to : st->st_size, DATA_PART | DATA_CUT);
 	if (how & CUT_PUNCHES)
 		note_unflushed(f, from, to);
 	cut_extents(st, how, from, to, size);

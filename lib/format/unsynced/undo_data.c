@@ -73,7 +73,7 @@ static bool is_lost(const struct touch *first, const struct touch *t)
 	return t->r->kind == RECORD_DATA && t->r->ns > first->kept_ns;
 }
 
-static bool unit_is_changed(const struct file *f, size_t k)
+bool undo_changes_unit(const struct file *f, size_t k)
 {
 	for (size_t end = touch_next_unit(f, k); end-- > k && f->touch[k].at < f->size;)
 		if (is_lost(&f->touch[k], &f->touch[end]))
@@ -100,7 +100,7 @@ static void rewrite_unit(struct crash *c, const struct file *f, size_t k, int fd
 	c->undone++;
 }
 
-void undo_data(struct crash *c, const struct file *f, const char *path, const struct stat *st)
+void undo_data(struct crash *c, struct file *f, const char *path, const struct stat *st)
 {
 	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 
@@ -110,10 +110,13 @@ void undo_data(struct crash *c, const struct file *f, const char *path, const st
 	}
 	if (!crash_check(c, fd < 0 ? errno : 0))
 		return;
+	f->old_size = (uint64_t)st->st_size;
+	if (c->loss->lists)
+		losses_note_data(c, f, fd);
 	if (f->size != (uint64_t)st->st_size && crash_check(c, ftruncate(fd, (off_t)f->size) ? errno : 0))
 		c->undone++;
 	for (size_t k = 0; k < f->touches; k = touch_next_unit(f, k))
-		if (unit_is_changed(f, k))
+		if (undo_changes_unit(f, k))
 			rewrite_unit(c, f, k, fd);
 	close(fd);
 	attributes_set(path, attributes_of(st));

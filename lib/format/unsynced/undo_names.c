@@ -222,6 +222,7 @@ static void undo_name(struct crash *c, const struct entry *e)
 	parent_save(&old, from);
 	parent_save(&new, to);
 	undo_change(c, e, from, to);
+	e->file->name_lost_ns = e->r->ns;
 	parent_restore(&old);
 	parent_restore(&new);
 }

@@ -15,6 +15,7 @@
 #ifndef UNSYNCED_UNSYNCED_H
 #define UNSYNCED_UNSYNCED_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
@@ -24,6 +25,7 @@
 struct unsynced_loss {
 	uint64_t seed;
 	bool ext4;                      /* false: the POSIX model */
+	bool lists;                     /* lists the losses for unsynced_read_losses */
 	uint64_t now_ns;                /* on the node's clock; ignored if the journal was written in real time */
 	/*
 	 * Called once for each removed file or directory that comes back, with the device and inode that it had, the tag
@@ -40,6 +42,21 @@ struct unsynced_loss {
  */
 __attribute__((warn_unused_result))
 int unsynced_crash(const char *directory, const struct unsynced_loss *, uint64_t *undone);
+
+enum unsynced_change { UNSYNCED_WRITE, UNSYNCED_TRUNCATE, UNSYNCED_CREATE, UNSYNCED_RENAME, UNSYNCED_REMOVE };
+
+/* The smallest range of bytes that includes some changes, and the time of the first on the node's clock.  to 0: empty. */
+struct unsynced_range { uint64_t from, to, written_ns; };
+
+/* A change that a file has lost.  The path is the one that the program last knew. */
+struct unsynced_lost {
+	enum unsynced_change change;
+	struct unsynced_range range;
+	char path[PATH_MAX];
+};
+
+/* Calls `each` for the losses since the last call. */
+void unsynced_read_losses(const char *directory, void (*each)(void *with, const struct unsynced_lost *), void *with);
 
 /* Removes the journal, so that all changes stay. */
 void unsynced_forget(const char *directory);

@@ -196,12 +196,19 @@ void scratch_copy(const char *from, FILE *to);
 
 /* --- isolation.c --- */
 
+#define ISOLATION_RUN "/run/netfault/run"       /* the working directory, as hosts in namespaces see it */
+
 /* Call this before each start of a host.  Returns the path of the scratch directory as hosts see it. */
 const char *isolation_open(struct party *);
 const char *isolation_path(const char *scratch);        /* a host's PATH, for that path of the directory */
 void isolation_enter(void *party);      /* in the host's new process, which exits on failure */
 /* Calls party_lose_unsynced with the party's mounts, and returns its result.  Empties a host's /run and /dev/shm. */
 int isolation_power_cut(struct party *);
+
+/* --- losses.c --- */
+
+/* Adds the losses that the node's journal lists to the trace.  `why` is "crash" or "flush". */
+void losses_trace(struct party *, const char *why);
 
 /* --- process.c --- */
 

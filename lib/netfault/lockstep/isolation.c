@@ -282,7 +282,7 @@ static void enter_mounts(const struct party *p)
 			scratch_text("%s%s", own(p, *at - '0'), at + 1));
 	for (int i = 0; i < PRIVATES; i++)
 		must(!mount(own(p, i), private[i], NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, private[i]);
-	must(!chdir("/run/netfault/run"), root);
+	must(!chdir(ISOLATION_RUN), root);
 }
 
 /* Nothing that a program inherits may depend on netfault's caller. */

@@ -163,6 +163,7 @@ int party_lose_unsynced(struct party *p)
 	struct inodes *inodes = p->l->inodes;
 	const struct unsynced_loss loss = {
 		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
+		.lists = p->l->options->virtual_time,   /* the names and times of other programs vary from run to run */
 		.now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)),
 		.restored = inodes ? inodes_restored : NULL, .with = inodes,
 	};
@@ -187,6 +188,7 @@ static void crash(struct party *p)
 	p->killed = false;
 	p->crashes++;
 	why = isolation_power_cut(p);
+	losses_trace(p, "crash");
 	if (why) {
 		router_warn(&l->router, "cannot undo what node '%s' did not flush: %s", p->end.name, strerror(why));
 		run_stop(l, EXIT_SYSTEM);

@@ -236,6 +236,7 @@ void report_explain(struct report *r, const struct failure *f)
 			   (uintmax_t)(*f->dead ? f->at_ns : r->at_ns), *f->dead ? "exit" : "failure");
 	}
 	explain_faults(&r->rows, &r->bands, at_s);
+	report_lost_files(r, dated ? r->at_ns : r->bands.end_ns);
 	if (*f->hint)
 		buf_printf(&r->rows, REPORT_ROW "%s\n", "hint", f->hint);
 }

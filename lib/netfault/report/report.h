@@ -59,6 +59,8 @@ FILE *report_open(const struct report *, const char *name);
 struct report_history report_history(const struct report *);
 /* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */
 bool report_next(struct report_history *, uint64_t from);
+/* Adds a row for each file that had lost data by that time. */
+void report_lost_files(struct report *, uint64_t until_ns);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */
 void report_chart(const struct report *, uint64_t history_bytes, FILE *page);
 
