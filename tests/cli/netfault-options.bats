@@ -119,6 +119,7 @@ each_is_a_usage_error() {
 		--nemesis) argument=loss ;;
 		--cut-at) argument=send ;;
 		--disk) argument=ext4 ;;
+		--ready) option=--ready=true argument=--hosts ;;
 		--service) argument=lin-kv ;;
 		--workload) argument=echo ;;
 		*) argument=${argument:+1} ;;
