@@ -12,6 +12,7 @@
 
 const char *const band_kind_name[BAND_KINDS] = {
 	[BAND_PARTITION] = "partition", [BAND_LINK] = "link", [BAND_DOWN] = "down", [BAND_PAUSE] = "paused", [BAND_SKEW] = "skew",
+	[BAND_DISK] = "disk",
 };
 
 static double seconds(uint64_t ns)
@@ -76,7 +77,8 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	case FAULT_ORDER_PAUSE: each_node(b, o, BAND_PAUSE, at, true); break;
 	case FAULT_ORDER_RESUME: each_node(b, o, BAND_PAUSE, at, false); break;
 	case FAULT_ORDER_SKEW: each_node(b, o, BAND_SKEW, at, skews && !ends); break;
-	case FAULT_ORDER_CALM: close_bands(b, network | 1U << BAND_PAUSE | 1U << BAND_SKEW, at, 0, NULL, 0); break;
+	case FAULT_ORDER_DISK: each_node(b, o, BAND_DISK, at, o->disk.error || o->disk.delay_ns); break;
+	case FAULT_ORDER_CALM: close_bands(b, ~(1U << BAND_DOWN), at, 0, NULL, 0); break;
 	default: break;                 /* a crash or a restart shows as a death or a start */
 	}
 }

@@ -55,11 +55,19 @@ enum { VIRTUAL_DELAYED_NS = 40000000 };
 #define VIRTUAL_ORPHAN "orphaned connection \""
 enum { VIRTUAL_FILES_MAX = 16384 };     /* a host's limit of open files */
 
+/* The fault of a host's disk.  All zero: it works. */
+struct virtual_disk {
+	int32_t write_error, flush_error;       /* errno values */
+	uint64_t delay_ns;                      /* added to each flush */
+	uint64_t evicts;                        /* nonzero: the data of a failed flush leaves the cache early */
+};
+
 struct virtual_go {
 	uint64_t at_ns, until_ns;
 	uint64_t bytes;                 /* bytes added to the stdin pipe since the last `go` */
 	int64_t step_ns;                /* the sum of the steps of the wall clock */
 	uint64_t paused;                /* nonzero: a host's processes are stopped, and only its network runs */
+	struct virtual_disk disk;
 };
 
 struct virtual_idle {

@@ -115,7 +115,7 @@ static void put_string(FILE *f, const char *s, const char *suffix)
 /* Red, green and blue; before them goes how transparent it is. */
 static const char *const band_colour[BAND_KINDS] = {
 	[BAND_PARTITION] = "d62728", [BAND_LINK] = "ff7f0e", [BAND_DOWN] = "555555", [BAND_PAUSE] = "9467bd",
-	[BAND_SKEW] = "8c564b",
+	[BAND_SKEW] = "8c564b", [BAND_DISK] = "bcbd22",
 };
 
 /* Returns the kinds that are shown, bits. */

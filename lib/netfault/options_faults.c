@@ -126,8 +126,10 @@ static void check_nemesis(struct net_setup *s)
 	unsigned *nemesis = &s->options.fault.nemesis, can = of_links;
 	bool network = !net_is_wire(&s->options), all = (*nemesis & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL;
 
+	if (*nemesis & FAULT_NEMESIS_DISK && !s->options.hosts)
+		die_usage("--nemesis disk needs --hosts");
 	if (network)
-		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL;
+		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK;
 	if (!s->options.lockstep)
 		can &= ~(unsigned)FAULT_NEMESIS_SKEW;
 	if (all)

@@ -80,6 +80,7 @@ void syscall_retry(struct thread *t)
 void syscall_finish_flush(struct thread *t)
 {
 	assert(has_result(t));
+	disk_finish_flush(t);
 	finish_change(t);
 }
 

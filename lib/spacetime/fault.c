@@ -37,9 +37,10 @@ void fault_label(char *out, size_t room, const struct fault_order *o)
 		put_groups(&b, o->nodes);
 		break;
 	case FAULT_ORDER_LINK:
-		buf_puts(&b, o->nodes);
+	case FAULT_ORDER_DISK:
+		buf_puts(&b, o->kind == FAULT_ORDER_DISK ? "disk" : o->nodes);
 		plan_print(&json, o, false);
-		band_put_settings(&b, (struct wire_text){ json.at, json.len }, "\"type\"id\"link\"");
+		band_put_settings(&b, (struct wire_text){ json.at, json.len }, "\"type\"id\"link\"node\"");
 		buf_release(&json);
 		break;
 	case FAULT_ORDER_SKEW: put_skew(&b, o); break;
@@ -52,14 +53,15 @@ void fault_label(char *out, size_t room, const struct fault_order *o)
 
 void fault_words(char *out, size_t room, const struct fault_order *o)
 {
+	const bool labelled = o->kind == FAULT_ORDER_SKEW || o->kind == FAULT_ORDER_DISK;
 	size_t at;
 
-	if (o->kind >= FAULT_ORDER_HEAL && o->kind != FAULT_ORDER_SKEW)
+	if (o->kind >= FAULT_ORDER_HEAL && !labelled)
 		snprintf(out, room, "%s%s%s", plan_type_of(o), o->nodes ? " " : "", o->nodes ? o->nodes : "");
 	else
 		fault_label(out, room, o);
 	at = strlen(out);
-	if (o->kind == FAULT_ORDER_SKEW)
+	if (labelled)
 		snprintf(out + at, room - at, " of %s", o->nodes ? o->nodes : "");
 	else if (o->kind == FAULT_ORDER_HEAL && o->id)
 		snprintf(out + at, room - at, " #%ju", (uintmax_t)o->id);

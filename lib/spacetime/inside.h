@@ -127,7 +127,7 @@ struct lane {
 };
 
 enum span_kind {
-	SPAN_LIFE, SPAN_LEAD, SPAN_PAUSE, SPAN_SKEW,
+	SPAN_LIFE, SPAN_LEAD, SPAN_PAUSE, SPAN_SKEW, SPAN_DISK,
 	SPAN_CUT,                       /* a node of a partition; group */
 	SPAN_LINK, SPAN_ALONE,          /* isolated */
 	SPAN_FAULT,                     /* without a lane: a fault's label, from its first lane to its last */
@@ -138,7 +138,8 @@ enum span_kind {
 
 /* Sets of kinds. */
 enum {
-	SPANS_OF_CLOCK = 1 << SPAN_PAUSE | 1 << SPAN_SKEW, SPANS_OF_MARK = 1 << SPAN_START | 1 << SPAN_DEATH,
+	SPANS_OF_NODE = 1 << SPAN_PAUSE | 1 << SPAN_SKEW | 1 << SPAN_DISK,
+	SPANS_OF_MARK = 1 << SPAN_START | 1 << SPAN_DEATH,
 	SPANS_OF_BAND = 1 << SPAN_CUT | 1 << SPAN_LINK | 1 << SPAN_ALONE,
 };
 

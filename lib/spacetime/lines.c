@@ -172,14 +172,14 @@ void draw_lives(struct page *p)
 {
 	each_span(p, 1U << SPAN_LIFE, draw_along);
 	each_span(p, 1U << SPAN_LEAD, draw_along);
-	each_span(p, SPANS_OF_CLOCK, draw_pause);
+	each_span(p, SPANS_OF_NODE, draw_pause);
 }
 
 void page_find_wide(struct page *p)
 {
 	p->wide = must_calloc(p->s->spans + 1, sizeof *p->wide);
 	for (size_t i = 0; i < p->s->spans; i++)
-		if (span_kind_in(p->s->span[i].kind, 1U << SPAN_LEAD | SPANS_OF_CLOCK))
+		if (span_kind_in(p->s->span[i].kind, 1U << SPAN_LEAD | SPANS_OF_NODE))
 			p->wide[p->wides++] = &p->s->span[i];
 }
 

@@ -203,7 +203,7 @@ static void ended(struct spacetime *s, const struct trace_event *e, const struct
 
 static void fault(struct spacetime *s, const struct trace_event *e)
 {
-	const unsigned network = SPANS_OF_BAND | 1U << SPAN_FAULT, all = network | SPANS_OF_CLOCK;
+	const unsigned network = SPANS_OF_BAND | 1U << SPAN_FAULT, all = network | SPANS_OF_NODE;
 	struct fault_order o;
 	struct plan_error error;
 
@@ -215,6 +215,11 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 		ended(s, e, &o, SPAN_SKEW);
 		if (o.offset_ns || o.drift < 1 || o.drift > 1)
 			begun(s, e, &o, SPAN_SKEW);
+		break;
+	case FAULT_ORDER_DISK:
+		ended(s, e, &o, SPAN_DISK);
+		if (o.disk.error || o.disk.delay_ns)
+			begun(s, e, &o, SPAN_DISK);
 		break;
 	case FAULT_ORDER_PARTITION: begun(s, e, &o, SPAN_CUT); break;
 	case FAULT_ORDER_ISOLATE: begun(s, e, &o, SPAN_ALONE); break;

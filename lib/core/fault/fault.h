@@ -155,6 +155,7 @@ enum fault_kind {
 	FAULT_ORDER_CRASH, FAULT_ORDER_RESTART, FAULT_ORDER_PAUSE, FAULT_ORDER_RESUME,
 	FAULT_ORDER_SKEW,               /* a clock runs ahead by an offset, and `drift` times as fast */
 	FAULT_ORDER_CALM,               /* ends everything: heal, resume, restart, skew 0, the options' settings; no nemesis after it */
+	FAULT_ORDER_DISK,               /* a node's disk fails or is slow; with neither, it works again */
 	FAULT_ORDERS,
 };
 
@@ -170,6 +171,14 @@ enum fault_shape {
 					   it hears those that follow it, from 3 nodes on */
 	FAULT_BRIDGE,                   /* two halves that only one node sees both of: "half|one|half" */
 	FAULT_SHAPES,
+};
+
+enum fault_disk_error { FAULT_DISK_WORKS, FAULT_DISK_EIO, FAULT_DISK_ENOSPC };
+
+struct fault_disk {
+	enum fault_disk_error error;
+	bool only_flush;                /* EIO: writes succeed, and only flushes fail */
+	uint64_t delay_ns;              /* added to each flush */
 };
 
 /* Text is owned by the order, NUL-terminated. */
@@ -197,6 +206,7 @@ struct fault_order {
 	int64_t offset_ns;              /* SKEW */
 	double drift;                   /* SKEW: 1 is right */
 	bool kills;                     /* CRASH: only the processes die, and the machine keeps its power */
+	struct fault_disk disk;         /* DISK */
 };
 
 void fault_order_release(struct fault_order *);
@@ -215,6 +225,7 @@ enum fault_nemesis {
 	FAULT_NEMESIS_ALL = 511,        /* of those above, as seeds have had them since the first release */
 	FAULT_NEMESIS_LINKS = 512,      /* single links carry nothing, one way too, and come back one by one */
 	FAULT_NEMESIS_KILL = 1024,      /* like CRASH, with `kills` */
+	FAULT_NEMESIS_DISK = 2048,      /* errors or slow flushes, on a minority or on all local nodes */
 };
 
 struct fault_options {
@@ -241,16 +252,17 @@ struct fault_options {
 	uint64_t heal_after_ns;                 /* a fault that does not say how long it lasts; 0: until it is ended */
 	uint64_t calm_ns;                       /* FAULT_ORDER_CALM then, and the plan from then on is left out; FAULT_NEVER: never */
 	bool skew;                              /* the clocks are the caller's, who can skew them */
+	bool disks;                     /* the caller can make the disks fail */
 };
 
 /*
  * What was carried out, in order: copies of the orders with all that was drawn filled in (names for shapes and
  * "?"; an id), at_ns when it was due, and `for_ns` as it is (heal_after_ns where it had none).  So a list of them,
  * carried out at the same times with the ends left out, and without nemesis, heal_after_ns and calm_ns, is the same faults.
- * Those of kinds CRASH to SKEW are for the shell to do to processes, the rest is done.  Valid until the next call.
+ * Those of kinds CRASH to SKEW, and DISK, are for the shell to do to processes, the rest is done.  Valid until the next call.
  *
- * What ends by its time is told of by an order with `ends`: HEAL with its id, or RESTART, RESUME, SKEW of its nodes; where a
- * newer crash, pause or skew of a node took over, the older one no longer ends it.  CALM, and a HEAL that names
+ * What ends by its time is told of by an order with `ends`: HEAL with its id, or RESTART, RESUME, SKEW, DISK of its nodes; where
+ * a newer fault of that kind has taken a node over, the older one no longer ends it.  CALM, and a HEAL that names
  * such a fault, are followed by their ends.  At one time, ends come before beginnings.
  */
 struct fault_out { const struct fault_order *orders; size_t count; };

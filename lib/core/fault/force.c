@@ -2,7 +2,7 @@
  * force: faults begin, go on, and end.
  *
  * Those that go on are a list in the order they began; those that end by time are in the heap too.  A node is held by one
- * crash, one pause and one skew at most, the newest: an older one that loses its last node is over, and has no end of
+ * crash, one pause, one skew and one disk fault at most, the newest: an older one that loses its last node is over, and has no end of
  * its own to tell of.  A node that is down is not paused: its process is gone.
  */
 #include "lib/core/fault/inside.h"
@@ -91,6 +91,7 @@ static enum fault_hold hold_of(enum fault_kind kind)
 	case FAULT_ORDER_CRASH: case FAULT_ORDER_RESTART: return FAULT_HOLD_CRASH;
 	case FAULT_ORDER_PAUSE: case FAULT_ORDER_RESUME: return FAULT_HOLD_PAUSE;
 	case FAULT_ORDER_SKEW: return FAULT_HOLD_SKEW;
+	case FAULT_ORDER_DISK: return FAULT_HOLD_DISK;
 	default: return FAULT_HOLDS;
 	}
 }
@@ -212,7 +213,7 @@ static bool begin(struct fault_net *net, struct fault_order *o)
 /* There is room to tell of it. */
 static void end(struct fault_net *net, uint64_t at_ns, struct fault_force *f)
 {
-	static const enum fault_kind kind[] = { FAULT_ORDER_RESTART, FAULT_ORDER_RESUME, FAULT_ORDER_SKEW };
+	static const enum fault_kind kind[] = { FAULT_ORDER_RESTART, FAULT_ORDER_RESUME, FAULT_ORDER_SKEW, FAULT_ORDER_DISK };
 	enum fault_hold hold = hold_of(f->order.kind);
 
 	if (hold == FAULT_HOLDS) {
@@ -293,12 +294,13 @@ static bool held(struct fault_net *net, enum fault_hold hold, char **nodes)
 static bool calm(struct fault_net *net, const struct fault_order *o)
 {
 	bool networks = false;
-	char *down = NULL, *paused = NULL, *skewed = NULL;
+	char *down = NULL, *paused = NULL, *skewed = NULL, *failing = NULL;
 
-	if (!reserve_told(net, 5) || !held(net, FAULT_HOLD_CRASH, &down) || !held(net, FAULT_HOLD_PAUSE, &paused) ||
-	    !held(net, FAULT_HOLD_SKEW, &skewed)) {
+	if (!reserve_told(net, 6) || !held(net, FAULT_HOLD_CRASH, &down) || !held(net, FAULT_HOLD_PAUSE, &paused) ||
+	    !held(net, FAULT_HOLD_SKEW, &skewed) || !held(net, FAULT_HOLD_DISK, &failing)) {
 		free(down);
 		free(paused);
+		free(skewed);
 		return false;
 	}
 	for (struct fault_force *f = net->forces.first; f; f = net->forces.first) {
@@ -312,6 +314,8 @@ static bool calm(struct fault_net *net, const struct fault_order *o)
 	tell(net, o);
 	if (networks)
 		tell_end(net, o->at_ns, FAULT_ORDER_HEAL, 0, NULL);
+	if (failing)
+		tell_end(net, o->at_ns, FAULT_ORDER_DISK, 0, failing);
 	if (paused)
 		tell_end(net, o->at_ns, FAULT_ORDER_RESUME, 0, paused);
 	if (down)
@@ -321,7 +325,7 @@ static bool calm(struct fault_net *net, const struct fault_order *o)
 	return true;
 }
 
-/* Restart, resume, and a clock set right. */
+/* Restart, resume, a clock set right and a repaired disk. */
 static void undo(struct fault_net *net, const struct fault_order *o)
 {
 	size_t count = fault_names_read(net, o->nodes);
@@ -334,12 +338,13 @@ static void undo(struct fault_net *net, const struct fault_order *o)
 static bool do_drawn(struct fault_net *net, struct fault_order *o)
 {
 	bool sets_right = o->kind == FAULT_ORDER_SKEW && !o->offset_ns && o->drift >= 1 && o->drift <= 1;
+	bool repairs = o->kind == FAULT_ORDER_DISK && !o->disk.error && !o->disk.delay_ns;
 
 	if (o->kind == FAULT_ORDER_CALM)
 		return calm(net, o);
 	if (o->kind == FAULT_ORDER_HEAL)
 		heal(net, o);
-	else if (o->kind == FAULT_ORDER_RESTART || o->kind == FAULT_ORDER_RESUME || sets_right)
+	else if (o->kind == FAULT_ORDER_RESTART || o->kind == FAULT_ORDER_RESUME || sets_right || repairs)
 		undo(net, o);
 	else
 		return begin(net, o);

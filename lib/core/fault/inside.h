@@ -81,7 +81,7 @@ struct fault_forces { struct fault_force *first, *last; size_t count; };
 struct fault_planned { struct fault_due due; struct fault_order order; };
 
 /* Faults of processes: which of them a node has. */
-enum fault_hold { FAULT_HOLD_CRASH, FAULT_HOLD_PAUSE, FAULT_HOLD_SKEW, FAULT_HOLDS };
+enum fault_hold { FAULT_HOLD_CRASH, FAULT_HOLD_PAUSE, FAULT_HOLD_SKEW, FAULT_HOLD_DISK, FAULT_HOLDS };
 
 /* Orders told of, which stay until the next call. */
 struct fault_told { struct fault_order *order; size_t count, room; };

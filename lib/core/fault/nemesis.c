@@ -64,7 +64,7 @@ static uint64_t after(uint64_t at_ns, uint64_t gap_ns)
 void fault_nemesis_init(struct fault_net *net)
 {
 	const struct fault_options *o = &net->options;
-	unsigned kinds = o->nemesis & (FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL);
+	unsigned kinds = o->nemesis & (FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK);
 	unsigned links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
 
 	if (o->node_count < 2)
@@ -75,6 +75,8 @@ void fault_nemesis_init(struct fault_net *net)
 		kinds &= ~(unsigned)(CRASHES | FAULT_NEMESIS_PAUSE);
 	if (!o->local_count || !o->skew)
 		kinds &= ~(unsigned)FAULT_NEMESIS_SKEW;
+	if (!o->local_count || !o->disks)
+		kinds &= ~(unsigned)FAULT_NEMESIS_DISK;
 	net->nemesis.stream = fault_stream(o->seed, "nemesis", "", 0, "", 0);
 	net->nemesis.kinds = o->every_ns ? kinds : 0;
 	net->nemesis.next_ns = net->nemesis.kinds ? after(0, gap(net, 0)) : FAULT_NEVER;
@@ -131,7 +133,7 @@ static bool processes(struct fault_net *net, struct fault_stream s, bool all, st
 		uint16_t node = net->pool[i];
 		bool down = net->hold[FAULT_HOLD_CRASH][node], paused = net->hold[FAULT_HOLD_PAUSE][node];
 
-		if (down ? o->kind == FAULT_ORDER_SKEW : !(paused && o->kind == FAULT_ORDER_PAUSE))
+		if (down ? o->kind == FAULT_ORDER_SKEW || o->kind == FAULT_ORDER_DISK : !(paused && o->kind == FAULT_ORDER_PAUSE))
 			net->pool[left++] = node;
 	}
 	o->nodes = left ? fault_names_of_pool(net, left) : NULL;
@@ -147,6 +149,24 @@ static bool skew(struct fault_net *net, struct fault_stream s, struct fault_orde
 	o->offset_ns = (int64_t)(jump_ms * MS) * (fault_below(s, HOW, 2) ? 1 : -1);
 	o->drift = drift < 201 ? 1 : (double)(900 + drift - 201) / 1000;
 	return processes(net, s, false, o);
+}
+
+/*
+ * A flush fails only if a write has succeeded before it, so most faults with EIO spare the writes.  A delay is 10 ms to
+ * 5 s, each order of magnitude alike.  Replicas often share storage or fill up together, so one fault in four hits all.
+ */
+static bool disk(struct fault_net *net, struct fault_stream s, struct fault_order *o)
+{
+	static const struct fault_disk faults[] = {
+		{ .error = FAULT_DISK_EIO, .only_flush = true }, { .error = FAULT_DISK_EIO, .only_flush = true },
+		{ .error = FAULT_DISK_EIO }, { .error = FAULT_DISK_ENOSPC }, { .error = FAULT_DISK_WORKS },
+	};
+
+	o->kind = FAULT_ORDER_DISK;
+	o->disk = faults[fault_below(s, HOW, sizeof(faults) / sizeof(*faults))];
+	if (!o->disk.error)
+		o->disk.delay_ns = (uint64_t)(10 * fault_exp(fault_log(500) * fault_unit(s, HOW_MUCH))) * MS;
+	return processes(net, s, fault_below(s, WAY, 4) == 0, o);
 }
 
 /* Returns false if memory runs out. */
@@ -247,6 +267,8 @@ static bool choose(struct fault_net *net, unsigned kinds, struct fault_stream s,
 		return processes(net, s, false, o);
 	case FAULT_NEMESIS_SKEW:
 		return skew(net, s, o);
+	case FAULT_NEMESIS_DISK:
+		return disk(net, s, o);
 	case FAULT_NEMESIS_LOSS:
 		return loss(net, s, o);
 	case FAULT_NEMESIS_SLOW:

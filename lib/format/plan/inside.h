@@ -67,8 +67,9 @@ enum {
 	OF_LINK = 1 << FAULT_ORDER_LINK, OF_PARTITION = 1 << FAULT_ORDER_PARTITION,
 	OF_ISOLATE = 1 << FAULT_ORDER_ISOLATE, OF_CRASH = 1 << FAULT_ORDER_CRASH, OF_RESTART = 1 << FAULT_ORDER_RESTART,
 	OF_PAUSE = 1 << FAULT_ORDER_PAUSE, OF_RESUME = 1 << FAULT_ORDER_RESUME, OF_SKEW = 1 << FAULT_ORDER_SKEW,
-	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW,
-	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW,
+	OF_DISK = 1 << FAULT_ORDER_DISK,
+	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW | OF_DISK,
+	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW | OF_DISK,
 	OF_ANY = (1 << FAULT_ORDERS) - 1,
 };
 
@@ -77,6 +78,15 @@ bool plan_offset(struct wire_text, int64_t *ns);
 
 /* Releases the buffer and returns `rc`.  If `rc` is 0, the order gets the text as its nodes. */
 int plan_keep_nodes(struct fault_order *, struct buf *, int rc);
+
+/* --- disk.c --- */
+
+/* Sets the field `error`, `only` or `delay`.  0, or -1 and error. */
+int plan_disk_field(struct fault_disk *, struct wire_text name, struct wire_text value, struct plan_error *);
+/* After the last field.  0, or -1 and error. */
+int plan_disk_check(const struct fault_disk *, struct plan_error *);
+/* Appends each field with a comma before it. */
+void plan_disk_print(struct buf *, const struct fault_disk *);
 
 /* --- setting.c --- */
 

@@ -194,6 +194,20 @@ static int take_setting(struct fault_order *o, const char *name, const json_t *v
 	return plan_setting(&o->settings, name, strlen(name), text.p, text.len, e);
 }
 
+static int parse_disk_word(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
+{
+	if (!json_is_string(value))
+		return wrong_value(e, name, value, !strcmp(name, "only") ? "must be flush" : "must be EIO or ENOSPC");
+	return plan_disk_field(&o->disk, wire_text_of(name), string_piece(value), e);
+}
+
+static int parse_delay(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
+{
+	if (o->kind == FAULT_ORDER_LINK)
+		return take_setting(o, name, value, e);
+	return time_value(value, &o->disk.delay_ns) ? 0 : wrong_value(e, name, value, TIME_RIGHT);
+}
+
 /* --- The table --- */
 
 static const struct member {
@@ -205,10 +219,11 @@ static const struct member {
 	{ "link", OF_LINK, take_link }, { "groups", OF_PARTITION, take_groups }, { "shape", OF_PARTITION, take_shape },
 	{ "node", OF_NODES, take_node }, { "one_way", OF_PARTITION | OF_ISOLATE, take_one_way },
 	{ "offset", OF_SKEW, take_offset }, { "drift", OF_SKEW, take_drift },
-	{ "loss", OF_LINK, take_setting }, { "delay", OF_LINK, take_setting }, { "duplicate", OF_LINK, take_setting },
+	{ "loss", OF_LINK, take_setting }, { "delay", OF_LINK | OF_DISK, parse_delay }, { "duplicate", OF_LINK, take_setting },
 	{ "reorder", OF_LINK, take_setting }, { "corrupt", OF_LINK, take_setting }, { "truncate", OF_LINK, take_setting },
 	{ "rate", OF_LINK, take_setting }, { "chunk", OF_LINK, take_setting }, { "close", OF_LINK, take_setting },
 	{ "reset", OF_LINK, take_setting }, { "limit", OF_LINK, take_setting }, { "share", OF_LINK, take_setting },
+	{ "error", OF_DISK, parse_disk_word }, { "only", OF_DISK, parse_disk_word },
 	{ "for", OF_LASTING, take_for },
 };
 enum { MEMBERS = sizeof(members) / sizeof(*members) };
@@ -246,6 +261,9 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 	for (size_t i = 0; i < MEMBERS; i++) {
 		if (!wire_text_is(name, members[i].name))
 			continue;
+		/* These names are newer than the other types, whose bodies may use them for something else. */
+		if (body && members[i].of == OF_DISK && o->kind != FAULT_ORDER_DISK)
+			return 0;
 		if (body && members[i].take == take_at)
 			return plan_wrong(e, "at is for a line of a plan: what 'net' is told is done at once");
 		check_unit(members[i].name, value, &e->warning);
@@ -271,7 +289,9 @@ static int check_whole(const struct fault_order *o, const json_t *object, bool b
 		return plan_wrong(e, "node is missing: " NODE_RIGHT);
 	if (o->kind == FAULT_ORDER_SKEW && !json_object_get(object, "offset") && !json_object_get(object, "drift"))
 		return plan_wrong(e, "a skew needs offset or drift");
-	return 0;
+	if (o->kind == FAULT_ORDER_DISK && !o->disk.error && !json_object_get(object, "delay"))
+		return plan_wrong(e, "a disk fault needs error or delay");
+	return plan_disk_check(&o->disk, e);
 }
 
 static int take_object(struct fault_order *o, json_t *object, bool body, struct plan_error *e)

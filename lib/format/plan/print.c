@@ -67,6 +67,8 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 	if (o->kind == FAULT_ORDER_SKEW)
 		buf_printf(b, ",\"offset\":\"%s%s\",\"drift\":%s", o->offset_ns < 0 ? "-" : "",
 			   plan_time_text((uint64_t)imaxabs(o->offset_ns)).s, plan_number_text(o->drift).s);
+	if (o->kind == FAULT_ORDER_DISK)
+		plan_disk_print(b, &o->disk);
 	if (o->kind == FAULT_ORDER_LINK)
 		plan_settings_print(b, &o->settings);
 	if (o->for_ns && OF_LASTING & 1U << o->kind)

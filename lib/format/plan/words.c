@@ -194,6 +194,23 @@ static int take_skew(struct fault_order *o, struct words *w, struct plan_error *
 	return take_nodes(o, &names, e);
 }
 
+static int parse_disk(struct fault_order *o, struct words *w, struct plan_error *e)
+{
+	struct words names = *w;
+
+	while (names.count && strchr(names.word[names.count - 1], '='))
+		names.count--;
+	if (names.count == w->count)
+		return plan_wrong(e, "a disk fault needs error or delay, as error=EIO or delay=1s");
+	for (size_t i = names.count; i < w->count; i++) {
+		struct wire_text value = word(w, i), name = piece_cut(&value, '=');
+
+		if (plan_disk_field(&o->disk, name, value, e))
+			return -1;
+	}
+	return plan_disk_check(&o->disk, e) ? -1 : take_nodes(o, &names, e);
+}
+
 static int take_heal(struct fault_order *o, const struct words *w, struct plan_error *e)
 {
 	const char *end;
@@ -218,6 +235,7 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 	case FAULT_ORDER_PARTITION: return take_partition(o, w, e);
 	case FAULT_ORDER_HEAL: return take_heal(o, w, e);
 	case FAULT_ORDER_SKEW: return take_skew(o, w, e);
+	case FAULT_ORDER_DISK: return parse_disk(o, w, e);
 	case FAULT_ORDER_CALM: return w->count ? plan_wrong(e, "calm takes no '%.*s'", SHOWN(word(w, 0))) : 0;
 	default: return take_nodes(o, w, e);
 	}
@@ -247,7 +265,7 @@ static const struct { const char *name; unsigned bits; } known[] = {
 	{ "one-way", FAULT_NEMESIS_ONE_WAY }, { "crash", FAULT_NEMESIS_CRASH }, { "crash-all", FAULT_NEMESIS_CRASH_ALL },
 	{ "pause", FAULT_NEMESIS_PAUSE }, { "skew", FAULT_NEMESIS_SKEW }, { "loss", FAULT_NEMESIS_LOSS },
 	{ "slow", FAULT_NEMESIS_SLOW }, { "links", FAULT_NEMESIS_LINKS }, { "all", FAULT_NEMESIS_ALL },
-	{ "kill", FAULT_NEMESIS_KILL },
+	{ "kill", FAULT_NEMESIS_KILL }, { "disk", FAULT_NEMESIS_DISK },
 };
 enum { KNOWN = sizeof(known) / sizeof(*known) };
 
@@ -272,7 +290,7 @@ int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 		if (plan_suggest(e, word, names))
 			return -1;
 		return plan_wrong(e, "'%.*s' is no fault: must be partition, isolate, one-way, crash, crash-all, "
-				  "kill, pause, skew, loss, slow, links or all", SHOWN(word));
+				  "kill, pause, skew, loss, slow, links, disk or all", SHOWN(word));
 	}
 	return 0;
 }

@@ -176,6 +176,20 @@ static void undo_files(struct crash *c)
 	}
 }
 
+static void undo_unflushed(struct crash *c, uint64_t now_ns)
+{
+	if (c->ext4) {
+		ext4_prepare(c);
+		ext4_decide(c, now_ns);
+	}
+	if (c->loss->lists)
+		losses_begin(c);
+	undo_files(c);
+	undo_names(c);
+	if (c->loss->lists)
+		losses_list(c);
+}
+
 int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint64_t *undone)
 {
 	struct crash c = { .directory = directory, .loss = loss, .draws = loss->seed,
@@ -186,16 +200,9 @@ int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint
 		crash_check(&c, errno);
 	} else {
 		crash_read(&c, head);
-		if (c.ext4) {
-			ext4_prepare(&c);
-			ext4_decide(&c, head->timed ? loss->now_ns : 0);
-		}
-		if (loss->lists)
-			losses_begin(&c);
-		undo_files(&c);
-		undo_names(&c);
-		if (loss->lists)
-			losses_list(&c);
+		undo_failed(&c);
+		if (!loss->only_failed)
+			undo_unflushed(&c, head->timed ? loss->now_ns : 0);
 		munmap(head, (size_t)JOURNAL_BYTES_MAX);
 	}
 	free(c.move);

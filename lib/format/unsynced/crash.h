@@ -25,6 +25,7 @@ struct file {
 	uint64_t flushed_ns, names_ns;  /* its data, and the names in it, are durable up to these times */
 	struct entry *first, *last;     /* its entries, linked by `next` */
 	bool done, shared;              /* done: its data has been undone; shared: others write it too */
+	bool failed;                    /* the writes whose flush has failed have been undone */
 	bool restored;                  /* the undo has given it a name */
 	struct file *older, *next_in_bucket;
 
@@ -112,10 +113,15 @@ void undo_unit(const struct file *, size_t k, char *bytes);
 bool undo_changes_unit(const struct file *, size_t k);
 void undo_data(struct crash *, struct file *, const char *path, const struct stat *);
 
+/* Undoes the writes whose flush has failed. */
+void undo_failed(struct crash *);
+
 /* Adds the moves of the program's entry. */
 void undo_track(struct crash *, struct entry *);
 /* Finds a present path of the file.  Returns false if it has none. */
 bool undo_find(const struct crash *, const struct file *, char path[PATH_MAX]);
+/* True if the path is in the journal's directory, so the program has removed the file. */
+bool undo_is_saved(const struct crash *, const char *path);
 void undo_names(struct crash *);
 
 /* Call these before the undo, before the undo of each file's data, and after the undo. */

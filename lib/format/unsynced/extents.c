@@ -80,6 +80,18 @@ enum extent_kind extents_find(const struct stat *st, off_t at, off_t *until)
 	return EXTENT_WRITTEN;
 }
 
+bool extents_need_space(const struct stat *st, off_t from, off_t to)
+{
+	off_t until;
+
+	if (to > st->st_size && extents_find(st, block_ceiling(st->st_size), &until) != EXTENT_UNWRITTEN)
+		return true;
+	for (; from < to; from = until)
+		if (extents_find(st, from, &until) == EXTENT_HOLE)
+			return true;
+	return false;
+}
+
 void extents_set(const struct stat *st, off_t from, off_t to, enum extent_kind kind)
 {
 	struct extents *x = find_file(st->st_dev, st->st_ino);

@@ -48,6 +48,8 @@ enum {
 	DATA_PART = 1,                  /* it belongs to the preceding SIZE or CUT */
 	DATA_IMAGE = 2,                 /* untraced writes may follow */
 	DATA_CUT = 4,                   /* a part of a CUT */
+	DATA_FAILED = 8,                /* its flush has failed, so the write is only in the cache (failed.c) */
+	DATA_EVICTS = 16,               /* and leaves the cache before the file's next change */
 	MADE_LINK = 1,
 };
 
@@ -118,6 +120,11 @@ static inline bool record_resizes(const struct record *r)
 	return r->kind == RECORD_SIZE || r->kind == RECORD_CUT;
 }
 
+static inline bool record_has_failed(const struct record *r)
+{
+	return r->kind == RECORD_DATA && r->flags & DATA_FAILED;
+}
+
 /* Maps the journal, which is opened with `flags`.  Returns NULL with errno set on failure. */
 struct journal_head *journal_map(const char *directory, int flags);
 /* A path in the journal's directory.  As a result, it is valid until the end of the calling statement. */
@@ -132,6 +139,17 @@ void attributes_set(const char *path, struct attributes);
 
 /* Extends the range to include the bytes of a write, if there are any. */
 void range_include(struct unsynced_range *, uint64_t from, uint64_t to, uint64_t ns);
-void losses_append(const char *directory, enum unsynced_change, const char *path, struct unsynced_range);
+void losses_append(const char *directory, const struct unsynced_lost *);
+
+/* --- failed.c --- */
+
+void failed_open(const char *directory, struct journal_head *);
+bool failed_any(void);
+void failed_mark(const struct flush *, bool evicts);
+/* Call this before a change to the bytes of a range is recorded. */
+void failed_before_change(const char *path, const struct stat *, off_t from, off_t to);
+void failed_forget(dev_t, ino_t);
+/* Gives the record's bytes their old contents, in a file of this size.  Extends `lost` by them. */
+void failed_restore(const struct record *, int fd, uint64_t size, struct unsynced_range *lost);
 
 #endif

@@ -50,6 +50,7 @@ void journal_open(const char *directory, const uint64_t *now_ns)
 	journal_head->timed = now_ns != NULL;
 	clock_ns = now_ns;
 	inherited = journal_head->tail != 0;
+	failed_open(journal_directory, journal_head);
 }
 
 /* --- Appending --- */
@@ -206,6 +207,7 @@ void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 
 	if (!f)
 		return;
+	failed_before_change(path, st, at, end);
 	if (end > st->st_size)
 		put_size(f, (struct record){ .kind = RECORD_SIZE }, st->st_size, end);
 	put_data(f, fd, st, at, end, end > st->st_size ? DATA_PART : 0);
@@ -240,6 +242,8 @@ void journal_cut(const char *path, const struct stat *st, unsigned how, off_t fr
 		size = from;
 		to = OFFSET_MAX;
 	}
+	if (how & (CUT_TRUNCATES | CUT_PUNCHES))
+		failed_before_change(path, st, from, to);
 	put_size(f, (struct record){ RECORD_CUT, .from = (uint64_t)from, .to = (uint64_t)to, .flags = how },
 		 st->st_size, size);
 	if (how & (CUT_TRUNCATES | CUT_PUNCHES) && from < st->st_size)
@@ -292,6 +296,7 @@ void journal_blind(const char *path, const struct stat *st)
 	struct seen *f = file_of(st);
 	int fd = f->blind || blind_files == BLIND_FILES_MAX ? -1 : open(path, O_RDONLY | O_CLOEXEC);
 
+	failed_before_change(path, st, 0, OFFSET_MAX);
 	if (fd < 0)
 		return;
 	f->blind = fd;
@@ -307,6 +312,7 @@ static void put_freed(dev_t dev, ino_t ino, uint64_t saved)
 
 	commit(append((struct record){ RECORD_FREED, .dev = dev, .ino = ino, .saved = saved }, 0));
 	extents_forget(dev, ino);
+	failed_forget(dev, ino);
 	if (f) {
 		stop_images(f);
 		*f = (struct seen){ 0 };
@@ -341,7 +347,7 @@ void journal_closed(dev_t dev, ino_t ino)
 /* Empties the journal if a crash could undo nothing but untraced writes. */
 static void begin_anew(void)
 {
-	if (inherited || names || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
+	if (inherited || names || failed_any() || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
 		return;
 	for (size_t i = 0; i < files; i++)
 		if (seen[i].changed_ns && !seen[i].blind)
@@ -427,6 +433,15 @@ void journal_flush(const struct flush *given)
 		put_image(f, x.from, x.to);
 	}
 	begin_anew();
+}
+
+void journal_flush_failed(const struct flush *x, bool evicts)
+{
+	const struct seen *f = find_file(x->dev, x->ino);
+
+	if (!f || !f->blind)
+		failed_mark(x, evicts);
+	journal_flush(x);
 }
 
 /* --- Names --- */

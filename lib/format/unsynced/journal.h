@@ -54,6 +54,13 @@ struct flush {
 };
 uint64_t journal_mark(void);
 void journal_flush(const struct flush *);
+/*
+ * Records a flush of a file that has failed.  Later flushes skip its data, which is lost when it leaves the cache: at a
+ * power failure, at journal_evict or, if `evicts`, before the file's next change.  A file with untraced writes loses nothing.
+ */
+void journal_flush_failed(const struct flush *, bool evicts);
+/* Drops the file's clean pages from the cache, so that reads show what the disk holds. */
+void journal_evict(const char *path, const struct stat *);
 /* Separates a new file from an earlier file that had the same inode number. */
 void journal_fresh(const struct stat *);
 

@@ -22,15 +22,13 @@ static struct journal_path list_path(const char *directory)
 	return path;
 }
 
-void losses_append(const char *directory, enum unsynced_change change, const char *path, struct unsynced_range range)
+void losses_append(const char *directory, const struct unsynced_lost *lost)
 {
 	const int fd = open(list_path(directory).text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-	struct unsynced_lost lost = { .change = change, .range = range };
 
 	if (fd < 0)
 		return;
-	snprintf(lost.path, sizeof(lost.path), "%s", path);
-	(void)!write_all(fd, &lost, sizeof(lost));
+	(void)!write_all(fd, lost, sizeof(*lost));
 	close(fd);
 }
 
@@ -114,9 +112,7 @@ void losses_note_data(const struct crash *c, struct file *f, int fd)
 /* Returns false if the file has no name outside the journal's directory. */
 static bool find_name(const struct crash *c, const struct file *f, char path[PATH_MAX])
 {
-	const size_t n = strlen(c->directory);
-
-	return undo_find(c, f, path) && (strncmp(path, c->directory, n) != 0 || path[n] != '/');
+	return undo_find(c, f, path) && !undo_is_saved(c, path);
 }
 
 void losses_begin(struct crash *c)
@@ -143,6 +139,14 @@ static uint64_t creation_time(const struct file *f)
 	return f->first->r->ns;
 }
 
+static void list(const struct crash *c, enum unsynced_change change, const char *path, struct unsynced_range range)
+{
+	struct unsynced_lost lost = { .change = change, .range = range };
+
+	snprintf(lost.path, sizeof(lost.path), "%s", path);
+	losses_append(c->directory, &lost);
+}
+
 static void list_file(const struct crash *c, const struct file *f)
 {
 	const struct unsynced_range naming = { .written_ns = f->name_lost_ns };
@@ -151,18 +155,17 @@ static void list_file(const struct crash *c, const struct file *f)
 
 	if (!find_name(c, f, path)) {
 		if (f->old_path)
-			losses_append(c->directory, UNSYNCED_CREATE, f->old_path,
-				      (struct unsynced_range){ 0, f->old_size, creation_time(f) });
+			list(c, UNSYNCED_CREATE, f->old_path, (struct unsynced_range){ 0, f->old_size, creation_time(f) });
 		return;
 	}
 	if (f->lost.to)
-		losses_append(c->directory, UNSYNCED_WRITE, known, f->lost);
+		list(c, UNSYNCED_WRITE, known, f->lost);
 	if (f->regrown.to && f->old_path)
-		losses_append(c->directory, UNSYNCED_TRUNCATE, known, f->regrown);
+		list(c, UNSYNCED_TRUNCATE, known, f->regrown);
 	if (f->name_lost_ns && !f->old_path)
-		losses_append(c->directory, UNSYNCED_REMOVE, path, naming);
+		list(c, UNSYNCED_REMOVE, path, naming);
 	else if (f->name_lost_ns && strcmp(path, f->old_path) != 0)
-		losses_append(c->directory, UNSYNCED_RENAME, f->old_path, naming);
+		list(c, UNSYNCED_RENAME, f->old_path, naming);
 }
 
 /* The order is that of the records.  The list of files and the FREED records depend on the machine's inode numbers. */

@@ -100,7 +100,8 @@ static void rewrite_unit(struct crash *c, const struct file *f, size_t k, int fd
 	c->undone++;
 }
 
-void undo_data(struct crash *c, struct file *f, const char *path, const struct stat *st)
+/* Opens the file even if its mode forbids that.  Returns -1 on failure. */
+static int open_to_undo(struct crash *c, const char *path, const struct stat *st)
 {
 	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 
@@ -108,7 +109,15 @@ void undo_data(struct crash *c, struct file *f, const char *path, const struct s
 		fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 		chmod(path, st->st_mode & 07777);
 	}
-	if (!crash_check(c, fd < 0 ? errno : 0))
+	crash_check(c, fd < 0 ? errno : 0);
+	return fd;
+}
+
+void undo_data(struct crash *c, struct file *f, const char *path, const struct stat *st)
+{
+	const int fd = open_to_undo(c, path, st);
+
+	if (fd < 0)
 		return;
 	f->old_size = (uint64_t)st->st_size;
 	if (c->loss->lists)
@@ -120,4 +129,33 @@ void undo_data(struct crash *c, struct file *f, const char *path, const struct s
 			rewrite_unit(c, f, k, fd);
 	close(fd);
 	attributes_set(path, attributes_of(st));
+}
+
+/* `last` is the file's last entry whose flush has failed. */
+static void undo_failed_file(struct crash *c, const struct entry *last)
+{
+	struct unsynced_lost lost = { .change = UNSYNCED_WRITE, .failed = true };
+	struct stat st;
+	const bool found = undo_find(c, last->file, lost.path) && !lstat(lost.path, &st);
+	const int fd = found ? open_to_undo(c, lost.path, &st) : -1;
+
+	if (fd < 0)
+		return;
+	for (const struct entry *e = last + 1; e-- > c->entry;)
+		if (e->file == last->file && record_has_failed(e->r))
+			failed_restore(e->r, fd, (uint64_t)st.st_size, &lost.range);
+	close(fd);
+	attributes_set(lost.path, attributes_of(&st));
+	if (c->loss->lists && lost.range.to && !undo_is_saved(c, lost.path))
+		losses_append(c->directory, &lost);
+}
+
+void undo_failed(struct crash *c)
+{
+	for (const struct entry *e = c->entry + c->entries; e-- > c->entry;) {
+		if (!record_has_failed(e->r) || e->file->failed)
+			continue;
+		e->file->failed = true;
+		undo_failed_file(c, e);
+	}
 }

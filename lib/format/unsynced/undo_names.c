@@ -57,6 +57,11 @@ static bool is_within(const char *path, const char *top)
 	return !strncmp(path, top, n) && (!path[n] || path[n] == '/');
 }
 
+bool undo_is_saved(const struct crash *c, const char *path)
+{
+	return is_within(path, c->directory);
+}
+
 /* Most paths differ near their ends, so the last byte is compared first. */
 static bool is_moved(const char *path, size_t length, const struct move *m)
 {
@@ -185,7 +190,7 @@ static void undo_change(struct crash *c, const struct entry *e, const char *from
 	} else if (r->kind == RECORD_SWAPPED) {
 		if (stayed && crash_check(c, renameat2(AT_FDCWD, to, AT_FDCWD, from, RENAME_EXCHANGE) ? errno : 0))
 			add_swap(c, to, from);
-	} else if (is_within(now, c->directory)) {
+	} else if (undo_is_saved(c, now)) {
 		/* A later change has removed the new name, and is kept. */
 		restore(c, e->file, now, from, &(struct attributes){ .tag = record_attributes(r)->tag });
 	} else if (stayed && !there(from) && crash_check(c, rename(to, from) ? errno : 0)) {

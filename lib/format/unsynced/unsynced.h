@@ -6,7 +6,8 @@
  * continues it. fsync and fdatasync flush a file's data and length, or a directory's entries. msync and a synchronous
  * write flush their range, and sync and syncfs everything. sync_file_range and O_DIRECT only write pages back.
  *
- * After the kill, unsynced_crash undoes a subset that the seed chooses. crash.c describes the two models.
+ * After the kill, unsynced_crash undoes a subset that the seed chooses. crash.c describes the two models, and
+ * failed.c the effect of a flush that fails.
  *
  * Limits: writes through a mapping are not traced. A mapped file of up to 16 MiB is saved whole when it is mapped and
  * after each flush. A longer file keeps such writes. Owners, modes and times are not undone, and the undo does not
@@ -25,6 +26,7 @@
 struct unsynced_loss {
 	uint64_t seed;
 	bool ext4;                      /* false: the POSIX model */
+	bool only_failed;               /* only the writes whose flush has failed are lost */
 	bool lists;                     /* lists the losses for unsynced_read_losses */
 	uint64_t now_ns;                /* on the node's clock; ignored if the journal was written in real time */
 	/*
@@ -51,6 +53,7 @@ struct unsynced_range { uint64_t from, to, written_ns; };
 /* A change that a file has lost.  The path is the one that the program last knew. */
 struct unsynced_lost {
 	enum unsynced_change change;
+	bool failed;                    /* its flush had failed */
 	struct unsynced_range range;
 	char path[PATH_MAX];
 };

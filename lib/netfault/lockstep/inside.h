@@ -12,6 +12,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/format/inodes.h"
+#include "lib/format/virtual.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/words.h"
@@ -62,7 +63,10 @@ struct party {
 	uint64_t requests;              /* of a client, so far */
 	bool cut_short;                 /* it had as many as it may: its input has ended */
 	bool told_late;                 /* that it prints when it is not its turn */
-	const char *journal;            /* --lose-unsynced: a directory */
+	const char *journal;            /* for --lose-unsynced or disk faults: a directory */
+	struct virtual_disk disk;       /* its fault, which outlasts a restart */
+	bool had_flush_fault;           /* from then on, it can lose data at any turn */
+	bool saw_disk_error;            /* this process has got an error from a disk fault */
 
 	/* Time. */
 	struct clock clock;             /* under `virtual`: the monotonic clock */
@@ -205,10 +209,15 @@ void isolation_enter(void *party);      /* in the host's new process, which exit
 /* Calls party_lose_unsynced with the party's mounts, and returns its result.  Empties a host's /run and /dev/shm. */
 int isolation_power_cut(struct party *);
 
-/* --- losses.c --- */
+/* --- disk.c --- */
 
-/* Adds the losses that the node's journal lists to the trace.  `why` is "crash" or "flush". */
-void losses_trace(struct party *, const char *why);
+/* True if the nodes need a journal of their changes to files. */
+bool disk_needs_journal(const struct net_options *);
+void disk_apply_fault(struct party *, const struct fault_order *);
+/* Returns true if the node's exit is a correct reaction to a disk error, and then limits the delay of its restart. */
+bool disk_excuse_exit(struct party *, int status);
+/* Adds the losses that the node's journal lists to the trace. */
+void disk_trace_losses(struct party *);
 
 /* --- process.c --- */
 

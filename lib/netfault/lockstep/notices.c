@@ -18,6 +18,7 @@ char *notices_variable(struct party *p)
 	if (channel[0] < 0 && pipe2(channel, O_CLOEXEC | O_NONBLOCK))
 		die(EXIT_SYSTEM, "cannot create a pipe: %s", strerror(errno));
 	p->unconfirmed = true;
+	p->saw_disk_error = false;
 	return scratch_text(NOTICE_ENV "=%d:%td", channel[1], p - p->l->party);
 }
 
@@ -43,6 +44,8 @@ static void handle_notice(struct lockstep *l, const char *line)
 		return;
 	if (*rest == NOTICE_STARTED)
 		l->party[number].unconfirmed = false;
+	else if (*rest == NOTICE_DISK_ERROR)
+		l->party[number].saw_disk_error = true;
 	else if (*rest == NOTICE_REFUSED)
 		blame_refusal(l->party[number].end.name, rest + 1);
 	else if (*rest == NOTICE_FAILED)

@@ -109,6 +109,7 @@ static void died(struct party *p)
 	struct lockstep *l = p->l;
 	bool closed = !process_gone(p, true), first_of_hosts = l->options->hosts && l->status == EXIT_DONE;
 	const char *problem;
+	bool restarts;
 	int status;
 
 	if (closed)
@@ -134,8 +135,9 @@ static void died(struct party *p)
 	}
 	router_exited(&p->end, status, false);
 	words_last(&p->words);
-	party_log_exit(p, status, !l->options->restart, l->options->restart);
-	if (l->options->restart)
+	restarts = disk_excuse_exit(p, status) || l->options->restart;
+	party_log_exit(p, status, !restarts, restarts);
+	if (restarts)
 		p->restart_ns = l->router.now_ns + p->end.restart_ms * 1000000;
 	router_down(&p->end, true);
 }
@@ -163,6 +165,7 @@ int party_lose_unsynced(struct party *p)
 	struct inodes *inodes = p->l->inodes;
 	const struct unsynced_loss loss = {
 		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
+		.only_failed = !p->l->options->lose_unsynced,
 		.lists = p->l->options->virtual_time,   /* the names and times of other programs vary from run to run */
 		.now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)),
 		.restored = inodes ? inodes_restored : NULL, .with = inodes,
@@ -188,7 +191,7 @@ static void crash(struct party *p)
 	p->killed = false;
 	p->crashes++;
 	why = isolation_power_cut(p);
-	losses_trace(p, "crash");
+	disk_trace_losses(p);
 	if (why) {
 		router_warn(&l->router, "cannot undo what node '%s' did not flush: %s", p->end.name, strerror(why));
 		run_stop(l, EXIT_SYSTEM);
@@ -334,6 +337,8 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 		crash(p);
 	if (o->kind == FAULT_ORDER_RESTART && !p->pid && !p->l->over)
 		party_start(p);
+	if (o->kind == FAULT_ORDER_DISK)
+		disk_apply_fault(p, o);
 	if (o->kind == FAULT_ORDER_SKEW) {
 		/* A step can make a timer due. */
 		if (clock_skew(p, o->offset_ns, o->drift))

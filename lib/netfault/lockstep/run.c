@@ -204,7 +204,7 @@ static void make(struct lockstep *l, size_t i)
 		scratch_words(p->argv);
 	if (p->end.kind == ROUTER_NODE) {
 		router_add(&l->router, &p->end);
-		p->journal = o->lose_unsynced ? scratch_fresh(scratch_text("unsynced.%zu", i + 1)) : NULL;
+		p->journal = disk_needs_journal(o) ? scratch_fresh(scratch_text("unsynced.%zu", i + 1)) : NULL;
 		return;
 	}
 	p->end.label = scratch_text("client '%s'", node->name);

@@ -239,7 +239,7 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 	struct virtual_go go = {
 		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)),
 		.bytes = p->kill_due ? VIRTUAL_KILL : p->unannounced + (line ? len + 1 : 0),
-		.step_ns = p->step_ns, .paused = p->paused,
+		.step_ns = p->step_ns, .paused = p->paused, .disk = p->disk,
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
@@ -283,6 +283,8 @@ bool turn(struct party *p, const char *line, size_t len)
 	p->wake_shown_ns = FAULT_NEVER;
 	lives = p->talk >= 0 ? turn_by_socket(p, line, len) : turn_by_lines(p, line, len);
 	process_words(p);
+	if (p->had_flush_fault)
+		disk_trace_losses(p);
 	if (lives)
 		spin_idle(p, from_ns, line != NULL);
 	return lives;

@@ -57,7 +57,7 @@ static void put_row(struct buf *b, const struct wire_value *field, uint64_t at_n
 	put_string(b, &field[NAME]);
 	buf_puts(b, "': ");
 	put_change(b, field);
-	buf_printf(b, "; %s at %.3f s\n", wire_is(&field[WHY], "flush") ? "its flush failed" : "power failure",
+	buf_printf(b, "; %s %.3f s\n", wire_is(&field[WHY], "flush") ? "a failed flush left them only in the cache, until" : "power failure at",
 		   seconds(at_ns));
 }
 

@@ -157,7 +157,7 @@ static void apply_orders(struct router *r, const struct fault_out *out)
 		r->faulted |= o->kind != FAULT_ORDER_CALM;
 		if (o->kind == FAULT_ORDER_CALM && r->options->workload)
 			maelstrom_recovered(r->options->workload);
-		if (o->kind < FAULT_ORDER_CRASH || o->kind > FAULT_ORDER_SKEW || !name)
+		if (o->kind < FAULT_ORDER_CRASH || o->kind == FAULT_ORDER_CALM || !name)
 			continue;               /* a network fault, already applied */
 		for (; *name; name += len + (name[len] != '\0')) {
 			struct router_end *e = names_find(&r->names, name, len = strcspn(name, ",|"));

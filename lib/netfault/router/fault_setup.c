@@ -108,6 +108,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	t.fault.clients |= !o->nodes && !o->peers;
 	t.fault.open = net_is_wire(o);
 	t.fault.skew = o->lockstep;
+	t.fault.disks = o->hosts;
 	if (net_is_wire(o))
 		name_of_wire(r, &t.fault);
 	else

@@ -124,7 +124,7 @@ static size_t ring_bytes_for(uint32_t max_reqs)
 	return (slot_offset(slots) + page - 1) / page * page;
 }
 
-static void context_add(const struct process *process, uint64_t id, uint32_t max_reqs)
+static void context_add(struct process *process, uint64_t id, uint32_t max_reqs)
 {
 	struct aio_context *context = must_malloc(sizeof(*context));
 	struct aio_ring ring = { .compat_features = AIO_RING_COMPAT_FEATURES, .header_length = sizeof(ring) };
@@ -236,11 +236,20 @@ uint64_t aio_due(void)
 /* The flush is recorded first, so that the program cannot learn of one that a power failure would undo. */
 static void complete(struct request *request)
 {
+	struct aio_completion *completion = &request->completion;
+	int error = 0;
+
 	assert(!request->completed);
-	if (request->completion.flushes)
-		journal_flush(&request->completion.flush);
+	if (request->context && completion->flushed_fd >= 0)
+		error = disk_flush_error(request->context->process, completion->flushed_fd);
+	if (error)
+		completion->event.res = error;
+	if (completion->flushes && error)
+		disk_record_failed_flush(&completion->flush);
+	else if (completion->flushes)
+		journal_flush(&completion->flush);
 	if (request->context)
-		ring_append(request->context, &request->completion.event);
+		ring_append(request->context, &completion->event);
 	request->completed = true;
 	sched.fds_changed = true;
 }

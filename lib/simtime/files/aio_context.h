@@ -8,7 +8,7 @@
 
 struct aio_context {
 	struct aio_context *next;
-	const struct process *process;
+	struct process *process;
 	uint64_t id;                    /* the address of the ring in the process */
 	size_t ring_bytes;
 	uint32_t max_reqs;              /* as passed to io_setup */
@@ -21,6 +21,7 @@ struct aio_completion {
 	struct io_event event;
 	uint64_t due_ns;
 	int resfd;                      /* the eventfd to notify, or -1 */
+	int flushed_fd;                 /* the descriptor whose flush can fail at due_ns, or -1 */
 	bool flushes;                   /* `flush` goes into the journal at due_ns */
 	struct flush flush;
 };

@@ -44,8 +44,10 @@ static bool disk_is_simulated(void)
 
 static void await_flush(struct submission *s)
 {
-	if (sim.host)
-		s->completion->due_ns = disk_flush_deadline();
+	if (!sim.host)
+		return;
+	s->completion->due_ns = disk_flush_deadline();
+	s->completion->flushed_fd = s->fd;
 }
 
 /* --- Reads and writes --- */
@@ -126,13 +128,16 @@ static long transfer(const struct submission *s, long nr, const struct vector *v
 static void perform_write(struct submission *s, const struct vector *vector)
 {
 	const uint64_t flags = (uint64_t)s->iocb.aio_rw_flags;
+	const struct file_write w = { (uint64_t)s->fd, vector->bytes, s->iocb.aio_offset, flags };
 	struct aio_completion *completion = s->completion;
 
+	completion->event.res = disk_write_error(s->thread, &w);
+	if (completion->event.res)
+		return;
 	if (vector->bytes)
 		file_written(s->thread, s->fd);
 	if (sim.journal)
-		completion->flushes = journal_before_write(s->thread, (uint64_t)s->fd, s->iocb.aio_offset,
-							   vector->bytes, flags, &completion->flush);
+		completion->flushes = journal_before_write(s->thread, &w, &completion->flush);
 	completion->event.res = transfer(s, SYS_pwritev2, vector);
 	if (completion->event.res < 0)
 		completion->flushes = false;
@@ -229,7 +234,7 @@ long aio_request_perform(struct thread *t, uint64_t at, struct aio_completion *c
 	struct submission s = { .thread = t, .at = at, .completion = completion };
 	long error;
 
-	*completion = (struct aio_completion){ .event.obj = at, .due_ns = sched.now_ns, .resfd = -1 };
+	*completion = (struct aio_completion){ .event.obj = at, .due_ns = sched.now_ns, .resfd = -1, .flushed_fd = -1 };
 	error = get_request(&s);
 	if (error)
 		return error;

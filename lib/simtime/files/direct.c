@@ -4,6 +4,7 @@
  * A host's file systems appear as ext4, so programs expect direct I/O.  The real one may lack it, as tmpfs does before
  * Linux 6.6.  The call then runs without the flag, and the file is buffered.
  */
+#include "lib/format/unsynced/journal.h"
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/names.h"
 #include "lib/simtime/files/opened.h"
@@ -60,10 +61,14 @@ void direct_sys_open(struct thread *t)
 {
 	const struct call c = file_call_normalize(t);
 	char path[FILE_PATH_BYTES];
+	struct stat st;
 
 	assert(t->call.nr == SYS_open || t->call.nr == SYS_openat);
 	if (!(c.args[2] & O_DIRECT) || file_path(t, (int)c.args[0], c.args[1], path) != BY_PATH)
 		return;
+	/* A direct read shows what a failed flush has left on the disk. */
+	if (sim.journal && !stat(path, &st))
+		journal_evict(path, &st);
 	if (!open_refuses_direct(path, c.args[2]))
 		return;
 	if (t->call.nr == SYS_open)

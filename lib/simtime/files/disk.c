@@ -18,7 +18,7 @@ enum { FLUSH_NS_MIN = 500000, FLUSH_NS_MAX = 4500000 };
 
 uint64_t disk_flush_deadline(void)
 {
-	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN));
+	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN) + disk_fault_delay());
 }
 
 static void await_flush(struct thread *t)
@@ -70,9 +70,11 @@ void disk_sys_sync_file_range(struct thread *t)
 		execute_and_flush(t, journal_sys_sync_file_range, 3, waits | SYNC_FILE_RANGE_WRITE);
 }
 
-/* A write is flushed if the file has O_DSYNC, or if pwritev2 has one of `sync_flags`. */
-static void write_to(struct thread *t, uint64_t fd, syscall_handler *journal, uint64_t sync_flags)
+/* A write is flushed if the file has O_DSYNC, or if pwritev2 has RWF_DSYNC or RWF_SYNC. */
+void disk_sys_write(struct thread *t)
 {
+	const uint64_t fd = file_write_target(t);
+	const uint64_t sync_flags = t->call.nr == SYS_pwritev2 ? t->call.args[5] & (RWF_DSYNC | RWF_SYNC) : 0;
 	struct opened o;
 
 	if (!sync_flags && is_buffered(t, fd))
@@ -84,26 +86,18 @@ static void write_to(struct thread *t, uint64_t fd, syscall_handler *journal, ui
 		return;
 	if (descriptor_will_change(t, (int)fd))
 		file_written(t, (int)fd);
-	execute_and_flush(t, journal, 5, sync_flags);
+	execute_and_flush(t, journal_sys_write, 5, sync_flags);
 }
 
-void disk_sys_write(struct thread *t)
+/* sync cannot report an error, so it always succeeds.  io_destroy only waits for the flushes of its requests. */
+void disk_finish_flush(struct thread *t)
 {
-	write_to(t, t->call.args[0], journal_sys_write, 0);
-}
+	int error = 0;
 
-void disk_sys_writev(struct thread *t)
-{
-	uint64_t sync_flags = 0;
-
-	if (t->call.nr == SYS_pwritev2)
-		sync_flags = t->call.args[5] & (RWF_DSYNC | RWF_SYNC);
-	write_to(t, t->call.args[0], journal_sys_writev, sync_flags);
-}
-
-void disk_sys_copy(struct thread *t)
-{
-	const int destination = t->call.nr == SYS_copy_file_range ? 2 : 0;
-
-	write_to(t, t->call.args[destination], journal_sys_copy, 0);
+	if (t->call.nr == SYS_msync)
+		error = disk_msync_error(t);
+	else if (t->call.nr != SYS_sync && t->call.nr != SYS_io_destroy)
+		error = disk_flush_error(t->process, (int)file_write_target(t));
+	if (error)
+		call_return(t, error);
 }

@@ -2,7 +2,7 @@
 #ifndef SIMTIME_DISK_H
 #define SIMTIME_DISK_H
 
-#include "lib/simtime/files/files.h"
+#include "lib/simtime/files/opened.h"
 #include "lib/format/unsynced/journal.h"
 
 /* --- disk.c --- */
@@ -10,13 +10,21 @@
 /* Returns the time at which a flush on a host completes if it starts now.  Each call chooses a new duration. */
 uint64_t disk_flush_deadline(void);
 
+/* --- disk_fault.c: each error is 0 or a negative errno value --- */
+
+uint64_t disk_fault_delay(void);
+bool disk_is_full(void);                /* for statfs */
+int disk_write_error(struct thread *, const struct file_write *);
+/* Call these when the flush completes. */
+int disk_flush_error(struct process *, int fd);
+int disk_msync_error(const struct thread *);
+/* Replaces journal_flush after such an error. */
+void disk_record_failed_flush(const struct flush *);
+
 /* --- journal.c: the caller passes the flush to journal_flush when it has completed --- */
 
-/*
- * Records a write of n bytes before it is made.  `at` is its offset, or -1 for the descriptor's, and `rw_flags` has the
- * flags of pwritev2.  Returns true if the write includes a flush.
- */
-bool journal_before_write(struct thread *, uint64_t fd, int64_t at, size_t n, uint64_t rw_flags, struct flush *);
+/* Records a write before it is made.  Returns true if the write includes a flush. */
+bool journal_before_write(struct thread *, const struct file_write *, struct flush *);
 /* Returns the flush of an fsync, or of an fdatasync if `data_only`, that starts now. */
 struct flush journal_before_fsync(const struct stat *, bool data_only);
 

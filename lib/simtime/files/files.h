@@ -11,6 +11,7 @@
 #ifndef SIMTIME_FILES_H
 #define SIMTIME_FILES_H
 
+#include "lib/format/virtual.h"
 #include "lib/simtime/scheduler/scheduler.h"
 
 #include <limits.h>
@@ -62,6 +63,12 @@ uint64_t aio_due(void);                                 /* the time of the next 
 void aio_complete_due(void);
 /* Frees the contexts of a process after its exec or exit.  Its requests still complete, but without events. */
 void aio_release(const struct process *);
+
+/* --- disk.c and disk_fault.c --- */
+
+void disk_fault_set(const struct virtual_disk *);
+/* After WAIT_DISK: makes the thread's call fail if its flush does. */
+void disk_finish_flush(struct thread *);
 
 /* --- metadata.c --- */
 

@@ -39,13 +39,14 @@ syscall_handler disk_sys_fsync;
 syscall_handler disk_sys_msync;
 syscall_handler disk_sys_sync_file_range;
 syscall_handler disk_sys_write;
-syscall_handler disk_sys_writev;
-syscall_handler disk_sys_copy;
+
+/* disk_fault.c */
+syscall_handler disk_fault_sys_write;
+syscall_handler disk_fault_sys_fallocate;
 
 /* journal.c */
 syscall_handler journal_sys_write;
-syscall_handler journal_sys_writev;
-syscall_handler journal_sys_copy;
+syscall_handler journal_sys_fadvise;
 syscall_handler journal_sys_ftruncate;
 syscall_handler journal_sys_fallocate;
 syscall_handler journal_sys_fsync;

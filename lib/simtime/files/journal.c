@@ -25,7 +25,6 @@
 #include <unistd.h>
 
 enum {
-	SPLICE_BYTES_MAX = 1 << 20,             /* the most that a pipe holds */
 	WRITE_BYTES_MAX = 0x7ffff000,           /* the most that Linux writes in one call */
 	WRITE_AND_WAIT = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER,
 };
@@ -89,22 +88,21 @@ static bool read_writable(const struct thread *t, uint64_t fd, struct opened *o)
 
 /* --- Writes --- */
 
-bool journal_before_write(struct thread *t, uint64_t fd, int64_t at, size_t n, uint64_t rw_flags, struct flush *flush)
+bool journal_before_write(struct thread *t, const struct file_write *w, struct flush *flush)
 {
 	struct opened o;
+	off_t at;
+	size_t n;
 
-	if (!n || (!sim.realtime && descriptor_kind(t, (int)fd) != KIND_FILE) || !read_writable(t, fd, &o))
+	if (!w->bytes || (!sim.realtime && descriptor_kind(t, (int)w->fd) != KIND_FILE) || !read_writable(t, w->fd, &o))
 		return false;
-	if (o.flags & O_APPEND || rw_flags & RWF_APPEND)
-		at = o.st.st_size;
-	else if (at < 0)
-		at = o.at;
-	n = MIN(n, WRITE_BYTES_MAX);
+	at = file_write_offset(w, &o);
+	n = MIN(w->bytes, WRITE_BYTES_MAX);
 	n = MIN(n, (uint64_t)(INT64_MAX - at) / 2);
 	journal_write(o.link.text, &o.st, at, n);
-	if ((o.flags & O_SYNC) == O_SYNC || rw_flags & RWF_SYNC)
+	if ((o.flags & O_SYNC) == O_SYNC || w->rw_flags & RWF_SYNC)
 		*flush = begin_flush(&o.st, at, at + (off_t)n, 0);
-	else if (o.flags & O_DSYNC || rw_flags & RWF_DSYNC)
+	else if (o.flags & O_DSYNC || w->rw_flags & RWF_DSYNC)
 		*flush = begin_flush(&o.st, at, at + (off_t)n, FLUSH_DATA);
 	else if (o.flags & O_DIRECT)
 		*flush = begin_writeback(&o.st, at, at + (off_t)n, WRITE_AND_WAIT);
@@ -113,64 +111,13 @@ bool journal_before_write(struct thread *t, uint64_t fd, int64_t at, size_t n, u
 	return true;
 }
 
-static void note_write(struct thread *t, uint64_t fd, int64_t at, size_t n, uint64_t rw_flags)
-{
-	struct flush flush;
-
-	if (journal_before_write(t, fd, at, n, rw_flags, &flush))
-		expect_flush(t, flush);
-}
-
 void journal_sys_write(struct thread *t)
 {
-	const uint64_t *args = t->call.args;
+	struct file_write w;
+	struct flush flush;
 
-	if (t->call.nr == SYS_pwrite64)
-		note_write(t, args[0], (int64_t)args[3], args[2], 0);
-	else
-		note_write(t, args[0], -1, args[2], 0);
-}
-
-void journal_sys_writev(struct thread *t)
-{
-	const uint64_t *args = t->call.args;
-	struct iovec piece[IOV_MAX];
-	size_t n = 0;
-
-	if (args[2] > IOV_MAX || !tracee_read(t, args[1], piece, args[2] * sizeof(*piece)))
-		return;
-	for (size_t i = 0; i < args[2]; i++)
-		n += piece[i].iov_len;
-	if (t->call.nr == SYS_writev)
-		note_write(t, args[0], -1, n, 0);
-	else if (t->call.nr == SYS_pwritev)
-		note_write(t, args[0], (int64_t)args[3], n, 0);
-	else
-		note_write(t, args[0], (int64_t)args[3], n, args[5]);
-}
-
-static uint64_t bytes_after_offset(const struct opened *o)
-{
-	if (o->at < 0 || o->at >= o->st.st_size)
-		return 0;
-	return (uint64_t)(o->st.st_size - o->at);
-}
-
-/* A copy between descriptors writes no more than the source holds. */
-void journal_sys_copy(struct thread *t)
-{
-	const uint64_t *args = t->call.args, sent[] = { args[1], args[2], args[0], 0, args[3] };  /* in the order of splice */
-	uint64_t most = SPLICE_BYTES_MAX;
-	int64_t at = -1;
-	struct opened o;
-
-	if (t->call.nr == SYS_sendfile)
-		args = sent;
-	if (args[3])
-		tracee_read(t, args[3], &at, sizeof(at));
-	if (opened_read(t, args[0], &o) && (!args[1] || tracee_read(t, args[1], &o.at, sizeof(o.at))))
-		most = bytes_after_offset(&o);
-	note_write(t, args[2], at, MIN(args[4], most), 0);
+	if (file_write_read(t, &w) && journal_before_write(t, &w, &flush))
+		expect_flush(t, flush);
 }
 
 /* --- Lengths --- */
@@ -249,6 +196,15 @@ void journal_sys_sync_file_range(struct thread *t)
 
 	if (at >= 0 && n >= 0 && n <= INT64_MAX - at && opened_read(t, t->call.args[0], &o))
 		expect_flush(t, begin_writeback(&o.st, at, n ? at + n : 0, (unsigned)t->call.args[3]));
+}
+
+/* A careful program drops the cache before it recovers, to read what a failed flush has left on the disk. */
+void journal_sys_fadvise(struct thread *t)
+{
+	struct opened o;
+
+	if ((int)t->call.args[3] == POSIX_FADV_DONTNEED && opened_read(t, t->call.args[0], &o))
+		journal_evict(o.link.text, &o.st);
 }
 
 /* --- Writes that the tracer cannot see --- */
@@ -407,5 +363,7 @@ void journal_end(struct thread *t, long result)
 		note_maps(t, &c->flush);
 	else if (result >= 0)
 		journal_flush(&c->flush);
+	else if (result == -EIO)
+		disk_record_failed_flush(&c->flush);
 	free(c);
 }

@@ -3,6 +3,7 @@
  *
  * On a host, every file system appears as the same ext4, so that a seed repeats in another directory.
  */
+#include "lib/simtime/files/disk.h"
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/metadata.h"
 #include "lib/simtime/files/names.h"
@@ -65,7 +66,7 @@ void sys_stat(struct thread *t)
 	call_return(t, write_stat(t, c.args[2], &x) ? 0 : -EFAULT);
 }
 
-/* Half of the file system is always free, whatever other processes store. */
+/* Without a disk fault, half of the file system is free, whatever other processes store. */
 void sys_statfs(struct thread *t)
 {
 	struct statfs s;
@@ -76,7 +77,7 @@ void sys_statfs(struct thread *t)
 		s = (struct statfs){ .f_type = EXT4_SUPER_MAGIC, .f_bsize = BLOCK_BYTES, .f_frsize = BLOCK_BYTES,
 				     .f_blocks = DISK_BLOCKS, .f_files = DISK_FILES, .f_namelen = NAME_MAX,
 				     .f_flags = s.f_flags & (FLAGS_VALID | ST_RDONLY) };
-	s.f_bfree = s.f_bavail = s.f_blocks / 2;
+	s.f_bfree = s.f_bavail = disk_is_full() ? 0 : s.f_blocks / 2;
 	s.f_ffree = s.f_files / 2;
 	tracee_poke(t, t->call.args[1], &s, sizeof(s));
 }

@@ -56,6 +56,12 @@ bool notice_refusal(const char *text)
 	return true;
 }
 
+void notice_disk_error(void)
+{
+	if (channel >= 0)
+		send_notice(NOTICE_DISK_ERROR, "", "");
+}
+
 void notice_open(void)
 {
 	static const int fatal[] = { SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGXCPU, SIGXFSZ };

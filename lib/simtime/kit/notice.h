@@ -8,5 +8,6 @@
 void notice_open(void);
 /* Returns false if netfault reads no notices. */
 bool notice_refusal(const char *text);
+void notice_disk_error(void);
 
 #endif

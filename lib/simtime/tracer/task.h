@@ -39,6 +39,7 @@ struct fd_info {
 	uint32_t inode;                 /* of KIND_INET */
 	bool buffered;                  /* a regular file without O_DSYNC */
 	bool writable;                  /* a file that is open for writing */
+	bool flush_failed;              /* another flush of its file has failed, which its next flush reports */
 	uint8_t special;                /* enum special */
 	struct inode *file;
 };

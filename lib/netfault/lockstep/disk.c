@@ -1,0 +1,106 @@
+/* disk: the faults of a node's disk, and the trace's record of the data that it has lost. */
+#include "lib/netfault/lockstep/inside.h"
+#include "lib/format/unsynced/unsynced.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+enum { BACKOFF_MS_MAX = 800 };
+
+/* --- Faults --- */
+
+bool disk_needs_journal(const struct net_options *o)
+{
+	size_t count = o->fault.order_count;
+	const struct fault_order *orders = o->replayed ? trace_replay_orders(o->replayed, &count) : o->fault.orders;
+
+	for (size_t i = 0; i < count; i++)
+		if (orders[i].kind == FAULT_ORDER_DISK)
+			return true;
+	return o->lose_unsynced || o->fault.nemesis & FAULT_NEMESIS_DISK;
+}
+
+void disk_apply_fault(struct party *p, const struct fault_order *o)
+{
+	const struct fault_disk *fault = &o->disk;
+	const char *name = p->end.name;
+	const struct fault_stream draws = fault_stream(p->l->router.faults.seed, "disk", name, strlen(name), "", 0);
+
+	p->disk = (struct virtual_disk){ .delay_ns = fault->delay_ns };
+	if (fault->error == FAULT_DISK_ENOSPC)
+		p->disk.write_error = ENOSPC;
+	if (fault->error != FAULT_DISK_EIO)
+		return;
+	p->disk.write_error = fault->only_flush ? 0 : EIO;
+	p->disk.flush_error = EIO;
+	/* The choice depends on no other fault, so that shrinking can remove the others. */
+	p->disk.evicts = fault_below(draws, o->at_ns, 2);
+	p->had_flush_fault = true;
+}
+
+/* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
+bool disk_excuse_exit(struct party *p, int status)
+{
+	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
+
+	if (!p->saw_disk_error || sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
+		return false;
+	p->end.restart_ms = least(p->end.restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */
+	return true;
+}
+
+/* --- Losses --- */
+
+static const char *below(const char *path, const char *directory)
+{
+	const size_t n = strlen(directory);
+
+	return !strncmp(path, directory, n) && path[n] == '/' ? path + n + 1 : path;
+}
+
+/* The trace must not depend on where netfault runs. */
+static const char *relative(const struct lockstep *l, const char *path)
+{
+	char directory[PATH_MAX];
+	const char *inside = below(path, ISOLATION_RUN);
+
+	if (inside != path || !realpath(l->directory ? l->directory : ".", directory))
+		return inside;
+	return below(path, directory);
+}
+
+/* Converts an earlier time of the node's clock.  The result is exact unless the clock's drift has changed since. */
+static uint64_t network_time(const struct party *p, uint64_t shown_ns)
+{
+	const uint64_t now_ns = p->l->router.now_ns, present_ns = clock_shows(&p->clock, now_ns);
+	const double age_ns = (double)(present_ns - least(shown_ns, present_ns)) / p->clock.drift;
+
+	return now_ns - least((uint64_t)age_ns, now_ns);
+}
+
+static void trace_one(void *with, const struct unsynced_lost *lost)
+{
+	static const char *const changes[] = {
+		[UNSYNCED_WRITE] = "write", [UNSYNCED_TRUNCATE] = "truncate", [UNSYNCED_CREATE] = "create",
+		[UNSYNCED_RENAME] = "rename", [UNSYNCED_REMOVE] = "remove",
+	};
+	struct party *p = with;
+	struct router *r = &p->l->router;
+	const struct trace_loss loss = {
+		.node = p->end.name, .file = relative(p->l, lost->path), .change = changes[lost->change],
+		.from = lost->range.from, .to = lost->range.to, .written = network_time(p, lost->range.written_ns),
+		.why = lost->failed ? "flush" : "crash",
+	};
+
+	if (r->faults.trace)
+		trace_lost(traffic_trace(r->faults.traffic), r->now_ns, &loss);
+}
+
+void disk_trace_losses(struct party *p)
+{
+	if (p->journal)
+		unsynced_read_losses(p->journal, trace_one, p);
+}
