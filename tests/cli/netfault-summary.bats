@@ -74,6 +74,13 @@ search_with() {
 	assert_equal "$summary" 'netfault: 10 operations succeeded: 2 before, 4 during and 4 after 4 faults'
 }
 
+@test "a disk fault counts from readiness, and lasts for its duration" {
+	local more=(--ready 'sleep 3')
+	echo '{"at":"1s","type":"disk","node":"n1","error":"EIO","for":"2s"}' >plan
+	search_with "$write"{,,,}
+	assert_equal "$summary" 'netfault: 8 operations succeeded: 2 before, 4 during and 2 after 2 faults'
+}
+
 @test "a search warns if the only writes follow the start of the last fault" {
 	search_with "$read"{,,,} "$write"{,}
 	assert_regex "$summary" 'warning: no write was acknowledged before a fault in 2 of 2 seeds'

@@ -25,6 +25,8 @@ static bool starts_fault(const struct census *c, const struct fault_order *o)
 
 	if (o->ends || o->kind == FAULT_ORDER_HEAL || o->kind == FAULT_ORDER_CALM || o->kind == FAULT_ORDER_RESUME)
 		return false;
+	if (o->kind == FAULT_ORDER_DISK)
+		return o->disk.error || o->disk.delay_ns;
 	/* The restart of a running node is a power failure.  That of a crashed node ends a fault. */
 	return o->kind != FAULT_ORDER_RESTART || !in_force;
 }
