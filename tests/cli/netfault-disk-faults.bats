@@ -78,6 +78,22 @@ search() {
 	assert_equal "$(results 1)" "$(printf 'EIO %.0s' {1..13})old$(printf ' ok%.0s' {1..13})"
 }
 
+@test "the writes and flushes of Linux AIO fail too, and lose their data" {
+	disk '"error":"EIO"'
+	crash_at 3s
+	numbers=$("${CC:-cc}" -E -dM -include sys/syscall.h - </dev/null | sed -n 's/^#define __NR_\(io_.*\) /\1=/p' | xargs)
+	node <<-EOF
+		os.environ.update(LINUX_CALLS="$numbers", LINUX_RUN="1")
+		sys.path.insert(0, "$BATS_TEST_DIRNAME/../linux"); import aio
+		f, context = create("f"), aio.context()
+		if restarted: say(os.read(f, 9).hex()); at(99)
+		aio.perform(context, aio.write(f, b"x")); at(1.2)
+		say(aio.perform(context, aio.write(f, b"y")), aio.perform(context, aio.iocb(aio.FSYNC, f))); at(2.2)
+		say(aio.perform(context, aio.iocb(aio.FSYNC, f)))
+	EOF
+	assert_equal "$(results 1)" "-5 -5 0 00"
+}
+
 @test "a disk fault spares reads, pipes, files in memory and the other hosts" {
 	disk '"error":"EIO"'
 	node <<-'EOF'

@@ -32,6 +32,7 @@ static void check_same(const struct fault_order *a, const struct fault_order *b)
 	assert(!a->nodes == !b->nodes && (!a->nodes || !strcmp(a->nodes, b->nodes)));
 	assert(a->shape == b->shape && a->one_way == b->one_way);
 	assert(a->offset_ns == b->offset_ns && a->drift == b->drift);
+	assert(a->disk.error == b->disk.error && a->disk.only_flush == b->disk.only_flush && a->disk.delay_ns == b->disk.delay_ns);
 	check_same_settings(&a->settings, &b->settings);
 }
 

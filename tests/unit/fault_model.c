@@ -38,7 +38,7 @@ static int read_groups(const char *text, int group[NODES], int place[NODES])
 
 static bool process(const struct fault_order *o)
 {
-	return o->kind >= FAULT_ORDER_CRASH && o->kind <= FAULT_ORDER_SKEW;
+	return o->kind >= FAULT_ORDER_CRASH && o->kind != FAULT_ORDER_CALM;
 }
 
 static bool cut_by(const struct fault_order *o, int from, int to)
@@ -153,7 +153,8 @@ static void told(struct model *m, const struct fault_out *out)
 
 	for (size_t i = 0; i < out->count; i++) {
 		const struct fault_order *o = &out->orders[i];
-		bool right = o->kind == FAULT_ORDER_SKEW && o->drift == 1 && !o->offset_ns;
+		bool right = (o->kind == FAULT_ORDER_SKEW && o->drift == 1 && !o->offset_ns) ||
+			(o->kind == FAULT_ORDER_DISK && !o->disk.error && !o->disk.delay_ns);
 
 		assert_true(o->at_ns >= m->now_ns);
 		m->now_ns = o->at_ns;
@@ -168,7 +169,7 @@ static void told(struct model *m, const struct fault_out *out)
 		else if (o->kind == FAULT_ORDER_RESUME && (!o->ends || calm))
 			let_go(m, FAULT_ORDER_PAUSE, group);
 		else if (right && (!o->ends || calm))
-			let_go(m, FAULT_ORDER_SKEW, group);
+			let_go(m, o->kind, group);
 		else if (o->kind == FAULT_ORDER_HEAL && o->id && !o->ends)
 			healed = true;
 		else if (o->ends || o->kind == FAULT_ORDER_HEAL)
@@ -246,6 +247,8 @@ static struct fault_order any_order(void)
 		o.id = any(3) ? any(40) + 1 : 0;
 	if (o.kind == FAULT_ORDER_SKEW && any(3) == 0)
 		o.drift = 1;
+	if (o.kind == FAULT_ORDER_DISK && any(3) == 0)
+		o.disk.error = FAULT_DISK_WORKS;
 	return o;
 }
 

@@ -26,6 +26,7 @@ static inline struct fault_options rig_options(size_t nodes)
 	}
 	return (struct fault_options){
 		.seed = 1, .nodes = rig_names, .node_count = nodes, .local_count = nodes, .calm_ns = FAULT_NEVER, .skew = true,
+		.disks = true,
 	};
 }
 
@@ -71,6 +72,7 @@ static inline struct fault_order rig_of(enum fault_kind kind, const char *nodes,
 	return (struct fault_order){
 		.kind = kind, .nodes = (char *)(uintptr_t)nodes, .at_ns = at_ns, .for_ns = for_ns,
 		.drift = kind == FAULT_ORDER_SKEW ? 2 : 0,
+		.disk.error = kind == FAULT_ORDER_DISK ? FAULT_DISK_EIO : FAULT_DISK_WORKS,
 	};
 }
 
@@ -86,7 +88,7 @@ static inline struct fault_order rig_link(const char *links, double loss)
 static inline const char *rig_text(const struct fault_out *out)
 {
 	static const char *const kind[] = {
-		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm",
+		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm", "disk",
 	};
 	static char text[1 << 16];
 	size_t at = 0;

@@ -98,6 +98,9 @@ static void assert_same(const struct fault_order *a, const struct fault_order *b
 	assert_int_equal(a->permanent, b->permanent);
 	assert_int_equal(a->offset_ns, b->offset_ns);
 	assert_true(a->drift == b->drift);
+	assert_int_equal(a->disk.error, b->disk.error);
+	assert_int_equal(a->disk.only_flush, b->disk.only_flush);
+	assert_int_equal(a->disk.delay_ns, b->disk.delay_ns);
 	assert_same_settings(&a->settings, &b->settings);
 }
 
@@ -243,6 +246,12 @@ static void draw_order(struct fault_order *o)
 		break;
 	case FAULT_ORDER_HEAL: case FAULT_ORDER_CALM:
 		return;
+	case FAULT_ORDER_DISK:
+		o->disk.error = (enum fault_disk_error)draw(FAULT_DISK_ENOSPC + 1);
+		o->disk.only_flush = o->disk.error == FAULT_DISK_EIO && draw(2);
+		o->disk.delay_ns = draw(2) ? 0 : draw_time(8760 * 3600 * S);
+		o->nodes = draw_nodes(false);
+		break;
 	case FAULT_ORDER_SKEW:
 		o->offset_ns = (int64_t)draw_time(8760 * 3600 * S) * (draw(2) ? 1 : -1);
 		o->drift = draw(2) ? 1 : 0.0001 + draw_share() * (double)(1 + draw(900));
@@ -482,7 +491,7 @@ static void a_long_text_is_shown_in_part(void **unused)
 static void types_are_those_that_parse(void **unused)
 {
 	static const char *const types[] = {
-		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm",
+		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm", "disk",
 	};
 
 	(void)unused;

@@ -251,6 +251,7 @@ static void words_are_orders(void **unused)
 		{ "crash n1", "\"crash\",\"node\":\"n1\"" }, { "crash ?2 for 2s", "\"crash\",\"node\":\"?2\",\"for\":\"2s\"" },
 		{ "restart *", "\"restart\",\"node\":\"*\"" }, { "pause ?", "\"pause\",\"node\":\"?\"" },
 		{ "resume n1 n2", "\"resume\",\"node\":[\"n1\",\"n2\"]" },
+		{ "disk n1 error=EIO only=flush delay=1s", "\"disk\",\"node\":\"n1\",\"error\":\"EIO\",\"only\":\"flush\",\"delay\":\"1s\"" },
 		{ "skew n1 offset=50ms drift=1.01", "\"skew\",\"node\":\"n1\",\"offset\":\"50ms\",\"drift\":1.01" },
 		{ "skew n1,n2 offset=-1s for 1s", "\"skew\",\"node\":[\"n1\",\"n2\"],\"offset\":\"-1s\",\"drift\":1,\"for\":\"1s\"" },
 		{ "calm", "\"calm\"" },
@@ -304,6 +305,8 @@ static void wrong_words_are_named(void **unused)
 		{ "heal -1", "heal '-1': must be the number of a fault, or nothing" },
 		{ "heal 1 2", "heal takes no '2'" },
 		{ "heal 99999999999999999999", "heal '99999999999999999999': must be the number of a fault, or nothing" },
+		{ "disk n1", "a disk fault needs error or delay, as error=EIO or delay=1s" },
+		{ "disk n1 eror=EIO", "'eror': must be error, only or delay" },
 		{ "skew n1", "a skew needs offset or drift, as offset=50ms drift=1.01" },
 		{ "skew offset=1s", "skew: which node?" },
 		{ "skew n1 ofset=1s", "'ofset=1s': must be offset=50ms, offset=-50ms or drift=1.01" },
@@ -344,7 +347,7 @@ static void a_nemesis_is_words(void **unused)
 	assert_string_equal(e.why, "'parition' is no fault: did you mean 'partition'?");
 	assert_int_equal(plan_nemesis("crash,", &bits, &e), -1);
 	assert_string_equal(e.why, "'' is no fault: must be partition, isolate, one-way, crash, crash-all, kill, pause, skew, "
-				   "loss, slow, links or all");
+				   "loss, slow, links, disk or all");
 	assert_int_equal(plan_nemesis("", &bits, &e), -1);
 }
 
