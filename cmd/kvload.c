@@ -33,8 +33,8 @@ static const struct opt options[] = {
 	{ LOAD_OPT_SESSIONS, "sessions", NULL, "retry requests without a reply; the store applies each once",
 	  OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_RESEND, "resend", "T", "with --sessions, retry after T (default 1s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_EXEC, "exec", "ADAPTER", "run ADAPTER read KEY or ADAPTER write KEY VALUE for each operation "
-	  "(default load: 10 per second on 3 keys)", OPT_FILE, NULL, "Any other system" },
+	{ LOAD_OPT_EXEC, "exec", "ADAPTER", "run ADAPTER for each operation, as in ADAPTER write KEY VALUE, or with "
+	  "--mix append, ADAPTER txn read KEY append KEY VALUE (default load: 10 per second on 3 keys)", OPT_FILE, NULL, "Any other system" },
 	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running; it reads one operation per line", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
 	{ LOAD_OPT_THINK, "think", "T", "pause T on average between operations (default 0s; 10ms in virtual time)",

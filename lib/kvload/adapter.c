@@ -75,6 +75,90 @@ void adapter_ask(struct load *l, struct client *c)
 	client_move(l, c, CLIENT_ASKING);
 }
 
+/* Counts the steps of a transaction that read, or else those that append. */
+static uint32_t count_steps(const struct op *op, bool reads)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < op->micros; i++)
+		count += (op->micro[i].does == MICRO_READS) == reads;
+	return count;
+}
+
+static bool only_reads(const struct op *op)
+{
+	return op->kind == WORKLOAD_READ || (op->kind == WORKLOAD_APPEND && !count_steps(op, false));
+}
+
+static const char *skip_space(const char *text)
+{
+	return text + strspn(text, " \t\r\n");
+}
+
+/* Copies a list such as `[1, 2]`, `[1 2]` or `null` as terminated JSON.  Returns its end, or NULL if it is invalid. */
+static const char *parse_list(const char *text, struct buf *json)
+{
+	uint64_t element;
+
+	json->len = 0;
+	if (!strncmp(text, "null", strlen("null"))) {
+		buf_add(json, "[]", sizeof("[]"));
+		return text + strlen("null");
+	}
+	if (*text != '[')
+		return NULL;
+	buf_putc(json, '[');
+	for (text = skip_space(text + 1); *text != ']'; text = skip_space(text)) {
+		if (json->len > 1) {
+			buf_putc(json, ',');
+			text = skip_space(text + (*text == ','));
+		}
+		text = digits_read(text, NULL, &element);
+		if (!text || element > WIRE_NUMBER_MAX)
+			return NULL;
+		buf_u64(json, element);
+	}
+	buf_add(json, "]", sizeof("]"));
+	return text + 1;
+}
+
+/* Exits unless the text has one valid list for each read of the transaction. */
+static void check_lists(struct load *l, const struct client *c, const char *text)
+{
+	uint32_t lists = 0, reads = count_steps(&c->op, true);
+	char why[80];
+
+	for (; *(text = skip_space(text)); lists++)
+		if (!(text = parse_list(text, &l->list_read)))
+			reject(l, c, reads ? "expected lists of whole numbers, such as [1,2] []" : "expected ok, fail or unknown");
+	if (lists == reads)
+		return;
+	snprintf(why, sizeof(why), "expected %ju list%s, one per read, but got %ju", (uintmax_t)reads,
+		 reads == 1 ? "" : "s", (uintmax_t)lists);
+	reject(l, c, why);
+}
+
+/* Checks the result of a transaction, and writes its steps with their results to l->value. */
+static struct answer take_lists(struct load *l, const struct client *c, const char *text)
+{
+	check_lists(l, c, text);
+	l->value.len = 0;
+	for (const struct micro *m = c->op.micro; m < c->op.micro + c->op.micros; m++) {
+		if (m->does == MICRO_READS)
+			text = parse_list(skip_space(text), &l->list_read);
+		buf_putc(&l->value, m == c->op.micro ? '[' : ',');
+		workload_put_step(l->workload, m, l->list_read.at, &l->value);
+	}
+	buf_putc(&l->value, ']');
+	l->succeeded[only_reads(&c->op)]++;
+	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len } };
+}
+
+static const char *expected_outcomes(const struct op *op)
+{
+	return op->kind == WORKLOAD_CAS ? "expected ok, mismatch, fail or unknown" : "expected ok, fail or unknown";
+}
+
 /* Checks the result, and converts a read's result to JSON in l->value. */
 static struct answer take_result(struct load *l, const struct client *c, const char *text)
 {
@@ -89,7 +173,7 @@ static struct answer take_result(struct load *l, const struct client *c, const c
 		/* A cas that prints 0 has probably found another value. */
 		if (!text || seen.to > WIRE_NUMBER_MAX || (count && !set) || c->op.kind == WORKLOAD_CAS)
 			reject(l, c, set ? "expected whole numbers" : reads ? "expected one whole number or nothing" :
-			       "expected ok, fail or unknown");
+			       expected_outcomes(&c->op));
 		buf_printf(&l->value, "%s%ju", count++ ? "," : "", (uintmax_t)seen.to);
 	}
 	buf_puts(&l->value, set ? "]" : count ? "" : "null");
@@ -114,7 +198,7 @@ static void check_started(struct load *l, int code)
 /* `status` is from waitpid, or 0 if the adapter still runs. */
 static void take_reply(struct load *l, struct client *c, int status)
 {
-	bool stay = l->options->stay, reads = c->op.kind == WORKLOAD_READ, gone = stay && !c->adapter.pid;
+	bool stay = l->options->stay, reads = only_reads(&c->op), gone = stay && !c->adapter.pid;
 	const char *text = c->reply.at;
 	struct answer answer;
 
@@ -124,16 +208,22 @@ static void take_reply(struct load *l, struct client *c, int status)
 		c->reply.len--;
 	c->reply.at[c->reply.len] = '\0';
 	bool fail = !gone && !strcmp(text, "fail");
-	bool ok = (stay || !reads) && !strncasecmp(text, "ok", 2) && (!text[2] || text[2] == ' ');
+	bool mismatch = !gone && c->op.kind == WORKLOAD_CAS && !strcmp(text, "mismatch");
+	bool ok = (stay || c->op.kind != WORKLOAD_READ) && !strncasecmp(text, "ok", 2) &&
+		  (!text[2] || isspace((unsigned char)text[2]));
 
-	if (status || gone || fail || !strcmp(text, "unknown")) {
+	if (mismatch) {
+		/* The key is known to exist, so it had another value. */
+		l->failure = "replied mismatch";
+		answer = (struct answer){ .code = WIRE_PRECONDITION };
+	} else if (status || gone || fail || !strcmp(text, "unknown")) {
 		l->failure = gone ? "exited without a reply" : fail ? "replied fail" :
 			     status ? "exited with an error" : "replied unknown";
 		answer = (struct answer){ .code = fail || reads ? WIRE_ABORT : WIRE_CRASH };
 	} else if (strlen(text) < c->reply.len || (stay && !ok)) {
-		reject(l, c, strlen(text) < c->reply.len ? "a null byte follows" : "expected ok, fail or unknown");
+		reject(l, c, strlen(text) < c->reply.len ? "a null byte follows" : expected_outcomes(&c->op));
 	} else {
-		answer = take_result(l, c, text + (ok ? 2 : 0));
+		answer = (c->op.kind == WORKLOAD_APPEND ? take_lists : take_result)(l, c, text + (ok ? 2 : 0));
 	}
 	c->reply.len = 0;
 	operation_take_code(l, c, &answer);
@@ -180,8 +270,8 @@ void adapter_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
 			take_output(l, &l->client[i]);
 }
 
-/* Reads the key from `next_ns` on, until a read succeeds.  Each retry uses the next client and its server. */
-static bool read_finally(struct load *l, uint32_t key, uint64_t next_ns, const sigset_t *signals)
+/* Reads the key or its list from `next_ns` on, until a read succeeds.  Each retry uses the next client and its server. */
+static bool read_finally(struct load *l, uint32_t key, uint32_t list, uint64_t next_ns, const sigset_t *signals)
 {
 	uint64_t before = l->succeeded[true], until_ns = next_ns + FINAL_MS * LOAD_MS;
 
@@ -193,7 +283,7 @@ static bool read_finally(struct load *l, uint32_t key, uint64_t next_ns, const s
 		if (l->now >= until_ns || load_stopped)
 			return false;
 		l->thinkers = 0;
-		l->client[i].op = (struct op){ .kind = WORKLOAD_READ, .key = key };
+		workload_read(l->workload, &l->client[i].op, key, list);
 		l->client[i].measured = false;
 		operation_start(l, &l->client[i]);
 		for (; l->client[i].state == CLIENT_ASKING && l->now < until_ns && !load_stopped; operation_turn(l))
@@ -203,17 +293,23 @@ static bool read_finally(struct load *l, uint32_t key, uint64_t next_ns, const s
 	return true;
 }
 
+static bool has_changes(const struct workload_options *w)
+{
+	return w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD] || w->weight[WORKLOAD_APPEND];
+}
+
 const char *adapter_finish(struct load *l, const sigset_t *signals)
 {
 	static char trouble[160];
 	const struct workload_options *w = &l->options->workload;
 	const char *why = NULL;
 
-	if ((w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD]) && !l->succeeded[false])
+	if (has_changes(w) && !l->succeeded[false])
 		why = "no write succeeded, so the run proves nothing";
 	for (uint32_t key = 0; key < w->keys && !why; key++)
-		if (!read_finally(l, key, key || l->options->ops ? l->now : l->end_ns, signals))
-			why = "the system did not recover: no final read succeeded within 15 s";
+		for (uint32_t list = 0; list < workload_lists(l->workload, key) && !why; list++)
+			if (!read_finally(l, key, list, key || list || l->options->ops ? l->now : l->end_ns, signals))
+				why = "the system did not recover: no final read succeeded within 15 s";
 	snprintf(trouble, sizeof(trouble), "%s%s%s", why ? why : "", l->failure ? "; the adapter last " : "",
 		 l->failure ? l->failure : "");
 	return why && !load_stopped ? trouble : NULL;

@@ -82,6 +82,7 @@ struct load {
 	uint64_t last_answer_ns;
 	const char *trouble;
 	struct buf value;               /* the result of an adapter's read, as JSON */
+	struct buf list_read;           /* one list of a transaction's result */
 	uint64_t succeeded[2];          /* the adapters' changes and reads */
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };

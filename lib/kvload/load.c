@@ -104,6 +104,7 @@ static void close_load(struct load *l)
 		buf_release(&l->client[i].reply);
 	}
 	buf_release(&l->value);
+	buf_release(&l->list_read);
 	leftovers_release(&l->leftovers);
 	workload_free(l->workload);
 	for (size_t i = 0; i < l->options->node_count || !i; i++)

@@ -146,8 +146,7 @@ static void take(struct load_setup *s, int id, const struct opt_state *o)
 	struct workload_options *w = &l->workload;
 
 	if (id == 's' || (id >= LOAD_OPT_TO && id <= LOAD_OPT_RESEND && id != LOAD_OPT_TIMEOUT) ||
-	    id == LOAD_OPT_TXN_OPS || id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME ||
-	    id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
+	    id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME || id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
 		s->not_exec = opt_name(o->tool, id);
 	switch (id) {
 	case LOAD_OPT_EXEC: l->exec = o->argument; break;
@@ -203,7 +202,8 @@ static void settle_keys(struct workload_options *w, bool exec)
 		die_usage("--tags %ju: there are only %ju keys", (uintmax_t)w->tags, (uintmax_t)w->keys);
 	if (digits > w->key_bytes)
 		die_usage("--key-bytes %zu: %ju keys need %zu bytes", w->key_bytes, (uintmax_t)w->keys, digits);
-	if ((w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_CHECK] || w->weight[WORKLOAD_LOCK]) && digits + 1 > w->key_bytes)
+	if (!exec && (w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_CHECK] || w->weight[WORKLOAD_LOCK]) &&
+	    digits + 1 > w->key_bytes)
 		die_usage("--key-bytes %zu: %ju keys of %s need %zu bytes", w->key_bytes, (uintmax_t)w->keys,
 			  w->weight[WORKLOAD_APPEND] ? "lists" : w->weight[WORKLOAD_CHECK] ? "counters" : "locks", digits + 1);
 }
@@ -261,6 +261,16 @@ static void split_command(struct load_options *l)
 		die(EXIT_USAGE, "cannot run adapter '%s': %s", *l->argv, strerror(errno));
 }
 
+/* An adapter's keys are all registers, all sets or all lists. */
+static bool fits_adapter(const struct workload_options *w, enum workload_kind kind)
+{
+	if (w->weight[WORKLOAD_APPEND])
+		return kind == WORKLOAD_APPEND;
+	if (w->weight[WORKLOAD_ADD])
+		return kind == WORKLOAD_ADD || kind == WORKLOAD_READ;
+	return kind <= WORKLOAD_CAS;
+}
+
 /* Checks the options of --exec, and sets the defaults that differ with it. */
 static void settle_exec(struct load_setup *s)
 {
@@ -271,14 +281,15 @@ static void settle_exec(struct load_setup *s)
 		die_usage("--exec and --%s exclude each other", s->not_exec ? s->not_exec : "lockstep");
 	if (l->clients > LOAD_ADAPTERS_MAX)
 		die_usage("--clients %ju: --exec allows at most %d", (uintmax_t)l->clients, LOAD_ADAPTERS_MAX);
-	for (int i = WORKLOAD_WRITE; i < WORKLOAD_ADD; i++)
-		if (w->weight[i] && (i > WORKLOAD_CAS || w->weight[WORKLOAD_ADD]))
-			die_usage("--mix has %s: --exec takes read,write,cas or read,add", workload_kind_name[i]);
+	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS; kind++)
+		if (w->weight[kind] && !fits_adapter(w, kind))
+			die_usage("--mix has %s: --exec takes read,write,cas or read,add, or append alone for transactions",
+				  workload_kind_name[kind]);
 	split_command(l);
 	if (!l->rate && !s->thought)
 		l->rate = EXEC_RATE * UINT64_C(1000000);
 	l->poisson |= !s->arrivals;
-	w->plain_cas = true;
+	w->adapter = true;
 	s->server = l->exec;
 }
 

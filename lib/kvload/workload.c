@@ -108,6 +108,11 @@ static uint64_t draw_value(struct workload *w)
 	return w->options.values ? 1 + workload_below(&w->state, w->options.values) : ++w->value;
 }
 
+static uint32_t list_appends(const struct workload *w)
+{
+	return w->options.adapter ? WORKLOAD_ADAPTER_APPENDS : WORKLOAD_LIST_APPENDS;
+}
+
 static void draw_micros(struct workload *w, struct op *op)
 {
 	op->micros = 1 + (uint32_t)workload_below(&w->state, w->options.txn_ops);
@@ -116,7 +121,7 @@ static void draw_micros(struct workload *w, struct op *op)
 		if (m->does)
 			m->to = op->kind == WORKLOAD_APPEND ? ++w->value : draw_value(w);
 		if (op->kind == WORKLOAD_APPEND) {
-			m->list = w->appends[m->key] / WORKLOAD_LIST_APPENDS;
+			m->list = w->appends[m->key] / list_appends(w);
 			w->appends[m->key] += m->does;
 		}
 	}
@@ -170,10 +175,24 @@ void workload_draw(struct workload *w, struct op *op)
 	op->key = draw_key(w);
 	if (op->kind == WORKLOAD_CAS)
 		op->from = expected(w, op->key);
-	if (op->kind == WORKLOAD_CAS && !op->from && w->options.plain_cas)
+	if (op->kind == WORKLOAD_CAS && w->options.adapter && !w->acknowledged[op->key]) {
 		op->kind = WORKLOAD_WRITE;
+		op->from = 0;
+	}
 	if (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS || op->kind == WORKLOAD_ADD)
 		op->to = draw_value(w);
+}
+
+uint32_t workload_lists(const struct workload *w, uint32_t key)
+{
+	return w->appends && w->appends[key] ? (w->appends[key] - 1) / list_appends(w) + 1 : 1;
+}
+
+void workload_read(const struct workload *w, struct op *op, uint32_t key, uint32_t list)
+{
+	*op = (struct op){ .kind = w->appends ? WORKLOAD_APPEND : WORKLOAD_READ, .key = key, .micro = op->micro };
+	if (w->appends)
+		op->micro[op->micros++] = (struct micro){ .does = MICRO_READS, .key = key, .list = list };
 }
 
 void workload_done(struct workload *w, const struct op *op)
@@ -233,6 +252,14 @@ static void put_other_key(const struct workload *w, char letter, uint32_t key, u
 	buf_putc(b, '"');
 }
 
+/* Appends the key that an adapter gets, without quotes. */
+static void put_adapter_key(const struct workload *w, uint32_t key, uint32_t list, struct buf *b)
+{
+	if (w->options.tags)
+		buf_printf(b, "{%ju}", (uintmax_t)(key % w->options.tags));
+	buf_printf(b, "%0*ju", (int)w->options.key_bytes, (uintmax_t)(list * w->options.keys + key));
+}
+
 void workload_put_first_key(const struct workload *w, struct buf *b)
 {
 	put_key(w, 0, b);
@@ -257,6 +284,18 @@ static void put_value(const struct workload *w, uint64_t number, struct buf *b)
 	put_digits(out + 1, digits, number);
 	memcpy(out + 1 + digits, w->filler + digits, len - digits);
 	b->len += len + 2;
+}
+
+void workload_put_step(const struct workload *w, const struct micro *m, const char *list, struct buf *b)
+{
+	buf_puts(b, m->does == MICRO_READS ? "[\"r\",\"" : "[\"append\",\"");
+	put_adapter_key(w, m->key, m->list, b);
+	buf_puts(b, "\",");
+	if (m->does == MICRO_READS)
+		buf_puts(b, list);
+	else
+		buf_u64(b, m->to);
+	buf_putc(b, ']');
 }
 
 static void put_micro(const struct workload *w, const struct micro *m, bool list, struct buf *b)
@@ -288,7 +327,10 @@ static void put_micros(const struct workload *w, const struct op *op, struct buf
 	for (uint32_t i = 0; i < op->micros; i++) {
 		if (i)
 			buf_putc(b, ',');
-		put_micro(w, &op->micro[i], op->kind == WORKLOAD_APPEND, b);
+		if (w->options.adapter)
+			workload_put_step(w, &op->micro[i], "null", b);
+		else
+			put_micro(w, &op->micro[i], op->kind == WORKLOAD_APPEND, b);
 	}
 	buf_putc(b, ']');
 }
@@ -324,15 +366,25 @@ void workload_put(const struct workload *w, const struct op *op, uint64_t msg_id
 	}
 }
 
+static void put_transaction_words(const struct workload *w, const struct op *op, struct buf *b)
+{
+	buf_puts(b, " txn");
+	for (const struct micro *m = op->micro; m < op->micro + op->micros; m++) {
+		buf_puts(b, m->does == MICRO_READS ? " read " : " append ");
+		put_adapter_key(w, m->key, m->list, b);
+		if (m->does != MICRO_READS)
+			buf_printf(b, " %ju", (uintmax_t)m->to);
+	}
+}
+
 void workload_put_words(const struct workload *w, const struct op *op, struct buf *b)
 {
-	size_t quote;
-
-	buf_printf(b, " %s", workload_kind_name[op->kind]);
-	quote = b->len;
-	put_key(w, op->key, b);
-	b->at[quote] = ' ';
-	b->len--;
+	if (op->kind == WORKLOAD_APPEND) {
+		put_transaction_words(w, op, b);
+		return;
+	}
+	buf_printf(b, " %s ", workload_kind_name[op->kind]);
+	put_adapter_key(w, op->key, 0, b);
 	if (op->from)
 		buf_printf(b, " %ju", (uintmax_t)op->from);
 	if (op->to)

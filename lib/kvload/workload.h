@@ -6,6 +6,9 @@
  * behind the key, so that no list becomes long.  So have counters, which `check` adds to, with a c: after an add of unknown outcome
  * another takes the place, as nobody knows what the old one holds.  And locks, with a k.
  *
+ * An adapter's keys are whole numbers, so list L of key K is L * keys + K there.  It is replaced after
+ * WORKLOAD_ADAPTER_APPENDS appends.
+ *
  * Key 47 of 10 tags is {7}0...047: what looks at the tag alone, as a ring of groups does, puts all of {7} into one place.
  *
  * Every value is another: a number, and as a string with zeros and filler up to value_bytes; so a value can be made again
@@ -39,7 +42,8 @@ enum {
 	WORKLOAD_KEYS_MAX = 1 << 28,
 	WORKLOAD_TXN_OPS_MAX = 64,
 	WORKLOAD_LIST_APPENDS = 256,
-	WORKLOAD_WORDS_MAX = 4,
+	WORKLOAD_ADAPTER_APPENDS = 32,
+	WORKLOAD_WORDS_MAX = 1 + 3 * WORKLOAD_TXN_OPS_MAX,
 };
 
 struct workload_options {
@@ -48,7 +52,7 @@ struct workload_options {
 	double zipf;                    /* the k-th of them as often as 1 / k^zipf; 0: all alike */
 	size_t key_bytes, value_bytes;
 	bool numbers;                   /* values are JSON numbers; value_bytes is nothing */
-	bool plain_cas;                 /* a cas cannot create a key: it is a write while no value is known */
+	bool adapter;                   /* lists have numbers as keys, and a cas is a write until its key is known to exist */
 	uint64_t values;                /* 0: each another */
 	uint64_t first_value;           /* then, the number of the first; 0: 1 */
 	uint32_t txn_ops;               /* at most so many in a transaction */
@@ -88,6 +92,11 @@ void workload_free(struct workload *);
 
 void workload_draw(struct workload *, struct op *);
 
+/* Returns how many lists have had this key.  A key of a register or a set counts as one. */
+uint32_t workload_lists(const struct workload *, uint32_t key);
+/* Makes the operation a read of the key, or of that list of the key. */
+void workload_read(const struct workload *, struct op *, uint32_t key, uint32_t list);
+
 /* It is known to have happened. */
 void workload_done(struct workload *, const struct op *);
 /* It may have happened, or may yet. */
@@ -104,8 +113,11 @@ void workload_put_asked(const struct workload *, const struct op *, struct buf *
 /* The same but for its value: `"f":"read","key":"...","value":`, or `"f":"txn","value":`. */
 void workload_put_named(const struct workload *, const struct op *, struct buf *);
 
-/* ` cas KEY FROM TO`: the arguments of an adapter, each after a space. */
+/* ` cas KEY FROM TO` or ` txn read KEY append KEY VALUE`: the arguments of an adapter, each after a space. */
 void workload_put_words(const struct workload *, const struct op *, struct buf *);
+
+/* `["append","7",5]`, or `["r","7",LIST]`: one step of a transaction on lists.  `list` is JSON. */
+void workload_put_step(const struct workload *, const struct micro *, const char *list, struct buf *);
 
 /* The first key, as a JSON string. */
 void workload_put_first_key(const struct workload *, struct buf *);

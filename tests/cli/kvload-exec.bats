@@ -115,6 +115,17 @@ gone() {
 	run -1 lincheck history
 }
 
+@test "mismatch is an observation, so a cas that never matches fails the check" {
+	adapter 'register "$@" | sed s/fail/mismatch/'
+	virtual --mix cas --values 3 --ops 30
+	assert_equal "$(jq -sc 'map(select(.type == "fail") | .code) | unique' history)" "[22]"
+	lincheck history
+	rm k?
+	adapter 'if [ "$1" = cas ]; then echo mismatch; else register "$@"; fi'
+	virtual --mix cas --ops 30
+	run -1 lincheck history
+}
+
 @test "sets are read as lines or as a JSON array, and the final read shows a lost add" {
 	adapter 'case $1 in add) echo "$3" >>set ;; read) cat set ;; esac'
 	virtual --mix add --keys 1 --ops 3
@@ -169,6 +180,7 @@ gone() {
 	done <<-'.'
 		--mix write|echo READONLY replica|'READONLY replica' for write 0 1: expected ok, fail or unknown
 		--mix read|printf '\033[1mx\377'|'\u{1B}[1mx\x{FF}' for read 0: expected one whole number or nothing
+		--mix write|echo mismatch|'mismatch' for write 0 1: expected ok, fail or unknown
 		--mix read|echo 1 2|'1 2' for read 0: expected one whole number or nothing
 		--mix read|echo OK|'OK' for read 0: expected one whole number or nothing
 		--mix read|echo 99999999999999999|'99999999999999999' for read 0: expected one whole number or nothing
@@ -214,8 +226,9 @@ gone() {
 		--exec true --sessions|--exec and --sessions exclude each other
 		--exec true --lockstep|--exec and --lockstep exclude each other
 		--exec true --clients 257|--clients 257: --exec allows at most 256
-		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add
-		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add
+		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add, or append alone for transactions
+		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add, or append alone for transactions
+		--exec true --mix read,append|--mix has read: --exec takes read,write,cas or read,add, or append alone for transactions
 		--exec a;b|--exec 'a;b': must be a program and its arguments; put shell code into a script
 		-s unix:x --stay|--stay needs --exec
 		-s unix:x --mix add|--mix add needs --exec
