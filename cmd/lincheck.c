@@ -208,14 +208,15 @@ static void explain(const struct setup *s, const struct judge_source *source, co
 		warn("%s%sunknown: out of memory (--memory is %zu bytes)", name, colon, s->judge.memory_max);
 	else if (j->verdict == JUDGE_UNKNOWN)
 		warn("%s%sunknown: %s", name, colon, j->lack == JUDGE_TIME ? "--timeout expired" : "too many orders");
+	/* The explanation comes last, because netfault quotes the last line of a judge. */
+	if (judge_weaker(source, j))
+		warn("%s%s%s", name, colon, judge_weaker(source, j));
 	for (uint32_t i = 0; i < j->contradictions; i++) {
 		char *why = judge_why(&j->contradiction[i]);
 
 		warn("%s%s%s", name, colon, why);
 		free(why);
 	}
-	if (judge_weaker(source, j))
-		warn("%s%s%s", name, colon, judge_weaker(source, j));
 }
 
 static void write_certificates(const struct setup *s, const struct history *h, const struct judgement *j)

@@ -9,7 +9,7 @@ enum {
 	LINE_SIZE = 10, LINE_LINE = 11,         /* the numbers of its lines, under its words */
 	ROW_GAP = 18, ROW_GAP_ROUTES = 64,      /* the latter where arrows have names */
 	COLUMN_MIN = 34,                /* from one event to the next */
-	WORDS_MAX = 250,                /* more of a bar's words are cut */
+	WORDS_MAX = 640,                /* more of a bar's words are cut */
 };
 
 struct place {

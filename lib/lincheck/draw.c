@@ -1,7 +1,6 @@
 /* Draws a contradiction: its members, the details of its kind of history (scene_of_...), and the explanation. */
 #include "lib/base/err.h"
 #include "lib/lincheck/kind.h"
-#include "lib/lincheck/objects.h"
 #include "lib/lincheck/why.h"
 
 #include <stdlib.h>
@@ -84,17 +83,6 @@ void scene_mark_culprit(struct scene *s, uint32_t index)
 	for (uint32_t i = 0; i < s->members; i++)
 		if (s->index[i] == index)
 			s->picture.bar[i].worst = true;
-}
-
-void scene_of_object(struct scene *s)
-{
-	for (uint32_t i = 0; i < s->members; i++) {
-		uint32_t value = objects_colour(s->h, s->c->key, s->index[i]);
-
-		s->picture.bar[i].colour = value ? scene_colour(s, value) : 0;
-	}
-	scene_mark_culprit(s, s->c->culprit);
-	scene_add_times(s);
 }
 
 /* --- The whole --- */

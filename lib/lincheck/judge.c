@@ -288,6 +288,18 @@ static int by_last_line(const void *va, const void *vb)
 	return x != y ? (x > y) - (x < y) : (a->key > b->key) - (a->key < b->key);
 }
 
+/* The weaker levels allow a stale last read, so it proves no loss there. */
+static void count_lost_writes(struct judgement *j, const struct history *h, const struct judge_options *o)
+{
+	if (history_has_transactions(h) && o->level == JUDGE_STRICT)
+		lost_writes_of_transactions(&j->lost, h);
+	if (!o->model || (strcmp(o->model, "set") != 0 && strcmp(o->model, "log") != 0))
+		return;
+	for (uint32_t key = 0; key < history_keys(h); key++)
+		if (!o->one_key || key == o->key)
+			lost_writes_of_key(&j->lost, h, key);
+}
+
 void judge(struct judgement *j, const struct history *h, const struct judge_options *o)
 {
 	struct check c = { .judgement = j, .history = h, .options = o, .jobs = 1, .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -300,8 +312,10 @@ void judge(struct judgement *j, const struct history *h, const struct judge_opti
 		judge_transactions(&c);
 	else
 		judge_keys(&c);
+	if (j->contradictions)
+		count_lost_writes(j, h, o);
 	for (uint32_t i = 0; i < j->contradictions; i++)
-		kind_explain(h, &j->contradiction[i]);
+		kind_explain(h, &j->contradiction[i], &j->lost);
 	if (j->contradictions > 1)
 		qsort(j->contradiction, j->contradictions, sizeof(*j->contradiction), by_last_line);
 	if (c.wrong)

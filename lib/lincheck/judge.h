@@ -13,6 +13,7 @@
 #include "lib/core/kit/memory.h"
 #include "lib/format/names.h"
 #include "lib/lincheck/history/history.h"
+#include "lib/lincheck/lost_writes.h"
 
 #include <stdio.h>
 
@@ -37,6 +38,12 @@ struct judge_options {
 	void (*progress)(uint32_t done, uint32_t keys);         /* now and then; NULL: nobody wants to know */
 };
 
+/* What the explanation of an object names in the results of its reads.  The texts are the history's. */
+struct judge_focus {
+	struct wire_text element[2];    /* empty: unused */
+	uint64_t position;              /* from 1; 0: none */
+};
+
 /* Of a key, or (steps != 0) of the transactions. */
 struct judge_contradiction {
 	enum judge_level level;         /* that it contradicts */
@@ -49,6 +56,7 @@ struct judge_contradiction {
 	bool least;                     /* none of the members can be left out; else there was not enough time or memory */
 	const char *anomaly;            /* its name; NULL if the history proves none */
 	char *why;                      /* the explanation; a newline separates its parts */
+	struct judge_focus focus;
 	uint32_t culprit, context;      /* the member that `why` is about; of a key, a cited operation or UINT32_MAX */
 	uint64_t culprit_line;          /* the culprit's invocation */
 	uint64_t first_line, last_line; /* the part of the history that proves the contradiction */
@@ -82,6 +90,7 @@ struct judgement {
 	uint32_t contradictions, contradiction_room;
 	struct judge_order *order;      /* of each key, or one of the transactions; after JUDGE_YES, with want_order */
 	uint32_t orders;
+	struct lost_writes lost;        /* counted only after JUDGE_NO, for sets, logs and strictly serializable lists */
 	struct judge_figures figures;
 };
 

@@ -72,12 +72,23 @@ static void cite_members(const struct history *h, struct judge_contradiction *c)
 	}
 }
 
+/* The count is near the start of the explanation, because netfault's verdict quotes only that part. */
+static void put_lost_count(struct buf *out, const struct lost_writes *lost)
+{
+	if (!lost->count)
+		return;
+	lost_writes_put_count(out, lost);
+	buf_puts(out, ";\n");
+}
+
 /* The name comes first in the sentence, but is a result of the explanation. */
-static void explain_key(struct buf *out, const struct history *h, struct judge_contradiction *c)
+static void explain_key(struct buf *out, const struct history *h, struct judge_contradiction *c,
+			const struct lost_writes *lost)
 {
 	struct buf text = { 0 };
 
 	c->context = UINT32_MAX;
+	put_lost_count(&text, lost);
 	if (history_has_calls(h))
 		buf_puts(&text, c->why);
 	else
@@ -89,7 +100,7 @@ static void explain_key(struct buf *out, const struct history *h, struct judge_c
 	buf_release(&text);
 }
 
-void kind_explain(const struct history *h, struct judge_contradiction *c)
+void kind_explain(const struct history *h, struct judge_contradiction *c, const struct lost_writes *lost)
 {
 	struct history_failure f;
 	struct buf out = { 0 };
@@ -97,13 +108,14 @@ void kind_explain(const struct history *h, struct judge_contradiction *c)
 	if (!c->members) {
 		buf_puts(&out, "no valid order exists; time or memory ran out before the cause was found");
 	} else if (kind_of(h)->by_key) {
-		explain_key(&out, h, c);
+		explain_key(&out, h, c, lost);
 	} else {
 		c->anomaly = why_anomaly(h, c);
 		c->culprit = c->steps ? c->step->txn : c->member[c->members - 1];
 		for (uint32_t i = 0; i < c->steps; i++)
 			c->culprit = c->step[i].why == SERIAL_RW ? c->step[i].txn : c->culprit;
 		cite_members(h, c);
+		put_lost_count(&out, lost);
 		why_of_transactions(&out, h, c);
 		if (c->steps && c->step->why == SERIAL_SAW_NOTHING_WRITTEN &&
 		    history_find_failure(h, c->step->key, c->step->value, &f))

@@ -22,7 +22,7 @@ struct kind {
 const struct kind *kind_of(const struct history *);
 
 /* Sets the anomaly, the lines and the explanation of the contradiction.  judge_release frees the explanation. */
-void kind_explain(const struct history *, struct judge_contradiction *);
+void kind_explain(const struct history *, struct judge_contradiction *, const struct lost_writes *);
 /* Extends the lines of the contradiction to an operation that its explanation cites. */
 void kind_cite(struct judge_contradiction *, uint64_t called, uint64_t returned);
 /* Appends the name of the anomaly, or else "no valid order exists for these 3 operations". */

@@ -143,6 +143,7 @@ static bool explain_surplus(const struct explanation *e, struct wire_text elemen
 
 	if (got <= put)
 		return false;
+	e->c->focus.element[0] = element;
 	if (put) {
 		operation_put_text(e->out, ", but ", element);
 		buf_printf(e->out, " was returned %ju times and %s only ", (uintmax_t)got, e->of->was_put);
@@ -218,6 +219,7 @@ static bool explain_missed(const struct explanation *e)
 	if (e->c->members != 2 || !is(e, put, e->of->put) || put->returned > w->called || returns(e, w, element) ||
 	    !(is(e, w, "drain") || (is(e, w, e->of->take) && w->answer == LIN_MISSING)))
 		return false;
+	e->c->focus.element[0] = element;
 	lost = !returned_between(e, element, 0, LIN_NEVER);
 	put_call(e, " after", e->of->put, element, lost ? " had completed, and no operation returned that element" :
 		 " had completed, and that element had not been taken");
@@ -277,6 +279,7 @@ static bool explain_absent(const struct explanation *e, const struct history_cal
 	if (by->returned > w->called || returns(e, w, element) ||
 	    calls_between(e, e->of->take, element, by->called, w->returned))
 		return false;
+	e->c->focus.element[0] = element;
 	operation_put_text(e->out, ", which lacks ", element);
 	if (is(e, by, "read")) {
 		buf_printf(e->out, ", after client %s had read that element", client(e, by));
@@ -304,6 +307,7 @@ static bool explain_difference(const struct explanation *e, const struct history
 		return false;
 	for (uintmax_t place = 1; wire_walk_next(&a, &x) && wire_walk_next(&b, &y); place++)
 		if (!wire_text_equal(x.json, y.json)) {
+			e->c->focus.position = place;
 			operation_put_text(e->out, ", with ", x.json);
 			buf_printf(e->out, " at position %ju, but client %s read", place, client(e, other));
 			operation_put_text(e->out, " ", y.json);
@@ -323,6 +327,7 @@ static bool explain_two_reads(const struct explanation *e, const struct history_
 		return true;
 	if (!less.len || !more.len)
 		return false;
+	e->c->focus = (struct judge_focus){ .element = { more, less } };
 	operation_put_text(e->out, ", with ", more);
 	operation_put_text(e->out, " and without ", less);
 	buf_printf(e->out, ", but client %s read the opposite", client(e, other));
@@ -350,6 +355,7 @@ static bool explain_read(const struct explanation *e)
 		return explain_absent(e, last, element);
 	if (!returns(e, w, element) || calls_between(e, e->of->put, element, last->called, w->returned))
 		return false;
+	e->c->focus.element[0] = element;
 	put_call(e, " after", e->of->take, element, " had completed");
 	return named(e, WHY_STALE_READ);
 }

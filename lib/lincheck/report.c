@@ -79,10 +79,23 @@ static void tell_contradiction(FILE *out, const struct judge_source *s, const st
 		fprintf(out, "  and %ju more\n", (uintmax_t)(c->members - count));
 }
 
+static void tell_lost_writes(FILE *out, const struct judge_source *s, const struct lost_writes *lost)
+{
+	struct buf text = { 0 };
+
+	lost_writes_put_count(&text, lost);
+	buf_puts(&text, ": ");
+	lost_writes_put_elements(&text, s->history, lost, OPERATION_VALUE_BYTES);
+	fprintf(out, "  %.*s\n", (int)text.len, text.at);
+	buf_release(&text);
+}
+
 void judge_tell(FILE *out, const struct judge_source *s, const struct judgement *j)
 {
 	for (uint32_t i = 0; i < j->contradictions; i++)
 		tell_contradiction(out, s, j, &j->contradiction[i]);
+	if (j->lost.count)
+		tell_lost_writes(out, s, &j->lost);
 	if (j->verdict == JUDGE_NO)
 		return;
 	tell_source(out, s);
@@ -196,9 +209,20 @@ static void put_contradiction(FILE *out, const struct judge_source *s, const str
 		fprintf(out, "\"anomaly\":\"%s\",", c->anomaly ? c->anomaly : "no-order");
 	else
 		put_steps(out, s, c);
+	if (!by_key && c->anomaly)
+		fprintf(out, "\"name\":\"%s\",", c->anomaly);
 	fprintf(out, "\"culprit\":%ju,\"last_line\":%ju,", (uintmax_t)c->culprit_line, (uintmax_t)c->last_line);
 	put_members(out, s, c);
 	putc('}', out);
+}
+
+static void put_lost_writes(FILE *out, const struct judge_source *s, const struct lost_writes *lost)
+{
+	fprintf(out, ",\"lost_writes\":{\"count\":%ju,\"acknowledged\":%ju,\"first\":[", (uintmax_t)lost->count,
+		(uintmax_t)lost->acknowledged);
+	for (uint64_t i = 0; i < lost->count && i < LOST_WRITES_NAMED; i++)
+		fprintf(out, "%s%s", i ? "," : "", history_value(s->history, lost->value[i]));
+	fputs("]}", out);
 }
 
 static void put_stats(FILE *out, const struct judge_source *s, const struct judgement *j, double seconds)
@@ -239,6 +263,8 @@ void judge_json(FILE *out, const struct judge_source *s, const struct judgement 
 		put_contradiction(out, s, &j->contradiction[i]);
 	}
 	putc(']', out);
+	if (j->lost.count)
+		put_lost_writes(out, s, &j->lost);
 	if (stats)
 		put_stats(out, s, j, seconds);
 	fputs("}\n", out);

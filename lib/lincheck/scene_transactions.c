@@ -2,6 +2,10 @@
 #include "lib/lincheck/scene.h"
 #include "lib/lincheck/why.h"
 
+#include <string.h>
+
+enum { WHOLE_LIST = 6, LIST_END = 3 };  /* in elements */
+
 static uint32_t bar_of(const struct scene *s, uint32_t index)
 {
 	uint32_t i = 0;
@@ -39,24 +43,103 @@ static void add_step(struct scene *s, uint32_t i)
 	scene_add_arrow(s, from, to, s->label[i]);
 }
 
+static bool has_key(const struct serial_step *step, uint32_t key)
+{
+	return step->why != SERIAL_RT && step->why != SERIAL_NO_ORDER && step->key == key;
+}
+
 /* True if a step of the contradiction concerns the key. */
 static bool is_key_of_steps(const struct scene *s, uint32_t key)
 {
 	for (uint32_t i = 0; i < s->c->steps; i++)
-		if (s->c->step[i].why != SERIAL_RT && s->c->step[i].why != SERIAL_NO_ORDER && s->c->step[i].key == key)
+		if (has_key(&s->c->step[i], key))
 			return true;
 	return false;
 }
 
-static void mark_minor(struct scene *s)
+/* True if a step of the contradiction names the element of the list, or a member appends it. */
+static bool is_involved(const struct scene *s, uint32_t key, uint32_t element)
 {
+	for (uint32_t i = 0; i < s->c->steps; i++)
+		if (has_key(&s->c->step[i], key) && s->c->step[i].value == element)
+			return true;
 	for (uint32_t i = 0; i < s->members; i++) {
 		const struct serial_txn *t = history_transaction(s->h, s->index[i]);
 
-		for (uint32_t m = 0; m < t->count && m < CONTRADICTION_LINES_MAX; m++)
-			if (!is_key_of_steps(s, t->micro[m].key))
-				s->picture.bar[i].minor |= 1U << m;
+		for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++)
+			if (m->kind == SERIAL_APPEND && m->key == key && m->value == element)
+				return true;
 	}
+	return false;
+}
+
+/* A long list is reduced to its end, and to the involved elements with their predecessors. */
+static void put_elements(struct buf *words, const struct scene *s, const struct serial_micro *read)
+{
+	bool skipped = false;
+
+	for (uint32_t i = 0; i < read->count; i++) {
+		bool shown = read->count <= WHOLE_LIST || i + LIST_END >= read->count ||
+			     is_involved(s, read->key, read->list[i]) || is_involved(s, read->key, read->list[i + 1]);
+
+		if (shown)
+			operation_put_text(words, skipped || !i ? "" : ",", history_text(s->h, read->list[i]));
+		else if (!skipped)
+			buf_puts(words, "...");
+		skipped = !shown;
+	}
+}
+
+static bool list_has(const struct serial_micro *read, uint32_t element)
+{
+	for (uint32_t i = 0; i < read->count; i++)
+		if (read->list[i] == element)
+			return true;
+	return false;
+}
+
+/* Appends `read [...7,8] from "x", without 9`. */
+static void put_list_read(struct buf *words, const struct scene *s, uint32_t txn, const struct serial_micro *read)
+{
+	buf_puts(words, "read [");
+	put_elements(words, s, read);
+	buf_putc(words, ']');
+	operation_put_key(words, s->h, read->key, " from ");
+	for (const struct serial_step *step = s->c->step; step < s->c->step + s->c->steps; step++)
+		if (step->txn == txn && (step->why == SERIAL_RW || step->why == SERIAL_MISSED_ITS_OWN) &&
+		    step->key == read->key && !list_has(read, step->value))
+			operation_put_text(words, ", without ", history_text(s->h, step->value));
+}
+
+/* Rewrites a member's bar.  If the bar has too few lines, it leaves out the keys that no step concerns. */
+static void describe_member(struct scene *s, uint32_t bar)
+{
+	const struct serial_txn *t = history_transaction(s->h, s->index[bar]);
+	bool crowded = t->count > CONTRADICTION_LINES_MAX && s->c->steps && s->c->step->why != SERIAL_NO_ORDER;
+	struct buf *words = &s->operation[bar].words, all = *words;
+	const char *line = all.at;
+	uint32_t lines = 0;
+
+	*words = (struct buf){ 0 };
+	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++, line += strcspn(line, "\n") + 1) {
+		bool minor = !is_key_of_steps(s, m->key);
+
+		if (minor && crowded)
+			continue;
+		buf_puts(words, lines ? "\n" : "");
+		if (m->kind == SERIAL_READ_LIST && !m->unknown)
+			put_list_read(words, s, s->index[bar], m);
+		else
+			buf_add(words, line, strcspn(line, "\n"));
+		if (minor && lines < CONTRADICTION_LINES_MAX)
+			s->picture.bar[bar].minor |= 1U << lines;
+		lines++;
+	}
+	if (lines < t->count)
+		buf_printf(words, "%s(%ju on other keys)", lines ? "\n" : "", (uintmax_t)(t->count - lines));
+	buf_putc(words, '\0');
+	s->picture.bar[bar].words = words->at;
+	buf_release(&all);
 }
 
 /* Marks the transaction with an impossible read, and draws an arrow from the writer. */
@@ -76,7 +159,8 @@ static void add_sight(struct scene *s)
 
 void scene_of_transactions(struct scene *s)
 {
-	mark_minor(s);
+	for (uint32_t i = 0; i < s->members; i++)
+		describe_member(s, i);
 	for (uint32_t i = 0; why_is_cycle(s->c) && i < s->c->steps; i++) {
 		add_step(s, i);
 		scene_mark_culprit(s, s->c->step[i].txn);

@@ -74,7 +74,8 @@ statuses() {
 @test "the final reads reveal an append that is lost from a list which the load no longer uses" {
 	adapter '[ ! -e list2 ] || sed -i "s/\(\(,[0-9]*\)\{29\}\).*/\1/" list0' 'exec ./store none "$@"'
 	load_with ./op --keys 1 --ops 70
-	run -1 lincheck history
+	run -1 lincheck --json history
+	assert_output --regexp '"lost_writes":\{"count":3,'
 }
 
 @test "fail is an abort, and an error or a timeout leaves a transaction with appends unknown" {

@@ -39,7 +39,7 @@ is_wrong() {
 @test "a set has what was added, and not what was removed" {
 	{ did 1 add 1 1; did 2 add 2 '?'; did 1 read null '[2,1]'; did 1 remove 1 1; did 1 read null '[2]'; } | is_right --model set
 	{ did 1 add 1 1; did 1 add 2 2; did 2 read null '[2]'; } |
-		is_wrong --model set "lost write: client 2 read [2], which lacks 1, after the add of 1 had completed, and no later read has that element (history lines 1-6)"
+		is_wrong --model set "lost write: 1 of 2 acknowledged writes is lost; client 2 read [2], which lacks 1, after the add of 1 had completed, and no later read has that element (history lines 1-6)"
 	{ did 1 add 1 1; did 1 remove 1 1; did 2 read null '[1]'; } |
 		is_wrong --model set "stale read: client 2 read [1] after the remove of 1 had completed (history lines 1-6)"
 }
@@ -190,7 +190,7 @@ is_wrong() {
 @test "a log has all that was appended, in one order" {
 	{ did 1 append '"a"' '[7,"a"]'; did 2 append '"b"' '?'; did 1 read null '["a","b"]'; did 1 append '"c"' '[9,"c"]'; } | is_right --model log
 	{ did 1 append 1 1; did 1 append 2 2; did 2 read null '[2]'; } |
-		is_wrong --model log "lost write: client 2 read [2], which lacks 1, after the append of 1 had completed, and no later read has that element (history lines 1-6)"
+		is_wrong --model log "lost write: 1 of 2 acknowledged writes is lost; client 2 read [2], which lacks 1, after the append of 1 had completed, and no later read has that element (history lines 1-6)"
 	{ did 1 append 1 1; did 1 append 1 1; did 2 append 2 '?'; did 3 append 2 '?'; did 1 read null '[1,2,1,2]'; did 1 read null '[1,2,2,1]'; } |
 		is_wrong --model log "incompatible order: client 1 read [1,2,2,1], with 2 at position 3, but client 1 read 1 there (history lines 7-10)"
 }

@@ -32,7 +32,7 @@ txn() {
 why() {
 	run --separate-stderr lincheck
 	assert_failure 1
-	assert_equal "$(head -n 1 <<<"${stderr-}")" "lincheck: $1"
+	assert_equal "$(tail -n 1 <<<"${stderr-}")" "lincheck: $1"
 }
 
 @test "a read of what a failed write wrote names that write" {

@@ -143,7 +143,7 @@ why() {
 	run --separate-stderr lincheck bad
 	assert_failure 1
 	assert_line --index 0 'not strictly serializable: write skew'
-	assert_regex "$stderr" '^lincheck: lines [34] and [34] form a dependency cycle \(G2'
+	assert_regex "$stderr" 'lincheck: lines [34] and [34] form a dependency cycle \(G2'
 	lincheck --json bad >certificate 2>/dev/null || true
 	run jq -r '.of, .contradictions[0].steps[].why' certificate
 	assert_output 'strictly serializable
