@@ -1,5 +1,5 @@
 /*
- * page: see report.h. Writes index.html, which needs no other file and no script.
+ * page: see report.h. Writes index.html, which needs no script. It refers to other files only in its links to the logs.
  *
  * The diagrams are images with data URLs. A browser runs nothing in an image, and its ids and styles stay inside it.
  */
@@ -19,6 +19,8 @@ static const char head[] =
 	"body{font:15px/1.5 system-ui,sans-serif;max-width:1100px;margin:24px auto;padding:0 16px}\n"
 	"h1,pre{padding:12px 16px;background:#8882;overflow-wrap:anywhere;white-space:pre-wrap}\n"
 	"h1{font-size:20px;border-left:6px solid var(--c)}#command{user-select:all;max-height:20em;overflow:auto}\n"
+	".log{font-size:12px;margin-top:-8px;text-indent:12ch hanging each-line}\n"
+	".log em{opacity:.6}mark{background:#d6272840;color:inherit}\n"
 	"img{max-width:100%}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
 	".line{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round}\n"
 	".column2,.link{--c:#ff7f0e}.grid{stroke:#8884}.failure{--c:CanvasText;stroke-dasharray:2 5}\n"
@@ -34,8 +36,7 @@ static const char legend[] =
 	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew"
 	"<br>Point at a shaded area to see its fault. A dotted line marks a failure.</p>\n";
 
-/* Escapes text between two pieces of markup. Unlike svg_text, it keeps newlines and tabs. */
-static void put_text(FILE *out, const char *before, const struct buf *text, const char *after)
+void report_put_text(FILE *out, const char *before, const struct buf *text, const char *after)
 {
 	fputs(before, out);
 	for (size_t at = 0, end; at < text->len; at = end + 1) {
@@ -100,8 +101,8 @@ static void put_command(FILE *out, const struct report *r)
 	fputs("<h2>Command to reproduce the run</h2>\n", out);
 	report_unrepeatable(r, &warning);
 	if (warning.len)
-		put_text(out, "<pre id='unrepeatable'>", &warning, "</pre>\n");
-	put_text(out, "<pre id='command'>", &r->command, "</pre>\n");
+		report_put_text(out, "<pre id='unrepeatable'>", &warning, "</pre>\n");
+	report_put_text(out, "<pre id='command'>", &r->command, "</pre>\n");
 	buf_release(&warning);
 }
 
@@ -118,9 +119,9 @@ bool report_write(struct report *r, bool draw)
 	if (draw)
 		draw_picture(r);
 	fputs(head, out);
-	put_text(out, "<title>", &r->verdict, "</title>\n");
-	put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
-	put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "</pre>\n");
+	report_put_text(out, "<title>", &r->verdict, "</title>\n");
+	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
+	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "</pre>\n");
 	put_command(out, r);
 	put_diagram(out, r, "why.svg", "The contradiction");
 	if (size_of(r, "history")) {
@@ -128,6 +129,7 @@ bool report_write(struct report *r, bool draw)
 		report_chart(r, size_of(r, "history"), out);
 		fputs(legend, out);
 	}
+	report_logs(r, out);
 	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
 		    shows_fault(r) ? "Messages around the last fault" : "The first messages");
 	written = !fclose(out) && path_write(r->directory, "index.html", text, len);

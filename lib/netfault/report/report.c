@@ -2,12 +2,13 @@
 #include "lib/netfault/report/report.h"
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
+#include "lib/base/value.h"
 #include "lib/core/kit/sort.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-enum { FAULTS_NAMED = 6 };
+enum { FAULTS_NAMED = 6, STEPS_NAMED = 8, LIST_END_BYTES = 20 };
 
 void report_release(struct report *r)
 {
@@ -73,11 +74,70 @@ static void put_value(struct buf *b, const char *before, struct wire_value value
 	buf_excerpt(b, value.json.p + quote, value.json.len - 2 * quote, REPORT_TEXT_BYTES);
 }
 
+/* A long list is reduced to its end, where the latest appends are. */
+static void put_step_value(struct buf *b, struct wire_value value)
+{
+	const char *end = value.json.p + value.json.len;
+	const char *comma = value.json.len > LIST_END_BYTES && *value.json.p == '[' ?
+			    memchr(end - LIST_END_BYTES, ',', LIST_END_BYTES) : NULL;
+
+	if (!comma) {
+		put_value(b, " ", value);
+		return;
+	}
+	buf_puts(b, " [...");
+	buf_excerpt(b, comma + 1, (size_t)(end - comma - 1), REPORT_TEXT_BYTES);
+}
+
+/* Appends the steps of a transaction, as in ` r x [...7,8], append y 9`. */
+static void put_steps(struct buf *b, struct wire_value steps)
+{
+	struct wire_value step;
+	struct wire_walk walk;
+	size_t count = 0;
+
+	if (!steps.kind || !wire_walk_init(&walk, steps.json))
+		return;
+	while (wire_walk_next(&walk, &step) && count++ < STEPS_NAMED) {
+		struct wire_value word[3] = { 0 };
+
+		(void)value_elements(step, word, 3);
+		put_value(b, count > 1 ? ", " : " ", word[0]);
+		put_value(b, " ", word[1]);
+		if (word[2].kind)
+			put_step_value(b, word[2]);
+	}
+	buf_puts(b, count > STEPS_NAMED ? ", ..." : "");
+}
+
+static void take_lost_writes(struct report *r, struct wire_value lost)
+{
+	enum { LOST, ACKNOWLEDGED, FIRST, COUNT };
+	struct wire_value field[COUNT], element;
+	struct buf text = { 0 };
+	struct wire_walk walk;
+	uint64_t count, listed = 0;
+
+	if (!lost.kind)
+		return;
+	wire_body(WIRE_NAMES("count", "acknowledged", "first"), lost.json, field);
+	if (!wire_u64(&field[LOST], &count) || !field[FIRST].kind || !wire_walk_init(&walk, field[FIRST].json))
+		return;
+	put_value(&text, "", field[LOST]);
+	put_value(&text, " of ", field[ACKNOWLEDGED]);
+	while (text.len < REPORT_TEXT_BYTES && wire_walk_next(&walk, &element))
+		put_value(&text, listed++ ? ", " : " acknowledged: ", element);
+	if (listed < count)
+		buf_printf(&text, " and %ju more", (uintmax_t)(count - listed));
+	snprintf(r->lost_writes, sizeof(r->lost_writes), "%.*s", (int)text.len, text.at);
+	buf_release(&text);
+}
+
 void report_contradiction(struct report *r, const char *arguments, struct buf *why)
 {
-	enum { WHY, ANOMALY, CULPRIT, LAST_LINE, OPERATIONS, COUNT };
+	enum { WHY, ANOMALY, NAME, CULPRIT, LAST_LINE, OPERATIONS, COUNT };
 	struct report_history h = report_history(r);
-	struct wire_value verdict[2] = { 0 }, field[COUNT], lines;
+	struct wire_value verdict[3] = { 0 }, field[COUNT], lines;
 	struct buf command = { 0 }, json = { 0 };
 	struct json_scan error;
 	struct wire_walk walk;
@@ -87,14 +147,17 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 		   r->kept ? " --svg why.svg" : "", '\0');
 	(void)shell_reads(r->directory, command.at, "sh", &json);
 	if (json.len && wire_alone(json.at, --json.len, &error).kind)
-		wire_body(WIRE_NAMES("of", "contradictions"), (struct wire_text){ json.at, json.len }, verdict);
+		wire_body(WIRE_NAMES("of", "contradictions", "lost_writes"), (struct wire_text){ json.at, json.len },
+			  verdict);
+	take_lost_writes(r, verdict[2]);
 	if (verdict[1].kind && wire_walk_init(&walk, verdict[1].json) &&
-	    wire_walk_body(&walk, WIRE_NAMES("why", "anomaly", "culprit", "last_line", "operations"), field)) {
+	    wire_walk_body(&walk, WIRE_NAMES("why", "anomaly", "name", "culprit", "last_line", "operations"), field)) {
 		why->len = 0;
 		put_value(why, "not ", verdict[0]);
 		buf_puts(why, ": ");
 		why->len += wire_decode(&field[WHY], buf_room(why, field[WHY].json.len));
 		(void)wire_string(&field[ANOMALY], r->anomaly, sizeof(r->anomaly) - 1);
+		(void)wire_string(&field[NAME], r->common_name, sizeof(r->common_name) - 1);
 		(void)wire_u64(&field[CULPRIT], &r->culprit);
 		/* The last operations are kept, because they complete the contradiction. */
 		(void)wire_walk_init(&walk, field[OPERATIONS].json);
@@ -108,6 +171,11 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	(void)report_next(&h, UINT64_MAX);
 	buf_release(&command);
 	buf_release(&json);
+}
+
+static const char *anomaly_name(const struct report *r)
+{
+	return *r->common_name ? r->common_name : r->anomaly;
 }
 
 /* Cuts a time to milliseconds, as the diagram does. Half a nanosecond keeps rounding errors from costing 1 ms. */
@@ -133,6 +201,24 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 	return count;
 }
 
+/* Appends what the operation asked for, and its outcome. A transaction's steps include their results. */
+static void put_operation(struct buf *b, const struct report_history *start, const struct report_history *end)
+{
+	bool has_result = wire_is(&end->field[REPORT_TYPE], "ok") && end->field[REPORT_VALUE].kind;
+
+	put_value(b, ": ", start->field[REPORT_F]);
+	if (wire_is(&start->field[REPORT_F], "txn")) {
+		put_steps(b, (has_result ? end : start)->field[REPORT_VALUE]);
+		put_value(b, " -> ", end->field[REPORT_TYPE]);
+		return;
+	}
+	put_value(b, " key ", start->field[REPORT_KEY]);
+	put_value(b, " value ", start->field[REPORT_VALUE]);
+	put_value(b, " -> ", end->field[REPORT_TYPE]);
+	if (has_result && !wire_text_equal(end->field[REPORT_VALUE].json, start->field[REPORT_VALUE].json))
+		put_value(b, " ", end->field[REPORT_VALUE]);
+}
+
 /* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
 static void explain_operation(struct report *r, const char *label, uint64_t line)
 {
@@ -151,13 +237,7 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line,
 		   (uintmax_t)end.line);
 	buf_printf(b, ", %.3f s", shown((double)start.time_ns / 1e9));
-	put_value(b, ": ", start.field[REPORT_F]);
-	put_value(b, " key ", start.field[REPORT_KEY]);
-	put_value(b, " value ", start.field[REPORT_VALUE]);
-	put_value(b, " -> ", end.field[REPORT_TYPE]);
-	if (wire_is(&end.field[REPORT_TYPE], "ok") && end.field[REPORT_VALUE].kind &&
-	    !wire_text_equal(end.field[REPORT_VALUE].json, start.field[REPORT_VALUE].json))
-		put_value(b, " ", end.field[REPORT_VALUE]);
+	put_operation(b, &start, &end);
 	if (wire_u64(&end.field[REPORT_CODE], &code))
 		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
 	buf_printf(b, end.file ? " at %.3f s" : " -> no valid reply", shown((double)end.time_ns / 1e9));
@@ -167,13 +247,15 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	buf_putc(b, '\n');
 	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
 		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju", client,
-			   (uintmax_t)(r->hosts && end.file ? end : start).time_ns, culprit ? r->anomaly : "",
+			   (uintmax_t)(r->hosts && end.file ? end : start).time_ns, culprit ? anomaly_name(r) : "",
 			   culprit ? ", " : "", (uintmax_t)start.process);
 		/* spacetime cannot read the operation from packets. */
 		if (r->hosts) {
 			put_value(&spotlight, ": ", start.field[REPORT_F]);
 			put_value(&spotlight, " ", start.field[REPORT_KEY]);
-			put_value(&spotlight, " ", (end.file ? end : start).field[REPORT_VALUE]);
+			/* A label has no room for a long result, and a part of it would mislead. */
+			if ((end.file ? end : start).field[REPORT_VALUE].json.len <= LIST_END_BYTES)
+				put_value(&spotlight, " ", (end.file ? end : start).field[REPORT_VALUE]);
 		}
 		buf_putc(&spotlight, '\0');
 		buf_put_shell_word(&r->spotlights, spotlight.at);
@@ -221,8 +303,11 @@ void report_explain(struct report *r, const struct failure *f)
 		return;
 	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;
 	buf_printf(&r->rows, REPORT_ROW "%s at %.3f s of %s time\n", "failure",
-		   *r->anomaly ? r->anomaly : dated ? "detected" : "detected when the run ended", shown(at_s),
+		   *r->anomaly ? anomaly_name(r) : dated ? "detected" : "detected when the run ended", shown(at_s),
 		   r->virtual_time ? "virtual" : "real");
+	if (*r->lost_writes)
+		buf_printf(&r->rows, REPORT_ROW "%s\n", "lost writes", r->lost_writes);
+	r->failure_ns = *f->dead ? f->at_ns : r->at_ns;
 	qsort(r->line, REPORT_LINES_MAX, sizeof(*r->line), sort_compare_u64);
 	for (uint64_t i = 0, previous = 0; i < REPORT_LINES_MAX; i++) {
 		if (r->line[i] != previous)

@@ -18,7 +18,10 @@ struct report {
 	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
 	bool failed, virtual_time, hosts;
 	char anomaly[REPORT_TEXT_BYTES];        /* empty: unknown */
+	char common_name[REPORT_TEXT_BYTES];    /* such as "write skew" for G2; empty: it has no other name */
 	uint64_t at_ns;                 /* when the failure was complete; 0: unknown */
+	uint64_t failure_ns;            /* that time, or when a node exited; report_explain sets it */
+	char lost_writes[3 * REPORT_TEXT_BYTES];        /* their number and the first elements; empty: none */
 	uint64_t line[REPORT_LINES_MAX];        /* the invoke lines of the contradicting operations; 0: unused */
 	uint64_t culprit;               /* the one of those lines whose operation shows the anomaly */
 	char node[FAILURE_NAME_BYTES];  /* the node that failed, or empty */
@@ -59,6 +62,10 @@ FILE *report_open(const struct report *, const char *name);
 struct report_history report_history(const struct report *);
 /* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */
 bool report_next(struct report_history *, uint64_t from);
+/* Escapes text between two pieces of markup. Unlike svg_text, it keeps newlines and tabs. */
+void report_put_text(FILE *page, const char *before, const struct buf *text, const char *after);
+/* Links to the files of node-logs and, after a failure, shows an excerpt of each. */
+void report_logs(const struct report *, FILE *page);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */
 void report_chart(const struct report *, uint64_t history_bytes, FILE *page);
 
