@@ -66,6 +66,8 @@ bool report_next(struct report_history *, uint64_t from);
 void report_put_text(FILE *page, const char *before, const struct buf *text, const char *after);
 /* Links to the files of node-logs and, after a failure, shows an excerpt of each. */
 void report_logs(const struct report *, FILE *page);
+/* Adds a row for each file that had lost data by that time. */
+void report_lost_files(struct report *, uint64_t until_ns);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */
 void report_chart(const struct report *, uint64_t history_bytes, FILE *page);
 
