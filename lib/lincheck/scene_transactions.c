@@ -98,17 +98,34 @@ static bool list_has(const struct serial_micro *read, uint32_t element)
 	return false;
 }
 
+/* True if it matters that the reader lacks the append: a step names the element, or the writer had completed. */
+static bool is_missed(const struct scene *s, uint32_t reader, const struct serial_txn *writer,
+		      const struct serial_micro *append)
+{
+	for (const struct serial_step *step = s->c->step; step < s->c->step + s->c->steps; step++)
+		if (step->txn == reader && has_key(step, append->key) && step->value == append->value &&
+		    (step->why == SERIAL_RW || step->why == SERIAL_MISSED_ITS_OWN))
+			return true;
+	return s->c->level == JUDGE_STRICT && writer->returned < history_transaction(s->h, reader)->called;
+}
+
 /* Appends `read [...7,8] from "x", without 9`. */
 static void put_list_read(struct buf *words, const struct scene *s, uint32_t txn, const struct serial_micro *read)
 {
+	uint32_t missing = 0;
+
 	buf_puts(words, "read [");
 	put_elements(words, s, read);
 	buf_putc(words, ']');
 	operation_put_key(words, s->h, read->key, " from ");
-	for (const struct serial_step *step = s->c->step; step < s->c->step + s->c->steps; step++)
-		if (step->txn == txn && (step->why == SERIAL_RW || step->why == SERIAL_MISSED_ITS_OWN) &&
-		    step->key == read->key && !list_has(read, step->value))
-			operation_put_text(words, ", without ", history_text(s->h, step->value));
+	for (uint32_t i = 0; i < s->members; i++) {
+		const struct serial_txn *writer = history_transaction(s->h, s->index[i]);
+
+		for (const struct serial_micro *m = writer->micro; m < writer->micro + writer->count; m++)
+			if (m->kind == SERIAL_APPEND && m->key == read->key && !list_has(read, m->value) &&
+			    is_missed(s, txn, writer, m))
+				operation_put_text(words, missing++ ? " and " : ", without ", history_text(s->h, m->value));
+	}
 }
 
 /* Rewrites a member's bar.  If the bar has too few lines, it leaves out the keys that no step concerns. */
