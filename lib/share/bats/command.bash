@@ -34,6 +34,7 @@ faultline_help() {
 	Recipes that test real servers under faults, with the argument safe or unsafe:
 
 	  faultline hosts-redis | hosts-sentinel | hosts-etcd | hosts-postgres
+	  faultline hosts-postgres-txn
 
 	The faults of hosts-sentinel, applied to kv-redis:
 
