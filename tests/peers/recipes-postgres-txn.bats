@@ -28,7 +28,8 @@ setup() {
 }
 
 @test "hosts-postgres-txn safe records commits, aborts and the unknown outcomes of a power failure" {
-	run -0 faultline hosts-postgres-txn safe --seed 1 --nemesis crash-all --every 1s --keep kept
+	echo '{"at":"1s","type":"crash","node":"n1","for":"1s"}' >plan
+	run -0 faultline hosts-postgres-txn safe --seed 1 --plan plan --keep kept
 	assert_line --regexp '^strictly serializable: [0-9]{2,} transactions'
 	assert_equal "$(jq -r .type kept/history | sort -u | paste -sd ' ')" 'fail info invoke ok'
 }
