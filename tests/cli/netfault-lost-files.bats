@@ -39,8 +39,8 @@ losses() {
 	assert_equal "$(losses)" "write table 9000 9003"
 }
 
-@test "a file that vanishes is named, but not a temporary file that was removed" {
-	search : ': >temporary; rm temporary; mkdir d; echo 123 >d/new' '[ -e d ] || [ -e temporary ]'
+@test "a file that vanishes is named, but not a removed temporary file or one in memory" {
+	search : ': >temporary; rm temporary; [ "$PWD" != /run/netfault/run ] || echo >/dev/shm/f; mkdir d; echo 123 >d/new' '[ -e d ] || [ -e temporary ]'
 	assert_line --regexp "n1 'd/new': the whole file, bytes 0-3, created at 0\.5"
 	assert_equal "$(losses)" $'create d 0 0\ncreate d/new 0 4'
 }

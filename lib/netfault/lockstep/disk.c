@@ -81,6 +81,12 @@ static uint64_t network_time(const struct party *p, uint64_t shown_ns)
 	return now_ns - least((uint64_t)age_ns, now_ns);
 }
 
+/* A power failure empties these directories of a host, so nobody expects their files to survive. */
+static bool is_in_memory(const struct lockstep *l, const char *path)
+{
+	return l->options->hosts && (below(path, "/run") != path || below(path, "/dev/shm") != path);
+}
+
 static void trace_one(void *with, const struct unsynced_lost *lost)
 {
 	static const char *const changes[] = {
@@ -95,7 +101,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 		.why = lost->failed ? "flush" : "crash",
 	};
 
-	if (r->faults.trace)
+	if (r->faults.trace && !is_in_memory(p->l, loss.file))
 		trace_lost(traffic_trace(r->faults.traffic), r->now_ns, &loss);
 }
 

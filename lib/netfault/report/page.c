@@ -28,12 +28,14 @@ static const char head[] =
 	"@media(prefers-color-scheme:dark){rect{mix-blend-mode:lighten}}\n"
 	"i{display:inline-block;width:18px;height:3px;margin-left:14px;vertical-align:middle;background:var(--c)}\n"
 	"i.fault{height:14px;opacity:.25}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}\n"
-	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}</style>\n";
+	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}\n"
+	".disk{--c:#bcbd22}</style>\n";
 
 static const char legend[] =
 	"<p><i class='column0'></i> served <i class='column3'></i> failed or unknown <i class='column1'></i> median "
 	"<i class='column2'></i> p99 <i class='fault partition'></i> partition <i class='fault link'></i> link fault "
-	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew"
+	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew "
+	"<i class='fault disk'></i> disk fault"
 	"<br>Point at a shaded area to see its fault. A dotted line marks a failure.</p>\n";
 
 void report_put_text(FILE *out, const char *before, const struct buf *text, const char *after)
