@@ -230,6 +230,16 @@ fail_flush() {
 
 # ---- the search ----
 
+@test "garbage that a client reads after a failed flush fails the seed, and is not an error of the setup" {
+	fail_flush 'os.posix_fadvise(f, 0, 0, os.POSIX_FADV_DONTNEED)'
+	printf '%s\n' '#!/bin/sh' '! grep -qaP "\x00" f || cat f' >adapter
+	chmod +x adapter
+	run -1 timeout 300 netfault --hosts --plan plan --seeds 1 --shrink 0s -n 1 \
+		--client 'c1=sleep 3; kvload --exec ./adapter --mix read --ops 1' -- ./node
+	assert_line --index 0 --regexp '^seed 1 fails: .*null byte'
+	assert_line --regexp "lost data +n1 'f': bytes 2-5"
+}
+
 @test "the search finds a store that retries a failed fsync, shrinks the run, and names the lost bytes" {
 	run -1 search retry --seeds 1-30 --keep found
 	assert_line --index 0 --partial "lost write"

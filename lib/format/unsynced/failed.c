@@ -10,14 +10,12 @@
  *
  * Where the records cannot tell what has reached the disk, the data counts as written.
  */
-#include "lib/format/unsynced/inside.h"
+#include "lib/format/unsynced/writer.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 /* vm.dirty_expire_centisecs: the kernel may have written an older page by itself. */
@@ -27,8 +25,6 @@
 struct records { struct record **at; size_t count, room; };
 
 static struct records flagged;
-static struct journal_head *head;
-static const char *directory;
 
 static void add(struct records *list, struct record *r)
 {
@@ -38,7 +34,7 @@ static void add(struct records *list, struct record *r)
 
 static struct record *first_record(void)
 {
-	return (struct record *)(head + 1);
+	return (struct record *)(journal_head + 1);
 }
 
 /* Returns NULL after the last record. */
@@ -46,13 +42,11 @@ static struct record *next_record(struct record *r)
 {
 	char *next = r ? (char *)r + r->bytes : (char *)first_record();
 
-	return next < (char *)first_record() + head->tail ? (struct record *)next : NULL;
+	return next < (char *)first_record() + journal_head->tail ? (struct record *)next : NULL;
 }
 
-void failed_open(const char *journal_directory, struct journal_head *journal_head)
+void failed_open(void)
 {
-	directory = journal_directory;
-	head = journal_head;
 	for (struct record *r = NULL; (r = next_record(r));)
 		if (record_has_failed(r))
 			add(&flagged, r);
@@ -180,7 +174,7 @@ void journal_evict(const char *path, const struct stat *st)
 	close(fd);
 	failed_forget(st->st_dev, st->st_ino);
 	if (lost.range.to && realpath(path, lost.path))
-		losses_append(directory, &lost);
+		losses_append(journal_directory, &lost);
 }
 
 void failed_before_change(const char *path, const struct stat *st, off_t from, off_t to)

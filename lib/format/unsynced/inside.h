@@ -140,15 +140,6 @@ void attributes_set(const char *path, struct attributes);
 /* Extends the range to include the bytes of a write, if there are any. */
 void range_include(struct unsynced_range *, uint64_t from, uint64_t to, uint64_t ns);
 void losses_append(const char *directory, const struct unsynced_lost *);
-
-/* --- failed.c --- */
-
-void failed_open(const char *directory, struct journal_head *);
-bool failed_any(void);
-void failed_mark(const struct flush *, bool evicts);
-/* Call this before a change to the bytes of a range is recorded. */
-void failed_before_change(const char *path, const struct stat *, off_t from, off_t to);
-void failed_forget(dev_t, ino_t);
 /* Gives the record's bytes their old contents, in a file of this size.  Extends `lost` by them. */
 void failed_restore(const struct record *, int fd, uint64_t size, struct unsynced_range *lost);
 

@@ -1,5 +1,5 @@
-/* journal: records data, lengths, names and flushes. */
-#include "lib/format/unsynced/inside.h"
+/* journal: records data, lengths and flushes. */
+#include "lib/format/unsynced/writer.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 
@@ -15,8 +15,8 @@ enum {
 	RANGES_MAX = 16,
 };
 
-static const char *journal_directory;
-static struct journal_head *journal_head;
+const char *journal_directory;
+struct journal_head *journal_head;
 static const uint64_t *clock_ns;
 
 /* The files with unflushed changes. When none is left, the journal restarts from its beginning. */
@@ -32,15 +32,6 @@ static struct seen {
 static size_t files, files_room, blind_files;
 static bool inherited;                  /* an earlier incarnation has left unflushed changes */
 
-/* The unflushed changes to names. */
-static struct name {
-	dev_t dev;
-	ino_t dir, to_dir;
-	uint64_t saved;
-	ino_t saved_ino;                /* of the file, if saved.N is its only link; or 0 */
-} *name;
-static size_t names, names_room;
-
 void journal_open(const char *directory, const uint64_t *now_ns)
 {
 	journal_directory = must_strdup(directory);
@@ -50,7 +41,7 @@ void journal_open(const char *directory, const uint64_t *now_ns)
 	journal_head->timed = now_ns != NULL;
 	clock_ns = now_ns;
 	inherited = journal_head->tail != 0;
-	failed_open(journal_directory, journal_head);
+	failed_open();
 }
 
 /* --- Appending --- */
@@ -76,7 +67,7 @@ static void commit(const struct record *r)
 	__atomic_store_n(&journal_head->tail, journal_head->tail + r->bytes, __ATOMIC_RELEASE);
 }
 
-static void put_paths(struct record fields, const char *path, const char *old, struct attributes lost)
+void journal_put_paths(struct record fields, const char *path, const char *old, struct attributes lost)
 {
 	struct record *r = append(fields, strlen(path) + strlen(old) + 2 + sizeof(lost));
 
@@ -122,7 +113,7 @@ static struct seen *note_file(int fd, const struct stat *st)
 		return f;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	(void)!readlink(link, path, PATH_MAX - 1);
-	put_paths((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "", attributes_of(st));
+	journal_put_paths((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "", attributes_of(st));
 	mknod(journal_wrote_path(journal_directory, f->ino, path).text, S_IFREG | 0600, 0);
 	f->noted = true;
 	return f;
@@ -283,7 +274,7 @@ static void put_image(struct seen *f, off_t from, off_t to)
 }
 
 /* Saves a mapped file again before a writeback, which covers the stores so far but no later ones. */
-static void renew_image(dev_t dev, ino_t ino)
+void journal_renew_image(dev_t dev, ino_t ino)
 {
 	struct seen *f = find_file(dev, ino);
 
@@ -306,7 +297,7 @@ void journal_blind(const char *path, const struct stat *st)
 
 /* --- Flushes --- */
 
-static void put_freed(dev_t dev, ino_t ino, uint64_t saved)
+void journal_put_freed(dev_t dev, ino_t ino, uint64_t saved)
 {
 	struct seen *f = find_file(dev, ino);
 
@@ -324,7 +315,7 @@ void journal_fresh(const struct stat *st)
 	const struct seen *f = find_file(st->st_dev, st->st_ino);
 
 	if (!f || !f->blind)            /* our descriptor prevents the number's reuse */
-		put_freed(st->st_dev, st->st_ino, 0);
+		journal_put_freed(st->st_dev, st->st_ino, 0);
 }
 
 uint64_t journal_mark(void)
@@ -340,14 +331,14 @@ void journal_closed(dev_t dev, ino_t ino)
 
 	if (!f || !f->changed_ns)
 		return;
-	renew_image(dev, ino);
+	journal_renew_image(dev, ino);
 	commit(append((struct record){ RECORD_CLOSED, .dev = dev, .ino = ino }, 0));
 }
 
 /* Empties the journal if a crash could undo nothing but untraced writes. */
 static void begin_anew(void)
 {
-	if (inherited || names || failed_any() || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
+	if (inherited || journal_has_names() || failed_any() || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
 		return;
 	for (size_t i = 0; i < files; i++)
 		if (seen[i].changed_ns && !seen[i].blind)
@@ -358,26 +349,6 @@ static void begin_anew(void)
 		seen[i].noted = false;
 		put_image(&seen[i], 0, 0);
 	}
-}
-
-/* Removes the saved files, whose inode numbers can then be reused. */
-static void flush_names(const struct flush *x)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < names; i++) {
-		const struct name n = name[i];
-
-		if (x->dev && (n.dev != x->dev || (n.dir != x->ino && n.to_dir != x->ino))) {
-			name[kept++] = n;
-			continue;
-		}
-		if (n.saved_ino)
-			put_freed(n.dev, n.saved_ino, 0);
-		if (n.saved)
-			unlink(journal_saved_path(journal_directory, n.saved).text);
-	}
-	names = kept;
 }
 
 static void put_flush(enum record_kind kind, const struct flush *x)
@@ -421,7 +392,7 @@ void journal_flush(const struct flush *given)
 	if (flushed && flush_ranges(flushed, &x))
 		x.from = x.to = 0;
 	put_flush(!x.dev ? RECORD_ALL : x.to ? RECORD_RANGE : RECORD_FLUSHED, &x);
-	flush_names(&x);
+	journal_flush_names(&x);
 	inherited = inherited && x.dev;
 	for (size_t i = 0; i < files; i++) {
 		struct seen *f = &seen[i];
@@ -442,61 +413,4 @@ void journal_flush_failed(const struct flush *x, bool evicts)
 	if (!f || !f->blind)
 		failed_mark(x, evicts);
 	journal_flush(x);
-}
-
-/* --- Names --- */
-
-void journal_save(struct naming *n)
-{
-	const struct journal_path path = journal_saved_path(journal_directory, journal_head->last_saved + 1);
-
-	if (!n->to.there || n->kind == RECORD_SWAPPED)
-		return;
-	n->saved = ++journal_head->last_saved;
-	if (!S_ISDIR(n->to.st.st_mode) && journal_link(n->to.path, path.text))
-		unlink(path.text);
-}
-
-/* Follows the file that has lost its name in the last change. */
-static void track_saved(const struct stat *old, struct name *change)
-{
-	struct stat st = { 0 };
-
-	lstat(journal_saved_path(journal_directory, change->saved).text, &st);
-	if (old->st_nlink == 1 && st.st_ino == old->st_ino && st.st_dev == old->st_dev)
-		change->saved_ino = old->st_ino;
-	else if (old->st_nlink == 1)
-		put_freed(old->st_dev, old->st_ino, change->saved);
-	/* A file that could not be saved cannot come back.  A disk may always be up to date, so all changes stay. */
-	if (!st.st_ino)
-		journal_flush(&(struct flush){ 0 });
-}
-
-void journal_named(const struct naming *n, bool succeeded)
-{
-	const struct place *from = &n->from, *to = &n->to;
-	struct attributes lost = attributes_of(&to->st);
-	struct stat st = from->st;
-
-	lost.tag = n->tag;
-	/* A rename between two links of one file changes nothing. */
-	if (!succeeded || (n->kind == RECORD_MADE && lstat(to->path, &st)) ||
-	    (n->kind == RECORD_RENAMED && to->there && to->st.st_ino == st.st_ino)) {
-		if (n->saved)
-			unlink(journal_saved_path(journal_directory, n->saved).text);
-		return;
-	}
-	if (n->kind == RECORD_MADE && !n->linked)
-		journal_fresh(&st);
-	if (n->kind == RECORD_RENAMED && n->saved)
-		renew_image(st.st_dev, st.st_ino);
-	if (n->saved)
-		put_paths((struct record){ RECORD_PATH, .dev = to->dev, .ino = to->st.st_ino }, to->path, "", lost);
-	put_paths((struct record){ n->kind, .dev = to->dev, .ino = st.st_ino, .dir = from->dir, .to_dir = to->dir,
-				   .span = (uint64_t)st.st_size, .saved = n->saved,
-				   .flags = n->linked ? MADE_LINK : 0 }, to->path, from->path, lost);
-	MUST_RESERVE(name, names_room, names + 1);
-	name[names++] = (struct name){ to->dev, from->dir, to->dir, n->saved, 0 };
-	if (n->saved && !S_ISDIR(to->st.st_mode))
-		track_saved(&to->st, &name[names - 1]);
 }

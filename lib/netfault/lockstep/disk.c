@@ -101,6 +101,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 		.why = lost->failed ? "flush" : "crash",
 	};
 
+	p->l->damaged |= lost->failed;
 	if (r->faults.trace && !is_in_memory(p->l, loss.file))
 		trace_lost(traffic_trace(r->faults.traffic), r->now_ns, &loss);
 }

@@ -112,6 +112,7 @@ struct lockstep {
 	uint64_t still;                 /* events at this very time so far */
 	uint64_t longest_ms;            /* the CPU time of the longest computation that ended */
 	bool hinted;
+	bool damaged;                   /* a failed flush has cost a node data */
 	struct party *party;            /* the nodes, then the clients */
 	size_t parties, nodes, clients_left;
 	struct party own;

@@ -96,7 +96,8 @@ static const char *bad_input(const struct party *p, int status)
 		return fault;
 	if (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND)
 		return missing ? missing : *error ? error : "a command is missing or not executable";
-	if (kvload && (code == EXIT_USAGE || code == EXIT_DATA))
+	/* A server with a damaged file can return garbage, which is not the fault of its adapter. */
+	if (kvload && (code == EXIT_USAGE || (code == EXIT_DATA && !p->l->damaged)))
 		return missing && strstr(kvload, "is missing") ? missing : kvload;
 	/* A script can hide the status of a missing command. */
 	if (!missing || (p->end.kind == ROUTER_CLIENT && !status))
