@@ -74,6 +74,19 @@ search_with() {
 	assert_equal "$summary" 'netfault: 10 operations succeeded: 2 before, 4 during and 4 after 4 faults'
 }
 
+@test "a restart of running nodes is one fault, also during another fault" {
+	local more=(-n 'n2=sleep 99')
+	printf '{"at":"%s","type":"%s","node":"%s"}\n' 1s pause n1 2s restart n2 3s restart '*' >plan
+	search_with "$write"{,,,}
+	assert_regex "$summary" 'succeeded: 2 before, 4 during and 2 after 6 faults'
+}
+
+@test "the correction of a clock is not a fault" {
+	printf '{"at":"%s","type":"skew","node":"n1","offset":"%s"}\n' 1s 1s 2s 0s >plan
+	search_with "$read" "$write" "$read"
+	assert_regex "$summary" 'succeeded: 2 before, 2 during and 2 after 2 faults.*warning: no write'
+}
+
 @test "a disk fault counts from readiness, and lasts for its duration" {
 	local more=(--ready 'sleep 3')
 	echo '{"at":"1s","type":"disk","node":"n1","error":"EIO","for":"2s"}' >plan

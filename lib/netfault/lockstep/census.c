@@ -19,16 +19,22 @@ void census_open(struct lockstep *l)
 		l->census.history = scratch_text("%s/history", l->directory);
 }
 
-static bool starts_fault(const struct census *c, const struct fault_order *o)
+/* Whether a restart is a fault depends on its nodes, so census_restart counts it. */
+static bool starts_fault(const struct fault_order *o)
 {
-	const bool in_force = c->changes && c->change[c->changes - 1].in_force;
-
 	if (o->ends || o->kind == FAULT_ORDER_HEAL || o->kind == FAULT_ORDER_CALM || o->kind == FAULT_ORDER_RESUME)
 		return false;
 	if (o->kind == FAULT_ORDER_DISK)
 		return o->disk.error || o->disk.delay_ns;
-	/* The restart of a running node is a power failure.  That of a crashed node ends a fault. */
-	return o->kind != FAULT_ORDER_RESTART || !in_force;
+	if (o->kind == FAULT_ORDER_SKEW)
+		return o->offset_ns || o->drift < 1 || o->drift > 1;
+	return o->kind != FAULT_ORDER_RESTART;
+}
+
+void census_restart(struct census *c, const struct fault_order *o)
+{
+	c->restarts += o != c->last_restart;
+	c->last_restart = o;
 }
 
 void census_faults(struct router *r, const struct fault_out *applied)
@@ -41,7 +47,10 @@ void census_faults(struct router *r, const struct fault_out *applied)
 	if (!c->history)
 		return;
 	for (size_t i = 0; i < applied->count; i++)
-		c->faults += starts_fault(c, &applied->orders[i]);
+		c->faults += starts_fault(&applied->orders[i]);
+	c->faults += c->restarts;
+	c->restarts = 0;
+	c->last_restart = NULL;
 	if (!c->faults)
 		return;
 	fault_net_in_force(r->faults.traffic->net, r->now_ns - r->fault_origin_ns, &in_force);

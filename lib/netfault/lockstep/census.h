@@ -26,9 +26,13 @@ struct census {
 	size_t changes, room;
 	size_t changes_to_last_start;   /* the number of changes up to and including the last fault's start */
 	uint64_t faults;
+	uint64_t restarts;              /* the orders of census_restart that `faults` does not include yet */
+	const struct fault_order *last_restart;
 };
 
 void census_open(struct lockstep *);
+/* Call for each running node that an order restarts.  Such an order is one fault, a power failure. */
+void census_restart(struct census *, const struct fault_order *);
 /* The router's call, after it has applied these orders. */
 void census_faults(struct router *, const struct fault_out *);
 /* Call for each packet that reaches a host. */

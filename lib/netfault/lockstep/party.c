@@ -335,6 +335,8 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 
 	if (p->l->over)
 		return;
+	if (o->kind == FAULT_ORDER_RESTART && !o->ends && p->pid && !p->killed)
+		census_restart(&p->l->census, o);
 	if (o->kind == FAULT_ORDER_CRASH && o->kills)
 		kill_processes(p);
 	else if (o->kind == FAULT_ORDER_RESTART && p->killed)
