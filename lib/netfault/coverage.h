@@ -17,6 +17,7 @@ enum coverage_phase {
 struct coverage {
 	bool measured;                  /* false: the other fields are 0 */
 	bool has_history;
+	bool has_plan;                  /* a plan lists at least one fault */
 	bool write_before_fault;        /* some fault started after a write was acknowledged */
 	uint64_t faults;                /* started by the plan or the nemesis */
 	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */

@@ -110,6 +110,13 @@ search_with() {
 	assert_regex "$summary" 'warning: no write'
 }
 
+@test "a search warns if it ends before the first fault of its plan, but not without a plan" {
+	search_with "$write"
+	assert_regex "$summary" 'after 0 faults.*warning: no fault of the plan started in 2 of 2 seeds'
+	search -n 'n1=sleep 99' --delay 2ms --link 'n1>c1:loss=1%' --client "c1=./record ${write@Q}"
+	refute_regex "$summary" warning
+}
+
 @test "a search without a history reports that" {
 	search -n 'n1=sleep 99' --plan plan --until 9s
 	assert_equal "$summary" \

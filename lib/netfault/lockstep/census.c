@@ -168,9 +168,22 @@ static void find_silent_node(const struct lockstep *l, struct coverage *found)
 			snprintf(found->silent_node, sizeof(found->silent_node), "%s", l->party[i].end.name);
 }
 
+static bool plans_fault(const struct fault_options *o)
+{
+	for (size_t i = 0; i < o->order_count; i++) {
+		const struct fault_order *order = &o->orders[i];
+
+		if (!order->permanent && (starts_fault(order) || order->kind == FAULT_ORDER_RESTART))
+			return true;
+	}
+	return false;
+}
+
 void census_close(struct lockstep *l)
 {
-	struct coverage found = { .measured = true, .faults = l->census.faults };
+	struct coverage found = {
+		.measured = true, .faults = l->census.faults, .has_plan = plans_fault(&l->options->fault),
+	};
 
 	if (l->census.history && l->status == EXIT_DONE) {
 		count_operations(l, &found);

@@ -13,6 +13,7 @@ void summary_add(struct summary *s, uint64_t run, const struct coverage *c)
 	s->faults += c->faults;
 	for (int phase = 0; phase < COVERAGE_PHASES; phase++)
 		s->succeeded[phase] += c->succeeded[phase];
+	s->without_fault += c->has_plan && !c->faults;
 	s->without_write += c->has_history && c->faults && !c->write_before_fault;
 	if (!*c->silent_node)
 		return;
@@ -51,6 +52,10 @@ void summary_print(const struct summary *s)
 	if (!s->runs)
 		return;
 	print_counts(s);
+	if (is_common(s, s->without_fault))
+		warn("warning: no fault of the plan started in %ju of %ju seed%s: "
+		     "schedule the faults before --calm and the end of the clients",
+		     (uintmax_t)s->without_fault, (uintmax_t)s->runs, plural(s->runs));
 	if (is_common(s, s->without_write))
 		warn("warning: no write was acknowledged before a fault in %ju of %ju seed%s: "
 		     "use --ready, or raise --calm", (uintmax_t)s->without_write, (uintmax_t)s->runs, plural(s->runs));
