@@ -96,6 +96,12 @@ $(printf '  n1: %s\n' {5..9})
 	assert [ ! -e seed-1 ]
 }
 
+@test "a setup that needs longer than any attempt is reported with the longest attempt" {
+	run -2 hosts --seed 1 -n 'n1=sleep 999' --ready 'sleep 35' --client c1=true
+	assert_line --partial "--ready 'sleep 35' does not exit within 29 s; a longer --until allows longer attempts"
+	run -0 hosts --seed 1 -n 'n1=sleep 999' --ready 'sleep 35' --client c1=true --until 2m
+}
+
 @test "a longer --until raises the limit" {
 	run -2 hosts --seed 1 -n 'n1=sleep 999' --ready 'sleep 999' --until 90s --judge 'echo judged'
 	assert_line --partial "not ready after 90s of virtual time: --ready 'sleep 999' does not exit"

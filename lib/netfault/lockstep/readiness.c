@@ -44,10 +44,12 @@ void readiness_start(struct lockstep *l)
 void readiness_party_started(struct party *p)
 {
 	struct lockstep *l = p->l;
-	const struct readiness *r = &l->readiness;
+	struct readiness *r = &l->readiness;
 
-	if (p == r->probe)
-		l->until_ns = least(l->router.now_ns + r->timeout_ns, r->limit_ns);
+	if (p != r->probe)
+		return;
+	l->until_ns = least(l->router.now_ns + r->timeout_ns, r->limit_ns);
+	r->allowed_ns = l->until_ns - l->router.now_ns;
 }
 
 static void become_ready(struct lockstep *l)
@@ -104,6 +106,8 @@ void readiness_expire(struct lockstep *l)
 {
 	struct readiness *r = &l->readiness;
 
+	if (r->probe->pid)
+		r->longest_ns = later(r->longest_ns, r->allowed_ns);
 	if (l->router.now_ns >= r->limit_ns) {
 		l->over = true;
 		return;
@@ -156,7 +160,8 @@ static void quote_logs(struct lockstep *l)
 static const char *probe_outcome(const struct readiness *r)
 {
 	if (r->hung)
-		return "does not exit";
+		return scratch_text("does not exit within %ju s; a longer --until allows longer attempts",
+				    (uintmax_t)(r->longest_ns / 1000000000));
 	if (WIFSIGNALED(r->status))
 		return scratch_text("is killed by signal %d", WTERMSIG(r->status));
 	return scratch_text("exits with status %d", WEXITSTATUS(r->status));

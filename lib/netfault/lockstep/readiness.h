@@ -19,6 +19,8 @@ struct readiness {
 	bool waiting;                   /* the probe has not succeeded yet */
 	uint64_t limit_ns;              /* the time at which the run gives up */
 	uint64_t timeout_ns, pause_ns;  /* of the next attempt, and after it */
+	uint64_t allowed_ns;            /* for the current attempt; limit_ns can shorten it */
+	uint64_t longest_ns;            /* of the attempts that did not exit in time */
 	int status;                     /* of the last attempt that exited, as from waitpid */
 	bool hung;                      /* the last attempt did not exit in time */
 	char log[WORDS_LAST_BYTES];     /* the last output of the probe */
