@@ -188,6 +188,7 @@ static void read_replay(struct net_options *o)
 {
 	char why[256];
 	const char *version;
+	size_t faults;
 
 	o->replayed = trace_replay_read(o->replay, why, sizeof(why));
 	if (!o->replayed && errno)
@@ -196,6 +197,10 @@ static void read_replay(struct net_options *o)
 		die(EXIT_DATA, "%s: %s", o->replay, why);
 	if (trace_replay_has_ready(o->replayed) && !o->ready)
 		die_usage("'%s' was recorded with --ready: give the same --ready", o->replay);
+	/* A run that never got ready has neither that event nor faults. */
+	(void)trace_replay_orders(o->replayed, &faults);
+	if (!trace_replay_has_ready(o->replayed) && o->ready && faults)
+		die_usage("'%s' was recorded without --ready: omit that option", o->replay);
 	o->fault.seed = trace_replay_seed(o->replayed);
 	version = trace_replay_version(o->replayed);
 	if (strcmp(version, FAULTLINE_VERSION) != 0)

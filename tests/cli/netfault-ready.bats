@@ -147,6 +147,13 @@ $(printf '  n1: %s\n' {5..9})
 	assert_line "netfault: 'first' was recorded with --ready: give the same --ready"
 }
 
+@test "--replay refuses --ready if the trace's faults count from the start" {
+	echo '{"at":"1s","type":"pause","node":"n1"}' >plan
+	run -0 hosts --seed 1 -n 'n1=sleep 9' --plan plan --until 2s --trace first
+	run -2 hosts --replay first -n 'n1=sleep 9' --until 2s --ready true
+	assert_line "netfault: 'first' was recorded without --ready: omit that option"
+}
+
 @test "a shrunk plan and --until count from readiness, and the printed command fails again" {
 	printf '{"at":"%s","type":"%s","node":"n1","for":"100ms"}\n' 1s pause 2s crash 3s pause >plan
 	run -1 --separate-stderr hosts --seeds 1 -n 'n1=mkdir data && exec sleep 99' --ready 'sleep 7' --plan plan --until 9s
