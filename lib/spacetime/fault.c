@@ -56,7 +56,9 @@ void fault_words(char *out, size_t room, const struct fault_order *o)
 	const bool labelled = o->kind == FAULT_ORDER_SKEW || o->kind == FAULT_ORDER_DISK;
 	size_t at;
 
-	if (o->kind >= FAULT_ORDER_HEAL && !labelled)
+	if (o->kind == FAULT_ORDER_DISK && !o->disk.error && !o->disk.delay_ns)
+		snprintf(out, room, "disk repair");
+	else if (o->kind >= FAULT_ORDER_HEAL && !labelled)
 		snprintf(out, room, "%s%s%s", plan_type_of(o), o->nodes ? " " : "", o->nodes ? o->nodes : "");
 	else
 		fault_label(out, room, o);

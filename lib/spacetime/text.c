@@ -222,6 +222,27 @@ static void put_ready(const struct spacetime *s, const struct trace_event *e, FI
 	put_line(s, out, &l);
 }
 
+/* The reader returns the event "lost" as TRACE_OTHER. */
+static void put_loss(const struct spacetime *s, const struct trace_event *e, FILE *out)
+{
+	enum { EVENT, NODE, NAME, CHANGE, FIELDS };
+	struct line l = { .at = e->at, .arrow = "xxx", .colour = BAD };
+	struct wire_value field[FIELDS];
+	char node[WIRE_NAME_BYTES_MAX + 1] = "", change[16] = "", what[32];
+
+	wire_body(WIRE_NAMES("event", "node", "file", "change"), e->json, field);
+	if (!wire_is(&field[EVENT], "lost") || field[NODE].kind != WIRE_STRING || field[CHANGE].kind != WIRE_STRING)
+		return;
+	(void)wire_string(&field[NODE], node, sizeof node - 1);
+	(void)wire_string(&field[CHANGE], change, sizeof change - 1);
+	snprintf(what, sizeof what, "loses a %s", change);
+	l.src = wire_text_of(node);
+	l.what = wire_text_of(what);
+	l.more = field[NAME].kind == WIRE_STRING ? field[NAME].json : wire_text_of("");
+	if (node_shown(s, l.src))
+		put_line(s, out, &l);
+}
+
 void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	switch (e->kind) {
@@ -232,6 +253,7 @@ void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(s, e, out); break;
 	case TRACE_READY: put_ready(s, e, out); break;
 	case TRACE_HEADER: case TRACE_PEER: spacetime_add(s, e); break;
-	case TRACE_END: case TRACE_OTHER: break;
+	case TRACE_OTHER: put_loss(s, e, out); break;
+	case TRACE_END: break;
 	}
 }

@@ -253,6 +253,8 @@ fail_flush() {
 	"${run[@]}" --replay first --trace second -- sleep 99
 	assert_equal "$(tail -n +2 second)" "$(tail -n +2 first)"
 	spacetime first | grep -q 'disk error=ENOSPC'
+	run -0 spacetime --text first
+	assert_line --regexp 'ends +disk repair of n[1-3]'
 	"${run[@]}" --seed 1 --nemesis all --every 200ms --trace all -- sleep 99
 	run ! grep '"disk"' all
 }

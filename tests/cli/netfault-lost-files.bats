@@ -30,6 +30,8 @@ losses() {
 	assert_line --regexp "^  lost data +n1 'ledger': bytes 5-7, written from 0\.5[0-9]{2} s; power failure at 1\.000 s$"
 	assert_equal "$(losses)" "write ledger 5 8"
 	grep -q 'ledger.*bytes 5-7' found/index.html
+	run -0 spacetime --text found/trace
+	assert_line --regexp '^ +1000\.000 +n1 +xxx +loses a write +"ledger"$'
 }
 
 @test "a lost overwrite has the range of the write, and an intact file is not named" {
