@@ -76,7 +76,7 @@ search_with() {
 
 @test "a restart of running nodes is one fault, also during another fault" {
 	local more=(-n 'n2=sleep 99')
-	printf '{"at":"%s","type":"%s","node":"%s"}\n' 1s pause n1 2s restart n2 3s restart '*' >plan
+	printf '{"at":"%s","type":"%s","node":"%s"}\n' 1s pause n1 2s restart n2 3s resume n1 3s restart '*' >plan
 	search_with "$write"{,,,}
 	assert_regex "$summary" 'succeeded: 2 before, 4 during and 2 after 6 faults'
 }
