@@ -96,6 +96,12 @@ $(printf '  n1: %s\n' {5..9})
 	assert [ ! -e seed-1 ]
 }
 
+@test "a setup that needs longer than any attempt is reported with the longest attempt" {
+	run -2 hosts --seed 1 -n 'n1=sleep 999' --ready 'sleep 35' --client c1=true
+	assert_line --partial "--ready 'sleep 35' does not exit within 29 s; a longer --until allows longer attempts"
+	run -0 hosts --seed 1 -n 'n1=sleep 999' --ready 'sleep 35' --client c1=true --until 2m
+}
+
 @test "a longer --until raises the limit" {
 	run -2 hosts --seed 1 -n 'n1=sleep 999' --ready 'sleep 999' --until 90s --judge 'echo judged'
 	assert_line --partial "not ready after 90s of virtual time: --ready 'sleep 999' does not exit"
@@ -139,6 +145,13 @@ $(printf '  n1: %s\n' {5..9})
 	diff <(tail -n +2 first) <(tail -n +2 second)
 	run -2 hosts --replay first "${slow[@]}" --until 1s
 	assert_line "netfault: 'first' was recorded with --ready: give the same --ready"
+}
+
+@test "--replay refuses --ready if the trace's faults count from the start" {
+	echo '{"at":"1s","type":"pause","node":"n1"}' >plan
+	run -0 hosts --seed 1 -n 'n1=sleep 9' --plan plan --until 2s --trace first
+	run -2 hosts --replay first -n 'n1=sleep 9' --until 2s --ready true
+	assert_line "netfault: 'first' was recorded without --ready: omit that option"
 }
 
 @test "a shrunk plan and --until count from readiness, and the printed command fails again" {

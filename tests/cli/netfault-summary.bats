@@ -74,6 +74,19 @@ search_with() {
 	assert_equal "$summary" 'netfault: 10 operations succeeded: 2 before, 4 during and 4 after 4 faults'
 }
 
+@test "a restart of running nodes is one fault, also during another fault" {
+	local more=(-n 'n2=sleep 99')
+	printf '{"at":"%s","type":"%s","node":"%s"}\n' 1s pause n1 2s restart n2 3s resume n1 3s restart '*' >plan
+	search_with "$write"{,,,}
+	assert_regex "$summary" 'succeeded: 2 before, 4 during and 2 after 6 faults'
+}
+
+@test "the correction of a clock is not a fault" {
+	printf '{"at":"%s","type":"skew","node":"n1","offset":"%s"}\n' 1s 1s 2s 0s >plan
+	search_with "$read" "$write" "$read"
+	assert_regex "$summary" 'succeeded: 2 before, 2 during and 2 after 2 faults.*warning: no write'
+}
+
 @test "a disk fault counts from readiness, and lasts for its duration" {
 	local more=(--ready 'sleep 3')
 	echo '{"at":"1s","type":"disk","node":"n1","error":"EIO","for":"2s"}' >plan
@@ -95,6 +108,13 @@ search_with() {
 	done
 	search_with '"f":"txn","value":[["r","append",[]]]' "$read"{,}
 	assert_regex "$summary" 'warning: no write'
+}
+
+@test "a search warns if it ends before the first fault of its plan, but not without a plan" {
+	search_with "$write"
+	assert_regex "$summary" 'after 0 faults.*warning: no fault of the plan started in 2 of 2 seeds'
+	search -n 'n1=sleep 99' --delay 2ms --link 'n1>c1:loss=1%' --client "c1=./record ${write@Q}"
+	refute_regex "$summary" warning
 }
 
 @test "a search without a history reports that" {
