@@ -269,6 +269,14 @@ fail_flush() {
 	run ! grep '"disk"' all
 }
 
+@test "with crash in the nemesis, many faults with EIO are followed by a crash of their node within 200 ms" {
+	timeout 300 netfault --hosts --scratch --until 400s -n 3 --seed 1 --nemesis disk,crash --every 4s --trace t -- sleep 999
+	run jq -s '[.[] | select(.fault and (.ends | not))] | [.[:-1], .[1:]] | transpose |
+		map(select(.[0].fault.error == "EIO" and .[1].fault.type == "crash" and .[0].fault.node == .[1].fault.node) |
+		    .[1].at - .[0].at - (.[0].fault.for | rtrimstr("ns") | tonumber) | select(. > 0 and . <= 2e8)) | length' t
+	((output >= 5))
+}
+
 # ---- bad input ----
 
 @test "an invalid disk fault gets one line that names it" {

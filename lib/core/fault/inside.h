@@ -91,6 +91,7 @@ struct fault_nemesis_state {
 	unsigned kinds;                 /* bits of those that can be done here; 0: none */
 	uint64_t count;                 /* so far */
 	uint64_t next_ns;               /* FAULT_NEVER: none */
+	bool follows;                   /* the next strike is a crash after failed flushes */
 };
 
 struct fault_net {

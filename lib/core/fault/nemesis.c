@@ -278,16 +278,36 @@ static bool choose(struct fault_net *net, unsigned kinds, struct fault_stream s,
 	return false;
 }
 
+/* Later writes soon hide what a failed flush has lost.  So half of these faults are followed by a crash, 2 to 200 ms later. */
+static void plan_crash(struct fault_net *net, uint64_t at_ns, struct fault_stream s, const struct fault_order *o)
+{
+	const uint64_t delay_ns = (uint64_t)(2 * fault_exp(fault_log(100) * fault_unit(s, HOW_MUCH))) * MS;
+
+	net->nemesis.follows = o->disk.error == FAULT_DISK_EIO && fault_below(s, DRIFT, 2) &&
+		net->nemesis.kinds & (FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL);
+	if (net->nemesis.follows)
+		net->nemesis.next_ns = after(at_ns, o->for_ns + delay_ns);
+}
+
 void fault_nemesis_strike(struct fault_net *net)
 {
-	uint64_t k = net->nemesis.count++, at_ns = net->nemesis.next_ns;
+	const uint64_t k = net->nemesis.count++, at_ns = net->nemesis.next_ns;
 	struct fault_order o = { .for_ns = length(net, k) };
+	struct fault_stream s = strike(net, k);
+	unsigned chosen = kind(net, k);
 
+	/* The draws of the disk fault choose its nodes again. */
+	if (net->nemesis.follows) {
+		s = strike(net, k - 1);
+		chosen = net->nemesis.kinds & FAULT_NEMESIS_CRASH_ALL ? FAULT_NEMESIS_CRASH_ALL : FAULT_NEMESIS_CRASH;
+		o.for_ns = o.for_ns < gap(net, k + 1) ? o.for_ns : gap(net, k + 1);
+	}
 	net->nemesis.next_ns = after(at_ns, gap(net, k + 1));
 	/* A strike that fails is not tried again. */
-	if (kind(net, k) == FAULT_NEMESIS_LINKS)
-		cut_links(net, at_ns, strike(net, k));
-	else if (!fault_full(net) && choose(net, kind(net, k), strike(net, k), &o))
-		(void)!fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(strike(net, k), TARGETS) });
+	if (chosen == FAULT_NEMESIS_LINKS)
+		cut_links(net, at_ns, s);
+	else if (!fault_full(net) && choose(net, chosen, s, &o))
+		(void)!fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(s, TARGETS) });
+	plan_crash(net, at_ns, s, &o);
 	fault_order_release(&o);
 }
