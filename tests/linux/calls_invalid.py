@@ -164,6 +164,7 @@ def case_copies(s):
 def case_flushes_and_mappings(s):
     for call in kernel.fsync, kernel.fdatasync:
         s.fails(call, descriptor(s.file, s.path, s.pipe, s.tcp))
+    s.fails(kernel.fadvise64, descriptor(s.file, s.path, s.pipe), 0, Vary(0, -1), Vary(4, 99))
     s.fails(kernel.syncfs, descriptor(s.file, s.path))
     s.fails(kernel.sync_file_range, descriptor(s.file, s.path, s.pipe), Vary(0, -1), Vary(0, -1), Vary(7, 15))
     for protection in mmap.PROT_EXEC, mmap.PROT_WRITE:

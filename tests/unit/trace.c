@@ -389,6 +389,7 @@ static void write_event(struct trace *t, const struct trace_event *ev)
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
 		trace_connection(t, ev->at, ev->kind, link, ev->why.p);
 		break;
+	case TRACE_READY:     trace_ready(t, ev->at); break;
 	default:              trace_end(t, ev->at);
 	}
 }
