@@ -7,6 +7,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/write.h"
 
+#include <assert.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -133,6 +134,7 @@ void losses_begin(struct crash *c)
 /* A file can also vanish with its directory. */
 static uint64_t creation_time(const struct file *f)
 {
+	assert(f->first);
 	for (const struct entry *e = f->first; e; e = e->next)
 		if (e->r->kind == RECORD_MADE)
 			return e->r->ns;
