@@ -113,8 +113,8 @@ children_of() { xargs <"/proc/$1/task/$1/children"; }
 @test "scripts run within their limits in the isolated process, unless redis-scripts is off" {
 	make_redis_cluster n1
 	start_redis_host n1
-	run send UNIX-CONNECT:n1/run/redis 'EVAL "while true do end" 0' "EVAL \"return ('x'):rep(2^27)\" 0" \
-		"EVAL \"return redis.call('incr', 'a')\" 0"
+	run send UNIX-CONNECT:n1/run/redis 'EVAL "while true do end" 0' \
+		"EVAL \"local s = 'x' while true do s = s .. s end\" 0" "EVAL \"return redis.call('incr', 'a')\" 0"
 	assert_line -n 0 --partial 'CPU time'
 	assert_line -n 1 --partial 'of memory'
 	assert_line -n 2 :1

@@ -35,14 +35,14 @@ since_ready() {
 }
 
 @test "clients start once the command has succeeded, and it does not run again" {
-	printf '#!/bin/sh\n%s\n' "$probe" >probe && chmod +x probe
+	printf '#!/bin/sh\necho attempt >&2\n%s\n' "$probe" >probe && chmod +x probe
 	run -0 --separate-stderr hosts --seed 1 "${slow[@]}" --keep kept --ready './probe && echo once >>setup' \
 		--client 'c1=cat setup; echo hello | socat - TCP:n1:7; sleep 20'
 	assert_equal "$(messages | grep '^c1' | xargs)" 'c1: once c1: hello'
 	assert_equal "$(cat kept/setup)" once
 	assert [ "$(ready_ms kept/trace)" -ge 5000 ]
 	assert [ "$(ready_ms kept/trace)" -le 6100 ]
-	assert [ "$(grep -c refused kept/node-logs/ready.log)" -le 9 ]
+	assert_equal "$(grep -c attempt kept/node-logs/ready.log)" 9
 	run -0 spacetime --text kept/trace
 	assert_line --regexp 'ready +\+\+\+ +succeeds'
 }
