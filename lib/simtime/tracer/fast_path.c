@@ -64,7 +64,7 @@ static void assemble_fast_path(void)
 	ASM_DEFINE(HEAD_LEN, offsetof(struct queued_write, len));
 	ASM_DEFINE(HEAD_SIZE, sizeof(struct queued_write));
 	__asm__(
-		"	.pushsection .rodata\n"
+		ASM_DATA_SECTION
 		"	.globl fast_path_code, fast_path_code_end\n"
 
 		/* Puts the kind of the first argument into %r11d. */

@@ -26,7 +26,7 @@ static void assemble_mutex_lock(void)
 	ASM_OFFSET(MUTEX_LOCK, mutex_lock);
 #if defined(__x86_64__)
 	__asm__(
-		"	.pushsection .rodata\n"
+		ASM_DATA_SECTION
 		"	.globl mutex_code, mutex_code_end\n"
 		"mutex_code:\n"
 		"	decl PAGE_AT + LOCKS_LEFT\n"
@@ -38,7 +38,7 @@ static void assemble_mutex_lock(void)
 		"	.popsection\n");
 #else
 	__asm__(
-		"	.pushsection .rodata\n"
+		ASM_DATA_SECTION
 		"	.globl mutex_code, mutex_code_end\n"
 		"	.balign 4\n"
 		"mutex_code:\n"

@@ -58,6 +58,9 @@ _Static_assert(offsetof(struct page, stops) == offsetof(struct page, queued_byte
 #define ASM_OFFSET(name, field) ASM_DEFINE(name, offsetof(struct page, field))
 #define ASM_ADDRESS(name, field) ASM_DEFINE(name, PAGE_AT + offsetof(struct page, field))
 
+/* The nop receives the pending line number of the debug information.  Without it, `gcc -g1` warns about the data section. */
+#define ASM_DATA_SECTION "	nop\n	.pushsection .rodata\n"
+
 /* --- vdso.c --- */
 
 extern const char vdso_code[], vdso_code_end[];

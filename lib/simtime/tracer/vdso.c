@@ -28,7 +28,7 @@ static void assemble_clocks(void)
 	ASM_OFFSET(BASE_NS, base_ns);
 #if defined(__x86_64__)
 	__asm__(
-		"	.pushsection .rodata\n"
+		ASM_DATA_SECTION
 		"	.globl vdso_code, vdso_gettimeofday, vdso_code_end\n"
 		"vdso_code:\n"                          /* clock_gettime */
 		"3:	movl %edi, %eax\n"
@@ -75,7 +75,7 @@ static void assemble_clocks(void)
 		"	.popsection\n");
 #else
 	__asm__(
-		"	.pushsection .rodata\n"
+		ASM_DATA_SECTION
 		"	.globl vdso_code, vdso_gettimeofday, vdso_code_end\n"
 		"	.balign 4\n"
 		"vdso_code:\n"                          /* clock_gettime */

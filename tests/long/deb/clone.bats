@@ -31,7 +31,7 @@ setup_file() {
 @test "make check passes, and a real cluster serves README's examples" {
 	cd "$BATS_TEST_TMPDIR"
 	as_user 'make check' >check.log 2>&1 || {
-		grep -a -A 12 '^not ok' check.log || tail check.log
+		grep -a '^# failed: ' check.log || tail check.log
 		false
 	}
 	tail -n 14 check.log | sed 's/^#* */# /' >&3
