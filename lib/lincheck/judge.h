@@ -38,7 +38,7 @@ struct judge_options {
 	void (*progress)(uint32_t done, uint32_t keys);         /* now and then; NULL: nobody wants to know */
 };
 
-/* What the explanation of an object names in the results of its reads.  The texts are the history's. */
+/* The parts of the read results that an object's explanation refers to.  The texts point into the history. */
 struct judge_focus {
 	struct wire_text element[2];    /* empty: unused */
 	uint64_t position;              /* from 1; 0: none */

@@ -81,6 +81,12 @@ search_with() {
 	assert_regex "$summary" 'succeeded: 2 before, 4 during and 2 after 6 faults'
 }
 
+@test "the restart of a paused node ends its pause" {
+	printf '{"at":"%s","type":"%s","node":"n1"}\n' 1s pause 2s restart >plan
+	search_with "$write"{,,,}
+	assert_equal "$summary" 'netfault: 8 operations succeeded: 2 before, 2 during and 4 after 4 faults'
+}
+
 @test "the correction of a clock is not a fault" {
 	printf '{"at":"%s","type":"skew","node":"n1","offset":"%s"}\n' 1s 1s 2s 0s >plan
 	search_with "$read" "$write" "$read"

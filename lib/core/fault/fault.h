@@ -261,9 +261,9 @@ struct fault_options {
  * carried out at the same times with the ends left out, and without nemesis, heal_after_ns and calm_ns, is the same faults.
  * Those of kinds CRASH to SKEW, and DISK, are for the shell to do to processes, the rest is done.  Valid until the next call.
  *
- * What ends by its time is told of by an order with `ends`: HEAL with its id, or RESTART, RESUME, SKEW, DISK of its nodes; where
- * a newer fault of that kind has taken a node over, the older one no longer ends it.  CALM, and a HEAL that names
- * such a fault, are followed by their ends.  At one time, ends come before beginnings.
+ * An order with `ends` reports that a fault has expired: HEAL with the fault's id, or RESTART, RESUME, SKEW or DISK with its nodes.
+ * That order omits the nodes that have a newer fault of the same kind.  Such orders also follow CALM, and a HEAL that names
+ * a fault of nodes.  At equal times, faults expire before others start.
  */
 struct fault_out { const struct fault_order *orders; size_t count; };
 

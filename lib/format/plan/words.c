@@ -173,12 +173,20 @@ static int take_link(struct fault_order *o, const struct words *w, struct plan_e
 	return 0;
 }
 
-static int take_skew(struct fault_order *o, struct words *w, struct plan_error *e)
+/* Returns the words before the trailing NAME=VALUE settings. */
+static struct words without_settings(const struct words *w)
 {
 	struct words names = *w;
 
 	while (names.count && strchr(names.word[names.count - 1], '='))
 		names.count--;
+	return names;
+}
+
+static int take_skew(struct fault_order *o, struct words *w, struct plan_error *e)
+{
+	struct words names = without_settings(w);
+
 	if (names.count == w->count)
 		return plan_wrong(e, "a skew needs offset or drift, as offset=50ms drift=1.01");
 	for (size_t i = names.count; i < w->count; i++) {
@@ -196,10 +204,8 @@ static int take_skew(struct fault_order *o, struct words *w, struct plan_error *
 
 static int parse_disk(struct fault_order *o, struct words *w, struct plan_error *e)
 {
-	struct words names = *w;
+	struct words names = without_settings(w);
 
-	while (names.count && strchr(names.word[names.count - 1], '='))
-		names.count--;
 	if (names.count == w->count)
 		return plan_wrong(e, "a disk fault needs error or delay, as error=EIO or delay=1s");
 	for (size_t i = names.count; i < w->count; i++) {

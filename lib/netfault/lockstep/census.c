@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* What a host's CLOCK_MONOTONIC shows at the start of a run. */
+/* The value of a host's CLOCK_MONOTONIC at the start of a run. */
 static const uint64_t MONOTONIC_START_NS = 1000000000000;
 
 enum { TYPE, F, VALUE, TIME, FIELDS };
@@ -37,11 +37,27 @@ void census_restart(struct census *c, const struct fault_order *o)
 	c->last_restart = o;
 }
 
+/* The fault net still lists the pause of a node that has been restarted, so the nodes' own states count for pauses. */
+static bool is_fault_in_force(const struct lockstep *l)
+{
+	const struct router *r = &l->router;
+	struct fault_out in_force;
+
+	fault_net_in_force(r->faults.traffic->net, r->now_ns - r->fault_origin_ns, &in_force);
+	for (size_t i = 0; i < in_force.count; i++)
+		if (in_force.orders[i].kind != FAULT_ORDER_PAUSE)
+			return true;
+	for (size_t i = 0; i < l->nodes; i++)
+		if (l->party[i].paused)
+			return true;
+	return false;
+}
+
 void census_faults(struct router *r, const struct fault_out *applied)
 {
-	struct census *c = &((struct lockstep *)r)->census;
+	struct lockstep *l = (struct lockstep *)r;
+	struct census *c = &l->census;
 	const uint64_t faults_before = c->faults;
-	struct fault_out in_force;
 	struct stat st;
 
 	if (!c->history)
@@ -53,10 +69,9 @@ void census_faults(struct router *r, const struct fault_out *applied)
 	c->last_restart = NULL;
 	if (!c->faults)
 		return;
-	fault_net_in_force(r->faults.traffic->net, r->now_ns - r->fault_origin_ns, &in_force);
 	MUST_RESERVE(c->change, c->room, c->changes + 1);
 	c->change[c->changes++] = (struct census_change){
-		.at_ns = r->now_ns, .in_force = in_force.count > 0,
+		.at_ns = r->now_ns, .in_force = is_fault_in_force(l),
 		.history_bytes = stat(c->history, &st) ? 0 : (uint64_t)st.st_size,
 	};
 	if (c->faults > faults_before)
