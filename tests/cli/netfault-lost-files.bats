@@ -55,11 +55,13 @@ losses() {
 	assert_line --partial "n1 'long': its truncation to 1 bytes at 0.5"
 }
 
-@test "the report lists the last 20 losses, and a file's name stays text" {
+@test "the report lists the last 20 losses, its page lists all, and a file's name stays text" {
 	search : 'for i in $(seq 30); do echo >"<b>$i"; done; echo >"$(printf "a\nb")"' '[ -e "<b>1" ]'
 	assert_line --regexp '^  lost data +11 earlier losses'
 	assert_line --partial "n1 'a\\nb': the whole file"
-	run ! grep -F '<b>30' found/index.html
+	assert_equal "$(grep -c 'the whole file' <<<"$output")" 20
+	assert_equal "$(grep -c 'the whole file' found/index.html)" 31
+	run ! grep -E '<b>[0-9]' found/index.html
 }
 
 @test "the losses of a seed do not depend on the directory, and the trace replays" {

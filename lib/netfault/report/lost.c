@@ -4,6 +4,7 @@
 #include "lib/format/trace/trace.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { ROWS_MAX = 20, FILE_BYTES_MAX = 200 };
 enum { EVENT, NODE, NAME, CHANGE, FROM, TO, WRITTEN, WHY, FIELDS };
@@ -61,14 +62,14 @@ static void put_row(struct buf *b, const struct wire_value *field, uint64_t at_n
 		   seconds(at_ns));
 }
 
-void report_lost_files(struct report *r, uint64_t until_ns)
+/* Appends one line per loss, and returns their number. */
+static size_t list_losses(const struct report *r, uint64_t until_ns, struct buf *list)
 {
 	char *path = path_of(r->directory, "trace");
 	struct trace_reader *reader = trace_reader_open(path);
-	struct buf rows[ROWS_MAX] = { 0 };
 	struct wire_value field[FIELDS];
 	struct trace_event e;
-	size_t count = 0, first;
+	size_t count = 0;
 
 	while (reader && trace_next(reader, &e) > 0 && e.at <= until_ns) {
 		if (e.kind != TRACE_OTHER)
@@ -76,18 +77,30 @@ void report_lost_files(struct report *r, uint64_t until_ns)
 		wire_body(WIRE_NAMES("event", "node", "file", "change", "from", "to", "written", "why"), e.json, field);
 		if (!wire_is(&field[EVENT], "lost"))
 			continue;
-		rows[count % ROWS_MAX].len = 0;
-		put_row(&rows[count++ % ROWS_MAX], field, e.at);
-	}
-	first = count > ROWS_MAX ? count - ROWS_MAX : 0;
-	if (first)
-		buf_printf(&r->rows, REPORT_ROW "%zu earlier losses: see the events \"lost\" in the trace\n", "lost data", first);
-	for (size_t i = first; i < count; i++) {
-		struct buf *row = &rows[i % ROWS_MAX];
-
-		buf_printf(&r->rows, REPORT_ROW "%.*s", i ? "" : "lost data", (int)row->len, row->at);
-		buf_release(row);
+		put_row(list, field, e.at);
+		count++;
 	}
 	trace_reader_free(reader);
 	free(path);
+	return count;
+}
+
+void report_lost_files(struct report *r, uint64_t until_ns)
+{
+	struct buf list = { 0 };
+	const size_t count = list_losses(r, until_ns, &list), first = count > ROWS_MAX ? count - ROWS_MAX : 0;
+	const char *line = list.at;
+
+	if (first)
+		buf_printf(&r->rows, REPORT_ROW "%zu earlier loss%s: see index.html\n", "lost data", first, first > 1 ? "es" : "");
+	for (size_t i = 0; i < count; i++) {
+		const size_t len = (size_t)((const char *)rawmemchr(line, '\n') + 1 - line);
+
+		if (i < first)
+			buf_add(&r->earlier_losses, line, len);
+		else
+			buf_printf(&r->rows, REPORT_ROW "%.*s", i ? "" : "lost data", (int)len, line);
+		line += len;
+	}
+	buf_release(&list);
 }

@@ -124,6 +124,9 @@ bool report_write(struct report *r, bool draw)
 	report_put_text(out, "<title>", &r->verdict, "</title>\n");
 	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
 	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "</pre>\n");
+	if (r->earlier_losses.len)
+		report_put_text(out, "<details><summary>Earlier losses of data</summary><pre>", &r->earlier_losses,
+				"</pre></details>\n");
 	put_command(out, r);
 	put_diagram(out, r, "why.svg", "The contradiction");
 	if (size_of(r, "history")) {

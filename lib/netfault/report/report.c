@@ -15,6 +15,7 @@ void report_release(struct report *r)
 	buf_release(&r->verdict);
 	buf_release(&r->command);
 	buf_release(&r->rows);
+	buf_release(&r->earlier_losses);
 	buf_release(&r->spotlights);
 	bands_release(&r->bands);
 }

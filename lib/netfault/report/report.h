@@ -27,6 +27,7 @@ struct report {
 	char node[FAILURE_NAME_BYTES];  /* the node that failed, or empty */
 	const char *unrepeatable;       /* why the command may not reproduce the run; empty or NULL: it does */
 	struct buf verdict, command, rows;
+	struct buf earlier_losses;      /* the lines about lost data that only the page shows */
 	struct buf spotlights;          /* options for spacetime, quoted for a shell */
 	struct bands bands;
 };
@@ -66,7 +67,7 @@ bool report_next(struct report_history *, uint64_t from);
 void report_put_text(FILE *page, const char *before, const struct buf *text, const char *after);
 /* Links to the files of node-logs and, after a failure, shows an excerpt of each. */
 void report_logs(const struct report *, FILE *page);
-/* Adds a row for each file that had lost data by that time. */
+/* Adds a row for each of the last losses of data up to that time, and puts the others into `earlier_losses`. */
 void report_lost_files(struct report *, uint64_t until_ns);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */
 void report_chart(const struct report *, uint64_t history_bytes, FILE *page);
