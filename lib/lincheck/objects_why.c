@@ -271,6 +271,19 @@ static bool explain_left(const struct explanation *e)
 
 /* --- Sets and logs --- */
 
+/* True if a put of the element completed before the culprit started, and no later call returned or removed the element. */
+static bool is_lost(const struct explanation *e, struct wire_text element)
+{
+	const struct history_call *put = NULL;
+
+	for (const struct history_call *c = e->call; c < e->end && c->called < e->culprit->called; c++)
+		if (c->outcome == HISTORY_OK && c->returned < e->culprit->called && is(e, c, e->of->put) &&
+		    wire_text_equal(text(e, c->argument), element))
+			put = c;
+	return put && !returned_between(e, element, e->culprit->called, LIN_NEVER) &&
+	       !calls_between(e, e->of->take, element, put->called, LIN_NEVER);
+}
+
 /* Explains an element that the culprit lacks although `by` had put or read it. */
 static bool explain_absent(const struct explanation *e, const struct history_call *by, struct wire_text element)
 {
@@ -281,20 +294,21 @@ static bool explain_absent(const struct explanation *e, const struct history_cal
 		return false;
 	e->c->focus.element[0] = element;
 	operation_put_text(e->out, ", which lacks ", element);
-	if (is(e, by, "read")) {
+	if (is(e, by, "read"))
 		buf_printf(e->out, ", after client %s had read that element", client(e, by));
-		/* No older state lacks an initial element.  After a remove, the first read may be the stale one. */
-		if (calls_between(e, e->of->take, element, 0, w->returned))
-			return named(e, WHY_STALE_READ);
-		return named(e, occurrences(e->initial, element) ? NULL :
-			     why_went_back(history_call_process(e->h, by), history_call_process(e->h, w)));
+	else
+		put_call(e, ", after", e->of->put, element, " had completed");
+	/* Two reads of one client are the simpler proof. */
+	if (!(is(e, by, "read") && by->process == w->process) && is_lost(e, element)) {
+		buf_puts(e->out, ", and no later read has that element");
+		return named(e, "lost write");
 	}
-	put_call(e, ", after", e->of->put, element, " had completed");
-	if (returned_between(e, element, w->called, LIN_NEVER) ||
-	    calls_between(e, e->of->take, element, by->called, LIN_NEVER))
+	/* After a remove, the first of two reads may be the stale one. */
+	if (!is(e, by, "read") || calls_between(e, e->of->take, element, 0, w->returned))
 		return named(e, WHY_STALE_READ);
-	buf_puts(e->out, ", and no later read has that element");
-	return named(e, "lost write");
+	/* No older state lacks an initial element. */
+	return named(e, occurrences(e->initial, element) ? NULL :
+		     why_went_back(history_call_process(e->h, by), history_call_process(e->h, w)));
 }
 
 /* Explains the first position at which two reads of a log differ.  False if one is a prefix of the other. */

@@ -73,6 +73,18 @@ lost() {
 	assert_equal "$(lost --model set)" '{"count":1,"acknowledged":5,"first":[1]}'
 }
 
+@test "an element that was read and then vanished for good is a lost write, and otherwise a stale read" {
+	did add 1
+	did read null '[1]'
+	did add 2
+	did read null '[2]'
+	run -1 lincheck --model set history
+	assert_line 'not linearizable: key 0: lost write'
+	did read null '[1,2]'
+	run -1 lincheck --model set history
+	assert_line 'not linearizable: key 0: stale read'
+}
+
 @test "a stale read has no lost writes" {
 	each add 1
 	did read null '[]'
