@@ -16,7 +16,7 @@ enum notice_kind {
 	NOTICE_STARTED = 's',           /* simtime has reached main */
 	NOTICE_UNREPEATABLE = 'u',      /* the real machine has affected the run; the text is the first reason */
 	NOTICE_REFUSED = 'r',           /* it has refused a call, which the text names with its program and error */
-	NOTICE_DISK_ERROR = 'd',        /* the program has got its first error from a disk fault */
+	NOTICE_DISK_ERROR = 'd',        /* the program has got an error from a disk fault; the text is the time in ns */
 	NOTICE_FAILED = 'f',            /* simtime ends for a reason of its own, which is the text */
 };
 

@@ -37,6 +37,18 @@ node() {
 	chmod +x node
 }
 
+# The same, with the module `aio`, its `context`, and the open file `f`.
+aio_node() {
+	local numbers
+	numbers=$("${CC:-cc}" -E -dM -include sys/syscall.h - </dev/null | sed -n 's/^#define __NR_\(io_.*\) /\1=/p' | xargs)
+	node <<-EOF
+		os.environ.update(LINUX_CALLS="$numbers", LINUX_RUN="1")
+		sys.path.insert(0, "$BATS_TEST_DIRNAME/../linux"); import aio
+		f, context = create("f"), aio.context()
+		$(cat)
+	EOF
+}
+
 # results SEED [OPTION...]: runs the node for 5 s, and prints what it has logged in one line.
 results() {
 	timeout 300 netfault --hosts --scratch --seed "$1" --plan plan --until 5s --trace trace "${@:2}" -n 1 -- ./node 2>log ||
@@ -81,11 +93,7 @@ search() {
 @test "the writes and flushes of Linux AIO fail too, and lose their data" {
 	disk '"error":"EIO"'
 	crash_at 3s
-	numbers=$("${CC:-cc}" -E -dM -include sys/syscall.h - </dev/null | sed -n 's/^#define __NR_\(io_.*\) /\1=/p' | xargs)
-	node <<-EOF
-		os.environ.update(LINUX_CALLS="$numbers", LINUX_RUN="1")
-		sys.path.insert(0, "$BATS_TEST_DIRNAME/../linux"); import aio
-		f, context = create("f"), aio.context()
+	aio_node <<-'EOF'
 		if restarted: say(os.read(f, 9).hex()); at(99)
 		aio.perform(context, aio.write(f, b"x")); at(1.2)
 		say(aio.perform(context, aio.write(f, b"y")), aio.perform(context, aio.iocb(aio.FSYNC, f))); at(2.2)
@@ -133,6 +141,23 @@ search() {
 	assert_equal "$(results 1)" "0 3 3 0"
 }
 
+@test "a delayed flush completes when the fault ends, also with Linux AIO" {
+	disk '"delay":"30s"'
+	node <<<'at(1.5); os.fsync(create("f")); say(round(time.monotonic() - 1000, 1))'
+	assert_equal "$(results 1)" 2.0
+	aio_node <<<'at(1.5); aio.perform(context, aio.iocb(aio.FSYNC, f)); say(round(time.monotonic() - 1000, 1))'
+	assert_equal "$(results 1)" 2.0
+}
+
+@test "files in memory are neither full nor slow" {
+	disk '"error":"ENOSPC","delay":"500ms"'
+	node <<-'EOF'
+		at(1.1); f = os.memfd_create("m"); os.fsync(f); say(round(time.monotonic() - 1000, 1))
+		for place in "/dev/shm", f, ".", os.getcwd(), create("f"): say(os.statvfs(place).f_bavail > 0)
+	EOF
+	assert_equal "$(results 1)" "1.1 True True False False False"
+}
+
 @test "a flush that is in progress when the fault starts fails" {
 	disk '"error":"EIO"'
 	node <<<'f = create("f"); at(0.9997); show(os.write, f, b"x"); show(os.fsync, f)'
@@ -174,10 +199,29 @@ fail_flush() {
 	assert_equal "$(outcomes --lose-unsynced)" $'EIO ok aa....cc\nEIO ok aaBBBBcc'
 }
 
-@test "data that is written again after a failed flush is never lost" {
+@test "a later write does not save the page if its flush fails too" {
+	fail_flush pass
+	sed -i 's/at(2.2)/\nfor text in b"CC", b"DD": os.write(f, text); show(os.fsync, f)\n&/' node
+	crash_at 3s
+	assert_equal "$(outcomes --lose-unsynced)" 'EIO EIO EIO ok aa........'
+}
+
+@test "a page that a flush has saved stays saved when a later flush fails" {
+	fail_flush 'os.write(f, b"cc"); os.fsync(f); at(2.6); os.write(f, b"DD"); show(os.fsync, f)'
+	echo '{"at":"2500ms","type":"disk","node":"n1","error":"EIO","only":"flush","for":"200ms"}' >>plan
+	# A failed write to another file keeps the earlier records in the journal.
+	sed -i 's/at(1.2);/& g = create("g"); os.write(g, b"x"); show(os.fsync, g);/' node
+	crash_at 3s
+	assert_equal "$(outcomes --lose-unsynced)" $'EIO EIO ok EIO aa....cc..\nEIO EIO ok EIO aaBBBBcc..'
+}
+
+@test "data that is written again after a failed flush is never lost, or reported as lost" {
 	fail_flush 'os.pwrite(f, b"BBBB", 2); os.fsync(f)'
 	crash_at 3s
-	assert_equal "$(outcomes --lose-unsynced)" "EIO ok aaBBBB"
+	for seed in 1 2 3 4 5 6 7 8; do
+		assert_equal "$(results $seed --lose-unsynced)" "EIO ok aaBBBB"
+		run ! grep '"lost"' trace
+	done
 }
 
 @test "the data stays in the cache when the process is killed, until the power fails" {
@@ -220,6 +264,25 @@ fail_flush() {
 	grep -q 'it is started again' log
 }
 
+@test "a server fails the run if it exits more than 10 s after the fault, unless a pause has held it" {
+	disk '"error":"ENOSPC"'
+	node <<<'restarted and at(99); at(1.2); show(os.write, create("f"), b"x"); at(12.5); sys.exit(1)'
+	run -1 timeout 300 netfault --hosts --scratch --seed 1 --plan plan --until 20s -n 1 -- ./node
+	echo '{"at":"3s","type":"pause","node":"n1","for":"12s"}' >>plan
+	run -0 timeout 300 netfault --hosts --scratch --seed 1 --plan plan --until 20s -n 1 -- ./node
+}
+
+@test "a server may exit when a descriptor reports a failed flush long after the fault" {
+	disk '"error":"EIO"'
+	node <<-'EOF'
+		if restarted: at(99)
+		first, second = create("f"), create("f"); os.write(first, b"x"); os.write(second, b"y")
+		at(1.2); show(os.fsync, first); at(30); os.fsync(second)
+	EOF
+	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 40s -n 1 -- ./node
+	assert_line 'netfault: 1 time, a server exited after a disk error and was restarted'
+}
+
 @test "a server fails the run if it crashes after a disk error, or exits without one" {
 	disk '"error":"EIO"'
 	node <<<'at(1.2); show(os.fsync, create("f")); os.kill(os.getpid(), 11)'
@@ -249,6 +312,15 @@ fail_flush() {
 	grep -q 'disk n1 error=EIO' found/index.html
 	run -1 eval "${lines[-1]}"
 	assert_output --partial "lost write"
+}
+
+@test "a search warns if no power failure follows a failed flush" {
+	fail_flush pass
+	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 5s -n 1 -- ./node
+	assert_line --partial 'warning: no power failure followed a disk error in 1 of 1 seed'
+	crash_at 3s
+	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 5s -n 1 -- ./node
+	refute_line --partial 'warning: no power failure'
 }
 
 @test "the same store passes if it exits after a failed fsync" {

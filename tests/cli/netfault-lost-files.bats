@@ -34,6 +34,12 @@ losses() {
 	assert_line --regexp '^ +1000\.000 +n1 +xxx +loses a write +"ledger"$'
 }
 
+@test "the time of a lost write is exact although the clock's drift has changed since" {
+	echo '{"at":"0s","type":"skew","node":"n1","drift":2,"for":"800ms"}' >>plan
+	search 'printf 12345 >ledger' 'printf 678 >>ledger' 'grep -q 678 ledger'
+	assert_line --regexp 'written from 0\.2[56][0-9] s'
+}
+
 @test "a lost overwrite has the range of the write, and an intact file is not named" {
 	search 'head -c 20000 /dev/zero >table; mkdir d; echo 1 >d/other' \
 		'printf abc | dd of=table bs=3 seek=3000 conv=notrunc status=none; echo 2 >>d/other; sync -d d/other' \

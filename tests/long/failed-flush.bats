@@ -52,6 +52,10 @@ compare() {
 	compare same-page '= EIO ok EIO ok oo/NL oo/NL'
 }
 
+@test "a second failed flush of the page loses both writes" {
+	compare twice '= EIO EIO ok EIO ok oo/NL oo/oo'
+}
+
 @test "a later write to another page does not save the data" {
 	compare other-page '= EIO ok EIO ok Lo/No Lo/oo'
 }

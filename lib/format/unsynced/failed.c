@@ -3,7 +3,7 @@
  *
  * Linux marks a page clean when its writeback fails, so no later flush writes it (Rebello et al.: "Can Applications
  * Recover from fsync Failures?", 2020).  The page shows the new data until it leaves the cache.  If the program writes
- * to it before that, it is dirty again, and the next flush saves all of it.
+ * to it before that, it is dirty again, and the next flush saves all of it or fails for all of it.
  *
  * The DATA records of such writes get the flag DATA_FAILED, and the journal is kept while any record has that flag.
  * Invariant: no later write overlaps a flagged record, so restoring its bytes gives what the disk holds.
@@ -47,6 +47,7 @@ static struct record *next_record(struct record *r)
 
 void failed_open(void)
 {
+	flagged.count = 0;
 	for (struct record *r = NULL; (r = next_record(r));)
 		if (record_has_failed(r))
 			add(&flagged, r);
@@ -102,18 +103,55 @@ static void find_dirty(const struct flush *x, struct records *dirty)
 	}
 }
 
+static bool shares_page_with_any(const struct record *r, const struct records *changes)
+{
+	for (size_t i = 0; i < changes->count; i++) {
+		const struct record *c = changes->at[i];
+
+		if (c->kind == RECORD_CUT ? shares_page(r, c->from, c->to) : shares_page(r, c->at, c->at + c->span))
+			return true;
+	}
+	return false;
+}
+
+/* A write that failed earlier is still not on the disk if all later changes to its pages have failed too. */
+static void mark_redirtied(const struct flush *x, uint32_t flags)
+{
+	struct records changes = { 0 }, intact = { 0 };
+
+	for (struct record *r = NULL; (r = next_record(r));) {
+		if (!is_of(r, x->dev, x->ino))
+			continue;
+		if (r->kind == RECORD_FREED)
+			changes.count = 0;
+		else if (r->kind == RECORD_DATA ? changes.count || r->flags & DATA_REDIRTIED : r->kind == RECORD_CUT)
+			add(&changes, r);
+	}
+	for (size_t i = changes.count; i-- > 0;) {
+		struct record *r = changes.at[i];
+
+		if (r->kind == RECORD_DATA && r->flags & DATA_REDIRTIED) {
+			r->flags &= ~(uint32_t)DATA_REDIRTIED;
+			r->flags |= shares_page_with_any(r, &intact) ? 0 : flags;
+		}
+		if (!record_has_failed(r))
+			add(&intact, r);
+	}
+	free(changes.at);
+	free(intact.at);
+}
+
 void failed_mark(const struct flush *x, bool evicts)
 {
+	const uint32_t flags = evicts ? DATA_FAILED | DATA_EVICTS : DATA_FAILED;
 	struct records dirty = { 0 };
 
 	find_dirty(x, &dirty);
-	for (size_t i = 0; i < dirty.count; i++) {
-		if (record_has_failed(dirty.at[i]))
-			continue;
-		dirty.at[i]->flags |= evicts ? DATA_FAILED | DATA_EVICTS : DATA_FAILED;
-		add(&flagged, dirty.at[i]);
-	}
+	for (size_t i = 0; i < dirty.count; i++)
+		dirty.at[i]->flags |= record_has_failed(dirty.at[i]) ? 0 : flags;
 	free(dirty.at);
+	mark_redirtied(x, flags);
+	failed_open();
 }
 
 /* --- The pages leave the cache, or become dirty again --- */
@@ -131,8 +169,8 @@ void failed_restore(const struct record *r, int fd, uint64_t size, struct unsync
 	range_include(lost, start, end, r->ns);
 }
 
-/* Removes the flags of the file's records that share a page with the range. */
-static void clear(dev_t dev, ino_t ino, uint64_t from, uint64_t to)
+/* Replaces the flags of the file's records that share a page with the range. */
+static void clear(dev_t dev, ino_t ino, uint64_t from, uint64_t to, uint32_t new_flags)
 {
 	size_t kept = 0;
 
@@ -140,7 +178,7 @@ static void clear(dev_t dev, ino_t ino, uint64_t from, uint64_t to)
 		struct record *r = flagged.at[i];
 
 		if (is_of(r, dev, ino) && shares_page(r, from, to))
-			r->flags &= ~(uint32_t)(DATA_FAILED | DATA_EVICTS);
+			r->flags = (r->flags & ~(uint32_t)(DATA_FAILED | DATA_EVICTS)) | new_flags;
 		else
 			flagged.at[kept++] = r;
 	}
@@ -149,7 +187,7 @@ static void clear(dev_t dev, ino_t ino, uint64_t from, uint64_t to)
 
 void failed_forget(dev_t dev, ino_t ino)
 {
-	clear(dev, ino, 0, 0);
+	clear(dev, ino, 0, 0, 0);
 }
 
 static bool has_flag(const struct stat *st, uint32_t flag)
@@ -160,16 +198,22 @@ static bool has_flag(const struct stat *st, uint32_t flag)
 	return false;
 }
 
-void journal_evict(const char *path, const struct stat *st)
+/* The bytes that the program is about to replace are not listed as lost. */
+static void evict(const char *path, const struct stat *st, uint64_t replaced_from, uint64_t replaced_to)
 {
 	const int fd = has_flag(st, DATA_FAILED) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
 	struct unsynced_lost lost = { .change = UNSYNCED_WRITE, .failed = true };
 
 	if (fd < 0)
 		return;
-	for (size_t i = flagged.count; i-- > 0;)
+	for (size_t i = flagged.count; i-- > 0;) {
+		struct unsynced_range r = { 0 };
+
 		if (is_of(flagged.at[i], st->st_dev, st->st_ino))
-			failed_restore(flagged.at[i], fd, (uint64_t)st->st_size, &lost.range);
+			failed_restore(flagged.at[i], fd, (uint64_t)st->st_size, &r);
+		range_include(&lost.range, r.from, earlier(r.to, replaced_from), r.written_ns);
+		range_include(&lost.range, larger(r.from, replaced_to), r.to, r.written_ns);
+	}
 	futimens(fd, (struct timespec[]){ st->st_atim, st->st_mtim });
 	close(fd);
 	failed_forget(st->st_dev, st->st_ino);
@@ -177,9 +221,21 @@ void journal_evict(const char *path, const struct stat *st)
 		losses_append(journal_directory, &lost);
 }
 
+void journal_evict(const char *path, const struct stat *st)
+{
+	evict(path, st, 0, 0);
+}
+
 void failed_before_change(const char *path, const struct stat *st, off_t from, off_t to)
 {
 	if (has_flag(st, DATA_EVICTS))
+		evict(path, st, (uint64_t)from, (uint64_t)to);
+	clear(st->st_dev, st->st_ino, (uint64_t)from, (uint64_t)to, DATA_REDIRTIED);
+}
+
+void failed_before_mapping(const char *path, const struct stat *st)
+{
+	if (has_flag(st, DATA_EVICTS))
 		journal_evict(path, st);
-	clear(st->st_dev, st->st_ino, (uint64_t)from, (uint64_t)to);
+	failed_forget(st->st_dev, st->st_ino);
 }

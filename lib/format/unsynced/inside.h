@@ -50,6 +50,7 @@ enum {
 	DATA_CUT = 4,                   /* a part of a CUT */
 	DATA_FAILED = 8,                /* its flush has failed, so the write is only in the cache (failed.c) */
 	DATA_EVICTS = 16,               /* and leaves the cache before the file's next change */
+	DATA_REDIRTIED = 32,            /* it had DATA_FAILED until a later write to its page */
 	MADE_LINK = 1,
 };
 

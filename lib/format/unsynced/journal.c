@@ -287,7 +287,7 @@ void journal_blind(const char *path, const struct stat *st)
 	struct seen *f = file_of(st);
 	int fd = f->blind || blind_files == BLIND_FILES_MAX ? -1 : open(path, O_RDONLY | O_CLOEXEC);
 
-	failed_before_change(path, st, 0, OFFSET_MAX);
+	failed_before_mapping(path, st);
 	if (fd < 0)
 		return;
 	f->blind = fd;

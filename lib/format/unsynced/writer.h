@@ -20,11 +20,14 @@ void journal_flush_names(const struct flush *);
 
 /* --- failed.c --- */
 
+/* Finds the records of failed writes in the journal. */
 void failed_open(void);
 bool failed_any(void);
 void failed_mark(const struct flush *, bool evicts);
 /* Call this before a change to the bytes of a range is recorded. */
 void failed_before_change(const char *path, const struct stat *, off_t from, off_t to);
+/* Call this before the file gets untraced writes. */
+void failed_before_mapping(const char *path, const struct stat *);
 void failed_forget(dev_t, ino_t);
 
 #endif

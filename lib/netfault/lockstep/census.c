@@ -183,6 +183,14 @@ static void find_silent_node(const struct lockstep *l, struct coverage *found)
 			snprintf(found->silent_node, sizeof(found->silent_node), "%s", l->party[i].end.name);
 }
 
+static bool is_failed_flush_untested(const struct lockstep *l)
+{
+	for (size_t i = 0; i < l->nodes && !l->census.crash_after_flush_fault; i++)
+		if (l->party[i].had_flush_fault && l->party[i].saw_disk_error)
+			return true;
+	return false;
+}
+
 static bool plans_fault(const struct fault_options *o)
 {
 	for (size_t i = 0; i < o->order_count; i++) {
@@ -198,6 +206,7 @@ void census_close(struct lockstep *l)
 {
 	struct coverage found = {
 		.measured = true, .faults = l->census.faults, .has_plan = plans_fault(&l->options->fault),
+		.disk_exits = l->census.disk_exits, .failed_flush_untested = is_failed_flush_untested(l),
 	};
 
 	if (l->census.history && l->status == EXIT_DONE) {

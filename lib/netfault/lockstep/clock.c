@@ -45,7 +45,18 @@ bool clock_skew(struct party *p, int64_t offset_ns, double drift)
 	const uint64_t now_ns = p->l->router.now_ns;
 	const int64_t drifted_ns = (int64_t)(clock_shows(&p->clock, now_ns) - now_ns), old_step_ns = p->step_ns;
 
+	if (p->journal)
+		buf_add(&p->past_clocks, &p->clock, sizeof(p->clock));
 	p->clock = (struct clock){ now_ns, p->l->options->virtual_time ? drifted_ns : offset_ns, drift };
 	p->step_ns = offset_ns - p->clock.offset_ns;
 	return p->step_ns != old_step_ns;
+}
+
+uint64_t clock_past_time(const struct party *p, uint64_t shown_ns)
+{
+	const struct clock *past = (const struct clock *)(const void *)p->past_clocks.at, *then = &p->clock;
+
+	for (size_t i = p->past_clocks.len / sizeof(*past); i > 0 && shown_ns < clock_shows(then, then->from_ns); i--)
+		then = &past[i - 1];
+	return least(clock_when(then, shown_ns), p->l->router.now_ns);
 }

@@ -10,6 +10,8 @@
 
 enum { BACKOFF_MS_MAX = 800 };
 
+static const uint64_t SHUTDOWN_NS = 10000000000;
+
 /* --- Faults --- */
 
 bool disk_needs_journal(const struct net_options *o)
@@ -29,6 +31,9 @@ void disk_apply_fault(struct party *p, const struct fault_order *o)
 	const char *name = p->end.name;
 	const struct fault_stream draws = fault_stream(p->l->router.faults.seed, "disk", name, strlen(name), "", 0);
 
+	/* The node needs a turn to complete the flushes that the old delay holds. */
+	if (fault->delay_ns < p->disk.delay_ns && p->pid && !p->killed)
+		p->wake_shown_ns = 0;
 	p->disk = (struct virtual_disk){ .delay_ns = fault->delay_ns };
 	if (fault->error == FAULT_DISK_ENOSPC)
 		p->disk.write_error = ENOSPC;
@@ -41,13 +46,35 @@ void disk_apply_fault(struct party *p, const struct fault_order *o)
 	p->had_flush_fault = true;
 }
 
+/* A descriptor can report a failed flush long after the fault. */
+void disk_note_error(struct party *p, uint64_t shown_ns)
+{
+	p->saw_disk_error = true;
+	p->excused_until_ns = later(p->excused_until_ns, clock_past_time(p, shown_ns) + SHUTDOWN_NS);
+}
+
+/* A slow disk or a pause can prolong a shutdown. */
+void disk_update_excuse(struct party *p)
+{
+	const uint64_t now_ns = p->l->router.now_ns;
+	const bool fails = p->disk.write_error || p->disk.flush_error, hindered = p->disk.delay_ns || p->paused;
+
+	if (fails || (hindered && now_ns < p->excused_until_ns))
+		p->excused_until_ns = FAULT_NEVER;
+	else
+		p->excused_until_ns = least(p->excused_until_ns, now_ns + SHUTDOWN_NS);
+}
+
 /* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
 bool disk_excuse_exit(struct party *p, int status)
 {
 	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
 
-	if (!p->saw_disk_error || sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
+	if (!p->saw_disk_error || p->l->router.now_ns > p->excused_until_ns)
 		return false;
+	if (sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
+		return false;
+	p->l->census.disk_exits++;
 	p->end.restart_ms = least(p->end.restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */
 	return true;
 }
@@ -72,15 +99,6 @@ static const char *relative(const struct lockstep *l, const char *path)
 	return below(path, directory);
 }
 
-/* Converts an earlier time of the node's clock.  The result is exact unless the clock's drift has changed since. */
-static uint64_t network_time(const struct party *p, uint64_t shown_ns)
-{
-	const uint64_t now_ns = p->l->router.now_ns, present_ns = clock_shows(&p->clock, now_ns);
-	const double age_ns = (double)(present_ns - least(shown_ns, present_ns)) / p->clock.drift;
-
-	return now_ns - least((uint64_t)age_ns, now_ns);
-}
-
 /* A power failure empties these directories of a host, so nobody expects their files to survive. */
 static bool is_in_memory(const struct lockstep *l, const char *path)
 {
@@ -97,7 +115,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 	struct router *r = &p->l->router;
 	const struct trace_loss loss = {
 		.node = p->end.name, .file = relative(p->l, lost->path), .change = changes[lost->change],
-		.from = lost->range.from, .to = lost->range.to, .written = network_time(p, lost->range.written_ns),
+		.from = lost->range.from, .to = lost->range.to, .written = clock_past_time(p, lost->range.written_ns),
 		.why = lost->failed ? "flush" : "crash",
 	};
 

@@ -70,9 +70,11 @@ struct party {
 	struct virtual_disk disk;       /* its fault, which outlasts a restart */
 	bool had_flush_fault;           /* from then on, it can lose data at any turn */
 	bool saw_disk_error;            /* this process has got an error from a disk fault */
+	uint64_t excused_until_ns;      /* the end of the time in which it may exit because of that error */
 
 	/* Time. */
 	struct clock clock;             /* under `virtual`: the monotonic clock */
+	struct buf past_clocks;         /* a struct clock for each earlier setting, if the node has a journal */
 	int64_t step_ns;                /* under `virtual`: how far the wall clock is ahead of `clock` */
 	uint64_t shown_ns;              /* by its clock, when it acted last: it never goes back */
 	uint64_t wake_shown_ns;         /* when it wants to be woken, by its clock */
@@ -221,6 +223,10 @@ int isolation_power_cut(struct party *);
 /* True if the nodes need a journal of their changes to files. */
 bool disk_needs_journal(const struct net_options *);
 void disk_apply_fault(struct party *, const struct fault_order *);
+/* The node's process has got a disk error at this time of its clock. */
+void disk_note_error(struct party *, uint64_t shown_ns);
+/* Call after each order for the node.  Updates the time in which the node may exit because of a disk error. */
+void disk_update_excuse(struct party *);
 /* Returns true if the node's exit is a correct reaction to a disk error, and then limits the delay of its restart. */
 bool disk_excuse_exit(struct party *, int status);
 /* Adds the losses that the node's journal lists to the trace. */
@@ -317,6 +323,8 @@ const char *party_refuse(const struct router_end *, enum fault_kind);
 uint64_t clock_shows(const struct clock *, uint64_t at_ns);
 /* The first time at which it shows that. */
 uint64_t clock_when(const struct clock *, uint64_t shown_ns);
+/* Converts an earlier time of the node's clock, with the setting that the clock had then. */
+uint64_t clock_past_time(const struct party *, uint64_t shown_ns);
 /* Applies a skew to the party's clocks.  Returns true if that steps the wall clock of a program under simtime. */
 bool clock_skew(struct party *, int64_t offset_ns, double drift);
 

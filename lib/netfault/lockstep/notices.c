@@ -45,7 +45,7 @@ static void handle_notice(struct lockstep *l, const char *line)
 	if (*rest == NOTICE_STARTED)
 		l->party[number].unconfirmed = false;
 	else if (*rest == NOTICE_DISK_ERROR)
-		l->party[number].saw_disk_error = true;
+		disk_note_error(&l->party[number], strtoull(rest + 1, NULL, 10));
 	else if (*rest == NOTICE_REFUSED)
 		blame_refusal(l->party[number].end.name, rest + 1);
 	else if (*rest == NOTICE_FAILED)

@@ -198,6 +198,7 @@ static void crash(struct party *p)
 		return;
 	p->killed = false;
 	p->crashes++;
+	l->census.crash_after_flush_fault |= p->had_flush_fault;
 	why = isolation_power_cut(p);
 	disk_trace_losses(p);
 	if (why) {
@@ -347,8 +348,10 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 		crash(p);
 	if (o->kind == FAULT_ORDER_RESTART && !p->pid && !p->l->over)
 		party_start(p);
-	if (o->kind == FAULT_ORDER_DISK)
+	if (o->kind == FAULT_ORDER_DISK) {
 		disk_apply_fault(p, o);
+		party_schedule(p);
+	}
 	if (o->kind == FAULT_ORDER_SKEW) {
 		/* A step can make a timer due. */
 		if (clock_skew(p, o->offset_ns, o->drift))
@@ -362,6 +365,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 		p->paused = o->kind == FAULT_ORDER_PAUSE;
 		party_schedule(p);
 	}
+	disk_update_excuse(p);
 }
 
 const char *party_refuse(const struct router_end *e, enum fault_kind kind)

@@ -240,8 +240,10 @@ static void make_all(struct lockstep *l)
 
 static void free_all(struct lockstep *l)
 {
-	for (size_t i = 0; i < l->parties; i++)
+	for (size_t i = 0; i < l->parties; i++) {
 		router_free_words(l->party[i].argv);
+		buf_release(&l->party[i].past_clocks);
+	}
 	buf_release(&l->ready);
 	buf_release(&l->print);
 	buf_release(&l->line);

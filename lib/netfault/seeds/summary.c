@@ -11,10 +11,12 @@ void summary_add(struct summary *s, uint64_t run, const struct coverage *c)
 	s->runs++;
 	s->histories += c->has_history;
 	s->faults += c->faults;
+	s->disk_exits += c->disk_exits;
 	for (int phase = 0; phase < COVERAGE_PHASES; phase++)
 		s->succeeded[phase] += c->succeeded[phase];
 	s->without_fault += c->has_plan && !c->faults;
 	s->without_write += c->has_history && c->faults && !c->write_before_fault;
+	s->without_crash += c->failed_flush_untested;
 	if (!*c->silent_node)
 		return;
 	if (!s->with_silent_node || run < s->silent_run) {
@@ -45,6 +47,9 @@ static void print_counts(const struct summary *s)
 	else
 		warn("%ju fault%s; no operations to count, because no client wrote JSON lines to the file 'history'",
 		     faults, plural(faults));
+	if (s->disk_exits)
+		warn("%ju time%s, a server exited after a disk error and was restarted", (uintmax_t)s->disk_exits,
+		     plural(s->disk_exits));
 }
 
 void summary_print(const struct summary *s)
@@ -59,6 +64,10 @@ void summary_print(const struct summary *s)
 	if (is_common(s, s->without_write))
 		warn("warning: no write was acknowledged before a fault in %ju of %ju seed%s: "
 		     "use --ready, or raise --calm", (uintmax_t)s->without_write, (uintmax_t)s->runs, plural(s->runs));
+	if (is_common(s, s->without_crash))
+		warn("warning: no power failure followed a disk error in %ju of %ju seed%s, so lost data can stay hidden: "
+		     "add crash-all to --nemesis, or a crash to the plan", (uintmax_t)s->without_crash, (uintmax_t)s->runs,
+		     plural(s->runs));
 	if (is_common(s, s->with_silent_node))
 		warn("warning: a node, such as '%s', never exchanged data with another node in %ju of %ju seed%s: "
 		     "check that the nodes form one cluster", s->silent_node, (uintmax_t)s->with_silent_node,

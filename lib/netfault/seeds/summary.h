@@ -9,10 +9,11 @@
 #include "lib/netfault/coverage.h"
 
 struct summary {
-	uint64_t runs, histories, faults;
+	uint64_t runs, histories, faults, disk_exits;
 	uint64_t succeeded[COVERAGE_PHASES];
 	uint64_t without_fault;         /* runs in which no fault of the plan started */
 	uint64_t without_write;         /* runs with a history and faults, in which no fault followed a write */
+	uint64_t without_crash;         /* runs with failed_flush_untested */
 	uint64_t with_silent_node;
 	uint64_t silent_run;            /* the first of those runs, and its node */
 	char silent_node[WIRE_NAME_BYTES_MAX + 1];

@@ -223,6 +223,12 @@ uint64_t aio_context_busy_until(const struct aio_context *context)
 	return until_ns;
 }
 
+void aio_limit_due(uint64_t latest_ns)
+{
+	for (struct request *request = requests; request; request = request->next)
+		request->completion.due_ns = earlier(request->completion.due_ns, latest_ns);
+}
+
 uint64_t aio_due(void)
 {
 	uint64_t due_ns = NEVER;

@@ -40,6 +40,8 @@ void aio_context_destroy(struct thread *, struct aio_context *);
 bool aio_context_has_room(const struct aio_context *);
 /* Returns the time at which its last request completes, or 0 if none is in flight. */
 uint64_t aio_context_busy_until(const struct aio_context *);
+/* Makes the requests of all contexts complete by this time. */
+void aio_limit_due(uint64_t latest_ns);
 /* Adds a request, which completes immediately if it is due. */
 void aio_context_add(struct aio_context *, const struct aio_completion *);
 /* Moves up to `count` events to the array `to` of the thread.  Returns their number, or -EFAULT. */

@@ -5,6 +5,8 @@
  * when the wait ends.  A call that has run skips the later handlers, so these handlers call the journal's themselves.
  */
 #include "lib/simtime/files/disk.h"
+#include "lib/base/clock.h"
+#include "lib/simtime/files/aio_context.h"
 #include "lib/simtime/files/changes.h"
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/opened.h"
@@ -16,14 +18,26 @@
 
 enum { FLUSH_NS_MIN = 500000, FLUSH_NS_MAX = 4500000 };
 
-uint64_t disk_flush_deadline(void)
+uint64_t disk_flush_deadline(struct process *p, int fd)
 {
-	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN) + disk_fault_delay());
+	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN) + disk_fault_delay(p, fd));
+}
+
+void disk_shorten_flushes(uint64_t delay_ns)
+{
+	const uint64_t latest_ns = deadline_after(FLUSH_NS_MAX + delay_ns);
+
+	for (struct thread *t = tasks.threads; t; t = t->next)
+		if (t->wait.kind == WAIT_DISK)
+			t->wait.deadline_ns = earlier(t->wait.deadline_ns, latest_ns);
+	aio_limit_due(latest_ns);
 }
 
 static void await_flush(struct thread *t)
 {
-	wait_begin(t, WAIT_DISK, disk_flush_deadline());
+	const bool has_fd = t->call.nr != SYS_sync && t->call.nr != SYS_msync;
+
+	wait_begin(t, WAIT_DISK, disk_flush_deadline(t->process, has_fd ? (int)file_write_target(t) : -1));
 }
 
 /* Runs the call without the bits `flags` of one argument, and then waits. */

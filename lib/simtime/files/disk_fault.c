@@ -20,35 +20,28 @@ static struct virtual_disk fault;
 
 void disk_fault_set(const struct virtual_disk *disk)
 {
+	if (disk->delay_ns < fault.delay_ns)
+		disk_shorten_flushes(disk->delay_ns);
 	fault = *disk;
 }
 
-uint64_t disk_fault_delay(void)
-{
-	return fault.delay_ns;
-}
-
-/* netfault restarts a server that exits after it has seen an error. */
+/* netfault restarts a server that exits soon after an error.  It needs the first error, and those after their fault. */
 static int inject(int error)
 {
 	static bool reported;
 
-	if (!reported)
-		notice_disk_error();
+	if (!reported || (error == EIO && !fault.flush_error))
+		notice_disk_error(sched.now_ns);
 	reported = true;
 	return -error;
-}
-
-bool disk_is_full(void)
-{
-	return fault.write_error == ENOSPC && inject(ENOSPC);
 }
 
 static bool is_on_disk(const char *path)
 {
 	if (!fnmatch("/run/netfault/*", path, 0))
 		return true;
-	return *path == '/' && fnmatch("/@(run/|dev/shm/|dev/zero|dev/mqueue/|memfd:|SYSV|proc/|sys/)*", path, FNM_EXTMATCH);
+	return *path == '/' &&
+	       fnmatch("/@(@(run|dev/shm|dev/mqueue|proc|sys)?(/*)|@(dev/zero|memfd:|SYSV)*)", path, FNM_EXTMATCH);
 }
 
 static bool links_to_disk(const char *link)
@@ -56,6 +49,18 @@ static bool links_to_disk(const char *link)
 	char path[PATH_MAX];
 
 	return procfs_readlink(path, sizeof(path), link) && is_on_disk(path);
+}
+
+bool disk_is_full(struct thread *t)
+{
+	char path[PATH_MAX];
+
+	if (fault.write_error != ENOSPC)
+		return false;
+	if (t->call.nr == SYS_fstatfs ? !procfs_readlink(path, sizeof(path), descriptor_path(t, (int)t->call.args[0]).text) :
+	    !tracee_read_string(t, t->call.args[0], path, sizeof(path)))
+		return false;
+	return (*path != '/' || is_on_disk(path)) && inject(ENOSPC);
 }
 
 /* --- Writes --- */
@@ -125,6 +130,13 @@ static bool stat_on_disk(struct process *p, int fd, struct stat *st)
 	found = !fstat(copy, st) && links_to_disk(PROCFS_PATH("/proc/self/fd/%d", copy));
 	close(copy);
 	return found;
+}
+
+uint64_t disk_fault_delay(struct process *p, int fd)
+{
+	struct stat st;
+
+	return fault.delay_ns && (fd < 0 || stat_on_disk(p, fd, &st)) ? fault.delay_ns : 0;
 }
 
 /* Linux reports a failed writeback once to each descriptor that was open, because its writes may be among the lost. */

@@ -77,7 +77,7 @@ void sys_statfs(struct thread *t)
 		s = (struct statfs){ .f_type = EXT4_SUPER_MAGIC, .f_bsize = BLOCK_BYTES, .f_frsize = BLOCK_BYTES,
 				     .f_blocks = DISK_BLOCKS, .f_files = DISK_FILES, .f_namelen = NAME_MAX,
 				     .f_flags = s.f_flags & (FLAGS_VALID | ST_RDONLY) };
-	s.f_bfree = s.f_bavail = disk_is_full() ? 0 : s.f_blocks / 2;
+	s.f_bfree = s.f_bavail = disk_is_full(t) ? 0 : s.f_blocks / 2;
 	s.f_ffree = s.f_files / 2;
 	tracee_poke(t, t->call.args[1], &s, sizeof(s));
 }

@@ -56,10 +56,13 @@ bool notice_refusal(const char *text)
 	return true;
 }
 
-void notice_disk_error(void)
+void notice_disk_error(uint64_t now_ns)
 {
+	char time[24];
+
+	snprintf(time, sizeof(time), "%ju", (uintmax_t)now_ns);
 	if (channel >= 0)
-		send_notice(NOTICE_DISK_ERROR, "", "");
+		send_notice(NOTICE_DISK_ERROR, "", time);
 }
 
 void notice_open(void)

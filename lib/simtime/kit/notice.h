@@ -3,11 +3,12 @@
 #define SIMTIME_NOTICE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Call this before the program starts.  Without netfault, it does nothing. */
 void notice_open(void);
 /* Returns false if netfault reads no notices. */
 bool notice_refusal(const char *text);
-void notice_disk_error(void);
+void notice_disk_error(uint64_t now_ns);
 
 #endif
