@@ -45,11 +45,13 @@ static void stop_all(struct load *l)
 
 static _Noreturn void reject(struct load *l, const struct client *c, const char *why)
 {
+	const char *hint = c->reply.len || l->options->stay ? "" : "; an adapter that reads stdin needs --stay";
+
 	stop_all(l);
 	buf_excerpt(&l->out, c->reply.at, strnlen(c->reply.at, c->reply.len), QUOTED_BYTES);
 	buf_puts(&l->out, "' for");
 	workload_put_words(l->workload, &c->op, &l->out);
-	die(EXIT_DATA, "adapter '%s' printed '%.*s: %s", l->options->exec, (int)l->out.len, l->out.at, why);
+	die(EXIT_DATA, "adapter '%s' printed '%.*s: %s%s", l->options->exec, (int)l->out.len, l->out.at, why, hint);
 }
 
 void adapter_ask(struct load *l, struct client *c)

@@ -93,6 +93,12 @@ statuses() {
 	lincheck history
 }
 
+@test "an adapter that reads stdin without --stay gets a hint" {
+	adapter 'while read -r line; do echo ok; done'
+	run -3 load_with ./op --keys 1 --txn-ops 1
+	assert_output --regexp "^kvload: adapter './op' printed '' for txn read 0: .* needs --stay$"
+}
+
 @test "a malformed transaction result ends the run with one line, and is not recorded" {
 	while IFS='|' read -r reply message; do
 		adapter 'while read -r line; do' "case \$line in *read*) echo '$reply' ;; *) echo ok ;; esac" 'done'
