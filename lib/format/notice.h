@@ -21,5 +21,6 @@ enum notice_kind {
 };
 
 enum { NOTICE_BYTES_MAX = 400 };
+enum { NOTICE_DISK_ERROR_NS = 1000000000 };     /* errors within this time after a notice get none */
 
 #endif

@@ -19,7 +19,7 @@ struct coverage {
 	bool has_history;
 	bool has_plan;                  /* a plan lists at least one fault */
 	bool write_before_fault;        /* some fault started after a write was acknowledged */
-	bool failed_flush_untested;     /* a server kept running after EIO, and no power failure followed */
+	bool failed_flush_untested;     /* servers got EIO, and none of them lost power afterwards */
 	uint64_t disk_exits;            /* servers that were restarted because they exited after a disk error */
 	uint64_t faults;                /* started by the plan or the nemesis */
 	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */

@@ -152,7 +152,8 @@ search() {
 @test "files in memory are neither full nor slow" {
 	disk '"error":"ENOSPC","delay":"500ms"'
 	node <<-'EOF'
-		at(1.1); f = os.memfd_create("m"); os.fsync(f); say(round(time.monotonic() - 1000, 1))
+		at(1.1); f = os.memfd_create("m"); os.write(f, b"x"); os.fsync(f); mmap.mmap(f, 1).flush()
+		say(round(time.monotonic() - 1000, 1))
 		for place in "/dev/shm", f, ".", os.getcwd(), create("f"): say(os.statvfs(place).f_bavail > 0)
 	EOF
 	assert_equal "$(results 1)" "1.1 True True False False False"
@@ -264,12 +265,14 @@ fail_flush() {
 	grep -q 'it is started again' log
 }
 
-@test "a server fails the run if it exits more than 10 s after the fault, unless a pause has held it" {
+@test "a server fails the run if it exits long after its last error, unless a pause has held it" {
 	disk '"error":"ENOSPC"'
 	node <<<'restarted and at(99); at(1.2); show(os.write, create("f"), b"x"); at(12.5); sys.exit(1)'
+	echo '{"at":"9s","type":"disk","node":"n1","error":"EIO","for":"1s"}' >>plan
 	run -1 timeout 300 netfault --hosts --scratch --seed 1 --plan plan --until 20s -n 1 -- ./node
-	echo '{"at":"3s","type":"pause","node":"n1","for":"12s"}' >>plan
-	run -0 timeout 300 netfault --hosts --scratch --seed 1 --plan plan --until 20s -n 1 -- ./node
+	echo '{"at":"11s","type":"pause","node":"n1","for":"12s"}' >>plan
+	run -0 timeout 300 netfault --hosts --scratch --seed 1 --plan plan --until 30s -n 1 -- ./node
+	assert_output --partial 'it is started again'
 }
 
 @test "a server may exit when a descriptor reports a failed flush long after the fault" {
@@ -277,10 +280,11 @@ fail_flush() {
 	node <<-'EOF'
 		if restarted: at(99)
 		first, second = create("f"), create("f"); os.write(first, b"x"); os.write(second, b"y")
-		at(1.2); show(os.fsync, first); at(30); os.fsync(second)
+		at(1.2); show(os.fsync, first); at(30); show(os.fsync, second); at(31); sys.exit(1)
 	EOF
-	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 40s -n 1 -- ./node
-	assert_line 'netfault: 1 time, a server exited after a disk error and was restarted'
+	echo '{"at":"30500ms","type":"pause","node":"n1","for":"20s"}' >>plan
+	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 60s -n 1 -- ./node
+	assert_line 'netfault: 1 server restart after a disk error'
 }
 
 @test "a server fails the run if it crashes after a disk error, or exits without one" {
@@ -316,8 +320,9 @@ fail_flush() {
 
 @test "a search warns if no power failure follows a failed flush" {
 	fail_flush pass
+	echo '{"at":"2500ms","type":"kill","node":"n1","for":"100ms"}' >>plan
 	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 5s -n 1 -- ./node
-	assert_line --partial 'warning: no power failure followed a disk error in 1 of 1 seed'
+	assert_line --partial 'warning: no power failure followed an EIO in 1 of 1 seed'
 	crash_at 3s
 	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 5s -n 1 -- ./node
 	refute_line --partial 'warning: no power failure'

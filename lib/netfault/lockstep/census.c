@@ -185,8 +185,8 @@ static void find_silent_node(const struct lockstep *l, struct coverage *found)
 
 static bool is_failed_flush_untested(const struct lockstep *l)
 {
-	for (size_t i = 0; i < l->nodes && !l->census.crash_after_flush_fault; i++)
-		if (l->party[i].had_flush_fault && l->party[i].saw_disk_error)
+	for (size_t i = 0; i < l->nodes && !l->census.crash_after_flush_error; i++)
+		if (l->party[i].saw_flush_error)
 			return true;
 	return false;
 }

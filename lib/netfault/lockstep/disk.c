@@ -1,5 +1,6 @@
 /* disk: the faults of a node's disk, and the trace's record of the data that it has lost. */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/format/notice.h"
 #include "lib/format/unsynced/unsynced.h"
 
 #include <errno.h>
@@ -10,7 +11,7 @@
 
 enum { BACKOFF_MS_MAX = 800 };
 
-static const uint64_t SHUTDOWN_NS = 10000000000;
+static const uint64_t SHUTDOWN_NS = 10000000000 + NOTICE_DISK_ERROR_NS;
 
 /* --- Faults --- */
 
@@ -34,6 +35,7 @@ void disk_apply_fault(struct party *p, const struct fault_order *o)
 	/* The node needs a turn to complete the flushes that the old delay holds. */
 	if (fault->delay_ns < p->disk.delay_ns && p->pid && !p->killed)
 		p->wake_shown_ns = 0;
+	p->had_disk_fault = true;
 	p->disk = (struct virtual_disk){ .delay_ns = fault->delay_ns };
 	if (fault->error == FAULT_DISK_ENOSPC)
 		p->disk.write_error = ENOSPC;
@@ -46,23 +48,28 @@ void disk_apply_fault(struct party *p, const struct fault_order *o)
 	p->had_flush_fault = true;
 }
 
-/* A descriptor can report a failed flush long after the fault. */
-void disk_note_error(struct party *p, uint64_t shown_ns)
+/* A slow disk or a pause can prolong a shutdown, so its time counts from their end. */
+static bool is_hindered(const struct party *p)
 {
-	p->saw_disk_error = true;
-	p->excused_until_ns = later(p->excused_until_ns, clock_past_time(p, shown_ns) + SHUTDOWN_NS);
+	return p->disk.delay_ns || p->paused;
 }
 
-/* A slow disk or a pause can prolong a shutdown. */
+void disk_note_error(struct party *p, uint64_t shown_ns)
+{
+	p->saw_flush_error |= p->had_flush_fault;
+	p->excused_until_ns = is_hindered(p) ? FAULT_NEVER : clock_when(&p->clock, shown_ns) + SHUTDOWN_NS;
+}
+
 void disk_update_excuse(struct party *p)
 {
 	const uint64_t now_ns = p->l->router.now_ns;
-	const bool fails = p->disk.write_error || p->disk.flush_error, hindered = p->disk.delay_ns || p->paused;
 
-	if (fails || (hindered && now_ns < p->excused_until_ns))
+	if (now_ns >= p->excused_until_ns)
+		return;
+	if (is_hindered(p))
 		p->excused_until_ns = FAULT_NEVER;
-	else
-		p->excused_until_ns = least(p->excused_until_ns, now_ns + SHUTDOWN_NS);
+	else if (p->excused_until_ns == FAULT_NEVER)
+		p->excused_until_ns = now_ns + SHUTDOWN_NS;
 }
 
 /* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
@@ -70,9 +77,7 @@ bool disk_excuse_exit(struct party *p, int status)
 {
 	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
 
-	if (!p->saw_disk_error || p->l->router.now_ns > p->excused_until_ns)
-		return false;
-	if (sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
+	if (p->l->router.now_ns >= p->excused_until_ns || sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
 		return false;
 	p->l->census.disk_exits++;
 	p->end.restart_ms = least(p->end.restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */

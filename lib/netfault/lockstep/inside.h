@@ -68,9 +68,10 @@ struct party {
 	bool exchanged_data;            /* with another node, if the run has a census */
 	const char *journal;            /* for --lose-unsynced or disk faults: a directory */
 	struct virtual_disk disk;       /* its fault, which outlasts a restart */
-	bool had_flush_fault;           /* from then on, it can lose data at any turn */
-	bool saw_disk_error;            /* this process has got an error from a disk fault */
-	uint64_t excused_until_ns;      /* the end of the time in which it may exit because of that error */
+	bool had_disk_fault;            /* from then on, it can get an error or lose data at any turn */
+	bool had_flush_fault;
+	bool saw_flush_error;           /* it has got a disk error since its flushes were first made to fail */
+	uint64_t excused_until_ns;      /* this process may exit before that time, because of a disk error */
 
 	/* Time. */
 	struct clock clock;             /* under `virtual`: the monotonic clock */
@@ -260,6 +261,8 @@ char *notices_variable(struct party *);
 void notices_inherit(void);
 /* Call this after the party's process has ended.  Ends the run if a simtime has failed. */
 void notices_collect(struct party *, int status);
+/* Handles the notices that have arrived from all parties. */
+void notices_read(struct lockstep *);
 
 /* --- spin.c --- */
 

@@ -18,7 +18,7 @@ char *notices_variable(struct party *p)
 	if (channel[0] < 0 && pipe2(channel, O_CLOEXEC | O_NONBLOCK))
 		die(EXIT_SYSTEM, "cannot create a pipe: %s", strerror(errno));
 	p->unconfirmed = true;
-	p->saw_disk_error = false;
+	p->excused_until_ns = 0;
 	return scratch_text(NOTICE_ENV "=%d:%td", channel[1], p - p->l->party);
 }
 
@@ -54,7 +54,7 @@ static void handle_notice(struct lockstep *l, const char *line)
 		snprintf(f->unrepeatable, sizeof(f->unrepeatable), "%s: %s", l->party[number].end.label, rest + 1);
 }
 
-static void read_all(struct lockstep *l)
+void notices_read(struct lockstep *l)
 {
 	struct buf lines = { 0 };
 	ssize_t got;
@@ -73,7 +73,7 @@ void notices_collect(struct party *p, int status)
 
 	if (channel[0] < 0)
 		return;
-	read_all(p->l);
+	notices_read(p->l);
 	/* The host's namespaces, the exec or the dynamic loader have failed. */
 	if (p->unconfirmed && !is_expected_exit(status))
 		fail(p, *error ? error : WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it cannot start");

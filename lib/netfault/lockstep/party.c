@@ -198,7 +198,7 @@ static void crash(struct party *p)
 		return;
 	p->killed = false;
 	p->crashes++;
-	l->census.crash_after_flush_fault |= p->had_flush_fault;
+	l->census.crash_after_flush_error |= p->saw_flush_error;
 	why = isolation_power_cut(p);
 	disk_trace_losses(p);
 	if (why) {

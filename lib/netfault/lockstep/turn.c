@@ -283,6 +283,8 @@ bool turn(struct party *p, const char *line, size_t len)
 	p->wake_shown_ns = FAULT_NEVER;
 	lives = p->talk >= 0 ? turn_by_socket(p, line, len) : turn_by_lines(p, line, len);
 	process_words(p);
+	if (p->had_disk_fault)
+		notices_read(p->l);
 	if (p->had_flush_fault)
 		disk_trace_losses(p);
 	if (lives)

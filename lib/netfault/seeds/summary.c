@@ -48,8 +48,7 @@ static void print_counts(const struct summary *s)
 		warn("%ju fault%s; no operations to count, because no client wrote JSON lines to the file 'history'",
 		     faults, plural(faults));
 	if (s->disk_exits)
-		warn("%ju time%s, a server exited after a disk error and was restarted", (uintmax_t)s->disk_exits,
-		     plural(s->disk_exits));
+		warn("%ju server restart%s after a disk error", (uintmax_t)s->disk_exits, plural(s->disk_exits));
 }
 
 void summary_print(const struct summary *s)
@@ -65,7 +64,7 @@ void summary_print(const struct summary *s)
 		warn("warning: no write was acknowledged before a fault in %ju of %ju seed%s: "
 		     "use --ready, or raise --calm", (uintmax_t)s->without_write, (uintmax_t)s->runs, plural(s->runs));
 	if (is_common(s, s->without_crash))
-		warn("warning: no power failure followed a disk error in %ju of %ju seed%s, so lost data can stay hidden: "
+		warn("warning: no power failure followed an EIO in %ju of %ju seed%s, so lost data can stay hidden: "
 		     "add crash-all to --nemesis, or a crash to the plan", (uintmax_t)s->without_crash, (uintmax_t)s->runs,
 		     plural(s->runs));
 	if (is_common(s, s->with_silent_node))

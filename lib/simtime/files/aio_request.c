@@ -46,7 +46,7 @@ static void await_flush(struct submission *s)
 {
 	if (!sim.host)
 		return;
-	s->completion->due_ns = disk_flush_deadline(s->thread->process, s->fd);
+	s->completion->due_ns = disk_flush_deadline(s->thread, s->fd);
 	s->completion->flushed_fd = s->fd;
 }
 

@@ -18,9 +18,9 @@
 
 enum { FLUSH_NS_MIN = 500000, FLUSH_NS_MAX = 4500000 };
 
-uint64_t disk_flush_deadline(struct process *p, int fd)
+uint64_t disk_flush_deadline(const struct thread *t, int fd)
 {
-	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN) + disk_fault_delay(p, fd));
+	return deadline_after(FLUSH_NS_MIN + rng_u64() % (FLUSH_NS_MAX - FLUSH_NS_MIN) + disk_fault_delay(t, fd));
 }
 
 void disk_shorten_flushes(uint64_t delay_ns)
@@ -35,9 +35,7 @@ void disk_shorten_flushes(uint64_t delay_ns)
 
 static void await_flush(struct thread *t)
 {
-	const bool has_fd = t->call.nr != SYS_sync && t->call.nr != SYS_msync;
-
-	wait_begin(t, WAIT_DISK, disk_flush_deadline(t->process, has_fd ? (int)file_write_target(t) : -1));
+	wait_begin(t, WAIT_DISK, disk_flush_deadline(t, (int)file_write_target(t)));
 }
 
 /* Runs the call without the bits `flags` of one argument, and then waits. */

@@ -8,13 +8,13 @@
 /* --- disk.c --- */
 
 /* Returns the time at which a flush on a host completes if it starts now.  Each call chooses a new duration. */
-uint64_t disk_flush_deadline(struct process *, int fd);         /* fd is -1 for a call without a descriptor */
+uint64_t disk_flush_deadline(const struct thread *, int fd);    /* fd is unused for sync and msync */
 /* Lets the flushes in progress complete no later than one that starts now with this delay. */
 void disk_shorten_flushes(uint64_t delay_ns);
 
 /* --- disk_fault.c: each error is 0 or a negative errno value --- */
 
-uint64_t disk_fault_delay(struct process *, int fd);
+uint64_t disk_fault_delay(const struct thread *, int fd);
 /* True if the thread's statfs or fstatfs is to report no free space. */
 bool disk_is_full(struct thread *);
 int disk_write_error(struct thread *, const struct file_write *);

@@ -5,6 +5,7 @@
  * /run, in /dev/shm and from memfd_create are in memory, so they never fail.
  */
 #include "lib/simtime/files/disk.h"
+#include "lib/format/notice.h"
 #include "lib/format/unsynced/extents.h"
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/opened.h"
@@ -25,14 +26,15 @@ void disk_fault_set(const struct virtual_disk *disk)
 	fault = *disk;
 }
 
-/* netfault restarts a server that exits soon after an error.  It needs the first error, and those after their fault. */
+/* netfault restarts a server that exits soon after an error.  One notice per second is enough for that. */
 static int inject(int error)
 {
-	static bool reported;
+	static uint64_t next_notice_ns;
 
-	if (!reported || (error == EIO && !fault.flush_error))
+	if (sched.now_ns >= next_notice_ns) {
 		notice_disk_error(sched.now_ns);
-	reported = true;
+		next_notice_ns = sched.now_ns + NOTICE_DISK_ERROR_NS;
+	}
 	return -error;
 }
 
@@ -132,11 +134,27 @@ static bool stat_on_disk(struct process *p, int fd, struct stat *st)
 	return found;
 }
 
-uint64_t disk_fault_delay(struct process *p, int fd)
+/* True if the range of the thread's msync includes a shared mapping of a file on the disk. */
+static bool msync_reaches_disk(const struct thread *t)
+{
+	const uint64_t first = t->call.args[0], end = first + t->call.args[1];
+	struct mapping m;
+
+	for (uint64_t at = first; at < end && mapping_after(t->tid, at, &m) && m.from < end; at = m.to)
+		if (m.permissions[3] == 's' && is_on_disk(m.name))
+			return true;
+	return false;
+}
+
+uint64_t disk_fault_delay(const struct thread *t, int fd)
 {
 	struct stat st;
 
-	return fault.delay_ns && (fd < 0 || stat_on_disk(p, fd, &st)) ? fault.delay_ns : 0;
+	if (!fault.delay_ns || t->call.nr == SYS_sync)
+		return fault.delay_ns;
+	if (t->call.nr == SYS_msync)
+		return msync_reaches_disk(t) ? fault.delay_ns : 0;
+	return stat_on_disk(t->process, fd, &st) ? fault.delay_ns : 0;
 }
 
 /* Linux reports a failed writeback once to each descriptor that was open, because its writes may be among the lost. */
@@ -170,13 +188,7 @@ int disk_flush_error(struct process *p, int fd)
 
 int disk_msync_error(const struct thread *t)
 {
-	const uint64_t first = t->call.args[0], end = first + t->call.args[1];
-	struct mapping m;
-
-	for (uint64_t at = first; fault.flush_error && at < end && mapping_after(t->tid, at, &m) && m.from < end; at = m.to)
-		if (m.permissions[3] == 's' && is_on_disk(m.name))
-			return inject(EIO);
-	return 0;
+	return fault.flush_error && msync_reaches_disk(t) ? inject(EIO) : 0;
 }
 
 /* An error that only reports an earlier failure loses nothing more. */
