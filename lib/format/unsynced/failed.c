@@ -45,7 +45,7 @@ static struct record *next_record(struct record *r)
 	return next < (char *)first_record() + journal_head->tail ? (struct record *)next : NULL;
 }
 
-void failed_open(void)
+void failed_collect(void)
 {
 	flagged.count = 0;
 	for (struct record *r = NULL; (r = next_record(r));)
@@ -124,7 +124,7 @@ static void mark_redirtied(const struct flush *x, uint32_t flags)
 			continue;
 		if (r->kind == RECORD_FREED)
 			changes.count = 0;
-		else if (r->kind == RECORD_DATA ? changes.count || r->flags & DATA_REDIRTIED : r->kind == RECORD_CUT)
+		else if (r->kind == RECORD_DATA || r->kind == RECORD_CUT)
 			add(&changes, r);
 	}
 	for (size_t i = changes.count; i-- > 0;) {
@@ -132,7 +132,8 @@ static void mark_redirtied(const struct flush *x, uint32_t flags)
 
 		if (r->kind == RECORD_DATA && r->flags & DATA_REDIRTIED) {
 			r->flags &= ~(uint32_t)DATA_REDIRTIED;
-			r->flags |= shares_page_with_any(r, &intact) ? 0 : flags;
+			if (!shares_page_with_any(r, &intact))
+				r->flags |= flags;
 		}
 		if (!record_has_failed(r))
 			add(&intact, r);
@@ -148,10 +149,11 @@ void failed_mark(const struct flush *x, bool evicts)
 
 	find_dirty(x, &dirty);
 	for (size_t i = 0; i < dirty.count; i++)
-		dirty.at[i]->flags |= record_has_failed(dirty.at[i]) ? 0 : flags;
+		if (!record_has_failed(dirty.at[i]))
+			dirty.at[i]->flags |= flags;
 	free(dirty.at);
 	mark_redirtied(x, flags);
-	failed_open();
+	failed_collect();       /* the list must stay in the order of the journal */
 }
 
 /* --- The pages leave the cache, or become dirty again --- */

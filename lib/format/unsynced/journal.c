@@ -41,7 +41,7 @@ void journal_open(const char *directory, const uint64_t *now_ns)
 	journal_head->timed = now_ns != NULL;
 	clock_ns = now_ns;
 	inherited = journal_head->tail != 0;
-	failed_open();
+	failed_collect();
 }
 
 /* --- Appending --- */

@@ -21,7 +21,7 @@ void journal_flush_names(const struct flush *);
 /* --- failed.c --- */
 
 /* Finds the records of failed writes in the journal. */
-void failed_open(void);
+void failed_collect(void);
 bool failed_any(void);
 void failed_mark(const struct flush *, bool evicts);
 /* Call this before a change to the bytes of a range is recorded. */

@@ -27,7 +27,7 @@ struct census {
 	size_t changes_to_last_start;   /* the number of changes up to and including the last fault's start */
 	uint64_t faults;
 	uint64_t disk_exits;            /* servers that were restarted because they exited after a disk error */
-	bool crash_after_flush_error;   /* a node has lost power after such an error */
+	bool crash_after_flush_error;   /* a node with saw_flush_error has lost power */
 	uint64_t restarts;              /* the orders of census_restart that `faults` does not include yet */
 	const struct fault_order *last_restart;
 };

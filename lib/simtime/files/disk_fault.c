@@ -53,16 +53,19 @@ static bool links_to_disk(const char *link)
 	return procfs_readlink(path, sizeof(path), link) && is_on_disk(path);
 }
 
-bool disk_is_full(struct thread *t)
+/* A relative path counts as on the disk, where a host's working directory is. */
+static bool statfs_reaches_disk(struct thread *t)
 {
 	char path[PATH_MAX];
 
-	if (fault.write_error != ENOSPC)
-		return false;
-	if (t->call.nr == SYS_fstatfs ? !procfs_readlink(path, sizeof(path), descriptor_path(t, (int)t->call.args[0]).text) :
-	    !tracee_read_string(t, t->call.args[0], path, sizeof(path)))
-		return false;
-	return (*path != '/' || is_on_disk(path)) && inject(ENOSPC);
+	if (t->call.nr == SYS_fstatfs)
+		return links_to_disk(descriptor_path(t, (int)t->call.args[0]).text);
+	return tracee_read_string(t, t->call.args[0], path, sizeof(path)) && (*path != '/' || is_on_disk(path));
+}
+
+bool disk_is_full(struct thread *t)
+{
+	return fault.write_error == ENOSPC && statfs_reaches_disk(t) && inject(ENOSPC);
 }
 
 /* --- Writes --- */
