@@ -92,7 +92,8 @@ void report_lost_files(struct report *r, uint64_t until_ns)
 	const char *line = list.at;
 
 	if (first)
-		buf_printf(&r->rows, REPORT_ROW "%zu earlier loss%s: see index.html\n", "lost data", first, first > 1 ? "es" : "");
+		buf_printf(&r->rows, REPORT_ROW "%zu earlier loss%s: see \"Earlier losses of data\" in index.html\n",
+			   "lost data", first, first > 1 ? "es" : "");
 	for (size_t i = 0; i < count; i++) {
 		const size_t len = (size_t)((const char *)rawmemchr(line, '\n') + 1 - line);
 
