@@ -52,24 +52,24 @@ objects_of = $(patsubst %.c,$(BUILD)/%.o,$(filter lib/$(1)/%.c,$(LIB_FILES)))
 # Tests link any module except simtime, which does not compile on every architecture.
 SOURCES = $(filter-out %.h lib/simtime/%,$(LIB_FILES))
 OBJECTS = $(SOURCES:%.c=$(BUILD)/%.o)
-PEER_UNITS = $(BUILD)/tests/unit/libmemcached
-UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*.c)))
+PEER_UNITS = $(BUILD)/tests/hashring/unit/libmemcached
+UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/*/unit/*.c)))
 # Until `make deps` has installed the compiler, the kernel names the architecture.
 MACHINE := $(shell { $(CC) -dumpmachine || uname -m; } 2>/dev/null)
 # simtime knows the registers of these; the tests of lib/format/unsynced run by it.
 ifeq ($(filter x86_64% aarch64%,$(MACHINE)),)
 TOOLS := $(filter-out simtime,$(TOOLS))
-UNITS := $(filter-out $(BUILD)/tests/unit/unsynced%,$(UNITS))
+UNITS := $(filter-out $(BUILD)/tests/netfault/unit/unsynced%,$(UNITS))
 endif
 DRIVERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/bench/*.c))
 FUZZERS = $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/*.c))
 SMOKES  = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fuzz/*.c))
-SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
-WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/sim/walk/*.c))
+SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/node/sim/*.c))
+WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/node/sim/walk/*.c))
 PURE    = $(notdir $(wildcard lib/core/*))
 NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
 FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so
-SIM     = $(BUILD)/tests/sim/sim
+SIM     = $(BUILD)/tests/node/sim/sim
 PAGES   = $(wildcard man/man*/*.[1-9])
 GUIDES  = $(wildcard man/guide/*.md man/guide/*.svg)
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
@@ -123,7 +123,7 @@ all: $(BUILD)/symbols
 $(BUILD)/symbols: lib/layers.awk $(OBJECTS) $(TOOLS:%=$(BUILD)/cmd/%.o) $(if $(filter simtime,$(TOOLS)),$(call objects_of,simtime))
 	@(cd $(BUILD) && $(NM) -A -g $(patsubst $(BUILD)/%,%,$(filter %.o,$^))) >$@.new && awk -f $< $@.new >&2 && mv $@.new $@
 
-$(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/unsynced*.c)): $(call objects_of,simtime)
+$(patsubst %.c,$(BUILD)/%,$(wildcard tests/netfault/unit/unsynced*.c)): $(call objects_of,simtime)
 
 # What begins with #! can be run.
 COPY = $(call Q,COPY)install -D -m $$(head -c 2 $< | grep -q '\#!' && echo 755 || echo 644) $< $@
@@ -143,9 +143,9 @@ $(BATS_LINKS:%=$(BUILD)/%): $(BUILD)/share/faultline/faultline.bash
 $(BUILD)/libfaultline.a: $(OBJECTS) Makefile
 	$(ARCHIVE)
 
-$(BUILD)/tests/unit/%: $(BUILD)/tests/unit/%.o $(BUILD)/libfaultline.a
+$(UNITS) $(PEER_UNITS): %: %.o $(BUILD)/libfaultline.a
 	$(LINK)
-$(BUILD)/tests/unit/sim: $(filter-out %/main.o,$(SIM_OBJECTS))
+$(BUILD)/tests/node/unit/sim: $(filter-out %/main.o,$(SIM_OBJECTS))
 
 $(WALKERS) $(NODES): %: %.o $(BUILD)/libfaultline.a
 	$(LINK)
@@ -174,13 +174,13 @@ $(BUILD)/%.o: %.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,CC  )$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 
-# A mutant: the few sources with a bug planted in them (tests/mutants) are compiled in place of the originals.
+# A mutant: the few sources with a bug planted in them (tests/node/mutants) are compiled in place of the originals.
 MUTANT_DIR     = $(BUILD)/mutants/$(MUTANT)
-MUTANT_SOURCES = $(if $(MUTANT),$(shell sed -n 's|^+++ b/||p' tests/mutants/$(MUTANT).patch))
+MUTANT_SOURCES = $(if $(MUTANT),$(shell sed -n 's|^+++ b/||p' tests/node/mutants/$(MUTANT).patch))
 MUTANT_OBJECTS = $(MUTANT_SOURCES:%.c=$(MUTANT_DIR)/%.o)
 
 ifdef MUTANT
-$(MUTANT_DIR)/patched: tests/mutants/$(MUTANT).patch $(MUTANT_SOURCES)
+$(MUTANT_DIR)/patched: tests/node/mutants/$(MUTANT).patch $(MUTANT_SOURCES)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp --parents $(MUTANT_SOURCES) $(@D) && patch -s -F 1 -d $(@D) -p 1 <$< && touch $@
 
 $(MUTANT_OBJECTS): $(MUTANT_DIR)/%.o: $(MUTANT_DIR)/patched $(BUILD)/flags
@@ -189,15 +189,15 @@ $(MUTANT_OBJECTS): $(MUTANT_DIR)/%.o: $(MUTANT_DIR)/patched $(BUILD)/flags
 $(MUTANT_DIR)/bin/%: $(BUILD)/cmd/%.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
 	$(LINK)
 
-$(MUTANT_DIR)/tests/sim/sim: $(SIM_OBJECTS) $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
+$(MUTANT_DIR)/tests/node/sim/sim: $(SIM_OBJECTS) $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
 	$(LINK)
 
-$(MUTANT_DIR)/tests/sim/walk/%: OWN_LIBS = -lcmocka
-$(MUTANT_DIR)/tests/sim/walk/%: $(BUILD)/tests/sim/walk/%.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
+$(MUTANT_DIR)/tests/node/sim/walk/%: OWN_LIBS = -lcmocka
+$(MUTANT_DIR)/tests/node/sim/walk/%: $(BUILD)/tests/node/sim/walk/%.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
 	$(LINK)
 endif
 
-# The test build for the search (tests/search): the limits are knobs (lib/core/kit/knob.h).
+# The test build for the search (tests/node/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
 SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node), \
@@ -220,8 +220,8 @@ $(SEARCH)/knobs.a: $(SEARCH_SOURCES:%.c=$(SEARCH)/%.o) Makefile
 $(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 	$(LINK)
 
-# The conductor, and its nodes, which have tests/search/virtual in place of libuv.  Static ones start faster.
-VIRTUAL_SOURCES = $(wildcard tests/search/virtual/*.c)
+# The conductor, and its nodes, which have tests/node/search/virtual in place of libuv.  Static ones start faster.
+VIRTUAL_SOURCES = $(wildcard tests/node/search/virtual/*.c)
 VIRTUAL_OBJECTS = $(VIRTUAL_SOURCES:%.c=$(SEARCH)/%.o)
 VIRTUAL_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,-static) -o $@ $(filter %.o,$^) $(filter %.a,$^) \
 	$(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' $(VIRTUAL_SOURCES)) $(filter-out -luv,$(LIBS)) $(LZ4_LIBS)
@@ -232,13 +232,13 @@ $(SEARCH)/virtual/%: $(SEARCH)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(VIRTUAL_LINK)
 
-$(SEARCH)/search: $(patsubst %.c,$(SEARCH)/%.o,$(wildcard tests/search/*.c)) $(SEARCH)/knobs.a
+$(SEARCH)/search: $(patsubst %.c,$(SEARCH)/%.o,$(wildcard tests/node/search/*.c)) $(SEARCH)/knobs.a
 	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -ljansson
 
-# SEARCH_MUTANT=NAME: the same with tests/search/mutants/NAME.patch applied, in $(SEARCH)/mutants/NAME.
+# SEARCH_MUTANT=NAME: the same with tests/node/search/mutants/NAME.patch applied, in $(SEARCH)/mutants/NAME.
 ifdef SEARCH_MUTANT
 PLANTED         = $(SEARCH)/mutants/$(SEARCH_MUTANT)
-PLANTED_PATCH   = tests/search/mutants/$(SEARCH_MUTANT).patch
+PLANTED_PATCH   = tests/node/search/mutants/$(SEARCH_MUTANT).patch
 PLANTED_SOURCES = $(shell sed -n 's|^+++ b/||p' $(PLANTED_PATCH))
 PLANTED_OBJECTS = $(patsubst %.c,$(PLANTED)/%.o,$(filter lib/%.c,$(PLANTED_SOURCES)))
 
@@ -282,15 +282,15 @@ CHECKED_UNITS = $(call of_tool,$(UNITS) $(if $(findstring peers,$(TIERS)),$(PEER
 CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
 check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool
-	@$(CHECK) $(TIERS) $(notdir $(CHECKED_UNITS))
+	@$(CHECK) $(TIERS) $(CHECKED_UNITS:$(BUILD)/tests/%=%)
 
 check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades
 	@$(MAKE) $(SUBMAKE) all $(FIXTURES) $(PEER_UNITS)
-	@$(CHECK) peers $(notdir $(PEER_UNITS))
+	@$(CHECK) peers $(PEER_UNITS:$(BUILD)/tests/%=%)
 
 check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, soak and mutants
-	@$(CHECK) long $(notdir $(UNITS))
-	@tests/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
+	@$(CHECK) long $(UNITS:$(BUILD)/tests/%=%)
+	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory mutants
@@ -355,12 +355,12 @@ search: check-deps  ## search for faults in whole nodes, then under ASan, then w
 		$(SANITIZED)/raft-node $(SANITIZED)/paxos-node
 	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $(or $(FIRST),1)-
 	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $$(($(or $(FIRST),1) + 1000000))- --bin $(SANITIZED)
-	@BUILD=$(BUILD) tests/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
+	@BUILD=$(BUILD) tests/node/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
 
-mutants: check-deps  ## check that the tests find each planted bug, and write tests/mutants/RESULTS.md
+mutants: check-deps  ## check that the tests find each planted bug, and write tests/node/mutants/RESULTS.md
 	@$(MAKE) $(SUBMAKE) all $(FIXTURES) $(SIM) $(WALKERS)
-	+@BUILD=$(BUILD) tests/mutants/run $(or $(MUTANTS),-o tests/mutants/RESULTS.md)
-	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/search/mutants/run -o tests/search/mutants/RESULTS.md)
+	+@BUILD=$(BUILD) tests/node/mutants/run $(or $(MUTANTS),-o tests/node/mutants/RESULTS.md)
+	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/node/search/mutants/run -o tests/node/search/mutants/RESULTS.md)
 
 fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 	@tests/tools/packages $(FUZZ_PACKAGES)

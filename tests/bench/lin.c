@@ -1,5 +1,5 @@
 /*
- * lin: makes a history of one key from a seed (tests/unit/lin_make.h), and measures how long lib/core/lin takes to judge it, or prints
+ * lin: makes a history of one key from a seed (tests/lincheck/unit/lin_make.h), and measures how long lib/core/lin takes to judge it, or prints
  * it for other judges.
  *
  *     lin [--ops N] [--seed N] [--clients N] [--values N] [--reads PERCENT] [--cas PERCENT] [--deletes PERCENT]
@@ -12,7 +12,7 @@
  * those take effect; --twice 50: half of them though they may have had their turn.  --print: JSON lines on stdout (faultline-history(5)).  Else: one line of figures.
  */
 #include "lib/base/clock.h"
-#include "tests/unit/lin_make.h"
+#include "tests/lincheck/unit/lin_make.h"
 
 #include <getopt.h>
 

@@ -10,7 +10,7 @@
 #include "lib/lincheck/history/foreign.h"
 #include "lib/lincheck/history/history.h"
 #include "lib/base/json/text.h"
-#include "tests/unit/exact.h"
+#include "tests/lib/exact.h"
 
 enum { MEMORY_SMALL = 20000 };
 

@@ -12,7 +12,7 @@
 #include "lib/base/json/scan.h"
 #include "lib/base/json/wire.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/unit/kv_lines.h"
+#include "tests/node/unit/kv_lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "lib/base/json/wire.h"
 #include "lib/node/keys/kv.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/unit/kv_lines.h"
+#include "tests/node/unit/kv_lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  */
 #include "lib/base/json/scan.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/unit/exact.h"
+#include "tests/lib/exact.h"
 
 #include <jansson.h>
 #include <stdint.h>

@@ -10,7 +10,7 @@
 #include "lib/base/line.h"
 #include "lib/base/json/wire.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/unit/exact.h"
+#include "tests/lib/exact.h"
 
 #include <jansson.h>
 #include <stdint.h>

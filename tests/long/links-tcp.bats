@@ -2,7 +2,7 @@
 # Three hosts whose TCP connections pass through `netfault --tcp`, in real time.  A busy machine can cause an election.
 # bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:long,each-protocol
 
-load ../cli/node.bash
+load ../node/node.bash
 
 setup() {
 	node_setup

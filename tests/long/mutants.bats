@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/mutants: the quick ones are found, and what is found is shrunk to what matters.
+# tests/node/mutants: the quick ones are found, and what is found is shrunk to what matters.
 # `make mutants` plants and finds them all.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,slow
 
@@ -15,26 +15,26 @@ setup() {
 
 @test "planted in Raft, Paxos and the machine, a bug is found and told with its seed; without it that seed passes" {
 	for mutant in raft-vote-twice paxos-promise-ignored kv-cas-creates; do
-		run tests/mutants/run -j 1 "$mutant"
+		run tests/node/mutants/run -j 1 "$mutant"
 		assert_success
 		assert_line --regexp "^ok - $mutant: sim (raft|paxos), seed [0-9]+, [0-9.]+ s: .+"
 		[[ $output =~ sim\ ([a-z]+),\ seed\ ([0-9]+) ]]
-		run "$BUILD/tests/sim/sim" --protocol "${BASH_REMATCH[1]}" --seed "${BASH_REMATCH[2]}"
+		run "$BUILD/tests/node/sim/sim" --protocol "${BASH_REMATCH[1]}" --seed "${BASH_REMATCH[2]}"
 		assert_success
 	done
 }
 
 @test "planted in the runtime, a bug is found by the campaign; one that takes a rare order of events, by a walk" {
 	export ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0     # nodes have libraries loaded before
-	run tests/mutants/run -j 1 node-send-before-flush raft-lease-no-margin
+	run tests/node/mutants/run -j 1 node-send-before-flush raft-lease-no-margin
 	assert_success
 	assert_line --regexp '^ok - node-send-before-flush: campaign raft-node, seed [0-9]+, [0-9.]+ s: trace: .+'
 	assert_line --regexp '^ok - raft-lease-no-margin: walk raft, seed [0-9]+, [0-9.]+ s: a lease is over before the word that it rests on$'
 }
 
 @test "a failure is shrunk to a scenario that a person can read, which fails so again, and only with the bug" {
-	tests/mutants/run -j 1 raft-read-deposed >found
-	sim=$BUILD/mutants/raft-read-deposed/tests/sim/sim
+	tests/node/mutants/run -j 1 raft-read-deposed >found
+	sim=$BUILD/mutants/raft-read-deposed/tests/node/sim/sim
 	[[ $(cat found) =~ seed\ ([0-9]+),\ [0-9.]+\ s:\ (.*) ]]
 	rm found
 	seed=${BASH_REMATCH[1]} what=${BASH_REMATCH[2]%%$'\n'*}
@@ -45,6 +45,6 @@ setup() {
 	run "$sim" "$BATS_TEST_TMPDIR/plan"
 	assert_failure 1
 	assert_output --partial "does not hold: $what"
-	run "$BUILD/tests/sim/sim" "$BATS_TEST_TMPDIR/plan"
+	run "$BUILD/tests/node/sim/sim" "$BATS_TEST_TMPDIR/plan"
 	assert_success
 }

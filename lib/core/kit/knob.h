@@ -3,7 +3,7 @@
  *
  *     #define KV_SESSIONS_MAX KNOB(KV_SESSIONS_MAX, 65536)
  *
- * In the product a knob is a constant.  In the test build (-DFAULTLINE_KNOBS, see tests/search) the environment variable
+ * In the product a knob is a constant.  In the test build (-DFAULTLINE_KNOBS, see tests/node/search) the environment variable
  * KNOB_<name> replaces the value, so that a short run reaches the limit.  A knob therefore cannot size an array.
  */
 #ifndef KIT_KNOB_H

@@ -8,7 +8,7 @@
  * seed adds a commit, and some writeback for each file.
  *
  * The model never loses more than Linux can, because an impossible state is a wrong verdict against a correct program.
- * tests/unit/unsynced_image.c checks that it can lose all that Linux does.
+ * tests/netfault/unit/unsynced_image.c checks that it can lose all that Linux does.
  */
 #include "lib/format/unsynced/pages.h"
 #include "lib/base/clock.h"

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/unit/exact.h"
-#include "tests/unit/sample.h"
-#include "tests/unit/xorshift.h"
+#include "tests/lib/exact.h"
+#include "tests/lib/sample.h"
+#include "tests/lib/xorshift.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 __attribute__((weak)) int LLVMFuzzerInitialize(int *argc, char ***argv);

@@ -5,8 +5,8 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load ../../peers/hosts.bash
-load ../../cli/eventually.bash
+load ../../host/hosts.bash
+load ../../lib/eventually.bash
 
 setup_file() {
 	hosts_prepare

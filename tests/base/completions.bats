@@ -1,0 +1,33 @@
+#!/usr/bin/env bats
+# zsh and fish load the completions of every tool.
+# shellcheck disable=SC2154 # manners.bash sets `tools`
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tier:peers
+
+load manners.bash
+
+@test "the zsh completion parses and names every long option, or asks the tool for them" {
+	for tool in $tools; do
+		echo "$tool"
+		"$tool" --completion zsh >"$BATS_TEST_TMPDIR/_$tool"
+		run zsh -n "$BATS_TEST_TMPDIR/_$tool"
+		assert_success
+		assert_output ""
+		for name in $(long_names "$tool"); do
+			grep -q -E -e "$name=?['}]" -e "$name=?'" "$BATS_TEST_TMPDIR/_$tool" ||
+				"$tool" --complete zsh -- | grep -q -e "^$name:" || fail "no $name"
+		done
+	done
+}
+
+@test "the fish completion parses and lists every long option" {
+	for tool in $tools; do
+		echo "$tool"
+		"$tool" --completion fish >"$BATS_TEST_TMPDIR/$tool.fish"
+		run fish --no-config -n "$BATS_TEST_TMPDIR/$tool.fish"
+		assert_success
+		assert_output ""
+		run fish --no-config -c "source $BATS_TEST_TMPDIR/$tool.fish; complete -C '$tool --'"
+		assert_success
+		assert_equal "$(cut -f1 <<<"$output" | sort)" "$(long_names "$tool" | sort)"
+	done
+}

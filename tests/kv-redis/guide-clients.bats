@@ -1,0 +1,62 @@
+#!/usr/bin/env bats
+# The guide clients.md: its commands print what it shows, and its native client applies each change exactly once.
+# bats file_tags=tool:kv-redis,tool:project,tier:peers
+
+load clients/servers
+load ../project/guide
+
+setup_file() {
+	start_kv_redis
+}
+
+setup() {
+	guide=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)/man/guide/clients.md
+	FAULTLINE_BIN=$(dirname "$(command -v kv)")
+	export FAULTLINE_BIN
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+extract_native_client() {
+	sed -n '/^\$ cat >native.py/,/^EOF$/p' "$guide" | sed '1d; $d' >native.py
+}
+
+@test "every command of the guide to clients prints what the guide shows" {
+	run -0 follow "$guide"
+	assert_output "clients.md.page: $(($(grep -c '^\$ ' "$guide") + 1)) examples"
+}
+
+@test "the guide's native client has the 40 lines that the guide states" {
+	extract_native_client
+	assert_equal "$(wc -l <native.py)" 40
+	grep -q 'native client of 40' "$guide"
+}
+
+@test "the guide's native client retries a change whose reply is lost, and the change applies once" {
+	extract_native_client
+	run -0 /usr/bin/python3 -B - "${FAULTLINE_SERVER#unix:}" <<'EOF'
+import sys
+import native
+
+class Unlucky(native.Client):
+    """Loses the first successful reply to each transaction."""
+    lost = set()
+
+    def exchange(self, stream, dest, body):
+        reply = super().exchange(stream, dest, body)
+        if reply["type"] == "txn_ok" and str(body) not in self.lost:
+            self.lost.add(str(body))
+            raise TimeoutError
+        return reply
+
+client = Unlucky(sys.argv[1])
+
+def add(send, key, amount=1):
+    reply = send(type="txn", txn=[["add", key, amount]])
+    return reply.get("code") or reply["txn"][0][3]
+
+print(add(client.change, "a"), add(client.change, "a"))
+print(add(client.change, "a", "not a number"), add(client.change, "a"))
+print(add(client.request, "without a session") > 1)
+EOF
+	assert_output $'1 2\n12 3\nTrue'
+}

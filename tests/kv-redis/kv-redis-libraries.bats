@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# Debian's lock and rate-limit libraries for Redis work with kv-redis, unchanged.
+# shellcheck disable=SC2154 # servers.bash sets `port`
+# bats file_tags=tool:kv-redis,tier:peers
+
+load clients/servers
+
+setup_file() {
+	start_kv_redis
+}
+
+setup() {
+	redis-cli -e -p "$port" flushdb
+}
+
+in_python() {
+	timeout 300 /usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/libraries.py" "$1" "$port"
+}
+
+# A warning fails the test, because PHP's session handler reports errors only as warnings.
+in_php() {
+	run -0 timeout 300 php "$BATS_TEST_DIRNAME/clients/libraries.php" "$1" "$port"
+	assert_output ''
+}
+
+@test "redis-py's Lock has one owner, who can extend and release it" {
+	in_python lock_ownership
+}
+
+@test "redis-py's Lock expires, and its former owner cannot change the successor's lock" {
+	in_python lock_expiry
+}
+
+@test "redis-py's Lock protects a read-modify-write from concurrent threads" {
+	in_python lock_contention
+}
+
+@test "the fixed window of Python's limits admits exactly its limit from concurrent threads" {
+	in_python fixed_window
+}
+
+@test "django-redis increments a counter atomically" {
+	in_python django_counter
+}
+
+@test "django-redis acquires and releases a lock" {
+	in_python django_lock
+}
+
+@test "PHP's session handler locks, stores and unlocks a session" {
+	in_php locked_session
+}
+
+@test "PHP's malkusch/lock acquires and releases a mutex" {
+	in_php mutex
+}
+
+@test "Laravel's cache lock has one owner, and only the owner releases it" {
+	in_php laravel_lock
+}
+
+@test "Laravel's RateLimiter refuses attempts beyond its limit" {
+	in_php laravel_rate_limiter
+}
+
+@test "Laravel's Redis::throttle refuses calls beyond its limit" {
+	in_php laravel_throttle
+}
+
+@test "Laravel's Redis::funnel limits concurrent calls, and frees its slots" {
+	in_php laravel_funnel
+}
+
+@test "Rack::Attack throttles each address separately" {
+	run -0 --separate-stderr timeout 300 ruby "$BATS_TEST_DIRNAME/clients/rack_attack.rb" "$port"
+	assert_output '200 200 429 200'
+}

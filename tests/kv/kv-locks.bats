@@ -1,0 +1,434 @@
+#!/usr/bin/env bats
+# kv lock, elect, leader, lease, keep, release: against a cluster of real nodes, and kv-fake.
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+
+# shellcheck disable=SC2030,SC2031,SC2154       # each test is a subshell; run sets stderr
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load ../lib/eventually.bash
+
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
+# One cluster for the suite: each test has locks of its own.
+setup_file() {
+	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+	export PATH="$BATS_TEST_DIRNAME:$BATS_TEST_DIRNAME/../tools:$bin:$PATH" LC_ALL=C.UTF-8 FAULTLINE_SERVER=unix:$BATS_FILE_TMPDIR/s
+	cd "$BATS_FILE_TMPDIR" || return
+	netfault -n 3 --listen unix:s -- "${NODE:-raft-node}" --volatile </dev/null >/dev/null 2>err 3>&- &
+	echo $! >pid
+	kv wait leader
+}
+
+teardown_file() {
+	kill "$(cat "$BATS_FILE_TMPDIR/pid")"
+}
+
+# `work COMMAND` writes when it begins and ends, and whether another runs, or anything that one has started.
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	children=()
+	cat >work <<-'END'
+		#!/bin/bash
+		exec 9>busy
+		flock --nonblock 9 || echo "not alone" >>log
+		echo "begin $FAULTLINE_TOKEN" >>log
+		"$@"
+		status=$?
+		echo "end $FAULTLINE_TOKEN" >>log
+		exit $status
+	END
+	chmod +x work
+	: >log
+}
+
+teardown() {
+	local child
+	for child in "${children[@]}"; do
+		# A SIGCONT to a process that is exiting can discard the stop that LeakSanitizer waits for.
+		! grep -qs '^State:.T' "/proc/$child/status" || kill -CONT "$child"
+		kill "$child" 2>/dev/null
+	done
+	wait
+}
+
+# start COMMAND: in the background, `child`.
+start() {
+	env "$@" 3>&- &
+	child=$!
+	children+=("$child")
+}
+
+# The exit status of a child, in `status`.
+reap() {
+	status=0
+	wait "$1" || status=$?
+}
+
+log_has() {
+	grep -q "$1" log
+}
+
+entries() {
+	kv status | jq -s 'map(.last_index) | max'
+}
+
+has_more_entries() {
+	(($(entries) > $1))
+}
+
+# queue COMMAND: starts it, and waits until its lease is there.
+queue() {
+	local before
+	before=$(entries)
+	start "$@"
+	eventually has_more_entries "$before"
+}
+
+# Have so many begun, or more?
+have_begun() {
+	(($(grep -c begin log) >= $1))
+}
+
+# Of all that has begun, none met another, and each had a greater token than those before.
+assert_alone() {
+	run cat log
+	refute_line "not alone"
+	run sed -n 's/^begin //p' log
+	assert_output "$(sort -nu <<<"$output")"
+}
+
+@test "contenders run one at a time, in the order in which they came" {
+	local i
+	mkfifo go
+	start kv lock one -- ./work cat go
+	eventually log_has begin
+	for i in 1 2 3 4; do
+		queue kv lock one -- ./work sh -c "echo $i >>log"
+	done
+	run kv leader one
+	assert_output --regexp '^.+\.[0-9]+\.[0-9a-f]{12}$'
+	echo >go
+	for child in "${children[@]}"; do
+		reap "$child"
+		assert_equal "$status" 0
+	done
+	assert_alone
+	assert_equal "$(grep -x '[1-4]' log | tr '\n' ' ')" "1 2 3 4 "
+	run --separate-stderr kv leader one
+	assert_failure 1
+	assert_equal "$stderr" "kv: 'one' has no holder"
+}
+
+@test "a lock that another has is waited for no longer than --wait says" {
+	start kv lock busy -- ./work sleep 60
+	eventually log_has begin
+	holder=$(kv leader busy)
+	for wait in 0s 100ms; do
+		run kv lock --wait $wait busy -- ./work true
+		assert_failure 1
+		assert_output "kv: 'busy' is held by '$holder'"
+	done
+	kill "$child"
+	reap "$child"
+	assert_equal "$status" 143
+	# Nobody who gave up stands before it.
+	run kv lock --wait 60s busy -- ./work true
+	assert_success
+	assert_alone
+}
+
+@test "--min-hold reports a failed command, and names the holder only on a terminal" {
+	run -137 kv lock period --min-hold 1h -- sh -c 'kill -KILL $$'
+	assert_output "kv: 'sh' was killed by signal 9"
+	run -1 kv lock period --wait 0s --min-hold 1h -- ./work true
+	assert_output ""
+	run -1 terminal 'kv lock period --wait 0s --min-hold 1h -- ./work true'
+	assert_output "kv: 'period' is held by '$(kv leader period)'"
+	kv release "$(kv leader period)"
+	run -0 kv lock period --wait 0s -- ./work true
+	assert_equal "$(grep -c begin log)" 1
+}
+
+@test "--min-hold leaves the lock free if the hold cannot be stored, and a copy of its key delays nobody" {
+	local long
+	long=$(printf '%065530d' 0)
+	run -2 kv lock "$long" --min-hold 1h -- ./work true
+	run -1 kv get "$long"
+	kv put --json-keys '["hold","copied"]' former.hold
+	start kv lock copied -- ./work sleep 60
+	eventually log_has begin
+	queue kv lock copied -- ./work true
+	kill "${children[0]}"
+	eventually have_begun 2
+}
+
+@test "status, signals, descriptors and the environment are the command's" {
+	echo "exit 3" >script
+	chmod +x script
+	while read -r wanted command; do
+		run --separate-stderr kv lock status -- bash -c "$command"
+		assert_equal "$command: $status" "$command: $wanted"
+	done <<-'END'
+		0 true
+		7 exit 7
+		137 kill -KILL $$
+		143 kill $$
+		0 [[ $FAULTLINE_TOKEN =~ ^[0-9]+$ ]]
+		0 [[ $FAULTLINE_LEASE == $(kv leader status) ]]
+	END
+	run kv lock status -- ./script
+	assert_failure 3
+	run -127 kv lock status -- ./missing
+	assert_output "kv: cannot run './missing': No such file or directory"
+	run kv lock status -- /
+	assert_failure 126
+	assert_output "kv: cannot run '/': Permission denied"
+	run --separate-stderr kv lock status -- sh -c 'cat; echo told >&2' <<<"heard"
+	assert_equal "$output $stderr" "heard told"
+	for signal in TERM INT HUP QUIT USR1 USR2; do
+		rm -f ready
+		start env --default-signal kv lock status -- bash -c "trap 'exit 9' $signal; touch ready; while sleep 0.01; do :; done"
+		eventually test -e ready
+		kill "-$signal" "$child"
+		reap "$child"
+		assert_equal "$signal $status" "$signal 9"
+	done
+}
+
+@test "who waits is stopped by a signal, and gives up its place" {
+	start kv lock queue -- ./work sleep 60
+	holder=$child
+	eventually log_has begin
+	queue kv lock --ttl 1h queue -- ./work true
+	kill "$child"
+	reap "$child"
+	assert_equal "$status" 143
+	kill "$holder"
+	run kv lock queue -- ./work true
+	assert_success
+	assert_alone
+}
+
+@test "when kv is killed, its command is dead with all that it started before another runs" {
+	start kv lock --ttl 4s killed -- ./work sh -c 'sleep 60 & sleep 60'
+	eventually log_has begin
+	kill -KILL "$child"
+	run kv lock killed -- ./work true
+	assert_success
+	assert_alone
+	have_begun 2
+}
+
+@test "when kv is stopped for longer than the lease lasts, its command is killed in time, with SIGTERM first" {
+	start kv lock --ttl 4s stopped -- ./work bash -c 'trap "echo told >>log" TERM; while sleep 0.01; do :; done'
+	eventually log_has begin
+	kill -STOP "$child"
+	run kv lock stopped -- ./work true
+	assert_success
+	assert_alone
+	assert_equal "$(grep -c told log)" 1
+	kill -CONT "$child"
+	reap "$child"
+	assert_equal "$status" 4
+}
+
+@test "a command does not run without the guard that would kill it" {
+	start kv lock unguarded -- ./work sleep 60
+	eventually log_has begin
+	kill -KILL "$(pgrep -P "$child" kv-guard)"
+	reap "$child"
+	assert_equal "$status" 4
+	run kv lock unguarded -- ./work true
+	assert_success
+	assert_alone
+}
+
+@test "what a command leaves behind is gone before the lock is another's" {
+	run kv lock left -- ./work sh -c 'trap "" TERM; sleep 60 & echo left'
+	assert_success
+	assert_output left
+	run kv lock left -- ./work true
+	assert_success
+	assert_alone
+}
+
+# The processes that run for a kv: its guard, its command and what that started.
+family() {
+	local child
+	for child in $(pgrep -P "$1"); do
+		echo "$child"
+		family "$child"
+	done
+}
+
+@test "a holder that is stopped with all its processes runs beside the next one: its token is refused" {
+	cat >fenced <<-'END'
+		kv txn "[\"unchanged\",\"fenced\",$FAULTLINE_TOKEN]" "[\"w\",\"shared\",\"$1\"]"
+	END
+	cat >late <<-'END'
+		until [ -e go ]; do sleep 0.01; done
+		sh fenced old
+		echo $? >late.status
+	END
+	start kv lock --ttl 4s fenced -- ./work sh late
+	eventually log_has begin
+	mapfile -t all < <(family "$child")
+	kill -STOP "$child" "${all[@]}"
+	rm busy         # they do run at once, and the log says so
+	touch go
+	run kv lock fenced -- ./work sh fenced new
+	assert_success
+	# The command is quicker than its guard.
+	kill -CONT "${all[@]:1}"
+	eventually test -s late.status
+	assert_equal "$(cat late.status)" 1
+	kill -CONT "$child" "${all[0]}"
+	reap "$child"
+	assert_equal "$status" 4
+	assert_alone
+	run kv get shared
+	assert_output new
+}
+
+@test "a holder that is cut off from the majority is killed before another runs" {
+	start kv --to n1 lock --ttl 4s cut -- ./work sleep 60
+	eventually log_has begin
+	kv net isolate n1
+	run kv -t 60s --to n2 lock cut -- ./work true
+	assert_success
+	kv net heal
+	assert_alone
+	reap "$child"
+	assert_equal "$status" 4
+}
+
+@test "the next of those who stand for election takes over when the elected one is killed, or its command ends" {
+	start kv elect --ttl 4s chosen -- ./work sleep 60
+	eventually log_has begin
+	first=$child
+	queue kv elect --ttl 4s chosen -- ./work sh -c 'touch second; sleep 60'
+	second=$child
+	queue kv elect --ttl 4s chosen -- ./work sh -c 'touch third; exit 5'
+	kill -KILL "$first"
+	eventually test -e second
+	kill "$second"
+	reap "$second"
+	assert_equal "$status" 143
+	reap "$child"
+	assert_equal "$status" 5
+	assert_alone
+}
+
+@test "who was elected and is lost stands for election again" {
+	start kv elect --ttl 1s again -- ./work sleep 60
+	eventually log_has begin
+	kv release "$(kv leader again)"
+	eventually have_begun 2
+	kill "$child"
+	reap "$child"
+	assert_equal "$status" 143
+	assert_alone
+}
+
+@test "who stands for election waits for a cluster that is not there yet" {
+	start kv -s unix:later -t 100ms elect late -- ./work true
+	sleep 0.2
+	ln -s "$BATS_FILE_TMPDIR/s" later
+	reap "$child"
+	assert_equal "$status" 0
+	start kv -s unix:nowhere -t 100ms elect late -- ./work true 2>told
+	eventually test -s told
+	kill "$child"
+	reap "$child"
+	assert_equal "$status" 143
+	assert_equal "$(cat told)" "kv: no reply from unix:nowhere within 100ms: No such file or directory; retrying"
+	run kv -s unix:nowhere -t 100ms lock late -- ./work true
+	assert_failure 4
+	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory"
+}
+
+@test "a lease has keys that go with it, with a command or without one" {
+	kv put key value
+	run kv lease --ttl 1m web1
+	assert_success
+	assert_output ""
+	kv put --lease web1 bound yes
+	kv keep web1
+	assert_equal "$(kv get bound)" yes
+	kv release web1
+	run kv get bound
+	assert_failure 1
+	for command in keep release; do
+		run kv $command web1
+		assert_failure 1
+		assert_output --partial "kv: cannot $command 'web1': "
+	done
+	cat >bind <<-'END'
+		kv put --lease "$FAULTLINE_LEASE" bound "$FAULTLINE_LEASE"
+		kv get bound
+		exit 6
+	END
+	run kv lease web2 -- sh bind
+	assert_failure 6
+	assert_output web2
+	run kv get bound
+	assert_failure 1
+}
+
+@test "of two who begin a lease of one name for their commands, one is refused, and the other goes on" {
+	mkfifo go
+	start kv lease --ttl 1m worker -- ./work cat go
+	eventually log_has begin
+	run kv lease --ttl 1m worker -- ./work true
+	assert_failure 1
+	assert_output "kv: cannot lease 'worker': there is a lease of this name"
+	echo >go
+	reap "$child"
+	assert_equal "$status" 0
+	assert_alone
+}
+
+@test "who ends a lease ends its command, which is told why" {
+	start kv lock --ttl 4s ended -- ./work sleep 60 2>told
+	eventually log_has begin
+	kv release "$(kv leader ended)"
+	reap "$child"
+	assert_equal "$status" 4
+	assert_equal "$(cat told)" "kv: 'ended' is lost: another client has released its lease"
+}
+
+@test "a key that is no lock is none, and nodes that know no leases have to be upgraded" {
+	kv put plain 1
+	run kv lock plain -- ./work true
+	assert_failure 1
+	assert_output --partial "kv: cannot lock 'plain': "
+	start kv-fake fake '{"type":"error","code":10,"text":"no such request"}'
+	eventually listening fake
+	run kv -s unix:fake lock x -- ./work true
+	assert_failure 2
+	assert_output "kv: cannot lock 'x': no such request: upgrade all nodes first"
+	assert_equal "$(cat log)" ""
+}
+
+@test "at a terminal the command has it, and ^Z stops kv too, so that the shell goes on" {
+	cat >dialogue <<-'END'
+		set -m
+		kv lock tty -- sh -c 'read -r word; echo "got $word"; kill -TSTP 0; echo continued'
+		echo "stopped: $?"
+		fg
+		echo "ended: $?"
+		kv lock tty -- sh -c 'read -r word; echo "got $word"' | cat
+	END
+	run terminal --type $'one\ntwo\n' ". ./dialogue"
+	assert_success
+	assert_line "got one"
+	assert_line "stopped: 148"
+	assert_line "continued"
+	assert_line "ended: 0"
+	assert_line "got two"
+}

@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# The classic Raft bugs of tests/fixtures/raft-bugs: a client can observe each, and netfault --seeds finds them.
+# bats file_tags=tool:netfault,tier:rest,unsanitized
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load ../lib/sample.bash
+
+setup() {
+	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
+	python=$(python3 -c 'import sys; print(sys.executable)')
+	bugs=$BATS_TEST_DIRNAME/../fixtures/raft-bugs
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+search() {
+	netfault --workload lin-kv --virtual --nemesis all -n 3 "$@" </dev/null
+}
+
+@test "each bug's plan gives a stale read with the bug, and a linearizable history without it" {
+	run -0 "$python" "$bugs/plant"
+	assert_equal "${#lines[@]}" 10
+	for bug in $output; do
+		echo "$bug"
+		"$python" "$bugs/plant" "$bug" >node.py
+		run -1 "$python" "$bugs/observe" "$bugs/$bug.jsonl" node.py
+		assert_line --index 0 "not linearizable: stale read"
+		run -0 "$python" "$bugs/observe" "$bugs/$bug.jsonl" "$bugs/../nodes/raft.py"
+		assert_output --regexp '^linearizable: [1-9]'
+	done
+}
+
+@test "the default search finds the bugs, and shrinks each run to 3 faults and 30 requests" {
+	for bug in $(scaled "$("$python" "$bugs/plant" | grep -vx old-term-commit)" local-read); do
+		echo "$bug"
+		"$python" "$bugs/plant" "$bug" >node.py
+		run -1 --separate-stderr search --seeds 1-199 --shrink 10m --keep "$bug" -- "$python" "$PWD/node.py"
+		assert_line --index 0 --partial "not linearizable"
+		assert_line --index 1 --regexp '^  shrunk in [0-9]+ runs to [0-3] faults?, ([12]?[0-9]|30) requests?,'
+		read -r _ _ _ _ _ _ _ requests _ <<<"${lines[1]}"
+		assert_equal "$(grep -c '"type":"invoke"' "$bug/history")" "$requests"
+		run -1 bash -c "${lines[-1]}"
+		assert_output --partial "not linearizable"
+	done
+}
+
+@test "the default search passes the node without a bug" {
+	seeds=$(scaled 200 6)
+	run -0 search --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"
+	assert_output "$seeds seeds, none fails"
+}

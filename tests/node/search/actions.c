@@ -1,0 +1,295 @@
+/* The actions of a plan. Each takes a set of nodes, as n1,n3, and then the arguments that the table names. */
+#include "lib/base/err.h"
+#include "tests/node/search/judge.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { ARGUMENTS_MAX = 3, FLOOD_BYTES = 10000 };
+
+static void wake(struct node *n)
+{
+	n->input_ns = world.now_ns;
+}
+
+static void crash(struct node *n, const uint64_t *arg, int power)
+{
+	if (n->pid)
+		operator_crash(n, arg[0] * MS, power);
+}
+
+static void stop(struct node *n, const uint64_t *arg, int signal)
+{
+	if (set.in_memory || n->may_end)
+		return;
+	n->order.signal = signal;
+	n->order.input_ends = !signal;
+	n->may_end = true;
+	n->off_ns = arg[0] * MS;
+	wake(n);
+}
+
+/* how: 0 for a crash, -1 for a power failure, or an errno. */
+static void trip(struct node *n, const uint64_t *arg, int how)
+{
+	if (set.in_memory)
+		return;
+	if (!n->pid)
+		operator_start(n);
+	n->order.trip = (uint32_t)arg[1];
+	n->order.trip_errno = how > 0 ? how : 0;
+	n->trip_cuts_power = how < 0;
+	n->may_fail |= how > 0;
+	world.lacked_space |= how == ENOSPC;
+	n->off_ns = arg[0] * MS;
+}
+
+static void wipe(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	if (operator_may_lose(n))
+		operator_wipe(n, arg[0] * MS);
+}
+
+static void damage(struct node *n, const uint64_t *arg, int how)
+{
+	bool stops = arg[0] && n->pid && n->applied;
+
+	if (set.in_memory || n->history != history || n->deleted || !operator_may_lose(n))
+		return;
+	if (arg[0])
+		operator_crash(n, arg[0] * MS, false);
+	if (!directory_damage(n, (enum damage)how, arg[1], arg[2]))
+		return;
+	/* A directory that was stopped earlier may end in a torn write, and a second flip may undo the first. */
+	n->must_refuse &= stops && !n->damaged;
+	n->damaged = true;
+}
+
+static void fill_disk(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	if (!set.in_memory)
+		space_fill(n, arg[0] * MS, arg[1]);
+}
+
+static void delete(struct node *n, const uint64_t *arg, int how)
+{
+	deletion_strike(n, (enum deletion)how, arg[0]);
+}
+
+static void copy_directory(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)arg, (void)unused;
+	rollback_copy(n);
+}
+
+static void roll_back(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	rollback_strike(n, arg[0] * MS);
+}
+
+static void cut(struct node *n, const uint64_t *arg, int holds)
+{
+	network_cut(n->bit, (nodeset)arg[1], arg[0] * MS, holds);
+}
+
+static void partition(struct node *n, const uint64_t *arg, int holds)
+{
+	cut(n, arg, holds);
+	network_cut((nodeset)arg[1], n->bit, arg[0] * MS, holds);
+}
+
+static void throttle(struct node *n, const uint64_t *arg, int both)
+{
+	bandwidth_throttle(n->bit, (nodeset)arg[1], arg[0] * MS, arg[2]);
+	if (both)
+		bandwidth_throttle((nodeset)arg[1], n->bit, arg[0] * MS, arg[2]);
+}
+
+static void lose_types(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	n->deaf_ns = world.now_ns + arg[0] * MS;
+	n->deaf_dice = arg[1];
+}
+
+enum { PROCESS, DISK, OUTPUT, PROGRAM };
+
+static void stall(struct node *n, const uint64_t *arg, int what)
+{
+	uint64_t *until_ns[] = {
+		&n->paused_ns, &n->order.disk_stalled_ns, &n->clogged_ns, &n->order.program_stalled_ns,
+	};
+
+	*until_ns[what] = world.now_ns + arg[0] * MS;
+	if (*until_ns[what] > n->stalled_ns)
+		n->stalled_ns = *until_ns[what];
+	if (what == PROGRAM) {
+		n->may_fail = world.program_faults = true;
+		n->off_ns = 100 * MS;
+	}
+	wake(n);
+}
+
+static void kill_program(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	n->order.kills_program = n->may_fail = world.program_faults = true;
+	n->off_ns = arg[0] * MS;
+	wake(n);
+}
+
+static void hint(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	EACH_NODE(to, arg[0] & ~n->bit) {
+		const char *line = text_of("{\"src\":\"net\",\"dest\":\"%s\",\"body\":{\"type\":\"peer_down\","
+					   "\"node\":\"%s\"}}", to->name, n->name);
+
+		deliver(to, line, strlen(line));
+	}
+}
+
+static void send_large(void *arg)
+{
+	static const char *fields;
+
+	if (!fields)
+		fields = text_of(",\"command\":0,\"key\":\"flood\",\"value\":\"%*s\"", FLOOD_BYTES, "");
+	if (!world.ending)
+		call_own(arg, set.machine ? "apply" : "write", fields);
+}
+
+static void flood(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	world.flood_bytes += arg[1] * FLOOD_BYTES;
+	for (uint64_t i = 0; i < arg[1]; i++)
+		after(arg[0] * MS * i / arg[1], send_large, n);
+}
+
+static void set_quorums(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	/* First members with different options never begin. */
+	if (history->top <= history->inherited + 1 || set.in_memory || world.rolled_back)
+		return;
+	operator_set_quorums(n, (struct quorums){ arg[1], arg[2] });
+	crash(n, arg, false);
+}
+
+static void found_rival(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	rival_begin(n, arg[0] * 1000);
+}
+
+enum { RESTORE, ANEW, BRING_BACK };
+
+static void change_cluster(struct node *n, const uint64_t *arg, int how)
+{
+	if (how == RESTORE)
+		operator_restore((enum restore)arg[0]);
+	else if (how == ANEW)
+		operator_begin_anew(n);
+	else
+		operator_bring_back(n);
+}
+
+static const struct verb {
+	const char *name;
+	void (*run)(struct node *, const uint64_t *arg, int variant);
+	int variant;
+} verbs[] = {
+	/* Milliseconds until the node starts again. */
+	{ "crash", crash, false }, { "cut-power", crash, true }, { "terminate", stop, SIGTERM },
+	{ "end-input", stop, 0 }, { "wipe", wipe, 0 }, { "kill-program", kill_program, 0 },
+	/* The same, and at which disk call from now on it happens. */
+	{ "crash-at", trip, 0 }, { "cut-power-at", trip, -1 }, { "disk-error-at", trip, EIO },
+	{ "disk-full-at", trip, ENOSPC },
+	/* The same (0: the node keeps running), and the file and the place for directory_damage. */
+	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
+	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
+	{ "replace-file", damage, DAMAGE_REPLACE },
+	/* Milliseconds, and the bytes that another program leaves free for that time. */
+	{ "fill-disk", fill_disk, 0 },
+	/* These hit a running node. A segment is counted from the newest one. A replacement is a copy. */
+	{ "delete-directory", delete, DELETE_DIRECTORY }, { "delete-contents", delete, DELETE_CONTENTS },
+	{ "move-directory", delete, MOVE_DIRECTORY }, { "replace-directory", delete, REPLACE_DIRECTORY },
+	{ "delete-segment", delete, DELETE_SEGMENT }, { "replace-segment", delete, REPLACE_SEGMENT },
+	{ "delete-snapshot", delete, DELETE_SNAPSHOT },
+	/* Milliseconds until the node starts again with the last copy. */
+	{ "copy-directory", copy_directory, 0 }, { "roll-back", roll_back, 0 },
+	/* Milliseconds, and the nodes at the other end. */
+	{ "cut", cut, false }, { "hold", cut, true },
+	{ "cut-both", partition, false }, { "hold-both", partition, true },
+	/* The same, and the rate of these links in kbit/s for that time. */
+	{ "throttle", throttle, false }, { "throttle-both", throttle, true },
+	/* Milliseconds, and a number that chooses a quarter of the types of lines, which the node does not get. */
+	{ "lose-types", lose_types, 0 },
+	/* Milliseconds. */
+	{ "pause", stall, PROCESS }, { "stall-disk", stall, DISK }, { "clog-output", stall, OUTPUT },
+	{ "stall-program", stall, PROGRAM },
+	/* The nodes that hear that this one is down. */
+	{ "peer-down", hint, 0 },
+	/* Milliseconds, and the number of large writes in that time. */
+	{ "flood", flood, 0 },
+	/* Milliseconds until the node starts again, and its --quorum1 and --quorum2 then. */
+	{ "set-quorums", set_quorums, 0 },
+	/* Microseconds for which the other initial members, which are emptied, reach this one now and then. */
+	{ "found-rival", found_rival, 0 },
+	/* A restore involves all nodes, whichever one is named. Its argument is an enum restore. */
+	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },
+	{ "bring-back", change_cluster, BRING_BACK },
+};
+
+/* A number, or a set of nodes. */
+static uint64_t read_argument(const char **text)
+{
+	const char *p = *text + strspn(*text, " ");
+	size_t len = strcspn(p, " ");
+	uint64_t nodes = 0;
+
+	*text = p + len;
+	if (*p != 'n')
+		return strtoull(p, NULL, 10);
+	for (size_t i = 0; i < len; i++)
+		nodes |= p[i] >= '1' && p[i] < '1' + NODES ? 1U << (p[i] - '1') : 0;
+	return nodes & world.all;
+}
+
+void act(const char *action)
+{
+	size_t len = strcspn(action, " ");
+	const char *rest = action + len;
+	uint64_t nodes = read_argument(&rest), arg[ARGUMENTS_MAX];
+	const struct verb *verb = verbs, *end = verbs + sizeof(verbs) / sizeof(*verbs);
+	char client[16];
+	int used;
+
+	/* send NODE CLIENT BODY */
+	if (!strncmp(action, "send ", 5) && sscanf(rest, "%15s %n", client, &used) == 1) {
+		EACH_NODE(n, nodes)
+			call(client, n, rest + used);
+		return;
+	}
+	while (verb < end && (strlen(verb->name) != len || memcmp(verb->name, action, len)))
+		verb++;
+	if (verb == end)
+		die(EXIT_DATA, "not an action: '%.60s'", action);
+	for (size_t i = 0; i < ARGUMENTS_MAX; i++)
+		arg[i] = read_argument(&rest);
+	if (world.now_ns < world.quiet_ns ||
+	    (world.has_rival && verb->run != cut && verb->run != partition && verb->run != crash))
+		return;
+	tell("ACTION %s", action);
+	world.disturbed_start |= !history->id;
+	EACH_NODE(n, nodes)
+		if (!n->gone && world.now_ns >= world.quiet_ns)
+			verb->run(n, arg, verb->variant);
+}

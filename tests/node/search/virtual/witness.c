@@ -1,0 +1,247 @@
+/*
+ * The witness tells the conductor what a node does to its state, in order with the node's output:
+ *
+ *     !applied INDEX COMMAND-HASH ANSWER-HASH STATE-HASH RAN COMMAND-BYTES COMMAND{ANSWER}
+ *     !loaded INDEX STATE-HASH       the state is that of a snapshot
+ *     !opened LAST                   the directory is read, and its log ends at this index
+ *     !transfers NAME                the leader starts to hand over to a node that a request has named
+ *     !repeats NAME-HASH             the pages of one transfer of registers have a name twice
+ *     !queued HASH                   a message waits in a lane, and may leave in fragments
+ *     !joined HASH                   fragments have formed a message
+ *
+ * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
+ * program answers later, so its entries have no answer here. The answer to a tick gets the field `expired`, which lists the
+ * keys that the tick has deleted.
+ */
+#include "lib/core/flow/lane.h"
+#include "lib/node/keys/session.h"
+#include "lib/node/consensus/state.h"
+#include "lib/node/paxos/inside.h"
+#include "lib/node/startup/load.h"
+#include "lib/node/startup/notify.h"
+#include "tests/node/search/virtual/virtual.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+WRAP(load_begin);
+WRAP(notify_ready);
+WRAP(consensus_step);
+WRAP(paxos_pages_take);
+WRAP(session_enter_stamped);
+WRAP(flow_lane_push);
+WRAP(flow_receiver_next);
+WRAP(outbox_discard);
+WRAP(outbox_free);
+WRAP(huge_pages_grow);
+WRAP(huge_pages_stop);
+
+static struct node *node;
+static const struct machine *machine;
+static bool entered;
+static uint64_t last_gap;
+
+static uint64_t state_hash(void *m)
+{
+	return machine->store ? kv_fingerprint(machine->store(m)) : 0;
+}
+
+static void peek_output(void)
+{
+	struct wire_text ready = outbox_ready(node->outbox);
+
+	link_peek(ready.p, ready.len);
+}
+
+static void tell_applied(void *m, uint64_t index, struct wire_text command, const struct buf *answer)
+{
+	size_t answer_len = machine->store ? answer->len : 0;
+
+	peek_output();
+	buf_printf(&output, "!applied %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %d %zu ", index,
+		   hash_bytes(command.p, command.len), hash_bytes(answer->at, answer_len), state_hash(m), entered,
+		   command.len);
+	if (index > order.known) {
+		buf_add(&output, command.p, command.len);
+		buf_putc(&output, '{');
+		buf_add(&output, answer->at, answer_len);
+		if (expired_keys.len)
+			buf_printf(&output, ",\"expired\":[%.*s]", (int)expired_keys.len, expired_keys.at);
+		buf_putc(&output, '}');
+	}
+	buf_putc(&output, '\n');
+	entered = false;
+	expired_keys.len = 0;
+}
+
+static bool apply(void *m, uint64_t index, struct wire_text command, struct buf *answer)
+{
+	bool answered = machine->apply(m, index, command, answer);
+
+	tell_applied(m, index, command, answer);
+	return answered;
+}
+
+static bool pass_over(void *m, uint64_t index, struct wire_text command, struct buf *answer)
+{
+	bool answered = machine->pass_over(m, index, command, answer);
+
+	tell_applied(m, index, command, answer);
+	return answered;
+}
+
+static void loaded(void *m, uint64_t index)
+{
+	machine->loaded(m, index);
+	peek_output();
+	buf_printf(&output, "!loaded %" PRIu64 " %" PRIu64 "\n", index, state_hash(m));
+}
+
+void wrap_load_begin(struct node *n, const struct machine *original, void *state)
+{
+	static struct machine watched;
+
+	watched = *original;
+	if (original->apply) {
+		node = n;
+		machine = original;
+		watched.apply = apply;
+		watched.pass_over = machine->pass_over ? pass_over : NULL;
+		watched.loaded = loaded;
+	}
+	real_load_begin(n, &watched, state);
+}
+
+void wrap_notify_ready(const struct node_env *env)
+{
+	buf_printf(&output, "!opened %" PRIu64 "\n", storage_last_index(env->node->storage));
+}
+
+/* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
+static void note_gaps(const struct consensus *c)
+{
+	const struct gaps *g = strcmp(c->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)c->driver)->gaps;
+
+	if (g && g->count > g->first && g->gap[g->count - 1].slot > last_gap)
+		last_gap = g->gap[g->count - 1].slot;
+}
+
+/* Calls within consensus.c are not wrapped, so this misses the steps of consensus_propose. */
+const struct outcome *wrap_consensus_step(struct consensus *c, const struct event *e)
+{
+	const struct outcome *outcome = real_consensus_step(c, e);
+
+	note_gaps(c);
+	/* A process that is about to exit may lead, commit or acknowledge entries after its last witness_report. */
+	report.led |= c->view.leads;
+	report.commit = c->view.commit;
+	report.log_bytes = c->env->counters->flushed_bytes + storage_pending_bytes(c->storage);
+	if (e->kind == EVENT_PERSISTED) {
+		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
+		report.durable_bytes = c->env->counters->flushed_bytes;
+	}
+	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
+		buf_printf(&output, "!transfers %s\n", e->name);
+	return outcome;
+}
+
+/* The hashes of the names that a transfer has had so far. */
+static struct buf *names_of(const struct paxos_pages *pages)
+{
+	static struct { const struct paxos_pages *pages; struct buf names; } all[2 * (PAXOS_MEMBERS_MAX + 1)];
+	size_t i = 0;
+
+	while (all[i].pages && all[i].pages != pages)
+		i++;
+	all[i].pages = pages;
+	return &all[i].names;
+}
+
+/* Pages that repeat one register have skipped another, which the other nodes would almost always hide. */
+enum paxos_page wrap_paxos_pages_take(struct paxos_pages *pages, const struct paxos_message *m)
+{
+	enum paxos_page page = real_paxos_pages_take(pages, m);
+	struct buf *names = names_of(pages);
+
+	if (page == PAXOS_PAGE_STRAY || (page == PAXOS_PAGE_MORE && !*pages->after))
+		return page;
+	if (!m->after || !*m->after)
+		names->len = 0;
+	for (uint32_t i = 0; i < m->count; i++) {
+		uint64_t name = hash_bytes(m->registers[i].instance, strlen(m->registers[i].instance));
+
+		if (names->len && memmem(names->at, names->len, &name, sizeof(name)))
+			buf_printf(&output, "!repeats %" PRIu64 "\n", name);
+		buf_add(names, &name, sizeof(name));
+	}
+	return page;
+}
+
+enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
+						uint64_t stamp, struct session **session)
+{
+	enum session_verdict verdict = real_session_enter_stamped(all, index, id, seq, stamp, session);
+
+	entered = verdict == SESSION_APPLY;
+	return verdict;
+}
+
+void wrap_flow_lane_push(struct flow_lane *lane, struct flow *flow, const struct flow_message *m, uint64_t now_ns)
+{
+	buf_printf(&output, "!queued %" PRIu64 "\n", hash_bytes(m->text, m->len));
+	real_flow_lane_push(lane, flow, m, now_ns);
+}
+
+bool wrap_flow_receiver_next(struct flow_receiver *receiver, struct flow_delivery *out)
+{
+	bool delivers = real_flow_receiver_next(receiver, out);
+
+	if (delivers && out->kind == FLOW_COMPLETE)
+		buf_printf(&output, "!joined %" PRIu64 "\n", hash_bytes(out->text, out->len));
+	return delivers;
+}
+
+/* After a signal, a node drops the output that its reader has not taken. */
+void wrap_outbox_discard(struct outbox *outbox)
+{
+	real_outbox_discard(outbox);
+	link_peek(NULL, 0);
+}
+
+/* No report may read the modules after this. */
+void wrap_outbox_free(struct outbox *outbox)
+{
+	real_outbox_free(outbox);
+	link_peek(NULL, 0);
+	node = NULL;
+}
+
+void witness_report(void)
+{
+	const struct consensus_view *view;
+	uint64_t persisted;
+
+	if (!node || !node->serving)
+		return;
+	view = consensus_view(node->consensus);
+	persisted = storage_persisted(node->storage);
+	report.leads = view_can_propose(view);
+	report.hands_over = view->leads && !report.leads;
+	report.commit = view->commit;
+	report.persisted = MAX(persisted, last_gap);
+	report.snapshot = apply_snapshot_status(node->apply).index;
+	report.id = view->cluster_id;
+	report.epoch = view->epoch;
+	report.flushed = MIN(persisted, view->commit);
+}
+
+/* Huge pages for a long log would only slow each start down. */
+void wrap_huge_pages_grow(struct huge_pages *pages)
+{
+	(void)pages;
+}
+
+void wrap_huge_pages_stop(struct huge_pages *pages)
+{
+	pages->until_index = 0;
+}

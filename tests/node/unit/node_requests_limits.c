@@ -1,0 +1,325 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* lib/node/requests: the deadline of each kind of waiting request, and the limits on their number. */
+#include "tests/node/unit/node_requests_rig.h"
+
+#define LEAVE "{'type':'leave','node':'n3'}"
+#define STALE_BACKUP "{'type':'backup','stale':true}"
+
+/* Changes of members and backups wait for this long. */
+#define LONG_TIMEOUT_NS (12 * TIMEOUT_NS)
+
+/* --- Expiry --- */
+
+static void a_proposed_write_expires_as_indefinite_and_gets_no_late_reply(void **state)
+{
+	(void)state;
+	start("n1");
+	request("c1", WRITE);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_TIMEOUT);
+	commit_and_settle();
+	expect_nothing_sent("c1");
+}
+
+static void a_write_without_a_leader_expires_as_definite_and_is_never_proposed(void **state)
+{
+	(void)state;
+	start("");
+	request("c1", WRITE);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	elect("n1");
+	settle();
+	assert_int_equal(storage_last_index(node.storage), 0);
+}
+
+static void a_write_that_has_lost_its_leader_expires_as_indefinite(void **state)
+{
+	(void)state;
+	start("n2");
+	request("c1", SESSION_WRITE);
+	request("c2", WRITE);
+	elect("");
+	expect_expiry("c1", TIMEOUT_NS, WIRE_TIMEOUT);
+	expect_error("c2", WIRE_TIMEOUT);
+}
+
+static void a_returned_request_expires_as_definite_unless_the_leader_had_begun_it(void **state)
+{
+	(void)state;
+	start("n2");
+	request("c1", WRITE);
+	request("c2", LEAVE);
+	answer("n2", expect_forward("n2", "write"), "");
+	answer("n2", expect_forward("n2", "leave"), "'sent':true");
+	elect("");
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	expect_error("c2", WIRE_TIMEOUT);
+}
+
+static void a_forwarded_write_expires_as_indefinite_and_gets_no_late_reply(void **state)
+{
+	(void)state;
+	start("n2");
+	request("c1", WRITE);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_TIMEOUT);
+	answer("n2", expect_forward("n2", "write"), "'body':{'type':'write_ok'}");
+	expect_nothing_sent("c1");
+}
+
+static void the_write_of_a_peer_expires_as_indefinite(void **state)
+{
+	(void)state;
+	start("n1");
+	forward_from_peer(1, 9, 5, WRITE);
+	pass_time(TIMEOUT_NS);
+	settle();
+	turn();
+	expect_sent("n2", "{'answers':[{'id':5,'body':{'type':'error','code':0}}]}");
+}
+
+static void a_protocol_request_expires_as_indefinite_and_gets_no_late_reply(void **state)
+{
+	(void)state;
+	start("n2");
+	request("c1", "{'type':'register'}");
+	assert_int_equal(requests_protocol_deadline(node.requests), node.env.now_ns + TIMEOUT_NS);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_TIMEOUT);
+	requests_protocol_reply(node.requests, core.request, json_text("'type':'register_ok'"));
+	expect_nothing_sent("c1");
+}
+
+static void a_command_that_waits_for_the_version_mark_expires_as_definite(void **state)
+{
+	(void)state;
+	start("n1");
+	consensus_note_version(node.consensus, line_from("n2", "{'type':'hello','understands':3}"));
+	consensus_note_version(node.consensus, line_from("n3", "{'type':'hello','understands':3}"));
+	request("c1", LEASE);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	commit_and_settle();
+	assert_int_equal(storage_last_index(node.storage), 1);
+}
+
+static void a_command_of_version_2_is_refused_early_if_a_member_stays_silent(void **state)
+{
+	(void)state;
+	start("n1");
+	request("c1", LEASE);
+	pass_time(TIMEOUT_NS / 2);
+	settle();
+	expect_error("c1", WIRE_UNAVAILABLE);
+	assert_int_equal(storage_last_index(node.storage), 0);
+}
+
+static void an_unconfirmed_read_expires_as_definite_and_gets_no_late_reply(void **state)
+{
+	(void)state;
+	start("n1");
+	request("c1", READ);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	confirm_and_settle();
+	expect_nothing_sent("c1");
+}
+
+static void a_read_that_expires_does_not_block_a_later_one(void **state)
+{
+	(void)state;
+	start("n1");
+	apply_entry(write_of(1));
+	request("c1", READ);
+	pass_time(TIMEOUT_NS - 1);
+	request("c2", READ);
+	pass_time(1);
+	settle();
+	expect_error("c1", WIRE_UNAVAILABLE);
+	expect_nothing_sent("c2");
+	confirm_and_settle();
+	expect_sent("c2", "{'value':1}");
+}
+
+static void a_watch_and_a_backup_expire_as_definite_at_the_barrier(void **state)
+{
+	(void)state;
+	start("n2");
+	request("c1", "{'type':'watch','key':'x'}");
+	request("c2", "{'type':'backup'}");
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	expect_error("c2", WIRE_UNAVAILABLE);
+}
+
+static void an_unconfirmed_keep_expires_as_definite_and_gets_no_late_reply(void **state)
+{
+	(void)state;
+	start_with_lease();
+	request("c1", KEEP);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	confirm_and_settle();
+	expect_nothing_sent("c1");
+}
+
+static void a_change_of_members_expires_as_indefinite_after_a_longer_time(void **state)
+{
+	(void)state;
+	start("n1");
+	core.refusal = REFUSED_CHANGE_PENDING;
+	request("c1", LEAVE);
+	expect_expiry("c1", LONG_TIMEOUT_NS, WIRE_TIMEOUT);
+}
+
+/* The worker finishes no job, so the snapshot that the request needs is never complete. */
+static void expect_expiry_without_snapshot(const char *body, uint64_t after_ns, enum wire_code code)
+{
+	start("n2");
+	apply_entry(write_of(1));
+	receive("c1", line_from("c1", "%s", body));
+	turn();
+	pass_time(after_ns - 1);
+	turn();
+	expect_nothing_sent("c1");
+	assert_true(requests_deadline(node.requests) <= node.env.now_ns + 1);
+	pass_time(1);
+	turn();
+	expect_error("c1", code);
+	settle();
+	expect_nothing_sent("c1");
+}
+
+static void a_snapshot_request_expires_as_indefinite(void **state)
+{
+	(void)state;
+	expect_expiry_without_snapshot("{'type':'snapshot'}", TIMEOUT_NS, WIRE_TIMEOUT);
+}
+
+static void a_snapshot_request_behind_a_change_of_members_expires_on_time(void **state)
+{
+	(void)state;
+	start("n1");
+	apply_entry(write_of(1));
+	core.refusal = REFUSED_CHANGE_PENDING;
+	request("c2", LEAVE);
+	receive("c1", line_from("c1", "{'type':'snapshot'}"));
+	turn();
+	pass_time(TIMEOUT_NS);
+	turn();
+	expect_error("c1", WIRE_TIMEOUT);
+	settle();
+	expect_nothing_sent("c1");
+	expect_nothing_sent("c2");
+}
+
+static void a_backup_that_waits_for_its_snapshot_expires_as_definite_after_a_longer_time(void **state)
+{
+	(void)state;
+	expect_expiry_without_snapshot(STALE_BACKUP, LONG_TIMEOUT_NS, WIRE_UNAVAILABLE);
+}
+
+static void a_stopping_node_fails_every_request_even_those_of_the_current_turn(void **state)
+{
+	static const char *const bodies[] = { WRITE, READ, KEEP, LEAVE, STALE_BACKUP, "{'type':'register'}" };
+	enum { BODIES = sizeof(bodies) / sizeof(*bodies) };
+
+	(void)state;
+	start_with_lease();
+	for (size_t i = 0; i < BODIES; i++)
+		receive(json_text("c%zu", i).p, line_from("c", "%s", bodies[i]));
+	node.env.now_ns = UINT64_MAX;
+	requests_expire(node.requests);
+	for (size_t i = 0; i < BODIES; i++)
+		expect_sent(json_text("c%zu", i).p, "{'type':'error'}");
+	assert_int_equal(requests_count(node.requests), 0);
+}
+
+/* --- Limits --- */
+
+static void receive_many(const char *body, size_t count)
+{
+	const struct wire_line *line = line_from("c0", "%s", body);
+
+	while (count--)
+		receive("c0", line);
+	expect_nothing_sent("c0");
+}
+
+/* One write, one protocol request and many reads wait. */
+static void start_at_the_limit(void)
+{
+	start("n1");
+	apply_entry(write_of(1));
+	request("c0", WRITE);
+	request("c0", "{'type':'register'}");
+	receive_many(READ, NODE_REQUESTS_MAX - 2);
+	assert_int_equal(requests_count(node.requests), NODE_REQUESTS_MAX);
+}
+
+static void new_requests_are_refused_while_the_limit_is_reached(void **state)
+{
+	static const char *const bodies[] = { WRITE, READ, KEEP, "{'type':'register'}", "{'type':'watch','key':'x'}" };
+
+	(void)state;
+	start_at_the_limit();
+	for (size_t i = 0; i < sizeof(bodies) / sizeof(*bodies); i++) {
+		request("c1", bodies[i]);
+		expect_error("c1", WIRE_UNAVAILABLE);
+	}
+	commit_and_settle();
+	request("c1", WRITE);
+	commit_and_settle();
+	expect_sent("c1", "{'type':'write_ok'}");
+}
+
+static void admin_requests_and_stale_backups_are_exempt_from_the_limit(void **state)
+{
+	(void)state;
+	start_at_the_limit();
+	request("c1", "{'type':'snapshot'}");
+	expect_sent("c1", "{'type':'snapshot_ok'}");
+	request("c1", STALE_BACKUP);
+	expect_sent("c1", "{'type':'backup_ok'}");
+	request("c1", "{'type':'leave','node':'n4'}");
+	assert_int_equal(requests_count(node.requests), NODE_REQUESTS_MAX);
+	expect_nothing_sent("c1");
+}
+
+static void admin_requests_and_backups_each_have_a_limit_of_their_own(void **state)
+{
+	(void)state;
+	start("n1");
+	apply_entry(write_of(1));
+	receive_many(LEAVE, NODE_CHANGES_MAX);
+	receive_many(STALE_BACKUP, NODE_CHANGES_MAX);
+	assert_int_equal(requests_count(node.requests), 0);
+	receive("c1", line_from("c1", LEAVE));
+	expect_error("c1", WIRE_UNAVAILABLE);
+	receive("c1", line_from("c1", STALE_BACKUP));
+	expect_error("c1", WIRE_UNAVAILABLE);
+	receive("c1", line_from("c1", STALE_READ));
+	expect_sent("c1", "{'type':'read_ok'}");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		NODE_TEST(a_proposed_write_expires_as_indefinite_and_gets_no_late_reply),
+		NODE_TEST(a_write_without_a_leader_expires_as_definite_and_is_never_proposed),
+		NODE_TEST(a_write_that_has_lost_its_leader_expires_as_indefinite),
+		NODE_TEST(a_returned_request_expires_as_definite_unless_the_leader_had_begun_it),
+		NODE_TEST(a_forwarded_write_expires_as_indefinite_and_gets_no_late_reply),
+		NODE_TEST(the_write_of_a_peer_expires_as_indefinite),
+		NODE_TEST(a_protocol_request_expires_as_indefinite_and_gets_no_late_reply),
+		NODE_TEST(a_command_that_waits_for_the_version_mark_expires_as_definite),
+		NODE_TEST(a_command_of_version_2_is_refused_early_if_a_member_stays_silent),
+		NODE_TEST(an_unconfirmed_read_expires_as_definite_and_gets_no_late_reply),
+		NODE_TEST(a_read_that_expires_does_not_block_a_later_one),
+		NODE_TEST(a_watch_and_a_backup_expire_as_definite_at_the_barrier),
+		NODE_TEST(an_unconfirmed_keep_expires_as_definite_and_gets_no_late_reply),
+		NODE_TEST(a_change_of_members_expires_as_indefinite_after_a_longer_time),
+		NODE_TEST(a_snapshot_request_expires_as_indefinite),
+		NODE_TEST(a_snapshot_request_behind_a_change_of_members_expires_on_time),
+		NODE_TEST(a_backup_that_waits_for_its_snapshot_expires_as_definite_after_a_longer_time),
+		NODE_TEST(a_stopping_node_fails_every_request_even_those_of_the_current_turn),
+		NODE_TEST(new_requests_are_refused_while_the_limit_is_reached),
+		NODE_TEST(admin_requests_and_stale_backups_are_exempt_from_the_limit),
+		NODE_TEST(admin_requests_and_backups_each_have_a_limit_of_their_own),
+	};
+
+	return cmocka_run_group_tests_name("node_requests_limits", tests, NULL, NULL);
+}

@@ -1,0 +1,359 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* lib/node/space: which writes, messages and snapshots fit on this node's disk and on those of its peers. */
+#include "tests/node/unit/node_rig.h"
+
+/* The margin and the reserve are each 1/32 of a small disk. */
+enum { MARGIN = 128 << 10, TOTAL = 32 * MARGIN, PLENTY = TOTAL / 2, SHORT_WRITE = 100 };
+
+static const struct space_batch no_batch;
+
+/* Makes the node measure this much free space, and react to it. */
+static void set_free(uint64_t bytes)
+{
+	disk.free = bytes;
+	pass_time(SECOND);
+	settle();
+}
+
+static void start(const char *leader)
+{
+	disk.total = TOTAL;
+	disk.free = PLENTY;
+	rig_start((struct setup){ .module = SPACE, .on_disk = true });
+	elect(leader);
+	/* Otherwise a leader without room would transfer the leadership. */
+	core.refusal = REFUSED_NO_TARGET;
+	settle();
+}
+
+static enum space_verdict admit(size_t len, bool grows)
+{
+	return space_admit(node.space, no_batch, len, grows);
+}
+
+static void expect_status(const char *pattern)
+{
+	json_t *status = json_object();
+
+	space_put_status(node.space, status);
+	assert_matches(status, json_text("%s", pattern));
+	json_decref(status);
+}
+
+/* Returns a message with this node's report. */
+static json_t *own_report(void)
+{
+	struct buf *message = outbox_begin(node.outbox, "n2", false);
+
+	buf_puts(message, "\"type\":\"append\"");
+	space_put_room(node.space, message);
+	outbox_end(node.outbox);
+	return next_sent("n2");
+}
+
+/* --- This node's disk --- */
+
+static void a_disk_with_plenty_of_room_accepts_writes_without_a_closer_look(void **state)
+{
+	(void)state;
+	start("n1");
+	assert_false(space_is_scarce(node.space, no_batch, SHORT_WRITE));
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+	assert_true(space_is_scarce(node.space, no_batch, PLENTY));
+	expect_status(json_text("{'disk_low':false,'disk_free_bytes':%d}", PLENTY).p);
+}
+
+static void a_volatile_store_has_unlimited_room_and_reports_none(void **state)
+{
+	(void)state;
+	rig_start((struct setup){ .module = SPACE });
+	assert_false(space_is_scarce(node.space, no_batch, NODE_LINE_BYTES));
+	expect_status("{'disk_low':null}");
+	assert_matches(own_report(), json_text("{'state_room':null,'log_room':null}"));
+}
+
+static void the_writes_of_the_batch_count_against_the_room(void **state)
+{
+	(void)state;
+	start("n1");
+	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY / 8 }, SHORT_WRITE, true), SPACE_ACCEPT);
+	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY }, SHORT_WRITE, true), SPACE_WAIT);
+}
+
+static void a_write_waits_while_a_snapshot_frees_the_log(void **state)
+{
+	(void)state;
+	start("n1");
+	for (int i = 0; i < 64; i++)
+		commit(append_entry(json_text("{'type':'write','key':'x','value':'%*s'}", MARGIN / 32, "")));
+	settle();
+	disk.free = MARGIN / 2;
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_WAIT);
+	settle();
+	assert_int_equal(apply_snapshot_status(node.apply).index, 64);
+	assert_int_equal(storage_first_index(node.storage), 65);
+	assert_true(store_log_bytes(storage_store(node.storage)) < MARGIN / 4);
+	set_free(4 * (uint64_t)MARGIN);
+	assert_false(space_is_freeing(node.space));
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+}
+
+static void a_waiting_write_is_refused_if_nothing_can_be_freed(void **state)
+{
+	(void)state;
+	start("n1");
+	disk.free = MARGIN / 2;
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_WAIT);
+	assert_true(space_is_freeing(node.space));
+	turn();
+	assert_false(space_is_freeing(node.space));
+	assert_true(node.repeat_turn);
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_REFUSE);
+}
+
+static void a_low_node_refuses_only_the_writes_that_grow_the_state(void **state)
+{
+	(void)state;
+	start("n1");
+	set_free(MARGIN / 2);
+	expect_status("{'disk_low':true}");
+	assert_true(space_is_scarce(node.space, no_batch, SHORT_WRITE));
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_REFUSE);
+	assert_int_equal(admit(SHORT_WRITE, false), SPACE_ACCEPT);
+	assert_matches(own_report(), json_text("{'state_room':0}"));
+	set_free(PLENTY);
+	expect_status("{'disk_low':false}");
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+}
+
+static void writes_on_a_full_disk_use_the_reserve_and_leave_a_floor(void **state)
+{
+	struct store_space before;
+	uint64_t usable;
+	int64_t room;
+
+	(void)state;
+	start("n1");
+	set_free(0);
+	store_measure(storage_store(node.storage), &before);
+	usable = before.allocated + before.reserve;
+	for (int i = 0; admit(1000, false) == SPACE_ACCEPT; i++) {
+		assert_true(i < 1000);
+		append_entry(json_text("{'padding':'%*s'}", 1000 - 14, ""));
+	}
+	assert_int_equal(admit(1000, false), SPACE_REFUSE);
+	assert_in_range(usable - storage_total_bytes(node.storage), 8 << 10, MARGIN / 4);
+	room = space_log_room(node.space);
+	assert_true(space_log_fits(node.space, (size_t)room + 4096));
+	assert_false(space_log_fits(node.space, usable - storage_total_bytes(node.storage)));
+}
+
+static void a_full_follower_drops_entries_but_not_heartbeats(void **state)
+{
+	struct wire_text append;
+
+	(void)state;
+	start("n2");
+	append = json_text("{'type':'append','entries':[{'padding':'%*s'}]}", 3 * MARGIN, "");
+	assert_false(space_must_drop(node.space, parse_line("n2", append)));
+	set_free(0);
+	assert_true(space_must_drop(node.space, parse_line("n2", append)));
+	assert_false(space_must_drop(node.space, line_from("n2", "{'type':'append','entries':[]}")));
+	assert_true(space_is_stalled(node.space));
+	assert_matches(own_report(), json_text("{'state_room':0,'log_room':0}"));
+	set_free(PLENTY);
+	assert_false(space_is_stalled(node.space));
+	assert_false(space_must_drop(node.space, parse_line("n2", append)));
+}
+
+static void a_full_disk_does_not_stop_committed_entries_from_being_applied(void **state)
+{
+	(void)state;
+	start("n2");
+	append_entry(write_of(1));
+	set_free(0);
+	commit(1);
+	settle();
+	assert_int_equal(apply_index(node.apply), 1);
+}
+
+/* --- Peers --- */
+
+static void report(const char *peer, const char *fields)
+{
+	struct wire_value room[2];
+
+	wire_body(WIRE_NAMES("state_room", "log_room"), json_text("{%s}", fields), room);
+	space_note_room(node.space, wire_text_of(peer), room);
+	settle();
+}
+
+#define FULL "'state_room':0,'log_room':0"
+#define LOW "'state_room':0,'log_room':100000"
+
+static void a_full_minority_does_not_stop_writes(void **state)
+{
+	(void)state;
+	start("n1");
+	assert_false(space_has_reports(node.space));
+	report("n2", FULL);
+	assert_true(space_has_reports(node.space));
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+}
+
+static void a_leader_applies_the_rules_to_its_best_quorum(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", FULL);
+	report("n3", LOW);
+	assert_true(space_is_scarce(node.space, no_batch, SHORT_WRITE));
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_REFUSE);
+	assert_int_equal(admit(SHORT_WRITE, false), SPACE_ACCEPT);
+	report("n3", FULL);
+	assert_int_equal(admit(SHORT_WRITE, false), SPACE_REFUSE);
+}
+
+static void a_refusal_names_the_nodes_without_room(void **state)
+{
+	struct buf text = { 0 };
+
+	(void)state;
+	start("n1");
+	report("n2", FULL);
+	report("n3", LOW);
+	space_put_refusal(node.space, SHORT_WRITE, &text);
+	assert_non_null(strstr(text.at, "n2"));
+	assert_non_null(strstr(text.at, "n3"));
+	assert_null(strstr(text.at, "n1"));
+	buf_release(&text);
+}
+
+static void a_message_without_a_report_means_plenty_of_room(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", FULL);
+	report("n3", FULL);
+	report("n2", "");
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+	report("n3", "");
+	assert_false(space_has_reports(node.space));
+}
+
+static void an_old_report_is_forgotten(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", FULL);
+	report("n3", FULL);
+	pass_time(20 * ELECTION_MAX_NS);
+	settle();
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+}
+
+static void a_full_peer_gets_entries_once_per_election_timeout(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", FULL);
+	report("n3", LOW);
+	for (int i = 0; i < 2; i++) {
+		assert_true(space_may_send_entries(node.space, "n2"));
+		pass_time(ELECTION_MAX_NS - 1);
+		assert_false(space_may_send_entries(node.space, "n2"));
+		assert_true(space_may_send_entries(node.space, "n3"));
+		pass_time(1);
+	}
+}
+
+static void a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room(void **state)
+{
+	(void)state;
+	start("n1");
+	core.refusal = REFUSED_NOT;
+	report("n2", "'state_room':1000000,'log_room':1000000");
+	report("n3", "'state_room':2000000,'log_room':2000000");
+	assert_int_equal(core.events[EVENT_TRANSFER], 0);
+	set_free(MARGIN / 2);
+	assert_string_equal(core.name, "n3");
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_WAIT);
+}
+
+static void a_low_leader_stays_if_no_quorum_has_more_room(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", LOW);
+	set_free(MARGIN / 2);
+	assert_int_equal(core.events[EVENT_TRANSFER], 0);
+}
+
+/* --- Snapshots --- */
+
+static void a_snapshot_fits_only_if_there_is_room_for_the_whole_state(void **state)
+{
+	(void)state;
+	start("n2");
+	commit(append_entry(json_text("{'type':'write','key':'x','value':'%*s'}", 4 * MARGIN, "")));
+	set_free(PLENTY);
+	assert_true(space_snapshot_fits(node.space));
+	assert_true(space_snapshot_may_write(node.space, 4 * (size_t)MARGIN));
+	set_free(MARGIN);
+	assert_false(space_snapshot_fits(node.space));
+	assert_true(space_snapshot_is_blocked(node.space));
+	assert_false(space_snapshot_may_write(node.space, 4 * (size_t)MARGIN));
+}
+
+static void an_abandoned_snapshot_is_retried_after_a_pause(void **state)
+{
+	(void)state;
+	start("n2");
+	space_snapshot_ended(node.space, 1000, 500, false);
+	assert_false(space_snapshot_fits(node.space));
+	assert_false(space_is_stalled(node.space));
+	set_free(PLENTY);
+	assert_true(space_snapshot_fits(node.space));
+}
+
+static void a_follower_that_abandons_a_received_snapshot_is_stalled(void **state)
+{
+	(void)state;
+	start("n2");
+	space_snapshot_ended(node.space, 0, 500, false);
+	assert_true(space_is_stalled(node.space));
+	assert_true(space_must_drop(node.space, line_from("n2", "{'type':'chunk','data':''}")));
+	set_free(PLENTY);
+	assert_false(space_must_drop(node.space, line_from("n2", "{'type':'chunk','data':''}")));
+	assert_true(receive_snapshot(5, 50));
+	settle();
+	assert_false(space_is_stalled(node.space));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		NODE_TEST(a_disk_with_plenty_of_room_accepts_writes_without_a_closer_look),
+		NODE_TEST(a_volatile_store_has_unlimited_room_and_reports_none),
+		NODE_TEST(the_writes_of_the_batch_count_against_the_room),
+		NODE_TEST(a_write_waits_while_a_snapshot_frees_the_log),
+		NODE_TEST(a_waiting_write_is_refused_if_nothing_can_be_freed),
+		NODE_TEST(a_low_node_refuses_only_the_writes_that_grow_the_state),
+		NODE_TEST(writes_on_a_full_disk_use_the_reserve_and_leave_a_floor),
+		NODE_TEST(a_full_follower_drops_entries_but_not_heartbeats),
+		NODE_TEST(a_full_disk_does_not_stop_committed_entries_from_being_applied),
+		NODE_TEST(a_full_minority_does_not_stop_writes),
+		NODE_TEST(a_leader_applies_the_rules_to_its_best_quorum),
+		NODE_TEST(a_refusal_names_the_nodes_without_room),
+		NODE_TEST(a_message_without_a_report_means_plenty_of_room),
+		NODE_TEST(an_old_report_is_forgotten),
+		NODE_TEST(a_full_peer_gets_entries_once_per_election_timeout),
+		NODE_TEST(a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room),
+		NODE_TEST(a_low_leader_stays_if_no_quorum_has_more_room),
+		NODE_TEST(a_snapshot_fits_only_if_there_is_room_for_the_whole_state),
+		NODE_TEST(an_abandoned_snapshot_is_retried_after_a_pause),
+		NODE_TEST(a_follower_that_abandons_a_received_snapshot_is_stalled),
+	};
+
+	return cmocka_run_group_tests_name("node_space", tests, NULL, NULL);
+}

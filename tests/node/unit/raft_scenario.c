@@ -1,0 +1,16 @@
+/* tags=tool:raft-node,tier:quick */
+/* Scenarios over the Raft core alone, each file of tests/node/scenario/raft a test. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "tests/node/unit/raft_words.h"
+#include "tests/node/unit/scenario.h"
+
+int main(void)
+{
+	return scenarios_run(&raft_scenarios);
+}

@@ -1,0 +1,59 @@
+#!/usr/bin/env bats
+# The commands of the tutorials in man/guide print what the tutorials show, and draw the diagrams that the tutorials include.
+# bats file_tags=tool:project,tier:quick,unsanitized
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load guide
+
+setup() {
+	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
+	FAULTLINE_BIN=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+@test "every command of every guide prints what the guide shows" {
+	for guide in "$top"/man/guide/*.md; do
+		# These guides need Redis, so tests/netfault/recipes-redis.bats and guide-clients.bats run them.
+		[[ $guide != */real-servers.md && $guide != */clients.md ]] || continue
+		run follow "$guide"
+		assert_success
+		assert_output "${guide##*/}.page: $(($(grep -c '^\$ \|^!\[' "$guide") + 1)) examples"
+	done
+}
+
+# write_guide LINE...: a guide with one block, whose first line is line 3.
+write_guide() {
+	printf '%s\n' '# Title' '```console' "$@" '```' >guide.md
+}
+
+@test "a guide passes with backslashes, dots and empty lines in its output" {
+	write_guide "\$ printf '%s\\n' \\" ".a '' 'b\\c'" .a '' 'b\c'
+	run -0 follow "$PWD/guide.md"
+	assert_output 'guide.md.page: 2 examples'
+}
+
+@test "a guide with wrong output fails and names the line" {
+	write_guide '$ true' '$ echo right' wrong
+	run -1 follow "$PWD/guide.md"
+	assert_line 'guide.md.page:4: $ echo right'
+}
+
+@test "a guide fails if it leaves a file, a temporary directory or a job" {
+	for command in 'touch file' 'mktemp -d >/dev/null' 'sleep 600 &'; do
+		rm -rf tmp
+		write_guide "\$ $command"
+		run -1 follow "$PWD/guide.md"
+		assert_line --partial '$ jobs -r'
+	done
+}
+
+@test "a guide fails if its diagram is outdated or a command is outside a console block" {
+	echo old >a.svg
+	write_guide '$ echo new >a.svg'
+	printf '%s\n' '![A diagram](a.svg)' '    $ true' >>guide.md
+	run -1 follow "$PWD/guide.md"
+	assert_line --regexp '^guide.md.page:5: \$ cmp a.svg '
+	assert_line 'guide.md.page:6: $ echo a command outside of a console block'
+}

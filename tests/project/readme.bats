@@ -1,0 +1,132 @@
+#!/usr/bin/env bats
+# The README says what the tools do today: its examples are run, its picture is drawn anew.
+# bats file_tags=tool:project,tier:quick,unsanitized
+
+setup() {
+	top=$BATS_TEST_DIRNAME/../..
+	export FAULTLINE_BIN=${FAULTLINE_BIN:-$top/build/bin} MAN_EXAMPLES_SECONDS=600
+	PATH=$FAULTLINE_BIN:$PATH
+	cd "$BATS_TEST_TMPDIR" || return 1
+}
+
+# As those of a page: in order, by one shell, in an empty directory.
+@test "every example in the README prints what it says" {
+	awk '
+		/^    / {
+			if (!open++)
+				print ".Bd -literal"
+			gsub(/\\/, "\\e")
+			print substr($0, 5)
+			next
+		}
+		open { print ".Ed"; open = 0 }
+	' "$top/README.md" >README.page
+	run "$BATS_TEST_DIRNAME/../tools/man-examples" README.page
+	echo "$output"
+	[ "$status" -eq 0 ]
+	[[ $output =~ ^"README.page: "([0-9]+)" examples"$ ]]
+	[ "${BASH_REMATCH[1]}" -ge 10 ]
+}
+
+@test "the README links to every guide, and to no raw manual page" {
+	for guide in "$top"/man/guide/*.md; do
+		grep -qF "](man/guide/${guide##*/})" "$top/README.md"
+	done
+	run grep -E '\]\([^)]*\.[1-9]\)' "$top/README.md" "$top"/{lib,tests}/README.md
+	[ "$status" -eq 1 ]
+}
+
+@test "the Debian package ships the guides that make install installs" {
+	grep -qxF usr/share/doc "$top/lib/share/debian/faultline.install"
+}
+
+@test "the picture of a ring is what --draw draws" {
+	hashring --diff n1,n2,n3,n4,n5 n1,n2,n3,n4,n5,n6 --draw | cmp - "$top/tests/fixtures/data/plan.svg"
+	grep -q '(tests/fixtures/data/plan.svg)' "$top/README.md"
+}
+
+# Where the nodes talk another way since: run these commands, look at the picture, light and dark, and put it there.
+@test "the picture of a run is what the commands in spacetime(1) draw" {
+	awk '/^\$ echo .*>crash.plan/ { on = 1 } on && /^\.Ed/ { exit } on && sub(/^(\$|>) /, "")' "$top/man/man1/spacetime.1" |
+		sed "s/\\\\-/-/g; s/\\\\(aq/'/g" >commands
+	bash commands
+	grep -q '(tests/fixtures/data/run.svg)' "$top/README.md"
+	cmp run.svg "$top/tests/fixtures/data/run.svg"
+}
+
+@test "every file that a README links to is there, and its pictures are well-formed" {
+	for page in "$top"/{.,lib,tests}/README.md; do
+		files=$(grep -oE '\]\([^)]*\)' "$page" | sed 's/..\(.*\)./\1/')
+		[ -n "$files" ]
+		while read -r file; do
+			[ -e "${page%/*}/$file" ] || { echo "$page: no $file"; return 1; }
+			[[ $file != *.svg ]] || xmllint --noout "${page%/*}/$file"
+		done <<<"$files"
+	done
+}
+
+# The figure may be rounded.  It has to stand in the section that its command writes.
+@test "the figures in the README are those of the benchmark document" {
+	local rows=0
+	while IFS='|' read -r _ _ ours peer command _; do
+		awk -v wanted="Command: ${command# }" '/^## / { on = 0 } on; $0 " " == wanted { on = 1 }' "$top/tests/bench/RESULTS.md" |
+			grep -oE '[0-9]+(\.[0-9]+)?' >measured
+		for figure in $(tr -d , <<<"$ours ${peer#*:}" | grep -oE '[0-9]+(\.[0-9]+)?'); do
+			awk -v figure="$figure" 'BEGIN { places = match(figure, /\./) ? length(figure) - RSTART : 0 }
+				sprintf("%.*f", places, $1) == figure { found = 1 }
+				END { if (!found) print "not in its section: " figure; exit !found }' measured
+		done
+		rows=$((rows + 1))
+	done < <(grep '^|.*`tests/bench/' "$top/README.md")
+	[ "$rows" -ge 4 ]
+}
+
+@test "every benchmark section has a method" {
+	sed -n 's/^all_sections=(\(.*\))$/\1/p' "$top"/tests/bench/{cluster,run} | tr ' ' '\n' >sections
+	sed -n 's/^\[\(.*\)\]$/\1/p' "$top/tests/bench/methods" | diff sections -
+}
+
+@test "every planted bug is in the table of make mutants, and tests/README.md has their number" {
+	cd "$top"
+	ls tests/node/mutants/*.patch | sed 's|.*/||; s/\.patch$//' | diff <(sed -n 's/^| \([a-z]*-[a-z0-9-]*\) |.*/\1/p' tests/node/mutants/RESULTS.md) -
+	count=$(ls tests/node/mutants/*.patch | wc -l)
+	grep -q "^| mutants | $count bugs " tests/README.md
+}
+
+@test "the targets and folders that the READMEs name are there" {
+	cat "$top"/{.,lib,tests}/README.md >all
+	grep -oE '^ *make [a-z-]+|`make [a-z-]+' all | sed 's/.*make //' | sort -u | while read -r target; do
+		grep -q "^$target:" "$top/Makefile" || { echo "no target $target"; exit 1; }
+	done
+	grep -oE '`(lib|tests|cmd)/[a-z_./-]*`' all | tr -d '`' | while read -r path; do
+		[ -e "$top/$path" ] || { echo "no $path"; exit 1; }
+	done
+	for folder in "$top"/lib/*/; do
+		folder=$(basename "$folder")
+		grep -q "^| \`lib/$folder\`" "$top/lib/README.md" || { echo "not described: lib/$folder"; return 1; }
+	done
+}
+
+@test "the README has every tool, every page, and no more than 130 lines" {
+	for tool in "$top"/cmd/*.c; do
+		grep -q "\*\*\`$(basename "$tool" .c)\`\*\*" "$top/README.md"
+	done
+	for page in "$top"/man/man*/*.[1-9]; do
+		page=$(basename "$page")
+		grep -qE "^\|.*\b${page%.*}\(${page##*.}\)" "$top/README.md" || { echo "not in the table: $page"; return 1; }
+	done
+	[ "$(wc -l <"$top/README.md")" -le 130 ]
+}
+
+@test "every script of an example prints its help" {
+	for script in "$top"/lib/share/examples/*; do
+		run "$script" --help </dev/null
+		[[ $status$output == "0${script##*/}: "* ]] || { echo "$script says: $output"; return 1; }
+	done
+}
+
+@test "no document names a commit" {
+	cd "$top"
+	run grep -rnE '\b(47ae399|92190e2)' README.md lib man tests --include='*.md' --include='*.[1-9]'
+	[ "$status" -eq 1 ]
+}

@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# gdb inspects the processes that simtime --until and netfault --stop leave stopped.
+# shellcheck disable=SC2154 # stand.bash sets these variables
+# bats file_tags=tool:simtime,tier:peers
+
+load stand.bash
+
+setup_file() {
+	cat >"$BATS_FILE_TMPDIR/beats.c" <<-'C'
+		#include <pthread.h>
+		#include <unistd.h>
+		volatile int beats;
+		static void *beat(void *nothing)
+		{
+			for (;; beats++)
+				usleep(100000);
+			return nothing;
+		}
+		int main(void)
+		{
+			pthread_t thread;
+			char some[4096];
+			if (fork())
+				pthread_create(&thread, NULL, beat, NULL);
+			while (read(0, some, sizeof(some)) > 0 || pause())
+				;
+			return 0;
+		}
+	C
+	${CC:-cc} -g -o "$BATS_FILE_TMPDIR/beats" "$BATS_FILE_TMPDIR/beats.c" -pthread
+}
+
+beats_of() {
+	gdb -batch -p "$1" -ex 'print beats' 2>/dev/null | sed -n 's/^.1 = //p'
+}
+
+@test "processes stand stopped at that moment, may be looked into more than once, and end with simtime" {
+	standing 2 simtime --until 5250ms -- beats
+	assert_equal "$(grep -c "^simtime: 'beats' stands at 5250ms, to be looked into: gdb -p [0-9]*\$" said)" 2
+	for pid in "${pids[@]}"; do
+		assert grep -q '^State:.T (stopped)' "/proc/$pid/status"
+	done
+	run beats_of "${pids[0]}"
+	assert_output 52
+	run beats_of "${pids[0]}"
+	assert_output 52
+	kill "$child"
+	wait "$child" || assert_equal $? 143
+	eventually gone
+}
+
+@test "netfault --stop leaves the nodes standing at the end of the run, and ends them when it is ended" {
+	standing 4 netfault --virtual --seed 1 --until 5250ms --stop -n 2 -- beats
+	assert_equal "$(grep -c "^n[12]: simtime: 'beats' stands at 5250ms" said)" 4
+	run beats_of "${pids[0]}"
+	assert_output 52
+	kill "$child"
+	wait "$child" || assert_equal $? 143
+	eventually gone
+}
+
+@test "from a rare failure to its line, as simtime(1) says" {
+	# The failure is less rare: both customers come within a fifth of a second.
+	sed -n '/^\.Ss A rare failure/,/^\.Sh/{s/^\\&\$ /$ /;s/Intn(10000)/Intn(200)/;p}' "$top/man/man1/simtime.1" >page
+	assert_equal "$(grep -c '^\$ ' page)" 10
+	assert grep -q 'Intn(200)' page
+	run "$top/tests/tools/man-examples" page
+	assert_success
+}
