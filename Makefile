@@ -32,10 +32,11 @@ LINT_PACKAGES  = git ccache shellcheck flake8 mypy clang-tidy
 WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wcast-qual \
 	-Wwrite-strings -Wvla -Wundef -Wformat=2 -Wimplicit-fallthrough $(if $(WERROR),-Werror)
 # -ffp-contract=off: the ketama layouts count their points as other programs round.  -ffile-prefix-map: the same bytes from any folder.
+# The linker drops unused sections, so a new function changes only the programs that call it, and the others keep their cached passes.
 BASE_CFLAGS = -std=c11 -D_GNU_SOURCE -I. -DFAULTLINE_VERSION='"$(VERSION)"' -ffp-contract=off -pthread $(WARN) \
-	-ffile-prefix-map=$(call q,$(CURDIR))=. $(CPPFLAGS)
+	-ffile-prefix-map="$$PWD"=. -ffunction-sections -fdata-sections $(CPPFLAGS)
 ALL_CFLAGS  = $(BASE_CFLAGS) $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(CFLAGS)
-ALL_LDFLAGS = -pthread $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS)
+ALL_LDFLAGS = -pthread -Wl,--gc-sections $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS)
 NM  ?= nm
 LIBS = -ljansson -lsodium -luv -lm
 # Only lib/hashring uses libyaml. A test links with all modules, and depends on libyaml only if it calls that code.
