@@ -97,7 +97,7 @@ upgrade_and_downgrade() {
 	local id
 	from aa330d5f
 	begin "$1"
-	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node 0.3.0 $node 0.4.0"
+	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node 0.3.0 $node 0.5.0"
 	id=$(status n1 .cluster_id)
 	leads n1
 	away n2 "$today"
