@@ -1,4 +1,4 @@
-/* search: runs seeds or plans, and counts the findings by their kind. tests/README.md says how to use it. */
+/* search: runs seeds or plans, and counts the findings by their kind. README.md in this directory says how to use it. */
 #include "lib/base/err.h"
 #include "tests/node/search/trial.h"
 
