@@ -7,6 +7,7 @@ setup() {
 	export FAULTLINE_BIN=${FAULTLINE_BIN:-$top/build/bin} MAN_EXAMPLES_SECONDS=600
 	PATH=$FAULTLINE_BIN:$PATH
 	cd "$BATS_TEST_TMPDIR" || return 1
+	mapfile -t readmes < <(find "$top/README.md" "$top/lib/README.md" "$top/tests" -name README.md)
 }
 
 # As those of a page: in order, by one shell, in an empty directory.
@@ -32,7 +33,7 @@ setup() {
 	for guide in "$top"/man/guide/*.md; do
 		grep -qF "](man/guide/${guide##*/})" "$top/README.md"
 	done
-	run grep -E '\]\([^)]*\.[1-9]\)' "$top/README.md" "$top"/{lib,tests}/README.md
+	run grep -E '\]\([^)]*\.[1-9]\)' "${readmes[@]}"
 	[ "$status" -eq 1 ]
 }
 
@@ -55,14 +56,15 @@ setup() {
 }
 
 @test "every file that a README links to is there, and its pictures are well-formed" {
-	for page in "$top"/{.,lib,tests}/README.md; do
-		files=$(grep -oE '\]\([^)]*\)' "$page" | sed 's/..\(.*\)./\1/')
-		[ -n "$files" ]
+	local links=0
+	for page in "${readmes[@]}"; do
 		while read -r file; do
+			links=$((links + 1))
 			[ -e "${page%/*}/$file" ] || { echo "$page: no $file"; return 1; }
 			[[ $file != *.svg ]] || xmllint --noout "${page%/*}/$file"
-		done <<<"$files"
+		done < <(grep -oE '\]\([^)]*\)' "$page" | sed 's/..\([^#]*\).*)/\1/')
 	done
+	[ "$links" -ge "${#readmes[@]}" ]
 }
 
 # The figure may be rounded.  It has to stand in the section that its command writes.
@@ -86,15 +88,15 @@ setup() {
 	sed -n 's/^\[\(.*\)\]$/\1/p' "$top/tests/bench/methods" | diff sections -
 }
 
-@test "every planted bug is in the table of make mutants, and tests/README.md has their number" {
+@test "every planted bug is in the table of make mutants, and tests/long/README.md has their number" {
 	cd "$top"
 	ls tests/node/mutants/*.patch | sed 's|.*/||; s/\.patch$//' | diff <(sed -n 's/^| \([a-z]*-[a-z0-9-]*\) |.*/\1/p' tests/node/mutants/RESULTS.md) -
 	count=$(ls tests/node/mutants/*.patch | wc -l)
-	grep -q "^| mutants | $count bugs " tests/README.md
+	grep -q "^| mutants | $count bugs " tests/long/README.md
 }
 
 @test "the targets and folders that the READMEs name are there" {
-	cat "$top"/{.,lib,tests}/README.md >all
+	cat "${readmes[@]}" >all
 	grep -oE '^ *make [a-z-]+|`make [a-z-]+' all | sed 's/.*make //' | sort -u | while read -r target; do
 		grep -q "^$target:" "$top/Makefile" || { echo "no target $target"; exit 1; }
 	done
@@ -127,6 +129,6 @@ setup() {
 
 @test "no document names a commit" {
 	cd "$top"
-	run grep -rnE '\b(47ae399|92190e2)' README.md lib man tests --include='*.md' --include='*.[1-9]'
+	run grep -rnE '\b(47ae399|92190e2|aa330d5f|bef8e5e5)' README.md lib man tests --include='*.md' --include='*.[1-9]'
 	[ "$status" -eq 1 ]
 }
