@@ -26,6 +26,7 @@ setup_file() {
 		'base fault json kv lockstep net node paxos plan preload proto raft store trace traffic wire'
 	build 92190e2 'raft-node paxos-node' 'base json kv node paxos raft store'
 	build aa330d5f 'raft-node paxos-node' 'layers.awk base core/kit core/paxos core/raft format/log node'
+	build bef8e5e5 'raft-node paxos-node' 'layers.awk base core/flow core/kit core/paxos core/raft format/log node'
 }
 
 # from COMMIT: that is the older release.

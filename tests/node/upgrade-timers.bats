@@ -152,7 +152,7 @@ reply() {
 }
 
 # mixed RELEASE RELEASE RELEASE [RELEASE] <REQUESTS: runs n1 to n3, and n4 as a node that can join.  n1 leads from second 2.
-# A release is `old`, `new`, or `downgraded`, which is new until the node restarts.
+# A release is `old`, `new`, `upgraded` (old until the node restarts) or `downgraded` (new until the node restarts).
 mixed() {
 	local release command id=0 nodes=()
 	for release; do
@@ -160,6 +160,7 @@ mixed() {
 		case $release in
 		old) command="bin='$older/bin'" ;;
 		new) command="bin='$today'" ;;
+		upgraded) command="bin='$older/bin'; mkdir started-$node-n$id 2>/dev/null || bin='$today'" ;;
 		downgraded) command="bin='$today'; mkdir started-$node 2>/dev/null || bin='$older/bin'" ;;
 		esac
 		command+="; exec \"\$bin/$node\" --data $node-n$id"
@@ -276,6 +277,54 @@ assert_names() {
 			assert_equal "$(reply 2 .type) $(reply 4 '.txn | map(.[3:])')" 'write_ok [[1],[3],[4]]'
 		done
 	done
+}
+
+# --- Timers that 0.4.0 has set ---
+
+# assert_remaining SECOND POSITION MS: that `get` of the transaction reports MS milliseconds, or up to 500 more.
+assert_remaining() {
+	local remaining
+	remaining=$(reply "$1" ".txn[$2][4]")
+	assert [ "$remaining" -ge "$3" ]
+	assert [ "$remaining" -le $(($3 + 500)) ]
+}
+
+# keeps_timers NODE: the timers start at second 2.  n2 loads them from a snapshot, and the others from their logs.
+keeps_timers() {
+	local get='"type":"txn","txn":[["get","long"],["get","short"]]' id second=4
+	node=$1
+	from bef8e5e5
+	{
+		request 2 n1 '"type":"txn","txn":[["w","long",1],["ttl","long",3600000],["w","short",2],["ttl","short",10000]]'
+		request 3 n2 '"type":"snapshot"'
+		for id in n2 n3 n1; do
+			request $((second++)) net "\"type\":\"crash\",\"node\":\"$id\""
+			request $((second++)) net "\"type\":\"restart\",\"node\":\"$id\""
+		done
+		request 10 n1 '"type":"transfer","to":"n2"'
+		request 11 n2 "$get"
+		request 13 n1 "$get"
+		request 14 n3 '"type":"status"'
+	} | mixed upgraded upgraded upgraded
+	assert_equal "$(reply 2 .type) $(reply 3 .type) $(reply 10 .type)" 'txn_ok snapshot_ok transfer_ok'
+	assert_equal "$(jq -r 'select(.src == "net").body.type' replies | paste -s -d ' ')" \
+		'crash_ok restart_ok crash_ok restart_ok crash_ok restart_ok'
+	assert_remaining 11 0 3590990
+	assert_remaining 11 1 990
+	assert_remaining 13 0 3588990
+	assert_equal "$(reply 13 '.txn | map(.[3])') $(reply 14 '[.keys, .timers]')" '[1,null] [1,1]'
+
+	echo "# 0.4.0 opens the directories again, with the remaining timer"
+	request 2 n1 "$get" | mixed old old old
+	assert_equal "$(reply 2 '.txn | [map(.[3]), .[0][4] > 3580000 and .[0][4] < 3591000]')" '[[1,null],true]'
+}
+
+@test "raft-node: timers of 0.4.0 keep their time and expire after a rolling upgrade, and survive a downgrade" {
+	keeps_timers raft-node
+}
+
+@test "paxos-node: timers of 0.4.0 keep their time and expire after a rolling upgrade, and survive a downgrade" {
+	keeps_timers paxos-node
 }
 
 # --- The example `database` ---

@@ -91,13 +91,13 @@ upgrade_with_locks() {
 	judge
 }
 
-# upgrade_and_downgrade NODE: from aa330d5f, which has a cluster id.  The upgrade keeps the id, and can be undone.
+# upgrade_and_downgrade NODE COMMIT VERSION: from a release that has a cluster id.  The upgrade keeps the id, and can be undone.
 # Each release sends the other a snapshot, and the cluster is healthy at each step.
 upgrade_and_downgrade() {
 	local id
-	from aa330d5f
+	from "$2"
 	begin "$1"
-	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node 0.3.0 $node 0.5.0"
+	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node $3 $node 0.5.0"
 	id=$(status n1 .cluster_id)
 	leads n1
 	away n2 "$today"
@@ -141,11 +141,19 @@ more_holders_than() {
 }
 
 @test "raft-node: a cluster upgrades from 0.3.0 under writes, and a node can be downgraded" {
-	upgrade_and_downgrade raft-node
+	upgrade_and_downgrade raft-node aa330d5f 0.3.0
 }
 
 @test "paxos-node: a cluster upgrades from 0.3.0 under writes, and a node can be downgraded" {
-	upgrade_and_downgrade paxos-node
+	upgrade_and_downgrade paxos-node aa330d5f 0.3.0
+}
+
+@test "raft-node: a cluster upgrades from 0.4.0 under writes, and a node can be downgraded" {
+	upgrade_and_downgrade raft-node bef8e5e5 0.4.0
+}
+
+@test "paxos-node: a cluster upgrades from 0.4.0 under writes, and a node can be downgraded" {
+	upgrade_and_downgrade paxos-node bef8e5e5 0.4.0
 }
 
 @test "the first add succeeds with a member down if all members have run for 2 s after an upgrade from 0.2.0" {
@@ -163,7 +171,7 @@ more_holders_than() {
 	done
 }
 
-@test "kv backup --check and --restore accept the backups of 0.2.0 and 0.3.0" {
+@test "kv backup --check and --restore accept the backups of 0.2.0, 0.3.0 and 0.4.0" {
 	local release registers
 	jq -c '{at: (2e9 + 2e8 * input_line_number), src: "c", dest: "n1", body: (. + {msg_id: input_line_number})}' >requests <<-'.'
 		{"type":"write","key":"x","value":1,"session":"s","seq":1}
@@ -171,7 +179,7 @@ more_holders_than() {
 		{"type":"propose","instance":"r","value":1}
 		{"type":"backup"}
 	.
-	for release in 92190e2 aa330d5f; do
+	for release in 92190e2 aa330d5f bef8e5e5; do
 		from $release
 		registers=
 		for node in raft-node paxos-node; do
