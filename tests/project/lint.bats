@@ -25,7 +25,7 @@ setup() {
 	touch .clang-tidy
 	echo bad >lib/old.c
 	seq 20 | sed 's/$/ bad/' >lib/moved.c
-	cp "$top/tests/tools/negations" tests/tools/
+	cp "$top"/tests/tools/{negations,sleeps} tests/tools/
 	echo true >tests/old.bats
 	git init -q .
 	commit
@@ -133,6 +133,15 @@ commit() {
 	assert_line --regexp '^tests/old.bats:1:1: '
 	assert_line --regexp '^tests/new.bats:1:1: '
 	assert_equal "${lines[-1]}" '0 passed, 2 failed'
+}
+
+@test "a bare sleep is refused in new bats and bash files under tests, and nowhere else" {
+	echo 'sleep 1' | tee tests/{old.bats,new.bats,new.bash} >lib/new.bash
+	echo 'sleep 1 # sleep: a reason' >tests/justified.bats
+	run -1 tests/tools/lint
+	assert_line --regexp '^tests/new.bats:1:1: bare '
+	assert_line --regexp '^tests/new.bash:1:1: bare '
+	assert_equal "${lines[-1]}" '2 passed, 2 failed'
 }
 
 @test "no new files at all are a failure, and so is a history that does not reach back" {
