@@ -380,7 +380,6 @@ snapshot_is_after() {
 @test "the directory of another protocol is exit 2" {
 	other=paxos-node
 	[ "$NODE" = raft-node ] || other=raft-node
-	command -v "$other" || skip "no $other"
 	"$other" "${alone[@]}" --data d </dev/null
 	contents d >before
 	run --separate-stderr timeout 300 "$NODE" "${alone[@]}" --data d </dev/null
