@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/eventually.bash
 
 kv() {
 	command kv -t 60s "$@"
@@ -33,10 +34,16 @@ lines() {
 	awk -v prefix="$1" -v n="$2" 'BEGIN { for (i = 1; i <= n; i++) printf "[\"%s%06d\",\"value %d\"]\n", prefix, i, i }'
 }
 
+# Sets `leader`. It fails during an election, or if the leader's status is late.
+find_leader() {
+	leader=$(kv status | jq -r 'select(.role == "leader").id' | head -n 1)
+	[ -n "$leader" ]
+}
+
 @test "what list --json prints is stored as it was, also while the leader crashes" {
 	local leader
 	lines crash/ 30000 >keys
-	leader=$(kv status | jq -r 'select(.role == "leader").id' | head -n 1)
+	eventually find_leader
 	{
 		head -n 15000 keys
 		kv net crash "$leader" >&2
@@ -85,17 +92,15 @@ kv: keys: all other lines up to 1999 are stored"
 	kv import <slow 3>&- &
 	exec 7>slow
 	echo '["slow",1]' >&7
-	until kv get slow 2>/dev/null; do
-		sleep 0.05
-	done
+	eventually kv get slow
 	exec 7>&-
 	wait $!
 }
 
 @test "a line whose key is a lock is named, and kv delete --prefix names it too" {
 	# shellcheck disable=SC2016  # for the shell that is started
-	run kv lock held/by -- sh -c 'echo "[\"held/a\",1]
-[\"held/by\",1]" | kv import; kv delete --prefix held/'
+	run kv lock --ttl 1m held/by -- sh -c 'echo "[\"held/a\",1]
+[\"held/by\",1]" | kv -t 60s import; kv -t 60s delete --prefix held/'
 	assert_failure 1
 	assert_line 'kv: <stdin>: none of lines 1 to 2 is stored: ["w","held/by",1]: the key is a lock'
 	assert_line --partial '["d","held/by"]: the key is a lock'
@@ -150,24 +155,6 @@ kv: keys: all other lines up to 1999 are stored"
 	assert [ "$all" -ge 3 ]
 	assert_equal "$(grep -cxFf sessions there)" "$all"
 	run -2 kv list --sessions PREFIX
-}
-
-# A node keeps no answer above a megabyte, and that of a txn has the values in it.
-@test "a long value is stored although the answer is lost" {
-	netfault -n 1 --client-links --listen unix:lossy -- "${NODE:-raft-node}" --volatile 2>lossy.err 3>&- &
-	local pid=$!
-	kv -s unix:lossy wait leader
-	jq -nc '["long", 2000000 * "x"]' >long
-	for options in '' --operations; do
-		kv -s unix:lossy net link 'n1>client' loss=1 for 300ms
-		[ -z "$options" ] || sed -i 's/^\["long"/["w","long"/' long
-		# kv allows 20 s for the transfer of this request and its reply before it retries.
-		run kv -s unix:lossy -t 120s import $options --if '["missing","owner"]' long
-		assert_success
-	done
-	kv -s unix:lossy get long >there
-	kill "$pid"
-	assert_equal "$(wc -c <there)" 2000001
 }
 
 @test "import exits 1 when the nodes reject its first request as malformed and others are in flight" {

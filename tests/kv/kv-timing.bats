@@ -199,6 +199,28 @@ load ../node/timing.bash
 	jq .index events | sort -cn
 }
 
+# A node does not store a reply above a megabyte, and the reply to a txn contains the values.
+@test "import stores a long value although the first reply is lost" {
+	jq -nc '["long", 2000000 * "x"]' >pair
+	jq -nc '["w", "other", 2000000 * "x"]' >operation
+	with_cluster -n 1 --client-links -- "$NODE" --volatile <<-'END'
+		for input in pair '--operations operation'; do
+			kv net link 'n1>client' loss=1 for 300ms
+			SECONDS=0
+			# kv allows 20 s for the transfer of this request and its reply before it retries.
+			kv -t 120s import --if '["missing","owner"]' $input
+			((SECONDS >= 10)) || fail "no retry: $input"
+		done
+		kv get long other >values
+	END
+	assert_equal "$(wc -c <values)" 4000002
+}
+
+@test "wait caught-up for an unknown node exits 2 and lists the nodes" {
+	with_cluster <<<'kv wait --timeout 1200ms caught-up n7 2>errors || echo $? >>errors'
+	assert_equal "$(cat errors)" "kv: cannot wait: there is no node 'n7', only n1, n2 and n3"$'\n2'
+}
+
 @test "kv leaves a follower whose lines to the other nodes are lost" {
 	head -c 1000000 /dev/zero | tr '\0' x >value
 	with_cluster <<-'END'

@@ -311,9 +311,6 @@ lines_come() {
 	run bash -c "kv status | jq '.last_applied >= $want'"
 	assert_output $'true\ntrue\ntrue'
 	kv wait caught-up n1
-	run --separate-stderr kv wait --timeout 1200ms caught-up n7
-	assert_failure 2
-	assert_equal "$stderr" "kv: cannot wait: there is no node 'n7', only n1, n2 and n3"
 }
 
 @test "wait: whichever node is asked" {
