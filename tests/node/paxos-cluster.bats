@@ -10,18 +10,6 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-# For a leader that could not be elected again: a stall of a busy machine must not depose it.
-steady=(--election-timeout 5s-6s --heartbeat 50ms)
-
-# crash_but NAME...: all others die.
-crash_but() {
-	local name others=()
-	for name in $(cluster_nodes); do
-		[[ " $* " == *" $name "* ]] || others+=("$name")
-	done
-	node_crash "${others[@]}"
-}
-
 @test "one node alone decides at once, and again after a restart" {
 	start 1
 	write n1 1
@@ -57,31 +45,6 @@ crash_but() {
 	assert_has "$follower" 1 2
 }
 
-@test "4 of 5 promise, 2 of 5 accept: writes go on while the leader and one more live, and nobody else is elected then" {
-	start_voting 5 --quorum1 4 --quorum2 2 --request-timeout 1s "${steady[@]}"
-	write n1 1
-	cluster_wait_leader n1 n2 n3 n4 n5
-	follower=${followers[0]}
-	crash_but "$leader" "$follower"
-	write "$leader" 2
-	assert_has "$leader" 1 2
-	assert_has "$follower" 2
-	# Four have to promise, and there are not so many.
-	node_crash "$leader"
-	ask "$follower" '{"type":"write","key":"k3","value":3}'
-	assert_error 0 11
-	dead=$leader
-	node_restart "${followers[1]}" "${followers[2]}"
-	# Three, and still not enough.
-	ask "$follower" '{"type":"write","key":"k3","value":3}'
-	assert_error 0 11
-	node_restart "$dead"
-	write "$follower" 3
-	for name in "$follower" "$dead"; do
-		assert_has "$name" 1 2 3
-	done
-}
-
 @test "2 of 5 promise, 4 of 5 accept: a leader is found by two, and chooses nothing without four" {
 	start_voting 5 --quorum1 2 --request-timeout 1s --election-timeout 500ms-1s --heartbeat 50ms
 	write n1 1
@@ -107,22 +70,13 @@ crash_but() {
 	assert_success
 }
 
-@test "a grid of six: a column's death stops the leader's election, a row's the writes; the rest goes on" {
+@test "a grid of six accepts writes, and none without one of its rows" {
 	printf 'n1 n2\nn3,n4\n# the third\nn5\tn6\n' >grid
-	start_voting 6 --quorum-grid "$PWD/grid" --request-timeout 1s "${steady[@]}"
+	start_voting 6 --quorum-grid "$PWD/grid" --request-timeout 1s
 	write n1 1
-	cluster_wait_leader n1 n2 n3 n4 n5 n6
-	# One of each row, the leader among them.
-	left=("$leader")
-	for row in 'n1 n2' 'n3 n4' 'n5 n6'; do
-		[[ " $row " == *" $leader "* ]] || left+=("${row% *}")
-	done
-	crash_but "${left[@]}"
-	write "$leader" 2
-	assert_has "${left[1]}" 1 2
-	# Without one of its rows nothing is chosen.
-	node_crash "${left[1]}"
-	ask "$leader" '{"type":"write","key":"k3","value":3}'
+	assert_has n6 1
+	node_crash n3 n4
+	ask n1 '{"type":"write","key":"k2","value":2}'
 	assert_error 0 11
 }
 

@@ -97,3 +97,49 @@ write_reads() {
 		kv -t 6s --to n2 change r
 	END
 }
+
+# with_quorums COUNT [OPTION...] <SCRIPT: the script starts when all nodes vote and n1 leads.
+# `refused NODE` checks that a write at that node times out or finds no leader.
+with_quorums() {
+	{
+		cat <<-'END'
+			crash() { for node; do kv net crash $node; done; }
+			refused() { kv -t 3s --to $1 put k3 3 && fail "$1 has accepted a write" || test $? = 4; }
+			all_vote() { kv status >statuses && ! grep -q '"votes":false' statuses; }
+			eventually all_vote
+			kv transfer n1
+			kv --to n1 put k1 1
+		END
+		cat
+	} | with_cluster -n "$1" --no-hints -- paxos-node --data '{id}' --request-timeout 1s "${@:2}"
+}
+
+# In this test and the next, no other leader can be elected, so a stall of the machine would end the writes.
+@test "4 of 5 promise, 2 of 5 accept: the leader and one follower accept writes, and an election needs four nodes" {
+	with_quorums 5 --quorum1 4 --quorum2 2 <<-'END'
+		crash n3 n4 n5
+		kv --to n1 put k2 2
+		kv --to n1 get k1 k2 >values
+		kv --to n2 get k2 >>values
+		crash n1
+		refused n2
+		for node in n3 n4; do kv net restart $node; done
+		refused n2
+		kv net restart n1
+		kv -t 20s --to n2 put k3 3
+		for node in n2 n1; do kv --to $node get k1 k2 k3; done >>values
+	END
+	assert_equal "$(xargs <values)" '1 2 2 1 2 3 1 2 3'
+}
+
+@test "a grid of six accepts writes while the leader and one node of each other row are up" {
+	printf 'n1 n2\nn3 n4\nn5 n6\n' >grid
+	with_quorums 6 --quorum-grid grid <<-'END'
+		crash n2 n4 n6
+		kv --to n1 put k2 2
+		kv --to n3 get k1 k2 >values
+		crash n3
+		refused n1
+	END
+	assert_equal "$(xargs <values)" '1 2'
+}
