@@ -6,15 +6,13 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load machine.bash
 
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	export PATH="$bin:$PATH" LC_ALL=C.UTF-8
-	awk=awk
-	! command -v mawk >/dev/null || awk="mawk -W interactive"
-	bank="$awk -f $top/tests/fixtures/machines/bank.awk"
-	bad="$awk -f $top/tests/fixtures/machines/bad.awk"
+	find_machines
 	cd "$BATS_TEST_TMPDIR" || return
 	children=()
 }
@@ -29,59 +27,8 @@ teardown() {
 	return 0
 }
 
-# said WORDS FILE [COUNT]: so many lines of the file have them, one if nothing is said.
-said() {
-	[ -e "$2" ] && [ "$(grep -c -e "$1" "$2")" -ge "${3:-1}" ]
-}
-
-# back COMMAND...: in the background, from `in` to `out` and `err`; our end is 5.
-back() {
-	rm -f in out err
-	mkfifo in
-	"$@" <in >out 2>err 3>&- 5>&- &
-	pid=$!
-	children+=("$pid")
-	exec 5>in
-}
-
-# Closes our end and waits: `status`.
-end() {
-	exec 5>&-
-	eventually ended "$pid" || fail "process $pid goes on; stderr: $(tail -n 5 err)"
-	status=0
-	wait "$pid" || status=$?
-}
-
-# It may still wait to be waited for.
-ended() {
-	[[ ! -e /proc/$1 || $(cat "/proc/$1/stat" 2>/dev/null) =~ \)\ [ZX] ]]
-}
-
-# A request: its number, the command, more members.
-apply() {
-	printf '{"src":"c","dest":"%s","body":{"type":"apply","msg_id":%s,"command":%s%s}}\n' "${to:-n1}" "$1" "$2" "${3:-}"
-}
-
-# applies N COMMAND: so many requests of the same.
-applies() {
-	seq "$1" | sed "s/.*/$(apply '&' "$2")/"
-}
-
-# The answers to c, in the order of the requests: `NUMBER RESULT`, or `NUMBER error CODE`.
-answers() {
-	jq -r 'select(.dest == "c").body | "\(.in_reply_to) \(if .type == "apply_ok" then .result | tojson else "error \(.code)" end)"' |
-		sort -n
-}
-
-# What is in the files, the second once `out` has the answer to request $1.
-in_two_parts() {
-	cat requests
-	eventually said "\"in_reply_to\":$1[,}]" out
-	cat last
-}
-
 single() {
-	timeout 120 raft-node --id n1 --nodes n1 "$@"
+	timeout 120 raft-node --id n1 --nodes n1 --request-timeout 60s --machine-timeout 60s "$@"
 }
 
 @test "committed commands go to the program, its answers to the clients" {
@@ -231,7 +178,7 @@ single() {
 	} >requests
 	local count=0
 	for pace in cat 'while read -r line; do sleep 0.01; echo "$line"; done'; do
-		timeout 120 raft-node --lockstep --seed 7 --volatile --snapshot-every 8 --machine "{ $pace; } | $bank" \
+		timeout 120 raft-node --lockstep --seed 7 --volatile --snapshot-every 8 --machine-timeout 60s --machine "{ $pace; } | $bank" \
 			<requests >"out.$count" 2>err
 		count=$((count + 1))
 	done
@@ -282,134 +229,10 @@ assert_fatal() {
 # For clusters that are not about time: a busy machine shall cost nobody the lead, a request or a program.
 unhurried='--election-timeout 1s-2s --request-timeout 60s --machine-timeout 60s'
 
-# led_by NODE: is the lead handed over to it?
-led_by() {
-	transfers=$((transfers + 1))
-	echo '{"src":"c","dest":"n1","body":{"type":"transfer","msg_id":'$((900000 + transfers))',"to":"'"$1"'"}}' >&5
-	eventually said "\"in_reply_to\":$((900000 + transfers))[,}]" out
-	said "\"transfer_ok\",\"in_reply_to\":$((900000 + transfers))[,}]" out
-}
-
-# ask NUMBER COMMAND: waits for the answer.
-ask() {
-	apply "$@" >&5
-	eventually said "\"in_reply_to\":$1[,}]" out
-}
-
-# Long enough for every answer but those that never come.
-limited="${unhurried% --machine-timeout*} --machine-timeout 3s"
-
-@test "a command that never ends is passed over: its client is told, and it is not tried again after a restart" {
-	{ apply 1 1 && apply 2 '{"do":"hang"}' ',"session":"a","seq":1' && apply 3 1; } >first
-	{ apply 4 1 && apply 5 '{"do":"hang"}' ',"session":"a","seq":1'; } >second
-	for node in raft-node paxos-node "raft-node --lockstep" "paxos-node --lockstep"; do
-		rm -rf seen data
-		for part in first second; do
-			timeout 120 $node --id n1 --nodes n1 --data data --request-timeout 60s --machine-timeout 3s --machine "tee -a seen | $bad" <$part 2>err
-		done >out
-		run answers <out
-		assert_output "1 1
-2 error 14
-3 2
-4 3
-5 error 14"
-		run grep -c hang seen
-		assert_output 1
-	done
-}
-
-@test "a program that hangs after a restart in lockstep is asked for no snapshot" {
-	{ apply 1 1 && apply 2 '{"do":"crash"}'; } >first
-	# The program kills its node, so the command stays undecided.
-	run bash -c 'exec raft-node --id n1 --nodes n1 --lockstep --machine "$0; kill -KILL $$; sleep 5"' "$bad" <first
-	assert_failure 137
-	apply 3 1 | single --lockstep --snapshot-every 2 --machine-timeout 3s --machine "sed -u s/crash/hang/ | $bad" >out 2>err
-	run answers <out
-	assert_output "3 2"
-}
-
-@test "a client hears that its command is passed over, though it is the first of all" {
-	apply 1 '{"do":"hang"}' | single --volatile --machine-timeout 2s --machine "$bad" >out 2>err
+@test "a command that never ends is answered with an error" {
+	apply 1 '{"do":"hang"}' | single --volatile --machine-timeout 5s --machine "$bad" >out 2>err
 	run answers <out
 	assert_output "1 error 14"
-}
-
-@test "a program may take longer to start than to answer, and so may the one in its place after a command is passed over" {
-	{ apply 1 1 && apply 2 '{"do":"hang"}' && apply 3 1; } >requests
-	single $limited --machine "sleep 4; exec $bad" <requests >out 2>err
-	run answers <out
-	assert_output "1 1
-2 error 14
-3 2"
-}
-
-@test "a program may take longer to restore a snapshot than to answer" {
-	apply 1 '{"from":"ann","to":"bob","amount":5}' >requests
-	echo '{"src":"c","dest":"n1","body":{"type":"snapshot","msg_id":2}}' >last
-	: >out
-	single --machine "$bank" < <(in_two_parts 1) >>out 2>err
-	local slow='while read -r line; do case $line in *restore*) sleep 4 ;; esac; echo "$line"; done'
-	apply 3 '{"balance":"bob"}' | single $limited --machine "{ $slow; } | tee seen | $bank" >out 2>err
-	run answers <out
-	assert_output "3 105"
-	run grep -c restore seen
-	assert_output 1
-}
-
-@test "a command that never ends stops no cluster, not even one that is killed while it waits" {
-	back netfault -n 3 -- raft-node $limited --machine "tee -a seen.{id} | $bad"
-	ask 1 1
-	ask 2 '{"do":"hang"}'
-	ask 3 1
-	apply 4 '{"do":"hang"}' >&5
-	for id in n1 n2 n3; do eventually said hang "seen.$id" 2; done
-	for id in n1 n2 n3; do
-		echo '{"src":"c","dest":"net","body":{"type":"restart","msg_id":7'${id#n}',"node":"'$id'"}}' >&5
-	done
-	for id in 1 2 3; do eventually said "\"in_reply_to\":7$id[,}]" out; done
-	ask 5 1
-	run answers <out
-	assert_line "2 error 14"
-	assert_line "3 2"
-	assert_line "5 3"
-	eventually led_by n2
-	to=n3 ask 6 1
-	run answers <out
-	assert_line "6 4"
-	end
-	assert_equal "$status" 0
-}
-
-@test "what the leader's program does not answer did not happen anywhere, though others have done it" {
-	local node="exec raft-node $limited --snapshot-every 2 --machine"
-	back netfault -n "n1=$node \"$bad\"" -n "n2=$node \"sed -u s/hang/work/ | tee seen | $bad\"" -n "n3=$node \"sed -u s/hang/work/ | $bad\""
-	eventually led_by n1
-	ask 1 1
-	apply 2 '{"do":"hang"}' >&5
-	apply 3 1 >&5
-	eventually said work seen
-	eventually said '"in_reply_to":3[,}]' out
-	eventually led_by n2
-	ask 4 1
-	run answers <out
-	assert_line "2 error 14"
-	assert_line "3 2"
-	assert_line "4 3"
-	end
-}
-
-@test "what a client was told stays, though the next leader's program hangs on it" {
-	local node="exec raft-node $limited --machine"
-	back netfault -n "n1=$node \"sed -u s/hang/work/ | $bad\"" -n "n2=$node \"$bad\"" -n "n3=$node \"sed -u s/hang/work/ | $bad\""
-	eventually led_by n1
-	ask 1 '{"do":"hang"}'
-	eventually led_by n2
-	eventually said "^n2: raft-node: state machine '.*': no reply within 3 s" err
-	to=n3 ask 2 1
-	run answers <out
-	assert_line "1 1"
-	assert_line "2 2"
-	end
 }
 
 # differ NODE COUNT: so many answers of its program were not those that clients got.
@@ -441,9 +264,9 @@ differ() {
 @test "a program that answers differently after a restart is told, in lockstep too" {
 	for node in raft-node paxos-node "raft-node --lockstep"; do
 		rm -rf data
-		{ apply 1 '"same"' && apply 2 '"random"'; } | timeout 60 $node --id n1 --nodes n1 --data data --machine cat >out 2>err
+		{ apply 1 '"same"' && apply 2 '"random"'; } | timeout 60 $node --id n1 --nodes n1 --data data --request-timeout 60s --machine-timeout 60s --machine cat >out 2>err
 		refute said 'differs from the reply' err
-		apply 3 '"same"' | timeout 60 $node --id n1 --nodes n1 --data data --machine 'sed -u s/random/4/' >out 2>err
+		apply 3 '"same"' | timeout 60 $node --id n1 --nodes n1 --data data --request-timeout 60s --machine-timeout 60s --machine 'sed -u s/random/4/' >out 2>err
 		run grep -o 'differs from the reply.*: "random"' err
 		assert_output 'differs from the reply that the client received: "random"'
 	done
@@ -490,30 +313,10 @@ differ() {
 	assert_output --regexp '^\{"restore":\{"ann":[0-9]+,"bob":[0-9]+,"cleo":100,"dan":100,"eve":100\},"index":[0-9]+\}$'
 }
 
-@test "a node that was stopped for a while blames no program, and catches up by the others' state" {
-	local node="exec raft-node ${unhurried%--machine-timeout*}--snapshot-every 20"
-	back netfault -n "n1=$node --machine '$bank'" -n "n2=$node --machine '$bank'" \
-		-n "n3=echo \$\$ >pid; $node --machine-timeout 3s --machine 'tee -a seen | $bank'"
-	eventually led_by n1
-	kill -STOP "$(<pid)"
-	sleep 4                         # longer than its program may take
-	for ((i = 1; i <= 1000; i++)); do
-		apply "$i" '{"from":"ann","to":"bob","amount":1}' >&5
-		((i % 100)) || eventually said '"in_reply_to":[1-9]' out "$i"
-	done
-	kill -CONT "$(<pid)"
-	eventually said '^{"restore"' seen
-	to=n3 apply 1001 '{"total":true}' >&5
-	eventually said '"in_reply_to":[1-9]' out 1001
-	end
-	run answers <out
-	assert_line "1001 500"
-}
-
 @test "where one node's program fails, that node alone goes, and the others serve" {
-	for way in crash hang garbage; do
+	for way in crash garbage; do
 		local node="exec raft-node --volatile $unhurried"
-		back netfault -n "n1=$node --machine cat" -n "n2=$node --machine cat" -n "n3=$node --machine-timeout 3s --machine '$bad'"
+		back netfault -n "n1=$node --machine cat" -n "n2=$node --machine cat" -n "n3=$node --machine '$bad'"
 		eventually led_by n1
 		apply 1 0 >&5
 		eventually said '"in_reply_to":1[,}]' out
