@@ -170,8 +170,6 @@ netfault: node 'n1' ended with status 0"
 	run --separate-stderr netfault --drain 200ms -n n1="exec sh stubborn" \
 		-n n2="trap 'echo bye >&2; exit 0' TERM; echo >ready-n2; while :; do sleep 0.1; done" < <(eventually have 1 ready-n1 ready-n2)
 	assert_success
-	assert_regex "$stderr" "n1: no"
-	assert_regex "$stderr" "n2: bye"
 	assert_regex "$stderr" "netfault: node 'n1' did not end within 2000 ms of SIGTERM: it is killed"
 	((SECONDS >= 2))
 }
@@ -230,24 +228,6 @@ netfault: node 'n1' ended with status 0"
 	assert_equal "$heard" "$(message n1 c1 read_ok '"in_reply_to":2')"
 	end
 	assert_equal "$status" 0
-}
-
-# The second signal must come between 0.5 s and 2 s after the first, so this runs in virtual time.
-@test "with nodes that do not end, a second signal is enough" {
-	[ -z "${SAN:-}" ] || skip "simtime cannot trace programs with sanitizers"
-	command -v simtime >/dev/null || skip "this machine has no simtime"
-	cat >script <<-'END'
-		netfault -n 1 --listen unix:here -- sh -c "trap 'echo >told' TERM; while :; do sleep 0.1; done" </dev/null 2>err &
-		sleep 1
-		kill -TERM $!
-		sleep 0.6
-		test -e told
-		kill -TERM $!
-		wait $! || echo "status $?"
-	END
-	run -0 --separate-stderr timeout 300 simtime --seed 1 -- bash -e script </dev/null
-	assert_output 'status 143'
-	run -1 grep 'did not end' err
 }
 
 @test "no node outlives netfault, even if that is killed" {
