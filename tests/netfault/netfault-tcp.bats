@@ -40,15 +40,22 @@ client() {
 	timeout "$patience" socat -t "$patience" - "TCP:127.0.0.1:$port"
 }
 
-# Below those that the system gives to clients.
-free_port() {
-	at=$((20000 + RANDOM % 12000))
-	! (: <"/dev/tcp/127.0.0.1/$at") 2>/dev/null
+# Sets `at` to a port that the kernel gives to no other process during the test. The port is bound and refuses connections,
+# so a server with SO_REUSEADDR can still listen on it.
+reserve_port() {
+	# shellcheck disable=SC2016 # Perl's variables
+	perl -MIO::Socket::INET -e '$| = 1;
+		my $socket = IO::Socket::INET->new(LocalAddr => "127.0.0.1", Proto => "tcp", ReuseAddr => 1) or die $!;
+		print $socket->sockport, "\n";
+		sleep' >reserved 5>&- 3>&- &
+	pids+=("$!")
+	eventually test -s reserved
+	at=$(<reserved)
 }
 
 # The answer comes once the client has said all, and is read slowly.
 passes_whole() {
-	client <sent | { sleep 0.2; cat; } >got
+	client <sent | { sleep 0.2; cat; } >got        # sleep: a slow reader, and any delay must pass
 	assert_equal "$(head -n 1 got)" "$(sha256sum <sent)"
 	assert_equal "$(tail -n +2 got | tr -d x | wc -c) $(wc -c <got)" "0 20000068"
 	kill "$pid"
@@ -68,7 +75,7 @@ passes_whole() {
 @test "ten thousand connections at once, and bytes on all of them" {
 	local at most=10000
 	(($(ulimit -Hn) >= 10100)) || most=$(($(ulimit -Hn) - 100))
-	eventually free_port
+	reserve_port
 	wire "127.0.0.1:$at"
 	run timeout 120 "$BATS_FILE_TMPDIR/bin/connections" asks "$most" 0 "$port" "$at"
 	assert_success
@@ -85,7 +92,7 @@ spent() {
 }
 
 @test "each side hears how the other one ends, and what waits takes no processor time" {
-	eventually free_port
+	reserve_port
 	wire "127.0.0.1:$at"
 	run timeout 120 python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/ends.py" "$port" "$at"
 	assert_success
@@ -123,7 +130,7 @@ spent() {
 @test "an address that cannot be had ends it at once, with a line that names it" {
 	behind cat
 	wire unix:server
-	eventually free_port
+	reserve_port
 	local wrong=(
 		"--tcp $port=localhost:1" "cannot listen at '127.0.0.1:$port': Address already in use"
 		"--tcp $at=localhost:$at" "cannot listen at '127.0.0.1:$at': this is the server's own address"
