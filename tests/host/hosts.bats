@@ -72,7 +72,7 @@ nothing() {
 		--time 26s --history history -o speed"' >/dev/null &
 	on admin 'until [ -s ~alice/history ]; do sleep 0.1; done; ip link set n2 down'
 	on n1 "$clients put while away"
-	sleep 20
+	sleep 20        # sleep: the length of the outage, which may be longer
 	on admin 'ip link set n2 up'
 	back=$SECONDS
 	until on n1 "$clients --to n2 -t 500ms get while" 2>/dev/null; do

@@ -101,8 +101,7 @@ setup_file() {
 @test "stdout waits for its reader, however many replies are unread" {
 	{ printf 'SET k %060000d\n' 0 && printf 'GET k\n%.0s' {1..1300}; } >commands
 	set -o pipefail
-	# The pause is longer than a socket's client may stall.
-	kv-redis -t 60s <commands | { sleep 1.5 && wc -c; } >bytes
+	kv-redis -t 60s <commands | { sleep 1.5 && wc -c; } >bytes       # sleep: any stall longer than a socket's client is allowed
 	assert_equal "$(<bytes)" $((5 + 1300 * 60010))
 }
 

@@ -176,7 +176,7 @@ $told"
 	END
 	for service in '-n lin-kv=raft-node' '--group lin-kv=3 raft-node'; do
 		run --separate-stderr netfault --virtual --scratch --maelstrom --seed 1 -n 1 "${service%% *}" "${service#* }" -- \
-			perl "$PWD/asks" < <(sleep 0; echoes n0 1)
+			perl "$PWD/asks" < <(echoes n0 1)
 		assert_success
 		assert_output --regexp '"in_reply_to":1,"by":"lin-kv'
 	done

@@ -170,7 +170,7 @@ netfault: lines lost: 1 for nobody"
 			message c1 n4 read '"x":1'
 			((i % 3)) || message c1 net forget '"node":"n4"'
 		done
-		((i % 10)) || sleep 0.01
+		((i % 10)) || sleep 0.01        # sleep: varies the interleaving, and any interleaving must pass
 	done >&7
 	eventually nodes_are n1 n4
 	tell "$(message c1 n4 read '"msg_id":1')"

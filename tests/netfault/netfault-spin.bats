@@ -111,9 +111,7 @@ waker() {
 		select undef, undef, undef, 0.001;
 		print qq({"src":"$ARGV[0]","dest":"net","body":{"type":"idle","wake":$wake}}\n) }' '{id}' </dev/null 2>err 3>&- &
 	pid=$!
-	for _ in $(seq 600); do
-		[ -s err ] || sleep 0.1
-	done
+	eventually test -s err
 	kill "$pid"
 	wait "$pid" || true
 	assert_regex "$(<err)" "^netfault: node 'n[12]' polls or computes between its turns, .* block on stdin, in every thread$"

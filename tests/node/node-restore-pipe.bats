@@ -39,7 +39,7 @@ assert_refused() {
 	assert_equal "$(ls -A new)" d
 	mkfifo fifo
 	mkdir empty
-	{ head -c 5 backup && sleep 0.1 && tail -c +6 backup; } >fifo 3>&- &
+	{ head -c 5 backup && sleep 0.1 && tail -c +6 backup; } >fifo 3>&- &       # sleep: invites a short read; any delay must pass
 	restore fifo empty
 	assert_restored
 	assert_equal "$(find empty -name '.*')" ''
@@ -148,7 +148,7 @@ assert_refused() {
 	children+=("$!")
 	eventually listening own.s
 	assert_equal "$(at_cluster own get k9)" 9
-	exec 5< <(while read -r line; do echo "$line" && sleep 0.02; done <backup)
+	exec 5< <(while read -r line; do echo "$line" && sleep 0.02; done <backup)     # sleep: a slow writer; any pace must pass
 	for id in n1 n2 n3; do
 		"$NODE" --id $id --nodes n1,n2,n3 --data new/$id --restore /dev/fd/5 </dev/null >/dev/null 2>>err 3>&- &
 		sharing+=("$!")

@@ -93,7 +93,8 @@ teardown() {
 @test "input comes line by line, however quickly it does, to whoever waits for it" {
 	printf '%s\n' a b c >lines
 	for pause in 0 0.2; do
-		run timeout -k 2 60 simtime -- python3 "$BATS_FILE_TMPDIR/ticks.py" < <(while read -r line; do sleep $pause; echo "$line"; done <lines)
+		run timeout -k 2 60 simtime -- python3 "$BATS_FILE_TMPDIR/ticks.py" \
+			< <(while read -r line; do sleep $pause; echo "$line"; done <lines)     # sleep: any pace must give the same output
 		assert_success
 		assert_output $'A 1\nB 2\nC 3'
 	done
@@ -163,12 +164,12 @@ child.wait()' "$BATS_FILE_TMPDIR/ticks.py"
 }
 
 @test "a lock that a process outside has is waited for in real time" {
-	flock lock sh -c 'echo held; read -r x' >held < <(eventually grep -q ready told; sleep 0.2) &
+	flock lock sh -c 'echo held; read -r x' >held < <(eventually grep -qs 'waits for a lock' errors) &
 	pids+=($!)
 	eventually test -s held
-	run --separate-stderr timeout -k 2 60 simtime -- bash -c 'echo ready >told; flock lock true && ((SECONDS < 3600)) && echo mine'
-	assert_output mine
-	assert_regex "$stderr" '^simtime: this run is not repeatable: it waits for a lock that process [0-9]+ has, which is outside$'
+	timeout -k 2 120 simtime -- bash -c 'flock lock true && ((SECONDS < 3600)) && echo mine' >out 2>errors
+	assert_equal "$(cat out)" mine
+	assert_regex "$(cat errors)" '^simtime: this run is not repeatable: it waits for a lock that process [0-9]+ has, which is outside$'
 }
 
 @test "a terminal: what is typed comes when it is typed" {
