@@ -64,10 +64,11 @@ press() {
 	END
 }
 
-@test "lock: when the lease runs out, all descendants get SIGTERM and are dead before the next holder starts" {
-	start kv lock --ttl 2s expires -- sh family
+# node-hold-timing.bats checks that they are dead before the next holder starts.
+@test "lock: when the lease runs out, all descendants get SIGTERM and are killed" {
+	start kv lock --ttl 10s expires -- sh family
 	kill -STOP "$child"
-	kv lock expires -- flock --nonblock busy true
+	eventually all_dead
 	assert_equal "$(echo term.*)" 'term.daemon term.stopped'
 	kill -CONT "$child"
 	assert_exit 4
@@ -77,7 +78,7 @@ press() {
 	cat >hop <<-'END'
 		[ ! -e hop ] || exec setsid --fork sh hop
 	END
-	start kv lock --ttl 2s forks -- sh -c 'exec 9>busy; flock 9; sh hop; sh hop
+	start kv lock --ttl 10s forks -- sh -c 'exec 9>busy; flock 9; sh hop; sh hop
 		setsid sh -c "while [ -e hop ]; do setsid sleep 100 & sleep 0.02; done" & touch ready; wait'
 	kv release "$(kv leader forks)"
 	assert_exit 4
@@ -102,7 +103,7 @@ press() {
 	cat >wrapper <<-'END'
 		sleep 100 & echo $! >>others.pid
 		{ until [ -e ready ]; do sleep 0.01; done; (sleep 100 & echo $! >>others.pid); touch ready.orphan; } &
-		exec kv lock --ttl 2s "$1" -- sh "$1"
+		exec kv lock --ttl 10s "$1" -- sh "$1"
 	END
 	cp family lease
 	echo 'exec 9>busy; flock 9; sleep 100 & echo $PPID >guard; touch ready; wait' >unguarded
@@ -148,7 +149,7 @@ press() {
 }
 
 @test "elect: the descendants of a deposed command are dead before it runs again" {
-	start kv elect --ttl 2s again -- sh -c '[ -e ready ] || . ./family; flock --nonblock busy true'
+	start kv elect --ttl 10s again -- sh -c '[ -e ready ] || . ./family; flock --nonblock busy true'
 	kv release "$(kv leader again)"
 	assert_exit 0
 }

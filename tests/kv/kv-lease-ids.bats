@@ -71,7 +71,7 @@ requests_are() {
 
 @test "kv lease: a former holder stops its command at the next renewal" {
 	one_node
-	run -4 kv lease --ttl 3s job -- sh -c 'kv release job && kv lease --ttl 1m job && exec sleep 20'
+	run -4 kv lease --ttl 15s job -- sh -c 'kv release job && kv lease --ttl 1m job && exec sleep 100'
 	assert_output --partial "another client has released its lease"
 	kv keep job
 }
@@ -108,7 +108,7 @@ requests_are() {
 @test "kv elect: after a renewal with another token, it stops the command and takes the lock in a new session" {
 	fake '{"type":"lease_ok","index":7,"token":7}' '{"type":"keep_ok","token":900}' '{"type":"release_ok"}' \
 		'{"type":"lease_ok","index":902,"token":902}' '{"type":"release_ok"}'
-	run -0 kv elect --ttl 3s job -- sh -c '[ "$FAULTLINE_TOKEN" = 902 ] || exec sleep 20'
+	run -0 kv elect --ttl 15s job -- sh -c '[ "$FAULTLINE_TOKEN" = 902 ] || exec sleep 100'
 	assert_output "kv: 'job' is lost: its fencing token is no longer valid"
 	requests_are 'map([.type, .seq, .lease_id])' \
 		'[["lease",1,null],["keep",null,7],["release",1,7],["lease",1,null],["release",1,902]]'

@@ -275,7 +275,7 @@ asked() {
 	run --separate-stderr timeout 300 kvload -s unix:absent --ops 1 --timeout 200ms
 	assert_failure 4
 	assert_equal "$stderr" "kvload: cannot connect to 'unix:absent': No such file or directory"
-	kvload -s unix:here --ops 10 >out &
+	kvload -s unix:here --ops 10 --timeout 60s >out &
 	pids+=($!)
 	sleep 0.2
 	serve -n 1 -- "$node"

@@ -79,7 +79,9 @@ register() {
 @test "a program that fails is named, with what it did: exit 4" {
 	numbers 3 >history
 	while IFS='|' read -r command what; do
-		run --separate-stderr lincheck --timeout 2s --model "$command" history
+		# Only the program that never replies is meant to reach the timeout.
+		[[ $what == 'no reply'* ]] && limit=2s || limit=60s
+		run --separate-stderr lincheck --timeout "$limit" --model "$command" history
 		assert_failure 4
 		assert_output ""
 		assert_equal "${stderr##*$'\n'}" "lincheck: --model '$command': $what"

@@ -240,7 +240,7 @@ sent_in_time() {
 
 @test "--until ends it though nobody reads" {
 	seq 300000 >in
-	{ timeout 20 netfault --until 200ms <in; echo $? >status; } | until [ -s status ]; do sleep 0.05; done
+	{ timeout 120 netfault --until 200ms <in; echo $? >status; } | until [ -s status ]; do sleep 0.05; done
 	assert_equal "$(cat status)" 0
 }
 

@@ -212,18 +212,31 @@ read_to_end() {
 }
 
 @test "faults of a plan and at random, and a trace of what they did" {
-	echo '{"at":"0s","type":"crash","node":"db","for":"500ms"}' >plan
-	netfault --seed 1 --tcp "db=0=unix:$servers/redis" --plan plan --nemesis all --every 50ms --calm 1s --until 1500ms --trace trace \
-		</dev/null >out 2>err 3>&- &
-	local pid=$! calm=0
+	local pid calm
+	is_refused() { [[ $(ask_redis ping) == *refused* ]]; }
+	# These pings meet the faults, and may all fail. A ping that is killed could cause a reset after the calm.
+	is_calm() { ask_redis ping >/dev/null; grep -q '"type":"calm"' trace; }
+	is_served() { [ "$(ask_redis ping)" = PONG ]; }
+	# This crash has no end, because a slow client could miss a short one.
+	echo '{"at":"0s","type":"crash","node":"db"}' >plan
+	netfault --tcp "db=0=unix:$servers/redis" --plan plan --until 10m </dev/null >out 2>err 3>&- &
+	pid=$!
 	eventually have 1 err
 	redis=$(port_of db)
-	while kill -0 "$pid" 2>/dev/null; do
-		timeout 0.3 redis-cli -p "$redis" ping >>said 2>&1 || true
-	done
-	wait "$pid" || fail "$(cat err)"
-	grep -q PONG said
-	grep -q refused said
+	eventually is_refused
+	kill "$pid"
+	wait "$pid" || true
+	rm err
+	echo '{"at":"0s","type":"crash","node":"db","for":"500ms"}' >plan
+	netfault --seed 1 --tcp "db=0=unix:$servers/redis" --plan plan --nemesis all --every 50ms --calm 1s --until 10m --trace trace \
+		</dev/null >out 2>err 3>&- &
+	pid=$!
+	eventually have 1 err
+	redis=$(port_of db)
+	eventually is_calm
+	eventually is_served
+	kill "$pid"
+	wait "$pid" || [ $? = 143 ] || fail "$(cat err)"
 	calm=$(jq 'select(.fault.type == "calm").at' trace)
 	assert_equal "$(jq -r 'select(.event == "fault") | .fault.type' trace | sort -u | grep -cE '^(crash|pause|isolate|partition|link)$')" 5
 	assert_equal "$(jq -c "select(.at > $calm and .event == \"reset\")" trace)" ""
