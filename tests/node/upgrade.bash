@@ -106,6 +106,8 @@ begin() {
 	works
 	spawn load kvload -s unix:clients --nodes n1,n2,n3 --sessions --resend 200ms --clients 16 --think 20ms --keys 40 --mix read=2,write=3,cas=2,delete=1 \
 		--time 10m --history history
+	# A signal that arrives before the shell has executed kvload can be lost.
+	eventually test -e history
 }
 
 has_long_history() {
