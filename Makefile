@@ -282,7 +282,7 @@ of_tool = $(if $(TOOL),$(patsubst %.c,$(BUILD)/%,$(shell grep -lF $(call q,tool:
 CHECKED_UNITS = $(call of_tool,$(UNITS) $(if $(findstring peers,$(TIERS)),$(PEER_UNITS)))
 CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
-check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool
+check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool, CACHE=no reuses no pass
 	@$(CHECK) $(TIERS) $(CHECKED_UNITS:$(BUILD)/tests/%=%)
 
 check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades

@@ -2,6 +2,7 @@
 # zsh and fish load the completions of every tool.
 # shellcheck disable=SC2154 # manners.bash sets `tools`
 # bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tier:peers
+# inputs: build/bin build/share
 
 load manners.bash
 

@@ -2,6 +2,7 @@
 # The manners all tools share.  A test goes through every tool and prints its name first, so
 # that the last name shown is the tool that failed.
 # bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tier:quick,sanitized-long
+# inputs: build/bin build/share man/man1
 
 load manners.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The example `cache` with memcached servers, and the names and sizes of all files below /usr/include as data.
 # bats file_tags=tool:faultline,tier:peers
+# inputs: faultline hashring build/share/faultline/examples/cache*
 
 # shellcheck disable=SC2154      # run sets them
 bats_require_minimum_version 1.5.0

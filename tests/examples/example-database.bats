@@ -3,6 +3,7 @@
 # and go; tests/long/database does that under load and faults.
 # shellcheck disable=SC2016 # other shells expand the quoted commands
 # bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,slow
+# inputs: $NODE faultline hashring kv kvload lincheck netfault build/share/faultline/examples tests/long/database
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

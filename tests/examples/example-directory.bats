@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The directory in which the examples keep their data when DIR is not set.
 # bats file_tags=tool:faultline,tier:quick
+# inputs: build/share/faultline/examples
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The example `filestore`: hosts that ssh reaches, races between its commands, lost leases and many chunks.
 # bats file_tags=tool:faultline,tier:peers
+# inputs: faultline hashring kv netfault raft-node build/share/faultline/examples/filestore* lib/share/examples
 
 load filestore.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The example `filestore` with this machine's own files, while hosts, copies and nodes are lost.  One store serves all tests.
 # bats file_tags=tool:faultline,tier:rest,unsanitized,slow
+# inputs: faultline hashring kv netfault raft-node build/share/faultline/examples/filestore*
 
 # shellcheck disable=SC2154 # filestore.bash sets quarter
 load filestore.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # faultline sql: SQLite, replicated (faultline-examples(7)).
 # bats file_tags=tool:faultline,tier:peers
+# inputs: faultline kv netfault raft-node build/share/faultline/examples
 
 # shellcheck disable=SC2030,SC2031 # some tests set DIR for themselves
 bats_require_minimum_version 1.5.0

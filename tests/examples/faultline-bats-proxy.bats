@@ -2,6 +2,7 @@
 # faultline-bats(7): the proxy helpers in front of an HTTP server on loopback, run by a bats of their own.
 # shellcheck disable=SC2154 # suites.bash sets them
 # bats file_tags=tool:faultline,tier:quick,unsanitized
+# inputs: faultline kv netfault raft-node
 
 load suites.bash
 

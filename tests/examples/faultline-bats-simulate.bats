@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # faultline-bats(7): clusters in virtual time, as suites of others would run them.
 # bats file_tags=tool:faultline,tier:peers,slow
+# inputs: faultline kv kvload lincheck netfault paxos-node raft-node spacetime
 
 load suites.bash
 

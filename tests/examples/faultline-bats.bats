@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # faultline-bats(7): suites as others would write them, run by a bats of their own.
 # bats file_tags=tool:faultline,tier:peers,slow
+# inputs: cmd faultline kv kvload lincheck netfault paxos-node raft-node spacetime build/share man/man7/faultline-bats.7
+# inputs: tests/fixtures/nodes/primary.py
 
 load suites.bash
 

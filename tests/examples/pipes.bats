@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The scripts of man/guide/pipes.md, as the guide prints them, under load and with each node killed.
 # bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
+# inputs: $NODE hashring kv kvload lincheck netfault lib/share/examples/pipes-fifo lib/share/examples/pipes-shards
+# inputs: lib/share/examples/pipes-socat man/guide/pipes.md
 # shellcheck disable=SC2030,SC2031 # each test has its own variables
 
 bats_require_minimum_version 1.5.0

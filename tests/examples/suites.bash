@@ -10,7 +10,7 @@ suites_setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	# Where bats is found, and not the parts of the one that runs this.
-	path=${PATH//"$BATS_LIBEXEC:"/}
+	path=${PATH//"$BATS_LIBEXEC:"/} path=${path//"$bin:"/}
 	clean=(env -i PATH="$bin:${PATH//"$BATS_LIBEXEC:"/}" HOME="$BATS_TEST_TMPDIR" TMPDIR="$BATS_TEST_TMPDIR/tmp" LC_ALL=C.UTF-8)
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir tmp

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring: however it is asked for, a key has one owner; for every algorithm, over fleets and keys drawn from a seed.
 # bats file_tags=tool:hashring,tier:quick,unsanitized
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

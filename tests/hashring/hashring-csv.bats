@@ -2,6 +2,7 @@
 # hashring --csv, and the warning when -d or -k meets a quoted field.
 # shellcheck disable=SC2154 # `run` sets stderr, and hashring.bash sets many
 # bats file_tags=tool:hashring,tier:quick
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 load hashring

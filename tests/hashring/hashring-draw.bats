@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring --diff --draw: the moves in the diagram are those of real keys.
 # bats file_tags=tool:hashring,tier:quick
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # hashring: what it refuses and how it fails: the exit status, a message that names the option, file
 # or line, and nothing on stdout that is no answer.
 # bats file_tags=tool:hashring,tier:rest
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

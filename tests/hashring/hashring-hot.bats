@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring --stats --top: the keys that a stream has most.
 # bats file_tags=tool:hashring,tier:quick,unsanitized
+# inputs: hashring tests/tools/terminal
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

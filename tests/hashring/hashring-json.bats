@@ -2,6 +2,7 @@
 # hashring --json-key and --json-set: keys in JSON lines, and owners written into them.
 # shellcheck disable=SC2154     # run sets stderr
 # bats file_tags=tool:hashring,tier:quick
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 load hashring.bash

@@ -3,6 +3,7 @@
 #
 # Over the one node `n` the whole output is known; over $many a wrong key gets another owner.
 # bats file_tags=tool:hashring,tier:quick,sanitized-long
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 load hashring.bash

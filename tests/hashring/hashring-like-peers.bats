@@ -2,6 +2,7 @@
 # hashring --like against running programs: HAProxy and nginx choose other servers exactly for the rules that hashring
 # warns of, and a Redis Cluster has the owners that hashring reads from it.
 # bats file_tags=tool:hashring,tier:peers
+# inputs: hashring tests/fixtures/data/haproxy.rules tests/fixtures/data/nginx.rules
 
 # shellcheck disable=SC2016,SC2030,SC2031 # configurations have dollars of their own; each test has its own pids
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring --like redis: the slot table of a running cluster. tests/hashring/hashring-like-peers.bats compares it with Redis.
 # bats file_tags=tool:hashring,tier:quick
+# inputs: hashring
 
 # shellcheck disable=SC2154 # bats sets stderr
 

@@ -2,6 +2,7 @@
 # hashring refuses a file of nodes beyond its limits in bounded memory, and reads a long file within them whole.
 # shellcheck disable=SC2154 # `run` sets stderr
 # bats file_tags=tool:hashring,tier:rest,unsanitized
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 load hashring

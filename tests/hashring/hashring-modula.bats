@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring: the default layouts of memcached and Kafka clients.  tests/hashring/compare checks them against the live programs.
 # bats file_tags=tool:hashring,tier:quick
+# inputs: hashring
 # shellcheck disable=SC2154  # bats sets stderr
 
 bats_require_minimum_version 1.5.0

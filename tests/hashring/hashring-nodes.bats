@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring: the nodes, as a list or a file says them, and the state files that keep a numbering.
 # bats file_tags=tool:hashring,tier:rest,unsanitized,slow
+# inputs: hashring
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

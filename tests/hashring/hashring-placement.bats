@@ -2,6 +2,7 @@
 # hashring: where keys are placed: the same on every machine and for ever, in the shares of the
 # weights, and moved by a change only to or from the nodes that changed.
 # bats file_tags=tool:hashring,tier:rest,unsanitized,slow
+# inputs: hashring tests/fixtures/data/placement.sha256 tests/hashring/golden
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # hashring --diff: what moves from one list of nodes to another, as keys, lines, files and sums; and --slots.
 # shellcheck disable=SC2154     # run sets stderr
 # bats file_tags=tool:hashring,tier:quick,unsanitized
+# inputs: hashring tests/tools/terminal
 
 bats_require_minimum_version 1.5.0
 load hashring.bash

@@ -2,6 +2,7 @@
 # hashring beside the programs whose layouts it has: a small part of what tests/hashring/compare does, with those whose packages
 # are small.
 # bats file_tags=tool:hashring,tier:peers
+# inputs: hashring tests/hashring/compare
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`
 # faultline-host with redis-port and TLS, on loopback: redis-cli and redis-py.
 # bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:peers,each-protocol
+# inputs: $NODE faultline-certs faultline-host kv kv-redis netfault tests/host/host_redis_client.py
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`; `run` sets stderr
 # faultline-host with redis-port: the settings, the supervision of kv-redis, and its isolation.
 # bats file_tags=tool:faultline-host,tool:kv-redis,tier:quick,unsanitized
+# inputs: faultline-certs faultline-host kv kv-redis netfault raft-node tests/fixtures/isolation/probe.c
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

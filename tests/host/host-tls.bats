@@ -2,6 +2,7 @@
 # shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`; `run` sets stderr
 # faultline-host with TLS, on loopback: reloads, revocations, access and backups.
 # bats file_tags=tool:faultline-host,tier:peers,slow
+# inputs: faultline-certs faultline-host kv netfault raft-node
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,10 @@
 #!/usr/bin/env bats
 # The guide clients.md: its commands print what it shows, and its native client applies each change exactly once.
 # bats file_tags=tool:kv-redis,tool:project,tier:peers
+# inputs: faultline faultline-host kv kv-redis lincheck netfault raft-node simtime spacetime
+# inputs: build/share/faultline/examples/hosts-kv-redis build/share/faultline/examples/hosts-lock
+# inputs: build/share/faultline/examples/hosts-sentinel build/share/faultline/examples/lock-client man/guide/clients.md
+# inputs: tests/kv-redis/clients tests/project/guide.bash tests/tools/man-examples
 
 load clients/servers
 load ../project/guide

@@ -2,6 +2,7 @@
 # kv-redis with redis-cli, redis-benchmark and Debian's clients for Python and node.js, all with their default settings.
 # shellcheck disable=SC2154,SC2030,SC2031 # servers.bash sets `socket` and `port`, and `run` sets `output`
 # bats file_tags=tool:kv-redis,tier:peers
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
 
 load clients/servers
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv-redis when nodes crash or their disk is full.  NODE names the tool that the nodes are.
 # bats file_tags=tool:kv-redis,tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE kv kv-redis netfault tests/kv-redis/rig tests/node/volumes.bash
 
 load ../node/volumes.bash
 load kv-redis.bash

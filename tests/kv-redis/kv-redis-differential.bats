@@ -2,6 +2,7 @@
 # kv-redis and a real Redis get the same random commands.  SEEDS='1 5000' runs more seeds, and SEEDS=7 repeats one.
 # shellcheck disable=SC2154 # servers.bash sets `socket`
 # bats file_tags=tool:kv-redis,tier:peers
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
 
 load clients/servers
 

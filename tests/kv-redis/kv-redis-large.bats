@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv-redis: the limits that only a store of more than 64 MiB reaches.
 # bats file_tags=tool:kv-redis,tier:long
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash
 

@@ -2,6 +2,7 @@
 # Debian's lock and rate-limit libraries for Redis work with kv-redis, unchanged.
 # shellcheck disable=SC2154 # servers.bash sets `port`
 # bats file_tags=tool:kv-redis,tier:peers
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
 
 load clients/servers
 

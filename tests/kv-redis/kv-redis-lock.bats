@@ -1,6 +1,9 @@
 #!/usr/bin/env bats
 # The recipe hosts-lock: redis-py's Lock gets two holders on Redis with Sentinel, and never on kv-redis.
 # bats file_tags=tool:kv-redis,tool:netfault,tool:simtime,tier:peers
+# inputs: faultline faultline-host kv kv-redis lincheck netfault paxos-node raft-node simtime spacetime
+# inputs: build/share/faultline/examples/hosts-kv-redis build/share/faultline/examples/hosts-lock
+# inputs: build/share/faultline/examples/hosts-sentinel build/share/faultline/examples/lock-client lib/share/examples/hosts-lock
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

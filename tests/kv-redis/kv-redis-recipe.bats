@@ -1,6 +1,9 @@
 #!/usr/bin/env bats
 # The recipe hosts-kv-redis: the faults under which Redis with Sentinel loses writes lose none with kv-redis.
 # bats file_tags=tool:kv-redis,tool:netfault,tool:simtime,tier:peers
+# inputs: faultline faultline-host kv kv-redis kvload lincheck netfault paxos-node raft-node simtime spacetime
+# inputs: build/share/faultline/examples/hosts-kv-redis build/share/faultline/examples/hosts-sentinel
+# inputs: lib/share/examples/hosts-kv-redis lib/share/examples/hosts-sentinel
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

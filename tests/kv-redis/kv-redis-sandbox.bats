@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv-redis: what a Lua script cannot do, and the limits of its time and memory.
 # bats file_tags=tool:kv-redis,tier:quick
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash
 

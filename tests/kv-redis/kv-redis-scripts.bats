@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv-redis: Lua scripts, their values and errors, and the commands that store them.
 # bats file_tags=tool:kv-redis,tier:quick
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The examples of kv-redis that need Redis clients print what the documents show.
 # bats file_tags=tool:kv-redis,tool:project,tier:peers
+# inputs: README.md kv kv-redis netfault raft-node man/man1/kv-redis.1 tests/tools/man-examples
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv backup --check verifies a backup without a cluster, and passes only what --restore accepts.
 # bats file_tags=tool:kv,tier:quick,each-protocol
+# inputs: kv netfault paxos-node raft-node
 
 # shellcheck disable=SC2154     # bats sets stderr
 bats_require_minimum_version 1.5.0

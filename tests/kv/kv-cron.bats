@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The crontab lines of kv(1), run as cron runs them, against three hosts with mutual TLS on loopback.
 # bats file_tags=tool:kv,tier:rest,unsanitized
+# inputs: faultline-certs faultline-host kv netfault raft-node man/man1/kv.1
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # kv lock, elect and watch --exec end all descendants of their commands, and no other process.
 # shellcheck disable=SC2016  # other shells expand these variables
 # bats file_tags=tool:kv,tier:quick
+# inputs: kv netfault raft-node tests/tools/terminal
 
 load keyboard.bash
 load ../lib/eventually.bash

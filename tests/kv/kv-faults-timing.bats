@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv's timeouts and retries, with kv-fake as the server.  Each test is a script in virtual time.
 # bats file_tags=tool:kv,tier:rest,unsanitized
+# inputs: kv netfault raft-node simtime tests/kv/kv-fake tests/node/node.bash tests/node/timing.bash tests/tools/terminal
 
 # shellcheck disable=SC2154     # set by node.bash
 load ../node/timing.bash

@@ -2,6 +2,7 @@
 # kv through a ring whose keys move between two groups.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154 # run sets stderr
 # bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE hashring kv netfault
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

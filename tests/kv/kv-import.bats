@@ -2,6 +2,7 @@
 # kv import: many keys at once, whatever happens meanwhile.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154 # run sets stderr
 # bats file_tags=tool:kv,tier:quick
+# inputs: kv netfault raft-node
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv with the ids of leases, forgotten sessions and the starts of watches: against one node, and against kv-fake.
 # bats file_tags=tool:kv,tier:quick
+# inputs: kv netfault raft-node tests/kv/kv-fake tests/node/node.bash
 
 # shellcheck disable=SC2016,SC2154       # commands expand their own variables; node.bash and run set ours
 load ../node/node.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv net: faults by hand: against kv-fake, which shows what is sent, and against netfault itself.
 # bats file_tags=tool:kv,tier:quick
+# inputs: kv netfault raft-node tests/kv/kv-fake
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv with long requests and replies on slow links.  Each test is a script in virtual time.
 # bats file_tags=tool:kv,tool:raft-node,tier:rest,unsanitized
+# inputs: kv netfault raft-node simtime tests/node/node.bash tests/node/timing.bash
 
 # shellcheck disable=SC2154     # set by node.bash
 load ../node/timing.bash

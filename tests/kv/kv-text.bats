@@ -2,6 +2,7 @@
 # What users write stays text: kv sends it as one value in one line, and a terminal is not steered by it.  kv-fake is the
 # server, which shows what is sent.
 # bats file_tags=tool:kv,tier:quick
+# inputs: kv tests/kv/kv-fake tests/tools/terminal
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

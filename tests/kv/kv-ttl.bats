@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv put --ttl, and timers in kv txn, against one node.  node-expiry.bats checks when keys expire.
 # bats file_tags=tool:kv,tier:quick
+# inputs: kv netfault raft-node tests/node/node.bash
 
 load ../node/node.bash
 

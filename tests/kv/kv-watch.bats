@@ -3,6 +3,7 @@
 # is set.
 # shellcheck disable=SC2154     # bats sets stderr, cluster_wait_leader the leader
 # bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE kv kvload netfault lib/share/bats
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

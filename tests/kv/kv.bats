@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv against a cluster of real nodes.
 # bats file_tags=tool:kv,tier:quick,sanitized-long
+# inputs: kv netfault raft-node tests/tools/terminal
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kvload in virtual time: every line of it is a function of the lines before, so all is told to the nanosecond.
 # bats file_tags=tool:kvload,tier:rest,sanitized-long
+# inputs: kvload lincheck netfault paxos-node raft-node simtime tests/fixtures/nodes/echo.c tests/netfault/netfault.bash
 
 load ../netfault/netfault
 load kvload

@@ -2,6 +2,7 @@
 # gnuplot renders the script that kvload --plot writes.
 # shellcheck disable=SC2154 # run sets stderr
 # bats file_tags=tool:kvload,tier:peers
+# inputs: kvload netfault raft-node tests/fixtures/nodes/echo.c tests/netfault/netfault.bash
 
 load ../netfault/netfault.bash
 load kvload.bash

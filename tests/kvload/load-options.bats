@@ -2,6 +2,7 @@
 # kvload and simtime refuse options that cannot work together.
 # shellcheck disable=SC2154  # bats sets $stderr
 # bats file_tags=tool:kvload,tool:simtime,tier:quick
+# inputs: kvload simtime tests/fixtures/nodes/echo.c tests/netfault/netfault.bash
 
 load ../netfault/netfault
 

@@ -12,10 +12,7 @@ scaled() {
 	fi
 }
 
-# built_fixture BUILD NAME: prints the path of the program tests/NAME, and fails if make has not built it. A fixture is
-# not under test, so an up-to-date one without sanitizers is preferred.
+# built_fixture BUILD NAME: prints the path of the program tests/NAME, and fails if make has not built it.
 built_fixture() {
-	local path=${1%/san}/tests/$2
-	[ "$path" -nt "$BATS_TEST_DIRNAME/../${2%.so}.c" ] || path=$1/tests/$2
-	[ -x "$path" ] && echo "$path"
+	[ -x "$1/tests/$2" ] && echo "$1/tests/$2"
 }

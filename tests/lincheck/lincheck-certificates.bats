@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # lincheck: what it says of histories that are drawn, good and damaged, is proved by somebody else: tests/lincheck/certificate.
 # bats file_tags=tool:lincheck,tier:quick,unsanitized
+# inputs: lincheck tests/lincheck/certificate tests/lincheck/histories
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # lincheck: the equality of EDN values, and the forms that Clojure's printer writes.
 # bats file_tags=tool:lincheck,tier:quick
+# inputs: lincheck
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # lincheck --level: the known anomalies of transactions, each by its name, and which of them plain serializability allows.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:lincheck,tier:quick,unsanitized
+# inputs: lincheck tests/fixtures/data/anomalies.svg
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # lincheck counts lost writes, and the labels of its diagram name the elements that a long read lacks or must not have.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:lincheck,tier:quick
+# inputs: lincheck
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # lincheck --model: sets, counters, queues, stacks, locks, banks and logs.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:lincheck,tier:quick
+# inputs: lincheck
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # lincheck --model COMMAND: the examples of the manual, what is asked, and programs that fail.
 # shellcheck disable=SC2154 # `run --separate-stderr` sets stderr
 # bats file_tags=tool:lincheck,tier:quick
+# inputs: lincheck man/man7/faultline-models.7 tests/fixtures/models
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

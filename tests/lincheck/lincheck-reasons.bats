@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # lincheck: the reason that is told, in words and as a picture.
 # bats file_tags=tool:lincheck,tier:quick
+# inputs: lincheck tests/lincheck/anomalies tests/lincheck/histories tests/lincheck/legible
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

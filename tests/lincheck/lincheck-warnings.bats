@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # lincheck reports skipped client lines, and times that contradict the order of the lines.
 # bats file_tags=tool:lincheck,tier:quick
+# inputs: lincheck
 # shellcheck disable=SC2154 # `run` sets stderr
 
 bats_require_minimum_version 1.5.0

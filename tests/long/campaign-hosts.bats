@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/long/campaign-hosts: the three-host deployment passes with both protocols, and a wrong value fails.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,slow
+# inputs: build/bin build/share tests/long/campaign-hosts
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

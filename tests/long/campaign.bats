@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/long/campaign: it passes where nothing is lost, finds what loses, and says how to see it again.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,slow
+# inputs: build/bin build/share tests/fixtures/kill tests/fixtures/nodes tests/long/campaign
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/long/clusters: clusters of other projects' servers form under netfault --hosts, serve a write, and repeat.
 # bats file_tags=tool:netfault,tool:simtime,tier:long,unsanitized,slow
+# inputs: netfault simtime tests/long/clusters tests/long/mongodb_client.py
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

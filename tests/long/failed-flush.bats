@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: a failed flush has the same effects as on a real ext4, whose loop device refuses the writes.
 # bats file_tags=tool:netfault,tool:simtime,tier:long,unsanitized
+# inputs: netfault simtime tests/fixtures/disk-faults
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

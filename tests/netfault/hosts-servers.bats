@@ -2,6 +2,7 @@
 # netfault --hosts: what servers without a recipe need, each shown by a small program.
 # shellcheck disable=SC2016 # the hosts' shells expand their commands
 # bats file_tags=tool:netfault,tool:simtime,tier:peers,slow
+# inputs: netfault simtime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The classic Raft bugs of tests/fixtures/raft-bugs: a client can observe each, and netfault --seeds finds them.
 # bats file_tags=tool:netfault,tier:rest,unsanitized
+# inputs: lincheck netfault simtime spacetime tests/fixtures/nodes/raft.py tests/fixtures/raft-bugs
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # Clusters whose nodes are connected through OpenSSH and through an MQTT broker.
 # shellcheck disable=SC2154 # compose.bash sets these variables
 # bats file_tags=tool:netfault,tier:peers
+# inputs: kv netfault raft-node tests/fixtures/nodes/echo.c
 
 load compose.bash
 

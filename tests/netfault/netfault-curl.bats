@@ -2,6 +2,7 @@
 # netfault closes connections that speak another protocol.
 # shellcheck disable=SC2154 # netfault.bash sets these variables
 # bats file_tags=tool:netfault,tier:peers
+# inputs: netfault tests/fixtures/nodes/echo.c
 
 load netfault.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault: faults of links, of the whole and of processes, in real time.
 # bats file_tags=tool:netfault,tier:quick,sanitized-long
+# inputs: netfault tests/fixtures/nodes/echo.c
 
 load netfault
 

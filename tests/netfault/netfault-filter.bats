@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault with no nodes: one direction of a faulty wire.
 # bats file_tags=tool:netfault,tier:quick
+# inputs: netfault tests/fixtures/nodes/echo.c
 
 load netfault
 

@@ -3,6 +3,7 @@
 # in virtual time and within its limits; the same node with one mistake fails, and the verdict says why.  The load is shorter than that of
 # the challenges: see faultline-workloads(7).
 # bats file_tags=tool:netfault,tier:peers
+# inputs: lincheck netfault simtime spacetime tests/fixtures/nodes/glomers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

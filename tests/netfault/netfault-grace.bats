@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault: after the grace period that follows SIGTERM, it warns only of the nodes that SIGKILL had to stop.
 # bats file_tags=tool:netfault,tier:quick
+# inputs: netfault tests/fixtures/nodes/echo.c tests/fixtures/nodes/slow_exit.py
 
 load netfault
 

@@ -2,6 +2,7 @@
 # netfault --hosts: a kill closes each connection as Linux does, with FIN or with RST.
 # shellcheck disable=SC2154
 # bats file_tags=tool:netfault,tool:simtime,tier:quick
+# inputs: netfault simtime tests/fixtures/kill/peers.py tests/fixtures/nodes/echo.c
 
 load netfault
 

@@ -2,6 +2,7 @@
 # netfault --hosts: locks on files in the shared directory.
 # shellcheck disable=SC2154 # run sets stderr
 # bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# inputs: netfault simtime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # netfault --hosts: a pause stops a host's processes, and its network keeps running.
 # shellcheck disable=SC2154
 # bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load netfault
 

@@ -2,6 +2,7 @@
 # netfault --hosts --rate counts the bytes that a packet would have on an Ethernet link.
 # shellcheck disable=SC2154
 # bats file_tags=tool:netfault,tool:simtime,tier:quick
+# inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load netfault
 

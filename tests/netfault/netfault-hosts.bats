@@ -2,6 +2,7 @@
 # netfault --hosts: the mode, its options, the kill fault, and what a failing seed leaves.
 # shellcheck disable=SC2016,SC2154
 # bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault
 

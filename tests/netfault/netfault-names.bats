@@ -2,6 +2,7 @@
 # netfault: connections that use the same client name.  tests/netfault/unit/router.c has the cases within one router.
 # shellcheck disable=SC2154     # netfault.bash sets patience, pid and heard
 # bats file_tags=tool:netfault,tier:quick
+# inputs: netfault tests/fixtures/nodes/echo.c
 
 load netfault.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A run's index.html in headless Chromium: it is complete without other files, and text from nodes stays text.
 # bats file_tags=tool:netfault,tier:peers
+# inputs: lincheck netfault simtime spacetime tests/fixtures/nodes/echo.c tests/fixtures/nodes/forgets.pl
 
 # shellcheck disable=SC2016     # the page's script and the nodes' shells expand their dollars
 load netfault.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault: nodes elsewhere (--peer), and clusters over several hosts, one netfault on each.
 # bats file_tags=tool:netfault,tier:quick,sanitized-long
+# inputs: kv netfault raft-node tests/fixtures/nodes/echo.c
 
 load netfault
 

@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # How netfault explains a failure: the rows below the verdict, the diagram, the logs per node and index.html.
 # bats file_tags=tool:netfault,tier:quick
+# inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/errors tests/fixtures/nodes/echo.c
+# inputs: tests/fixtures/nodes/forgets.pl tests/fixtures/nodes/late.pl
 
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031       # run assigns stderr, and the nodes' shells expand their dollars
 load netfault

@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # netfault --seeds: finds the first seed that fails, makes it small, and tells the command that repeats it.
 # bats file_tags=tool:netfault,tier:rest,unsanitized
+# inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/beats.c tests/fixtures/nodes/echo.c
+# inputs: tests/fixtures/nodes/raft.py
 
 load netfault
 

@@ -2,6 +2,7 @@
 # netfault --tcp before servers that others wrote: redis, postgresql and nginx, each with the faults that matter.
 # shellcheck disable=SC2154,SC2119,SC2120 # netfault.bash sets them; curl's options may be none
 # bats file_tags=tool:netfault,tier:peers
+# inputs: kv netfault spacetime
 
 load netfault.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Maelstrom's services in netfault: how strong their histories are, who reaches them, and which faults do.
 # bats file_tags=tool:netfault,tier:quick
+# inputs: kv kvload lincheck netfault raft-node tests/fixtures/nodes/echo.c tests/kvload/kvload.bash
 
 load netfault
 load ../kvload/kvload

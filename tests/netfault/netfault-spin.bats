@@ -3,6 +3,7 @@
 # test of each.
 # shellcheck disable=SC2154     # run sets stderr
 # bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
+# inputs: netfault simtime spacetime tests/fixtures/nodes/echo.c tests/fixtures/nodes/spinning.py
 
 load netfault
 

@@ -2,6 +2,7 @@
 # netfault --tcp: bytes of connections pass whole, as many as there are, however their ends behave.
 # shellcheck disable=SC2154 # netfault.bash sets them
 # bats file_tags=tool:netfault,tier:quick
+# inputs: kv netfault tests/fixtures/nodes/connections.c tests/fixtures/nodes/echo.c tests/fixtures/nodes/ends.py
 
 load netfault.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # How long netfault waits for its nodes when it exits.  Each test is a script in virtual time.
 # bats file_tags=tool:netfault,tier:quick,unsanitized
+# inputs: netfault simtime tests/node/node.bash tests/node/timing.bash
 
 # shellcheck disable=SC2154     # set by node.bash
 load ../node/timing.bash

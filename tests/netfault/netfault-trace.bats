@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault: the trace of a network, and its replay.
 # bats file_tags=tool:netfault,tier:quick,sanitized-long
+# inputs: netfault raft-node tests/fixtures/nodes/echo.c
 
 load netfault
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced with programs in Go and JavaScript.
 # bats file_tags=tool:netfault,tool:simtime,tier:peers
+# inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load unsynced.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault: lines between nodes and clients.
 # bats file_tags=tool:netfault,tier:quick,sanitized-long
+# inputs: kvload netfault tests/fixtures/nodes/echo.c
 
 load netfault
 

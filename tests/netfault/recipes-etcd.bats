@@ -2,6 +2,7 @@
 # The recipe hosts-etcd with a real etcd cluster.  RUNS=20 compares 20 runs of a seed instead of 2.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:netfault,tool:simtime,tier:peers
+# inputs: kvload lincheck netfault simtime spacetime lib/share/examples/hosts-etcd
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,8 @@
 # The recipe hosts-postgres-txn with a real PostgreSQL.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:netfault,tool:kvload,tool:lincheck,tier:peers
+# inputs: faultline kvload lincheck netfault simtime spacetime build/share/faultline/examples/hosts-postgres
+# inputs: build/share/faultline/examples/hosts-postgres-txn
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

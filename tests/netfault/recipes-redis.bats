@@ -1,6 +1,10 @@
 #!/usr/bin/env bats
 # The recipes hosts-redis and hosts-sentinel, and the guide to real servers.  RUNS (2) runs of one seed are compared.
 # bats file_tags=tool:netfault,tool:simtime,tier:peers
+# inputs: README.md faultline kvload lincheck netfault simtime spacetime build/share/faultline/examples/hosts-postgres
+# inputs: build/share/faultline/examples/hosts-postgres-txn build/share/faultline/examples/hosts-redis
+# inputs: build/share/faultline/examples/hosts-sentinel lib/share/examples man/guide tests/project/guide.bash
+# inputs: tests/tools/man-examples
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

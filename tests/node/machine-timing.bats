@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # --machine-timeout: commands that never end, and programs that are slow.  Each test is a script in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,unsanitized
+# inputs: kv netfault paxos-node raft-node simtime tests/fixtures/machines
 
 # shellcheck disable=SC2154     # set by machine.bash
 load timing.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # raft-node --machine: any program is replicated (faultline-machine(5)).
 # bats file_tags=tool:raft-node,tier:rest,sanitized-long,slow
+# inputs: netfault paxos-node raft-node tests/fixtures/machines
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A running node whose files are deleted or replaced.  In lockstep the test chooses the time that passes.
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE
 
 # shellcheck disable=SC2154     # set by node.bash
 load node.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Keys that expire, through the protocol and in virtual time.  tests/node/unit/kv_expiry.c covers the operations themselves.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE kv netfault
 
 # shellcheck disable=SC2154       # node.bash sets them
 load node.bash

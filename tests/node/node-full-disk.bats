@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Clusters on small volumes, which their own data or another program fills.  NODE names the tool that the nodes are.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# inputs: $NODE kv netfault
 
 load volumes.bash
 

@@ -2,6 +2,7 @@
 # A node among those who do it harm: answers that come late or twice, lines as long as may be, clients that speak as nodes do,
 # readers who stop reading, and histories in which a definite answer would be a lie.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# inputs: $NODE
 
 load node.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Cluster identity: empty directories, cluster ids, and the indexes after a restore.  All runs use virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE netfault
 
 load node.bash
 

@@ -3,6 +3,7 @@
 # again, leader or not, while at every node somebody reads what is written elsewhere.  Within the margin that the page
 # gives no read is stale; far beyond it some are, or all of this shows nothing.
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE kvload lincheck netfault
 
 load node.bash
 

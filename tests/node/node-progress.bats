@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Requests on links of 2 Mbit/s, in virtual time: those that make progress outlast --request-timeout, and others do not.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# inputs: $NODE netfault
 
 # shellcheck disable=SC2154     # set by node.bash
 load node.bash

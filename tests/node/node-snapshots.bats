@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Snapshots that leave a node: a transfer ends despite newer snapshots, and a damaged file is replaced.
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE netfault
 
 # shellcheck disable=SC2154     # set by node.bash
 load node.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The positions of watches: the start of a watch, indexes from the future, and indexes from before a restore.
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE kv netfault
 
 # shellcheck disable=SC2154       # node.bash sets them
 load node.bash

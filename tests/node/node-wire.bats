@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A node on its own: init and flags, the envelope, what is no message or no request, how it ends.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,slow
+# inputs: $NODE netfault tests/tools/exposition
 
 load node.bash
 

@@ -1,12 +1,16 @@
 #!/usr/bin/env bats
 # The registers of paxos-node in a backup: those that a quorum decided, whether the node that is asked knows them or not.
 # bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE kv netfault raft-node
 
 # shellcheck disable=SC2030,SC2031,SC2154     # anew.bash and bats set them
 load anew.bash
 
 @test "a node that slept through it has every register in its backup, and the new cluster goes on with them" {
 	cluster old "n1 n2 n3"
+	eventually status_of old n3 .votes
+	# A new node refuses a stale backup until it has caught up with a leader, and kv retries until then.
+	at_cluster old --to n3 --stale backup early
 	at_cluster old --to n1 propose known first
 	at_cluster old --to n1 change both null 1
 	at_cluster old wait caught-up

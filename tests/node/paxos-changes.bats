@@ -2,6 +2,7 @@
 # paxos-node: changes of the members that meet in the log.  One that was made from another configuration than the one in force
 # where it is chosen does nothing; who asked for it need not know.
 # bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE
 
 # shellcheck disable=SC2154      # scene_options is set in paxos.bash
 NODE=${NODE:-paxos-node}

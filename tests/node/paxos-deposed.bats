@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # paxos-node: a leave at a leader that does not know that it was deposed.  The peers are scripted.
 # bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE
 
 NODE=${NODE:-paxos-node}
 load node.bash

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Registers and roles with slow disks, slow links and long lines.  Each test is a script in virtual time.
 # bats file_tags=tool:paxos-node,tier:rest,each-protocol,unsanitized
+# inputs: $NODE kv netfault simtime tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash
 export NODE=paxos-node

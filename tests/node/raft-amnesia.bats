@@ -2,6 +2,7 @@
 # raft-node: a member whose directory is gone does not vote in what it may have voted in.  It says so, and is let in anew by a leader
 # that the others can have; until then nothing that was acknowledged is lost.
 # bats file_tags=tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE faultline kv netfault
 
 # shellcheck disable=SC2154     # what store.bash sets
 NODE=${NODE:-raft-node}

@@ -2,6 +2,7 @@
 # raft-node among those who do it harm: histories in which a definite answer would be a lie, logs and snapshots as no honest
 # leader sends them.
 # bats file_tags=tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE
 
 load node.bash
 

@@ -2,6 +2,7 @@
 # raft-node, killed at every system call on the disk, with peers played by hand: a vote that was told stays given, an
 # entry that was confirmed stays in the log, whoever it was confirmed to.
 # bats file_tags=tool:raft-node,tier:rest,each-protocol,slow
+# inputs: $NODE tests/fixtures/kill/fault.c
 
 load node.bash
 

@@ -2,6 +2,7 @@
 # Replies across leader changes and retries.  The peers are scripted in Raft's messages; the code under test is the
 # runtime that both protocols share.  In lockstep a forward's id is its time in microseconds plus 1.
 # bats file_tags=tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE
 
 load node.bash
 

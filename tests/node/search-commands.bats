@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The search with the real kv as the client (tests/node/search/commands): its stored cases, a few seeds, and its failure path.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,unsanitized
+# inputs: hashring netfault simtime build/search/bin tests/node/search/commands*
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

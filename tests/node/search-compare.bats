@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/node/search/compare, on build directories that link to the programs of this build.
 # bats file_tags=tool:raft-node,tier:rest,unsanitized
+# inputs: kvload netfault raft-node simtime build/search/search build/search/virtual/*-node tests/node/search/compare
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A cluster upgrades from 0.3.0, which has no fragments, under a load of large and small values.  It runs in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:peers
+# inputs: .git kvload lincheck netfault paxos-node raft-node
 # shellcheck disable=SC2154 # node.bash and releases.bash set bin and older
 
 load links.bash

@@ -2,6 +2,8 @@
 # Timers during and after an upgrade from 0.3.0.  They are refused until all members support them.  The first one logs the
 # mark of version 4, after which 0.3.0 cannot return.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:peers,slow
+# inputs: .git faultline hashring kv kv-redis kvload lincheck netfault paxos-node raft-node
+# inputs: build/share/faultline/examples/database*
 # shellcheck disable=SC2154 # releases.bash and upgrade.bash set older, today and pids
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Three hosts are upgraded from an older release one after the other, each with the directory that it has, while clients go on.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:peers,slow
+# inputs: .git kv kvload lincheck netfault paxos-node raft-node tests/long/witnesses
 # shellcheck disable=SC2154,SC2034 # variables are shared with releases.bash and upgrade.bash
 
 bats_require_minimum_version 1.5.0

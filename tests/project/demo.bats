@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/demo, the tour of `make demo`.
 # bats file_tags=tool:project,tier:rest,unsanitized
+# inputs: hashring kv netfault raft-node simtime spacetime tests/tools/demo
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The tools build with glibc 2.34, so they use no function or header that a later version has added.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: all
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

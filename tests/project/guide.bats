@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The commands of the tutorials in man/guide print what the tutorials show, and draw the diagrams that the tutorials include.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: faultline hashring kv lincheck netfault paxos-node raft-node simtime spacetime build/share/faultline/examples/pipes-*
+# inputs: man/guide tests/tools/man-examples
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/html renders the whole manual, and every link in the result works.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: man tests/tools/html
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # lib/layers.awk refuses a header or a symbol from a folder that a file may not use.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: lib/layers.awk
 
 bats_require_minimum_version 1.5.0
 

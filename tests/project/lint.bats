@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/lint, on a small tree and with linters that find the word "bad": which files it takes, and what it says of them.
 # bats file_tags=tool:project,tier:peers
+# inputs: tests/tools/lint tests/tools/negations tests/tools/sleeps
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

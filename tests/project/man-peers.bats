@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The examples of the manual that need a server print what their page says.
 # bats file_tags=tool:project,tier:peers
+# inputs: faultline hashring kv netfault raft-node build/share/faultline/examples man/man7/faultline-examples.7
+# inputs: tests/tools/man-examples
 
 bats_require_minimum_version 1.5.0
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/negations refuses `! command` where bats would ignore its status.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: all
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The README says what the tools do today: its examples are run, its picture is drawn anew.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: all
 
 setup() {
 	top=$BATS_TEST_DIRNAME/../..

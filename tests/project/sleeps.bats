@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/sleeps refuses a `sleep` with which a test waits for something to happen.
 # bats file_tags=tool:project,tier:quick,unsanitized
+# inputs: tests/tools/sleeps
 
 # shellcheck disable=SC2016     # the texts are scripts
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A thread that loops on the clock costs virtual time, and neither delays the other threads nor fails the run.
 # bats file_tags=tool:simtime,tool:netfault,tier:rest,unsanitized
+# inputs: netfault simtime tests/fixtures/nodes/clock_loop.c
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

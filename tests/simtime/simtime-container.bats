@@ -2,6 +2,8 @@
 # simtime where little is allowed: by Docker's rules, for a user without rights, with a /proc that hides; and what it refuses.
 # shellcheck disable=SC2154 # run sets stderr
 # bats file_tags=tool:simtime,tier:peers
+# inputs: netfault simtime tests/fixtures/nodes/asking.py tests/fixtures/nodes/docker.c tests/fixtures/nodes/polling.py
+# inputs: tests/simtime/linux
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # simtime: what the kernel tells of files, and in /proc of itself, is the same in each run, and true within it.
 # bats file_tags=tool:simtime,tier:quick,sanitized-long
+# inputs: netfault simtime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # simtime: programs in Go and C, which read the processor's clock too, are a function of the seed.
 # bats file_tags=tool:simtime,tier:peers
+# inputs: netfault simtime tests/fixtures/nodes/all.go tests/fixtures/nodes/chat tests/fixtures/nodes/host.go
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

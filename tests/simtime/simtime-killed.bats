@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # SIGKILL from outside, such as that of the OOM killer, can end a process at any moment.  The run continues.
 # bats file_tags=tool:simtime,tier:rest,unsanitized
+# inputs: simtime tests/fixtures/nodes/respawn.c
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -4,6 +4,7 @@
 # The programs are in tests/fixtures/nodes/show: each prints time, random numbers, ids, and who of many comes first.  Those in
 # tests/fixtures/nodes/chat are nodes, which tell each other of the same.
 # bats file_tags=tool:simtime,tier:peers
+# inputs: netfault simtime tests/fixtures/nodes/chat tests/fixtures/nodes/show
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

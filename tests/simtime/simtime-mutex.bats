@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # simtime: a thread that polls a variable under a mutex yields at the same point in each run.
 # bats file_tags=tool:simtime,tier:quick
+# inputs: netfault simtime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # A program that dies or hangs after a call that simtime has refused gets a hint that names the call.
 # shellcheck disable=SC2154     # run sets stderr
 # bats file_tags=tool:simtime,tool:netfault,tier:quick
+# inputs: netfault simtime spacetime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # gdb inspects the processes that simtime --until and netfault --stop leave stopped.
 # shellcheck disable=SC2154 # stand.bash sets these variables
 # bats file_tags=tool:simtime,tier:peers
+# inputs: netfault simtime man/man1/simtime.1 tests/tools/man-examples
 
 load stand.bash
 

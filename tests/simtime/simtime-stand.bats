@@ -2,6 +2,7 @@
 # simtime --until and netfault --stop: processes are left standing at a moment, to be looked into.
 # shellcheck disable=SC2154 # stand.bash sets these variables
 # bats file_tags=tool:simtime,tier:quick,unsanitized
+# inputs: netfault raft-node simtime
 
 load stand.bash
 

@@ -2,6 +2,7 @@
 # simtime --twice, and what the tracer spares programs: calls that need not stop.
 # shellcheck disable=SC2016,SC2154    # other shells expand; bats sets stderr
 # bats file_tags=tool:simtime,tier:rest,unsanitized
+# inputs: simtime
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert

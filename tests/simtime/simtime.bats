@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # simtime: processes, signals, locks and timers in virtual time, and what simtime says itself.
 # bats file_tags=tool:simtime,tier:quick
+# inputs: simtime tests/fixtures/nodes/processes.c tests/fixtures/nodes/processes.out
 
 # shellcheck disable=SC2154 # run sets stderr
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # spacetime: what the picture and the text show, what is left out, and how it fails.
 # bats file_tags=tool:spacetime,tier:quick,sanitized-long
+# inputs: spacetime tests/fixtures/data/reign.trace tests/tools/terminal
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

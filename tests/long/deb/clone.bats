@@ -30,7 +30,7 @@ setup_file() {
 
 @test "make check passes, and a real cluster serves README's examples" {
 	cd "$BATS_TEST_TMPDIR"
-	as_user 'make check' >check.log 2>&1 || {
+	as_user 'make check V=1' >check.log 2>&1 || {
 		grep -a '^# failed: ' check.log || tail check.log
 		false
 	}

@@ -1,4 +1,5 @@
 /* tags=tool:paxos-node,tier:quick */
+/* inputs: tests/node/scenario/paxos */
 /* Scenarios over the Paxos core alone, each file of tests/node/scenario/paxos a test. */
 #include <setjmp.h>
 #include <stdarg.h>

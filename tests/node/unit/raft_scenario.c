@@ -1,4 +1,5 @@
 /* tags=tool:raft-node,tier:quick */
+/* inputs: tests/node/scenario/raft */
 /* Scenarios over the Raft core alone, each file of tests/node/scenario/raft a test. */
 #include <setjmp.h>
 #include <stdarg.h>

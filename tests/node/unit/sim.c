@@ -1,4 +1,5 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* inputs: tests/node/scenario/sim */
 /*
  * Unit tests of tests/node/sim: that a plan is a run, whatever way it is told; and of both protocols' cores in it, in virtual time: how
  * long a dead leader is missed, how long proposers duel.
