@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # faultline-bats(7): the end of a test, however it ends: nothing is left of its cluster.
-# bats file_tags=tool:faultline,tier:quick,unsanitized
+# bats file_tags=tool:faultline,tier:rest,unsanitized
 # inputs: faultline kv kvload netfault raft-node spacetime
 
 load suites.bash

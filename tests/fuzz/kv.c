@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest */
 /*
  * libFuzzer: whatever bodies come, lib/node/keys answers with JSON, the same with any seed and by way of a snapshot; and
  * whatever lines are taken for a snapshot, what they make is a state as any other.

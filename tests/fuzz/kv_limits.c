@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest */
 /*
  * libFuzzer: lib/node/keys with tiny limits (lib/core/kit/knob.h).  The input chooses well-formed commands of every kind for two
  * groups, retries of earlier requests, snapshots, and the steps of a key move.

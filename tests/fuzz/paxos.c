@@ -1,4 +1,4 @@
-/* tags=tool:paxos-node,tier:quick */
+/* tags=tool:paxos-node,tier:rest */
 /*
  * libFuzzer: no line between Paxos nodes, and none of a client, ends a node or has it say what is no message: see node.h.  The node
  * votes from its start on, or is one that has to hear of the others first; it may be no acceptor, or no proposer.

@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tier:quick */
+/* tags=tool:raft-node,tier:rest */
 /*
  * libFuzzer: no line between Raft nodes, and none of a client, ends a node or has it say what is no message: see node.h.
  */

@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest */
 /*
  * libFuzzer: the files of a store hold anything at all.
  *

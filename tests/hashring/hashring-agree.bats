@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring: however it is asked for, a key has one owner; for every algorithm, over fleets and keys drawn from a seed.
-# bats file_tags=tool:hashring,tier:quick,unsanitized
+# bats file_tags=tool:hashring,tier:rest,unsanitized
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring --identify: finds the layout from lines KEY<TAB>OWNER.
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:rest
 # inputs: hashring
 # shellcheck disable=SC2154  # bats sets stderr
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring: what comes out, as lines, JSON, files and reports, and that nothing of it is lost.
-# bats file_tags=tool:hashring,tier:quick,sanitized-long
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --diff: what moves from one list of nodes to another, as keys, lines, files and sums; and --slots.
 # shellcheck disable=SC2154     # run sets stderr
-# bats file_tags=tool:hashring,tier:quick,unsanitized
+# bats file_tags=tool:hashring,tier:rest,unsanitized
 # inputs: hashring tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

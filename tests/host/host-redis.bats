@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`; `run` sets stderr
 # faultline-host with redis-port: the settings, the supervision of kv-redis, and its isolation.
-# bats file_tags=tool:faultline-host,tool:kv-redis,tier:quick,unsanitized
+# bats file_tags=tool:faultline-host,tool:kv-redis,tier:rest,unsanitized
 # inputs: faultline-certs faultline-host kv kv-redis netfault raft-node tests/fixtures/isolation/probe.c
 
 bats_require_minimum_version 1.5.0

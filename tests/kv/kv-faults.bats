@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv where things go wrong: what it sends again, where it turns to, what it says and how it ends.  kv-fake is the server.
-# bats file_tags=tool:kv,tier:quick,sanitized-long,slow
+# bats file_tags=tool:kv,tier:rest,sanitized-long,slow
 # inputs: kv netfault raft-node simtime tests/kv/kv-fake tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: what it says of histories that are drawn, good and damaged, is proved by somebody else: tests/lincheck/certificate.
-# bats file_tags=tool:lincheck,tier:quick,unsanitized
+# bats file_tags=tool:lincheck,tier:rest,unsanitized
 # inputs: lincheck tests/lincheck/certificate tests/lincheck/histories
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # lincheck --level: the known anomalies of transactions, each by its name, and which of them plain serializability allows.
 # shellcheck disable=SC2154 # bats sets stderr
-# bats file_tags=tool:lincheck,tier:quick,unsanitized
+# bats file_tags=tool:lincheck,tier:rest,unsanitized
 # inputs: lincheck tests/fixtures/data/anomalies.svg
 
 bats_require_minimum_version 1.5.0

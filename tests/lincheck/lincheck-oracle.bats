@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck against the brute-force search of tests/lincheck/oracle, and the wrong verdicts on objects that this search has found.
-# bats file_tags=tool:lincheck,tier:quick,unsanitized
+# bats file_tags=tool:lincheck,tier:rest,unsanitized
 # inputs: lincheck tests/lincheck/oracle
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The wall clock and the monotonic clock of programs under simtime, and how a skew moves each.
 # shellcheck disable=SC2154,SC2016
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime spacetime tests/fixtures/clocks tests/fixtures/nodes/echo.c
 
 load netfault

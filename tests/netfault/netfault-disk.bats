@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced and --disk: the states that a power cut can leave, and the time that a flush takes.
 # shellcheck disable=SC2016,SC2030,SC2031
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/fixtures/disk/power.py
 
 load netfault

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault: who can do what at which address, and what strangers get there: nothing.
 # shellcheck disable=SC2030,SC2031,SC2034,SC2154    # netfault.bash sets what is read here, and reads what is set
-# bats file_tags=tool:netfault,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kv netfault raft-node tests/fixtures/nodes/broadcast.py tests/fixtures/nodes/echo.c
 
 load netfault

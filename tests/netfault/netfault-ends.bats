@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: how nodes die, how it ends, what it refuses, and its bounds.
-# bats file_tags=tool:netfault,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kv kvload netfault raft-node simtime tests/fixtures/nodes/echo.c tests/tools/terminal
 
 load netfault

@@ -2,7 +2,7 @@
 # netfault --hosts: what each host has of its own, and the environment that is the same for every caller.
 # shellcheck disable=SC2030,SC2031 # setup resets `as` for each test
 # shellcheck disable=SC2016,SC2154 # the hosts' shells expand their commands; run sets stderr
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/fixtures/nodes/docker.c
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: the times and inode numbers of files, across calls, hosts, kills and power failures.
 # shellcheck disable=SC2154,SC2016
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load netfault

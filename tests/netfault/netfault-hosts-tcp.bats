@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: TCP and UDP between hosts.  tests/simtime/linux compares the calls within one host with Linux.
 # shellcheck disable=SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/simtime/linux
 
 load netfault

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: the mode, its options, the kill fault, and what a failing seed leaves.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lockstep: a network of processes in virtual time, its faults, and that a run is a function of its seed.
-# bats file_tags=tool:netfault,tier:quick,sanitized-long,slow
+# bats file_tags=tool:netfault,tier:rest,sanitized-long,slow
 # inputs: netfault raft-node simtime tests/fixtures/nodes/echo.c tests/fixtures/nodes/steady.c
 
 load netfault

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: nodes elsewhere that come and go while it runs: kv net peer, kv net forget.
-# bats file_tags=tool:netfault,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kv netfault raft-node spacetime tests/fixtures/nodes/echo.c
 
 # shellcheck disable=SC2034,SC2154     # netfault.bash reads and sets them

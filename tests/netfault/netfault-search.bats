@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What makes a workload find bugs: random arrivals, the retry phase, --fault-chain, and the options that --seeds chooses.
-# bats file_tags=tool:netfault,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/quirks.py tests/fixtures/nodes/raft.py
 
 bats_require_minimum_version 1.5.0

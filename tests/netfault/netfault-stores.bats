@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --workload lin-kv, txn-list-append and txn-rw-register: what stores are asked, and what is said of their answers.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:rest
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/glomers
 
 bats_require_minimum_version 1.5.0

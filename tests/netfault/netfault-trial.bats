@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --workload as a command: its verdict, its figures, its folder, and how it ends.
-# bats file_tags=tool:netfault,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c
 
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031       # run assigns stderr, and perl has dollars of its own

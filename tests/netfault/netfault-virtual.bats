@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --virtual: programs that know nothing of virtual time are a function of the seed, too.
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/fixtures/nodes/asking.py tests/fixtures/nodes/echo.c tests/fixtures/nodes/polling.py
 # inputs: tests/fixtures/nodes/spinning.py
 

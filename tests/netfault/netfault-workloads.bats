@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --workload: the workloads accept and reject what Maelstrom does, and warn of a pass that proves little.
 # Each run uses tests/fixtures/nodes/quirks.py, a correct node, with one Python statement that changes its replies.
-# bats file_tags=tool:netfault,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault simtime spacetime tests/fixtures/nodes/glomers tests/fixtures/nodes/quirks.py
 
 bats_require_minimum_version 1.5.0

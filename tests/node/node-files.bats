@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Files that a node reads back: it passes on no damaged or misplaced bytes, and its advice for a repair works.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
 # inputs: $NODE tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash

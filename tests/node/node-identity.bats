@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Cluster identity: empty directories, cluster ids, and the indexes after a restore.  All runs use virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
 # inputs: $NODE netfault
 
 load node.bash

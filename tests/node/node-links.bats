@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Large values and catch-up on slow and distant links, in virtual time.  tests/bench/links measures the same at full size.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
 # inputs: $NODE netfault
 # shellcheck disable=SC2034 # links.bash reads node_options
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A node returns the memory of deleted keys to the kernel, without any further request.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
 # inputs: $NODE kv netfault
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Clusters in which disks are rolled back to older copies.  Each test is a script in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
 # inputs: $NODE kv netfault simtime
 
 # shellcheck disable=SC2154     # set by node.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Clusters with slow disks, slow links and long lines.  Each test is a script in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
 # inputs: $NODE kv kvload netfault simtime tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash

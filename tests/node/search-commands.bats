@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The search with the real kv as the client (tests/node/search/commands): its stored cases, a few seeds, and its failure path.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,unsanitized
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,unsanitized
 # inputs: hashring netfault simtime build/search/bin tests/node/search/commands*
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The tools of tests/node/search. tests/tools/check runs its seeds and its cases as a suite of their own.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,unsanitized
 # inputs: cmd lib build/search/search build/search/virtual/*-node tests/node/search
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The benchmark harness, with invented samples: the pairs, the headline table and chart, and the document.
-# bats file_tags=tool:project,tier:quick,unsanitized
+# bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: tests/bench
 # shellcheck disable=SC2016 # the harness expands its scripts, and backquotes are Markdown
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/check and tests/tools/suites: which suites each tier runs, and how results are reported.
 # shellcheck disable=SC2016,SC2154 # the generated suites expand these; check.bash sets `log`
-# bats file_tags=tool:project,tier:quick,unsanitized
+# bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: tests/tools/check tests/tools/suites tests/tools/runner tests/tools/terminal
 
 load check

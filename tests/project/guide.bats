@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The commands of the tutorials in man/guide print what the tutorials show, and draw the diagrams that the tutorials include.
-# bats file_tags=tool:project,tier:quick,unsanitized
+# bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: faultline hashring kv lincheck netfault paxos-node raft-node simtime spacetime build/share/faultline/examples/pipes-*
 # inputs: man/guide tests/tools/man-examples
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The manual says the truth: what its examples print is what the tools print.
-# bats file_tags=tool:project,tier:quick,unsanitized,slow
+# bats file_tags=tool:project,tier:rest,unsanitized,slow
 # inputs: man build/bin build/share tests/tools/man-examples
 
 bats_require_minimum_version 1.5.0

@@ -1,4 +1,4 @@
-/* tags=tool:lincheck,tier:quick */
+/* tags=tool:lincheck,tier:rest */
 /* lib/core/serial beside all orders, on small random histories of every kind. */
 #include "tests/lincheck/unit/serial_draw.h"
 

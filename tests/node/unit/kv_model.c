@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest */
 /*
  * lib/node/keys against a naive model made of jansson's trees: the same random commands, the same answers.
  *

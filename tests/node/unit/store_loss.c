@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest */
 /*
  * lib/format/log: every file of a directory is truncated, zeroed or removed, at every position. The store must refuse the
  * directory or return every flushed record. Crashes that resemble such damage must still open.
