@@ -13,7 +13,8 @@ setup_file() {
 
 setup() {
 	network_setup
-	export PYTHONDONTWRITEBYTECODE=1
+	# Python reads the clock for each buffered write, so a loop that prints would count as polling.
+	export PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 	python=$(python3 -c 'import sys; print(sys.executable)')
 	mkdir tmp
 	export TMPDIR=$PWD/tmp
