@@ -21,6 +21,7 @@ load manners.bash
 }
 
 @test "the fish completion parses and lists every long option" {
+	cd "$BATS_TEST_TMPDIR"
 	for tool in $tools; do
 		echo "$tool"
 		"$tool" --completion fish >"$BATS_TEST_TMPDIR/$tool.fish"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # TAB completes the arguments of kv in interactive shells.
 # bats file_tags=tool:kv,tier:peers
-# inputs: kv netfault raft-node tests/tools/terminal
+# inputs: kv netfault raft-node build/share tests/kv tests/tools/terminal
 
 load keyboard.bash
 

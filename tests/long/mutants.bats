@@ -2,7 +2,7 @@
 # tests/node/mutants: the quick ones are found, and what is found is shrunk to what matters.
 # `make mutants` plants and finds them all.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,slow
-# inputs: all build/cmd build/flags build/layers build/lib build/libfaultline.a build/symbols build/tests
+# inputs: all build
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # make install and uninstall, and that the same sources are the same bytes wherever they are built.
 # bats file_tags=tool:project,tier:peers
-# inputs: all build/cmd build/flags build/layers build/lib build/libfaultline.a build/symbols
+# inputs: all build
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -15,7 +15,7 @@ setup() {
 # What stands in the build folder is installed, whatever options it was built with.
 from_build() {
 	local build=${BUILD:-build}
-	make -s -C "$top" BUILD="$build" -o "$build/flags" "$@"
+	make -s -C "$top" BUILD="$build" FLAGS="$(sed 's/\$/$$/g' "$top/$build/flags")" "$@"
 }
 
 @test "a PREFIX with spaces and a quote: the tools run there, and uninstall leaves nothing" {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The cores as a library for programs of others: what `make install` puts there does without the tree it was made in.
 # bats file_tags=tool:project,tier:peers
-# inputs: all .git build/cmd build/flags build/layers build/lib build/libfaultline.a build/symbols
+# inputs: all .git build
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
