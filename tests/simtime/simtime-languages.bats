@@ -12,6 +12,7 @@ bats_load_library bats-assert
 
 setup_file() {
 	local nodes=$BATS_TEST_DIRNAME/../fixtures/nodes
+	cd "$BATS_FILE_TMPDIR" || return
 	# The optimizing compiler of the JVM does not pay off in so short a run.
 	! command -v javac >/dev/null ||
 		javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -d "$BATS_FILE_TMPDIR" "$nodes/show/Show.java" "$nodes/chat/Chat.java"
