@@ -14,7 +14,7 @@ PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev liblz4-dev liby
 ifeq ($(CC),clang)
 PACKAGES += clang
 endif
-# What the other targets need besides. The examples of the manual, which `make check` runs, use parallel and openssl.
+# What the other targets need besides. The examples of the manual use parallel and openssl.
 CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
 	procps iproute2 netbase bsdextrautils openssl parallel patch
 PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \

@@ -1,4 +1,4 @@
-"""redis-py over TLS, for host-redis.bats: host_redis_client.py HOST PORT CERTS CASE"""
+"""redis-py over TLS, for host-redis-peers.bats: host_redis_client.py HOST PORT CERTS CASE"""
 import os
 import socket
 import ssl

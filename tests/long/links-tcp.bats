@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Three hosts whose TCP connections pass through `netfault --tcp`, in real time.  A busy machine can cause an election.
 # bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:long,each-protocol
-# inputs: $NODE kv kvload netfault tests/node/node.bash
+# inputs: $NODE kv netfault tests/node/node.bash
 
 load ../node/node.bash
 
