@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # simtime compiles for the other architecture that it supports.
 # bats file_tags=tool:simtime,tier:peers
-# inputs: lib cmd/simtime.c
+# inputs: cmd/simtime.c lib/base lib/core lib/format lib/simtime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
