@@ -282,11 +282,32 @@ crash_all() {
 @test "a pause delays expiry by up to a second, and ends with its key" {
 	timeline <<-'EOF'
 		2000 n1 {"type":"txn","txn":[["w","a",1],["ttl","a",200],["w","b",1],["ttl","b",1200]]} -> {"type":"txn_ok"}
-		2100 n1 {"type":"write","key":["expiry","pause"],"value":true,"ttl":1000}
+		2100 n1 {"type":"write","key":["expiry","pause"],"value":true,"ttl":2000}
 		2900 n1 {"type":"read","key":"a"} -> {"value":1}
 		3100 n1 {"type":"read","key":"a"} -> {"code":20}
 		3400 n1 {"type":"read","key":"b"} -> {"value":1}
 		3500 n1 {"type":"delete","key":["expiry","pause"]} -> {"type":"delete_ok"}
 		3550 n1 {"type":"read","key":"b"} -> {"code":20}
+	EOF
+}
+
+@test "a pause ends with its time to live, although its timer starts only at the next tick" {
+	timeline <<-'EOF'
+		2000 n1 {"type":"txn","txn":[["w","a",1],["ttl","a",200],["w","b",1],["ttl","b",1400]]} -> {"type":"txn_ok"}
+		2100 n1 {"type":"write","key":["expiry","pause"],"value":true,"ttl":300}
+		2350 n1 {"type":"read","key":"a"} -> {"value":1}
+		2450 n1 {"type":"read","key":"a"} -> {"code":20}
+		2500 n1 {"type":"write","key":["expiry","pause"],"value":true,"ttl":1200}
+		3650 n1 {"type":"read","key":"b"} -> {"value":1}
+		3750 n1 {"type":"read","key":"b"} -> {"code":20}
+	EOF
+}
+
+@test "a pause ends with its time to live, although many keys expire before its key" {
+	timeline <<-EOF
+		2000 n1 {"type":"txn","brief":true,"txn":[$(seq 20000 | sed 's/.*/["w",&,1],["ttl",&,1000]/' | paste -s -d ,)]}
+		2900 n1 {"type":"write","key":["expiry","pause"],"value":true,"ttl":1000} -> {"type":"write_ok"}
+		3400 n1 {"type":"status"} -> {"keys":20001}
+		5000 n1 {"type":"status"} -> {"keys":0}
 	EOF
 }

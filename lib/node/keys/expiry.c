@@ -135,12 +135,26 @@ uint64_t kv_tick_useful_ns(const struct kv *kv)
 	return (e->base_us + e->timers.running[0].deadline_us - e->clock_us) * NS_PER_US;
 }
 
-bool kv_expiry_is_paused(const struct kv *kv)
+bool kv_expiry_pause(const struct kv *kv, struct expiry_pause *pause)
 {
+	const struct expiry *e = &kv->expiry;
 	struct key key = key_make(&kv->records, wire_text_of(WIRE_EXPIRY_PAUSE_KEY));
 	const struct record *r = records_find(&kv->records, &key);
 
-	return r && r->timer;
+	if (!r || !r->timer)
+		return false;
+	if (r->timer == TIMER_PENDING) {
+		const struct pending_timer *timer = &e->timers.pending[r->timer_place];
+
+		pause->pending_index = timer->index;
+		pause->end_ns = (e->now_us + timer->ttl_ms * US_PER_MS) * NS_PER_US;
+	} else {
+		uint64_t deadline_us = later(e->timers.running[r->timer_place].deadline_us, e->clock_us);
+
+		pause->pending_index = 0;
+		pause->end_ns = (e->base_us + deadline_us - e->clock_us) * NS_PER_US;
+	}
+	return true;
 }
 
 void kv_tick_prepare(struct kv *kv, struct buf *command)

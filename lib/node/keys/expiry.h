@@ -28,6 +28,11 @@ struct kv;
 
 /* --- For the runtime --- */
 
+struct expiry_pause {
+	uint64_t pending_index;         /* the entry that set the timer, or 0 once a tick has started it */
+	uint64_t end_ns;                /* the node's time at which the timer is due; a pending one counts from now */
+};
+
 /* Passes the node's monotonic time.  Call it after entries were applied or loaded, and before a read or a proposal. */
 void kv_set_time(struct kv *, uint64_t now_ns);
 /* The number of keys that have a timer. */
@@ -36,8 +41,8 @@ uint64_t kv_timers(const struct kv *);
 uint64_t kv_tick_useful_ns(const struct kv *);
 /* True if the last tick has left keys that are due. */
 bool kv_expiry_is_behind(const struct kv *);
-/* True while WIRE_EXPIRY_PAUSE_KEY has a timer. */
-bool kv_expiry_is_paused(const struct kv *);
+/* Describes the timer of WIRE_EXPIRY_PAUSE_KEY, which may be overdue.  Returns false if that key has no timer. */
+bool kv_expiry_pause(const struct kv *, struct expiry_pause *);
 /* Appends the tick for the current time, which the caller proposes. */
 void kv_tick_prepare(struct kv *, struct buf *command);
 

@@ -38,6 +38,7 @@ struct ticks {
 	uint64_t last_index, last_ns;   /* of the last proposal; index 0: there was none */
 	uint64_t retry_ns;
 	bool is_wanted;                 /* by a follower */
+	struct expiry_pause pause;      /* as this leader first saw it; zeros without a pause */
 	uint64_t due_ns;                /* of the next proposal, as of the last turn */
 };
 
@@ -52,12 +53,26 @@ static uint64_t record_interval_ns(const struct ticks *t, uint64_t useful_ns)
 	return interval_ns;
 }
 
-static uint64_t next_tick_ns(const struct ticks *t, const struct kv *keys)
+/*
+ * The pause ends with its time to live, not with its key.  The key's timer starts only at the next tick, and the key is
+ * deleted only after all keys with earlier deadlines.
+ */
+static void track_pause(struct ticks *t, const struct kv *keys)
+{
+	struct expiry_pause pause;
+
+	if (!kv_expiry_pause(keys, &pause))
+		t->pause = (struct expiry_pause){ 0 };
+	else if (!t->pause.end_ns || pause.pending_index > t->pause.pending_index)
+		t->pause = pause;
+}
+
+static uint64_t next_tick_ns(const struct ticks *t, const struct kv *keys, uint64_t now_ns)
 {
 	uint64_t useful_ns = kv_tick_useful_ns(keys);
 
-	if (t->last_index && kv_expiry_is_paused(keys))
-		return t->last_ns + PAUSED_GAP_NS;
+	if (t->last_index && now_ns < t->pause.end_ns)
+		return earlier(t->last_ns + PAUSED_GAP_NS, t->pause.end_ns);
 	if (!t->last_index || kv_expiry_is_behind(keys))
 		return 0;
 	if (t->is_wanted)
@@ -146,7 +161,8 @@ static void turn(struct requests *r)
 		};
 	if (!kv_timers(keys) || applied < t->last_index)
 		return;
-	due_ns = later(next_tick_ns(t, keys), t->retry_ns);
+	track_pause(t, keys);
+	due_ns = later(next_tick_ns(t, keys, now_ns), t->retry_ns);
 	if (due_ns <= now_ns)
 		propose_tick(r, keys);
 	else
