@@ -45,8 +45,14 @@ static void put_common_fields(struct node *node, const char *dest, struct buf *m
 	consensus_put_cluster(node->consensus, message);
 }
 
+static bool is_member(struct node *node, const char *name)
+{
+	return consensus_membership(node->consensus, name) != NOT_A_MEMBER;
+}
+
 const struct outbox_hooks node_outbox_hooks = {
 	.put_common_fields = put_common_fields,
+	.is_member = is_member,
 };
 
 /* --- Consensus --- */

@@ -19,7 +19,8 @@
  * - A delivered message is exactly a message that was queued.  It may be delivered twice if the receiver restarts.
  * - A fragment is sent again only if a later one was acknowledged.  Silence alone repeats no data.
  * - Below FLOW_UNMEASURED_RATE, short messages cause no query and no probe.
- * - The receivers of a node hold at most `partial_bytes` together.  A message beyond that is lost.
+ * - No limit is shared between trusted peers, so the data of a slow or dead peer never displaces that of another.
+ * - A receiver holds at most `partial_bytes`, and so do all untrusted receivers together.  A message beyond that is lost.
  *
  * The module has no I/O and no clock, and treats messages as UTF-8 text.  It aborts if memory runs out.
  */
@@ -37,6 +38,9 @@ enum {
 	FLOW_UNMEASURED_RATE = 125000,  /* bytes per second */
 };
 
+/* The memory of incomplete messages.  `early` is the part of `bytes` that waits for earlier fragments. */
+struct flow_usage { size_t bytes, early; };
+
 /* The settings and totals that all senders and receivers of a node share. */
 struct flow {
 	size_t short_bytes;             /* a message of at most this length is never cut */
@@ -49,8 +53,7 @@ struct flow {
 	uint64_t abandon_ns;            /* the messages to a peer that is silent for this long are dropped */
 	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
 
-	size_t queued, partial;         /* the bytes that the senders, and the receivers, hold now */
-	size_t early;                   /* the part of `partial` that waits for earlier fragments */
+	struct flow_usage untrusted;    /* the total of the receivers that are not trusted */
 };
 
 struct flow_fragment {
@@ -86,6 +89,7 @@ struct flow_message {
 	unsigned lane;
 	struct flow_label label;
 	bool tracked;                   /* cut it even on a fast link, so that it is found until it has arrived */
+	bool expires;                   /* drop it if it has not started within `abandon_ns`, even if the peer replies */
 	uint64_t gate;                  /* it waits until flow_sender_open_gate has reached this number */
 };
 
@@ -126,6 +130,8 @@ struct flow_transit {
 	bool later;                     /* some position after `end` is in transit */
 };
 struct flow_transit flow_sender_find(const struct flow_sender *, unsigned lane, uint64_t subject, uint64_t position);
+/* The memory that the lane's messages use.  The caller limits it. */
+size_t flow_sender_bytes(const struct flow_sender *, unsigned lane);
 /* True if the lane needs more long messages to keep the link busy for a round trip. */
 bool flow_sender_wants_more(const struct flow_sender *, unsigned lane);
 /* When a fragment of the lane was last acknowledged, or a message left its queue.  0: never. */
@@ -137,6 +143,8 @@ struct flow_receiver;
 
 struct flow_receiver *flow_receiver_new(struct flow *);
 void flow_receiver_free(struct flow_receiver *);
+/* A trusted receiver has `partial_bytes` to itself.  A new one is not trusted. */
+void flow_receiver_set_trusted(struct flow_receiver *, bool trusted);
 
 /* Returns true if the fragment is new and has data.  Then, or for a probe, call flow_receiver_next. */
 bool flow_receiver_add(struct flow_receiver *, const struct flow_fragment *, uint64_t now_ns);

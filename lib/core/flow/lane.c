@@ -20,37 +20,45 @@ static struct flow_copy *pop(struct flow_list *list)
 	return m;
 }
 
-static void drop_first(struct flow_list *list, struct flow *flow)
+/* Removes the first message of one of the lane's lists from the lane. */
+static struct flow_copy *remove_first(struct flow_lane *lane, struct flow_list *list)
 {
 	struct flow_copy *m = pop(list);
 
-	flow->queued -= m->len;
-	free(m);
+	flow_labels_remove(&lane->labels, &m->item);
+	lane->bytes -= sizeof(*m) + m->len;
+	return m;
 }
 
-void flow_lane_push(struct flow_lane *lane, struct flow *flow, const struct flow_message *message, uint64_t now_ns)
+static void cancel(struct flow_lane *lane, struct flow_copy *m)
+{
+	flow_labels_remove(&lane->labels, &m->item);
+	m->cancelled = true;
+}
+
+void flow_lane_push(struct flow_lane *lane, const struct flow_message *message, uint64_t now_ns)
 {
 	struct flow_copy *m = malloc(sizeof(*m) + message->len);
 
 	assert(m);
 	*m = (struct flow_copy){
-		.label = message->label, .gate = message->gate, .len = message->len, .tracked = message->tracked,
-		.queued_ns = now_ns,
+		.item = { .label = message->label, .queued_ns = now_ns }, .gate = message->gate, .len = message->len,
+		.tracked = message->tracked, .expires = message->expires,
 	};
 	memcpy(m->text, message->text, message->len);
 	append(&lane->waiting, m);
+	flow_labels_add(&lane->labels, &m->item);
 	lane->unsent += m->len;
-	flow->queued += m->len;
+	lane->bytes += sizeof(*m) + m->len;
 }
 
-struct flow_copy *flow_lane_pop(struct flow_lane *lane, struct flow *flow)
+struct flow_copy *flow_lane_pop(struct flow_lane *lane)
 {
-	struct flow_copy *m = pop(&lane->waiting);
+	struct flow_copy *m = remove_first(lane, &lane->waiting);
 
 	assert(!m->sent);
 	lane->unsent -= m->len;
 	lane->served += m->len;
-	flow->queued -= m->len;
 	return m;
 }
 
@@ -78,51 +86,52 @@ struct flow_fragment flow_lane_cut(struct flow_lane *lane, size_t most, uint64_t
 	return f;
 }
 
-void flow_lane_acknowledge(struct flow_lane *lane, struct flow *flow, uint64_t seq)
+void flow_lane_acknowledge(struct flow_lane *lane, uint64_t seq)
 {
 	while (lane->sent.head && lane->sent.head->end_seq <= seq)
-		drop_first(&lane->sent, flow);
+		free(remove_first(lane, &lane->sent));
 }
 
 /* The stream has no gaps, so the fragments that were cut from a cancelled message stay available for retransmission. */
-void flow_lane_cancel(struct flow_lane *lane, struct flow *flow)
+void flow_lane_cancel(struct flow_lane *lane)
 {
 	if (lane->waiting.head && lane->waiting.head->sent)
 		append(&lane->sent, pop(&lane->waiting));
 	while (lane->waiting.head)
-		drop_first(&lane->waiting, flow);
+		free(remove_first(lane, &lane->waiting));
 	lane->unsent = 0;
 	for (struct flow_copy *m = lane->sent.head; m; m = m->next)
-		m->cancelled = true;
+		cancel(lane, m);
 }
 
 /* A recent message may have left out what an old one carries, and then needs it. */
-static bool is_stale(const struct flow_lane *lane, const struct flow_copy *m, uint64_t before_ns)
+static bool is_stale(const struct flow_lane *lane, const struct flow_labelled *item, uint64_t before_ns)
 {
-	uint64_t end;
+	uint64_t subject = item->label.subject;
 
-	if (!m->label.subject || m->queued_ns >= before_ns)
+	if (!subject || item->queued_ns >= before_ns)
 		return false;
-	end = flow_lane_find(lane, m->label.subject, m->label.first).end;
-	for (const struct flow_copy *recent = lane->waiting.head; recent; recent = recent->next)
-		if (recent->queued_ns >= before_ns && recent->label.subject == m->label.subject && recent->label.end == end)
-			return false;
-	return true;
+	return !flow_labels_ends_at(&lane->labels, subject, flow_labels_find(&lane->labels, subject, item->label.first).end, before_ns);
+}
+
+static void cancel_stale(struct flow_lane *lane, struct flow_copy *m, uint64_t before_ns)
+{
+	for (; m; m = m->next)
+		if (is_stale(lane, &m->item, before_ns))
+			cancel(lane, m);
 }
 
 void flow_lane_mark_stale(struct flow_lane *lane, uint64_t before_ns)
 {
-	for (struct flow_copy *m = lane->sent.head; m; m = m->next)
-		m->cancelled |= is_stale(lane, m, before_ns);
-	for (struct flow_copy *m = lane->waiting.head; m; m = m->next)
-		m->cancelled |= is_stale(lane, m, before_ns);
+	cancel_stale(lane, lane->sent.head, before_ns);
+	cancel_stale(lane, lane->waiting.head, before_ns);
 }
 
-static void requeue(struct flow_lane *lane, struct flow *flow, struct flow_list from)
+static void requeue(struct flow_lane *lane, struct flow_list from)
 {
 	while (from.head) {
 		if (from.head->cancelled) {
-			drop_first(&from, flow);
+			free(remove_first(lane, &from));
 			continue;
 		}
 		from.head->sent = 0;
@@ -131,41 +140,26 @@ static void requeue(struct flow_lane *lane, struct flow *flow, struct flow_list 
 	}
 }
 
-void flow_lane_rewind(struct flow_lane *lane, struct flow *flow)
+void flow_lane_rewind(struct flow_lane *lane)
 {
 	struct flow_list sent = lane->sent, waiting = lane->waiting;
 
 	lane->sent.head = lane->waiting.head = NULL;
 	lane->unsent = 0;
-	requeue(lane, flow, sent);
-	requeue(lane, flow, waiting);
+	requeue(lane, sent);
+	requeue(lane, waiting);
 }
 
-void flow_lane_clear(struct flow_lane *lane, struct flow *flow)
+void flow_lane_expire(struct flow_lane *lane, uint64_t before_ns)
 {
-	flow_lane_cancel(lane, flow);
-	flow_lane_acknowledge(lane, flow, UINT64_MAX);
-}
-
-static void extend(struct flow_transit *transit, const struct flow_copy *m, uint64_t subject, uint64_t *greatest_end)
-{
-	for (; m; m = m->next) {
-		if (m->label.subject != subject || m->cancelled)
-			continue;
-		if (m->label.first <= transit->end && m->label.end > transit->end)
-			transit->end = m->label.end;
-		if (m->label.end > *greatest_end)
-			*greatest_end = m->label.end;
+	for (struct flow_copy *m; (m = lane->waiting.head) && m->expires && !m->sent && m->item.queued_ns < before_ns;) {
+		lane->unsent -= m->len;
+		free(remove_first(lane, &lane->waiting));
 	}
 }
 
-struct flow_transit flow_lane_find(const struct flow_lane *lane, uint64_t subject, uint64_t position)
+void flow_lane_clear(struct flow_lane *lane)
 {
-	struct flow_transit transit = { .end = position };
-	uint64_t greatest_end = 0;
-
-	extend(&transit, lane->sent.head, subject, &greatest_end);
-	extend(&transit, lane->waiting.head, subject, &greatest_end);
-	transit.later = greatest_end > transit.end;
-	return transit;
+	flow_lane_cancel(lane);
+	flow_lane_acknowledge(lane, UINT64_MAX);
 }

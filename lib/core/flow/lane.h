@@ -2,15 +2,15 @@
 #ifndef FLOW_LANE_H
 #define FLOW_LANE_H
 
-#include "lib/core/flow/flow.h"
+#include "lib/core/flow/labels.h"
 
 struct flow_copy {
 	struct flow_copy *next;
-	struct flow_label label;
-	uint64_t gate, queued_ns;
+	struct flow_labelled item;      /* a cancelled message has no subject */
+	uint64_t gate;
 	uint64_t end_seq;               /* after its last fragment so far */
 	size_t len, sent;
-	bool tracked, cancelled;
+	bool tracked, expires, cancelled;
 	char text[];
 };
 
@@ -20,24 +20,27 @@ struct flow_list { struct flow_copy *head, *tail; };
 struct flow_lane {
 	struct flow_list waiting;       /* only the first may be partly sent */
 	struct flow_list sent;          /* they wait for the acknowledgment of their fragments */
+	struct flow_labels labels;      /* of both lists */
+	size_t bytes;                   /* the memory of both lists */
 	size_t unsent;                  /* bytes */
 	uint64_t served;                /* bytes; the lane with the least goes next */
 	uint64_t progress_ns;
 };
 
-void flow_lane_push(struct flow_lane *, struct flow *, const struct flow_message *, uint64_t now_ns);
+void flow_lane_push(struct flow_lane *, const struct flow_message *, uint64_t now_ns);
 /* Removes the first waiting message, to be sent whole.  The caller frees it. */
-struct flow_copy *flow_lane_pop(struct flow_lane *, struct flow *);
+struct flow_copy *flow_lane_pop(struct flow_lane *);
 /* Cuts at most `most` bytes from the first waiting message, for the fragment with the number `seq`. */
 struct flow_fragment flow_lane_cut(struct flow_lane *, size_t most, uint64_t seq);
 /* Frees the messages whose fragments all precede `seq`. */
-void flow_lane_acknowledge(struct flow_lane *, struct flow *, uint64_t seq);
-void flow_lane_cancel(struct flow_lane *, struct flow *);
+void flow_lane_acknowledge(struct flow_lane *, uint64_t seq);
+void flow_lane_cancel(struct flow_lane *);
 /* Makes all messages wait again, from their first byte. */
-void flow_lane_rewind(struct flow_lane *, struct flow *);
+void flow_lane_rewind(struct flow_lane *);
 /* The next rewind drops the messages that have a label, and were queued before this time. */
 void flow_lane_mark_stale(struct flow_lane *, uint64_t before_ns);
-void flow_lane_clear(struct flow_lane *, struct flow *);
-struct flow_transit flow_lane_find(const struct flow_lane *, uint64_t subject, uint64_t position);
+/* Drops messages that can expire from the front of the queue, if they were queued before this time and have not started. */
+void flow_lane_expire(struct flow_lane *, uint64_t before_ns);
+void flow_lane_clear(struct flow_lane *);
 
 #endif

@@ -27,6 +27,8 @@ struct early {
 
 struct flow_receiver {
 	struct flow *flow;
+	bool trusted;
+	struct flow_usage held;
 	uint64_t id, stream;            /* 0: there is no stream */
 	uint64_t next;
 	uint64_t arrived_ns;
@@ -49,19 +51,57 @@ struct flow_receiver *flow_receiver_new(struct flow *flow)
 
 /* --- Memory --- */
 
-static bool reserve(struct flow_receiver *r, size_t bytes)
+static void add_usage(struct flow_usage *total, struct flow_usage part)
 {
-	if (bytes > r->flow->partial_bytes - r->flow->partial)
+	total->bytes += part.bytes;
+	total->early += part.early;
+}
+
+static void subtract_usage(struct flow_usage *total, struct flow_usage part)
+{
+	total->bytes -= part.bytes;
+	total->early -= part.early;
+}
+
+void flow_receiver_set_trusted(struct flow_receiver *r, bool trusted)
+{
+	if (trusted != r->trusted)
+		(trusted ? subtract_usage : add_usage)(&r->flow->untrusted, r->held);
+	r->trusted = trusted;
+}
+
+static bool reserve(struct flow_receiver *r, struct flow_usage wanted)
+{
+	struct flow_usage total = r->trusted ? r->held : r->flow->untrusted;
+
+	add_usage(&total, wanted);
+	if (total.bytes > r->flow->partial_bytes || (wanted.early && total.early > r->flow->partial_bytes / 2))
 		return false;
-	r->flow->partial += bytes;
+	add_usage(&r->held, wanted);
+	if (!r->trusted)
+		add_usage(&r->flow->untrusted, wanted);
 	return true;
+}
+
+static void release(struct flow_receiver *r, struct flow_usage freed)
+{
+	subtract_usage(&r->held, freed);
+	if (!r->trusted)
+		subtract_usage(&r->flow->untrusted, freed);
+}
+
+static struct flow_usage early_usage(const struct flow_fragment *f)
+{
+	size_t bytes = sizeof(struct early) + f->len;
+
+	return (struct flow_usage){ .bytes = bytes, .early = bytes };
 }
 
 static char *take_partial(struct flow_receiver *r, struct partial *p)
 {
 	char *text = p->text;
 
-	r->flow->partial -= p->total;
+	release(r, (struct flow_usage){ .bytes = p->total });
 	*p = (struct partial){ 0 };
 	return text;
 }
@@ -70,8 +110,7 @@ static void drop_first_early(struct flow_receiver *r)
 {
 	struct early *e = &r->early[--r->early_count];
 
-	r->flow->partial -= sizeof(*e) + e->fragment.len;
-	r->flow->early -= sizeof(*e) + e->fragment.len;
+	release(r, early_usage(&e->fragment));
 	free(e->copy);
 }
 
@@ -82,7 +121,7 @@ static void forget_stream(struct flow_receiver *r)
 	while (r->early_count)
 		drop_first_early(r);
 	free(r->early);
-	*r = (struct flow_receiver){ .flow = r->flow };
+	*r = (struct flow_receiver){ .flow = r->flow, .trusted = r->trusted };
 }
 
 void flow_receiver_free(struct flow_receiver *r)
@@ -99,11 +138,7 @@ static bool is_abandoned(const struct flow_receiver *r, uint64_t now_ns)
 /* A stream that is merely idle is kept, so that its next message does not have to start again. */
 void flow_receiver_expire(struct flow_receiver *r, uint64_t now_ns)
 {
-	bool holds = r->early_count > 0;
-
-	for (unsigned i = 0; i < FLOW_LANES; i++)
-		holds |= r->partial[i].text != NULL;
-	if (holds && is_abandoned(r, now_ns))
+	if (r->held.bytes && is_abandoned(r, now_ns))
 		forget_stream(r);
 }
 
@@ -111,16 +146,14 @@ void flow_receiver_expire(struct flow_receiver *r, uint64_t now_ns)
 
 static bool add_early(struct flow_receiver *r, const struct flow_fragment *f)
 {
-	size_t at = 0, bytes = sizeof(struct early) + f->len;
+	size_t at = 0;
 	char *copy;
 	bool has_room;
 
 	while (at < r->early_count && r->early[at].fragment.seq > f->seq)
 		at++;
-	if ((at < r->early_count && r->early[at].fragment.seq == f->seq) || r->flow->early + bytes > r->flow->partial_bytes / 2 ||
-	    !reserve(r, bytes))
+	if ((at < r->early_count && r->early[at].fragment.seq == f->seq) || !reserve(r, early_usage(f)))
 		return false;
-	r->flow->early += bytes;
 	has_room = MEMORY_RESERVE(NULL, r->early, r->early_room, r->early_count + 1);
 	copy = malloc(f->len + 1);
 	assert(has_room && copy);
@@ -163,7 +196,7 @@ static bool start_message(struct flow_receiver *r, const struct flow_fragment *f
 
 	/* The sender has cancelled the message before. */
 	free(take_partial(r, p));
-	if (f->total > r->flow->message_bytes || !reserve(r, f->total)) {
+	if (f->total > r->flow->message_bytes || !reserve(r, (struct flow_usage){ .bytes = f->total })) {
 		*out = (struct flow_delivery){ f->total > r->flow->message_bytes ? FLOW_TOO_LONG : FLOW_NO_ROOM, NULL, f->total };
 		return false;
 	}

@@ -46,7 +46,7 @@ struct flow_sender *flow_sender_new(struct flow *flow)
 void flow_sender_free(struct flow_sender *s)
 {
 	for (unsigned i = 0; i < FLOW_LANES; i++)
-		flow_lane_clear(&s->lane[i], s->flow);
+		flow_lane_clear(&s->lane[i]);
 	flow_stream_release(&s->stream);
 	free(s->returned);
 	free(s);
@@ -56,7 +56,7 @@ void flow_sender_free(struct flow_sender *s)
 static void restart(struct flow_sender *s)
 {
 	for (unsigned i = 0; i < FLOW_LANES; i++)
-		flow_lane_rewind(&s->lane[i], s->flow);
+		flow_lane_rewind(&s->lane[i]);
 	flow_stream_release(&s->stream);
 	flow_stream_init(&s->stream, s->flow);
 	s->pace_ns = 0;
@@ -150,7 +150,7 @@ bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint
 	/* A lane gets no credit for the time in which it was empty. */
 	if (!lane->waiting.head)
 		lane->served = MAX(lane->served, s->served);
-	flow_lane_push(lane, s->flow, m, now_ns);
+	flow_lane_push(lane, m, now_ns);
 	return false;
 }
 
@@ -171,7 +171,7 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 	stream->receiver = ack->receiver;
 	lanes = flow_stream_ack(stream, ack, now_ns);
 	for (unsigned i = 0; i < FLOW_LANES; i++) {
-		flow_lane_acknowledge(&s->lane[i], s->flow, stream->first);
+		flow_lane_acknowledge(&s->lane[i], stream->first);
 		if (lanes >> i & 1)
 			s->lane[i].progress_ns = now_ns;
 	}
@@ -207,8 +207,8 @@ void flow_sender_open_gate(struct flow_sender *s, uint64_t gate)
 
 void flow_sender_cancel(struct flow_sender *s, unsigned lane)
 {
-	flow_lane_cancel(&s->lane[lane], s->flow);
-	flow_lane_acknowledge(&s->lane[lane], s->flow, s->stream.first);
+	flow_lane_cancel(&s->lane[lane]);
+	flow_lane_acknowledge(&s->lane[lane], s->stream.first);
 }
 
 /* --- Outputs --- */
@@ -267,16 +267,24 @@ static void output_fragment(struct flow_sender *s, struct flow_fragment fragment
 	*out = (struct flow_output){ FLOW_FRAGMENT, fragment };
 }
 
+static void drop_expired(struct flow_sender *s, uint64_t now_ns)
+{
+	for (unsigned i = 0; i < FLOW_LANES; i++)
+		flow_lane_expire(&s->lane[i], now_ns - MIN(now_ns, s->flow->abandon_ns));
+}
+
 static bool next_message(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
 {
-	struct flow_lane *lane = window_is_open(s, now_ns) ? next_lane(s, now_ns) : NULL;
 	struct flow_fragment fragment;
+	struct flow_lane *lane;
 
+	drop_expired(s, now_ns);
+	lane = window_is_open(s, now_ns) ? next_lane(s, now_ns) : NULL;
 	if (!lane || !is_due(s, s->pace_ns, now_ns))
 		return false;
 	s->served = lane->served;
 	if (first_goes_whole(s, lane, now_ns)) {
-		s->returned = flow_lane_pop(lane, s->flow);
+		s->returned = flow_lane_pop(lane);
 		lane->progress_ns = now_ns;
 		count_whole(s, s->returned->len, now_ns);
 		pace(s, s->returned->len, now_ns);
@@ -350,7 +358,7 @@ static void give_up_on_silence(struct flow_sender *s, uint64_t now_ns)
 	if (flow_stream_span(stream) == FLOW_SPAN_MAX ||
 	    (flow_stream_span(stream) && is_due(s, stream->silent_ns + s->flow->abandon_ns, now_ns))) {
 		for (unsigned i = 0; i < FLOW_LANES; i++)
-			flow_lane_clear(&s->lane[i], s->flow);
+			flow_lane_clear(&s->lane[i]);
 		restart(s);
 	}
 }
@@ -382,7 +390,12 @@ uint64_t flow_sender_deadline(const struct flow_sender *s)
 
 struct flow_transit flow_sender_find(const struct flow_sender *s, unsigned lane, uint64_t subject, uint64_t position)
 {
-	return flow_lane_find(&s->lane[lane], subject, position);
+	return flow_labels_find(&s->lane[lane].labels, subject, position);
+}
+
+size_t flow_sender_bytes(const struct flow_sender *s, unsigned lane)
+{
+	return s->lane[lane].bytes;
 }
 
 bool flow_sender_wants_more(const struct flow_sender *s, unsigned lane)

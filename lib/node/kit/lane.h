@@ -18,6 +18,7 @@ struct shipment {
 	enum lane lane;
 	struct flow_label label;
 	bool tracked;                   /* a timer repeats the message or its request: see struct flow_message */
+	bool expires;                   /* a quorum may finish without this peer: see struct flow_message */
 	bool has_commit;                /* it has the leader's commit index, and so replaces a delayed commit notice */
 };
 

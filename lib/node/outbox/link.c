@@ -144,14 +144,15 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 		return true;
 	l = open_link(o, wire_text_of(peer));
 	/* The protocol's own window limits the short messages of the first two lanes. */
-	if (o->links.flow.queued > NODE_OUTPUT_BYTES_MAX && (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
+	if (flow_sender_bytes(l->sender, shipment->lane) > NODE_OUTPUT_BYTES_MAX &&
+	    (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
 		o->env->counters->dropped_lines++;
 		o->env->counters->dropped_bytes += line.len;
 		return false;
 	}
 	passes = flow_sender_offer(l->sender, &(struct flow_message){
 		.text = line.p, .len = line.len, .lane = shipment->lane, .label = shipment->label,
-		.tracked = shipment->tracked, .gate = is_held ? storage_records(o->storage) : 0,
+		.tracked = shipment->tracked, .expires = shipment->expires, .gate = is_held ? storage_records(o->storage) : 0,
 	}, o->env->now_ns);
 	if (passes && shipment->has_commit)
 		commit_notice_replace(&l->notice, o->env->now_ns);
@@ -188,8 +189,7 @@ void outbox_run_links(struct outbox *o)
 			fragment_write_ack(outbox_begin(o, l->name, false), &ack);
 			outbox_end(o);
 		}
-		if (o->links.flow.partial)
-			flow_receiver_expire(l->receiver, now_ns);
+		flow_receiver_expire(l->receiver, now_ns);
 		flow_sender_open_gate(l->sender, durable);
 		while (flow_sender_next(l->sender, now_ns, &out))
 			send_output(o, l->name, &out);
@@ -233,6 +233,8 @@ static void receive_fragment(struct outbox *o, const struct wire_line *line, str
 		return;
 	l = open_link(o, line->src);
 	flow_sender_set_support(l->sender, true, now_ns);
+	if (fragment.len && !fragment.offset)
+		flow_receiver_set_trusted(l->receiver, o->hooks->is_member(o->env->node, l->name));
 	if (!flow_receiver_add(l->receiver, &fragment, now_ns))
 		return;
 	l->arrived_ns[fragment.lane] = now_ns;
@@ -304,7 +306,7 @@ bool outbox_next_delivery(struct outbox *o, struct wire_text peer, struct flow_d
 struct flow_transit outbox_in_transit(const struct outbox *o, const char *peer, enum lane lane, uint64_t subject,
 				      uint64_t position)
 {
-	const struct link *l = o->links.flow.queued ? find(o, wire_text_of(peer)) : NULL;
+	const struct link *l = find(o, wire_text_of(peer));
 
 	assert(subject);
 	return l ? flow_sender_find(l->sender, lane, subject, position) : (struct flow_transit){ .end = position };

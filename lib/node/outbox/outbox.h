@@ -22,7 +22,7 @@
  * - An after_flush message becomes ready only when every record that was appended before it is durable.
  * - The lines of one buffer keep their order.  A ready line may overtake a held one.
  * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together.  A message or reply beyond that is dropped and counted,
- *   as if the network had lost it.  The lanes have the same limit.
+ *   as if the network had lost it.  Each lane of each peer has the same limit to itself.
  */
 #ifndef NODE_OUTBOX_OUTBOX_H
 #define NODE_OUTBOX_OUTBOX_H
@@ -33,10 +33,12 @@
 
 struct outbox;
 
-/* The outbox calls each hook synchronously, when a message to a peer is completed. */
+/* The outbox calls each hook synchronously. */
 struct outbox_hooks {
 	/* Appends the fields that every message between nodes can carry, such as the cluster id. */
 	void (*put_common_fields)(struct node *, const char *dest, struct buf *message);
+	/* The incomplete messages of a member have a limit of their own.  Those of all other senders share one. */
+	bool (*is_member)(struct node *, const char *name);
 };
 
 struct outbox *outbox_new(const struct node_env *, const struct outbox_hooks *, const struct storage *);

@@ -8,7 +8,10 @@ enum { KEEP_BYTES = 1 << 16 };
 
 /* --- Batches --- */
 
-/* A batch of requests states the epoch at the time of sending.  A batch of replies has none. */
+/*
+ * A batch of requests states the epoch at the time of sending.  A batch of replies has none.  It has a label, so that
+ * the link drops it if the peer restarts: the new process would ignore it, and its own replies would wait behind it.
+ */
 static void send_batch(struct outbox *o, struct forward_batch *batch, uint64_t epoch)
 {
 	bool has_requests = batch == &o->requests;
@@ -24,7 +27,8 @@ static void send_batch(struct outbox *o, struct forward_batch *batch, uint64_t e
 	buf_puts(b, has_requests ? ",\"requests\":[" : ",\"answers\":[");
 	buf_add(b, batch->items.at, batch->items.len);
 	buf_putc(b, ']');
-	outbox_ship(o, &(struct shipment){ .lane = has_requests ? LANE_FORWARDS : LANE_OTHER });
+	outbox_ship(o, has_requests ? &(struct shipment){ .lane = LANE_FORWARDS } :
+		       &(struct shipment){ .lane = LANE_OTHER, .label = { ++o->reply_batches, 0, 1 } });
 	buf_clear(&batch->items, KEEP_BYTES);
 }
 

@@ -40,6 +40,7 @@ struct outbox {
 	const char *line_dest;          /* its destination, if that is a peer */
 
 	struct forward_batch requests, replies;
+	uint64_t reply_batches;         /* counts them, for their labels */
 	struct links links;
 };
 

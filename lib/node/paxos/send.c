@@ -162,7 +162,7 @@ static void send_unless_in_transit(struct paxos_driver *d, const struct paxos_me
 		return;
 	if (list_field(m) && write_list(d, m) < m->count)
 		part.more = true;
-	send_line(d, &part, &(struct shipment){ lane, { subject, 0, 1 }, .tracked = true });
+	send_line(d, &part, &(struct shipment){ lane, { subject, 0, 1 }, .tracked = true, .expires = m->instance != NULL });
 }
 
 /* After a rewind the core repeats slots that may still be in transit, as proposals or as chosen values. */

@@ -1,5 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/core/flow in scenarios: the speed and the delay on several links, faults, old peers, and the receiver's limits. */
+#include "lib/core/flow/labels.h"
 #include "tests/node/unit/flow_rig.h"
 
 static const struct link slow = { .mbit = 10, .round_trip_ns = 80 * MS };
@@ -257,7 +258,7 @@ static void a_cancelled_message_stops_and_its_lane_continues(void **state)
 	assert_in_range(run_until_delivered(offer(0, 50000)) / MS, 0, 200);
 	run_for(SECOND);
 	assert_int_equal(rig.delivered, 1);
-	assert_int_equal(rig.here.queued + rig.there.partial, 0);
+	assert_int_equal(queued_bytes() + rig.there.untrusted.bytes, 0);
 }
 
 /* --- Peers that fail --- */
@@ -320,13 +321,13 @@ static void both_ends_free_an_abandoned_message(void **state)
 	run_for(SECOND);
 	rig.link.loss = 100;
 	run_for(11 * SECOND);
-	assert_int_equal(rig.here.queued, 0);
+	assert_int_equal(queued_bytes(), 0);
 	assert_int_equal(flow_sender_deadline(rig.sender), UINT64_MAX);
 	flow_receiver_expire(rig.receiver, rig.now_ns);
-	assert_int_equal(rig.there.partial, 3000000);
+	assert_int_equal(rig.there.untrusted.bytes, 3000000);
 	run_for(10 * SECOND);
 	flow_receiver_expire(rig.receiver, rig.now_ns);
-	assert_int_equal(rig.there.partial, 0);
+	assert_int_equal(rig.there.untrusted.bytes, 0);
 	rig.link.loss = 0;
 	run_until_delivered(offer(0, 100000));
 }
@@ -363,7 +364,7 @@ static void a_peer_that_was_down_is_asked_again(void **state)
 	rig.peer = PEER_DOWN;
 	offer(0, 100000);
 	run_for(SECOND);
-	assert_int_equal(rig.here.queued + rig.fragments, 0);
+	assert_int_equal(queued_bytes() + rig.fragments, 0);
 	rig.peer = PEER_CURRENT;
 	run_until_delivered(offer(0, 100000));
 	assert_int_equal(rig.wholes, 1);
@@ -392,7 +393,7 @@ static void fragments_after_a_gap_stay_within_the_limit(void **state)
 	rig.there.partial_bytes = 100000;
 	for (uint64_t seq = 1; seq < 2 * (uint64_t)FLOW_SPAN_MAX; seq += 2)
 		receive_fragment(&(struct flow_fragment){ 9, seq, 0, 0, 1000, rig.pattern, 1000 });
-	assert_in_range(rig.there.partial, 45000, 50000);
+	assert_in_range(rig.there.untrusted.bytes, 45000, 50000);
 }
 
 static void a_receiver_without_room_for_early_fragments_still_gets_the_message(void **state)
@@ -401,6 +402,94 @@ static void a_receiver_without_room_for_early_fragments_still_gets_the_message(v
 	rig_start((struct link){ .mbit = 10, .round_trip_ns = 20 * MS, .loss = 5 });
 	rig.there.partial_bytes = 300000;
 	assert_in_range(run_until_delivered(offer(0, 300000)) / SECOND, 0, 30);
+}
+
+static bool starts_message(struct flow_receiver *r, unsigned lane, size_t total)
+{
+	struct flow_delivery refusal;
+
+	flow_receiver_add(r, &(struct flow_fragment){ 9, lane, lane, 0, total, rig.pattern, 1000 }, rig.now_ns);
+	return !flow_receiver_next(r, &refusal);
+}
+
+static void a_trusted_receiver_has_a_limit_of_its_own(void **state)
+{
+	struct flow_receiver *other[3];
+
+	(void)state;
+	rig_start(slow);
+	rig.there.partial_bytes = 700000;
+	for (int i = 0; i < 3; i++) {
+		other[i] = flow_receiver_new(&rig.there);
+		flow_receiver_set_trusted(other[i], i > 0);
+	}
+	assert_true(starts_message(rig.receiver, 0, 600000));
+	assert_false(starts_message(other[0], 0, 600000));
+	assert_true(starts_message(other[1], 0, 600000));
+	assert_true(starts_message(other[2], 0, 600000));
+	assert_false(starts_message(other[2], 1, 600000));
+	flow_receiver_set_trusted(rig.receiver, true);
+	assert_true(starts_message(other[0], 1, 600000));
+	for (int i = 0; i < 3; i++)
+		flow_receiver_free(other[i]);
+}
+
+static void messages_that_expire_leave_the_queue_of_a_slow_peer_that_replies(void **state)
+{
+	unsigned kept;
+
+	(void)state;
+	rig_start((struct link){ .mbit = 1, .round_trip_ns = 20 * MS });
+	rig.expires = true;
+	for (int i = 0; i < 100; i++)
+		offer(0, 100000);
+	rig.expires = false;
+	kept = offer(0, 100000);
+	assert_in_range(run_until_delivered(kept) / SECOND, 10, 12);
+	assert_in_range(rig.delivered, 10, 15);
+	run_for(SECOND);
+	assert_int_equal(queued_bytes(), 0);
+}
+
+static void each_of_many_subjects_is_found_until_its_message_is_dropped(void **state)
+{
+	enum { SUBJECTS = 20000 };
+
+	(void)state;
+	rig_start(slow);
+	for (uint64_t i = 1; i <= SUBJECTS; i++)
+		for (uint64_t piece = 0; piece < 2; piece++)
+			flow_sender_offer(rig.sender, &(struct flow_message){
+				.text = "x", .len = 1, .label = { i, piece * i, piece * i + i }, .gate = 1 }, rig.now_ns);
+	for (uint64_t i = 1; i <= SUBJECTS; i++)
+		assert_int_equal(flow_sender_find(rig.sender, 0, i, 0).end, 2 * i);
+	assert_int_equal(flow_sender_find(rig.sender, 0, SUBJECTS + 1, 0).end, 0);
+	flow_sender_cancel(rig.sender, 0);
+	assert_int_equal(flow_sender_find(rig.sender, 0, 1, 0).end, 0);
+	assert_int_equal(queued_bytes(), 0);
+}
+
+/* A lookup walks one chain.  If the chains grew with the lane, a dead peer would make the sender's work quadratic. */
+static void the_chains_of_labels_stay_short(void **state)
+{
+	static struct flow_labelled item[30000];
+	struct flow_labels labels = { 0 };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(item) / sizeof(*item); i++) {
+		item[i].label.subject = i + 1;
+		flow_labels_add(&labels, &item[i]);
+	}
+	for (size_t i = 0; i < labels.chains; i++) {
+		size_t length = 0;
+
+		for (const struct flow_labelled *each = labels.chain[i].first; each; each = each->next)
+			length++;
+		assert_in_range(length, 0, 12);
+	}
+	for (size_t i = 0; i < sizeof(item) / sizeof(*item); i++)
+		flow_labels_remove(&labels, &item[i]);
+	assert_null(labels.chain);
 }
 
 /* --- Random faults --- */
@@ -449,10 +538,10 @@ static void random_faults_damage_no_message_and_leave_the_link_usable(void **sta
 		rig.link = slow;
 		rig.peer = PEER_CURRENT;
 		run_for(1000 * SECOND);
-		assert_int_equal(rig.here.queued, 0);
+		assert_int_equal(queued_bytes(), 0);
 		assert_int_equal(flow_sender_deadline(rig.sender), UINT64_MAX);
 		flow_receiver_expire(rig.receiver, rig.now_ns);
-		assert_int_equal(rig.there.partial, 0);
+		assert_int_equal(rig.there.untrusted.bytes, 0);
 		run_until_delivered(offer(0, 1500));
 		rig_teardown(NULL);
 	}
@@ -485,6 +574,10 @@ int main(void)
 		FLOW_TEST(a_message_beyond_a_limit_is_refused_and_later_ones_arrive),
 		FLOW_TEST(fragments_after_a_gap_stay_within_the_limit),
 		FLOW_TEST(a_receiver_without_room_for_early_fragments_still_gets_the_message),
+		FLOW_TEST(a_trusted_receiver_has_a_limit_of_its_own),
+		FLOW_TEST(messages_that_expire_leave_the_queue_of_a_slow_peer_that_replies),
+		FLOW_TEST(the_chains_of_labels_stay_short),
+		FLOW_TEST(each_of_many_subjects_is_found_until_its_message_is_dropped),
 		FLOW_TEST(random_faults_damage_no_message_and_leave_the_link_usable),
 	};
 

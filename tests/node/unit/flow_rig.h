@@ -41,6 +41,7 @@ static struct pair {
 	struct flow_sender *sender;
 	struct flow_receiver *receiver;
 	enum { PEER_CURRENT, PEER_OLD, PEER_DOWN } peer;
+	bool expires;                   /* of the messages that are offered next */
 	uint64_t now_ns, random;
 	uint64_t free_ns;               /* of the first pair: when the link has sent its queue */
 	struct packet *packets;         /* by due_ns */
@@ -88,6 +89,15 @@ static inline void rig_start(struct link link)
 	fill_pattern();
 }
 
+static inline size_t queued_bytes(void)
+{
+	size_t bytes = 0;
+
+	for (unsigned i = 0; i < FLOW_LANES; i++)
+		bytes += flow_sender_bytes(rig.sender, i);
+	return bytes;
+}
+
 static inline void free_packet(struct packet *p)
 {
 	free(p->ack);
@@ -105,7 +115,7 @@ static inline int rig_teardown(void **state)
 		flow_sender_free(rig.sender);
 		flow_receiver_free(rig.receiver);
 	}
-	assert_int_equal(rig.here.queued + rig.there.partial, 0);
+	assert_int_equal(rig.there.untrusted.bytes, 0);
 	free(rig.pattern);
 	free(rig.text);
 	memset(&rig, 0, sizeof(rig));
@@ -186,7 +196,7 @@ static inline void receive_fragment(const struct flow_fragment *f)
 			rig.refused++;
 		free(delivery.text);
 	}
-	assert_true(rig.there.partial <= rig.there.partial_bytes);
+	assert_true(rig.there.untrusted.bytes <= rig.there.partial_bytes);
 	if (flow_receiver_ack(rig.receiver, &ack))
 		put(ACK, NULL, &ack);
 }
@@ -239,7 +249,7 @@ static inline unsigned offer_gated(unsigned lane, size_t len, uint64_t gate)
 	unsigned number = ++rig.messages;
 	struct flow_message m = {
 		.text = rig.text, .len = len / 10 * 10, .lane = lane, .label = { lane == 0, number, number + 1 }, .gate = gate,
-		.tracked = rig.link.loss || rig.link.queue_bytes,
+		.tracked = rig.link.loss || rig.link.queue_bytes, .expires = rig.expires,
 	};
 
 	assert_true(number < MESSAGES_MAX);

@@ -101,8 +101,15 @@ static inline void on_put_common_fields(struct node *n, const char *dest, struct
 	buf_printf(message, ",\"common\":\"%s\"", dest);
 }
 
+/* The members are called n1, n2 and so on. */
+static inline bool on_is_member(struct node *n, const char *name)
+{
+	(void)n;
+	return *name == 'n';
+}
+
 static const struct outbox_hooks recording_outbox_hooks = {
-	.put_common_fields = on_put_common_fields,
+	.put_common_fields = on_put_common_fields, .is_member = on_is_member,
 };
 
 static inline void on_stepped(struct node *n, const struct stepped *step)
