@@ -22,7 +22,7 @@ PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go no
 	nginx-light haproxy nutcracker memcached libmemcached-dev libmemcached-tools python3-pylibmc python3-pymemcache \
 	python3-uhashring python3-redis node-redis librdkafka1 sqlite3 prometheus prometheus-node-exporter chromium \
 	etcd-server python3-django-redis python3-limits php-cli php-redis php-illuminate-cache php-illuminate-redis \
-	php-malkusch-lock ruby-redis ruby-rack-attack
+	php-malkusch-lock ruby-redis ruby-rack-attack btrfs-progs
 # The headers that the C files under tests include.
 TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
@@ -69,7 +69,7 @@ SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/node/sim/*.c))
 WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/node/sim/walk/*.c))
 PURE    = $(notdir $(wildcard lib/core/*))
 NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
-FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so
+FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so $(BUILD)/tests/fixtures/kill/blocks.so
 SIM     = $(BUILD)/tests/node/sim/sim
 PAGES   = $(wildcard man/man*/*.[1-9])
 GUIDES  = $(wildcard man/guide/*.md man/guide/*.svg)
@@ -166,8 +166,8 @@ $(UNITS) $(WALKERS): OWN_LIBS = -lcmocka
 $(PEER_UNITS): OWN_LIBS = -lcmocka -lmemcached -lhashkit
 $(DRIVERS): OWN_LIBS = -lmemcached -lhashkit
 
-# A disk that fails. Tests preload it, so it has no sanitizers.
-$(BUILD)/tests/fixtures/kill/fault.so: tests/fixtures/kill/fault.c $(BUILD)/flags
+# Disks that fail. Tests preload them, so they have no sanitizers.
+$(BUILD)/tests/fixtures/kill/%.so: tests/fixtures/kill/%.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(CC) $(BASE_CFLAGS) $(CFLAGS) -shared -fPIC -o $@ $<
 

@@ -13,9 +13,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { BLOCK_BYTES = 4096 };    /* of most file systems */
+int file_create(struct store *s, const char *name, int flags)
+{
+	int fd;
 
-int file_open(struct store *s, struct file *f, uint32_t segment, struct store_report *report)
+	do
+		fd = folder_open(&s->folder, name, flags | O_CREAT);
+	while (fd < 0 && space_make_room(s, STORE_BLOCK_BYTES));
+	return fd;
+}
+
+int file_flush_names(struct store *s, struct store_report *report)
+{
+	while (folder_flush_names(&s->folder))
+		if (!space_make_room(s, STORE_BLOCK_BYTES))
+			return folder_fail(&s->folder, "flush", NULL, report);
+	return 0;
+}
+
+int file_open(struct store *s, struct file *f, uint32_t segment, bool needed, struct store_report *report)
 {
 	struct stat st;
 
@@ -24,9 +40,12 @@ int file_open(struct store *s, struct file *f, uint32_t segment, struct store_re
 	f->segment = segment;
 	f->fd = folder_open(&s->folder, f->name, O_RDWR);
 	if (f->fd < 0 && errno == ENOENT) {
-		f->fd = folder_open(&s->folder, f->name, O_RDWR | O_CREAT | O_EXCL);
-		if (f->fd >= 0 && folder_flush_names(&s->folder))
-			return folder_fail(&s->folder, "flush", NULL, report);
+		if (needed)
+			f->fd = file_create(s, f->name, O_RDWR | O_EXCL);
+		else
+			f->fd = folder_open(&s->folder, f->name, O_RDWR | O_CREAT | O_EXCL);
+		if (f->fd >= 0 && file_flush_names(s, report))
+			return STORE_ESYSTEM;
 	}
 	if (f->fd < 0 || fstat(f->fd, &st))
 		return folder_fail(&s->folder, "open", f->name, report);
@@ -57,7 +76,24 @@ int file_write(int fd, const char *p, size_t n, uint64_t offset)
 	return 0;
 }
 
-int file_write_newlines(int fd, uint64_t from, uint64_t to)
+/* A failed flush leaves its pages clean, so each attempt writes all bytes again. */
+int file_write_durably(struct store *s, int fd, const char *name, const char *bytes, size_t len, uint64_t offset,
+		       struct store_report *report)
+{
+	const char *failed;
+
+	do {
+		if (file_write(fd, bytes, len, offset))
+			failed = "write";
+		else if (folder_flush(&s->folder, fd))
+			failed = "flush";
+		else
+			return 0;
+	} while (space_make_room(s, len + STORE_BLOCK_BYTES));
+	return folder_fail(&s->folder, failed, name, report);
+}
+
+static int write_newlines(int fd, uint64_t from, uint64_t to)
 {
 	char block[64 << 10];
 
@@ -78,42 +114,48 @@ int file_next_line(struct line_reader *lines, int fd, char **line, size_t *len)
 	return n < 0 ? -1 : (int)status;
 }
 
-/* Returns -1 and errno, and then leaves the file as it was. */
-static int extend(struct store *s, const struct file *f, uint64_t target)
+/*
+ * Returns NULL, or the name of the action that has failed with errno.  The file is then truncated to its former size:
+ * padding that is not on the disk must not stay in the page cache.
+ */
+static const char *extend(struct store *s, const struct file *f, uint64_t target)
 {
+	const char *failed;
 	int error;
 
-	if (!file_write_newlines(f->fd, f->filled, target))
-		return 0;
+	if (write_newlines(f->fd, f->filled, target))
+		failed = "write";
+	else if (folder_flush(&s->folder, f->fd))
+		failed = "flush";
+	else
+		return NULL;
 	error = errno;
-	if (folder_is_full(error)) {
+	if (folder_is_full(error))
 		atomic_store(&s->denied, true);
-		error = ftruncate(f->fd, (off_t)f->filled) ? errno : error;
-	}
+	/* If that fails too, the next attempt overwrites the padding, or the next start replaces it. */
+	(void)!ftruncate(f->fd, (off_t)f->filled);
 	errno = error;
-	return -1;
+	return failed;
 }
 
 int file_fill(struct store *s, struct file *f, uint64_t needed, uint64_t wanted, struct store_report *report)
 {
 	uint64_t target = wanted > needed ? wanted : needed;
-	int rc;
+	const char *failed;
 
 	if (f->filled >= target || s->folder.fd < 0)
 		return 0;
-	rc = extend(s, f, target);
-	if (rc && folder_is_full(errno) && needed <= f->filled)
+	failed = extend(s, f, target);
+	if (failed && folder_is_full(errno) && needed <= f->filled)
 		return 0;
-	if (rc && folder_is_full(errno) && needed < target) {
+	if (failed && folder_is_full(errno) && needed < target) {
 		target = needed;
-		rc = extend(s, f, target);
+		failed = extend(s, f, target);
 	}
-	while (rc && folder_is_full(errno) && store_reserve_release(s, target - f->filled + BLOCK_BYTES))
-		rc = extend(s, f, target);
-	if (rc)
-		return folder_fail(&s->folder, "write", f->name, report);
-	if (folder_flush(&s->folder, f->fd))
-		return folder_fail(&s->folder, "flush", f->name, report);
+	while (failed && space_make_room(s, target - f->filled + STORE_BLOCK_BYTES))
+		failed = extend(s, f, target);
+	if (failed)
+		return folder_fail(&s->folder, failed, f->name, report);
 	f->filled = target;
 	return 0;
 }

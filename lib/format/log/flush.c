@@ -2,13 +2,12 @@
  * flush: what was appended goes to the disk; room for more is made ahead.
  *
  * A failure ends the log: after fdatasync has failed nobody knows what of it is on the disk, and a second one that
- * succeeds proves nothing (the kernel has marked the pages clean).
+ * succeeds proves nothing (the kernel has marked the pages clean).  Only a lack of room is retried, by writing again.
  */
 #include "lib/format/log/inside.h"
 
 #include <assert.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 static int write_piece(struct store *s, const struct piece *p, const char *bytes, struct store_report *report)
 {
@@ -24,11 +23,7 @@ static int write_piece(struct store *s, const struct piece *p, const char *bytes
 		if (file_fill(s, &s->file, end, target, report))
 			return STORE_ESYSTEM;
 	}
-	if (file_write(s->file.fd, bytes, p->len, p->offset))
-		return folder_fail(&s->folder, "write", s->file.name, report);
-	if (folder_flush(&s->folder, s->file.fd))
-		return folder_fail(&s->folder, "flush", s->file.name, report);
-	return 0;
+	return file_write_durably(s, s->file.fd, s->file.name, bytes, p->len, p->offset, report);
 }
 
 /* A segment that ends early returns its unused blocks.  They do no harm if that fails. */
@@ -39,8 +34,9 @@ static void close_full(struct store *s)
 	uint64_t waste = atomic_load(&s->no_spare) ? 0 : MIN(STORE_FILL_FIRST_BYTES, s->segment_bytes / 4);
 
 	if (s->file.filled > end + waste)
-		(void)!ftruncate(s->file.fd, (off_t)end);
-	file_close(&s->file);
+		deletion_trim(s, &s->file, end);
+	else
+		file_close(&s->file);
 }
 
 /* A node that writes next to nothing needs no 8 MiB. */
@@ -65,7 +61,7 @@ int store_flush(struct store *s, struct store_report *report)
 			s->next.fd = -1;
 		}
 		/* The next segment's name is on the disk before this one's last record says that it follows. */
-		if (p + 1 < end && s->next.fd < 0 && file_open(s, &s->next, p[1].segment, report))
+		if (p + 1 < end && s->next.fd < 0 && file_open(s, &s->next, p[1].segment, true, report))
 			return STORE_ESYSTEM;
 		/* A large first segment without a header is damage, so the header is flushed before the file grows. */
 		if (p->segment == 1 && !p->offset && p->len >= STORE_FILL_FIRST_BYTES &&
@@ -87,7 +83,7 @@ int store_flush(struct store *s, struct store_report *report)
 
 bool store_wants_spare(const struct store *s)
 {
-	return (atomic_load(&s->wants_spare) && !atomic_load(&s->no_spare)) || manifest_has_dropped(s);
+	return (atomic_load(&s->wants_spare) && !atomic_load(&s->no_spare)) || manifest_may_remove_dropped(s);
 }
 
 int store_prepare(struct store *s, struct store_report *report)
@@ -96,14 +92,14 @@ int store_prepare(struct store *s, struct store_report *report)
 	uint64_t target;
 
 	assert(!s->failed);
-	if (manifest_has_dropped(s)) {
+	if (manifest_may_remove_dropped(s)) {
 		s->failed = manifest_remove_dropped(s, report) != 0;
 		return s->failed ? STORE_ESYSTEM : 0;
 	}
 	atomic_store(&s->wants_spare, false);
 	if (f->filled >= s->segment_bytes) {
 		f = &s->next;
-		if (f->fd < 0 && file_open(s, f, s->file.segment + 1, report)) {
+		if (f->fd < 0 && file_open(s, f, s->file.segment + 1, false, report)) {
 			s->failed = f->fd >= 0 || !report->no_room;
 			return s->failed ? STORE_ESYSTEM : 0;
 		}

@@ -35,6 +35,7 @@ enum {
 	STORE_VERSION = 1,
 	STORE_FILL_FIRST_BYTES = 64 << 10,      /* a segment begins with this much of newlines, and doubles */
 	STORE_FILL_STEP_BYTES = 512 << 10,      /* filled by one store_prepare */
+	STORE_BLOCK_BYTES = 4096,               /* of most file systems */
 	STORE_KEEP_BYTES = 1 << 20,              /* a buffer at rest keeps no more */
 	STORE_SEGMENT_BYTES_MIN = 4 << 10,
 	STORE_SEGMENT_BYTES_MAX = 1 << 30,
@@ -99,11 +100,27 @@ struct snapshot_file {
 /* The oldest segment, the newest one with a flushed header, and the newest snapshot. 0: unknown or none. */
 struct manifest { uint64_t first, last, snapshot; };
 
+/* A file whose blocks after the first `keep` bytes are to be freed. */
+struct deletion {
+	int fd;
+	uint64_t size, keep;
+	bool may_truncate;              /* nobody reads those blocks */
+};
+
+struct deletions {
+	struct deletion *queue;
+	_Atomic size_t count;
+	size_t room;
+	pthread_mutex_t queue_lock;     /* never held during a system call */
+	pthread_mutex_t step_lock;
+};
+
 struct store {
 	struct folder folder;
 	char *kind, *id_json, *cluster; /* id_json: a JSON string */
 	uint32_t segment_bytes;
 	bool fresh, replayed;
+	bool copy_on_write;             /* the file system needs new blocks to overwrite old ones */
 
 	/* The owner's: appending. */
 	struct segment *segment;        /* the oldest first; the last one is appended to */
@@ -139,6 +156,7 @@ struct store {
 
 	/* Shared by the threads. */
 	struct manifest manifest;
+	struct deletions deletions;
 	pthread_mutex_t manifest_lock, reserve_lock;
 	_Atomic uint64_t allocated, reserve;            /* as in struct store_space */
 	atomic_bool denied, no_spare;
@@ -188,16 +206,41 @@ int manifest_read(struct store *, struct store_report *);
 /* Raises each field that is lower than the given one, and flushes the file. */
 __attribute__((warn_unused_result))
 int manifest_raise(struct store *, struct manifest, struct store_report *);
+/* Unlinks the next few of the dropped segments. */
 __attribute__((warn_unused_result))
 int manifest_remove_dropped(struct store *, struct store_report *);
+/* Unlinks all of them, and frees their blocks. */
+__attribute__((warn_unused_result))
+int manifest_remove_all_dropped(struct store *, struct store_report *);
 
 static inline bool manifest_has_dropped(const struct store *s)
 {
 	return atomic_load(&s->first_file) < atomic_load(&s->first_kept);
 }
 
+/* Each file in the queue of deletions holds a descriptor, so dropped segments keep their names while it is long. */
+bool manifest_may_remove_dropped(const struct store *);
+
+/* --- deletion.c --- */
+
+void deletion_init(struct deletions *);
+/* Completes all deletions. */
+void deletion_release(struct store *);
+/* As folder_remove and folder_rename, but store_delete_step frees the blocks of a large file that loses its name. */
+int deletion_remove(struct store *, const char *name);
+__attribute__((warn_unused_result))
+int deletion_replace(struct store *, const char *from, const char *to);
+/* Closes the segment, and truncates it to `keep` bytes, now or in store_delete_step.  A failure does no harm. */
+void deletion_trim(struct store *, struct file *, uint64_t keep);
+
 /* --- space.c, verify.c --- */
 
+bool space_is_copy_on_write(const struct folder *);
+/*
+ * For a call that the log depends on, and that has failed with errno.  If the disk is full, frees about `bytes` from the
+ * reserve or from a deleted file.  True if the call is worth repeating.  Keeps errno.
+ */
+bool space_make_room(struct store *, uint64_t bytes);
 void space_update_reserve(struct store *);
 /* For the thread that flushes, after it has written or filled a segment. */
 void space_update_allocated(struct store *);
@@ -216,11 +259,20 @@ void verify_remember(struct store *, const struct piece *, const char *bytes);
 
 void store_replay_end(struct store *);
 
+/* --- settle.c --- */
+
+/*
+ * Makes the end of a replayed segment durable, and leaves the file open.  The records from `from` on, which may be the
+ * segment's end, are those of the last flush.
+ */
+__attribute__((warn_unused_result))
+int settle_segment(struct store *, struct file *, const struct segment *, uint32_t from, struct store_report *);
+
 /* --- file.c: segments being written --- */
 
-/* Opens it for writing, makes it if it is missing. */
+/* Opens it for writing, makes it if it is missing.  Only a segment that is `needed` now may use the reserve. */
 __attribute__((warn_unused_result))
-int file_open(struct store *, struct file *, uint32_t segment, struct store_report *);
+int file_open(struct store *, struct file *, uint32_t segment, bool needed, struct store_report *);
 void file_close(struct file *);
 /*
  * Extends the file with flushed newlines to `wanted` bytes.  If the disk has no room for these, `needed` bytes suffice,
@@ -229,11 +281,18 @@ void file_close(struct file *);
 __attribute__((warn_unused_result))
 int file_fill(struct store *, struct file *, uint64_t needed, uint64_t wanted, struct store_report *);
 
+/* These two flush, and use the reserve if the disk is full. */
+__attribute__((warn_unused_result))
+int file_write_durably(struct store *, int fd, const char *name, const char *bytes, size_t len, uint64_t offset,
+		       struct store_report *);
+__attribute__((warn_unused_result))
+int file_flush_names(struct store *, struct store_report *);
+
+/* As folder_open with O_CREAT, but uses the reserve if the disk is full. */
+int file_create(struct store *, const char *name, int flags);
 /* -1 and errno, else 0. */
 __attribute__((warn_unused_result))
 int file_write(int fd, const char *, size_t, uint64_t offset);
-__attribute__((warn_unused_result))
-int file_write_newlines(int fd, uint64_t from, uint64_t to);
 /* As line_next, but reads as much as it needs: LINE_NONE is the end of the file. -1 and errno. */
 int file_next_line(struct line_reader *, int fd, char **line, size_t *len);
 

@@ -20,6 +20,7 @@
 
 static const char manifest_name[] = "manifest";
 enum { MANIFEST_BYTES = 512 };          /* one sector */
+enum { REMOVALS_PER_STEP = 16 };
 
 int manifest_read(struct store *s, struct store_report *report)
 {
@@ -49,11 +50,11 @@ int manifest_raise(struct store *s, struct manifest to, struct store_report *rep
 {
 	char json[MANIFEST_BYTES - RECORD_EXTRA_BYTES], line[MANIFEST_BYTES];
 	struct manifest *m = &s->manifest;
-	int fd, len, rc = 0;
+	int fd, len, rc;
 
 	if (s->folder.fd < 0)
 		return 0;
-	fd = folder_open(&s->folder, manifest_name, O_WRONLY | O_CREAT);
+	fd = file_create(s, manifest_name, O_WRONLY);
 	if (fd < 0)
 		return folder_fail(&s->folder, "open", manifest_name, report);
 	pthread_mutex_lock(&s->manifest_lock);
@@ -63,31 +64,42 @@ int manifest_raise(struct store *s, struct manifest to, struct store_report *rep
 		       m->first, m->last, m->snapshot, store_crc32c(s->id_json, strlen(s->id_json)));
 	memset(line, '\n', sizeof(line));
 	store_snapshot_line(line, json, (size_t)len);
-	if (file_write(fd, line, sizeof(line), 0))
-		rc = folder_fail(&s->folder, "write", manifest_name, report);
-	else if (folder_flush(&s->folder, fd))
-		rc = folder_fail(&s->folder, "flush", manifest_name, report);
+	rc = file_write_durably(s, fd, manifest_name, line, sizeof(line), 0, report);
 	pthread_mutex_unlock(&s->manifest_lock);
 	close(fd);
 	return rc;
 }
 
+bool manifest_may_remove_dropped(const struct store *s)
+{
+	return manifest_has_dropped(s) && s->deletions.count < REMOVALS_PER_STEP;
+}
+
 /* A crash may keep any subset of the unlinks. The next start ignores the segments before `first`, with their gaps. */
 int manifest_remove_dropped(struct store *s, struct store_report *report)
 {
-	uint32_t first = atomic_load(&s->first_kept);
+	uint32_t first = atomic_load(&s->first_kept), number = atomic_load(&s->first_file);
 	char name[FOLDER_NAME_BYTES_MAX];
 
-	if (!manifest_has_dropped(s))
-		return 0;
 	if (manifest_raise(s, (struct manifest){ .first = first }, report))
 		return STORE_ESYSTEM;
-	for (uint32_t number = atomic_load(&s->first_file); number < first; number++) {
+	for (int i = 0; i < REMOVALS_PER_STEP && number < first; i++, number++) {
 		store_segment_name(name, number);
-		if (folder_remove(&s->folder, name) && errno != ENOENT)
+		if (deletion_remove(s, name) && errno != ENOENT)
 			return folder_fail(&s->folder, "remove", name, report);
 	}
-	atomic_store(&s->first_file, first);
+	atomic_store(&s->first_file, number);
+	return 0;
+}
+
+int manifest_remove_all_dropped(struct store *s, struct store_report *report)
+{
+	while (manifest_has_dropped(s)) {
+		if (manifest_remove_dropped(s, report))
+			return STORE_ESYSTEM;
+		while (store_wants_deletion(s))
+			store_delete_step(s);
+	}
 	return 0;
 }
 

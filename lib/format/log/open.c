@@ -45,7 +45,7 @@ static void take_name(void *ctx, const char *name)
 	if (snapshot > s->snapshot_newest)
 		s->snapshot_newest = snapshot;
 	if (store_snapshot_index(name, ".snapshot.part") || store_snapshot_index(name, ".received.part"))
-		folder_remove(&s->folder, name);
+		deletion_remove(s, name);
 }
 
 static int by_number(const void *a, const void *b)
@@ -144,9 +144,11 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	s->cluster = o->cluster && !o->cluster_if_new ? must_strdup(o->cluster) : NULL;
 	s->segment_bytes = o->segment_bytes ? o->segment_bytes : STORE_SEGMENT_BYTES;
 	s->fresh = true;
+	s->copy_on_write = space_is_copy_on_write(&s->folder);
 	s->file.fd = s->next.fd = s->received.fd = s->load.fd = -1;
 	pthread_mutex_init(&s->manifest_lock, NULL);
 	pthread_mutex_init(&s->reserve_lock, NULL);
+	deletion_init(&s->deletions);
 	rc = look_around(s, report);
 	if (o->cluster && !s->cluster)
 		s->cluster = must_strdup(o->cluster);
@@ -179,8 +181,9 @@ void store_close(struct store *s)
 	line_release(&s->received_lines.reader);
 	store_snapshot_leave(s);
 	store_replay_end(s);
-	if (!s->failed && manifest_remove_dropped(s, &(struct store_report){ 0 }))
+	if (!s->failed && manifest_remove_all_dropped(s, &(struct store_report){ 0 }))
 		s->failed = true;       /* the next start keeps or removes the files */
+	deletion_release(s);
 	pthread_mutex_destroy(&s->manifest_lock);
 	pthread_mutex_destroy(&s->reserve_lock);
 	file_close(&s->file);

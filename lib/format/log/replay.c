@@ -298,46 +298,6 @@ static int take_segments(struct replay *r)
 
 /* --- Fit to go on --- */
 
-/* From .. to on itself. */
-static int rewrite(int fd, uint64_t from, uint64_t to)
-{
-	char block[16 << 10];
-
-	while (from < to) {
-		size_t left = (size_t)(to - from);
-		ssize_t n = pread(fd, block, left < sizeof(block) ? left : sizeof(block), (off_t)from);
-
-		if (n <= 0 || file_write(fd, block, (size_t)n, from))
-			return -1;
-		from += (uint64_t)n;
-	}
-	return 0;
-}
-
-/*
- * Newlines from the segment's end on; what the last flush wrote there is written once more and flushed: the process
- * may have died before its flush was done, or of a failed one, after which the kernel takes for written
- * what is in its memory alone.
- */
-static int settle_segment(struct replay *r, struct file *f, const struct segment *segment)
-{
-	struct store *s = r->s;
-	int64_t other;
-
-	if (file_open(s, f, segment->number, r->report))
-		return STORE_ESYSTEM;
-	other = damage_find(f->fd, segment->end, f->filled, false);
-	if (other < 0)
-		return folder_fail(&s->folder, "read", f->name, r->report);
-	if ((uint64_t)other < f->filled && file_write_newlines(f->fd, segment->end, f->filled))
-		return folder_fail(&s->folder, "write", f->name, r->report);
-	if (r->flush.segment == segment->number && rewrite(f->fd, r->flush.offset, segment->end))
-		return folder_fail(&s->folder, "write", f->name, r->report);
-	if (folder_flush(&s->folder, f->fd))
-		return folder_fail(&s->folder, "flush", f->name, r->report);
-	return segment->end ? file_fill(s, f, (uint64_t)segment->end + 1, 0, r->report) : 0;
-}
-
 static int settle(struct replay *r, size_t last)
 {
 	struct store *s = r->s;
@@ -350,7 +310,9 @@ static int settle(struct replay *r, size_t last)
 		store_segment_add(s, 1, 0);
 	for (; i < s->segments; i++) {
 		struct file f = { .fd = -1 };
-		int rc = settle_segment(r, &f, &s->segment[i]);
+		const struct segment *segment = &s->segment[i];
+		uint32_t from = r->flush.segment == segment->number ? r->flush.offset : segment->end;
+		int rc = settle_segment(s, &f, segment, from, r->report);
 
 		if (!rc && i == last)
 			s->file = f;
@@ -372,11 +334,9 @@ static int settle(struct replay *r, size_t last)
 	if (!s->first_file)
 		s->first_file = s->segment[0].number;
 	/* The names are durable before the manifest lists them, and its own name before it is relied on. */
-	if (folder_flush_names(&s->folder))
-		return folder_fail(&s->folder, "flush", NULL, r->report);
-	if (manifest_raise(s, now, r->report))
+	if (file_flush_names(s, r->report) || manifest_raise(s, now, r->report))
 		return STORE_ESYSTEM;
-	return is_new && folder_flush_names(&s->folder) ? folder_fail(&s->folder, "flush", NULL, r->report) : 0;
+	return is_new ? file_flush_names(s, r->report) : 0;
 }
 
 void store_replay_end(struct store *s)

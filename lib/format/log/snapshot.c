@@ -84,9 +84,9 @@ void snapshot_file_abandon(struct store *s, struct snapshot_file *f)
 {
 	if (f->fd < 0)
 		return;
-	close(f->fd);
-	f->fd = -1;
 	folder_remove(&s->folder, f->name);
+	store_close_file(s, f->fd);
+	f->fd = -1;
 }
 
 int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store_report *report)
@@ -97,14 +97,13 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 	snapshot_name(name, f->index, ".snapshot");
 	if (folder_flush(&s->folder, f->fd))
 		rc = folder_fail(&s->folder, "flush", part, report);
-	else if (folder_rename(&s->folder, part, name))
+	else if (deletion_replace(s, part, name))
 		rc = folder_fail(&s->folder, "rename", part, report);
 	if (rc) {
 		snapshot_file_abandon(s, f);
 		return rc;
 	}
-	if (folder_flush_names(&s->folder))
-		rc = folder_fail(&s->folder, "flush", NULL, report);
+	rc = file_flush_names(s, report);
 	close(f->fd);
 	f->fd = -1;
 	if (!rc && f->index > s->snapshot_newest)
@@ -172,7 +171,7 @@ int store_writer_detach(struct store_writer *w, struct store_report *report)
 	int rc = write_end(w, report), fd = w->file.fd;
 
 	if (rc)
-		close(fd);
+		store_close_file(w->store, fd);
 	free(w);
 	return rc ? rc : fd;
 }
@@ -260,8 +259,7 @@ int snapshot_lines_end(const struct snapshot_lines *l, const struct store *s, ui
 
 void store_snapshot_leave(struct store *s)
 {
-	if (s->load.fd >= 0)
-		close(s->load.fd);
+	store_close_file(s, s->load.fd);
 	line_release(&s->load.lines.reader);
 	s->load = (struct snapshot_load){ .fd = -1 };
 }
@@ -328,7 +326,7 @@ ssize_t store_snapshot_chunk(struct store *s, uint64_t index, uint64_t offset, c
 	snapshot_name(name, index, ".snapshot");
 	if (n < 0)
 		n = folder_fail(&s->folder, "read", name, report);
-	close(fd);
+	store_close_file(s, fd);
 	return n;
 }
 
@@ -380,7 +378,7 @@ static void drop(void *ctx, const char *name)
 	struct dropping *d = ctx;
 	uint64_t index = store_snapshot_index(name, ".snapshot");
 
-	if (index && index < d->before && folder_remove(&d->store->folder, name))
+	if (index && index < d->before && deletion_remove(d->store, name))
 		d->rc = folder_fail(&d->store->folder, "remove", name, d->report);
 }
 

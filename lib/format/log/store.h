@@ -12,7 +12,7 @@
  * member is none of "log", "flush" and "next", or, in a snapshot, "end".
  *
  * Two threads: all calls belong to the owner's, but store_flush and store_prepare, which may run in
- * another one, one at a time, while the owner goes on appending.
+ * another one, one at a time, while the owner goes on appending.  store_delete_step may run in a third.
  *
  *     append ... append; if (store_flush_begin()) { other thread: store_flush(); owner: store_flush_end() }
  *
@@ -182,14 +182,24 @@ uint64_t store_bytes_before(const struct store *, struct store_pos);
 __attribute__((warn_unused_result))
 int store_verify(struct store *, struct store_report *);
 
+/* --- Deletion: a large file loses its name immediately, and its blocks later --- */
+
+/* True while a file's blocks wait to be freed. */
+bool store_wants_deletion(const struct store *);
+/* Frees some of them.  It may run in any thread, during any other call except store_close, which frees the rest. */
+void store_delete_step(struct store *);
+/* Closes a snapshot's descriptor, unless it is negative.  The last close of a large file is left to store_delete_step. */
+void store_close_file(struct store *, int fd);
+
 /* --- Space --- */
 
 struct store_space {
 	uint64_t total, free;           /* of the file system; total 0: unknown or unlimited */
 	uint64_t reserve;               /* the size of the file that the log draws on when nothing is free */
-	uint64_t allocated;             /* store_appended can reach this before the log needs more blocks */
+	/* store_appended can reach this before the log needs more blocks.  Their difference, modulo 2^64, can be negative. */
+	uint64_t allocated;
 	bool denied;                    /* the log has found no room since the reserve was last complete */
-	bool deleting;                  /* dropped segments are about to be unlinked */
+	bool deleting;                  /* the blocks of dropped segments or snapshots are about to be freed */
 };
 void store_measure(struct store *, struct store_space *);
 /* Enlarges the reserve to this size, as far as there is room. */
@@ -220,7 +230,7 @@ void store_writer_abandon(struct store_writer *);
 /* A snapshot in a nameless file in memory.  store_writer_detach completes it, and frees the writer. */
 __attribute__((warn_unused_result))
 int store_snapshot_create_in_memory(struct store *, uint64_t index, struct store_writer **, struct store_report *);
-/* Returns a descriptor that the caller closes, or a negative error. */
+/* Returns a descriptor for store_close_file, or a negative error. */
 __attribute__((warn_unused_result))
 int store_writer_detach(struct store_writer *, struct store_report *);
 
@@ -235,7 +245,7 @@ void store_snapshot_leave(struct store *);
 /* Raw bytes of it, for a follower: at most cap of them; 0 at its end; a negative error. */
 ssize_t store_snapshot_chunk(struct store *, uint64_t index, uint64_t offset, char *out, size_t cap,
 			     struct store_report *);
-/* A descriptor to read it with, which keeps it there for who has it; the caller closes it.  Or a negative error. */
+/* A descriptor to read it with, which keeps it there for who has it, until store_close_file.  Or a negative error. */
 __attribute__((warn_unused_result))
 int store_snapshot_open(struct store *, uint64_t index, struct store_report *);
 /* Is its file missing, of another size, or modified since the last call for this index? */

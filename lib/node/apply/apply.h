@@ -110,7 +110,7 @@ struct snapshot_status {
 	uint64_t estimate, written;     /* with taking_to_disk: its expected size, and its size so far; else 0 */
 	bool receiving;                 /* a peer's snapshot has arrived completely, and is not loaded yet */
 	bool checking;                  /* a snapshot file is being read back to verify it */
-	bool busy;                      /* a worker thread writes or installs a snapshot */
+	bool busy;                      /* a worker thread writes, installs or deletes a snapshot */
 };
 
 struct snapshot_status apply_snapshot_status(const struct apply *);

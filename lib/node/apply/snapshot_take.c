@@ -329,7 +329,7 @@ static void serve_backups(struct apply *a)
 	if (copy->wanted && !was_wanted)
 		env_repeat_turn(a->env);
 	if (copy->index)
-		close(copy->fd);
+		store_close_file(storage_store(a->storage), copy->fd);
 	copy->index = 0;
 }
 
@@ -366,6 +366,7 @@ void snapshot_take_status(const struct apply *a, struct snapshot_status *status)
 {
 	const struct taking *t = a->snapshots.taking;
 
+	status->busy |= storage_is_deleting(a->storage);
 	if (!t)
 		return;
 	status->taking = true;

@@ -1,5 +1,7 @@
 /*
  * flush: the worker thread's jobs, one at a time: flushes, and between them small steps of preallocation.
+ *
+ * A second worker frees the blocks of deleted files meanwhile.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -93,8 +95,27 @@ static void start_flush(struct storage *s)
 	start_job(s, JOB_FLUSH);
 }
 
+/* Runs in the second worker thread. */
+static void run_deletion(void *arg)
+{
+	struct storage *s = arg;
+
+	store_delete_step(s->store);
+}
+
+static void finish_deletion(void *arg)
+{
+	struct storage *s = arg;
+
+	s->deleting = false;
+}
+
 void storage_turn(struct storage *s)
 {
+	if (!s->deleting && store_wants_deletion(s->store)) {
+		s->deleting = true;
+		env_run_in_worker(s->env, run_deletion, finish_deletion, s);
+	}
 	if (s->segment_started) {
 		s->segment_started = false;
 		s->hooks->segment_started(s->env->node);
@@ -130,6 +151,11 @@ bool storage_is_flushing(const struct storage *s)
 bool storage_is_busy(const struct storage *s)
 {
 	return s->job != JOB_NONE;
+}
+
+bool storage_is_deleting(const struct storage *s)
+{
+	return s->deleting;
 }
 
 uint64_t storage_busy_since_ns(const struct storage *s)

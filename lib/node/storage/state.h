@@ -40,6 +40,7 @@ struct storage {
 	struct store_report job_report;
 	uint64_t last_flush_ns;         /* how long the last flush took */
 	uint64_t verify_due_ns;         /* when the directory is checked next */
+	bool deleting;                  /* another worker thread frees the blocks of a deleted file */
 };
 
 #endif

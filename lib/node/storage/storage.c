@@ -41,6 +41,7 @@ void storage_open(struct storage *s, const struct store_options *options)
 void storage_close(struct storage *s)
 {
 	assert(s->job == JOB_NONE);
+	assert(!s->deleting);
 	store_close(s->store);
 	s->store = NULL;
 	s->appended = s->flushing = s->durable = (struct extent){ 0 };

@@ -137,11 +137,19 @@ static void set_lock_waiting(struct thread *t)
 	}
 }
 
+/* Nobody can open a deleted file by its name, and so break its lease. */
+static bool has_name(const struct thread *t)
+{
+	struct stat st;
+
+	return stat(PROCFS_PATH("/proc/%d/fd/%d", t->process->pid, (int)t->call.args[0]), &st) || st.st_nlink;
+}
+
 void sys_fcntl(struct thread *t)
 {
 	const int command = (int)t->call.args[1];
 
-	if (command == F_SETLEASE && (int)t->call.args[2] != F_UNLCK)
+	if (command == F_SETLEASE && (int)t->call.args[2] != F_UNLCK && has_name(t))
 		mark_unrepeatable("it takes a lease on a file, which the kernel breaks in real time");
 	if (command == F_SETLKW)
 		set_lock_waiting(t);

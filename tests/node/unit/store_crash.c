@@ -230,7 +230,7 @@ static void what_a_start_reads_of_the_last_flush_it_writes_and_flushes_again(voi
 	must_open();
 	fault_counts(&calls, &writes, &flushes);
 	assert_int_equal(seen.last.segment, last - 1);
-	assert_int_equal(writes, 2);
+	assert_int_equal(writes, 3);    /* its padding, too */
 	assert_true(flushes >= 3);
 }
 

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+WRAP(fstatfs);
 WRAP(fstatvfs);
 WRAP(posix_fallocate);
 
@@ -40,6 +42,14 @@ size_t volume_fit(int fd, size_t len, off_t offset)
 	if (start + len <= limit)
 		return len;
 	return start < limit ? limit - start : 0;
+}
+
+/* A run must not depend on the type of the real file system. */
+int wrap_fstatfs(int fd, struct statfs *st)
+{
+	(void)fd;
+	*st = (struct statfs){ 0 };
+	return 0;
 }
 
 int wrap_fstatvfs(int fd, struct statvfs *st)
