@@ -62,8 +62,8 @@ write_reads() {
 		kv -t 1s --to n1 put a 1
 		kv --to n4 status | jq .counters.bytes_in >bytes
 	END
-	# Each of three acceptors has 5 MB. With some seeds, the joiner receives most pages twice.
-	assert [ "$(<bytes)" -lt 32000000 ]
+	# Each of three acceptors has 5 MB, and the joiner needs only one copy.
+	assert [ "$(<bytes)" -lt 7000000 ]
 }
 
 @test "the log stays short when only registers are used" {

@@ -42,6 +42,7 @@
 
 enum {
 	PAXOS_PEERS_MAX = 2 * PAXOS_MEMBERS_MAX + 8,    /* of two configurations, and some on their way out */
+	PAXOS_SOURCES = PAXOS_MEMBERS_MAX + 1,  /* by position in the configuration; then the node that left it */
 	PAXOS_ROUNDS = 16,              /* of heartbeats whose start is remembered, for the lease */
 	PAXOS_NOOP_BYTES = 16,
 	PAXOS_SELF = -1,                /* a seat that is ours */
@@ -111,6 +112,8 @@ struct paxos_peer {
 	/* Asked by us whether it knows us, as we are fresh; and as who it asked us, who did not know it. */
 	bool told, told_unsure, told_forgot;
 	uint64_t told_incarnation, asker;
+	bool asker_in_doubt;            /* two incarnations have asked, and the older one's hello may have come last */
+	uint64_t nonce, challenge_ns;   /* of the open challenge, or 0; when it may be repeated */
 };
 
 /* A configuration and its slot; 0 or the snapshot's for the base.  seat: where its members sit among the peers. */
@@ -124,6 +127,14 @@ struct paxos_config_entry {
 struct paxos_counted {
 	struct paxos_member member;
 	uint64_t record;
+};
+
+/* A node whose registers we may fetch: see sync.c. */
+struct paxos_source {
+	struct paxos_pages pages;
+	bool reading;                   /* we request its pages; otherwise we only probe it */
+	uint64_t requested_ns;          /* when the awaited page was first requested */
+	uint64_t alive_ns;              /* that time, or when a fragment last arrived from it */
 };
 
 enum paxos_state { PAXOS_FOLLOWS, PAXOS_ASKS, PAXOS_RUNS, PAXOS_LEADS };
@@ -238,11 +249,13 @@ struct paxos {
 	uint64_t hello_ns;
 	uint64_t hellos_in_vain;        /* sent while a leader was known */
 	bool forgot;
+	uint64_t nonce;                 /* of the last challenge */
 
 	/* Registers: a table by name, in order of their coming; and what is proposed here. */
 	struct paxos_acceptor *acceptor;
 	size_t acceptors, acceptor_room;
 	struct index acceptor_index;
+	uint64_t summary;               /* the sum of the registers' summaries */
 	struct paxos_attempt *attempt;
 	size_t attempts_made, attempts_open, attempt_room; /* made: in the array; open: not over */
 	uint64_t trip_ns;               /* the average duration of a phase */
@@ -254,7 +267,9 @@ struct paxos {
 	uint64_t before_told;           /* who of the epoch before gave us its registers, by position */
 	bool before_whole;              /* one of those had all of the epochs before that */
 	uint64_t sync_ns;
-	struct paxos_pages pages[PAXOS_MEMBERS_MAX + 1];        /* by position in the configuration; then who left it */
+	struct paxos_source source[PAXOS_SOURCES];
+	uint64_t first_probe_ns;        /* in this configuration; 0: none was sent */
+	uint64_t next_source_ns;        /* a newcomer starts no further transfer before */
 };
 
 /* --- paxos.c --- */
@@ -530,6 +545,7 @@ struct paxos_acceptor {
 	struct paxos_ballot promised, accepted;
 	bool change, chosen;
 	uint64_t digest;                /* of the names in the table up to this one: see pages.h */
+	uint64_t summary;               /* a hash of the name, the ballots and the flags; 0 before the first record */
 	uint32_t attempts;              /* of ours, under way */
 	uint64_t runs;                  /* the request of the one that asks now, the others wait for it; 0: none */
 	uint32_t outbid;                /* times since our last success: a duel can outlast its requests */
@@ -540,7 +556,9 @@ struct paxos_acceptor *paxos_register_find(struct paxos *, const char *instance,
 struct paxos_register_out *paxos_register_say(struct paxos *, enum paxos_register_kind, const char *instance,
 					      uint64_t request);
 /* Its record is new. */
-struct paxos_register_out *paxos_register_persist(struct paxos *, const struct paxos_acceptor *);
+struct paxos_register_out *paxos_register_persist(struct paxos *, struct paxos_acceptor *);
+/* Equal on two nodes whose registers have the same state, in any order.  In 1 .. 2^52. */
+uint64_t paxos_registers_summary(const struct paxos *);
 void paxos_register_recv(struct paxos *, const struct paxos_message *);
 void paxos_registers_release(struct paxos *);
 
@@ -567,6 +585,8 @@ uint64_t paxos_durable_epoch(const struct paxos *);
 /* The chosen configuration is another. */
 void paxos_epoch_begins(struct paxos *, uint64_t before);
 void paxos_sync_tick(struct paxos *);
+/* Part of a long message has arrived from this node. */
+void paxos_source_alive(struct paxos *, const char *name);
 void paxos_recv_sync(struct paxos *, const struct paxos_message *);
 void paxos_recv_sync_ok(struct paxos *, const struct paxos_message *);
 

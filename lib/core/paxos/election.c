@@ -183,6 +183,8 @@ void paxos_peer_alive(struct paxos *c, const char *name, bool is_sending)
 
 	if (c->state == PAXOS_LEADS && p)
 		p->alive_ns = c->now_ns;
+	if (is_sending)
+		paxos_source_alive(c, name);
 	if (c->state != PAXOS_FOLLOWS || !is_sending || !c->leader[0] || !paxos_name_is(c->leader, name))
 		return;
 	c->quiet_until_ns = c->now_ns + paxos_quiet_ns(c);

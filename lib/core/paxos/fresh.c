@@ -53,6 +53,7 @@
 #include <stdlib.h>
 
 enum { HELLOS_IN_VAIN_MAX = 60 };       /* heartbeats: three seconds by default */
+enum { NO_NONCE = 1 };                  /* in the reply to a hello without one */
 
 static struct paxos_counted *counted_find(const struct paxos *c, const char *name)
 {
@@ -189,12 +190,44 @@ bool paxos_is_stranger(struct paxos *c, const struct paxos_message *m)
 }
 
 /*
- * What it said before it lost its disk, under way still: who asked is the one who is counted, and knows nothing of it.  One
- * that a configuration names has a place of its own.
+ * A hello can be late too, so `asker` may be a lost directory.  A challenge is a hello with a new nonce.  One directory
+ * runs at a time, so the one that returns the nonce is at least as new as every directory that asked before.
+ */
+static void challenge(struct paxos *c, struct paxos_peer *p)
+{
+	struct paxos_message *m;
+
+	if (p->nonce && c->now_ns < p->challenge_ns)
+		return;
+	if (!p->nonce) {
+		/* The clock makes the nonce differ from those before a restart. */
+		uint64_t clock = c->now_ns % (PAXOS_SLOT_MAX / 2) + NO_NONCE;
+
+		p->nonce = c->nonce = (clock > c->nonce ? clock : c->nonce) + 1;
+	}
+	p->challenge_ns = c->now_ns + c->options.heartbeat_ns;
+	m = paxos_send(c, p->name, PAXOS_HELLO);
+	m->incarnation = c->options.incarnation;
+	m->nonce = p->nonce;
+	m->after_persist = true;
+}
+
+static void set_asker(struct paxos_peer *p, uint64_t incarnation, bool in_doubt)
+{
+	p->asker = incarnation;
+	p->asker_in_doubt = in_doubt;
+	p->nonce = 0;
+	if (p->asker && p->incarnation != p->asker)
+		p->promised = false;
+}
+
+/*
+ * True for a message that may come from a lost directory.  The directory that asked knows nothing of that message, and
+ * may be born because of our reply.  A directory that a configuration names is exempt.
  */
 bool paxos_is_late(struct paxos *c, const struct paxos_message *m)
 {
-	const struct paxos_peer *p = paxos_peer_find(c, m->peer);
+	struct paxos_peer *p = paxos_peer_find(c, m->peer);
 
 	if (!p || !m->incarnation)
 		return false;
@@ -202,8 +235,12 @@ bool paxos_is_late(struct paxos *c, const struct paxos_message *m)
 	if (c->state == PAXOS_LEADS && p->answered && p->incarnation && m->incarnation != p->incarnation &&
 	    !paxos_is_silent(c, p))
 		return true;
-	/* Only a birth relies on this, and a node that forgot is never born.  Its `asker` may come from a late hello. */
-	return p->asker && !c->forgot && m->incarnation != p->asker && !is_named(c, m->peer, m->incarnation);
+	if (!p->asker || is_named(c, m->peer, m->incarnation))
+		return false;
+	if (m->incarnation == p->asker && !p->asker_in_doubt)
+		return false;
+	challenge(c, p);
+	return true;
 }
 
 /* --- As the one who is fresh --- */
@@ -332,6 +369,7 @@ static struct paxos_message *reply_hello(struct paxos *c, const char *peer, uint
 	reply->incarnation = c->options.incarnation;
 	reply->after_persist = true;
 	reply->round = incarnation;
+	reply->nonce = NO_NONCE;
 	reply->stranger = k && k->member.incarnation != incarnation;
 	reply->known = reply->stranger || paxos_config_chosen(c)->epoch > 0;
 	reply->fresh = !c->born;
@@ -350,6 +388,9 @@ void paxos_recv_hello_ok(struct paxos *c, const struct paxos_message *m)
 
 	if (p)
 		paxos_note_role(c, p, m->abstains);
+	/* An older release returns no nonce.  Its reply is trusted as far as its hello would be. */
+	if (p && p->nonce && m->round == c->options.incarnation && (m->nonce == p->nonce || !m->nonce))
+		set_asker(p, m->incarnation, false);
 	if (c->born || !p || m->round != c->options.incarnation)
 		return;
 	/* Initial members with different quorums must not begin a cluster. */
@@ -377,16 +418,22 @@ void paxos_recv_hello_ok(struct paxos *c, const struct paxos_message *m)
 void paxos_recv_hello(struct paxos *c, const struct paxos_message *m)
 {
 	struct paxos_peer *p = paxos_peer_find(c, m->peer);
-	bool known = reply_hello(c, m->peer, m->incarnation)->known;
+	struct paxos_message *reply = reply_hello(c, m->peer, m->incarnation);
+	bool known = reply->known;
 
+	if (m->nonce)
+		reply->nonce = m->nonce;
 	if (!p)
 		return;
 	/* A peer that has just come up is asked immediately, but only once: each hello would cause another. */
 	if (!c->born && !p->told && c->hello_ns && !known && p->asker != m->incarnation)
 		hello(c, p->name);
-	p->asker = known ? 0 : m->incarnation;
-	if (p->asker && p->incarnation != p->asker)
-		p->promised = false;
+	if (known)
+		set_asker(p, 0, false);
+	else if (p->asker != m->incarnation)
+		set_asker(p, m->incarnation, p->asker != 0);
+	if (p->asker_in_doubt)
+		challenge(c, p);
 	if (!m->known || c->state != PAXOS_LEADS)
 		return;
 	p->let_in = m->incarnation;

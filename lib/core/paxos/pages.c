@@ -13,11 +13,11 @@ uint64_t paxos_digest(uint64_t digest, const char *s)
 	return ((digest ^ digest >> 32) & (PAXOS_SLOT_MAX / 2 - 1)) + 1;
 }
 
-/* The flags of the last page must be true of the earlier pages too. */
+/* A sender may set a flag in the middle of a series.  The series keeps the flags of its first page. */
 static bool continues(const struct paxos_pages *p, const struct paxos_message *m)
 {
 	return (!m->digest || m->digest == p->digest) && m->incarnation == p->incarnation &&
-	       m->complete == p->complete && m->known == p->known;
+	       (m->complete || !p->complete) && (m->known || m->complete || !p->known);
 }
 
 enum paxos_page paxos_pages_take(struct paxos_pages *p, const struct paxos_message *m)

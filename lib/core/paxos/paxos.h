@@ -156,10 +156,10 @@ struct paxos_register {
  *	chosen_values   ballot, from, values, upto
  *	install_snapshot, install_snapshot_ok   last_included_index, offset, data, done: the receiver pulls, chunk by chunk
  *	prepare_now     ballot
- *	hello           incarnation [known: let me in anew]
- *	hello_ok        incarnation (its own), round: the asker's incarnation, known, fresh, unsure, forgot
+ *	hello           incarnation [known: let me in anew; nonce]
+ *	hello_ok        incarnation (its own), round: the asker's incarnation, known, fresh, unsure, forgot, nonce
  *	sync            epoch, after: the instance to go on behind; sync_ok  epoch, after, registers, more, complete, known,
- *	                incarnation, learner, digest; round: a nonce in sync that sync_ok repeats
+ *	                incarnation, learner, digest; round: a nonce in sync that sync_ok repeats; probe and summary
  */
 struct paxos_message {
 	enum paxos_message_type type;
@@ -204,6 +204,9 @@ struct paxos_message {
 	uint64_t quorums;                       /* a digest of its base (hello_ok) or options (accepted) */
 	bool abstains;                          /* hello_ok, accepted: it does not have the acceptor role */
 	bool stranger;                          /* hello_ok: it has counted another incarnation of the asker */
+	uint64_t nonce;                         /* hello: optional; hello_ok: that of the hello, or 1; 0 from an older release */
+	bool probe;                             /* sync: requests a summary instead of a page */
+	uint64_t summary;                       /* sync_ok to a probe: a digest of all its registers; 0: this is a page */
 };
 
 /* The slot whose text goes with a message as its i-th; 0: no text does, or no more. */

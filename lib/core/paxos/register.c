@@ -6,6 +6,7 @@
  * of the two a register is comes with its value.  A message counts only in the epoch that it says, and once we are
  * synced in it: see sync.c.
  */
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/paxos/core.h"
 
 #include <assert.h>
@@ -45,6 +46,26 @@ void paxos_registers_release(struct paxos *c)
 		free(c->acceptor[i].instance);
 }
 
+static uint64_t mix_ballot(uint64_t hash, const struct paxos_ballot *ballot)
+{
+	return splitmix_mix(splitmix_mix(hash + ballot->round) + paxos_digest(0, ballot->round ? ballot->node : ""));
+}
+
+/* A ballot determines its value, so the hash need not cover the text. */
+static void update_summary(struct paxos *c, struct paxos_acceptor *a)
+{
+	uint64_t hash = splitmix_mix(paxos_digest(0, a->instance) << 2 | (uint64_t)a->change << 1 | a->chosen);
+
+	c->summary -= a->summary;
+	a->summary = mix_ballot(mix_ballot(hash, &a->promised), &a->accepted);
+	c->summary += a->summary;
+}
+
+uint64_t paxos_registers_summary(const struct paxos *c)
+{
+	return c->summary % (PAXOS_SLOT_MAX / 2) + 1;
+}
+
 void paxos_load_register(struct paxos *c, const char *instance, const struct paxos_ballot *promised,
 			 const struct paxos_ballot *accepted, bool change, bool chosen)
 {
@@ -60,6 +81,7 @@ void paxos_load_register(struct paxos *c, const char *instance, const struct pax
 		a->change = change;
 	}
 	a->chosen |= chosen;
+	update_summary(c, a);
 }
 
 /* --- What is said of them --- */
@@ -75,11 +97,12 @@ struct paxos_register_out *paxos_register_say(struct paxos *c, enum paxos_regist
 	return o;
 }
 
-struct paxos_register_out *paxos_register_persist(struct paxos *c, const struct paxos_acceptor *a)
+struct paxos_register_out *paxos_register_persist(struct paxos *c, struct paxos_acceptor *a)
 {
 	struct paxos_register_out *o = paxos_register_say(c, PAXOS_REGISTER_PERSIST, a->instance, 0);
 
 	paxos_ask(c);
+	update_summary(c, a);
 	o->promised = a->promised;
 	o->accepted = a->accepted;
 	o->change = a->change;

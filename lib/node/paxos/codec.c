@@ -72,19 +72,22 @@ static const struct kind kinds[TYPES] = {
 	[PAXOS_INSTALL_SNAPSHOT_OK] = { "install_snapshot_ok", {
 		{ "last_included_index", NUMBER, LOG, AT(last_included_index) }, { "offset", NUMBER, LOG, AT(offset) } } },
 	[PAXOS_PREPARE_NOW] = { "prepare_now", { THE_BALLOT } },
-	[PAXOS_HELLO] = { "hello", { { "known", FLAG, LOG, AT(known) }, { "incarnation", OPTIONAL, LOG, AT(incarnation) } } },
+	[PAXOS_HELLO] = { "hello", {
+		{ "known", FLAG, LOG, AT(known) }, { "incarnation", OPTIONAL, LOG, AT(incarnation) },
+		{ "nonce", OPTIONAL, LOG, AT(nonce) } } },
 	[PAXOS_HELLO_OK] = { "hello_ok", {
 		{ "asked", OPTIONAL, LOG, AT(round) }, { "fresh", FLAG, LOG, AT(fresh) }, { "unsure", FLAG, LOG, AT(unsure) },
 		{ "forgot", FLAG, LOG, AT(forgot) }, { "known", FLAG, LOG, AT(known) },
-		{ "stranger", FLAG, LOG, AT(stranger) },
+		{ "stranger", FLAG, LOG, AT(stranger) }, { "nonce", OPTIONAL, LOG, AT(nonce) },
 		{ "incarnation", OPTIONAL, LOG, AT(incarnation) }, THE_OPTIONS } },
 	[PAXOS_SYNC] = { "sync", {
 		{ "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) },
-		{ "nonce", OPTIONAL, LOG, AT(round) } } },
+		{ "nonce", OPTIONAL, LOG, AT(round) }, { "probe", FLAG, LOG, AT(probe) } } },
 	[PAXOS_SYNC_OK] = { "sync_ok", {
 		{ "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) }, { "more", FLAG, LOG, AT(more) },
 		{ "complete", FLAG, LOG, AT(complete) }, { "known", FLAG, LOG, AT(known) }, { "learner", FLAG, LOG, AT(learner) },
 		{ "digest", OPTIONAL, LOG, AT(digest) }, { "nonce", OPTIONAL, LOG, AT(round) },
+		{ "summary", OPTIONAL, LOG, AT(summary) },
 		{ "incarnation", OPTIONAL, LOG, AT(incarnation) }, { "registers", REGISTERS, LOG, 0 } } },
 };
 

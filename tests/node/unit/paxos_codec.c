@@ -92,6 +92,8 @@ static void every_message_of_a_register_comes_back_as_it_went(void **state)
 	same("\"type\":\"nack\",\"ballot\":[2,\"n1\"],\"promised\":[3,\"n3\"],\"instance\":\"x\"", "");
 	same("\"type\":\"chosen\",\"instance\":\"x\"", ",\"value\":null");
 	same("\"type\":\"sync\",\"epoch\":2,\"after\":\"\"", "");
+	same("\"type\":\"sync\",\"epoch\":2,\"after\":\"\",\"probe\":true", "");
+	same("\"type\":\"sync_ok\",\"epoch\":2,\"after\":\"\",\"summary\":9", ",\"registers\":[]");
 	same("\"type\":\"sync_ok\",\"epoch\":2,\"after\":\"\",\"more\":true,\"complete\":true",
 	     ",\"registers\":[{\"instance\":\"a\",\"promised\":null,\"accepted\":null},"
 	     "{\"instance\":\"b\",\"promised\":[2,\"n1\"],\"accepted\":{\"ballot\":[1,\"n1\"],\"value\":7},\"chosen\":true}]");

@@ -129,6 +129,7 @@ static void put_log_message(struct text *t, const struct packet *p)
 		put(t, " %s=%ld", p->regs[i].instance, p->regs[i].value);
 	put(t, "%s%s%s", m->pre ? " pre" : "", m->transfer ? " transfer" : "", m->more ? " more" : "");
 	put(t, "%s%s%s", m->fresh ? " fresh" : "", m->known ? " known" : "", m->complete ? " complete" : "");
+	put(t, "%s%s", m->probe ? " probe" : "", m->summary ? " summary" : "");
 	if (m->round && m->type != PAXOS_HELLO_OK)
 		put(t, " round %" PRIu64, m->round);
 }
