@@ -41,7 +41,7 @@ const struct storage_hooks node_storage_hooks = {
 static void put_common_fields(struct node *node, const char *dest, struct buf *message)
 {
 	apply_put_checksum(node->apply, dest, message);
-	space_put_room(node->space, message);
+	space_put_room(node->space, dest, message);
 	consensus_put_cluster(node->consensus, message);
 }
 

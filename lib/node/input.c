@@ -153,11 +153,11 @@ static void handle_while_loading(struct node *node, const struct wire_line *line
 /* Reads the fields that any message of a peer can carry, if the sender belongs to this cluster. */
 static void read_common_fields(struct node *node, const struct wire_line *line)
 {
-	enum { CHECKSUM, STATE_ROOM, LOG_ROOM, FIELDS };
+	enum { CHECKSUM, STATE_ROOM, DISPENSABLE = SPACE_FIELDS, FIELDS };
 	struct wire_value field[FIELDS];
 
-	wire_line_body(WIRE_NAMES("checksum", "state_room", "log_room"), line, field);
-	if ((!field[CHECKSUM].kind && !field[STATE_ROOM].kind && !space_has_reports(node->space)) ||
+	wire_line_body(WIRE_NAMES("checksum", SPACE_FIELD_NAMES), line, field);
+	if ((!field[CHECKSUM].kind && !field[STATE_ROOM].kind && !field[DISPENSABLE].kind && !space_has_reports(node->space)) ||
 	    !consensus_is_same_cluster(node->consensus, line))
 		return;
 	if (!view_is_founding(consensus_view(node->consensus)))

@@ -121,9 +121,19 @@ bool node_log_fits(const struct node *node, size_t bytes)
 	return space_log_fits(node->space, bytes);
 }
 
-int64_t node_log_room(const struct node *node)
+bool node_register_fits(struct node *node, size_t bytes)
 {
-	return space_log_room(node->space);
+	return space_register_fits(node->space, bytes);
+}
+
+bool node_admit_register(struct node *node, size_t bytes)
+{
+	return space_admit_register(node->space, bytes);
+}
+
+bool node_may_move_register(const struct node *node, struct store_pos record, size_t bytes)
+{
+	return space_may_move_register(node->space, record, bytes);
 }
 
 /* --- The cluster and its versions --- */

@@ -90,6 +90,14 @@ struct standing {
 	uint64_t complete[MEMBERS_MAX], heard_ns[MEMBERS_MAX];
 };
 
+/* The records of Paxos registers that are still needed.  All zeros: there is none. */
+struct registers_extent {
+	uint64_t bytes;
+	uint64_t largest_bytes;         /* no record is larger */
+	uint64_t oldest_bytes;
+	struct store_pos oldest;
+};
+
 struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
 	const char *term_name;          /* "term" or "ballot" */
@@ -99,6 +107,8 @@ struct protocol {
 	 * request's number, now or later.  The last is NULL.
 	 */
 	const char *own_requests[3];
+	/* NULL, or how many bytes such a request will log here if nothing has to be repeated. */
+	size_t (*own_request_bytes)(void *, struct wire_text type, struct wire_text body);
 
 	/* --- Start: open, load what is on the disk, EVENT_START.  load_* return NULL, or why the record is none of ours. --- */
 	/* The first configuration; of no members: a joiner.  NULL and *why: it cannot be. */
@@ -131,6 +141,8 @@ struct protocol {
 	bool (*snapshot_header)(void *, uint64_t index, struct buf *);
 	/* The oldest record, entries apart, that is still needed; segment 0, or NULL: none is. */
 	struct store_pos (*keep_from)(void *);
+	/* NULL for a protocol without registers. */
+	struct registers_extent (*registers)(void *);
 	/*
 	 * NULL, or: what a backup needs beside the state of the log, as records of a log, each followed by a newline.  With all that was
 	 * acknowledged before since - 1 ns; 0: what is here.  False: it is asked for, call again in a later turn.
@@ -236,9 +248,11 @@ void node_reset(struct node *, uint64_t index);
  */
 struct wire_text node_entry(struct node *, uint64_t index);
 
-/* May the driver append this much for its own purposes?  And by how much can the log grow?  See space/space.h. */
+/* May the driver append this much for its own purposes?  See space/space.h, also for the next three. */
 bool node_log_fits(const struct node *, size_t bytes);
-int64_t node_log_room(const struct node *);
+bool node_register_fits(struct node *, size_t bytes);
+bool node_admit_register(struct node *, size_t bytes);
+bool node_may_move_register(const struct node *, struct store_pos record, size_t bytes);
 
 /*
  * Is the message of a node of this cluster?  Else nothing of it counts.  blank: this node has neither entries nor a vote, and goes

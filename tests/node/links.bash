@@ -1,6 +1,6 @@
 # links: what the suites on slow and distant links share.  A test prints timed requests, and `simulate` sends them to three nodes
 # in virtual time.  Times are in milliseconds.
-# shellcheck disable=SC2153,SC2154 # node.bash sets NODE, and a test sets node_options
+# shellcheck disable=SC2153,SC2154 # node.bash sets NODE, and a test sets node_options and launcher
 
 load node.bash
 
@@ -35,7 +35,7 @@ statuses() {
 }
 
 # simulate END NETFAULT-OPTION... <REQUESTS: n1 leads from 4 s on.  All statuses are taken then, and at END.
-# The nodes get the options in the array `node_options`.
+# The nodes get the options in the array `node_options`.  The array `launcher` can name a command that runs netfault.
 simulate() {
 	{
 		request 3000 n1 '"type":"transfer","to":"n1"'
@@ -43,7 +43,7 @@ simulate() {
 		cat
 		statuses "$1"
 	} >requests
-	timeout 600 netfault --lockstep --scratch --seed 1 --until "$(($1 + 1))ms" "${@:2}" \
+	timeout 600 "${launcher[@]}" netfault --lockstep --scratch --seed 1 --until "$(($1 + 1))ms" "${@:2}" \
 		-n 3 -- "$NODE" "${node_options[@]}" <requests >replies 2>log
 	grep '"status_ok"' replies >statuses
 }

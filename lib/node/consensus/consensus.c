@@ -206,6 +206,16 @@ struct store_pos consensus_oldest_record(const struct consensus *c)
 	return c->protocol->keep_from ? c->protocol->keep_from(c->driver) : (struct store_pos){ 0 };
 }
 
+struct registers_extent consensus_registers(const struct consensus *c)
+{
+	return c->protocol->registers ? c->protocol->registers(c->driver) : (struct registers_extent){ 0 };
+}
+
+size_t consensus_own_request_bytes(const struct consensus *c, struct wire_text type, struct wire_text body)
+{
+	return c->protocol->own_request_bytes ? c->protocol->own_request_bytes(c->driver, type, body) : body.len;
+}
+
 bool consensus_export_state(struct consensus *c, uint64_t before_ns, struct buf *records)
 {
 	return !c->protocol->beside || c->protocol->beside(c->driver, before_ns, records);

@@ -126,24 +126,6 @@ static void accept(struct paxos_driver *d, const struct paxos_in *in, const stru
 		d->values_count = 0;
 }
 
-/* A slot beyond a gap is written in full when it is accepted again, however short the message that causes this. */
-bool paxos_driver_has_room(struct paxos_driver *d, const struct paxos_message *m)
-{
-	bool wins = m->type == PAXOS_PROMISE;
-	size_t bytes = 0;
-
-	if (m->instance || (!wins && m->type != PAXOS_ACCEPT))
-		return true;
-	for (size_t i = d->gaps.first; i < d->gaps.count; i++) {
-		const struct gap *gap = &d->gaps.gap[i];
-		struct paxos_ballot ballot = paxos_ballot_at(d->core, gap->slot);
-
-		if (wins || (gap->slot < m->slot + m->count && !paxos_ballot_cmp(&ballot, &m->has_in)))
-			bytes += gap->len + ENTRY_BYTES;
-	}
-	return !bytes || node_log_fits(d->node, bytes);
-}
-
 void paxos_driver_accept(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
 {
 	for (size_t i = 0; i < out->accepted_count; i++)

@@ -323,7 +323,8 @@ static uint64_t durable_step(struct paxos_driver *d)
 		record = step.record;
 		buf_drop(&d->pending, sizeof(step));
 	}
-	d->held_before = d->held;
+	/* Without pending records there may be no further flush, which would release the old segments. */
+	d->held_before = node_records_durable(d->node) < node_records(d->node) ? d->held : (struct store_pos){ 0 };
 	d->held = (struct store_pos){ 0 };
 	return record;
 }
@@ -377,6 +378,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	struct paxos_in in = { .kind = (enum paxos_in_kind)e->kind };
 	struct paxos_out out;
 
+	paxos_driver_propose_shed(d);
 	switch (e->kind) {
 	case EVENT_START:
 		/* An incarnation needs the time, which lockstep gets from the first line; --founding reads none. */
@@ -479,7 +481,7 @@ const struct protocol paxos_protocol = {
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
 	.record_end = ",\"reserved\":0}", .load_commit = paxos_driver_load_commit,
 	.alone = paxos_driver_alone, .same_cluster = same_cluster,
-	.beside = paxos_driver_beside,
+	.beside = paxos_driver_beside, .own_request_bytes = paxos_driver_request_bytes, .registers = paxos_driver_registers,
 	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
 	.stays_learner = stays_learner, .members = paxos_driver_members, .standing = paxos_driver_standing,
 };

@@ -4,7 +4,7 @@
  * driver.c steps the core, send.c sends messages, accept.c stores accepted values, and record.c formats log records.
  * gap.c holds slots that follow a missing slot, register.c the values of registers, and propose.c the requests on them.
  * load.c loads the directory, force_new_cluster.c makes it a single-node cluster, and gather.c collects registers for a
- * backup.  diverge.c compares messages with the chosen values, and status.c reports the state.
+ * backup.  diverge.c compares messages with the chosen values, room.c checks the disk space, and status.c reports the state.
  */
 #ifndef NODE_PAXOS_INSIDE_H
 #define NODE_PAXOS_INSIDE_H
@@ -42,9 +42,16 @@ struct reg {
 	bool change, chosen;
 	char *text;                     /* NULL: nothing is accepted */
 	size_t len;
+	size_t record_bytes;
 	char instance[];
 };
-struct regs { struct table table; struct reg *oldest, *newest; size_t count; uint8_t seed[16]; };
+struct regs {
+	struct table table;
+	struct reg *oldest, *newest;
+	size_t count;
+	uint64_t record_bytes, largest_bytes;   /* the sum of the current records, and the largest one that there ever was */
+	uint8_t seed[16];
+};
 
 void regs_init(struct regs *, uint64_t seed);
 void regs_release(struct regs *);
@@ -52,6 +59,7 @@ struct reg *regs_find(const struct regs *, const char *instance);
 /* Finds or creates the register, and makes it the newest, with its record at the given position. */
 struct reg *regs_put(struct regs *, const char *instance, struct store_pos);
 void reg_text(struct reg *, struct wire_text);
+void regs_set_record_bytes(struct regs *, struct reg *, size_t json_len);
 
 /* --- Proposals on registers, by number --- */
 
@@ -62,6 +70,7 @@ struct proposal {
 	bool read;                      /* a change without from and to */
 	enum { WILL_BE_CHOSEN, WILL_BE_REFUSED } outcome;       /* once the current value is chosen */
 	bool ours;                      /* the value being proposed is `value` */
+	bool has_proposed;              /* it has been `value` in some ballot */
 	enum wire_code code;            /* REFUSED: why */
 	const char *why;
 	char *instance, *from, *value, *found;  /* JSON, except `instance`; from: or NULL; found: the adopted value */
@@ -140,9 +149,17 @@ void paxos_driver_hold(struct paxos_driver *, struct store_pos pos);
 /* --- paxos/accept.c --- */
 /* Moves slots that no longer follow a gap into the runtime's log. */
 void paxos_driver_fill(struct paxos_driver *);
-/* False if the disk has no room for the values that this message would make the node accept again. */
-bool paxos_driver_has_room(struct paxos_driver *, const struct paxos_message *);
 void paxos_driver_accept(struct paxos_driver *, const struct paxos_in *, const struct paxos_out *);
+
+/* --- paxos/room.c --- */
+/* False if the disk has no room for what this message would make the node log, apart from the new slots that it carries. */
+bool paxos_driver_has_room(struct paxos_driver *, const struct paxos_message *);
+/* The size of a register's record with a value of this length. */
+size_t paxos_register_bytes(const char *instance, size_t value_len);
+/* How many of the proposals, oldest first, have room for their next record. */
+size_t paxos_driver_proposals_that_fit(struct paxos_driver *);
+size_t paxos_driver_request_bytes(void *, struct wire_text type, struct wire_text body);
+struct registers_extent paxos_driver_registers(void *);
 
 /* --- paxos/send.c --- */
 void paxos_driver_send(struct paxos_driver *, const struct paxos_message *);
@@ -184,6 +201,8 @@ void paxos_driver_request(struct paxos_driver *, const struct event *);
 void paxos_driver_propose_told(struct paxos_driver *, const struct paxos_in *, const struct paxos_register_out *);
 void paxos_driver_propose_decide(struct paxos_driver *);
 void paxos_driver_propose_expire(struct paxos_driver *);
+/* Call before each event.  Fails the proposals that the disk has no room to continue. */
+void paxos_driver_propose_shed(struct paxos_driver *);
 struct proposal *paxos_driver_proposal(struct paxos_driver *, uint64_t number);
 /* Returns the value that is currently proposed. */
 struct wire_text paxos_driver_proposal_text(const struct proposal *);

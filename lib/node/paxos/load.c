@@ -137,6 +137,7 @@ static const char *load_register(struct paxos_driver *d, struct wire_text json, 
 	if (!wire_string(&field[0], instance, PAXOS_INSTANCE_BYTES_MAX) || !*instance)
 		return "not a valid Paxos record";
 	r = regs_put(&d->regs, instance, pos);
+	regs_set_record_bytes(&d->regs, r, json.len);
 	if ((!wire_null(&field[1]) && !paxos_ballot_read(&field[1], &r->promised)) ||
 	    (!wire_null(&field[2]) && !paxos_ballot_read(&field[2], &r->accepted)))
 		return "not a valid Paxos record";

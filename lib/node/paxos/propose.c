@@ -19,6 +19,7 @@
 
 static const char open_outcome[] = "the request may have taken effect or may do so later";
 static const char too_many[] = "too many register requests are pending on this node";
+static const char no_room[] = "this node has no disk space to log the register's value";
 static const char is_synod[] = "the register was decided by 'propose' and cannot be changed";
 static const char is_change[] = "the register was written by 'change' and cannot be used with 'propose'";
 
@@ -269,6 +270,25 @@ static bool decide(struct paxos_driver *d, struct proposal *p, const struct paxo
 	return true;
 }
 
+static void refuse_for_room(struct paxos_driver *d, const struct proposal *p)
+{
+	if (p->has_proposed)
+		refuse(d, p, WIRE_TIMEOUT, open_outcome);
+	else
+		refuse(d, p, WIRE_UNAVAILABLE, no_room);
+}
+
+/* The value may have come from another acceptor, and so be larger than this node has expected. */
+static bool has_room_to_accept(struct paxos_driver *d, const struct proposal *p)
+{
+	size_t bytes = paxos_register_bytes(p->instance, paxos_driver_proposal_text(p).len);
+
+	if (node_admit_register(d->node, p->change ? bytes : 2 * bytes))
+		return true;
+	refuse_for_room(d, p);
+	return false;
+}
+
 void paxos_driver_propose_decide(struct paxos_driver *d)
 {
 	/* The steps made here may ask again. */
@@ -282,14 +302,28 @@ void paxos_driver_propose_decide(struct paxos_driver *d)
 
 		if (!p)
 			continue;
-		if (!decide(d, p, &o)) {
+		if (!decide(d, p, &o) || !has_room_to_accept(d, p)) {
 			end(d, o.request);
 			continue;
 		}
+		p->has_proposed |= p->ours;
 		paxos_driver_step(d, &(struct paxos_in){
 			.kind = PAXOS_REGISTER_VALUE, .request = o.request, .keep = !p->ours }, &out);
 	}
 	d->decides = false;
+}
+
+/* The newest go first, because the end of a running proposal starts the next one on its register. */
+void paxos_driver_propose_shed(struct paxos_driver *d)
+{
+	size_t fitting = paxos_driver_proposals_that_fit(d);
+
+	while (d->proposals.count > fitting) {
+		const struct proposal *p = &d->proposals.at[d->proposals.count - 1];
+
+		refuse_for_room(d, p);
+		end(d, p->number);
+	}
 }
 
 /* --- Time --- */

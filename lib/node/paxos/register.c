@@ -13,6 +13,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+enum { LINE_EXTRA_BYTES = 16 };         /* at most, for a record's checksum and newline */
+
 /* --- By name --- */
 
 void regs_init(struct regs *rs, uint64_t seed)
@@ -86,6 +88,15 @@ void reg_text(struct reg *r, struct wire_text text)
 	r->len = text.len;
 }
 
+void regs_set_record_bytes(struct regs *rs, struct reg *r, size_t json_len)
+{
+	rs->record_bytes -= r->record_bytes;
+	r->record_bytes = json_len + LINE_EXTRA_BYTES;
+	rs->record_bytes += r->record_bytes;
+	if (r->record_bytes > rs->largest_bytes)
+		rs->largest_bytes = r->record_bytes;
+}
+
 /* --- Records --- */
 
 static void write_record(struct paxos_driver *d, struct reg *r)
@@ -93,6 +104,7 @@ static void write_record(struct paxos_driver *d, struct reg *r)
 	struct store_pos was = r->pos;
 
 	paxos_record_register(&d->text, r);
+	regs_set_record_bytes(&d->regs, r, d->text.len + r->len + 1);
 	regs_put(&d->regs, r->instance,
 		 paxos_driver_record(d, &d->text, (struct wire_text){ r->text ? r->text : "", r->text ? r->len : 0 }));
 	paxos_driver_hold(d, was);
@@ -131,14 +143,11 @@ void paxos_driver_register_move(struct paxos_driver *d)
 	d->move_bytes += d->segment_bytes / 4;
 	/* Those of this segment are new enough. */
 	for (struct reg *r; (r = d->regs.oldest) && r->pos.segment < d->segment;) {
-		size_t bytes;
-
-		/* Escapes can make a name six times as long. */
-		paxos_record_register(&d->text, r);
-		bytes = d->text.len + r->len + 16;
-		if (bytes > d->move_bytes || (int64_t)bytes > node_log_room(d->node))
+		if (!node_may_move_register(d->node, r->pos, r->record_bytes))
+			break;
+		if (r->record_bytes > d->move_bytes)
 			return;
-		d->move_bytes -= bytes;
+		d->move_bytes -= r->record_bytes;
 		write_record(d, r);
 	}
 	d->move_bytes = 0;

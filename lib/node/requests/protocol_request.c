@@ -24,16 +24,20 @@ static bool is_protocol_type(const struct protocol *protocol, struct wire_text t
 	return false;
 }
 
-/* Even a read of a register logs a promise.  These requests cannot wait for room, so their clients retry. */
-static bool has_room(struct requests *r, const struct origin *from, struct wire_text body)
+/* Even a read of a register logs its value.  These requests cannot wait for room, so their clients retry. */
+static bool has_room(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
+	size_t bytes = consensus_own_request_bytes(r->consensus, type, body);
 	struct wire_value stored[2];
 	enum space_verdict verdict;
 
-	if (!space_is_scarce(r->space, write_batch(r), body.len))
+	if (!bytes || !space_is_scarce(r->space, write_batch(r), bytes))
 		return true;
 	wire_body(WIRE_NAMES("value", "to"), body, stored);
-	verdict = write_admit(r, from, body.len, stored[0].kind || stored[1].kind);
+	if (!stored[0].kind && !stored[1].kind && space_register_fits(r->space, bytes))
+		return true;
+	/* A write that grows the state counts twice. */
+	verdict = write_admit(r, from, bytes / 2, true);
 	if (verdict == SPACE_WAIT)
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "this node is freeing disk space");
 	return verdict == SPACE_ACCEPT;
@@ -50,7 +54,7 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 	from.admin = false;     /* registers are data */
 	if (wait_is_full(r) || storage_is_backlogged(r->storage, write_batch(r).bytes)) {
 		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
-	} else if (has_room(r, &from, body)) {
+	} else if (has_room(r, &from, type, body)) {
 		queue_push(queue, number, &from, (struct wire_text){ 0 });
 		consensus_step(r->consensus, &(struct event){ .kind = EVENT_REQUEST, .request = { number, type, body } });
 	}

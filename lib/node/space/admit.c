@@ -100,7 +100,7 @@ bool space_is_freeing(const struct space *s)
 /* --- Messages --- */
 
 /* ACCEPTED is the list of a Paxos promise, whose values the winner of the election stores. */
-enum { ENTRIES, VALUES, ACCEPTED, REGISTERS, INSTANCE, DATA, FIELDS };
+enum { ENTRIES, VALUES, ACCEPTED, INSTANCE, DATA, SNAPSHOT_INDEX, FIELDS };
 
 /* Records can be several times as long as the values of a message. */
 static size_t stored_bytes(const struct wire_value *list)
@@ -115,9 +115,24 @@ static size_t stored_bytes(const struct wire_value *list)
 	return bytes;
 }
 
+/* The space that entries need beyond the next snapshot.  A follower that the quorum needs takes the risk of those in flight. */
+static int64_t entries_cost(const struct space *s, size_t bytes)
+{
+	return 2 * (int64_t)bytes + (space_is_dispensable(s) ? in_flight(s, (struct space_batch){ 0 }) : 0);
+}
+
+/* Once the log has filled the disk, no snapshot can arrive to replace it.  So a follower stops earlier if it may. */
+bool space_entries_fit(const struct space *s, size_t bytes)
+{
+	if (bytes && space_is_dispensable(s) && space_snapshot_room(s) - entries_cost(s, bytes) < s->measured.needed)
+		return false;
+	return space_log_fits(s, bytes);
+}
+
 bool space_must_drop(struct space *s, const struct wire_line *line)
 {
 	struct wire_value field[FIELDS];
+	uint64_t index = 0;
 	size_t bytes;
 
 	if (!s->dropping && !s->retry_ns && space_headroom(s) > 16 * (s->measured.margin + (int64_t)line->body.len))
@@ -126,22 +141,22 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 	/* Any message can append a vote, and the floor has room for only so many. */
 	if (space_above_floor(s) + space_floor(s) < space_floor(s) / 4)
 		return true;
-	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "registers", "instance", "data"), line, field);
-	if (line->in_reply_to.kind != WIRE_ABSENT)
+	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "instance", "data", "last_included_index"), line, field);
+	/* Only the driver knows what a message about a register will log: see space_admit_register. */
+	if (line->in_reply_to.kind != WIRE_ABSENT || field[INSTANCE].kind != WIRE_ABSENT)
 		return false;
+	wire_u64(&field[SNAPSHOT_INDEX], &index);
 	if (field[DATA].kind != WIRE_ABSENT)
-		return !space_may_retry(s);
-	bytes = field[INSTANCE].kind != WIRE_ABSENT ? line->body.len + RECORD_BYTES :
-		stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]) +
-		stored_bytes(&field[REGISTERS]);
+		return !space_may_receive(s, index);
+	bytes = stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]);
 	if (!bytes)
 		return false;
 	s->dropped_bytes = bytes;
-	if (space_headroom(s) < 2 * (int64_t)bytes && !s->exhausted) {
+	if (space_headroom(s) < entries_cost(s, bytes) && !s->exhausted) {
 		s->wanted = bytes;
 		s->wanted_grows = true;
 		return true;
 	}
-	s->dropping = !space_log_fits(s, bytes);
+	s->dropping = !space_entries_fit(s, bytes);
 	return s->dropping;
 }

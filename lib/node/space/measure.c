@@ -35,7 +35,7 @@ int64_t space_free_bytes(const struct space *s)
 
 int64_t space_headroom(const struct space *s)
 {
-	return space_free_bytes(s) - s->measured.needed;
+	return space_free_bytes(s) - s->measured.needed - s->measured.rewrite;
 }
 
 int64_t space_above_floor(const struct space *s)
@@ -68,6 +68,15 @@ struct room space_own_room(const struct space *s)
 	return (struct room){ .state = s->low ? 0 : MAX(state, 1), .log = MAX(log, 0) };
 }
 
+int64_t space_largest_snapshot(const struct space *s)
+{
+	uint64_t replaced = store_log_bytes(storage_store(s->storage)) + apply_snapshot_status(s->apply).bytes;
+	int64_t registers = (int64_t)consensus_registers(s->consensus).bytes + s->measured.rewrite;
+	int64_t volume = space_free_bytes(s) + space_preallocated(s) + (int64_t)replaced - registers;
+
+	return MIN(space_snapshot_room(s) - space_floor(s), (volume - s->measured.margin) / 2);
+}
+
 int64_t space_log_room(const struct space *s)
 {
 	return space_own_room(s).log;
@@ -98,14 +107,17 @@ void space_measure(struct space *s)
 	struct measurement *m = &s->measured;
 	struct store *store = storage_store(s->storage);
 	struct snapshot_status snapshot = apply_snapshot_status(s->apply);
+	struct registers_extent registers = consensus_registers(s->consensus);
 	int64_t state = (int64_t)apply_state_bytes(s->apply) + s->excess;
 
 	store_measure(store, &m->disk);
 	m->at_ns = s->env->now_ns;
 	m->taking = snapshot.taking_to_disk;
 	m->margin = (int64_t)MIN(DISK_MARGIN_BYTES, m->disk.total / MARGINS_PER_DISK);
-	m->needed = m->gain = 0;
+	m->largest_register = (int64_t)MIN(registers.largest_bytes, registers.bytes);
+	m->needed = m->rewrite = m->gain = 0;
 	if (!snapshot.unsupported) {
+		m->rewrite = (int64_t)MIN(registers.bytes, MAX(store_segment_bytes(store), registers.largest_bytes));
 		m->needed = MAX(MAX(state, (int64_t)snapshot.estimate) - (int64_t)snapshot.written, 0);
 		m->gain = (int64_t)store_bytes_before(store, consensus_oldest_record(s->consensus));
 		if (apply_keys(s->apply))

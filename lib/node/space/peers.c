@@ -7,6 +7,9 @@
  *
  * A message without them means plenty of room.  Older releases ignore the fields and never send them.  The reports are
  * advice: they decide whether a leader refuses a write, and never whether an entry is committed.
+ *
+ * A stalled node adds `snapshot_room`, the size of the largest snapshot that would help it (followers.c).  A leader adds
+ * "dispensable":true to its messages to a node with little room, while a quorum without that node has room and commits.
  */
 #include "lib/base/err.h"
 #include "lib/node/space/state.h"
@@ -22,15 +25,6 @@ static const struct room unlimited = { ROOM_UNLIMITED, ROOM_UNLIMITED };
 
 /* --- Reports --- */
 
-/* In a simulated run the messages stay reproducible until the disk is nearly full. */
-void space_put_room(const struct space *s, struct buf *message)
-{
-	struct room room = space_own_room(s);
-
-	if (room.state < (s->env->options->lockstep ? s->measured.margin : (int64_t)DISK_PLENTY_BYTES))
-		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)room.log);
-}
-
 static struct space_peer *find(struct space *s, struct wire_text name)
 {
 	for (size_t i = 0; i < s->peers; i++)
@@ -39,30 +33,66 @@ static struct space_peer *find(struct space *s, struct wire_text name)
 	return NULL;
 }
 
-void space_note_room(struct space *s, struct wire_text name, const struct wire_value field[2])
+/* In a simulated run the messages stay reproducible until the disk is nearly full. */
+static int64_t plenty_bytes(const struct space *s)
 {
-	struct space_peer *p = find(s, name);
-	uint64_t state, log;
+	return s->env->options->lockstep ? s->measured.margin + 2 * (int64_t)s->dropped_bytes : (int64_t)DISK_PLENTY_BYTES;
+}
 
-	if (!wire_u64(&field[0], &state) || !wire_u64(&field[1], &log)) {
+void space_put_room(struct space *s, const char *peer, struct buf *message)
+{
+	const struct space_peer *p = s->peers ? find(s, wire_text_of(peer)) : NULL;
+	struct room room = space_own_room(s);
+
+	if (room.state < plenty_bytes(s))
+		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)room.log);
+	if (!room.log && space_largest_snapshot(s) > 0)
+		buf_printf(message, ",\"snapshot_room\":%jd", (intmax_t)space_largest_snapshot(s));
+	if (p && p->dispensable)
+		buf_puts(message, ",\"dispensable\":true");
+}
+
+void space_note_room(struct space *s, struct wire_text name, const struct wire_value field[SPACE_FIELDS])
+{
+	enum { STATE_ROOM, LOG_ROOM, SNAPSHOT_ROOM, DISPENSABLE };
+	const struct consensus_view *view = consensus_view(s->consensus);
+	struct space_peer *p = find(s, name);
+	uint64_t state, log, snapshot = 0;
+	bool is_new = !p;
+
+	if (wire_text_is(name, view->leader))
+		s->dispensable_epoch = wire_true(&field[DISPENSABLE]) ? view->epoch : 0;
+	if (!wire_u64(&field[STATE_ROOM], &state) || !wire_u64(&field[LOG_ROOM], &log)) {
 		if (p)
 			*p = s->peer[--s->peers];
 		return;
 	}
-	if (!p && s->peers == MEMBERS_MAX)
+	if (is_new && s->peers == MEMBERS_MAX)
 		return;
-	if (!p) {
+	if (is_new) {
 		p = &s->peer[s->peers++];
 		*p = (struct space_peer){ 0 };
 		memcpy(p->name, name.p, name.len);
 	}
+	wire_u64(&field[SNAPSHOT_ROOM], &snapshot);
 	p->room = (struct room){ (int64_t)state, (int64_t)log };
+	p->snapshot_room = (int64_t)snapshot;
 	p->reported_ns = s->env->now_ns;
+	/* The next entries for this peer may leave before the end of the turn. */
+	if (is_new)
+		space_update_quorum(s, (struct room){ 0 });
 }
 
 bool space_has_reports(const struct space *s)
 {
-	return s->peers > 0;
+	return s->peers > 0 || s->dispensable_epoch;
+}
+
+bool space_is_dispensable(const struct space *s)
+{
+	const struct consensus_view *view = consensus_view(s->consensus);
+
+	return s->dispensable_epoch && s->dispensable_epoch == view->epoch && *view->leader && !view->leads;
 }
 
 static struct room room_of(struct space *s, const char *name)
@@ -130,21 +160,36 @@ static int64_t best(const struct space *s, const struct survey *v, uint64_t set,
 	return most;
 }
 
+/* The voter with the most room.  One that lacks committed entries may be slow or hung, and could not take over. */
+static const char *best_successor(const struct space *s, const struct survey *v)
+{
+	uint64_t current = consensus_view(s->consensus)->commit, most_match = 0;
+	const char *name = NULL;
+	int64_t most = 0;
+
+	for (uint32_t i = 0; i < v->standing.members.count; i++) {
+		uint64_t match = MIN(v->standing.match[i], current + 1);
+		int64_t room = v->state[i] + v->log[i];
+
+		if (!((v->responsive & v->voters) >> i & 1) || !room || match < most_match || (match == most_match && room <= most))
+			continue;
+		most_match = match;
+		most = room;
+		name = v->standing.members.member[i].name;
+	}
+	return name;
+}
+
 /* Equal disks fill at the same time.  The margin keeps the leadership from moving in circles then. */
 static void transfer_if_others_have_room(struct space *s, const struct survey *v, struct room needed)
 {
-	int64_t margin = s->measured.margin, most = 0;
-	const char *to = NULL;
+	int64_t margin = s->measured.margin;
+	const char *to = best_successor(s, v);
 
 	if (best(s, v, v->responsive, v->state) < needed.state + margin &&
 	    (space_log_room(s) >= needed.log || best(s, v, v->responsive, v->log) < needed.log + margin / 4))
 		return;
 	s->transfer_ns = s->env->now_ns + REPORT_TIMEOUTS * s->env->options->election_max_ns / 2;
-	for (uint32_t i = 0; i < v->standing.members.count; i++)
-		if ((v->responsive & v->voters) >> i & 1 && v->state[i] + v->log[i] > most) {
-			most = v->state[i] + v->log[i];
-			to = v->standing.members.member[i].name;
-		}
 	/* A Paxos voter may lack the role to lead. */
 	if (to && (consensus_transfer(s->consensus, to) || consensus_transfer(s->consensus, "")))
 		warn("node '%s' is transferring leadership: its disk is full", s->env->id);
@@ -158,6 +203,29 @@ static bool leader_lacks(const struct space *s, struct room needed)
 		return false;
 	own = space_own_room(s);
 	return own.state < needed.state || own.log < needed.log;
+}
+
+void space_note_commit(struct space *s)
+{
+	uint64_t commit = consensus_view(s->consensus)->commit;
+
+	if (commit != s->commit || commit >= storage_last_index(s->storage))
+		s->commit_ns = s->env->now_ns;
+	s->commit = commit;
+}
+
+/* A member whose disk hangs still replies, and reports room.  Only the commit index shows that it is of no help. */
+static void find_dispensable(struct space *s, const struct survey *v, uint64_t set)
+{
+	bool commits = consensus_view(s->consensus)->leads && !s->low &&
+		       s->env->now_ns - s->commit_ns < s->env->options->election_max_ns;
+
+	for (size_t i = 0; i < s->peers; i++) {
+		const struct member *m = members_find(&v->standing.members, s->peer[i].name);
+		uint64_t bit = m ? UINT64_C(1) << (m - v->standing.members.member) : 0;
+
+		s->peer[i].dispensable = commits && best(s, v, set & ~bit, v->state) > 0;
+	}
 }
 
 void space_update_quorum(struct space *s, struct room needed)
@@ -175,6 +243,7 @@ void space_update_quorum(struct space *s, struct room needed)
 	set = is_quorum(s, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
 	if (is_quorum(s, &v, set))
 		s->quorum = (struct room){ best(s, &v, set, v.state), best(s, &v, set, v.log) };
+	find_dispensable(s, &v, set);
 	if (lacks)
 		transfer_if_others_have_room(s, &v, needed);
 }
@@ -182,6 +251,13 @@ void space_update_quorum(struct space *s, struct room needed)
 bool space_peer_is_stalled(struct space *s, const char *name)
 {
 	return !room_of(s, name).log;
+}
+
+int64_t space_peer_snapshot_room(struct space *s, const char *name)
+{
+	const struct space_peer *p = find(s, wire_text_of(name));
+
+	return p ? p->snapshot_room : 0;
 }
 
 /* The peer may still have room for a short entry, such as a new leader's first.  So it gets one message per timeout. */

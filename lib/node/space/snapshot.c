@@ -6,13 +6,26 @@
 #define RETRY_LEAST_NS (1000 * MS)
 #define RETRY_MOST_NS (30000 * MS)
 
-/* A retry waits for the space that was lacking, but not for ever: the next snapshot may be smaller. */
+/* A retry waits for the space that was lacking, unless the keys have shrunk.  Nor does it wait for ever. */
 bool space_may_retry(const struct space *s)
 {
 	uint64_t now_ns = s->env->now_ns;
+	int64_t room = (int64_t)s->retry_free;
 
-	return now_ns >= s->retry_ns &&
-	       (space_snapshot_room(s) >= (int64_t)s->retry_free || now_ns >= s->retry_ns + RETRY_MOST_NS);
+	if (apply_keys(s->apply) && !s->lacks_snapshot)
+		room = MIN(room, s->measured.needed + s->measured.margin / 4);
+	return now_ns >= s->retry_ns && (space_snapshot_room(s) >= room || now_ns >= s->retry_ns + RETRY_MOST_NS);
+}
+
+/* Another snapshot than the abandoned one may be smaller. */
+bool space_may_receive(struct space *s, uint64_t index)
+{
+	if (!space_may_retry(s) && (index == s->offered_index || s->env->now_ns < s->retry_ns))
+		return false;
+	if (index != s->offered_index)
+		s->retry_ns = s->retry_free = 0;
+	s->offered_index = index;
+	return true;
 }
 
 bool space_snapshot_fits(const struct space *s)
@@ -52,6 +65,9 @@ void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bo
 	s->retry_ns = complete ? 0 : s->env->now_ns + RETRY_LEAST_NS;
 	s->retry_free = complete ? 0 : bytes + (uint64_t)s->measured.margin / 4;
 	s->lacks_snapshot = !complete && !estimate;
+	/* The entries that did not fit may be part of a received snapshot. */
+	if (complete && !estimate)
+		s->dropped_bytes = 0;
 	s->lacks_since = apply_index(s->apply);
 	s->measured.at_ns = 0;
 }

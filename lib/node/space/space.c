@@ -58,19 +58,6 @@ static void poll_segment_end(struct space *s)
 	end->pending = storage_records_durable(s->storage) < end->records;
 }
 
-/*
- * Paxos registers keep the segments that hold their records, and move only when a segment ends.  So this one ends now,
- * provided that more than the moved records was appended since the last time.
- */
-static bool move_registers(struct space *s)
-{
-	if (!consensus_oldest_record(s->consensus).segment || apply_snapshot_status(s->apply).unsupported ||
-	    space_headroom(s) < 0 ||
-	    (int64_t)(storage_total_bytes(s->storage) - s->segment_end.log_bytes) < s->measured.margin)
-		return false;
-	return end_segment(s);
-}
-
 /* A segment that ends early returns its preallocated blocks.  The next one may have such blocks too. */
 static bool release_preallocated(struct space *s)
 {
@@ -79,22 +66,18 @@ static bool release_preallocated(struct space *s)
 	return room < s->measured.needed && room + unused >= s->measured.needed && end_segment(s);
 }
 
-/* The index up to which every follower has the log, apart from those that are silent, full or in need of a snapshot. */
-static uint64_t replicated_index(struct space *s)
+/*
+ * A received snapshot frees the old log only if no later entry shares its last segment.  That segment therefore ends when
+ * the node stalls, or else when the snapshot has arrived.
+ */
+static bool separate_old_log(struct space *s)
 {
-	uint64_t least = UINT64_MAX, first = storage_first_index(s->storage);
-	struct standing standing;
+	uint64_t snapshot = apply_snapshot_status(s->apply).index;
 
-	consensus_standing(s->consensus, &standing);
-	for (uint32_t i = 0; i < standing.members.count; i++) {
-		const char *name = standing.members.member[i].name;
-
-		if (standing.match[i] && !env_is_self(s->env, name) && standing.complete[i] + 1 >= first &&
-		    s->env->now_ns < standing.heard_ns[i] + s->env->options->election_max_ns &&
-		    !space_peer_is_stalled(s, name))
-			least = earlier(least, standing.complete[i]);
-	}
-	return least;
+	if (!space_is_stalled(s) && (!snapshot || snapshot != storage_last_index(s->storage)))
+		return false;
+	return (int64_t)(storage_total_bytes(s->storage) - s->segment_end.log_bytes) >= s->measured.margin / 4 &&
+	       space_free_bytes(s) >= NEW_SEGMENT_BYTES && end_segment(s);
 }
 
 /* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
@@ -102,7 +85,7 @@ static bool make_room(struct space *s)
 {
 	const struct measurement *m = &s->measured;
 	int64_t least = space_headroom(s) < m->margin / 2 || s->wanted ? m->margin / 4 : m->margin / 2;
-	bool trimming = apply_trim_log(s->apply, replicated_index(s));
+	bool trimming = space_trim_log(s, s->wanted || space_headroom(s) < m->margin);
 
 	if (space_headroom(s) >= m->margin / 2)
 		least = MAX(least, m->needed / 16);
@@ -111,7 +94,7 @@ static bool make_room(struct space *s)
 		return true;
 	if (m->gain >= least && (space_snapshot_fits(s) ? apply_hurry_snapshot(s->apply) : release_preallocated(s)))
 		return true;
-	return move_registers(s);
+	return (space_must_move_registers(s, least) && end_segment(s)) || separate_old_log(s);
 }
 
 /* --- A turn --- */
@@ -123,11 +106,16 @@ static int64_t shown_free_bytes(const struct space *s)
 	return MAX(bytes, 0);
 }
 
+static int64_t shown_needed_bytes(const struct space *s)
+{
+	return s->measured.needed + s->measured.rewrite + s->measured.margin;
+}
+
 static void set_low(struct space *s, bool low)
 {
 	if (low && !s->low)
 		warn("node '%s' is low on disk space: %" PRId64 " bytes are free, and it needs %" PRId64
-		     "; delete keys or add space", s->env->id, shown_free_bytes(s), s->measured.needed + s->measured.margin);
+		     "; delete keys or add space", s->env->id, shown_free_bytes(s), shown_needed_bytes(s));
 	else if (!low && s->low)
 		warn("node '%s' has enough disk space again", s->env->id);
 	s->low = low;
@@ -142,7 +130,7 @@ static void refill_reserve(struct space *s)
 
 	if (s->env->now_ns < s->refill_ns || (missing <= 0 && !m->disk.denied))
 		return;
-	spare = (int64_t)MIN(m->disk.free, ROOM_UNLIMITED) + MIN(space_preallocated(s), 0) - m->needed;
+	spare = (int64_t)MIN(m->disk.free, ROOM_UNLIMITED) + MIN(space_preallocated(s), 0) - m->needed - m->rewrite;
 	if (spare < missing || apply_snapshot_status(s->apply).taking)
 		return;
 	s->refill_ns = s->env->now_ns + IDLE_NS;
@@ -164,12 +152,15 @@ void space_turn(struct space *s)
 	refill_reserve(s);
 	store_allow_spare(store, space_headroom(s) > 2 * m->margin + 4 * (int64_t)store_segment_bytes(store));
 	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
-	tight = space_headroom(s) < MAX(2 * m->margin + m->gain / 2, 2 * (int64_t)s->dropped_bytes);
-	s->exhausted = (s->wanted || tight) && !make_room(s);
+	tight = space_headroom(s) < MAX(2 * (m->margin + m->largest_register) + m->gain / 2, 2 * (int64_t)s->dropped_bytes);
+	s->is_short = s->wanted || tight;
+	s->exhausted = s->is_short && !make_room(s);
 	s->lacks_snapshot &= apply_index(s->apply) == s->lacks_since && !consensus_view(s->consensus)->leads;
-	s->dropping = s->dropping && !space_log_fits(s, s->dropped_bytes);
+	s->dropping = s->dropping && !space_entries_fit(s, s->dropped_bytes);
 	set_low(s, space_is_stalled(s) || (space_headroom(s) < m->margin && (s->low || s->exhausted)));
+	space_note_commit(s);
 	space_update_quorum(s, space_needed_room(s, 0, true));
+	space_help_stalled_followers(s);
 	if (waited && space_verdict(s, (struct space_batch){ 0 }, s->wanted, s->wanted_grows) != SPACE_WAIT) {
 		s->wanted = 0;
 		env_repeat_turn(s->env);
@@ -192,6 +183,6 @@ void space_put_status(struct space *s, json_t *status)
 	if (!s->measured.disk.total || (s->env->options->lockstep && !s->low))
 		return;
 	json_object_set_new(status, "disk_free_bytes", json_integer(shown_free_bytes(s)));
-	json_object_set_new(status, "disk_needed_bytes", json_integer(s->measured.needed + s->measured.margin));
+	json_object_set_new(status, "disk_needed_bytes", json_integer(shown_needed_bytes(s)));
 	json_object_set_new(status, "disk_low", json_boolean(s->low || has_refused(s)));
 }

@@ -4,7 +4,7 @@
  * The directory holds a snapshot and the log after it.  Only the next snapshot frees that log, so the node keeps space
  * for one.  These terms are used:
  *
- *     headroom    the free space beyond what the next snapshot needs
+ *     headroom    the free space beyond what the next snapshot needs, and the moving of old registers (registers.c)
  *     reserve     a file that holds back some space, and that shrinks when the disk is otherwise full
  *     floor       the last few kilobytes, which clients' writes never use
  *     room        the bytes that a node can still accept, as it reports them to its peers
@@ -15,10 +15,12 @@
  *  2. becomes low if neither helps.  A low leader refuses writes that can grow the state;
  *  3. refuses all writes, or as a follower drops entries, once the log has used up the reserve too.
  *
- * A leader also applies these rules to the quorum that has the most room (peers.c).
+ * A leader also applies these rules to the quorum that has the most room (peers.c).  A follower outside that quorum drops
+ * entries already when they would use the room for a snapshot, so that it can return with one (followers.c).
  *
  * Invariants:
  * - The log grows only into space that was free at the last measurement, and a floor remains for elections.
+ * - Writes wait for a follower for at most one election timeout per snapshot.
  * - This module decides only whether a write is proposed or a message is dropped, never whether an entry is committed.
  */
 #ifndef NODE_SPACE_SPACE_H
@@ -57,6 +59,15 @@ bool space_log_fits(const struct space *, size_t bytes);
 /* By how many bytes the log can grow without using the floor. */
 int64_t space_log_room(const struct space *);
 
+/* --- Paxos registers --- */
+
+/* True if records of this size fit without the room for the next snapshot. */
+bool space_register_fits(struct space *, size_t bytes);
+/* The same.  If they do not fit, the node tries to free that much. */
+bool space_admit_register(struct space *, size_t bytes);
+/* True if this old record may be written again, so that its segment can be dropped. */
+bool space_may_move_register(const struct space *, struct store_pos record, size_t bytes);
+
 /* --- Peers --- */
 
 /* True if a message of the protocol has to be dropped, because its content cannot be stored. */
@@ -64,10 +75,12 @@ bool space_must_drop(struct space *, const struct wire_line *);
 /* True if this node has stopped following the log for lack of space. */
 bool space_is_stalled(const struct space *);
 /* Adds this node's room to a message, unless it has plenty. */
-void space_put_room(const struct space *, struct buf *message);
-/* Stores the fields state_room and log_room of a peer's message.  If they are absent, the peer has plenty of room. */
-void space_note_room(struct space *, struct wire_text peer, const struct wire_value field[2]);
-/* True if some peer has reported little room, so that space_note_room must also see messages without the fields. */
+void space_put_room(struct space *, const char *peer, struct buf *message);
+/* Stores these fields of a peer's message.  If they are absent, the peer has plenty of room. */
+#define SPACE_FIELD_NAMES "state_room", "log_room", "snapshot_room", "dispensable"
+enum { SPACE_FIELDS = 4 };
+void space_note_room(struct space *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
+/* True if some peer has sent such fields, so that space_note_room must also see messages without the fields. */
 bool space_has_reports(const struct space *);
 /* False if a message with entries should be left out, because the peer has no room for them. */
 bool space_may_send_entries(struct space *, const char *peer);

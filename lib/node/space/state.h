@@ -18,6 +18,8 @@ struct measurement {
 	uint64_t at_ns;                 /* 0: it is out of date */
 	int64_t margin;                 /* of the headroom; also the full size of the reserve */
 	int64_t needed;                 /* for the next snapshot, or the rest of the current one */
+	int64_t rewrite;                /* for moving the registers out of the oldest segment */
+	int64_t largest_register;       /* a read of that register logs this twice */
 	int64_t gain;                   /* what a snapshot would free */
 	int64_t plenty;                 /* while less than this is in flight, every write fits */
 	bool taking;                    /* a snapshot is being written to the disk */
@@ -32,9 +34,20 @@ struct segment_end {
 	uint64_t log_bytes;             /* storage_total_bytes at that time */
 };
 
+/* The log before a snapshot is kept for followers, even if writes have to wait, until this time. */
+struct old_log { uint64_t snapshot, until_ns; };
+
+/* The last pass that has moved the records of the registers. */
+struct register_pass {
+	uint64_t log_bytes;             /* storage_total_bytes at its start */
+	int64_t moved_bytes;
+};
+
 struct space_peer {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct room room;
+	int64_t snapshot_room;          /* the largest snapshot that a stalled peer can receive and keep; else 0 */
+	bool dispensable;               /* this node leads a quorum that has room without the peer */
 	uint64_t reported_ns;
 	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
 };
@@ -59,18 +72,29 @@ struct space {
 	uint64_t retry_ns, retry_free;  /* after an abandoned snapshot: see space_may_retry */
 	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
 	uint64_t lacks_since;           /* the applied index at that time */
+	uint64_t offered_index;         /* of the last snapshot of which a chunk was let through */
 
 	/* space.c */
 	bool low;
+	bool is_short;                  /* space is short, so the node frees what it can */
 	bool exhausted;                 /* the node has no way to free more space */
 	struct segment_end segment_end;
 	uint64_t refill_ns;             /* the earliest time for the next attempt to enlarge the reserve */
+
+	/* followers.c */
+	struct old_log old_log;
+	uint64_t snapshot_for_peer_ns;  /* the earliest time for the next snapshot on behalf of a stalled follower */
+
+	/* registers.c */
+	struct register_pass register_pass;
 
 	/* peers.c */
 	struct space_peer peer[MEMBERS_MAX];    /* those with little room */
 	size_t peers;
 	struct room quorum;             /* of the best quorum without regard to this node's disk */
 	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
+	uint64_t commit, commit_ns;     /* when the commit index last advanced, or had reached the end of the log */
+	uint64_t dispensable_epoch;     /* the leader of this epoch does not need this node; 0: none has stated that */
 };
 
 /* --- measure.c: all quantities are bytes, and may be negative --- */
@@ -87,12 +111,29 @@ int64_t space_above_floor(const struct space *);
 int64_t space_snapshot_room(const struct space *);
 /* The room that this node reports. */
 struct room space_own_room(const struct space *);
+/* The largest snapshot that this node could receive now, and then replace by one of its own. */
+int64_t space_largest_snapshot(const struct space *);
 
 /* --- snapshot.c --- */
 bool space_may_retry(const struct space *);
+/* False if a chunk of the snapshot with this index has to be dropped. */
+bool space_may_receive(struct space *, uint64_t index);
+
+/* --- followers.c --- */
+/* Drops the log before the newest snapshot.  `urgent`: its space is needed.  True: part of it stays for a follower. */
+bool space_trim_log(struct space *, bool urgent);
+void space_help_stalled_followers(struct space *);
+
+/* --- registers.c --- */
+/* True if ending the segment helps to free at least this many bytes. */
+bool space_must_move_registers(struct space *, int64_t least);
 
 /* --- peers.c --- */
 bool space_peer_is_stalled(struct space *, const char *name);
+int64_t space_peer_snapshot_room(struct space *, const char *name);
+/* True if the leader has stated that a quorum without this node has room. */
+bool space_is_dispensable(const struct space *);
+void space_note_commit(struct space *);
 /* Updates `quorum`.  A leader without the room that it needs transfers its leadership if others have that room. */
 void space_update_quorum(struct space *, struct room needed);
 
@@ -101,5 +142,7 @@ void space_update_quorum(struct space *, struct room needed);
 int64_t space_cost(size_t len, bool grows);
 struct room space_needed_room(const struct space *, size_t len, bool grows);
 enum space_verdict space_verdict(const struct space *, struct space_batch, size_t len, bool grows);
+/* True if this follower may store that many bytes of entries. */
+bool space_entries_fit(const struct space *, size_t bytes);
 
 #endif

@@ -17,6 +17,8 @@ static struct {
 	struct members members;
 	enum refusal refusal;           /* of every proposal, read and change */
 
+	uint64_t lag[MEMBERS_MAX];      /* by how many committed entries each follower is behind */
+
 	/* What the protocol has received. */
 	unsigned events[EVENT_REQUEST + 1];
 	unsigned messages;              /* those that consensus_admits has let through */
@@ -190,15 +192,15 @@ static inline void core_members(void *driver, struct members *members)
 	*members = core.members;
 }
 
-/* The followers of a leader are responsive, and have all committed entries. */
+/* The followers of a leader are responsive, and have all committed entries apart from their lag. */
 static inline void core_standing(void *driver, struct standing *standing)
 {
 	(void)driver;
 	standing->role = core.step.leads ? IS_LEADER : IS_FOLLOWER;
 	standing->members = core.members;
 	for (uint32_t i = 0; core.step.leads && i < core.members.count; i++) {
-		standing->match[i] = core.step.commit + 1;
-		standing->complete[i] = core.step.commit;
+		standing->match[i] = core.step.commit - core.lag[i] + 1;
+		standing->complete[i] = core.step.commit - core.lag[i];
 		standing->heard_ns[i] = node.env.now_ns;
 	}
 }

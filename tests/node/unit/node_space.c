@@ -46,7 +46,7 @@ static json_t *own_report(void)
 	struct buf *message = outbox_begin(node.outbox, "n2", false);
 
 	buf_puts(message, "\"type\":\"append\"");
-	space_put_room(node.space, message);
+	space_put_room(node.space, "n2", message);
 	outbox_end(node.outbox);
 	return next_sent("n2");
 }
@@ -96,6 +96,25 @@ static void a_write_waits_while_a_snapshot_frees_the_log(void **state)
 	set_free(4 * (uint64_t)MARGIN);
 	assert_false(space_is_freeing(node.space));
 	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
+}
+
+/* A follower whose disk hangs replies to heartbeats, and never advances. */
+static void the_old_log_is_kept_for_a_hung_follower_for_one_election_timeout(void **state)
+{
+	(void)state;
+	start("n1");
+	for (int i = 0; i < 64; i++)
+		commit(append_entry(json_text("{'type':'write','key':'x','value':'%*s'}", MARGIN / 32, "")));
+	core.lag[2] = 60;
+	settle();
+	disk.free = MARGIN / 2;
+	assert_int_equal(admit(SHORT_WRITE, true), SPACE_WAIT);
+	settle();
+	assert_int_equal(apply_snapshot_status(node.apply).index, 64);
+	assert_int_equal(storage_first_index(node.storage), 5);
+	pass_time(node.env.options->election_min_ns);
+	settle();
+	assert_int_equal(storage_first_index(node.storage), 65);
 }
 
 static void a_waiting_write_is_refused_if_nothing_can_be_freed(void **state)
@@ -181,9 +200,9 @@ static void a_full_disk_does_not_stop_committed_entries_from_being_applied(void 
 
 static void report(const char *peer, const char *fields)
 {
-	struct wire_value room[2];
+	struct wire_value room[SPACE_FIELDS];
 
-	wire_body(WIRE_NAMES("state_room", "log_room"), json_text("{%s}", fields), room);
+	wire_body(WIRE_NAMES(SPACE_FIELD_NAMES), json_text("{%s}", fields), room);
 	space_note_room(node.space, wire_text_of(peer), room);
 	settle();
 }
@@ -280,6 +299,35 @@ static void a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room
 	assert_int_equal(admit(SHORT_WRITE, true), SPACE_WAIT);
 }
 
+static void a_low_leader_does_not_choose_a_successor_that_lags(void **state)
+{
+	(void)state;
+	start("n1");
+	commit(append_entry(write_of(1)));
+	core.refusal = REFUSED_NOT;
+	core.lag[2] = 1;
+	report("n2", "'state_room':1000000,'log_room':1000000");
+	report("n3", "'state_room':2000000,'log_room':2000000");
+	set_free(MARGIN / 2);
+	assert_string_equal(core.name, "n2");
+}
+
+static void a_low_peer_is_dispensable_only_while_the_others_have_room_and_commit(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", LOW);
+	assert_matches(own_report(), json_text("{'dispensable':true}"));
+	report("n3", LOW);
+	assert_matches(own_report(), json_text("{'dispensable':null}"));
+	report("n3", "");
+	assert_matches(own_report(), json_text("{'dispensable':true}"));
+	append_entry(write_of(1));
+	pass_time(ELECTION_MAX_NS);
+	settle();
+	assert_matches(own_report(), json_text("{'dispensable':null}"));
+}
+
 static void a_low_leader_stays_if_no_quorum_has_more_room(void **state)
 {
 	(void)state;
@@ -337,6 +385,7 @@ int main(void)
 		NODE_TEST(a_volatile_store_has_unlimited_room_and_reports_none),
 		NODE_TEST(the_writes_of_the_batch_count_against_the_room),
 		NODE_TEST(a_write_waits_while_a_snapshot_frees_the_log),
+		NODE_TEST(the_old_log_is_kept_for_a_hung_follower_for_one_election_timeout),
 		NODE_TEST(a_waiting_write_is_refused_if_nothing_can_be_freed),
 		NODE_TEST(a_low_node_refuses_only_the_writes_that_grow_the_state),
 		NODE_TEST(writes_on_a_full_disk_use_the_reserve_and_leave_a_floor),
@@ -349,6 +398,8 @@ int main(void)
 		NODE_TEST(an_old_report_is_forgotten),
 		NODE_TEST(a_full_peer_gets_entries_once_per_election_timeout),
 		NODE_TEST(a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room),
+		NODE_TEST(a_low_leader_does_not_choose_a_successor_that_lags),
+		NODE_TEST(a_low_peer_is_dispensable_only_while_the_others_have_room_and_commit),
 		NODE_TEST(a_low_leader_stays_if_no_quorum_has_more_room),
 		NODE_TEST(a_snapshot_fits_only_if_there_is_room_for_the_whole_state),
 		NODE_TEST(an_abandoned_snapshot_is_retried_after_a_pause),

@@ -1,0 +1,88 @@
+/*
+ * registers: the disk space of Paxos registers, whose records are in the log but in no snapshot.
+ *
+ * Each promise and each acceptance logs the whole value, so even a read uses space.  Unlike a delete, it frees none.
+ * These records therefore never use the room for the next snapshot.
+ *
+ * The oldest record of a register keeps its segment and all later ones.  The driver rewrites some of the oldest records
+ * whenever a segment ends.  To free space, a pass ends segments until it has moved all records that precede its start.
+ */
+#include "lib/node/space/state.h"
+
+#include <sys/param.h>
+
+/* --- New records --- */
+
+static int64_t record_room(const struct space *s)
+{
+	const struct measurement *m = &s->measured;
+	/* A snapshot returns the room that the last moves have used, before the next ones need it. */
+	int64_t room = space_headroom(s) + MAX(space_preallocated(s), 0) + MIN(m->rewrite, m->gain) - m->margin / 4;
+
+	/* On a disk that another program has filled, a quarter of the reserve keeps small registers readable. */
+	return space_free_bytes(s) < m->margin / 4 ? MAX(room, space_above_floor(s) - 3 * m->margin / 4) : room;
+}
+
+bool space_register_fits(struct space *s, size_t bytes)
+{
+	space_measure_if_older(s, FRESH_NS);
+	return (int64_t)bytes <= record_room(s);
+}
+
+bool space_admit_register(struct space *s, size_t bytes)
+{
+	if (space_register_fits(s, bytes))
+		return true;
+	if (!s->exhausted) {
+		s->wanted = bytes;
+		s->wanted_grows = true;
+	}
+	return false;
+}
+
+/* --- Old records --- */
+
+/* The bytes of the log that a record keeps: its own segment and all later ones. */
+static int64_t kept_bytes(const struct space *s, struct store_pos record)
+{
+	const struct store *store = storage_store(s->storage);
+
+	return (int64_t)(store_log_bytes(store) - store_bytes_before(store, record));
+}
+
+static int64_t bytes_since_pass(const struct space *s)
+{
+	return (int64_t)(storage_total_bytes(s->storage) - s->register_pass.log_bytes);
+}
+
+static bool pass_moves(const struct space *s, struct store_pos record)
+{
+	return kept_bytes(s, record) > bytes_since_pass(s);
+}
+
+static bool move_fits(const struct space *s, uint64_t bytes)
+{
+	return space_headroom(s) + s->measured.rewrite >= (int64_t)bytes;
+}
+
+/* While space is short, segments also end for other reasons.  Moving the same records each time would use it up. */
+bool space_may_move_register(const struct space *s, struct store_pos record, size_t bytes)
+{
+	return move_fits(s, bytes) && (!s->is_short || pass_moves(s, record));
+}
+
+bool space_must_move_registers(struct space *s, int64_t least)
+{
+	struct registers_extent registers = consensus_registers(s->consensus);
+	int64_t bytes = (int64_t)registers.bytes;
+
+	if (!bytes || apply_snapshot_status(s->apply).unsupported || !move_fits(s, registers.oldest_bytes))
+		return false;
+	if (pass_moves(s, registers.oldest))
+		return true;
+	/* A new pass has to free enough to be worth its cost. */
+	if (MIN(kept_bytes(s, registers.oldest) - bytes, bytes_since_pass(s) - s->register_pass.moved_bytes) < MAX(least, bytes / 16))
+		return false;
+	s->register_pass = (struct register_pass){ .log_bytes = storage_total_bytes(s->storage), .moved_bytes = bytes };
+	return true;
+}
