@@ -19,6 +19,7 @@
 #define FRAGMENT_BYTES KNOB(LINK_FRAGMENT_BYTES, 4 << 10)
 #define WINDOW_BYTES KNOB(LINK_WINDOW_BYTES, 32 << 10)
 #define PARTIAL_BYTES KNOB(LINK_PARTIAL_BYTES, 128 << 20)
+#define LANE_BYTES KNOB(LINK_LANE_BYTES, NODE_OUTPUT_BYTES_MAX)
 #define QUERY_ID "2"
 
 enum { LINKS_MAX = 2 * NODE_MEMBERS_MAX, KEEP_BYTES = 1 << 16, ABANDON_TIMEOUTS = 10 };
@@ -144,7 +145,7 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 		return true;
 	l = open_link(o, wire_text_of(peer));
 	/* The protocol's own window limits the short messages of the first two lanes. */
-	if (flow_sender_bytes(l->sender, shipment->lane) > NODE_OUTPUT_BYTES_MAX &&
+	if (flow_sender_bytes(l->sender, shipment->lane) > LANE_BYTES &&
 	    (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
 		o->env->counters->dropped_lines++;
 		o->env->counters->dropped_bytes += line.len;
