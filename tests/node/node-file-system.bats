@@ -42,11 +42,16 @@ write_and_snapshot() {
 	done
 }
 
-holds_no_deleted_file() {
+# Prints the nodes' descriptors of deleted files.
+deleted_files() {
 	local pid
 	for pid in $(pgrep -P "$network"); do
-		[ -z "$(find "/proc/$pid/fd" -lname '*/n?/* (deleted)')" ] || return
+		find "/proc/$pid/fd" -lname '*/n?/* (deleted)'
 	done
+}
+
+holds_no_deleted_file() {
+	[ -z "$(deleted_files)" ]
 }
 
 # The padding and the reserve are complete.
@@ -81,6 +86,25 @@ assert_serves_deletes_and_restarts() {
 	rm hold-deletions
 	eventually holds_no_deleted_file
 	[ ! -e n1/00000001.log ]
+}
+
+@test "a node continues while it drops the backup that holds the last descriptor of a deleted snapshot" {
+	start_preloaded 3 --snapshot-every 1T
+	write_and_snapshot
+	kv --to n1 backup first
+	write_and_snapshot
+	holds_only_that_snapshot() { [ "$(deleted_files | wc -l)" = 1 ]; }
+	eventually holds_only_that_snapshot
+	rm -f deletion-held
+	touch hold-deletions
+	# A node keeps four backups.
+	for i in {1..4}; do
+		kv --to n1 backup "later$i"
+	done
+	eventually test -e deletion-held
+	kv --to n1 put last 1
+	rm hold-deletions
+	eventually holds_no_deleted_file
 }
 
 @test "a full volume that copies on write serves deletes from the reserve, also after a restart" {

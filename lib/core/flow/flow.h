@@ -120,6 +120,8 @@ unsigned flow_sender_ack(struct flow_sender *, const struct flow_ack *, uint64_t
 void flow_sender_set_support(struct flow_sender *, bool understands, uint64_t now_ns);
 /* Gives up on the reply to a query.  The messages that wait for it are sent whole. */
 void flow_sender_stop_asking(struct flow_sender *, uint64_t now_ns);
+/* The peer may have restarted, and would then discard a whole window.  Makes the window as small as that of a new link. */
+void flow_sender_slow_start(struct flow_sender *);
 void flow_sender_open_gate(struct flow_sender *, uint64_t gate);
 /* Drops the messages of a lane that are not sent completely, and forgets the labels of the others. */
 void flow_sender_cancel(struct flow_sender *, unsigned lane);

@@ -200,6 +200,11 @@ void flow_sender_stop_asking(struct flow_sender *s, uint64_t now_ns)
 	s->support_ns = s->now_ns = now_ns;
 }
 
+void flow_sender_slow_start(struct flow_sender *s)
+{
+	flow_window_slow_start(&s->stream.window);
+}
+
 void flow_sender_open_gate(struct flow_sender *s, uint64_t gate)
 {
 	s->gate = gate;

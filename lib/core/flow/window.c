@@ -210,6 +210,13 @@ void flow_window_sample(struct flow_window *w, const struct flow_sample *sample,
 	derive(w);
 }
 
+void flow_window_slow_start(struct flow_window *w)
+{
+	w->ceiling = 0;
+	w->period_bytes[0] = w->period_bytes[1] = 0;
+	derive(w);
+}
+
 bool flow_window_age(struct flow_window *w, uint64_t now_ns)
 {
 	uint64_t halvings;

@@ -45,6 +45,8 @@ struct flow_sample {
 
 void flow_window_init(struct flow_window *, const struct flow *);
 void flow_window_sample(struct flow_window *, const struct flow_sample *, uint64_t now_ns);
+/* Lowers the ceiling to that of a new link. */
+void flow_window_slow_start(struct flow_window *);
 /* Lowers the ceiling for the time that has passed without use.  Returns false if that time is short. */
 bool flow_window_age(struct flow_window *, uint64_t now_ns);
 

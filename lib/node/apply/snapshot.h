@@ -8,7 +8,7 @@
 struct snapshot_hold {
 	uint64_t since_ns, until_ns;
 	uint64_t log_bytes;             /* when the hold started */
-	uint64_t index, offset;         /* of the last chunk sent */
+	uint64_t index, offset, chunk_ns;       /* of the last chunk sent */
 };
 
 /* A snapshot in memory, from which a backup is made when the disk has no room for one. */
@@ -51,6 +51,7 @@ struct snapshots {
 	struct buf chunk_out;
 	struct snapshot_hold hold;
 	uint64_t checking, damaged;     /* indexes of snapshots, or 0 */
+	uint64_t checked_for_peer, checked_for_peer_ns;         /* the last check that a transfer has started */
 	uint64_t unsent;                /* a new file.  An earlier one of its index may have had another order of lines */
 };
 

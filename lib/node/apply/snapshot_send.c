@@ -6,8 +6,10 @@
  *
  * Checking: the file may have been damaged since it was written.  It is read back, a slice per turn, whenever a
  * transfer starts or repeats a chunk, and before an existing snapshot satisfies a request.  The state in memory is
- * intact, so snapshot_take.c replaces a damaged snapshot.
+ * intact, so snapshot_take.c replaces a damaged snapshot.  A follower that keeps starting again causes one check in
+ * the time that it could need to load the snapshot.
  */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/apply/state.h"
 #include "lib/node/kit/snapshot_text.h"
@@ -15,6 +17,9 @@
 #define CHUNK_BYTES KNOB(SNAPSHOT_CHUNK_BYTES, 1 << 17)
 /* The log may grow by this much, and by four times the snapshot, for the sake of one follower. */
 #define SNAPSHOT_HOLD_BYTES KNOB(SNAPSHOT_HOLD_BYTES, 256 << 20)
+
+/* A learner that only replies prolongs the hold by at most this much after its last chunk. */
+static const uint64_t LEARNER_HOLD_NS = 600 * UINT64_C(1000000000);
 
 enum {
 	CHECK_SLICE_BYTES = 1 << 20,
@@ -99,6 +104,17 @@ bool snapshot_is_held(const struct apply *a)
 	       store_log_bytes(storage_store(a->storage)) <= hold->log_bytes + SNAPSHOT_HOLD_BYTES + 4 * a->snapshots.bytes;
 }
 
+static void check_for_peer(struct apply *a, uint64_t index)
+{
+	struct snapshots *s = &a->snapshots;
+
+	if (index == s->checked_for_peer && a->env->now_ns - s->checked_for_peer_ns < LOAD_NS_PER_BYTE * s->bytes)
+		return;
+	s->checked_for_peer = index;
+	s->checked_for_peer_ns = a->env->now_ns;
+	snapshot_check(a, index);
+}
+
 static void hold_for_chunk(struct apply *a, uint64_t index, uint64_t offset)
 {
 	struct snapshot_hold *hold = &a->snapshots.hold;
@@ -106,13 +122,14 @@ static void hold_for_chunk(struct apply *a, uint64_t index, uint64_t offset)
 	bool repeated = index == hold->index && offset == hold->offset;
 
 	if (!offset || repeated)
-		snapshot_check(a, index);
+		check_for_peer(a, index);
 	if (repeated)
 		return;
 	if (!snapshot_is_held(a))
 		*hold = (struct snapshot_hold){ .since_ns = now_ns, .log_bytes = store_log_bytes(storage_store(a->storage)) };
 	hold->index = index;
 	hold->offset = offset;
+	hold->chunk_ns = now_ns;
 	/* After its last chunk the follower loads the file, then fetches what was appended during the transfer. */
 	hold->until_ns = now_ns + HOLD_TIMEOUTS * a->env->options->election_max_ns +
 			 LOAD_NS_PER_BYTE * a->snapshots.bytes + (now_ns - hold->since_ns);
@@ -121,7 +138,7 @@ static void hold_for_chunk(struct apply *a, uint64_t index, uint64_t offset)
 void apply_learner_replied(struct apply *a, const char *peer)
 {
 	struct snapshot_hold *hold = &a->snapshots.hold;
-	uint64_t until_ns = a->env->now_ns + HOLD_TIMEOUTS * a->env->options->election_max_ns;
+	uint64_t until_ns = earlier(a->env->now_ns + HOLD_TIMEOUTS * a->env->options->election_max_ns, hold->chunk_ns + LEARNER_HOLD_NS);
 
 	if (snapshot_is_held(a) && until_ns > hold->until_ns && consensus_membership(a->consensus, peer) == LEARNER)
 		hold->until_ns = until_ns;

@@ -30,8 +30,10 @@ static void receive_peer_down(struct consensus *c, const struct wire_line *line)
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
 	wire_body(WIRE_NAMES("node"), line->body, &field);
-	if (wire_string(&field, name, WIRE_NAME_BYTES_MAX))
-		consensus_step(c, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
+	if (!wire_string(&field, name, WIRE_NAME_BYTES_MAX))
+		return;
+	outbox_peer_down(c->outbox, name);
+	consensus_step(c, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
 }
 
 bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)

@@ -220,6 +220,15 @@ void outbox_cancel(struct outbox *o, const char *peer, enum lane lane)
 			flow_sender_cancel(o->links.link[i].sender, lane);
 }
 
+/* The report may be wrong, so the queued messages stay. */
+void outbox_peer_down(struct outbox *o, const char *peer)
+{
+	struct link *l = find(o, wire_text_of(peer));
+
+	if (l)
+		flow_sender_slow_start(l->sender);
+}
+
 /* --- Receiving --- */
 
 static void receive_fragment(struct outbox *o, const struct wire_line *line, struct link_news *news)

@@ -103,10 +103,15 @@ static void put_tail(struct backup *b, const struct buf *protocol_state)
 	buf_release(&json);
 }
 
-static void drop(struct backups *all, struct backup *b)
+/* The snapshot may have been deleted meanwhile.  The next turn then starts to free its blocks. */
+static void drop(struct requests *r, struct backup *b)
 {
-	if (b->fd >= 0)
-		close(b->fd);
+	struct backups *all = r->backups;
+
+	if (b->fd >= 0) {
+		store_close_file(storage_store(r->storage), b->fd);
+		env_repeat_turn(r->env);
+	}
 	backup_free(b->reader);
 	buf_release(&b->head);
 	buf_release(&b->tail);
@@ -132,12 +137,12 @@ static struct backup *make(struct requests *r, int fd, uint64_t index, const str
 	if (fd < 0 && index)
 		return NULL;
 	if (all->count == BACKUPS_MAX)
-		drop(all, least_read(all));
+		drop(r, least_read(all));
 	b = &all->backup[all->count++];
 	*b = (struct backup){ .number = env_random_id(r->env), .fd = fd, .lines = 1, .reader = backup_new() };
 	put_head(r, b, index);
 	if (fd >= 0 && !cut(b, index)) {
-		drop(r->backups, b);
+		drop(r, b);
 		return NULL;
 	}
 	put_tail(b, protocol_state);
@@ -202,7 +207,7 @@ static void send_chunk(struct requests *r, struct backup *b, const struct origin
 		outbox_reply_error(r->outbox, to, WIRE_MALFORMED,
 				   "'offset' points into the middle of a UTF-8 character");
 	} else {
-		drop(r->backups, b);
+		drop(r, b);
 		refuse_unreadable(r, to);
 	}
 	buf_release(&fields);
@@ -309,7 +314,7 @@ static struct queue *open_class(struct requests *r)
 static void close_class(struct requests *r)
 {
 	while (r->backups->count)
-		drop(r->backups, r->backups->backup);
+		drop(r, r->backups->backup);
 	buf_release(&r->backups->chunk);
 	free(r->backups);
 }
@@ -353,7 +358,7 @@ static uint64_t deadline(const struct requests *r)
 static void turn(struct requests *r)
 {
 	while (r->backups->count && deadline(r) <= r->env->now_ns)
-		drop(r->backups, least_read(r->backups));
+		drop(r, least_read(r->backups));
 }
 
 static void expire(struct requests *r)

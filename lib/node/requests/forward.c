@@ -24,6 +24,9 @@
  * On a slow link a request makes progress while it is sent, while the leader reports it as pending (progress.h), and
  * while its reply arrives.  Requests reach the leader in order, and writes are answered in order.  So a link that is
  * busy counts for a request only until a later one has passed it, which shows that the request or its reply was lost.
+ *
+ * A request at the front of the queue keeps the answered ones behind it in memory.  It may wait for a dead leader, or for
+ * a slow joiner.  Before that fills the queue, such a request moves to a second one, which has a limit of its own.
  */
 #include "lib/node/requests/forward.h"
 #include "lib/base/clock.h"
@@ -55,6 +58,10 @@ struct forwarded {
 	uint64_t received_ns;           /* when that was learned */
 	uint64_t last_large;            /* the last request of more than PROMPT_BYTES */
 	uint64_t reported_ns;           /* when the leader last reported any request as pending */
+};
+
+struct late_forwards {
+	struct queue queue;             /* as that of struct forwarded, with smaller numbers */
 };
 
 void forward_start(struct requests *r)
@@ -165,23 +172,34 @@ static void note_received(struct requests *r, struct waiting *w)
 	f->received_ns = r->env->now_ns;
 }
 
-void forward_note_pending(struct requests *r, struct wire_walk ranges)
+static void postpone_pending(struct requests *r, struct queue *queue, struct wire_walk ranges)
 {
-	struct forwarded *f = r->forwarded;
-	struct waiting *w = queue_front(&f->queue);
+	struct waiting *w = queue_front(queue);
 	struct wire_value range, bound[2];
 	uint64_t first, last;
 
-	f->reported_ns = r->env->now_ns;
 	while (wire_walk_next(&ranges, &range) && value_elements(range, bound, 2) == 2 && wire_u64(&bound[0], &first) &&
 	       wire_u64(&bound[1], &last)) {
-		for (; w && w->key <= last; w = queue_next(&f->queue, w)) {
+		for (; w && w->key <= last; w = queue_next(queue, w)) {
 			if (w->done || w->key < first)
 				continue;
 			note_received(r, w);
-			queue_postpone(&f->queue, w, r->env->now_ns + r->env->options->request_timeout_ns);
+			queue_postpone(queue, w, r->env->now_ns + r->env->options->request_timeout_ns);
 		}
 	}
+}
+
+void forward_note_pending(struct requests *r, struct wire_walk ranges)
+{
+	r->forwarded->reported_ns = r->env->now_ns;
+	postpone_pending(r, &r->late_forwards->queue, ranges);
+	postpone_pending(r, &r->forwarded->queue, ranges);
+}
+
+/* When the leader last reported the request as pending, or 0. */
+static uint64_t pending_ns(struct requests *r, const struct waiting *w)
+{
+	return w->postponed_ns ? w->postponed_ns - r->env->options->request_timeout_ns : 0;
 }
 
 static uint64_t sending_ns(const struct requests *r, uint64_t number)
@@ -204,12 +222,11 @@ static uint64_t progress(struct requests *r, const struct waiting *w)
 {
 	const struct forwarded *f = r->forwarded;
 	uint64_t end = queue_position(&f->queue, w) + w->body_len, sent_ns = sending_ns(r, w->key);
-	uint64_t known_ns = w->postponed_ns ? w->postponed_ns - r->env->options->request_timeout_ns : 0;
 
 	/* It has left together with the request before it, so the link now carries later ones. */
 	if (end <= later(f->received_end, f->queue.popped) + PROMPT_BYTES)
 		sent_ns = earlier(sent_ns, f->received_ns);
-	return later(known_ns, later(sent_ns, receiving_ns(r, w->key)));
+	return later(pending_ns(r, w), later(sent_ns, receiving_ns(r, w->key)));
 }
 
 /* --- Replies --- */
@@ -221,7 +238,9 @@ bool forward_is_own_process(const struct requests *r, uint64_t process)
 
 void forward_complete(struct requests *r, uint64_t number, struct wire_text reply, bool sent)
 {
-	struct waiting *w = queue_find(&r->forwarded->queue, number);
+	struct waiting *front = queue_front(&r->forwarded->queue);
+	struct queue *queue = front && front->key <= number ? &r->forwarded->queue : &r->late_forwards->queue;
+	struct waiting *w = queue_find(queue, number);
 	struct origin from;
 
 	if (!w)
@@ -240,7 +259,7 @@ void forward_complete(struct requests *r, uint64_t number, struct wire_text repl
 	} else if (!upgrade_wait_explain_refusal(r, &from, waiting_body(w), reply)) {
 		outbox_reply(r->outbox, &from, (struct wire_text){ reply.p + 1, reply.len - 2 });
 	}
-	queue_pop_done(&r->forwarded->queue);
+	queue_pop_done(queue);
 }
 
 /* --- A new leader --- */
@@ -256,6 +275,19 @@ static bool is_safe_to_repeat(const struct requests *r, struct wire_text body)
 	return field[0].kind != WIRE_ABSENT || (apply_keys(r->apply) && wire_is(&field[1], "keep"));
 }
 
+static void repeat_if_safe(struct requests *r, struct queue *queue)
+{
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
+		struct origin from = waiting_origin(w);
+
+		if (w->done || !is_safe_to_repeat(r, waiting_body(w)))
+			continue;
+		w->done = from.sent = true;
+		unrouted_push(r, &from, waiting_body(w));
+	}
+	queue_pop_done(queue);
+}
+
 bool forward_follow_leader(struct requests *r)
 {
 	struct forwarded *f = r->forwarded;
@@ -265,15 +297,8 @@ bool forward_follow_leader(struct requests *r)
 	snprintf(f->leader, sizeof(f->leader), "%s", r->view->leader);
 	r->env->counters->leader_changes++;
 	f->received = f->answered = f->next_number - 1;
-	for (struct waiting *w = queue_front(&f->queue); w; w = queue_next(&f->queue, w)) {
-		struct origin from = waiting_origin(w);
-
-		if (w->done || !is_safe_to_repeat(r, waiting_body(w)))
-			continue;
-		w->done = from.sent = true;
-		unrouted_push(r, &from, waiting_body(w));
-	}
-	queue_pop_done(&f->queue);
+	repeat_if_safe(r, &r->late_forwards->queue);
+	repeat_if_safe(r, &f->queue);
 	unrouted_resume(r);
 	return true;
 }
@@ -296,6 +321,50 @@ static void expire(struct requests *r)
 	wait_expire(r, &r->forwarded->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
 }
 
+static bool uses_part_of_limit(const struct queue *queue, size_t divisor)
+{
+	return queue->count >= NODE_REQUESTS_MAX / divisor || queue->bytes.len >= NODE_REQUEST_BYTES_MAX / divisor;
+}
+
+static void move_late_requests(struct requests *r)
+{
+	struct forwarded *f = r->forwarded;
+	struct queue *late = &r->late_forwards->queue;
+
+	if (!uses_part_of_limit(&f->queue, 4))
+		return;
+	for (struct waiting *w; (w = queue_front(&f->queue)) && !uses_part_of_limit(late, 1); queue_pop(&f->queue)) {
+		struct origin from = waiting_origin(w);
+
+		if (w->done)
+			continue;
+		if (!w->admin && w->key > f->answered)
+			return;
+		queue_push(late, w->key, &from, waiting_body(w));
+	}
+}
+
 const struct wait_class forwarded_class = {
-	.open = open_class, .close = close_class, .limited = true, .expire = expire, .progress = progress,
+	.open = open_class, .close = close_class, .limited = true, .turn = move_late_requests, .expire = expire, .progress = progress,
 };
+
+/* --- The class of the late requests --- */
+
+static struct queue *open_late(struct requests *r)
+{
+	r->late_forwards = must_calloc(1, sizeof(*r->late_forwards));
+	return &r->late_forwards->queue;
+}
+
+static void close_late(struct requests *r)
+{
+	free(r->late_forwards);
+}
+
+static void expire_late(struct requests *r)
+{
+	wait_expire(r, &r->late_forwards->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
+	queue_shrink(&r->late_forwards->queue, 0);
+}
+
+const struct wait_class late_forwards_class = { .open = open_late, .close = close_late, .expire = expire_late, .progress = pending_ns };

@@ -15,6 +15,7 @@
 #define WAIT_CLASSES(X) \
 	X(writes) \
 	X(unrouted) \
+	X(late_forwards) \
 	X(forwarded) \
 	X(duplicates) \
 	X(progress_times) \

@@ -332,6 +332,22 @@ static void both_ends_free_an_abandoned_message(void **state)
 	run_until_delivered(offer(0, 100000));
 }
 
+static void a_peer_that_is_reported_down_is_sent_only_the_first_window(void **state)
+{
+	size_t before;
+
+	(void)state;
+	rig_start((struct link){ .mbit = 100, .round_trip_ns = 100 * MS });
+	run_until_delivered(offer(0, 4000000));
+	run_for(200 * MS);
+	before = rig.data_bytes;
+	rig.peer = PEER_DOWN;
+	flow_sender_slow_start(rig.sender);
+	offer(0, 2000000);
+	run_for(SECOND);
+	assert_in_range(rig.data_bytes - before, 1, 2 * rig.here.window_bytes);
+}
+
 static void an_old_peer_gets_whole_messages_until_it_is_upgraded(void **state)
 {
 	(void)state;
@@ -568,6 +584,7 @@ int main(void)
 		FLOW_TEST(a_restarted_receiver_gets_the_message_from_its_start),
 		FLOW_TEST(a_peer_that_restarts_after_an_outage_gets_no_stale_message),
 		FLOW_TEST(both_ends_free_an_abandoned_message),
+		FLOW_TEST(a_peer_that_is_reported_down_is_sent_only_the_first_window),
 		FLOW_TEST(an_old_peer_gets_whole_messages_until_it_is_upgraded),
 		FLOW_TEST(a_downgraded_peer_gets_the_pending_message_whole),
 		FLOW_TEST(a_peer_that_was_down_is_asked_again),

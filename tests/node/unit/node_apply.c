@@ -252,6 +252,49 @@ static void a_periodic_snapshot_drops_the_log_up_to_the_previous_one(void **stat
 	assert_int_equal(core.events[EVENT_COMPACTED], 2);
 }
 
+static void send_chunk(uint64_t index)
+{
+	struct buf message = { 0 };
+
+	apply_put_chunk(node.apply, &message, index, 0);
+	buf_release(&message);
+}
+
+static void a_learner_that_only_replies_postpones_snapshots_for_ten_minutes(void **state)
+{
+	(void)state;
+	start();
+	core.members.member[2].voter = false;
+	options.snapshot_entries = 3;
+	apply_writes(3);
+	send_chunk(3);
+	apply_writes(6);
+	for (int second = 0; second < 600; second++) {
+		assert_int_equal(apply_snapshot_status(node.apply).index, 3);
+		apply_learner_replied(node.apply, "n3");
+		pass_time(SECOND);
+		settle();
+	}
+	assert_int_equal(apply_snapshot_status(node.apply).index, 6);
+}
+
+static void a_follower_that_keeps_restarting_a_transfer_does_not_keep_the_snapshot_unready(void **state)
+{
+	(void)state;
+	start();
+	options.snapshot_entries = 3;
+	apply_writes(3);
+	send_chunk(3);
+	assert_false(apply_snapshot_is_ready(node.apply, 3));
+	settle();
+	send_chunk(3);
+	assert_true(apply_snapshot_is_ready(node.apply, 3));
+	pass_time(SECOND);
+	send_chunk(3);
+	assert_false(apply_snapshot_is_ready(node.apply, 3));
+	settle();
+}
+
 static void the_log_is_never_trimmed_beyond_the_newest_snapshot(void **state)
 {
 	(void)state;
@@ -397,6 +440,8 @@ int main(void)
 		NODE_TEST(no_snapshot_includes_a_command_that_can_still_be_skipped),
 		NODE_TEST(a_snapshot_is_not_named_before_the_preceding_records_are_durable),
 		NODE_TEST(a_periodic_snapshot_drops_the_log_up_to_the_previous_one),
+		NODE_TEST(a_learner_that_only_replies_postpones_snapshots_for_ten_minutes),
+		NODE_TEST(a_follower_that_keeps_restarting_a_transfer_does_not_keep_the_snapshot_unready),
 		NODE_TEST(the_log_is_never_trimmed_beyond_the_newest_snapshot),
 		NODE_TEST(a_restart_loads_the_state_as_it_was_when_the_snapshot_began),
 		NODE_TEST(a_snapshot_waits_for_room_on_the_disk),

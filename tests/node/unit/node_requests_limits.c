@@ -295,6 +295,62 @@ static void admin_requests_and_backups_each_have_a_limit_of_their_own(void **sta
 	expect_sent("c1", "{'type':'read_ok'}");
 }
 
+/* Forwards that many writes, and returns the message with the first. */
+static json_t *forward_many(const char *leader, size_t count)
+{
+	json_t *first;
+
+	request("c1", WRITE);
+	first = expect_forward(leader, "write");
+	receive_many(WRITE, count - 1);
+	settle();
+	outbox_discard(node.outbox);
+	return first;
+}
+
+static void the_requests_that_wait_for_a_former_leader_leave_room_for_new_ones(void **state)
+{
+	json_t *stranded;
+
+	(void)state;
+	start("n2");
+	stranded = forward_many("n2", NODE_REQUESTS_MAX);
+	elect("n3");
+	settle();
+	request("c2", WRITE);
+	answer("n3", expect_forward("n3", "write"), "'body':{'type':'write_ok'}");
+	expect_sent("c2", "{'type':'write_ok'}");
+	answer("n2", stranded, "'body':{'type':'write_ok'}");
+	expect_sent("c1", "{'type':'write_ok'}");
+	pass_time(TIMEOUT_NS);
+	settle();
+	expect_error("c0", WIRE_TIMEOUT);
+}
+
+static void a_forwarded_join_does_not_keep_the_answered_requests_behind_it(void **state)
+{
+	struct buf answers = { 0 };
+	json_t *join;
+
+	(void)state;
+	start("n2");
+	request("c2", "{'type':'join','node':'n4'}");
+	join = expect_forward("n2", "join");
+	forward_many("n2", NODE_REQUESTS_MAX - 1);
+	buf_printf(&answers, "{\"type\":\"forward_ok\",\"cluster_id\":%d,\"answers\":[", CLUSTER_ID);
+	for (uint64_t i = 1; i < NODE_REQUESTS_MAX; i++)
+		buf_printf(&answers, "{\"id\":%" PRIu64 ",\"body\":{\"type\":\"write_ok\"}},", forward_id(join) + i);
+	answers.len--;
+	buf_add(&answers, "]}", 3);
+	assert_true(requests_receive_forward(node.requests, parse_line("n2", wire_text_of(answers.at))));
+	buf_release(&answers);
+	outbox_discard(node.outbox);
+	settle();
+	assert_int_equal(requests_count(node.requests), 0);
+	answer("n2", join, "'body':{'type':'join_ok'}");
+	expect_sent("c2", "{'type':'join_ok'}");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -319,6 +375,8 @@ int main(void)
 		NODE_TEST(new_requests_are_refused_while_the_limit_is_reached),
 		NODE_TEST(admin_requests_and_stale_backups_are_exempt_from_the_limit),
 		NODE_TEST(admin_requests_and_backups_each_have_a_limit_of_their_own),
+		NODE_TEST(the_requests_that_wait_for_a_former_leader_leave_room_for_new_ones),
+		NODE_TEST(a_forwarded_join_does_not_keep_the_answered_requests_behind_it),
 	};
 
 	return cmocka_run_group_tests_name("node_requests_limits", tests, NULL, NULL);
