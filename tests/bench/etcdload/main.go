@@ -6,6 +6,7 @@
 //
 //	fill          stores every key, and the key that the conditions of txn read
 //	put, get      writes or linearizably reads a random key
+//	put-retrying  writes a random key, and retries after an error, which an election can cause
 //	txn           writes a random key under two conditions
 //	lock-client   acquires and releases one lock with the client's concurrency package
 //	lock-service  does the same with the server's lock service
@@ -13,8 +14,14 @@
 //	grant         creates the leases 1 to -keys
 //	renew         renews these leases in turn on one stream, at -rate, and prints the renewals per second
 //
-// put, get, txn and the locks run in a closed loop.  They print the operations per second, and the median and the 99th
-// percentile of the latency in milliseconds.  Any error ends the program with status 4.
+// These commands use all endpoints:
+//
+//	snapshot      saves a snapshot of each member in -directory, concurrently
+//	term          prints the highest term
+//
+// The puts, get, txn and the locks run in a closed loop, for -time or until SIGTERM.  They print the operations per second,
+// and the median, the 99th percentile and the maximum of the latency in milliseconds.
+// An error ends the program with status 4.
 //
 // The command relay takes no endpoints.  relay.go describes it.
 package main
@@ -25,6 +32,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/clientv3"
@@ -37,6 +45,8 @@ var (
 	clients     = flag.Int("clients", 1, "keep this many operations in flight")
 	connections = flag.Int("connections", 1, "spread the clients over this many connections")
 	keyCount    = flag.Int("keys", 10000, "use this many keys or leases")
+	valueBytes  = flag.Int("value-bytes", 64, "write values of this size")
+	directory   = flag.String("directory", ".", "save snapshots in this directory")
 	duration    = flag.Duration("time", 2*time.Second, "measure for this long")
 	warmup      = flag.Duration("warmup", 0, "run for this long before measuring")
 	rate        = flag.Int("rate", 500, "renew this many leases per second")
@@ -97,10 +107,11 @@ func main() {
 		relay()
 		return
 	}
-	if flag.NArg() < 2 || *clients < 1 || *connections < 1 || *keyCount < 1 || *rate < 1 {
+	if flag.NArg() < 2 || *clients < 1 || *connections < 1 || *keyCount < 1 || *rate < 1 || *valueBytes < 0 {
 		usage()
 	}
 	endpoints := flag.Args()[1:]
+	value = strings.Repeat("v", *valueBytes)
 	switch {
 	case command == "fill":
 		fill(connect(findLeader(endpoints)))
@@ -108,6 +119,10 @@ func main() {
 		grant(connect(findLeader(endpoints)))
 	case command == "renew":
 		renew(connect(findLeader(endpoints)))
+	case command == "snapshot":
+		saveSnapshots(endpoints)
+	case command == "term":
+		printTerm(endpoints)
 	case workloads[command] != nil:
 		measure(findLeader(endpoints), workloads[command])
 	default:

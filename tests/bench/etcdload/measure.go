@@ -3,20 +3,23 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os/signal"
 	"sort"
+	"syscall"
 	"time"
 )
 
-// repeat returns the latencies of the operations that complete between start and end.
-func repeat(perform operation, start, end time.Time) []time.Duration {
+// repeat returns the latencies of the operations that complete after start, and before the context ends.
+func repeat(running context.Context, perform operation, start time.Time) []time.Duration {
 	var latencies []time.Duration
 	for {
 		before := time.Now()
 		check(perform())
 		after := time.Now()
-		if after.After(end) {
+		if running.Err() != nil {
 			return latencies
 		}
 		if after.After(start) {
@@ -43,12 +46,18 @@ func percentileMs(sorted []time.Duration, percent int) float64 {
 func measure(leader string, prepare workload) {
 	operations := prepareClients(leader, prepare)
 	start := time.Now().Add(*warmup)
+	limited, cancel := context.WithDeadline(background, start.Add(*duration))
+	defer cancel()
+	running, stop := signal.NotifyContext(limited, syscall.SIGTERM)
+	defer stop()
 	results := make(chan []time.Duration)
 	for _, perform := range operations {
 		go func(perform operation) {
-			results <- repeat(perform, start, start.Add(*duration))
+			results <- repeat(running, perform, start)
 		}(perform)
 	}
+	<-running.Done()
+	elapsed := time.Since(start)
 	var latencies []time.Duration
 	for range operations {
 		latencies = append(latencies, <-results...)
@@ -57,6 +66,7 @@ func measure(leader string, prepare workload) {
 		check(errors.New("no operation completed during the measurement"))
 	}
 	sort.Slice(latencies, func(i, j int) bool { return latencies[i] < latencies[j] })
-	perSecond := float64(len(latencies)) / duration.Seconds()
-	fmt.Printf("%.0f %.3f %.3f\n", perSecond, percentileMs(latencies, 50), percentileMs(latencies, 99))
+	perSecond := float64(len(latencies)) / elapsed.Seconds()
+	fmt.Printf("%.0f %.3f %.3f %.3f\n", perSecond, percentileMs(latencies, 50), percentileMs(latencies, 99),
+		percentileMs(latencies, 100))
 }

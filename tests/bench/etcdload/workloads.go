@@ -1,4 +1,4 @@
-// The operations on keys and locks.  As with kvload, keys have 16 bytes and values have 64.
+// The operations on keys and locks.  As with kvload, keys have 16 bytes and values have 64 by default.
 
 package main
 
@@ -6,7 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand"
-	"strings"
+	"sync"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/clientv3/concurrency"
@@ -16,6 +17,7 @@ import (
 const (
 	lockName     = "lock"
 	leaseSeconds = 600
+	retryPause   = 5 * time.Millisecond
 	txnOpsMax    = 128 // the default of etcd's --max-txn-ops
 )
 
@@ -26,6 +28,7 @@ type workload func(connection *clientv3.Client, client int) operation
 
 var workloads = map[string]workload{
 	"put":          put,
+	"put-retrying": putRetrying,
 	"get":          get,
 	"txn":          conditionalPut,
 	"lock-client":  lockByClient,
@@ -33,7 +36,7 @@ var workloads = map[string]workload{
 	"lock-txn":     lockByTxn,
 }
 
-var value = strings.Repeat("v", 64)
+var value string
 
 func keyName(number int) string {
 	return fmt.Sprintf("key%013d", number)
@@ -53,22 +56,47 @@ func commit(txn clientv3.Txn) error {
 	return err
 }
 
-func fill(connection *clientv3.Client) {
-	batch := []clientv3.Op{clientv3.OpPut("holder", "v")}
-	for number := 0; number < *keyCount; number++ {
-		if len(batch) == txnOpsMax {
-			check(commit(connection.Txn(background).Then(batch...)))
-			batch = nil
-		}
+// fillBatch stores up to txnOpsMax keys, from the given one on.
+func fillBatch(connection *clientv3.Client, first int) {
+	var batch []clientv3.Op
+	for number := first; number < first+txnOpsMax && number < *keyCount; number++ {
 		batch = append(batch, clientv3.OpPut(keyName(number), value))
 	}
 	check(commit(connection.Txn(background).Then(batch...)))
+}
+
+func fill(connection *clientv3.Client) {
+	check(commit(connection.Txn(background).Then(clientv3.OpPut("holder", "v"))))
+	var running sync.WaitGroup
+	for client := 0; client < *clients; client++ {
+		running.Add(1)
+		go func(first int) {
+			defer running.Done()
+			for ; first < *keyCount; first += *clients * txnOpsMax {
+				fillBatch(connection, first)
+			}
+		}(client * txnOpsMax)
+	}
+	running.Wait()
 }
 
 func put(connection *clientv3.Client, client int) operation {
 	nextKey := randomKeys(client)
 	return func() error {
 		_, err := connection.Put(background, nextKey(), value)
+		return err
+	}
+}
+
+func putRetrying(connection *clientv3.Client, client int) operation {
+	attempt := put(connection, client)
+	return func() error {
+		start := time.Now()
+		err := attempt()
+		for err != nil && time.Since(start) < leaderTimeout {
+			time.Sleep(retryPause)
+			err = attempt()
+		}
 		return err
 	}
 }
