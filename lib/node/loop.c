@@ -154,7 +154,7 @@ static bool may_end(struct loop *l)
 
 /*
  * A node that follows may have been held up, or a long line is on its way to it: then it would miss a leader whose words wait in its
- * input.  So what was written before the deadline is read first.
+ * input.  So what was written before the deadline is read first.  A leader may likewise have replies waiting.
  */
 static bool input_first(struct loop *l)
 {
@@ -162,10 +162,10 @@ static bool input_first(struct loop *l)
 	struct node *n = l->node;
 	const struct consensus_view *view = consensus_view(n->consensus);
 
-	if (view->leads || l->input_ended || l->in_is_file || view->tick_ns > n->env.now_ns) {
+	if (view->leads || view->tick_ns > n->env.now_ns)
 		l->read_upto = l->read + PIPE_BYTES_MAX;
+	if (l->input_ended || l->in_is_file || view->tick_ns > n->env.now_ns)
 		return false;
-	}
 	return n->input.start != n->input.end || (l->read < l->read_upto && poll(&in, 1, 0) == 1);
 }
 
@@ -190,6 +190,26 @@ static void turn(struct loop *l)
 
 /* --- Input --- */
 
+/* The bytes of all output so far, apart from that in the lanes. */
+static uint64_t output_bytes(const struct node *n)
+{
+	return n->counters.bytes_out + n->counters.dropped_bytes + outbox_ready(n->outbox).len;
+}
+
+/* Short requests can have long replies, so one read may be too much for one turn. */
+static void handle_lines(struct loop *l)
+{
+	struct node *n = l->node;
+	uint64_t before = output_bytes(n);
+
+	while (input_next(n)) {
+		if (output_bytes(n) - before < NODE_STAGE_BYTES)
+			continue;
+		turn(l);
+		before = output_bytes(n);
+	}
+}
+
 static void take_input(struct loop *l)
 {
 	struct node *n = l->node;
@@ -209,8 +229,7 @@ static void take_input(struct loop *l)
 			uv_poll_stop(&l->in);
 	}
 	l->read += (uint64_t)got;
-	while (input_next(n))
-		;
+	handle_lines(l);
 	turn(l);
 }
 

@@ -27,6 +27,8 @@ enum { NODE_VERSION = 4 };      /* the newest commands that this node understand
 #define NODE_OUTPUT_BYTES_MAX KNOB(NODE_OUTPUT_BYTES_MAX, 256 << 20)
 /* Of records that wait for a flush, and of cached entries that are not applied yet: see storage/flush.c. */
 #define NODE_BACKLOG_BYTES KNOB(NODE_BACKLOG_BYTES, 32 << 20)
+/* Each stage of a turn stops after the item that reaches this many bytes, and the next turn continues: see turn.c. */
+#define NODE_STAGE_BYTES KNOB(NODE_STAGE_BYTES, 1 << 20)
 #define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 1000)
 #define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */
 #define NODE_LINE_BYTES KNOB(NODE_LINE_BYTES, 12 << 20)  /* of a client's line, the default */

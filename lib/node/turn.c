@@ -1,8 +1,16 @@
-/* turn: the order in which the modules run.  See turn.h. */
+/*
+ * turn: the order in which the modules run.  See turn.h.
+ *
+ * A node sends no heartbeat while it works, and on a busy machine a megabyte can take a good part of an election timeout.
+ * So the stages whose work depends on the size of the data are bounded by NODE_STAGE_BYTES: the proposal of requests that
+ * have waited, the applying of entries, the replies to reads, and the fragments for the peers.  A single item can be
+ * larger than that, so a leader also sends the heartbeats that are due before and after it proposes a large batch.
+ */
 #include "lib/node/turn.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/input.h"
+#include "lib/node/loop.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
 
@@ -17,6 +25,31 @@ static bool tick_is_due(const struct node *node, bool defer_tick)
 
 	return (!defer_tick && consensus_tick_ns(node->consensus) <= now_ns) ||
 	       requests_protocol_deadline(node->requests) <= now_ns;
+}
+
+/* A leader's heartbeats leave immediately, and do not wait for the rest of the turn. */
+static void tick(struct node *node, bool input_waits)
+{
+	bool leads = consensus_view(node->consensus)->leads;
+
+	if (!tick_is_due(node, input_waits && !leads))
+		return;
+	if (leads && input_waits)
+		consensus_excuse_silence(node->consensus);
+	consensus_step(node->consensus, &(struct event){ .kind = EVENT_TICK });
+	if (leads && node->env.real_time)
+		turn_write_output(node);
+}
+
+static void propose(struct node *node)
+{
+	uint64_t before = storage_total_bytes(node->storage);
+
+	requests_propose(node->requests);
+	if (!node->env.real_time || storage_total_bytes(node->storage) - before < NODE_STAGE_BYTES)
+		return;
+	node->env.now_ns = loop_clock_ns();
+	tick(node, true);
 }
 
 /* The heap grows in huge pages until the log that was loaded at the start is applied. */
@@ -44,12 +77,11 @@ static void flush_before_applying(struct node *node)
 }
 
 /* Every step that can append a record precedes the last storage_turn, so that no record waits for a later turn. */
-static void serve(struct node *node, bool defer_tick)
+static void serve(struct node *node, bool input_waits)
 {
 	consensus_watch_disk(node->consensus);
-	if (tick_is_due(node, defer_tick))
-		consensus_step(node->consensus, &(struct event){ .kind = EVENT_TICK });
-	requests_propose(node->requests);
+	tick(node, input_waits);
+	propose(node);
 	flush_before_applying(node);
 	tune_heap(node);
 	apply_run(node->apply);
@@ -69,17 +101,17 @@ static void serve(struct node *node, bool defer_tick)
 	node->repeat_turn |= apply_is_behind(node->apply) || requests_need_turn(node->requests);
 }
 
-void turn_run(struct node *node, bool defer_tick)
+void turn_run(struct node *node, bool input_waits)
 {
 	node->repeat_turn = false;
 	if (node->loading) {
 		node->repeat_turn = true;
 		startup_continue(node);
 	} else if (node->serving) {
-		serve(node, defer_tick);
+		serve(node, input_waits);
 	}
 	if (turn_write_output(node))
-		node->repeat_turn |= requests_catch_up_watches(node->requests);
+		node->repeat_turn |= requests_catch_up_watches(node->requests) || outbox_links_have_more(node->outbox);
 }
 
 void turn_repeat(struct node *node)

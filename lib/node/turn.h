@@ -4,8 +4,8 @@
 
 #include "lib/node/runtime.h"
 
-/* Runs all modules in their order, and writes the output.  `defer_tick`: input that may cancel a timeout is waiting. */
-void turn_run(struct node *, bool defer_tick);
+/* Runs all modules in their order, and writes the output.  `input_waits`: unread input may cancel a timeout. */
+void turn_run(struct node *, bool input_waits);
 /* For node_env: sets `repeat_turn`, which each turn clears at its start. */
 void turn_repeat(struct node *);
 /* When the next turn is due at the latest, or UINT64_MAX. */

@@ -22,6 +22,7 @@ enum {
 	WINDOW_FRAGMENTS_MIN = 3,
 	WINDOW_FRAGMENTS_MAX = FLOW_SPAN_MAX / 16,
 	ROUND_TRIP_FRAGMENTS = 16,      /* a long link gets longer fragments, which save headers */
+	WHOLE_BYTES_MAX = 2 << 20,      /* a relay passes on nothing else until it has read the whole line */
 	DRAIN_ROUND_TRIPS = 16,         /* a drain idles the link for at most one round trip in so many */
 };
 
@@ -99,7 +100,7 @@ size_t flow_window_whole_bytes(const struct flow_window *w, uint64_t now_ns)
 	uint64_t age = now_ns / PERIOD_NS - w->period;
 	size_t recent = age > 1 || !is_local(w) ? 0 : MAX(w->period_bytes[0], age ? 0 : w->period_bytes[1]);
 
-	return MAX(fragment_for_rate(w), MIN(bytes_in(w, LOCAL_QUEUE_NS), recent));
+	return MAX(fragment_for_rate(w), MIN(MIN(bytes_in(w, LOCAL_QUEUE_NS), recent), WHOLE_BYTES_MAX));
 }
 
 uint64_t flow_window_pace_ns(const struct flow_window *w, size_t bytes)

@@ -88,7 +88,8 @@ static void prefetch(struct apply *a, uint64_t index)
 	}
 }
 
-static void submit(struct apply *a, uint64_t index)
+/* Returns the bytes of the command and of its reply. */
+static size_t submit(struct apply *a, uint64_t index)
 {
 	struct wire_text command;
 	bool replied;
@@ -107,9 +108,10 @@ static void submit(struct apply *a, uint64_t index)
 	else
 		replied = a->machine->apply(a->machine_state, index, command, &a->reply);
 	if (!replied)
-		return;
+		return command.len;
 	a->hooks->state_changed(a->env->node);
 	apply_machine_replied(a, index, (struct wire_text){ a->reply.at, a->reply.len });
+	return command.len + a->reply.len;
 }
 
 /* A snapshot that is due must wait until the program's commands are final, so no further ones are submitted. */
@@ -129,8 +131,8 @@ void apply_run(struct apply *a)
 	/* The program's state can be saved only now, before it gets more commands, which would not be final. */
 	if (a->env->options->machine && a->view->commit)
 		apply_snapshot_turn(a);
-	for (int budget = ENTRIES_A_TURN; budget && can_submit(a); budget--)
-		submit(a, a->submitted + 1);
+	for (size_t entries = 0, bytes = 0; entries < ENTRIES_A_TURN && bytes < NODE_STAGE_BYTES && can_submit(a); entries++)
+		bytes += submit(a, a->submitted + 1);
 	if (a->reply.room > REPLY_KEEP_BYTES)
 		buf_clear(&a->reply, REPLY_KEEP_BYTES);
 	poison_decide(a);

@@ -129,6 +129,8 @@ static inline bool consensus_transfer(struct consensus *consensus, const char *n
 
 /* Notifies the peers while a vote waits for the disk, and transfers the leadership if the disk hangs. */
 void consensus_watch_disk(struct consensus *);
+/* Call before a leader's tick if unread input may hold replies.  It then waits up to three more timeouts for them. */
+void consensus_excuse_silence(struct consensus *);
 /* When consensus_watch_disk is due, or UINT64_MAX. */
 uint64_t consensus_watch_disk_ns(const struct consensus *);
 /* When EVENT_TICK is due.  This is later than the view's tick_ns while a follower postpones an election. */

@@ -17,7 +17,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { NOTICES_PER_TIMEOUT = 4 };
+enum { NOTICES_PER_TIMEOUT = 4, EXCUSED_TIMEOUTS = 3 };
 
 uint64_t consensus_tick_ns(const struct consensus *c)
 {
@@ -82,6 +82,24 @@ static void send_notices(struct consensus *c)
 		outbox_send(c->outbox, c->timers.candidate, notice);
 	schedule_notice(c);
 	postpone_election(c);
+}
+
+/* --- Replies that wait in the input --- */
+
+/* The replies may be behind large requests.  As for a long message in transit, this only keeps the leader from stepping down. */
+void consensus_excuse_silence(struct consensus *c)
+{
+	const struct node_options *options = c->env->options;
+	struct standing standing;
+
+	consensus_standing(c, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++) {
+		uint64_t silent_ns = c->env->now_ns - standing.heard_ns[i];
+
+		if (standing.match[i] && silent_ns >= options->election_min_ns && silent_ns < EXCUSED_TIMEOUTS * options->election_max_ns)
+			consensus_step(c, &(struct event){
+				.kind = EVENT_PEER_RECEIVING, .fragment = { standing.members.member[i].name, 1U << LANE_ENTRIES } });
+	}
 }
 
 /* --- A turn --- */

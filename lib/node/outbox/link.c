@@ -176,13 +176,30 @@ static void send_output(struct outbox *o, const char *peer, const struct flow_ou
 	}
 }
 
+/* A heartbeat waits for all ready lines, also those for other peers.  So the data stays in the lanes until those have left. */
+static void run_sender(struct outbox *o, struct link *l, bool is_clogged)
+{
+	size_t limit = o->ready.len + (is_clogged ? 1 : NODE_STAGE_BYTES / 4);
+	struct flow_output out;
+
+	while (flow_sender_next(l->sender, o->env->now_ns, &out)) {
+		send_output(o, l->name, &out);
+		if (o->ready.len >= limit) {
+			o->links.have_more = true;
+			return;
+		}
+	}
+	o->links.deadline_ns = earlier(o->links.deadline_ns, flow_sender_deadline(l->sender));
+}
+
 void outbox_run_links(struct outbox *o)
 {
 	uint64_t now_ns = o->env->now_ns, durable = storage_records_durable(o->storage);
-	struct flow_output out;
+	bool is_clogged = o->ready.len >= NODE_STAGE_BYTES;
 	struct flow_ack ack;
 
 	o->links.deadline_ns = UINT64_MAX;
+	o->links.have_more = false;
 	for (size_t i = 0; i < o->links.count; i++) {
 		struct link *l = &o->links.link[i];
 
@@ -192,9 +209,7 @@ void outbox_run_links(struct outbox *o)
 		}
 		flow_receiver_expire(l->receiver, now_ns);
 		flow_sender_open_gate(l->sender, durable);
-		while (flow_sender_next(l->sender, now_ns, &out))
-			send_output(o, l->name, &out);
-		o->links.deadline_ns = earlier(o->links.deadline_ns, flow_sender_deadline(l->sender));
+		run_sender(o, l, is_clogged);
 		run_notice(o, l);
 	}
 }
@@ -205,7 +220,14 @@ void outbox_finish_links(struct outbox *o)
 		flow_sender_stop_asking(o->links.link[i].sender, o->env->now_ns);
 		commit_notice_hurry(&o->links.link[i].notice);
 	}
-	outbox_run_links(o);
+	do
+		outbox_run_links(o);
+	while (o->links.have_more);
+}
+
+bool outbox_links_have_more(const struct outbox *o)
+{
+	return o->links.have_more;
 }
 
 uint64_t outbox_links_deadline(const struct outbox *o)

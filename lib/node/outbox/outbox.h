@@ -68,6 +68,8 @@ void outbox_flush_finished(struct outbox *);
 /* Call at the end of each turn, and at the deadline.  Makes the acknowledgments and the messages ready that are due. */
 void outbox_run_links(struct outbox *);
 uint64_t outbox_links_deadline(const struct outbox *);
+/* True if outbox_run_links has to be called again once the ready lines are written. */
+bool outbox_links_have_more(const struct outbox *);
 /* At the end of the input, no query gets a reply.  Makes the messages ready that wait for one. */
 void outbox_finish_links(struct outbox *);
 

@@ -23,6 +23,7 @@ struct links {
 	struct link *link;              /* NULL before the first is needed */
 	size_t count;
 	uint64_t deadline_ns;
+	bool have_more;                 /* the last run has stopped at its limit */
 	struct buf data;                /* of the fragment that was received last */
 };
 

@@ -150,14 +150,15 @@ struct queue dispatch_unrouted(struct requests *r)
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct queue retried;
 	struct waiting **in_order;
+	size_t bytes = 0;
 
 	if (!unrouted_is_due(r) || (!accepts_writes(r) && !consensus_can_forward(r->consensus)))
 		return (struct queue){ 0 };
 	retried = unrouted_take_all(r);
 	/* A request that the leader has returned is queued behind later ones. */
 	in_order = queue_by_arrival(&retried);
-	for (size_t i = 0; i < retried.count; i++) {
-		const struct waiting *w = in_order[i];
+	for (size_t i = 0; i < retried.count && bytes < NODE_STAGE_BYTES; i++) {
+		struct waiting *w = in_order[i];
 		struct origin from = waiting_origin(w);
 		struct wire_value type;
 
@@ -166,6 +167,8 @@ struct queue dispatch_unrouted(struct requests *r)
 		wire_body(WIRE_NAMES("type"), waiting_body(w), &type);
 		if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
 			requests_receive(r, &from, wire_text_of(name), waiting_body(w), NULL);
+		w->done = true;
+		bytes += w->body_len;
 	}
 	free(in_order);
 	return retried;

@@ -5,8 +5,8 @@
 #include "lib/node/requests/wait_class.h"
 
 /*
- * Dispatches the unrouted requests again, if they can be proposed or forwarded now.  Returns the queue that holds
- * their texts.  Unless it is empty, the caller releases it once the batch of writes is proposed.
+ * Dispatches the oldest unrouted requests again, if they can be proposed or forwarded now.  Returns the queue that holds
+ * their texts, and the other requests.  Unless it is empty, the caller puts it back once the batch of writes is proposed.
  */
 struct queue dispatch_unrouted(struct requests *);
 

@@ -50,6 +50,7 @@ struct reads {
 	size_t unbatched;               /* requests at the end of the queue that belong to no batch yet */
 	struct client_set unbatched_clients;
 	struct buf reply;
+	size_t reply_bytes;             /* since requests_run_reads began */
 };
 
 static bool contains_sender(const struct client_set *set, const struct origin *from)
@@ -67,6 +68,7 @@ static void run_read(struct requests *r, const struct origin *from, struct wire_
 
 	apply_read(r->apply, body, reply);
 	outbox_reply(r->outbox, from, (struct wire_text){ reply->at, reply->len });
+	r->reads->reply_bytes += reply->len;
 	reply->len = 0;
 }
 
@@ -277,7 +279,8 @@ static void collect_rounds(struct requests *r)
 	}
 }
 
-static void resume_batch(struct requests *r, struct read_batch *b)
+/* Returns false if the rest of the batch has to wait for the next turn. */
+static bool resume_batch(struct requests *r, struct read_batch *b)
 {
 	struct queue *queue = &r->reads->queue;
 
@@ -285,11 +288,16 @@ static void resume_batch(struct requests *r, struct read_batch *b)
 		struct waiting *w = queue_front(queue);
 		struct origin from = waiting_origin(w);
 
+		if (r->reads->reply_bytes >= NODE_STAGE_BYTES) {
+			env_repeat_turn(r->env);
+			return false;
+		}
 		if (!w->done)
 			r->class[w->key]->resume(r, &from, waiting_body(w), b->index);
 		assert(w == queue_front(queue));
 		queue_pop(queue);
 	}
+	return true;
 }
 
 /* Makes a batch that has waited too long for its clients' writes wait only for the read index. */
@@ -318,6 +326,7 @@ void requests_run_reads(struct requests *r)
 	struct reads *reads = r->reads;
 	size_t done = 0;
 
+	reads->reply_bytes = 0;
 	collect_rounds(r);
 	if (r->queue[WAIT_CLASS_held_reads]->count)
 		held_read_run(r);
@@ -328,7 +337,8 @@ void requests_run_reads(struct requests *r)
 			hold_writers(r, b);
 		if (b->count && (b->state != BATCH_CONFIRMED || b->index > apply_index(r->apply)))
 			break;
-		resume_batch(r, b);
+		if (!resume_batch(r, b))
+			break;
 	}
 	if (reads->reply.room > KEEP_BYTES)
 		buf_clear(&reads->reply, KEEP_BYTES);

@@ -6,6 +6,7 @@
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/forward_receive.h"
 #include "lib/node/requests/read.h"
+#include "lib/node/requests/unrouted.h"
 #include "lib/node/requests/watch.h"
 #include "lib/node/requests/write.h"
 
@@ -72,7 +73,7 @@ void requests_propose(struct requests *r)
 	retried = dispatch_unrouted(r);
 	write_propose_batch(r);
 	if (retried.count)
-		queue_release(&retried);
+		unrouted_put_back(r, &retried);
 	read_confirm(r);
 }
 

@@ -52,6 +52,27 @@ struct queue unrouted_take_all(struct requests *r)
 	return all;
 }
 
+/* The rest of the taken queue may be large, so the requests that were pushed since then move to it. */
+void unrouted_put_back(struct requests *r, struct queue *taken)
+{
+	struct queue *queue = &r->unrouted->queue;
+
+	queue_pop_done(taken);
+	if (!taken->count) {
+		queue_release(taken);
+		return;
+	}
+	if (!queue->count)
+		env_repeat_turn(r->env);
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
+		struct origin from = waiting_origin(w);
+
+		queue_push(taken, 0, &from, waiting_body(w));
+	}
+	queue_release(queue);
+	*queue = *taken;
+}
+
 /* --- Pausing --- */
 
 void unrouted_pause(struct requests *r)

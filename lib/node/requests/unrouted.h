@@ -9,8 +9,10 @@ void unrouted_push(struct requests *, const struct origin *, struct wire_text bo
 void unrouted_requeue(struct requests *, struct queue *);
 /* True if requests wait, and forwarding is not paused. */
 bool unrouted_is_due(const struct requests *);
-/* Removes all requests, and returns them as a queue that the caller releases. */
+/* Removes all requests, and returns them as a queue. */
 struct queue unrouted_take_all(struct requests *);
+/* Takes over that queue again.  Its requests that are not done continue to wait. */
+void unrouted_put_back(struct requests *, struct queue *);
 
 /* The leader has returned a request.  Forwarding pauses briefly, or until the leader changes. */
 void unrouted_pause(struct requests *);

@@ -16,11 +16,11 @@ static struct {
 	struct stepped step;
 	struct members members;
 	enum refusal refusal;           /* of every proposal, read and change */
-
 	uint64_t lag[MEMBERS_MAX];      /* by how many committed entries each follower is behind */
+	uint64_t silent_ns[MEMBERS_MAX];        /* for how long each follower has not replied */
 
 	/* What the protocol has received. */
-	unsigned events[EVENT_REQUEST + 1];
+	unsigned events[EVENT_PEER_RECEIVING + 1];
 	unsigned messages;              /* those that consensus_admits has let through */
 	uint64_t persisted, round, request, loaded_commit;
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* of the last join, leave or transfer */
@@ -192,7 +192,7 @@ static inline void core_members(void *driver, struct members *members)
 	*members = core.members;
 }
 
-/* The followers of a leader are responsive, and have all committed entries apart from their lag. */
+/* The followers of a leader are responsive and have all committed entries, unless the script says otherwise. */
 static inline void core_standing(void *driver, struct standing *standing)
 {
 	(void)driver;
@@ -201,7 +201,7 @@ static inline void core_standing(void *driver, struct standing *standing)
 	for (uint32_t i = 0; core.step.leads && i < core.members.count; i++) {
 		standing->match[i] = core.step.commit - core.lag[i] + 1;
 		standing->complete[i] = core.step.commit - core.lag[i];
-		standing->heard_ns[i] = node.env.now_ns;
+		standing->heard_ns[i] = node.env.now_ns - core.silent_ns[i];
 	}
 }
 
