@@ -111,6 +111,7 @@ struct snapshot_status {
 	bool receiving;                 /* a peer's snapshot has arrived completely, and is not loaded yet */
 	bool checking;                  /* a snapshot file is being read back to verify it */
 	bool busy;                      /* a worker thread writes, installs or deletes a snapshot */
+	uint64_t progress_ns;           /* when the snapshot that is being taken began or last grew, or 0 */
 };
 
 struct snapshot_status apply_snapshot_status(const struct apply *);

@@ -23,6 +23,7 @@ struct taking {
 	uint64_t index, bytes;
 	uint64_t records, log_bytes;    /* of the log, when it began */
 	uint64_t estimate, written;     /* bytes */
+	uint64_t progress_ns;
 	enum {
 		TAKE_SLICE,             /* the next slice can be requested */
 		TAKE_WAIT,              /* for the machine */
@@ -172,6 +173,7 @@ static void write_done(void *arg)
 		return;
 	}
 	t->written += t->lines.len;
+	t->progress_ns = t->apply->env->now_ns;
 	t->lines.len = 0;
 	t->state = t->last ? TAKE_WRITTEN : TAKE_SLICE;
 }
@@ -246,6 +248,7 @@ static void start(struct apply *a)
 	assert(!s->taking);
 	t->apply = a;
 	t->index = a->submitted;
+	t->progress_ns = a->env->now_ns;
 	t->records = storage_records(a->storage);
 	buf_putc(&t->text, '{');
 	if (!consensus_put_snapshot_header(a->consensus, t->index, &t->text)) {
@@ -370,6 +373,7 @@ void snapshot_take_status(const struct apply *a, struct snapshot_status *status)
 	if (!t)
 		return;
 	status->taking = true;
+	status->progress_ns = t->progress_ns;
 	status->busy |= is_in_worker(t);
 	if (t->in_memory)
 		return;
