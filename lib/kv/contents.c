@@ -8,6 +8,8 @@
 enum field { KEY, SESSION, LOCK, LEASE, INSTANCE, RESERVED, VERSION, FORGOTTEN, STATE, DELETED, KINDS,
 	     INDEX = KINDS, TOKEN, FIELDS };
 
+enum { NEWEST_VERSION = 5 };    /* of the store */
+
 /* A snapshot has its records in this order. */
 enum rank { RANK_VERSION_3, RANK_FORGOTTEN, RANK_VERSION_2, RANK_LEASE, RANK_OTHER };
 
@@ -82,16 +84,17 @@ static bool belongs(const struct contents *c, enum field kind)
 	return kind != STATE || c->program;
 }
 
-static const char *add_version(struct contents *c, struct wire_text record, struct wire_text version)
+static const char *add_version(struct contents *c, struct wire_text record, const struct wire_value *version)
 {
 	struct wire_value offset;
+	uint64_t number;
 
-	if (wire_text_is(version, "2"))
-		return add_name(c, VERSION, version);
+	if (wire_text_is(version->json, "2"))
+		return add_name(c, VERSION, version->json);
 	wire_body(WIRE_NAMES("offset"), record, &offset);
-	if ((!wire_text_is(version, "3") && !wire_text_is(version, "4")) || !wire_u64(&offset, &c->offset))
+	if (!wire_u64(version, &number) || number < 3 || number > NEWEST_VERSION || !wire_u64(&offset, &c->offset))
 		return "the state is of a later version of this program";
-	/* The record of version 4 replaces that of version 3. */
+	/* The record of a later version replaces that of version 3. */
 	return add_name(c, VERSION, wire_text_of("3"));
 }
 
@@ -141,7 +144,7 @@ const char *contents_add(struct contents *c, struct wire_text record)
 	c->registers += kind == INSTANCE;
 	switch (kind) {
 	case VERSION:
-		return add_version(c, record, field[VERSION].json);
+		return add_version(c, record, &field[VERSION]);
 	case LEASE:
 		return add_lease(c, field);
 	case LOCK:

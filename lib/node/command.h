@@ -4,16 +4,13 @@
 
 #include "lib/base/json/value.h"
 #include "lib/base/json/wire.h"
-#include "lib/node/keys/kv.h"
+#include "lib/node/keys/mark.h"
 
 static inline bool command_is_mark(struct wire_text json)
 {
-	struct wire_walk w = { json.p, json.p + json.len };
+	struct mark mark;
 
-	if (*json.p != '[')
-		return false;
-	return WIRE_TAKE(&w, KV_COMMAND_VERSION) || WIRE_TAKE(&w, KV_COMMAND_VERSION_4) ||
-	       WIRE_TAKE(&w, "[\"version\",3,");
+	return *json.p == '[' && mark_parse(json, &mark);
 }
 
 static inline bool command_is_one(const struct wire_value *v)

@@ -165,7 +165,7 @@ void node_heard_version(struct node *node, const struct wire_line *line)
 
 void node_marked(struct node *node, struct wire_text mark)
 {
-	consensus_record_version_mark(node->consensus, wire_text_is(mark, KV_COMMAND_VERSION_4) ? 4 : 2);
+	consensus_record_mark(node->consensus, mark);
 }
 
 /* --- Lineage --- */

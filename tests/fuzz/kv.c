@@ -131,7 +131,7 @@ static bool is_from_leader(const struct wire_text *type)
 
 static void apply_marks(struct play *p)
 {
-	static const char *const marks[] = { "[\"version\",3,7,0]", KV_COMMAND_VERSION_4 };
+	static const char *const marks[] = { "[\"version\",3,7,0]", "[\"version\",4]" };
 
 	for (size_t i = 0; i < sizeof(marks) / sizeof(*marks); i++) {
 		kv_apply(p->kv, ++p->index, marks[i], strlen(marks[i]), &p->answer);

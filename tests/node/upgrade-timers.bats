@@ -143,38 +143,6 @@ roll_under_kv_redis() {
 
 # --- Single steps in virtual time, where the leader is certain ---
 
-# request SECOND NODE FIELDS: the second is also the request's id.
-request() {
-	printf '{"at":%d000000000,"src":"c","dest":"%s","body":{"msg_id":%d,%s}}\n' "$1" "$2" "$1" "$3"
-}
-
-# reply SECOND FILTER
-reply() {
-	jq -rc ".body | select(.in_reply_to == $1) | $2" replies
-}
-
-# mixed RELEASE RELEASE RELEASE [RELEASE] <REQUESTS: runs n1 to n3, and n4 as a node that can join.  n1 leads from second 2.
-# A release is `old`, `new`, `upgraded` (old until the node restarts) or `downgraded` (new until the node restarts).
-mixed() {
-	local release command id=0 nodes=()
-	for release; do
-		id=$((id + 1))
-		case $release in
-		old) command="bin='$older/bin'" ;;
-		new) command="bin='$today'" ;;
-		upgraded) command="bin='$older/bin'; mkdir started-$node-n$id 2>/dev/null || bin='$today'" ;;
-		downgraded) command="bin='$today'; mkdir started-$node 2>/dev/null || bin='$older/bin'" ;;
-		esac
-		command+="; exec \"\$bin/$node\" --data $node-n$id"
-		((id < 4)) || command+=' --join'
-		nodes+=(-n "n$id=$command")
-	done
-	{ request 1 n1 '"type":"transfer","to":"n1"' && cat; } >requests
-	netfault --lockstep --seed 1 --until 15s --delay 1ms --members n1,n2,n3 "${nodes[@]}" <requests >replies
-	cut -c -300 replies
-	assert_equal "$(reply 1 .type)" transfer_ok
-}
-
 # assert_names SECOND MEMBER
 assert_names() {
 	assert_equal "$(reply "$1" '"\(.code) \(.text)"')" "11 'ttl' is not supported by node '$2': upgrade that node"
@@ -206,6 +174,7 @@ assert_names() {
 @test "a member that is downgraded before the first timer blocks the mark" {
 	from aa330d5f
 	for node in raft-node paxos-node; do
+		mixed old old old </dev/null
 		{
 			request 2 n3 '"type":"status"'
 			request 3 net '"type":"crash","node":"n3"'
@@ -214,7 +183,7 @@ assert_names() {
 			request 6 n3 '"type":"write","key":"plain","value":1'
 			request 7 n1 '"type":"status"'
 		} | mixed new new downgraded
-		assert_equal "$(reply 2 .understands)" 4
+		assert_equal "$(reply 2 .understands)" 5
 		assert_names 5 n3
 		assert_equal "$(reply 6 .type) $(reply 7 '[.keys, .timers]')" 'write_ok [1,null]'
 	done
@@ -223,6 +192,7 @@ assert_names() {
 @test "before the mark, 0.3.0 joins, opens the directories and restores a backup" {
 	from aa330d5f
 	for node in raft-node paxos-node; do
+		mixed old old old </dev/null
 		{
 			request 2 n1 '"type":"write","key":"plain","value":1'
 			request 3 n1 '"type":"txn","txn":[["get","plain"]]'
@@ -243,6 +213,7 @@ assert_names() {
 @test "after the mark, 0.3.0 cannot join, open a directory or restore a backup" {
 	from aa330d5f
 	for node in raft-node paxos-node; do
+		mixed old old old </dev/null
 		{
 			request 2 n1 "$write_with_ttl"
 			request 3 n2 '"type":"snapshot"'

@@ -130,3 +130,41 @@ judge() {
 simulate() {
 	netfault --lockstep --seed 1 --until "$2s" --delay 1ms "${@:3}" -n 3 -- "$1" --data "$node-{id}" >replies 2>log
 }
+
+# --- Single steps in virtual time, where the leader is certain ---
+
+# request SECOND NODE FIELDS: the second is also the request's id.
+request() {
+	printf '{"at":%d000000000,"src":"c","dest":"%s","body":{"msg_id":%d,%s}}\n' "$1" "$2" "$1" "$3"
+}
+
+# reply SECOND FILTER
+reply() {
+	jq -rc ".body | select(.in_reply_to == $1) | $2" replies
+}
+
+# mixed RELEASE RELEASE RELEASE [RELEASE] <REQUESTS: runs n1 to n3, and n4 as a node that can join.  n1 leads from second 2.
+# A release is `old`, `new`, `upgraded` (old until the node restarts), `downgraded` (new until the node restarts),
+# `late` (down until the node restarts, then old) or `down`.  The nodes' messages are in the file `log`.
+mixed() {
+	local release command id=0 nodes=()
+	for release; do
+		id=$((id + 1))
+		case $release in
+		old) command="bin='$older/bin'" ;;
+		new) command="bin='$today'" ;;
+		upgraded) command="bin='$older/bin'; mkdir started-$node-n$id 2>/dev/null || bin='$today'" ;;
+		downgraded) command="bin='$today'; mkdir started-$node 2>/dev/null || bin='$older/bin'" ;;
+		late) command="bin='$older/bin'; ! mkdir started-$node 2>/dev/null || exit" ;;
+		down) command=exit ;;
+		esac
+		command+="; exec \"\$bin/$node\" --data $node-n$id"
+		((id < 4)) || command+=' --join'
+		nodes+=(-n "n$id=$command")
+	done
+	{ request 1 n1 '"type":"transfer","to":"n1"' && cat; } >requests
+	netfault --lockstep --seed 1 --until 15s --delay 1ms --members n1,n2,n3 "${nodes[@]}" <requests >replies 2>log ||
+		[[ " $* " == *" down "* || " $* " == *" late "* ]]	# netfault fails if a node exits
+	cut -c -300 replies log
+	assert_equal "$(reply 1 .type)" transfer_ok
+}

@@ -1,8 +1,8 @@
 /*
  * version: moves the cluster to version 4 of the store, which has timers, `absent`, `brief` and long transactions.
  *
- * The nodes log that version at its first use, and cannot be downgraded afterwards.  So kv-redis requests it only for
- * a command that needs it.  The request is harmless, so a refusal leaves no commit in doubt.
+ * An upgraded cluster logs that version at its first use, and cannot be downgraded afterwards.  So kv-redis requests it only
+ * for a command that needs it.  A new cluster already has it.  The request is harmless, so a refusal leaves no commit in doubt.
  */
 #ifndef KV_REDIS_VERSION_H
 #define KV_REDIS_VERSION_H

@@ -34,7 +34,7 @@ void consensus_free(struct consensus *c)
 {
 	if (c->driver)
 		c->protocol->close(c->driver);
-	free(c->upgrade.peer);
+	free(c->versions.peer);
 	free(c);
 }
 

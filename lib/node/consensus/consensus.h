@@ -108,7 +108,7 @@ const struct outcome *consensus_step(struct consensus *, const struct event *);
 uint64_t consensus_propose(struct consensus *, const struct wire_text *commands, size_t count);
 /* Passes a peer's message to the protocol.  The outcome has `unknown` set if the type is not one of the protocol's. */
 const struct outcome *consensus_receive(struct consensus *, const struct wire_line *);
-/* Handles the types identity, flushing and peer_down.  Returns false for any other type. */
+/* Handles the types identity, flushing, peer_down and versions.  Returns false for any other type. */
 bool consensus_receive_notice(struct consensus *, const struct wire_line *);
 /* A fragment or an acknowledgment that advances a long message shows that its sender is alive. */
 void consensus_receive_link_news(struct consensus *, const struct wire_line *, const struct link_news *);
@@ -208,13 +208,21 @@ uint64_t consensus_pending_index_offset(const struct consensus *, uint64_t appli
 struct peer_version {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t version;               /* the newest commands that it understands; 0: it has not stated a version */
-	uint64_t asked_ns, replied_ns;  /* when it was last asked, and when it last replied; 0: never */
+	uint64_t serial;                /* orders the observations of its version (versions.c); 0: there is none */
+	uint64_t asked_ns, replied_ns;  /* when this process last asked it, and when it last replied; 0: never */
 };
 
 /* Sends `status` to a peer.  Every release replies, and newer ones state their version. */
 void consensus_ask_version(struct consensus *, const char *name);
 /* Stores the version that a peer states in a message, and returns it. */
 uint64_t consensus_note_version(struct consensus *, const struct wire_line *);
+/* Returns what is known of a peer. */
+struct peer_version consensus_peer_version(struct consensus *, const char *name);
+/*
+ * Call in each turn while the cluster has an id, and is below this release's version.  Polls the members, and records their
+ * versions if the log has room.  Returns when it is due again.
+ */
+uint64_t consensus_share_versions(struct consensus *, bool may_record);
 /* Finds a member that is not known to understand this version, and asks all such members at this interval. */
 bool consensus_find_outdated(struct consensus *, uint32_t version, uint64_t ask_every_ns, struct peer_version *found);
 /* Asks the members that were not asked since this time.  Returns true if all have replied since then. */
@@ -229,8 +237,8 @@ void consensus_progressed(struct consensus *, const struct progress *);
 void consensus_stepped(struct consensus *, const struct stepped *);
 /* The last record is a vote.  Elections are postponed while it waits for a slow disk. */
 void consensus_vote_recorded(struct consensus *);
-/* Appends the record that makes releases without version 2 or 4 refuse this directory, unless the log has it. */
-void consensus_record_version_mark(struct consensus *, uint32_t version);
+/* A mark is about to be appended.  Makes older releases refuse this directory.  Exits at the mark of a later release. */
+void consensus_record_mark(struct consensus *, struct wire_text entry);
 
 /* --- Also for the driver: the lineage, a history of elections by which nodes detect that their logs differ --- */
 

@@ -4,11 +4,12 @@
  * Two clusters can have the same node names, terms and indexes, for example after two restores of one backup.  Their logs would
  * match, and their replicas would differ unnoticed.  So each cluster agrees on an id, through its log:
  *
- *     ["version",3,ID,JUMP]                    an entry; the first committed one counts
+ *     ["version",N,ID,JUMP]                    an entry; the first committed one counts
  *     {"cluster_id":ID,"after":N}              a record in each segment
  *     {"type":...,"cluster_id":ID}             a field in each message between nodes
  *
- * JUMP is 0, except in a cluster that inherits entries from a former one: see jump_target.
+ * N is the version of the store: see first_version.  JUMP is 0, except in a cluster that inherits entries from a former
+ * one: see jump_target.
  *
  * A new cluster is FOUNDING, and serves no request until it has committed an odd id.  A LEGACY cluster keeps serving, leaves the
  * field out, and commits an even id once all members are upgraded (upgrade.c).
@@ -18,11 +19,11 @@
  */
 #include "lib/base/clock.h"
 #include "lib/node/consensus/state.h"
+#include "lib/node/keys/mark.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#define ENTRY_BEGIN "[\"version\",3,"
 #define RECORD_BEGIN "{\"cluster_id\":"
 
 /* --- The record --- */
@@ -79,27 +80,24 @@ bool identity_load(struct consensus *c, struct wire_text json)
 
 uint64_t identity_of_entry(struct consensus *c, uint64_t index)
 {
-	struct wire_text text = storage_entry(c->storage, index);
-	struct wire_walk w = { text.p, text.p + text.len };
-	uint64_t id;
+	struct mark mark;
 
-	return index > c->identity.inherited && WIRE_TAKE(&w, ENTRY_BEGIN) && wire_take_u64(&w, &id) ? id : 0;
+	return index > c->identity.inherited && mark_parse(storage_entry(c->storage, index), &mark) ? mark.id : 0;
 }
 
 void consensus_entry_loaded(struct consensus *c, uint64_t index, struct wire_text command)
 {
 	struct identity *identity = &c->identity;
-	struct wire_walk w = { command.p, command.p + command.len };
-	uint64_t id, target;
+	struct mark mark;
 
-	if (!WIRE_TAKE(&w, ENTRY_BEGIN) || !wire_take_u64(&w, &id) || !WIRE_TAKE(&w, ",") || !wire_take_u64(&w, &target))
+	if (!mark_parse(command, &mark) || !mark.has_id)
 		return;
 	/* Paxos may load a proposal that lost after the one that was chosen. */
 	if (identity->jump.id == c->view.cluster_id && identity_is_id(c->view.cluster_id))
 		return;
-	identity->jump.id = id;
+	identity->jump.id = mark.id;
 	identity->jump.index = index;
-	identity->jump.target = target;
+	identity->jump.target = mark.jump;
 }
 
 void consensus_find_cluster_id(struct consensus *c, uint64_t index)
@@ -137,13 +135,24 @@ static uint64_t jump_target(const struct consensus *c)
 	return earlier(us, most);
 }
 
+/*
+ * A new cluster starts at this release's version, unless a member is known to be older.  Every other cluster gets the lowest
+ * version that has an id, so that it can still be downgraded.  A --machine program has no later version.
+ */
+static unsigned first_version(struct consensus *c)
+{
+	if (!view_is_founding(&c->view) || c->env->options->machine || versions_has_older_member(c))
+		return 3;
+	return NODE_VERSION;
+}
+
 static void propose_id(struct consensus *c)
 {
 	bool founding = view_is_founding(&c->view);
 	/* All ids have 16 digits, so message sizes do not depend on the random number. */
 	uint64_t id = (WIRE_NUMBER_MAX / 4 + env_random_id(c->env) % (WIRE_NUMBER_MAX / 4)) * 2 + founding;
 	char text[96];
-	int len = snprintf(text, sizeof(text), ENTRY_BEGIN "%" PRIu64 ",%" PRIu64 "]", id,
+	int len = snprintf(text, sizeof(text), MARK_BEGIN "%u,%" PRIu64 ",%" PRIu64 "]", first_version(c), id,
 			   founding && c->identity.inherited ? jump_target(c) : 0);
 
 	if (!consensus_propose(c, &(struct wire_text){ text, (size_t)len }, 1))
@@ -167,6 +176,6 @@ void consensus_propose_cluster_id(struct consensus *c, uint64_t submitted)
 	if (identity_is_id(view->cluster_id) || !view->leads || c->identity.proposed_epoch == view->epoch ||
 	    examined < view->inherited)
 		return;
-	if (view_is_founding(view) || upgrade_is_complete(c))
+	if (view_is_founding(view) || versions_allow_id(c))
 		propose_id(c);
 }

@@ -44,6 +44,8 @@ bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)
 		timers_receive_flushing(c, line);
 	else if (wire_text_is(line->type, "peer_down"))
 		receive_peer_down(c, line);
+	else if (wire_text_is(line->type, "versions"))
+		versions_receive(c, line);
 	else
 		return false;
 	return true;

@@ -39,7 +39,7 @@ const char *consensus_load_record(struct consensus *c, struct wire_text json, st
 		lineage_load_commit(c);
 		return NULL;
 	}
-	if (lineage_load(c, json) || upgrade_load(c, json))
+	if (lineage_load(c, json) || upgrade_load(c, json) || versions_load(c, json))
 		return NULL;
 	c->loaded_promise |= WIRE_TAKE(&walk, "{\"promised\":");
 	return c->protocol->load_record(c->driver, json, pos);
@@ -70,6 +70,7 @@ void consensus_segment_started(struct consensus *c)
 	restore_id_record(c);
 	identity_record(c);
 	upgrade_record(c);
+	versions_record(c);
 }
 
 /* --- New clusters --- */

@@ -8,6 +8,7 @@
 #include "lib/node/consensus/lineage.h"
 #include "lib/node/consensus/timers.h"
 #include "lib/node/consensus/upgrade.h"
+#include "lib/node/consensus/versions.h"
 
 struct consensus {
 	const struct node_env *env;
@@ -28,6 +29,7 @@ struct consensus {
 
 	struct identity identity;
 	struct upgrade upgrade;
+	struct versions versions;
 	struct timers timers;
 	struct lineage lineage;
 	struct commit_record commit_record;

@@ -32,6 +32,7 @@
 #include <stdint.h>
 
 enum {
+	KV_VERSION = 5,                         /* the newest version of the store: see kv_version */
 	KV_SESSION_ID_BYTES_MAX = 64,
 	KV_ANSWERS_KEPT = 16,                   /* of a session */
 	KV_DEPTH_MAX = 100,                     /* containers in each other, of a key or a value: more than wire lets pass */
@@ -109,14 +110,13 @@ bool kv_grows(const struct kv *, struct wire_text body);
 
 /* The command, no object, that makes the state one of version 2 and does nothing else.  Release 0.1.0 does not take it into its log. */
 #define KV_COMMAND_VERSION "[\"version\",2]"
-/* The same for version 4, which releases up to 0.3.0 reject.  It has no effect before version 3. */
-#define KV_COMMAND_VERSION_4 "[\"version\",4]"
 
 /*
  * Which commands the state has seen: 1, those of release 0.1.0; 2, conditions, leases and locks too.  A node of that release gives another
  * answer to a command of version 2 than this one, so none may be in a log that it reads.
  * 3: the entry ["version",3,ID,JUMP] was applied (consensus/upgrade.c).
- * 4: KV_COMMAND_VERSION_4 was applied.  It adds timers (expiry.h), `get`, `absent`, `brief` and long transactions.
+ * 4: its mark (mark.h) was applied.  It adds timers (expiry.h), `get`, `absent`, `brief` and long transactions.
+ * 5: likewise.  It adds the entry that drops stored replies.
  */
 uint32_t kv_version(const struct kv *);
 

@@ -142,6 +142,7 @@ static void status(void *m, json_t *o)
 {
 	struct kv_state *s = m;
 
+	json_object_set_new(o, "store_version", json_integer(kv_version(s->kv)));
 	json_object_set_new(o, "keys", json_integer((json_int_t)kv_keys(s->kv)));
 	json_object_set_new(o, "state_bytes", json_integer((json_int_t)kv_bytes(s->kv)));
 	json_object_set_new(o, "sessions", json_integer((json_int_t)kv_sessions(s->kv)));

@@ -52,7 +52,7 @@ void state_delete(struct kv *, uint64_t index, const struct key *, struct record
 /* Do all keys in the request's `needs` exist?  If not, it is answered. */
 bool has_needs(const struct kv *, const struct request *, struct buf *answer);
 
-/* Applies the mark of version 3 or 4 at kv->applied.  False: the command is another one. */
+/* Applies a mark of version 3 or later at kv->applied.  False: the command is another one. */
 bool version_apply(struct kv *, struct wire_text command);
 /* The first lines of a snapshot, from version 3 on. */
 void version_write(const struct kv *, struct buf *lines);

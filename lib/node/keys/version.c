@@ -1,7 +1,7 @@
 /*
- * Versions 3 and 4 of the state, and the jump of the index after a restore.
+ * The versions of the state from 3 on, and the jump of the index after a restore.
  *
- * Every index in the state and in replies is a log index plus kv->offset.  The entry ["version",3,ID,JUMP] raises the
+ * Every index in the state and in replies is a log index plus kv->offset.  The entry ["version",N,ID,JUMP] raises the
  * offset so that its own index is JUMP, which is greater than any index of the former cluster.  Every key then counts
  * as written by this entry, so no earlier index passes `unchanged`, and the holder of a lock has a new token.
  *
@@ -12,8 +12,11 @@
  * Version 4 adds the clock, its last tick (expiry.h) and the floor of the deletions (deletions.h) to that line:
  *
  *     {"version":4,"offset":0,"jumped":0,"clock":61250017,"tick":912,"floor":40}
+ *
+ * Version 5 has the same fields.
  */
 #include "lib/base/clock.h"
+#include "lib/node/keys/mark.h"
 #include "lib/node/keys/state.h"
 
 /* A greater JUMP is ignored: it would leave too few indexes below 2^53. */
@@ -46,24 +49,26 @@ static void jump(struct kv *kv, uint64_t index)
 	kv->jumped = kv->applied = index;
 }
 
+static void raise_version(struct kv *kv, uint32_t version)
+{
+	if (version <= kv->version)
+		return;
+	if (kv->version < 4 && version >= 4)
+		deletions_reset(&kv->deletions, kv->applied - 1);
+	kv->version = version;
+}
+
+/* A mark without an id has no effect before version 3. */
 bool version_apply(struct kv *kv, struct wire_text command)
 {
-	struct wire_walk walk = { command.p, command.p + command.len };
-	struct wire_value id;
-	uint64_t index;
+	struct mark mark;
 
-	if (kv->version == 3 && wire_text_is(command, KV_COMMAND_VERSION_4)) {
-		kv->version = 4;
-		deletions_reset(&kv->deletions, kv->applied - 1);
-		return true;
-	}
-	if (!WIRE_TAKE(&walk, "[\"version\",3,") || !wire_walk_next(&walk, &id))
+	if (!mark_parse(command, &mark) || mark.version > KV_VERSION || (!mark.has_id && kv->version < 3))
 		return false;
-	if (kv->version < 3)
-		kv->version = 3;
+	raise_version(kv, (uint32_t)mark.version);
 	kv->sessions.strict = true;
-	if (wire_take_u64(&walk, &index) && index > kv->applied && index <= JUMP_MAX)
-		jump(kv, index);
+	if (mark.jump > kv->applied && mark.jump <= JUMP_MAX)
+		jump(kv, mark.jump);
 	return true;
 }
 
@@ -111,10 +116,10 @@ bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 		kv->leases.since = *newest;
 		return true;
 	}
-	if (version < 3 || version > 4 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) ||
+	if (version < 3 || version > KV_VERSION || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) ||
 	    !wire_u64(&field[JUMPED], &jumped) || offset > jumped || jumped > JUMP_MAX)
 		return false;
-	if (version == 4 && !load_version_4(kv, line))
+	if (version >= 4 && !load_version_4(kv, line))
 		return false;
 	kv->version = (uint32_t)version;
 	kv->offset = offset;

@@ -89,6 +89,7 @@ static const struct help helps[] = {
 	{ "dropped_bytes", "Bytes of output dropped because the reader was too far behind." },
 	{ "strangers", "Messages ignored because they came from another cluster." },
 	{ "understands", "Newest version of the log command format that the node supports." },
+	{ "store_version", "Version of the store that the node has applied." },
 	{ "cluster_id", "Random identifier of the cluster." },
 	{ "cluster", "Identifier of the backup or the forced restart from which the cluster was created." },
 	{ "bytes_in", "Bytes read from standard input." },

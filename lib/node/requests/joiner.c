@@ -190,15 +190,6 @@ static bool is_in_other_cluster(const struct requests *r, const struct wire_valu
 	return !restore_id && any && !known;
 }
 
-static uint64_t needed_version(const struct requests *r)
-{
-	if (apply_keys(r->apply) && (cluster_has_version(r->apply, 4) || upgrade_wait_has_proposed(r, 4)))
-		return 4;
-	if (identity_is_id(r->view->cluster_id))
-		return 3;
-	return apply_keys(r->apply) && cluster_has_version(r->apply, 2) ? 2 : 0;
-}
-
 static void check_cluster(const struct requests *r, struct joiner *j, const struct wire_line *line)
 {
 	struct wire_value field[FIELDS];
@@ -230,7 +221,7 @@ bool joiner_receive_status(struct joiners *all, const struct wire_line *line)
 	/* Do not check a learner: its log may so far reach only to an old configuration. */
 	if (!j->is_fit && consensus_membership(r->consensus, j->name) == NOT_A_MEMBER)
 		check_cluster(r, j, line);
-	if (!*j->why && version < needed_version(r))
+	if (!*j->why && version < upgrade_wait_needed_version(r))
 		snprintf(j->why, sizeof(j->why),
 			 "node '%s' runs an older release that cannot apply this cluster's log: upgrade it first",
 			 j->name);

@@ -1,12 +1,14 @@
 /*
- * upgrade_wait: commands of version 2 or 4 that wait at the leader while a member may run a release without them.
+ * upgrade_wait: commands of a later version that wait at the leader while a member may run a release without them.
  *
- * The leader asks the members for their versions (consensus/upgrade.c).  If all are new enough, it proposes the version
+ * The leader asks the members for their versions (consensus/versions.c).  If all are new enough, it proposes the version
  * mark, and dispatches the commands again once that is applied.  Otherwise it refuses them, and names the node to upgrade.
  * Later requests of their clients wait here too, so that they keep their order.
  */
 #include "lib/node/requests/upgrade_wait.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/mark.h"
 #include "lib/node/requests/unrouted.h"
 
 #include <stdio.h>
@@ -22,9 +24,19 @@ struct upgrade_wait {
 	uint64_t silent_until_ns;       /* until then, a member counts as known to be silent */
 };
 
-bool upgrade_wait_has_proposed(const struct requests *r, uint32_t version)
+static uint32_t proposed_version(const struct requests *r)
 {
-	return r->upgrade_wait->proposed_epoch == r->view->epoch && r->upgrade_wait->proposed_version >= version;
+	return r->upgrade_wait->proposed_epoch == r->view->epoch ? r->upgrade_wait->proposed_version : 0;
+}
+
+uint64_t upgrade_wait_needed_version(const struct requests *r)
+{
+	const struct kv *keys = apply_keys(r->apply);
+	uint64_t version = later(keys ? kv_version(keys) : 0, proposed_version(r));
+
+	if (identity_is_id(r->view->cluster_id))
+		return later(version, 3);
+	return version >= 2 ? version : 0;
 }
 
 void upgrade_wait_push(struct requests *r, const struct origin *from, struct wire_text body)
@@ -116,25 +128,34 @@ static void refuse_for(struct requests *r, const struct waiting *first, const st
 	unrouted_requeue(r, queue);
 }
 
-/* A member may have been downgraded since it stated version 4, so all are asked again.  A silent one is not awaited long. */
-static bool may_propose_version_4(struct requests *r, uint64_t arrival_ns)
-{
-	bool all_replied = consensus_refresh_versions(r->consensus, arrival_ns);
+/* --- The mark --- */
 
-	return cluster_has_version(r->apply, 3) && (all_replied || r->env->now_ns - arrival_ns >= poll_ns(r));
+/* A member may have been downgraded since it stated its version, so all are asked again.  A silent one is not awaited long. */
+static bool may_follow_id(struct requests *r, uint64_t since_ns)
+{
+	bool all_replied = consensus_refresh_versions(r->consensus, since_ns);
+
+	return cluster_has_version(r->apply, 3) && (all_replied || r->env->now_ns - since_ns >= poll_ns(r));
 }
 
-static void propose_mark(struct requests *r, const struct waiting *first)
+static void propose_mark(struct requests *r, uint32_t version)
 {
-	struct wire_text mark = first->version == 4 ? TEXT(KV_COMMAND_VERSION_4) : TEXT(KV_COMMAND_VERSION);
-	uint32_t version = first->version;
+	char text[32];
+	int len = snprintf(text, sizeof(text), MARK_BEGIN "%u]", version);
 
-	if (upgrade_wait_has_proposed(r, version) || (version == 4 && !may_propose_version_4(r, first->key)))
-		return;
-	if (!consensus_propose(r->consensus, &mark, 1))
+	if (!consensus_propose(r->consensus, &(struct wire_text){ text, (size_t)len }, 1))
 		return;
 	r->upgrade_wait->proposed_epoch = r->view->epoch;
 	r->upgrade_wait->proposed_version = version;
+}
+
+bool upgrade_wait_raise(struct requests *r, uint32_t version, uint64_t since_ns, struct peer_version *outdated)
+{
+	if (consensus_find_outdated(r->consensus, version, poll_ns(r), outdated))
+		return false;
+	if (proposed_version(r) < version && (version == 2 || may_follow_id(r, since_ns)))
+		propose_mark(r, version);
+	return true;
 }
 
 /* --- The class --- */
@@ -162,10 +183,8 @@ static void turn(struct requests *r)
 		return;
 	if (!r->view->leads || cluster_has_version(r->apply, first->version))
 		unrouted_requeue(r, queue);
-	else if (consensus_find_outdated(r->consensus, first->version, poll_ns(r), &outdated))
+	else if (!upgrade_wait_raise(r, first->version, first->key, &outdated))
 		refuse_for(r, first, &outdated);
-	else
-		propose_mark(r, first);
 }
 
 static uint64_t deadline(const struct requests *r)

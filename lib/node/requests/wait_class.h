@@ -22,6 +22,7 @@
 	X(overtaking) \
 	X(protocol_requests) \
 	X(upgrade_wait) \
+	X(outdated) \
 	X(reads) \
 	X(held_reads) \
 	X(read_index) \

@@ -41,7 +41,7 @@ static void start(struct machine *m)
 {
 	machine_init(m);
 	apply(m, json("['version',3,77,0]"));
-	apply(m, KV_COMMAND_VERSION_4);
+	apply(m, "[\"version\",4]");
 	kv_set_time(m->kv, 0);
 }
 
@@ -230,7 +230,7 @@ static void ttl_and_brief_in_an_older_log_stay_without_effect(void **state)
 	assert_reply(apply(&m, json("{'type':'write','key':'b','value':1,'ttl':'soon'}")), "write_ok");
 	assert_reply(apply(&m, json("%s", brief)), "[['w','n',1],['add','n',1,2],['d','x'],['r','n',2]]");
 	assert_int_equal(kv_timers(m.kv), 0);
-	apply(&m, KV_COMMAND_VERSION_4);
+	apply(&m, "[\"version\",4]");
 	assert_reply(apply(&m, json("%s", brief)), "[['add','n',1,2],['r','n',2]]");
 	machine_release(&m);
 }

@@ -95,7 +95,7 @@ static int setup(void **state)
 	machine_init(&t.shrinking);
 	machine_init(&t.control);
 	apply_both(&t, "[\"version\",3,7,0]");
-	apply_both(&t, KV_COMMAND_VERSION_4);
+	apply_both(&t, "[\"version\",4]");
 	*state = &t;
 	return 0;
 }

@@ -377,7 +377,7 @@ static void a_new_segment_repeats_the_records_of_the_older_ones(void **state)
 	(void)state;
 	start();
 	consensus_admits(node.consensus, line_from("n2", "{'type':'append','cluster_id':7,'cluster':5}"), true, true);
-	consensus_record_version_mark(node.consensus, 2);
+	consensus_record_mark(node.consensus, TEXT("[\"version\",2]"));
 	elect("n1");
 	commit(propose(1));
 	settle();

@@ -1,0 +1,44 @@
+#!/usr/bin/env bats
+# The version of a new cluster's store.  upgrade-versions.bats has the tests with earlier releases.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE netfault
+
+# shellcheck disable=SC2154       # node.bash sets them
+load node.bash
+load timeline.bash
+
+setup() {
+	node_setup
+}
+
+teardown() {
+	node_teardown
+}
+
+@test "a new cluster gets its first timer with a member down, after the other members have restarted" {
+	timeline <<-'EOF'
+		2000 n3 {"type":"status"} -> {"store_version":5,"understands":5,"timers":0}
+		3000 net {"type":"crash","node":"n3"}
+		4000 net {"type":"restart","node":"n1"}
+		6000 net {"type":"restart","node":"n2"}
+		8000 n1 {"type":"write","key":"a","value":1,"ttl":500} -> {"type":"write_ok"}
+		8600 n2 {"type":"read","key":"a"} -> {"code":20}
+	EOF
+}
+
+@test "a client cannot send the entry that drops replies" {
+	timeline <<-'EOF'
+		2000 n1 {"type":"drop_replies","keep":0} -> {"code":10}
+		2100 n2 {"type":"drop_replies","keep":0} -> {"code":10}
+	EOF
+}
+
+@test "a node exits with advice when its leader sends the mark of a later release" {
+	local mark='["version",6,4503599627370497,0]' message
+	message='"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0'
+	message+=",\"entries\":[{\"term\":1,\"command\":$mark}]"
+	[ "$NODE" = raft-node ] ||
+		message="\"type\":\"chosen_values\",\"ballot\":[1,\"n2\"],\"from\":1,\"upto\":1,\"values\":[$mark]"
+	run -3 "$NODE" --id n1 --join --data d --lockstep <<<"{\"src\":\"n2\",\"dest\":\"n1\",\"at\":1,\"body\":{$message}}"
+	assert_output --partial "node 'n1' supports versions of the store up to 5, but its cluster has version 6: upgrade this node"
+}
