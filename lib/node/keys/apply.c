@@ -148,6 +148,9 @@ static void apply_request(struct kv *kv, uint64_t index, const struct request *q
 	case REQUEST_TICK:
 		expiry_apply_tick(kv, index, q->body, answer);
 		break;
+	case REQUEST_DROP_REPLIES:
+		drop_replies_apply(kv, index, q->body, answer);
+		break;
 	default:
 		read_request(kv, q, answer);
 		break;

@@ -6,9 +6,10 @@
 
 #include <assert.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-enum { BUCKETS_PER_LINE = 256 };
+enum { BUCKETS_PER_LINE = 256, BUCKET_BYTES = 9 };
 
 /* The low 16 bits of SipHash-2-4 with a key of zeros. */
 static size_t bucket_of(struct wire_text key)
@@ -48,6 +49,11 @@ uint64_t deletions_last(const struct deletions *d, struct wire_text key)
 }
 
 /* --- Snapshots --- */
+
+uint64_t deletions_bytes(const struct deletions *d, uint64_t index)
+{
+	return d->used * (BUCKET_BYTES + (uint64_t)snprintf(NULL, 0, "%ju", (uintmax_t)index));
+}
 
 void deletions_write(const struct deletions *d, struct buf *lines)
 {

@@ -31,6 +31,8 @@ void deletions_record(struct deletions *, struct wire_text key, uint64_t index);
 /* Returns an index after which the key has not been deleted. */
 uint64_t deletions_last(const struct deletions *, struct wire_text key);
 
+/* About how many bytes the buckets take in a snapshot of the state at this index. */
+uint64_t deletions_bytes(const struct deletions *, uint64_t index);
 void deletions_write(const struct deletions *, struct buf *lines);
 /* Loads the array of a line, and sets *newest to its greatest index.  False: it is invalid, and nothing has changed. */
 __attribute__((warn_unused_result))

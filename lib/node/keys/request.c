@@ -37,6 +37,7 @@ static enum request_type request_type(const char *name, size_t len)
 		[REQUEST_DELETE] = { "delete", 6 }, [REQUEST_LIST] = { "list", 4 }, [REQUEST_SESSIONS] = { "sessions", 8 }, [REQUEST_TXN] = { "txn", 3 },
 		[REQUEST_LEASE] = { "lease", 5 }, [REQUEST_KEEP] = { "keep", 4 }, [REQUEST_RELEASE] = { "release", 7 },
 		[REQUEST_EXPIRE] = { "expire", 6 }, [REQUEST_TICK] = { "tick", 4 },
+		[REQUEST_DROP_REPLIES] = { "drop_replies", 12 },
 	};
 	unsigned i;
 
@@ -315,7 +316,7 @@ static const char *take_rare(struct request *q, const struct wire_value *rare, c
 		parse_brief(q, &rare[BRIEF]);
 		return fault;
 	}
-	if (q->type == REQUEST_TICK)
+	if (q->type == REQUEST_TICK || q->type == REQUEST_DROP_REPLIES)
 		return NULL;
 	q->second = q->type != REQUEST_KEEP;
 	if (q->type == REQUEST_LEASE)

@@ -82,11 +82,21 @@ void session_answer(const struct sessions *sessions, const struct session *s, ui
 	buf_add(answer, text.p, text.len);
 }
 
+/* What remains of a dropped reply is at most this long. */
+#define SESSION_DONE SESSION_TOO_LONG ",\"done\":true"
+enum { DROPPED_BYTES = sizeof(SESSION_DONE) };
+
+static size_t droppable_bytes(size_t len)
+{
+	return len > DROPPED_BYTES ? len - DROPPED_BYTES : 0;
+}
+
 static void forget_answer(struct sessions *sessions, struct session *s, size_t place)
 {
 	if (!s->kept || !s->kept[place])
 		return;
 	sessions->kept_bytes -= s->kept[place]->len;
+	sessions->droppable_bytes -= droppable_bytes(s->kept[place]->len);
 	free(s->kept[place]);
 	s->kept[place] = NULL;
 }
@@ -94,7 +104,7 @@ static void forget_answer(struct sessions *sessions, struct session *s, size_t p
 /* Of a long answer to a txn, a session with stamps keeps at least that it was a success. */
 static struct wire_text shortened(const struct session *s, struct wire_text text)
 {
-	static const char ok[] = "\"type\":\"txn_ok\"", done[] = SESSION_TOO_LONG ",\"done\":true";
+	static const char ok[] = "\"type\":\"txn_ok\"", done[] = SESSION_DONE;
 
 	if (s->stamp && text.len > sizeof(done) && !memcmp(text.p, ok, sizeof(ok) - 1))
 		return (struct wire_text){ done, sizeof(done) - 1 };
@@ -118,6 +128,7 @@ static void keep_text(struct sessions *sessions, struct session *s, size_t place
 	memcpy(kept->text, text.p, text.len);
 	s->kept[place] = kept;
 	sessions->kept_bytes += text.len;
+	sessions->droppable_bytes += droppable_bytes(text.len);
 }
 
 /* An answer as it is said or stored; false: it does not begin as they do. */
@@ -310,11 +321,9 @@ struct session *session_use(struct sessions *sessions, uint64_t index, const cha
 	return s;
 }
 
-/* Drops answers longer than `bytes`, the oldest first.  It frees a quarter of the room, so this walk is rare. */
-static void drop_answers(struct sessions *sessions, size_t bytes)
+/* Drops answers longer than `bytes`, the oldest first, until all texts take at most `goal` bytes. */
+static void drop_answers(struct sessions *sessions, size_t bytes, uint64_t goal)
 {
-	uint64_t goal = KV_ANSWERS_BYTES_MAX - KV_ANSWERS_BYTES_MAX / 4;
-
 	for (struct session *s = sessions->oldest; s && sessions->kept_bytes > goal; s = s->newer)
 		for (uint64_t seq = session_first(s); s->kept && seq <= s->seq && sessions->kept_bytes > goal; seq++) {
 			size_t place = seq % KV_ANSWERS_KEPT;
@@ -332,11 +341,21 @@ static void drop_answers(struct sessions *sessions, size_t bytes)
 		}
 }
 
+void sessions_drop_replies(struct sessions *sessions, uint64_t keep)
+{
+	if (KV_ANSWER_SMALL_BYTES > DROPPED_BYTES)
+		drop_answers(sessions, KV_ANSWER_SMALL_BYTES, keep);
+	drop_answers(sessions, DROPPED_BYTES, keep);
+}
+
 void sessions_keep_limits(struct sessions *sessions)
 {
+	/* A quarter of the room is freed, so this walk is rare. */
+	uint64_t goal = KV_ANSWERS_BYTES_MAX - KV_ANSWERS_BYTES_MAX / 4;
+
 	if (sessions->strict && sessions->kept_bytes > KV_ANSWERS_BYTES_MAX) {
-		drop_answers(sessions, KV_ANSWER_SMALL_BYTES);
-		drop_answers(sessions, 0);
+		drop_answers(sessions, KV_ANSWER_SMALL_BYTES, goal);
+		drop_answers(sessions, 0, goal);
 	}
 	while ((sessions->kept_bytes > KV_ANSWERS_BYTES_MAX || sessions->count > KV_SESSIONS_MAX) && evict(sessions))
 		;

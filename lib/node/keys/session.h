@@ -53,6 +53,7 @@ struct sessions {
 	struct session *oldest, *newest;
 	uint64_t count;
 	uint64_t kept_bytes;                    /* of all texts */
+	uint64_t droppable_bytes;               /* the part of those that sessions_drop_replies can free */
 	bool strict;                            /* version 3: stamps count; long answers evict no session */
 	uint64_t stamp, forgotten;              /* the greatest stamp of all sessions, and of those that are gone */
 	const struct session *busy;             /* its request is being applied, so it stays; or NULL */
@@ -85,6 +86,12 @@ int session_order(const struct session *, const struct session *);
 
 /* Those unused for too long before this index go. */
 void sessions_expire(struct sessions *, uint64_t index);
+
+/*
+ * Replaces replies with error 13 until the texts take at most `keep` bytes, or only short ones remain.  Replies longer than
+ * KV_ANSWER_SMALL_BYTES are dropped first, and within each size the oldest.  No session is forgotten.
+ */
+void sessions_drop_replies(struct sessions *, uint64_t keep);
 
 /* The index jumps.  Each session keeps its age. */
 void sessions_jump(struct sessions *, uint64_t from, uint64_t to);

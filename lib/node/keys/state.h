@@ -63,6 +63,7 @@ bool version_load(struct kv *, struct wire_text line, uint64_t *newest);
 /* The machine's answers, one function a type; `index` is that of the command. */
 void list_answer(const struct kv *, const struct request *, struct buf *answer);
 void sessions_answer(const struct kv *, const struct request *, struct buf *answer);
+void drop_replies_apply(struct kv *, uint64_t index, struct wire_text command, struct buf *answer);
 /* All or nothing; the kv is not changed where all operations read. */
 void txn_apply(struct kv *, uint64_t index, const struct request *, struct buf *answer);
 void txn_answer(const struct kv *, const struct request *, struct buf *answer);

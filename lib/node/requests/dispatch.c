@@ -10,6 +10,7 @@
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/lease.h"
 #include "lib/node/requests/read.h"
+#include "lib/node/requests/reply_drop.h"
 #include "lib/node/requests/unrouted.h"
 #include "lib/node/requests/upgrade_wait.h"
 #include "lib/node/requests/write.h"
@@ -20,7 +21,7 @@
 static bool accepts_writes(const struct requests *r)
 {
 	return view_can_propose(r->view) && !storage_is_backlogged(r->storage, write_batch(r).bytes) &&
-	       !space_is_freeing(r->space) &&
+	       !space_is_freeing(r->space) && !reply_drop_is_running(r) &&
 	       storage_last_index(r->storage) < r->view->commit + 2 * (uint64_t)NODE_REQUESTS_MAX;
 }
 

@@ -5,6 +5,7 @@
 #include "lib/node/requests/unrouted.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/reply_drop.h"
 
 #include <stdlib.h>
 
@@ -139,7 +140,7 @@ static void expire(struct requests *r)
 	const char *why = "no leader is known";
 
 	if (r->view->leads)
-		why = space_is_freeing(r->space) ? "the leader is freeing disk space" :
+		why = space_is_freeing(r->space) || reply_drop_is_running(r) ? "the leader is freeing disk space" :
 			"the leader cannot accept writes now";
 	wait_expire(r, &r->unrouted->queue, WIRE_UNAVAILABLE, why);
 }

@@ -23,6 +23,7 @@
 	X(protocol_requests) \
 	X(upgrade_wait) \
 	X(outdated) \
+	X(reply_drop) \
 	X(reads) \
 	X(held_reads) \
 	X(read_index) \

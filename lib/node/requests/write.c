@@ -10,6 +10,7 @@
 #include "lib/base/err.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/progress.h"
+#include "lib/node/requests/reply_drop.h"
 #include "lib/node/requests/unrouted.h"
 
 #include <assert.h>
@@ -43,6 +44,8 @@ enum space_verdict write_admit(struct requests *r, const struct origin *from, si
 
 	if (verdict != SPACE_REFUSE)
 		return verdict;
+	if (reply_drop_start(r, len, grows))
+		return SPACE_WAIT;
 	space_put_refusal(r->space, len, &text);
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
 	buf_release(&text);

@@ -29,13 +29,13 @@ static void take_id(const json_t *command, uint64_t at)
 		found("two clusters have the same id", "%s", shown(command));
 }
 
-/* ["version",3,ID,JUMP] or ["version",4] */
+/* ["version",N,ID,JUMP] or ["version",N] */
 static void take_version(struct state *s, const json_t *command, uint64_t at)
 {
 	uint64_t version = (uint64_t)json_integer_value(json_array_get(command, 1));
 	uint64_t jump = (uint64_t)json_integer_value(json_array_get(command, 3));
 
-	if (version == 4 && s->version < 4)
+	if (version >= 4 && s->version < 4)
 		s->deletions_floor = at + s->offset - 1;
 	if (version > s->version)
 		s->version = (unsigned)version;
@@ -103,6 +103,15 @@ static void take_tick(struct entry *e, uint64_t at)
 	model_tick(e->state, e->command, at, e->answer);
 }
 
+/* model_sessions.c allows for the dropped replies. */
+static void take_drop(struct entry *e, uint64_t at)
+{
+	if (e->state->version < 5 || !has_type(e->answer, "drop_replies_ok"))
+		found("replies are dropped before version 5", "entry %" PRIu64 " gets %s", at, shown(e->answer));
+	if (json_is_true(field(e->command, "deletions")))
+		e->state->deletions_floor = at + e->state->offset;
+}
+
 static void append(struct entry new)
 {
 	uint64_t at = history->top + 1;
@@ -127,6 +136,8 @@ static void append(struct entry new)
 		machine_decide(history, e->command);
 	else if (has_type(e->command, "tick"))
 		take_tick(e, at);
+	else if (has_type(e->command, "drop_replies"))
+		take_drop(e, at);
 	else if (!set.machine && !has_type(e->command, "noop"))
 		take_request(e, at, e[-1].state);
 }

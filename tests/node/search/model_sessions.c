@@ -106,6 +106,15 @@ static int verdict(const struct sessions *s, const json_t *request, const struct
 	return s->seq ? ABORT : FORGOTTEN;
 }
 
+/* The model does not count bytes, so `drop_replies` may have dropped any earlier reply. */
+static bool may_be_dropped(const struct turn *turn, const struct entry *retry)
+{
+	for (const struct entry *e = &history->entry[turn->at]; e < retry; e++)
+		if (has_type(e->command, "drop_replies"))
+			return true;
+	return false;
+}
+
 static bool is_right_refusal(const struct sessions *s, const struct entry *e, const struct state *before,
 			     uint64_t forgotten)
 {
@@ -117,7 +126,7 @@ static bool is_right_refusal(const struct sessions *s, const struct entry *e, co
 		return field(e->command, "stamp") && number_in(e->command, "stamp") <= forgotten;
 	if (code == FORGOTTEN && (s->shaky || seq + WINDOW <= s->seq))
 		return true;
-	if (turn->answer && code == FORGOTTEN && (set.small || set.few_answers))
+	if (turn->answer && code == FORGOTTEN && (set.small || set.few_answers || may_be_dropped(turn, e)))
 		return true;
 	if (turn->answer && same_answer(turn->answer, e->answer))
 		return true;
