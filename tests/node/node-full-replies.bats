@@ -2,6 +2,7 @@
 # Full volumes whose state consists of stored replies.  unit/kv_drop_replies.c covers the entry that drops them.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
 # inputs: $NODE kv netfault
+# shellcheck disable=SC2154 # full-replies.bash sets keys
 
 load volumes.bash
 load full-replies.bash

@@ -156,7 +156,7 @@ mixed() {
 		upgraded) command="bin='$older/bin'; mkdir started-$node-n$id 2>/dev/null || bin='$today'" ;;
 		downgraded) command="bin='$today'; mkdir started-$node 2>/dev/null || bin='$older/bin'" ;;
 		late) command="bin='$older/bin'; ! mkdir started-$node 2>/dev/null || exit" ;;
-		down) command=exit ;;
+		down) command='exit 0' ;;
 		esac
 		command+="; exec \"\$bin/$node\" --data $node-n$id"
 		((id < 4)) || command+=' --join'
