@@ -69,7 +69,7 @@ assert_served() {
 	assert_equal "$(kv get small{1..20})" "$(seq 20)"
 }
 
-# timers_in GROUP: prints the number of timers, or null if the group has never had one.
+# timers_in GROUP: prints the number of timers.
 timers_in() {
 	kv --to "$1" status | jq -s 'max_by(.last_applied).timers'
 }
@@ -253,7 +253,7 @@ $second"
 	run -0 faultline database add n2
 	assert_output ''
 	faultline database remove 0
-	assert_equal "$(timers_in n2)" null
+	assert_equal "$(timers_in n2)" 0
 	assert_served
 }
 

@@ -95,7 +95,7 @@ has_no_keys() {
 	run -0 kv txn '["get","a"]' '["get","b"]' '["is","a","hello"]'
 	assert_line --index 0 "[\"get\",\"a\",$index,\"hello\"]"
 	assert_line --index 1 "[\"get\",\"b\",$index]"
-	assert_equal "$(kv status | jq -c '[.last_index, .timers]')" "[$index,null]"
+	assert_equal "$(kv status | jq -c '[.last_index, .timers]')" "[$index,0]"
 }
 
 @test "txn with absent fails after the key has come and expired" {

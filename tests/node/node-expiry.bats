@@ -159,9 +159,9 @@ crash_all() {
 		34000 n1 {"type":"txn","txn":[["ttl","a",null]]} -> {"type":"txn_ok"}
 		45000 n1 {"type":"status"} -> {"keys":1,"timers":0}
 	EOF
-	# The four entries are the mark, the write, the tick that starts the timer, and one that the followers request.
+	# The three entries are the write, the tick that starts the timer, and one that the followers request.
 	# The last entry is the txn.
-	assert_equal "$(log_growth | xargs)" "0 4 2 1"
+	assert_equal "$(log_growth | xargs)" "0 3 2 1"
 }
 
 @test "a client's tick is refused and not logged" {
@@ -199,39 +199,6 @@ crash_all() {
 	assert_equal "$(log_growth)" 0
 }
 
-@test "a pipelined write does not overtake the write that waits for the mark of version 4" {
-	for id in n1 n2; do
-		timeline <<-EOF
-			2000 $id {"type":"write","key":"a","value":1,"ttl":100} -> {"type":"write_ok"}
-			2000 $id {"type":"write","key":"a","value":2} -> {"type":"write_ok"}
-			2500 $id {"type":"read","key":"a"} -> {"value":2}
-		EOF
-	done
-}
-
-@test "a pipelined read sees the write that waits for the mark of version 4" {
-	for id in n1 n2; do
-		timeline <<-EOF
-			2000 $id {"type":"write","key":"a","value":1,"ttl":1000} -> {"type":"write_ok"}
-			2000 $id {"type":"read","key":"a"} -> {"value":1}
-		EOF
-	done
-}
-
-@test "a timer that waits for a silent member delays a follower's other writes briefly, and only once" {
-	timeline <<-'EOF'
-		2000 net {"type":"crash","node":"*"}
-		2100 net {"type":"restart","node":["n1","n2"]}
-		3000 n1 {"type":"transfer","to":"n1"}
-		4000 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"code":11}
-		4010 n2 {"type":"write","key":"b","value":1}
-		4400 n1 {"type":"read","key":"b"} -> {"value":1}
-		4500 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"code":11}
-		4510 n2 {"type":"write","key":"b","value":2}
-		4520 n1 {"type":"read","key":"b"} -> {"value":2}
-	EOF
-}
-
 @test "the first timer works with a follower or the former leader down" {
 	for id in n3 n1; do
 		timeline <<-EOF
@@ -241,18 +208,6 @@ crash_all() {
 			4500 n2 {"type":"read","key":"a"} -> {"code":20}
 		EOF
 	done
-}
-
-@test "the first timer is refused while a member has been down since the leader's restart" {
-	timeline -- --request-timeout 1s <<-'EOF'
-		2000 net {"type":"crash","node":"*"}
-		2100 net {"type":"restart","node":["n1","n2"]}
-		3500 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"code":11,"text":"node 'n3' is not responding"}
-		3500 n2 {"type":"write","key":"b","value":1} -> {"type":"write_ok"}
-		4500 n2 {"type":"read","key":"a"} -> {"code":20}
-		4500 net {"type":"restart","node":"n3"}
-		5500 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"type":"write_ok"}
-	EOF
 }
 
 @test "a transaction can have 100,000 operations, but not 100,001" {
