@@ -7,6 +7,9 @@
  * A node whose vote waits for the disk therefore sends `flushing` to all members, repeatedly.  The sender and each
  * receiver postpone their next election by one timeout.  With fast disks nothing is sent and no timer changes.
  *
+ * A slow minority must not delay the others.  So a node with a fast disk ignores the notices at first, if the voters that
+ * send none could elect a leader.  Some of those may be down, so it obeys the notices that continue for longer.
+ *
  * A disk that is busy for far longer than usual is hung.  Its node stops sending `flushing`, starts no election, and
  * transfers leadership if it leads.  None of this affects safety: it only delays ticks.
  */
@@ -17,7 +20,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { NOTICES_PER_TIMEOUT = 4, EXCUSED_TIMEOUTS = 3 };
+enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3 };
 
 uint64_t consensus_tick_ns(const struct consensus *c)
 {
@@ -63,9 +66,32 @@ static void postpone_election(struct consensus *c)
 		c->timers.postponed_until_ns = earliest_ns + env_seed_at_now(c->env) % range_ns;
 }
 
+/* Adds the notice to its series.  Returns true if the voters that have sent none are a quorum. */
+static bool note_sender(struct consensus *c, struct wire_text name)
+{
+	struct notice_series *series = &c->timers.received;
+	struct standing standing;
+	uint64_t voters = 0;
+
+	if (!series->last_ns || c->env->now_ns - series->last_ns > IGNORED_TIMEOUTS * c->env->options->election_max_ns)
+		*series = (struct notice_series){ .first_ns = c->env->now_ns };
+	series->last_ns = c->env->now_ns;
+	consensus_standing(c, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++) {
+		voters |= (uint64_t)standing.members.member[i].voter << i;
+		series->senders |= (uint64_t)wire_text_is(name, standing.members.member[i].name) << i;
+	}
+	return consensus_is_quorum(c, voters & ~series->senders, voters);
+}
+
 void timers_receive_flushing(struct consensus *c, const struct wire_line *line)
 {
-	if (consensus_admits(c, line, false, false))
+	const struct node_options *options = c->env->options;
+
+	if (!consensus_admits(c, line, false, false))
+		return;
+	if (!note_sender(c, line->src) || !storage_is_faster_than(c->storage, options->election_min_ns / NOTICES_PER_TIMEOUT) ||
+	    c->env->now_ns - c->timers.received.first_ns >= IGNORED_TIMEOUTS * options->election_max_ns)
 		postpone_election(c);
 }
 

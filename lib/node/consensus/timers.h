@@ -4,7 +4,14 @@
 
 #include "lib/node/consensus/consensus.h"
 
+/* The `flushing` notices that have arrived without a long pause. */
+struct notice_series {
+	uint64_t first_ns, last_ns;
+	uint64_t senders;               /* one bit per position in the configuration */
+};
+
 struct timers {
+	struct notice_series received;
 	uint64_t postponed_until_ns;    /* a node that does not lead has no tick before this time */
 	uint64_t vote_records;          /* the last vote is durable once this many records are */
 	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* the sender that caused the vote; may be a non-member */

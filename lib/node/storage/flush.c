@@ -165,6 +165,11 @@ uint64_t storage_busy_since_ns(const struct storage *s)
 
 /* --- Slow disks --- */
 
+bool storage_is_faster_than(const struct storage *s, uint64_t ns)
+{
+	return s->last_flush_ns < ns && (s->job == JOB_NONE || s->env->now_ns - s->job_started_ns < ns);
+}
+
 bool storage_is_hung(const struct storage *s)
 {
 	uint64_t busy_ns = s->env->now_ns - s->job_started_ns;

@@ -134,6 +134,8 @@ uint64_t storage_busy_since_ns(const struct storage *);
 
 /* --- Slow disks --- */
 
+/* True if neither the last flush nor the running job has taken this long. */
+bool storage_is_faster_than(const struct storage *, uint64_t ns);
 /* True if the worker has been busy for far longer than a flush usually takes. */
 bool storage_is_hung(const struct storage *);
 /* True if a leader must delay new writes.  `batch_bytes` counts those that it has accepted and not appended yet. */

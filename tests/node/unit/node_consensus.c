@@ -289,11 +289,41 @@ static void expect_election_postponed(void)
 	assert_in_range(consensus_tick_ns(node.consensus) - node.env.now_ns, ELECTION_MIN_NS, ELECTION_MAX_NS);
 }
 
-static void a_flushing_peer_of_this_cluster_postpones_the_election(void **state)
+static void receive_flushing(const char *peer)
+{
+	consensus_receive_notice(node.consensus, line_from(peer, "{'type':'flushing','cluster_id':7}"));
+}
+
+static void a_flushing_minority_postpones_the_election_only_after_three_timeouts(void **state)
+{
+	(void)state;
+	start_before_tick("");
+	for (int i = 0; i < 3; i++) {
+		receive_flushing("n2");
+		assert_int_equal(consensus_tick_ns(node.consensus), view->tick_ns);
+		pass_time(ELECTION_MAX_NS);
+	}
+	receive_flushing("n2");
+	expect_election_postponed();
+}
+
+static void a_node_with_a_slow_disk_obeys_the_first_notice(void **state)
 {
 	(void)state;
 	start_before_tick("");
 	append_entry(write_of(1));
+	turn();
+	pass_time(ELECTION_MIN_NS);
+	receive_flushing("n2");
+	expect_election_postponed();
+}
+
+static void a_flushing_majority_of_this_cluster_postpones_the_election(void **state)
+{
+	(void)state;
+	start_before_tick("");
+	append_entry(write_of(1));
+	receive_flushing("n3");
 	consensus_receive_notice(node.consensus, line_from("n2", "{'type':'flushing','cluster_id':9}"));
 	assert_int_equal(consensus_tick_ns(node.consensus), view->tick_ns);
 	consensus_receive_notice(node.consensus, line_from("n2", "{'type':'flushing','cluster_id':7}"));
@@ -431,7 +461,9 @@ int main(void)
 		NODE_TEST(a_new_cluster_serves_only_after_its_id_is_committed),
 		NODE_TEST(messages_that_are_not_the_protocols_are_left_to_the_caller),
 		NODE_TEST(a_member_is_outdated_until_it_states_its_version),
-		NODE_TEST(a_flushing_peer_of_this_cluster_postpones_the_election),
+		NODE_TEST(a_flushing_minority_postpones_the_election_only_after_three_timeouts),
+		NODE_TEST(a_node_with_a_slow_disk_obeys_the_first_notice),
+		NODE_TEST(a_flushing_majority_of_this_cluster_postpones_the_election),
 		NODE_TEST(the_ticks_of_a_leader_are_never_postponed),
 		NODE_TEST(a_node_notifies_its_peers_while_its_vote_waits_for_the_disk),
 		NODE_TEST(a_node_with_a_hung_disk_starts_no_election_and_delays_none),
