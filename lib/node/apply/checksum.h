@@ -1,5 +1,5 @@
 /*
- * checksum: detects replicas that have applied different entries, whatever the cause.
+ * checksum: detects replicas that have applied different entries, whatever the cause.  It does not cover the resulting state.
  *
  * The checksum at an index is the sum of the hashes of all entries after `base`, up to that index.  A snapshot's header
  * stores it.  About once a second, each node adds its checksum to the next message for each peer:
