@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ARGUMENTS_MAX = 3, FLOOD_BYTES = 10000 };
+enum { ARGUMENTS_MAX = 3 };
 
 static void wake(struct node *n)
 {
@@ -155,22 +155,24 @@ static void hint(struct node *n, const uint64_t *arg, int unused)
 	}
 }
 
-static void send_large(void *arg)
-{
-	static const char *fields;
+enum { FLOOD, OVERWRITES, LARGE_REPLIES, REGISTER_READS };
 
-	if (!fields)
-		fields = text_of(",\"command\":0,\"key\":\"flood\",\"value\":\"%*s\"", FLOOD_BYTES, "");
-	if (!world.ending)
-		call_own(arg, set.machine ? "apply" : "write", fields);
+static void load(struct node *n, const uint64_t *arg, int kind)
+{
+	if (kind == FLOOD)
+		load_flood(n, arg[0] * MS, arg[1]);
+	else if (kind == OVERWRITES)
+		load_overwrite(n, arg[0] * MS, arg[1], arg[2]);
+	else if (kind == LARGE_REPLIES)
+		load_large_replies(n, arg[0] * MS, arg[1]);
+	else
+		load_read_register(n, arg[0] * MS, arg[1]);
 }
 
-static void flood(struct node *n, const uint64_t *arg, int unused)
+static void store_register(struct node *n, const uint64_t *arg, int unused)
 {
 	(void)unused;
-	world.flood_bytes += arg[1] * FLOOD_BYTES;
-	for (uint64_t i = 0; i < arg[1]; i++)
-		after(arg[0] * MS * i / arg[1], send_large, n);
+	load_store_register(n, arg[0]);
 }
 
 static void set_quorums(struct node *n, const uint64_t *arg, int unused)
@@ -238,7 +240,13 @@ static const struct verb {
 	/* The nodes that hear that this one is down. */
 	{ "peer-down", hint, 0 },
 	/* Milliseconds, and the number of large writes in that time. */
-	{ "flood", flood, 0 },
+	{ "flood", load, FLOOD },
+	/* The same, and the size of the values, which replace those of a few keys. */
+	{ "overwrite", load, OVERWRITES },
+	/* Milliseconds, and the number of requests in that time that return one of those values, or the large register. */
+	{ "fetch-values", load, LARGE_REPLIES }, { "read-register", load, REGISTER_READS },
+	/* The size of the large register's value. */
+	{ "store-register", store_register, 0 },
 	/* Milliseconds until the node starts again, and its --quorum1 and --quorum2 then. */
 	{ "set-quorums", set_quorums, 0 },
 	/* Microseconds for which the other initial members, which are emptied, reach this one now and then. */

@@ -38,6 +38,13 @@ bool bandwidth_is_limited(const struct node *from, const struct node *to)
 	return set.rate_kbit || queue_of(from, to)->throttled_ns > world.now_ns;
 }
 
+bool bandwidth_is_free(const struct node *from, const struct node *to, uint64_t since_ns)
+{
+	const struct queue *q = queue_of(from, to);
+
+	return !set.rate_kbit && MAX(q->throttled_ns, q->empty_ns) <= since_ns;
+}
+
 uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint64_t bytes, uint64_t ready_ns)
 {
 	struct queue *q = queue_of(from, to);

@@ -275,6 +275,7 @@ void call_answered(struct node *n, const char *line, size_t len)
 		c->high = history->commit > history->top ? history->commit : history->top;
 		c->reign = c->reign == n->reign ? c->reign : 0;
 		quorums_note_reply(c);
+		progress_note_reply(c);
 		judge_reply(c);
 	}
 }

@@ -32,11 +32,17 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_expiry", "expiry txn", "watches leases many_keys snapshots knobs backups restore crashes clocks churn" },
 	{ "on_ticks", "expiry cuts aimed", "paxos transfers holds pauses probes bursts" },
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
-	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed" },
+	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed outgrown" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
 	{ "on_links", "fragments slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
 	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers roles" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
+	{ "on_minority", "minority overwrites small_volumes stalls throttles",
+	  "large_replies large_register small_budget outgrown" },
+	{ "on_budgets", "minority large_replies small_budget crashes throttles",
+	  "small_volumes stalls pauses cuts full_disks wipes members" },
+	{ "on_register_space", "paxos large_register full_disks progress",
+	  "small_volumes stalls throttles snapshots" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
 
@@ -160,11 +166,24 @@ static void draw_features(void)
 			with.in_memory = with.machine = false;
 	/* The bulk load has the real limits, and only the links may slow it down. */
 	if (with.bulk)
-		with.small = with.floods = with.knobs = with.few_waiting = with.many_keys = with.slow_disk = with.far =
+		with.small_budget = with.minority = with.overwrites = with.large_replies = with.large_register =
+			with.outgrown = with.small = with.floods = with.knobs = with.few_waiting = with.many_keys = with.slow_disk = with.far =
 			with.machine = with.in_memory = with.quorums = with.other_quorums = with.grid =
 			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = false;
+	/* The nodes outside the minority stay healthy. */
+	if (with.minority)
+		with.loss = with.late = with.slow_links = with.slow_disk = with.few_waiting = with.floods = with.early =
+			with.machine = with.in_memory = with.restore = with.anew = with.rivals = with.long_run =
+			with.timers = with.far = with.absent = false;
 	if (!with.paxos)
-		with.quorums = with.grid = with.roles = with.registers = with.other_quorums = false;
+		with.quorums = with.grid = with.roles = with.registers = with.large_register = with.other_quorums = false;
+	with.progress |= with.minority;
+	/* A full queue of requests refuses writes, and a bad command stops all programs. */
+	with.progress &= !with.few_waiting && !with.machine && !with.in_memory;
+	with.overwrites |= with.large_replies;
+	/* Tiny fragments of large values would take most of the search's time. */
+	with.fragments &= !(with.overwrites || with.large_register || with.outgrown) || forced_on.fragments;
+	with.many_keys &= !with.outgrown;
 	if (with.machine)
 		with.txn = with.leases = with.watches = with.needs = with.merges = with.same_text = with.expiry = false;
 	else
@@ -202,7 +221,7 @@ static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
 		with.absent ? DRAW(3, 3, 4, 5) : with.roles && !with.bulk ? DRAW(2, 3, 3, 4, 5) :
-		with.rollbacks || with.bulk ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+		with.rollbacks || with.bulk || with.minority ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
 	uint64_t special = one_of_first(first + spare);
 	uint64_t voteless = with.roles && !with.bulk && draw_chance(50) ? special : 0;
@@ -268,6 +287,10 @@ static void draw_surroundings(void)
 			  with.rollbacks;
 	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
+	/* The check of progress needs a healthy quorum for longer than its limit. */
+	if (with.progress && !with.long_run)
+		length_ms = with.minority ? DRAW(7000, 12000) : 6000;
+	put("progress", with.progress);
 	put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);
 	put("delay_us", DRAW(50, 1000, 3000, 5000, 12000));
 	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
@@ -281,8 +304,9 @@ static void draw_surroundings(void)
 	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
-	put("volume_kb", with.small_volumes ? DRAW(192, 256, 384) : 0);
+	put("volume_kb", with.small_volumes ? with.overwrites ? DRAW(320, 384) : DRAW(192, 256, 384) : 0);
 	put("fills_last", with.full_disks && draw_chance(50));
+	put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
 	put("expiry", with.expiry);
@@ -343,9 +367,11 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_options();
 	draw_surroundings();
 	draw_links();
+	if (with.small_budget)
+		buf_printf(plan, "knob LINK_LANE_BYTES %" PRIu64 "\n", DRAW(16, 32, 64) << 10);
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
-	if (with.full_disks || with.small_volumes)
+	if (with.full_disks || with.small_volumes || with.outgrown)
 		buf_printf(plan, "knob DISK_MARGIN_BYTES %" PRIu64 "\nknob DISK_PLENTY_BYTES %" PRIu64 "\n",
 			   DRAW(32, 32, 64) << 10, DRAW(1, 256) << 20);
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES, SPACE, SEGMENT,
-	     COPY, ROLLBACK, RATE };
+	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS };
 
 static const struct fault {
 	const bool *feature;
@@ -41,11 +41,20 @@ static const struct fault {
 	{ &with.deletions, "delete-segment", SEGMENT, 2, false }, { &with.deletions, "replace-segment", SEGMENT, 2, false },
 	{ &with.deletions, "delete-snapshot", SEGMENT, 1, false },
 	{ &with.rollbacks, "copy-directory", COPY, 8, true }, { &with.rollbacks, "roll-back", ROLLBACK, 8, true },
+	{ &with.overwrites, "overwrite", WRITES, 8, false }, { &with.large_replies, "fetch-values", REPLIES, 6, false },
+	{ &with.large_register, "store-register", REGISTER, 1, false }, { &with.large_register, "read-register", READS, 4, false },
 };
 
 enum { FAULTS = sizeof(faults) / sizeof(*faults) };
+enum { LOADS_MAX = 4 };                 /* per run, because each takes much processor time */
+enum { LASTING_MS = 5000 };             /* time for a load, and then more than the limit of progress.c */
 
 static nodeset aimed_at, last_victims;
+static nodeset minority;                /* with that feature, the faults hit only these nodes */
+static unsigned loads_drawn;
+static uint64_t undisturbed_ns;         /* no fault is aimed before this time */
+static bool lasts;                      /* the latest fault lasts for LASTING_MS, and the next one waits */
+static bool has_values, has_register;   /* the large ones were sent */
 static bool flooded;                    /* once is enough: a flood takes long */
 static const char *next_action;         /* the second half of a fault */
 
@@ -59,7 +68,7 @@ uint64_t draw_aim(nodeset nodes, uint64_t type, bool rare)
 		rest_ms = DRAW(30, 150, 150) * (with.long_run ? 8 : 1);
 		percent = DRAW(10, 30, 90);
 	}
-	if (!with.aimed || !rare || random_below(&dice, 3) || world.now_ns < rested_ns || draw_below(100) >= percent)
+	if (!with.aimed || world.now_ns < undisturbed_ns || !rare || random_below(&dice, 3) || world.now_ns < rested_ns || draw_below(100) >= percent)
 		return NEVER;
 	rested_ns = world.now_ns + rest_ms * MS;
 	for (aimed_at = 0; !aimed_at;)
@@ -91,6 +100,18 @@ static nodeset draw_victim(void)
 	return victim;
 }
 
+/* It is drawn at the first fault, so that it can include the leader. */
+static nodeset draw_from_minority(bool spreads)
+{
+	nodeset victims = 0;
+
+	while (count_of(minority) < (set.first > 2 ? (set.first - 1) / 2 : 1))
+		minority |= draw_chance(50) ? draw_victim() : 1U << draw_below(set.first);
+	for (nodeset among = minority | (draw_chance(25) ? world.all & ~world.first : 0); !victims;)
+		victims = among & 1U << draw_below(NODES);
+	return spreads && draw_chance(50) ? victims | minority : victims;
+}
+
 static nodeset bare_majority(void)
 {
 	nodeset nodes = 0;
@@ -110,6 +131,11 @@ static void put_nodes(struct buf *action, nodeset nodes)
 	}
 }
 
+static bool is_load(enum shape shape)
+{
+	return shape == WRITES || shape == REPLIES || shape == REGISTER || shape == READS;
+}
+
 static unsigned weight_of(const struct fault *f)
 {
 	static unsigned factor[FAULTS];
@@ -125,6 +151,15 @@ static unsigned weight_of(const struct fault *f)
 		return 0;
 	/* A rival ends the run. */
 	if (f->shape == CONTACT && world.now_ns < set.length_ms * MS / 2)
+		return 0;
+	if ((with.minority && !history->top) || (f->shape == SPACE && with.large_register && !has_register))
+		return 0;
+	/* A large value is stored early, because other actions read it. */
+	if ((f->shape == WRITES && !has_values) || (f->shape == REGISTER && !has_register))
+		return history->top ? 1000 : 0;
+	if ((f->shape == REPLIES && !has_values) || (f->shape == READS && !has_register))
+		return 0;
+	if (is_load(f->shape) && loads_drawn >= (f->shape == WRITES ? LOADS_MAX / 2 : LOADS_MAX))
 		return 0;
 	if (f->shape == COPY)
 		return rollback_copies(0) == world.all ? 1 : 100;
@@ -147,6 +182,34 @@ static const struct fault *draw_kind(void)
 	return chosen;
 }
 
+/* With the small limits, a value has to fit into the reply to a transaction. */
+static uint64_t value_bytes(void)
+{
+	return with.small ? 3000 : 10000;
+}
+
+static int first_of_majority(void)
+{
+	return __builtin_ffs((int)~minority);
+}
+
+static void put_load(struct buf *action, enum shape shape)
+{
+	uint64_t ms = DRAW(500, 1000, 2000);
+
+	if (shape == WRITES)
+		buf_printf(action, " %" PRIu64 " %" PRIu64 " %" PRIu64, ms, has_values ? DRAW(10, 30) : 4, value_bytes());
+	else if (shape == REPLIES)
+		buf_printf(action, " %" PRIu64 " %" PRIu64, DRAW(0, 0, ms), DRAW(15, 30));
+	else if (shape == REGISTER)
+		buf_printf(action, " %" PRIu64, with.small ? DRAW(3000, 6000) : DRAW(20000, 40000));
+	else
+		buf_printf(action, " %" PRIu64 " %" PRIu64, ms, DRAW(4, 12));
+	loads_drawn++;
+	has_values |= shape == WRITES;
+	has_register |= shape == REGISTER;
+}
+
 static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 {
 	uint64_t ms = 1 + draw_below(DRAW(10, 100, 400, 400, 1000, 2000) * (with.long_run ? DRAW(1, 10) : 1));
@@ -155,9 +218,11 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	/* A node that is away until the faults end misses whole changes of members and all snapshots. */
 	if (with.outages && count_of(victims) == 1 && draw_chance(15))
 		ms = set.length_ms;
+	if (lasts)
+		ms = LASTING_MS + draw_below(2000);
 	/* The segments that a node has prepared hide a short lack of space. */
 	if (shape == SPACE)
-		ms *= DRAW(1, 4, 16);
+		ms = ms * DRAW(1, 4, 16) + (has_register ? 1000 : 0);
 	if (shape == HINT)
 		put_nodes(action, others);
 	else if (shape == FLOOD)
@@ -173,7 +238,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	if (shape == OTHERS || shape == RATE)
 		put_nodes(action, others ? others : victims);
 	if (shape == RATE)
-		buf_printf(action, " %" PRIu64, 16 * draw_scale(1024));
+		buf_printf(action, " %" PRIu64, 16 * draw_scale(lasts ? 32 : 1024));
 	if (shape == QUORUMS) {
 		uint64_t two = 1 + draw_below(set.first);
 
@@ -216,6 +281,15 @@ static const char *draw_sequel(enum shape shape, nodeset victims)
 	/* The intact nodes mostly win the next election, unless they are away. */
 	if (shape == ROLLBACK && draw_chance(80))
 		return isolation_of(world.all & ~victims);
+	if (shape == SPACE && has_register && loads_drawn++ < 2 * LOADS_MAX)
+		return text_of("read-register n%d 1000 10", __builtin_ffs((int)draw_victim()));
+	/* The replies are still on their way to the node. */
+	if (shape == REPLIES && lasts)
+		return text_of("%s n%d %d", draw_chance(50) ? "crash" : "pause", __builtin_ffs((int)victims), LASTING_MS);
+	/* The log grows by more than a small volume holds. */
+	if (lasts && has_values && draw_chance(80))
+		return text_of("overwrite n%d 1000 %" PRIu64 " %" PRIu64, first_of_majority(),
+			       (set.volume_kb ? set.volume_kb << 10 : 100000) / value_bytes(), value_bytes());
 	/* The usual requests would take long to use up a reserve. */
 	if (shape == SPACE && draw_chance(25))
 		return text_of("flood n%d 300 %" PRIu64, __builtin_ffs((int)draw_victim()), 4 + draw_below(8));
@@ -236,7 +310,7 @@ uint64_t draw_fault(struct buf *action)
 	nodeset victims = draw_victim();
 
 	if (!pace_ms)
-		pace_ms = DRAW(80, 200, 400, 800) * (with.long_run ? 8 : 1) + set.disk_us / 1000;
+		pace_ms = (with.minority ? 200 : DRAW(80, 200, 400, 800)) * (with.long_run ? 8 : 1) + set.disk_us / 1000;
 	if (next_action) {
 		buf_puts(action, next_action);
 		next_action = NULL;
@@ -249,13 +323,27 @@ uint64_t draw_fault(struct buf *action)
 			victims = world.all;
 		if (f->shape == ROLLBACK && draw_chance(70))
 			victims = bare_majority();
+		if (with.minority && (!is_load(f->shape) || (f->shape == REPLIES && draw_chance(70))))
+			victims = draw_from_minority(f->spreads);
+		else if (with.minority && victims & ~(world.first & ~minority))
+			victims = 1U << (first_of_majority() - 1);
+		lasts = with.minority && victims & minority && draw_chance(70);
 		last_victims = victims;
 		buf_puts(action, f->verb);
 		put_nodes(action, victims);
-		put_arguments(action, f->shape, victims);
+		if (is_load(f->shape))
+			put_load(action, f->shape);
+		else
+			put_arguments(action, f->shape, victims);
 		next_action = draw_sequel(f->shape, victims);
 		if (next_action)
-			return 0;
+			return f->shape == REPLIES ? 1000 * (set.batch_us + draw_below(2 * set.delay_us)) : 0;
+	}
+	/* Another fault of the same node would mostly hide this one. */
+	if (lasts) {
+		lasts = false;
+		undisturbed_ns = world.now_ns + (draw_chance(80) ? LASTING_MS : draw_below(LASTING_MS)) * MS;
+		return undisturbed_ns - world.now_ns;
 	}
 	/* The same nodes are hit again while they recover. */
 	if (with.relapses && f && !aimed_at && draw_chance(35)) {

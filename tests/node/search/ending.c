@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-enum { PROBES_MAX = 32 };
+enum { PROBES_MAX = 32, LARGE_KEYS = 32, LARGE_BYTES = 10000 };
 
 static const uint64_t LOOK_NS = 25 * MS;
 
@@ -48,6 +48,8 @@ static const struct probe full_probes[] = {
 static struct probe probes[NODES][PROBES_MAX];
 static const char *waiting;             /* what a stage still waits for */
 static bool loads;
+static struct node *outgrown;           /* the follower with a small volume */
+static uint64_t deleted_at;             /* the entry after which the state fits that volume again */
 
 static nodeset healthy(void)
 {
@@ -456,6 +458,53 @@ static bool survives_full_disks(void)
 	return reach(all_requests_work) && reach(have_caught_up);
 }
 
+static bool first_probe_works(void)
+{
+	waiting = "no leader";
+	return leader() && has_worked(probes[0], leader());
+}
+
+/* Sends this request for each large key in turn. */
+static bool change_large_keys(const char *type, const char *fields)
+{
+	for (unsigned key = 0; key < LARGE_KEYS; key++) {
+		probes[0][0] = (struct probe){ .type = type, .fields = text_of(",\"key\":\"bulk%u\"%s", key, fields) };
+		if (!reach(first_probe_works))
+			return false;
+	}
+	return true;
+}
+
+static bool has_returned(void)
+{
+	waiting = "a follower does not return when the state fits its volume again";
+	return outgrown->applied >= deleted_at && !outgrown->lost;
+}
+
+/* Large keys outgrow the volume of one follower, and are deleted again. The volume keeps its size. */
+static bool outgrown_follower_returns(void)
+{
+	nodeset able = healthy() & whole_nodes() & latest()->voters & ~set.far;
+
+	EACH_NODE(n, able)
+		if (!n->report.leads && is_quorum(latest()->voters, able & ~n->bit) && operator_may_lose(n))
+			outgrown = n;
+	if (!outgrown)
+		return true;
+	tell("THE STATE OUTGROWS %s", outgrown->name);
+	space_limit_to_state(outgrown);
+	if (!change_large_keys("write", text_of(",\"value\":\"%*s\"", LARGE_BYTES, "")) || !change_large_keys("delete", ""))
+		return false;
+	tell("THE STATE FITS AGAIN");
+	deleted_at = history->top;
+	if (set.outgrown == 2)
+		operator_wipe(outgrown, 0);
+	if (!reach(has_returned))
+		return false;
+	outgrown->full_ns = 0;
+	return reach(have_caught_up);
+}
+
 static void judge_programs(void)
 {
 	run_for(200 * MS + 300000 * set.program_us);
@@ -507,6 +556,8 @@ bool ending(void)
 	loads = false;
 	if (!reached || !reach(keys_have_expired) || !reach(all_requests_work) || !reach(leases_have_ended) ||
 	    !reach(a_new_key_expires) || !reach(have_caught_up))
+		return false;
+	if (set.outgrown && !set.machine && !set.in_memory && !outgrown_follower_returns())
 		return false;
 	if (set.fills_last && !set.machine && !set.in_memory && !survives_full_disks())
 		return false;

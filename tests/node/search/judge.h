@@ -12,6 +12,7 @@
 enum { KEYS_MAX = 64, LEASES_MAX = 16, NO_KEY = -1 };
 enum { TIMEOUT = 0, UNSUPPORTED = 10, UNAVAILABLE = 11, MALFORMED = 12, FORGOTTEN = 13, ABORT = 14, MISSING = 20,
        UNEQUAL = 22, NO_ERROR = -1 };
+enum { REGISTER_VALUES_MAX = 1 << 14 };
 enum { GET_REMAINING = 4 };             /* the position of MS in ["get",KEY,INDEX,VALUE,MS] */
 enum { SHORT_TTL_MS_MAX = 5000 };       /* the end of a run waits for timers up to this length */
 
@@ -102,6 +103,7 @@ struct call {
 	unsigned reign;                 /* of its node, if that was the leader all the time */
 	nodeset heard;                  /* the nodes that have had a say in the reply */
 	bool writes, too_long;
+	bool measures_progress;         /* see progress.c */
 	bool transferred;               /* a leader has started the transfer that it requests */
 	struct call *first;             /* of the requests for one backup */
 	struct buf backup;
@@ -230,7 +232,8 @@ bool call_is_open(const struct call *);
 /* The checks that need the whole history of the current cluster. */
 void calls_settle(void);
 
-/* --- space.c, rollback.c --- */
+/* --- progress.c, space.c, rollback.c --- */
+void progress_note_reply(const struct call *);
 bool space_is_refusal(const json_t *reply);
 void space_judge_refusal(const struct call *);
 void rollback_answered(struct node *, const json_t *reply, const char *client);

@@ -7,15 +7,13 @@
 
 #include <stdlib.h>
 
-enum { VALUES_MAX = 1 << 14 };
-
 /* Number 0 is null. */
 static struct value {
 	json_t *json;
 	unsigned parent;
 	unsigned sent, refused, won;    /* requests that want it */
 	uint64_t seen_ns;
-} values[VALUES_MAX];
+} values[REGISTER_VALUES_MAX];
 
 struct reg {
 	struct reg *next;
@@ -43,7 +41,7 @@ static struct reg *reg_of(const char *name)
 
 static unsigned number_of(const json_t *value)
 {
-	return (unsigned)strtoul(string_of(value), NULL, 10) % VALUES_MAX;
+	return (unsigned)strtoul(string_of(value), NULL, 10) % REGISTER_VALUES_MAX;
 }
 
 static bool leads_to(unsigned earlier, unsigned later)
@@ -115,7 +113,7 @@ static bool may_differ(const struct call *c, const struct reg *r, unsigned from)
 {
 	if (floor_at(r, c->sent_ns) != from || json_array_size(r->proposals) || history->former)
 		return true;
-	for (unsigned i = from + 1; i < VALUES_MAX; i++)
+	for (unsigned i = from + 1; i < REGISTER_VALUES_MAX; i++)
 		if (values[i].parent == from && values[i].sent > values[i].refused)
 			return true;
 	return false;
@@ -170,7 +168,7 @@ void registers_judge_backup(const json_t *records, uint64_t sent_ns)
 
 void registers_begin(const json_t *records)
 {
-	for (unsigned i = 0; i < VALUES_MAX; i++)
+	for (unsigned i = 0; i < REGISTER_VALUES_MAX; i++)
 		values[i].seen_ns = values[i].won = values[i].refused = 0;
 	for (struct reg *r = regs; r; r = r->next) {
 		const json_t *record = field(records, r->name);

@@ -285,6 +285,13 @@ void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds)
 		}
 }
 
+bool network_is_healthy(const struct node *from, const struct node *to, uint64_t since_ns)
+{
+	const struct link *link = &links[from - world.node][to - world.node];
+
+	return !set.loss && !set.late && MAX(link->cut_ns, link->held_ns) <= since_ns && bandwidth_is_free(from, to, since_ns);
+}
+
 void quiet_for(uint64_t ns)
 {
 	if (world.quiet_ns == NEVER)

@@ -118,7 +118,7 @@ static void add_number(struct arguments *a, const char *option, uint64_t value, 
 		add(a, option, text_of("%" PRIu64 "%s", value, unit));
 }
 
-static const char *names_of(nodeset nodes, const char *quote)
+const char *names_of(nodeset nodes, const char *quote)
 {
 	const char *text = "";
 

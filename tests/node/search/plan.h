@@ -58,6 +58,7 @@
 	X(fast, 0)                      /* the set whose clocks run a tenth faster, and are set anew at each start */ \
 	X(power, 0)                     /* nodes keep a journal for power failures */ \
 	X(volume_kb, 0)                 /* the space for each node's files until the faults end */ \
+	X(progress, 0)                  /* small writes must succeed during the faults: see progress.c */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
 	X(down_leader, 0)               /* the leader is the first of them */ \
@@ -65,6 +66,7 @@
 	X(down_cut, 0)                  /* they run, but 1: hear nothing, 2: are not heard */ \
 	X(down_full, 0)                 /* they run, but their disks are full */ \
 	X(fills_last, 0)                /* the last stage fills all disks */ \
+	X(outgrown, 0)                  /* the keys outgrow a follower's volume for a while; 2: it is then wiped */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
 	X(expiry, 0)                    /* a key gets a timer in the end */ \
 	X(churn, 0)                     /* leaders keep changing while the last leases and timers end; 2: quickly */ \
@@ -110,7 +112,9 @@ const char *plan_take(void);
 	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
 	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35) \
 	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
-	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35)
+	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35) \
+	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
+	X(outgrown, 5)
 
 struct features {
 #define X(name, percent) bool name;

@@ -331,6 +331,8 @@ static void take_message(struct node *n, struct node *to, const char *line, size
 	if (head) {
 		judge_incarnation(n, head);
 		note_hello(n, to, head);
+		if (!strncmp(type_in(head), "flushing\"", strlen("flushing\"")))
+			progress_note_flushing(n);
 	}
 	if (head && head != line)
 		network_aim(n, to, head);

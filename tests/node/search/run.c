@@ -157,6 +157,7 @@ void run(const char *plan, uint64_t seed, struct outcome *result)
 	plan_read(draws ? outcome->plan : plan);
 	world.dice = set.seed;
 	operator_begin();
+	progress_begin();
 	storm();
 	if (world.rolled_back)
 		rollback_end();

@@ -49,14 +49,17 @@ bool space_may_lack(void)
 static bool is_surprised(const struct node *n)
 {
 	return world.now_ns < MAX(n->filled_ns, n->stalled_ns) + 20 * MS + 3000 * set.disk_us &&
-	       n->report.log_bytes > n->safe_bytes;
+	       n->report.log_bytes + world.register_bytes > n->safe_bytes;
 }
 
 /* A node needs some room to set up a new directory, to start, and to flush its last records when it is told to stop. */
 bool space_excuses_exit(const struct node *n, const char *errors)
 {
-	if (!n->order.usable_bytes || !strstr(errors, "No space left"))
+	if (!strstr(errors, "No space left"))
 		return false;
+	/* The failure of a write is reported with a delay, in which the space may have returned. */
+	if (!n->order.usable_bytes)
+		return n->filled_ns && is_surprised(n);
 	return !n->flushed || n->starts_full || n->may_end || is_surprised(n);
 }
 
@@ -74,35 +77,71 @@ static size_t state_bytes(const struct state *state)
 	return bytes;
 }
 
-/* An upper bound: the largest set of keys so far, plus all requests that are open or may be in a session or register. */
-static size_t largest_state_bytes(void)
+/* Of the current cluster, and of the former ones as far as they were measured. */
+static size_t largest_keys_bytes(void)
 {
-	size_t most = 0;
+	static const struct history *counted;
+	static uint64_t next;
+	static size_t most;
 
-	for (const struct history *h = history; h; h = h->former)
-		for (uint64_t at = 1; at <= h->top; at++)
-			most = h->entry[at].state->changed ? MAX(most, state_bytes(h->entry[at].state)) : most;
+	if (counted != history)
+		next = 1;
+	for (counted = history; next <= history->top; next++)
+		most = history->entry[next].state->changed ? MAX(most, state_bytes(history->entry[next].state)) : most;
+	return most;
+}
+
+/* The requests of the large register are not counted. It needs four times its size, and its request twice. */
+static bool may_be_in_register(const struct call *c)
+{
+	return field(c->request, "instance") && strcmp(string_of(field(c->request, "instance")), "large");
+}
+
+/*
+ * An upper bound: the largest set of keys so far, plus all requests that may be in a session or register.
+ * `with_unapplied` adds the requests that have no entry.
+ */
+static size_t largest_state_bytes(bool with_unapplied)
+{
+	size_t most = largest_keys_bytes();
+
 	for (size_t i = 0; i < call_count; i++) {
 		const struct call *c = calls[i];
 
-		if (!c->entry || field(c->request, "session"))
+		if ((with_unapplied && !c->entry) || may_be_in_register(c) || field(c->request, "session"))
 			most += json_dumpb(c->request, NULL, 0, 0) + RECORD_BYTES;
 		if (field(c->request, "session"))
 			most += c->entry ? json_dumpb(c->reply, NULL, 0, 0) : plan_knob("KV_ANSWER_BYTES_MAX", 64 << 10);
 	}
-	return most;
+	return most + 2 * world.register_bytes;
 }
 
 /* The sizing rule: a volume needs three times the state plus a constant. */
+static uint64_t volume_for(uint64_t state_bytes)
+{
+	return 3 * state_bytes + SEGMENTS * (set.segment_kb << 10) + MARGINS * plan_knob("DISK_MARGIN_BYTES", 4 << 20);
+}
+
 static bool has_always_had_room(void)
 {
-	uint64_t constant = SEGMENTS * (set.segment_kb << 10) + MARGINS * plan_knob("DISK_MARGIN_BYTES", 4 << 20);
 	static bool is_outgrown;
 
 	if (world.lacked_space || !set.volume_kb)
 		return !world.lacked_space;
-	is_outgrown = is_outgrown || set.machine || 3 * largest_state_bytes() + constant > set.volume_kb << 10;
+	is_outgrown = is_outgrown || set.machine || volume_for(largest_state_bytes(true)) > set.volume_kb << 10;
 	return !is_outgrown;
+}
+
+void space_limit_to_state(struct node *n)
+{
+	space_fill(n, NEVER, volume_for(largest_state_bytes(false)));
+}
+
+bool space_has_room(const struct node *n, uint64_t since_ns)
+{
+	if (n->full_ns > since_ns)
+		return false;
+	return !set.volume_kb || (!set.machine && volume_for(largest_state_bytes(false)) <= set.volume_kb << 10);
 }
 
 void space_judge_refusal(const struct call *c)

@@ -87,6 +87,7 @@ struct world {
 	uint64_t joined;                /* messages that have arrived in fragments */
 	uint64_t expiries;              /* keys that ticks have deleted */
 	uint64_t flood_bytes;           /* of all floods; a slow link may still have to carry them in the end */
+	uint64_t register_bytes;        /* of the large register of load.c */
 	uint64_t epoch;                 /* the highest that a node has reported */
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
@@ -152,6 +153,8 @@ void network_aim(const struct node *from, const struct node *to, const char *hea
 void network_greet(struct node *);
 /* Lines are lost, or with `holds` kept back, for this time. */
 void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds);
+/* True if the link has had no fault and no limit since this time. */
+bool network_is_healthy(const struct node *from, const struct node *to, uint64_t since_ns);
 /* Ends all faults, and allows no new ones for this time. */
 void quiet_for(uint64_t ns);
 
@@ -159,6 +162,8 @@ void quiet_for(uint64_t ns);
 /* How long a link of this rate takes to send the bytes. A rate of 0 is unlimited. */
 uint64_t bandwidth_time_ns(uint64_t bytes, uint64_t kbit);
 bool bandwidth_is_limited(const struct node *from, const struct node *to);
+/* True if the link has had no limit and no queue since this time. */
+bool bandwidth_is_free(const struct node *from, const struct node *to, uint64_t since_ns);
 /* Returns when a line that is ready at `ready_ns` has left its sender, or NEVER if the queue is full. */
 uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint64_t bytes, uint64_t ready_ns);
 /* The links have another rate for this time. */
@@ -198,6 +203,8 @@ bool is_quorum(nodeset voters, nodeset good);
 void operator_set_quorums(struct node *, struct quorums);
 nodeset whole_nodes(void);
 nodeset running_nodes(void);
+/* The names with commas between them, each enclosed in `quote`. */
+const char *names_of(nodeset, const char *quote);
 uint64_t request_timeout_ns(void);
 /* TO_PAXOS: the new cluster uses Paxos. SAME_BACKUP: that of the last restore, not the newest one. */
 enum restore { AS_BEFORE, TO_PAXOS, SAME_BACKUP };
@@ -241,11 +248,15 @@ bool directory_has_dropped(const struct node *, const char *segment);
 /* --- space.c --- */
 /* For this time, another program takes all the free space of the node's volume but `left_bytes`. */
 void space_fill(struct node *, uint64_t ns, uint64_t left_bytes);
+/* From now on, the node has only the free space that the sizing rule requires for the state so far. */
+void space_limit_to_state(struct node *);
 /* For the node's order. */
 uint64_t space_usable_bytes(const struct node *);
 void space_note_start(struct node *);
 /* False if every disk has had plenty of room so far. */
 bool space_may_lack(void);
+/* True if the volume has met the sizing rule since this time. */
+bool space_has_room(const struct node *, uint64_t since_ns);
 bool space_excuses_exit(const struct node *, const char *errors);
 
 /* --- deletion.c --- */
@@ -277,6 +288,17 @@ void rival_note(struct node *, const struct report *);
 
 /* --- actions.c --- */
 void act(const char *action);
+
+/* --- load.c: `count` requests reach the node, evenly spread over `ns` --- */
+void load_flood(struct node *, uint64_t ns, uint64_t count);
+void load_overwrite(struct node *, uint64_t ns, uint64_t count, uint64_t bytes);
+void load_large_replies(struct node *, uint64_t ns, uint64_t count);
+void load_store_register(struct node *, uint64_t bytes);
+void load_read_register(struct node *, uint64_t ns, uint64_t count);
+
+/* --- progress.c --- */
+void progress_begin(void);
+void progress_note_flushing(const struct node *);
 
 /* --- bulk.c --- */
 void bulk_stage(void);
