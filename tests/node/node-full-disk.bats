@@ -1,15 +1,17 @@
 #!/usr/bin/env bats
 # Clusters on small volumes, which their own data or another program fills.  NODE names the tool that the nodes are.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
-# inputs: $NODE kv netfault
+# inputs: $NODE kv netfault tests/fixtures/kill/fault.c
 
 load volumes.bash
+load ../lib/sample.bash
 
 setup() {
 	volumes_setup
 }
 
 teardown() {
+	rm -f hung-*
 	volumes_teardown
 }
 
@@ -64,6 +66,25 @@ overwrite() {
 	overwrite 120 20
 	kv wait caught-up
 	run ! grep 'low on disk space\|abandoned' log
+	assert_no_exit
+}
+
+@test "a follower whose disk hangs does not keep the leader from freeing its log, and catches up afterwards" {
+	fault=$(built_fixture "${bin%/bin}" fixtures/kill/fault.so) || skip "tests/fixtures/kill/fault.c is not built"
+	cat >hanging <<-END
+		#!/bin/sh
+		ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$fault FAULTLINE_FAULT=hang:hung-\${2%/d} exec $NODE "\$@"
+	END
+	chmod +x hanging
+	echo ./hanging >program
+	start_on 6m 6m 6m
+	kv transfer n1
+	overwrite 20 20
+	touch hung-n3
+	overwrite 60 20
+	rm hung-n3
+	kv wait caught-up
+	grep -q "node 'n3'.*snapshot installed" log
 	assert_no_exit
 }
 
