@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# File systems that delete slowly, copy on write, or lose the pages of a failed flush.
+# File systems that write or delete slowly, copy on write, or lose the pages of a failed flush.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
-# inputs: $NODE kv netfault simtime tests/fixtures/kill/blocks.c
+# inputs: $NODE kv kvload netfault simtime tests/fixtures/kill/blocks.c
 
 # shellcheck disable=SC2154     # set by node.bash
 load node.bash
@@ -105,6 +105,19 @@ assert_serves_deletes_and_restarts() {
 	kv --to n1 put last 1
 	rm hold-deletions
 	eventually holds_no_deleted_file
+}
+
+@test "snapshot and backup requests succeed under load although a snapshot takes longer than the request timeout" {
+	start_preloaded 1 --request-timeout 1s
+	for i in {1..30}; do
+		kv put "k$i" --from value
+	done
+	kvload --think 20ms --mix write=1 --keys 1 --time 1h >/dev/null 3>&- &
+	children+=($!)
+	touch slow-snapshots
+	kv --to n1 snapshot
+	kv --to n1 backup saved
+	assert_equal "$(grep -c '{"key":"k' saved)" 30
 }
 
 @test "a full volume that copies on write serves deletes from the reserve, also after a restart" {

@@ -77,6 +77,8 @@ static uint64_t progress(struct requests *r, const struct waiting *w)
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t delivered_ns;
 
+	if (kind_of(w) == ADMIN_SNAPSHOT)
+		return apply_snapshot_status(r->apply).progress_ns;
 	if (kind_of(w) == ADMIN_LEAVE && w->key & PROPOSED)
 		return progress_of_log(r);
 	if (kind_of(w) != ADMIN_JOIN || !r->view->leads)

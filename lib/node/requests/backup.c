@@ -361,6 +361,13 @@ static void turn(struct requests *r)
 		drop(r, least_read(r->backups));
 }
 
+/* A retry would need a newer snapshot.  Under load, one that takes longer than the timeout would satisfy no request. */
+static uint64_t progress(struct requests *r, const struct waiting *w)
+{
+	(void)w;
+	return apply_snapshot_status(r->apply).progress_ns;
+}
+
 static void expire(struct requests *r)
 {
 	wait_expire(r, &r->backups->queue, WIRE_UNAVAILABLE, "timed out waiting for the backup's snapshot");
@@ -368,5 +375,5 @@ static void expire(struct requests *r)
 
 const struct wait_class backups_class = {
 	.open = open_class, .close = close_class,
-	.receive = receive, .resume = resume, .turn = turn, .deadline = deadline, .expire = expire,
+	.receive = receive, .resume = resume, .turn = turn, .deadline = deadline, .expire = expire, .progress = progress,
 };
