@@ -224,6 +224,7 @@ more_holders_than() {
 	from aa330d5f
 	echo '{"at":"0s","type":"isolate","node":"n1","for":"9s"}' >plan
 	for node in raft-node paxos-node; do
+		simulate "$older/bin/$node" 3 </dev/null
 		# shellcheck disable=SC2059     # a format
 		{
 			printf "$write" 1 | simulate "$node" 3
