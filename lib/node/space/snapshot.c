@@ -6,7 +6,7 @@
 #define RETRY_LEAST_NS (1000 * MS)
 #define RETRY_MOST_NS (30000 * MS)
 
-/* A retry waits for the space that was lacking, unless the keys have shrunk.  Nor does it wait for ever. */
+/* A retry waits for the space that was lacking, unless the keys have shrunk.  That wait doubles with each failure. */
 bool space_may_retry(const struct space *s)
 {
 	uint64_t now_ns = s->env->now_ns;
@@ -14,7 +14,7 @@ bool space_may_retry(const struct space *s)
 
 	if (apply_keys(s->apply) && !s->lacks_snapshot)
 		room = MIN(room, s->measured.needed + s->measured.margin / 4);
-	return now_ns >= s->retry_ns && (space_snapshot_room(s) >= room || now_ns >= s->retry_ns + RETRY_MOST_NS);
+	return now_ns >= s->retry_ns && (space_snapshot_room(s) >= room || now_ns >= s->retry_ns + s->retry_wait_ns);
 }
 
 /* Another snapshot than the abandoned one may be smaller. */
@@ -63,6 +63,7 @@ void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bo
 	if (estimate && apply_keys(s->apply) && (complete || bytes > estimate))
 		s->excess = MAX((int64_t)(bytes - estimate), 0);
 	s->retry_ns = complete ? 0 : s->env->now_ns + RETRY_LEAST_NS;
+	s->retry_wait_ns = complete ? 0 : MIN(MAX(2 * s->retry_wait_ns, RETRY_LEAST_NS), RETRY_MOST_NS);
 	s->retry_free = complete ? 0 : bytes + (uint64_t)s->measured.margin / 4;
 	s->lacks_snapshot = !complete && !estimate;
 	/* The entries that did not fit may be part of a received snapshot. */

@@ -69,7 +69,7 @@ struct space {
 
 	/* snapshot.c */
 	int64_t excess;                 /* by how much the last snapshot was larger than estimated */
-	uint64_t retry_ns, retry_free;  /* after an abandoned snapshot: see space_may_retry */
+	uint64_t retry_ns, retry_free, retry_wait_ns;   /* after an abandoned snapshot: see space_may_retry */
 	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
 	uint64_t lacks_since;           /* the applied index at that time */
 	uint64_t offered_index;         /* of the last snapshot of which a chunk was let through */

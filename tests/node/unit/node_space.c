@@ -364,6 +364,19 @@ static void an_abandoned_snapshot_is_retried_after_a_pause(void **state)
 	assert_true(space_snapshot_fits(node.space));
 }
 
+static void the_wait_for_more_room_after_an_abandoned_snapshot_doubles(void **state)
+{
+	(void)state;
+	start("n2");
+	for (uint64_t wait = 1; wait <= 4; wait *= 2) {
+		space_snapshot_ended(node.space, 0, TOTAL, false);
+		pass_time((1 + wait) * SECOND - 1);
+		assert_false(space_snapshot_fits(node.space));
+		pass_time(1);
+		assert_true(space_snapshot_fits(node.space));
+	}
+}
+
 static void a_follower_that_abandons_a_received_snapshot_is_stalled(void **state)
 {
 	(void)state;
@@ -403,6 +416,7 @@ int main(void)
 		NODE_TEST(a_low_leader_stays_if_no_quorum_has_more_room),
 		NODE_TEST(a_snapshot_fits_only_if_there_is_room_for_the_whole_state),
 		NODE_TEST(an_abandoned_snapshot_is_retried_after_a_pause),
+		NODE_TEST(the_wait_for_more_room_after_an_abandoned_snapshot_doubles),
 		NODE_TEST(a_follower_that_abandons_a_received_snapshot_is_stalled),
 	};
 
