@@ -38,7 +38,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers roles" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
 	{ "on_minority", "minority overwrites small_volumes stalls throttles",
-	  "large_replies large_register small_budget outgrown" },
+	  "large_replies large_register outgrown" },
 	{ "on_budgets", "minority large_replies small_budget crashes throttles",
 	  "small_volumes stalls pauses cuts full_disks wipes members" },
 	{ "on_register_space", "paxos large_register full_disks progress",
@@ -177,6 +177,9 @@ static void draw_features(void)
 			with.timers = with.far = with.absent = false;
 	if (!with.paxos)
 		with.quorums = with.grid = with.roles = with.registers = with.large_register = with.other_quorums = false;
+	/* The search knows only a generous bound for the size of such a state, by which no small volume has room. */
+	if (with.minority && with.small_volumes)
+		with.sessions = with.merges = with.few_sessions = with.few_answers = with.big = with.registers = false;
 	with.progress |= with.minority;
 	/* A full queue of requests refuses writes, and a bad command stops all programs. */
 	with.progress &= !with.few_waiting && !with.machine && !with.in_memory;
@@ -304,7 +307,7 @@ static void draw_surroundings(void)
 	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
-	put("volume_kb", with.small_volumes ? with.overwrites ? DRAW(320, 384) : DRAW(192, 256, 384) : 0);
+	put("volume_kb", with.small_volumes ? with.overwrites || with.large_register ? (with.large_register ? 640 : 448) : DRAW(192, 256, 384) : 0);
 	put("fills_last", with.full_disks && draw_chance(50));
 	put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
 	put("any_loss", with.any_loss);
@@ -373,7 +376,7 @@ void draw_settings(uint64_t seed, struct buf *text)
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
 	if (with.full_disks || with.small_volumes || with.outgrown)
 		buf_printf(plan, "knob DISK_MARGIN_BYTES %" PRIu64 "\nknob DISK_PLENTY_BYTES %" PRIu64 "\n",
-			   DRAW(32, 32, 64) << 10, DRAW(1, 256) << 20);
+			   (with.overwrites || with.large_register ? 32 : DRAW(32, 32, 64)) << 10, DRAW(1, 256) << 20);
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
 		uint64_t value = draw_chance(knobs[i].feature == &with.knobs ? 50 : 70) ?
 			DRAW(knobs[i].one, knobs[i].other) : 0;

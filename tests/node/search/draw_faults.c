@@ -106,8 +106,8 @@ static nodeset draw_from_minority(bool spreads)
 	nodeset victims = 0;
 
 	while (count_of(minority) < (set.first > 2 ? (set.first - 1) / 2 : 1))
-		minority |= draw_chance(50) ? draw_victim() : 1U << draw_below(set.first);
-	for (nodeset among = minority | (draw_chance(25) ? world.all & ~world.first : 0); !victims;)
+		minority |= draw_chance(25) ? draw_victim() : 1U << draw_below(set.first);
+	for (nodeset among = minority | (draw_chance(20) ? world.all & ~world.first : 0); !victims;)
 		victims = among & 1U << draw_below(NODES);
 	return spreads && draw_chance(50) ? victims | minority : victims;
 }
@@ -136,6 +136,15 @@ static bool is_load(enum shape shape)
 	return shape == WRITES || shape == REPLIES || shape == REGISTER || shape == READS;
 }
 
+static bool strains_limit(const struct fault *f)
+{
+	if (f->shape == SPACE)
+		return has_register && loads_drawn < LOADS_MAX;
+	if (f->shape == REPLIES)
+		return with.minority && with.small_budget && loads_drawn < LOADS_MAX;
+	return with.minority && with.small_volumes && has_values && f->feature == &with.stalls;
+}
+
 static unsigned weight_of(const struct fault *f)
 {
 	static unsigned factor[FAULTS];
@@ -156,9 +165,12 @@ static unsigned weight_of(const struct fault *f)
 		return 0;
 	/* A large value is stored early, because other actions read it. */
 	if ((f->shape == WRITES && !has_values) || (f->shape == REGISTER && !has_register))
-		return history->top ? 1000 : 0;
+		return history->top ? 100000 : 0;
 	if ((f->shape == REPLIES && !has_values) || (f->shape == READS && !has_register))
 		return 0;
+	/* A run has time for only one or two lasting faults, so it favours those that strain its limits. */
+	if (!undisturbed_ns && strains_limit(f))
+		return 2000;
 	if (is_load(f->shape) && loads_drawn >= (f->shape == WRITES ? LOADS_MAX / 2 : LOADS_MAX))
 		return 0;
 	if (f->shape == COPY)
@@ -195,12 +207,12 @@ static int first_of_majority(void)
 
 static void put_load(struct buf *action, enum shape shape)
 {
-	uint64_t ms = DRAW(500, 1000, 2000);
+	uint64_t ms = shape == WRITES && !has_values ? 0 : DRAW(500, 1000, 2000);
 
 	if (shape == WRITES)
 		buf_printf(action, " %" PRIu64 " %" PRIu64 " %" PRIu64, ms, has_values ? DRAW(10, 30) : 4, value_bytes());
 	else if (shape == REPLIES)
-		buf_printf(action, " %" PRIu64 " %" PRIu64, DRAW(0, 0, ms), DRAW(15, 30));
+		buf_printf(action, " %" PRIu64 " %" PRIu64, DRAW(0, 0, 0, ms), DRAW(15, 30));
 	else if (shape == REGISTER)
 		buf_printf(action, " %" PRIu64, with.small ? DRAW(3000, 6000) : DRAW(20000, 40000));
 	else
@@ -287,9 +299,9 @@ static const char *draw_sequel(enum shape shape, nodeset victims)
 	if (shape == REPLIES && lasts)
 		return text_of("%s n%d %d", draw_chance(50) ? "crash" : "pause", __builtin_ffs((int)victims), LASTING_MS);
 	/* The log grows by more than a small volume holds. */
-	if (lasts && has_values && draw_chance(80))
+	if (lasts && has_values)
 		return text_of("overwrite n%d 1000 %" PRIu64 " %" PRIu64, first_of_majority(),
-			       (set.volume_kb ? set.volume_kb << 10 : 100000) / value_bytes(), value_bytes());
+			       (set.volume_kb ? 1250 * set.volume_kb : 100000) / value_bytes(), value_bytes());
 	/* The usual requests would take long to use up a reserve. */
 	if (shape == SPACE && draw_chance(25))
 		return text_of("flood n%d 300 %" PRIu64, __builtin_ffs((int)draw_victim()), 4 + draw_below(8));
@@ -323,11 +335,11 @@ uint64_t draw_fault(struct buf *action)
 			victims = world.all;
 		if (f->shape == ROLLBACK && draw_chance(70))
 			victims = bare_majority();
-		if (with.minority && (!is_load(f->shape) || (f->shape == REPLIES && draw_chance(70))))
+		if (with.minority && (!is_load(f->shape) || (f->shape == REPLIES && draw_chance(85))))
 			victims = draw_from_minority(f->spreads);
 		else if (with.minority && victims & ~(world.first & ~minority))
 			victims = 1U << (first_of_majority() - 1);
-		lasts = with.minority && victims & minority && draw_chance(70);
+		lasts = with.minority && victims & minority && draw_chance(85);
 		last_victims = victims;
 		buf_puts(action, f->verb);
 		put_nodes(action, victims);
