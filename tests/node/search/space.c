@@ -80,13 +80,12 @@ static size_t state_bytes(const struct state *state)
 /* Of the current cluster, and of the former ones as far as they were measured. */
 static size_t largest_keys_bytes(void)
 {
-	static const struct history *counted;
-	static uint64_t next;
+	static uint64_t began_ns, next = 1;
 	static size_t most;
 
-	if (counted != history)
+	if (began_ns != history->began_ns)
 		next = 1;
-	for (counted = history; next <= history->top; next++)
+	for (began_ns = history->began_ns; next <= history->top; next++)
 		most = history->entry[next].state->changed ? MAX(most, state_bytes(history->entry[next].state)) : most;
 	return most;
 }
