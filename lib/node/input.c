@@ -153,16 +153,20 @@ static void handle_while_loading(struct node *node, const struct wire_line *line
 /* Reads the fields that any message of a peer can carry, if the sender belongs to this cluster. */
 static void read_common_fields(struct node *node, const struct wire_line *line)
 {
-	enum { CHECKSUM, STATE_ROOM, DISPENSABLE = SPACE_FIELDS, FIELDS };
+	enum { CHECKSUM, STATE_ROOM, BACKLOG = SPACE_FIELDS - 1, DISPENSABLE, FIELDS };
 	struct wire_value field[FIELDS];
+	bool has_room_fields;
 
 	wire_line_body(WIRE_NAMES("checksum", SPACE_FIELD_NAMES), line, field);
-	if ((!field[CHECKSUM].kind && !field[STATE_ROOM].kind && !field[DISPENSABLE].kind && !space_has_reports(node->space)) ||
+	has_room_fields = field[STATE_ROOM].kind || field[BACKLOG].kind || field[DISPENSABLE].kind;
+	if ((!field[CHECKSUM].kind && !has_room_fields && !space_has_reports(node->space)) ||
 	    !consensus_is_same_cluster(node->consensus, line))
 		return;
 	if (!view_is_founding(consensus_view(node->consensus)))
 		apply_compare_checksum(node->apply, line->src, &field[CHECKSUM]);
-	space_note_room(node->space, line->src, &field[STATE_ROOM]);
+	/* The reply to a request, such as `status`, never has those fields. */
+	if (line->in_reply_to.kind == WIRE_ABSENT)
+		space_note_room(node->space, line->src, &field[STATE_ROOM]);
 }
 
 static struct origin origin_of(const struct node *node, struct wire_text src, struct wire_text msg_id)

@@ -126,9 +126,9 @@ bool node_register_fits(struct node *node, size_t bytes)
 	return space_register_fits(node->space, bytes);
 }
 
-bool node_admit_register(struct node *node, size_t bytes)
+bool node_admit_register(struct node *node, size_t bytes, bool grows)
 {
-	return space_admit_register(node->space, bytes);
+	return space_admit_register(node->space, bytes, grows);
 }
 
 bool node_may_move_register(const struct node *node, struct store_pos record, size_t bytes)

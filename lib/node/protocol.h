@@ -88,6 +88,7 @@ struct standing {
 	uint64_t match[MEMBERS_MAX];    /* of a leader's followers: what each has, plus 1; 0: it is none */
 	/* Where `match` is set: the follower has every entry up to `complete`, and last replied at `heard_ns`. */
 	uint64_t complete[MEMBERS_MAX], heard_ns[MEMBERS_MAX];
+	uint64_t backlog[MEMBERS_MAX];  /* roughly the bytes of the entries after `complete`; UINT64_MAX: it needs a snapshot */
 };
 
 /* The records of Paxos registers that are still needed.  All zeros: there is none. */
@@ -96,6 +97,11 @@ struct registers_extent {
 	uint64_t largest_bytes;         /* no record is larger */
 	uint64_t oldest_bytes;
 	struct store_pos oldest;
+};
+
+struct request_cost {
+	size_t bytes;
+	bool grows;                     /* it may make the stored data larger */
 };
 
 struct protocol {
@@ -107,8 +113,8 @@ struct protocol {
 	 * request's number, now or later.  The last is NULL.
 	 */
 	const char *own_requests[3];
-	/* NULL, or how many bytes such a request will log here if nothing has to be repeated. */
-	size_t (*own_request_bytes)(void *, struct wire_text type, struct wire_text body);
+	/* NULL, or what such a request will log here if nothing has to be repeated. */
+	struct request_cost (*own_request_cost)(void *, struct wire_text type, struct wire_text body);
 
 	/* --- Start: open, load what is on the disk, EVENT_START.  load_* return NULL, or why the record is none of ours. --- */
 	/* The first configuration; of no members: a joiner.  NULL and *why: it cannot be. */
@@ -251,7 +257,7 @@ struct wire_text node_entry(struct node *, uint64_t index);
 /* May the driver append this much for its own purposes?  See space/space.h, also for the next three. */
 bool node_log_fits(const struct node *, size_t bytes);
 bool node_register_fits(struct node *, size_t bytes);
-bool node_admit_register(struct node *, size_t bytes);
+bool node_admit_register(struct node *, size_t bytes, bool grows);
 bool node_may_move_register(const struct node *, struct store_pos record, size_t bytes);
 
 /*

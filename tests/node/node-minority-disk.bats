@@ -119,11 +119,31 @@ assert_n3_has_returned() {
 	echo '{"at":"6s","type":"crash","node":"n2"}' >plan
 	{
 		overwrites 4100 20 24 24 100000
-		deletes 8000 24
-		writes 10000 100 5 n1 10
-	} | simulate 12000 --delay 1ms --plan plan
+		deletes 10000 24
+		writes 12000 100 5 n1 10
+	} | simulate 14000 --delay 1ms --plan plan
 	grep -q "node 'n3' is low on disk space" log
 	assert_all_writes_succeed
+	assert_n3_has_returned
+}
+
+@test "a follower keeps its room for a snapshot during an outage of another, if the backlog does not fit anyway" {
+	volumes 512m 512m 3m
+	echo '{"at":"7s","type":"pause","node":"n2","for":"5s"}' >plan
+	{
+		overwrites 4100 20 60 60 100000
+		writes 7100 500 9 n1 10 | sed 's/"writer"/"refused"/'
+		deletes 14000 55
+	} | simulate 20000 --delay 1ms --plan plan
+	assert_n3_has_returned
+}
+
+@test "a follower that stays outgrown for a long time returns" {
+	volumes 512m 512m 4m
+	{
+		overwrites 4100 200 60 60 100000
+		deletes 25000 47
+	} | simulate 31000 --delay 1ms
 	assert_n3_has_returned
 }
 
@@ -176,6 +196,31 @@ assert_no_node_exits() {
 	assert_equal "$(grep -c change_ok replies)" 41
 	assert_all_writes_succeed
 	assert_no_node_exits
+	assert_n3_has_returned
+}
+
+@test "a cluster that registers have filled is freed by changing them to smaller values" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	volumes 8m 8m 8m
+	value=$(head -c 300000 /dev/zero | tr '\0' x)
+	{
+		for i in {1..20}; do register $((4000 + 50 * i)) "r$i" 300000; done
+		for i in {1..8}; do request $((6000 + 100 * i)) n1 '"type":"change","instance":"r'"$i"'","from":"'"$value"'","to":0'; done
+		writes 8000 100 5 n1 250000
+	} | simulate 9000 --delay 1ms
+	grep -q 'disk full' replies
+	assert_equal "$(grep -c '"change_ok".*"value":0,' replies)" 8
+	assert_all_writes_succeed
+}
+
+@test "a follower with registers returns after the keys have outgrown its volume" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	volumes 512m 512m 4m
+	{
+		for i in {1..10}; do register $((4000 + 5 * i)) "r$i" 50000; done
+		overwrites 4100 20 60 60 100000
+		deletes 7000 57
+	} | simulate 14000 --delay 1ms
 	assert_n3_has_returned
 }
 

@@ -405,6 +405,8 @@ bool paxos_would_read(const struct paxos *, uint64_t now_ns);
 paxos_slot paxos_chosen_upto(const struct paxos *);
 paxos_slot paxos_first_slot(const struct paxos *);
 paxos_slot paxos_last_slot(const struct paxos *);               /* of those without a gap */
+/* Roughly the bytes of the values after this slot.  UINT64_MAX if some of them are compacted. */
+uint64_t paxos_bytes_after(const struct paxos *, paxos_slot);
 paxos_slot paxos_snapshot_index(const struct paxos *);
 /* Of a slot from first_slot on; round 0 where nothing is accepted. */
 struct paxos_ballot paxos_ballot_at(const struct paxos *, paxos_slot);

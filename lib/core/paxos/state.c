@@ -40,6 +40,13 @@ paxos_slot paxos_last_slot(const struct paxos *c)
 	return c->slots.in_order;
 }
 
+uint64_t paxos_bytes_after(const struct paxos *c, paxos_slot slot)
+{
+	if (slot >= c->slots.in_order)
+		return 0;
+	return slot + 1 < c->slots.first ? UINT64_MAX : paxos_slots_bytes(&c->slots, slot + 1, c->slots.in_order);
+}
+
 paxos_slot paxos_snapshot_index(const struct paxos *c)
 {
 	return c->snapshot.index;

@@ -486,6 +486,13 @@ raft_index raft_last_index(const struct raft *r)
 	return r->log.last;
 }
 
+uint64_t raft_bytes_after(const struct raft *r, raft_index index)
+{
+	if (index >= r->log.last)
+		return 0;
+	return index + 1 < r->log.first ? UINT64_MAX : raft_log_bytes(&r->log, index + 1, r->log.last);
+}
+
 raft_index raft_snapshot_index(const struct raft *r)
 {
 	return r->snapshot.index;

@@ -269,6 +269,8 @@ bool raft_would_read(const struct raft *, uint64_t now_ns);
 raft_index raft_commit_index(const struct raft *);
 raft_index raft_first_index(const struct raft *);       /* last_index + 1 where the log is empty */
 raft_index raft_last_index(const struct raft *);
+/* Roughly the bytes of the entries after this index.  UINT64_MAX if some of them are compacted. */
+uint64_t raft_bytes_after(const struct raft *, raft_index);
 raft_index raft_snapshot_index(const struct raft *);
 /* Of an entry from first_index - 1 to last_index. */
 raft_term raft_term_at(const struct raft *, raft_index);

@@ -211,9 +211,11 @@ struct registers_extent consensus_registers(const struct consensus *c)
 	return c->protocol->registers ? c->protocol->registers(c->driver) : (struct registers_extent){ 0 };
 }
 
-size_t consensus_own_request_bytes(const struct consensus *c, struct wire_text type, struct wire_text body)
+struct request_cost consensus_own_request_cost(const struct consensus *c, struct wire_text type, struct wire_text body)
 {
-	return c->protocol->own_request_bytes ? c->protocol->own_request_bytes(c->driver, type, body) : body.len;
+	if (!c->protocol->own_request_cost)
+		return (struct request_cost){ .bytes = body.len, .grows = true };
+	return c->protocol->own_request_cost(c->driver, type, body);
 }
 
 bool consensus_export_state(struct consensus *c, uint64_t before_ns, struct buf *records)

@@ -174,8 +174,8 @@ bool consensus_put_snapshot_header(const struct consensus *, uint64_t index, str
 /* The oldest record, entries apart, that the protocol still needs.  Segment 0: it needs none. */
 struct store_pos consensus_oldest_record(const struct consensus *);
 struct registers_extent consensus_registers(const struct consensus *);
-/* How many bytes one of the protocol's own requests will log. */
-size_t consensus_own_request_bytes(const struct consensus *, struct wire_text type, struct wire_text body);
+/* What one of the protocol's own requests will log. */
+struct request_cost consensus_own_request_cost(const struct consensus *, struct wire_text type, struct wire_text body);
 /*
  * Appends the records of the state that the protocol keeps outside the entries (Paxos registers), including all that
  * was acknowledged before `before_ns`.  With 0, only this node's copy is used.  False: call again in a later turn.

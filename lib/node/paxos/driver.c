@@ -481,7 +481,7 @@ const struct protocol paxos_protocol = {
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
 	.record_end = ",\"reserved\":0}", .load_commit = paxos_driver_load_commit,
 	.alone = paxos_driver_alone, .same_cluster = same_cluster,
-	.beside = paxos_driver_beside, .own_request_bytes = paxos_driver_request_bytes, .registers = paxos_driver_registers,
+	.beside = paxos_driver_beside, .own_request_cost = paxos_driver_request_cost, .registers = paxos_driver_registers,
 	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
 	.stays_learner = stays_learner, .members = paxos_driver_members, .standing = paxos_driver_standing,
 };

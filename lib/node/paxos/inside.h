@@ -158,7 +158,7 @@ bool paxos_driver_has_room(struct paxos_driver *, const struct paxos_message *);
 size_t paxos_register_bytes(const char *instance, size_t value_len);
 /* How many of the proposals, oldest first, have room for their next record. */
 size_t paxos_driver_proposals_that_fit(struct paxos_driver *);
-size_t paxos_driver_request_bytes(void *, struct wire_text type, struct wire_text body);
+struct request_cost paxos_driver_request_cost(void *, struct wire_text type, struct wire_text body);
 struct registers_extent paxos_driver_registers(void *);
 
 /* --- paxos/send.c --- */

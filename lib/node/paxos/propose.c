@@ -283,7 +283,7 @@ static bool has_room_to_accept(struct paxos_driver *d, const struct proposal *p)
 {
 	size_t bytes = paxos_register_bytes(p->instance, paxos_driver_proposal_text(p).len);
 
-	if (node_admit_register(d->node, p->change ? bytes : 2 * bytes))
+	if (node_admit_register(d->node, p->change ? bytes : 2 * bytes, false))
 		return true;
 	refuse_for_room(d, p);
 	return false;

@@ -60,6 +60,9 @@ static size_t register_bytes(const struct paxos_driver *d, const struct paxos_me
 {
 	const struct reg *r = regs_find(&d->regs, m->instance);
 
+	/* A repeated or outdated message logs nothing. */
+	if (r && m->type != PAXOS_CHOSEN && paxos_ballot_cmp(&m->ballot, m->type == PAXOS_PREPARE ? &r->promised : &r->accepted) <= 0)
+		return 0;
 	if (m->type == PAXOS_PREPARE)
 		return update_bytes(d, m->instance, 0);
 	if (m->type != PAXOS_ACCEPT && m->type != PAXOS_CHOSEN)
@@ -94,8 +97,10 @@ bool paxos_driver_has_room(struct paxos_driver *d, const struct paxos_message *m
 
 	/* A page with a round is for a backup, and is not logged. */
 	if (m->instance || (m->type == PAXOS_SYNC_OK && !m->round)) {
+		bool grows = !m->instance || received_len(d, 0) > current_len(d, m->instance);
+
 		bytes = m->instance ? register_bytes(d, m) : page_bytes(d, m);
-		return !bytes || node_admit_register(d->node, bytes);
+		return !bytes || node_admit_register(d->node, bytes, grows);
 	}
 	bytes = m->type == PAXOS_PROMISE || m->type == PAXOS_ACCEPT ? gap_bytes(d, m) : 0;
 	return !bytes || node_log_fits(d->node, bytes);
@@ -104,7 +109,7 @@ bool paxos_driver_has_room(struct paxos_driver *d, const struct paxos_message *m
 /* --- Requests --- */
 
 /* A promise with the current value, an acceptance, and for `propose` the record that the value is chosen. */
-size_t paxos_driver_request_bytes(void *driver, struct wire_text type, struct wire_text body)
+struct request_cost paxos_driver_request_cost(void *driver, struct wire_text type, struct wire_text body)
 {
 	enum { INSTANCE, VALUE, TO, FIELDS };
 	const struct paxos_driver *d = driver;
@@ -115,16 +120,18 @@ size_t paxos_driver_request_bytes(void *driver, struct wire_text type, struct wi
 
 	wire_body(WIRE_NAMES("instance", "value", "to"), body, field);
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX))
-		return 0;
+		return (struct request_cost){ 0 };
 	r = regs_find(&d->regs, instance);
 	if (r && r->chosen)
-		return 0;
+		return (struct request_cost){ 0 };
 	current = paxos_register_bytes(instance, r ? r->len : 0);
-	next = MAX(current, paxos_register_bytes(instance, field[VALUE].json.len + field[TO].json.len));
-	return current + next * (wire_text_is(type, "propose") ? 2 : 1);
+	next = paxos_register_bytes(instance, field[VALUE].json.len + field[TO].json.len);
+	if (wire_text_is(type, "propose"))
+		return (struct request_cost){ .bytes = current + 2 * MAX(current, next), .grows = true };
+	return (struct request_cost){ .bytes = current + (field[TO].kind ? next : current), .grows = next > current };
 }
 
-/* Any step can start a new ballot for each proposal, which logs a promise. */
+/* Any step can start a new ballot, which logs a promise, for each proposal that is not in one of its two phases. */
 size_t paxos_driver_proposals_that_fit(struct paxos_driver *d)
 {
 	size_t count = d->proposals.count, bytes = 0;
@@ -134,9 +141,11 @@ size_t paxos_driver_proposals_that_fit(struct paxos_driver *d)
 	for (size_t i = 0; i < count; i++) {
 		const char *instance = d->proposals.at[i].instance;
 
+		if (paxos_phase_age(d->core, d->proposals.at[i].number) != UINT64_MAX)
+			continue;
 		bytes += paxos_register_bytes(instance, current_len(d, instance));
 		/* Of the proposals on one register, only one runs at a time. */
-		if (!node_admit_register(d->node, MIN(bytes, d->regs.record_bytes + (i + 1) * REGISTER_EXTRA_BYTES)))
+		if (!node_admit_register(d->node, MIN(bytes, d->regs.record_bytes + (i + 1) * REGISTER_EXTRA_BYTES), false))
 			return i;
 	}
 	return count;

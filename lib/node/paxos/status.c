@@ -62,6 +62,7 @@ void paxos_driver_standing(void *p, struct standing *s)
 			continue;
 		s->match[i] = progress.accepted_upto + 1;
 		s->complete[i] = progress.chosen_upto;  /* it may lack slots before those that it accepted */
+		s->backlog[i] = paxos_bytes_after(core, progress.chosen_upto);
 		s->heard_ns[i] = progress.heard_ns;
 	}
 }

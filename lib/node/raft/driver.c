@@ -418,6 +418,7 @@ static void standing(void *p, struct standing *s)
 			continue;
 		s->match[i] = progress.match_index + 1;
 		s->complete[i] = progress.match_index;
+		s->backlog[i] = raft_bytes_after(r, progress.match_index);
 		s->heard_ns[i] = progress.heard_ns;
 	}
 }

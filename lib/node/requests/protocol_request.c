@@ -27,17 +27,15 @@ static bool is_protocol_type(const struct protocol *protocol, struct wire_text t
 /* Even a read of a register logs its value.  These requests cannot wait for room, so their clients retry. */
 static bool has_room(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
-	size_t bytes = consensus_own_request_bytes(r->consensus, type, body);
-	struct wire_value stored[2];
+	struct request_cost cost = consensus_own_request_cost(r->consensus, type, body);
 	enum space_verdict verdict;
 
-	if (!bytes || !space_is_scarce(r->space, write_batch(r), bytes))
+	if (!cost.bytes || !space_is_scarce(r->space, write_batch(r), cost.bytes))
 		return true;
-	wire_body(WIRE_NAMES("value", "to"), body, stored);
-	if (!stored[0].kind && !stored[1].kind && space_register_fits(r->space, bytes))
+	if (!cost.grows && space_register_fits(r->space, cost.bytes))
 		return true;
 	/* A write that grows the state counts twice. */
-	verdict = write_admit(r, from, bytes / 2, true);
+	verdict = write_admit(r, from, cost.bytes / 2, true);
 	if (verdict == SPACE_WAIT)
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "this node is freeing disk space");
 	return verdict == SPACE_ACCEPT;

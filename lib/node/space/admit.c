@@ -135,7 +135,7 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 	uint64_t index = 0;
 	size_t bytes;
 
-	if (!s->dropping && !s->retry_ns && space_headroom(s) > 16 * (s->measured.margin + (int64_t)line->body.len))
+	if (!s->dropping && !s->receive.earliest_ns && space_headroom(s) > 16 * (s->measured.margin + (int64_t)line->body.len))
 		return false;
 	space_measure_if_older(s, FRESH_NS);
 	/* Any message can append a vote, and the floor has room for only so many. */

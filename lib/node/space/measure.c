@@ -60,7 +60,7 @@ bool space_is_stalled(const struct space *s)
 
 struct room space_own_room(const struct space *s)
 {
-	int64_t state = space_headroom(s) - s->measured.margin + (s->exhausted ? 0 : s->measured.gain);
+	int64_t state = space_headroom(s) - s->measured.margin + (s->exhausted ? 0 : s->measured.freeable);
 	int64_t log = space_above_floor(s);
 
 	if (space_is_stalled(s))
@@ -114,10 +114,10 @@ void space_measure(struct space *s)
 	m->at_ns = s->env->now_ns;
 	m->taking = snapshot.taking_to_disk;
 	m->margin = (int64_t)MIN(DISK_MARGIN_BYTES, m->disk.total / MARGINS_PER_DISK);
-	m->largest_register = (int64_t)MIN(registers.largest_bytes, registers.bytes);
-	m->needed = m->rewrite = m->gain = 0;
+	m->needed = m->rewrite = m->gain = m->largest_register = 0;
 	if (!snapshot.unsupported) {
-		m->rewrite = (int64_t)MIN(registers.bytes, MAX(store_segment_bytes(store), registers.largest_bytes));
+		m->largest_register = (int64_t)MIN(registers.largest_bytes, registers.bytes);
+		m->rewrite = (int64_t)MIN(registers.bytes, MAX(store_segment_bytes(store), registers.largest_bytes)) + m->largest_register;
 		m->needed = MAX(MAX(state, (int64_t)snapshot.estimate) - (int64_t)snapshot.written, 0);
 		m->gain = (int64_t)store_bytes_before(store, consensus_oldest_record(s->consensus));
 		if (apply_keys(s->apply))
@@ -125,6 +125,7 @@ void space_measure(struct space *s)
 	}
 	/* A snapshot of small keys is larger than the log that it replaces.  The one after it has to fit too. */
 	m->needed -= MIN(m->gain, 0);
+	m->freeable = MAX(m->gain + (m->rewrite ? space_kept_by_registers(s, &registers) : 0), 0);
 	m->gain = MAX(m->gain, 0);
 	m->plenty = (space_headroom(s) - m->margin) / 8;
 	advance_mark(s);

@@ -10,6 +10,7 @@
  *
  * A stalled node adds `snapshot_room`, the size of the largest snapshot that would help it (followers.c).  A leader adds
  * "dispensable":true to its messages to a node with little room, while a quorum without that node has room and commits.
+ * Otherwise it adds `backlog`.  Such a node keeps its room for a snapshot, unless it is needed and the backlog fits.
  */
 #include "lib/base/err.h"
 #include "lib/node/space/state.h"
@@ -50,18 +51,31 @@ void space_put_room(struct space *s, const char *peer, struct buf *message)
 		buf_printf(message, ",\"snapshot_room\":%jd", (intmax_t)space_largest_snapshot(s));
 	if (p && p->dispensable)
 		buf_puts(message, ",\"dispensable\":true");
+	else if (p && p->backlog)
+		buf_printf(message, ",\"backlog\":%ju", (uintmax_t)p->backlog);
+}
+
+/* The decision to catch up stands, because the backlog that the leader reports includes entries that have arrived since. */
+static void note_demand(struct space *s, bool dispensable, const struct wire_value *backlog)
+{
+	uint64_t bytes = 0;
+
+	wire_u64(backlog, &bytes);
+	s->is_needed = !dispensable && (!bytes || s->is_needed || space_log_fits(s, bytes));
+	s->dispensable_epoch = s->is_needed ? 0 : consensus_view(s->consensus)->epoch;
+	s->is_needed &= bytes > 0;
 }
 
 void space_note_room(struct space *s, struct wire_text name, const struct wire_value field[SPACE_FIELDS])
 {
-	enum { STATE_ROOM, LOG_ROOM, SNAPSHOT_ROOM, DISPENSABLE };
+	enum { STATE_ROOM, LOG_ROOM, SNAPSHOT_ROOM, BACKLOG, DISPENSABLE };
 	const struct consensus_view *view = consensus_view(s->consensus);
 	struct space_peer *p = find(s, name);
 	uint64_t state, log, snapshot = 0;
 	bool is_new = !p;
 
 	if (wire_text_is(name, view->leader))
-		s->dispensable_epoch = wire_true(&field[DISPENSABLE]) ? view->epoch : 0;
+		note_demand(s, wire_true(&field[DISPENSABLE]), &field[BACKLOG]);
 	if (!wire_u64(&field[STATE_ROOM], &state) || !wire_u64(&field[LOG_ROOM], &log)) {
 		if (p)
 			*p = s->peer[--s->peers];
@@ -85,7 +99,7 @@ void space_note_room(struct space *s, struct wire_text name, const struct wire_v
 
 bool space_has_reports(const struct space *s)
 {
-	return s->peers > 0 || s->dispensable_epoch;
+	return s->peers > 0 || s->dispensable_epoch || s->is_needed;
 }
 
 bool space_is_dispensable(const struct space *s)
@@ -214,17 +228,31 @@ void space_note_commit(struct space *s)
 	s->commit = commit;
 }
 
-/* A member whose disk hangs still replies, and reports room.  Only the commit index shows that it is of no help. */
-static void find_dispensable(struct space *s, const struct survey *v, uint64_t set)
+static uint64_t backlog_of(const struct survey *v, size_t i)
 {
-	bool commits = consensus_view(s->consensus)->leads && !s->low &&
-		       s->env->now_ns - s->commit_ns < s->env->options->election_max_ns;
+	uint64_t entries = v->standing.last - MIN(v->standing.last, v->standing.complete[i]);
 
-	for (size_t i = 0; i < s->peers; i++) {
-		const struct member *m = members_find(&v->standing.members, s->peer[i].name);
-		uint64_t bit = m ? UINT64_C(1) << (m - v->standing.members.member) : 0;
+	return MIN(MIN(v->standing.backlog[i], WIRE_NUMBER_MAX) + entries * RECORD_BYTES, WIRE_NUMBER_MAX);
+}
 
-		s->peer[i].dispensable = commits && best(s, v, set & ~bit, v->state) > 0;
+/*
+ * A peer that gives up its room for a snapshot may never return, so a short outage of another member is no reason for that.
+ * A member whose disk hangs still replies, and reports room.  Only the commit index shows that it is of no help.
+ */
+static void find_dispensable(struct space *s, const struct survey *v)
+{
+	uint64_t now_ns = s->env->now_ns, outage_ns = REPORT_TIMEOUTS * s->env->options->election_max_ns, set = v->self;
+	bool leads = consensus_view(s->consensus)->leads, commits = leads && !s->low && now_ns - s->commit_ns < outage_ns;
+
+	for (uint32_t i = 0; i < v->standing.members.count; i++)
+		if (v->standing.match[i] && now_ns - v->standing.heard_ns[i] < outage_ns)
+			set |= UINT64_C(1) << i;
+	for (struct space_peer *p = s->peer; p < s->peer + s->peers; p++) {
+		const struct member *m = leads ? members_find(&v->standing.members, p->name) : NULL;
+		size_t i = m ? (size_t)(m - v->standing.members.member) : 0;
+
+		p->dispensable = m && commits && best(s, v, set & ~(UINT64_C(1) << i), v->state) > 0;
+		p->backlog = m ? backlog_of(v, i) : 0;
 	}
 }
 
@@ -243,7 +271,7 @@ void space_update_quorum(struct space *s, struct room needed)
 	set = is_quorum(s, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
 	if (is_quorum(s, &v, set))
 		s->quorum = (struct room){ best(s, &v, set, v.state), best(s, &v, set, v.log) };
-	find_dispensable(s, &v, set);
+	find_dispensable(s, &v);
 	if (lacks)
 		transfer_if_others_have_room(s, &v, needed);
 }

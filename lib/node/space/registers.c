@@ -2,7 +2,8 @@
  * registers: the disk space of Paxos registers, whose records are in the log but in no snapshot.
  *
  * Each promise and each acceptance logs the whole value, so even a read uses space.  Unlike a delete, it frees none.
- * These records therefore never use the room for the next snapshot.
+ * These records therefore never use the room for the next snapshot.  The node keeps room for one more promise, which
+ * larger values may not use, so that a change to a smaller value can still free a full disk.
  *
  * The oldest record of a register keeps its segment and all later ones.  The driver rewrites some of the oldest records
  * whenever a segment ends.  To free space, a pass ends segments until it has moved all records that precede its start.
@@ -17,7 +18,8 @@ static int64_t record_room(const struct space *s)
 {
 	const struct measurement *m = &s->measured;
 	/* A snapshot returns the room that the last moves have used, before the next ones need it. */
-	int64_t room = space_headroom(s) + MAX(space_preallocated(s), 0) + MIN(m->rewrite, m->gain) - m->margin / 4;
+	int64_t returning = MIN(m->rewrite - m->largest_register, m->gain);
+	int64_t room = space_headroom(s) + m->largest_register + MAX(space_preallocated(s), 0) + returning - m->margin / 4;
 
 	/* On a disk that another program has filled, a quarter of the reserve keeps small registers readable. */
 	return space_free_bytes(s) < m->margin / 4 ? MAX(room, space_above_floor(s) - 3 * m->margin / 4) : room;
@@ -29,9 +31,9 @@ bool space_register_fits(struct space *s, size_t bytes)
 	return (int64_t)bytes <= record_room(s);
 }
 
-bool space_admit_register(struct space *s, size_t bytes)
+bool space_admit_register(struct space *s, size_t bytes, bool grows)
 {
-	if (space_register_fits(s, bytes))
+	if (space_register_fits(s, bytes + (grows ? (size_t)s->measured.largest_register : 0)))
 		return true;
 	if (!s->exhausted) {
 		s->wanted = bytes;
@@ -48,6 +50,11 @@ static int64_t kept_bytes(const struct space *s, struct store_pos record)
 	const struct store *store = storage_store(s->storage);
 
 	return (int64_t)(store_log_bytes(store) - store_bytes_before(store, record));
+}
+
+int64_t space_kept_by_registers(const struct space *s, const struct registers_extent *registers)
+{
+	return kept_bytes(s, registers->oldest) - (int64_t)registers->bytes;
 }
 
 static int64_t bytes_since_pass(const struct space *s)
@@ -68,7 +75,7 @@ static bool move_fits(const struct space *s, uint64_t bytes)
 /* While space is short, segments also end for other reasons.  Moving the same records each time would use it up. */
 bool space_may_move_register(const struct space *s, struct store_pos record, size_t bytes)
 {
-	return move_fits(s, bytes) && (!s->is_short || pass_moves(s, record));
+	return move_fits(s, bytes) && (!(s->is_short || s->segment_end.pending) || pass_moves(s, record));
 }
 
 bool space_must_move_registers(struct space *s, int64_t least)
@@ -81,7 +88,9 @@ bool space_must_move_registers(struct space *s, int64_t least)
 	if (pass_moves(s, registers.oldest))
 		return true;
 	/* A new pass has to free enough to be worth its cost. */
-	if (MIN(kept_bytes(s, registers.oldest) - bytes, bytes_since_pass(s) - s->register_pass.moved_bytes) < MAX(least, bytes / 16))
+	if (!s->low)
+		least = MAX(least, bytes / 16);
+	if (MIN(space_kept_by_registers(s, &registers), bytes_since_pass(s) - s->register_pass.moved_bytes) < least)
 		return false;
 	s->register_pass = (struct register_pass){ .log_bytes = storage_total_bytes(s->storage), .moved_bytes = bytes };
 	return true;

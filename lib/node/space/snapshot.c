@@ -6,25 +6,33 @@
 #define RETRY_LEAST_NS (1000 * MS)
 #define RETRY_MOST_NS (30000 * MS)
 
-/* A retry waits for the space that was lacking, unless the keys have shrunk.  That wait doubles with each failure. */
-bool space_may_retry(const struct space *s)
+/* A retry waits for the room that was lacking.  That wait doubles with each failure. */
+static bool may_retry(const struct space *s, const struct snapshot_retry *retry, int64_t room)
 {
 	uint64_t now_ns = s->env->now_ns;
-	int64_t room = (int64_t)s->retry_free;
 
-	if (apply_keys(s->apply) && !s->lacks_snapshot)
-		room = MIN(room, s->measured.needed + s->measured.margin / 4);
-	return now_ns >= s->retry_ns && (space_snapshot_room(s) >= room || now_ns >= s->retry_ns + s->retry_wait_ns);
+	return now_ns >= retry->earliest_ns && (space_snapshot_room(s) >= room || now_ns >= retry->earliest_ns + retry->wait_ns);
+}
+
+/* The keys may have shrunk since the failure.  A stalled node leaves its room to the snapshot that it is receiving. */
+static bool may_take(const struct space *s)
+{
+	int64_t room = s->take.room;
+
+	if (space_is_stalled(s) && s->chunk_ns && s->env->now_ns - s->chunk_ns < RETRY_LEAST_NS)
+		return false;
+	return may_retry(s, &s->take, apply_keys(s->apply) ? MIN(room, s->measured.needed + s->measured.margin / 4) : room);
 }
 
 /* Another snapshot than the abandoned one may be smaller. */
 bool space_may_receive(struct space *s, uint64_t index)
 {
-	if (!space_may_retry(s) && (index == s->offered_index || s->env->now_ns < s->retry_ns))
+	if (!may_retry(s, &s->receive, index == s->offered_index ? s->receive.room : 0))
 		return false;
-	if (index != s->offered_index)
-		s->retry_ns = s->retry_free = 0;
+	s->receive.earliest_ns = 0;
+	s->receive.room = 0;
 	s->offered_index = index;
+	s->chunk_ns = s->env->now_ns;
 	return true;
 }
 
@@ -33,7 +41,7 @@ bool space_snapshot_fits(const struct space *s)
 	/* The estimate for a program is an upper bound, so the attempt is worthwhile with less. */
 	int64_t needed = apply_keys(s->apply) ? s->measured.needed : (int64_t)apply_snapshot_status(s->apply).bytes;
 
-	return space_snapshot_room(s) >= needed && space_may_retry(s);
+	return space_snapshot_room(s) >= needed && may_take(s);
 }
 
 bool space_snapshot_is_blocked(const struct space *s)
@@ -41,7 +49,7 @@ bool space_snapshot_is_blocked(const struct space *s)
 	struct snapshot_status snapshot = apply_snapshot_status(s->apply);
 
 	return !snapshot.taking_to_disk && !snapshot.checking && !space_snapshot_fits(s) &&
-	       (s->exhausted || !space_may_retry(s));
+	       (s->exhausted || !may_take(s));
 }
 
 bool space_snapshot_may_write(struct space *s, size_t bytes)
@@ -58,17 +66,31 @@ bool space_snapshot_may_write(struct space *s, size_t bytes)
 	return true;
 }
 
+static void note_result(struct space *s, struct snapshot_retry *retry, uint64_t bytes, bool complete)
+{
+	if (complete) {
+		*retry = (struct snapshot_retry){ 0 };
+		return;
+	}
+	retry->earliest_ns = s->env->now_ns + RETRY_LEAST_NS;
+	retry->wait_ns = MIN(MAX(2 * retry->wait_ns, RETRY_LEAST_NS), RETRY_MOST_NS);
+	retry->room = (int64_t)bytes + s->measured.margin / 4;
+}
+
 void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bool complete)
 {
+	s->measured.at_ns = 0;
+	note_result(s, estimate ? &s->take : &s->receive, bytes, complete);
 	if (estimate && apply_keys(s->apply) && (complete || bytes > estimate))
 		s->excess = MAX((int64_t)(bytes - estimate), 0);
-	s->retry_ns = complete ? 0 : s->env->now_ns + RETRY_LEAST_NS;
-	s->retry_wait_ns = complete ? 0 : MIN(MAX(2 * s->retry_wait_ns, RETRY_LEAST_NS), RETRY_MOST_NS);
-	s->retry_free = complete ? 0 : bytes + (uint64_t)s->measured.margin / 4;
-	s->lacks_snapshot = !complete && !estimate;
-	/* The entries that did not fit may be part of a received snapshot. */
-	if (complete && !estimate)
-		s->dropped_bytes = 0;
+	if (estimate)
+		return;
+	s->lacks_snapshot = !complete;
 	s->lacks_since = apply_index(s->apply);
-	s->measured.at_ns = 0;
+	s->chunk_ns = 0;
+	if (!complete)
+		return;
+	/* The state is another one now, and the entries that did not fit may be part of it. */
+	s->take = (struct snapshot_retry){ 0 };
+	s->dropped_bytes = 0;
 }

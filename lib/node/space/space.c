@@ -72,12 +72,15 @@ static bool release_preallocated(struct space *s)
  */
 static bool separate_old_log(struct space *s)
 {
-	uint64_t snapshot = apply_snapshot_status(s->apply).index;
+	uint64_t last = storage_last_index(s->storage);
 
-	if (!space_is_stalled(s) && (!snapshot || snapshot != storage_last_index(s->storage)))
+	if (last == s->separated_index || (!space_is_stalled(s) && last != apply_snapshot_status(s->apply).index))
 		return false;
-	return (int64_t)(storage_total_bytes(s->storage) - s->segment_end.log_bytes) >= s->measured.margin / 4 &&
-	       space_free_bytes(s) >= NEW_SEGMENT_BYTES && end_segment(s);
+	if ((int64_t)(storage_total_bytes(s->storage) - s->segment_end.log_bytes) < s->measured.margin / 4 ||
+	    space_free_bytes(s) < NEW_SEGMENT_BYTES)
+		return false;
+	s->separated_index = last;
+	return end_segment(s);
 }
 
 /* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
@@ -152,7 +155,7 @@ void space_turn(struct space *s)
 	refill_reserve(s);
 	store_allow_spare(store, space_headroom(s) > 2 * m->margin + 4 * (int64_t)store_segment_bytes(store));
 	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
-	tight = space_headroom(s) < MAX(2 * (m->margin + m->largest_register) + m->gain / 2, 2 * (int64_t)s->dropped_bytes);
+	tight = space_headroom(s) < MAX(2 * m->margin + m->largest_register + m->freeable / 2, 2 * (int64_t)s->dropped_bytes);
 	s->is_short = s->wanted || tight;
 	s->exhausted = s->is_short && !make_room(s);
 	s->lacks_snapshot &= apply_index(s->apply) == s->lacks_since && !consensus_view(s->consensus)->leads;

@@ -63,8 +63,8 @@ int64_t space_log_room(const struct space *);
 
 /* True if records of this size fit without the room for the next snapshot. */
 bool space_register_fits(struct space *, size_t bytes);
-/* The same.  If they do not fit, the node tries to free that much. */
-bool space_admit_register(struct space *, size_t bytes);
+/* The same.  If they do not fit, the node tries to free that much.  `grows`: they make a value larger. */
+bool space_admit_register(struct space *, size_t bytes, bool grows);
 /* True if this old record may be written again, so that its segment can be dropped. */
 bool space_may_move_register(const struct space *, struct store_pos record, size_t bytes);
 
@@ -77,8 +77,8 @@ bool space_is_stalled(const struct space *);
 /* Adds this node's room to a message, unless it has plenty. */
 void space_put_room(struct space *, const char *peer, struct buf *message);
 /* Stores these fields of a peer's message.  If they are absent, the peer has plenty of room. */
-#define SPACE_FIELD_NAMES "state_room", "log_room", "snapshot_room", "dispensable"
-enum { SPACE_FIELDS = 4 };
+#define SPACE_FIELD_NAMES "state_room", "log_room", "snapshot_room", "backlog", "dispensable"
+enum { SPACE_FIELDS = 5 };
 void space_note_room(struct space *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
 /* True if some peer has sent such fields, so that space_note_room must also see messages without the fields. */
 bool space_has_reports(const struct space *);

@@ -18,9 +18,10 @@ struct measurement {
 	uint64_t at_ns;                 /* 0: it is out of date */
 	int64_t margin;                 /* of the headroom; also the full size of the reserve */
 	int64_t needed;                 /* for the next snapshot, or the rest of the current one */
-	int64_t rewrite;                /* for moving the registers out of the oldest segment */
+	int64_t rewrite;                /* for moving the registers out of the oldest segment, and for one promise */
 	int64_t largest_register;       /* a read of that register logs this twice */
 	int64_t gain;                   /* what a snapshot would free */
+	int64_t freeable;               /* the same after a pass has moved the registers */
 	int64_t plenty;                 /* while less than this is in flight, every write fits */
 	bool taking;                    /* a snapshot is being written to the disk */
 	uint64_t applied_bytes;         /* the log up to this value of storage_total_bytes is applied */
@@ -43,11 +44,18 @@ struct register_pass {
 	int64_t moved_bytes;
 };
 
+/* After an abandoned snapshot, the next attempt waits for this time, and then up to `wait_ns` for this room. */
+struct snapshot_retry {
+	uint64_t earliest_ns, wait_ns;
+	int64_t room;
+};
+
 struct space_peer {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct room room;
 	int64_t snapshot_room;          /* the largest snapshot that a stalled peer can receive and keep; else 0 */
 	bool dispensable;               /* this node leads a quorum that has room without the peer */
+	uint64_t backlog;               /* otherwise: the bytes that the peer has to log in order to catch up */
 	uint64_t reported_ns;
 	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
 };
@@ -69,16 +77,17 @@ struct space {
 
 	/* snapshot.c */
 	int64_t excess;                 /* by how much the last snapshot was larger than estimated */
-	uint64_t retry_ns, retry_free, retry_wait_ns;   /* after an abandoned snapshot: see space_may_retry */
+	struct snapshot_retry take, receive;
 	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
 	uint64_t lacks_since;           /* the applied index at that time */
-	uint64_t offered_index;         /* of the last snapshot of which a chunk was let through */
+	uint64_t offered_index, chunk_ns;       /* of the last chunk that was let through */
 
 	/* space.c */
 	bool low;
 	bool is_short;                  /* space is short, so the node frees what it can */
 	bool exhausted;                 /* the node has no way to free more space */
 	struct segment_end segment_end;
+	uint64_t separated_index;       /* the last index of the log when separate_old_log ended a segment */
 	uint64_t refill_ns;             /* the earliest time for the next attempt to enlarge the reserve */
 
 	/* followers.c */
@@ -94,7 +103,8 @@ struct space {
 	struct room quorum;             /* of the best quorum without regard to this node's disk */
 	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
 	uint64_t commit, commit_ns;     /* when the commit index last advanced, or had reached the end of the log */
-	uint64_t dispensable_epoch;     /* the leader of this epoch does not need this node; 0: none has stated that */
+	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
+	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
 };
 
 /* --- measure.c: all quantities are bytes, and may be negative --- */
@@ -115,7 +125,6 @@ struct room space_own_room(const struct space *);
 int64_t space_largest_snapshot(const struct space *);
 
 /* --- snapshot.c --- */
-bool space_may_retry(const struct space *);
 /* False if a chunk of the snapshot with this index has to be dropped. */
 bool space_may_receive(struct space *, uint64_t index);
 
@@ -125,13 +134,15 @@ bool space_trim_log(struct space *, bool urgent);
 void space_help_stalled_followers(struct space *);
 
 /* --- registers.c --- */
+/* The bytes of other records that the records of the registers keep in the log. */
+int64_t space_kept_by_registers(const struct space *, const struct registers_extent *);
 /* True if ending the segment helps to free at least this many bytes. */
 bool space_must_move_registers(struct space *, int64_t least);
 
 /* --- peers.c --- */
 bool space_peer_is_stalled(struct space *, const char *name);
 int64_t space_peer_snapshot_room(struct space *, const char *name);
-/* True if the leader has stated that a quorum without this node has room. */
+/* True if the leader has room without this node, or if this node has no room to catch up with it. */
 bool space_is_dispensable(const struct space *);
 void space_note_commit(struct space *);
 /* Updates `quorum`.  A leader without the room that it needs transfers its leadership if others have that room. */

@@ -1,6 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/space: which writes, messages and snapshots fit on this node's disk and on those of its peers. */
-#include "tests/node/unit/node_rig.h"
+#include "tests/node/unit/node_program_rig.h"
 
 /* The margin and the reserve are each 1/32 of a small disk. */
 enum { MARGIN = 128 << 10, TOTAL = 32 * MARGIN, PLENTY = TOTAL / 2, SHORT_WRITE = 100 };
@@ -323,8 +323,11 @@ static void a_low_peer_is_dispensable_only_while_the_others_have_room_and_commit
 	report("n3", "");
 	assert_matches(own_report(), json_text("{'dispensable':true}"));
 	append_entry(write_of(1));
-	pass_time(ELECTION_MAX_NS);
-	settle();
+	for (int i = 0; i < 10; i++) {
+		assert_matches(own_report(), json_text("{'dispensable':true}"));
+		pass_time(ELECTION_MAX_NS);
+		report("n2", LOW);
+	}
 	assert_matches(own_report(), json_text("{'dispensable':null}"));
 }
 
@@ -364,12 +367,15 @@ static void an_abandoned_snapshot_is_retried_after_a_pause(void **state)
 	assert_true(space_snapshot_fits(node.space));
 }
 
-static void the_wait_for_more_room_after_an_abandoned_snapshot_doubles(void **state)
+static void the_wait_after_an_abandoned_snapshot_doubles_and_delays_no_received_one(void **state)
 {
 	(void)state;
-	start("n2");
+	disk.total = TOTAL;
+	disk.free = PLENTY;
+	rig_start((struct setup){ .module = SPACE, .on_disk = true, .machine = &program_machine });
 	for (uint64_t wait = 1; wait <= 4; wait *= 2) {
-		space_snapshot_ended(node.space, 0, TOTAL, false);
+		space_snapshot_ended(node.space, 1000, TOTAL, false);
+		assert_false(space_must_drop(node.space, line_from("n2", "{'type':'chunk','data':''}")));
 		pass_time((1 + wait) * SECOND - 1);
 		assert_false(space_snapshot_fits(node.space));
 		pass_time(1);
@@ -416,7 +422,7 @@ int main(void)
 		NODE_TEST(a_low_leader_stays_if_no_quorum_has_more_room),
 		NODE_TEST(a_snapshot_fits_only_if_there_is_room_for_the_whole_state),
 		NODE_TEST(an_abandoned_snapshot_is_retried_after_a_pause),
-		NODE_TEST(the_wait_for_more_room_after_an_abandoned_snapshot_doubles),
+		NODE_TEST(the_wait_after_an_abandoned_snapshot_doubles_and_delays_no_received_one),
 		NODE_TEST(a_follower_that_abandons_a_received_snapshot_is_stalled),
 	};
 
