@@ -147,6 +147,16 @@ assert_n3_has_returned() {
 	assert_n3_has_returned
 }
 
+@test "a follower that was down returns although the log that it has missed exceeds its volume" {
+	volumes 512m 512m 4m
+	echo '{"at":"4050ms","type":"crash","node":"n3","for":"4s"}' >plan
+	{
+		overwrites 4100 20 60 60 100000
+		deletes 7000 50
+	} | simulate 14000 --delay 1ms --plan plan
+	assert_n3_has_returned
+}
+
 # --- Registers ---
 
 # register TIME NAME BYTES

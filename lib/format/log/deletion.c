@@ -76,14 +76,6 @@ int deletion_remove(struct store *s, const char *name)
 	return rc;
 }
 
-int deletion_replace(struct store *s, const char *from, const char *to)
-{
-	int fd = folder_open(&s->folder, to, O_RDONLY | O_NONBLOCK), rc = folder_rename(&s->folder, from, to);
-
-	store_close_file(s, fd);
-	return rc;
-}
-
 void deletion_trim(struct store *s, struct file *f, uint64_t keep)
 {
 	if (f->filled - keep > INLINE_BYTES) {

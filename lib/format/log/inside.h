@@ -226,10 +226,8 @@ bool manifest_may_remove_dropped(const struct store *);
 void deletion_init(struct deletions *);
 /* Completes all deletions. */
 void deletion_release(struct store *);
-/* As folder_remove and folder_rename, but store_delete_step frees the blocks of a large file that loses its name. */
+/* As folder_remove, but store_delete_step frees the blocks of a large file that loses its name. */
 int deletion_remove(struct store *, const char *name);
-__attribute__((warn_unused_result))
-int deletion_replace(struct store *, const char *from, const char *to);
 /* Closes the segment, and truncates it to `keep` bytes, now or in store_delete_step.  A failure does no harm. */
 void deletion_trim(struct store *, struct file *, uint64_t keep);
 

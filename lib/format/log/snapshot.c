@@ -92,18 +92,25 @@ void snapshot_file_abandon(struct store *s, struct snapshot_file *f)
 int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX], *part = f->name;
-	int rc = 0;
+	int rc = 0, replaced;
 
 	snapshot_name(name, f->index, ".snapshot");
+	/* A file of this name is freed in steps, which must not begin before the rename is durable. */
+	replaced = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
 	if (folder_flush(&s->folder, f->fd))
 		rc = folder_fail(&s->folder, "flush", part, report);
-	else if (deletion_replace(s, part, name))
+	else if (folder_rename(&s->folder, part, name))
 		rc = folder_fail(&s->folder, "rename", part, report);
 	if (rc) {
+		store_close_file(s, replaced);
 		snapshot_file_abandon(s, f);
 		return rc;
 	}
 	rc = file_flush_names(s, report);
+	if (!rc)
+		store_close_file(s, replaced);
+	else if (replaced >= 0)
+		close(replaced);
 	close(f->fd);
 	f->fd = -1;
 	if (!rc && f->index > s->snapshot_newest)

@@ -129,6 +129,15 @@ bool space_entries_fit(const struct space *s, size_t bytes)
 	return space_log_fits(s, bytes);
 }
 
+/* The messages after a dropped one may be smaller, but the log advances only with that one. */
+static void note_size(struct space *s, size_t bytes)
+{
+	uint64_t last = storage_last_index(s->storage);
+
+	s->dropped_bytes = last == s->dropped_index ? MAX(s->dropped_bytes, bytes) : bytes;
+	s->dropped_index = last;
+}
+
 bool space_must_drop(struct space *s, const struct wire_line *line)
 {
 	struct wire_value field[FIELDS];
@@ -151,7 +160,7 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 	bytes = stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]);
 	if (!bytes)
 		return false;
-	s->dropped_bytes = bytes;
+	note_size(s, bytes);
 	if (space_headroom(s) < entries_cost(s, bytes) && !s->exhausted) {
 		s->wanted = bytes;
 		s->wanted_grows = true;

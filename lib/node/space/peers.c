@@ -34,10 +34,12 @@ static struct space_peer *find(struct space *s, struct wire_text name)
 	return NULL;
 }
 
-/* In a simulated run the messages stay reproducible until the disk is nearly full. */
+/* In a simulated run the messages stay reproducible until the disk is nearly full.  A small volume is the run's own. */
 static int64_t plenty_bytes(const struct space *s)
 {
-	return s->env->options->lockstep ? s->measured.margin + 2 * (int64_t)s->dropped_bytes : (int64_t)DISK_PLENTY_BYTES;
+	if (s->env->options->lockstep && s->measured.disk.total >= DISK_PLENTY_BYTES)
+		return s->measured.margin + 2 * (int64_t)s->dropped_bytes;
+	return (int64_t)DISK_PLENTY_BYTES;
 }
 
 void space_put_room(struct space *s, const char *peer, struct buf *message)

@@ -92,6 +92,8 @@ static bool make_room(struct space *s)
 
 	if (space_headroom(s) >= m->margin / 2)
 		least = MAX(least, m->needed / 16);
+	if (space_headroom(s) >= m->margin && !s->wanted)
+		least = MAX(least, m->rewrite / 4);
 	space_measure(s);
 	if (trimming || m->disk.deleting || m->taking || apply_snapshot_status(s->apply).receiving || s->segment_end.pending)
 		return true;

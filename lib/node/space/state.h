@@ -73,7 +73,8 @@ struct space {
 	size_t refused_bytes;           /* of the last write that this node's own disk had no room for */
 	uint64_t refused_ns;
 	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
-	size_t dropped_bytes;           /* the room that the last dropped message needed */
+	size_t dropped_bytes;           /* the room that the largest message has needed since the log reached this index */
+	uint64_t dropped_index;
 
 	/* snapshot.c */
 	int64_t excess;                 /* by how much the last snapshot was larger than estimated */

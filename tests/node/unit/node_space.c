@@ -185,6 +185,24 @@ static void a_full_follower_drops_entries_but_not_heartbeats(void **state)
 	assert_false(space_must_drop(node.space, parse_line("n2", append)));
 }
 
+static void a_small_message_does_not_hide_that_the_one_before_it_never_fits(void **state)
+{
+	struct wire_text large;
+
+	(void)state;
+	start("n2");
+	large = json_text("{'type':'append','entries':[{'padding':'%*s'}]}", 8 * MARGIN, "");
+	set_free(4 * (uint64_t)MARGIN);
+	for (int i = 0; i < 2; i++) {
+		assert_true(space_must_drop(node.space, parse_line("n2", large)));
+		if (i == 0)
+			assert_false(space_must_drop(node.space, line_from("n2", "{'type':'append','entries':[{}]}")));
+		settle();
+		settle();
+	}
+	assert_true(space_is_stalled(node.space));
+}
+
 static void a_full_disk_does_not_stop_committed_entries_from_being_applied(void **state)
 {
 	(void)state;
@@ -409,6 +427,7 @@ int main(void)
 		NODE_TEST(a_low_node_refuses_only_the_writes_that_grow_the_state),
 		NODE_TEST(writes_on_a_full_disk_use_the_reserve_and_leave_a_floor),
 		NODE_TEST(a_full_follower_drops_entries_but_not_heartbeats),
+		NODE_TEST(a_small_message_does_not_hide_that_the_one_before_it_never_fits),
 		NODE_TEST(a_full_disk_does_not_stop_committed_entries_from_being_applied),
 		NODE_TEST(a_full_minority_does_not_stop_writes),
 		NODE_TEST(a_leader_applies_the_rules_to_its_best_quorum),
