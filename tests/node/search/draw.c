@@ -341,6 +341,8 @@ static void draw_fragments(uint64_t rate_kbit)
 	buf_printf(plan, "knob LINK_SMALL_BYTES %" PRIu64 "\n", DRAW(64, 200, 200, 300));
 	if (draw_chance(80))
 		buf_printf(plan, "knob LINK_WINDOW_BYTES %" PRIu64 "\n", fragment_bytes * DRAW(4, 8, 32));
+	if (with.knobs)
+		buf_printf(plan, "knob NODE_STAGE_BYTES %" PRIu64 "\n", 4 * fragment_bytes);
 	/* As with the real limits, a node has room for two of the longest messages, and for a whole window. */
 	if (with.small && rate_kbit && rate_kbit <= 2000)
 		buf_printf(plan, "knob LINK_PARTIAL_BYTES %" PRIu64 "\n", DRAW(32, 64) << 10);

@@ -365,12 +365,11 @@ static bool keys_have_expired(void)
 	return true;
 }
 
-/* The mark of version 4 may need a reply from every member. */
 static bool a_new_key_expires(void)
 {
 	static struct probe last = { .type = "write", .fields = ",\"key\":\"probe\",\"value\":1,\"ttl\":500" };
 
-	if (!set.expiry || (latest()->state->version < 4 && healthy() != members()))
+	if (!set.expiry)
 		return keys_have_expired();
 	if (!last.done && (!leader() || !has_worked(&last, leader())))
 		return false;
