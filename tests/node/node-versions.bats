@@ -26,6 +26,14 @@ teardown() {
 	EOF
 }
 
+@test "a new cluster starts at version 5 within a second although a member stops before any leader knows its version" {
+	printf '{"at":"20ms","type":"%s","node":"%s"}\n' crash n3 restart n1 restart n2 >plan
+	timeline --plan plan <<-'EOF'
+		1000 n1 {"type":"write","key":"a","value":1,"ttl":500} -> {"type":"write_ok"}
+		1100 n2 {"type":"status"} -> {"store_version":5,"timers":1}
+	EOF
+}
+
 @test "a client cannot send the entry that drops replies" {
 	timeline <<-'EOF'
 		2000 n1 {"type":"drop_replies","keep":0} -> {"code":10}

@@ -51,6 +51,21 @@ found_with_two() {
 	done
 }
 
+@test "a first leader that has restarted since it met older initial members starts the cluster at version 3" {
+	from bef8e5e5
+	for node in raft-node paxos-node; do
+		for second in old new; do
+			rm -rf "$node"-n?
+			{
+				printf '{"at":20000000,"src":"c","dest":"net","body":{"type":"restart","node":"%s"}}\n' n1 n2
+				request 8 n3 "$write"
+				request 9 n1 "$get_status"
+			} | run_mixed new $second old
+			assert_equal "$(reply 8 .type) $(reply 9 .store_version)" 'write_ok 3'
+		done
+	done
+}
+
 @test "a restored cluster starts at version 5, unless an initial member is older" {
 	from bef8e5e5
 	for node in raft-node paxos-node; do
@@ -89,6 +104,41 @@ found_with_two() {
 		mixed new new new </dev/null
 		{ request 2 n2 "$write_with_ttl" && request 3 n1 "$get_status"; } | mixed new new down
 		assert_equal "$(reply 2 .type) $(reply 3 .store_version)" 'write_ok 4'
+	done
+}
+
+@test "a cluster of 0.1.0 or 0.2.0 gets its first timer and lease although a member has been down since its upgrade" {
+	for release in 47ae399 92190e2; do
+		from $release
+		for node in raft-node paxos-node; do
+			rm -rf "$node"-n?
+			request 2 n1 "$write" | mixed old old old
+			mixed old new new </dev/null
+			{
+				request 2 n1 '"type":"lease","lease":"l","ttl":1000'
+				request 4 n1 "$write_with_ttl"
+				request 9 n1 "$get_status"
+			} | mixed new new down
+			assert_equal "$(reply 2 .type) $(reply 4 .type) $(reply 9 .store_version)" 'lease_ok write_ok 4'
+			request 9 n3 "$get_status" | mixed new new new
+			assert_equal "$(reply 9 '[.keys, .store_version]')" '[2,4]'
+		done
+	done
+}
+
+@test "0.1.0 and 0.2.0 open a directory that stores the members' versions" {
+	for release in 47ae399 92190e2; do
+		from $release
+		for node in raft-node paxos-node; do
+			# Paxos of 0.1.0 opens no directory that a later release has used.
+			[ "$release $node" != '47ae399 paxos-node' ] || continue
+			rm -rf "$node"-n?
+			request 2 n1 "$write" | mixed old old old
+			request 2 n1 '"type":"write","key":"later","value":2' | mixed old new new
+			grep -rqa '{"versions":' "$node-n2"
+			request 9 n2 '"type":"read","key":"later","stale":true' | mixed old old old
+			assert_equal "$(reply 9 .value)" 2
+		done
 	done
 }
 
@@ -167,6 +217,7 @@ assert_returns_after_upgrade() {
 		for node in raft-node paxos-node; do
 			comes_late $release $node
 			assert_equal "$(reply 11 '[.keys, .last_applied]')" '[0,0]'
+			run ! grep '^n[12]: .*empty directory' log
 			assert_returns_after_upgrade
 		done
 	done

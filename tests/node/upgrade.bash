@@ -147,6 +147,12 @@ reply() {
 # A release is `old`, `new`, `upgraded` (old until the node restarts), `downgraded` (new until the node restarts),
 # `late` (down until the node restarts, then old) or `down`.  The nodes' messages are in the file `log`.
 mixed() {
+	{ request 1 n1 '"type":"transfer","to":"n1"' && cat; } | run_mixed "$@"
+	assert_equal "$(reply 1 .type)" transfer_ok
+}
+
+# The same, with any leader.
+run_mixed() {
 	local release command id=0 nodes=()
 	for release; do
 		id=$((id + 1))
@@ -162,9 +168,8 @@ mixed() {
 		((id < 4)) || command+=' --join'
 		nodes+=(-n "n$id=$command")
 	done
-	{ request 1 n1 '"type":"transfer","to":"n1"' && cat; } >requests
+	cat >requests
 	netfault --lockstep --seed 1 --until 15s --delay 1ms --members n1,n2,n3 "${nodes[@]}" <requests >replies 2>log ||
 		[[ " $* " == *" down "* || " $* " == *" late "* ]]	# netfault fails if a node exits
 	cut -c -300 replies log
-	assert_equal "$(reply 1 .type)" transfer_ok
 }

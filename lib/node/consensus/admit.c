@@ -32,21 +32,25 @@ bool consensus_is_same_cluster(const struct consensus *c, const struct wire_line
 
 /* --- Refusing --- */
 
-static void refuse(struct consensus *c, const struct wire_line *line, const char *why, const char *whom)
+#define RESTART_EMPTY(whom) "start " whom " with an empty directory and either --restore or --join"
+
+static void refuse(struct consensus *c, const struct wire_line *line, const char *why, const char *advice)
 {
 	c->env->counters->strangers++;
 	if (c->env->now_ns < c->identity.warn_ns)
 		return;
 	c->identity.warn_ns = c->env->now_ns + WARN_EVERY_NS;
-	warn("node '%s' ignores messages from '%.*s', which %s: "
-	     "start %s with an empty directory and either --restore or --join",
-	     c->env->id, (int)line->src.len, line->src.p, why, whom);
+	warn("node '%s' ignores messages from '%.*s', which %s: %s", c->env->id, (int)line->src.len, line->src.p, why, advice);
 }
 
+/* A sender without an id may be a member that only needs an upgrade, so no directory should be emptied. */
 static void refuse_cluster_id(struct consensus *c, const struct wire_line *line)
 {
-	refuse(c, line, node_sender(line) == IDENTITY_LEGACY ? "runs an older release or belongs to another cluster" :
-	       "belongs to another cluster", "each node of the unwanted cluster");
+	if (node_sender(line) == IDENTITY_LEGACY)
+		refuse(c, line, "runs an older release or belongs to another cluster",
+		       "upgrade that node if it is a member of this cluster, and otherwise stop it");
+	else
+		refuse(c, line, "belongs to another cluster", RESTART_EMPTY("each node of the unwanted cluster"));
 }
 
 /* --- Adopting a cluster id --- */
@@ -173,7 +177,7 @@ bool consensus_admits(struct consensus *c, const struct wire_line *line, bool bl
 	blank = blank && !c->hooks->snapshot_is_pending(c->env->node);
 	if (theirs != ours && !blank)
 		refuse(c, line, ours ? "does not belong to this new cluster" : "belongs to a new cluster",
-		       ours ? "that node" : "this node");
+		       ours ? RESTART_EMPTY("that node") : RESTART_EMPTY("this node"));
 	else if (theirs != ours && from_leader)
 		restore_id_set(c, theirs);
 	return theirs == c->view.restore_id && admits_cluster_id(c, line, blank, from_leader);

@@ -137,6 +137,8 @@ uint64_t consensus_watch_disk_ns(const struct consensus *);
 uint64_t consensus_tick_ns(const struct consensus *);
 /* The leader of a cluster without an id proposes one.  `submitted` is the value of apply_submitted. */
 void consensus_propose_cluster_id(struct consensus *, uint64_t submitted);
+/* A command needs the id, and the stored versions allow it.  The leader then stops waiting for members that are down. */
+void consensus_require_cluster_id(struct consensus *);
 
 /* --- Reports from other modules --- */
 

@@ -161,6 +161,21 @@ static void propose_id(struct consensus *c)
 	env_repeat_turn(c->env);
 }
 
+void consensus_require_cluster_id(struct consensus *c)
+{
+	if (c->identity.required_epoch == c->view.epoch)
+		return;
+	c->identity.required_epoch = c->view.epoch;
+	env_repeat_turn(c->env);
+}
+
+static bool may_propose_id(struct consensus *c)
+{
+	if (view_is_founding(&c->view))
+		return c->env->options->machine || versions_allow_founding(c);
+	return c->identity.required_epoch == c->view.epoch || versions_allow_id(c);
+}
+
 void consensus_propose_cluster_id(struct consensus *c, uint64_t submitted)
 {
 	const struct consensus_view *view = &c->view;
@@ -176,6 +191,6 @@ void consensus_propose_cluster_id(struct consensus *c, uint64_t submitted)
 	if (identity_is_id(view->cluster_id) || !view->leads || c->identity.proposed_epoch == view->epoch ||
 	    examined < view->inherited)
 		return;
-	if (view_is_founding(view) || versions_allow_id(c))
+	if (may_propose_id(c))
 		propose_id(c);
 }

@@ -9,6 +9,7 @@ struct identity {
 	uint64_t inherited;             /* the entries up to this index come from a former cluster */
 	bool recorded;                  /* the log has a record of the id and of `inherited` */
 	uint64_t proposed_epoch;        /* the last epoch in which this node proposed an id */
+	uint64_t required_epoch;        /* the last epoch in which a command has waited for the id */
 	struct { uint64_t id, index, target; } jump;    /* the loaded entry that makes the indexes jump, or zeros */
 
 	/* These belong to admit.c. */

@@ -25,6 +25,7 @@
 enum {
 	PEERS_MAX = 2 * NODE_MEMBERS_MAX,
 	SHARING_VERSION = 5,            /* the first whose nodes know the message `versions` */
+	FOUNDING_POLLS = 4,             /* per election timeout, because a poll can be lost */
 	MEMBERS_PER_POLL = 8,           /* a larger cluster polls less often, because each node polls all others */
 };
 static const uint64_t POLL_NS = UINT64_C(1000000000);
@@ -204,6 +205,7 @@ void versions_receive(struct consensus *c, const struct wire_line *line)
 {
 	if (!consensus_is_same_cluster(c, line))
 		return;
+	c->versions.received = true;
 	observe(c, line);
 	merge_rows(c, line->body);
 }
@@ -214,6 +216,9 @@ uint64_t consensus_share_versions(struct consensus *c, bool may_record)
 	bool records = versions->changed && may_record;
 	struct walk walk;
 
+	/* In a cluster without an id, the upgraded nodes start the exchange.  A node that has started empty follows them. */
+	if (!identity_is_id(c->view.cluster_id) && !c->commit_record.loaded_last && !versions->received)
+		return UINT64_MAX;
 	if (records) {
 		versions->changed = false;
 		versions->recorded = true;
@@ -276,7 +281,35 @@ bool versions_has_older_member(struct consensus *c)
 	return false;
 }
 
-/* Only recent replies count: a member may have gone back to the older release. */
+/* A quorum must understand the first mark, or it is never committed.  Any other member gets one election timeout to reply. */
+bool versions_allow_founding(struct consensus *c)
+{
+	struct versions *versions = &c->versions;
+	uint64_t now_ns = c->env->now_ns, timeout_ns = c->env->options->election_min_ns;
+	uint64_t members = 0, known = 0;
+	struct standing standing;
+
+	if (versions_has_older_member(c))
+		return true;
+	if (versions->founding_epoch != c->view.epoch) {
+		versions->founding_epoch = c->view.epoch;
+		versions->founding_ns = now_ns + timeout_ns;
+	}
+	consensus_standing(c, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++) {
+		const char *name = standing.members.member[i].name;
+		struct peer_version *peer = env_is_self(c->env, name) ? NULL : peer_of(versions, wire_text_of(name));
+
+		members |= UINT64_C(1) << i;
+		if (!peer || peer->serial)
+			known |= UINT64_C(1) << i;
+		else if (!peer->asked_ns || now_ns - peer->asked_ns >= timeout_ns / FOUNDING_POLLS)
+			ask(c, peer);
+	}
+	return known == members || (now_ns >= versions->founding_ns && consensus_is_quorum(c, known, members));
+}
+
+/* Unless a command requires the id, only recent replies count: a member may have gone back to the older release. */
 bool versions_allow_id(struct consensus *c)
 {
 	struct versions *versions = &c->versions;

@@ -33,12 +33,18 @@ struct outdated {
 	uint64_t snapshot_index;        /* the log is dropped up to here once a snapshot includes it; 0: nothing is pending */
 };
 
+/* A new cluster has a version below its own until its first mark is applied.  A node without entries may be in no cluster. */
+static bool is_past_founding(const struct requests *r, const struct kv *keys)
+{
+	return identity_is_id(r->view->cluster_id) ? kv_version(keys) >= 3 : apply_index(r->apply) > 0;
+}
+
 static void share_versions(struct requests *r)
 {
 	const struct kv *keys = apply_keys(r->apply);
 
 	r->outdated->share_ns = UINT64_MAX;
-	if (keys && kv_version(keys) >= 3 && kv_version(keys) < NODE_VERSION && identity_is_id(r->view->cluster_id))
+	if (keys && kv_version(keys) < NODE_VERSION && !view_is_founding(r->view) && is_past_founding(r, keys))
 		r->outdated->share_ns = consensus_share_versions(r->consensus,
 								 space_log_fits(r->space, VERSIONS_RECORD_BYTES));
 }

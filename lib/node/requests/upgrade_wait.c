@@ -131,11 +131,9 @@ static void refuse_for(struct requests *r, const struct waiting *first, const st
 /* --- The mark --- */
 
 /* A member may have been downgraded since it stated its version, so all are asked again.  A silent one is not awaited long. */
-static bool may_follow_id(struct requests *r, uint64_t since_ns)
+static bool has_refreshed(struct requests *r, uint64_t since_ns)
 {
-	bool all_replied = consensus_refresh_versions(r->consensus, since_ns);
-
-	return cluster_has_version(r->apply, 3) && (all_replied || r->env->now_ns - since_ns >= poll_ns(r));
+	return consensus_refresh_versions(r->consensus, since_ns) || r->env->now_ns - since_ns >= poll_ns(r);
 }
 
 static void propose_mark(struct requests *r, uint32_t version)
@@ -153,8 +151,13 @@ bool upgrade_wait_raise(struct requests *r, uint32_t version, uint64_t since_ns,
 {
 	if (consensus_find_outdated(r->consensus, version, poll_ns(r), outdated))
 		return false;
-	if (proposed_version(r) < version && (version == 2 || may_follow_id(r, since_ns)))
+	if (proposed_version(r) >= version || (version > 2 && !has_refreshed(r, since_ns)))
+		return true;
+	/* The marks after version 2 follow the cluster id. */
+	if (version == 2 || cluster_has_version(r->apply, 3))
 		propose_mark(r, version);
+	else
+		consensus_require_cluster_id(r->consensus);
 	return true;
 }
 
