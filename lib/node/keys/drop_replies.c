@@ -1,50 +1,62 @@
 /*
- * drop_replies: the entry of version 5 that frees the state which deleted keys leave behind.
+ * drop_replies: the entry of version 5 that frees the state which deleted keys leave behind.  It has three forms:
  *
- *     {"type":"drop_replies","keep":BYTES,"deletions":false}
+ *     {"type":"drop_replies","keep":BYTES}         drops stored replies until they take at most that much
+ *     {"type":"drop_replies","sessions":COUNT}     forgets guarded sessions until that many remain
+ *     {"type":"drop_replies","deletions":true}     forgets when keys were deleted
  *
- * It drops stored replies until they take at most `keep` bytes, or only short ones remain.  The session still shows that
- * each request has run, so a retry gets error 13 and does not run again (session.h).  With `deletions`, it also forgets
- * when keys were deleted, which can only make an `absent` condition fail (deletions.h).
+ * After the first two, a retry gets error 13 and does not run again: either its session still shows that it has run, or its
+ * stamp is refused (session.h).  The third can only make an `absent` condition fail (deletions.h).
  *
  * Only a leader proposes the entry, when the disks are full (requests/reply_drop.c).
  */
 #include "lib/node/keys/state.h"
 
-/* An entry spares this fraction of the droppable replies.  They are the newest, which clients may be about to retry. */
+/* An entry spares this fraction of the replies or sessions.  They are the newest, which clients may be about to retry. */
 enum { SPARED_FRACTION = 4 };
 
 uint64_t kv_droppable_bytes(const struct kv *kv)
 {
-	return kv->sessions.droppable_bytes + deletions_bytes(&kv->deletions, kv->applied);
+	const struct sessions *sessions = &kv->sessions;
+	uint64_t bytes = sessions->reply_bytes + deletions_bytes(&kv->deletions, kv->applied);
+
+	if (kv->version >= 5)
+		return bytes + growth_session_bytes(kv, sessions->guarded);
+	/* The mark of version 5 shortens the dropped replies.  It also keeps stamped sessions from piling up further. */
+	return bytes + growth_dropped_bytes(kv) + growth_session_bytes(kv, sessions->stamp ? sessions->count : 0);
 }
 
-/* The entry drops either replies or deletions, whichever are larger. */
+/* Chooses the form for the largest of the three parts. */
 void kv_drop_replies_prepare(const struct kv *kv, struct buf *command)
 {
-	uint64_t droppable = kv->sessions.droppable_bytes, keep = kv->sessions.kept_bytes;
-	bool drops_deletions = deletions_bytes(&kv->deletions, kv->applied) > droppable;
+	uint64_t replies = kv->sessions.reply_bytes, sessions = growth_session_bytes(kv, kv->sessions.guarded);
+	uint64_t deletions = deletions_bytes(&kv->deletions, kv->applied);
 
-	if (drops_deletions)
-		keep = KV_ANSWERS_BYTES_MAX;
+	buf_puts(command, "{\"type\":\"drop_replies\",");
+	if (replies >= sessions && replies >= deletions)
+		buf_printf(command, "\"keep\":%ju}", (uintmax_t)(replies / SPARED_FRACTION));
+	else if (sessions >= deletions)
+		buf_printf(command, "\"sessions\":%ju}", (uintmax_t)(kv->sessions.guarded / SPARED_FRACTION));
 	else
-		keep -= droppable - droppable / SPARED_FRACTION;
-	buf_printf(command, "{\"type\":\"drop_replies\",\"keep\":%ju,\"deletions\":%s}", (uintmax_t)keep,
-		   drops_deletions ? "true" : "false");
+		buf_puts(command, "\"deletions\":true}");
 }
 
 void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command, struct buf *answer)
 {
-	struct wire_value field[2];
+	enum { KEEP, SESSIONS, DELETIONS, FIELDS };
+	struct wire_value field[FIELDS];
 	uint64_t keep;
 
-	wire_body(WIRE_NAMES("keep", "deletions"), command, field);
-	if (kv->version < 5 || !wire_u64(&field[0], &keep)) {
+	if (kv->version < 5) {
 		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 		return;
 	}
-	sessions_drop_replies(&kv->sessions, keep);
-	if (wire_true(&field[1]))
+	wire_body(WIRE_NAMES("keep", "sessions", "deletions"), command, field);
+	if (wire_u64(&field[KEEP], &keep))
+		sessions_drop_replies(&kv->sessions, keep);
+	if (wire_u64(&field[SESSIONS], &keep))
+		sessions_evict_guarded(&kv->sessions, keep);
+	if (wire_true(&field[DELETIONS]))
 		deletions_reset(&kv->deletions, index);
 	answer_constant(answer, "\"type\":\"drop_replies_ok\"");
 }

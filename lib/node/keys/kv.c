@@ -133,6 +133,8 @@ static uint64_t session_fingerprint(const struct sessions *sessions, const struc
 
 	for (uint64_t seq = session_first(s); seq <= s->seq; seq++)
 		hash = fold(hash, seq - session_first(s), session_text(sessions, s, seq));
+	if (s->guarded)
+		hash = fold(hash, 1, wire_text_of("guarded"));
 	return s->stamp ? fold(hash, s->stamp, (struct wire_text){ 0 }) : hash;
 }
 

@@ -103,10 +103,7 @@ enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, con
 /* Returns the name of a feature for which this KV_WRITE_4 needs its version, or NULL for any other request. */
 const char *kv_feature_of_version_4(struct wire_text body);
 
-/*
- * Can this write make the state larger, apart from a short reply in its session?  Deletes and renewals cannot.  A read in a
- * session can, because its reply is stored.
- */
+/* Can this write make the state larger, apart from its session?  Deletes, reads and renewals cannot. */
 bool kv_grows(const struct kv *, struct wire_text body);
 /* The bytes of a snapshot that the entry `drop_replies` can free (drop_replies.c). */
 uint64_t kv_droppable_bytes(const struct kv *);

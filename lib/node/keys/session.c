@@ -82,23 +82,52 @@ void session_answer(const struct sessions *sessions, const struct session *s, ui
 	buf_add(answer, text.p, text.len);
 }
 
-/* What remains of a dropped reply is at most this long. */
-#define SESSION_DONE SESSION_TOO_LONG ",\"done\":true"
-enum { DROPPED_BYTES = sizeof(SESSION_DONE) };
-
-static size_t droppable_bytes(size_t len)
+bool session_is_dropped(const struct session *s, size_t place)
 {
-	return len > DROPPED_BYTES ? len - DROPPED_BYTES : 0;
+	const struct kept *kept = s->kept ? s->kept[place] : NULL;
+
+	if (kept)
+		return wire_text_is((struct wire_text){ kept->text, kept->len }, SESSION_DONE);
+	return s->word[place] == WORD_TOO_LONG;
 }
 
+/* The bytes of a reply in a snapshot, or 0 if it is absent or dropped. */
+static size_t reply_bytes(const struct sessions *sessions, const struct session *s, size_t place)
+{
+	const size_t punctuation = strlen("{},");
+	uint8_t word = s->word[place];
+
+	if (word == SESSION_NONE || session_is_dropped(s, place))
+		return 0;
+	if (word != WORD_TEXT)
+		return sessions->words[word].stored.len + punctuation;
+	return s->kept && s->kept[place] ? s->kept[place]->len + punctuation : 0;
+}
+
+static void count_answer(struct sessions *sessions, const struct session *s, size_t place)
+{
+	sessions->reply_bytes += reply_bytes(sessions, s, place);
+	sessions->dropped += session_is_dropped(s, place);
+}
+
+/* Leaves the place as in a new session: WORD_TEXT without a text. */
 static void forget_answer(struct sessions *sessions, struct session *s, size_t place)
 {
+	sessions->reply_bytes -= reply_bytes(sessions, s, place);
+	sessions->dropped -= session_is_dropped(s, place);
+	s->word[place] = WORD_TEXT;
 	if (!s->kept || !s->kept[place])
 		return;
 	sessions->kept_bytes -= s->kept[place]->len;
-	sessions->droppable_bytes -= droppable_bytes(s->kept[place]->len);
 	free(s->kept[place]);
 	s->kept[place] = NULL;
+}
+
+static void set_word(struct sessions *sessions, struct session *s, size_t place, uint8_t word)
+{
+	forget_answer(sessions, s, place);
+	s->word[place] = word;
+	count_answer(sessions, s, place);
 }
 
 /* Of a long answer to a txn, a session with stamps keeps at least that it was a success. */
@@ -118,7 +147,7 @@ static void keep_text(struct sessions *sessions, struct session *s, size_t place
 	if (text.len > KV_ANSWER_BYTES_MAX)
 		text = shortened(s, text);
 	if (text.len > KV_ANSWER_BYTES_MAX) {
-		s->word[place] = WORD_TOO_LONG;
+		set_word(sessions, s, place, WORD_TOO_LONG);
 		return;
 	}
 	if (!s->kept)
@@ -128,7 +157,7 @@ static void keep_text(struct sessions *sessions, struct session *s, size_t place
 	memcpy(kept->text, text.p, text.len);
 	s->kept[place] = kept;
 	sessions->kept_bytes += text.len;
-	sessions->droppable_bytes += droppable_bytes(text.len);
+	count_answer(sessions, s, place);
 }
 
 /* An answer as it is said or stored; false: it does not begin as they do. */
@@ -142,10 +171,9 @@ bool session_keep_answer(struct sessions *sessions, struct session *s, uint64_t 
 	forget_answer(sessions, s, place);
 	for (uint8_t i = WORD_TOO_LONG; words[i].said.p; i++)
 		if (wire_text_equal(answer, stored ? words[i].stored : words[i].said)) {
-			s->word[place] = i;
+			set_word(sessions, s, place, i);
 			return true;
 		}
-	s->word[place] = WORD_TEXT;
 	if (answer.len < begin.len || memcmp(answer.p, begin.p, begin.len))
 		return false;
 	keep_text(sessions, s, place, (struct wire_text){ answer.p + begin.len, answer.len - begin.len });
@@ -258,7 +286,15 @@ struct session *session_new(struct sessions *sessions, const char *name, uint64_
 	table_add(&sessions->table, records_hash(sessions->seed, name, len), s);
 	link_newest(sessions, s);
 	sessions->count++;
+	sessions->id_bytes += len;
 	return s;
+}
+
+void session_set_guarded(struct sessions *sessions, struct session *s, bool guarded)
+{
+	sessions->guarded -= s->guarded;
+	s->guarded = guarded;
+	sessions->guarded += s->guarded;
 }
 
 static void before_change(struct sessions *sessions, struct session *s)
@@ -274,6 +310,8 @@ void session_remove(struct sessions *sessions, struct session *s)
 	table_remove(&sessions->table, records_hash(sessions->seed, s->id, s->id_len), s);
 	unlink_session(sessions, s);
 	sessions->count--;
+	sessions->id_bytes -= s->id_len;
+	sessions->guarded -= s->guarded;
 	session_free(sessions, s);
 }
 
@@ -312,7 +350,9 @@ struct session *session_use(struct sessions *sessions, uint64_t index, const cha
 	if (!s) {
 		while (sessions->count >= KV_SESSIONS_MAX && evict(sessions))
 			;
-		return session_new(sessions, id, index);
+		s = session_new(sessions, id, index);
+		session_set_guarded(sessions, s, sessions->guards);
+		return s;
 	}
 	before_change(sessions, s);
 	unlink_session(sessions, s);
@@ -321,31 +361,56 @@ struct session *session_use(struct sessions *sessions, uint64_t index, const cha
 	return s;
 }
 
-/* Drops answers longer than `bytes`, the oldest first, until all texts take at most `goal` bytes. */
+/* What remains of the reply is at most `bytes` long. */
+static void drop_answer(struct sessions *sessions, struct session *s, uint64_t seq, size_t bytes)
+{
+	size_t place = seq % KV_ANSWERS_KEPT;
+	struct wire_text rest = shortened(s, session_text(sessions, s, seq));
+
+	before_change(sessions, s);
+	forget_answer(sessions, s, place);
+	if (rest.len <= bytes)
+		keep_text(sessions, s, place, rest);
+	else
+		set_word(sessions, s, place, WORD_TOO_LONG);
+}
+
+/* Drops texts longer than `bytes`, the oldest first, until all texts take at most `goal` bytes. */
 static void drop_answers(struct sessions *sessions, size_t bytes, uint64_t goal)
 {
 	for (struct session *s = sessions->oldest; s && sessions->kept_bytes > goal; s = s->newer)
 		for (uint64_t seq = session_first(s); s->kept && seq <= s->seq && sessions->kept_bytes > goal; seq++) {
-			size_t place = seq % KV_ANSWERS_KEPT;
-			struct wire_text rest;
+			const struct kept *kept = s->kept[seq % KV_ANSWERS_KEPT];
 
-			if (!s->kept[place] || s->kept[place]->len <= bytes)
-				continue;
-			before_change(sessions, s);
-			rest = shortened(s, session_text(sessions, s, seq));
-			forget_answer(sessions, s, place);
-			if (rest.len <= bytes)
-				keep_text(sessions, s, place, rest);
-			else
-				s->word[place] = WORD_TOO_LONG;
+			if (kept && kept->len > bytes)
+				drop_answer(sessions, s, seq, bytes);
 		}
+}
+
+static void drop_replies_above(struct sessions *sessions, size_t bytes, uint64_t keep)
+{
+	for (struct session *s = sessions->oldest; s && sessions->reply_bytes > keep; s = s->newer)
+		for (uint64_t seq = session_first(s); seq <= s->seq && sessions->reply_bytes > keep; seq++)
+			if (reply_bytes(sessions, s, seq % KV_ANSWERS_KEPT) > bytes)
+				drop_answer(sessions, s, seq, sizeof(SESSION_DONE));
 }
 
 void sessions_drop_replies(struct sessions *sessions, uint64_t keep)
 {
-	if (KV_ANSWER_SMALL_BYTES > DROPPED_BYTES)
-		drop_answers(sessions, KV_ANSWER_SMALL_BYTES, keep);
-	drop_answers(sessions, DROPPED_BYTES, keep);
+	drop_replies_above(sessions, KV_ANSWER_SMALL_BYTES, keep);
+	drop_replies_above(sessions, sizeof(SESSION_DONE), keep);
+	drop_replies_above(sessions, 0, keep);
+}
+
+void sessions_evict_guarded(struct sessions *sessions, uint64_t keep)
+{
+	struct session *newer;
+
+	for (struct session *s = sessions->oldest; s && sessions->guarded > keep; s = newer) {
+		newer = s->newer;
+		if (s->guarded)
+			session_remove(sessions, s);
+	}
 }
 
 void sessions_keep_limits(struct sessions *sessions)
@@ -369,10 +434,8 @@ void session_go_on_to(struct sessions *sessions, struct session *s, uint64_t seq
 	s->seq = seq;
 	if (left_out < session_first(s))
 		left_out = session_first(s);
-	for (; left_out <= seq; left_out++) {
-		forget_answer(sessions, s, left_out % KV_ANSWERS_KEPT);
-		s->word[left_out % KV_ANSWERS_KEPT] = SESSION_NONE;
-	}
+	for (; left_out <= seq; left_out++)
+		set_word(sessions, s, left_out % KV_ANSWERS_KEPT, SESSION_NONE);
 }
 
 bool session_lacks(const struct sessions *sessions, const char *id, uint64_t seq)
@@ -401,7 +464,7 @@ enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t i
 					   uint64_t stamp, struct session **entered)
 {
 	struct session *s = session_find(sessions, id);
-	uint8_t *word;
+	const uint8_t *word;
 
 	/* session_leave_out has accepted the request already, and may have evicted a greater stamp for it. */
 	if (!sessions->busy && session_is_stale(sessions, id, seq, stamp))
@@ -421,7 +484,9 @@ enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t i
 		s->seq = seq;
 	/* It has come, though its answer has not. */
 	if (*word == SESSION_NONE)
-		*word = WORD_TOO_LONG;
+		set_word(sessions, s, seq % KV_ANSWERS_KEPT, WORD_TOO_LONG);
+	if (!stamp)
+		session_set_guarded(sessions, s, false);
 	if (sessions->strict) {
 		session_raise(&s->stamp, stamp);
 		session_raise(&sessions->stamp, stamp);

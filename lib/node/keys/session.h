@@ -43,6 +43,7 @@ struct session {
 	uint64_t stamp;                         /* no request that entered had a greater one */
 	uint64_t written;                       /* the number of the last snapshot that took it out of turn */
 	uint8_t word[KV_ANSWERS_KEPT];          /* of the answer to seq, at seq % KV_ANSWERS_KEPT: its number in `words`, or SESSION_NONE */
+	bool guarded;                           /* it has started in version 5, and each of its requests had a stamp */
 	struct kept **kept;                     /* texts, by the same places; NULL while there are none */
 	uint32_t id_len;
 	char id[];                              /* with a NUL behind it */
@@ -53,7 +54,12 @@ struct sessions {
 	struct session *oldest, *newest;
 	uint64_t count;
 	uint64_t kept_bytes;                    /* of all texts */
-	uint64_t droppable_bytes;               /* the part of those that sessions_drop_replies can free */
+	uint64_t reply_bytes;                   /* that the replies take in a snapshot, apart from the dropped ones */
+	uint64_t dropped;                       /* the number of replies that error 13 has replaced */
+	uint64_t id_bytes;                      /* of all sessions */
+	uint64_t guarded;                       /* the number of such sessions */
+	bool guards;                            /* version 5: new sessions can be guarded, and short forms load */
+	bool abbreviates;                       /* session_write uses version 5's short form for dropped replies */
 	bool strict;                            /* version 3: stamps count; long answers evict no session */
 	uint64_t stamp, forgotten;              /* the greatest stamp of all sessions, and of those that are gone */
 	const struct session *busy;             /* its request is being applied, so it stays; or NULL */
@@ -88,10 +94,12 @@ int session_order(const struct session *, const struct session *);
 void sessions_expire(struct sessions *, uint64_t index);
 
 /*
- * Replaces replies with error 13 until the texts take at most `keep` bytes, or only short ones remain.  Replies longer than
- * KV_ANSWER_SMALL_BYTES are dropped first, and within each size the oldest.  No session is forgotten.
+ * Replaces replies with error 13 until `reply_bytes` is at most `keep`.  Replies longer than KV_ANSWER_SMALL_BYTES are
+ * dropped first, then those longer than the error, and within each size the oldest.  No session is forgotten.
  */
 void sessions_drop_replies(struct sessions *, uint64_t keep);
+/* Forgets the oldest guarded sessions until `keep` of them remain.  Their stamps keep every retry from running again. */
+void sessions_evict_guarded(struct sessions *, uint64_t keep);
 
 /* The index jumps.  Each session keeps its age. */
 void sessions_jump(struct sessions *, uint64_t from, uint64_t to);

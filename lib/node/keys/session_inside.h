@@ -6,6 +6,9 @@
 
 enum { WORD_TEXT, WORD_TOO_LONG };      /* indexes into `words` */
 
+/* What remains of a dropped reply is at most this long. */
+#define SESSION_DONE SESSION_TOO_LONG ",\"done\":true"
+
 /* The operation of this name carries stamps.  It has the form of a session, so older clients and nodes pass it on. */
 #define SESSION_STAMPS "faultline:stamps"
 
@@ -16,6 +19,9 @@ static inline void session_raise(uint64_t *greatest, uint64_t stamp)
 }
 
 uint64_t session_first_kept(uint64_t seq);
+/* True if error 13 has replaced the reply at this place of `word`. */
+bool session_is_dropped(const struct session *, size_t place);
+void session_set_guarded(struct sessions *, struct session *, bool guarded);
 bool session_keep_answer(struct sessions *, struct session *, uint64_t seq, struct wire_text answer, bool stored);
 struct session *session_use(struct sessions *sessions, uint64_t index, const char *id, struct session *s);
 void session_go_on_to(struct sessions *sessions, struct session *s, uint64_t seq);

@@ -32,13 +32,34 @@ static void put_answer(const struct sessions *sessions, const struct session *s,
 	}
 }
 
+/* From version 5 on, a snapshot has 0 for a dropped reply, or 1 if its error has `done`. */
+static void put_dropped(const struct session *s, size_t place, struct buf *b)
+{
+	buf_putc(b, s->word[place] == WORD_TOO_LONG ? '0' : '1');
+}
+
+/* Returns the fields of a stored reply, or a NULL pointer if the value is not one. */
+static struct wire_text reply_fields(const struct sessions *sessions, const struct wire_value *answer)
+{
+	if (sessions->guards && wire_text_is(answer->json, "0"))
+		return wire_text_of(SESSION_TOO_LONG);
+	if (sessions->guards && wire_text_is(answer->json, "1"))
+		return wire_text_of(SESSION_DONE);
+	if (*answer->json.p != '{')
+		return (struct wire_text){ 0 };
+	return (struct wire_text){ .p = answer->json.p + 1, .len = answer->json.len - 2 };
+}
+
 void session_put_answers(const struct sessions *sessions, const struct session *s, size_t most, struct buf *b)
 {
 	buf_putc(b, '[');
 	for (uint64_t seq = session_first(s); seq <= s->seq; seq++) {
 		if (seq > session_first(s))
 			buf_putc(b, ',');
-		put_answer(sessions, s, seq, most, b);
+		if (most == SIZE_MAX && sessions->abbreviates && session_is_dropped(s, seq % KV_ANSWERS_KEPT))
+			put_dropped(s, seq % KV_ANSWERS_KEPT, b);
+		else
+			put_answer(sessions, s, seq, most, b);
 	}
 	buf_putc(b, ']');
 }
@@ -49,6 +70,8 @@ void session_write(const struct sessions *sessions, const struct session *s, str
 	wire_put_string(lines, s->id, s->id_len);
 	buf_printf(lines, ",\"last\":%ju,\"seq\":%ju", (uintmax_t)s->last, (uintmax_t)s->seq);
 	wire_put_unless_zero(lines, "stamp", s->stamp);
+	if (s->guarded)
+		buf_puts(lines, ",\"guarded\":true");
 	buf_puts(lines, ",\"answers\":");
 	session_put_answers(sessions, s, SIZE_MAX, lines);
 	buf_puts(lines, "}\n");
@@ -64,13 +87,13 @@ static bool take_answers(struct sessions *sessions, struct session *s, uint64_t 
 	if (!wire_walk_init(&walk, answers))
 		return false;
 	for (; wire_walk_next(&walk, &answer); number++) {
-		struct wire_text inside = { .p = answer.json.p + 1, .len = answer.json.len - 2 };
+		struct wire_text inside = reply_fields(sessions, &answer);
 
 		if (number > seq)
 			return false;
 		if (wire_null(&answer) || number < session_first(s) || s->word[number % KV_ANSWERS_KEPT] != SESSION_NONE)
 			continue;
-		if (*answer.json.p != '{' || inside.len > KV_ANSWER_BYTES_MAX + sessions->words->stored.len ||
+		if (!inside.p || inside.len > KV_ANSWER_BYTES_MAX + sessions->words->stored.len ||
 		    !session_keep_answer(sessions, s, number, inside, true))
 			return false;
 	}
@@ -103,11 +126,11 @@ const char *session_answers_fault(uint64_t seq, struct wire_text answers)
 	       "'session' in 'txn' must list the last 16 replies, or all replies if there are fewer";
 }
 
-enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, FIELDS };
+enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, GUARDED, FIELDS };
 
 static const struct wire_names *line_names(void)
 {
-	return WIRE_NAMES("session", "last", "seq", "answers", "stamp", "forgotten");
+	return WIRE_NAMES("session", "last", "seq", "answers", "stamp", "forgotten", "guarded");
 }
 
 static void take_stamps(struct sessions *sessions, const struct wire_value field[FIELDS])
@@ -131,6 +154,7 @@ void session_merge(struct sessions *sessions, uint64_t index, const char *id, ui
 	}
 	s = session_use(sessions, index, id, session_find(sessions, id));
 	s->stamp = sessions->stamp;     /* includes the other group's stamp, which was merged first */
+	session_set_guarded(sessions, s, false);        /* the other group may have run requests without a stamp */
 	if (seq > s->seq)
 		session_go_on_to(sessions, s, seq);
 	good = take_answers(sessions, s, seq, answers);
@@ -154,6 +178,7 @@ static bool load_session(struct sessions *sessions, const struct wire_value fiel
 	session_go_on_to(sessions, s, seq);
 	if (take_answers(sessions, s, seq, field[ANSWERS].json) && sessions->kept_bytes <= KV_ANSWERS_BYTES_MAX) {
 		s->stamp = session_stamp(&field[STAMP]);
+		session_set_guarded(sessions, s, wire_true(&field[GUARDED]));
 		return true;
 	}
 	session_remove(sessions, s);

@@ -122,6 +122,7 @@ void kv_snapshot_begin(struct kv *kv)
 
 	assert(!snapshot->on);
 	kv->snapshots++;
+	kv->sessions.abbreviates = kv->version >= 5;
 	sessions_sort(&kv->sessions);
 	*snapshot = (struct snapshot){ .on = true, .index = kv->applied, .session = kv->sessions.oldest };
 	version_write(kv, &snapshot->early);

@@ -60,6 +60,10 @@ void version_write(const struct kv *, struct buf *lines);
 __attribute__((warn_unused_result))
 bool version_load(struct kv *, struct wire_text line, uint64_t *newest);
 
+/* About how many bytes of a snapshot this many sessions take without their replies, and how many the dropped replies take. */
+uint64_t growth_session_bytes(const struct kv *, uint64_t count);
+uint64_t growth_dropped_bytes(const struct kv *);
+
 /* The machine's answers, one function a type; `index` is that of the command. */
 void list_answer(const struct kv *, const struct request *, struct buf *answer);
 void sessions_answer(const struct kv *, const struct request *, struct buf *answer);

@@ -56,6 +56,7 @@ static void raise_version(struct kv *kv, uint32_t version)
 	if (kv->version < 4 && version >= 4)
 		deletions_reset(&kv->deletions, kv->applied - 1);
 	kv->version = version;
+	kv->sessions.guards = version >= 5;
 }
 
 /* A mark without an id has no effect before version 3. */
@@ -122,6 +123,7 @@ bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 	if (version >= 4 && !load_version_4(kv, line))
 		return false;
 	kv->version = (uint32_t)version;
+	kv->sessions.guards = version >= 5;
 	kv->offset = offset;
 	kv->jumped = jumped;
 	*newest = later(jumped, later(kv->expiry.last_tick, kv->deletions.floor));

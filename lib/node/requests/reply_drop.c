@@ -1,17 +1,27 @@
 /*
  * reply_drop: decides when the leader proposes to drop stored replies.  keys/drop_replies.c describes the entry.
  *
- * Values that clients have read in a session stay in the state after their keys are deleted.  If a write is about to be
- * refused for lack of space, and such replies take a useful amount, the write waits for one round instead:
+ * Sessions, and the values that clients have read in them, stay in the state after the keys are deleted.  If they take a
+ * useful amount, the leader starts a round of dropping for one of three reasons:
+ *
+ * - A write is about to be refused for lack of space.
+ * - The leader or its quorum is low.  Reads and deletes are still admitted then, and their sessions must not use up the room
+ *   for the next snapshot, because only that snapshot can free the log.
+ * - A stalled follower has no room for a snapshot, but would have after the drop.  The quorum does not need that, so the
+ *   number of such rounds is limited.
+ *
+ * Writes wait during a round:
  *
  * 1. The leader raises the cluster to version 5, if necessary, and proposes the entry.
  * 2. It waits until the entry is applied.
- * 3. It waits until the write fits, or until the disks and the followers' reports have had time to show the effect.
+ * 3. If a write has started the round, it waits until that write fits, or until the disks and the followers' reports have
+ *    had time to show the effect.
  *
- * A round spares the newest replies.  If the write still does not fit, it starts the next round.  The rounds end, because
- * each leaves less to drop.
+ * A round spares the newest replies.  If its reason remains, the next round follows.  The rounds end, because each leaves
+ * less to drop.
  */
 #include "lib/node/requests/reply_drop.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/upgrade_wait.h"
 
@@ -22,8 +32,10 @@
 
 static const uint64_t POLL_NS = 10 * UINT64_C(1000000);
 static const uint64_t WARN_EVERY_NS = 60 * UINT64_C(1000000000);
+static const uint64_t FOLLOWER_PERIOD_NS = 60 * UINT64_C(1000000000);
 
 enum {
+	FOLLOWER_ROUNDS_MAX = 4,        /* per period */
 	DROP_VERSION = 5,
 	LOG_BYTES = 512,                /* of the mark and the entry */
 };
@@ -35,41 +47,108 @@ struct reply_drop {
 	uint64_t epoch, started_ns;     /* of the last round */
 	uint64_t index;                 /* of its entry, or 0 */
 	uint64_t applied_ns;
-	size_t len;                     /* of the write that started it */
+	int64_t droppable;              /* at its start */
+	size_t len;                     /* of the write that started it, or 0 */
 	bool grows;
 	uint64_t retry_ns;              /* no round starts earlier, because the last one has failed */
+	uint64_t follower_period_end_ns;
+	unsigned follower_rounds;       /* in that period */
 	uint64_t warn_ns;
+	uint64_t report_ns;             /* the earliest time to log the next round */
 };
 
 /* --- Starting a round --- */
 
-/* A write that would not fit even without any replies must not cost the clients theirs. */
-static bool is_useful(const struct requests *r, const struct kv *keys, size_t len)
+/* A very small disk cannot wait for the usual amount. */
+static uint64_t useful_bytes(const struct requests *r)
 {
-	int64_t droppable = (int64_t)kv_droppable_bytes(keys);
+	uint64_t tolerated = (uint64_t)space_tolerated_growth(r->space);
 
-	/* The replies take space in the present snapshot, and in the room that is kept for the next one. */
-	return droppable >= (int64_t)DROP_USEFUL_BYTES && space_log_room(r->space) + 2 * droppable >= 2 * (int64_t)len;
+	return tolerated ? earlier(tolerated, DROP_USEFUL_BYTES) : DROP_USEFUL_BYTES;
+}
+
+/* Returns the bytes that rounds can free, or 0 if no round may start. */
+static int64_t droppable_bytes(const struct requests *r)
+{
+	const struct reply_drop *drop = r->reply_drop;
+	const struct kv *keys = apply_keys(r->apply);
+	uint64_t bytes;
+
+	if (!keys || !view_can_propose(r->view) || r->env->now_ns < drop->retry_ns)
+		return 0;
+	if (drop->epoch == r->view->epoch && apply_index(r->apply) < drop->index)
+		return 0;
+	bytes = kv_droppable_bytes(keys);
+	return bytes >= useful_bytes(r) && space_log_fits(r->space, LOG_BYTES) ? (int64_t)bytes : 0;
+}
+
+static void start_round(struct requests *r, int64_t droppable, size_t len, bool grows)
+{
+	struct reply_drop *drop = r->reply_drop;
+
+	drop->phase = PROPOSING;
+	drop->epoch = r->view->epoch;
+	drop->started_ns = r->env->now_ns;
+	drop->droppable = droppable;
+	drop->index = 0;
+	drop->len = len;
+	drop->grows = grows;
 }
 
 bool reply_drop_start(struct requests *r, size_t len, bool grows)
 {
-	struct reply_drop *drop = r->reply_drop;
-	const struct kv *keys = apply_keys(r->apply);
+	int64_t droppable = droppable_bytes(r);
 
-	if (drop->phase != IDLE)
+	if (reply_drop_is_running(r))
 		return true;
-	if (!keys || !view_can_propose(r->view) || r->env->now_ns < drop->retry_ns)
+	/*
+	 * A write that would not fit even without any replies must not cost the clients theirs.  The replies take space in the
+	 * present snapshot, and in the room that is kept for the next one.
+	 */
+	if (!droppable || space_log_room(r->space) + 2 * droppable < 2 * (int64_t)len)
 		return false;
-	if (drop->epoch == r->view->epoch && apply_index(r->apply) < drop->index)
-		return false;
-	if (!is_useful(r, keys, len) || !space_log_fits(r->space, LOG_BYTES))
-		return false;
-	*drop = (struct reply_drop){
-		.phase = PROPOSING, .epoch = r->view->epoch, .started_ns = r->env->now_ns, .len = len, .grows = grows,
-		.warn_ns = drop->warn_ns,
-	};
+	start_round(r, droppable, len, grows);
 	return true;
+}
+
+/* The followers' reports need time to show the effect of the last round.  Replies that grow back cannot wait for that. */
+static bool is_due_for_quorum(struct requests *r, int64_t droppable)
+{
+	const struct reply_drop *drop = r->reply_drop;
+
+	if (r->env->now_ns - drop->applied_ns < r->env->options->election_min_ns && droppable < drop->droppable / 2)
+		return false;
+	return space_is_low(r->space);
+}
+
+/* Counts the round if it returns true. */
+static bool allow_round_for_follower(struct requests *r, int64_t droppable)
+{
+	struct reply_drop *drop = r->reply_drop;
+	int64_t shortfall = space_follower_shortfall(r->space);
+
+	if (!shortfall || shortfall > droppable)
+		return false;
+	if (r->env->now_ns >= drop->follower_period_end_ns) {
+		drop->follower_period_end_ns = r->env->now_ns + FOLLOWER_PERIOD_NS;
+		drop->follower_rounds = 0;
+	}
+	if (drop->follower_rounds == FOLLOWER_ROUNDS_MAX)
+		return false;
+	drop->follower_rounds++;
+	return true;
+}
+
+static void start_early(struct requests *r)
+{
+	int64_t droppable;
+
+	if (!space_has_shortage(r->space))
+		return;
+	space_snapshot_while_it_fits(r->space);
+	droppable = droppable_bytes(r);
+	if (droppable && (is_due_for_quorum(r, droppable) || allow_round_for_follower(r, droppable)))
+		start_round(r, droppable, 0, false);
 }
 
 bool reply_drop_is_running(const struct requests *r)
@@ -119,6 +198,10 @@ static void propose(struct requests *r)
 	if (!drop->index)
 		return;
 	drop->phase = APPLYING;
+	env_repeat_turn(r->env);
+	if (r->env->now_ns < drop->report_ns)
+		return;
+	drop->report_ns = r->env->now_ns + WARN_EVERY_NS;
 	warn("node '%s' is dropping stored replies to free disk space: they take %" PRIu64 " bytes", r->env->id,
 	     kv_droppable_bytes(keys));
 }
@@ -127,7 +210,7 @@ static bool has_settled(struct requests *r)
 {
 	const struct reply_drop *drop = r->reply_drop;
 
-	if (space_admit(r->space, (struct space_batch){ 0 }, drop->len, drop->grows) != SPACE_REFUSE)
+	if (!drop->len || space_admit(r->space, (struct space_batch){ 0 }, drop->len, drop->grows) != SPACE_REFUSE)
 		return true;
 	return r->env->now_ns - drop->applied_ns >= r->env->options->election_max_ns &&
 	       !apply_snapshot_status(r->apply).taking;
@@ -151,6 +234,8 @@ static void turn(struct requests *r)
 	struct reply_drop *drop = r->reply_drop;
 
 	if (drop->phase == IDLE)
+		start_early(r);
+	if (drop->phase == IDLE)
 		return;
 	if (!view_can_propose(r->view) || drop->epoch != r->view->epoch) {
 		end_round(r);
@@ -163,9 +248,9 @@ static void turn(struct requests *r)
 	} else if (drop->phase == APPLYING && apply_index(r->apply) >= drop->index) {
 		drop->phase = SETTLING;
 		drop->applied_ns = r->env->now_ns;
-	} else if (drop->phase == SETTLING && has_settled(r)) {
-		end_round(r);
 	}
+	if (drop->phase == SETTLING && has_settled(r))
+		end_round(r);
 }
 
 static uint64_t deadline(const struct requests *r)

@@ -96,4 +96,17 @@ bool space_snapshot_may_write(struct space *, size_t bytes);
 /* A snapshot was completed or abandoned with this many bytes.  `estimate` is 0 for a received one. */
 void space_snapshot_ended(struct space *, uint64_t estimate, uint64_t bytes, bool complete);
 
+/* --- Shortages --- */
+
+/* A quick test.  False if this node is not low, and no peer has reported little room. */
+bool space_has_shortage(const struct space *);
+/* True if this leader or its best quorum is low, so that further growth may leave no room for a snapshot. */
+bool space_is_low(struct space *);
+/* The state may grow by this much on a low node before it endangers the next snapshot. */
+int64_t space_tolerated_growth(const struct space *);
+/* At a low node: starts a snapshot if the log is about to use the room for it. */
+void space_snapshot_while_it_fits(struct space *);
+/* The fewest bytes by which the state must shrink for its snapshot to fit a stalled follower.  0: no follower needs that. */
+int64_t space_follower_shortfall(const struct space *);
+
 #endif

@@ -103,13 +103,15 @@ static void take_tick(struct entry *e, uint64_t at)
 	model_tick(e->state, e->command, at, e->answer);
 }
 
-/* model_sessions.c allows for the dropped replies. */
+/* model_sessions.c allows for the dropped replies and sessions. */
 static void take_drop(struct entry *e, uint64_t at)
 {
 	if (e->state->version < 5 || !has_type(e->answer, "drop_replies_ok"))
 		found("replies are dropped before version 5", "entry %" PRIu64 " gets %s", at, shown(e->answer));
 	if (json_is_true(field(e->command, "deletions")))
 		e->state->deletions_floor = at + e->state->offset;
+	if (field(e->command, "sessions"))
+		sessions_evict(history);
 }
 
 static void append(struct entry new)

@@ -190,6 +190,8 @@ void sessions_judge(struct history *, uint64_t at, const struct state *before);
 void sessions_merge(struct history *, uint64_t at);
 void sessions_judge_page(const struct history *, uint64_t at, const json_t *request, const json_t *reply);
 bool sessions_may_forget(void);
+/* A `drop_replies` entry may have evicted any session whose requests all had stamps. */
+void sessions_evict(struct history *);
 /* How many there are after this entry if none is forgotten. */
 uint64_t sessions_count(const struct history *, uint64_t at);
 

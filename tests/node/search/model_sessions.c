@@ -26,12 +26,22 @@ struct sessions {
 	uint64_t used, named;           /* the last entry that certainly used it, and the last that may have */
 	bool shaky;                     /* it may have been forgotten at some time */
 	bool merged;                    /* another group has told of it */
+	bool unstamped;                 /* a request without a stamp has run */
 	struct turn turn[SEQ_MAX];
 };
 
 bool sessions_may_forget(void)
 {
+	for (const struct sessions *s = history->sessions; s; s = s->next)
+		if (s->shaky)
+			return true;
 	return plan_knob("KV_SESSIONS_MAX", 0) || plan_knob("KV_SESSION_ENTRIES", 0);
+}
+
+void sessions_evict(struct history *h)
+{
+	for (struct sessions *s = h->sessions; s; s = s->next)
+		s->shaky |= s->seq && !s->unstamped && !s->merged;
 }
 
 static struct sessions *find(const struct history *h, const char *name)
@@ -165,6 +175,7 @@ void sessions_judge(struct history *h, uint64_t at, const struct state *before)
 	s->began = s->seq ? s->began : at;
 	s->seq = seq > s->seq ? seq : s->seq;
 	s->used = at;
+	s->unstamped |= !turn->guarded;
 	if (number_in(e->command, "stamp") > s->stamp) {
 		s->stamp = number_in(e->command, "stamp");
 		s->stamped = at;

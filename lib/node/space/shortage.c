@@ -1,0 +1,45 @@
+/* shortage: keeps the sessions of reads and deletes from using the room for a snapshot.  See requests/reply_drop.c. */
+#include "lib/node/space/state.h"
+
+bool space_has_shortage(const struct space *s)
+{
+	return s->low || s->peers;
+}
+
+bool space_is_low(struct space *s)
+{
+	if (s->quorum.state <= 0)
+		return true;
+	if (!s->low)
+		return false;
+	/* The state may have shrunk in this turn. */
+	space_measure(s);
+	return space_headroom(s) < s->measured.margin;
+}
+
+int64_t space_tolerated_growth(const struct space *s)
+{
+	return s->measured.margin / 16;
+}
+
+void space_snapshot_while_it_fits(struct space *s)
+{
+	const struct measurement *m = &s->measured;
+
+	if (s->low && !m->taking && space_snapshot_room(s) - m->needed < m->margin / 4 && m->gain >= m->margin / 8 &&
+	    space_snapshot_fits(s))
+		apply_hurry_snapshot(s->apply);
+}
+
+int64_t space_follower_shortfall(const struct space *s)
+{
+	int64_t least = 0;
+
+	for (size_t i = 0; i < s->peers; i++) {
+		int64_t shortfall = (int64_t)apply_state_bytes(s->apply) + s->excess - s->peer[i].snapshot_room;
+
+		if (s->peer[i].snapshot_room > 0 && shortfall > 0 && (!least || shortfall < least))
+			least = shortfall;
+	}
+	return least;
+}
