@@ -145,7 +145,6 @@ static void start_early(struct requests *r)
 
 	if (!space_has_shortage(r->space))
 		return;
-	space_snapshot_while_it_fits(r->space);
 	droppable = droppable_bytes(r);
 	if (droppable && (is_due_for_quorum(r, droppable) || allow_round_for_follower(r, droppable)))
 		start_round(r, droppable, 0, false);

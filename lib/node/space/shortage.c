@@ -22,15 +22,6 @@ int64_t space_tolerated_growth(const struct space *s)
 	return s->measured.margin / 16;
 }
 
-void space_snapshot_while_it_fits(struct space *s)
-{
-	const struct measurement *m = &s->measured;
-
-	if (s->low && !m->taking && space_snapshot_room(s) - m->needed < m->margin / 4 && m->gain >= m->margin / 8 &&
-	    space_snapshot_fits(s))
-		apply_hurry_snapshot(s->apply);
-}
-
 int64_t space_follower_shortfall(const struct space *s)
 {
 	int64_t least = 0;

@@ -102,6 +102,16 @@ static bool make_room(struct space *s)
 	return (space_must_move_registers(s, least) && end_segment(s)) || separate_old_log(s);
 }
 
+/* The log of a low node is about to use the room for a snapshot, so even a small gain is worth one. */
+static void snapshot_while_it_fits(struct space *s)
+{
+	const struct measurement *m = &s->measured;
+
+	if (s->low && !m->taking && space_snapshot_room(s) - m->needed < m->margin / 4 && m->gain >= m->margin / 8 &&
+	    space_snapshot_fits(s))
+		apply_hurry_snapshot(s->apply);
+}
+
 /* --- A turn --- */
 
 static int64_t shown_free_bytes(const struct space *s)
@@ -149,6 +159,7 @@ void space_turn(struct space *s)
 	struct store *store = storage_store(s->storage);
 	bool waited = s->wanted, tight;
 
+	snapshot_while_it_fits(s);
 	if (s->wanted)
 		space_measure(s);
 	else

@@ -104,8 +104,6 @@ bool space_has_shortage(const struct space *);
 bool space_is_low(struct space *);
 /* The state may grow by this much on a low node before it endangers the next snapshot. */
 int64_t space_tolerated_growth(const struct space *);
-/* At a low node: starts a snapshot if the log is about to use the room for it. */
-void space_snapshot_while_it_fits(struct space *);
 /* The fewest bytes by which the state must shrink for its snapshot to fit a stalled follower.  0: no follower needs that. */
 int64_t space_follower_shortfall(const struct space *);
 
