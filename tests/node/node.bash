@@ -216,6 +216,8 @@ scene_judge='
 	def without($part):
 		. as $all | [range(length) | select($all[.].dest == $part.dest and ($all[.].body | fits($part.body)))][0]
 		| . as $at | if $at == null then null else $all | del(.[$at]) end;
+	# The peers of a scene have no cluster id, so the node polls their versions.
+	def is_poll: .body.type == "status" and .body.msg_id == 1;
 	def is_idle: .dest == "net" and .body.type == "idle";
 
 	($input | lines) as $heard
@@ -226,7 +228,8 @@ scene_judge='
 	| (select(($said | length) != ($heard | length) + 1) | {lines: ($heard | length), idle: (($said | length) - 1)}),
 	  (range($heard | length) as $i | ($wanted[$i + 1 | tostring] // []) as $parts
 		| select($parts != ["*"] and
-			(reduce $parts[] as $part ($said[$i]; if . == null then null else without($part) end)) != [])
+			(reduce $parts[] as $part ($said[$i]; if . == null then null else without($part) end)
+			| . == null or any(is_poll | not)))
 		| {line: ($i + 1), heard: $heard[$i], expected: $parts, said: $said[$i]})'
 
 # What the node of the last scene said to line $1, to $2: the bodies.

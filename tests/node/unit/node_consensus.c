@@ -236,6 +236,10 @@ static void a_new_cluster_serves_only_after_its_id_is_committed(void **state)
 	assert_false(consensus_can_forward(node.consensus));
 	elect("n1");
 	consensus_propose_cluster_id(node.consensus, 0);
+	assert_int_equal(storage_last_index(node.storage), 0);
+	consensus_note_version(node.consensus, line_from("n2", "{'type':'hello','understands':5}"));
+	consensus_note_version(node.consensus, line_from("n3", "{'type':'hello','understands':5}"));
+	consensus_propose_cluster_id(node.consensus, 0);
 	consensus_propose_cluster_id(node.consensus, 0);
 	assert_int_equal(storage_last_index(node.storage), 1);
 	assert_false(view_can_propose(view));
