@@ -16,8 +16,9 @@ teardown() {
 	volumes_teardown
 }
 
+# A restart frees the padding of the log, so a few more keys may fit.
 has_reported_n3() {
-	is_refused put new --from value && grep -q "cannot drop stored replies .* node 'n3'" log
+	is_refused put "k$((++keys))" --from value && grep -q "cannot drop stored replies .* node 'n3'" log
 }
 
 # knows_n3 NODE: it has stored that n3 understands version 5.
@@ -43,7 +44,9 @@ upgrade_when_full() {
 	kv net crash n3
 	kv net restart n1
 	kv net restart n2
-	eventually kv put new --from value
+	for i in {1..10}; do
+		eventually kv put "new$i" --from value
+	done
 	assert_regex "$(kv --to n1 status)$(kv --to n2 status)" '"store_version":5'
 	assert_no_exit
 }
