@@ -213,10 +213,10 @@ deposed_leave() {
 	assert_replies write_ok
 }
 
-@test "election: a peer that is flushing its vote postpones the next election, and only while it says so" {
+@test "election: peers that are flushing their votes postpone the next election, and only while they report that" {
 	scene <<-END
 		$(heartbeat 0 n2 1)
-		$(for at in $(seq 100 100 1000); do echo "$at n3 {\"type\":\"flushing\"}"; done)
+		$(for at in $(seq 100 100 1000); do printf '%s {"type":"flushing"}\n' "$at n2" "$at n3"; done)
 	END
 	run -1 grep request_vote scene.out
 	assert [ "$(jq -s 'last.body.wake' scene.out)" -le 1300000000 ]
