@@ -238,22 +238,25 @@ static uint64_t backlog_of(const struct survey *v, size_t i)
 }
 
 /*
- * A peer that gives up its room for a snapshot may never return, so a short outage of another member is no reason for that.
+ * A peer that gives up its room for a snapshot may never return, so a short outage of another member is no reason for that,
+ * unless the peer lacks only the entries that wait for a quorum.
  * A member whose disk hangs still replies, and reports room.  Only the commit index shows that it is of no help.
  */
 static void find_dispensable(struct space *s, const struct survey *v)
 {
 	uint64_t now_ns = s->env->now_ns, outage_ns = REPORT_TIMEOUTS * s->env->options->election_max_ns, set = v->self;
-	bool leads = consensus_view(s->consensus)->leads, commits = leads && !s->low && now_ns - s->commit_ns < outage_ns;
+	const struct consensus_view *view = consensus_view(s->consensus);
 
 	for (uint32_t i = 0; i < v->standing.members.count; i++)
 		if (v->standing.match[i] && now_ns - v->standing.heard_ns[i] < outage_ns)
 			set |= UINT64_C(1) << i;
 	for (struct space_peer *p = s->peer; p < s->peer + s->peers; p++) {
-		const struct member *m = leads ? members_find(&v->standing.members, p->name) : NULL;
+		const struct member *m = view->leads ? members_find(&v->standing.members, p->name) : NULL;
 		size_t i = m ? (size_t)(m - v->standing.members.member) : 0;
+		bool is_level = m && v->standing.complete[i] >= view->commit;
+		bool commits = now_ns - s->commit_ns < (is_level ? s->env->options->election_max_ns : outage_ns);
 
-		p->dispensable = m && commits && best(s, v, set & ~(UINT64_C(1) << i), v->state) > 0;
+		p->dispensable = m && !s->low && commits && best(s, v, set & ~(UINT64_C(1) << i), v->state) > 0;
 		p->backlog = m ? backlog_of(v, i) : 0;
 	}
 }

@@ -340,12 +340,26 @@ static void a_low_peer_is_dispensable_only_while_the_others_have_room_and_commit
 	assert_matches(own_report(), json_text("{'dispensable':null}"));
 	report("n3", "");
 	assert_matches(own_report(), json_text("{'dispensable':true}"));
-	append_entry(write_of(1));
+	commit(append_entry(write_of(1)));
+	append_entry(write_of(2));
+	core.lag[1] = 1;
+	settle();
 	for (int i = 0; i < 10; i++) {
 		assert_matches(own_report(), json_text("{'dispensable':true}"));
 		pass_time(ELECTION_MAX_NS);
 		report("n2", LOW);
 	}
+	assert_matches(own_report(), json_text("{'dispensable':null}"));
+}
+
+static void a_low_peer_that_lacks_only_uncommitted_entries_is_needed_after_one_timeout(void **state)
+{
+	(void)state;
+	start("n1");
+	report("n2", LOW);
+	append_entry(write_of(1));
+	pass_time(ELECTION_MAX_NS);
+	settle();
 	assert_matches(own_report(), json_text("{'dispensable':null}"));
 }
 
@@ -438,6 +452,7 @@ int main(void)
 		NODE_TEST(a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room),
 		NODE_TEST(a_low_leader_does_not_choose_a_successor_that_lags),
 		NODE_TEST(a_low_peer_is_dispensable_only_while_the_others_have_room_and_commit),
+		NODE_TEST(a_low_peer_that_lacks_only_uncommitted_entries_is_needed_after_one_timeout),
 		NODE_TEST(a_low_leader_stays_if_no_quorum_has_more_room),
 		NODE_TEST(a_snapshot_fits_only_if_there_is_room_for_the_whole_state),
 		NODE_TEST(an_abandoned_snapshot_is_retried_after_a_pause),
