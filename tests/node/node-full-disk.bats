@@ -70,6 +70,7 @@ overwrite() {
 }
 
 @test "a follower whose disk hangs does not keep the leader from freeing its log, and catches up afterwards" {
+	# shellcheck disable=SC2154 # volumes.bash sets bin
 	fault=$(built_fixture "${bin%/bin}" fixtures/kill/fault.so) || skip "tests/fixtures/kill/fault.c is not built"
 	cat >hanging <<-END
 		#!/bin/sh
