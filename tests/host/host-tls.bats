@@ -82,13 +82,15 @@ served_serial() {
 }
 
 @test "the port for peers admits a host's certificate only while the settings list that host" {
-	local n2=cluster/hosts/n2/certs
+	local n2=cluster/hosts/n2/certs address
 	make_cluster n1
 	faultline-certs host "n2=$(address_of n2)"
 	start_host n1
 	on_host n1 put a 1
+	# The port may open later than the node's socket. Without shut-none, the listener may terminate its command before that has logged.
 	for certs in $n2 $n2 n1/certs; do
-		run --separate-stderr socat -t "$patience" - "$(tls_address "$certs" "$peers_port")" <<<"$(request backup 1)"
+		address=$(tls_address "$certs" "$peers_port"),retry=600,interval=0.1,shut-none
+		run --separate-stderr socat -t "$patience" - "$address" <<<"$(request backup 1)"
 		assert_output ''
 	done
 	assert_equal "$(grep -c "refused 'n2' from 127.* the settings list no other host of that name" n1.log)" 1
