@@ -315,13 +315,26 @@ static void judge_entry(uint64_t at)
 		found("a request is done more often than sent", "entry %" PRIu64 " %s", at, shown(e->command));
 }
 
+/* A request's timeout starts at its last progress.  On a slow link, the register requests of a node take turns. */
+static uint64_t waits_since_ns(const struct call *c)
+{
+	uint64_t since_ns = c->sent_ns > world.calm_ns ? c->sent_ns : world.calm_ns;
+
+	if (!set.rate_kbit || !is_one_of(c->request, "propose change"))
+		return since_ns;
+	for (size_t i = 0; calls[i] != c; i++)
+		if (calls[i]->node == c->node && calls[i]->replied_ns > since_ns && is_one_of(calls[i]->request, "propose change"))
+			since_ns = calls[i]->replied_ns;
+	return since_ns;
+}
+
 /* A node that is neither paused nor stopping answers within its timeout, and changes take twelve of them. */
 static void judge_silence(const struct call *c)
 {
 	uint64_t timeouts = is_one_of(c->request, "join leave transfer snapshot backup") ? 13 : 2;
 
 	if (call_is_open(c) && world.ending && !c->node->gone && !plan_knob("NODE_OUTPUT_BYTES_MAX", 0) &&
-	    world.now_ns > (c->sent_ns > world.calm_ns ? c->sent_ns : world.calm_ns) + timeouts * request_timeout_ns())
+	    world.now_ns > waits_since_ns(c) + timeouts * request_timeout_ns())
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 
