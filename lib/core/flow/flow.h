@@ -89,7 +89,7 @@ struct flow_message {
 	unsigned lane;
 	struct flow_label label;
 	bool tracked;                   /* cut it even on a fast link, so that it is found until it has arrived */
-	bool expires;                   /* drop it if it has not started within `abandon_ns`, even if the peer replies */
+	bool expires;                   /* until it starts, it is dropped after `abandon_ns`, or for the next one of its subject */
 	uint64_t gate;                  /* it waits until flow_sender_open_gate has reached this number */
 };
 

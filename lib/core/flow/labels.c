@@ -68,6 +68,15 @@ void flow_labels_remove(struct flow_labels *all, struct flow_labelled *item)
 	*all = (struct flow_labels){ 0 };
 }
 
+struct flow_labelled *flow_labels_last(const struct flow_labels *all, uint64_t subject)
+{
+	struct flow_labelled *item = all->count ? chain_of(all, subject)->last : NULL;
+
+	while (item && item->label.subject != subject)
+		item = item->previous;
+	return item;
+}
+
 struct flow_transit flow_labels_find(const struct flow_labels *all, uint64_t subject, uint64_t position)
 {
 	struct flow_transit transit = { .end = position };

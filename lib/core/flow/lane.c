@@ -7,27 +7,55 @@
 
 static void append(struct flow_list *list, struct flow_copy *m)
 {
+	m->previous = list->head ? list->tail : NULL;
 	m->next = NULL;
 	*(list->head ? &list->tail->next : &list->head) = m;
 	list->tail = m;
 }
 
-static struct flow_copy *pop(struct flow_list *list)
+static struct flow_copy *detach(struct flow_list *list, struct flow_copy *m)
 {
-	struct flow_copy *m = list->head;
-
-	list->head = m->next;
+	*(m->previous ? &m->previous->next : &list->head) = m->next;
+	*(m->next ? &m->next->previous : &list->tail) = m->previous;
 	return m;
 }
 
-/* Removes the first message of one of the lane's lists from the lane. */
-static struct flow_copy *remove_first(struct flow_lane *lane, struct flow_list *list)
+static struct flow_copy *pop(struct flow_list *list)
 {
-	struct flow_copy *m = pop(list);
+	return detach(list, list->head);
+}
 
+/* Removes a message of one of the lane's lists from the lane. */
+static struct flow_copy *remove_message(struct flow_lane *lane, struct flow_list *list, struct flow_copy *m)
+{
 	flow_labels_remove(&lane->labels, &m->item);
 	lane->bytes -= sizeof(*m) + m->len;
-	return m;
+	return detach(list, m);
+}
+
+static struct flow_copy *remove_first(struct flow_lane *lane, struct flow_list *list)
+{
+	return remove_message(lane, list, list->head);
+}
+
+static bool can_expire(const struct flow_copy *m)
+{
+	return m && m->expires && !m->sent;
+}
+
+static void expire(struct flow_lane *lane, struct flow_copy *m)
+{
+	lane->unsent -= m->len;
+	free(remove_message(lane, &lane->waiting, m));
+}
+
+static void expire_last_of(struct flow_lane *lane, uint64_t subject)
+{
+	struct flow_labelled *item = flow_labels_last(&lane->labels, subject);
+	struct flow_copy *m = item ? (struct flow_copy *)((char *)item - offsetof(struct flow_copy, item)) : NULL;
+
+	if (can_expire(m))
+		expire(lane, m);
 }
 
 static void cancel(struct flow_lane *lane, struct flow_copy *m)
@@ -41,6 +69,8 @@ void flow_lane_push(struct flow_lane *lane, const struct flow_message *message, 
 	struct flow_copy *m = malloc(sizeof(*m) + message->len);
 
 	assert(m);
+	if (message->expires)
+		expire_last_of(lane, message->label.subject);
 	*m = (struct flow_copy){
 		.item = { .label = message->label, .queued_ns = now_ns }, .gate = message->gate, .len = message->len,
 		.tracked = message->tracked, .expires = message->expires,
@@ -152,10 +182,8 @@ void flow_lane_rewind(struct flow_lane *lane)
 
 void flow_lane_expire(struct flow_lane *lane, uint64_t before_ns)
 {
-	for (struct flow_copy *m; (m = lane->waiting.head) && m->expires && !m->sent && m->item.queued_ns < before_ns;) {
-		lane->unsent -= m->len;
-		free(remove_first(lane, &lane->waiting));
-	}
+	while (can_expire(lane->waiting.head) && lane->waiting.head->item.queued_ns < before_ns)
+		expire(lane, lane->waiting.head);
 }
 
 void flow_lane_clear(struct flow_lane *lane)

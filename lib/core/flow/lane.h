@@ -5,7 +5,7 @@
 #include "lib/core/flow/labels.h"
 
 struct flow_copy {
-	struct flow_copy *next;
+	struct flow_copy *previous, *next;
 	struct flow_labelled item;      /* a cancelled message has no subject */
 	uint64_t gate;
 	uint64_t end_seq;               /* after its last fragment so far */
@@ -27,6 +27,7 @@ struct flow_lane {
 	uint64_t progress_ns;
 };
 
+/* A message that can expire replaces the last one of its subject, unless that one has started. */
 void flow_lane_push(struct flow_lane *, const struct flow_message *, uint64_t now_ns);
 /* Removes the first waiting message, to be sent whole.  The caller frees it. */
 struct flow_copy *flow_lane_pop(struct flow_lane *);

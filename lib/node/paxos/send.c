@@ -143,26 +143,31 @@ static uint64_t mix_text(uint64_t digest, const char *text)
 	return splitmix_mix(digest + 1);
 }
 
-/* Equal for the messages that a timer repeats, or that answer a repeated request. */
-static uint64_t subject_of(const struct paxos_message *m)
+/*
+ * The label is equal for the messages that a timer repeats, or that reply to a repeated request.  The subject leaves out
+ * the ballot, so that a register's message replaces the one for an earlier ballot, which its receiver no longer needs.
+ */
+static struct flow_label label_of(const struct paxos_message *m)
 {
-	const uint64_t number[] = { m->type, m->ballot.round, m->from, m->epoch, m->round };
-	uint64_t digest = mix_text(mix_text(mix_text(0, m->instance), m->after), m->ballot.node);
+	const uint64_t number[] = { m->ballot.round, m->from, m->epoch, m->round };
+	uint64_t subject = mix_text(splitmix_mix(m->type), m->instance) | UINT64_C(1) << 63;
+	uint64_t digest = mix_text(mix_text(0, m->after), m->ballot.node);
 
 	for (size_t i = 0; i < sizeof(number) / sizeof(*number); i++)
 		digest = splitmix_mix(digest + number[i]);
-	return digest | UINT64_C(1) << 63;
+	return (struct flow_label){ subject, digest / 2, digest / 2 + 1 };
 }
 
-static void send_unless_in_transit(struct paxos_driver *d, const struct paxos_message *m, enum lane lane, uint64_t subject)
+static void send_unless_in_transit(struct paxos_driver *d, const struct paxos_message *m, enum lane lane,
+				   struct flow_label label)
 {
 	struct paxos_message part = *m;
 
-	if (node_in_transit(d->node, m->peer, lane, subject, 0).end)
+	if (node_in_transit(d->node, m->peer, lane, label.subject, label.first).end > label.first)
 		return;
 	if (list_field(m) && write_list(d, m) < m->count)
 		part.more = true;
-	send_line(d, &part, &(struct shipment){ lane, { subject, 0, 1 }, .tracked = true, .expires = m->instance != NULL });
+	send_line(d, &part, &(struct shipment){ lane, label, .tracked = true, .expires = m->instance != NULL });
 }
 
 /* After a rewind the core repeats slots that may still be in transit, as proposals or as chosen values. */
@@ -191,7 +196,7 @@ static void send_accept(struct paxos_driver *d, const struct paxos_message *m)
 static void send_empty_accept(struct paxos_driver *d, const struct paxos_message *m)
 {
 	if (!m->has_in.round) {
-		send_unless_in_transit(d, m, LANE_ENTRIES, SUBJECT_PROBE);
+		send_unless_in_transit(d, m, LANE_ENTRIES, (struct flow_label){ SUBJECT_PROBE, 0, 1 });
 		return;
 	}
 	write_list(d, m);
@@ -262,15 +267,15 @@ static void send_urgent(struct paxos_driver *d, const struct paxos_message *m)
 void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 {
 	if (m->instance && (m->type == PAXOS_PROMISE || m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN))
-		send_unless_in_transit(d, m, LANE_OTHER, subject_of(m));
+		send_unless_in_transit(d, m, LANE_OTHER, label_of(m));
 	else if (m->type == PAXOS_ACCEPT && m->count)
 		send_accept(d, m);
 	else if (m->type == PAXOS_ACCEPT)
 		send_empty_accept(d, m);
 	else if (m->type == PAXOS_PROMISE && m->count)
-		send_unless_in_transit(d, m, LANE_ENTRIES, subject_of(m));
+		send_unless_in_transit(d, m, LANE_ENTRIES, label_of(m));
 	else if (m->type == PAXOS_SYNC_OK)
-		send_unless_in_transit(d, m, LANE_TRANSFERS, subject_of(m));
+		send_unless_in_transit(d, m, LANE_TRANSFERS, label_of(m));
 	else if (m->type == PAXOS_CHOSEN_VALUES)
 		transfer_values(d, m);
 	else if (m->type == PAXOS_INSTALL_SNAPSHOT)

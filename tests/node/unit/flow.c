@@ -458,11 +458,34 @@ static void messages_that_expire_leave_the_queue_of_a_slow_peer_that_replies(voi
 	rig_start((struct link){ .mbit = 1, .round_trip_ns = 20 * MS });
 	rig.expires = true;
 	for (int i = 0; i < 100; i++)
-		offer(0, 100000);
+		offer(1, 100000);
 	rig.expires = false;
-	kept = offer(0, 100000);
+	kept = offer(1, 100000);
 	assert_in_range(run_until_delivered(kept) / SECOND, 10, 12);
 	assert_in_range(rig.delivered, 10, 15);
+	run_for(SECOND);
+	assert_int_equal(queued_bytes(), 0);
+}
+
+static void a_message_that_expires_replaces_the_waiting_one_of_its_subject(void **state)
+{
+	unsigned started, kept, last = 0;
+
+	(void)state;
+	rig_start((struct link){ .mbit = 1, .round_trip_ns = 20 * MS });
+	rig.expires = true;
+	started = offer(0, 100000);
+	run_for(200 * MS);
+	rig.expires = false;
+	kept = offer(0, 100000);
+	rig.expires = true;
+	for (int i = 0; i < 100; i++)
+		last = offer(0, 100000);
+	assert_in_range(queued_bytes(), 300000, 301000);
+	run_until_delivered(last);
+	assert_int_equal(rig.delivered, 3);
+	assert_int_equal(rig.message[started].deliveries, 1);
+	assert_int_equal(rig.message[kept].deliveries, 1);
 	run_for(SECOND);
 	assert_int_equal(queued_bytes(), 0);
 }
@@ -532,7 +555,9 @@ static void disturb(void)
 		flow_receiver_expire(rig.receiver, rig.now_ns);
 		break;
 	default:
+		rig.expires = !draw(3);
 		offer((unsigned)draw(FLOW_LANES), 10 + draw(draw(2) ? 60 : 2000));
+		rig.expires = false;
 		run_for(draw(30 * MS));
 	}
 	run_sender();
@@ -593,6 +618,7 @@ int main(void)
 		FLOW_TEST(a_receiver_without_room_for_early_fragments_still_gets_the_message),
 		FLOW_TEST(a_trusted_receiver_has_a_limit_of_its_own),
 		FLOW_TEST(messages_that_expire_leave_the_queue_of_a_slow_peer_that_replies),
+		FLOW_TEST(a_message_that_expires_replaces_the_waiting_one_of_its_subject),
 		FLOW_TEST(the_chains_of_labels_stay_short),
 		FLOW_TEST(each_of_many_subjects_is_found_until_its_message_is_dropped),
 		FLOW_TEST(random_faults_damage_no_message_and_leave_the_link_usable),
