@@ -156,7 +156,7 @@ struct paxos_register {
  *	chosen_values   ballot, from, values, upto
  *	install_snapshot, install_snapshot_ok   last_included_index, offset, data, done: the receiver pulls, chunk by chunk
  *	prepare_now     ballot
- *	hello           incarnation [known: let me in anew; nonce]
+ *	hello           incarnation [known: requests readmission; nonce]
  *	hello_ok        incarnation (its own), round: the asker's incarnation, known, fresh, unsure, forgot, nonce
  *	sync            epoch, after: the instance to go on behind; sync_ok  epoch, after, registers, more, complete, known,
  *	                incarnation, learner, digest; round: a nonce in sync that sync_ok repeats; probe and summary

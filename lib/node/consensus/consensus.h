@@ -176,7 +176,7 @@ bool consensus_put_snapshot_header(const struct consensus *, uint64_t index, str
 /* The oldest record, entries apart, that the protocol still needs.  Segment 0: it needs none. */
 struct store_pos consensus_oldest_record(const struct consensus *);
 struct registers_extent consensus_registers(const struct consensus *);
-/* What one of the protocol's own requests will log. */
+/* Returns the bytes that one of the protocol's own requests will log. */
 struct request_cost consensus_own_request_cost(const struct consensus *, struct wire_text type, struct wire_text body);
 /*
  * Appends the records of the state that the protocol keeps outside the entries (Paxos registers), including all that

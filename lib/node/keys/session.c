@@ -361,7 +361,7 @@ struct session *session_use(struct sessions *sessions, uint64_t index, const cha
 	return s;
 }
 
-/* What remains of the reply is at most `bytes` long. */
+/* Replaces the reply by a text of at most `bytes`. */
 static void drop_answer(struct sessions *sessions, struct session *s, uint64_t seq, size_t bytes)
 {
 	size_t place = seq % KV_ANSWERS_KEPT;

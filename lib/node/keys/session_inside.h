@@ -6,7 +6,7 @@
 
 enum { WORD_TEXT, WORD_TOO_LONG };      /* indexes into `words` */
 
-/* What remains of a dropped reply is at most this long. */
+/* The longest text that replaces a dropped reply. */
 #define SESSION_DONE SESSION_TOO_LONG ",\"done\":true"
 
 /* The operation of this name carries stamps.  It has the form of a session, so older clients and nodes pass it on. */

@@ -176,7 +176,7 @@ static int64_t best(const struct space *s, const struct survey *v, uint64_t set,
 	return most;
 }
 
-/* The voter with the most room.  One that lacks committed entries may be slow or hung, and could not take over. */
+/* Of the most up-to-date voters, returns the one with the most room.  A voter that lags may be slow or hung. */
 static const char *best_successor(const struct space *s, const struct survey *v)
 {
 	uint64_t current = consensus_view(s->consensus)->commit, most_match = 0;
