@@ -15,7 +15,7 @@ static void append(struct flow_list *list, struct flow_copy *m)
 
 static struct flow_copy *detach(struct flow_list *list, struct flow_copy *m)
 {
-	*(m->previous ? &m->previous->next : &list->head) = m->next;
+	*(m == list->head ? &list->head : &m->previous->next) = m->next;
 	*(m->next ? &m->next->previous : &list->tail) = m->previous;
 	return m;
 }
