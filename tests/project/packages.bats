@@ -45,6 +45,43 @@ fake() {
 	assert_equal "$(ls etc/rc2.d)" "$(printf '%s\n' K01ssh S01cron)"
 }
 
+# hold_locks COUNT: each command of apt-get finds its lock held COUNT times.  Pauses take no time.
+# shellcheck disable=SC2016 # the fake apt-get expands them
+hold_locks() {
+	mv bin/apt-get bin/unlocked
+	fake sleep :
+	fake apt-get 'echo >>"tries.$1"
+		mapfile tries <"tries.$1"
+		((${#tries[@]} <= '"$1"')) || exec unlocked "$@"
+		echo "E: Could not get lock /$1/lock. It is held by process 7 (apt)" >&2
+		exit 100'
+}
+
+@test "update and install wait for a lock that another apt holds, and report it once" {
+	hold_locks 3
+	run -0 "$packages" bats
+	assert_output - <<-'OUT'
+		packages: installing bats
+		packages: waiting up to 30 minutes for another package manager: Could not get lock /update/lock. It is held by process 7 (apt)
+		packages: waiting up to 30 minutes for another package manager: Could not get lock /install/lock. It is held by process 7 (apt)
+	OUT
+	grep -qx bats installed
+}
+
+@test "a lock that is never released fails the installation with apt's error" {
+	hold_locks 1000
+	run -100 "$packages" bats
+	assert_line 'E: Could not get lock /update/lock. It is held by process 7 (apt)'
+	assert [ ! -e tries.install ]
+}
+
+@test "any other error of apt-get is printed and not retried" {
+	fake apt-get 'echo >>tries; echo "E: Could not open lock file /lock - open (13: Permission denied)" >&2; exit 100'
+	run -100 "$packages" bats
+	assert_line --partial 'Permission denied'
+	assert_equal "$(wc -l <tries)" 1
+}
+
 @test "who may not install is told what to install" {
 	fake id 'echo 1000'
 	fake sudo 'exit 1'
