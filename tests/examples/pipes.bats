@@ -176,9 +176,14 @@ assert_linearizable() {
 	eventually nothing_left
 }
 
-@test "a script without its arguments fails with a message" {
+@test "a script without its operand prints its usage and exits with status 2" {
 	for script in pipes-{fifo,socat,shards}; do
-		run ! "./$script" </dev/null
-		assert_output --regexp 'give a directory|usage: '
+		for arguments in '' '--heartbeat 1s'; do
+			# shellcheck disable=SC2086 # zero or two words
+			run -2 --separate-stderr "./$script" $arguments </dev/null
+			assert_output ''
+			# shellcheck disable=SC2154 # run sets stderr
+			assert_equal "$stderr" "$(sed -n 's/^# usage/usage/p' "$script")"
+		done
 	done
 }
