@@ -198,6 +198,45 @@ def storage_cases() -> list[dict[str, Any]]:
     ]
 
 
+def between_evaluations(test: dict[str, Any]) -> dict[str, Any]:
+    """Moves each scrape 30 s away from the evaluations, so that a range of one minute holds only one sample."""
+    def spread(values: str) -> str:
+        first, step = (float(number) for number in values.partition('x')[0].split('+'))
+        return ' '.join(f'_ {first + step * minute}' for minute in range(21))
+
+    return test | {'interval': '30s',
+                   'input_series': [series | {'values': spread(series['values'])} for series in test['input_series']]}
+
+
+def skewed(name: str, offset: int, backup_age: int = 60) -> File:
+    """Returns the file of a healthy node whose clock is ahead by `offset` seconds."""
+    return node(name) | {TIMESTAMP: f'{offset}+60x{MINUTES}', BACKUP: always(offset - backup_age)}
+
+
+def clock_cases() -> list[dict[str, Any]]:
+    def all_skewed(offset: int, backup_age: int = 60) -> dict[str, File]:
+        return {name: skewed(name, offset, backup_age) for name in NAMES}
+
+    old = all_skewed(0, 2 * DAY)
+    stopped = {name: node(name) | {TIMESTAMP: f'300 360 {always(420)}'} for name in NAMES}
+    return [
+        between_evaluations(case('clocks are ahead, with one scrape per minute', cluster(**all_skewed(300)), {})),
+        between_evaluations(case('clocks are behind, with one scrape per minute', cluster(**all_skewed(-300)), {})),
+        between_evaluations(case('nodes with wrong clocks have no leader',
+                                 cluster(**{name: node(name, '') | {TIMESTAMP: f'300+60x{MINUTES}'} for name in NAMES}),
+                                 {4: 'NoLeader'})),
+        case('nodes with wrong clocks die', cluster(**stopped),
+             {12: 'NoLeader ' + ' '.join(f'MemberDown:{name} StaleMetrics:{name}' for name in NAMES)}),
+        case('the only other backup is dated in the future', cluster(**old | {'n3': skewed('n3', 0, -30 * DAY)}),
+             {61: 'BackupTooOld'}),
+        case('all backups are dated in the future', cluster(**all_skewed(0, -30 * DAY)), {61: 'BackupTooOld'}),
+        case('clocks are a month ahead, and the backups are old', cluster(**all_skewed(30 * DAY, 2 * DAY)),
+             {61: 'BackupTooOld'}),
+        case('clocks are a month ahead, and the backups are recent', cluster(**all_skewed(30 * DAY)), {70: ''}),
+        case('clocks are a month behind, and the backups are recent', cluster(**all_skewed(-30 * DAY)), {70: ''}),
+    ]
+
+
 def host_cases() -> list[dict[str, Any]]:
     old = {name: node(name) | {BACKUP: always(-2 * DAY)} for name in NAMES}
     bare = {name: {metric: values for metric, values in node(name).items() if metric not in (BACKUP, CERTIFICATE)}
@@ -217,4 +256,4 @@ def host_cases() -> list[dict[str, Any]]:
 
 print(json.dumps({'rule_files': [sys.argv[1]], 'evaluation_interval': '1m',
                   'tests': availability_cases() + collection_cases() + performance_cases() + storage_cases()
-                  + host_cases()}, indent=1))
+                  + host_cases() + clock_cases()}, indent=1))

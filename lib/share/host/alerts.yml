@@ -17,12 +17,14 @@ groups:
       - record: faultline:node:remembered
         expr: max_over_time(faultline:node:known{cluster_id!=""}[7d])
 
-      # Each node whose file is less than a minute old. changes() covers a node whose clock is wrong.
+      # Each node whose file is less than a minute old. If a node's clock is wrong, a changing timestamp proves the same.
+      # changes() covers frequent scrapes, which may see one file twice. idelta() covers a minute with only one scrape.
       - record: faultline:node:fresh
         expr: |
           faultline:node:known and (
             abs(timestamp(faultline_metrics_timestamp_seconds) - faultline_metrics_timestamp_seconds) < 60
             or changes(faultline_metrics_timestamp_seconds[1m]) > 0
+            or idelta(faultline_metrics_timestamp_seconds[5m]) != 0
           )
 
       # Each running node that leads or hears from a leader. The leader label names that leader.
@@ -51,12 +53,23 @@ groups:
               faultline:node:fresh
           ), "id", "$1", "follower", "(.*)"))
 
-      # The newest backup on any host of the cluster. A backup still counts when its node is down.
+      # Seconds by which the clock of a running node is ahead of Prometheus' clock, to within the age of its file.
+      - record: faultline:node:clock_offset_seconds
+        expr: |
+          max without (cluster_id) (
+            faultline_metrics_timestamp_seconds - timestamp(faultline_metrics_timestamp_seconds) and faultline:node:fresh
+          )
+
+      # The newest backup on any host of the cluster, by Prometheus' clock. A backup still counts when its node is down.
+      # In order: the time corrected for the node's clock; the uncorrected time; never, if both are in the future.
       - record: faultline:cluster:backup_timestamp_seconds
         expr: |
           max by (cluster_id) (
-            faultline_backup_timestamp_seconds * ignoring (cluster_id) group_left (cluster_id)
-              faultline:node:known{cluster_id!=""}
+            (
+              (faultline_backup_timestamp_seconds != 0) - faultline:node:clock_offset_seconds < time() + 60
+              or faultline_backup_timestamp_seconds < time() + 60
+              or faultline_backup_timestamp_seconds - Inf
+            ) * ignoring (cluster_id) group_left (cluster_id) faultline:node:known{cluster_id!=""}
           )
 
       # Nodes that have no cluster id yet are reported one by one. A node that waits for `kv join` has no voters.
@@ -168,7 +181,7 @@ groups:
           max by (cluster_id, id) (label_replace(max by (cluster_id, follower) (
             (
               faultline_follower_lag_entries > 10000
-              or faultline_follower_lag_entries > 0 and changes(faultline_follower_index[2m]) == 0
+              or faultline_follower_lag_entries > 0 and changes(faultline_follower_index[3m]) == 0
             ) * ignoring (cluster_id, follower) group_left (cluster_id) faultline:node:fresh
           ), "id", "$1", "follower", "(.*)"))
           unless faultline:member:silence_seconds > 10
