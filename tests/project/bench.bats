@@ -40,6 +40,13 @@ invent_tree() {
 	export BENCH_BUILT=yes
 }
 
+@test "an option without its value prints the usage" {
+	for script in cluster run; do
+		run -2 "$here/$script" --out
+		assert_output --regexp "^$script: benchmarks of "
+	done
+}
+
 @test "the peer runs between the subjects, and the order alternates" {
 	run harness 'turn() { printf "%s " "$server"; }; pairs=3; alternate turn peer a b'
 	assert_output 'a peer b b peer a a peer b '
