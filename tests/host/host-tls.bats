@@ -186,5 +186,6 @@ served_serial() {
 	echo 'keep 1' >>n2/host
 	run faultline-host -f n2/host backup
 	assert_failure 4
+	assert_output --partial 'no backup, because this host reaches no majority'
 	assert_regex "$(echo n2/backups/*)" '^n2/backups/n2-[-0-9T:]*Z n2/backups/n2-stale$'
 }
