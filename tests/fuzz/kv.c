@@ -121,7 +121,7 @@ static void check_time(struct play *p, const char *body, size_t len)
 /* An older leader may have logged a command with an invalid field that it did not know. */
 static bool is_checked_only_on_arrival(const char *error)
 {
-	return strstr(error, "'needs'") || strstr(error, "no field 'ttl'") || strstr(error, "'ttl' must be an integer from 1 to");
+	return strstr(error, "'needs'") || strstr(error, "'ttl' must be an integer from 1 to");
 }
 
 static bool is_from_leader(const struct wire_text *type)

@@ -175,12 +175,11 @@ crash_all() {
 	assert_equal "$(log_growth)" 0
 }
 
-@test "an invalid or misplaced ttl is refused and not logged" {
-	local register_error=10
-	[ "$protocol" = raft ] || register_error=12
+@test "an invalid ttl is refused and not logged" {
+	local ttl
 	{
 		echo '1900 n1 {"type":"status"}'
-		for ttl in 0 -1 1.5 315619200001 18446744073709551617 '"5"' true '[5]'; do
+		for ttl in -1 0.5 1.5 315619200001 18446744073709551617 '"5"' true '[5]'; do
 			cat <<-EOF
 				2000 n1 {"type":"write","key":"a","value":1,"ttl":$ttl} -> {"code":12}
 				2000 n2 {"type":"cas","key":"a","from":0,"to":1,"ttl":$ttl} -> {"code":12}
@@ -189,14 +188,34 @@ crash_all() {
 		done
 		cat <<-EOF
 			2000 n1 {"type":"write","key":"a","value":1,"ttl":"keep"} -> {"code":12}
-			2000 n1 {"type":"txn","txn":[["w","a",1]],"ttl":5} -> {"code":12}
-			2000 n1 {"type":"propose","instance":"p","value":1,"ttl":5} -> {"code":$register_error}
-			2000 n1 {"type":"change","instance":"c","from":null,"to":1,"ttl":5} -> {"code":$register_error}
+			2000 n1 {"type":"txn","txn":[["w","a",1],["ttl","a",0]]} -> {"code":12}
 			2100 n1 {"type":"status"}
 		EOF
 	} >events
 	timeline <events
 	assert_equal "$(log_growth)" 0
+}
+
+@test "a ttl field with a zero value sets no timer, and txn and registers ignore any ttl field" {
+	local ttl
+	for ttl in 0 0.0 -0 0e0 '""' false null; do
+		cat <<-EOF
+			2000 n1 {"type":"write","key":"a","value":1,"ttl":$ttl} -> {"type":"write_ok"}
+			2000 n2 {"type":"cas","key":"b","from":1,"to":1,"create_if_not_exists":true,"ttl":$ttl} -> {"type":"cas_ok"}
+		EOF
+	done >events
+	for ttl in 0 5 '"soon"'; do
+		echo '2000 n3 {"type":"txn","txn":[["w","c",1]],"ttl":'"$ttl"'} -> {"type":"txn_ok"}'
+		[ "$protocol" = raft ] || cat <<-EOF
+			2000 n1 {"type":"propose","instance":"p","value":1,"ttl":$ttl} -> {"type":"propose_ok"}
+			2000 n1 {"type":"change","instance":"c","ttl":$ttl} -> {"type":"change_ok"}
+		EOF
+	done >>events
+	cat >>events <<-EOF
+		4000 n1 {"type":"txn","txn":[["r","a",null],["r","b",null],["r","c",null]]} -> {"txn":[["r","a",1],["r","b",1],["r","c",1]]}
+		4000 n1 {"type":"status"} -> {"timers":0}
+	EOF
+	timeline <events
 }
 
 @test "the first timer works with a follower or the former leader down" {

@@ -201,17 +201,30 @@ static void parse_brief(struct request *q, const struct wire_value *brief)
 		q->fourth = "brief";
 }
 
-/* A request that stores a value must not ignore a time to live. */
+static bool is_zero(struct wire_text number)
+{
+	size_t zeros = strspn(number.p, "-0.");
+
+	return zeros >= number.len || number.p[zeros] == 'e' || number.p[zeros] == 'E';
+}
+
+/* A client with one struct for all requests sends the zero value of the field's type. */
+static bool asks_for_timer(const struct wire_value *ttl)
+{
+	if (ttl->kind == WIRE_ABSENT || wire_null(ttl))
+		return false;
+	if (ttl->kind == WIRE_NUMBER)
+		return !is_zero(ttl->json);
+	return !wire_text_is(ttl->json, "\"\"") && !wire_text_is(ttl->json, "false");
+}
+
+/* An invalid time to live is refused, because the key would otherwise stay for ever. */
 static void parse_key_ttl(struct request *q, const struct wire_value *ttl)
 {
 	uint64_t ttl_ms;
 
-	if (q->type == REQUEST_TXN)
-		q->ttl_fault = "a 'txn' has no field 'ttl': use the operation [\"ttl\",KEY,MILLISECONDS]";
-	if (q->type != REQUEST_WRITE && q->type != REQUEST_CAS)
-		return;
 	if (!request_parse_ttl(ttl, &ttl_ms)) {
-		q->ttl_fault = "'ttl' must be " REQUEST_TTL_RANGE;
+		q->ttl_fault = "'ttl' must be " REQUEST_TTL_RANGE ", or 0 for no timer";
 		return;
 	}
 	q->ttl_ms = ttl_ms;
@@ -337,7 +350,7 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 	q->stamp = field[STAMP];
 	q->fourth = q->ttl_fault = NULL;
 	q->ttl_ms = 0;
-	if (field[KEY_TTL].kind != WIRE_ABSENT && !wire_null(&field[KEY_TTL]))
+	if ((q->type == REQUEST_WRITE || q->type == REQUEST_CAS) && asks_for_timer(&field[KEY_TTL]))
 		parse_key_ttl(q, &field[KEY_TTL]);
 	if (*text.p != '{')
 		q->second = wire_text_is(text, KV_COMMAND_VERSION);

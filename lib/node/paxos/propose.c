@@ -116,7 +116,7 @@ static void refuse(struct paxos_driver *d, const struct proposal *p, enum wire_c
 
 /* --- Requests --- */
 
-enum { INSTANCE, VALUE, FROM, TO, TTL, FIELDS };
+enum { INSTANCE, VALUE, FROM, TO, FIELDS };
 
 /* NULL, or why it is none. */
 static const char *read_request(struct proposal *p, const struct wire_value *field)
@@ -125,8 +125,6 @@ static const char *read_request(struct proposal *p, const struct wire_value *fie
 
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX) || !*instance)
 		return "'instance' must be a string of 1 to 256 bytes";
-	if (field[TTL].kind != WIRE_ABSENT && !wire_null(&field[TTL]))
-		return "a register cannot have a 'ttl'";
 	if (!p->change && field[VALUE].kind == WIRE_ABSENT)
 		return "'value' is missing";
 	p->read = p->change && field[FROM].kind == WIRE_ABSENT && field[TO].kind == WIRE_ABSENT;
@@ -157,7 +155,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		refuse(d, &p, WIRE_UNAVAILABLE, too_many);
 		return;
 	}
-	wire_body(WIRE_NAMES("instance", "value", "from", "to", "ttl"), e->request.body, field);
+	wire_body(WIRE_NAMES("instance", "value", "from", "to"), e->request.body, field);
 	why = read_request(&p, field);
 	if (why) {
 		refuse(d, &p, WIRE_MALFORMED, why);
