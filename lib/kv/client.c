@@ -78,7 +78,7 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 			take_greeting(c, message);
 		if (client_is_pending(message))
 			c->pending_ns = monotonic_ns();
-		if (client_is_reply(message, 0) == greeting || (c->awaits_probe && !greeting))
+		if (client_is_reply(message, 0) == greeting || ((c->awaits_probe || c->unicast.unprobed) && !greeting))
 			return 1;
 	}
 	if (rc < 0)
@@ -137,7 +137,7 @@ void client_probe(struct client *c, uint64_t deadline_ns)
 
 int client_await(struct client *c, struct wire_line *message, uint64_t until_ns, uint64_t deadline_ns)
 {
-	bool watches = c->sent_long || c->probes;
+	bool watches = c->sent_long || c->probes || c->unicast.unprobed;
 
 	for (;;) {
 		uint64_t check_ns = watches ? monotonic_ns() + LINK_CHECK_NS : UINT64_MAX;
@@ -247,6 +247,8 @@ static void write_request(struct client *c, const struct request *r, const char 
 	/* If a faulty client has used up the stamps, the store remains usable without them. */
 	if (r->once && r->stamp <= WIRE_NUMBER_MAX)
 		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)r->stamp);
+	if (c->unicast.unprobed)
+		buf_puts(&c->line, ",\"unprobed\":true");
 	if (r->members.len) {
 		buf_putc(&c->line, ',');
 		c->line.len += json_line(r->members.at, r->members.len, buf_room(&c->line, r->members.len));
@@ -293,6 +295,7 @@ static uint64_t send_try(struct client *c, struct request *r, uint64_t msg_id, u
 	uint64_t ready_ns = earlier(until_ns, deadline_ns);
 	const char *to;
 
+	c->unicast.unprobed = false;
 	if (client_open(c, ready_ns))
 		return 0;
 	to = choose_dest(c, r, ready_ns);
@@ -364,6 +367,10 @@ static int try(struct client *c, struct request *r, uint64_t until_ns, uint64_t 
 	if (!send_try(c, r, 0, until_ns, deadline_ns))
 		return -1;
 	while ((rc = client_await(c, &c->reply, until_ns, deadline_ns)) == 1) {
+		if (unicast_is_refused(&c->unicast, &c->reply)) {
+			c->refused = true;
+			return -1;
+		}
 		if (!request_replied(r, &c->reply))
 			continue;
 		if (r->is_final && r->is_final(&c->reply))

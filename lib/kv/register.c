@@ -17,14 +17,18 @@ void command_propose(struct command *c)
 	data_print_member(c, command_call(c, &r), "value");
 }
 
-/* As command_call, but it retries only after a reply that rules out a change. */
+/* As command_call, but it retries only if the request was not sent, or after a reply that rules out a change. */
 static const struct wire_line *call_once(struct command *c, struct request *r)
 {
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
 	const struct wire_line *answer;
 
 	while (!(answer = client_try(&c->client, r, deadline_ns))) {
-		if (!c->client.refused || monotonic_ns() + PAUSE_NS >= deadline_ns)
+		bool may_have_run = r->last_id && !c->client.refused;
+
+		if (may_have_run && c->client.why)
+			die(EXIT_SYSTEM, "change '%s' may or may not have taken effect: %s", c->about, c->client.why);
+		if (may_have_run || link_is_gone(&c->client.link) || monotonic_ns() + PAUSE_NS >= deadline_ns)
 			command_no_answer(c, c->client.why);
 		link_sleep_until(monotonic_ns() + PAUSE_NS);
 	}

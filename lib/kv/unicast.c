@@ -7,10 +7,12 @@
 
 /* The wait for a reply to a probe, and for a better candidate after the first reply. */
 static const uint64_t PATIENCE_NS = 250 * MS_NS, CHOICE_NS = 50 * MS_NS;
+/* After this time without any reply, the server is assumed to ignore probes. */
+static const uint64_t SILENCE_NS = 2 * SECOND_NS;
 /* Probes by name count from here, so that a late reply is never taken for the reply to a request. */
-static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52, READ_PROBE_ID = (UINT64_C(1) << 52) - 1;
+static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52;
 
-static const char STATUS[] = "\"type\":\"status\"", READ[] = "\"type\":\"read\",\"stale\":true,\"key\":\"\"";
+enum { REFUSING_VERSION = 5 };          /* of the store: all members of such a cluster refuse an unprobed request */
 
 enum probe { PROBE_FOUND, PROBE_REJECTED, PROBE_SILENT };
 
@@ -21,7 +23,6 @@ struct search {
 	char confirmed[WIRE_NAME_BYTES_MAX + 1];        /* a node that has replied to its name, or empty */
 	char unavailable[CLIENT_TEXT_BYTES];            /* the text of the last error 11, or empty */
 	bool status_replied;            /* any status probe got a reply */
-	bool read_replied;              /* the read probe got a reply in this round */
 };
 
 static void copy_src(char name[static WIRE_NAME_BYTES_MAX + 1], const struct wire_line *line)
@@ -31,13 +32,13 @@ static void copy_src(char name[static WIRE_NAME_BYTES_MAX + 1], const struct wir
 
 /* --- Requests without a session --- */
 
-static bool send_probe(struct search *s, const char *to, const char *fields, uint64_t msg_id)
+static bool send_probe(struct search *s, const char *to, uint64_t msg_id)
 {
 	struct client *c = s->client;
 
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
-	buf_printf(&c->line, "%s,\"msg_id\":%ju", fields, (uintmax_t)msg_id);
+	buf_printf(&c->line, "\"type\":\"status\",\"msg_id\":%ju", (uintmax_t)msg_id);
 	wire_end(&c->line);
 	return !link_send(&c->link, c->line.at, c->line.len, s->deadline_ns);
 }
@@ -47,7 +48,6 @@ static bool note_reply(struct search *s, const struct wire_line *reply, uint64_t
 {
 	uint64_t code;
 
-	s->read_replied |= msg_id == READ_PROBE_ID;
 	s->status_replied |= !msg_id || msg_id >= FIRST_PROBE_ID;
 	if (msg_id >= FIRST_PROBE_ID && client_is(reply, "status_ok"))
 		copy_src(s->confirmed, reply);
@@ -96,7 +96,7 @@ static enum probe probe_any(struct search *s, char node[static WIRE_NAME_BYTES_M
 	struct wire_line reply;
 
 	until_ns = earlier(until_ns, monotonic_ns() + PATIENCE_NS);
-	if (!send_probe(s, "*", STATUS, 0))
+	if (!send_probe(s, "*", 0))
 		return PROBE_REJECTED;
 	while (best != FRESH && hear_probe(s, &reply, 0, until_ns)) {
 		if (!client_is(&reply, "status_ok") || !client_field(&reply, "voters").kind)
@@ -124,7 +124,7 @@ static enum probe probe_name(struct search *s, const char *node, uint64_t until_
 	uint64_t msg_id = FIRST_PROBE_ID + u->probes++;
 	struct wire_line reply;
 
-	if (!send_probe(s, node, STATUS, msg_id))
+	if (!send_probe(s, node, msg_id))
 		return PROBE_REJECTED;
 	if (!hear_probe(s, &reply, msg_id, earlier(until_ns, monotonic_ns() + u->probes * PATIENCE_NS)))
 		return PROBE_SILENT;
@@ -134,29 +134,30 @@ static enum probe probe_name(struct search *s, const char *node, uint64_t until_
 /*
  * Probes until a node is confirmed or the time is up.  Returns false if the request must go to "*".
  *
- * Silence alone proves nothing, because all nodes may be down.  So in the second half of the time, look for a server
- * that is alive and yet drops a probe: a router that drops lines for the name, or a foreign server without status.
+ * A node that replies to "*" in both halves of the time, but never to its name, is behind a router that drops that name.
  */
 static bool run_search(struct search *s, bool idempotent)
 {
 	uint64_t now = monotonic_ns(), half_ns = now + (s->deadline_ns > now ? (s->deadline_ns - now) / 2 : 0);
+	uint64_t silence_ns = earlier(half_ns, now + SILENCE_NS);
 	const struct link *link = &s->client->link;
 	char node[WIRE_NAME_BYTES_MAX + 1];
 	bool named_early = false;
-	unsigned reads = 0;
 
 	for (; !*s->confirmed && now < s->deadline_ns; now = monotonic_ns()) {
 		bool late = now >= half_ns;
 		enum probe result;
 
-		s->read_replied = false;
-		if (late && (idempotent || (!s->status_replied && !send_probe(s, "*", READ, READ_PROBE_ID))))
+		if (late && idempotent)
 			return false;
+		if (!idempotent && !s->status_replied && now >= silence_ns) {
+			s->client->unicast.unprobed = true;
+			return false;
+		}
 		result = probe_any(s, node, late ? s->deadline_ns : half_ns);
-		reads += s->read_replied;
 		if (*s->confirmed)
 			break;
-		if ((result == PROBE_FOUND && late && named_early) || (reads >= 2 && !s->status_replied))
+		if (result == PROBE_FOUND && late && named_early)
 			return false;
 		if (result == PROBE_FOUND && link->in >= 0) {
 			named_early |= !late;
@@ -180,6 +181,14 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 	if (*s.unavailable)
 		c->why = memcpy(c->answered, s.unavailable, sizeof(s.unavailable));
 	return NULL;
+}
+
+bool unicast_is_refused(const struct unicast *u, const struct wire_line *line)
+{
+	uint64_t version;
+
+	return u->unprobed && client_is(line, "status_ok") && client_number(line, "store_version", &version) &&
+	       version >= REFUSING_VERSION;
 }
 
 /* --- Changes with a session --- */

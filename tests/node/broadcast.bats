@@ -2,7 +2,7 @@
 # kv and kvload on a network that gives every line to everyone.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154,SC2016 # run sets stderr; sh expands the quoted commands
 # bats file_tags=tool:kv,tool:kvload,tool:paxos-node,tool:raft-node,tier:rest,each-protocol
-# inputs: $NODE kv kvload lincheck netfault paxos-node simtime tests/node/broadcast-bus
+# inputs: $NODE kv kvload lincheck netfault paxos-node raft-node simtime tests/node/broadcast-bus
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -250,19 +250,87 @@ kv_simulated() {
 	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "$1" "${@:3}" </dev/null
 }
 
-@test "kv names a node that is stopped for most of the timeout" {
-	run -0 kv_simulated 'sleep 4;' ok -t 5s change r null 1
+@test "kv names a node that is stopped for a second" {
+	run -0 kv_simulated 'sleep 1;' ok -t 5s change r null 1
 	assert_named change
-	run -0 kv_simulated 'sleep 18;' ok -t 30s transfer
+	run -0 kv_simulated 'sleep 1;' ok -t 30s transfer
 	assert_named transfer
 }
 
-@test "kv sends no request while no node replies or all are loading" {
-	run -4 kv_simulated '' empty -t 5s change r null 1
-	assert_equal "$(dests change)" ''
+# stopped_bus PREFIX KV-ARGUMENT...: runs kv in virtual time.  Three Paxos nodes run the shell commands PREFIX first.
+stopped_bus() {
+	local id commands=()
+	for id in n1 n2 n3; do
+		commands+=("$1 exec paxos-node --quiet --id $id --nodes n1,n2,n3 --volatile")
+	done
+	cat >script <<-'.'
+		"$1" bus "${@:2:3}" &
+		until [ -S bus ]; do sleep 0.1; done
+		kv "${@:5}"
+		status=$?
+		kill $!
+		exit $status
+	.
+	rm -f bus bus.log
+	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "${commands[@]}" "${@:2}" </dev/null
+}
+
+assert_unprobed_then_named() {
+	run jq -r --arg type "$1" 'select(.body.type == $type) | "\(.dest) \(.body.unprobed)"' bus.log
+	assert_line --index 0 '* true'
+	assert_line --regexp '^n[1-3] null$'
+}
+
+@test "nodes that are stopped for most of the timeout run a request once" {
+	run -0 --separate-stderr stopped_bus 'sleep 18;' -t 30s change r null 1
+	assert_output 1
+	assert_unprobed_then_named change
+	run -0 --separate-stderr stopped_bus 'sleep 18;' -t 30s snapshot
+	assert_unprobed_then_named snapshot
+}
+
+@test "kv change retries a request that was lost while no node replied" {
+	run -0 --separate-stderr stopped_bus 'timeout 18 cat >/dev/null;' -t 30s change r null 1
+	assert_output 1
+	assert_unprobed_then_named change
+}
+
+@test "kv change does not retry a lost request at nodes that might have run it" {
+	run -4 kv_simulated 'timeout 18 cat >/dev/null;' 'ok + {store_version: 4}' -t 30s change r null 1
+	assert_equal "$(grep -c '"type":"change"' bus.log)" 1
+}
+
+@test "kv sends no request while all nodes are loading" {
 	run -4 kv_simulated '' '{type: "error", code: 11, text: "loading"}' -t 5s snapshot
 	assert_output 'kv: no reply from unix:bus within 5s: loading'
 	assert_equal "$(dests snapshot)" ''
+}
+
+@test "kv reaches a server that replies to nothing but the request, and sends it once" {
+	local request
+	for request in 'change r null 1' 'join n2' 'leave n2' transfer snapshot; do
+		# shellcheck disable=SC2086 # the request has operands
+		run -0 kv_simulated '' "(select(.body.type == \"${request%% *}\") | ok)" $request
+		assert_equal "$(grep -c "\"type\":\"${request%% *}\"" bus.log)" 1
+	done
+}
+
+@test "kv change connects until its timeout" {
+	cat >script <<-'.'
+		(sleep 20; exec netfault -n 1 --listen unix:bus -- paxos-node --quiet --volatile) &
+		kv -t 30s change r null 1
+		kill $!
+	.
+	run -0 --separate-stderr simtime --seed 1 -- bash script </dev/null
+	assert_output 1
+}
+
+@test "kv propose and change name paxos-node when the cluster runs Raft" {
+	spawn nodes netfault -n 1 --listen unix:bus -- raft-node --quiet --volatile
+	run -2 kv propose r 1
+	assert_output "kv: cannot propose 'r': registers need paxos-node, and this is raft-node"
+	run -2 kv change r null 1
+	assert_output --partial 'registers need paxos-node'
 }
 
 @test "kv change reaches a server that ignores status or its own name" {

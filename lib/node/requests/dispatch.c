@@ -106,16 +106,31 @@ static void dispatch_write(struct requests *r, const struct origin *from, enum m
 		write_add_to_batch(r, from, body, places);
 }
 
+/* A broadcast network would let every node run such a request: see lib/kv/unicast.h. */
+static bool is_unprobed(struct wire_text body)
+{
+	struct wire_value unprobed;
+
+	wire_body(WIRE_NAMES("unprobed"), body, &unprobed);
+	return wire_true(&unprobed);
+}
+
 static void dispatch_to_class(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	struct origin admin = *from;
 
 	admin.admin = true;
+	if (is_unprobed(body)) {
+		outbox_reply_error(r->outbox, &admin, WIRE_UNAVAILABLE, "no node had replied when the request was sent: retry it");
+		return;
+	}
 	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
 		if (r->class[i]->receive && r->class[i]->receive(r, &admin, type, body))
 			return;
 	if (wire_text_is(type, "init"))
 		outbox_reply_error(r->outbox, &admin, WIRE_MALFORMED, "this node is already initialized");
+	else if (wire_text_is(type, "propose") || wire_text_is(type, "change"))
+		outbox_reply_error(r->outbox, &admin, WIRE_NOT_SUPPORTED, "registers need paxos-node, and this is raft-node");
 	else
 		outbox_reply_error(r->outbox, &admin, WIRE_NOT_SUPPORTED, "no such request");
 }
