@@ -201,8 +201,12 @@ static void handle_message(struct node *node, const struct wire_line *line, stru
 	if (!outcome->unknown || is_ignored(line->type) || requests_receive_forward(node->requests, line) ||
 	    requests_receive_status(node->requests, line) || consensus_receive_notice(node->consensus, line))
 		return;
-	if (line->deep || text.len > node->env.options->line_max) {
-		log_bad_line(node, text, "the request is too long or nested too deeply", 0);
+	if (line->deep) {
+		log_bad_line(node, text, ERROR_TOO_DEEP, 0);
+		return;
+	}
+	if (text.len > node->env.options->line_max) {
+		refuse_too_long(node, text, line);
 		return;
 	}
 	from = origin_of(node, line->src, (struct wire_text){ 0 });

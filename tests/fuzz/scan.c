@@ -211,7 +211,7 @@ static void check_line(const char *line, size_t len, const struct json_path *pat
 		CHECK(rc == -1);
 		return;
 	}
-	if (rc && !strcmp(scan.error, "nested too deep"))
+	if (rc && strstr(scan.error, "nested too deep"))
 		return;
 	for (size_t i = 0; i < 2; i++) {
 		bool changed;

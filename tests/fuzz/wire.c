@@ -181,7 +181,7 @@ static void check_line(const char *text, size_t len)
 	int rc = wire_parse(&w, line, len);
 	json_error_t error;
 	json_t *root = json_loadb(line, len, ORACLE_FLAGS, &error);
-	bool unequal = memchr(line, 0, len) || (rc && !strcmp(w.error, "nested too deep")) ||
+	bool unequal = memchr(line, 0, len) || (rc && strstr(w.error, "1024 levels")) ||
 		       (!root && json_error_code(&error) == json_error_numeric_overflow);
 
 	CHECK(rc == 0 || (rc == -1 && w.error && w.error_at <= len));

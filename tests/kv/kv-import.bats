@@ -83,7 +83,7 @@ find_leader() {
 	} >keys
 	run kv import keys
 	assert_failure 1
-	assert_output "kv: keys: none of lines 1001 to 1999 is stored: the key is too long
+	assert_output "kv: keys: none of lines 1001 to 1999 is stored: the key is too long: the limit is 64 KiB
 kv: keys: all other lines up to 1999 are stored"
 	kv list --json refused/ | cmp - <(head -n 1000 keys)
 }

@@ -158,7 +158,7 @@ static void take(struct wire_line *line, const char *text, size_t len, const str
 	} else {
 		line->msg_id = e->msg_id;
 		if (UNLIKELY(deep && e->msg_id.kind))
-			refuse(line, text, len, "a request is nested too deep", &e->body);
+			refuse(line, text, len, "a request is nested too deep: the limit is 100 levels", &e->body);
 	}
 }
 

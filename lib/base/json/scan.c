@@ -257,7 +257,7 @@ static inline const char *member(struct walk *w, const char *p)
 static inline const char *open_container(struct walk *w, const char *p)
 {
 	if (UNLIKELY(w->top == &w->level[JSON_DEPTH_MAX]))
-		return fail(w, p, "nested too deep");
+		return fail(w, p, "nested too deep: the limit is 1024 levels");
 	w->top++;
 	names_open(&w->top->names);
 	w->top->close = *p == '{' ? '}' : ']';

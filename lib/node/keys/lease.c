@@ -309,7 +309,7 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 		return;
 	}
 	if (!lease && kv->leases.count == KV_LEASES_MAX) {
-		answer_error(answer, WIRE_ABORT, "there are too many leases");
+		answer_error(answer, WIRE_ABORT, KV_LIMIT_TEXT(kv, "there are too many leases", "the limit is 65536"));
 		return;
 	}
 	if (lease) {

@@ -15,6 +15,9 @@ enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP, KE
 enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID, BRIEF };        /* as in read_rare */
 enum { MOVABLE_DEPTH_MAX = WIRE_DEPTH_MAX - 4 };        /* the deepest that a txn can carry to another group */
 
+static const char KEY_TOO_DEEP[] = "the key is nested too deeply: the limit is 96 levels";
+static const char VALUE_TOO_DEEP[] = "the value is nested too deeply: the limit is 96 levels";
+
 static const struct wire_names *common_names(void)
 {
 	return WIRE_NAMES("type", "key", "value", "from", "to", "create_if_not_exists", "session", "seq", "index",
@@ -68,15 +71,15 @@ static bool is_deeper(struct wire_text json, size_t most)
 const char *request_key_fault(struct wire_text key)
 {
 	if (key.len > KV_KEY_BYTES_MAX)
-		return "the key is too long";
-	return is_deeper(key, KV_DEPTH_MAX) ? "the key is nested too deeply" : NULL;
+		return "the key is too long: the limit is 64 KiB";
+	return is_deeper(key, KV_DEPTH_MAX) ? KEY_TOO_DEEP : NULL;
 }
 
 const char *request_value_fault(struct wire_text value)
 {
 	if (value.len > KV_VALUE_BYTES_MAX)
-		return "the value is too long";
-	return is_deeper(value, KV_DEPTH_MAX) ? "the value is nested too deeply" : NULL;
+		return "the value is too long: the limit is 12 MiB";
+	return is_deeper(value, KV_DEPTH_MAX) ? VALUE_TOO_DEEP : NULL;
 }
 
 static const char *take_key(const struct wire_value *key, struct wire_text *out, struct buf *scratch)
@@ -296,9 +299,9 @@ static const char *needs_fault(const struct request *q)
 		return "'needs' must be an array";
 	while (wire_walk_next(&walk, &key)) {
 		if (keys++ == KV_NEEDS_MAX)
-			return "'needs' has too many keys";
+			return "'needs' has too many keys: the limit is 1000";
 		if (key_fault(key.json))
-			return "'needs' has a key that is too long or nested too deeply";
+			return "'needs' has a key that is too long or nested too deeply: the limits are 64 KiB and 96 levels";
 	}
 	return NULL;
 }
@@ -309,9 +312,9 @@ static const char *admission_fault(const struct request *q)
 	bool stores = q->type == REQUEST_WRITE || q->type == REQUEST_CAS;
 
 	if ((stores || (q->type == REQUEST_LEASE && q->key.p)) && is_deeper(q->key, MOVABLE_DEPTH_MAX))
-		return "the key is nested too deeply";
+		return KEY_TOO_DEEP;
 	if (stores ? is_deeper(q->type == REQUEST_CAS ? q->to : q->value, MOVABLE_DEPTH_MAX) : q->appends_deep)
-		return "the value is nested too deeply";
+		return VALUE_TOO_DEEP;
 	if (q->seq && q->stamp.kind != WIRE_ABSENT && !session_stamp(&q->stamp))
 		return "'stamp' must be an integer from 1 to 2^53";
 	return q->ttl_fault ? q->ttl_fault : needs_fault(q);

@@ -49,6 +49,9 @@ struct record *state_update(struct kv *, uint64_t index, const struct key *, str
 /* With r NULL, this only records the deletion for `absent`. */
 void state_delete(struct kv *, uint64_t index, const struct key *, struct record *r);
 
+/* Sessions store the text of an error, so it must be that of older releases for as long as those can be members. */
+#define KV_LIMIT_TEXT(kv, text, limit) ((kv)->version >= 5 ? text ": " limit : (text))
+
 /* Do all keys in the request's `needs` exist?  If not, it is answered. */
 bool has_needs(const struct kv *, const struct request *, struct buf *answer);
 

@@ -213,14 +213,14 @@ static void set(struct entry *e, struct wire_text value)
 	e->tail.len = 0;
 }
 
-static const char *append(struct entry *e, const struct op *op)
+static const char *append(const struct txn *txn, struct entry *e, const struct op *op)
 {
 	if (!e->head.p)
 		set(e, (struct wire_text){ .p = "[]", .len = 2 });
 	if (*e->head.p != '[')
 		return "append to a value that is no list";
 	if (e->head.len + e->tail.len + op->value.len + 2 > KV_VALUE_BYTES_MAX)
-		return "append to a list that would be too long";
+		return KV_LIMIT_TEXT(txn->kv, "append to a list that would be too long", "the limit is 12 MiB");
 	if (e->tail.len)
 		e->tail.len--;
 	else
@@ -256,7 +256,9 @@ static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
 	if (!e->lease)
 		return ANSWER_NO_LEASE;
 	/* Perhaps some of them are bound to it already, or to another: a txn is short beside the limit. */
-	return e->lease->bound_count + ++txn->binds > KV_LEASE_KEYS_MAX ? "too many keys are bound to the lease" : NULL;
+	if (e->lease->bound_count + ++txn->binds > KV_LEASE_KEYS_MAX)
+		return KV_LIMIT_TEXT(txn->kv, "too many keys are bound to the lease", "the limit is 10000");
+	return NULL;
 }
 
 /* Unlike other changes, this one leaves the key bound to its lease. */
@@ -289,7 +291,7 @@ static const char *change(struct txn *txn, struct entry *e, const struct op *op)
 		e->ttl = TTL_NONE;
 		return NULL;
 	case OP_APPEND:
-		return append(e, op);
+		return append(txn, e, op);
 	case OP_ADD:
 		return add(e, op);
 	default:
@@ -312,7 +314,7 @@ static bool run_session(struct txn *txn, const struct op *op)
 
 	txn->answers += op->value.len;
 	if (txn->answers > KV_TXN_SESSIONS_BYTES_MAX)
-		return refuse(txn, "the answers of its sessions are too long");
+		return refuse(txn, KV_LIMIT_TEXT(txn->kv, "the answers of its sessions are too long", "the limit is 16 MiB"));
 	if (txn->session && wire_string(&name, id, KV_SESSION_ID_BYTES_MAX) && !strcmp(id, txn->session))
 		return refuse(txn, "the session is that of the request itself");
 	echo(txn, op);
@@ -367,7 +369,8 @@ static bool op_run(struct txn *txn, uint32_t at, struct soon *soon)
 		txn->read += e->head.len + e->tail.len;
 	/* Before the value is added: a txn may read a large one many times. */
 	if (is_too_long(txn, op, e))
-		return refuse(txn, "the answer would be too long");
+		return refuse(txn, KV_LIMIT_TEXT(txn->kv, "the answer would be too long",
+						 "the limits are 4 MiB of values, and 4 or 12 MiB in all, depending on the operations"));
 	if (op->kind >= OP_IS && !txn_check(txn, at, op, e))
 		return false;
 	if (op_changes(op) && e->record && e->record->lock)

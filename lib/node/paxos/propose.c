@@ -18,7 +18,8 @@
 #include <stdlib.h>
 
 static const char open_outcome[] = "the request may have taken effect or may do so later";
-static const char too_many[] = "too many register requests are pending on this node";
+static const char too_many[] = "too many register requests are pending on this node: the limits are 4096 requests and 256 MiB";
+static const char too_many_registers[] = "there are too many registers: the limit is 65536";
 static const char no_room[] = "this node has no disk space to log the register's value";
 static const char is_synod[] = "the register was decided by 'propose' and cannot be changed";
 static const char is_change[] = "the register was written by 'change' and cannot be used with 'propose'";
@@ -140,6 +141,14 @@ static const char *read_request(struct proposal *p, const struct wire_value *fie
 	return NULL;
 }
 
+/* The refused proposal is still counted. */
+static const char *refusal_text(const struct paxos_driver *d, const struct paxos_out *out)
+{
+	if (out->refused == PAXOS_NO_PROPOSER)
+		return "this node lacks the proposer role, or is not a member of a cluster";
+	return d->proposals.count > PAXOS_REQUESTS_MAX ? too_many : too_many_registers;
+}
+
 void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 {
 	struct proposal p = {
@@ -167,9 +176,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 	paxos_driver_step(d, &(struct paxos_in){
 		.kind = PAXOS_REGISTER, .instance = p.instance, .change = p.change, .request = p.number }, &out);
 	if (out.refused) {
-		refuse(d, &p, WIRE_UNAVAILABLE, out.refused == PAXOS_NO_PROPOSER ?
-		       "this node lacks the proposer role, or is not a member of a cluster" :
-		       too_many);
+		refuse(d, &p, WIRE_UNAVAILABLE, refusal_text(d, &out));
 		drop(d, p.number);
 	}
 }

@@ -351,7 +351,7 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 		return false;
 	if (r->admin->queue.count >= NODE_CHANGES_MAX)
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
-				   "too many admin requests are pending on this node");
+				   "too many admin requests are pending on this node: the limit is 1000");
 	else if (kind == ADMIN_SNAPSHOT)
 		receive_snapshot(r, from);
 	else

@@ -335,7 +335,7 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 		continue_backup(r, from, number, offset);
 	else if (r->backups->queue.count >= NODE_CHANGES_MAX)
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
-				   "too many backup requests are pending on this node");
+				   "too many backup requests are pending on this node: the limit is 1000");
 	else if (wire_true(&field[STALE]))
 		start_stale(r, from, body);
 	else

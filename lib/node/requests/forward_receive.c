@@ -4,6 +4,7 @@
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/read.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 /* --- Duplicates --- */
@@ -114,6 +115,14 @@ static bool is_object(const struct wire_value *value)
 	return value->kind == WIRE_OTHER && *value->json.p == '{';
 }
 
+static void refuse_too_long(struct requests *r, const struct origin *from)
+{
+	char text[96];
+
+	snprintf(text, sizeof(text), "the request is longer than the leader's limit of %zu bytes", r->env->options->line_max);
+	outbox_reply_error(r->outbox, from, WIRE_MALFORMED, text);
+}
+
 static void receive_request(struct requests *r, const struct origin *from, struct wire_text body, bool line_is_deep)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
@@ -121,8 +130,10 @@ static void receive_request(struct requests *r, const struct origin *from, struc
 
 	wire_body(WIRE_NAMES("type"), body, &type);
 	/* Messages between nodes have wider limits than a client's line. */
-	if (body.len > r->env->options->line_max || (line_is_deep && 1 + wire_depth(body) > WIRE_DEPTH_MAX))
-		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, "the request is too long or nested too deeply");
+	if (body.len > r->env->options->line_max)
+		refuse_too_long(r, from);
+	else if (line_is_deep && 1 + wire_depth(body) > WIRE_DEPTH_MAX)
+		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, ERROR_TOO_DEEP);
 	else if (!view_can_propose(r->view))
 		outbox_return_request(r->outbox, from);
 	else if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))

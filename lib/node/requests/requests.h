@@ -32,6 +32,8 @@
 
 #include "lib/node/space/space.h"
 
+#define ERROR_TOO_DEEP "the request is nested too deeply: the limit is 100 levels"
+
 struct requests;
 
 struct requests *requests_new(const struct node_env *, struct storage *, struct outbox *, struct consensus *,

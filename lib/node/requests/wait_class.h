@@ -88,7 +88,7 @@ struct requests {
 
 /* The text of the indefinite error for a write that has timed out. */
 #define ERROR_NO_RESULT "the request timed out: it may have taken effect or may do so later"
-#define ERROR_TOO_MANY "too many requests are pending on this node"
+#define ERROR_TOO_MANY "too many requests are pending on this node: the limits are 65536 requests and 256 MiB"
 
 /* Both send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);

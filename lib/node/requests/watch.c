@@ -191,7 +191,7 @@ static struct watch *add_watch(struct requests *r, const struct origin *from, st
 
 	if (all->count == NODE_WATCHES_MAX) {
 		wait_fail(r, queue_front(&all->watch[0].request), WIRE_UNAVAILABLE,
-			  "the watch was canceled: this node has too many watches");
+			  "the watch was canceled: this node has too many watches, of which it keeps 1000");
 		remove_watch(all, 0);
 	}
 	MUST_RESERVE(all->watch, all->room, all->count + 1);

@@ -163,7 +163,7 @@ static void containers_nest_to_the_limit_and_not_one_deeper(void **state)
 	assert_true(taken(line, nest(line, JSON_DEPTH_MAX, "{\"b\":", "1", "}"), &scan));
 	assert_true(taken(line, nest(line, JSON_DEPTH_MAX - 1, "[", "{},[],{}", "]"), &scan));
 	assert_false(taken(line, nest(line, JSON_DEPTH_MAX + 1, "[", "", "]"), &scan));
-	assert_string_equal(scan.error, "nested too deep");
+	assert_string_equal(scan.error, "nested too deep: the limit is 1024 levels");
 	assert_int_equal(scan.at, 5 + JSON_DEPTH_MAX - 1);
 	assert_false(taken(line, nest(line, JSON_DEPTH_MAX + 1, "{\"b\":", "1", "}"), &scan));
 	assert_false(taken(line, nest(line, JSON_DEPTH_MAX, "[", "{}", "]"), &scan));

@@ -153,10 +153,10 @@ static void an_answer_too_long_or_nested_too_deep_ends_the_node(void **state)
 	snprintf(long_words, sizeof(long_words), "the reply is longer than 4 MiB: \"%0199d...", 0);
 	for (char *p = strchr(long_words, '0'); *p == '0'; p++)
 		*p = 'x';
-	snprintf(deep_words, sizeof(deep_words), "the reply is nested too deeply: ");
-	memset(deep_words + 32, '[', 99);
-	memset(deep_words + 131, ']', 99);
-	deep_words[230] = '\0';
+	snprintf(deep_words, sizeof(deep_words), "the reply is nested more than 98 levels deep: ");
+	memset(deep_words + 46, '[', 99);
+	memset(deep_words + 145, ']', 99);
+	deep_words[244] = '\0';
 	JUDGE_ALL(trials);
 }
 

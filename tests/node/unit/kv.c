@@ -162,13 +162,13 @@ static void keys_and_values_have_their_limits(void **state)
 {
 	(void)state;
 	assert_null(refusal_of("key", "1", KV_KEY_BYTES_MAX, ""));
-	assert_string_equal(refusal_of("key", "1", KV_KEY_BYTES_MAX + 1, ""), "the key is too long");
+	assert_string_equal(refusal_of("key", "1", KV_KEY_BYTES_MAX + 1, ""), "the key is too long: the limit is 64 KiB");
 	assert_null(refusal_of("value", "1", KV_VALUE_BYTES_MAX, ""));
-	assert_string_equal(refusal_of("value", "1", KV_VALUE_BYTES_MAX + 1, ""), "the value is too long");
+	assert_string_equal(refusal_of("value", "1", KV_VALUE_BYTES_MAX + 1, ""), "the value is too long: the limit is 12 MiB");
 	assert_null(refusal_of("key", "[", 96, "]"));
-	assert_string_equal(refusal_of("key", "[", 97, "]"), "the key is nested too deeply");
+	assert_string_equal(refusal_of("key", "[", 97, "]"), "the key is nested too deeply: the limit is 96 levels");
 	assert_null(refusal_of("value", "[", 96, "]"));
-	assert_string_equal(refusal_of("value", "[", 97, "]"), "the value is nested too deeply");
+	assert_string_equal(refusal_of("value", "[", 97, "]"), "the value is nested too deeply: the limit is 96 levels");
 }
 
 /* --- Answers --- */
