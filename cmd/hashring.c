@@ -112,7 +112,8 @@ static const struct ring_algo *algorithm(const struct opt_state *o)
 	near = opt_near(o->argument, names);
 	if (near)
 		die_usage("%s '%s': no such algorithm: did you mean '%s'?", o->given, o->argument, near);
-	die_usage("%s '%s': no such algorithm", o->given, o->argument);
+	die_usage("%s '%s': no such algorithm: for the layout of a client or framework, see the table of clients in "
+		  "hashring-layouts(7)", o->given, o->argument);
 }
 
 /* A line `hash-type consistent` alone has the avalanche. */

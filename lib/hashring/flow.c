@@ -21,8 +21,9 @@
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 #include "lib/hashring/csv.h"
+#include "lib/hashring/progress.h"
 
-enum { BLOCK = 256 << 10, PROGRESS_NS = 1000000000 };
+enum { BLOCK = 256 << 10 };
 
 struct flow {
 	const struct flow_input *input;
@@ -34,7 +35,7 @@ struct flow {
 	bool ended;
 	uint64_t bytes, bytes_total;    /* for progress; total 0: unknown */
 	uint64_t started_ns;
-	uint64_t shown_ns;              /* when the progress line was last printed; 0: never */
+	enum { ENDS_UNKNOWN, ENDS_LF, ENDS_CR } ends;   /* with input->table */
 
 	pthread_mutex_t commit_lock;
 	pthread_cond_t committed;
@@ -49,6 +50,7 @@ struct block {
 	uint64_t ticket;
 	bool too_long;                  /* what follows the block is a record over the limit, */
 	int read_errno;                 /* or could not be read */
+	bool has_cr;                    /* the record over the limit has a carriage return */
 };
 
 /* Walks over the records of a block, 64 bytes of delimiters at a time. */
@@ -212,20 +214,14 @@ static size_t cursor_next(struct cursor *cursor, struct ring_key *record, size_t
 	return i;
 }
 
-/* Prints the progress line once per second.  A run of less than a second prints none. */
-static void show_progress(struct flow *f)
+static void show_progress(const struct flow *f)
 {
-	uint64_t now_ns = monotonic_ns();
-	double megabytes = (double)f->bytes / 1e6, rate;
+	const double megabytes = (double)f->bytes / 1e6, rate = megabytes * 1e9 / (double)(monotonic_ns() - f->started_ns + 1);
 
-	if (now_ns - (f->shown_ns ? f->shown_ns : f->started_ns) < PROGRESS_NS)
-		return;
-	f->shown_ns = now_ns;
-	rate = megabytes * 1e9 / (double)(now_ns - f->started_ns);
 	if (f->bytes_total)
-		fprintf(stderr, "\r%s: %3d %%, %.0f MB/s", err_tool_name(), (int)(100 * f->bytes / f->bytes_total), rate);
+		progress_show("%3d %%, %.0f MB/s", (int)(100 * f->bytes / f->bytes_total), rate);
 	else
-		fprintf(stderr, "\r%s: %.0f MB, %.0f MB/s", err_tool_name(), megabytes, rate);
+		progress_show("%.0f MB, %.0f MB/s", megabytes, rate);
 }
 
 static void block_reserve(struct block *b, size_t cap)
@@ -246,9 +242,39 @@ static size_t read_some(struct flow *f, struct block *b)
 	f->bytes += (uint64_t)n;
 	if (n && f->input->progress)
 		show_progress(f);
-	if (!n && f->shown_ns)
-		fputs("\r\033[K", stderr);
+	if (!n)
+		progress_erase();
 	return (size_t)n;
+}
+
+/* The first line break after a tab decides how lines end.  An earlier carriage return is part of the first field. */
+static void detect_ends(struct flow *f, const struct block *b)
+{
+	const uint8_t *end = b->at + b->len, *newline = memchr(b->at, '\n', b->len), *stop = newline ? newline : end;
+	const uint8_t *tab = memchr(b->at, '\t', (size_t)(stop - b->at));
+	const uint8_t *at = tab ? memchr(tab, '\r', (size_t)(stop - tab)) : NULL;
+
+	while (at && at < stop && (*at == '\r' || *at == ' '))
+		at++;
+	if (at && at < stop && *at != '\t')
+		f->ends = ENDS_CR;
+	else if (newline)
+		f->ends = ENDS_LF;
+}
+
+/* Converts the line ends after the first `seen` bytes to newlines.  Returns the number of bytes that it left alone. */
+static size_t convert_ends(struct flow *f, struct block *b, size_t seen)
+{
+	const size_t from = f->ends == ENDS_UNKNOWN ? 0 : seen;
+
+	if (f->ends == ENDS_UNKNOWN)
+		detect_ends(f, b);
+	if (f->ends != ENDS_CR)
+		return seen;
+	for (size_t i = from; i < b->len; i++)
+		if (b->at[i] == '\r')
+			b->at[i] = '\n';
+	return from;
 }
 
 static void keep_carry(struct flow *f, struct block *b, size_t whole)
@@ -283,7 +309,7 @@ static bool block_read(struct flow *f, struct block *b)
 	if (f->ended)
 		return false;
 	b->ticket = f->blocks++;
-	b->too_long = false;
+	b->too_long = b->has_cr = false;
 	block_reserve(b, f->carry.len + BLOCK);
 	if (f->carry.len)
 		memcpy(b->at, f->carry.at, f->carry.len);
@@ -293,6 +319,8 @@ static bool block_read(struct flow *f, struct block *b)
 		const uint8_t *last;
 
 		b->len += n;
+		if (f->input->table)
+			seen = convert_ends(f, b, seen);
 		last = last_record_end(&scan, b->at + seen, b->at + b->len);
 		if (last) {
 			keep_carry(f, b, (size_t)(last + 1 - b->at));
@@ -302,6 +330,7 @@ static bool block_read(struct flow *f, struct block *b)
 			return true;
 		}
 		if (b->len > limit) {
+			b->has_cr = f->input->delimiter == '\n' && memchr(b->at, '\r', limit);
 			b->len = 0;
 			b->too_long = f->ended = true;
 			return true;
@@ -320,10 +349,12 @@ static bool block_read(struct flow *f, struct block *b)
 	}
 }
 
-static void fail_too_long(const struct flow_input *input, struct flow_work *w)
+static void fail_too_long(const struct flow_input *input, struct flow_work *w, bool has_cr)
 {
-	flow_fail(w, EXIT_DATA, "longer than %zu bytes (see --line-max)%s", input->line_bytes_max,
-		  input->csv ? ", or a quote is not closed" : "");
+	const char *cause = input->csv ? ", or a quote is not closed" : "";
+
+	flow_fail(w, EXIT_DATA, "longer than %zu bytes (see --line-max)%s%s", input->line_bytes_max, cause,
+		  has_cr ? "; " FLOW_CR_ADVICE : "");
 }
 
 static uint64_t count_inner_lines(const struct ring_key *record, size_t n, char delimiter)
@@ -358,17 +389,19 @@ static void block_work(const struct flow *f, const struct block *b, struct flow_
 		if (c.csv)
 			w->inner_lines += count_inner_lines(record, done, c.delimiter);
 		if (done == ok && ok < n)
-			fail_too_long(f->input, w);
+			fail_too_long(f->input, w, false);
 	}
 	if (!w->bad)
 		sink->batch(sink->self, w, record, 0);
 	if (!w->bad && b->too_long)
-		fail_too_long(f->input, w);
+		fail_too_long(f->input, w, b->has_cr);
 }
 
 /* In the turn of the block: hands on what was made, and ends the process if a record was bad. */
 static void block_commit(struct flow *f, struct flow_work *w, int read_errno)
 {
+	if (w->bad || read_errno || (w->warning && !f->warned))
+		progress_erase();
 	if (w->warning && !f->warned) {
 		warn("%s:%llu: %s", f->input->name, (unsigned long long)(f->lines + w->warning_record + 1), w->warning);
 		f->warned = true;
@@ -430,6 +463,8 @@ void flow_run(const struct flow_input *input, const struct flow_sink *sink, unsi
 
 	if (!fstat(input->fd, &st) && S_ISREG(st.st_mode) && at >= 0 && st.st_size > at)
 		f.bytes_total = (uint64_t)(st.st_size - at);
+	if (input->progress)
+		progress_start();
 	pthread_mutex_init(&f.read_lock, NULL);
 	pthread_mutex_init(&f.commit_lock, NULL);
 	pthread_cond_init(&f.committed, NULL);

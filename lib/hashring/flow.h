@@ -30,6 +30,8 @@ enum {
 	FLOW_LINE_BYTES_MAX = 1 << 30,
 };
 
+#define FLOW_CR_ADVICE "if the lines end with CR, convert them with tr '\\r' '\\n'"
+
 /* One thread's work on one block. */
 struct flow_work {
 	void *scratch;                  /* the sink's, from `open` */
@@ -65,6 +67,7 @@ struct flow_input {
 	const char *name;               /* for messages: "stdin" */
 	char delimiter;
 	char csv;                       /* the field separator if records are CSV, else 0 */
+	bool table;                     /* every line has a tab, and lines may also end with a lone CR */
 	size_t line_bytes_max;
 	bool progress;                  /* on stderr, once a second */
 };

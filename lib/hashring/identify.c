@@ -10,6 +10,7 @@
 #include "lib/core/ring/hash.h"
 #include "lib/hashring/identify_owner.h"
 #include "lib/hashring/identify_report.h"
+#include "lib/hashring/progress.h"
 
 enum { UNKNOWN_SHOWN_MAX = 5 };
 
@@ -37,9 +38,12 @@ static void add_trials(struct evidence *e, const struct state *given, const stru
 
 		if (algo == given->algo)
 			conf.ring.state = &given->numbering;
-		if (trial_too_large(algo, &conf))
+		progress_show("building the layout %s", ring_algo_name(algo));
+		if (trial_too_large(algo, &conf)) {
+			progress_erase();
 			warn("skipping the layout %s: with weights that sum to %" PRIu64 " it needs too much memory",
 			     ring_algo_name(algo), nodes_weight(&given->nodes));
+		}
 		if (!trial_init(trial, algo, &conf)) {
 			free(trial);
 			continue;
@@ -89,6 +93,7 @@ static void warn_of_unknown(struct identify *id, struct wire_text owner)
 		return;
 	if (numbering_add(&id->unknown, &id->memory, hash) == INDEX_NONE)
 		die_of_memory(sizeof hash);
+	progress_erase();
 	warn("stdin:%" PRIu64 ": the owner '%.*s' is not among the nodes: add it, or spell it as the nodes do", id->line, shown,
 	     owner.p);
 }
@@ -105,6 +110,7 @@ static uint32_t find_owner(struct identify *id, struct wire_text owner)
 	}
 	node = &id->evidence.nodes->at[found];
 	if (node->name_len != owner.len && !id->port_reported) {
+		progress_erase();
 		warn("stdin:%" PRIu64 ": reading the owner '%.*s' as the node '%.*s'; layouts hash the node's spelling", id->line,
 		     (int)owner.len, owner.p, (int)node->name_len, node->name);
 		id->port_reported = true;
@@ -144,8 +150,10 @@ static size_t observe(void *self, struct flow_work *work, const struct ring_key 
 		keys++;
 	}
 	e->keys += keys;
-	for (uint32_t i = 0; i < e->scores && keys; i++)
+	for (uint32_t i = 0; i < e->scores && keys; i++) {
+		progress_show("checking key %" PRIu64 " against %u layouts", e->keys, e->scores);
 		e->score[i].explained += trial_explained(e->score[i].trial, key, observed, keys);
+	}
 	return n;
 }
 
@@ -188,13 +196,18 @@ enum exit_status identify_run(const struct job *j)
 	fleet_load_nodes(&id->input, &fleet);
 	id->evidence.nodes = &id->input.nodes;
 	owners_init(&id->owners, &id->input.nodes);
+	progress_start();
 	add_trials(&id->evidence, &id->input, &j->fleet.ring);
+	progress_erase();
 	if (!id->evidence.scores)
 		die(j->fleet.file ? EXIT_DATA : EXIT_USAGE, "%s: every node has weight 0, so no key has an owner",
 		    j->fleet.file ? j->fleet.file : "--nodes");
 	input = job_input(j);
+	input.table = input.delimiter == '\n';
+	input.progress = false;         /* the time depends on the keys, not on their bytes */
 	stop_input(input.fd);
 	flow_run(&input, &sink, 1);
+	progress_erase();
 	if (!id->evidence.keys) {
 		stop_input_end();
 		die(EXIT_DATA, "stdin: the input is empty: --identify reads lines with a key, a tab and the key's owner");

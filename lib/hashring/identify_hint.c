@@ -7,6 +7,7 @@
 
 #include "lib/hashring/emit.h"
 #include "lib/hashring/identify_owner.h"
+#include "lib/hashring/progress.h"
 
 enum { IMPROVEMENT = 10, ATTEMPTS = 200 /* about the layouts times the changes */ };
 
@@ -124,6 +125,7 @@ static size_t explained_by(const struct variant *v, const struct ring_algo *algo
 	struct trial trial;
 	size_t explained;
 
+	progress_show("searching for the cause with the layout %s", ring_algo_name(algo));
 	conf.order = order;
 	if (!trial_init(&trial, algo, &conf))
 		return 0;
@@ -139,6 +141,7 @@ static bool is_improvement(const struct variant *v, size_t explained)
 
 static void print_hint(const struct variant *v, const struct ring_algo *algo, size_t explained, const char *condition)
 {
+	progress_erase();
 	warn("hint: %s explains %zu of %u sampled keys %s", ring_algo_name(algo), explained, v->sample->n, condition);
 }
 
@@ -273,6 +276,7 @@ bool identify_hint(const struct sample *sample, const struct nodes *given, const
 	/* Each of the n! orders is one more attempt to fit the sample by chance. */
 	if (chance_ruled_out(chance, log(ATTEMPTS) + lgamma(given->n + 1.0)) && hint_order(v))
 		found = true;
+	progress_erase();
 	nodes_release(&v->names);
 	free(v->nodes);
 	free(v);

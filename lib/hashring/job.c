@@ -266,10 +266,9 @@ static struct draw_fleet drawn(const struct fleet *fl)
 }
 
 /* was: NULL, or the fleet that a plan is from */
-static void draw(const struct fleet *is, const struct fleet *was)
+static void draw(const struct fleet *is, const struct fleet *was, const uint32_t *kept)
 {
 	struct draw_fleet old = was ? drawn(was) : drawn(is);
-	uint32_t *kept = was ? nodes_kept(&was->state.nodes, &is->state.nodes) : NULL;
 	struct draw_circle d = {
 		.is = drawn(is), .was = was ? &old : NULL, .kept = kept, .caption = ring_algo_name(is->state.algo),
 	};
@@ -277,14 +276,13 @@ static void draw(const struct fleet *is, const struct fleet *was)
 
 	draw_circle(report_begin(&r), &d);
 	report_end(&r);
-	free(kept);
 }
 
 /* Returns how many keys moved in excess, where that was asked. */
-static uint64_t run_plan(const struct job *j, struct route *was, struct route *is)
+static uint64_t run_plan(const struct job *j, struct route *was, struct route *is, const uint32_t *kept)
 {
 	struct plan p = {
-		.was = was, .is = is, .summary = j->summary, .json = j->json, .lines = j->lines, .end = j->end_out,
+		.was = was, .is = is, .kept = kept, .summary = j->summary, .json = j->json, .lines = j->lines, .end = j->end_out,
 		.from = position(j, was->nodes, "--only-old", j->only_old), .to = position(j, is->nodes, "--only", j->only),
 	};
 	struct split sp = j->split ? split_of(j, is, j->split) : split_of(j, was, j->split_old);
@@ -314,6 +312,7 @@ static uint64_t run_diff(const struct job *j)
 	struct fleet was, is;
 	struct route was_route, is_route;
 	uint64_t excess = 0;
+	uint32_t *kept;
 
 	fleet_load_two(&was, &is, &j->fleet, j->operand[0], j->operand[1]);
 	if (j->slots) {
@@ -323,15 +322,17 @@ static uint64_t run_diff(const struct job *j)
 				  j->operand[0], (unsigned long long)ring_points(was.ring),
 				  j->operand[1], (unsigned long long)ring_points(is.ring));
 	}
+	kept = like_kept(&was.state.like, &was.state.nodes, &is.state.like, &is.state.nodes);
 	if (j->draw) {
-		draw(&is, &was);
+		draw(&is, &was, kept);
 	} else {
 		if (j->replicas > 1)
 			warn_replicas(&is.state.nodes, j->replicas);
 		was_route = job_route(j, &was);
 		is_route = job_route(j, &is);
-		excess = run_plan(j, &was_route, &is_route);
+		excess = run_plan(j, &was_route, &is_route, kept);
 	}
+	free(kept);
 	fleet_release(&was);
 	fleet_release(&is);
 	return excess;
@@ -350,7 +351,7 @@ static void run_one(const struct job *j)
 	if (j->replicas > 1)
 		warn_replicas(route.nodes, j->replicas);
 	if (j->draw) {
-		draw(&fl, NULL);
+		draw(&fl, NULL, NULL);
 	} else if (j->explain) {
 		struct ring_key key = { (const uint8_t *)j->explain, strlen(j->explain) };
 

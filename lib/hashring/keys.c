@@ -6,6 +6,7 @@
 
 #include "lib/base/mark.h"
 #include "lib/hashring/csv.h"
+#include "lib/hashring/delimiter.h"
 #include "lib/hashring/like.h"
 
 static const uint8_t none[FLOW_SLACK];
@@ -149,21 +150,27 @@ static void warn_of_quotes(const struct keys_conf *conf, struct keys *k, struct 
 	}
 }
 
-/* With the wrong delimiter, field 1 is the whole line. */
-static void warn_of_delimiter(const struct keys_conf *conf, struct flow_work *w, struct ring_key record)
+/* True if a carriage return seems to end a line inside the record. */
+static bool has_inner_line(const struct keys_conf *conf, struct ring_key record)
 {
-	static const struct { char delimiter; const char *warning; } others[] = {
-		{ '\t', "the line is a single field, but contains a tab; to split at tabs, use -d '\\t'" },
-		{ ';', "the line is a single field, but contains a semicolon; to split at semicolons, use -d ';'" },
-		{ ',', "the line is a single field, but contains a comma; to split at commas, use --csv without -d" },
-	};
-	const bool quoted = conf->csv && record.len && *record.p == '"';
+	const uint8_t *cr = memchr(record.p, '\r', record.len), *end = record.p + record.len;
 
-	if (quoted || memchr(record.p, conf->separator, record.len))
-		return;
-	for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-		if (memchr(record.p, others[i].delimiter, record.len))
-			flow_warn(w, 0, others[i].warning);
+	while (cr && cr < end && *cr == '\r')
+		cr++;
+	if (!cr || cr == end || *cr == (uint8_t)conf->separator)
+		return false;
+	return !conf->path || memmem(record.p, record.len, "}\r{", 3);
+}
+
+/* Warns if the first records suggest that the lines or the fields are split in the wrong places. */
+static void warn_of_splitting(const struct keys_conf *conf, struct flow_work *w, const struct ring_key *record, size_t n)
+{
+	const char *warning = conf->field ? delimiter_warning(conf, record, n) : NULL;
+
+	if (w->block.p && !conf->csv && has_inner_line(conf, record[0]))
+		warning = "a carriage return does not end a line; " FLOW_CR_ADVICE;
+	if (warning)
+		flow_warn(w, 0, warning);
 }
 
 static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
@@ -220,8 +227,8 @@ size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work 
 		flow_fail(w, EXIT_DATA, "the input is UTF-16; convert it to UTF-8");
 		return 0;
 	}
-	if (first && conf->field && !conf->optional)
-		warn_of_delimiter(conf, w, record[0]);
+	if (first)
+		warn_of_splitting(conf, w, record, n);
 	done = take_keys(conf, k, w, record, n);
 	if (first && done && !conf->path && !conf->csv && !(w->warning && !w->warning_record))
 		warn_of_editor(&k->key[0]);

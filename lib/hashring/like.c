@@ -10,6 +10,7 @@
 
 #include "lib/base/err.h"
 #include "lib/core/kit/digits.h"
+#include "lib/hashring/markup.h"
 
 void like_summarize(struct like *like, const char *fmt, ...)
 {
@@ -239,7 +240,7 @@ int like_sections_end(const struct like_sections *s, const struct like *like, co
 	return nodes_fail(f, "more than one %s%s (%s): choose one with --section NAME", what, which, s->names);
 }
 
-int like_read(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+static int read_text(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	static const struct {
 		const char *program;
@@ -264,6 +265,50 @@ int like_read(struct like *like, struct nodes *nodes, const char *text, size_t l
 	return nodes_parse_file(nodes, text, len, f);
 }
 
+/* True if the text is accepted, or has another fault than `fault`.  `like` and `nodes` are copies from before any read. */
+static bool reads_differently(struct like like, struct nodes nodes, const char *text, size_t len,
+			      const struct nodes_fault *fault)
+{
+	struct nodes_fault other = { 0 };
+	bool differs;
+
+	like.path = NULL;
+	differs = !read_text(&like, &nodes, text, len, &other) || other.line != fault->line || strcmp(other.why, fault->why) != 0;
+	like_release(&like);
+	nodes_release(&nodes);
+	return differs;
+}
+
+/* Markup causes errors that seem unrelated.  It is the cause of an error that disappears with it. */
+int like_read(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+{
+	static const struct { size_t (*blank)(char *, size_t); const char *error; } kinds[] = {
+		{ markup_blank_fences, "the line is a Markdown fence: remove the fences and the text outside them" },
+		{ markup_blank_comments, "the line has a comment with // or /*, which this format does not allow: remove such comments" },
+	};
+	const struct like unread = *like;
+	const struct nodes empty = *nodes;
+	char *copy;
+
+	if (!read_text(like, nodes, text, len, f))
+		return 0;
+	if (f->too_many)
+		return -1;
+	copy = must_malloc(len);
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+		const size_t line = kinds[i].blank(memcpy(copy, text, len), len);
+
+		if (line && reads_differently(unread, empty, copy, len, f)) {
+			f->line = line;
+			nodes->doubts = 0;
+			nodes_fail(f, "%s", kinds[i].error);
+			break;
+		}
+	}
+	free(copy);
+	return -1;
+}
+
 void like_release(struct like *like)
 {
 	free(like->seed);
@@ -272,4 +317,5 @@ void like_release(struct like *like)
 	free(like->region);
 	free(like->region_of);
 	free(like->slot);
+	free(like->member);
 }

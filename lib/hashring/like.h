@@ -11,6 +11,12 @@
 enum { LIKE_WORDS_MAX = 128, LIKE_WARNINGS_MAX = 20 };
 enum { LIKE_SERVERS_MAX = 1 << 20 };    /* in one backend, upstream or Cassandra ring */
 
+/* A master or a replica of a Redis Cluster. */
+struct like_member {
+	struct wire_text id, master_id; /* master_id is "-" for a master */
+	uint32_t node;                  /* RING_NONE for a replica */
+};
+
 struct like {
 	const struct ring_algo *algo;   /* in: the program to read; out: the layout that it configures */
 	const char *section;            /* in: the upstream, backend or pool; NULL: the only one */
@@ -24,6 +30,8 @@ struct like {
 	struct ring_region *region;
 	uint16_t *region_of;
 	uint32_t *slot;                 /* set.slot or set.entry */
+	struct like_member *member;     /* sorted by ID */
+	uint32_t members, member_room;
 	char summary[400];              /* a summary of the settings; the caller adds the server count */
 	bool addresses;                 /* binary addresses are hashed, so other keys are refused */
 	uint32_t out;                   /* servers that are down, disabled or a backup */
@@ -31,12 +39,21 @@ struct like {
 };
 
 /*
- * Adds a configuration's servers to the nodes, which keep the text (nodes_keep).  Returns 0, or -1 with the fault set.
+ * Adds a configuration's servers to an empty list, which keeps the text (nodes_keep).  Returns 0, or -1 with the fault set.
  * For a program without its own reader, the text has the format of hashring-nodes(5).
  */
 __attribute__((warn_unused_result))
 int like_read(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 void like_release(struct like *);
+
+/*
+ * Like nodes_kept, but a master of a Redis Cluster is identified by its node ID, and a promoted replica continues its
+ * master.  Prints a note if that pairs different names.  The caller frees the array.
+ */
+uint32_t *like_kept(const struct like *was, const struct nodes *was_nodes, const struct like *is, const struct nodes *is_nodes);
+
+/* Orders two like_member by ID, for qsort and bsearch. */
+int like_member_order(const void *, const void *);
 
 /*
  * Reads the tokens of names of the form NAME@TOKEN+TOKEN, and cuts them off names longer than RING_NAME_BYTES_MAX.

@@ -23,6 +23,7 @@ static const char unassigned[] = "(unassigned)";
 struct master {
 	struct wire_text id, address;
 	size_t line;
+	uint32_t member;                /* position in like->member */
 	bool failed;
 	uint32_t slots;
 	uint32_t node;                  /* RING_NONE until it is added */
@@ -116,7 +117,7 @@ static int parse_range(struct cluster *c, const struct wire_text *w, struct node
 	return 0;
 }
 
-static int parse_node(struct cluster *c, struct wire_text line, struct nodes_fault *f)
+static int parse_node(struct like *like, struct cluster *c, struct wire_text line, struct nodes_fault *f)
 {
 	struct wire_text field[FIELDS], w;
 	size_t n = 0;
@@ -127,6 +128,8 @@ static int parse_node(struct cluster *c, struct wire_text line, struct nodes_fau
 	if (n < FIELDS || !word_among(&field[FIELDS - 1], "connected disconnected"))
 		return nodes_fail(f, "incomplete node line: the eighth field must be 'connected' or 'disconnected'; "
 				  "check that the line was not truncated or wrapped");
+	MUST_RESERVE(like->member, like->member_room, like->members + 1);
+	like->member[like->members++] = (struct like_member){ .id = field[0], .master_id = field[3], .node = RING_NONE };
 	more = word_next(&line, &w);
 	if (!more && !has_flag(field[2], "master primary"))
 		return 0;
@@ -135,6 +138,7 @@ static int parse_node(struct cluster *c, struct wire_text line, struct nodes_fau
 	MUST_RESERVE(c->master, c->room, c->masters + 1);
 	c->master[c->masters++] = (struct master){
 		.id = field[0], .address = field[1], .line = f->line, .failed = has_flag(field[2], "fail"), .node = RING_NONE,
+		.member = like->members - 1,
 	};
 	for (; more; more = word_next(&line, &w))
 		if (*w.p == '[' ? parse_transfer(c, &w, f) : parse_range(c, &w, f))
@@ -155,7 +159,7 @@ static int parse_lines(struct like *like, struct cluster *c, struct wire_text te
 		if (!is_id(&first))
 			like_warn(like, f->line, "ignored a line that starts with '%.*s' and not with a node ID",
 				  WORD_ARG(first));
-		else if (parse_node(c, line, f))
+		else if (parse_node(like, c, line, f))
 			return -1;
 	}
 	f->line = 0;
@@ -199,7 +203,7 @@ static int add_master(struct like *like, struct nodes *nodes, struct master *m, 
 		like_warn(like, m->line, "master %.*s has failed and still owns %u of the slots: read the cluster's nodes "
 			  "again after the failover", WORD_ARG(name), m->slots);
 	f->line = m->line;
-	m->node = nodes->n;
+	m->node = like->member[m->member].node = nodes->n;
 	return nodes_add(nodes, name.p, name.len, m->slots > 0, NULL, 0, f);
 }
 
@@ -301,6 +305,7 @@ int like_redis(struct like *like, struct nodes *nodes, const char *text, size_t 
 	for (uint32_t slot = 0; slot < SLOTS; slot++)
 		c.owner[slot] = RING_NONE;
 	if (!parse_lines(like, &c, all, f) && !add_nodes(like, nodes, &c, f)) {
+		qsort(like->member, like->members, sizeof *like->member, like_member_order);
 		warn_transfer(like, nodes, &c, &c.migrating, "migrating to");
 		warn_transfer(like, nodes, &c, &c.importing, "being imported from");
 		warn_unassigned(like, &c);

@@ -231,7 +231,7 @@ void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct
 const char *mistake_in_algorithm(const char *name)
 {
 	static const char rendezvous[] = "rendezvous hashing is 'hrw' here; 'rendezvous-hash' is pymemcache's RendezvousHash";
-	static const char memcached[] = "the layout depends on the client and its settings; see the table in hashring-layouts(7)";
+	static const char memcached[] = "the layout depends on the client and its settings; see the table of clients in hashring-layouts(7)";
 	static const char circle[] = "consistent hashing on a ring is 'ring', the default";
 	static const struct pattern terms[] = {
 		{ "rendezvous", rendezvous }, { "rendezvous?hashing", rendezvous }, { "highest*", rendezvous },
@@ -240,6 +240,10 @@ const char *mistake_in_algorithm(const char *name)
 		{ "memcache", memcached }, { "memcached", memcached }, { "pylibmc", memcached }, { "php*", memcached },
 		{ "mod", memcached }, { "modul[ao]", memcached }, { "python-memcache*", memcached },
 		{ "sarama", memcached }, { "kafkajs", memcached }, { "kafka-python", memcached },
+		{ "django*", memcached }, { "flask*", memcached }, { "rails*", memcached }, { "laravel*", memcached },
+		{ "symfony*", memcached }, { "spring*", memcached }, { "python*", memcached }, { "npm*", memcached },
+		{ "cache::*", memcached }, { "libketama", memcached }, { "franz*", memcached }, { "kcat", memcached },
+		{ "kafka?java*", memcached },
 		{ "ketama?weighted", "libmemcached's weighted ketama is 'libmemcached'" },
 		{ "murmur2*", "the murmur2 partitioner of Kafka's Java client is 'kafka'" },
 		{ "crc32", "the CRC-32 partitioner of librdkafka is 'librdkafka'" },

@@ -67,14 +67,17 @@ void plan_init(struct plan *p)
 
 	p->was_size = sizes_of(p->was, slots);
 	p->is_size = sizes_of(p->is, slots);
-	p->kept = nodes_kept(p->was->nodes, p->is->nodes);
-	p->back = nodes_kept(p->is->nodes, p->was->nodes);
+	p->back = must_calloc(p->is->nodes->n, sizeof *p->back);
+	for (uint32_t i = 0; i < p->is->nodes->n; i++)
+		p->back[i] = RING_NONE;
+	for (uint32_t i = 0; i < p->was->nodes->n; i++)
+		if (p->kept[i] != RING_NONE)
+			p->back[p->kept[i]] = i;
 	p->moves = must_calloc(1, sizeof *p->moves);
 }
 
 void plan_release(struct plan *p)
 {
-	free(p->kept);
 	free(p->back);
 	free(p->was_size);
 	free(p->is_size);

@@ -22,7 +22,8 @@ struct plan {
 	uint32_t from, to;              /* print the records alone that move from this node, or to that; RING_NONE: all */
 	struct split *split;            /* deal them to the files of this one, whose route is `was` or `is`; or NULL */
 	char end;
-	uint32_t *kept, *back;          /* plan.c's: old position -> new, and back */
+	const uint32_t *kept;           /* old position -> new, or RING_NONE */
+	uint32_t *back;                 /* plan.c's: the inverse */
 	uint32_t *was_size, *is_size;   /* plan.c's: by position */
 	struct moves *moves;            /* all threads' together */
 };

@@ -109,3 +109,23 @@ keys_of() {
 		assert_equal "$stderr" ''
 	done
 }
+
+@test "decimal commas between semicolons, tabs or bars cause a warning that names the delimiter" {
+	for line in '1001;Oslo;12,50' '1,5;2,5' '"1001";"Oslo";-1.234,50 EUR' $'7;Smith, John;1,5E-03\r' '7;"a,b";10:15:00,250'; do
+		for delimiter in ';' '|' $'\t'; do
+			printf '%s\n' "${line//;/$delimiter}"{,,} Total >rows
+			run hashring -n a --csv -k 1 <rows
+			assert_output --partial "use -d '${delimiter/$'\t'/\\t}'"
+			hashring -n a --csv -k 1 -d "$delimiter" <rows 2>err >out
+			assert_equal "$(<err)" ''
+		done
+	done
+}
+
+@test "semicolons, tabs and bars inside the fields of ordinary CSV cause no warning" {
+	for rows in '1001,a;b;c,5' '1,2,3;4' 'user7,5;6' '"a;b",12,50' '1, a;b;c' '7,2024-01-01|x' $'1,2\tx,3' '"a;b"' \
+		$'1,5;6\n2,7\n3,8;9;10'; do
+		hashring -n a --csv -k 1 <<<"$rows" 2>err >out
+		assert_equal "$rows $(<err)" "$rows "
+	done
+}

@@ -122,8 +122,8 @@ by() {
 	each_is_a_usage_error <<-'END'
 		-a 'rign': no such algorithm: did you mean 'ring'\?$ : -n a -a rign
 		-a 'libmemcache': .* did you mean 'libmemcached'\?$ : -n a -a libmemcache
-		-a 'md5': no such algorithm$ : -n a -a md5
-		-a '': no such algorithm$ : -n a -a ''
+		-a 'md5': no such algorithm: for the layout of a client : -n a -a md5
+		-a '': no such algorithm: for the layout of a client : -n a -a ''
 		--algorithm 'RING': no such algorithm : -n a --algorithm RING
 	END
 }

@@ -238,3 +238,24 @@ assert_warning() {
 	run -2 hashring --identify -f nodes <observed
 	assert_output 'hashring: nodes: more than 131072 nodes, which is the limit of --identify'
 }
+
+@test "lines may end with CR, also beyond the limit of one line, but a CR in a key is hashed" {
+	seq 30000 | hashring -a dalli -n a,b,c | tr '\n' '\r' >seen
+	run -0 hashring --identify -n a,b,c --line-max 1K <seen
+	assert_output $'dalli\t1.000000\t30000/30000'
+	seq -f $'a\r%g\r' 500 | hashring -a dalli -n a,b,c >seen
+	run -0 hashring --identify -n a,b,c <seen
+	assert_output $'dalli\t1.000000\t500/500'
+}
+
+@test "the memory per node is within a third of the manual's figure" {
+	[[ -x /usr/bin/time ]] || skip 'needs GNU time'
+	! grep -qa '__[at]san_init' "$(command -v hashring)" || skip 'a sanitizer needs more memory'
+	for n in 10 410; do
+		seq -f '10.0.0.1:%.0f' $n >nodes
+		seq 200 | hashring -a dalli -f nodes | /usr/bin/time -o kib$n -f %M hashring --identify -f nodes >out
+	done
+	stated=$(sed -n 's/^Each needs about \([0-9]*\) KiB.*/\1/p' "$BATS_TEST_DIRNAME/../../man/man7/hashring-layouts.7")
+	measured=$((($(<kib410) - $(<kib10)) / 400))
+	((3 * measured > 2 * stated && 3 * measured < 4 * stated)) || fail "$measured KiB per node, not $stated"
+}

@@ -134,3 +134,34 @@ ranges() {
 	printf '%s\n' "$a 1 # h:1" 10.0.0.2:6379 >nodes
 	assert_equal "$(ranges nodes)" "0 $a,8192 10.0.0.2:6379,"
 }
+
+@test "--diff identifies masters by node ID, so new or swapped addresses move no key" {
+	cluster >old
+	for edit in 's/10\.0\.0/10.9.9/' 's/0\.1:/0.X:/; s/0\.2:/0.1:/; s/0\.X:/0.2:/'; do
+		sed "$edit" old >new
+		run -0 --separate-stderr hashring --like redis --diff --slots old new
+		assert_output ''
+		assert_regex "$stderr" 'masters have a new address'
+	done
+	sed "s/10\.0\.0/10.9.9/; s/ 12182\$//; /^$d/s/\$/ 12182/" old >new
+	run -0 --separate-stderr hashring --like redis --diff --slots old new
+	assert_output $'12182\t10.0.0.1:6379\t10.9.9.4:6379'
+	run -0 --separate-stderr hashring --like redis --diff --summary --slots old new
+	assert_line --partial '"moved":1,'
+	tr abcd 1234 <old | sed 's/m1ster/master/; s/3onne3te4/connected/; /h1n4sh\|sl1ve/d' >new
+	run -0 --separate-stderr hashring --like redis --diff --slots old new
+	assert_output ''
+}
+
+@test "--diff counts no move for a failover, but does for a master that is emptied into a new one" {
+	printf '%s\n' "$a 10.0.0.1:1 master - 0 0 1 connected 0-16383" "$b 10.0.0.2:1 slave $a 0 0 1 connected" >old
+	for former in 'master,fail -' "slave $b"; do
+		printf '%s\n' "$a 10.0.0.1:1 $former 0 0 1 connected" "$b 10.0.0.2:1 master - 0 0 2 connected 0-16383" >new
+		run -0 --separate-stderr hashring --like redis --diff old new foo
+		assert_output ''
+		assert_regex "$stderr" 'master 10.0.0.1:1 failed over to its replica 10.0.0.2:1'
+	done
+	printf '%s\n' "$a 10.0.0.1:1 slave $c 0 0 1 connected" "$c 10.0.0.3:1 master - 0 0 2 connected 0-16383" >new
+	run -0 --separate-stderr hashring --like redis --diff old new foo
+	assert_output $'foo\t10.0.0.1:1\t10.0.0.3:1'
+}

@@ -100,3 +100,38 @@ is_silent() {
 	run -2 hashring --like envoy -n a key
 	assert_output --partial "'envoy-maglev' for MAGLEV"
 }
+
+@test "keys with CR line ends get the conversion as advice, and files of nodes need none" {
+	printf 'a\rb\r' >old
+	printf 'a\rb\rc\r' >new
+	for options in '-n a' '-n a -k 1' '--diff old new' '-n a --line-max 2'; do
+		# shellcheck disable=SC2086 # several options
+		run hashring $options <new
+		assert_output --partial "convert them with tr '\\r' '\\n'"
+	done
+	assert_equal "$(seq 99 | hashring --diff old new)" "$(seq 99 | hashring --diff a,b a,b,c)"
+}
+
+@test "the name of a client or framework as the algorithm points to the table of clients" {
+	for name in django Rails laravel franz-go libketama Cache::Memcached::Fast npm-hashring enyim; do
+		run -2 hashring -n a -a "$name"
+		assert_output --partial 'table of clients in hashring-layouts(7)'
+	done
+}
+
+@test "--like names a Markdown fence or a C comment as the cause of an error, but only if it is the cause" {
+	for program in envoy-ring envoy-maglev twemproxy nginx; do
+		printf '%s\n' 'Our file:' '```yaml' 'name: web' 'lb_policy: RING_HASH' '```' >conf
+		[[ $program != nginx ]] || printf '%s\n' '' '```' 'upstream u { hash k; server a; }' '```' >conf
+		run -3 hashring --like $program -f conf key
+		assert_line --partial 'conf:2: the line is a Markdown fence'
+	done
+	for comment in '// the pool' '/* the pool: web */'; do
+		printf '%s\n' '{' "$comment" '"name": "web", "lb_policy": "RING_HASH"' '}' >conf
+		run -3 hashring --like envoy-ring -f conf key
+		assert_line --partial 'conf:2: the line has a comment with // or /*'
+	done
+	printf '%s\n' 'name: web' 'script: |' '  // text' '  ```' '  ```' 'lb_policy: RING_HASH' ']' >conf
+	run -3 hashring --like envoy-ring -f conf key
+	assert_line --partial 'conf:7: invalid YAML'
+}

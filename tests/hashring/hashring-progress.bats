@@ -23,3 +23,10 @@ slow_input() {
 	run -0 slow_input 0 1.5
 	assert_output $'\rhashring: 0 MB, 0 MB/s\r\e[K'
 }
+
+@test "--identify shows its progress even if its output is the terminal, and erases the line before its result" {
+	seq 500 | hashring -a dalli -n a,b,c >seen
+	echo '{ head -n 200 seen; sleep 1.5; tail -n 300 seen; } | hashring --identify -n a,b,c' >script # sleep: virtual time
+	run -0 "$BATS_TEST_DIRNAME/../tools/terminal" 'simtime --seed 1 -- sh script </dev/null'
+	assert_output --regexp $'^\rhashring: checking key [0-9]+ against [0-9]+ layouts\r\e\\[Kdalli'
+}
