@@ -78,7 +78,7 @@ teardown() {
 	assert_line '# faultline: the proxies (FAULTLINE_SEED=7), their active faults, and their log:'
 	assert_line '#   {"type":"crash","id":1,"node":"web"}'
 	assert_line '# faultline: proxy_net: there is no proxy: call proxy_start first'
-	assert_line --partial 'proxy_start has to be called by the test itself'
+	assert_line --partial 'proxy_start must be called by the test itself'
 	assert_line '# faultline: usage: proxy_start NAME SERVER [LISTEN]'
 	assert_line --partial "kv: cannot proxy: 'localhost': must be HOST:PORT"
 	assert_nothing_left

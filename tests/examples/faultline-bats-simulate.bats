@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-bats(7): clusters in virtual time, as suites of others would run them.
 # bats file_tags=tool:faultline,tier:peers,slow
-# inputs: faultline kv kvload lincheck netfault paxos-node raft-node spacetime
+# inputs: faultline kv kvload lincheck netfault paxos-node raft-node simtime spacetime
 
 load suites.bash
 
@@ -77,6 +77,49 @@ store() {
 	assert_all_passed
 }
 
+# ordinary_store: a store that keeps its keys in memory, and does not implement lockstep.
+ordinary_store() {
+	store | grep -v idle
+}
+
+@test "a program without lockstep runs in virtual time, with or without --virtual" {
+	ordinary_store >my-node
+	{ echo 'printenv FAULTLINE_LOCKSTEP >/dev/null || exit 9' && store; } >lockstep-only
+	suite ordinary <<-'.'
+	@ test "a program with lockstep still gets it" {
+		cluster_simulate --load '--mix read,write' 1 1 bash lockstep-only
+	}
+	@ test "detected" {
+		cluster_simulate --load '--mix read,write' 1 1 bash my-node
+	}
+	@ test "specified, with a rate, a node and faults" {
+		cluster_simulate --load '--mix read,write --rate 20 --to n1' 2 1 bash my-node -- --virtual --nemesis pause --every 500ms
+	}
+	@ test "raft-node as an ordinary program" {
+		cluster_simulate --load '--rate 20' 2 3 env -u FAULTLINE_LOCKSTEP raft-node -- --nemesis crash --every 1s
+	}
+	.
+	suites ordinary
+	assert_all_passed
+}
+
+@test "a program without lockstep that loses writes fails, with the same history for the same seed" {
+	ordinary_store >my-node
+	echo '{"at":"500ms","type":"crash","node":"n1","for":"100ms"}' >crash
+	suite loses <<-'.'
+	@ test "run" {
+		cluster_simulate --load '--mix read=4,write=1' 2 1 bash my-node -- --plan crash
+	}
+	.
+	for run in 7:a 7:b 8:c; do
+		suites FAULTLINE_SEED="${run%:*}" FAULTLINE_KEEP="${run#*:}" loses
+		assert_line '# faultline: the history is not linearizable:'
+	done
+	cmp {a,b}/loses/1-run/history
+	run -1 cmp {a,c}/loses/1-run/history
+	assert_nothing_left
+}
+
 @test "the same seed is the same run, to the byte of the trace and of the history" {
 	suite same <<-'.'
 	@ test "run" {
@@ -133,9 +176,6 @@ store() {
 	@ test "no such option of kvload" {
 		cluster_simulate --load --no-such-option 2 1 raft-node
 	}
-	@ test "virtual" {
-		cluster_simulate 2 1 raft-node -- --virtual
-	}
 	@ test "usage" {
 		cluster_simulate 3 raft-node
 	}
@@ -148,18 +188,17 @@ store() {
 	assert_failure
 	refute_line --regexp '^ok'
 	assert_line --regexp '^# faultline: the nodes differ, 20 s after the last fault: '
-	assert_line --regexp '^# faultline: n1 answers no read, 20 s after the last fault: '
-	assert_line --regexp '^# faultline: assert_linearizable: none of [0-9]+ operations was done'
-	assert_line '# faultline: a node ended of itself:'
+	assert_line --regexp '^# faultline: n1 does not serve a read, 20 s after the last fault: '
+	assert_line --regexp '^# faultline: assert_linearizable: none of [0-9]+ operations succeeded'
+	assert_line '# faultline: a node exited unexpectedly:'
 	assert_line '#   n1: status:3'
 	assert_line --partial "'./nothing'"
 	assert_line "#   netfault: unknown option '--no-such-option'"
-	assert_line '# faultline: kvload did not begin:'
+	assert_line '# faultline: kvload did not start:'
 	assert_line "#   load: kvload: unknown option '--no-such-option'"
 	refute_line --partial 'cannot open'
 	assert_line '# faultline: usage: cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]'
-	assert_line '# faultline: cluster_simulate: kvload takes no part in --virtual: the nodes have to know of lockstep'
-	assert_line '# faultline: cluster_simulate: there is a cluster already'
+	assert_line '# faultline: cluster_simulate: a cluster is already running'
 	assert_nothing_left
 }
 

@@ -107,9 +107,9 @@ examples() {
 	assert_line 'ok 1 asked and told'
 	assert_line 'ok 2 goes on'
 	assert_line 'not ok 3 gives up'
-	assert_line '# faultline: node_wait: no filter of jq: .role =='
-	assert_line --regexp '^# faultline: the status of n1 does not fit \.role == "none" after 1 s: \{"type":"status_ok"'
-	assert_line '# faultline: n1 refuses {"type":"read","key":"y"} after 1 s: no answer'
+	assert_line '# faultline: node_wait: invalid jq filter: .role =='
+	assert_line --regexp '^# faultline: the status of n1 does not match \.role == "none" after 1 s: \{"type":"status_ok"'
+	assert_line '# faultline: n1 did not accept {"type":"read","key":"y"} within 1 s: no reply'
 	assert_nothing_left
 }
 
@@ -270,7 +270,7 @@ examples() {
 	: >file
 	suites FAULTLINE_SEED=99 FAULTLINE_KEEP=file seeds
 	assert_failure
-	assert_line "# faultline: the seed was 99; nothing can be kept in '$PWD/file/seeds/2-of-the-environment'"
+	assert_line "# faultline: the seed was 99; cannot save the test's files in '$PWD/file/seeds/2-of-the-environment'"
 	assert_nothing_left
 }
 
@@ -300,12 +300,12 @@ examples() {
 	.
 	suites waits
 	assert_failure
-	assert_line '# faultline: no leader within 1 s; what the nodes say:'
+	assert_line '# faultline: no leader within 1 s; the nodes'\'' replies:'
 	assert_line --regexp '^#   n1: .*; a read: '
-	assert_line '# faultline: load_wait: 0 of 1 operations were answered within 1 s'
-	assert_line '# faultline: no answer to {"type":"status"} from n1 within 1 s'
+	assert_line '# faultline: load_wait: 0 of 1 operations completed within 1 s'
+	assert_line '# faultline: no reply to {"type":"status"} from n1 within 1 s'
 	# 5 clients have asked, and some perhaps again.
-	assert_line --regexp '^# faultline: assert_linearizable: none of [1-9][0-9]* operations was done$'
+	assert_line --regexp '^# faultline: assert_linearizable: none of [1-9][0-9]* operations succeeded$'
 	refute_line --regexp '^ok'
 	assert_nothing_left
 	# 100 s of patience, and it ends at once.
@@ -353,13 +353,13 @@ examples() {
 	suites deaths
 	assert_failure
 	assert_line 'not ok 1 unseen'
-	assert_line '# faultline: a node ended of itself:'
+	assert_line '# faultline: a node exited unexpectedly:'
 	assert_line '#   n2: status:3'
 	assert_line '#   n2: no more'
 	assert_line 'ok 2 expected'
 	assert_line 'ok 3 asked'
 	assert_line 'not ok 4 nobody'
-	assert_line '# faultline: cluster_wait_leader: no node runs'
+	assert_line '# faultline: cluster_wait_leader: no node is running'
 	assert_line 'not ok 5 not to be had'
 	assert_line --partial "'./nothing'"
 	assert_nothing_left
@@ -396,7 +396,7 @@ examples() {
 	assert_failure
 	assert_line 'ok 1 groups'
 	assert_line 'not ok 2 a pipe'
-	assert_line '# faultline: n2,n3: the shell took | for a pipe: write net partition ... / n2,n3'
+	assert_line '# faultline: n2,n3: the shell parsed | as a pipe: write net partition ... / n2,n3'
 	assert_line '# nosuch,command: command not found'
 	assert_nothing_left
 }
@@ -430,19 +430,19 @@ examples() {
 	assert_output - <<-.
 	(in test file wrong.bats, line 20)
 	  \`false' failed
-	cluster_start has to be called by the test itself: not by run, nor in a pipe or ( )
+	cluster_start must be called by the test itself, not through run, a pipe or a subshell
 	cluster_stop: there is no cluster
-	net: there is no cluster: cluster_start comes first
-	ask: there is no cluster: cluster_start comes first
-	assert_linearizable: there was no load: load_start comes first
+	net: there is no cluster: call cluster_start first
+	ask: there is no cluster: call cluster_start first
+	assert_linearizable: there was no load: call load_start first
 	usage: cluster_start [-C DIR] COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]
 	usage: cluster_start [-C DIR] COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]
 	usage: cluster_start [-C DIR] COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]
-	cluster_start: there is a cluster already
-	load_stop: there is no load: load_start comes first
-	load_wait: there is no load: load_start comes first
-	load_start: there is a load already: load_stop comes first
-	kvload ended with status 2:
+	cluster_start: a cluster is already running
+	load_stop: there is no load: call load_start first
+	load_wait: there is no load: call load_start first
+	load_start: a load is already running: call load_stop first
+	kvload exited with status 2:
 	kvload: unknown option '--no-such-option'
 	Try 'kvload --help'.
 	.
@@ -562,5 +562,5 @@ path_without_tools() {
 	sed "s|/usr/share/|/bare/share/|" 2/a.bats >bare/a.bats
 	run clean PATH="$path" bats --formatter tap bare
 	assert_failure
-	assert_line --regexp '^# faultline: cluster_start: no netfault, neither in .* nor in PATH; FAULTLINE_BIN may say where it is$'
+	assert_line --regexp '^# faultline: cluster_start: cannot find netfault in .* or in PATH: set FAULTLINE_BIN to its directory$'
 }

@@ -3,73 +3,81 @@
 # ---- clients ----
 
 # kv, that waits as long as anything here does, and holds nothing of bats meanwhile.
-client() {
-	"${faultline_tools}kv" --timeout "${FAULTLINE_PATIENCE}s" "$@" 3>&- 4>&-
+faultline_client() {
+	command "${faultline_tools}kv" --timeout "${FAULTLINE_PATIENCE}s" "$@" 3>&- 4>&-
 }
 
 # ask NODE BODY: any request; prints the body of the answer, compact and without its in_reply_to.  `answer` has it too.
 ask() {
 	faultline_running ask || return 1
 	faultline_ask "$FAULTLINE_PATIENCE" "$@" ||
-		faultline_fail "no answer to $2 from $1 within $FAULTLINE_PATIENCE s" "$(faultline_last_words "$1")" || return 1
-	printf '%s\n' "$answer"
+		faultline_fail "no reply to $2 from $1 within $FAULTLINE_PATIENCE s" "$(faultline_last_words "$1")" || return 1
+	printf '%s\n' "$faultline_answer"
 }
 
-# faultline_ask SECONDS NODE BODY: into `answer`.
+# faultline_ask SECONDS NODE BODY: stores the reply in `faultline_answer`, and in the suite's `answer`.
 faultline_ask() {
 	local -
 	set +T
-	answer=
+	faultline_answer=
+	faultline_publish answer ''
 	faultline_send ask "$2" "$3" && faultline_collect "$1" faultline_all_answered || return 1
-	answer=${faultline_answers[ask]}
+	faultline_answer=${faultline_answers[ask]}
 	# As others write it, with spaces.
-	[[ $answer != *'": '* ]] || answer=$(jq -c . <<<"$answer")
+	[[ $faultline_answer != *'": '* ]] || faultline_answer=$(command jq -c . <<<"$faultline_answer")
+	faultline_publish answer "$faultline_answer"
 }
 
 # insist NODE BODY: asks again and again until the answer is no error that says to, 0 or 11; prints it.
 insist() {
 	faultline_until insist faultline_is_taken "$@" ||
-		faultline_fail "$1 refuses $2 after $FAULTLINE_PATIENCE s: ${answer:-no answer}" "$(faultline_last_words "$1")" || return 1
-	printf '%s\n' "$answer"
+		faultline_fail "$1 did not accept $2 within $FAULTLINE_PATIENCE s: ${faultline_answer:-no reply}" "$(faultline_last_words "$1")" || return 1
+	printf '%s\n' "$faultline_answer"
 }
 
 faultline_is_taken() {
-	faultline_ask "$@" && ! is_error 0 11
+	faultline_ask "$@" && ! faultline_has_code "$faultline_answer" 0 11
 }
 
 # node_wait NODE FILTER: until the node's status fits the filter of jq; `answer` is the status.
 node_wait() {
-	jq -n "def fits: $2; empty" || faultline_fail "node_wait: no filter of jq: $2" || return 1
+	command jq -n "def fits: $2; empty" || faultline_fail "node_wait: invalid jq filter: $2" || return 1
 	faultline_until node_wait faultline_status_fits "$@" ||
-		faultline_fail "the status of $1 does not fit $2 after $FAULTLINE_PATIENCE s: ${answer:-no answer}" \
+		faultline_fail "the status of $1 does not match $2 after $FAULTLINE_PATIENCE s: ${faultline_answer:-no reply}" \
 			"$(faultline_last_words "$1")"
 }
 
 faultline_status_fits() {
-	faultline_ask "$1" "$2" '{"type":"status"}' && jq -e "$3" >/dev/null 2>&1 <<<"$answer"
+	faultline_ask "$1" "$2" '{"type":"status"}' && command jq -e "$3" >/dev/null 2>&1 <<<"$faultline_answer"
 }
 
 # faultline_until WHO COMMAND ARGUMENT...: `COMMAND SECONDS ARGUMENT...` until it succeeds; a node may be down for a while,
 # so that a first question waits for a second, the next for two.
 faultline_until() {
-	local end=$((SECONDS + FAULTLINE_PATIENCE)) seconds=1
+	local _end=$((SECONDS + FAULTLINE_PATIENCE)) _seconds=1
 	faultline_running "$1" || return 1
-	until "$2" "$seconds" "${@:3}"; do
-		((SECONDS < end)) && [ -z "${BATS_INTERRUPTED:-}" ] || return 1
-		[ -n "$answer" ] || seconds=$((seconds * 2 < FAULTLINE_PATIENCE ? seconds * 2 : FAULTLINE_PATIENCE))
-		sleep 0.02
+	until "$2" "$_seconds" "${@:3}"; do
+		((SECONDS < _end)) && [ -z "${BATS_INTERRUPTED:-}" ] || return 1
+		[ -n "$faultline_answer" ] || _seconds=$((_seconds * 2 < FAULTLINE_PATIENCE ? _seconds * 2 : FAULTLINE_PATIENCE))
+		command sleep 0.02
 	done
 }
 
 # is_error CODE...: is `answer` one of these?
 is_error() {
-	local IFS='|' codes
-	codes="$*"
-	[[ ${answer:-} =~ \"type\":\ *\"error\" && $answer =~ \"code\":\ *($codes)[,}] ]]
+	faultline_has_code "${answer:-}" "$@"
 }
 
 assert_error() {
-	is_error "$@" || faultline_fail "no error $*: ${answer:-no answer}"
+	faultline_has_code "${answer:-}" "$@" || faultline_fail "expected error $*, but got: ${answer:-no reply}"
+}
+
+# faultline_has_code BODY CODE...: succeeds if the body is an error with one of these codes.
+faultline_has_code() {
+	local IFS='|' _body=$1 _codes
+	shift
+	_codes="$*"
+	[[ $_body =~ \"type\":\ *\"error\" && $_body =~ \"code\":\ *($_codes)[,}] ]]
 }
 
 # tell NODE BODY [SRC]: a message to which no answer is awaited, from whom one likes.
@@ -82,7 +90,7 @@ tell() {
 faultline_connect() {
 	[ "$faultline_connection" != "$BASHPID:$faultline_port" ] || return 0
 	{ exec {faultline_fd}<>"/dev/tcp/127.0.0.1/$faultline_port"; } 2>/dev/null ||
-		faultline_fail "cannot connect to the network:" "$(faultline_last_words netfault)" || return 1
+		faultline_fail "cannot connect to netfault:" "$(faultline_last_words netfault)" || return 1
 	faultline_connection=$BASHPID:$faultline_port
 }
 
@@ -97,23 +105,23 @@ faultline_send() {
 # faultline_collect SECONDS ENOUGH...: hears answers, into faultline_answers, until there are enough or the time is over.
 faultline_collect() {
 	# SECONDS may be about to turn.
-	local end=$((SECONDS + $1 + 1)) line number enough=0
+	local _end=$((SECONDS + $1 + 1)) _line _number _enough=0
 	shift
 	faultline_answers=()
 	until "$@"; do
-		((SECONDS < end)) && [ -z "${BATS_INTERRUPTED:-}" ] &&
-			read -r -t $((end - SECONDS)) -u "$faultline_fd" line || break
+		((SECONDS < _end)) && [ -z "${BATS_INTERRUPTED:-}" ] &&
+			read -r -t $((_end - SECONDS)) -u "$faultline_fd" _line || break
 		# What comes for others was told by `tell`.
-		[[ $line =~ \"dest\":\ *\"bats-$BASHPID\" && $line =~ \"in_reply_to\":\ *([0-9]+) ]] || continue
-		number=${BASH_REMATCH[1]}
-		[ -n "${faultline_asked[$number]:-}" ] || continue
-		faultline_read_body "$line" "$number"
-		faultline_answers[${faultline_asked[$number]}]=$faultline_body
-		unset "faultline_asked[$number]"
+		[[ $_line =~ \"dest\":\ *\"bats-$BASHPID\" && $_line =~ \"in_reply_to\":\ *([0-9]+) ]] || continue
+		_number=${BASH_REMATCH[1]}
+		[ -n "${faultline_asked[$_number]:-}" ] || continue
+		faultline_read_body "$_line" "$_number"
+		faultline_answers[${faultline_asked[$_number]}]=$faultline_body
+		unset "faultline_asked[$_number]"
 	done
-	"$@" || enough=1
+	"$@" || _enough=1
 	faultline_asked=()
-	return $enough
+	return $_enough
 }
 
 faultline_all_answered() {
@@ -122,20 +130,19 @@ faultline_all_answered() {
 
 # faultline_read_body LINE MSG_ID: into `faultline_body`, with the members in the order in which they came.
 faultline_read_body() {
-	local reply="\"in_reply_to\": *$2"
+	local _reply="\"in_reply_to\": *$2"
 	if [[ $1 =~ ^\{\"src\":\ *\"[^\"]*\",\ *\"dest\":\ *\"[^\"]*\",\ *\"body\":\ *(\{.*\})\}$ ]]; then
 		faultline_body=${BASH_REMATCH[1]}
-		[[ ! ($faultline_body =~ ,\ *$reply || $faultline_body =~ $reply,\ *) ]] ||
+		[[ ! ($faultline_body =~ ,\ *$_reply || $faultline_body =~ $_reply,\ *) ]] ||
 			faultline_body=${faultline_body/"${BASH_REMATCH[0]}"/}
 	else
-		faultline_body=$(jq -c '.body | del(.in_reply_to)' <<<"$1") || true
+		faultline_body=$(command jq -c '.body | del(.in_reply_to)' <<<"$1") || true
 	fi
 }
 
 # faultline_is_error KEY CODE...: is the answer one of these errors?
 faultline_is_error() {
-	local answer=${faultline_answers[$1]:-}
-	is_error "${@:2}"
+	faultline_has_code "${faultline_answers[$1]:-}" "${@:2}"
 }
 
 # ---- who leads ----
@@ -143,63 +150,65 @@ faultline_is_error() {
 # cluster_wait_leader [NODE...]: until one says that it leads and answers a read, which takes a majority; or, of nodes that know no
 # status, all do.  With names: until all of these say the same, and answer.  `leader` is its name, `followers` are the rest.
 cluster_wait_leader() {
-	local end=$((SECONDS + FAULTLINE_PATIENCE)) seconds=1 nodes=("$@") node
+	local _end=$((SECONDS + FAULTLINE_PATIENCE)) _seconds=1 _nodes=("$@") _node _others=()
 	faultline_running cluster_wait_leader || return 1
+	faultline_publish leader ''
 	until
 		[ $# -gt 0 ] || faultline_running_nodes
-		[ ${#nodes[@]} -gt 0 ] && faultline_poll "$seconds" faultline_led $# "${nodes[@]}"
+		[ ${#_nodes[@]} -gt 0 ] && faultline_poll "$_seconds" faultline_led $# "${_nodes[@]}"
 	do
 		[ -z "${BATS_INTERRUPTED:-}" ] || return 1
-		[ ${#nodes[@]} -gt 0 ] || faultline_fail 'cluster_wait_leader: no node runs' || return 1
-		((SECONDS < end)) ||
-			faultline_fail "no leader within $FAULTLINE_PATIENCE s; what the nodes say:" "$(faultline_said "${nodes[@]}")" || return 1
-		seconds=$((seconds * 2 < FAULTLINE_PATIENCE ? seconds * 2 : FAULTLINE_PATIENCE))
-		sleep 0.02
+		[ ${#_nodes[@]} -gt 0 ] || faultline_fail 'cluster_wait_leader: no node is running' || return 1
+		((SECONDS < _end)) ||
+			faultline_fail "no leader within $FAULTLINE_PATIENCE s; the nodes' replies:" "$(faultline_said "${_nodes[@]}")" || return 1
+		_seconds=$((_seconds * 2 < FAULTLINE_PATIENCE ? _seconds * 2 : FAULTLINE_PATIENCE))
+		command sleep 0.02
 	done
-	followers=()
-	for node in "${nodes[@]}"; do
-		[ "$node" = "$leader" ] || followers+=("$node")
+	for _node in "${_nodes[@]}"; do
+		[ "$_node" = "$faultline_leader" ] || _others+=("$_node")
 	done
+	faultline_publish leader "$faultline_leader"
+	! faultline_can_set followers || followers=("${_others[@]}")
 }
 
-# The nodes that run, into `nodes`.
+# The nodes that run, into `_nodes`.
 faultline_running_nodes() {
-	local names=() node lists='"nodes":\[(.*)\],"down":\[(.*)\]' -
+	local _names=() _node _lists='"nodes":\[(.*)\],"down":\[(.*)\]' -
 	set +T
-	nodes=()
+	_nodes=()
 	faultline_send nodes net '{"type":"nodes"}' && faultline_collect "$FAULTLINE_PATIENCE" faultline_all_answered || return 1
-	[[ ${faultline_answers[nodes]} =~ $lists ]] || return 1
-	IFS=, read -r -a names <<<"${BASH_REMATCH[1]//\"/}"
-	for node in "${names[@]}"; do
-		[[ ,${BASH_REMATCH[2]}, == *,\"$node\",* ]] || nodes+=("$node")
+	[[ ${faultline_answers[nodes]} =~ $_lists ]] || return 1
+	IFS=, read -r -a _names <<<"${BASH_REMATCH[1]//\"/}"
+	for _node in "${_names[@]}"; do
+		[[ ,${BASH_REMATCH[2]}, == *,\"$_node\",* ]] || _nodes+=("$_node")
 	done
 }
 
 # faultline_poll SECONDS ENOUGH COUNT NODE...: asks each node for its status, then a read.
 faultline_poll() {
-	local node -
+	local _node -
 	set +T
-	for node in "${@:4}"; do
-		faultline_send "status $node" "$node" '{"type":"status"}' &&
-			faultline_send "read $node" "$node" '{"type":"read","key":""}' || return 1
+	for _node in "${@:4}"; do
+		faultline_send "status $_node" "$_node" '{"type":"status"}' &&
+			faultline_send "read $_node" "$_node" '{"type":"read","key":""}' || return 1
 	done
 	faultline_collect "$1" "${@:2}"
 }
 
 faultline_led() {
-	local named=$1 node other
+	local _named=$1 _node _other
 	shift
-	leader=
-	for node; do
-		other=$(faultline_leader_of "$node")
-		if ((named)); then
-			faultline_went_through "read $node" && [ "${leader:=$other}" = "$other" ] || return 1
-		elif [ "$other" = "$node" ] && faultline_went_through "read $node"; then
-			leader=$node
+	faultline_leader=
+	for _node; do
+		_other=$(faultline_leader_of "$_node")
+		if ((_named)); then
+			faultline_went_through "read $_node" && [ "${faultline_leader:=$_other}" = "$_other" ] || return 1
+		elif [ "$_other" = "$_node" ] && faultline_went_through "read $_node"; then
+			faultline_leader=$_node
 			return 0
 		fi
 	done
-	((named)) && [ -n "$leader" ] || faultline_leaderless "$@"
+	((_named)) && [ -n "$faultline_leader" ] || faultline_leaderless "$@"
 }
 
 faultline_leader_of() {
@@ -212,18 +221,18 @@ faultline_went_through() {
 
 # Every one has answered the read, and none the status that came before it.
 faultline_leaderless() {
-	local node
-	for node; do
-		faultline_went_through "read $node" && [[ ! ${faultline_answers[status $node]:-} =~ \"status_ok\" ]] || return 1
+	local _node
+	for _node; do
+		faultline_went_through "read $_node" && [[ ! ${faultline_answers[status $_node]:-} =~ \"status_ok\" ]] || return 1
 	done
 }
 
 # What each node answered, a line each.
 faultline_said() {
-	local node
-	for node; do
-		printf '  %s: %s; a read: %s\n' "$node" "${faultline_answers[status $node]:-no status}" "${faultline_answers[read $node]:-no answer}"
-		faultline_last_words "$node"
+	local _node
+	for _node; do
+		printf '  %s: %s; a read: %s\n' "$_node" "${faultline_answers[status $_node]:-no status}" "${faultline_answers[read $_node]:-no reply}"
+		faultline_last_words "$_node"
 	done
 }
 
@@ -240,11 +249,11 @@ trace_mark() {
 # prints the first that does.
 trace_wait() {
 	faultline_running trace_wait || return 1
-	eventually faultline_traced "$1" || faultline_fail "nothing in the trace matches $1 after $FAULTLINE_PATIENCE s"
+	faultline_eventually faultline_traced "$1" || faultline_fail "nothing in the trace matches $1 after $FAULTLINE_PATIENCE s"
 }
 
 faultline_traced() {
-	grep -E -m 1 -e "$1" < <(mark=$faultline_mark awk 'BEGIN { behind = ENVIRON["mark"] == "" }
+	command grep -E -m 1 -e "$1" < <(mark=$faultline_mark command awk 'BEGIN { behind = ENVIRON["mark"] == "" }
 		behind
 		index($0, ENVIRON["mark"]) { behind = 1 }' "$faultline_dir/trace" 2>/dev/null)
 }
@@ -252,33 +261,33 @@ faultline_traced() {
 # ---- faults ----
 
 # net FAULT...: as `kv net` has it.  Groups of a partition may be parted by a slash, which the shell does not take for itself.
-net() {
-	faultline_running net && client net "${@//\//|}"
+faultline_net() {
+	faultline_running net && faultline_client net "${@//\//|}"
 }
 
 # Without quotes `net partition n1 | n2,n3` is a pipe, into a command that is called as nodes are.
 declare -F command_not_found_handle >/dev/null || command_not_found_handle() {
-	local name IFS=,
-	for name in $1 -; do
-		[ "$name" != - ] || faultline_fail "$1: the shell took | for a pipe: write net partition ... / $1" || return 127
-		grep -qx -- "$name" <<<"$(cluster_nodes 2>/dev/null)" || break
+	local _name IFS=,
+	for _name in $1 -; do
+		[ "$_name" != - ] || faultline_fail "$1: the shell parsed | as a pipe: write net partition ... / $1" || return 127
+		command grep -qx -- "$_name" <<<"$(faultline_cluster_nodes 2>/dev/null)" || break
 	done
 	printf '%s: command not found\n' "$1" >&2
 	return 127
 }
 
 node_crash() {
-	net crash "$@"
+	faultline_net crash "$@"
 }
 
 node_restart() {
-	net restart "$@"
+	faultline_net restart "$@"
 }
 
 node_pause() {
-	net pause "$@"
+	faultline_net pause "$@"
 }
 
 node_resume() {
-	net resume "$@"
+	faultline_net resume "$@"
 }

@@ -70,7 +70,7 @@ faultline_command() {
 	*) if [ -x "${1%/*}/examples/${2##*/}" ]; then
 			PATH=$(cd "$bin" && pwd):$PATH exec "${1%/*}/examples/${2##*/}" "${@:3}"
 		elif [ -x "$bin/${2##*/}" ]; then
-			faultline_refuse "'$2' is a program of its own: call it without 'faultline'"
+			faultline_refuse "'$2' is a separate program: run it without 'faultline'"
 		else
 			faultline_refuse "there is no '$2'"
 		fi ;;

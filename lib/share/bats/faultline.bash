@@ -22,14 +22,25 @@
 # And netfault, which leaves no node behind, is bound to this shell: where no teardown runs any more, as after SIGKILL, the kernel
 # ends it.
 #
-# Names with faultline_ are for this file alone.  No return is without its number: in a trap, as a teardown is, it would be the
-# status from before the trap.
+# The library shares its shell with the suite, which may reuse any short name.  So the library calls only functions with the prefix
+# faultline_, runs programs through `command`, and keeps its state in variables with that prefix.  Local variables start with _,
+# because bash refuses a local variable that has the name of a read-only one.  Variables such as `leader` are only outputs.
+#
+# Every `return` has a status.  In a trap, such as a teardown, a bare one would return the status from before the trap.
 #
 # bats runs a DEBUG trap before every command, which costs far more than the command. Functions that poll use `local -` and
 # `set +T`, so that the functions they call do not inherit the trap.
 
+# The suite's aliases must not be expanded in the library's functions.
+[[ :$BASHOPTS: != *:expand_aliases:* ]] || faultline_aliases=1
+\shopt -u expand_aliases
+faultline_restore_aliases() {
+	[ -z "${faultline_aliases:-}" ] || shopt -s expand_aliases
+	faultline_aliases=
+}
+
 # Where this really is: bats has it by a link, perhaps.
-faultline_home=$(readlink -f "${BASH_SOURCE[0]}")
+faultline_home=$(command readlink -f "${BASH_SOURCE[0]}")
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then
 	# shellcheck source=lib/share/bats/command.bash
 	. "${faultline_home%/*}/command.bash"
@@ -44,19 +55,25 @@ fi
 faultline_home=${faultline_home%/*}
 
 : "${FAULTLINE_PATIENCE:=30}"   # seconds
-faultline_dir=          # what lies there is kept if the test fails; cluster_dir in it is the nodes'
-faultline_pid=          # netfault's, while a cluster runs
-faultline_guarded=      # is there a teardown of ours?
-declare -gA faultline_asked=() faultline_answers=()
 
 # The tools beside this file, or those in PATH.  In PATH they come last: they take no name from anybody.
 faultline_tools=${FAULTLINE_BIN:-$faultline_home/../../bin}
 if [ -x "$faultline_tools/netfault" ]; then
 	faultline_tools=$(cd "$faultline_tools" && pwd)/
-	PATH=$PATH:$faultline_tools
+	[[ :$PATH: == *":$faultline_tools:"* ]] || PATH=$PATH:$faultline_tools
 else
 	faultline_tools=
 fi
+
+# A second load keeps all state.  The marker is an array, which no parent process can have exported.
+if declare -p faultline_answers &>/dev/null; then
+	faultline_restore_aliases
+	return 0
+fi
+faultline_dir=          # what lies there is kept if the test fails; cluster_dir in it is the nodes'
+faultline_pid=          # netfault's, while a cluster runs
+faultline_guarded=      # is there a teardown of ours?
+declare -gA faultline_asked=() faultline_answers=()
 
 # shellcheck source=lib/share/bats/clients.bash
 . "$faultline_home/clients.bash"
@@ -77,131 +94,143 @@ faultline_fail() {
 	return 1
 }
 
+# faultline_can_set NAME: fails if the suite has made the variable read-only, an integer or an associative array.
+faultline_can_set() {
+	local -
+	set +u
+	[[ ${!1@a} != *[riA]* ]]
+}
+
+# faultline_publish NAME VALUE: sets one of the variables that suites read.
+faultline_publish() {
+	! faultline_can_set "$1" || printf -v "$1" %s "$2"
+}
+
 # eventually COMMAND...: tries it again and again until it succeeds.
-eventually() {
-	local end=$((SECONDS + FAULTLINE_PATIENCE)) pause=5
+faultline_eventually() {
+	local _end=$((SECONDS + FAULTLINE_PATIENCE)) _pause=5
 	until "$@"; do
-		((SECONDS < end)) && [ -z "${BATS_INTERRUPTED:-}" ] || return 1
-		pause=$((pause < 80 ? pause * 2 : 80))
-		sleep 0.0$((pause / 10))
+		((SECONDS < _end)) && [ -z "${BATS_INTERRUPTED:-}" ] || return 1
+		_pause=$((_pause < 80 ? _pause * 2 : 80))
+		command sleep 0.0$((_pause / 10))
 	done
 }
 
 # Has the child ended?  It may still wait to be waited for.
 faultline_gone() {
-	local line
-	{ read -r line <"/proc/$1/stat"; } 2>/dev/null || return 0
-	[[ $line =~ \)\ Z ]]
+	local _line
+	{ read -r _line <"/proc/$1/stat"; } 2>/dev/null || return 0
+	[[ $_line =~ \)\ Z ]]
 }
 
 # What changes this shell's own state cannot be done in another.
 faultline_here() {
-	[ "$BASH_SUBSHELL" -eq 0 ] || faultline_fail "$1 has to be called by the test itself: not by run, nor in a pipe or ( )"
+	[ "$BASH_SUBSHELL" -eq 0 ] || faultline_fail "$1 must be called by the test itself, not through run, a pipe or a subshell"
 }
 
 faultline_running() {
-	[ -n "$faultline_pid" ] || faultline_fail "$1: there is no cluster: cluster_start comes first" || return 1
-	! faultline_gone "$faultline_pid" || faultline_fail "$1: the network has ended:" "$(faultline_last_words netfault)"
+	[ -n "$faultline_pid" ] || faultline_fail "$1: there is no cluster: call cluster_start first" || return 1
+	! faultline_gone "$faultline_pid" || faultline_fail "$1: netfault has exited:" "$(faultline_last_words netfault)"
 }
 
 # faultline_spawn OUT ERR COMMAND...: in the background, in cluster_dir; it ends with this shell, however that ends.  The child is $!.
 faultline_spawn() {
-	local bound=()
-	! type -P setpriv >/dev/null || bound=(setpriv --pdeathsig TERM)
+	local _bound=()
+	! type -P setpriv >/dev/null || _bound=(setpriv --pdeathsig TERM)
 	{
-		cd "$cluster_dir" &&
-			exec env -u FAULTLINE_SEED -u FAULTLINE_LOCKSTEP "${bound[@]}" "${@:3}"
+		cd "$faultline_nodes_dir" &&
+			exec env -u FAULTLINE_SEED -u FAULTLINE_LOCKSTEP "${_bound[@]}" "${@:3}"
 	} </dev/null >"$1" 2>"$2" 3>&- 4>&- &
 }
 
 # faultline_end PID: SIGTERM, and SIGKILL for one that does not mind it; its exit status in `faultline_status`.
 faultline_end() {
-	kill -TERM "$1" 2>/dev/null || true
-	BATS_INTERRUPTED='' eventually faultline_gone "$1" || kill -KILL "$1" || true
+	command kill -TERM "$1" 2>/dev/null || true
+	BATS_INTERRUPTED='' faultline_eventually faultline_gone "$1" || command kill -KILL "$1" || true
 	faultline_reap "$1"
 }
 
 faultline_reap() {
 	faultline_status=0
-	wait "$1" 2>/dev/null || faultline_status=$?
+	command wait "$1" 2>/dev/null || faultline_status=$?
 }
 
 # faultline_last_words NODE: the end of its stderr.
 faultline_last_words() {
-	node_log "$1" | tail -n 5 | sed "s/^/  $1: /"
+	faultline_node_log "$1" | command tail -n 5 | command sed "s/^/  $1: /"
 }
 
 faultline_all_last_words() {
-	local name IFS=$'\n'
-	for name in netfault $(faultline_logged); do
-		faultline_last_words "$name"
+	local _name IFS=$'\n'
+	for _name in netfault $(faultline_logged); do
+		faultline_last_words "$_name"
 	done
 }
 
 # The nodes that have said something on stderr.
 faultline_logged() {
-	sed -n 's/^\([A-Za-z0-9._:@-]*\): .*/\1/p' "$faultline_dir/netfault.log" | grep -vx netfault | sort -u
+	command sed -n 's/^\([A-Za-z0-9._:@-]*\): .*/\1/p' "$faultline_dir/netfault.log" | command grep -vx netfault | command sort -u
 }
 
 # ---- the cluster ----
 
 # cluster_start [-C DIR] COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONs are netfault's.
 cluster_start() {
-	local dir='' words options nodes
+	local _dir='' _words _options _nodes
 	faultline_may_start cluster_start || return 1
 	if [ "${1:-}" = -C ] && [ $# -gt 1 ]; then
-		dir=$2
+		_dir=$2
 		shift 2
 	fi
 	[[ ${1:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:2}" ||
 		faultline_fail "usage: cluster_start [-C DIR] COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
-	faultline_new_directory "$dir" || return 1
+	faultline_new_directory "$_dir" || return 1
 	faultline_guard
-	faultline_take_seed "${options[@]}"
-	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" --seed "$cluster_seed" \
-		--trace "$faultline_dir/trace" --listen tcp:127.0.0.1:0 -n "$1" "${options[@]}" -- "${words[@]}"
+	faultline_take_seed "${_options[@]}"
+	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" --seed "$faultline_seed" \
+		--trace "$faultline_dir/trace" --listen tcp:127.0.0.1:0 -n "$1" "${_options[@]}" -- "${_words[@]}"
 	faultline_pid=$!
 	# Once it answers, it has started them all.
-	eventually faultline_listens && [ -n "$faultline_port" ] && faultline_running_nodes ||
+	faultline_eventually faultline_listens && [ -n "$faultline_port" ] && faultline_running_nodes ||
 		faultline_fail "cluster_start: netfault did not start:" "$(faultline_last_words netfault)" || return 1
 	export FAULTLINE_SERVER=tcp:127.0.0.1:$faultline_port
 }
 
 faultline_may_start() {
 	faultline_may_spawn "$1" || return 1
-	[ -z "$faultline_pid" ] || faultline_fail "$1: there is a cluster already"
+	[ -z "$faultline_pid" ] || faultline_fail "$1: a cluster is already running"
 }
 
 faultline_may_spawn() {
 	faultline_here "$1" || return 1
 	[ -n "${BATS_TEST_TMPDIR:-}" ] || faultline_fail "$1 belongs in a test or in setup" || return 1
 	type -P "${faultline_tools}netfault" >/dev/null ||
-		faultline_fail "$1: no netfault, neither in '$faultline_home/../../bin' nor in PATH; FAULTLINE_BIN may say where it is"
+		faultline_fail "$1: cannot find netfault in '$faultline_home/../../bin' or in PATH: set FAULTLINE_BIN to its directory"
 }
 
-# faultline_take_words COMMAND [ARGUMENT...] [-- OPTION...]: into `words` and `options`.
+# faultline_take_words COMMAND [ARGUMENT...] [-- OPTION...]: into `_words` and `_options`.
 faultline_take_words() {
-	local i
-	words=("$@") options=()
-	for ((i = $# - 1; i >= 0; i--)); do
-		[ "${words[i]}" = -- ] || continue
-		options=("${words[@]:i+1}")
-		words=("${words[@]:0:i}")
+	local _i
+	_words=("$@") _options=()
+	for ((_i = $# - 1; _i >= 0; _i--)); do
+		[ "${_words[_i]}" = -- ] || continue
+		_options=("${_words[@]:_i+1}")
+		_words=("${_words[@]:0:_i}")
 		break
 	done
-	[ ${#words[@]} -gt 0 ] && faultline_whole_paths
+	[ ${#_words[@]} -gt 0 ] && faultline_whole_paths
 }
 
 # Words of the command, and plans, that are files here get their whole paths: the nodes run elsewhere.
 faultline_whole_paths() {
-	local i
-	for i in "${!words[@]}"; do
-		[[ ${words[i]} == /* || ! -f ${words[i]} || $i == 0 && ${words[i]} != */* ]] || words[i]=$PWD/${words[i]}
+	local _i
+	for _i in "${!_words[@]}"; do
+		[[ ${_words[_i]} == /* || ! -f ${_words[_i]} || $_i == 0 && ${_words[_i]} != */* ]] || _words[_i]=$PWD/${_words[_i]}
 	done
-	for i in "${!options[@]}"; do
-		case ${options[i]} in
-		--plan=* | --replay=*) options[i]=${options[i]%%=*}=$(faultline_whole_path "${options[i]#*=}") ;;
-		--plan | --replay) options[i + 1]=$(faultline_whole_path "${options[i + 1]:-}") ;;
+	for _i in "${!_options[@]}"; do
+		case ${_options[_i]} in
+		--plan=* | --replay=*) _options[_i]=${_options[_i]%%=*}=$(faultline_whole_path "${_options[_i]#*=}") ;;
+		--plan | --replay) _options[_i + 1]=$(faultline_whole_path "${_options[_i + 1]:-}") ;;
 		esac
 	done
 }
@@ -212,54 +241,56 @@ faultline_whole_path() {
 
 # faultline_new_directory [DIR]: each cluster of a test has its own; its nodes run in there, or in DIR.
 faultline_new_directory() {
-	local number=1 before=$faultline_dir nodes_before=${cluster_dir:-} loads=${faultline_loads:-0}
+	local _number=1 _before=$faultline_dir _nodes_before=${faultline_nodes_dir:-} _loads=${faultline_loads:-0}
 	faultline_dir=$BATS_TEST_TMPDIR/cluster
-	until mkdir "$faultline_dir" 2>/dev/null; do
-		[ -d "$faultline_dir" ] || faultline_fail "cannot make '$faultline_dir'" || return 1
-		faultline_dir=$BATS_TEST_TMPDIR/cluster-$((++number))
+	until command mkdir "$faultline_dir" 2>/dev/null; do
+		[ -d "$faultline_dir" ] || faultline_fail "cannot create '$faultline_dir'" || return 1
+		faultline_dir=$BATS_TEST_TMPDIR/cluster-$((++_number))
 	done
-	mkdir -p "${1:-$faultline_dir/nodes}" && cluster_dir=$(cd "${1:-$faultline_dir/nodes}" && pwd) &&
+	command mkdir -p "${1:-$faultline_dir/nodes}" && faultline_nodes_dir=$(cd "${1:-$faultline_dir/nodes}" && pwd) &&
 		: >"$faultline_dir/netfault.log" || return 1
+	faultline_publish cluster_dir "$faultline_nodes_dir"
 	faultline_msg_id=0 faultline_connection='' faultline_mark='' faultline_loads=0 faultline_load_pid=''
 	# The same nodes go on: what the loads asked before is part of their history.
-	[[ -n $before && $cluster_dir == "$nodes_before" && $loads -gt 0 ]] || return 0
-	faultline_loads=$loads
-	cp "$before"/history.[0-9]* "$faultline_dir"
+	[[ -n $_before && $faultline_nodes_dir == "$_nodes_before" && $_loads -gt 0 ]] || return 0
+	faultline_loads=$_loads
+	command cp "$_before"/history.[0-9]* "$faultline_dir"
 }
 
 # `--seed N` among the options, $FAULTLINE_SEED, or one that is drawn.
 faultline_take_seed() {
-	cluster_seed=${FAULTLINE_SEED:-$((RANDOM << 15 | RANDOM))}
+	faultline_seed=${FAULTLINE_SEED:-$((RANDOM << 15 | RANDOM))}
 	faultline_restarts=
 	while [ $# -gt 0 ]; do
 		case $1 in
-		--seed) cluster_seed=${2:-} ;;
-		--seed=*) cluster_seed=${1#*=} ;;
+		--seed) faultline_seed=${2:-} ;;
+		--seed=*) faultline_seed=${1#*=} ;;
 		--restart) faultline_restarts=1 ;;
 		esac
 		shift
 	done
+	faultline_publish cluster_seed "$faultline_seed"
 }
 
 # It listens, or never will.
 faultline_listens() {
-	local line
+	local _line
 	faultline_port=
-	while read -r line; do
-		[[ ! $line =~ ^netfault:\ listening\ at\ \'tcp:127\.0\.0\.1:([0-9]+)\'$ ]] || { faultline_port=${BASH_REMATCH[1]} && return 0; }
+	while read -r _line; do
+		[[ ! $_line =~ ^netfault:\ listening\ at\ \'tcp:127\.0\.0\.1:([0-9]+)\'$ ]] || { faultline_port=${BASH_REMATCH[1]} && return 0; }
 	done <"$faultline_dir/netfault.log"
 	faultline_gone "$faultline_pid"
 }
 
 # The nodes that run, a line each.
-cluster_nodes() {
-	local nodes
+faultline_cluster_nodes() {
+	local _nodes
 	faultline_running cluster_nodes && faultline_running_nodes || return 1
-	[ ${#nodes[@]} -eq 0 ] || printf '%s\n' "${nodes[@]}"
+	[ ${#_nodes[@]} -eq 0 ] || printf '%s\n' "${_nodes[@]}"
 }
 
-# Every process ends.  A node that had ended before of itself, unasked, is a failure.
-cluster_stop() {
+# Stops all processes.  Fails if a node has exited unexpectedly.
+faultline_cluster_stop() {
 	faultline_here cluster_stop || return 1
 	[ -n "$faultline_pid" ] || faultline_fail "cluster_stop: there is no cluster" || return 1
 	[ -z "$faultline_load_pid" ] || faultline_end_load
@@ -269,23 +300,23 @@ cluster_stop() {
 	unset FAULTLINE_SERVER
 	# Ctrl-C is for it as well.
 	[[ $faultline_status == 143 || $faultline_status == 130 ]] ||
-		faultline_fail "netfault ended with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
+		faultline_fail "netfault exited with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
 	[ -n "$faultline_restarts" ] || faultline_no_deaths
 }
 
-# Has none ended of itself, unasked?
+# Fails if a node has exited without an injected fault.
 faultline_no_deaths() {
-	local deaths node how
-	deaths=$(sed -n '/"asked":true}$/!s/^{"at":[0-9]*,"event":"death","node":"\([^"]*\)",\(.*\)}$/\1 \2/p' "$faultline_dir/trace" || true)
-	[ -z "$deaths" ] || faultline_fail 'a node ended of itself:' "$(while read -r node how; do
-		echo "  $node: ${how//\"/}"
-		faultline_last_words "$node"
-	done <<<"$deaths")"
+	local _deaths _node _how
+	_deaths=$(command sed -n '/"asked":true}$/!s/^{"at":[0-9]*,"event":"death","node":"\([^"]*\)",\(.*\)}$/\1 \2/p' "$faultline_dir/trace" || true)
+	[ -z "$_deaths" ] || faultline_fail 'a node exited unexpectedly:' "$(while read -r _node _how; do
+		echo "  $_node: ${_how//\"/}"
+		faultline_last_words "$_node"
+	done <<<"$_deaths")"
 }
 
 # node_log NODE: what it has said on stderr, or what netfault has.
-node_log() {
-	sed -n "s/^${1//./\\.}: //p" "$faultline_dir/netfault.log"
+faultline_node_log() {
+	command sed -n "s/^${1//./\\.}: //p" "$faultline_dir/netfault.log"
 }
 
 # ---- the end of a test ----
@@ -297,11 +328,11 @@ faultline_guard() {
 	declare -F teardown >/dev/null || teardown() { :; }
 	eval "faultline_their_$(declare -f teardown)"
 	teardown() {
-		local status=0
-		faultline_their_teardown || status=$?
-		faultline_proxy_teardown "$status" || status=$?
-		cluster_teardown "$status" || status=$?
-		return "$status"
+		local _status=0
+		faultline_their_teardown || _status=$?
+		faultline_proxy_teardown "$_status" || _status=$?
+		faultline_cluster_teardown "$_status" || _status=$?
+		return "$_status"
 	}
 	# A failure is shown where the suite called, not in here.
 	[[ ! $(declare -F bats_add_debug_exclude_path) || $BATS_TEST_SOURCE == "$faultline_home"* ]] ||
@@ -309,63 +340,63 @@ faultline_guard() {
 }
 
 # cluster_teardown [STATUS]: ends all there is; if the test has failed, or the status says so, what explains it is kept.
-cluster_teardown() {
-	local status=0
+faultline_cluster_teardown() {
+	local _status=0
 	[ -n "$faultline_dir" ] || return 0
-	[ -z "$faultline_pid" ] || cluster_stop || status=1
-	if [ "${1:-0}" != 0 ] || [ "$status" != 0 ] || [ -z "${BATS_TEST_COMPLETED:-}" ]; then
+	[ -z "$faultline_pid" ] || faultline_cluster_stop || _status=1
+	if [ "${1:-0}" != 0 ] || [ "$_status" != 0 ] || [ -z "${BATS_TEST_COMPLETED:-}" ]; then
 		faultline_keep
 	fi
 	faultline_dir=
-	return "$status"
+	return "$_status"
 }
 
 faultline_keep() {
-	local file=${BATS_TEST_FILENAME#"$BATS_CWD"/} name=${BATS_TEST_DESCRIPTION//[!A-Za-z0-9._-]/-} kept node from
+	local _file=${BATS_TEST_FILENAME#"$BATS_CWD"/} _name=${BATS_TEST_DESCRIPTION//[!A-Za-z0-9._-]/-} _kept _node _from
 	local IFS=$'\n'
-	kept=${FAULTLINE_KEEP:-faultline-failures}
-	[[ $kept == /* ]] || kept=$BATS_CWD/$kept
-	[[ $file != /* ]] || file=${file##*/}
-	kept+=/${file%.bats}/$BATS_TEST_NUMBER-${name:0:80}
-	for node in $(faultline_logged); do
-		node_log "$node" >"$faultline_dir/$node.log"
+	_kept=${FAULTLINE_KEEP:-faultline-failures}
+	[[ $_kept == /* ]] || _kept=$BATS_CWD/$_kept
+	[[ $_file != /* ]] || _file=${_file##*/}
+	_kept+=/${_file%.bats}/$BATS_TEST_NUMBER-${_name:0:80}
+	for _node in $(faultline_logged); do
+		faultline_node_log "$_node" >"$faultline_dir/$_node.log"
 	done
 	if [ "$faultline_loads" -gt 0 ]; then
 		faultline_whole_history >"$faultline_dir/history" 2>/dev/null || true
-		rm -f "$faultline_dir"/history.[0-9]*
-		[ -s "$faultline_dir/history" ] || rm -f "$faultline_dir/history"
+		command rm -f "$faultline_dir"/history.[0-9]*
+		[ -s "$faultline_dir/history" ] || command rm -f "$faultline_dir/history"
 	fi
 	faultline_draw
-	if rm -rf "$kept" && mkdir -p "$kept" && find "$faultline_dir" -maxdepth 1 -type f -exec cp -t "$kept" {} +; then
-		faultline_tell_kept | tee "$kept/message"
+	if command rm -rf "$_kept" && command mkdir -p "$_kept" && command find "$faultline_dir" -maxdepth 1 -type f -exec cp -t "$_kept" {} +; then
+		faultline_tell_kept | command tee "$_kept/message"
 	else
-		faultline_fail "the seed was $cluster_seed; nothing can be kept in '$kept'"
+		faultline_fail "the seed was $faultline_seed; cannot save the test's files in '$_kept'"
 	fi >&2
 	return 0
 }
 
-# As much of the end as a picture holds, from `from` ms on.
+# As much of the end as a picture holds, from `_from` ms on.
 faultline_draw() {
-	local picture=$faultline_dir/trace.svg
-	from=
+	local _picture=$faultline_dir/trace.svg
+	_from=
 	[ -e "$faultline_dir/trace" ] || return 0
-	from=$(tail -n 3000 "$faultline_dir/trace" | sed -n '1s/^{"at":\([0-9]*\)[0-9]\{6\},.*/\1/p')
-	"${faultline_tools}spacetime" --types '!heartbeats' ${from:+"--from=${from}ms"} "$faultline_dir/trace" >"$picture" 2>/dev/null ||
-		rm -f "$picture"
+	_from=$(command tail -n 3000 "$faultline_dir/trace" | command sed -n '1s/^{"at":\([0-9]*\)[0-9]\{6\},.*/\1/p')
+	command "${faultline_tools}spacetime" --types '!heartbeats' ${_from:+"--from=${_from}ms"} "$faultline_dir/trace" >"$_picture" 2>/dev/null ||
+		command rm -f "$_picture"
 }
 
 # What is where, and what to do with it.
 faultline_tell_kept() {
-	local filter
-	filter=$(sed 's/[][\().*+?^$|{}]/\\&/g' <<<"$BATS_TEST_DESCRIPTION")
-	echo "faultline: kept in $kept:"
-	ls "$kept" | sed 's/^/  /'
-	echo 'faultline: to run the test again with the same seed, read what happened, and judge the history again:'
-	echo "  FAULTLINE_SEED=$cluster_seed bats -f $(faultline_quoted "^$filter\$") $(faultline_quoted "$BATS_TEST_FILENAME")"
-	[ ! -e "$kept/trace" ] || echo "  spacetime --text $(faultline_quoted "$kept/trace")"
-	[ ! -e "$kept/history" ] || echo "  lincheck <$(faultline_quoted "$kept/history")"
-	[ -z "$from" ] || echo "faultline: the picture begins $from ms after the start: it holds no more"
-	echo 'faultline: the last that was said:'
+	local _filter
+	_filter=$(command sed 's/[][\().*+?^$|{}]/\\&/g' <<<"$BATS_TEST_DESCRIPTION")
+	echo "faultline: kept in $_kept:"
+	command ls "$_kept" | command sed 's/^/  /'
+	echo 'faultline: to rerun the test with its seed, read the trace, and recheck the history:'
+	echo "  FAULTLINE_SEED=$faultline_seed bats -f $(faultline_quoted "^$_filter\$") $(faultline_quoted "$BATS_TEST_FILENAME")"
+	[ ! -e "$_kept/trace" ] || echo "  spacetime --text $(faultline_quoted "$_kept/trace")"
+	[ ! -e "$_kept/history" ] || echo "  lincheck <$(faultline_quoted "$_kept/history")"
+	[ -z "$_from" ] || echo "faultline: the diagram shows only the end of the trace, from $_from ms"
+	echo 'faultline: the last lines of standard error:'
 	faultline_all_last_words
 }
 
@@ -377,3 +408,10 @@ faultline_quoted() {
 		printf '%s\n' "$1"
 	fi
 }
+
+# The public names of the functions that the library also calls itself.
+for faultline_name in eventually client net node_log cluster_nodes cluster_stop cluster_teardown load_stop assert_linearizable \
+	proxy_net proxy_stop; do
+	eval "$faultline_name() { faultline_$faultline_name \"\$@\"; }"
+done
+faultline_restore_aliases

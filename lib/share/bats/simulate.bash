@@ -5,81 +5,120 @@ faultline_settling=20   # seconds of calm, after which all have to agree
 # cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONS are kvload's, in one word, each OPTION
 # is netfault's.
 cluster_simulate() {
-	local load='' words options nodes
+	local _load='' _words _options _nodes
 	faultline_may_start cluster_simulate || return 1
 	if [ "${1:-}" = --load ] && [ $# -gt 1 ]; then
-		load=$2
+		_load=$2
 		shift 2
 	fi
 	[[ ${1:-} =~ ^[1-9][0-9]*$ && ${2:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:3}" ||
 		faultline_fail "usage: cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
-	[[ " ${options[*]} " != *' --virtual '* ]] ||
-		faultline_fail 'cluster_simulate: kvload takes no part in --virtual: the nodes have to know of lockstep' || return 1
 	faultline_new_directory || return 1
 	faultline_guard
-	faultline_take_seed "${options[@]}"
-	faultline_run_simulation "$@" && assert_linearizable && faultline_agreed || return 1
-	rm -rf "$faultline_dir"
+	faultline_take_seed "${_options[@]}"
+	faultline_run_simulation "$@" && faultline_assert_linearizable && faultline_agreed || return 1
+	command rm -rf "$faultline_dir"
 	faultline_dir=
+}
+
+# faultline_choose_mode COUNT: sets `_mode` to netfault's option for the program.
+faultline_choose_mode() {
+	local _option
+	_mode=
+	for _option in "${_options[@]}"; do
+		[[ $_option != --virtual && $_option != --lockstep || $_mode == --virtual ]] || _mode=$_option
+	done
+	[ -z "$_mode" ] || return 0
+	_mode=--lockstep
+	[[ ${_words[0]##*/} == raft-node || ${_words[0]##*/} == paxos-node ]] || ! faultline_lacks_lockstep "$1" || _mode=--virtual
+}
+
+# faultline_lacks_lockstep COUNT: sends `init` to a trial process, and succeeds if it runs but sends no `idle`.  The process runs
+# under simtime, so that the wait takes no real time.
+faultline_lacks_lockstep() {
+	local _trial=$faultline_dir/trial _names _init
+	_names=$(command seq -s , -f '"n%.0f"' "$1")
+	_init='{"at":0,"src":"net","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":['$_names']}}'
+	command mkdir "$_trial" || return 1
+	faultline_nodes_dir=$_trial faultline_spawn "$_trial.out" /dev/null env FAULTLINE_LOCKSTEP=1 FAULTLINE_SEED="$faultline_seed" \
+		"${faultline_tools}simtime" -- bash -c '{ echo "$0"; sleep 6; } | timeout -s KILL 5 "$@"' "$_init" "${_words[@]//\{id\}/n1}"
+	faultline_pid=$!
+	faultline_eventually faultline_gone "$faultline_pid" || true
+	faultline_end "$faultline_pid"
+	faultline_pid=
+	_init=$(<"$_trial.out")
+	command rm -rf "$_trial" "$_trial.out"
+	# A program that exits without any output, or that simtime cannot run, may still implement lockstep.
+	[[ ! $_init =~ \"type\"\ *:\ *\"idle\" && (-n $_init || $faultline_status == 137) ]]
+}
+
+# faultline_virtual_load COUNT: prints the options that kvload would use by default in lockstep, unless `_load` overrides them.
+faultline_virtual_load() {
+	printf '%s' '-s -'
+	[[ " $_load " =~ [[:space:]]--(rate|think)[[:space:]=] ]] || printf ' --think 10ms'
+	[[ " $_load " =~ [[:space:]]--(nodes|to|leader)[[:space:]=] ]] || printf ' --nodes %s' "$(command seq -s , -f n%.0f "$1")"
 }
 
 # One client is the load, the other asks all nodes in the end.
 faultline_run_simulation() {
-	local home='' -
+	local _home='' _mode -
 	set +T
-	home=$(faultline_quoted "$faultline_dir")
+	_home=$(faultline_quoted "$faultline_dir")
+	faultline_choose_mode "$2"
+	[ -z "${BATS_INTERRUPTED:-}" ] || return 1
+	[ "$_mode" = --lockstep ] || _load="$(faultline_virtual_load "$2") $_load"
 	faultline_loads=1
-	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" --lockstep --seed "$cluster_seed" \
+	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" "$_mode" --seed "$faultline_seed" \
 		--trace "$faultline_dir/trace" --calm "$1s" -n "$2" \
-		--client "load=exec $(faultline_quoted "${faultline_tools}kvload") --history $home/history.1 --output $home/load.1.json \
-			--clients 5 --keys 5 --timeout 1s --time $1s $load" \
-		--client "witness=exec bash $(faultline_quoted "$faultline_home/witness.bash") witness $(($1 + faultline_settling)) $home/witness \
-			$home/history.1 $(seq -s ' ' -f n%.0f "$2")" "${options[@]}" -- "${words[@]}"
+		--client "load=exec $(faultline_quoted "${faultline_tools}kvload") --history $_home/history.1 --output $_home/load.1.json \
+			--clients 5 --keys 5 --timeout 1s --time $1s $_load" \
+		--client "witness=exec bash $(faultline_quoted "$faultline_home/witness.bash") witness $(($1 + faultline_settling)) $_home/witness \
+			$_home/history.1 $(command seq -s ' ' -f n%.0f "$2")" "${_options[@]}" -- "${_words[@]}"
 	faultline_pid=$!
-	until eventually faultline_gone "$faultline_pid"; do
+	until faultline_eventually faultline_gone "$faultline_pid"; do
 		[ -z "${BATS_INTERRUPTED:-}" ] || return 1
 	done
 	faultline_reap "$faultline_pid"
 	faultline_pid=
 	[[ $faultline_status == [01] ]] ||
-		faultline_fail "netfault ended with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
-	[ -e "$faultline_dir/history.1" ] || faultline_fail 'kvload did not begin:' "$(faultline_last_words load)" || return 1
+		faultline_fail "netfault exited with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
+	[ -e "$faultline_dir/history.1" ] || faultline_fail 'kvload did not start:' "$(faultline_last_words load)" || return 1
 	[ -n "$faultline_restarts" ] || faultline_no_deaths
 }
 
 # The nodes that run in the end have applied the same, have the same keys, and a majority answers a read at each of them.
 faultline_agreed() {
-	local nodes=() keys node compared faultline_difference -
+	local _nodes=() _keys _node _compared faultline_difference -
 	set +T
 	faultline_hear_witness
-	[ ${#nodes[@]} -gt 0 ] || faultline_fail 'cluster_simulate: no node runs in the end' || return 1
-	for node in "${nodes[@]}"; do
-		faultline_went_through "read $node" ||
-			faultline_fail "$node answers no read, $faultline_settling s after the last fault: ${faultline_answers[read $node]:-no answer}" \
-				"$(faultline_last_words "$node")" || return 1
+	[ ${#_nodes[@]} -gt 0 ] || faultline_fail 'cluster_simulate: no node is running at the end' || return 1
+	for _node in "${_nodes[@]}"; do
+		faultline_went_through "read $_node" ||
+			faultline_fail "$_node does not serve a read, $faultline_settling s after the last fault: ${faultline_answers[read $_node]:-no reply}" \
+				"$(faultline_last_words "$_node")" || return 1
 	done
-	mapfile -t keys <"$faultline_dir/witness.keys"
-	faultline_applied_the_same "${nodes[@]}" && faultline_answers_are_equal "${nodes[@]}" && faultline_listed_the_same "${nodes[@]}" ||
+	mapfile -t _keys <"$faultline_dir/witness.keys"
+	faultline_applied_the_same "${_nodes[@]}" && faultline_answers_are_equal "${_nodes[@]}" && faultline_listed_the_same "${_nodes[@]}" ||
 		faultline_fail "the nodes differ, $faultline_settling s after the last fault: $faultline_difference"
 }
 
-# Into `nodes` and faultline_answers.
+# Into `_nodes` and faultline_answers.
 faultline_hear_witness() {
-	local what line
+	local _what _line
 	faultline_answers=()
-	while IFS=$'\t' read -r what line; do
+	while IFS=$'\t' read -r _what _line; do
 		faultline_body=
-		[[ ! $line =~ \"in_reply_to\":\ *([0-9]+) ]] || faultline_read_body "$line" "${BASH_REMATCH[1]}"
-		[[ $what != status\ * || -n ${faultline_answers[$what]+asked} ]] || nodes+=("${what#* }")
-		faultline_answers[$what]=$faultline_body
+		[[ ! $_line =~ \"in_reply_to\":\ *([0-9]+) ]] || faultline_read_body "$_line" "${BASH_REMATCH[1]}"
+		[[ $_what != status\ * || -n ${faultline_answers[$_what]+asked} ]] || _nodes+=("${_what#* }")
+		faultline_answers[$_what]=$faultline_body
 	done <"$faultline_dir/witness"
 }
 
 faultline_listed_the_same() {
-	local node
+	local _node
 	faultline_all_list "$@" || return 0
-	for node; do
-		faultline_difference="$1: ${faultline_answers[list $1]}; $node: ${faultline_answers[list $node]}"
-		[ "${faultline_answers[list $1]}" = "${faultline_answers[list $node]}" ] || return 1
+	for _node; do
+		faultline_difference="$1: ${faultline_answers[list $1]}; $_node: ${faultline_answers[list $_node]}"
+		[ "${faultline_answers[list $1]}" = "${faultline_answers[list $_node]}" ] || return 1
 	done
 }

@@ -48,6 +48,13 @@ hear() {
 }
 
 : >"$file"
+# Under netfault --virtual, ordinary waits are in virtual time.
+if [ -z "${FAULTLINE_LOCKSTEP:-}" ]; then
+	sleep "$seconds"
+	ask_network
+	while ((left > 0)) && IFS= read -r -t $wait line; do hear "$line" "$@"; done
+	exit 0
+fi
 wake=$((seconds * 1000000000))
 while IFS= read -r line; do
 	now=${line#*:} now=${now%%,*}

@@ -1,0 +1,135 @@
+#!/usr/bin/env bats
+# faultline-bats(7): a second load, and a suite's own functions, variables and aliases, leave the library intact.
+# bats file_tags=tool:faultline,tier:rest,unsanitized
+# inputs: faultline kv kvload lincheck netfault raft-node spacetime
+
+load suites.bash
+
+setup() {
+	suites_setup
+}
+
+teardown() {
+	suites_teardown
+}
+
+# with_definitions <DEFINITIONS: runs a suite that has the definitions before the load, and one that has them after it.
+# Both call the library through copies of its public functions, so that the definitions can replace them all.
+with_definitions() {
+	local definitions name
+	definitions=$(cat)
+	cat >copy.bash <<-'.'
+	for faultline_public in $PUBLIC; do
+		eval "library_$(declare -f "$faultline_public")"
+	done
+	.
+	sed 's/^@ test/@test/' >tests <<-'.'
+	@ test "everything" {
+		library_cluster_start 1 raft-node
+		library_cluster_wait_leader
+		library_load_start --rate 50
+		library_node_crash n1
+		library_node_restart n1
+		library_insist n1 '{"type":"write","key":"x","value":1}'
+		library_trace_wait '"event":"death"'
+		library_proxy_start db "$FAULTLINE_SERVER"
+		library_proxy_stop db
+		library_assert_converged
+		library_assert_linearizable
+		library_cluster_stop
+		library_cluster_simulate 1 1 raft-node
+	}
+	@ test "a node dies" {
+		library_cluster_start 1 sh -c 'echo "last line" >&2; exit 3'
+		library_trace_wait '"event":"death"'
+	}
+	.
+	printf '%s\n' "$definitions" 'load faultline' 'load copy' | cat - tests >before.bats
+	printf '%s\n' 'load faultline' 'load copy' "$definitions" | cat - tests >after.bats
+	for name in before after; do
+		# shellcheck disable=SC2154 # eventually.bash sets patience
+		# With --jobs, bats itself would call the suite's sleep.
+		run clean PUBLIC="$(public_functions)" FAULTLINE_PATIENCE="$patience" bats --formatter tap $name.bats
+		assert_line 'ok 1 everything'
+		assert_line 'not ok 2 a node dies'
+		assert_line '#   n1: last line'
+		assert [ -s "faultline-failures/$name/2-a-node-dies/trace" ]
+		refute_output --partial 'of the suite'
+	done
+	assert_nothing_left
+}
+
+# shellcheck disable=SC2016,SC2154 # the child shell expands $0; suites.bash sets bin
+public_functions() {
+	bash -c '. "$1" && compgen -A function' bash "$bin/faultline" | grep -v '^faultline_\|^command_not_found' | xargs
+}
+
+programs='sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault spacetime'
+
+@test "a suite's functions may have the names of the library's functions and of programs" {
+	for name in $(public_functions) $programs; do
+		echo "$name() { echo '$name of the suite' >&2; return 1; }"
+	done >functions
+	with_definitions <functions
+}
+
+@test "a suite's aliases may have the same names" {
+	echo 'shopt -s expand_aliases' >aliases
+	for name in $(public_functions) $programs; do
+		echo "alias $name='echo $name of the suite; false'"
+	done >>aliases
+	with_definitions <aliases
+}
+
+@test "a suite's read-only variables may have the names of the library's outputs, or any short name" {
+	with_definitions <<-'.'
+	unset proxy_ports
+	readonly {answer,leader,followers,cluster_dir,cluster_seed,proxy_port,proxy_ports,proxy_address,proxy_seed}=/nowhere
+	readonly {nodes,node,key,keys,words,options,end,pause,seconds,number,size,from,kept,load,home}=/nowhere
+	.
+}
+
+@test "the library hides no variable from a suite's callback or teardown, and leaves aliases enabled" {
+	suite callbacks <<-'.'
+	teardown() { run false; }
+	@ test "callback" {
+		end=mine pause=mine
+		sees_mine() { [ "$end $pause" = 'mine mine' ]; }
+		FAULTLINE_PATIENCE=1 eventually sees_mine
+		cluster_start 1 raft-node
+		shopt -s expand_aliases
+		load faultline
+		shopt -q expand_aliases
+	}
+	.
+	suites callbacks
+	assert_all_passed
+}
+
+@test "a second load keeps the cluster, its load, the proxies and the suite's functions" {
+	suite twice <<-'.'
+	teardown() { load faultline; }
+	@ test "continues" {
+		cluster_start 1 raft-node
+		load_start --rate 50
+		proxy_start db "$FAULTLINE_SERVER"
+		net() { echo mine; }
+		path=$PATH
+		load faultline
+		[ "$(net) $PATH" = "mine $path" ]
+		client -s "127.0.0.1:${proxy_ports[db]}" put x 1
+		proxy_stop db
+		load_stop
+		cluster_stop
+	}
+	@ test "a node dies" {
+		cluster_start 1 sh -c 'exit 3'
+		trace_wait '"event":"death"'
+	}
+	.
+	suites twice
+	assert_line 'ok 1 continues'
+	assert_line 'not ok 2 a node dies'
+	assert [ -s faultline-failures/twice/2-a-node-dies/trace ]
+	assert_nothing_left
+}
