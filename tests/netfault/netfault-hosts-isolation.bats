@@ -256,6 +256,23 @@ check_private() {
 	refute_output --partial PATH
 }
 
+@test "comments, messages, shell functions and the package of a path do not count as hidden programs" {
+	mkdir venv
+	for program in uname id tac; do
+		script "venv/$program" <<<'echo venv'
+	done
+	script node <<-'END'
+		# Not tac.
+		id() { : /usr/bin/uname uname; echo "run tac"; }
+		id; exec sleep 99 # nor tac
+	END
+	as=(env "PATH=$PWD/venv:$PATH")
+	run -0 hosts -n 1 -- ./node id
+	refute_output --partial PATH
+	run -0 hosts -n 1 --client 'c1=/usr/bin/uname; timeout 9 uname' -- ./node
+	assert_output --partial "instead of '$PWD/venv/uname' from"
+}
+
 @test "the caller's directory, environment, limits, signals and descriptors do not change a run" {
 	need_namespaces
 	mkdir -p a/bin 'b/much longer/name/bin' tmp

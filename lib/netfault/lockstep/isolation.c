@@ -14,6 +14,7 @@
 #include "lib/base/spawn.h"
 #include "lib/format/virtual.h"
 
+#include <argz.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -75,27 +76,82 @@ static void probe(void *directory)
 
 /* --- Warnings --- */
 
-/* Lists the programs in a text, and in the scripts that it names, of which hosts get another one than the caller. */
-static void list_hidden(struct buf *list, char *text, const char *path, int depth)
+/* Words, each followed by a NUL: those that may be commands, and the names of shell functions. */
+struct mentions { struct buf commands, functions; };
+
+static bool has_word(const struct buf *list, const char *word)
 {
-	for (const char *word; (word = strsep(&text, SEPARATORS));) {
-		const char *wanted = *word && !strchr(word, '/') ? process_find(word, getenv("PATH")) : NULL;
+	for (const char *at = NULL; (at = argz_next(list->at, list->len, at));)
+		if (!strcmp(at, word))
+			return true;
+	return false;
+}
+
+static void add_word(struct buf *list, const char *word)
+{
+	if (!has_word(list, word))
+		buf_add(list, word, strlen(word) + 1);
+}
+
+static void scan_text(struct mentions *, const char *text, int depth);
+
+static void scan_script(struct mentions *m, const char *path, int depth)
+{
+	char script[SCRIPT_BYTES];
+	struct stat st;
+	FILE *f;
+
+	if (stat(path, &st) || !S_ISREG(st.st_mode) || !(f = fopen(path, "re")))
+		return;
+	script[fread(script, 1, sizeof(script) - 1, f)] = '\0';
+	fclose(f);
+	if (!strncmp(script, "#!", 2))
+		scan_text(m, script, depth);
+}
+
+/*
+ * Any word can be a command, because wrappers such as timeout run their arguments.  The exceptions are comments, the
+ * text of an echo, and a name that repeats the end of a path in the same command, such as the package in
+ * `require /usr/bin/python3 python3`.
+ */
+static void scan_text(struct mentions *m, const char *text, int depth)
+{
+	const char *program = "";       /* the last part of the command's latest path */
+	bool echoes = false;
+
+	for (const char *at = text, *end; *at; at = end + (*end != '\0')) {
+		const bool comment = at[0] == '#' && at[1] != '!' && (at == text || isspace((unsigned char)at[-1]));
+		const char *word;
+
+		end = at + strcspn(at, comment ? "\n" : SEPARATORS);
+		word = comment ? "" : scratch_text("%.*s", (int)(end - at), at);
+		if (strchr(word, '/'))
+			program = strrchr(word, '/') + 1;
+		else if (*word && !strncmp(end + strspn(end, " "), "()", 2))
+			add_word(&m->functions, word);
+		else if (*word && !echoes && strcmp(word, program) != 0)
+			add_word(&m->commands, word);
+		if (depth)
+			scan_script(m, word, depth - 1);
+		echoes |= !strcmp(word, "echo");
+		if (strchr("\n;|&(`", *end)) {
+			program = "";
+			echoes = false;
+		}
+	}
+}
+
+/* Lists the mentioned programs of which hosts, with this PATH, get another one than the caller. */
+static void list_hidden(struct buf *list, const struct mentions *m, const char *path)
+{
+	for (const char *word = NULL; (word = argz_next(m->commands.at, m->commands.len, word));) {
+		const char *wanted = has_word(&m->functions, word) ? NULL : process_find(word, getenv("PATH"));
 		const char *found = wanted ? process_find(word, path) : NULL;
-		const char *entry = found ? scratch_text("'%s', ", wanted) : NULL;
 		struct stat one, other;
-		char script[SCRIPT_BYTES];
-		FILE *f;
 
 		if (found && !stat(wanted, &one) && !stat(found, &other) && S_ISREG(one.st_mode) &&
-		    (one.st_ino != other.st_ino || one.st_dev != other.st_dev) &&
-		    !(list->len && memmem(list->at, list->len, entry, strlen(entry))))
-			buf_puts(list, entry);
-		if (!depth || stat(word, &one) || !S_ISREG(one.st_mode) || !(f = fopen(word, "re")))
-			continue;
-		script[fread(script, 1, sizeof(script) - 1, f)] = '\0';
-		fclose(f);
-		if (!strncmp(script, "#!", 2))
-			list_hidden(list, script, path, depth - 1);
+		    (one.st_ino != other.st_ino || one.st_dev != other.st_dev))
+			buf_printf(list, "'%s', ", wanted);
 	}
 }
 
@@ -103,6 +159,7 @@ void isolation_check(const struct net_options *o)
 {
 	const char *known = getenv(ISOLATION_ENV);
 	const char *path = scratch_text("%s:" SYSTEM_PATH, dirname(scratch_text("%s", process_simtime())));
+	struct mentions mentions = { 0 };
 	struct buf hidden = { 0 };
 
 	signal(SIGCHLD, SIG_DFL);
@@ -114,16 +171,19 @@ void isolation_check(const struct net_options *o)
 		warn("this system forbids namespaces, so hosts share /tmp, /var/tmp, /run, /dev/shm, IPC keys and Unix "
 		     "socket names with the machine, and see the real working directory");
 	for (char *const *word = o->argv; word && *word; word++)
-		list_hidden(&hidden, scratch_text("%s", *word), path, SCRIPT_DEPTH);
+		scan_text(&mentions, *word, SCRIPT_DEPTH);
 	for (size_t i = 0; i < o->nodes + o->clients; i++) {
 		const char *command = i < o->nodes ? o->node[i].command : o->client[i - o->nodes].command;
 
-		list_hidden(&hidden, scratch_text("%s", command ? command : ""), path, SCRIPT_DEPTH);
+		scan_text(&mentions, command ? command : "", SCRIPT_DEPTH);
 	}
+	list_hidden(&hidden, &mentions, path);
 	if (hidden.len)
 		warn("hosts use the system's version instead of %.*s from your PATH; give a path to choose one",
 		     (int)hidden.len - 2, hidden.at);
 	buf_release(&hidden);
+	buf_release(&mentions.commands);
+	buf_release(&mentions.functions);
 }
 
 /* --- The caller's programs and files, under names that are the same for every caller --- */
