@@ -126,6 +126,44 @@ static void describe(struct band *band, const struct trace_event *e, const char 
 	buf_release(&b);
 }
 
+/* Returns the band of a node that is down, or NULL. */
+static struct band *find_down(struct bands *b, const char *node, size_t len)
+{
+	for (size_t i = b->count; i--;)
+		if (b->band[i].kind == BAND_DOWN && wire_text_is((struct wire_text){ node, len }, b->band[i].label))
+			return b->band[i].to_s < HUGE_VAL ? NULL : &b->band[i];
+	return NULL;
+}
+
+/* A node that was killed or has exited does not die again at a crash, but it loses its unflushed writes. */
+static void crash_down_nodes(struct bands *b, const struct fault_order *o, uint64_t at)
+{
+	for (const char *p = o->nodes ? o->nodes : ""; *p; p += strspn(p, ",")) {
+		const size_t len = strcspn(p, ",");
+		struct band *down = find_down(b, p, len);
+
+		if (down && strncmp(down->text, "crash ", strlen("crash ")) != 0) {
+			down->to_s = seconds(at);
+			open_band(b, BAND_DOWN, at, 0, p, len);
+		}
+		p += len;
+	}
+}
+
+static void mark_loss(struct bands *b, const struct trace_event *e)
+{
+	enum { EVENT, NODE, FIELDS };
+	struct wire_value field[FIELDS];
+	struct band *down;
+
+	wire_body(WIRE_NAMES("event", "node"), e->json, field);
+	if (!wire_is(&field[EVENT], "lost") || field[NODE].kind != WIRE_STRING)
+		return;
+	down = find_down(b, field[NODE].json.p + 1, field[NODE].json.len - 2);
+	if (down)
+		down->lost_files = true;
+}
+
 static void take_event(struct bands *b, const struct trace_event *e)
 {
 	const char *type = !e->asked ? "exit" : b->kills ? "kill" : "crash";
@@ -140,8 +178,12 @@ static void take_event(struct bands *b, const struct trace_event *e)
 		open_band(b, BAND_DOWN, e->at, 0, e->node.p, e->node.len);
 	} else if (e->kind == TRACE_START) {
 		close_bands(b, 1U << BAND_DOWN, e->at, 0, e->node.p, e->node.len);
+	} else if (e->kind == TRACE_OTHER) {
+		mark_loss(b, e);
 	} else if (e->kind == TRACE_FAULT && !plan_parse(&order, e->fault.p, e->fault.len, true, &error)) {
 		take_order(b, &order, e->at, e->ends);
+		if (order.kind == FAULT_ORDER_CRASH && !order.kills)
+			crash_down_nodes(b, &order, e->at);
 		b->calm_s = order.kind == FAULT_ORDER_CALM ? fmin(b->calm_s, seconds(e->at)) : b->calm_s;
 		type = plan_type_of(&order);
 		fault_order_release(&order);

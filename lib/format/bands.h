@@ -21,6 +21,7 @@ struct band {
 	char label[BAND_LABEL_BYTES];   /* PARTITION, LINK: the words of the order; else the node */
 	char text[2 * BAND_LABEL_BYTES];        /* the whole fault, as `link n1>n2 loss=0.5` */
 	bool unasked;                   /* DOWN: the node exited by itself */
+	bool lost_files;                /* DOWN: unflushed writes were lost */
 };
 
 struct bands {

@@ -16,6 +16,7 @@ static struct failure recorded;
 static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES]; } *ended;
 static struct { char text[PIPE_BUF]; bool printed; } last_warning;
 static int file = -1;
+static bool staged;
 static const uint64_t *clock_ns;
 
 void failure_init(void)
@@ -24,7 +25,9 @@ void failure_init(void)
 
 	if (path)
 		file = open(path, O_WRONLY | O_CLOEXEC);
+	staged = path && getenv(FAILURE_STAGED_ENV);
 	unsetenv(FAILURE_ENV);
+	unsetenv(FAILURE_STAGED_ENV);
 }
 
 void failure_clock(const uint64_t *now_ns)
@@ -130,6 +133,11 @@ struct failure *failure_record(void)
 bool failure_is_wanted(void)
 {
 	return file >= 0;
+}
+
+bool failure_is_staged(void)
+{
+	return staged;
 }
 
 void failure_report(void)

@@ -15,6 +15,8 @@
 #include <sys/types.h>
 
 #define FAILURE_ENV "NETFAULT_FAILURE"
+/* If this is set, the run keeps its files only if it fails. */
+#define FAILURE_STAGED_ENV "NETFAULT_STAGED"
 enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
 
 /*
@@ -38,8 +40,9 @@ struct failure {
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
 	uint64_t ready_ns;              /* the run's time at which --ready succeeded, or 0 */
 	char dead[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES];      /* the process that died, and its error */
-	char rows[2 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass;
+	char rows[4 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass;
 					   with FAILURE_INPUT, the logs of a cluster that was never ready */
+	char measurements[2 * FAILURE_ERROR_BYTES];     /* the rows that summarize a workload */
 	char unrepeatable[FAILURE_ERROR_BYTES]; /* why the seed may not reproduce the run; or empty */
 	char hint[FAILURE_ERROR_BYTES];         /* a possible cause outside the programs; or empty */
 	struct coverage coverage;       /* of a run that has passed */
@@ -78,6 +81,8 @@ void failure_stop(enum failure_source);
 struct failure *failure_record(void);
 /* True if a parent asked for the record. */
 bool failure_is_wanted(void);
+/* True if the parent needs the files of --keep only from a run that fails. */
+bool failure_is_staged(void);
 /* Writes the record, if a parent asked for it. */
 void failure_report(void);
 

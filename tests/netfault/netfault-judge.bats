@@ -89,7 +89,7 @@ teardown() {
 @test "--twice works with --judge, --keep and --seeds" {
 	run -0 "${hosts[@]}" --seed 1 --twice --judge './check && test -s trace -a -e output' --keep kept
 	assert_output checked
-	assert_equal "$(cd kept && echo ./*)" "./node-logs ./output ./result ./trace"
+	assert_equal "$(cd kept && echo ./*)" "./index.html ./node-logs ./output ./picture.svg ./result ./trace"
 	run -1 "${hosts[@]}" --seed 1 --twice --judge false
 	run -0 "${hosts[@]}" --seeds 1-2 --twice --judge ./check
 }

@@ -235,3 +235,41 @@ callouts() {
 	last_tick=$(sed -n "s/.*text-anchor='middle'>\([0-9.]*\) s<.*/\1/p" run/index.html | tail -n 1)
 	run -0 jq -se --argjson tick "$last_tick" '(map(.time) | max / 1e9) as $last | $tick > $last / 2' run/history
 }
+
+@test "the row of faults names the crash that lost the data, although other faults followed" {
+	printf '%s\n' '{"at":"300ms","type":"crash","node":"*"}' '{"at":"300ms","type":"restart","node":"*"}' \
+		'{"at":"300ms","type":"link","link":"n0>n1","delay":"1ms"}' >plan
+	run -1 netfault --lockstep --seed 1 --plan plan --workload lin-kv:time=2s --keep run -n 3 \
+		-- raft-node --quiet --volatile </dev/null
+	assert_line '  faults        link n0>n1 delay=1ms since 0.300 s; earlier: crash n0,n1,n2 at 0.300 s'
+	grep -q 'earlier: crash n0,n1,n2 at 0.300 s' run/index.html
+	grep -q "<path class='crash'" run/index.html
+}
+
+@test "of many crashes, the row of faults keeps the power failure that lost a file" {
+	printf '%s\n' '{"at":"100ms","type":"kill","node":"n1"}' '{"at":"200ms","type":"crash","node":"n1","for":"1ms"}' >plan
+	printf '{"at":"%ss","type":"crash","node":"n2","for":"1ms"}\n' {1..9} >>plan
+	run -1 netfault --hosts --seeds 1-20 --shrink 0s --plan plan --lose-unsynced --until 10s --judge 'test -s data' \
+		-n 'n1=[ "$(date +%N)" -gt 150000000 ] || date >data; exec sleep 99' -n 'n2=sleep 99'
+	assert_line --regexp '^  faults .*; earlier: crash n1 at 0.200 s, crash n2 at .*, and 4 more$'
+}
+
+@test "--seed with --keep writes a page, whose command reproduces the run" {
+	echo '{"at":"100ms","type":"crash","node":"n1","for":"1ms"}' >plan
+	echo '{"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"key":"k","value":1}}' >requests
+	run -1 netfault --lockstep --seed 4 --plan <(cat plan) --until 1s -n 1 --judge 'echo wrong sum; false' --keep run \
+		-- raft-node --quiet --volatile <requests
+	grep -q "<h1 class='failed'>seed 4 fails: wrong sum; the judge ended with status 1" run/index.html
+	grep -q 'crash n1 since 0.100 s' run/index.html
+	[ -s run/picture.svg ]
+	cmp requests run/input
+	grep -q "id='command'>netfault --seed 4 .* --plan run/plan.1 .* &lt; run/input" run/index.html
+	run -0 netfault --hosts --seed 5 --until 1s --keep run -n 'n1=sleep 9'
+	grep -q "<h1 class='passed'>seed 5 passes" run/index.html
+}
+
+@test "--keep does not replace an index.html of the run" {
+	run -0 netfault --hosts --seed 1 --keep run -n 'n1=sleep 9' --client 'c1=echo mine >index.html'
+	assert_output --partial "the run has its own file 'index.html'"
+	assert_equal "$(cat run/index.html)" mine
+}

@@ -138,7 +138,7 @@ END
 }
 
 @test "a failure that does not repeat is reported with its reason" {
-	run -1 --separate-stderr netfault --lockstep --seeds 1 --shrink 0s --until 1s -n 1 \
+	run -1 --separate-stderr netfault --lockstep --seeds 1 --until 1s -n 1 \
 		--judge "! mkdir '$PWD/once' 2>/dev/null || { echo wrong sum; exit 3; }" -- raft-node </dev/null
 	assert_line --index 0 --regexp '^seed 1 fails: only in some runs: .*: wrong sum; the judge ended with status 3$'
 }

@@ -2,6 +2,7 @@
 # netfault --workload lin-kv, txn-list-append and txn-rw-register: what stores are asked, and what is said of their answers.
 # bats file_tags=tool:netfault,tier:rest
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/glomers
+# inputs: tests/fixtures/nodes/forgets.pl
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -92,4 +93,36 @@ answers() {
 	answers 'done[0][2] = 10 ** 9' 'a missing key reads as null' 'garbage read: n0 returned 1000000000'
 	answers 'done[0].pop()' 'each operation must be a list of function, key and value'
 	answers 'done = None' 'txn must be a list of operations'
+}
+
+# register SETTINGS: runs lin-kv on a node that refuses cas, and keeps the run in `run`.
+register() {
+	# shellcheck disable=SC2016     # the dollars are Perl's
+	sed 's/} elsif (!exists/} elsif ($type eq "cas") { $body = q("type":"error","code":10); &/' \
+		"$BATS_TEST_DIRNAME/../fixtures/nodes/forgets.pl" >register.pl
+	netfault --virtual --seed 1 --keep run --workload "lin-kv:$1" -n 1 -- perl register.pl </dev/null
+}
+
+@test "lin-kv with a mix without cas tests a plain register" {
+	run -1 register time=2s
+	assert_line --regexp '^  hint +.*lin-kv:mix=read,write$'
+	mv run/history default
+	run -1 register mix=read=2,write,cas,time=2s
+	cmp default run/history
+	run -0 register mix=read,write,time=2s
+	assert_equal "$(jq -r .f run/history | sort -u | paste -s -d ,)" read,write
+	run -0 register time=2s,mix=read=9,write=1,cas=0
+	(($(grep -c '"read"' run/history) > 4 * $(grep -c '"write"' run/history)))
+	FORGET=100 run -1 register mix=read,write,time=2s
+}
+
+@test "a wrong mix is a usage error" {
+	run -2 register mix=read+write
+	assert_output --partial "must be read, write or cas, as in mix=read,write"
+	run -2 register mix=read,cas
+	assert_output --partial "must include write"
+	run -2 register mix=read,write=1000001
+	assert_output --partial 1000000
+	run -2 netfault --workload echo:mix=write -n 1 -- cat
+	assert_output --partial "only lin-kv has this setting"
 }

@@ -154,7 +154,7 @@ echo:rat=1|'echo:rat=1': there is no setting 'rat': did you mean 'rate'?
 echo:rate|'echo:rate': 'rate' must be SETTING=VALUE
 broadcast:topology=ring|topology 'ring': there is no topology 'ring': there are grid, line, total, tree2, tree3 and tree4
 txn-rw-register:level=serialisable|level 'serialisable': there is no level 'serialisable': did you mean 'serializable'?
-lin-kv:level=serializable|'lin-kv:level=serializable': a level is for transactions: those of txn-list-append and txn-rw-register
+lin-kv:level=serializable|'lin-kv:level=serializable': only txn-list-append and txn-rw-register have a level
 echo:availability=2|availability '2': must be a number from 0 to 1 with at most 6 decimals
 EOF
 }

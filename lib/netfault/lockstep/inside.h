@@ -157,7 +157,7 @@ int judge_capture(void);
 /* Restores stdout, prints the file, and moves it into the run's directory. */
 void judge_end_capture(int own);
 /* What ran in the scratch directory is judged, and kept, by whom the options name; the exit status. */
-enum exit_status judge_all(const struct net_options *, enum exit_status);
+enum exit_status judge_all(const struct net_options *, const struct input *, enum exit_status);
 
 /* --- judge_paths.c --- */
 

@@ -1,11 +1,12 @@
 /*
- * judge: runs the --judge command in the run's scratch directory, and copies that directory for --keep.
+ * judge: runs the --judge command in the run's scratch directory, and copies that directory for --keep, with a report.
  *
  * The directory has the files that nodes and clients wrote, `trace`, and `output` (netfault's stdout).
  */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
+#include "lib/netfault/report/report.h"
 #include "lib/base/shell.h"
 #include "lib/base/spawn.h"
 #include "lib/base/script.h"
@@ -21,6 +22,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define REMOVE_REPORT "rm -f -- \"$0/why.svg\" \"$0/index.html\""
 
 enum { TAIL_BYTES = 1 << 16, SHELL_KILLED = 128 + SIGKILL };
 
@@ -138,15 +141,16 @@ static const char *why_not_run(const char *command, const char *directory, int s
 	return fault ? fault : find_obstacle(printed, status);
 }
 
-static enum exit_status judge(const struct net_options *o, const char *directory)
+/* *output gets the end of what the judge has printed. */
+static enum exit_status judge(const struct net_options *o, const char *directory, char **output)
 {
-	const char *why;
-	char *printed;
+	const char *why, *printed;
 	bool killed;
 	int status;
 
 	setenv("FAULTLINE_SEED", scratch_text("%ju", (uintmax_t)o->fault.seed), 1);
-	status = run_there(directory, judge_paths(o->judge, directory), "judge", &printed);
+	status = run_there(directory, judge_paths(o->judge, directory), "judge", output);
+	printed = *output;
 	if (!status || signals_came())
 		return EXIT_DONE;
 	blame_output(printed, strlen(printed));
@@ -175,31 +179,84 @@ static bool copy_to_output_dir(const struct net_options *o, const char *director
 	const char *to = *o->keep == '/' ? o->keep : scratch_text("%s/%s", here ? here : ".", o->keep);
 	char *printed;
 
-	/* A workload writes its logs to the destination. An earlier run may have left its diagram there. */
-	if (!run_there(directory, o->workload ? "rm -f -- \"$0/why.svg\" && cp -R . \"$0\"" :
-		       "mkdir -p -- \"$0\" && rm -f -- \"$0/why.svg\" && cp -R . ../node-logs \"$0\"", to, &printed))
+	/* A workload writes its logs to the destination. An earlier run may have left its report there. */
+	if (!run_there(directory, o->workload ? REMOVE_REPORT " && cp -R . \"$0\"" :
+		       "mkdir -p -- \"$0\" && " REMOVE_REPORT " && cp -R . ../node-logs \"$0\"", to, &printed))
 		return true;
 	failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->keep,
 		     *printed ? strsep(&printed, "\n") : "cp has failed");
 	return false;
 }
 
-enum exit_status judge_all(const struct net_options *o, enum exit_status status)
+static void put_verdict(struct report *r, const struct net_options *o, char *judge_output)
 {
+	const struct failure *f = failure_record();
+	const char *last = NULL;
+
+	buf_printf(&r->verdict, "seed %ju %s", (uintmax_t)o->fault.seed,
+		   r->failed ? "fails: " : lockstep_was_frozen() ? "was stopped by --stop" : "passes");
+	if (!r->failed)
+		return;
+	for (const char *line; f->source == FAILURE_JUDGE && (line = strsep(&judge_output, "\n"));)
+		last = *line ? line : last;
+	if (*f->error)
+		buf_printf(&r->verdict, "%s: %s; ", f->dead, f->error);
+	else if (last)
+		buf_printf(&r->verdict, "%s; ", last);
+	buf_puts(&r->verdict, *f->message ? f->message : "see its stderr");
+}
+
+/* Writes index.html for a single run without a workload.  Returns false after a warning. */
+static bool write_report(const struct net_options *o, const struct input *input, bool failed, char *judge_output)
+{
+	const struct failure *f = failure_record();
+	struct report r = {
+		.directory = o->keep, .kept = o->keep, .failed = failed, .virtual_time = true, .hosts = o->hosts,
+		.at_ns = failed ? f->at_ns : 0, .unrepeatable = f->unrepeatable,
+	};
+	bool written;
+
+	if (!access(scratch_path("run/index.html"), F_OK)) {
+		warn("no report was written, because the run has its own file 'index.html'");
+		return true;
+	}
+	put_verdict(&r, o, judge_output);
+	written = report_command(&r, o, input->count ? &input->text : NULL);
+	buf_puts(&r.rows, failed ? "" : f->rows);
+	report_explain_judged(&r, o->judge, f);
+	written &= report_write(&r, true);
+	report_release(&r);
+	return written;
+}
+
+/* A workload's files are useful even after an interrupt, and an interrupt is the normal end of --stop. */
+static bool is_kept(const struct net_options *o, enum exit_status status)
+{
+	if (failure_is_staged())
+		return status == EXIT_NO && !signals_came();
+	return o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came() || lockstep_was_frozen());
+}
+
+enum exit_status judge_all(const struct net_options *o, const struct input *input, enum exit_status status)
+{
+	char *output = NULL;
 	const char *directory = scratch_path("run");
 	/* What a client recorded before it was cut off can already prove a violation. */
 	const bool judged = status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF;
 
 	if (o->judge && judged && !signals_came() && !lockstep_was_frozen()) {
-		enum exit_status verdict = judge(o, directory);
+		enum exit_status verdict = judge(o, directory, &output);
 
 		status = verdict == EXIT_DONE ? status : verdict;
 	}
 	if (o->over.judge)
 		status = o->over.judge(o->over.what, directory, status);
-	/* A workload's files are useful even after an interrupt, and an interrupt is the normal end of --stop. */
-	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came() || lockstep_was_frozen()) &&
-	    !copy_to_output_dir(o, directory))
-		status = EXIT_SYSTEM;
-	return status;
+	if (!is_kept(o, status))
+		return status;
+	if (!copy_to_output_dir(o, directory))
+		return EXIT_SYSTEM;
+	/* A workload and a search write their own reports. */
+	if (o->workload || failure_is_wanted() || status > EXIT_NO)
+		return status;
+	return write_report(o, input, status == EXIT_NO, output) ? status : EXIT_SYSTEM;
 }

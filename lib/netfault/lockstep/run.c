@@ -86,7 +86,7 @@ static void asleep(struct lockstep *l)
 	for (size_t i = l->nodes; i < l->parties; i++) {
 		if (!l->party[i].pid)
 			continue;
-		router_warn(&l->router, "%s waits for what will not come", l->party[i].end.label);
+		router_warn(&l->router, "%s is blocked, and no message or timer is pending", l->party[i].end.label);
 		if (l->status == EXIT_DONE)
 			l->status = EXIT_NO;
 	}
@@ -116,7 +116,7 @@ static bool moves(struct lockstep *l, uint64_t next)
 		spin_fail(l->heap[0]);
 		return false;
 	}
-	router_warn(&l->router, "virtual time stands still at %ju ns, as lines need no time: give --delay, and --client-links for clients",
+	router_warn(&l->router, "virtual time stands still at %ju ns, because messages have no delay: give --delay, and --client-links for clients",
 	     (uintmax_t)l->router.now_ns);
 	run_stop(l, EXIT_SYSTEM);
 	return false;
@@ -422,7 +422,7 @@ static enum exit_status run_judged(struct net_options o, const struct input *inp
 	}
 	if (o.twice && status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came())
 		status = run_again(o, input, status);
-	return judge_all(&o, status);
+	return judge_all(&o, input, status);
 }
 
 enum exit_status lockstep_run(const struct net_options *options)

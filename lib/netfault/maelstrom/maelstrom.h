@@ -29,6 +29,8 @@ struct maelstrom_workload;
 /* In the order of `topologies` in options.c. */
 enum maelstrom_topology { TOPOLOGY_GRID, TOPOLOGY_LINE, TOPOLOGY_TOTAL, TOPOLOGY_TREE2, TOPOLOGY_TREE3, TOPOLOGY_TREE4 };
 
+enum maelstrom_mix { MIX_READ, MIX_WRITE, MIX_CAS, MIX_KINDS };
+
 /* The run fails if it violates one of these limits. 0 means no limit. */
 struct maelstrom_limits {
 	uint64_t messages;              /* messages between nodes per operation, in millionths */
@@ -50,6 +52,7 @@ struct maelstrom_options {
 	uint64_t txn_ops;               /* maximum per transaction */
 	uint64_t topology;              /* enum maelstrom_topology */
 	uint64_t level;                 /* enum judge_level, for transactions */
+	uint64_t mix[MIX_KINDS];        /* the weights of the operations of lin-kv */
 	struct maelstrom_limits limits;
 	const char *only;               /* the numbers of the operations to send, as 1-3+7, up to a comma; NULL: all */
 	bool timed;                     /* the settings give the length of the load phase */

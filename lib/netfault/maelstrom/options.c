@@ -14,6 +14,8 @@ static const struct maelstrom_workload *const workloads[] = {
 };
 enum { WORKLOADS = sizeof(workloads) / sizeof(*workloads) };
 
+enum { WEIGHT_MAX = 1000000 };
+
 #define SECOND UINT64_C(1000000000)
 #define HOUR (3600 * SECOND)
 
@@ -66,6 +68,35 @@ static uint64_t fraction(const struct opt_state *o, uint64_t min, uint64_t max)
 	return millionths;
 }
 
+/* Returns the kind that starts a part of a mix, or MIX_KINDS. */
+static enum maelstrom_mix mix_kind(const char *part)
+{
+	enum maelstrom_mix kind = MIX_READ;
+
+	while (kind < MIX_KINDS && !wire_text_is((struct wire_text){ part, strcspn(part, ",=") }, maelstrom_mix_name[kind]))
+		kind++;
+	return kind;
+}
+
+/* Parses KIND[=WEIGHT],..., as kvload's --mix.  The parts after the first are removed from the settings in *rest. */
+static void parse_mix(struct maelstrom_options *w, const char *given, const char *part, char **rest)
+{
+	if (w->workload != &maelstrom_lin_kv)
+		die_usage("%s: only lin-kv has this setting", given);
+	memset(w->mix, 0, sizeof(w->mix));
+	for (; part; part = *rest && mix_kind(*rest) < MIX_KINDS ? strsep(rest, ",") : NULL) {
+		const char *weight = strchr(part, '=');
+		const struct opt_state number = { .given = given, .argument = weight ? weight + 1 : "1" };
+
+		if (mix_kind(part) == MIX_KINDS)
+			die_usage("%s '%s': must be read, write or cas, as in mix=read,write or mix=read=3,write=1", given,
+				  part);
+		w->mix[mix_kind(part)] = opt_number(&number, 0, WEIGHT_MAX);
+	}
+	if (!w->mix[MIX_WRITE])
+		die_usage("%s: must include write, because only a write creates a key", given);
+}
+
 #define AT(member) offsetof(struct maelstrom_options, member)
 
 static const struct setting {
@@ -81,6 +112,7 @@ static const struct setting {
 	{ "timeout", AT(timeout_ns), duration_option, 1000000, HOUR },
 	{ "ops", AT(ops), opt_number, 1, UINT32_MAX },
 	{ "only", 0, NULL, 0, 0 },
+	{ "mix", AT(mix), NULL, 0, 0 },
 	{ "keys", AT(keys), opt_number, 1, 100000 },
 	{ "txn-ops", AT(txn_ops), opt_number, 1, 64 },
 	{ "topology", AT(topology), topology, 0, 0 },
@@ -92,8 +124,9 @@ static const struct setting {
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 
-/* `text` is a copy of the setting that starts at `original` in the argument. */
-static void parse_setting(struct maelstrom_options *w, const struct opt_state *o, const char *original, char *text)
+/* `text` is a copy of the setting that starts at `original` in the argument.  *rest has the next ones. */
+static void parse_setting(struct maelstrom_options *w, const struct opt_state *o, const char *original, char *text,
+			  char **rest)
 {
 	const char *names[SETTINGS + 1] = { NULL };
 	char *value = strchr(text, '='), given[64];
@@ -107,6 +140,10 @@ static void parse_setting(struct maelstrom_options *w, const struct opt_state *o
 	s = &settings[opt_choice(o, "setting", text, names)];
 	snprintf(given, sizeof(given), "%s %s", o->given, text);
 	w->timed |= s->at == AT(time_ns) || s->at == AT(ops);
+	if (s->at == AT(mix)) {
+		parse_mix(w, given, value, rest);
+		return;
+	}
 	if (!s->read) {
 		w->only = original + (value - text);
 		if (!arrivals_check(w->only))
@@ -122,17 +159,18 @@ void maelstrom_read(struct maelstrom_options *w, const struct opt_state *o)
 
 	*w = (struct maelstrom_options){
 		.clients = 2, .rate = 100000000, .time_ns = 20 * SECOND, .rest_ns = 10 * SECOND, .timeout_ns = 5 * SECOND, .keys = 10,
-		.txn_ops = 4,
+		.txn_ops = 4, .mix = { [MIX_READ] = 2, [MIX_WRITE] = 1, [MIX_CAS] = 1 },
 	};
 	if (rest)
 		*rest++ = '\0';
 	w->workload = find(o, text);
 	while (rest && *rest) {
 		const char *original = o->argument + (rest - text);
+		char *setting = strsep(&rest, ",");
 
-		parse_setting(w, o, original, strsep(&rest, ","));
+		parse_setting(w, o, original, setting, &rest);
 	}
 	if (w->level && w->workload != &maelstrom_txn_list_append && w->workload != &maelstrom_txn_rw_register)
-		die_usage("%s '%s': a level is for transactions: those of txn-list-append and txn-rw-register", o->given, o->argument);
+		die_usage("%s '%s': only txn-list-append and txn-rw-register have a level", o->given, o->argument);
 	free(text);
 }

@@ -86,17 +86,26 @@ static void acknowledge(struct store *s, struct slot *slot, int64_t value)
 
 /* --- lin-kv --- */
 
+const char *const maelstrom_mix_name[MIX_KINDS + 1] = { [MIX_READ] = "read", [MIX_WRITE] = "write", [MIX_CAS] = "cas" };
+
+static enum maelstrom_mix choose_kind(struct maelstrom *m)
+{
+	const uint64_t *weight = m->options.mix;
+	const uint64_t x = maelstrom_random(m, weight[MIX_READ] + weight[MIX_WRITE] + weight[MIX_CAS]);
+
+	return x < weight[MIX_READ] ? MIX_READ : x < weight[MIX_READ] + weight[MIX_WRITE] ? MIX_WRITE : MIX_CAS;
+}
+
 /*
  * One cas in four expects an old value, so that it fails. Like Maelstrom, the clients also send a cas for a key that
  * may not exist, and use the value 0: once per key. Both find programs that confuse 0 with a missing key.
  */
 static void generate_lin_kv(struct maelstrom *m, struct op *op)
 {
-	static const char *const f[] = { "read", "read", "write", "cas" };
 	struct store *s = m->self;
 	const struct slot *slot;
 
-	op->f = f[maelstrom_random(m, 4)];
+	op->f = maelstrom_mix_name[choose_kind(m)];
 	slot = choose_slot(m, *op->f != 'r', maelstrom_random(m, 4));
 	op->new_key = slot->written < 0;
 	if (*op->f == 'c' && op->new_key && maelstrom_random(m, 2))

@@ -98,6 +98,10 @@ static void put_panel(const struct chart *c, const struct report *r, int one, in
 		svg_text(c->out, f->text, strlen(f->text));
 		fprintf(c->out, ", %.3f s to %.3f s</title></rect>\n", f->from_s, fmin(f->to_s, c->end_s));
 	}
+	/* A crash can be too short for a visible area. */
+	for (const struct band *f = r->bands.band; f < r->bands.band + r->bands.count; f++)
+		if (f->kind == BAND_DOWN)
+			fprintf(c->out, "<path class='crash' d='M%.1f 0v%d'/>\n", x_of(c, f->from_s), HEIGHT);
 	for (int i = (int)low; i <= lround(high / step); i++)
 		fprintf(c->out, "<g transform='translate(0 %.1f)'><path class='grid' d='M0 0h%d'/><text x='-8' y='4' "
 			"text-anchor='end'>%.9g</text></g>\n", HEIGHT * (high - i * step) / (high - low), WIDTH,

@@ -29,14 +29,14 @@ static const char head[] =
 	"i{display:inline-block;width:18px;height:3px;margin-left:14px;vertical-align:middle;background:var(--c)}\n"
 	"i.fault{height:14px;opacity:.25}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}\n"
 	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}\n"
-	".disk{--c:#bcbd22}</style>\n";
+	".disk{--c:#bcbd22}.crash{stroke:#777;stroke-width:1.5;pointer-events:none}</style>\n";
 
 static const char legend[] =
 	"<p><i class='column0'></i> served <i class='column3'></i> failed or unknown <i class='column1'></i> median "
 	"<i class='column2'></i> p99 <i class='fault partition'></i> partition <i class='fault link'></i> link fault "
 	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew "
 	"<i class='fault disk'></i> disk fault"
-	"<br>Point at a shaded area to see its fault. A dotted line marks a failure.</p>\n";
+	"<br>Point at a shaded area to see its fault. A grey line marks a crash, and a dotted line marks a failure.</p>\n";
 
 void report_put_text(FILE *out, const char *before, const struct buf *text, const char *after)
 {
@@ -81,7 +81,7 @@ static bool shows_fault(const struct report *r)
 }
 
 /* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
-static void draw_picture(const struct report *r)
+void report_draw(const struct report *r)
 {
 	static const char draw[] = "spacetime --pixels 2400 trace >picture.svg";
 	struct buf command = { 0 }, printed = { 0 };
@@ -119,11 +119,13 @@ bool report_write(struct report *r, bool draw)
 	if (!out)
 		die_of_memory(BUFSIZ);
 	if (draw)
-		draw_picture(r);
+		report_draw(r);
 	fputs(head, out);
 	report_put_text(out, "<title>", &r->verdict, "</title>\n");
 	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
-	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "</pre>\n");
+	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "");
+	report_put_text(out, "", &r->measurements, "");
+	fputs("</pre>\n", out);
 	if (r->earlier_losses.len)
 		report_put_text(out, "<details><summary>Earlier losses of data</summary><pre>", &r->earlier_losses,
 				"</pre></details>\n");

@@ -5,16 +5,18 @@
 #include "lib/base/value.h"
 #include "lib/core/kit/sort.h"
 
+#include <fnmatch.h>
 #include <math.h>
 #include <stdlib.h>
 
-enum { FAULTS_NAMED = 6, STEPS_NAMED = 8, LIST_END_BYTES = 20 };
+enum { STEPS_NAMED = 8, LIST_END_BYTES = 20 };
 
 void report_release(struct report *r)
 {
 	buf_release(&r->verdict);
 	buf_release(&r->command);
 	buf_release(&r->rows);
+	buf_release(&r->measurements);
 	buf_release(&r->earlier_losses);
 	buf_release(&r->spotlights);
 	bands_release(&r->bands);
@@ -179,29 +181,6 @@ static const char *anomaly_name(const struct report *r)
 	return *r->common_name ? r->common_name : r->anomaly;
 }
 
-/* Cuts a time to milliseconds, as the diagram does. Half a nanosecond keeps rounding errors from costing 1 ms. */
-static double shown(double s)
-{
-	return floor(s * 1000 + 5e-7) / 1000;
-}
-
-/* Lists, after `before`, the faults in force at `at_s` that ended by `until_s`. Returns their number. */
-static size_t list_faults(struct buf *b, const char *before, const struct bands *all, double at_s, double until_s)
-{
-	size_t count = 0;
-
-	for (const struct band *f = all->band; f < all->band + all->count; f++) {
-		/* A node that exits at the time of the failure is the failure, and not a fault. */
-		if (f->from_s > at_s || f->to_s < at_s || f->to_s > until_s || (f->unasked && f->from_s >= at_s))
-			continue;
-		if (++count <= FAULTS_NAMED)
-			buf_printf(b, "%s%s since %.3f s", count > 1 ? ", " : before, f->text, shown(f->from_s));
-	}
-	if (count > FAULTS_NAMED)
-		buf_printf(b, ", and %zu more", count - FAULTS_NAMED);
-	return count;
-}
-
 /* Appends what the operation asked for, and its outcome. A transaction's steps include their results. */
 static void put_operation(struct buf *b, const struct report_history *start, const struct report_history *end)
 {
@@ -220,14 +199,15 @@ static void put_operation(struct buf *b, const struct report_history *start, con
 		put_value(b, " ", end->field[REPORT_VALUE]);
 }
 
-/* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
-static void explain_operation(struct report *r, const char *label, uint64_t line)
+/* Adds the row of the operation that starts in this line, and marks the operation for the diagram. Returns its start. */
+static double explain_operation(struct report *r, const char *label, uint64_t line)
 {
 	struct report_history start = report_history(r);
 	struct report_history end = report_history(r);
 	struct buf *b = &r->rows, spotlight = { 0 };
 	char client[WIRE_NAME_BYTES_MAX + 1];
 	bool started = report_next(&start, line), culprit = line == r->culprit;
+	const double start_s = started ? (double)start.time_ns / 1e9 : HUGE_VAL;
 	uint64_t code;
 
 	while (report_next(&end, line + 1) && end.process != start.process)
@@ -237,14 +217,14 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	put_value(b, " on ", start.field[REPORT_NODE]);
 	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line,
 		   (uintmax_t)end.line);
-	buf_printf(b, ", %.3f s", shown((double)start.time_ns / 1e9));
+	buf_printf(b, ", %.3f s", report_seconds((double)start.time_ns / 1e9));
 	put_operation(b, &start, &end);
 	if (wire_u64(&end.field[REPORT_CODE], &code))
 		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
-	buf_printf(b, end.file ? " at %.3f s" : " -> no valid reply", shown((double)end.time_ns / 1e9));
+	buf_printf(b, end.file ? " at %.3f s" : " -> no valid reply", report_seconds((double)end.time_ns / 1e9));
 	/* The cause of a lost write is often a fault that has ended by the time of the failure. */
-	(void)list_faults(b, "; fault at its start: ", &r->bands, (double)start.time_ns / 1e9,
-			  nextafter((double)r->at_ns / 1e9, 0));
+	(void)report_list_faults(b, "; fault at its start: ", &r->bands, (double)start.time_ns / 1e9,
+				 nextafter((double)r->at_ns / 1e9, 0));
 	buf_putc(b, '\n');
 	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
 		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju", client,
@@ -264,26 +244,7 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	buf_release(&spotlight);
 	(void)report_next(&start, UINT64_MAX);
 	(void)report_next(&end, UINT64_MAX);
-}
-
-static void explain_faults(struct buf *b, const struct bands *all, double at_s)
-{
-	bool options = *all->options && all->calm_s >= at_s;
-	double last_s = -1;
-
-	buf_printf(b, REPORT_ROW "%s%s", "faults", options ? all->options + 1 : "", options ? "; " : "");
-	if (!list_faults(b, "", all, at_s, HUGE_VAL)) {
-		buf_puts(b, options ? "no other fault in force" : "none in force");
-		for (size_t i = 0; i < all->count; i++)
-			last_s = all->band[i].to_s < at_s ? fmax(last_s, all->band[i].to_s) : last_s;
-	}
-	if (last_s >= 0) {
-		buf_printf(b, "; the last ended at %.3f s: ", shown(last_s));
-		(void)list_faults(b, "", all, last_s, last_s);
-	}
-	if (*all->options && !options)
-		buf_printf(b, ";%s ended at %.3f s", all->options, shown(all->calm_s));
-	buf_puts(b, all->cut ? " (of the first faults only: see the trace)\n" : "\n");
+	return start_s;
 }
 
 void report_explain(struct report *r, const struct failure *f)
@@ -291,7 +252,7 @@ void report_explain(struct report *r, const struct failure *f)
 	char *trace = path_of(r->directory, "trace"), why[BANDS_WHY_BYTES];
 	const char *node = *f->dead ? f->dead : r->node;
 	bool data, dated = r->at_ns || *f->dead;
-	double at_s;
+	double at_s, involved_s = HUGE_VAL;
 
 	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && (data || r->bands.end_ns))
 		r->bands.cut = true;
@@ -304,15 +265,15 @@ void report_explain(struct report *r, const struct failure *f)
 		return;
 	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;
 	buf_printf(&r->rows, REPORT_ROW "%s at %.3f s of %s time\n", "failure",
-		   *r->anomaly ? anomaly_name(r) : dated ? "detected" : "detected when the run ended", shown(at_s),
-		   r->virtual_time ? "virtual" : "real");
+		   *r->anomaly ? anomaly_name(r) : dated ? "detected" : "detected when the run ended",
+		   report_seconds(at_s), r->virtual_time ? "virtual" : "real");
 	if (*r->lost_writes)
 		buf_printf(&r->rows, REPORT_ROW "%s\n", "lost writes", r->lost_writes);
 	r->failure_ns = *f->dead ? f->at_ns : r->at_ns;
 	qsort(r->line, REPORT_LINES_MAX, sizeof(*r->line), sort_compare_u64);
 	for (uint64_t i = 0, previous = 0; i < REPORT_LINES_MAX; i++) {
 		if (r->line[i] != previous)
-			explain_operation(r, previous ? "" : "involved", r->line[i]);
+			involved_s = fmin(involved_s, explain_operation(r, previous ? "" : "involved", r->line[i]));
 		previous = r->line[i];
 	}
 	if (*node) {
@@ -321,8 +282,23 @@ void report_explain(struct report *r, const struct failure *f)
 		buf_printf(&r->spotlights, " --spotlight=%s@%juns=%s", node,
 			   (uintmax_t)(*f->dead ? f->at_ns : r->at_ns), *f->dead ? "exit" : "failure");
 	}
-	explain_faults(&r->rows, &r->bands, at_s);
+	report_faults(r, at_s, involved_s);
 	report_lost_files(r, dated ? r->at_ns : r->bands.end_ns);
 	if (*f->hint)
 		buf_printf(&r->rows, REPORT_ROW "%s\n", "hint", f->hint);
+}
+
+void report_explain_judged(struct report *r, const char *judge, const struct failure *f)
+{
+	const uintmax_t ready_ms = f->ready_ns / 1000000;
+	struct buf why = { 0 };
+
+	if (f->source == FAILURE_JUDGE && judge && !fnmatch("lincheck?( *([!;&|<>$#`\n])) history", judge, FNM_EXTMATCH))
+		report_contradiction(r, judge + strlen("lincheck"), &why);
+	buf_release(&why);
+	/* The other rows count from the start of the run, as the trace and the logs do. */
+	if (f->ready_ns)
+		buf_printf(&r->rows, REPORT_ROW "at %ju.%03ju s; the plan, --calm and --until count from then\n", "ready",
+			   ready_ms / 1000, ready_ms % 1000);
+	report_explain(r, f);
 }

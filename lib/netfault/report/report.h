@@ -6,6 +6,7 @@
 #define REPORT_REPORT_H
 
 #include "lib/netfault/failure.h"
+#include "lib/netfault/net.h"
 #include "lib/format/bands.h"
 #include "lib/base/json/wire.h"
 
@@ -27,6 +28,7 @@ struct report {
 	char node[FAILURE_NAME_BYTES];  /* the node that failed, or empty */
 	const char *unrepeatable;       /* why the command may not reproduce the run; empty or NULL: it does */
 	struct buf verdict, command, rows;
+	struct buf measurements;        /* further rows, which only the page shows */
 	struct buf earlier_losses;      /* the lines about lost data that only the page shows */
 	struct buf spotlights;          /* options for spacetime, quoted for a shell */
 	struct bands bands;
@@ -36,6 +38,17 @@ struct report {
 void report_contradiction(struct report *, const char *arguments, struct buf *why);
 /* Reads the trace and, after a failure, adds the rows that explain it. */
 void report_explain(struct report *, const struct failure *);
+/* The same for a run without a workload. A judge of the form `lincheck ... history` can name the anomaly. */
+void report_explain_judged(struct report *, const char *judge, const struct failure *);
+/* Starts the command of hosts with a `cd`, because the plan, the servers and the adapters may have relative paths. */
+void report_put_directory(struct report *);
+/*
+ * Sets the command that reproduces a single run, whose stdin was `input` (NULL: empty).
+ * The command reads copies of pipes and of stdin, which are written to `kept`. Returns false after a warning.
+ */
+bool report_command(struct report *, const struct net_options *, const struct buf *input);
+/* Writes picture.svg without the page. */
+void report_draw(const struct report *);
 /* Writes picture.svg, if `draw`, and index.html. Adds the rows that name the files, or warns and returns false. */
 bool report_write(struct report *, bool draw);
 /* Appends the row that belongs beside the command, if the run was not repeatable. */
@@ -67,6 +80,12 @@ bool report_next(struct report_history *, uint64_t from);
 void report_put_text(FILE *page, const char *before, const struct buf *text, const char *after);
 /* Links to the files of node-logs and, after a failure, shows an excerpt of each. */
 void report_logs(const struct report *, FILE *page);
+/* Cuts a time to milliseconds, as the diagram does. */
+double report_seconds(double s);
+/* Lists, after `before`, the faults in force at `at_s` that ended by `until_s`. Returns their number. */
+size_t report_list_faults(struct buf *, const char *before, const struct bands *, double at_s, double until_s);
+/* Adds the row of the faults of a failure at `at_s`, whose first involved operation started at `involved_s`. */
+void report_faults(struct report *, double at_s, double involved_s);
 /* Adds a row for each of the last losses of data up to that time, and puts the others into `earlier_losses`. */
 void report_lost_files(struct report *, uint64_t until_ns);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */

@@ -116,7 +116,7 @@ static void parse_line(struct recipe *r, const char *line)
 	else if (!strncmp(line, "--", 2))
 		recipe_add(r, line + 2, NULL);
 	else if (*line)
-		die(EXIT_USAGE, "--draw: '%s' is no --OPTION, no --OPTION=ARGUMENT and no fault", line);
+		die(EXIT_USAGE, "--draw: '%s' must be --OPTION, --OPTION=ARGUMENT or a fault", line);
 }
 
 static void run_draw_command(const struct seeds_options *o, const char *seed, struct recipe *r)

@@ -15,6 +15,8 @@
 /* --- range.c --- */
 
 uint64_t seeds_range_at(const struct seeds_range *, uint64_t i);
+/* Appends the seeds number `from` to `to` - 1 to a list in the syntax of --seeds. */
+void seeds_range_print(struct buf *list, const struct seeds_range *, uint64_t from, uint64_t to);
 
 /* --- recipe.c: the command line of a run --- */
 
@@ -65,6 +67,9 @@ void verdict_reason(const struct verdict *, struct buf *);
 
 /* --- pool.c: parallel runs --- */
 
+/* Of the runs below `next`, all have finished without a match except those in `running`, which is sorted. */
+struct progress { uint64_t next, running[SEEDS_JOBS_MAX]; size_t count; };
+
 struct pool {
 	unsigned jobs;
 	sigset_t signals;               /* blocked and waited for, so they interrupt nothing */
@@ -74,6 +79,9 @@ struct pool {
 	struct buf broken;              /* the obstacle of a broken run that has ended the shrinking; or empty */
 	bool shows;                     /* there is a progress line on stderr */
 	uint64_t started_ns, seed;      /* for that line: when the search or the shrinking started; the failing seed */
+	/* Called when a stop signal has cancelled the runs, before the signal ends this process. */
+	void (*on_stop)(void *context, int sig, struct progress *);
+	void *context;
 };
 
 /* Returns the descriptor of a new file in memory, or exits. */
@@ -134,20 +142,34 @@ struct run_size { size_t faults; uint64_t requests, until_ns; };
 
 struct shrunk {
 	uint64_t runs;                  /* runs used; 0: shrinking was not tried */
-	const char *obstacle;           /* why nothing was removed, or NULL */
+	bool reduced;                   /* the recipe was replaced */
+	const char *obstacle;           /* why shrinking did not start or did not finish; or NULL */
 	struct run_size before, after;
 };
 
 /* Replaces *recipe with the smallest one found that fails in the same way as *verdict. */
 struct shrunk shrink(struct pool *, const struct seeds_options *, struct recipe *, const struct verdict *);
 
+/* --- stage.c: a temporary directory in which the failing runs of a search keep their files --- */
+
+void stage_open(void);
+/* Returns the directory of run i, or NULL without a stage.  It is valid until the next call. */
+const char *stage_path(uint64_t i);
+void stage_discard(uint64_t i);
+void stage_close(void);
+
+/* --- interrupt.c --- */
+
+/* Prints the seeds that have passed and those that remain.  `failed` is the failing run, or NULL if none is known. */
+void interrupt_print(const struct seeds_range *, int sig, struct progress *, const uint64_t *failed);
+
 /* --- report.c --- */
 
 /*
- * Repeats the run, keeps its files, and prints the command that reproduces it. `first` is the seed's verdict. Returns
- * false if a system error has left the directory incomplete.
+ * Keeps the run's files, and prints the command that reproduces it. `first` is the seed's verdict. `staged` has the files
+ * of that run; if it is NULL, the run is repeated. Returns false if a system error has left the directory incomplete.
  */
 bool report(struct pool *, const struct net_options *, const struct recipe *, const struct verdict *first,
-	    const struct shrunk *);
+	    const char *staged, const struct shrunk *);
 
 #endif

@@ -7,6 +7,7 @@
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/write.h"
 #include "lib/base/spawn.h"
+#include "lib/core/kit/sort.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 
@@ -37,7 +38,8 @@ void pool_open(struct pool *p, unsigned jobs)
 	setenv(SPIN_ENV, memfd_path(spin_open()), 1);
 	*p = (struct pool){ .jobs = jobs, .input = -1, .shows = isatty(STDERR_FILENO), .started_ns = monotonic_ns() };
 	if (!jobs)
-		p->jobs = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 : (unsigned)CPU_COUNT(&cpus);
+		p->jobs = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 :
+			  (unsigned)least((uint64_t)CPU_COUNT(&cpus), SEEDS_JOBS_MAX);
 	router_raise_limit();           /* each job holds three descriptors */
 	signal(SIGCHLD, SIG_DFL);
 	sigemptyset(&p->signals);
@@ -135,18 +137,22 @@ static struct job start(const struct pool *p, size_t slot, uint64_t number, stru
 	return j;
 }
 
-/* If the run has exited, reaps it and fills the verdict, except for the log. */
-static bool reap(const struct job *j, struct verdict *v)
+static bool has_exited(const struct job *j)
 {
-	int status;
+	siginfo_t info = { .si_pid = 0 };
 
-	if (!j->pid || waitpid(j->pid, &status, WNOHANG) <= 0)
-		return false;
+	return j->pid && !waitid(P_PID, (id_t)j->pid, &info, WEXITED | WNOHANG | WNOWAIT) && info.si_pid;
+}
+
+/* Reaps a run that has exited, and fills the verdict, except for the log. */
+static void reap(const struct job *j, struct verdict *v)
+{
+	const int status = spawn_wait(j->pid);
+
 	v->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	/* The record may be missing, or cut short by `ulimit -f`. */
 	v->failure = (struct failure){ .source = FAILURE_NONE };
 	(void)!read(j->failure, &v->failure, sizeof(v->failure));
-	return true;
 }
 
 /* Copies a verdict, and adds the job's log. */
@@ -189,15 +195,23 @@ static void cancel_from(const struct pool *p, struct job *job, uint64_t number)
 		}
 }
 
-/* Waits until a run exits, or for SHOW_MS. A stop signal cancels all runs and ends this process. */
-static void wait_for_some(const struct pool *p, struct job *job)
+/* Waits up to `ms` for a run to exit.  A stop signal cancels all runs and ends this process. */
+static void wait_for_signal(struct pool *p, struct job *job, uint64_t next, long ms)
 {
-	int sig = sigtimedwait(&p->signals, NULL, &(struct timespec){ .tv_nsec = SHOW_MS * 1000000L });
+	const int sig = sigtimedwait(&p->signals, NULL, &(struct timespec){ .tv_nsec = ms * 1000000 });
+	struct progress progress;
 
 	spin_print();
 	if (sig <= 0 || sig == SIGCHLD)
 		return;
+	progress = (struct progress){ .next = next };
+	for (size_t i = 0; i < p->jobs; i++)
+		if (job[i].pid)
+			progress.running[progress.count++] = job[i].number;
+	qsort(progress.running, progress.count, sizeof(*progress.running), sort_compare_u64);
 	cancel_from(p, job, 0);
+	pool_hide(p);
+	p->on_stop(p->context, sig, &progress);
 	signal(sig, SIG_DFL);
 	raise(sig);
 	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
@@ -220,6 +234,7 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 	struct job *job = must_calloc(p->jobs, sizeof(*job));
 	struct verdict v = { .status = 0 };
 	uint64_t next = 0, found = count;
+	bool reaped = false;            /* the check for a stop signal may have consumed the SIGCHLD of another run */
 
 	do {
 		bool runs = false;
@@ -233,10 +248,16 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 		}
 		if (!runs)
 			break;
-		wait_for_some(p, job);
+		if (!reaped)
+			wait_for_signal(p, job, least(next, found), SHOW_MS);
+		reaped = false;
 		for (struct job *j = job; j < job + p->jobs; j++) {
-			if (!reap(j, &v))
+			if (!has_exited(j))
 				continue;
+			/* A signal to the process group also ends the runs, and that is not their verdict. */
+			wait_for_signal(p, job, least(next, found), 0);
+			reap(j, &v);
+			reaped = true;
 			p->runs++;
 			if (!is || is(what, j->number, &v))
 				found = j->number;

@@ -1,4 +1,4 @@
-/* range: parses a list of seeds: numbers and ranges, separated by commas. */
+/* range: parses and prints a list of seeds: numbers and ranges, separated by commas. */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/core/kit/digits.h"
 
@@ -36,5 +36,21 @@ uint64_t seeds_range_at(const struct seeds_range *r, uint64_t i)
 		if (i < count)
 			return r->part[part].from + i;
 		i -= count;
+	}
+}
+
+void seeds_range_print(struct buf *list, const struct seeds_range *r, uint64_t from, uint64_t to)
+{
+	uint64_t start = 0;
+
+	for (size_t part = 0; part < r->parts; part++) {
+		const uint64_t end = start + r->part[part].to - r->part[part].from + 1;
+		const uint64_t first = later(from, start), limit = least(to, end);
+
+		if (first < limit)
+			buf_printf(list, "%s%ju", list->len ? "," : "", (uintmax_t)seeds_range_at(r, first));
+		if (first + 1 < limit)
+			buf_printf(list, "-%ju", (uintmax_t)seeds_range_at(r, limit - 1));
+		start = end;
 	}
 }

@@ -1,5 +1,5 @@
 /*
- * report: repeats the failing run and keeps its files, logs and index.html. Then it explains the failure, and prints
+ * report: keeps the failing run's files and logs, and writes its index.html. Then it explains the failure, and prints
  * the command that reproduces it. A file that cannot be written does not prevent the report.
  */
 #include "lib/base/path.h"
@@ -43,40 +43,37 @@ static struct recipe make(void *what, uint64_t i)
 
 /* --- Parts of the report --- */
 
-static void print_size(struct run_size s)
+static void put_size(struct buf *b, struct run_size s)
 {
-	printf("%zu fault%s, ", s.faults, s.faults == 1 ? "" : "s");
+	buf_printf(b, "%zu fault%s, ", s.faults, s.faults == 1 ? "" : "s");
 	if (s.requests)
-		printf("%ju request%s, ", (uintmax_t)s.requests, s.requests == 1 ? "" : "s");
-	printf("%.6g s", (double)s.until_ns / 1e9);
+		buf_printf(b, "%ju request%s, ", (uintmax_t)s.requests, s.requests == 1 ? "" : "s");
+	buf_printf(b, "%.6g s", (double)s.until_ns / 1e9);
 }
 
-static void print_shrunk(const struct shrunk *s, uint64_t until_ns)
+/* Puts the result of shrinking before the other rows. */
+static void prepend_shrunk(struct report *page, const struct shrunk *s, uint64_t until_ns)
 {
-	if (s->obstacle) {
-		printf("  not shrunk: %s\n", s->obstacle);
-	} else if (s->runs) {
-		printf("  shrunk in %ju runs to ", (uintmax_t)s->runs);
-		print_size((struct run_size){ s->after.faults, s->after.requests, until_ns });
-		fputs(" (from ", stdout);
-		print_size(s->before);
-		puts(")");
+	struct buf b = { 0 };
+
+	if (s->reduced) {
+		buf_printf(&b, "  shrunk in %ju runs to ", (uintmax_t)s->runs);
+		put_size(&b, (struct run_size){ s->after.faults, s->after.requests, until_ns });
+		buf_puts(&b, " (from ");
+		put_size(&b, s->before);
+		buf_printf(&b, ")%s%s\n", s->obstacle ? "; incomplete: " : "", s->obstacle ? s->obstacle : "");
+	} else if (s->obstacle) {
+		buf_printf(&b, "  not shrunk: %s\n", s->obstacle);
 	}
+	buf_add(&b, page->rows.at, page->rows.len);
+	buf_release(&page->rows);
+	page->rows = b;
 }
 
-/* Returns the length of the repeated run, as --until counts it. */
+/* Returns the length of the kept run, as --until counts it. */
 static uint64_t duration_of(const struct report *page, const struct verdict *v)
 {
 	return page->bands.end_ns - least(page->bands.end_ns, v->failure.ready_ns);
-}
-
-/* The other rows count from the start of the run, as the trace and the logs do. */
-static void explain_readiness(struct report *page, uint64_t ready_ns)
-{
-	const uintmax_t ms = ready_ns / 1000000;
-
-	buf_printf(&page->rows, REPORT_ROW "at %ju.%03ju s; the plan, --calm and --until count from then\n", "ready",
-		   ms / 1000, ms % 1000);
 }
 
 /* Returns false if the runs have no input. */
@@ -112,37 +109,35 @@ static void quote_bad_input(struct report *page, const struct buf *log)
 	free(lines);
 }
 
-/*
- * Writes the report of a run without a workload, or returns false. A judge of the form `lincheck ... history` can name
- * the anomaly.
- */
-static bool explain(struct report *page, const char *judge, const struct verdict *v)
+/* Adds the rows that explain the kept run.  A workload has recorded its own rows. */
+static void explain(struct report *page, const struct recipe *r, const struct verdict *v)
 {
-	struct buf why = { 0 };
-
-	if (v->failure.source == FAILURE_JUDGE && judge &&
-	    !fnmatch("lincheck?( *([!;&|<>$#`\n])) history", judge, FNM_EXTMATCH))
-		report_contradiction(page, judge + strlen("lincheck"), &why);
-	buf_release(&why);
-	if (v->failure.ready_ns)
-		explain_readiness(page, v->failure.ready_ns);
-	report_explain(page, &v->failure);
+	if (recipe_find(r, "workload")) {
+		report_explain(page, &v->failure);
+		page->rows.len = 0;
+		buf_puts(&page->rows, v->failure.rows);
+		buf_puts(&page->measurements, v->failure.measurements);
+		return;
+	}
+	report_explain_judged(page, recipe_find(r, "judge"), &v->failure);
 	if (page->hosts)
 		quote_bad_input(page, &v->log);
+}
+
+/* A workload has written its own log and diagram. */
+static bool write_page(struct report *page, const struct recipe *r, const struct verdict *v)
+{
+	if (recipe_find(r, "workload"))
+		return report_write(page, false);
 	return path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true);
 }
 
 /* Sets the command that reproduces the run. */
 static void put_command(struct report *page, struct pool *p, const struct recipe *r, const char *plan)
 {
-	char *input = path_of(page->directory, "input"), *here = page->hosts ? getcwd(NULL, 0) : NULL;
+	char *input = path_of(page->directory, "input");
 
-	/* The plan, the servers and the adapters may have relative paths. */
-	if (here) {
-		buf_puts(&page->command, "cd");
-		buf_put_shell_word(&page->command, here);
-		buf_puts(&page->command, " && ");
-	}
+	report_put_directory(page);
 	recipe_print(&page->command, r, plan);
 	if (write_input(p, page->directory)) {
 		buf_puts(&page->command, " <");
@@ -151,15 +146,16 @@ static void put_command(struct report *page, struct pool *p, const struct recipe
 		buf_puts(&page->command, " </dev/null");
 	}
 	free(input);
-	free(here);
 }
 
-/* Repeats the run with --keep, and takes the recipe.  Returns false, after a warning, if that has given no verdict. */
-static bool repeat(struct pool *p, struct recipe r, const char *directory, const char *plan, struct verdict *v)
+/* Repeats the run with --keep.  Returns false, after a warning, if that has given no verdict. */
+static bool repeat(struct pool *p, const struct recipe *original, const char *directory, const char *plan,
+		   struct verdict *v)
 {
+	struct recipe r = recipe_copy(original);
 	struct buf why = { 0 };
 
-	/* With the plan in its file, the run's own trace and report name that file. */
+	/* With the plan in its file, the run's own trace names that file. */
 	if (r.plan.len && path_write(directory, "plan", r.plan.at, r.plan.len)) {
 		recipe_add(&r, "plan", plan);
 		r.plan.len = 0;
@@ -175,39 +171,54 @@ static bool repeat(struct pool *p, struct recipe r, const char *directory, const
 	return false;
 }
 
+/* Copies the files that the search's own run has kept.  Returns false after a warning. */
+static bool copy_staged(const char *staged, const struct recipe *r, const char *directory)
+{
+	static const char copy[] = "rm -f -- \"$1/why.svg\" && exec cp -R -- \"$0/.\" \"$1\"";
+	struct buf printed = { 0 };
+	const bool copied = !shell_runs(".", (const char *[]){ "sh", "-c", copy, staged, directory, NULL }, &printed);
+
+	buf_putc(&printed, '\0');
+	if (!copied)
+		warn("the report is incomplete: cannot keep the run in '%s': %.*s", directory,
+		     (int)strcspn(printed.at, "\n"), printed.at);
+	buf_release(&printed);
+	return copied && (!r->plan.len || path_write(directory, "plan", r->plan.at, r->plan.len));
+}
+
 bool report(struct pool *p, const struct net_options *o, const struct recipe *r, const struct verdict *first,
-	    const struct shrunk *s)
+	    const char *staged, const struct shrunk *s)
 {
 	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
 			       .hosts = o->hosts };
 	struct recipe kept = recipe_copy(r);
-	struct verdict v = { .status = 0 };
-	bool repeated, complete;
+	struct verdict repeated = { .status = 0 };
+	const struct verdict *v = staged ? first : &repeated;
+	bool has_files, complete;
 
 	recipe_remove(&kept, "keep");
 	put_command(&page, p, &kept, plan);
-	complete = repeated = repeat(p, kept, directory, plan, &v);
+	has_files = staged ? copy_staged(staged, r, directory) : repeat(p, &kept, directory, plan, &repeated);
+	recipe_release(&kept);
 	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
-	if (!v.status)
+	if (!v->status)
 		buf_puts(&page.verdict, "only in some runs: the program is not deterministic; the first failure: ");
-	verdict_reason(v.status == EXIT_NO ? &v : first, &page.verdict);
-	page.at_ns = v.failure.at_ns;
-	page.unrepeatable = *v.failure.unrepeatable ? v.failure.unrepeatable : first->failure.unrepeatable;
-	/* A workload writes its own report. */
-	if (repeated && recipe_find(r, "workload"))
-		buf_puts(&page.rows, v.failure.rows);
-	else if (repeated)
-		complete = explain(&page, recipe_find(r, "judge"), &v);
+	verdict_reason(v->status == EXIT_NO ? v : first, &page.verdict);
+	page.at_ns = v->failure.at_ns;
+	page.unrepeatable = *v->failure.unrepeatable ? v->failure.unrepeatable : first->failure.unrepeatable;
+	if (has_files)
+		explain(&page, r, v);
+	prepend_shrunk(&page, s, o->hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
+	complete = has_files && write_page(&page, r, v);
 	report_unrepeatable(&page, &page.rows);
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
-	print_shrunk(s, o->hosts && repeated ? duration_of(&page, &v) : s->after.until_ns);
 	visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	/* Without a directory, as in a read-only checkout, the printed report is all there is. */
 	complete |= access(directory, W_OK) != 0;
-	buf_release(&v.log);
+	buf_release(&repeated.log);
 	report_release(&page);
 	free(directory);
 	free(plan);

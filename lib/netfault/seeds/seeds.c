@@ -13,6 +13,8 @@ struct search {
 	uint64_t warned, first_warned;  /* the number of runs that passed with a warning, and the lowest of them */
 	struct failure warning;         /* of that run */
 	struct summary summary;
+	uint64_t failed;                /* the lowest run that has failed so far, or the number of seeds */
+	bool finished;                  /* all runs before `failed` have passed */
 };
 
 static struct recipe make(void *what, uint64_t i)
@@ -20,6 +22,15 @@ static struct recipe make(void *what, uint64_t i)
 	const struct search *s = what;
 
 	return recipe_for_seed(s->options, seeds_range_at(&s->options->range, i));
+}
+
+static struct recipe make_staged(void *what, uint64_t i)
+{
+	struct recipe r = make(what, i);
+
+	if (stage_path(i))
+		recipe_add(&r, "keep", stage_path(i));
+	return r;
 }
 
 static bool fails(void *what, uint64_t i, const struct verdict *v)
@@ -31,7 +42,29 @@ static bool fails(void *what, uint64_t i, const struct verdict *v)
 		s->warning = v->failure;
 	}
 	summary_add(&s->summary, i, &v->failure.coverage);
+	if (v->status == EXIT_NO)
+		s->failed = least(s->failed, i);
+	else
+		stage_discard(i);
 	return v->status;
+}
+
+static void on_stop(void *what, int sig, struct progress *progress)
+{
+	const struct search *s = what;
+	const struct seeds_range *range = &s->options->range;
+
+	stage_close();
+	/* After the search, the pool's runs are those of the shrinking or of the report. */
+	if (s->finished)
+		*progress = (struct progress){ .next = s->failed };
+	summary_print(&s->summary);
+	if (s->warned) {
+		warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warned,
+		     (uintmax_t)seeds_range_at(range, s->first_warned));
+		visible_print(stderr, s->warning.rows, strlen(s->warning.rows));
+	}
+	interrupt_print(range, sig, progress, s->failed < range->count ? &s->failed : NULL);
 }
 
 static void print_passed(const struct search *s)
@@ -60,7 +93,7 @@ static int read_input(void)
 
 /* Shrinks and reports a failure.  A system error on the way does not hide it, but decides the exit status. */
 static enum exit_status report_failure(struct pool *p, const struct seeds_options *o, struct recipe recipe,
-				       const struct verdict *v)
+				       const struct verdict *v, const char *staged)
 {
 	const struct shrunk shrunk = shrink(p, o, &recipe, v);
 	bool complete = !p->broken.len;
@@ -68,7 +101,7 @@ static enum exit_status report_failure(struct pool *p, const struct seeds_option
 	pool_hide(p);
 	if (!complete)
 		warn("cannot finish shrinking: %.*s", (int)p->broken.len, p->broken.at);
-	complete &= report(p, &o->net->options, &recipe, v, &shrunk);
+	complete &= report(p, &o->net->options, &recipe, v, staged, &shrunk);
 	buf_release(&p->broken);
 	recipe_release(&recipe);
 	return complete ? EXIT_NO : EXIT_SYSTEM;
@@ -92,26 +125,35 @@ static enum exit_status report_obstacle(uint64_t seed, const struct verdict *v)
 
 enum exit_status seeds_run(const struct seeds_options *o)
 {
-	struct search search = { .options = o };
+	struct search search = { .options = o, .failed = o->range.count };
 	struct verdict verdict = { .status = 0 };
 	enum exit_status status = EXIT_DONE;
 	struct pool pool;
 	uint64_t first;
+	int input;
 
 	if (o->net->plan_is_stdin)
 		die_usage("--plan '-' and --seeds do not go together: each run would have to read it");
+	/* The pool blocks the stop signals, so a read after it opens could not be interrupted. */
+	input = o->net->options.hosts ? -1 : read_input();
 	pool_open(&pool, o->jobs);
-	pool.input = o->net->options.hosts ? -1 : read_input();
-	first = pool_first(&pool, o->range.count, make, fails, &search, &verdict);
+	pool.input = input;
+	pool.on_stop = on_stop;
+	pool.context = &search;
+	if (!o->shrink_ns)
+		stage_open();
+	first = pool_first(&pool, o->range.count, make_staged, fails, &search, &verdict);
+	search.finished = true;
 	if (!verdict.status) {
 		pool_hide(&pool);
 		print_passed(&search);
 	} else if (verdict.status == EXIT_NO) {
-		status = report_failure(&pool, o, make(&search, first), &verdict);
+		status = report_failure(&pool, o, make(&search, first), &verdict, stage_path(first));
 	} else {
 		pool_hide(&pool);
 		status = report_obstacle(seeds_range_at(&o->range, first), &verdict);
 	}
+	stage_close();
 	if (pool.input >= 0)
 		close(pool.input);
 	buf_release(&verdict.log);

@@ -400,16 +400,18 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	s.load_ns = o->net->options.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
 	again = record(&s, r);
 	shrunk.before = size_of(&s);
-	if (again && fails_as_plan(&s, r)) {
+	shrunk.reduced = again && fails_as_plan(&s, r);
+	if (shrunk.reduced) {
 		struct recipe original = *r;
 
 		reduce(&s);
 		*r = items_put(&s.items, &s.base);
 		recipe_release(&original);
-	} else if (over(&s)) {
+	}
+	if (over(&s)) {
 		shrunk.obstacle = pool->broken.len ? "a system error has stopped it"
 						   : "the time ran out; raise --shrink";
-	} else {
+	} else if (!shrunk.reduced) {
 		shrunk.obstacle = again ? "the run passes when a plan replaces the nemesis"
 					: "the failure did not occur a second time";
 	}

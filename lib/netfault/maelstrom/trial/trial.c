@@ -3,7 +3,6 @@
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
 #include "lib/base/visible.h"
-#include "lib/format/plan/plan.h"
 #include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/lockstep/inside.h"
@@ -11,11 +10,9 @@
 
 #include <fcntl.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -141,6 +138,8 @@ static bool write_results(struct trial *t, const struct maelstrom_results *r, co
 			  enum exit_status status)
 {
 	struct failure *f = failure_record();
+	/* An interrupted run skips the slow diagram. */
+	const bool draw = maelstrom_over(t->workload) || f->source == FAILURE_NODE || !r->count.ops;
 	struct buf json = { 0 };
 	bool written;
 
@@ -149,8 +148,10 @@ static bool write_results(struct trial *t, const struct maelstrom_results *r, co
 	if (status != EXIT_DONE && !t->report.failed)
 		buf_printf(&t->report.verdict, "; but the run failed: %s", *f->message ? f->message : "see its stderr");
 	t->report.failed |= status != EXIT_DONE;
-	/* An interrupted run skips the slow diagram. */
-	written &= report_write(&t->report, maelstrom_over(t->workload) || f->source == FAILURE_NODE || !r->count.ops);
+	if (!failure_is_wanted())
+		written &= report_write(&t->report, draw);
+	else if (draw)
+		report_draw(&t->report);
 	print_rows(t, true);
 	buf_release(&json);
 	return written;
@@ -170,7 +171,7 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	struct trial *t = what;
 	struct buf why = { 0 };
 	struct maelstrom_results r = maelstrom_results(t->workload);
-	bool right, broken;
+	bool right, broken, keeps;
 
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
@@ -191,13 +192,19 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 		withhold_verdict(t, &why);
 	else
 		print_verdict(t, &r, right, &why);
+	if (!strcmp(r.finding->check, "unavailable cas all"))
+		snprintf(failure_record()->hint, sizeof(failure_record()->hint),
+			 "to test a register without cas, use --workload lin-kv:mix=read,write");
+	keeps = t->net.keep && (!failure_is_staged() || ((t->report.failed || status != EXIT_DONE) && !signals_came()));
 	/* A search needs only the verdict. */
-	if (!broken && (t->net.keep || (t->report.failed && !failure_is_wanted())))
+	if (!broken && (keeps || (t->report.failed && !failure_is_wanted())))
 		report_explain(&t->report, failure_record());
 	print_rows(t, true);
 	results_rows(&r, &t->report.rows);
+	snprintf(failure_record()->measurements, sizeof(failure_record()->measurements), "%.*s",
+		 (int)(t->report.rows.len - t->printed), t->report.rows.at + t->printed);
 	print_rows(t, false);
-	if (t->net.keep && !write_results(t, &r, &why, status))
+	if (keeps && !write_results(t, &r, &why, status))
 		status = EXIT_SYSTEM;
 	report_unrepeatable(&t->report, &t->report.rows);
 	print_rows(t, false);
@@ -218,68 +225,21 @@ static void read_stdin_from(const char *path)
 	close(fd);
 }
 
-/* True if another process cannot read the file again: a pipe, or a name for one of this process's descriptors. */
-static bool is_transient(const char *path)
-{
-	struct stat st;
-
-	return !strcmp(path, "-") || !strcmp(path, "/dev/stdin") || !fnmatch("/*/fd/[0-9]*", path, 0) ||
-	       stat(path, &st) || !S_ISREG(st.st_mode);
-}
-
-/* Writes a file of the run's directory, and appends its path to the command. The caller frees the path. */
-static char *put_copy(struct trial *t, const char *name, const struct buf *text)
-{
-	char *path = path_of(t->directory, name);
-
-	if (!path_write(t->directory, name, text->at, text->len))
-		exit(EXIT_SYSTEM);
-	buf_put_shell_word(&t->report.command, path);
-	return path;
-}
-
-static void put_plan(struct trial *t, const char *file, int number)
-{
-	struct buf plan = { 0 };
-	char name[32];
-
-	for (size_t i = 0; i < t->net.fault.order_count; i++)
-		if (t->net.place[i].file && !strcmp(t->net.place[i].file, strcmp(file, "-") ? file : "<stdin>")) {
-			plan_print(&plan, &t->net.fault.orders[i], true);
-			buf_putc(&plan, '\n');
-		}
-	snprintf(name, sizeof(name), "plan.%d", number);
-	free(put_copy(t, name, &plan));
-	buf_release(&plan);
-}
-
-/* Sets the command that reproduces the run. It reads copies of what this run has read from pipes and from stdin. */
+/* The command needs a copy of stdin, so the run then reads that copy. */
 static void put_command(struct trial *t, const struct net_options *o)
 {
-	struct buf *b = &t->report.command;
-	char *trace = path_of(t->directory, "trace"), *copy = NULL;
 	struct input input = { .count = 0 };
-	int plans = 0;
+	char *copy = path_of(t->directory, "input");
 
-	buf_printf(b, o->replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->fault.seed);
-	if (o->replay)
-		buf_put_shell_word(b, is_transient(o->replay) ? trace : o->replay);
-	for (const char *const *word = o->given; *word; word++)
-		if (word != o->given && !strcmp(word[-1], "--plan") && is_transient(*word))
-			put_plan(t, *word, ++plans);
-		else
-			buf_put_shell_word(b, strcmp(*word, "--node") ? *word : "-n");
-	buf_puts(b, " --");
-	for (char **word = o->argv; *word; word++)
-		buf_put_shell_word(b, *word);
+	t->report.kept = t->directory;
 	if (o->lockstep)
 		input_read(&input, o);
-	buf_puts(b, input.count ? " <" : " </dev/null");
+	if (!report_command(&t->report, o, input.count ? &input.text : NULL))
+		exit(EXIT_SYSTEM);
 	if (input.count)
-		read_stdin_from(copy = put_copy(t, "input", &input.text));
+		read_stdin_from(copy);
 	input_release(&input);
 	free(copy);
-	free(trace);
 }
 
 enum exit_status trial_run(const struct net_options *options, const struct maelstrom_options *workload)
@@ -311,7 +271,8 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	if (o->lockstep && isatty(STDIN_FILENO))
 		read_stdin_from("/dev/null");
 	output_dir_open(&t);
-	if (o->keep)
+	/* A search builds the command and writes the page itself. */
+	if (o->keep && !failure_is_wanted())
 		put_command(&t, options);
 	if (!o->trace)
 		o->trace = t.trace;
