@@ -253,9 +253,9 @@ static void check_commands(const struct net_setup *s)
 	for (size_t i = 0; i < s->options.nodes; i++)
 		plain += !s->node[i].command;
 	if (plain && !s->options.argv && s->options.groups)
-		die_usage("--group: what do the nodes run?  Give -- COMMAND");
+		die_usage("--group: the nodes have no command: add -- COMMAND");
 	if (plain && !s->options.argv)
-		die_usage("-n %zu: what do the nodes run?  Give -- COMMAND", plain);
+		die_usage("-n %zu: the nodes have no command: add -- COMMAND", plain);
 	if (!plain && s->options.argv)
 		die_usage("'%s': a COMMAND is for -n COUNT", s->options.argv[0]);
 }
@@ -286,8 +286,8 @@ void net_setup_check(struct net_setup *s)
 	check_members(s);
 	check_commands(s);
 	if (s->plan_is_stdin && net_is_wire(&s->options))
-		die_usage("--plan '-': without nodes, standard input is what goes through the wire");
+		die_usage("--plan '-': without nodes, standard input carries the messages");
 	if (s->options.replay && !strcmp(s->options.replay, "-") && net_is_wire(&s->options))
-		die_usage("--replay '-': without nodes, standard input is what goes through the wire");
+		die_usage("--replay '-': without nodes, standard input carries the messages");
 	net_setup_check_faults(s);
 }

@@ -10,6 +10,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+enum { PLAN_ERRORS_MAX = 10 };
+
 void net_setup_fault(struct net_setup *s, const struct opt_state *o, const char *name)
 {
 	struct plan_error error;
@@ -45,24 +47,38 @@ void net_setup_link(struct net_setup *s, const struct opt_state *o)
 	add_orders(s, o, &order, 1, (struct net_place){ .text = o->argument });
 }
 
+struct plan_errors { const char *file; size_t printed, most; };
+
+/* The limit ends the run, because a file that is not a plan may be endless. */
+static void print_plan_error(void *context, size_t line, const char *why)
+{
+	struct plan_errors *e = context;
+
+	if (e->printed++ == e->most)
+		die(EXIT_USAGE, "%s: more errors follow: --check-plan prints them all", e->file);
+	warn("%s:%zu: %s", e->file, line, why);
+}
+
 void net_setup_plan(struct net_setup *s, const struct opt_state *o)
 {
 	const bool is_stdin = !strcmp(o->argument, "-");
 	const char *shown = is_stdin ? "<stdin>" : o->argument;
+	struct plan_errors errors = { .file = shown, .most = strcmp(o->given, "--check-plan") ? PLAN_ERRORS_MAX : SIZE_MAX };
+	struct plan_warning warning;
 	struct fault_order *order;
-	struct plan_error error;
-	size_t count, line;
+	size_t count;
+	ssize_t rc;
 
 	if (is_stdin && s->plan_is_stdin)
 		die_usage("%s '-': standard input can be read once", o->given);
 	s->plan_is_stdin |= is_stdin;
-	if (plan_read(o->argument, &order, &count, &line, &error)) {
-		if (!line)
-			die(EXIT_USAGE, "cannot read '%s': %s", shown, strerror(errno));
-		die(EXIT_USAGE, "%s:%zu: %s", shown, line, error.why);
-	}
-	if (error.warning.count)
-		warn("%s:%zu: %s (times without a unit: %zu)", shown, error.warning.line, error.warning.text, error.warning.count);
+	rc = plan_read(o->argument, &order, &count, &warning, print_plan_error, &errors);
+	if (rc < 0)
+		die(EXIT_USAGE, "cannot read '%s': %s", shown, strerror(errno));
+	if (rc)
+		exit(EXIT_USAGE);
+	if (warning.count)
+		warn("%s:%zu: %s (times without a unit: %zu)", shown, warning.line, warning.text, warning.count);
 	add_orders(s, o, order, count, (struct net_place){ .file = shown });
 	free(order);
 }
@@ -135,11 +151,11 @@ static void check_nemesis(struct net_setup *s)
 	if (all)
 		*nemesis &= can;
 	if (!network && *nemesis & ~can)
-		die_usage("--nemesis: there are no nodes: all that can be done is loss and slow");
+		die_usage("--nemesis: without nodes, only loss and slow are possible");
 	if (!all && !s->options.nodes && !s->options.proxies && *nemesis & of_processes)
 		warn("--nemesis: crash, crash-all, kill and pause have no effect without local nodes");
 	if (*nemesis & ~can)
-		die_usage("--nemesis skew: clocks can be skewed with --lockstep alone");
+		die_usage("--nemesis skew: clock skew needs --lockstep");
 }
 
 static void check_kinds(const struct net_setup *s)
@@ -151,15 +167,15 @@ static void check_kinds(const struct net_setup *s)
 		const char *names = kind != FAULT_ORDER_LINK && s->order[i].nodes ? s->order[i].nodes : "";
 
 		if (kind == FAULT_ORDER_SKEW && !s->options.lockstep)
-			net_wrong_order(&s->place[i], "clocks can be skewed with --lockstep alone");
+			net_wrong_order(&s->place[i], "clock skew needs --lockstep");
 		if (!network && kind >= FAULT_ORDER_CRASH && kind != FAULT_ORDER_CALM)
-			net_wrong_order(&s->place[i], "there are no nodes that this could be done to");
+			net_wrong_order(&s->place[i], "this fault needs nodes");
 		/* A wire knows only the names that its faults mention, so it cannot choose nodes at random. */
 		if (!network && (s->order[i].shape || strpbrk(names, "*?")))
-			net_wrong_order(&s->place[i], "without nodes it has to name those that are meant");
+			net_wrong_order(&s->place[i], "without nodes, a fault must list its targets by name");
 		/* A wire has no list of nodes, so a partition must name both sides. */
 		if (!network && (kind == FAULT_ORDER_ISOLATE || (kind == FAULT_ORDER_PARTITION && !strchr(names, '|'))))
-			net_wrong_order(&s->place[i], "without nodes there have to be groups, to be cut off from each other");
+			net_wrong_order(&s->place[i], "without nodes, a partition must list at least two groups");
 	}
 }
 

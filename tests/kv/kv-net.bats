@@ -137,7 +137,7 @@ bodies() {
 		crsh n1	type 'crsh' is unknown: did you mean 'crash'?
 		crash	crash: which node?
 		link n1 loss=1	link 'n1': must be FROM>TO or A<>B, as n1>n2 or client<>n*
-		'link' 'n1>n2' loss=2	loss '2': must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3
+		'link' 'n1>n2' loss=2	loss '2': a probability must be at most 1, or 100%
 		crash n1 for 2	for '2': must be a time, as 500ms or 2s
 		links n1	net links takes no operands
 		nodes all	net nodes takes no operands

@@ -238,7 +238,7 @@ resident_below() {
 		sleep' 3>&- 7>&- 8<&- &
 	pids+=("$!")
 	eventually test -e held
-	eventually grep -q 'it has not read for longest' err
+	eventually grep -q 'it has not read for the longest time' err
 	kv -s unix:clients -t "${patience}s" put x 1
 	[ "$(memory_kb)" -lt 60000 ]
 }
@@ -254,7 +254,7 @@ resident_below() {
 	kill -TERM "$pid"
 	end
 	assert_regex "$(cat err)" '500 that were no messages'
-	assert_equal "$(grep -c 'is no message' err)" 100
+	assert_equal "$(grep -c 'is not a message' err)" 100
 }
 
 @test "strangers who take all places of clients keep neither clients nor others out" {
@@ -271,7 +271,7 @@ resident_below() {
 	end
 	assert_regex "$(grep 'too many connections at' err)" "^netfault: too many connections at 'unix:clients': refused one \(1 so far\)"
 	(($(grep -c 'too many connections at' err) < 10))
-	assert_regex "$(cat err)" 'connections closed: [0-9]+ that said nothing while others waited, [0-9]+ that were too many'
+	assert_regex "$(cat err)" 'connections closed: [0-9]+ that were silent while others waited, [0-9]+ that were too many'
 }
 
 @test "who has said a request stays, however quiet it is" {
@@ -287,7 +287,7 @@ resident_below() {
 	eventually test -s hears
 	hold clients 200 0
 	kv -s unix:clients -t "${patience}s" put x 1
-	eventually grep -q 'said nothing' err
+	eventually grep -q 'sent no complete line' err
 	say "$(message c1 n1 read '"msg_id":2')"
 	eventually have 2 hears
 }

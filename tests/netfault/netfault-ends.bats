@@ -84,7 +84,7 @@ netfault: node 'n1' ended with status 0"
 		-n n2="read -r i; read -r x; printf '{\"src\":\"n2\",\"dest\":\"c1\",\"body\":{\"type\":\"y\"}}'"
 	assert_equal "$status" 1
 	assert_equal "$(cat out)" '{"src":"n2","dest":"c1","body":{"type":"y"}}'
-	assert_regex "$(cat err)" "netfault: node 'n1': line 1 is no message: it ends in the midst"
+	assert_regex "$(cat err)" "netfault: node 'n1': line 1 is not a message: it is incomplete"
 }
 
 @test "a node that closes its output is down for the others, and is ended with them" {
@@ -171,7 +171,7 @@ netfault: node 'n1' ended with status 0"
 	run --separate-stderr netfault --drain 200ms -n n1="exec sh stubborn" \
 		-n n2="trap 'echo bye >&2; exit 0' TERM; echo >ready-n2; while :; do sleep 0.1; done" < <(eventually have 1 ready-n1 ready-n2)
 	assert_success
-	assert_regex "$stderr" "netfault: node 'n1' did not end within 2000 ms of SIGTERM: it is killed"
+	assert_regex "$stderr" "netfault: node 'n1' did not end within 2000 ms of SIGTERM: sending SIGKILL"
 	((SECONDS >= 2))
 }
 
@@ -367,7 +367,7 @@ each_is_a_usage_error() {
 @test "usage errors name what is wrong" {
 	each_is_a_usage_error <<-'END'
 		--listen needs nodes: give -n COUNT or -n NAME=COMMAND : --listen unix:x
-		what do the nodes run : -n 3
+		the nodes have no command : -n 3
 		a COMMAND is for -n COUNT : -n a=b -- cat
 		-n 'x': must be a count or NAME=COMMAND : -n x -- cat
 		-n '': must be a whole number : -n '' -- cat

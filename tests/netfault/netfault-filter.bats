@@ -207,7 +207,7 @@ wire() {
 		echo "{\"at\":\"0s\",$order}" >plan
 		run wire --plan plan </dev/null
 		assert_failure 2
-		assert_output "netfault: plan:1: without nodes there have to be groups, to be cut off from each other"
+		assert_output "netfault: plan:1: without nodes, a partition must list at least two groups"
 	done
 }
 

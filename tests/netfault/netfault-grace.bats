@@ -27,5 +27,5 @@ is_ready() {
 @test "--lockstep: a node that ignores SIGTERM is killed with a warning" {
 	run netfault --lockstep --seed 1 --until 1ms -n 1 -- \
 		sh -c "trap '' TERM; while read -r _; do echo '$idle'; done; exec sleep 600" </dev/null
-	assert_line "netfault: node 'n1' did not end within 2000 ms of SIGTERM: it is killed"
+	assert_line "netfault: node 'n1' did not end within 2000 ms of SIGTERM: sending SIGKILL"
 }

@@ -368,7 +368,7 @@ users"
 		--group shop=|--group 'shop=': the group is empty
 		--group shop=0 -- cat|--group '0': must be a whole number from 1 to 1024
 		--group shop=9999 -- cat|--group '9999': must be a whole number from 1 to 1024
-		--group shop=3|--group: what do the nodes run?  Give -- COMMAND
+		--group shop=3|--group: the nodes have no command: add -- COMMAND
 		--group shop=there|--group 'shop=there': must be unix:PATH or tcp:HOST:PORT
 		--group shop=unix:a,,unix:b|--group 'shop=unix:a,,unix:b': must be unix:PATH or tcp:HOST:PORT
 		--group *=unix:a|--group '*=unix:a': a node's name has letters, digits and . _ : - @, 64 at the most, and is not 'net'

@@ -56,5 +56,5 @@ hosts() {
 @test "a client that waits for its own host's lock ends a run without --until" {
 	mkfifo fifo
 	run -1 timeout 300 netfault --hosts -n 'n1=read -r _ <>fifo' --client 'c1=flock file flock file true' </dev/null
-	assert_output --partial 'waits for what will not come'
+	assert_output --partial 'is blocked, and no message or timer is pending'
 }

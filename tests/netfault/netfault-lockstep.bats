@@ -95,7 +95,7 @@ trouble() {
 	echo '{"src":"w","dest":"n1","at":"soon","body":{"type":"x"}}' >lines
 	run --separate-stderr netfault --lockstep --seed 1 -n 1 -- steady <lines
 	assert_failure 3
-	assert_equal "$stderr" "netfault: stdin: line 1: 'at' is no whole number of nanoseconds"
+	assert_equal "$stderr" "netfault: stdin: line 1: 'at' is not a whole number of nanoseconds"
 }
 
 # ---- one seed, one run ----
@@ -265,10 +265,10 @@ trouble() {
 	at 10 w n1 read '"msg_id":1' >lines
 	run --separate-stderr netfault --lockstep --seed 1 --scratch -n 1 -- "$node" <lines
 	assert_failure 4
-	assert_equal "$stderr" "netfault: node 'n1' does not answer in lockstep: a program that does not know it needs --virtual"
+	assert_equal "$stderr" "netfault: node 'n1' sends no idle message: a program without lockstep support needs --virtual"
 	run --separate-stderr netfault --lockstep --seed 1 -n n1="exec steady bad deaf" -n n2="exec steady" <lines
 	assert_failure 1
-	assert_regex "$stderr" "node 'n1' closed its output: it is killed"
+	assert_regex "$stderr" "node 'n1' closed its output: sending SIGKILL"
 	assert_nothing_left
 	assert_scratch_gone
 }
@@ -276,7 +276,7 @@ trouble() {
 @test "a node that prints without end is named, exit 4" {
 	run --separate-stderr netfault --lockstep --seed 1 --scratch -n 1 -- yes "$(printf %0999d 0)" </dev/null
 	assert_failure 4
-	assert_equal "$stderr" "netfault: node 'n1' prints more than 256 MiB and does not say idle"
+	assert_equal "$stderr" "netfault: node 'n1' prints more than 256 MiB in one turn: end each turn with an idle message"
 	assert_nothing_left
 	assert_scratch_gone
 }
@@ -286,10 +286,10 @@ trouble() {
 	run --separate-stderr netfault --lockstep --seed 1 -n n1="exec steady bad garbage" <lines
 	assert_success
 	assert_output '{"src":"n1","dest":"w","body":{"type":"read_ok","in_reply_to":1}}'
-	assert_equal "$stderr" "netfault: node 'n1': line 1 is no message: an object expected
+	assert_equal "$stderr" "netfault: node 'n1': line 1 is not a message: an object expected
 netfault: lines lost: 6 that were no messages"
 	run --separate-stderr netfault --lockstep --seed 1 --drain 1s -n n1="exec steady bad late" <lines
-	assert_regex "$stderr" "node 'n1' prints after it has said idle: that is lost"
+	assert_regex "$stderr" "node 'n1' printed output after its idle message: that output is discarded"
 }
 
 @test "a node that prints, or says on stderr, more than a pipe holds stops nobody" {
@@ -310,7 +310,7 @@ netfault: lines lost: 6 that were no messages"
 	assert_equal "$(tr -cd x <out | wc -c)" "${#pad}"
 	sed -i 's/"pad":"/&'"$(printf '%0512d' 0)/" lines
 	run --separate-stderr netfault --lockstep --seed 1 -n 1 -- steady <lines
-	assert_equal "$stderr" "netfault: stdin: line 1 is no message: it is longer than 16 MiB
+	assert_equal "$stderr" "netfault: stdin: line 1 is not a message: it is longer than 16 MiB
 netfault: lines lost: 1 that were no messages"
 }
 
@@ -329,7 +329,7 @@ netfault: lines lost: 1 that were no messages"
 @test "a client that waits for what will not come is told of, exit 1" {
 	run --separate-stderr netfault --lockstep --seed 1 --client c="exec steady" -n 1 -- steady </dev/null
 	assert_failure 1
-	assert_equal "$stderr" "netfault: client 'c' waits for what will not come"
+	assert_equal "$stderr" "netfault: client 'c' is blocked, and no message or timer is pending"
 }
 
 @test "a thousand nodes" {

@@ -101,7 +101,7 @@ crash() {
 		echo "{\"src\":\"n7\",\"dest\":\"c0\",\"body\":{\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no disk\"}}"
 		exec sleep 60' </dev/null
 	assert_failure 1
-	assert_equal "$stderr" "netfault: node 'n7' answers init with an error: no disk"
+	assert_equal "$stderr" "netfault: node 'n7' replied to init with an error: no disk"
 }
 
 @test "a node that stands still has its time to begin when it goes on" {
@@ -137,7 +137,7 @@ crash() {
 	run --separate-stderr netfault --virtual --seed 1 -n n1='exec cat >/dev/null' < <(echoes n1 1)
 	assert_success
 	assert_equal "$stderr" "netfault: stdin: 1 of 1 requests have no answer after 5000 ms
-netfault: node 'n1' has not answered its init: what is written for Maelstrom wants --maelstrom"
+netfault: node 'n1' has not replied to init: if it is a Maelstrom node, add --maelstrom"
 	run --separate-stderr netfault --virtual --seed 1 -n n1='exec cat >/dev/null' </dev/null
 	assert_equal "$stderr" ""
 }
@@ -213,9 +213,9 @@ $told"
 @test "who prints for people on standard output is told what, and where it belongs" {
 	run --separate-stderr netfault --virtual --maelstrom --seed 1 -n n7='echo "Up!"; exec cat >/dev/null' < <(echoes n7 1)
 	assert_failure 1
-	assert_regex "$stderr" "^netfault: node 'n7': line 1 is no message: an object expected: 'Up!'; what is for people belongs on standard error"
+	assert_regex "$stderr" "^netfault: node 'n7': line 1 is not a message: an object expected: 'Up!'; print log messages to standard error"
 	run --separate-stderr netfault --virtual --maelstrom --seed 1 -n n7='echo "{\"src\":\"n7\"}"; exec cat >/dev/null' < <(echoes n7 1)
-	assert_regex "$stderr" "^netfault: node 'n7': line 1 is no message: no dest: '\{\"src\":\"n7\"\}'"$'\n'
+	assert_regex "$stderr" "^netfault: node 'n7': line 1 is not a message: no dest: '\{\"src\":\"n7\"\}'"$'\n'
 }
 
 @test "faults wait until all nodes have answered their init" {

@@ -52,7 +52,7 @@ end_near() {
 	hear
 	assert_equal "$heard" "$(message n4 c1 read_ok '"in_reply_to":4')"
 	end_near
-	assert_equal "$(cat err)" "netfault: stdin: line 2 is for 'n4', which is no node, and no client has that name
+	assert_equal "$(cat err)" "netfault: stdin: line 2 is for 'n4', which is neither a node nor a client
 netfault: lines lost: 1 for nobody"
 	end_far
 }

@@ -74,17 +74,17 @@ each_is_a_usage_error() {
 		--replay and --link do not go together : -n 2 --replay t --link 'n1>n2:loss=1' -- cat
 		--replay and --loss do not go together : -n n1=cat --replay t --loss 1
 		--check-plan stands alone : --check-plan /dev/null --seed 1
-		--nemesis skew: clocks can be skewed with --lockstep alone : -n n1=cat --nemesis crash,skew
+		--nemesis skew: clock skew needs --lockstep : -n n1=cat --nemesis crash,skew
 		--plan '-': standard input can be read once : -n n1=cat --plan - --plan -
 		--trace '-': standard output is a client's : -n n1=cat --trace -
-		--plan '-': without nodes, standard input is what goes through : --plan -
+		--plan '-': without nodes, standard input carries the messages : --plan -
 	END
 }
 
 @test "an option that cannot work in the mode of the run is refused" {
 	each_is_a_usage_error <<-'END'
 		--lockstep needs nodes : --tcp 0=unix:x --virtual
-		--replay '-': without nodes, standard input is what goes through : --replay -
+		--replay '-': without nodes, standard input carries the messages : --replay -
 	END
 }
 
@@ -150,7 +150,7 @@ each_is_a_usage_error() {
 		--no-hints needs nodes : --no-hints
 		--restart needs nodes : --restart
 		--restart needs nodes : --restart --peer n1=unix:x
-		--nemesis: there are no nodes : --nemesis loss,crash
+		--nemesis: without nodes : --nemesis loss,crash
 		--lockstep needs nodes : --lockstep
 		--lockstep needs nodes : --twice
 		--scratch needs --lockstep : -n n1=cat --scratch
@@ -159,7 +159,7 @@ each_is_a_usage_error() {
 	echo '{"at":"1s","type":"crash","node":"n1"}' >plan
 	run --separate-stderr netfault --plan plan </dev/null
 	assert_failure 2
-	assert_equal "$stderr" "netfault: plan:1: there are no nodes that this could be done to"
+	assert_equal "$stderr" "netfault: plan:1: this fault needs nodes"
 }
 
 # ---- plans and links ----
@@ -200,7 +200,7 @@ each_is_a_usage_error() {
 	printf '%s\n' '{"at":"1s","type":"skew","node":"n1","offset":"1s"}' >plan
 	run --separate-stderr netfault --seed 1 -n 2 --plan plan -- touch started </dev/null
 	assert_failure 2
-	assert_equal "$stderr" "netfault: plan:1: clocks can be skewed with --lockstep alone"
+	assert_equal "$stderr" "netfault: plan:1: clock skew needs --lockstep"
 	refute [ -e started ]
 }
 

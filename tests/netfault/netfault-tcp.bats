@@ -204,5 +204,5 @@ closed() {
 	wire unix:server
 	kill -KILL "$(pgrep -P "$pid" | head -n 1)"
 	reap "$pid"
-	assert_equal "$status $(tail -n 1 err)" "4 netfault: a process that carries connections has ended"
+	assert_equal "$status $(tail -n 1 err)" "4 netfault: a proxy worker has exited"
 }

@@ -16,7 +16,7 @@ load ../node/timing.bash
 	run cat err
 	assert_line "n1: no"
 	assert_line "n2: bye"
-	assert_line "netfault: node 'n1' did not end within 2000 ms of SIGTERM: it is killed"
+	assert_line "netfault: node 'n1' did not end within 2000 ms of SIGTERM: sending SIGKILL"
 	refute_line --partial "'n2'"
 	assert_equal "$(cat seconds)" 3
 }

@@ -74,7 +74,7 @@ keeper="exec cat 3>&1 >seen-{id}"
 	} >lines
 	run --separate-stderr netfault -n n1="$keeper" --drain 100ms < <(cat lines; eventually have 4 seen-n1)
 	assert_success
-	assert_regex "$stderr" "^netfault: stdin: line 3 is no message: it is longer than 16 MiB"
+	assert_regex "$stderr" "^netfault: stdin: line 3 is not a message: it is longer than 16 MiB"
 	run cmp <(sed 3d lines) <(tail -n +2 seen-n1)
 	assert_success
 }
@@ -99,7 +99,7 @@ keeper="exec cat 3>&1 >seen-{id}"
 	run --separate-stderr netfault -n 1 --drain 60s -- "$node" <lines
 	assert_success
 	assert_output "$(message n1 c1 read_ok '"in_reply_to":3')"
-	assert_equal "$stderr" "netfault: stdin: line 1 is for 'n9', which is no node, and no client has that name
+	assert_equal "$stderr" "netfault: stdin: line 1 is for 'n9', which is neither a node nor a client
 netfault: lines lost: 2 for nobody"
 }
 
@@ -124,7 +124,7 @@ netfault: lines lost: 2 for nobody"
 		end
 		grep -v -e 'listening at' -e 'seed' err >told
 		assert_equal "$(wc -l <told)" 2
-		assert_regex "$(head -n 1 told)" " is for 'never', which is no node, and no client has that name$"
+		assert_regex "$(head -n 1 told)" " is for 'never', which is neither a node nor a client$"
 		assert_equal "$(tail -n 1 told)" "netfault: lines lost: 1 for nobody, 1 for clients that had gone"
 	done
 }
@@ -145,7 +145,7 @@ netfault: lines lost: 2 for nobody"
 	run --separate-stderr netfault -n 1 --drain 60s -- "$node" <lines
 	assert_success
 	assert_output "$(message n1 c1 read_ok '"in_reply_to":3')"
-	assert_equal "$stderr" "netfault: stdin: line 1 is no message: an object expected
+	assert_equal "$stderr" "netfault: stdin: line 1 is not a message: an object expected
 netfault: lines lost: 8 that were no messages"
 }
 
@@ -160,7 +160,7 @@ netfault: lines lost: 8 that were no messages"
 	run --separate-stderr netfault -n 1 --drain 60s -- sh chatty < <(message c1 n1 x '"msg_id":1')
 	assert_success
 	assert_output "$(message n1 c1 ok '"in_reply_to":1')"
-	assert_equal "$stderr" "netfault: node 'n1': line 2 is no message: an object expected
+	assert_equal "$stderr" "netfault: node 'n1': line 2 is not a message: an object expected
 netfault: lines lost: 2 that were no messages"
 }
 
@@ -174,7 +174,7 @@ netfault: lines lost: 2 that were no messages"
 	eventually grep -q today err
 	end
 	assert_equal "$status" 0
-	assert_equal "$(cat err)" "netfault: node 'n1' answers init with an error: not \"today\""
+	assert_equal "$(cat err)" "netfault: node 'n1' replied to init with an error: not \"today\""
 }
 
 @test "a node's stderr is told with its name in front, the last line too" {

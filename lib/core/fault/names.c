@@ -103,9 +103,9 @@ static const char *check_names(struct fault_net *net, const struct fault_order *
 		left -= fault_net_node(net, w.at, w.len) >= 0;
 	}
 	if (drawn > left)
-		return "it draws more nodes than there are";
+		return "it selects more nodes than exist";
 	if (stars > 1)
-		return "'*' stands twice";
+		return "'*' appears twice";
 	if (stars && drawn == left)
 		return "no node is left for '*'";
 	return NULL;
@@ -167,7 +167,7 @@ static const char *check_link(struct fault_net *net, const struct fault_order *o
 	struct fault_pattern p;
 
 	if (!fault_pattern_read(&p, text))
-		return fault_clause(net->why, "'", text, strlen(text), "' is no link, as n1>n2 or n1<>n2");
+		return fault_clause(net->why, "'", text, strlen(text), "' is not a link, such as n1>n2 or n1<>n2");
 	wrong = check_side(net, &p.from);
 	if (!wrong)
 		wrong = check_side(net, &p.to);

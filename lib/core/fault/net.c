@@ -254,7 +254,7 @@ const char *fault_net_order(struct fault_net *net, uint64_t now_ns, const struct
 	if (o->kind == FAULT_ORDER_HEAL && o->id && !fault_force_find(net, o->id))
 		wrong = "no fault in force has that id";
 	else if (begins(o) && fault_full(net))
-		wrong = "there are too many faults in force";
+		wrong = "more than 65536 faults would be in force";
 	else if (!fault_carry_out(net, net->now_ns, o, draws_of(net->draws.order, &net->draws.orders, o)))
 		wrong = "there is no memory";
 	if (!wrong)

@@ -31,9 +31,23 @@ enum { SHOWN_BYTES_MAX = 40 };
 /* After plan_wrong: suggests the closest of `words` (NULL at the end).  Returns false if none is close. */
 bool plan_suggest(struct plan_error *, struct wire_text typed, const char *const *words);
 
+/* --- Limits: what a refusal states about a value that has the right form --- */
+
+#define LIMIT_TIME "a time must be at most 8760h"
+
+/* True if the text has the form of a duration, however large. */
+bool plan_is_duration(struct wire_text);
+/* Returns the limit that a word for nodes exceeds, or NULL. */
+const char *plan_node_limit(struct wire_text);
+
+/* --- parse.c --- */
+
+/* Like plan_parse for a line of a plan, but appends every error to `errors`, each followed by a NUL. */
+int plan_parse_line(struct fault_order *, struct wire_text, struct plan_warning *, struct buf *errors);
+
 /* --- Numbers --- */
 
-/* Decimal, with an exponent perhaps: finite and not negative. */
+/* Decimal, with an exponent perhaps, and not negative.  A number that is too large is infinite. */
 bool plan_number(struct wire_text, double *);
 
 /* Text for one %s: `plan_time_text(ns).s` lives as long as the expression. */

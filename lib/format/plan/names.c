@@ -4,6 +4,7 @@
 #include "lib/base/json/text.h"
 #include "lib/core/kit/digits.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -80,7 +81,7 @@ bool plan_number(struct wire_text piece, double *number)
 	snprintf(text, sizeof(text), "%.*s", (int)piece.len, piece.p);
 	*number = strtod(text, &end);
 	/* strtod also takes white space, '+', hexadecimal digits, "inf" and "nan". */
-	return strspn(text, "0123456789.eE-") == piece.len && !*end && *number <= 1e300;
+	return strspn(text, "0123456789.eE-") == piece.len && !*end;
 }
 
 struct plan_text plan_number_text(double number)
@@ -99,6 +100,15 @@ struct plan_text plan_number_text(double number)
 int plan_duration(const char *text, size_t len, uint64_t *ns)
 {
 	return duration_read(text, len, ns) && *ns <= PLAN_NS_MAX ? 0 : -1;
+}
+
+bool plan_is_duration(struct wire_text text)
+{
+	uint64_t ns;
+
+	while (text.len > 1 && isdigit((unsigned char)text.p[0]) && isdigit((unsigned char)text.p[1]))
+		text = (struct wire_text){ text.p + 1, text.len - 1 };
+	return duration_read(text.p, text.len, &ns);
 }
 
 bool plan_offset(struct wire_text text, int64_t *ns)
@@ -193,6 +203,20 @@ bool plan_node_right(struct wire_text word)
 	       count <= FAULT_NODES_MAX;
 }
 
+static const char name_limit[] = "a name must be at most 64 bytes long";
+_Static_assert(WIRE_NAME_BYTES_MAX == 64 && FAULT_NODES_MAX == 2112, "the messages state these limits");
+
+const char *plan_node_limit(struct wire_text word)
+{
+	size_t end = 1;
+
+	while (end < word.len && isdigit((unsigned char)word.p[end]))
+		end++;
+	if (end > 1 && end == word.len && *word.p == '?' && !plan_node_right(word))
+		return "the count after '?' must be from 1 to 2112";
+	return word.len > WIRE_NAME_BYTES_MAX ? name_limit : NULL;
+}
+
 /* A name of any client's too; but nothing that would make a pattern be read in two ways. */
 static bool end_right(struct wire_text end)
 {
@@ -210,6 +234,8 @@ int plan_pattern(struct wire_text link, struct plan_error *e)
 
 	if (to.p && from.len && from.p[from.len - 1] == '<')
 		from.len--;
+	if (to.p && (from.len > WIRE_NAME_BYTES_MAX || to.len > WIRE_NAME_BYTES_MAX))
+		return plan_wrong(e, "link '%.*s': %s", SHOWN(link), name_limit);
 	if (!to.p || !end_right(from) || !end_right(to))
 		return plan_wrong(e, "link '%.*s': must be FROM>TO or A<>B, as n1>n2 or client<>n*", SHOWN(link));
 	return 0;

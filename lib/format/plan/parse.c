@@ -35,6 +35,14 @@ static int wrong_value(struct plan_error *e, const char *name, const json_t *val
 	return -1;
 }
 
+/* Refuses a word for nodes, with the limit that it exceeds if there is one. */
+static int wrong_node(struct plan_error *e, const char *name, const json_t *value, const char *right)
+{
+	const char *limit = plan_node_limit(string_piece(value));
+
+	return wrong_value(e, name, value, limit ? limit : right);
+}
+
 /* --- Members --- */
 
 static bool time_value(const json_t *value, uint64_t *ns)
@@ -58,7 +66,7 @@ static int take_for(struct fault_order *o, const char *name, const json_t *value
 {
 	if (!time_value(value, &o->for_ns))
 		return wrong_value(e, name, value, TIME_RIGHT);
-	return o->for_ns ? 0 : wrong_value(e, name, value, "must be longer than that");
+	return o->for_ns ? 0 : wrong_value(e, name, value, "must be longer than 0s");
 }
 
 static int take_id(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
@@ -99,12 +107,12 @@ static int put_names(struct buf *b, json_t *seen, const char *name, const json_t
 	size_t i;
 
 	if (!json_array_size(list))
-		return wrong_value(e, name, list, "there is no name in it");
+		return wrong_value(e, name, list, "the list is empty");
 	json_array_foreach(list, i, element) {
 		struct wire_text text = string_piece(element);
 
 		if (!json_is_string(element) || !plan_node_right(text))
-			return wrong_value(e, name, element, "is no name of a node");
+			return wrong_node(e, name, element, "is not a valid node name");
 		if (*text.p != '?' && json_object_get(seen, text.p))
 			return wrong_value(e, name, element, "is there twice");
 		if (json_object_set(seen, text.p, element))
@@ -141,7 +149,7 @@ static int take_node(struct fault_order *o, const char *name, const json_t *valu
 	if (json_is_array(value))
 		return take_names(o, name, value, false, e);
 	if (!json_is_string(value) || !plan_node_right(text))
-		return wrong_value(e, name, value, NODE_RIGHT);
+		return wrong_node(e, name, value, NODE_RIGHT);
 	o->nodes = must_strdup(text.p);
 	return 0;
 }
@@ -236,7 +244,7 @@ static int no_member(struct wire_text name, const struct fault_order *o, struct 
 	for (size_t i = 0; i < MEMBERS; i++)
 		if (members[i].of & 1U << o->kind)
 			words[n++] = members[i].name;
-	plan_wrong(e, "'%.*s' is no member of '%s'", SHOWN(name), plan_type_of(o));
+	plan_wrong(e, "'%.*s' is not a field of '%s'", SHOWN(name), plan_type_of(o));
 	plan_suggest(e, name, words);
 	return -1;
 }
@@ -265,7 +273,7 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 		if (body && members[i].of == OF_DISK && o->kind != FAULT_ORDER_DISK)
 			return 0;
 		if (body && members[i].take == take_at)
-			return plan_wrong(e, "at is for a line of a plan: what 'net' is told is done at once");
+			return plan_wrong(e, "at is valid only in a plan: a request to 'net' takes effect immediately");
 		check_unit(members[i].name, value, &e->warning);
 		return members[i].of & 1U << o->kind ? members[i].take(o, members[i].name, value, e) :
 			no_member(name, o, e);
@@ -273,59 +281,143 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 	return body || wire_text_is(name, "type") ? 0 : no_member(name, o, e);
 }
 
-static int check_whole(const struct fault_order *o, const json_t *object, bool body, struct plan_error *e)
-{
-	unsigned of = 1U << o->kind;
+/* --- The whole object --- */
 
-	if (!body && !json_object_get(object, "at"))
-		return plan_wrong(e, "at is missing: the time since the run began, as \"2s\"");
-	if (o->kind == FAULT_ORDER_LINK && !o->nodes)
-		return plan_wrong(e, "link is missing: must be FROM>TO or A<>B, as \"n1>n2\"");
-	if (o->kind == FAULT_ORDER_LINK && !o->settings.set)
-		return plan_wrong(e, "a link needs a setting, as loss, delay or rate");
-	if (o->kind == FAULT_ORDER_PARTITION && !o->nodes && !o->shape)
-		return plan_wrong(e, "groups or shape is missing");
-	if ((of & OF_NODES) && !o->nodes)
-		return plan_wrong(e, "node is missing: " NODE_RIGHT);
-	if (o->kind == FAULT_ORDER_SKEW && !json_object_get(object, "offset") && !json_object_get(object, "drift"))
-		return plan_wrong(e, "a skew needs offset or drift");
-	if (o->kind == FAULT_ORDER_DISK && !o->disk.error && !json_object_get(object, "delay"))
-		return plan_wrong(e, "a disk fault needs error or delay");
-	return plan_disk_check(&o->disk, e);
+struct parsing {
+	struct fault_order *order;
+	json_t *object;
+	bool body;
+	struct plan_error error;        /* the latest */
+	struct buf *errors;             /* all, each followed by a NUL */
+};
+
+/* Records the latest error if `rc` is not 0.  Returns `rc`. */
+static int record(struct parsing *p, int rc)
+{
+	if (rc)
+		buf_add(p->errors, p->error.why, strlen(p->error.why) + 1);
+	return rc;
 }
 
-static int take_object(struct fault_order *o, json_t *object, bool body, struct plan_error *e)
+static bool has(const struct parsing *p, const char *name)
 {
-	const json_t *type = json_object_get(object, "type");
+	return json_object_get(p->object, name);
+}
+
+static bool has_field_of(const struct parsing *p, unsigned kinds, const char *except)
+{
+	for (size_t i = 0; i < MEMBERS; i++)
+		if (members[i].of == kinds && strcmp(members[i].name, except) != 0 && has(p, members[i].name))
+			return true;
+	return false;
+}
+
+/* A field with a wrong value is present, so it causes no second error here. */
+static void check_missing(struct parsing *p)
+{
+	const enum fault_kind kind = p->order->kind;
+	struct plan_error *e = &p->error;
+
+	if (!p->body && !has(p, "at"))
+		record(p, plan_wrong(e, "at is missing: the time since the run began, as \"2s\""));
+	if (kind == FAULT_ORDER_LINK && !has(p, "link"))
+		record(p, plan_wrong(e, "link is missing: must be FROM>TO or A<>B, as \"n1>n2\""));
+	if (kind == FAULT_ORDER_LINK && !has(p, "delay") && !has_field_of(p, OF_LINK, "link"))
+		record(p, plan_wrong(e, "a link needs a setting, as loss, delay or rate"));
+	if (kind == FAULT_ORDER_PARTITION && !has(p, "groups") && !has(p, "shape"))
+		record(p, plan_wrong(e, "groups or shape is missing"));
+	if ((1U << kind & OF_NODES) && !has(p, "node"))
+		record(p, plan_wrong(e, "node is missing: " NODE_RIGHT));
+	if (kind == FAULT_ORDER_SKEW && !has(p, "offset") && !has(p, "drift"))
+		record(p, plan_wrong(e, "a skew needs offset or drift"));
+	if (kind == FAULT_ORDER_DISK && !has(p, "error") && !has(p, "delay"))
+		record(p, plan_wrong(e, "a disk fault needs error or delay"));
+}
+
+static int parse_type(struct parsing *p)
+{
+	const json_t *type = json_object_get(p->object, "type");
+
+	if (!json_is_object(p->object))
+		return plan_wrong(&p->error, "must be a JSON object");
+	if (!type)
+		return plan_wrong(&p->error, "type is missing");
+	if (!json_is_string(type))
+		return wrong_value(&p->error, "type", type, "must be a string");
+	return plan_kind(string_piece(type), p->order, &p->error);
+}
+
+static bool is_known(const struct fault_order *o, const char *name)
+{
+	for (size_t i = 0; i < MEMBERS; i++)
+		if (!strcmp(name, members[i].name))
+			return members[i].of & 1U << o->kind;
+	return false;
+}
+
+static void parse_object(struct parsing *p)
+{
+	struct fault_order *o = p->order;
+	bool misspelt = false;
 	const char *name;
 	json_t *value;
 
-	if (!json_is_object(object))
-		return plan_wrong(e, "must be a JSON object");
-	if (!type)
-		return plan_wrong(e, "type is missing");
-	if (!json_is_string(type))
-		return wrong_value(e, "type", type, "must be a string");
-	if (plan_kind(string_piece(type), o, e))
-		return -1;
+	/* The type decides which fields are valid, except for `at`. */
+	if (record(p, parse_type(p))) {
+		if (has(p, "at"))
+			record(p, take_at(o, "at", json_object_get(p->object, "at"), &p->error));
+		return;
+	}
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
-	json_object_foreach(object, name, value)
-		if (take_member(o, (struct wire_text){ name, strlen(name) }, value, body, e))
-			return -1;
-	return check_whole(o, object, body, e);
+	json_object_foreach(p->object, name, value)
+		if (record(p, take_member(o, wire_text_of(name), value, p->body, &p->error)))
+			misspelt |= !is_known(o, name);
+	/* An unknown field is probably the missing one. */
+	if (!misspelt)
+		check_missing(p);
+	if (!p->errors->len)
+		record(p, plan_disk_check(&o->disk, &p->error));
+}
+
+static int parse(struct parsing *p, struct wire_text json)
+{
+	json_error_t error;
+
+	*p->order = (struct fault_order){ 0 };
+	p->errors->len = 0;
+	p->object = json_loadb(json.p, json.len, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+	if (p->object)
+		parse_object(p);
+	else if (json_error_code(&error) == json_error_numeric_overflow)
+		record(p, plan_wrong(&p->error, "the number that ends at column %d is too large: a whole number must be "
+				     "below 2^63, and " LIMIT_TIME, error.column));
+	else
+		record(p, plan_wrong(&p->error, "invalid JSON: %s", error.text));
+	json_decref(p->object);
+	if (!p->errors->len)
+		return 0;
+	fault_order_release(p->order);
+	return -1;
+}
+
+int plan_parse_line(struct fault_order *o, struct wire_text line, struct plan_warning *warning, struct buf *errors)
+{
+	struct parsing p = { .order = o, .errors = errors };
+	const int rc = parse(&p, line);
+
+	*warning = p.error.warning;
+	return rc;
 }
 
 int plan_parse(struct fault_order *o, const char *json, size_t len, bool body, struct plan_error *e)
 {
-	json_error_t error;
-	json_t *object = json_loadb(json, len, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
-	int rc;
+	struct buf errors = { 0 };
+	struct parsing p = { .order = o, .body = body, .errors = &errors };
+	const int rc = parse(&p, (struct wire_text){ json, len });
 
-	*o = (struct fault_order){ 0 };
-	e->warning = (struct plan_warning){ 0 };
-	rc = object ? take_object(o, object, body, e) : plan_wrong(e, "no JSON: %s", error.text);
-	json_decref(object);
+	e->warning = p.error.warning;
 	if (rc)
-		fault_order_release(o);
+		plan_wrong(e, "%s", errors.at);
+	buf_release(&errors);
 	return rc;
 }

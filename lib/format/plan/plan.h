@@ -17,13 +17,14 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 enum { PLAN_WHY_BYTES = 160 };
 
 /* What is wrong, one clause with the offending text in quotes. */
 struct plan_error {
 	char why[PLAN_WHY_BYTES];
-	/* After a success of plan_parse or plan_read: the first time that probably lacks its unit, and the number of them. */
+	/* After a success of plan_parse: the first time that probably lacks its unit, and the number of them. */
 	struct plan_warning { char text[PLAN_WHY_BYTES]; size_t line, count; } warning;
 };
 
@@ -80,9 +81,16 @@ const char *plan_type_of(const struct fault_order *);
 /* The order as an object, members in the page's order; `at` where with_at.  plan_parse reads it back. */
 void plan_print(struct buf *, const struct fault_order *, bool with_at);
 
-/* A whole file, "-" is stdin: its orders, for the caller to release and free.  -1: *line is the wrong one (0: errno). */
+/* Receives one error of a plan's file. */
+typedef void plan_on_error(void *context, size_t line, const char *why);
+
+/*
+ * Reads a whole file, or stdin for "-".  The caller releases the orders and frees their array.  Returns the number of
+ * errors, each of which was passed to on_error, or -1 with errno.  There are orders only if it returns 0.
+ */
 __attribute__((warn_unused_result))
-int plan_read(const char *path, struct fault_order **, size_t *count, size_t *line, struct plan_error *);
+ssize_t plan_read(const char *path, struct fault_order **, size_t *count, struct plan_warning *, plan_on_error *,
+		  void *context);
 
 /* Words of a command line, as `partition n1,n2 '|' n3`, `partition n1,n2 n3`, `heal`, `crash n1 for 2s`, as an order. */
 __attribute__((warn_unused_result))

@@ -10,9 +10,16 @@
 #define PARETO_SHAPE 3.0
 #define PARETO_SHAPE_MAX 1000.0
 
-/* --- Reading --- */
+/* --- Reading.  A reader that refuses a value of the right form sets *limit to the rule that it breaks. --- */
 
-static bool share(struct wire_text text, double *p)
+static bool within(bool holds, const char *rule, const char **limit)
+{
+	if (!holds)
+		*limit = rule;
+	return holds;
+}
+
+static bool share(struct wire_text text, double *p, const char **limit)
 {
 	char number[48];
 	size_t len = text.len;
@@ -27,36 +34,40 @@ static bool share(struct wire_text text, double *p)
 		memcpy(number + len - 1, "e-2", 3);
 		len += 2;
 	}
-	return plan_number((struct wire_text){ number, len }, p) && *p <= 1;
+	return plan_number((struct wire_text){ number, len }, p) &&
+	       within(*p <= 1, "a probability must be at most 1, or 100%", limit);
 }
 
 /* P[~C] */
-static bool chance(struct wire_text text, struct fault_chance *out)
+static bool chance(struct wire_text text, struct fault_chance *out, const char **limit)
 {
 	struct wire_text correlation = text, p = piece_cut(&correlation, '~');
 
 	*out = (struct fault_chance){ 0 };
-	return share(p, &out->p) && (!correlation.p || share(correlation, &out->correlation));
+	return share(p, &out->p, limit) && (!correlation.p || share(correlation, &out->correlation, limit));
 }
 
 /* P,R[,BAD[,GOOD]] */
-static bool burst(struct wire_text rest, struct fault_burst *out)
+static bool burst(struct wire_text rest, struct fault_burst *out, const char **limit)
 {
 	double *const member[] = { &out->p, &out->r, &out->bad, &out->good };
 	size_t n = 0;
 
 	*out = (struct fault_burst){ .bad = 1 };
 	for (; rest.p && n < sizeof(member) / sizeof(*member); n++)
-		if (!share(piece_cut(&rest, ','), member[n]))
+		if (!share(piece_cut(&rest, ','), member[n], limit))
 			return false;
 	return n >= 2 && !rest.p;
 }
 
 /* 0 needs no unit. */
-static bool time_span(struct wire_text text, uint64_t *ns)
+static bool time_span(struct wire_text text, uint64_t *ns, const char **limit)
 {
 	*ns = 0;
-	return wire_text_is(text, "0") || (!plan_duration(text.p, text.len, ns) && *ns <= FAULT_DELAY_NS_MAX);
+	if (wire_text_is(text, "0"))
+		return true;
+	return plan_is_duration(text) && within(!plan_duration(text.p, text.len, ns) && *ns <= FAULT_DELAY_NS_MAX,
+						"a time on a link must be at most 24h", limit);
 }
 
 /* Removes the prefix from the text; false if the text does not start with it. */
@@ -70,20 +81,20 @@ static bool take_prefix(struct wire_text *text, const char *prefix)
 	return true;
 }
 
-static bool read_loss(struct wire_text text, struct fault_settings *s)
+static bool read_loss(struct wire_text text, struct fault_settings *s, const char **limit)
 {
 	struct wire_text rest = text, first = piece_cut(&rest, '+');
 
 	if (!rest.p && take_prefix(&text, "gilbert:")) {
 		s->set |= FAULT_SET_BURST;
-		return burst(text, &s->burst);
+		return burst(text, &s->burst, limit);
 	}
 	s->set |= FAULT_SET_LOSS;
-	if (!chance(first, &s->loss))
+	if (!chance(first, &s->loss, limit))
 		return false;
 	if (rest.p) {
 		s->set |= FAULT_SET_BURST;
-		return take_prefix(&rest, "gilbert:") && burst(rest, &s->burst);
+		return take_prefix(&rest, "gilbert:") && burst(rest, &s->burst, limit);
 	}
 	if (s->loss.p == 0 && s->loss.correlation == 0) {
 		s->set |= FAULT_SET_BURST;
@@ -102,7 +113,7 @@ static const struct distribution {
 };
 enum { DISTRIBUTIONS = sizeof(distributions) / sizeof(*distributions) };
 
-static bool read_delay(struct wire_text text, struct fault_delay *d)
+static bool read_delay(struct wire_text text, struct fault_delay *d, const char **limit)
 {
 	struct wire_text correlation = text, second = piece_cut(&correlation, '~'), first;
 	size_t i = 0, n;
@@ -114,25 +125,28 @@ static bool read_delay(struct wire_text text, struct fault_delay *d)
 	n = second.p ? 2 : 1;
 	if (n < distributions[d->distribution].least || n > distributions[d->distribution].most)
 		return false;
-	if (!time_span(first, &d->a_ns) || (correlation.p && !share(correlation, &d->correlation)))
+	if (!time_span(first, &d->a_ns, limit) || (correlation.p && !share(correlation, &d->correlation, limit)))
 		return false;
 	if (d->distribution == FAULT_PARETO) {
 		d->shape = PARETO_SHAPE;
-		return !second.p || (plan_number(second, &d->shape) && d->shape > 1 && d->shape <= PARETO_SHAPE_MAX);
+		return !second.p || (plan_number(second, &d->shape) &&
+				     within(d->shape > 1 && d->shape <= PARETO_SHAPE_MAX,
+					    "the shape must be above 1 and at most 1000", limit));
 	}
-	if (second.p && !time_span(second, &d->b_ns))
+	if (second.p && !time_span(second, &d->b_ns, limit))
 		return false;
-	return d->distribution != FAULT_UNIFORM || d->a_ns <= d->b_ns;
+	return d->distribution != FAULT_UNIFORM ||
+	       within(d->a_ns <= d->b_ns, "the first time must not exceed the second", limit);
 }
 
-static bool read_reorder(struct wire_text text, struct fault_settings *s)
+static bool read_reorder(struct wire_text text, struct fault_settings *s, const char **limit)
 {
 	struct wire_text later = text, p = piece_cut(&later, ',');
 
-	if (!chance(p, &s->reorder))
+	if (!chance(p, &s->reorder, limit))
 		return false;
 	s->reorder_ns = s->reorder.p > 0 ? REORDER_NS : 0;
-	return !later.p || time_span(later, &s->reorder_ns);
+	return !later.p || time_span(later, &s->reorder_ns, limit);
 }
 
 /* Bits a second of one; the largest first, as they are written. */
@@ -150,29 +164,31 @@ static bool ends_in(struct wire_text text, const char *end)
 }
 
 /* N in a unit, in whole ones of 1 .. max. */
-static bool amount(struct wire_text number, uint64_t unit, uint64_t max, uint64_t *out)
+static bool amount(struct wire_text number, uint64_t unit, uint64_t max, uint64_t *out, const char *rule,
+		   const char **limit)
 {
 	double x;
 
-	if (!plan_number(number, &x) || x * (double)unit > (double)max)
+	if (!plan_number(number, &x) || !within(x * (double)unit <= (double)max, rule, limit))
 		return false;
 	*out = (uint64_t)(x * (double)unit + 0.5);
-	return *out > 0;
+	return within(*out > 0, rule, limit);
 }
 
-static bool read_rate_bits(struct wire_text text, uint64_t *bits)
+static bool read_rate_bits(struct wire_text text, uint64_t *bits, const char **limit)
 {
 	for (int i = 0; i < RATE_UNITS; i++)
 		if (ends_in(text, rate_units[i].name)) {
 			text.len -= strlen(rate_units[i].name);
-			return amount(text, rate_units[i].bits, RATE_BITS_MAX, bits);
+			return amount(text, rate_units[i].bits, RATE_BITS_MAX, bits,
+				      "a rate must be from 1bit to 1000000gbit", limit);
 		}
 	return false;
 }
 
 static const char size_units[] = "KMGT";
 
-static bool read_size(struct wire_text text, uint64_t *bytes)
+static bool read_size(struct wire_text text, uint64_t *bytes, const char **limit)
 {
 	uint64_t unit = 1;
 
@@ -185,19 +201,19 @@ static bool read_size(struct wire_text text, uint64_t *bytes)
 			text.len--;
 			break;
 		}
-	return amount(text, unit, QUEUE_BYTES_MAX, bytes);
+	return amount(text, unit, QUEUE_BYTES_MAX, bytes, "a size must be 0, or from 1 byte to 1T", limit);
 }
 
 /* SIZE[,T] */
-static bool read_chunk(struct wire_text text, struct fault_settings *s)
+static bool read_chunk(struct wire_text text, struct fault_settings *s, const char **limit)
 {
 	struct wire_text later = text, size = piece_cut(&later, ',');
 
 	s->chunk_ns = 0;
-	return read_size(size, &s->chunk_bytes) && (!later.p || time_span(later, &s->chunk_ns));
+	return read_size(size, &s->chunk_bytes, limit) && (!later.p || time_span(later, &s->chunk_ns, limit));
 }
 
-static bool read_rate(struct wire_text text, struct fault_settings *s)
+static bool read_rate(struct wire_text text, struct fault_settings *s, const char **limit)
 {
 	struct wire_text size = text, bits = piece_cut(&size, ',');
 
@@ -205,24 +221,24 @@ static bool read_rate(struct wire_text text, struct fault_settings *s)
 	if (wire_text_is(text, "0"))
 		return true;
 	s->queue_bytes = QUEUE_BYTES;
-	return read_rate_bits(bits, &s->rate_bits) && (!size.p || read_size(size, &s->queue_bytes));
+	return read_rate_bits(bits, &s->rate_bits, limit) && (!size.p || read_size(size, &s->queue_bytes, limit));
 }
 
-static bool read_value(struct wire_text text, enum fault_setting which, struct fault_settings *s)
+static bool read_value(struct wire_text text, enum fault_setting which, struct fault_settings *s, const char **limit)
 {
 	switch (which) {
-	case FAULT_SET_DELAY: return read_delay(text, &s->delay);
-	case FAULT_SET_DUPLICATE: return chance(text, &s->duplicate);
-	case FAULT_SET_REORDER: return read_reorder(text, s);
-	case FAULT_SET_CORRUPT: return chance(text, &s->corrupt);
-	case FAULT_SET_TRUNCATE: return chance(text, &s->truncate);
-	case FAULT_SET_RATE: return read_rate(text, s);
-	case FAULT_SET_CHUNK: return read_chunk(text, s);
-	case FAULT_SET_CLOSE: return time_span(text, &s->close_ns);
-	case FAULT_SET_RESET: return time_span(text, &s->reset_ns);
-	case FAULT_SET_LIMIT: return read_size(text, &s->limit_bytes);
-	case FAULT_SET_SHARE: return share(text, &s->share);
-	default: return read_loss(text, s);
+	case FAULT_SET_DELAY: return read_delay(text, &s->delay, limit);
+	case FAULT_SET_DUPLICATE: return chance(text, &s->duplicate, limit);
+	case FAULT_SET_REORDER: return read_reorder(text, s, limit);
+	case FAULT_SET_CORRUPT: return chance(text, &s->corrupt, limit);
+	case FAULT_SET_TRUNCATE: return chance(text, &s->truncate, limit);
+	case FAULT_SET_RATE: return read_rate(text, s, limit);
+	case FAULT_SET_CHUNK: return read_chunk(text, s, limit);
+	case FAULT_SET_CLOSE: return time_span(text, &s->close_ns, limit);
+	case FAULT_SET_RESET: return time_span(text, &s->reset_ns, limit);
+	case FAULT_SET_LIMIT: return read_size(text, &s->limit_bytes, limit);
+	case FAULT_SET_SHARE: return share(text, &s->share, limit);
+	default: return read_loss(text, s, limit);
 	}
 }
 
@@ -343,6 +359,7 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 
 	for (int i = 0; i < SETTINGS; i++) {
 		struct fault_settings s = *out;
+		const char *rule = settings[i].right;
 		struct wire_text rest = text;
 
 		names[i] = settings[i].name;
@@ -352,17 +369,17 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 		s.set &= ~settings[i].variant;
 		if (take_prefix(&rest, settings[i].prefix))
 			s.set |= settings[i].variant;
-		if (!read_value(rest, settings[i].set, &s))
-			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), settings[i].right);
+		if (!read_value(rest, settings[i].set, &s, &rule))
+			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), rule);
 		*out = s;
 		return 0;
 	}
-	plan_wrong(e, "'%.*s' is no setting", SHOWN(word));
+	plan_wrong(e, "'%.*s' is not a setting", SHOWN(word));
 	if (plan_suggest(e, word, names))
 		return -1;
 	for (int i = 0; i < SETTINGS; i++)
 		buf_printf(&all, i ? ", %s" : "%s", names[i]);
-	plan_wrong(e, "'%.*s' is no setting of a link; there are %.*s", SHOWN(word), (int)all.len, all.at);
+	plan_wrong(e, "'%.*s' is not a setting of a link; there are %.*s", SHOWN(word), (int)all.len, all.at);
 	buf_release(&all);
 	return -1;
 }

@@ -71,8 +71,11 @@ static int take_for(struct fault_order *o, struct words *w, struct plan_error *e
 	span = word(w, w->count - 1);
 	if (!(OF_LASTING & 1U << o->kind))
 		return plan_wrong(e, "%s does not last: it takes no 'for'", plan_type_of(o));
-	if (plan_duration(span.p, span.len, &o->for_ns) || !o->for_ns)
-		return plan_wrong(e, "for '%.*s': must be a time, as 500ms or 2s", SHOWN(span));
+	if (plan_duration(span.p, span.len, &o->for_ns))
+		return plan_wrong(e, "for '%.*s': %s", SHOWN(span),
+				  plan_is_duration(span) ? LIMIT_TIME : "must be a time, as 500ms or 2s");
+	if (!o->for_ns)
+		return plan_wrong(e, "for '%.*s': must be longer than 0s", SHOWN(span));
 	w->count -= 2;
 	return 0;
 }
@@ -83,8 +86,10 @@ static int put_names(struct buf *b, struct wire_text names, bool first, struct p
 	for (; names.p; first = false) {
 		struct wire_text name = piece_cut(&names, ',');
 
+		if (plan_node_limit(name))
+			return plan_wrong(e, "'%.*s': %s", SHOWN(name), plan_node_limit(name));
 		if (!plan_node_right(name))
-			return plan_wrong(e, "'%.*s' is no name of a node", SHOWN(name));
+			return plan_wrong(e, "'%.*s' is not a valid node name", SHOWN(name));
 		if (!first)
 			buf_putc(b, ',');
 		buf_add(b, name.p, name.len);
@@ -183,6 +188,20 @@ static struct words without_settings(const struct words *w)
 	return names;
 }
 
+/* Returns what a refused setting of a skew must be. */
+static const char *skew_rule(struct wire_text name, struct wire_text value)
+{
+	const bool minus = value.len && *value.p == '-';
+	const struct wire_text amount = { value.p + minus, value.len - minus };
+	double drift;
+
+	if (wire_text_is(name, "offset") && plan_is_duration(amount))
+		return LIMIT_TIME;
+	if (wire_text_is(name, "drift") && plan_number(amount, &drift))
+		return "a drift must be above 0 and at most 1000";
+	return "must be offset=50ms, offset=-50ms or drift=1.01";
+}
+
 static int take_skew(struct fault_order *o, struct words *w, struct plan_error *e)
 {
 	struct words names = without_settings(w);
@@ -197,7 +216,7 @@ static int take_skew(struct fault_order *o, struct words *w, struct plan_error *
 		if (wire_text_is(name, "drift") && plan_number(value, &o->drift) &&
 		    o->drift > 0 && o->drift <= PLAN_DRIFT_MAX)
 			continue;
-		return plan_wrong(e, "'%.*s': must be offset=50ms, offset=-50ms or drift=1.01", SHOWN(word(w, i)));
+		return plan_wrong(e, "'%.*s': %s", SHOWN(word(w, i)), skew_rule(name, value));
 	}
 	return take_nodes(o, &names, e);
 }
@@ -292,10 +311,10 @@ int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 			*bits |= known[i].bits;
 			continue;
 		}
-		plan_wrong(e, "'%.*s' is no fault", SHOWN(word));
+		plan_wrong(e, "'%.*s' is not a fault", SHOWN(word));
 		if (plan_suggest(e, word, names))
 			return -1;
-		return plan_wrong(e, "'%.*s' is no fault: must be partition, isolate, one-way, crash, crash-all, "
+		return plan_wrong(e, "'%.*s' is not a fault: must be partition, isolate, one-way, crash, crash-all, "
 				  "kill, pause, skew, loss, slow, links, disk or all", SHOWN(word));
 	}
 	return 0;

@@ -38,7 +38,7 @@ static uint64_t time_of(const char *line, size_t len, size_t number)
 	if (!memmem(line, len, "\"at\"", 4) || wire_parse(&parsed, line, len) || parsed.at.kind == WIRE_ABSENT)
 		return 0;
 	if (!wire_u64(&parsed.at, &at_ns))
-		die(EXIT_DATA, "stdin: line %zu: 'at' is no whole number of nanoseconds", number);
+		die(EXIT_DATA, "stdin: line %zu: 'at' is not a whole number of nanoseconds", number);
 	return at_ns;
 }
 

@@ -115,7 +115,7 @@ static void died(struct party *p)
 	int status;
 
 	if (closed)
-		router_warn(&l->router, "%s closed its output: it is killed", p->end.label);
+		router_warn(&l->router, "%s closed its output: sending SIGKILL", p->end.label);
 	status = process_bury(p);
 	if (first_of_hosts && (problem = bad_input(p, status))) {
 		failure_warn(FAILURE_INPUT, "", "cannot run %s: %s", p->end.label, problem);

@@ -115,7 +115,7 @@ void post_lines(struct party *from, const char *lines, size_t len)
 
 		if (!newline) {
 			from->end.lines++;
-			router_malformed(&from->end, "it ends in the midst");
+			router_malformed(&from->end, "it is incomplete");
 			return;
 		}
 		if (may_send(from, lines, (size_t)(newline - lines)))

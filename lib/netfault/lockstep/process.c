@@ -280,7 +280,7 @@ static void kill_overdue(struct party *p)
 	int status = process_bury(p);
 
 	if (left_children || (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL))
-		router_warn(&p->l->router, "%s did not end within %d ms of SIGTERM: it is killed", p->end.label,
+		router_warn(&p->l->router, "%s did not end within %d ms of SIGTERM: sending SIGKILL", p->end.label,
 			    LOCKSTEP_GRACE_MS);
 }
 

@@ -28,11 +28,11 @@ static bool goes_on(struct party *p, unsigned began)
 	if (!floods && (signals_ticks() - began) * LOCKSTEP_TICK_MS < LOCKSTEP_SILENT_MS + 10 * p->spin.used_ms)
 		return true;
 	if (floods)
-		router_warn(&l->router, "%s prints more than %d MiB and does not say idle", p->end.label,
+		router_warn(&l->router, "%s prints more than %d MiB in one turn: end each turn with an idle message", p->end.label,
 			    LOCKSTEP_TURN_BYTES_MAX >> 20);
 	else
 		router_warn(&l->router, "%s %s", p->end.label, p->talk >= 0 ? "is blocked outside of the run" :
-			    "does not answer in lockstep: a program that does not know it needs --virtual");
+			    "sends no idle message: a program without lockstep support needs --virtual");
 	run_stop(l, EXIT_SYSTEM);
 	return false;
 }
@@ -165,7 +165,7 @@ static void drop_late(struct party *p)
 	if (!p->output.len)
 		return;
 	if (!p->told_late)
-		router_warn(&p->l->router, "%s prints after it has said idle: that is lost", p->end.label);
+		router_warn(&p->l->router, "%s printed output after its idle message: that output is discarded", p->end.label);
 	p->told_late = true;
 	p->l->router.lost[LOSS_NO_MESSAGE]++;
 	buf_clear(&p->output, KEEP_BYTES);

@@ -132,7 +132,7 @@ static void make_room(struct net *n, size_t bytes)
 
 	while (n->unfinished_bytes + bytes > most && (p = slowest(n, share))) {
 		if (p->partial.len)
-			dismiss(p, CLOSED_SLOW, "there are too many lines that have not ended, and it is the slowest");
+			dismiss(p, CLOSED_SLOW, "too many lines are incomplete, and it is the slowest sender");
 		else
 			bounds_drop(p, 0);
 	}
@@ -183,7 +183,7 @@ void bounds_weigh(struct port *p)
 
 	weigh(p);
 	while (n->unread_bytes > most && (p = slowest_reader(n, most / (n->client_count + 1)))) {
-		dismiss(p, CLOSED_UNREAD, "too much waits for those who do not read, and it has not read for longest");
+		dismiss(p, CLOSED_UNREAD, "the output queues are full, and it has not read for the longest time");
 		buf_release(&p->queue);
 		weigh(p);
 	}
@@ -220,7 +220,7 @@ bool bounds_admit(struct net *n, const struct listener *l)
 		    (p->known && !p->partial.len && !p->skipping) ||
 		    now - p->pace_ms < SLOW_MS)
 			continue;
-		dismiss(p, CLOSED_SILENT, "others wait to be let in, and it has said nothing, or half a line");
+		dismiss(p, CLOSED_SILENT, "other clients are waiting, and it has sent no complete line");
 		return true;
 	}
 	return false;
@@ -243,7 +243,7 @@ void bounds_log_closed(const struct net *n)
 {
 	static const char *const why[CLOSINGS] = {
 		[CLOSED_FOREIGN] = "that began as HTTP, TLS or SSH", [CLOSED_SLOW] = "whose lines did not end", [CLOSED_UNREAD] = "that did not read",
-		[CLOSED_SILENT] = "that said nothing while others waited", [CLOSED_MANY] = "that were too many",
+		[CLOSED_SILENT] = "that were silent while others waited", [CLOSED_MANY] = "that were too many",
 	};
 	struct buf text = { 0 };
 

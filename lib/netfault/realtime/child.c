@@ -125,7 +125,7 @@ const char *child_refuse(const struct router_end *e, enum fault_kind kind)
 
 	if (kind == FAULT_ORDER_CRASH && !c->pid && !c->again)
 		return "the node is down";
-	return c->ask_count >= NET_ASKS_MAX ? "too many ask for that" : NULL;
+	return c->ask_count >= NET_ASKS_MAX ? "too many such requests are pending" : NULL;
 }
 
 static void pause_or_resume(struct child *c, bool pause)
@@ -254,7 +254,7 @@ static void buried(struct child *c, int status)
 	last_words(c);
 	/* A process may only have been slow to exit, for example on a busy disk.  SIGKILL then changed nothing. */
 	if (c->overdue && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
-		warn("%s did not end within %d ms of SIGTERM: it is killed", c->port.end.label, NET_GRACE_MS);
+		warn("%s did not end within %d ms of SIGTERM: sending SIGKILL", c->port.end.label, NET_GRACE_MS);
 	judge(c, status);
 	port_lose_queue(&c->port);
 	port_close(&c->port);

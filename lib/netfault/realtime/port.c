@@ -74,7 +74,7 @@ static void take_last(struct port *p)
 		take(p, (char[]){ '\n' }, 1);
 	} else if (p->partial.len) {
 		p->end.lines++;
-		router_malformed(&p->end, "it ends in the midst");
+		router_malformed(&p->end, "it is incomplete");
 	}
 	bounds_drop(p, 0);
 	p->skipping = false;

@@ -284,8 +284,8 @@ void router_handle_init_reply(struct router_end *node, const char *text, size_t 
 	if (!wire_text_is(line.type, "error") || !wire_u64(&line.in_reply_to, &msg_id) || msg_id != INIT_MSG_ID)
 		return;
 	wire_line_body(WIRE_NAMES("text"), &line, &value);
-	router_warn(r, "%s answers init with an error: %s", node->label,
-		    wire_string(&value, why, sizeof(why) - 1) ? why : "it does not say which");
+	router_warn(r, "%s replied to init with an error: %s", node->label,
+		    wire_string(&value, why, sizeof(why) - 1) ? why : "no reason given");
 	r->hinted_maelstrom = true;     /* the hint would add nothing */
 	router_no_init(node, "answered its init with an error");
 }

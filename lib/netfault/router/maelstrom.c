@@ -116,7 +116,7 @@ void router_hint_no_reply(struct router *r)
 	for (size_t i = 0; i < r->here && !r->hinted_maelstrom; i++) {
 		if (r->node[i]->initialized || !r->node[i]->up)
 			continue;
-		router_warn(r, "%s has not answered its init: what is written for Maelstrom wants --maelstrom", r->node[i]->label);
+		router_warn(r, "%s has not replied to init: if it is a Maelstrom node, add --maelstrom", r->node[i]->label);
 		r->hinted_maelstrom = true;
 	}
 }

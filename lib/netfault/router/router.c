@@ -31,7 +31,7 @@ void router_malformed(struct router_end *from, const char *why)
 	r->lost[LOSS_NO_MESSAGE]++;
 	/* WARNINGS_MAX keeps a client that reconnects repeatedly from filling the log. */
 	if (!from->malformed++ && (from->kind != ROUTER_CLIENT || r->malformed_clients++ < WARNINGS_MAX))
-		router_warn(r, "%s: line %ju is no message: %s", from->label, (uintmax_t)from->lines, why);
+		router_warn(r, "%s: line %ju is not a message: %s", from->label, (uintmax_t)from->lines, why);
 }
 
 /*
@@ -48,7 +48,7 @@ static const char *count_unknown_dest(struct router *r, struct wire_text dest)
 	if (left || r->lost[LOSS_UNKNOWN_DEST] > 1)
 		return NULL;
 	return r->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
-						      : "which is no node, and no client has that name";
+						      : "which is neither a node nor a client";
 }
 
 enum router_loss router_deliver(struct router_end *to, struct router_end *from, const char *lines, size_t len)
@@ -274,7 +274,7 @@ static void no_message(struct router_end *from, const char *line, size_t len, co
 	if (len && from->router->options->maelstrom && from->kind == ROUTER_NODE && !from->malformed) {
 		buf_puts(&why, ": '");
 		buf_excerpt(&why, line, len, EXCERPT_BYTES);
-		buf_puts(&why, *line == '{' ? "'" : "'; what is for people belongs on standard error");
+		buf_puts(&why, *line == '{' ? "'" : "'; print log messages to standard error");
 	}
 	buf_putc(&why, '\0');
 	router_malformed(from, why.at);

@@ -152,7 +152,7 @@ static void on_events(void *owner)
 	watch_for(w->events, 0);
 	if (w->net->ending)
 		return;
-	warn("a process that carries connections has ended");
+	warn("a proxy worker has exited");
 	w->net->status = EXIT_SYSTEM;
 	net_end(w->net);
 }

@@ -44,28 +44,28 @@ static void an_order_that_names_no_node_is_refused_with_the_name(void **state)
 		{ FAULT_ORDER_PARTITION, "n1,n2|n1", "the node 'n1' is named twice" },
 		{ FAULT_ORDER_PARTITION, "", "it names no node" },
 		{ FAULT_ORDER_PARTITION, NULL, "it names no node" },
-		{ FAULT_ORDER_PARTITION, "n1,?4", "it draws more nodes than there are" },
-		{ FAULT_ORDER_PARTITION, "?99999999999999999999999", "it draws more nodes than there are" },
+		{ FAULT_ORDER_PARTITION, "n1,?4", "it selects more nodes than exist" },
+		{ FAULT_ORDER_PARTITION, "?99999999999999999999999", "it selects more nodes than exist" },
 		{ FAULT_ORDER_PARTITION, "?0", "there is no node '?0'" },
 		{ FAULT_ORDER_PARTITION, "?x", "there is no node '?x'" },
-		{ FAULT_ORDER_PARTITION, "*|*", "'*' stands twice" },
+		{ FAULT_ORDER_PARTITION, "*|*", "'*' appears twice" },
 		{ FAULT_ORDER_PARTITION, "n1,n2,n3,n4|*", "no node is left for '*'" },
 		{ FAULT_ORDER_PARTITION, "n1|?3|*", "no node is left for '*'" },
 		{ FAULT_ORDER_ISOLATE, "n1|n2", "groups, parted by '|', are for partitions alone" },
 		{ FAULT_ORDER_CRASH, "n4", "the node 'n4' runs elsewhere" },
 		{ FAULT_ORDER_PAUSE, "n1,n4", "the node 'n4' runs elsewhere" },
-		{ FAULT_ORDER_CRASH, "?4", "it draws more nodes than there are" },
+		{ FAULT_ORDER_CRASH, "?4", "it selects more nodes than exist" },
 		{ FAULT_ORDER_RESTART, "", "it names no node" },
 		{ FAULT_ORDER_RESUME, "n5", "there is no node 'n5'" },
 		{ FAULT_ORDER_SKEW, "N1", "there is no node 'N1'" },
-		{ FAULT_ORDER_LINK, "n1", "'n1' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, "", "'' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, NULL, "'' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, ">n1", "'>n1' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, "<>n1", "'<>n1' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, "n1>", "'n1>' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, "n1>n2>n3", "'n1>n2>n3' is no link, as n1>n2 or n1<>n2" },
-		{ FAULT_ORDER_LINK, "n1<n2", "'n1<n2' is no link, as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, "n1", "'n1' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, "", "'' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, NULL, "'' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, ">n1", "'>n1' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, "<>n1", "'<>n1' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, "n1>", "'n1>' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, "n1>n2>n3", "'n1>n2>n3' is not a link, such as n1>n2 or n1<>n2" },
+		{ FAULT_ORDER_LINK, "n1<n2", "'n1<n2' is not a link, such as n1>n2 or n1<>n2" },
 		{ FAULT_ORDER_LINK, "n1>n9", "there is no node 'n9'" },
 		{ FAULT_ORDER_LINK, "c2>n1", "there is no node 'c2'" },
 		{ FAULT_ORDER_LINK, "m*<>n1", "no node matches 'm*'" },
@@ -149,7 +149,7 @@ static void too_many_orders_are_refused(void **state)
 	options.order_count = FAULT_ORDERS_MAX;
 	net = rig_new(&options);
 	assert_int_equal(rig_advance(net, 0).count, FAULT_ORDERS_MAX);
-	assert_string_equal(fault_net_order(net, 1, &o, &out), "there are too many faults in force");
+	assert_string_equal(fault_net_order(net, 1, &o, &out), "more than 65536 faults would be in force");
 	o = rig_of(FAULT_ORDER_HEAL, NULL, 0, 0);
 	o.id = 77;
 	rig_order(net, 1, &o);

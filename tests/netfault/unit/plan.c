@@ -361,7 +361,7 @@ static void are_told(const struct wrong *t, size_t count)
 		if (t[i].why)
 			assert_string_equal(e.why, t[i].why);
 		else
-			assert_memory_equal(e.why, "no JSON: ", 9);
+			assert_memory_equal(e.why, "invalid JSON: ", 14);
 	}
 }
 
@@ -387,28 +387,28 @@ static void a_wrong_line_says_what_is_wrong(void **unused)
 		  "at '8761h': must be a time up to 8760h, as `50ms` or `1.5s`, or a whole number of nanoseconds" },
 		{ "{`at`:``,`type`:`heal`}",
 		  "at '': must be a time up to 8760h, as `50ms` or `1.5s`, or a whole number of nanoseconds" },
-		{ AT "`heal`,`idd`:3}", "'idd' is no member of 'heal': did you mean 'id'?" },
-		{ AT "`heal`,`node`:`n1`}", "'node' is no member of 'heal'" },
-		{ AT "`heal`,`for`:`1s`}", "'for' is no member of 'heal'" },
-		{ AT "`restart`,`node`:`n1`,`for`:`1s`}", "'for' is no member of 'restart'" },
+		{ AT "`heal`,`idd`:3}", "'idd' is not a field of 'heal': did you mean 'id'?" },
+		{ AT "`heal`,`node`:`n1`}", "'node' is not a field of 'heal'" },
+		{ AT "`heal`,`for`:`1s`}", "'for' is not a field of 'heal'" },
+		{ AT "`restart`,`node`:`n1`,`for`:`1s`}", "'for' is not a field of 'restart'" },
 		{ AT "`heal`,`id`:0}", "id '0': must be a whole number from 1 on" },
 		{ AT "`heal`,`id`:`3`}", "id '3': must be a whole number from 1 on" },
 		{ AT "`crash`}", "node is missing: must be a name, a list of names, `*`, `?` or `?2`" },
 		{ AT "`crash`,`node`:7}", "node '7': must be a name, a list of names, `*`, `?` or `?2`" },
 		{ AT "`crash`,`node`:`n1,n2`}", "node 'n1,n2': must be a name, a list of names, `*`, `?` or `?2`" },
 		{ AT "`crash`,`node`:`net`}", "node 'net': must be a name, a list of names, `*`, `?` or `?2`" },
-		{ AT "`crash`,`node`:`?0`}", "node '?0': must be a name, a list of names, `*`, `?` or `?2`" },
-		{ AT "`crash`,`node`:`?2113`}", "node '?2113': must be a name, a list of names, `*`, `?` or `?2`" },
-		{ AT "`crash`,`node`:[]}", "node '[]': there is no name in it" },
-		{ AT "`crash`,`node`:[`n1`,7]}", "node '7': is no name of a node" },
-		{ AT "`crash`,`node`:[`n1`,`n 2`]}", "node 'n 2': is no name of a node" },
+		{ AT "`crash`,`node`:`?0`}", "node '?0': the count after '?' must be from 1 to 2112" },
+		{ AT "`crash`,`node`:`?2113`}", "node '?2113': the count after '?' must be from 1 to 2112" },
+		{ AT "`crash`,`node`:[]}", "node '[]': the list is empty" },
+		{ AT "`crash`,`node`:[`n1`,7]}", "node '7': is not a valid node name" },
+		{ AT "`crash`,`node`:[`n1`,`n 2`]}", "node 'n 2': is not a valid node name" },
 		{ AT "`crash`,`node`:[`n1`,`n2`,`n1`]}", "node 'n1': is there twice" },
 		{ AT "`crash`,`node`:[`*`,`*`]}", "node '*': is there twice" },
-		{ AT "`crash`,`node`:`n1`,`for`:`0s`}", "for '0s': must be longer than that" },
-		{ AT "`crash`,`node`:`n1`,`fro`:`1s`}", "'fro' is no member of 'crash': did you mean 'for'?" },
-		{ AT "`crash`,`node`:`n1`,`one_way`:true}", "'one_way' is no member of 'crash'" },
+		{ AT "`crash`,`node`:`n1`,`for`:`0s`}", "for '0s': must be longer than 0s" },
+		{ AT "`crash`,`node`:`n1`,`fro`:`1s`}", "'fro' is not a field of 'crash': did you mean 'for'?" },
+		{ AT "`crash`,`node`:`n1`,`one_way`:true}", "'one_way' is not a field of 'crash'" },
 		{ AT "`isolate`,`node`:`n1`,`one_way`:1}", "one_way '1': must be true or false" },
-		{ AT "`isolate`,`node`:`n1`,`oneway`:true}", "'oneway' is no member of 'isolate': did you mean 'one_way'?" },
+		{ AT "`isolate`,`node`:`n1`,`oneway`:true}", "'oneway' is not a field of 'isolate': did you mean 'one_way'?" },
 	};
 
 	(void)unused;
@@ -424,7 +424,7 @@ static void a_wrong_partition_link_or_skew_says_what_is_wrong(void **unused)
 		{ AT "`partition`,`shape`:7}", "shape '7': must be halves, majority, minority-third, one, ring or bridge" },
 		{ AT "`partition`,`groups`:[]}", "groups '[]': must be lists of names, as [[`n1`,`n2`],[`n3`]]" },
 		{ AT "`partition`,`groups`:[`n1`]}", "groups 'n1': must be a list of names" },
-		{ AT "`partition`,`groups`:[[`n1`],[]]}", "groups '[]': there is no name in it" },
+		{ AT "`partition`,`groups`:[[`n1`],[]]}", "groups '[]': the list is empty" },
 		{ AT "`partition`,`groups`:[[`n1`],[`n2`,`n1`]]}", "groups 'n1': is there twice" },
 		{ AT "`link`,`loss`:1}", "link is missing: must be FROM>TO or A<>B, as `n1>n2`" },
 		{ AT "`link`,`link`:`n1>n2`}", "a link needs a setting, as loss, delay or rate" },
@@ -433,14 +433,14 @@ static void a_wrong_partition_link_or_skew_says_what_is_wrong(void **unused)
 		{ AT "`link`,`link`:`n1>n2>n3`,`loss`:1}", "link 'n1>n2>n3': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
 		{ AT "`link`,`link`:`>n2`,`loss`:1}", "link '>n2': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
 		{ AT "`link`,`link`:`<>n2`,`loss`:1}", "link '<>n2': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
-		{ LINK "`loss`:`1.5`}", "loss '1.5': must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3" },
+		{ LINK "`loss`:`1.5`}", "loss '1.5': a probability must be at most 1, or 100%" },
 		{ LINK "`loss`:-0.1}", "loss '-0.1': must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3" },
 		{ LINK "`loss`:true}", "loss 'true': must be a number or a string" },
 		{ LINK "`delay`:`50`}",
 		  "delay '50': must be 20ms, uniform:10ms,50ms, normal:20ms,5ms, exponential:20ms or pareto:5ms,3" },
 		{ LINK "`delay`:0.5}",
 		  "delay '0.5': must be 20ms, uniform:10ms,50ms, normal:20ms,5ms, exponential:20ms or pareto:5ms,3" },
-		{ LINK "`dely`:`50ms`}", "'dely' is no member of 'link': did you mean 'delay'?" },
+		{ LINK "`dely`:`50ms`}", "'dely' is not a field of 'link': did you mean 'delay'?" },
 		{ LINK "`rate`:`fast`}", "rate 'fast': must be 64kbit, 1mbit or 125kbps, or with its queue 1mbit,64K" },
 		{ AT "`skew`,`node`:`n1`}", "a skew needs offset or drift" },
 		{ AT "`skew`,`node`:`n1`,`offset`:`50`}", "offset '50': must be a time up to 8760h, as `50ms` or `-50ms`" },
@@ -466,9 +466,9 @@ static void a_body_may_have_more_members_but_no_time(void **unused)
 	free(text);
 	fault_order_release(&o);
 	assert_int_equal(parse(&o, "{`type`:`crash`,`msg_id`:7,`node`:`n1`,`at`:`1s`}", true, &e), -1);
-	assert_string_equal(e.why, "at is for a line of a plan: what 'net' is told is done at once");
+	assert_string_equal(e.why, "at is valid only in a plan: a request to 'net' takes effect immediately");
 	assert_int_equal(parse(&o, "{`type`:`heal`,`msg_id`:7,`node`:`n1`}", true, &e), -1);
-	assert_string_equal(e.why, "'node' is no member of 'heal'");
+	assert_string_equal(e.why, "'node' is not a field of 'heal'");
 }
 
 /* A text is shown with its first 40 bytes at the most, and a message ends between characters. */

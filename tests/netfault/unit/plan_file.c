@@ -24,6 +24,25 @@
 
 /* --- Files --- */
 
+struct first_error { size_t *line; struct plan_error *error; };
+
+static void keep_first_error(void *context, size_t line, const char *why)
+{
+	const struct first_error *first = context;
+
+	if (*first->line)
+		return;
+	*first->line = line;
+	snprintf(first->error->why, sizeof(first->error->why), "%s", why);
+}
+
+/* Returns -1 after any error.  *line and *e describe the first one. */
+static int read_file(const char *path, struct fault_order **o, size_t *count, size_t *line, struct plan_error *e)
+{
+	*line = 0;
+	return plan_read(path, o, count, &e->warning, keep_first_error, &(struct first_error){ line, e }) ? -1 : 0;
+}
+
 /* Reads the text as a plan from a file. */
 static int read_text(const char *text, size_t len, struct fault_order **o, size_t *count, size_t *line,
 		     struct plan_error *e)
@@ -35,7 +54,7 @@ static int read_text(const char *text, size_t len, struct fault_order **o, size_
 	assert_int_equal(write(fd, text, len), len);
 	close(fd);
 	memset(e, 0, sizeof(*e));
-	rc = plan_read(path, o, count, line, e);
+	rc = read_file(path, o, count, line, e);
 	unlink(path);
 	return rc;
 }
@@ -74,10 +93,10 @@ static void a_file_that_is_wrong_names_its_line(void **unused)
 	assert_int_equal(line, 4);
 	assert_string_equal(e.why, "type 'crsh' is unknown: did you mean 'crash'?");
 	errno = 0;
-	assert_int_equal(plan_read("/nowhere/plan", &o, &count, &line, &e), -1);
+	assert_int_equal(read_file("/nowhere/plan", &o, &count, &line, &e), -1);
 	assert_int_equal(line, 0);
 	assert_int_equal(errno, ENOENT);
-	assert_int_equal(plan_read("/", &o, &count, &line, &e), -1);
+	assert_int_equal(read_file("/", &o, &count, &line, &e), -1);
 	assert_int_equal(line, 0);
 	assert_int_equal(errno, EISDIR);
 }
@@ -96,7 +115,7 @@ static void a_file_has_bounds(void **unused)
 		memcpy(text + at, order, EACH);
 	assert_int_equal(read_text(text, ALL, &o, &count, &line, &e), -1);
 	assert_int_equal(line, FAULT_ORDERS_MAX + 1);
-	assert_string_equal(e.why, "more than 65536 orders");
+	assert_string_equal(e.why, "more than 65536 faults");
 	assert_int_equal(read_text(text, ALL - EACH, &o, &count, &line, &e), 0);
 	assert_int_equal(count, FAULT_ORDERS_MAX);
 	free(o);

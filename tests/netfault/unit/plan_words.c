@@ -119,8 +119,8 @@ static void a_wrong_setting_changes_nothing_and_says_what_would_be_right(void **
 		if (!set(&s, t[i].name, t[i].value, &e))
 			fail_msg("taken: %s %s", t[i].name, t[i].value);
 		assert_memory_equal(&s, &none, sizeof(s));
-		snprintf(start, sizeof(start), "%s '%.40s': must be ", t[i].name, t[i].value);
-		if (strncmp(e.why, start, strlen(start)) != 0)
+		snprintf(start, sizeof(start), "%s '%.40s': ", t[i].name, t[i].value);
+		if (strncmp(e.why, start, strlen(start)) != 0 || !strstr(e.why, " must "))
 			fail_msg("%s %s: %s", t[i].name, t[i].value, e.why);
 		assert_true(strlen(e.why) + 1 < sizeof(e.why));
 	}
@@ -133,9 +133,9 @@ static void an_unknown_setting_is_named_with_the_near_miss(void **unused)
 
 	(void)unused;
 	assert_int_equal(set(&s, "los", "0.1", &e), -1);
-	assert_string_equal(e.why, "'los' is no setting: did you mean 'loss'?");
+	assert_string_equal(e.why, "'los' is not a setting: did you mean 'loss'?");
 	assert_int_equal(set(&s, "jitter", "0.1", &e), -1);
-	assert_string_equal(e.why, "'jitter' is no setting of a link; there are loss, delay, duplicate, reorder, corrupt, truncate, "
+	assert_string_equal(e.why, "'jitter' is not a setting of a link; there are loss, delay, duplicate, reorder, corrupt, truncate, "
 				    "rate, chunk, close, reset, limit, share");
 }
 
@@ -193,9 +193,9 @@ static void a_wrong_option_of_a_link_is_named(void **unused)
 		{ "n1>n2:,loss=1", "'': must be a setting and its value, as loss=0.3" },
 		{ "n1:loss=1", "link 'n1': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
 		{ ":loss=1", "link '': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
-		{ "n1>n2:loss=2", "loss '2': must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3" },
+		{ "n1>n2:loss=2", "loss '2': a probability must be at most 1, or 100%" },
 		{ "n1>n2:loss=1,", "loss '1,': must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3" },
-		{ "n1>n2:lose=1", "'lose' is no setting: did you mean 'loss'?" },
+		{ "n1>n2:lose=1", "'lose' is not a setting: did you mean 'loss'?" },
 		{ "n1>n\xff:loss=1", "link 'n1>n\xff': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
 	};
 
@@ -281,10 +281,10 @@ static void wrong_words_are_named(void **unused)
 		{ "crash for 2s", "crash: which node?" },
 		{ "crash n1 for", "crash: 'for' how long?" },
 		{ "crash n1 for 2", "for '2': must be a time, as 500ms or 2s" },
-		{ "crash n1 for 0s", "for '0s': must be a time, as 500ms or 2s" },
-		{ "crash n1,", "'' is no name of a node" },
-		{ "crash n1|n2", "'n1|n2' is no name of a node" },
-		{ "crash net", "'net' is no name of a node" },
+		{ "crash n1 for 0s", "for '0s': must be longer than 0s" },
+		{ "crash n1,", "'' is not a valid node name" },
+		{ "crash n1|n2", "'n1|n2' is not a valid node name" },
+		{ "crash net", "'net' is not a valid node name" },
 		{ "restart n1 for 2s", "restart does not last: it takes no 'for'" },
 		{ "heal for 2s", "heal does not last: it takes no 'for'" },
 		{ "partition", "partition: which groups, or which shape?" },
@@ -293,13 +293,13 @@ static void wrong_words_are_named(void **unused)
 		{ "partition n1 |", "'n1 |': a group is empty" },
 		{ "partition | n1", "'| n1': a group is empty" },
 		{ "partition n1 | | n2", "'n1 | | n2': a group is empty" },
-		{ "partition n1 n$", "'n$' is no name of a node" },
+		{ "partition n1 n$", "'n$' is not a valid node name" },
 		{ "partition halfs", "shape 'halfs' is unknown: did you mean 'halves'?" },
 		{ "link", "link: must be a link and settings, as 'n1>n2' loss=0.3 delay=50ms" },
 		{ "link n1>n2", "link: must be a link and settings, as 'n1>n2' loss=0.3 delay=50ms" },
 		{ "link n1 loss=1", "link 'n1': must be FROM>TO or A<>B, as n1>n2 or client<>n*" },
 		{ "link n1>n2 loss", "'loss': must be a setting and its value, as loss=0.3" },
-		{ "link n1>n2 lss=1", "'lss' is no setting: did you mean 'loss'?" },
+		{ "link n1>n2 lss=1", "'lss' is not a setting: did you mean 'loss'?" },
 		{ "heal n1", "heal 'n1': must be the number of a fault, or nothing" },
 		{ "heal 0", "heal '0': must be the number of a fault, or nothing" },
 		{ "heal -1", "heal '-1': must be the number of a fault, or nothing" },
@@ -310,7 +310,7 @@ static void wrong_words_are_named(void **unused)
 		{ "skew n1", "a skew needs offset or drift, as offset=50ms drift=1.01" },
 		{ "skew offset=1s", "skew: which node?" },
 		{ "skew n1 ofset=1s", "'ofset=1s': must be offset=50ms, offset=-50ms or drift=1.01" },
-		{ "skew n1 drift=0", "'drift=0': must be offset=50ms, offset=-50ms or drift=1.01" },
+		{ "skew n1 drift=0", "'drift=0': a drift must be above 0 and at most 1000" },
 		{ "calm n1", "calm takes no 'n1'" },
 		{ "links", "type 'links' is unknown: did you mean 'link'?" },
 	};
@@ -344,9 +344,9 @@ static void a_nemesis_is_words(void **unused)
 	assert_int_equal(plan_nemesis("all", &bits, &e), 0);
 	assert_int_equal(bits, FAULT_NEMESIS_ALL);
 	assert_int_equal(plan_nemesis("crash,parition", &bits, &e), -1);
-	assert_string_equal(e.why, "'parition' is no fault: did you mean 'partition'?");
+	assert_string_equal(e.why, "'parition' is not a fault: did you mean 'partition'?");
 	assert_int_equal(plan_nemesis("crash,", &bits, &e), -1);
-	assert_string_equal(e.why, "'' is no fault: must be partition, isolate, one-way, crash, crash-all, kill, pause, skew, "
+	assert_string_equal(e.why, "'' is not a fault: must be partition, isolate, one-way, crash, crash-all, kill, pause, skew, "
 				   "loss, slow, links, disk or all");
 	assert_int_equal(plan_nemesis("", &bits, &e), -1);
 }

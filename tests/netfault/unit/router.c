@@ -239,7 +239,7 @@ static void only_an_error_in_reply_to_init_is_reported(void **state)
 {
 	static const struct { const char *body, *why; } cases[] = {
 		{ "\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no \\u00e9\"", "error: no \xc3\xa9" },
-		{ "\"type\":\"error\",\"in_reply_to\":1", "error: it does not say which" },
+		{ "\"type\":\"error\",\"in_reply_to\":1", "error: no reason given" },
 		{ "\"type\":\"error\",\"in_reply_to\":2,\"text\":\"x\"", NULL },
 		{ "\"type\":\"error\",\"text\":\"x\"", NULL },
 		{ "\"type\":\"init_ok\",\"in_reply_to\":1", NULL },

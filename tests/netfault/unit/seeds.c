@@ -88,8 +88,8 @@ static void the_reason_is_the_recorded_failure_after_the_line_before_it(void **s
 		      "n2: two leaders in term 3; node 'n2' ended with status 1");
 	assert_reason(FAILURE_JUDGE, "netfault: node 'n1' was killed by signal 9\nlincheck: line 7: no\n",
 		      "the judge ended with status 1", "", "lincheck: line 7: no; the judge ended with status 1");
-	assert_reason(FAILURE_WARNING, "netfault: seed 7\n", "client 'c1' waits for what will not come", "",
-		      "client 'c1' waits for what will not come");
+	assert_reason(FAILURE_WARNING, "netfault: seed 7\n", "client 'c1' is blocked, and no message or timer is pending", "",
+		      "client 'c1' is blocked, and no message or timer is pending");
 	assert_reason(FAILURE_NONE, "n1: hello\nnetfault: no memory\n", "", "", "no memory");
 	assert_reason(FAILURE_NONE, "torn", "", "", "torn");
 	assert_reason(FAILURE_NONE, "", "", "", "status 1");
