@@ -67,6 +67,33 @@ setup_file() {
 	END
 }
 
+@test "long patterns match long keys within the limit of steps, or get an error" {
+	scenario <<-'END'
+		empty_databases()
+		client = Client()
+		key = b'a' * 60000
+		client('SET', key, 1)
+		for pattern in '*' + 'a' * 30000 + 'b', '*' + 'a' * 30000 + 'b*', '*' + '?' * 30000 + 'b', '*' + '?' * 247 + 'b*':
+		    equal(client('KEYS', pattern), [])
+		equal(client('KEYS', '*a' * 30000), [key])
+		for pattern in '*' + '?' * 30000 + 'b*', '*[' + 'b' * 60000 + ']*':
+		    for command in ('KEYS', pattern), ('SCAN', 0, 'MATCH', pattern), ('CONFIG', 'GET', *[pattern] * 200):
+		        if command[0] != 'CONFIG' or '[' in pattern:
+		            equal('too many steps' in str(client(*command)), True)
+		equal(client('DBSIZE'), 1)
+	END
+}
+
+@test "a costly pattern that ends its pages early still finds every key" {
+	scenario <<-'END'
+		empty_databases()
+		client = Client()
+		keys = [b'%030dx' % i for i in range(40)]
+		client('MSET', *(word for key in keys for word in (key, 1)))
+		equal(sorted(client('KEYS', '*[' + 'x' * 30000 + ']*')), keys)
+	END
+}
+
 @test "listings cover many pages, and SCAN returns each remaining key once while others are deleted" {
 	scenario <<-'END'
 		empty_databases()

@@ -59,10 +59,10 @@ struct parameter {
 };
 
 /* `patterns` has the arguments in lower case, one after the other. */
-static bool is_requested(const struct call *c, const char *patterns, const char *name)
+static bool is_requested(const struct call *c, const char *patterns, const char *name, int64_t *steps_left)
 {
-	for (size_t i = 2; i < c->argc; patterns += c->argv[i++].len)
-		if (pattern_matches((struct wire_text){ patterns, c->argv[i].len }, wire_text_of(name)))
+	for (size_t i = 2; i < c->argc && *steps_left >= 0; patterns += c->argv[i++].len)
+		if (pattern_match((struct wire_text){ patterns, c->argv[i].len }, wire_text_of(name), steps_left) == PATTERN_MATCHES)
 			return true;
 	return false;
 }
@@ -92,6 +92,7 @@ void redis_config_get(struct call *c)
 		{ "timeout", NULL, 0 },
 	};
 	struct buf patterns = { 0 }, pairs = { 0 };
+	int64_t steps_left = REDIS_CONFIG_MATCH_STEPS_MAX;
 	size_t count = 0;
 
 	for (size_t i = 2; i < c->argc; i++)
@@ -99,13 +100,17 @@ void redis_config_get(struct call *c)
 			buf_putc(&patterns, (char)tolower((unsigned char)c->argv[i].p[k]));
 	buf_putc(&patterns, '\0');
 	for (size_t i = 0; i < sizeof(parameters) / sizeof(*parameters); i++) {
-		if (!is_requested(c, patterns.at, parameters[i].name))
+		if (!is_requested(c, patterns.at, parameters[i].name, &steps_left))
 			continue;
 		put_parameter(&pairs, &parameters[i]);
 		count++;
 	}
-	resp_put_map(c->out, c->state->protocol, count);
-	buf_add(c->out, pairs.at, pairs.len);
+	if (steps_left < 0) {
+		resp_put_error(c->out, "ERR " PATTERN_TOO_COSTLY_TEXT);
+	} else {
+		resp_put_map(c->out, c->state->protocol, count);
+		buf_add(c->out, pairs.at, pairs.len);
+	}
 	buf_release(&patterns);
 	buf_release(&pairs);
 }

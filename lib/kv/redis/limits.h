@@ -21,6 +21,8 @@ enum {
 	REDIS_REPLY_BYTES_MAX = 64 << 20,       /* also of the values that one command reads */
 	REDIS_MULTI_BYTES_MAX = 16 << 20,
 	REDIS_NAME_BYTES_MAX = 255,             /* of CLIENT SETNAME */
+	REDIS_KEY_MATCH_STEPS_MAX = 1 << 24,    /* of a pattern against one key */
+	REDIS_CONFIG_MATCH_STEPS_MAX = 1 << 20, /* of all patterns of a CONFIG GET */
 	REDIS_DATABASES = 16,
 	REDIS_SCRIPT_MS_MAX = 1000,             /* of CPU time */
 	REDIS_SCRIPT_MEMORY_BYTES_MAX = 64 << 20,       /* of Lua; also of the values that a script writes */

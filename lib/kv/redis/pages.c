@@ -4,7 +4,11 @@
 #include "lib/base/json/text.h"
 #include "lib/base/value.h"
 #include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/limits.h"
 #include "lib/kv/redis/pattern.h"
+
+/* A page ends early after this many steps of matching, so that other commands can run. */
+enum { PAGE_STEPS = 1 << 22 };
 
 enum { PREFIX_BYTES_MAX = 1024 };       /* a longer prefix narrows nothing, and might exceed the limit of keys */
 
@@ -126,17 +130,25 @@ static enum backend_outcome request_page(const struct pages *p, struct backend *
 	return backend_query(b);
 }
 
-static void examine(struct pages *p, struct wire_value key, const struct wire_value *value, pages_visit *visit, void *visitor)
+/* Adds the steps of the match to *steps.  Returns false if the pattern is too costly for this key. */
+static bool examine(struct pages *p, const struct wire_value item[2], int64_t *steps, pages_visit *visit, void *visitor)
 {
-	const struct key_range *range = range_from(p, key.json);
+	const struct key_range *range = range_from(p, item[0].json);
+	int64_t steps_left = REDIS_KEY_MATCH_STEPS_MAX;
+	enum pattern_result result;
 
 	p->ended = !range;
-	if (!range || compare_with_range(key.json, range))
-		return;
+	if (!range || compare_with_range(item[0].json, range))
+		return true;
 	p->examined++;
 	p->key.len = 0;
-	if (encoding_decode_key(&p->key, p->database, key) && pattern_matches(text_of(&p->pattern), text_of(&p->key)))
-		visit(visitor, text_of(&p->key), key.json, value);
+	if (!encoding_decode_key(&p->key, p->database, item[0]))
+		return true;
+	result = pattern_match(text_of(&p->pattern), text_of(&p->key), &steps_left);
+	*steps += REDIS_KEY_MATCH_STEPS_MAX - steps_left;
+	if (result == PATTERN_MATCHES)
+		visit(visitor, text_of(&p->key), item[0].json, &item[1]);
+	return result != PATTERN_TOO_COSTLY;
 }
 
 enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit, pages_visit *visit, void *visitor)
@@ -145,6 +157,7 @@ enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit
 	struct wire_value item, more, key = { .kind = WIRE_ABSENT };
 	enum backend_outcome outcome;
 	struct wire_walk walk;
+	int64_t steps = 0;
 
 	p->ended = !range;
 	if (p->ended)
@@ -154,16 +167,17 @@ enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit
 		return outcome;
 	if (!wire_walk_init(&walk, client_field(b->reply, "items").json))
 		return backend_malformed(b);
-	while (!p->ended && wire_walk_next(&walk, &item)) {
+	while (!p->ended && steps < PAGE_STEPS && wire_walk_next(&walk, &item)) {
 		struct wire_value part[2];
 
 		if (value_elements(item, part, 2) != 2)
 			return backend_malformed(b);
 		key = part[0];
-		examine(p, key, &part[1], visit, visitor);
+		if (!examine(p, part, &steps, visit, visitor))
+			return backend_fail(b, BACKEND_REJECTED, PATTERN_TOO_COSTLY_TEXT);
 	}
 	more = client_field(b->reply, "more");
-	p->ended |= !wire_true(&more) || !key.kind;
+	p->ended |= (!wire_true(&more) && steps < PAGE_STEPS) || !key.kind;
 	p->after.len = 0;
 	buf_add(&p->after, key.json.p, key.json.len);
 	return BACKEND_OK;

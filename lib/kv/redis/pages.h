@@ -31,7 +31,7 @@ typedef void pages_visit(void *visitor, struct wire_text key, struct wire_text j
 void pages_init(struct pages *, unsigned database, struct wire_text pattern);
 void pages_release(struct pages *);
 
-/* Examines at most `limit` further keys. */
+/* Examines at most `limit` further keys, and fewer if the pattern is costly. */
 enum backend_outcome pages_next(struct pages *, struct backend *, size_t limit, pages_visit *, void *visitor);
 
 #endif

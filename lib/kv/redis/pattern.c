@@ -1,6 +1,8 @@
 /* pattern: see pattern.h */
 #include "lib/kv/redis/pattern.h"
 
+#include <string.h>
+
 struct reader {
 	const unsigned char *at, *end;
 };
@@ -48,28 +50,76 @@ static bool element_matches(struct reader *pattern, unsigned char c)
 	return *pattern->at++ == '?' || class_matches(pattern, c);
 }
 
-/* After a mismatch, it is enough to let the last star match one more byte. */
-bool pattern_matches(struct wire_text pattern_text, struct wire_text subject)
+/* The elements between two stars, or between a star and an end of the pattern. */
+struct segment {
+	struct reader start;
+	size_t elements;
+	bool plain;                     /* the elements are bytes without escapes */
+};
+
+/* Stops early if the segment has more than `most` elements. */
+static struct segment read_segment(struct reader *pattern, size_t most)
+{
+	struct segment s = { .start = *pattern, .plain = true };
+
+	for (; pattern->at < pattern->end && *pattern->at != '*' && s.elements <= most; s.elements++) {
+		s.plain &= *pattern->at != '?' && *pattern->at != '[' && *pattern->at != '\\';
+		(void)element_matches(pattern, 0);
+	}
+	return s;
+}
+
+static bool segment_matches(const struct segment *s, const unsigned char *text, int64_t *steps_left)
+{
+	struct reader pattern = s->start;
+	size_t i = 0;
+
+	while (i < s->elements && element_matches(&pattern, text[i]))
+		i++;
+	*steps_left -= pattern.at - s->start.at;
+	return i == s->elements;
+}
+
+/* Returns the first match, or NULL if there is none or the steps have run out. */
+static const unsigned char *find_segment(const struct segment *s, struct reader text, int64_t *steps_left)
+{
+	if (s->plain) {
+		const unsigned char *found = memmem(text.at, (size_t)(text.end - text.at), s->start.at, s->elements);
+
+		*steps_left -= (found ? found : text.end) - text.at;
+		return found;
+	}
+	for (; (size_t)(text.end - text.at) >= s->elements && *steps_left >= 0; text.at++)
+		if (segment_matches(s, text.at, steps_left))
+			return text.at;
+	return NULL;
+}
+
+/* The first and the last segment have fixed positions.  For each other segment, the first match is as good as any. */
+enum pattern_result pattern_match(struct wire_text pattern_text, struct wire_text subject, int64_t *steps_left)
 {
 	struct reader pattern = reader_of(pattern_text), text = reader_of(subject);
-	const unsigned char *after_star = NULL, *star_end = NULL;
 
-	while (text.at < text.end) {
-		if (pattern.at < pattern.end && *pattern.at == '*') {
-			after_star = ++pattern.at;
-			star_end = text.at;
-		} else if (pattern.at < pattern.end && element_matches(&pattern, *text.at)) {
-			text.at++;
-		} else if (after_star) {
-			pattern.at = after_star;
-			text.at = ++star_end;
-		} else {
-			return false;
-		}
+	for (bool first = true; *steps_left >= 0; first = false, pattern.at++) {
+		const size_t rest = (size_t)(text.end - text.at);
+		const struct segment s = read_segment(&pattern, rest);
+		const bool last = pattern.at == pattern.end;
+		const unsigned char *at;
+
+		*steps_left -= pattern.at - s.start.at + 1;
+		if (s.elements > rest || (first && last && s.elements < rest))
+			return PATTERN_DIFFERS;
+		if (last)
+			return segment_matches(&s, text.end - s.elements, steps_left) ? PATTERN_MATCHES : PATTERN_DIFFERS;
+		if (first)
+			at = segment_matches(&s, text.at, steps_left) ? text.at : NULL;
+		else
+			at = find_segment(&s, text, steps_left);
+		if (!at)
+			return *steps_left < 0 ? PATTERN_TOO_COSTLY : PATTERN_DIFFERS;
+		text.at = at + s.elements;
 	}
-	while (pattern.at < pattern.end && *pattern.at == '*')
-		pattern.at++;
-	return pattern.at == pattern.end;
+	return PATTERN_TOO_COSTLY;
 }
 
 void pattern_put_prefix(struct buf *prefix, struct wire_text pattern_text)

@@ -5,8 +5,12 @@
 #include "lib/base/buf.h"
 #include "lib/base/json/value.h"
 
-/* The time is at most proportional to the product of the lengths. */
-bool pattern_matches(struct wire_text pattern, struct wire_text text);
+enum pattern_result { PATTERN_DIFFERS, PATTERN_MATCHES, PATTERN_TOO_COSTLY };
+
+/* Subtracts its steps from *steps_left, and gives up when that is negative.  A step reads one byte of the pattern or text. */
+enum pattern_result pattern_match(struct wire_text pattern, struct wire_text text, int64_t *steps_left);
+
+#define PATTERN_TOO_COSTLY_TEXT "the pattern needs too many steps to match: use a shorter pattern"
 
 /* Appends the bytes with which every match starts. */
 void pattern_put_prefix(struct buf *, struct wire_text pattern);
