@@ -89,6 +89,35 @@ same() {
 	assert_equal "$(grep -c '^processor' <<<"$output")" 1
 }
 
+@test "the values in /proc are possible on Linux, and agree with each other" {
+	cat >../values.py <<-'PY'
+		import ctypes, os, struct
+		def rows(path):
+		    return [line.split() for line in open(path)]
+		m = {row[0][:-1]: int(row[1]) for row in rows('/proc/meminfo')}
+		vm = {row[0]: int(row[1]) for row in rows('/proc/vmstat')}
+		for name in 'Hugepagesize CommitLimit Committed_AS VmallocTotal Slab KernelStack PageTables AnonPages Mapped'.split():
+		    assert m.get(name, 1) > 0, name
+		assert m['MemTotal'] == sum(m[name] for name in 'MemFree Active Inactive Slab KernelStack PageTables'.split())
+		assert m['Active'] == m['Active(anon)'] + m['Active(file)'] and m['Slab'] == m['SReclaimable'] + m['SUnreclaim']
+		assert sum(kib for name, kib in m.items() if name.startswith('DirectMap')) in (0, m['MemTotal'])
+		assert vm['nr_free_pages'] * os.sysconf('SC_PAGESIZE') == m['MemFree'] * 1024 and vm['nr_dirty_threshold'] > 0
+		assert os.sysconf('SC_NPROCESSORS_ONLN') == 1 and open('/sys/devices/system/cpu/online').read() == '0\n'
+		assert all(row[-1] == '1' for row in rows('/proc/cpuinfo') if row[:1] == ['siblings'] or row[:2] == ['cpu', 'cores'])
+		assert rows('/proc/interrupts')[:1] in ([], [['CPU0']])
+		disks = [tuple(row[:2]) for row in rows('/proc/diskstats')]
+		assert len(set(disks)) == len(disks) and ('0', '0') not in disks
+		stat = {row[0]: int(row[1]) for row in rows('/proc/stat')}
+		threads = int(rows('/proc/loadavg')[0][3].split('/')[1])
+		assert stat['processes'] >= threads > 1 and stat['ctxt'] > 0
+		info = ctypes.create_string_buffer(128)
+		ctypes.CDLL(None).sysinfo(info)
+		assert struct.unpack_from('10qH', info)[-1] == threads
+		assert all(int(row[1]) > 0 for row in rows('/proc/self/status') if row[0] == 'VmPTE:')
+	PY
+	run -0 simtime -- sh -c 'sleep 9 & python3 ../values.py'
+}
+
 # shellcheck disable=SC2016 # the inner shells expand these
 @test "/proc lists processes in the order of their creation when the real ids wrap around" {
 	local wrap='echo $(($(cat /proc/sys/kernel/pid_max) - 10)) >/proc/sys/kernel/ns_last_pid && exec "$@"'

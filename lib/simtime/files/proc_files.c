@@ -5,15 +5,16 @@
  * A text is generated again for each read, and the kernel keeps the file offset.
  */
 #include "lib/simtime/files/opened.h"
+#include "lib/simtime/files/proc_machine.h"
 #include "lib/simtime/files/special.h"
 #include "lib/simtime/kit/config.h"
+#include "lib/simtime/kit/procfs.h"
 #include "lib/simtime/kit/rng.h"
 #include "lib/simtime/process/process.h"
 #include "lib/simtime/time/time.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -38,49 +39,28 @@ static void write_uptime(struct text *x)
 
 static void write_loadavg(struct text *x)
 {
-	int threads = 0, last = 0;
+	int last = 0;
 
-	for (const struct thread *t = tasks.threads; t; t = t->next, threads++)
+	for (const struct thread *t = tasks.threads; t; t = t->next)
 		last = MAX(last, t->id);
-	buf_printf(&x->out, "0.00 0.00 0.00 1/%d %d\n", threads, last);
+	buf_printf(&x->out, "0.00 0.00 0.00 1/%d %d\n", tasks_count_threads(), last);
 }
 
+/* Each thread that was created counts as one fork and one context switch. */
 static void write_machine(struct text *x)
 {
 	uint64_t idle = (BOOT_NS + sched.now_ns) / (SECOND_NS / 100);
 
 	for (int i = 0; i < 2; i++)
 		buf_printf(&x->out, "cpu%s 0 0 0 %" PRIu64 " 0 0 0 0 0 0\n", i ? "0" : " ", idle);
-	buf_printf(&x->out, "intr 0\nctxt 0\nbtime %" PRIu64 "\nprocesses 1\nprocs_running 1\nprocs_blocked 0\n"
-		   "softirq 0 0 0 0 0 0 0 0 0 0 0\n", (later(clock_base(CLOCK_REALTIME), BOOT_NS) - BOOT_NS) / SECOND_NS);
+	buf_printf(&x->out, "intr 0\nctxt %" PRIu64 "\nbtime %" PRIu64 "\nprocesses %" PRIu64 "\nprocs_running 1\n"
+		   "procs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0\n", tasks.threads_created,
+		   (later(clock_base(CLOCK_REALTIME), BOOT_NS) - BOOT_NS) / SECOND_NS, tasks.threads_created);
 }
 
-/* Keeps the kernel's list of fields.  All but the total and the free memory are 0. */
-static void write_memory(struct text *x)
+static void write_online(struct text *x)
 {
-	for (char *line = strtok(x->real, "\n"); line; line = strtok(NULL, "\n")) {
-		int key = (int)strcspn(line, ":") + 1;
-		uint64_t kb = 0;
-
-		if (!strncmp(line, "MemTotal", 8))
-			kb = MEMORY_BYTES / 1024;
-		else if (!strncmp(line, "MemFree", 7) || !strncmp(line, "MemAvailable", 12))
-			kb = MEMORY_BYTES / 2 / 1024;
-		buf_printf(&x->out, "%.*s%*" PRIu64 "%s\n", key, line, 24 - key, kb, strstr(line, " kB") ? " kB" : "");
-	}
-}
-
-/* Shows only the first processor, with a constant speed. */
-static void write_processor(struct text *x)
-{
-	char *end = strstr(x->real, "\n\n"), *speed = strstr(x->real, "cpu MHz");
-
-	if (end)
-		end[2] = '\0';
-	for (; speed && *speed != '\n'; speed++)
-		if (isdigit((unsigned char)*speed))
-			*speed = '1';
-	buf_puts(&x->out, x->real);
+	buf_puts(&x->out, "0\n");
 }
 
 static void write_uuid(struct buf *out, uint64_t a, uint64_t b)
@@ -123,7 +103,7 @@ static uint64_t data_pages(const struct text *x)
 
 	procfs_read(text, sizeof(text), PROCFS_PATH(PROC "%d/statm", x->pid));
 	sscanf(text, "%*u %*u %*u %*u %*u %llu", &pages);
-	return pages;
+	return MIN(pages, ANONYMOUS_BYTES / (uint64_t)sysconf(_SC_PAGESIZE));
 }
 
 /* proc(5) counts the fields from 1. */
@@ -167,7 +147,7 @@ static void write_pages(struct text *x)
 	unsigned long long size = 0, text = 0, data = 0;
 
 	sscanf(x->real, "%llu %*u %*u %llu %*u %llu", &size, &text, &data);
-	buf_printf(&x->out, "%llu %llu 0 %llu 0 %llu 0\n", size, data, text, data);
+	buf_printf(&x->out, "%llu %" PRIu64 " 0 %llu 0 %llu 0\n", size, data_pages(x), text, data);
 }
 
 static bool is_one_of(const char *line, const char *const keys[])
@@ -184,7 +164,7 @@ static void write_status(struct text *x)
 {
 	static const char *const ids[] = { "Tgid", "Pid", "PPid", "NStgid", "NSpid", "NSpgid", "NSsid", NULL };
 	static const char *const memory[] = { "VmHWM", "VmRSS", "RssAnon", NULL };
-	static const char *const none[] = { "RssFile", "RssShmem", "VmPTE", "VmSwap", NULL };
+	static const char *const none[] = { "RssFile", "RssShmem", "VmSwap", NULL };
 	static const char *const zero[] = {
 		"TracerPid", "Ngid", "Cpus_allowed_list", "voluntary_ctxt_switches", "nonvoluntary_ctxt_switches", NULL,
 	};
@@ -201,6 +181,8 @@ static void write_status(struct text *x)
 			buf_printf(&x->out, "\t%8" PRIu64 " kB", data_pages(x) * (uint64_t)sysconf(_SC_PAGESIZE) / 1024);
 		else if (is_one_of(line, none))
 			buf_printf(&x->out, "\t%8d kB", 0);
+		else if (!strncmp(line, "VmPTE", 5))
+			buf_printf(&x->out, "\t%8d kB", 64);
 		else if (is_one_of(line, zero))
 			buf_puts(&x->out, "\t0");
 		else if (!strncmp(line, "State", 5))
@@ -244,14 +226,22 @@ static void write_maps(struct text *x)
 	}
 }
 
-static const struct { const char *name; bool of_process; void (*write)(struct text *); } texts[] = {
-	{ "uptime", false, write_uptime }, { "loadavg", false, write_loadavg }, { "stat", false, write_machine },
-	{ "meminfo", false, write_memory }, { "cpuinfo", false, write_processor }, { "uuid", false, write_random },
-	{ "boot_id", false, write_boot }, { "stat", true, write_stat }, { "statm", true, write_pages },
-	{ "status", true, write_status }, { "maps", true, write_maps },
-	{ "io", true, write_counters }, { "schedstat", true, write_counters }, { "vmstat", false, write_counters },
-	{ "diskstats", false, write_counters }, { "interrupts", false, write_counters }, { "softirqs", false, write_counters },
-	{ "dev", true, write_counters }, { "snmp6", true, write_counters }, { "netstat", true, write_counters },
+static const struct {
+	const char *name;
+	bool of_process;
+	void (*write)(struct text *);
+	void (*convert)(struct buf *out, char *real);   /* if there is no `write` */
+} texts[] = {
+	{ "uptime", false, write_uptime, NULL }, { "loadavg", false, write_loadavg, NULL },
+	{ "stat", false, write_machine, NULL }, { "online", false, write_online, NULL },
+	{ "uuid", false, write_random, NULL }, { "boot_id", false, write_boot, NULL },
+	{ "softirqs", false, write_counters, NULL },
+	{ "meminfo", false, NULL, proc_machine_meminfo }, { "vmstat", false, NULL, proc_machine_vmstat },
+	{ "cpuinfo", false, NULL, proc_machine_cpuinfo }, { "interrupts", false, NULL, proc_machine_interrupts },
+	{ "diskstats", false, NULL, proc_machine_diskstats }, { "swaps", false, NULL, proc_machine_swaps },
+	{ "stat", true, write_stat, NULL }, { "statm", true, write_pages, NULL }, { "status", true, write_status, NULL },
+	{ "maps", true, write_maps, NULL }, { "io", true, write_counters, NULL }, { "schedstat", true, write_counters, NULL },
+	{ "dev", true, write_counters, NULL }, { "snmp6", true, write_counters, NULL }, { "netstat", true, write_counters, NULL },
 };
 
 /* Reads the kernel's text, and appends a NUL. */
@@ -316,7 +306,8 @@ void proc_file_read(struct thread *t)
 
 	if (!procfs_readlink(path, sizeof(path), PROCFS_PATH(PROC "%d/fd/%d", t->tid, (int)t->call.args[0])))
 		return;
-	seccomp_trap_lookups(t);
+	if (strcmp(path, PROCFS_CPUS_ONLINE) != 0)
+		seccomp_trap_lookups(t);
 	/* Each lookup of a file in /proc/net makes its open descriptors appear as "NAME (deleted)". */
 	path[strcspn(path, " ")] = '\0';
 	name = strrchr(path, '/') + 1;
@@ -328,7 +319,10 @@ void proc_file_read(struct thread *t)
 			continue;
 		read_real(path, &real);
 		x.real = real.at;
-		texts[i].write(&x);
+		if (texts[i].write)
+			texts[i].write(&x);
+		else
+			texts[i].convert(&x.out, real.at);
 		return_text(t, &x.out);
 		buf_release(&real);
 		buf_release(&x.out);

@@ -32,4 +32,7 @@ struct mapping {
 /* Finds the first mapping that ends after `at`.  Returns false if there is none. */
 bool mapping_after(int tid, uint64_t at, struct mapping *);
 
+/* The only file in /sys that is emulated like those in /proc.  sysconf counts the processors in it. */
+#define PROCFS_CPUS_ONLINE "/sys/devices/system/cpu/online"
+
 #endif

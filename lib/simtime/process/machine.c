@@ -83,6 +83,7 @@ void sys_sysinfo(struct thread *t)
 	info.uptime = (long)((BOOT_NS + sched.now_ns) / SECOND_NS);
 	info.totalram = MEMORY_BYTES;
 	info.freeram = MEMORY_BYTES / 2;
+	info.procs = (unsigned short)tasks_count_threads();
 	info.mem_unit = 1;
 	call_copy_out(t, t->call.args[0], &info, sizeof(info), 0);
 }

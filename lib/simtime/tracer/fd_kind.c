@@ -38,6 +38,15 @@ static enum fd_kind kind_of_device(dev_t device)
 	return KIND_FILE;
 }
 
+static bool is_cpus_online(const struct stat *st)
+{
+	static struct stat online;
+
+	if (!online.st_ino && stat(PROCFS_CPUS_ONLINE, &online))
+		return false;
+	return st->st_ino == online.st_ino && st->st_dev == online.st_dev;
+}
+
 static enum fd_kind kind_of(const struct thread *t, int fd, const struct stat *st)
 {
 	if (is_own_pipe(st, STDIN_FILENO))
@@ -53,7 +62,7 @@ static enum fd_kind kind_of(const struct thread *t, int fd, const struct stat *s
 		return KIND_OUTSIDE;
 	switch (st->st_mode & S_IFMT) {
 	case S_IFREG:
-		return procfs_has_device(st->st_dev) ? KIND_PROC : KIND_FILE;
+		return procfs_has_device(st->st_dev) || is_cpus_online(st) ? KIND_PROC : KIND_FILE;
 	case S_IFDIR:
 	case S_IFBLK:
 		return KIND_FILE;

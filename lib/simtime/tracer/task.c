@@ -15,6 +15,15 @@ static struct thread *removed;          /* until tasks_free_exited */
 
 /* --- The tables --- */
 
+int tasks_count_threads(void)
+{
+	int count = 0;
+
+	for (const struct thread *t = tasks.threads; t; t = t->next)
+		count++;
+	return count;
+}
+
 struct thread *thread_find(int tid)
 {
 	struct thread *t = tasks.threads;
@@ -37,6 +46,7 @@ struct thread *thread_add(int tid, struct process *p)
 		*end = t;
 	}
 	if (p) {
+		tasks.threads_created++;
 		t->process = p;
 		t->wait.kind = WAIT_NONE;
 	}

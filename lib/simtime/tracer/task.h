@@ -26,7 +26,7 @@ enum fd_kind {
 	KIND_STDOUT,                    /* to netfault */
 	KIND_INPUT,                     /* stdin without netfault: input.c fills it */
 	KIND_OUTSIDE,                   /* the other end is outside the run */
-	KIND_PROC,                      /* a file in /proc */
+	KIND_PROC,                      /* a file in /proc, or PROCFS_CPUS_ONLINE */
 	KIND_STDERR,                    /* read by netfault, so a full pipe is no reason to wait in virtual time */
 	KIND_INET,                      /* an emulated TCP or UDP socket */
 	/* These occur only in the cache.  They are KIND_INET, with calls that take the fast path. */
@@ -161,10 +161,12 @@ struct tasks {
 	struct process *processes;
 	struct process *root;           /* the run ends when it exits */
 	int root_status;
+	uint64_t threads_created;
 };
 
 extern struct tasks tasks __asm__("simtime_tasks");
 
+int tasks_count_threads(void);
 struct thread *thread_find(int tid);
 /* Returns the thread, which is created if needed.  It is not runnable until it has a process. */
 struct thread *thread_add(int tid, struct process *);
