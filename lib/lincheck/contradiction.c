@@ -6,6 +6,7 @@
 
 #include "lib/base/svg.h"
 #include "lib/lincheck/contradiction_route.h"
+#include "lib/lincheck/shorten.h"
 
 enum {
 	MARGIN = 24, TITLE_SIZE = 18, TEXT_SIZE = 13, NOTE_SIZE = 11, WIDTH_MIN = 720, SENTENCE_LINE = 19, NOTE_LINE = 16, COLOURS = 6,
@@ -105,6 +106,22 @@ static unsigned put_sentence(FILE *out, const char *s, double x, double y, doubl
 	return lines;
 }
 
+/* Writes text of at most that width.  Lists lose whole elements first, so that no element is cut. */
+static void put_within(FILE *out, const char *text, size_t len, unsigned width)
+{
+	struct buf fitted = { 0 };
+
+	(void)buf_room(&fitted, 1);
+	buf_add(&fitted, text, len);
+	for (size_t room = len; room && svg_width(fitted.at, fitted.len) > width; ) {
+		room = room * 7 / 8;
+		fitted.len = 0;
+		shorten_lists(&fitted, (struct wire_text){ text, len }, room);
+	}
+	svg_text_within(out, fitted.at, fitted.len, width, 0);
+	buf_release(&fitted);
+}
+
 /* --- Bars --- */
 
 static double row_y(const struct sheet_of *s, uint32_t row)
@@ -156,7 +173,7 @@ static void put_words(const struct sheet_of *s, const struct contradiction_bar *
 		if (++n == lines && *end)
 			fputs("...", s->out);
 		else
-			svg_text_within(s->out, line, len, (unsigned)fmax(300, (x1 - x0 - BAR_PAD) * 100 / WORD_SIZE), 0);
+			put_within(s->out, line, len, (unsigned)fmax(300, (x1 - x0 - BAR_PAD) * 100 / WORD_SIZE));
 		fputs("</text>", s->out);
 	}
 }
@@ -193,7 +210,7 @@ static void put_rows(const struct sheet_of *s)
 			svg_num(s->left + s->layout.width + 8).s);
 		fprintf(s->out, "<text class='name' x='%s' y='%s' font-size='%d' text-anchor='end'>client ", svg_num(s->left - 14).s,
 			svg_num(y + 4).s, NAME_SIZE);
-		svg_text_within(s->out, name, strlen(name), 900, 0);
+		put_within(s->out, name, strlen(name), 900);
 		fputs("</text>\n", s->out);
 	}
 }
@@ -228,7 +245,7 @@ static void put_name(const struct sheet_of *s, const struct route *r, const char
 {
 	fprintf(s->out, "<text class='edgename' x='%s' y='%s' font-size='%d' text-anchor='middle'>",
 		svg_num(s->left + (r->name.x0 + r->name.x1) / 2).s, svg_num(s->top + r->name.y1 - 2).s, NAME_SIZE);
-	svg_text_within(s->out, name, strlen(name), NAME_WIDTH_MAX * 100 / NAME_SIZE, 0);
+	put_within(s->out, name, strlen(name), NAME_WIDTH_MAX * 100 / NAME_SIZE);
 	fputs("</text>\n", s->out);
 }
 

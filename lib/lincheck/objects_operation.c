@@ -22,6 +22,8 @@ static const struct phrase {
 	{ "release", "released the lock", NEITHER, "found the lock free" },
 	{ "expire", "saw the lease expire for token ", ASKED, NULL },
 	{ "append", "appended ", ASKED, NULL },
+	{ "put", "put ", ASKED, NULL },
+	{ "get", "got ", ANSWERED, "got null" },
 };
 
 /* Returns NULL if only a model program knows the f. */

@@ -1,32 +1,15 @@
 /* operation: see operation.h */
 #include "lib/lincheck/operation.h"
+#include "lib/lincheck/shorten.h"
 
 #include <string.h>
 
 /* --- Values --- */
 
-/* Is it a byte inside of a character? */
-static bool is_inside(char c)
-{
-	return ((unsigned char)c & 0xc0) == 0x80;
-}
-
 void operation_put_text(struct buf *b, const char *before, struct wire_text json)
 {
-	size_t front = OPERATION_VALUE_BYTES * 2 / 3, back = OPERATION_VALUE_BYTES / 3;
-
 	buf_puts(b, before);
-	if (json.len <= OPERATION_VALUE_BYTES) {
-		buf_add(b, json.p, json.len);
-		return;
-	}
-	while (is_inside(json.p[front]))
-		front--;
-	while (is_inside(json.p[json.len - back]))
-		back--;
-	buf_add(b, json.p, front);
-	buf_puts(b, "...");
-	buf_add(b, json.p + json.len - back, back);
+	shorten_value(b, json, OPERATION_VALUE_BYTES);
 }
 
 void operation_put_value(struct buf *b, const char *json)
@@ -143,7 +126,7 @@ static void put_list(struct buf *b, const struct history *h, const struct serial
 			buf_puts(b, "...");
 		else if (i)
 			buf_putc(b, ',');
-		operation_put_value(b, history_value(h, m->list[i]));
+		shorten_element(b, history_text(h, m->list[i]), OPERATION_VALUE_BYTES);
 	}
 	buf_putc(b, ']');
 }

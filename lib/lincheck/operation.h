@@ -37,7 +37,7 @@ const char *operation_client(const char *process);
 /* Appends 'read 1 from "x"', 'deleted "x"' or the like. */
 void operation_put_micro(struct buf *, const struct history *, enum serial_kind, uint32_t key, uint32_t value);
 
-/* JSON, cut in its middle where it is long. */
+/* Appends JSON, shortened as in shorten.h if it is long. */
 void operation_put_text(struct buf *, const char *before, struct wire_text json);
 void operation_put_value(struct buf *, const char *json);
 /* The key after `before`; nothing if it has no name. */

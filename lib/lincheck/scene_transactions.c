@@ -1,6 +1,7 @@
 /* Adds the cycle of dependencies to the diagram of a contradiction of transactions. */
 #include "lib/lincheck/scene.h"
 #include "lib/lincheck/why.h"
+#include "lib/lincheck/shorten.h"
 
 #include <string.h>
 
@@ -33,13 +34,18 @@ static void add_step(struct scene *s, uint32_t i)
 {
 	const struct serial_step *step = &s->c->step[i];
 	uint32_t from = bar_of(s, step->txn), to = bar_of(s, s->c->step[(i + 1) % s->c->steps].txn);
-	struct buf label = { 0 };
+	struct buf label = { 0 }, fitted = { 0 };
 
 	if (from == s->picture.bars || to == s->picture.bars || i == CONTRADICTION_BARS_MAX)
 		return;
 	put_label(&label, s->h, step);
-	snprintf(s->label[i], sizeof(s->label[i]), "%.*s", (int)label.len, label.at);
+	for (size_t room = OPERATION_VALUE_BYTES; room && (!fitted.len || fitted.len >= sizeof(s->label[i])); ) {
+		fitted.len = 0;
+		shorten_lists(&fitted, (struct wire_text){ label.at, label.len }, room /= 2);
+	}
+	snprintf(s->label[i], sizeof(s->label[i]), "%.*s", (int)fitted.len, fitted.at);
 	buf_release(&label);
+	buf_release(&fitted);
 	scene_add_arrow(s, from, to, s->label[i]);
 }
 
@@ -82,10 +88,12 @@ static void put_elements(struct buf *words, const struct scene *s, const struct 
 		bool shown = read->count <= WHOLE_LIST || i + LIST_END >= read->count ||
 			     is_involved(s, read->key, read->list[i]) || is_involved(s, read->key, read->list[i + 1]);
 
-		if (shown)
-			operation_put_text(words, skipped || !i ? "" : ",", history_text(s->h, read->list[i]));
-		else if (!skipped)
+		if (shown) {
+			buf_puts(words, skipped || !i ? "" : ",");
+			shorten_element(words, history_text(s->h, read->list[i]), OPERATION_VALUE_BYTES);
+		} else if (!skipped) {
 			buf_puts(words, "...");
+		}
 		skipped = !shown;
 	}
 }

@@ -128,3 +128,22 @@ lost() {
 	assert_equal "$(lincheck --json --level serializable history 2>/dev/null | jq -c '.contradictions[] | [.anomaly, .name]')" \
 		'["G2","write skew"]'
 }
+
+@test "verdicts and diagrams shorten a list only between whole elements" {
+	for format in '7%04g7' '"<%g,]>"' '[7%04g7,{"a":7%%7}]' "7$(printf %070d 0)%g7"; do
+		rm -f history
+		list=$(seq -s , -f "${format/\%\%/00}" 40)
+		did write 1
+		did read null "[$list]"
+		txn '[["r","x",null]]' "[[\"r\",\"x\",[[$list]]]]"
+		for lines in 1,4 5,6; do
+			sed -n ${lines}p history >part
+			run -1 lincheck --svg picture part
+			shown=$(sed 's/&quot;/"/g; s/&lt;/</g; s/&gt;/>/g' picture - <<<"$output" | grep -o 'read \[.*' | sed 's/<\/text.*//')
+			assert_regex "$shown" '\.\.\.'
+			refute_regex "$shown" '…|[^,[]\.\.\.|\.\.\.[^],]'
+			grep -o 'read \[[^ ]*' <<<"$shown" | grep -oE '[0-9]+' >numbers || true
+			assert_equal "$(grep -vxFf <(grep -oE '[0-9]+' <<<"$list") numbers)" ''
+		done
+	done
+}

@@ -273,6 +273,8 @@ static int refuse_function(struct history *h, const struct wire_value *f)
 		object = h->options.object_of(name);
 	if (object)
 		return history_refuse(h, "f is \"%s\", which is an operation of a %s: use --model", name, object);
+	if (wire_is(f, "append"))
+		return history_refuse(h, "f is \"append\", which is an operation of a log or a string: use --model");
 	return history_refuse(h, "f is %.*s, which is not read, write, cas, delete or txn: use --model",
 			      f->json.len < SHOWN_BYTES ? (int)f->json.len : SHOWN_BYTES, f->json.p);
 }

@@ -145,6 +145,7 @@ int sequence_read(struct named *, const struct history_call *, int kind);
 /* Guesses from the takes in which order elements were put, and which puts of unknown outcome happened; 0 or -2. */
 int sequence_end(struct named *, bool last_first);
 
-extern const struct named_model model_set, model_counter, model_queue, model_stack, model_lock, model_bank, model_log;
+extern const struct named_model model_set, model_counter, model_queue, model_stack, model_lock, model_bank, model_log,
+	model_string;
 
 #endif

@@ -4,7 +4,7 @@
 #include <string.h>
 
 static const struct named_model *const named_models[] = {
-	&model_set, &model_counter, &model_queue, &model_stack, &model_lock, &model_bank, &model_log,
+	&model_set, &model_counter, &model_queue, &model_stack, &model_lock, &model_bank, &model_log, &model_string,
 };
 enum { MODELS = sizeof(named_models) / sizeof(*named_models) };
 

@@ -47,7 +47,7 @@ struct model {
 	void (*release)(struct model_case *c);
 };
 
-/* set, counter, queue, stack, lock, bank, log; any other name is that of a program: model_program (program.c). */
+/* set, counter, queue, stack, lock, bank, log, string; any other name is that of a program: model_program (program.c). */
 const struct model *model_find(const char *name);
 extern const struct model model_program;
 

@@ -155,6 +155,30 @@ class Counter(Model):
         return [state + op.value] if op.f == "add" else [state] if op.result == state else []
 
 
+class String(Model):
+    start = "ab"
+
+    def state_of(self, value):
+        return value or ""
+
+    def perform(self, rng, op, state, past):
+        op.f = rng.choice(("get", "get", "append", "append", "put"))
+        if op.f == "get":
+            op.result = state
+            return state
+        op.value = op.result = rng.choice(("", "a", "b", "ab", '"'))
+        return self.step(state, op)[0]
+
+    def garble(self, rng, op):
+        if op.f == "get":
+            op.result = "".join(garbled(rng, op.result, rng.choice("ab")))
+
+    def step(self, state, op):
+        if op.f == "get":
+            return [state] if op.result == state else []
+        return [op.value if op.f == "put" else state + op.value]
+
+
 class Stack(Model):
     start = [1, 2]
     put, take = "push", "pop"
@@ -340,4 +364,4 @@ class Log(Model):
         return [(elements + (op.value,), position + 1)] if position >= free else []
 
 
-MODELS = (Register, Set, Counter, Queue, Stack, Lock, Bank, Log)
+MODELS = (Register, Set, Counter, String, Queue, Stack, Lock, Bank, Log)
