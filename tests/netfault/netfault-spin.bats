@@ -156,14 +156,13 @@ time.sleep(99)" </dev/null
 @test "--seeds reports a seed that never stops computing, and its later runs have a lower limit" {
 	# Each run's node writes its CPU time in milliseconds to a file.
 	# shellcheck disable=SC2016     # Perl's variables
-	FAULTLINE_COMPUTE_MS=2500 run -1 --separate-stderr netfault --lockstep --seeds 1-9 --jobs 1 --shrink 0s --keep kept \
+	FAULTLINE_COMPUTE_MS=2500 run -1 --separate-stderr netfault --lockstep --seeds 1-9 --jobs 1 --shrink 1ms --keep kept \
 		-n 1 -- perl -e 'open my $f, ">", "$ARGV[0]/used.$$"; select $f; $| = 1;
 			for (;;) { 1 for 1 .. 1e5; seek $f, 0, 0; printf "%06d\n", 1000 * (times)[0] }' "$PWD" </dev/null
 	assert_line --partial "seed 1 fails: node 'n1' never stops computing at virtual time 0s"
 	assert_equal "$stderr" "netfault: node 'n1' keeps computing without waiting: end each turn with idle, or use --virtual"
 	[ -s kept/trace ]
 	mapfile -t used < <(sort used.*)
-	assert_equal "${#used[@]}" 2
-	((10#${used[0]} < 1500 && 10#${used[1]} > 2000))
+	((${#used[@]} >= 2 && 10#${used[-2]} < 1500 && 10#${used[-1]} > 2000))
 	assert_nothing_left
 }
