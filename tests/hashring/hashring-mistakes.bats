@@ -113,7 +113,7 @@ is_silent() {
 }
 
 @test "the name of a client or framework as the algorithm points to the table of clients" {
-	for name in django Rails laravel franz-go libketama Cache::Memcached::Fast npm-hashring enyim; do
+	for name in django Rails laravel franz-go libketama Cache::Memcached::Fast npm-hashring enyim kafka-go; do
 		run -2 hashring -n a -a "$name"
 		assert_output --partial 'table of clients in hashring-layouts(7)'
 	done
