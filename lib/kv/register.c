@@ -30,6 +30,9 @@ static const struct wire_line *call_once(struct command *c, struct request *r)
 			die(EXIT_SYSTEM, "change '%s' may or may not have taken effect: %s", c->about, c->client.why);
 		if (may_have_run || link_is_gone(&c->client.link) || monotonic_ns() + PAUSE_NS >= deadline_ns)
 			command_no_answer(c, c->client.why);
+		/* Another address may lead to a healthier node. */
+		if (c->client.link.addresses > 1)
+			link_close(&c->client.link);
 		link_sleep_until(monotonic_ns() + PAUSE_NS);
 	}
 	buf_release(&r->members);
@@ -38,7 +41,7 @@ static const struct wire_line *call_once(struct command *c, struct request *r)
 
 void command_change(struct command *c)
 {
-	struct request r = { .type = "change", .unicast = true };
+	struct request r = { .type = "change", .unicast = true, .unrepeatable = c->operands == 3 };
 
 	if (c->operands == 2)
 		die_usage("change: TO is missing");

@@ -10,9 +10,9 @@ static const uint64_t PATIENCE_NS = 250 * MS_NS, CHOICE_NS = 50 * MS_NS;
 /* After this time without any reply, the server is assumed to ignore probes. */
 static const uint64_t SILENCE_NS = 2 * SECOND_NS;
 /* Probes by name count from here, so that a late reply is never taken for the reply to a request. */
-static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52;
+static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52, ROUTER_PROBE_ID = (UINT64_C(1) << 52) - 1;
 
-enum { REFUSING_VERSION = 5 };          /* of the store: all members of such a cluster refuse an unprobed request */
+enum { REFUSING_VERSION = 5 };          /* a node that understands this version refuses an unprobed request */
 
 enum probe { PROBE_FOUND, PROBE_REJECTED, PROBE_SILENT };
 
@@ -23,6 +23,7 @@ struct search {
 	char confirmed[WIRE_NAME_BYTES_MAX + 1];        /* a node that has replied to its name, or empty */
 	char unavailable[CLIENT_TEXT_BYTES];            /* the text of the last error 11, or empty */
 	bool status_replied;            /* any status probe got a reply */
+	bool all_down;                  /* netfault's last reply lists every node as down */
 };
 
 static void copy_src(char name[static WIRE_NAME_BYTES_MAX + 1], const struct wire_line *line)
@@ -38,9 +39,18 @@ static bool send_probe(struct search *s, const char *to, uint64_t msg_id)
 
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
-	buf_printf(&c->line, "\"type\":\"status\",\"msg_id\":%ju", (uintmax_t)msg_id);
+	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", msg_id == ROUTER_PROBE_ID ? "nodes" : "status",
+		   (uintmax_t)msg_id);
 	wire_end(&c->line);
 	return !link_send(&c->link, c->line.at, c->line.len, s->deadline_ns);
+}
+
+static void note_router(struct search *s, const struct wire_line *reply)
+{
+	struct wire_text nodes = client_field(reply, "nodes").json, down = client_field(reply, "down").json;
+
+	s->client->unicast.routed = true;
+	s->all_down = client_is(reply, "nodes_ok") && nodes.len > strlen("[]") && nodes.len == down.len;
 }
 
 /* Notes a reply to any probe, however late.  Returns false for error 11, which a node sends while it reads its log. */
@@ -48,6 +58,8 @@ static bool note_reply(struct search *s, const struct wire_line *reply, uint64_t
 {
 	uint64_t code;
 
+	if (msg_id == ROUTER_PROBE_ID && wire_text_is(reply->src, "net"))
+		note_router(s, reply);
 	s->status_replied |= !msg_id || msg_id >= FIRST_PROBE_ID;
 	if (msg_id >= FIRST_PROBE_ID && client_is(reply, "status_ok"))
 		copy_src(s->confirmed, reply);
@@ -150,13 +162,17 @@ static bool run_search(struct search *s, bool idempotent)
 
 		if (late && idempotent)
 			return false;
-		if (!idempotent && !s->status_replied && now >= silence_ns) {
+		if (!idempotent && !s->status_replied && !s->all_down && now >= silence_ns) {
 			s->client->unicast.unprobed = true;
+			/* A node that receives the request replies to this probe first. */
+			send_probe(s, "*", 0);
 			return false;
 		}
 		result = probe_any(s, node, late ? s->deadline_ns : half_ns);
 		if (*s->confirmed)
 			break;
+		if (result == PROBE_SILENT && !idempotent && !s->status_replied)
+			send_probe(s, "net", ROUTER_PROBE_ID);
 		if (result == PROBE_FOUND && late && named_early)
 			return false;
 		if (result == PROBE_FOUND && link->in >= 0) {
@@ -174,6 +190,8 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 {
 	struct search s = { .client = c, .deadline_ns = deadline_ns };
 
+	c->unicast.routed = c->unicast.has_nodes = false;
+	buf_clear(&c->unicast.refusers, SIZE_MAX);
 	if (!run_search(&s, r->idempotent))
 		return "*";
 	if (*s.confirmed)
@@ -183,12 +201,58 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 	return NULL;
 }
 
-bool unicast_is_refused(const struct unicast *u, const struct wire_line *line)
+/* --- Unprobed requests --- */
+
+static bool has_refusing_version(const struct wire_line *status, const char *field)
 {
 	uint64_t version;
 
-	return u->unprobed && client_is(line, "status_ok") && client_number(line, "store_version", &version) &&
-	       version >= REFUSING_VERSION;
+	return client_number(status, field, &version) && version >= REFUSING_VERSION;
+}
+
+static bool is_refuser(const struct unicast *u, const struct wire_value *node)
+{
+	for (size_t at = 0; at < u->refusers.len; at += strlen(u->refusers.at + at) + 1)
+		if (wire_is(node, u->refusers.at + at))
+			return true;
+	return false;
+}
+
+static bool are_refusers(const struct unicast *u, struct wire_value nodes)
+{
+	struct wire_value node;
+	struct wire_walk walk;
+
+	if (!nodes.kind || !wire_walk_init(&walk, nodes.json))
+		return false;
+	while (wire_walk_next(&walk, &node))
+		if (!is_refuser(u, &node))
+			return false;
+	return true;
+}
+
+bool unicast_is_refused(struct unicast *u, const struct wire_line *line)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+
+	if (!u->unprobed || !client_is(line, "status_ok") || !client_field(line, "voters").kind)
+		return false;
+	u->has_nodes = true;
+	if (has_refusing_version(line, "store_version"))
+		return true;
+	if (!has_refusing_version(line, "understands"))
+		return false;
+	/* An upgraded cluster keeps its store version, so each member has to reply. */
+	copy_src(name, line);
+	buf_add(&u->refusers, name, strlen(name) + 1);
+	return is_voter(line, name) && are_refusers(u, client_field(line, "voters")) &&
+	       are_refusers(u, client_field(line, "learners"));
+}
+
+bool unicast_is_inconclusive(const struct unicast *u, const struct wire_line *reply)
+{
+	return u->unprobed && u->has_nodes && !u->routed && client_is(reply, "error") &&
+	       !client_is_error(reply, WIRE_NOT_SUPPORTED) && !client_is_error(reply, WIRE_MALFORMED);
 }
 
 /* --- Changes with a session --- */
