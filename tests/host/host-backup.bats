@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-host backup: the rotation under a wrong clock, a full data volume, and the cause of each failure.
 # bats file_tags=tool:faultline-host,tier:rest,unsanitized
-# inputs: faultline-host kv netfault raft-node
+# inputs: faultline-host kv man/man7/faultline-hosts.7 netfault raft-node
 # shellcheck disable=SC2016 # the fake programs expand their variables
 
 bats_require_minimum_version 1.5.0
@@ -63,6 +63,38 @@ assert_years() {
 	backup_in 2000
 	assert_years 2000
 	assert [ -e backups/n2-2000-01-01T00:00:00Z ]
+}
+
+@test "a number to keep with a leading zero is decimal" {
+	configure 'keep 010'
+	start_host n1
+	mkdir backups
+	touch backups/n1-{2001..2012}-01-01T00:00:00Z
+	backup_in 2020
+	assert_years {2004..2012} 2020
+}
+
+@test "the manual's command finds the backup that was written last" {
+	local command
+	command=$(sed -n 's/\\-/-/g; s/^ *\(cat ".*-order.*"\).*/\1/p' "$BATS_TEST_DIRNAME/../../man/man7/faultline-hosts.7")
+	configure
+	start_host n1
+	backup_in 2030
+	on_host n1 put late 1
+	backup_in 2001
+	echo n1-2002-01-01T00:00:00Z >>backups/.n1-order
+	env -C backups sh -c "$command" | cmp - backups/n1-2001-*
+	rm backups/.n1-order
+	env -C backups sh -c "$command" | cmp - backups/n1-2030-*
+}
+
+@test "the metric needs no temporary file" {
+	configure
+	mkdir backups
+	touch -d @1000000000 backups/n1-2001-09-09T01:46:40Z
+	fake tac 'echo "tac: write error: No space left on device" >&2; exit 1'
+	PATH=$PWD/fakes:$PATH start_host n1
+	grep -qx 'faultline_backup_timestamp_seconds{id="n1"} 1000000000' n1/run/metrics
 }
 
 @test "the metric ignores a backup that is dated in the future" {

@@ -17,7 +17,7 @@ list_backups() {
 
 # Prints the Unix time of the newest backup that is not dated in the future, or 0.
 backup_time() {
-	for file in $(list_backups | tac); do
+	for file in $(list_backups | sed '1!G; h; $!d'); do # reversed; tac would need space for a temporary file
 		written=$(stat -c %Y -- "$backups/$file") && [ "$written" -le "$(date +%s)" ] || continue
 		echo "$written"
 		return
@@ -40,7 +40,7 @@ record_backup() {
 
 # delete_old_backups NEW: keeps the newest $keep backups, and always NEW.
 delete_old_backups() {
-	for file in $(list_backups | grep -vxF "$1" | head -n "-$((keep - 1))"); do
+	for file in $({ list_backups | grep -vxF "$1"; echo "$1"; } | head -n "-$keep"); do
 		error=$(rm -f -- "$backups/$file" 2>&1) || die 4 "'$backups/$1' is complete, but an old backup remains: ${error#rm: }"
 	done
 }
