@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-bats(7): a second load, and a suite's own functions, variables and aliases, leave the library intact.
 # bats file_tags=tool:faultline,tier:rest,unsanitized
-# inputs: faultline kv kvload lincheck netfault raft-node spacetime
+# inputs: faultline kv kvload lincheck netfault raft-node simtime spacetime
 
 load suites.bash
 
@@ -64,7 +64,7 @@ public_functions() {
 	bash -c '. "$1" && compgen -A function' bash "$bin/faultline" | grep -v '^faultline_\|^command_not_found' | xargs
 }
 
-programs='sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault spacetime'
+programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault spacetime'
 
 @test "a suite's functions may have the names of the library's functions and of programs" {
 	for name in $(public_functions) $programs; do
@@ -132,4 +132,43 @@ programs='sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault sp
 	assert_line 'not ok 2 a node dies'
 	assert [ -s faultline-failures/twice/2-a-node-dies/trace ]
 	assert_nothing_left
+}
+
+@test "a helper that is loaded again, with its teardown, does not hide a node's death" {
+	printf '%s\n' 'teardown() { :; }' 'load faultline' >before.bash
+	printf '%s\n' 'load faultline' 'teardown() { :; }' >after.bash
+	suite helpers <<-'.'
+	@ test "before" {
+		cluster_start 1 sh -c 'exit 3'
+		trace_wait '"event":"death"'
+		load before
+	}
+	@ test "after" {
+		cluster_start 1 sh -c 'exit 3'
+		load after
+		trace_wait '"event":"death"'
+	}
+	.
+	suites helpers
+	assert_line 'not ok 1 before'
+	assert_line 'not ok 2 after'
+	assert_equal "$(grep -c 'a node exited unexpectedly' <<<"$output")" 2
+	assert_nothing_left
+}
+
+@test "cluster_simulate works under set -u, and ignores the suite's exported functions" {
+	cat >node.jq <<-'.'
+	{src: .dest, dest: .src, body: {type: (.body.type + "_ok"), in_reply_to: .body.msg_id, value: 1}}
+	.
+	suite exported <<-'.'
+	@ test "exported" {
+		sleep() { : >"$BATS_TEST_TMPDIR/called"; }
+		export -f sleep
+		set -u
+		cluster_simulate --load '--mix write --rate 10' 1 1 jq -c --unbuffered -f node.jq
+		[ ! -e "$BATS_TEST_TMPDIR/called" ]
+	}
+	.
+	suites exported
+	assert_all_passed
 }

@@ -59,7 +59,7 @@ faultline_home=${faultline_home%/*}
 # The tools beside this file, or those in PATH.  In PATH they come last: they take no name from anybody.
 faultline_tools=${FAULTLINE_BIN:-$faultline_home/../../bin}
 if [ -x "$faultline_tools/netfault" ]; then
-	faultline_tools=$(cd "$faultline_tools" && pwd)/
+	faultline_tools=$(CDPATH='' command cd "$faultline_tools" && command pwd)/
 	[[ :$PATH: == *":$faultline_tools:"* ]] || PATH=$PATH:$faultline_tools
 else
 	faultline_tools=
@@ -67,6 +67,7 @@ fi
 
 # A second load keeps all state.  The marker is an array, which no parent process can have exported.
 if declare -p faultline_answers &>/dev/null; then
+	[ -z "$faultline_guarded" ] || faultline_guard
 	faultline_restore_aliases
 	return 0
 fi
@@ -130,6 +131,7 @@ faultline_here() {
 
 faultline_running() {
 	[ -n "$faultline_pid" ] || faultline_fail "$1: there is no cluster: call cluster_start first" || return 1
+	faultline_guard
 	! faultline_gone "$faultline_pid" || faultline_fail "$1: netfault has exited:" "$(faultline_last_words netfault)"
 }
 
@@ -138,7 +140,7 @@ faultline_spawn() {
 	local _bound=()
 	! type -P setpriv >/dev/null || _bound=(setpriv --pdeathsig TERM)
 	{
-		cd "$faultline_nodes_dir" &&
+		command cd "$faultline_nodes_dir" &&
 			exec env -u FAULTLINE_SEED -u FAULTLINE_LOCKSTEP "${_bound[@]}" "${@:3}"
 	} </dev/null >"$1" 2>"$2" 3>&- 4>&- &
 }
@@ -247,7 +249,8 @@ faultline_new_directory() {
 		[ -d "$faultline_dir" ] || faultline_fail "cannot create '$faultline_dir'" || return 1
 		faultline_dir=$BATS_TEST_TMPDIR/cluster-$((++_number))
 	done
-	command mkdir -p "${1:-$faultline_dir/nodes}" && faultline_nodes_dir=$(cd "${1:-$faultline_dir/nodes}" && pwd) &&
+	command mkdir -p "${1:-$faultline_dir/nodes}" &&
+		faultline_nodes_dir=$(CDPATH='' command cd "${1:-$faultline_dir/nodes}" && command pwd) &&
 		: >"$faultline_dir/netfault.log" || return 1
 	faultline_publish cluster_dir "$faultline_nodes_dir"
 	faultline_msg_id=0 faultline_connection='' faultline_mark='' faultline_loads=0 faultline_load_pid=''
@@ -322,8 +325,9 @@ faultline_node_log() {
 # ---- the end of a test ----
 
 # Around the teardown that there is: what bats runs at the end, also after a failed assertion, a timeout or Ctrl-C.
+# A helper file that the suite loads again can replace that teardown, so later calls wrap the new one.
 faultline_guard() {
-	[ -z "$faultline_guarded" ] || return 0
+	[[ $(declare -f teardown) != *faultline_their_teardown* ]] || return 0
 	faultline_guarded=1
 	declare -F teardown >/dev/null || teardown() { :; }
 	eval "faultline_their_$(declare -f teardown)"

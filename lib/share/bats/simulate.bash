@@ -41,7 +41,7 @@ faultline_lacks_lockstep() {
 	_init='{"at":0,"src":"net","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":['$_names']}}'
 	command mkdir "$_trial" || return 1
 	faultline_nodes_dir=$_trial faultline_spawn "$_trial.out" /dev/null env FAULTLINE_LOCKSTEP=1 FAULTLINE_SEED="$faultline_seed" \
-		"${faultline_tools}simtime" -- bash -c '{ echo "$0"; sleep 6; } | timeout -s KILL 5 "$@"' "$_init" "${_words[@]//\{id\}/n1}"
+		"${faultline_tools}simtime" -- bash -p -c '{ echo "$0"; sleep 6; } | timeout -s KILL 5 "$@"' "$_init" "${_words[@]//\{id\}/n1}"
 	faultline_pid=$!
 	faultline_eventually faultline_gone "$faultline_pid" || true
 	faultline_end "$faultline_pid"
@@ -59,7 +59,7 @@ faultline_virtual_load() {
 	[[ " $_load " =~ [[:space:]]--(nodes|to|leader)[[:space:]=] ]] || printf ' --nodes %s' "$(command seq -s , -f n%.0f "$1")"
 }
 
-# One client is the load, the other asks all nodes in the end.
+# One client is the load, the other asks all nodes in the end.  With -p, bash ignores the suite's exported functions.
 faultline_run_simulation() {
 	local _home='' _mode -
 	set +T
@@ -72,7 +72,7 @@ faultline_run_simulation() {
 		--trace "$faultline_dir/trace" --calm "$1s" -n "$2" \
 		--client "load=exec $(faultline_quoted "${faultline_tools}kvload") --history $_home/history.1 --output $_home/load.1.json \
 			--clients 5 --keys 5 --timeout 1s --time $1s $_load" \
-		--client "witness=exec bash $(faultline_quoted "$faultline_home/witness.bash") witness $(($1 + faultline_settling)) $_home/witness \
+		--client "witness=exec bash -p $(faultline_quoted "$faultline_home/witness.bash") witness $(($1 + faultline_settling)) $_home/witness \
 			$_home/history.1 $(command seq -s ' ' -f n%.0f "$2")" "${_options[@]}" -- "${_words[@]}"
 	faultline_pid=$!
 	until faultline_eventually faultline_gone "$faultline_pid"; do
@@ -88,7 +88,7 @@ faultline_run_simulation() {
 
 # The nodes that run in the end have applied the same, have the same keys, and a majority answers a read at each of them.
 faultline_agreed() {
-	local _nodes=() _keys _node _compared faultline_difference -
+	local _nodes=() _keys _node _compared='' faultline_difference -
 	set +T
 	faultline_hear_witness
 	[ ${#_nodes[@]} -gt 0 ] || faultline_fail 'cluster_simulate: no node is running at the end' || return 1
