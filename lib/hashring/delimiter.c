@@ -6,16 +6,16 @@
 
 #include "lib/base/mark.h"
 
-enum { UNIT_BYTES_MAX = 6 };    /* of a sign, currency or unit beside a number, with its space */
+enum { UNIT_BYTES_MAX = 8 };    /* of a sign, currency or unit beside a number, with its space */
 
 static const struct { char delimiter; const char *single_field, *inner_commas; } others[] = {
 	{ '\t', "the line is a single field, but contains a tab; to split at tabs, use -d '\\t'",
-	  "the line is split at commas, but its fields seem to be separated by tabs; use -d '\\t'" },
+	  "lines are split at commas, but their fields seem to be separated by tabs; use -d '\\t'" },
 	{ ';', "the line is a single field, but contains a semicolon; to split at semicolons, use -d ';'",
-	  "the line is split at commas, but its fields seem to be separated by semicolons; use -d ';'" },
+	  "lines are split at commas, but their fields seem to be separated by semicolons; use -d ';'" },
 	{ ',', "the line is a single field, but contains a comma; to split at commas, use --csv without -d", NULL },
 	{ '|', "the line is a single field, but contains a vertical bar; to split at bars, use -d '|'",
-	  "the line is split at commas, but its fields seem to be separated by vertical bars; use -d '|'" },
+	  "lines are split at commas, but their fields seem to be separated by vertical bars; use -d '|'" },
 };
 
 /* Returns the first `byte` outside quotes, or `end`. */
@@ -44,6 +44,14 @@ static bool is_unit(const uint8_t *at, const uint8_t *end)
 	return end - at <= UNIT_BYTES_MAX;
 }
 
+/* True for a digit, or for what separates the digits of a number or a timestamp, such as a no-break space. */
+static bool is_in_number(const uint8_t *field, const uint8_t *at)
+{
+	if (*at == 'T')
+		return at > field && isdigit(at[-1]);
+	return isdigit(*at) || *at >= 0x80 || (*at && strchr(".:-/' ", *at));
+}
+
 /* True for a field such as 12,50, -1.234,5 EUR, 1,5E-03 or 10:15:00,250. */
 static bool is_decimal(const uint8_t *field, const uint8_t *comma, const uint8_t *end)
 {
@@ -51,14 +59,14 @@ static bool is_decimal(const uint8_t *field, const uint8_t *comma, const uint8_t
 
 	if (first == field || last == end || !isdigit(first[-1]) || !isdigit(*last))
 		return false;
-	while (first > field && (isdigit(first[-1]) || (first[-1] && strchr(".:-/' ", first[-1]))))
+	while (first > field && is_in_number(field, first - 1))
 		first--;
 	while (last < end && isdigit(*last))
 		last++;
 	if (end - last > 2 && tolower(*last) == 'e' && (last[1] == '+' || last[1] == '-'))
 		for (last += 2; last < end && isdigit(*last); )
 			last++;
-	if (first > field && isalpha(first[-1]) && *first != ' ')       /* a name such as user7 */
+	if (first > field && isalpha(first[-1]) && isdigit(*first))     /* a name such as user7 */
 		return false;
 	return is_unit(field, first) && is_unit(last, end);
 }
@@ -89,16 +97,29 @@ static bool explains_commas(struct ring_key line, char delimiter)
 }
 
 /* A delimiter occurs equally often in the lines of a table.  A few lines, such as a total, may differ. */
-static bool is_table(const struct ring_key *record, size_t n, char delimiter)
+static bool is_table(const struct ring_key *record, size_t n, struct ring_key typical, char delimiter)
 {
-	const size_t delimiters = count_unquoted(record[0], delimiter);
+	const size_t delimiters = count_unquoted(typical, delimiter);
 	size_t lines = 0, alike = 0;
 
+	if (!delimiters || !explains_commas(typical, delimiter))
+		return false;
 	for (size_t i = 0; i < n; i++) {
 		lines += record[i].len > 1;
 		alike += count_unquoted(record[i], delimiter) == delimiters && explains_commas(record[i], delimiter);
 	}
-	return delimiters && 3 * alike >= 2 * lines;
+	return 3 * alike >= 2 * lines;
+}
+
+/* True if a table with commas follows a heading or a title, and the heading is not that of ordinary CSV. */
+static bool has_later_table(const struct ring_key *record, size_t n, char delimiter)
+{
+	const struct ring_key typical = record[n / 2];
+	const size_t commas = count_unquoted(typical, ',');
+
+	if (!commas || (count_unquoted(record[0], ',') == commas && !count_unquoted(record[0], delimiter)))
+		return false;
+	return is_table(record, n, typical, delimiter);
 }
 
 static bool contains(const struct keys_conf *conf, struct ring_key line, char byte)
@@ -119,7 +140,8 @@ const char *delimiter_warning(const struct keys_conf *conf, const struct ring_ke
 
 		if (single_field && !conf->optional && contains(conf, line, other))
 			return others[i].single_field;
-		if (conf->separator == ',' && other != ',' && explains_commas(line, other) && is_table(record, n, other))
+		if (conf->separator == ',' && other != ',' &&
+		    (is_table(record, n, line, other) || has_later_table(record, n, other)))
 			return others[i].inner_commas;
 	}
 	return NULL;

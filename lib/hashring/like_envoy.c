@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
+#include "lib/hashring/markup.h"
 
 enum resource_kind { CLUSTER, ASSIGNMENT };
 
@@ -294,13 +295,26 @@ static bool is_list_of_nodes(const char *text, size_t len)
 	return !word_among(&first, "- ---") && !yaml_starts_mapping(line.text);
 }
 
+/* Markup in the first line must not make a configuration look like a list of nodes. */
+static bool is_list_without_markup(const char *text, size_t len)
+{
+	char *copy = memcpy(must_malloc(len + 1), text, len);
+	bool list;
+
+	(void)markup_blank_fences(copy, len);
+	(void)markup_blank_comments(copy, len);
+	list = is_list_of_nodes(copy, len);
+	free(copy);
+	return list;
+}
+
 int like_envoy(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	struct envoy_reader r = { .like = like, .nodes = nodes, .fault = f };
 	struct resources all = { 0 };
 	struct yaml_tree tree;
 
-	if (is_list_of_nodes(text, len)) {
+	if (is_list_of_nodes(text, len) && is_list_without_markup(text, len)) {
 		if (like->section)
 			return nodes_fail(f, "--section selects a cluster, but this file is a list of nodes");
 		return nodes_parse_file(nodes, text, len, f);

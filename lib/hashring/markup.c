@@ -1,6 +1,7 @@
 /* markup: see markup.h */
 #include "lib/hashring/markup.h"
 
+#include <ctype.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -24,13 +25,30 @@ static bool is_fence(const char *at, const char *end)
 	return end - at >= 3 && (!memcmp(at, "```", 3) || !memcmp(at, "~~~", 3));
 }
 
+/* Returns the indentation of the first fence if it names a language or starts the text, and else 0. */
+static size_t find_margin(char *text, char *end)
+{
+	bool starts = true;
+
+	for (char *at = text, *stop; at < end; at = stop + 1) {
+		char *word = at;
+
+		stop = line_end(at, end);
+		while (word < stop && (*word == ' ' || *word == '\r'))
+			word++;
+		if (is_fence(word, stop))
+			return starts || (stop - word > 3 && isalpha((unsigned char)word[3])) ? (size_t)(word - at) : 0;
+		starts &= word == stop;
+	}
+	return 0;
+}
+
 size_t markup_blank_fences(char *text, size_t len)
 {
 	char *end = text + len, *outside = text;
-	size_t line = 1, first = 0, fences = 0, margin = 0;
+	const size_t margin = find_margin(text, end);
+	size_t line = 1, first = 0, fences = 0;
 
-	while (margin < len && text[margin] == ' ')     /* the whole file may be indented */
-		margin++;
 	for (char *at = text, *stop; at < end; at = stop + 1, line++) {
 		stop = line_end(at, end);
 		if ((size_t)(stop - at) < margin || !is_fence(at + margin, stop))
@@ -44,7 +62,15 @@ size_t markup_blank_fences(char *text, size_t len)
 	return first;
 }
 
-/* Returns the start of the line's comment, or NULL.  The slashes of a URL or a path follow a word. */
+/* The slashes of a URL or a path follow a word, and no space follows them. */
+static bool starts_comment(const char *line, const char *at, const char *end)
+{
+	if (*at != '/' || (at[1] != '/' && at[1] != '*'))
+		return false;
+	return at == line || strchr(" \t,;{}[]\"", at[-1]) || (isdigit((unsigned char)at[-1]) && at + 2 < end && at[2] == ' ');
+}
+
+/* Returns the start of the line's comment, or NULL. */
 static char *find_comment(char *line, const char *end)
 {
 	bool quoted = false;
@@ -54,7 +80,7 @@ static char *find_comment(char *line, const char *end)
 			at++;
 		else if (*at == '"')
 			quoted = !quoted;
-		else if (!quoted && *at == '/' && (at[1] == '/' || at[1] == '*') && (at == line || strchr(" \t,;{}[]\"", at[-1])))
+		else if (!quoted && starts_comment(line, at, end))
 			return at;
 	}
 	return NULL;

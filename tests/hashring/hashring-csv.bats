@@ -124,8 +124,16 @@ keys_of() {
 
 @test "semicolons, tabs and bars inside the fields of ordinary CSV cause no warning" {
 	for rows in '1001,a;b;c,5' '1,2,3;4' 'user7,5;6' '"a;b",12,50' '1, a;b;c' '7,2024-01-01|x' $'1,2\tx,3' '"a;b"' \
-		$'1,5;6\n2,7\n3,8;9;10'; do
+		$'1,5;6\n2,7\n3,8;9;10' $'id,tags\n1,5;6\n2,7;8'; do
 		hashring -n a --csv -k 1 <<<"$rows" 2>err >out
 		assert_equal "$rows $(<err)" "$rows "
+	done
+}
+
+@test "decimal commas cause the warning after a heading with a comma, and with any separator of digits" {
+	for rows in $'Name, first name;Price\na;1,5\nb;2,5' $'# export 2024\na;1,5\nb;2,5' $'\na;1,5\nb;2,5' \
+		$'a;1\xc2\xa0234,56' $'a;1\xe2\x80\xaf234\xe2\x80\xaf567,8' 'a;12,5 kg/m²' '2024-01-01T10:00:00,123;a'; do
+		run hashring -n a --csv -k 1 <<<"$rows"
+		assert_output --partial "use -d ';'"
 	done
 }

@@ -135,3 +135,19 @@ is_silent() {
 	run -3 hashring --like envoy-ring -f conf key
 	assert_line --partial 'conf:7: invalid YAML'
 }
+
+@test "markup around a compact or indented Envoy cluster is an error, and is not read as nodes" {
+	local cluster='{"name":"web","lb_policy":"RING_HASH","load_assignment":{"endpoints":[{"lb_endpoints":[{"endpoint":'
+	cluster+='{"address":{"socket_address":{"address":"10.0.0.1","port_value":80}}}}]}]}}'
+	printf '%s\n' '```json' "$cluster" '```' >conf
+	run -3 hashring --like envoy-ring -f conf key
+	assert_output --partial 'conf:1: the line is a Markdown fence'
+	printf '%s\n' '1. Our file:' '' '   ```json' "   $cluster" '   ```' >conf
+	run -3 hashring --like envoy-ring -f conf key
+	assert_output --partial 'conf:3: the line is a Markdown fence'
+	for text in $'//pool\n'"$cluster" "${cluster/80/$'80// http\n'}"; do
+		echo "$text" >conf
+		run -3 hashring --like envoy-ring -f conf key
+		assert_output --partial 'conf:1: the line has a comment'
+	done
+}
