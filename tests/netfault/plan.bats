@@ -216,3 +216,15 @@ refused() {
 		1000 skew n1 drift=1001
 	END
 }
+
+@test "an unknown field hides a missing one only if it is a misspelling of it" {
+	run -2 netfault --check-plan - <<<'{"type":"crash","nod":"n1","when":"1s"}'
+	assert_equal "$(cut -d ' ' -f 3 <<<"$output" | paste -s -d ,)" "'nod','when',at"
+}
+
+@test "an array of faults inside an object gets its cause, and the remedy works" {
+	echo '{"name":"test","faults":[{"at":"1s","type":"calm"}]}' >plan
+	run -2 netfault --check-plan plan
+	assert_output --regexp "^netfault: plan:1: found an array of faults .* jq -c '\.\[\] \| arrays\[\]'\$"
+	jq -c '.[] | arrays[]' plan | netfault --check-plan -
+}

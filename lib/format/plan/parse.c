@@ -8,6 +8,7 @@
 #include "lib/base/err.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -304,12 +305,21 @@ static bool has(const struct parsing *p, const char *name)
 	return json_object_get(p->object, name);
 }
 
-static bool has_field_of(const struct parsing *p, unsigned kinds, const char *except)
+/* True if a field is absent, and no error has suggested it as the spelling of an unknown field. */
+static bool lacks(const struct parsing *p, const char *name)
+{
+	char suggestion[32];
+	const int len = snprintf(suggestion, sizeof(suggestion), "did you mean '%s'?", name);
+
+	return !has(p, name) && !(p->errors->len && memmem(p->errors->at, p->errors->len, suggestion, (size_t)len));
+}
+
+static bool lacks_link_setting(const struct parsing *p)
 {
 	for (size_t i = 0; i < MEMBERS; i++)
-		if (members[i].of == kinds && strcmp(members[i].name, except) != 0 && has(p, members[i].name))
-			return true;
-	return false;
+		if (members[i].of == OF_LINK && strcmp(members[i].name, "link") != 0 && !lacks(p, members[i].name))
+			return false;
+	return lacks(p, "delay");
 }
 
 /* A field with a wrong value is present, so it causes no second error here. */
@@ -318,20 +328,29 @@ static void check_missing(struct parsing *p)
 	const enum fault_kind kind = p->order->kind;
 	struct plan_error *e = &p->error;
 
-	if (!p->body && !has(p, "at"))
+	if (!p->body && lacks(p, "at"))
 		record(p, plan_wrong(e, "at is missing: the time since the run began, as \"2s\""));
-	if (kind == FAULT_ORDER_LINK && !has(p, "link"))
+	if (kind == FAULT_ORDER_LINK && lacks(p, "link"))
 		record(p, plan_wrong(e, "link is missing: must be FROM>TO or A<>B, as \"n1>n2\""));
-	if (kind == FAULT_ORDER_LINK && !has(p, "delay") && !has_field_of(p, OF_LINK, "link"))
+	if (kind == FAULT_ORDER_LINK && lacks_link_setting(p))
 		record(p, plan_wrong(e, "a link needs a setting, as loss, delay or rate"));
-	if (kind == FAULT_ORDER_PARTITION && !has(p, "groups") && !has(p, "shape"))
+	if (kind == FAULT_ORDER_PARTITION && lacks(p, "groups") && lacks(p, "shape"))
 		record(p, plan_wrong(e, "groups or shape is missing"));
-	if ((1U << kind & OF_NODES) && !has(p, "node"))
+	if ((1U << kind & OF_NODES) && lacks(p, "node"))
 		record(p, plan_wrong(e, "node is missing: " NODE_RIGHT));
-	if (kind == FAULT_ORDER_SKEW && !has(p, "offset") && !has(p, "drift"))
+	if (kind == FAULT_ORDER_SKEW && lacks(p, "offset") && lacks(p, "drift"))
 		record(p, plan_wrong(e, "a skew needs offset or drift"));
-	if (kind == FAULT_ORDER_DISK && !has(p, "error") && !has(p, "delay"))
+	if (kind == FAULT_ORDER_DISK && lacks(p, "error") && lacks(p, "delay"))
 		record(p, plan_wrong(e, "a disk fault needs error or delay"));
+}
+
+/* True for an object such as {"faults":[{"type":...}]}. */
+static bool holds_faults(json_t *object)
+{
+	for (void *field = json_object_iter(object); field; field = json_object_iter_next(object, field))
+		if (json_object_get(json_array_get(json_object_iter_value(field), 0), "type"))
+			return true;
+	return false;
 }
 
 static int parse_type(struct parsing *p)
@@ -340,6 +359,9 @@ static int parse_type(struct parsing *p)
 
 	if (!json_is_object(p->object))
 		return plan_wrong(&p->error, "must be a JSON object");
+	if (!type && !p->body && holds_faults(p->object))
+		return plan_wrong(&p->error, "found an array of faults inside an object, but a plan has one fault per line: "
+				  "convert it with jq -c '.[] | arrays[]'");
 	if (!type)
 		return plan_wrong(&p->error, "type is missing");
 	if (!json_is_string(type))
@@ -347,18 +369,9 @@ static int parse_type(struct parsing *p)
 	return plan_kind(string_piece(type), p->order, &p->error);
 }
 
-static bool is_known(const struct fault_order *o, const char *name)
-{
-	for (size_t i = 0; i < MEMBERS; i++)
-		if (!strcmp(name, members[i].name))
-			return members[i].of & 1U << o->kind;
-	return false;
-}
-
 static void parse_object(struct parsing *p)
 {
 	struct fault_order *o = p->order;
-	bool misspelt = false;
 	const char *name;
 	json_t *value;
 
@@ -370,11 +383,8 @@ static void parse_object(struct parsing *p)
 	}
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
 	json_object_foreach(p->object, name, value)
-		if (record(p, take_member(o, wire_text_of(name), value, p->body, &p->error)))
-			misspelt |= !is_known(o, name);
-	/* An unknown field is probably the missing one. */
-	if (!misspelt)
-		check_missing(p);
+		record(p, take_member(o, wire_text_of(name), value, p->body, &p->error));
+	check_missing(p);
 	if (!p->errors->len)
 		record(p, plan_disk_check(&o->disk, &p->error));
 }
