@@ -48,3 +48,13 @@ concurrent() {
 	run -3 lincheck --model string <(events 0 invoke put 1 0 ok put 1)
 	assert_output --partial 'the value of the put is not a string'
 }
+
+@test "a model program named string takes precedence, but a directory does not" {
+	mkdir -p programs other/string
+	printf '%s\n' '#!/bin/sh' 'touch started' >programs/string
+	chmod +x programs/string
+	concurrent p >history
+	PATH=$PWD/other:$PATH run -0 lincheck --model string history
+	PATH=$PWD/programs:$PATH run ! lincheck --model string history
+	[ -e started ]
+}

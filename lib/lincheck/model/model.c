@@ -1,6 +1,9 @@
 /* model: see model.h */
 #include "lib/lincheck/model/inside.h"
+#include "lib/lincheck/model/program.h"
 
+#include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const struct named_model *const named_models[] = {
@@ -8,8 +11,20 @@ static const struct named_model *const named_models[] = {
 };
 enum { MODELS = sizeof(named_models) / sizeof(*named_models) };
 
+static bool string_is_program;
+
+static void find_string_program(void)
+{
+	string_is_program = getenv("PATH") && program_is_there(model_string.model.name);
+}
+
+/* Existing commands may name a model program `string`, so such a program takes precedence. */
 const struct model *model_find(const char *name)
 {
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if (!strcmp(name, model_string.model.name) && !pthread_once(&once, find_string_program) && string_is_program)
+		return &model_program;
 	for (int i = 0; i < MODELS; i++)
 		if (!strcmp(named_models[i]->model.name, name))
 			return &named_models[i]->model;

@@ -3,6 +3,7 @@
 #include "lib/base/buf.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static const char word[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./";
@@ -10,12 +11,13 @@ static const char word[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ
 static bool is_in(const char *folder, size_t len, const char *name)
 {
 	struct buf path = { 0 };
+	struct stat st;
 	bool there;
 
 	buf_add(&path, folder, len);
 	buf_printf(&path, "%s%s", len ? "/" : "", name);
 	buf_putc(&path, '\0');
-	there = !access(path.at, X_OK);
+	there = !access(path.at, X_OK) && !stat(path.at, &st) && !S_ISDIR(st.st_mode);
 	buf_release(&path);
 	return there;
 }
