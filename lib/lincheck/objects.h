@@ -29,7 +29,7 @@ void objects_reason(struct buf *, const struct model_case *, struct judge_contra
 struct plain_wrong {
 	uint32_t member[2], members;    /* calls */
 	const char *anomaly;
-	char but[120];                  /* the clause, for objects_reason */
+	char but[128];                  /* the clause, for objects_reason */
 };
 bool objects_plain(const struct model_case *, struct plain_wrong *);
 

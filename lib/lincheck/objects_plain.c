@@ -171,8 +171,8 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 			w->member[w->members++] = hold[longest].call;
 			w->member[w->members++] = hold[i].call;
 			w->anomaly = "two holders of a lock";
-			snprintf(w->but, sizeof(w->but), " while client %.60s held it",
-				 operation_client(history_call_process(h, &m->calls[hold[longest].call])));
+			snprintf(w->but, sizeof(w->but), " while client %s held it",
+				 history_excerpt(operation_client(history_call_process(h, &m->calls[hold[longest].call]))).s);
 			return true;
 		}
 		longest = hold[i].to > hold[longest].to ? i : longest;

@@ -147,3 +147,14 @@ lost() {
 		done
 	done
 }
+
+@test "input errors shorten a list only between whole elements, and mark every omission" {
+	key="[$(seq -s , 1000001 1000009)]"
+	txn "[[\"append\",$key,$key]]"
+	txn "[[\"append\",$key,$key]]"
+	run -3 lincheck history
+	assert_output --partial 'append [1000001,1000002,1000003,1000004,... to key [1000001,1000002,1000003,1000004,...: '
+	assert_output --partial 'must be unique per key'
+	run -3 lincheck <<<"{\"process\":\"$(printf %050d 7)\",\"type\":\"ok\",\"f\":\"read\"}"
+	assert_output --partial '000... has no invocation'
+}

@@ -11,6 +11,7 @@
 #include "lib/base/utf8.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 static inline bool between(char c, unsigned char low, unsigned char high)
@@ -233,4 +234,32 @@ size_t json_line(const char *json, size_t len, char *out)
 		*out++ = *json;
 	}
 	return (size_t)(out - start);
+}
+
+/* Returns the length of the longest start of a list or object that ends where an element begins. */
+static size_t whole_elements(const char *json, size_t len)
+{
+	bool quoted = false;
+	size_t whole = 0;
+
+	for (size_t i = 0; i < len; i++) {
+		if (json[i] == '\\')
+			i++;
+		else if (json[i] == '"')
+			quoted = !quoted;
+		else if (!quoted && (json[i] == ',' || json[i] == '[' || json[i] == '{'))
+			whole = i + 1;
+	}
+	return whole;
+}
+
+struct json_excerpt json_excerpt(const char *json, size_t len, size_t most)
+{
+	size_t shown = utf8_prefix(json, len, most < JSON_EXCERPT_BYTES_MAX ? most : JSON_EXCERPT_BYTES_MAX);
+	struct json_excerpt e;
+
+	if (shown < len && (*json == '[' || *json == '{'))
+		shown = whole_elements(json, shown);
+	snprintf(e.s, sizeof(e.s), "%.*s%s", (int)shown, shown ? json : "", shown < len ? "..." : "");
+	return e;
 }

@@ -23,6 +23,11 @@ size_t json_escape(const char *s, size_t len, char *out);
  */
 size_t json_line(const char *json, size_t len, char *out);
 
+enum { JSON_EXCERPT_BYTES_MAX = 100 };
+
+/* Returns JSON for a message: all of it, or at most `most` bytes and "...".  A list or object is cut between elements. */
+struct json_excerpt { char s[JSON_EXCERPT_BYTES_MAX + sizeof("...")]; } json_excerpt(const char *json, size_t len, size_t most);
+
 struct json_wrong {
 	const char *what;       /* one clause; a constant */
 	const char *at;

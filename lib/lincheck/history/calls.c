@@ -52,9 +52,9 @@ int call_end(struct history *h, struct record *r, bool ok, const struct wire_val
 	if (rc)
 		return rc;
 	if (f != r->call_f)
-		return history_refuse(h, "f is %.40s, but the invocation on line %ju has %.40s",
-				      history_value(h, h->call_f[f]), (uintmax_t)r->called,
-				      history_value(h, h->call_f[r->call_f]));
+		return history_refuse(h, "f is %s, but the invocation on line %ju has %s",
+				      history_excerpt(history_value(h, h->call_f[f])).s, (uintmax_t)r->called,
+				      history_excerpt(history_value(h, h->call_f[r->call_f])).s);
 	r->fate = ok ? FATE_OK : code == WIRE_NO_KEY ? FATE_NO_KEY : code ? FATE_OTHER_VALUE : FATE_GONE;
 	/* A built-in model reads a list, which may be an EDN set: {"#set":[...]}. */
 	if (!h->options.nameless && (wire_is(&m[M_F], "read") || wire_is(&m[M_F], "drain")) &&

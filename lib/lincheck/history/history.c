@@ -72,6 +72,11 @@ int history_refuse(struct history *h, const char *fmt, ...)
 	return -1;
 }
 
+struct json_excerpt history_excerpt(const char *json)
+{
+	return json_excerpt(json, strlen(json), HISTORY_EXCERPT_BYTES);
+}
+
 /* --- Texts --- */
 
 struct wire_text history_canonical(struct history *h, struct wire_text json)
@@ -113,12 +118,10 @@ int history_key_number(struct history *h, const struct wire_value *key, uint32_t
 
 /* --- What a key holds --- */
 
-enum { SHOWN_BYTES = 40 };              /* of a key or a value, in a message */
-
 static int refuse_mixed(struct history *h, uint32_t key)
 {
-	return history_refuse(h, "key %.*s is used both as a list (append) and as a register (write, delete)",
-			      SHOWN_BYTES, texts_text(&h->keys, key + 1));
+	return history_refuse(h, "key %s is used both as a list (append) and as a register (write, delete)",
+			      history_excerpt(history_key(h, key)).s);
 }
 
 int history_note_written(struct history *h, uint32_t key)
@@ -136,8 +139,8 @@ int history_note_appended(struct history *h, uint32_t key)
 	if (k->written)
 		return refuse_mixed(h, key);
 	if (k->no_list_line)
-		return history_refuse(h, "key %.*s is a list, but line %ju read another type", SHOWN_BYTES,
-				      texts_text(&h->keys, key + 1), (uintmax_t)k->no_list_line);
+		return history_refuse(h, "key %s is a list, but line %ju read another type",
+				      history_excerpt(history_key(h, key)).s, (uintmax_t)k->no_list_line);
 	return 0;
 }
 
@@ -148,8 +151,8 @@ int history_note_read(struct history *h, uint32_t key, struct wire_text value)
 	if (*value.p == '[' || *value.p == 'n')
 		return 0;
 	if (k->appended)
-		return history_refuse(h, "key %.*s is a list, but this line read another type", SHOWN_BYTES,
-				      texts_text(&h->keys, key + 1));
+		return history_refuse(h, "key %s is a list, but this line read another type",
+				      history_excerpt(history_key(h, key)).s);
 	if (!k->no_list_line)
 		k->no_list_line = h->line;
 	return 0;

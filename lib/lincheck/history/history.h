@@ -16,6 +16,7 @@
 #ifndef HISTORY_HISTORY_H
 #define HISTORY_HISTORY_H
 
+#include "lib/base/json/text.h"
 #include "lib/base/json/value.h"
 #include "lib/core/lin/lin.h"
 #include "lib/core/serial/serial.h"
@@ -26,7 +27,8 @@
 
 enum {
 	HISTORY_LINE_BYTES_MAX = 16 << 20,
-	HISTORY_PROBLEM_BYTES = 160,
+	HISTORY_PROBLEM_BYTES = 200,
+	HISTORY_EXCERPT_BYTES = 40,
 };
 #define HISTORY_LINES_MAX (UINT32_MAX - 1)
 
@@ -166,5 +168,8 @@ struct history_counts history_counts(const struct history *);
 /* The memory that holds the history, and the number of its bytes. */
 struct memory *history_memory(struct history *);
 size_t history_bytes(const struct history *);
+
+/* Returns the start of a key, value or name for a message. */
+struct json_excerpt history_excerpt(const char *json);
 
 #endif

@@ -11,9 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-enum { SHOWN_BYTES = 40 };              /* of what stands in a line, in a message */
-
-#define NOT_INVOKED "a completion of process %.*s has no invocation%s"
+#define NOT_INVOKED "a completion of process %s has no invocation%s"
 
 enum type { TYPE_NONE, TYPE_INVOKE, TYPE_OK, TYPE_FAIL, TYPE_INFO };
 
@@ -266,7 +264,7 @@ static uint32_t number_process(struct history *h, struct wire_text json)
 /* An operation that no register has; another object may. */
 static int refuse_function(struct history *h, const struct wire_value *f)
 {
-	char name[SHOWN_BYTES];
+	char name[HISTORY_EXCERPT_BYTES];
 	const char *object = NULL;
 
 	if (h->options.object_of && wire_string(f, name, sizeof(name) - 1))
@@ -275,8 +273,8 @@ static int refuse_function(struct history *h, const struct wire_value *f)
 		return history_refuse(h, "f is \"%s\", which is an operation of a %s: use --model", name, object);
 	if (wire_is(f, "append"))
 		return history_refuse(h, "f is \"append\", which is an operation of a log or a string: use --model");
-	return history_refuse(h, "f is %.*s, which is not read, write, cas, delete or txn: use --model",
-			      f->json.len < SHOWN_BYTES ? (int)f->json.len : SHOWN_BYTES, f->json.p);
+	return history_refuse(h, "f is %s, which is not read, write, cas, delete or txn: use --model",
+			      json_excerpt(f->json.p, f->json.len, HISTORY_EXCERPT_BYTES).s);
 }
 
 /* In histories of other programs transactions are known by their value; one that did not end well may have none. */
@@ -336,11 +334,11 @@ static int take(struct history *h, const struct wire_value *m)
 	name = texts_text(&h->processes, process);
 	if (type == TYPE_INVOKE && h->untimed) {
 		h->line = h->untimed;
-		return history_refuse(h, NOT_INVOKED, SHOWN_BYTES, texts_text(&h->processes, 1), "");
+		return history_refuse(h, NOT_INVOKED, history_excerpt(texts_text(&h->processes, 1)).s, "");
 	}
 	if (type != TYPE_INVOKE && (h->untimed || !h->counts.begun)) {
 		if (f != F_TXN)
-			return history_refuse(h, NOT_INVOKED, SHOWN_BYTES, name, "; only a txn may lack one");
+			return history_refuse(h, NOT_INVOKED, history_excerpt(name).s, "; only a txn may lack one");
 		h->untimed = h->untimed ? h->untimed : h->line;
 		rc = begin(h, f, process, m);
 		return rc ? rc : end(h, type, f, process, m);
@@ -348,13 +346,13 @@ static int take(struct history *h, const struct wire_value *m)
 	if (type == TYPE_INVOKE && state == PROCESS_FREE)
 		return begin(h, f, process, m);
 	if (state == PROCESS_ENDED)
-		return history_refuse(h, "process %.*s continues after an info: give the client a new process number",
-				      SHOWN_BYTES, name);
+		return history_refuse(h, "process %s continues after an info: give the client a new process number",
+				      history_excerpt(name).s);
 	if (type == TYPE_INVOKE)
-		return history_refuse(h, "process %.*s invokes an operation before completing the one on line %ju",
-				      SHOWN_BYTES, name, (uintmax_t)history_record(h, state - 1)->called);
+		return history_refuse(h, "process %s invokes an operation before completing the one on line %ju",
+				      history_excerpt(name).s, (uintmax_t)history_record(h, state - 1)->called);
 	if (state == PROCESS_FREE)
-		return history_refuse(h, NOT_INVOKED, SHOWN_BYTES, name, "");
+		return history_refuse(h, NOT_INVOKED, history_excerpt(name).s, "");
 	return end(h, type, f, process, m);
 }
 

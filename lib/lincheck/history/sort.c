@@ -126,9 +126,10 @@ static int check_appended(struct history *h)
 	qsort(a, n, sizeof(*a), appended_order);
 	for (size_t i = 1; i < n && !rc; i++)
 		if (a[i].key == a[i - 1].key && a[i].value == a[i - 1].value)
-			rc = history_refuse(h, "lines %ju and %ju append %.40s to key %.40s: appended values must be "
+			rc = history_refuse(h, "lines %ju and %ju append %s to key %s: appended values must be "
 					    "unique per key", (uintmax_t)a[i - 1].line, (uintmax_t)a[i].line,
-					    history_value(h, a[i].value), history_key(h, a[i].key));
+					    history_excerpt(history_value(h, a[i].value)).s,
+					    history_excerpt(history_key(h, a[i].key)).s);
 	memory_free(&h->memory, a);
 	return rc;
 }

@@ -283,8 +283,8 @@ static int read_calls(struct named *n)
 		int rc = 0;
 
 		if (!w)
-			return named_refuse(n, call, "the %s model has no operation %.40s", n->model->model.name,
-					    history_value(n->c->history, call->f));
+			return named_refuse(n, call, "the %s model has no operation %s", n->model->model.name,
+					    history_excerpt(history_value(n->c->history, call->f)).s);
 		if (call->outcome != HISTORY_FAIL || (call->code == WIRE_NO_KEY && w->kind == n->model->observes))
 			rc = n->model->read(n, call, w->kind);
 		if (rc)

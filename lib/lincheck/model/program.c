@@ -212,8 +212,7 @@ static int read_list(struct program *p, const struct question *q, struct wire_te
 	int rc;
 
 	if (!text.len || *text.p != '[' || !wire_alone(text.p, text.len, &why).kind)
-		return refuse(p->c, "a reply is not a JSON list or a boolean: %.*s",
-			      text.len < 60 ? (int)text.len : 60, text.p);
+		return refuse(p->c, "a reply is not a JSON list or a boolean: %s", json_excerpt(text.p, text.len, 60).s);
 	rc = take_reply_kind(p, q->what, REPLY_STATES);
 	return rc ? rc : read_states(p, text);
 }

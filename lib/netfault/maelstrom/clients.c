@@ -249,7 +249,7 @@ static void count_served(struct maelstrom *m, const struct op *op, const struct 
 		if (!wire_text_is(name, "type") && !wire_text_is(name, "in_reply_to") &&
 		    !wire_text_is(name, "msg_id") && !(op->field && wire_text_is(name, op->field)))
 			maelstrom_warn(m, "extra field",
-				       "%s put \"%.*s\" into %s_ok, and Maelstrom rejects such a reply", node_of(m, op),
+				       "%s put \"%s\" into %s_ok, and Maelstrom rejects such a reply", node_of(m, op),
 				       SHOWN(name), op->kind->f);
 }
 

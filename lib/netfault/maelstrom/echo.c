@@ -21,7 +21,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 		return "the echo field is missing";
 	snprintf(sent, sizeof(sent), "Please echo %jd", (intmax_t)op->value);
 	if (!wire_is(&echo, sent))
-		maelstrom_violation(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op),
+		maelstrom_violation(m, "wrong echo", LINES(op->line), "%s replied %s to \"%s\"", node_of(m, op),
 				    SHOWN(echo.json), sent);
 	buf_printf(completion, "\"value\":%.*s", WHOLE(echo.json));
 	return NULL;

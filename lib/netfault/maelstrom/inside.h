@@ -8,6 +8,7 @@
 #define MAELSTROM_INSIDE_H
 
 #include "lib/core/fault/fault.h"
+#include "lib/base/json/text.h"
 #include "lib/base/json/wire.h"
 #include "lib/base/histogram.h"
 #include "lib/base/utf8.h"
@@ -160,9 +161,10 @@ static inline const char *node_of(const struct maelstrom *m, const struct op *op
 	return m->options.node[op->node];
 }
 
-/* For %.*s: all of a text, and the start of a value from a node. */
+/* For %.*s: all of a text. */
 #define WHOLE(text) (int)(text).len, (text).p
-#define SHOWN(text) (int)utf8_prefix((text).p, (text).len, 60), (text).p
+/* For %s: the start of a value from a node. */
+#define SHOWN(text) json_excerpt((text).p, (text).len, 60).s
 
 extern const struct maelstrom_workload maelstrom_echo, maelstrom_unique_ids, maelstrom_broadcast, maelstrom_g_set, maelstrom_g_counter,
 	maelstrom_pn_counter, maelstrom_kafka, maelstrom_lin_kv, maelstrom_txn_list_append, maelstrom_txn_rw_register;

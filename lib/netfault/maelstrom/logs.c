@@ -70,7 +70,7 @@ void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, i
 	place->moved = true;
 	if (!wire_u64(value, &number) || !number || number > k->messages || k->message[number - 1].log != place->log) {
 		maelstrom_violation(m, "garbage read", LINES(op->line),
-				    "%s returned %.*s, which no client sent to log %jd",
+				    "%s returned %s, which no client sent to log %jd",
 				    node_of(m, op), SHOWN(value->json), (intmax_t)place->log);
 		return;
 	}

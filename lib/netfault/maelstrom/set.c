@@ -73,7 +73,7 @@ static void mark_seen(struct maelstrom *m, const struct op *op, const struct wir
 
 	if (!wire_u64(value, &number) || number >= s->count) {
 		maelstrom_violation(m, "garbage read", LINES(op->line),
-				    "%s returned %.*s, which is not an integer that a client added", node_of(m, op),
+				    "%s returned %s, which is not an integer that a client added", node_of(m, op),
 				    SHOWN(value->json));
 		return;
 	}

@@ -214,7 +214,7 @@ static const char *handle_read(struct maelstrom *m, const struct op *op, const s
 		read->json = (struct wire_text){ "null", 4 };
 	} else if (!record_read(s, op, read)) {
 		maelstrom_violation(m, "garbage read", LINES(op->line),
-				    "%s returned %.*s, which no client wrote; a missing key reads as null",
+				    "%s returned %s, which no client wrote; a missing key reads as null",
 				    node_of(m, op), SHOWN(read->json));
 	}
 	return NULL;
@@ -223,7 +223,7 @@ static const char *handle_read(struct maelstrom *m, const struct op *op, const s
 /* A reply for another transaction fits Maelstrom's schema. As an unknown outcome, it would hide its reads. */
 static const char *differs(struct maelstrom *m, const struct op *op, struct wire_text reply, const char *rule)
 {
-	maelstrom_violation(m, "wrong transaction", LINES(op->line), "%s returned %.*s, but %s", node_of(m, op),
+	maelstrom_violation(m, "wrong transaction", LINES(op->line), "%s returned %s, but %s", node_of(m, op),
 			    SHOWN(reply), rule);
 	return rule;
 }

@@ -32,7 +32,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 	first = (uint64_t)json_integer_value(json_object_get(*ids, text.at));
 	if (first)
 		maelstrom_violation(m, "duplicate id", LINES(first / nodes, op->line),
-				    "%s returned %.*s, which %s had already returned", node_of(m, op), SHOWN(id.json),
+				    "%s returned %s, which %s had already returned", node_of(m, op), SHOWN(id.json),
 				    m->options.node[first % nodes]);
 	else
 		json_object_set_new(*ids, text.at, json_integer((json_int_t)origin));
