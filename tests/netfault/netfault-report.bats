@@ -268,8 +268,38 @@ callouts() {
 	grep -q "<h1 class='passed'>seed 5 passes" run/index.html
 }
 
-@test "--keep does not replace an index.html of the run" {
-	run -0 netfault --hosts --seed 1 --keep run -n 'n1=sleep 9' --client 'c1=echo mine >index.html'
-	assert_output --partial "the run has its own file 'index.html'"
-	assert_equal "$(cat run/index.html)" mine
+@test "the report of --seed with --keep replaces no file of the run" {
+	echo '{"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"key":"k","value":1}}' >requests
+	run -0 --separate-stderr netfault --lockstep --seed 1 --plan <(echo '{"at":"1s","type":"calm"}') -n 1 --keep run \
+		--judge 'mkdir plan.1; for name in index.html picture.svg input; do echo mine >$name; done' \
+		-- raft-node --quiet <requests
+	assert_equal "$stderr" ''
+	assert_equal "$(cat run/{index.html,picture.svg,input} | paste -s -d ,)" mine,mine,mine
+	grep -q -- '--plan run/netfault-plan.1 .* &lt; run/netfault-input' run/netfault-index.html
+	grep -q "<img alt='The first messages'.*svg" run/netfault-index.html
+	cmp requests run/netfault-input
+}
+
+@test "a failing search with --keep /dev/null exits with status 1, and prints no warning" {
+	for shrink in 0s 1m; do
+		DIE=5 LAST=x run -1 --separate-stderr store --seeds 1 --shrink $shrink --keep /dev/null
+		assert_line --index 0 --partial 'seed 1 fails: n0: x'
+		assert_equal "$stderr" ''
+	done
+}
+
+@test "the involved rows shorten a list only between whole elements" {
+	local list
+	list=$(seq -s , 100001 100030)
+	printf '{"process":%s,"time":1,"type":"%s","f":"%s","key":"k","value":%s}\n' \
+		1 invoke write 1 1 ok write 1 2 invoke read null 2 ok read "[77,$list]" >register
+	printf '{"process":%s,"time":1,"type":"%s","f":"txn","value":[["r","k",%s]]}\n' \
+		1 invoke null 1 ok '["first","second","100001,100002,100003,100004"]' >transactions
+	for history in register transactions; do
+		run -1 netfault --hosts --seeds 1 --shrink 0s -n 'n1=sleep 9' --client "c1=echo '$(<$history)' >history" \
+			--judge 'lincheck history'
+		grep involved -A 1 <<<"$output" >>rows
+	done
+	grep -F 'ok [77,100001,' rows | grep -F ',100013,... at'
+	grep -F 'r k ["first","second","100001,100002,100003,100004"]' rows
 }

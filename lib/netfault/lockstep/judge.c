@@ -23,7 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define REMOVE_REPORT "rm -f -- \"$0/why.svg\" \"$0/index.html\""
+#define REMOVE_REPORT "rm -f -- \"$0/why.svg\" \"$0/" REPORT_PREFIX "why.svg\" \"$0/index.html\""
 
 enum { TAIL_BYTES = 1 << 16, SHELL_KILLED = 128 + SIGKILL };
 
@@ -212,14 +212,10 @@ static bool write_report(const struct net_options *o, const struct input *input,
 	const struct failure *f = failure_record();
 	struct report r = {
 		.directory = o->keep, .kept = o->keep, .failed = failed, .virtual_time = true, .hosts = o->hosts,
-		.at_ns = failed ? f->at_ns : 0, .unrepeatable = f->unrepeatable,
+		.at_ns = failed ? f->at_ns : 0, .unrepeatable = f->unrepeatable, .originals = scratch_path("run"),
 	};
 	bool written;
 
-	if (!access(scratch_path("run/index.html"), F_OK)) {
-		warn("no report was written, because the run has its own file 'index.html'");
-		return true;
-	}
 	put_verdict(&r, o, judge_output);
 	written = report_command(&r, o, input->count ? &input->text : NULL);
 	buf_puts(&r.rows, failed ? "" : f->rows);

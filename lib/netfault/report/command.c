@@ -28,8 +28,10 @@ static void put_path(struct report *r, const char *name)
 
 static bool put_copy(struct report *r, const char *name, const struct buf *text)
 {
-	put_path(r, name);
-	return path_write(r->kept, name, text->at, text->len);
+	const struct report_name file = report_name(r, name);
+
+	put_path(r, file.s);
+	return path_write(r->kept, file.s, text->at, text->len);
 }
 
 static bool put_plan(struct report *r, const struct net_options *o, const char *file, int number)

@@ -52,11 +52,12 @@ void report_put_text(FILE *out, const char *before, const struct buf *text, cons
 
 static void put_diagram(FILE *out, const struct report *r, const char *name, const char *title)
 {
-	FILE *svg = report_open(r, name);
+	const struct report_name file = report_name(r, name);
+	FILE *svg = report_open(r, file.s);
 
 	if (!svg)
 		return;
-	fprintf(out, "<h2>%s (%s)</h2>\n<img alt='%s' src=\"data:image/svg+xml,", title, name, title);
+	fprintf(out, "<h2>%s (%s)</h2>\n<img alt='%s' src=\"data:image/svg+xml,", title, file.s, title);
 	for (int c; (c = getc(svg)) != EOF;)
 		fprintf(out, isprint(c) && !strchr("\"#%&<>", c) ? "%c" : "%%%02X", c);
 	fputs("\">\n", out);
@@ -83,15 +84,15 @@ static bool shows_fault(const struct report *r)
 /* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
 void report_draw(const struct report *r)
 {
-	static const char draw[] = "spacetime --pixels 2400 trace >picture.svg";
+	static const char draw[] = "spacetime --pixels 2400 trace >\"$0\"";
 	struct buf command = { 0 }, printed = { 0 };
 	uint64_t at_ns = shows_fault(r) ? (uint64_t)(r->bands.band[r->bands.count - 1].from_s * 1e9) : r->at_ns;
 
 	if (r->spotlights.len)
 		buf_printf(&command, "%s%.*s || ", draw, (int)r->spotlights.len, r->spotlights.at);
-	buf_printf(&command, "%s --from %jums || rm -f picture.svg%c", draw,
+	buf_printf(&command, "%s --from %jums || rm -f \"$0\"%c", draw,
 		   (uintmax_t)(at_ns > 100000000 ? at_ns / 1000000 - 100 : 0), '\0');
-	(void)shell_reads(r->directory, command.at, "sh", &printed);
+	(void)shell_reads(r->directory, command.at, report_name(r, "picture.svg").s, &printed);
 	buf_release(&command);
 	buf_release(&printed);
 }
@@ -139,7 +140,7 @@ bool report_write(struct report *r, bool draw)
 	report_logs(r, out);
 	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
 		    shows_fault(r) ? "Messages around the last fault" : "The first messages");
-	written = !fclose(out) && path_write(r->directory, "index.html", text, len);
+	written = !fclose(out) && path_write(r->directory, report_name(r, "index.html").s, text, len);
 	free(text);
 	if (!written)
 		return false;

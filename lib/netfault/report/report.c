@@ -1,5 +1,6 @@
 /* report: see report.h. Finds the contradiction, and writes the rows below the verdict. */
 #include "lib/netfault/report/report.h"
+#include "lib/base/json/text.h"
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
 #include "lib/base/value.h"
@@ -8,6 +9,7 @@
 #include <fnmatch.h>
 #include <math.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 enum { STEPS_NAMED = 8, LIST_END_BYTES = 20 };
 
@@ -36,6 +38,17 @@ FILE *report_open(const struct report *r, const char *name)
 
 	free(path);
 	return f;
+}
+
+struct report_name report_name(const struct report *r, const char *name)
+{
+	char *original = r->originals ? path_of(r->originals, name) : NULL;
+	struct report_name chosen;
+	struct stat st;
+
+	snprintf(chosen.s, sizeof(chosen.s), "%s%s", original && !lstat(original, &st) ? REPORT_PREFIX : "", name);
+	free(original);
+	return chosen;
 }
 
 /* A host's CLOCK_MONOTONIC starts at 1000 s. */
@@ -69,27 +82,30 @@ bool report_next(struct report_history *h, uint64_t from)
 /* Appends a string without its quotes, another value as JSON, and nothing for null. */
 static void put_value(struct buf *b, const char *before, struct wire_value value)
 {
-	size_t quote = value.kind == WIRE_STRING;
-
 	if (!value.kind || wire_null(&value))
 		return;
 	buf_puts(b, before);
-	buf_excerpt(b, value.json.p + quote, value.json.len - 2 * quote, REPORT_TEXT_BYTES);
+	if (value.kind == WIRE_STRING)
+		buf_excerpt(b, value.json.p + 1, value.json.len - 2, REPORT_TEXT_BYTES);
+	else
+		buf_puts(b, json_excerpt(value.json.p, value.json.len, REPORT_TEXT_BYTES).s);
 }
 
 /* A long list is reduced to its end, where the latest appends are. */
 static void put_step_value(struct buf *b, struct wire_value value)
 {
 	const char *end = value.json.p + value.json.len;
-	const char *comma = value.json.len > LIST_END_BYTES && *value.json.p == '[' ?
-			    memchr(end - LIST_END_BYTES, ',', LIST_END_BYTES) : NULL;
+	struct wire_value element;
+	struct wire_walk walk;
 
-	if (!comma) {
-		put_value(b, " ", value);
-		return;
-	}
-	buf_puts(b, " [...");
-	buf_excerpt(b, comma + 1, (size_t)(end - comma - 1), REPORT_TEXT_BYTES);
+	if (value.json.len > LIST_END_BYTES && *value.json.p == '[' && wire_walk_init(&walk, value.json) &&
+	    wire_walk_next(&walk, &element))
+		while (wire_walk_next(&walk, &element))
+			if (end - element.json.p < LIST_END_BYTES) {
+				buf_printf(b, " [...%.*s", (int)(end - element.json.p), element.json.p);
+				return;
+			}
+	put_value(b, " ", value);
 }
 
 /* Appends the steps of a transaction, as in ` r x [...7,8], append y 9`. */
@@ -146,8 +162,8 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	struct wire_walk walk;
 	uint64_t last_line;
 
-	buf_printf(&command, "exec lincheck %s --json%s 2>/dev/null%c", arguments,
-		   r->kept ? " --svg why.svg" : "", '\0');
+	buf_printf(&command, "exec lincheck %s --json%s%s 2>/dev/null%c", arguments, r->kept ? " --svg " : "",
+		   r->kept ? report_name(r, "why.svg").s : "", '\0');
 	(void)shell_reads(r->directory, command.at, "sh", &json);
 	if (json.len && wire_alone(json.at, --json.len, &error).kind)
 		wire_body(WIRE_NAMES("of", "contradictions", "lost_writes"), (struct wire_text){ json.at, json.len },

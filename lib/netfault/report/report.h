@@ -13,10 +13,12 @@
 #include <stdio.h>
 
 enum { REPORT_LINES_MAX = 8, REPORT_TEXT_BYTES = 100 };
+#define REPORT_PREFIX "netfault-"
 #define REPORT_ROW "  %-13s "           /* the format of the label that starts a row below the verdict */
 
 struct report {
 	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
+	const char *originals;          /* a directory with the run's own files, which must not be replaced; or NULL */
 	bool failed, virtual_time, hosts;
 	char anomaly[REPORT_TEXT_BYTES];        /* empty: unknown */
 	char common_name[REPORT_TEXT_BYTES];    /* such as "write skew" for G2; empty: it has no other name */
@@ -73,6 +75,8 @@ struct report_history {
 
 /* Opens a file in the run's directory for reading, or returns NULL. */
 FILE *report_open(const struct report *, const char *name);
+/* Returns the name for a file that the report writes. It gets REPORT_PREFIX if the run has its own file of that name. */
+struct report_name { char s[64]; } report_name(const struct report *, const char *name);
 struct report_history report_history(const struct report *);
 /* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */
 bool report_next(struct report_history *, uint64_t from);

@@ -16,19 +16,24 @@
 
 enum { NAME_BYTES = 32 };
 
+static bool keeps_nothing(const struct net_options *o, const struct recipe *r)
+{
+	return recipe_find(r, "workload") && o->keep && !strcmp(o->keep, "/dev/null");
+}
+
 /* Returns the directory of --keep, or a new one: seed-7, or seed-7.2 if seed-7 exists.  The caller frees the name. */
-static char *make_directory(const struct net_options *o, uint64_t seed)
+static char *make_directory(const struct net_options *o, const struct recipe *r)
 {
 	char name[NAME_BYTES], *made;
 	struct buf printed = { 0 };
 
 	if (o->keep) {
-		if (!shell_reads(NULL, "mkdir -p -- \"$0\"", o->keep, &printed))
+		if (!keeps_nothing(o, r) && !shell_reads(NULL, "mkdir -p -- \"$0\"", o->keep, &printed))
 			warn("cannot create '%s'", o->keep);
 		buf_release(&printed);
 		return must_strdup(o->keep);
 	}
-	snprintf(name, sizeof(name), "seed-%ju", (uintmax_t)seed);
+	snprintf(name, sizeof(name), "seed-%ju", (uintmax_t)r->seed);
 	made = path_make_new(name);
 	if (!made)
 		warn("cannot create '%s': %s", name, strerror(errno));
@@ -189,7 +194,7 @@ static bool copy_staged(const char *staged, const struct recipe *r, const char *
 bool report(struct pool *p, const struct net_options *o, const struct recipe *r, const struct verdict *first,
 	    const char *staged, const struct shrunk *s)
 {
-	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
+	char *directory = make_directory(o, r), *plan = path_of(directory, "plan");
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
 			       .hosts = o->hosts };
 	struct recipe kept = recipe_copy(r);
@@ -199,7 +204,10 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 
 	recipe_remove(&kept, "keep");
 	put_command(&page, p, &kept, plan);
-	has_files = staged ? copy_staged(staged, r, directory) : repeat(p, &kept, directory, plan, &repeated);
+	if (staged)
+		has_files = keeps_nothing(o, r) || copy_staged(staged, r, directory);
+	else
+		has_files = repeat(p, &kept, directory, plan, &repeated);
 	recipe_release(&kept);
 	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
 	if (!v->status)
@@ -210,7 +218,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	if (has_files)
 		explain(&page, r, v);
 	prepend_shrunk(&page, s, o->hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
-	complete = has_files && write_page(&page, r, v);
+	complete = has_files && (keeps_nothing(o, r) || write_page(&page, r, v));
 	report_unrepeatable(&page, &page.rows);
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
