@@ -56,3 +56,17 @@ errors() {
 	run errors 'range(65537) | {type: "propose", instance: "r\(.)", value: 1}'
 	assert_line 'there are too many registers: the limit is 65536'
 }
+
+@test "a name that is too long or a number that is too large gets the limit" {
+	run errors '("n" * 65) as $name | {type: "join", node: $name}, {type: "transfer", to: $name}, {type: "sessions", after: $name},
+		{type: "write", key: 1, value: 1, session: "s", seq: 9007199254740994},
+		{type: "list", limit: 9007199254740994}, {type: "watch", from: 9007199254740994}'
+	assert_output - <<-'.'
+		'after' must be a session name of at most 64 bytes
+		'from' must be an index from 0 to 2^53
+		'limit' must be a positive integer of at most 2^53
+		'node' must be a node name of 1 to 64 bytes
+		'seq' must be a positive integer of at most 2^53
+		'to' must be a node name of 1 to 64 bytes
+	.
+}

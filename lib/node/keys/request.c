@@ -136,7 +136,7 @@ static const char *take_list(struct request *q, const struct wire_value *rare)
 		q->after = canon(rare[AFTER].json, &q->scratch[1]);
 	q->limit = KV_LIST_LIMIT;
 	if (rare[LIMIT].kind != WIRE_ABSENT && (!wire_u64(&rare[LIMIT], &q->limit) || !q->limit))
-		return "'limit' must be a positive integer";
+		return "'limit' must be a positive integer of at most 2^53";
 	if (q->limit > KV_LIST_LIMIT_MAX)
 		q->limit = KV_LIST_LIMIT_MAX;
 	return NULL;
@@ -151,7 +151,7 @@ static const char *take_sessions(struct request *q, const struct wire_value *rar
 		return "a 'sessions' request cannot be sent in a session";
 	*q->session = '\0';
 	if (!fault && rare[AFTER].kind != WIRE_ABSENT && !wire_string(&rare[AFTER], q->session, KV_SESSION_ID_BYTES_MAX))
-		return "'after' must be a session name";
+		return "'after' must be a session name of at most 64 bytes";
 	return fault;
 }
 

@@ -39,7 +39,7 @@ const char *session_of(const struct wire_value *session, const struct wire_value
 	if (!wire_string(session, id, KV_SESSION_ID_BYTES_MAX) || !*id)
 		return "'session' must be a string of 1 to 64 bytes";
 	if (!wire_u64(request_seq, seq) || !*seq)
-		return "'seq' must be a positive integer";
+		return "'seq' must be a positive integer of at most 2^53";
 	return NULL;
 }
 

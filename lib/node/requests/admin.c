@@ -316,7 +316,8 @@ static void receive_change(struct requests *r, enum admin_kind kind, const struc
 	wire_body(WIRE_NAMES("node", "to"), body, field);
 	if ((node->kind != WIRE_ABSENT || kind != ADMIN_TRANSFER) && (!wire_string(node, name, WIRE_NAME_BYTES_MAX) || !*name)) {
 		outbox_reply_error(r->outbox, &from, WIRE_MALFORMED, kind == ADMIN_TRANSFER ?
-				   "'to' must be a node name" : "'node' must be a node name");
+				   "'to' must be a node name of 1 to 64 bytes" :
+				   "'node' must be a node name of 1 to 64 bytes");
 		return;
 	}
 	if (consensus_can_forward(r->consensus)) {

@@ -132,7 +132,7 @@ static const char *parse_numbers(struct wire_text body, uint64_t *from, uint64_t
 	wire_body(WIRE_NAMES("from", "for"), body, field);
 	*from = *for_ns = 0;
 	if (field[0].kind != WIRE_ABSENT && !wire_null(&field[0]) && !wire_u64(&field[0], from))
-		return "'from' must be an index";
+		return "'from' must be an index from 0 to 2^53";
 	if (field[1].kind != WIRE_ABSENT && (!wire_u64(&field[1], &ms) || !ms || ms > FOR_MS_MAX))
 		return "'for' must be 1 to 86400000 milliseconds";
 	*for_ns = ms * MS;

@@ -14,8 +14,8 @@ static void a_request_is_an_apply_with_a_command(void **state)
 		{ COMMAND("1,\"session\":\"a\""), "'session' requires 'seq'" },
 		{ COMMAND("1,\"session\":\"\",\"seq\":1"), "'session' must be a string of 1 to 64 bytes" },
 		{ COMMAND("1,\"session\":7,\"seq\":1"), "'session' must be a string of 1 to 64 bytes" },
-		{ COMMAND("1,\"session\":\"a\",\"seq\":0"), "'seq' must be a positive integer" },
-		{ COMMAND("1,\"session\":\"a\",\"seq\":1.5"), "'seq' must be a positive integer" },
+		{ COMMAND("1,\"session\":\"a\",\"seq\":0"), "'seq' must be a positive integer of at most 2^53" },
+		{ COMMAND("1,\"session\":\"a\",\"seq\":1.5"), "'seq' must be a positive integer of at most 2^53" },
 	};
 	const char *error;
 	struct rig r;

@@ -74,9 +74,9 @@ static const struct {
 	{ "cas", "\"key\":1,\"from\":1,\"to\":1,\"create_if_not_exists\":null",
 	  "'create_if_not_exists' must be true or false" },
 	{ "list", "\"prefix\":1", "'prefix' must be a string" },
-	{ "list", "\"limit\":0", "'limit' must be a positive integer" },
-	{ "list", "\"limit\":1.0", "'limit' must be a positive integer" },
-	{ "list", "\"limit\":\"5\"", "'limit' must be a positive integer" },
+	{ "list", "\"limit\":0", "'limit' must be a positive integer of at most 2^53" },
+	{ "list", "\"limit\":1.0", "'limit' must be a positive integer of at most 2^53" },
+	{ "list", "\"limit\":\"5\"", "'limit' must be a positive integer of at most 2^53" },
 	{ "txn", "", "'txn' is missing" },
 	{ "txn", "\"txn\":{}", "'txn' must be an array" },
 	{ "txn", "\"txn\":[1]", "'txn' has an operation with the wrong number of elements" },
@@ -110,10 +110,10 @@ static const struct {
 	{ "write", "\"key\":1,\"value\":1,\"session\":\"a\\u0000\",\"seq\":1", "'session' must be a string of 1 to 64 bytes" },
 	{ "write", "\"key\":1,\"value\":1,\"session\":\"01234567890123456789012345678901234567890123456789012345678901234\","
 	  "\"seq\":1", "'session' must be a string of 1 to 64 bytes" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":0", "'seq' must be a positive integer" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":-1", "'seq' must be a positive integer" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":1.5", "'seq' must be a positive integer" },
-	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":9007199254740993", "'seq' must be a positive integer" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":0", "'seq' must be a positive integer of at most 2^53" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":-1", "'seq' must be a positive integer of at most 2^53" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":1.5", "'seq' must be a positive integer of at most 2^53" },
+	{ "write", "\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":9007199254740993", "'seq' must be a positive integer of at most 2^53" },
 };
 
 static void a_malformed_request_is_refused_before_it_is_a_command_and_as_one(void **state)
