@@ -7,6 +7,7 @@
  *	    --keep-going                behind a failure, too
  *	    --shrink RUNS               so many trials to make a plan that fails small, which is printed as a scenario file; 0: none;
  *	                                3000 of a seed's, and none of a file's, if not given
+ *	    --digest                    prints the protocol, the seed and a hash of all outputs of the cores for each run
  *	sim FILE                        a scenario file
  *	    --print                     prints the plan in place of running it
  *	    --record                    runs it, and prints a plan that has the fate of each message that something befell
@@ -84,6 +85,10 @@ static bool run(const struct asked *a, const struct sim_plan *p, struct worker *
 	for (size_t i = 0; i < sizeof(v.tally) / sizeof(uint64_t); i++)
 		((uint64_t *)(void *)&w->tally)[i] += ((const uint64_t *)(const void *)&v.tally)[i];
 	w->seeds++;
+	if (sim_digests) {
+		printf("%s %" PRIu64 " %016" PRIx64 "\n", protocol_text[p->protocol], p->seed, v.digest);
+		fflush(stdout);
+	}
 	if (v.holds)
 		return true;
 	w->failed++;
@@ -275,7 +280,7 @@ static const struct option options[] = {
 	{ "protocol", required_argument, NULL, 'p' }, { "jobs", required_argument, NULL, 'j' },
 	{ "time", required_argument, NULL, 't' }, { "steps", required_argument, NULL, 'n' },
 	{ "keep-going", no_argument, NULL, 'k' }, { "print", no_argument, NULL, 'P' }, { "record", no_argument, NULL, 'R' },
-	{ "shrink", required_argument, NULL, 'S' },
+	{ "shrink", required_argument, NULL, 'S' }, { "digest", no_argument, NULL, 'D' },
 	{ NULL, 0, NULL, 0 },
 };
 
@@ -304,6 +309,8 @@ int main(int argc, char **argv)
 			a.shrink = strtoul(optarg, NULL, 10), shrink = true;
 		else if (o == 'k')
 			a.keep_going = true;
+		else if (o == 'D')
+			sim_digests = true;
 		else if (o == 'P')
 			a.print = true;
 		else if (o == 'R')
@@ -319,7 +326,7 @@ int main(int argc, char **argv)
 		a.shrink = SHRINK_RUNS;
 	if ((a.print || a.record) && !(single && a.protocol[SIM_RAFT] != a.protocol[SIM_PAXOS]))
 		return usage("--print and --record want one seed and one protocol");
-	if (single && a.protocol[SIM_RAFT] != a.protocol[SIM_PAXOS] && a.seconds <= 0 && !a.steps) {
+	if (single && a.protocol[SIM_RAFT] != a.protocol[SIM_PAXOS] && a.seconds <= 0 && !a.steps && !sim_digests) {
 		struct sim_plan p;
 		int rc;
 

@@ -1,4 +1,5 @@
 /* paxos: Paxos's cores in the simulation; what must hold of them: paxos_invariants.h. */
+#include "tests/node/sim/digest.h"
 #include "tests/node/sim/world.h"
 #include "tests/node/unit/paxos_shell.h"
 
@@ -39,6 +40,8 @@ static void on_step(struct shell *s, const struct paxos_in *in, const struct pax
 	/* What it said before may come late. */
 	if (in->kind == PAXOS_RECV && s->taking->from == known.last_wiped)
 		cluster.heard_ns = world.now_ns;
+	if (sim_digests)
+		digest_paxos(&world.verdict->digest, out);
 	check_step(s, in, out);
 	s->applied = out->chosen_upto;
 	world_stepped(n, &e);

@@ -1,4 +1,5 @@
 /* raft: Raft's cores in the simulation; what must hold of them: raft_invariants.h. */
+#include "tests/node/sim/digest.h"
 #include "tests/node/sim/world.h"
 #include "tests/node/unit/raft_shell.h"
 
@@ -27,6 +28,8 @@ static void on_step(struct shell *s, const struct raft_in *in, const struct raft
 		.reads_confirmed = out->reads_confirmed, .read_index = out->read_index, .reads_lost = out->reads_lost,
 	};
 
+	if (sim_digests)
+		digest_raft(&world.verdict->digest, out);
 	check_step(s, in, out);
 	s->applied = out->commit_index;
 	world_stepped(n, &e);

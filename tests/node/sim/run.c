@@ -343,13 +343,15 @@ static void run(void)
 	judge();
 }
 
+bool sim_digests;
+
 void world_open(const struct sim_plan *plan, struct sim_verdict *v)
 {
 	memset(&world, 0, sizeof(world));
 	memset(v, 0, offsetof(struct sim_verdict, states));
 	v->states[0] = '\0';
 	memset(&v->tally, 0, sizeof(v->tally));
-	v->hash = 0;
+	v->hash = v->digest = 0;
 	v->holds = true;
 	world.plan = plan;
 	world.verdict = v;

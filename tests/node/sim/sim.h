@@ -131,7 +131,11 @@ struct sim_verdict {
 	char states[SIM_STATES_BYTES];  /* a line a node */
 	struct sim_tally tally;
 	uint64_t hash;                  /* of all that happened: the same run, the same hash */
+	uint64_t digest;                /* of all outputs of the cores, or 0 without sim_digests */
 };
+
+/* Set this to compute the digests, which slows a run down. */
+extern bool sim_digests;
 
 void sim_run(const struct sim_plan *, struct sim_verdict *);
 

@@ -340,10 +340,34 @@ static void one_proposer_takes_two_round_trips_and_two_flushes(void **state)
 	world_close();
 }
 
+static uint64_t digest_of(enum sim_protocol protocol, uint64_t seed)
+{
+	struct sim_plan plan;
+
+	sim_plan_draw(&plan, protocol, seed);
+	sim_digests = true;
+	sim_run(&plan, &verdict);
+	sim_digests = false;
+	sim_plan_release(&plan);
+	return verdict.digest;
+}
+
+static void a_digest_depends_on_the_run_alone(void **state)
+{
+	(void)state;
+	for (enum sim_protocol protocol = 0; protocol < SIM_PROTOCOLS; protocol++) {
+		uint64_t first = digest_of(protocol, 1);
+
+		assert_true(digest_of(protocol, 2) != first);
+		assert_true(digest_of(protocol, 1) == first);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_plan_is_one_run),
+		cmocka_unit_test(a_digest_depends_on_the_run_alone),
 		cmocka_unit_test(a_plan_as_text_is_the_same_run),
 		cmocka_unit_test(a_recorded_run_is_the_same_run),
 		cmocka_unit_test(what_is_masked_out_is_not_there),
