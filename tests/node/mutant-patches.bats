@@ -20,13 +20,13 @@ setup() {
 }
 
 @test "a mutant that does not apply, or does not say what it is, is a failure" {
-	mkdir -p "$BATS_TEST_TMPDIR/tests/node" "$BATS_TEST_TMPDIR/lib/core/raft"
+	mkdir -p "$BATS_TEST_TMPDIR/tests/node" "$BATS_TEST_TMPDIR/lib/core/raft/rules"
 	cp -r tests/node/mutants "$BATS_TEST_TMPDIR/tests/node/"
 	cd "$BATS_TEST_TMPDIR"
-	cp "$top/lib/core/raft/recv_vote.c" lib/core/raft/
+	cp "$top/lib/core/raft/rules/request_vote.c" lib/core/raft/rules/
 	run tests/node/mutants/run -n raft-vote-twice
 	assert_success
-	sed -i 's/^	return reply;$/	return reply; /; s/raft_log_is_current/raft_log_is_new/' lib/core/raft/recv_vote.c
+	sed -i 's/vote_is_available/is_free/' lib/core/raft/rules/request_vote.c
 	run tests/node/mutants/run -n raft-vote-twice
 	assert_failure 1
 	assert_output "not ok - raft-vote-twice: the patch does not apply"

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "lib/core/raft/log.h"
+#include "lib/core/raft/state/log.h"
 #include "lib/core/raft/raft.h"
 #include "tests/node/unit/nonsense.h"
 

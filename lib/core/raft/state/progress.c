@@ -1,0 +1,54 @@
+/* progress: see progress.h. */
+#include "lib/core/raft/state/progress.h"
+
+#include <assert.h>
+
+void raft_progress_enter(const struct raft_server *s, struct raft_peer *p, enum raft_progress_state state, raft_index next_index)
+{
+	assert(next_index > 0);
+	assert(next_index <= s->log.last + 1);
+	p->next_index = next_index;
+	p->replication.state = state;
+	p->replication.probe_is_sent = false;
+	inflight_clear(&p->replication.inflight);
+}
+
+void raft_progress_pause(const struct raft_server *s, struct raft_peer *p)
+{
+	raft_progress_enter(s, p, RAFT_PROBE, p->match_index + 1);
+	p->replication.probe_is_sent = true;
+}
+
+/* Figure 2: nextIndex is "initialized to leader last log index + 1", and matchIndex is "initialized to 0". */
+void raft_progress_reset(const struct raft_server *s, struct raft_peer *p)
+{
+	raft_progress_enter(s, p, RAFT_PROBE, s->log.last + 1);
+	p->match_index = 0;
+	p->identity.reported_incarnation = p->identity.configured_incarnation;
+	p->replication.commit_sent = 0;
+	p->replication.rejections = 0;
+	p->outgoing.snapshot.index = 0;
+	p->outgoing.offset = 0;
+	p->confirmation = (struct read_confirmation){ 0 };
+	p->sent_without_round = 0;
+	catch_up_start(&p->catch_up, s->log.last, s->now_ns);
+}
+
+void raft_progress_start_term(struct raft_server *s)
+{
+	for (uint32_t i = 0; i < s->peer_count; i++) {
+		struct raft_peer *p = &s->peer[i];
+
+		raft_progress_reset(s, p);
+		p->replied_ns = s->now_ns;
+		catch_up_start(&p->catch_up, s->leadership.first_index, s->now_ns);
+	}
+}
+
+void raft_progress_set_incarnation(const struct raft_server *s, struct raft_peer *p, uint64_t incarnation)
+{
+	if (incarnation == p->identity.reported_incarnation)
+		return;
+	raft_progress_reset(s, p);
+	p->identity.reported_incarnation = incarnation;
+}
