@@ -1,6 +1,7 @@
 /* tags=tool:raft-node,tier:quick */
 /* Unit tests of lib/core/raft: its log, its speed, and what it says to nonsense. */
 #include <setjmp.h>
+#include <stdio.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -373,6 +374,62 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 	raft_free(r);
 }
 
+static struct raft_config config_of_strangers(char letter)
+{
+	struct raft_config config = { .count = RAFT_MEMBERS_MAX };
+
+	for (uint32_t i = 0; i < config.count; i++) {
+		snprintf(config.member[i].name, sizeof(config.member[i].name), "%c%u", letter, i);
+		config.member[i].voter = true;
+	}
+	return config;
+}
+
+/* A follower that has been down for long can skip any number of single changes. */
+static void a_snapshot_can_replace_all_members(void **state)
+{
+	struct raft_config later = config_of_strangers('b');
+	struct raft_in installed = { .kind = RAFT_INSTALLED, .snapshot = { .index = 900, .term = 7 }, .config = &later };
+	struct raft_options o;
+	struct raft_out out;
+	struct raft *r;
+
+	(void)state;
+	raft_options_init(&o, "a0", NULL, 0);
+	o.initial = config_of_strangers('a');
+	later.member[0] = o.initial.member[0];
+	r = raft_new(&o, 0);
+	raft_load_state(r, 7, "");
+	raft_step(r, &installed, &out);
+	raft_step(r, &(struct raft_in){ .kind = RAFT_TICK, .now_ns = 1000 * MS }, &out);
+	assert_int_equal(out.message_count, RAFT_MEMBERS_MAX - 1);
+	for (size_t i = 0; i < out.message_count; i++)
+		assert_int_equal(out.messages[i].peer[0], 'b');
+	raft_free(r);
+}
+
+static void a_voter_without_a_name_is_not_the_target_of_a_transfer(void **state)
+{
+	static const char *const voters[] = { "n1", "", "n2" };
+	struct raft_message vote = { .type = RAFT_REQUEST_VOTE_OK, .peer = "n2", .term = 1, .vote_granted = true };
+	struct raft_options o;
+	struct raft_out out;
+	struct raft *r;
+
+	(void)state;
+	raft_options_init(&o, "n1", voters, 3);
+	o.pre_vote = false;
+	r = raft_new(&o, 0);
+	raft_step(r, &(struct raft_in){ .kind = RAFT_TICK }, &out);
+	raft_step(r, &(struct raft_in){ .kind = RAFT_TICK, .now_ns = 1000 * MS }, &out);
+	raft_step(r, &(struct raft_in){ .kind = RAFT_RECV, .message = &vote }, &out);
+	raft_step(r, &(struct raft_in){ .kind = RAFT_TRANSFER, .name = "" }, &out);
+	assert_int_equal(out.refused, RAFT_TAKEN);
+	raft_step(r, &(struct raft_in){ .kind = RAFT_TRANSFER, .name = "n2" }, &out);
+	assert_int_equal(out.refused, RAFT_TAKEN);
+	raft_free(r);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -385,6 +442,8 @@ int main(void)
 		cmocka_unit_test(entries_replaced_later_in_the_log_are_forgotten),
 		cmocka_unit_test(no_election_begins_where_the_numbers_end),
 		cmocka_unit_test(a_core_takes_any_message),
+		cmocka_unit_test(a_snapshot_can_replace_all_members),
+		cmocka_unit_test(a_voter_without_a_name_is_not_the_target_of_a_transfer),
 		cmocka_unit_test(a_proposal_and_its_acknowledgements_are_quick),
 	};
 

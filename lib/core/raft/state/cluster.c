@@ -28,13 +28,13 @@ void raft_cluster_drop_removed(struct raft_server *s)
 			raft_peer_drop(s, &s->peer[i]);
 }
 
-/* Only removed servers can fill the table, so one of those makes room. */
+/* The table has room for all members, so if it is full, a server that the latest configuration omits makes room. */
 static struct raft_peer *add_peer(struct raft_server *s, const char *name)
 {
 	struct raft_peer *p;
 
 	for (uint32_t i = s->peer_count; s->peer_count == RAFT_PEERS_MAX && i-- > 0;)
-		if (!s->peer[i].is_member && s->peer[i].removed_index > 0)
+		if (!raft_config_find(raft_configs_latest(&s->configs), s->peer[i].name))
 			raft_peer_drop(s, &s->peer[i]);
 	assert(s->peer_count < RAFT_PEERS_MAX);
 	p = &s->peer[s->peer_count++];
