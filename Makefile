@@ -106,7 +106,7 @@ ARCHIVE = $(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
 all: $(TOOLS:%=$(BUILD)/bin/%) $(BATS_PARTS:%=$(BUILD)/%) $(BATS_LINKS:%=$(BUILD)/%)  ## build the tools into build/bin
 all: $(SCRIPTS_TO:%=$(BUILD)/%) $(HOST_FILES_TO:%=$(BUILD)/%)
 
-# The rule of lib/README.md: a tool uses its own folder, format, base and core, and each of these only the ones after it.
+# The table lib/modules says which modules a file may use.
 # `layers` refuses any other header before a tool is linked, and `symbols` any other function or variable.
 folder_of = $(if $(filter %-node,$(1)),node,$(firstword $(subst -, ,$(1))))
 .SECONDEXPANSION:
@@ -117,12 +117,13 @@ $(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/$$(call folder_of,$$*).a $(addpref
 $(BUILD)/lib/%.a: $$(call objects_of,$$*) Makefile
 	$(ARCHIVE)
 
-$(BUILD)/layers: lib/layers.awk $(LIB_FILES) $(wildcard cmd/*.c)
+$(BUILD)/layers: lib/layers.awk lib/modules $(LIB_FILES) $(wildcard cmd/*.c)
 	@mkdir -p $(@D) && awk -f $^ >&2 && touch $@
 
 all: $(BUILD)/symbols
-$(BUILD)/symbols: lib/layers.awk $(OBJECTS) $(TOOLS:%=$(BUILD)/cmd/%.o) $(if $(filter simtime,$(TOOLS)),$(call objects_of,simtime))
-	@(cd $(BUILD) && $(NM) -A -g $(patsubst $(BUILD)/%,%,$(filter %.o,$^))) >$@.new && awk -f $< $@.new >&2 && mv $@.new $@
+$(BUILD)/symbols: lib/layers.awk lib/modules $(OBJECTS) $(TOOLS:%=$(BUILD)/cmd/%.o) \
+		$(if $(filter simtime,$(TOOLS)),$(call objects_of,simtime))
+	@(cd $(BUILD) && $(NM) -A -g $(patsubst $(BUILD)/%,%,$(filter %.o,$^))) >$@.new && awk -f $< lib/modules $@.new >&2 && mv $@.new $@
 
 $(patsubst %.c,$(BUILD)/%,$(wildcard tests/netfault/unit/unsynced*.c)): $(call objects_of,simtime)
 

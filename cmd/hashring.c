@@ -7,10 +7,10 @@
 #include <sodium.h>
 
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
-#include "lib/base/stop.h"
+#include "lib/base/cli/opt.h"
+#include "lib/base/os/stop.h"
 #include "lib/hashring/job.h"
-#include "lib/hashring/mistake.h"
+#include "lib/hashring/nodes/mistake.h"
 #include "lib/base/json/wire.h"
 
 enum option {

@@ -1,12 +1,12 @@
 /* kv-redis: serves the replicated key-value store to Redis clients.  The options are here, and the rest in lib/kv/redis. */
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
-#include "lib/base/own.h"
-#include "lib/kv/confinement.h"
-#include "lib/kv/connector.h"
+#include "lib/base/cli/opt.h"
+#include "lib/base/os/own.h"
+#include "lib/kv/redis/confinement.h"
+#include "lib/kv/redis/connector.h"
 #include "lib/kv/redis/server.h"
-#include "lib/kv/servers.h"
+#include "lib/kv/client/servers.h"
 
 enum option { OPT_LISTEN = 256, OPT_NO_SCRIPTS, OPT_ISOLATE, OPT_CHECK_ISOLATION };
 

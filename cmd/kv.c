@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
-#include "lib/kv/command.h"
-#include "lib/base/duration.h"
-#include "lib/base/own.h"
+#include "lib/base/cli/opt.h"
+#include "lib/kv/command/command.h"
+#include "lib/base/cli/duration.h"
+#include "lib/base/os/own.h"
 
 enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/base/output.h"
 #include "lib/kvload/load.h"
 #include "lib/kvload/options.h"
@@ -19,8 +19,8 @@
 #include "lib/kvload/report.h"
 #include "lib/kvload/series.h"
 #include "lib/kvload/transcript.h"
-#include "lib/base/address.h"
-#include "lib/base/own.h"
+#include "lib/base/os/address.h"
+#include "lib/base/os/own.h"
 
 static const struct opt options[] = {
 	{ 's', "server", "ADDR", "connect to unix:PATH or tcp:HOST:PORT, or use stdin and stdout if ADDR is - "

@@ -10,12 +10,12 @@
 #include <unistd.h>
 
 #include "lib/base/clock.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/base/output.h"
-#include "lib/base/stop.h"
-#include "lib/base/value.h"
+#include "lib/base/os/stop.h"
+#include "lib/base/cli/value.h"
 #include "lib/base/json/wire.h"
 #include "lib/lincheck/judge.h"
 #include "lib/lincheck/read.h"

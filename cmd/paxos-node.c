@@ -12,7 +12,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/line.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/node/options.h"
 #include "lib/node/paxos/driver.h"
 

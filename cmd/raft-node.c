@@ -5,7 +5,7 @@
 #include <signal.h>
 
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/node/options.h"
 #include "lib/node/raft/driver.h"
 

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/date.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/date.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/simtime/kit/notice.h"
 #include "lib/simtime/simtime.h"
-#include "lib/base/script.h"
+#include "lib/base/os/script.h"
 #include "lib/format/virtual.h"
 
 enum option { OPT_SEED = 256, OPT_START, OPT_TWICE, OPT_UNTIL };

@@ -10,10 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
-#include "lib/base/stop.h"
+#include "lib/base/cli/opt.h"
+#include "lib/base/os/stop.h"
 #include "lib/spacetime/spacetime.h"
 
 enum option {

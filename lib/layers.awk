@@ -1,128 +1,172 @@
-# layers: checks the rules of lib/README.md.  Reports each breach, and then exits with status 1.
+# layers: checks the code against the table lib/modules.  Reports each breach, and then exits with status 1.
 #
-#     awk -f lib/layers.awk FILE...                       the #include lines of these C files
-#     nm -A -g OBJECT... | awk -f lib/layers.awk          the symbols that these objects use and define
+#     awk -f lib/layers.awk lib/modules FILE...                   the #include lines of these C files
+#     nm -A -g OBJECT... | awk -f lib/layers.awk lib/modules -    the symbols that these objects use and define
 
-# Returns the folders that a source file or object may use, as a regular expression.
-function allowed(file,    path) {
-	split(file, path, "/")
-	# cmd/raft-node.c belongs to lib/node, and cmd/kv-redis.c to lib/kv.
-	if (path[1] == "cmd" && !sub(/^.*-node\..$/, "node", path[2]))
-		sub(/[-.].*/, "", path[2])
-	if (path[2] == "core")
-		return "core/" path[3] "|core/kit"
-	return path[2] (path[2] == "base" ? "" : path[2] == "format" ? "|base" : "|format|base") "|core"
+# --- The table ---
+
+function add_module(folder, word, position,    part) {
+	split(word, part, "<")
+	if (gsub(/[][]/, "", part[1]))
+		is_private[folder, part[1]]
+	rank[folder, part[1]] = position
+	name_at[folder, position] = part[1]
+	highest[folder, part[1]] = part[2] == "" ? position - 1 : rank[folder, part[2]]
 }
 
-function report(place, file, what,    folders) {
-	folders = allowed(file)
-	gsub(/\|/, ", lib/", folders)
-	print place ": " what ": this file may use only lib/" folders " (see lib/README.md)"
-	broken = 1
+function add_exception(user, pattern) {
+	gsub(/\./, "[.]", pattern)
+	gsub(/\*/, "[^/]+", pattern)
+	exceptions[user] = exceptions[user] (exceptions[user] == "" ? "" : "|") pattern
 }
 
-# The modules of lib/node, from the lowest up.  Level 0 is shared, and the top level is above all.
-BEGIN {
-	top = split("storage outbox consensus apply space requests", module, " ") + 1
-	for (i in module)
-		level[module[i]] = i + 0
-	level["kit"] = level["keys"] = 0
+FILENAME == ARGV[1] {
+	if ($0 ~ /^[ \t]*(#|$)/)
+		next
+	if ($2 == "=") {
+		counts_as[$1] = $3
+	} else if ($2 == "+") {
+		for (i = 3; i <= NF; i++)
+			add_exception($1, $i)
+	} else {
+		is_listed[$1]
+		for (i = 2; i <= NF; i++)
+			add_module($1, $i, i - 1)
+	}
+	next
 }
 
-# Returns the directory of lib/node that a file belongs to, or "" for the top level.  Its interface headers count as kit.
-function node_part(file,    path) {
-	if (file ~ /^lib\/node\/(node|protocol|machine|command)\.h$/)
-		return "kit"
-	return split(file, path, "/") > 3 && path[3] != "startup" ? path[3] : ""
+# --- The rule ---
+
+# A file of cmd is at the top of its tool's folder: cmd/raft-node.c belongs to lib/node, and cmd/kv-redis.c to lib/kv.
+function path_in_lib(file,    tool) {
+	if (file !~ /^cmd\//)
+		return file
+	tool = substr(file, 5)
+	if (!sub(/^.*-node\..$/, "node", tool))
+		sub(/[-.].*/, "", tool)
+	return "lib/" tool "/" substr(file, 5)
 }
 
-# Returns why a file of lib/node may not use another one, or "" if it may.
-function node_breach(file, other,    from, to) {
-	if (file !~ /^lib\/node\// || other !~ /^lib\/node\//)
-		return ""
-	from = node_part(file)
-	to = node_part(other)
-	if (from == to || (to in level && !level[to]))
-		return ""
-	if (from != "" && !(from in level))
-		return other ~ /^lib\/node\/(protocol|machine)\.o$/ ? "" : \
-			"a driver or state machine reaches the runtime only through protocol.h and machine.h"
-	if (from != "" && (to in level ? level[to] : top) > level[from])
-		return "lib/node/" from " may use only the modules below it; call the others through a hook"
-	if (to in level && other ~ /\.h$/ && other != "lib/node/" to "/" to ".h")
-		return "this header is private; include lib/node/" to "/" to ".h"
+# Returns the first name of the path below this folder.
+function child_of(folder, path,    name) {
+	name = substr(path, length(folder) + 2)
+	sub(/\/.*/, "", name)
+	return name
+}
+
+function module_of(folder, path,    child) {
+	child = child_of(folder, path)
+	if ((folder "/" child) in counts_as)
+		return counts_as[folder "/" child]
+	return folder "/" child == path ? "." : child
+}
+
+function describe(folder, module) {
+	return module == "." ? "the top of " folder : folder "/" module
+}
+
+function is_exception(file, used,    path) {
+	for (path in exceptions)
+		if ((file == path || index(file, path "/") == 1) && used ~ "^(" exceptions[path] ")$")
+			return 1
+	return 0
+}
+
+function usable_modules(folder, module,    list, i) {
+	list = describe(folder, module)
+	for (i = highest[folder, module]; i > 0; i--)
+		list = list ", " describe(folder, name_at[folder, i])
+	return list
+}
+
+# The header is used from outside each of its modules below this folder.
+function privacy_breach(folder, header,    module, public) {
+	for (; folder != header; folder = folder "/" child_of(folder, header)) {
+		module = module_of(folder, header)
+		public = folder "/" module "/" module ".h"
+		if ((folder, module) in is_private && header != public)
+			return "this header is private; include " public
+	}
 	return ""
 }
 
-# The modules of lib/simtime, from the lowest up.  The top level is above all.
-BEGIN {
-	simtime_top = split("kit tracer scheduler time process files inet", module, " ") + 1
-	for (i in module)
-		simtime_level[module[i]] = i + 0
-	simtime_level[""] = simtime_top
+# Returns why the file may not use the other one, or "" if it may.  The folder in which their paths part decides that.
+function breach(file, used,    is_command, folder, from, to) {
+	is_command = file ~ /^cmd\//
+	file = path_in_lib(file)
+	for (folder = "lib"; child_of(folder, file) == child_of(folder, used) && folder != file; )
+		folder = folder "/" child_of(folder, file)
+	if (!(folder in is_listed) || is_exception(file, used))
+		return ""
+	from = module_of(folder, file)
+	to = module_of(folder, used)
+	if (from == to)
+		return ""
+	if (!((folder, to) in rank))
+		return describe(folder, to) " is not listed"
+	if (rank[folder, to] > highest[folder, from] && !(is_command && folder != "lib"))
+		return "in " folder ", this file may use only " usable_modules(folder, from)
+	return used ~ /\.h$/ ? privacy_breach(folder, used) : ""
 }
 
-# Returns the directory of lib/simtime that a file belongs to, or "" for the top level.  Its interface counts as kit.
-function simtime_part(file,    path) {
-	if (file == "lib/simtime/simtime.h")
-		return "kit"
-	return split(file, path, "/") > 3 ? path[3] : ""
-}
-
-# Returns why a file of lib/simtime may not use another one, or "" if it may.
-function simtime_breach(file, other,    from, to) {
-	if (file !~ /^lib\/simtime\// || other !~ /^lib\/simtime\//)
-		return ""
-	from = simtime_part(file)
-	to = simtime_part(other)
-	if (!(from in simtime_level))
-		return "lib/simtime/" from " is not in the list of modules in lib/layers.awk"
-	if (from == to || to == "kit")
-		return ""
-	if (simtime_level[to] > simtime_level[from])
-		return "lib/simtime/" from " may use only the modules below it; call the others through a hook"
-	if (file == "lib/simtime/syscall_table.c" && other ~ /\/handlers\.h$/)
-		return ""
-	if (other ~ /\.h$/ && other != "lib/simtime/" to "/" to ".h")
-		return "this header is private; include lib/simtime/" to "/" to ".h"
-	return ""
-}
-
-function check_modules(place, file, other, what,    why) {
-	why = node_breach(file, other) simtime_breach(file, other)
+function report(place, why) {
 	if (why == "")
 		return
-	print place ": " what ": " why " (see lib/README.md)"
+	print place ": " why " (see lib/modules)"
 	broken = 1
+}
+
+# --- Sources ---
+
+function check_listed(file,    folder) {
+	for (folder = "lib"; folder != file; folder = folder "/" child_of(folder, file))
+		if (folder in is_listed && !((folder, module_of(folder, file)) in rank))
+			report(file, describe(folder, module_of(folder, file)) " is not listed")
+}
+
+FNR == 1 && FILENAME ~ /^lib\/.*\.[ch]$/ {
+	check_listed(FILENAME)
 }
 
 /^[ \t]*#[ \t]*include/ {
 	header = $0
 	sub(/^[ \t]*#[ \t]*include[ \t]*/, "", header)
 	sub(/[ \t].*/, "", header)
-	is_system = header ~ /^</ && header !~ /[<\/]lib\//
-	if (!is_system && (header !~ "^\"lib/(" allowed(FILENAME) ")/" || header ~ /\/\.*\//))
-		report(FILENAME ":" FNR, FILENAME, "#include " header)
+	if (header ~ /^</ && header !~ /[<\/]lib\//)
+		next
+	place = FILENAME ":" FNR ": #include " header
+	if (header !~ /^"lib\/.*"$/ || header ~ /\/\.*\//)
+		report(place, "write the path from the top of the repository, as in \"lib/base/buf.h\"")
 	else
-		check_modules(FILENAME ":" FNR, FILENAME, substr(header, 2, length(header) - 2), "#include " header)
+		report(place, breach(FILENAME, substr(header, 2, length(header) - 2)))
 }
+
+# --- Symbols ---
 
 FILENAME !~ /\.[ch]$/ {
 	object = $1
 	sub(/:.*/, "", object)
 	if ($2 == "U")
-		used[object, $3]
+		uses[object, $3]
 	else if ($2 ~ /^[TDBR]$/ && object ~ /^lib\//)
 		definers[$3] = definers[$3] " " object
 }
 
+# Two tools may define the same name, so one permitted definition is enough.
+function symbol_breach(object, symbol,    definer, count, i, why) {
+	count = split(definers[symbol], definer, " ")
+	for (i = 1; i <= count; i++)
+		if ((why = breach(object, definer[i])) == "")
+			break
+	return why
+}
+
 END {
-	for (use in used) {
-		split(use, part, SUBSEP)
-		if (part[2] in definers && definers[part[2]] !~ " lib/(" allowed(part[1]) ")/")
-			report(part[1], part[1], part[2] " of" definers[part[2]])
-		else if (part[2] in definers && match(definers[part[2]], /lib\/(node|simtime)\/[^ ]*/))
-			check_modules(part[1], part[1], substr(definers[part[2]], RSTART, RLENGTH), part[2] " of" definers[part[2]])
+	for (use in uses) {
+		split(use, pair, SUBSEP)
+		if (pair[2] in definers)
+			report(pair[1] ": " pair[2] " of" definers[pair[2]], symbol_breach(pair[1], pair[2]))
 	}
 	exit broken
 }

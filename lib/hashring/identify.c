@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "lib/base/mark.h"
-#include "lib/base/stop.h"
+#include "lib/base/os/stop.h"
 #include "lib/core/ring/hash.h"
-#include "lib/hashring/identify_owner.h"
-#include "lib/hashring/identify_report.h"
-#include "lib/hashring/progress.h"
+#include "lib/hashring/identify/identify_owner.h"
+#include "lib/hashring/identify/identify_report.h"
+#include "lib/hashring/input/progress.h"
 
 enum { UNKNOWN_SHOWN_MAX = 5 };
 

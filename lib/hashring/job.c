@@ -10,17 +10,17 @@
 #include <unistd.h>
 #include <sys/ioctl.h>
 
-#include "lib/base/stop.h"
-#include "lib/hashring/caveat.h"
-#include "lib/hashring/circle.h"
-#include "lib/hashring/explain.h"
+#include "lib/base/os/stop.h"
+#include "lib/hashring/layout/caveat.h"
+#include "lib/hashring/draw/circle.h"
+#include "lib/hashring/report/explain.h"
 #include "lib/hashring/identify.h"
-#include "lib/hashring/plan.h"
+#include "lib/hashring/report/plan.h"
 #include "lib/hashring/reload.h"
 #include "lib/hashring/requests.h"
-#include "lib/hashring/split.h"
-#include "lib/hashring/stats.h"
-#include "lib/hashring/total.h"
+#include "lib/hashring/route/split.h"
+#include "lib/hashring/report/stats.h"
+#include "lib/hashring/route/total.h"
 
 /* Width of the terminal that stdout is, or 0. */
 static unsigned columns(void)

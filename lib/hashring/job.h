@@ -2,8 +2,8 @@
 #ifndef HASHRING_JOB_H
 #define HASHRING_JOB_H
 
-#include "lib/hashring/emit.h"
-#include "lib/hashring/fleet.h"
+#include "lib/hashring/route/emit.h"
+#include "lib/hashring/layout/fleet.h"
 #include "lib/base/json/scan.h"
 
 struct job {

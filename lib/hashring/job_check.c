@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "lib/base/json/wire.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/hashring/identify.h"
-#include "lib/hashring/mistake.h"
+#include "lib/hashring/nodes/mistake.h"
 
 static void check_nodes(const struct job *j)
 {

@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "lib/hashring/emit.h"
+#include "lib/hashring/route/emit.h"
 
 enum {
 	YOUNG_NS = 50 * 1000000,        /* file timestamps may advance only every 10 ms */

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "lib/base/line.h"
-#include "lib/base/stop.h"
-#include "lib/hashring/place.h"
+#include "lib/base/os/stop.h"
+#include "lib/hashring/layout/place.h"
 #include "lib/hashring/reload.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* completion: completes keys and nodes for the shell.  It offers nothing unless the store replies quickly. */
-#include "lib/base/opt.h"
-#include "lib/kv/command.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/opt.h"
+#include "lib/kv/command/command.h"
+#include "lib/base/cli/value.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -6,11 +6,11 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/base/pidfd.h"
-#include "lib/base/shell.h"
+#include "lib/base/os/pidfd.h"
+#include "lib/base/os/shell.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kvload/inside.h"
-#include "lib/base/script.h"
+#include "lib/base/os/script.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -9,10 +9,10 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/line.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "lib/base/json/wire.h"
 #include "lib/kvload/answer.h"
-#include "lib/base/arrival.h"
+#include "lib/base/os/arrival.h"
 #include "lib/kvload/finder.h"
 #include "lib/kvload/leftovers.h"
 #include "lib/kvload/load.h"

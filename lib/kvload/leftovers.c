@@ -1,7 +1,7 @@
 /* leftovers: see leftovers.h */
 #include "lib/kvload/leftovers.h"
 #include "lib/base/err.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,11 @@
 /* options: see options.h */
 #include "lib/kvload/options.h"
 #include "lib/base/clock.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/json/text.h"
 #include "lib/base/json/wire.h"
-#include "lib/base/arrival.h"
+#include "lib/base/os/arrival.h"
 #include "lib/base/path.h"
 #include "lib/core/kit/digits.h"
 

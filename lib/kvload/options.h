@@ -4,7 +4,7 @@
 #ifndef KVLOAD_OPTIONS_H
 #define KVLOAD_OPTIONS_H
 
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/kvload/load.h"
 
 enum load_option {

@@ -1,6 +1,6 @@
 /* options: see options.h */
 #include "lib/netfault/options.h"
-#include "lib/base/address.h"
+#include "lib/base/os/address.h"
 #include "lib/netfault/maelstrom/service/service.h"
 
 #include <fnmatch.h>

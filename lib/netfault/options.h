@@ -7,7 +7,7 @@
 #ifndef NETFAULT_OPTIONS_H
 #define NETFAULT_OPTIONS_H
 
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/net.h"
 

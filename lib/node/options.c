@@ -1,7 +1,7 @@
 /* options: see options.h */
 #include "lib/node/options.h"
 #include "lib/base/err.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/json/text.h"
 
 #include <errno.h>

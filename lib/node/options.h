@@ -4,7 +4,7 @@
 #ifndef NODE_OPTIONS_H
 #define NODE_OPTIONS_H
 
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/node/node.h"
 
 enum node_option {

@@ -4,10 +4,10 @@
 #include "lib/simtime/kit/config.h"
 #include "lib/simtime/process/process.h"
 #include "lib/simtime/time/time.h"
-#include "lib/base/aslr.h"
+#include "lib/base/os/aslr.h"
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
-#include "lib/base/script.h"
+#include "lib/base/os/script.h"
 
 #include <errno.h>
 #include <linux/seccomp.h>

@@ -6,8 +6,8 @@
  */
 #include "lib/simtime/simtime.h"
 #include "lib/base/err.h"
-#include "lib/base/difference.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/difference.h"
+#include "lib/base/os/spawn.h"
 #include "lib/base/write.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "lib/base/json/canon.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 #include "lib/kv/redis/encoding.h"
 #include "lib/kv/redis/limits.h"
 #include "lib/kv/redis/pattern.h"

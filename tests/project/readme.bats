@@ -8,7 +8,7 @@ setup() {
 	export FAULTLINE_BIN=${FAULTLINE_BIN:-$top/build/bin} MAN_EXAMPLES_SECONDS=600
 	PATH=$FAULTLINE_BIN:$PATH
 	cd "$BATS_TEST_TMPDIR" || return 1
-	mapfile -t readmes < <(find "$top/README.md" "$top/lib/README.md" "$top/tests" -name README.md)
+	mapfile -t readmes < <(find "$top/README.md" "$top/lib" "$top/tests" -name README.md)
 }
 
 # As those of a page: in order, by one shell, in an empty directory.
@@ -108,6 +108,19 @@ setup() {
 		folder=$(basename "$folder")
 		grep -q "^| \`lib/$folder\`" "$top/lib/README.md" || { echo "not described: lib/$folder"; return 1; }
 	done
+}
+
+@test "each function in the table of Raft's rules quotes Figure 2, and each scenario exists" {
+	local raft=$top/lib/core/raft function file scenario rows=0
+	# shellcheck disable=SC2016 # the backticks are Markdown
+	while read -r function file scenario; do
+		# The comment before the definition starts after an empty line.
+		awk -v RS= -v name="$function" '$0 ~ "\n[a-z][a-z_ ]* " name "\\(" && /Figure 2/ { found = 1 } END { exit !found }' \
+			"$raft/$file" || { echo "$file: no quotation for $function"; return 1; }
+		[ -e "$top/tests/node/scenario/raft/$scenario.txt" ]
+		rows=$((rows + 1))
+	done < <(sed -n 's/^| [^|]* | `\(.*\)` | .*](\(.*\)) | `\(.*\)` |$/\1 \2 \3/p' "$raft/README.md")
+	[ "$rows" -eq "$(($(grep -c '^| ' "$raft/README.md") - 1))" ]
 }
 
 @test "the README has every tool, every page, and no more than 130 lines" {

@@ -8,7 +8,7 @@
 #define PLAN_INSIDE_H
 
 #include "lib/format/plan/plan.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/utf8.h"
 
 /* Sums of times no longer than a year are far from the end of 64 bits. */

@@ -1,6 +1,6 @@
 /* The names of types and shapes, the rules of names of nodes, numbers as text, and errors. */
 #include "lib/format/plan/inside.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "lib/base/json/text.h"
 #include "lib/core/kit/digits.h"
 

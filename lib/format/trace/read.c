@@ -10,7 +10,7 @@
 #include "lib/base/err.h"
 #include "lib/base/line.h"
 #include "lib/base/json/scan.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 #include "lib/core/kit/digits.h"
 #include "lib/format/trace/trace.h"
 

@@ -1,6 +1,6 @@
 /* backend: see backend.h */
 #include "lib/kv/redis/backend.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/kv/redis/limits.h"
 

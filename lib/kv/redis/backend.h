@@ -10,7 +10,7 @@
 #ifndef KV_REDIS_BACKEND_H
 #define KV_REDIS_BACKEND_H
 
-#include "lib/kv/client.h"
+#include "lib/kv/client/client.h"
 #include "lib/kv/redis/leader.h"
 #include "lib/kv/redis/stored_key.h"
 

@@ -2,7 +2,7 @@
 #include "lib/kv/redis/connection.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
-#include "lib/kv/link.h"
+#include "lib/kv/client/link.h"
 
 #include <errno.h>
 #include <linux/sockios.h>

@@ -1,8 +1,8 @@
 /* encoding: see encoding.h */
 #include "lib/kv/redis/encoding.h"
 #include "lib/base/json/text.h"
-#include "lib/base/value.h"
-#include "lib/kv/bytes.h"
+#include "lib/base/cli/value.h"
+#include "lib/kv/client/bytes.h"
 #include "lib/kv/redis/limits.h"
 #include "lib/kv/redis/resp.h"
 

@@ -7,7 +7,7 @@
 #ifndef KV_REDIS_LEADER_H
 #define KV_REDIS_LEADER_H
 
-#include "lib/kv/client.h"
+#include "lib/kv/client/client.h"
 
 struct leader {
 	struct client *client;

@@ -2,7 +2,7 @@
 #ifndef KV_REDIS_LISTENER_H
 #define KV_REDIS_LISTENER_H
 
-#include "lib/base/address.h"
+#include "lib/base/os/address.h"
 
 enum { LISTENERS_MAX = 16 };
 

@@ -2,7 +2,7 @@
 #include "lib/kv/redis/pages.h"
 #include "lib/base/json/canon.h"
 #include "lib/base/json/text.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 #include "lib/kv/redis/encoding.h"
 #include "lib/kv/redis/limits.h"
 #include "lib/kv/redis/pattern.h"

@@ -1,7 +1,7 @@
 /* server: see server.h */
 #include "lib/kv/redis/server.h"
 #include "lib/base/err.h"
-#include "lib/base/own.h"
+#include "lib/base/os/own.h"
 #include "lib/kv/redis/connection.h"
 #include "lib/kv/redis/round.h"
 #include "lib/kv/redis/script/scripts.h"

@@ -4,7 +4,7 @@
  * The checkers use only the order of the lines.  The times contradict that order if they place an invocation and a
  * completion the other way round.  Swapping two invocations or two completions changes no verdict, and is not counted.
  */
-#include "lib/base/date.h"
+#include "lib/base/cli/date.h"
 #include "lib/lincheck/history/inside.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * Invariant: json ends after the last form.  A separator is written when the next form starts.
  */
 #include "lib/lincheck/history/edn.h"
-#include "lib/base/date.h"
+#include "lib/base/cli/date.h"
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
 #include "lib/base/json/cursor.h"

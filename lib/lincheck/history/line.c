@@ -6,7 +6,7 @@
  * each line is a whole transaction, and the process is only a label.
  */
 #include "lib/lincheck/history/inside.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 #include <assert.h>
 #include <string.h>

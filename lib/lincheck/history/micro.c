@@ -9,7 +9,7 @@
  * An add whose answer nobody knows writes something that nobody knows: see txn_settle_open.
  */
 #include "lib/lincheck/history/inside.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 #include <inttypes.h>
 #include <stdio.h>

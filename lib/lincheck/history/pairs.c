@@ -5,7 +5,7 @@
  * buffered until such an invocation arrives.  Few are, because reads come early.
  */
 #include "lib/lincheck/history/inside.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/line.h"
-#include "lib/base/shell.h"
+#include "lib/base/os/shell.h"
 #include "lib/base/write.h"
 
 #include <assert.h>

@@ -6,7 +6,7 @@
  * earlier ones; the upper half is an action that has the last position.
  */
 #include "lib/lincheck/model/inside.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 enum { APPEND = 1, READ, PLACED };      /* PLACED: an append that got a place */
 

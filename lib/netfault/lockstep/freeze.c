@@ -4,7 +4,7 @@
  * simtime detaches from its processes and prints their ids. A process that implements lockstep itself gets SIGSTOP.
  */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/format/virtual.h"
 
 #include <signal.h>

@@ -11,7 +11,7 @@
  */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/path.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "lib/format/virtual.h"
 
 #include <argz.h>

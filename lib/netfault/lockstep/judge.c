@@ -7,9 +7,9 @@
 #include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/report/report.h"
-#include "lib/base/shell.h"
-#include "lib/base/spawn.h"
-#include "lib/base/script.h"
+#include "lib/base/os/shell.h"
+#include "lib/base/os/spawn.h"
+#include "lib/base/os/script.h"
 #include "lib/base/write.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
  * the time that its own clock had reached.
  */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/shell.h"
+#include "lib/base/os/shell.h"
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/format/virtual.h"
 #include "lib/netfault/failure.h"

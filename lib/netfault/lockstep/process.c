@@ -1,6 +1,6 @@
 /* process: the processes of parties: how they start and how they end. */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "lib/format/virtual.h"
 #include "lib/format/unsynced/unsynced.h"
 

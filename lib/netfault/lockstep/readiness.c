@@ -1,6 +1,6 @@
 /* readiness: see readiness.h */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/visible.h"
 #include "lib/netfault/failure.h"
 

@@ -6,7 +6,7 @@
  */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/clock.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 

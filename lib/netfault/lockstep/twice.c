@@ -1,6 +1,6 @@
 /* twice: the same run two times: is it one?  Their traces, line by line, say. */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/difference.h"
+#include "lib/base/os/difference.h"
 #include "lib/netfault/failure.h"
 
 #include <errno.h>

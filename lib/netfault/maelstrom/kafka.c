@@ -10,7 +10,7 @@
  */
 #include "lib/netfault/maelstrom/kafka.h"
 #include "lib/base/err.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 #include <stdlib.h>
 

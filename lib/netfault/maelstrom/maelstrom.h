@@ -16,7 +16,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/histogram.h"
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 
 #include <stdbool.h>
 #include <stddef.h>

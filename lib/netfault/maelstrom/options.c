@@ -1,9 +1,9 @@
 /* options: parses the argument of --workload: a name, and settings that override the defaults. */
 #include "lib/netfault/maelstrom/inside.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/format/names.h"
-#include "lib/base/arrival.h"
+#include "lib/base/os/arrival.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  * miss it while it propagates, and the last read that misses it measures the delay.
  */
 #include "lib/netfault/maelstrom/inside.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 #include "lib/format/names.h"
 
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  * whichever is seen first.
  */
 #include "lib/netfault/realtime/inside.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>

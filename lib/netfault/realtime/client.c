@@ -5,7 +5,7 @@
  * itself has nothing left to do when its own client is done and nothing listens.
  */
 #include "lib/netfault/realtime/inside.h"
-#include "lib/base/own.h"
+#include "lib/base/os/own.h"
 
 #include <errno.h>
 #include <fcntl.h>

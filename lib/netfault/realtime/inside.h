@@ -11,7 +11,7 @@
 #define REALTIME_INSIDE_H
 
 #include "lib/base/buf.h"
-#include "lib/base/address.h"
+#include "lib/base/os/address.h"
 #include "lib/netfault/net.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/realtime/watch.h"

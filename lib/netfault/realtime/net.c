@@ -7,16 +7,6 @@
 
 enum { IMPATIENT_MS = 500, SHOW_MS = 250 };
 
-bool net_is_member(const struct net_options *o, const char *name)
-{
-	size_t len = strlen(name);
-
-	for (const char *list = o->members; list; list = strchr(list, ','), list += list != NULL)
-		if (!strncmp(list, name, len) && (!list[len] || list[len] == ','))
-			return true;
-	return !o->members;
-}
-
 /* --- The end --- */
 
 static void on_grace_over(void *owner)

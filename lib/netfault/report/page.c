@@ -6,7 +6,7 @@
 #include "lib/netfault/report/report.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
-#include "lib/base/shell.h"
+#include "lib/base/os/shell.h"
 #include "lib/base/svg.h"
 
 #include <ctype.h>

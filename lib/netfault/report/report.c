@@ -2,8 +2,8 @@
 #include "lib/netfault/report/report.h"
 #include "lib/base/json/text.h"
 #include "lib/base/path.h"
-#include "lib/base/shell.h"
-#include "lib/base/value.h"
+#include "lib/base/os/shell.h"
+#include "lib/base/cli/value.h"
 #include "lib/core/kit/sort.h"
 
 #include <fnmatch.h>

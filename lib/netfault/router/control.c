@@ -6,7 +6,7 @@
 #include "lib/netfault/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/router/router.h"
-#include "lib/base/script.h"
+#include "lib/base/os/script.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -136,6 +136,16 @@ static void list_members(struct router *r, struct router_group *g)
 	buf_putc(&g->members, ']');
 }
 
+bool net_is_member(const struct net_options *o, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (const char *list = o->members; list; list = strchr(list, ','), list += list != NULL)
+		if (!strncmp(list, name, len) && (!list[len] || list[len] == ','))
+			return true;
+	return !o->members;
+}
+
 void router_add(struct router *r, struct router_end *e)
 {
 	const struct net_options *o = r->options;

@@ -12,7 +12,7 @@
 #ifndef ROUTER_ROUTER_H
 #define ROUTER_ROUTER_H
 
-#include "lib/base/address.h"
+#include "lib/base/os/address.h"
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
 #include "lib/netfault/router/access.h"
@@ -270,7 +270,7 @@ void router_log_exit(struct router_end *, int status, bool fails, bool restarts)
 bool is_expected_exit(int status);
 /* Logs the errno of a process that did not start.  Returns EXIT_SYSTEM if a retry may help, else EXIT_USAGE. */
 enum exit_status router_cannot_start(const struct router_end *, const char *program, int why);
-/* Returns the cause if the process has exited because a script cannot run (lib/base/script.h), and otherwise NULL. */
+/* Returns the cause if the process has exited because a script cannot run (lib/base/os/script.h), and otherwise NULL. */
 const char *router_script_fault(const struct router_end *, int status);
 /* Sends peer_down to the other local nodes of its group and, if `everywhere`, to the peers. */
 void router_down(struct router_end *, bool everywhere);

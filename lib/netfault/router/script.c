@@ -1,7 +1,7 @@
 /* script: finds the script that made a process fail because it cannot run: see router.h */
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/failure.h"
-#include "lib/base/script.h"
+#include "lib/base/os/script.h"
 #include "lib/base/err.h"
 
 #include <stdio.h>

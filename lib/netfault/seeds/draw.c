@@ -7,14 +7,14 @@
  * With a workload, most seeds run one chain of faults under a light load. Such a run is short, so the search tries
  * many, and a failure is small before it is shrunk. Chains grow with the seed, as test cases do in QuickCheck.
  */
-#include "lib/base/date.h"
-#include "lib/base/duration.h"
-#include "lib/base/shell.h"
+#include "lib/base/cli/date.h"
+#include "lib/base/cli/duration.h"
+#include "lib/base/os/shell.h"
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"
 #include "lib/netfault/net.h"
-#include "lib/base/script.h"
+#include "lib/base/os/script.h"
 
 #include <stdio.h>
 #include <stdlib.h>

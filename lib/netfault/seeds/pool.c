@@ -6,7 +6,7 @@
  */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/write.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "lib/core/kit/sort.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"

@@ -1,5 +1,5 @@
 /* recipe: the command line and the plan of a run. */
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/netfault/modes.h"
 #include "lib/netfault/seeds/inside.h"
 

@@ -3,7 +3,7 @@
  * the command that reproduces it. A file that cannot be written does not prevent the report.
  */
 #include "lib/base/path.h"
-#include "lib/base/shell.h"
+#include "lib/base/os/shell.h"
 #include "lib/base/visible.h"
 #include "lib/netfault/report/report.h"
 #include "lib/netfault/seeds/inside.h"

@@ -10,7 +10,7 @@
  * A judge or client may fail only because a run is too short. So a shorter run counts only if an equally short control
  * run, which normally passes, still passes. A node's death or a workload's violation needs no control.
  */
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/netfault/maelstrom/arrivals.h"
 #include "lib/netfault/modes.h"
 #include "lib/netfault/seeds/inside.h"

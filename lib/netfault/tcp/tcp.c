@@ -1,5 +1,5 @@
 /* tcp: see tcp.h. The main process: accepts and distributes connections, sends out faults, and writes the trace. */
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "lib/netfault/realtime/inside.h"
 #include "lib/netfault/tcp/tcp.h"
 

@@ -11,7 +11,7 @@
 #ifndef TCP_TCP_H
 #define TCP_TCP_H
 
-#include "lib/base/address.h"
+#include "lib/base/os/address.h"
 #include "lib/core/fault/fault.h"
 #include "lib/netfault/net.h"
 

@@ -17,7 +17,7 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 #include "lib/node/consensus/state.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #include "lib/node/keys/deletions.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 
 #include <assert.h>
 #include <sodium.h>

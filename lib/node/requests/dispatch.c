@@ -106,7 +106,7 @@ static void dispatch_write(struct requests *r, const struct origin *from, enum m
 		write_add_to_batch(r, from, body, places);
 }
 
-/* A broadcast network would let every node run such a request: see lib/kv/unicast.h. */
+/* A broadcast network would let every node run such a request: see lib/kv/client/unicast.h. */
 static bool is_unprobed(struct wire_text body)
 {
 	struct wire_value unprobed;

@@ -31,7 +31,7 @@
 #include "lib/node/requests/forward.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/base/value.h"
+#include "lib/base/cli/value.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/overtake.h"
 #include "lib/node/requests/progress.h"

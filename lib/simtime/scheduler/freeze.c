@@ -8,7 +8,7 @@
 #include "lib/simtime/kit/refusals.h"
 #include "lib/simtime/scheduler/scheduler.h"
 #include "lib/base/clock.h"
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 
 #include <errno.h>

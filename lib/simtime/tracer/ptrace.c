@@ -3,7 +3,7 @@
 #include "lib/simtime/tracer/page.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 
 #include <errno.h>
 #include <sys/time.h>

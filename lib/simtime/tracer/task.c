@@ -1,7 +1,7 @@
 /* task: see task.h. */
 #include "lib/simtime/tracer/tracer.h"
 #include "lib/base/err.h"
-#include "lib/base/pidfd.h"
+#include "lib/base/os/pidfd.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "lib/base/address.h"
+#include "lib/base/os/address.h"
 
 static void a_url_and_a_mere_host_and_port_are_addresses_too(void **state)
 {

@@ -1,6 +1,6 @@
 /* tags=tool:base,tier:quick */
 /* lib/base/opt: numbers, sizes and decimals as arguments, and which word a slip was near to. */
-#include "lib/base/opt.h"
+#include "lib/base/cli/opt.h"
 #include "tests/base/unit/base_rig.h"
 
 /* --- Numbers --- */

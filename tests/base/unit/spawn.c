@@ -1,6 +1,6 @@
 /* tags=tool:base,tier:quick */
 /* spawn: each field of struct spawn, and the report of a failed start. */
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "tests/base/unit/base_rig.h"
 
 #include <signal.h>

@@ -4,8 +4,8 @@
 #ifndef UNIT_DRAW_RIG_H
 #define UNIT_DRAW_RIG_H
 
-#include "lib/hashring/circle.h"
-#include "lib/hashring/picture.h"
+#include "lib/hashring/draw/circle.h"
+#include "lib/hashring/draw/picture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

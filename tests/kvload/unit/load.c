@@ -1,7 +1,7 @@
 /* tags=tool:kvload,tier:quick */
 /* lib/kvload's parts: arrivals, answers, intervals, and the bands of a trace. */
 #include "lib/kvload/answer.h"
-#include "lib/base/arrival.h"
+#include "lib/base/os/arrival.h"
 #include "lib/format/bands.h"
 #include "lib/kvload/series.h"
 

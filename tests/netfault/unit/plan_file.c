@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "lib/base/duration.h"
+#include "lib/base/cli/duration.h"
 #include "lib/format/plan/plan.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))

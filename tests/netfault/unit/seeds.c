@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "lib/base/spawn.h"
+#include "lib/base/os/spawn.h"
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"

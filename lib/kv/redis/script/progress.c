@@ -3,7 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
-#include "lib/kv/link.h"
+#include "lib/kv/client/link.h"
 #include "lib/kv/redis/limits.h"
 #include "lib/kv/redis/script/sandbox.h"
 

@@ -1,7 +1,7 @@
 /* trial: see trial.h */
 #include "lib/base/err.h"
 #include "lib/base/path.h"
-#include "lib/base/shell.h"
+#include "lib/base/os/shell.h"
 #include "lib/base/visible.h"
 #include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"

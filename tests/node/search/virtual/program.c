@@ -1,10 +1,10 @@
 /*
- * The --machine program, in virtual time, behind the interface of lib/base/shell.h.
+ * The --machine program, in virtual time, behind the interface of lib/base/os/shell.h.
  *
  * A command that is a number changes the sum, which is the answer. The command "hang" is never answered, "crash" ends
  * the program, and the answer to "babble" is no JSON. With `--machine forgetful` it makes no snapshots.
  */
-#include "lib/base/shell.h"
+#include "lib/base/os/shell.h"
 #include "tests/node/search/virtual/virtual.h"
 
 #include <errno.h>

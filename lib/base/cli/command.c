@@ -1,0 +1,63 @@
+/* command: looks up the subcommands of a tool, and its advice for wrong guesses: see opt.h */
+#include "lib/base/cli/opt.h"
+
+#include <string.h>
+
+#include "lib/base/err.h"
+
+/* True if `word` is in the space-separated list. Ignores case, because some users type commands in capitals. */
+static bool is_among(const char *words, const char *word)
+{
+	size_t len = strlen(word);
+
+	for (; words && *words; words += strspn(words, " ")) {
+		size_t n = strcspn(words, " ");
+
+		if (n == len && !strncasecmp(words, word, n))
+			return true;
+		words += n;
+	}
+	return false;
+}
+
+const char *opt_advice(const struct opt_tool *tool, const char *word)
+{
+	for (const struct opt_guess *guess = tool->guesses; guess && guess->words; guess++)
+		if (is_among(guess->words, word))
+			return guess->advice;
+	return NULL;
+}
+
+const struct opt_command *opt_command(const struct opt_tool *tool, const char *name)
+{
+	const char *names[OPT_COMMANDS_MAX + 1] = { NULL }, *near;
+	const struct opt_command *c;
+
+	for (size_t i = 0; (c = tool->command(i)); i++) {
+		if (!strcmp(c->name, name))
+			return c;
+		names[i] = c->name;
+	}
+	for (size_t i = 0; (c = tool->command(i)); i++)
+		if (is_among(c->elsewhere, name) || is_among(c->name, name))
+			die_usage("'%s' is called '%s' here: %s %s%s%s", name, c->name, tool->name, c->name,
+				  *c->operands ? " " : "", c->operands);
+	if (opt_advice(tool, name))
+		die_usage("'%s': no such command: %s", name, opt_advice(tool, name));
+	near = opt_near(name, names);
+	if (near)
+		die_usage("'%s': no such command: did you mean '%s'?", name, near);
+	die_usage("'%s': no such command", name);
+}
+
+bool opt_command_takes(const struct opt_tool *tool, const struct opt_command *command, const char *option)
+{
+	const struct opt_command *c;
+
+	if (is_among(command->options, option))
+		return true;
+	for (size_t i = 0; (c = tool->command(i)); i++)
+		if (is_among(c->options, option))
+			return false;
+	return true;
+}

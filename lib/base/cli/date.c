@@ -1,0 +1,96 @@
+/* date: see date.h */
+#include "lib/base/cli/date.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DAY "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]"
+#define TIME "[T ][0-9][0-9]:[0-9][0-9]:[0-9][0-9]?(.+([0-9]))"
+#define ZONE "?(Z|[-+]@([01][0-9]|2[0-3])?(?(:)[0-5][0-9]))"
+
+const char *date_parse(const char *text, struct date *date)
+{
+	struct tm time = { 0 }, zone = { 0 };
+	const char *p = strptime(text, "%Y-%m-%d", &time), *end;
+
+	if (!p || (*p != 'T' && *p != ' '))
+		return NULL;
+	p = strptime(p + 1, "%H:%M:%S", &time);
+	if (!p)
+		return NULL;
+	*date = (struct date){ .fraction = p };
+	if (*p == '.')
+		date->digits = (int)strspn(++date->fraction, "0123456789");
+	p = date->fraction + date->digits;
+	end = strptime(p, "%z", &zone);
+	date->zoned = end != NULL;
+	date->seconds = timegm(&time) - zone.tm_gmtoff;
+	return end ? end : p;
+}
+
+void date_write(char text[static DATE_TEXT_BYTES], uint64_t seconds)
+{
+	const time_t time = (time_t)seconds;
+	struct tm fields;
+
+	strftime(text, DATE_TEXT_BYTES, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&time, &fields));
+}
+
+const char *date_now(void)
+{
+	static char text[DATE_TEXT_BYTES];
+
+	if (!*text)
+		date_write(text, clock_read_ns(CLOCK_REALTIME) / 1000000000);
+	return text;
+}
+
+/* strptime accepts February 30, which timegm then moves to March. */
+static bool day_exists(const char *text)
+{
+	struct tm day = { 0 };
+	int number;
+
+	if (!strptime(text, "%Y-%m-%d", &day))
+		return false;
+	number = day.tm_mday;
+	timegm(&day);
+	return day.tm_mday == number;
+}
+
+/* Returns the Unix time of an option's date, which may be out of range. */
+static int64_t read_date(const struct opt_state *o, const char *text)
+{
+	char midnight[DATE_TEXT_BYTES];
+	struct date date;
+
+	if (!fnmatch(DAY, text, 0)) {
+		snprintf(midnight, sizeof(midnight), "%.10sT00:00:00", text);
+		text = midnight;
+	}
+	if (fnmatch(DAY TIME ZONE, text, FNM_EXTMATCH))
+		die_usage("%s '%s': must be now, a Unix time, or a date such as 2026-01-31, 2026-01-31T12:00:00Z or "
+			  "2026-01-31T12:00:00+01:00", o->given, o->argument);
+	if (!day_exists(text) || !date_parse(text, &date))
+		die_usage("%s '%s': there is no such day or time", o->given, o->argument);
+	return date.seconds;
+}
+
+uint64_t date_option(const struct opt_state *o)
+{
+	const char *text = strcmp(o->argument, "now") ? o->argument : date_now();
+	int64_t seconds;
+
+	if (!fnmatch("+([0-9])", text, FNM_EXTMATCH))
+		seconds = strtoll(text, NULL, 10);
+	else
+		seconds = read_date(o, text);
+	if (seconds < 1 || seconds > UINT32_MAX)
+		die_usage("%s '%s': must be from 1 (1970-01-01T00:00:01Z) to 4294967295 (2106-02-07T06:28:15Z)",
+			  o->given, o->argument);
+	return (uint64_t)seconds;
+}

@@ -1,0 +1,190 @@
+/* script: see script.h */
+#include "lib/base/os/script.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define BLANKS " \t"
+
+enum { LINE_BYTES = 256 };      /* Linux reads this much of a #! line */
+
+static _Thread_local char fault[SCRIPT_FAULT_BYTES];
+
+/* --- Files --- */
+
+static bool resolve(char path[PATH_MAX], const char *name, const char *directory)
+{
+	if (*name == '/' || !directory)
+		return snprintf(path, PATH_MAX, "%s", name) < PATH_MAX;
+	return snprintf(path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
+}
+
+static bool is_executable(const char *path, struct stat *file)
+{
+	return !stat(path, file) && S_ISREG(file->st_mode) && !access(path, X_OK);
+}
+
+/* Returns false if PATH has two such programs, because exec passes over a script whose interpreter is missing. */
+static bool find(char path[PATH_MAX], const char *program, const char *directory)
+{
+	char name[PATH_MAX], candidate[PATH_MAX];
+	struct stat first = { 0 }, file;
+	bool found = false;
+
+	if (strchr(program, '/'))
+		return resolve(path, program, directory) && is_executable(path, &file);
+	for (const char *entry = getenv("PATH"), *end; entry; entry = *end ? end + 1 : NULL) {
+		int len = (int)((end = strchrnul(entry, ':')) - entry);
+
+		if (snprintf(name, sizeof(name), "%.*s%s%s", len, entry, len ? "/" : "", program) >= PATH_MAX ||
+		    !resolve(candidate, name, directory) || !is_executable(candidate, &file))
+			continue;
+		if (found && (file.st_dev != first.st_dev || file.st_ino != first.st_ino))
+			return false;
+		memcpy(path, candidate, strlen(candidate) + 1);
+		first = file;
+		found = true;
+	}
+	return found;
+}
+
+/* Reads the first line without its LF.  Returns false unless the line is complete and starts with #!. */
+static bool read_shebang(char line[LINE_BYTES], const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t len;
+
+	if (fd < 0)
+		return false;
+	len = read(fd, line, LINE_BYTES - 1);
+	close(fd);
+	if (len < 2)
+		return false;
+	line[len] = '\0';
+	line[strcspn(line, "\n")] = '\0';
+	return !strncmp(line, "#!", 2) && strlen(line) < LINE_BYTES - 1;
+}
+
+/* --- The #! line --- */
+
+/* Some interpreters ignore a CR after an option, as in `perl -w` and `env -S`.  Shells and Python reject it. */
+static bool is_broken_by_cr(const char *interpreter, const char *argument)
+{
+	if (strchr(interpreter, '\r'))
+		return true;
+	if (!strchr(argument, '\r'))
+		return false;
+	return *argument != '-' || !fnmatch("*@(sh|/python*)", interpreter, FNM_EXTMATCH);
+}
+
+static const char *check(const char *program, const char *directory)
+{
+	char path[PATH_MAX], line[LINE_BYTES], *interpreter, *argument;
+
+	if (!find(path, program, directory) || !read_shebang(line, path))
+		return NULL;
+	interpreter = line + 2 + strspn(line + 2, BLANKS);
+	argument = interpreter + strcspn(interpreter, BLANKS);
+	if (*argument)
+		*argument++ = '\0';
+	argument += strspn(argument, BLANKS);
+	if (is_broken_by_cr(interpreter, argument)) {
+		snprintf(fault, sizeof(fault), "script '%.200s' has CR LF line endings: convert it with dos2unix",
+			 program);
+		return fault;
+	}
+	if (!*interpreter || !resolve(path, interpreter, directory) || !access(path, X_OK))
+		return NULL;
+	snprintf(fault, sizeof(fault), "script '%.200s' needs the interpreter '%.100s' of its #! line: %s", program,
+		 interpreter, strerror(errno));
+	return fault;
+}
+
+const char *script_fault(const char *program, const char *directory)
+{
+	int error = errno;
+	const char *found = check(program, directory);
+
+	errno = error;
+	return found;
+}
+
+const char *script_strerror(const char *program, const char *directory, int error)
+{
+	char path[PATH_MAX];
+	int before = errno;
+	const char *found = error == ENOENT || error == EACCES ? check(program, directory) : NULL;
+
+	if (!found && error == ENOENT && find(path, program, directory))
+		found = "the file exists, but its interpreter or dynamic loader is missing";
+	errno = before;
+	return found ? found : strerror(error);
+}
+
+/* --- Shell commands --- */
+
+static bool is_simple(const char *command)
+{
+	char quote = 0;
+
+	for (const char *p = command; *p; p++) {
+		bool redirects = *p == '&' && p > command && strchr("<>", p[-1]);
+
+		if (*p == '\\' && quote != '\'' && p[1])
+			p++;
+		else if (quote && *p == quote)
+			quote = 0;
+		else if (!quote && strchr("'\"", *p))
+			quote = *p;
+		else if (!quote && !redirects && strchr(";&|\n", *p))
+			return false;
+	}
+	return true;
+}
+
+/* Copies the next word without its quotes, and returns the rest of the command. */
+static const char *next_word(char word[PATH_MAX], const char *command)
+{
+	const char *p = command + strspn(command, BLANKS);
+	size_t len = 0;
+	char quote = 0;
+
+	for (; *p && len < PATH_MAX - 1 && (quote || !strchr(BLANKS "<>", *p)); p++) {
+		if (*p == quote)
+			quote = 0;
+		else if (!quote && strchr("'\"", *p))
+			quote = *p;
+		else
+			word[len++] = *p;
+	}
+	word[len] = '\0';
+	return p;
+}
+
+const char *script_fault_of_command(const char *command, const char *directory)
+{
+	char word[PATH_MAX];
+
+	if (!is_simple(command))
+		return NULL;
+	/* An assignment to PATH ends the loop and names no file, because it changes which program runs. */
+	do
+		command = next_word(word, command);
+	while (!fnmatch("@(exec|env|+([A-Za-z0-9_])=*)", word, FNM_EXTMATCH) && strncmp(word, "PATH=", 5) != 0);
+	return script_fault(word, directory);
+}
+
+const char *script_fault_of_argv(char *const *argv, const char *directory)
+{
+	if (!fnmatch("?(*/)?(ba|da)sh", argv[0], FNM_EXTMATCH) && argv[1] && !strcmp(argv[1], "-c") && argv[2])
+		return script_fault_of_command(argv[2], directory);
+	return script_fault(argv[0], directory);
+}

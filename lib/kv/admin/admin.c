@@ -1,0 +1,55 @@
+/*
+ * The commands that change who takes part: a node answers when it is done, so they take their time.
+ */
+#include "lib/kv/command/command.h"
+
+/* A joiner catches up first: no reason to ask again soon. */
+static const uint64_t PATIENCE_NS = 10 * SECOND_NS, NODE_PATIENCE_NS = SECOND_NS / 10;
+
+/* `member` names the operand in the request. */
+static void ask(struct command *c, const char *type, const char *member)
+{
+	struct request r = { .type = type, .unicast = true };
+
+	if (c->operands) {
+		c->about = c->operand[0];
+		request_string(&r, member, c->about);
+	}
+	c->client.patience_ns = PATIENCE_NS;
+	command_call(c, &r);
+}
+
+/*
+ * The leader waits for seconds for one that does not answer.  So the network is asked first, which knows its names; one that
+ * is there may be down, and is not waited for here.
+ */
+static void need_node(struct command *c)
+{
+	struct request status = { .type = "status", .to = c->operand[0] };
+	const struct wire_line *answer = client_try(&c->client, &status, monotonic_ns() + NODE_PATIENCE_NS);
+
+	if (answer)
+		command_need_node(c, answer);
+}
+
+void command_join(struct command *c)
+{
+	need_node(c);
+	c->client.probes = true;
+	ask(c, "join", "node");
+}
+
+void command_leave(struct command *c)
+{
+	ask(c, "leave", "node");
+}
+
+void command_transfer(struct command *c)
+{
+	ask(c, "transfer", "to");
+}
+
+void command_snapshot(struct command *c)
+{
+	ask(c, "snapshot", NULL);
+}

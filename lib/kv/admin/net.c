@@ -1,0 +1,251 @@
+/*
+ * net: what is asked of the network itself: faults, what is in force, and which nodes are elsewhere.
+ *
+ * A fault is ordered once: where no answer comes nobody knows whether it began, and a second crash would be
+ * another one.  So only the connection is tried again, as long as nothing was sent.
+ */
+#include "lib/kv/keys/data.h"
+#include "lib/base/cli/value.h"
+#include "lib/base/os/address.h"
+#include "lib/format/plan/plan.h"
+#include "lib/base/cli/opt.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const uint64_t PAUSE_NS = UINT64_C(20) * 1000000;
+
+/* As command_require, with the network's meaning of the error codes. */
+static const struct wire_line *require(const struct command *c, const struct wire_line *answer, const char *type)
+{
+	char text[CLIENT_TEXT_BYTES];
+	uint64_t code;
+
+	if (client_is_ok(answer, type))
+		return answer;
+	code = command_code(c, answer, text);
+	warn("cannot %s: %s", c->operand[0], text);
+	if (code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
+		finish(EXIT_USAGE);
+	finish(code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM);
+}
+
+static const struct wire_line *call(struct command *c, struct request *r)
+{
+	return require(c, command_ask(c, r), r->type);
+}
+
+/* --- Questions, which may be asked again --- */
+
+/* links, faults and proxies: one JSON object per line. */
+static void list(struct command *c)
+{
+	const char *type = c->operand[0], *field = strcmp(type, "proxies") ? "faults" : type;
+	struct wire_walk all = data_array(c, call(c, &(struct request){ .type = type }), field);
+	struct wire_value element;
+
+	while (wire_walk_next(&all, &element)) {
+		value_print(&element, true, true);
+		putchar('\n');
+	}
+}
+
+static bool is_in(struct wire_walk names, const char *name)
+{
+	struct wire_value other;
+
+	while (wire_walk_next(&names, &other))
+		if (wire_is(&other, name))
+			return true;
+	return false;
+}
+
+static void nodes(struct command *c)
+{
+	const struct wire_line *answer = call(c, &(struct request){ .type = "nodes" });
+	struct wire_walk all = data_array(c, answer, "nodes"), down = data_array(c, answer, "down");
+	struct wire_value element;
+	char name[WIRE_NAME_BYTES_MAX + 1];
+
+	while (wire_walk_next(&all, &element)) {
+		if (!wire_string(&element, name, WIRE_NAME_BYTES_MAX))
+			continue;
+		value_print(&element, false, true);
+		puts(is_in(down, name) ? "\tdown" : "");
+	}
+}
+
+/* --- Nodes elsewhere: to say it twice does no harm --- */
+
+static void put_text(struct request *r, const char *name, const char *text)
+{
+	wire_put_string(request_field(r, name), text, strlen(text));
+}
+
+/* A node at one address, or a group at the first that answers of several. */
+static void peer(struct command *c)
+{
+	char *text = c->operand[1], *equals = c->operands == 2 ? strchr(text, '=') : NULL;
+	bool group = !strcmp(c->operand[0], "group");
+	struct request r = { .type = "peer" };
+	struct address address;
+	const char *why;
+
+	if (!equals)
+		die_usage(group ? "net group takes NAME=ADDR[,ADDR...]" : "net peer takes NODE=ADDR");
+	*equals = '\0';
+	why = wire_name_wrong(text);
+	if (!why && group)
+		why = address_list_wrong(equals + 1);
+	if (why || (!group && address_parse(&address, equals + 1, &why)))
+		die_usage("net %s '%s=%s': %s", c->operand[0], text, equals + 1, why);
+	put_text(&r, "node", text);
+	put_text(&r, "address", equals + 1);
+	request_flag(&r, "group", group);
+	call(c, &r);
+}
+
+/* --- Orders --- */
+
+/* Sends the request once, and returns its reply.  Only the connection is retried. */
+static const struct wire_line *call_once(struct command *c, struct request *r)
+{
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	const struct wire_line *answer;
+
+	while (client_open(&c->client, deadline_ns)) {
+		if (!c->addresses || monotonic_ns() + PAUSE_NS >= deadline_ns)
+			command_no_answer(c, c->client.why);
+		link_sleep_until(monotonic_ns() + PAUSE_NS);
+	}
+	answer = client_try(&c->client, r, deadline_ns);
+	if (!answer)
+		command_no_answer(c, c->client.why);
+	buf_release(&r->members);
+	return require(c, answer, r->type);
+}
+
+static void proxy(struct command *c)
+{
+	struct request r = { .type = "proxy" };
+	char *listen = c->operands == 2 ? strchr(c->operand[1], '=') : NULL;
+	char *server = listen ? strrchr(listen + 1, '=') : NULL;
+
+	if (!server)
+		die_usage("net proxy takes NAME=LISTEN=SERVER, as in db=0=localhost:5432");
+	*listen++ = *server++ = '\0';
+	put_text(&r, "node", c->operand[1]);
+	put_text(&r, "listen", listen);
+	put_text(&r, "server", server);
+	data_print_member(c, call_once(c, &r), "listen");
+}
+
+/* forget and unproxy.  Only forget can be repeated without an error. */
+static void remove_node(struct command *c)
+{
+	struct request r = { .type = c->operand[0] };
+	const char *why;
+
+	if (c->operands != 2)
+		die_usage("net %s takes NODE", r.type);
+	why = wire_name_wrong(c->operand[1]);
+	if (why)
+		die_usage("net %s '%s': %s", r.type, c->operand[1], why);
+	put_text(&r, "node", c->operand[1]);
+	(strcmp(r.type, "forget") ? call_once : call)(c, &r);
+}
+
+/* `{"type":"crash","node":"n1"}` in two: the msg_id comes between them. */
+static struct request split(struct buf *text)
+{
+	static const char before[] = "{\"type\":\"";
+	struct request r = { .type = text->at + strlen(before) };
+	char *end = memchr(r.type, '"', text->len - strlen(before));
+
+	*end++ = '\0';
+	end += *end == ',';
+	buf_add(&r.members, end, (size_t)(text->at + text->len - end) - 1);
+	return r;
+}
+
+static void print_warning(const struct wire_line *reply)
+{
+	char text[CLIENT_TEXT_BYTES];
+	struct wire_value warning;
+
+	wire_line_body(WIRE_NAMES("warning"), reply, &warning);
+	if (wire_string(&warning, text, sizeof(text) - 1))
+		warn("%s", text);
+}
+
+/* Exits with the right form if the fault is a setting of links, as in `net delay 100ms`. */
+static void refuse_setting(const struct command *c)
+{
+	static const struct { const char *word, *setting, *example; } guesses[] = {
+		{ "delay", "delay", "100ms" }, { "latency", "delay", "100ms" }, { "slow", "delay", "100ms" },
+		{ "loss", "loss", "5%" }, { "drop", "loss", "5%" }, { "duplicate", "duplicate", "5%" },
+		{ "reorder", "reorder", "5%" }, { "corrupt", "corrupt", "5%" }, { "truncate", "truncate", "5%" },
+		{ "rate", "rate", "1mbit" }, { "bandwidth", "rate", "1mbit" }, { "chunk", "chunk", "1K" },
+		{ "close", "close", "2s" }, { "reset", "reset", "+0s" }, { "limit", "limit", "64K" },
+	};
+	struct wire_text word = { c->operand[0], strcspn(c->operand[0], "=") };
+	const char *typed = word.p[word.len] ? word.p + word.len + 1 : c->operands > 1 ? c->operand[1] : "";
+
+	for (size_t i = 0; i < sizeof(guesses) / sizeof(*guesses); i++) {
+		const char *setting = guesses[i].setting;
+		struct fault_settings settings = { 0 };
+		struct plan_error error;
+
+		if (!wire_text_is(word, guesses[i].word))
+			continue;
+		if (plan_setting(&settings, setting, strlen(setting), typed, strlen(typed), &error))
+			typed = guesses[i].example;
+		die_usage("%s is a setting of links; for all links, use: kv net link '*>*' %s=%s",
+			  setting, setting, typed);
+	}
+}
+
+static void order(struct command *c)
+{
+	struct fault_order o;
+	struct plan_error error;
+	struct request r;
+	struct buf text = { 0 };
+
+	refuse_setting(c);
+	for (size_t i = 1; i < c->operands; i++)
+		c->operand[i] = opt_list_trim(c->operand[i]);
+	if (plan_words(&o, (int)c->operands, c->operand, &error))
+		die_usage("%s", error.why);
+	plan_print(&text, &o, false);
+	r = split(&text);
+	print_warning(call_once(c, &r));
+	if (o.settings.set & FAULT_SET_RESET && !(o.settings.set & FAULT_SET_RESET_RELATIVE) && !o.settings.reset_ns)
+		warn("reset=0s turns resets off; reset=+0s resets connections immediately");
+	if (o.settings.set & FAULT_SET_LIMIT && !(o.settings.set & FAULT_SET_LIMIT_RELATIVE) && !o.settings.limit_bytes)
+		warn("limit=0 turns the limit off; limit=+0 closes connections immediately");
+	buf_release(&text);
+	fault_order_release(&o);
+}
+
+void command_net(struct command *c)
+{
+	static const struct { const char *word; void (*ask)(struct command *); bool operands; } others[] = {
+		{ "links", list, false }, { "faults", list, false }, { "proxies", list, false },
+		{ "nodes", nodes, false }, { "peer", peer, true }, { "group", peer, true },
+		{ "forget", remove_node, true }, { "proxy", proxy, true }, { "unproxy", remove_node, true },
+	};
+
+	if (c->to)
+		die_usage("--to does not apply to net");
+	c->client.to = "net";
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
+		if (strcmp(c->operand[0], others[i].word) != 0)
+			continue;
+		if (c->operands > 1 && !others[i].operands)
+			die_usage("net %s takes no operands", c->operand[0]);
+		others[i].ask(c);
+		return;
+	}
+	order(c);
+}

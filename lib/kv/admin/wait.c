@@ -1,0 +1,130 @@
+/*
+ * wait: until there is a leader, or until a node has applied what was committed when the wait began, and can vote.
+ */
+#include "lib/base/err.h"
+#include "lib/kv/admin/census.h"
+
+#include <string.h>
+
+static const uint64_t PAUSE_NS = 20 * UINT64_C(1000000);
+
+/* False once the deadline is there. */
+static bool pause_before(uint64_t deadline_ns)
+{
+	uint64_t now = monotonic_ns();
+
+	if (now >= deadline_ns)
+		return false;
+	link_sleep_until(now + PAUSE_NS < deadline_ns ? now + PAUSE_NS : deadline_ns);
+	return true;
+}
+
+/* --- A leader --- */
+
+/*
+ * A node may name one that died a moment ago: so a read has to go through, which needs a leader that a majority
+ * hears; whether the key is there does not matter.  A machine that has no reads leaves the word of the node.
+ */
+static void wait_for_leader(struct command *c)
+{
+	struct request read = { .type = "read" }, status = { .type = "status" };
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	const struct wire_line *answer;
+
+	request_string(&read, "key", "");
+	answer = command_ask(c, &read);
+	command_need_node(c, answer);
+	if (!client_is_error(answer, WIRE_NOT_SUPPORTED))
+		return;
+	do {
+		answer = client_ask(&c->client, &status, deadline_ns);
+		if (!answer)
+			command_no_answer(c, c->client.why);
+		if (client_is(answer, "status_ok") && client_field(answer, "leader").kind == WIRE_STRING)
+			return;
+	} while (pause_before(deadline_ns));
+	die(EXIT_SYSTEM, "no leader within %s", c->timeout);
+}
+
+/* --- Caught up --- */
+
+/* What is committed, as far as a leader is among those that answered: else false. */
+static bool committed(const struct census *all, json_int_t *index)
+{
+	bool led = false;
+
+	*index = 0;
+	for (size_t i = 0; i < all->nodes; i++) {
+		led = led || census_leads(&all->node[i]);
+		if (census_number(&all->node[i], "commit_index") > *index)
+			*index = census_number(&all->node[i], "commit_index");
+	}
+	return led;
+}
+
+static bool awaits_vote(const struct census_node *n)
+{
+	return json_is_true(json_object_get(n->status, "awaits_vote"));
+}
+
+/* Returns the first node that has not applied up to the index or still waits to become a voter, or NULL. */
+static const struct census_node *behind(const struct census *all, json_int_t index, const char *name)
+{
+	for (size_t i = 0; i < all->nodes; i++) {
+		const struct census_node *n = &all->node[i];
+
+		if (name && strcmp(n->name, name) != 0)
+			continue;
+		if (!n->status || census_number(n, "last_applied") < index || awaits_vote(n))
+			return n;
+	}
+	return NULL;
+}
+
+__attribute__((noreturn))
+static void give_up(const struct command *c, const struct census_node *n, json_int_t index)
+{
+	if (!n->status)
+		die(EXIT_SYSTEM, "no reply from '%s' within %s", n->name, c->timeout);
+	if (census_number(n, "last_applied") < index)
+		die(EXIT_SYSTEM, "'%s' has applied only %jd of %jd entries after %s", n->name,
+		    (intmax_t)census_number(n, "last_applied"), (intmax_t)index, c->timeout);
+	die(EXIT_SYSTEM, "'%s' has caught up, but cannot vote after %s: a quorum of the other voters must admit it",
+	    n->name, c->timeout);
+}
+
+static void wait_caught_up(struct command *c, const char *name)
+{
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	const struct census_node *last;
+	json_int_t index;
+	struct census all;
+
+	census_init(&all, c);
+	all.also = name;
+	for (;;) {
+		census_ask_until(&all, deadline_ns);
+		if (committed(&all, &index))
+			break;
+		if (!pause_before(deadline_ns))
+			die(EXIT_SYSTEM, "no leader within %s", c->timeout);
+	}
+	while ((last = behind(&all, index, name))) {
+		if (!pause_before(deadline_ns) || monotonic_ns() >= deadline_ns)
+			give_up(c, last, index);
+		census_ask_until(&all, deadline_ns);
+	}
+	census_release(&all);
+}
+
+void command_wait(struct command *c)
+{
+	const char *what = c->operand[0];
+
+	if (!strcmp(what, "leader") && c->operands == 1)
+		wait_for_leader(c);
+	else if (!strcmp(what, "caught-up") && (c->operands == 1 || client_names_node(c->operand[1])))
+		wait_caught_up(c, c->operands == 1 ? NULL : c->operand[1]);
+	else
+		die_usage("wait '%s': expected 'leader' or 'caught-up [NODE]'", what);
+}
