@@ -146,6 +146,13 @@ static size_t element_length(struct wire_text pattern)
 	return len < pattern.len ? len + 1 : len;
 }
 
+static bool pattern_matches(struct wire_text pattern, struct wire_text text)
+{
+	int64_t steps_left = INT64_MAX;
+
+	return pattern_match(pattern, text, &steps_left) == PATTERN_MATCHES;
+}
+
 /* Dynamic programming, without the matcher's backtracking.  The matcher only judges one element against one byte. */
 static bool matches_by_table(struct wire_text pattern, struct wire_text text)
 {
