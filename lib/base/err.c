@@ -2,7 +2,8 @@
  * err: messages on stderr and the end of a process.
  *
  * A message is one write(2) of whole lines no longer than PIPE_BUF, so that those of
- * several processes on one pipe do not mix.  It needs no memory and no stdio.
+ * several processes on one pipe do not mix.  It needs no stdio, and no memory
+ * except to keep the end of a longer message.
  */
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
@@ -23,6 +24,7 @@ enum {
 	TEXT_BYTES_MAX = PIPE_BUF,
 	NAME_BYTES_MAX = 64,    /* of the tool's name that are shown */
 	TAIL_BYTES_MAX = NAME_BYTES_MAX + 32,
+	END_BYTES = 512,        /* of a long message that are kept */
 };
 
 static const char *tool_name;
@@ -55,6 +57,44 @@ void err_observe(void (*observer)(enum exit_status, const char *message))
 	observe = observer;
 }
 
+/* The cause stands last, so a text of `room` bytes or more loses its middle.  `to` may be the text.  Returns the length. */
+static size_t shorten(char *to, size_t room, const char *text, size_t length)
+{
+	static const char gap[] = "...";
+	size_t start = utf8_trim(text, room - sizeof(gap) - END_BYTES), end = length - END_BYTES;
+
+	while (end < length && (text[end] & 0xc0) == 0x80)
+		end++;
+	memmove(to, text, start);
+	memmove(to + start + strlen(gap), text + end, length - end);
+	memcpy(to + start, gap, strlen(gap));
+	return start + strlen(gap) + length - end;
+}
+
+/* Returns the length, which is less than `room`. */
+__attribute__((format(printf, 3, 0)))
+static size_t format(char *to, size_t room, const char *fmt, va_list args)
+{
+	va_list copy;
+	size_t length;
+	char *whole;
+	int needed;
+
+	va_copy(copy, args);
+	needed = vsnprintf(to, room, fmt, copy);
+	va_end(copy);
+	length = needed > 0 ? (size_t)needed : 0;
+	if (length < room)
+		return length;
+	whole = malloc(length + 1);
+	if (!whole)
+		return utf8_trim(to, room - 1);
+	vsnprintf(whole, length + 1, fmt, args);
+	length = shorten(to, room, whole, length);
+	free(whole);
+	return length;
+}
+
 /* `tool: MESSAGE`, the tail after it, in one write. */
 __attribute__((format(printf, 3, 0)))
 static void say(enum exit_status status, const char *tail, const char *fmt, va_list args)
@@ -65,16 +105,12 @@ static void say(enum exit_status status, const char *tail, const char *fmt, va_l
 
 	int head = snprintf(text, room, "%.*s: ", NAME_BYTES_MAX, err_tool_name());
 	size_t length = head > 0 ? (size_t)head : 0;
-	int body = vsnprintf(text + length, room - length, fmt, args);
-	if (body > 0 && (size_t)body < room - length)
-		length += (size_t)body;
-	else if (body > 0)
-		length = utf8_trim(text, room - 1);
+	length += format(text + length, room - length, fmt, args);
 
 	text[length] = '\0';
 	length = visible_text(text, length, "", shown);
 	if (length >= room)
-		length = utf8_trim(shown, room - 1);
+		length = shorten(shown, room, shown, length);
 	int end = snprintf(shown + length, TAIL_BYTES_MAX, "%s", tail);
 	length += end > 0 ? (size_t)end : 0;
 

@@ -24,7 +24,7 @@ const char *err_tool_name(void);
 
 /*
  * `tool: MESSAGE` and a newline on stderr, in one write of at most PIPE_BUF bytes; a
- * longer message is cut, a control character in it is escaped (visible.h).  errno is kept.
+ * longer message loses its middle, a control character in it is escaped (visible.h).  errno is kept.
  */
 __attribute__((format(printf, 1, 2)))
 void warn(const char *fmt, ...);

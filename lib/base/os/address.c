@@ -16,7 +16,7 @@ static int parse_unix(struct address *a, const char *path, const char **why)
 	size_t len = strlen(path);
 
 	a->is_unix = true;
-	*why = len ? "the path is too long for a socket" : "the path is empty";
+	*why = len ? "the path is too long for a socket: the limit is 107 bytes" : "the path is empty";
 	if (!len || len >= sizeof(a->path))
 		return -1;
 	memcpy(a->path, path, len + 1);

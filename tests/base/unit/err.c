@@ -57,6 +57,30 @@ static void a_long_message_is_cut_between_characters_and_keeps_its_last_line(voi
 	assert_string_equal(end.err + strlen(end.err) - strlen(tail), tail);
 }
 
+static void warn_of_long_operands(void)
+{
+	static char text[70000];
+
+	err_tool("kv");
+	memset(text, 'k', sizeof(text) - 1);
+	warn("cannot put '%s': the key is too long", text);
+	/* This one is too long only after its escapes. */
+	memset(text, '\n', 1000);
+	text[1000] = '\0';
+	warn("cannot get '%s': the cause", text);
+	finish(EXIT_DONE);
+}
+
+static void a_long_message_keeps_its_cause(void **state)
+{
+	(void)state;
+	run(warn_of_long_operands);
+	assert_int_equal(end.writes, 2);
+	assert_non_null(strstr(end.err, "kk...kk"));
+	assert_non_null(strstr(end.err, "kk': the key is too long\nkv: cannot get '"));
+	assert_non_null(strstr(end.err, "': the cause\n"));
+}
+
 static void warn_control(void)
 {
 	err_tool("hashring");
@@ -258,6 +282,7 @@ int main(void)
 		cmocka_unit_test(a_message_is_one_write_and_keeps_errno),
 		cmocka_unit_test(a_tool_without_a_name_is_called_as_its_file),
 		cmocka_unit_test(a_long_message_is_cut_between_characters_and_keeps_its_last_line),
+		cmocka_unit_test(a_long_message_keeps_its_cause),
 		cmocka_unit_test(a_control_character_neither_breaks_the_line_nor_steers_the_terminal),
 		cmocka_unit_test(die_keeps_the_answers_and_has_its_status),
 		cmocka_unit_test(a_usage_error_is_two_lines_and_exit_2),
