@@ -2,7 +2,7 @@
  * runtime: the top level's view of a node: its modules, and the state of its start-up and of its event loop.
  *
  * Only the top level (the files directly in lib/node, and startup/) may include this file.  The modules and the drivers
- * pass a `struct node *` along as an opaque handle.  lib/README.md lists the order in which modules may use each other.
+ * pass a `struct node *` along as an opaque handle.  lib/modules lists the order in which modules may use each other.
  */
 #ifndef NODE_RUNTIME_H
 #define NODE_RUNTIME_H
