@@ -28,6 +28,7 @@ with_definitions() {
 		library_cluster_start 1 raft-node
 		library_cluster_wait_leader
 		library_load_start --rate 50
+		library_load_wait 5
 		library_node_crash n1
 		library_node_restart n1
 		library_insist n1 '{"type":"write","key":"x","value":1}'

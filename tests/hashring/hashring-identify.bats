@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --identify: finds the layout from lines KEY<TAB>OWNER.
 # bats file_tags=tool:hashring,tier:rest
-# inputs: hashring
+# inputs: hashring man/man7/hashring-layouts.7
 # shellcheck disable=SC2154  # bats sets stderr
 
 bats_require_minimum_version 1.5.0
