@@ -205,7 +205,7 @@ memory_kb() {
 	[ "$(memory_kb)" -lt 330000 ]
 	kill -TERM "$pid"
 	end
-	assert_equal "$(grep -c 'lines that have not ended' err)" 1
+	assert_equal "$(grep -c 'too many lines are incomplete' err)" 1
 	assert_regex "$(cat err)" 'connections closed: [0-9]+ whose lines did not end'
 }
 
