@@ -37,8 +37,8 @@
 #define PAXOS_CORE_H
 
 #include "lib/core/kit/index.h"
-#include "lib/core/paxos/pages.h"
-#include "lib/core/paxos/slots.h"
+#include "lib/core/paxos/registers/pages.h"
+#include "lib/core/paxos/state/slots.h"
 
 enum {
 	PAXOS_PEERS_MAX = 2 * PAXOS_MEMBERS_MAX + 8,    /* of two configurations, and some on their way out */

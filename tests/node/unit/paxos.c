@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "lib/core/paxos/slots.h"
+#include "lib/core/paxos/state/slots.h"
 #include "tests/node/unit/nonsense.h"
 
 static const struct paxos_options usual = {

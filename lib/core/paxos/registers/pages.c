@@ -1,5 +1,5 @@
 /* pages: see pages.h. */
-#include "lib/core/paxos/pages.h"
+#include "lib/core/paxos/registers/pages.h"
 
 #include <string.h>
 
