@@ -40,6 +40,10 @@ concurrent() {
 	run -0 lincheck --model string --initial '"x"' <(events 0 invoke get nil 0 ok get '"x"')
 }
 
+@test "escapes in --initial equal the characters that they encode" {
+	run -0 lincheck --model string --initial '"\u00e9\/"' <(events 0 invoke get nil 0 ok get '"é/"')
+}
+
 @test "put, get and append without --model name the model, and a value must be a string" {
 	for f in put get append; do
 		run -3 lincheck <(events 0 invoke $f '"a"')

@@ -5,6 +5,7 @@
  * half is the first such result in sorted order, and the lower half is the length.  All other strings are UNSEEN.
  */
 #include "lib/lincheck/model/inside.h"
+#include "lib/base/json/canon.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -89,11 +90,14 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 
 static int end(struct named *n)
 {
-	const char *initial = n->c->initial && *n->c->initial ? n->c->initial : "\"\"";
+	struct buf scratch = { 0 };
+	/* The results are in canonical form, and states compare their bytes. */
+	const struct wire_text initial = canon(wire_text_of(n->c->initial ? n->c->initial : "\"\""), &scratch);
 
 	if (n->listed)
 		qsort_r(n->list, n->listed, sizeof(*n->list), compare_results, n);
-	n->amount = (int64_t)extend(n, 0, (struct wire_text){ initial + 1, strlen(initial) - 2 });
+	n->amount = (int64_t)extend(n, 0, (struct wire_text){ initial.p + 1, initial.len - 2 });
+	buf_release(&scratch);
 	return 0;
 }
 
