@@ -157,6 +157,25 @@ programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault
 	assert_nothing_left
 }
 
+@test "a helper that wraps the teardown of a running cluster runs each teardown once" {
+	cat >wrap.bash <<-'.'
+	eval "earlier_$(declare -f teardown)"
+	teardown() { echo helper >>"$BATS_TEST_DIRNAME/calls" && ((++depth < 3)) && earlier_teardown; }
+	.
+	suite wrapped <<-'.'
+	teardown() { echo suite >>"$BATS_TEST_DIRNAME/calls"; }
+	@ test "wrapped" {
+		cluster_start 1 raft-node
+		load wrap
+		cluster_wait_leader
+	}
+	.
+	suites wrapped
+	assert_equal "$(xargs <calls)" 'helper suite'
+	assert_all_passed
+	assert_nothing_left
+}
+
 @test "cluster_simulate works under set -u, and ignores the suite's exported functions" {
 	cat >node.jq <<-'.'
 	{src: .dest, dest: .src, body: {type: (.body.type + "_ok"), in_reply_to: .body.msg_id, value: 1}}

@@ -73,7 +73,7 @@ if declare -p faultline_answers &>/dev/null; then
 fi
 faultline_dir=          # what lies there is kept if the test fails; cluster_dir in it is the nodes'
 faultline_pid=          # netfault's, while a cluster runs
-faultline_guarded=      # is there a teardown of ours?
+faultline_guarded=      # the number of teardowns that were wrapped, or empty
 declare -gA faultline_asked=() faultline_answers=()
 
 # shellcheck source=lib/share/bats/clients.bash
@@ -326,21 +326,24 @@ faultline_node_log() {
 
 # Around the teardown that there is: what bats runs at the end, also after a failed assertion, a timeout or Ctrl-C.
 # A helper file that the suite loads again can replace that teardown, so later calls wrap the new one.
+# The new one may call the earlier wrapper, so each wrapped teardown gets its own name.
 faultline_guard() {
-	[[ $(declare -f teardown) != *faultline_their_teardown* ]] || return 0
-	faultline_guarded=1
+	[[ $(declare -f teardown) != *faultline_wrap_teardown* ]] || return 0
+	faultline_guarded=$((faultline_guarded + 1))
 	declare -F teardown >/dev/null || teardown() { :; }
-	eval "faultline_their_$(declare -f teardown)"
-	teardown() {
-		local _status=0
-		faultline_their_teardown || _status=$?
-		faultline_proxy_teardown "$_status" || _status=$?
-		faultline_cluster_teardown "$_status" || _status=$?
-		return "$_status"
-	}
+	eval "faultline_their_${faultline_guarded}_$(declare -f teardown)"
+	eval "teardown() { faultline_wrap_teardown faultline_their_${faultline_guarded}_teardown; }"
 	# A failure is shown where the suite called, not in here.
 	[[ ! $(declare -F bats_add_debug_exclude_path) || $BATS_TEST_SOURCE == "$faultline_home"* ]] ||
 		bats_add_debug_exclude_path "$faultline_home"
+}
+
+faultline_wrap_teardown() {
+	local _status=0
+	"$1" || _status=$?
+	faultline_proxy_teardown "$_status" || _status=$?
+	faultline_cluster_teardown "$_status" || _status=$?
+	return "$_status"
 }
 
 # cluster_teardown [STATUS]: ends all there is; if the test has failed, or the status says so, what explains it is kept.
