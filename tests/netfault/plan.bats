@@ -168,6 +168,18 @@ refused() {
 	assert_output "netfault: object:1: this object spans several lines, $cause jq -c ."
 }
 
+@test "an object that spans several lines is skipped up to its own closing brace" {
+	local plan
+	jq -n '{faults: [{at: "1s", type: "heal"}, {at: "2s", type: "calm"}]}' >nested
+	printf '%s\n' '{' '"at": "1s", "note": "\"{",' '"type": "heal"}' >hanging
+	for plan in nested hanging; do
+		echo '{"at":"3s"}' >>"$plan"
+		run -2 netfault --check-plan "$plan"
+		assert_line --index 0 --partial "$plan:1: this object spans several lines"
+		assert_equal "${lines[*]:1}" "netfault: $plan:$(wc -l <"$plan"): type is missing"
+	done
+}
+
 @test "a value beyond a limit gets the limit, in a plan, an option and a request" {
 	local long setting limit fields
 	long=$(printf 'n%064d' 0)

@@ -12,14 +12,13 @@
 enum { PLAN_LINE_BYTES_MAX = 1 << 20 };
 _Static_assert(FAULT_ORDERS_MAX == 65536, "a message states this limit");
 
-/* JSON that spans several lines is one mistake, so the rest of it is skipped. */
-enum skip { SKIP_NOTHING, SKIP_OBJECT, SKIP_FILE };
-
 struct reading {
 	struct fault_order *orders;
 	size_t count, room, line, faults;       /* `faults` includes the wrong ones */
 	struct plan_warning warning;
-	enum skip skip;
+	/* JSON that spans several lines is one mistake, so the rest of it is skipped. */
+	size_t open_braces;
+	bool in_array;
 	plan_on_error *on_error;
 	void *context;
 	ssize_t errors;
@@ -58,6 +57,22 @@ static bool starts_array(struct wire_text text)
 	return *text.p == '[' && (!rest.len || *rest.p == '{' || *rest.p == ']');
 }
 
+static void skip_object(struct reading *r, struct wire_text line)
+{
+	bool quoted = false;
+
+	for (size_t i = 0; i < line.len && r->open_braces; i++) {
+		if (line.p[i] == '\\')
+			i++;
+		else if (line.p[i] == '"')
+			quoted = !quoted;
+		else if (!quoted && line.p[i] == '{')
+			r->open_braces++;
+		else if (!quoted && line.p[i] == '}')
+			r->open_braces--;
+	}
+}
+
 static void parse_fault(struct reading *r, struct wire_text line)
 {
 	struct plan_warning warning;
@@ -88,17 +103,16 @@ static void parse_line(struct reading *r, enum line_status status, const char *l
 	const struct wire_text text = trim(line, len);
 
 	r->line++;
-	if (r->skip) {
-		if (r->skip == SKIP_OBJECT && starts_with(text, "}"))
-			r->skip = SKIP_NOTHING;
+	if (r->open_braces) {
+		skip_object(r, text);
 	} else if (text.len && starts_array(text)) {
 		refuse(r, "found a JSON array, but a plan has one JSON object per line: convert it with jq -c '.[]'");
-		r->skip = text.p[text.len - 1] == ']' ? SKIP_NOTHING : SKIP_FILE;
+		r->in_array = text.p[text.len - 1] != ']';
 	} else if (status == LINE_TOO_LONG) {
 		refuse(r, "longer than 1 MiB");
 	} else if (wire_text_is(text, "{")) {
 		refuse(r, "this object spans several lines, but a plan has one JSON object per line: convert it with jq -c .");
-		r->skip = SKIP_OBJECT;
+		r->open_braces = 1;
 	} else if (starts_with(text, "```")) {
 		refuse(r, "found a Markdown code fence: remove this line");
 	} else if (starts_with(text, "//") || starts_with(text, "/*")) {
@@ -119,9 +133,9 @@ static bool read_lines(struct reading *r, int fd)
 
 	line_init(&lines, PLAN_LINE_BYTES_MAX);
 	lines.edited = true;
-	while (n > 0 && r->skip != SKIP_FILE) {
+	while (n > 0 && !r->in_array) {
 		n = line_read(&lines, fd);
-		while (n >= 0 && (status = line_next(&lines, &line, &len)) != LINE_NONE)
+		while (n >= 0 && !r->in_array && (status = line_next(&lines, &line, &len)) != LINE_NONE)
 			parse_line(r, status, line, len);
 	}
 	line_release(&lines);
