@@ -22,8 +22,7 @@ int plan_disk_field(struct fault_disk *disk, struct wire_text name, struct wire_
 	if (!wire_text_is(name, "delay"))
 		return plan_wrong(e, "'%.*s': must be error, only or delay", SHOWN(name));
 	if (plan_duration(value.p, value.len, &disk->delay_ns))
-		return plan_wrong(e, "delay '%.*s': %s", SHOWN(value),
-				  plan_is_duration(value) ? LIMIT_TIME : "must be a time, as 500ms or 2s");
+		return plan_wrong(e, "delay '%.*s': %s", SHOWN(value), plan_duration_rule(value));
 	return 0;
 }
 

@@ -30,6 +30,8 @@ enum { SHOWN_BYTES_MAX = 40 };
 
 /* After plan_wrong: suggests the closest of `words` (NULL at the end).  Returns false if none is close. */
 bool plan_suggest(struct plan_error *, struct wire_text typed, const char *const *words);
+/* parse.c searches its errors for this text, so that a misspelt field is not also reported as missing. */
+#define PLAN_SUGGESTION "did you mean '%s'?"
 
 /* --- Limits: what a refusal states about a value that has the right form --- */
 
@@ -37,6 +39,8 @@ bool plan_suggest(struct plan_error *, struct wire_text typed, const char *const
 
 /* True if the text has the form of a duration, however large. */
 bool plan_is_duration(struct wire_text);
+/* Returns the rule that a text breaks if plan_duration refuses it. */
+const char *plan_duration_rule(struct wire_text);
 /* Returns the limit that a word for nodes exceeds, or NULL. */
 const char *plan_node_limit(struct wire_text);
 

@@ -66,7 +66,7 @@ bool plan_suggest(struct plan_error *e, struct wire_text typed, const char *cons
 	snprintf(text, sizeof(text), "%.*s", SHOWN(typed));
 	near = typed.len < sizeof(text) ? opt_near(text, words) : NULL;
 	if (near)
-		snprintf(e->why + len, sizeof(e->why) - len, ": did you mean '%s'?", near);
+		snprintf(e->why + len, sizeof(e->why) - len, ": " PLAN_SUGGESTION, near);
 	return near;
 }
 
@@ -109,6 +109,11 @@ bool plan_is_duration(struct wire_text text)
 	while (text.len > 1 && isdigit((unsigned char)text.p[0]) && isdigit((unsigned char)text.p[1]))
 		text = (struct wire_text){ text.p + 1, text.len - 1 };
 	return duration_read(text.p, text.len, &ns);
+}
+
+const char *plan_duration_rule(struct wire_text text)
+{
+	return plan_is_duration(text) ? LIMIT_TIME : "must be a time, as 500ms or 2s";
 }
 
 bool plan_offset(struct wire_text text, int64_t *ns)

@@ -309,7 +309,7 @@ static bool has(const struct parsing *p, const char *name)
 static bool lacks(const struct parsing *p, const char *name)
 {
 	char suggestion[32];
-	const int len = snprintf(suggestion, sizeof(suggestion), "did you mean '%s'?", name);
+	const int len = snprintf(suggestion, sizeof(suggestion), PLAN_SUGGESTION, name);
 
 	return !has(p, name) && !(p->errors->len && memmem(p->errors->at, p->errors->len, suggestion, (size_t)len));
 }

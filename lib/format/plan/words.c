@@ -72,8 +72,7 @@ static int take_for(struct fault_order *o, struct words *w, struct plan_error *e
 	if (!(OF_LASTING & 1U << o->kind))
 		return plan_wrong(e, "%s does not last: it takes no 'for'", plan_type_of(o));
 	if (plan_duration(span.p, span.len, &o->for_ns))
-		return plan_wrong(e, "for '%.*s': %s", SHOWN(span),
-				  plan_is_duration(span) ? LIMIT_TIME : "must be a time, as 500ms or 2s");
+		return plan_wrong(e, "for '%.*s': %s", SHOWN(span), plan_duration_rule(span));
 	if (!o->for_ns)
 		return plan_wrong(e, "for '%.*s': must be longer than 0s", SHOWN(span));
 	w->count -= 2;
