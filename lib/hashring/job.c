@@ -11,6 +11,7 @@
 #include <sys/ioctl.h>
 
 #include "lib/base/os/stop.h"
+#include "lib/hashring/input/flow_io.h"
 #include "lib/hashring/layout/caveat.h"
 #include "lib/hashring/draw/circle.h"
 #include "lib/hashring/report/explain.h"

@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "lib/hashring/input/flow_io.h"
 #include "lib/hashring/route/emit.h"
 
 enum {

@@ -10,6 +10,7 @@
 
 #include "lib/base/line.h"
 #include "lib/base/os/stop.h"
+#include "lib/hashring/input/flow_io.h"
 #include "lib/hashring/layout/place.h"
 #include "lib/hashring/reload.h"
 

@@ -8,6 +8,7 @@
 
 #include "lib/hashring/input/flow.h"
 #include "lib/hashring/identify/identify_hint.h"
+#include "lib/hashring/input/flow_io.h"
 
 enum { MILLION = 1000000, DEVIATIONS = 5, PROBES = 1 << 14 };
 

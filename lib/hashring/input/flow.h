@@ -17,7 +17,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
 
 #include "lib/base/err.h"
 #include "lib/core/ring/ring.h"
@@ -87,18 +86,5 @@ void flow_run(const struct flow_input *, const struct flow_sink *, unsigned thre
 
 /* The same for records that are in memory; `name` as above. */
 void flow_records(const char *name, const struct flow_sink *, const struct ring_key *records, size_t n);
-
-/* read(2) that waits, whatever the descriptor's flags and signals.  -1 and errno on an error. */
-ssize_t flow_read(int fd, void *p, size_t len);
-
-/* Creates a file without a name in flow_temporary_directory().  Returns -1 and sets errno on an error. */
-int flow_temporary_file(void);
-const char *flow_temporary_directory(void);
-
-/* Prints all on stdout, visible on a terminal, or ends the process as flow_write does. */
-void flow_print(const char *p, size_t len);
-
-/* Writes all to a descriptor, or ends the process: `cannot write 'NAME': WHY`, status 4. */
-void flow_write(int fd, const char *name, const char *p, size_t len);
 
 #endif

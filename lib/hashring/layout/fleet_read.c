@@ -13,7 +13,7 @@
 
 #include "lib/base/cli/opt.h"
 #include "lib/base/text.h"
-#include "lib/hashring/input/flow.h"
+#include "lib/hashring/input/flow_io.h"
 #include "lib/hashring/nodes/mistake.h"
 #include "lib/hashring/nodes/source.h"
 #include "lib/hashring/layout/warnings.h"

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 
 #include "lib/base/write.h"
+#include "lib/hashring/input/flow_io.h"
 #include "lib/hashring/nodes/census.h"
-#include "lib/hashring/input/flow.h"
 
 enum { PIECE_BYTES = 1 << 16, HELD_BYTES_MAX = 32 << 20 };
 

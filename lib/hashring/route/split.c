@@ -16,6 +16,8 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "lib/hashring/input/flow_io.h"
+
 enum { BUFFERS_BYTES = 64 << 20, BUFFER_MIN = 1 << 12, BUFFER_MAX = 1 << 18, OTHER_DESCRIPTORS = 16 };
 
 struct split_file {

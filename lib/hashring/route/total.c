@@ -7,6 +7,8 @@
 #include <unistd.h>
 #include <sys/stat.h>
 
+#include "lib/hashring/input/flow_io.h"
+
 static void spool(struct flow_input *input)
 {
 	enum { COPY = 1 << 18 };
