@@ -169,7 +169,6 @@ static inline const char *node_of(const struct maelstrom *m, const struct op *op
 extern const struct maelstrom_workload maelstrom_echo, maelstrom_unique_ids, maelstrom_broadcast, maelstrom_g_set, maelstrom_g_counter,
 	maelstrom_pn_counter, maelstrom_kafka, maelstrom_lin_kv, maelstrom_txn_list_append, maelstrom_txn_rw_register;
 
-/* Indexed by enum maelstrom_mix, and ended by NULL. */
-extern const char *const maelstrom_mix_name[MIX_KINDS + 1];
+extern const char *const maelstrom_mix_name[MIX_KINDS];
 
 #endif

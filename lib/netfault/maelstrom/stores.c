@@ -86,7 +86,7 @@ static void acknowledge(struct store *s, struct slot *slot, int64_t value)
 
 /* --- lin-kv --- */
 
-const char *const maelstrom_mix_name[MIX_KINDS + 1] = { [MIX_READ] = "read", [MIX_WRITE] = "write", [MIX_CAS] = "cas" };
+const char *const maelstrom_mix_name[MIX_KINDS] = { [MIX_READ] = "read", [MIX_WRITE] = "write", [MIX_CAS] = "cas" };
 
 static enum maelstrom_mix choose_kind(struct maelstrom *m)
 {

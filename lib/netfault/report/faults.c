@@ -48,9 +48,9 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 	return count;
 }
 
-size_t report_list_faults(struct buf *b, const char *before, const struct bands *all, double at_s, double until_s)
+void report_list_faults(struct buf *b, const char *before, const struct bands *all, double at_s, double until_s)
 {
-	return list_faults(b, before, all, at_s, until_s, NULL);
+	(void)list_faults(b, before, all, at_s, until_s, NULL);
 }
 
 /* --- Earlier crashes --- */

@@ -239,8 +239,8 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
 	buf_printf(b, end.file ? " at %.3f s" : " -> no valid reply", report_seconds((double)end.time_ns / 1e9));
 	/* The cause of a lost write is often a fault that has ended by the time of the failure. */
-	(void)report_list_faults(b, "; fault at its start: ", &r->bands, (double)start.time_ns / 1e9,
-				 nextafter((double)r->at_ns / 1e9, 0));
+	report_list_faults(b, "; fault at its start: ", &r->bands, (double)start.time_ns / 1e9,
+			   nextafter((double)r->at_ns / 1e9, 0));
 	buf_putc(b, '\n');
 	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
 		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju", client,

@@ -86,8 +86,8 @@ void report_put_text(FILE *page, const char *before, const struct buf *text, con
 void report_logs(const struct report *, FILE *page);
 /* Cuts a time to milliseconds, as the diagram does. */
 double report_seconds(double s);
-/* Lists, after `before`, the faults in force at `at_s` that ended by `until_s`. Returns their number. */
-size_t report_list_faults(struct buf *, const char *before, const struct bands *, double at_s, double until_s);
+/* Lists, after `before`, the faults in force at `at_s` that ended by `until_s`. */
+void report_list_faults(struct buf *, const char *before, const struct bands *, double at_s, double until_s);
 /* Adds the row of the faults of a failure at `at_s`, whose first involved operation started at `involved_s`. */
 void report_faults(struct report *, double at_s, double involved_s);
 /* Adds a row for each of the last losses of data up to that time, and puts the others into `earlier_losses`. */

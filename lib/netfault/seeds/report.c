@@ -118,6 +118,7 @@ static void quote_bad_input(struct report *page, const struct buf *log)
 static void explain(struct report *page, const struct recipe *r, const struct verdict *v)
 {
 	if (recipe_find(r, "workload")) {
+		/* The page needs the faults that this call reads from the trace, but not its rows. */
 		report_explain(page, &v->failure);
 		page->rows.len = 0;
 		buf_puts(&page->rows, v->failure.rows);
