@@ -231,6 +231,20 @@ serve_foreign() {
 	assert_equal "$(kv propose r 1) $(dests propose)" '1 *'
 }
 
+# simulated_bus COUNT SERVER... KV-ARGUMENT...: runs kv in virtual time, on a bus with COUNT servers, each a shell command.
+simulated_bus() {
+	cat >script <<-'.'
+		"$1" bus "${@:3:$2}" &
+		until [ -S bus ]; do sleep 0.1; done
+		kv "${@:3+$2}"
+		status=$?
+		kill $!
+		exit $status
+	.
+	rm -f bus bus.log
+	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "$@" </dev/null
+}
+
 # kv_simulated PREFIX JQ KV-ARGUMENT...: runs kv in virtual time.  The server runs the shell commands PREFIX first, and
 # then replies to each line with the body JQ.  `ok` is the reply of a healthy node.
 kv_simulated() {
@@ -238,16 +252,7 @@ kv_simulated() {
 		def ok: {type: (.body.type + "_ok"), value: 1, voters: ["n1"], leader: "n1"};
 		{src: "n1", dest: .src, body: ({in_reply_to: .body.msg_id} + $2)}
 	.
-	cat >script <<-'.'
-		"$1" bus "$2 exec jq -c --unbuffered -f server.jq" &
-		until [ -S bus ]; do sleep 0.1; done
-		kv "${@:3}"
-		status=$?
-		kill $!
-		exit $status
-	.
-	rm -f bus bus.log
-	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "$1" "${@:3}" </dev/null
+	simulated_bus 1 "$1 exec jq -c --unbuffered -f server.jq" "${@:3}"
 }
 
 @test "kv names a node that is stopped for a second" {
@@ -263,16 +268,7 @@ stopped_bus() {
 	for id in n1 n2 n3; do
 		commands+=("$1 exec paxos-node --quiet --id $id --nodes n1,n2,n3 --volatile")
 	done
-	cat >script <<-'.'
-		"$1" bus "${@:2:3}" &
-		until [ -S bus ]; do sleep 0.1; done
-		kv "${@:5}"
-		status=$?
-		kill $!
-		exit $status
-	.
-	rm -f bus bus.log
-	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "${commands[@]}" "${@:2}" </dev/null
+	simulated_bus 3 "${commands[@]}" "${@:2}"
 }
 
 assert_unprobed_then_named() {
@@ -308,24 +304,14 @@ upgraded_status() {
 # stopped_pair PREFIX JQ1 JQ2: runs a change in virtual time.  n1 and n2 run the shell commands PREFIX first, and then reply
 # with the bodies JQ1 and JQ2, n2 to a change one second later.
 stopped_pair() {
-	local id
+	local id delay='while read -r line; do case $line in *change_ok*) sleep 1 ;; esac; echo "$line"; done'
 	for id in 1 2; do
 		cat >n$id.jq <<-.
 			def ok: {type: (.body.type + "_ok"), value: 1, leader: "n1"};
 			select(.dest == "*" or .dest == "n$id") | {src: "n$id", dest: .src, body: ({in_reply_to: .body.msg_id} + ${*:id+1:1})}
 		.
 	done
-	cat >script <<-'.'
-		delay='while read -r line; do case $line in *change_ok*) sleep 1 ;; esac; echo "$line"; done'
-		"$1" bus "$2 exec jq -c --unbuffered -f n1.jq" "$2 jq -c --unbuffered -f n2.jq | $delay" &
-		until [ -S bus ]; do sleep 0.1; done
-		kv -t 20s change r null 1
-		status=$?
-		kill $!
-		exit $status
-	.
-	rm -f bus bus.log
-	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "$1" </dev/null
+	simulated_bus 2 "$1 exec jq -c --unbuffered -f n1.jq" "$1 jq -c --unbuffered -f n2.jq | $delay" -t 20s change r null 1
 }
 
 @test "kv change retries a lost request in an upgraded cluster only if every member refuses it" {
