@@ -1,96 +1,232 @@
-/*
- * load: what a core recovers from the disk, record by record in any order; all of it counts as durable.
- */
-#include "lib/core/paxos/core.h"
+/* load: creates a server, connects its parts, and restores its state from stable storage. */
+#include "lib/core/paxos/extensions/roles.h"
+#include "lib/core/paxos/instance.h"
+#include "lib/core/paxos/registers/sync.h"
+#include "lib/core/paxos/registers/table.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/state/ballots.h"
+#include "lib/core/paxos/state/cluster.h"
+#include "lib/core/paxos/state/log.h"
+#include "lib/core/paxos/state/missing.h"
+#include "lib/core/paxos/state/quorum.h"
 
-#include <assert.h>
+#include <stdlib.h>
 
-void paxos_load_snapshot(struct paxos *c, const struct paxos_snapshot *snapshot, const struct paxos_config *config)
+#define MS UINT64_C(1000000)
+
+/* --- The hooks of state/server.h --- */
+
+void paxos_update_roles(struct paxos *px)
 {
-	assert(!c->started);
-	c->snapshot = *snapshot;
-	c->chosen = snapshot->index;
-	paxos_slots_drop(&c->slots, snapshot->index + 1);
-	paxos_config_reset(c, snapshot->index, config);
+	paxos_roles_update(&px->server);
+	if (px->server.self.stands_in)
+		paxos_sync_resume(&px->registers);
 }
 
-void paxos_load_promise(struct paxos *c, const struct paxos_ballot *ballot)
+static void members_changed(struct paxos *px)
 {
-	assert(!c->started);
-	if (paxos_ballot_cmp(ballot, &c->promised) > 0)
-		c->promised = *ballot;
+	paxos_update_roles(px);
+	paxos_readmission_members_changed(&px->readmission);
 }
 
-void paxos_load_votes(struct paxos *c)
+static void config_chosen(struct paxos *px, uint64_t previous_epoch)
 {
-	c->born = true;
+	paxos_sync_config_chosen(&px->registers, previous_epoch);
 }
 
-void paxos_load_incarnation(struct paxos *c, uint64_t incarnation)
+/* --- A new server --- */
+
+void paxos_options_init(struct paxos_options *options, const char *id, const char *const *voters, uint32_t count)
 {
-	assert(!c->started);
-	c->options.incarnation = incarnation;
+	assert(count <= PAXOS_MEMBERS_MAX);
+	*options = (struct paxos_options){
+		.id = id, .initial.count = count, .roles = PAXOS_ALL_ROLES,
+		.election_min_ns = 150 * MS, .election_max_ns = 300 * MS, .heartbeat_ns = 50 * MS,
+		.window_bytes = 8 << 20, .window_messages = 256, .message_bytes = 256 << 10,
+	};
+	for (uint32_t i = 0; i < count; i++) {
+		paxos_name_set(options->initial.member[i].name, voters[i]);
+		options->initial.member[i].voter = true;
+	}
 }
 
-void paxos_load_synced(struct paxos *c, uint64_t epoch)
+static void init_server(struct paxos_server *s, const struct paxos_options *options, uint64_t now_ns)
 {
-	if (epoch > c->synced_epoch)
-		c->synced_epoch = epoch;
+	assert(options->heartbeat_ns > 0);
+	assert(options->window_messages > 0);
+	paxos_name_set(s->self.name, options->id);
+	s->self.born = !options->fresh;
+	s->options = *options;
+	s->options.id = s->self.name;
+	s->now_ns = now_ns;
+	election_timer_init(&s->timer, options->election_min_ns, options->election_max_ns, options->seed, s->self.name);
+	paxos_slots_init(&s->slots);
+	paxos_fetch_cancel(s);
 }
 
-bool paxos_load_accepted(struct paxos *c, paxos_slot slot, const struct paxos_value *value)
+static void connect_parts(struct paxos *px)
 {
-	assert(!c->started);
-	paxos_load_promise(c, &value->ballot);
-	if (slot < c->slots.first || slot > PAXOS_SLOT_MAX)
+	struct paxos_server *s = &px->server;
+
+	s->hooks = (struct paxos_hooks){ .instance = px, .members_changed = members_changed, .config_chosen = config_chosen };
+	px->pre_prepare.server = s;
+	px->hints.server = s;
+	px->transfer.server = s;
+	px->reads = (struct paxos_reads){ .server = s, .transfer = &px->transfer.state };
+	px->membership = (struct paxos_membership){ .server = s, .transfer = &px->transfer.state };
+	px->fencing.server = s;
+	px->readmission = (struct paxos_readmission){ .server = s, .fencing = &px->fencing };
+	px->registers.server = s;
+	px->registers.trip_ns = paxos_moment_ns(s);
+}
+
+struct paxos *paxos_new(const struct paxos_options *options, uint64_t now_ns)
+{
+	struct paxos *px = calloc(1, sizeof(*px));
+
+	assert(px);
+	init_server(&px->server, options, now_ns);
+	connect_parts(px);
+	paxos_configs_reset(&px->server, 0, &options->initial);
+	paxos_load_quorums(px, &options->quorums);
+	return px;
+}
+
+void paxos_free(struct paxos *px)
+{
+	if (!px)
+		return;
+	paxos_table_release(&px->registers);
+	memory_release(&px->registers.memory);
+	paxos_cluster_release(&px->server);
+	paxos_configs_release(&px->server);
+	paxos_slots_release(&px->server.slots);
+	paxos_slots_release(&px->server.leadership.recovered);
+	memory_release(&px->server.memory);
+	free(px);
+}
+
+/* --- Stable storage.  After the snapshot, the records may come in any order. --- */
+
+static struct paxos_server *loading(struct paxos *px)
+{
+	assert(!px->is_started);
+	return &px->server;
+}
+
+void paxos_load_snapshot(struct paxos *px, const struct paxos_snapshot *snapshot, const struct paxos_config *config)
+{
+	struct paxos_server *s = loading(px);
+
+	s->snapshot = *snapshot;
+	s->chosen_upto = snapshot->index;
+	paxos_slots_drop(&s->slots, snapshot->index + 1);
+	paxos_configs_reset(s, snapshot->index, config);
+}
+
+void paxos_load_promise(struct paxos *px, const struct paxos_ballot *ballot)
+{
+	struct paxos_server *s = loading(px);
+
+	if (paxos_ballot_cmp(ballot, &s->promised) > 0)
+		s->promised = *ballot;
+}
+
+bool paxos_load_accepted(struct paxos *px, paxos_slot slot, const struct paxos_value *value)
+{
+	struct paxos_server *s = loading(px);
+
+	paxos_load_promise(px, &value->ballot);
+	if (slot < s->slots.first || slot > PAXOS_SLOT_MAX)
 		return false;
-	if (slot <= c->slots.last && paxos_ballot_cmp(&value->ballot, paxos_slots_run(&c->slots, slot, NULL)) < 0)
+	if (paxos_ballot_cmp(&value->ballot, paxos_slots_ballot(&s->slots, slot)) < 0)
 		return false;
-	paxos_slots_set(&c->slots, slot, 1, &value->ballot, value, 0);
-	paxos_config_set(c, slot, 1, value);
+	paxos_slots_set(&s->slots, slot, 1, &value->ballot, value, 0);
+	paxos_configs_accept(s, slot, 1, value);
 	return true;
 }
 
-void paxos_load_again(struct paxos *c, paxos_slot from, paxos_slot upto, const struct paxos_ballot *ballot)
+void paxos_load_again(struct paxos *px, paxos_slot from, paxos_slot upto, const struct paxos_ballot *ballot)
 {
-	assert(!c->started);
-	assert(upto <= c->slots.last || upto < c->slots.first);
-	paxos_load_promise(c, ballot);
-	if (from < c->slots.first)
-		from = c->slots.first;
+	struct paxos_server *s = loading(px);
+
+	assert(upto <= s->slots.last);
+	paxos_load_promise(px, ballot);
+	from = paxos_max(from, s->slots.first);
 	if (from <= upto)
-		paxos_slots_move(&c->slots, from, upto, ballot);
+		paxos_slots_move(&s->slots, from, upto, ballot);
 }
 
-/* A hint: what is not there, or came later than the record, is learnt again. */
-void paxos_load_chosen(struct paxos *c, paxos_slot upto)
+void paxos_load_chosen(struct paxos *px, paxos_slot upto)
 {
-	assert(!c->started);
-	if (upto > c->behind.upto)
-		c->behind.upto = upto;
+	assert(!px->is_started);
+	px->loaded_chosen_upto = paxos_max(px->loaded_chosen_upto, upto);
 }
 
-/* The first step. */
-void paxos_start(struct paxos *c)
+void paxos_load_reserved(struct paxos *px, uint64_t round)
 {
-	paxos_slot hint = c->behind.upto;
+	paxos_restore_reservation(&px->server, round);
+}
 
-	c->started = true;
-	c->behind.upto = 0;
-	if (hint > c->slots.in_order)
-		hint = c->slots.in_order;
-	if (hint > c->chosen)
-		c->chosen = hint;
-	paxos_config_choose(c);
-	paxos_start_timer(c);
-	/* Who may have promised a lease before a crash keeps the promise after it. */
-	if (c->options.lease_reads)
-		c->quiet_until_ns = c->now_ns + paxos_quiet_ns(c);
-	else
-		paxos_start_first_timer(c);
-	if (!c->born)
-		paxos_judge_birth(c);
-	/* The only voter leads at once, unless another node may hold a lease: a learner or a former member. */
-	if (paxos_is_alone(c) && (!c->options.lease_reads || (c->configs == 1 && !c->peers)))
-		c->election_ns = c->now_ns;
+void paxos_load_votes(struct paxos *px)
+{
+	px->server.self.born = true;
+}
+
+void paxos_load_incarnation(struct paxos *px, uint64_t incarnation)
+{
+	loading(px)->options.incarnation = incarnation;
+}
+
+void paxos_load_counted(struct paxos *px, const char *name, uint64_t incarnation)
+{
+	paxos_incarnation_set(&px->server, name, incarnation);
+}
+
+void paxos_load_quorums(struct paxos *px, const struct paxos_quorums *quorums)
+{
+	struct paxos_server *s = loading(px);
+
+	s->configs.base = *quorums;
+	if (s->options.initial.count > 0)
+		s->configs.base = paxos_quorums_complete(*quorums, s->options.initial.count);
+	paxos_update_roles(px);
+}
+
+void paxos_load_synced(struct paxos *px, uint64_t epoch)
+{
+	px->server.self.synced_epoch = paxos_max(px->server.self.synced_epoch, epoch);
+}
+
+void paxos_load_register(struct paxos *px, const char *instance, const struct paxos_ballot *promised,
+			 const struct paxos_ballot *accepted, bool change, bool chosen)
+{
+	struct paxos_register record = {
+		.instance = instance, .promised = *promised, .accepted = *accepted, .change = change, .chosen = chosen,
+	};
+
+	assert(!px->is_started);
+	paxos_table_restore(&px->registers, &record);
+}
+
+/* A learner or a former member may have led. */
+static bool another_may_hold_lease(const struct paxos_server *s)
+{
+	return s->options.lease_reads && (s->configs.count > 1 || s->peer_count > 0);
+}
+
+void paxos_start(struct paxos *px)
+{
+	struct paxos_server *s = loading(px);
+
+	px->is_started = true;
+	/* Chosen slots that the disk lacks are learned again. */
+	paxos_choose(s, paxos_min(px->loaded_chosen_upto, s->slots.in_order));
+	paxos_start_first_timeout(s);
+	/* A leader's lease may rest on a quiet period from before the restart. */
+	if (s->options.lease_reads)
+		election_timer_start_quiet(&s->timer, s->now_ns);
+	paxos_readmission_start(&px->readmission);
+	if (paxos_is_alone(s) && !another_may_hold_lease(s))
+		election_timer_expire(&s->timer, s->now_ns);
 }

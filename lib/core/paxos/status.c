@@ -1,146 +1,206 @@
-/* state: what is so now, for the shell. */
-#include "lib/core/paxos/core.h"
+/* status: the queries of paxos.h.  They change nothing. */
+#include "lib/core/paxos/extensions/roles.h"
+#include "lib/core/paxos/instance.h"
+#include "lib/core/paxos/registers/requests.h"
+#include "lib/core/paxos/registers/table.h"
+#include "lib/core/paxos/state/quorum.h"
 
-enum paxos_role paxos_role(const struct paxos *c)
+/* --- Leadership --- */
+
+enum paxos_role paxos_role(const struct paxos *px)
 {
-	if (c->state == PAXOS_LEADS)
+	const struct paxos_server *s = &px->server;
+
+	if (paxos_is_leader(s))
 		return PAXOS_IS_LEADER;
-	if (c->state != PAXOS_FOLLOWS)
+	if (s->state != PAXOS_FOLLOWS)
 		return PAXOS_IS_CANDIDATE;
-	return c->voter || !c->learner ? PAXOS_IS_FOLLOWER : PAXOS_IS_LEARNER;
+	return s->self.is_learner && !s->self.is_voter ? PAXOS_IS_LEARNER : PAXOS_IS_FOLLOWER;
 }
 
-struct paxos_ballot paxos_ballot(const struct paxos *c)
+struct paxos_ballot paxos_ballot(const struct paxos *px)
 {
-	return c->ballot;
+	return px->server.ballot;
 }
 
-struct paxos_ballot paxos_promised(const struct paxos *c)
+struct paxos_ballot paxos_promised(const struct paxos *px)
 {
-	return c->promised;
+	return px->server.promised;
 }
 
-const char *paxos_leader(const struct paxos *c)
+const char *paxos_leader(const struct paxos *px)
 {
-	return c->leader;
+	return px->server.leader;
 }
 
-paxos_slot paxos_chosen_upto(const struct paxos *c)
+uint64_t paxos_reserved_round(const struct paxos *px)
 {
-	return c->chosen;
+	return px->server.rounds.low.reserved;
 }
 
-paxos_slot paxos_first_slot(const struct paxos *c)
+bool paxos_would_read(const struct paxos *px, uint64_t now_ns)
 {
-	return c->slots.first;
+	return paxos_read_is_local(&px->reads, now_ns);
 }
 
-paxos_slot paxos_last_slot(const struct paxos *c)
+bool paxos_progress(const struct paxos *px, const char *name, struct paxos_progress *progress)
 {
-	return c->slots.in_order;
-}
+	const struct paxos_server *s = &px->server;
 
-uint64_t paxos_bytes_after(const struct paxos *c, paxos_slot slot)
-{
-	if (slot >= c->slots.in_order)
-		return 0;
-	return slot + 1 < c->slots.first ? UINT64_MAX : paxos_slots_bytes(&c->slots, slot + 1, c->slots.in_order);
-}
+	for (uint32_t i = 0; i < s->peer_count && paxos_is_leader(s); i++) {
+		const struct paxos_peer *p = &s->peer[i];
 
-paxos_slot paxos_snapshot_index(const struct paxos *c)
-{
-	return c->snapshot.index;
-}
-
-struct paxos_ballot paxos_ballot_at(const struct paxos *c, paxos_slot slot)
-{
-	if (slot < c->slots.first || slot > c->slots.last)
-		return (struct paxos_ballot){ 0, "" };
-	return *paxos_slots_run(&c->slots, slot, NULL);
-}
-
-bool paxos_suffices(const struct paxos *c, uint64_t members)
-{
-	return paxos_is_quorum(c, paxos_config_chosen(c), PAXOS_PHASE_1, members);
-}
-
-bool paxos_votes(const struct paxos *c)
-{
-	for (size_t i = c->configs; i-- > c->chosen_config;) {
-		const struct paxos_member *self = paxos_config_find(c->config[i].config, c->id);
-
-		if (self && self->voter)
-			return paxos_counts(c, NULL, self);
-	}
-	return paxos_counts(c, NULL, &(struct paxos_member){ .voter = true });
-}
-
-uint64_t paxos_synced_epoch(const struct paxos *c)
-{
-	return c->synced_epoch;
-}
-
-uint64_t paxos_reserved_round(const struct paxos *c)
-{
-	return c->rounds.reserved;
-}
-
-uint64_t paxos_reserved_register_round(const struct paxos *c)
-{
-	return c->register_rounds.reserved;
-}
-
-const struct paxos_config *paxos_config_latest(const struct paxos *c)
-{
-	return c->config[c->configs - 1].config;
-}
-
-const struct paxos_config *paxos_config_chosen(const struct paxos *c)
-{
-	return paxos_in_force(c)->config;
-}
-
-const struct paxos_config *paxos_config_at(const struct paxos *c, paxos_slot slot)
-{
-	size_t i = c->configs - 1;
-
-	while (i > 0 && c->config[i].slot > slot)
-		i--;
-	return c->config[i].config;
-}
-
-bool paxos_counted_at(const struct paxos *c, size_t at, struct paxos_member *member)
-{
-	if (at >= c->counteds)
-		return false;
-	*member = c->counted[at].member;
-	return true;
-}
-
-bool paxos_register_at(const struct paxos *c, size_t at, struct paxos_register *r)
-{
-	const struct paxos_acceptor *a = at < c->acceptors ? &c->acceptor[at] : NULL;
-
-	if (!a)
-		return false;
-	*r = (struct paxos_register){
-		.instance = a->instance, .promised = a->promised, .accepted = a->accepted,
-		.change = a->change, .chosen = a->chosen,
-	};
-	return true;
-}
-
-bool paxos_progress(const struct paxos *c, const char *name, struct paxos_progress *progress)
-{
-	for (uint32_t i = 0; i < c->peers && c->state == PAXOS_LEADS; i++) {
-		const struct paxos_peer *p = &c->peer[i];
-
-		if (!paxos_name_is(p->name, name) || !p->member)
+		if (!p->is_member || !paxos_name_is(p->name, name))
 			continue;
 		*progress = (struct paxos_progress){
-			p->match, p->next, p->flights, p->voter, p->abstains && p->caught_up, p->chosen, p->heard_ns,
+			.accepted_upto = p->accepted_upto,
+			.next = p->replication.next_slot,
+			.inflight = p->replication.inflight.count,
+			.votes = p->is_voter,
+			.stays_learner = p->roles.abstains && p->membership.catch_up.is_caught_up,
+			.chosen_upto = p->chosen_upto,
+			.heard_ns = p->replied_ns,
 		};
 		return true;
 	}
 	return false;
+}
+
+/* --- The log --- */
+
+paxos_slot paxos_chosen_upto(const struct paxos *px)
+{
+	return px->server.chosen_upto;
+}
+
+paxos_slot paxos_first_slot(const struct paxos *px)
+{
+	return px->server.slots.first;
+}
+
+paxos_slot paxos_last_slot(const struct paxos *px)
+{
+	return px->server.slots.in_order;
+}
+
+uint64_t paxos_bytes_after(const struct paxos *px, paxos_slot slot)
+{
+	const struct paxos_slots *slots = &px->server.slots;
+
+	if (slot >= slots->in_order)
+		return 0;
+	if (slot + 1 < slots->first)
+		return UINT64_MAX;
+	return paxos_slots_bytes(slots, slot + 1, slots->in_order);
+}
+
+paxos_slot paxos_snapshot_index(const struct paxos *px)
+{
+	return px->server.snapshot.index;
+}
+
+struct paxos_ballot paxos_ballot_at(const struct paxos *px, paxos_slot slot)
+{
+	return *paxos_slots_ballot(&px->server.slots, slot);
+}
+
+/* --- Configurations --- */
+
+const struct paxos_config *paxos_config_latest(const struct paxos *px)
+{
+	return paxos_config_last(&px->server);
+}
+
+const struct paxos_config *paxos_config_chosen(const struct paxos *px)
+{
+	return paxos_config_in_force(&px->server);
+}
+
+const struct paxos_config *paxos_config_at(const struct paxos *px, paxos_slot slot)
+{
+	const struct paxos_configs *all = &px->server.configs;
+	size_t at = all->count - 1;
+
+	while (at > 0 && all->entry[at].slot > slot)
+		at--;
+	return all->entry[at].config;
+}
+
+const struct paxos_quorums *paxos_quorums_now(const struct paxos *px)
+{
+	return paxos_quorums_in_force(&px->server);
+}
+
+const struct paxos_quorums *paxos_quorums_base(const struct paxos *px)
+{
+	return &px->server.configs.base;
+}
+
+const char *paxos_quorums_conflict(const struct paxos *px)
+{
+	const struct paxos_server *s = &px->server;
+	const char *peer = paxos_readmission_conflicting_peer(&px->readmission);
+
+	if (!peer && s->self.requested_quorums && s->self.is_voter && !paxos_roles_options_are_in_force(s))
+		return s->self.name;
+	return peer;
+}
+
+bool paxos_suffices(const struct paxos *px, uint64_t members)
+{
+	return paxos_is_quorum(&px->server, paxos_config_chosen(px), PAXOS_PHASE_1, members);
+}
+
+/* --- Incarnations --- */
+
+bool paxos_votes(const struct paxos *px)
+{
+	return paxos_self_may_vote(&px->server);
+}
+
+bool paxos_forgot(const struct paxos *px)
+{
+	return paxos_needs_readmission(&px->server);
+}
+
+const char *paxos_unheard(const struct paxos *px, size_t at)
+{
+	return paxos_readmission_awaited_voter(&px->readmission, at);
+}
+
+bool paxos_counted_at(const struct paxos *px, size_t at, struct paxos_member *member)
+{
+	if (at >= px->server.incarnations.count)
+		return false;
+	*member = px->server.incarnations.item[at].member;
+	return true;
+}
+
+/* --- Registers --- */
+
+uint64_t paxos_synced_epoch(const struct paxos *px)
+{
+	return px->server.self.synced_epoch;
+}
+
+uint64_t paxos_reserved_register_round(const struct paxos *px)
+{
+	return px->server.rounds.high.reserved;
+}
+
+bool paxos_register_at(const struct paxos *px, size_t at, struct paxos_register *description)
+{
+	if (at >= px->registers.table.count)
+		return false;
+	*description = paxos_table_describe(&px->registers.table.item[at]);
+	return true;
+}
+
+uint64_t paxos_phase_age(struct paxos *px, uint64_t number)
+{
+	const struct paxos_request *request = paxos_request_find(&px->registers, number);
+
+	if (!request || !paxos_request_awaits_quorum(request))
+		return UINT64_MAX;
+	return px->server.now_ns - request->tally.started_ns;
 }

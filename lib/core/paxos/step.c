@@ -1,407 +1,461 @@
 /*
- * paxos: a new core, and its one step. Everything a step does goes out through c->out;
- * what holds after each of them is asserted at the end.
+ * step: handles one input, by calling the rules, the extensions and the registers in order.
+ *
+ * A rule never calls an extension.  It returns its result, and this file passes that on.  Without the calls of the extensions
+ * and the registers, the functions here are plain Multi-Paxos.
  */
-#include "lib/core/paxos/core.h"
+#include "lib/core/paxos/extensions/check_quorum.h"
+#include "lib/core/paxos/extensions/roles.h"
+#include "lib/core/paxos/instance.h"
+#include "lib/core/paxos/registers/acceptor.h"
+#include "lib/core/paxos/registers/backoff.h"
+#include "lib/core/paxos/registers/proposer.h"
+#include "lib/core/paxos/registers/sync.h"
+#include "lib/core/paxos/rules/acceptor.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/fetch.h"
+#include "lib/core/paxos/rules/learner.h"
+#include "lib/core/paxos/rules/phase1.h"
+#include "lib/core/paxos/rules/phase2.h"
+#include "lib/core/paxos/rules/replication.h"
+#include "lib/core/paxos/rules/snapshot.h"
+#include "lib/core/paxos/state/ballots.h"
+#include "lib/core/paxos/state/cluster.h"
+#include "lib/core/paxos/state/log.h"
+#include "lib/core/paxos/state/quorum.h"
+#include "lib/core/paxos/validate.h"
 
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
+/* --- Results of the rules --- */
 
-#define MS UINT64_C(1000000)
-
-enum { MEMBER_BYTES = 16 };     /* and more, of a configuration's text: flow control is all that asks */
-
-void paxos_name_set(paxos_name to, const char *from)
+static void count_acceptances(struct paxos *px, paxos_slot reported_chosen)
 {
-	size_t length = strnlen(from, PAXOS_NAME_BYTES_MAX);
-
-	memmove(to, from, length);
-	to[length] = '\0';
+	if (!paxos_advance(&px->server, reported_chosen))
+		return;
+	paxos_read_advance(&px->reads);
+	paxos_tend(&px->membership);
+	paxos_replicate_all(&px->server);
+	paxos_step_out(&px->membership);
 }
 
-int paxos_ballot_cmp(const struct paxos_ballot *a, const struct paxos_ballot *b)
+/* Reads and transfers end with the leadership.  The next one needs a flush, so it cannot start in the same step. */
+static void notice_lost_leadership(struct paxos *px)
 {
-	if (a->round != b->round)
-		return a->round < b->round ? -1 : 1;
-	return strcmp(a->node, b->node);
+	paxos_read_abort(&px->reads);
+	transfer_clear(&px->transfer.state);
 }
 
-void paxos_options_init(struct paxos_options *options, const char *id, const char *const *voters, uint32_t count)
+/* --- Requests of proposers --- */
+
+static void receive_from_candidate(struct paxos *px, const struct paxos_message *m)
 {
-	assert(count <= PAXOS_MEMBERS_MAX);
-	*options = (struct paxos_options){
-		.id = id, .initial.count = count, .roles = PAXOS_ALL_ROLES,
-		.election_min_ns = 150 * MS, .election_max_ns = 300 * MS, .heartbeat_ns = 50 * MS,
-		.window_bytes = 8 << 20, .window_messages = 256, .message_bytes = 256 << 10,
-	};
-	for (uint32_t i = 0; i < count; i++) {
-		paxos_name_set(options->initial.member[i].name, voters[i]);
-		options->initial.member[i].voter = true;
+	struct paxos_server *s = &px->server;
+
+	if (!paxos_acts_as_acceptor(s) || m->from == 0)
+		return;
+	if (m->pre) {
+		paxos_pre_prepare_receive_request(&px->pre_prepare, m);
+		return;
 	}
-}
-
-struct paxos *paxos_new(const struct paxos_options *options, uint64_t now_ns)
-{
-	struct paxos *c = calloc(1, sizeof(*c));
-
-	assert(c);
-	assert(options->election_min_ns > 0);
-	assert(options->election_min_ns <= options->election_max_ns);
-	assert(options->heartbeat_ns > 0);
-	assert(options->window_messages > 0);
-	c->options = *options;
-	paxos_name_set(c->id, options->id);
-	c->options.id = c->id;
-	c->now_ns = now_ns;
-	c->born = !options->fresh;
-	c->behind.at_ns = UINT64_MAX;
-	c->trip_ns = paxos_moment_ns(c);
-	/* One seed may serve a whole cluster: its nodes must not draw alike. */
-	c->random = options->seed;
-	for (const char *p = c->id; *p; p++)
-		c->random = (c->random ^ (uint8_t)*p) * UINT64_C(0x100000001b3);
-	paxos_slots_init(&c->slots);
-	paxos_config_reset(c, 0, &options->initial);
-	paxos_load_quorums(c, &options->quorums);
-	return c;
-}
-
-void paxos_free(struct paxos *c)
-{
-	if (!c)
+	paxos_see_round(s, &m->ballot);
+	if (paxos_check_quorum_protects_leader(s, m)) {
+		paxos_send_nack(s, m);
 		return;
-	while (c->peers > 0)
-		paxos_peer_drop(c, &c->peer[c->peers - 1]);
-	for (size_t i = 0; i < c->configs; i++)
-		free(c->config[i].config);
-	paxos_registers_release(c);
-	paxos_slots_release(&c->slots);
-	paxos_slots_release(&c->before);
-	memory_release(&c->memory);
-	free(c);
+	}
+	if (!paxos_has_promised_above(s, &m->ballot)) {
+		if (!paxos_sender_owns_ballot(m))
+			return;
+		paxos_yield_to_candidate(s, m);
+	}
+	paxos_recv_prepare(s, m);
 }
 
-/* --- What steps are made of --- */
-
-struct paxos_message *paxos_send(struct paxos *c, const char *peer, enum paxos_message_type type)
+static void receive_heartbeat(struct paxos *px, const struct paxos_message *m)
 {
-	struct paxos_message *m;
+	struct paxos_message *reply = paxos_recv_heartbeat(&px->server, m);
 
-	PAXOS_RESERVE(&c->memory, c->message, c->message_room, c->messages + 1);
-	m = &c->message[c->messages++];
-	memset(m, 0, sizeof(*m));
-	m->type = type;
-	paxos_name_set(m->peer, peer);
-	return m;
+	if (reply)
+		paxos_read_confirm_leader(&px->reads, m, reply);
 }
 
-uint64_t paxos_ask(struct paxos *c)
+static void receive_from_leader(struct paxos *px, const struct paxos_message *m)
 {
-	c->asked = true;
-	return c->record + 1;
-}
+	struct paxos_server *s = &px->server;
 
-void paxos_raise_promise(struct paxos *c, const struct paxos_ballot *ballot)
-{
-	assert(paxos_ballot_cmp(ballot, &c->promised) >= 0);
-	if (paxos_ballot_is(ballot, &c->promised))
+	if (!paxos_leader_message_is_valid(m))
 		return;
-	c->promised = *ballot;
-	c->out->promise = true;
-	c->promise_record = paxos_ask(c);
-	paxos_reserve_ahead(c);
-}
-
-void paxos_keep(struct paxos *c, paxos_slot slot, uint32_t count, const struct paxos_ballot *ballot,
-		enum paxos_accept_kind kind, const struct paxos_value *values, uint32_t at)
-{
-	struct paxos_acceptance *a;
-	bool gap = slot > c->slots.in_order + 1;
-
-	assert(slot > c->chosen);
-	assert(paxos_ballot_cmp(ballot, &c->promised) <= 0);
-	if (kind == PAXOS_ACCEPT_OWN)
-		paxos_slots_move(&c->slots, slot, slot + count - 1, ballot);
+	paxos_see_round(s, &m->ballot);
+	if (!paxos_has_promised_above(s, &m->ballot)) {
+		if (!paxos_sender_owns_ballot(m))
+			return;
+		if (!paxos_hints_leader_is_down(&px->hints, m))
+			paxos_follow_leader(s, m);
+	}
+	if (m->type == PAXOS_ACCEPT)
+		paxos_recv_accept(s, m);
+	else if (m->type == PAXOS_CHOSEN)
+		receive_heartbeat(px, m);
 	else
-		paxos_slots_set(&c->slots, slot, count, ballot, values ? values + at : NULL, PAXOS_NOOP_BYTES);
-	if (kind != PAXOS_ACCEPT_OWN)
-		paxos_config_set(c, slot, count, values ? values + at : NULL);
-	paxos_ask(c);
-	a = c->acceptances ? &c->acceptance[c->acceptances - 1] : NULL;
-	if (a && a->kind == kind && a->slot + a->count == slot && a->at + a->count == at && a->gap == gap &&
-	    kind == PAXOS_ACCEPT_INPUT && paxos_ballot_is(&a->ballot, ballot)) {
-		a->count += count;
+		paxos_transfer_receive_prepare_now(&px->transfer, m);
+}
+
+/* --- Replies --- */
+
+static void receive_promise(struct paxos *px, const struct paxos_message *m)
+{
+	struct paxos_server *s = &px->server;
+	struct paxos_peer *p = paxos_peer_find(s, m->peer);
+
+	if (!p || !p->is_voter)
+		return;
+	/* An implementation without pre-prepare replies to one with a real promise. */
+	if (m->pre || s->state == PAXOS_ASKS)
+		paxos_pre_prepare_receive_promise(&px->pre_prepare, p, m);
+	else if (paxos_promise_is_valid(m) && paxos_recv_promise(s, p, m))
+		paxos_count_promises(s);
+}
+
+static void receive_accepted(struct paxos *px, const struct paxos_message *m)
+{
+	struct paxos_server *s = &px->server;
+	struct paxos_peer *p = paxos_peer_find(s, m->peer);
+	bool was_informed_of_removal;
+
+	if (!p || !paxos_is_reply_to_leader(s, m))
+		return;
+	was_informed_of_removal = paxos_membership_is_informed(p);
+	paxos_record_reply(s, p, m);
+	if (paxos_roles_receive(p, m))
+		paxos_update_roles(px);
+	paxos_read_receive_reply(&px->reads, p, m);
+	paxos_recv_accepted(s, p, m);
+	paxos_membership_receive_reply(&px->membership, p, m);
+	if (was_informed_of_removal) {
+		paxos_peer_drop(s, p);
 		return;
 	}
-	PAXOS_RESERVE(&c->memory, c->acceptance, c->acceptance_room, c->acceptances + 1);
-	c->acceptance[c->acceptances++] = (struct paxos_acceptance){
-		.slot = slot, .count = count, .at = at, .kind = kind, .gap = gap, .ballot = *ballot,
-	};
+	count_acceptances(px, m->upto);
+
+	/* A chosen configuration may have removed this server or the peer. */
+	p = paxos_peer_find(s, m->peer);
+	if (p && paxos_is_leader(s)) {
+		paxos_tend(&px->membership);
+		paxos_transfer_advance(&px->transfer);
+		paxos_replicate(s, p);
+	}
 }
 
-bool paxos_append(struct paxos *c, const struct paxos_config *config)
+static void receive_nack(struct paxos *px, const struct paxos_message *m)
 {
-	struct paxos_value value = { .bytes = PAXOS_NOOP_BYTES + config->count * MEMBER_BYTES, .config = config };
+	const struct paxos_peer *p = paxos_peer_find(&px->server, m->peer);
 
-	assert(c->state == PAXOS_LEADS);
-	if (c->slots.last >= PAXOS_SLOT_MAX)
-		return false;
-	paxos_keep(c, c->slots.last + 1, 1, &c->ballot, PAXOS_ACCEPT_CONFIG, &value, 0);
-	c->acceptance[c->acceptances - 1].config = c->config[c->configs - 1].config;
-	paxos_own_durable(c);
-	return true;
+	/* The higher ballot of a removed server must not depose the leader. */
+	if (!p || !p->is_member)
+		return;
+	paxos_see_round(&px->server, &m->promised);
+	if (m->pre)
+		paxos_pre_prepare_receive_nack(&px->pre_prepare, m);
+	else
+		paxos_recv_nack(&px->server, m);
 }
 
-paxos_slot paxos_message_slot(const struct paxos_message *m, uint32_t i)
+static void receive_hello_reply(struct paxos *px, const struct paxos_message *m)
 {
-	if (m->instance || i >= m->count)
-		return 0;
+	struct paxos_peer *p = paxos_peer_find(&px->server, m->peer);
+
+	if (!p)
+		return;
+	if (paxos_roles_receive(p, m))
+		paxos_update_roles(px);
+	if (paxos_readmission_receive_hello_reply(&px->readmission, p, m))
+		paxos_synod_restart(&px->registers);
+}
+
+/* --- Messages --- */
+
+static void receive_for_server(struct paxos *px, const struct paxos_message *m)
+{
 	switch (m->type) {
-	case PAXOS_ACCEPT:
-		return m->slot + i;
-	case PAXOS_CHOSEN_VALUES:
-		return m->from + i;
+	case PAXOS_PREPARE:
+		receive_from_candidate(px, m);
+		break;
 	case PAXOS_PROMISE:
-		return m->values[i].slot;
+		receive_promise(px, m);
+		break;
+	case PAXOS_ACCEPT:
+	case PAXOS_CHOSEN:
+	case PAXOS_PREPARE_NOW:
+		receive_from_leader(px, m);
+		break;
+	case PAXOS_ACCEPTED:
+		receive_accepted(px, m);
+		break;
+	case PAXOS_NACK:
+		receive_nack(px, m);
+		break;
+	case PAXOS_CATCHUP:
+		paxos_recv_catchup(&px->server, m);
+		break;
+	case PAXOS_CHOSEN_VALUES:
+		paxos_recv_chosen_values(&px->server, m);
+		break;
+	case PAXOS_INSTALL_SNAPSHOT:
+		paxos_recv_chunk(&px->server, m);
+		break;
+	case PAXOS_INSTALL_SNAPSHOT_OK:
+		paxos_recv_chunk_request(&px->server, m);
+		break;
+	case PAXOS_HELLO:
+		if (paxos_readmission_receive_hello(&px->readmission, m))
+			paxos_tend(&px->membership);
+		break;
+	case PAXOS_HELLO_OK:
+		receive_hello_reply(px, m);
+		break;
+	case PAXOS_SYNC:
+		paxos_sync_receive_request(&px->registers, m);
+		break;
+	case PAXOS_SYNC_OK:
+		paxos_sync_receive_reply(&px->registers, m);
+		break;
 	default:
-		return 0;
+		assert(!"a message type");
 	}
 }
 
-/* --- Step --- */
-
-static void propose(struct paxos *c, const struct paxos_value *values, uint32_t count)
+static void receive_for_register(struct paxos_registers *r, const struct paxos_message *m)
 {
-	struct paxos_out *out = c->out;
-
-	if (c->state != PAXOS_LEADS)
-		out->refused = PAXOS_NOT_LEADER;
-	else if (paxos_transferring(c))
-		out->refused = PAXOS_TRANSFERRING;
-	else if (count > PAXOS_SLOT_MAX - c->slots.last)
-		out->refused = PAXOS_LOG_FULL;
-	if (out->refused != PAXOS_TAKEN || count == 0)
-		return;
-	out->propose_first = c->slots.last + 1;
-	paxos_keep(c, out->propose_first, count, &c->ballot, PAXOS_ACCEPT_INPUT, values, 0);
-	paxos_own_durable(c);
-	paxos_replicate_all(c);
-}
-
-static void persisted(struct paxos *c, uint64_t record)
-{
-	if (record > c->record)
-		record = c->record;
-	if (record <= c->durable)
-		return;
-	c->durable = record;
-	paxos_synod_persisted(c);
-	if (c->state == PAXOS_ASKS || c->state == PAXOS_RUNS)
-		paxos_count_promises(c);
-	if (c->state == PAXOS_LEADS) {
-		paxos_own_durable(c);
-		paxos_read_check(c);    /* a peer's reply counts only once its incarnation is durable here */
-		paxos_advance(c, 0);
-	}
-}
-
-static bool is_round(uint64_t round)
-{
-	return round <= PAXOS_SLOT_MAX;
-}
-
-/* A peer's word is checked for what would not fit our numbers; the rest is looked at where it counts. */
-static bool sane(const struct paxos *c, const struct paxos_message *m)
-{
-	if (m->type <= PAXOS_CHOSEN || m->type == PAXOS_CHOSEN_VALUES || m->type == PAXOS_INSTALL_SNAPSHOT)
-		if (!(m->instance && m->type == PAXOS_CHOSEN) && (m->ballot.round == 0 || !m->ballot.node[0]))
-			return false;
-	return m->peer[0] && !paxos_name_is(c->id, m->peer) && is_round(m->ballot.round) && is_round(m->promised.round) &&
-	       m->from <= PAXOS_SLOT_MAX && m->slot <= PAXOS_SLOT_MAX && m->upto <= PAXOS_SLOT_MAX &&
-	       m->count <= PAXOS_SLOT_MAX - m->from && m->count <= PAXOS_SLOT_MAX - m->slot &&
-	       m->last_included_index < PAXOS_SLOT_MAX && m->offset <= PAXOS_SLOT_MAX && m->round <= PAXOS_SLOT_MAX &&
-	       m->incarnation <= PAXOS_SLOT_MAX && m->epoch <= PAXOS_SLOT_MAX && is_round(m->accepted.accepted.round);
-}
-
-static void recv(struct paxos *c, const struct paxos_message *m)
-{
-	static void (*const of[])(struct paxos *, const struct paxos_message *) = {
-		[PAXOS_PREPARE] = paxos_recv_prepare, [PAXOS_PROMISE] = paxos_recv_promise,
-		[PAXOS_ACCEPT] = paxos_recv_accept, [PAXOS_ACCEPTED] = paxos_recv_accepted,
-		[PAXOS_NACK] = paxos_recv_nack, [PAXOS_CHOSEN] = paxos_recv_chosen,
-		[PAXOS_CATCHUP] = paxos_recv_catchup, [PAXOS_CHOSEN_VALUES] = paxos_recv_chosen_values,
-		[PAXOS_INSTALL_SNAPSHOT] = paxos_recv_snapshot, [PAXOS_INSTALL_SNAPSHOT_OK] = paxos_recv_snapshot_ok,
-		[PAXOS_PREPARE_NOW] = paxos_recv_prepare_now, [PAXOS_HELLO] = paxos_recv_hello,
-		[PAXOS_HELLO_OK] = paxos_recv_hello_ok, [PAXOS_SYNC] = paxos_recv_sync, [PAXOS_SYNC_OK] = paxos_recv_sync_ok,
-	};
-
-	assert(m->type <= PAXOS_SYNC_OK);
-	if (!sane(c, m) || (m->type <= PAXOS_ACCEPTED && paxos_is_late(c, m)) ||
-	    ((m->type == PAXOS_PREPARE || m->type == PAXOS_ACCEPT) && paxos_is_stranger(c, m)))
-		return;
-	if (m->instance && m->type <= PAXOS_CHOSEN)
-		paxos_register_recv(c, m);
+	if (m->type == PAXOS_PREPARE)
+		paxos_register_receive_prepare(r, m);
+	else if (m->type == PAXOS_ACCEPT)
+		paxos_register_receive_accept(r, m);
+	else if (m->type == PAXOS_CHOSEN)
+		paxos_register_receive_chosen(r, m);
 	else
-		of[m->type](c, m);
+		paxos_register_receive_reply(r, m);
 }
 
-static void tick(struct paxos *c)
+static void receive(struct paxos *px, const struct paxos_message *m)
 {
-	paxos_fresh_tick(c);
-	paxos_sync_tick(c);
-	paxos_synod_tick(c);
-	if (c->now_ns >= c->behind.at_ns)
-		paxos_behind_tick(c);
-	if (c->state != PAXOS_LEADS) {
-		if (c->now_ns >= c->election_ns)
-			paxos_election_tick(c);
+	if (!paxos_message_is_valid(&px->server, m) || !paxos_fencing_admits(&px->fencing, m))
 		return;
+	/* The log and the registers share the types from `prepare` to `chosen`. */
+	if (m->instance && m->type <= PAXOS_CHOSEN)
+		receive_for_register(&px->registers, m);
+	else
+		receive_for_server(px, m);
+}
+
+/* --- Time --- */
+
+static void send_heartbeats(struct paxos *px)
+{
+	struct paxos_server *s = &px->server;
+
+	paxos_schedule_heartbeat(s);
+	paxos_read_heartbeat(&px->reads);
+	for (uint32_t i = s->peer_count; i-- > 0;) {
+		if (paxos_membership_gives_up(&px->membership, &s->peer[i]))
+			paxos_peer_drop(s, &s->peer[i]);
+		else
+			paxos_send_heartbeat(s, &s->peer[i]);
 	}
-	paxos_transfer_tick(c);
-	if (c->now_ns >= c->heartbeat_at_ns)
-		paxos_heartbeat(c);
+	paxos_tend(&px->membership);
+	paxos_roles_adjust(&px->membership);
+	paxos_transfer_heartbeat(&px->transfer);
 }
 
-static uint64_t sooner(uint64_t a, uint64_t b)
+static void tick_leader(struct paxos *px)
 {
-	return a < b ? a : b;
+	struct paxos_server *s = &px->server;
+
+	paxos_transfer_tick(&px->transfer);
+	if (s->now_ns < s->leadership.heartbeat_ns)
+		return;
+	if (paxos_check_quorum_has_failed(s))
+		paxos_become_follower(s);
+	else
+		send_heartbeats(px);
 }
 
-static uint64_t deadline(const struct paxos *c)
+static void campaign(struct paxos *px)
 {
-	uint64_t at = sooner(c->behind.at_ns, paxos_synod_deadline(c));
+	struct paxos_server *s = &px->server;
 
-	if (!c->born && c->hello_ns)
-		at = sooner(at, c->hello_ns);
-	if (c->sync_ns)
-		at = sooner(at, c->sync_ns);
-	if (c->state == PAXOS_LEADS)
-		return sooner(at, paxos_transferring(c) ? sooner(c->transferring.until_ns, c->heartbeat_at_ns)
-							: c->heartbeat_at_ns);
-	/* A node that does not take part yet has only a leader to forget. */
-	return paxos_has_begun(c) || c->leader[0] || paxos_abstains(c) ? sooner(at, c->election_ns) : at;
+	paxos_roles_announce(s);
+	/* An election may fail because this server has missed a change of the members. */
+	if (paxos_config_is_pending(s) || !paxos_may_campaign(s))
+		paxos_ask_any(s);
+	if (!paxos_may_campaign(s))
+		paxos_skip_election(s);
+	else if (paxos_is_alone(s))
+		paxos_campaign(s, NULL);
+	else
+		paxos_pre_prepare_start(&px->pre_prepare);
 }
 
-static void check(const struct paxos *c)
+static void tick(struct paxos *px)
 {
-	assert(c->snapshot.index <= c->chosen);
-	assert(c->chosen <= c->slots.in_order);
-	assert(c->slots.first <= c->snapshot.index + 1);
-	assert(c->durable <= c->record);
-	assert(c->state != PAXOS_LEADS || c->slots.in_order == c->slots.last);
-	assert(c->state != PAXOS_LEADS || paxos_ballot_cmp(&c->ballot, &c->promised) == 0);
+	paxos_readmission_tick(&px->readmission);
+	paxos_sync_tick(&px->registers);
+	paxos_registers_tick(&px->registers);
+	paxos_fetch_tick(&px->server);
+	if (paxos_is_leader(&px->server))
+		tick_leader(px);
+	else if (paxos_election_timeout_elapses(&px->server))
+		campaign(px);
 }
 
-static void dispatch(struct paxos *c, const struct paxos_in *in)
+static uint64_t next_deadline(const struct paxos *px)
+{
+	const struct paxos_server *s = &px->server;
+	uint64_t deadline_ns = UINT64_MAX;
+
+	if (paxos_is_leader(s))
+		deadline_ns = paxos_min(s->leadership.heartbeat_ns, transfer_deadline(&px->transfer.state));
+	/* A server that has not joined needs its timeout only to forget the leader, or to announce its role. */
+	else if (paxos_has_begun(s) || paxos_knows_leader(s) || paxos_roles_abstains(s))
+		deadline_ns = s->timer.deadline_ns;
+	deadline_ns = paxos_min(deadline_ns, s->missing.request_ns);
+	deadline_ns = paxos_min(deadline_ns, paxos_readmission_deadline(&px->readmission));
+	deadline_ns = paxos_min(deadline_ns, paxos_requests_deadline(&px->registers));
+	return paxos_min(deadline_ns, paxos_sync_deadline(&px->registers));
+}
+
+/* --- The step --- */
+
+static enum paxos_refusal propose(struct paxos *px, const struct paxos_in *in)
+{
+	if (!paxos_is_leader(&px->server))
+		return PAXOS_NOT_LEADER;
+	if (transfer_is_running(&px->transfer.state))
+		return PAXOS_TRANSFERRING;
+	return paxos_propose_commands(&px->server, in->values, in->count);
+}
+
+/* A flush makes this server's own votes count, and those of a peer whose incarnation it has recorded. */
+static void count_votes_again(struct paxos *px)
+{
+	struct paxos_server *s = &px->server;
+
+	paxos_registers_count_votes(&px->registers);
+	if (s->state == PAXOS_ASKS) {
+		paxos_pre_prepare_count(&px->pre_prepare);
+	} else if (s->state == PAXOS_RUNS) {
+		paxos_count_promises(s);
+	} else if (paxos_is_leader(s)) {
+		paxos_own_acceptances_flushed(s);
+		paxos_read_advance(&px->reads);
+		count_acceptances(px, 0);
+	}
+}
+
+static void dispatch(struct paxos *px, const struct paxos_in *in, struct paxos_out *out)
 {
 	switch (in->kind) {
 	case PAXOS_TICK:
-		tick(c);
+		tick(px);
 		break;
 	case PAXOS_RECV:
-		recv(c, in->message);
+		receive(px, in->message);
 		break;
 	case PAXOS_PROPOSE:
-		propose(c, in->values, in->count);
+		out->refused = propose(px, in);
 		break;
 	case PAXOS_READ:
-		paxos_read(c);
+		out->refused = paxos_read_request(&px->reads);
 		break;
 	case PAXOS_PERSISTED:
-		persisted(c, in->record);
+		if (paxos_mark_durable(&px->server, in->record))
+			count_votes_again(px);
 		break;
 	case PAXOS_JOIN:
-		c->out->refused = paxos_join(c, in->name);
+		out->refused = paxos_membership_join(&px->membership, in->name);
 		break;
 	case PAXOS_LEAVE:
-		c->out->refused = paxos_leave(c, in->name);
+		out->refused = paxos_membership_leave(&px->membership, in->name);
 		break;
 	case PAXOS_TRANSFER:
-		c->out->refused = paxos_transfer(c, in->name);
+		out->refused = paxos_transfer_start(&px->transfer, in->name);
 		break;
 	case PAXOS_COMPACTED:
-		paxos_compacted(c, &in->snapshot, in->first_slot);
+		paxos_compact(&px->server, &in->snapshot, in->first_slot);
 		break;
 	case PAXOS_INSTALLED:
-		paxos_installed(c, &in->snapshot, in->config);
+		paxos_snapshot_installed(&px->server, &in->snapshot, in->config);
 		break;
 	case PAXOS_INSTALL_FAILED:
-		paxos_install_failed(c);
+		paxos_snapshot_failed(&px->server);
 		break;
 	case PAXOS_PEER_DOWN:
-		paxos_peer_down(c, in->name);
-		break;
-	case PAXOS_REGISTER:
-		paxos_propose_register(c, in->instance, in->change, in->request);
-		break;
-	case PAXOS_REGISTER_VALUE:
-		paxos_register_value(c, in->request, in->keep);
-		break;
-	case PAXOS_REGISTER_END:
-		paxos_register_end(c, in->request);
+		paxos_hints_peer_down(&px->hints, in->name);
+		paxos_transfer_peer_down(&px->transfer, in->name);
 		break;
 	case PAXOS_PEER_SENDING:
-	case PAXOS_PEER_RECEIVING:
-		paxos_peer_alive(c, in->name, in->kind == PAXOS_PEER_SENDING);
+		paxos_hints_peer_sending(&px->hints, in->name);
+		paxos_sync_source_is_sending(&px->registers, in->name);
 		break;
-	case PAXOS_REGISTER_IN_TRANSIT:
-		paxos_synod_in_transit(c);
+	case PAXOS_PEER_RECEIVING:
+		paxos_hints_peer_receiving(&px->hints, in->name);
 		break;
 	case PAXOS_PROMISE_IN_TRANSIT:
-		paxos_promise_in_transit(c, in->name);
+		paxos_hints_promise_in_transit(&px->hints, in->name);
+		break;
+	case PAXOS_REGISTER:
+		out->refused = paxos_register_start(&px->registers, in->instance, in->change, in->request);
+		break;
+	case PAXOS_REGISTER_VALUE:
+		paxos_register_propose(&px->registers, in->request, in->keep);
+		break;
+	case PAXOS_REGISTER_END:
+		paxos_register_cancel(&px->registers, in->request);
+		break;
+	case PAXOS_REGISTER_IN_TRANSIT:
+		paxos_backoff_extend(&px->registers);
 		break;
 	default:
 		assert(!"a kind of input");
 	}
 }
 
-static void begin(struct paxos *c, struct paxos_out *out, uint64_t now_ns)
+/* The invariants of state/server.h. */
+static void assert_invariants(const struct paxos_server *s, const struct paxos_ballot *promised_before, paxos_slot chosen_before)
 {
-	memset(out, 0, sizeof(*out));
-	c->out = out;
-	c->messages = c->acceptances = c->answers = c->tolds = c->tellings = 0;
-	c->asked = false;
-	if (now_ns > c->now_ns)
-		c->now_ns = now_ns;
-	if (!c->started)
-		paxos_start(c);
-}
-
-/* What was told of a message's own lists moved as they grew: it is set at the end. */
-static void end(struct paxos *c)
-{
-	struct paxos_out *out = c->out;
-
-	if (c->asked)
-		out->record = ++c->record;
-	out->accepted = c->acceptance;
-	out->accepted_count = c->acceptances;
-	out->registers = c->answer;
-	out->register_count = c->answers;
-	out->counted = c->counted_out;
-	out->messages = c->message;
-	out->message_count = c->messages;
-	for (size_t i = 0; i < c->messages; i++) {
-		if (c->message[i].type == PAXOS_PROMISE && c->message[i].count)
-			c->message[i].values = c->told;
-		if (c->message[i].type == PAXOS_SYNC_OK && c->message[i].count)
-			c->message[i].registers = c->telling;
+	assert(paxos_ballot_cmp(&s->promised, promised_before) >= 0);
+	assert(s->chosen_upto >= chosen_before);
+	assert(s->snapshot.index <= s->chosen_upto);
+	assert(s->chosen_upto <= s->slots.in_order);
+	assert(s->slots.first <= s->snapshot.index + 1);
+	if (s->state == PAXOS_RUNS || paxos_is_leader(s))
+		assert(paxos_ballot_cmp(&s->ballot, &s->promised) == 0);
+	if (!paxos_is_leader(s))
+		return;
+	assert(s->slots.in_order == s->slots.last);
+	for (uint32_t i = 0; i < s->peer_count; i++) {
+		assert(s->peer[i].accepted_upto < s->peer[i].replication.next_slot);
+		assert(s->peer[i].replication.next_slot <= s->slots.last + 1);
 	}
-	out->chosen_upto = c->chosen;
-	out->deadline_ns = deadline(c);
-	c->out = NULL;
 }
 
-void paxos_step(struct paxos *c, const struct paxos_in *in, struct paxos_out *out)
+void paxos_step(struct paxos *px, const struct paxos_in *in, struct paxos_out *out)
 {
-	struct paxos_ballot promised = c->promised;
-	paxos_slot chosen = c->chosen;
+	struct paxos_server *s = &px->server;
+	struct paxos_ballot promised_before = s->promised;
+	paxos_slot chosen_before = s->chosen_upto;
+	bool was_leader = paxos_is_leader(s);
 
-	begin(c, out, in->now_ns);
-	dispatch(c, in);
-	assert(paxos_ballot_cmp(&c->promised, &promised) >= 0);
-	assert(c->chosen >= chosen);
-	check(c);
-	end(c);
+	paxos_output_start(s, out);
+	px->registers.events.count = 0;
+	s->now_ns = paxos_max(s->now_ns, in->now_ns);
+	if (!px->is_started)
+		paxos_start(px);
+
+	dispatch(px, in, out);
+	if (was_leader && !paxos_is_leader(s))
+		notice_lost_leadership(px);
+	assert_invariants(s, &promised_before, chosen_before);
+
+	out->registers = px->registers.events.item;
+	out->register_count = px->registers.events.count;
+	out->deadline_ns = next_deadline(px);
+	paxos_output_finish(s);
 }

@@ -152,6 +152,24 @@ static void a_window_is_full_by_its_bytes_but_always_accepts_one_message(void **
 	inflight_release(&w);
 }
 
+static void a_message_that_replaces_the_newest_starts_unacknowledged(void **state)
+{
+	struct inflight w;
+
+	(void)state;
+	inflight_init(&w, 2, 100);
+	inflight_add(&w, 1, 1);
+	inflight_add(&w, 2, 2);
+	inflight_free_upto(&w, 1);
+	inflight_add(&w, 9, 40)->is_acknowledged = true;
+	assert_true(inflight_at(&w, 1)->is_acknowledged);
+	inflight_free_newest(&w);
+	assert_int_equal(w.bytes, 2);
+	assert_int_equal(inflight_at(&w, 0)->last_index, 2);
+	assert_false(inflight_add(&w, 3, 4)->is_acknowledged);
+	inflight_release(&w);
+}
+
 /* --- read_batches --- */
 
 static void a_round_confirms_only_the_batches_that_arrived_before_it(void **state)
@@ -294,6 +312,7 @@ int main(void)
 		cmocka_unit_test(the_quiet_period_ends_before_the_shortest_timeout),
 		cmocka_unit_test(a_window_is_full_by_its_count_across_the_end_of_the_ring),
 		cmocka_unit_test(a_window_is_full_by_its_bytes_but_always_accepts_one_message),
+		cmocka_unit_test(a_message_that_replaces_the_newest_starts_unacknowledged),
 		cmocka_unit_test(a_round_confirms_only_the_batches_that_arrived_before_it),
 		cmocka_unit_test(an_abort_settles_the_sealed_batches_and_the_later_ones_once),
 		cmocka_unit_test(an_acknowledgment_counts_from_the_start_of_its_round),

@@ -17,7 +17,7 @@ void election_timer_init(struct election_timer *t, uint64_t min_ns, uint64_t max
 		t->random = (t->random ^ (uint8_t)*name) * FNV_PRIME;
 }
 
-static uint64_t random_below(struct election_timer *t, uint64_t limit)
+uint64_t election_timer_random(struct election_timer *t, uint64_t limit)
 {
 	uint64_t number = splitmix_next(&t->random);
 
@@ -27,7 +27,7 @@ static uint64_t random_below(struct election_timer *t, uint64_t limit)
 /* Raft 5.2: "election timeouts are chosen randomly from a fixed interval". */
 void election_timer_reset(struct election_timer *t, uint64_t now_ns)
 {
-	t->deadline_ns = now_ns + t->min_ns + random_below(t, t->max_ns - t->min_ns + 1);
+	t->deadline_ns = now_ns + t->min_ns + election_timer_random(t, t->max_ns - t->min_ns + 1);
 }
 
 /* An election needs only one round trip.  If half of a timeout is too short for this network, the later attempts succeed. */
@@ -40,7 +40,7 @@ void election_timer_retry(struct election_timer *t, uint64_t now_ns)
 
 void election_timer_expedite(struct election_timer *t, uint64_t now_ns, uint64_t spread_ns, uint64_t earliest_ns)
 {
-	uint64_t soon_ns = now_ns + random_below(t, spread_ns);
+	uint64_t soon_ns = now_ns + election_timer_random(t, spread_ns);
 
 	if (soon_ns < earliest_ns)
 		soon_ns = earliest_ns;

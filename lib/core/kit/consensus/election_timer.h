@@ -29,6 +29,8 @@ void election_timer_reset(struct election_timer *, uint64_t now_ns);
 void election_timer_retry(struct election_timer *, uint64_t now_ns);
 /* Brings the deadline forward to a random time less than `spread_ns` from now, but not before `earliest_ns`. */
 void election_timer_expedite(struct election_timer *, uint64_t now_ns, uint64_t spread_ns, uint64_t earliest_ns);
+/* A number below the limit, or 0 if that is 0.  It serves a core's other random delays, so that one seed determines all. */
+uint64_t election_timer_random(struct election_timer *, uint64_t limit);
 
 static inline void election_timer_expire(struct election_timer *t, uint64_t now_ns)
 {

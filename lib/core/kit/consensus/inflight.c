@@ -17,18 +17,16 @@ void inflight_release(struct inflight *w)
 	*w = (struct inflight){ 0 };
 }
 
-static struct inflight_message *message_at(const struct inflight *w, uint32_t age)
+struct inflight_message *inflight_add(struct inflight *w, uint64_t last_index, uint64_t bytes)
 {
-	return &w->ring[((uint64_t)w->oldest + age) % w->count_max];
-}
+	struct inflight_message *added = inflight_at(w, w->count);
 
-void inflight_add(struct inflight *w, uint64_t last_index, uint64_t bytes)
-{
 	assert(!inflight_is_full(w));
-	assert(w->count == 0 || message_at(w, w->count - 1)->last_index < last_index);
-	*message_at(w, w->count) = (struct inflight_message){ last_index, bytes };
+	assert(w->count == 0 || inflight_at(w, w->count - 1)->last_index < last_index);
+	*added = (struct inflight_message){ .last_index = last_index, .bytes = bytes };
 	w->count++;
 	w->bytes += bytes;
+	return added;
 }
 
 void inflight_free_upto(struct inflight *w, uint64_t index)
@@ -38,6 +36,13 @@ void inflight_free_upto(struct inflight *w, uint64_t index)
 		w->oldest = (w->oldest + 1) % w->count_max;
 		w->count--;
 	}
+}
+
+void inflight_free_newest(struct inflight *w)
+{
+	assert(w->count > 0);
+	w->count--;
+	w->bytes -= inflight_at(w, w->count)->bytes;
 }
 
 void inflight_clear(struct inflight *w)

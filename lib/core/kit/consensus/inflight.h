@@ -14,6 +14,9 @@
 struct inflight_message {
 	uint64_t last_index;
 	uint64_t bytes;
+	/* For a caller that tracks single messages.  They start as 0, and the window does not read them. */
+	uint64_t first_index;
+	bool is_acknowledged;
 };
 
 struct inflight {
@@ -33,10 +36,17 @@ static inline bool inflight_is_full(const struct inflight *w)
 	return w->count == w->count_max || (w->count > 0 && w->bytes >= w->bytes_max);
 }
 
+/* Position 0 is the oldest message. */
+static inline struct inflight_message *inflight_at(const struct inflight *w, uint32_t position)
+{
+	return &w->ring[((uint64_t)w->oldest + position) % w->count_max];
+}
+
 /* The window must not be full. */
-void inflight_add(struct inflight *, uint64_t last_index, uint64_t bytes);
+struct inflight_message *inflight_add(struct inflight *, uint64_t last_index, uint64_t bytes);
 /* Removes the messages that have no entry after this index. */
 void inflight_free_upto(struct inflight *, uint64_t index);
+void inflight_free_newest(struct inflight *);
 void inflight_clear(struct inflight *);
 
 #endif

@@ -1,233 +1,306 @@
-/*
- * member: join, promotion, leave, and letting in anew, one change at a time.
- *
- * Changes go through the log (config.c has why that is safe whatever they are). One at a time, and none before all that
- * phase 1 found is chosen: each is made from the one in force, and where another came before it in the log it is void.
- */
-#include "lib/core/paxos/core.h"
+/* membership: see membership.h. */
+#include "lib/core/paxos/extensions/membership.h"
+#include "lib/core/paxos/extensions/transfer.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/phase2.h"
+#include "lib/core/paxos/state/cluster.h"
+#include "lib/core/paxos/state/identity.h"
+#include "lib/core/paxos/state/progress.h"
+#include "lib/core/paxos/state/quorum.h"
 
-#include <assert.h>
-#include <string.h>
+/* For which a leader tries to inform a server after its removal is chosen. */
+enum { REMOVAL_HEARTBEATS_MAX = 20 };
 
-static uint64_t synced_of(const struct paxos *c, const struct paxos_peer *p)
+/* --- The steps of any change --- */
+
+static uint64_t has_registers(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	return (p ? p->synced_epoch : paxos_durable_epoch(c)) == paxos_epoch(c);
+	return (p ? p->membership.synced_epoch : paxos_durable_epoch(s)) == paxos_epoch(s);
 }
 
-enum paxos_refusal paxos_may_change(const struct paxos *c)
+enum paxos_refusal paxos_membership_may_change(const struct paxos_membership *membership)
 {
-	if (c->state != PAXOS_LEADS)
+	const struct paxos_server *s = membership->server;
+
+	if (!paxos_is_leader(s))
 		return PAXOS_NOT_LEADER;
-	if (paxos_transferring(c))
+	if (transfer_is_running(membership->transfer))
 		return PAXOS_TRANSFERRING;
-	if (c->chosen < c->found)
+	if (!paxos_has_recovered(s))
 		return PAXOS_TOO_EARLY;
-	/* Registers follow a change before the next one comes, or nobody might have them any more (sync.c). */
-	if (paxos_config_pending(c) || !paxos_reach(c, paxos_in_force(c), PAXOS_PHASE_2, synced_of))
+	/* The registers must follow each change before the next one, or no voter might have them (registers/epoch.h). */
+	if (paxos_config_is_pending(s) || paxos_reach(s, PAXOS_PHASE_2, has_registers) == 0)
 		return PAXOS_CHANGE_PENDING;
 	return PAXOS_TAKEN;
 }
 
-enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, const struct paxos_member *was)
+struct paxos_config paxos_membership_draft(const struct paxos_membership *membership)
 {
-	const struct paxos_config *chosen = paxos_config_chosen(c);
-	struct paxos_quorums before = *paxos_quorums_now(c);
-	/* An older release has changed the voters.  A joiner with count1 alone may have used the least count2 since. */
-	bool derived = !chosen->stated && chosen->epoch > 0 && before.count1;
+	const struct paxos_server *s = membership->server;
+	struct paxos_config config = *paxos_config_last(s);
+	bool all_use_majorities = s->self.requested_quorums == 0 && paxos_quorums_are_majorities(&s->configs.base);
 
-	if (derived)
-		before = (struct paxos_quorums){ .count1 = before.count1, .least = true };
-	config->version++;
-	if (was || derived) {
-		config->epoch++;
-		config->changed = was ? *was : (struct paxos_member){ .voter = false };
-		config->quorums_before = paxos_quorums_complete(before, paxos_voters(chosen));
+	for (uint32_t i = 0; i < s->peer_count; i++)
+		all_use_majorities &= s->peer[i].roles.requested_quorums == 0;
+	if (!all_use_majorities && !config.stated) {
+		config.stated = true;
+		config.quorums = config.quorums_before = paxos_quorums_complete(s->configs.base, paxos_voter_count(&config));
 	}
-	if (!paxos_append(c, config))
-		return PAXOS_LOG_FULL;
-	paxos_replicate_all(c);
-	return PAXOS_TAKEN;
+	return config;
 }
 
-/* --- What is asked for --- */
-
-enum paxos_refusal paxos_join(struct paxos *c, const char *name)
+static bool is_running(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	struct paxos_config config = paxos_next_config(c);
-	enum paxos_refusal refused = paxos_may_change(c);
-	struct paxos_member *m;
+	return p->answered && !paxos_peer_is_silent(s, p);
+}
 
-	assert(name[0]);
-	if (refused)
-		return refused;
+static enum paxos_refusal check_proposer(struct paxos_server *s, const struct paxos_config *config, bool is_new_leader)
+{
+	bool all_have_replied = true;
+
+	for (uint32_t i = 0; i < config->count; i++) {
+		const struct paxos_peer *p = paxos_peer_find(s, config->member[i].name);
+
+		if (!p)
+			return PAXOS_TAKEN;
+		/* A learner may lead only if it lacks the acceptor role, in which case it reports no incarnation. */
+		if (p->answered && !p->roles.never_leads && (config->member[i].voter || p->identity.incarnation == 0))
+			return PAXOS_TAKEN;
+		all_have_replied &= p->answered;
+	}
+	return is_new_leader && !all_have_replied ? PAXOS_TOO_EARLY : PAXOS_LAST_PROPOSER;
+}
+
+/* A silent voter may have lost its disk, and only a quorum of the others could readmit it. */
+static enum paxos_refusal check_quorums(struct paxos_server *s, const struct paxos_config *config, bool is_new_leader)
+{
+	paxos_member_set available = 0;
+	const char *missing = NULL;
+
+	for (uint32_t i = 0; i < config->count; i++) {
+		const struct paxos_member *member = &config->member[i];
+		const struct paxos_peer *p = paxos_peer_find(s, member->name);
+
+		if (!member->voter)
+			continue;
+		if ((!p || is_running(s, p)) && paxos_counts(s, p, member))
+			available |= paxos_member_bit(config, member);
+		else if (!missing)
+			missing = p ? p->name : s->self.name;
+	}
+	if (paxos_is_quorum_of_both_phases(s, config, available))
+		return PAXOS_TAKEN;
+	s->out->missing = missing;
+	if (is_new_leader)
+		return PAXOS_TOO_EARLY;
+	return missing ? PAXOS_MISSING : PAXOS_QUORUMS;
+}
+
+enum paxos_refusal paxos_may_go_on(struct paxos_membership *membership, const struct paxos_config *config)
+{
+	struct paxos_server *s = membership->server;
+	/* The first replies may still be in flight. */
+	bool is_new_leader = s->now_ns - s->leadership.elected_ns < s->options.election_min_ns;
+	enum paxos_refusal refusal = check_proposer(s, config, is_new_leader);
+
+	if (refusal != PAXOS_TAKEN)
+		return refusal;
+	return check_quorums(s, config, is_new_leader);
+}
+
+enum paxos_refusal paxos_membership_propose(struct paxos_membership *membership, struct paxos_config *config,
+					    const struct paxos_member *previous)
+{
+	struct paxos_server *s = membership->server;
+	const struct paxos_config *in_force = paxos_config_in_force(s);
+	struct paxos_quorums before = *paxos_quorums_in_force(s);
+	/* An older release has changed the voters.  A joiner with count1 alone may have used the least count2 since. */
+	bool count2_is_unknown = !in_force->stated && in_force->epoch > 0 && before.count1;
+
+	assert(!paxos_config_is_pending(s));
+	assert(paxos_has_recovered(s));
+	if (count2_is_unknown)
+		before = (struct paxos_quorums){ .count1 = before.count1, .least = true };
+	config->version++;
+	if (previous || count2_is_unknown) {
+		config->epoch++;
+		config->changed = previous ? *previous : (struct paxos_member){ .voter = false };
+		config->quorums_before = paxos_quorums_complete(before, paxos_voter_count(in_force));
+	}
+	return paxos_propose_config(s, config);
+}
+
+/* --- Requests of an operator --- */
+
+enum paxos_refusal paxos_membership_join(struct paxos_membership *membership, const char *name)
+{
+	struct paxos_config config = paxos_membership_draft(membership);
+	enum paxos_refusal refusal = paxos_membership_may_change(membership);
+	struct paxos_member *joiner;
+
+	assert(!paxos_name_is_null(name));
+	if (refusal != PAXOS_TAKEN)
+		return refusal;
 	if (paxos_config_find(&config, name))
 		return PAXOS_ALREADY;
 	if (config.count == PAXOS_MEMBERS_MAX)
 		return PAXOS_TOO_MANY;
-	m = &config.member[config.count++];
-	memset(m, 0, sizeof(*m));
-	paxos_name_set(m->name, name);
-	/* What it could never become it need not begin. */
-	m->voter = true;
-	if (!paxos_quorums_meet(paxos_quorums_of(c, &config), &config))
+	joiner = &config.member[config.count++];
+	memset(joiner, 0, sizeof(*joiner));
+	paxos_name_set(joiner->name, name);
+	/* A server that could never be promoted is refused now. */
+	joiner->voter = true;
+	if (!paxos_quorums_meet(paxos_quorums_of(membership->server, &config), &config))
 		return PAXOS_QUORUMS;
-	m->voter = false;
-	return paxos_change(c, &config, NULL);
+	joiner->voter = false;
+	return paxos_membership_propose(membership, &config, NULL);
 }
 
-/*
- * Those who are left have to be a quorum as they are now: who is not heard may have lost its disk, and one of two cannot let the
- * other in.  And one of them has to lead.
- */
-enum paxos_refusal paxos_may_go_on(struct paxos *c, const struct paxos_config *config)
+static struct paxos_member remove_member(struct paxos_config *config, size_t at)
 {
-	/* A new leader has not heard them all. */
-	bool early = c->now_ns - c->campaign_ns < c->options.election_min_ns, leads = false, unheard = false;
-	const char *missing = NULL;
-	uint64_t set = 0;
+	struct paxos_member removed = config->member[at];
 
-	for (uint32_t i = 0; i < config->count; i++) {
-		const struct paxos_member *m = &config->member[i];
-		const struct paxos_peer *p = paxos_peer_find(c, m->name);
-
-		unheard |= p && !p->answered;
-		leads |= !p || (p->answered && !p->passive && (m->voter || !p->incarnation));
-		if (m->voter && (!p || (p->answered && !paxos_is_silent(c, p))) && paxos_counts(c, p, m))
-			set |= UINT64_C(1) << i;
-		else if (m->voter && !missing)
-			missing = p ? p->name : c->id;
-	}
-	if (!leads)
-		return unheard && early ? PAXOS_TOO_EARLY : PAXOS_LAST_PROPOSER;
-	if (paxos_is_quorum(c, config, PAXOS_PHASE_1, set) && paxos_is_quorum(c, config, PAXOS_PHASE_2, set))
-		return PAXOS_TAKEN;
-	c->out->missing = missing;
-	return early ? PAXOS_TOO_EARLY : missing ? PAXOS_MISSING : PAXOS_QUORUMS;
+	config->count--;
+	memmove(&config->member[at], &config->member[at + 1], (config->count - at) * sizeof(*config->member));
+	return removed;
 }
 
-enum paxos_refusal paxos_leave(struct paxos *c, const char *name)
+enum paxos_refusal paxos_membership_leave(struct paxos_membership *membership, const char *name)
 {
-	struct paxos_config config = paxos_next_config(c);
-	const struct paxos_member *m = paxos_config_find(&config, name);
-	enum paxos_refusal refused = paxos_may_change(c);
-	struct paxos_member was;
-	size_t at;
+	struct paxos_config config = paxos_membership_draft(membership);
+	const struct paxos_member *member = paxos_config_find(&config, name);
+	enum paxos_refusal refusal = paxos_membership_may_change(membership);
+	struct paxos_member removed;
 
-	if (refused || !m)
-		return refused ? refused : PAXOS_NO_SUCH_MEMBER;
-	was = *m;
-	if (was.voter && paxos_voters(&config) == 1)
+	if (refusal != PAXOS_TAKEN)
+		return refusal;
+	if (!member)
+		return PAXOS_NO_SUCH_MEMBER;
+	if (member->voter && paxos_voter_count(&config) == 1)
 		return PAXOS_LAST_VOTER;
-	at = (size_t)(m - config.member);
-	config.count--;
-	memmove(&config.member[at], &config.member[at + 1], (config.count - at) * sizeof(*config.member));
-	refused = paxos_may_go_on(c, &config);
-	if (!refused && was.voter && paxos_quorums_wrong(paxos_quorums_of(c, &config), &config))
+	removed = remove_member(&config, (size_t)(member - config.member));
+	refusal = paxos_may_go_on(membership, &config);
+	if (refusal != PAXOS_TAKEN)
+		return refusal;
+	if (removed.voter && paxos_quorums_wrong(paxos_quorums_of(membership->server, &config), &config))
 		return PAXOS_QUORUMS;
-	return refused ? refused : paxos_change(c, &config, was.voter ? &was : NULL);
+	return paxos_membership_propose(membership, &config, removed.voter ? &removed : NULL);
 }
 
-/* --- What nobody has to ask for --- */
+/* --- Promotion and readmission --- */
 
-paxos_slot paxos_has(const struct paxos *c, const struct paxos_peer *p)
+void paxos_membership_receive_reply(struct paxos_membership *membership, struct paxos_peer *p, const struct paxos_message *m)
 {
-	if (p->chosen + 1 < c->from)
-		return p->chosen;
-	return p->match > p->chosen ? p->match : p->chosen;
+	const struct paxos_server *s = membership->server;
+	struct catch_up *catch_up = &p->membership.catch_up;
+
+	p->membership.synced_epoch = m->epoch;
+	if (p->is_learner && catch_up_round_is_complete(catch_up, paxos_has(s, p)))
+		catch_up_next_round(catch_up, s->slots.last, s->now_ns, s->options.election_min_ns);
 }
 
-/*
- * Rounds of replication, as Raft's (dissertation 4.2.1): a learner is ready once the last one took less than an election
- * timeout.  With a slow disk or link no round is that short under load, so a steady lag is enough.
- */
-void paxos_catch_up(struct paxos *c, struct paxos_peer *p)
+/* Returns true if the change was proposed. */
+static bool change_member(struct paxos_membership *membership, const char *name, bool voter, uint64_t incarnation)
 {
-	uint64_t took = c->now_ns - p->catchup_ns, timeout = c->options.election_min_ns;
-
-	if (!p->learner || paxos_has(c, p) < p->catchup_slot)
-		return;
-	p->caught_up = took <= timeout || (took <= p->catchup_took_ns + timeout && p->catchup_took_ns <= took + timeout);
-	p->catchup_took_ns = took;
-	p->catchup_slot = c->slots.last;
-	p->catchup_ns = c->now_ns;
-}
-
-static bool set_member(struct paxos *c, const struct paxos_peer *p, bool voter, uint64_t incarnation)
-{
-	struct paxos_config config = paxos_next_config(c);
-	struct paxos_member was = { .voter = false };
+	struct paxos_config config = paxos_membership_draft(membership);
+	struct paxos_member previous = { .voter = false };
 
 	for (uint32_t i = 0; i < config.count; i++) {
-		if (!paxos_name_is(p->name, config.member[i].name))
-			continue;
-		was = config.member[i];
-		config.member[i].voter = voter;
-		config.member[i].incarnation = incarnation;
+		if (paxos_name_is(name, config.member[i].name)) {
+			previous = config.member[i];
+			config.member[i].voter = voter;
+			config.member[i].incarnation = incarnation;
+		}
 	}
-	if (voter && !paxos_quorums_meet(paxos_quorums_of(c, &config), &config))
+	if (voter && !paxos_quorums_meet(paxos_quorums_of(membership->server, &config), &config))
 		return false;
-	return paxos_change(c, &config, was.voter || voter ? &was : NULL) == PAXOS_TAKEN;
+	return paxos_membership_propose(membership, &config, previous.voter || voter ? &previous : NULL) == PAXOS_TAKEN;
 }
 
-/*
- * A voter without its disk: not the incarnation that its vote was given to, and it says so.  Or a proposer that is no
- * acceptor, whose answers name no incarnation: it may have used its ballots before.
- */
-static bool is_to_be_let_in(const struct paxos *c, const struct paxos_peer *p)
+static bool is_ready_to_vote(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	const struct paxos_member *m = paxos_config_find(paxos_config_latest(c), p->name);
+	bool is_acceptor = !p->roles.abstains && (p->identity.incarnation != 0 || !p->identity.unborn);
 
-	if (!m || !p->answered || paxos_is_silent(c, p) || (!m->voter && p->incarnation))
-		return false;
-	return (m->incarnation && p->incarnation && p->incarnation != m->incarnation) ||
-	       (p->let_in && p->unborn && m->incarnation != p->let_in &&
-		(p->incarnation == p->let_in || !p->incarnation));
+	return p->is_learner && is_acceptor && p->membership.catch_up.is_caught_up && !paxos_peer_is_silent(s, p);
 }
 
-/* Most of the time there is nobody. */
+/* The peer's incarnation if the configuration must name it in place of a lost one, or else 0. */
+static uint64_t incarnation_to_readmit(const struct paxos_server *s, const struct paxos_peer *p)
+{
+	const struct paxos_member *member = paxos_config_find(paxos_config_last(s), p->name);
+	uint64_t replying = p->identity.incarnation, let_in = p->membership.let_in;
+
+	if (!member || !is_running(s, p))
+		return 0;
+	if (!p->identity.unborn || let_in == member->incarnation)
+		let_in = 0;
+	/* A proposer without the acceptor role has no vote, but needs readmission for its ballots. */
+	if (replying == 0)
+		return let_in;
+	/* A learner's promotion names its incarnation anyway. */
+	if (!member->voter)
+		return 0;
+	if (replying == let_in || (member->incarnation != 0 && replying != member->incarnation))
+		return replying;
+	return 0;
+}
+
+/* A quick test, because this runs after every reply. */
 static bool may_need_change(const struct paxos_peer *p)
 {
-	return p->learner ? p->caught_up || p->let_in : p->let_in || p->unlike;
+	if (p->membership.let_in != 0)
+		return true;
+	return p->is_learner ? p->membership.catch_up.is_caught_up : p->identity.unlike;
 }
 
-/* An acceptor that has caught up becomes a voter, as the incarnation that it is; one that lost its disk a learner. */
-void paxos_tend(struct paxos *c)
+/* Returns true if a change was proposed. */
+static bool adjust_member(struct paxos_membership *membership, struct paxos_peer *p)
 {
-	bool any = false;
+	const struct paxos_server *s = membership->server;
+	uint64_t readmitted = incarnation_to_readmit(s, p);
 
-	for (uint32_t i = 0; i < c->peers; i++)
-		any |= may_need_change(&c->peer[i]);
-	if (!any || paxos_may_change(c) != PAXOS_TAKEN)
-		return;
-	for (uint32_t i = 0; i < c->peers; i++) {
-		struct paxos_peer *p = &c->peer[i];
-		bool ready = p->learner && p->caught_up && !paxos_is_silent(c, p) && (p->incarnation || !p->unborn);
+	if (is_ready_to_vote(s, p) && change_member(membership, p->name, true, p->identity.incarnation))
+		return true;
+	if (readmitted != 0 && change_member(membership, p->name, false, readmitted))
+		return true;
+	p->identity.unlike = readmitted != 0 || paxos_peer_is_silent(s, p);
+	return false;
+}
 
-		if (ready && !p->abstains && set_member(c, p, true, p->incarnation))
-			return;
-		if (!may_need_change(p))
+void paxos_tend(struct paxos_membership *membership)
+{
+	struct paxos_server *s = membership->server;
+
+	for (uint32_t i = 0; i < s->peer_count; i++) {
+		if (!may_need_change(&s->peer[i]))
 			continue;
-		if (is_to_be_let_in(c, p) && set_member(c, p, false, p->incarnation ? p->incarnation : p->let_in))
+		if (paxos_membership_may_change(membership) != PAXOS_TAKEN || adjust_member(membership, &s->peer[i]))
 			return;
-		p->unlike = paxos_is_silent(c, p) || is_to_be_let_in(c, p);
 	}
 }
 
-/*
- * A removed leader goes on until that is chosen.  Then the others are told, and the one that has most is told to go
- * ahead, so that nobody waits for a timeout.
- */
-void paxos_step_out(struct paxos *c)
-{
-	struct paxos_peer *next;
+/* --- Removal --- */
 
-	if (c->state != PAXOS_LEADS || c->voter || paxos_config_pending(c) || c->chosen < c->found)
+bool paxos_membership_gives_up(const struct paxos_membership *membership, struct paxos_peer *p)
+{
+	if (p->membership.removed_slot == 0 || p->membership.removed_slot > membership->server->chosen_upto)
+		return false;
+	return p->membership.heartbeats_since_removal++ >= REMOVAL_HEARTBEATS_MAX;
+}
+
+void paxos_step_out(struct paxos_membership *membership)
+{
+	struct paxos_server *s = membership->server;
+	const struct paxos_peer *successor;
+
+	assert(paxos_is_leader(s));
+	if (s->self.is_voter || paxos_config_is_pending(s) || !paxos_has_recovered(s))
 		return;
-	/* One that is no acceptor may lead.  A learner that will be a voter hands over if it can: only another promotes it. */
-	next = paxos_best_voter(c);
-	if (c->learner && (!(c->options.roles & PAXOS_ACCEPTOR) || (!next && paxos_may_campaign(c))))
+	if (s->self.is_learner && !paxos_has_role(s, PAXOS_ACCEPTOR))
 		return;
-	if (next)
-		paxos_send_prepare_now(c, next);
-	paxos_become_follower(c, "");
+	/* A learner that could be a voter hands over if it can, because only another leader promotes it. */
+	successor = paxos_transfer_best_target(s);
+	if (s->self.is_learner && !successor && paxos_may_campaign(s))
+		return;
+	paxos_transfer_resign(s, successor);
 }

@@ -1,131 +1,140 @@
-/*
- * read: linearizable reads without a slot (as Raft's, dissertation 6.4 and 6.4.1).
- *
- * A batch of reads may be answered at the chosen slot of a moment after it came, once something proves that nobody had
- * led behind us at that moment:
- *
- *	a round     a quorum of phase 2 repeated the number of a heartbeat sent since: none of them had promised a
- *	            higher ballot, and every quorum of phase 1 has one of them (one round serves all that wait)
- *	the lease   a quorum of phase 2 said, not long ago, to promise nobody yet
- *
- * and not before all is chosen that phase 1 found: whatever was chosen before is among that, but which of it was is not
- * known.
- */
-#include "lib/core/paxos/core.h"
+/* read: see read.h. */
+#include "lib/core/paxos/extensions/read.h"
+#include "lib/core/paxos/rules/replication.h"
+#include "lib/core/paxos/state/output.h"
+#include "lib/core/paxos/state/progress.h"
+#include "lib/core/paxos/state/quorum.h"
 
-#include <assert.h>
+/* --- The lease --- */
 
-static void confirm(struct paxos *c, uint64_t batch, paxos_slot slot)
+static uint64_t lease_start_of(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	assert(batch > c->read.settled);
-	c->read.settled = batch;
-	c->read.asked = 0;
-	c->out->reads_confirmed = batch;
-	c->out->read_slot = slot;
-}
-
-static uint64_t lease_of(const struct paxos *c, const struct paxos_peer *p)
-{
-	return p ? p->lease_ns : c->now_ns;
+	return p ? p->confirmation.started_ns : s->now_ns;
 }
 
 /*
- * An acceptor promises nobody for 9/10 of the least election timeout after it hears from us. We count from when we sent,
- * which was before it heard, and give up another tenth of the timeout: so this is right while no clock gains more than
- * 1/9 on another over that time. A node whose process or machine is stopped still counts time on a clock that goes on. A
- * transfer asks acceptors to break the word, so after one there is no lease in this ballot.
+ * The lease starts when the leader sends a heartbeat, and the quiet period only when that arrives.  The lease is also shorter by
+ * a tenth of the election timeout.  So it is safe unless one clock gains more than 1/9 on another, or stops with its process.
  */
-static bool lease_holds(const struct paxos *c, uint64_t now_ns)
+static bool lease_holds(const struct paxos_reads *reads, uint64_t now_ns)
 {
-	uint64_t sent;
+	const struct paxos_server *s = reads->server;
+	uint64_t duration_ns = election_timer_quiet_ns(&s->timer) - s->options.election_min_ns / 10, start_ns;
 
-	if (!c->options.lease_reads || paxos_transferring(c) || c->transferring.ever_told)
+	if (!s->options.lease_reads || transfer_voids_lease(reads->transfer))
 		return false;
-	sent = paxos_reach_all(c, PAXOS_PHASE_2, lease_of);
-	return sent > 0 && now_ns < sent + paxos_quiet_ns(c) - c->options.election_min_ns / 10;
+	start_ns = paxos_reach_all(s, PAXOS_PHASE_2, lease_start_of);
+	return start_ns > 0 && now_ns < start_ns + duration_ns;
 }
 
-bool paxos_would_read(const struct paxos *c, uint64_t now_ns)
+bool paxos_read_is_local(const struct paxos_reads *reads, uint64_t now_ns)
 {
-	return c->state == PAXOS_LEADS && c->chosen >= c->found && lease_holds(c, now_ns);
+	return paxos_is_leader(reads->server) && paxos_has_recovered(reads->server) && lease_holds(reads, now_ns);
 }
 
-static void begin_round(struct paxos *c)
+/* --- Confirmations --- */
+
+static void start_confirmation(struct paxos_reads *reads)
 {
-	c->round++;
-	c->round_ns[c->round % PAXOS_ROUNDS] = c->now_ns;
+	read_batches_start_round(&reads->batches, reads->server->now_ns);
+	reads->server->leadership.round = reads->batches.round;
 }
 
-static uint64_t round_of(const struct paxos *c, const struct paxos_peer *p)
+/* Heartbeats carry a number only while a batch or the lease depends on the replies. */
+static void end_confirmation(struct paxos_server *s)
 {
-	return p ? p->round : c->round;
+	if (!s->options.lease_reads)
+		s->leadership.round = 0;
 }
 
-void paxos_read_start(struct paxos *c)
+static uint64_t confirmation_of(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	if (c->read.asked || c->read.last == c->read.settled || c->chosen < c->found)
+	return p ? p->confirmation.round : s->leadership.round;
+}
+
+static bool quorum_has_confirmed(const struct paxos_reads *reads)
+{
+	assert(read_batches_are_sealed(&reads->batches));
+	return paxos_reach_all(reads->server, PAXOS_PHASE_2, confirmation_of) >= reads->batches.sealed_round;
+}
+
+/* A silent voter gets the number with the next heartbeat. */
+static void request_confirmation(struct paxos_server *s)
+{
+	for (uint32_t i = 0; i < s->peer_count; i++)
+		if (s->peer[i].is_voter && !paxos_peer_is_silent(s, &s->peer[i]))
+			paxos_ping(s, &s->peer[i]);
+}
+
+void paxos_read_heartbeat(struct paxos_reads *reads)
+{
+	if (reads->server->options.lease_reads)
+		start_confirmation(reads);
+}
+
+/* A lease rests on a durable promise.  The reply does not wait for that, or a slow disk would depose the leader. */
+void paxos_read_confirm_leader(const struct paxos_reads *reads, const struct paxos_message *heartbeat, struct paxos_message *reply)
+{
+	const struct paxos_server *s = reads->server;
+
+	if (!s->options.lease_reads || paxos_is_durable(s, s->promise_record))
+		reply->round = heartbeat->round;
+}
+
+/* --- Batches --- */
+
+static void release_sealed_batches(struct paxos_reads *reads)
+{
+	struct paxos_server *s = reads->server;
+
+	s->out->reads_confirmed = read_batches_confirm(&reads->batches);
+	s->out->read_slot = reads->batches.sealed_index;
+	end_confirmation(s);
+}
+
+static void serve_waiting_batches(struct paxos_reads *reads)
+{
+	struct paxos_server *s = reads->server;
+	bool has_lease;
+
+	assert(paxos_is_leader(s));
+	if (!read_batches_can_seal(&reads->batches) || !paxos_has_recovered(s))
 		return;
-	if (lease_holds(c, c->now_ns)) {
-		confirm(c, c->read.last, c->chosen);
-		return;
-	}
-	begin_round(c);
-	if (paxos_reach_all(c, PAXOS_PHASE_2, round_of) == c->round) {
-		confirm(c, c->read.last, c->chosen);
-		return;
-	}
-	c->read.asked = c->read.last;
-	c->read.round = c->round;
-	c->read.slot = c->chosen;
-	/* Who is silent hears of it with the next heartbeat. */
-	for (uint32_t i = 0; i < c->peers; i++)
-		if (c->peer[i].voter && !paxos_is_silent(c, &c->peer[i]))
-			paxos_ping(c, &c->peer[i]);
+	has_lease = lease_holds(reads, s->now_ns);
+	if (!has_lease)
+		start_confirmation(reads);
+	read_batches_seal(&reads->batches, s->chosen_upto);
+	/* The leader alone may be a quorum. */
+	if (has_lease || quorum_has_confirmed(reads))
+		release_sealed_batches(reads);
+	else
+		request_confirmation(s);
 }
 
-void paxos_read(struct paxos *c)
+enum paxos_refusal paxos_read_request(struct paxos_reads *reads)
 {
-	if (c->state != PAXOS_LEADS) {
-		c->out->refused = PAXOS_NOT_LEADER;
-		return;
-	}
-	c->out->read = ++c->read.last;
-	paxos_read_start(c);
+	if (!paxos_is_leader(reads->server))
+		return PAXOS_NOT_LEADER;
+	reads->server->out->read = read_batches_add(&reads->batches);
+	serve_waiting_batches(reads);
+	return PAXOS_TAKEN;
 }
 
-uint64_t paxos_read_round(const struct paxos *c)
+void paxos_read_advance(struct paxos_reads *reads)
 {
-	return c->read.asked || c->options.lease_reads ? c->round : 0;
+	if (read_batches_are_sealed(&reads->batches) && quorum_has_confirmed(reads))
+		release_sealed_batches(reads);
+	serve_waiting_batches(reads);
 }
 
-void paxos_read_heartbeat(struct paxos *c)
+void paxos_read_receive_reply(struct paxos_reads *reads, struct paxos_peer *p, const struct paxos_message *accepted)
 {
-	if (c->options.lease_reads)
-		begin_round(c);
+	if (read_batches_acknowledge(&reads->batches, &p->confirmation, accepted->round))
+		paxos_read_advance(reads);
 }
 
-/* A quorum may also be reached as the configuration changes. */
-void paxos_read_check(struct paxos *c)
+void paxos_read_abort(struct paxos_reads *reads)
 {
-	if (c->read.asked && paxos_reach_all(c, PAXOS_PHASE_2, round_of) >= c->read.round)
-		confirm(c, c->read.asked, c->read.slot);
-	paxos_read_start(c);
-}
-
-void paxos_read_acked(struct paxos *c, struct paxos_peer *p, uint64_t round)
-{
-	if (round <= p->round || round > c->round)
-		return;
-	p->round = round;
-	if (c->round - round < PAXOS_ROUNDS)
-		p->lease_ns = c->round_ns[round % PAXOS_ROUNDS];
-	paxos_read_check(c);
-}
-
-void paxos_read_lost(struct paxos *c)
-{
-	if (c->read.last > c->read.settled)
-		c->out->reads_lost = c->read.last;
-	c->read.settled = c->read.last;
-	c->read.asked = 0;
+	reads->server->out->reads_lost = read_batches_abort(&reads->batches);
+	end_confirmation(reads->server);
 }

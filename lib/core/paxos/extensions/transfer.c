@@ -1,109 +1,111 @@
-/*
- * transfer: leadership handed to another acceptor (as Raft's, dissertation 3.10).
- *
- * The leader takes no more proposals, waits until the target has all, and tells it to prepare now; its higher ballot
- * then ends the old leader's time.  If an election timeout passes without that, the leader takes proposals again. A
- * prepare_now that arrives later only means another ballot.
- */
-#include "lib/core/paxos/core.h"
+/* transfer: see transfer.h. */
+#include "lib/core/paxos/extensions/transfer.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/phase1.h"
+#include "lib/core/paxos/state/cluster.h"
+#include "lib/core/paxos/state/identity.h"
+#include "lib/core/paxos/state/log.h"
+#include "lib/core/paxos/state/progress.h"
 
-#include <assert.h>
-
-bool paxos_transferring(const struct paxos *c)
+static bool may_lead(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	return c->transferring.target[0] != '\0';
+	const struct paxos_member *member = paxos_config_find(paxos_config_last(s), p->name);
+
+	return member && member->voter && !paxos_name_is_null(p->name) && !p->roles.never_leads && paxos_counts(s, p, member);
 }
 
-/* One that could lead with its own vote. */
-static bool may_lead(const struct paxos *c, const struct paxos_peer *p)
+const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s)
 {
-	const struct paxos_member *m = paxos_config_find(paxos_config_latest(c), p->name);
+	const struct paxos_peer *best = NULL;
 
-	return m && m->voter && !p->passive && paxos_counts(c, p, m);
-}
-
-struct paxos_peer *paxos_best_voter(struct paxos *c)
-{
-	struct paxos_peer *best = NULL;
-
-	for (uint32_t i = 0; i < c->peers; i++) {
-		struct paxos_peer *p = &c->peer[i];
-
-		if (may_lead(c, p) && !paxos_is_silent(c, p) && (!best || p->match > best->match))
+	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
+		if (may_lead(s, p) && !paxos_peer_is_silent(s, p) && (!best || p->accepted_upto > best->accepted_upto))
 			best = p;
-	}
 	return best;
 }
 
-void paxos_send_prepare_now(struct paxos *c, const struct paxos_peer *p)
+static void send_prepare_now(struct paxos_server *s, const char *target)
 {
-	paxos_send(c, p->name, PAXOS_PREPARE_NOW)->ballot = c->ballot;
-	c->transferring.ever_told = true;
+	assert(paxos_is_leader(s));
+	paxos_send(s, target, PAXOS_PREPARE_NOW)->ballot = s->ballot;
 }
 
-enum paxos_refusal paxos_transfer(struct paxos *c, const char *name)
+enum paxos_refusal paxos_transfer_start(struct paxos_transfer *transfer, const char *name)
 {
-	struct paxos_peer *p = name[0] ? paxos_peer_find(c, name) : paxos_best_voter(c);
+	struct paxos_server *s = transfer->server;
+	const struct paxos_peer *target = paxos_peer_find(s, name);
 
-	if (c->state != PAXOS_LEADS)
+	if (!paxos_is_leader(s))
 		return PAXOS_NOT_LEADER;
-	if (paxos_name_is(c->id, name))
+	if (paxos_name_is(s->self.name, name))
 		return PAXOS_ALREADY;
-	if (name[0] && (!p || !p->member))
+	if (paxos_name_is_null(name))
+		target = paxos_transfer_best_target(s);
+	else if (!target || !target->is_member)
 		return PAXOS_NO_SUCH_MEMBER;
-	if (!p || !may_lead(c, p))
+	if (!target || !may_lead(s, target))
 		return PAXOS_NO_TARGET;
-	if (paxos_transferring(c))
-		return paxos_name_is(c->transferring.target, p->name) ? PAXOS_TAKEN : PAXOS_TRANSFERRING;
-	paxos_name_set(c->transferring.target, p->name);
-	c->transferring.until_ns = c->now_ns + c->options.election_max_ns;
-	c->transferring.told = false;
-	paxos_transfer_advance(c);
+	if (transfer_is_running(&transfer->state))
+		return transfer_has_target(&transfer->state, target->name) ? PAXOS_TAKEN : PAXOS_TRANSFERRING;
+	transfer_start(&transfer->state, target->name, s->now_ns + s->options.election_max_ns);
+	paxos_transfer_advance(transfer);
 	return PAXOS_TAKEN;
 }
 
-/* Not before it has all, so that nobody waits for what it would have to fetch. */
-void paxos_transfer_advance(struct paxos *c)
+void paxos_transfer_advance(struct paxos_transfer *transfer)
 {
-	struct paxos_peer *p;
+	struct paxos_server *s = transfer->server;
+	const struct paxos_peer *target;
 
-	if (!paxos_transferring(c) || c->transferring.told)
+	if (!transfer_is_running(&transfer->state) || transfer->state.is_notified)
 		return;
-	p = paxos_peer_find(c, c->transferring.target);
-	if (!p || paxos_has(c, p) < c->slots.last)
+	target = paxos_peer_find(s, transfer->state.target);
+	if (target && paxos_has(s, target) >= s->slots.last) {
+		transfer_notify(&transfer->state);
+		send_prepare_now(s, target->name);
+	}
+}
+
+void paxos_transfer_heartbeat(struct paxos_transfer *transfer)
+{
+	if (transfer->state.is_notified && paxos_peer_find(transfer->server, transfer->state.target))
+		send_prepare_now(transfer->server, transfer->state.target);
+}
+
+static void fail(struct paxos_transfer *transfer)
+{
+	transfer->server->out->transfer_failed = true;
+	transfer_cancel(&transfer->state);
+}
+
+void paxos_transfer_tick(struct paxos_transfer *transfer)
+{
+	if (transfer_is_running(&transfer->state) && transfer->server->now_ns >= transfer->state.deadline_ns)
+		fail(transfer);
+}
+
+void paxos_transfer_peer_down(struct paxos_transfer *transfer, const char *name)
+{
+	if (transfer_has_target(&transfer->state, name) && paxos_peer_find(transfer->server, name))
+		fail(transfer);
+}
+
+void paxos_transfer_resign(struct paxos_server *s, const struct paxos_peer *successor)
+{
+	if (successor)
+		send_prepare_now(s, successor->name);
+	paxos_become_follower(s);
+}
+
+/* There is no pre-prepare, and the handed's ballot in the prepare requests ends the acceptors' quiet period. */
+void paxos_transfer_receive_prepare_now(struct paxos_transfer *transfer, const struct paxos_message *m)
+{
+	struct paxos_server *s = transfer->server;
+
+	if (paxos_has_promised_above(s, &m->ballot))
 		return;
-	c->transferring.told = true;
-	paxos_send_prepare_now(c, p);
-}
-
-void paxos_transfer_heartbeat(struct paxos *c)
-{
-	struct paxos_peer *p = c->transferring.told ? paxos_peer_find(c, c->transferring.target) : NULL;
-
-	if (p)
-		paxos_send_prepare_now(c, p);
-}
-
-void paxos_transfer_tick(struct paxos *c)
-{
-	if (paxos_transferring(c) && c->now_ns >= c->transferring.until_ns)
-		paxos_transfer_end(c, true);
-}
-
-void paxos_transfer_end(struct paxos *c, bool failed)
-{
-	if (paxos_transferring(c) && failed)
-		c->out->transfer_failed = true;
-	c->transferring.target[0] = '\0';
-	c->transferring.told = false;
-}
-
-/* Nobody is asked first, and acceptors need not wait until they hear nothing of that leader. */
-void paxos_recv_prepare_now(struct paxos *c, const struct paxos_message *m)
-{
-	if (m->ballot.round == 0 || paxos_ballot_cmp(&m->ballot, &c->promised) < 0 || !paxos_obey(c, m))
-		return;
-	c->quiet_until_ns = 0;
-	if (paxos_may_campaign(c))
-		paxos_campaign(c, &m->ballot);
+	paxos_raise_promise(s, &m->ballot);
+	election_timer_end_quiet(&s->timer);
+	if (paxos_may_campaign(s))
+		paxos_campaign(s, &m->ballot);
 }

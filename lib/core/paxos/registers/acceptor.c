@@ -1,201 +1,82 @@
-/*
- * register: single registers by name, as their acceptor ("Paxos made simple" 2.2).
- *
- * Each has a promise and an acceptance of its own, durable before they are said.  What is known as chosen of a synod's
- * is kept as such, and is the answer to all that come later; a change (CASPaxos) accepts one value after another.  Which
- * of the two a register is comes with its value.  A message counts only in the epoch that it says, and once we are
- * synced in it: see sync.c.
- */
-#include "lib/core/kit/splitmix.h"
-#include "lib/core/paxos/core.h"
+/* acceptor: see acceptor.h. */
+#include "lib/core/paxos/registers/acceptor.h"
+#include "lib/core/paxos/registers/epoch.h"
+#include "lib/core/paxos/registers/requests.h"
+#include "lib/core/paxos/registers/table.h"
+#include "lib/core/paxos/state/ballots.h"
+#include "lib/core/paxos/state/identity.h"
 
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
-
-/* --- The table --- */
-
-struct paxos_acceptor *paxos_register_find(struct paxos *c, const char *instance, size_t limit)
+static struct paxos_message *send_reply(struct paxos_server *s, const struct paxos_message *m,
+					const struct paxos_register_state *reg, enum paxos_message_type type)
 {
-	size_t length = strnlen(instance, PAXOS_INSTANCE_BYTES_MAX + 1);
-	uint64_t hash = paxos_digest(PAXOS_DIGEST_EMPTY, instance);
-	struct paxos_acceptor *a;
-	uint32_t at;
-	bool indexed;
-
-	for (struct index_probe p = index_probe(&c->acceptor_index, hash); index_next(&p, &at); )
-		if (!strcmp(c->acceptor[at].instance, instance))
-			return &c->acceptor[at];
-	if (c->acceptors >= limit || length == 0 || length > PAXOS_INSTANCE_BYTES_MAX)
-		return NULL;
-	PAXOS_RESERVE(&c->memory, c->acceptor, c->acceptor_room, c->acceptors + 1);
-	a = &c->acceptor[c->acceptors++];
-	memset(a, 0, sizeof(*a));
-	a->instance = malloc(length + 1);
-	assert(a->instance);
-	memcpy(a->instance, instance, length + 1);
-	a->digest = paxos_digest(c->acceptors > 1 ? a[-1].digest : PAXOS_DIGEST_EMPTY, instance);
-	indexed = index_add(&c->acceptor_index, &c->memory, hash, (uint32_t)c->acceptors - 1);
-	assert(indexed);
-	return a;
-}
-
-void paxos_registers_release(struct paxos *c)
-{
-	for (size_t i = 0; i < c->acceptors; i++)
-		free(c->acceptor[i].instance);
-}
-
-static uint64_t mix_ballot(uint64_t hash, const struct paxos_ballot *ballot)
-{
-	return splitmix_mix(splitmix_mix(hash + ballot->round) + paxos_digest(0, ballot->round ? ballot->node : ""));
-}
-
-/* A ballot determines its value, so the hash need not cover the text. */
-static void update_summary(struct paxos *c, struct paxos_acceptor *a)
-{
-	uint64_t hash = splitmix_mix(paxos_digest(0, a->instance) << 2 | (uint64_t)a->change << 1 | a->chosen);
-
-	c->summary -= a->summary;
-	a->summary = mix_ballot(mix_ballot(hash, &a->promised), &a->accepted);
-	c->summary += a->summary;
-}
-
-uint64_t paxos_registers_summary(const struct paxos *c)
-{
-	return c->summary % (PAXOS_SLOT_MAX / 2) + 1;
-}
-
-void paxos_load_register(struct paxos *c, const char *instance, const struct paxos_ballot *promised,
-			 const struct paxos_ballot *accepted, bool change, bool chosen)
-{
-	struct paxos_acceptor *a = paxos_register_find(c, instance, SIZE_MAX);
-
-	assert(!c->started);
-	if (!a)
-		return;
-	if (paxos_ballot_cmp(promised, &a->promised) > 0)
-		a->promised = *promised;
-	if (paxos_ballot_cmp(accepted, &a->accepted) >= 0) {
-		a->accepted = *accepted;
-		a->change = change;
-	}
-	a->chosen |= chosen;
-	update_summary(c, a);
-}
-
-/* --- What is said of them --- */
-
-struct paxos_register_out *paxos_register_say(struct paxos *c, enum paxos_register_kind kind, const char *instance,
-					      uint64_t request)
-{
-	struct paxos_register_out *o;
-
-	PAXOS_RESERVE(&c->memory, c->answer, c->answer_room, c->answers + 1);
-	o = &c->answer[c->answers++];
-	*o = (struct paxos_register_out){ .kind = kind, .instance = instance, .request = request };
-	return o;
-}
-
-struct paxos_register_out *paxos_register_persist(struct paxos *c, struct paxos_acceptor *a)
-{
-	struct paxos_register_out *o = paxos_register_say(c, PAXOS_REGISTER_PERSIST, a->instance, 0);
-
-	paxos_ask(c);
-	update_summary(c, a);
-	o->promised = a->promised;
-	o->accepted = a->accepted;
-	o->change = a->change;
-	o->chosen = a->chosen;
-	return o;
-}
-
-/* --- The acceptor --- */
-
-static struct paxos_message *reply_to(struct paxos *c, const struct paxos_message *m, const struct paxos_acceptor *a,
-				      enum paxos_message_type type)
-{
-	struct paxos_message *reply = paxos_send(c, m->peer, type);
+	struct paxos_message *reply = paxos_send(s, m->peer, type);
 
 	reply->ballot = m->ballot;
-	reply->instance = a->instance;
-	reply->epoch = paxos_epoch(c);
-	reply->incarnation = c->options.incarnation;
-	reply->learner = !c->born;
-	reply->promised = type == PAXOS_NACK ? a->promised : (struct paxos_ballot){ 0, "" };
-	reply->after_persist = type != PAXOS_NACK && paxos_is_pending(c);
+	reply->instance = reg->name;
+	reply->epoch = paxos_epoch(s);
+	reply->after_persist = type != PAXOS_NACK && paxos_is_pending(s);
+	paxos_sign_vote(s, reply);
 	return reply;
 }
 
-static void recv_prepare(struct paxos *c, const struct paxos_message *m, struct paxos_acceptor *a)
+/* Returns the register if this server may vote for the request's ballot.  P1a forbids that after a higher promise. */
+static struct paxos_register_state *admit(struct paxos_registers *r, const struct paxos_message *m)
 {
-	struct paxos_message *reply;
+	struct paxos_server *s = r->server;
+	struct paxos_register_state *reg;
 
-	if (paxos_ballot_cmp(&m->ballot, &a->promised) < 0) {
-		reply_to(c, m, a, PAXOS_NACK);
-		return;
+	if (!paxos_acts_as_acceptor(s) || m->epoch != paxos_epoch(s) || !paxos_is_synced(s) || !paxos_sender_owns_ballot(m))
+		return NULL;
+	reg = paxos_table_open(r, m->instance, PAXOS_REGISTERS_MAX);
+	if (reg && paxos_ballot_cmp(&reg->promised, &m->ballot) > 0) {
+		send_reply(s, m, reg, PAXOS_NACK)->promised = reg->promised;
+		return NULL;
 	}
-	if (!paxos_ballot_is(&m->ballot, &a->promised)) {
-		a->promised = m->ballot;
-		paxos_register_persist(c, a);
-	}
-	reply = reply_to(c, m, a, PAXOS_PROMISE);
-	/* What is chosen wins, also where we have it from others alone, or had accepted something else before. */
-	reply->accepted.accepted = a->chosen ? m->ballot : a->accepted;
-	reply->accepted.change = a->change && !a->chosen;
+	return reg;
 }
 
-static void recv_accept(struct paxos *c, const struct paxos_message *m, struct paxos_acceptor *a)
+/* Phase 1b */
+void paxos_register_receive_prepare(struct paxos_registers *r, const struct paxos_message *m)
 {
-	if (paxos_ballot_cmp(&m->ballot, &a->promised) < 0) {
-		reply_to(c, m, a, PAXOS_NACK);
+	struct paxos_register_state *reg = admit(r, m);
+	struct paxos_register *reported;
+
+	if (!reg)
 		return;
+	if (!paxos_ballot_is(&m->ballot, &reg->promised)) {
+		reg->promised = m->ballot;
+		paxos_register_persist(r, reg);
 	}
-	if (!paxos_ballot_is(&m->ballot, &a->accepted)) {
-		a->promised = a->accepted = m->ballot;
-		a->change = m->change && !a->chosen;
-		/* Every proposal that can still come for what is chosen has the same value. */
-		paxos_register_persist(c, a)->take = !a->chosen;
-	}
-	reply_to(c, m, a, PAXOS_ACCEPTED);
+	reported = &send_reply(r->server, m, reg, PAXOS_PROMISE)->accepted;
+	/* A chosen value may have been learned without its ballot.  The request's own ballot makes the proposer adopt it. */
+	reported->accepted = reg->is_chosen ? m->ballot : reg->accepted;
+	reported->change = reg->is_mutable && !reg->is_chosen;
 }
 
-/* It takes the place of what we accepted ourselves: of a lower ballot than it was chosen in, that may be another value. */
-static void recv_chosen(struct paxos *c, const struct paxos_message *m, struct paxos_acceptor *a)
+/* Phase 2b */
+void paxos_register_receive_accept(struct paxos_registers *r, const struct paxos_message *m)
 {
-	struct paxos_register_out *o;
+	struct paxos_register_state *reg = admit(r, m);
 
-	if (a->chosen || m->change || (a->accepted.round && a->change))
+	if (!reg)
 		return;
-	a->chosen = true;
-	o = paxos_register_persist(c, a);
-	o->take = true;
-	paxos_register_is(c, a);
-}
-
-static bool may_vote(const struct paxos *c, const struct paxos_message *m)
-{
-	return paxos_accepts(c) && m->epoch == paxos_epoch(c) && paxos_is_synced(c) &&
-	       paxos_name_is(m->ballot.node, m->peer);
-}
-
-void paxos_register_recv(struct paxos *c, const struct paxos_message *m)
-{
-	struct paxos_acceptor *a;
-
-	if (m->type == PAXOS_PROMISE || m->type == PAXOS_ACCEPTED || m->type == PAXOS_NACK) {
-		paxos_register_answer(c, m);
-		return;
+	if (!paxos_ballot_is(&m->ballot, &reg->accepted)) {
+		reg->promised = reg->accepted = m->ballot;
+		reg->is_mutable = m->change && !reg->is_chosen;
+		/* A chosen value is kept.  A proposal with another value can no longer reach a quorum. */
+		paxos_register_persist(r, reg)->take = !reg->is_chosen;
 	}
-	if (m->type != PAXOS_CHOSEN && !may_vote(c, m))
+	send_reply(r->server, m, reg, PAXOS_ACCEPTED);
+}
+
+/* The chosen value replaces the accepted one, which may come from a lower ballot and differ. */
+void paxos_register_receive_chosen(struct paxos_registers *r, const struct paxos_message *m)
+{
+	struct paxos_register_state *reg = paxos_table_open(r, m->instance, PAXOS_REGISTERS_MAX);
+
+	if (!reg || reg->is_chosen || m->change || (reg->accepted.round > 0 && reg->is_mutable))
 		return;
-	a = paxos_register_find(c, m->instance, PAXOS_REGISTERS_MAX);
-	if (!a)
-		return;
-	if (m->type == PAXOS_PREPARE)
-		recv_prepare(c, m, a);
-	else if (m->type == PAXOS_ACCEPT)
-		recv_accept(c, m, a);
-	else
-		recv_chosen(c, m, a);
+	reg->is_chosen = true;
+	paxos_register_persist(r, reg)->take = true;
+	paxos_requests_finish_chosen(r, reg);
 }

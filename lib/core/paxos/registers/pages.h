@@ -5,8 +5,8 @@
  * digest of the names that precede it in the table.  The reader computes the same digest over the names that it has
  * received, and starts again if the two differ.  A page without a digest comes from an older release and is trusted.
  */
-#ifndef PAXOS_PAGES_H
-#define PAXOS_PAGES_H
+#ifndef PAXOS_REGISTERS_PAGES_H
+#define PAXOS_REGISTERS_PAGES_H
 
 #include "lib/core/paxos/paxos.h"
 
@@ -16,7 +16,7 @@ struct paxos_pages {
 	uint64_t digest;                /* of the names received */
 	uint64_t incarnation;           /* this and the flags: as in the first page */
 	bool complete, known;
-	uint64_t asked_ns, wait_ns;     /* the last request, and the time until it may be repeated */
+	uint64_t requested_ns, timeout_ns;      /* the last request, and the time until it may be repeated */
 };
 
 enum paxos_page {
@@ -26,10 +26,6 @@ enum paxos_page {
 };
 enum paxos_page paxos_pages_take(struct paxos_pages *, const struct paxos_message *sync_ok);
 /* True if a request should be sent now.  Retries back off, because copies of a page would fill a slow link. */
-bool paxos_pages_due(struct paxos_pages *, uint64_t now_ns, bool page_came);
-
-enum { PAXOS_DIGEST_EMPTY = 1 };
-/* Extends a digest by a string.  The result is in 1 .. 2^52. */
-uint64_t paxos_digest(uint64_t digest, const char *);
+bool paxos_pages_due(struct paxos_pages *, uint64_t now_ns, bool page_arrived);
 
 #endif

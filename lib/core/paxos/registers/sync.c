@@ -1,389 +1,228 @@
-/*
- * sync: registers over changes of voters.
- *
- * Registers have no log that would order them with a change, so every change of voters begins an epoch (it is in the
- * configuration), and an acceptor votes on registers only for proposers of its own epoch, and only once it has, of each
- * register, all that was chosen before.  For that it fetches them from so many of the voters before that every quorum of
- * phase 2 has one of them (any quorum of phase 1 does, of two voters either one), each in the new epoch already, so that it
- * votes in the old one no more: one of them took part in whatever the old one chose.  And from one that had all that was
- * chosen before the old one, as one that voted in it has.  Or it fetches them from one that is done.  A leader begins no
- * change before a quorum of phase 2 is done, so one of those is among them.  So the first proposer's quorum finds whatever
- * was chosen, though voters come and go one by one until none of those that chose it is left, and though one lost its disk.
- *
- * The sources also meet every quorum of phase 1, so the acceptor inherits the promise of each ballot that has proposed.
- * Otherwise the new epoch could choose a value in a lower ballot, and a stray acceptance would later replace it.
- *
- * Only voters fetch, and they start with a probe.  Its reply has the source's flags and a summary of its registers.  If
- * that equals the local summary, the pages would change nothing, so the source counts as read.  Otherwise:
- *
- * - A voter of the epoch before reads all useful sources in parallel, because clients wait for it.
- * - A newcomer lacks most values, so it reads one source at a time, and waits a while for one that is done.  If a page
- *   is overdue it adds a second source, and continues with the one that delivers first.
- *
- * An older release replies to a probe with its first page.
- */
+/* sync: see sync.h. */
+#include "lib/core/paxos/registers/sync.h"
 #include "lib/core/kit/knob.h"
-#include "lib/core/paxos/core.h"
+#include "lib/core/paxos/registers/epoch.h"
+#include "lib/core/paxos/registers/requests.h"
+#include "lib/core/paxos/registers/table.h"
+#include "lib/core/paxos/state/cluster.h"
+#include "lib/core/paxos/state/identity.h"
 
-#include <string.h>
-
-#define SYNC_REGISTERS KNOB(SYNC_REGISTERS, 256)  /* in a message */
+#define SYNC_REGISTERS KNOB(SYNC_REGISTERS, 256)  /* in a page */
 
 enum {
 	PROBE_HEARTBEATS = 4,           /* between probes */
 	PAGE_HEARTBEATS = 20,           /* until a page is overdue, at least */
-	COMPLETE_HEARTBEATS = 40,       /* for which a newcomer accepts only a source that is done */
+	SYNCED_HEARTBEATS = 40,         /* for which a newcomer accepts only a synced source */
 	NEWCOMER_SOURCES_MAX = 2,       /* that send pages at the same time */
 };
 
-uint64_t paxos_epoch(const struct paxos *c)
+static uint64_t heartbeats_ns(const struct paxos_server *s, uint64_t count)
 {
-	return paxos_config_chosen(c)->epoch;
+	return count * s->options.heartbeat_ns;
 }
 
-bool paxos_is_synced(const struct paxos *c)
+void paxos_sync_config_chosen(struct paxos_registers *r, uint64_t previous_epoch)
 {
-	return c->synced_epoch == paxos_epoch(c);
-}
-
-/* The next change relies on this epoch's registers, so they must survive a crash. */
-uint64_t paxos_durable_epoch(const struct paxos *c)
-{
-	return c->durable >= c->synced_record ? c->synced_epoch : 0;
-}
-
-static void done(struct paxos *c)
-{
-	c->synced_epoch = paxos_epoch(c);
-	c->sync_ns = 0;
-	c->out->synced = true;
-	c->synced_record = paxos_ask(c);
-	/* From now on we vote ourselves. */
-	paxos_synod_restart(c);
-}
-
-/* The voters of the epoch before: one of them was another. */
-static void voters_before(const struct paxos *c, struct paxos_config *before)
-{
-	const struct paxos_member *was;
-	uint32_t at = 0;
-
-	*before = *paxos_config_chosen(c);
-	before->quorums = before->quorums_before;
-	was = &before->changed;
-	if (!was->name[0])
+	/* Sources and votes are stored by position, which any change can shift. */
+	r->sync = (struct paxos_sync){ .probe_ns = r->sync.probe_ns };
+	r->inherited.voters = 0;
+	paxos_synod_restart(r);
+	if (paxos_epoch(r->server) == previous_epoch)
 		return;
-	while (at < before->count && !paxos_name_is(before->member[at].name, was->name))
-		at++;
-	if (at == before->count && before->count < PAXOS_MEMBERS_MAX)
-		before->count++;
-	if (at < before->count)
-		before->member[at] = *was;
+	r->sync.probe_ns = r->server->now_ns + 1;
+	paxos_epoch_start(r);
 }
 
-/*
- * All that was chosen before the epoch before this one.  Before the first there was nothing, but who lost its disk
- * cannot say so.
- */
-static bool is_whole(const struct paxos *c)
+void paxos_sync_resume(struct paxos_registers *r)
 {
-	return c->synced_epoch + 1 == paxos_epoch(c) && (c->born || c->synced_epoch > 0);
+	if (r->sync.probe_ns == 0 && !paxos_is_synced(r->server))
+		r->sync.probe_ns = r->server->now_ns + 1;
 }
 
-/* This node's bit among the members of the epoch before, if it voted there. */
-static uint64_t own_vote(const struct paxos *c, const struct paxos_config *before)
-{
-	const struct paxos_member *self = paxos_config_find(before, c->id);
-
-	return self && self->voter && paxos_counts(c, NULL, self) ? UINT64_C(1) << (self - before->member) : 0;
-}
-
-static void judge(struct paxos *c)
-{
-	bool whole = c->before_whole || is_whole(c);
-	struct paxos_config before;
-	uint64_t set;
-
-	voters_before(c, &before);
-	set = c->before_told | own_vote(c, &before);
-	/* Without stated quorums, a joiner that was given count1 alone may have used the least count2 that meets it. */
-	if (!before.stated && c->base.count1 && !paxos_is_quorum(c, &before, PAXOS_PHASE_1, set))
-		return;
-	if (whole && !paxos_is_quorum(c, &before, PAXOS_PHASE_2, ~set) &&
-	    !paxos_is_quorum(c, &before, PAXOS_PHASE_1, ~set))
-		done(c);
-}
-
-void paxos_epoch_begins(struct paxos *c, uint64_t before)
-{
-	/* Both go by position, which any change can shift. */
-	memset(c->source, 0, sizeof(c->source));
-	c->before_told = c->first_probe_ns = c->next_source_ns = 0;
-	paxos_synod_restart(c);
-	if (before == paxos_epoch(c))
-		return;
-	/* What we say in it goes only once we are in it for good. */
-	c->out->epoch = true;
-	paxos_ask(c);
-	c->before_whole = false;
-	c->sync_ns = c->now_ns + 1;
-	if (!paxos_is_synced(c))
-		judge(c);
-}
-
-/* --- Fetching --- */
+/* --- Requests --- */
 
 /* NULL: it is not a member, and did not leave with this epoch. */
-static struct paxos_source *source_of(struct paxos *c, const char *peer)
+static struct paxos_source *source_of(struct paxos_registers *r, const char *name)
 {
-	const struct paxos_config *config = paxos_config_chosen(c);
-	const struct paxos_member *m = paxos_config_find(config, peer);
+	const struct paxos_config *config = paxos_config_in_force(r->server);
+	const struct paxos_member *member = paxos_config_find(config, name);
 
-	if (m)
-		return &c->source[m - config->member];
-	return paxos_name_is(config->changed.name, peer) ? &c->source[PAXOS_MEMBERS_MAX] : NULL;
+	if (member)
+		return &r->sync.source[member - config->member];
+	return paxos_name_is(config->changed.name, name) ? &r->sync.source[PAXOS_MEMBERS_MAX] : NULL;
 }
 
-/* A learner would have to fetch again after its promotion, which begins an epoch. */
-static bool needs_registers(const struct paxos *c)
+void paxos_sync_source_is_sending(struct paxos_registers *r, const char *name)
 {
-	const struct paxos_member *self = paxos_config_find(paxos_config_chosen(c), c->id);
-
-	return !paxos_is_synced(c) && self && self->voter && paxos_counts(c, NULL, self);
-}
-
-static bool is_newcomer(const struct paxos *c)
-{
-	struct paxos_config before;
-
-	voters_before(c, &before);
-	return !is_whole(c) || !own_vote(c, &before);
-}
-
-static uint64_t heartbeats(const struct paxos *c, uint64_t count)
-{
-	return count * c->options.heartbeat_ns;
-}
-
-void paxos_source_alive(struct paxos *c, const char *name)
-{
-	struct paxos_source *source = paxos_is_synced(c) ? NULL : source_of(c, name);
+	struct paxos_source *source = paxos_is_synced(r->server) ? NULL : source_of(r, name);
 
 	if (source)
-		source->alive_ns = c->now_ns;
+		source->alive_ns = r->server->now_ns;
 }
 
-static bool may_add_source(const struct paxos *c)
+static bool may_add_source(const struct paxos_registers *r)
 {
+	const struct paxos_server *s = r->server;
 	uint32_t sending = 0;
 
-	if (!is_newcomer(c))
+	if (!paxos_is_newcomer(s))
 		return true;
-	for (size_t i = 0; i < PAXOS_SOURCES; i++)
-		sending += c->source[i].reading && c->now_ns - c->source[i].alive_ns < heartbeats(c, PAGE_HEARTBEATS);
-	return c->now_ns >= c->next_source_ns && sending < NEWCOMER_SOURCES_MAX;
+	for (const struct paxos_source *source = r->sync.source; source < r->sync.source + PAXOS_SOURCES; source++)
+		sending += source->is_reading && s->now_ns - source->alive_ns < heartbeats_ns(s, PAGE_HEARTBEATS);
+	return s->now_ns >= r->sync.next_source_ns && sending < NEWCOMER_SOURCES_MAX;
 }
 
-static void send_sync(struct paxos *c, const char *peer, const struct paxos_source *source)
+static void send_request(struct paxos_server *s, const char *name, const struct paxos_source *source)
 {
-	struct paxos_message *m = paxos_send(c, peer, PAXOS_SYNC);
+	struct paxos_message *m = paxos_send(s, name, PAXOS_SYNC);
 
-	m->epoch = paxos_epoch(c);
-	m->probe = !source->reading;
-	m->after = source->reading ? source->pages.after : "";
+	m->epoch = paxos_epoch(s);
+	m->probe = !source->is_reading;
+	m->after = source->is_reading ? source->pages.after : "";
 }
 
 /* Sends a probe, or repeats the request for a page. */
-static void ask(struct paxos *c, const char *peer)
+static void poll_source(struct paxos_registers *r, const char *name)
 {
-	struct paxos_source *source = source_of(c, peer);
+	struct paxos_source *source = source_of(r, name);
 
-	if (source && (source->reading || may_add_source(c)) && paxos_pages_due(&source->pages, c->now_ns, false))
-		send_sync(c, peer, source);
+	if (source && (source->is_reading || may_add_source(r)) && paxos_pages_due(&source->pages, r->server->now_ns, false))
+		send_request(r->server, name, source);
 }
 
-static void request_page(struct paxos *c, const char *peer, struct paxos_source *source)
+static void poll_sources(struct paxos_registers *r)
 {
-	uint64_t took_ns = source->reading ? c->now_ns - source->requested_ns : 0;
+	struct paxos_server *s = r->server;
+	const char *changed = paxos_config_in_force(s)->changed.name;
+	const struct paxos_peer *p = paxos_peer_find(s, changed);
 
-	c->next_source_ns = c->now_ns + heartbeats(c, PAGE_HEARTBEATS) + 2 * took_ns;
-	source->reading = true;
-	source->requested_ns = source->alive_ns = c->now_ns;
-	paxos_pages_due(&source->pages, c->now_ns, true);
-	send_sync(c, peer, source);
+	if (r->sync.first_probe_ns == 0)
+		r->sync.first_probe_ns = s->now_ns;
+	for (uint32_t i = 0; i < s->peer_count; i++)
+		if (s->peer[i].is_member)
+			poll_source(r, s->peer[i].name);
+	/* A server that this epoch has removed still has its registers. */
+	if (!paxos_name_is_null(changed) && !paxos_name_is(changed, s->self.name) && !(p && p->is_member))
+		poll_source(r, changed);
 }
 
-void paxos_sync_tick(struct paxos *c)
+void paxos_sync_tick(struct paxos_registers *r)
 {
-	const struct paxos_peer *p;
-	const char *left;
+	const struct paxos_server *s = r->server;
 
-	if (!needs_registers(c)) {
-		c->sync_ns = 0;
+	/* A learner would have to fetch again after its promotion, which starts an epoch. */
+	if (paxos_is_synced(s) || !paxos_own_vote(s, paxos_config_in_force(s))) {
+		r->sync.probe_ns = 0;
 		return;
 	}
-	if (c->now_ns < c->sync_ns)
+	if (s->now_ns < r->sync.probe_ns)
 		return;
-	c->sync_ns = c->now_ns + heartbeats(c, PROBE_HEARTBEATS);
-	judge(c);
-	if (paxos_is_synced(c))
-		return;
-	if (!c->first_probe_ns)
-		c->first_probe_ns = c->now_ns;
-	for (uint32_t i = 0; i < c->peers; i++)
-		if (c->peer[i].member)
-			ask(c, c->peer[i].name);
-	/* Who left with this change has its registers still. */
-	left = paxos_config_chosen(c)->changed.name;
-	p = paxos_peer_find(c, left);
-	if (left[0] && !paxos_name_is(left, c->id) && !(p && p->member))
-		ask(c, left);
+	r->sync.probe_ns = s->now_ns + heartbeats_ns(s, PROBE_HEARTBEATS);
+	paxos_epoch_review(r);
+	if (!paxos_is_synced(s))
+		poll_sources(r);
 }
 
-static size_t position_behind(struct paxos *c, const char *after)
-{
-	const struct paxos_acceptor *a = after && after[0] ? paxos_register_find(c, after, 0) : NULL;
+/* --- The source --- */
 
-	return a ? (size_t)(a - c->acceptor) + 1 : 0;
+static void add_page(struct paxos_registers *r, struct paxos_message *reply, size_t first)
+{
+	r->telling.count = 0;
+	reply->count = (uint32_t)paxos_min(r->table.count - first, SYNC_REGISTERS);
+	for (size_t i = first; i < first + reply->count; i++)
+		*PAXOS_APPEND(&r->memory, r->telling) = paxos_table_describe(&r->table.item[i]);
+	if (reply->count > 0)
+		reply->registers = r->telling.item;
 }
 
-/* As one who is asked: in the order of the table, which only grows. */
-void paxos_recv_sync(struct paxos *c, const struct paxos_message *m)
+void paxos_sync_receive_request(struct paxos_registers *r, const struct paxos_message *m)
 {
-	bool complete = paxos_is_synced(c);
+	struct paxos_server *s = r->server;
+	const struct paxos_register_state *after = m->after ? paxos_table_find(r, m->after) : NULL;
+	size_t first = after ? (size_t)(after - r->table.item) + 1 : 0;
 	struct paxos_message *reply;
-	size_t at = position_behind(c, m->after), end;
 
-	if (m->epoch != paxos_epoch(c))
+	if (m->epoch != paxos_epoch(s))
 		return;
-	end = c->acceptors - at < SYNC_REGISTERS ? c->acceptors : at + SYNC_REGISTERS;
-	if (m->probe)
-		end = at;
-	for (size_t i = at; i < end; i++) {
-		PAXOS_RESERVE(&c->memory, c->telling, c->telling_room, c->tellings + 1);
-		paxos_register_at(c, i, &c->telling[c->tellings++]);
-	}
-	reply = paxos_send(c, m->peer, PAXOS_SYNC_OK);
+	reply = paxos_send(s, m->peer, PAXOS_SYNC_OK);
 	reply->epoch = m->epoch;
-	reply->after = at > 0 ? c->acceptor[at - 1].instance : "";
-	reply->digest = at > 0 ? c->acceptor[at - 1].digest : PAXOS_DIGEST_EMPTY;
-	reply->round = m->round;
-	reply->count = (uint32_t)c->tellings;
-	reply->more = end < c->acceptors;
-	reply->summary = m->probe ? paxos_registers_summary(c) : 0;
-	reply->complete = complete;
-	reply->known = is_whole(c);
-	reply->incarnation = c->options.incarnation;
-	reply->learner = !c->born;
-	reply->after_persist = paxos_is_pending(c);
+	reply->round = m->round;        /* the requester's nonce */
+	reply->complete = paxos_is_synced(s);
+	reply->known = paxos_has_history(s);
+	reply->after_persist = paxos_is_pending(s);
+	paxos_sign_vote(s, reply);
+
+	reply->after = after ? after->name : "";
+	reply->digest = after ? after->names_digest : PAXOS_DIGEST_EMPTY;
+	if (m->probe)
+		reply->summary = paxos_table_summary(r);
+	else
+		add_page(r, reply, first);
+	reply->more = first + reply->count < r->table.count;
 }
 
-/* The full tables of two nodes can differ, so the limit on registers does not apply here. */
-static void take(struct paxos *c, const struct paxos_register *r, uint32_t at)
+/* --- Replies --- */
+
+static bool should_read(const struct paxos_registers *r, const struct paxos_message *m)
 {
-	struct paxos_acceptor *a = r->instance ? paxos_register_find(c, r->instance, SIZE_MAX) : NULL;
-	bool news = false, text = false;
-	struct paxos_register_out *o;
+	const struct paxos_server *s = r->server;
+	bool awaits_synced = paxos_is_newcomer(s) && s->now_ns - r->sync.first_probe_ns < heartbeats_ns(s, SYNCED_HEARTBEATS);
 
-	if (!a)
-		return;
-	if (paxos_ballot_cmp(&r->promised, &a->promised) > 0) {
-		a->promised = r->promised;
-		news = true;
-	}
-	if (paxos_ballot_cmp(&r->accepted, &a->accepted) > 0) {
-		a->accepted = r->accepted;
-		a->change = r->change;
-		news = true;
-		text = !a->chosen;
-	}
-	if (r->chosen && !a->chosen)
-		a->chosen = news = text = true;
-	if (paxos_ballot_cmp(&a->accepted, &a->promised) > 0)
-		a->promised = a->accepted;
-	if (!news)
-		return;
-	o = paxos_register_persist(c, a);
-	o->take = text;
-	o->at = at;
-	if (a->chosen)
-		paxos_register_is(c, a);
+	return may_add_source(r) && (m->complete || (!awaits_synced && paxos_epoch_needs_source(r, m)));
 }
 
-/* The sender's bit among the members of the epoch before, if this directory of it voted there. */
-static uint64_t vote_of(const struct paxos *c, const struct paxos_message *m)
+static void request_page(struct paxos_registers *r, const char *name, struct paxos_source *source)
 {
-	const struct paxos_member *member;
-	struct paxos_config before;
+	struct paxos_server *s = r->server;
+	uint64_t last_page_ns = source->is_reading ? s->now_ns - source->requested_ns : 0;
 
-	voters_before(c, &before);
-	member = paxos_config_find(&before, m->peer);
-	if (!member || !member->voter || (member->incarnation ? member->incarnation != m->incarnation : m->learner))
-		return 0;
-	return UINT64_C(1) << (member - before.member);
+	r->sync.next_source_ns = s->now_ns + heartbeats_ns(s, PAGE_HEARTBEATS) + 2 * last_page_ns;
+	source->is_reading = true;
+	source->requested_ns = source->alive_ns = s->now_ns;
+	paxos_pages_due(&source->pages, s->now_ns, true);
+	send_request(s, name, source);
 }
 
-/* We have every register of the sender, as of a time at which it had these flags. */
-static void count_source(struct paxos *c, const struct paxos_message *m, bool complete, bool whole)
-{
-	if (complete) {
-		done(c);
-		return;
-	}
-	c->before_whole |= whole;
-	c->before_told |= vote_of(c, m);
-	judge(c);
-}
-
-static bool should_read(const struct paxos *c, const struct paxos_message *m)
-{
-	bool useful = (vote_of(c, m) & ~c->before_told) || (m->known && !c->before_whole && !is_whole(c));
-	bool waits = is_newcomer(c) && c->now_ns - c->first_probe_ns < heartbeats(c, COMPLETE_HEARTBEATS);
-
-	return may_add_source(c) && (m->complete || (useful && !waits));
-}
-
-static void recv_summary(struct paxos *c, const struct paxos_message *m, struct paxos_source *source)
+static void receive_summary(struct paxos_registers *r, const struct paxos_message *m, struct paxos_source *source)
 {
 	/* The backoff is for a probe that is lost, or that an older release answers with a page. */
-	if (!source->reading)
-		source->pages.asked_ns = source->pages.wait_ns = 0;
-	if (m->summary == paxos_registers_summary(c))
-		count_source(c, m, m->complete, m->known);
-	else if (!source->reading && should_read(c, m))
-		request_page(c, m->peer, source);
+	if (!source->is_reading)
+		source->pages.requested_ns = source->pages.timeout_ns = 0;
+	if (m->summary == paxos_table_summary(r))
+		paxos_epoch_count_source(r, m, m->complete, m->known);
+	else if (!source->is_reading && should_read(r, m))
+		request_page(r, m->peer, source);
 }
 
-static void recv_page(struct paxos *c, const struct paxos_message *m, struct paxos_source *source)
+static void receive_page(struct paxos_registers *r, const struct paxos_message *m, struct paxos_source *source)
 {
 	enum paxos_page page = paxos_pages_take(&source->pages, m);
 
 	if (page == PAXOS_PAGE_STRAY)
 		return;
-	for (uint32_t i = 0; i < m->count; i++)
-		take(c, &m->registers[i], i);
-	if (source->reading && is_newcomer(c))
+	paxos_epoch_merge(r, m);
+	if (source->is_reading && paxos_is_newcomer(r->server))
 		for (size_t i = 0; i < PAXOS_SOURCES; i++)
-			c->source[i].reading = &c->source[i] == source;
+			r->sync.source[i].is_reading = &r->sync.source[i] == source;
 	if (page == PAXOS_PAGE_MORE) {
-		if (source->reading || should_read(c, m))
-			request_page(c, m->peer, source);
+		if (source->is_reading || should_read(r, m))
+			request_page(r, m->peer, source);
 		return;
 	}
-	if (source->reading)
-		c->next_source_ns = 0;
-	source->reading = false;
-	count_source(c, m, source->pages.complete, source->pages.known);
+	if (source->is_reading)
+		r->sync.next_source_ns = 0;
+	source->is_reading = false;
+	paxos_epoch_count_source(r, m, source->pages.complete, source->pages.known);
 }
 
-void paxos_recv_sync_ok(struct paxos *c, const struct paxos_message *m)
+void paxos_sync_receive_reply(struct paxos_registers *r, const struct paxos_message *m)
 {
-	struct paxos_source *source = source_of(c, m->peer);
+	struct paxos_source *source = source_of(r, m->peer);
 
-	if (!source || m->epoch != paxos_epoch(c) || paxos_is_synced(c))
+	if (!source || m->epoch != paxos_epoch(r->server) || paxos_is_synced(r->server))
 		return;
 	if (m->summary)
-		recv_summary(c, m, source);
+		receive_summary(r, m, source);
 	else
-		recv_page(c, m, source);
+		receive_page(r, m, source);
 }

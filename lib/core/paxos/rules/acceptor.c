@@ -1,225 +1,195 @@
+/* acceptor: see acceptor.h. */
+#include "lib/core/paxos/rules/acceptor.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/learner.h"
+#include "lib/core/paxos/state/identity.h"
+#include "lib/core/paxos/state/log.h"
+#include "lib/core/paxos/state/missing.h"
+
+static void send_promise(struct paxos_server *, const struct paxos_message *prepare);
+static void accept_proposals(struct paxos_server *, const struct paxos_message *accept);
+
 /*
- * acceptor: both phases of the log ("Paxos made simple" 2.2).
+ * Phase 1b: "If an acceptor receives a prepare request with number n greater than that of any prepare request to which it has
+ * already responded, then it responds to the request with a promise not to accept any more proposals numbered less than n and
+ * with the highest-numbered proposal (if any) that it has accepted."
  *
- * "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a number greater
- * than n." So an accept of a higher ballot than the promised one is accepted, and promises its ballot
- * (luohaha/MyPaxos#19).  An acceptance is never taken back for what happens in another slot: there is no truncation, for
- * it may be one of the quorum that chose its value.  What is known as chosen needs no acceptance: every proposal that
- * can still come for it has the same value, and is answered as accepted.
+ * A request with the ballot that is already promised gets a reply too: it may request the next part of a long promise.
  */
-#include "lib/core/paxos/core.h"
-
-#include <string.h>
-
-enum { PROMISE_VALUES_MAX = 4096 };
-
-void paxos_send_nack(struct paxos *c, const struct paxos_message *m)
+void paxos_recv_prepare(struct paxos_server *s, const struct paxos_message *m)
 {
-	struct paxos_message *reply = paxos_send(c, m->peer, PAXOS_NACK);
-
-	reply->ballot = m->ballot;
-	reply->promised = c->promised;
-	reply->from = m->type == PAXOS_PREPARE ? m->from : 0;
-	reply->slot = m->type == PAXOS_PREPARE ? 0 : m->slot ? m->slot : c->chosen + 1;
-	reply->pre = m->pre;
-	reply->upto = m->pre ? c->chosen : 0;
+	if (paxos_has_promised_above(s, &m->ballot)) {
+		paxos_send_nack(s, m);
+		return;
+	}
+	paxos_raise_promise(s, &m->ballot);
+	send_promise(s, m);
 }
-
-/* --- Phase 1 --- */
 
 /*
- * Two that ask at the same moment would both be granted, and then each promise its own.  The lesser name goes first, for
- * as long as a question is under way.
+ * Phase 2b, which is P1a: "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a
+ * number greater than n."
+ *
+ * The acceptor may have missed the prepare request.  It promises the ballot now, so that no lower one replaces this proposal.
  */
-static bool goes_first(const struct paxos *c, const struct paxos_message *m)
+void paxos_recv_accept(struct paxos_server *s, const struct paxos_message *m)
 {
-	return c->state == PAXOS_ASKS && c->now_ns - c->campaign_ns < paxos_moment_ns(c) && m->slot <= c->slots.in_order &&
-	       strcmp(c->id, m->peer) < 0;
-}
-
-/* Granted if the promise would be, and nothing is chosen that the candidate would have to fetch first. */
-static void recv_pre_prepare(struct paxos *c, const struct paxos_message *m)
-{
-	bool able = m->slot >= c->chosen && m->from >= c->slots.first;
-	bool heard = paxos_leader_is_heard(c, m) || (c->now_ns < c->pieces_until_ns && !paxos_name_is(c->promised.node, m->peer));
-	struct paxos_message *reply;
-
-	if (paxos_ballot_cmp(&m->ballot, &c->promised) <= 0 || !able || heard || goes_first(c, m)) {
-		paxos_send_nack(c, m);
-		/* We, not the one who asks, can win. */
-		if (!able && !heard && c->state == PAXOS_FOLLOWS)
-			paxos_hurry(c);
+	if (paxos_has_promised_above(s, &m->ballot)) {
+		paxos_send_nack(s, m);
 		return;
 	}
-	if (c->state == PAXOS_ASKS)
-		paxos_become_follower(c, "");
-	reply = paxos_send(c, m->peer, PAXOS_PROMISE);
-	reply->ballot = m->ballot;
-	reply->from = m->from;
-	reply->upto = c->chosen;
-	reply->pre = true;
-	reply->incarnation = c->options.incarnation;
-	reply->learner = !paxos_is_born(c);
+	paxos_raise_promise(s, &m->ballot);
+	accept_proposals(s, m);
 }
 
-/* The first slot of which the candidate does not say that it has what we have. */
-static paxos_slot first_to_tell(const struct paxos *c, const struct paxos_message *m, paxos_slot from)
+/* Section 2.2: an acceptor that ignores a request "should probably inform the proposer".  Safety does not depend on that. */
+struct paxos_message *paxos_send_nack(struct paxos_server *s, const struct paxos_message *m)
 {
-	paxos_slot same = m->has_in.round ? paxos_slots_upto(&c->slots, from, &m->has_in) : 0;
-
-	if (same > m->has)
-		same = m->has;
-	return same < from ? from : same + 1;
-}
-
-/* What is accepted from there on, as much as goes into a message. */
-static void tell(struct paxos *c, struct paxos_message *reply, paxos_slot from)
-{
-	paxos_slot last, hole;
-
-	/* A message has to have something, if there is anything. */
-	while (from <= c->slots.last && paxos_slots_run(&c->slots, from, &hole)->round == 0)
-		from = hole + 1;
-	last = from <= c->slots.last ? paxos_slots_cut(&c->slots, from, c->options.message_bytes) : 0;
-	for (paxos_slot slot = from, end; slot <= last; slot = end + 1) {
-		const struct paxos_ballot *ballot = paxos_slots_run(&c->slots, slot, &end);
-
-		for (; slot <= end && slot <= last && ballot->round && c->tolds < PROMISE_VALUES_MAX; slot++) {
-			PAXOS_RESERVE(&c->memory, c->told, c->told_room, c->tolds + 1);
-			c->told[c->tolds++] = (struct paxos_value){ .slot = slot, .ballot = *ballot };
-		}
-		if (c->tolds == PROMISE_VALUES_MAX)
-			break;
-	}
-	reply->count = (uint32_t)c->tolds;
-	reply->more = c->tolds && c->told[c->tolds - 1].slot < c->slots.last;
-}
-
-void paxos_recv_prepare(struct paxos *c, const struct paxos_message *m)
-{
-	struct paxos_message *reply;
-	int than = paxos_ballot_cmp(&m->ballot, &c->promised);
-
-	if (!paxos_accepts(c) || m->from == 0)
-		return;
-	if (m->pre) {
-		recv_pre_prepare(c, m);
-		return;
-	}
-	paxos_see_round(c, &m->ballot);
-	if (than < 0 || paxos_leader_is_heard(c, m)) {
-		paxos_send_nack(c, m);
-		return;
-	}
-	if (!paxos_name_is(m->ballot.node, m->peer))
-		return;
-	/* Who asks for the rest of a promise is as alive as when it began to ask. */
-	if (than > 0 || !c->leader[0]) {
-		paxos_become_follower(c, "");
-		paxos_raise_promise(c, &m->ballot);
-		paxos_start_timer(c);
-		/* Our word is over, or was given back for a transfer: who asks for the rest of this promise gets it.  To who leads
-		   by now a new one was given, which a late prepare does not take back. */
-		c->quiet_until_ns = 0;
-	}
-	reply = paxos_send(c, m->peer, PAXOS_PROMISE);
-	reply->ballot = m->ballot;
-	reply->from = m->from > c->slots.first ? m->from : c->slots.first;
-	reply->upto = c->chosen;
-	reply->incarnation = c->options.incarnation;
-	reply->learner = !c->born;
-	reply->after_persist = paxos_is_pending(c);
-	tell(c, reply, first_to_tell(c, m, reply->from));
-	if (reply->more)
-		c->pieces_until_ns = c->now_ns + paxos_quiet_ns(c);
-}
-
-/* --- Phase 2 --- */
-
-struct paxos_message *paxos_answer(struct paxos *c, const struct paxos_message *m, paxos_slot slot, uint32_t count)
-{
-	struct paxos_message *reply = paxos_send(c, m->peer, PAXOS_ACCEPTED);
+	struct paxos_message *reply = paxos_send(s, m->peer, PAXOS_NACK);
 
 	reply->ballot = m->ballot;
-	reply->slot = slot;
-	reply->count = count;
-	reply->upto = c->chosen;
-	reply->epoch = count ? c->synced_epoch : paxos_durable_epoch(c);
-	reply->incarnation = paxos_accepts(c) ? c->options.incarnation : 0;
-	reply->learner = !(count ? c->born : paxos_is_born(c)) || !paxos_accepts(c);
-	reply->passive = !(c->options.roles & PAXOS_PROPOSER);
-	reply->abstains = c->stands_in;
-	reply->quorums = c->requested;
-	reply->after_persist = count > 0 && paxos_is_pending(c);
+	reply->promised = s->promised;
+	if (m->type == PAXOS_PREPARE)
+		reply->from = m->from;
+	else
+		reply->slot = m->slot ? m->slot : s->chosen_upto + 1;
 	return reply;
 }
 
-/* What it has from there on of the ballot has_in is what is proposed, too. */
-static void accept_again(struct paxos *c, const struct paxos_message *m, paxos_slot from)
-{
-	paxos_slot slot = paxos_slots_upto(&c->slots, from, &m->ballot) + 1;
-	paxos_slot last = paxos_slots_upto(&c->slots, slot, &m->has_in);
+/* --- The promise --- */
 
-	if (last >= m->slot)
-		last = m->slot - 1;
-	if (last >= slot && last - slot < UINT32_MAX)
-		paxos_keep(c, slot, (uint32_t)(last - slot + 1), &m->ballot, PAXOS_ACCEPT_OWN, NULL, 0);
+enum { PROMISE_VALUES_MAX = 4096 };
+
+/*
+ * The candidate has accepted the slots up to `has` in the ballot `has_in`.  A ballot has one value per slot, so reporting the
+ * same proposals would add nothing.  A promise is therefore usually small, however long the log is.
+ */
+static paxos_slot skip_shared_proposals(const struct paxos_server *s, const struct paxos_message *m, paxos_slot from)
+{
+	if (m->has_in.round == 0 || m->has < from)
+		return from;
+	return paxos_min(paxos_slots_upto(&s->slots, from, &m->has_in), m->has) + 1;
 }
 
-/* Whether all from .. slot - 1 is accepted in this ballot; else the first that is not. */
-static void probe(struct paxos *c, const struct paxos_message *m)
+/* Adds the accepted proposal of each slot from this one on, as far as they fit into one message. */
+static void report_accepted_proposals(struct paxos_server *s, struct paxos_message *promise, paxos_slot from)
 {
-	paxos_slot from = m->from > c->chosen ? m->from : c->chosen + 1, upto;
+	paxos_slot slot = paxos_slots_next_accepted(&s->slots, from), last;
+
+	if (slot > s->slots.last)
+		return;
+	assert(s->output.told.count == 0);
+	last = paxos_slots_cut(&s->slots, slot, s->options.message_bytes);
+	while (slot <= last && promise->count < PROMISE_VALUES_MAX) {
+		struct paxos_value *proposal = PAXOS_APPEND(&s->memory, s->output.told);
+
+		*proposal = (struct paxos_value){ .slot = slot, .ballot = *paxos_slots_ballot(&s->slots, slot) };
+		promise->count++;
+		slot = paxos_slots_next_accepted(&s->slots, slot + 1);
+	}
+	promise->values = s->output.told.item;
+	promise->more = slot <= s->slots.last;
+}
+
+static void send_promise(struct paxos_server *s, const struct paxos_message *m)
+{
+	struct paxos_message *promise = paxos_send(s, m->peer, PAXOS_PROMISE);
+
+	promise->ballot = m->ballot;
+	/* Compacted slots cannot be reported.  The candidate sees that from `from`, and does not count this promise. */
+	promise->from = paxos_max(m->from, s->slots.first);
+	promise->upto = s->chosen_upto;
+	promise->after_persist = paxos_is_pending(s);
+	paxos_sign_vote(s, promise);
+	report_accepted_proposals(s, promise, skip_shared_proposals(s, m, promise->from));
+	if (promise->more)
+		paxos_protect_long_promise(s);
+}
+
+/* --- The acceptance --- */
+
+/* With a count of 0, the reply is not a vote, and `first` is the first missing slot or 0. */
+static struct paxos_message *send_accepted(struct paxos_server *s, const struct paxos_message *m, paxos_slot first, uint32_t count)
+{
+	struct paxos_message *reply = paxos_send(s, m->peer, PAXOS_ACCEPTED);
+
+	reply->ballot = m->ballot;
+	reply->slot = first;
+	reply->count = count;
+	reply->upto = s->chosen_upto;
+	reply->after_persist = count > 0 && paxos_is_pending(s);
+	paxos_sign_accepted(s, reply);
+	return reply;
+}
+
+/*
+ * Skips the slots that are already accepted in this ballot, and those that are known as chosen.  The latter count as accepted:
+ * this ballot is not below the one that chose them (learner.h), so it proposes the same values.
+ */
+static paxos_slot first_unaccepted(const struct paxos_server *s, const struct paxos_ballot *ballot, paxos_slot from)
+{
+	return paxos_slots_upto(&s->slots, paxos_max(from, s->chosen_upto + 1), ballot) + 1;
+}
+
+/*
+ * The leader may state that it proposes the values of the earlier ballot `has_in`.  The slots that were accepted in that ballot
+ * then keep their values.  Returns the slot after them.
+ */
+static paxos_slot accept_known_values(struct paxos_server *s, const struct paxos_message *m, paxos_slot first, paxos_slot last)
+{
+	uint32_t count;
+
+	if (m->has_in.round == 0 || first > last)
+		return first;
+	count = paxos_slot_count(first, paxos_min(last, paxos_slots_upto(&s->slots, first, &m->has_in)));
+	if (count > 0)
+		paxos_accept_again(s, &m->ballot, first, count);
+	return first + count;
+}
+
+/* A probe is an accept request for the slots from .. slot - 1 that carries no values: see replication.h. */
+static void reply_to_probe(struct paxos_server *s, const struct paxos_message *m)
+{
+	paxos_slot missing;
 
 	if (m->from == 0 || m->from > m->slot)
 		return;
-	if (m->has_in.round)
-		accept_again(c, m, from);
-	upto = from < m->slot ? paxos_slots_upto(&c->slots, from, &m->ballot) : from - 1;
-	if (upto + 1 < m->slot)
-		paxos_answer(c, m, upto + 1, 0);
+	accept_known_values(s, m, first_unaccepted(s, &m->ballot, m->from), m->slot - 1);
+	missing = first_unaccepted(s, &m->ballot, m->from);
+	if (missing < m->slot)
+		send_accepted(s, m, missing, 0);
 	else if (m->slot - m->from <= UINT32_MAX)
-		paxos_answer(c, m, m->from, (uint32_t)(m->slot - m->from));
+		send_accepted(s, m, m->from, (uint32_t)(m->slot - m->from));
 }
 
-static void accept(struct paxos *c, const struct paxos_message *m)
+static void accept_proposals(struct paxos_server *s, const struct paxos_message *m)
 {
-	paxos_slot last = m->slot + m->count - 1, slot = m->slot > c->chosen ? m->slot : c->chosen + 1;
-	paxos_slot have;
+	paxos_slot first, last = m->slot + m->count - 1;
 
-	if (slot > last)
-		return;
-	have = paxos_slots_upto(&c->slots, slot, &m->ballot);
-	if (have >= last)
-		return;
-	if (have >= slot)
-		slot = have + 1;
-	/* A ballot has one proposal per slot, so these slots keep their proposals. */
-	have = m->has_in.round ? paxos_slots_upto(&c->slots, slot, &m->has_in) : 0;
-	if (have > last)
-		have = last;
-	if (have >= slot) {
-		paxos_keep(c, slot, (uint32_t)(have - slot + 1), &m->ballot, PAXOS_ACCEPT_OWN, NULL, 0);
-		slot = have + 1;
-	}
-	if (slot <= last)
-		paxos_keep(c, slot, (uint32_t)(last - slot + 1), &m->ballot, PAXOS_ACCEPT_INPUT, m->values,
-			   (uint32_t)(slot - m->slot));
-}
-
-void paxos_recv_accept(struct paxos *c, const struct paxos_message *m)
-{
-	if (m->slot == 0 || !paxos_obey(c, m))
-		return;
 	if (m->count == 0) {
-		probe(c, m);
+		reply_to_probe(s, m);
 		return;
 	}
-	if (m->slot + m->count - 1 > c->slots.in_order + PAXOS_GAP_MAX || m->slot + m->count - 1 >= PAXOS_SLOT_MAX) {
-		paxos_behind(c, m->slot - 1, "", false);
+	/* Section 2.2: "An acceptor can ignore any request without compromising safety."  This limits the slots beyond a gap. */
+	if (last > s->slots.in_order + PAXOS_GAP_MAX || last >= PAXOS_SLOT_MAX) {
+		paxos_fetch_soon(s, m->slot - 1);
 		return;
 	}
-	accept(c, m);
-	paxos_take_chosen(c, m->upto, &m->ballot);
-	paxos_answer(c, m, m->slot, m->count);
+	first = accept_known_values(s, m, first_unaccepted(s, &m->ballot, m->slot), last);
+	if (first <= last)
+		paxos_accept_values(s, &m->ballot, first, paxos_slot_count(first, last), m->values, (uint32_t)(first - m->slot));
+	paxos_take_chosen(s, m);
+	send_accepted(s, m, m->slot, m->count);
+}
+
+/* A heartbeat proposes nothing, but its ballot is treated like that of an accept request. */
+struct paxos_message *paxos_recv_heartbeat(struct paxos_server *s, const struct paxos_message *m)
+{
+	if (paxos_has_promised_above(s, &m->ballot)) {
+		paxos_send_nack(s, m);
+		return NULL;
+	}
+	paxos_raise_promise(s, &m->ballot);
+	paxos_take_chosen(s, m);
+	return send_accepted(s, m, 0, 0);
 }

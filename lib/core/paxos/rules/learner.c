@@ -1,220 +1,78 @@
-/*
- * learn: what is chosen, told by the leader or fetched ("Paxos made simple" 2.3).
- *
- * A leader tells up to where it is; who accepted these slots in its very ballot has their values, for a ballot proposes
- * one value a slot.  Who has not asks for them.
- *
- * Who knows a slot as chosen has promised no less than the ballot it was chosen in.  For what we say to know as chosen a
- * leader takes its own proposals there, and that is right only if none of a higher ballot was chosen: so one of a lower
- * ballot has to get a nack from us.  A leader's word comes with its ballot, and any other tells, with what it knows, what
- * it has promised: that we promise, too, before we know the same.
- */
+/* learner: see learner.h. */
+#include "lib/core/paxos/rules/learner.h"
 #include "lib/core/kit/knob.h"
-#include "lib/core/paxos/core.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/state/log.h"
+#include "lib/core/paxos/state/missing.h"
+#include "lib/core/paxos/state/quorum.h"
 
-#include <assert.h>
-
-enum { WAIT_GROWTH_MAX = 16, FETCH_TIMEOUTS = 8 };
+/* With more missing slots than this, a follower does not wait for the messages in flight. */
 #define FAR_BEHIND KNOB(FAR_BEHIND, 1000)
 
-void paxos_promise_as(struct paxos *c, const struct paxos_ballot *ballot)
+static uint64_t accepted_upto_of(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	if (paxos_ballot_cmp(ballot, &c->promised) <= 0)
-		return;
-	/* What we run for is lost. */
-	if (c->state != PAXOS_FOLLOWS)
-		paxos_become_follower(c, "");
-	paxos_raise_promise(c, ballot);
-}
-
-/* --- What we lack --- */
-
-void paxos_behind(struct paxos *c, paxos_slot upto, const char *peer, bool now)
-{
-	uint64_t at = c->now_ns + (now ? 0 : paxos_moment_ns(c));
-
-	if (upto <= c->chosen || c->incoming.loading)
-		return;
-	if (upto > c->behind.upto)
-		c->behind.upto = upto;
-	if (peer[0])
-		paxos_name_set(c->behind.peer, peer);
-	if (c->behind.at_ns == UINT64_MAX)
-		c->behind.wait_ns = c->options.heartbeat_ns;
-	else if (!now)
-		return;
-	if (at < c->behind.at_ns)
-		c->behind.at_ns = at;
-}
-
-bool paxos_asks_in_vain(const struct paxos *c)
-{
-	return c->behind.wait_ns >= WAIT_GROWTH_MAX * c->options.heartbeat_ns;
-}
-
-static bool receives_snapshot(const struct paxos *c)
-{
-	return c->incoming.peer[0] && c->incoming.index > c->chosen;
-}
-
-void paxos_ask_any(struct paxos *c)
-{
-	if (c->peers && paxos_has_begun(c) && (!receives_snapshot(c) || paxos_asks_in_vain(c)))
-		paxos_send(c, c->peer[c->behind.turn++ % c->peers].name, PAXOS_CATCHUP)->from = c->chosen + 1;
+	return p ? p->accepted_upto : s->leadership.accepted_upto;
 }
 
 /*
- * From whom it was said to be had, else from who leads; asked in vain, from the leader from then on.  Who was sending a
- * snapshot may have lost it, with its disk, and is asked for what it has, too, if no more of it comes for long.
+ * Section 2.3: "To learn that a value has been chosen, a learner must find out that a proposal has been accepted by a majority
+ * of acceptors."  The slots after a new configuration need a quorum of that configuration.
  */
-static void ask(struct paxos *c)
+static paxos_slot accepted_by_quorum(const struct paxos_server *s)
 {
-	const char *peer = c->behind.peer[0] ? c->behind.peer : c->leader;
-	bool in_vain = paxos_asks_in_vain(c);
-	/* Without a leader each nack names another peer, whose snapshot would start from its first byte. */
-	bool goes_on = receives_snapshot(c) && (!c->leader[0] || paxos_name_is(c->incoming.peer, peer));
-
-	c->behind.at_ns = c->now_ns + c->behind.wait_ns;
-	if (c->behind.wait_ns < WAIT_GROWTH_MAX * c->options.heartbeat_ns)
-		c->behind.wait_ns *= 2;
-	if (goes_on)
-		paxos_ask_chunk(c);
-	if (peer[0] && !paxos_name_is(peer, c->id) && (!goes_on || in_vain))
-		paxos_send(c, peer, PAXOS_CATCHUP)->from = c->chosen + 1;
-	c->behind.peer[0] = '\0';
+	return paxos_min(paxos_reach(s, PAXOS_PHASE_2, accepted_upto_of), paxos_config_last_slot(s));
 }
 
-void paxos_behind_tick(struct paxos *c)
+bool paxos_advance(struct paxos_server *s, paxos_slot reported)
 {
-	if (c->chosen >= c->behind.upto || c->state == PAXOS_LEADS)
-		c->behind.at_ns = UINT64_MAX;
-	else if (c->incoming.loading)
-		c->behind.at_ns = c->now_ns + c->options.heartbeat_ns;
+	bool has_learned = false;
+
+	assert(paxos_is_leader(s));
+	/* An earlier leader may have got these slots chosen.  By the invariant, this leader has the same values. */
+	if (reported <= s->slots.last)
+		has_learned = paxos_choose(s, reported);
+	while (paxos_choose(s, accepted_by_quorum(s)))
+		has_learned = true;
+	return has_learned;
+}
+
+/*
+ * The leader's proposals up to `upto` are chosen.  A slot that was accepted in the leader's ballot has that proposal.  A slot of
+ * any other ballot may have a value that was never chosen, so it must wait for the leader's value.
+ */
+void paxos_take_chosen(struct paxos_server *s, const struct paxos_message *m)
+{
+	paxos_slot same_ballot_upto;
+
+	if (m->upto <= s->chosen_upto)
+		return;
+	same_ballot_upto = paxos_slots_upto(&s->slots, s->chosen_upto + 1, &m->ballot);
+	paxos_choose(s, paxos_min(m->upto, same_ballot_upto));
+	if (m->upto - s->chosen_upto > FAR_BEHIND && !paxos_fetch_is_scheduled(s))
+		paxos_fetch_now(s, m->upto, "");
 	else
-		ask(c);
-}
-
-/* --- chosen --- */
-
-void paxos_take_chosen(struct paxos *c, paxos_slot upto, const struct paxos_ballot *ballot)
-{
-	paxos_slot have;
-
-	if (upto <= c->chosen || c->incoming.loading)
-		return;
-	have = paxos_slots_upto(&c->slots, c->chosen + 1, ballot);
-	if (have > upto)
-		have = upto;
-	if (have > c->slots.in_order)
-		have = c->slots.in_order;
-	if (have > c->chosen)
-		paxos_choose(c, have);
-	/* The rest may be on its way. */
-	if (upto > c->chosen)
-		paxos_behind(c, upto, "", upto - c->chosen > FAR_BEHIND && c->behind.at_ns == UINT64_MAX);
-}
-
-void paxos_recv_chosen(struct paxos *c, const struct paxos_message *m)
-{
-	if (!paxos_obey(c, m))
-		return;
-	paxos_take_chosen(c, m->upto, &m->ballot);
-	/* A lease rests on a durable promise.  The reply does not wait, or a slow disk would depose the leader. */
-	paxos_answer(c, m, 0, 0)->round = c->options.lease_reads && c->promise_record > c->durable ? 0 : m->round;
-}
-
-/* --- catchup --- */
-
-/* The last slot to give.  A leader leaves out what it proposes to that peer anyway, unless that is little. */
-static paxos_slot last_to_give(struct paxos *c, const struct paxos_message *m)
-{
-	const struct paxos_peer *p = c->state == PAXOS_LEADS ? paxos_peer_find(c, m->peer) : NULL;
-	paxos_slot proposed;
-
-	if (!p || paxos_is_little(paxos_slots_bytes(&c->slots, m->from, c->chosen)))
-		return c->chosen;
-	proposed = paxos_first_proposed(c, p);
-	return proposed <= c->chosen ? proposed - 1 : c->chosen;
+		paxos_fetch_soon(s, m->upto);
 }
 
 /*
- * A node that has just started asks any peer, although the leader is about to send it the same slots.  So a follower
- * gives much only to a node that keeps asking.
+ * In a slot that the acceptor knows as chosen, its proposal has at least the ballot that chose the slot.  The candidate now has
+ * that proposal or a higher one, so by P2b it has the chosen value.  That holds only for the slots that this part covers.
  */
-static bool defers_to_leader(struct paxos *c, const struct paxos_message *m)
+void paxos_learn_from_promise(struct paxos_server *s, const struct paxos_message *m)
 {
-	struct paxos_peer *p = paxos_peer_find(c, m->peer);
-	uint64_t bytes = m->from < c->slots.first ? c->snapshot.bytes : paxos_slots_bytes(&c->slots, m->from, c->chosen);
+	paxos_slot upto = paxos_min(m->upto, s->slots.in_order);
 
-	if (!p || c->state != PAXOS_FOLLOWS || !c->leader[0] || c->now_ns >= c->quiet_until_ns || paxos_is_little(bytes))
-		return false;
-	if (c->now_ns >= p->fetches_until_ns)
-		p->deferred_until_ns = c->now_ns + c->options.election_min_ns;
-	p->fetches_until_ns = c->now_ns + FETCH_TIMEOUTS * c->options.election_max_ns;
-	return c->now_ns < p->deferred_until_ns;
+	if (m->more)
+		upto = paxos_min(upto, m->values[m->count - 1].slot);
+	if (m->from <= s->chosen_upto + 1)
+		paxos_choose(s, upto);
 }
 
-/* Anybody gives what it knows as chosen; what its log has no more, as a snapshot. */
-void paxos_recv_catchup(struct paxos *c, const struct paxos_message *m)
+void paxos_promise_as(struct paxos_server *s, const struct paxos_ballot *ballot)
 {
-	struct paxos_message *reply;
-	paxos_slot last, until;
-
-	if (m->from == 0 || m->from > c->chosen || defers_to_leader(c, m))
+	if (paxos_ballot_cmp(ballot, &s->promised) <= 0)
 		return;
-	if (m->from < c->slots.first) {
-		paxos_send_snapshot(c, m->peer);
-		return;
-	}
-	until = last_to_give(c, m);
-	if (m->from > until)
-		return;
-	last = paxos_slots_cut(&c->slots, m->from, c->options.message_bytes);
-	if (last > until)
-		last = until;
-	if (last - m->from >= UINT32_MAX)
-		last = m->from + UINT32_MAX - 1;
-	reply = paxos_send(c, m->peer, PAXOS_CHOSEN_VALUES);
-	reply->ballot = c->promised;
-	reply->from = m->from;
-	reply->slot = until;
-	reply->count = (uint32_t)(last - m->from + 1);
-	reply->upto = c->chosen;
-}
-
-void paxos_adopt(struct paxos *c, paxos_slot slot, const struct paxos_ballot *ballot, const struct paxos_value *values,
-		 uint32_t at)
-{
-	if (slot <= c->chosen ||
-	    (slot <= c->slots.last && paxos_ballot_cmp(paxos_slots_run(&c->slots, slot, NULL), ballot) >= 0))
-		return;
-	paxos_keep(c, slot, 1, ballot, PAXOS_ACCEPT_INPUT, values, at);
-}
-
-/*
- * Kept in the ballot of who told it, which is not lower than the one it was chosen in.  So where ours is not lower, our
- * value is the same.
- */
-void paxos_recv_chosen_values(struct paxos *c, const struct paxos_message *m)
-{
-	paxos_slot last = m->from + m->count - 1;
-
-	if (m->count == 0 || m->from == 0 || m->from > c->chosen + 1 || last <= c->chosen || c->state == PAXOS_LEADS ||
-	    c->incoming.loading || last >= PAXOS_SLOT_MAX)
-		return;
-	paxos_promise_as(c, &m->ballot);
-	for (paxos_slot slot = c->chosen + 1; slot <= last; slot++)
-		paxos_adopt(c, slot, &m->ballot, m->values, (uint32_t)(slot - m->from));
-	paxos_choose(c, last);
-	c->behind.wait_ns = c->options.heartbeat_ns;
-	if (m->upto > c->behind.upto)
-		c->behind.upto = m->upto;
-	if (c->chosen >= c->behind.upto) {
-		c->behind.at_ns = UINT64_MAX;
-		return;
-	}
-	/* The rest comes from the same node, unless there is a leader, which leaves out what it proposes. */
-	c->incoming.peer[0] = '\0';
-	paxos_name_set(c->behind.peer, c->leader[0] ? c->leader : m->peer);
-	ask(c);
+	if (s->state != PAXOS_FOLLOWS)
+		paxos_become_follower(s);
+	paxos_raise_promise(s, ballot);
 }

@@ -1,141 +1,112 @@
+/* phase2: see phase2.h. */
+#include "lib/core/paxos/rules/phase2.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/phase1.h"
+#include "lib/core/paxos/rules/replication.h"
+#include "lib/core/paxos/state/identity.h"
+#include "lib/core/paxos/state/log.h"
+#include "lib/core/paxos/state/progress.h"
+
 /*
- * accepted: what acceptors answer to phase 2, and what is chosen by it ("Paxos made simple" 2.2).
+ * Phase 1 has left the highest-numbered proposal of each slot in the log.  Its value may be chosen, so the leader proposes it
+ * again in its own ballot: P2c, case (b).
  *
- * match only grows by what an acceptor says is durable with it, in our ballot.  Slots are chosen in order: a slot is
- * once a quorum of the configuration in force for it has accepted it and all before it; that of a configuration is
- * decided by the one before.
+ * An empty slot is case (a), so any value is safe.  Section 3: the later commands cannot be executed before it, so the leader
+ * fills the gap immediately with "a special 'no-op' command that leaves the state unchanged".
  */
-#include "lib/core/paxos/core.h"
-
-#include <assert.h>
-
-static uint64_t match_of(const struct paxos *c, const struct paxos_peer *p)
+static void propose_recovered_slots(struct paxos_server *s)
 {
-	return p ? p->match : c->match;
-}
+	paxos_slot slot = s->leadership.first_slot;
 
-/* What is not durable yet goes behind what is not either; what is, counts. */
-void paxos_own_durable(struct paxos *c)
-{
-	uint64_t record = c->asked ? c->record + 1 : c->record;
-
-	if (c->slots.last > c->match && (c->own_end == c->own_first || c->own[c->own_end - 1].last < c->slots.last)) {
-		if (c->own_end > c->own_first && c->own[c->own_end - 1].record == record) {
-			c->own[c->own_end - 1].last = c->slots.last;
-		} else {
-			if (c->own_end == c->own_room && c->own_first > c->own_room / 2) {
-				for (size_t i = c->own_first; i < c->own_end; i++)
-					c->own[i - c->own_first] = c->own[i];
-				c->own_end -= c->own_first;
-				c->own_first = 0;
-			}
-			PAXOS_RESERVE(&c->memory, c->own, c->own_room, c->own_end + 1);
-			c->own[c->own_end].record = record;
-			c->own[c->own_end++].last = c->slots.last;
-		}
-	}
-	while (c->own_first < c->own_end && c->own[c->own_first].record <= c->durable)
-		c->match = c->own[c->own_first++].last;
-	if (c->own_first == c->own_end)
-		c->own_first = c->own_end = 0;
-}
-
-void paxos_choose(struct paxos *c, paxos_slot upto)
-{
-	assert(upto > c->chosen);
-	assert(upto <= c->slots.in_order);
-	c->chosen = upto;
-	paxos_config_choose(c);
-}
-
-void paxos_advance(struct paxos *c, paxos_slot told)
-{
-	paxos_slot was = c->chosen;
-
-	/* A lower ballot's leader, or we before a crash, may have chosen more than we know: it is what we propose. */
-	if (told > c->chosen && told <= c->slots.last && !c->incoming.loading)
-		paxos_choose(c, told);
-	for (;;) {
-		paxos_slot upto = paxos_reach(c, paxos_in_force(c), PAXOS_PHASE_2, match_of);
-
-		/* The slots behind a configuration are another quorum's to decide. */
-		if (c->chosen_config + 1 < c->configs && upto > c->config[c->chosen_config + 1].slot)
-			upto = c->config[c->chosen_config + 1].slot;
-		if (upto > c->slots.last)
-			upto = c->slots.last;
-		if (upto <= c->chosen || c->incoming.loading)
-			break;
-		paxos_choose(c, upto);
-	}
-	if (c->chosen == was)
+	s->leadership.found = s->slots.last;
+	paxos_slots_copy_runs(&s->leadership.recovered, &s->slots);
+	if (slot > s->slots.last)
 		return;
-	paxos_read_check(c);
-	paxos_tend(c);
-	paxos_replicate_all(c);
-	paxos_step_out(c);
-}
+	while (slot <= s->slots.last) {
+		paxos_slot run_last;
+		bool is_gap = paxos_slots_run(&s->slots, slot, &run_last)->round == 0;
+		uint32_t count = paxos_slot_count(slot, run_last);
 
-/* It is accepted there from `slot` to `last`. */
-static void landed(struct paxos *c, struct paxos_peer *p, paxos_slot slot, paxos_slot last)
-{
-	if (slot <= p->match + 1 && last > p->match)
-		p->match = last;
-	for (uint32_t i = 0; i < p->flights; i++) {
-		struct paxos_flight *f = &p->flight[(p->flight_first + i) % c->options.window_messages];
-
-		if (f->first > last)
-			break;
-		if (f->first >= slot && f->last <= last)
-			f->landed = true;
+		if (is_gap)
+			paxos_accept_noops(s, &s->ballot, slot, count);
+		else
+			paxos_accept_again(s, &s->ballot, slot, count);
+		slot += count;
 	}
-	paxos_landed(c, p);
+	paxos_own_acceptances_written(s);
 }
 
-void paxos_recv_accepted(struct paxos *c, const struct paxos_message *m)
+/*
+ * Phase 2a: "If the proposer receives a response to its prepare requests (numbered n) from a majority of acceptors, then it sends
+ * an accept request to each of those acceptors for a proposal numbered n with a value v, where v is the value of the
+ * highest-numbered proposal among the responses, or is any value if the responses reported no proposals."
+ */
+void paxos_count_promises(struct paxos_server *s)
 {
-	struct paxos_peer *p = paxos_peer_find(c, m->peer);
-	paxos_slot last = m->slot + m->count - 1;
-	bool knew;
-
-	/* An honest acceptor has accepted nothing that we have not proposed. */
-	if (!p || c->state != PAXOS_LEADS || !paxos_ballot_is(&m->ballot, &c->ballot) ||
-	    (m->count && (m->slot == 0 || last > c->slots.last)))
+	if (!paxos_quorum_has_promised(s))
 		return;
-	knew = p->leaving_slot > 0 && p->chosen >= p->leaving_slot;
-	paxos_take_word(c, p, m);
-	p->heard_ns = c->now_ns;
+	/* Phase 1 may have revealed that this server was removed. */
+	if (!paxos_may_campaign(s)) {
+		paxos_become_follower(s);
+		return;
+	}
+	paxos_become_leader(s);
+	propose_recovered_slots(s);
+	paxos_start_replication(s);
+}
+
+/* Section 3: no promise reported a later slot, so the leader "is free to propose any value in phase 2 of those instances". */
+enum paxos_refusal paxos_propose_commands(struct paxos_server *s, const struct paxos_value *values, uint32_t count)
+{
+	assert(paxos_is_leader(s));
+	if (count > PAXOS_SLOT_MAX - s->slots.last)
+		return PAXOS_LOG_FULL;
+	if (count == 0)
+		return PAXOS_TAKEN;
+	s->out->propose_first = s->slots.last + 1;
+	paxos_accept_values(s, &s->ballot, s->slots.last + 1, count, values, 0);
+	paxos_own_acceptances_written(s);
+	paxos_replicate_all(s);
+	return PAXOS_TAKEN;
+}
+
+enum paxos_refusal paxos_propose_config(struct paxos_server *s, const struct paxos_config *config)
+{
+	assert(paxos_is_leader(s));
+	if (s->slots.last >= PAXOS_SLOT_MAX)
+		return PAXOS_LOG_FULL;
+	paxos_accept_config(s, &s->ballot, config);
+	paxos_own_acceptances_written(s);
+	paxos_replicate_all(s);
+	return PAXOS_TAKEN;
+}
+
+/* --- Replies --- */
+
+/* A quorum must accept the same proposal, so acceptances of different ballots are never added up. */
+bool paxos_is_reply_to_leader(const struct paxos_server *s, const struct paxos_message *m)
+{
+	bool was_proposed = m->count == 0 || (m->slot > 0 && m->slot + m->count - 1 <= s->slots.last);
+
+	return paxos_is_leader(s) && paxos_ballot_is(&m->ballot, &s->ballot) && was_proposed;
+}
+
+void paxos_record_reply(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
+{
+	paxos_take_word(s, p, m);
 	p->answered = true;
-	p->silent = false;
-	p->synced_epoch = m->epoch;
-	p->passive = m->passive;
-	p->requested = m->quorums;
-	paxos_note_role(c, p, m->abstains || (m->learner && !m->incarnation));
-	if (m->upto > p->chosen)
-		p->chosen = m->upto;
-	/* It needs not accept what it knows as chosen. */
-	if (p->chosen > p->match && p->chosen <= c->slots.last) {
-		p->match = p->chosen;
-		paxos_landed(c, p);
-	}
-	paxos_read_acked(c, p, m->round);
-	if (m->count) {
-		landed(c, p, m->slot, last);
-	} else if (m->slot > p->match && m->slot < p->next && m->slot != p->rewound && m->slot >= c->slots.first) {
-		/* Several probes may report the same slot.  The peer fetches a compacted slot as part of a snapshot. */
-		p->rewound = m->slot;
-		p->lacks = p->lacks && p->lacks < m->slot ? p->lacks : m->slot;
-		paxos_repair(c, p, m->slot);
-	}
-	paxos_catch_up(c, p);
-	if (knew) {
-		paxos_peer_drop(c, p);
-		return;
-	}
-	paxos_advance(c, m->upto);
-	p = c->state == PAXOS_LEADS ? paxos_peer_find(c, m->peer) : NULL;
-	if (!p)
-		return;
-	paxos_tend(c);
-	paxos_transfer_advance(c);
-	paxos_replicate(c, p);
+	p->replied_ns = s->now_ns;
+	p->replication.silent = false;
+	p->chosen_upto = paxos_max(p->chosen_upto, m->upto);
+	/* A slot that is already chosen needs no further acceptance. */
+	if (p->chosen_upto > p->accepted_upto && p->chosen_upto <= s->slots.last)
+		paxos_progress_acknowledge(p, 1, p->chosen_upto);
+}
+
+void paxos_recv_accepted(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
+{
+	if (m->count > 0)
+		paxos_progress_acknowledge(p, m->slot, m->slot + m->count - 1);
+	else
+		paxos_resend_missing(s, p, m->slot);
 }

@@ -1,141 +1,149 @@
-/*
- * snapshot: what the log has no more, in chunks; and compaction.
- *
- * The receiver pulls: it asks for what it lacks (catchup), and each chunk that it has for the next (install_snapshot_ok
- * says what it has).  So a sender keeps nothing, any node can be one, and a transfer goes on after a loss or a restart
- * of it.  Offered is the current snapshot; one that has begun is gone on with as long as the log reaches back to it:
- * else a node that is slower than snapshots are made would begin for ever (hashicorp/raft#212).
- *
- * Slots behind a snapshot's are kept as they are: an acceptance does not depend on what is before it.
- */
-#include "lib/core/paxos/core.h"
+/* snapshot: see snapshot.h. */
+#include "lib/core/paxos/rules/snapshot.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/learner.h"
+#include "lib/core/paxos/state/config.h"
+#include "lib/core/paxos/state/missing.h"
+#include "lib/core/paxos/state/output.h"
 
-#include <assert.h>
-#include <string.h>
-
-/* --- Sender --- */
-
-static void send_chunk(struct paxos *c, const char *peer, paxos_slot index, uint64_t offset)
+static void replace_snapshot(struct paxos_server *s, const struct paxos_snapshot *snapshot)
 {
-	struct paxos_message *m = paxos_send(c, peer, PAXOS_INSTALL_SNAPSHOT);
+	assert(snapshot->index > s->snapshot.index);
+	s->previous_snapshot = s->snapshot;
+	s->snapshot = *snapshot;
+}
 
-	m->ballot = c->promised;
+/* --- The sender --- */
+
+void paxos_compact(struct paxos_server *s, const struct paxos_snapshot *snapshot, paxos_slot first)
+{
+	assert(snapshot->index <= s->chosen_upto);
+	if (snapshot->index > s->snapshot.index) {
+		replace_snapshot(s, snapshot);
+		paxos_configs_compact(s, snapshot->index);
+	}
+	assert(first <= s->snapshot.index + 1);
+	if (first > s->slots.first)
+		paxos_slots_drop(&s->slots, first);
+}
+
+static void send_chunk(struct paxos_server *s, const char *peer, paxos_slot index, uint64_t offset)
+{
+	struct paxos_message *m = paxos_send(s, peer, PAXOS_INSTALL_SNAPSHOT);
+
+	m->ballot = s->promised;
 	m->last_included_index = index;
 	m->offset = offset;
 }
 
-void paxos_send_snapshot(struct paxos *c, const char *peer)
+void paxos_send_snapshot(struct paxos_server *s, const char *peer)
 {
-	assert(c->snapshot.index + 1 >= c->slots.first);
-	if (c->snapshot.index > 0)
-		send_chunk(c, peer, c->snapshot.index, 0);
+	if (s->snapshot.index > 0)
+		send_chunk(s, peer, s->snapshot.index, 0);
 }
 
-void paxos_recv_snapshot_ok(struct paxos *c, const struct paxos_message *m)
+/* NULL if this server lacks that snapshot, or the slots after it. */
+static const struct paxos_snapshot *find_snapshot(const struct paxos_server *s, paxos_slot index)
 {
-	const struct paxos_snapshot *before = &c->snapshot_before;
+	if (index == s->snapshot.index)
+		return &s->snapshot;
+	if (index == s->previous_snapshot.index && index + 1 >= s->slots.first)
+		return &s->previous_snapshot;
+	return NULL;
+}
+
+void paxos_recv_chunk_request(struct paxos_server *s, const struct paxos_message *m)
+{
+	const struct paxos_snapshot *snapshot = find_snapshot(s, m->last_included_index);
 
 	if (m->last_included_index == 0)
 		return;
-	if (m->last_included_index == c->snapshot.index) {
-		if (m->offset < c->snapshot.bytes)
-			send_chunk(c, m->peer, c->snapshot.index, m->offset);
-	} else if (m->last_included_index == before->index && before->index + 1 >= c->slots.first) {
-		if (m->offset < before->bytes)
-			send_chunk(c, m->peer, before->index, m->offset);
-	} else {
-		paxos_send_snapshot(c, m->peer);
+	if (!snapshot)
+		paxos_send_snapshot(s, m->peer);
+	else if (m->offset < snapshot->bytes)
+		send_chunk(s, m->peer, snapshot->index, m->offset);
+}
+
+/* --- The receiver --- */
+
+struct paxos_message *paxos_ask_chunk(struct paxos_server *s)
+{
+	struct paxos_message *m = paxos_send(s, s->incoming.sender, PAXOS_INSTALL_SNAPSHOT_OK);
+
+	m->last_included_index = s->incoming.index;
+	m->offset = s->incoming.offset;
+	return m;
+}
+
+/* Two servers' snapshots of the same slots may differ in their bytes, so the sender is part of a transfer's identity. */
+static bool belongs_to_transfer(const struct paxos_server *s, const struct paxos_message *m)
+{
+	return paxos_name_is(s->incoming.sender, m->peer) && m->last_included_index == s->incoming.index;
+}
+
+static bool starts_transfer(const struct paxos_server *s, const struct paxos_message *m)
+{
+	/* A server's snapshots only get newer, unless it loses its disk. */
+	bool seems_late = paxos_name_is(s->incoming.sender, m->peer) && m->last_included_index < s->incoming.index;
+
+	return m->offset == 0 && !belongs_to_transfer(s, m) && (!seems_late || paxos_asks_in_vain(s));
+}
+
+static void store_chunk(struct paxos_server *s, const struct paxos_message *m)
+{
+	s->out->chunk = true;
+	s->incoming.offset += m->data_bytes;
+	paxos_fetch_advanced(s, m->last_included_index);
+	if (!m->done) {
+		paxos_ask_chunk(s);
+		return;
 	}
+	s->incoming.is_loading = true;
+	/* The snapshot replaces slots and configurations on which a campaign rests. */
+	if (s->state != PAXOS_FOLLOWS)
+		paxos_become_follower(s);
 }
 
-void paxos_compacted(struct paxos *c, const struct paxos_snapshot *snapshot, paxos_slot first)
+void paxos_recv_chunk(struct paxos_server *s, const struct paxos_message *m)
 {
-	assert(snapshot->index <= c->chosen);
-	if (snapshot->index > c->snapshot.index) {
-		c->snapshot_before = c->snapshot;
-		c->snapshot = *snapshot;
-		paxos_config_compact(c, snapshot->index);
-	}
-	assert(first <= c->snapshot.index + 1);
-	if (first > c->slots.first)
-		paxos_slots_drop(&c->slots, first);
-}
-
-/* --- Receiver --- */
-
-/* The same snapshot at another node need not be the same bytes, so it is known by its sender too. */
-static bool is_incoming(const struct paxos *c, const struct paxos_message *m)
-{
-	return paxos_name_is(c->incoming.peer, m->peer) && m->last_included_index == c->incoming.index;
-}
-
-void paxos_ask_chunk(struct paxos *c)
-{
-	struct paxos_message *m = paxos_send(c, c->incoming.peer, PAXOS_INSTALL_SNAPSHOT_OK);
-
-	m->last_included_index = c->incoming.index;
-	m->offset = c->incoming.offset;
-}
-
-void paxos_recv_snapshot(struct paxos *c, const struct paxos_message *m)
-{
+	if (m->last_included_index <= s->chosen_upto || s->incoming.is_loading || paxos_is_leader(s))
+		return;
 	/* A sender whose file is damaged sends no bytes.  The timer requests the chunk again. */
-	if (m->last_included_index <= c->chosen || c->incoming.loading || c->state == PAXOS_LEADS ||
-	    (m->data_bytes == 0 && !m->done))
+	if (m->data_bytes == 0 && !m->done)
 		return;
-	if (!is_incoming(c, m) && m->offset == 0) {
-		/* From one node they only get newer, if it keeps its disk: this is late. */
-		if (paxos_name_is(c->incoming.peer, m->peer) && m->last_included_index < c->incoming.index &&
-		    !paxos_asks_in_vain(c))
-			return;
-		paxos_name_set(c->incoming.peer, m->peer);
-		c->incoming.index = m->last_included_index;
-		c->incoming.offset = 0;
+	if (starts_transfer(s, m)) {
+		paxos_name_set(s->incoming.sender, m->peer);
+		s->incoming.index = m->last_included_index;
+		s->incoming.offset = 0;
 	}
-	/* A repeated chunk makes no second stream of them. */
-	if (!is_incoming(c, m) || m->offset != c->incoming.offset)
+	/* A reply to a duplicate would start a second stream of chunks. */
+	if (!belongs_to_transfer(s, m) || m->offset != s->incoming.offset)
 		return;
-	paxos_promise_as(c, &m->ballot);
-	/* The snapshot is on the disk before the log is: the promise must be there before anything is taken. */
-	if (c->promise_record > c->durable) {
-		paxos_ask_chunk(c);
-		c->message[c->messages - 1].after_persist = true;
-		return;
-	}
-	c->out->chunk = true;
-	c->incoming.offset += m->data_bytes;
-	c->incoming.loading = m->done;
-	c->behind.wait_ns = c->options.heartbeat_ns;
-	c->behind.at_ns = c->now_ns + c->behind.wait_ns;
-	if (c->behind.upto < m->last_included_index)
-		c->behind.upto = m->last_included_index;
-	if (!m->done)
-		paxos_ask_chunk(c);
-	/* What is loaded changes what we would lead with. */
-	else if (c->state != PAXOS_FOLLOWS)
-		paxos_become_follower(c, "");
+	paxos_promise_as(s, &m->ballot);
+	/* The snapshot has its own file, which must not reach the disk before the promise. */
+	if (paxos_is_durable(s, s->promise_record))
+		store_chunk(s, m);
+	else
+		paxos_ask_chunk(s)->after_persist = true;
 }
 
-void paxos_installed(struct paxos *c, const struct paxos_snapshot *snapshot, const struct paxos_config *config)
+void paxos_snapshot_installed(struct paxos_server *s, const struct paxos_snapshot *snapshot, const struct paxos_config *config)
 {
-	memset(&c->incoming, 0, sizeof(c->incoming));
-	if (snapshot->index <= c->chosen)
+	memset(&s->incoming, 0, sizeof(s->incoming));
+	if (snapshot->index <= s->chosen_upto)
 		return;
-	assert(c->state != PAXOS_LEADS);
-	c->snapshot_before = c->snapshot;
-	c->snapshot = *snapshot;
-	paxos_slots_drop(&c->slots, snapshot->index + 1);
-	c->chosen = snapshot->index;
-	paxos_config_install(c, snapshot->index, config);
-	c->out->config_changed = true;
-	/* What is chosen behind it, soon. */
-	if (c->behind.upto > c->chosen)
-		c->behind.at_ns = c->now_ns;
+	assert(!paxos_is_leader(s));
+	replace_snapshot(s, snapshot);
+	paxos_slots_drop(&s->slots, snapshot->index + 1);
+	s->chosen_upto = snapshot->index;
+	paxos_configs_install(s, snapshot->index, config);
+	if (s->missing.upto > s->chosen_upto)
+		s->missing.request_ns = s->now_ns;
 }
 
-/* The timer starts again: the next chunk may be requested already, and two requests per chunk would multiply. */
-void paxos_install_failed(struct paxos *c)
+/* The timer restarts the transfer.  The next chunk may be requested already, and two requests per chunk would multiply. */
+void paxos_snapshot_failed(struct paxos_server *s)
 {
-	c->incoming.loading = false;
-	c->incoming.offset = 0;
+	s->incoming.is_loading = false;
+	s->incoming.offset = 0;
 }

@@ -1,109 +1,97 @@
-/*
- * rounds: chooses a node's ballots so that none is used twice ("Paxos made simple" 3: "Each proposer remembers (in
- * stable storage) the highest-numbered proposal it has tried to issue").
- *
- * Rounds are reserved on disk in batches before any of them is sent, and a restart continues above the reservation.  A
- * node that loses its disk loses the reservation too.  So a node that is not born (fresh.c) gets no round until a
- * chosen configuration names its incarnation.  Then two incarnations never propose values in the same ballot:
- *
- * - The log.  Suppose the old incarnation proposed in ballot a.  A quorum had promised a before the disk was lost.  The
- *   configuration that names the new incarnation was chosen later, so in a higher ballot b.  A node that knows it is
- *   chosen has promised b (learn.c), and continues above b.  A ballot that less than a quorum promised has no values,
- *   and those promises are just as valid for the new incarnation.
- * - Registers have their own ballots, which no configuration reflects.  A re-admitted incarnation starts at
- *   PAXOS_VERSION_ROUNDS times the configuration's version; fewer rounds than that are used between two changes.
- *   Rounds from PAXOS_VERSION_ROUNDS on are tracked separately, so that the log's rounds stay small.
- */
+/* ballots: see ballots.h. */
+#include "lib/core/paxos/state/ballots.h"
 #include "lib/core/kit/knob.h"
-#include "lib/core/paxos/core.h"
+#include "lib/core/paxos/state/identity.h"
 
-#define RESERVED_AT_ONCE KNOB(RESERVED_AT_ONCE, 1000)  /* so that most prepares need not wait for the disk */
+#define RESERVED_AT_ONCE KNOB(RESERVED_AT_ONCE, 1000)  /* so that most prepare requests need not wait for the disk */
 
-static uint64_t greater(uint64_t a, uint64_t b)
+int paxos_ballot_cmp(const struct paxos_ballot *a, const struct paxos_ballot *b)
 {
-	return a > b ? a : b;
+	if (a->round != b->round)
+		return a->round < b->round ? -1 : 1;
+	return strcmp(a->node, b->node);
 }
 
-static struct paxos_rounds *rounds_of(struct paxos *c, uint64_t round)
+static struct paxos_round_range *range_of(struct paxos_server *s, uint64_t round)
 {
-	return round < PAXOS_VERSION_ROUNDS ? &c->rounds : &c->register_rounds;
+	return round < PAXOS_VERSION_ROUNDS ? &s->rounds.low : &s->rounds.high;
 }
 
-/* Reserves a batch of rounds that starts at `round`. */
-static void reserve(struct paxos *c, uint64_t round)
+/* Reserves a batch that starts with this round, unless the round is already reserved. */
+static void reserve(struct paxos_server *s, uint64_t round)
 {
-	struct paxos_rounds *r = rounds_of(c, round);
+	struct paxos_round_range *range = range_of(s, round);
 
-	r->reserved = round + RESERVED_AT_ONCE - 1;
-	if (r->reserved > PAXOS_SLOT_MAX)
-		r->reserved = PAXOS_SLOT_MAX;
-	*(r == &c->rounds ? &c->out->reserve_round : &c->out->reserve_register_round) = r->reserved;
-	c->reserved_record = paxos_ask(c);
+	if (round <= range->reserved)
+		return;
+	range->reserved = paxos_min(round + RESERVED_AT_ONCE - 1, PAXOS_SLOT_MAX);
+	if (range == &s->rounds.low)
+		s->out->reserve_round = range->reserved;
+	else
+		s->out->reserve_register_round = range->reserved;
+	s->rounds.reserved_record = paxos_ask(s);
 }
 
-bool paxos_is_named(const struct paxos *c)
+/* Returns a round above this one and above all known ones, or 0 if the rounds are exhausted. */
+static uint64_t round_above(const struct paxos_server *s, uint64_t above)
 {
-	const struct paxos_member *self = paxos_config_find(paxos_in_force(c)->config, c->id);
+	uint64_t known = paxos_max(s->rounds.low.used, paxos_max(s->rounds.highest_seen, s->promised.round));
+	uint64_t round = paxos_max(above, known) + 1;
 
-	return self && self->incarnation == c->options.incarnation;
-}
-
-/* Returns a round above `above` and all known rounds, or 0.  Reserved log rounds prove that the node was once named. */
-static uint64_t next_round(const struct paxos *c, bool of_register, uint64_t above)
-{
-	uint64_t round = greater(greater(above, c->rounds.used), greater(c->seen_round, c->promised.round));
-
-	if (!c->born && !paxos_is_named(c) && (of_register || !c->rounds.reserved))
-		return 0;
-	if (!c->born && of_register)
-		round = greater(round, paxos_in_force(c)->config->version * PAXOS_VERSION_ROUNDS);
-	if (++round >= PAXOS_VERSION_ROUNDS)
-		round = greater(round, c->register_rounds.used + 1);
+	if (round >= PAXOS_VERSION_ROUNDS)
+		round = paxos_max(round, s->rounds.high.used + 1);
 	return round <= PAXOS_SLOT_MAX ? round : 0;
 }
 
-uint64_t paxos_next_round(const struct paxos *c)
+static bool is_admitted(const struct paxos_server *s)
 {
-	return next_round(c, false, 0);
+	return s->self.born || paxos_self_is_named(s);
 }
 
-static bool use(struct paxos *c, uint64_t round, struct paxos_ballot *ballot)
+uint64_t paxos_next_round(const struct paxos_server *s)
 {
-	struct paxos_rounds *r = rounds_of(c, round);
+	/* A reservation proves that this incarnation was admitted earlier. */
+	if (!is_admitted(s) && s->rounds.low.reserved == 0)
+		return 0;
+	return round_above(s, 0);
+}
 
-	if (!round)
+static bool use_round(struct paxos_server *s, uint64_t round, struct paxos_ballot *ballot)
+{
+	if (round == 0)
 		return false;
-	r->used = round;
-	if (round > r->reserved)
-		reserve(c, round);
+	assert(round > range_of(s, round)->used);
+	range_of(s, round)->used = round;
+	reserve(s, round);
 	ballot->round = round;
-	paxos_name_set(ballot->node, c->id);
+	paxos_name_set(ballot->node, s->self.name);
 	return true;
 }
 
-bool paxos_next_ballot(struct paxos *c, struct paxos_ballot *ballot)
+bool paxos_next_ballot(struct paxos_server *s, struct paxos_ballot *ballot)
 {
-	return use(c, paxos_next_round(c), ballot);
+	return use_round(s, paxos_next_round(s), ballot);
 }
 
-bool paxos_next_register_ballot(struct paxos *c, uint64_t above, struct paxos_ballot *ballot)
+bool paxos_next_register_ballot(struct paxos_server *s, uint64_t above, struct paxos_ballot *ballot)
 {
-	return use(c, next_round(c, true, above), ballot);
+	if (!is_admitted(s))
+		return false;
+	if (!s->self.born)
+		above = paxos_max(above, paxos_config_in_force(s)->version * PAXOS_VERSION_ROUNDS);
+	return use_round(s, round_above(s, above), ballot);
 }
 
-/* Reserves the next round early, in a flush that happens anyway, so that a takeover need not wait for the disk. */
-void paxos_reserve_ahead(struct paxos *c)
+void paxos_reserve_ahead(struct paxos_server *s)
 {
-	uint64_t next = paxos_next_round(c);
-
-	if (c->options.roles & PAXOS_PROPOSER && next > rounds_of(c, next)->reserved)
-		reserve(c, next);
+	if (paxos_has_role(s, PAXOS_PROPOSER))
+		reserve(s, paxos_next_round(s));
 }
 
-void paxos_load_reserved(struct paxos *c, uint64_t round)
+void paxos_restore_reservation(struct paxos_server *s, uint64_t round)
 {
-	struct paxos_rounds *r = rounds_of(c, round);
+	struct paxos_round_range *range = range_of(s, round);
 
-	if (round > r->reserved)
-		r->used = r->reserved = round;
+	if (round > range->reserved)
+		range->used = range->reserved = round;
 }

@@ -1,13 +1,15 @@
-/* slots: see slots.h.  What is asked for most lies at the end, so look-ups try the last run and mark first. */
-#include "lib/core/paxos/core.h"
+/* slots: see slots.h.  Most look-ups are near the end, so they try the last run and mark first. */
+#include "lib/core/paxos/state/slots.h"
 #include "lib/core/kit/knob.h"
+#include "lib/core/paxos/state/name.h"
+#include "lib/core/paxos/state/numbers.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-	SLOT_BYTES = 8,                 /* what a value takes on the wire besides its text */
+	SLOT_BYTES = 8,                 /* the overhead of a value in a message */
 };
 #define MARK_SLOTS KNOB(MARK_SLOTS, 64)
 #define MARK_BYTES KNOB(MARK_BYTES, 64 << 10)
@@ -29,7 +31,7 @@ void paxos_slots_release(struct paxos_slots *s)
 
 /* --- Bytes --- */
 
-/* What compaction freed at the front is used again before more is asked for. */
+/* The space that compaction has freed at the front is reused before the array grows. */
 static void push_mark(struct paxos_slots *s, paxos_slot slot)
 {
 	if (s->mark_end == s->mark_room) {
@@ -44,7 +46,7 @@ static void push_mark(struct paxos_slots *s, paxos_slot slot)
 	s->mark[s->mark_end++] = (struct paxos_mark){ slot, s->bytes };
 }
 
-/* That many bytes more, up to before `next`. */
+/* Adds the bytes of the slots that end before `next`. */
 static void add_bytes(struct paxos_slots *s, paxos_slot next, uint64_t bytes)
 {
 	const struct paxos_mark *mark = &s->mark[s->mark_end - 1];
@@ -85,11 +87,9 @@ static uint64_t bytes_before(const struct paxos_slots *s, paxos_slot slot)
 	return mark.bytes + (next.bytes - mark.bytes) * (slot - mark.slot) / (next.slot - mark.slot);
 }
 
-/*
- * Mostly what is accepted anew is what was there, and then a rough sum stays as it is: all marks behind it would have to move.
- */
-static bool takes_alike(const struct paxos_slots *s, paxos_slot slot, uint32_t count, const struct paxos_value *values,
-			uint32_t bytes)
+/* A slot is usually accepted again with the same value.  Its estimate then stays, because a change moves all later marks. */
+static bool has_similar_size(const struct paxos_slots *s, paxos_slot slot, uint32_t count, const struct paxos_value *values,
+			     uint32_t bytes)
 {
 	uint64_t was, now = 0;
 
@@ -101,7 +101,7 @@ static bool takes_alike(const struct paxos_slots *s, paxos_slot slot, uint32_t c
 	return now <= 2 * was && was <= 2 * now;
 }
 
-/* The bytes of the slots from there on, anew; what is behind them keeps its sum. */
+/* Replaces the bytes of these slots.  The later slots keep their sum, which is spread evenly over them. */
 static void set_bytes(struct paxos_slots *s, paxos_slot slot, uint32_t count, const struct paxos_value *values,
 		      uint32_t bytes)
 {
@@ -116,16 +116,16 @@ static void set_bytes(struct paxos_slots *s, paxos_slot slot, uint32_t count, co
 	for (uint32_t i = 0; i < count; i++) {
 		uint64_t more = (uint64_t)(values ? values[i].bytes : bytes) + SLOT_BYTES;
 
-		/* One that is long counts by itself, and not as the mean of those around it. */
+		/* A long value gets its own mark, so that it is not averaged with its neighbours. */
 		if (more >= MARK_BYTES && s->mark[s->mark_end - 1].slot < slot + i)
 			push_mark(s, slot + i);
 		add_bytes(s, slot + i + 1, more);
 	}
-	for (paxos_slot left = end; next < end;) {
-		paxos_slot step = left - next < MARK_SLOTS ? left - next : MARK_SLOTS;
-		uint64_t share = tail / (left - next) * step;
+	while (next < end) {
+		paxos_slot step = paxos_min(end - next, MARK_SLOTS);
+		uint64_t share = tail / (end - next) * step;
 
-		if (step == left - next)
+		if (step == end - next)
 			share = tail;
 		next += step;
 		tail -= share;
@@ -166,10 +166,10 @@ static paxos_slot run_end(const struct paxos_slots *s, size_t at)
 	return at + 1 < s->runs ? s->run[at + 1].first - 1 : s->last;
 }
 
-/* Within first .. last: the runs i .. j give way to what is left of them, and the new one between. */
+/* Replaces the runs i .. j, which cover these slots, by the new run and by their remainders on either side. */
 static void splice(struct paxos_slots *s, paxos_slot slot, paxos_slot last, const struct paxos_ballot *ballot)
 {
-	size_t i = run_at(s, slot), j = run_at(s, last), pieces = 0, gone;
+	size_t i = run_at(s, slot), j = run_at(s, last), pieces = 0, replaced;
 	struct paxos_run piece[3];
 
 	if (i > 0 && s->run[i].first == slot && paxos_ballot_is(&s->run[i - 1].ballot, ballot))
@@ -182,15 +182,15 @@ static void splice(struct paxos_slots *s, paxos_slot slot, paxos_slot last, cons
 		piece[pieces++] = (struct paxos_run){ s->run[i].first < slot ? slot : s->run[i].first, *ballot };
 	if (run_end(s, j) > last && !paxos_ballot_is(&s->run[j].ballot, ballot))
 		piece[pieces++] = (struct paxos_run){ last + 1, s->run[j].ballot };
-	gone = j - i + 1;
-	PAXOS_RESERVE(NULL, s->run, s->run_room, s->runs + pieces - gone);
+	replaced = j - i + 1;
+	PAXOS_RESERVE(NULL, s->run, s->run_room, s->runs + pieces - replaced);
 	memmove(s->run + i + pieces, s->run + j + 1, (s->runs - j - 1) * sizeof(*s->run));
 	memcpy(s->run + i, piece, pieces * sizeof(*piece));
 	s->runs += pieces;
-	s->runs -= gone;
+	s->runs -= replaced;
 }
 
-static void put_in_order(struct paxos_slots *s)
+static void advance_contiguous(struct paxos_slots *s)
 {
 	while (s->in_order < s->last) {
 		size_t at = run_at(s, s->in_order + 1);
@@ -213,15 +213,15 @@ void paxos_slots_set(struct paxos_slots *s, paxos_slot slot, uint32_t count, con
 		s->last = slot - 1;
 		add_bytes(s, slot, 0);
 	}
-	if (!takes_alike(s, slot, count, values, bytes))
+	if (!has_similar_size(s, slot, count, values, bytes))
 		set_bytes(s, slot, count, values, bytes);
 	if (slot <= s->last)
-		splice(s, slot, last < s->last ? last : s->last, ballot);
+		splice(s, slot, paxos_min(last, s->last), ballot);
 	if (last > s->last) {
 		push_run(s, s->last + 1, ballot);
 		s->last = last;
 	}
-	put_in_order(s);
+	advance_contiguous(s);
 }
 
 void paxos_slots_move(struct paxos_slots *s, paxos_slot slot, paxos_slot last, const struct paxos_ballot *ballot)
@@ -263,10 +263,17 @@ void paxos_slots_drop(struct paxos_slots *s, paxos_slot first)
 	s->first = first;
 	if (s->in_order < first - 1)
 		s->in_order = first - 1;
-	put_in_order(s);
+	advance_contiguous(s);
 }
 
 /* --- Look-ups --- */
+
+const struct paxos_ballot *paxos_slots_ballot(const struct paxos_slots *s, paxos_slot slot)
+{
+	if (slot < s->first || slot > s->last)
+		return &none;
+	return &s->run[run_at(s, slot)].ballot;
+}
 
 const struct paxos_ballot *paxos_slots_run(const struct paxos_slots *s, paxos_slot slot, paxos_slot *end)
 {
@@ -275,8 +282,7 @@ const struct paxos_ballot *paxos_slots_run(const struct paxos_slots *s, paxos_sl
 	assert(slot >= s->first);
 	assert(slot <= s->last);
 	at = run_at(s, slot);
-	if (end)
-		*end = run_end(s, at);
+	*end = run_end(s, at);
 	return &s->run[at].ballot;
 }
 
@@ -288,6 +294,15 @@ paxos_slot paxos_slots_upto(const struct paxos_slots *s, paxos_slot slot, const 
 		return slot - 1;
 	at = run_at(s, slot);
 	return paxos_ballot_is(&s->run[at].ballot, ballot) ? run_end(s, at) : slot - 1;
+}
+
+paxos_slot paxos_slots_next_accepted(const struct paxos_slots *s, paxos_slot slot)
+{
+	paxos_slot end;
+
+	while (slot <= s->last && paxos_slots_run(s, slot, &end)->round == 0)
+		slot = end + 1;
+	return slot;
 }
 
 uint64_t paxos_slots_bytes(const struct paxos_slots *s, paxos_slot from, paxos_slot to)
@@ -302,7 +317,7 @@ paxos_slot paxos_slots_cut(const struct paxos_slots *s, paxos_slot from, uint64_
 
 	if (s->bytes <= limit)
 		return s->last;
-	/* The last mark within the limit; or the first one behind `from`, for a message has to have something. */
+	/* Finds the last mark within the limit, or else the first one after `from`, so that the message is not empty. */
 	low = mark_at(s, from) + 1;
 	if (low == high)
 		return s->last;

@@ -1,0 +1,72 @@
+/* peer_hints: see peer_hints.h. */
+#include "lib/core/paxos/extensions/peer_hints.h"
+#include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/state/cluster.h"
+#include "lib/core/paxos/state/progress.h"
+
+static bool follows(const struct paxos_server *s, const char *name)
+{
+	return s->state == PAXOS_FOLLOWS && paxos_knows_leader(s) && paxos_name_is(s->leader, name);
+}
+
+static void abandon_leader(struct paxos_peer_hints *hints)
+{
+	struct paxos_server *s = hints->server;
+
+	paxos_name_clear(s->leader);
+	/* The hint may be false, and the leader's lease rests on the quiet period. */
+	if (s->options.lease_reads)
+		return;
+	election_timer_end_quiet(&s->timer);
+	hints->down_ballot = s->ballot;
+	hints->down_until_ns = s->now_ns + s->options.election_min_ns / 4;
+	paxos_hurry(s);
+}
+
+void paxos_hints_peer_down(struct paxos_peer_hints *hints, const char *name)
+{
+	struct paxos_server *s = hints->server;
+	struct paxos_peer *p = paxos_peer_find(s, name);
+
+	if (follows(s, name))
+		abandon_leader(hints);
+	else if (paxos_is_leader(s) && p)
+		paxos_progress_pause(p);
+}
+
+bool paxos_hints_leader_is_down(const struct paxos_peer_hints *hints, const struct paxos_message *m)
+{
+	return hints->server->now_ns < hints->down_until_ns && paxos_ballot_is(&m->ballot, &hints->down_ballot);
+}
+
+/* A deposed leader acknowledges data too, so this hint means nothing to a follower. */
+void paxos_hints_peer_receiving(struct paxos_peer_hints *hints, const char *name)
+{
+	struct paxos_server *s = hints->server;
+	struct paxos_peer *p = paxos_peer_find(s, name);
+
+	if (paxos_is_leader(s) && p)
+		p->active_ns = s->now_ns;
+}
+
+void paxos_hints_peer_sending(struct paxos_peer_hints *hints, const char *name)
+{
+	if (follows(hints->server, name))
+		paxos_postpone_election(hints->server);
+	else
+		paxos_hints_peer_receiving(hints, name);
+}
+
+/* Neither end of a long promise starts another election, or helps a third server to do so. */
+void paxos_hints_promise_in_transit(struct paxos_peer_hints *hints, const char *name)
+{
+	struct paxos_server *s = hints->server;
+	const struct paxos_peer *p = paxos_peer_find(s, name);
+	bool is_receiver = p && paxos_awaits_promise(s, p);
+	bool is_sender = s->state == PAXOS_FOLLOWS && !paxos_knows_leader(s) && paxos_name_is(s->promised.node, name);
+
+	if (!is_receiver && !is_sender)
+		return;
+	election_timer_reset(&s->timer, s->now_ns);
+	paxos_protect_long_promise(s);
+}

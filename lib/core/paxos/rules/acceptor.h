@@ -1,0 +1,38 @@
+/*
+ * acceptor: phases 1b and 2b ("Paxos Made Simple", section 2.2).
+ *
+ * The paper decides one value.  The log runs one instance of that algorithm per slot (section 3).  A proposal is a ballot (the
+ * paper's proposal number) and a value.  It is chosen once a quorum has accepted it.  A quorum is a majority by default, and
+ * each quorum of phase 1 intersects each quorum of phase 2.
+ *
+ * Why a chosen value never changes.  Suppose that a quorum accepts the value v in ballot m.  Let n be a higher ballot that
+ * proposes in the same slot, and assume that all ballots from m to below n have proposed v, if anything.
+ *
+ * 1. The proposer of n has promises from a quorum (paxos_count_promises in phase2.c).  One acceptor is in both quorums.
+ * 2. That acceptor accepted m before it promised n, because afterwards it would have refused (P1a, paxos_recv_accept).
+ * 3. So its promise reports a ballot of at least m (send_promise), even if it has restarted since.
+ * 4. The proposer adopts the value of the highest reported ballot (P2c, paxos_adopt in phase1.c).  That ballot is at
+ *    least m and below n, so its value is v.
+ * 5. The proposer proposes only that value in the slot (propose_recovered_slots in phase2.c).
+ *
+ * By induction, every ballot above m proposes v (P2b), so no other value can be chosen (P2).
+ *
+ * Invariants:
+ * - A promise or an acceptance is on stable storage before its reply leaves (section 2.5).
+ * - Only a higher ballot in the same slot replaces an acceptance.  Unlike Raft's, the log is never truncated, because any
+ *   acceptance may belong to the quorum that chose its value.
+ */
+#ifndef PAXOS_RULES_ACCEPTOR_H
+#define PAXOS_RULES_ACCEPTOR_H
+
+#include "lib/core/paxos/state/server.h"
+
+void paxos_recv_prepare(struct paxos_server *, const struct paxos_message *);
+void paxos_recv_accept(struct paxos_server *, const struct paxos_message *);
+/* A `chosen` message.  Returns the reply, or NULL after a nack. */
+struct paxos_message *paxos_recv_heartbeat(struct paxos_server *, const struct paxos_message *);
+
+/* Refuses a request, and changes nothing. */
+struct paxos_message *paxos_send_nack(struct paxos_server *, const struct paxos_message *request);
+
+#endif
