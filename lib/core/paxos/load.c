@@ -55,7 +55,7 @@ static void init_server(struct paxos_server *s, const struct paxos_options *opti
 	assert(options->heartbeat_ns > 0);
 	assert(options->window_messages > 0);
 	paxos_name_set(s->self.name, options->id);
-	s->self.born = !options->fresh;
+	s->self.is_original = !options->fresh;
 	s->options = *options;
 	s->options.id = s->self.name;
 	s->now_ns = now_ns;
@@ -77,7 +77,7 @@ static void connect_parts(struct paxos *px)
 	px->fencing.server = s;
 	px->readmission = (struct paxos_readmission){ .server = s, .fencing = &px->fencing };
 	px->registers.server = s;
-	px->registers.trip_ns = paxos_moment_ns(s);
+	px->registers.phase_ns = paxos_round_trip_ns(s);
 }
 
 struct paxos *paxos_new(const struct paxos_options *options, uint64_t now_ns)
@@ -154,7 +154,7 @@ void paxos_load_again(struct paxos *px, paxos_slot from, paxos_slot upto, const 
 	paxos_load_promise(px, ballot);
 	from = paxos_max(from, s->slots.first);
 	if (from <= upto)
-		paxos_slots_move(&s->slots, from, upto, ballot);
+		paxos_slots_set_ballot(&s->slots, from, upto, ballot);
 }
 
 void paxos_load_chosen(struct paxos *px, paxos_slot upto)
@@ -170,7 +170,7 @@ void paxos_load_reserved(struct paxos *px, uint64_t round)
 
 void paxos_load_votes(struct paxos *px)
 {
-	px->server.self.born = true;
+	px->server.self.is_original = true;
 }
 
 void paxos_load_incarnation(struct paxos *px, uint64_t incarnation)
@@ -221,12 +221,12 @@ void paxos_start(struct paxos *px)
 
 	px->is_started = true;
 	/* Chosen slots that the disk lacks are learned again. */
-	paxos_choose(s, paxos_min(px->loaded_chosen_upto, s->slots.in_order));
+	paxos_mark_chosen(s, paxos_min(px->loaded_chosen_upto, s->slots.contiguous_upto));
 	paxos_start_first_timeout(s);
 	/* A leader's lease may rest on a quiet period from before the restart. */
 	if (s->options.lease_reads)
 		election_timer_start_quiet(&s->timer, s->now_ns);
 	paxos_readmission_start(&px->readmission);
-	if (paxos_is_alone(s) && !another_may_hold_lease(s))
+	if (paxos_is_sole_voter(s) && !another_may_hold_lease(s))
 		election_timer_expire(&s->timer, s->now_ns);
 }

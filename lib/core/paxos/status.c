@@ -13,7 +13,7 @@ enum paxos_role paxos_role(const struct paxos *px)
 
 	if (paxos_is_leader(s))
 		return PAXOS_IS_LEADER;
-	if (s->state != PAXOS_FOLLOWS)
+	if (s->state != PAXOS_FOLLOWER)
 		return PAXOS_IS_CANDIDATE;
 	return s->self.is_learner && !s->self.is_voter ? PAXOS_IS_LEARNER : PAXOS_IS_FOLLOWER;
 }
@@ -80,18 +80,18 @@ paxos_slot paxos_first_slot(const struct paxos *px)
 
 paxos_slot paxos_last_slot(const struct paxos *px)
 {
-	return px->server.slots.in_order;
+	return px->server.slots.contiguous_upto;
 }
 
 uint64_t paxos_bytes_after(const struct paxos *px, paxos_slot slot)
 {
 	const struct paxos_slots *slots = &px->server.slots;
 
-	if (slot >= slots->in_order)
+	if (slot >= slots->contiguous_upto)
 		return 0;
 	if (slot + 1 < slots->first)
 		return UINT64_MAX;
-	return paxos_slots_bytes(slots, slot + 1, slots->in_order);
+	return paxos_slots_bytes(slots, slot + 1, slots->contiguous_upto);
 }
 
 paxos_slot paxos_snapshot_index(const struct paxos *px)

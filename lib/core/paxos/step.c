@@ -29,12 +29,12 @@
 
 static void count_acceptances(struct paxos *px, paxos_slot reported_chosen)
 {
-	if (!paxos_advance(&px->server, reported_chosen))
+	if (!paxos_learn_from_acceptors(&px->server, reported_chosen))
 		return;
 	paxos_read_advance(&px->reads);
-	paxos_tend(&px->membership);
+	paxos_membership_adjust(&px->membership);
 	paxos_replicate_all(&px->server);
-	paxos_step_out(&px->membership);
+	paxos_membership_resign(&px->membership);
 }
 
 /* Reads and transfers end with the leadership.  The next one needs a flush, so it cannot start in the same step. */
@@ -56,7 +56,7 @@ static void receive_from_candidate(struct paxos *px, const struct paxos_message 
 		paxos_pre_prepare_receive_request(&px->pre_prepare, m);
 		return;
 	}
-	paxos_see_round(s, &m->ballot);
+	paxos_observe_ballot(s, &m->ballot);
 	if (paxos_check_quorum_protects_leader(s, m)) {
 		paxos_send_nack(s, m);
 		return;
@@ -66,12 +66,12 @@ static void receive_from_candidate(struct paxos *px, const struct paxos_message 
 			return;
 		paxos_yield_to_candidate(s, m);
 	}
-	paxos_recv_prepare(s, m);
+	paxos_receive_prepare(s, m);
 }
 
 static void receive_heartbeat(struct paxos *px, const struct paxos_message *m)
 {
-	struct paxos_message *reply = paxos_recv_heartbeat(&px->server, m);
+	struct paxos_message *reply = paxos_receive_heartbeat(&px->server, m);
 
 	if (reply)
 		paxos_read_confirm_leader(&px->reads, m, reply);
@@ -83,7 +83,7 @@ static void receive_from_leader(struct paxos *px, const struct paxos_message *m)
 
 	if (!paxos_leader_message_is_valid(m))
 		return;
-	paxos_see_round(s, &m->ballot);
+	paxos_observe_ballot(s, &m->ballot);
 	if (!paxos_has_promised_above(s, &m->ballot)) {
 		if (!paxos_sender_owns_ballot(m))
 			return;
@@ -91,7 +91,7 @@ static void receive_from_leader(struct paxos *px, const struct paxos_message *m)
 			paxos_follow_leader(s, m);
 	}
 	if (m->type == PAXOS_ACCEPT)
-		paxos_recv_accept(s, m);
+		paxos_receive_accept(s, m);
 	else if (m->type == PAXOS_CHOSEN)
 		receive_heartbeat(px, m);
 	else
@@ -108,10 +108,10 @@ static void receive_promise(struct paxos *px, const struct paxos_message *m)
 	if (!p || !p->is_voter)
 		return;
 	/* An implementation without pre-prepare replies to one with a real promise. */
-	if (m->pre || s->state == PAXOS_ASKS)
+	if (m->pre || s->state == PAXOS_PRE_CANDIDATE)
 		paxos_pre_prepare_receive_promise(&px->pre_prepare, p, m);
-	else if (paxos_promise_is_valid(m) && paxos_recv_promise(s, p, m))
-		paxos_count_promises(s);
+	else if (paxos_promise_is_valid(m) && paxos_receive_promise(s, p, m))
+		paxos_try_to_lead(s);
 }
 
 static void receive_accepted(struct paxos *px, const struct paxos_message *m)
@@ -127,7 +127,7 @@ static void receive_accepted(struct paxos *px, const struct paxos_message *m)
 	if (paxos_roles_receive(p, m))
 		paxos_update_roles(px);
 	paxos_read_receive_reply(&px->reads, p, m);
-	paxos_recv_accepted(s, p, m);
+	paxos_receive_accepted(s, p, m);
 	paxos_membership_receive_reply(&px->membership, p, m);
 	if (was_informed_of_removal) {
 		paxos_peer_drop(s, p);
@@ -138,7 +138,7 @@ static void receive_accepted(struct paxos *px, const struct paxos_message *m)
 	/* A chosen configuration may have removed this server or the peer. */
 	p = paxos_peer_find(s, m->peer);
 	if (p && paxos_is_leader(s)) {
-		paxos_tend(&px->membership);
+		paxos_membership_adjust(&px->membership);
 		paxos_transfer_advance(&px->transfer);
 		paxos_replicate(s, p);
 	}
@@ -151,11 +151,11 @@ static void receive_nack(struct paxos *px, const struct paxos_message *m)
 	/* The higher ballot of a removed server must not depose the leader. */
 	if (!p || !p->is_member)
 		return;
-	paxos_see_round(&px->server, &m->promised);
+	paxos_observe_ballot(&px->server, &m->promised);
 	if (m->pre)
 		paxos_pre_prepare_receive_nack(&px->pre_prepare, m);
 	else
-		paxos_recv_nack(&px->server, m);
+		paxos_receive_nack(&px->server, m);
 }
 
 static void receive_hello_reply(struct paxos *px, const struct paxos_message *m)
@@ -167,7 +167,7 @@ static void receive_hello_reply(struct paxos *px, const struct paxos_message *m)
 	if (paxos_roles_receive(p, m))
 		paxos_update_roles(px);
 	if (paxos_readmission_receive_hello_reply(&px->readmission, p, m))
-		paxos_synod_restart(&px->registers);
+		paxos_requests_restart(&px->registers);
 }
 
 /* --- Messages --- */
@@ -193,20 +193,20 @@ static void receive_for_server(struct paxos *px, const struct paxos_message *m)
 		receive_nack(px, m);
 		break;
 	case PAXOS_CATCHUP:
-		paxos_recv_catchup(&px->server, m);
+		paxos_receive_catchup(&px->server, m);
 		break;
 	case PAXOS_CHOSEN_VALUES:
-		paxos_recv_chosen_values(&px->server, m);
+		paxos_receive_chosen_values(&px->server, m);
 		break;
 	case PAXOS_INSTALL_SNAPSHOT:
-		paxos_recv_chunk(&px->server, m);
+		paxos_receive_chunk(&px->server, m);
 		break;
 	case PAXOS_INSTALL_SNAPSHOT_OK:
-		paxos_recv_chunk_request(&px->server, m);
+		paxos_receive_chunk_request(&px->server, m);
 		break;
 	case PAXOS_HELLO:
 		if (paxos_readmission_receive_hello(&px->readmission, m))
-			paxos_tend(&px->membership);
+			paxos_membership_adjust(&px->membership);
 		break;
 	case PAXOS_HELLO_OK:
 		receive_hello_reply(px, m);
@@ -259,7 +259,7 @@ static void send_heartbeats(struct paxos *px)
 		else
 			paxos_send_heartbeat(s, &s->peer[i]);
 	}
-	paxos_tend(&px->membership);
+	paxos_membership_adjust(&px->membership);
 	paxos_roles_adjust(&px->membership);
 	paxos_transfer_heartbeat(&px->transfer);
 }
@@ -284,11 +284,11 @@ static void campaign(struct paxos *px)
 	paxos_roles_announce(s);
 	/* An election may fail because this server has missed a change of the members. */
 	if (paxos_config_is_pending(s) || !paxos_may_campaign(s))
-		paxos_ask_any(s);
+		paxos_poll_next_peer(s);
 	if (!paxos_may_campaign(s))
 		paxos_skip_election(s);
-	else if (paxos_is_alone(s))
-		paxos_campaign(s, NULL);
+	else if (paxos_is_sole_voter(s))
+		paxos_start_phase1(s, NULL);
 	else
 		paxos_pre_prepare_start(&px->pre_prepare);
 }
@@ -313,7 +313,7 @@ static uint64_t next_deadline(const struct paxos *px)
 	if (paxos_is_leader(s))
 		deadline_ns = paxos_min(s->leadership.heartbeat_ns, transfer_deadline(&px->transfer.state));
 	/* A server that has not joined needs its timeout only to forget the leader, or to announce its role. */
-	else if (paxos_has_begun(s) || paxos_knows_leader(s) || paxos_roles_abstains(s))
+	else if (paxos_has_joined(s) || paxos_knows_leader(s) || paxos_roles_abstains(s))
 		deadline_ns = s->timer.deadline_ns;
 	deadline_ns = paxos_min(deadline_ns, s->missing.request_ns);
 	deadline_ns = paxos_min(deadline_ns, paxos_readmission_deadline(&px->readmission));
@@ -338,10 +338,10 @@ static void count_votes_again(struct paxos *px)
 	struct paxos_server *s = &px->server;
 
 	paxos_registers_count_votes(&px->registers);
-	if (s->state == PAXOS_ASKS) {
+	if (s->state == PAXOS_PRE_CANDIDATE) {
 		paxos_pre_prepare_count(&px->pre_prepare);
-	} else if (s->state == PAXOS_RUNS) {
-		paxos_count_promises(s);
+	} else if (s->state == PAXOS_CANDIDATE) {
+		paxos_try_to_lead(s);
 	} else if (paxos_is_leader(s)) {
 		paxos_own_acceptances_flushed(s);
 		paxos_read_advance(&px->reads);
@@ -423,13 +423,13 @@ static void assert_invariants(const struct paxos_server *s, const struct paxos_b
 	assert(paxos_ballot_cmp(&s->promised, promised_before) >= 0);
 	assert(s->chosen_upto >= chosen_before);
 	assert(s->snapshot.index <= s->chosen_upto);
-	assert(s->chosen_upto <= s->slots.in_order);
+	assert(s->chosen_upto <= s->slots.contiguous_upto);
 	assert(s->slots.first <= s->snapshot.index + 1);
-	if (s->state == PAXOS_RUNS || paxos_is_leader(s))
+	if (s->state == PAXOS_CANDIDATE || paxos_is_leader(s))
 		assert(paxos_ballot_cmp(&s->ballot, &s->promised) == 0);
 	if (!paxos_is_leader(s))
 		return;
-	assert(s->slots.in_order == s->slots.last);
+	assert(s->slots.contiguous_upto == s->slots.last);
 	for (uint32_t i = 0; i < s->peer_count; i++) {
 		assert(s->peer[i].accepted_upto < s->peer[i].replication.next_slot);
 		assert(s->peer[i].replication.next_slot <= s->slots.last + 1);

@@ -126,7 +126,7 @@ void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m
 		return;
 	if (config->member[at].incarnation ? config->member[at].incarnation != m->incarnation : m->learner)
 		return;
-	page = paxos_pages_take(&g->from[at], m);
+	page = paxos_pages_receive(&g->from[at], m);
 	if (page == PAXOS_PAGE_STRAY)
 		return;
 	for (uint32_t i = 0; i < m->count; i++)

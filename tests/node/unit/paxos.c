@@ -187,7 +187,7 @@ static void check_slots(const struct paxos_slots *s, const uint64_t *rounds, con
 
 	for (at = s->first; at <= s->last && rounds[at]; at++)
 		;
-	assert_int_equal(s->in_order, at - 1);
+	assert_int_equal(s->contiguous_upto, at - 1);
 	if (s->first > s->last)
 		return;
 	from = s->first + any_below(s->last + 1 - s->first);
@@ -237,7 +237,7 @@ static void slots_keep_ballots_exactly_and_bytes_roughly(void **state)
 			}
 			paxos_slots_set(&s, slot, count, &ballot, values, 0);
 			if (chance(3))
-				paxos_slots_drop(&s, s.first + any_below(s.in_order + 2 - s.first));
+				paxos_slots_drop(&s, s.first + any_below(s.contiguous_upto + 2 - s.first));
 			check_slots(&s, rounds, bytes);
 		}
 		paxos_slots_release(&s);

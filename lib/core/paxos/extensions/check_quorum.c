@@ -10,7 +10,7 @@ static uint64_t alive_ns_of(const struct paxos_server *s, const struct paxos_pee
 
 bool paxos_check_quorum_has_failed(const struct paxos_server *s)
 {
-	uint64_t quorum_ns = paxos_reach(s, PAXOS_PHASE_2, alive_ns_of);
+	uint64_t quorum_ns = paxos_quorum_value(s, PAXOS_PHASE_2, alive_ns_of);
 
 	assert(paxos_is_leader(s));
 	/* Just after the election, a voter may not count yet, because its incarnation is not durable here. */

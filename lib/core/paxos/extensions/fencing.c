@@ -58,7 +58,7 @@ static bool another_incarnation_is_running(const struct paxos_server *s, const s
 {
 	bool is_another = p->identity.incarnation != 0 && p->identity.incarnation != incarnation;
 
-	return is_another && paxos_is_leader(s) && p->answered && !paxos_peer_is_silent(s, p);
+	return is_another && paxos_is_leader(s) && p->has_replied && !paxos_peer_is_silent(s, p);
 }
 
 static bool admits_sender(struct paxos_fencing *fencing, const struct paxos_message *m)

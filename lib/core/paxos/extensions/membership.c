@@ -29,7 +29,7 @@ enum paxos_refusal paxos_membership_may_change(const struct paxos_membership *me
 	if (!paxos_has_recovered(s))
 		return PAXOS_TOO_EARLY;
 	/* The registers must follow each change before the next one, or no voter might have them (registers/epoch.h). */
-	if (paxos_config_is_pending(s) || paxos_reach(s, PAXOS_PHASE_2, has_registers) == 0)
+	if (paxos_config_is_pending(s) || paxos_quorum_value(s, PAXOS_PHASE_2, has_registers) == 0)
 		return PAXOS_CHANGE_PENDING;
 	return PAXOS_TAKEN;
 }
@@ -51,7 +51,7 @@ struct paxos_config paxos_membership_draft(const struct paxos_membership *member
 
 static bool is_running(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	return p->answered && !paxos_peer_is_silent(s, p);
+	return p->has_replied && !paxos_peer_is_silent(s, p);
 }
 
 static enum paxos_refusal check_proposer(struct paxos_server *s, const struct paxos_config *config, bool is_new_leader)
@@ -64,9 +64,9 @@ static enum paxos_refusal check_proposer(struct paxos_server *s, const struct pa
 		if (!p)
 			return PAXOS_TAKEN;
 		/* A learner may lead only if it lacks the acceptor role, in which case it reports no incarnation. */
-		if (p->answered && !p->roles.never_leads && (config->member[i].voter || p->identity.incarnation == 0))
+		if (p->has_replied && !p->roles.never_leads && (config->member[i].voter || p->identity.incarnation == 0))
 			return PAXOS_TAKEN;
-		all_have_replied &= p->answered;
+		all_have_replied &= p->has_replied;
 	}
 	return is_new_leader && !all_have_replied ? PAXOS_TOO_EARLY : PAXOS_LAST_PROPOSER;
 }
@@ -83,7 +83,7 @@ static enum paxos_refusal check_quorums(struct paxos_server *s, const struct pax
 
 		if (!member->voter)
 			continue;
-		if ((!p || is_running(s, p)) && paxos_counts(s, p, member))
+		if ((!p || is_running(s, p)) && paxos_vote_counts(s, p, member))
 			available |= paxos_member_bit(config, member);
 		else if (!missing)
 			missing = p ? p->name : s->self.name;
@@ -96,7 +96,7 @@ static enum paxos_refusal check_quorums(struct paxos_server *s, const struct pax
 	return missing ? PAXOS_MISSING : PAXOS_QUORUMS;
 }
 
-enum paxos_refusal paxos_may_go_on(struct paxos_membership *membership, const struct paxos_config *config)
+enum paxos_refusal paxos_membership_check_available(struct paxos_membership *membership, const struct paxos_config *config)
 {
 	struct paxos_server *s = membership->server;
 	/* The first replies may still be in flight. */
@@ -150,7 +150,7 @@ enum paxos_refusal paxos_membership_join(struct paxos_membership *membership, co
 	paxos_name_set(joiner->name, name);
 	/* A server that could never be promoted is refused now. */
 	joiner->voter = true;
-	if (!paxos_quorums_meet(paxos_quorums_of(membership->server, &config), &config))
+	if (!paxos_quorums_intersect(paxos_quorums_of(membership->server, &config), &config))
 		return PAXOS_QUORUMS;
 	joiner->voter = false;
 	return paxos_membership_propose(membership, &config, NULL);
@@ -179,7 +179,7 @@ enum paxos_refusal paxos_membership_leave(struct paxos_membership *membership, c
 	if (member->voter && paxos_voter_count(&config) == 1)
 		return PAXOS_LAST_VOTER;
 	removed = remove_member(&config, (size_t)(member - config.member));
-	refusal = paxos_may_go_on(membership, &config);
+	refusal = paxos_membership_check_available(membership, &config);
 	if (refusal != PAXOS_TAKEN)
 		return refusal;
 	if (removed.voter && paxos_quorums_wrong(paxos_quorums_of(membership->server, &config), &config))
@@ -195,7 +195,7 @@ void paxos_membership_receive_reply(struct paxos_membership *membership, struct 
 	struct catch_up *catch_up = &p->membership.catch_up;
 
 	p->membership.synced_epoch = m->epoch;
-	if (p->is_learner && catch_up_round_is_complete(catch_up, paxos_has(s, p)))
+	if (p->is_learner && catch_up_round_is_complete(catch_up, paxos_peer_complete_upto(s, p)))
 		catch_up_next_round(catch_up, s->slots.last, s->now_ns, s->options.election_min_ns);
 }
 
@@ -212,14 +212,14 @@ static bool change_member(struct paxos_membership *membership, const char *name,
 			config.member[i].incarnation = incarnation;
 		}
 	}
-	if (voter && !paxos_quorums_meet(paxos_quorums_of(membership->server, &config), &config))
+	if (voter && !paxos_quorums_intersect(paxos_quorums_of(membership->server, &config), &config))
 		return false;
 	return paxos_membership_propose(membership, &config, previous.voter || voter ? &previous : NULL) == PAXOS_TAKEN;
 }
 
 static bool is_ready_to_vote(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	bool is_acceptor = !p->roles.abstains && (p->identity.incarnation != 0 || !p->identity.unborn);
+	bool is_acceptor = !p->roles.abstains && (p->identity.incarnation != 0 || !p->identity.is_unproven);
 
 	return p->is_learner && is_acceptor && p->membership.catch_up.is_caught_up && !paxos_peer_is_silent(s, p);
 }
@@ -228,19 +228,19 @@ static bool is_ready_to_vote(const struct paxos_server *s, const struct paxos_pe
 static uint64_t incarnation_to_readmit(const struct paxos_server *s, const struct paxos_peer *p)
 {
 	const struct paxos_member *member = paxos_config_find(paxos_config_last(s), p->name);
-	uint64_t replying = p->identity.incarnation, let_in = p->membership.let_in;
+	uint64_t replying = p->identity.incarnation, applicant = p->membership.applicant;
 
 	if (!member || !is_running(s, p))
 		return 0;
-	if (!p->identity.unborn || let_in == member->incarnation)
-		let_in = 0;
+	if (!p->identity.is_unproven || applicant == member->incarnation)
+		applicant = 0;
 	/* A proposer without the acceptor role has no vote, but needs readmission for its ballots. */
 	if (replying == 0)
-		return let_in;
+		return applicant;
 	/* A learner's promotion names its incarnation anyway. */
 	if (!member->voter)
 		return 0;
-	if (replying == let_in || (member->incarnation != 0 && replying != member->incarnation))
+	if (replying == applicant || (member->incarnation != 0 && replying != member->incarnation))
 		return replying;
 	return 0;
 }
@@ -248,9 +248,9 @@ static uint64_t incarnation_to_readmit(const struct paxos_server *s, const struc
 /* A quick test, because this runs after every reply. */
 static bool may_need_change(const struct paxos_peer *p)
 {
-	if (p->membership.let_in != 0)
+	if (p->membership.applicant != 0)
 		return true;
-	return p->is_learner ? p->membership.catch_up.is_caught_up : p->identity.unlike;
+	return p->is_learner ? p->membership.catch_up.is_caught_up : p->identity.needs_review;
 }
 
 /* Returns true if a change was proposed. */
@@ -263,11 +263,11 @@ static bool adjust_member(struct paxos_membership *membership, struct paxos_peer
 		return true;
 	if (readmitted != 0 && change_member(membership, p->name, false, readmitted))
 		return true;
-	p->identity.unlike = readmitted != 0 || paxos_peer_is_silent(s, p);
+	p->identity.needs_review = readmitted != 0 || paxos_peer_is_silent(s, p);
 	return false;
 }
 
-void paxos_tend(struct paxos_membership *membership)
+void paxos_membership_adjust(struct paxos_membership *membership)
 {
 	struct paxos_server *s = membership->server;
 
@@ -288,7 +288,7 @@ bool paxos_membership_gives_up(const struct paxos_membership *membership, struct
 	return p->membership.heartbeats_since_removal++ >= REMOVAL_HEARTBEATS_MAX;
 }
 
-void paxos_step_out(struct paxos_membership *membership)
+void paxos_membership_resign(struct paxos_membership *membership)
 {
 	struct paxos_server *s = membership->server;
 	const struct paxos_peer *successor;

@@ -24,9 +24,9 @@ enum paxos_refusal paxos_membership_leave(struct paxos_membership *, const char 
 /* Call it after the rules have recorded the peer's `accepted` message. */
 void paxos_membership_receive_reply(struct paxos_membership *, struct paxos_peer *, const struct paxos_message *);
 /* Promotes a learner that has caught up, or demotes a voter that has lost its disk. */
-void paxos_tend(struct paxos_membership *);
+void paxos_membership_adjust(struct paxos_membership *);
 /* A leader whose own removal or demotion is chosen steps down. */
-void paxos_step_out(struct paxos_membership *);
+void paxos_membership_resign(struct paxos_membership *);
 
 static inline bool paxos_membership_is_informed(const struct paxos_peer *p)
 {
@@ -42,7 +42,7 @@ enum paxos_refusal paxos_membership_may_change(const struct paxos_membership *);
 /* A copy of the latest configuration, to be changed.  It states its quorums unless all servers use majorities. */
 struct paxos_config paxos_membership_draft(const struct paxos_membership *);
 /* Refuses a configuration whose running members lack a quorum or a proposer. */
-enum paxos_refusal paxos_may_go_on(struct paxos_membership *, const struct paxos_config *);
+enum paxos_refusal paxos_membership_check_available(struct paxos_membership *, const struct paxos_config *);
 /*
  * Proposes the draft.  If a vote changes, `previous` is that member before the change.  If the quorums change, it is a member
  * without a name.  Both start an epoch.  Otherwise it is NULL.

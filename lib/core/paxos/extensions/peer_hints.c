@@ -6,7 +6,7 @@
 
 static bool follows(const struct paxos_server *s, const char *name)
 {
-	return s->state == PAXOS_FOLLOWS && paxos_knows_leader(s) && paxos_name_is(s->leader, name);
+	return s->state == PAXOS_FOLLOWER && paxos_knows_leader(s) && paxos_name_is(s->leader, name);
 }
 
 static void abandon_leader(struct paxos_peer_hints *hints)
@@ -20,7 +20,7 @@ static void abandon_leader(struct paxos_peer_hints *hints)
 	election_timer_end_quiet(&s->timer);
 	hints->down_ballot = s->ballot;
 	hints->down_until_ns = s->now_ns + s->options.election_min_ns / 4;
-	paxos_hurry(s);
+	paxos_expedite_election(s);
 }
 
 void paxos_hints_peer_down(struct paxos_peer_hints *hints, const char *name)
@@ -63,7 +63,7 @@ void paxos_hints_promise_in_transit(struct paxos_peer_hints *hints, const char *
 	struct paxos_server *s = hints->server;
 	const struct paxos_peer *p = paxos_peer_find(s, name);
 	bool is_receiver = p && paxos_awaits_promise(s, p);
-	bool is_sender = s->state == PAXOS_FOLLOWS && !paxos_knows_leader(s) && paxos_name_is(s->promised.node, name);
+	bool is_sender = s->state == PAXOS_FOLLOWER && !paxos_knows_leader(s) && paxos_name_is(s->promised.node, name);
 
 	if (!is_receiver && !is_sender)
 		return;

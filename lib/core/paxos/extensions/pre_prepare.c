@@ -21,12 +21,12 @@ void paxos_pre_prepare_count(struct paxos_pre_prepare *pre)
 {
 	struct paxos_server *s = pre->server;
 
-	assert(s->state == PAXOS_ASKS);
-	if (paxos_reach_all(s, PAXOS_PHASE_1, agreement_of) == 0)
+	assert(s->state == PAXOS_PRE_CANDIDATE);
+	if (paxos_joint_quorum_value(s, PAXOS_PHASE_1, agreement_of) == 0)
 		return;
 	/* The server may have learned of its removal meanwhile. */
 	if (paxos_may_campaign(s))
-		paxos_campaign(s, NULL);
+		paxos_start_phase1(s, NULL);
 	else
 		paxos_become_follower(s);
 }
@@ -35,9 +35,9 @@ void paxos_pre_prepare_start(struct paxos_pre_prepare *pre)
 {
 	struct paxos_server *s = pre->server;
 
-	paxos_start_campaign(s, PAXOS_ASKS);
+	paxos_start_campaign(s, PAXOS_PRE_CANDIDATE);
 	pre->started_ns = s->now_ns;
-	s->handed.round = 0;
+	s->predecessor.round = 0;
 	s->ballot.round = paxos_next_round(s);
 	paxos_name_set(s->ballot.node, s->self.name);
 	for (uint32_t i = 0; i < s->peer_count; i++) {
@@ -45,7 +45,7 @@ void paxos_pre_prepare_start(struct paxos_pre_prepare *pre)
 			struct paxos_message *m = paxos_send_prepare(s, &s->peer[i], s->chosen_upto + 1);
 
 			m->pre = true;
-			m->slot = s->slots.in_order;
+			m->slot = s->slots.contiguous_upto;
 		}
 	}
 	paxos_pre_prepare_count(pre);
@@ -53,14 +53,14 @@ void paxos_pre_prepare_start(struct paxos_pre_prepare *pre)
 
 static bool is_awaited(const struct paxos_server *s, const struct paxos_message *reply)
 {
-	return s->state == PAXOS_ASKS && paxos_ballot_is(&reply->ballot, &s->ballot);
+	return s->state == PAXOS_PRE_CANDIDATE && paxos_ballot_is(&reply->ballot, &s->ballot);
 }
 
 void paxos_pre_prepare_receive_promise(struct paxos_pre_prepare *pre, struct paxos_peer *p, const struct paxos_message *m)
 {
 	if (!is_awaited(pre->server, m))
 		return;
-	paxos_take_word(pre->server, p, m);
+	paxos_identify_peer(pre->server, p, m);
 	p->has_promised = true;
 	paxos_pre_prepare_count(pre);
 }
@@ -74,7 +74,7 @@ void paxos_pre_prepare_receive_nack(struct paxos_pre_prepare *pre, const struct 
 		return;
 	paxos_fetch_now(s, m->upto, m->peer);
 	if (ballot_was_too_low && s->timer.attempts <= PAXOS_MEMBERS_MAX)
-		paxos_hurry(s);
+		paxos_expedite_election(s);
 }
 
 /* --- The acceptor --- */
@@ -83,23 +83,23 @@ void paxos_pre_prepare_receive_nack(struct paxos_pre_prepare *pre, const struct 
 static bool has_priority(const struct paxos_pre_prepare *pre, const struct paxos_message *m)
 {
 	const struct paxos_server *s = pre->server;
-	bool is_simultaneous = s->state == PAXOS_ASKS && s->now_ns - pre->started_ns < paxos_moment_ns(s);
+	bool is_simultaneous = s->state == PAXOS_PRE_CANDIDATE && s->now_ns - pre->started_ns < paxos_round_trip_ns(s);
 
-	return is_simultaneous && m->slot <= s->slots.in_order && strcmp(s->self.name, m->peer) < 0;
+	return is_simultaneous && m->slot <= s->slots.contiguous_upto && strcmp(s->self.name, m->peer) < 0;
 }
 
 static bool supports_another_proposer(const struct paxos_server *s, const struct paxos_message *m)
 {
 	if (paxos_check_quorum_protects_leader(s, m))
 		return true;
-	return s->now_ns < s->pieces_until_ns && !paxos_name_is(s->promised.node, m->peer);
+	return s->now_ns < s->long_promise_until_ns && !paxos_name_is(s->promised.node, m->peer);
 }
 
 static struct paxos_message *agree(struct paxos_server *s, const struct paxos_message *m)
 {
 	struct paxos_message *reply;
 
-	if (s->state == PAXOS_ASKS)
+	if (s->state == PAXOS_PRE_CANDIDATE)
 		paxos_become_follower(s);
 	reply = paxos_send(s, m->peer, PAXOS_PROMISE);
 	reply->ballot = m->ballot;
@@ -124,6 +124,6 @@ void paxos_pre_prepare_receive_request(struct paxos_pre_prepare *pre, const stru
 	reply->pre = true;
 	reply->upto = s->chosen_upto;
 	/* There is no leader, and this server is the better candidate. */
-	if (sender_lags && !is_committed && s->state == PAXOS_FOLLOWS)
-		paxos_hurry(s);
+	if (sender_lags && !is_committed && s->state == PAXOS_FOLLOWER)
+		paxos_expedite_election(s);
 }

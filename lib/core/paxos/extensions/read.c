@@ -23,7 +23,7 @@ static bool lease_holds(const struct paxos_reads *reads, uint64_t now_ns)
 
 	if (!s->options.lease_reads || transfer_voids_lease(reads->transfer))
 		return false;
-	start_ns = paxos_reach_all(s, PAXOS_PHASE_2, lease_start_of);
+	start_ns = paxos_joint_quorum_value(s, PAXOS_PHASE_2, lease_start_of);
 	return start_ns > 0 && now_ns < start_ns + duration_ns;
 }
 
@@ -37,25 +37,25 @@ bool paxos_read_is_local(const struct paxos_reads *reads, uint64_t now_ns)
 static void start_confirmation(struct paxos_reads *reads)
 {
 	read_batches_start_round(&reads->batches, reads->server->now_ns);
-	reads->server->leadership.round = reads->batches.round;
+	reads->server->leadership.confirmation = reads->batches.round;
 }
 
 /* Heartbeats carry a number only while a batch or the lease depends on the replies. */
 static void end_confirmation(struct paxos_server *s)
 {
 	if (!s->options.lease_reads)
-		s->leadership.round = 0;
+		s->leadership.confirmation = 0;
 }
 
 static uint64_t confirmation_of(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	return p ? p->confirmation.round : s->leadership.round;
+	return p ? p->confirmation.round : s->leadership.confirmation;
 }
 
 static bool quorum_has_confirmed(const struct paxos_reads *reads)
 {
 	assert(read_batches_are_sealed(&reads->batches));
-	return paxos_reach_all(reads->server, PAXOS_PHASE_2, confirmation_of) >= reads->batches.sealed_round;
+	return paxos_joint_quorum_value(reads->server, PAXOS_PHASE_2, confirmation_of) >= reads->batches.sealed_round;
 }
 
 /* A silent voter gets the number with the next heartbeat. */
@@ -63,7 +63,7 @@ static void request_confirmation(struct paxos_server *s)
 {
 	for (uint32_t i = 0; i < s->peer_count; i++)
 		if (s->peer[i].is_voter && !paxos_peer_is_silent(s, &s->peer[i]))
-			paxos_ping(s, &s->peer[i]);
+			paxos_send_chosen(s, &s->peer[i]);
 }
 
 void paxos_read_heartbeat(struct paxos_reads *reads)

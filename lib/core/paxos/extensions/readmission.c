@@ -10,7 +10,7 @@ enum { HELLOS_WITH_LEADER_MAX = 60 };   /* heartbeats: three seconds by default 
 
 static bool is_undecided(const struct paxos_server *s)
 {
-	return !s->self.born && !s->self.may_have_voted;
+	return !s->self.is_original && !s->self.may_have_voted;
 }
 
 static bool is_voter_in_force(const struct paxos_server *s, const struct paxos_peer *p)
@@ -63,11 +63,11 @@ static bool is_proved_original(const struct paxos_server *s)
 
 static void decide(struct paxos_server *s)
 {
-	if (s->self.born || !is_proved_original(s))
+	if (s->self.is_original || !is_proved_original(s))
 		return;
-	s->self.born = true;
+	s->self.is_original = true;
 	s->out->votes = true;
-	s->self.born_record = paxos_ask(s);
+	s->self.original_record = paxos_request_persist(s);
 	/* If one of these peers returns with another incarnation, it has lost its disk. */
 	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
 		if (p->hello_reply.is_received)
@@ -134,7 +134,7 @@ void paxos_readmission_tick(struct paxos_readmission *readmission)
 {
 	const struct paxos_server *s = readmission->server;
 
-	if (s->self.born || s->now_ns < readmission->hello_ns)
+	if (s->self.is_original || s->now_ns < readmission->hello_ns)
 		return;
 	readmission->hellos_with_leader += paxos_knows_leader(s);
 	if (!needs_hellos(s)) {
@@ -152,7 +152,7 @@ void paxos_readmission_tick(struct paxos_readmission *readmission)
 
 static bool is_sending_hellos(const struct paxos_readmission *readmission)
 {
-	return !readmission->server->self.born && readmission->hello_ns != 0;
+	return !readmission->server->self.is_original && readmission->hello_ns != 0;
 }
 
 uint64_t paxos_readmission_deadline(const struct paxos_readmission *readmission)
@@ -181,8 +181,8 @@ static bool send_hello_reply(struct paxos_server *s, const char *peer, uint64_t 
 	reply->known = reply->stranger || paxos_epoch(s) > 0;
 
 	reply->incarnation = s->options.incarnation;
-	reply->fresh = !s->self.born;
-	reply->forgot = !s->self.born && s->self.may_have_voted;
+	reply->fresh = !s->self.is_original;
+	reply->forgot = !s->self.is_original && s->self.may_have_voted;
 	reply->unsure = is_undecided(s) && !is_sure(s);
 	reply->quorums = paxos_roles_base_digest(s);
 	reply->abstains = !paxos_has_role(s, PAXOS_ACCEPTOR);
@@ -204,7 +204,7 @@ bool paxos_readmission_receive_hello(struct paxos_readmission *readmission, cons
 	paxos_fencing_hello_answered(readmission->fencing, p, m->incarnation, may_have_voted);
 	if (!m->known || !paxos_is_leader(s))
 		return false;
-	p->membership.let_in = m->incarnation;
+	p->membership.applicant = m->incarnation;
 	return true;
 }
 
@@ -238,7 +238,7 @@ bool paxos_readmission_receive_hello_reply(struct paxos_readmission *readmission
 	if (m->round != s->options.incarnation)
 		return false;
 	paxos_fencing_receive_hello_reply(p, m);
-	if (s->self.born)
+	if (s->self.is_original)
 		return false;
 	reply->has_other_quorums = has_other_quorums(s, m);
 	reply->is_received = m->known || (!reply->has_other_quorums && !awaits_stated_quorums(s, m));
@@ -251,5 +251,5 @@ bool paxos_readmission_receive_hello_reply(struct paxos_readmission *readmission
 	decide(s);
 	if (!was_sure && is_sure(s))
 		repeat_hello_replies(s);
-	return s->self.born;
+	return s->self.is_original;
 }

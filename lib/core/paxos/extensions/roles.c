@@ -85,7 +85,7 @@ bool paxos_roles_receive(struct paxos_peer *p, const struct paxos_message *m)
 
 void paxos_roles_announce(struct paxos_server *s)
 {
-	if (!paxos_roles_abstains(s) || (!s->self.born && !s->self.may_have_voted))
+	if (!paxos_roles_abstains(s) || (!s->self.is_original && !s->self.may_have_voted))
 		return;
 	for (uint32_t i = 0; i < s->peer_count; i++)
 		if (s->peer[i].is_voter)
@@ -109,10 +109,10 @@ static struct survey survey_members(const struct paxos_server *s)
 		bool agrees = p->roles.requested_quorums == s->self.requested_quorums;
 		/* Quorums for fewer voters might keep out a learner that is about to be promoted. */
 		bool is_catching_up = p->is_learner && !p->roles.abstains && !p->membership.catch_up.is_caught_up &&
-				      !p->replication.silent;
+				      !p->replication.is_paused;
 
 		survey.has_abstainer |= p->roles.abstains && p->is_voter;
-		survey.options_differ |= p->answered && !agrees;
+		survey.options_differ |= p->has_replied && !agrees;
 		survey.all_agree &= agrees && !is_catching_up;
 	}
 	return survey;
@@ -120,7 +120,7 @@ static struct survey survey_members(const struct paxos_server *s)
 
 static void propose_if_available(struct paxos_membership *membership, struct paxos_config *config, struct paxos_member previous)
 {
-	if (paxos_may_go_on(membership, config) == PAXOS_TAKEN)
+	if (paxos_membership_check_available(membership, config) == PAXOS_TAKEN)
 		paxos_membership_propose(membership, config, &previous);
 }
 

@@ -11,7 +11,7 @@ static bool may_lead(const struct paxos_server *s, const struct paxos_peer *p)
 {
 	const struct paxos_member *member = paxos_config_find(paxos_config_last(s), p->name);
 
-	return member && member->voter && !paxos_name_is_null(p->name) && !p->roles.never_leads && paxos_counts(s, p, member);
+	return member && member->voter && !paxos_name_is_null(p->name) && !p->roles.never_leads && paxos_vote_counts(s, p, member);
 }
 
 const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s)
@@ -60,7 +60,7 @@ void paxos_transfer_advance(struct paxos_transfer *transfer)
 	if (!transfer_is_running(&transfer->state) || transfer->state.is_notified)
 		return;
 	target = paxos_peer_find(s, transfer->state.target);
-	if (target && paxos_has(s, target) >= s->slots.last) {
+	if (target && paxos_peer_complete_upto(s, target) >= s->slots.last) {
 		transfer_notify(&transfer->state);
 		send_prepare_now(s, target->name);
 	}
@@ -97,7 +97,7 @@ void paxos_transfer_resign(struct paxos_server *s, const struct paxos_peer *succ
 	paxos_become_follower(s);
 }
 
-/* There is no pre-prepare, and the handed's ballot in the prepare requests ends the acceptors' quiet period. */
+/* There is no pre-prepare, and the predecessor's ballot in the prepare requests ends the acceptors' quiet period. */
 void paxos_transfer_receive_prepare_now(struct paxos_transfer *transfer, const struct paxos_message *m)
 {
 	struct paxos_server *s = transfer->server;
@@ -107,5 +107,5 @@ void paxos_transfer_receive_prepare_now(struct paxos_transfer *transfer, const s
 	paxos_raise_promise(s, &m->ballot);
 	election_timer_end_quiet(&s->timer);
 	if (paxos_may_campaign(s))
-		paxos_campaign(s, &m->ballot);
+		paxos_start_phase1(s, &m->ballot);
 }

@@ -14,7 +14,7 @@ static struct paxos_message *send_reply(struct paxos_server *s, const struct pax
 	reply->ballot = m->ballot;
 	reply->instance = reg->name;
 	reply->epoch = paxos_epoch(s);
-	reply->after_persist = type != PAXOS_NACK && paxos_is_pending(s);
+	reply->after_persist = type != PAXOS_NACK && paxos_has_unflushed_records(s);
 	paxos_sign_vote(s, reply);
 	return reply;
 }

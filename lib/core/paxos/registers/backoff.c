@@ -22,12 +22,12 @@ void paxos_backoff_start(struct paxos_registers *r, struct paxos_request *reques
 	 * With slow disks, rivals may never let a phase finish, so the estimate also grows with the duel.  It is bounded, because
 	 * that time may have been a partition, and later requests wait for the pause too.
 	 */
-	if (r->trip_ns < GUESS_NS_MAX && duel_ns > LONG_DUEL_PHASES * r->trip_ns)
-		r->trip_ns *= 2;
-	range_ns = paxos_min(2 * r->trip_ns << doublings, 4 * r->trip_ns + SPREAD_NS);
+	if (r->phase_ns < GUESS_NS_MAX && duel_ns > LONG_DUEL_PHASES * r->phase_ns)
+		r->phase_ns *= 2;
+	range_ns = paxos_min(2 * r->phase_ns << doublings, 4 * r->phase_ns + SPREAD_NS);
 
 	request->state = PAXOS_BACKING_OFF;
-	request->pause_ns = r->trip_ns + election_timer_random(&s->timer, range_ns);
+	request->pause_ns = r->phase_ns + election_timer_random(&s->timer, range_ns);
 	duel->pause_until_ns = s->now_ns + request->pause_ns;
 	request->pause_limit_ns = duel->pause_until_ns + EXTENSION_DUELS_MAX * duel_ns;
 	paxos_request_set_deadline(r, request, duel->pause_until_ns);
@@ -51,7 +51,7 @@ void paxos_backoff_extend(struct paxos_registers *r)
 /* The time includes the flushes, because a shorter pause would let no rival finish.  One long phase may be a partition. */
 void paxos_backoff_measure(struct paxos_registers *r, const struct paxos_request *request)
 {
-	uint64_t sample_ns = paxos_min(r->server->now_ns - request->tally.started_ns, 5 * r->trip_ns);
+	uint64_t sample_ns = paxos_min(r->server->now_ns - request->tally.started_ns, 5 * r->phase_ns);
 
-	r->trip_ns = (3 * r->trip_ns + sample_ns) / 4 + 1;
+	r->phase_ns = (3 * r->phase_ns + sample_ns) / 4 + 1;
 }

@@ -31,7 +31,7 @@ static void get_previous_voters(const struct paxos_server *s, struct paxos_confi
 /* An empty directory starts as synced in epoch 0, which is true only of an original. */
 bool paxos_has_history(const struct paxos_server *s)
 {
-	return s->self.synced_epoch + 1 == paxos_epoch(s) && (s->self.born || s->self.synced_epoch > 0);
+	return s->self.synced_epoch + 1 == paxos_epoch(s) && (s->self.is_original || s->self.synced_epoch > 0);
 }
 
 bool paxos_is_newcomer(const struct paxos_server *s)
@@ -83,9 +83,9 @@ static void become_synced(struct paxos_registers *r)
 	assert(!paxos_is_synced(s));
 	s->self.synced_epoch = paxos_epoch(s);
 	s->out->synced = true;
-	s->self.synced_record = paxos_ask(s);
+	s->self.synced_record = paxos_request_persist(s);
 	r->sync.probe_ns = 0;
-	paxos_synod_restart(r);
+	paxos_requests_restart(r);
 }
 
 void paxos_epoch_review(struct paxos_registers *r)
@@ -98,7 +98,7 @@ void paxos_epoch_start(struct paxos_registers *r)
 {
 	/* A server that has served as a source must not return to the old epoch after a crash. */
 	r->server->out->epoch = true;
-	paxos_ask(r->server);
+	paxos_request_persist(r->server);
 	r->inherited = (struct paxos_inheritance){ 0 };
 	paxos_epoch_review(r);
 }

@@ -11,7 +11,7 @@ static bool continues(const struct paxos_pages *p, const struct paxos_message *m
 	       (m->complete || !p->complete) && (m->known || m->complete || !p->known);
 }
 
-enum paxos_page paxos_pages_take(struct paxos_pages *p, const struct paxos_message *m)
+enum paxos_page paxos_pages_receive(struct paxos_pages *p, const struct paxos_message *m)
 {
 	if (!m->after || !m->after[0]) {
 		*p = (struct paxos_pages){ "", PAXOS_DIGEST_EMPTY, m->incarnation, m->complete, m->known,

@@ -24,7 +24,7 @@ enum paxos_page {
 	PAXOS_PAGE_MORE,                /* keep its registers, and request the page that follows `after` */
 	PAXOS_PAGE_LAST,                /* keep its registers: the reader has seen every register of the sender */
 };
-enum paxos_page paxos_pages_take(struct paxos_pages *, const struct paxos_message *sync_ok);
+enum paxos_page paxos_pages_receive(struct paxos_pages *, const struct paxos_message *sync_ok);
 /* True if a request should be sent now.  Retries back off, because copies of a page would fill a slow link. */
 bool paxos_pages_due(struct paxos_pages *, uint64_t now_ns, bool page_arrived);
 

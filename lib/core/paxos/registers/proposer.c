@@ -62,7 +62,7 @@ static void adopt_if_higher(struct paxos_registers *r, struct paxos_request *req
 		return;
 	request->adopted = *ballot;
 	request->adopted_mutable = is_mutable;
-	paxos_register_say(r, PAXOS_REGISTER_ADOPT, paxos_request_register(r, request), request->number)->own = is_local;
+	paxos_register_event(r, PAXOS_REGISTER_ADOPT, paxos_request_register(r, request), request->number)->own = is_local;
 }
 
 static void start_phase1(struct paxos_registers *r, struct paxos_request *request)
@@ -87,7 +87,7 @@ static void start_phase1(struct paxos_registers *r, struct paxos_request *reques
 	if (votes_itself(s)) {
 		reg->promised = request->ballot;
 		paxos_register_persist(r, reg);
-		request->tally.own_record = paxos_ask(s);
+		request->tally.own_record = paxos_request_persist(s);
 		adopt_if_higher(r, request, &reg->accepted, reg->is_mutable, true);
 	}
 	send_requests(r, request);
@@ -101,7 +101,7 @@ static void complete_phase1(struct paxos_registers *r, struct paxos_request *req
 
 	request->state = PAXOS_AWAITING_VALUE;
 	request->deadline_ns = UINT64_MAX;
-	event = paxos_register_say(r, PAXOS_REGISTER_DECIDE, paxos_request_register(r, request), request->number);
+	event = paxos_register_event(r, PAXOS_REGISTER_DECIDE, paxos_request_register(r, request), request->number);
 	event->exists = adopted->round > 0;
 	event->change = request->adopted_mutable;
 	if (request->first_proposed_round > 0) {
@@ -145,7 +145,7 @@ void paxos_register_propose(struct paxos_registers *r, uint64_t number, bool kee
 		reg->accepted = request->ballot;
 		reg->is_mutable = request->proposes_mutable;
 		persist_proposed_value(r, request);
-		request->tally.own_record = paxos_ask(s);
+		request->tally.own_record = paxos_request_persist(s);
 	}
 	send_requests(r, request);
 }
@@ -181,7 +181,7 @@ static void complete_phase2(struct paxos_registers *r, struct paxos_request *req
 	reg->duel.defeats = 0;
 	if (!request->proposes_mutable)
 		announce_chosen(r, request);
-	paxos_register_say(r, PAXOS_REGISTER_CHOSEN, reg, request->number);
+	paxos_register_event(r, PAXOS_REGISTER_CHOSEN, reg, request->number);
 	paxos_request_finish(r, request);
 	if (reg->is_chosen)
 		paxos_requests_finish_chosen(r, reg);
@@ -202,7 +202,7 @@ static bool has_quorum(const struct paxos_server *s, const struct paxos_request 
 		const struct paxos_peer *p = paxos_peer_of(s, entry, i);
 		bool has_voted = p ? tally->replied >> i & 1 : tally->own_record != 0 && paxos_is_durable(s, tally->own_record);
 
-		if (has_voted && paxos_counts(s, p, member))
+		if (has_voted && paxos_vote_counts(s, p, member))
 			votes |= paxos_member_bit(entry->config, member);
 	}
 	return paxos_is_quorum(s, entry->config, request->state == PAXOS_PREPARING ? PAXOS_PHASE_1 : PAXOS_PHASE_2, votes);
@@ -270,7 +270,7 @@ void paxos_register_receive_reply(struct paxos_registers *r, const struct paxos_
 	}
 	if (request->state != (m->type == PAXOS_PROMISE ? PAXOS_PREPARING : PAXOS_ACCEPTING))
 		return;
-	paxos_take_word(r->server, paxos_peer_find(r->server, m->peer), m);
+	paxos_identify_peer(r->server, paxos_peer_find(r->server, m->peer), m);
 	if (may_count(member, m))
 		request->tally.replied |= paxos_member_bit(config, member);
 	if (m->type == PAXOS_PROMISE)
@@ -291,7 +291,7 @@ enum paxos_refusal paxos_register_start(struct paxos_registers *r, const char *n
 	if (!reg || r->requests.open == PAXOS_REQUESTS_MAX)
 		return PAXOS_TOO_MANY;
 	if (reg->is_chosen) {
-		paxos_register_say(r, PAXOS_REGISTER_IS, reg, number);
+		paxos_register_event(r, PAXOS_REGISTER_IS, reg, number);
 		return PAXOS_TAKEN;
 	}
 	request = paxos_request_add(r, reg, number);

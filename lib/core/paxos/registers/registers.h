@@ -92,13 +92,13 @@ struct paxos_registers {
 	struct paxos_server *server;
 	struct paxos_register_table table;
 	struct paxos_requests requests;
-	uint64_t trip_ns;              /* the average duration of a phase */
+	uint64_t phase_ns;              /* the average duration of a phase */
 	struct paxos_inheritance inherited;
 	struct paxos_sync sync;
 
 	/* The output of the running step */
 	struct { struct paxos_register_out *item; size_t count, room; } events;
-	struct { struct paxos_register *item; size_t count, room; } telling;
+	struct { struct paxos_register *item; size_t count, room; } sync_registers;
 	struct memory memory;           /* owns the arrays and the index */
 };
 

@@ -89,13 +89,13 @@ void paxos_requests_finish_chosen(struct paxos_registers *r, const struct paxos_
 		struct paxos_request *request = &r->requests.item[i];
 
 		if (is_open_on(r, request, reg)) {
-			paxos_register_say(r, PAXOS_REGISTER_IS, reg, request->number);
+			paxos_register_event(r, PAXOS_REGISTER_IS, reg, request->number);
 			paxos_request_finish(r, request);
 		}
 	}
 }
 
-void paxos_synod_restart(struct paxos_registers *r)
+void paxos_requests_restart(struct paxos_registers *r)
 {
 	for (size_t i = 0; i < r->requests.count; i++) {
 		struct paxos_request *request = &r->requests.item[i];

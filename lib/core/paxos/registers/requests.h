@@ -73,6 +73,6 @@ void paxos_request_finish(struct paxos_registers *, struct paxos_request *);
 /* The write-once register is chosen, so its value is the result of all its requests. */
 void paxos_requests_finish_chosen(struct paxos_registers *, const struct paxos_register_state *);
 /* The voters have changed, or this server has become one.  The running requests start a new ballot in the next tick. */
-void paxos_synod_restart(struct paxos_registers *);
+void paxos_requests_restart(struct paxos_registers *);
 
 #endif

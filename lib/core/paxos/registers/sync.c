@@ -26,7 +26,7 @@ void paxos_sync_config_chosen(struct paxos_registers *r, uint64_t previous_epoch
 	/* Sources and votes are stored by position, which any change can shift. */
 	r->sync = (struct paxos_sync){ .probe_ns = r->sync.probe_ns };
 	r->inherited.voters = 0;
-	paxos_synod_restart(r);
+	paxos_requests_restart(r);
 	if (paxos_epoch(r->server) == previous_epoch)
 		return;
 	r->sync.probe_ns = r->server->now_ns + 1;
@@ -127,12 +127,12 @@ void paxos_sync_tick(struct paxos_registers *r)
 
 static void add_page(struct paxos_registers *r, struct paxos_message *reply, size_t first)
 {
-	r->telling.count = 0;
+	r->sync_registers.count = 0;
 	reply->count = (uint32_t)paxos_min(r->table.count - first, SYNC_REGISTERS);
 	for (size_t i = first; i < first + reply->count; i++)
-		*PAXOS_APPEND(&r->memory, r->telling) = paxos_table_describe(&r->table.item[i]);
+		*PAXOS_APPEND(&r->memory, r->sync_registers) = paxos_table_describe(&r->table.item[i]);
 	if (reply->count > 0)
-		reply->registers = r->telling.item;
+		reply->registers = r->sync_registers.item;
 }
 
 void paxos_sync_receive_request(struct paxos_registers *r, const struct paxos_message *m)
@@ -149,7 +149,7 @@ void paxos_sync_receive_request(struct paxos_registers *r, const struct paxos_me
 	reply->round = m->round;        /* the requester's nonce */
 	reply->complete = paxos_is_synced(s);
 	reply->known = paxos_has_history(s);
-	reply->after_persist = paxos_is_pending(s);
+	reply->after_persist = paxos_has_unflushed_records(s);
 	paxos_sign_vote(s, reply);
 
 	reply->after = after ? after->name : "";
@@ -196,7 +196,7 @@ static void receive_summary(struct paxos_registers *r, const struct paxos_messag
 
 static void receive_page(struct paxos_registers *r, const struct paxos_message *m, struct paxos_source *source)
 {
-	enum paxos_page page = paxos_pages_take(&source->pages, m);
+	enum paxos_page page = paxos_pages_receive(&source->pages, m);
 
 	if (page == PAXOS_PAGE_STRAY)
 		return;

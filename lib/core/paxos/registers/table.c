@@ -94,7 +94,7 @@ void paxos_table_restore(struct paxos_registers *r, const struct paxos_register 
 	update_summary(&r->table, reg);
 }
 
-struct paxos_register_out *paxos_register_say(struct paxos_registers *r, enum paxos_register_kind kind,
+struct paxos_register_out *paxos_register_event(struct paxos_registers *r, enum paxos_register_kind kind,
 						const struct paxos_register_state *reg, uint64_t request)
 {
 	struct paxos_register_out *event = PAXOS_APPEND(&r->memory, r->events);
@@ -105,9 +105,9 @@ struct paxos_register_out *paxos_register_say(struct paxos_registers *r, enum pa
 
 struct paxos_register_out *paxos_register_persist(struct paxos_registers *r, struct paxos_register_state *reg)
 {
-	struct paxos_register_out *event = paxos_register_say(r, PAXOS_REGISTER_PERSIST, reg, 0);
+	struct paxos_register_out *event = paxos_register_event(r, PAXOS_REGISTER_PERSIST, reg, 0);
 
-	paxos_ask(r->server);
+	paxos_request_persist(r->server);
 	update_summary(&r->table, reg);
 	event->promised = reg->promised;
 	event->accepted = reg->accepted;

@@ -20,7 +20,7 @@ struct paxos_register paxos_table_describe(const struct paxos_register_state *);
 uint64_t paxos_table_summary(const struct paxos_registers *);
 
 /* Both add an event to the output.  The caller sets its other fields before the next call. */
-struct paxos_register_out *paxos_register_say(struct paxos_registers *, enum paxos_register_kind, const struct paxos_register_state *,
+struct paxos_register_out *paxos_register_event(struct paxos_registers *, enum paxos_register_kind, const struct paxos_register_state *,
 						uint64_t request);
 struct paxos_register_out *paxos_register_persist(struct paxos_registers *, struct paxos_register_state *);
 

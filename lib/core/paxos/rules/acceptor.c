@@ -16,7 +16,7 @@ static void accept_proposals(struct paxos_server *, const struct paxos_message *
  *
  * A request with the ballot that is already promised gets a reply too: it may request the next part of a long promise.
  */
-void paxos_recv_prepare(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_prepare(struct paxos_server *s, const struct paxos_message *m)
 {
 	if (paxos_has_promised_above(s, &m->ballot)) {
 		paxos_send_nack(s, m);
@@ -32,7 +32,7 @@ void paxos_recv_prepare(struct paxos_server *s, const struct paxos_message *m)
  *
  * The acceptor may have missed the prepare request.  It promises the ballot now, so that no lower one replaces this proposal.
  */
-void paxos_recv_accept(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_accept(struct paxos_server *s, const struct paxos_message *m)
 {
 	if (paxos_has_promised_above(s, &m->ballot)) {
 		paxos_send_nack(s, m);
@@ -78,16 +78,16 @@ static void report_accepted_proposals(struct paxos_server *s, struct paxos_messa
 
 	if (slot > s->slots.last)
 		return;
-	assert(s->output.told.count == 0);
+	assert(s->output.promise_values.count == 0);
 	last = paxos_slots_cut(&s->slots, slot, s->options.message_bytes);
 	while (slot <= last && promise->count < PROMISE_VALUES_MAX) {
-		struct paxos_value *proposal = PAXOS_APPEND(&s->memory, s->output.told);
+		struct paxos_value *proposal = PAXOS_APPEND(&s->memory, s->output.promise_values);
 
 		*proposal = (struct paxos_value){ .slot = slot, .ballot = *paxos_slots_ballot(&s->slots, slot) };
 		promise->count++;
 		slot = paxos_slots_next_accepted(&s->slots, slot + 1);
 	}
-	promise->values = s->output.told.item;
+	promise->values = s->output.promise_values.item;
 	promise->more = slot <= s->slots.last;
 }
 
@@ -99,7 +99,7 @@ static void send_promise(struct paxos_server *s, const struct paxos_message *m)
 	/* Compacted slots cannot be reported.  The candidate sees that from `from`, and does not count this promise. */
 	promise->from = paxos_max(m->from, s->slots.first);
 	promise->upto = s->chosen_upto;
-	promise->after_persist = paxos_is_pending(s);
+	promise->after_persist = paxos_has_unflushed_records(s);
 	paxos_sign_vote(s, promise);
 	report_accepted_proposals(s, promise, skip_shared_proposals(s, m, promise->from));
 	if (promise->more)
@@ -117,7 +117,7 @@ static struct paxos_message *send_accepted(struct paxos_server *s, const struct 
 	reply->slot = first;
 	reply->count = count;
 	reply->upto = s->chosen_upto;
-	reply->after_persist = count > 0 && paxos_is_pending(s);
+	reply->after_persist = count > 0 && paxos_has_unflushed_records(s);
 	paxos_sign_accepted(s, reply);
 	return reply;
 }
@@ -171,25 +171,25 @@ static void accept_proposals(struct paxos_server *s, const struct paxos_message 
 		return;
 	}
 	/* Section 2.2: "An acceptor can ignore any request without compromising safety."  This limits the slots beyond a gap. */
-	if (last > s->slots.in_order + PAXOS_GAP_MAX || last >= PAXOS_SLOT_MAX) {
+	if (last > s->slots.contiguous_upto + PAXOS_GAP_MAX || last >= PAXOS_SLOT_MAX) {
 		paxos_fetch_soon(s, m->slot - 1);
 		return;
 	}
 	first = accept_known_values(s, m, first_unaccepted(s, &m->ballot, m->slot), last);
 	if (first <= last)
 		paxos_accept_values(s, &m->ballot, first, paxos_slot_count(first, last), m->values, (uint32_t)(first - m->slot));
-	paxos_take_chosen(s, m);
+	paxos_learn_from_leader(s, m);
 	send_accepted(s, m, m->slot, m->count);
 }
 
 /* A heartbeat proposes nothing, but its ballot is treated like that of an accept request. */
-struct paxos_message *paxos_recv_heartbeat(struct paxos_server *s, const struct paxos_message *m)
+struct paxos_message *paxos_receive_heartbeat(struct paxos_server *s, const struct paxos_message *m)
 {
 	if (paxos_has_promised_above(s, &m->ballot)) {
 		paxos_send_nack(s, m);
 		return NULL;
 	}
 	paxos_raise_promise(s, &m->ballot);
-	paxos_take_chosen(s, m);
+	paxos_learn_from_leader(s, m);
 	return send_accepted(s, m, 0, 0);
 }

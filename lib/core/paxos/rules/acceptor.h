@@ -8,10 +8,10 @@
  * Why a chosen value never changes.  Suppose that a quorum accepts the value v in ballot m.  Let n be a higher ballot that
  * proposes in the same slot, and assume that all ballots from m to below n have proposed v, if anything.
  *
- * 1. The proposer of n has promises from a quorum (paxos_count_promises in phase2.c).  One acceptor is in both quorums.
- * 2. That acceptor accepted m before it promised n, because afterwards it would have refused (P1a, paxos_recv_accept).
+ * 1. The proposer of n has promises from a quorum (paxos_try_to_lead in phase2.c).  One acceptor is in both quorums.
+ * 2. That acceptor accepted m before it promised n, because afterwards it would have refused (P1a, paxos_receive_accept).
  * 3. So its promise reports a ballot of at least m (send_promise), even if it has restarted since.
- * 4. The proposer adopts the value of the highest reported ballot (P2c, paxos_adopt in phase1.c).  That ballot is at
+ * 4. The proposer adopts the value of the highest reported ballot (P2c, paxos_adopt_if_higher in phase1.c).  That ballot is at
  *    least m and below n, so its value is v.
  * 5. The proposer proposes only that value in the slot (propose_recovered_slots in phase2.c).
  *
@@ -27,10 +27,10 @@
 
 #include "lib/core/paxos/state/server.h"
 
-void paxos_recv_prepare(struct paxos_server *, const struct paxos_message *);
-void paxos_recv_accept(struct paxos_server *, const struct paxos_message *);
+void paxos_receive_prepare(struct paxos_server *, const struct paxos_message *);
+void paxos_receive_accept(struct paxos_server *, const struct paxos_message *);
 /* A `chosen` message.  Returns the reply, or NULL after a nack. */
-struct paxos_message *paxos_recv_heartbeat(struct paxos_server *, const struct paxos_message *);
+struct paxos_message *paxos_receive_heartbeat(struct paxos_server *, const struct paxos_message *);
 
 /* Refuses a request, and changes nothing. */
 struct paxos_message *paxos_send_nack(struct paxos_server *, const struct paxos_message *request);

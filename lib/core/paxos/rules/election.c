@@ -10,9 +10,9 @@
 
 void paxos_become_follower(struct paxos_server *s)
 {
-	if (s->state != PAXOS_FOLLOWS)
+	if (s->state != PAXOS_FOLLOWER)
 		election_timer_reset(&s->timer, s->now_ns);
-	s->state = PAXOS_FOLLOWS;
+	s->state = PAXOS_FOLLOWER;
 	paxos_name_clear(s->leader);
 	/* Only a leader keeps removed servers as peers. */
 	for (uint32_t i = s->peer_count; i-- > 0;)
@@ -26,7 +26,7 @@ void paxos_start_campaign(struct paxos_server *s, enum paxos_state state)
 	s->state = state;
 	paxos_name_clear(s->leader);
 	for (uint32_t i = 0; i < s->peer_count; i++) {
-		s->peer[i].asked = 0;
+		s->peer[i].prepared_from = 0;
 		s->peer[i].has_promised = false;
 	}
 	election_timer_retry(&s->timer, s->now_ns);
@@ -36,8 +36,8 @@ void paxos_become_leader(struct paxos_server *s)
 {
 	struct paxos_leadership *leadership = &s->leadership;
 
-	assert(s->state == PAXOS_RUNS);
-	s->state = PAXOS_LEADS;
+	assert(s->state == PAXOS_CANDIDATE);
+	s->state = PAXOS_LEADER;
 	paxos_name_set(s->leader, s->self.name);
 	election_timer_clear_attempts(&s->timer);
 	election_timer_end_quiet(&s->timer);
@@ -68,7 +68,7 @@ bool paxos_may_campaign(const struct paxos_server *s)
 	if (s->self.is_voter)
 		return true;
 	/* A learner that led last has gained the acceptor role since.  It may still be the only server that can lead. */
-	return s->self.is_learner && s->self.born && paxos_name_is(s->promised.node, s->self.name);
+	return s->self.is_learner && s->self.is_original && paxos_name_is(s->promised.node, s->self.name);
 }
 
 /* --- Other proposers --- */
@@ -85,7 +85,7 @@ void paxos_yield_to_candidate(struct paxos_server *s, const struct paxos_message
 
 void paxos_follow_leader(struct paxos_server *s, const struct paxos_message *m)
 {
-	if (s->state != PAXOS_FOLLOWS || !paxos_name_is(s->leader, m->peer)) {
+	if (s->state != PAXOS_FOLLOWER || !paxos_name_is(s->leader, m->peer)) {
 		paxos_become_follower(s);
 		paxos_name_set(s->leader, m->peer);
 	}
@@ -95,9 +95,9 @@ void paxos_follow_leader(struct paxos_server *s, const struct paxos_message *m)
 }
 
 /* Section 2.2: "It is probably a good idea to abandon a proposal if some proposer has begun trying to issue a higher-numbered one." */
-void paxos_recv_nack(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_nack(struct paxos_server *s, const struct paxos_message *m)
 {
-	bool is_proposing = s->state == PAXOS_RUNS || paxos_is_leader(s);
+	bool is_proposing = s->state == PAXOS_CANDIDATE || paxos_is_leader(s);
 	bool refuses_phase2 = m->slot != 0;
 
 	if (!is_proposing || !paxos_ballot_is(&m->ballot, &s->ballot) || paxos_ballot_cmp(&m->promised, &s->ballot) <= 0)
@@ -105,7 +105,7 @@ void paxos_recv_nack(struct paxos_server *s, const struct paxos_message *m)
 	paxos_become_follower(s);
 	/* If the rival fails, the deposed leader is the server that can lead again soonest. */
 	if (refuses_phase2)
-		paxos_hurry(s);
+		paxos_expedite_election(s);
 }
 
 /* --- The timer --- */
@@ -122,7 +122,7 @@ bool paxos_election_timeout_elapses(struct paxos_server *s)
 void paxos_skip_election(struct paxos_server *s)
 {
 	/* A member of a new cluster may campaign as soon as the other members have replied to it. */
-	if (!s->self.born)
+	if (!s->self.is_original)
 		paxos_start_first_timeout(s);
 	else
 		election_timer_reset(&s->timer, s->now_ns);
@@ -143,14 +143,14 @@ void paxos_postpone_election(struct paxos_server *s)
 }
 
 /* A leader's read lease rests on the quiet period, during which this server must not promise its own ballot either. */
-void paxos_hurry(struct paxos_server *s)
+void paxos_expedite_election(struct paxos_server *s)
 {
 	uint64_t earliest_ns = s->options.lease_reads ? s->timer.quiet_until_ns : 0;
 
-	election_timer_expedite(&s->timer, s->now_ns, paxos_moment_ns(s) + 1, earliest_ns);
+	election_timer_expedite(&s->timer, s->now_ns, paxos_round_trip_ns(s) + 1, earliest_ns);
 }
 
 void paxos_protect_long_promise(struct paxos_server *s)
 {
-	s->pieces_until_ns = s->now_ns + election_timer_quiet_ns(&s->timer);
+	s->long_promise_until_ns = s->now_ns + election_timer_quiet_ns(&s->timer);
 }

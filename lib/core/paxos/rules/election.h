@@ -24,14 +24,14 @@ bool paxos_may_campaign(const struct paxos_server *);
 
 static inline bool paxos_awaits_promise(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	return s->state == PAXOS_RUNS && p->asked > 0 && !p->has_promised;
+	return s->state == PAXOS_CANDIDATE && p->prepared_from > 0 && !p->has_promised;
 }
 
 /* --- Other proposers.  Call the first two before the acceptor's rule, unless that will refuse the message. --- */
 
 void paxos_yield_to_candidate(struct paxos_server *, const struct paxos_message *prepare);
 void paxos_follow_leader(struct paxos_server *, const struct paxos_message *);
-void paxos_recv_nack(struct paxos_server *, const struct paxos_message *);
+void paxos_receive_nack(struct paxos_server *, const struct paxos_message *);
 
 /* --- The timer --- */
 
@@ -43,7 +43,7 @@ void paxos_start_first_timeout(struct paxos_server *);
 /* The leader has shown that it is running. */
 void paxos_postpone_election(struct paxos_server *);
 /* Makes the timeout elapse soon, but not together with that of other servers that have the same reason. */
-void paxos_hurry(struct paxos_server *);
+void paxos_expedite_election(struct paxos_server *);
 /* A new ballot would restart a long promise from its first part, so this server supports no rival for a while. */
 void paxos_protect_long_promise(struct paxos_server *);
 

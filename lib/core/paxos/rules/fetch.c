@@ -24,11 +24,11 @@ static bool is_receiving_snapshot(const struct paxos_server *s)
 	return !paxos_name_is_null(s->incoming.sender) && s->incoming.index > s->chosen_upto;
 }
 
-void paxos_ask_any(struct paxos_server *s)
+void paxos_poll_next_peer(struct paxos_server *s)
 {
-	if (s->peer_count == 0 || !paxos_has_begun(s))
+	if (s->peer_count == 0 || !paxos_has_joined(s))
 		return;
-	if (!is_receiving_snapshot(s) || paxos_asks_in_vain(s))
+	if (!is_receiving_snapshot(s) || paxos_fetch_is_stalled(s))
 		send_catchup(s, s->peer[s->missing.polls++ % s->peer_count].name);
 }
 
@@ -41,9 +41,9 @@ static void request_missing(struct paxos_server *s)
 	bool continues_snapshot = is_receiving_snapshot(s) && (!paxos_knows_leader(s) || paxos_name_is(s->incoming.sender, source));
 
 	if (continues_snapshot)
-		paxos_ask_chunk(s);
+		paxos_request_chunk(s);
 	/* The sender of a stalled snapshot may have lost it with its disk. */
-	if (has_source && (!continues_snapshot || paxos_asks_in_vain(s)))
+	if (has_source && (!continues_snapshot || paxos_fetch_is_stalled(s)))
 		send_catchup(s, source);
 	paxos_name_clear(s->missing.source);
 	paxos_fetch_schedule_retry(s);
@@ -61,18 +61,18 @@ void paxos_fetch_tick(struct paxos_server *s)
 		request_missing(s);
 }
 
-void paxos_recv_chosen_values(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_chosen_values(struct paxos_server *s, const struct paxos_message *m)
 {
 	paxos_slot next = s->chosen_upto + 1, last = m->from + m->count - 1;
 	bool has_next_slot = m->from > 0 && m->from <= next && next <= last;
 
 	if (!has_next_slot || last >= PAXOS_SLOT_MAX || paxos_is_leader(s) || s->incoming.is_loading)
 		return;
-	paxos_promise_as(s, &m->ballot);
+	paxos_inherit_promise(s, &m->ballot);
 	/* By P2b, a slot that already has this ballot or a higher one has the chosen value. */
 	for (paxos_slot slot = next; slot <= last; slot++)
-		paxos_adopt(s, slot, &m->ballot, m->values, (uint32_t)(slot - m->from));
-	paxos_choose(s, last);
+		paxos_adopt_if_higher(s, slot, &m->ballot, m->values, (uint32_t)(slot - m->from));
+	paxos_mark_chosen(s, last);
 
 	paxos_fetch_advanced(s, m->upto);
 	if (s->chosen_upto >= s->missing.upto) {
@@ -90,8 +90,8 @@ void paxos_recv_chosen_values(struct paxos_server *s, const struct paxos_message
 static bool reply_is_cheap(const struct paxos_server *s, paxos_slot from)
 {
 	if (from < s->slots.first)
-		return paxos_is_little(s->snapshot.bytes);
-	return paxos_is_little(paxos_slots_bytes(&s->slots, from, s->chosen_upto));
+		return paxos_is_cheap_to_resend(s->snapshot.bytes);
+	return paxos_is_cheap_to_resend(paxos_slots_bytes(&s->slots, from, s->chosen_upto));
 }
 
 /*
@@ -100,7 +100,7 @@ static bool reply_is_cheap(const struct paxos_server *s, paxos_slot from)
  */
 static bool defers_to_leader(const struct paxos_server *s, struct paxos_peer *p, paxos_slot from)
 {
-	bool has_leader = s->state == PAXOS_FOLLOWS && paxos_knows_leader(s) && election_timer_is_quiet(&s->timer, s->now_ns);
+	bool has_leader = s->state == PAXOS_FOLLOWER && paxos_knows_leader(s) && election_timer_is_quiet(&s->timer, s->now_ns);
 
 	if (!p || !has_leader || reply_is_cheap(s, from))
 		return false;
@@ -127,7 +127,7 @@ static void send_chosen_values(struct paxos_server *s, const struct paxos_peer *
 	reply->upto = s->chosen_upto;
 }
 
-void paxos_recv_catchup(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_catchup(struct paxos_server *s, const struct paxos_message *m)
 {
 	struct paxos_peer *p = paxos_peer_find(s, m->peer);
 

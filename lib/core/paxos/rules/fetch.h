@@ -15,9 +15,9 @@
 /* Sends the request that state/missing.h has scheduled, if it is due. */
 void paxos_fetch_tick(struct paxos_server *);
 /* For a server without a leader: each call requests the newly chosen values from another peer. */
-void paxos_ask_any(struct paxos_server *);
+void paxos_poll_next_peer(struct paxos_server *);
 
-void paxos_recv_catchup(struct paxos_server *, const struct paxos_message *);
-void paxos_recv_chosen_values(struct paxos_server *, const struct paxos_message *);
+void paxos_receive_catchup(struct paxos_server *, const struct paxos_message *);
+void paxos_receive_chosen_values(struct paxos_server *, const struct paxos_message *);
 
 #endif

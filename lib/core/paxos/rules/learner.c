@@ -20,18 +20,18 @@ static uint64_t accepted_upto_of(const struct paxos_server *s, const struct paxo
  */
 static paxos_slot accepted_by_quorum(const struct paxos_server *s)
 {
-	return paxos_min(paxos_reach(s, PAXOS_PHASE_2, accepted_upto_of), paxos_config_last_slot(s));
+	return paxos_min(paxos_quorum_value(s, PAXOS_PHASE_2, accepted_upto_of), paxos_config_last_slot(s));
 }
 
-bool paxos_advance(struct paxos_server *s, paxos_slot reported)
+bool paxos_learn_from_acceptors(struct paxos_server *s, paxos_slot reported)
 {
 	bool has_learned = false;
 
 	assert(paxos_is_leader(s));
 	/* An earlier leader may have got these slots chosen.  By the invariant, this leader has the same values. */
 	if (reported <= s->slots.last)
-		has_learned = paxos_choose(s, reported);
-	while (paxos_choose(s, accepted_by_quorum(s)))
+		has_learned = paxos_mark_chosen(s, reported);
+	while (paxos_mark_chosen(s, accepted_by_quorum(s)))
 		has_learned = true;
 	return has_learned;
 }
@@ -40,14 +40,14 @@ bool paxos_advance(struct paxos_server *s, paxos_slot reported)
  * The leader's proposals up to `upto` are chosen.  A slot that was accepted in the leader's ballot has that proposal.  A slot of
  * any other ballot may have a value that was never chosen, so it must wait for the leader's value.
  */
-void paxos_take_chosen(struct paxos_server *s, const struct paxos_message *m)
+void paxos_learn_from_leader(struct paxos_server *s, const struct paxos_message *m)
 {
 	paxos_slot same_ballot_upto;
 
 	if (m->upto <= s->chosen_upto)
 		return;
 	same_ballot_upto = paxos_slots_upto(&s->slots, s->chosen_upto + 1, &m->ballot);
-	paxos_choose(s, paxos_min(m->upto, same_ballot_upto));
+	paxos_mark_chosen(s, paxos_min(m->upto, same_ballot_upto));
 	if (m->upto - s->chosen_upto > FAR_BEHIND && !paxos_fetch_is_scheduled(s))
 		paxos_fetch_now(s, m->upto, "");
 	else
@@ -60,19 +60,19 @@ void paxos_take_chosen(struct paxos_server *s, const struct paxos_message *m)
  */
 void paxos_learn_from_promise(struct paxos_server *s, const struct paxos_message *m)
 {
-	paxos_slot upto = paxos_min(m->upto, s->slots.in_order);
+	paxos_slot upto = paxos_min(m->upto, s->slots.contiguous_upto);
 
 	if (m->more)
 		upto = paxos_min(upto, m->values[m->count - 1].slot);
 	if (m->from <= s->chosen_upto + 1)
-		paxos_choose(s, upto);
+		paxos_mark_chosen(s, upto);
 }
 
-void paxos_promise_as(struct paxos_server *s, const struct paxos_ballot *ballot)
+void paxos_inherit_promise(struct paxos_server *s, const struct paxos_ballot *ballot)
 {
 	if (paxos_ballot_cmp(ballot, &s->promised) <= 0)
 		return;
-	if (s->state != PAXOS_FOLLOWS)
+	if (s->state != PAXOS_FOLLOWER)
 		paxos_become_follower(s);
 	paxos_raise_promise(s, ballot);
 }

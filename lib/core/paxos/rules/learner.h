@@ -13,13 +13,13 @@
 #include "lib/core/paxos/state/server.h"
 
 /* On a leader.  `reported` is the chosen_upto in an acceptor's reply, or 0.  Returns true if more slots are now chosen. */
-bool paxos_advance(struct paxos_server *, paxos_slot reported);
+bool paxos_learn_from_acceptors(struct paxos_server *, paxos_slot reported);
 /* For an accept request or a heartbeat, whose ballot is promised. */
-void paxos_take_chosen(struct paxos_server *, const struct paxos_message *);
+void paxos_learn_from_leader(struct paxos_server *, const struct paxos_message *);
 /* On a candidate, after it has adopted the proposals of this promise. */
 void paxos_learn_from_promise(struct paxos_server *, const struct paxos_message *);
 
 /* Keeps the invariant: call it with the sender's promise before learning from any other message. */
-void paxos_promise_as(struct paxos_server *, const struct paxos_ballot *);
+void paxos_inherit_promise(struct paxos_server *, const struct paxos_ballot *);
 
 #endif

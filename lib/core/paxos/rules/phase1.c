@@ -12,14 +12,14 @@
 static void request_promises(struct paxos_server *);
 
 /* Phase 1a: "A proposer selects a proposal number n and sends a prepare request with number n to a majority of acceptors." */
-void paxos_campaign(struct paxos_server *s, const struct paxos_ballot *handed)
+void paxos_start_phase1(struct paxos_server *s, const struct paxos_ballot *predecessor)
 {
 	if (!paxos_next_ballot(s, &s->ballot)) {
 		paxos_become_follower(s);
 		return;
 	}
-	paxos_start_campaign(s, PAXOS_RUNS);
-	s->handed = handed ? *handed : (struct paxos_ballot){ 0 };
+	paxos_start_campaign(s, PAXOS_CANDIDATE);
+	s->predecessor = predecessor ? *predecessor : (struct paxos_ballot){ 0 };
 	paxos_raise_promise(s, &s->ballot);
 	request_promises(s);
 }
@@ -31,7 +31,7 @@ void paxos_campaign(struct paxos_server *s, const struct paxos_ballot *handed)
  *
  * This function keeps that highest-numbered proposal.  A slot that is still empty at the end of phase 1 is case (a).
  */
-void paxos_adopt(struct paxos_server *s, paxos_slot slot, const struct paxos_ballot *ballot,
+void paxos_adopt_if_higher(struct paxos_server *s, paxos_slot slot, const struct paxos_ballot *ballot,
 			   const struct paxos_value *values, uint32_t at)
 {
 	if (slot <= s->chosen_upto)
@@ -49,8 +49,8 @@ static uint64_t promise_of(const struct paxos_server *s, const struct paxos_peer
 /* The set S of P2c.  A configuration among the adopted values may decide the later slots, so it needs a quorum too. */
 bool paxos_quorum_has_promised(const struct paxos_server *s)
 {
-	assert(s->state == PAXOS_RUNS);
-	return paxos_reach_all(s, PAXOS_PHASE_1, promise_of) > 0;
+	assert(s->state == PAXOS_CANDIDATE);
+	return paxos_joint_quorum_value(s, PAXOS_PHASE_1, promise_of) > 0;
 }
 
 /* --- Prepare requests --- */
@@ -61,8 +61,8 @@ struct paxos_message *paxos_send_prepare(struct paxos_server *s, const struct pa
 
 	m->ballot = s->ballot;
 	m->from = from;
-	m->transfer = s->handed.round > 0;
-	m->promised = s->handed;
+	m->transfer = s->predecessor.round > 0;
+	m->promised = s->predecessor;
 	m->incarnation = s->options.incarnation;
 	return m;
 }
@@ -72,7 +72,7 @@ static void request_promise(struct paxos_server *s, struct paxos_peer *p, paxos_
 	struct paxos_message *m = paxos_send_prepare(s, p, from);
 
 	assert(from > s->chosen_upto);
-	p->asked = from;
+	p->prepared_from = from;
 	/* The acceptor omits the proposals that this server already has. */
 	if (from <= s->slots.last)
 		m->has_in = *paxos_slots_run(&s->slots, from, &m->has);
@@ -83,7 +83,7 @@ static void request_promise(struct paxos_server *s, struct paxos_peer *p, paxos_
 static void request_promises(struct paxos_server *s)
 {
 	for (uint32_t i = 0; i < s->peer_count; i++)
-		if (s->peer[i].is_voter && s->peer[i].asked == 0)
+		if (s->peer[i].is_voter && s->peer[i].prepared_from == 0)
 			request_promise(s, &s->peer[i], s->chosen_upto + 1);
 }
 
@@ -91,7 +91,7 @@ static void request_promises(struct paxos_server *s)
 
 static bool is_awaited(const struct paxos_server *s, const struct paxos_peer *p, const struct paxos_message *m)
 {
-	return paxos_awaits_promise(s, p) && paxos_ballot_is(&m->ballot, &s->ballot) && m->from >= p->asked;
+	return paxos_awaits_promise(s, p) && paxos_ballot_is(&m->ballot, &s->ballot) && m->from >= p->prepared_from;
 }
 
 /* Returns false if a proposal would be missed: the acceptor has compacted it, or it lies too far beyond a gap. */
@@ -100,9 +100,9 @@ static bool adopt_reported_proposals(struct paxos_server *s, paxos_slot requeste
 	if (m->from > requested_from)
 		return false;
 	for (uint32_t i = 0; i < m->count; i++) {
-		if (m->values[i].slot > s->slots.in_order + PAXOS_GAP_MAX)
+		if (m->values[i].slot > s->slots.contiguous_upto + PAXOS_GAP_MAX)
 			return false;
-		paxos_adopt(s, m->values[i].slot, &m->values[i].ballot, m->values, i);
+		paxos_adopt_if_higher(s, m->values[i].slot, &m->values[i].ballot, m->values, i);
 	}
 	return true;
 }
@@ -115,12 +115,12 @@ static void request_next_part(struct paxos_server *s, struct paxos_peer *p, cons
 	request_promise(s, p, paxos_max(m->values[m->count - 1].slot, s->chosen_upto) + 1);
 }
 
-bool paxos_recv_promise(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
+bool paxos_receive_promise(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
 {
 	if (!is_awaited(s, p, m))
 		return false;
-	paxos_take_word(s, p, m);
-	if (!adopt_reported_proposals(s, p->asked, m)) {
+	paxos_identify_peer(s, p, m);
+	if (!adopt_reported_proposals(s, p->prepared_from, m)) {
 		/* P2c cannot be ensured.  The server first learns what the acceptor knows as chosen. */
 		paxos_become_follower(s);
 		paxos_fetch_now(s, paxos_max(m->upto, m->from - 1), m->peer);

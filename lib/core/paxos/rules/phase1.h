@@ -16,14 +16,14 @@
 
 #include "lib/core/paxos/state/server.h"
 
-/* `handed` is the ballot of a leader that has handed over to this server, or NULL. */
-void paxos_campaign(struct paxos_server *, const struct paxos_ballot *handed);
-/* Returns true if the promise, or this part of it, was recorded.  The caller then calls paxos_count_promises. */
-bool paxos_recv_promise(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
+/* `predecessor` is the ballot of a leader that has handed over to this server, or NULL. */
+void paxos_start_phase1(struct paxos_server *, const struct paxos_ballot *predecessor);
+/* Returns true if the promise, or this part of it, was recorded.  The caller then calls paxos_try_to_lead. */
+bool paxos_receive_promise(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
 bool paxos_quorum_has_promised(const struct paxos_server *);
 
 /* Stores the proposal of this ballot, whose value is values[at] of the step's input, unless the slot has a higher one. */
-void paxos_adopt(struct paxos_server *, paxos_slot, const struct paxos_ballot *, const struct paxos_value *values,
+void paxos_adopt_if_higher(struct paxos_server *, paxos_slot, const struct paxos_ballot *, const struct paxos_value *values,
 			   uint32_t at);
 /* Returns a prepare request for all slots from this one on. */
 struct paxos_message *paxos_send_prepare(struct paxos_server *, const struct paxos_peer *, paxos_slot from);

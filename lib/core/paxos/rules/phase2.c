@@ -18,7 +18,7 @@ static void propose_recovered_slots(struct paxos_server *s)
 {
 	paxos_slot slot = s->leadership.first_slot;
 
-	s->leadership.found = s->slots.last;
+	s->leadership.recovered_upto = s->slots.last;
 	paxos_slots_copy_runs(&s->leadership.recovered, &s->slots);
 	if (slot > s->slots.last)
 		return;
@@ -41,7 +41,7 @@ static void propose_recovered_slots(struct paxos_server *s)
  * an accept request to each of those acceptors for a proposal numbered n with a value v, where v is the value of the
  * highest-numbered proposal among the responses, or is any value if the responses reported no proposals."
  */
-void paxos_count_promises(struct paxos_server *s)
+void paxos_try_to_lead(struct paxos_server *s)
 {
 	if (!paxos_quorum_has_promised(s))
 		return;
@@ -93,17 +93,17 @@ bool paxos_is_reply_to_leader(const struct paxos_server *s, const struct paxos_m
 
 void paxos_record_reply(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
 {
-	paxos_take_word(s, p, m);
-	p->answered = true;
+	paxos_identify_peer(s, p, m);
+	p->has_replied = true;
 	p->replied_ns = s->now_ns;
-	p->replication.silent = false;
+	p->replication.is_paused = false;
 	p->chosen_upto = paxos_max(p->chosen_upto, m->upto);
 	/* A slot that is already chosen needs no further acceptance. */
 	if (p->chosen_upto > p->accepted_upto && p->chosen_upto <= s->slots.last)
 		paxos_progress_acknowledge(p, 1, p->chosen_upto);
 }
 
-void paxos_recv_accepted(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
+void paxos_receive_accepted(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
 {
 	if (m->count > 0)
 		paxos_progress_acknowledge(p, m->slot, m->slot + m->count - 1);

@@ -13,7 +13,7 @@
 #include "lib/core/paxos/state/server.h"
 
 /* Makes this candidate the leader if it has completed phase 1. */
-void paxos_count_promises(struct paxos_server *);
+void paxos_try_to_lead(struct paxos_server *);
 
 /* Both propose in the slots after the last. */
 enum paxos_refusal paxos_propose_commands(struct paxos_server *, const struct paxos_value *, uint32_t count);
@@ -23,7 +23,7 @@ enum paxos_refusal paxos_propose_config(struct paxos_server *, const struct paxo
 bool paxos_is_reply_to_leader(const struct paxos_server *, const struct paxos_message *);
 /* Records that the peer is running, and what it knows as chosen. */
 void paxos_record_reply(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
-/* Records the accepted slots.  The caller then calls paxos_advance. */
-void paxos_recv_accepted(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
+/* Records the accepted slots.  The caller then calls paxos_learn_from_acceptors. */
+void paxos_receive_accepted(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
 
 #endif

@@ -10,7 +10,7 @@ enum { BURST_BYTES = 1 << 20 };
 #define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
 #define CHEAP_BYTES KNOB(LINK_SMALL_BYTES, 8 << 10)
 
-bool paxos_is_little(uint64_t bytes)
+bool paxos_is_cheap_to_resend(uint64_t bytes)
 {
 	return bytes <= CHEAP_BYTES;
 }
@@ -51,12 +51,12 @@ static struct paxos_message *send_probe(struct paxos_server *s, struct paxos_pee
 	return m;
 }
 
-void paxos_ping(struct paxos_server *s, struct paxos_peer *p)
+void paxos_send_chosen(struct paxos_server *s, struct paxos_peer *p)
 {
 	struct paxos_message *m = send_as_leader(s, p, PAXOS_CHOSEN);
 
 	if (p->is_voter)
-		m->round = s->leadership.round;
+		m->round = s->leadership.confirmation;
 }
 
 /* --- The pipeline --- */
@@ -64,17 +64,17 @@ void paxos_ping(struct paxos_server *s, struct paxos_peer *p)
 /* An empty server drops all values until it has a snapshot, so they would have to be sent twice. */
 static bool awaits_first_snapshot(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	bool seems_empty = p->chosen_upto == 0 && (p->identity.unborn || !p->is_voter);
+	bool seems_empty = p->chosen_upto == 0 && (p->identity.is_unproven || !p->is_voter);
 
 	if (!seems_empty || s->slots.first == 1 || s->slots.last <= s->snapshot.index)
 		return false;
-	return !paxos_is_little(paxos_slots_bytes(&s->slots, s->snapshot.index + 1, s->slots.last));
+	return !paxos_is_cheap_to_resend(paxos_slots_bytes(&s->slots, s->snapshot.index + 1, s->slots.last));
 }
 
 /* A peer accepts only a limited number of slots beyond a gap. */
 static paxos_slot last_sendable_slot(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	paxos_slot complete_upto = paxos_has(s, p), lead_max = PAXOS_GAP_MAX / 2;
+	paxos_slot complete_upto = paxos_peer_complete_upto(s, p), lead_max = PAXOS_GAP_MAX / 2;
 	bool is_fetching = complete_upto + 1 < paxos_max(s->leadership.first_slot, s->slots.first);
 
 	if (awaits_first_snapshot(s, p))
@@ -92,11 +92,11 @@ static paxos_slot last_sendable_slot(const struct paxos_server *s, const struct 
  */
 static bool send_by_reference(struct paxos_server *s, struct paxos_peer *p)
 {
-	paxos_slot first = p->replication.next_slot, missing = p->replication.lacks, last;
+	paxos_slot first = p->replication.next_slot, missing = p->replication.lowest_missing, last;
 	const struct paxos_ballot *origin;
 
 	/* After one miss the peer gets the values, because each further miss would repeat all later probes. */
-	if (first > s->leadership.found || (missing && first >= missing))
+	if (first > s->leadership.recovered_upto || (missing && first >= missing))
 		return false;
 	origin = paxos_slots_run(&s->leadership.recovered, first, &last);
 	if (missing)
@@ -115,7 +115,7 @@ static void add_origin(const struct paxos_server *s, struct paxos_message *m)
 	const struct paxos_ballot *origin;
 	paxos_slot run_last;
 
-	if (m->slot > s->leadership.found)
+	if (m->slot > s->leadership.recovered_upto)
 		return;
 	origin = paxos_slots_run(&s->leadership.recovered, m->slot, &run_last);
 	if (run_last >= m->slot + m->count - 1 && paxos_name_is(origin->node, m->peer))
@@ -151,12 +151,12 @@ static void fill_window(struct paxos_server *s, struct paxos_peer *p)
 
 void paxos_replicate(struct paxos_server *s, struct paxos_peer *p)
 {
-	if (p->replication.silent)
+	if (p->replication.is_paused)
 		return;
 	fill_window(s, p);
 	/* chosen_upto travels with the next values.  An idle peer gets it now, so that it can apply the slots. */
 	if (!has_requests_in_flight(p) && p->replication.chosen_sent < s->chosen_upto)
-		paxos_ping(s, p);
+		paxos_send_chosen(s, p);
 }
 
 void paxos_replicate_all(struct paxos_server *s)
@@ -172,12 +172,12 @@ void paxos_start_replication(struct paxos_server *s)
 	/* A peer that got no proposal must still learn who leads. */
 	for (uint32_t i = 0; i < s->peer_count; i++)
 		if (!has_requests_in_flight(&s->peer[i]))
-			paxos_ping(s, &s->peer[i]);
+			paxos_send_chosen(s, &s->peer[i]);
 }
 
 paxos_slot paxos_first_replicated_slot(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	if (p->replication.silent)
+	if (p->replication.is_paused)
 		return UINT64_MAX;
 	/* The next heartbeat detects any gap before the slots in flight. */
 	if (has_requests_in_flight(p))
@@ -191,10 +191,10 @@ paxos_slot paxos_first_replicated_slot(const struct paxos_server *s, const struc
 
 void paxos_send_heartbeat(struct paxos_server *s, struct paxos_peer *p)
 {
-	if (!p->replication.silent && s->now_ns >= paxos_peer_alive_ns(p) + s->options.election_min_ns)
+	if (!p->replication.is_paused && s->now_ns >= paxos_peer_alive_ns(p) + s->options.election_min_ns)
 		paxos_progress_pause(p);
-	p->replication.rewound = 0;
-	paxos_ping(s, p);
+	p->replication.repaired_slot = 0;
+	paxos_send_chosen(s, p);
 	if (has_requests_in_flight(p))
 		send_probe(s, p, p->accepted_upto + 1, p->replication.next_slot - 1);
 	else
@@ -207,7 +207,7 @@ static uint32_t requests_worth_keeping(const struct paxos_server *s, const struc
 	uint64_t acknowledged_bytes = 0;
 	uint32_t count = 0;
 
-	if (window->count == 0 || missing < inflight_at(window, 0)->first_index || missing <= s->leadership.found)
+	if (window->count == 0 || missing < inflight_at(window, 0)->first_index || missing <= s->leadership.recovered_upto)
 		return 0;
 	for (uint32_t i = 0; i < window->count; i++) {
 		const struct inflight_message *request = inflight_at(window, i);
@@ -219,7 +219,7 @@ static uint32_t requests_worth_keeping(const struct paxos_server *s, const struc
 		acknowledged_bytes += request->bytes;
 		count = i + 1;
 	}
-	return paxos_is_little(acknowledged_bytes) ? 0 : count;
+	return paxos_is_cheap_to_resend(acknowledged_bytes) ? 0 : count;
 }
 
 /* Repeats the unacknowledged ones among the oldest `count` requests. */
@@ -246,11 +246,11 @@ void paxos_resend_missing(struct paxos_server *s, struct paxos_peer *p, paxos_sl
 	if (missing <= p->accepted_upto || missing >= replication->next_slot)
 		return;
 	/* Several probes may report the same slot.  The peer fetches a compacted slot as part of a snapshot. */
-	if (missing == replication->rewound || missing < s->slots.first)
+	if (missing == replication->repaired_slot || missing < s->slots.first)
 		return;
-	replication->rewound = missing;
-	if (replication->lacks == 0 || missing < replication->lacks)
-		replication->lacks = missing;
+	replication->repaired_slot = missing;
+	if (replication->lowest_missing == 0 || missing < replication->lowest_missing)
+		replication->lowest_missing = missing;
 	count = requests_worth_keeping(s, &replication->inflight, missing);
 	if (count > 0)
 		resend_gaps(s, p, missing, count);

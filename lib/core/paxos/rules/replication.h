@@ -21,7 +21,7 @@ void paxos_replicate_all(struct paxos_server *);
 void paxos_resend_missing(struct paxos_server *, struct paxos_peer *, paxos_slot);
 
 /* Sends only the ballot and chosen_upto. */
-void paxos_ping(struct paxos_server *, struct paxos_peer *);
+void paxos_send_chosen(struct paxos_server *, struct paxos_peer *);
 void paxos_send_heartbeat(struct paxos_server *, struct paxos_peer *);
 
 static inline void paxos_schedule_heartbeat(struct paxos_server *s)
@@ -32,6 +32,6 @@ static inline void paxos_schedule_heartbeat(struct paxos_server *s)
 /* The peer gets the slots from this one on without requesting them.  UINT64_MAX: it gets none at present. */
 paxos_slot paxos_first_replicated_slot(const struct paxos_server *, const struct paxos_peer *);
 /* True if it is simpler to send so many bytes twice than to wait for them. */
-bool paxos_is_little(uint64_t bytes);
+bool paxos_is_cheap_to_resend(uint64_t bytes);
 
 #endif

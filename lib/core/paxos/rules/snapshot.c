@@ -52,7 +52,7 @@ static const struct paxos_snapshot *find_snapshot(const struct paxos_server *s, 
 	return NULL;
 }
 
-void paxos_recv_chunk_request(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_chunk_request(struct paxos_server *s, const struct paxos_message *m)
 {
 	const struct paxos_snapshot *snapshot = find_snapshot(s, m->last_included_index);
 
@@ -66,7 +66,7 @@ void paxos_recv_chunk_request(struct paxos_server *s, const struct paxos_message
 
 /* --- The receiver --- */
 
-struct paxos_message *paxos_ask_chunk(struct paxos_server *s)
+struct paxos_message *paxos_request_chunk(struct paxos_server *s)
 {
 	struct paxos_message *m = paxos_send(s, s->incoming.sender, PAXOS_INSTALL_SNAPSHOT_OK);
 
@@ -86,7 +86,7 @@ static bool starts_transfer(const struct paxos_server *s, const struct paxos_mes
 	/* A server's snapshots only get newer, unless it loses its disk. */
 	bool seems_late = paxos_name_is(s->incoming.sender, m->peer) && m->last_included_index < s->incoming.index;
 
-	return m->offset == 0 && !belongs_to_transfer(s, m) && (!seems_late || paxos_asks_in_vain(s));
+	return m->offset == 0 && !belongs_to_transfer(s, m) && (!seems_late || paxos_fetch_is_stalled(s));
 }
 
 static void store_chunk(struct paxos_server *s, const struct paxos_message *m)
@@ -95,16 +95,16 @@ static void store_chunk(struct paxos_server *s, const struct paxos_message *m)
 	s->incoming.offset += m->data_bytes;
 	paxos_fetch_advanced(s, m->last_included_index);
 	if (!m->done) {
-		paxos_ask_chunk(s);
+		paxos_request_chunk(s);
 		return;
 	}
 	s->incoming.is_loading = true;
 	/* The snapshot replaces slots and configurations on which a campaign rests. */
-	if (s->state != PAXOS_FOLLOWS)
+	if (s->state != PAXOS_FOLLOWER)
 		paxos_become_follower(s);
 }
 
-void paxos_recv_chunk(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_chunk(struct paxos_server *s, const struct paxos_message *m)
 {
 	if (m->last_included_index <= s->chosen_upto || s->incoming.is_loading || paxos_is_leader(s))
 		return;
@@ -119,12 +119,12 @@ void paxos_recv_chunk(struct paxos_server *s, const struct paxos_message *m)
 	/* A reply to a duplicate would start a second stream of chunks. */
 	if (!belongs_to_transfer(s, m) || m->offset != s->incoming.offset)
 		return;
-	paxos_promise_as(s, &m->ballot);
+	paxos_inherit_promise(s, &m->ballot);
 	/* The snapshot has its own file, which must not reach the disk before the promise. */
 	if (paxos_is_durable(s, s->promise_record))
 		store_chunk(s, m);
 	else
-		paxos_ask_chunk(s)->after_persist = true;
+		paxos_request_chunk(s)->after_persist = true;
 }
 
 void paxos_snapshot_installed(struct paxos_server *s, const struct paxos_snapshot *snapshot, const struct paxos_config *config)

@@ -18,12 +18,12 @@
 void paxos_compact(struct paxos_server *, const struct paxos_snapshot *, paxos_slot first);
 /* Sends the first chunk. */
 void paxos_send_snapshot(struct paxos_server *, const char *peer);
-void paxos_recv_chunk_request(struct paxos_server *, const struct paxos_message *);
+void paxos_receive_chunk_request(struct paxos_server *, const struct paxos_message *);
 
 /* --- The receiver --- */
 
-struct paxos_message *paxos_ask_chunk(struct paxos_server *);
-void paxos_recv_chunk(struct paxos_server *, const struct paxos_message *);
+struct paxos_message *paxos_request_chunk(struct paxos_server *);
+void paxos_receive_chunk(struct paxos_server *, const struct paxos_message *);
 /* The shell reports one of these after the last chunk. */
 void paxos_snapshot_installed(struct paxos_server *, const struct paxos_snapshot *, const struct paxos_config *);
 void paxos_snapshot_failed(struct paxos_server *);

@@ -29,7 +29,7 @@ static void reserve(struct paxos_server *s, uint64_t round)
 		s->out->reserve_round = range->reserved;
 	else
 		s->out->reserve_register_round = range->reserved;
-	s->rounds.reserved_record = paxos_ask(s);
+	s->rounds.reserved_record = paxos_request_persist(s);
 }
 
 /* Returns a round above this one and above all known ones, or 0 if the rounds are exhausted. */
@@ -45,7 +45,7 @@ static uint64_t round_above(const struct paxos_server *s, uint64_t above)
 
 static bool is_admitted(const struct paxos_server *s)
 {
-	return s->self.born || paxos_self_is_named(s);
+	return s->self.is_original || paxos_self_is_named(s);
 }
 
 uint64_t paxos_next_round(const struct paxos_server *s)
@@ -77,7 +77,7 @@ bool paxos_next_register_ballot(struct paxos_server *s, uint64_t above, struct p
 {
 	if (!is_admitted(s))
 		return false;
-	if (!s->self.born)
+	if (!s->self.is_original)
 		above = paxos_max(above, paxos_config_in_force(s)->version * PAXOS_VERSION_ROUNDS);
 	return use_round(s, round_above(s, above), ballot);
 }

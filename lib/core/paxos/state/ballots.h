@@ -38,7 +38,7 @@ static inline bool paxos_ballots_are_reserved(const struct paxos_server *s)
 void paxos_reserve_ahead(struct paxos_server *);
 void paxos_restore_reservation(struct paxos_server *, uint64_t round);
 
-static inline void paxos_see_round(struct paxos_server *s, const struct paxos_ballot *ballot)
+static inline void paxos_observe_ballot(struct paxos_server *s, const struct paxos_ballot *ballot)
 {
 	s->rounds.highest_seen = paxos_max(s->rounds.highest_seen, ballot->round);
 }

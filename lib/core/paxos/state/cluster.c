@@ -19,7 +19,7 @@ static void index_members(struct paxos_server *s)
 		for (uint32_t i = 0; i < entry->config->count; i++) {
 			const struct paxos_peer *p = paxos_peer_find(s, entry->config->member[i].name);
 
-			entry->seat[i] = (int16_t)(p ? p - s->peer : PAXOS_SELF);
+			entry->peer_of[i] = (int16_t)(p ? p - s->peer : PAXOS_SELF);
 		}
 	}
 }

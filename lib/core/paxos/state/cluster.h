@@ -22,7 +22,7 @@ void paxos_cluster_release(struct paxos_server *);
 static inline const struct paxos_peer *paxos_peer_of(const struct paxos_server *s, const struct paxos_config_entry *entry,
 						     uint32_t position)
 {
-	return entry->seat[position] == PAXOS_SELF ? NULL : &s->peer[entry->seat[position]];
+	return entry->peer_of[position] == PAXOS_SELF ? NULL : &s->peer[entry->peer_of[position]];
 }
 
 #endif

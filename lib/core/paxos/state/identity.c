@@ -30,7 +30,7 @@ void paxos_incarnation_record(struct paxos_server *s, const char *name, uint64_t
 	struct paxos_incarnation *known = paxos_incarnation_set(s, name, incarnation);
 
 	assert(incarnation != 0);
-	known->record = paxos_ask(s);
+	known->record = paxos_request_persist(s);
 	*PAXOS_APPEND(&s->memory, s->output.incarnations) = known->member;
 }
 
@@ -70,10 +70,10 @@ static bool own_vote_counts(const struct paxos_server *s, uint64_t named_incarna
 		return false;
 	if (named_incarnation != 0)
 		return named_incarnation == s->options.incarnation;
-	return s->self.born;
+	return s->self.is_original;
 }
 
-bool paxos_counts(const struct paxos_server *s, const struct paxos_peer *p, const struct paxos_member *member)
+bool paxos_vote_counts(const struct paxos_server *s, const struct paxos_peer *p, const struct paxos_member *member)
 {
 	const struct paxos_incarnation *first;
 
@@ -81,7 +81,7 @@ bool paxos_counts(const struct paxos_server *s, const struct paxos_peer *p, cons
 		return own_vote_counts(s, member->incarnation);
 	if (member->incarnation != 0 && p->identity.incarnation != 0)
 		return member->incarnation == p->identity.incarnation;
-	if (p->identity.unborn)
+	if (p->identity.is_unproven)
 		return false;
 	if (p->identity.incarnation == 0)
 		return true;
@@ -93,21 +93,21 @@ static void discard_votes(struct paxos_server *s, struct paxos_peer *p)
 {
 	p->has_promised = false;
 	/* The earlier parts of a promise came from the lost disk too. */
-	if (s->state == PAXOS_RUNS)
-		p->asked = paxos_min(p->asked, s->chosen_upto + 1);
+	if (s->state == PAXOS_CANDIDATE)
+		p->prepared_from = paxos_min(p->prepared_from, s->chosen_upto + 1);
 	if (paxos_is_leader(s))
 		paxos_progress_clear(s, p);
 }
 
-void paxos_take_word(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *reply)
+void paxos_identify_peer(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *reply)
 {
 	if (reply->incarnation != p->identity.incarnation) {
 		if (reply->incarnation != 0 && p->identity.incarnation != 0)
 			discard_votes(s, p);
 		p->identity.incarnation = reply->incarnation;
-		p->identity.unlike = true;
+		p->identity.needs_review = true;
 	}
-	p->identity.unborn = reply->learner;
+	p->identity.is_unproven = reply->learner;
 	if (!reply->learner)
 		paxos_incarnation_record_first(s, p->name, reply->incarnation);
 }
@@ -149,7 +149,7 @@ paxos_member_set paxos_own_vote(const struct paxos_server *s, const struct paxos
 void paxos_sign_vote(const struct paxos_server *s, struct paxos_message *reply)
 {
 	reply->incarnation = s->options.incarnation;
-	reply->learner = !s->self.born;
+	reply->learner = !s->self.is_original;
 }
 
 void paxos_sign_accepted(const struct paxos_server *s, struct paxos_message *reply)

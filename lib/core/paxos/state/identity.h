@@ -36,15 +36,15 @@ static inline bool paxos_acts_as_acceptor(const struct paxos_server *s)
 }
 
 /* True for a member that may vote or has slots. */
-static inline bool paxos_has_begun(const struct paxos_server *s)
+static inline bool paxos_has_joined(const struct paxos_server *s)
 {
-	return (s->self.is_voter || s->self.is_learner) && (s->self.born || s->slots.last > 0);
+	return (s->self.is_voter || s->self.is_learner) && (s->self.is_original || s->slots.last > 0);
 }
 
 /* A message that does not wait for the disk may claim only what would survive a crash. */
 static inline bool paxos_is_durably_original(const struct paxos_server *s)
 {
-	return s->self.born && paxos_is_durable(s, s->self.born_record);
+	return s->self.is_original && paxos_is_durable(s, s->self.original_record);
 }
 
 static inline uint64_t paxos_durable_epoch(const struct paxos_server *s)
@@ -68,9 +68,9 @@ void paxos_sign_accepted(const struct paxos_server *, struct paxos_message *repl
 /* --- Any server --- */
 
 /* The rules above.  A NULL peer is this server. */
-bool paxos_counts(const struct paxos_server *, const struct paxos_peer *, const struct paxos_member *);
+bool paxos_vote_counts(const struct paxos_server *, const struct paxos_peer *, const struct paxos_member *);
 /* Records which incarnation has replied.  If it is a new one, the votes of the previous one are discarded. */
-void paxos_take_word(struct paxos_server *, struct paxos_peer *, const struct paxos_message *reply);
+void paxos_identify_peer(struct paxos_server *, struct paxos_peer *, const struct paxos_message *reply);
 /* True if the configuration in force or a pending one names this incarnation. */
 bool paxos_incarnation_is_named(const struct paxos_server *, const char *name, uint64_t incarnation);
 

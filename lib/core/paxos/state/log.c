@@ -12,7 +12,7 @@ void paxos_raise_promise(struct paxos_server *s, const struct paxos_ballot *ball
 	assert(!paxos_has_promised_above(s, ballot));
 	s->promised = *ballot;
 	s->out->promise = true;
-	s->promise_record = paxos_ask(s);
+	s->promise_record = paxos_request_persist(s);
 	paxos_reserve_ahead(s);
 }
 
@@ -33,10 +33,10 @@ static struct paxos_acceptance *persist(struct paxos_server *s, enum paxos_accep
 
 	assert(first > s->chosen_upto);
 	assert(paxos_ballot_cmp(ballot, &s->promised) <= 0);
-	paxos_ask(s);
+	paxos_request_persist(s);
 	*added = (struct paxos_acceptance){
 		.slot = first, .count = count, .at = at, .kind = kind, .ballot = *ballot,
-		.gap = first > s->slots.in_order + 1,
+		.gap = first > s->slots.contiguous_upto + 1,
 	};
 	if (s->output.acceptances.count == 1 || !continues(added - 1, added))
 		return added;
@@ -62,7 +62,7 @@ void paxos_accept_values(struct paxos_server *s, const struct paxos_ballot *ball
 void paxos_accept_again(struct paxos_server *s, const struct paxos_ballot *ballot, paxos_slot first, uint32_t count)
 {
 	persist(s, PAXOS_ACCEPT_OWN, ballot, first, count, 0);
-	paxos_slots_move(&s->slots, first, first + count - 1, ballot);
+	paxos_slots_set_ballot(&s->slots, first, first + count - 1, ballot);
 }
 
 void paxos_accept_noops(struct paxos_server *s, const struct paxos_ballot *ballot, paxos_slot first, uint32_t count)
@@ -81,11 +81,11 @@ void paxos_accept_config(struct paxos_server *s, const struct paxos_ballot *ball
 	acceptance->config = paxos_config_last(s);
 }
 
-bool paxos_choose(struct paxos_server *s, paxos_slot upto)
+bool paxos_mark_chosen(struct paxos_server *s, paxos_slot upto)
 {
 	if (upto <= s->chosen_upto || s->incoming.is_loading)
 		return false;
-	assert(upto <= s->slots.in_order);
+	assert(upto <= s->slots.contiguous_upto);
 	s->chosen_upto = upto;
 	paxos_configs_choose(s);
 	return true;

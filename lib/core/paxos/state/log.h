@@ -26,7 +26,7 @@ void paxos_accept_config(struct paxos_server *, const struct paxos_ballot *, con
  * The values that this server has up to this slot are chosen.  Returns false if that changes nothing: they were known as chosen,
  * or the shell is loading a snapshot.  A change may put another configuration in force, and so move the peers.
  */
-bool paxos_choose(struct paxos_server *, paxos_slot upto);
+bool paxos_mark_chosen(struct paxos_server *, paxos_slot upto);
 
 /* On a leader: its acceptances so far will count once this step's record is durable. */
 void paxos_own_acceptances_written(struct paxos_server *);

@@ -11,7 +11,7 @@ static bool schedule(struct paxos_server *s, paxos_slot upto)
 	s->missing.upto = paxos_max(s->missing.upto, upto);
 	if (!paxos_fetch_is_scheduled(s)) {
 		s->missing.timeout_ns = s->options.heartbeat_ns;
-		s->missing.request_ns = s->now_ns + paxos_moment_ns(s);
+		s->missing.request_ns = s->now_ns + paxos_round_trip_ns(s);
 	}
 	return true;
 }
@@ -40,11 +40,11 @@ void paxos_fetch_advanced(struct paxos_server *s, paxos_slot upto)
 void paxos_fetch_schedule_retry(struct paxos_server *s)
 {
 	s->missing.request_ns = s->now_ns + s->missing.timeout_ns;
-	if (!paxos_asks_in_vain(s))
+	if (!paxos_fetch_is_stalled(s))
 		s->missing.timeout_ns *= 2;
 }
 
-bool paxos_asks_in_vain(const struct paxos_server *s)
+bool paxos_fetch_is_stalled(const struct paxos_server *s)
 {
 	return s->missing.timeout_ns >= TIMEOUT_HEARTBEATS_MAX * s->options.heartbeat_ns;
 }

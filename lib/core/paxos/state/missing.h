@@ -18,7 +18,7 @@ void paxos_fetch_advanced(struct paxos_server *, paxos_slot upto);
 /* A request was sent. */
 void paxos_fetch_schedule_retry(struct paxos_server *);
 /* True if the timeout has reached its limit. */
-bool paxos_asks_in_vain(const struct paxos_server *);
+bool paxos_fetch_is_stalled(const struct paxos_server *);
 
 static inline bool paxos_fetch_is_scheduled(const struct paxos_server *s)
 {

@@ -8,7 +8,7 @@ void paxos_output_start(struct paxos_server *s, struct paxos_out *out)
 	s->out = out;
 	s->output.messages.count = 0;
 	s->output.acceptances.count = 0;
-	s->output.told.count = 0;
+	s->output.promise_values.count = 0;
 	s->output.incarnations.count = 0;
 }
 
@@ -38,7 +38,7 @@ struct paxos_message *paxos_send(struct paxos_server *s, const char *peer, enum 
 	return m;
 }
 
-uint64_t paxos_ask(struct paxos_server *s)
+uint64_t paxos_request_persist(struct paxos_server *s)
 {
 	if (s->out->record == 0)
 		s->out->record = ++s->output.last_record;

@@ -22,7 +22,7 @@ void paxos_output_finish(struct paxos_server *);
 struct paxos_message *paxos_send(struct paxos_server *, const char *peer, enum paxos_message_type);
 
 /* Makes this step a record, and returns its number. */
-uint64_t paxos_ask(struct paxos_server *);
+uint64_t paxos_request_persist(struct paxos_server *);
 /* The shell has flushed all records up to this one.  Returns false if that was already known. */
 bool paxos_mark_durable(struct paxos_server *, uint64_t record);
 
@@ -31,7 +31,7 @@ static inline bool paxos_is_durable(const struct paxos_server *s, uint64_t recor
 	return record <= s->output.durable_record;
 }
 
-static inline bool paxos_is_pending(const struct paxos_server *s)
+static inline bool paxos_has_unflushed_records(const struct paxos_server *s)
 {
 	return !paxos_is_durable(s, s->output.last_record);
 }

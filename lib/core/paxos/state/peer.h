@@ -17,8 +17,8 @@ enum { PAXOS_PEERS_MAX = 2 * PAXOS_MEMBERS_MAX + 8 };
 /* As of the peer's last reply: see identity.h. */
 struct paxos_peer_identity {
 	uint64_t incarnation;           /* 0: it reports none */
-	bool unborn;               /* its votes count only in a configuration that names its incarnation */
-	bool unlike;              /* the leader has not compared this incarnation with the configuration */
+	bool is_unproven;               /* its votes count only in a configuration that names its incarnation */
+	bool needs_review;              /* the leader has not compared this incarnation with the configuration */
 };
 
 /* How a leader sends accept requests to one peer: see progress.h. */
@@ -26,9 +26,9 @@ struct paxos_replication {
 	paxos_slot next_slot;
 	struct inflight inflight;
 	paxos_slot chosen_sent;         /* the leader's chosen_upto in its last message */
-	paxos_slot lacks;      /* of the slots that the peer has reported missing; 0: none */
-	paxos_slot rewound;       /* was sent again since the last heartbeat; 0: none */
-	bool silent;                 /* the peer seems to be down, so it gets only heartbeats */
+	paxos_slot lowest_missing;      /* of the slots that the peer has reported missing; 0: none */
+	paxos_slot repaired_slot;       /* was sent again since the last heartbeat; 0: none */
+	bool is_paused;                 /* the peer seems to be down, so it gets only heartbeats */
 };
 
 /* See rules/fetch.h. */
@@ -41,7 +41,7 @@ struct paxos_peer_fetch {
 struct paxos_peer_membership {
 	struct catch_up catch_up;
 	uint64_t synced_epoch;          /* it has the registers of this epoch */
-	uint64_t let_in;             /* the incarnation that requests readmission; 0: none */
+	uint64_t applicant;             /* the incarnation that requests readmission; 0: none */
 	paxos_slot removed_slot;        /* of the configuration that removed it; 0: it is a member */
 	uint32_t heartbeats_since_removal;
 };
@@ -72,14 +72,14 @@ struct paxos_hello_request {
 /* A pointer to a peer is valid until the configurations change or a peer is dropped. */
 struct paxos_peer {
 	/* Phase 1, on a candidate */
-	paxos_slot asked;       /* the first slot of the last prepare request; 0: none was sent */
+	paxos_slot prepared_from;       /* the first slot of the last prepare request; 0: none was sent */
 	bool has_promised;              /* all parts of its promise have arrived */
 
 	/* Phase 2, on a leader */
 	paxos_slot accepted_upto;       /* it has accepted all of the leader's proposals up to here, or knows them as chosen */
 	paxos_slot chosen_upto;         /* as it has reported */
 	struct paxos_replication replication;
-	bool answered;
+	bool has_replied;
 	uint64_t replied_ns;            /* before the first reply: the time of the election */
 
 	paxos_name name;

@@ -22,12 +22,12 @@ void paxos_progress_start(const struct paxos_server *s, struct paxos_peer *p)
 void paxos_progress_restart(const struct paxos_server *s, struct paxos_peer *p)
 {
 	paxos_progress_start(s, p);
-	p->answered = false;
+	p->has_replied = false;
 	p->replication.chosen_sent = s->chosen_upto;
-	p->replication.lacks = 0;
-	p->replication.silent = false;
-	p->identity.unlike = true;
-	p->membership.let_in = 0;
+	p->replication.lowest_missing = 0;
+	p->replication.is_paused = false;
+	p->identity.needs_review = true;
+	p->membership.applicant = 0;
 	p->roles.requested_quorums = 0;
 }
 
@@ -80,13 +80,13 @@ void paxos_progress_rewind(struct paxos_peer *p, paxos_slot slot)
 
 void paxos_progress_pause(struct paxos_peer *p)
 {
-	p->replication.silent = true;
+	p->replication.is_paused = true;
 	paxos_progress_rewind(p, p->accepted_upto + 1);
 }
 
 /* --- Queries --- */
 
-paxos_slot paxos_has(const struct paxos_server *s, const struct paxos_peer *p)
+paxos_slot paxos_peer_complete_upto(const struct paxos_server *s, const struct paxos_peer *p)
 {
 	if (p->chosen_upto + 1 < s->leadership.first_slot)
 		return p->chosen_upto;

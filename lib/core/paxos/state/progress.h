@@ -28,7 +28,7 @@ void paxos_progress_rewind(struct paxos_peer *, paxos_slot);
 void paxos_progress_pause(struct paxos_peer *);
 
 /* The peer has the values of all slots up to this one, including those from before this leadership. */
-paxos_slot paxos_has(const struct paxos_server *, const struct paxos_peer *);
+paxos_slot paxos_peer_complete_upto(const struct paxos_server *, const struct paxos_peer *);
 /* True if it has not replied for an election timeout. */
 bool paxos_peer_is_silent(const struct paxos_server *, const struct paxos_peer *);
 

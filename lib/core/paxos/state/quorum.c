@@ -50,7 +50,7 @@ static uint32_t times_in_grid(const struct paxos_quorums *q, const char *name)
 	return times;
 }
 
-bool paxos_quorums_meet(const struct paxos_quorums *q, const struct paxos_config *config)
+bool paxos_quorums_intersect(const struct paxos_quorums *q, const struct paxos_config *config)
 {
 	uint32_t voters = paxos_voter_count(config);
 
@@ -81,7 +81,7 @@ static const char *grid_error(const struct paxos_quorums *q, const struct paxos_
 		if (is_empty)
 			return "the grid has an empty row";
 	}
-	return paxos_quorums_meet(q, config) ? NULL : "the grid does not have every voter once";
+	return paxos_quorums_intersect(q, config) ? NULL : "the grid does not have every voter once";
 }
 
 const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxos_config *config)
@@ -94,7 +94,7 @@ const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxo
 		return NULL;
 	if (paxos_quorum_size(q, voters, PAXOS_PHASE_1) > voters || paxos_quorum_size(q, voters, PAXOS_PHASE_2) > voters)
 		return "a quorum is larger than the cluster";
-	if (!paxos_quorums_meet(q, config))
+	if (!paxos_quorums_intersect(q, config))
 		return "two quorums of the two phases need not meet";
 	return NULL;
 }
@@ -164,17 +164,17 @@ static uint64_t reached_in(const struct paxos_server *s, const struct paxos_conf
 		const struct paxos_member *member = &entry->config->member[i];
 		const struct paxos_peer *p = paxos_peer_of(s, entry, i);
 
-		values[i] = member->voter && paxos_counts(s, p, member) ? value_of(s, p) : 0;
+		values[i] = member->voter && paxos_vote_counts(s, p, member) ? value_of(s, p) : 0;
 	}
 	return reached(s, entry->config, phase, values);
 }
 
-uint64_t paxos_reach(const struct paxos_server *s, enum paxos_phase phase, paxos_voter_value *value_of)
+uint64_t paxos_quorum_value(const struct paxos_server *s, enum paxos_phase phase, paxos_voter_value *value_of)
 {
 	return reached_in(s, paxos_entry_in_force(s), phase, value_of);
 }
 
-uint64_t paxos_reach_all(const struct paxos_server *s, enum paxos_phase phase, paxos_voter_value *value_of)
+uint64_t paxos_joint_quorum_value(const struct paxos_server *s, enum paxos_phase phase, paxos_voter_value *value_of)
 {
 	uint64_t lowest = UINT64_MAX;
 
@@ -203,7 +203,7 @@ bool paxos_intersects_all_quorums(const struct paxos_server *s, const struct pax
 	return !paxos_is_quorum(s, config, PAXOS_PHASE_1, ~set) && !paxos_is_quorum(s, config, PAXOS_PHASE_2, ~set);
 }
 
-bool paxos_is_alone(const struct paxos_server *s)
+bool paxos_is_sole_voter(const struct paxos_server *s)
 {
 	return !paxos_config_is_pending(s) && s->self.is_voter && paxos_voter_count(paxos_config_in_force(s)) == 1;
 }

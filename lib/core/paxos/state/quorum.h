@@ -27,7 +27,7 @@ static inline const struct paxos_quorums *paxos_quorums_in_force(const struct pa
 uint32_t paxos_voter_count(const struct paxos_config *);
 uint32_t paxos_quorum_size(const struct paxos_quorums *, uint32_t voters, enum paxos_phase);
 /* Too few voters pass this test, because the missing ones act like voters that never reply. */
-bool paxos_quorums_meet(const struct paxos_quorums *, const struct paxos_config *);
+bool paxos_quorums_intersect(const struct paxos_quorums *, const struct paxos_config *);
 /* Replaces `least` by the size that it means for so many voters. */
 struct paxos_quorums paxos_quorums_complete(struct paxos_quorums, uint32_t voters);
 
@@ -37,14 +37,14 @@ struct paxos_quorums paxos_quorums_complete(struct paxos_quorums, uint32_t voter
 typedef uint64_t paxos_voter_value(const struct paxos_server *, const struct paxos_peer *);
 
 /* The highest value that a quorum of the configuration in force has reached, or 0.  It ignores votes that do not count. */
-uint64_t paxos_reach(const struct paxos_server *, enum paxos_phase, paxos_voter_value *);
+uint64_t paxos_quorum_value(const struct paxos_server *, enum paxos_phase, paxos_voter_value *);
 /* The same, but a quorum of each pending configuration must have reached the value too. */
-uint64_t paxos_reach_all(const struct paxos_server *, enum paxos_phase, paxos_voter_value *);
+uint64_t paxos_joint_quorum_value(const struct paxos_server *, enum paxos_phase, paxos_voter_value *);
 
 bool paxos_is_quorum(const struct paxos_server *, const struct paxos_config *, enum paxos_phase, paxos_member_set);
 bool paxos_is_quorum_of_both_phases(const struct paxos_server *, const struct paxos_config *, paxos_member_set);
 /* True if each quorum of either phase has a member of the set. */
 bool paxos_intersects_all_quorums(const struct paxos_server *, const struct paxos_config *, paxos_member_set);
-bool paxos_is_alone(const struct paxos_server *);
+bool paxos_is_sole_voter(const struct paxos_server *);
 
 #endif

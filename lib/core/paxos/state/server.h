@@ -10,7 +10,7 @@
  *
  * Invariants, which step.c asserts after each step:
  * - Neither `promised` nor chosen_upto ever decreases.
- * - snapshot.index <= chosen_upto <= slots.in_order, and slots.first <= snapshot.index + 1.
+ * - snapshot.index <= chosen_upto <= slots.contiguous_upto, and slots.first <= snapshot.index + 1.
  * - A candidate or a leader has promised its own ballot, and no higher one.
  * - A leader's log has no gap, and accepted_upto < next_slot <= slots.last + 1 for each of its peers.
  */
@@ -23,7 +23,7 @@
 #include "lib/core/paxos/state/slots.h"
 
 /* A candidate runs phase 1, and a leader runs phase 2.  For a pre-candidate, see extensions/pre_prepare.h. */
-enum paxos_state { PAXOS_FOLLOWS, PAXOS_ASKS, PAXOS_RUNS, PAXOS_LEADS };
+enum paxos_state { PAXOS_FOLLOWER, PAXOS_PRE_CANDIDATE, PAXOS_CANDIDATE, PAXOS_LEADER };
 
 /* See ballots.h. */
 struct paxos_rounds {
@@ -41,13 +41,13 @@ struct paxos_unflushed {
 /* Valid while this server leads. */
 struct paxos_leadership {
 	paxos_slot first_slot;          /* of its proposals; it knew all earlier slots as chosen */
-	paxos_slot found;      /* the last slot in which phase 1 found a value */
+	paxos_slot recovered_upto;      /* the last slot in which phase 1 found a value */
 	struct paxos_slots recovered;   /* the ballots in which phase 1 found the values */
 	paxos_slot accepted_upto;       /* its own acceptances are on stable storage up to here */
 	struct paxos_unflushed unflushed;
 	uint64_t elected_ns;
 	uint64_t heartbeat_ns;          /* when the next one is due */
-	uint64_t round;                 /* for heartbeats to voters, or 0; extensions/read.h sets it */
+	uint64_t confirmation;          /* for heartbeats to voters, or 0; extensions/read.h sets it */
 };
 
 /* Slots that are chosen, but whose values this server may lack: see missing.h. */
@@ -56,7 +56,7 @@ struct paxos_missing {
 	paxos_name source;              /* has the values; null: the leader */
 	uint64_t request_ns;            /* when to request them; UINT64_MAX: never */
 	uint64_t timeout_ns;            /* until the next request is repeated */
-	uint32_t polls;                 /* selects the peer for paxos_ask_any */
+	uint32_t polls;                 /* selects the peer for paxos_poll_next_peer */
 };
 
 /* The snapshot that this server receives: see rules/snapshot.h. */
@@ -71,7 +71,7 @@ struct paxos_incoming_snapshot {
 struct paxos_config_entry {
 	paxos_slot slot;
 	struct paxos_config *config;
-	int16_t seat[PAXOS_MEMBERS_MAX];     /* each member's position among the peers, or PAXOS_SELF */
+	int16_t peer_of[PAXOS_MEMBERS_MAX];     /* each member's position among the peers, or PAXOS_SELF */
 };
 enum { PAXOS_SELF = -1 };
 
@@ -88,8 +88,8 @@ struct paxos_identity {
 	bool is_voter, is_learner;      /* as in struct paxos_peer */
 
 	/* extensions/readmission.h */
-	bool born;               /* no earlier incarnation of this name has voted */
-	uint64_t born_record;
+	bool is_original;               /* no earlier incarnation of this name has voted */
+	uint64_t original_record;
 	bool may_have_voted;            /* a peer has reported that an earlier incarnation may have */
 	/* extensions/roles.h */
 	bool stands_in;                 /* it acts as an acceptor, although it lacks that role */
@@ -108,7 +108,7 @@ struct paxos_incarnations {
 struct paxos_output {
 	struct { struct paxos_message *item; size_t count, room; } messages;
 	struct { struct paxos_acceptance *item; size_t count, room; } acceptances;
-	struct { struct paxos_value *item; size_t count, room; } told;
+	struct { struct paxos_value *item; size_t count, room; } promise_values;
 	struct { struct paxos_member *item; size_t count, room; } incarnations;
 	uint64_t last_record, durable_record;
 };
@@ -147,8 +147,8 @@ struct paxos_server {
 	/* The election of a distinguished proposer, section 2.4 */
 	paxos_name leader;              /* null: unknown */
 	struct election_timer timer;
-	uint64_t pieces_until_ns; /* a promise in several parts is presumed to be in transit until then */
-	struct paxos_ballot handed;        /* extensions/transfer.h: of the leader that handed over; round 0: none */
+	uint64_t long_promise_until_ns; /* a promise in several parts is presumed to be in transit until then */
+	struct paxos_ballot predecessor;        /* extensions/transfer.h: of the leader that handed over; round 0: none */
 
 	/* The set of servers, at the end of section 3 */
 	struct paxos_configs configs;
@@ -170,7 +170,7 @@ struct paxos_server {
 
 static inline bool paxos_is_leader(const struct paxos_server *s)
 {
-	return s->state == PAXOS_LEADS;
+	return s->state == PAXOS_LEADER;
 }
 
 static inline bool paxos_knows_leader(const struct paxos_server *s)
@@ -186,11 +186,11 @@ static inline bool paxos_has_promised_above(const struct paxos_server *s, const 
 /* Only then does a leader know all that earlier leaders have chosen. */
 static inline bool paxos_has_recovered(const struct paxos_server *s)
 {
-	return s->chosen_upto >= s->leadership.found;
+	return s->chosen_upto >= s->leadership.recovered_upto;
 }
 
 /* Usually enough for a request and its reply, and never 0. */
-static inline uint64_t paxos_moment_ns(const struct paxos_server *s)
+static inline uint64_t paxos_round_trip_ns(const struct paxos_server *s)
 {
 	return s->options.election_min_ns / 20 + 1;
 }

@@ -192,12 +192,12 @@ static void splice(struct paxos_slots *s, paxos_slot slot, paxos_slot last, cons
 
 static void advance_contiguous(struct paxos_slots *s)
 {
-	while (s->in_order < s->last) {
-		size_t at = run_at(s, s->in_order + 1);
+	while (s->contiguous_upto < s->last) {
+		size_t at = run_at(s, s->contiguous_upto + 1);
 
 		if (s->run[at].ballot.round == 0)
 			return;
-		s->in_order = run_end(s, at);
+		s->contiguous_upto = run_end(s, at);
 	}
 }
 
@@ -224,7 +224,7 @@ void paxos_slots_set(struct paxos_slots *s, paxos_slot slot, uint32_t count, con
 	advance_contiguous(s);
 }
 
-void paxos_slots_move(struct paxos_slots *s, paxos_slot slot, paxos_slot last, const struct paxos_ballot *ballot)
+void paxos_slots_set_ballot(struct paxos_slots *s, paxos_slot slot, paxos_slot last, const struct paxos_ballot *ballot)
 {
 	assert(slot >= s->first);
 	assert(last <= s->last);
@@ -250,7 +250,7 @@ void paxos_slots_drop(struct paxos_slots *s, paxos_slot first)
 		s->runs = s->mark_first = s->mark_end = 0;
 		s->bytes = 0;
 		s->first = first;
-		s->in_order = s->last = first - 1;
+		s->contiguous_upto = s->last = first - 1;
 		push_mark(s, first);
 		return;
 	}
@@ -261,8 +261,8 @@ void paxos_slots_drop(struct paxos_slots *s, paxos_slot first)
 	s->run[0].first = first;
 	s->mark_first = mark;
 	s->first = first;
-	if (s->in_order < first - 1)
-		s->in_order = first - 1;
+	if (s->contiguous_upto < first - 1)
+		s->contiguous_upto = first - 1;
 	advance_contiguous(s);
 }
 

@@ -7,7 +7,7 @@
  *	run     {first 1, ballot [1,n1]} {first 7, ballot [4,n2]} {first 9, none} {first 12, ballot [4,n2]} ...
  *	mark    {slot 1, 0 bytes} {slot 65, 9120 bytes} ...         bytes before slot
  *
- * Invariants: first - 1 <= in_order <= last; last is accepted or first - 1; runs cover first .. last and neighbours
+ * Invariants: first - 1 <= contiguous_upto <= last; last is accepted or first - 1; runs cover first .. last and neighbours
  * differ; mark[0].slot <= first.
  */
 #ifndef PAXOS_STATE_SLOTS_H
@@ -28,7 +28,7 @@ struct paxos_mark {
 
 struct paxos_slots {
 	paxos_slot first, last;
-	paxos_slot in_order;     /* there is no gap up to here */
+	paxos_slot contiguous_upto;     /* there is no gap up to here */
 	uint64_t bytes;                 /* as a mark at last + 1 */
 	struct paxos_run *run;
 	size_t runs, run_room;
@@ -43,7 +43,7 @@ void paxos_slots_release(struct paxos_slots *);
 void paxos_slots_set(struct paxos_slots *, paxos_slot, uint32_t count, const struct paxos_ballot *,
 		     const struct paxos_value *values, uint32_t bytes);
 /* Changes only the ballot of existing slots. */
-void paxos_slots_move(struct paxos_slots *, paxos_slot, paxos_slot last, const struct paxos_ballot *);
+void paxos_slots_set_ballot(struct paxos_slots *, paxos_slot, paxos_slot last, const struct paxos_ballot *);
 /* The copy supports only paxos_slots_run. */
 void paxos_slots_copy_runs(struct paxos_slots *, const struct paxos_slots *);
 /* Removes the slots before `first`. */
