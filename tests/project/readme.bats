@@ -110,17 +110,27 @@ setup() {
 	done
 }
 
-@test "each function in the table of Raft's rules quotes Figure 2, and each scenario exists" {
-	local raft=$top/lib/core/raft function file scenario rows=0
+# check_table_of_rules PROTOCOL [CITATION]: by default, each function must cite the start of its row.
+check_table_of_rules() {
+	local core=$top/lib/core/$1 function file scenario rule rows=0
 	# shellcheck disable=SC2016 # the backticks are Markdown
-	while read -r function file scenario; do
+	while read -r function file scenario rule; do
 		# The comment before the definition starts after an empty line.
-		awk -v RS= -v name="$function" '$0 ~ "\n[a-z][a-z_ ]* " name "\\(" && /Figure 2/ { found = 1 } END { exit !found }' \
-			"$raft/$file" || { echo "$file: no quotation for $function"; return 1; }
-		[ -e "$top/tests/node/scenario/raft/$scenario.txt" ]
+		awk -v RS= -v name="$function" -v citation="${2:-$rule}" '
+			$0 ~ "\n[a-z][a-z_ ]* " name "\\(" && index($0, citation) { found = 1 }
+			END { exit !found }' "$core/$file" || { echo "$file: no quotation for $function"; return 1; }
+		[ -e "$top/tests/node/scenario/$1/$scenario.txt" ]
 		rows=$((rows + 1))
-	done < <(sed -n 's/^| [^|]* | `\(.*\)` | .*](\(.*\)) | `\(.*\)` |$/\1 \2 \3/p' "$raft/README.md")
-	[ "$rows" -eq "$(($(grep -c '^| ' "$raft/README.md") - 1))" ]
+	done < <(sed -n 's/^| \([^|:]*\):[^|]* | `\(.*\)` | .*](\(.*\)) | `\(.*\)` |$/\2 \3 \4 \1/p' "$core/README.md")
+	[ "$rows" -eq "$(($(sed '/^## /q' "$core/README.md" | grep -c '^| ') - 1))" ]
+}
+
+@test "each function in the table of Raft's rules quotes Figure 2, and each scenario exists" {
+	check_table_of_rules raft 'Figure 2'
+}
+
+@test "each function in the table of Paxos' rules cites its place in the paper, and each scenario exists" {
+	check_table_of_rules paxos
 }
 
 @test "the README has every tool, every page, and no more than 130 lines" {

@@ -110,6 +110,7 @@ void paxos_receive_nack(struct paxos_server *s, const struct paxos_message *m)
 
 /* --- The timer --- */
 
+/* Section 2.4: a proposer is elected "for example, by using timeouts". */
 bool paxos_election_timeout_elapses(struct paxos_server *s)
 {
 	assert(!paxos_is_leader(s));

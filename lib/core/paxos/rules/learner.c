@@ -37,6 +37,8 @@ bool paxos_learn_from_acceptors(struct paxos_server *s, paxos_slot reported)
 }
 
 /*
+ * Section 2.3: the distinguished learner "in turn informs the other learners when a value has been chosen".
+ *
  * The leader's proposals up to `upto` are chosen.  A slot that was accepted in the leader's ballot has that proposal.  A slot of
  * any other ballot may have a value that was never chosen, so it must wait for the leader's value.
  */
