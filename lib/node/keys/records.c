@@ -77,6 +77,16 @@ void records_expect(const struct records *records, uint64_t hash, enum records_s
 	}
 }
 
+void records_prefetch_all(const struct records *records, const struct key *keys, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		records_expect(records, keys[i].hash, RECORDS_SEGMENT);
+	for (size_t i = 0; i < count; i++)
+		records_expect(records, keys[i].hash, RECORDS_SLOT);
+	for (size_t i = 0; i < count; i++)
+		records_expect(records, keys[i].hash, RECORDS_RECORD);
+}
+
 static struct record *record_new(struct records *records, struct wire_text key, size_t room)
 {
 	size_t bytes = pool_usable_bytes(offsetof(struct record, text) + key.len + room);
