@@ -40,7 +40,7 @@ struct wire_text paxos_driver_text(struct paxos_driver *d, paxos_slot slot)
 
 static void persist(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
 {
-	/* Once the quorums are recorded, different options only request a change: see lib/core/paxos/extensions/roles.c. */
+	/* Once the quorums are recorded, different options only request a change: see lib/core/paxos/extensions/roles.h. */
 	if (!d->has_base && (d->votes || out->votes || (paxos_last_slot(d->core) && (d->joins || d->forgot)))) {
 		d->has_base = true;
 		paxos_record_incarnation(d);

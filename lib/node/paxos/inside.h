@@ -11,7 +11,7 @@
 
 #include "lib/node/keys/table.h"
 #include "lib/node/node.h"
-#include "lib/node/paxos/codec.h"
+#include "lib/node/paxos/codec/codec.h"
 #include "lib/core/paxos/registers/pages.h"
 
 /* --- Slots accepted after a missing slot, in slot order --- */

@@ -27,7 +27,7 @@
 WRAP(load_begin);
 WRAP(notify_ready);
 WRAP(consensus_step);
-WRAP(paxos_pages_take);
+WRAP(paxos_pages_receive);
 WRAP(session_enter_stamped);
 WRAP(flow_lane_push);
 WRAP(flow_receiver_next);
@@ -158,9 +158,9 @@ static struct buf *names_of(const struct paxos_pages *pages)
 }
 
 /* Pages that repeat one register have skipped another, which the other nodes would almost always hide. */
-enum paxos_page wrap_paxos_pages_take(struct paxos_pages *pages, const struct paxos_message *m)
+enum paxos_page wrap_paxos_pages_receive(struct paxos_pages *pages, const struct paxos_message *m)
 {
-	enum paxos_page page = real_paxos_pages_take(pages, m);
+	enum paxos_page page = real_paxos_pages_receive(pages, m);
 	struct buf *names = names_of(pages);
 
 	if (page == PAXOS_PAGE_STRAY || (page == PAXOS_PAGE_MORE && !*pages->after))

@@ -4,7 +4,7 @@
  * One table says which members a message has, in the order of the page.  A message that has an `instance` is of a register,
  * any other is of the log; members of the one are not read and not written for the other.
  */
-#include "lib/node/paxos/codec.h"
+#include "lib/node/paxos/codec/codec.h"
 #include "lib/base/err.h"
 #include "lib/node/command.h"
 

@@ -1,6 +1,6 @@
 /* paxos_value: converts values, configurations and quorums to and from JSON. See paxos/codec.h. */
 #include "lib/base/err.h"
-#include "lib/node/paxos/codec.h"
+#include "lib/node/paxos/codec/codec.h"
 #include "lib/node/kit/members.h"
 
 #include <stdlib.h>
