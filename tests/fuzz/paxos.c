@@ -12,15 +12,15 @@ enum { NEW = FUZZ_OWN, NO_ACCEPTOR = 2 * FUZZ_OWN, NO_PROPOSER = 4 * FUZZ_OWN, T
 
 static const char *fuzz_judge(const struct wire_line *line)
 {
-	static struct paxos_names *names;
-	static struct paxos_texts texts;
+	static struct paxos_parser *names;
+	static struct paxos_payload texts;
 	struct paxos_message m;
 	struct wire_value data;
 	const char *why = NULL;
 
 	if (!names)
-		names = paxos_names_new();
-	paxos_body_read(names, line, &m, &texts, &data, &why);
+		names = paxos_parser_new();
+	paxos_body_parse(names, line, &m, &texts, &data, &why);
 	return why;
 }
 

@@ -41,8 +41,8 @@ struct wire_text paxos_driver_text(struct paxos_driver *d, paxos_slot slot)
 static void persist(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
 {
 	/* Once the quorums are recorded, different options only request a change: see lib/core/paxos/extensions/roles.h. */
-	if (!d->has_base && (d->votes || out->votes || (paxos_last_slot(d->core) && (d->joins || d->forgot)))) {
-		d->has_base = true;
+	if (!d->has_quorums && (d->may_vote || out->votes || (paxos_last_slot(d->core) && (d->joins || d->needs_readmission)))) {
+		d->has_quorums = true;
 		paxos_record_incarnation(d);
 	}
 	if (out->promise)
@@ -55,7 +55,7 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 	if (out->promise || out->counted_count)
 		node_vote_recorded(d->node);
 	if (out->votes) {
-		d->votes = true;
+		d->may_vote = true;
 		paxos_record_votes(d);
 	}
 	paxos_driver_accept(d, in, out);
@@ -74,13 +74,13 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 /* --- A step --- */
 
 /* Logs once which nodes a new node waits for, to help an operator who has started only some initial members. */
-static void tell_of_waiting(struct paxos_driver *d)
+static void warn_of_waiting(struct paxos_driver *d)
 {
 	const char *name = paxos_unheard(d->core, 0);
 
 	if (!name || node_now(d->node) - d->begun_ns < WAITING_NS)
 		return;
-	d->told_waiting = true;
+	d->logged_waiting = true;
 	d->text.len = 0;
 	for (size_t i = 0; name; name = paxos_unheard(d->core, ++i))
 		buf_printf(&d->text, "%s'%s'", i ? ", " : "", name);
@@ -89,33 +89,33 @@ static void tell_of_waiting(struct paxos_driver *d)
 	     node_id(d->node), (int)d->text.len, d->text.at);
 }
 
-static void tell_of_conflict(struct paxos_driver *d)
+static void warn_of_conflict(struct paxos_driver *d)
 {
 	const char *name = paxos_quorums_conflict(d->core), *id = node_id(d->node);
 
-	if (!name || d->told_conflict || node_now(d->node) - d->begun_ns < WAITING_NS)
+	if (!name || d->logged_conflict || node_now(d->node) - d->begun_ns < WAITING_NS)
 		return;
-	d->told_conflict = true;
+	d->logged_conflict = true;
 	if (strcmp(name, id) != 0) {
 		warn("node '%s' does not vote: its quorum options differ from those of '%s'", id, name);
-		d->told_waiting = true;
+		d->logged_waiting = true;
 	} else {
 		warn("node '%s' uses the cluster's quorums: its own options apply once all members have them", id);
 	}
 }
 
 /* Logs once why a node that lost its disk does not vote.  That is normal for a joiner, which logs nothing. */
-static void tell_of_votes(struct paxos_driver *d)
+static void warn_of_votes(struct paxos_driver *d)
 {
 	bool forgot = paxos_forgot(d->core);
 
-	if (forgot && !d->forgot && !d->joins)
+	if (forgot && !d->needs_readmission && !d->joins)
 		warn("node '%s' has lost its directory or missed the cluster's first start: "
 		     "it does not vote until the other members re-admit it", node_id(d->node));
-	d->forgot = forgot;
-	tell_of_conflict(d);
-	if (!d->told_waiting && !d->votes && !d->joins)
-		tell_of_waiting(d);
+	d->needs_readmission = forgot;
+	warn_of_conflict(d);
+	if (!d->logged_waiting && !d->may_vote && !d->joins)
+		warn_of_waiting(d);
 }
 
 /* A new incarnation must be durable before peers see it, or an early crash would look like a lost disk. */
@@ -125,7 +125,7 @@ static void begin(struct paxos_driver *d)
 		d->incarnation = paxos_new_incarnation(d->node);
 		paxos_load_incarnation(d->core, d->incarnation);
 		paxos_record_incarnation(d);
-		d->named_records = node_records(d->node);
+		d->incarnation_records = node_records(d->node);
 	}
 	d->begun = true;
 	d->begun_ns = node_now(d->node);
@@ -184,7 +184,7 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 	for (size_t i = 0; i < out->register_count; i++)
 		if (out->registers[i].kind != PAXOS_REGISTER_PERSIST)
 			paxos_driver_propose_told(d, in, &out->registers[i]);
-	tell_of_votes(d);
+	warn_of_votes(d);
 	/* This runs nested steps, which is safe because the caller reads only by-value fields of `out`. */
 	paxos_driver_propose_decide(d);
 }
@@ -197,7 +197,7 @@ static bool header_fits(const struct paxos_driver *d, const struct paxos_message
 	struct paxos_snapshot snapshot;
 	struct paxos_config config;
 
-	return header.len && paxos_header_read(header, &snapshot, &config) && snapshot.index == m->last_included_index &&
+	return header.len && paxos_header_parse(header, &snapshot, &config) && snapshot.index == m->last_included_index &&
 	       config.count > 0;
 }
 
@@ -218,7 +218,7 @@ static bool is_from_leader(const struct paxos_message *m)
  */
 static bool screen_while_blank(const struct paxos_driver *d, struct paxos_message *m)
 {
-	if (!d->votes && m->instance)
+	if (!d->may_vote && m->instance)
 		return false;
 	if (m->type == PAXOS_ACCEPT && m->count && m->slot > 1) {
 		m->type = PAXOS_CHOSEN;         /* a heartbeat: the leader will find the values missing */
@@ -251,7 +251,7 @@ static bool admits(struct paxos_driver *d, const struct wire_line *line, struct 
 
 	if ((is_blank(d) || !identity_is_id(node_cluster_id(d->node))) && m->type != PAXOS_HELLO &&
 	    m->type != PAXOS_HELLO_OK && node_sender(line) == IDENTITY_FOUNDING &&
-	    !((d->votes || paxos_votes(d->core)) && is_familiar(d, m)))
+	    !((d->may_vote || paxos_votes(d->core)) && is_familiar(d, m)))
 		return false;
 	d->message = m;
 	admitted = node_knows(d->node, line, is_blank(d), is_from_leader(m));
@@ -267,7 +267,7 @@ static bool same_cluster(void *p, bool from_member, bool from_leader)
 	const struct paxos_config *config = paxos_config_chosen(d->core);
 	struct paxos_message hello = { .type = PAXOS_HELLO, .incarnation = d->incarnation };
 
-	if (!d->votes)
+	if (!d->may_vote)
 		return from_leader;
 	if (m && m->type == PAXOS_HELLO_OK && m->round == d->incarnation)
 		return from_member && !m->stranger && is_familiar(d, m);
@@ -282,13 +282,13 @@ static bool same_cluster(void *p, bool from_member, bool from_leader)
 	return false;
 }
 
-static void take_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *o)
+static void receive_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *o)
 {
 	struct paxos_message m;
 	struct wire_value data = { 0 };
 	struct paxos_out out;
 
-	o->unknown = !paxos_body_read(d->names, line, &m, &d->in, &data, &o->why);
+	o->unknown = !paxos_body_parse(d->names, line, &m, &d->in, &data, &o->why);
 	if (o->unknown || o->why || !admits(d, line, &m) || !paxos_driver_agrees(d, line, &m))
 		return;
 	if (!paxos_driver_has_room(d, &m))
@@ -335,7 +335,7 @@ static void installed(struct paxos_driver *d, const struct event *e)
 	struct paxos_in in = { .kind = PAXOS_INSTALLED, .snapshot.bytes = e->snapshot.bytes, .config = &config };
 	struct paxos_out out;
 
-	if (!paxos_header_read(e->snapshot.header, &in.snapshot, &config)) {
+	if (!paxos_header_parse(e->snapshot.header, &in.snapshot, &config)) {
 		in = (struct paxos_in){ .kind = PAXOS_INSTALL_FAILED };
 	} else {
 		if (d->last < in.snapshot.index) {
@@ -390,12 +390,12 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		paxos_driver_propose_expire(d);
 		break;
 	case EVENT_MESSAGE:
-		take_message(d, e->line, o);
+		receive_message(d, e->line, o);
 		return;
 	case EVENT_PROPOSE:
-		paxos_texts_clear(&d->own);
+		paxos_payload_clear(&d->own);
 		for (size_t i = 0; i < e->commands.count; i++)
-			paxos_texts_add_command(&d->own, e->commands.text[i]);
+			paxos_payload_add_command(&d->own, e->commands.text[i]);
 		in.values = d->own.value;
 		in.count = (uint32_t)e->commands.count;
 		break;
@@ -450,7 +450,7 @@ static bool snapshot_header(void *p, uint64_t index, struct buf *b)
 	buf_puts(b, "\"last_included_index\":");
 	buf_u64(b, index);
 	buf_putc(b, ',');
-	paxos_config_lists(b, config);
+	paxos_config_write_fields(b, config);
 	return config->count > 0;
 }
 

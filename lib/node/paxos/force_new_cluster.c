@@ -18,7 +18,7 @@ static struct store_pos put_value(struct paxos_driver *d, paxos_slot slot, struc
 		ballot.round = 1;
 		snprintf(ballot.node, sizeof(ballot.node), "%s", node_id(d->node));
 	}
-	paxos_record_entry(&d->text, slot, &ballot);
+	paxos_entry_write_prefix(&d->text, slot, &ballot);
 	buf_add(&d->text, value.p, value.len);
 	buf_putc(&d->text, '}');
 	return node_record(d->node, &(struct store_part){ d->text.at, d->text.len }, 1);

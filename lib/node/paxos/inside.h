@@ -35,8 +35,8 @@ struct store_pos gaps_oldest(const struct gaps *);
 
 /* --- Registers, as stored in the log --- */
 
-struct reg {
-	struct reg *older, *newer;      /* ordered by the position of their records */
+struct stored_register {
+	struct stored_register *older, *newer;      /* ordered by the position of their records */
 	struct store_pos pos;
 	struct paxos_ballot promised, accepted;
 	bool change, chosen;
@@ -45,21 +45,21 @@ struct reg {
 	size_t record_bytes;
 	char instance[];
 };
-struct regs {
+struct register_table {
 	struct table table;
-	struct reg *oldest, *newest;
+	struct stored_register *oldest, *newest;
 	size_t count;
 	uint64_t record_bytes, largest_bytes;   /* the sum of the current records, and the largest one that there ever was */
 	uint8_t seed[16];
 };
 
-void regs_init(struct regs *, uint64_t seed);
-void regs_release(struct regs *);
-struct reg *regs_find(const struct regs *, const char *instance);
+void register_table_init(struct register_table *, uint64_t seed);
+void register_table_release(struct register_table *);
+struct stored_register *register_table_find(const struct register_table *, const char *instance);
 /* Finds or creates the register, and makes it the newest, with its record at the given position. */
-struct reg *regs_put(struct regs *, const char *instance, struct store_pos);
-void reg_text(struct reg *, struct wire_text);
-void regs_set_record_bytes(struct regs *, struct reg *, size_t json_len);
+struct stored_register *register_table_put(struct register_table *, const char *instance, struct store_pos);
+void stored_register_set_value(struct stored_register *, struct wire_text);
+void register_table_set_record_bytes(struct register_table *, struct stored_register *, size_t json_len);
 
 /* --- Proposals on registers, by number --- */
 
@@ -82,11 +82,11 @@ struct proposals { struct proposal *at; size_t count, room, bytes; };
 struct gather {
 	bool running;
 	uint64_t began;                 /* start time in ns, plus 1; 0: never */
-	uint64_t again_ns, epoch, version;      /* version: of the configuration whose members are asked */
-	uint64_t told;                  /* a bit for each member that has sent all its registers */
+	uint64_t retry_ns, epoch, version;      /* version: of the configuration whose members are asked */
+	uint64_t complete;              /* a bit for each member that has sent all its registers */
 	uint64_t nonce;                 /* replies repeat it: a reply to an earlier backup is stale */
 	struct paxos_pages from[PAXOS_MEMBERS_MAX];
-	struct regs found;
+	struct register_table found;
 };
 
 /* --- The driver --- */
@@ -96,16 +96,16 @@ struct pending_step { uint64_t record, count; };        /* out.record is durable
 struct paxos_driver {
 	struct node *node;
 	struct paxos *core;
-	struct paxos_names *names;
-	struct paxos_texts in, own;     /* values of a message; values proposed or loaded here */
+	struct paxos_parser *names;
+	struct paxos_payload in, own;     /* values of a message; values proposed or loaded here */
 	struct gaps gaps;
-	struct regs regs;
+	struct register_table regs;
 	size_t move_bytes;              /* the budget for rewriting register records only because they are old */
 	struct proposals proposals;
 	struct gather gather;
 	uint64_t request_timeout_ns;
 	uint64_t incarnation;
-	uint64_t named_records;         /* the incarnation is durable once so many records are */
+	uint64_t incarnation_records;         /* the incarnation is durable once so many records are */
 	uint64_t synced_records;        /* the synced epoch is durable once so many records are */
 	paxos_slot last;                /* the last entry the runtime has */
 	paxos_slot loaded_config, loaded_chosen; /* from the log: the last configuration's slot; the chosen prefix */
@@ -115,13 +115,13 @@ struct paxos_driver {
 	uint64_t accepted_bytes;        /* since that record */
 	size_t segment_bytes;
 	uint32_t segment;               /* the newest one, as of the last paxos_record_state */
-	bool votes, forgot, founding, joins;
+	bool may_vote, needs_readmission, founding, joins;
 	bool acceptor;                  /* it has the acceptor role */
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
 	uint64_t begun_ns, hello_ns;    /* hello_ns: when same_cluster may ask again */
 	const struct paxos_message *message;    /* while node_knows examines it */
-	bool told_waiting, told_conflict;
-	bool has_base;                  /* the directory has recorded its quorums */
+	bool logged_waiting, logged_conflict;
+	bool has_quorums;                  /* the directory has recorded its quorums */
 	bool installing;                /* the last chunk of a snapshot has arrived */
 	/* The steps that are not durable yet (struct pending_step), oldest first. */
 	struct buf pending;
@@ -175,11 +175,11 @@ void paxos_driver_members(void *, struct members *);
 void paxos_driver_standing(void *, struct standing *);
 
 /* --- paxos/record.c --- */
-void paxos_record_entry(struct buf *begin, paxos_slot, const struct paxos_ballot *);
-bool paxos_record_is_entry(struct wire_text json, paxos_slot *, struct paxos_ballot *, struct wire_text *value);
+void paxos_entry_write_prefix(struct buf *begin, paxos_slot, const struct paxos_ballot *);
+bool paxos_entry_parse(struct wire_text json, paxos_slot *, struct paxos_ballot *, struct wire_text *value);
 void paxos_record_again(struct paxos_driver *, paxos_slot from, paxos_slot upto, const struct paxos_ballot *);
 void paxos_record_chosen(struct paxos_driver *, paxos_slot upto);
-void paxos_record_register(struct buf *begin, const struct reg *);
+void paxos_record_register(struct buf *begin, const struct stored_register *);
 /* Repeats in a new segment all state other than slots and registers. */
 void paxos_record_state(struct paxos_driver *);
 void paxos_record_incarnation(struct paxos_driver *);
@@ -213,7 +213,7 @@ void paxos_driver_gathered(struct paxos_driver *, const struct paxos_message *sy
 
 /* --- paxos/load.c --- */
 /* Parses the first record of a snapshot.  Returns false if it is not a Paxos header. */
-bool paxos_header_read(struct wire_text header, struct paxos_snapshot *, struct paxos_config *);
+bool paxos_header_parse(struct wire_text header, struct paxos_snapshot *, struct paxos_config *);
 /* Chooses the incarnation of a new directory. */
 uint64_t paxos_new_incarnation(const struct node *);
 

@@ -19,12 +19,12 @@ _Static_assert(sizeof(struct members) == offsetof(struct paxos_config, version) 
 	       offsetof(struct member, voter) == offsetof(struct paxos_member, voter) &&
 	       offsetof(struct member, incarnation) == offsetof(struct paxos_member, incarnation), "what it begins with is a copy");
 
-bool paxos_header_read(struct wire_text header, struct paxos_snapshot *s, struct paxos_config *config)
+bool paxos_header_parse(struct wire_text header, struct paxos_snapshot *s, struct paxos_config *config)
 {
 	struct wire_value field;
 
 	wire_body(WIRE_NAMES("last_included_index"), header, &field);
-	return wire_u64(&field, &s->index) && paxos_config_read(header, config);
+	return wire_u64(&field, &s->index) && paxos_config_parse(header, config);
 }
 
 uint64_t paxos_new_incarnation(const struct node *node)
@@ -54,9 +54,9 @@ void *paxos_driver_open(struct node *node, const struct node_options *o, const s
 	d = must_calloc(1, sizeof(*d));
 	d->node = node;
 	d->incarnation = options.incarnation;
-	d->names = paxos_names_new();
-	regs_init(&d->regs, options.seed);
-	regs_init(&d->gather.found, options.seed);
+	d->names = paxos_parser_new();
+	register_table_init(&d->regs, options.seed);
+	register_table_init(&d->gather.found, options.seed);
 	d->request_timeout_ns = o->request_timeout_ns;
 	d->founding = own->founding;
 	d->acceptor = own->roles & PAXOS_ACCEPTOR;
@@ -71,12 +71,12 @@ void paxos_driver_close(void *p)
 	struct paxos_driver *d = p;
 
 	paxos_free(d->core);
-	paxos_names_free(d->names);
-	paxos_texts_release(&d->in);
-	paxos_texts_release(&d->own);
+	paxos_parser_free(d->names);
+	paxos_payload_release(&d->in);
+	paxos_payload_release(&d->own);
 	gaps_release(&d->gaps);
-	regs_release(&d->regs);
-	regs_release(&d->gather.found);
+	register_table_release(&d->regs);
+	register_table_release(&d->gather.found);
 	paxos_driver_proposals_release(d);
 	buf_release(&d->pending);
 	buf_release(&d->text);
@@ -91,7 +91,7 @@ const char *paxos_driver_load_snapshot(void *p, struct wire_text header, uint64_
 	struct paxos_snapshot snapshot = { .bytes = bytes };
 	struct paxos_config config;
 
-	if (!paxos_header_read(header, &snapshot, &config))
+	if (!paxos_header_parse(header, &snapshot, &config))
 		return "its first record is not a Paxos snapshot header";
 	paxos_load_snapshot(d->core, &snapshot, &config);
 	d->last = snapshot.index;
@@ -106,8 +106,8 @@ static const char *load_slot(struct paxos_driver *d, paxos_slot slot, const stru
 
 	if (slot <= paxos_snapshot_index(d->core))
 		return NULL;
-	paxos_texts_clear(&d->own);
-	v = paxos_texts_add(&d->own, value);
+	paxos_payload_clear(&d->own);
+	v = paxos_payload_add(&d->own, value);
 	v->slot = slot;
 	v->ballot = *ballot;
 	if (!paxos_load_accepted(d->core, slot, v))
@@ -131,20 +131,20 @@ static const char *load_register(struct paxos_driver *d, struct wire_text json, 
 {
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
 	struct wire_value field[6];
-	struct reg *r;
+	struct stored_register *r;
 
 	wire_body(WIRE_NAMES("instance", "promised", "accepted", "change", "chosen", "value"), json, field);
 	if (!wire_string(&field[0], instance, PAXOS_INSTANCE_BYTES_MAX) || !*instance)
 		return "not a valid Paxos record";
-	r = regs_put(&d->regs, instance, pos);
-	regs_set_record_bytes(&d->regs, r, json.len);
-	if ((!wire_null(&field[1]) && !paxos_ballot_read(&field[1], &r->promised)) ||
-	    (!wire_null(&field[2]) && !paxos_ballot_read(&field[2], &r->accepted)))
+	r = register_table_put(&d->regs, instance, pos);
+	register_table_set_record_bytes(&d->regs, r, json.len);
+	if ((!wire_null(&field[1]) && !paxos_ballot_parse(&field[1], &r->promised)) ||
+	    (!wire_null(&field[2]) && !paxos_ballot_parse(&field[2], &r->accepted)))
 		return "not a valid Paxos record";
 	r->change = wire_true(&field[3]);
 	r->chosen = wire_true(&field[4]);
 	if (field[5].kind != WIRE_ABSENT)
-		reg_text(r, field[5].json);
+		stored_register_set_value(r, field[5].json);
 	if ((r->accepted.round || r->chosen) && !r->text)
 		return "the register's record has no value";
 	paxos_load_register(d->core, r->instance, &r->promised, &r->accepted, r->change, r->chosen);
@@ -164,7 +164,7 @@ static const char *load_other(struct paxos_driver *d, struct wire_text json)
 	enum { PROMISED, RESERVED, COUNTED, INCARNATION, VOTES, SYNCED, LAST, CHOSEN, FROM, UPTO, BALLOT, QUORUMS };
 	wire_body(WIRE_NAMES("promised", "reserved", "counted", "incarnation", "votes", "synced", "last", "chosen",
 			     "from", "upto", "ballot", "quorums"), json, field);
-	if (paxos_ballot_read(&field[PROMISED], &ballot)) {
+	if (paxos_ballot_parse(&field[PROMISED], &ballot)) {
 		paxos_load_promise(d->core, &ballot);
 	} else if (wire_u64(&field[RESERVED], &number)) {
 		paxos_load_reserved(d->core, number);
@@ -174,12 +174,12 @@ static const char *load_other(struct paxos_driver *d, struct wire_text json)
 		d->incarnation = number;
 		d->named = true;
 		paxos_load_incarnation(d->core, number);
-		if (field[QUORUMS].kind != WIRE_ABSENT && paxos_quorums_read(field[QUORUMS].json, &quorums)) {
-			d->has_base = true;
+		if (field[QUORUMS].kind != WIRE_ABSENT && paxos_quorums_parse(field[QUORUMS].json, &quorums)) {
+			d->has_quorums = true;
 			paxos_load_quorums(d->core, &quorums);
 		}
 	} else if (wire_true(&field[VOTES])) {
-		d->votes = true;
+		d->may_vote = true;
 		paxos_load_votes(d->core);
 	} else if (wire_u64(&field[SYNCED], &number)) {
 		paxos_load_synced(d->core, number);
@@ -192,7 +192,7 @@ static const char *load_other(struct paxos_driver *d, struct wire_text json)
 		if (number > d->loaded_chosen)
 			d->loaded_chosen = number;
 	} else if (wire_u64(&field[FROM], &number) && wire_u64(&field[UPTO], &upto) &&
-		   paxos_ballot_read(&field[BALLOT], &ballot)) {
+		   paxos_ballot_parse(&field[BALLOT], &ballot)) {
 		if (upto > d->last)
 			return missing;
 		paxos_load_again(d->core, number, upto, &ballot);
@@ -208,7 +208,7 @@ const char *paxos_driver_load_record(void *p, struct wire_text json, struct stor
 	struct paxos_ballot ballot;
 	paxos_slot slot;
 
-	if (paxos_record_is_entry(json, &slot, &ballot, &value))
+	if (paxos_entry_parse(json, &slot, &ballot, &value))
 		return load_slot(p, slot, &ballot, value, pos);
 	if (json.len > 12 && !memcmp(json.p, "{\"instance\":", 12))
 		return load_register(p, json, pos);
@@ -224,5 +224,5 @@ bool paxos_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_t
 {
 	struct paxos_ballot ballot;
 
-	return paxos_record_is_entry(json, index, &ballot, command);
+	return paxos_entry_parse(json, index, &ballot, command);
 }

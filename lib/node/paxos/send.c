@@ -48,7 +48,7 @@ static void add_slot(struct paxos_driver *d, struct buf *b, const struct paxos_m
 	struct wire_text text = paxos_driver_text(d, slot);
 
 	if (m->type == PAXOS_PROMISE) {
-		paxos_record_entry(&d->text, slot, &m->values[i].ballot);
+		paxos_entry_write_prefix(&d->text, slot, &m->values[i].ballot);
 		buf_add(b, d->text.at, d->text.len);
 	}
 	buf_add(b, text.p, text.len);
@@ -91,7 +91,7 @@ static uint32_t write_list(struct paxos_driver *d, const struct paxos_message *m
 static void add_value(struct paxos_driver *d, struct buf *b, const struct paxos_message *m)
 {
 	const struct proposal *p = paxos_driver_proposal(d, m->request);
-	const struct reg *r = p ? NULL : regs_find(&d->regs, m->instance);
+	const struct stored_register *r = p ? NULL : register_table_find(&d->regs, m->instance);
 	struct wire_text text;
 
 	assert(p || (r && r->text));
@@ -104,7 +104,7 @@ static void add_value(struct paxos_driver *d, struct buf *b, const struct paxos_
 static void send_line(struct paxos_driver *d, const struct paxos_message *m, struct shipment *shipment)
 {
 	/* A crash would replace an incarnation that is not durable, and the others would count the wrong one. */
-	bool after_persist = m->after_persist || node_records_durable(d->node) < d->named_records;
+	bool after_persist = m->after_persist || node_records_durable(d->node) < d->incarnation_records;
 	struct buf *b = node_send(d->node, m->peer, after_persist);
 	const char *list = list_field(m);
 

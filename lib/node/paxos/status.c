@@ -21,7 +21,7 @@ static bool awaits_vote(const struct paxos_driver *d, const struct member *lates
 		return false;
 	if (!latest->voter || !chosen || !chosen->voter || !paxos_votes(d->core))
 		return true;
-	if (chosen->incarnation ? chosen->incarnation != d->incarnation : !d->votes)
+	if (chosen->incarnation ? chosen->incarnation != d->incarnation : !d->may_vote)
 		return true;
 	return paxos_synced_epoch(d->core) != paxos_config_chosen(d->core)->epoch;
 }
@@ -49,7 +49,7 @@ void paxos_driver_standing(void *p, struct standing *s)
 	/* A re-admitted voter does not replace another one before its promotion is chosen. */
 	paxos_driver_members(p, &chosen);
 	self = members_find(&chosen, node_id(d->node));
-	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core) && (d->votes || (self && self->voter)),
+	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core) && (d->may_vote || (self && self->voter)),
 			    "registers", (json_int_t)d->regs.count);
 	if (awaits_vote(d, members_find(&s->members, node_id(d->node)), self))
 		json_object_set_new(s->more, "awaits_vote", json_true());

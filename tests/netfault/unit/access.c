@@ -244,7 +244,7 @@ static void every_message_type_between_nodes_is_classified(void **state)
 	for (unsigned i = 0; (type = raft_type(i)); i++)
 		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
 			fail_msg("lib/netfault/router/access.c does not know '%s' of Raft", type);
-	for (unsigned i = 0; (type = paxos_type(i)); i++)
+	for (unsigned i = 0; (type = paxos_type_name(i)); i++)
 		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
 			fail_msg("lib/netfault/router/access.c does not know '%s' of Paxos", type);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)

@@ -13,8 +13,8 @@
 
 #include "lib/node/paxos/inside.h"
 
-static struct paxos_names *names;
-static struct paxos_texts texts;
+static struct paxos_parser *names;
+static struct paxos_payload texts;
 static struct paxos_message m;
 static struct wire_value data;
 static char line[1 << 16];
@@ -27,7 +27,7 @@ static const char *read_body(const char *body)
 
 	snprintf(line, sizeof(line), "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":%s}", body);
 	assert_int_equal(wire_parse(&l, line, strlen(line)), 0);
-	return paxos_body_read(names, &l, &m, &texts, &data, &why) ? why : "unknown";
+	return paxos_body_parse(names, &l, &m, &texts, &data, &why) ? why : "unknown";
 }
 
 /* What is read and written again is the same, but for the texts at its end. */
@@ -150,7 +150,7 @@ static void a_configuration_says_which_it_is_and_who_votes_in_which_epoch_as_whi
 	struct buf b = { 0 };
 
 	(void)state;
-	assert_true(paxos_config_read((struct wire_text){ text, sizeof(text) - 1 }, &c));
+	assert_true(paxos_config_parse((struct wire_text){ text, sizeof(text) - 1 }, &c));
 	assert_int_equal(c.count, 3);
 	assert_int_equal(c.version, 9);
 	assert_int_equal(c.epoch, 4);
@@ -175,16 +175,16 @@ static void a_record_of_a_slot_is_read_as_it_was_written(void **state)
 	paxos_slot slot;
 
 	(void)state;
-	paxos_record_entry(&b, 7, &ballot);
+	paxos_entry_write_prefix(&b, 7, &ballot);
 	buf_puts(&b, "{\"type\":\"noop\"}}");
-	assert_true(paxos_record_is_entry((struct wire_text){ b.at, b.len }, &slot, &got, &value));
+	assert_true(paxos_entry_parse((struct wire_text){ b.at, b.len }, &slot, &got, &value));
 	assert_int_equal(slot, 7);
 	assert_int_equal(got.round, 12);
 	assert_string_equal(got.node, "a\"\\b");
 	assert_int_equal(value.len, 15);
 	/* Cut anywhere it is none. */
 	for (size_t len = 0; len + 1 < b.len; len++)
-		if (paxos_record_is_entry((struct wire_text){ b.at, len }, &slot, &got, &value))
+		if (paxos_entry_parse((struct wire_text){ b.at, len }, &slot, &got, &value))
 			assert_int_equal(b.at[len - 1], '}');
 	buf_release(&b);
 }
@@ -214,40 +214,40 @@ static void gaps_are_kept_by_slot_and_go_from_the_front(void **state)
 
 static void registers_are_found_by_name_and_known_by_age(void **state)
 {
-	struct regs rs;
+	struct register_table rs;
 	char name[32];
 
 	(void)state;
-	regs_init(&rs, 1);
+	register_table_init(&rs, 1);
 	for (uint32_t i = 0; i < 1000; i++) {
 		snprintf(name, sizeof(name), "r%u", i);
-		reg_text(regs_put(&rs, name, (struct store_pos){ 1, i }), (struct wire_text){ name, strlen(name) });
+		stored_register_set_value(register_table_put(&rs, name, (struct store_pos){ 1, i }), (struct wire_text){ name, strlen(name) });
 	}
 	for (uint32_t i = 0; i < 1000; i += 2) {
 		snprintf(name, sizeof(name), "r%u", i);
-		regs_put(&rs, name, (struct store_pos){ 2, i });
+		register_table_put(&rs, name, (struct store_pos){ 2, i });
 	}
 	assert_int_equal(rs.count, 1000);
 	assert_string_equal(rs.oldest->instance, "r1");
 	assert_string_equal(rs.newest->instance, "r998");
-	assert_memory_equal(regs_find(&rs, "r500")->text, "r500", 4);
-	assert_int_equal(regs_find(&rs, "r500")->pos.segment, 2);
-	assert_null(regs_find(&rs, "r1000"));
-	regs_release(&rs);
+	assert_memory_equal(register_table_find(&rs, "r500")->text, "r500", 4);
+	assert_int_equal(register_table_find(&rs, "r500")->pos.segment, 2);
+	assert_null(register_table_find(&rs, "r1000"));
+	register_table_release(&rs);
 }
 
 static int setup(void **state)
 {
 	(void)state;
-	names = paxos_names_new();
+	names = paxos_parser_new();
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	paxos_names_free(names);
-	paxos_texts_release(&texts);
+	paxos_parser_free(names);
+	paxos_payload_release(&texts);
 	return 0;
 }
 

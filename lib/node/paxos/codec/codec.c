@@ -91,12 +91,12 @@ static const struct kind kinds[TYPES] = {
 		{ "incarnation", OPTIONAL, LOG, AT(incarnation) }, { "registers", REGISTERS, LOG, 0 } } },
 };
 
-struct paxos_names {
+struct paxos_parser {
 	struct wire_names *kind[TYPES];
 	uint8_t place[TYPES][WIRE_FIELDS_MAX];  /* of a field's name among the names asked for: two may share one */
 };
 
-static void add_names(struct paxos_names *names, int type)
+static void add_names(struct paxos_parser *names, int type)
 {
 	const char *list[WIRE_FIELDS_MAX + 1];
 	uint8_t count = 0;
@@ -114,21 +114,21 @@ static void add_names(struct paxos_names *names, int type)
 	names->kind[type] = wire_names_new(list);
 }
 
-const char *paxos_type(unsigned i)
+const char *paxos_type_name(unsigned i)
 {
 	return i < TYPES ? kinds[i].type : NULL;
 }
 
-struct paxos_names *paxos_names_new(void)
+struct paxos_parser *paxos_parser_new(void)
 {
-	struct paxos_names *names = must_calloc(1, sizeof(*names));
+	struct paxos_parser *names = must_calloc(1, sizeof(*names));
 
 	for (int i = 0; i < TYPES; i++)
 		add_names(names, i);
 	return names;
 }
 
-void paxos_names_free(struct paxos_names *names)
+void paxos_parser_free(struct paxos_parser *names)
 {
 	for (int i = 0; i < TYPES; i++)
 		wire_names_free(names->kind[i]);
@@ -150,7 +150,7 @@ void paxos_ballot_write(struct buf *b, const struct paxos_ballot *ballot)
 	buf_putc(b, ']');
 }
 
-bool paxos_ballot_read(const struct wire_value *v, struct paxos_ballot *ballot)
+bool paxos_ballot_parse(const struct wire_value *v, struct paxos_ballot *ballot)
 {
 	struct wire_value round, node;
 	struct wire_walk walk;
@@ -173,7 +173,7 @@ static bool open_list(const struct wire_value *list, struct wire_walk *walk)
 	return list->kind == WIRE_OTHER && wire_walk_init(walk, list->json);
 }
 
-static bool read_values(const struct wire_value *list, struct paxos_texts *out)
+static bool parse_values(const struct wire_value *list, struct paxos_payload *out)
 {
 	struct wire_value item;
 	struct wire_walk walk;
@@ -183,12 +183,12 @@ static bool read_values(const struct wire_value *list, struct paxos_texts *out)
 	while (wire_walk_next(&walk, &item)) {
 		if (!command_is_one(&item))
 			return false;
-		paxos_texts_add(out, item.json);
+		paxos_payload_add(out, item.json);
 	}
 	return true;
 }
 
-static bool read_found(const struct wire_value *list, struct paxos_texts *out)
+static bool parse_found(const struct wire_value *list, struct paxos_payload *out)
 {
 	struct wire_value field[3];
 	struct wire_walk walk;
@@ -200,9 +200,9 @@ static bool read_found(const struct wire_value *list, struct paxos_texts *out)
 		struct paxos_value *v;
 		uint64_t slot;
 
-		if (!wire_u64(&field[0], &slot) || !slot || !paxos_ballot_read(&field[1], &ballot) || !command_is_one(&field[2]))
+		if (!wire_u64(&field[0], &slot) || !slot || !paxos_ballot_parse(&field[1], &ballot) || !command_is_one(&field[2]))
 			return false;
-		v = paxos_texts_add(out, field[2].json);
+		v = paxos_payload_add(out, field[2].json);
 		v->slot = slot;
 		v->ballot = ballot;
 	}
@@ -210,7 +210,7 @@ static bool read_found(const struct wire_value *list, struct paxos_texts *out)
 }
 
 /* null, or what a register's acceptor has accepted last. */
-static bool read_accepted(const struct wire_value *v, struct paxos_register *r, struct wire_text *text)
+static bool parse_accepted(const struct wire_value *v, struct paxos_register *r, struct wire_text *text)
 {
 	struct wire_value field[3];
 
@@ -223,33 +223,33 @@ static bool read_accepted(const struct wire_value *v, struct paxos_register *r, 
 	*text = field[1].json;
 	r->change = wire_true(&field[2]);
 	/* null: it was told what is chosen, and has accepted nothing. */
-	return field[1].kind != WIRE_ABSENT && (wire_null(&field[0]) || (paxos_ballot_read(&field[0], &r->accepted) &&
+	return field[1].kind != WIRE_ABSENT && (wire_null(&field[0]) || (paxos_ballot_parse(&field[0], &r->accepted) &&
 								     r->accepted.round));
 }
 
-static bool read_register(const struct wire_value *v, struct paxos_texts *out)
+static bool parse_register(const struct wire_value *v, struct paxos_payload *out)
 {
 	struct wire_value field[4];
 	struct wire_text text;
-	struct paxos_reg *r;
+	struct parsed_register *r;
 
 	MUST_RESERVE(out->reg, out->reg_room, out->regs + 1);
 	r = &out->reg[out->regs];
-	*r = (struct paxos_reg){ 0 };
+	*r = (struct parsed_register){ 0 };
 	wire_body(WIRE_NAMES("instance", "promised", "accepted", "chosen"), v->json, field);
 	if (!wire_string(&field[0], r->instance, PAXOS_INSTANCE_BYTES_MAX) || !*r->instance ||
-	    (!wire_null(&field[1]) && !paxos_ballot_read(&field[1], &r->is.promised)) ||
-	    !read_accepted(&field[2], &r->is, &text))
+	    (!wire_null(&field[1]) && !paxos_ballot_parse(&field[1], &r->is.promised)) ||
+	    !parse_accepted(&field[2], &r->is, &text))
 		return false;
 	r->is.chosen = wire_true(&field[3]);
 	if (r->is.chosen && !text.p)
 		return false;
 	out->regs++;
-	paxos_texts_add_command(out, text);
+	paxos_payload_add_command(out, text);
 	return true;
 }
 
-static bool read_registers(const struct wire_value *list, struct paxos_texts *out)
+static bool parse_registers(const struct wire_value *list, struct paxos_payload *out)
 {
 	struct wire_value item;
 	struct wire_walk walk;
@@ -257,7 +257,7 @@ static bool read_registers(const struct wire_value *list, struct paxos_texts *ou
 	if (!open_list(list, &walk))
 		return false;
 	while (wire_walk_next(&walk, &item))
-		if (!is_command(&item) || !read_register(&item, out))
+		if (!is_command(&item) || !parse_register(&item, out))
 			return false;
 	/* The core's view of them. */
 	MUST_RESERVE(out->registers, out->register_room, out->regs + 1);
@@ -270,8 +270,8 @@ static bool read_registers(const struct wire_value *list, struct paxos_texts *ou
 
 /* --- Bodies --- */
 
-static bool read_field(const struct field *f, const struct wire_value *v,
-		       struct paxos_message *m, struct paxos_texts *texts, struct wire_value *data)
+static bool parse_field(const struct field *f, const struct wire_value *v,
+		       struct paxos_message *m, struct paxos_payload *texts, struct wire_value *data)
 {
 	char *at = (char *)m + f->at, *name = f->at == AT(after) ? texts->after : texts->instance;
 	uint64_t number = 0;
@@ -279,11 +279,11 @@ static bool read_field(const struct field *f, const struct wire_value *v,
 
 	switch (f->kind) {
 	case ANY_BALLOT:
-		return wire_null(v) || paxos_ballot_read(v, (struct paxos_ballot *)(void *)at);
+		return wire_null(v) || paxos_ballot_parse(v, (struct paxos_ballot *)(void *)at);
 	case OPTIONAL_BALLOT:
-		return v->kind == WIRE_ABSENT || wire_null(v) || paxos_ballot_read(v, (struct paxos_ballot *)(void *)at);
+		return v->kind == WIRE_ABSENT || wire_null(v) || paxos_ballot_parse(v, (struct paxos_ballot *)(void *)at);
 	case BALLOT:
-		return paxos_ballot_read(v, (struct paxos_ballot *)(void *)at);
+		return paxos_ballot_parse(v, (struct paxos_ballot *)(void *)at);
 	case NAME:
 		*(const char **)(void *)at = name;
 		return wire_string(v, name, PAXOS_INSTANCE_BYTES_MAX);
@@ -300,21 +300,21 @@ static bool read_field(const struct field *f, const struct wire_value *v,
 		*(bool *)at = wire_true(v);
 		return v->kind == WIRE_ABSENT || v->kind == WIRE_OTHER;
 	case VALUES:
-		return read_values(v, texts);
+		return parse_values(v, texts);
 	case FOUND:
-		return read_found(v, texts);
+		return parse_found(v, texts);
 	case VALUE:
 		if (v->kind != WIRE_ABSENT)
-			paxos_texts_add_command(texts, v->json);
+			paxos_payload_add_command(texts, v->json);
 		return v->kind != WIRE_ABSENT;
 	case ACCEPTED:
-		if (!read_accepted(v, &m->accepted, &text))
+		if (!parse_accepted(v, &m->accepted, &text))
 			return false;
 		if (text.p)
-			paxos_texts_add_command(texts, text);
+			paxos_payload_add_command(texts, text);
 		return true;
 	case REGISTERS:
-		return read_registers(v, texts);
+		return parse_registers(v, texts);
 	case DATA:
 		*data = *v;
 		return v->kind == WIRE_STRING;
@@ -324,8 +324,8 @@ static bool read_field(const struct field *f, const struct wire_value *v,
 	return false;
 }
 
-static bool read_fields(const struct paxos_names *names, const struct wire_value *found, struct paxos_message *m,
-			struct paxos_texts *texts, struct wire_value *data)
+static bool parse_fields(const struct paxos_parser *names, const struct wire_value *found, struct paxos_message *m,
+			struct paxos_payload *texts, struct wire_value *data)
 {
 	const struct field *field = kinds[m->type].field;
 	int of = LOG;
@@ -334,7 +334,7 @@ static bool read_fields(const struct paxos_names *names, const struct wire_value
 		if (field[i].at == AT(instance) && found[names->place[m->type][i]].kind != WIRE_ABSENT)
 			of = REGISTER;
 	for (size_t i = 0; field[i].kind; i++)
-		if (field[i].of & of && !read_field(&field[i], &found[names->place[m->type][i]], m, texts, data))
+		if (field[i].of & of && !parse_field(&field[i], &found[names->place[m->type][i]], m, texts, data))
 			return false;
 	/* `count` is of what is in the message, but where it is a field of its own. */
 	if (m->type != PAXOS_ACCEPTED)
@@ -344,8 +344,8 @@ static bool read_fields(const struct paxos_names *names, const struct wire_value
 	return of == LOG || *texts->instance;
 }
 
-bool paxos_body_read(const struct paxos_names *names, const struct wire_line *line, struct paxos_message *m,
-		     struct paxos_texts *texts, struct wire_value *data, const char **why)
+bool paxos_body_parse(const struct paxos_parser *names, const struct wire_line *line, struct paxos_message *m,
+		     struct paxos_payload *texts, struct wire_value *data, const char **why)
 {
 	struct wire_value field[WIRE_FIELDS_MAX];
 	int type = 0;
@@ -356,9 +356,9 @@ bool paxos_body_read(const struct paxos_names *names, const struct wire_line *li
 		return false;
 	*m = (struct paxos_message){ .type = (enum paxos_message_type)type };
 	memcpy(m->peer, line->src.p, line->src.len);
-	paxos_texts_clear(texts);
+	paxos_payload_clear(texts);
 	wire_line_body(names->kind[type], line, field);
-	if (!read_fields(names, field, m, texts, data))
+	if (!parse_fields(names, field, m, texts, data))
 		*why = "a field of this message is missing or invalid";
 	return true;
 }

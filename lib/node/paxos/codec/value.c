@@ -30,7 +30,7 @@ void paxos_quorums_write(struct buf *b, const char *name, const struct paxos_quo
 	json_decref(tree);
 }
 
-static bool read_quorums(const json_t *tree, struct paxos_quorums *q)
+static bool parse_quorums(const json_t *tree, struct paxos_quorums *q)
 {
 	const json_t *grid = json_object_get(tree, "grid");
 	uint64_t count1 = (uint64_t)json_integer_value(json_object_get(tree, "quorum1"));
@@ -54,10 +54,10 @@ static bool read_quorums(const json_t *tree, struct paxos_quorums *q)
 	return true;
 }
 
-bool paxos_quorums_read(struct wire_text text, struct paxos_quorums *q)
+bool paxos_quorums_parse(struct wire_text text, struct paxos_quorums *q)
 {
 	json_t *tree = json_loadb(text.p, text.len, 0, NULL);
-	bool good = read_quorums(tree, q);
+	bool good = parse_quorums(tree, q);
 
 	json_decref(tree);
 	return good;
@@ -76,7 +76,7 @@ static void put_changed(struct buf *b, const struct paxos_member *m)
 	buf_putc(b, '}');
 }
 
-void paxos_config_lists(struct buf *b, const struct paxos_config *c)
+void paxos_config_write_fields(struct buf *b, const struct paxos_config *c)
 {
 	struct members all;
 
@@ -95,11 +95,11 @@ void paxos_config_lists(struct buf *b, const struct paxos_config *c)
 void paxos_config_write(struct buf *b, const struct paxos_config *c)
 {
 	buf_puts(b, "{\"type\":\"config\",");
-	paxos_config_lists(b, c);
+	paxos_config_write_fields(b, c);
 	buf_putc(b, '}');
 }
 
-static bool read_changed(const json_t *changed, struct paxos_member *m)
+static bool parse_changed(const json_t *changed, struct paxos_member *m)
 {
 	const char *name = json_string_value(json_object_get(changed, "node"));
 
@@ -113,7 +113,7 @@ static bool read_changed(const json_t *changed, struct paxos_member *m)
 	return true;
 }
 
-bool paxos_config_read(struct wire_text value, struct paxos_config *c)
+bool paxos_config_parse(struct wire_text value, struct paxos_config *c)
 {
 	json_t *tree = json_loadb(value.p, value.len, 0, NULL);
 	struct members all;
@@ -121,10 +121,10 @@ bool paxos_config_read(struct wire_text value, struct paxos_config *c)
 
 	*c = (struct paxos_config){ 0 };
 	memcpy(c, &all, sizeof(all));
-	good = good && read_changed(json_object_get(tree, "changed"), &c->changed);
+	good = good && parse_changed(json_object_get(tree, "changed"), &c->changed);
 	c->stated = json_object_get(tree, "quorums") != NULL;
-	good = good && (!c->stated || (read_quorums(json_object_get(tree, "quorums"), &c->quorums) &&
-				       read_quorums(json_object_get(tree, "quorums_before"), &c->quorums_before)));
+	good = good && (!c->stated || (parse_quorums(json_object_get(tree, "quorums"), &c->quorums) &&
+				       parse_quorums(json_object_get(tree, "quorums_before"), &c->quorums_before)));
 	c->version = (uint64_t)json_integer_value(json_object_get(tree, "version"));
 	c->epoch = (uint64_t)json_integer_value(json_object_get(tree, "epoch"));
 	json_decref(tree);
@@ -133,23 +133,23 @@ bool paxos_config_read(struct wire_text value, struct paxos_config *c)
 
 /* --- Values --- */
 
-void paxos_texts_clear(struct paxos_texts *t)
+void paxos_payload_clear(struct paxos_payload *t)
 {
 	memory_release(&t->configs);
 	t->count = t->regs = 0;
 }
 
-void paxos_texts_release(struct paxos_texts *t)
+void paxos_payload_release(struct paxos_payload *t)
 {
-	paxos_texts_clear(t);
+	paxos_payload_clear(t);
 	free(t->value);
 	free(t->text);
 	free(t->reg);
 	free(t->registers);
-	*t = (struct paxos_texts){ 0 };
+	*t = (struct paxos_payload){ 0 };
 }
 
-struct paxos_value *paxos_texts_add_command(struct paxos_texts *t, struct wire_text text)
+struct paxos_value *paxos_payload_add_command(struct paxos_payload *t, struct wire_text text)
 {
 	MUST_RESERVE(t->value, t->room, t->count + 1);
 	MUST_RESERVE(t->text, t->text_room, t->count + 1);
@@ -158,16 +158,16 @@ struct paxos_value *paxos_texts_add_command(struct paxos_texts *t, struct wire_t
 	return &t->value[t->count++];
 }
 
-struct paxos_value *paxos_texts_add(struct paxos_texts *t, struct wire_text text)
+struct paxos_value *paxos_payload_add(struct paxos_payload *t, struct wire_text text)
 {
-	struct paxos_value *v = paxos_texts_add_command(t, text);
+	struct paxos_value *v = paxos_payload_add_command(t, text);
 	struct paxos_config *config;
 
 	if (!members_are_in(text))
 		return v;
 	if (!MEMORY_NEW(&t->configs, config, 1))
 		die_of_memory(sizeof(*config));
-	if (paxos_config_read(text, config) && config->count)
+	if (paxos_config_parse(text, config) && config->count)
 		v->config = config;
 	return v;
 }

@@ -27,7 +27,7 @@ void paxos_driver_fill(struct paxos_driver *d)
 
 static struct wire_text text_of(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_acceptance *a, uint32_t i)
 {
-	const struct paxos_texts *texts = in->kind == PAXOS_PROPOSE ? &d->own : &d->in;
+	const struct paxos_payload *texts = in->kind == PAXOS_PROPOSE ? &d->own : &d->in;
 
 	switch (a->kind) {
 	case PAXOS_ACCEPT_INPUT:
@@ -79,7 +79,7 @@ static void put_slot(struct paxos_driver *d, paxos_slot slot, const struct paxos
 
 	if (command_is_mark(text))
 		node_marked(d->node, text);
-	paxos_record_entry(&d->text, slot, ballot);
+	paxos_entry_write_prefix(&d->text, slot, ballot);
 	if (is_next) {
 		struct store_part part[3] = { { d->text.at, d->text.len }, { text.p, text.len }, { "}", 1 } };
 

@@ -10,29 +10,29 @@
 #include "lib/base/err.h"
 #include "lib/node/paxos/inside.h"
 
-static const uint64_t AGAIN_NS = 200 * UINT64_C(1000000);       /* the retry interval for silent acceptors */
+static const uint64_t RETRY_NS = 200 * UINT64_C(1000000);       /* the retry interval for silent acceptors */
 
 static const struct paxos_ballot restored_ballot = { .round = 1, .node = "backup" };
 
 /* Stores `is`, with its value `text`, unless `found` has a chosen value or an equal or higher ballot. */
-static void keep(struct regs *found, const char *instance, const struct paxos_register *is, struct wire_text text)
+static void keep(struct register_table *found, const char *instance, const struct paxos_register *is, struct wire_text text)
 {
-	struct reg *r = regs_find(found, instance);
+	struct stored_register *r = register_table_find(found, instance);
 
 	if (!is->accepted.round && !is->chosen)
 		return;
 	if (r && (r->chosen || (!is->chosen && paxos_ballot_cmp(&is->accepted, &r->accepted) <= 0)))
 		return;
-	r = regs_put(found, instance, (struct store_pos){ 0 });
+	r = register_table_put(found, instance, (struct store_pos){ 0 });
 	r->accepted = is->accepted;
 	r->change = is->change;
 	r->chosen = is->chosen;
-	reg_text(r, text);
+	stored_register_set_value(r, text);
 }
 
-static void keep_own(const struct paxos_driver *d, struct regs *found)
+static void keep_own(const struct paxos_driver *d, struct register_table *found)
 {
-	for (const struct reg *r = d->regs.oldest; r; r = r->newer)
+	for (const struct stored_register *r = d->regs.oldest; r; r = r->newer)
 		keep(found, r->instance, &(struct paxos_register){ .accepted = r->accepted, .change = r->change, .chosen = r->chosen },
 		     (struct wire_text){ r->text, r->len });
 }
@@ -49,7 +49,7 @@ static uint32_t place_of(const struct paxos_config *config, const char *name)
 	return at;
 }
 
-static void ask(struct paxos_driver *d, uint32_t at, bool page_came)
+static void request_page(struct paxos_driver *d, uint32_t at, bool page_came)
 {
 	struct gather *g = &d->gather;
 	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after };
@@ -61,15 +61,15 @@ static void ask(struct paxos_driver *d, uint32_t at, bool page_came)
 	paxos_driver_send(d, &m);
 }
 
-static void ask_all(struct paxos_driver *d)
+static void request_pages(struct paxos_driver *d)
 {
 	const struct paxos_config *config = paxos_config_chosen(d->core);
 	struct gather *g = &d->gather;
 
 	for (uint32_t i = 0; i < config->count; i++)
-		if (config->member[i].voter && !(g->told >> i & 1) && i != place_of(config, node_id(d->node)))
-			ask(d, i, false);
-	g->again_ns = node_now(d->node) + AGAIN_NS;
+		if (config->member[i].voter && !(g->complete >> i & 1) && i != place_of(config, node_id(d->node)))
+			request_page(d, i, false);
+	g->retry_ns = node_now(d->node) + RETRY_NS;
 }
 
 static void begin(struct paxos_driver *d)
@@ -77,10 +77,10 @@ static void begin(struct paxos_driver *d)
 	const struct paxos_config *config = paxos_config_chosen(d->core);
 	struct gather *g = &d->gather;
 
-	regs_release(&g->found);
+	register_table_release(&g->found);
 	*g = (struct gather){ .running = true, .began = node_now(d->node) + 1, .epoch = config->epoch, .version = config->version };
 	g->nonce = node_directory_seed(d->node) % PAXOS_SLOT_MAX + 1;
-	regs_init(&g->found, node_seed(d->node));
+	register_table_init(&g->found, node_seed(d->node));
 }
 
 /* True once a quorum has sent its registers, in reply to requests of `since` or later.  Else call again. */
@@ -92,14 +92,14 @@ static bool gather(struct paxos_driver *d, uint64_t since)
 
 	if (g->version != config->version || (!g->running && g->began < since))
 		begin(d);
-	if (g->running && at < config->count && !(g->told >> at & 1) && paxos_votes(d->core) &&
+	if (g->running && at < config->count && !(g->complete >> at & 1) && paxos_votes(d->core) &&
 	    paxos_synced_epoch(d->core) == config->epoch && node_records_durable(d->node) >= d->synced_records) {
 		keep_own(d, &g->found);
-		g->told |= UINT64_C(1) << at;
-		g->running = !paxos_suffices(d->core, g->told);
+		g->complete |= UINT64_C(1) << at;
+		g->running = !paxos_suffices(d->core, g->complete);
 	}
-	if (g->running && g->again_ns <= node_now(d->node))
-		ask_all(d);
+	if (g->running && g->retry_ns <= node_now(d->node))
+		request_pages(d);
 	return !g->running && g->began >= since;
 }
 
@@ -132,21 +132,21 @@ void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m
 	for (uint32_t i = 0; i < m->count; i++)
 		keep(&g->found, m->registers[i].instance, &m->registers[i], d->in.text[i]);
 	if (page == PAXOS_PAGE_MORE) {
-		ask(d, at, true);
+		request_page(d, at, true);
 		return;
 	}
-	g->told |= UINT64_C(1) << at;
-	g->running = !paxos_suffices(d->core, g->told);
+	g->complete |= UINT64_C(1) << at;
+	g->running = !paxos_suffices(d->core, g->complete);
 }
 
 /* --- Records --- */
 
-static void write_records(struct paxos_driver *d, const struct regs *found, struct buf *records)
+static void write_records(struct paxos_driver *d, const struct register_table *found, struct buf *records)
 {
 	/* Reserve round 1, so that no member's first ballot has the round of the restored registers. */
 	if (found->count)
 		buf_puts(records, "{\"reserved\":1}\n");
-	for (struct reg *r = found->oldest; r; r = r->newer) {
+	for (struct stored_register *r = found->oldest; r; r = r->newer) {
 		r->promised = r->accepted = restored_ballot;
 		paxos_record_register(&d->text, r);
 		buf_add(records, d->text.at, d->text.len);
@@ -159,13 +159,13 @@ bool paxos_driver_beside(void *p, uint64_t since, struct buf *records)
 {
 	struct paxos_driver *d = p;
 	struct gather *g = &d->gather;
-	struct regs own;
+	struct register_table own;
 
 	if (!since) {
-		regs_init(&own, node_seed(d->node));
+		register_table_init(&own, node_seed(d->node));
 		keep_own(d, &own);
 		write_records(d, &own, records);
-		regs_release(&own);
+		register_table_release(&own);
 		return true;
 	}
 	if (!gather(d, since))

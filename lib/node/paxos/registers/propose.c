@@ -120,7 +120,7 @@ static void refuse(struct paxos_driver *d, const struct proposal *p, enum wire_c
 enum { INSTANCE, VALUE, FROM, TO, FIELDS };
 
 /* NULL, or why it is none. */
-static const char *read_request(struct proposal *p, const struct wire_value *field)
+static const char *parse_request(struct proposal *p, const struct wire_value *field)
 {
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
 
@@ -165,7 +165,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		return;
 	}
 	wire_body(WIRE_NAMES("instance", "value", "from", "to"), e->request.body, field);
-	why = read_request(&p, field);
+	why = parse_request(&p, field);
 	if (why) {
 		refuse(d, &p, WIRE_MALFORMED, why);
 		return;
@@ -187,7 +187,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 static void adopt(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_register_out *o)
 {
 	struct proposal *p = paxos_driver_proposal(d, o->request);
-	const struct reg *r = regs_find(&d->regs, o->instance);
+	const struct stored_register *r = register_table_find(&d->regs, o->instance);
 
 	assert(p && (o->own ? r && r->text : in->message && d->in.count));
 	free(p->found);
@@ -198,7 +198,7 @@ static void adopt(struct paxos_driver *d, const struct paxos_in *in, const struc
 static void chosen(struct paxos_driver *d, const struct paxos_register_out *o)
 {
 	struct proposal *p = paxos_driver_proposal(d, o->request);
-	const struct reg *r = regs_find(&d->regs, o->instance);
+	const struct stored_register *r = register_table_find(&d->regs, o->instance);
 
 	assert(p);
 	if (o->kind == PAXOS_REGISTER_IS && p->change)

@@ -17,18 +17,18 @@ enum { LINE_EXTRA_BYTES = 16 };         /* at most, for a record's checksum and 
 
 /* --- By name --- */
 
-void regs_init(struct regs *rs, uint64_t seed)
+void register_table_init(struct register_table *rs, uint64_t seed)
 {
-	*rs = (struct regs){ 0 };
+	*rs = (struct register_table){ 0 };
 	memcpy(rs->seed, &seed, sizeof(seed));
 	table_init(&rs->table);
 }
 
-void regs_release(struct regs *rs)
+void register_table_release(struct register_table *rs)
 {
-	struct reg *newer;
+	struct stored_register *newer;
 
-	for (struct reg *r = rs->oldest; r; r = newer) {
+	for (struct stored_register *r = rs->oldest; r; r = newer) {
 		newer = r->newer;
 		free(r->text);
 		free(r);
@@ -38,21 +38,21 @@ void regs_release(struct regs *rs)
 
 static bool has_name(const void *reg, const void *instance)
 {
-	return !strcmp(((const struct reg *)reg)->instance, instance);
+	return !strcmp(((const struct stored_register *)reg)->instance, instance);
 }
 
-struct reg *regs_find(const struct regs *rs, const char *instance)
+struct stored_register *register_table_find(const struct register_table *rs, const char *instance)
 {
 	return table_find(&rs->table, records_hash(rs->seed, instance, strlen(instance)), has_name, instance);
 }
 
-static void unlink_age(struct regs *rs, struct reg *r)
+static void unlink_age(struct register_table *rs, struct stored_register *r)
 {
 	*(r->older ? &r->older->newer : &rs->oldest) = r->newer;
 	*(r->newer ? &r->newer->older : &rs->newest) = r->older;
 }
 
-static void make_newest(struct regs *rs, struct reg *r)
+static void make_newest(struct register_table *rs, struct stored_register *r)
 {
 	r->older = rs->newest;
 	r->newer = NULL;
@@ -60,9 +60,9 @@ static void make_newest(struct regs *rs, struct reg *r)
 	rs->newest = r;
 }
 
-struct reg *regs_put(struct regs *rs, const char *instance, struct store_pos pos)
+struct stored_register *register_table_put(struct register_table *rs, const char *instance, struct store_pos pos)
 {
-	struct reg *r = regs_find(rs, instance);
+	struct stored_register *r = register_table_find(rs, instance);
 	size_t len = strlen(instance);
 
 	if (r) {
@@ -78,7 +78,7 @@ struct reg *regs_put(struct regs *rs, const char *instance, struct store_pos pos
 	return r;
 }
 
-void reg_text(struct reg *r, struct wire_text text)
+void stored_register_set_value(struct stored_register *r, struct wire_text text)
 {
 	char *copy = must_malloc(text.len + 1);
 
@@ -88,7 +88,7 @@ void reg_text(struct reg *r, struct wire_text text)
 	r->len = text.len;
 }
 
-void regs_set_record_bytes(struct regs *rs, struct reg *r, size_t json_len)
+void register_table_set_record_bytes(struct register_table *rs, struct stored_register *r, size_t json_len)
 {
 	rs->record_bytes -= r->record_bytes;
 	r->record_bytes = json_len + LINE_EXTRA_BYTES;
@@ -99,13 +99,13 @@ void regs_set_record_bytes(struct regs *rs, struct reg *r, size_t json_len)
 
 /* --- Records --- */
 
-static void write_record(struct paxos_driver *d, struct reg *r)
+static void write_record(struct paxos_driver *d, struct stored_register *r)
 {
 	struct store_pos was = r->pos;
 
 	paxos_record_register(&d->text, r);
-	regs_set_record_bytes(&d->regs, r, d->text.len + r->len + 1);
-	regs_put(&d->regs, r->instance,
+	register_table_set_record_bytes(&d->regs, r, d->text.len + r->len + 1);
+	register_table_put(&d->regs, r->instance,
 		 paxos_driver_record(d, &d->text, (struct wire_text){ r->text ? r->text : "", r->text ? r->len : 0 }));
 	paxos_driver_hold(d, was);
 }
@@ -125,12 +125,12 @@ static struct wire_text taken(struct paxos_driver *d, const struct paxos_in *in,
 
 void paxos_driver_register_persist(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_register_out *o)
 {
-	struct reg *r = regs_find(&d->regs, o->instance);
+	struct stored_register *r = register_table_find(&d->regs, o->instance);
 
 	if (!r)
-		r = regs_put(&d->regs, o->instance, (struct store_pos){ 0 });
+		r = register_table_put(&d->regs, o->instance, (struct store_pos){ 0 });
 	if (o->take)
-		reg_text(r, taken(d, in, o));
+		stored_register_set_value(r, taken(d, in, o));
 	r->promised = o->promised;
 	r->accepted = o->accepted;
 	r->change = o->change;
@@ -142,7 +142,7 @@ void paxos_driver_register_move(struct paxos_driver *d)
 {
 	d->move_bytes += d->segment_bytes / 4;
 	/* Those of this segment are new enough. */
-	for (struct reg *r; (r = d->regs.oldest) && r->pos.segment < d->segment;) {
+	for (struct stored_register *r; (r = d->regs.oldest) && r->pos.segment < d->segment;) {
 		if (!node_may_move_register(d->node, r->pos, r->record_bytes))
 			break;
 		if (r->record_bytes > d->move_bytes)
@@ -157,7 +157,7 @@ void paxos_driver_register_move(struct paxos_driver *d)
 
 void paxos_driver_register_write(struct paxos_driver *d, struct buf *b, const char *instance, const struct paxos_register *is)
 {
-	const struct reg *r = regs_find(&d->regs, instance);
+	const struct stored_register *r = register_table_find(&d->regs, instance);
 
 	if (!is->accepted.round && !(is->chosen && r && r->text)) {
 		buf_puts(b, "null");

@@ -20,7 +20,7 @@ size_t paxos_register_bytes(const char *instance, size_t value_len)
 
 static size_t current_len(const struct paxos_driver *d, const char *instance)
 {
-	const struct reg *r = regs_find(&d->regs, instance);
+	const struct stored_register *r = register_table_find(&d->regs, instance);
 
 	return r ? r->len : 0;
 }
@@ -58,7 +58,7 @@ static size_t update_bytes(const struct paxos_driver *d, const char *instance, s
 
 static size_t register_bytes(const struct paxos_driver *d, const struct paxos_message *m)
 {
-	const struct reg *r = regs_find(&d->regs, m->instance);
+	const struct stored_register *r = register_table_find(&d->regs, m->instance);
 
 	/* A repeated or outdated message logs nothing. */
 	if (r && m->type != PAXOS_CHOSEN && paxos_ballot_cmp(&m->ballot, m->type == PAXOS_PREPARE ? &r->promised : &r->accepted) <= 0)
@@ -75,7 +75,7 @@ static size_t register_bytes(const struct paxos_driver *d, const struct paxos_me
 
 static bool is_news(const struct paxos_driver *d, const struct paxos_register *received)
 {
-	const struct reg *r = regs_find(&d->regs, received->instance);
+	const struct stored_register *r = register_table_find(&d->regs, received->instance);
 
 	return !r || (received->chosen && !r->chosen) || paxos_ballot_cmp(&received->promised, &r->promised) > 0 ||
 	       paxos_ballot_cmp(&received->accepted, &r->accepted) > 0;
@@ -115,13 +115,13 @@ struct request_cost paxos_driver_request_cost(void *driver, struct wire_text typ
 	const struct paxos_driver *d = driver;
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
 	struct wire_value field[FIELDS];
-	const struct reg *r;
+	const struct stored_register *r;
 	size_t current, next;
 
 	wire_body(WIRE_NAMES("instance", "value", "to"), body, field);
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX))
 		return (struct request_cost){ 0 };
-	r = regs_find(&d->regs, instance);
+	r = register_table_find(&d->regs, instance);
 	if (r && r->chosen)
 		return (struct request_cost){ 0 };
 	current = paxos_register_bytes(instance, r ? r->len : 0);
@@ -153,7 +153,7 @@ size_t paxos_driver_proposals_that_fit(struct paxos_driver *d)
 
 struct registers_extent paxos_driver_registers(void *driver)
 {
-	const struct regs *all = &((const struct paxos_driver *)driver)->regs;
+	const struct register_table *all = &((const struct paxos_driver *)driver)->regs;
 
 	if (!all->oldest)
 		return (struct registers_extent){ 0 };

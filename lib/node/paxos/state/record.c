@@ -20,7 +20,7 @@
 
 /* --- Entries --- */
 
-void paxos_record_entry(struct buf *b, paxos_slot slot, const struct paxos_ballot *ballot)
+void paxos_entry_write_prefix(struct buf *b, paxos_slot slot, const struct paxos_ballot *ballot)
 {
 	b->len = 0;
 	buf_puts(b, "{\"slot\":");
@@ -30,7 +30,7 @@ void paxos_record_entry(struct buf *b, paxos_slot slot, const struct paxos_ballo
 	buf_puts(b, ",\"value\":");
 }
 
-bool paxos_record_is_entry(struct wire_text json, paxos_slot *slot, struct paxos_ballot *ballot,
+bool paxos_entry_parse(struct wire_text json, paxos_slot *slot, struct paxos_ballot *ballot,
 			   struct wire_text *value)
 {
 	struct wire_walk w = { json.p, json.p + json.len };
@@ -48,7 +48,7 @@ bool paxos_record_is_entry(struct wire_text json, paxos_slot *slot, struct paxos
 
 /* --- Registers --- */
 
-void paxos_record_register(struct buf *b, const struct reg *r)
+void paxos_record_register(struct buf *b, const struct stored_register *r)
 {
 	b->len = 0;
 	buf_puts(b, "{\"instance\":");
@@ -126,7 +126,7 @@ void paxos_record_incarnation(struct paxos_driver *d)
 {
 	d->text.len = 0;
 	buf_printf(&d->text, "{\"incarnation\":%llu", (unsigned long long)d->incarnation);
-	if (d->has_base)
+	if (d->has_quorums)
 		paxos_quorums_write(&d->text, "quorums", paxos_quorums_base(d->core));
 	put_text(d);
 }
@@ -144,7 +144,7 @@ void paxos_record_state(struct paxos_driver *d)
 	paxos_record_reserved(d, paxos_reserved_register_round(d->core));
 	for (size_t i = 0; paxos_counted_at(d->core, i, &counted); i++)
 		paxos_record_counted(d, &counted);
-	if (d->votes)
+	if (d->may_vote)
 		paxos_record_votes(d);
 	if (paxos_synced_epoch(d->core))
 		paxos_record_synced(d);
