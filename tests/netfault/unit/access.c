@@ -1,7 +1,7 @@
 /* tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:quick */
 /* access: the lines that each listener accepts, ambiguous lines, and the classes of all message types of the nodes. */
 #include "lib/netfault/router/router.h"
-#include "lib/node/paxos/codec/codec.h"
+#include "lib/node/paxos/codec/message.h"
 #include "lib/node/raft/codec.h"
 #include "tests/lib/sample.h"
 

@@ -11,7 +11,11 @@
 
 #include <cmocka.h>
 
-#include "lib/node/paxos/inside.h"
+#include "lib/node/paxos/codec/config.h"
+#include "lib/node/paxos/codec/entry.h"
+#include "lib/node/paxos/codec/message.h"
+#include "lib/node/paxos/log/gaps.h"
+#include "lib/node/paxos/registers/table.h"
 
 static struct paxos_parser *names;
 static struct paxos_payload texts;
@@ -196,8 +200,8 @@ static void gaps_are_kept_by_slot_and_go_from_the_front(void **state)
 
 	(void)state;
 	for (paxos_slot s = 100; s > 50; s--)
-		gaps_put(&g, s, (struct wire_text){ "old", 3 }, (struct store_pos){ 3, (uint32_t)s }, &was);
-	gaps_put(&g, 60, (struct wire_text){ "new", 3 }, (struct store_pos){ 2, 1 }, &was);
+		gaps_put(&g, s, (struct wire_text){ "old", 3 }, (struct store_pos){ 3, (uint32_t)s });
+	was = gaps_put(&g, 60, (struct wire_text){ "new", 3 }, (struct store_pos){ 2, 1 });
 	assert_int_equal(was.offset, 60);
 	assert_memory_equal(gaps_find(&g, 60)->text, "new", 3);
 	assert_null(gaps_find(&g, 50));
@@ -208,7 +212,7 @@ static void gaps_are_kept_by_slot_and_go_from_the_front(void **state)
 	}
 	assert_null(gaps_front(&g));
 	assert_int_equal(gaps_oldest(&g).segment, 0);
-	gaps_put(&g, 7, (struct wire_text){ "x", 1 }, (struct store_pos){ 1, 1 }, &was);
+	gaps_put(&g, 7, (struct wire_text){ "x", 1 }, (struct store_pos){ 1, 1 });
 	gaps_release(&g);
 }
 

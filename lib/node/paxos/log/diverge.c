@@ -1,12 +1,7 @@
-/*
- * paxos_diverge: keeps a message from the core if its sender's log contradicts the chosen values.
- *
- * The lineage (lineage.c) shows that in the first message.  Any node can pass values to another, so each message that
- * does has a lineage.  A leader of release 0.3.0 sends none, and one that was rolled back with its memory has had no new
- * election.  So the values of an accept are compared as well.  In the promised ballot or a higher one, a proposal for a
- * chosen slot has the chosen value, however late it arrives.
- */
-#include "lib/node/paxos/inside.h"
+/* See diverge.h. */
+#include "lib/node/paxos/log/diverge.h"
+
+#include <assert.h>
 
 static bool is_from_leader(const struct paxos_message *m)
 {
@@ -20,38 +15,45 @@ static bool serves_catchup(const struct paxos_message *m)
 
 static bool may_have_lineage(const struct paxos_message *m)
 {
-	return !m->instance && (is_from_leader(m) || serves_catchup(m) || m->type == PAXOS_PREPARE || m->type == PAXOS_PROMISE);
+	return is_from_leader(m) || serves_catchup(m) || m->type == PAXOS_PREPARE || m->type == PAXOS_PROMISE;
 }
 
-void paxos_driver_put_lineage(const struct paxos_driver *d, struct buf *b, const struct paxos_message *m)
+static bool follower_has_checked(const struct node *node, const struct paxos *core, const char *name)
 {
-	struct paxos_progress peer;
+	struct paxos_progress follower;
 
+	return paxos_progress(core, name, &follower) && follower.chosen_upto && !node_lineage_is_due(node, follower.heard_ns);
+}
+
+void diverge_write_lineage(struct node *node, const struct paxos *core, struct buf *b, const struct paxos_message *m)
+{
 	if (!may_have_lineage(m))
 		return;
-	if (!is_from_leader(m) || !paxos_progress(d->core, m->peer, &peer) || !peer.chosen_upto ||
-	    node_lineage_is_due(d->node, peer.heard_ns))
-		node_put_lineage(d->node, b);
+	if (!is_from_leader(m) || !follower_has_checked(node, core, m->peer))
+		node_put_lineage(node, b);
 }
 
 /* Returns the first slot in which an accept contradicts the chosen value, or 0. */
-static paxos_slot find_conflict(struct paxos_driver *d, const struct paxos_message *m)
+static paxos_slot find_conflict(struct node *node, const struct paxos *core, const struct paxos_message *m,
+				const struct paxos_payload *payload)
 {
-	for (uint32_t i = 0; i < m->count && m->slot + i <= paxos_chosen_upto(d->core); i++) {
+	for (uint32_t i = 0; i < m->count && m->slot + i <= paxos_chosen_upto(core); i++) {
 		paxos_slot slot = m->slot + i;
 
-		if (slot > paxos_snapshot_index(d->core) && !node_has_command(d->node, slot, d->in.text[i]))
+		if (slot > paxos_snapshot_index(core) && !node_has_command(node, slot, payload->text[i]))
 			return slot;
 	}
 	return 0;
 }
 
-bool paxos_driver_agrees(struct paxos_driver *d, const struct wire_line *line, const struct paxos_message *m)
+bool diverge_sender_agrees(struct node *node, const struct paxos *core, const struct wire_line *line,
+			   const struct paxos_message *m, const struct paxos_payload *payload)
 {
 	struct lineage_sender sender = { .name = m->peer, .term = m->ballot.round, .leads = is_from_leader(m) };
-	struct paxos_ballot promised = paxos_promised(d->core);
+	struct paxos_ballot promised = paxos_promised(core);
 	paxos_slot conflict = 0;
 
+	assert(!m->instance);
 	if (!may_have_lineage(m))
 		return true;
 	sender.followed = (sender.leads || serves_catchup(m)) && paxos_ballot_cmp(&m->ballot, &promised) >= 0;
@@ -59,9 +61,9 @@ bool paxos_driver_agrees(struct paxos_driver *d, const struct wire_line *line, c
 		sender.commit = m->upto;
 	/* Without an id, the sender may belong to another cluster. */
 	if (sender.followed && m->type == PAXOS_ACCEPT && identity_is_id(node_sender(line)))
-		conflict = find_conflict(d, m);
+		conflict = find_conflict(node, core, m, payload);
 	if (!conflict)
-		return node_lineage_agrees(d->node, line, &sender);
-	node_diverged(d->node, &sender, conflict);
+		return node_lineage_agrees(node, line, &sender);
+	node_diverged(node, &sender, conflict);
 	return false;
 }

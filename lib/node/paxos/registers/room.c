@@ -1,164 +1,148 @@
-/*
- * paxos_room: counts what a message or a request will log, where its length does not show that.
- *
- * A register's record always has the whole value.  So a short prepare, or a read, can log megabytes.
- */
-#include "lib/node/paxos/inside.h"
+/* See room.h. */
+#include "lib/node/paxos/registers/room.h"
 
 #include <sys/param.h>
 
 enum {
-	SLOT_EXTRA_BYTES = 64,
-	REGISTER_EXTRA_BYTES = 128 + 2 * PAXOS_NAME_BYTES_MAX,  /* the fields of a record, with two ballots */
-	ESCAPE_BYTES = 6,                                       /* at most, per byte of a name */
+	RECORD_OVERHEAD_BYTES = 128 + 2 * PAXOS_NAME_BYTES_MAX, /* the fields of a record, with two ballots */
+	ESCAPE_BYTES_MAX = 6,                                   /* per byte of a name */
 };
 
-size_t paxos_register_bytes(const char *instance, size_t value_len)
+static size_t record_bytes(const char *instance, size_t value_len)
 {
-	return REGISTER_EXTRA_BYTES + ESCAPE_BYTES * strlen(instance) + value_len;
+	return RECORD_OVERHEAD_BYTES + ESCAPE_BYTES_MAX * strlen(instance) + value_len;
 }
 
-static size_t current_len(const struct paxos_driver *d, const char *instance)
+static size_t current_len(const struct register_table *table, const char *instance)
 {
-	const struct stored_register *r = register_table_find(&d->regs, instance);
+	const struct stored_register *reg = register_table_find(table, instance);
 
-	return r ? r->len : 0;
+	return reg ? reg->len : 0;
 }
 
 /* --- Messages --- */
 
-/* A slot beyond a gap is written in full when it is accepted again. */
-static size_t gap_bytes(const struct paxos_driver *d, const struct paxos_message *m)
+/* A value's growth counts twice, because a larger value also needs more room to be rewritten later. */
+static size_t update_bytes(const struct register_table *table, const char *instance, size_t value_len)
 {
-	bool wins = m->type == PAXOS_PROMISE;
-	size_t bytes = 0;
+	size_t current = current_len(table, instance);
+	size_t growth = value_len > current ? value_len - current : 0;
 
-	for (size_t i = d->gaps.first; i < d->gaps.count; i++) {
-		const struct gap *gap = &d->gaps.gap[i];
-		struct paxos_ballot ballot = paxos_ballot_at(d->core, gap->slot);
-
-		if (wins || (gap->slot < m->slot + m->count && !paxos_ballot_cmp(&ballot, &m->has_in)))
-			bytes += gap->len + SLOT_EXTRA_BYTES;
-	}
-	return bytes;
+	return record_bytes(instance, current + 2 * growth);
 }
 
-static size_t received_len(const struct paxos_driver *d, size_t i)
+/* A reply logs nothing, and neither does a repeated or outdated request. */
+static bool is_logged(const struct stored_register *reg, const struct paxos_message *m)
 {
-	return i < d->in.count ? d->in.text[i].len : 0;
+	if (m->type == PAXOS_PREPARE)
+		return !reg || paxos_ballot_cmp(&m->ballot, &reg->promised) > 0;
+	if (m->type == PAXOS_ACCEPT)
+		return !reg || paxos_ballot_cmp(&m->ballot, &reg->accepted) > 0;
+	return m->type == PAXOS_CHOSEN;
 }
 
-/* A value that is larger than the current one also needs more room to be moved later. */
-static size_t update_bytes(const struct paxos_driver *d, const char *instance, size_t len)
+static size_t message_bytes(const struct register_table *table, const struct paxos_message *m, size_t value_len)
 {
-	size_t current = current_len(d, instance);
+	const struct stored_register *reg = register_table_find(table, m->instance);
 
-	return paxos_register_bytes(instance, len > current ? 2 * len - current : current);
-}
-
-static size_t register_bytes(const struct paxos_driver *d, const struct paxos_message *m)
-{
-	const struct stored_register *r = register_table_find(&d->regs, m->instance);
-
-	/* A repeated or outdated message logs nothing. */
-	if (r && m->type != PAXOS_CHOSEN && paxos_ballot_cmp(&m->ballot, m->type == PAXOS_PREPARE ? &r->promised : &r->accepted) <= 0)
+	if (!is_logged(reg, m))
 		return 0;
 	if (m->type == PAXOS_PREPARE)
-		return update_bytes(d, m->instance, 0);
-	if (m->type != PAXOS_ACCEPT && m->type != PAXOS_CHOSEN)
-		return 0;
+		return update_bytes(table, m->instance, 0);
 	/* A smaller value must get through, because it frees the room of the current one. */
-	if (r && !r->chosen && received_len(d, 0) < r->len)
-		return paxos_register_bytes(m->instance, received_len(d, 0));
-	return update_bytes(d, m->instance, received_len(d, 0));
+	if (reg && !reg->chosen && value_len < reg->len)
+		return record_bytes(m->instance, value_len);
+	return update_bytes(table, m->instance, value_len);
 }
 
-static bool is_news(const struct paxos_driver *d, const struct paxos_register *received)
+static bool is_newer(const struct register_table *table, const struct paxos_register *received)
 {
-	const struct stored_register *r = register_table_find(&d->regs, received->instance);
+	const struct stored_register *reg = register_table_find(table, received->instance);
 
-	return !r || (received->chosen && !r->chosen) || paxos_ballot_cmp(&received->promised, &r->promised) > 0 ||
-	       paxos_ballot_cmp(&received->accepted, &r->accepted) > 0;
+	if (!reg || (received->chosen && !reg->chosen))
+		return true;
+	return paxos_ballot_cmp(&received->promised, &reg->promised) > 0 ||
+	       paxos_ballot_cmp(&received->accepted, &reg->accepted) > 0;
 }
 
-static size_t page_bytes(const struct paxos_driver *d, const struct paxos_message *m)
+static size_t page_bytes(const struct register_table *table, const struct paxos_payload *page)
 {
 	size_t bytes = 0;
 
-	for (uint32_t i = 0; i < m->count; i++)
-		if (is_news(d, &m->registers[i]))
-			bytes += update_bytes(d, m->registers[i].instance, received_len(d, i));
+	for (size_t i = 0; i < page->count; i++)
+		if (is_newer(table, &page->registers[i]))
+			bytes += update_bytes(table, page->registers[i].instance, page->text[i].len);
 	return bytes;
 }
 
-bool paxos_driver_has_room(struct paxos_driver *d, const struct paxos_message *m)
+bool register_room_admits_message(const struct register_store *store, const struct paxos_message *m,
+				  const struct paxos_payload *payload)
 {
-	size_t bytes;
+	size_t bytes = 0;
+	bool grows = true;
 
-	/* A page with a round is for a backup, and is not logged. */
-	if (m->instance || (m->type == PAXOS_SYNC_OK && !m->round)) {
-		bool grows = !m->instance || received_len(d, 0) > current_len(d, m->instance);
+	if (m->instance) {
+		size_t value_len = payload->count ? payload->text[0].len : 0;
 
-		bytes = m->instance ? register_bytes(d, m) : page_bytes(d, m);
-		return !bytes || node_admit_register(d->node, bytes, grows);
+		bytes = message_bytes(&store->table, m, value_len);
+		grows = value_len > current_len(&store->table, m->instance);
+	} else if (m->type == PAXOS_SYNC_OK) {
+		bytes = page_bytes(&store->table, payload);
 	}
-	bytes = m->type == PAXOS_PROMISE || m->type == PAXOS_ACCEPT ? gap_bytes(d, m) : 0;
-	return !bytes || node_log_fits(d->node, bytes);
+	return !bytes || node_admit_register(store->node, bytes, grows);
 }
 
 /* --- Requests --- */
 
-/* A promise with the current value, an acceptance, and for `propose` the record that the value is chosen. */
-struct request_cost paxos_driver_request_cost(void *driver, struct wire_text type, struct wire_text body)
+/* A request logs a promise with the current value, and an acceptance.  `propose` also logs that the value is chosen. */
+struct request_cost register_room_request_cost(const struct register_table *table, struct wire_text type, struct wire_text body)
 {
 	enum { INSTANCE, VALUE, TO, FIELDS };
-	const struct paxos_driver *d = driver;
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
 	struct wire_value field[FIELDS];
-	const struct stored_register *r;
-	size_t current, next;
+	const struct stored_register *reg;
+	size_t current, next, accepted;
 
 	wire_body(WIRE_NAMES("instance", "value", "to"), body, field);
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX))
 		return (struct request_cost){ 0 };
-	r = register_table_find(&d->regs, instance);
-	if (r && r->chosen)
+	reg = register_table_find(table, instance);
+	if (reg && reg->chosen)
 		return (struct request_cost){ 0 };
-	current = paxos_register_bytes(instance, r ? r->len : 0);
-	next = paxos_register_bytes(instance, field[VALUE].json.len + field[TO].json.len);
+	current = record_bytes(instance, reg ? reg->len : 0);
+	next = record_bytes(instance, field[VALUE].json.len + field[TO].json.len);
 	if (wire_text_is(type, "propose"))
 		return (struct request_cost){ .bytes = current + 2 * MAX(current, next), .grows = true };
-	return (struct request_cost){ .bytes = current + (field[TO].kind ? next : current), .grows = next > current };
+	accepted = field[TO].kind == WIRE_ABSENT ? current : next;
+	return (struct request_cost){ .bytes = current + accepted, .grows = next > current };
+}
+
+/* The value may have come from another acceptor, and so be larger than the request's cost assumed. */
+bool register_room_admits_value(struct node *node, const struct proposal *p)
+{
+	size_t records = p->kind == PROPOSAL_SYNOD ? 2 : 1;
+
+	return node_admit_register(node, records * record_bytes(p->instance, proposal_value(p).len), false);
 }
 
 /* Any step can start a new ballot, which logs a promise, for each proposal that is not in one of its two phases. */
-size_t paxos_driver_proposals_that_fit(struct paxos_driver *d)
+size_t register_room_count_fitting(const struct register_store *store, const struct proposals *proposals)
 {
-	size_t count = d->proposals.count, bytes = 0;
+	const struct register_table *table = &store->table;
+	size_t promise_bytes = 0;
 
-	if (!count || node_register_fits(d->node, count * (d->regs.largest_bytes + REGISTER_EXTRA_BYTES)))
-		return count;
-	for (size_t i = 0; i < count; i++) {
-		const char *instance = d->proposals.at[i].instance;
+	if (node_register_fits(store->node, proposals->count * (table->largest_bytes + RECORD_OVERHEAD_BYTES)))
+		return proposals->count;
+	for (size_t i = 0; i < proposals->count; i++) {
+		const struct proposal *p = &proposals->at[i];
+		/* Of the proposals on one register only one runs at a time, so no register is logged twice. */
+		size_t bytes_max = table->record_bytes + (i + 1) * RECORD_OVERHEAD_BYTES;
 
-		if (paxos_phase_age(d->core, d->proposals.at[i].number) != UINT64_MAX)
+		if (paxos_phase_age(store->core, p->number) != UINT64_MAX)
 			continue;
-		bytes += paxos_register_bytes(instance, current_len(d, instance));
-		/* Of the proposals on one register, only one runs at a time. */
-		if (!node_admit_register(d->node, MIN(bytes, d->regs.record_bytes + (i + 1) * REGISTER_EXTRA_BYTES), false))
+		promise_bytes += record_bytes(p->instance, current_len(table, p->instance));
+		if (!node_admit_register(store->node, MIN(promise_bytes, bytes_max), false))
 			return i;
 	}
-	return count;
-}
-
-struct registers_extent paxos_driver_registers(void *driver)
-{
-	const struct register_table *all = &((const struct paxos_driver *)driver)->regs;
-
-	if (!all->oldest)
-		return (struct registers_extent){ 0 };
-	return (struct registers_extent){
-		.bytes = all->record_bytes, .largest_bytes = all->largest_bytes, .oldest_bytes = all->oldest->record_bytes,
-		.oldest = all->oldest->pos,
-	};
+	return proposals->count;
 }

@@ -16,7 +16,7 @@
 #include "lib/core/flow/lane.h"
 #include "lib/node/keys/session.h"
 #include "lib/node/consensus/state.h"
-#include "lib/node/paxos/inside.h"
+#include "lib/node/paxos/instance.h"
 #include "lib/node/startup/load.h"
 #include "lib/node/startup/notify.h"
 #include "tests/node/search/virtual/virtual.h"
@@ -120,7 +120,7 @@ void wrap_notify_ready(const struct node_env *env)
 /* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
 static void note_gaps(const struct consensus *c)
 {
-	const struct gaps *g = strcmp(c->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)c->driver)->gaps;
+	const struct gaps *g = strcmp(c->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)c->driver)->slots.gaps;
 
 	if (g && g->count > g->first && g->gap[g->count - 1].slot > last_gap)
 		last_gap = g->gap[g->count - 1].slot;
