@@ -61,6 +61,7 @@ static void init_server(struct paxos_server *s, const struct paxos_options *opti
 	s->now_ns = now_ns;
 	election_timer_init(&s->timer, options->election_min_ns, options->election_max_ns, options->seed, s->self.name);
 	paxos_slots_init(&s->slots);
+	paxos_cluster_init(s);
 	paxos_fetch_cancel(s);
 }
 

@@ -30,6 +30,15 @@ static struct paxos_config voters(int n)
 	return config;
 }
 
+static struct paxos *one_of_three(void)
+{
+	struct paxos_options options = usual;
+
+	options.id = "n1";
+	options.initial = voters(3);
+	return paxos_new(&options, 0);
+}
+
 static void quorums_that_need_not_meet_are_refused(void **state)
 {
 	struct paxos_config five = voters(5);
@@ -51,6 +60,58 @@ static void quorums_that_need_not_meet_are_refused(void **state)
 	assert_non_null(paxos_quorums_wrong(&grid, &five));
 	grid = (struct paxos_quorums){ .rows = 2, .columns = 5, .grid = { "n1", "n2", "n3", "n4", "n5" } };
 	assert_non_null(paxos_quorums_wrong(&grid, &five));
+}
+
+/* --- Many configurations --- */
+
+enum { CHANGES = 400 };
+
+/* A log in which 200 servers with different names join three voters, and leave again. */
+static const struct paxos_value *joins_and_leaves(void)
+{
+	static struct paxos_config configs[CHANGES];
+	static struct paxos_value values[CHANGES];
+
+	for (unsigned i = 0; i < CHANGES; i++) {
+		struct paxos_config *config = &configs[i];
+
+		*config = voters(3);
+		config->version = i + 1;
+		if (i % 2 == 0)
+			snprintf(config->member[config->count++].name, PAXOS_NAME_BYTES_MAX, "joiner%u", i);
+		values[i] = (struct paxos_value){ .ballot = { 1, "n2" }, .bytes = 100, .config = config };
+	}
+	return values;
+}
+
+static void a_server_restarts_after_many_changes_of_members(void **state)
+{
+	const struct paxos_value *values = joins_and_leaves();
+	struct paxos *c = one_of_three();
+	struct paxos_out out;
+
+	(void)state;
+	for (paxos_slot slot = 1; slot <= CHANGES; slot++)
+		assert_true(paxos_load_accepted(c, slot, &values[slot - 1]));
+	paxos_load_chosen(c, CHANGES);
+	paxos_step(c, &(struct paxos_in){ .kind = PAXOS_TICK }, &out);
+	assert_int_equal(paxos_config_chosen(c)->version, CHANGES);
+	paxos_free(c);
+}
+
+static void a_server_learns_many_changes_of_members_from_one_message(void **state)
+{
+	struct paxos_message m = {
+		.type = PAXOS_CHOSEN_VALUES, .peer = "n2", .ballot = { 1, "n2" },
+		.from = 1, .count = CHANGES, .upto = CHANGES, .values = joins_and_leaves(),
+	};
+	struct paxos *c = one_of_three();
+	struct paxos_out out;
+
+	(void)state;
+	paxos_step(c, &(struct paxos_in){ .kind = PAXOS_RECV, .message = &m }, &out);
+	assert_int_equal(paxos_config_chosen(c)->version, CHANGES);
+	paxos_free(c);
 }
 
 /* --- Nonsense --- */
@@ -375,6 +436,8 @@ int main(void)
 		cmocka_unit_test(slots_keep_ballots_exactly_and_bytes_roughly),
 		cmocka_unit_test(half_a_million_slots_take_little_memory),
 		cmocka_unit_test(quorums_that_need_not_meet_are_refused),
+		cmocka_unit_test(a_server_restarts_after_many_changes_of_members),
+		cmocka_unit_test(a_server_learns_many_changes_of_members_from_one_message),
 		cmocka_unit_test(a_core_takes_any_message),
 		cmocka_unit_test(the_register_limit_applies_to_new_registers_only),
 		cmocka_unit_test(a_proposal_and_its_acknowledgements_are_quick),

@@ -19,7 +19,7 @@ static void index_members(struct paxos_server *s)
 		for (uint32_t i = 0; i < entry->config->count; i++) {
 			const struct paxos_peer *p = paxos_peer_find(s, entry->config->member[i].name);
 
-			entry->peer_of[i] = (int16_t)(p ? p - s->peer : PAXOS_SELF);
+			entry->peer_of[i] = (int32_t)(p ? p - s->peer : PAXOS_SELF);
 		}
 	}
 }
@@ -41,11 +41,7 @@ static struct paxos_peer *add_peer(struct paxos_server *s, const char *name)
 {
 	struct paxos_peer *p;
 
-	/* In a full table, a removed server gives up its place. */
-	for (uint32_t i = s->peer_count; s->peer_count == PAXOS_PEERS_MAX && i-- > 0;)
-		if (!s->peer[i].is_member)
-			remove_peer(s, &s->peer[i]);
-	assert(s->peer_count < PAXOS_PEERS_MAX);
+	PAXOS_RESERVE(&s->memory, s->peer, s->peer_room, s->peer_count + 1);
 	p = &s->peer[s->peer_count++];
 	memset(p, 0, sizeof(*p));
 	paxos_name_set(p->name, name);
@@ -99,6 +95,12 @@ void paxos_cluster_update(struct paxos_server *s)
 		if (!s->peer[i].is_member)
 			retire_peer(s, &s->peer[i]);
 	index_members(s);
+}
+
+/* Loops compute the end of the table, so even an empty one needs an address. */
+void paxos_cluster_init(struct paxos_server *s)
+{
+	PAXOS_RESERVE(&s->memory, s->peer, s->peer_room, 1);
 }
 
 void paxos_cluster_release(struct paxos_server *s)

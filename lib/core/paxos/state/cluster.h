@@ -1,6 +1,8 @@
 /*
  * cluster: the table of peers.
  *
+ * Only the log bounds the size of the table.  During a restart, all configurations since the snapshot are pending together.
+ *
  * Invariant: the table has each other member of the configuration in force and of the pending ones.  A leader also keeps a
  * removed server until that server knows of its removal.
  */
@@ -16,6 +18,7 @@ void paxos_peer_drop(struct paxos_server *, struct paxos_peer *);
 
 /* Restores the invariant after a change of the configurations. */
 void paxos_cluster_update(struct paxos_server *);
+void paxos_cluster_init(struct paxos_server *);
 void paxos_cluster_release(struct paxos_server *);
 
 /* The peer of a member of the configuration in force or of a pending one.  NULL: the member is this server. */

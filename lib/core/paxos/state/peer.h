@@ -11,9 +11,6 @@
 #include "lib/core/kit/consensus/read_batches.h"
 #include "lib/core/paxos/state/name.h"
 
-/* Enough for two configurations, and for some removed servers that do not know of their removal yet. */
-enum { PAXOS_PEERS_MAX = 2 * PAXOS_MEMBERS_MAX + 8 };
-
 /* As of the peer's last reply: see identity.h. */
 struct paxos_peer_identity {
 	uint64_t incarnation;           /* 0: it reports none */

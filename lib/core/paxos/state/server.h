@@ -71,7 +71,7 @@ struct paxos_incoming_snapshot {
 struct paxos_config_entry {
 	paxos_slot slot;
 	struct paxos_config *config;
-	int16_t peer_of[PAXOS_MEMBERS_MAX];     /* each member's position among the peers, or PAXOS_SELF */
+	int32_t peer_of[PAXOS_MEMBERS_MAX];     /* each member's position among the peers, or PAXOS_SELF */
 };
 enum { PAXOS_SELF = -1 };
 
@@ -137,8 +137,8 @@ struct paxos_server {
 	struct paxos_ballot ballot;     /* its own; on a follower, that of the leader */
 	struct paxos_rounds rounds;
 	struct paxos_leadership leadership;
-	struct paxos_peer peer[PAXOS_PEERS_MAX];
-	uint32_t peer_count;
+	struct paxos_peer *peer;        /* see cluster.h */
+	uint32_t peer_count, peer_room;
 
 	/* The learner, section 2.3 */
 	paxos_slot chosen_upto;         /* all slots up to here are chosen, and this server has their values */
