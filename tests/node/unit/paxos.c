@@ -62,6 +62,19 @@ static void quorums_that_need_not_meet_are_refused(void **state)
 	assert_non_null(paxos_quorums_wrong(&grid, &five));
 }
 
+/* The options cannot specify such a grid, but a message or a file can contain one. */
+static void an_empty_row_of_a_grid_is_not_a_quorum(void **state)
+{
+	struct paxos_quorums grid = { .rows = 2, .columns = 3, .grid = { "n1", "n2", "n3" } };
+	struct paxos *c = one_of_three();
+
+	(void)state;
+	paxos_load_quorums(c, &grid);
+	assert_false(paxos_suffices(c, 0));
+	assert_true(paxos_suffices(c, 7));
+	paxos_free(c);
+}
+
 /* --- Many configurations --- */
 
 enum { CHANGES = 400 };
@@ -436,6 +449,7 @@ int main(void)
 		cmocka_unit_test(slots_keep_ballots_exactly_and_bytes_roughly),
 		cmocka_unit_test(half_a_million_slots_take_little_memory),
 		cmocka_unit_test(quorums_that_need_not_meet_are_refused),
+		cmocka_unit_test(an_empty_row_of_a_grid_is_not_a_quorum),
 		cmocka_unit_test(a_server_restarts_after_many_changes_of_members),
 		cmocka_unit_test(a_server_learns_many_changes_of_members_from_one_message),
 		cmocka_unit_test(a_core_takes_any_message),

@@ -118,7 +118,9 @@ static uint64_t reached_by_grid(const struct paxos_quorums *q, const struct paxo
 			lowest = paxos_min(lowest, value);
 			highest = paxos_max(highest, value);
 		}
-		by_whole_row = paxos_max(by_whole_row, lowest);
+		/* A row without names is not a quorum. */
+		if (lowest <= highest)
+			by_whole_row = paxos_max(by_whole_row, lowest);
 		in_every_row = paxos_min(in_every_row, highest);
 	}
 	return phase == PAXOS_PHASE_1 ? by_whole_row : in_every_row;
