@@ -6,6 +6,9 @@
  * when it has had no message from a leader for a random timeout.  The server that completes phase 1 is the leader.
  *
  * "However, safety is ensured regardless of the success or failure of the election."
+ *
+ * The quiet period follows each message from a leader.  During it, a follower supports no rival (extensions/check_quorum.h).
+ * Every server is a learner in the paper's sense.  The field is_learner marks a member that is not also a voter (an acceptor).
  */
 #ifndef PAXOS_RULES_ELECTION_H
 #define PAXOS_RULES_ELECTION_H

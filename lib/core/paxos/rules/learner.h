@@ -4,8 +4,8 @@
  * The leader is the paper's distinguished learner: the acceptors reply to it, and it informs the other servers.  Slots are
  * learned in order, so one number in a message, `upto`, is enough.  A server that lacks the values requests them (fetch.h).
  *
- * Invariant: a server that knows a slot as chosen has promised at least the ballot that chose it.  It refuses all lower ballots,
- * so by P2b each leader that it replies to proposes the chosen value in that slot.
+ * Invariant: a server that knows a slot as chosen has promised at least the lowest ballot that chose it.  It refuses all lower
+ * ballots, so by P2b each leader that it replies to proposes the chosen value in that slot.
  */
 #ifndef PAXOS_RULES_LEARNER_H
 #define PAXOS_RULES_LEARNER_H

@@ -42,7 +42,7 @@ void paxos_adopt_if_higher(struct paxos_server *s, paxos_slot slot, const struct
 
 static uint64_t promise_of(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	/* Like any other promise, the candidate's own counts only once it is on stable storage. */
+	/* A NULL peer is the candidate.  Like any other promise, its own counts only once it is on stable storage. */
 	return p ? p->has_promised : paxos_is_durable(s, s->promise_record);
 }
 

@@ -6,7 +6,7 @@
  *
  * The candidate is an acceptor too, and collects the reported proposals in its own log, each with its original ballot.  That is
  * not a vote, because the proposer of that ballot gets no reply.  The server may report such a proposal in a later promise.  The
- * proof in acceptor.h allows that: it needs only that a reported proposal was really issued, and that a slot's ballot never falls.
+ * proof in acceptor.h allows that: a copy has the ballot and the value of its original, and a slot's ballot never falls.
  *
  * Invariant: for each slot after chosen_upto, the candidate's log has a proposal at least as high as that of each acceptor
  * whose promise it counts.
@@ -22,7 +22,7 @@ void paxos_start_phase1(struct paxos_server *, const struct paxos_ballot *predec
 bool paxos_receive_promise(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
 bool paxos_quorum_has_promised(const struct paxos_server *);
 
-/* Stores the proposal of this ballot, whose value is values[at] of the step's input, unless the slot has a higher one. */
+/* Stores the proposal of this ballot, whose value is values[at] of the step's input, if the slot has only a lower one or none. */
 void paxos_adopt_if_higher(struct paxos_server *, paxos_slot, const struct paxos_ballot *, const struct paxos_value *values,
 			   uint32_t at);
 /* Returns a prepare request for all slots from this one on. */

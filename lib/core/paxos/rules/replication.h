@@ -1,5 +1,5 @@
 /*
- * replication: decides when a leader sends which of its proposals to each peer.  Safety does not depend on it.
+ * replication: decides when a leader sends which of its proposals to each peer.  Safety does not depend on the timing.
  *
  * Section 3: "The leader can propose command 142 before it learns that its proposed command 141 has been chosen."  It sends as
  * much as the peer's window allows, and waits neither for replies nor for its own disk.  It does not send the slots that were
