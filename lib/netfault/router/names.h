@@ -17,6 +17,7 @@ struct names {
 	uint32_t *hash;                 /* linear probing; 0 marks an entry that was never used */
 	void **owner;                   /* per entry; NULL: no owner */
 	struct names_entry *entry;      /* the other fields, kept apart so that scans stay compact */
+	struct names_stem *stem;        /* a cache of lookups */
 	size_t mask;
 	size_t used, owned;             /* entries with a name; entries with an owner */
 	uint64_t left;                  /* how often a name has lost its owner */
