@@ -37,6 +37,8 @@ void line_release(struct line_reader *);
 
 /* One read: the bytes it gave, 0 at the end, or -1 and errno. */
 ssize_t line_read(struct line_reader *, int fd);
+/* The same with another size than LINE_READ_BYTES, unless the file is `edited`. */
+ssize_t line_read_up_to(struct line_reader *, int fd, size_t bytes);
 
 /* As if these bytes had been read. */
 void line_feed(struct line_reader *, const char *, size_t);

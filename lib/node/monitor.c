@@ -34,7 +34,7 @@ static void add_members(struct node *n, json_t *status)
 		if (!is.match[i] || !strcmp(name, n->env.id))
 			continue;
 		set(index, name, apply_visible_index(n->apply, is.complete[i]));
-		set(lag, name, is.commit - earlier(is.complete[i], is.commit));
+		set(lag, name, storage_commands_between(n->storage, is.complete[i], is.commit));
 		set(silence, name, n->env.now_ns - earlier(is.heard_ns[i], n->env.now_ns));
 	}
 }

@@ -88,6 +88,7 @@ void node_place(struct node *node, uint64_t index, struct wire_text command, str
 		return;
 	}
 	consensus_entry_loaded(node->consensus, index, command);
+	apply_entry_unloaded(node->apply, index);
 	storage_load_placed_entry(node->storage, index, command, pos);
 }
 
@@ -99,7 +100,10 @@ void node_proposal_replaced(struct node *node, uint64_t index)
 
 void node_truncate(struct node *node, uint64_t from)
 {
-	assert(from > apply_index(node->apply));
+	if (node->loading)
+		apply_entry_unloaded(node->apply, from);
+	else
+		assert(from > apply_index(node->apply));
 	storage_truncate(node->storage, from);
 	consensus_truncated(node->consensus, from);
 	requests_truncated(node->requests, from);

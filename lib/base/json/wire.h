@@ -136,6 +136,8 @@ static inline void wire_put_unless_zero(struct buf *b, const char *name, uint64_
 void wire_begin(struct buf *, const char *src, size_t src_len, const char *dest, size_t dest_len);
 void wire_end(struct buf *);
 
+/* A whole reply line.  The body has these fields, which must not be empty, and then in_reply_to. */
+void wire_reply(struct buf *, struct wire_text src, struct wire_text dest, struct wire_text fields, struct wire_text msg_id);
 /* A whole error line; in_reply_to is the request's msg_id as it stood. */
 void wire_error(struct buf *, const char *src, struct wire_text dest, struct wire_text msg_id, enum wire_code,
 		const char *text);

@@ -69,6 +69,43 @@ void wire_end(struct buf *b)
 	buf_puts(b, "}}\n");
 }
 
+/* Two words that overlap cover most names of clients. */
+static bool is_plain_name(struct wire_text name)
+{
+	char ends[16];
+
+	if (name.len < 8 || name.len > sizeof(ends))
+		return name.len && plain_end(name.p, name.p, name.p + name.len) == name.p + name.len;
+	memcpy(ends, name.p, 8);
+	memcpy(ends + 8, name.p + name.len - 8, 8);
+	return plain_end(ends, ends, ends + sizeof(ends)) == ends + sizeof(ends);
+}
+
+static char *put_after(char *out, const char *prefix, struct wire_text text)
+{
+	return mempcpy(mempcpy(out, prefix, strlen(prefix)), text.p, text.len);
+}
+
+__attribute__((flatten))
+void wire_reply(struct buf *b, struct wire_text src, struct wire_text dest, struct wire_text fields, struct wire_text msg_id)
+{
+	enum { PUNCTUATION_BYTES = 64 };
+	size_t body_bytes = fields.len + msg_id.len + PUNCTUATION_BYTES;
+	char *out;
+
+	if (is_plain_name(src) && is_plain_name(dest)) {
+		out = put_after(buf_room(b, src.len + dest.len + body_bytes), "{\"src\":\"", src);
+		out = put_after(out, "\",\"dest\":\"", dest);
+		out = put_after(out, "\",\"body\":{", fields);
+	} else {
+		wire_begin(b, src.p, src.len, dest.p, dest.len);
+		out = put_after(buf_room(b, body_bytes), "", fields);
+	}
+	out = put_after(out, ",\"in_reply_to\":", msg_id);
+	out = mempcpy(out, "}}\n", 3);
+	b->len = (size_t)(out - b->at);
+}
+
 void wire_error(struct buf *b, const char *src, struct wire_text dest, struct wire_text msg_id, enum wire_code code,
 		const char *text)
 {

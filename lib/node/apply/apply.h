@@ -30,8 +30,11 @@ struct apply;
 struct apply_hooks {
 	/* A machine that replies immediately has just run a command, which may have changed keys. */
 	void (*state_changed)(struct node *);
-	/* This entry is applied, and can no longer be skipped.  `fields` is the body of its reply, without the braces. */
-	void (*reply_ready)(struct node *, uint64_t index, struct wire_text fields);
+	/*
+	 * A command is applied, and can no longer be skipped.  `position` is its place in a batch, and 0 for any other entry.
+	 * `fields` is the body of its reply, without the braces.
+	 */
+	void (*reply_ready)(struct node *, uint64_t index, uint32_t position, struct wire_text fields);
 	/* The command at this index is skipped, and takes effect on no node. */
 	void (*command_skipped)(struct node *, uint64_t index);
 	/* A peer's snapshot has replaced the entries up to this index.  Their results are not known here. */
@@ -41,6 +44,8 @@ struct apply_hooks {
 	/* Ends each apply_snapshot_turn.  Only this hook may call apply_open_snapshot. */
 	void (*serve_backups)(struct node *);
 
+	/* True if there is a write or a watch.  Otherwise a batch calls neither state_changed nor reply_ready. */
+	bool (*any_client_waits)(struct node *);
 	/* Queries about the clients' writes that this node has proposed and not answered yet. */
 	bool (*any_write_waits)(struct node *);
 	bool (*write_waits)(struct node *, uint64_t index);
@@ -66,6 +71,11 @@ void apply_open(struct apply *, const struct machine *, void *state);
  * loaded, or if there is none.  Exits if it is damaged.
  */
 bool apply_load_snapshot(struct apply *, uint64_t *budget);
+/* Call it after each record of the log.  It applies the entries that are known to be committed, and limits the cache. */
+void apply_record_loaded(struct apply *);
+/* A later record has replaced or removed this entry. */
+void apply_entry_unloaded(struct apply *, uint64_t index);
+void apply_load_finished(struct apply *);
 
 /* --- Applying --- */
 
@@ -81,7 +91,7 @@ bool apply_is_stuck(const struct apply *);
 /* The last applied entry, and the last submitted one. */
 uint64_t apply_index(const struct apply *);
 uint64_t apply_submitted(const struct apply *);
-/* The number under which clients know an entry.  It is greater than the index in a restored cluster. */
+/* The number under which clients know an entry, or the last command of a batch.  Restores and batches raise it. */
 uint64_t apply_visible_index(const struct apply *, uint64_t index);
 
 /* --- Queries to the state machine: see machine.h --- */

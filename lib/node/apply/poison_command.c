@@ -134,7 +134,7 @@ static void report_final_replies(struct apply *a)
 	struct waiting *w;
 
 	while ((w = queue_front(held)) && w->key <= a->poison.final) {
-		a->hooks->reply_ready(a->env->node, w->key, waiting_body(w));
+		a->hooks->reply_ready(a->env->node, w->key, 0, waiting_body(w));
 		queue_pop(held);
 	}
 }
@@ -186,7 +186,7 @@ void poison_report_reply(struct apply *a, uint64_t index, struct wire_text field
 {
 	a->poison.timeouts = 0;
 	if (!runs_program(a) || index <= a->poison.final)
-		a->hooks->reply_ready(a->env->node, index, fields);
+		a->hooks->reply_ready(a->env->node, index, 0, fields);
 	else if (a->hooks->any_write_waits(a->env->node))
 		queue_push(&a->poison.held_replies, index, &(struct origin){ .src = TEXT("") }, fields);
 }

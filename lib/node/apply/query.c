@@ -43,10 +43,14 @@ void apply_put_status(const struct apply *a, json_t *status)
 uint64_t apply_visible_index(const struct apply *a, uint64_t index)
 {
 	const struct kv *keys = apply_keys(a);
+	uint64_t applied;
 
 	if (!index || !keys)
 		return index;
-	return index + later(kv_offset(keys), consensus_pending_index_offset(a->consensus, a->applied));
+	applied = a->applied + later(kv_offset(keys), consensus_pending_index_offset(a->consensus, a->applied));
+	if (index >= a->applied)
+		return applied + storage_commands_between(a->storage, a->applied, index);
+	return applied - earlier(storage_commands_between(a->storage, index, a->applied), applied - index);
 }
 
 /* The state of a program is unknown, and is assumed to grow as its log does. */

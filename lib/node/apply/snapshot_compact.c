@@ -23,6 +23,23 @@ void snapshot_replace_newest(struct apply *a, uint64_t index, uint64_t bytes)
 	s->bytes = bytes;
 }
 
+/* The status and the metrics still show how far each follower has come, even if the log no longer reaches back to it. */
+static void compact_counts(struct apply *a)
+{
+	uint64_t kept[2 * MEMBERS_MAX];
+	struct standing standing;
+	size_t count = 0;
+
+	consensus_standing(a->consensus, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++) {
+		if (standing.match[i]) {
+			kept[count++] = standing.match[i] - 1;
+			kept[count++] = standing.complete[i];
+		}
+	}
+	storage_compact_counts(a->storage, count ? kept : NULL, count);
+}
+
 /*
  * Reports the newest snapshot to the protocol.  Drops the log up to `previous`, and the snapshots before that index.
  * A protocol continues to send the previous snapshot only while the log after it is complete.
@@ -43,6 +60,7 @@ void snapshot_compact(struct apply *a)
 	consensus_step(a->consensus, &(struct event){ .kind = EVENT_COMPACTED, .snapshot = {
 		.index = s->index, .bytes = s->bytes, .first = later(s->previous + 1, storage_first_index(a->storage)) } });
 	storage_compact(a->storage, s->previous + 1, consensus_oldest_record(a->consensus));
+	compact_counts(a);
 	if (s->dropped == s->previous)
 		return;
 	s->dropped = s->previous;

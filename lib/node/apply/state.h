@@ -20,10 +20,14 @@ struct apply {
 	uint64_t applied, submitted;
 	uint64_t prefetched;            /* the last entry that was announced to the machine's `expect` */
 	struct buf reply;               /* of the command that is being submitted */
+	bool replay_is_void;            /* the log has replaced an entry that replay.c has used */
 
 	struct snapshots snapshots;
 	struct checksum checksum;
 	struct poison poison;
 };
+
+/* For replay.c: applies the next entry to the store, before any client or protocol runs. */
+void apply_silently(struct apply *, struct wire_text entry, uint64_t commit);
 
 #endif

@@ -34,6 +34,11 @@ bool commit_record_load(struct consensus *c, struct wire_text json)
 	return false;
 }
 
+uint64_t consensus_loaded_commit(const struct consensus *c)
+{
+	return c->commit_record.stored;
+}
+
 void commit_record_loaded(struct consensus *c)
 {
 	struct commit_record *record = &c->commit_record;

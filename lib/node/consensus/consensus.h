@@ -96,6 +96,8 @@ void consensus_open(struct consensus *, const struct members *);
 void consensus_load_snapshot(struct consensus *, struct wire_text header, uint64_t bytes);
 /* Loads one record of the log.  Returns NULL, or the reason why it is invalid. */
 const char *consensus_load_record(struct consensus *, struct wire_text json, struct store_pos);
+/* The entries up to this index are loaded, and a loaded record states that they are committed. */
+uint64_t consensus_loaded_commit(const struct consensus *);
 void consensus_load_finished(struct consensus *);
 /* Makes the first step.  From now on the node takes part in the cluster. */
 void consensus_start(struct consensus *);

@@ -112,16 +112,17 @@ void consensus_find_cluster_id(struct consensus *c, uint64_t index)
 uint64_t consensus_pending_index_offset(const struct consensus *c, uint64_t applied)
 {
 	const struct identity *identity = &c->identity;
+	uint64_t unshifted;
 
-	if (identity->jump.id != c->view.cluster_id || applied >= identity->jump.index ||
-	    identity->jump.target <= identity->jump.index)
+	if (identity->jump.id != c->view.cluster_id || applied >= identity->jump.index)
 		return 0;
-	return identity->jump.target - identity->jump.index;
+	unshifted = applied + storage_commands_between(c->storage, applied, identity->jump.index);
+	return identity->jump.target - earlier(unshifted, identity->jump.target);
 }
 
 /*
  * Clients hold indexes of the former cluster that the inherited state has never reached.  The indexes of the new cluster start at
- * the time in microseconds, which is greater if the clock is right and no cluster averages a million entries per second.
+ * the time in microseconds, which is greater if the clock is right and no cluster averages a million commands per second.
  */
 static uint64_t jump_target(const struct consensus *c)
 {

@@ -10,9 +10,10 @@
  * The second condition alone keeps the replicas equal.  The first keeps the mark from locking a member out.  A member that
  * is locked out nevertheless is reported and stopped (requests/outdated.c).
  *
- * Versions 2, 4 and 5 wait for a command that needs them, so that a cluster can be downgraded until then.  Version 3 does
- * not: the leader of an older cluster proposes it once all members understand it.  Its mark carries the cluster id, and
- * precedes the marks of later versions.  A new cluster gets its id and its version from one mark (identity.c).
+ * Versions 2, 4 and 5 wait for a command that needs them, so that a cluster can be downgraded until then.  For version 5,
+ * that can be a batch.  Version 3 does not wait: the leader of an older cluster proposes it once all members understand it.
+ * Its mark carries the cluster id, and precedes the marks of later versions.  A new cluster gets its id and its version
+ * from one mark (identity.c).
  */
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"

@@ -120,16 +120,16 @@ void kv_drop_replies_prepare(const struct kv *, struct buf *command);
  * answer to a command of version 2 than this one, so none may be in a log that it reads.
  * 3: the entry ["version",3,ID,JUMP] was applied (consensus/upgrade.c).
  * 4: its mark (mark.h) was applied.  It adds timers (expiry.h), `get`, `absent`, `brief` and long transactions.
- * 5: likewise.  It adds the entry that drops stored replies.
+ * 5: likewise.  It adds batches (batch.h), and the entry that drops stored replies.
  */
 uint32_t kv_version(const struct kv *);
 
 /*
- * Indexes in requests, replies, changes and snapshots are log indexes plus this offset.  kv_apply, kv_expect and
- * kv_loaded take log indexes.
+ * Indexes in requests, replies, changes and snapshots are log indexes plus this offset, which a restore and each batch
+ * raise.  kv_apply, kv_apply_batch, kv_expect and kv_loaded take log indexes.
  */
 uint64_t kv_offset(const struct kv *);
-/* The index, with the offset, of the last entry that raised the offset; 0: none did. */
+/* The index, with the offset, to which the last restore has jumped; 0: there was none. */
 uint64_t kv_jumped(const struct kv *);
 
 /*
@@ -154,6 +154,16 @@ void kv_apply(struct kv *, uint64_t index, const char *body, size_t len, struct 
  * meanwhile.  The body stays where it is until it is applied, or never is.  `places` are those that kv_classify_line gave.
  */
 void kv_expect(struct kv *, uint64_t index, const char *body, size_t len, const struct kv_places *places);
+
+/* Receives the reply to each command of a batch, before the next one runs.  The positions start at 0. */
+struct kv_observer {
+	void (*applied)(void *context, uint32_t position, struct wire_text reply);
+	void *context;
+};
+
+/* kv_apply for a batch, which it consumes.  It overwrites the buffer with each reply.  The observer may be NULL. */
+struct batch;
+void kv_apply_batch(struct kv *, uint64_t index, struct batch *, struct buf *reply, const struct kv_observer *);
 
 /* Answers a KV_READ from the state as it is. */
 void kv_read(const struct kv *, const char *body, size_t len, struct buf *answer);

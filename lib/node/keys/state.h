@@ -52,6 +52,24 @@ void state_delete(struct kv *, uint64_t index, const struct key *, struct record
 /* Sessions store the text of an error, so it must be that of older releases for as long as those can be members. */
 #define KV_LIMIT_TEXT(kv, text, limit) ((kv)->version >= 5 ? text ": " limit : (text))
 
+/* Parses a command, and hashes its key.  Returns NULL, or what is wrong with it.  The caller releases the request. */
+const char *state_parse_request(const struct kv *, struct request *, const char *body, size_t len);
+/* Applies the result of state_parse_request. */
+void state_apply(struct kv *, uint64_t index, const struct request *, const char *fault, struct buf *answer);
+
+/* The result of state_parse_request for a write that has only this canonical key and this value. */
+static inline void state_prepare_write(const struct kv *kv, struct request *q, struct wire_text key, struct wire_text value)
+{
+	q->type = REQUEST_WRITE;
+	q->seq = q->ttl_ms = 0;
+	q->second = false;
+	q->needs = (struct wire_text){ 0 };
+	q->scratch[0] = q->scratch[1] = (struct buf){ 0 };
+	q->key = key;
+	q->value = value;
+	q->hash = key_make(&kv->records, key).hash;
+}
+
 /* Do all keys in the request's `needs` exist?  If not, it is answered. */
 bool has_needs(const struct kv *, const struct request *, struct buf *answer);
 

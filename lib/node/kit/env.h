@@ -14,7 +14,7 @@
 /* Totals since the process started, for `status` and --metrics.  Any module may add to them. */
 struct counters {
 	uint64_t lines, bad_lines, not_mine, bytes_in;
-	uint64_t requests, errors, forwarded, reads, stale_reads;
+	uint64_t requests, plain_writes, errors, forwarded, reads, stale_reads;
 	uint64_t entries_applied, snapshots, snapshots_installed;
 	uint64_t flushes, flushed_bytes, flush_ns, flush_max_ns;
 	uint64_t dropped_lines, dropped_bytes, bytes_out;

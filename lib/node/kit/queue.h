@@ -22,8 +22,9 @@ struct waiting {
 	uint64_t forward, process;
 	uint32_t src_len, msg_id_len, body_len;
 	bool sent : 1, admin : 1, keep : 1;     /* see struct origin */
+	bool done : 1;                  /* answered or moved; stays queued until it reaches the front */
 	uint8_t version;
-	bool done;                      /* answered or moved; stays queued until it reaches the front */
+	uint16_t part;                  /* tells apart requests with the same key; 0 unless the queue's owner sets it */
 };
 
 /* All zeros is an empty queue. */

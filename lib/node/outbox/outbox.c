@@ -185,6 +185,15 @@ size_t outbox_end_to_client(struct outbox *o)
 	return keep_or_drop_line(o);
 }
 
+void outbox_add_reply(struct outbox *o, const struct origin *to, struct wire_text fields)
+{
+	assert(!o->line_buffer);
+	o->line_buffer = &o->ready;
+	o->line_start = o->ready.len;
+	wire_reply(&o->ready, (struct wire_text){ o->env->id, o->env->id_len }, to->src, fields, to->msg_id);
+	keep_or_drop_line(o);
+}
+
 void outbox_add_line(struct outbox *o, const struct buf *line)
 {
 	assert(!o->line_buffer);

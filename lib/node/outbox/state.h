@@ -47,6 +47,7 @@ struct outbox {
 
 /* outbox.c: adds a message, given without its newline, to the ready lines. */
 void outbox_add_message(struct outbox *, struct wire_text line);
+void outbox_add_reply(struct outbox *, const struct origin *client, struct wire_text fields);
 
 /* link.c: returns true if the line may stay in its buffer.  `is_held`: that buffer waits for a flush. */
 bool links_pass(struct outbox *, const char *peer, const struct shipment *, struct wire_text line, bool is_held);

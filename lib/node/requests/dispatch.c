@@ -6,6 +6,7 @@
  * state machine does not know is offered to each wait class.
  */
 #include "lib/node/requests/dispatch.h"
+#include "lib/node/keys/batch.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/lease.h"
@@ -17,12 +18,19 @@
 
 #include <stdlib.h>
 
+static bool has_too_many_uncommitted(const struct requests *r)
+{
+	uint64_t commit = r->view->commit, last = storage_last_index(r->storage), limit = 2 * (uint64_t)NODE_REQUESTS_MAX;
+
+	/* The first test avoids the search. */
+	return last >= commit + limit / BATCH_COMMANDS_MAX && storage_commands_between(r->storage, commit, last) >= limit;
+}
+
 /* Writes wait while this leader's disk, or those of a majority, are far behind. */
 static bool accepts_writes(const struct requests *r)
 {
 	return view_can_propose(r->view) && !storage_is_backlogged(r->storage, write_batch(r).bytes) &&
-	       !space_is_freeing(r->space) && !reply_drop_is_running(r) &&
-	       storage_last_index(r->storage) < r->view->commit + 2 * (uint64_t)NODE_REQUESTS_MAX;
+	       !space_is_freeing(r->space) && !reply_drop_is_running(r) && !has_too_many_uncommitted(r);
 }
 
 /* A leader holds a read back while it holds an earlier write of that client. */
@@ -94,16 +102,22 @@ static uint8_t lacking_version(const struct requests *r, enum machine_class clas
 	return class == MACHINE_WRITE || cluster_has_version(r->apply, version) ? 0 : version;
 }
 
-static void dispatch_write(struct requests *r, const struct origin *from, enum machine_class class, struct wire_text body,
-			   const struct kv_places *places)
+/* Returns true if the write may join this turn's proposal.  Otherwise it has been refused, forwarded or queued. */
+static bool admit_write(struct requests *r, const struct origin *from, enum machine_class class, struct wire_text body)
 {
 	struct origin write = *from;
 
+	if (duplicate_attach(r, from, body))
+		return false;
+	/* Release 0.1.0 rejects a line of this length, unless it runs with a greater --line-max. */
+	if (class == MACHINE_WRITE && body.len > NODE_LINE_LEAST_BYTES && r->env->options->line_max == NODE_LINE_BYTES)
+		class = MACHINE_WRITE_2;
 	write.version = lacking_version(r, class);
-	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from))
+	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from)) {
 		defer_write(r, &write, body);
-	else if (has_room(r, &write, body))
-		write_add_to_batch(r, from, body, places);
+		return false;
+	}
+	return has_room(r, &write, body);
 }
 
 /* A broadcast network would let every node run such a request: see lib/kv/client/unicast.h. */
@@ -142,9 +156,6 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 	struct kv_places places = { 0 };
 	enum machine_class class = apply_classify(r->apply, type, body, line, &places, &error);
 
-	/* Release 0.1.0 rejects a line of this length, unless it runs with a greater --line-max. */
-	if (class == MACHINE_WRITE && body.len > NODE_LINE_LEAST_BYTES && r->env->options->line_max == NODE_LINE_BYTES)
-		class = MACHINE_WRITE_2;
 	if (class == MACHINE_UNKNOWN)
 		dispatch_to_class(r, from, type, body);
 	else if (error)
@@ -155,10 +166,17 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 		dispatch_read(r, from, body);
 	else if (class == MACHINE_KEEP)
 		dispatch_keep(r, from, body);
-	else if (duplicate_attach(r, from, body))
-		return;
-	else
-		dispatch_write(r, from, class, body, &places);
+	else if (admit_write(r, from, class, body))
+		write_add(r, from, type, body, &places);
+}
+
+void requests_receive_plain_write(struct requests *r, const struct origin *from, struct wire_text body,
+				  const struct plain_write *write)
+{
+	if (wait_is_full(r))
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
+	else if (admit_write(r, from, MACHINE_WRITE, body))
+		write_add_plain(r, from, body, write);
 }
 
 struct queue dispatch_unrouted(struct requests *r)

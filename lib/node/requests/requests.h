@@ -51,6 +51,9 @@ void requests_start(struct requests *);
  */
 void requests_receive(struct requests *, const struct origin *, struct wire_text type, struct wire_text body,
 		      const struct wire_line *line);
+/* The same for a write that is already parsed. */
+struct plain_write;
+void requests_receive_plain_write(struct requests *, const struct origin *, struct wire_text body, const struct plain_write *);
 /* Handles a peer's message with forwarded requests, or with replies to them.  Returns false for any other type. */
 bool requests_receive_forward(struct requests *, const struct wire_line *);
 /* Handles a peer's reply to `status`, which this node sends to check it.  Returns false for any other message. */
@@ -86,8 +89,9 @@ json_t *requests_status(struct requests *);
 void requests_stepped(struct requests *, const struct stepped *);
 /* Sends the new changes to the watches. */
 void requests_state_changed(struct requests *);
-/* Replies to the write that waits for this entry, if there is one.  The second replies with a definite error. */
-void requests_reply_ready(struct requests *, uint64_t index, struct wire_text fields);
+bool requests_any_watch(const struct requests *);
+/* Replies to the write that waits for this command, if there is one.  The second replies with a definite error. */
+void requests_reply_ready(struct requests *, uint64_t index, uint32_t position, struct wire_text fields);
 void requests_command_skipped(struct requests *, uint64_t index);
 /* Fails the writes up to this index as indefinite, and ends all watches. */
 void requests_snapshot_installed(struct requests *, uint64_t index);

@@ -26,6 +26,12 @@ static json_t *followers(const struct requests *r, const struct standing *standi
 	return all;
 }
 
+/* The index of the entry's first command. */
+static uint64_t first_visible_index(const struct requests *r, uint64_t index)
+{
+	return apply_visible_index(r->apply, index) - (storage_commands_between(r->storage, index - 1, index) - 1);
+}
+
 static void add_protocol(const struct requests *r, json_t *status)
 {
 	static const char *const role[] = {
@@ -40,7 +46,7 @@ static void add_protocol(const struct requests *r, json_t *status)
 	json_object_set_new(status, "leader", *r->view->leader ? json_string(r->view->leader) : json_null());
 	add(status, "commit_index", apply_visible_index(apply, standing.commit));
 	add(status, "last_applied", apply_visible_index(apply, apply_index(apply)));
-	add(status, "first_index", apply_visible_index(apply, standing.first));
+	add(status, "first_index", first_visible_index(r, standing.first));
 	add(status, "last_index", apply_visible_index(apply, standing.last));
 	add(status, "last_term", standing.last_term);
 	add(status, "snapshot_index", apply_visible_index(apply, apply_snapshot_status(apply).index));
@@ -62,6 +68,7 @@ static json_t *counters(const struct counters *c)
 	add(o, "bad_lines", c->bad_lines);
 	add(o, "not_mine", c->not_mine);
 	add(o, "requests", c->requests);
+	add(o, "plain_writes", c->plain_writes);
 	add(o, "errors", c->errors);
 	add(o, "forwarded", c->forwarded);
 	add(o, "reads", c->reads);

@@ -22,6 +22,7 @@ struct upgrade_wait {
 	uint32_t proposed_version;      /* of that mark */
 	bool holds_others;              /* the queue has a forwarded request that needs no mark */
 	uint64_t silent_until_ns;       /* until then, a member counts as known to be silent */
+	uint64_t suggested_ns;          /* when upgrade_wait_suggest last polled the members */
 };
 
 static uint32_t proposed_version(const struct requests *r)
@@ -159,6 +160,18 @@ bool upgrade_wait_raise(struct requests *r, uint32_t version, uint64_t since_ns,
 	else
 		consensus_require_cluster_id(r->consensus);
 	return true;
+}
+
+/* No request needs the version, so a stored version is not enough: a member that is down may have been downgraded. */
+void upgrade_wait_suggest(struct requests *r, uint32_t version)
+{
+	struct upgrade_wait *wait = r->upgrade_wait;
+	struct peer_version outdated;
+
+	if (!wait->suggested_ns || r->env->now_ns - wait->suggested_ns >= silence_ns(r))
+		wait->suggested_ns = r->env->now_ns;
+	if (consensus_refresh_versions(r->consensus, wait->suggested_ns))
+		upgrade_wait_raise(r, version, wait->suggested_ns, &outdated);
 }
 
 /* --- The class --- */

@@ -17,5 +17,7 @@ bool upgrade_wait_has_write_of(const struct requests *, const struct origin *);
 /* Examines the reply to a forwarded request.  True: an older leader has rejected it, and the client has a better error. */
 bool upgrade_wait_explain_refusal(struct requests *, const struct origin *, struct wire_text request,
 				  struct wire_text reply);
+/* Call it in each turn that would gain from this version.  Raises the version once all members have just confirmed it. */
+void upgrade_wait_suggest(struct requests *, uint32_t version);
 
 #endif

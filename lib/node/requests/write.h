@@ -9,12 +9,13 @@ struct space_batch write_batch(const struct requests *);
 /* Asks the space module whether a write fits.  On SPACE_REFUSE, the client has been sent the error. */
 enum space_verdict write_admit(struct requests *, const struct origin *, size_t len, bool grows);
 /* The body is not copied, and must stay valid until write_propose_batch. */
-void write_add_to_batch(struct requests *, const struct origin *, struct wire_text body, const struct kv_places *);
+void write_add(struct requests *, const struct origin *, struct wire_text type, struct wire_text body, const struct kv_places *);
+void write_add_plain(struct requests *, const struct origin *, struct wire_text body, const struct plain_write *);
 void write_propose_batch(struct requests *);
 /* The index of the last write that was proposed for the clients of this slot, or 0. */
 uint64_t write_last_index(const struct requests *, unsigned slot);
 
-/* Fails the write that waits for this entry, if there is one. */
+/* Fails the writes that wait for this entry. */
 void write_fail(struct requests *, uint64_t index, enum wire_code, const char *text);
 /* These fail writes as indefinite: those from an index on, and those up to the index of an installed snapshot. */
 void write_truncated(struct requests *, uint64_t from);

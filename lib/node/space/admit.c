@@ -27,7 +27,7 @@ static int64_t batch_bytes(struct space_batch batch)
 /* Bytes that are proposed, or about to be, and that may yet grow the state. */
 static int64_t in_flight(const struct space *s, struct space_batch batch)
 {
-	return (int64_t)(storage_total_bytes(s->storage) - s->measured.applied_bytes) + batch_bytes(batch);
+	return (int64_t)(space_logged_bytes(s) - s->measured.applied_bytes) + batch_bytes(batch);
 }
 
 static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)

@@ -87,6 +87,11 @@ bool space_log_fits(const struct space *s, size_t bytes)
 	return space_above_floor(s) + space_floor(s) / 2 >= (int64_t)bytes;
 }
 
+uint64_t space_logged_bytes(const struct space *s)
+{
+	return storage_total_bytes(s->storage) + storage_saved_records(s->storage) * RECORD_BYTES;
+}
+
 /* Entries have no byte offsets here.  So the bytes in flight count from a mark, which advances once its entry is applied. */
 static void advance_mark(struct space *s)
 {
@@ -94,10 +99,10 @@ static void advance_mark(struct space *s)
 	uint64_t applied = apply_index(s->apply), last = storage_last_index(s->storage);
 
 	if (applied >= last)
-		m->mark_bytes = storage_total_bytes(s->storage);
+		m->mark_bytes = space_logged_bytes(s);
 	if (applied >= MIN(m->mark_index, last)) {
 		m->applied_bytes = m->mark_bytes;
-		m->mark_bytes = storage_total_bytes(s->storage);
+		m->mark_bytes = space_logged_bytes(s);
 		m->mark_index = last;
 	}
 }

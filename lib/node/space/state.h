@@ -24,7 +24,7 @@ struct measurement {
 	int64_t freeable;               /* the same after a pass has moved the registers */
 	int64_t plenty;                 /* while less than this is in flight, every write fits */
 	bool taking;                    /* a snapshot is being written to the disk */
-	uint64_t applied_bytes;         /* the log up to this value of storage_total_bytes is applied */
+	uint64_t applied_bytes;         /* the log up to this value of space_logged_bytes is applied */
 	uint64_t mark_bytes, mark_index;        /* its next value, once that index is applied */
 };
 
@@ -111,6 +111,8 @@ struct space {
 /* --- measure.c: all quantities are bytes, and may be negative --- */
 void space_measure(struct space *);
 void space_measure_if_older(struct space *, uint64_t ns);
+/* The log so far, as if it had no batches.  A packed write can be much shorter than its line in a snapshot. */
+uint64_t space_logged_bytes(const struct space *);
 int64_t space_free_bytes(const struct space *);
 /* The blocks that the log's files have beyond their records. */
 int64_t space_preallocated(const struct space *);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 enum { FIRST_SLOTS = 1024 };
+enum { MARK_BYTES = 32 << 10 };         /* long entries get more marks, which bounds the bytes that a lookup skips */
 
 struct log_block {
 	struct log_block *next;
@@ -92,7 +93,7 @@ void log_mark(struct log *l, uint64_t index, struct store_pos pos)
 {
 	/* One at the beginning of each segment, too: what is before it can go. */
 	if (!l->mark_next && l->marks && index < l->mark[l->marks - 1].index + LOG_MARK_ENTRIES &&
-	    pos.segment == l->mark[l->marks - 1].pos.segment)
+	    pos.segment == l->mark[l->marks - 1].pos.segment && pos.offset - l->mark[l->marks - 1].pos.offset < MARK_BYTES)
 		return;
 	l->mark_next = false;
 	MUST_RESERVE(l->mark, l->mark_room, l->marks + 1);

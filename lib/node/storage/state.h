@@ -2,6 +2,7 @@
 #ifndef NODE_STORAGE_STATE_H
 #define NODE_STORAGE_STATE_H
 
+#include "lib/node/storage/command_counts.h"
 #include "lib/node/storage/log.h"
 #include "lib/node/storage/storage.h"
 
@@ -27,6 +28,8 @@ struct storage {
 	struct store *store;            /* NULL while the directory is closed */
 	struct log log;                 /* the cached commands, and the positions of the others */
 	struct window window;
+	struct command_counts commands;
+	uint64_t saved_records;
 
 	struct extent appended;
 	struct extent flushing;         /* `appended` when the running flush started */

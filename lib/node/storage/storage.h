@@ -87,12 +87,16 @@ void storage_truncate(struct storage *, uint64_t from);
 void storage_reset(struct storage *, uint64_t index);
 /* Removes the entries before `first`, and deletes their segments, except from the record at `keep` on, if that is set. */
 void storage_compact(struct storage *, uint64_t first, struct store_pos keep);
+/* Forgets the numbers of commands in those entries, except as far as storage_commands_between needs them for these indexes. */
+void storage_compact_counts(struct storage *, const uint64_t *kept, size_t count);
 
 /* --- Reading entries --- */
 
 /* The range of the log.  An empty log has last = first - 1. */
 uint64_t storage_first_index(const struct storage *);
 uint64_t storage_last_index(const struct storage *);
+/* The commands in the entries after + 1 .. upto, with each command of a batch.  For compacted entries it is an estimate. */
+uint64_t storage_commands_between(const struct storage *, uint64_t after, uint64_t upto);
 /*
  * Returns the command of an entry in that range, from the cache or the disk.  The text is valid until the next call to
  * storage.  Exits if the entry cannot be read.
@@ -124,6 +128,8 @@ uint64_t storage_records_durable(const struct storage *);
 /* The size of the pending records, and the size of all records that were loaded or appended. */
 size_t storage_pending_bytes(const struct storage *);
 uint64_t storage_total_bytes(const struct storage *);
+/* How many more records those would be without batches. */
+uint64_t storage_saved_records(const struct storage *);
 bool storage_is_flushing(const struct storage *);
 /* True while the worker flushes or preallocates. */
 bool storage_is_busy(const struct storage *);

@@ -63,7 +63,8 @@ void bulk_note_snapshot(const struct node *n)
 {
 	struct stat file;
 
-	if (measures && n->loaded > account_of(n)->had && !stat(directory_snapshot_path(n, n->loaded), &file))
+	if (measures && n->loaded > account_of(n)->had && n->loaded <= history->top &&
+	    !stat(directory_snapshot_path(n, history->entry[n->loaded].log_index), &file))
 		account_of(n)->needed_bytes += (uint64_t)file.st_size;
 }
 

@@ -26,9 +26,20 @@ static bool is_bad(const struct call *c)
 	return field(c->request, "bad") || c->too_long;
 }
 
+static uint64_t meaning_without_id(json_t *request)
+{
+	json_t *copy = json_copy(request);
+	uint64_t meaning;
+
+	json_object_del(copy, "msg_id");
+	meaning = meaning_of(copy);
+	json_decref(copy);
+	return meaning;
+}
+
 struct call *call(const char *client, struct node *n, const char *body)
 {
-	char *line, *canonical;
+	char *line;
 	struct call *c;
 
 	if (!n->pid || n->history != history || n->order.input_ends || world.rolled_back)
@@ -42,8 +53,8 @@ struct call *call(const char *client, struct node *n, const char *body)
 	if (!json_is_object(c->request))
 		die(EXIT_DATA, "not a request: '%.60s'", body);
 	snprintf(c->client, sizeof(c->client), "%s", client);
-	canonical = json_dumps(c->request, JSON_COMPACT | JSON_SORT_KEYS);
-	c->meaning = hash_bytes(canonical, strlen(canonical));
+	c->meaning = meaning_of(c->request);
+	c->packed_meaning = has_type(c->request, "write") ? meaning_without_id(c->request) : c->meaning;
 	c->writes = field(c->request, "session") || is_one_of(c->request, "write cas delete lease release apply") ||
 		    !model_only_reads(c->request);
 	MUST_RESERVE(calls, call_room, call_count + 1);
@@ -57,7 +68,6 @@ struct call *call(const char *client, struct node *n, const char *body)
 	if (is_one_of(c->request, "join leave transfer snapshot backup") && !field(c->request, "offset"))
 		run_event(n, string_of(field(c->request, "type")));
 	free(line);
-	free(canonical);
 	return c;
 }
 
@@ -102,7 +112,7 @@ static void judge_write(struct call *c)
 		struct entry *e = &history->entry[at];
 		const struct lease *lease;
 
-		if (e->meaning != c->meaning || e->claimed || !same_answer(e->answer, c->reply))
+		if (!has_command_of(e, c) || e->claimed || !same_answer(e->answer, c->reply))
 			continue;
 		e->claimed = true;
 		c->entry = at;
@@ -181,6 +191,8 @@ static void judge_status(const struct call *c)
 		wrong(c, "equal replicas are reported to differ", "");
 	if (!has_type(c->reply, "status_ok") || set.machine)
 		return;
+	if (!history->former && number_in(c->reply, "last_applied") != visible(c->node->applied))
+		wrong(c, "status has a wrong index", "");
 	if (number_in(c->reply, "keys") != keys || number_in(c->reply, "leases") != state->leases ||
 	    number_in(c->reply, "timers") != timers ||
 	    (!sessions_may_forget() && number_in(c->reply, "sessions") != sessions_count(history, c->node->applied)))
@@ -194,7 +206,7 @@ static void judge_snapshot(const struct call *c)
 
 	if (set.machine || set.in_memory || !c->applied || (n->damaged && n->damaged_ns >= c->sent_ns))
 		return;
-	if (directory_snapshot(n) < c->applied || !directory_snapshot_is_whole(n))
+	if (entry_of(history, directory_snapshot(n)) < c->applied || !directory_snapshot_is_whole(n))
 		wrong(c, "snapshot_ok is not true", "");
 }
 
@@ -272,7 +284,7 @@ void call_answered(struct node *n, const char *line, size_t len)
 	} else {
 		c->reply = body;
 		c->replied_ns = world.now_ns;
-		c->high = history->commit > history->top ? history->commit : history->top;
+		c->high = history->commit > latest()->log_index ? history->commit : latest()->log_index;
 		c->reign = c->reign == n->reign ? c->reign : 0;
 		quorums_note_reply(c);
 		progress_note_reply(c);
@@ -298,7 +310,7 @@ static void judge_entry(uint64_t at)
 	size_t allowed = 0, ran = 0;
 
 	for (size_t i = 0; i < call_count; i++) {
-		if (calls[i]->meaning != e->meaning)
+		if (!has_command_of(e, calls[i]))
 			continue;
 		allowed += !is_definite(calls[i]);
 		refused = is_definite(calls[i]) ? calls[i] : refused;
@@ -361,7 +373,8 @@ void calls_settle(void)
 	if (set.machine)
 		machine_settle();
 	for (uint64_t at = history->base + 1; at <= (set.machine ? history->answered : history->top); at++)
-		if (field(history->entry[at].command, "msg_id") || field(history->entry[at].command, "tag"))
+		if (field(history->entry[at].command, "msg_id") || field(history->entry[at].command, "tag") ||
+		    has_type(history->entry[at].command, "write"))
 			judge_entry(at);
 	for (size_t i = 0; i < call_count; i++) {
 		if (calls[i]->history != history)

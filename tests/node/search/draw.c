@@ -41,6 +41,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "large_replies large_register outgrown" },
 	{ "on_budgets", "minority large_replies small_budget crashes throttles",
 	  "small_volumes stalls pauses cuts full_disks wipes members" },
+	{ "on_packing", "packing batches", "sessions watches leases txn cuts stalls pauses timers snapshots crashes aimed" },
 	{ "on_register_space", "paxos large_register full_disks progress",
 	  "small_volumes stalls throttles snapshots" },
 };
@@ -372,6 +373,8 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_options();
 	draw_surroundings();
 	draw_links();
+	if (with.packing)
+		buf_printf(plan, "knob BATCH_BUSY_COMMANDS 2\nknob BATCH_BYTES_MAX %" PRIu64 "\n", DRAW(300, 4000, 4000));
 	if (with.small_budget)
 		buf_printf(plan, "knob LINK_LANE_BYTES %" PRIu64 "\n", DRAW(16, 32, 64) << 10);
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))

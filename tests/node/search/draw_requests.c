@@ -159,6 +159,10 @@ uint64_t draw_request(struct buf *action)
 		buf_printf(action, "send %s %s %.*s}", draft.node->name, draft.client, (int)out->len, out->at);
 	}
 	probed = 0;
+	/* Requests that arrive together can form a batch. */
+	follows = with.packing && draw_chance(65);
+	if (follows)
+		return 0;
 	follows = with.pipelines && draw_chance(40);
 	if (follows)
 		return draw_below(MS / 4);

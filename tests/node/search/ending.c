@@ -106,14 +106,15 @@ static nodeset voters_in_force(void)
 
 	EACH_NODE(n, healthy())
 		at = n->report.commit > at ? n->report.commit : at;
+	at = entry_of(history, at);
 	if (!set.paxos || at > history->top || at < history->inherited)
 		return latest()->voters;
 	for (size_t i = 0; i < call_count; i++) {
 		const struct call *c = calls[i];
 
-		if (c->history == history && c->high > at && c->high <= history->top &&
+		if (c->history == history && entry_of(history, c->high) > at && entry_of(history, c->high) <= history->top &&
 		    (has_type(c->reply, "join_ok") || has_type(c->reply, "leave_ok")))
-			at = c->high;
+			at = entry_of(history, c->high);
 	}
 	return history->entry[at].voters;
 }

@@ -17,6 +17,24 @@ nodeset nodes_in(const json_t *names)
 	return nodes;
 }
 
+uint64_t entry_of(const struct history *h, uint64_t log_index)
+{
+	uint64_t at = h->top - h->entry[h->top].log_index + log_index;
+
+	while (at <= h->top && h->entry[at].log_index > log_index)
+		at -= h->entry[at].log_index - log_index;
+	return at;
+}
+
+uint64_t meaning_of(const json_t *command)
+{
+	char *canonical = json_dumps(command, JSON_COMPACT | JSON_SORT_KEYS);
+	uint64_t hash = hash_bytes(canonical, strlen(canonical));
+
+	free(canonical);
+	return hash;
+}
+
 /* --- A new entry --- */
 
 /* The first id in the cluster's own entries counts. */
@@ -129,6 +147,7 @@ static void append(struct entry new)
 	*e->state = *e[-1].state;
 	e->state->changed = e->promised_ns = e->expired_ns = 0;
 	history->top = at;
+	history->inherited = entry_of(history, history->inherited_index);
 	take_id(e->command, at);
 	if (json_is_array(e->command) && !set.machine)
 		take_version(e->state, e->command, at);
@@ -144,15 +163,16 @@ static void append(struct entry new)
 		take_request(e, at, e[-1].state);
 }
 
-void history_begin(const struct history *from, uint64_t base, uint64_t inherited, nodeset voters)
+void history_begin(const struct history *from, uint64_t base_index, uint64_t inherited, nodeset voters)
 {
+	uint64_t base = from ? entry_of(from, base_index) : 0;
 	static struct state nothing = { .version = 1 };
 	struct history *h = must_malloc(sizeof(*h));
 	struct quorums first = from ? world.node[0].quorums : (struct quorums){ set.quorum1, set.quorum2 };
 
 	*h = (struct history){
 		.former = history, .base = base, .inherited = inherited, .answered = base, .began_ns = world.now_ns,
-		.fewest_voters = count_of(voters), .has_grid = set.grid && !world.began_anew,
+		.inherited_index = inherited, .fewest_voters = count_of(voters), .has_grid = set.grid && !world.began_anew,
 	};
 	if (history && !set.machine)
 		h->floor = visible(history->top) > history->floor ? visible(history->top) : history->floor;
@@ -177,8 +197,6 @@ static uint64_t next_number(char **text)
 
 static void take_new(struct node *n, struct entry e, const char *texts, size_t command_len)
 {
-	char *canonical;
-
 	tell("%s applies %" PRIu64 " %.700s", n->name, history->top + 1, texts);
 	e.command = json_loadb(texts, command_len, 0, NULL);
 	e.answer = json_loads(texts + command_len, 0, NULL);
@@ -186,9 +204,7 @@ static void take_new(struct node *n, struct entry e, const char *texts, size_t c
 		found("an entry or its answer is no JSON", "%s", texts);
 		run_end();
 	}
-	canonical = json_dumps(e.command, JSON_COMPACT | JSON_SORT_KEYS);
-	e.meaning = hash_bytes(canonical, strlen(canonical));
-	free(canonical);
+	e.meaning = meaning_of(e.command);
 	e.ran |= !field(e.command, "session");
 	append(e);
 }
@@ -204,8 +220,8 @@ static void judge_stranger(const struct node *n, uint64_t at, uint64_t command_h
 
 static void take_applied(struct node *n, char *text)
 {
-	uint64_t at = next_number(&text);
-	struct entry e = { 0 };
+	struct entry e = { .log_index = next_number(&text) };
+	uint64_t at = entry_of(history, e.log_index - 1) + 1 + next_number(&text);
 	const struct entry *known;
 	size_t command_len;
 
@@ -215,7 +231,7 @@ static void take_applied(struct node *n, char *text)
 	e.ran = next_number(&text);
 	command_len = next_number(&text);
 	if (world.rolled_back) {
-		rollback_note_state(n, at, e.state_hash);
+		rollback_note_state(n, entry_of(history, e.log_index), e.state_hash);
 		return;
 	}
 	if (n->history != history) {
@@ -241,7 +257,7 @@ static void take_applied(struct node *n, char *text)
 
 static void take_loaded(struct node *n, char *text)
 {
-	uint64_t at = next_number(&text), state_hash = next_number(&text);
+	uint64_t at = entry_of(history, next_number(&text)), state_hash = next_number(&text);
 
 	tell("%s loads the snapshot of %" PRIu64, n->name, at);
 	n->applied = n->loaded = at;

@@ -22,7 +22,7 @@ struct key_timer {
 	uint64_t deadline_us;           /* 0: no tick has started it */
 };
 
-/* In a state, indexes are those that clients see: the index in the log plus `offset`. */
+/* In a state, indexes are those that clients see: the number of the entry plus `offset`. */
 struct cell {
 	json_t *value;                  /* NULL: the key does not exist */
 	uint64_t index;
@@ -49,7 +49,9 @@ struct state {
 	uint64_t changed;               /* a bit for each key that the last entry has changed */
 };
 
+/* One command. Each command of a batch is an entry here, so only `log_index` compares with the indexes in reports and files. */
 struct entry {
+	uint64_t log_index;
 	json_t *command, *answer;
 	uint64_t command_hash, answer_hash, state_hash;         /* as the first node told them */
 	uint64_t meaning;               /* a hash of the command that ignores its spelling */
@@ -69,9 +71,10 @@ struct history {
 	struct entry *entry;
 	size_t room;
 	uint64_t top;                   /* the last entry that any node has applied */
-	uint64_t commit;                /* the last that any node knows to be committed */
+	uint64_t commit;                /* the last log index that any node knows to be committed */
 	uint64_t base;                  /* up to here the entries are copied from an earlier cluster */
 	uint64_t inherited;             /* up to here they were proposed in an earlier cluster */
+	uint64_t inherited_index;       /* the same as a log index */
 	uint64_t floor;                 /* the highest index that a client of an earlier cluster can know */
 	uint64_t answered;              /* the fate of --machine commands is decided up to here */
 	uint64_t config_version;        /* of Paxos */
@@ -89,7 +92,7 @@ struct history {
 struct call {
 	char client[16];
 	json_t *request, *reply;        /* reply: NULL until it comes */
-	uint64_t meaning;
+	uint64_t meaning, packed_meaning;       /* the second is that of a write without its msg_id */
 	struct node *node;
 	unsigned life;
 	struct history *history;
@@ -198,10 +201,20 @@ uint64_t sessions_count(const struct history *, uint64_t at);
 /* --- history.c --- */
 extern struct history *history;         /* of the current cluster */
 
-/* Begins a cluster with the first `base` entries of another one, or with nothing. */
+/* Begins a cluster with the log of another one up to the index `base`, or with nothing. */
 void history_begin(const struct history *from, uint64_t base, uint64_t inherited, nodeset voters);
 /* Takes a line of the node's witness. */
 void history_witness(struct node *, char *line);
+/* The last entry of this log index. It is beyond `top` if no node has applied that index. */
+uint64_t entry_of(const struct history *, uint64_t log_index);
+/* A hash of a command that ignores its spelling. */
+uint64_t meaning_of(const json_t *);
+
+static inline bool has_command_of(const struct entry *e, const struct call *c)
+{
+	return e->meaning == c->meaning || e->meaning == c->packed_meaning;
+}
+
 nodeset nodes_in(const json_t *names);
 
 static inline const struct entry *latest(void)

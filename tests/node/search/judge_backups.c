@@ -48,7 +48,7 @@ static bool is_read_elsewhere(const struct call *first)
 static void judge_whole(const struct call *c)
 {
 	json_t *records = records_of(&c->backup), *registers = json_object(), *record;
-	uint64_t at = number_in(json_array_get(records, 0), "index"), keys = 0, right = 0;
+	uint64_t index = number_in(json_array_get(records, 0), "index"), at = entry_of(history, index), keys = 0, right = 0;
 	bool stale = json_is_true(field(c->request, "stale"));
 	size_t i;
 
@@ -74,7 +74,7 @@ static void judge_whole(const struct call *c)
 		found("a backup has wrong keys", "from %s, of entry %" PRIu64, c->node->name, at);
 	if (!stale)
 		registers_judge_backup(registers, c->sent_ns);
-	last_backup = (struct backup){ history, at, c->backup, registers };
+	last_backup = (struct backup){ history, index, c->backup, registers };
 }
 
 static void fetch_more(void *arg)

@@ -63,9 +63,9 @@ static void judge_reply(const struct call *c)
 	bool joins = has_type(c->reply, "join_ok");
 	nodeset node = named_by(c, "node");
 
-	if (history->top < c->high)
+	if (history->top < entry_of(history, c->high))
 		return;
-	for (uint64_t at = c->low; at <= c->high; at++)
+	for (uint64_t at = c->low; at <= entry_of(history, c->high); at++)
 		if (joins ? (history->entry[at].voters | (members_after(at) & set.voteless)) & node :
 		    !(members_after(at) & node))
 			return;
@@ -79,7 +79,7 @@ static bool is_asked_for(const char *type, nodeset node, uint64_t at)
 		const struct call *c = calls[i];
 
 		if (c->history == history && has_type(c->request, type) && named_by(c, "node") == node && c->low < at &&
-		    (!c->reply || code_of(c->reply) == TIMEOUT || c->high >= at))
+		    (!c->reply || code_of(c->reply) == TIMEOUT || entry_of(history, c->high) >= at))
 			return true;
 	}
 	return false;

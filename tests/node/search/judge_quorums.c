@@ -82,7 +82,7 @@ static void judge_leave(const struct call *c)
 	if (last_removal(at - 1) > c->low)
 		return;
 	EACH_NODE(n, voters)
-		learned |= history->learned[n - world.node] >= at ? n->bit : 0;
+		learned |= history->learned[n - world.node] >= history->entry[at].log_index ? n->bit : 0;
 	if (2 * count_of(learned) < count_of(voters))
 		found("leave_ok comes before the voters know the change", "%s at %s", shown(c->request), c->node->name);
 }
@@ -116,9 +116,9 @@ static bool is_retry(const struct call *c)
 /* A reply that claims to be current depends on messages that a quorum has sent after the request. */
 static void judge_proof(const struct call *c)
 {
-	if (c->high > history->top)
+	if (entry_of(history, c->high) > history->top)
 		return;
-	for (uint64_t at = c->low; at <= c->high; at++)
+	for (uint64_t at = c->low; at <= entry_of(history, c->high); at++)
 		if (suffice(c->heard, &history->entry[at]))
 			return;
 	if (is_retry(c))
@@ -129,10 +129,10 @@ static void judge_proof(const struct call *c)
 
 void quorums_settle(void)
 {
-	for (uint64_t at = history->inherited + 1; at <= history->top && at <= history->commit; at++)
-		if (!suffice(history->holders[at], &history->entry[at - 1]))
+	for (uint64_t at = history->inherited + 1; at <= history->top && history->entry[at].log_index <= history->commit; at++)
+		if (!suffice(history->holders[history->entry[at].log_index], &history->entry[at - 1]))
 			found("an entry is committed before a quorum has flushed it", "entry %" PRIu64 ", with the set %u",
-			      at, history->holders[at]);
+			      at, history->holders[history->entry[at].log_index]);
 	for (size_t i = 0; i < call_count; i++)
 		if (calls[i]->history == history && needs_proof(calls[i]))
 			judge_proof(calls[i]);

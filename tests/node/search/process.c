@@ -233,7 +233,7 @@ static void send_order(struct node *n)
 	order.now_ns = to_node_time(n, world.now_ns);
 	order.disk_stalled_ns = to_node_time(n, order.disk_stalled_ns);
 	order.program_stalled_ns = to_node_time(n, order.program_stalled_ns);
-	order.known = n->history == history ? history->top : NEVER;
+	order.known = n->history == history ? latest()->log_index : NEVER;
 	order.input_bytes = (uint32_t)n->input.len;
 	order.measures = ++world.steps % MEASURE_EVERY == 0 && set.small;
 	n->heard[n - world.node] = world.steps;
@@ -249,7 +249,7 @@ static void send_order(struct node *n)
 /* An empty node follows whichever cluster sends it a log. That can be the former one while a node of it runs. */
 static void note_capture(struct node *n, const struct report *report)
 {
-	uint64_t empty = n->restores && !n->joins ? history->inherited : 0;
+	uint64_t empty = n->restores && !n->joins ? history->inherited_index : 0;
 
 	if (!n->lost || !history->former || report->id != history->former->id ||
 	    (report->persisted <= empty && report->commit <= empty))
@@ -370,7 +370,7 @@ static void judge_report(struct node *n)
 	note_settled(n);
 	if (n->report.flushed > n->flushed)
 		n->flushed = n->report.flushed;
-	if (n->admitted && n->flushed >= n->admitted)
+	if (n->admitted && entry_of(history, n->flushed) >= n->admitted)
 		n->lost = false;
 	/* Unread output has a limit of its own, which only some plans scale down. */
 	if (n->report.heap_bytes > HEAP_BYTES_MAX && (!n->order.clogged || plan_knob("NODE_OUTPUT_BYTES_MAX", 0)))

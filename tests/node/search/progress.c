@@ -57,7 +57,7 @@ static bool is_healthy(const struct node *n)
 {
 	if (!(n->bit & whole_nodes() & running_nodes()) || n->life != client_of(n)->life)
 		return false;
-	if (n->may_end || n->may_fail || n->deleted || is_slow(n) || n->flushed <= history->inherited)
+	if (n->may_end || n->may_fail || n->deleted || is_slow(n) || n->flushed <= history->inherited_index)
 		return false;
 	return MAX(n->stalled_ns, n->deaf_ns) <= checked_ns && space_has_room(n, checked_ns) && votes(n);
 }
@@ -81,7 +81,7 @@ static bool is_lasting_quorum(nodeset nodes)
 	uint64_t oldest = history->top;
 
 	EACH_NODE(n, nodes)
-		oldest = MIN(oldest, n->flushed);
+		oldest = MIN(oldest, entry_of(history, n->flushed));
 	for (uint64_t at = MAX(oldest, history->base); at <= history->top; at++)
 		if (!is_quorum(history->entry[at].voters, nodes))
 			return false;

@@ -54,7 +54,7 @@ static bool may_begin(const struct node *survivor)
 	/* A directory from --founding trusts every line of a first start, also a late one with the first cluster's id. */
 	if (set.paxos && (set.absent || set.echoes || set.late || set.twice))
 		return false;
-	return !rivals && set.first >= 3 && survivor->bit & world.first && survivor->flushed > history->inherited + 2 &&
+	return !rivals && set.first >= 3 && survivor->bit & world.first && survivor->flushed > history->inherited_index + 2 &&
 	       !(world.first & ~(whole_nodes() & latest()->voters)) && operator_may_lose(survivor) &&
 	       !set.in_memory && !set.grid && !world.has_counts && !world.began_anew;
 }

@@ -147,9 +147,10 @@ static inline void on_state_changed(struct node *n)
 	record(APPLY, "changed");
 }
 
-static inline void on_reply_ready(struct node *n, uint64_t index, struct wire_text fields)
+static inline void on_reply_ready(struct node *n, uint64_t index, uint32_t position, struct wire_text fields)
 {
 	assert_true(index <= apply_index(n->apply));
+	assert_int_equal(position, 0);
 	record(APPLY, "reply(%" PRIu64 ")", index);
 	rig.reply = json_text("{%.*s}", (int)fields.len, fields.len ? fields.p : "");
 }
@@ -209,7 +210,8 @@ static inline void on_snapshot_ended(struct node *n, uint64_t estimate, uint64_t
 static const struct apply_hooks recording_apply_hooks = {
 	.state_changed = on_state_changed, .reply_ready = on_reply_ready, .command_skipped = on_command_skipped,
 	.snapshot_installed = on_snapshot_installed, .snapshot_progressed = on_nothing, .serve_backups = on_nothing,
-	.any_write_waits = on_any_write_waits, .write_waits = on_write_waits, .write_places = on_write_places,
+	.any_client_waits = on_any_write_waits, .any_write_waits = on_any_write_waits,
+	.write_waits = on_write_waits, .write_places = on_write_places,
 	.snapshot_fits = on_snapshot_fits, .snapshot_may_write = on_snapshot_may_write, .snapshot_ended = on_snapshot_ended,
 };
 

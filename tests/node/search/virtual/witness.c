@@ -1,7 +1,7 @@
 /*
  * The witness tells the conductor what a node does to its state, in order with the node's output:
  *
- *     !applied INDEX COMMAND-HASH ANSWER-HASH STATE-HASH RAN COMMAND-BYTES COMMAND{ANSWER}
+ *     !applied INDEX POSITION COMMAND-HASH ANSWER-HASH STATE-HASH RAN COMMAND-BYTES COMMAND{ANSWER}
  *     !loaded INDEX STATE-HASH       the state is that of a snapshot
  *     !opened LAST                   the directory is read, and its log ends at this index
  *     !transfers NAME                the leader starts to hand over to a node that a request has named
@@ -9,11 +9,13 @@
  *     !queued HASH                   a message waits in a lane, and may leave in fragments
  *     !joined HASH                   fragments have formed a message
  *
+ * Each command of a batch has its own line, with POSITION from 0 on. A packed write appears as a request without a msg_id.
  * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
  * program answers later, so its entries have no answer here. The answer to a tick gets the field `expired`, which lists the
  * keys that the tick has deleted.
  */
 #include "lib/core/flow/lane.h"
+#include "lib/node/keys/batch.h"
 #include "lib/node/keys/session.h"
 #include "lib/node/consensus/state.h"
 #include "lib/node/paxos/instance.h"
@@ -25,6 +27,7 @@
 #include <sys/param.h>
 
 WRAP(load_begin);
+WRAP(kv_apply_batch);
 WRAP(notify_ready);
 WRAP(consensus_step);
 WRAP(paxos_pages_receive);
@@ -53,13 +56,13 @@ static void peek_output(void)
 	link_peek(ready.p, ready.len);
 }
 
-static void tell_applied(void *m, uint64_t index, struct wire_text command, const struct buf *answer)
+static void tell_applied(uint64_t state, uint64_t index, uint32_t position, struct wire_text command, const struct buf *answer)
 {
 	size_t answer_len = machine->store ? answer->len : 0;
 
 	peek_output();
-	buf_printf(&output, "!applied %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %d %zu ", index,
-		   hash_bytes(command.p, command.len), hash_bytes(answer->at, answer_len), state_hash(m), entered,
+	buf_printf(&output, "!applied %" PRIu64 " %u %" PRIu64 " %" PRIu64 " %" PRIu64 " %d %zu ", index, position,
+		   hash_bytes(command.p, command.len), hash_bytes(answer->at, answer_len), state, entered,
 		   command.len);
 	if (index > order.known) {
 		buf_add(&output, command.p, command.len);
@@ -78,7 +81,7 @@ static bool apply(void *m, uint64_t index, struct wire_text command, struct buf 
 {
 	bool answered = machine->apply(m, index, command, answer);
 
-	tell_applied(m, index, command, answer);
+	tell_applied(state_hash(m), index, 0, command, answer);
 	return answered;
 }
 
@@ -86,8 +89,40 @@ static bool pass_over(void *m, uint64_t index, struct wire_text command, struct 
 {
 	bool answered = machine->pass_over(m, index, command, answer);
 
-	tell_applied(m, index, command, answer);
+	tell_applied(state_hash(m), index, 0, command, answer);
 	return answered;
+}
+
+struct watched_batch {
+	struct kv *kv;
+	uint64_t index;
+	struct batch commands;
+	const struct buf *reply;
+	const struct kv_observer *observer;
+};
+
+static void report_batched_command(void *context, uint32_t position, struct wire_text reply)
+{
+	struct watched_batch *watched = context;
+	struct batch_command command;
+	struct buf text = { 0 };
+
+	batch_next(&watched->commands, &command, &text);
+	if (command.write.key.len) {
+		batch_put_request(&text, &command.write);
+		command.body = (struct wire_text){ text.at, text.len };
+	}
+	tell_applied(kv_fingerprint(watched->kv), watched->index, position, command.body, watched->reply);
+	buf_release(&text);
+	if (watched->observer)
+		watched->observer->applied(watched->observer->context, position, reply);
+}
+
+void wrap_kv_apply_batch(struct kv *kv, uint64_t index, struct batch *batch, struct buf *reply, const struct kv_observer *observer)
+{
+	struct watched_batch watched = { kv, index, *batch, reply, observer };
+
+	real_kv_apply_batch(kv, index, batch, reply, &(struct kv_observer){ report_batched_command, &watched });
 }
 
 static void loaded(void *m, uint64_t index)

@@ -1,0 +1,33 @@
+/*
+ * plain_write: parses the most common request by matching one template.
+ *
+ *     {"type":"write","msg_id":7,"key":"k","value":"v"}
+ *
+ * `,"session":"s","seq":1` and an optional `,"stamp":9` may precede the key or follow the value.  The key and the session are
+ * printable ASCII without escapes, and there is no white space or other field.
+ *
+ * Invariant: the general parsers accept whatever matches, as a KV_WRITE with the same fields.  A mismatch means nothing.
+ */
+#ifndef NODE_KEYS_PLAIN_WRITE_H
+#define NODE_KEYS_PLAIN_WRITE_H
+
+#include "lib/base/json/value.h"
+
+/* Slices of the request as JSON, so strings have their quotes.  An absent field has the length 0. */
+struct plain_write {
+	struct wire_text key, value;
+	struct wire_text session, seq, stamp;
+};
+
+struct plain_write_line {
+	struct wire_text src, dest;     /* without quotes */
+	struct wire_text msg_id, body;
+	struct plain_write write;
+};
+
+/* For the body of a valid request.  It may lack the msg_id, and may have any value. */
+bool plain_write_parse(struct wire_text body, struct plain_write *);
+/* For a line that is not validated.  Its value must be a plain string or a non-negative integer. */
+bool plain_write_parse_line(struct wire_text line, struct plain_write_line *);
+
+#endif
