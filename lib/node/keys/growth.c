@@ -30,16 +30,10 @@ uint64_t kv_snapshot_bytes(const struct kv *kv)
 	       (uint64_t)kv->leases.count * LEASE_LINE_BYTES + OTHER_BYTES;
 }
 
-static bool txn_grows(struct wire_text txn)
+static bool txn_grows(const struct op_list *ops)
 {
-	struct wire_walk walk;
-	const char *fault;
-	struct op op;
-
-	if (!wire_walk_init(&walk, txn))
-		return true;
-	while (op_next(&walk, &op, &fault))
-		if (fault || (op_changes(&op) && op.kind != OP_DELETE && op.kind != OP_TTL))
+	for (uint32_t i = 0; i < ops->count; i++)
+		if (op_changes(&ops->at[i]) && ops->at[i].kind != OP_DELETE && ops->at[i].kind != OP_TTL)
 			return true;
 	return false;
 }
@@ -50,7 +44,7 @@ bool kv_grows(const struct kv *kv, struct wire_text body)
 	bool grows = request_read(&q, body.p, body.len) || q.type == REQUEST_WRITE || q.type == REQUEST_CAS;
 
 	if (!grows && q.type == REQUEST_TXN)
-		grows = txn_grows(q.txn);
+		grows = txn_grows(&q.ops);
 	else if (!grows && q.type == REQUEST_LEASE)
 		grows = !lease_find(kv, wire_text_of(q.lease));
 	request_release(&q);

@@ -1,13 +1,18 @@
-/* A txn is parsed three times, so each pass scans an operation only once: reading its elements finds its end. */
+/* op: see op.h */
 #include "lib/node/keys/op.h"
+#include "lib/base/err.h"
 #include "lib/base/json/canon.h"
+#include "lib/base/json/skip.h"
 #include "lib/node/keys/request.h"
 #include "lib/node/keys/session.h"
 
 #include <assert.h>
 #include <string.h>
 
-enum { ELEMENTS_MAX = 4, KIND_BYTES_MAX = 9 };
+enum { ELEMENTS_MAX = 4, KIND_BYTES_MAX = 9, SPARE_OPS_MAX = 4096 };
+
+/* The memory of a released list.  Without it, malloc would map and clear new pages for each long transaction. */
+static struct op_list spare;
 
 static const struct wire_text kinds[] = {
 	[OP_READ] = { "r", 1 }, [OP_WRITE] = { "w", 1 }, [OP_APPEND] = { "append", 6 },
@@ -91,13 +96,17 @@ static const char *take_session(struct op *op, const struct wire_value *element)
 	return fault ? fault : session_answers_fault(seq, op->value);
 }
 
+static bool takes_only_key(enum op_kind kind)
+{
+	return kind == OP_DELETE || kind == OP_GET || kind == OP_MISSING;
+}
+
 static const char *take(struct op *op, const struct wire_value *element, size_t elements)
 {
 	bool known = elements && kind_of(&element[0], &op->kind);
 
 	op->value = (struct wire_text){ 0 };
-	op->is_key_plain = elements > 1 && element[1].kind == WIRE_STRING && !element[1].escaped;
-	if (known && (op->kind == OP_DELETE || op->kind == OP_GET || op->kind == OP_MISSING)) {
+	if (known && takes_only_key(op->kind)) {
 		if (elements != 2)
 			return "'d', 'get' and 'missing' in 'txn' take exactly one argument, the key";
 		op->key = element[1].json;
@@ -112,17 +121,117 @@ static const char *take(struct op *op, const struct wire_value *element, size_t 
 		return take_session(op, element);
 	op->key = element[1].json;
 	op->value = element[2].json;
-	return op->kind == OP_WRITE ? request_value_fault(op->value) : take_value(op, &element[2]);
+	return take_value(op, &element[2]);
 }
 
-bool op_next(struct wire_walk *walk, struct op *op, const char **fault)
+/* Parses any operation at s->p, and advances past it.  Returns NULL, or the text for error 12. */
+static const char *parse_general(struct skip *s, struct op *op)
 {
 	struct wire_value element[ELEMENTS_MAX];
-	size_t elements;
+	size_t elements = wire_walk_tuple(&(struct wire_walk){ s->p, s->end }, &op->json, element, ELEMENTS_MAX);
+	const char *fault = take(op, element, elements);
+	struct buf scratch = { 0 };
 
-	if (wire_walk_ended(walk))
+	if (fault)
+		return fault;
+	s->p += op->json.len;
+	fault = request_key_fault(canon(op->key, &scratch));
+	op->is_key_canonical = !scratch.at;
+	buf_release(&scratch);
+	return fault;
+}
+
+/* --- The fast path --- */
+
+static bool take_frequent_kind(struct wire_walk *w, enum op_kind *kind)
+{
+	if (WIRE_TAKE(w, "[\"w\","))
+		*kind = OP_WRITE;
+	else if (WIRE_TAKE(w, "[\"get\","))
+		*kind = OP_GET;
+	else if (WIRE_TAKE(w, "[\"unchanged\","))
+		*kind = OP_UNCHANGED;
+	else if (WIRE_TAKE(w, "[\"ttl\","))
+		*kind = OP_TTL;
+	else if (WIRE_TAKE(w, "[\"missing\","))
+		*kind = OP_MISSING;
+	else if (WIRE_TAKE(w, "[\"d\","))
+		*kind = OP_DELETE;
+	else if (WIRE_TAKE(w, "[\"r\","))
+		*kind = OP_READ;
+	else
 		return false;
-	elements = wire_walk_tuple(walk, &op->json, element, ELEMENTS_MAX);
-	*fault = take(op, element, elements);
 	return true;
+}
+
+/*
+ * Parses a valid operation of a frequent kind, without white space, whose key is a string without escapes.  Returns false,
+ * and does not advance, for any other.  The enclosing array is valid JSON, so a byte follows each element.
+ */
+static bool parse_compact(struct skip *from, struct op *op)
+{
+	struct wire_walk w = { from->p, from->end };
+	struct wire_value key, value;
+	struct skip s = *from;
+
+	if (!take_frequent_kind(&w, &op->kind) || *w.p != '"')
+		return false;
+	s.p = w.p;
+	if (!skip_value(&s, &key) || key.escaped || key.json.len > KV_KEY_BYTES_MAX)
+		return false;
+	op->key = key.json;
+	op->is_key_canonical = true;
+	op->value = (struct wire_text){ 0 };
+	if (!takes_only_key(op->kind)) {
+		if (*s.p++ != ',' || !skip_value(&s, &value))
+			return false;
+		op->value = value.json;
+		if (take_value(op, &value))
+			return false;
+	}
+	if (*s.p++ != ']')
+		return false;
+	op->json = (struct wire_text){ from->p, (size_t)(s.p - from->p) };
+	from->p = s.p;
+	return true;
+}
+
+/* --- Lists --- */
+
+const char *op_list_parse(struct op_list *list, struct wire_walk *walk)
+{
+	struct skip s = { .start = walk->p, .end = walk->end, .p = walk->p, .checked = true };
+
+	*list = spare;
+	spare = (struct op_list){ 0 };
+	if (*s.p != '[')
+		return "'txn' must be an array";
+	for (bool more = skip_open(&s, '['); more; more = skip_comma(&s)) {
+		const char *fault = NULL;
+
+		if (list->count == KV_TXN_OPS_MAX)
+			return "'txn' has more than 100000 operations";
+		MUST_RESERVE(list->at, list->room, list->count + 1);
+		if (parse_compact(&s, &list->at[list->count]))
+			list->compact_count++;
+		else
+			fault = parse_general(&s, &list->at[list->count]);
+		if (fault)
+			return fault;
+		list->count++;
+	}
+	assert(*s.p == ']');
+	walk->p = s.p + 1;
+	return NULL;
+}
+
+void op_list_release(struct op_list *list)
+{
+	if (list->room > spare.room && list->room <= SPARE_OPS_MAX) {
+		free(spare.at);
+		spare = (struct op_list){ .at = list->at, .room = list->room };
+	} else {
+		free(list->at);
+	}
+	*list = (struct op_list){ 0 };
 }

@@ -1,4 +1,4 @@
-/* op: parses one operation of a txn request, such as `["w","x",1]`.  Internal to the key-value store. */
+/* op: parses the operations of a txn request, such as `["w","x",1]`, into an array.  Internal to the key-value store. */
 #ifndef KEYS_OP_H
 #define KEYS_OP_H
 
@@ -15,9 +15,9 @@ enum { TTL_NONE = 0, TTL_KEEP = -1 };
 
 struct op {
 	enum op_kind kind;
+	bool is_key_canonical;          /* false: it may not be */
 	struct wire_text json;          /* the whole operation */
 	struct wire_text key, value;    /* verbatim; delete, get, missing: no value; session: its name and answers */
-	bool is_key_plain;              /* a string without escapes, which is its own canonical form */
 	int64_t number;                 /* of add, ttl, unchanged, absent and session */
 };
 
@@ -29,7 +29,18 @@ static inline bool op_changes(const struct op *op)
 /* Returns the name of an operation that version 4 has added, or NULL. */
 const char *op_feature_of_version_4(const struct op *);
 
-/* Parses the next operation of an array; false at the end. *fault is NULL, or the text for error 12. */
-bool op_next(struct wire_walk *, struct op *, const char **fault);
+/* The texts are slices of the request.  All zero is an empty list. */
+struct op_list {
+	struct op *at;
+	uint32_t count, room;
+	uint32_t compact_count;         /* how many of them the fast path has parsed */
+};
+
+/*
+ * Parses the array at the cursor, which is in validated JSON, and advances past it.  Returns NULL, or the text for
+ * error 12.  The list must be released in either case.  Only one thread may use lists.
+ */
+const char *op_list_parse(struct op_list *, struct wire_walk *);
+void op_list_release(struct op_list *);
 
 #endif

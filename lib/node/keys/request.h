@@ -7,6 +7,7 @@
 #include "lib/base/json/wire.h"
 #include "lib/base/json/canon.h"
 #include "lib/node/keys/kv.h"
+#include "lib/node/keys/op.h"
 
 enum request_type {
 	REQUEST_WRITE, REQUEST_READ, REQUEST_CAS, REQUEST_DELETE, REQUEST_LIST, REQUEST_SESSIONS, REQUEST_TXN,
@@ -25,9 +26,9 @@ struct request {
 	struct wire_text prefix;        /* of list, in canonical form */
 	struct wire_text after;         /* in canonical form; p NULL: none */
 	uint64_t limit;
-	struct wire_text txn;           /* an array whose elements are well-formed */
-	uint32_t ops;
-	bool reads_only;                /* none of them changes anything */
+	struct op_list ops;             /* of txn */
+	bool is_single_pass;            /* of txn: the operations were parsed in the same pass as the fields */
+	bool reads_only;                /* no operation changes anything */
 	bool appends_deep;              /* one of them makes a list too deep to move */
 	bool with_index;                /* of read: the answer has the index of the last change */
 	bool second;                    /* release 0.1.0 does not know it, or answers it in another way: KV_WRITE_2 */
@@ -58,6 +59,8 @@ bool request_locate_write(struct wire_text body, struct kv_places *);
 
 static inline void request_release(struct request *q)
 {
+	if (q->type == REQUEST_TXN)
+		op_list_release(&q->ops);
 	if (q->scratch[0].at || q->scratch[1].at) {
 		buf_release(&q->scratch[0]);
 		buf_release(&q->scratch[1]);
@@ -95,5 +98,7 @@ static inline bool request_parse_ttl(const struct wire_value *value, uint64_t *t
 /* NULL, or what is wrong with a key or a value. */
 const char *request_key_fault(struct wire_text canonical);
 const char *request_value_fault(struct wire_text);
+/* True if a list with this element could not move to another group. */
+bool request_is_too_deep_to_append(struct wire_text);
 
 #endif

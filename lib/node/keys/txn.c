@@ -10,6 +10,7 @@
  * Invariant: until then nothing in the kv has changed, so texts may be slices of records.
  */
 #include "lib/node/keys/txn.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 
 #include <assert.h>
@@ -20,20 +21,13 @@ enum {
 	ECHO_BYTES = 256 << 10,                 /* room in an answer for the keys beside the largest value */
 	STEP = 4,                               /* operations between two steps of records_expect */
 	AHEAD = STEP * RECORDS_STEPS,
-	LOCAL_OPS = 1024,
+	LOCAL_OPS = 2048,
 };
 
 /* Stack memory for a txn of the usual size.  malloc would map and clear new pages for each one. */
 struct local_memory {
 	struct entry entry[LOCAL_OPS + 1];
 	uint32_t place[2 * LOCAL_OPS];
-};
-
-/* An operation that is read and whose turn comes soon. */
-struct soon {
-	struct op op;
-	struct key key;
-	struct buf canonical;
 };
 
 /* --- Keys --- */
@@ -57,10 +51,12 @@ static void txn_init(struct txn *txn, const struct kv *kv, uint32_t ops, struct 
 
 static void txn_release(struct txn *txn, const struct local_memory *local)
 {
-	for (uint32_t i = 0; i < txn->entries; i++) {
-		buf_release(&txn->entry[i].canonical);
-		buf_release(&txn->entry[i].tail);
-	}
+	for (uint32_t i = 0; i < txn->entries; i++)
+		if (txn->entry[i].tail.at)
+			buf_release(&txn->entry[i].tail);
+	for (uint32_t i = 0; i < txn->rewritten_count; i++)
+		buf_release(&txn->rewritten[i]);
+	free(txn->rewritten);
 	if (txn->entry == local->entry)
 		return;
 	free(txn->entry);
@@ -72,21 +68,31 @@ static bool same_key(const struct key *a, const struct key *b)
 	return a->hash == b->hash && wire_text_equal(a->text, b->text);
 }
 
-static struct entry *entry_of(struct txn *txn, struct soon *soon)
+static struct key key_of(struct txn *txn, const struct op *op)
+{
+	struct buf *scratch;
+
+	if (op->is_key_canonical)
+		return key_make(&txn->kv->records, op->key);
+	MUST_RESERVE(txn->rewritten, txn->rewritten_room, txn->rewritten_count + 1);
+	scratch = &txn->rewritten[txn->rewritten_count++];
+	*scratch = (struct buf){ 0 };
+	return key_make(&txn->kv->records, canon(op->key, scratch));
+}
+
+static struct entry *entry_of(struct txn *txn, const struct key *key)
 {
 	struct entry *e = &txn->entry[txn->entries];
 	uint64_t i;
 
-	for (i = soon->key.hash & txn->mask; txn->place[i]; i = (i + 1) & txn->mask) {
+	for (i = key->hash & txn->mask; txn->place[i]; i = (i + 1) & txn->mask) {
 		struct entry *old = &txn->entry[txn->place[i] - 1];
 
-		if (same_key(&old->key, &soon->key))
+		if (same_key(&old->key, key))
 			return old;
 	}
 	txn->place[i] = ++txn->entries;
-	e->key = soon->key;
-	e->canonical = soon->canonical;
-	soon->canonical = (struct buf){ 0 };
+	e->key = *key;
 	e->record = records_find(&txn->kv->records, &e->key);
 	e->changed = false;
 	e->lease = NULL;
@@ -324,15 +330,13 @@ static bool run_session(struct txn *txn, const struct op *op)
 static void merge_sessions(struct kv *kv, uint64_t index, const struct request *q)
 {
 	char id[KV_SESSION_ID_BYTES_MAX + 1];
-	struct wire_walk walk;
-	const char *fault;
-	struct op op;
 
-	for (bool more = wire_walk_init(&walk, q->txn); more && op_next(&walk, &op, &fault); ) {
-		struct wire_value name = session_name(&op);
+	for (uint32_t i = 0; i < q->ops.count; i++) {
+		const struct op *op = &q->ops.at[i];
+		struct wire_value name = session_name(op);
 
-		if (op.kind == OP_SESSION && wire_string(&name, id, KV_SESSION_ID_BYTES_MAX))
-			session_merge(&kv->sessions, index, id, (uint64_t)op.number, op.value);
+		if (op->kind == OP_SESSION && wire_string(&name, id, KV_SESSION_ID_BYTES_MAX))
+			session_merge(&kv->sessions, index, id, (uint64_t)op->number, op->value);
 	}
 }
 
@@ -355,16 +359,15 @@ static bool is_too_long(const struct txn *txn, const struct op *op, const struct
 }
 
 /* Runs the operation and adds it to the answer; false: the answer says why not. */
-static bool op_run(struct txn *txn, uint32_t at, struct soon *soon)
+static bool op_run(struct txn *txn, uint32_t at, const struct op *op, const struct key *key)
 {
-	const struct op *op = &soon->op;
 	const char *refusal = NULL;
 	struct entry *e;
 
 	put_separator(txn, op);
 	if (op->kind == OP_SESSION)
 		return run_session(txn, op);
-	e = entry_of(txn, soon);
+	e = entry_of(txn, key);
 	if (returns_value(op))
 		txn->read += e->head.len + e->tail.len;
 	/* Before the value is added: a txn may read a large one many times. */
@@ -383,45 +386,44 @@ static bool op_run(struct txn *txn, uint32_t at, struct soon *soon)
 	return true;
 }
 
-static void read_soon(const struct txn *txn, struct wire_walk *walk, struct soon *soon)
+/* Runs a group of operations, starting at position `first`.  Their records are prefetched together. */
+static bool run_group(struct txn *txn, const struct op_list *list, uint32_t first)
 {
-	const char *fault;
-	bool more = op_next(walk, &soon->op, &fault);
+	const struct op *ops = list->at + first;
+	uint32_t count = (uint32_t)earlier(list->count - first, RECORDS_PREFETCH_KEYS), key_count = 0;
+	struct key keys[RECORDS_PREFETCH_KEYS];
+	const struct key *key_of_op[RECORDS_PREFETCH_KEYS];
 
-	assert(more && !fault);
-	soon->canonical = (struct buf){ 0 };
-	soon->key = key_make(&txn->kv->records, soon->op.is_key_plain ? soon->op.key : canon(soon->op.key, &soon->canonical));
+	assert(count);
+	for (uint32_t i = 0; i < count; i++) {
+		/* Neighbours of different kinds often share their key, such as a write and its `ttl`. */
+		if (!i || ops[i].kind == ops[i - 1].kind || !wire_text_equal(ops[i].key, ops[i - 1].key))
+			keys[key_count++] = key_of(txn, &ops[i]);
+		key_of_op[i] = &keys[key_count - 1];
+	}
+	records_prefetch_all(&txn->kv->records, keys, key_count);
+	for (uint32_t i = 0; i < count; i++)
+		if (!op_run(txn, first + i, &ops[i], key_of_op[i]))
+			return false;
+	return true;
 }
 
-/* What an operation will look at is on its way from memory while those before it are run. */
 static bool txn_run(struct txn *txn, const struct request *q)
 {
-	struct soon soon[AHEAD + 1];
-	struct wire_walk walk;
-	bool good = wire_walk_init(&walk, q->txn);
-
-	assert(good);
 	if (!lease_guard(txn->kv, q, txn->answer))
 		return false;
 	txn->second = q->second;
 	/* An entry before the mark comes from a leader that ignored `brief`. */
 	txn->fourth = q->fourth && (txn->kv->version >= 4 || !txn->is_logged);
 	txn->is_brief = txn->fourth && q->brief;
-	txn->ops = q->ops;
+	txn->ops = q->ops.count;
 	txn->session = q->seq ? q->session : NULL;
 	answer_constant(txn->answer, "\"type\":\"txn_ok\",\"txn\":[");
-	for (uint32_t i = 0, read = 0; i < q->ops; i++) {
-		for (; read < q->ops && read <= i + AHEAD; read++)
-			read_soon(txn, &walk, &soon[read % (AHEAD + 1)]);
-		for (uint32_t step = 0, at = i + AHEAD; step < RECORDS_STEPS; step++, at -= STEP)
-			if (at < q->ops)
-				records_expect(&txn->kv->records, soon[at % (AHEAD + 1)].key.hash, step);
-		good = good && op_run(txn, i, &soon[i % (AHEAD + 1)]);
-		buf_release(&soon[i % (AHEAD + 1)].canonical);
-	}
-	if (good)
-		buf_putc(txn->answer, ']');
-	return good;
+	for (uint32_t first = 0; first < q->ops.count; first += RECORDS_PREFETCH_KEYS)
+		if (!run_group(txn, &q->ops, first))
+			return false;
+	buf_putc(txn->answer, ']');
+	return true;
 }
 
 static void store(struct kv *kv, uint64_t index, const struct entry *e)
@@ -460,7 +462,7 @@ void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct bu
 	struct local_memory local;
 	struct txn txn;
 
-	txn_init(&txn, kv, q->ops, answer, &local);
+	txn_init(&txn, kv, q->ops.count, answer, &local);
 	txn.known = index - 1;
 	txn.is_logged = true;
 	if (txn_run(&txn, q)) {
@@ -476,7 +478,7 @@ void txn_answer(const struct kv *kv, const struct request *q, struct buf *answer
 	struct local_memory local;
 	struct txn txn;
 
-	txn_init(&txn, kv, q->ops, answer, &local);
+	txn_init(&txn, kv, q->ops.count, answer, &local);
 	/* Refused or not: the answer says it. */
 	(void)txn_run(&txn, q);
 	txn_release(&txn, &local);

@@ -9,7 +9,6 @@ enum { NUMBER_BYTES = 24 };
 
 struct entry {
 	struct key key;
-	struct buf canonical;           /* the key's text, where it did not come so */
 	struct record *record;          /* or NULL */
 	bool changed;
 	struct lease *lease;            /* what it goes with after a change, or NULL */
@@ -25,6 +24,8 @@ struct txn {
 	uint32_t entries;
 	uint32_t mask;
 	uint32_t *place;                /* by hash, mask + 1: an entry's number, from 1 on; 0: free */
+	struct buf *rewritten;          /* the canonical forms of keys that came in another form */
+	uint32_t rewritten_count, rewritten_room;
 	struct buf *answer;
 	size_t start;                   /* of the answer */
 	bool second;                    /* of version 2 */
