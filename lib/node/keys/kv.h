@@ -75,7 +75,7 @@ void kv_free(struct kv *);
 /* --- Requests before they are commands --- */
 
 enum kv_class {
-	KV_READ,                /* read, list, sessions, and a txn that changes nothing, without a session: needs no log entry */
+	KV_READ,                /* read, mget, list, sessions, and a txn that changes nothing, without a session: needs no log entry */
 	KV_WRITE,               /* goes through the log: write, cas, delete, txn, and whatever has a session */
 	KV_WRITE_2,             /* the same, of version 2: see kv_version */
 	KV_WRITE_4,             /* the same, of version 4 */

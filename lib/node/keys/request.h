@@ -11,7 +11,7 @@
 
 enum request_type {
 	REQUEST_WRITE, REQUEST_READ, REQUEST_CAS, REQUEST_DELETE, REQUEST_LIST, REQUEST_SESSIONS, REQUEST_TXN,
-	REQUEST_LEASE, REQUEST_KEEP, REQUEST_RELEASE, REQUEST_EXPIRE, REQUEST_TICK, REQUEST_DROP_REPLIES,
+	REQUEST_MGET, REQUEST_LEASE, REQUEST_KEEP, REQUEST_RELEASE, REQUEST_EXPIRE, REQUEST_TICK, REQUEST_DROP_REPLIES,
 	REQUEST_UNKNOWN,
 };
 
@@ -26,6 +26,7 @@ struct request {
 	struct wire_text prefix;        /* of list, in canonical form */
 	struct wire_text after;         /* in canonical form; p NULL: none */
 	uint64_t limit;
+	struct wire_text keys;          /* of mget: an array, whose elements mget.c checks */
 	struct op_list ops;             /* of txn */
 	bool is_single_pass;            /* of txn: the operations were parsed in the same pass as the fields */
 	bool reads_only;                /* no operation changes anything */

@@ -87,6 +87,7 @@ uint64_t growth_dropped_bytes(const struct kv *);
 
 /* The machine's answers, one function a type; `index` is that of the command. */
 void list_answer(const struct kv *, const struct request *, struct buf *answer);
+void mget_answer(const struct kv *, const struct request *, struct buf *answer);
 void sessions_answer(const struct kv *, const struct request *, struct buf *answer);
 void drop_replies_apply(struct kv *, uint64_t index, struct wire_text command, struct buf *answer);
 /* All or nothing; the kv is not changed where all operations read. */
