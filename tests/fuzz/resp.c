@@ -108,6 +108,16 @@ static void check_cuts(struct wire_text input)
 	buf_release(&whole);
 }
 
+/* check_cuts compares the fast path with the states, which alone can take single bytes. */
+static void check_fast_path_is_taken(struct wire_text command)
+{
+	struct resp_parser parser = { 0 };
+
+	resp_feed(&parser, command.p, command.len);
+	CHECK(parser.whole_commands == 1);
+	resp_release(&parser);
+}
+
 static void check_arguments(struct wire_text first, struct wire_text second)
 {
 	struct wire_text words[] = { first, second };
@@ -117,6 +127,8 @@ static void check_arguments(struct wire_text first, struct wire_text second)
 	put_array(&array, &arguments);
 	check_parse(text_of(&array), array.len, &array);
 	if (first.len + second.len <= QUOTED_BYTES_MAX) {
+		if (first.len && second.len)
+			check_fast_path_is_taken(text_of(&array));
 		put_inline(&line, &arguments);
 		check_parse(text_of(&line), line.len, &array);
 	}

@@ -1,7 +1,7 @@
 /*
  * resp: parses the commands of the Redis protocol, which are arrays of bulk strings or inline commands.
  *
- * The parser is incremental: it reads each byte once, however the input is cut, and enforces a limit as soon as a
+ * The parser is incremental: its time is linear, however the input is cut, and enforces a limit as soon as a
  * header exceeds it.  It appends the commands to a queue, from which they can be read any number of times:
  *
  *     | count | length | bytes | length | bytes | count | length | by
@@ -20,6 +20,7 @@ struct resp_parser {
 	struct buf queue;
 	size_t complete;                /* the bytes of the complete commands */
 	size_t commands;                /* the number of commands parsed so far */
+	size_t whole_commands;          /* how many of them the fast path has parsed */
 
 	enum resp_failure { RESP_NO_FAILURE, RESP_PROTOCOL_ERROR, RESP_HTTP } failure;
 	char error[80];                 /* of RESP_PROTOCOL_ERROR: a clause */
@@ -47,6 +48,17 @@ void resp_drop(struct resp_parser *, size_t offset);
 /* Parses an integer as Redis does: 64 bits, without a plus sign, white space or leading zeros. */
 bool resp_parse_integer(struct wire_text, int64_t *);
 /* Compares an argument with a lower-case word, ignoring case. */
-bool resp_is_word(struct wire_text, const char *word);
+static inline bool resp_is_word(struct wire_text text, const char *word)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		int c = (unsigned char)text.p[i];
+
+		if (c >= 'A' && c <= 'Z')
+			c += 'a' - 'A';
+		if (!word[i] || c != word[i])
+			return false;
+	}
+	return !word[text.len];
+}
 
 #endif
