@@ -43,9 +43,16 @@ const struct view_entry *view_find(const struct view *v, struct wire_text key)
 static struct view_entry *find_or_add_entry(struct view *v, size_t offset)
 {
 	struct wire_text json = { v->keys.at + offset, v->keys.len - offset };
-	uint64_t hash = keyed_hash(json);
-	struct view_entry *e = find_entry(v, json, hash);
+	struct view_entry *e;
+	uint64_t hash;
 
+	/* A repeated run mostly meets its keys in the order in which the first run has added them. */
+	if (v->predicted < v->count && wire_text_equal(view_key(v, &v->entries[v->predicted]), json)) {
+		v->keys.len = offset;
+		return &v->entries[v->predicted++];
+	}
+	hash = keyed_hash(json);
+	e = find_entry(v, json, hash);
 	if (!e && v->count == ENTRIES_MAX) {
 		v->too_many_keys = true;
 		e = &v->overflow;
@@ -59,6 +66,8 @@ static struct view_entry *find_or_add_entry(struct view *v, size_t offset)
 	if (!index_add(&v->by_key, &v->memory, hash, (uint32_t)v->count))
 		die(EXIT_SYSTEM, "out of memory");
 	v->entries[v->count] = (struct view_entry){ .key_offset = offset, .key_len = json.len };
+	if (v->predicted == v->count)
+		v->predicted++;
 	return &v->entries[v->count++];
 }
 
@@ -250,7 +259,7 @@ void view_begin_run(struct view *v)
 		e->read = e->changed = e->value_changed = e->ttl_changed = e->may_change = false;
 		e->storage_bytes = 0;
 	}
-	v->misses = v->changes = v->operations = v->guard_count = v->storage_bytes = 0;
+	v->misses = v->changes = v->operations = v->guard_count = v->storage_bytes = v->predicted = 0;
 	v->too_many_keys = v->reply_too_long = false;
 }
 

@@ -51,6 +51,7 @@ struct view {
 	struct buf keys, fetched;
 
 	/* From the current run */
+	size_t predicted;               /* the entry that a lookup tries before it hashes the key */
 	size_t misses, changes;
 	size_t operations;              /* an upper bound of the transaction's size, apart from timers */
 	size_t storage_bytes;           /* the memory of the changed values */
