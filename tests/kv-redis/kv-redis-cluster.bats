@@ -29,7 +29,7 @@ teardown() {
 		    crashed = threading.Event()
 
 		    def crash_once(body):
-		        writes = body['type'] == message and body['txn'][-1][0] == 'w'
+		        writes = body['type'] == message and (not body['txn'] or body['txn'][-1][0] == 'w')
 		        if not writes or not crashing.acquire(blocking=False):
 		            return 1
 		        kv('net', 'crash', leader)

@@ -252,7 +252,10 @@ static void write_request(struct client *c, const struct request *r, const char 
 		buf_puts(&c->line, ",\"unprobed\":true");
 	if (r->members.len) {
 		buf_putc(&c->line, ',');
-		c->line.len += json_line(r->members.at, r->members.len, buf_room(&c->line, r->members.len));
+		if (r->is_one_line)
+			buf_add(&c->line, r->members.at, r->members.len);
+		else
+			c->line.len += json_line(r->members.at, r->members.len, buf_room(&c->line, r->members.len));
 	}
 	wire_end(&c->line);
 }

@@ -27,6 +27,7 @@ struct request {
 	const char *to;                 /* NULL: the client's destination */
 	const char *first_to;           /* replaces that for the first try, or NULL */
 	struct buf members;             /* after type and msg_id, as `"key":"x"`; may be empty */
+	bool is_one_line;               /* `members` has no line break or tab, so it is sent unexamined */
 	bool once;                      /* it is a change, and needs a session */
 	bool unicast;                   /* it has no session, and only one node may run it: see unicast.h */
 	bool idempotent;                /* with `unicast`: on several nodes it wastes work, but has the same effect */

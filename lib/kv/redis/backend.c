@@ -181,6 +181,16 @@ static void note_timeout(struct backend *b)
 	b->timed_out_ns = monotonic_ns();
 }
 
+/* The probes for the leader report the store's version, so kv-redis can use version 4 without requesting it. */
+static void update_version(struct backend *b, bool was_connected)
+{
+	if (!was_connected)
+		b->has_version_4 = false;
+	else if (b->leader.version != LEADER_VERSION_UNKNOWN)
+		b->has_version_4 = b->leader.version == LEADER_HAS_VERSION_4;
+	b->leader.version = LEADER_VERSION_UNKNOWN;
+}
+
 /* Sets `reply` to the final reply, or returns false at the deadline. */
 static bool exchange(struct backend *b, struct request *r)
 {
@@ -200,8 +210,7 @@ static bool exchange(struct backend *b, struct request *r)
 		leader_forget(&b->leader);
 		b->session_expiry_ns = 0;
 	}
-	if (!was_connected)
-		b->has_version_4 = false;
+	update_version(b, was_connected);
 	if (!b->reply) {
 		note_timeout(b);
 		return false;
@@ -237,6 +246,9 @@ void backend_drain(struct backend *b)
 
 	while (b->client.link.in >= 0 && client_hear(&b->client, &line, 0) == 1)
 		;
+	/* The next connection may lead to an older cluster, which `brief` would upgrade. */
+	if (b->client.link.in < 0)
+		b->has_version_4 = false;
 	require_link(b);
 }
 
@@ -291,7 +303,7 @@ static bool prepare(struct backend *b)
 struct request *backend_begin(struct backend *b, const char *type)
 {
 	buf_clear(&b->request.members, KEPT_BYTES);
-	b->request = (struct request){ .type = type, .members = b->request.members };
+	b->request = (struct request){ .type = type, .members = b->request.members, .is_one_line = true };
 	return &b->request;
 }
 
@@ -353,14 +365,6 @@ uint64_t backend_send(struct backend *b)
 	return client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);
 }
 
-void backend_put_operation(struct request *r, const char *name, struct wire_text key)
-{
-	buf_puts(&r->members, r->members.len ? ",[\"" : "\"txn\":[[\"");
-	buf_puts(&r->members, name);
-	buf_puts(&r->members, "\",");
-	buf_add(&r->members, key.p, key.len);
-}
-
 enum backend_outcome backend_send_txn(struct backend *b, enum txn_kind kind)
 {
 	buf_putc(&b->request.members, ']');
@@ -370,6 +374,14 @@ enum backend_outcome backend_send_txn(struct backend *b, enum txn_kind kind)
 	request_flag(&b->request, "brief", b->has_version_4);
 	request_flag(&b->request, "stale", kind == TXN_STALE_QUERY);
 	return kind == TXN_COMMIT ? backend_commit(b) : backend_query(b);
+}
+
+bool backend_walk_reply(const struct backend *b, const struct wire_names *name, struct wire_walk *walk)
+{
+	struct wire_value array;
+
+	wire_line_body(name, b->reply, &array);
+	return wire_walk_init(walk, array.json);
 }
 
 enum backend_outcome backend_read(struct backend *b, struct wire_text key, struct stored_key *stored)

@@ -48,6 +48,7 @@ struct backend {
 	bool has_version_4;             /* false again after a lost connection, because the cluster may be another one */
 	char refusal[CLIENT_TEXT_BYTES];        /* why the cluster last refused that version */
 	uint64_t refused_until_ns;
+	uint64_t lacks_mget_until_ns;   /* a node did not know `mget`, so none is sent before this time */
 };
 
 /* The caller has initialized the client and its link. */
@@ -70,10 +71,24 @@ enum backend_outcome backend_commit(struct backend *);
 uint64_t backend_send(struct backend *);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
-void backend_put_operation(struct request *, const char *name, struct wire_text key);
+__attribute__((always_inline))
+static inline void backend_put_operation(struct request *r, const char *name, struct wire_text key)
+{
+	if (r->members.len)
+		buf_puts(&r->members, ",[\"");
+	else
+		buf_puts(&r->members, "\"txn\":[[\"");
+	buf_puts(&r->members, name);
+	buf_puts(&r->members, "\",");
+	buf_add(&r->members, key.p, key.len);
+}
+
 /* Ends the operations, and sends the txn. */
 enum txn_kind { TXN_COMMIT, TXN_QUERY, TXN_STALE_QUERY };
 enum backend_outcome backend_send_txn(struct backend *, enum txn_kind);
+
+/* Starts a walk over the only named field of the reply.  Returns false unless that field is an array. */
+bool backend_walk_reply(const struct backend *, const struct wire_names *, struct wire_walk *);
 
 /* Reads one key, given as JSON.  A missing key is BACKEND_OK with an absent value and the index 0. */
 enum backend_outcome backend_read(struct backend *, struct wire_text key, struct stored_key *);

@@ -52,7 +52,7 @@ static enum backend_outcome get_next_keys(struct fetch *f, size_t count)
 	outcome = backend_send_txn(b, f->is_stale ? TXN_STALE_QUERY : TXN_QUERY);
 	if (outcome != BACKEND_OK)
 		return outcome;
-	if (!wire_walk_init(&walk, client_field(b->reply, "txn").json))
+	if (!backend_walk_reply(b, WIRE_NAMES("txn"), &walk))
 		return backend_malformed(b);
 	for (size_t i = 0; i < count; i++) {
 		struct stored_key key;

@@ -9,7 +9,7 @@
  *                                                      +-- done: accept the replies
  *
  * A round takes effect at one instant, and the next starts after it.  So commands are linearizable, and those of one
- * connection keep their order.  Commands that do not fit stay in their sessions.
+ * connection keep their order.  Commands that do not fit stay in their sessions.  direct.h has the fast path.
  */
 #ifndef KV_REDIS_ROUND_H
 #define KV_REDIS_ROUND_H
@@ -18,7 +18,10 @@
 #include "lib/kv/redis/session.h"
 #include "lib/kv/redis/turn.h"
 
-enum { ROUND_COMMANDS_MAX = REDIS_BATCH_OPERATIONS };
+enum {
+	ROUND_COMMANDS_MAX = REDIS_BATCH_OPERATIONS,
+	ROUND_INPUT_BYTES = 512 << 10, ROUND_REPLY_BYTES = 8 << 20,     /* a round ends with the command that reaches either */
+};
 
 struct round_member {
 	struct redis_session *session;
@@ -38,6 +41,12 @@ struct round {
 	struct round_member members[ROUND_COMMANDS_MAX];        /* the caller sets their sessions, and their number */
 	size_t count;
 };
+
+/* The limit for a round of several commands, apart from timers.  With version 4, each command can read and write a key. */
+static inline size_t round_operations_max(const struct round *r)
+{
+	return r->backend->has_version_4 ? 2 * ROUND_COMMANDS_MAX + 1 : REDIS_BATCH_OPERATIONS;
+}
 
 /* The round must be zeroed. */
 void round_init(struct round *, struct backend *, struct watch_sets *, struct scripts *);

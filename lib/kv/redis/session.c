@@ -150,11 +150,13 @@ static void fail(struct call *c, const char *error)
 /* --- Runs --- */
 
 /* One operation is reserved for the turn. */
-static bool fits(const struct view *view, const struct call *c)
+static bool fits(const struct redis_run *run, const struct call *c)
 {
+	const struct view *view = run->view;
+
 	if (!view || progress_ends_round(&c->scripts->progress))
 		return false;
-	return !view->operations || view->operations + count_operations(c) < REDIS_BATCH_OPERATIONS;
+	return !view->operations || view->operations + count_operations(c) < run->operations_max;
 }
 
 static void execute(struct redis_session *s, struct redis_run *run, struct call *c, unsigned flags)
@@ -188,7 +190,7 @@ static bool run_next(struct redis_session *s, struct redis_run *run)
 	else if (flags & run->error_flags && !(flags & CALL_STEPPED))
 		error = run->error;
 	s->is_at_step = !error && flags & CALL_STEPPED;
-	if (s->is_at_step || (!error && flags & CALL_USES_STORE && !fits(run->view, &c)))
+	if (s->is_at_step || (!error && flags & CALL_USES_STORE && !fits(run, &c)))
 		return false;
 
 	advance(s, end);
@@ -221,6 +223,18 @@ void redis_session_run(struct redis_session *s, struct redis_run *run)
 		run->input_bytes = s->draft.next - s->state.next;
 		run->reply_bytes = s->replies.len - s->final_bytes;
 	}
+}
+
+bool redis_session_begin_direct(struct redis_session *s)
+{
+	begin_run(s);
+	return !s->draft.multi.open && !is_refused(s);
+}
+
+const struct resp_arguments *redis_session_take(struct redis_session *s)
+{
+	advance(s, resp_read(&s->parser, s->draft.next, &s->arguments));
+	return &s->arguments;
 }
 
 void redis_session_begin_step(struct redis_session *s, struct call *c)

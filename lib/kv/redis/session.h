@@ -33,6 +33,7 @@ struct redis_session {
 
 struct redis_run {
 	struct view *view;              /* NULL: stop before a command that needs the store */
+	size_t operations_max;          /* of the view, unless one command alone needs more */
 	size_t commands_max;
 	size_t input_bytes_max, reply_bytes_max;        /* stop after the command that reaches either */
 	const char *error;              /* if not NULL, commands with one of `error_flags` get it instead of running */
@@ -54,6 +55,11 @@ size_t redis_session_pending(const struct redis_session *);
 /* Stops before a CALL_STEPPED command, and before one that might not fit into the view's transaction. */
 void redis_session_run(struct redis_session *, struct redis_run *);
 void redis_session_accept(struct redis_session *);
+
+/* Starts a run whose commands the caller executes.  Returns false if they would be queued by MULTI, or refused. */
+bool redis_session_begin_direct(struct redis_session *);
+/* Reads the next command of such a run, which must exist.  The result is valid until the next wait for the store. */
+const struct resp_arguments *redis_session_take(struct redis_session *);
 
 /*
  * Starts a run of the next command, which is CALL_STEPPED, and fills in the call.  The caller accepts the run after the

@@ -96,11 +96,13 @@ class Relay:
 
     A test replaces `on_request` and `on_reply`.  They get a message's body, and return how many copies to forward.
     They may block.  `requests` has all bodies that the clients have sent.
+    `rewrite` can change each line in either direction.
     """
 
     def __init__(self, path='relay'):
         self.address = f'unix:{path}'
         self.requests = []
+        self.rewrite = lambda line: line
         self.heal()
         self.listener = socket.socket(socket.AF_UNIX)
         self.listener.bind(path)
@@ -109,6 +111,10 @@ class Relay:
 
     def heal(self):
         self.on_request = self.on_reply = lambda body: 1
+
+    def hide_version_4(self):
+        """Makes each status look like that of a cluster whose store is older."""
+        self.rewrite = lambda line: re.sub(rb',"timers":\d+', b'', line)
 
     def accept(self):
         while True:
@@ -124,7 +130,7 @@ class Relay:
     def forward(self, source, sink, copies):
         try:
             for line in source.makefile('rb'):
-                sink.sendall(line * copies(json.loads(line)['body']))
+                sink.sendall(self.rewrite(line) * copies(json.loads(line)['body']))
         except (OSError, json.JSONDecodeError):
             pass
         try:
