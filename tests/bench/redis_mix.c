@@ -1,0 +1,112 @@
+/*
+ * redis_mix SOCKET SECONDS: a load like that of `redis-benchmark -c 50 -P 20 -r 100000`, which cannot mix commands.
+ *
+ * Each command is GET, SET with EX, or INCR, with equal probability.  GET and SET share the keys key:000000000000 and so on,
+ * which must exist.  Prints the commands per second and their number.  Fails at the first error reply.
+ */
+#include "tests/bench/now.h"
+#include "tests/lib/xorshift.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+enum { CONNECTIONS = 50, PIPELINE = 20, KEYS = 100000, BUFFER_BYTES = 4096, PATIENCE_MS = 60000, FAILURE = 4 };
+
+static const struct command {
+	const char *head, *tail;        /* the key's number replaces the last digits of the head */
+	unsigned reply_lines;
+} commands[] = {
+	{ "*2\r\n$3\r\nGET\r\n$16\r\nkey:000000000000", "\r\n", 2 },
+	{ "*5\r\n$3\r\nSET\r\n$16\r\nkey:000000000000", "\r\n$3\r\nxxx\r\n$2\r\nEX\r\n$4\r\n3600\r\n", 1 },
+	{ "*2\r\n$4\r\nINCR\r\n$20\r\ncounter:000000000000", "\r\n", 1 },
+};
+
+struct connection {
+	int fd;
+	unsigned awaited_lines;
+};
+
+static void open_connection(struct connection *c, const char *path, int epoll)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+	*c = (struct connection){ .fd = socket(AF_UNIX, SOCK_STREAM, 0) };
+	if (c->fd < 0 || connect(c->fd, (struct sockaddr *)&address, sizeof(address)) ||
+	    epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &(struct epoll_event){ .events = EPOLLIN, .data.ptr = c }))
+		err(FAILURE, "cannot connect to '%s'", path);
+}
+
+static void send_pipeline(struct connection *c, uint64_t *random)
+{
+	char bytes[BUFFER_BYTES], *end = bytes;
+
+	for (int i = 0; i < PIPELINE; i++) {
+		const struct command *command = &commands[xorshift_below(random, sizeof(commands) / sizeof(*commands))];
+		char *digit = stpcpy(end, command->head);
+
+		end = stpcpy(digit, command->tail);
+		for (uint32_t key = xorshift_below(random, KEYS); key; key /= 10)
+			*--digit = (char)('0' + key % 10);
+		c->awaited_lines += command->reply_lines;
+	}
+	if (write(c->fd, bytes, (size_t)(end - bytes)) != end - bytes)
+		err(FAILURE, "cannot send a pipeline");
+}
+
+/* Only an error or a missing key puts a minus sign into these replies. */
+static void receive_replies(struct connection *c)
+{
+	char bytes[BUFFER_BYTES];
+	ssize_t len = read(c->fd, bytes, sizeof(bytes));
+
+	if (len <= 0)
+		errx(FAILURE, "the server closed a connection");
+	if (memchr(bytes, '-', (size_t)len))
+		errx(FAILURE, "unexpected reply: %.*s", (int)len, bytes);
+	for (ssize_t i = 0; i < len; i++)
+		c->awaited_lines -= bytes[i] == '\n';
+}
+
+int main(int argc, char **argv)
+{
+	struct connection connections[CONNECTIONS];
+	int epoll = epoll_create1(0), active = CONNECTIONS;
+	uint64_t random = (uint64_t)getpid(), completed = 0;
+	double start = now(), end;
+
+	if (argc != 3)
+		errx(2, "usage: redis_mix SOCKET SECONDS");
+	end = start + strtod(argv[2], NULL);
+	for (int i = 0; i < CONNECTIONS; i++) {
+		open_connection(&connections[i], argv[1], epoll);
+		send_pipeline(&connections[i], &random);
+	}
+	while (active) {
+		struct epoll_event events[CONNECTIONS];
+		int count = epoll_wait(epoll, events, CONNECTIONS, PATIENCE_MS);
+
+		if (count <= 0)
+			errx(FAILURE, "the server does not reply");
+		for (int i = 0; i < count; i++) {
+			struct connection *c = events[i].data.ptr;
+
+			receive_replies(c);
+			if (c->awaited_lines)
+				continue;
+			completed += PIPELINE;
+			if (now() < end)
+				send_pipeline(c, &random);
+			else
+				active--;
+		}
+	}
+	printf("%.0f %ju\n", (double)completed / (now() - start), (uintmax_t)completed);
+	return 0;
+}
