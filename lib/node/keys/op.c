@@ -164,6 +164,11 @@ static bool take_frequent_kind(struct wire_walk *w, enum op_kind *kind)
 	return true;
 }
 
+static bool is_valid_string_write(const struct op *op)
+{
+	return op->kind == OP_WRITE && *op->value.p == '"' && op->value.len <= KV_VALUE_BYTES_MAX;
+}
+
 /*
  * Parses a valid operation of a frequent kind, without white space, whose key is a string without escapes.  Returns false,
  * and does not advance, for any other.  The enclosing array is valid JSON, so a byte follows each element.
@@ -172,7 +177,7 @@ static bool parse_compact(struct skip *from, struct op *op)
 {
 	struct wire_walk w = { from->p, from->end };
 	struct wire_value key, value;
-	struct skip s = *from;
+	struct skip s = { .start = from->start, .end = from->end, .checked = true };
 
 	if (!take_frequent_kind(&w, &op->kind) || *w.p != '"')
 		return false;
@@ -186,7 +191,7 @@ static bool parse_compact(struct skip *from, struct op *op)
 		if (*s.p++ != ',' || !skip_value(&s, &value))
 			return false;
 		op->value = value.json;
-		if (take_value(op, &value))
+		if (!is_valid_string_write(op) && take_value(op, &value))
 			return false;
 	}
 	if (*s.p++ != ']')
@@ -211,7 +216,8 @@ const char *op_list_parse(struct op_list *list, struct wire_walk *walk)
 
 		if (list->count == KV_TXN_OPS_MAX)
 			return "'txn' has more than 100000 operations";
-		MUST_RESERVE(list->at, list->room, list->count + 1);
+		if (list->count == list->room)
+			MUST_RESERVE(list->at, list->room, list->count + 1);
 		if (parse_compact(&s, &list->at[list->count]))
 			list->compact_count++;
 		else
