@@ -37,7 +37,7 @@ enum node_option {
 	  "recover from a lost majority: make this node a cluster of one, and exit", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_VOLATILE, "volatile", NULL, "keep all state in memory, and lose it on exit", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SNAPSHOT, "snapshot-every", "N|SIZE", \
-	  "take a snapshot every N entries, or every SIZE of log growth (default 16M)", OPT_TEXT, NULL, NULL }, \
+	  "take a snapshot every N commands, or every SIZE of log growth (default 16M)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SEGMENT, "segment-size", "SIZE", "set the size of each log file (default 8M)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_MACHINE, "machine", "COMMAND", \
 	  "replicate this program instead of the key-value store", OPT_TEXT, NULL, "State machine" }, \

@@ -1,0 +1,136 @@
+#!/usr/bin/env bats
+# Batches in the log, and the fast paths of a write.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# inputs: $NODE kv kvload netfault man/man5/faultline-log.5
+
+# shellcheck disable=SC2154     # node.bash and bats set them
+load node.bash
+
+setup() {
+	node_setup
+}
+
+teardown() {
+	[ -z "${network-}" ] || stop_network
+	node_teardown
+}
+
+start_alone() {
+	start_node "${alone[@]}" --data d "$@"
+	ask '{"type":"write","key":"first","value":0}'
+}
+
+start_network() {
+	netfault -n 3 --listen unix:socket -- "$NODE" --data '{id}' --election-timeout 1s-2s "$@" </dev/null >/dev/null 2>>err 3>&- &
+	network=$!
+	export FAULTLINE_SERVER=unix:socket
+	kv --timeout "${patience}s" wait leader
+}
+
+stop_network() {
+	kill "$network"
+	wait "$network" || true
+	network=
+}
+
+# Sends the bodies on stdin with one write(2), so that they arrive in one turn.
+send_together() {
+	jq -cn 'foreach inputs as $body (1000; . + 1; {src: "c2", dest: "n1", body: ({type: $body.type, msg_id: .} + $body)})' >lines
+	dd if=lines bs=4096 status=none >&7
+	hear_through $((1000 + $(wc -l <lines)))
+}
+
+writes() {
+	seq "$1" | jq -c '{type: "write", key: "k\(.)", value: .}'
+}
+
+records() {
+	grep -h . "$1"/*.log | cut -c 10-
+}
+
+batch_sizes() {
+	records "$1" | jq '.command // .value | objects | select(.type == "batch").count'
+}
+
+@test "seven writes in a turn are logged as they arrived, and eight as one batch" {
+	start_alone
+	writes 7 | send_together
+	assert_equal "$(batch_sizes d)" ""
+	assert_regex "$(records d)" '\{"type":"write","msg_id":1007,"key":"k7","value":7\}'
+	writes 8 | send_together
+	assert_equal "$(batch_sizes d)" 8
+}
+
+@test "the filter in faultline-log(5) lists the commands of a batch" {
+	sed -n '/^> def commands/,/^> EOF/s/^> //p' "$top/man/man5/faultline-log.5" | sed '$d' >commands.jq
+	start_alone
+	writes 6 >bodies
+	cat >>bodies <<-'EOF'
+		{"type":"write","session":"s","seq":1,"stamp":1,"key":"a","value":null}
+		{"type":"write","key":"b","value":["c",{"d":false}]}
+		{"type":"write","key":["e"],"value":"f"}
+		{"type":"delete","key":"k1"}
+	EOF
+	send_together <bodies
+	assert_equal "$(batch_sizes d)" 10
+	records d | jq -cf commands.jq | tail -n 10 | jq -c 'del(.msg_id)' | diff bodies -
+}
+
+@test "each command of a batch has its own index in events, reads, conditions and the status" {
+	local base
+	start_alone
+	ask '{"type":"status"}'
+	base=$(jq .last_applied <<<"$answer")
+	ask '{"type":"watch","prefix":"k"}'
+	writes 20 | send_together
+	overheard=()
+	status_is "[.last_applied, .commit_index, .last_index] | unique == [$base + 20]"
+	assert_equal "$(printf '%s\n' "${overheard[@]}" | cat replies - | jq '.body | select(.key).index')" "$(seq $((base + 1)) $((base + 20)))"
+	for before_restart in status snapshot status; do
+		ask '{"type":"read","key":"k5","index":true}'
+		assert_equal "$(jq .index <<<"$answer")" $((base + 5))
+		ask "{\"type\":\"txn\",\"txn\":[[\"unchanged\",\"k5\",$((base + 4))]]}"
+		assert_error 22
+		ask "{\"type\":\"$before_restart\"}"
+		end_node
+		start_alone
+	done
+}
+
+@test "--snapshot-every counts the commands of a batch" {
+	start_alone --snapshot-every 20
+	writes 30 | send_together
+	eventually status_is '.snapshot_index >= 30'
+}
+
+@test "a client cannot send a batch" {
+	start_alone
+	ask '{"type":"batch","of":["first",1,"first",2],"count":2}'
+	assert_error 10
+	converse <<<'{"type":"read","key":"first"} -> {"type":"read_ok","value":0}'
+}
+
+@test "the writes of kvload and kv use the fast parser and the short forms of a batch" {
+	start_network
+	kvload --leader --clients 200 --mix write=1 --ops 2000
+	kvload --leader --clients 200 --mix write=1 --ops 2000 --sessions
+	kv put key value
+	kv status | jq -es 'map(.counters.plain_writes) | add >= 4001'
+	kv wait caught-up
+	assert_equal "$(records n1 | jq -cs '[.[] | .command // .value | objects | .of[]? | type] | unique - ["number"]')" '["array","string"]'
+}
+
+has_commit_record_of_all() {
+	records n1 | jq -es '(map(.commit) | max) == (map(.index // .slot) | max)'
+}
+
+@test "a node applies its committed entries while it loads its log" {
+	start_network
+	kvload --leader --clients 200 --mix write=1 --ops 20000
+	kv wait caught-up
+	eventually has_commit_record_of_all
+	stop_network
+	# One turn applies fewer commands than this.
+	at 0 c1 '{"type":"status","msg_id":1}' | "$NODE" --lockstep --id n1 --nodes n1,n2,n3 --data n1 >out
+	jq -es 'any(.body.counters.entries_applied >= 20000)' out
+}
