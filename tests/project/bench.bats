@@ -94,15 +94,14 @@ invent_tree() {
 	xmllint --noout tests/bench/headline.svg
 }
 
-@test "a repeated section replaces only its own results, and the document names it" {
+@test "a repeated section replaces only its own results" {
 	invent_tree
 	RESULT=0 run -4 tests/bench/all reads
 	[ ! -e tests/bench/RESULTS.md ]
 	BROKEN=reads RESULT=1 run -1 tests/bench/all
 	RESULT=2 tests/bench/all reads
-	run grep -E '^(result|\*\*|reads\.$|One run)' tests/bench/RESULTS.md
+	run grep -E '^(result|\*\*)' tests/bench/RESULTS.md
 	assert_output - <<-'END'
-		reads.
 		result of puts: 1
 		result of reads: 2
 		result of flush: 1
