@@ -28,9 +28,12 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"time"
@@ -50,6 +53,7 @@ var (
 	duration    = flag.Duration("time", 2*time.Second, "measure for this long")
 	warmup      = flag.Duration("warmup", 0, "run for this long before measuring")
 	rate        = flag.Int("rate", 500, "renew this many leases per second")
+	certs       = flag.String("certs", "", "use mutual TLS, with own.pem and hosts.pem of this directory")
 )
 
 var background = context.Background()
@@ -67,11 +71,26 @@ func usage() {
 	os.Exit(2)
 }
 
+// tlsConfig returns nil without -certs.
+func tlsConfig() *tls.Config {
+	if *certs == "" {
+		return nil
+	}
+	own := filepath.Join(*certs, "own.pem")
+	certificate, err := tls.LoadX509KeyPair(own, own)
+	check(err)
+	authority, err := os.ReadFile(filepath.Join(*certs, "hosts.pem"))
+	check(err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(authority)
+	return &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: roots}
+}
+
 func connect(endpoint string) *clientv3.Client {
 	// The client would log a warning for each attempt to reach a member that is still starting.
 	logging := zap.NewProductionConfig()
 	logging.Level.SetLevel(zap.ErrorLevel)
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, LogConfig: &logging})
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: tlsConfig(), LogConfig: &logging})
 	check(err)
 	return client
 }
