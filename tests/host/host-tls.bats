@@ -32,6 +32,17 @@ are_connected() { on_host n1 -t 2s --to n2 status && on_host n2 -t 2s --to n1 st
 
 has_exited() { ! kill -0 "$1" 2>/dev/null; }
 
+# count_socats PID: counts the socat processes among the descendants of that process.
+count_socats() {
+	local parents=$1
+	while [ -n "$parents" ]; do
+		pgrep -x -P "$parents" socat || true
+		parents=$(pgrep -d , -P "$parents" || true)
+	done | wc -l
+}
+
+has_socats() { [ "$(count_socats "$(cat "$1/run/pid")")" = "$2" ]; }
+
 served_serial() {
 	openssl s_client -connect "$(address_of n1):$1" -cert alice/certs/own.pem </dev/null 2>/dev/null | openssl x509 -noout -serial
 }
@@ -101,6 +112,31 @@ served_serial() {
 	sed -i '/^host n2 /d' n1/host
 	faultline-host -f n1/host reload
 	eventually has_exited "$held"
+}
+
+@test "the port for peers refuses a client's certificate, even with the name of a listed host" {
+	local address
+	make_cluster n1
+	echo "host alice $(address_of n2)" >>n1/host
+	start_host n1
+	eventually socat -u /dev/null "TCP:$(address_of n1):$peers_port"
+	address=$(tls_address alice/certs "$peers_port"),shut-none
+	run --separate-stderr socat -t "$patience" - "$address" <<<"$(request status 1)"
+	assert_output ''
+	# socat 1.8 logs a failed handshake only as a warning, which the listener turns off.
+	socat -d0 -V &>/dev/null || eventually grep -q 'faultline_peers.*certificate verify failed' n1.log
+	hold "$(tls_address alice/certs "$clients_port"),retry=600,interval=0.1"
+	has_reply 2
+}
+
+@test "besides its two listeners, a host runs three relays per peer and one per client" {
+	make_cluster n1 n2
+	start_host n1 n2
+	eventually are_connected
+	eventually has_socats n1 $((2 + 3))
+	hold "$(tls_address alice/certs "$clients_port")"
+	has_reply 1
+	eventually has_socats n1 $((2 + 3 + 1))
 }
 
 @test "join, leave and backup work at the control socket of any host" {

@@ -77,6 +77,10 @@ listener() {
 
 # Runs for each connection at the port for peers, after socat has verified the certificate.  If the settings list the
 # certificate's holder, relays the connection until a reload removes that host.
+#
+# The listener cannot connect to netfault itself: socat checks only one name, and passes the holder's name only to a
+# command that relays the data.  This relay's block holds a full socket buffer.  The relays with TLS have smaller blocks,
+# because socat stops reading until it has written a block, so two of them could wait for each other.
 accept() {
 	run=$FAULTLINE_RUN
 	holder=${FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME-}
@@ -85,7 +89,7 @@ accept() {
 		lock=$run/host-$peer
 		check_name "$peer" && [ -e "$lock" ] && ! flock --shared --nonblock "$lock" true || continue
 		setpriv --pdeathsig TERM flock --shared --no-fork "$lock" sh -c '[ "$PPID" != "$0" ] || kill "$0"' $$ </dev/null >/dev/null &
-		exec socat $(no_warnings) -b 65536 STDIO "UNIX-CONNECT:$(path "$run/peers")"
+		exec socat $(no_warnings) -b 262144 STDIO "UNIX-CONNECT:$(path "$run/peers")"
 	done
 	check_name "$holder" || holder='?'
 	# A refused host retries continually, so it is logged once until the next reload.
