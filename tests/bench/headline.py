@@ -15,7 +15,7 @@ Ratio = namedtuple("Ratio", "metric peer operator goal subject median lowest hig
 COLOURS = {"raft-node": "#0072b2", "paxos-node": "#d55e00"}
 DIRECTIONS = {">=": "Higher is better", "<=": "Lower is better"}
 INK, GREY, GRID = "#1f2328", "#59636e", "#e3e6ea"
-WIDTH, PLOT_LEFT, PLOT_RIGHT, MARGIN = 880, 310, 820, 20
+WIDTH, PLOT_LEFT, PLOT_RIGHT, MARGIN = 880, 360, 820, 20
 PLOT_TOP, HEADING_HEIGHT, ROW_HEIGHT, AXIS_HEIGHT = 64, 30, 42, 34
 
 
