@@ -138,6 +138,8 @@ function planted(in_section,    b, x)
 			continue
 		if (split(bug[b], x, "\t") < 5)
 			row(x[3] "|" x[4])
+		else if (x[8] == "")
+			row(sprintf("%s|%s|%.1f", x[3], x[4], x[5]))
 		else
 			row(sprintf("%s|%s|%.1f|%s|%s|%.1f", x[3], x[4], x[5], x[6], x[7], x[8]))
 	}
