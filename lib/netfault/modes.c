@@ -25,7 +25,7 @@ enum mode {
  * modes.  Released versions accept the ignored combinations, so scripts may rely on them.
  */
 static const struct use { const char *options; unsigned modes, ignored; } uses[] = {
-	{ "node group until seed trace replay check-plan", .modes = LINES | PROXY },
+	{ "node group until seed trace replay check-plan hand-over", .modes = LINES | PROXY },
 	{ "loss delay duplicate reorder corrupt rate link plan nemesis every heal-after calm", .modes = LINES | PROXY },
 	{ "truncate cut-at queue", .modes = LINES | LISTENING, .ignored = PROXY },
 	{ "client-links", .modes = PROXY | RELAY | NODES },
@@ -183,6 +183,8 @@ void modes_check(const struct net_setup *s)
 		die_usage("--seeds with --hosts needs --client or --until, or no run would end");
 	if (mode == REAL_WORKLOAD && net_is_wire(o))
 		die_without_nodes("workload");
+	if (find(given, "hand-over") && (given[1].name || o->argv))
+		die_usage("--hand-over stands alone");
 	if (find(given, "check-plan"))
 		check_plan_alone(s);
 	warn_ignored(s, mode);

@@ -129,14 +129,14 @@ served_serial() {
 	has_reply 2
 }
 
-@test "besides its two listeners, a host runs three relays per peer and one per client" {
+@test "besides its two listeners, a host runs two relays per peer and one per client" {
 	make_cluster n1 n2
 	start_host n1 n2
 	eventually are_connected
-	eventually has_socats n1 $((2 + 3))
+	eventually has_socats n1 $((2 + 2))
 	hold "$(tls_address alice/certs "$clients_port")"
 	has_reply 1
-	eventually has_socats n1 $((2 + 3 + 1))
+	eventually has_socats n1 $((2 + 2 + 1))
 }
 
 @test "join, leave and backup work at the control socket of any host" {

@@ -40,6 +40,30 @@ witnesses() {
 	eventually have 1 seen-n1 seen-n2
 }
 
+# hand_over ADDRESS: passes a socket to netfault, and connects its other end to stdin and stdout.
+hand_over() {
+	python3 -c 'import os, socket, subprocess, sys
+ours, theirs = socket.socketpair()
+status = subprocess.call(["netfault", "--hand-over", sys.argv[1]], stdin=theirs)
+ours.set_inheritable(True)
+sys.exit(status or os.execlp("socat", "socat", "-t", sys.argv[2], "-", f"FD:{ours.fileno()},shut-down"))' "$1" "$patience"
+}
+
+@test "--hand-over gives a connection the rights of a peer, and works only at the address for peers" {
+	witnesses
+	run -0 hand_over unix:peers < <(message c1 net crash '"msg_id":1,"node":"n1"' && message c1 n1 status '"msg_id":2')
+	assert_line --regexp '"type":"error".*"in_reply_to":1'
+	assert_line --regexp '"src":"n1".*"in_reply_to":2'
+	run -4 hand_over unix:clients </dev/null
+	assert_output --partial "'unix:clients' is not an address of --listen-peers"
+	run -4 hand_over unix:missing </dev/null
+	run -2 hand_over tcp:127.0.0.1:1 </dev/null
+	run -2 netfault --hand-over unix:peers </dev/null
+	assert_output --partial 'standard input is not a stream socket'
+	run -2 netfault --hand-over unix:peers --seed 1
+	assert_output --partial 'stands alone'
+}
+
 # ---- A cluster ----
 
 @test "each address takes the requests it is for, and says which one takes the others" {

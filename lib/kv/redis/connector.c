@@ -1,6 +1,7 @@
 /* connector: see connector.h */
 #include "lib/kv/redis/connector.h"
 #include "lib/base/err.h"
+#include "lib/base/os/descriptor.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -8,48 +9,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-struct reply {
-	int error;
-	struct iovec data;
-	struct msghdr message;
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
-};
-
 /* The parent's end of the socket pair. */
 static int channel = -1;
-
-static void reply_init(struct reply *r)
-{
-	memset(r, 0, sizeof(*r));
-	r->data = (struct iovec){ .iov_base = &r->error, .iov_len = sizeof(r->error) };
-	r->message.msg_iov = &r->data;
-	r->message.msg_iovlen = 1;
-	r->message.msg_control = r->control;
-	r->message.msg_controllen = sizeof(r->control);
-}
 
 /* --- The connector --- */
 
 static bool send_connection(int parent, const struct address *address)
 {
-	int fd = address_connect_begin(address, NULL), error = errno;
-	struct cmsghdr *header;
-	struct reply r;
-	bool is_sent;
+	int fd = address_connect_begin(address, NULL), error = fd < 0 ? errno : 0;
+	bool is_sent = descriptor_send(parent, &error, sizeof(error), 0, fd) >= 0;
 
-	reply_init(&r);
-	if (fd < 0) {
-		r.error = error;
-		r.message.msg_controllen = 0;
-		return sendmsg(parent, &r.message, MSG_NOSIGNAL) >= 0;
-	}
-	header = CMSG_FIRSTHDR(&r.message);
-	header->cmsg_level = SOL_SOCKET;
-	header->cmsg_type = SCM_RIGHTS;
-	header->cmsg_len = CMSG_LEN(sizeof(fd));
-	memcpy(CMSG_DATA(header), &fd, sizeof(fd));
-	is_sent = sendmsg(parent, &r.message, MSG_NOSIGNAL) >= 0;
-	close(fd);
+	if (fd >= 0)
+		close(fd);
 	return is_sent;
 }
 
@@ -89,20 +60,13 @@ void connector_start(const struct address *address)
 
 int connector_connect(void)
 {
-	const struct cmsghdr *header;
-	struct reply r;
-	int fd;
+	int fd, error;
 
-	reply_init(&r);
 	if (TEMP_FAILURE_RETRY(send(channel, "", 1, MSG_NOSIGNAL)) != 1 ||
-	    TEMP_FAILURE_RETRY(recvmsg(channel, &r.message, MSG_CMSG_CLOEXEC)) != sizeof(r.error))
+	    TEMP_FAILURE_RETRY(descriptor_receive(channel, &error, sizeof(error), 0, &fd)) != sizeof(error))
 		die(EXIT_SYSTEM, "cannot reach the cluster: the process that connects to it has exited");
-	header = CMSG_FIRSTHDR(&r.message);
-	if (!header) {
-		/* The kernel drops a descriptor for which the receiver has no room. */
-		errno = r.error ? r.error : EMFILE;
-		return -1;
-	}
-	memcpy(&fd, CMSG_DATA(header), sizeof(fd));
+	/* The kernel drops a descriptor for which the receiver has no room. */
+	if (fd < 0)
+		errno = error ? error : EMFILE;
 	return fd;
 }

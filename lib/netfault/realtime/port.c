@@ -8,6 +8,7 @@
  */
 #include "lib/netfault/realtime/inside.h"
 #include "lib/base/write.h"
+#include "lib/netfault/realtime/hand_over.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -122,6 +123,8 @@ static void on_readable(void *owner)
 	struct port *p = owner;
 	int why = 0;
 
+	if (!p->known && !p->partial.len && !p->dismissed && hand_over_receive(p))
+		return;
 	if (held(p) || (!client_is_behind(p) && read_some(p, &why)))
 		return;
 	if (p->end.kind == ROUTER_NODE)

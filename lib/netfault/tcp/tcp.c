@@ -2,6 +2,7 @@
 #include "lib/base/os/spawn.h"
 #include "lib/netfault/realtime/inside.h"
 #include "lib/netfault/tcp/tcp.h"
+#include "lib/base/os/descriptor.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -47,19 +48,9 @@ static bool receive_events(struct worker *);
 /* Sends a command. Reads events while the socket is full, because the worker may be blocked on sending them. */
 static void send_command(struct worker *w, const struct tcp_command *o, int fd)
 {
-	struct iovec part = { (void *)(uintptr_t)o, sizeof(*o) };
-	union { struct cmsghdr header; char room[CMSG_SPACE(sizeof(int))]; } control;
-	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
 	struct pollfd ready = { .fd = w->events->fd, .events = POLLIN | POLLOUT };
 
-	if (fd >= 0) {
-		message.msg_control = &control;
-		message.msg_controllen = sizeof(control);
-		control.header = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(fd)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS };
-		memcpy(CMSG_DATA(&control.header), &fd, sizeof(fd));
-	}
-	while (sendmsg(w->events->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 &&
-	       (errno == EAGAIN || errno == EINTR)) {
+	while (descriptor_send(w->events->fd, o, sizeof(*o), MSG_DONTWAIT, fd) < 0 && (errno == EAGAIN || errno == EINTR)) {
 		if (!receive_events(w))
 			return;
 		poll(&ready, 1, -1);

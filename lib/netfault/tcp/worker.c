@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/netfault/tcp/inside.h"
+#include "lib/base/os/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -213,19 +214,13 @@ _Noreturn static void exit_worker(void)
 static bool handle_command(void)
 {
 	struct tcp_command o;
-	struct iovec part = { &o, sizeof(o) };
-	union { struct cmsghdr header; char room[CMSG_SPACE(sizeof(int))]; } control;
-	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control) };
-	ssize_t got = recvmsg(TCP_COMMANDS_FD, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-	const struct cmsghdr *with = CMSG_FIRSTHDR(&message);
-	int fd = -1;
+	int fd;
+	ssize_t got = descriptor_receive(TCP_COMMANDS_FD, &o, sizeof(o), MSG_DONTWAIT, &fd);
 
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
 	if (got != sizeof(o))
 		exit_worker();
-	if (with && with->cmsg_type == SCM_RIGHTS)
-		memcpy(&fd, CMSG_DATA(with), sizeof(fd));
 	tcp_process.now_ns = monotonic_ns();    /* the command may be newer than this turn */
 	if (o.what == TCP_STATE)
 		change(&tcp_process.server[o.server], &o.state);

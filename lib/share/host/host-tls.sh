@@ -2,7 +2,7 @@
 # host-tls.sh: the mutual TLS connections of faultline-host, which socat carries.
 #
 #     port for clients --> listener --------------> $run/tls   \
-#     port for peers ----> listener --> accept ---> $run/peers  > netfault
+#     port for peers ----> listener --------------> $run/peers  > netfault
 #     n2's peers port <--- link <------------------ $run/to-n2 /
 #
 # Each listener and each link is a process group that runs an internal command of faultline-host.  The link to a host
@@ -75,12 +75,23 @@ listener() {
 	done
 }
 
-# Runs for each connection at the port for peers, after socat has verified the certificate.  If the settings list the
-# certificate's holder, relays the connection until a reload removes that host.
-#
-# The listener cannot connect to netfault itself: socat checks only one name, and passes the holder's name only to a
-# command that relays the data.  This relay's block holds a full socket buffer.  The relays with TLS have smaller blocks,
-# because socat stops reading until it has written a block, so two of them could wait for each other.
+# admit LOCK: gives the decrypted connection on stdin to netfault, and stops its socat when the lock is released.
+admit() {
+	netfault --hand-over "unix:$run/peers" || exit
+	exec setpriv --pdeathsig TERM flock --shared --no-fork "$1" sh -c "$kill_parent" $PPID </dev/null >/dev/null
+}
+
+# relay LOCK: the same for a host of an earlier version that is still running, whose netfault needs a relay.
+relay() {
+	setpriv --pdeathsig TERM flock --shared --no-fork "$1" sh -c "$kill_parent" $$ </dev/null >/dev/null &
+	exec socat $(no_warnings) -b 65536 STDIO "UNIX-CONNECT:$(path "$run/peers")"
+}
+
+kill_parent='[ "$PPID" != "$0" ] || kill "$0"'
+
+# accept [direct]: runs for each connection at the port for peers, after socat has verified the certificate.  If the
+# settings list the certificate's holder, the connection is served until a reload removes that host.  socat itself can
+# check only one name.
 accept() {
 	run=$FAULTLINE_RUN
 	holder=${FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME-}
@@ -88,8 +99,7 @@ accept() {
 	for peer in $holder ${FAULTLINE_PEERS_OPENSSL_X509V3_SUBJECTALTNAME_DNS-}; do
 		lock=$run/host-$peer
 		check_name "$peer" && [ -e "$lock" ] && ! flock --shared --nonblock "$lock" true || continue
-		setpriv --pdeathsig TERM flock --shared --no-fork "$lock" sh -c '[ "$PPID" != "$0" ] || kill "$0"' $$ </dev/null >/dev/null &
-		exec socat $(no_warnings) -b 262144 STDIO "UNIX-CONNECT:$(path "$run/peers")"
+		if [ "${1-}" = direct ]; then admit "$lock"; else relay "$lock"; fi
 	done
 	check_name "$holder" || holder='?'
 	# A refused host retries continually, so it is logged once until the next reload.
@@ -146,6 +156,8 @@ set_links() {
 	rm -f "$run"/refused-*
 }
 
+# Blocks above 64 KiB gain nothing.  They could also deadlock, because socat stops reading until it has written a block.
+#
 # start_listener WHO FROM TO [BLOCK_BYTES].  socat derives the names of the variables that `accept` reads from its -lp option.
 start_listener() {
 	FAULTLINE_RUN=$run setsid setpriv --pdeathsig TERM "$0" listener $$ "$run/reloading-$1" \
@@ -159,7 +171,7 @@ certificates_sum() { cat "$certs/own.pem" "$certs/hosts.pem" "$certs/clients.pem
 start_listeners() {
 	loaded=$(certificates_sum)
 	start_listener clients "$(tls_at "$clients_port" clients "$client_tcp" 5000)" "UNIX-CONNECT:$(path "$run/tls")"
-	start_listener peers "$(tls_at "$peers_port" hosts "$peer_tcp" 500)" 'EXEC:faultline-host accept'
+	start_listener peers "$(tls_at "$peers_port" hosts "$peer_tcp" 500)" 'EXEC:faultline-host accept direct'
 }
 
 renew_listeners() {

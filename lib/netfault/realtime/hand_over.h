@@ -1,0 +1,19 @@
+/*
+ * hand_over: gives an established connection to a running netfault, so that no process has to relay its data.
+ *
+ * The sender connects to a Unix socket of --listen-peers, and sends a newline with the descriptor.  The receiver replies with a
+ * newline, and uses the descriptor in place of that connection, with the same rights and limits.
+ */
+#ifndef NETFAULT_REALTIME_HAND_OVER_H
+#define NETFAULT_REALTIME_HAND_OVER_H
+
+#include <stdbool.h>
+
+/* `text` is the address.  Exits on failure. */
+void hand_over_stdin(const char *text);
+
+/* Call it before the first read of a connection.  Returns true if the port now has the sender's descriptor. */
+struct port;
+bool hand_over_receive(struct port *);
+
+#endif
