@@ -9,7 +9,7 @@
 	name = $4
 	if (comm == "kvload" || comm == "netfault") what = comm == "kvload" ? "kvload" : "netfault"
 	else if (comm != "raft-node") what = comm == "swapper" ? "idle" : "others"
-	else if (!kernel && name ~ /^(checksum_|read_reports|extend_sse|store_crc32c|record_crc_)/) what = "raft-node: checksums"
+	else if (!kernel && name ~ /^(checksum_|read_reports|extend_sse|extend_in_lanes|store_crc32c|record_crc_)/) what = "raft-node: checksums"
 	else if (!kernel && name ~ /^(json_|wire_|skip_|place|scan|walk|read_members|take|request_locate|line_|memchr|__memchr|memmem|__GI___memmem|two_way)/) what = "raft-node: parse"
 	else if (!kernel && name ~ /^(__mem|mem|buf_|json_escape|log_put|keep_text)/) what = "raft-node: copy"
 	else if (!kernel && name ~ /^(apply|batch_|keys_|kv_|changes_|state_|pool_|tree_|crypto_shorthash|records|table|session)/) what = "raft-node: apply"

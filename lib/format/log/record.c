@@ -5,6 +5,7 @@
  * ("slicing-by-8", Kounavis and Berry 2005) where the processor has none.
  */
 #include "lib/format/log/record.h"
+#include "lib/base/json/block.h"
 #include "lib/format/log/store.h"
 
 #include <endian.h>
@@ -77,13 +78,55 @@ static uint32_t extend_sse(uint32_t start, const char *p, size_t n)
 		crc = _mm_crc32_u8((uint32_t)crc, (unsigned char)*p);
 	return ~(uint32_t)crc;
 }
+
+/*
+ * The instruction can start in every cycle, so a long text runs in three independent lanes.  A CRC is linear: that of two
+ * lanes is the first one's, advanced over a lane of zeros, xor the second one's.
+ */
+enum { LANE_BYTES = 256, STRIPE_BYTES = 3 * LANE_BYTES };
+
+static uint32_t advanced[4][256];
+
+static void make_advanced(void)
+{
+	static const char zeros[LANE_BYTES];
+
+	for (int k = 0; k < 4; k++)
+		for (uint32_t i = 0; i < 256; i++)
+			advanced[k][i] = ~extend_sse(~(i << 8 * k), zeros, LANE_BYTES);
+}
+
+static uint64_t advance(uint64_t crc)
+{
+	return advanced[0][crc & 0xff] ^ advanced[1][crc >> 8 & 0xff] ^ advanced[2][crc >> 16 & 0xff] ^ advanced[3][crc >> 24];
+}
+
+__attribute__((target("sse4.2")))
+static uint32_t extend_in_lanes(uint32_t start, const char *p, size_t n)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	uint64_t crc = (uint32_t)~start;
+
+	pthread_once(&once, make_advanced);
+	for (; n >= STRIPE_BYTES; p += STRIPE_BYTES, n -= STRIPE_BYTES) {
+		uint64_t second = 0, third = 0;
+
+		for (const char *at = p; at != p + LANE_BYTES; at += 8) {
+			crc = _mm_crc32_u64(crc, load64(at));
+			second = _mm_crc32_u64(second, load64(at + LANE_BYTES));
+			third = _mm_crc32_u64(third, load64(at + STRIPE_BYTES - LANE_BYTES));
+		}
+		crc = advance(advance(crc) ^ second) ^ third;
+	}
+	return extend_sse(~(uint32_t)crc, p, n);
+}
 #endif
 
 uint32_t record_crc_extend(uint32_t crc, const char *p, size_t n)
 {
 #ifdef __x86_64__
 	if (__builtin_cpu_supports("sse4.2"))
-		return extend_sse(crc, p, n);
+		return n < STRIPE_BYTES ? extend_sse(crc, p, n) : extend_in_lanes(crc, p, n);
 #endif
 	return record_crc_software(crc, p, n);
 }

@@ -74,6 +74,7 @@ void records_expect(const struct records *records, uint64_t hash, enum records_s
 			return;         /* what is nowhere takes longest to find */
 		__builtin_prefetch(record, 1);
 		__builtin_prefetch(record + NEAR_BYTES, 1);
+		__builtin_prefetch(record + 2 * (size_t)NEAR_BYTES, 1);
 	}
 }
 

@@ -11,7 +11,7 @@
 
 static void the_checksum_is_CRC32C_with_the_processors_instruction_and_without(void **state)
 {
-	char text[300], zeros[32] = { 0 };
+	char text[2500], zeros[32] = { 0 };
 
 	(void)state;
 	assert_int_equal(store_crc32c("", 0), 0);
@@ -19,7 +19,7 @@ static void the_checksum_is_CRC32C_with_the_processors_instruction_and_without(v
 	assert_int_equal(store_crc32c(zeros, 32), 0x8a9136aa);  /* RFC 3720, B.4 */
 	for (size_t i = 0; i < sizeof(text); i++)
 		text[i] = (char)(i * 7 + i / 13);
-	for (size_t len = 0; len < 100; len++)
+	for (size_t len = 0; len < sizeof(text) - 16; len++)
 		for (size_t at = 0; at < 16; at++) {
 			uint32_t crc = store_crc32c(text + at, len);
 
