@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The running checksum by which replicas compare their applied entries.  Each test is a script in virtual time.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
-# inputs: $NODE kv netfault simtime tests/node/edit-log
+# inputs: $NODE kv kvload netfault simtime tests/node/edit-log
 
 load timing.bash
 
@@ -48,6 +48,22 @@ with_nodes() {
 		sleep 4
 		kv health
 		[ "$(cat n?.prom | grep -c '^faultline_checksum_mismatch.* 0$')" = 3 ]
+	END
+}
+
+@test "the index of a difference stays the same after the batches around it are compacted" {
+	with_nodes <<-'END'
+		burst() { kvload --leader --clients 100 --mix write=1 --ops 300 >/dev/null; }
+		differences() { kv status | grep -o '"differs":{[^}]*}'; }
+		kv put x original
+		kv transfer n1
+		burst
+		grep -q '"batch"' n1/*.log
+		damage n3
+		differ 'n1 and n3'
+		differences >before
+		for _ in 1 2 3; do burst; kv --to n1 snapshot; sleep 1; done
+		differences | diff before -
 	END
 }
 

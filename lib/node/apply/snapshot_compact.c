@@ -23,10 +23,10 @@ void snapshot_replace_newest(struct apply *a, uint64_t index, uint64_t bytes)
 	s->bytes = bytes;
 }
 
-/* The status and the metrics still show how far each follower has come, even if the log no longer reaches back to it. */
+/* The status and the metrics show the index of each follower and of each checksum mismatch, even if that entry is compacted. */
 static void compact_counts(struct apply *a)
 {
-	uint64_t kept[2 * MEMBERS_MAX];
+	uint64_t kept[3 * MEMBERS_MAX];
 	struct standing standing;
 	size_t count = 0;
 
@@ -37,6 +37,9 @@ static void compact_counts(struct apply *a)
 			kept[count++] = standing.complete[i];
 		}
 	}
+	for (size_t i = 0; i < a->checksum.peers; i++)
+		if (a->checksum.peer[i].differs)
+			kept[count++] = a->checksum.peer[i].differs;
 	storage_compact_counts(a->storage, count ? kept : NULL, count);
 }
 
