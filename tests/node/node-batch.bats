@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Batches in the log, and the fast paths of a write.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
-# inputs: $NODE kv kvload netfault man/man5/faultline-log.5
+# inputs: $NODE kv kvload netfault man/man5/faultline-log.5 tests/node/edit-log
 
 # shellcheck disable=SC2154     # node.bash and bats set them
 load node.bash
@@ -133,4 +133,16 @@ has_commit_record_of_all() {
 	# One turn applies fewer commands than this.
 	at 0 c1 '{"type":"status","msg_id":1}' | "$NODE" --lockstep --id n1 --nodes n1,n2,n3 --data n1 >out
 	jq -es 'any(.body.counters.entries_applied >= 20000)' out
+}
+
+@test "--new-cluster-may-lose-writes also prints the last index that the status showed" {
+	local last
+	start_network --snapshot-every 1500
+	kvload --leader --clients 200 --mix write=1 --ops 2000
+	kv wait caught-up
+	eventually has_commit_record_of_all
+	last=$(kv status | jq 'select(.id == "n1").last_index')
+	stop_network
+	run -0 "$NODE" --id n1 --data n1 --new-cluster-may-lose-writes
+	assert_output --partial "(index $last as clients see it)"
 }

@@ -9,6 +9,7 @@
  * The directory is copied first.  Then one flush appends a new restore id and, last, the entry.  A
  * crash in between leaves an old member that the new id isolates.  Running the command again completes the job.
  */
+#include "lib/base/clock.h"
 #include "lib/base/durable.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
@@ -122,9 +123,14 @@ static void keep_copy(const char *dir, char copy[PATH_MAX])
 
 /* --- The log --- */
 
-static bool load(void *m, const char *line, size_t len)
+/* Keeps only the store's offset (keys/version.c). */
+static bool load(void *offset, const char *line, size_t len)
 {
-	(void)m, (void)line, (void)len;
+	struct wire_walk w = { line, line + len };
+	uint64_t number;
+
+	if (WIRE_TAKE(&w, "{\"version\":") && wire_take_u64(&w, &number) && WIRE_TAKE(&w, ",\"offset\":") && wire_take_u64(&w, &number))
+		*(uint64_t *)offset = number;
 	return true;
 }
 
@@ -141,11 +147,20 @@ static void loaded(void *m, uint64_t index)
 /* A state machine that discards the snapshot: only the log matters here. */
 static const struct machine null_machine = { .reset = reset, .load = load, .loaded = loaded, .close = reset };
 
+/* The `last_index` of the node's status, by which the operator has chosen this node. */
+static uint64_t last_visible_index(const struct node *n, uint64_t snapshot_offset)
+{
+	uint64_t snapshot = apply_index(n->apply);
+	uint64_t offset = later(snapshot_offset, consensus_pending_index_offset(n->consensus, snapshot));
+
+	return snapshot + offset + storage_commands_between(n->storage, snapshot, storage_last_index(n->storage));
+}
+
 void startup_force_new_cluster(struct node *n)
 {
 	const struct node_options *o = n->env.options;
-	char dir[PATH_MAX], copy[PATH_MAX];
-	uint64_t kept;
+	char dir[PATH_MAX], copy[PATH_MAX], remark[64] = "";
+	uint64_t kept, visible, snapshot_offset = 0;
 
 	if (!o->id || o->restore || o->join || o->is_volatile)
 		die_usage("--new-cluster-may-lose-writes needs --id and cannot be used with --restore, "
@@ -155,10 +170,13 @@ void startup_force_new_cluster(struct node *n)
 		die(EXIT_USAGE, "cannot create a new cluster from '%s': the directory has no log", dir);
 	directory_set_node_id(n, o->id);
 	directory_open(n, NULL);
-	load_begin(n, &null_machine, NULL);
+	load_begin(n, &null_machine, &snapshot_offset);
 	while (!load_some(n, true))
 		;
 	kept = storage_last_index(n->storage);
+	visible = last_visible_index(n, snapshot_offset);
+	if (visible != kept && !o->machine)
+		snprintf(remark, sizeof(remark), " (index %" PRIu64 " as clients see it)", visible);
 	/* A protocol that keeps data beside the log (Paxos registers) may have such data and no entries. */
 	if (!kept && !o->protocol->beside)
 		die(EXIT_USAGE, "cannot create a new cluster from node '%s': its log is empty", o->id);
@@ -168,8 +186,8 @@ void startup_force_new_cluster(struct node *n)
 	}
 	keep_copy(dir, copy);
 	storage_flush_blocking(n->storage);
-	warn("node '%s' is now a single-node cluster with all its log entries, up to index %" PRIu64 ".  "
-	     "Later writes that other nodes acknowledged are lost.", o->id, kept);
+	warn("node '%s' is now a single-node cluster with all its log entries, up to index %" PRIu64 "%s.  "
+	     "Later writes that other nodes acknowledged are lost.", o->id, kept, remark);
 	warn("Start this node normally.  Start the other nodes with empty directories and --join, "
 	     "and add each with `kv join`.  A copy of the old directory is in '%s'.", copy);
 }
