@@ -146,3 +146,40 @@ has_commit_record_of_all() {
 	run -0 "$NODE" --id n1 --data n1 --new-cluster-may-lose-writes
 	assert_output --partial "(index $last as clients see it)"
 }
+
+# replace_committed_write COMMAND...: runs the command between two loads, and then changes a write after its commit record.
+replace_committed_write() {
+	local last
+	start_network
+	kvload --leader --clients 100 --mix write=1 --ops 300
+	"$@"
+	kvload --leader --clients 100 --mix write=1 --ops 300
+	kv put original 1
+	last=$(kv get --index original | cut -f 1)
+	kv wait caught-up
+	eventually has_commit_record_of_all
+	stop_network
+	{
+		grep . n1/00000001.log
+		grep '"original"' n1/00000001.log | sed 's/"original"/"replaced"/'
+		grep '{"commit":' n1/00000001.log | tail -n 1
+		printf '\n\n'
+	} >segment
+	"$BATS_TEST_DIRNAME/edit-log" '' '' segment
+	dd if=segment of=n1/00000001.log conv=notrunc status=none
+
+	start_node --id n1 --nodes n1,n2,n3 --data n1
+	eventually status_is ".last_applied >= $last"
+	converse <<-EOF
+		{"type":"read","key":"original","stale":true} -> {"type":"error","code":20}
+		{"type":"read","key":"replaced","stale":true,"index":true} -> {"type":"read_ok","value":1,"index":$last}
+	EOF
+}
+
+@test "a loading node discards its state if a later record replaces an applied entry" {
+	replace_committed_write true
+}
+
+@test "a loading node returns to its snapshot if a later record replaces an applied entry" {
+	replace_committed_write kv --to n1 snapshot
+}
