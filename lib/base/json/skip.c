@@ -48,6 +48,7 @@ static inline const char *walk_block(struct place *place, const char *p, const s
 	uint64_t quoted = marks->quotes, plain;
 
 	/* Prefix XOR: sets the bits inside strings, including each opening quote. */
+#pragma GCC unroll 6
 	for (int shift = 1; shift < 64; shift *= 2)
 		quoted ^= quoted << shift;
 	plain = place->quoted ? quoted : ~quoted;
