@@ -35,7 +35,7 @@ static const struct opt options[] = {
 	{ OPT_STALE, "stale", NULL, "get, list, backup: read one node's state, which may be out of date", OPT_TEXT,
 	  NULL, NULL },
 	{ OPT_FROM, "from", "FILE", "put, apply: read the value from FILE (- is standard input); watch: start at this "
-	  "log index", OPT_FILE, NULL, NULL },
+	  "index", OPT_FILE, NULL, NULL },
 	{ OPT_BINARY, "binary", NULL, "put, get: treat the value as bytes, not as text", OPT_TEXT, NULL, NULL },
 	{ OPT_PREFIX, "prefix", "P", "delete: delete all keys that start with P", OPT_TEXT, NULL, NULL },
 	{ OPT_ALL, "all", NULL, "delete: delete all keys", OPT_TEXT, NULL, NULL },
@@ -53,12 +53,12 @@ static const struct opt options[] = {
 	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits "
 	  "sooner (default: 0s)", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print JSON", OPT_TEXT, NULL, "Output" },
-	{ OPT_INDEX, "index", NULL, "get: also print the log index of the key's last change; lease: print the lease id",
+	{ OPT_INDEX, "index", NULL, "get: also print the index of the key's last change; lease: print the lease id",
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_INITIAL, "initial", NULL, "watch: print the current keys first, and then their changes", OPT_TEXT, NULL,
 	  NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run COMMAND for each change", OPT_TEXT, NULL, NULL },
-	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this log index", OPT_TEXT, NULL, NULL },
+	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this index", OPT_TEXT, NULL, NULL },
 	{ OPT_CHECK, "check", NULL, "backup: verify FILE without a cluster, and print its index and number of keys",
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_WATCH, "watch", NULL, "status: repeat every second", OPT_TEXT, NULL, NULL },

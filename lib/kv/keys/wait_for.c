@@ -107,7 +107,7 @@ void command_wait_for(struct command *c)
 	if (c->since && c->operands > 1)
 		die_usage("wait-for takes V or --since, not both");
 	if (c->since && !value_index(c->since, &since))
-		die_usage("--since '%s': must be a log index, as printed by 'get --index'", c->since);
+		die_usage("--since '%s': must be an index, as printed by 'get --index'", c->since);
 	if (!watch_stream_start(&w, deadline_ns))
 		die_too_late(c, &w);
 	if (w.old)
