@@ -104,23 +104,31 @@ static bool shares_entry(const struct call *c)
 }
 
 /* The reply comes from an entry of its own, later than all that was applied when the request was sent. */
-static void judge_write(struct call *c)
+static bool claim_entry(struct call *c, uint64_t meaning)
 {
-	int code = code_of(c->reply);
-
 	for (uint64_t at = c->low + 1; at <= history->top; at++) {
 		struct entry *e = &history->entry[at];
 		const struct lease *lease;
 
-		if (!has_command_of(e, c) || e->claimed || !same_answer(e->answer, c->reply))
+		if (e->meaning != meaning || e->claimed || !same_answer(e->answer, c->reply))
 			continue;
 		e->claimed = true;
 		c->entry = at;
 		lease = model_lease(e->state, string_of(field(c->request, "lease")));
 		if (has_type(c->reply, "lease_ok") && e->ran && lease)
 			lease_promise(lease->began, c->sent_ns, lease->ttl_ms);
-		return;
+		return true;
 	}
+	return false;
+}
+
+/* A batch omits a write's msg_id, so such an entry may belong to an equal request. */
+static void judge_write(struct call *c)
+{
+	int code = code_of(c->reply);
+
+	if (claim_entry(c, c->meaning) || claim_entry(c, c->packed_meaning))
+		return;
 	if ((code == NO_ERROR || code == MISSING || code == UNEQUAL) && !shares_entry(c))
 		wrong(c, "a reply has no entry", "");
 }
@@ -350,6 +358,16 @@ static void judge_silence(const struct call *c)
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 
+static bool has_ambiguous_entry(const struct call *c)
+{
+	if (!c->entry || history->entry[c->entry].meaning == c->meaning)
+		return false;
+	for (size_t i = 0; i < call_count; i++)
+		if (calls[i] != c && calls[i]->packed_meaning == c->packed_meaning)
+			return true;
+	return false;
+}
+
 /* At a leader, a read comes after the earlier writes of its client.  So does a write, unless those wait for version 2. */
 static void judge_order(size_t i)
 {
@@ -362,7 +380,7 @@ static void judge_order(size_t i)
 		uint64_t at = c->read_at ? c->read_at : is_plain ? c->entry : 0;
 
 		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign &&
-		    c->reign == write->reign && at && at < write->entry)
+		    c->reign == write->reign && at && at < write->entry && !has_ambiguous_entry(c) && !has_ambiguous_entry(write))
 			wrong(c, text_of("a %s overtakes a write of its client", c->read_at ? "read" : "write"),
 			      text_of("; see entry %" PRIu64, write->entry));
 	}
