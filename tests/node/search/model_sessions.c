@@ -158,8 +158,9 @@ void sessions_judge(struct history *h, uint64_t at, const struct state *before)
 	/* A request that is refused for its stamp or for what it needs leaves its session alone. */
 	if (e->ran || (!field(e->answer, "stamp") && code_of(e->answer) != UNAVAILABLE))
 		s->named = at;
+	/* Within a batch, each command changes the offset of the indexes, which is part of the hash. */
 	if (!e->ran && field(e->answer, "stamp") && !plan_knob("KV_SESSION_ENTRIES", 0) &&
-	    e->state_hash != e[-1].state_hash)
+	    e->log_index != e[-1].log_index && e->state_hash != e[-1].state_hash)
 		found("a stale request changes the state", "entry %" PRIu64 " %s", at, shown(e->command));
 	if (!e->ran) {
 		if (!is_right_refusal(s, e, before, forgotten))
