@@ -294,13 +294,14 @@ static void advance_change(struct requests *r, struct waiting *w)
 		propose(r, w, name);
 }
 
+/* A snapshot that has arrived from a peer may use the room, but will fulfil the request once it is loaded. */
 static void advance_snapshot(struct requests *r, struct waiting *w)
 {
 	if (apply_snapshot_status(r->apply).unsupported)
 		wait_fail(r, w, WIRE_NOT_SUPPORTED, "the state machine does not provide snapshots");
 	else if (apply_snapshot_is_ready(r->apply, number_of(w)))
 		wait_reply(r, w, wire_text_of(kinds[ADMIN_SNAPSHOT].reply));
-	else if (space_snapshot_is_blocked(r->space))
+	else if (space_snapshot_is_blocked(r->space) && !apply_snapshot_status(r->apply).receiving)
 		wait_fail(r, w, WIRE_UNAVAILABLE, WIRE_DISK_FULL "this node has no room for a snapshot");
 }
 
