@@ -7,6 +7,7 @@
 
 struct held_reads {
 	struct queue queue;             /* key: the index times WAIT_CLASS_COUNT, plus the class */
+	uint64_t scanned_index;         /* the applied index at the last scan; all requests wait for a later one */
 };
 
 void held_read_push(struct requests *r, const struct waiting *w, uint64_t index)
@@ -20,16 +21,19 @@ void held_read_run(struct requests *r)
 {
 	struct queue *queue = &r->held_reads->queue;
 
-	for (struct waiting *w; (w = queue_front(queue)); queue_pop(queue)) {
+	if (r->held_reads->scanned_index == apply_index(r->apply))
+		return;
+	r->held_reads->scanned_index = apply_index(r->apply);
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
 		struct origin from = waiting_origin(w);
 		uint64_t index = w->key / WAIT_CLASS_COUNT;
 
-		if (w->done)
+		if (w->done || index > apply_index(r->apply))
 			continue;
-		if (index > apply_index(r->apply))
-			return;
 		r->class[w->key % WAIT_CLASS_COUNT]->resume(r, &from, waiting_body(w), index);
+		w->done = true;
 	}
+	queue_pop_done(queue);
 }
 
 static struct queue *open_class(struct requests *r)

@@ -311,11 +311,12 @@ static void hold_writers(struct requests *r, struct read_batch *b)
 		return;
 	for (size_t i = 0; i < b->count; i++, w = queue_next(queue, w)) {
 		struct origin from = waiting_origin(w);
+		uint64_t last_write = write_last_index(r, wait_client_slot(&from));
 
-		if (w->done || !contains_sender(&b->clients, &from) ||
-		    write_last_index(r, wait_client_slot(&from)) <= apply_index(r->apply))
+		if (w->done || !contains_sender(&b->clients, &from) || last_write <= apply_index(r->apply))
 			continue;
-		held_read_push(r, w, b->index);
+		/* If it also waited for the other clients' writes, a later request of its client could overtake it. */
+		held_read_push(r, w, earlier(b->index, last_write));
 		w->done = true;
 	}
 	b->index = apply_index(r->apply);
