@@ -55,7 +55,7 @@ logged() {
 @test "a cluster of one logs its election with its name and term, and --quiet logs nothing" {
 	run --separate-stderr "$NODE" "${alone[@]}" </dev/null
 	assert_regex "$stderr" "^$NODE: node 'n1' $term 1: election started: this node has no peers
-$NODE: node 'n1' $term 1: leader elected: 'n1' won the election\$"
+$NODE: node 'n1' $term 1: leader elected: 'n1' won the election( \([0-9.]+ s ago; 0 similar lines suppressed\))?\$"
 	run "$NODE" "${alone[@]}" --quiet </dev/null
 	assert_output ""
 	run "$NODE" "${alone[@]}" --quiet --volatile </dev/null
