@@ -104,13 +104,13 @@ static bool shares_entry(const struct call *c)
 }
 
 /* The reply comes from an entry of its own, later than all that was applied when the request was sent. */
-static bool claim_entry(struct call *c, uint64_t meaning)
+static bool claim_entry(struct call *c, bool may_be_packed)
 {
 	for (uint64_t at = c->low + 1; at <= history->top; at++) {
 		struct entry *e = &history->entry[at];
 		const struct lease *lease;
 
-		if (e->meaning != meaning || e->claimed || !same_answer(e->answer, c->reply))
+		if (!(may_be_packed ? has_command_of(e, c) : e->meaning == c->meaning) || e->claimed || !same_answer(e->answer, c->reply))
 			continue;
 		e->claimed = true;
 		c->entry = at;
@@ -122,12 +122,20 @@ static bool claim_entry(struct call *c, uint64_t meaning)
 	return false;
 }
 
+static bool has_unique_text(const struct call *c)
+{
+	for (size_t i = 0; i < call_count; i++)
+		if (calls[i] != c && calls[i]->meaning == c->meaning)
+			return false;
+	return true;
+}
+
 /* A batch omits a write's msg_id, so such an entry may belong to an equal request. */
 static void judge_write(struct call *c)
 {
 	int code = code_of(c->reply);
 
-	if (claim_entry(c, c->meaning) || claim_entry(c, c->packed_meaning))
+	if ((has_unique_text(c) && claim_entry(c, false)) || claim_entry(c, true))
 		return;
 	if ((code == NO_ERROR || code == MISSING || code == UNEQUAL) && !shares_entry(c))
 		wrong(c, "a reply has no entry", "");
