@@ -24,6 +24,7 @@ spawn() {
 }
 
 stop() {
+	kill -CONT "${pids[$1]}" || true
 	kill -TERM "${pids[$1]}" || true
 	wait "${pids[$1]}" || true
 	unset "pids[$1]"
@@ -88,10 +89,10 @@ away() {
 	ask wait caught-up "$1"
 }
 
-# restart NODE: with today's programs.
+# restart NODE [BIN]: by default with today's programs.
 restart() {
 	stop "$1"
-	host "$today" "$1"
+	host "${2:-$today}" "$1"
 	ask wait caught-up "$1"
 }
 

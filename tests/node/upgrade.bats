@@ -107,11 +107,20 @@ upgrade_and_downgrade() {
 	leads n2
 	restart n3
 	ask health
-	restart n1
-	works
-	ask health
+	echo "# under load, a downgrade is possible while another member still runs the older release"
 	away n3 "$older/bin"
 	works
+	ask health
+	restart n1
+	echo "# after the last upgrade, it is possible until concurrent writes raise the version of the store"
+	kill -STOP "${pids[load]}"
+	works
+	restart n3
+	works
+	ask health
+	restart n3 "$older/bin"
+	works
+	kill -CONT "${pids[load]}"
 	ask health
 	is n3 ".cluster_id == $id"
 	restart n3
