@@ -65,9 +65,9 @@ struct paxos_requests {
 	uint64_t deadline_ns;           /* not after that of any open one */
 };
 
-/* Whose registers this server has merged in the present epoch: see epoch.h. */
+/* The sources from which this server has merged all registers in the current epoch: see epoch.h. */
 struct paxos_inheritance {
-	paxos_member_set voters;        /* of the previous epoch */
+	paxos_member_set voters;        /* the sources that were voters in the previous epoch */
 	bool has_history;               /* one source had all that was chosen before the previous epoch */
 };
 

@@ -49,7 +49,7 @@ static bool has_counted_other_incarnation(const struct cluster_filter *filter, c
 
 /*
  * Two clusters that have no id yet differ only in their incarnations, for example two restores of one backup.  A node
- * that does not vote has verified no incarnation.  It does that through hellos, which therefore always pass.
+ * that does not vote has verified no incarnation.  Verification needs hellos, so they always pass.
  */
 static bool is_from_unverified_founder(const struct cluster_filter *filter, const struct wire_line *line,
 				       const struct paxos_message *m)

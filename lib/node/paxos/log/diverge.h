@@ -1,9 +1,10 @@
 /*
  * diverge: keeps a message from the core if its sender's log contradicts the chosen values.
  *
- * The lineage (consensus/lineage.h) shows that in the first message.  Any node can pass values to another, so each message
- * that does has a lineage.  A leader of release 0.3.0 sends none, and one that was rolled back with its memory has had no
- * new election.  So the values of an accept are compared as well.
+ * Any node can pass values to another, so each message that does carries the sender's lineage (consensus/lineage.h).  The
+ * lineage reveals a contradiction in the first message, except in two cases.  A leader of release 0.3.0 sends no lineage.  A
+ * leader that was rolled back together with its memory keeps its lineage, because it needs no new election.  So the values of
+ * an accept are compared as well.
  *
  * The comparison relies on P2b of "Paxos Made Simple".  In the promised ballot or a higher one, a proposal for a chosen slot
  * has the chosen value, however late it arrives.
