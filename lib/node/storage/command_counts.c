@@ -1,6 +1,7 @@
 /* command_counts: see command_counts.h. */
 #include "lib/node/storage/command_counts.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/lower_bound.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -15,19 +16,9 @@ void command_counts_release(struct command_counts *c)
 /* The number of points up to and including this index. */
 static size_t points_upto(const struct command_counts *c, uint64_t index)
 {
-	size_t low = 0, high = c->count;
-
-	if (!high || c->point[high - 1].index <= index)
-		return high;
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (c->point[middle].index <= index)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	if (!c->count || c->point[c->count - 1].index <= index)
+		return c->count;
+	return LOWER_BOUND(c->point, 0, c->count, index, index + 1);
 }
 
 static uint64_t extra_before(const struct command_counts *c, size_t at)

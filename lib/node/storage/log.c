@@ -1,6 +1,7 @@
 /* log: see log.h */
 #include "lib/node/storage/log.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/lower_bound.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -129,17 +130,7 @@ void log_put(struct log *l, uint64_t index, struct wire_text text, struct store_
 /* The number of the first one at or after index. */
 static size_t placed_at(const struct log *l, uint64_t index)
 {
-	size_t low = 0, high = l->placed_count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (l->placed[middle].index < index)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(l->placed, 0, l->placed_count, index, index);
 }
 
 const struct log_mark *log_placed_from(const struct log *l, uint64_t index)

@@ -1,5 +1,6 @@
 /* requests: see requests.h. */
 #include "lib/core/paxos/registers/requests.h"
+#include "lib/core/kit/lower_bound.h"
 #include "lib/core/paxos/registers/table.h"
 
 static void remove_finished(struct paxos_requests *all)
@@ -33,19 +34,11 @@ struct paxos_request *paxos_request_add(struct paxos_registers *r, struct paxos_
 struct paxos_request *paxos_request_find(struct paxos_registers *r, uint64_t number)
 {
 	struct paxos_requests *all = &r->requests;
-	size_t low = 0, high = all->count;
+	size_t index = LOWER_BOUND(all->item, 0, all->count, number, number);
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (all->item[middle].number < number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == all->count || all->item[low].number != number || all->item[low].state == PAXOS_FINISHED)
+	if (index == all->count || all->item[index].number != number || all->item[index].state == PAXOS_FINISHED)
 		return NULL;
-	return &all->item[low];
+	return &all->item[index];
 }
 
 static bool is_open_on(const struct paxos_registers *r, const struct paxos_request *request, const struct paxos_register_state *reg)

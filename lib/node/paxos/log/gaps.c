@@ -1,6 +1,7 @@
 /* See gaps.h. */
 #include "lib/node/paxos/log/gaps.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/lower_bound.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -13,26 +14,9 @@ void gaps_release(struct gaps *gaps)
 	*gaps = (struct gaps){ 0 };
 }
 
-/* Returns the index of the first item whose slot is not lower than this one. */
-static size_t lower_bound(const struct gaps *gaps, paxos_slot slot)
-{
-	size_t low = gaps->first;
-	size_t high = gaps->count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (gaps->gap[middle].slot < slot)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
 const struct gap *gaps_find(const struct gaps *gaps, paxos_slot slot)
 {
-	size_t index = lower_bound(gaps, slot);
+	size_t index = LOWER_BOUND(gaps->gap, gaps->first, gaps->count, slot, slot);
 
 	if (index == gaps->count || gaps->gap[index].slot != slot)
 		return NULL;
@@ -41,7 +25,7 @@ const struct gap *gaps_find(const struct gaps *gaps, paxos_slot slot)
 
 struct store_pos gaps_put(struct gaps *gaps, paxos_slot slot, struct wire_text value, struct store_pos pos)
 {
-	size_t index = lower_bound(gaps, slot);
+	size_t index = LOWER_BOUND(gaps->gap, gaps->first, gaps->count, slot, slot);
 	struct store_pos replaced = { 0 };
 	char *copy = must_malloc(value.len + 1);
 

@@ -1,6 +1,7 @@
 /* See proposals.h. */
 #include "lib/node/paxos/registers/proposals.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/lower_bound.h"
 #include "lib/core/paxos/paxos.h"
 
 #include <assert.h>
@@ -86,20 +87,11 @@ void proposals_add(struct proposals *list, const struct proposal *p)
 
 struct proposal *proposals_find(const struct proposals *list, uint64_t number)
 {
-	size_t low = 0;
-	size_t high = list->count;
+	size_t index = LOWER_BOUND(list->at, 0, list->count, number, number);
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (list->at[middle].number == number)
-			return &list->at[middle];
-		if (list->at[middle].number < number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return NULL;
+	if (index == list->count || list->at[index].number != number)
+		return NULL;
+	return &list->at[index];
 }
 
 struct proposal *proposals_get(const struct proposals *list, uint64_t number)
