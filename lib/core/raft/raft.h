@@ -168,7 +168,7 @@ enum raft_refusal {
 	RAFT_TAKEN,                     /* it is accepted */
 	RAFT_NOT_LEADER,
 	RAFT_TRANSFERRING,              /* a transfer of the leadership is running */
-	RAFT_TOO_EARLY,                 /* a change: no entry of this term is committed yet */
+	RAFT_TOO_EARLY,                 /* a change: no entry of this term is committed yet; a transfer: the target cannot vote yet */
 	RAFT_CHANGE_PENDING,            /* a change: the previous one is not committed */
 	RAFT_NO_SUCH_MEMBER, RAFT_LAST_VOTER, RAFT_TOO_MANY, RAFT_NO_TARGET,
 	RAFT_LOG_FULL,                  /* the log has reached RAFT_INDEX_MAX */

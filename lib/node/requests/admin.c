@@ -239,7 +239,9 @@ static void propose(struct requests *r, struct waiting *w, const char *name)
 	enum admin_kind kind = kind_of(w);
 	const struct outcome *outcome = consensus_step(r->consensus, &(struct event){ .kind = kinds[kind].event, .name = name });
 
-	if (outcome->why) {
+	if (outcome->refused == REFUSED_NO_TARGET && *name) {
+		wait_fail(r, w, WIRE_ABORT, "the named node cannot lead: it cannot vote yet, or lacks the role");
+	} else if (outcome->why) {
 		wait_fail(r, w, WIRE_ABORT, outcome->why);
 	} else if (!outcome->elsewhere) {
 		w->key = (w->key & FLAGS) | PROPOSED | BEGUN;

@@ -14,6 +14,15 @@ static bool may_lead(const struct paxos_server *s, const struct paxos_peer *p)
 	return member && member->voter && !paxos_name_is_null(p->name) && !p->roles.never_leads && paxos_vote_counts(s, p, member);
 }
 
+/* An initial member may still await the replies to its hello.  Only its next reply shows that it has got them. */
+static bool may_count_soon(const struct paxos_server *s, const struct paxos_peer *p)
+{
+	const struct paxos_member *member = paxos_config_find(paxos_config_last(s), p->name);
+
+	return member && member->voter && !p->roles.never_leads && !paxos_vote_counts(s, p, member) &&
+	       !paxos_peer_is_silent(s, p) && p->membership.applicant == 0;
+}
+
 const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s)
 {
 	const struct paxos_peer *best = NULL;
@@ -43,6 +52,8 @@ enum paxos_refusal paxos_transfer_start(struct paxos_transfer *transfer, const c
 		target = paxos_transfer_best_target(s);
 	else if (!target || !target->is_member)
 		return PAXOS_NO_SUCH_MEMBER;
+	if (target && may_count_soon(s, target))
+		return PAXOS_TOO_EARLY;
 	if (!target || !may_lead(s, target))
 		return PAXOS_NO_TARGET;
 	if (transfer_is_running(&transfer->state))

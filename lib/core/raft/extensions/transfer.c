@@ -15,6 +15,13 @@ static bool can_lead(const struct raft_peer *p)
 	return p->is_voter && raft_acknowledgments_count(&p->identity) && !raft_name_is_null(p->name);
 }
 
+/* An initial member may still await the replies to its hello.  Only its next acknowledgment shows that it has got them. */
+static bool may_count_soon(const struct raft_server *s, const struct raft_peer *p)
+{
+	return p->is_voter && !raft_acknowledgments_count(&p->identity) && !raft_peer_is_silent(s, p) &&
+	       p->identity.unadmitted_incarnation != p->identity.reported_incarnation;
+}
+
 /* Returns NULL if no other voter is responsive. */
 static struct raft_peer *most_up_to_date_voter(struct raft_server *s)
 {
@@ -41,6 +48,8 @@ enum raft_refusal raft_transfer_start(struct raft_transfer *transfer, const char
 		return RAFT_ALREADY;
 	if (is_named && (!target || !target->is_member))
 		return RAFT_NO_SUCH_MEMBER;
+	if (is_named && may_count_soon(s, target))
+		return RAFT_TOO_EARLY;
 	if (!target || !can_lead(target))
 		return RAFT_NO_TARGET;
 	if (transfer_is_running(&transfer->state))
