@@ -300,6 +300,23 @@ static bool resume_batch(struct requests *r, struct read_batch *b)
 	return true;
 }
 
+/*
+ * Returns an index that includes the writes that the client sent before its requests in this batch.  No later request of
+ * the client waits for a lower index, so none can overtake them.
+ */
+static uint64_t own_writes_bound(const struct requests *r, const struct read_batch *b, const struct origin *from)
+{
+	const struct read_batch *end = r->reads->batch + r->reads->batches;
+	uint64_t last_write = write_last_index(r, wait_client_slot(from)), bound = b->index;
+
+	if (last_write <= bound)
+		return last_write;
+	for (b++; b < end; b++)
+		if (b->own_writes < bound && b->state != BATCH_UNCONFIRMED && !b->first_forward && contains_sender(&b->clients, from))
+			bound = b->own_writes;
+	return bound;
+}
+
 /* Makes a batch that has waited too long for its clients' writes wait only for the read index. */
 static void hold_writers(struct requests *r, struct read_batch *b)
 {
@@ -311,12 +328,14 @@ static void hold_writers(struct requests *r, struct read_batch *b)
 		return;
 	for (size_t i = 0; i < b->count; i++, w = queue_next(queue, w)) {
 		struct origin from = waiting_origin(w);
-		uint64_t last_write = write_last_index(r, wait_client_slot(&from));
+		uint64_t index;
 
-		if (w->done || !contains_sender(&b->clients, &from) || last_write <= apply_index(r->apply))
+		if (w->done || !contains_sender(&b->clients, &from))
 			continue;
-		/* If it also waited for the other clients' writes, a later request of its client could overtake it. */
-		held_read_push(r, w, earlier(b->index, last_write));
+		index = own_writes_bound(r, b, &from);
+		if (index <= apply_index(r->apply))
+			continue;
+		held_read_push(r, w, index);
 		w->done = true;
 	}
 	b->index = apply_index(r->apply);

@@ -281,10 +281,32 @@ static void a_held_read_does_not_wait_for_the_writes_of_other_clients(void **sta
 	expect_nothing_sent("c2");
 }
 
+static void a_later_write_of_a_client_does_not_reorder_its_held_reads(void **state)
+{
+	(void)state;
+	start("n1");
+	apply_entry(write_of(0));
+	request("c1", WRITE);
+	request("c2", WRITE);
+	receive("c2", line_from("c2", READ));
+	request("c1", READ);
+	request("c1", "{'type':'list'}");
+	request("c1", WRITE);
+	confirm_and_settle();
+	pass_time(SECOND / 10);
+	settle();
+	commit(2);
+	settle();
+	expect_sent("c1", "{'type':'write_ok'}");
+	expect_sent("c1", "{'type':'read_ok','value':1}");
+	expect_sent("c1", "{'type':'list_ok'}");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		NODE_TEST(a_held_read_does_not_wait_for_the_writes_of_other_clients),
+		NODE_TEST(a_later_write_of_a_client_does_not_reorder_its_held_reads),
 		NODE_TEST(a_read_waits_for_a_quorum_and_is_not_logged),
 		NODE_TEST(a_confirmed_read_waits_until_its_index_is_applied),
 		NODE_TEST(the_reads_of_a_turn_share_a_round_which_confirms_no_later_read),
