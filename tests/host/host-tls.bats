@@ -32,6 +32,8 @@ are_connected() { on_host n1 -t 2s --to n2 status && on_host n2 -t 2s --to n1 st
 
 has_exited() { ! kill -0 "$1" 2>/dev/null; }
 
+is_locked() { [ -e "$1" ] && ! flock --shared --nonblock "$1" true; }
+
 # count_socats PID: counts the socat processes among the descendants of that process.
 count_socats() {
 	local parents=$1
@@ -109,6 +111,21 @@ served_serial() {
 	faultline-host -f n1/host reload
 	hold "$(tls_address $n2 "$peers_port")"
 	has_reply 1
+	sed -i '/^host n2 /d' n1/host
+	faultline-host -f n1/host reload
+	eventually has_exited "$held"
+}
+
+# After a package upgrade, the running listener of 0.4.0 executes the new script without the operand `direct`.
+@test "a listener of an earlier version gets a relay, which ends when a reload removes the peer" {
+	make_cluster n1
+	echo "host n2 $(address_of n2)" >>n1/host
+	start_host n1
+	on_host n1 --to n1 status
+	eventually is_locked n1/run/host-n2
+	FAULTLINE_RUN=$PWD/n1/run FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME=n2 hold 'EXEC:faultline-host accept'
+	has_reply 1
+	assert_equal "$(count_socats "$held")" 1
 	sed -i '/^host n2 /d' n1/host
 	faultline-host -f n1/host reload
 	eventually has_exited "$held"
