@@ -27,7 +27,7 @@ PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go no
 TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
 DEB_PACKAGES   = build-essential debhelper
-LINT_PACKAGES  = git ccache shellcheck flake8 mypy clang-tidy
+LINT_PACKAGES  = git ccache shellcheck flake8 mypy clang-tidy eslint node-css-tree
 
 WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wcast-qual \
 	-Wwrite-strings -Wvla -Wundef -Wformat=2 -Wimplicit-fallthrough $(if $(WERROR),-Werror)
@@ -175,6 +175,11 @@ $(BUILD)/tests/fixtures/kill/%.so: tests/fixtures/kill/%.c $(BUILD)/flags
 $(BUILD)/%.o: %.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,CC  )$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
+
+# The assembler embeds the player's page, so the compiler does not list these files, and ccache would not notice a change.
+PLAYER_PAGE = lib/spacetime/player/page
+$(BUILD)/$(PLAYER_PAGE)/assets.o: $(wildcard $(PLAYER_PAGE)/*.html $(PLAYER_PAGE)/*.css $(PLAYER_PAGE)/*.js)
+$(BUILD)/$(PLAYER_PAGE)/assets.o: export CCACHE_DISABLE = 1
 
 # A mutant: the few sources with a bug planted in them (tests/node/mutants) are compiled in place of the originals.
 MUTANT_DIR     = $(BUILD)/mutants/$(MUTANT)

@@ -14,18 +14,21 @@
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
 #include "lib/base/os/stop.h"
+#include "lib/spacetime/player/player.h"
 #include "lib/spacetime/spacetime.h"
 
 enum option {
 	OPT_TEXT_LINES = 256, OPT_ACROSS, OPT_LINEAR, OPT_TITLE, OPT_COLUMNS, OPT_FROM, OPT_TO, OPT_NODES, OPT_TYPES,
-	OPT_NO_CLIENTS, OPT_MAX_EVENTS, OPT_SPOTLIGHT, OPT_PIXELS,
+	OPT_NO_CLIENTS, OPT_MAX_EVENTS, OPT_SPOTLIGHT, OPT_PIXELS, OPT_PLAY, OPT_ANIMATE,
 };
 
 #define YEAR_NS (UINT64_C(365) * 24 * 3600 * 1000000000)
 enum { EVENTS_MAX = 1000000, PIXELS_MIN = 800, PIXELS_MAX = 1000000 };
 
 static const struct opt options[] = {
-	{ OPT_TEXT_LINES, "text", NULL, "print one line per event instead of a diagram", OPT_TEXT, NULL, "Output" },
+	{ OPT_PLAY, "play", NULL, "write an HTML page that plays the run", OPT_TEXT, NULL, "Output" },
+	{ OPT_ANIMATE, "animate", NULL, "write a short run as an animated SVG", OPT_TEXT, NULL, NULL },
+	{ OPT_TEXT_LINES, "text", NULL, "print one line per event instead of a diagram", OPT_TEXT, NULL, NULL },
 	{ OPT_COLUMNS, "columns", "N", "cut the lines of --text at N columns (default 100)", OPT_TEXT, NULL, NULL },
 	{ OPT_ACROSS, "across", NULL, "let time run from left to right instead of down", OPT_TEXT, NULL, NULL },
 	{ OPT_LINEAR, "linear", NULL, "do not compress idle time", OPT_TEXT, NULL, NULL },
@@ -43,12 +46,17 @@ static const struct opt options[] = {
 	  OPT_TEXT, NULL, NULL },
 };
 
+static const struct opt_abbreviation abbreviations[] = { { "a", "across" }, { "p", "pixels" }, { 0 } };
+
 static const struct opt_tool tool = {
 	.name = "spacetime",
-	.usage = "spacetime [options] [TRACE] > DIAGRAM.svg\nspacetime --text [options] [TRACE]",
+	.usage = "spacetime [options] [TRACE] > DIAGRAM.svg\nspacetime --play [options] [TRACE] > PLAYER.html\n"
+		 "spacetime --animate [options] [TRACE] > ANIMATION.svg\nspacetime --text [options] [TRACE]",
 	.purpose = "Draw a trace from netfault --trace as a space-time diagram in SVG: one line per process, "
-		   "and one arrow per message.  Without TRACE, read standard input.",
+		   "and one arrow per message.  Or play the run in a browser, with the logs of Raft and Paxos.  "
+		   "Without TRACE, read standard input.",
 	.options = options,
+	.abbreviations = abbreviations,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 success, 2 usage error, 3 invalid trace, 4 system error.  See spacetime(1).",
 };
@@ -56,9 +64,18 @@ static const struct opt_tool tool = {
 struct setup {
 	struct spacetime_options draw;
 	const char *path;
-	bool text;
-	const char *picture_only;       /* an option given that text has no use for */
+	int output;                     /* OPT_TEXT_LINES, OPT_PLAY or OPT_ANIMATE; 0 for a diagram */
+	const char *output_option;
+	const char *picture_only;       /* a given option that only a diagram uses */
 };
+
+static void set_output(struct setup *s, int output, const char *option)
+{
+	if (s->output && s->output != output)
+		die_usage("%s cannot be used with %s", option, s->output_option);
+	s->output = output;
+	s->output_option = option;
+}
 
 static void list(const struct opt_state *o)
 {
@@ -85,11 +102,13 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	struct spacetime_options *draw = &s->draw;
 
 	switch (id) {
-	case OPT_TEXT_LINES: s->text = true; break;
+	case OPT_TEXT_LINES: set_output(s, id, "--text"); break;
+	case OPT_PLAY: set_output(s, id, "--play"); break;
+	case OPT_ANIMATE: set_output(s, id, "--animate"); break;
 	case OPT_COLUMNS: draw->columns = (unsigned)opt_number(o, SPACETIME_COLUMNS_MIN, SPACETIME_COLUMNS_MAX); break;
 	case OPT_ACROSS: draw->across = true; s->picture_only = "--across"; break;
 	case OPT_LINEAR: draw->linear = true; s->picture_only = "--linear"; break;
-	case OPT_TITLE: draw->title = o->argument; s->picture_only = "--title"; break;
+	case OPT_TITLE: draw->title = o->argument; break;
 	case OPT_FROM: draw->from_ns = duration_option(o, 0, YEAR_NS); break;
 	case OPT_TO: draw->to_ns = duration_option(o, 0, YEAR_NS); break;
 	case OPT_NODES: list(o); draw->nodes = o->argument; break;
@@ -114,13 +133,15 @@ static void parse(struct setup *s, int argc, char **argv)
 	s->path = o.operand < argc ? argv[o.operand] : "-";
 	if (s->draw.to_ns < s->draw.from_ns)
 		die_usage("--to is before --from");
-	if (s->text && s->picture_only)
-		die_usage("%s cannot be used with --text", s->picture_only);
+	if (s->output && s->picture_only)
+		die_usage("%s cannot be used with %s", s->picture_only, s->output_option);
+	if (s->output == OPT_TEXT_LINES && s->draw.title)
+		die_usage("--title cannot be used with --text");
 	if (s->draw.spots && (s->draw.from_ns || s->draw.to_ns != UINT64_MAX || s->draw.linear))
 		die_usage("--spotlight cannot be used with --from, --to or --linear");
 	if (s->draw.pixels && s->draw.across)
 		die_usage("--pixels cannot be used with --across");
-	if (s->draw.columns && !s->text)
+	if (s->draw.columns && s->output != OPT_TEXT_LINES)
 		die_usage("--columns requires --text");
 }
 
@@ -151,8 +172,9 @@ static bool may_block(void)
 	return poll(&in, 1, 0) == 0;
 }
 
-static void write_text(const struct setup *s, struct spacetime *text, struct trace_reader *r)
+static void write_text(const struct setup *s, struct trace_reader *r)
 {
+	struct spacetime *text = spacetime_new(&s->draw);
 	struct trace_event e;
 	int rc;
 
@@ -163,22 +185,61 @@ static void write_text(const struct setup *s, struct spacetime *text, struct tra
 	}
 	if (rc < 0)
 		torn_line(s, r);
+	spacetime_free(text);
 }
 
-static void write_picture(const struct setup *s, struct spacetime *picture, struct trace_reader *r)
+static void check_nodes(const struct setup *s, const struct spacetime *model)
 {
+	struct wire_text item;
+
+	if (spacetime_nobody(model, &item))
+		die_usage("--nodes '%.*s': no such process in '%s'", (int)item.len, item.p, shown(s));
+}
+
+static _Noreturn void refuse_selection(const struct setup *s, const struct player_excess *excess)
+{
+	char remedy[64] = "", time[DURATION_BYTES];
+
+	if (excess->at_ns > s->draw.from_ns) {
+		uint64_t last_ns = excess->at_ns - 1, rounded_ns = last_ns - last_ns % 1000000;
+
+		duration_write(time, rounded_ns > s->draw.from_ns ? rounded_ns : last_ns);
+		snprintf(remedy, sizeof remedy, "use --to %s, or ", time);
+	}
+	die_usage("'%s': %s shows at most %ju %s: %sselect less with --from, --nodes or --types", shown(s), s->output_option,
+		  (uintmax_t)excess->limit, excess->unit, remedy);
+}
+
+static void write_player(const struct setup *s, struct trace_reader *r)
+{
+	struct player *player = player_new(&s->draw, s->output == OPT_PLAY ? PLAYER_HTML : PLAYER_SVG);
+	struct player_excess excess;
+	struct trace_event e;
+	int rc;
+
+	while ((rc = trace_next(r, &e)) > 0)
+		if (!player_add(player, &e, &excess))
+			refuse_selection(s, &excess);
+	if (rc < 0)
+		torn_line(s, r);
+	check_nodes(s, player_model(player));
+	player_write(player, stdout);
+	player_free(player);
+}
+
+static void write_picture(const struct setup *s, struct trace_reader *r)
+{
+	struct spacetime *picture = spacetime_new(&s->draw);
 	const struct spacetime_spot *spot;
 	struct trace_event e;
 	char excess[128];
-	struct wire_text nobody;
 	int rc;
 
 	while ((rc = trace_next(r, &e)) > 0)
 		spacetime_add(picture, &e);
 	if (rc < 0)
 		spacetime_torn(picture, torn_line(s, r));
-	if (spacetime_nobody(picture, &nobody))
-		die_usage("--nodes '%.*s': no such process in '%s'", (int)nobody.len, nobody.p, shown(s));
+	check_nodes(s, picture);
 	spot = spacetime_unmatched(picture);
 	if (spot)
 		die_usage("--spotlight '%.*s': '%s' shows no such node or request at or after that time",
@@ -186,6 +247,7 @@ static void write_picture(const struct setup *s, struct spacetime *picture, stru
 	if (spacetime_excess(picture, excess, sizeof excess))
 		warn("'%s': %s (see --from, --to, --types and --max-events)", shown(s), excess);
 	spacetime_svg(picture, stdout);
+	spacetime_free(picture);
 }
 
 /* A file becomes standard input, which may_block looks at. */
@@ -206,7 +268,6 @@ int main(int argc, char **argv)
 	struct setup setup = { .draw = { .to_ns = UINT64_MAX } };
 	const char *no_colour = getenv("NO_COLOR");
 	struct trace_reader *reader;
-	struct spacetime *model;
 
 	hold_descriptors();
 	stop_init();
@@ -216,12 +277,12 @@ int main(int argc, char **argv)
 	open_trace(setup.path);
 	reader = trace_reader_open("-");
 	setup.draw.colour = isatty(STDOUT_FILENO) && !(no_colour && *no_colour);
-	model = spacetime_new(&setup.draw);
-	if (setup.text)
-		write_text(&setup, model, reader);
+	if (setup.output == OPT_TEXT_LINES)
+		write_text(&setup, reader);
+	else if (setup.output)
+		write_player(&setup, reader);
 	else
-		write_picture(&setup, model, reader);
-	spacetime_free(model);
+		write_picture(&setup, reader);
 	trace_reader_free(reader);
 	finish(EXIT_DONE);
 }

@@ -149,7 +149,7 @@ static void put_head(struct page *p, const struct arrow *a, const struct message
 		x = (a->b.x - a->a.x) / length;
 		y = (a->b.y - a->a.y) / length;
 	}
-	fprintf(out, "<path class='%s' d='", m->body.is_reply || strstr(m->body.type, "_ok") ? "open" : "head");
+	fprintf(out, "<path class='%s' d='", body_is_reply(&m->body) ? "open" : "head");
 	put_point(out, 'M', a->b.x - size * (HEAD * x - HEAD_HALF * y), a->b.y - size * (HEAD * y + HEAD_HALF * x));
 	put_point(out, 'L', a->b.x, a->b.y);
 	put_point(out, 'L', a->b.x - size * (HEAD * x + HEAD_HALF * y), a->b.y - size * (HEAD * y - HEAD_HALF * x));
@@ -267,6 +267,31 @@ static bool put_label(struct page *p, const char *text, const char *class, const
 	return true;
 }
 
+/* Adds the term or ballot, as in "request_vote t2" or "accept 2.n1".  The type is shortened if the label does not fit. */
+static bool label_with_epoch(struct page *p, const struct body *b, const char *class, const struct arrow *a)
+{
+	static const char *const short_types[][2] = {
+		{ "request_vote", "vote" }, { "request_vote_ok", "vote_ok" },
+		{ "append_entries", "append" }, { "append_entries_ok", "append_ok" },
+		{ "install_snapshot", "snapshot" }, { "install_snapshot_ok", "snapshot_ok" },
+	};
+	const char *number = strchr(b->reign, ' ') + 1, *unit = *b->reign == 't' ? "t" : "", *short_type = b->type;
+	char text[2 * (TYPE_BYTES + OPERATION_BYTES)], more[32] = "";
+
+	for (size_t i = 0; i < sizeof short_types / sizeof *short_types; i++)
+		if (!strcmp(b->type, short_types[i][0]))
+			short_type = short_types[i][1];
+	if (b->entries && !strcmp(b->type, "append_entries"))
+		snprintf(more, sizeof more, " +%ju", (uintmax_t)b->entries);
+	else if (b->refused)
+		snprintf(more, sizeof more, " no");
+	snprintf(text, sizeof text, "%s %s%s%s", b->type, unit, number, more);
+	if (!b->pre_vote && put_label(p, text, class, a))
+		return true;
+	snprintf(text, sizeof text, "%s%s %s%s%s", b->pre_vote ? "pre-" : "", short_type, unit, number, more);
+	return put_label(p, text, class, a);
+}
+
 static void label(struct page *p, const struct message *m, const struct arrow *a)
 {
 	char text[TYPE_BYTES + 32], class[16];
@@ -279,8 +304,9 @@ static void label(struct page *p, const struct message *m, const struct arrow *a
 		if (put_label(p, text, class, a))
 			return;
 	}
-	snprintf(text, sizeof text, "%s +%ju", m->body.type, (uintmax_t)m->body.entries);
-	if (!m->body.entries || strcmp(m->body.type, "append_entries") != 0 || !put_label(p, text, class, a))
+	if (*m->body.reign && label_with_epoch(p, &m->body, class, a))
+		return;
+	if (!m->body.pre_vote)
 		put_label(p, m->body.type, class, a);
 }
 

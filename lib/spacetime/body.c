@@ -146,8 +146,15 @@ static void read_member(struct body *b, struct wire_text name, struct wire_text 
 		copy_text(b->holder, sizeof b->holder, bare(value));
 	} else if (wire_text_is(name, "entries") || wire_text_is(name, "values")) {
 		b->entries = count(value);
-	} else if (wire_text_is(name, "pre_vote")) {
+		b->has_values = true;
+	} else if (wire_text_is(name, "pre_vote") || wire_text_is(name, "pre")) {
 		b->pre_vote = wire_text_is(value, "true");
+	} else if (wire_text_is(name, "instance")) {
+		b->is_register = true;
+	} else if (wire_text_is(name, "slot")) {
+		b->has_slot = true;
+	} else if (wire_text_is(name, "in")) {
+		b->repeats_values = true;
 	} else if (wire_text_is(name, "success") || wire_text_is(name, "vote_granted")) {
 		b->refused = wire_text_is(value, "false");
 	} else if (wire_text_is(name, "upto")) {
@@ -217,7 +224,15 @@ void body_read(struct body *b, struct wire_text message)
 		read_member(b, name, value.json);
 		put_brief(b->brief, sizeof b->brief, name, value.json);
 	}
+	b->pre_vote &= *b->reign != '\0';
 	read_operation(b, line.body);
+}
+
+bool body_is_reply(const struct body *b)
+{
+	if (b->is_reply || strstr(b->type, "_ok"))
+		return true;
+	return *b->reign && (!strcmp(b->type, "promise") || !strcmp(b->type, "accepted") || !strcmp(b->type, "nack"));
 }
 
 /* --- The whole --- */

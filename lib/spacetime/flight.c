@@ -49,6 +49,24 @@ struct message *flights_find(const struct flights *f, const struct trace_event *
 	return found ? *found : NULL;
 }
 
+struct visitor {
+	void (*visit)(struct message *, void *);
+	void *context;
+};
+
+static void visit_node(const void *node, VISIT order, void *closure)
+{
+	const struct visitor *visitor = closure;
+
+	if (order == postorder || order == leaf)
+		visitor->visit(*(struct message *const *)node, visitor->context);
+}
+
+void flights_each(const struct flights *f, void (*visit)(struct message *, void *), void *context)
+{
+	twalk_r(f->tree, visit_node, &(struct visitor){ visit, context });
+}
+
 static struct link_memory *memory_of(struct flights *f, struct wire_text src, struct wire_text dest)
 {
 	uint64_t key = trace_link_hash((struct trace_link){ src, dest });
@@ -67,7 +85,12 @@ static bool is_heartbeat(struct flights *f, const struct message *m)
 
 	if (!strcmp(b->type, "append_entries_ok"))
 		return !b->refused && memory_of(f, m->dest, m->src)->idle;
+	if (!strcmp(b->type, "accepted") && *b->reign && !b->is_register)
+		return !b->has_slot && memory_of(f, m->dest, m->src)->upto != UINT64_MAX;
 	l = memory_of(f, m->src, m->dest);
+	/* Each heartbeat of Paxos probes the slots in flight, with an accept request that proposes nothing. */
+	if (!strcmp(b->type, "accept") && b->has_slot && l->upto != UINT64_MAX)
+		return b->has_values && !b->entries && !b->repeats_values;
 	if (!strcmp(b->type, "append_entries")) {
 		l->idle = !b->entries;
 		return l->idle;

@@ -34,11 +34,15 @@ struct body {
 	bool has_msg_id, is_reply, pre_vote, refused;
 	uint64_t upto;                  /* of a "chosen" */
 	bool has_upto;
+	bool is_register;               /* its ballot belongs to a Paxos register, which has no leader */
+	bool has_slot, has_values, repeats_values;      /* Paxos: it has the field "slot", "values" or "in" */
 	char port[8];                   /* of a packet: the server's, as ":2379"; `operation` is then its label */
 	bool is_bare;                   /* a packet that only acknowledges or probes */
 };
 /* Bytes may be anything; what is no message has the type "?". */
 void body_read(struct body *, struct wire_text message);
+/* Also true for the replies between nodes, which have no in_reply_to. */
+bool body_is_reply(const struct body *);
 /* Adds what a packet of --hosts says to the body that body_read has filled in. */
 void packet_read(struct body *, struct wire_text message);
 /* The JSON as a person reads it, members of the first two levels on lines of their own; cut at HOVER_BYTES. */
@@ -63,6 +67,8 @@ struct copy {
 	uint64_t at;
 	enum fate fate;
 	bool corrupt;
+	bool is_shown;                  /* by the player, as its transit with this number */
+	uint32_t transit;
 	char why[WHY_BYTES];
 };
 
@@ -78,7 +84,8 @@ struct message {
 	bool kept;                      /* by the picture, which frees it */
 	bool lit;                       /* a spotlighted request or reply */
 	uint8_t family;
-	char *hover;                    /* what the pointer reads; NULL for text */
+	char *hover;                    /* what the pointer reads; NULL for text; the whole line for the player */
+	bool is_json;                   /* that whole line is an object */
 	char *damage;                   /* what arrived in its place */
 	char names[];
 };
@@ -100,6 +107,7 @@ void flights_release(struct flights *);
 /* A new one, in the table; NULL where it is full or it is there already. */
 struct message *flights_add(struct flights *, const struct trace_event *);
 struct message *flights_find(const struct flights *, const struct trace_event *);
+void flights_each(const struct flights *, void (*visit)(struct message *, void *), void *context);
 /* Takes it out when no copy is under way any more, and frees it unless it is kept. */
 void flights_settle(struct flights *, struct message *);
 void message_free(struct message *);

@@ -65,7 +65,7 @@ void lives_sent(struct spacetime *s, const struct message *m)
 {
 	struct lane *lane = names_lane(s, m->src);
 
-	if (!lane || lane->kind != LANE_NODE)
+	if (!lane || lane->kind != LANE_NODE || m->body.is_register)
 		return;
 	if (lane->lead >= 0 && (leads_by(m) ? m->body.term != lane->lead_term : follows_by(m, lane)))
 		lives_close_span(s, &lane->lead, m->sent);
@@ -81,6 +81,8 @@ void lives_delivered(struct spacetime *s, const struct message *m, uint64_t at)
 {
 	struct lane *lane = names_lane(s, m->dest);
 
+	if (m->body.is_register)
+		return;
 	if (lane && lane->lead >= 0 && m->body.reign[0] && m->body.term > lane->lead_term && !m->body.pre_vote)
 		lives_close_span(s, &lane->lead, at);
 }

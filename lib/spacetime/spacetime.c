@@ -117,6 +117,13 @@ static uint8_t family_of(struct spacetime *s, const char *type)
 	return (uint8_t)s->families++;
 }
 
+static const char *family_name(const struct body *b)
+{
+	if (*b->port)
+		return b->port;
+	return b->pre_vote ? "pre-vote" : b->type;
+}
+
 /* Of a client's request that has no answer yet, among the latest spans other than marks; NULL: there is none. */
 static struct span *operation(struct spacetime *s, const struct lane *lane, uint64_t msg_id)
 {
@@ -189,7 +196,7 @@ void spacetime_keep(struct spacetime *s, struct message *m, uint64_t at)
 	m->kept = true;
 	m->plain = m->heartbeat && !types_want_heartbeats(s->o.types);
 	between_nodes = m->from->kind == LANE_NODE && m->to->kind == LANE_NODE;
-	m->family = between_nodes ? family_of(s, *m->body.port ? m->body.port : m->body.type) : FAMILIES;
+	m->family = between_nodes ? family_of(s, family_name(&m->body)) : FAMILIES;
 	if (m->from->kind == LANE_CLIENT && m->body.has_msg_id && !m->body.is_reply)
 		open_operation(s, m);
 	close_operation(s, m, &m->copy[0]);

@@ -50,6 +50,15 @@ callouts() {
 	grep -q "2\. $(jq -r .anomaly run/results.json)" run/picture.svg
 	(($(xmllint --xpath 'ceiling(/*/@height)' run/picture.svg) <= 2400))
 	assert_equal "$(grep -c 'src="data:image/svg+xml,' run/index.html)" 2
+	grep -q "href='player.html#t=${at}ns'" run/index.html
+	grep -q 'key does not exist' run/player.html
+}
+
+@test "the player of a long failed run has the seconds before the failure" {
+	run -1 netfault --lockstep --scratch --seed 1 --until 10m --keep run --judge false -n 5 -- raft-node --quiet </dev/null
+	refute_output --partial spacetime
+	grep -q "href='player.html#t=600000000000ns'" run/index.html
+	assert_equal "$(grep '^{"settings"' run/player.html | jq -c '[.steps[0, -1][0] / 1e9]')" '[595,600]'
 }
 
 @test "a failure in real time is explained too, also if --trace names another file" {

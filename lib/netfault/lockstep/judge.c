@@ -23,7 +23,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define REMOVE_REPORT "rm -f -- \"$0/why.svg\" \"$0/" REPORT_PREFIX "why.svg\" \"$0/index.html\""
+#define REMOVE_REPORT "rm -f -- \"$0/why.svg\" \"$0/" REPORT_PREFIX "why.svg\" \"$0/index.html\" " \
+	"\"$0/player.html\" \"$0/" REPORT_PREFIX "player.html\""
 
 enum { TAIL_BYTES = 1 << 16, SHELL_KILLED = 128 + SIGKILL };
 

@@ -1,5 +1,5 @@
 /*
- * page: see report.h. Writes index.html, which needs no script. It refers to other files only in its links to the logs.
+ * page: see report.h. Writes index.html, which needs no script. It refers to other files only in its links to the logs and the player.
  *
  * The diagrams are images with data URLs. A browser runs nothing in an image, and its ids and styles stay inside it.
  */
@@ -97,6 +97,36 @@ void report_draw(const struct report *r)
 	buf_release(&printed);
 }
 
+/* Returns the time of the failure, or the end of the run if that is unknown. */
+static uint64_t failure_time(const struct report *r)
+{
+	return r->failure_ns ? r->failure_ns : r->bands.end_ns;
+}
+
+/* spacetime refuses a long run, so the selection narrows around the failure until it fits. */
+static void write_player(const struct report *r, const char *file)
+{
+	static const char play[] = "spacetime --play trace >\"$0\"";
+	uint64_t at_ns = failure_time(r);
+	struct buf command = { 0 }, printed = { 0 };
+
+	buf_printf(&command, "%s || ", play);
+	for (uint64_t before_ns = UINT64_C(5000000000); before_ns >= 5000000; before_ns /= 10)
+		buf_printf(&command, "%s --from %juns --to %juns || ", play, (uintmax_t)(at_ns > before_ns ? at_ns - before_ns : 0),
+			   (uintmax_t)(at_ns + before_ns / 5));
+	buf_printf(&command, "rm -f \"$0\"%c", '\0');
+	(void)shell_reads(r->directory, command.at, file, &printed);
+	buf_release(&command);
+	buf_release(&printed);
+}
+
+static void put_player_link(FILE *out, const struct report *r, const char *file)
+{
+	if (size_of(r, file))
+		fprintf(out, "<p><a id='player' href='%s#t=%juns'>Open the player at %s</a></p>\n", file, (uintmax_t)failure_time(r),
+			r->failure_ns ? "the moment of the failure" : "the end of the run");
+}
+
 static void put_command(FILE *out, const struct report *r)
 {
 	struct buf warning = { 0 };
@@ -112,6 +142,7 @@ static void put_command(FILE *out, const struct report *r)
 bool report_write(struct report *r, bool draw)
 {
 	static const char *const files[] = { "why.svg", "picture.svg", "results.json", "history", "trace" };
+	const struct report_name player = report_name(r, "player.html");
 	char *text = NULL;
 	size_t len = 0;
 	FILE *out = open_memstream(&text, &len);
@@ -130,6 +161,11 @@ bool report_write(struct report *r, bool draw)
 	if (r->earlier_losses.len)
 		report_put_text(out, "<details><summary>Earlier losses of data</summary><pre>", &r->earlier_losses,
 				"</pre></details>\n");
+	/* A run that was interrupted or has no trace has no diagram either. */
+	if (r->failed && size_of(r, report_name(r, "picture.svg").s)) {
+		write_player(r, player.s);
+		put_player_link(out, r, player.s);
+	}
 	put_command(out, r);
 	put_diagram(out, r, "why.svg", "The contradiction");
 	if (size_of(r, "history")) {

@@ -51,7 +51,10 @@ void report_put_directory(struct report *);
 bool report_command(struct report *, const struct net_options *, const struct buf *input);
 /* Writes picture.svg without the page. */
 void report_draw(const struct report *);
-/* Writes picture.svg, if `draw`, and index.html. Adds the rows that name the files, or warns and returns false. */
+/*
+ * Writes index.html, picture.svg if `draw`, and player.html after a failure.
+ * Adds the rows that name the files, or warns and returns false.
+ */
 bool report_write(struct report *, bool draw);
 /* Appends the row that belongs beside the command, if the run was not repeatable. */
 void report_unrepeatable(const struct report *, struct buf *);

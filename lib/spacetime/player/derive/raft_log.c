@@ -1,0 +1,285 @@
+/* raft_log: see raft_log.h. */
+#include "lib/spacetime/player/derive/raft_log.h"
+
+#include <sys/param.h>
+
+bool raft_log_recognizes(const struct fields *m)
+{
+	if (fields_get(m, "term").kind != WIRE_NUMBER)
+		return false;
+	return fields_has_type(m, "append_entries") || fields_has_type(m, "append_entries_ok") ||
+	       fields_has_type(m, "request_vote") || fields_has_type(m, "request_vote_ok") ||
+	       fields_has_type(m, "install_snapshot") || fields_has_type(m, "install_snapshot_ok");
+}
+
+static struct epoch term_of(const struct fields *m, const char *name)
+{
+	return (struct epoch){ .round = fields_number(m, name) };
+}
+
+/* --- Proofs --- */
+
+static struct entry *find_leader_entry(const struct column *column, uint64_t term)
+{
+	for (const struct leader_entry *l = column ? column->leaders : NULL; l; l = l->next)
+		if (l->term == term)
+			return l->entry;
+	return NULL;
+}
+
+/* Records an entry of the leader's log, so that a match_index of that term can be resolved. */
+static struct entry *add_leader_entry(struct ledger *ledger, uint64_t leader_term, uint64_t index, struct epoch term)
+{
+	struct entry *entry = ledger_entry(ledger, index, term);
+
+	if (entry && !find_leader_entry(entry->column, leader_term)) {
+		struct leader_entry *l = scene_allocate(ledger->scene, sizeof *l);
+
+		*l = (struct leader_entry){ leader_term, entry, entry->column->leaders };
+		entry->column->leaders = l;
+	}
+	return entry;
+}
+
+/* Returns true if an earlier proof of this strength has covered the entry. */
+static bool is_proven(struct replica *r, const struct entry *entry, bool is_durable)
+{
+	struct cell cell = replica_cell(r, entry->column);
+
+	return cell.entry == entry && cell.is_proven && (cell.is_durable || !is_durable);
+}
+
+/* Figure 2, AppendEntries rule 3: a conflicting entry was deleted with all that followed it. */
+static void delete_conflicts(struct replica *r, struct entry *last)
+{
+	const struct entry *conflict = NULL;
+
+	for (const struct entry *entry = last; entry && !is_proven(r, entry, false); entry = entry->previous) {
+		const struct entry *held = replica_cell(r, entry->column).entry;
+
+		if (held && held != entry)
+			conflict = held;
+	}
+	if (!conflict)
+		return;
+	scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s overwrites entry %ju (%s, term %ju), which conflicts with the leader's log.",
+		      r->name, (uintmax_t)conflict->column->index, replica_summary(r, conflict->column->index),
+		      (uintmax_t)conflict->epoch.round);
+	replica_truncate(r, last->column->index + 1);
+}
+
+static void prove_prefix(struct replica *r, struct entry *last, bool is_durable)
+{
+	if (!last)
+		return;
+	delete_conflicts(r, last);
+	for (struct entry *entry = last; entry && !is_proven(r, entry, is_durable); entry = entry->previous)
+		replica_prove(r, entry, is_durable);
+}
+
+/* --- Elections --- */
+
+static void sent_vote_request(struct replica *r, struct epoch term, const struct fields *m)
+{
+	uint64_t last_index = fields_number(m, "last_log_index");
+
+	if (!fields_is_true(m, "pre_vote")) {
+		if (replica_set_role(r, ROLE_CANDIDATE, term))
+			scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts an election for term %ju, and votes for itself.",
+				      r->name, (uintmax_t)term.round);
+	} else if (term.round > 0) {
+		if (replica_set_role(r, ROLE_PRE_CANDIDATE, (struct epoch){ .round = term.round - 1 }))
+			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and requests pre-votes for term %ju.",
+				      r->name, (uintmax_t)term.round);
+	}
+	if (!fields_has(m, "last_log_index"))
+		return;
+	replica_truncate(r, last_index + 1);
+	prove_prefix(r, ledger_entry(r->ledger, last_index, term_of(m, "last_log_term")), false);
+}
+
+static void follow(struct replica *r, struct epoch term)
+{
+	if (r->role == ROLE_LEADER)
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s steps down, and follows in term %ju.", r->name, (uintmax_t)term.round);
+	replica_set_role(r, ROLE_FOLLOWER, term);
+}
+
+/* A node of any role can refuse a request. */
+static void sent_any_reply(struct replica *r, struct epoch term)
+{
+	if (term.round > r->epoch.round || r->role == ROLE_UNKNOWN)
+		follow(r, term);
+}
+
+static void sent_vote(struct replica *r, const struct replica *candidate, struct epoch term, const struct fields *m)
+{
+	bool is_granted = fields_is_true(m, "vote_granted");
+
+	if (fields_is_true(m, "pre_vote")) {
+		/* A granted pre-vote repeats the proposed term, which nobody has yet. */
+		sent_any_reply(r, is_granted ? r->epoch : term);
+		return;
+	}
+	sent_any_reply(r, term);
+	scene_caption(r->scene, r->process, is_granted ? WEIGHT_MINOR : WEIGHT_MAJOR, "%s %s for %s in term %ju.", r->name,
+		      is_granted ? "votes" : "refuses to vote", candidate->name, (uintmax_t)term.round);
+}
+
+/* --- Replication --- */
+
+static void lead(struct replica *r, struct epoch term)
+{
+	if (replica_set_role(r, ROLE_LEADER, term))
+		scene_caption(r->scene, r->process, WEIGHT_LEADER, "%s is elected leader of term %ju.", r->name, (uintmax_t)term.round);
+}
+
+/* Adds the message's entries to the ledger.  `leader` is NULL if its log may have changed since it wrote the message. */
+static void learn_entries(struct ledger *ledger, struct replica *leader, uint64_t term, const struct fields *m)
+{
+	uint64_t index = fields_number(m, "prev_log_index");
+	struct entry *previous = add_leader_entry(ledger, term, index, term_of(m, "prev_log_term"));
+	struct wire_value json;
+	struct wire_walk walk;
+
+	if (leader)
+		prove_prefix(leader, previous, false);
+	if (!fields_walk(m, "entries", &walk))
+		return;
+	while (wire_walk_next(&walk, &json)) {
+		struct entry *entry;
+		struct fields f;
+
+		fields_parse(&f, json.json);
+		entry = add_leader_entry(ledger, term, ++index, term_of(&f, "term"));
+		if (!entry)
+			return;
+		entry->previous = previous;
+		if (!entry->command.summary)
+			replicas_learn_command(ledger, entry, ledger_parse_command(ledger->scene, fields_get(&f, "command")));
+		if (leader)
+			prove_prefix(leader, entry, false);
+		previous = entry;
+	}
+}
+
+static void sent_entries(struct replica *r, struct epoch term, const struct fields *m)
+{
+	uint64_t old_last_index = r->last_index;
+
+	lead(r, term);
+	if (!fields_has(m, "prev_log_index"))
+		return;
+	learn_entries(r->ledger, r, term.round, m);
+	if (replica_commit(r, fields_number(m, "leader_commit")))
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s commits up to entry %ju (%s), which a majority has stored.", r->name,
+			      (uintmax_t)r->commit, replica_summary(r, r->commit));
+	if (r->last_index > old_last_index)
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s appends entry %ju (%s), and sends it to the followers.", r->name,
+			      (uintmax_t)r->last_index, replica_summary(r, r->last_index));
+}
+
+static void sent_snapshot(struct replica *r, struct epoch term, const struct fields *m)
+{
+	uint64_t index = fields_number(m, "last_included_index");
+
+	lead(r, term);
+	prove_prefix(r, add_leader_entry(r->ledger, term.round, index, term_of(m, "last_included_term")), false);
+	replica_commit(r, index);
+}
+
+static void sent_acknowledgment(struct replica *r, struct epoch term, uint64_t match_index)
+{
+	uint64_t old_last_index = r->last_index;
+
+	prove_prefix(r, find_leader_entry(ledger_column(r->ledger, match_index), term.round), true);
+	follow(r, term);
+	if (r->last_index > old_last_index)
+		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s has stored the entries up to %ju, and acknowledges them.", r->name,
+			      (uintmax_t)match_index);
+	if (r->announced_term == term.round && replica_commit(r, MIN(r->announced_commit, match_index)))
+		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s has learned that the entries up to %ju are committed.", r->name,
+			      (uintmax_t)r->commit);
+}
+
+static void sent_conflict(struct replica *r, struct epoch term, const struct fields *m)
+{
+	uint64_t index = fields_number(m, "conflict_index");
+	struct epoch conflict_term = term_of(m, "conflict_term");
+
+	follow(r, term);
+	if (conflict_term.round > 0)
+		prove_prefix(r, ledger_entry(r->ledger, index, conflict_term), false);
+	else
+		replica_truncate(r, index);
+	scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s rejects the entries, because it lacks the one before them.", r->name);
+}
+
+void raft_log_sent(struct replica *r, const struct replica *dest, const struct fields *m)
+{
+	struct epoch term = term_of(m, "term");
+
+	/* The message has waited for a slow link or disk, and no longer describes its sender. */
+	if (term.round < r->epoch.round) {
+		if (fields_has_type(m, "append_entries"))
+			learn_entries(r->ledger, NULL, term.round, m);
+		return;
+	}
+	if (fields_has_type(m, "append_entries"))
+		sent_entries(r, term, m);
+	else if (fields_has_type(m, "install_snapshot"))
+		sent_snapshot(r, term, m);
+	else if (fields_has_type(m, "request_vote"))
+		sent_vote_request(r, term, m);
+	else if (fields_has_type(m, "request_vote_ok"))
+		sent_vote(r, dest, term, m);
+	else if (fields_is_true(m, "success"))
+		sent_acknowledgment(r, term, fields_number(m, "match_index"));
+	else if (fields_number(m, "conflict_index") > 0)
+		sent_conflict(r, term, m);
+	else
+		sent_any_reply(r, term);
+}
+
+/* --- Deliveries --- */
+
+static void announce_commit(struct replica *r, uint64_t term, uint64_t index)
+{
+	if (term > r->announced_term || (term == r->announced_term && index > r->announced_commit)) {
+		r->announced_term = term;
+		r->announced_commit = index;
+	}
+}
+
+static bool conflicts_with_leader(struct replica *r, struct column *column, uint64_t term)
+{
+	return replica_cell(r, column).entry != find_leader_entry(column, term);
+}
+
+static void delivered_entries(struct replica *r, uint64_t term, const struct fields *m)
+{
+	uint64_t previous = fields_number(m, "prev_log_index"), last = previous + fields_length(m, "entries");
+	struct column *column = ledger_column(r->ledger, previous);
+
+	announce_commit(r, term, MIN(fields_number(m, "leader_commit"), last));
+	if (column && replica_cell(r, column).is_proven && conflicts_with_leader(r, column, term))
+		return;
+	LEDGER_FOR_EACH(column, r->ledger, MAX(previous, r->commit) + 1, last) {
+		if (conflicts_with_leader(r, column, term)) {
+			replica_doubt(r, column->index, UINT64_MAX);
+			return;
+		}
+	}
+}
+
+void raft_log_delivered(struct replica *r, const struct fields *m)
+{
+	uint64_t term = fields_number(m, "term");
+
+	if (term < r->epoch.round)
+		return;
+	if (fields_has_type(m, "append_entries"))
+		delivered_entries(r, term, m);
+	else if (fields_has_type(m, "install_snapshot") && fields_number(m, "last_included_index") > r->commit)
+		replica_doubt(r, 1, UINT64_MAX);
+}

@@ -1,0 +1,238 @@
+// draw: renders a scene into the page's SVG elements.  Text from the trace is only ever assigned to textContent.
+/* global Fact, Weight */
+/* exported drawLinks, drawProcesses, drawMessages, drawLogs, drawRegister, drawMilestones, logColumns, timelinePercent */
+'use strict';
+
+const ROW_HEIGHT = 50;
+const CELL_HEIGHT = 36;
+const CELL_PITCH = 52;
+const NAME_WIDTH = 44;
+const REGISTER_PITCH = 138;
+const MESSAGES_MAX = 300;
+const MILESTONE_POSITIONS = 1000;
+
+function add(parent, tag, attributes, text) {
+	const element = document.createElementNS(parent.namespaceURI, tag);
+	for (const [name, value] of Object.entries(attributes)) {
+		element.setAttribute(name, value);
+	}
+	if (text) {
+		element.textContent = text;
+	}
+	return parent.appendChild(element);
+}
+
+function addGroup(parent, x, y, classes) {
+	return add(parent, 'g', { class: classes, transform: `translate(${x} ${y})` });
+}
+
+// Keeps both ends of a long text, because names and numbers usually differ at the end.
+function shorten(text, most) {
+	const characters = Array.from(text || '');
+	if (characters.length > most) {
+		characters.splice(Math.floor((most - 1) / 2), characters.length - most + 1, '…');
+	}
+	return characters.join('');
+}
+
+// --- The stage ---
+
+function drawLinks(layer, scene) {
+	const nodes = scene.nodes.map(node => scene.processes[node]);
+	const lines = nodes.flatMap((a, i) => nodes.slice(0, i).map(b => `M${a.x} ${a.y}L${b.x} ${b.y}`));
+	add(layer, 'path', { class: 'link', d: lines.join('') });
+}
+
+// Each direction is marked on the sender's half of the link.
+function drawLinkFault(layer, from, to, state) {
+	const half = Math.hypot(to.x - from.x, to.y - from.y) / 2;
+	const degrees = Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI;
+	const d = state === 'cut' ? `M${half - 4} -18v36` : `M0 0H${half}`;
+	add(layer, 'path', { class: state, d, transform: `translate(${from.x} ${from.y}) rotate(${degrees})` });
+}
+
+function drawNode(layer, scene, step, node) {
+	const { name, x, y } = scene.processes[node];
+	const { text: [role, epoch], colour } = scene.fact(step, Fact.ROLE, node);
+	const { text: [status], number: isDown } = scene.fact(step, Fact.STATUS, node);
+	const group = addGroup(layer, x, y, `node c${colour}`);
+	const style = { leader: 'solid', candidate: 'hollow dashed', 'pre-candidate': 'hollow dashed' }[role] || 'hollow';
+	add(group, 'title', {}, name);
+	add(group, 'circle', { class: isDown ? 'down' : style, r: scene.nodeRadius });
+	add(group, 'text', { class: 'large bold', y: role || isDown ? -10 : 5 }, shorten(name, 8));
+	add(group, 'text', { class: 'small', y: 7 }, isDown ? status : role);
+	add(group, 'text', { class: 'small', y: 22 }, shorten(epoch, 14));
+	if (status && !isDown) {
+		const badge = addGroup(group, 0, -scene.nodeRadius + 4, '');
+		add(badge, 'rect', { class: 'down', x: -28, y: -7, width: 56, height: 14, rx: 4 });
+		add(badge, 'text', { y: 4 }, status);
+	}
+}
+
+function drawClient(layer, { name, x, y }) {
+	const group = addGroup(layer, x, y, 'client c0');
+	add(group, 'title', {}, name);
+	add(group, 'rect', { class: 'hollow', x: -47, y: -14, width: 94, height: 28, rx: 4 });
+	add(group, 'text', { y: 5 }, shorten(name, 13));
+}
+
+function drawProcesses(layer, scene, step) {
+	layer.replaceChildren();
+	for (const from of scene.nodes) {
+		for (const to of scene.nodes) {
+			const [state] = scene.fact(step, Fact.LINK, from, to).text;
+			if (state) {
+				drawLinkFault(layer, scene.processes[from], scene.processes[to], state);
+			}
+		}
+	}
+	scene.nodes.forEach(node => drawNode(layer, scene, step, node));
+	scene.processes.filter(process => !process.isNode).forEach(client => drawClient(layer, client));
+}
+
+function drawMessage(layer, transit, isLost) {
+	const group = add(layer, 'g', { class: `message c${transit.colour}` });
+	const style = transit.isReply ? 'hollow' : 'solid';
+	const width = transit.isHeartbeat ? 12 : 14 + 6.6 * transit.label.length;
+	const height = transit.isHeartbeat ? 12 : 20;
+	add(group, 'title', {}, transit.label);
+	add(group, 'rect', { class: style, x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
+	if (!transit.isHeartbeat) {
+		add(group, 'text', { class: 'small', y: 4 }, transit.label);
+	}
+	if (isLost) {
+		add(group, 'path', { class: 'cross', d: 'M-8 -8L8 8M8 -8L-8 8' });
+	}
+	return Object.assign(group, { transit, isLost });
+}
+
+// Moves the existing elements, so that a click can hit a moving message.  Returns the number of messages that are not drawn.
+function drawMessages(layer, scene, position) {
+	const unused = new Map(Array.from(layer.children, element => [element.transit, element]));
+	const transits = scene.transitsAt(position);
+	for (const transit of transits.slice(-MESSAGES_MAX)) {
+		const isLost = Boolean(transit.loss) && position.step >= transit.ended;
+		const [x1, y1, x2, y2] = transit.route;
+		const progress = scene.progress(transit, position);
+		let element = unused.get(transit);
+		if (element && element.isLost === isLost) {
+			unused.delete(transit);
+		} else {
+			element = drawMessage(layer, transit, isLost);
+		}
+		element.setAttribute('transform', `translate(${x1 + (x2 - x1) * progress} ${y1 + (y2 - y1) * progress})`);
+	}
+	unused.forEach(element => element.remove());
+	return Math.max(0, transits.length - MESSAGES_MAX);
+}
+
+// --- Logs and registers ---
+
+// Draws the headings and the nodes' names, and returns a group for each node's row.
+function drawTable(svg, scene, headings, pitch) {
+	svg.replaceChildren();
+	svg.setAttribute('viewBox', `0 0 ${NAME_WIDTH + headings.length * pitch} ${22 + scene.nodes.length * ROW_HEIGHT}`);
+	headings.forEach((heading, i) => add(svg, 'text', { class: 'small muted', x: NAME_WIDTH + (i + 0.5) * pitch, y: 15 }, heading));
+	return scene.nodes.map((node, i) => {
+		const row = addGroup(svg, NAME_WIDTH, 22 + i * ROW_HEIGHT, 'table-row');
+		add(row, 'text', { class: 'bold right', x: -4, y: 23 }, shorten(scene.processes[node].name, 5));
+		return row;
+	});
+}
+
+function drawBox(row, column, pitch, { text, colour, isUnproven }) {
+	const group = addGroup(row, (column + 0.5) * pitch, 0, `c${colour}`);
+	const style = isUnproven ? 'hollow dashed' : 'solid';
+	add(group, 'rect', { class: text[0] ? style : 'unknown', x: 2 - pitch / 2, width: pitch - 4, height: CELL_HEIGHT, rx: 4 });
+	return group;
+}
+
+function drawCell(row, column, cell, title) {
+	const [epoch, summary, command] = cell.text;
+	const group = drawBox(row, column, CELL_PITCH, cell);
+	if (!epoch) {
+		return;
+	}
+	group.classList.add('cell');
+	group.detail = { title, json: command || 'No message has carried this command.' };
+	add(group, 'title', {}, `${epoch}: ${summary || 'unknown command'}`);
+	add(group, 'text', { class: 'small bold', y: 15 }, shorten(epoch, 7) + (cell.isUnproven ? '?' : ''));
+	add(group, 'text', { class: 'small', y: 29 }, shorten(summary || '?', 7));
+}
+
+function drawCommitPoint(row, commit, first, columns) {
+	const count = commit - first + 1;
+	if (count > 0) {
+		add(row, 'path', { class: 'commit', d: `M3 41H${Math.min(count, columns) * CELL_PITCH - 1}${count <= columns ? 'v-9' : ''}` });
+	} else if (commit > 0) {
+		add(row, 'text', { class: 'small muted left', x: 2, y: 47 }, `← committed up to ${commit}`);
+	}
+}
+
+function logColumns(svg, scene) {
+	return Math.max(scene.logColumns, Math.floor((svg.clientWidth - NAME_WIDTH) / CELL_PITCH));
+}
+
+function drawLogs(svg, scene, step, first, columns) {
+	const indexes = Array.from({ length: columns }, (_, i) => first + i);
+	const rows = drawTable(svg, scene, indexes.map(index => shorten(String(index), 7)), CELL_PITCH);
+	scene.nodes.forEach((node, i) => {
+		for (const index of indexes) {
+			drawCell(rows[i], index - first, scene.fact(step, Fact.CELL, node, index), `Entry ${index} of ${scene.processes[node].name}`);
+		}
+		drawCommitPoint(rows[i], scene.fact(step, Fact.COMMIT, node).number, first, columns);
+	});
+}
+
+function drawRegister(svg, scene, step, register) {
+	const rows = drawTable(svg, scene, ['promised ballot', 'accepted', 'knows as chosen'], REGISTER_PITCH);
+	scene.nodes.forEach((node, i) => {
+		const { text, number, colour, isUnproven } = scene.fact(step, Fact.REGISTER, node, register);
+		[number, colour, 0].forEach((boxColour, column) => {
+			const box = drawBox(rows[i], column, REGISTER_PITCH, { text: [text[column]], colour: boxColour, isUnproven });
+			if (text[column]) {
+				add(box, 'title', {}, text[column]);
+				add(box, 'text', { y: 23 }, shorten(text[column], 18) + (isUnproven ? '?' : ''));
+			}
+		});
+	});
+}
+
+// --- The timeline ---
+
+function timelinePercent(scene, at) {
+	const start = scene.steps[0].at;
+	return 100 * (at - start) / Math.max(1, scene.steps[scene.last].at - start);
+}
+
+function drawFaultBands(layer, scene) {
+	scene.history(Fact.FAULTS).forEach((fact, i, all) => {
+		const start = timelinePercent(scene, scene.steps[fact.from].at);
+		const end = timelinePercent(scene, scene.steps[all[i + 1] ? all[i + 1].from : scene.last].at);
+		if (fact.text[0]) {
+			add(add(layer, 'rect', { class: 'fault', x: `${start}%`, width: `${end - start}%`, y: 25, height: 11 }), 'title', {}, fact.text[0]);
+		}
+	});
+}
+
+function drawElections(layer, scene, weight, style) {
+	const occupied = new Set();
+	scene.steps.forEach((step, i) => {
+		const percent = timelinePercent(scene, step.at);
+		const place = Math.round(percent / 100 * MILESTONE_POSITIONS);
+		if (step.weight !== weight || occupied.has(place)) {
+			return;
+		}
+		const role = scene.nodes.map(node => scene.fact(i, Fact.ROLE, node)).find(fact => fact.from === i);
+		const circle = add(layer, 'circle', { class: `election ${style} c${role ? role.colour : 0}`, cx: `${percent}%`, cy: 13, r: 5 });
+		add(circle, 'title', {}, step.caption);
+		circle.step = i;
+		occupied.add(place);
+	});
+}
+
+function drawMilestones(layer, scene) {
+	drawFaultBands(layer, scene);
+	drawElections(layer, scene, Weight.CANDIDATE, 'hollow');
+	drawElections(layer, scene, Weight.LEADER, 'solid');
+}

@@ -1,0 +1,163 @@
+/* html: see html.h. */
+#include "lib/spacetime/player/page/html.h"
+#include "lib/base/utf8.h"
+#include "lib/base/visible.h"
+#include "lib/spacetime/player/page/assets.h"
+#include "lib/spacetime/player/scene/pace.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+/* These keep a page small enough to open quickly. */
+enum { ALL_MESSAGES_BYTES_MAX = 20 << 20, EARLIER_ENTRIES_MAX = 5000 };
+
+/* No '<' is written, so the text cannot end the script element. */
+static void write_text(FILE *out, const char *text, size_t len)
+{
+	const char *end = text + len;
+
+	putc('"', out);
+	while (text < end) {
+		const char *start = text;
+		uint32_t c = visible_next(&text, end);
+
+		if (c == '"' || c == '\\')
+			putc_unlocked('\\', out);
+		if (c == '<' || c == '\n' || c == '\r' || c == '\t')
+			fprintf(out, "\\u%04x", c);
+		else if (c == VISIBLE_NONE || visible_steers(c))
+			fputs("\\ufffd", out);
+		else
+			while (start < text)
+				putc_unlocked(*start++, out);
+	}
+	putc('"', out);
+}
+
+static void write_string(FILE *out, const char *text, const char *suffix)
+{
+	if (text)
+		write_text(out, text, strlen(text));
+	else
+		fputs("null", out);
+	fputs(suffix, out);
+}
+
+/* Returns the length at which each message is cut. */
+static size_t choose_message_bytes(const struct scene *s)
+{
+	for (size_t most = HTML_MESSAGE_BYTES_MAX;; most /= 2) {
+		uint64_t total = 0;
+
+		for (size_t i = 0; i < s->transit_count; i++)
+			total += MIN(s->transit[i].json_bytes, most);
+		if (total <= ALL_MESSAGES_BYTES_MAX)
+			return most;
+	}
+}
+
+static uint64_t first_index(const struct scene *s)
+{
+	return s->initial_column > EARLIER_ENTRIES_MAX ? s->initial_column - EARLIER_ENTRIES_MAX + 1 : 1;
+}
+
+static void write_settings(FILE *out, const struct scene *s, const struct layout *l, size_t message_bytes)
+{
+	fputs("\"title\":", out);
+	write_string(out, s->title, ",\"processes\":[");
+	for (int i = 0; i < s->process_count; i++) {
+		const struct process *p = &s->process[i];
+
+		fprintf(out, "%s{\"isNode\":%d,\"x\":%.0f,\"y\":%.0f,\"name\":", i ? "," : "", p->is_node, p->x, p->y);
+		write_string(out, p->name, "}");
+	}
+	fputs("],\"nodes\":[", out);
+	for (int i = 0; i < l->node_count; i++)
+		fprintf(out, "%s%d", i ? "," : "", l->node[i]);
+	fprintf(out, "],\"width\":%.0f,\"height\":%.0f,\"nodeRadius\":%d", l->width, l->height, LAYOUT_NODE_RADIUS);
+	fprintf(out, ",\"logColumns\":%d,\"firstIndex\":%ju", SCENE_LOG_COLUMNS, (uintmax_t)first_index(s));
+	fprintf(out, ",\"captionMs\":%d,\"lossMs\":%d", PACE_CAPTION_MS, PACE_LOSS_MS);
+	fprintf(out, ",\"messageBytes\":%zu,\"omittedProcesses\":%ju", message_bytes, (uintmax_t)s->omitted_processes);
+}
+
+static void write_steps(FILE *out, const struct scene *s)
+{
+	for (size_t i = 0; i < s->step_count; i++) {
+		const struct step *step = &s->step[i];
+
+		fprintf(out, "%s[%ju,%.0f,%d,", i ? "," : "", (uintmax_t)step->at_ns, step->play_ms, (int)step->weight);
+		write_string(out, step->caption, "]");
+	}
+}
+
+static void write_facts(FILE *out, const struct scene *s)
+{
+	const char *separator = "";
+
+	for (size_t i = 0; i < s->fact_count; i++) {
+		const struct fact *f = &s->fact[i];
+
+		if (f->kind == FACT_CELL && f->key < first_index(s))
+			continue;
+		fprintf(out, "%s[%d,%d,%ju,%u,%ju,%u,%d,[", separator, (int)f->kind, f->process, (uintmax_t)f->key, f->from,
+			(uintmax_t)f->value.number, f->value.colour, f->value.is_unproven);
+		write_string(out, f->value.text[0], ",");
+		write_string(out, f->value.text[1], ",");
+		write_string(out, f->value.text[2], "]]");
+		separator = ",";
+	}
+}
+
+static void write_transits(FILE *out, const struct scene *s, size_t message_bytes)
+{
+	for (size_t i = 0; i < s->transit_count; i++) {
+		const struct transit *t = &s->transit[i];
+		struct route r = layout_route(s, t);
+
+		fprintf(out, "%s[%d,%d,%u,%u,%u,%d,%d,[%.0f,%.0f,%.0f,%.0f],", i ? "," : "", t->src, t->dest, t->sent, t->ended, t->colour,
+			t->is_heartbeat, t->is_reply, r.x1, r.y1, r.x2, r.y2);
+		write_string(out, t->label, ",");
+		write_string(out, t->loss, ",");
+		fprintf(out, "%zu,", t->json_bytes);
+		write_text(out, t->json, utf8_prefix(t->json, strlen(t->json), message_bytes));
+		putc(']', out);
+	}
+}
+
+static void write_scene(FILE *out, const struct scene *s, const struct layout *l)
+{
+	size_t message_bytes = choose_message_bytes(s);
+
+	fputs("{\"settings\":{", out);
+	write_settings(out, s, l, message_bytes);
+	fputs("},\"steps\":[", out);
+	write_steps(out, s);
+	fputs("],\"facts\":[", out);
+	write_facts(out, s);
+	fputs("],\"transits\":[", out);
+	write_transits(out, s, message_bytes);
+	fputs("]}", out);
+}
+
+/* Copies the template up to the placeholder, and returns the text after it. */
+static const char *copy_until(FILE *out, const char *template, const char *placeholder)
+{
+	const char *found = strstr(template, placeholder);
+
+	assert(found);
+	fwrite(template, 1, (size_t)(found - template), out);
+	return found + strlen(placeholder);
+}
+
+void html_write(const struct scene *s, const struct layout *l, FILE *out)
+{
+	const char *rest = copy_until(out, player_template, "@STYLE@");
+
+	fputs(player_scene_style, out);
+	fputs(player_page_style, out);
+	rest = copy_until(out, rest, "@SCENE@");
+	write_scene(out, s, l);
+	rest = copy_until(out, rest, "@SCRIPT@");
+	fputs(player_script, out);
+	fputs(rest, out);
+}

@@ -1,0 +1,191 @@
+#!/usr/bin/env bats
+# The scenes of --play and --animate, their selections and their limits.  spacetime-browser.bats tests the page itself.
+# bats file_tags=tool:spacetime,tier:quick
+# inputs: netfault paxos-node raft-node spacetime
+# shellcheck disable=SC2016,SC2154 # jq expands its variables; run sets stderr
+
+load ../lib/setup
+load player
+
+# row NODE [OPTION...]: prints the node's cells as TERM:COMMAND, with "?" after an unproven one.
+row() {
+	scene '[final(2) | select(.node == "'"$1"'" and .text[0]) | "\(.text[0]):\(.text[1])\(if .unproven then "?" else "" end)"] | join(" ")' "${@:2}"
+}
+
+cut_links() {
+	scene '[final(5) | select(.text[0] == "cut") | "\(.node)>\($names[.key])"] | join(" ")' "$@"
+}
+
+append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":1,"command":"x"}]}'
+
+@test "raft: a partitioned leader's entry is not committed, and is overwritten" {
+	partition_run raft-node
+	assert_equal "$(row n1 --to 890ms)" '1:no-op 1:version 1:x=1 1:x=2'
+	assert_equal "$(scene '[final(3).number]' --to 890ms)" '[3,5,5]'
+	assert_equal "$(row n1)" '1:no-op 1:version 1:x=1 2:no-op 2:x=3'
+	run -0 scene '.steps[][3]'
+	assert_line 'n1 is elected leader of term 1.'
+	assert_line --partial 'n1 overwrites entry 4 (x=2, term 1)'
+	assert_line --regexp 'append 4.* from n1 to n2 is lost in the partition'
+	refute_line null
+}
+
+@test "paxos: a partitioned leader's proposal is replaced by the chosen value" {
+	partition_run paxos-node
+	assert_equal "$(row n1 --to 890ms)" '1.n1:version 1.n1:x=1 1.n1:x=2'
+	assert_regex "$(row n1)" '^1.n1:version 1.n1:x=1 2.n[23]:x=3'
+	assert_equal "$(scene '[final(0).text[0]] | sort')" '["follower","follower","leader"]'
+}
+
+@test "a register shows promises and acceptances, and the caption explains an adopted value" {
+	register_run
+	run -0 scene 'final(4) | select(.node == "n2").text' --to 326ms
+	assert_output --regexp '^\["[0-9]+.n3","red in [0-9]+.n1",null\]$'
+	run -0 scene '.steps[][3]'
+	assert_line --regexp 'n3 proposes red .* because phase 1 found that value'
+}
+
+@test "a delivery alone proves no entry, and a crash makes only unacknowledged entries unproven" {
+	{
+		header a b c
+		message 1 a b "$append"
+		message 3 a c "$append"
+		message 5 b a '{"type":"append_entries_ok","term":1,"success":true,"match_index":1}'
+		printf '{"at":9000000,"event":"death","node":"%s","signal":9,"asked":true}\n' a b
+	} >trace
+	assert_equal "$(row a)|$(row b)|$(row c)" '1:x?|1:x|'
+	assert_equal "$(scene 'final(6).text[0]')" 'a crashed; b crashed'
+}
+
+@test "a node with a new data directory has an empty row" {
+	{
+		header a b
+		message 1 a b '{"type":"hello","incarnation":7}'
+		message 3 a b "$append"
+		message 5 a b '{"type":"hello","incarnation":8}'
+	} >trace
+	assert_equal "$(row a --to 4ms)|$(row a)" '1:x|'
+}
+
+@test "two clusters in one trace have separate logs" {
+	{ header a b c d && message 1 a b "$append" && message 3 c d "${append/\"x\"/\"y\"}"; } >trace
+	assert_equal "$(row a)|$(row c)" '1:x|1:y'
+}
+
+@test "a log that starts before the trace costs no time or memory" {
+	{
+		header a b
+		message 1 a b '{"type":"append_entries","term":9,"prev_log_index":4000000000000,"prev_log_term":8,"leader_commit":4000000000000}'
+	} >trace
+	assert_equal "$(scene '[final(2) | .key, .text]')" '[4000000000000,["8",null,null]]'
+}
+
+@test "each kind of partition cuts its links until it is healed" {
+	{
+		header a b c d
+		fault 1 '{"type":"partition","id":1,"groups":[["a","c1"],["b","c"]],"one_way":true}'
+		fault 2 '{"type":"link","id":2,"link":"c<>d","loss":"1"}'
+		fault 3 '{"type":"heal","id":1}'
+		fault 4 '{"type":"heal"}'
+		fault 4 '{"type":"partition","id":3,"shape":"ring","groups":[["a","b","c","d"]]}'
+		fault 5 '{"type":"calm"}'
+	} >trace
+	assert_equal "$(cut_links --to 2ms)" 'a>b a>c c>d d>c'
+	assert_equal "$(cut_links --to 3ms)" 'c>d d>c'
+	assert_equal "$(cut_links --to 4ms --nodes a,b,c)" 'a>c c>a'
+	assert_equal "$(cut_links)" ''
+}
+
+@test "selections hide messages and processes, but do not change the derived state" {
+	partition_run raft-node
+	whole=$(row n2)
+	assert_equal "$(row n2 --from 1s)|$(row n2 --types write)|$(row n2 --nodes n2)" "$whole|$whole|$whole"
+	assert_equal "$(scene '[.transits[][8]]' --types write --from 300ms)" '["write x 2","write x 3"]'
+	assert_equal "$(scene '[$names[.settings.nodes[]]]' --nodes n3,n1)" '["n3","n1"]'
+	assert_equal "$(scene '$names' --no-clients)" '["n1","n2","n3"]'
+	assert_equal "$(scene '[.steps[0, -1][0], .transits[][8]]' --from 252ms --to 253ms --types '!heartbeats')" \
+		'[252000000,253000000,"append 3","append 3"]'
+	run -2 spacetime --play --nodes n9 trace
+}
+
+@test "a selection beyond the limit is refused with a remedy that works" {
+	long_trace 150002 >trace
+	run -2 --separate-stderr spacetime --play trace
+	assert_output ''
+	assert_regex "$stderr" "'trace': --play shows at most 150000 events: use --to 75s, or select less"
+	spacetime --play --to 75s trace >page.html
+	run -2 spacetime --animate trace
+	assert_output --partial 'at most 1000 events: use --to 500ms'
+}
+
+@test "an animation is well-formed, has no script, and is the same each time" {
+	partition_run raft-node
+	spacetime --animate --title 'A partition' trace >a.svg
+	spacetime --animate --title 'A partition' <trace | cmp - a.svg
+	xmllint --noout a.svg
+	grep -q '>n1 overwrites entry 4' a.svg
+	run -1 grep -e '<script' -e href a.svg
+}
+
+@test "text from the trace is escaped in both formats" {
+	hostile_trace >trace
+	spacetime --animate trace >a.svg
+	xmllint --noout a.svg
+	spacetime --play trace | iconv -f UTF-8 -t UTF-8 >page.html
+	assert_equal "$(grep -o '</script' page.html | wc -l)" 2
+	run -1 grep -e '<img' -e '<!--' page.html a.svg
+}
+
+@test "an empty, torn or invalid trace and a full disk have the statuses of a diagram" {
+	for format in --play --animate; do
+		header >trace
+		spacetime $format trace >out
+		run -4 sh -c "spacetime $format trace >/dev/full"
+		printf '{"at":1,' >>trace
+		run -0 --separate-stderr spacetime $format trace
+		assert_regex "$stderr" 'line 2: the last line is incomplete'
+		echo >>trace
+		run -3 --separate-stderr spacetime $format trace
+		assert_output ''
+	done
+}
+
+@test "the options of other outputs are refused, and --a and --p keep their meaning" {
+	header a >trace
+	for option in --text --animate --across --linear --pixels=900 --max-events=5 --spotlight=a@1s; do
+		run -2 spacetime --play $option trace
+		assert_output --partial "${option%=*} cannot be used with --play"
+	done
+	cmp <(spacetime --a trace) <(spacetime --across trace)
+	cmp <(spacetime --p 900 trace) <(spacetime --pixels 900 trace)
+}
+
+@test "a diagram's arrows have their term or ballot, and a pre-vote differs from a vote" {
+	partition_run raft-node
+	spacetime --to 100ms trace >raft.svg
+	grep -q '>pre-vote t1<' raft.svg
+	grep -qE '>(request_)?vote t1<' raft.svg
+	partition_run paxos-node
+	spacetime --to 100ms trace >paxos.svg
+	grep -q '>pre-prepare 1.n1<' paxos.svg
+	grep -q '>prepare 1.n1<' paxos.svg
+}
+
+@test "a diagram does not draw a register's proposer as a leader" {
+	{
+		header a b
+		message 1 a b '{"type":"chosen","ballot":[1,"a"],"upto":0}'
+		message 9 b a '{"type":"accept","ballot":[2,"b"],"instance":"x","value":1}'
+		message 19 a b '{"type":"accepted","ballot":[2,"b"],"instance":"x"}'
+		message 29 a b '{"type":"chosen","ballot":[1,"a"],"upto":0}'
+	} >trace
+	assert_equal "$(spacetime trace | grep -o '>ballot [0-9a-z.]*<')" '>ballot 1.a<'
+}
+
+@test "the replies to the heartbeats of Paxos count as heartbeats" {
+	partition_run paxos-node
+	run -0 spacetime --text --from 1100ms trace
+	assert_output --partial accepted
+	run -0 spacetime --text --from 1100ms --types '!heartbeats' trace
+	refute_output --partial accepted
+}
