@@ -2,7 +2,7 @@
 # lincheck --level: the known anomalies of transactions, each by its name, and which of them plain serializability allows.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:lincheck,tier:rest,unsanitized
-# inputs: lincheck tests/fixtures/data/anomalies.svg
+# inputs: lincheck man/guide/anomalies.svg
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -240,7 +240,7 @@ named() {
 		done
 		echo '</svg>'
 	} >anomalies.svg
-	cmp anomalies.svg "$BATS_TEST_DIRNAME/../fixtures/data/anomalies.svg"
+	cmp anomalies.svg "$BATS_TEST_DIRNAME/../../man/guide/anomalies.svg"
 }
 
 @test "--order of what is serializable alone ignores real time" {

@@ -87,3 +87,13 @@ repeats() {
 		[ -x "$top/lib/share/examples/$recipe" ]
 	done <<<"$names"
 }
+
+@test "the README's output of hosts-redis is the real one, apart from its numbers" {
+	without_numbers() { sed -E 's/[0-9]+([.,] ?[0-9]+)*/N/g; s/ (faults?|runs?|writes? (is|are))\b//g'; }
+	sed -n '/^\$ faultline hosts-redis/,/^```/p' "$top/README.md" >example
+	run -1 sh -c "$(sed -n 's/^\$ //p' example) --shrink 1h"
+	output=$(without_numbers <<<"$output")
+	while IFS= read -r line; do
+		assert_output --partial "${line% ...}"
+	done < <(sed '1d; $d' example | without_numbers)
+}

@@ -14,5 +14,7 @@ bats_load_library bats-assert
 	run -0 "$BUILD/bin/simtime" -- "$BATS_TEST_DIRNAME/../tools/demo" </dev/null 3>&-
 	assert_line 'No acknowledged write was lost.'
 	assert_line 'The two runs are identical, byte for byte.'
+	assert_line --partial 'demo/run.html in a browser'
+	grep -q 'n1 overwrites entry' "$BUILD/demo/run.html"
 	refute_line --regexp '^(n[1-3]|raft-node): '
 }

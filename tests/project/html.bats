@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/html renders the whole manual, and every link in the result works.
 # bats file_tags=tool:project,tier:quick,unsanitized
-# inputs: man tests/tools/html
+# inputs: lib/core man tests/tools/html
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -45,6 +45,11 @@ dead_links() {
 	for source in "$top"/man/man*/*.[1-9] "$top"/man/guide/*.md; do
 		grep -qE "href=\"$(basename "$source" .md).html\">[^<]+</a></td><td>[A-Za-z]" index.html || fail "not listed: $source"
 	done
+}
+
+@test "the index opens with where to start, and the guide to consensus links to the functions of the rules" {
+	assert_equal "$(grep -m 1 '<h2>' index.html)" '<h2>Start here</h2>'
+	grep -q 'href="lib-core-raft-rules-commit.c.html#raft_advance_commit_index"' consensus.html
 }
 
 @test "references link to our pages, to their sections, and to Debian's manual for other pages" {

@@ -43,8 +43,8 @@ setup() {
 }
 
 @test "the picture of a ring is what --draw draws" {
-	hashring --diff n1,n2,n3,n4,n5 n1,n2,n3,n4,n5,n6 --draw | cmp - "$top/tests/fixtures/data/plan.svg"
-	grep -q '(tests/fixtures/data/plan.svg)' "$top/README.md"
+	hashring --diff n1,n2,n3,n4,n5 n1,n2,n3,n4,n5,n6 --draw | cmp - "$top/man/guide/plan.svg"
+	grep -q '(man/guide/plan.svg)' "$top/README.md"
 }
 
 # Where the nodes talk another way since: run these commands, look at the picture, light and dark, and put it there.
@@ -52,8 +52,8 @@ setup() {
 	awk '/^\$ echo .*>crash.plan/ { on = 1 } on && /^\.Ed/ { exit } on && sub(/^(\$|>) /, "")' "$top/man/man1/spacetime.1" |
 		sed "s/\\\\-/-/g; s/\\\\(aq/'/g" >commands
 	bash commands
-	grep -q '(tests/fixtures/data/run.svg)' "$top/README.md"
-	cmp run.svg "$top/tests/fixtures/data/run.svg"
+	grep -q '(man/guide/run.svg)' "$top/README.md"
+	cmp run.svg "$top/man/guide/run.svg"
 }
 
 @test "every file that a README links to is there, and its pictures are well-formed" {
@@ -133,13 +133,13 @@ check_table_of_rules() {
 	check_table_of_rules paxos
 }
 
-@test "the README has every tool, every page, and no more than 130 lines" {
+@test "the README has every tool and no more than 130 lines, and faultline(7) lists every page" {
 	for tool in "$top"/cmd/*.c; do
 		grep -q "\*\*\`$(basename "$tool" .c)\`\*\*" "$top/README.md"
 	done
 	for page in "$top"/man/man*/*.[1-9]; do
 		page=$(basename "$page")
-		grep -qE "^\|.*\b${page%.*}\(${page##*.}\)" "$top/README.md" || { echo "not in the table: $page"; return 1; }
+		[ "$page" = faultline.7 ] || grep -q "Xr ${page%.*} ${page##*.}" "$top/man/man7/faultline.7" || { echo "not listed: $page"; return 1; }
 	done
 	[ "$(wc -l <"$top/README.md")" -le 130 ]
 }

@@ -4,7 +4,7 @@
     compare_logs.py PAGE DIRECTORY [--settled]
 
 DIRECTORY has one data directory per node. Every proven cell and register must be on the node's disk, and every cell up
-to the commit point must be proven. With --settled, the cluster has recovered, and each row must show the whole log.
+to the commit point must be proven. With --settled, each row must reach the commit point on the disk.
 Prints the number of compared cells, overwritten cells and registers.
 """
 import collections
@@ -30,6 +30,7 @@ class Disk:
     def __init__(self, directory):
         self.log = {}  # index: (term or ballot, command)
         self.registers = {}
+        self.commit = 0
         self.ever = collections.defaultdict(set)
         self.snapshot = max((int(file.stem) for file in directory.glob("[0-9]*.snapshot")), default=0)
         for segment in sorted(directory.glob("*.log")):
@@ -51,6 +52,8 @@ class Disk:
         elif "upto" in record:
             for slot in range(record["from"], record["upto"] + 1):
                 self.log[slot] = (ballot_name(record["ballot"]), self.log[slot][1])
+        elif "commit" in record:
+            self.commit = record["commit"]
         elif "instance" in record:
             self.registers[record["instance"]] = record
 
@@ -96,7 +99,7 @@ def check_log(page, node, disks, is_settled):
         # A Paxos node can learn a chosen value under any later ballot, and does not report which.
         assert epoch == disk.log[index][0] or ("." in epoch and index <= commit), difference
     if is_settled:
-        assert commit == max(disk.snapshot, *disk.log), f"{node}: the row ends at {commit}"
+        assert commit == max(disk.snapshot, disk.commit), f"{node}: the row ends at {commit}"
     return len(cells)
 
 

@@ -20,7 +20,7 @@ compare() {
 	local nodes=$((3 + $2 % 2 * 2)) until settled=()
 	requests $nodes "$3" >requests
 	echo '{"at":"4s","type":"calm"}' >plan
-	for until in $((1000 + $2 * 577 % 3000))ms 12s; do
+	for until in $((1000 + $2 * 577 % 3000))ms 8s; do
 		echo "seed $2, until $until"
 		rm -rf data && mkdir data
 		netfault --lockstep --seed "$2" --until "$until" --plan plan --trace trace --nemesis partition,one-way,crash,crash-all,pause \

@@ -40,7 +40,7 @@ valid() {
 
 @test "what happened is in it: who led, what was lost, doubled and changed, the crash, the partition, what was asked" {
 	spacetime "$trace" >a.svg
-	for text in 'term 1' 'term 3' 'partition n1 | n2,n3' crash restart 'cas x 4→4 → ok' 'read z → error 11' 'append_entries +1' c1; do
+	for text in 'term 1' 'term 3' 'partition n1 | n2,n3' crash restart 'cas x 4→4 → ok' 'read z → error 11' 'append_entries t1 +1' c1; do
 		grep -q ">$text</text>" a.svg || fail "no '$text'"
 	done
 	for class in cut0 cut1 death birth cross lead head open; do
@@ -79,9 +79,9 @@ Try 'spacetime --help'."
 
 @test "--types chooses messages by name, glob and exception" {
 	spacetime --types 'request_vote' "$trace" >a.svg
-	run bash -c "grep -o '>[a-z_]*</text>' a.svg | grep -e append -e vote_ok -e read"
+	run bash -c "grep -o '>[a-z_]*\( t[^<]*\)\?</text>' a.svg | grep -e append -e vote_ok -e read"
 	assert_failure 1
-	grep -q '>request_vote</text>' a.svg
+	grep -q '>request_vote t1</text>' a.svg
 	grep -q 'messages that the options exclude' a.svg
 	grep -q '>term 1</text>' a.svg          # who leads is known all the same
 	run bash -c "spacetime --text --types '!heartbeats,!request*' '$trace' | grep -c -e 'entries=0' -e request_vote"

@@ -17,7 +17,7 @@ faultline_help() {
 	  kv-redis     serve the store to Redis clients in any language
 	  netfault     start nodes, route their messages and inject faults
 	  simtime      run any program deterministically in virtual time
-	  spacetime    draw a netfault trace as a space-time diagram
+	  spacetime    draw a netfault trace as a space-time diagram, or play it
 	  kvload       simulate concurrent clients, measure latency, record a history
 	  lincheck     check that a history is linearizable
 	  hashring     map keys to nodes by consistent hashing
