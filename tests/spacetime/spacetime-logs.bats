@@ -5,8 +5,8 @@
 
 load ../lib/setup
 
-# requests NODES FIELDS: prints a request every 30 ms for 4 s.  In FIELDS, @ is the request's number and # is a tenth of that.
-requests() {
+# print_requests NODES FIELDS: prints a request every 30 ms for 4 s.  In FIELDS, @ is the request's number and # is a tenth of that.
+print_requests() {
 	awk -v nodes="$1" -v template="$2" 'BEGIN {
 		for (i = 1; i <= 133; i++) {
 			fields = template; gsub(/@/, i, fields); gsub(/#/, int(i / 10), fields)
@@ -18,7 +18,7 @@ requests() {
 # compare PROGRAM SEED FIELDS [OPTION...]: compares once while faults are active, and once after the cluster has recovered.
 compare() {
 	local nodes=$((3 + $2 % 2 * 2)) until settled=()
-	requests $nodes "$3" >requests
+	print_requests $nodes "$3" >requests
 	echo '{"at":"4s","type":"calm"}' >plan
 	for until in $((1000 + $2 * 577 % 3000))ms 8s; do
 		echo "seed $2, until $until"

@@ -3,10 +3,10 @@
 #define SPACETIME_PLAYER_LABEL_H
 
 #include "lib/spacetime/inside.h"
-#include "lib/spacetime/player/derive/fields.h"
+#include "lib/spacetime/player/derive/fieldset.h"
 #include "lib/spacetime/player/scene/scene.h"
 
 /* Sets the transit's label, colour, is_heartbeat and is_reply. */
-void label_transit(struct scene *, struct transit *, const struct message *, const struct fields *body);
+void label_transit(struct scene *, struct transit *, const struct message *, const struct fieldset *body);
 
 #endif

@@ -93,15 +93,15 @@ static void add_header(struct player *p, const struct trace_event *e)
 
 /* --- Messages --- */
 
-static void parse_body(struct fields *body, const struct message *m)
+static void parse_body(struct fieldset *body, const struct message *m)
 {
-	struct fields envelope;
+	struct fieldset envelope;
 
 	body->count = 0;
 	if (!m->is_json)
 		return;
-	fields_parse(&envelope, wire_text_of(m->hover));
-	fields_parse(body, fields_get(&envelope, "body").json);
+	fieldset_parse(&envelope, wire_text_of(m->hover));
+	fieldset_parse(body, fieldset_get(&envelope, "body").json);
 }
 
 /* Returns a string in which each NUL is replaced. */
@@ -125,7 +125,7 @@ static void set_json(struct transit *t, struct wire_text line)
 static void show_copy(struct player *p, struct message *m, struct copy *copy)
 {
 	struct transit t = { .sent = (uint32_t)p->scene.step_count };
-	struct fields body;
+	struct fieldset body;
 
 	if (!spacetime_selects(p->model, m))
 		return;
@@ -145,7 +145,7 @@ static const char *label_of(const struct player *p, const struct message *m, con
 	return copy->is_shown ? p->scene.transit[copy->transit].label : m->body.type;
 }
 
-static void caption_send(struct player *p, const struct message *m, const struct fields *body)
+static void caption_send(struct player *p, const struct message *m, const struct fieldset *body)
 {
 	struct scene *s = &p->scene;
 	const struct copy *copy = &m->copy[0];
@@ -154,9 +154,9 @@ static void caption_send(struct player *p, const struct message *m, const struct
 
 	if (!s->has_changed)
 		return;
-	if (copy->is_shown && fields_has_type(body, "error") && fields_has(body, "text"))
+	if (copy->is_shown && fieldset_has_type(body, "error") && fieldset_has(body, "text"))
 		scene_caption(s, 0, weight, "%s sends %s to %s: %s.", m->src.p, label_of(p, m, copy), m->dest.p,
-			      scene_excerpt(s, fields_unquote(fields_get(body, "text")), ERROR_TEXT_BYTES));
+			      scene_excerpt(s, fieldset_unquote(fieldset_get(body, "text")), ERROR_TEXT_BYTES));
 	else
 		scene_caption(s, 0, weight, "%s sends “%s” to %s.", m->src.p, label_of(p, m, copy), m->dest.p);
 }
@@ -164,7 +164,7 @@ static void caption_send(struct player *p, const struct message *m, const struct
 static void add_send(struct player *p, const struct trace_event *e)
 {
 	struct message *m = flights_add(&p->model->flights, e);
-	struct fields body;
+	struct fieldset body;
 
 	if (!m)
 		return;
@@ -198,7 +198,7 @@ static const char *explain_loss(const char *why)
 
 static void add_delivery(struct player *p, const struct message *m, const struct copy *copy)
 {
-	struct fields body;
+	struct fieldset body;
 
 	parse_body(&body, m);
 	derive_delivered(&p->derivation, m->src, m->dest, &body);

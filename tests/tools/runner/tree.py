@@ -19,7 +19,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 ALIASES = {
-    "all": "Makefile README.md LICENSE .ci .clang-format .clang-tidy cmd lib man tests build/bin build/share",
+    "all": "Makefile README.md LICENSE .ci .clang-format .clang-tidy .eslintrc.json "
+           "cmd lib man tests build/bin build/share",
     "faultline": "build/bin/faultline build/share/faultline/*.bash",
     "faultline-certs": "build/bin/faultline-certs build/share/faultline/tool.sh",
     "faultline-host": "build/bin/faultline-host build/share/faultline/*.sh",

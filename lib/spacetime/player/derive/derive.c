@@ -41,13 +41,13 @@ static struct fragments *open_link(struct derivation *d, struct trace_link link)
 }
 
 /* A node with a new directory first sends `hello`. */
-static void check_incarnation(struct derivation *d, struct replica *r, const struct fields *m)
+static void check_incarnation(struct derivation *d, struct replica *r, const struct fieldset *m)
 {
-	uint64_t incarnation = fields_number(m, "incarnation");
+	uint64_t incarnation = fieldset_number(m, "incarnation");
 
 	if (incarnation == 0)
 		return;
-	if (r->ledger && incarnation != r->incarnation && (r->incarnation != 0 || fields_has_type(m, "hello"))) {
+	if (r->ledger && incarnation != r->incarnation && (r->incarnation != 0 || fieldset_has_type(m, "hello"))) {
 		if (r->last_index > 0)
 			scene_caption(d->scene, r->process, WEIGHT_MAJOR, "%s has a new data directory.", r->name);
 		replica_wipe(r);
@@ -56,7 +56,7 @@ static void check_incarnation(struct derivation *d, struct replica *r, const str
 	r->incarnation = incarnation;
 }
 
-static void dispatch_sent(struct derivation *d, struct replica *src, struct replica *dest, const struct fields *m)
+static void dispatch_sent(struct derivation *d, struct replica *src, struct replica *dest, const struct fieldset *m)
 {
 	check_incarnation(d, src, m);
 	if (raft_log_recognizes(m) && replica_connect(src, dest))
@@ -67,23 +67,24 @@ static void dispatch_sent(struct derivation *d, struct replica *src, struct repl
 		registers_sent(&d->registers, src, m);
 }
 
-void derive_sent(struct derivation *d, struct wire_text src_name, struct wire_text dest_name, const struct fields *m)
+void derive_sent(struct derivation *d, struct wire_text src_name, struct wire_text dest_name, const struct fieldset *m)
 {
 	struct replica *src = derive_find_node(d, src_name), *dest = derive_find_node(d, dest_name);
-	struct fields joined;
+	struct fieldset joined;
 
 	if (!src || !dest)
 		return;
-	if (!fields_has_type(m, "fragment")) {
+	if (!fieldset_has_type(m, "fragment")) {
 		dispatch_sent(d, src, dest, m);
 	} else if (fragments_add(open_link(d, (struct trace_link){ src_name, dest_name }), m, &joined)) {
 		dispatch_sent(d, src, dest, &joined);
-		/* The message may arrive from now on.  A delivery proves no cell, so it is safe to assume one. */
-		derive_delivered(d, src_name, dest_name, &joined);
+		/* The message may arrive from now on.  It is safe to assume that, because only the delivery of `chosen` proves anything. */
+		if (!fieldset_has_type(&joined, "chosen"))
+			derive_delivered(d, src_name, dest_name, &joined);
 	}
 }
 
-void derive_delivered(struct derivation *d, struct wire_text src_name, struct wire_text dest_name, const struct fields *m)
+void derive_delivered(struct derivation *d, struct wire_text src_name, struct wire_text dest_name, const struct fieldset *m)
 {
 	struct replica *src = derive_find_node(d, src_name), *dest = derive_find_node(d, dest_name);
 
@@ -95,7 +96,7 @@ void derive_delivered(struct derivation *d, struct wire_text src_name, struct wi
 		paxos_log_delivered(dest, m);
 	else if (registers_recognize(m))
 		registers_delivered(&d->registers, dest, m);
-	else if (fields_has_type(m, "sync_ok") && fields_length(m, "registers") > 0)
+	else if (fieldset_has_type(m, "sync_ok") && fieldset_length(m, "registers") > 0)
 		registers_forget(&d->registers, dest);
 }
 

@@ -18,8 +18,8 @@ void derive_add_node(struct derivation *, struct wire_text name, int process);
 /* Returns NULL if the name is not a node's. */
 struct replica *derive_find_node(const struct derivation *, struct wire_text name);
 
-void derive_sent(struct derivation *, struct wire_text src, struct wire_text dest, const struct fields *body);
-void derive_delivered(struct derivation *, struct wire_text src, struct wire_text dest, const struct fields *body);
+void derive_sent(struct derivation *, struct wire_text src, struct wire_text dest, const struct fieldset *body);
+void derive_delivered(struct derivation *, struct wire_text src, struct wire_text dest, const struct fieldset *body);
 void derive_death(struct derivation *, struct wire_text name);
 void derive_release(struct derivation *);
 

@@ -1,15 +1,15 @@
 /* epoch: see epoch.h. */
 #include "lib/spacetime/player/derive/epoch.h"
 
-struct epoch epoch_parse(struct scene *s, const struct fields *f, const char *name)
+struct epoch epoch_parse(struct scene *s, const struct fieldset *f, const char *name)
 {
-	struct epoch epoch = { .round = fields_number(f, name) };
+	struct epoch epoch = { .round = fieldset_number(f, name) };
 	struct wire_value round, proposer;
 	struct wire_walk walk;
 
-	if (fields_walk(f, name, &walk) && wire_walk_next(&walk, &round) && wire_walk_next(&walk, &proposer) &&
+	if (fieldset_walk(f, name, &walk) && wire_walk_next(&walk, &round) && wire_walk_next(&walk, &proposer) &&
 	    wire_u64(&round, &epoch.round))
-		epoch.proposer = scene_excerpt(s, fields_unquote(proposer), WIRE_NAME_BYTES_MAX);
+		epoch.proposer = scene_excerpt(s, fieldset_unquote(proposer), WIRE_NAME_BYTES_MAX);
 	return epoch;
 }
 

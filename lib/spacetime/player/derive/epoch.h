@@ -2,7 +2,7 @@
 #ifndef SPACETIME_PLAYER_EPOCH_H
 #define SPACETIME_PLAYER_EPOCH_H
 
-#include "lib/spacetime/player/derive/fields.h"
+#include "lib/spacetime/player/derive/fieldset.h"
 #include "lib/spacetime/player/scene/scene.h"
 
 /* Round 0 means none. */
@@ -12,7 +12,7 @@ struct epoch {
 };
 
 /* Parses the field as a term, 2, or as a ballot, [2,"n1"]. */
-struct epoch epoch_parse(struct scene *, const struct fields *, const char *name);
+struct epoch epoch_parse(struct scene *, const struct fieldset *, const char *name);
 int epoch_compare(struct epoch, struct epoch);
 /* Returns "2" or "2.n1". */
 const char *epoch_name(struct scene *, struct epoch);

@@ -22,11 +22,11 @@ static void append_data(struct buf *line, const struct wire_value *data)
 	line->len += len;
 }
 
-bool fragments_add(struct fragments *f, const struct fields *fragment, struct fields *body)
+bool fragments_add(struct fragments *f, const struct fieldset *fragment, struct fieldset *body)
 {
-	uint64_t stream = fields_number(fragment, "stream"), seq = fields_number(fragment, "seq");
-	uint64_t lane = fields_number(fragment, "lane"), offset = fields_number(fragment, "offset");
-	struct wire_value data = fields_get(fragment, "data");
+	uint64_t stream = fieldset_number(fragment, "stream"), seq = fieldset_number(fragment, "seq");
+	uint64_t lane = fieldset_number(fragment, "lane"), offset = fieldset_number(fragment, "offset");
+	struct wire_value data = fieldset_get(fragment, "data");
 	struct wire_line message;
 	struct buf *line;
 
@@ -40,9 +40,9 @@ bool fragments_add(struct fragments *f, const struct fields *fragment, struct fi
 	if (offset != line->len)
 		return false;
 	append_data(line, &data);
-	if (line->len != fields_number(fragment, "bytes") || wire_parse(&message, line->at, line->len))
+	if (line->len != fieldset_number(fragment, "bytes") || wire_parse(&message, line->at, line->len))
 		return false;
-	fields_parse(body, message.body);
+	fieldset_parse(body, message.body);
 	return true;
 }
 

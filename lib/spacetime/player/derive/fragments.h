@@ -6,7 +6,7 @@
 #ifndef SPACETIME_PLAYER_FRAGMENTS_H
 #define SPACETIME_PLAYER_FRAGMENTS_H
 
-#include "lib/spacetime/player/derive/fields.h"
+#include "lib/spacetime/player/derive/fieldset.h"
 
 enum { FRAGMENT_LANES = 4 };
 
@@ -17,7 +17,7 @@ struct fragments {
 };
 
 /* Returns true if the fragment completes a valid message.  `body` is then valid until the next call. */
-bool fragments_add(struct fragments *, const struct fields *fragment, struct fields *body);
+bool fragments_add(struct fragments *, const struct fieldset *fragment, struct fieldset *body);
 void fragments_release(struct fragments *);
 
 #endif

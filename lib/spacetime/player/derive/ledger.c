@@ -76,30 +76,30 @@ struct cell *ledger_cell(struct ledger *l, struct column *column, uint32_t membe
 
 /* --- Commands --- */
 
-static const char *word(struct scene *s, const struct fields *f, const char *name)
+static const char *word(struct scene *s, const struct fieldset *f, const char *name)
 {
-	return scene_excerpt(s, fields_unquote(fields_get(f, name)), WORD_BYTES);
+	return scene_excerpt(s, fieldset_unquote(fieldset_get(f, name)), WORD_BYTES);
 }
 
 static const char *summarize(struct scene *s, struct wire_value command)
 {
 	struct wire_value first;
 	struct wire_walk walk;
-	struct fields f;
+	struct fieldset f;
 
-	fields_parse(&f, command.json);
-	if (fields_has_type(&f, "write"))
+	fieldset_parse(&f, command.json);
+	if (fieldset_has_type(&f, "write"))
 		return scene_text(s, "%s=%s", word(s, &f, "key"), word(s, &f, "value"));
-	if (fields_has_type(&f, "noop"))
+	if (fieldset_has_type(&f, "noop"))
 		return scene_text(s, "no-op");
-	if (fields_has(&f, "type") && fields_has(&f, "key"))
+	if (fieldset_has(&f, "type") && fieldset_has(&f, "key"))
 		return scene_text(s, "%s %s", word(s, &f, "type"), word(s, &f, "key"));
-	if (fields_has(&f, "type"))
+	if (fieldset_has(&f, "type"))
 		return word(s, &f, "type");
 	/* A version mark is an array that starts with its name. */
 	if (wire_walk_init(&walk, command.json) && wire_walk_next(&walk, &first))
 		command = first;
-	return scene_excerpt(s, fields_unquote(command), WORD_BYTES);
+	return scene_excerpt(s, fieldset_unquote(command), WORD_BYTES);
 }
 
 struct command ledger_parse_command(struct scene *s, struct wire_value json)

@@ -3,13 +3,13 @@
 
 #include <sys/param.h>
 
-bool paxos_log_recognizes(const struct fields *m)
+bool paxos_log_recognizes(const struct fieldset *m)
 {
-	if (fields_length(m, "ballot") != 2 || fields_has(m, "instance"))
+	if (fieldset_length(m, "ballot") != 2 || fieldset_has(m, "instance"))
 		return false;
-	return fields_has_type(m, "accept") || fields_has_type(m, "accepted") || fields_has_type(m, "chosen") ||
-	       fields_has_type(m, "prepare") || fields_has_type(m, "promise") || fields_has_type(m, "nack") ||
-	       fields_has_type(m, "chosen_values") || fields_has_type(m, "install_snapshot");
+	return fieldset_has_type(m, "accept") || fieldset_has_type(m, "accepted") || fieldset_has_type(m, "chosen") ||
+	       fieldset_has_type(m, "prepare") || fieldset_has_type(m, "promise") || fieldset_has_type(m, "nack") ||
+	       fieldset_has_type(m, "chosen_values") || fieldset_has_type(m, "install_snapshot");
 }
 
 struct range {
@@ -24,9 +24,9 @@ static struct range range_of(uint64_t first, uint64_t count)
 }
 
 /* An accept request without values is a probe of the slots before `slot`. */
-static struct range proposed_slots(const struct fields *m)
+static struct range proposed_slots(const struct fieldset *m)
 {
-	uint64_t slot = fields_number(m, "slot"), from = fields_number(m, "from"), count = fields_length(m, "values");
+	uint64_t slot = fieldset_number(m, "slot"), from = fieldset_number(m, "from"), count = fieldset_length(m, "values");
 
 	if (count == 0 && from <= slot)
 		return range_of(from, slot - from);
@@ -44,12 +44,12 @@ static struct entry *learn_proposal(struct ledger *ledger, uint64_t slot, struct
 	return entry;
 }
 
-static void learn_values(struct ledger *ledger, uint64_t slot, struct epoch ballot, const struct fields *m)
+static void learn_values(struct ledger *ledger, uint64_t slot, struct epoch ballot, const struct fieldset *m)
 {
 	struct wire_value value;
 	struct wire_walk walk;
 
-	if (slot > 0 && fields_walk(m, "values", &walk))
+	if (slot > 0 && fieldset_walk(m, "values", &walk))
 		while (wire_walk_next(&walk, &value))
 			learn_proposal(ledger, slot++, ballot, value);
 }
@@ -58,12 +58,12 @@ static void learn_values(struct ledger *ledger, uint64_t slot, struct epoch ball
 static struct entry *next_reported(struct ledger *ledger, struct wire_walk *walk)
 {
 	struct wire_value json;
-	struct fields f;
+	struct fieldset f;
 
 	if (!wire_walk_next(walk, &json))
 		return NULL;
-	fields_parse(&f, json.json);
-	return learn_proposal(ledger, fields_number(&f, "slot"), epoch_parse(ledger->scene, &f, "ballot"), fields_get(&f, "value"));
+	fieldset_parse(&f, json.json);
+	return learn_proposal(ledger, fieldset_number(&f, "slot"), epoch_parse(ledger->scene, &f, "ballot"), fieldset_get(&f, "value"));
 }
 
 /* The leader proposes the values of an earlier ballot again, without sending them. */
@@ -132,18 +132,18 @@ static bool learn_chosen(struct replica *r, uint64_t upto)
 
 /* --- The proposer --- */
 
-static void sent_prepare(struct replica *r, struct epoch ballot, const struct fields *m)
+static void sent_prepare(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
-	uint64_t from = fields_number(m, "from");
+	uint64_t from = fieldset_number(m, "from");
 
-	if (fields_is_true(m, "pre")) {
+	if (fieldset_is_true(m, "pre")) {
 		if (replica_set_role(r, ROLE_PRE_CANDIDATE, r->epoch))
 			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and checks whether it could be elected.", r->name);
 	} else if (epoch_compare(ballot, r->epoch) > 0) {
 		replica_set_role(r, ROLE_CANDIDATE, ballot);
 		scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts phase 1 with ballot %s, for all slots from %ju on.", r->name,
 			      epoch_name(r->scene, ballot), (uintmax_t)from);
-		prove_slots(r, (struct range){ from, fields_number(m, "has") }, epoch_parse(r->scene, m, "in"), false);
+		prove_slots(r, (struct range){ from, fieldset_number(m, "has") }, epoch_parse(r->scene, m, "in"), false);
 	} else {
 		return;         /* a request for the next part of a promise starts at any slot */
 	}
@@ -166,7 +166,7 @@ static void lead(struct replica *r, struct epoch ballot, uint64_t chosen_upto)
 	replica_doubt(r, 1, UINT64_MAX);
 }
 
-static void sent_accept(struct replica *r, struct epoch ballot, const struct fields *m)
+static void sent_accept(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	struct range slots = proposed_slots(m);
 	uint64_t changed;
@@ -175,11 +175,11 @@ static void sent_accept(struct replica *r, struct epoch ballot, const struct fie
 	learn_repeated_values(r->ledger, slots, ballot, epoch_parse(r->scene, m, "in"));
 	if (epoch_compare(ballot, r->epoch) < 0)
 		return;
-	lead(r, ballot, fields_number(m, "upto"));
+	lead(r, ballot, fieldset_number(m, "upto"));
 	changed = prove_slots(r, slots, ballot, false);
 	if (changed)
 		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s proposes %s for slot %ju%s.", r->name, replica_summary(r, changed),
-			      (uintmax_t)changed, fields_has(m, "in") ? " again, because phase 1 found it there" : "");
+			      (uintmax_t)changed, fieldset_has(m, "in") ? " again, because phase 1 found it there" : "");
 }
 
 /* --- The acceptor and the learner --- */
@@ -200,45 +200,45 @@ static void observe_promise(struct replica *r, struct epoch promised)
 		follow(r, promised);
 }
 
-static void sent_promise(struct replica *r, struct epoch ballot, const struct fields *m)
+static void sent_promise(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	bool is_current = epoch_compare(ballot, r->epoch) >= 0;
 	struct wire_walk walk;
 	struct entry *entry;
 
-	if (fields_is_true(m, "pre")) {
+	if (fieldset_is_true(m, "pre")) {
 		observe_promise(r, r->epoch);
 		return;
 	}
 	observe_promise(r, ballot);
-	if (fields_walk(m, "accepted", &walk))
+	if (fieldset_walk(m, "accepted", &walk))
 		while ((entry = next_reported(r->ledger, &walk)))
 			if (is_current)
 				replica_prove(r, entry, true);
 	scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s promises ballot %s.", r->name, epoch_name(r->scene, ballot));
 }
 
-static void sent_accepted(struct replica *r, struct epoch ballot, const struct fields *m)
+static void sent_accepted(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	uint64_t changed;
 
 	if (epoch_compare(ballot, r->epoch) < 0)
 		return;
 	follow(r, ballot);
-	r->is_not_acceptor = fields_is_true(m, "learner");
-	changed = prove_slots(r, range_of(fields_number(m, "slot"), fields_number(m, "count")), ballot, true);
+	r->is_not_acceptor = fieldset_is_true(m, "learner");
+	changed = prove_slots(r, range_of(fieldset_number(m, "slot"), fieldset_number(m, "count")), ballot, true);
 	if (changed)
 		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s accepts %s for slot %ju in ballot %s.", r->name,
 			      replica_summary(r, changed), (uintmax_t)changed, epoch_name(r->scene, ballot));
 }
 
-static struct range chosen_slots(const struct fields *m)
+static struct range chosen_slots(const struct fieldset *m)
 {
-	return range_of(fields_number(m, "from"), fields_length(m, "values"));
+	return range_of(fieldset_number(m, "from"), fieldset_length(m, "values"));
 }
 
 /* The receiver stores these values under the message's ballot. */
-static void sent_chosen_values(struct replica *r, struct epoch ballot, const struct fields *m)
+static void sent_chosen_values(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	struct range slots = chosen_slots(m);
 	struct column *column;
@@ -246,30 +246,30 @@ static void sent_chosen_values(struct replica *r, struct epoch ballot, const str
 	learn_values(r->ledger, slots.first, ballot, m);
 	LEDGER_FOR_EACH(column, r->ledger, slots.first, slots.last)
 		replicas_learn_committed(r->ledger, ledger_find(column, ballot));
-	learn_chosen(r, fields_number(m, "upto"));
+	learn_chosen(r, fieldset_number(m, "upto"));
 }
 
-void paxos_log_sent(struct replica *r, const struct fields *m)
+void paxos_log_sent(struct replica *r, const struct fieldset *m)
 {
 	struct epoch ballot = epoch_parse(r->scene, m, "ballot");
 
 	if (ballot.round == 0)
 		return;
-	if (fields_has_type(m, "accept"))
+	if (fieldset_has_type(m, "accept"))
 		sent_accept(r, ballot, m);
-	else if (fields_has_type(m, "accepted"))
+	else if (fieldset_has_type(m, "accepted"))
 		sent_accepted(r, ballot, m);
-	else if (fields_has_type(m, "chosen") && epoch_compare(ballot, r->epoch) >= 0)
-		lead(r, ballot, fields_number(m, "upto"));
-	else if (fields_has_type(m, "prepare"))
+	else if (fieldset_has_type(m, "chosen") && epoch_compare(ballot, r->epoch) >= 0)
+		lead(r, ballot, fieldset_number(m, "upto"));
+	else if (fieldset_has_type(m, "prepare"))
 		sent_prepare(r, ballot, m);
-	else if (fields_has_type(m, "promise"))
+	else if (fieldset_has_type(m, "promise"))
 		sent_promise(r, ballot, m);
-	else if (fields_has_type(m, "nack"))
+	else if (fieldset_has_type(m, "nack"))
 		observe_promise(r, epoch_parse(r->scene, m, "promised"));
-	else if (fields_has_type(m, "chosen_values"))
+	else if (fieldset_has_type(m, "chosen_values"))
 		sent_chosen_values(r, ballot, m);
-	if (learn_chosen(r, fields_number(m, "chosen")))
+	if (learn_chosen(r, fieldset_number(m, "chosen")))
 		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s has learned that the slots up to %ju are chosen.", r->name,
 			      (uintmax_t)r->commit);
 }
@@ -283,7 +283,7 @@ static void presume_adopted(struct replica *r, struct entry *entry)
 		replica_set_cell(r, entry->column, (struct cell){ .entry = entry });
 }
 
-static void delivered_accept(struct replica *r, struct epoch ballot, const struct fields *m)
+static void delivered_accept(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	struct range slots = proposed_slots(m);
 	struct column *column;
@@ -293,17 +293,17 @@ static void delivered_accept(struct replica *r, struct epoch ballot, const struc
 			replica_doubt(r, column->index, column->index);
 }
 
-static void delivered_promise(struct replica *r, const struct fields *m)
+static void delivered_promise(struct replica *r, const struct fieldset *m)
 {
 	struct wire_walk walk;
 	struct entry *entry;
 
-	if (r->role == ROLE_CANDIDATE && fields_walk(m, "accepted", &walk))
+	if (r->role == ROLE_CANDIDATE && fieldset_walk(m, "accepted", &walk))
 		while ((entry = next_reported(r->ledger, &walk)))
 			presume_adopted(r, entry);
 }
 
-static void delivered_chosen_values(struct replica *r, struct epoch ballot, const struct fields *m)
+static void delivered_chosen_values(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	struct range slots = chosen_slots(m);
 	struct column *column;
@@ -312,17 +312,17 @@ static void delivered_chosen_values(struct replica *r, struct epoch ballot, cons
 		presume_adopted(r, ledger_find(column, ballot));
 }
 
-void paxos_log_delivered(struct replica *r, const struct fields *m)
+void paxos_log_delivered(struct replica *r, const struct fieldset *m)
 {
 	struct epoch ballot = epoch_parse(r->scene, m, "ballot");
 	int order = epoch_compare(ballot, r->epoch);
 
-	if (fields_has_type(m, "accept") && order >= 0)
+	if (fieldset_has_type(m, "accept") && order >= 0)
 		delivered_accept(r, ballot, m);
-	else if (fields_has_type(m, "promise") && order == 0)
+	else if (fieldset_has_type(m, "promise") && order == 0)
 		delivered_promise(r, m);
-	else if (fields_has_type(m, "chosen_values"))
+	else if (fieldset_has_type(m, "chosen_values"))
 		delivered_chosen_values(r, ballot, m);
-	else if (fields_has_type(m, "install_snapshot"))
-		replica_doubt(r, 1, fields_number(m, "last_included_index"));
+	else if (fieldset_has_type(m, "install_snapshot"))
+		replica_doubt(r, 1, fieldset_number(m, "last_included_index"));
 }

@@ -9,8 +9,8 @@
 
 #include "lib/spacetime/player/derive/replica.h"
 
-bool paxos_log_recognizes(const struct fields *);
-void paxos_log_sent(struct replica *src, const struct fields *);
-void paxos_log_delivered(struct replica *dest, const struct fields *);
+bool paxos_log_recognizes(const struct fieldset *);
+void paxos_log_sent(struct replica *src, const struct fieldset *);
+void paxos_log_delivered(struct replica *dest, const struct fieldset *);
 
 #endif

@@ -3,18 +3,18 @@
 
 #include <sys/param.h>
 
-bool raft_log_recognizes(const struct fields *m)
+bool raft_log_recognizes(const struct fieldset *m)
 {
-	if (fields_get(m, "term").kind != WIRE_NUMBER)
+	if (fieldset_get(m, "term").kind != WIRE_NUMBER)
 		return false;
-	return fields_has_type(m, "append_entries") || fields_has_type(m, "append_entries_ok") ||
-	       fields_has_type(m, "request_vote") || fields_has_type(m, "request_vote_ok") ||
-	       fields_has_type(m, "install_snapshot") || fields_has_type(m, "install_snapshot_ok");
+	return fieldset_has_type(m, "append_entries") || fieldset_has_type(m, "append_entries_ok") ||
+	       fieldset_has_type(m, "request_vote") || fieldset_has_type(m, "request_vote_ok") ||
+	       fieldset_has_type(m, "install_snapshot") || fieldset_has_type(m, "install_snapshot_ok");
 }
 
-static struct epoch term_of(const struct fields *m, const char *name)
+static struct epoch term_of(const struct fieldset *m, const char *name)
 {
-	return (struct epoch){ .round = fields_number(m, name) };
+	return (struct epoch){ .round = fieldset_number(m, name) };
 }
 
 /* --- Proofs --- */
@@ -79,11 +79,11 @@ static void prove_prefix(struct replica *r, struct entry *last, bool is_durable)
 
 /* --- Elections --- */
 
-static void sent_vote_request(struct replica *r, struct epoch term, const struct fields *m)
+static void sent_vote_request(struct replica *r, struct epoch term, const struct fieldset *m)
 {
-	uint64_t last_index = fields_number(m, "last_log_index");
+	uint64_t last_index = fieldset_number(m, "last_log_index");
 
-	if (!fields_is_true(m, "pre_vote")) {
+	if (!fieldset_is_true(m, "pre_vote")) {
 		if (replica_set_role(r, ROLE_CANDIDATE, term))
 			scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts an election for term %ju, and votes for itself.",
 				      r->name, (uintmax_t)term.round);
@@ -92,7 +92,7 @@ static void sent_vote_request(struct replica *r, struct epoch term, const struct
 			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and requests pre-votes for term %ju.",
 				      r->name, (uintmax_t)term.round);
 	}
-	if (!fields_has(m, "last_log_index"))
+	if (!fieldset_has(m, "last_log_index"))
 		return;
 	replica_truncate(r, last_index + 1);
 	prove_prefix(r, ledger_entry(r->ledger, last_index, term_of(m, "last_log_term")), false);
@@ -112,11 +112,11 @@ static void sent_any_reply(struct replica *r, struct epoch term)
 		follow(r, term);
 }
 
-static void sent_vote(struct replica *r, const struct replica *candidate, struct epoch term, const struct fields *m)
+static void sent_vote(struct replica *r, const struct replica *candidate, struct epoch term, const struct fieldset *m)
 {
-	bool is_granted = fields_is_true(m, "vote_granted");
+	bool is_granted = fieldset_is_true(m, "vote_granted");
 
-	if (fields_is_true(m, "pre_vote")) {
+	if (fieldset_is_true(m, "pre_vote")) {
 		/* A granted pre-vote repeats the proposed term, which nobody has yet. */
 		sent_any_reply(r, is_granted ? r->epoch : term);
 		return;
@@ -135,43 +135,43 @@ static void lead(struct replica *r, struct epoch term)
 }
 
 /* Adds the message's entries to the ledger.  `leader` is NULL if its log may have changed since it wrote the message. */
-static void learn_entries(struct ledger *ledger, struct replica *leader, uint64_t term, const struct fields *m)
+static void learn_entries(struct ledger *ledger, struct replica *leader, uint64_t term, const struct fieldset *m)
 {
-	uint64_t index = fields_number(m, "prev_log_index");
+	uint64_t index = fieldset_number(m, "prev_log_index");
 	struct entry *previous = add_leader_entry(ledger, term, index, term_of(m, "prev_log_term"));
 	struct wire_value json;
 	struct wire_walk walk;
 
 	if (leader)
 		prove_prefix(leader, previous, false);
-	if (!fields_walk(m, "entries", &walk))
+	if (!fieldset_walk(m, "entries", &walk))
 		return;
 	while (wire_walk_next(&walk, &json)) {
 		struct entry *entry;
-		struct fields f;
+		struct fieldset f;
 
-		fields_parse(&f, json.json);
+		fieldset_parse(&f, json.json);
 		entry = add_leader_entry(ledger, term, ++index, term_of(&f, "term"));
 		if (!entry)
 			return;
 		entry->previous = previous;
 		if (!entry->command.summary)
-			replicas_learn_command(ledger, entry, ledger_parse_command(ledger->scene, fields_get(&f, "command")));
+			replicas_learn_command(ledger, entry, ledger_parse_command(ledger->scene, fieldset_get(&f, "command")));
 		if (leader)
 			prove_prefix(leader, entry, false);
 		previous = entry;
 	}
 }
 
-static void sent_entries(struct replica *r, struct epoch term, const struct fields *m)
+static void sent_entries(struct replica *r, struct epoch term, const struct fieldset *m)
 {
 	uint64_t old_last_index = r->last_index;
 
 	lead(r, term);
-	if (!fields_has(m, "prev_log_index"))
+	if (!fieldset_has(m, "prev_log_index"))
 		return;
 	learn_entries(r->ledger, r, term.round, m);
-	if (replica_commit(r, fields_number(m, "leader_commit")))
+	if (replica_commit(r, fieldset_number(m, "leader_commit")))
 		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s commits up to entry %ju (%s), which a majority has stored.", r->name,
 			      (uintmax_t)r->commit, replica_summary(r, r->commit));
 	if (r->last_index > old_last_index)
@@ -179,9 +179,9 @@ static void sent_entries(struct replica *r, struct epoch term, const struct fiel
 			      (uintmax_t)r->last_index, replica_summary(r, r->last_index));
 }
 
-static void sent_snapshot(struct replica *r, struct epoch term, const struct fields *m)
+static void sent_snapshot(struct replica *r, struct epoch term, const struct fieldset *m)
 {
-	uint64_t index = fields_number(m, "last_included_index");
+	uint64_t index = fieldset_number(m, "last_included_index");
 
 	lead(r, term);
 	prove_prefix(r, add_leader_entry(r->ledger, term.round, index, term_of(m, "last_included_term")), false);
@@ -202,9 +202,9 @@ static void sent_acknowledgment(struct replica *r, struct epoch term, uint64_t m
 			      (uintmax_t)r->commit);
 }
 
-static void sent_conflict(struct replica *r, struct epoch term, const struct fields *m)
+static void sent_conflict(struct replica *r, struct epoch term, const struct fieldset *m)
 {
-	uint64_t index = fields_number(m, "conflict_index");
+	uint64_t index = fieldset_number(m, "conflict_index");
 	struct epoch conflict_term = term_of(m, "conflict_term");
 
 	follow(r, term);
@@ -215,27 +215,27 @@ static void sent_conflict(struct replica *r, struct epoch term, const struct fie
 	scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s rejects the entries, because it lacks the one before them.", r->name);
 }
 
-void raft_log_sent(struct replica *r, const struct replica *dest, const struct fields *m)
+void raft_log_sent(struct replica *r, const struct replica *dest, const struct fieldset *m)
 {
 	struct epoch term = term_of(m, "term");
 
 	/* The message has waited for a slow link or disk, and no longer describes its sender. */
 	if (term.round < r->epoch.round) {
-		if (fields_has_type(m, "append_entries"))
+		if (fieldset_has_type(m, "append_entries"))
 			learn_entries(r->ledger, NULL, term.round, m);
 		return;
 	}
-	if (fields_has_type(m, "append_entries"))
+	if (fieldset_has_type(m, "append_entries"))
 		sent_entries(r, term, m);
-	else if (fields_has_type(m, "install_snapshot"))
+	else if (fieldset_has_type(m, "install_snapshot"))
 		sent_snapshot(r, term, m);
-	else if (fields_has_type(m, "request_vote"))
+	else if (fieldset_has_type(m, "request_vote"))
 		sent_vote_request(r, term, m);
-	else if (fields_has_type(m, "request_vote_ok"))
+	else if (fieldset_has_type(m, "request_vote_ok"))
 		sent_vote(r, dest, term, m);
-	else if (fields_is_true(m, "success"))
-		sent_acknowledgment(r, term, fields_number(m, "match_index"));
-	else if (fields_number(m, "conflict_index") > 0)
+	else if (fieldset_is_true(m, "success"))
+		sent_acknowledgment(r, term, fieldset_number(m, "match_index"));
+	else if (fieldset_number(m, "conflict_index") > 0)
 		sent_conflict(r, term, m);
 	else
 		sent_any_reply(r, term);
@@ -256,12 +256,12 @@ static bool conflicts_with_leader(struct replica *r, struct column *column, uint
 	return replica_cell(r, column).entry != find_leader_entry(column, term);
 }
 
-static void delivered_entries(struct replica *r, uint64_t term, const struct fields *m)
+static void delivered_entries(struct replica *r, uint64_t term, const struct fieldset *m)
 {
-	uint64_t previous = fields_number(m, "prev_log_index"), last = previous + fields_length(m, "entries");
+	uint64_t previous = fieldset_number(m, "prev_log_index"), last = previous + fieldset_length(m, "entries");
 	struct column *column = ledger_column(r->ledger, previous);
 
-	announce_commit(r, term, MIN(fields_number(m, "leader_commit"), last));
+	announce_commit(r, term, MIN(fieldset_number(m, "leader_commit"), last));
 	if (column && replica_cell(r, column).is_proven && conflicts_with_leader(r, column, term))
 		return;
 	LEDGER_FOR_EACH(column, r->ledger, MAX(previous, r->commit) + 1, last) {
@@ -272,14 +272,14 @@ static void delivered_entries(struct replica *r, uint64_t term, const struct fie
 	}
 }
 
-void raft_log_delivered(struct replica *r, const struct fields *m)
+void raft_log_delivered(struct replica *r, const struct fieldset *m)
 {
-	uint64_t term = fields_number(m, "term");
+	uint64_t term = fieldset_number(m, "term");
 
 	if (term < r->epoch.round)
 		return;
-	if (fields_has_type(m, "append_entries"))
+	if (fieldset_has_type(m, "append_entries"))
 		delivered_entries(r, term, m);
-	else if (fields_has_type(m, "install_snapshot") && fields_number(m, "last_included_index") > r->commit)
+	else if (fieldset_has_type(m, "install_snapshot") && fieldset_number(m, "last_included_index") > r->commit)
 		replica_doubt(r, 1, UINT64_MAX);
 }

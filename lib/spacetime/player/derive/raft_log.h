@@ -9,8 +9,8 @@
 
 #include "lib/spacetime/player/derive/replica.h"
 
-bool raft_log_recognizes(const struct fields *);
-void raft_log_sent(struct replica *src, const struct replica *dest, const struct fields *);
-void raft_log_delivered(struct replica *dest, const struct fields *);
+bool raft_log_recognizes(const struct fieldset *);
+void raft_log_sent(struct replica *src, const struct replica *dest, const struct fieldset *);
+void raft_log_delivered(struct replica *dest, const struct fieldset *);
 
 #endif

@@ -30,18 +30,18 @@ struct instance {
 	struct acceptor *acceptors;
 };
 
-bool registers_recognize(const struct fields *m)
+bool registers_recognize(const struct fieldset *m)
 {
-	if (fields_get(m, "instance").kind != WIRE_STRING)
+	if (fieldset_get(m, "instance").kind != WIRE_STRING)
 		return false;
-	return fields_length(m, "ballot") == 2 || fields_has_type(m, "chosen");
+	return fieldset_length(m, "ballot") == 2 || fieldset_has_type(m, "chosen");
 }
 
 /* --- The table --- */
 
-static struct instance *open_instance(struct registers *table, struct replica *node, const struct fields *m)
+static struct instance *open_instance(struct registers *table, struct replica *node, const struct fieldset *m)
 {
-	struct wire_text name = fields_unquote(fields_get(m, "instance"));
+	struct wire_text name = fieldset_unquote(fieldset_get(m, "instance"));
 	/* Two clusters may use the same name. */
 	uint64_t key = trace_link_hash((struct trace_link){ name, wire_text_of(node->ledger->member[0]->name) });
 	struct scene *s = node->scene;
@@ -114,16 +114,16 @@ static void publish(const struct instance *instance, const struct acceptor *a)
 
 /* --- Messages --- */
 
-static const char *parse_value(struct scene *s, const struct fields *f)
+static const char *parse_value(struct scene *s, const struct fieldset *f)
 {
-	return scene_excerpt(s, fields_unquote(fields_get(f, "value")), VALUE_BYTES);
+	return scene_excerpt(s, fieldset_unquote(fieldset_get(f, "value")), VALUE_BYTES);
 }
 
-static struct proposal parse_reported(struct scene *s, const struct fields *promise)
+static struct proposal parse_reported(struct scene *s, const struct fieldset *promise)
 {
-	struct fields f;
+	struct fieldset f;
 
-	fields_parse(&f, fields_get(promise, "accepted").json);
+	fieldset_parse(&f, fieldset_get(promise, "accepted").json);
 	if (f.count == 0)
 		return (struct proposal){ .value = scene_text(s, "nothing") };
 	return (struct proposal){ .ballot = epoch_parse(s, &f, "ballot"), .value = parse_value(s, &f) };
@@ -156,7 +156,7 @@ static void sent_prepare(const struct instance *instance, struct acceptor *a, st
 		      epoch_name(node->scene, ballot), instance->name);
 }
 
-static void sent_promise(struct acceptor *a, struct epoch ballot, const struct fields *m)
+static void sent_promise(struct acceptor *a, struct epoch ballot, const struct fieldset *m)
 {
 	struct scene *s = a->node->scene;
 	struct proposal reported = parse_reported(s, m);
@@ -169,7 +169,7 @@ static void sent_promise(struct acceptor *a, struct epoch ballot, const struct f
 		      epoch_name(s, ballot), is_earlier ? "accepted" : "the value", is_earlier ? describe(s, &reported) : reported.value);
 }
 
-static void sent_accept(struct instance *instance, struct acceptor *a, struct epoch ballot, const struct fields *m)
+static void sent_accept(struct instance *instance, struct acceptor *a, struct epoch ballot, const struct fieldset *m)
 {
 	struct proposal **place = locate_proposal(instance, ballot), *proposal;
 	struct scene *s = a->node->scene;
@@ -198,7 +198,7 @@ static void sent_accepted(struct instance *instance, struct acceptor *a, struct 
 	scene_caption(s, a->node->process, WEIGHT_MAJOR, "%s accepts %s.", a->node->name, describe(s, &a->accepted));
 }
 
-static void sent_nack(struct acceptor *a, struct epoch ballot, const struct fields *m)
+static void sent_nack(struct acceptor *a, struct epoch ballot, const struct fieldset *m)
 {
 	struct scene *s = a->node->scene;
 	struct epoch promised = epoch_parse(s, m, "promised");
@@ -210,53 +210,53 @@ static void sent_nack(struct acceptor *a, struct epoch ballot, const struct fiel
 }
 
 /* A register that `change` requests modify has no final value. */
-static void learn_chosen(struct acceptor *a, enum weight weight, const struct fields *m)
+static void learn_chosen(struct acceptor *a, enum weight weight, const struct fieldset *m)
 {
-	if (a->chosen || fields_is_true(m, "change"))
+	if (a->chosen || fieldset_is_true(m, "change"))
 		return;
 	a->chosen = parse_value(a->node->scene, m);
 	scene_caption(a->node->scene, a->node->process, weight, "%s learns that a quorum has accepted %s: it is chosen.", a->node->name,
 		      a->chosen);
 }
 
-void registers_sent(struct registers *table, struct replica *node, const struct fields *m)
+void registers_sent(struct registers *table, struct replica *node, const struct fieldset *m)
 {
 	struct instance *instance = open_instance(table, node, m);
 	struct acceptor *a = open_acceptor(instance, node);
 	struct epoch ballot = epoch_parse(node->scene, m, "ballot");
 
-	if (fields_has_type(m, "prepare"))
+	if (fieldset_has_type(m, "prepare"))
 		sent_prepare(instance, a, ballot);
-	else if (fields_has_type(m, "promise"))
+	else if (fieldset_has_type(m, "promise"))
 		sent_promise(a, ballot, m);
-	else if (fields_has_type(m, "accept"))
+	else if (fieldset_has_type(m, "accept"))
 		sent_accept(instance, a, ballot, m);
-	else if (fields_has_type(m, "accepted"))
+	else if (fieldset_has_type(m, "accepted"))
 		sent_accepted(instance, a, ballot);
-	else if (fields_has_type(m, "nack"))
+	else if (fieldset_has_type(m, "nack"))
 		sent_nack(a, ballot, m);
-	else if (fields_has_type(m, "chosen"))
+	else if (fieldset_has_type(m, "chosen"))
 		learn_chosen(a, WEIGHT_MAJOR, m);
 	publish(instance, a);
 	if (node->process != SCENE_HIDDEN)
 		scene_set(node->scene, FACT_ACTIVE_REGISTER, 0, 0, (struct fact_value){ .text = { instance->name }, .number = instance->number });
 }
 
-void registers_delivered(struct registers *table, struct replica *node, const struct fields *m)
+void registers_delivered(struct registers *table, struct replica *node, const struct fieldset *m)
 {
 	struct instance *instance = open_instance(table, node, m);
 	struct acceptor *a = open_acceptor(instance, node);
 	struct epoch ballot = epoch_parse(node->scene, m, "ballot");
 
-	if (fields_has_type(m, "chosen")) {
+	if (fieldset_has_type(m, "chosen")) {
 		learn_chosen(a, WEIGHT_MINOR, m);
 		publish(instance, a);
-	} else if (fields_has_type(m, "promise") && epoch_compare(ballot, a->own_ballot) == 0) {
+	} else if (fieldset_has_type(m, "promise") && epoch_compare(ballot, a->own_ballot) == 0) {
 		struct proposal reported = parse_reported(node->scene, m);
 
 		if (epoch_compare(reported.ballot, a->reported.ballot) > 0)
 			a->reported = reported;
-	} else if (fields_has_type(m, "prepare") || fields_has_type(m, "accept")) {
+	} else if (fieldset_has_type(m, "prepare") || fieldset_has_type(m, "accept")) {
 		/* The node may flush its vote, and crash before it replies. */
 		a->is_durable &= epoch_compare(ballot, a->promised) < 0;
 	}

@@ -16,9 +16,9 @@ struct registers {
 	uint32_t room;
 };
 
-bool registers_recognize(const struct fields *);
-void registers_sent(struct registers *, struct replica *src, const struct fields *);
-void registers_delivered(struct registers *, struct replica *dest, const struct fields *);
+bool registers_recognize(const struct fieldset *);
+void registers_sent(struct registers *, struct replica *src, const struct fieldset *);
+void registers_delivered(struct registers *, struct replica *dest, const struct fieldset *);
 void registers_crash(struct registers *, const struct replica *);
 /* The node has another data directory, or copies the registers of its peers. */
 void registers_forget(struct registers *, const struct replica *);

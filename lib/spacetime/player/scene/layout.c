@@ -5,11 +5,12 @@
 
 enum {
 	RADIUS_MIN = 160,
-	NODE_PITCH = 150,               /* along the circle */
+	NODE_PITCH = 180,               /* along the circle */
 	MARGIN = 64,
 	CLIENT_PITCH = 104,
 	CLIENT_ROW_HEIGHT = 56,
 	CLIENT_RADIUS = 18,
+	LABEL_CLEARANCE = 28,           /* keeps a wide label off the text of a node */
 	LANE_OFFSET = 11,               /* separates the two directions of a link */
 };
 
@@ -83,14 +84,17 @@ struct route layout_route(const struct scene *s, const struct transit *t)
 {
 	const struct process *src = &s->process[t->src], *dest = &s->process[t->dest];
 	double length = hypot(dest->x - src->x, dest->y - src->y);
-	double start = clearance(src), end = length - clearance(dest), dx, dy, x, y;
+	double start = clearance(src), end = length - clearance(dest), dx, dy, x, y, inset;
 
 	if (src == dest)
 		return (struct route){ src->x - start / 2, src->y + start, src->x + start / 2, src->y + start };
-	if (t->ended == SCENE_NEVER || (t->loss && strcmp(t->loss, "down") != 0))
-		end = length / 2 - 8;
 	dx = (dest->x - src->x) / length;
 	dy = (dest->y - src->y) / length;
+	inset = fmin(fabs(dx) * LABEL_CLEARANCE, fmax(0, end - start) / 6);
+	start += inset;
+	end -= inset;
+	if (t->ended == SCENE_NEVER || (t->loss && strcmp(t->loss, "down") != 0))
+		end = length / 2 - 8;
 	x = src->x - dy * LANE_OFFSET;
 	y = src->y + dx * LANE_OFFSET;
 	return (struct route){ round(x + dx * start), round(y + dy * start), round(x + dx * end), round(y + dy * end) };
