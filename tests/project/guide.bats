@@ -1,8 +1,13 @@
 #!/usr/bin/env bats
 # The commands of the tutorials in man/guide print what the tutorials show, and draw the diagrams that the tutorials include.
+#
+# After a change to spacetime, this command replaces the pictures in man/guide with those that the tutorials now draw:
+#
+#     REDRAW=1 bats -f 'every command' tests/project/guide.bats
+#
 # bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: faultline hashring kv lincheck netfault paxos-node raft-node simtime spacetime build/share/faultline/examples/pipes-*
-# inputs: man/guide tests/tools/man-examples
+# inputs: man/guide tests/tools/man-examples lib/core/raft/rules lib/core/paxos/rules lib/core/paxos/registers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -15,13 +20,29 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
+# redraw GUIDE: follows a copy of the guide that saves each picture instead of comparing it.  The caller then checks the guide itself.
+redraw() {
+	local fence='```'
+	sed -E "s|^!\[.*\]\((.*)\)$|${fence}console\n$ cp \1 '${1%/*}'\n$fence|" "$1" >redraw.md
+	cmp -s "$1" redraw.md || run follow "$PWD/redraw.md"
+}
+
 @test "every command of every guide prints what the guide shows" {
 	for guide in "$top"/man/guide/*.md; do
 		# These guides need Redis, so tests/netfault/recipes-redis.bats and guide-clients.bats run them.
 		[[ $guide != */real-servers.md && $guide != */clients.md ]] || continue
+		[ -z "${REDRAW-}" ] || redraw "$guide"
 		run follow "$guide"
 		assert_success
 		assert_output "${guide##*/}.page: $(($(grep -c '^\$ \|^!\[' "$guide") + 1)) examples"
+	done
+}
+
+@test "every link from a guide to lib/core names a function that the file defines" {
+	run -0 grep -ohE '\[[^][]*\]\(\.\./\.\./lib/core/[^)]*\)' "$top"/man/guide/*.md
+	for link in "${lines[@]}"; do
+		read -r name file <<<"${link//[][\`()]/ }"
+		grep -qE "^[a-z].*[ *]$name\([^;]*$" "$top/man/guide/$file" || fail "$file does not define $name"
 	done
 }
 
@@ -58,4 +79,12 @@ write_guide() {
 	run -1 follow "$PWD/guide.md"
 	assert_line --regexp '^guide.md.page:5: \$ cmp a.svg '
 	assert_line 'guide.md.page:6: $ echo a command outside of a console block'
+}
+
+@test "redrawing replaces an outdated diagram" {
+	echo old >a.svg
+	write_guide '$ echo new >a.svg'
+	echo '![A diagram (new)](a.svg)' >>guide.md
+	redraw "$PWD/guide.md"
+	assert_equal "$(cat a.svg)" new
 }
