@@ -3,8 +3,9 @@
 #
 # After a change to spacetime, this command replaces the pictures in man/guide with those that the tutorials now draw:
 #
-#     REDRAW=1 bats -f 'every command' tests/project/guide.bats
+#     REDRAW=. bats -f 'every command' tests/project/guide.bats
 #
+# REDRAW is a regular expression that selects the guides by name, such as 'consensus|store'.
 # bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: faultline hashring kv lincheck netfault paxos-node raft-node simtime spacetime build/share/faultline/examples/pipes-*
 # inputs: man/guide tests/tools/man-examples lib/core/raft/rules lib/core/paxos/rules lib/core/paxos/registers
@@ -20,18 +21,21 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-# redraw GUIDE: follows a copy of the guide that saves each picture instead of comparing it.  The caller then checks the guide itself.
+# redraw GUIDE: follows a copy of the guide that saves each picture instead of comparing it.  Skips a guide without pictures.
 redraw() {
 	local fence='```'
 	sed -E "s|^!\[.*\]\((.*)\)$|${fence}console\n$ cp \1 '${1%/*}'\n$fence|" "$1" >redraw.md
-	cmp -s "$1" redraw.md || run follow "$PWD/redraw.md"
+	cmp -s "$1" redraw.md || follow "$PWD/redraw.md"
 }
 
 @test "every command of every guide prints what the guide shows" {
 	for guide in "$top"/man/guide/*.md; do
 		# These guides need Redis, so tests/netfault/recipes-redis.bats and guide-clients.bats run them.
 		[[ $guide != */real-servers.md && $guide != */clients.md ]] || continue
-		[ -z "${REDRAW-}" ] || redraw "$guide"
+		if [ -n "${REDRAW-}" ]; then
+			[[ ! ${guide##*/} =~ $REDRAW ]] || redraw "$guide"
+			continue
+		fi
 		run follow "$guide"
 		assert_success
 		assert_output "${guide##*/}.page: $(($(grep -c '^\$ \|^!\[' "$guide") + 1)) examples"
@@ -84,7 +88,7 @@ write_guide() {
 @test "redrawing replaces an outdated diagram" {
 	echo old >a.svg
 	write_guide '$ echo new >a.svg'
-	echo '![A diagram (new)](a.svg)' >>guide.md
+	printf '%s\n' '![A diagram (new)](a.svg)' '```console' '$ rm a.svg' '```' >>guide.md
 	redraw "$PWD/guide.md"
 	assert_equal "$(cat a.svg)" new
 }
