@@ -61,11 +61,11 @@ from_build() {
 	assert_equal "$(find . | sort)" "$before"
 }
 
-@test "every guide is installed with the files that it links to" {
+@test "every guide is installed with the files that it links to, apart from the source code" {
 	from_build install PREFIX="$PWD/prefix"
 	cd prefix/share/doc/faultline
 	diff -r "$top/man/guide" .
-	grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)' | xargs ls
+	grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)' | grep -v '^\.\./\.\./lib/' | xargs ls
 }
 
 @test "two installations from one build directory run concurrently, and uninstall removes each" {

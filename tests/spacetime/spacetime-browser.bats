@@ -43,7 +43,7 @@ first_row='text=#logs .table-row:first-of-type text'
 		key=+ key=+ key=+ key=+ key=+ 'key= ' 'wait=player.frameRequest === null' text=#time
 	assert_line --index 0 --partial 'event 1 of'
 	assert_line --index 1 --partial 'n1 starts an election for term 1'
-	assert_line --index 2 --regexp 'pre-votes|is elected'
+	assert_line --index 2 --regexp 'requests pre-votes|votes for n1'
 	assert_line --index 3 'A fault ends: partition n1 | n2,n3.'
 	assert_equal "${lines[*]:4:3}" '2× Pause Play'
 	assert_line --index 7 --regexp '^1200.000 ms'

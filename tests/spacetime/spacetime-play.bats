@@ -26,7 +26,9 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	run -0 scene '.steps[][3]'
 	assert_line 'n1 is elected leader of term 1.'
 	assert_line --partial 'n1 overwrites entry 4 (x=2, term 1)'
-	assert_line --regexp 'append 4.* from n1 to n2 is lost in the partition'
+	assert_line --regexp 'append 4.* from n1 to n3 is lost in the partition'
+	assert_line 'n1 is cut off from the majority, and has not committed entry 4 (x=2).'
+	refute_line --regexp 'n[23] is cut off'
 	refute_line null
 }
 
@@ -42,7 +44,7 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	run -0 scene 'final(4) | select(.node == "n2").text' --to 326ms
 	assert_output --regexp '^\["[0-9]+.n3","red in [0-9]+.n1",null\]$'
 	run -0 scene '.steps[][3]'
-	assert_line --regexp 'n3 proposes red .* because phase 1 found that value'
+	assert_line --regexp 'n3 proposes red .* phase 1 found it'
 }
 
 @test "a delivery alone proves no entry, and a crash makes only unacknowledged entries unproven" {

@@ -43,11 +43,6 @@ static struct fault_net *build_network(const struct faults *f, const struct faul
 	return net;
 }
 
-/* Bit `to` of row `from` stands for the link between these two processes. */
-struct link_set {
-	uint64_t row[SCENE_PROCESSES_MAX];
-};
-
 static void add_cut_links(const struct faults *f, const struct fault_order *order, struct link_set *links)
 {
 	const char **names = must_calloc(f->nodes->names.count + strlen(order->nodes) + 1, sizeof *names);
@@ -82,7 +77,7 @@ static void add_matching_links(const struct spacetime *model, const struct fault
 	}
 }
 
-static void publish_links(const struct faults *f)
+static void publish_links(struct faults *f)
 {
 	static const struct fact_value working, is_cut = { .text = { "cut" } }, is_faulty = { .text = { "faulty" } };
 	struct link_set cut = { { 0 } }, faulty = { { 0 } };
@@ -97,6 +92,7 @@ static void publish_links(const struct faults *f)
 		else if (f->nodes->names.count > 0)
 			add_cut_links(f, order, &cut);
 	}
+	f->cut = cut;
 	for (int from = 0; from < f->model->lanes; from++) {
 		for (int to = 0; to < f->model->lanes; to++) {
 			struct fact_value state = working;
@@ -108,6 +104,31 @@ static void publish_links(const struct faults *f)
 			scene_set(f->nodes->scene, FACT_LINK, from, (uint64_t)to, state);
 		}
 	}
+}
+
+static bool reaches_majority(const struct faults *f, const struct replica *r)
+{
+	uint32_t reachable = 0;
+
+	for (uint32_t i = 0; i < r->ledger->member_count; i++) {
+		int peer = r->ledger->member[i]->process;
+
+		reachable += peer == SCENE_HIDDEN || !(f->cut.row[r->process] >> peer & 1);
+	}
+	return 2 * reachable > r->ledger->member_count;
+}
+
+void faults_explain_lost_entries(struct faults *f, struct wire_text sender)
+{
+	struct replica *r = derive_find_node(f->nodes, sender);
+
+	if (!r || r->process == SCENE_HIDDEN || r->role != ROLE_LEADER || r->last_index <= r->commit)
+		return;
+	if (f->explained_index[r->process] == r->last_index || reaches_majority(f, r))
+		return;
+	f->explained_index[r->process] = r->last_index;
+	scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s is cut off from the majority, and has not committed entry %ju (%s).", r->name,
+		      (uintmax_t)r->last_index, replica_summary(r, r->last_index));
 }
 
 /* --- Processes, and the list of faults --- */

@@ -9,6 +9,11 @@
 #include "lib/spacetime/inside.h"
 #include "lib/spacetime/player/derive/derive.h"
 
+/* Bit `to` of row `from` stands for the link between these two processes. */
+struct link_set {
+	uint64_t row[SCENE_PROCESSES_MAX];
+};
+
 /* All zero, except for the first two fields, means no fault. */
 struct faults {
 	struct spacetime *model;
@@ -16,10 +21,14 @@ struct faults {
 	struct active_fault *active;
 	size_t count, room;
 	const char *death[SCENE_PROCESSES_MAX];         /* such as "crashed"; NULL while the process runs */
+	struct link_set cut;
+	uint64_t explained_index[SCENE_PROCESSES_MAX];  /* by faults_explain_lost_entries */
 };
 
 /* The event is a fault, or the start or the death of a node. */
 void faults_add_event(struct faults *, const struct trace_event *);
+/* Adds a caption, once per entry, if the sender is a leader that is cut off from the majority. */
+void faults_explain_lost_entries(struct faults *, struct wire_text sender);
 void faults_release(struct faults *);
 
 #endif

@@ -59,12 +59,12 @@ static const char *label_register(struct scene *s, const struct body *b, struct 
 	return scene_text(s, "%s: %s", start, scene_excerpt(s, fieldset_unquote(fieldset_get(m, "value")), VALUE_BYTES));
 }
 
-static const char *label_other(struct scene *s, const struct body *b)
+static const char *label_other(struct scene *s, const struct body *b, const struct fieldset *m)
 {
 	const char *text = *b->operation ? b->operation : b->type;
 
 	if (!strcmp(b->type, "error"))
-		text = b->result;
+		text = wire_text_is(fieldset_get(m, "code").json, "0") ? "error: timeout" : b->result;
 	return scene_excerpt(s, wire_text_of(text), LABEL_BYTES);
 }
 
@@ -80,7 +80,7 @@ void label_transit(struct scene *s, struct transit *t, const struct message *mes
 	else if (registers_recognize(m))
 		t->label = label_register(s, b, epoch, m);
 	else
-		t->label = label_other(s, b);
+		t->label = label_other(s, b, m);
 	t->colour = b->pre_vote ? 0 : epoch_colour(s, epoch);
 	t->is_heartbeat = message->heartbeat;
 	t->is_reply = body_is_reply(b);

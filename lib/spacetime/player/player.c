@@ -154,8 +154,11 @@ static void caption_send(struct player *p, const struct message *m, const struct
 
 	if (!s->has_changed)
 		return;
+	/* A pre-vote changes no term and no log, so playback does not wait for a hidden one. */
+	if (m->body.pre_vote && !copy->is_shown && s->next.weight == WEIGHT_MAJOR)
+		s->next.weight = WEIGHT_MINOR;
 	if (copy->is_shown && fieldset_has_type(body, "error") && fieldset_has(body, "text"))
-		scene_caption(s, 0, weight, "%s sends %s to %s: %s.", m->src.p, label_of(p, m, copy), m->dest.p,
+		scene_caption(s, 0, weight, "%s sends an error to %s: %s.", m->src.p, m->dest.p,
 			      scene_excerpt(s, fieldset_unquote(fieldset_get(body, "text")), ERROR_TEXT_BYTES));
 	else
 		scene_caption(s, 0, weight, "%s sends “%s” to %s.", m->src.p, label_of(p, m, copy), m->dest.p);
@@ -216,6 +219,8 @@ static void add_loss(struct player *p, const struct message *m, const struct cop
 	scene_end_transit(&p->scene, copy->transit, scene_text(&p->scene, "%s", copy->why));
 	scene_caption(&p->scene, 0, WEIGHT_MESSAGE, "“%s” from %s to %s is lost %s.", label_of(p, m, copy), m->src.p, m->dest.p,
 		      explain_loss(copy->why));
+	if (m->body.entries > 0)
+		faults_explain_lost_entries(&p->faults, m->src);
 }
 
 static void add_corruption(struct player *p, const struct message *m, const struct copy *copy, struct wire_text text)
@@ -336,8 +341,9 @@ bool player_add(struct player *p, const struct trace_event *e, struct player_exc
 		return true;
 	if (!has_started(p) && e->at >= p->from_ns)
 		start_scene(p, p->from_ns);
+	scene_begin_event(&p->scene, e->at);
 	add_event(p, e);
-	scene_end_event(&p->scene, e->at);
+	scene_end_event(&p->scene);
 	if (p->scene.step_count > limit->steps + 1)
 		*excess = (struct player_excess){ limit->steps, e->at, "events" };
 	else if (has_started(p) && p->scene.fact_count - p->initial_facts > limit->facts)
@@ -354,9 +360,12 @@ static void finish_scene(struct player *p)
 
 	if (!has_started(p))
 		start_scene(p, p->from_ns < p->last_ns ? p->from_ns : p->last_ns);
+	scene_begin_event(s, is_cut ? p->to_ns : p->last_ns);
 	scene_caption(s, 0, WEIGHT_MINOR, "The %s ends.", is_cut ? "selection" : "trace");
-	scene_end_event(s, is_cut ? p->to_ns : p->last_ns);
-	s->title = p->model->o.title ? p->model->o.title : p->model->command;
+	scene_end_event(s);
+	s->title = p->model->o.title;
+	if (!s->title)
+		s->title = scene_text(s, "Seed %ju: %s", (uintmax_t)p->model->seed, p->model->command);
 	s->process_count = p->model->lanes;
 	s->omitted_processes = p->model->lanes_left_out;
 	for (int i = 0; i < s->process_count; i++) {
@@ -372,7 +381,7 @@ void player_write(struct player *p, FILE *out)
 	struct layout layout;
 
 	finish_scene(p);
-	layout_init(&layout, &p->scene);
+	layout_place(&layout, &p->scene);
 	if (p->format == PLAYER_HTML)
 		html_write(&p->scene, &layout, out);
 	else

@@ -38,5 +38,5 @@ unsigned epoch_colour(struct scene *s, struct epoch e)
 		return 0;
 	if (!e.proposer)
 		return (unsigned)((e.round - 1) % SCENE_COLOURS) + 1;
-	return scene_colour(s, epoch_name(s, e));
+	return scene_assign_colour(s, epoch_name(s, e));
 }

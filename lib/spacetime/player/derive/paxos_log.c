@@ -155,7 +155,7 @@ static void lead(struct replica *r, struct epoch ballot, uint64_t chosen_upto)
 {
 	bool is_new = replica_set_role(r, ROLE_LEADER, ballot);
 
-	if (learn_chosen(r, chosen_upto))
+	if (learn_chosen(r, chosen_upto) && !is_new)
 		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s learns that a quorum has accepted slot %ju: %s is chosen.", r->name,
 			      (uintmax_t)r->commit, replica_summary(r, r->commit));
 	if (!is_new)
@@ -203,6 +203,8 @@ static void observe_promise(struct replica *r, struct epoch promised)
 static void sent_promise(struct replica *r, struct epoch ballot, const struct fieldset *m)
 {
 	bool is_current = epoch_compare(ballot, r->epoch) >= 0;
+	const char *report = "";
+	uint64_t last = 0;
 	struct wire_walk walk;
 	struct entry *entry;
 
@@ -211,11 +213,17 @@ static void sent_promise(struct replica *r, struct epoch ballot, const struct fi
 		return;
 	}
 	observe_promise(r, ballot);
-	if (fieldset_walk(m, "accepted", &walk))
-		while ((entry = next_reported(r->ledger, &walk)))
-			if (is_current)
-				replica_prove(r, entry, true);
-	scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s promises ballot %s.", r->name, epoch_name(r->scene, ballot));
+	if (!fieldset_walk(m, "accepted", &walk))
+		return;
+	while ((entry = next_reported(r->ledger, &walk))) {
+		if (is_current) {
+			replica_prove(r, entry, true);
+			last = entry->column->index;
+		}
+	}
+	if (last)
+		report = scene_text(r->scene, ", and reports %s for slot %ju", replica_summary(r, last), (uintmax_t)last);
+	scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s promises ballot %s%s.", r->name, epoch_name(r->scene, ballot), report);
 }
 
 static void sent_accepted(struct replica *r, struct epoch ballot, const struct fieldset *m)

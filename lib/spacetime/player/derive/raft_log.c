@@ -100,8 +100,9 @@ static void sent_vote_request(struct replica *r, struct epoch term, const struct
 
 static void follow(struct replica *r, struct epoch term)
 {
-	if (r->role == ROLE_LEADER)
-		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s steps down, and follows in term %ju.", r->name, (uintmax_t)term.round);
+	if (r->role == ROLE_LEADER && term.round > r->epoch.round)
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has received a message of the later term %ju, and steps down.", r->name,
+			      (uintmax_t)term.round);
 	replica_set_role(r, ROLE_FOLLOWER, term);
 }
 
@@ -115,6 +116,7 @@ static void sent_any_reply(struct replica *r, struct epoch term)
 static void sent_vote(struct replica *r, const struct replica *candidate, struct epoch term, const struct fieldset *m)
 {
 	bool is_granted = fieldset_is_true(m, "vote_granted");
+	const char *reason = "";
 
 	if (fieldset_is_true(m, "pre_vote")) {
 		/* A granted pre-vote repeats the proposed term, which nobody has yet. */
@@ -122,8 +124,12 @@ static void sent_vote(struct replica *r, const struct replica *candidate, struct
 		return;
 	}
 	sent_any_reply(r, term);
-	scene_caption(r->scene, r->process, is_granted ? WEIGHT_MINOR : WEIGHT_MAJOR, "%s %s for %s in term %ju.", r->name,
-		      is_granted ? "votes" : "refuses to vote", candidate->name, (uintmax_t)term.round);
+	if (is_granted)
+		r->voted_for = candidate;
+	else if (r->voted_for && r->voted_for != candidate)
+		reason = scene_text(r->scene, ": it has voted for %s", r->voted_for == r ? "itself" : r->voted_for->name);
+	scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s %s for %s in term %ju%s.", r->name, is_granted ? "votes" : "refuses to vote",
+		      candidate->name, (uintmax_t)term.round, reason);
 }
 
 /* --- Replication --- */
@@ -188,15 +194,27 @@ static void sent_snapshot(struct replica *r, struct epoch term, const struct fie
 	replica_commit(r, index);
 }
 
+static void caption_stored(struct replica *r, uint64_t first)
+{
+	const struct entry *entry = find_leader_entry(ledger_column(r->ledger, first), r->epoch.round);
+
+	/* Section 5.4.2 and Figure 8. */
+	if (entry && entry->epoch.round < r->epoch.round && !entry->column->committed)
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s stores entry %ju (%s). Its term is old, so a majority of copies does not commit it.",
+			      r->name, (uintmax_t)first, replica_summary(r, first));
+	else
+		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s has stored the entries up to %ju, and acknowledges them.", r->name,
+			      (uintmax_t)r->last_index);
+}
+
 static void sent_acknowledgment(struct replica *r, struct epoch term, uint64_t match_index)
 {
 	uint64_t old_last_index = r->last_index;
 
-	prove_prefix(r, find_leader_entry(ledger_column(r->ledger, match_index), term.round), true);
 	follow(r, term);
+	prove_prefix(r, find_leader_entry(ledger_column(r->ledger, match_index), term.round), true);
 	if (r->last_index > old_last_index)
-		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s has stored the entries up to %ju, and acknowledges them.", r->name,
-			      (uintmax_t)match_index);
+		caption_stored(r, old_last_index + 1);
 	if (r->announced_term == term.round && replica_commit(r, MIN(r->announced_commit, match_index)))
 		scene_caption(r->scene, r->process, WEIGHT_MINOR, "%s has learned that the entries up to %ju are committed.", r->name,
 			      (uintmax_t)r->commit);

@@ -184,7 +184,7 @@ static void sent_accept(struct instance *instance, struct acceptor *a, struct ep
 	if (!a->node->is_not_acceptor && vote(a, ballot, false))
 		a->accepted = *proposal;
 	scene_caption(s, a->node->process, WEIGHT_MAJOR, "Phase 2: %s proposes %s in ballot %s%s.", a->node->name, proposal->value,
-		      epoch_name(s, ballot), is_adopted ? ", because phase 1 found that value, which may be chosen" : "");
+		      epoch_name(s, ballot), is_adopted ? ": phase 1 found it, so it may already be chosen" : "");
 }
 
 static void sent_accepted(struct instance *instance, struct acceptor *a, struct epoch ballot)

@@ -33,6 +33,8 @@ bool replica_set_role(struct replica *r, enum role role, struct epoch epoch)
 
 	if (role == r->role && epoch_compare(epoch, r->epoch) == 0)
 		return false;
+	if (epoch_compare(epoch, r->epoch) != 0)
+		r->voted_for = role == ROLE_CANDIDATE ? r : NULL;
 	r->role = role;
 	r->epoch = epoch;
 	if (epoch.round > 0)

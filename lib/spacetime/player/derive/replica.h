@@ -24,6 +24,7 @@ struct replica {
 	struct epoch epoch;             /* the current term, or the promised ballot */
 	uint64_t commit;
 	uint64_t last_index;            /* no later cell has an entry */
+	const struct replica *voted_for;        /* Raft: in this term; NULL if unknown */
 	uint64_t announced_commit;      /* Raft: by the leader of announced_term */
 	uint64_t announced_term;
 	bool had_disk_fault;            /* since its start, so it may have committed entries before flushing them */

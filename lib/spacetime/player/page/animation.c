@@ -121,7 +121,7 @@ static void write_transit(const struct film *f, const struct transit *t)
 		film_text(f, "small", 0, 4, 2 * width + 10, t->label);
 	}
 	if (film_open_during(f, (struct interval){ moving.until_ms, visible.until_ms }, 0, 0, 0)) {
-		fputs("<path class='cross' d='M-8 -8L8 8M8 -8L-8 8'/>", f->out);
+		fprintf(f->out, "<path class='cross' d='M%.0f -8l16 16m0 -16l-16 16'/>", t->is_heartbeat ? -8 : width / 2 - 6);
 		film_close(f);
 	}
 	film_close(f);

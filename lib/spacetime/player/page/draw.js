@@ -101,7 +101,7 @@ function drawMessage(layer, transit, isLost) {
 		add(group, 'text', { class: 'small', y: 4 }, transit.label);
 	}
 	if (isLost) {
-		add(group, 'path', { class: 'cross', d: 'M-8 -8L8 8M8 -8L-8 8' });
+		add(group, 'path', { class: 'cross', d: `M${transit.isHeartbeat ? -8 : width / 2 - 6} -8l16 16m0 -16l-16 16` });
 	}
 	return Object.assign(group, { transit, isLost });
 }

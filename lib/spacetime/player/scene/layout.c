@@ -68,7 +68,7 @@ static void place_clients(struct layout *l, struct scene *s)
 	}
 }
 
-void layout_init(struct layout *l, struct scene *s)
+void layout_place(struct layout *l, struct scene *s)
 {
 	l->node_count = list_processes(s, true, l->node);
 	place_nodes(l, s);

@@ -17,7 +17,7 @@ struct route {
 };
 
 /* Also sets the position of each process. */
-void layout_init(struct layout *, struct scene *);
+void layout_place(struct layout *, struct scene *);
 /* A lost message ends on the way, unless its destination was down. */
 struct route layout_route(const struct scene *, const struct transit *);
 

@@ -41,7 +41,7 @@ uint32_t scene_number(struct scene *s, struct numbering *numbering, uint64_t key
 	return number;
 }
 
-unsigned scene_colour(struct scene *s, const char *text)
+unsigned scene_assign_colour(struct scene *s, const char *text)
 {
 	return scene_number(s, &s->colours, (uintptr_t)text) % SCENE_COLOURS + 1;
 }
@@ -161,11 +161,22 @@ void scene_start(struct scene *s, uint64_t at_ns)
 	add_step(s, (struct step){ .at_ns = at_ns, .caption = at_ns ? "The selection starts." : "The run starts." });
 }
 
+void scene_begin_event(struct scene *s, uint64_t at_ns)
+{
+	/* The times of an edited trace may decrease. */
+	if (at_ns > s->next.at_ns)
+		s->next.at_ns = at_ns;
+}
+
 void scene_caption(struct scene *s, int process, enum weight weight, const char *format, ...)
 {
 	va_list arguments;
 
-	if (process == SCENE_HIDDEN || s->step_count == 0 || weight <= s->next.weight)
+	if (process == SCENE_HIDDEN || s->step_count == 0)
+		return;
+	if (weight >= WEIGHT_MAJOR && s->next.weight >= WEIGHT_MAJOR)
+		scene_end_event(s);
+	if (weight <= s->next.weight)
 		return;
 	va_start(arguments, format);
 	s->next.caption = format_text(s, format, arguments);
@@ -190,15 +201,10 @@ void scene_end_transit(struct scene *s, uint32_t transit, const char *loss)
 	s->has_changed = true;
 }
 
-void scene_end_event(struct scene *s, uint64_t at_ns)
+void scene_end_event(struct scene *s)
 {
-	if (s->has_changed && s->step_count > 0) {
-		uint64_t previous_ns = s->step[s->step_count - 1].at_ns;
-
-		/* The times of an edited trace may decrease. */
-		s->next.at_ns = at_ns > previous_ns ? at_ns : previous_ns;
+	if (s->has_changed && s->step_count > 0)
 		add_step(s, s->next);
-	}
-	s->next = (struct step){ 0 };
+	s->next = (struct step){ .at_ns = s->next.at_ns };
 	s->has_changed = false;
 }

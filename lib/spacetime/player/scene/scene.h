@@ -117,22 +117,26 @@ void *scene_allocate(struct scene *, size_t bytes);
 /* Calls numbering_add with the scene's memory. */
 uint32_t scene_number(struct scene *, struct numbering *, uint64_t key);
 /* Assigns the colours in turn, to the texts in the order of their first appearance. */
-unsigned scene_colour(struct scene *, const char *text);
+unsigned scene_assign_colour(struct scene *, const char *text);
 
 /* Adds step 0. */
 void scene_start(struct scene *, uint64_t at_ns);
 
+void scene_begin_event(struct scene *, uint64_t at_ns);
 /* The following calls describe the current event.  They ignore SCENE_HIDDEN.  A key is at most 2^53. */
 void scene_set(struct scene *, enum fact_kind, int process, uint64_t key, struct fact_value);
 /* Scrolls the logs forward to a changed cell.  They scroll back only to a cell that was overwritten. */
 void scene_reveal_index(struct scene *, uint64_t index, bool is_overwritten);
-/* The first caption of the greatest weight is kept.  From WEIGHT_MINOR on, a caption alone makes the event a step. */
+/*
+ * Each major caption gets its own step.  Without one, the first caption of the greatest weight is kept.  From WEIGHT_MINOR on,
+ * a caption alone makes the event a step.
+ */
 __attribute__((format(printf, 4, 5)))
 void scene_caption(struct scene *, int process, enum weight, const char *format, ...);
 /* Returns the transit's number. */
 uint32_t scene_add_transit(struct scene *, struct transit);
 void scene_end_transit(struct scene *, uint32_t transit, const char *loss);
 /* Adds a step if the event has changed the scene. */
-void scene_end_event(struct scene *, uint64_t at_ns);
+void scene_end_event(struct scene *);
 
 #endif
