@@ -59,6 +59,14 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_line 'b to a, delivered at 10.000 ms'
 }
 
+@test "the address distinguishes simultaneous events, and opens a quiet moment with its last message" {
+	long_trace 10 >trace
+	play '#t=2ms&event=3' text=#caption key=ArrowLeft key=ArrowLeft 'wait=location.hash.startsWith("#t=1ms&")' print=location.hash \
+		'print=location.hash = "t=3.5ms"' 'wait=player.position.step === 6' "$(count .message)"
+	assert_line --index 0 --regexp '^a sends'
+	assert_equal "${lines[*]:1}" '#t=1ms&event=1 t=3.5ms 1'
+}
+
 @test "a register, a crash, a pause and a lost message are drawn" {
 	register_run
 	play '#t=326ms' text=#register-name 'text=#register .table-row:nth-of-type(2) text' 'text=.down ~ text'

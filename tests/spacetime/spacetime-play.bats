@@ -92,10 +92,44 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 		fault 4 '{"type":"partition","id":3,"shape":"ring","groups":[["a","b","c","d"]]}'
 		fault 5 '{"type":"calm"}'
 	} >trace
-	assert_equal "$(cut_links --to 2ms)" 'a>b a>c c>d d>c'
+	assert_equal "$(cut_links --to 2ms)" 'a>b a>c c>d d>c c1>b c1>c'
 	assert_equal "$(cut_links --to 3ms)" 'c>d d>c'
 	assert_equal "$(cut_links --to 4ms --nodes a,b,c)" 'a>c c>a'
 	assert_equal "$(cut_links)" ''
+}
+
+@test "a partition of a client cuts its links, also if the client appears later" {
+	for name in c1 client; do
+		{ header a && fault 1 '{"type":"partition","groups":[["a"],["'$name'"]]}' && message 2 c1 a '{"type":"read"}'; } >trace
+		assert_equal "$(cut_links)" 'a>c1 c1>a'
+	done
+}
+
+@test "a leader that has left is not shown as a leader, nor as an acceptor of its own proposal" {
+	for program in raft-node paxos-node; do
+		{
+			request 150 c n1 '"type":"transfer","to":"n1"'
+			request 500 c n1 '"type":"leave","node":"n1"'
+			request 1500 c n1 '"type":"propose","instance":"r","value":9'
+		} | netfault --lockstep --scratch --seed 1 --delay 5ms --until 2s --trace trace -n 3 -- $program --quiet >replies
+		assert_regex "$(scene 'final(0) | select(.text[0] == "leader").node')" '^n[23]$'
+	done
+	assert_equal "$(scene '[final(4) | select(.text[1]).node]')" '["n2","n3"]'
+}
+
+@test "another program's unknown message with a term makes the role unknown, and Maelstrom's replies are known" {
+	{
+		header a b
+		message 1 a b '{"type":"request_vote","term":1}'
+		message 3 b a '{"type":"request_vote_res","term":1,"vote_granted":true}'
+		message 5 a b '{"type":"replicate","term":1}'
+	} >trace
+	assert_equal "$(scene '[final(0).text[:2]]')" '[[null,"term 1"],["follower","term 1"]]'
+}
+
+@test "a leader without a candidacy is not an election, and the end of a run is not a fault" {
+	{ header a b && message 1 a b "$append" && echo '{"at":9000000,"event":"death","node":"a","signal":15,"asked":true}'; } >trace
+	assert_equal "$(scene '[.steps[1][3], final(0).text[0], final(6)]')" '["a is the leader of term 1.","leader"]'
 }
 
 @test "selections hide messages and processes, but do not change the derived state" {

@@ -4,8 +4,6 @@
 #include "lib/core/fault/inside.h"
 #include "lib/format/plan/plan.h"
 
-#include <signal.h>
-
 struct active_fault {
 	size_t span;                    /* in the model */
 	struct fault_order order;
@@ -43,6 +41,14 @@ static struct fault_net *build_network(const struct faults *f, const struct faul
 	return net;
 }
 
+/* With --tcp, the name "client" stands for all connections. */
+static int find_end(const struct fault_net *net, const struct lane *lane)
+{
+	int end = fault_net_end(net, lane->name, lane->name_len);
+
+	return end >= 0 || lane->kind == LANE_NODE ? end : fault_net_end(net, "client", strlen("client"));
+}
+
 static void add_cut_links(const struct faults *f, const struct fault_order *order, struct link_set *links)
 {
 	const char **names = must_calloc(f->nodes->names.count + strlen(order->nodes) + 1, sizeof *names);
@@ -51,7 +57,7 @@ static void add_cut_links(const struct faults *f, const struct fault_order *orde
 
 	if (net) {
 		for (int i = 0; i < count; i++)
-			end[i] = fault_net_node(net, f->model->lane[i].name, f->model->lane[i].name_len);
+			end[i] = find_end(net, &f->model->lane[i]);
 		for (int from = 0; from < count; from++)
 			for (int to = 0; to < count; to++)
 				links->row[from] |= (uint64_t)fault_net_cut(net, end[from], end[to]) << to;
@@ -70,14 +76,14 @@ static void add_matching_links(const struct spacetime *model, const struct fault
 		for (int to = 0; to < model->lanes; to++) {
 			const struct lane *a = &model->lane[from], *b = &model->lane[to];
 
-			if (a != b && a->kind == LANE_NODE && b->kind == LANE_NODE &&
-			    fault_pattern_matches(&pattern, a->name, a->name_len, true, b->name, b->name_len, true))
+			if (a != b && fault_pattern_matches(&pattern, a->name, a->name_len, a->kind == LANE_NODE, b->name, b->name_len,
+							    b->kind == LANE_NODE))
 				links->row[from] |= UINT64_C(1) << to;
 		}
 	}
 }
 
-static void publish_links(struct faults *f)
+void faults_publish_links(struct faults *f)
 {
 	static const struct fact_value working, is_cut = { .text = { "cut" } }, is_faulty = { .text = { "faulty" } };
 	struct link_set cut = { { 0 } }, faulty = { { 0 } };
@@ -97,6 +103,8 @@ static void publish_links(struct faults *f)
 		for (int to = 0; to < f->model->lanes; to++) {
 			struct fact_value state = working;
 
+			if (f->model->lane[from].kind != LANE_NODE && f->model->lane[to].kind != LANE_NODE)
+				continue;
 			if (cut.row[from] >> to & 1)
 				state = is_cut;
 			else if (faulty.row[from] >> to & 1)
@@ -150,13 +158,10 @@ static void publish_processes(const struct faults *f)
 
 	for (size_t i = 0; i < f->count; i++) {
 		const struct span *span = &f->model->span[f->active[i].span];
-		struct replica *node = span->lane ? derive_find_node(f->nodes, wire_text_of(span->lane->name)) : NULL;
 
 		add_to_list(&list, span->lane, span->label);
 		if (span->lane && span->kind == SPAN_PAUSE)
 			status[span->lane - f->model->lane].text[0] = "paused";
-		if (node && span->kind == SPAN_DISK)
-			node->had_disk_fault = true;
 	}
 	for (int i = 0; i < f->model->lanes; i++) {
 		if (f->death[i]) {
@@ -216,7 +221,7 @@ static void record_death(struct faults *f, const struct replica *node, const str
 	struct scene *s = node->scene;
 	const char **death = &f->death[node->process];
 
-	if (e->signal == SIGKILL && e->asked) {
+	if (e->asked) {
 		*death = f->model->kills ? "killed" : "crashed";
 		scene_caption(s, node->process, WEIGHT_MAJOR, "%s %s.", node->name, f->model->kills ? "is killed" : "crashes");
 	} else if (e->signal) {
@@ -254,7 +259,7 @@ void faults_add_event(struct faults *f, const struct trace_event *e)
 	remove_ended_faults(f);
 	publish_processes(f);
 	if (e->kind == TRACE_FAULT)
-		publish_links(f);
+		faults_publish_links(f);
 }
 
 void faults_release(struct faults *f)

@@ -27,6 +27,8 @@ struct faults {
 
 /* The event is a fault, or the start or the death of a node. */
 void faults_add_event(struct faults *, const struct trace_event *);
+/* Call it after a process was added. */
+void faults_publish_links(struct faults *);
 /* Adds a caption, once per entry, if the sender is a leader that is cut off from the majority. */
 void faults_explain_lost_entries(struct faults *, struct wire_text sender);
 void faults_release(struct faults *);

@@ -14,6 +14,7 @@
 #include "lib/spacetime/player/scene/pace.h"
 
 #include <assert.h>
+#include <signal.h>
 
 static_assert((int)SPACETIME_LANES_MAX == (int)SCENE_PROCESSES_MAX, "each lane is a process");
 
@@ -91,6 +92,15 @@ static void add_header(struct player *p, const struct trace_event *e)
 		add_node(p, wire_text_of(name));
 }
 
+/* A fault sends SIGKILL.  Any other requested exit is the end of the run, and the final state stays visible. */
+static void add_death(struct player *p, const struct trace_event *e)
+{
+	if (e->asked && e->signal != SIGKILL)
+		return;
+	derive_death(&p->derivation, e->node);
+	faults_add_event(&p->faults, e);
+}
+
 /* --- Messages --- */
 
 static void parse_body(struct fieldset *body, const struct message *m)
@@ -125,6 +135,7 @@ static void set_json(struct transit *t, struct wire_text line)
 static void show_copy(struct player *p, struct message *m, struct copy *copy)
 {
 	struct transit t = { .sent = (uint32_t)p->scene.step_count };
+	int old_lanes = p->model->lanes;
 	struct fieldset body;
 
 	if (!spacetime_selects(p->model, m))
@@ -133,6 +144,8 @@ static void show_copy(struct player *p, struct message *m, struct copy *copy)
 	t.dest = process_of(p, names_lane_made(p->model, m->dest));
 	if (t.src == SCENE_HIDDEN || t.dest == SCENE_HIDDEN)
 		return;
+	if (p->model->lanes > old_lanes)
+		faults_publish_links(&p->faults);
 	parse_body(&body, m);
 	label_transit(&p->scene, &t, m, &body);
 	set_json(&t, wire_text_of(m->hover));
@@ -303,8 +316,7 @@ static void add_event(struct player *p, const struct trace_event *e)
 		add_fate(p, e);
 		break;
 	case TRACE_DEATH:
-		derive_death(&p->derivation, e->node);
-		faults_add_event(&p->faults, e);
+		add_death(p, e);
 		break;
 	case TRACE_FAULT:
 	case TRACE_START:

@@ -56,6 +56,19 @@ static void check_incarnation(struct derivation *d, struct replica *r, const str
 	r->incarnation = incarnation;
 }
 
+/* A leader that hands over may never send another message.  Another program's Raft may change its role by unknown messages. */
+static void check_role(struct replica *r, const struct replica *dest, const struct fieldset *m)
+{
+	struct epoch term = { .round = fieldset_number(m, "term") };
+
+	if (fieldset_has_type(m, "timeout_now") || fieldset_has_type(m, "prepare_now")) {
+		if (r->role == ROLE_LEADER && replica_set_role(r, ROLE_UNKNOWN, r->epoch))
+			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s hands the leadership over to %s.", r->name, dest->name);
+	} else if (r->ledger && term.round > 0 && term.round >= r->epoch.round && !fieldset_has_type(m, "status_ok")) {
+		replica_set_role(r, ROLE_UNKNOWN, term);
+	}
+}
+
 static void dispatch_sent(struct derivation *d, struct replica *src, struct replica *dest, const struct fieldset *m)
 {
 	check_incarnation(d, src, m);
@@ -65,6 +78,9 @@ static void dispatch_sent(struct derivation *d, struct replica *src, struct repl
 		paxos_log_sent(src, m);
 	else if (registers_recognize(m) && replica_connect(src, dest))
 		registers_sent(&d->registers, src, m);
+	else
+		check_role(src, dest, m);
+	src->is_not_acceptor |= fieldset_is_true(m, "abstains");
 }
 
 void derive_sent(struct derivation *d, struct wire_text src_name, struct wire_text dest_name, const struct fieldset *m)

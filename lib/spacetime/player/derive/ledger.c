@@ -76,9 +76,15 @@ struct cell *ledger_cell(struct ledger *l, struct column *column, uint32_t membe
 
 /* --- Commands --- */
 
+/* Skips the zeros with which kvload pads its keys and values. */
 static const char *word(struct scene *s, const struct fieldset *f, const char *name)
 {
-	return scene_excerpt(s, fieldset_unquote(fieldset_get(f, name)), WORD_BYTES);
+	struct wire_text text = fieldset_unquote(fieldset_get(f, name));
+
+	if (text.len >= WORD_BYTES && !memcmp(text.p, "0000", 4))
+		for (; text.len > 1 && *text.p == '0'; text.len--)
+			text.p++;
+	return scene_excerpt(s, text, WORD_BYTES);
 }
 
 static const char *summarize(struct scene *s, struct wire_value command)

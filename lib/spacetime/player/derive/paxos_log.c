@@ -153,17 +153,14 @@ static void sent_prepare(struct replica *r, struct epoch ballot, const struct fi
 
 static void lead(struct replica *r, struct epoch ballot, uint64_t chosen_upto)
 {
-	bool is_new = replica_set_role(r, ROLE_LEADER, ballot);
+	bool is_new = replica_lead(r, ballot);
 
 	if (learn_chosen(r, chosen_upto) && !is_new)
 		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s learns that a quorum has accepted slot %ju: %s is chosen.", r->name,
 			      (uintmax_t)r->commit, replica_summary(r, r->commit));
-	if (!is_new)
-		return;
-	scene_caption(r->scene, r->process, WEIGHT_LEADER, "%s has a quorum of promises, and leads with ballot %s.", r->name,
-		      epoch_name(r->scene, ballot));
-	/* It has accepted all open slots again, in its own ballot. */
-	replica_doubt(r, 1, UINT64_MAX);
+	/* A new leader has accepted all open slots again, in its own ballot. */
+	if (is_new)
+		replica_doubt(r, 1, UINT64_MAX);
 }
 
 static void sent_accept(struct replica *r, struct epoch ballot, const struct fieldset *m)
@@ -196,7 +193,7 @@ static void observe_promise(struct replica *r, struct epoch promised)
 {
 	bool is_own = promised.proposer == r->name;
 
-	if (r->role == ROLE_UNKNOWN || (epoch_compare(promised, r->epoch) > 0 && !is_own))
+	if ((r->role == ROLE_UNKNOWN && r->epoch.round == 0) || (epoch_compare(promised, r->epoch) > 0 && !is_own))
 		follow(r, promised);
 }
 

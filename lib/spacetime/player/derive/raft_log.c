@@ -3,12 +3,18 @@
 
 #include <sys/param.h>
 
+/* In Maelstrom's tutorial, the types of replies end with "_res". */
+static bool is_vote(const struct fieldset *m)
+{
+	return fieldset_has_type(m, "request_vote_ok") || fieldset_has_type(m, "request_vote_res");
+}
+
 bool raft_log_recognizes(const struct fieldset *m)
 {
 	if (fieldset_get(m, "term").kind != WIRE_NUMBER)
 		return false;
 	return fieldset_has_type(m, "append_entries") || fieldset_has_type(m, "append_entries_ok") ||
-	       fieldset_has_type(m, "request_vote") || fieldset_has_type(m, "request_vote_ok") ||
+	       fieldset_has_type(m, "append_entries_res") || fieldset_has_type(m, "request_vote") || is_vote(m) ||
 	       fieldset_has_type(m, "install_snapshot") || fieldset_has_type(m, "install_snapshot_ok");
 }
 
@@ -109,7 +115,7 @@ static void follow(struct replica *r, struct epoch term)
 /* A node of any role can refuse a request. */
 static void sent_any_reply(struct replica *r, struct epoch term)
 {
-	if (term.round > r->epoch.round || r->role == ROLE_UNKNOWN)
+	if (term.round > r->epoch.round || (r->role == ROLE_UNKNOWN && r->epoch.round == 0))
 		follow(r, term);
 }
 
@@ -124,21 +130,17 @@ static void sent_vote(struct replica *r, const struct replica *candidate, struct
 		return;
 	}
 	sent_any_reply(r, term);
-	if (is_granted)
+	if (is_granted) {
 		r->voted_for = candidate;
-	else if (r->voted_for && r->voted_for != candidate)
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s votes for %s in term %ju.", r->name, candidate->name, (uintmax_t)term.round);
+		return;
+	}
+	if (r->voted_for && r->voted_for != candidate)
 		reason = scene_text(r->scene, ": it has voted for %s", r->voted_for == r ? "itself" : r->voted_for->name);
-	scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s %s for %s in term %ju%s.", r->name, is_granted ? "votes" : "refuses to vote",
-		      candidate->name, (uintmax_t)term.round, reason);
+	scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s refuses to vote for %s%s.", r->name, candidate->name, reason);
 }
 
 /* --- Replication --- */
-
-static void lead(struct replica *r, struct epoch term)
-{
-	if (replica_set_role(r, ROLE_LEADER, term))
-		scene_caption(r->scene, r->process, WEIGHT_LEADER, "%s is elected leader of term %ju.", r->name, (uintmax_t)term.round);
-}
 
 /* Adds the message's entries to the ledger.  `leader` is NULL if its log may have changed since it wrote the message. */
 static void learn_entries(struct ledger *ledger, struct replica *leader, uint64_t term, const struct fieldset *m)
@@ -173,7 +175,7 @@ static void sent_entries(struct replica *r, struct epoch term, const struct fiel
 {
 	uint64_t old_last_index = r->last_index;
 
-	lead(r, term);
+	replica_lead(r, term);
 	if (!fieldset_has(m, "prev_log_index"))
 		return;
 	learn_entries(r->ledger, r, term.round, m);
@@ -189,7 +191,7 @@ static void sent_snapshot(struct replica *r, struct epoch term, const struct fie
 {
 	uint64_t index = fieldset_number(m, "last_included_index");
 
-	lead(r, term);
+	replica_lead(r, term);
 	prove_prefix(r, add_leader_entry(r->ledger, term.round, index, term_of(m, "last_included_term")), false);
 	replica_commit(r, index);
 }
@@ -249,7 +251,7 @@ void raft_log_sent(struct replica *r, const struct replica *dest, const struct f
 		sent_snapshot(r, term, m);
 	else if (fieldset_has_type(m, "request_vote"))
 		sent_vote_request(r, term, m);
-	else if (fieldset_has_type(m, "request_vote_ok"))
+	else if (is_vote(m))
 		sent_vote(r, dest, term, m);
 	else if (fieldset_is_true(m, "success"))
 		sent_acknowledgment(r, term, fieldset_number(m, "match_index"));

@@ -142,14 +142,22 @@ static bool vote(struct acceptor *a, struct epoch ballot, bool is_durable)
 	return true;
 }
 
-static void sent_prepare(const struct instance *instance, struct acceptor *a, struct epoch ballot)
+/* After a change of the voters, a node is known to be an acceptor only when it has replied to another proposer. */
+static bool vote_for_own_ballot(struct acceptor *a, struct epoch ballot, const struct fieldset *m)
+{
+	if (!a->node->is_not_acceptor && a->node->voting_generation == fieldset_number(m, "epoch"))
+		return vote(a, ballot, false);
+	a->is_unproven = true;
+	return false;
+}
+
+static void sent_prepare(const struct instance *instance, struct acceptor *a, struct epoch ballot, const struct fieldset *m)
 {
 	const struct replica *node = a->node;
 
 	if (epoch_compare(ballot, a->own_ballot) <= 0)
 		return;
-	if (!node->is_not_acceptor)
-		vote(a, ballot, false);
+	vote_for_own_ballot(a, ballot, m);
 	a->own_ballot = ballot;
 	a->reported = a->accepted;
 	scene_caption(node->scene, node->process, WEIGHT_MAJOR, "Phase 1: %s requests promises for ballot %s of register %s.", node->name,
@@ -181,7 +189,7 @@ static void sent_accept(struct instance *instance, struct acceptor *a, struct ep
 	*proposal = (struct proposal){ ballot, parse_value(s, m), *place };
 	*place = proposal;
 	is_adopted = a->reported.ballot.round > 0 && a->reported.value == proposal->value;
-	if (!a->node->is_not_acceptor && vote(a, ballot, false))
+	if (vote_for_own_ballot(a, ballot, m))
 		a->accepted = *proposal;
 	scene_caption(s, a->node->process, WEIGHT_MAJOR, "Phase 2: %s proposes %s in ballot %s%s.", a->node->name, proposal->value,
 		      epoch_name(s, ballot), is_adopted ? ": phase 1 found it, so it may already be chosen" : "");
@@ -225,8 +233,10 @@ void registers_sent(struct registers *table, struct replica *node, const struct 
 	struct acceptor *a = open_acceptor(instance, node);
 	struct epoch ballot = epoch_parse(node->scene, m, "ballot");
 
+	if (fieldset_has_type(m, "promise") || fieldset_has_type(m, "accepted"))
+		node->voting_generation = fieldset_number(m, "epoch");
 	if (fieldset_has_type(m, "prepare"))
-		sent_prepare(instance, a, ballot);
+		sent_prepare(instance, a, ballot, m);
 	else if (fieldset_has_type(m, "promise"))
 		sent_promise(a, ballot, m);
 	else if (fieldset_has_type(m, "accept"))

@@ -44,6 +44,22 @@ bool replica_set_role(struct replica *r, enum role role, struct epoch epoch)
 	return true;
 }
 
+bool replica_lead(struct replica *r, struct epoch epoch)
+{
+	const char *event = epoch.proposer ? "has a quorum of promises, and leads with" : "is elected leader of";
+	bool was_candidate = r->role == ROLE_CANDIDATE;
+
+	replica_set_role(r, ROLE_LEADER, epoch);
+	if (epoch_compare(epoch, r->led) == 0)
+		return false;
+	r->led = epoch;
+	if (was_candidate)
+		scene_caption(r->scene, r->process, WEIGHT_LEADER, "%s %s %s.", r->name, event, epoch_title(r->scene, epoch));
+	else
+		scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s is the leader of %s.", r->name, epoch_title(r->scene, epoch));
+	return true;
+}
+
 /* --- Cells --- */
 
 struct cell replica_cell(struct replica *r, struct column *column)
@@ -83,12 +99,10 @@ void replica_set_cell(struct replica *r, struct column *column, struct cell cell
 void replica_prove(struct replica *r, struct entry *entry, bool is_durable)
 {
 	struct cell old = replica_cell(r, entry->column);
-	bool is_committed = entry->column->index <= r->commit;
 
-	is_durable |= is_committed && !r->had_disk_fault;
 	is_durable |= old.entry == entry && old.is_durable;
 	replica_set_cell(r, entry->column, (struct cell){ entry, true, is_durable });
-	if (is_committed)
+	if (entry->column->index <= r->commit)
 		replicas_learn_committed(r->ledger, entry);
 }
 
@@ -161,7 +175,6 @@ static void fill_committed_cell(struct replica *r, struct column *column)
 	if (!cell.is_proven && !is_chosen_value(cell.entry))
 		cell.entry = column->committed;
 	cell.is_proven = true;
-	cell.is_durable |= !r->had_disk_fault;
 	replica_set_cell(r, column, cell);
 }
 
@@ -204,28 +217,21 @@ bool replica_commit(struct replica *r, uint64_t index)
 /* A leader sends its entries before it has flushed them, and a candidate its term. */
 void replica_crash(struct replica *r)
 {
-	uint64_t first = r->had_disk_fault ? 1 : r->commit + 1;
 	struct column *column;
 
 	replica_set_role(r, ROLE_UNKNOWN, (struct epoch){ 0 });
 	r->announced_commit = 0;
-	r->had_disk_fault = false;
 	if (!r->ledger)
 		return;
-	LEDGER_FOR_EACH(column, r->ledger, first, r->last_index) {
-		struct cell cell = replica_cell(r, column);
-
-		if (!cell.entry || cell.is_durable)
-			continue;
-		doubt_cell(r, column);
-		if (r->commit >= column->index)
-			set_commit(r, column->index - 1);
-	}
+	LEDGER_FOR_EACH(column, r->ledger, r->commit + 1, r->last_index)
+		if (!replica_cell(r, column).is_durable)
+			doubt_cell(r, column);
 }
 
 void replica_wipe(struct replica *r)
 {
 	replica_set_role(r, ROLE_UNKNOWN, (struct epoch){ 0 });
+	r->is_not_acceptor = r->incarnation != 0;
 	if (r->ledger)
 		replica_truncate(r, 1);
 }

@@ -22,13 +22,14 @@ struct replica {
 	uint64_t incarnation;           /* identifies the data directory */
 	enum role role;
 	struct epoch epoch;             /* the current term, or the promised ballot */
+	struct epoch led;               /* the last epoch in which it was the leader */
 	uint64_t commit;
 	uint64_t last_index;            /* no later cell has an entry */
 	const struct replica *voted_for;        /* Raft: in this term; NULL if unknown */
 	uint64_t announced_commit;      /* Raft: by the leader of announced_term */
 	uint64_t announced_term;
-	bool had_disk_fault;            /* since its start, so it may have committed entries before flushing them */
 	bool is_not_acceptor;           /* Paxos */
+	uint64_t voting_generation;     /* Paxos: the `epoch` field of its last vote on a register, which counts changes of the voters */
 };
 
 /* Gives both nodes the same ledger.  Returns false if they belong to different clusters. */
@@ -36,6 +37,8 @@ bool replica_connect(struct replica *, struct replica *);
 
 /* Returns true if that is a change. */
 bool replica_set_role(struct replica *, enum role, struct epoch);
+/* Makes the node the leader.  Returns true, and adds a caption, unless it has led in this epoch before. */
+bool replica_lead(struct replica *, struct epoch);
 void replica_crash(struct replica *);
 /* The node has another data directory. */
 void replica_wipe(struct replica *);

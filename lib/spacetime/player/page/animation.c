@@ -39,6 +39,8 @@ static void write_link_fault(const struct film *f, const struct fact *link)
 
 	if (!film_open_fact(f, link, from->x, from->y, 0))
 		return;
+	if (!from->is_node || !to->is_node)
+		fprintf(f->out, "<path class='link' d='M0 0L%.0f %.0f'/>", to->x - from->x, to->y - from->y);
 	fprintf(f->out, "<path class='%s' transform='rotate(%s)'", link->value.text[0], svg_num(degrees).s);
 	if (!strcmp(link->value.text[0], "cut"))
 		fprintf(f->out, " d='M%.0f -18v36'/>", half - 4);

@@ -6,7 +6,7 @@
 const ROW_HEIGHT = 50;
 const CELL_HEIGHT = 36;
 const CELL_PITCH = 52;
-const NAME_WIDTH = 44;
+const NAME_LENGTH_MAX = 12;
 const REGISTER_PITCH = 138;
 const MESSAGES_MAX = 300;
 const MILESTONE_POSITIONS = 1000;
@@ -48,6 +48,9 @@ function drawLinkFault(layer, from, to, state) {
 	const half = Math.hypot(to.x - from.x, to.y - from.y) / 2;
 	const degrees = Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI;
 	const d = state === 'cut' ? `M${half - 4} -18v36` : `M0 0H${half}`;
+	if (!from.isNode || !to.isNode) {
+		add(layer, 'path', { class: 'link', d: `M${from.x} ${from.y}L${to.x} ${to.y}` });
+	}
 	add(layer, 'path', { class: state, d, transform: `translate(${from.x} ${from.y}) rotate(${degrees})` });
 }
 
@@ -59,7 +62,7 @@ function drawNode(layer, scene, step, node) {
 	const style = { leader: 'solid', candidate: 'hollow dashed', 'pre-candidate': 'hollow dashed' }[role] || 'hollow';
 	add(group, 'title', {}, name);
 	add(group, 'circle', { class: isDown ? 'down' : style, r: scene.nodeRadius });
-	add(group, 'text', { class: 'large bold', y: role || isDown ? -10 : 5 }, shorten(name, 8));
+	add(group, 'text', { class: 'large bold', y: role || epoch || isDown ? -10 : 5 }, shorten(name, 8));
 	add(group, 'text', { class: 'small', y: 7 }, isDown ? status : role);
 	add(group, 'text', { class: 'small', y: 22 }, shorten(epoch, 14));
 	if (status && !isDown) {
@@ -78,8 +81,8 @@ function drawClient(layer, { name, x, y }) {
 
 function drawProcesses(layer, scene, step) {
 	layer.replaceChildren();
-	for (const from of scene.nodes) {
-		for (const to of scene.nodes) {
+	for (const from of scene.processes.keys()) {
+		for (const to of scene.processes.keys()) {
 			const [state] = scene.fact(step, Fact.LINK, from, to).text;
 			if (state) {
 				drawLinkFault(layer, scene.processes[from], scene.processes[to], state);
@@ -88,6 +91,13 @@ function drawProcesses(layer, scene, step) {
 	}
 	scene.nodes.forEach(node => drawNode(layer, scene, step, node));
 	scene.processes.filter(process => !process.isNode).forEach(client => drawClient(layer, client));
+}
+
+// Places an arrowhead where the route leaves the message's box, so that a paused message shows its direction.
+function pointerTransform([x1, y1, x2, y2], width, height) {
+	const angle = Math.atan2(y2 - y1, x2 - x1);
+	const distance = Math.min(width / 2 / Math.abs(Math.cos(angle)), height / 2 / Math.abs(Math.sin(angle)));
+	return `rotate(${angle * 180 / Math.PI}) translate(${distance + 3})`;
 }
 
 function drawMessage(layer, transit, isLost) {
@@ -100,6 +110,7 @@ function drawMessage(layer, transit, isLost) {
 	if (!transit.isHeartbeat) {
 		add(group, 'text', { class: 'small', y: 4 }, transit.label);
 	}
+	add(group, 'path', { class: 'direction', d: 'M0 -5L7 0L0 5Z', transform: pointerTransform(transit.route, width, height) });
 	if (isLost) {
 		add(group, 'path', { class: 'cross', d: `M${transit.isHeartbeat ? -8 : width / 2 - 6} -8l16 16m0 -16l-16 16` });
 	}
@@ -128,14 +139,19 @@ function drawMessages(layer, scene, position) {
 
 // --- Logs and registers ---
 
+function nameWidth(scene) {
+	return 12 + 9 * Math.min(NAME_LENGTH_MAX, Math.max(0, ...scene.nodes.map(node => scene.processes[node].name.length)));
+}
+
 // Draws the headings and the nodes' names, and returns a group for each node's row.
 function drawTable(svg, scene, headings, pitch) {
+	const left = nameWidth(scene);
 	svg.replaceChildren();
-	svg.setAttribute('viewBox', `0 0 ${NAME_WIDTH + headings.length * pitch} ${22 + scene.nodes.length * ROW_HEIGHT}`);
-	headings.forEach((heading, i) => add(svg, 'text', { class: 'small muted', x: NAME_WIDTH + (i + 0.5) * pitch, y: 15 }, heading));
+	svg.setAttribute('viewBox', `0 0 ${left + headings.length * pitch} ${22 + scene.nodes.length * ROW_HEIGHT}`);
+	headings.forEach((heading, i) => add(svg, 'text', { class: 'small muted', x: left + (i + 0.5) * pitch, y: 15 }, heading));
 	return scene.nodes.map((node, i) => {
-		const row = addGroup(svg, NAME_WIDTH, 22 + i * ROW_HEIGHT, 'table-row');
-		add(row, 'text', { class: 'bold right', x: -4, y: 23 }, shorten(scene.processes[node].name, 5));
+		const row = addGroup(svg, left, 22 + i * ROW_HEIGHT, 'table-row');
+		add(row, 'text', { class: 'bold right', x: -4, y: 23 }, shorten(scene.processes[node].name, NAME_LENGTH_MAX));
 		return row;
 	});
 }
@@ -157,7 +173,7 @@ function drawCell(row, column, cell, title) {
 	group.detail = { title, json: command || 'No message has carried this command.' };
 	add(group, 'title', {}, `${epoch}: ${summary || 'unknown command'}`);
 	add(group, 'text', { class: 'small bold', y: 15 }, shorten(epoch, 7) + (cell.isUnproven ? '?' : ''));
-	add(group, 'text', { class: 'small', y: 29 }, shorten(summary || '?', 7));
+	add(group, 'text', { class: 'small', y: 29 }, (summary || '?').replace(/^(.{5}).{3,}$/su, '$1…'));
 }
 
 function drawCommitPoint(row, commit, first, columns) {
@@ -170,7 +186,7 @@ function drawCommitPoint(row, commit, first, columns) {
 }
 
 function logColumns(svg, scene) {
-	return Math.max(scene.logColumns, Math.floor((svg.clientWidth - NAME_WIDTH) / CELL_PITCH));
+	return Math.max(scene.logColumns, Math.floor((svg.clientWidth - nameWidth(scene)) / CELL_PITCH));
 }
 
 function drawLogs(svg, scene, step, first, columns) {

@@ -18,6 +18,11 @@ function setText(id, text) {
 	}
 }
 
+function placeLine(id, percent) {
+	byId(id).setAttribute('x1', `${percent}%`);
+	byId(id).setAttribute('x2', `${percent}%`);
+}
+
 class Player {
 	constructor(scene) {
 		const stepsFrom = weight => Array.from(scene.steps.keys()).filter(i => scene.steps[i].weight >= weight);
@@ -62,7 +67,7 @@ class Player {
 		const [faults] = scene.fact(step, Fact.FAULTS).text;
 		const [firstRegister] = this.registerNames.keys();
 		const register = Number(byId('register-choice').value) || scene.fact(step, Fact.ACTIVE_REGISTER).number || firstRegister;
-		setText('faults', faults ? `Faults: ${faults}` : 'No fault is active.');
+		setText('faults', faults ? `Faults: ${faults}` : '');
 		drawProcesses(byId('processes'), scene, step);
 		if (scene.has(Fact.CELL)) {
 			drawLogs(byId('logs'), scene, step, this.scrolledIndex || this.followedIndex(), this.columns);
@@ -90,8 +95,7 @@ class Player {
 		setText('omissions', omissions.filter(([count]) => count).map(([count, what]) => `${count} more ${what} are not drawn.`).join(' '));
 		setText('caption', this.caption());
 		setText('time', `${formatTime(position.at)} · event ${position.step} of ${scene.last}`);
-		byId('cursor').setAttribute('x1', `${percent}%`);
-		byId('cursor').setAttribute('x2', `${percent}%`);
+		placeLine('cursor', percent);
 		byId('timeline').setAttribute('aria-valuenow', percent.toFixed(1));
 		byId('timeline').setAttribute('aria-valuetext', formatTime(position.at));
 	}
@@ -185,12 +189,16 @@ class Player {
 
 	// Browsers limit how often a page may change its address, so this waits for the last of a series of changes.
 	saveAddress() {
+		const { at, step } = this.position;
+		const event = this.scene.positionOfTime('at', at).step === step ? '' : `&event=${step}`;
 		clearTimeout(this.addressTimer);
-		this.addressTimer = setTimeout(() => history.replaceState(null, '', `#t=${this.position.at / 1e6}ms`), 200);
+		this.addressTimer = setTimeout(() => history.replaceState(null, '', `#t=${at / 1e6}ms${event}`), 200);
 	}
 
 	loadAddress() {
-		const text = new URLSearchParams(location.hash.slice(1)).get('t');
+		const parameters = new URLSearchParams(location.hash.slice(1));
+		const text = parameters.get('t');
+		const step = parseInt(parameters.get('event'), 10);
 		const at = parseTime(text);
 		if (text === null) {
 			return;
@@ -199,9 +207,21 @@ class Player {
 		this.pause();
 		if (at === null) {
 			setText('caption', `Cannot open #t=${text}: use a time with a unit, such as #t=250ms.`);
+		} else if (this.scene.steps[step] && this.scene.steps[step].at === at) {
+			this.moveTo({ ...this.scene.positionOfStep(step), isStepped: true });
 		} else {
-			this.moveTo(this.scene.positionOfTime('at', at));
+			this.openTime(at);
 		}
+	}
+
+	// Marks the time on the timeline.  If no message is in flight, the one that has just arrived stays visible.
+	openTime(at) {
+		const position = this.scene.positionOfTime('at', at);
+		if (this.scene.transitsAt(position).length === 0) {
+			position.play = this.scene.steps[position.step].play;
+		}
+		this.moveTo(position);
+		placeLine('opened', timelinePercent(this.scene, position.at));
 	}
 
 	scrollLogs(direction) {
