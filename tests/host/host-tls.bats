@@ -34,14 +34,16 @@ has_exited() { ! kill -0 "$1" 2>/dev/null; }
 
 is_locked() { [ -e "$1" ] && ! flock --shared --nonblock "$1" true; }
 
-# count_socats PID: counts the socat processes among the descendants of that process.
-count_socats() {
+# list_socats PID: prints the socat processes among the descendants of that process.
+list_socats() {
 	local parents=$1
 	while [ -n "$parents" ]; do
 		pgrep -x -P "$parents" socat || true
 		parents=$(pgrep -d , -P "$parents" || true)
-	done | wc -l
+	done
 }
+
+count_socats() { list_socats "$1" | wc -l; }
 
 has_socats() { [ "$(count_socats "$(cat "$1/run/pid")")" = "$2" ]; }
 
@@ -114,6 +116,21 @@ served_serial() {
 	sed -i '/^host n2 /d' n1/host
 	faultline-host -f n1/host reload
 	eventually has_exited "$held"
+}
+
+@test "a host that stops leaves no socat behind, even one that does not react to SIGTERM" {
+	local socats pid
+	make_cluster n1 n2
+	start_host n1
+	start_host n2
+	eventually are_connected
+	mapfile -t socats < <(list_socats "$(cat n1/run/pid)")
+	assert [ "${#socats[@]}" -ge 4 ]
+	kill -s STOP "${socats[@]}" || true
+	stop_host n1
+	for pid in "${socats[@]}"; do
+		eventually has_exited "$pid"
+	done
 }
 
 # After a package upgrade, the running listener of 0.4.0 executes the new script without the operand `direct`.

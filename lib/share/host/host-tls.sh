@@ -51,12 +51,21 @@ no_warnings() { ! socat -d0 -V >/dev/null 2>&1 || echo -d0; }
 
 # --- Internal commands ----------------------------------------------------------------
 
+# socat 1.7.4 can loop forever if it gets SIGTERM while it closes a TLS connection.  So the last signal to any socat
+# with such a connection is SIGKILL.
+stop_group() {
+	trap '' TERM
+	kill 0
+	sleep 0.1
+	kill -s KILL 0
+}
+
 # listener PARENT FLAG COMMAND...: keeps the listening socat running.  On SIGHUP it starts another one, which reads the
 # certificates again, and then removes the file FLAG.  The two overlap, so that the port never closes.  The established
 # connections are separate processes, and continue.
 listener() {
 	trap 'renew=1' HUP
-	trap 'trap - TERM; kill 0' TERM
+	trap stop_group TERM
 	[ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
 	flag=$2 current=''
 	shift 2
@@ -87,7 +96,7 @@ relay() {
 	exec socat $(no_warnings) -b 65536 STDIO "UNIX-CONNECT:$(path "$run/peers")"
 }
 
-kill_parent='[ "$PPID" != "$0" ] || kill "$0"'
+kill_parent='[ "$PPID" != "$0" ] || kill -s KILL "$0"'
 
 # accept [direct]: runs for each connection at the port for peers, after socat has verified the certificate.  If the
 # settings list the certificate's holder, the connection is served until a reload removes that host.  socat itself can
@@ -116,7 +125,7 @@ link() {
 	socket="UNIX-LISTEN:$(path "$run/to-$1"),unlink-early"
 	logged=''
 	while :; do
-		said=$(exec setpriv --pdeathsig TERM socat -b 65536 "$remote" "$socket" 2>&1)
+		said=$(exec setpriv --pdeathsig KILL socat -b 65536 "$remote" "$socket" 2>&1)
 		said=$(printf '%s\n' "$said" | drop_warnings -n -e 's/.*\] [EW] //p')
 		case $logged in
 		*"$said"*) ;;
