@@ -6,6 +6,7 @@
 //     print=SCRIPT  prints the value of an expression                         text=SELECTOR    prints the elements' texts
 //     wait=SCRIPT   waits until an expression is true                         size=WxH         resizes the window
 //     theme=dark    selects a colour scheme                                   shot=FILE        saves a screenshot
+//     reload        loads the page again, without the cache
 //
 // It fails if the page throws an exception, logs an error, opens a dialog or requests another file.
 'use strict';
@@ -81,6 +82,7 @@ const actions = {
 		await actions.wait(browser, `innerWidth === ${width}`);
 	},
 	theme: (browser, value) => browser.call('Emulation.setEmulatedMedia', { features: [{ name: 'prefers-color-scheme', value }] }),
+	reload: browser => Promise.all([once(browser, 'Page.loadEventFired'), browser.call('Page.reload', { ignoreCache: true })]),
 	async shot(browser, file) {
 		fs.writeFileSync(file, (await browser.call('Page.captureScreenshot')).data, 'base64');
 	},

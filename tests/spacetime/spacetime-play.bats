@@ -23,13 +23,13 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	assert_equal "$(row n1 --to 890ms)" '1:no-op 1:version 1:x=1 1:x=2'
 	assert_equal "$(scene '[final(3).number]' --to 890ms)" '[3,5,5]'
 	assert_equal "$(row n1)" '1:no-op 1:version 1:x=1 2:no-op 2:x=3'
-	run -0 scene '.steps[][3]'
+	run -0 scene '.pieces[.steps[][3]]'
 	assert_line 'n1 is elected leader of term 1.'
 	assert_line --partial 'n1 overwrites entry 4 (x=2, term 1)'
 	assert_line --regexp 'append 4.* from n1 to n3 is lost in the partition'
 	assert_line 'n1 is cut off from the majority, and has not committed entry 4 (x=2).'
 	refute_line --regexp 'n[23] is cut off'
-	refute_line null
+	assert_equal "$(scene 'any(.pieces[]; . == "")')" false
 }
 
 @test "paxos: a partitioned leader's proposal is replaced by the chosen value" {
@@ -43,7 +43,7 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	register_run
 	run -0 scene 'final(4) | select(.node == "n2").text' --to 326ms
 	assert_output --regexp '^\["[0-9]+.n3","red in [0-9]+.n1",null\]$'
-	run -0 scene '.steps[][3]'
+	run -0 scene '.pieces[.steps[][3]]'
 	assert_line --regexp 'n3 proposes red .* phase 1 found it'
 }
 
@@ -129,7 +129,7 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 
 @test "a leader without a candidacy is not an election, and the end of a run is not a fault" {
 	{ header a b && message 1 a b "$append" && echo '{"at":9000000,"event":"death","node":"a","signal":15,"asked":true}'; } >trace
-	assert_equal "$(scene '[.steps[1][3], final(0).text[0], final(6)]')" '["a is the leader of term 1.","leader"]'
+	assert_equal "$(scene '[.pieces[.steps[1][3]], final(0).text[0], final(6)]')" '["a is the leader of term 1.","leader"]'
 }
 
 @test "selections hide messages and processes, but do not change the derived state" {

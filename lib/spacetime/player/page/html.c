@@ -1,7 +1,9 @@
 /* html: see html.h. */
 #include "lib/spacetime/player/page/html.h"
+#include "lib/base/err.h"
 #include "lib/base/utf8.h"
 #include "lib/base/visible.h"
+#include "lib/format/trace/trace.h"
 #include "lib/spacetime/player/page/assets.h"
 #include "lib/spacetime/player/scene/pace.h"
 
@@ -9,7 +11,7 @@
 #include <sys/param.h>
 
 /* These keep a page small enough to open quickly. */
-enum { ALL_MESSAGES_BYTES_MAX = 20 << 20, EARLIER_ENTRIES_MAX = 5000 };
+enum { ALL_MESSAGES_BYTES_MAX = 16 << 20, EARLIER_ENTRIES_MAX = 5000 };
 
 /* No '<' is written, so the text cannot end the script element. */
 static void write_text(FILE *out, const char *text, size_t len)
@@ -42,6 +44,56 @@ static void write_string(FILE *out, const char *text, const char *suffix)
 		fputs("null", out);
 	fputs(suffix, out);
 }
+
+/* --- Pieces --- */
+
+/* The texts are borrowed from the scene. */
+struct pieces {
+	struct wire_text *text;
+	uint32_t room;
+	struct index index;
+	struct memory memory;
+};
+
+static uint32_t number_piece(struct pieces *pieces, struct wire_text text)
+{
+	uint64_t hash = trace_link_hash((struct trace_link){ .src = text });
+	uint32_t i;
+
+	for (struct index_probe probe = index_probe(&pieces->index, hash); index_next(&probe, &i);)
+		if (wire_text_equal(pieces->text[i], text))
+			return i;
+	i = pieces->index.count;
+	if (!MEMORY_RESERVE(&pieces->memory, pieces->text, pieces->room, i + 1) || !index_add(&pieces->index, &pieces->memory, hash, i))
+		die_of_memory(i * sizeof text);
+	pieces->text[i] = text;
+	return i;
+}
+
+/* Splits a message before each of its fields. */
+static void write_message(FILE *out, struct pieces *pieces, const char *json, size_t len)
+{
+	const char *end = json + len, *next;
+
+	putc('[', out);
+	for (const char *start = json; start < end; start = next) {
+		next = memmem(start + 1, (size_t)(end - start - 1), ",\"", 2);
+		if (!next)
+			next = end;
+		fprintf(out, "%s%u", start > json ? "," : "", number_piece(pieces, (struct wire_text){ start, (size_t)(next - start) }));
+	}
+	putc(']', out);
+}
+
+static void write_pieces(FILE *out, const struct pieces *pieces)
+{
+	for (uint32_t i = 0; i < pieces->index.count; i++) {
+		fputs(i ? "," : "", out);
+		write_text(out, pieces->text[i].p, pieces->text[i].len);
+	}
+}
+
+/* --- The scene --- */
 
 /* Returns the length at which each message is cut. */
 static size_t choose_message_bytes(const struct scene *s)
@@ -80,13 +132,13 @@ static void write_settings(FILE *out, const struct scene *s, const struct layout
 	fprintf(out, ",\"messageBytes\":%zu,\"omittedProcesses\":%ju", message_bytes, (uintmax_t)s->omitted_processes);
 }
 
-static void write_steps(FILE *out, const struct scene *s)
+static void write_steps(FILE *out, const struct scene *s, struct pieces *pieces)
 {
 	for (size_t i = 0; i < s->step_count; i++) {
 		const struct step *step = &s->step[i];
 
 		fprintf(out, "%s[%ju,%.0f,%d,", i ? "," : "", (uintmax_t)step->at_ns, step->play_ms, (int)step->weight);
-		write_string(out, step->caption, "]");
+		fprintf(out, "%u]", number_piece(pieces, wire_text_of(step->caption ? step->caption : "")));
 	}
 }
 
@@ -108,7 +160,7 @@ static void write_facts(FILE *out, const struct scene *s)
 	}
 }
 
-static void write_transits(FILE *out, const struct scene *s, size_t message_bytes)
+static void write_transits(FILE *out, const struct scene *s, struct pieces *pieces, size_t message_bytes)
 {
 	for (size_t i = 0; i < s->transit_count; i++) {
 		const struct transit *t = &s->transit[i];
@@ -119,7 +171,7 @@ static void write_transits(FILE *out, const struct scene *s, size_t message_byte
 		write_string(out, t->label, ",");
 		write_string(out, t->loss, ",");
 		fprintf(out, "%zu,", t->json_bytes);
-		write_text(out, t->json, utf8_prefix(t->json, strlen(t->json), message_bytes));
+		write_message(out, pieces, t->json, utf8_prefix(t->json, strlen(t->json), message_bytes));
 		putc(']', out);
 	}
 }
@@ -127,16 +179,21 @@ static void write_transits(FILE *out, const struct scene *s, size_t message_byte
 static void write_scene(FILE *out, const struct scene *s, const struct layout *l)
 {
 	size_t message_bytes = choose_message_bytes(s);
+	struct pieces pieces = { 0 };
 
 	fputs("{\"settings\":{", out);
 	write_settings(out, s, l, message_bytes);
-	fputs("},\"steps\":[", out);
-	write_steps(out, s);
+	/* The messages come first, so that their common fields get short numbers. */
+	fputs("},\"transits\":[", out);
+	write_transits(out, s, &pieces, message_bytes);
+	fputs("],\"steps\":[", out);
+	write_steps(out, s, &pieces);
 	fputs("],\"facts\":[", out);
 	write_facts(out, s);
-	fputs("],\"transits\":[", out);
-	write_transits(out, s, message_bytes);
+	fputs("],\"pieces\":[", out);
+	write_pieces(out, &pieces);
 	fputs("]}", out);
+	memory_release(&pieces.memory);
 }
 
 /* Copies the template up to the placeholder, and returns the text after it. */

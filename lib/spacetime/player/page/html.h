@@ -7,6 +7,10 @@
  *     steps      [at_ns, play_ms, weight, caption]
  *     facts      [kind, process, key, from, number, colour, is_unproven, [text, text, text]]
  *     transits   [src, dest, sent, ended, colour, is_heartbeat, is_reply, [x1, y1, x2, y2], label, loss, json_bytes, json]
+ *     pieces     distinct texts
+ *
+ * A browser's time to open the page is proportional to its size, and most captions and most fields of messages repeat.  So a
+ * caption is the number of a piece, and `json` is a list of such numbers.
  */
 #ifndef SPACETIME_PLAYER_HTML_H
 #define SPACETIME_PLAYER_HTML_H

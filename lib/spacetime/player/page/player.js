@@ -85,7 +85,7 @@ class Player {
 		if (major && !this.position.isStepped && this.position.play < major.play + captionMs) {
 			return major.caption;
 		}
-		return steps[this.position.step].caption || '';
+		return steps[this.position.step].caption;
 	}
 
 	drawMotion() {
@@ -247,8 +247,9 @@ class Player {
 		const fate = transit.loss ? `lost (${transit.loss})` : 'delivered';
 		const end = transit.hasFate ? `${fate} at ${formatTime(steps[transit.ended].at)}` : 'still in flight at the end';
 		const title = `${processes[transit.src].name} to ${processes[transit.dest].name}, ${end}`;
+		const note = transit.bytes > messageBytes ? `…\n\nThe trace has all ${transit.bytes} bytes.` : '';
 		this.openTransit = transit;
-		this.showDetail({ title, json: transit.json }, transit.bytes > messageBytes ? `…\n\nThe trace has all ${transit.bytes} bytes.` : '');
+		this.showDetail({ title, json: this.scene.messageText(transit) }, note);
 	}
 
 	// Cycles through the visible messages, starting with that of the current event.

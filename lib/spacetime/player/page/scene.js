@@ -27,7 +27,8 @@ function countWhile(items, test) {
 class Scene {
 	constructor(data) {
 		Object.assign(this, data.settings);
-		this.steps = data.steps.map(([at, play, weight, caption]) => ({ at, play, weight, caption }));
+		this.pieces = data.pieces;
+		this.steps = data.steps.map(([at, play, weight, caption]) => ({ at, play, weight, caption: this.pieces[caption] }));
 		this.last = this.steps.length - 1;
 		this.indexFacts(data.facts);
 		this.indexTransits(data.transits);
@@ -63,6 +64,10 @@ class Scene {
 			}
 		}
 		this.losses.sort((a, b) => a.ended - b.ended);
+	}
+
+	messageText(transit) {
+		return transit.json.map(piece => this.pieces[piece]).join('');
 	}
 
 	has(kind) {
