@@ -247,6 +247,9 @@ static void fate(struct spacetime *s, const struct trace_event *e)
 	struct message *m = flights_find(&s->flights, e);
 	const struct copy *c;
 
+	/* The run has ended, and the message is still in flight. */
+	if (e->kind == TRACE_DROP && wire_text_is(e->why, "asleep"))
+		return;
 	s->all.duplicated += e->kind == TRACE_DUPLICATE;
 	s->all.corrupted += e->kind == TRACE_CORRUPT;
 	s->all.delivered += e->kind == TRACE_DELIVER;

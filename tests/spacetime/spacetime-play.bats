@@ -225,3 +225,10 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	run -0 spacetime --text --from 1100ms --types '!heartbeats' trace
 	refute_output --partial accepted
 }
+
+@test "a message that is in flight at the end of the run does not count as lost" {
+	{ header a b && message 1 a b '{"type":"gossip"}'; } | sed 's/"deliver"/"drop","why":"asleep"/' >trace
+	assert_equal "$(scene '.transits[][9]')" null
+	run -0 spacetime trace
+	refute_output --partial '1 lost'
+}
