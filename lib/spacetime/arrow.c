@@ -155,7 +155,7 @@ static void put_head(struct page *p, const struct arrow *a, const struct message
 	put_point(out, 'L', a->b.x - size * (HEAD * x + HEAD_HALF * y), a->b.y - size * (HEAD * y - HEAD_HALF * x));
 	fputs("'/>", out);
 	places_add(&p->sheet.places,
-		   &(struct box){ { a->b.x - HEAD * x / 2, a->b.y - HEAD * y / 2 }, HEAD, HEAD + 1, x, y });
+		   &(struct box){ { a->b.x - HEAD * x / 2, a->b.y - HEAD * y / 2 }, HEAD + 2, HEAD + 1, x, y });
 }
 
 /* --- What the pointer reads --- */
