@@ -51,7 +51,7 @@ callouts() {
 	(($(xmllint --xpath 'ceiling(/*/@height)' run/picture.svg) <= 2400))
 	assert_equal "$(grep -c 'src="data:image/svg+xml,' run/index.html)" 2
 	grep -q "href='player.html#t=${at}ns'" run/index.html
-	grep -q 'key does not exist' run/player.html
+	grep -q '"error 20"' run/player.html
 }
 
 @test "the player of a long failed run has the seconds before the failure" {
