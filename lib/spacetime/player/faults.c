@@ -68,7 +68,7 @@ static void add_cut_links(const struct faults *f, const struct fault_order *orde
 
 static void add_matching_links(const struct spacetime *model, const struct fault_order *order, struct link_set *links)
 {
-	struct fault_pattern pattern;
+	struct fault_pattern pattern = { .open = false };
 
 	if (!fault_pattern_read(&pattern, order->nodes))
 		return;
