@@ -6,19 +6,15 @@
  */
 #include "lib/spacetime/player/player.h"
 #include "lib/base/err.h"
-#include "lib/base/utf8.h"
-#include "lib/spacetime/player/faults.h"
-#include "lib/spacetime/player/label.h"
 #include "lib/spacetime/player/page/animation.h"
 #include "lib/spacetime/player/page/html.h"
 #include "lib/spacetime/player/scene/pace.h"
+#include "lib/spacetime/player/transits.h"
 
 #include <assert.h>
 #include <signal.h>
 
 static_assert((int)SPACETIME_LANES_MAX == (int)SCENE_PROCESSES_MAX, "each lane is a process");
-
-enum { ERROR_TEXT_BYTES = 80 };
 
 static const struct limits {
 	size_t steps, facts;
@@ -35,6 +31,7 @@ struct player {
 	struct scene scene;
 	struct derivation derivation;
 	struct faults faults;
+	struct transits transits;
 };
 
 struct player *player_new(const struct spacetime_options *options, enum player_format format)
@@ -49,6 +46,7 @@ struct player *player_new(const struct spacetime_options *options, enum player_f
 	p->model = spacetime_new(&unlimited);
 	p->derivation.scene = &p->scene;
 	p->faults = (struct faults){ .model = p->model, .nodes = &p->derivation };
+	p->transits = (struct transits){ p->model, &p->scene, &p->derivation, &p->faults };
 	return p;
 }
 
@@ -66,21 +64,11 @@ const struct spacetime *player_model(const struct player *p)
 	return p->model;
 }
 
-static bool has_started(const struct player *p)
-{
-	return p->scene.step_count > 0;
-}
-
 /* --- Processes --- */
-
-static int process_of(const struct player *p, const struct lane *lane)
-{
-	return lane ? (int)(lane - p->model->lane) : SCENE_HIDDEN;
-}
 
 static void add_node(struct player *p, struct wire_text name)
 {
-	derive_add_node(&p->derivation, name, process_of(p, names_lane(p->model, name)));
+	derive_add_node(&p->derivation, name, transits_process(&p->transits, names_lane(p->model, name)));
 }
 
 static void add_header(struct player *p, const struct trace_event *e)
@@ -101,181 +89,6 @@ static void add_death(struct player *p, const struct trace_event *e)
 	faults_add_event(&p->faults, e);
 }
 
-/* --- Messages --- */
-
-static void parse_body(struct fieldset *body, const struct message *m)
-{
-	struct fieldset envelope;
-
-	body->count = 0;
-	if (!m->is_json)
-		return;
-	fieldset_parse(&envelope, wire_text_of(m->hover));
-	fieldset_parse(body, fieldset_get(&envelope, "body").json);
-}
-
-/* Returns a string in which each NUL is replaced. */
-static char *copy_line(struct wire_text line)
-{
-	char *copy = must_calloc(line.len + 1, 1);
-
-	for (size_t i = 0; i < line.len; i++)
-		copy[i] = (char)(line.p[i] ? line.p[i] : '.');
-	return copy;
-}
-
-static void set_json(struct transit *t, struct wire_text line)
-{
-	free(t->json);
-	t->json_bytes = line.len;
-	t->json = copy_line((struct wire_text){ line.p, utf8_prefix(line.p, line.len, HTML_MESSAGE_BYTES_MAX) });
-}
-
-/* Adds one copy of the message to the scene, if it is selected. */
-static void show_copy(struct player *p, struct message *m, struct copy *copy)
-{
-	struct transit t = { .sent = (uint32_t)p->scene.step_count };
-	int old_lanes = p->model->lanes;
-	struct fieldset body;
-
-	if (!spacetime_selects(p->model, m))
-		return;
-	t.src = process_of(p, names_lane_made(p->model, m->src));
-	t.dest = process_of(p, names_lane_made(p->model, m->dest));
-	if (t.src == SCENE_HIDDEN || t.dest == SCENE_HIDDEN)
-		return;
-	if (p->model->lanes > old_lanes)
-		faults_publish_links(&p->faults);
-	parse_body(&body, m);
-	label_transit(&p->scene, &t, m, &body);
-	set_json(&t, wire_text_of(m->hover));
-	copy->transit = scene_add_transit(&p->scene, t);
-	copy->is_shown = true;
-}
-
-static const char *label_of(const struct player *p, const struct message *m, const struct copy *copy)
-{
-	return copy->is_shown ? p->scene.transit[copy->transit].label : m->body.type;
-}
-
-static void caption_send(struct player *p, const struct message *m, const struct fieldset *body)
-{
-	struct scene *s = &p->scene;
-	const struct copy *copy = &m->copy[0];
-	bool has_client = !derive_find_node(&p->derivation, m->src) || !derive_find_node(&p->derivation, m->dest);
-	enum weight weight = copy->is_shown && has_client ? WEIGHT_MAJOR : WEIGHT_MESSAGE;
-
-	if (!s->has_changed)
-		return;
-	/* A pre-vote changes no term and no log, so playback does not wait for a hidden one. */
-	if (m->body.pre_vote && !copy->is_shown && s->next.weight == WEIGHT_MAJOR)
-		s->next.weight = WEIGHT_MINOR;
-	if (copy->is_shown && fieldset_has_type(body, "error") && fieldset_has(body, "text"))
-		scene_caption(s, 0, weight, "%s sends an error to %s: %s.", m->src.p, m->dest.p,
-			      scene_excerpt(s, fieldset_unquote(fieldset_get(body, "text")), ERROR_TEXT_BYTES));
-	else
-		scene_caption(s, 0, weight, "%s sends “%s” to %s.", m->src.p, label_of(p, m, copy), m->dest.p);
-}
-
-static void add_send(struct player *p, const struct trace_event *e)
-{
-	struct message *m = flights_add(&p->model->flights, e);
-	struct fieldset body;
-
-	if (!m)
-		return;
-	m->is_json = e->message.len > 0;
-	m->hover = copy_line(m->is_json ? e->message : e->text);
-	parse_body(&body, m);
-	derive_sent(&p->derivation, m->src, m->dest, &body);
-	if (!has_started(p))
-		return;
-	show_copy(p, m, &m->copy[0]);
-	caption_send(p, m, &body);
-}
-
-static const char *explain_loss(const char *why)
-{
-	static const char *const reasons[][2] = {
-		{ "loss", "at random" },
-		{ "burst", "in a burst" },
-		{ "rate", "because the link is overloaded" },
-		{ "partition", "in the partition" },
-		{ "down", "because the node is down" },
-		{ "queue", "because a queue is full" },
-		{ "nobody", "because no process has that name" },
-	};
-
-	for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
-		if (!strcmp(why, reasons[i][0]))
-			return reasons[i][1];
-	return "for another reason";
-}
-
-static void add_delivery(struct player *p, const struct message *m, const struct copy *copy)
-{
-	struct fieldset body;
-
-	parse_body(&body, m);
-	derive_delivered(&p->derivation, m->src, m->dest, &body);
-	if (copy->is_shown)
-		scene_end_transit(&p->scene, copy->transit, NULL);
-	if (p->scene.has_changed)
-		scene_caption(&p->scene, 0, WEIGHT_MESSAGE, "%s receives “%s” from %s.", m->dest.p, label_of(p, m, copy), m->src.p);
-}
-
-/* A message that was in flight when the run ended is not lost. */
-static void add_loss(struct player *p, const struct message *m, const struct copy *copy)
-{
-	if (!copy->is_shown || !strcmp(copy->why, "asleep"))
-		return;
-	scene_end_transit(&p->scene, copy->transit, scene_text(&p->scene, "%s", copy->why));
-	scene_caption(&p->scene, 0, WEIGHT_MESSAGE, "“%s” from %s to %s is lost %s.", label_of(p, m, copy), m->src.p, m->dest.p,
-		      explain_loss(copy->why));
-	if (m->body.entries > 0)
-		faults_explain_lost_entries(&p->faults, m->src);
-}
-
-static void add_corruption(struct player *p, const struct message *m, const struct copy *copy, struct wire_text text)
-{
-	struct transit *t;
-
-	if (!copy->is_shown)
-		return;
-	t = &p->scene.transit[copy->transit];
-	scene_caption(&p->scene, 0, WEIGHT_MINOR, "The network corrupts “%s” from %s to %s.", t->label, m->src.p, m->dest.p);
-	t->label = scene_text(&p->scene, "corrupt %s", t->label);
-	set_json(t, text);
-}
-
-static void add_duplicate(struct player *p, struct message *m)
-{
-	if (!m->copy[0].is_shown || m->copy[1].is_shown)
-		return;
-	show_copy(p, m, &m->copy[1]);
-	scene_caption(&p->scene, 0, WEIGHT_MINOR, "The network duplicates “%s” from %s to %s.", label_of(p, m, &m->copy[0]), m->src.p,
-		      m->dest.p);
-}
-
-static void add_fate(struct player *p, const struct trace_event *e)
-{
-	struct message *m = flights_find(&p->model->flights, e);
-	const struct copy *copy;
-
-	if (!m)
-		return;
-	copy = message_fate(m, e);
-	if (e->kind == TRACE_DUPLICATE)
-		add_duplicate(p, m);
-	else if (copy && e->kind == TRACE_CORRUPT)
-		add_corruption(p, m, copy, e->text);
-	else if (copy && e->kind == TRACE_DELIVER)
-		add_delivery(p, m, copy);
-	else if (copy)
-		add_loss(p, m, copy);
-	flights_settle(&p->model->flights, m);
-}
-
 static void add_connection_event(struct player *p, const struct trace_event *e)
 {
 	const char *verb = "connects";
@@ -289,16 +102,9 @@ static void add_connection_event(struct player *p, const struct trace_event *e)
 
 /* --- The trace --- */
 
-static void show_in_flight(struct message *m, void *player)
-{
-	for (unsigned i = 0; i < m->copies; i++)
-		if (m->copy[i].fate == UNDER_WAY)
-			show_copy(player, m, &m->copy[i]);
-}
-
 static void start_scene(struct player *p, uint64_t at_ns)
 {
-	flights_each(&p->model->flights, show_in_flight, p);
+	transits_show_in_flight(&p->transits);
 	scene_start(&p->scene, at_ns);
 	p->initial_facts = p->scene.fact_count;
 }
@@ -307,13 +113,13 @@ static void add_event(struct player *p, const struct trace_event *e)
 {
 	switch (e->kind) {
 	case TRACE_SEND:
-		add_send(p, e);
+		transits_add_send(&p->transits, e);
 		break;
 	case TRACE_DUPLICATE:
 	case TRACE_CORRUPT:
 	case TRACE_DELIVER:
 	case TRACE_DROP:
-		add_fate(p, e);
+		transits_add_fate(&p->transits, e);
 		break;
 	case TRACE_DEATH:
 		add_death(p, e);
@@ -351,14 +157,14 @@ bool player_add(struct player *p, const struct trace_event *e, struct player_exc
 		p->last_ns = e->at;
 	if (e->at > p->to_ns)
 		return true;
-	if (!has_started(p) && e->at >= p->from_ns)
+	if (!scene_has_started(&p->scene) && e->at >= p->from_ns)
 		start_scene(p, p->from_ns);
 	scene_begin_event(&p->scene, e->at);
 	add_event(p, e);
 	scene_end_event(&p->scene);
 	if (p->scene.step_count > limit->steps + 1)
 		*excess = (struct player_excess){ limit->steps, e->at, "events" };
-	else if (has_started(p) && p->scene.fact_count - p->initial_facts > limit->facts)
+	else if (scene_has_started(&p->scene) && p->scene.fact_count - p->initial_facts > limit->facts)
 		*excess = (struct player_excess){ limit->facts, e->at, "changes of state" };
 	else
 		return true;
@@ -370,7 +176,7 @@ static void finish_scene(struct player *p)
 	struct scene *s = &p->scene;
 	bool is_cut = p->to_ns < p->last_ns;
 
-	if (!has_started(p))
+	if (!scene_has_started(&p->scene))
 		start_scene(p, p->from_ns < p->last_ns ? p->from_ns : p->last_ns);
 	scene_begin_event(s, is_cut ? p->to_ns : p->last_ns);
 	scene_caption(s, 0, WEIGHT_MINOR, "The %s ends.", is_cut ? "selection" : "trace");

@@ -154,7 +154,7 @@ static void add_step(struct scene *s, struct step step)
 
 void scene_start(struct scene *s, uint64_t at_ns)
 {
-	assert(s->step_count == 0);
+	assert(!scene_has_started(s));
 	scene_reveal_index(s, SCENE_LOG_COLUMNS, false);
 	s->initial_column = s->last_column;
 	s->has_changed = false;
@@ -172,7 +172,7 @@ void scene_caption(struct scene *s, int process, enum weight weight, const char 
 {
 	va_list arguments;
 
-	if (process == SCENE_HIDDEN || s->step_count == 0)
+	if (process == SCENE_HIDDEN || !scene_has_started(s))
 		return;
 	if (weight >= WEIGHT_MAJOR && s->next.weight >= WEIGHT_MAJOR)
 		scene_end_event(s);
@@ -203,7 +203,7 @@ void scene_end_transit(struct scene *s, uint32_t transit, const char *loss)
 
 void scene_end_event(struct scene *s)
 {
-	if (s->has_changed && s->step_count > 0)
+	if (s->has_changed && scene_has_started(s))
 		add_step(s, s->next);
 	s->next = (struct step){ .at_ns = s->next.at_ns };
 	s->has_changed = false;

@@ -139,4 +139,9 @@ void scene_end_transit(struct scene *, uint32_t transit, const char *loss);
 /* Adds a step if the event has changed the scene. */
 void scene_end_event(struct scene *);
 
+static inline bool scene_has_started(const struct scene *s)
+{
+	return s->step_count > 0;
+}
+
 #endif
