@@ -262,15 +262,18 @@ static void a_change_that_the_protocol_refuses_permanently_gets_a_definite_error
 	expect_error("c1", WIRE_ABORT);
 }
 
-static void a_held_read_does_not_wait_for_the_writes_of_other_clients(void **state)
+static void hold_reads_of_two_clients(void)
 {
-	(void)state;
 	start("n1");
 	apply_entry(write_of(0));
 	request("c1", WRITE);
 	request("c2", WRITE);
 	receive("c2", line_from("c2", READ));
 	request("c1", READ);
+}
+
+static void commit_first_write_and_expect_its_read(void)
+{
 	confirm_and_settle();
 	pass_time(SECOND / 10);
 	settle();
@@ -278,27 +281,23 @@ static void a_held_read_does_not_wait_for_the_writes_of_other_clients(void **sta
 	settle();
 	expect_sent("c1", "{'type':'write_ok'}");
 	expect_sent("c1", "{'type':'read_ok','value':1}");
+}
+
+static void a_held_read_does_not_wait_for_the_writes_of_other_clients(void **state)
+{
+	(void)state;
+	hold_reads_of_two_clients();
+	commit_first_write_and_expect_its_read();
 	expect_nothing_sent("c2");
 }
 
 static void a_later_write_of_a_client_does_not_reorder_its_held_reads(void **state)
 {
 	(void)state;
-	start("n1");
-	apply_entry(write_of(0));
-	request("c1", WRITE);
-	request("c2", WRITE);
-	receive("c2", line_from("c2", READ));
-	request("c1", READ);
+	hold_reads_of_two_clients();
 	request("c1", "{'type':'list'}");
 	request("c1", WRITE);
-	confirm_and_settle();
-	pass_time(SECOND / 10);
-	settle();
-	commit(2);
-	settle();
-	expect_sent("c1", "{'type':'write_ok'}");
-	expect_sent("c1", "{'type':'read_ok','value':1}");
+	commit_first_write_and_expect_its_read();
 	expect_sent("c1", "{'type':'list_ok'}");
 }
 
