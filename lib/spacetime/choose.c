@@ -23,10 +23,17 @@ int list_find(const char *list, const char *s, size_t len)
 	return -1;
 }
 
-/* Each item says yes or no to what it fits, the last one that fits counts; one with '!' at the front begins with all. */
-bool types_show(const char *types, const char *type, bool heartbeat, bool bare)
+static bool type_matches(struct wire_text item, const struct body *b, bool heartbeat)
 {
-	bool show = !bare && (!types || *types == '!');
+	if (wire_text_is(item, "heartbeats"))
+		return heartbeat;
+	return (b->pre_vote && wire_text_is(item, "pre-vote")) || fault_glob(item.p, item.len, b->type, strlen(b->type));
+}
+
+/* Each item says yes or no to what it fits, the last one that fits counts; one with '!' at the front begins with all. */
+bool types_show(const char *types, const struct body *b, bool heartbeat)
+{
+	bool show = !b->is_bare && (!types || *types == '!');
 	struct wire_text item;
 
 	for (size_t i = 0; list_item(types, i, &item); i++) {
@@ -34,7 +41,7 @@ bool types_show(const char *types, const char *type, bool heartbeat, bool bare)
 
 		item.p += no;
 		item.len -= no;
-		if (wire_text_is(item, "heartbeats") ? heartbeat : fault_glob(item.p, item.len, type, strlen(type)))
+		if (type_matches(item, b, heartbeat))
 			show = !no;
 	}
 	return show;

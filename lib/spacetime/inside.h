@@ -55,7 +55,7 @@ int list_find(const char *list, const char *s, size_t len);
 /* The i-th item of a list; false: there is none, or the list is NULL. */
 bool list_item(const char *list, size_t i, struct wire_text *item);
 /* A bare packet is shown only if an item selects it. */
-bool types_show(const char *types, const char *type, bool heartbeat, bool bare);
+bool types_show(const char *types, const struct body *, bool heartbeat);
 /* Are heartbeats asked for by name? */
 bool types_want_heartbeats(const char *types);
 

@@ -166,7 +166,7 @@ static void close_operation(struct spacetime *s, const struct message *m, const 
 
 bool spacetime_selects(struct spacetime *s, const struct message *m)
 {
-	bool by_type = types_show(s->o.types, m->body.type, m->heartbeat, m->body.is_bare);
+	bool by_type = types_show(s->o.types, &m->body, m->heartbeat);
 
 	if (by_type && names_shown(s, m->src) && names_shown(s, m->dest))
 		return true;

@@ -31,7 +31,7 @@ struct spacetime_options {
 	uint64_t from_ns, to_ns;        /* what is shown; to_ns UINT64_MAX: to the end */
 	const char *nodes;              /* names or globs with '*', parted by commas, in that order; NULL: all */
 	/*
-	 * Of messages' bodies, parted by commas: names or globs, or "heartbeats"; with '!' in front, all but these;
+	 * Of messages' bodies, parted by commas: names, globs, "heartbeats" or "pre-vote"; with '!' in front, all but these;
 	 * NULL: all.
 	 */
 	const char *types;

@@ -109,11 +109,11 @@ static bool node_shown(const struct spacetime *s, struct wire_text name)
 	return !s->o.nodes || list_find(s->o.nodes, name.p, name.len) >= 0;
 }
 
-static bool message_shown(const struct spacetime *s, const struct trace_event *e, const char *type,
+static bool message_shown(const struct spacetime *s, const struct trace_event *e, const struct body *b,
 			  const struct message *m)
 {
 	return node_shown(s, e->src) && node_shown(s, e->dest) &&
-	       types_show(s->o.types, type, m && m->heartbeat, m && m->body.is_bare);
+	       types_show(s->o.types, b, m && m->heartbeat);
 }
 
 static void put_sent(struct spacetime *s, const struct trace_event *e, FILE *out)
@@ -128,7 +128,7 @@ static void put_sent(struct spacetime *s, const struct trace_event *e, FILE *out
 
 	l.what = wire_text_of(b->type);
 	l.more = e->message.len ? wire_text_of(b->brief) : e->text;
-	if (message_shown(s, e, b->type, m))
+	if (message_shown(s, e, b, m))
 		put_line(s, out, &l);
 }
 
@@ -164,7 +164,7 @@ static void put_fate(struct spacetime *s, const struct trace_event *e, FILE *out
 		l.more = wire_text_of(way);
 		break;
 	}
-	if (message_shown(s, e, m ? m->body.type : "?", m))
+	if (message_shown(s, e, m ? &m->body : &(struct body){ .type = "?" }, m))
 		put_line(s, out, &l);
 	if (m)
 		flights_settle(&s->flights, m);

@@ -232,3 +232,13 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	run -0 spacetime trace
 	refute_output --partial '1 lost'
 }
+
+@test "--types pre-vote selects the pre-votes, which their own types still select" {
+	partition_run raft-node
+	labels='[.transits[][8] | sub("[?:].*"; "")] | unique | join(" ")'
+	assert_equal "$(scene "$labels" --types pre-vote)" pre-vote
+	assert_equal "$(scene "$labels" --types 'request_vote*')" 'pre-vote vote'
+	assert_equal "$(scene "$labels" --types 'request_vote*,!pre-vote')" vote
+	partition_run paxos-node
+	assert_equal "$(scene "$labels" --types 'pre-vote,!nack')" 'pre-prepare pre-promise'
+}

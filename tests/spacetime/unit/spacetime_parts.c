@@ -31,15 +31,15 @@ static void lists_choose_by_name_and_glob(void **unused)
 	assert_int_equal(list_find("n1,c*,n2", "n2", 2), 2);
 	assert_int_equal(list_find("n1,c*,n2", "c77", 3), 1);
 	assert_int_equal(list_find("n1,c*,n2", "n", 1), -1);
-	assert_true(types_show(NULL, "x", true, false));
-	assert_true(types_show("append*", "append_entries", true, false));
-	assert_false(types_show("append*", "read", false, false));
-	assert_false(types_show("!heartbeats", "append_entries", true, false));
-	assert_true(types_show("!heartbeats", "append_entries", false, false));
-	assert_true(types_show("heartbeats", "append_entries", true, false));
-	assert_false(types_show("append*,!heartbeats", "append_entries", true, false));
-	assert_false(types_show("!*,read", "write", false, false));
-	assert_true(types_show("!*,read", "read", false, false));
+	assert_true(types_show(NULL, &(struct body){ .type = "x" }, true));
+	assert_true(types_show("append*", &(struct body){ .type = "append_entries" }, true));
+	assert_false(types_show("append*", &(struct body){ .type = "read" }, false));
+	assert_false(types_show("!heartbeats", &(struct body){ .type = "append_entries" }, true));
+	assert_true(types_show("!heartbeats", &(struct body){ .type = "append_entries" }, false));
+	assert_true(types_show("heartbeats", &(struct body){ .type = "append_entries" }, true));
+	assert_false(types_show("append*,!heartbeats", &(struct body){ .type = "append_entries" }, true));
+	assert_false(types_show("!*,read", &(struct body){ .type = "write" }, false));
+	assert_true(types_show("!*,read", &(struct body){ .type = "read" }, false));
 }
 
 /* A run of 10 s with bursts of a millisecond: the bursts have most of the length, and the ticks tell the truth. */
