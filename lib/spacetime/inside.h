@@ -256,6 +256,8 @@ struct lane *names_lane_made(struct spacetime *, struct wire_text);
 /* The same for a connection, which may get the line of one that has ended. */
 struct lane *names_lane_connected(struct spacetime *, struct wire_text);
 bool names_shown(struct spacetime *, struct wire_text);
+/* Records for spacetime_nobody that this process exists, even if it gets no line. */
+void names_note(struct spacetime *, struct wire_text);
 /* Has it a place of its own: a node, the network, a client with a line? */
 bool names_known(const struct spacetime *, struct wire_text);
 

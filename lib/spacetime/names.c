@@ -72,6 +72,11 @@ static int order_of(struct spacetime *s, struct wire_text t)
 	return order;
 }
 
+void names_note(struct spacetime *s, struct wire_text t)
+{
+	order_of(s, t);
+}
+
 void names_node(struct spacetime *s, struct wire_text t)
 {
 	int order = order_of(s, t);

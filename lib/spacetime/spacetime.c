@@ -168,6 +168,8 @@ bool spacetime_selects(struct spacetime *s, const struct message *m)
 {
 	bool by_type = types_show(s->o.types, &m->body, m->heartbeat);
 
+	names_note(s, m->src);
+	names_note(s, m->dest);
 	if (by_type && names_shown(s, m->src) && names_shown(s, m->dest))
 		return true;
 	if (by_type && (!strcmp(m->src.p, "net") || !strcmp(m->dest.p, "net")))

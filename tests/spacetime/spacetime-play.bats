@@ -242,3 +242,12 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	partition_run paxos-node
 	assert_equal "$(scene "$labels" --types 'pre-vote,!nack')" 'pre-prepare pre-promise'
 }
+
+@test "--nodes accepts a client whose messages are all hidden" {
+	partition_run raft-node
+	for format in --play --animate --linear; do
+		spacetime $format --nodes n2,c1 trace >out
+		spacetime $format --nodes 'n*,c*' --types request_vote trace >out
+		run -2 spacetime $format --nodes n2,c3 trace
+	done
+}
