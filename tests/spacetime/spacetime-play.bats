@@ -251,3 +251,13 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 		run -2 spacetime $format --nodes n2,c3 trace
 	done
 }
+
+@test "an animation does not shorten a late time or a name of 11 characters" {
+	{
+		header node-east-1 node-west-1
+		message 12345 node-east-1 node-west-1 "$append" | sed 's/12345000000/12345670000/'
+	} >trace
+	spacetime --animate trace >a.svg
+	grep -q '>12.34567 s<' a.svg
+	run -1 grep … a.svg
+}

@@ -7,7 +7,7 @@
 
 #include <math.h>
 
-enum { MARGIN = 14, TITLE_HEIGHT = 36, CAPTION_HEIGHT = 68, TIME_WIDTH = 84, FINAL_PAUSE_MS = 4000 };
+enum { MARGIN = 14, TITLE_HEIGHT = 36, CAPTION_HEIGHT = 68, TIME_WIDTH = 84, NODE_NAME_WIDTH = 70, FINAL_PAUSE_MS = 4000 };
 
 static void write_facts(const struct film *f, enum fact_kind kind, void (*write_fact)(const struct film *, const struct fact *))
 {
@@ -53,8 +53,10 @@ static void write_link_fault(const struct film *f, const struct fact *link)
 
 static void write_node(const struct film *f, const struct process *node, const char *style, const char *state, const char *epoch)
 {
+	bool is_long = film_text_width("large", node->name) > NODE_NAME_WIDTH;
+
 	fprintf(f->out, "<circle class='%s' r='%d'/>", style, LAYOUT_NODE_RADIUS);
-	film_text(f, "large bold", 0, state ? -10 : 5, 70, node->name);
+	film_text(f, is_long ? "small bold" : "large bold", 0, state ? -10 : 5, NODE_NAME_WIDTH, node->name);
 	film_text(f, "small", 0, 7, 88, state);
 	film_text(f, "small", 0, 22, 84, epoch);
 }
@@ -146,7 +148,7 @@ static void write_stage(const struct film *f, bool shows_roles)
 
 static double line_width(const struct film *f)
 {
-	return f->layout->width + TABLE_WIDTH - MARGIN;
+	return f->layout->width + table_overhang(f) + TABLE_WIDTH - MARGIN;
 }
 
 static void write_faults(const struct film *f, const struct fact *faults)
@@ -158,6 +160,19 @@ static void write_faults(const struct film *f, const struct fact *faults)
 	film_close(f);
 }
 
+/* From 10 s on, milliseconds with two decimals are too wide for the column. */
+static void write_time(const struct film *f, uint64_t at_ns)
+{
+	double ms = (double)at_ns / 1e6;
+	char time[48];
+
+	if (ms < 10000)
+		snprintf(time, sizeof time, "%s ms", svg_num(ms).s);
+	else
+		snprintf(time, sizeof time, "%.7g s", ms / 1000);
+	film_text(f, "muted left", 0, 24, TIME_WIDTH, time);
+}
+
 /* Each major caption stays until the next one. */
 static void write_captions(const struct film *f)
 {
@@ -165,12 +180,10 @@ static void write_captions(const struct film *f)
 
 	for (uint32_t i = (uint32_t)f->scene->step_count; i-- > 0;) {
 		const struct step *step = &f->scene->step[i];
-		char time[48];
 
 		if (step->weight < WEIGHT_MAJOR || !film_open_during(f, film_steps(f, i, until), 0, 0, 0))
 			continue;
-		snprintf(time, sizeof time, "%s ms", svg_num((double)step->at_ns / 1e6).s);
-		film_text(f, "muted left", 0, 24, TIME_WIDTH, time);
+		write_time(f, step->at_ns);
 		film_text(f, "large left", TIME_WIDTH, 24, line_width(f) - TIME_WIDTH, step->caption);
 		film_close(f);
 		until = i;
@@ -210,17 +223,17 @@ void animation_write(const struct scene *s, const struct layout *l, FILE *out)
 	/* Registers have no leader, so an idle log and its roles would only distract from them. */
 	bool shows_registers = has_fact(s, FACT_REGISTER, 1), shows_logs = has_fact(s, FACT_CELL, shows_registers ? 1 : 0);
 	double tables_height = (shows_registers + shows_logs) * table_height(l), height = fmax(l->height, tables_height);
-	double table_y = TITLE_HEIGHT + round((height - tables_height) / 2);
+	double table_x = l->width + table_overhang(&f), table_y = TITLE_HEIGHT + round((height - tables_height) / 2);
 
 	write_head(&f, line_width(&f) + 2 * MARGIN, TITLE_HEIGHT + height + CAPTION_HEIGHT);
 	if (shows_registers) {
-		film_open(&f, l->width, table_y, 0);
+		film_open(&f, table_x, table_y, 0);
 		table_write_registers(&f);
 		film_close(&f);
 		table_y += table_height(l);
 	}
 	if (shows_logs) {
-		film_open(&f, l->width, table_y, 0);
+		film_open(&f, table_x, table_y, 0);
 		table_write_logs(&f);
 		film_close(&f);
 	}

@@ -74,6 +74,11 @@ static double font_size(const char *classes)
 	return strstr(classes, "large") ? 16 : 13;
 }
 
+double film_text_width(const char *classes, const char *text)
+{
+	return font_size(classes) * svg_width(text, strlen(text)) / 100;
+}
+
 void film_text(const struct film *f, const char *classes, double x, double y, double width, const char *text)
 {
 	if (!text)

@@ -37,6 +37,7 @@ void film_close(const struct film *);
 
 /* Writes a rectangle whose top edge is centred at (0, y). */
 void film_box(const struct film *, const char *classes, double y, double width, double height, double corner);
+double film_text_width(const char *classes, const char *text);
 /* Writes a text, if it is not NULL, and shortens it to the width.  The classes determine its size. */
 void film_text(const struct film *, const char *classes, double x, double y, double width, const char *text);
 

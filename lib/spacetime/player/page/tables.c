@@ -1,8 +1,11 @@
 /* tables: see tables.h.  draw.js draws the same tables in the HTML player. */
 #include "lib/spacetime/player/page/tables.h"
 
+#include <math.h>
+
 enum {
 	NAME_WIDTH = 44,
+	NAME_WIDTH_MAX = 120,
 	HEAD_HEIGHT = 44,
 	ROW_HEIGHT = 50,
 	FOOT_HEIGHT = 36,
@@ -15,6 +18,15 @@ enum {
 double table_height(const struct layout *l)
 {
 	return HEAD_HEIGHT + l->node_count * ROW_HEIGHT + FOOT_HEIGHT;
+}
+
+double table_overhang(const struct film *f)
+{
+	double widest = NAME_WIDTH;
+
+	for (int row = 0; row < f->layout->node_count; row++)
+		widest = fmax(widest, film_text_width("bold", f->scene->process[f->layout->node[row]].name));
+	return ceil(fmin(widest, NAME_WIDTH_MAX)) - NAME_WIDTH;
 }
 
 static double column_x(uint64_t column, int pitch)
@@ -36,7 +48,7 @@ static void write_empty_rows(const struct film *f, int columns, int pitch)
 	for (int row = 0; row < f->layout->node_count; row++) {
 		int y = HEAD_HEIGHT + row * ROW_HEIGHT;
 
-		film_text(f, "bold right", NAME_WIDTH - 4, y + 23, NAME_WIDTH, f->scene->process[f->layout->node[row]].name);
+		film_text(f, "bold right", NAME_WIDTH - 4, y + 23, NAME_WIDTH_MAX, f->scene->process[f->layout->node[row]].name);
 		for (int column = 0; column < columns; column++)
 			fprintf(f->out, "<rect class='unknown' x='%d' y='%d' width='%d' height='%d' rx='4'/>", NAME_WIDTH + column * pitch + 3,
 				y + 1, pitch - 6, CELL_HEIGHT - 2);

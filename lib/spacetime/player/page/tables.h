@@ -7,6 +7,8 @@
 enum { TABLE_WIDTH = 460 };
 
 double table_height(const struct layout *);
+/* Returns how far long node names extend to the left of the origin. */
+double table_overhang(const struct film *);
 void table_write_logs(const struct film *);
 void table_write_registers(const struct film *);
 
