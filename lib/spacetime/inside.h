@@ -93,7 +93,12 @@ struct message {
 enum { LINKS = 1 << 13 };
 
 /* Where two links fall on one place the later one counts: a heartbeat may then be drawn as any message. */
-struct link_memory { uint64_t key; uint64_t upto; bool idle; bool lost; };
+struct link_memory {
+	uint64_t key, upto;
+	uint64_t acknowledged;          /* Raft: the entries after this index await a reply */
+	uint64_t heartbeat_index;       /* Raft: the prev_log_index of the latest heartbeat */
+	bool has_indexes, idle, lost;
+};
 
 /* All zero is an empty one. */
 struct flights {

@@ -261,3 +261,17 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	grep -q '>12.34567 s<' a.svg
 	run -1 grep … a.svg
 }
+
+@test "raft: replies to heartbeats and to entries are distinguished while both are in flight" {
+	start='{"type":"append_entries","term":1,"prev_log_index"' reply='{"type":"append_entries_ok","term":1,"success":true,"match_index"'
+	{
+		header a b
+		message 1 a b "$start:0}"
+		message 3 a b "$append"
+		message 5 b a "$reply:0}"
+		message 7 a b "$start:1}"
+		message 9 b a "$reply:1}"
+		message 11 b a "$reply:1}"
+	} >trace
+	assert_equal "$(scene '[.transits[][8]]' --types '!heartbeats')" '["append 1","stored 1"]'
+}

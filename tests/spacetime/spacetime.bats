@@ -93,7 +93,7 @@ Try 'spacetime --help'."
 @test "heartbeats in a quiet time are counted, not drawn; --linear draws them" {
 	spacetime "$trace" >a.svg
 	grep -q '>[0-9]* heartbeats</text>' a.svg
-	grep -q 'Not drawn: 27 heartbeats in compressed time' a.svg
+	grep -q 'Not drawn: 22 heartbeats in compressed time' a.svg
 	spacetime --linear "$trace" >b.svg
 	run grep -c '[0-9] heartbeats\?</text>\|time is compressed' b.svg
 	assert_output 0
