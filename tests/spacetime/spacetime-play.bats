@@ -275,3 +275,12 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	} >trace
 	assert_equal "$(scene '[.transits[][8]]' --types '!heartbeats')" '["append 1","stored 1"]'
 }
+
+@test "an animation accepts times that count from 1970" {
+	{
+		header a
+		message 1 c1 a '{"type":"read"}' | sed 's/"at":/&170000000000/'
+	} >trace
+	spacetime --animate trace >a.svg
+	xmllint --noout a.svg
+}
