@@ -107,3 +107,14 @@ char *path_make_new(const char *name)
 	buf_release(&b);
 	return NULL;
 }
+
+const char *path_below(const char *path, const char *directory)
+{
+	const size_t len = strlen(directory);
+
+	if (strncmp(path, directory, len) != 0)
+		return NULL;
+	if (!path[len])
+		return ".";
+	return path[len] == '/' ? path + len + 1 : NULL;
+}

@@ -24,4 +24,7 @@ bool path_write(const char *directory, const char *name, const char *bytes, size
  */
 char *path_make_new(const char *name);
 
+/* Returns the rest of a path after a directory, "." for the directory itself, or NULL if the path is elsewhere. */
+const char *path_below(const char *path, const char *directory);
+
 #endif

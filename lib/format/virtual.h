@@ -68,6 +68,7 @@ struct virtual_go {
 	int64_t step_ns;                /* the sum of the steps of the wall clock */
 	uint64_t paused;                /* nonzero: a host's processes are stopped, and only its network runs */
 	struct virtual_disk disk;
+	uint64_t watched;               /* as in struct call_verdict (call_report.h) */
 };
 
 struct virtual_idle {

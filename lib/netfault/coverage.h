@@ -14,6 +14,11 @@ enum coverage_phase {
 	COVERAGE_PHASES,
 };
 
+enum { COVERAGE_POINTS_MAX = 1024 };
+
+/* A kind of crash point (lib/netfault/points/kinds.h). */
+struct coverage_point { uint64_t hash; bool is_tested; };
+
 struct coverage {
 	bool measured;                  /* false: the other fields are 0 */
 	bool has_history;
@@ -24,6 +29,8 @@ struct coverage {
 	uint64_t faults;                /* started by the plan or the nemesis */
 	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */
 	char silent_node[WIRE_NAME_BYTES_MAX + 1];      /* the first that exchanged no data with another; or empty */
+	uint32_t points;
+	struct coverage_point point[COVERAGE_POINTS_MAX];
 };
 
 #endif

@@ -52,13 +52,22 @@ static bool others_wait(const struct thread *t)
 	return schedule_due(t) != NEVER;
 }
 
+static void send_queued(struct thread *t, int fd, const void *data, size_t n)
+{
+	const uint64_t sent = inet_bytes_sent();
+
+	inet_write(t, fd, data, n);
+	if (inet_bytes_sent() > sent)
+		points_sent(t);
+}
+
 const struct tracer_hooks simtime_tracer_hooks = {
 	.stopped = handle_stop,
 	.exited = handle_exit,
 	.others_wait = others_wait,
 	.is_emulated_socket = inet_has,
 	.list_sockets = inet_proc_net,
-	.send_queued = inet_write,
+	.send_queued = send_queued,
 };
 
 static void run_timers(void)
@@ -97,6 +106,7 @@ const struct scheduler_hooks simtime_scheduler_hooks = {
 	.prepare_idle = prepare_idle,
 	.wait_outside = input_wait,
 	.end_turn = control_end_turn,
+	.report_call = control_report_call,
 	.retry_call = syscall_retry,
 	.finish_flush = syscall_finish_flush,
 	.finish_poll = finish_poll,

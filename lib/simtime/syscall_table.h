@@ -7,6 +7,7 @@
 /* The handlers run in this order, and each may be NULL.  syscalls.h explains what a handler can do. */
 struct syscall {
 	const char *name;
+	syscall_handler *point;         /* on a host: reports the call, so that a fault can start at it */
 	syscall_handler *host;          /* on a host: its name, files and limits */
 	syscall_handler *disk;          /* on a host: the duration of flushes, and O_DIRECT */
 	syscall_handler *journal;       /* with --lose-unsynced; the only one that runs in real time */

@@ -1,6 +1,6 @@
 /* syscalls: see syscalls.h. */
 #include "lib/simtime/syscalls.h"
-#include "lib/simtime/files/files.h"
+#include "lib/simtime/inet/inet.h"
 #include "lib/simtime/kit/config.h"
 #include "lib/simtime/process/process.h"
 #include "lib/simtime/syscall_table.h"
@@ -57,31 +57,47 @@ static void run_handler(struct thread *t, syscall_handler *handler)
 		handler(t);
 }
 
+/* Runs the call, unless it has a result already. */
+static long result_of(struct thread *t)
+{
+	return has_result(t) ? registers_result(&t->regs) : call_execute(t, &t->call);
+}
+
 /* The journal needs the result of a call that it has announced. */
 static void finish_change(struct thread *t)
 {
-	if (!t->change || t->wait.kind != WAIT_NONE)
-		return;
-	if (has_result(t))
-		journal_end(t, registers_result(&t->regs));
-	else
-		journal_end(t, call_execute(t, &t->call));
+	if (t->change && t->wait.kind == WAIT_NONE)
+		journal_end(t, result_of(t));
+}
+
+/* A call without a fault is left to the kernel, which saves a stop. */
+static void finish_point(struct thread *t)
+{
+	if ((t->point.is_followed || t->point.error) && t->wait.kind == WAIT_NONE)
+		call_return(t, points_end(&t->point, result_of(t)));
 }
 
 void syscall_retry(struct thread *t)
 {
 	const struct syscall *s = syscall_of(t);
+	const uint64_t sent = inet_bytes_sent();
 
 	run_handler(t, s->inet);
+	if (inet_bytes_sent() > sent)
+		points_sent(t);
 	run_handler(t, s->handle);
 	finish_change(t);
+	finish_point(t);
 }
 
 void syscall_finish_flush(struct thread *t)
 {
 	assert(has_result(t));
+	points_complete_flush(&t->flush_point);
 	disk_finish_flush(t);
 	finish_change(t);
+	call_return(t, points_end(&t->flush_point, result_of(t)));
+	finish_point(t);
 }
 
 void syscall_journal(struct thread *t)
@@ -119,6 +135,7 @@ void syscall_enter(struct thread *t)
 	t->after_syscall = false;
 	t->may_block_outside = false;
 	t->progress = 0;
+	t->point = (struct point){ 0 };
 	sched.steps++;
 	sched.now_ns += CALL_NS;
 	if (!t->process->page)
@@ -130,6 +147,7 @@ void syscall_enter(struct thread *t)
 
 	s = syscall_of(t);
 	if (sim.host) {
+		run_handler(t, s->point);
 		run_handler(t, s->host);
 		run_handler(t, s->disk);
 	}

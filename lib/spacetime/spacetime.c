@@ -314,7 +314,7 @@ void spacetime_add(struct spacetime *s, const struct trace_event *e)
 		break;
 	case TRACE_PEER: names_node(s, e->node); break;
 	case TRACE_END: s->has_end = true; break;
-	case TRACE_READY: case TRACE_OTHER: break;
+	case TRACE_READY: case TRACE_TRIGGER: case TRACE_OTHER: break;
 	}
 }
 

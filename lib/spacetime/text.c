@@ -253,7 +253,7 @@ void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(s, e, out); break;
 	case TRACE_READY: put_ready(s, e, out); break;
 	case TRACE_HEADER: case TRACE_PEER: spacetime_add(s, e); break;
-	case TRACE_OTHER: put_loss(s, e, out); break;
+	case TRACE_TRIGGER: case TRACE_OTHER: put_loss(s, e, out); break;
 	case TRACE_END: break;
 	}
 }

@@ -181,6 +181,26 @@ struct fault_disk {
 	uint64_t delay_ns;              /* added to each flush */
 };
 
+enum fault_call {
+	FAULT_CALL_NONE,
+	FAULT_CALL_WRITE, FAULT_CALL_FLUSH, FAULT_CALL_CREATE, FAULT_CALL_RENAME, FAULT_CALL_UNLINK, FAULT_CALL_TRUNCATE,
+	FAULT_CALL_SEND,                /* to another host, while a write is unflushed */
+	FAULT_CALLS,
+};
+
+enum fault_moment { FAULT_BEFORE, FAULT_DURING, FAULT_AFTER, FAULT_MOMENTS };
+
+enum { FAULT_FILE_BYTES_MAX = 255, FAULT_HOST_BYTES_MAX = 64 };
+
+/* Ties a planned order to a call.  The net checks such an order, but the caller starts it, with fault_net_order. */
+struct fault_trigger {
+	enum fault_call call;           /* NONE: the order has no trigger */
+	enum fault_moment moment;
+	uint64_t skipped;               /* matching calls from at_ns on that pass first */
+	char file[FAULT_FILE_BYTES_MAX + 1];    /* a glob; empty: any file */
+	char host[FAULT_HOST_BYTES_MAX + 1];    /* the node that makes the call; empty: any of the order's */
+};
+
 /* Text is owned by the order, NUL-terminated. */
 struct fault_order {
 	enum fault_kind kind;
@@ -207,6 +227,7 @@ struct fault_order {
 	double drift;                   /* SKEW: 1 is right */
 	bool kills;                     /* CRASH: only the processes die, and the machine keeps its power */
 	struct fault_disk disk;         /* DISK */
+	struct fault_trigger trigger;   /* CRASH, PAUSE, DISK */
 };
 
 void fault_order_release(struct fault_order *);

@@ -2,7 +2,7 @@
 #ifndef FAULT_INSIDE_H
 #define FAULT_INSIDE_H
 
-#include "lib/core/fault/fault.h"
+#include "lib/core/fault/aimed.h"
 #include "lib/core/kit/index.h"
 
 /* --- draw.c --- */
@@ -92,6 +92,7 @@ struct fault_nemesis_state {
 	uint64_t count;                 /* so far */
 	uint64_t next_ns;               /* FAULT_NEVER: none */
 	bool follows;                   /* the next strike is a crash after failed flushes */
+	uint64_t stall_end_ns;          /* of the last long stall of a disk */
 };
 
 struct fault_net {
@@ -147,8 +148,6 @@ static inline void fault_set_bit(uint64_t *row, size_t i)
 
 /* NULL, or what is wrong with the order, one clause. */
 const char *fault_check(struct fault_net *, const struct fault_order *);
-/* The names with those drawn filled in, for the caller to free; checked before.  NULL: no memory. */
-char *fault_names_drawn(struct fault_net *, const struct fault_order *, struct fault_stream);
 /*
  * Fills net->member with a drawn text's nodes and net->group with their groups, 0, 1, ...; their number.  Names of nodes that have
  * gone are passed over.

@@ -179,6 +179,12 @@ static const char *check_link(struct fault_net *net, const struct fault_order *o
 
 const char *fault_check(struct fault_net *net, const struct fault_order *o)
 {
+	const char *host = o->trigger.host;
+
+	if (o->trigger.call && !net->options.disks)
+		return "a fault at a call needs --hosts";
+	if (*host && fault_net_node(net, host, strlen(host)) < 0)
+		return fault_clause(net->why, "host '", host, strlen(host), "' is not a node");
 	switch (o->kind) {
 	case FAULT_ORDER_LINK:
 		return check_link(net, o);

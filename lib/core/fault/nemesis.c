@@ -12,13 +12,13 @@
 #include <string.h>
 
 /* Draws of a strike. */
-enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, OF_LINKS = 1 << 16 };
+enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, STALLS = 1 << 15, REPLACEABLE, OF_LINKS = 1 << 16 };
 
 /* Of that many nodes at the most, the links of two. */
 enum { LINKED_MAX = 7 };
 
 /* At once: a crash of all and of one are of one kind. */
-enum { CRASHES = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_KILL };
+enum { CRASHES = FAULT_NEMESIS_CRASHES };
 
 #define MS UINT64_C(1000000)
 
@@ -33,16 +33,21 @@ static uint64_t gap(const struct fault_net *net, uint64_t k)
 	return (uint64_t)((double)net->options.every_ns * (0.5 + fault_unit(strike(net, k), GAP)));
 }
 
-static unsigned kind(const struct fault_net *net, uint64_t k)
+static unsigned choose_kind(unsigned kinds, struct fault_stream s)
 {
-	unsigned kinds = net->nemesis.kinds, count = 0, at;
+	unsigned count = 0, at;
 
 	for (unsigned bits = kinds; bits; bits &= bits - 1)
 		count++;
-	at = (unsigned)fault_below(strike(net, k), KIND, count);
+	at = (unsigned)fault_below(s, KIND, count);
 	while (at--)
 		kinds &= kinds - 1;
 	return kinds & -kinds;
+}
+
+static unsigned kind(const struct fault_net *net, uint64_t k)
+{
+	return choose_kind(net->nemesis.kinds, strike(net, k));
 }
 
 static uint64_t length(const struct fault_net *net, uint64_t k)
@@ -151,6 +156,29 @@ static bool skew(struct fault_net *net, struct fault_stream s, struct fault_orde
 	return processes(net, s, false, o);
 }
 
+/* A long stall leaves little time for other faults, so only one seed in three has them. */
+static bool is_long_stall(const struct fault_net *net, struct fault_stream s)
+{
+	return net->options.seed % 3 == 0 && fault_below(s, STALLS, 2) == 0;
+}
+
+/*
+ * The stall lasts 2 to 30 s, to outlast leases and election timeouts, but leaves half of the time until the calm to the load.
+ * The next strike waits, because it could end the stall.
+ */
+static bool long_stall(struct fault_net *net, uint64_t at_ns, struct fault_stream s, struct fault_order *o)
+{
+	const uint64_t stall_ns = (uint64_t)(2000 * fault_exp(fault_log(15) * fault_unit(s, HOW_MUCH))) * MS;
+	const uint64_t left_ns = (net->options.calm_ns - at_ns + 1) / 2;
+
+	o->kind = FAULT_ORDER_DISK;
+	o->for_ns = o->disk.delay_ns = stall_ns < left_ns ? stall_ns : left_ns;
+	net->nemesis.stall_end_ns = after(at_ns, o->for_ns);
+	if (net->nemesis.next_ns < net->nemesis.stall_end_ns)
+		net->nemesis.next_ns = after(net->nemesis.next_ns, o->for_ns);
+	return processes(net, s, false, o);
+}
+
 /*
  * A flush fails only if a write has succeeded before it, so most faults with EIO spare the writes.  A delay is 10 ms to
  * 5 s, each order of magnitude alike.  Replicas often share storage or fill up together, so one fault in four hits all.
@@ -246,7 +274,7 @@ static void cut_links(struct fault_net *net, uint64_t at_ns, struct fault_stream
 }
 
 /* False: there is nothing that it would tell on, or no memory. */
-static bool choose(struct fault_net *net, unsigned kinds, struct fault_stream s, struct fault_order *o)
+static bool choose(struct fault_net *net, uint64_t at_ns, unsigned kinds, struct fault_stream s, struct fault_order *o)
 {
 	switch (kinds) {
 	case FAULT_NEMESIS_PARTITION:
@@ -268,7 +296,7 @@ static bool choose(struct fault_net *net, unsigned kinds, struct fault_stream s,
 	case FAULT_NEMESIS_SKEW:
 		return skew(net, s, o);
 	case FAULT_NEMESIS_DISK:
-		return disk(net, s, o);
+		return is_long_stall(net, s) ? long_stall(net, at_ns, s, o) : disk(net, s, o);
 	case FAULT_NEMESIS_LOSS:
 		return loss(net, s, o);
 	case FAULT_NEMESIS_SLOW:
@@ -306,8 +334,71 @@ void fault_nemesis_strike(struct fault_net *net)
 	/* A strike that fails is not tried again. */
 	if (chosen == FAULT_NEMESIS_LINKS)
 		cut_links(net, at_ns, s);
-	else if (!fault_full(net) && choose(net, chosen, s, &o))
+	else if (!fault_full(net) && choose(net, at_ns, chosen, s, &o))
 		(void)!fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(s, TARGETS) });
 	plan_crash(net, at_ns, s, &o);
 	fault_order_release(&o);
+}
+
+/* --- Faults at calls --- */
+
+unsigned fault_nemesis_kinds(const struct fault_net *net)
+{
+	return net->nemesis.kinds;
+}
+
+unsigned fault_nemesis_aimable(const struct fault_net *net, uint64_t at_ns)
+{
+	/* A closer strike has already shortened the hosts' turns, so a replay would differ if it were replaced. */
+	const uint64_t soon_ns = at_ns + 2 * MS;
+	const struct fault_nemesis_state *n = &net->nemesis;
+
+	if (net->calm || soon_ns >= net->options.calm_ns || soon_ns >= n->next_ns || at_ns < n->stall_end_ns || n->follows)
+		return 0;
+	for (size_t i = 0; i < net->options.local_count; i++)
+		if (net->hold[FAULT_HOLD_CRASH][i])
+			return n->kinds & FAULT_NEMESIS_DISK;
+	return n->kinds & (CRASHES | FAULT_NEMESIS_DISK);
+}
+
+/* A third of these strikes keep their times in any case. */
+static bool is_replaceable(const struct fault_net *net, uint64_t k)
+{
+	const struct fault_stream s = strike(net, k);
+
+	return fault_below(s, REPLACEABLE, 3) && (kind(net, k) & CRASHES || (kind(net, k) == FAULT_NEMESIS_DISK && !is_long_stall(net, s)));
+}
+
+/* The first fault of a run is never skipped, because it might be the only one. */
+void fault_nemesis_skip(struct fault_net *net, uint64_t at_ns)
+{
+	struct fault_nemesis_state *n = &net->nemesis;
+
+	while (net->last_id && n->next_ns - at_ns < 2 * net->options.every_ns && is_replaceable(net, n->count))
+		n->next_ns = after(n->next_ns, gap(net, ++n->count));
+}
+
+/* From 1 % to 80 % of `every`, each order of magnitude alike: a run can have many of these crashes, and needs time for its load. */
+static uint64_t aimed_length(const struct fault_net *net, uint64_t at_ns, struct fault_stream s)
+{
+	const double for_ns = (double)net->options.every_ns / 100 * fault_exp(fault_log(80) * fault_unit(s, LENGTH));
+	const uint64_t for_ms = 1 + (uint64_t)for_ns / MS, left_ms = (net->nemesis.next_ns - at_ns) / MS;
+
+	return (for_ms < left_ms ? for_ms : left_ms) * MS;
+}
+
+struct fault_order fault_nemesis_aim(const struct fault_net *net, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream s)
+{
+	const unsigned chosen = choose_kind(kinds, s);
+	struct fault_order o = { .at_ns = at_ns, .nodes = fault_text_copy(chosen == FAULT_NEMESIS_CRASH_ALL ? "*" : net->name[node]) };
+
+	if (chosen == FAULT_NEMESIS_DISK) {
+		o.kind = FAULT_ORDER_DISK;
+		o.disk.error = FAULT_DISK_EIO;
+		return o;
+	}
+	o.kind = FAULT_ORDER_CRASH;
+	o.kills = chosen == FAULT_NEMESIS_KILL;
+	o.for_ns = aimed_length(net, at_ns, s);
+	return o;
 }

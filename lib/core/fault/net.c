@@ -89,6 +89,8 @@ static bool plan(struct fault_net *net, size_t i, const struct fault_order *o)
 
 	if (o->permanent && o->kind == FAULT_ORDER_LINK)
 		return fault_force_new(net, o, ++net->options_id);
+	if (o->trigger.call)
+		return true;
 	if (!fault_order_copy(&p->order, o))
 		return false;
 	p->due = (struct fault_due){ .at_ns = o->at_ns, .number = i, .planned = true };

@@ -88,6 +88,7 @@ enum {
 	OF_DISK = 1 << FAULT_ORDER_DISK,
 	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW | OF_DISK,
 	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW | OF_DISK,
+	OF_TRIGGERED = OF_CRASH | OF_PAUSE | OF_DISK,
 	OF_ANY = (1 << FAULT_ORDERS) - 1,
 };
 
@@ -105,6 +106,15 @@ int plan_disk_field(struct fault_disk *, struct wire_text name, struct wire_text
 int plan_disk_check(const struct fault_disk *, struct plan_error *);
 /* Appends each field with a comma before it. */
 void plan_disk_print(struct buf *, const struct fault_disk *);
+
+/* --- trigger.c --- */
+
+/* Sets the field `before`, `during`, `after`, `file` or `host`.  0, or -1 and error. */
+int plan_trigger_field(struct fault_trigger *, const char *name, struct wire_text value, struct plan_error *);
+/* After the last field.  0, or -1 and error. */
+int plan_trigger_check(const struct fault_order *, struct plan_error *);
+/* Appends each field with a comma before it. */
+void plan_trigger_print(struct buf *, const struct fault_trigger *);
 
 /* --- setting.c --- */
 

@@ -217,6 +217,21 @@ static int parse_delay(struct fault_order *o, const char *name, const json_t *va
 	return time_value(value, &o->disk.delay_ns) ? 0 : wrong_value(e, name, value, TIME_RIGHT);
 }
 
+static int parse_trigger(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
+{
+	if (!json_is_string(value))
+		return wrong_value(e, name, value, "must be a string");
+	return plan_trigger_field(&o->trigger, name, string_piece(value), e);
+}
+
+static int parse_nth(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
+{
+	if (json_integer_value(value) <= 0)
+		return wrong_value(e, name, value, "must be a whole number from 1 on");
+	o->trigger.skipped = (uint64_t)json_integer_value(value) - 1;
+	return 0;
+}
+
 /* --- The table --- */
 
 static const struct member {
@@ -233,6 +248,8 @@ static const struct member {
 	{ "rate", OF_LINK, take_setting }, { "chunk", OF_LINK, take_setting }, { "close", OF_LINK, take_setting },
 	{ "reset", OF_LINK, take_setting }, { "limit", OF_LINK, take_setting }, { "share", OF_LINK, take_setting },
 	{ "error", OF_DISK, parse_disk_word }, { "only", OF_DISK, parse_disk_word },
+	{ "before", OF_TRIGGERED, parse_trigger }, { "during", OF_TRIGGERED, parse_trigger }, { "after", OF_TRIGGERED, parse_trigger },
+	{ "file", OF_TRIGGERED, parse_trigger }, { "nth", OF_TRIGGERED, parse_nth }, { "host", OF_TRIGGERED, parse_trigger },
 	{ "for", OF_LASTING, take_for },
 };
 enum { MEMBERS = sizeof(members) / sizeof(*members) };
@@ -271,7 +288,7 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 		if (!wire_text_is(name, members[i].name))
 			continue;
 		/* These names are newer than the other types, whose bodies may use them for something else. */
-		if (body && members[i].of == OF_DISK && o->kind != FAULT_ORDER_DISK)
+		if (body && (members[i].of == OF_TRIGGERED || (members[i].of == OF_DISK && o->kind != FAULT_ORDER_DISK)))
 			return 0;
 		if (body && members[i].take == take_at)
 			return plan_wrong(e, "at is valid only in a plan: a request to 'net' takes effect immediately");
@@ -326,9 +343,12 @@ static bool lacks_link_setting(const struct parsing *p)
 static void check_missing(struct parsing *p)
 {
 	const enum fault_kind kind = p->order->kind;
+	const bool is_timed = !p->body && lacks(p, "before") && lacks(p, "during") && lacks(p, "after");
 	struct plan_error *e = &p->error;
 
-	if (!p->body && lacks(p, "at"))
+	if (is_timed && (1U << kind & OF_TRIGGERED) && (has(p, "file") || has(p, "nth") || has(p, "host")))
+		record(p, plan_wrong(e, "file, nth and host select a call: add before, during or after"));
+	else if (is_timed && lacks(p, "at"))
 		record(p, plan_wrong(e, "at is missing: the time since the run began, as \"2s\""));
 	if (kind == FAULT_ORDER_LINK && lacks(p, "link"))
 		record(p, plan_wrong(e, "link is missing: must be FROM>TO or A<>B, as \"n1>n2\""));
@@ -386,7 +406,7 @@ static void parse_object(struct parsing *p)
 		record(p, take_member(o, wire_text_of(name), value, p->body, &p->error));
 	check_missing(p);
 	if (!p->errors->len)
-		record(p, plan_disk_check(&o->disk, &p->error));
+		record(p, plan_disk_check(&o->disk, &p->error) || plan_trigger_check(o, &p->error));
 }
 
 static int parse(struct parsing *p, struct wire_text json)

@@ -78,7 +78,9 @@ bool plan_type(const char *type, size_t len);
 /* Returns the order's type, such as "crash" or "kill". */
 const char *plan_type_of(const struct fault_order *);
 
-/* The order as an object, members in the page's order; `at` where with_at.  plan_parse reads it back. */
+extern const char *const plan_moment_name[FAULT_MOMENTS], *const plan_call_name[FAULT_CALLS];
+
+/* The order as an object, members in the page's order; `at` and the trigger where with_at.  plan_parse reads it back. */
 void plan_print(struct buf *, const struct fault_order *, bool with_at);
 
 /* Receives one error of a plan's file. */

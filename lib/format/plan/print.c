@@ -71,6 +71,8 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 		plan_disk_print(b, &o->disk);
 	if (o->kind == FAULT_ORDER_LINK)
 		plan_settings_print(b, &o->settings);
+	if (with_at && o->trigger.call)
+		plan_trigger_print(b, &o->trigger);
 	if (o->for_ns && OF_LASTING & 1U << o->kind)
 		buf_printf(b, ",\"for\":\"%s\"", plan_time_text(o->for_ns).s);
 	buf_putc(b, '}');

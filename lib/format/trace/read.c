@@ -31,7 +31,7 @@ enum {
 
 /* In the order in which they are written, which is found fastest. */
 enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY, TEXT, TEXT_BASE64, SRC_BASE64, DEST_BASE64 };
-enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS };
+enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS, TRIGGERED, POINT };
 enum { TRACE, VERSION, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS };
 
 struct trace_reader {
@@ -216,12 +216,16 @@ static int read_about_node(struct trace_reader *r, struct trace_event *ev)
 {
 	struct wire_value member[WIRE_FIELDS_MAX];
 
-	wire_body(WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends"), ev->json, member);
+	wire_body(WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends", "triggered", "point"), ev->json, member);
 	if (ev->kind == TRACE_FAULT)
 		return read_object(r, "fault", &member[FAULT], &ev->fault) ||
+		       read_bool(r, "triggered", &member[TRIGGERED], &ev->triggered) ||
 		       read_bool(r, "ends", &member[ENDS], &ev->ends) ? -1 : 0;
 	if (read_string(r, "node", &member[NODE], WIRE_NAME_BYTES_MAX, &ev->node))
 		return -1;
+	if (ev->kind == TRACE_TRIGGER)
+		return read_object(r, "fault", &member[FAULT], &ev->fault) ||
+		       read_string(r, "point", &member[POINT], TRACE_LINE_BYTES_MAX, &ev->text) ? -1 : 0;
 	return ev->kind == TRACE_DEATH ? read_death(r, member, ev) : 0;
 }
 
@@ -231,7 +235,7 @@ static enum trace_event_kind kind_of(const struct wire_value *event)
 		{ "send", TRACE_SEND }, { "deliver", TRACE_DELIVER }, { "drop", TRACE_DROP }, { "duplicate", TRACE_DUPLICATE },
 		{ "corrupt", TRACE_CORRUPT }, { "fault", TRACE_FAULT }, { "start", TRACE_START }, { "death", TRACE_DEATH },
 		{ "peer", TRACE_PEER }, { "connect", TRACE_CONNECT }, { "close", TRACE_CLOSE }, { "reset", TRACE_RESET },
-		{ "ready", TRACE_READY }, { "end", TRACE_END },
+		{ "ready", TRACE_READY }, { "trigger", TRACE_TRIGGER }, { "end", TRACE_END },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
@@ -254,7 +258,7 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 	switch (ev->kind) {
 	case TRACE_SEND: case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP:
 		return read_about_message(r, member, ev);
-	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER:
+	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER: case TRACE_TRIGGER:
 		return read_about_node(r, ev);
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
 		if (read_ends(r, member, ev))

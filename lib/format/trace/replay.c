@@ -153,14 +153,12 @@ static int read_fault(const struct reading *r)
 	struct plan_error error;
 	struct fault_order order;
 
-	if (r->ev->ends)
+	if (r->ev->ends || r->ev->triggered)
 		return 0;
 	if (replay->orders == FAULT_ORDERS_MAX)
 		return trace_refuse(r->reader, "more than %d faults", FAULT_ORDERS_MAX);
-	if (plan_parse(&order, r->ev->fault.p, r->ev->fault.len, true, &error))
+	if (trace_parse_order(&order, r->ev, replay->ready_ns, &error))
 		return trace_refuse(r->reader, "%s", error.why);
-	order.at_ns = r->ev->at;
-	order.line = r->ev->line;
 	MUST_RESERVE(replay->order, replay->order_room, replay->orders + 1);
 	replay->order[replay->orders++] = order;
 	return 0;
@@ -218,7 +216,7 @@ static int read_event(struct reading *r)
 		r->replay->has_ready = true;
 		r->replay->ready_ns = r->ev->at;
 		return 0;
-	case TRACE_FAULT:
+	case TRACE_FAULT: case TRACE_TRIGGER:
 		r->sending = NULL;
 		return read_fault(r);
 	default:

@@ -11,6 +11,9 @@
  *     {"at":26,"event":"drop","src":"n1","dest":"n2","seq":1,"copy":2,"why":"partition"}
  *     {"at":28,"event":"ready"}                        the command of --ready has succeeded
  *     {"at":30,"event":"fault","fault":{"type":"crash","node":"n1","id":3,"for":"1s"}}   plan.h's print, no at
+ *     {"at":30,"event":"trigger","node":"n1","point":"after write log","fault":{...a plan's line...}}
+ *     {"at":30,"event":"fault","fault":{...},"triggered":true}                 follows it, except for a single disk error
+ *     {"at":30,"event":"flush","node":"n1","file":"log","start":27,"end":30,"result":"ok"}
  *     {"at":30,"event":"death","node":"n1","signal":9,"asked":true}            or "status":3
  *     {"at":30,"event":"lost","node":"n1","file":"log","change":"write","from":0,"to":9,"written":28,"why":"crash"}
  *     {"at":99,"event":"fault","fault":{"type":"restart",...},"ends":true}     by an earlier order's own time
@@ -50,6 +53,7 @@ enum trace_event_kind {
 	TRACE_PEER,
 	TRACE_CONNECT, TRACE_CLOSE, TRACE_RESET,        /* connections to servers */
 	TRACE_READY,
+	TRACE_TRIGGER,
 	TRACE_OTHER,                    /* an event of a later version: to be passed over */
 };
 
@@ -97,6 +101,14 @@ struct trace_loss {
 	uint64_t from, to, written;
 };
 void trace_lost(struct trace *, uint64_t at, const struct trace_loss *);
+/* `node` has made the call of the order's trigger.  `point` describes it. */
+void trace_trigger(struct trace *, uint64_t at, const char *node, const char *point, const struct fault_order *);
+/* A flush of a node's file that has ended.  The reader returns this event as TRACE_OTHER. */
+struct trace_disk_flush {
+	const char *node, *file, *result;
+	uint64_t start, end;
+};
+void trace_flushed(struct trace *, uint64_t at, const struct trace_disk_flush *);
 void trace_peer(struct trace *, uint64_t at, const char *node, bool gone);
 /* Its kind is CONNECT, CLOSE or RESET; why may be NULL. */
 void trace_connection(struct trace *, uint64_t at, enum trace_event_kind, struct trace_link, const char *why);
@@ -114,10 +126,10 @@ struct trace_event {
 	struct wire_text src, dest;     /* decoded */
 	struct wire_text node;
 	struct wire_text message;       /* an object as it stands; p NULL where it was text */
-	struct wire_text text;          /* decoded */
+	struct wire_text text;          /* decoded; TRIGGER: the point */
 	struct wire_text why;           /* of CONNECT, CLOSE and RESET: may be empty */
-	struct wire_text fault;         /* JSON, for plan_parse as a body */
-	bool ends, asked;
+	struct wire_text fault;         /* JSON, for plan_parse as a body; TRIGGER: as a plan's line */
+	bool ends, asked, triggered;
 	int status, signal;             /* signal 0: none */
 	struct wire_text json;          /* the whole line; HEADER: read further by trace_header_strings */
 	uint64_t seed;                  /* HEADER */
@@ -142,6 +154,11 @@ const char *trace_reader_error(const struct trace_reader *, uint64_t *line);
  * is wrong, or errno if the file cannot be read.
  */
 int trace_reader_why(const struct trace_reader *, char *why, size_t why_bytes);
+/* Parses the order of a FAULT or a TRIGGER.  Its time counts from the start of the run.  0, or -1 and error. */
+struct plan_error;
+int trace_parse_order(struct fault_order *, const struct trace_event *, uint64_t ready_ns, struct plan_error *);
+/* Appends a text such as "power failure on n1 after unlink snapshot, before rename new to snapshot". */
+void trace_describe_trigger(struct buf *, const struct trace_event *);
 /* Declares the current line wrong, so that trace_next fails from now on.  Returns -1. */
 __attribute__((format(printf, 2, 3), cold))
 int trace_refuse(struct trace_reader *, const char *fmt, ...);

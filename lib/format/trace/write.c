@@ -246,7 +246,32 @@ void trace_fault(struct trace *t, uint64_t at, const struct fault_order *order)
 	t->lines.len = (size_t)(p - t->lines.at);
 	plan_print(&t->lines, order, false);
 	p = buf_room(&t->lines, LINE_BYTES);
+	if (order->trigger.call)
+		p = PUT(p, ",\"triggered\":true");
 	end(t, order->ends ? PUT(p, ",\"ends\":true") : p);
+}
+
+void trace_trigger(struct trace *t, uint64_t at, const char *node, const char *point, const struct fault_order *order)
+{
+	char *p = begin(t, at, text_room(strlen(node)) + text_room(strlen(point)));
+
+	p = PUT_TEXT(PUT(p, "trigger\""), "node", wire_text_of(node));
+	p = PUT(PUT_TEXT(p, "point", wire_text_of(point)), ",\"fault\":");
+	t->lines.len = (size_t)(p - t->lines.at);
+	plan_print(&t->lines, order, true);
+	end(t, buf_room(&t->lines, LINE_BYTES));
+}
+
+void trace_flushed(struct trace *t, uint64_t at, const struct trace_disk_flush *flush)
+{
+	const struct wire_text node = wire_text_of(flush->node), file = wire_text_of(flush->file), result = wire_text_of(flush->result);
+	char *p = begin(t, at, text_room(node.len) + text_room(file.len) + text_room(result.len));
+
+	p = PUT_TEXT(PUT(p, "flush\""), "node", node);
+	p = PUT_TEXT(p, "file", file);
+	p = put_u64(PUT(p, ",\"start\":"), flush->start);
+	p = put_u64(PUT(p, ",\"end\":"), flush->end);
+	end(t, PUT_TEXT(p, "result", result));
 }
 
 void trace_start(struct trace *t, uint64_t at, const char *node)

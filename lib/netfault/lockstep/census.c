@@ -212,6 +212,7 @@ void census_close(struct lockstep *l)
 	if (l->census.history && l->status == EXIT_DONE) {
 		count_operations(l, &found);
 		find_silent_node(l, &found);
+		kinds_list(&l->points.kinds, &found);
 		failure_record()->coverage = found;
 	}
 	free(l->census.change);

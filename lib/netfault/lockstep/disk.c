@@ -1,5 +1,6 @@
 /* disk: the faults of a node's disk, and the trace's record of the data that it has lost. */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/base/path.h"
 #include "lib/format/notice.h"
 #include "lib/format/unsynced/unsynced.h"
 
@@ -26,11 +27,25 @@ bool disk_needs_journal(const struct net_options *o)
 	return o->lose_unsynced || o->fault.nemesis & FAULT_NEMESIS_DISK;
 }
 
+/* The choice depends on no other fault, so that shrinking can remove the others. */
+static bool choose_eviction(const struct party *p, uint64_t at_ns)
+{
+	const char *name = p->end.name;
+
+	return fault_below(fault_stream(p->l->router.faults.seed, "disk", name, strlen(name), "", 0), at_ns, 2);
+}
+
+/* Shrinking moves the time of a call, so all single errors of a node make the same choice. */
+bool disk_expect_error(struct party *p, bool of_flush)
+{
+	p->had_disk_fault = true;
+	p->had_flush_fault |= of_flush;
+	return choose_eviction(p, 0);
+}
+
 void disk_apply_fault(struct party *p, const struct fault_order *o)
 {
 	const struct fault_disk *fault = &o->disk;
-	const char *name = p->end.name;
-	const struct fault_stream draws = fault_stream(p->l->router.faults.seed, "disk", name, strlen(name), "", 0);
 
 	/* The node needs a turn to complete the flushes that the old delay holds. */
 	if (fault->delay_ns < p->disk.delay_ns && p->pid && !p->killed)
@@ -43,8 +58,7 @@ void disk_apply_fault(struct party *p, const struct fault_order *o)
 		return;
 	p->disk.write_error = fault->only_flush ? 0 : EIO;
 	p->disk.flush_error = EIO;
-	/* The choice depends on no other fault, so that shrinking can remove the others. */
-	p->disk.evicts = fault_below(draws, o->at_ns, 2);
+	p->disk.evicts = choose_eviction(p, o->at_ns);
 	p->had_flush_fault = true;
 }
 
@@ -86,28 +100,22 @@ bool disk_excuse_exit(struct party *p, int status)
 
 /* --- Losses --- */
 
-static const char *below(const char *path, const char *directory)
+const char *disk_relative_path(struct lockstep *l, const char *path)
 {
-	const size_t n = strlen(directory);
+	const char *inside = path_below(path, ISOLATION_RUN);
+	char real[PATH_MAX];
 
-	return !strncmp(path, directory, n) && path[n] == '/' ? path + n + 1 : path;
-}
-
-/* The trace must not depend on where netfault runs. */
-static const char *relative(const struct lockstep *l, const char *path)
-{
-	char directory[PATH_MAX];
-	const char *inside = below(path, ISOLATION_RUN);
-
-	if (inside != path || !realpath(l->directory ? l->directory : ".", directory))
-		return inside;
-	return below(path, directory);
+	if (!l->real_directory)
+		l->real_directory = scratch_text("%s", realpath(l->directory ? l->directory : ".", real) ? real : ISOLATION_RUN);
+	if (!inside)
+		inside = path_below(path, l->real_directory);
+	return inside ? inside : path;
 }
 
 /* A power failure empties these directories of a host, so nobody expects their files to survive. */
 static bool is_in_memory(const struct lockstep *l, const char *path)
 {
-	return l->options->hosts && (below(path, "/run") != path || below(path, "/dev/shm") != path);
+	return l->options->hosts && (path_below(path, "/run") || path_below(path, "/dev/shm"));
 }
 
 static void trace_one(void *with, const struct unsynced_lost *lost)
@@ -119,7 +127,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 	struct party *p = with;
 	struct router *r = &p->l->router;
 	const struct trace_loss loss = {
-		.node = p->end.name, .file = relative(p->l, lost->path), .change = changes[lost->change],
+		.node = p->end.name, .file = disk_relative_path(p->l, lost->path), .change = changes[lost->change],
 		.from = lost->range.from, .to = lost->range.to, .written = clock_past_time(p, lost->range.written_ns),
 		.why = lost->failed ? "flush" : "crash",
 	};

@@ -14,6 +14,7 @@
 #include "lib/format/inodes.h"
 #include "lib/format/virtual.h"
 #include "lib/netfault/lockstep/census.h"
+#include "lib/netfault/lockstep/crash_points.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/lockstep/readiness.h"
 #include "lib/netfault/router/router.h"
@@ -81,6 +82,7 @@ struct party {
 	uint64_t wake_shown_ns;         /* when it wants to be woken, by its clock */
 	uint64_t busy_ns;               /* it has got as far as that; its output is sent then */
 	bool speaks;                    /* its output waits for that time */
+	bool at_point;                  /* and so does a fault, for which it has stopped at a call */
 	bool paused;                    /* a host still gets turns, for its network */
 	bool killed;                    /* down with the power on; after a kill, a host's simtime stays alive */
 	bool kill_due;                  /* the next turn is VIRTUAL_KILL */
@@ -110,6 +112,7 @@ struct lockstep {
 	const struct input *input;
 	size_t input_next;
 	const char *directory;          /* where processes run; NULL: here */
+	const char *real_directory;     /* its canonical path, once that is needed */
 	struct inodes *inodes;          /* under `virtual`; else NULL */
 
 	uint64_t still;                 /* events at this very time so far */
@@ -124,6 +127,7 @@ struct lockstep {
 	struct buf ready;               /* records of lines that have arrived now */
 
 	struct census census;
+	struct crash_points points;
 	struct readiness readiness;
 	uint64_t until_ns;              /* --until on the run's clock, or see readiness.h; FAULT_NEVER: none */
 	uint64_t drain_ns;              /* when answers are waited for no longer; FAULT_NEVER: not yet */
@@ -144,6 +148,8 @@ struct lockstep {
 void run_tick(struct lockstep *);
 /* Ends the run before its time. */
 void run_stop(struct lockstep *, enum exit_status);
+/* Warns that the run has tested less than was requested.  A search repeats the warning if the run passes. */
+void run_warn_untested(struct lockstep *, const char *text);
 
 /* --- twice.c --- */
 
@@ -224,6 +230,10 @@ int isolation_power_cut(struct party *);
 /* True if the nodes need a journal of their changes to files. */
 bool disk_needs_journal(const struct net_options *);
 void disk_apply_fault(struct party *, const struct fault_order *);
+/* Prepares for the error of a single call.  Returns the `evicts` of its verdict. */
+bool disk_expect_error(struct party *, bool of_flush);
+/* Returns a host's path as the trace has it, which must not depend on where netfault runs. */
+const char *disk_relative_path(struct lockstep *, const char *path);
 /* The node's process has got a disk error at this time of its clock. */
 void disk_note_error(struct party *, uint64_t shown_ns);
 /* Call after each order for the node.  Updates the time in which the node may exit because of a disk error. */

@@ -198,6 +198,7 @@ static void crash(struct party *p)
 		return;
 	p->killed = false;
 	p->crashes++;
+	crash_points_power_cut(p);
 	l->census.crash_after_flush_error |= p->saw_flush_error;
 	why = isolation_power_cut(p);
 	disk_trace_losses(p);
@@ -223,7 +224,7 @@ static void act(struct party *p, const char *line, size_t len)
 
 	if (l->over || signals_came())
 		return;
-	if (lives && p->busy_ns > l->router.now_ns && p->turn_end)
+	if (lives && (p->at_point || (p->busy_ns > l->router.now_ns && p->turn_end)))
 		p->speaks = true;
 	else
 		speak(p);
@@ -273,6 +274,8 @@ void party_due(struct party *p)
 		party_start(p);
 	} else if (p->speaks) {
 		speak(p);
+		if (p->at_point)
+			crash_points_fire(p);
 		party_schedule(p);
 	} else if (p->held.len) {
 		act_on_held(p);
@@ -291,6 +294,7 @@ static void kill_processes(struct party *p)
 	if (!p->l->options->hosts || !p->pid) {
 		bury(p);
 	} else if (runs) {
+		crash_points_exited(p);
 		router_exited(&p->end, SIGKILL, true);
 		p->paused = false;
 		p->kill_due = true;

@@ -229,6 +229,7 @@ int process_bury(struct party *p)
 	process_words(p);
 	words_end(&p->words);
 	notices_collect(p, status);
+	crash_points_exited(p);
 	close_one(&p->in);
 	close_one(&p->out);
 	close_one(&p->err);

@@ -267,14 +267,14 @@ static void say_when(void)
 		usleep(500);
 }
 
-/* A broken server passes such a run too. */
-static void warn_of_no_fault(struct lockstep *l)
+void run_warn_untested(struct lockstep *l, const char *text)
 {
-	static const char text[] = "the nemesis started no fault: lower --every, or raise --calm";
 	struct failure *f = failure_record();
+	const size_t len = strlen(f->rows);
 
 	router_warn(&l->router, "%s", text);
-	snprintf(f->rows, sizeof(f->rows), REPORT_ROW "%s\n", "warning", text);
+	if (!l->router.quiet)
+		snprintf(f->rows + len, sizeof(f->rows) - len, REPORT_ROW "%s\n", "warning", text);
 }
 
 /* A client that is cut off has not made its last checks, such as a final read, so the run must not pass. */
@@ -302,7 +302,9 @@ static void end_test(struct lockstep *l)
 	if (o->hosts && l->router.now_ns == l->until_ns)
 		cut_off_clients(l);
 	if (o->hosts && o->fault.nemesis && !l->router.faulted && l->status == EXIT_DONE && !lockstep_was_frozen())
-		warn_of_no_fault(l);
+		run_warn_untested(l, "the nemesis started no fault: lower --every, or raise --calm");
+	if (l->status <= EXIT_NO && !signals_came() && !lockstep_was_frozen())
+		crash_points_warn(l);
 }
 
 static void end_run(struct router *r, enum exit_status status)
@@ -332,6 +334,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	make_all(&l);
 	replay_open(&l);
 	census_open(&l);
+	crash_points_open(&l);
 	readiness_start(&l);
 	loop(&l);
 	if (!l.readiness.waiting)
@@ -343,6 +346,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	readiness_finish(&l);
 	census_close(&l);
 	running = NULL;
+	crash_points_close(&l);
 	post_flush(&l);
 	l.status = router_close(&l.router, l.status);
 	free_all(&l);

@@ -234,12 +234,28 @@ bool turn_later(struct party *p, const char *line, size_t len)
 	return true;
 }
 
+/* Like recv for the end of a turn.  Replies to the reports of calls that come before it. */
+static ssize_t receive_idle(struct party *p, struct virtual_idle *idle, int flags)
+{
+	union { struct virtual_idle idle; struct call_report call; } message;
+	ssize_t got;
+
+	while ((got = recv(p->talk, &message, sizeof(message), flags)) > (ssize_t)sizeof(*idle)) {
+		const struct call_verdict verdict = crash_points_judge(p, &message.call);
+
+		(void)!send(p->talk, &verdict, sizeof(verdict), MSG_NOSIGNAL);
+	}
+	if (got == sizeof(*idle))
+		*idle = message.idle;
+	return got;
+}
+
 static bool turn_by_socket(struct party *p, const char *line, size_t len)
 {
 	struct virtual_go go = {
 		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)),
 		.bytes = p->kill_due ? VIRTUAL_KILL : p->unannounced + (line ? len + 1 : 0),
-		.step_ns = p->step_ns, .paused = p->paused, .disk = p->disk,
+		.step_ns = p->step_ns, .paused = p->paused, .disk = p->disk, .watched = crash_points_watched(p),
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
@@ -257,7 +273,7 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 			pipe_any(p, p->talk);
 			pipe_drain(p);          /* it may wait for room in its stdout */
 		}
-		got = recv(p->talk, &idle, sizeof(idle), polls ? MSG_DONTWAIT : 0);
+		got = receive_idle(p, &idle, polls ? MSG_DONTWAIT : 0);
 		if (got == sizeof(idle)) {
 			take_idle(p, &idle);
 			return true;

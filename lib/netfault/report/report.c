@@ -299,6 +299,7 @@ void report_explain(struct report *r, const struct failure *f)
 			   (uintmax_t)(*f->dead ? f->at_ns : r->at_ns), *f->dead ? "exit" : "failure");
 	}
 	report_faults(r, at_s, involved_s);
+	report_points(r, dated ? r->at_ns : r->bands.end_ns);
 	report_lost_files(r, dated ? r->at_ns : r->bands.end_ns);
 	if (*f->hint)
 		buf_printf(&r->rows, REPORT_ROW "%s\n", "hint", f->hint);

@@ -93,6 +93,8 @@ double report_seconds(double s);
 void report_list_faults(struct buf *, const char *before, const struct bands *, double at_s, double until_s);
 /* Adds the row of the faults of a failure at `at_s`, whose first involved operation started at `involved_s`. */
 void report_faults(struct report *, double at_s, double involved_s);
+/* Adds a row for each of the last faults up to that time that have started at a call. */
+void report_points(struct report *, uint64_t until_ns);
 /* Adds a row for each of the last losses of data up to that time, and puts the others into `earlier_losses`. */
 void report_lost_files(struct report *, uint64_t until_ns);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */

@@ -104,6 +104,23 @@ static void choose_nemesis(const struct net_setup *o, bool chains, struct recipe
 		choose_chain(o, &rng, r);
 }
 
+static bool sets_delay(const struct fault_options *o)
+{
+	for (size_t i = 0; i < o->order_count; i++)
+		if (o->orders[i].settings.set & FAULT_SET_DELAY)
+			return true;
+	return o->settings.set & FAULT_SET_DELAY;
+}
+
+/* With the hosts' constant 1 ms, requests never overtake each other, and a reply rarely beats a flush.  Odd seeds keep it. */
+static void choose_delay(struct recipe *r)
+{
+	static const char *const delay[] = { "exponential:2ms", "200us", "uniform:1ms,5ms", "exponential:500us" };
+
+	if (r->seed % 2 == 0)
+		recipe_add(r, "delay", delay[fault_below(fault_stream(r->seed, "delay", "", 0, "", 0), 0, sizeof(delay) / sizeof(*delay))]);
+}
+
 /* --- The command of --draw --- */
 
 /* A line is an option, or a fault of a plan. */
@@ -158,6 +175,8 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	if (o->draw)
 		run_draw_command(o, number, &drawn);
 	choose_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
+	if (o->net->options.hosts && !sets_delay(&o->net->options.fault) && !recipe_find(&drawn, "delay"))
+		choose_delay(&r);
 	buf_add(&r.words, drawn.words.at, drawn.words.len);
 	buf_release(&drawn.words);
 	r.plan = drawn.plan;

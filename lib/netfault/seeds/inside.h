@@ -115,6 +115,7 @@ struct item {
 	enum item_kind kind;
 	bool off;                       /* removed */
 	struct fault_order fault;       /* a line of the plan */
+	uint64_t started_ns;            /* of that fault; later than its at_ns if it has a trigger */
 	const char *option, *argument;  /* an option that only causes faults, such as loss, and its 5% */
 	uint64_t number;                /* of a workload's operation */
 };

@@ -38,7 +38,7 @@ static void end_fault(struct items *all, uint64_t id, uint64_t at_ns)
 
 		if (f->id != id)
 			continue;
-		f->for_ns = at_ns - f->at_ns;
+		f->for_ns = at_ns - all->item[i].started_ns;
 		all->item[i].off = !f->for_ns;
 		return;
 	}
@@ -49,15 +49,20 @@ static void add_fault(struct items *all, const struct trace_event *e, struct ext
 	struct fault_order order;
 	struct plan_error error;
 
-	if (plan_parse(&order, e->fault.p, e->fault.len, true, &error))
+	if (trace_parse_order(&order, e, 0, &error))
 		return;
-	order.at_ns = e->at;
+	/* The fault's trigger is the last item. */
+	if (e->triggered) {
+		all->item[all->count - 1].fault.id = order.id;
+		fault_order_release(&order);
+		return;
+	}
 	if (order.kind == FAULT_ORDER_CALM)
 		extent->calm_ns = e->at;
 	else if (order.kind == FAULT_ORDER_HEAL && order.id)
 		end_fault(all, order.id, e->at);
 	else
-		add(all, ITEM_FAULT)->fault = order;    /* the other two kinds own no memory */
+		*add(all, ITEM_FAULT) = (struct item){ ITEM_FAULT, .fault = order, .started_ns = e->at };       /* the other two kinds own no memory */
 }
 
 /* Lists the node names, with a NUL before and after each. */
@@ -95,7 +100,7 @@ struct extent items_read_trace(struct items *all, const char *path)
 		e.at -= ready_ns;
 		if (e.kind == TRACE_HEADER)
 			list_nodes(&e, &nodes);
-		if (e.kind == TRACE_FAULT && !e.ends)
+		if ((e.kind == TRACE_FAULT && !e.ends) || e.kind == TRACE_TRIGGER)
 			add_fault(all, &e, &extent);
 		extent.requests += e.kind == TRACE_SEND && is_request(&e, &nodes);
 		extent.end_ns = e.at;

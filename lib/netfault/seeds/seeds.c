@@ -157,5 +157,6 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	if (pool.input >= 0)
 		close(pool.input);
 	buf_release(&verdict.log);
+	summary_release(&search.summary);
 	return status;
 }

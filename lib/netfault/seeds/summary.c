@@ -4,6 +4,17 @@
 
 #include <string.h>
 
+static void add_point(struct summary *s, struct numbering *set, uint64_t hash)
+{
+	if (numbering_add(set, &s->memory, hash) == INDEX_NONE)
+		die_of_memory(set->count * sizeof(hash));
+}
+
+void summary_release(struct summary *s)
+{
+	memory_release(&s->memory);
+}
+
 void summary_add(struct summary *s, uint64_t run, const struct coverage *c)
 {
 	if (!c->measured)
@@ -17,6 +28,11 @@ void summary_add(struct summary *s, uint64_t run, const struct coverage *c)
 	s->without_fault += c->has_plan && !c->faults;
 	s->without_write += c->has_history && c->faults && !c->write_before_fault;
 	s->without_crash += c->failed_flush_untested;
+	for (uint32_t i = 0; i < c->points; i++) {
+		add_point(s, &s->seen_points, c->point[i].hash);
+		if (c->point[i].is_tested)
+			add_point(s, &s->tested_points, c->point[i].hash);
+	}
 	if (!*c->silent_node)
 		return;
 	if (!s->with_silent_node || run < s->silent_run) {
@@ -47,6 +63,8 @@ static void print_counts(const struct summary *s)
 	else
 		warn("%ju fault%s; no operations to count, because no client wrote JSON lines to the file 'history'",
 		     faults, plural(faults));
+	if (s->seen_points.count)
+		warn("saw %u kind%s of crash point, and tested %u", s->seen_points.count, plural(s->seen_points.count), s->tested_points.count);
 	if (s->disk_exits)
 		warn("%ju server restart%s after a disk error", (uintmax_t)s->disk_exits, plural(s->disk_exits));
 }

@@ -6,6 +6,7 @@
 #ifndef SEEDS_SUMMARY_H
 #define SEEDS_SUMMARY_H
 
+#include "lib/core/kit/index.h"
 #include "lib/netfault/coverage.h"
 
 struct summary {
@@ -17,11 +18,14 @@ struct summary {
 	uint64_t with_silent_node;
 	uint64_t silent_run;            /* the first of those runs, and its node */
 	char silent_node[WIRE_NAME_BYTES_MAX + 1];
+	struct numbering seen_points, tested_points;
+	struct memory memory;
 };
 
 /* Adds run number `run` of the search.  The order of the calls does not affect the result. */
 void summary_add(struct summary *, uint64_t run, const struct coverage *);
 /* Prints to stderr.  Prints nothing if no run was measured. */
 void summary_print(const struct summary *);
+void summary_release(struct summary *);
 
 #endif

@@ -246,6 +246,7 @@ static void complete(struct request *request)
 	int error = 0;
 
 	assert(!request->completed);
+	points_complete_flush(&completion->flush_point);
 	if (request->context && completion->flushed_fd >= 0)
 		error = disk_flush_error(request->context->process, completion->flushed_fd);
 	if (error)
@@ -254,6 +255,7 @@ static void complete(struct request *request)
 		disk_record_failed_flush(&completion->flush);
 	else if (completion->flushes)
 		journal_flush(&completion->flush);
+	completion->event.res = points_end(&completion->flush_point, completion->event.res);
 	if (request->context)
 		ring_append(request->context, &completion->event);
 	request->completed = true;

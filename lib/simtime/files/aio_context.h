@@ -24,6 +24,7 @@ struct aio_completion {
 	int flushed_fd;                 /* the descriptor whose flush can fail at due_ns, or -1 */
 	bool flushes;                   /* `flush` goes into the journal at due_ns */
 	struct flush flush;
+	struct point flush_point;
 };
 
 /* True if the descriptor can be the `resfd` of a request. */

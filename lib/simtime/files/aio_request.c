@@ -6,7 +6,7 @@
  */
 #include "lib/simtime/files/aio_request.h"
 #include "lib/simtime/files/changes.h"
-#include "lib/simtime/files/opened.h"
+#include "lib/simtime/files/points.h"
 #include "lib/simtime/kit/config.h"
 #include "lib/simtime/kit/refusals.h"
 
@@ -46,6 +46,7 @@ static void await_flush(struct submission *s)
 {
 	if (!sim.host)
 		return;
+	points_begin_flush(s->thread, &s->completion->flush_point, s->fd);
 	s->completion->due_ns = disk_flush_deadline(s->thread, s->fd);
 	s->completion->flushed_fd = s->fd;
 }
@@ -115,14 +116,26 @@ static long check_transfer(const struct submission *s, struct vector *vector)
 }
 
 /* RWF_NOWAIT is dropped, because its result depends on the machine's page cache.  Linux ignores RWF_HIPRI. */
-static long transfer(const struct submission *s, long nr, const struct vector *vector)
+static struct call transfer_call(const struct submission *s, long nr, const struct vector *vector)
 {
 	uint64_t flags = (uint64_t)s->iocb.aio_rw_flags & RWF_APPEND;
 
 	if (!disk_is_simulated())
 		flags |= (uint64_t)s->iocb.aio_rw_flags & RWF_FLUSHES;
-	return inject_syscall(s->thread, (struct call){
-		nr, { (uint64_t)s->fd, vector->at, vector->count, (uint64_t)s->iocb.aio_offset, 0, flags } });
+	return (struct call){ nr, { (uint64_t)s->fd, vector->at, vector->count, (uint64_t)s->iocb.aio_offset, 0, flags } };
+}
+
+static long write_data(struct submission *s, const struct file_write *w, struct call call)
+{
+	const int error = disk_write_error(s->thread, w);
+
+	if (error)
+		return error;
+	if (w->bytes)
+		file_written(s->thread, s->fd);
+	if (sim.journal)
+		s->completion->flushes = journal_before_write(s->thread, w, &s->completion->flush);
+	return inject_syscall(s->thread, call);
 }
 
 static void perform_write(struct submission *s, const struct vector *vector)
@@ -130,15 +143,13 @@ static void perform_write(struct submission *s, const struct vector *vector)
 	const uint64_t flags = (uint64_t)s->iocb.aio_rw_flags;
 	const struct file_write w = { (uint64_t)s->fd, vector->bytes, s->iocb.aio_offset, flags };
 	struct aio_completion *completion = s->completion;
+	const struct call call = transfer_call(s, SYS_pwritev2, vector);
+	struct point point = { 0 };
+	long result = points_begin_write(s->thread, &point, &w, call);
 
-	completion->event.res = disk_write_error(s->thread, &w);
-	if (completion->event.res)
-		return;
-	if (vector->bytes)
-		file_written(s->thread, s->fd);
-	if (sim.journal)
-		completion->flushes = journal_before_write(s->thread, &w, &completion->flush);
-	completion->event.res = transfer(s, SYS_pwritev2, vector);
+	if (!result)
+		result = write_data(s, &w, call);
+	completion->event.res = points_end(&point, result);
 	if (completion->event.res < 0)
 		completion->flushes = false;
 	else if (s->on_disk && (flags & RWF_FLUSHES || s->file.flags & O_DSYNC))
@@ -155,7 +166,7 @@ static long submit_transfer(struct submission *s)
 	if (is_write(&s->iocb))
 		perform_write(s, &vector);
 	else
-		s->completion->event.res = transfer(s, SYS_preadv2, &vector);
+		s->completion->event.res = inject_syscall(s->thread, transfer_call(s, SYS_preadv2, &vector));
 	return 0;
 }
 

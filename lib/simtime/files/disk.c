@@ -9,7 +9,7 @@
 #include "lib/simtime/files/aio_context.h"
 #include "lib/simtime/files/changes.h"
 #include "lib/simtime/files/handlers.h"
-#include "lib/simtime/files/opened.h"
+#include "lib/simtime/files/points.h"
 #include "lib/simtime/kit/config.h"
 #include "lib/simtime/kit/rng.h"
 
@@ -35,7 +35,10 @@ void disk_shorten_flushes(uint64_t delay_ns)
 
 static void await_flush(struct thread *t)
 {
-	wait_begin(t, WAIT_DISK, disk_flush_deadline(t, (int)file_write_target(t)));
+	const int fd = (int)file_write_target(t);
+
+	points_begin_flush(t, &t->flush_point, fd);
+	wait_begin(t, WAIT_DISK, disk_flush_deadline(t, fd));
 }
 
 /* Runs the call without the bits `flags` of one argument, and then waits. */

@@ -14,6 +14,14 @@ void disk_shorten_flushes(uint64_t delay_ns);
 
 /* --- disk_fault.c: each error is 0 or a negative errno value --- */
 
+/* False for a device, and for a file in memory. */
+bool disk_has_path(const char *path);
+/* Finds the first shared mapping of a file on the disk in the range of the thread's msync. */
+bool disk_find_msync_file(const struct thread *, struct mapping *);
+/* Notifies netfault that the program gets this errno value, and returns its negative. */
+int disk_inject_error(int error);
+/* Makes the flush of this point fail, which is about to complete.  NULL ends that. */
+void disk_fail_flush(const struct point *);
 uint64_t disk_fault_delay(const struct thread *, int fd);
 /* True if the thread's statfs or fstatfs is to report no free space. */
 bool disk_is_full(struct thread *);

@@ -5,6 +5,7 @@
  * /run, in /dev/shm and from memfd_create are in memory, so they never fail.
  */
 #include "lib/simtime/files/disk.h"
+#include "lib/base/path.h"
 #include "lib/format/notice.h"
 #include "lib/format/unsynced/extents.h"
 #include "lib/simtime/files/handlers.h"
@@ -13,11 +14,11 @@
 #include "lib/simtime/kit/notice.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 static struct virtual_disk fault;
+static const struct point *failing_flush;
 
 void disk_fault_set(const struct virtual_disk *disk)
 {
@@ -27,7 +28,7 @@ void disk_fault_set(const struct virtual_disk *disk)
 }
 
 /* netfault restarts a server that exits soon after an error.  One notice per second is enough for that. */
-static int inject(int error)
+int disk_inject_error(int error)
 {
 	static uint64_t next_notice_ns;
 
@@ -38,19 +39,30 @@ static int inject(int error)
 	return -error;
 }
 
-static bool is_on_disk(const char *path)
+static bool starts_with(const char *text, const char *prefix)
 {
-	if (!fnmatch("/run/netfault/*", path, 0))
+	return !strncmp(text, prefix, strlen(prefix));
+}
+
+/* Without namespaces, the working directory can really be in /dev/shm. */
+bool disk_has_path(const char *path)
+{
+	static const char *const in_memory[] = { "/run", "/dev", "/proc", "/sys" };
+	static char working[PATH_MAX];
+
+	if (((*working || getcwd(working, sizeof(working))) && path_below(path, working)) || starts_with(path, "/run/netfault/"))
 		return true;
-	return *path == '/' &&
-	       fnmatch("/@(@(run|dev/shm|dev/mqueue|proc|sys)?(/*)|@(dev/zero|memfd:|SYSV)*)", path, FNM_EXTMATCH);
+	for (size_t i = 0; i < sizeof(in_memory) / sizeof(*in_memory); i++)
+		if (path_below(path, in_memory[i]))
+			return false;
+	return *path == '/' && !starts_with(path, "/memfd:") && !starts_with(path, "/SYSV");
 }
 
 static bool links_to_disk(const char *link)
 {
 	char path[PATH_MAX];
 
-	return procfs_readlink(path, sizeof(path), link) && is_on_disk(path);
+	return procfs_readlink(path, sizeof(path), link) && disk_has_path(path);
 }
 
 /* A relative path counts as on the disk, where a host's working directory is. */
@@ -60,12 +72,12 @@ static bool statfs_reaches_disk(struct thread *t)
 
 	if (t->call.nr == SYS_fstatfs)
 		return links_to_disk(descriptor_path(t, (int)t->call.args[0]).text);
-	return tracee_read_string(t, t->call.args[0], path, sizeof(path)) && (*path != '/' || is_on_disk(path));
+	return tracee_read_string(t, t->call.args[0], path, sizeof(path)) && (*path != '/' || disk_has_path(path));
 }
 
 bool disk_is_full(struct thread *t)
 {
-	return fault.write_error == ENOSPC && statfs_reaches_disk(t) && inject(ENOSPC);
+	return fault.write_error == ENOSPC && statfs_reaches_disk(t) && disk_inject_error(ENOSPC);
 }
 
 /* --- Writes --- */
@@ -83,7 +95,7 @@ static int error_in_range(const struct stat *st, off_t at, uint64_t bytes)
 
 	if (fault.write_error == ENOSPC && !extents_need_space(st, at, end))
 		return 0;
-	return inject(fault.write_error);
+	return disk_inject_error(fault.write_error);
 }
 
 int disk_write_error(struct thread *t, const struct file_write *w)
@@ -137,16 +149,31 @@ static bool stat_on_disk(struct process *p, int fd, struct stat *st)
 	return found;
 }
 
-/* True if the range of the thread's msync includes a shared mapping of a file on the disk. */
-static bool msync_reaches_disk(const struct thread *t)
+bool disk_find_msync_file(const struct thread *t, struct mapping *m)
 {
 	const uint64_t first = t->call.args[0], end = first + t->call.args[1];
-	struct mapping m;
 
-	for (uint64_t at = first; at < end && mapping_after(t->tid, at, &m) && m.from < end; at = m.to)
-		if (m.permissions[3] == 's' && is_on_disk(m.name))
+	for (uint64_t at = first; at < end && mapping_after(t->tid, at, m) && m->from < end; at = m->to)
+		if (m->permissions[3] == 's' && disk_has_path(m->name))
 			return true;
 	return false;
+}
+
+static bool msync_reaches_disk(const struct thread *t)
+{
+	struct mapping m;
+
+	return disk_find_msync_file(t, &m);
+}
+
+void disk_fail_flush(const struct point *point)
+{
+	failing_flush = point;
+}
+
+static bool flush_fails(void)
+{
+	return fault.flush_error || failing_flush;
 }
 
 uint64_t disk_fault_delay(const struct thread *t, int fd)
@@ -178,7 +205,7 @@ int disk_flush_error(struct process *p, int fd)
 	bool fails = cached && p->fd_info[fd].flush_failed;
 	struct stat st;
 
-	if (fault.flush_error && stat_on_disk(p, fd, &st)) {
+	if (flush_fails() && stat_on_disk(p, fd, &st)) {
 		notify_descriptors(&st);
 		fails = true;
 	}
@@ -186,17 +213,17 @@ int disk_flush_error(struct process *p, int fd)
 		return 0;
 	if (cached)
 		p->fd_info[fd].flush_failed = false;
-	return inject(EIO);
+	return disk_inject_error(EIO);
 }
 
 int disk_msync_error(const struct thread *t)
 {
-	return fault.flush_error && msync_reaches_disk(t) ? inject(EIO) : 0;
+	return flush_fails() && msync_reaches_disk(t) ? disk_inject_error(EIO) : 0;
 }
 
 /* An error that only reports an earlier failure loses nothing more. */
 void disk_record_failed_flush(const struct flush *flush)
 {
-	if (fault.flush_error && flush->dev && !(flush->flags & FLUSH_DIRECTORY && !flush->writeback))
-		journal_flush_failed(flush, fault.evicts);
+	if (flush_fails() && flush->dev && !(flush->flags & FLUSH_DIRECTORY && !flush->writeback))
+		journal_flush_failed(flush, failing_flush ? failing_flush->evicts : fault.evicts);
 }

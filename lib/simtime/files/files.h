@@ -70,6 +70,16 @@ void disk_fault_set(const struct virtual_disk *);
 /* After WAIT_DISK: makes the thread's call fail if its flush does. */
 void disk_finish_flush(struct thread *);
 
+/* --- points.c: see points.h --- */
+
+void points_watch(uint32_t calls);
+/* Call after the thread has sent data to another host. */
+void points_sent(const struct thread *);
+/* Call when the time of a flush has passed, before it takes effect or fails. */
+void points_complete_flush(struct point *);
+/* Call when a call or flush has its result.  Returns the result that the program gets. */
+long points_end(struct point *, long result);
+
 /* --- metadata.c --- */
 
 void metadata_open(void);               /* at the start of the run */

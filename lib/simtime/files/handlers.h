@@ -90,4 +90,10 @@ syscall_handler sys_splice;
 syscall_handler sys_mmsg;
 syscall_handler sys_connect;
 
+/* points.c */
+syscall_handler points_sys_write;
+syscall_handler points_sys_ftruncate;
+syscall_handler points_sys_open;
+syscall_handler points_sys_change_name;
+
 #endif

@@ -286,21 +286,6 @@ void journal_sys_io_setup(struct thread *t)
 
 /* --- Names --- */
 
-static bool place_of(const struct thread *t, uint64_t dir, uint64_t at, struct place *p)
-{
-	char path[PATH_MAX], base[PATH_MAX];
-	struct procfs_path link;
-
-	if (!tracee_read_string(t, at, path, sizeof(path)))
-		return false;
-	proc_translate_path(t, (int)dir, path, sizeof(path));
-	if (*path == '/')
-		link = procfs_path("/proc/%d/root", t->tid);
-	else
-		link = descriptor_path(t, (int)dir);
-	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
-}
-
 static enum record_kind naming_kind(const struct call *c)
 {
 	if (c->nr == SYS_unlinkat)
@@ -321,10 +306,10 @@ void journal_sys_change_name(struct thread *t)
 	closes_check();
 	if (n.linked)
 		args += 2;              /* the new name */
-	if (!place_of(t, args[0], args[1], &n.from) || n.from.there == (n.kind == RECORD_MADE))
+	if (!file_place(t, args[0], args[1], &n.from) || n.from.there == (n.kind == RECORD_MADE))
 		return;
 	n.to = n.from;
-	if (c.nr == SYS_renameat2 && !place_of(t, args[2], args[3], &n.to))
+	if (c.nr == SYS_renameat2 && !file_place(t, args[2], args[3], &n.to))
 		return;
 	journal_save(&n);
 	expect(t, &(struct change){ .naming = n });
@@ -343,7 +328,7 @@ void journal_sys_open(struct thread *t)
 		closes_check();
 	if (!(flags & O_TRUNC) || (flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL))
 		return;
-	if (!place_of(t, c.args[0], c.args[1], &p) || stat(p.path, &p.st) || !S_ISREG(p.st.st_mode))
+	if (!file_place(t, c.args[0], c.args[1], &p) || stat(p.path, &p.st) || !S_ISREG(p.st.st_mode))
 		return;
 	if (c.nr == SYS_truncate)
 		note_cut(p.path, &p.st, (off_t)c.args[2], false);

@@ -50,6 +50,21 @@ enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FIL
 	return BY_DESCRIPTOR;
 }
 
+bool file_place(const struct thread *t, uint64_t dir, uint64_t at, struct place *p)
+{
+	char path[PATH_MAX], base[PATH_MAX];
+	struct procfs_path link;
+
+	if (!tracee_read_string(t, at, path, sizeof(path)))
+		return false;
+	proc_translate_path(t, (int)dir, path, sizeof(path));
+	if (*path == '/')
+		link = procfs_path("/proc/%d/root", t->tid);
+	else
+		link = descriptor_path(t, (int)dir);
+	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
+}
+
 long file_call_execute(struct thread *t, int dir, uint64_t at)
 {
 	if (proc_call(t, dir, at))

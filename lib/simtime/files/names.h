@@ -3,6 +3,7 @@
 #define SIMTIME_NAMES_H
 
 #include "lib/simtime/files/files.h"
+#include "lib/format/unsynced/journal.h"
 
 enum { FILE_PATH_BYTES = 4096 + 64 };
 
@@ -15,6 +16,8 @@ enum named { BY_NOTHING, BY_DESCRIPTOR, BY_PATH };
 struct call file_call_normalize(const struct thread *);
 /* Resolves the program's `dir` and the path at `at` (0: the descriptor itself). */
 enum named file_path(const struct thread *, int dir, uint64_t at, char path[FILE_PATH_BYTES]);
+/* The same, to a canonical path.  Returns false if its directory does not exist. */
+bool file_place(const struct thread *, uint64_t dir, uint64_t at, struct place *);
 /* Runs the thread's call, with kernel ids in the path at `at`, and returns the result. */
 long file_call_execute(struct thread *, int dir, uint64_t at);
 

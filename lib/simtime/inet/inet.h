@@ -56,6 +56,8 @@ uint64_t tcp_next_deadline(uint64_t wake_ns);
 void inet_receive(void);
 /* Writes the packets for other hosts to stdout, and sets turn.wrote_stdout if there were any. */
 void inet_flush(void);
+/* Returns the bytes of data in all packets for other hosts so far. */
+uint64_t inet_bytes_sent(void);
 /* Writes the text of a host's /proc/net/if_inet6. */
 void interfaces_list(struct buf *);
 

@@ -51,6 +51,7 @@ static const char *const type_names[PACKET_TYPES] = {
 
 static struct buf output;               /* lines for netfault */
 static struct buf loopback;             /* packets for this host, each followed by its data */
+static uint64_t bytes_sent;
 
 /* FNV-1a. */
 static uint32_t checksum(const char *text, size_t len)
@@ -172,10 +173,16 @@ void packet_send(const struct packet *p, const char *data)
 
 	if (dest && dest != hosts.own) {
 		write_line(p, data, dest);
+		bytes_sent += p->len;
 		return;
 	}
 	buf_add(&loopback, p, sizeof(*p));
 	buf_add(&loopback, data, p->len);
+}
+
+uint64_t inet_bytes_sent(void)
+{
+	return bytes_sent;
 }
 
 void packet_send_orphan(const char *record, size_t len)

@@ -13,6 +13,7 @@
 #ifndef SIMTIME_SCHEDULER_H
 #define SIMTIME_SCHEDULER_H
 
+#include "lib/format/call_report.h"
 #include "lib/simtime/tracer/tracer.h"
 
 struct scheduler_hooks {
@@ -24,6 +25,7 @@ struct scheduler_hooks {
 	bool (*wait_outside)(uint64_t due_ns);
 	/* Reports to netfault that the program is idle until `wake_ns`, and waits for the next turn. */
 	void (*end_turn)(uint64_t wake_ns);
+	struct call_verdict (*report_call)(const struct call_report *, size_t bytes);
 
 	void (*retry_call)(struct thread *);            /* runs the handlers again after a wait */
 	void (*finish_flush)(struct thread *);          /* records the flush after WAIT_DISK */

@@ -122,6 +122,14 @@ struct priority {
 	bool reset_on_fork;
 };
 
+/* A call that has been reported to netfault, and has not ended.  All zero: there is none. */
+struct point {
+	uint64_t id;
+	unsigned call;                  /* enum fault_call */
+	int error;                      /* the errno value with which it fails; or 0 */
+	bool evicts, is_followed;       /* from its verdicts */
+};
+
 struct thread {
 	/* tracer */
 	int tid, id;                    /* the kernel's id, and the virtual id */
@@ -151,6 +159,7 @@ struct thread {
 
 	/* files */
 	struct change *change;          /* --lose-unsynced: its call's directory change or flush; or NULL */
+	struct point point, flush_point;        /* a synchronous write has both */
 };
 
 /* Handles the call before which the thread is stopped.  See lib/simtime/syscalls.h. */

@@ -140,6 +140,7 @@ static void add_event(struct player *p, const struct trace_event *e)
 	case TRACE_HEADER:
 	case TRACE_END:
 	case TRACE_READY:
+	case TRACE_TRIGGER:
 	case TRACE_OTHER:
 		break;
 	}

@@ -1,0 +1,30 @@
+/* aimed: what netfault needs from the fault model to start faults at calls.  This header is not installed. */
+#ifndef FAULT_AIMED_H
+#define FAULT_AIMED_H
+
+#include "lib/core/fault/fault.h"
+
+enum { FAULT_NEMESIS_CRASHES = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_KILL };
+
+/* True if the order fails only the call of its trigger.  Such a fault is never in force. */
+static inline bool fault_is_single_error(const struct fault_order *o)
+{
+	return o->trigger.call && o->disk.error && !o->for_ns;
+}
+
+/* Returns the names of a checked order, with "*" and "?" resolved.  The caller frees them.  NULL: no memory. */
+char *fault_names_drawn(struct fault_net *, const struct fault_order *, struct fault_stream);
+
+/* Returns the kinds of fault that the nemesis uses in this run. */
+unsigned fault_nemesis_kinds(const struct fault_net *);
+/* Returns those of them that may start at a call at this time. */
+unsigned fault_nemesis_aimable(const struct fault_net *, uint64_t at_ns);
+/* Call at a file call for which some kinds are aimable.  Skips some timed faults of the near future, which aimed ones replace. */
+void fault_nemesis_skip(struct fault_net *, uint64_t at_ns);
+/*
+ * Returns a fault of one of these aimable kinds for a call of this node, without a trigger.  It ends before the next timed
+ * fault starts.  Its `nodes` are NULL if memory runs out.
+ */
+struct fault_order fault_nemesis_aim(const struct fault_net *, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream);
+
+#endif

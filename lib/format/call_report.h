@@ -1,0 +1,39 @@
+/*
+ * call_report: how a host's simtime reports its file calls to netfault, which decides whether a fault starts there.
+ *
+ * During a turn (virtual.h), simtime sends a struct call_report and waits for a struct call_verdict.  A report is longer
+ * than a struct virtual_idle, which distinguishes them.  Each call is reported at FAULT_BEFORE, if netfault watches such
+ * calls.  Its later moments are reported if the verdict requests that.  The end of a reported flush is always reported.
+ * A send has already happened at its first report.
+ *
+ * A report takes no virtual time.  Unless its verdict has a fault, the run is the same as without it.
+ */
+#ifndef FORMAT_CALL_REPORT_H
+#define FORMAT_CALL_REPORT_H
+
+#include "lib/core/fault/fault.h"
+
+#include <limits.h>
+
+struct call_report {
+	uint64_t id;                    /* of the call, from 1 */
+	uint64_t now_ns;
+	enum fault_call call;
+	enum fault_moment moment;
+	int32_t process;                /* BEFORE: the caller's virtual id */
+	bool spans_pages;               /* BEFORE: the write is longer than a page */
+	bool has_failed;                /* AFTER */
+	/* BEFORE: the absolute path, and the new path of a rename.  Each ends with a NUL, and so does the report. */
+	char paths[2 * PATH_MAX];
+};
+
+struct call_verdict {
+	uint32_t watched;               /* the calls to report from now on, as bits by enum fault_call */
+	int32_t error;                  /* the call fails with this errno value; or 0 */
+	bool evicts;                    /* with an error of a flush: as in struct virtual_disk */
+	bool stops;                     /* the turn ends here, so that netfault can start a fault */
+	bool follows;                   /* BEFORE: report the later moments too */
+	bool tears;                     /* BEFORE: write only the first pages */
+};
+
+#endif

@@ -1,0 +1,39 @@
+/* orders: see trace.h.  Interprets the events of faults and triggers. */
+#include "lib/format/trace/trace.h"
+#include "lib/core/fault/aimed.h"
+#include "lib/format/plan/plan.h"
+
+int trace_parse_order(struct fault_order *order, const struct trace_event *e, uint64_t ready_ns, struct plan_error *error)
+{
+	if (plan_parse(order, e->fault.p, e->fault.len, e->kind == TRACE_FAULT, error))
+		return -1;
+	order->at_ns = e->kind == TRACE_FAULT ? e->at : ready_ns + order->at_ns;
+	order->line = e->line;
+	return 0;
+}
+
+static const char *name_of(const struct fault_order *o)
+{
+	if (o->disk.error)
+		return o->disk.error == FAULT_DISK_EIO ? "EIO" : "ENOSPC";
+	if (o->kind == FAULT_ORDER_DISK)
+		return o->disk.delay_ns ? "slow disk" : "disk repair";
+	return o->kind == FAULT_ORDER_CRASH && !o->kills ? "power failure" : plan_type_of(o);
+}
+
+void trace_describe_trigger(struct buf *b, const struct trace_event *e)
+{
+	struct plan_error error;
+	struct fault_order o;
+
+	if (trace_parse_order(&o, e, 0, &error) || !o.trigger.call)
+		buf_puts(b, "fault on ");
+	else if (fault_is_single_error(&o))
+		buf_printf(b, "one %s on ", name_of(&o));
+	else if (wire_text_is(e->node, o.nodes))
+		buf_printf(b, "%s on ", name_of(&o));
+	else
+		buf_printf(b, "%s on %s, with ", name_of(&o), o.nodes);
+	buf_printf(b, "%.*s %.*s", (int)e->node.len, e->node.p, (int)e->text.len, e->text.p);
+	fault_order_release(&o);
+}

@@ -1,0 +1,33 @@
+/*
+ * aim: chooses the calls at which the nemesis starts a crash, a kill or a single disk error.
+ *
+ * A run knows nothing of other runs, and does not know which calls will come.  So it decides at each call, with the sum of two
+ * chances:
+ *
+ * - The first calls of a kind have a high chance, because they may be its only ones.
+ * - Each call has a chance that is proportional to the mean interval of its kind.  So all kinds get the same number of faults
+ *   per second, whether they have one call in that time or ten thousand.
+ *
+ * A fault early in a compaction or a recovery prevents its later calls.  So each seed has a focus, such as crashes after an
+ * unlink, and mostly spares the other calls (Groce et al.: "Swarm Testing", 2012).  Five consecutive seeds cover all types.
+ */
+#ifndef POINTS_AIM_H
+#define POINTS_AIM_H
+
+#include "lib/netfault/points/kinds.h"
+
+struct aim {
+	struct fault_net *net;
+	const struct point_kinds *kinds;
+	uint64_t seed, every_ns;
+	uint64_t start_ns;              /* of the first possible fault */
+	uint64_t choices;               /* so far */
+	uint64_t kinds_of_type[POINT_FAULTS][FAULT_CALLS];      /* that have had a chance */
+};
+
+/* True if the run's nemesis aims any faults. */
+bool aim_is_active(const struct aim *);
+/* Returns true, and an order whose trigger matches this call, if a fault is to start at it. */
+bool aim_choose(struct aim *, const struct file_call *, struct point_kind *, struct fault_order *);
+
+#endif
