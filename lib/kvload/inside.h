@@ -142,8 +142,11 @@ void adapter_ask(struct load *, struct client *);
 void adapter_await(struct load *, uint64_t due_ns, const sigset_t *signals);
 /* Kills the process group, unless the adapter has `exited`.  Returns the status of waitpid. */
 int adapter_stop(struct client *, bool exited);
+
+/* --- final.c --- */
+
 /* Reads every key after the load.  Returns NULL, or why the run fails. */
-const char *adapter_finish(struct load *, const sigset_t *signals);
+const char *final_reads(struct load *, const sigset_t *signals);
 
 /* --- load.c --- */
 

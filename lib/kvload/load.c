@@ -260,7 +260,7 @@ const char *load_run(const struct load_options *options, struct load_result *res
 	else
 		in_real_time(&l, &before);
 	if (options->exec && !(options->transcript && options->transcript->why))
-		l.trouble = adapter_finish(&l, &before);
+		l.trouble = final_reads(&l, &before);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	operation_abandon(&l);
 	series_end(options->series, l.now);
