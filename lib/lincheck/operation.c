@@ -37,6 +37,11 @@ bool operation_is_missing(const struct history *h, uint32_t value)
 
 /* --- Operations of one key --- */
 
+enum lin_kind operation_kind(const struct history *h, const struct lin_op *op)
+{
+	return op->kind == LIN_WRITE && operation_is_missing(h, op->value) ? LIN_DELETE : op->kind;
+}
+
 static void put_words(struct buf *b, const char *before, const char *value, const char *after)
 {
 	buf_puts(b, before);
@@ -67,7 +72,7 @@ static const char *words_of_op(struct buf *b, const struct history *h, const str
 
 	if (op->outcome == LIN_UNKNOWN)
 		buf_puts(b, "possibly ");
-	switch (op->kind) {
+	switch (operation_kind(h, op)) {
 	case LIN_READ:
 		put_words(b, missing ? "found no key" : "read ", missing ? NULL : value, "");
 		return missing ? " " : " from key ";

@@ -34,6 +34,9 @@ bool operation_is_missing(const struct history *, uint32_t value);
 
 /* Returns the name of a client: its process as JSON, or "?" if the history gives no process. */
 const char *operation_client(const char *process);
+/* Returns the kind to report.  The checker has a delete with missing_ok as a write. */
+enum lin_kind operation_kind(const struct history *, const struct lin_op *);
+
 /* Appends 'read 1 from "x"', 'deleted "x"' or the like. */
 void operation_put_micro(struct buf *, const struct history *, enum serial_kind, uint32_t key, uint32_t value);
 

@@ -1,5 +1,6 @@
 /* Operations and transactions as JSON objects, and the order of those that took effect. */
 #include "lib/lincheck/inside.h"
+#include "lib/lincheck/operation.h"
 #include "lib/lincheck/kind.h"
 
 void judge_put_begin(FILE *out, uint64_t called, uint64_t returned, const char *process)
@@ -21,7 +22,7 @@ void judge_put_operation(FILE *out, const struct history *h, uint32_t key, uint3
 	const struct lin_op *op = &history_ops(h, key, &count)[i];
 
 	judge_put_begin(out, op->called, op->returned, history_process(h, op));
-	fprintf(out, ",\"f\":\"%s\",\"key\":%s", f[op->kind], history_key(h, key));
+	fprintf(out, ",\"f\":\"%s\",\"key\":%s", f[operation_kind(h, op)], history_key(h, key));
 	if (op->kind == LIN_CAS)
 		fprintf(out, ",\"value\":[%s,%s]%s", history_value(h, op->from), history_value(h, op->value),
 			op->create ? ",\"create_if_not_exists\":true" : "");

@@ -485,3 +485,14 @@ is_there() {
 	assert_output --partial $'\e[K'
 	assert_output --partial 'linearizable: 3000 operations on 2 keys'
 }
+
+@test "a delete with missing_ok may succeed on a missing key, also beside transactions" {
+	local other
+	for other in '"f":"read","key":"x","value":null' '"f":"txn","value":[["r","x",null]]'; do
+		printf '{"process":1,"type":"%s",%s}\n' invoke '"f":"delete","key":"x","value":"missing_ok"' ok '"f":"delete"' \
+			invoke "$other" ok "$other" >history
+		run -0 lincheck history
+		sed -i 's/"missing_ok"/null/' history
+		run -1 lincheck history
+	done
+}

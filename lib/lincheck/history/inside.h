@@ -25,9 +25,15 @@ struct record {
 	uint32_t called, returned;      /* 0: never */
 	uint32_t process;
 	uint8_t f, fate;
-	bool create;
+	bool create : 1, missing_ok : 1;
 	uint8_t call_f;                 /* of a call: calls.c */
 };
+
+/* True if the operation changes its key without observing it.  Such a delete is a write of LIN_MISSING. */
+static inline bool record_is_blind(const struct record *r)
+{
+	return r->f == F_WRITE || (r->missing_ok && r->fate != FATE_NO_KEY);
+}
 
 enum { RECORDS_A_PIECE = 4096, CALL_FUNCTIONS_MAX = 255 };
 

@@ -93,6 +93,7 @@ static int begin(struct history *h, enum function f, uint32_t process, const str
 	switch (f) {
 	case F_WRITE: rc = written(h, &m[M_VALUE], &r.value); break;
 	case F_CAS: rc = pair(h, &m[M_VALUE], &r.from, &r.value); break;
+	case F_DELETE: r.missing_ok = wire_is(&m[M_VALUE], "missing_ok"); break;
 	case F_TXN: rc = txn_begin(h, &r, &m[M_VALUE]); break;
 	case F_CALL: rc = call_begin(h, &r, m); break;
 	default: break;

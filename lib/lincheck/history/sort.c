@@ -25,8 +25,9 @@ static struct lin_op op_of(const struct record *r)
 	static const enum lin_outcome outcome[] = { [FATE_OPEN] = LIN_UNKNOWN, [FATE_OK] = LIN_OK, [FATE_NO_KEY] = LIN_NO_KEY,
 						    [FATE_OTHER_VALUE] = LIN_OTHER_VALUE, [FATE_NOT_FROM] = LIN_NOT_FROM };
 
-	return (struct lin_op){ .kind = kind[r->f], .outcome = outcome[r->fate], .create = r->create, .value = r->value,
-				.from = r->from, .called = r->called, .returned = r->returned ? r->returned : LIN_NEVER };
+	return (struct lin_op){ .kind = record_is_blind(r) ? LIN_WRITE : kind[r->f], .outcome = outcome[r->fate],
+				.create = r->create, .value = r->value, .from = r->from, .called = r->called,
+				.returned = r->returned ? r->returned : LIN_NEVER };
 }
 
 /* After it first[key + 1] is where the key's next operation goes; which makes it first[] when all are placed. */

@@ -378,7 +378,7 @@ int txn_of_record(struct history *h, const struct record *r, struct serial_txn *
 		return -2;
 	*t = (struct serial_txn){ .micro = micro, .certain = r->fate != FATE_OPEN, .called = r->called,
 				  .returned = r->returned ? r->returned : SERIAL_NEVER };
-	if (r->f != F_WRITE)
+	if (!record_is_blind(r))
 		micro[t->count++] = saw(r);
 	if (r->f != F_READ && (r->fate == FATE_OK || r->fate == FATE_OPEN))
 		micro[t->count++] = (struct serial_micro){ .kind = SERIAL_WRITE, .key = r->key,
