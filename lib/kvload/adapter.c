@@ -73,6 +73,7 @@ void adapter_ask(struct load *l, struct client *c)
 	if (o->stay)
 		dprintf(c->adapter.in, "%s\n", l->out.at + 1);
 	l->out.len = c->reply.len = 0;
+	l->enqueues += c->op.kind == WORKLOAD_ENQUEUE;
 	c->exiting = false;
 	client_move(l, c, CLIENT_ASKING);
 }
@@ -90,6 +91,29 @@ static uint32_t count_steps(const struct op *op, bool reads)
 static bool only_reads(const struct op *op)
 {
 	return op->kind == WORKLOAD_READ || (op->kind == WORKLOAD_APPEND && !count_steps(op, false));
+}
+
+static bool returns_value(const struct op *op)
+{
+	return op->kind == WORKLOAD_READ || op->kind == WORKLOAD_DEQUEUE;
+}
+
+static bool can_mismatch(const struct op *op)
+{
+	return op->kind == WORKLOAD_CAS || op->kind == WORKLOAD_LOCK;
+}
+
+static bool acquires(const struct op *op)
+{
+	return op->kind == WORKLOAD_LOCK && !workload_is_unlock(op);
+}
+
+static void count_success(struct load *l, const struct op *op)
+{
+	if (only_reads(op) || op->kind == WORKLOAD_DEQUEUE || op->kind == WORKLOAD_DELETE || workload_is_unlock(op))
+		l->other_results++;
+	else
+		l->writes++;
 }
 
 static const char *skip_space(const char *text)
@@ -152,19 +176,22 @@ static struct answer take_lists(struct load *l, const struct client *c, const ch
 		workload_put_step(l->workload, m, l->list_read.at, &l->value);
 	}
 	buf_putc(&l->value, ']');
-	l->succeeded[only_reads(&c->op)]++;
 	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len } };
 }
 
 static const char *expected_outcomes(const struct op *op)
 {
-	return op->kind == WORKLOAD_CAS ? "expected ok, mismatch, fail or unknown" : "expected ok, fail or unknown";
+	if (acquires(op))
+		return "expected ok with an optional fencing token (a whole number), mismatch, fail or unknown";
+	return can_mismatch(op) ? "expected ok, mismatch, fail or unknown" : "expected ok, fail or unknown";
 }
 
-/* Checks the result, and converts a read's result to JSON in l->value. */
+/* Checks the result, and converts a value or a fencing token to JSON in l->value. */
 static struct answer take_result(struct load *l, const struct client *c, const char *text)
 {
-	bool reads = c->op.kind == WORKLOAD_READ, set = reads && l->options->workload.weight[WORKLOAD_ADD];
+	bool reads = returns_value(&c->op), set = reads && l->options->workload.weight[WORKLOAD_ADD];
+	/* A cas or an unlock that prints 0 has probably found another value. */
+	bool no_number = c->op.kind == WORKLOAD_CAS || workload_is_unlock(&c->op);
 	struct op seen = { .kind = WORKLOAD_WRITE, .key = c->op.key };
 	size_t count = 0;
 
@@ -172,8 +199,7 @@ static struct answer take_result(struct load *l, const struct client *c, const c
 	buf_puts(&l->value, set ? "[" : "");
 	while (*(text += strspn(text, set ? " \t\r\n,[]" : " \t\r\n"))) {
 		text = digits_read(text, NULL, &seen.to);
-		/* A cas that prints 0 has probably found another value. */
-		if (!text || seen.to > WIRE_NUMBER_MAX || (count && !set) || c->op.kind == WORKLOAD_CAS)
+		if (!text || seen.to > WIRE_NUMBER_MAX || (count && !set) || no_number)
 			reject(l, c, set ? "expected whole numbers" : reads ? "expected one whole number or nothing" :
 			       expected_outcomes(&c->op));
 		buf_printf(&l->value, "%s%ju", count++ ? "," : "", (uintmax_t)seen.to);
@@ -181,8 +207,19 @@ static struct answer take_result(struct load *l, const struct client *c, const c
 	buf_puts(&l->value, set ? "]" : count ? "" : "null");
 	if (reads)
 		workload_done(l->workload, &seen);      /* the next cas expects this value, whoever wrote it */
-	l->succeeded[reads]++;
-	return (struct answer){ .code = ANSWER_OK, .read = { reads ? l->value.at : NULL, l->value.len } };
+	l->occupied = count;
+	if (!reads && !(count && acquires(&c->op)))
+		return (struct answer){ .code = ANSWER_OK };
+	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len }, .token = seen.to };
+}
+
+static struct answer take_mismatch(struct load *l, const struct op *op)
+{
+	l->failure = "replied mismatch";
+	l->other_results += op->kind == WORKLOAD_LOCK;
+	l->occupied = acquires(op);
+	/* Code 22 claims that the key exists, which is known only if nothing deletes it. */
+	return (struct answer){ .code = l->options->workload.weight[WORKLOAD_DELETE] ? WIRE_ABORT : WIRE_PRECONDITION };
 }
 
 /* Exits if the adapter's exit status shows that it cannot run.  An interpreter exits with 2 at a stray CR. */
@@ -204,31 +241,34 @@ static void take_reply(struct load *l, struct client *c, int status)
 	const char *text = c->reply.at;
 	struct answer answer;
 
-	if (!l->succeeded[false] && !l->succeeded[true])
+	if (!l->writes && !l->other_results)
 		check_started(l, WEXITSTATUS(status));
 	while (c->reply.len && isspace((unsigned char)text[c->reply.len - 1]))
 		c->reply.len--;
 	c->reply.at[c->reply.len] = '\0';
 	bool fail = !gone && !strcmp(text, "fail");
-	bool mismatch = !gone && c->op.kind == WORKLOAD_CAS && !strcmp(text, "mismatch");
-	bool ok = (stay || c->op.kind != WORKLOAD_READ) && !strncasecmp(text, "ok", 2) &&
+	bool mismatch = !gone && can_mismatch(&c->op) && !strcmp(text, "mismatch");
+	bool ok = (stay || !returns_value(&c->op)) && !strncasecmp(text, "ok", 2) &&
 		  (!text[2] || isspace((unsigned char)text[2]));
 
 	if (mismatch) {
-		/* The key is known to exist, so it had another value. */
-		l->failure = "replied mismatch";
-		answer = (struct answer){ .code = WIRE_PRECONDITION };
+		answer = take_mismatch(l, &c->op);
 	} else if (status || gone || fail || !strcmp(text, "unknown")) {
 		l->failure = gone ? "exited without a reply" : fail ? "replied fail" :
 			     status ? "exited with an error" : "replied unknown";
 		answer = (struct answer){ .code = fail || reads ? WIRE_ABORT : WIRE_CRASH };
+		c->open = workload_is_unlock(&c->op);   /* even after a failure, because the unlock is repeated */
 	} else if (strlen(text) < c->reply.len || (stay && !ok)) {
 		reject(l, c, strlen(text) < c->reply.len ? "a null byte follows" : expected_outcomes(&c->op));
 	} else {
 		answer = (c->op.kind == WORKLOAD_APPEND ? take_lists : take_result)(l, c, text + (ok ? 2 : 0));
+		count_success(l, &c->op);
 	}
 	c->reply.len = 0;
-	operation_take_code(l, c, &answer);
+	if (answer.code == ANSWER_OK && acquires(&c->op))
+		lock_take(l, c, answer.read.p ? &answer.token : NULL);
+	else
+		operation_take_code(l, c, &answer);
 }
 
 /* As in a shell's $(...), a process per operation is done when its output has ended and it has exited. */

@@ -14,11 +14,11 @@ enum { FINAL_MS = 15000, FINAL_RETRY_MS = 200 };
 /* Reads the key or its list from `next_ns` on, until a read succeeds.  Each retry uses the next client and its server. */
 static bool read_finally(struct load *l, uint32_t key, uint32_t list, uint64_t next_ns, const sigset_t *signals)
 {
-	uint64_t before = l->succeeded[true], until_ns = next_ns + FINAL_MS * LOAD_MS;
+	uint64_t before = l->other_results, until_ns = next_ns + FINAL_MS * LOAD_MS;
 
 	if (until_ns < l->now + l->options->timeout_ns)
 		until_ns = l->now + l->options->timeout_ns;
-	for (uint32_t i = 0; l->succeeded[true] == before; i = (i + 1) % l->options->clients) {
+	for (uint32_t i = 0; l->other_results == before; i = (i + 1) % l->options->clients) {
 		while (l->now < next_ns && !load_stopped)
 			adapter_await(l, next_ns, signals);
 		if (l->now >= until_ns || load_stopped)
@@ -34,9 +34,31 @@ static bool read_finally(struct load *l, uint32_t key, uint32_t list, uint64_t n
 	return true;
 }
 
-static bool has_changes(const struct workload_options *w)
+/*
+ * Reads until the key has nothing more to show.  A broken queue may never become empty, so a run dequeues at most one
+ * element more than it has enqueued.  Runs that share a queue still drain it together.
+ */
+static bool read_key(struct load *l, uint32_t key, const sigset_t *signals)
 {
-	return w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD] || w->weight[WORKLOAD_APPEND];
+	const struct workload_options *w = &l->options->workload;
+	bool queue = workload_has_queues(w);
+	uint64_t reads = queue ? l->enqueues + 1 : workload_lists(l->workload, key);
+
+	for (uint64_t i = 0; i < reads; i++) {
+		if (!read_finally(l, key, (uint32_t)i, key || i || l->options->ops ? l->now : l->end_ns, signals))
+			return false;
+		if (queue && !l->occupied)
+			break;
+	}
+	if (w->weight[WORKLOAD_LOCK] && l->occupied)
+		warn("'%s': lock %ju is still held after the load", l->options->exec, (uintmax_t)key);
+	return true;
+}
+
+static bool has_writes(const struct workload_options *w)
+{
+	return w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD] ||
+	       w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_ENQUEUE];
 }
 
 const char *final_reads(struct load *l, const sigset_t *signals)
@@ -45,12 +67,13 @@ const char *final_reads(struct load *l, const sigset_t *signals)
 	const struct workload_options *w = &l->options->workload;
 	const char *why = NULL;
 
-	if (has_changes(w) && !l->succeeded[false])
+	if (has_writes(w) && !l->writes)
 		why = "no write succeeded, so the run proves nothing";
+	if (w->weight[WORKLOAD_LOCK] && !l->writes)
+		why = "no lock was acquired, so the run proves nothing";
 	for (uint32_t key = 0; key < w->keys && !why; key++)
-		for (uint32_t list = 0; list < workload_lists(l->workload, key) && !why; list++)
-			if (!read_finally(l, key, list, key || list || l->options->ops ? l->now : l->end_ns, signals))
-				why = "the system did not recover: no final read succeeded within 15 s";
+		if (!read_key(l, key, signals))
+			why = "the system did not recover: no final read succeeded within 15 s";
 	snprintf(trouble, sizeof(trouble), "%s%s%s", why ? why : "", l->failure ? "; the adapter last " : "",
 		 l->failure ? l->failure : "");
 	return why && !load_stopped ? trouble : NULL;

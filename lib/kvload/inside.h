@@ -46,6 +46,7 @@ struct client {
 	uint32_t dest;                  /* which of l->dest was asked last */
 	uint64_t witness;               /* the process in the transcript that tells whether its lease ended */
 	uint64_t held_ns;               /* since when it has the lock */
+	bool fenced;                    /* the lock has a fencing token, so its lease may expire */
 	struct spawned adapter;         /* with --exec; pid 0: none runs */
 	bool exiting;                   /* the adapter's stdout has ended, and adapter.out is a pidfd */
 	struct buf reply;
@@ -83,7 +84,10 @@ struct load {
 	const char *trouble;
 	struct buf value;               /* the result of an adapter's read, as JSON */
 	struct buf list_read;           /* one list of a transaction's result */
-	uint64_t succeeded[2];          /* the adapters' changes and reads */
+	uint64_t writes;                /* the adapters' operations that stored a value or acquired a lock */
+	uint64_t other_results;         /* their other successes, and the mismatches of locks */
+	uint64_t enqueues;              /* that were started */
+	bool occupied;                  /* the last dequeue found an element, or the last lock found another owner */
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };
 
@@ -99,7 +103,7 @@ static inline void client_move(struct load *l, struct client *c, enum client_sta
 /* --- operation.c --- */
 
 /* From its list to those that think, for a random pause. */
-void client_think(struct load *, struct client *);
+void client_think(struct load *, struct client *, uint64_t mean_ns);
 /* Is nothing more to begin? */
 bool operation_over(const struct load *);
 /* All that is due now begins, and what takes too long ends. */
@@ -131,9 +135,11 @@ void operation_tell(struct load *, const struct op *, uint64_t process, enum his
 void lock_put(struct load *, const struct client *);
 /* False: it is for operation.c to go on, with the code as it is now. */
 bool lock_answer(struct load *, struct client *, struct answer *);
+/* Records that the client has acquired its lock, and starts to hold it.  `token` is NULL if the lock has none. */
+void lock_take(struct load *, struct client *, const uint64_t *token);
 /* A client that has a lock has thought: it gives it back. */
 void lock_release(struct load *, struct client *);
-/* Records in the history whether the lock's lease expired, given how the holder's operation ended. */
+/* Ends an operation on a lock: records whether the lease expired, and decides whether an unlock must follow. */
 void lock_end(struct load *, struct client *, enum history_line_type);
 
 /* --- adapter.c, which exits with a message if an adapter cannot run or prints garbage --- */

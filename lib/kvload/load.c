@@ -73,7 +73,7 @@ static void make_clients(struct load *l)
 		TAILQ_INIT(&l->list[i]);
 	for (uint32_t i = 0; i <= o->clients; i++) {
 		l->client[i].process = o->place * PLACE_PROCESSES + i;
-		l->client[i].witness = o->clients + i;
+		l->client[i].witness = l->client[i].process + o->clients;
 		l->client[i].op.micro = l->micros + i * micros;
 		TAILQ_INSERT_TAIL(&l->list[CLIENT_IDLE], &l->client[i], link);
 	}
@@ -128,7 +128,7 @@ static void begin_run(struct load *l)
 		arrival_init(&l->arrival, l->now, o->rate, o->poisson, splitmix_next(&l->draws));
 	series_begin(o->series, l->measure_ns);
 	for (uint32_t i = 0; i < o->clients && o->think_ns; i++)
-		client_think(l, &l->client[i]);
+		client_think(l, &l->client[i], o->think_ns);
 }
 
 void load_step(struct load *l)

@@ -6,13 +6,17 @@
  *
  * A lease request can be repeated safely, because the reply reports the current state.  A client that gives up sends
  * nothing, and its lease expires.
+ *
+ * An adapter's lock may have no lease.  A client that may still hold such a lock is LOCK_IN_DOUBT, and its next
+ * operations are unlocks, until one has a result.  The history omits these unlocks.  It already has either a release
+ * of unknown outcome, which covers them, or an acquire of unknown outcome, which the checker may leave out.
  */
 #include "lib/kvload/inside.h"
 
 #include <assert.h>
 #include <stdio.h>
 
-enum { TTL_MIN_MS = 100 };
+enum { TTL_MIN_MS = 100, ADAPTER_HOLD_MS = 50 };
 
 /* The TTL is the operation timeout, so a waiting client keeps its place unless its timeout fires late. */
 static uint64_t ttl_ms(const struct load *l)
@@ -54,25 +58,38 @@ static void tell_expiry(struct load *l, const struct client *c, enum history_lin
 {
 	struct op expiry = { .kind = WORKLOAD_LOCK, .stage = LOCK_EXPIRED, .key = c->op.key, .to = c->op.to };
 
-	operation_tell(l, &expiry, c->witness, type, NULL);
+	if (c->fenced)
+		operation_tell(l, &expiry, c->witness, type, NULL);
 }
 
-static void take(struct load *l, struct client *c, uint64_t token)
+/* Without fencing tokens, only overlapping holders reveal a broken lock, so an adapter's lock is held for a while. */
+static uint64_t mean_hold_ns(const struct load *l)
 {
+	if (!l->options->exec)
+		return l->options->think_ns;
+	if (operation_over(l))
+		return 0;
+	return l->options->think_ns ? l->options->think_ns : ADAPTER_HOLD_MS * LOAD_MS;
+}
+
+void lock_take(struct load *l, struct client *c, const uint64_t *token)
+{
+	uint64_t hold_ns = mean_hold_ns(l);
 	char text[24];
 	struct answer a = { .code = ANSWER_OK, .read.p = text };
 
-	a.read.len = (size_t)snprintf(text, sizeof(text), "%ju", (uintmax_t)token);
-	operation_tell(l, &c->op, c->process, HISTORY_LINE_OK, &a);
+	c->fenced = token;
+	c->op.to = token ? *token : 0;
+	a.read.len = (size_t)snprintf(text, sizeof(text), "%ju", (uintmax_t)c->op.to);
+	operation_tell(l, &c->op, c->process, HISTORY_LINE_OK, token ? &a : NULL);
 	if (c->op.stage == LOCK_QUEUED)
 		end_watch(l, c);
 	c->op.stage = LOCK_HELD;
-	c->op.to = token;
 	tell_expiry(l, c, HISTORY_LINE_INVOKE);
 	c->held_ns = l->now;
 	l->holders++;
-	if (l->options->think_ns)
-		client_think(l, c);
+	if (hold_ns)
+		client_think(l, c, hold_ns);
 	else
 		lock_release(l, c);
 }
@@ -107,7 +124,7 @@ bool lock_answer(struct load *l, struct client *c, struct answer *a)
 		return false;
 	}
 	if (a->token)
-		take(l, c, a->token);
+		lock_take(l, c, &a->token);
 	else if (c->op.stage == LOCK_ASKED && a->index)
 		queue(l, c, a->index);
 	return true;
@@ -115,9 +132,11 @@ bool lock_answer(struct load *l, struct client *c, struct answer *a)
 
 void lock_end(struct load *l, struct client *c, enum history_line_type type)
 {
-	if (type == HISTORY_LINE_INFO)
+	bool held = c->op.stage == LOCK_HELD, no_result = type == HISTORY_LINE_INFO;
+
+	if (held && no_result)
 		c->witness = l->processes++;
-	else
+	else if (held)
 		tell_expiry(l, c, type == HISTORY_LINE_OK ? HISTORY_LINE_FAIL : HISTORY_LINE_OK);
-	c->op.stage = LOCK_ASKED;
+	c->op.stage = l->options->exec && no_result && c->open ? LOCK_IN_DOUBT : LOCK_ASKED;
 }

@@ -116,10 +116,10 @@ static bool wakes_before(const void *context, const void *left, const void *righ
 
 static const struct heap_order by_waking = { .size = sizeof(struct client *), .before = wakes_before };
 
-void client_think(struct load *l, struct client *c)
+void client_think(struct load *l, struct client *c, uint64_t mean_ns)
 {
 	client_move(l, c, CLIENT_THINKING);
-	c->asked_ns += workload_below(&l->draws, 2 * l->options->think_ns + 1);
+	c->asked_ns += workload_below(&l->draws, 2 * mean_ns + 1);
 	heap_put(&by_waking, NULL, l->thinking, l->thinkers + 1, l->thinkers, &c);
 	l->thinkers++;
 }
@@ -173,7 +173,8 @@ static bool begin(struct load *l, struct client *c)
 {
 	if (!may_begin(l, &c->began_ns))
 		return false;
-	workload_draw(l->workload, &c->op);
+	if (c->op.stage != LOCK_IN_DOUBT)
+		workload_draw(l->workload, &c->op);
 	c->measured = c->began_ns >= l->measure_ns;
 	c->lease += c->op.kind == WORKLOAD_LOCK;
 	if (has_session(l, c))
@@ -236,13 +237,13 @@ static void go_on(struct load *l, struct client *c)
 		begin(l, c);
 		return;
 	}
-	client_think(l, c);
+	client_think(l, c, l->options->think_ns);
 }
 
 void operation_tell(struct load *l, const struct op *op, uint64_t process, enum history_line_type type,
 		    const struct answer *a)
 {
-	if (l->options->transcript)
+	if (l->options->transcript && op->stage != LOCK_IN_DOUBT)
 		transcript_add(l->options->transcript, l->workload, op, process, type, a, l->now);
 }
 
@@ -252,7 +253,7 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 
 	/* That a lease had ended is told by the lease: this code would say that nobody has the lock. */
 	operation_tell(l, &c->op, c->process, type, c->op.kind == WORKLOAD_LOCK ? NULL : a);
-	if (c->op.stage == LOCK_HELD)
+	if (c->op.kind == WORKLOAD_LOCK)
 		lock_end(l, c, type);
 	leftovers_check(&l->leftovers, &c->op, a);
 	if (a->code == ANSWER_OK)
@@ -268,7 +269,7 @@ static void end_without(struct load *l, struct client *c, int code)
 {
 	operation_tell(l, &c->op, c->process, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL,
 		       &(struct answer){ .code = code });
-	if (c->op.stage == LOCK_HELD)
+	if (c->op.kind == WORKLOAD_LOCK)
 		lock_end(l, c, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
 	if (c->open) {

@@ -66,8 +66,8 @@ static const char *take_part(const struct opt_state *o, struct workload_options 
 		w->weight[i] = (uint32_t)weight;
 		return part + len;
 	}
-	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check, lock or add", o->given,
-		  o->argument, (int)name, part);
+	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check, lock or add; "
+		  "queues have enqueue and dequeue", o->given, o->argument, (int)name, part);
 }
 
 static void take_mix(const struct opt_state *o, struct workload_options *w)
@@ -261,14 +261,18 @@ static void split_command(struct load_options *l)
 		die(EXIT_USAGE, "cannot run adapter '%s': %s", *l->argv, strerror(errno));
 }
 
-/* An adapter's keys are all registers, all sets or all lists. */
+/* An adapter's keys are all of one type: lists, sets, queues, locks or registers. */
 static bool fits_adapter(const struct workload_options *w, enum workload_kind kind)
 {
 	if (w->weight[WORKLOAD_APPEND])
 		return kind == WORKLOAD_APPEND;
 	if (w->weight[WORKLOAD_ADD])
 		return kind == WORKLOAD_ADD || kind == WORKLOAD_READ;
-	return kind <= WORKLOAD_CAS;
+	if (workload_has_queues(w))
+		return kind == WORKLOAD_ENQUEUE || kind == WORKLOAD_DEQUEUE;
+	if (w->weight[WORKLOAD_LOCK])
+		return kind == WORKLOAD_LOCK;
+	return kind <= WORKLOAD_DELETE;
 }
 
 /* Checks the options of --exec, and sets the defaults that differ with it. */
@@ -283,7 +287,8 @@ static void settle_exec(struct load_setup *s)
 		die_usage("--clients %ju: --exec allows at most %d", (uintmax_t)l->clients, LOAD_ADAPTERS_MAX);
 	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS; kind++)
 		if (w->weight[kind] && !fits_adapter(w, kind))
-			die_usage("--mix has %s: --exec takes read,write,cas or read,add, or append alone for transactions",
+			die_usage("--mix has %s: --exec takes read,write,cas or read,add, or append alone for "
+				  "transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone",
 				  workload_kind_name[kind]);
 	split_command(l);
 	if (!l->rate && !s->thought)
@@ -340,8 +345,11 @@ void load_setup_read(struct load_setup *s, struct opt_state *o)
 		w->keys = l->exec ? 3 : 10000;
 	if (l->exec)
 		settle_exec(s);
-	else if (l->stay || w->weight[WORKLOAD_ADD])
-		die_usage("%s needs --exec", l->stay ? "--stay" : "--mix add");
+	else if (l->stay)
+		die_usage("--stay needs --exec");
+	for (enum workload_kind kind = WORKLOAD_ADD; kind < WORKLOAD_KINDS && !l->exec; kind++)
+		if (w->weight[kind])
+			die_usage("--mix %s needs --exec", workload_kind_name[kind]);
 	check(s);
 	settle_keys(w, l->exec);
 	check_history(s);

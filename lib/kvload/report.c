@@ -74,7 +74,7 @@ static void table_time(FILE *out, double us)
 
 static void table_row(FILE *out, const char *name, const struct load_result *r, const struct histogram *h)
 {
-	fprintf(out, "%-6s %10ju %10.0f", name, (uintmax_t)h->count, per_second(r, h->count));
+	fprintf(out, "%-7s %9ju %10.0f", name, (uintmax_t)h->count, per_second(r, h->count));
 	for (size_t i = 0; i < QUANTILES; i++)
 		table_time(out, quantile_us(h, i));
 	fputc('\n', out);

@@ -22,7 +22,7 @@ struct workload {
 };
 
 const char *const workload_kind_name[WORKLOAD_KINDS] = {
-	"read", "write", "cas", "delete", "txn", "append", "check", "lock", "add",
+	"read", "write", "cas", "delete", "txn", "append", "check", "lock", "add", "enqueue", "dequeue",
 };
 
 uint64_t workload_below(uint64_t *state, uint64_t n)
@@ -179,8 +179,11 @@ void workload_draw(struct workload *w, struct op *op)
 		op->kind = WORKLOAD_WRITE;
 		op->from = 0;
 	}
-	if (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS || op->kind == WORKLOAD_ADD)
+	if (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS || op->kind == WORKLOAD_ADD ||
+	    op->kind == WORKLOAD_ENQUEUE)
 		op->to = draw_value(w);
+	if (op->kind == WORKLOAD_LOCK && w->options.adapter)
+		op->owner = ++w->value;
 }
 
 uint32_t workload_lists(const struct workload *w, uint32_t key)
@@ -188,11 +191,18 @@ uint32_t workload_lists(const struct workload *w, uint32_t key)
 	return w->appends && w->appends[key] ? (w->appends[key] - 1) / list_appends(w) + 1 : 1;
 }
 
-void workload_read(const struct workload *w, struct op *op, uint32_t key, uint32_t list)
+void workload_read(struct workload *w, struct op *op, uint32_t key, uint32_t list)
 {
-	*op = (struct op){ .kind = w->appends ? WORKLOAD_APPEND : WORKLOAD_READ, .key = key, .micro = op->micro };
-	if (w->appends)
+	*op = (struct op){ .kind = WORKLOAD_READ, .key = key, .micro = op->micro };
+	if (w->appends) {
+		op->kind = WORKLOAD_APPEND;
 		op->micro[op->micros++] = (struct micro){ .does = MICRO_READS, .key = key, .list = list };
+	} else if (workload_has_queues(&w->options)) {
+		op->kind = WORKLOAD_DEQUEUE;
+	} else if (w->options.weight[WORKLOAD_LOCK]) {
+		op->kind = WORKLOAD_LOCK;
+		op->owner = ++w->value;
+	}
 }
 
 void workload_done(struct workload *w, const struct op *op)
@@ -383,8 +393,12 @@ void workload_put_words(const struct workload *w, const struct op *op, struct bu
 		put_transaction_words(w, op, b);
 		return;
 	}
-	buf_printf(b, " %s ", workload_kind_name[op->kind]);
+	buf_printf(b, " %s ", workload_is_unlock(op) ? "unlock" : workload_kind_name[op->kind]);
 	put_adapter_key(w, op->key, 0, b);
+	if (op->kind == WORKLOAD_LOCK) {
+		buf_printf(b, " %ju", (uintmax_t)op->owner);
+		return;
+	}
 	if (op->from)
 		buf_printf(b, " %ju", (uintmax_t)op->from);
 	if (op->to)
@@ -402,7 +416,7 @@ void workload_put_named(const struct workload *w, const struct op *op, struct bu
 	buf_puts(b, "\"f\":\"");
 	buf_puts(b, op->kind == WORKLOAD_LOCK ? lock[op->stage] : workload_kind_name[op->kind]);
 	buf_puts(b, "\",\"key\":");
-	if (op->kind == WORKLOAD_LOCK)
+	if (op->kind == WORKLOAD_LOCK && !w->options.adapter)
 		workload_put_lock(w, op, b);
 	else
 		put_key(w, op->key, b);
@@ -414,8 +428,10 @@ void workload_put_asked(const struct workload *w, const struct op *op, struct bu
 	workload_put_named(w, op, b);
 	switch (op->kind) {
 	case WORKLOAD_READ:
-	case WORKLOAD_DELETE: buf_puts(b, "null"); break;
+	case WORKLOAD_DEQUEUE: buf_puts(b, "null"); break;
+	case WORKLOAD_DELETE: buf_puts(b, w->options.adapter ? "\"missing_ok\"" : "null"); break;
 	case WORKLOAD_ADD:
+	case WORKLOAD_ENQUEUE:
 	case WORKLOAD_WRITE: put_value(w, op->to, b); break;
 	case WORKLOAD_CAS:
 		buf_putc(b, '[');

@@ -30,6 +30,7 @@ enum workload_kind {
 	WORKLOAD_CHECK,                 /* conditions first, then writes, deletes and adds */
 	WORKLOAD_LOCK,                  /* a lock is taken, held and released */
 	WORKLOAD_ADD,                   /* adds an element to a set; only through an adapter */
+	WORKLOAD_ENQUEUE, WORKLOAD_DEQUEUE,     /* only through an adapter */
 	WORKLOAD_KINDS
 };
 
@@ -68,7 +69,10 @@ struct micro {
 };
 
 /* Where a lock is: asked for, waited for in its queue, held; and afterwards, for a history, the end of its lease. */
-enum lock_stage { LOCK_ASKED, LOCK_QUEUED, LOCK_HELD, LOCK_EXPIRED };
+enum lock_stage {
+	LOCK_ASKED, LOCK_QUEUED, LOCK_HELD, LOCK_EXPIRED,
+	LOCK_IN_DOUBT,                  /* an adapter may still hold it: see locks.c */
+};
 
 struct op {
 	enum workload_kind kind;
@@ -77,7 +81,18 @@ struct op {
 	struct micro *micro;            /* room for txn_ops where there are transactions */
 	uint32_t micros;                /* of transactions */
 	enum lock_stage stage;          /* LOCK */
+	uint64_t owner;                 /* of an adapter's lock: unique for each attempt */
 };
+
+static inline bool workload_is_unlock(const struct op *op)
+{
+	return op->stage == LOCK_HELD || op->stage == LOCK_IN_DOUBT;
+}
+
+static inline bool workload_has_queues(const struct workload_options *w)
+{
+	return w->weight[WORKLOAD_ENQUEUE] || w->weight[WORKLOAD_DEQUEUE];
+}
 
 static inline bool workload_is_txn(enum workload_kind kind)
 {
@@ -94,8 +109,8 @@ void workload_draw(struct workload *, struct op *);
 
 /* Returns how many lists have had this key.  A key of a register or a set counts as one. */
 uint32_t workload_lists(const struct workload *, uint32_t key);
-/* Makes the operation a read of the key, or of that list of the key. */
-void workload_read(const struct workload *, struct op *, uint32_t key, uint32_t list);
+/* Makes the operation a read of the key, or of that list of the key.  A queue gets a dequeue, and a lock a lock. */
+void workload_read(struct workload *, struct op *, uint32_t key, uint32_t list);
 
 /* It is known to have happened. */
 void workload_done(struct workload *, const struct op *);

@@ -8,6 +8,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually
+load adapter
 load kvload
 
 setup() {
@@ -25,23 +26,6 @@ setup() {
 			esac
 		}
 	.
-}
-
-# adapter LINE...: writes ./op.
-adapter() {
-	printf '%s\n' '#!/bin/sh' '. ./store' "$@" >op
-	chmod +x op
-}
-
-# virtual OPTION...: kvload with ./op in virtual time.
-virtual() {
-	ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 timeout 300 simtime --seed 1 -- \
-		kvload --exec ./op --seed 1 --history history -o results "$@"
-}
-
-# outcomes F: the types of the completions of F.
-outcomes() {
-	jq -r --arg f "$1" 'select(.f == $f and .type != "invoke") | .type' history | paste -sd ' '
 }
 
 gone() {
@@ -227,12 +211,13 @@ gone() {
 		--exec true --sessions|--exec and --sessions exclude each other
 		--exec true --lockstep|--exec and --lockstep exclude each other
 		--exec true --clients 257|--clients 257: --exec allows at most 256
-		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add, or append alone for transactions
-		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add, or append alone for transactions
-		--exec true --mix read,append|--mix has read: --exec takes read,write,cas or read,add, or append alone for transactions
+		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone
+		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone
+		--exec true --mix read,append|--mix has read: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone
 		--exec a;b|--exec 'a;b': must be a program and its arguments; put shell code into a script
 		-s unix:x --stay|--stay needs --exec
 		-s unix:x --mix add|--mix add needs --exec
+		-s unix:x --mix dequeue|--mix dequeue needs --exec
 	.
 }
 
