@@ -157,9 +157,9 @@ static bool skew(struct fault_net *net, struct fault_stream s, struct fault_orde
 }
 
 /* A long stall leaves little time for other faults, so only one seed in three has them. */
-static bool is_long_stall(const struct fault_net *net, struct fault_stream s)
+static bool is_long_stall(const struct fault_net *net, uint64_t at_ns, struct fault_stream s)
 {
-	return net->options.seed % 3 == 0 && fault_below(s, STALLS, 2) == 0;
+	return net->options.seed % 3 == 0 && after(at_ns, 4000 * MS) <= net->options.calm_ns && fault_below(s, STALLS, 2) == 0;
 }
 
 /*
@@ -169,7 +169,7 @@ static bool is_long_stall(const struct fault_net *net, struct fault_stream s)
 static bool long_stall(struct fault_net *net, uint64_t at_ns, struct fault_stream s, struct fault_order *o)
 {
 	const uint64_t stall_ns = (uint64_t)(2000 * fault_exp(fault_log(15) * fault_unit(s, HOW_MUCH))) * MS;
-	const uint64_t left_ns = (net->options.calm_ns - at_ns + 1) / 2;
+	const uint64_t left_ns = (net->options.calm_ns - at_ns) / 2 / MS * MS;
 
 	o->kind = FAULT_ORDER_DISK;
 	o->for_ns = o->disk.delay_ns = stall_ns < left_ns ? stall_ns : left_ns;
@@ -296,7 +296,7 @@ static bool choose(struct fault_net *net, uint64_t at_ns, unsigned kinds, struct
 	case FAULT_NEMESIS_SKEW:
 		return skew(net, s, o);
 	case FAULT_NEMESIS_DISK:
-		return is_long_stall(net, s) ? long_stall(net, at_ns, s, o) : disk(net, s, o);
+		return is_long_stall(net, at_ns, s) ? long_stall(net, at_ns, s, o) : disk(net, s, o);
 	case FAULT_NEMESIS_LOSS:
 		return loss(net, s, o);
 	case FAULT_NEMESIS_SLOW:
@@ -362,11 +362,12 @@ unsigned fault_nemesis_aimable(const struct fault_net *net, uint64_t at_ns)
 }
 
 /* A third of these strikes keep their times in any case. */
-static bool is_replaceable(const struct fault_net *net, uint64_t k)
+static bool is_next_replaceable(const struct fault_net *net)
 {
-	const struct fault_stream s = strike(net, k);
+	const struct fault_stream s = strike(net, net->nemesis.count);
+	const unsigned next = kind(net, net->nemesis.count);
 
-	return fault_below(s, REPLACEABLE, 3) && (kind(net, k) & CRASHES || (kind(net, k) == FAULT_NEMESIS_DISK && !is_long_stall(net, s)));
+	return fault_below(s, REPLACEABLE, 3) && (next & CRASHES || (next == FAULT_NEMESIS_DISK && !is_long_stall(net, net->nemesis.next_ns, s)));
 }
 
 /* The first fault of a run is never skipped, because it might be the only one. */
@@ -374,7 +375,7 @@ void fault_nemesis_skip(struct fault_net *net, uint64_t at_ns)
 {
 	struct fault_nemesis_state *n = &net->nemesis;
 
-	while (net->last_id && n->next_ns - at_ns < 2 * net->options.every_ns && is_replaceable(net, n->count))
+	while (net->last_id && n->next_ns - at_ns < 2 * net->options.every_ns && is_next_replaceable(net))
 		n->next_ns = after(n->next_ns, gap(net, ++n->count));
 }
 

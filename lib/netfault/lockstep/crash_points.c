@@ -52,7 +52,7 @@ void crash_points_open(struct lockstep *l)
 	points->triggers = (struct triggers){ .nodes = l->router.faults.names, .node_count = l->nodes };
 	points->aim = (struct aim){
 		.net = l->router.faults.traffic->net, .kinds = &points->kinds, .seed = o->fault.seed, .every_ns = o->fault.every_ns,
-		.start_ns = first_aimed_fault(o),
+		.start_ns = first_aimed_fault(o), .end_ns = least(o->fault.calm_ns, o->until_ns),
 	};
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].trigger.call)

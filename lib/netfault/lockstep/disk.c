@@ -39,6 +39,7 @@ static bool choose_eviction(const struct party *p, uint64_t at_ns)
 bool disk_expect_error(struct party *p, bool of_flush)
 {
 	p->had_disk_fault = true;
+	p->end.restart_ms = 0;          /* the disk still works, so a restart needs no backoff */
 	p->had_flush_fault |= of_flush;
 	return choose_eviction(p, 0);
 }

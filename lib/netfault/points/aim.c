@@ -14,13 +14,14 @@ enum {
 
 enum {
 	FOCUSES = 5,
-	FOCUS_FACTOR = 8,
+	FIRST_CALLS = 8,                /* of a run: there is little to lose yet */
+	SPARED_CALLS = 8,               /* of a kind after its fault, so that the server makes progress */
 	RECURRING_MIN = 12,             /* keeps faults for the kinds that have not appeared yet */
 };
 
 /* Most data is lost by a crash after a call that destroys something, or by an error of a flush. */
 static const unsigned focus[POINT_FAULTS][FOCUSES] = {
-	[POINT_CRASH] = { RENAME | FLUSH, UNLINK | TRUNCATE, WRITE | SEND, UNLINK | RENAME, CREATE | TRUNCATE | SEND },
+	[POINT_CRASH] = { CREATE | FLUSH, UNLINK | SEND, WRITE | SEND, TRUNCATE | UNLINK, RENAME },
 	[POINT_ERROR] = { WRITE, FLUSH, CREATE | RENAME | UNLINK | TRUNCATE, FLUSH, FLUSH | RENAME },
 };
 
@@ -41,10 +42,23 @@ static enum fault_call tested_type(const struct point_kind *kind, enum point_fau
 	return fault == POINT_CRASH && moment == FAULT_BEFORE ? kind->previous_call : kind->call;
 }
 
+static double cube(double x)
+{
+	return x * x * x;
+}
+
+/* Near the end of the faults, there is nothing left to spare a call for. */
+static double weight_of(const struct aim *a, const struct file_call *c, enum point_fault fault, enum fault_call type)
+{
+	if (!(focus[fault][a->seed % FOCUSES] >> type & 1))
+		return cube((double)c->at_ns / (double)a->end_ns);
+	return a->calls > FIRST_CALLS ? 1 : 0.25;
+}
+
 /* A large server has hundreds of kinds, so these faults may grow only with the logarithm of their number. */
 static double early_chance(uint64_t chances, uint64_t kinds_of_type)
 {
-	return fmin(0.7, 1.4 / fmax(1, (double)kinds_of_type)) / ((double)chances * (double)chances);
+	return fmin(0.7, 2.5 / fmax(1, (double)kinds_of_type)) / cube((double)chances);
 }
 
 static double steady_chance(const struct aim *a, const struct file_call *c, const struct point_kind *kind)
@@ -79,8 +93,8 @@ static struct fault_order make_order(struct aim *a, const struct file_call *c, u
 
 static bool choose_among(struct aim *a, const struct file_call *c, struct point_kind *kind, unsigned nemeses, struct fault_order *o)
 {
-	const struct fault_stream s = { fault_bits(fault_stream(a->seed, "aim", "", 0, "", 0), a->choices++) };
 	const enum point_fault fault = nemeses == FAULT_NEMESIS_DISK ? POINT_ERROR : POINT_CRASH;
+	const struct fault_stream s = { fault_bits(fault_stream(a->seed, "aim", "", 0, "", 0), a->calls * POINT_FAULTS + fault) };
 	const enum fault_moment moment = choose_moment(c, fault, s);
 	const enum fault_call type = tested_type(kind, fault, moment);
 	double chance;
@@ -88,10 +102,14 @@ static bool choose_among(struct aim *a, const struct file_call *c, struct point_
 	if (!kind->chances[fault]++)
 		a->kinds_of_type[fault][type]++;
 	chance = early_chance(kind->chances[fault], a->kinds_of_type[fault][type]) + steady_chance(a, c, kind);
-	if (!(focus[fault][a->seed % FOCUSES] >> type & 1))
-		chance /= FOCUS_FACTOR;
-	if (fault_unit(s, CHANCE) >= chance * fmin(1, 2 * fraction_of(a, nemeses)))
+	chance *= weight_of(a, c, fault, type) * fmin(1, 2 * fraction_of(a, nemeses));
+	if (a->calls <= a->spared_until[0])
+		chance /= 4;
+	if (kind->count <= kind->spared_until || fault_unit(s, CHANCE) >= chance)
 		return false;
+	kind->spared_until = kind->count + SPARED_CALLS;
+	a->spared_until[0] = a->spared_until[1];
+	a->spared_until[1] = a->calls + 2 * (uint64_t)SPARED_CALLS;
 	*o = make_order(a, c, nemeses, s);
 	o->trigger.moment = moment;
 	return true;
@@ -102,6 +120,7 @@ bool aim_choose(struct aim *a, const struct file_call *c, struct point_kind *kin
 	const unsigned nemeses = c->at_ns < a->start_ns ? 0 : fault_nemesis_aimable(a->net, c->at_ns);
 	const unsigned crashes = nemeses & FAULT_NEMESIS_CRASHES;
 
+	a->calls++;
 	if (nemeses)
 		fault_nemesis_skip(a->net, c->at_ns);
 	if (crashes && choose_among(a, c, kind, crashes, o))

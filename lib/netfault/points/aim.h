@@ -20,8 +20,9 @@ struct aim {
 	struct fault_net *net;
 	const struct point_kinds *kinds;
 	uint64_t seed, every_ns;
-	uint64_t start_ns;              /* of the first possible fault */
-	uint64_t choices;               /* so far */
+	uint64_t start_ns, end_ns;      /* of the time for faults */
+	uint64_t calls;                 /* so far */
+	uint64_t spared_until[2];       /* a few calls after each of the last two faults: a third in a row is rare */
 	uint64_t kinds_of_type[POINT_FAULTS][FAULT_CALLS];      /* that have had a chance */
 };
 

@@ -19,6 +19,7 @@ struct point_kind {
 	uint64_t call_hash;             /* of its type and pattern, without the call before */
 	uint64_t count;                 /* of its calls */
 	uint64_t chances[POINT_FAULTS]; /* those of them at which such a fault could have started */
+	uint64_t spared_until;          /* the count up to which the nemesis starts no further fault */
 	bool is_tested;                 /* a fault has been tied to one of its calls */
 };
 
