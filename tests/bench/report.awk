@@ -11,6 +11,7 @@
 #     M SECTION LABEL MOVED IDEAL EXCESS   shares of the keys
 #     J SECTION LABEL VERDICT WALL RSS PEER-VERDICT PEER-WALL PEER-RSS    a history: seconds, KiB; "-" for a peer that was not asked
 #     B SECTION BUG SEED CPU FAULTS REQUESTS WALL    a planted bug: the search, then the shrinking; without CPU, not found
+#     P SECTION BUG VERSION SEED CPU OTHERS FIXED    a published bug; OTHERS are the seeds that fail for another reason
 #     N SECTION TEXT                       a remark
 
 BEGIN { FS = "\t"; OFS = "" }
@@ -22,6 +23,7 @@ $1 == "F" { see($2); f = ++figures; figure_in[f] = $2; figure[f] = $3; value[f] 
 $1 == "M" { see($2); m = ++changes; change_in[m] = $2; change[m] = $3; moved[m] = $4; ideal[m] = $5; excess[m] = $6 }
 $1 == "J" { see($2); h = ++histories; history_in[h] = $2; history[h] = $0 }
 $1 == "B" { see($2); b = ++bugs; bug_in[b] = $2; bug[b] = $0 }
+$1 == "P" { see($2); p = ++searches; search_in[p] = $2; search[p] = $0 }
 $1 == "N" { see($2); r = ++remarks; remark_in[r] = $2; remark[r] = $3 }
 
 END {
@@ -32,6 +34,7 @@ END {
 		speeds(sections_at[s])
 		judges(sections_at[s])
 		planted(sections_at[s])
+		published(sections_at[s])
 		others(sections_at[s])
 		movements(sections_at[s])
 		for (i = 1; i <= remarks; i++)
@@ -142,6 +145,18 @@ function planted(in_section,    b, x)
 			row(sprintf("%s|%s|%.1f", x[3], x[4], x[5]))
 		else
 			row(sprintf("%s|%s|%.1f|%s|%s|%.1f", x[3], x[4], x[5], x[6], x[7], x[8]))
+	}
+	flush_table()
+}
+
+function published(in_section,    p, x)
+{
+	table("bug|version|first seed|CPU s|seeds with other failures|fixed release", "llrrll")
+	for (p = 1; p <= searches; p++) {
+		if (search_in[p] != in_section)
+			continue
+		split(search[p], x, "\t")
+		row(x[3] "|" x[4] "|" x[5] "|" x[6] "|" x[7] "|" x[8])
 	}
 	flush_table()
 }
