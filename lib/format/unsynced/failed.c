@@ -82,6 +82,12 @@ static void settle(struct records *dirty, uint64_t until_ns, uint64_t from, uint
 	dirty->count = kept;
 }
 
+/* If the program has only started a writeback, its failure is what the next flush reports. */
+static bool is_awaited_writeback(const struct record *r)
+{
+	return r->kind == RECORD_WRITEBACK && r->flags & (SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER);
+}
+
 /* Lists the writes that only this flush would have brought to the disk. */
 static void find_dirty(const struct flush *x, struct records *dirty)
 {
@@ -90,7 +96,7 @@ static void find_dirty(const struct flush *x, struct records *dirty)
 			continue;
 		if (r->kind == RECORD_ALL || r->kind == RECORD_FREED || r->kind == RECORD_CLOSED)
 			settle(dirty, r->ns, 0, 0);
-		else if (r->kind == RECORD_FLUSHED || r->kind == RECORD_RANGE || r->kind == RECORD_WRITEBACK)
+		else if (r->kind == RECORD_FLUSHED || r->kind == RECORD_RANGE || is_awaited_writeback(r))
 			settle(dirty, r->have, r->at, r->span ? r->at + r->span : 0);
 		else if (r->kind == RECORD_CUT && r->flags & (CUT_TRUNCATES | CUT_PUNCHES))
 			settle(dirty, r->ns, r->from, r->to);

@@ -221,6 +221,7 @@ void crash_points_exited(struct party *p)
 	for (size_t i = 0; i < calls->flushing.count; i++)
 		trace_flush_end(p, &calls->flushing.use[i], p->l->router.now_ns, "interrupted");
 	calls_forget_processes(calls);
+	aim_note_exit(&p->l->points.aim, node_of(p));
 	triggers_unbind(&p->l->points.triggers, node_of(p));
 	p->at_point = false;
 }

@@ -5,7 +5,7 @@
 
 #include <math.h>
 
-enum { CHANCE, MOMENT, ERROR, ORDER };  /* the random numbers of a choice */
+enum { CHANCE, MOMENT, ERROR, ORDER, REACTION };        /* the random numbers of a choice */
 
 enum {
 	WRITE = 1 << FAULT_CALL_WRITE, FLUSH = 1 << FAULT_CALL_FLUSH, CREATE = 1 << FAULT_CALL_CREATE, RENAME = 1 << FAULT_CALL_RENAME,
@@ -14,10 +14,13 @@ enum {
 
 enum {
 	FOCUSES = 5,
-	FIRST_CALLS = 8,                /* of a run: there is little to lose yet */
-	SPARED_CALLS = 8,               /* of a kind after its fault, so that the server makes progress */
-	RECURRING_MIN = 12,             /* keeps faults for the kinds that have not appeared yet */
+	FOCUS_INTERVALS = 32,           /* of --every, after which a long run changes its focus */
+	FIRST_CALLS = 8,                /* of a run, at which there is little to lose */
+	BURST_CALLS = 16,               /* rarely have three faults, so that the servers make progress */
+	REACTION_CALLS_MIN = 8,         /* after an error; up to 32 times as many */
 };
+
+static const double CHANCE_MAX = 0.7;
 
 /* Most data is lost by a crash after a call that destroys something, or by an error of a flush. */
 static const unsigned focus[POINT_FAULTS][FOCUSES] = {
@@ -29,6 +32,8 @@ bool aim_is_active(const struct aim *a)
 {
 	return fault_nemesis_kinds(a->net) & (FAULT_NEMESIS_CRASHES | FAULT_NEMESIS_DISK);
 }
+
+/* --- The chance of a call --- */
 
 /* Returns the fraction of the run's timed faults that these nemeses start. */
 static double fraction_of(const struct aim *a, unsigned nemeses)
@@ -42,31 +47,40 @@ static enum fault_call tested_type(const struct point_kind *kind, enum point_fau
 	return fault == POINT_CRASH && moment == FAULT_BEFORE ? kind->previous_call : kind->call;
 }
 
-static double cube(double x)
-{
-	return x * x * x;
-}
-
-/* Near the end of the faults, there is nothing left to spare a call for. */
-static double weight_of(const struct aim *a, const struct file_call *c, enum point_fault fault, enum fault_call type)
-{
-	if (!(focus[fault][a->seed % FOCUSES] >> type & 1))
-		return cube((double)c->at_ns / (double)a->end_ns);
-	return a->calls > FIRST_CALLS ? 1 : 0.25;
-}
-
 /* A large server has hundreds of kinds, so these faults may grow only with the logarithm of their number. */
 static double early_chance(uint64_t chances, uint64_t kinds_of_type)
 {
-	return fmin(0.7, 2.5 / fmax(1, (double)kinds_of_type)) / cube((double)chances);
+	return fmin(0.6, 2 / fmax(1, (double)kinds_of_type)) / ((double)chances * (double)chances);
 }
 
-static double steady_chance(const struct aim *a, const struct file_call *c, const struct point_kind *kind)
+static double steady_chance(const struct aim *a, const struct file_call *c, const struct point_kind *kind, uint64_t kinds)
 {
 	const double interval_ns = (double)c->at_ns / (double)kind->count;
 
-	return fmin(0.5, interval_ns / (double)a->every_ns / fmax(RECURRING_MIN, (double)a->kinds->recurring));
+	return interval_ns / (double)a->every_ns / (double)(kinds + 1);
 }
+
+/* Returns the fraction of the time for faults that has passed. */
+static double progress(const struct aim *a, const struct file_call *c)
+{
+	return (double)c->at_ns / (double)a->end_ns;
+}
+
+static double chance_of(const struct aim *a, const struct file_call *c, const struct point_kind *kind, enum point_fault fault,
+			enum fault_call type)
+{
+	const uint64_t kinds = a->kinds_of_type[fault][type];
+	const double early = early_chance(kind->chances[fault], kinds);
+
+	if (focus[fault][(a->seed + c->at_ns / a->every_ns / FOCUS_INTERVALS) % FOCUSES] >> type & 1)
+		return fmin(CHANCE_MAX, early + steady_chance(a, c, kind, kinds));
+	/* Near the end, there is nothing left to spare a call for. */
+	if (progress(a, c) > 0.75)
+		return fmin(CHANCE_MAX, early / 8 + steady_chance(a, c, kind, a->kinds->hashes.count));
+	return 0;
+}
+
+/* --- The fault --- */
 
 static enum fault_moment choose_moment(const struct file_call *c, enum point_fault fault, struct fault_stream s)
 {
@@ -77,7 +91,7 @@ static enum fault_moment choose_moment(const struct file_call *c, enum point_fau
 	return FAULT_BEFORE;
 }
 
-static struct fault_order make_order(struct aim *a, const struct file_call *c, unsigned nemeses, struct fault_stream s)
+static struct fault_order make_order(const struct aim *a, const struct file_call *c, unsigned nemeses, struct fault_stream s)
 {
 	struct fault_order o = fault_nemesis_aim(a->net, c->at_ns, nemeses, c->node, (struct fault_stream){ fault_bits(s, ORDER) });
 	const bool needs_space = c->type == FAULT_CALL_WRITE || c->type == FAULT_CALL_CREATE;
@@ -87,32 +101,52 @@ static struct fault_order make_order(struct aim *a, const struct file_call *c, u
 	if (o.disk.error && needs_space && fault_below(s, ERROR, 2))
 		o.disk.error = FAULT_DISK_ENOSPC;
 	o.trigger.call = c->type;
+	o.trigger.moment = choose_moment(c, o.disk.error ? POINT_ERROR : POINT_CRASH, s);
 	kinds_pattern(o.trigger.file, c->path);
 	return o;
+}
+
+/* --- The choice --- */
+
+static struct fault_stream stream_of(const struct aim *a, enum point_fault fault)
+{
+	return (struct fault_stream){ fault_bits(fault_stream(a->seed, "aim", "", 0, "", 0), a->calls * POINT_FAULTS + fault) };
 }
 
 static bool choose_among(struct aim *a, const struct file_call *c, struct point_kind *kind, unsigned nemeses, struct fault_order *o)
 {
 	const enum point_fault fault = nemeses == FAULT_NEMESIS_DISK ? POINT_ERROR : POINT_CRASH;
-	const struct fault_stream s = { fault_bits(fault_stream(a->seed, "aim", "", 0, "", 0), a->calls * POINT_FAULTS + fault) };
-	const enum fault_moment moment = choose_moment(c, fault, s);
-	const enum fault_call type = tested_type(kind, fault, moment);
+	const struct fault_stream s = stream_of(a, fault);
+	const enum fault_call type = tested_type(kind, fault, choose_moment(c, fault, s));
 	double chance;
 
 	if (!kind->chances[fault]++)
 		a->kinds_of_type[fault][type]++;
-	chance = early_chance(kind->chances[fault], a->kinds_of_type[fault][type]) + steady_chance(a, c, kind);
-	chance *= weight_of(a, c, fault, type) * fmin(1, 2 * fraction_of(a, nemeses));
-	if (a->calls <= a->spared_until[0])
+	chance = chance_of(a, c, kind, fault, type) * fmin(1, 2 * fraction_of(a, nemeses));
+	if (a->calls <= FIRST_CALLS || a->calls <= a->burst_end[0])
 		chance /= 4;
-	if (kind->count <= kind->spared_until || fault_unit(s, CHANCE) >= chance)
+	if (kind->count == kind->spared || fault_unit(s, CHANCE) >= chance)
 		return false;
-	kind->spared_until = kind->count + SPARED_CALLS;
-	a->spared_until[0] = a->spared_until[1];
-	a->spared_until[1] = a->calls + 2 * (uint64_t)SPARED_CALLS;
+	kind->spared = kind->count + 1;
+	a->burst_end[0] = a->burst_end[1];
+	a->burst_end[1] = a->calls + BURST_CALLS;
+	if (fault == POINT_ERROR)
+		a->reaction = (struct aim_reaction){ c->node, (uint64_t)REACTION_CALLS_MIN << fault_below(s, REACTION, 6) };
 	*o = make_order(a, c, nemeses, s);
-	o->trigger.moment = moment;
 	return true;
+}
+
+/* A server that continues after an error is not disturbed for a while.  A power failure then shows what it has lost. */
+static bool end_reaction(struct aim *a, const struct file_call *c, unsigned nemeses, struct fault_order *o)
+{
+	const unsigned power_failures = nemeses & (FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL);
+
+	if (c->node != a->reaction.node || (--a->reaction.calls_left && progress(a, c) < 0.9))
+		return false;
+	a->reaction.calls_left = 0;
+	if (power_failures)
+		*o = make_order(a, c, power_failures, stream_of(a, POINT_CRASH));
+	return power_failures;
 }
 
 bool aim_choose(struct aim *a, const struct file_call *c, struct point_kind *kind, struct fault_order *o)
@@ -121,9 +155,18 @@ bool aim_choose(struct aim *a, const struct file_call *c, struct point_kind *kin
 	const unsigned crashes = nemeses & FAULT_NEMESIS_CRASHES;
 
 	a->calls++;
-	if (nemeses)
-		fault_nemesis_skip(a->net, c->at_ns);
+	if (!nemeses)
+		return false;
+	fault_nemesis_skip(a->net, c->at_ns);
+	if (a->reaction.calls_left)
+		return end_reaction(a, c, nemeses, o);
 	if (crashes && choose_among(a, c, kind, crashes, o))
 		return true;
 	return nemeses & FAULT_NEMESIS_DISK && c->type != FAULT_CALL_SEND && choose_among(a, c, kind, FAULT_NEMESIS_DISK, o);
+}
+
+void aim_note_exit(struct aim *a, size_t node)
+{
+	if (node == a->reaction.node)
+		a->reaction.calls_left = 0;
 }

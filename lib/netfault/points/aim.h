@@ -22,7 +22,8 @@ struct aim {
 	uint64_t seed, every_ns;
 	uint64_t start_ns, end_ns;      /* of the time for faults */
 	uint64_t calls;                 /* so far */
-	uint64_t spared_until[2];       /* a few calls after each of the last two faults: a third in a row is rare */
+	uint64_t burst_end[2];          /* a few calls after each of the last two faults */
+	struct aim_reaction { size_t node; uint64_t calls_left; } reaction;     /* to the last disk error */
 	uint64_t kinds_of_type[POINT_FAULTS][FAULT_CALLS];      /* that have had a chance */
 };
 
@@ -30,5 +31,7 @@ struct aim {
 bool aim_is_active(const struct aim *);
 /* Returns true, and an order whose trigger matches this call, if a fault is to start at it. */
 bool aim_choose(struct aim *, const struct file_call *, struct point_kind *, struct fault_order *);
+/* Call when a node's processes have ended. */
+void aim_note_exit(struct aim *, size_t node);
 
 #endif

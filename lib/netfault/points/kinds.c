@@ -117,7 +117,6 @@ struct point_kind *kinds_count(struct point_kinds *all, const struct file_call *
 	if (!kind->count)
 		*kind = (struct point_kind){ .call = c->type, .previous_call = previous ? previous->call : FAULT_CALL_NONE, .call_hash = call_hash };
 	kind->count++;
-	all->recurring += kind->count == 2;
 	return kind;
 }
 

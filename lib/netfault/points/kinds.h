@@ -19,7 +19,7 @@ struct point_kind {
 	uint64_t call_hash;             /* of its type and pattern, without the call before */
 	uint64_t count;                 /* of its calls */
 	uint64_t chances[POINT_FAULTS]; /* those of them at which such a fault could have started */
-	uint64_t spared_until;          /* the count up to which the nemesis starts no further fault */
+	uint64_t spared;                /* the count of the call after its last fault, which must pass */
 	bool is_tested;                 /* a fault has been tied to one of its calls */
 };
 
@@ -28,7 +28,6 @@ struct point_kinds {
 	struct memory memory;
 	struct numbering hashes;        /* identify the kinds, also in other runs */
 	struct point_kind kind[COVERAGE_POINTS_MAX];
-	uint64_t recurring;             /* the kinds with more than one call */
 	struct numbering files, directories;
 	uint8_t directory_files[COVERAGE_POINTS_MAX];
 };
