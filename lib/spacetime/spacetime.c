@@ -168,8 +168,6 @@ bool spacetime_selects(struct spacetime *s, const struct message *m)
 {
 	bool by_type = types_show(s->o.types, &m->body, m->heartbeat);
 
-	names_note(s, m->src);
-	names_note(s, m->dest);
 	if (by_type && names_shown(s, m->src) && names_shown(s, m->dest))
 		return true;
 	if (by_type && (!strcmp(m->src.p, "net") || !strcmp(m->dest.p, "net")))
@@ -221,6 +219,8 @@ static void sent(struct spacetime *s, const struct trace_event *e)
 	struct message *m;
 
 	s->all.sent++;
+	names_note(s, e->src);
+	names_note(s, e->dest);
 	if (e->at > s->o.to_ns)
 		return;
 	if (s->full) {

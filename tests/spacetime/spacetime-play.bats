@@ -284,3 +284,16 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	spacetime --animate trace >a.svg
 	xmllint --noout a.svg
 }
+
+@test "--nodes accepts a client that appears only outside the time range" {
+	{
+		header n1
+		message 200 c1 n1 '{"type":"read"}'
+		message 400 c2 n1 '{"type":"read"}'
+	} >trace
+	for format in --linear --play --animate; do
+		spacetime "$format" --nodes 'n*,c1' --to 100ms trace >out
+		spacetime "$format" --nodes 'n*,c1' --from 300ms trace >out
+		run -2 spacetime "$format" --nodes 'n*,c3' --to 100ms trace
+	done
+}

@@ -154,6 +154,10 @@ bool player_add(struct player *p, const struct trace_event *e, struct player_exc
 		add_header(p, e);
 		return true;
 	}
+	if (e->kind == TRACE_SEND) {
+		names_note(p->model, e->src);
+		names_note(p->model, e->dest);
+	}
 	if (e->at > p->last_ns)
 		p->last_ns = e->at;
 	if (e->at > p->to_ns)
