@@ -131,9 +131,9 @@ static void put_brief(char *out, size_t room, struct wire_text name, struct wire
 
 /* --- Reading --- */
 
-static void read_member(struct body *b, struct wire_text name, struct wire_text value)
+static void read_member(struct body *b, struct wire_text name, const struct wire_value *field)
 {
-	struct wire_text node;
+	struct wire_text value = field->json, node;
 
 	if (wire_text_is(name, "term")) {
 		b->term = number(value);
@@ -160,6 +160,10 @@ static void read_member(struct body *b, struct wire_text name, struct wire_text 
 	} else if (wire_text_is(name, "upto")) {
 		b->upto = number(value);
 		b->has_upto = true;
+	} else if (wire_text_is(name, "prev_log_index")) {
+		b->has_prev_log_index = wire_u64(field, &b->prev_log_index);
+	} else if (wire_text_is(name, "match_index")) {
+		b->has_match_index = wire_u64(field, &b->match_index);
 	}
 }
 
@@ -221,7 +225,7 @@ void body_read(struct body *b, struct wire_text message)
 	b->is_reply = line.in_reply_to.kind && !wire_null(&line.in_reply_to);
 	b->in_reply_to = number(line.in_reply_to.json);
 	for (wire_walk_object(&walk, line.body); wire_walk_member(&walk, &name, &value);) {
-		read_member(b, name, value.json);
+		read_member(b, name, &value);
 		put_brief(b->brief, sizeof b->brief, name, value.json);
 	}
 	b->pre_vote &= *b->reign != '\0';

@@ -77,52 +77,37 @@ static struct link_memory *memory_of(struct flights *f, struct wire_text src, st
 	return l;
 }
 
-static bool read_index(const struct wire_names *name, struct wire_text json, uint64_t *index)
+static void note_append(struct link_memory *l, const struct body *b)
 {
-	struct wire_value value;
-	struct wire_line line;
-
-	if (!json.len || wire_parse(&line, json.p, json.len))
-		return false;
-	wire_line_body(name, &line, &value);
-	return wire_u64(&value, index);
-}
-
-static void note_append(struct link_memory *l, const struct body *b, struct wire_text json)
-{
-	uint64_t previous;
-
 	l->idle = !b->entries;
-	l->has_indexes = read_index(WIRE_NAMES("prev_log_index"), json, &previous);
+	l->has_indexes = b->has_prev_log_index;
 	if (!l->has_indexes)
 		return;
 	if (l->idle)
-		l->heartbeat_index = previous;
-	else if (previous < l->acknowledged)
-		l->acknowledged = previous;
+		l->heartbeat_index = b->prev_log_index;
+	else if (b->prev_log_index < l->acknowledged)
+		l->acknowledged = b->prev_log_index;
 }
 
 /* Heartbeats and entries can be in flight together, so the latest request decides only if the messages have no indexes. */
-static bool replies_to_heartbeat(struct link_memory *l, struct wire_text json)
+static bool replies_to_heartbeat(struct link_memory *l, const struct body *b)
 {
-	uint64_t match;
-
-	if (!l->has_indexes || !read_index(WIRE_NAMES("match_index"), json, &match))
+	if (!l->has_indexes || !b->has_match_index)
 		return l->idle;
-	if (match <= l->acknowledged)
-		return l->idle || match <= l->heartbeat_index;
-	l->acknowledged = match;
+	if (b->match_index <= l->acknowledged)
+		return l->idle || b->match_index <= l->heartbeat_index;
+	l->acknowledged = b->match_index;
 	return false;
 }
 
 /* A heartbeat only says "I lead": no entries, or no new slot.  The answer to one is one too, if it does not refuse. */
-static bool is_heartbeat(struct flights *f, const struct message *m, struct wire_text json)
+static bool is_heartbeat(struct flights *f, const struct message *m)
 {
 	const struct body *b = &m->body;
 	struct link_memory *l;
 
 	if (!strcmp(b->type, "append_entries_ok"))
-		return !b->refused && replies_to_heartbeat(memory_of(f, m->dest, m->src), json);
+		return !b->refused && replies_to_heartbeat(memory_of(f, m->dest, m->src), b);
 	if (!strcmp(b->type, "accepted") && *b->reign && !b->is_register)
 		return !b->has_slot && memory_of(f, m->dest, m->src)->upto != UINT64_MAX;
 	l = memory_of(f, m->src, m->dest);
@@ -130,7 +115,7 @@ static bool is_heartbeat(struct flights *f, const struct message *m, struct wire
 	if (!strcmp(b->type, "accept") && b->has_slot && l->upto != UINT64_MAX)
 		return b->has_values && !b->entries && !b->repeats_values;
 	if (!strcmp(b->type, "append_entries")) {
-		note_append(l, b, json);
+		note_append(l, b);
 		return l->idle;
 	}
 	if (!strcmp(b->type, "chosen") && b->has_upto) {
@@ -159,7 +144,7 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 		packet_read(&m->body, e->message);
 	if (!e->message.len)
 		text_type(m->body.type, e->text);
-	m->heartbeat = is_heartbeat(f, m, e->message);
+	m->heartbeat = is_heartbeat(f, m);
 	if (!tsearch(m, &f->tree, compare))
 		die_of_memory(sizeof *m);
 	f->n++;

@@ -34,6 +34,8 @@ struct body {
 	bool has_msg_id, is_reply, pre_vote, refused;
 	uint64_t upto;                  /* of a "chosen" */
 	bool has_upto;
+	uint64_t prev_log_index, match_index;   /* Raft */
+	bool has_prev_log_index, has_match_index;
 	bool is_register;               /* its ballot belongs to a Paxos register, which has no leader */
 	bool has_slot, has_values, repeats_values;      /* Paxos: it has the field "slot", "values" or "in" */
 	char port[8];                   /* of a packet: the server's, as ":2379"; `operation` is then its label */
