@@ -10,6 +10,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/core/kit/index.h"
+#include "lib/spacetime/flushes.h"
 #include "lib/spacetime/spacetime.h"
 #include "lib/spacetime/time.h"
 
@@ -148,6 +149,7 @@ enum span_kind {
 	SPAN_FAULT,                     /* without a lane: a fault's label, from its first lane to its last */
 	SPAN_OPERATION, SPAN_UNSTACKED, /* the second: an operation for whose bracket there is no room */
 	SPAN_START, SPAN_DEATH,         /* marks, which take no time */
+	SPAN_TRIGGER,                   /* a crash point, which takes no time either */
 	SPAN_KINDS,
 };
 
@@ -170,6 +172,7 @@ struct span {
 	uint64_t id;                    /* of the fault; of an operation its msg_id */
 	unsigned group;                 /* of a partition; of operations at once, which, when they are drawn */
 	char label[SPAN_LABEL_BYTES];
+	const char *sentence;           /* of a trigger, whose paths may not fit into a label */
 };
 
 struct counts { uint64_t sent, delivered, lost, duplicated, corrupted; };
@@ -215,6 +218,7 @@ struct spacetime {
 	bool *item_found;               /* of options.nodes */
 	size_t items;
 	struct flights flights;
+	struct flushes flushes;
 	struct spotlight light;
 	struct message **message;
 	size_t messages, message_room;

@@ -24,6 +24,11 @@ static const struct { const char *text, *sample; } signs[SIGNS] = {
 	[SIGN_LINK] = { "faulty links", "<rect class='links' width='30' height='12'/>" },
 	[SIGN_OPERATION] = { "a client\xe2\x80\x99s request and its reply",
 			     "<path class='operation' d='M0 3L0 9L30 9L30 3' fill='none'/>" },
+	[SIGN_FLUSH] = { "flush", "<rect class='flush' x='6' y='3' width='24' height='6'/>" },
+	[SIGN_FLUSH_FAILED] = { "failed flush", "<rect class='flush failed' x='2' y='3' width='24' height='6'/>"
+				"<path class='cross' d='M22 2L30 10M30 2L22 10'/>" },
+	[SIGN_FLUSH_INTERRUPTED] = { "interrupted flush", "<rect class='flush interrupted' x='6' y='3' width='24' height='6'/>" },
+	[SIGN_TRIGGER] = { "crash point", "<path class='trigger' d='M16 6L23 -1L30 6L23 13Z'/>" },
 	[SIGN_BREAK] = { "time is compressed", "<path class='axis' d='M0 6L8 6L11 2L15 10L19 2L22 6L30 6'/>" },
 };
 
@@ -43,12 +48,14 @@ void legend_find(struct page *p)
 	static const enum sign of_span[SPAN_KINDS] = {
 		[SPAN_LEAD] = SIGN_LEADS, [SPAN_PAUSE] = SIGN_PAUSED, [SPAN_CUT] = SIGN_CUT, [SPAN_LINK] = SIGN_LINK,
 		[SPAN_ALONE] = SIGN_ALONE, [SPAN_OPERATION] = SIGN_OPERATION, [SPAN_DEATH] = SIGN_CRASH,
+		[SPAN_TRIGGER] = SIGN_TRIGGER,
 	};
 
 	for (size_t i = 0; i < p->s->messages; i++)
 		find_in_message(p, p->s->message[i]);
 	for (size_t i = 0; i < p->s->spans; i++)
 		p->sign[of_span[p->s->span[i].kind]] |= page_shows(p, &p->s->span[i]);
+	flushes_find_signs(p);
 	for (size_t i = 0; i < p->time.n; i++)
 		p->sign[SIGN_BREAK] |= p->time.stretch[i].broken;
 }

@@ -7,6 +7,7 @@
 #include "lib/spacetime/draw.h"
 
 enum { LEAD_HALF = 3, PAUSE_HALF = 5, BRACKET_FIRST = 9, BRACKET_STEP = 7, BRACKETS_FIT = 5, UNANSWERED_PX = 40, CROSS = 6 };
+enum { DIAMOND = 8, TRIGGER_ROWS = 12 };
 
 /* Calls `draw` for each span of these kinds that is in the picture, in the order of the trace. */
 static void each_span(struct page *p, unsigned kinds, void (*draw)(struct page *, const struct span *))
@@ -218,6 +219,37 @@ static void label_reign(struct page *p, const struct span *span)
 	label_beside(p, span->label, "reign", span->lane->u, v_at(p, span->from) + 9, -8);
 }
 
+/* --- Crash points --- */
+
+static void draw_trigger(struct page *p, const struct span *span)
+{
+	double u = span->lane->u, v = v_at(p, span->from);
+
+	fputs("<g><title>", p->sheet.out);
+	svg_text(p->sheet.out, span->sentence, strlen(span->sentence));
+	fputs("</title><path class='trigger' d='", p->sheet.out);
+	sheet_move(&p->sheet, 'M', u - DIAMOND, v);
+	sheet_move(&p->sheet, 'L', u, v - DIAMOND);
+	sheet_move(&p->sheet, 'L', u + DIAMOND, v);
+	sheet_move(&p->sheet, 'L', u, v + DIAMOND);
+	fputs("Z'/></g>\n", p->sheet.out);
+	places_add(&p->sheet.places, &(struct box){ sheet_point(&p->sheet, u, v), 2 * DIAMOND, 2 * DIAMOND, 1, 0 });
+}
+
+/* The sentence is wider than a lane, so it takes the nearest free row. */
+static void label_trigger(struct page *p, const struct span *span)
+{
+	struct text t = text_of_string(span->sentence, TICK_SIZE, "point");
+	struct point at[TRIGGER_ROWS], mark = sheet_point(&p->sheet, span->lane->u, v_at(p, span->from));
+	size_t n = 0;
+
+	t.anchor = ANCHOR_START;
+	t.most = p->sheet.size.x - p->sheet.origin.x - 2 * DIAMOND;
+	for (int row = p->sheet.across; n < TRIGGER_ROWS; row = row > 0 ? -row : 1 - row)
+		at[n++] = text_centre(&t, (struct point){ mark.x + 2 * DIAMOND, mark.y + 16 * row });
+	sheet_text_somewhere(&p->sheet, &t, at, n);
+}
+
 /* --- What clients ask --- */
 
 /* Where its bracket ends; one without an answer is short, or it would hide what comes after. */
@@ -294,9 +326,11 @@ static void label_operation(struct page *p, const struct span *span)
 
 void draw_marks(struct page *p)
 {
+	each_span(p, 1U << SPAN_TRIGGER, draw_trigger);
 	each_span(p, SPANS_OF_MARK, draw_mark);
 	each_span(p, 1U << SPAN_OPERATION, draw_operation);
 	each_span(p, SPANS_OF_MARK, label_mark);
+	each_span(p, 1U << SPAN_TRIGGER, label_trigger);
 	each_span(p, 1U << SPAN_LEAD, label_reign);
 	each_span(p, 1U << SPAN_OPERATION, label_operation);
 }

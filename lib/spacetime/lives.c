@@ -10,6 +10,8 @@
 #include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 
+#include <sys/param.h>
+
 enum { GROUPS_MAX = 6 };        /* of a partition; further ones look like the last */
 
 static void open_span(struct spacetime *s, int *open, enum span_kind kind, const struct lane *lane, uint64_t at)
@@ -235,12 +237,29 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 	fault_order_release(&o);
 }
 
+static void triggered(struct spacetime *s, const struct trace_event *e)
+{
+	const struct lane *lane = names_lane(s, e->node);
+	struct buf sentence = { 0 };
+	struct span *span;
+
+	if (!lane || e->at < s->o.from_ns || !spacetime_takes(s, e->at))
+		return;
+	trace_describe_trigger(&sentence, e);
+	span = spacetime_span(s, SPAN_TRIGGER, lane, e->at);
+	span->to = e->at;
+	span->sentence = spacetime_copy(s, (struct wire_text){ sentence.at, MIN(sentence.len, HOVER_BYTES) });
+	buf_release(&sentence);
+}
+
 void lives_event(struct spacetime *s, const struct trace_event *e)
 {
 	struct lane *lane = e->kind == TRACE_START || e->kind == TRACE_DEATH ? names_lane(s, e->node) : NULL;
 
 	if (e->kind == TRACE_FAULT)
 		fault(s, e);
+	else if (e->kind == TRACE_TRIGGER)
+		triggered(s, e);
 	else if (e->kind == TRACE_CONNECT || e->kind == TRACE_CLOSE || e->kind == TRACE_RESET)
 		connection_event(s, e);
 	else if (lane && e->kind == TRACE_DEATH)

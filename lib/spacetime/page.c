@@ -47,7 +47,7 @@ static void tell_left_out(const struct page *p, struct caption *c)
 		{ s->hidden, "messages that the options exclude" }, { heartbeats, "heartbeats in compressed time" },
 		{ s->bare, "bare acks and probes" }, { s->of_net, "messages to or from net" },
 		{ p->unstacked, "brackets of concurrent requests" },
-		{ s->lanes_left_out, "processes without a line" },
+		{ s->lanes_left_out, "processes without a line" }, { s->flushes.left_out, "flushes" },
 	};
 	for (size_t i = 0; i < sizeof part / sizeof *part; i++)
 		if (part[i].n)
@@ -142,6 +142,8 @@ static void set_time(struct page *p)
 	if (p->end <= p->from)
 		p->end = p->from + 1000000;
 	find_moments(p, &m);
+	flushes_select(p);
+	flushes_find_moments(p, &m);
 	for (size_t i = 0; i < m.gaps; i++) {
 		moments_add(&m, m.gap[i].from);
 		moments_add(&m, m.gap[i].to);
@@ -222,6 +224,12 @@ static const char dark_style[] =
 	".life,.birth,.operation,.axis{stroke:#9198a1}.lead{stroke:#e6edf3}.death,.cross{stroke:#ff7b72}\n"
 	".k0{color:#79b8ff}.k1{color:#f0a05a}.k2{color:#d2a8ff}.k3{color:#5fd3c4}.k4{color:#ff9bc0}"
 	".k5{color:#d8d060}.k6{color:#a5abff}.k7{color:#d9b38c}.k8{color:#c9d1d9}\n";
+/* Only diagrams with flushes or crash points have these rules. */
+static const char disk_style[] =
+	".flush{fill:#2b8cbe;fill-opacity:.5;stroke:#2b8cbe;stroke-width:1.2}\n"
+	".failed,.interrupted{fill-opacity:0}.interrupted{stroke-dasharray:2 1.5}\n"
+	".trigger{fill:#ffd84d;stroke:#b3261e;stroke-width:1.2}.file{fill:#17658c}.point{fill:#8a1c12}\n";
+static const char dark_disk_style[] = ".trigger{fill:#5c4700;stroke:#ff7b72}.file{fill:#7cc4e8}.point{fill:#ff938a}\n";
 
 /* Limits each selector to this diagram, so that the rules do not affect an HTML page that includes it. */
 static void put_rules(FILE *out, const char *rules)
@@ -261,6 +269,7 @@ static void put_defs(FILE *out)
 static void put_head(FILE *out, const struct page *p, const struct caption *c, double width, double height)
 {
 	const char *title = title_of(p->s);
+	bool shows_disk = p->s->flushes.count || p->sign[SIGN_TRIGGER];
 
 	fprintf(out, "<svg xmlns='http://www.w3.org/2000/svg' width='%s' height='%s' viewBox='0 0 %s %s' role='img' "
 		"font-family=\"'Segoe UI','Helvetica Neue',Helvetica,Arial,'DejaVu Sans',sans-serif\" "
@@ -274,8 +283,12 @@ static void put_head(FILE *out, const struct page *p, const struct caption *c, d
 	}
 	fputs("</desc>\n<style>\n", out);
 	put_rules(out, style);
+	if (shows_disk)
+		put_rules(out, disk_style);
 	fputs("@media (prefers-color-scheme:dark){\n", out);
 	put_rules(out, dark_style);
+	if (shows_disk)
+		put_rules(out, dark_disk_style);
 	fputs("}\n</style>\n", out);
 	put_defs(out);
 	fputs("<rect class='ground' width='100%' height='100%'/>\n", out);
@@ -336,8 +349,10 @@ void spacetime_svg(struct spacetime *s, FILE *out)
 	draw_bands(&p);
 	draw_axis(&p);
 	draw_lives(&p);
+	flushes_draw(&p);
 	draw_marks(&p);
 	draw_messages(&p);
+	flushes_label(&p);
 	sheet_close(&p.sheet);
 	fputs("</svg>\n", out);
 	timeline_release(&p.time);

@@ -36,6 +36,7 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 void spacetime_free(struct spacetime *s)
 {
 	flights_release(&s->flights);
+	flushes_release(&s->flushes);
 	for (size_t i = 0; i < s->messages; i++)
 		message_free(s->message[i]);
 	free(s->message);
@@ -309,12 +310,14 @@ void spacetime_add(struct spacetime *s, const struct trace_event *e)
 	case TRACE_SEND: sent(s, e); break;
 	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP: fate(s, e); break;
 	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
+	case TRACE_TRIGGER:
 		if (e->at <= s->o.to_ns && !s->full)
 			lives_event(s, e);
 		break;
 	case TRACE_PEER: names_node(s, e->node); break;
 	case TRACE_END: s->has_end = true; break;
-	case TRACE_READY: case TRACE_TRIGGER: case TRACE_OTHER: break;
+	case TRACE_FLUSH: flushes_add(s, e); break;
+	case TRACE_READY: case TRACE_OTHER: break;
 	}
 }
 

@@ -29,6 +29,9 @@ static void show_around(struct spacetime *s, uint64_t at)
 {
 	struct spotlight *l = &s->light;
 
+	/* A host may have flushed before the first message. */
+	if (!l->skipped && l->from == UINT64_MAX)
+		l->from = flushes_recent_start(&s->flushes, l->room);
 	if (l->skipped && l->from != UINT64_MAX)
 		l->gap[l->gaps++] = (struct gap){ l->shown_to, l->ring[l->next % l->room]->sent, l->skipped };
 	for (size_t i = 0; i < l->room; i++)

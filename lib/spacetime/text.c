@@ -243,6 +243,33 @@ static void put_loss(const struct spacetime *s, const struct trace_event *e, FIL
 		put_line(s, out, &l);
 }
 
+static void put_trigger(const struct spacetime *s, const struct trace_event *e, FILE *out)
+{
+	struct line l = { .at = e->at, .src = e->node, .arrow = "***", .dest = wire_text_of("trigger"), .colour = FAULTY };
+	struct buf sentence = { 0 };
+
+	trace_describe_trigger(&sentence, e);
+	l.what = (struct wire_text){ sentence.at, sentence.len };
+	if (node_shown(s, e->node))
+		put_line(s, out, &l);
+	buf_release(&sentence);
+}
+
+static void put_flush(const struct spacetime *s, const struct trace_event *e, FILE *out)
+{
+	struct line l = { .at = e->at, .src = e->node, .arrow = "===", .colour = e->result == TRACE_FLUSH_OK ? PLAIN : BAD };
+	struct wire_text file = flush_file(e);
+	struct buf more = { 0 };
+
+	buf_printf(&more, "%s, ", time_span_text(e->end - e->start).s);
+	buf_add(&more, file.p, file.len);
+	l.what = wire_text_of(flush_name(e->result));
+	l.more = (struct wire_text){ more.at, more.len };
+	if (node_shown(s, e->node))
+		put_line(s, out, &l);
+	buf_release(&more);
+}
+
 void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	switch (e->kind) {
@@ -253,7 +280,9 @@ void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(s, e, out); break;
 	case TRACE_READY: put_ready(s, e, out); break;
 	case TRACE_HEADER: case TRACE_PEER: spacetime_add(s, e); break;
-	case TRACE_TRIGGER: case TRACE_OTHER: put_loss(s, e, out); break;
+	case TRACE_TRIGGER: put_trigger(s, e, out); break;
+	case TRACE_FLUSH: put_flush(s, e, out); break;
+	case TRACE_OTHER: put_loss(s, e, out); break;
 	case TRACE_END: break;
 	}
 }

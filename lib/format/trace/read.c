@@ -31,7 +31,7 @@ enum {
 
 /* In the order in which they are written, which is found fastest. */
 enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY, TEXT, TEXT_BASE64, SRC_BASE64, DEST_BASE64 };
-enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS, TRIGGERED, POINT };
+enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS, TRIGGERED, POINT, POINT_BASE64 };
 enum { TRACE, VERSION, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS };
 
 struct trace_reader {
@@ -216,7 +216,7 @@ static int read_about_node(struct trace_reader *r, struct trace_event *ev)
 {
 	struct wire_value member[WIRE_FIELDS_MAX];
 
-	wire_body(WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends", "triggered", "point"), ev->json, member);
+	wire_body(WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends", "triggered", "point", "point_base64"), ev->json, member);
 	if (ev->kind == TRACE_FAULT)
 		return read_object(r, "fault", &member[FAULT], &ev->fault) ||
 		       read_bool(r, "triggered", &member[TRIGGERED], &ev->triggered) ||
@@ -225,8 +225,28 @@ static int read_about_node(struct trace_reader *r, struct trace_event *ev)
 		return -1;
 	if (ev->kind == TRACE_TRIGGER)
 		return read_object(r, "fault", &member[FAULT], &ev->fault) ||
-		       read_string(r, "point", &member[POINT], TRACE_LINE_BYTES_MAX, &ev->text) ? -1 : 0;
+		       read_bytes(r, "point", &member[POINT], &member[POINT_BASE64], SIZE_MAX, &ev->text) ? -1 : 0;
 	return ev->kind == TRACE_DEATH ? read_death(r, member, ev) : 0;
+}
+
+static int read_flush(struct trace_reader *r, struct trace_event *ev)
+{
+	enum { HOST, PATH, START, END, RESULT, PATH_BASE64, FIELDS };
+	struct wire_value field[FIELDS];
+
+	wire_body(WIRE_NAMES("node", "file", "start", "end", "result", "file_base64"), ev->json, field);
+	if (read_string(r, "node", &field[HOST], WIRE_NAME_BYTES_MAX, &ev->node) ||
+	    read_bytes(r, "file", &field[PATH], &field[PATH_BASE64], SIZE_MAX, &ev->text) ||
+	    read_number(r, "start", &field[START], 0, TRACE_AT_MAX, &ev->start) ||
+	    read_number(r, "end", &field[END], ev->start, TRACE_AT_MAX, &ev->end))
+		return -1;
+	if (wire_is(&field[RESULT], "failed"))
+		ev->result = TRACE_FLUSH_FAILED;
+	else if (wire_is(&field[RESULT], "interrupted"))
+		ev->result = TRACE_FLUSH_INTERRUPTED;
+	else if (!wire_is(&field[RESULT], "ok"))
+		return trace_refuse(r, "result must be ok, failed or interrupted");
+	return 0;
 }
 
 static enum trace_event_kind kind_of(const struct wire_value *event)
@@ -235,7 +255,7 @@ static enum trace_event_kind kind_of(const struct wire_value *event)
 		{ "send", TRACE_SEND }, { "deliver", TRACE_DELIVER }, { "drop", TRACE_DROP }, { "duplicate", TRACE_DUPLICATE },
 		{ "corrupt", TRACE_CORRUPT }, { "fault", TRACE_FAULT }, { "start", TRACE_START }, { "death", TRACE_DEATH },
 		{ "peer", TRACE_PEER }, { "connect", TRACE_CONNECT }, { "close", TRACE_CLOSE }, { "reset", TRACE_RESET },
-		{ "ready", TRACE_READY }, { "trigger", TRACE_TRIGGER }, { "end", TRACE_END },
+		{ "ready", TRACE_READY }, { "trigger", TRACE_TRIGGER }, { "flush", TRACE_FLUSH }, { "end", TRACE_END },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
@@ -260,6 +280,8 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 		return read_about_message(r, member, ev);
 	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER: case TRACE_TRIGGER:
 		return read_about_node(r, ev);
+	case TRACE_FLUSH:
+		return read_flush(r, ev);
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
 		if (read_ends(r, member, ev))
 			return -1;

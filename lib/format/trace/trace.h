@@ -53,7 +53,7 @@ enum trace_event_kind {
 	TRACE_PEER,
 	TRACE_CONNECT, TRACE_CLOSE, TRACE_RESET,        /* connections to servers */
 	TRACE_READY,
-	TRACE_TRIGGER,
+	TRACE_TRIGGER, TRACE_FLUSH,
 	TRACE_OTHER,                    /* an event of a later version: to be passed over */
 };
 
@@ -103,7 +103,7 @@ struct trace_loss {
 void trace_lost(struct trace *, uint64_t at, const struct trace_loss *);
 /* `node` has made the call of the order's trigger.  `point` describes it. */
 void trace_trigger(struct trace *, uint64_t at, const char *node, const char *point, const struct fault_order *);
-/* A flush of a node's file that has ended.  The reader returns this event as TRACE_OTHER. */
+/* A flush of a node's file that has ended. */
 struct trace_disk_flush {
 	const char *node, *file, *result;
 	uint64_t start, end;
@@ -117,6 +117,8 @@ void trace_end(struct trace *, uint64_t at);
 
 /* --- Reading --- */
 
+enum trace_flush_result { TRACE_FLUSH_OK, TRACE_FLUSH_FAILED, TRACE_FLUSH_INTERRUPTED };
+
 /* Texts are valid until the next trace_next. */
 struct trace_event {
 	enum trace_event_kind kind;
@@ -126,9 +128,11 @@ struct trace_event {
 	struct wire_text src, dest;     /* decoded */
 	struct wire_text node;
 	struct wire_text message;       /* an object as it stands; p NULL where it was text */
-	struct wire_text text;          /* decoded; TRIGGER: the point */
+	struct wire_text text;          /* decoded; TRIGGER: the point; FLUSH: the file, empty for sync */
 	struct wire_text why;           /* of CONNECT, CLOSE and RESET: may be empty */
 	struct wire_text fault;         /* JSON, for plan_parse as a body; TRIGGER: as a plan's line */
+	uint64_t start, end;            /* FLUSH: start <= end, and both can be later than `at` */
+	enum trace_flush_result result;
 	bool ends, asked, triggered;
 	int status, signal;             /* signal 0: none */
 	struct wire_text json;          /* the whole line; HEADER: read further by trace_header_strings */

@@ -100,6 +100,27 @@ static void add_connection_event(struct player *p, const struct trace_event *e)
 	scene_caption(&p->scene, 0, WEIGHT_MINOR, "%.*s %s to %.*s.", (int)e->src.len, e->src.p, verb, (int)e->dest.len, e->dest.p);
 }
 
+static void add_trigger(struct player *p, const struct trace_event *e)
+{
+	const struct replica *node = derive_find_node(&p->derivation, e->node);
+	struct buf sentence = { 0 };
+
+	if (!node || node->process == SCENE_HIDDEN)
+		return;
+	trace_describe_trigger(&sentence, e);
+	scene_caption(&p->scene, node->process, WEIGHT_MAJOR, "Crash point: %.*s.", (int)sentence.len, sentence.at);
+	buf_release(&sentence);
+}
+
+static void add_flush(struct player *p, const struct trace_event *e)
+{
+	const struct replica *node = derive_find_node(&p->derivation, e->node);
+	struct wire_text file = flush_file(e);
+
+	if (node && node->process != SCENE_HIDDEN && e->result == TRACE_FLUSH_FAILED)
+		scene_caption(&p->scene, node->process, WEIGHT_MAJOR, "%s fails to flush %.*s.", node->name, (int)file.len, file.p);
+}
+
 /* --- The trace --- */
 
 static void start_scene(struct player *p, uint64_t at_ns)
@@ -137,10 +158,15 @@ static void add_event(struct player *p, const struct trace_event *e)
 	case TRACE_RESET:
 		add_connection_event(p, e);
 		break;
+	case TRACE_TRIGGER:
+		add_trigger(p, e);
+		break;
+	case TRACE_FLUSH:
+		add_flush(p, e);
+		break;
 	case TRACE_HEADER:
 	case TRACE_END:
 	case TRACE_READY:
-	case TRACE_TRIGGER:
 	case TRACE_OTHER:
 		break;
 	}
