@@ -8,6 +8,7 @@
 #include "lib/base/path.h"
 #include "lib/base/os/shell.h"
 #include "lib/base/svg.h"
+#include "lib/format/trace/trace.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -103,6 +104,40 @@ static uint64_t failure_time(const struct report *r)
 	return r->failure_ns ? r->failure_ns : r->bands.end_ns;
 }
 
+/* Sets spacetime's option for the last crash point before the failure, if there is one. */
+static void find_crash_point(const struct report *r, struct buf *spotlight)
+{
+	char *path = path_of(r->directory, "trace");
+	struct trace_reader *reader = trace_reader_open(path);
+	struct trace_event e;
+
+	while (reader && trace_next(reader, &e) > 0 && e.at <= failure_time(r)) {
+		if (e.kind != TRACE_TRIGGER)
+			continue;
+		spotlight->len = 0;
+		buf_printf(spotlight, "--spotlight=%.*s@%juns=crash point%c", (int)e.node.len, e.node.p, (uintmax_t)e.at, '\0');
+	}
+	trace_reader_free(reader);
+	free(path);
+}
+
+/* A crash point can be long before the operations that show its damage, so it has its own diagram. */
+static void draw_crash_point(const struct report *r)
+{
+	struct buf spotlight = { 0 }, command = { 0 }, printed = { 0 };
+
+	find_crash_point(r, &spotlight);
+	if (!spotlight.len)
+		return;
+	buf_puts(&command, "spacetime --pixels 1400 --max-events 40 --title 'The last crash point'");
+	buf_put_shell_word(&command, spotlight.at);
+	buf_printf(&command, " trace >\"$0\" || rm -f \"$0\"%c", '\0');
+	(void)shell_reads(r->directory, command.at, report_name(r, "crash-point.svg").s, &printed);
+	buf_release(&spotlight);
+	buf_release(&command);
+	buf_release(&printed);
+}
+
 /* spacetime refuses a long run, so the selection narrows around the failure until it fits. */
 static void write_player(const struct report *r, const char *file)
 {
@@ -141,7 +176,7 @@ static void put_command(FILE *out, const struct report *r)
 
 bool report_write(struct report *r, bool draw)
 {
-	static const char *const files[] = { "why.svg", "picture.svg", "results.json", "history", "trace" };
+	static const char *const files[] = { "why.svg", "picture.svg", "crash-point.svg", "results.json", "history", "trace" };
 	const struct report_name player = report_name(r, "player.html");
 	char *text = NULL;
 	size_t len = 0;
@@ -152,6 +187,8 @@ bool report_write(struct report *r, bool draw)
 		die_of_memory(BUFSIZ);
 	if (draw)
 		report_draw(r);
+	if (draw && r->hosts)
+		draw_crash_point(r);
 	fputs(head, out);
 	report_put_text(out, "<title>", &r->verdict, "</title>\n");
 	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
@@ -174,6 +211,7 @@ bool report_write(struct report *r, bool draw)
 		fputs(legend, out);
 	}
 	report_logs(r, out);
+	put_diagram(out, r, "crash-point.svg", "Messages and flushes around the last crash point");
 	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
 		    shows_fault(r) ? "Messages around the last fault" : "The first messages");
 	written = !fclose(out) && path_write(r->directory, report_name(r, "index.html").s, text, len);
