@@ -5,6 +5,7 @@
  * and the next few messages follow directly.  A message that falls out of the ring is only counted: between two shown
  * parts, such messages form a gap.  Faults, crashes and leaders do not pass through the ring, so gaps show them too.
  */
+#include <assert.h>
 #include <sys/param.h>
 
 #include "lib/spacetime/inside.h"
@@ -12,8 +13,11 @@
 /* Empties the ring's next slot, which holds the oldest message, and returns that slot. */
 static struct message **release_oldest(struct spacetime *s, bool show)
 {
-	struct message **slot = &s->light.ring[s->light.next++ % s->light.room], *m = *slot;
+	struct message **slot, *m;
 
+	assert(s->light.room > 0);
+	slot = &s->light.ring[s->light.next++ % s->light.room];
+	m = *slot;
 	if (!m)
 		return slot;
 	*slot = NULL;
