@@ -214,12 +214,15 @@ void crash_points_fire(struct party *p)
 
 void crash_points_exited(struct party *p)
 {
+	const struct router *r = &p->l->router;
 	struct host_calls *calls = calls_of(p);
 
 	if (!calls)
 		return;
+	/* A flush that would start now has not started. */
 	for (size_t i = 0; i < calls->flushing.count; i++)
-		trace_flush_end(p, &calls->flushing.use[i], p->l->router.now_ns, "interrupted");
+		if (r->fault_origin_ns + calls->flushing.use[i].at_ns < r->now_ns)
+			trace_flush_end(p, &calls->flushing.use[i], r->now_ns, "interrupted");
 	calls_forget_processes(calls);
 	aim_note_exit(&p->l->points.aim, node_of(p));
 	triggers_unbind(&p->l->points.triggers, node_of(p));

@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000 };
+enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000, EARLY_CALLS = 3 };
 
 static const uint64_t MS = 1000000, RECOVERY_NS_MAX = 5000000000;
 
@@ -197,6 +197,72 @@ static bool drop_items(struct shrinker *s, bool requests)
 	return any;
 }
 
+/* --- Triggers --- */
+
+static bool is_trigger(const struct item *item)
+{
+	return !item->off && item->fault.trigger.call;
+}
+
+/* Lists the triggers in `live`, the last one first. */
+static void list_triggers(struct shrinker *s)
+{
+	s->live_count = 0;
+	for (size_t i = s->items.count; i-- > 0;)
+		if (is_trigger(&s->items.item[i]))
+			s->live[s->live_count++] = i;
+}
+
+static struct item early_trigger(const struct shrinker *s, uint64_t i)
+{
+	struct item item = s->items.item[s->live[i / EARLY_CALLS]];
+
+	item.fault.at_ns = 0;
+	item.fault.trigger.skipped = i % EARLY_CALLS;
+	return item;
+}
+
+static struct recipe with_early_trigger(void *what, uint64_t i)
+{
+	const struct shrinker *s = what;
+	struct item item = early_trigger(s, i);
+
+	return items_put(&(struct items){ &item, 1, 1 }, &s->base);
+}
+
+/* Other faults may be needed only because they move a trigger's call.  So each trigger is tried alone, at its first calls. */
+static void isolate_trigger(struct shrinker *s)
+{
+	uint64_t runs, found;
+
+	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
+	list_triggers(s);
+	runs = s->live_count * EARLY_CALLS;
+	found = runs ? pool_first(s->pool, runs, with_early_trigger, is_same, s, NULL) : runs;
+	if (found < runs) {
+		const struct item item = early_trigger(s, found);
+
+		for (size_t i = 0; i < s->items.count; i++)
+			s->items.item[i].off = true;
+		s->items.item[s->live[found / EARLY_CALLS]] = item;
+	}
+	free(s->live);
+}
+
+/* This precedes the shortening, because a trigger may fire later without the other faults. */
+static void reduce_triggers(struct shrinker *s)
+{
+	bool has_trigger = false;
+
+	for (size_t i = 0; i < s->items.count; i++)
+		has_trigger |= is_trigger(&s->items.item[i]);
+	if (!has_trigger)
+		return;
+	drop_items(s, false);
+	if (items_left(&s->items, ITEM_FAULT) > 1 && !over(s))
+		isolate_trigger(s);
+}
+
 /* --- Reducing duration, clients and requests --- */
 
 /* The settings that determine the size of a workload. */
@@ -355,6 +421,7 @@ static void reduce(struct shrinker *s)
 	s->needs_control = s->verdict->failure.source != FAILURE_NODE && s->verdict->failure.source != FAILURE_WORKLOAD;
 	if (s->needs_control)
 		find_control(s);
+	reduce_triggers(s);
 	shorten(s, true);
 	drop_items(s, false);
 	if (select_requests(s)) {
