@@ -61,7 +61,7 @@ finds() {
 		    if i == 7000: os.rename("new", "snapshot")
 	EOF
 	run -1 netfault --hosts --nemesis kill --every 1s --until 2s --ready true --seeds 1-20 --shrink 0s -n 1 \
-		--judge '! grep -q "rename new to snapshot" trace' -- ./node
+		--judge '! grep -q "rename new t[o] snapshot" trace' -- ./node
 	[[ $output == *'crash point   kill on n1 '*'rename new to snapshot'* ]]
 }
 

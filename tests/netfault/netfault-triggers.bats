@@ -121,6 +121,16 @@ replace_file() {
 	[ "$(results 1)" = 'EIO ok old' ]
 }
 
+@test "requests of Linux AIO and msync count as writes and flushes" {
+	aio_node <<-'EOF'
+		for request in aio.write(f, bytes(8192)), aio.iocb(aio.FSYNC, f), aio.iocb(aio.FSYNC, f): say(aio.perform(context, request))
+		mapped = mmap.mmap(f, 0); say(len(mapped)); show(mapped.flush); show(mapped.flush)
+	EOF
+	on_n1 disk '"error":"EIO","during":"write","file":"f"'
+	for nth in 1 3; do on_n1 disk "\"error\":\"EIO\",\"before\":\"flush\",\"nth\":$nth"; done
+	[ "$(results 1)" = '-5 -5 0 4096 EIO ok' ]
+}
+
 @test "a lasting disk fault can start at a call" {
 	node <<-'EOF'
 		f = create("f")

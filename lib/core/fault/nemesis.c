@@ -21,6 +21,12 @@ enum { LINKED_MAX = 7 };
 enum { CRASHES = FAULT_NEMESIS_CRASHES };
 
 #define MS UINT64_C(1000000)
+#define STALL_NS_MIN (3000 * MS)
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
 
 static struct fault_stream strike(const struct fault_net *net, uint64_t k)
 {
@@ -156,27 +162,36 @@ static bool skew(struct fault_net *net, struct fault_stream s, struct fault_orde
 	return processes(net, s, false, o);
 }
 
-/* A long stall leaves little time for other faults, so only one seed in three has them. */
-static bool is_long_stall(const struct fault_net *net, uint64_t at_ns, struct fault_stream s)
+/* Only the leader's stall may matter.  So one seed in three stalls each node in turn, before any disk error. */
+static bool is_stalling_each_node(const struct fault_net *net)
 {
-	return net->options.seed % 3 == 0 && after(at_ns, 4000 * MS) <= net->options.calm_ns && fault_below(s, STALLS, 2) == 0;
+	const struct fault_options *o = &net->options;
+
+	return o->seed % 3 == 1 && o->calm_ns >= 4 * STALL_NS_MIN && o->calm_ns != FAULT_NEVER && net->nemesis.stalls < o->local_count;
+}
+
+/* Otherwise there is about one in a minute, however short `every` is. */
+static bool is_long_stall(const struct fault_net *net, struct fault_stream s)
+{
+	return is_stalling_each_node(net) || fault_below(s, STALLS, 60000 * MS) < smaller(net->options.every_ns, 15000 * MS);
 }
 
 /*
- * The stall lasts 2 to 30 s, to outlast leases and election timeouts, but leaves half of the time until the calm to the load.
- * The next strike waits, because it could end the stall.
+ * The stall lasts 3 to 30 s, to outlast leases and election timeouts, but at most half of the time for faults.  The next strike
+ * could end it, and so follows after a short recovery.
  */
 static bool long_stall(struct fault_net *net, uint64_t at_ns, struct fault_stream s, struct fault_order *o)
 {
-	const uint64_t stall_ns = (uint64_t)(2000 * fault_exp(fault_log(15) * fault_unit(s, HOW_MUCH))) * MS;
-	const uint64_t left_ns = (net->options.calm_ns - at_ns) / 2 / MS * MS;
+	const uint64_t stall_ns = (uint64_t)((double)STALL_NS_MIN * fault_exp(fault_log(10) * fault_unit(s, HOW_MUCH))) / MS * MS;
+	const uint64_t calm_ns = net->options.calm_ns;
+	struct fault_nemesis_state *n = &net->nemesis;
 
 	o->kind = FAULT_ORDER_DISK;
-	o->for_ns = o->disk.delay_ns = stall_ns < left_ns ? stall_ns : left_ns;
-	net->nemesis.stall_end_ns = after(at_ns, o->for_ns);
-	if (net->nemesis.next_ns < net->nemesis.stall_end_ns)
-		net->nemesis.next_ns = after(net->nemesis.next_ns, o->for_ns);
-	return processes(net, s, false, o);
+	o->for_ns = o->disk.delay_ns = smaller(stall_ns, smaller(calm_ns / 2, calm_ns - at_ns));
+	o->nodes = fault_text_copy(net->name[(n->stream.key + n->stalls++) % net->options.local_count]);
+	n->stall_end_ns = after(at_ns, o->for_ns);
+	n->next_ns = after(n->stall_end_ns, o->for_ns / 4);
+	return o->nodes;
 }
 
 /*
@@ -296,7 +311,7 @@ static bool choose(struct fault_net *net, uint64_t at_ns, unsigned kinds, struct
 	case FAULT_NEMESIS_SKEW:
 		return skew(net, s, o);
 	case FAULT_NEMESIS_DISK:
-		return is_long_stall(net, at_ns, s) ? long_stall(net, at_ns, s, o) : disk(net, s, o);
+		return is_long_stall(net, s) ? long_stall(net, at_ns, s, o) : disk(net, s, o);
 	case FAULT_NEMESIS_LOSS:
 		return loss(net, s, o);
 	case FAULT_NEMESIS_SLOW:
@@ -328,7 +343,7 @@ void fault_nemesis_strike(struct fault_net *net)
 	if (net->nemesis.follows) {
 		s = strike(net, k - 1);
 		chosen = net->nemesis.kinds & FAULT_NEMESIS_CRASH_ALL ? FAULT_NEMESIS_CRASH_ALL : FAULT_NEMESIS_CRASH;
-		o.for_ns = o.for_ns < gap(net, k + 1) ? o.for_ns : gap(net, k + 1);
+		o.for_ns = smaller(o.for_ns, gap(net, k + 1));
 	}
 	net->nemesis.next_ns = after(at_ns, gap(net, k + 1));
 	/* A strike that fails is not tried again. */
@@ -352,13 +367,14 @@ unsigned fault_nemesis_aimable(const struct fault_net *net, uint64_t at_ns)
 	/* A closer strike has already shortened the hosts' turns, so a replay would differ if it were replaced. */
 	const uint64_t soon_ns = at_ns + 2 * MS;
 	const struct fault_nemesis_state *n = &net->nemesis;
+	const unsigned errors = is_stalling_each_node(net) ? 0 : FAULT_NEMESIS_DISK;
 
 	if (net->calm || soon_ns >= net->options.calm_ns || soon_ns >= n->next_ns || at_ns < n->stall_end_ns || n->follows)
 		return 0;
 	for (size_t i = 0; i < net->options.local_count; i++)
 		if (net->hold[FAULT_HOLD_CRASH][i])
-			return n->kinds & FAULT_NEMESIS_DISK;
-	return n->kinds & (CRASHES | FAULT_NEMESIS_DISK);
+			return n->kinds & errors;
+	return n->kinds & (CRASHES | errors);
 }
 
 /* A third of these strikes keep their times in any case. */
@@ -367,7 +383,7 @@ static bool is_next_replaceable(const struct fault_net *net)
 	const struct fault_stream s = strike(net, net->nemesis.count);
 	const unsigned next = kind(net, net->nemesis.count);
 
-	return fault_below(s, REPLACEABLE, 3) && (next & CRASHES || (next == FAULT_NEMESIS_DISK && !is_long_stall(net, net->nemesis.next_ns, s)));
+	return fault_below(s, REPLACEABLE, 3) && (next & CRASHES || (next == FAULT_NEMESIS_DISK && !is_long_stall(net, s)));
 }
 
 /* The first fault of a run is never skipped, because it might be the only one. */
@@ -385,7 +401,7 @@ static uint64_t aimed_length(const struct fault_net *net, uint64_t at_ns, struct
 	const double for_ns = (double)net->options.every_ns / 100 * fault_exp(fault_log(80) * fault_unit(s, LENGTH));
 	const uint64_t for_ms = 1 + (uint64_t)for_ns / MS, left_ms = (net->nemesis.next_ns - at_ns) / MS;
 
-	return (for_ms < left_ms ? for_ms : left_ms) * MS;
+	return smaller(for_ms, left_ms) * MS;
 }
 
 struct fault_order fault_nemesis_aim(const struct fault_net *net, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream s)

@@ -104,12 +104,12 @@ static void choose_nemesis(const struct net_setup *o, bool chains, struct recipe
 		choose_chain(o, &rng, r);
 }
 
-static bool sets_delay(const struct fault_options *o)
+static bool sets_delay(const struct net_setup *o)
 {
-	for (size_t i = 0; i < o->order_count; i++)
-		if (o->orders[i].settings.set & FAULT_SET_DELAY)
+	for (size_t i = 0; i < o->orders; i++)
+		if (o->order[i].settings.set & FAULT_SET_DELAY)
 			return true;
-	return o->settings.set & FAULT_SET_DELAY;
+	return o->options.fault.settings.set & FAULT_SET_DELAY;
 }
 
 /* With the hosts' constant 1 ms, requests never overtake each other, and a reply rarely beats a flush.  Odd seeds keep it. */
@@ -175,7 +175,7 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	if (o->draw)
 		run_draw_command(o, number, &drawn);
 	choose_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
-	if (o->net->options.hosts && !sets_delay(&o->net->options.fault) && !recipe_find(&drawn, "delay"))
+	if (o->net->options.hosts && !sets_delay(o->net) && !recipe_find(&drawn, "delay"))
 		choose_delay(&r);
 	buf_add(&r.words, drawn.words.at, drawn.words.len);
 	buf_release(&drawn.words);
