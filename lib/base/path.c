@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,4 +118,16 @@ const char *path_below(const char *path, const char *directory)
 	if (!path[len])
 		return ".";
 	return path[len] == '/' ? path + len + 1 : NULL;
+}
+
+int path_open_own(const char *path, int flags)
+{
+	int fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW);
+	struct stat st;
+
+	if (fd < 0 && errno == EACCES && !lstat(path, &st) && !chmod(path, st.st_mode | S_IRUSR | S_IWUSR)) {
+		fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW);
+		chmod(path, st.st_mode & ALLPERMS);
+	}
+	return fd;
 }

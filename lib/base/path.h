@@ -27,4 +27,7 @@ char *path_make_new(const char *name);
 /* Returns the rest of a path after a directory, "." for the directory itself, or NULL if the path is elsewhere. */
 const char *path_below(const char *path, const char *directory);
 
+/* Opens a file of this user even if its mode forbids that.  Follows no symbolic link.  Returns -1 with errno set on failure. */
+int path_open_own(const char *path, int flags);
+
 #endif

@@ -15,6 +15,9 @@
 
 #include <limits.h>
 
+/* A descriptor.  A simtime without netfault then simulates a host's disk, and reports all file calls there.  No verdict may stop it. */
+#define CALL_REPORT_ENV "FAULTLINE_CALL_REPORTS"
+
 struct call_report {
 	uint64_t id;                    /* of the call, from 1 */
 	uint64_t now_ns;

@@ -27,7 +27,7 @@ void host_open(void)
 		if (!strcmp(hosts.name[hosts.count], own))
 			hosts.own = hosts.count;
 	}
-	sim.host = true;
+	sim.host = sim.disk = true;
 }
 
 /* The tracer's stdin and stdout carry the packets, so the program gets no input, and its output joins its log. */

@@ -16,7 +16,7 @@ static enum trap trap_of(const struct syscall *s)
 		return TRAP_NEVER;
 	if (s->is_lookup)
 		return TRAP_LOOKUP;
-	if (s->handle || s->inet || s->enables_lookups || (sim.host && (s->host || s->disk)))
+	if (s->handle || s->inet || s->enables_lookups || (sim.host && s->host) || (sim.disk && s->disk))
 		return TRAP_ALWAYS;
 	return TRAP_NEVER;
 }
@@ -142,15 +142,16 @@ void syscall_enter(struct thread *t)
 		prepare_process(t);
 	pty_sync(t);
 	signals_after_writes(t);
-	if (sim.host || enables_lookups(t))
+	if (sim.disk || enables_lookups(t))
 		seccomp_trap_lookups(t);
 
 	s = syscall_of(t);
-	if (sim.host) {
+	if (sim.disk)
 		run_handler(t, s->point);
+	if (sim.host)
 		run_handler(t, s->host);
+	if (sim.disk)
 		run_handler(t, s->disk);
-	}
 	if (sim.journal)
 		run_handler(t, s->journal);
 	syscall_retry(t);

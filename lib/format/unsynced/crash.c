@@ -22,15 +22,19 @@
 
 enum { POSIX_AS_EXT4 = 8 };             /* one seed in this many */
 
-enum mood crash_mood(struct crash *c)
+enum mood crash_mood(struct crash *c, enum unsynced_extreme part)
 {
 	static const enum mood moods[4] = { LOSE, KEEP, MIX, MIX };
 
+	if (c->extreme)
+		return c->extreme & part ? LOSE : KEEP;
 	return moods[splitmix_next(&c->draws) % 4];
 }
 
 uint64_t crash_choose(struct crash *c, enum mood mood, uint64_t least, uint64_t most)
 {
+	if (mood == MIX && c->extreme)
+		mood = crash_mood(c, UNSYNCED_DATA);
 	if (mood == KEEP || least > most)
 		return most;
 	return mood == LOSE ? least : least + splitmix_next(&c->draws) % (most - least + 1);
@@ -152,39 +156,80 @@ static bool is_shared(const struct crash *c, const struct file *f)
 		(other || (uint64_t)st.st_size > most || has_other_writer(c, f->ino, path));
 }
 
-static void undo_files(struct crash *c)
+static void find_shared(struct crash *c)
 {
-	char path[PATH_MAX];
-	struct stat st;
+	char pattern[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/../unsynced.*", c->directory);
-	glob(path, GLOB_NOSORT, NULL, &c->nodes);
+	snprintf(pattern, sizeof(pattern), "%s/../unsynced.*", c->directory);
+	glob(pattern, GLOB_NOSORT, NULL, &c->nodes);
 	for (struct file *f = c->files; f; f = f->older)
-		f->done = f->shared = f->last && f->last->r->ns > c->durable_ns && is_shared(c, f);
+		f->examined = f->shared = f->last && f->last->r->ns > c->durable_ns && is_shared(c, f);
 	globfree(&c->nodes);
+}
+
+void crash_prepare(struct crash *c)
+{
+	struct file **link = &c->exposed;
+	char path[PATH_MAX];
+
+	if (c->ext4)
+		ext4_prepare(c);
+	find_shared(c);
 	for (const struct entry *e = c->entry; e < c->entry + c->entries; e++) {
 		struct file *f = e->file;
 
-		if (f->done || e->r->kind > RECORD_CUT || e->r->ns <= c->durable_ns || e->r->ns <= f->flushed_ns)
+		if (f->examined || e->r->kind > RECORD_CUT || e->r->ns <= c->durable_ns || e->r->ns <= f->flushed_ns)
 			continue;
-		f->done = true;
-		if (!undo_find(c, f, path) || lstat(path, &st))
+		f->examined = true;
+		if (!undo_find(c, f, path) || lstat(path, &f->present))
 			continue;
-		if (!c->ext4)
-			posix_decide(c, f, (uint64_t)st.st_size);
-		undo_data(c, f, path, &st);
+		CRASH_NEW(&c->memory, f->exposed_path, strlen(path) + 1);
+		memcpy(f->exposed_path, path, strlen(path) + 1);
+		*link = f;
+		link = &f->next_exposed;
 	}
+}
+
+static void decide_names(struct crash *c)
+{
+	const enum mood mood = crash_mood(c, UNSYNCED_NAMES);
+
+	for (struct entry *e = c->entry + c->entries; e-- > c->entry;) {
+		const uint64_t ns = e->r->ns;
+
+		if (e->dir && !e->file->shared && ns > c->durable_ns && ns > e->dir->names_ns && ns > e->to_dir->names_ns)
+			e->is_lost = c->ext4 ? ns > c->commit_ns : !crash_choose(c, mood, 0, 1);
+	}
+}
+
+void crash_decide(struct crash *c, uint64_t now_ns)
+{
+	if (c->ext4)
+		ext4_decide(c, now_ns);
+	for (struct file *f = c->exposed; f && !c->ext4; f = f->next_exposed)
+		posix_decide(c, f);
+	decide_names(c);
+}
+
+bool crash_uses_ext4(const struct unsynced_loss *loss)
+{
+	return loss->ext4 || (!loss->extreme && splitmix_mix(~loss->seed) % POSIX_AS_EXT4 == 0);
+}
+
+void crash_release(struct crash *c)
+{
+	free(c->move);
+	memory_release(&c->memory);
 }
 
 static void undo_unflushed(struct crash *c, uint64_t now_ns)
 {
-	if (c->ext4) {
-		ext4_prepare(c);
-		ext4_decide(c, now_ns);
-	}
+	crash_prepare(c);
+	crash_decide(c, now_ns);
 	if (c->loss->lists)
 		losses_begin(c);
-	undo_files(c);
+	for (struct file *f = c->exposed; f; f = f->next_exposed)
+		undo_data(c, f, f->exposed_path, &f->present);
 	undo_names(c);
 	if (c->loss->lists)
 		losses_list(c);
@@ -192,8 +237,7 @@ static void undo_unflushed(struct crash *c, uint64_t now_ns)
 
 int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint64_t *undone)
 {
-	struct crash c = { .directory = directory, .loss = loss, .draws = loss->seed,
-			   .ext4 = loss->ext4 || splitmix_mix(~loss->seed) % POSIX_AS_EXT4 == 0 };
+	struct crash c = { .directory = directory, .loss = loss, .draws = loss->seed, .extreme = loss->extreme, .ext4 = crash_uses_ext4(loss) };
 	struct journal_head *head = journal_map(directory, 0);
 
 	if (!head) {
@@ -205,8 +249,7 @@ int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint
 			undo_unflushed(&c, head->timed ? loss->now_ns : 0);
 		munmap(head, (size_t)JOURNAL_BYTES_MAX);
 	}
-	free(c.move);
-	memory_release(&c.memory);
+	crash_release(&c);
 	unsynced_forget(directory);
 	*undone = c.undone;
 	return c.why;

@@ -24,7 +24,11 @@ struct file {
 	uint64_t dev, ino;              /* at present; ino 0: it does not exist */
 	uint64_t flushed_ns, names_ns;  /* its data, and the names in it, are durable up to these times */
 	struct entry *first, *last;     /* its entries, linked by `next` */
-	bool done, shared;              /* done: its data has been undone; shared: others write it too */
+	bool shared;                    /* others write it too */
+	bool examined;                  /* by crash_prepare */
+	char *exposed_path;             /* its present path, if it has unflushed data; otherwise NULL */
+	struct stat present;            /* of such a file */
+	struct file *next_exposed;
 	bool failed;                    /* the writes whose flush has failed have been undone */
 	bool restored;                  /* the undo has given it a name */
 	struct file *older, *next_in_bucket;
@@ -53,6 +57,7 @@ struct entry {
 	struct entry *next;
 	size_t moves;                   /* the number of moves up to this entry, including its own */
 	uint64_t size;                  /* for the ext4 model: the length after a SIZE or CUT */
+	bool is_lost;                   /* a change to names that is to be undone */
 };
 
 /* A call, and the time at which it takes effect. */
@@ -63,12 +68,13 @@ struct crash {
 	glob_t nodes;                   /* the journal directories of all nodes */
 	const struct unsynced_loss *loss;
 	bool ext4;
+	enum unsynced_extreme extreme;
 	uint64_t draws, undone;
 	int why;                        /* the first errno */
 	struct memory memory;
 	struct entry *entry;
 	size_t entries;
-	struct file *files;
+	struct file *files, *exposed;
 	struct file **bucket;           /* for crash_read: a hash table of the files, by inode number */
 	size_t buckets;
 	uint64_t durable_ns;            /* all records up to this time are durable */
@@ -91,13 +97,21 @@ static inline bool entry_is_part(const struct entry *e)
 
 /* Creates the entries and files, in the crash's memory. */
 void crash_read(struct crash *, const struct journal_head *);
-enum mood crash_mood(struct crash *);
+/* True if the ext4 model decides this loss. */
+bool crash_uses_ext4(const struct unsynced_loss *);
+/* Call after crash_read.  Finds the files that have unflushed data. */
+void crash_prepare(struct crash *);
+/* Chooses what is lost, and changes no file.  It can be repeated with other draws. */
+void crash_decide(struct crash *, uint64_t now_ns);
+void crash_release(struct crash *);
+/* `part` is UNSYNCED_DATA or UNSYNCED_NAMES. */
+enum mood crash_mood(struct crash *, enum unsynced_extreme part);
 /* Chooses a number from `least`, which loses most, to `most`. */
 uint64_t crash_choose(struct crash *, enum mood, uint64_t least, uint64_t most);
 /* Notes an errno value, or 0, and returns true for 0.  A change that the present names do not allow to undo is kept. */
 bool crash_check(struct crash *, int why);
 
-void posix_decide(struct crash *, struct file *, uint64_t present_size);
+void posix_decide(struct crash *, struct file *);
 void ext4_prepare(struct crash *);
 /* Decides for all files, and sets commit_ns.  It can be repeated with other draws. */
 void ext4_decide(struct crash *, uint64_t now_ns);

@@ -299,7 +299,7 @@ static void open_file(struct replay *x, struct file *file)
 	file->replayed = f;
 	if (!file->changes)
 		return;
-	f->mood = crash_mood(x->c);
+	f->mood = crash_mood(x->c, UNSYNCED_DATA);
 	for (uint64_t n = f->mood == MIX ? crash_choose(x->c, MIX, 1, EXTRA_WRITEBACKS_MAX) : 0; n; n--)
 		add_writeback(x, file);
 }
@@ -317,7 +317,7 @@ static int by_moment(const void *left, const void *right)
 static void choose_extras(struct replay *x)
 {
 	struct crash *c = x->c;
-	const enum mood mood = crash_mood(c);
+	const enum mood mood = crash_mood(c, UNSYNCED_NAMES);
 	size_t files = 0;
 
 	for (struct file *f = c->files; f; f = f->older, files++)
@@ -345,7 +345,7 @@ static void run_extra(struct replay *x, const struct extra *extra)
 static void fail_power(struct replay *x, struct file *file)
 {
 	struct replayed *f = file->replayed;
-	const enum mood mood = crash_mood(x->c);
+	const enum mood mood = crash_mood(x->c, UNSYNCED_DATA);
 
 	make_progress(x, f);
 	if (file->changes)

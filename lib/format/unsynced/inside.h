@@ -134,6 +134,8 @@ struct journal_path journal_wrote_path(const char *directory, uint64_t ino, cons
 struct journal_path journal_saved_path(const char *directory, uint64_t saved);
 /* Gives a file a second name, or copies it if that fails.  `to` must not exist.  Returns 0 or an errno value. */
 int journal_link(const char *from, const char *to);
+/* The same, but always copies.  The file is not a directory. */
+int journal_copy(const char *from, const char *to, const struct stat *);
 struct attributes attributes_of(const struct stat *);
 /* Sets the attributes as far as this user may.  A symbolic link is not followed. */
 void attributes_set(const char *path, struct attributes);

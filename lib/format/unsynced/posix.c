@@ -66,13 +66,14 @@ static uint64_t choose_version(struct crash *c, enum mood mood, const struct tou
 	return kept_ns;
 }
 
-void posix_decide(struct crash *c, struct file *f, uint64_t present_size)
+void posix_decide(struct crash *c, struct file *f)
 {
-	const uint64_t durable_ns = larger(f->flushed_ns, c->durable_ns);
-	const enum mood mood = crash_mood(c);
+	const uint64_t durable_ns = larger(f->flushed_ns, c->durable_ns), present_size = (uint64_t)f->present.st_size;
+	const enum mood mood = crash_mood(c, UNSYNCED_DATA);
 
 	f->size = choose_size(c, f, mood, settle_size(f, durable_ns), present_size);
-	touch_list(c, f, SECTOR_BYTES, durable_ns);
+	if (!f->unit)
+		touch_list(c, f, SECTOR_BYTES, durable_ns);
 	for (size_t k = 0; k < f->touches; k = touch_next_unit(f, k))
 		f->touch[k].kept_ns = choose_version(c, mood, f->touch + k, touch_next_unit(f, k) - k,
 						     f->touch[k].at >= present_size);

@@ -5,6 +5,7 @@
  */
 #include "lib/format/unsynced/crash.h"
 #include "lib/base/clock.h"
+#include "lib/base/path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -100,22 +101,17 @@ static void rewrite_unit(struct crash *c, const struct file *f, size_t k, int fd
 	c->undone++;
 }
 
-/* Opens the file even if its mode forbids that.  Returns -1 on failure. */
-static int open_to_undo(struct crash *c, const char *path, const struct stat *st)
+static int open_to_undo(struct crash *c, const char *path)
 {
-	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	const int fd = path_open_own(path, O_RDWR);
 
-	if (fd < 0 && errno == EACCES && !chmod(path, st->st_mode | S_IRUSR | S_IWUSR)) {
-		fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-		chmod(path, st->st_mode & 07777);
-	}
 	crash_check(c, fd < 0 ? errno : 0);
 	return fd;
 }
 
 void undo_data(struct crash *c, struct file *f, const char *path, const struct stat *st)
 {
-	const int fd = open_to_undo(c, path, st);
+	const int fd = open_to_undo(c, path);
 
 	if (fd < 0)
 		return;
@@ -137,7 +133,7 @@ static void undo_failed_file(struct crash *c, const struct entry *last)
 	struct unsynced_lost lost = { .change = UNSYNCED_WRITE, .failed = true };
 	struct stat st;
 	const bool found = undo_find(c, last->file, lost.path) && !lstat(lost.path, &st);
-	const int fd = found ? open_to_undo(c, lost.path, &st) : -1;
+	const int fd = found ? open_to_undo(c, lost.path) : -1;
 
 	if (fd < 0)
 		return;

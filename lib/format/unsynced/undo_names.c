@@ -234,15 +234,7 @@ static void undo_name(struct crash *c, const struct entry *e)
 
 void undo_names(struct crash *c)
 {
-	enum mood mood = crash_mood(c);
-
-	for (const struct entry *e = c->entry + c->entries; e-- > c->entry;) {
-		const uint64_t ns = e->r->ns;
-
-		if (!e->dir || e->file->shared || ns <= c->durable_ns || ns <= e->dir->names_ns ||
-		    ns <= e->to_dir->names_ns)
-			continue;
-		if (c->ext4 ? ns > c->commit_ns : !crash_choose(c, mood, 0, 1))
+	for (const struct entry *e = c->entry + c->entries; e-- > c->entry;)
+		if (e->is_lost)
 			undo_name(c, e);
-	}
 }

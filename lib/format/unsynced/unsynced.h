@@ -18,13 +18,18 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>
 
 #define UNSYNCED_ENV "FAULTLINE_UNSYNCED"
 
+/* An extreme loses as much as the model allows of the data, the changes to names, or both.  It keeps the rest. */
+enum unsynced_extreme { UNSYNCED_RANDOM, UNSYNCED_DATA = 1, UNSYNCED_NAMES = 2, UNSYNCED_BOTH = 3 };
+
 struct unsynced_loss {
 	uint64_t seed;
+	enum unsynced_extreme extreme;
 	bool ext4;                      /* false: the POSIX model */
 	bool only_failed;               /* only the writes whose flush has failed are lost */
 	bool lists;                     /* lists the losses for unsynced_read_losses */
@@ -44,6 +49,27 @@ struct unsynced_loss {
  */
 __attribute__((warn_unused_result))
 int unsynced_crash(const char *directory, const struct unsynced_loss *, uint64_t *undone);
+
+enum { UNSYNCED_SAMPLE_MAX = 64 };
+
+/* Power failures that differ in what they lose, the extremes first. */
+struct unsynced_sample {
+	struct unsynced_loss loss[UNSYNCED_SAMPLE_MAX];
+	size_t count;
+	bool is_complete;               /* many further seeds have given no other outcome */
+};
+
+/* Varies the seed and the extreme of `base`.  Changes no file.  Returns 0 or an errno value. */
+__attribute__((warn_unused_result))
+int unsynced_sample(const char *directory, const struct unsynced_loss *base, struct unsynced_sample *);
+
+/*
+ * Copies a directory, with links, holes and attributes.  `to` must not exist.  `journal` is the name of a journal's directory in
+ * it, or NULL.  With a journal, both paths must be canonical and on one file system.  A crash with the journal's copy then
+ * changes nothing outside `to`.  Returns 0 or an errno value.
+ */
+__attribute__((warn_unused_result))
+int unsynced_clone(const char *from, const char *to, const char *journal);
 
 enum unsynced_change { UNSYNCED_WRITE, UNSYNCED_TRUNCATE, UNSYNCED_CREATE, UNSYNCED_RENAME, UNSYNCED_REMOVE };
 

@@ -199,21 +199,6 @@ unsigned signals_ticks(void);
 void input_read(struct input *, const struct net_options *);
 void input_release(struct input *);
 
-/* --- scratch.c --- */
-
-/*
- * Returns the path of a name in the run's directory, which the first call creates.  The path is valid until
- * scratch_remove, which runs when the process exits, after the nodes were killed.
- */
-const char *scratch_path(const char *name);
-/* The same, and creates an empty directory there. */
-const char *scratch_fresh(const char *name);
-__attribute__((format(printf, 1, 2)))
-char *scratch_text(const char *fmt, ...);       /* formats a text that is valid until scratch_remove */
-void scratch_remove(void);
-/* Copies a file to a stream.  The caller checks the stream for errors. */
-void scratch_copy(const char *from, FILE *to);
-
 /* --- isolation.c --- */
 
 #define ISOLATION_RUN "/run/netfault/run"       /* the working directory, as hosts in namespaces see it */
@@ -245,7 +230,6 @@ void disk_trace_losses(struct party *);
 
 /* --- process.c --- */
 
-char *process_simtime(void);            /* the path of simtime */
 /* Returns the program's file in this PATH, valid until scratch_remove, or NULL with errno set as by execvp. */
 const char *process_find(const char *program, const char *path);
 /* 0, or errno.  The process waits for its first line. */

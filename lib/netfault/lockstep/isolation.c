@@ -45,9 +45,8 @@ static struct buf needed;               /* "I/NAME" and a NUL for each shared en
 /* --- Namespaces --- */
 
 /* Root avoids a user namespace if it can, because it could not become another user there. */
-static bool unshare_all(void)
+bool isolation_unshare(int kinds)
 {
-	const int kinds = CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWNET;
 	const char *user = scratch_text("%u %u 1", geteuid(), geteuid());
 	const char *group = scratch_text("%u %u 1", getegid(), getegid());
 
@@ -56,6 +55,11 @@ static bool unshare_all(void)
 			       !path_write("/proc/self", "gid_map", group, strlen(group))))
 		return false;
 	return !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
+}
+
+static bool unshare_all(void)
+{
+	return isolation_unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWNET);
 }
 
 /* Returns the exit status of a child process that runs `function`. */
@@ -72,6 +76,17 @@ static void probe(void *directory)
 {
 	close(STDERR_FILENO);
 	_exit(unshare_all() && !mount(directory, directory, NULL, MS_BIND | MS_REC, NULL) ? 0 : EPERM);
+}
+
+bool isolation_probe(void)
+{
+	const char *known = getenv(ISOLATION_ENV);
+	bool is_allowed;
+
+	signal(SIGCHLD, SIG_DFL);
+	is_allowed = known ? *known == '1' : !in_child(probe, (char[]){ "/run" });
+	setenv(ISOLATION_ENV, is_allowed ? "1" : "0", 0);
+	return is_allowed;
 }
 
 /* --- Warnings --- */
@@ -162,11 +177,9 @@ void isolation_check(const struct net_options *o)
 	struct mentions mentions = { 0 };
 	struct buf hidden = { 0 };
 
-	signal(SIGCHLD, SIG_DFL);
-	isolated = known ? *known == '1' : !in_child(probe, (char[]){ "/run" });
+	isolated = isolation_probe();
 	if (known)
 		return;
-	setenv(ISOLATION_ENV, isolated ? "1" : "0", 1);
 	if (!isolated)
 		warn("this system forbids namespaces, so hosts share /tmp, /var/tmp, /run, /dev/shm, IPC keys and Unix "
 		     "socket names with the machine, and see the real working directory");

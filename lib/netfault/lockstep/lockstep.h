@@ -15,6 +15,8 @@
 
 #include "lib/netfault/net.h"
 
+#include <stdio.h>
+
 /*
  * Runs to its end, as net_run does; options.lockstep is set.  options.twice repeats the run and compares the traces.
  * options.judge checks the run's directory, and options.keep copies it.  A difference or a failed check is status 1.
@@ -31,6 +33,25 @@ void isolation_check(const struct net_options *);
 int spin_open(void);
 void spin_print(void);
 
+/* Enters new namespaces of these kinds, which include CLONE_NEWNS.  Returns false if the system forbids that. */
+bool isolation_unshare(int kinds);
+/* True if the system allows namespaces.  Sets ISOLATION_ENV, so that the scratch directory can hold programs. */
+bool isolation_probe(void);
+
+char *process_simtime(void);            /* the path of simtime */
+
+/*
+ * Returns the path of a name in the run's directory, which the first call creates.  The path is valid until
+ * scratch_remove, which runs when the process exits, after the nodes were killed.
+ */
+const char *scratch_path(const char *name);
+/* The same, and creates an empty directory there. */
+const char *scratch_fresh(const char *name);
+__attribute__((format(printf, 1, 2)))
+char *scratch_text(const char *fmt, ...);       /* formats a text that is valid until scratch_remove */
+void scratch_remove(void);
+/* Copies a file to a stream.  The caller checks the stream for errors. */
+void scratch_copy(const char *from, FILE *to);
 /* For processes that run elsewhere than here: they know where that was, and programs in PATH are found from there too. */
 void scratch_home(void);
 /* Words that name files of ours are made absolute. */

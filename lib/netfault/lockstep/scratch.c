@@ -6,7 +6,7 @@
 #include "lib/netfault/blame.h"
 
 #include <errno.h>
-#include <ftw.h>
+#include <fts.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-enum { OPEN_MAX_FTW = 16, COPY_BYTES = 1 << 16 };
+enum { COPY_BYTES = 1 << 16 };
 
 static struct buf texts;                /* pointers to the results of scratch_text */
 static const char *path;                /* NULL: there is no directory yet */
@@ -61,18 +61,21 @@ void scratch_home(void)
 	buf_release(&all);
 }
 
-static int remove_one(const char *name, const struct stat *st, int kind, struct FTW *where)
-{
-	(void)st;
-	(void)where;
-	/* What cannot be removed stays: there is nobody to tell, and the rest can go. */
-	(void)!(kind == FTW_DP ? rmdir(name) : unlink(name));
-	return 0;
-}
-
+/* What cannot be removed stays: there is nobody to tell, and the rest can go. */
 void scratch_remove_tree(const char *name)
 {
-	nftw(name, remove_one, OPEN_MAX_FTW, FTW_DEPTH | FTW_PHYS);
+	char *top = must_strdup(name);
+	FTS *tree = fts_open((char *[]){ top, NULL }, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+
+	for (const FTSENT *e; tree && (e = fts_read(tree));) {
+		if (e->fts_info != FTS_D)
+			(void)remove(e->fts_path);
+		else if ((e->fts_statp->st_mode & S_IRWXU) != S_IRWXU)
+			chmod(e->fts_path, S_IRWXU);
+	}
+	if (tree)
+		fts_close(tree);
+	free(top);
 }
 
 char *scratch_text(const char *fmt, ...)

@@ -7,6 +7,7 @@
 faultline_help() {
 	cat <<-'.'
 	usage: faultline --help | --version
+	       faultline crash-test ...
 	       faultline EXAMPLE ...
 	Unix tools for Raft and Paxos replication, consistent hashing and deterministic
 	fault injection.  Each tool is a separate program:
@@ -23,6 +24,10 @@ faultline_help() {
 	  hashring     map keys to nodes by consistent hashing
 
 	  faultline-certs, faultline-host    deploy a cluster with mutual TLS
+
+	Is a program's data safe in a power failure?  See faultline-crash-test(1):
+
+	  faultline crash-test --setup COMMAND --check COMMAND -- PROGRAM ...
 
 	Example systems, as scripts to run and read (see faultline-examples(7)):
 
@@ -66,6 +71,7 @@ faultline_command() {
 	'') if [ -t 1 ]; then faultline_help >&2 && return 2; else echo "$1"; fi ;;
 	-h | --help) faultline_help || return 4 ;;
 	-V | --version) "$bin/kv" --version | sed 's/^kv/faultline/' ;;
+	crash-test) PATH=$PATH:$(CDPATH='' cd "$bin" && pwd) exec -a 'faultline crash-test' "$bin/netfault" "${@:3}" ;;
 	-*) faultline_refuse "unknown option '$2'" ;;
 	*) if [ -x "${1%/*}/examples/${2##*/}" ]; then
 			PATH=$(cd "$bin" && pwd):$PATH exec "${1%/*}/examples/${2##*/}" "${@:3}"

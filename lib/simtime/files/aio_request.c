@@ -44,7 +44,7 @@ static bool disk_is_simulated(void)
 
 static void await_flush(struct submission *s)
 {
-	if (!sim.host)
+	if (!sim.disk)
 		return;
 	points_begin_flush(s->thread, &s->completion->flush_point, s->fd);
 	s->completion->due_ns = disk_flush_deadline(s->thread, s->fd);

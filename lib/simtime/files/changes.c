@@ -210,7 +210,7 @@ void sys_fallocate(struct thread *t)
 	const uint64_t *args = t->call.args, end = args[2] + args[3];
 	struct opened o;
 
-	if (!sim.host || args[1] & ~(uint64_t)FALLOC_FL_KEEP_SIZE || !args[3] || (args[2] | args[3] | end) > INT64_MAX ||
+	if (!sim.disk || args[1] & ~(uint64_t)FALLOC_FL_KEEP_SIZE || !args[3] || (args[2] | args[3] | end) > INT64_MAX ||
 	    !opened_read(t, args[0], &o) || (o.flags & O_ACCMODE) == O_RDONLY) {
 		file_change(t, &t->call, (int)args[0], 0);
 	} else if (args[1] || (off_t)end <= o.st.st_size) {

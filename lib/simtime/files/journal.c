@@ -41,7 +41,7 @@ void journal_begin(void)
 	if (!directory)
 		return;
 	sim.journal = true;
-	sim.realtime = !sim.netfault;
+	sim.realtime = !sim.netfault && !sim.disk;
 	journal_open(directory, sim.realtime ? NULL : &sched.now_ns);
 	unsetenv(UNSYNCED_ENV);
 }
@@ -183,7 +183,7 @@ void journal_sys_fsync(struct thread *t)
 		expect_flush(t, begin_flush(&(struct stat){ 0 }, 0, 0, 0));
 	else
 		expect_flush(t, journal_before_fsync(&o.st, t->call.nr == SYS_fdatasync));
-	if (sim.host)
+	if (sim.disk)
 		return;
 	journal_end(t, 0);
 	call_return(t, 0);

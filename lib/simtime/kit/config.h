@@ -18,6 +18,7 @@ struct sim_config {
 	const struct simtime_options *options;
 	bool netfault;                  /* netfault controls time and stdin, until a signal from outside ends the run */
 	bool host;                      /* --hosts: stdin and stdout carry packets */
+	bool disk;                      /* on a host and in a crash test: flushes take time, and file calls are reported */
 	bool journal;                   /* --lose-unsynced */
 	bool realtime;                  /* only the journal is kept: time is real, and threads run concurrently */
 	uint64_t start_unix_ns;

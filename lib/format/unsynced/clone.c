@@ -1,0 +1,191 @@
+/*
+ * clone: copies a directory with the journal in it, so that a crash can be applied to the copy while the program continues.
+ *
+ * The journal identifies files by inode number and path, so both are translated.  Every path of the new journal is in the copy.
+ */
+#include "lib/format/unsynced/inside.h"
+#include "lib/base/err.h"
+#include "lib/base/path.h"
+#include "lib/base/write.h"
+#include "lib/core/kit/index.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/* Distinguishes the inode numbers of files that were not copied from those of all copies. */
+#define NOT_COPIED (UINT64_C(1) << 63)
+
+struct clone {
+	const char *from, *to;
+	char *journal;                  /* the original's directory; or NULL */
+	dev_t dev;
+	struct memory memory;
+	struct numbering inodes;        /* of the originals */
+	struct copied { char *path; uint64_t ino; } *copied;
+	size_t room;
+};
+
+/* --- Files --- */
+
+static int remember(struct clone *c, uint64_t original, const char *path)
+{
+	struct stat st;
+	uint32_t i;
+
+	if (lstat(path, &st))
+		return errno;
+	i = numbering_add(&c->inodes, &c->memory, original);
+	if (i == INDEX_NONE)
+		return ENOMEM;
+	MUST_RESERVE(c->copied, c->room, (size_t)i + 1);
+	c->copied[i] = (struct copied){ must_strdup(path), st.st_ino };
+	return 0;
+}
+
+static int copy_entry(struct clone *c, const FTSENT *e, const char *to)
+{
+	const struct stat *st = e->fts_statp;
+	uint32_t known;
+	int why;
+
+	if (e->fts_errno)
+		return e->fts_errno;
+	if (e->fts_info == FTS_DP) {
+		attributes_set(to, attributes_of(st));
+		return 0;
+	}
+	if (!e->fts_level)
+		c->dev = st->st_dev;
+	known = numbering_find(&c->inodes, st->st_ino);
+	if (known != INDEX_NONE)
+		return journal_link(c->copied[known].path, to);
+	if (e->fts_info == FTS_D)
+		why = mkdir(to, S_IRWXU) ? errno : 0;
+	else
+		why = journal_copy(e->fts_path, to, st);
+	return why ? why : remember(c, st->st_ino, to);
+}
+
+/* Of the journal's files, only the saved ones are copied as they are. */
+static bool is_skipped(const struct clone *c, const FTSENT *e)
+{
+	return c->journal && e->fts_level > 1 && path_below(e->fts_path, c->journal) &&
+	       strncmp(e->fts_name, SAVED_NAME, strlen(SAVED_NAME)) != 0;
+}
+
+static int copy_tree(struct clone *c)
+{
+	char *top = must_strdup(c->from);
+	FTS *tree = fts_open((char *[]){ top, NULL }, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+	int why = tree ? 0 : ENOMEM;
+
+	for (const FTSENT *e; !why && (e = fts_read(tree));) {
+		char *to = e->fts_level ? path_of(c->to, path_below(e->fts_path, c->from)) : must_strdup(c->to);
+
+		why = is_skipped(c, e) ? 0 : copy_entry(c, e, to);
+		free(to);
+	}
+	if (tree)
+		fts_close(tree);
+	free(top);
+	return why;
+}
+
+/* --- The journal --- */
+
+static uint64_t translate_inode(const struct clone *c, uint64_t ino)
+{
+	const uint32_t i = numbering_find(&c->inodes, ino);
+
+	return i == INDEX_NONE ? ino | NOT_COPIED : c->copied[i].ino;
+}
+
+/* A path elsewhere gets a name of its own at the top of the copy. */
+static void put_path(struct buf *out, const struct clone *c, const char *path)
+{
+	const char *rest = path_below(path, c->from);
+
+	if (rest)
+		buf_printf(out, "%s/%s", c->to, rest);
+	else
+		buf_puts(out, journal_wrote_path(c->to, 0, path).text);
+	buf_putc(out, '\0');
+}
+
+static void put_record(struct buf *out, const struct clone *c, const struct record *original)
+{
+	const char *text = record_text(original);
+	const size_t start = out->len;
+	struct record r = *original;
+
+	buf_add(out, &r, sizeof(r));
+	r.ino = translate_inode(c, r.ino);
+	if (r.kind >= RECORD_PATH && r.kind <= RECORD_SWAPPED) {
+		r.dir = translate_inode(c, r.dir);
+		r.to_dir = translate_inode(c, r.to_dir);
+		put_path(out, c, text);
+		put_path(out, c, text + strlen(text) + 1);
+		while (out->len % sizeof(uint64_t))
+			buf_putc(out, '\0');
+		buf_add(out, record_attributes(original), sizeof(struct attributes));
+	} else {
+		buf_add(out, text, r.bytes - sizeof(r));
+	}
+	r.bytes = (uint32_t)(out->len - start);
+	memcpy(out->at + start, &r, sizeof(r));
+}
+
+static int write_journal(const struct clone *c, const char *name, struct buf *bytes)
+{
+	char *directory = path_of(c->to, name), *path = path_of(directory, JOURNAL_NAME);
+	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	const int why = fd < 0 || !write_buf(fd, bytes) ? errno : 0;
+
+	if (fd >= 0)
+		close(fd);
+	free(path);
+	free(directory);
+	return why;
+}
+
+/* The records of other file systems are left out, because their flushes do not affect this one. */
+static int copy_journal(const struct clone *c, const char *name)
+{
+	struct journal_head *original = journal_map(c->journal, 0), head;
+	struct buf out = { 0 };
+	const char *first;
+	int why;
+
+	if (!original)
+		return errno;
+	head = *original;
+	first = (const char *)(original + 1);
+	buf_add(&out, &head, sizeof(head));
+	for (const struct record *r = (const void *)first; (const char *)r < first + head.tail; r = record_next(r))
+		if (r->dev == c->dev || r->kind == RECORD_ALL || !(translate_inode(c, r->ino) & NOT_COPIED))
+			put_record(&out, c, r);
+	munmap(original, (size_t)JOURNAL_BYTES_MAX);
+	head.tail = out.len - sizeof(head);
+	memcpy(out.at, &head, sizeof(head));
+	why = write_journal(c, name, &out);
+	buf_release(&out);
+	return why;
+}
+
+int unsynced_clone(const char *from, const char *to, const char *journal)
+{
+	struct clone c = { from, to, .journal = journal ? path_of(from, journal) : NULL };
+	int why = copy_tree(&c);
+
+	if (!why && journal)
+		why = copy_journal(&c, journal);
+	for (uint32_t i = 0; i < c.inodes.count; i++)
+		free(c.copied[i].path);
+	free(c.copied);
+	free(c.journal);
+	memory_release(&c.memory);
+	return why;
+}

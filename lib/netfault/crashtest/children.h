@@ -1,0 +1,24 @@
+/* children: waits for child processes with a deadline, and leaves none of their descendants behind. */
+#ifndef CRASHTEST_CHILDREN_H
+#define CRASHTEST_CHILDREN_H
+
+#include "lib/base/err.h"
+#include "lib/base/os/spawn.h"
+
+enum { CHILD_TIMED_OUT = -1 };          /* in place of a status of waitpid */
+
+/* Returns the milliseconds until a monotonic time, for poll. */
+int children_timeout_ms(uint64_t deadline_ns);
+/* Returns the child's status.  A child that still runs at the deadline is killed. */
+int children_wait(pid_t, uint64_t deadline_ns);
+/* Kills and reaps all descendants.  This process must be a subreaper. */
+void children_kill_all(void);
+/* Returns a text such as "exits with status 1". */
+const char *children_describe(int status);
+/*
+ * Runs the function, which must exit, in a child, and returns its exit status.  Then kills all descendants and removes the
+ * scratch directory, also after a signal, of which this process then dies.
+ */
+enum exit_status children_supervise(void (*function)(void *), void *with);
+
+#endif

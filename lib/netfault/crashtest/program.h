@@ -1,0 +1,52 @@
+/*
+ * program: runs the program under simtime in the live image, from one crash point to the next.
+ *
+ * There is a point before each call on a file of the directory, and one after the exit.  The end of a flush is a point too if
+ * another thread has printed or changed something meanwhile.  No thread runs while the program is at a point.
+ */
+#ifndef CRASHTEST_PROGRAM_H
+#define CRASHTEST_PROGRAM_H
+
+#include "lib/format/call_report.h"
+#include "lib/netfault/crashtest/workspace.h"
+#include "lib/netfault/points/kinds.h"
+
+#include <sys/types.h>
+
+struct program_call { enum fault_call type; const char *path, *new_path; };
+
+struct program_point {
+	uint64_t number;                /* from 1 */
+	size_t calls;                   /* that precede it */
+	uint64_t printed;               /* bytes of stdout and stderr */
+	bool has_exited;
+	bool is_rare;                   /* it is among the first of its kind */
+	struct point_text text;
+};
+
+struct program {
+	const struct workspace *workspace;
+	struct program_point point;     /* the current one */
+	struct program_call *call;      /* all so far, with relative paths */
+	size_t calls, room;
+	const char *outside;            /* the first path that it has changed outside the directory; or NULL */
+
+	pid_t pid, relay;               /* simtime, and the process that supplies its input */
+	int channel, pipe[2], output[2];        /* of stdout and stderr */
+	uint64_t printed;
+	uint64_t left_ns;               /* of real time for the program's own work */
+	struct call_verdict verdict;    /* for the current report; watched is 0 if there is none */
+	struct host_calls past;
+	struct point_kinds kinds;
+};
+
+/* The file of the scratch directory in which the first run saves its input for the second. */
+#define PROGRAM_INPUT "stdin"
+
+/* Resets the live image first. */
+struct program *program_start(const struct workspace *);
+/* Returns false after the last point.  Exits if the program fails. */
+bool program_advance(struct program *);
+void program_free(struct program *);
+
+#endif

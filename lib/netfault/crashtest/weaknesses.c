@@ -1,0 +1,130 @@
+/* weaknesses: see weaknesses.h. */
+#include "lib/netfault/crashtest/weaknesses.h"
+#include "lib/base/err.h"
+
+struct analysis {
+	struct weaknesses *all;
+	const struct program *program;
+	const struct point_states *states;
+	bool fails[1 + UNSYNCED_SAMPLE_MAX];
+};
+
+static bool contains(const struct numbering *set, uint64_t key)
+{
+	return numbering_find(set, key) != INDEX_NONE;
+}
+
+/* Returns true if the key is new. */
+static bool insert(struct weaknesses *all, struct numbering *set, uint64_t key)
+{
+	const uint32_t count = set->count;
+
+	if (numbering_add(set, &all->memory, key) == INDEX_NONE)
+		die_of_memory(count * sizeof(key));
+	return set->count > count;
+}
+
+void weaknesses_release(struct weaknesses *all)
+{
+	memory_release(&all->memory);
+}
+
+static struct weakness weakness_of(const struct analysis *a, size_t state, uint64_t loss_key)
+{
+	const struct program_point *point = &a->states->point;
+	const struct crash_evidence evidence = {
+		.call = a->program->call, .point = point, .next = point->calls < a->program->calls ? &a->program->call[point->calls] : NULL,
+		.is_premature = contains(&a->all->passed_files, a->states->state[state].files_hash),
+	};
+
+	a->all->count++;
+	return (struct weakness){ a->states, state, loss_key, evidence };
+}
+
+/* A later power failure can lead back to the same state of the call's file, so the losses of that file become known too. */
+static bool is_new_kill(const struct analysis *a)
+{
+	const size_t calls = a->states->point.calls;
+	const struct program_call *last = calls ? &a->program->call[calls - 1] : &(struct program_call){ .path = "" };
+	const uint64_t data = states_loss_key((struct state_loss){ UNSYNCED_WRITE, last->path });
+
+	if (a->all->last_kill_failed)
+		return false;
+	insert(a->all, &a->all->known, data);
+	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_CREATE, last->path }));
+	return insert(a->all, &a->all->known, data + 1);
+}
+
+static bool is_explained(const struct analysis *a, const struct crash_state *s)
+{
+	for (size_t i = 0; i < s->losses; i++)
+		if (contains(&a->all->known, s->loss_key[i]))
+			return true;
+	return a->all->count && (!s->losses || contains(&a->all->failed_states, s->id));
+}
+
+/* Returns the failing power failure with the fewest losses, none of which is known; or 0. */
+static size_t find_unexplained(const struct analysis *a)
+{
+	const struct crash_state *state = a->states->state;
+	size_t best = 0;
+
+	for (size_t i = 1; i < a->states->count; i++)
+		if (a->fails[i] && !is_explained(a, &state[i]) && (!best || state[i].losses < state[best].losses))
+			best = i;
+	return best;
+}
+
+/* Returns the number of the point's states that fail exactly if they have this loss. */
+static size_t count_predicted(const struct analysis *a, uint64_t key)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < a->states->count; i++)
+		count += states_has_loss(&a->states->state[i], key) == a->fails[i];
+	return count;
+}
+
+static uint64_t blame_loss(const struct analysis *a, const struct crash_state *s)
+{
+	uint64_t best = 0;
+
+	for (size_t i = 0; i < s->losses; i++)
+		if (!best || count_predicted(a, s->loss_key[i]) > count_predicted(a, best))
+			best = s->loss_key[i];
+	insert(a->all, &a->all->known, best);
+	return best;
+}
+
+static void record_states(const struct analysis *a)
+{
+	for (size_t i = 0; i < a->states->count; i++) {
+		const struct crash_state *s = &a->states->state[i];
+
+		insert(a->all, &a->all->states, s->id);
+		if (a->fails[i])
+			insert(a->all, &a->all->failed_states, s->id);
+		else
+			insert(a->all, &a->all->passed_files, s->files_hash);
+	}
+	a->all->last_kill_failed = a->fails[0];
+}
+
+void weaknesses_add(struct weaknesses *all, const struct program *program, const struct point_states *states,
+		    void (*found)(void *with, const struct weakness *), void *with)
+{
+	struct analysis a = { all, program, states, { false } };
+	struct weakness weakness;
+
+	for (size_t i = 0; i < states->count; i++)
+		a.fails[i] = states_status(&states->state[i]) != 0;
+	if (a.fails[0] && is_new_kill(&a)) {
+		weakness = weakness_of(&a, 0, 0);
+		found(with, &weakness);
+	}
+	for (size_t i; !a.fails[0] && (i = find_unexplained(&a));) {
+		weakness = weakness_of(&a, i, blame_loss(&a, &states->state[i]));
+		found(with, &weakness);
+	}
+	record_states(&a);
+}

@@ -1,0 +1,114 @@
+/* workers: see workers.h. */
+#include "lib/netfault/crashtest/workers.h"
+#include "lib/base/os/pidfd.h"
+#include "lib/netfault/crashtest/children.h"
+#include "lib/netfault/lockstep/lockstep.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Finished workers wait to be collected, so that a slow point does not leave the other processors idle. */
+enum { WORKERS_PER_JOB = 4 };
+
+/* All of this is in shared memory. */
+struct workers {
+	const struct workspace *workspace;
+	struct pollfd job[CRASH_JOBS_MAX];      /* a pidfd of each job's last worker */
+	uint64_t started, collected;
+	const char *collected_image;    /* to remove; or NULL */
+	struct point_worker {
+		struct workers *all;
+		worker_task *task;
+		pid_t pid;
+		struct point_states states;
+	} worker[WORKERS_PER_JOB * CRASH_JOBS_MAX];
+};
+
+static uint64_t capacity(const struct workers *all)
+{
+	return (uint64_t)WORKERS_PER_JOB * all->workspace->options.jobs;
+}
+
+struct workers *workers_new(const struct workspace *w)
+{
+	struct workers *all = mmap(NULL, sizeof(*all), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (all == MAP_FAILED)
+		die_of_memory(sizeof(*all));
+	all->workspace = w;
+	return all;
+}
+
+void workers_free(struct workers *all)
+{
+	munmap(all, sizeof(*all));
+}
+
+bool workers_are_full(const struct workers *all)
+{
+	return all->started - all->collected == capacity(all);
+}
+
+static void remove_collected_image(struct workers *all)
+{
+	if (all->collected_image)
+		scratch_remove_tree(all->collected_image);
+	all->collected_image = NULL;
+}
+
+static void work(void *worker)
+{
+	struct point_worker *w = worker;
+
+	w->task(w->all->workspace, &w->states);
+}
+
+static struct pollfd *await_free_job(struct workers *all)
+{
+	const unsigned jobs = all->workspace->options.jobs;
+	struct pollfd *job = all->job;
+
+	if (all->started < jobs)
+		return &job[all->started];
+	TEMP_FAILURE_RETRY(poll(job, jobs, -1));
+	while (!job->revents && job < all->job + jobs - 1)
+		job++;
+	close(job->fd);
+	return job;
+}
+
+void workers_start(struct workers *all, const struct program_point *point, worker_task *task)
+{
+	struct pollfd *job = await_free_job(all);
+	struct point_worker *w = &all->worker[all->started++ % capacity(all)];
+
+	remove_collected_image(all);
+	workspace_copy(all->workspace->live, states_image(point), IMAGE_JOURNAL);
+	w->all = all;
+	w->task = task;
+	w->states.point = *point;
+	w->pid = spawn_must_start(&(struct spawn){ .function = work, .with = w, .death_signal = SIGKILL }, "start a worker");
+	*job = (struct pollfd){ .fd = pidfd_of(w->pid), .events = POLLIN };
+}
+
+const struct point_states *workers_collect(struct workers *all)
+{
+	const struct point_worker *w = &all->worker[all->collected % capacity(all)];
+	int status;
+
+	remove_collected_image(all);
+	if (all->collected == all->started)
+		return NULL;
+	status = spawn_wait(w->pid);
+	if (WIFSIGNALED(status))
+		die(EXIT_SYSTEM, "a worker %s", children_describe(status));
+	if (status)
+		exit(EXIT_SYSTEM);      /* the worker has printed the reason */
+	all->collected++;
+	all->collected_image = states_image(&w->states.point);
+	return &w->states;
+}
