@@ -55,7 +55,7 @@ finds() {
 @test "the one rename among ten thousand appends is hit" {
 	node <<-'EOF'
 		if os.path.exists("log"): at(99)
-		log, new = create("log"), create("new"); at(0.1)
+		log, new = create("log"), create("new"); at(0.3)
 		for i in range(10000):
 		    os.write(log, b"1")
 		    if i == 7000: os.rename("new", "snapshot")
@@ -73,6 +73,19 @@ finds() {
 	EOF
 	run -0 netfault --hosts --nemesis kill --every 1h --until 1s --seeds 1-3 -n 1 -- ./node
 	[[ $output == *'saw 5 kinds of crash point, and tested 0'* ]]
+}
+
+@test "the nemesis fails neither sync nor, for lack of space, a write to allocated blocks" {
+	node <<-'EOF'
+		f = create("f")
+		for i in range(50): at(i / 10); show(os.pwrite, f, b"1", 0); os.sync()
+	EOF
+	: >plan
+	for seed in 3 5 6 15; do
+		results $seed --nemesis disk --every 200ms >&2
+		jq -r 'select(.event == "trigger") | .fault | "\(.error) \(.before)"' trace
+	done >errors
+	[ "$(sort -u errors)" = 'EIO write' ]
 }
 
 @test "aimed crashes leave a majority running" {

@@ -198,6 +198,25 @@ replace_file() {
 	grep -q 'never fired' log
 }
 
+@test "a trigger that the calm prevents neither tears its write nor counts as tested" {
+	node <<<'say(os.write(create("f"), bytes(9000)))'
+	on_n1 pause '"before":"write","for":"2s"'
+	on_n1 kill '"during":"write"'
+	[ "$(results 1 --calm 1s)" = 9000 ]
+	rm plan && on_n1 disk '"at":"0s","delay":"9s"' && on_n1 kill '"after":"flush"'
+	run -0 netfault --hosts --seeds 1 --plan plan --calm 1s --until 2s -n 1 -- sh -c 'sleep 0.1; sync; sleep 9'
+	[[ $output == *'and tested 0'* ]]
+}
+
+@test "without namespaces, triggers fire, and the trace has no temporary path" {
+	on_n1 pause '"after":"flush","for":"1ms"'
+	export NETFAULT_ISOLATION=0
+	netfault --hosts --scratch --plan plan --trace trace --until 1s -n 1 -- sh -c 'echo >f; sync f; sleep 9'
+	[ "$(points)" = 'after flush f' ]
+	TMPDIR=$PWD netfault --hosts --scratch --plan plan --trace trace --until 1s -n 1 -- sh -c 'echo >~/f; sync ~/f; sleep 9'
+	[[ $(points) != */* ]]
+}
+
 @test "a wrong trigger is refused with its line and the reason" {
 	while IFS='|' read -r type fields why; do
 		rm -f plan && on_n1 "$type" "$fields"

@@ -12,12 +12,20 @@ static inline bool fault_is_single_error(const struct fault_order *o)
 	return o->trigger.call && o->disk.error && !o->for_ns;
 }
 
+/* With the nemesis `disk`, two seeds in three favour its errors.  The third favours long stalls and aimed crashes. */
+static inline bool fault_seed_favours_errors(uint64_t seed)
+{
+	return seed % 3 != 1;
+}
+
 /* Returns the names of a checked order, with "*" and "?" resolved.  The caller frees them.  NULL: no memory. */
 char *fault_names_drawn(struct fault_net *, const struct fault_order *, struct fault_stream);
 
 /* Returns the kinds of fault that the nemesis uses in this run. */
 unsigned fault_nemesis_kinds(const struct fault_net *);
-/* Returns those of them that may start at a call at this time. */
+/* Returns how many timed faults of these kinds the seed schedules before `end_ns`, up to `most`. */
+uint64_t fault_nemesis_count(const struct fault_net *, unsigned kinds, uint64_t end_ns, uint64_t most);
+/* Returns the kinds that may start at a call at this time. */
 unsigned fault_nemesis_aimable(const struct fault_net *, uint64_t at_ns);
 /* Call at a file call for which some kinds are aimable.  Skips some timed faults of the near future, which aimed ones replace. */
 void fault_nemesis_skip(struct fault_net *, uint64_t at_ns);
@@ -25,6 +33,6 @@ void fault_nemesis_skip(struct fault_net *, uint64_t at_ns);
  * Returns a fault of one of these aimable kinds for a call of this node, without a trigger.  It ends before the next timed
  * fault starts.  Its `nodes` are NULL if memory runs out.
  */
-struct fault_order fault_nemesis_aim(const struct fault_net *, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream);
+struct fault_order fault_nemesis_aim(struct fault_net *, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream);
 
 #endif

@@ -167,7 +167,7 @@ static bool is_stalling_each_node(const struct fault_net *net)
 {
 	const struct fault_options *o = &net->options;
 
-	return o->seed % 3 == 1 && o->calm_ns >= 4 * STALL_NS_MIN && o->calm_ns != FAULT_NEVER && net->nemesis.stalls < o->local_count;
+	return !fault_seed_favours_errors(o->seed) && o->calm_ns >= 4 * STALL_NS_MIN && o->calm_ns != FAULT_NEVER && net->nemesis.stalls < o->local_count;
 }
 
 /* Otherwise there is about one in a minute, however short `every` is. */
@@ -183,11 +183,11 @@ static bool is_long_stall(const struct fault_net *net, struct fault_stream s)
 static bool long_stall(struct fault_net *net, uint64_t at_ns, struct fault_stream s, struct fault_order *o)
 {
 	const uint64_t stall_ns = (uint64_t)((double)STALL_NS_MIN * fault_exp(fault_log(10) * fault_unit(s, HOW_MUCH))) / MS * MS;
-	const uint64_t calm_ns = net->options.calm_ns;
+	const uint64_t calm_ns = net->options.calm_ns, parts = is_stalling_each_node(net) ? net->options.local_count + 1 : 2;
 	struct fault_nemesis_state *n = &net->nemesis;
 
 	o->kind = FAULT_ORDER_DISK;
-	o->for_ns = o->disk.delay_ns = smaller(stall_ns, smaller(calm_ns / 2, calm_ns - at_ns));
+	o->for_ns = o->disk.delay_ns = smaller(stall_ns, smaller(calm_ns / parts, calm_ns - at_ns));
 	o->nodes = fault_text_copy(net->name[(n->stream.key + n->stalls++) % net->options.local_count]);
 	n->stall_end_ns = after(at_ns, o->for_ns);
 	n->next_ns = after(n->stall_end_ns, o->for_ns / 4);
@@ -362,6 +362,15 @@ unsigned fault_nemesis_kinds(const struct fault_net *net)
 	return net->nemesis.kinds;
 }
 
+uint64_t fault_nemesis_count(const struct fault_net *net, unsigned kinds, uint64_t end_ns, uint64_t most)
+{
+	uint64_t count = 0, at_ns = 0;
+
+	for (uint64_t k = 0; net->nemesis.kinds & kinds && count < most && (at_ns = after(at_ns, gap(net, k))) < end_ns; k++)
+		count += (kind(net, k) & kinds) != 0;
+	return count;
+}
+
 unsigned fault_nemesis_aimable(const struct fault_net *net, uint64_t at_ns)
 {
 	/* A closer strike has already shortened the hosts' turns, so a replay would differ if it were replaced. */
@@ -391,7 +400,7 @@ void fault_nemesis_skip(struct fault_net *net, uint64_t at_ns)
 {
 	struct fault_nemesis_state *n = &net->nemesis;
 
-	while (net->last_id && n->next_ns - at_ns < 2 * net->options.every_ns && is_next_replaceable(net))
+	while ((net->last_id || n->has_aimed) && n->next_ns - at_ns < 2 * net->options.every_ns && is_next_replaceable(net))
 		n->next_ns = after(n->next_ns, gap(net, ++n->count));
 }
 
@@ -404,11 +413,12 @@ static uint64_t aimed_length(const struct fault_net *net, uint64_t at_ns, struct
 	return smaller(for_ms, left_ms) * MS;
 }
 
-struct fault_order fault_nemesis_aim(const struct fault_net *net, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream s)
+struct fault_order fault_nemesis_aim(struct fault_net *net, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream s)
 {
 	const unsigned chosen = choose_kind(kinds, s);
 	struct fault_order o = { .at_ns = at_ns, .nodes = fault_text_copy(chosen == FAULT_NEMESIS_CRASH_ALL ? "*" : net->name[node]) };
 
+	net->nemesis.has_aimed = true;
 	if (chosen == FAULT_NEMESIS_DISK) {
 		o.kind = FAULT_ORDER_DISK;
 		o.disk.error = FAULT_DISK_EIO;

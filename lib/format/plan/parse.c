@@ -227,7 +227,7 @@ static int parse_trigger(struct fault_order *o, const char *name, const json_t *
 static int parse_nth(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
 {
 	if (json_integer_value(value) <= 0)
-		return wrong_value(e, name, value, "must be a whole number from 1 on");
+		return wrong_value(e, name, value, "must be a whole number from 1 on, without quotes");
 	o->trigger.skipped = (uint64_t)json_integer_value(value) - 1;
 	return 0;
 }

@@ -98,7 +98,7 @@ enum exit_status children_supervise(void (*function)(void *), void *with)
 
 	sigprocmask(SIG_BLOCK, &signals, NULL);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	scratch_path(".");      /* creates the directory */
+	scratch_root();         /* creates the directory */
 	status = await_exit_or_signal(spawn_must_start(&child, "start the test"), &signals);
 	children_kill_all();
 	scratch_remove();

@@ -188,17 +188,16 @@ static void reach_point(struct program *p)
 static bool begin_call(struct program *p, const struct call_report *report)
 {
 	struct file_call c = { .id = report->id, .type = report->call, .process = PROCESS };
-	const struct point_kind *kind;
 
 	c.path = relative_path(p, c.type, report->paths);
 	c.new_path = relative_path(p, c.type, report->paths + strlen(report->paths) + 1);
 	if (*c.path == '/' && (!*c.new_path || *c.new_path == '/'))
 		return false;
-	kind = kinds_count(&p->kinds, &c, calls_previous(&p->past, &c)->kind);
+	c.kind = kinds_count(&p->kinds, &c, calls_previous(&p->past, &c)->kind);
 	reach_point(p);
-	p->point.is_rare = kind->count <= RARE_CALLS;
+	p->point.is_rare = c.kind->count <= RARE_CALLS;
 	p->point.text = calls_describe(&p->past, &c, FAULT_BEFORE, false);
-	calls_add(&p->past, &c, kind);
+	calls_add(&p->past, &c);
 	MUST_RESERVE(p->call, p->room, p->calls + 1);
 	p->call[p->calls++] = (struct program_call){ c.type, scratch_text("%s", c.path), scratch_text("%s", c.new_path) };
 	p->verdict.follows = c.type == FAULT_CALL_FLUSH;

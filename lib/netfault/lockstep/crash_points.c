@@ -31,14 +31,6 @@ static void add_trigger(struct lockstep *l, const struct fault_order *given, con
 	triggers_add(&l->points.triggers, &o, place);
 }
 
-/* Without --ready, the servers need time for their setup.  And an --every beyond the end of the run turns the nemesis off. */
-static uint64_t first_aimed_fault(const struct net_options *o)
-{
-	const uint64_t first_timed_ns = o->fault.every_ns / 2;
-
-	return o->ready && first_timed_ns < least(o->fault.calm_ns, o->until_ns) ? 0 : first_timed_ns;
-}
-
 void crash_points_open(struct lockstep *l)
 {
 	const struct net_options *o = l->options;
@@ -52,8 +44,9 @@ void crash_points_open(struct lockstep *l)
 	points->triggers = (struct triggers){ .nodes = l->router.faults.names, .node_count = l->nodes };
 	points->aim = (struct aim){
 		.net = l->router.faults.traffic->net, .kinds = &points->kinds, .seed = o->fault.seed, .every_ns = o->fault.every_ns,
-		.start_ns = first_aimed_fault(o), .end_ns = least(o->fault.calm_ns, o->until_ns),
+		.end_ns = least(o->fault.calm_ns, o->until_ns),
 	};
+	aim_open(&points->aim, l->nodes, o->ready);
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].trigger.call)
 			add_trigger(l, &orders[i], o->replayed ? NULL : &o->place[i]);
@@ -93,6 +86,7 @@ void crash_points_close(struct lockstep *l)
 		calls_release(&l->points.calls[i]);
 	free(l->points.calls);
 	triggers_release(&l->points.triggers);
+	aim_close(&l->points.aim);
 	kinds_release(&l->points.kinds);
 }
 
@@ -118,13 +112,13 @@ uint32_t crash_points_watched(const struct party *p)
 	return ~(1U << FAULT_CALL_SEND);
 }
 
-static void aim_at(struct party *p, const struct file_call *c, struct point_kind *kind)
+static void aim_at(struct party *p, const struct file_call *c)
 {
 	struct crash_points *points = &p->l->points;
 	struct fault_order o;
 
 	/* In a replay, the trigger must not match an earlier call with the same time. */
-	if (c->at_ns == calls_of(p)->last_ns[c->type] || triggers_any_stopped(&points->triggers) || !aim_choose(&points->aim, c, kind, &o))
+	if (c->at_ns == calls_of(p)->last_ns[c->type] || triggers_any_stopped(&points->triggers) || !aim_choose(&points->aim, c, &o))
 		return;
 	if (!plan_mentions(&o, p->end.name) && p->l->nodes > 1)
 		snprintf(o.trigger.host, sizeof(o.trigger.host), "%s", p->end.name);
@@ -136,7 +130,6 @@ static void begin_call(struct party *p, const struct call_report *report, uint64
 {
 	struct crash_points *points = &p->l->points;
 	struct host_calls *calls = calls_of(p);
-	struct point_kind *kind = NULL;
 	struct file_call c = {
 		.id = report->id, .at_ns = at_ns, .type = report->call, .node = node_of(p), .process = report->process,
 		.path = disk_relative_path(p->l, report->paths), .spans_pages = report->spans_pages,
@@ -146,11 +139,11 @@ static void begin_call(struct party *p, const struct call_report *report, uint64
 	if (c.type == FAULT_CALL_SEND)
 		c.path = calls->unflushed.use[calls->unflushed.count - 1].path;
 	if (can_fire(points)) {
-		kind = kinds_count(&points->kinds, &c, calls_previous(calls, &c)->kind);
-		aim_at(p, &c, kind);
-		kind->is_tested |= triggers_match(&points->triggers, calls, &c, verdict);
+		c.kind = kinds_count(&points->kinds, &c, calls_previous(calls, &c)->kind);
+		aim_at(p, &c);
+		triggers_match(&points->triggers, calls, &c, verdict);
 	}
-	calls_add(calls, &c, kind);
+	calls_add(calls, &c);
 }
 
 static void trace_flush_end(struct party *p, const struct file_use *flush, uint64_t end_ns, const char *result)
@@ -191,6 +184,7 @@ static void fire(struct party *p, const struct trigger *t)
 {
 	struct router *r = &p->l->router;
 
+	t->kind->is_tested = true;
 	if (r->faults.trace)
 		trace_trigger(traffic_trace(r->faults.traffic), r->now_ns, p->end.name, t->point, &t->order);
 	if (fault_is_single_error(&t->order)) {

@@ -110,6 +110,9 @@ const char *disk_relative_path(struct lockstep *l, const char *path)
 		l->real_directory = scratch_text("%s", realpath(l->directory ? l->directory : ".", real) ? real : ISOLATION_RUN);
 	if (!inside)
 		inside = path_below(path, l->real_directory);
+	/* Without namespaces, the home of a host is the scratch directory itself. */
+	if (!inside && l->options->hosts)
+		inside = path_below(path, scratch_root());
 	return inside ? inside : path;
 }
 

@@ -45,7 +45,8 @@ char *process_simtime(void);            /* the path of simtime */
  * scratch_remove, which runs when the process exits, after the nodes were killed.
  */
 const char *scratch_path(const char *name);
-/* The same, and creates an empty directory there. */
+const char *scratch_root(void);         /* the directory itself */
+/* As scratch_path, and creates an empty directory there. */
 const char *scratch_fresh(const char *name);
 __attribute__((format(printf, 1, 2)))
 char *scratch_text(const char *fmt, ...);       /* formats a text that is valid until scratch_remove */

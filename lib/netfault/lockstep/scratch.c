@@ -91,11 +91,16 @@ char *scratch_text(const char *fmt, ...)
 	return text;
 }
 
-const char *scratch_path(const char *name)
+const char *scratch_root(void)
 {
 	if (!path && !create())
 		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
-	return scratch_text("%s/%s", path, name);
+	return path;
+}
+
+const char *scratch_path(const char *name)
+{
+	return scratch_text("%s/%s", scratch_root(), name);
 }
 
 const char *scratch_fresh(const char *name)

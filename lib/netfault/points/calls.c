@@ -119,7 +119,7 @@ static void add_rename(struct host_calls *h, const struct file_call *c)
 	}
 }
 
-void calls_add(struct host_calls *h, const struct file_call *c, const struct point_kind *kind)
+void calls_add(struct host_calls *h, const struct file_call *c)
 {
 	struct past_call *last = &h->last[place_of(c)];
 
@@ -128,7 +128,7 @@ void calls_add(struct host_calls *h, const struct file_call *c, const struct poi
 	if (h->has_sent)
 		return;
 	h->latest = place_of(c);
-	*last = (struct past_call){ .id = c->id, .process = c->process, .kind = kind };
+	*last = (struct past_call){ .id = c->id, .process = c->process, .kind = c->kind };
 	describe_call(last->text, c);
 	if (c->type == FAULT_CALL_WRITE)
 		add_write(h, c);

@@ -22,7 +22,14 @@ struct file_call {
 	const char *path;               /* empty for sync; of a send: the unflushed file that was written last */
 	const char *new_path;           /* of a rename; otherwise empty */
 	bool spans_pages;
+	struct point_kind *kind;        /* or NULL */
 };
+
+/* sync has no way to report an error. */
+static inline bool call_can_fail(const struct file_call *c)
+{
+	return c->type != FAULT_CALL_SEND && *c->path;
+}
 
 struct past_call {
 	uint64_t id;                    /* 0: there is none */
@@ -54,7 +61,7 @@ const struct past_call *calls_previous(const struct host_calls *, const struct f
  * The call must not have been added yet.
  */
 struct point_text calls_describe(const struct host_calls *, const struct file_call *, enum fault_moment, bool fails);
-void calls_add(struct host_calls *, const struct file_call *, const struct point_kind *);
+void calls_add(struct host_calls *, const struct file_call *);
 
 /* Returns the flush in progress with this id, or NULL. */
 const struct file_use *calls_find_flush(const struct host_calls *, uint64_t id);

@@ -68,30 +68,28 @@ static bool interrupts(const struct fault_order *o, const char *name)
 	return fault_is_single_error(o) || (o->kind == FAULT_ORDER_CRASH && plan_mentions(o, name));
 }
 
-bool triggers_match(struct triggers *all, const struct host_calls *h, const struct file_call *c, struct call_verdict *verdict)
+void triggers_match(struct triggers *all, const struct host_calls *h, const struct file_call *c, struct call_verdict *verdict)
 {
 	const char *name = all->nodes[c->node];
-	bool is_bound = false;
 
 	for (size_t i = 0; i < all->count && all->trigger[i].order.at_ns <= c->at_ns; i++) {
 		struct trigger *t = &all->trigger[i];
 		const struct fault_trigger *wanted = &t->order.trigger;
 
 		if (t->state != TRIGGER_WAITING || wanted->call != c->type || !matches_host(&t->order, name) ||
-		    !matches_file(wanted->file, h, c))
+		    !matches_file(wanted->file, h, c) || (fault_is_single_error(&t->order) && !call_can_fail(c)))
 			continue;
 		if (t->matches[c->node]++ < wanted->skipped)
 			continue;
 		t->state = TRIGGER_BOUND;
 		t->node = c->node;
 		t->call_id = c->id;
+		t->kind = c->kind;
 		free(t->point);
 		t->point = must_strdup(calls_describe(h, c, wanted->moment, fault_is_single_error(&t->order)).s);
 		verdict->follows |= wanted->moment != FAULT_BEFORE;
 		verdict->tears |= wanted->moment == FAULT_DURING && interrupts(&t->order, name);
-		is_bound = true;
 	}
-	return is_bound;
 }
 
 /* --- Firing --- */
@@ -105,6 +103,7 @@ void triggers_reach(struct triggers *all, size_t node, const struct call_report 
 			continue;
 		t->state = TRIGGER_STOPPED;
 		verdict->stops = true;
+		verdict->tears = false;         /* after this fault, a later one is no longer certain */
 		if (fault_is_single_error(&t->order))
 			verdict->error = t->order.disk.error == FAULT_DISK_EIO ? EIO : ENOSPC;
 	}

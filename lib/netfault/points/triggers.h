@@ -23,6 +23,7 @@ struct trigger {
 	size_t node;
 	uint64_t call_id;
 	char *point;
+	struct point_kind *kind;
 };
 
 struct triggers {
@@ -34,8 +35,8 @@ struct triggers {
 
 /* Takes over the order's nodes. */
 void triggers_add(struct triggers *, const struct fault_order *, const struct net_place *);
-/* Counts a call that starts.  If it is a trigger's, sets `follows` and `tears`, and returns true. */
-bool triggers_match(struct triggers *, const struct host_calls *, const struct file_call *, struct call_verdict *);
+/* Counts a call that starts.  If it is a trigger's, sets `follows` and `tears`. */
+void triggers_match(struct triggers *, const struct host_calls *, const struct file_call *, struct call_verdict *);
 /* Sets `stops` and `error` if the report's moment is a trigger's. */
 void triggers_reach(struct triggers *, size_t node, const struct call_report *, struct call_verdict *);
 /* Removes the node's STOPPED triggers, which the caller fires and releases. */

@@ -48,6 +48,9 @@ static unsigned choose_kinds(struct rng *rng, unsigned of, bool whole)
 	while (!kinds)
 		for (unsigned bits = of; bits; bits &= bits - 1)
 			kinds |= rng_below(rng, 2) ? bits & -bits : 0;
+	/* What a disk error has lost usually stays in the cache until a power failure. */
+	if (kinds & FAULT_NEMESIS_DISK)
+		kinds |= of & FAULT_NEMESIS_CRASH_ALL;
 	return kinds;
 }
 
