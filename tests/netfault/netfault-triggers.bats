@@ -168,6 +168,12 @@ replace_file() {
 	[ "$(points | paste -sd ,)" = 'after write d/late,after unlink early' ]
 }
 
+@test "mv onto an existing file counts as one rename" {
+	on_n1 kill '"before":"rename","nth":2'
+	run -0 netfault --hosts --scratch --plan plan --until 1s -n 1 -- sh -c 'touch a b; mv a b; sleep 9'
+	[[ $output == *'and saw 1' ]]
+}
+
 @test "one host's call can crash others, and a replay repeats the trace" {
 	echo '{"type":"crash","node":"*","host":"n2","before":"write","nth":3,"for":"1s"}' >plan
 	echo '{"type":"pause","node":"?","during":"flush","for":"10ms"}' >>plan

@@ -228,7 +228,7 @@ static void reach_exit(struct program *p)
 	if (status)
 		refuse(p, status);
 	reach_point(p);
-	p->point.has_exited = true;
+	p->point.has_exited = p->point.is_rare = true;
 	snprintf(p->point.text.s, sizeof(p->point.text.s), "after %s%sthe exit", p->past.last[PROCESS].text, p->calls ? ", and after " : "");
 }
 

@@ -11,6 +11,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+enum { SMALL_SAMPLE = 20 };              /* at a point that resembles earlier ones */
+
 const char *states_image(const struct program_point *point)
 {
 	return scratch_path(scratch_text("point.%ju", (uintmax_t)point->number));
@@ -147,6 +149,8 @@ void states_test(const struct workspace *w, struct point_states *all)
 
 	states_test_kill(w, all);
 	must_simulate(unsynced_sample(scratch_text("%s/" IMAGE_JOURNAL, states_image(&all->point)), &base, &sample));
+	if (!sample.is_complete && !all->point.is_rare)
+		sample.count = earlier(sample.count, SMALL_SAMPLE);
 	for (size_t i = 0; i < sample.count && has_time(w, all, &sample.loss[i]); i++)
 		test_next(w, all, sample.loss[i]);
 	all->is_complete = sample.is_complete && all->count > sample.count;

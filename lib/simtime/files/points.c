@@ -6,6 +6,7 @@
 #include "lib/simtime/files/metadata.h"
 #include "lib/simtime/files/names.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 
@@ -233,6 +234,6 @@ void points_sys_change_name(struct thread *t)
 		return;
 	if (c.nr != SYS_renameat2)
 		begin_change(t, creates ? FAULT_CALL_CREATE : FAULT_CALL_UNLINK, from.path, "");
-	else if (file_place(t, args[2], args[3], &to))
+	else if (file_place(t, args[2], args[3], &to) && !(to.there && args[4] & RENAME_NOREPLACE))
 		begin_change(t, FAULT_CALL_RENAME, from.path, to.path);
 }
