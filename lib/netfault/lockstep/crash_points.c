@@ -139,6 +139,7 @@ static void begin_call(struct party *p, const struct call_report *report, uint64
 	if (c.type == FAULT_CALL_SEND)
 		c.path = calls->unflushed.use[calls->unflushed.count - 1].path;
 	if (can_fire(points)) {
+		c.flushes_writes = c.type == FAULT_CALL_FLUSH && calls_is_unflushed(calls, c.path);
 		c.kind = kinds_count(&points->kinds, &c, calls_previous(calls, &c)->kind);
 		aim_at(p, &c);
 		triggers_match(&points->triggers, calls, &c, verdict);

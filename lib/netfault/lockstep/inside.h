@@ -57,6 +57,7 @@ struct party {
 	int talk;                       /* under `virtual`: the socket; else -1 */
 	uint64_t starts;                /* processes so far */
 	uint64_t crashes;
+	bool crashed_at_call;           /* its last crash had a trigger */
 	bool unconfirmed;               /* its simtime has not sent NOTICE_STARTED yet */
 	struct buf input;               /* handed over, and not in its pipe yet */
 	struct buf output;              /* printed, and not routed yet */

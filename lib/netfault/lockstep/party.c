@@ -171,7 +171,10 @@ int party_lose_unsynced(struct party *p)
 	const char *name = p->end.name;
 	struct fault_stream draws = fault_stream(p->l->router.faults.seed, "unsynced", name, strlen(name), "", 0);
 	struct inodes *inodes = p->l->inodes;
+	/* A crash that undoes the last rename or unlink does not test the point after it. */
+	const bool keeps_names = p->crashed_at_call && fault_below(draws, ~p->crashes, 2);
 	const struct unsynced_loss loss = {
+		.extreme = keeps_names ? UNSYNCED_DATA : UNSYNCED_RANDOM,
 		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
 		.only_failed = !p->l->options->lose_unsynced,
 		.lists = p->l->options->virtual_time,   /* the names and times of other programs vary from run to run */
@@ -187,7 +190,7 @@ int party_lose_unsynced(struct party *p)
 }
 
 /* A power cut. It also loses what a killed process had not flushed. */
-static void crash(struct party *p)
+static void crash(struct party *p, const struct fault_order *o)
 {
 	struct lockstep *l = p->l;
 	bool powered = p->pid || p->killed;
@@ -198,6 +201,7 @@ static void crash(struct party *p)
 		return;
 	p->killed = false;
 	p->crashes++;
+	p->crashed_at_call = o->trigger.call;
 	crash_points_power_cut(p);
 	l->census.crash_after_flush_error |= p->saw_flush_error;
 	why = isolation_power_cut(p);
@@ -349,7 +353,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 		restart_killed(p);
 	/* At the end of a crash: what has been started again in the meantime goes on. */
 	else if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !(o->ends && p->pid)))
-		crash(p);
+		crash(p, o);
 	if (o->kind == FAULT_ORDER_RESTART && !p->pid && !p->l->over)
 		party_start(p);
 	if (o->kind == FAULT_ORDER_DISK) {

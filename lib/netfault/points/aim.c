@@ -18,7 +18,7 @@ enum {
 	FOCUSES = 5,
 	FOCUS_INTERVALS = 32,           /* of --every, after which a long run changes its focus */
 	AIMED_NEMESES = FAULT_NEMESIS_CRASHES | FAULT_NEMESIS_DISK,
-	REACTION_CALLS_MIN = 8,         /* after an error; up to 32 times as many */
+	REACTION_CALLS_MIN = 16,        /* after an error; up to 32 times as many */
 };
 
 static const double CHANCE_MAX = 0.7;
@@ -90,20 +90,21 @@ static bool is_in_focus(const struct aim *a, const struct file_call *c, enum poi
 {
 	if (fault == POINT_CRASH && fault_nemesis_kinds(a->net) & FAULT_NEMESIS_DISK && fault_seed_favours_errors(a->seed))
 		return false;
+	/* Most servers exit if their log fails, before they flush another file.  So a seed spares half of the files. */
+	if (fault == POINT_ERROR && type == FAULT_CALL_FLUSH && (!c->flushes_writes || splitmix_mix(c->kind->call_hash + a->seed) % 2))
+		return false;
 	return focus[fault][(a->seed + c->at_ns / a->every_ns / FOCUS_INTERVALS) % FOCUSES] >> type & 1;
 }
 
 static double chance_of(const struct aim *a, const struct file_call *c, enum point_fault fault, enum fault_call type)
 {
-	const uint64_t kinds = a->kinds_of_type[fault][type];
-	const double early = early_chance(c->kind->chances[fault], kinds);
+	const bool is_focused = is_in_focus(a, c, fault, type);
+	const uint64_t kinds = is_focused ? a->kinds_of_type[fault][type] : a->kinds->hashes.count;
 
-	if (is_in_focus(a, c, fault, type))
-		return fmin(CHANCE_MAX, early + steady_chance(a, c, kinds));
-	/* Near the end, there is nothing left to spare a call for. */
-	if (progress(a, c) > 0.75)
-		return fmin(CHANCE_MAX, early / 8 + steady_chance(a, c, a->kinds->hashes.count));
-	return 0;
+	/* Only near the end is there nothing left to spare a call for. */
+	if (!is_focused && progress(a, c) < 0.75)
+		return 0;
+	return fmin(CHANCE_MAX, early_chance(c->kind->chances[fault], kinds) + steady_chance(a, c, kinds));
 }
 
 /* --- The fault --- */
@@ -165,7 +166,7 @@ static bool choose_among(struct aim *a, const struct file_call *c, unsigned neme
 	const struct fault_stream s = stream_of(a, fault);
 	const enum fault_call type = tested_type(c->kind, fault, choose_moment(c, fault, s));
 
-	if (!c->kind->chances[fault]++)
+	if (!c->kind->chances[fault]++ && is_in_focus(a, c, fault, type))
 		a->kinds_of_type[fault][type]++;
 	if (c->kind->count == c->kind->spared || fault_unit(s, CHANCE) >= chance_of(a, c, fault, type))
 		return false;

@@ -30,7 +30,7 @@ struct aim {
 	uint64_t start_ns, end_ns;      /* of the time for faults */
 	uint64_t faults_left;
 	uint64_t calls;                 /* so far */
-	uint64_t kinds_of_type[POINT_FAULTS][FAULT_CALLS];      /* that have had a chance */
+	uint64_t kinds_of_type[POINT_FAULTS][FAULT_CALLS];      /* that were first seen in focus */
 	struct aim_reaction { size_t node; uint64_t calls_left; } reaction;     /* to the last disk error */
 	struct aim_node *node;
 };

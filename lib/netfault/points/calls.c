@@ -140,6 +140,14 @@ void calls_add(struct host_calls *h, const struct file_call *c)
 		add_rename(h, c);
 }
 
+bool calls_is_unflushed(const struct host_calls *h, const char *path)
+{
+	for (size_t i = h->unflushed.count; i-- > 0;)
+		if (!strcmp(h->unflushed.use[i].path, path))
+			return true;
+	return false;
+}
+
 const struct file_use *calls_find_flush(const struct host_calls *h, uint64_t id)
 {
 	for (size_t i = 0; i < h->flushing.count; i++)

@@ -22,6 +22,7 @@ struct file_call {
 	const char *path;               /* empty for sync; of a send: the unflushed file that was written last */
 	const char *new_path;           /* of a rename; otherwise empty */
 	bool spans_pages;
+	bool flushes_writes;            /* it is a flush of a file that has unflushed writes */
 	struct point_kind *kind;        /* or NULL */
 };
 
@@ -63,6 +64,7 @@ const struct past_call *calls_previous(const struct host_calls *, const struct f
 struct point_text calls_describe(const struct host_calls *, const struct file_call *, enum fault_moment, bool fails);
 void calls_add(struct host_calls *, const struct file_call *);
 
+bool calls_is_unflushed(const struct host_calls *, const char *path);
 /* Returns the flush in progress with this id, or NULL. */
 const struct file_use *calls_find_flush(const struct host_calls *, uint64_t id);
 void calls_end_flush(struct host_calls *, const struct file_use *, bool has_succeeded);
