@@ -9,7 +9,37 @@
 
 #include <stdio.h>
 
-enum { FINAL_MS = 15000, FINAL_RETRY_MS = 200 };
+enum { FINAL_MS = 15000, UNLOCK_MS = 5000, FINAL_RETRY_MS = 200 };
+
+/* Returns false if the time is up. */
+static bool wait_until(struct load *l, uint64_t next_ns, uint64_t until_ns, const sigset_t *signals)
+{
+	while (l->now < next_ns && !load_stopped)
+		adapter_await(l, next_ns, signals);
+	return l->now < until_ns && !load_stopped;
+}
+
+static void perform(struct load *l, struct client *c, uint64_t until_ns, const sigset_t *signals)
+{
+	l->thinkers = 0;
+	c->measured = false;
+	operation_start(l, c);
+	for (; c->state == CLIENT_ASKING && l->now < until_ns && !load_stopped; operation_turn(l))
+		adapter_await(l, earlier(until_ns, operation_due(l)), signals);
+}
+
+/* Repeats the unlocks that had no result when the load ended.  Each runs to its end, so that its client can read afterwards. */
+static void finish_unlocks(struct load *l, const sigset_t *signals)
+{
+	const uint64_t until_ns = l->now + UNLOCK_MS * LOAD_MS;
+
+	for (struct client *c = l->client; c < l->client + l->options->clients; c++) {
+		uint64_t next_ns = l->options->ops ? l->now : l->end_ns;
+
+		for (; c->op.stage == LOCK_IN_DOUBT && wait_until(l, next_ns, until_ns, signals); next_ns = l->now + FINAL_RETRY_MS * LOAD_MS)
+			perform(l, c, UINT64_MAX, signals);
+	}
+}
 
 /* Reads the key or its list from `next_ns` on, until a read succeeds.  Each retry uses the next client and its server. */
 static bool read_finally(struct load *l, uint32_t key, uint32_t list, uint64_t next_ns, const sigset_t *signals)
@@ -19,16 +49,10 @@ static bool read_finally(struct load *l, uint32_t key, uint32_t list, uint64_t n
 	if (until_ns < l->now + l->options->timeout_ns)
 		until_ns = l->now + l->options->timeout_ns;
 	for (uint32_t i = 0; l->other_results == before; i = (i + 1) % l->options->clients) {
-		while (l->now < next_ns && !load_stopped)
-			adapter_await(l, next_ns, signals);
-		if (l->now >= until_ns || load_stopped)
+		if (!wait_until(l, next_ns, until_ns, signals))
 			return false;
-		l->thinkers = 0;
 		workload_read(l->workload, &l->client[i].op, key, list);
-		l->client[i].measured = false;
-		operation_start(l, &l->client[i]);
-		for (; l->client[i].state == CLIENT_ASKING && l->now < until_ns && !load_stopped; operation_turn(l))
-			adapter_await(l, earlier(until_ns, operation_due(l)), signals);
+		perform(l, &l->client[i], until_ns, signals);
 		next_ns = l->now + FINAL_RETRY_MS * LOAD_MS;
 	}
 	return true;
@@ -71,6 +95,8 @@ const char *final_reads(struct load *l, const sigset_t *signals)
 		why = "no write succeeded, so the run proves nothing";
 	if (w->weight[WORKLOAD_LOCK] && !l->writes)
 		why = "no lock was acquired, so the run proves nothing";
+	if (!why)
+		finish_unlocks(l, signals);
 	for (uint32_t key = 0; key < w->keys && !why; key++)
 		if (!read_key(l, key, signals))
 			why = "the system did not recover: no final read succeeded within 15 s";

@@ -156,3 +156,10 @@ passes() {
 		assert_output --partial "--mix has read: --exec takes"
 	done
 }
+
+@test "a lock whose last reply was lost is released after the load" {
+	adapter 'echo >>calls; if [ "$(wc -l <calls)" = 3 ]; then correct "$@"; echo unknown; else correct "$@"; fi'
+	run -0 virtual --mix lock --keys 1 --ops 2
+	refute_output --partial 'still held'
+	[ ! -s k0 ]
+}
