@@ -100,7 +100,7 @@ static uint64_t translate_inode(const struct clone *c, uint64_t ino)
 {
 	const uint32_t i = numbering_find(&c->inodes, ino);
 
-	return i == INDEX_NONE ? ino | NOT_COPIED : c->copied[i].ino;
+	return i < c->room ? c->copied[i].ino : ino | NOT_COPIED;
 }
 
 /* A path elsewhere gets a name of its own at the top of the copy. */

@@ -5,6 +5,7 @@
  * sample is full, or until new outcomes have long stopped to appear.
  */
 #include "lib/format/unsynced/crash.h"
+#include "lib/base/clock.h"
 #include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
@@ -17,10 +18,13 @@ static uint64_t hash_data(uint64_t hash, const struct file *f)
 {
 	hash = splitmix_mix(hash + f->size + 1);
 	for (size_t k = 0, next; k < f->touches && f->touch[k].at < f->size; k = next) {
+		/* The models lose units of different lengths, which can start at the same offset. */
+		const uint64_t range = splitmix_mix(f->touch[k].at) + earlier(f->unit, f->size - f->touch[k].at);
+
 		next = touch_next_unit(f, k);
 		for (size_t i = k; i < next; i++)
 			if (f->touch[i].r->kind == RECORD_DATA && f->touch[i].r->ns > f->touch[k].kept_ns)
-				hash = splitmix_mix(splitmix_mix(hash + f->touch[i].at) + f->touch[i].r->ns);
+				hash = splitmix_mix(splitmix_mix(hash + range) + f->touch[i].r->ns);
 	}
 	return hash;
 }
@@ -50,7 +54,7 @@ static bool contains(const uint64_t *hashes, size_t count, uint64_t hash)
 
 static void collect(struct crash *posix, struct crash *ext4, struct unsynced_loss loss, struct unsynced_sample *sample)
 {
-	uint64_t hashes[UNSYNCED_SAMPLE_MAX], seeds = loss.seed, last_new = 0;
+	uint64_t hashes[UNSYNCED_SAMPLE_MAX] = { 0 }, seeds = loss.seed, last_new = 0;
 
 	*sample = (struct unsynced_sample){ .count = 0 };
 	for (uint64_t tries = 1; tries < TRIES_MAX && !sample->is_complete; tries++) {
