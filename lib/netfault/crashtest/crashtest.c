@@ -43,6 +43,12 @@ static bool has_changed_files(const struct findings *f, const struct program *pr
 	return f->initial.hash != f->final.hash;
 }
 
+static void require_point(const struct test *t)
+{
+	if (t->workspace.options.point > t->findings.points)
+		die_usage("--point %ju: the last point is %ju", (uintmax_t)t->workspace.options.point, (uintmax_t)t->findings.points);
+}
+
 static void run_without_crash(struct test *t)
 {
 	const struct workspace *w = &t->workspace;
@@ -57,8 +63,7 @@ static void run_without_crash(struct test *t)
 	if (program->outside)
 		warn("warning: the program changes files outside the scratch directory, such as '%s': they are neither tested nor restored",
 		     program->outside);
-	if (w->options.point > t->findings.points)
-		die_usage("--point %ju: the last point is %ju", (uintmax_t)w->options.point, (uintmax_t)t->findings.points);
+	require_point(t);
 	check_clean_result(t, &program->point);
 	program_free(program);
 }
@@ -112,7 +117,9 @@ static void run_with_crashes(struct test *t)
 			collect_point(t, program);
 		workers_start(t->workers, &program->point, states_test);
 	}
+	t->findings.runs_differ = t->findings.points != program->point.number;
 	t->findings.points = program->point.number;
+	require_point(t);
 	while (collect_point(t, program))
 		continue;
 	if (t->shown_ns > t->workspace.start_ns && isatty(STDERR_FILENO))

@@ -76,6 +76,7 @@ static const char *keep_image(const struct crash_options *o, const char *image)
 	const char *kept = o->keep ? o->keep : DEFAULT_KEEP;
 	int why;
 
+	workspace_create_parents(kept);
 	for (unsigned n = 2; (why = unsynced_clone(image, kept, NULL)) == EEXIST && !o->keep; n++)
 		kept = scratch_text(DEFAULT_KEEP ".%u", n);
 	if (why)
@@ -153,7 +154,7 @@ static void add_weakness(void *findings, const struct weakness *w)
 		return;
 	losses = states_create(w->states, w->state, image);
 	describe(f, w, image, find_loss(&losses, w->loss_key));
-	if (!w->states->point.calls && !w->states->point.printed)
+	if (!w->states->point.calls && !w->states->point.printed && !w->states->point.has_exited)
 		buf_printf(&f->text, ROW "the check must accept the initial files unless $FAULTLINE_EXITED is 1\n", "hint");
 	if (f->weaknesses.count == 1)
 		keep(f, image, w->states->point.number);
@@ -181,7 +182,9 @@ static void print_coverage(const struct findings *f)
 	const char *model = o->ext4 ? "ext4" : "posix";
 	const uintmax_t skipped = f->points - f->tested;
 
-	if (!skipped && !f->sampled)
+	if (f->runs_differ)
+		puts("Not exhaustive: the program's two runs differ, so it depends on something outside the scratch directory.");
+	else if (!skipped && !f->sampled)
 		printf("That is every point, and every state of the %s model.\n", model);
 	if (f->sampled)
 		printf("Not exhaustive: at %ju point%s, only a sample of the %s model's states was tested.  Another --seed tests others.\n",

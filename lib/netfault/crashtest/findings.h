@@ -9,6 +9,7 @@ struct findings {
 	const struct workspace *workspace;
 	struct file_tree initial, final;        /* before and after a run without a crash */
 	uint64_t points, tested, sampled;       /* sampled: tested with only some of their states */
+	bool runs_differ;                       /* in their numbers of points */
 	struct weaknesses weaknesses;
 	struct buf text, ending;
 };

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #define SECOND_NS UINT64_C(1000000000)
+#define DEFAULT_TIME_NS (300 * SECOND_NS)
 
 enum option { OPT_SETUP = 256, OPT_CHECK, OPT_DISK, OPT_SEED, OPT_POINT, OPT_TIME, OPT_JOBS, OPT_KEEP };
 
@@ -59,7 +60,7 @@ static void set_option(struct crash_options *o, const struct opt_state *given, e
 
 struct crash_options crash_options_parse(int argc, char **argv)
 {
-	struct crash_options o = { .ext4 = true, .seed = 1, .time_ns = 300 * SECOND_NS, .jobs = count_processors() };
+	struct crash_options o = { .ext4 = true, .seed = 1, .time_ns = DEFAULT_TIME_NS, .jobs = count_processors() };
 	struct opt_state given;
 	struct stat st;
 
@@ -81,6 +82,8 @@ void crash_options_print(struct buf *b, const struct crash_options *o, uint64_t 
 	buf_printf(b, CRASH_TEST_NAME " --point %ju%s", (uintmax_t)point, o->ext4 ? "" : " --disk posix");
 	if (o->seed != 1)
 		buf_printf(b, " --seed %ju", (uintmax_t)o->seed);
+	if (o->time_ns > DEFAULT_TIME_NS)
+		buf_printf(b, " --time %jus", (uintmax_t)(o->time_ns / SECOND_NS));
 	if (o->setup) {
 		buf_puts(b, " --setup");
 		buf_put_shell_word(b, o->setup);

@@ -37,10 +37,10 @@ const char *remedy_for_kill(const struct crash_evidence *e)
 	return NULL;
 }
 
-/* Returns the last rename to this path, unless the file was written afterwards. */
+/* Returns the last rename to this path, or to a directory above it, unless the file was changed afterwards. */
 static const struct program_call *find_rename(const struct crash_evidence *e, const char *path)
 {
-	for (size_t i = e->point->calls; i-- > 0 && !is_call(&e->call[i], FAULT_CALL_WRITE, path);)
+	for (size_t i = e->point->calls; i-- > 0 && (e->call[i].type == FAULT_CALL_FLUSH || strcmp(e->call[i].path, path) != 0);)
 		if (e->call[i].type == FAULT_CALL_RENAME && path_below(path, e->call[i].new_path))
 			return &e->call[i];
 	return NULL;
@@ -64,7 +64,10 @@ static const char *remedy_for_name(const struct crash_evidence *e, struct state_
 	const char *directory = dirname(scratch_text("%s", loss.path)), *change = "creation of";
 	const struct program_call *rename = find_rename(e, loss.path);
 
-	if (rename && !strcmp(rename->new_path, loss.path))
+	if (rename && strcmp(rename->new_path, loss.path) != 0)
+		return scratch_text("fsync the directory '%s%s' before the rename to '%s'", rename->path, directory + strlen(rename->new_path),
+				    rename->new_path);
+	if (rename)
 		change = "rename to";
 	else if (loss.change != UNSYNCED_CREATE)
 		change = loss.change == UNSYNCED_REMOVE ? "removal of" : "rename to";

@@ -26,8 +26,7 @@ static void copy_script(const char *word, const char *directory)
 	if (!is_script(word) || strstr(word, "../") || !realpath(word, real))
 		return;
 	to = scratch_text("%s/%s", directory, word);
-	for (const char *slash = word; (slash = strchr(slash + 1, '/'));)
-		mkdir(scratch_text("%s/%.*s", directory, (int)(slash - word), word), 0777);
+	workspace_create_parents(to);
 	if (access(to, F_OK))
 		workspace_copy(real, to, NULL);
 }

@@ -70,23 +70,30 @@ static int compare_files(const void *one, const void *other)
 	return compare_path(((const struct tree_file *)one)->path, other);
 }
 
-struct file_tree file_tree_read(const char *directory)
+static FTS *start_walk(const char *directory)
 {
 	char *top = must_strdup(directory);
 	FTS *walk = fts_open((char *[]){ top, NULL }, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
-	struct file_tree t = { 0 };
 
 	if (!walk)
 		die_of_memory(sizeof(*walk));
+	free(top);
+	return walk;
+}
+
+struct file_tree file_tree_read(const char *directory)
+{
+	FTS *walk = start_walk(directory);
+	struct file_tree t = { 0 };
+
 	for (const FTSENT *e; (e = fts_read(walk));) {
 		if (!e->fts_level || e->fts_info == FTS_DP)
 			continue;
 		MUST_RESERVE(t.file, t.room, t.count + 1);
 		t.file[t.count] = read_file(e, directory);
-		t.hash += t.file[t.count++].hash;
+		t.hash += splitmix_mix(t.file[t.count++].hash + e->fts_statp->st_nlink);
 	}
 	fts_close(walk);
-	free(top);
 	if (t.count)
 		qsort(t.file, t.count, sizeof(*t.file), compare_files);
 	return t;
@@ -102,6 +109,38 @@ void file_tree_release(struct file_tree *t)
 	for (size_t i = 0; i < t->count; i++)
 		free(t->file[i].path);
 	free(t->file);
+}
+
+/* --- Searching --- */
+
+/* Each read overlaps the next one by a page, so that no path is split. */
+static bool file_contains(const char *path, mode_t mode, const char *text)
+{
+	char bytes[16 * PAGE_BYTES];
+	ssize_t got = readlink(path, bytes, sizeof(bytes));
+	bool is_found = got > 0 && memmem(bytes, (size_t)got, text, strlen(text));
+	const int fd = S_ISREG(mode) ? path_open_own(path, O_RDONLY) : -1;
+
+	if (fd < 0)
+		return is_found;
+	for (off_t at = 0; !is_found && (at = lseek(fd, at, SEEK_DATA)) >= 0; at += (off_t)sizeof(bytes) - PAGE_BYTES) {
+		got = read(fd, bytes, sizeof(bytes));
+		is_found = got > 0 && memmem(bytes, (size_t)got, text, strlen(text));
+	}
+	close(fd);
+	return is_found;
+}
+
+bool file_tree_contains(const char *directory, const char *text)
+{
+	FTS *walk = start_walk(directory);
+	const FTSENT *e;
+	bool is_found = false;
+
+	while (!is_found && (e = fts_read(walk)))
+		is_found = !e->fts_errno && file_contains(e->fts_path, e->fts_statp->st_mode, text);
+	fts_close(walk);
+	return is_found;
 }
 
 /* --- Descriptions --- */

@@ -4,6 +4,7 @@
 
 #include "lib/base/buf.h"
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 struct tree_file {
@@ -25,5 +26,7 @@ const struct tree_file *file_tree_find(const struct file_tree *, const char *pat
 /* Appends a text such as `empty` or `4 bytes: "old\n"`.  The file may be NULL. */
 void file_tree_describe(struct buf *, const char *directory, const struct tree_file *);
 void file_tree_release(struct file_tree *);
+/* Returns true if a file or the target of a symbolic link contains the text, which is at most as long as a path. */
+bool file_tree_contains(const char *directory, const char *text);
 
 #endif

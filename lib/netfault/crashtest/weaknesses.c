@@ -29,12 +29,17 @@ void weaknesses_release(struct weaknesses *all)
 	memory_release(&all->memory);
 }
 
+static bool is_premature(const struct analysis *a, size_t state)
+{
+	return contains(&a->all->passed_files, a->states->state[state].files_hash);
+}
+
 static struct weakness weakness_of(const struct analysis *a, size_t state, uint64_t loss_key)
 {
 	const struct program_point *point = &a->states->point;
 	const struct crash_evidence evidence = {
 		.call = a->program->call, .point = point, .next = point->calls < a->program->calls ? &a->program->call[point->calls] : NULL,
-		.is_premature = contains(&a->all->passed_files, a->states->state[state].files_hash),
+		.is_premature = is_premature(a, state),
 	};
 
 	a->all->count++;
@@ -63,14 +68,24 @@ static bool is_explained(const struct analysis *a, const struct crash_state *s)
 	return a->all->count && (!s->losses || contains(&a->all->failed_states, s->id));
 }
 
-/* Returns the failing power failure with the fewest losses, none of which is known; or 0. */
+/* Fewer losses are simpler.  For the same losses, a change that is missing entirely is simpler than a partial one. */
+static bool is_simpler(const struct analysis *a, size_t i, size_t other)
+{
+	const struct crash_state *state = a->states->state;
+
+	if (state[i].losses != state[other].losses)
+		return state[i].losses < state[other].losses;
+	return !memcmp(state[i].loss_key, state[other].loss_key, sizeof(state->loss_key)) && is_premature(a, i) && !is_premature(a, other);
+}
+
+/* Returns the simplest failing power failure that has no known loss; or 0. */
 static size_t find_unexplained(const struct analysis *a)
 {
 	const struct crash_state *state = a->states->state;
 	size_t best = 0;
 
 	for (size_t i = 1; i < a->states->count; i++)
-		if (a->fails[i] && !is_explained(a, &state[i]) && (!best || state[i].losses < state[best].losses))
+		if (a->fails[i] && !is_explained(a, &state[i]) && (!best || is_simpler(a, i, best)))
 			best = i;
 	return best;
 }
@@ -108,6 +123,8 @@ static void record_states(const struct analysis *a)
 			insert(a->all, &a->all->passed_files, s->files_hash);
 	}
 	a->all->last_kill_failed = a->fails[0];
+	if (a->fails[0])
+		insert(a->all, &a->all->failed_kills, a->states->state[0].files_hash);
 }
 
 void weaknesses_add(struct weaknesses *all, const struct program *program, const struct point_states *states,
@@ -123,7 +140,12 @@ void weaknesses_add(struct weaknesses *all, const struct program *program, const
 		found(with, &weakness);
 	}
 	for (size_t i; !a.fails[0] && (i = find_unexplained(&a));) {
-		weakness = weakness_of(&a, i, blame_loss(&a, &states->state[i]));
+		const uint64_t loss_key = blame_loss(&a, &states->state[i]);
+
+		/* No flush can prevent a state that a kill leaves too. */
+		if (contains(&all->failed_kills, states->state[i].files_hash))
+			continue;
+		weakness = weakness_of(&a, i, loss_key);
 		found(with, &weakness);
 	}
 	record_states(&a);

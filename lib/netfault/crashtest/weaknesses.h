@@ -13,7 +13,7 @@
 struct weaknesses {
 	struct memory memory;
 	struct numbering states, failed_states; /* by id */
-	struct numbering passed_files;          /* by files_hash */
+	struct numbering passed_files, failed_kills;    /* by files_hash */
 	struct numbering known;                 /* the keys of losses and of calls */
 	bool last_kill_failed;
 	size_t count;

@@ -2,6 +2,7 @@
 #include "lib/netfault/crashtest/workers.h"
 #include "lib/base/os/pidfd.h"
 #include "lib/netfault/crashtest/children.h"
+#include "lib/netfault/crashtest/tree.h"
 #include "lib/netfault/lockstep/lockstep.h"
 
 #include <errno.h>
@@ -21,7 +22,7 @@ struct workers {
 	uint64_t started, collected;
 	const char *collected_image;    /* to remove; or NULL */
 	struct point_worker {
-		struct workers *all;
+		struct workspace workspace;
 		worker_task *task;
 		pid_t pid;
 		struct point_states states;
@@ -64,7 +65,7 @@ static void work(void *worker)
 {
 	struct point_worker *w = worker;
 
-	w->task(w->all->workspace, &w->states);
+	w->task(&w->workspace, &w->states);
 }
 
 static struct pollfd *await_free_job(struct workers *all)
@@ -88,11 +89,14 @@ void workers_start(struct workers *all, const struct program_point *point, worke
 
 	remove_collected_image(all);
 	workspace_copy(all->workspace->live, states_image(point), IMAGE_JOURNAL);
-	w->all = all;
+	w->workspace = *all->workspace;
+	w->workspace.borrows_live = !w->workspace.has_namespaces && file_tree_contains(states_image(point), w->workspace.live_files);
 	w->task = task;
 	w->states.point = *point;
 	w->pid = spawn_must_start(&(struct spawn){ .function = work, .with = w, .death_signal = SIGKILL }, "start a worker");
 	*job = (struct pollfd){ .fd = pidfd_of(w->pid), .events = POLLIN };
+	if (w->workspace.borrows_live)
+		TEMP_FAILURE_RETRY(poll(job, 1, -1));
 }
 
 const struct point_states *workers_collect(struct workers *all)

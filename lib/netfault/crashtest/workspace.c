@@ -13,6 +13,7 @@
 #include <signal.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { QUOTED_LINES = 4, QUOTED_LINE_BYTES = 200, TAIL_BYTES = 4096 };
@@ -26,6 +27,12 @@ void workspace_copy(const char *from, const char *to, const char *journal)
 	if (why)
 		die(EXIT_SYSTEM, "cannot copy the files to '%s': %s%s", to, strerror(why),
 		    why == ENOSPC ? "; set TMPDIR to a directory with more room" : "");
+}
+
+void workspace_create_parents(const char *path)
+{
+	for (const char *slash = path; (slash = strchr(slash + 1, '/')) && slash[strspn(slash, "/")];)
+		mkdir(scratch_text("%.*s", (int)(slash - path), path), 0777);
 }
 
 int workspace_open(const char *path, int flags)
@@ -65,18 +72,29 @@ void workspace_quote(struct buf *b, const char *prefix, const char *log)
 	}
 }
 
+/* simtime shares its status with the program, so only its message distinguishes them.  A mere warning does not count. */
+static bool has_simtime_failed(int status, const char *quoted)
+{
+	return status == W_EXITCODE(EXIT_SYSTEM, 0) && strstr(quoted, "  simtime: ") && !strstr(quoted, "is not repeatable");
+}
+
 void workspace_refuse(const char *what, int status, const char *when, const char *log)
 {
 	struct buf quoted = { 0 };
+	bool is_system;
 
-	warn("%s %s%s%s", what, children_describe(status), when, status == CHILD_TIMED_OUT ? ": raise --time" : "");
 	workspace_quote(&quoted, "  ", log);
 	buf_putc(&quoted, '\0');
+	is_system = has_simtime_failed(status, quoted.at);
+	if (is_system)
+		warn("cannot run %s in virtual time", what);
+	else
+		warn("%s %s%s%s", what, children_describe(status), when, status == CHILD_TIMED_OUT ? ": raise --time" : "");
 	visible_print(stderr, quoted.at, quoted.len - 1);
 	if (strstr(quoted.at, "No such file") || strstr(quoted.at, "not found"))
 		warn("hint: commands run in a scratch directory: let --setup copy your files from \"$FAULTLINE_HOME\"");
 	buf_release(&quoted);
-	exit(EXIT_USAGE);
+	exit(is_system ? EXIT_SYSTEM : EXIT_USAGE);
 }
 
 /* --- Commands --- */
@@ -130,7 +148,7 @@ static void mount_overlay(void *overlay)
 		warn("cannot mount the state at '%s': %s", o->live, strerror(errno));
 }
 
-int workspace_check(const struct workspace *w, const char *image, bool has_exited, int log)
+static int run_check(const struct workspace *w, const char *image, bool has_exited, int log)
 {
 	char *environment[] = {
 		scratch_text("FAULTLINE_STDOUT=%s/" IMAGE_STDOUT, image), scratch_text("FAULTLINE_STDERR=%s/" IMAGE_STDERR, image),
@@ -145,5 +163,25 @@ int workspace_check(const struct workspace *w, const char *image, bool has_exite
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	status = run_shell(shell, monotonic_ns() + w->check_ns_max);
 	children_kill_all();
+	return status;
+}
+
+static void swap_with_live(const struct workspace *w, const char *image)
+{
+	const char *aside = scratch_path("aside");
+
+	if (rename(w->live, aside) || rename(image, w->live) || rename(aside, image))
+		die(EXIT_SYSTEM, "cannot move the state to '%s': %s", w->live, strerror(errno));
+}
+
+int workspace_check(const struct workspace *w, const char *image, bool has_exited, int log)
+{
+	int status;
+
+	if (!w->borrows_live)
+		return run_check(w, image, has_exited, log);
+	swap_with_live(w, image);
+	status = run_check(w, w->live, has_exited, log);
+	swap_with_live(w, image);
 	return status;
 }
