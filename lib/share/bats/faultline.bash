@@ -78,6 +78,8 @@ declare -gA faultline_asked=() faultline_answers=()
 
 # shellcheck source=lib/share/bats/clients.bash
 . "$faultline_home/clients.bash"
+# shellcheck source=lib/share/bats/crash.bash
+. "$faultline_home/crash.bash"
 # shellcheck source=lib/share/bats/judges.bash
 . "$faultline_home/judges.bash"
 # shellcheck source=lib/share/bats/proxy.bash
@@ -358,13 +360,18 @@ faultline_cluster_teardown() {
 	return "$_status"
 }
 
-faultline_keep() {
-	local _file=${BATS_TEST_FILENAME#"$BATS_CWD"/} _name=${BATS_TEST_DESCRIPTION//[!A-Za-z0-9._-]/-} _kept _node _from
-	local IFS=$'\n'
+# Sets `_kept` to the directory for the evidence of this test.
+faultline_choose_kept() {
+	local _file=${BATS_TEST_FILENAME#"$BATS_CWD"/} _name=${BATS_TEST_DESCRIPTION//[!A-Za-z0-9._-]/-}
 	_kept=${FAULTLINE_KEEP:-faultline-failures}
 	[[ $_kept == /* ]] || _kept=$BATS_CWD/$_kept
 	[[ $_file != /* ]] || _file=${_file##*/}
 	_kept+=/${_file%.bats}/$BATS_TEST_NUMBER-${_name:0:80}
+}
+
+faultline_keep() {
+	local _kept _node _from IFS=$'\n'
+	faultline_choose_kept
 	for _node in $(faultline_logged); do
 		faultline_node_log "$_node" >"$faultline_dir/$_node.log"
 	done

@@ -1,0 +1,35 @@
+#!/usr/bin/env bats
+# faultline-bats(7): assert_crash_safe.
+# bats file_tags=tool:faultline,tier:rest,unsanitized
+# inputs: faultline netfault simtime
+
+load suites.bash
+
+setup() {
+	suites_setup
+}
+
+@test "assert_crash_safe passes for a safe program, and keeps nothing" {
+	suite safe <<-'.'
+	@ test "append" {
+		set -u
+		assert_crash_safe --setup 'echo old >f' --check 'grep -q old f' -- sh -c 'echo new >>f'
+	}
+	.
+	suites safe
+	assert_all_passed
+}
+
+@test "assert_crash_safe fails with the report, and keeps the latest damaged state" {
+	suite unsafe <<-'.'
+	@ test "in place" {
+		assert_crash_safe --setup 'echo old >f' --check '[ -s f ]' -- sh -c 'echo new >f'
+	}
+	.
+	for seed in 2 3; do
+		suites FAULTLINE_SEED=$seed unsafe
+		assert_failure
+		assert_line --partial "faultline crash-test --point 2 --seed $seed "
+		cmp /dev/null faultline-failures/unsafe/1-in-place.crash/files/f
+	done
+}
