@@ -115,3 +115,13 @@ bars() {
 	grep -q '<title>flush of new' kept/crash-point.svg
 	grep -q 'around the last crash point' kept/index.html
 }
+
+@test "a report without a crash point removes the diagram of an earlier report" {
+	for options in '--seed 1' '--seeds 1' '--seeds 1 --shrink 0s'; do
+		mkdir -p kept
+		echo '<svg></svg>' >kept/crash-point.svg
+		read -ra words <<<"$options"
+		run -1 netfault --hosts "${words[@]}" --until 1s --keep kept --judge false -n 'n1=sleep 9'
+		[[ -s kept/index.html && ! -e kept/crash-point.svg ]]
+	done
+}

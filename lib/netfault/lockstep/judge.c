@@ -23,9 +23,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define REMOVE_REPORT "rm -f -- \"$0/why.svg\" \"$0/" REPORT_PREFIX "why.svg\" \"$0/index.html\" " \
-	"\"$0/player.html\" \"$0/" REPORT_PREFIX "player.html\""
-
 enum { TAIL_BYTES = 1 << 16, SHELL_KILLED = 128 + SIGKILL };
 
 /* --- Capturing stdout in a file, and printing it afterwards --- */
@@ -181,8 +178,8 @@ static bool copy_to_output_dir(const struct net_options *o, const char *director
 	char *printed;
 
 	/* A workload writes its logs to the destination. An earlier run may have left its report there. */
-	if (!run_there(directory, o->workload ? REMOVE_REPORT " && cp -R . \"$0\"" :
-		       "mkdir -p -- \"$0\" && " REMOVE_REPORT " && cp -R . ../node-logs \"$0\"", to, &printed))
+	if (!run_there(directory, o->workload ? REPORT_REMOVE " && cp -R . \"$0\"" :
+		       "mkdir -p -- \"$0\" && " REPORT_REMOVE " && cp -R . ../node-logs \"$0\"", to, &printed))
 		return true;
 	failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->keep,
 		     *printed ? strsep(&printed, "\n") : "cp has failed");

@@ -14,6 +14,9 @@
 
 enum { REPORT_LINES_MAX = 8, REPORT_TEXT_BYTES = 100 };
 #define REPORT_PREFIX "netfault-"
+/* A shell command that removes an earlier report from the directory "$0".  The next one might not replace these files. */
+#define REPORT_REMOVE "for f in why.svg crash-point.svg player.html; do rm -f -- \"$0/$f\" \"$0/" REPORT_PREFIX "$f\"; done && " \
+	"rm -f -- \"$0/index.html\""
 #define REPORT_ROW "  %-13s "           /* the format of the label that starts a row below the verdict */
 
 struct report {

@@ -180,9 +180,9 @@ static bool repeat(struct pool *p, const struct recipe *original, const char *di
 /* Copies the files that the search's own run has kept.  Returns false after a warning. */
 static bool copy_staged(const char *staged, const struct recipe *r, const char *directory)
 {
-	static const char copy[] = "rm -f -- \"$1/why.svg\" && exec cp -R -- \"$0/.\" \"$1\"";
+	static const char copy[] = REPORT_REMOVE " && exec cp -R -- \"$1/.\" \"$0\"";
 	struct buf printed = { 0 };
-	const bool copied = !shell_runs(".", (const char *[]){ "sh", "-c", copy, staged, directory, NULL }, &printed);
+	const bool copied = !shell_runs(".", (const char *[]){ "sh", "-c", copy, directory, staged, NULL }, &printed);
 
 	buf_putc(&printed, '\0');
 	if (!copied)
