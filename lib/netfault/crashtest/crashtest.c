@@ -35,7 +35,7 @@ static void check_clean_result(struct test *t, const struct program_point *exit_
 	t->workspace.check_ns_max = CHECK_S_MIN * SECOND_NS + CHECK_FACTOR * (monotonic_ns() - start_ns);
 }
 
-static bool has_changed_files(const struct findings *f, const struct program *program)
+static bool has_changed_files(const struct findings *f, const struct execution *program)
 {
 	for (size_t i = 0; i < program->calls; i++)
 		if (program->call[i].type != FAULT_CALL_FLUSH)
@@ -52,9 +52,9 @@ static void require_point(const struct test *t)
 static void run_without_crash(struct test *t)
 {
 	const struct workspace *w = &t->workspace;
-	struct program *program = program_start(w);
+	struct execution *program = execution_start(w);
 
-	while (program_advance(program))
+	while (execution_advance(program))
 		t->findings.points++;
 	t->findings.initial = file_tree_read(w->initial_files);
 	t->findings.final = file_tree_read(w->live_files);
@@ -65,7 +65,7 @@ static void run_without_crash(struct test *t)
 		     program->outside);
 	require_point(t);
 	check_clean_result(t, &program->point);
-	program_free(program);
+	execution_free(program);
 }
 
 /* --- The run with crashes --- */
@@ -95,7 +95,7 @@ static void show_progress(struct test *t, const struct program_point *point)
 }
 
 /* Returns false if no point is left to collect. */
-static bool collect_point(struct test *t, const struct program *program)
+static bool collect_point(struct test *t, const struct execution *program)
 {
 	const struct point_states *states = workers_collect(t->workers);
 
@@ -108,9 +108,9 @@ static bool collect_point(struct test *t, const struct program *program)
 
 static void run_with_crashes(struct test *t)
 {
-	struct program *program = program_start(&t->workspace);
+	struct execution *program = execution_start(&t->workspace);
 
-	while (program_advance(program)) {
+	while (execution_advance(program)) {
 		if (!is_selected(t, &program->point))
 			continue;
 		if (workers_are_full(t->workers))
@@ -124,7 +124,7 @@ static void run_with_crashes(struct test *t)
 		continue;
 	if (t->shown_ns > t->workspace.start_ns && isatty(STDERR_FILENO))
 		fputs("\033[K", stderr);
-	program_free(program);
+	execution_free(program);
 }
 
 static void run_test(void *test)

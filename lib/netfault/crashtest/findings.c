@@ -162,7 +162,7 @@ static void add_weakness(void *findings, const struct weakness *w)
 	free(losses.loss);
 }
 
-void findings_add(struct findings *f, const struct program *program, const struct point_states *states)
+void findings_add(struct findings *f, const struct execution *program, const struct point_states *states)
 {
 	f->tested++;
 	f->sampled += !states->is_complete;

@@ -14,7 +14,7 @@ struct findings {
 	struct buf text, ending;
 };
 
-void findings_add(struct findings *, const struct program *, const struct point_states *);
+void findings_add(struct findings *, const struct execution *, const struct point_states *);
 void findings_print(const struct findings *);
 void findings_release(struct findings *);
 

@@ -7,7 +7,7 @@
 #define CRASHTEST_STATES_H
 
 #include "lib/format/unsynced/unsynced.h"
-#include "lib/netfault/crashtest/program.h"
+#include "lib/netfault/crashtest/execution.h"
 
 enum { STATE_LOSSES_MAX = 64 };
 

@@ -4,7 +4,7 @@
 
 struct analysis {
 	struct weaknesses *all;
-	const struct program *program;
+	const struct execution *program;
 	const struct point_states *states;
 	bool fails[1 + UNSYNCED_SAMPLE_MAX];
 };
@@ -127,7 +127,7 @@ static void record_states(const struct analysis *a)
 		insert(a->all, &a->all->failed_kills, a->states->state[0].files_hash);
 }
 
-void weaknesses_add(struct weaknesses *all, const struct program *program, const struct point_states *states,
+void weaknesses_add(struct weaknesses *all, const struct execution *program, const struct point_states *states,
 		    void (*found)(void *with, const struct weakness *), void *with)
 {
 	struct analysis a = { all, program, states, { false } };

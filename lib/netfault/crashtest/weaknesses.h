@@ -27,7 +27,7 @@ struct weakness {
 };
 
 /* Adds the next point, and calls `found` for each new weakness. */
-void weaknesses_add(struct weaknesses *, const struct program *, const struct point_states *,
+void weaknesses_add(struct weaknesses *, const struct execution *, const struct point_states *,
 		    void (*found)(void *with, const struct weakness *), void *with);
 void weaknesses_release(struct weaknesses *);
 

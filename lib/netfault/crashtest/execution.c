@@ -1,5 +1,5 @@
-/* program: see program.h. */
-#include "lib/netfault/crashtest/program.h"
+/* execution: see execution.h. */
+#include "lib/netfault/crashtest/execution.h"
 #include "lib/base/clock.h"
 #include "lib/base/path.h"
 #include "lib/base/write.h"
@@ -50,7 +50,7 @@ static struct spawned must_spawn(const struct spawn *s)
 }
 
 /* Returns the program's stdin. */
-static int start_input(struct program *p)
+static int start_input(struct execution *p)
 {
 	bool is_first = access(scratch_path(PROGRAM_INPUT), F_OK) != 0;
 	struct spawned relay;
@@ -76,7 +76,7 @@ static struct buf simtime_words(const struct crash_options *o)
 	return words;
 }
 
-static void start_simtime(struct program *p, int input, int channel)
+static void start_simtime(struct execution *p, int input, int channel)
 {
 	const struct workspace *w = p->workspace;
 	char *environment[] = { scratch_text(CALL_REPORT_ENV "=%d", CHANNEL_FD), scratch_text(UNSYNCED_ENV "=%s/" IMAGE_JOURNAL, w->live), NULL };
@@ -92,9 +92,9 @@ static void start_simtime(struct program *p, int input, int channel)
 	p->pipe[1] = simtime.err;
 }
 
-struct program *program_start(const struct workspace *w)
+struct execution *execution_start(const struct workspace *w)
 {
-	struct program *p = must_calloc(1, sizeof(*p));
+	struct execution *p = must_calloc(1, sizeof(*p));
 	const int input = start_input(p);
 	int pair[2];
 
@@ -112,7 +112,7 @@ struct program *program_start(const struct workspace *w)
 	return p;
 }
 
-void program_free(struct program *p)
+void execution_free(struct execution *p)
 {
 	(void)children_wait(p->relay, 0);
 	close(p->channel);
@@ -126,14 +126,14 @@ void program_free(struct program *p)
 
 /* --- Reports --- */
 
-static _Noreturn void refuse(const struct program *p, int status)
+static _Noreturn void refuse(const struct execution *p, int status)
 {
 	const char *log = lseek(p->output[1], 0, SEEK_END) > 0 ? IMAGE_STDERR : IMAGE_STDOUT;
 
 	workspace_refuse("the program", status, " without a crash", scratch_text("%s/%s", p->workspace->live, log));
 }
 
-static void save_output(struct program *p, int stream)
+static void save_output(struct execution *p, int stream)
 {
 	static char chunk[CHUNK_BYTES];
 	const ssize_t got = read(p->pipe[stream], chunk, sizeof(chunk));
@@ -151,7 +151,7 @@ static void save_output(struct program *p, int stream)
 }
 
 /* Saves all output that precedes the next report.  Returns false if simtime has exited instead. */
-static bool receive_report(struct program *p, struct call_report *report)
+static bool receive_report(struct execution *p, struct call_report *report)
 {
 	const uint64_t deadline_ns = monotonic_ns() + p->left_ns;
 
@@ -171,7 +171,7 @@ static bool receive_report(struct program *p, struct call_report *report)
 }
 
 /* Returns the path relative to the directory if it is inside.  Otherwise it stays absolute. */
-static const char *relative_path(struct program *p, enum fault_call type, const char *path)
+static const char *relative_path(struct execution *p, enum fault_call type, const char *path)
 {
 	const char *inside = *path ? path_below(path, p->workspace->live_files) : path;
 
@@ -180,12 +180,12 @@ static const char *relative_path(struct program *p, enum fault_call type, const 
 	return inside ? inside : path;
 }
 
-static void reach_point(struct program *p)
+static void reach_point(struct execution *p)
 {
 	p->point = (struct program_point){ .number = p->point.number + 1, .calls = p->calls, .printed = p->printed };
 }
 
-static bool begin_call(struct program *p, const struct call_report *report)
+static bool begin_call(struct execution *p, const struct call_report *report)
 {
 	struct file_call c = { .id = report->id, .type = report->call, .process = PROCESS };
 
@@ -205,7 +205,7 @@ static bool begin_call(struct program *p, const struct call_report *report)
 }
 
 /* Returns true if the report is a crash point. */
-static bool handle_report(struct program *p, const struct call_report *report)
+static bool handle_report(struct execution *p, const struct call_report *report)
 {
 	const struct file_use *flush = calls_find_flush(&p->past, report->id);
 
@@ -221,7 +221,7 @@ static bool handle_report(struct program *p, const struct call_report *report)
 	return true;
 }
 
-static void reach_exit(struct program *p)
+static void reach_exit(struct execution *p)
 {
 	const int status = spawn_wait(p->pid);
 
@@ -232,7 +232,7 @@ static void reach_exit(struct program *p)
 	snprintf(p->point.text.s, sizeof(p->point.text.s), "after %s%sthe exit", p->past.last[PROCESS].text, p->calls ? ", and after " : "");
 }
 
-bool program_advance(struct program *p)
+bool execution_advance(struct execution *p)
 {
 	struct call_report report;
 

@@ -1,11 +1,11 @@
 /*
- * program: runs the program under simtime in the live image, from one crash point to the next.
+ * execution: runs the program under simtime in the live image, from one crash point to the next.
  *
  * There is a point before each call on a file of the directory, and one after the exit.  The end of a flush is a point too if
  * another thread has printed or changed something meanwhile.  No thread runs while the program is at a point.
  */
-#ifndef CRASHTEST_PROGRAM_H
-#define CRASHTEST_PROGRAM_H
+#ifndef CRASHTEST_EXECUTION_H
+#define CRASHTEST_EXECUTION_H
 
 #include "lib/format/call_report.h"
 #include "lib/netfault/crashtest/workspace.h"
@@ -24,7 +24,7 @@ struct program_point {
 	struct point_text text;
 };
 
-struct program {
+struct execution {
 	const struct workspace *workspace;
 	struct program_point point;     /* the current one */
 	struct program_call *call;      /* all so far, with relative paths */
@@ -44,9 +44,9 @@ struct program {
 #define PROGRAM_INPUT "stdin"
 
 /* Resets the live image first. */
-struct program *program_start(const struct workspace *);
+struct execution *execution_start(const struct workspace *);
 /* Returns false after the last point.  Exits if the program fails. */
-bool program_advance(struct program *);
-void program_free(struct program *);
+bool execution_advance(struct execution *);
+void execution_free(struct execution *);
 
 #endif
