@@ -15,7 +15,10 @@
 
 #include <limits.h>
 
-/* A descriptor.  A simtime without netfault then simulates a host's disk, and reports all file calls there.  No verdict may stop it. */
+/*
+ * A descriptor.  A simtime without netfault then simulates a host's disk, and reports all file calls there.  No verdict may stop it.
+ * If other processes outlive the program, its last report has FAULT_CALL_NONE.
+ */
 #define CALL_REPORT_ENV "FAULTLINE_CALL_REPORTS"
 
 struct call_report {

@@ -158,6 +158,24 @@ That is every point, and every state of the ext4 model."
 	refute_line --partial 'every state'
 }
 
+@test "unflushed data behind a hard link is one weakness, and unrelated files are not blamed" {
+	run -1 crash_test --setup ': >b' --check 'test ! -e a || grep -q 1 a' -- sh -c 'echo 1 >t; ln t a; rm t; echo 2 >u; echo 3 >b'
+	assert_line --regexp '^unsafe: 1 weakness; '
+	assert_line "   remedy  fsync the file before linking it to 'a'"
+}
+
+@test "a program that leaves a background process gets a warning" {
+	run -0 crash_test --check 'test ! -e b' -- sh -c 'touch a; (sleep 1; touch b) &'
+	assert_line --partial 'warning: the program exits before its background processes'
+	run -1 crash_test --check 'test ! -e b' -- sh -c 'touch a; (sleep 1; touch b; rm b) & wait'
+	refute_line --partial warning
+}
+
+@test "the initial files include what a short background process of the setup writes" {
+	run -0 crash_test --setup '(while kill -0 $$; do :; done; sh -c "echo old >f") &' --check 'grep -qx old f' -- touch g
+	assert_line --partial 'every state'
+}
+
 @test "--time skips points, but not the exit, and a terminal shows the progress" {
 	echo 'for i in $(seq 60); do echo $i >>f; done' >append.sh
 	echo 'sleep 0.2; [ $FAULTLINE_EXITED = 0 ] || grep -q 60 f' >check.sh

@@ -134,6 +134,8 @@ void undo_failed(struct crash *);
 void undo_track(struct crash *, struct entry *);
 /* Finds a present path of the file.  Returns false if it has none. */
 bool undo_find(const struct crash *, const struct file *, char path[PATH_MAX]);
+/* The same for its newest link outside the journal's directory. */
+bool undo_find_name(const struct crash *, const struct file *, char path[PATH_MAX]);
 /* True if the path is in the journal's directory, so the program has removed the file. */
 bool undo_is_saved(const struct crash *, const char *path);
 void undo_names(struct crash *);

@@ -110,12 +110,6 @@ void losses_note_data(const struct crash *c, struct file *f, int fd)
 
 /* --- Names --- */
 
-/* Returns false if the file has no name outside the journal's directory. */
-static bool find_name(const struct crash *c, const struct file *f, char path[PATH_MAX])
-{
-	return undo_find(c, f, path) && !undo_is_saved(c, path);
-}
-
 void losses_begin(struct crash *c)
 {
 	char path[PATH_MAX];
@@ -123,7 +117,7 @@ void losses_begin(struct crash *c)
 
 	for (struct file *f = c->files; f; f = f->older) {
 		f->listed = !f->last || f->last->r->ns <= c->durable_ns;
-		if (f->listed || !find_name(c, f, path) || lstat(path, &st))
+		if (f->listed || !undo_find_name(c, f, path) || lstat(path, &st))
 			continue;
 		CRASH_NEW(&c->memory, f->old_path, strlen(path) + 1);
 		memcpy(f->old_path, path, strlen(path) + 1);
@@ -155,7 +149,7 @@ static void list_file(const struct crash *c, const struct file *f)
 	char path[PATH_MAX];
 	const char *known = f->old_path ? f->old_path : path;
 
-	if (!find_name(c, f, path)) {
+	if (!undo_find_name(c, f, path)) {
 		if (f->old_path)
 			list(c, UNSYNCED_CREATE, f->old_path, (struct unsynced_range){ 0, f->old_size, creation_time(f) });
 		return;

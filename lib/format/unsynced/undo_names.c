@@ -89,16 +89,31 @@ static bool is_at(const char *path, const struct file *f)
 	return !lstat(path, &st) && st.st_ino == f->ino && st.st_dev == f->dev;
 }
 
+/* Returns true if the entry's path, followed to the present, still leads to its file. */
+static bool locate(const struct crash *c, const struct entry *e, char path[PATH_MAX])
+{
+	if (e->r->kind < RECORD_PATH || e->r->kind > RECORD_SWAPPED)
+		return false;
+	follow(c, e, record_text(e->r), false, path);
+	return is_at(path, e->file);
+}
+
 bool undo_find(const struct crash *c, const struct file *f, char path[PATH_MAX])
 {
-	for (const struct entry *e = f->first; e; e = e->next) {
-		if (e->r->kind < RECORD_PATH || e->r->kind > RECORD_SWAPPED)
-			continue;
-		follow(c, e, record_text(e->r), false, path);
-		if (is_at(path, f))
+	for (const struct entry *e = f->first; e; e = e->next)
+		if (locate(c, e, path))
 			return true;
-	}
 	return false;
+}
+
+bool undo_find_name(const struct crash *c, const struct file *f, char path[PATH_MAX])
+{
+	const struct entry *newest = NULL;
+
+	for (const struct entry *e = f->first; e; e = e->next)
+		if ((!newest || e->r->kind == RECORD_MADE) && locate(c, e, path) && !undo_is_saved(c, path))
+			newest = e;
+	return newest && locate(c, newest, path);
 }
 
 /* --- Undoing --- */

@@ -63,6 +63,8 @@ static void run_without_crash(struct test *t)
 	if (program->outside)
 		warn("warning: the program changes files outside the scratch directory, such as '%s': they are neither tested nor restored",
 		     program->outside);
+	if (program->left_background)
+		warn("warning: the program exits before its background processes, so their later changes are not tested");
 	require_point(t);
 	check_clean_result(t, &program->point);
 	execution_free(program);

@@ -210,6 +210,10 @@ static bool handle_report(struct execution *p, const struct call_report *report)
 	const struct file_use *flush = calls_find_flush(&p->past, report->id);
 
 	p->verdict = (struct call_verdict){ .watched = UINT32_MAX };
+	if (report->call == FAULT_CALL_NONE) {
+		p->left_background = true;
+		return false;
+	}
 	if (report->moment == FAULT_BEFORE)
 		return begin_call(p, report);
 	if (flush && report->moment == FAULT_AFTER)

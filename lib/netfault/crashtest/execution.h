@@ -30,6 +30,7 @@ struct execution {
 	struct program_call *call;      /* all so far, with relative paths */
 	size_t calls, room;
 	const char *outside;            /* the first path that it has changed outside the directory; or NULL */
+	bool left_background;           /* other processes were running at its exit */
 
 	pid_t pid, relay;               /* simtime, and the process that supplies its input */
 	int channel, pipe[2], output[2];        /* of stdout and stderr */

@@ -10,6 +10,11 @@ static bool is_call(const struct program_call *c, enum fault_call type, const ch
 	return c && c->type == type && !strcmp(type == FAULT_CALL_RENAME ? c->new_path : c->path, path);
 }
 
+static const struct program_call *last_call(const struct crash_evidence *e)
+{
+	return e->point->calls ? &e->call[e->point->calls - 1] : NULL;
+}
+
 static const char *replace_atomically(const char *path)
 {
 	return scratch_text("do not write '%s' in place: write a temporary file, fsync it, and rename it to '%s'", path, path);
@@ -22,7 +27,7 @@ static const char *deadline_of(const struct crash_evidence *e)
 
 const char *remedy_for_kill(const struct crash_evidence *e)
 {
-	const struct program_call *last = e->point->calls ? &e->call[e->point->calls - 1] : NULL;
+	const struct program_call *last = last_call(e);
 
 	if (e->is_premature)
 		return "report success only after the change is written and flushed";
@@ -54,7 +59,10 @@ static const char *remedy_for_data(const struct crash_evidence *e, const char *p
 		return scratch_text("fsync '%s' before the rename to '%s'", rename->path, path);
 	if (rename)
 		return scratch_text("fsync the files in '%s' before the rename to '%s'", rename->path, rename->new_path);
-	if (!e->is_premature && e->point->calls && is_call(&e->call[e->point->calls - 1], FAULT_CALL_WRITE, path))
+	/* Only a link has data at its creation. */
+	if (is_call(last_call(e), FAULT_CALL_CREATE, path))
+		return scratch_text("fsync the file before linking it to '%s'", path);
+	if (!e->is_premature && is_call(last_call(e), FAULT_CALL_WRITE, path))
 		return scratch_text("a write is not atomic: let the recovery detect a partial one, or replace '%s' by fsync and rename", path);
 	return scratch_text("fsync '%s' %s", path, deadline_of(e));
 }

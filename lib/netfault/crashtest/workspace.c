@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 enum { QUOTED_LINES = 4, QUOTED_LINE_BYTES = 200, TAIL_BYTES = 4096 };
+enum { ALIVE_FD = 198, BACKGROUND_MS = 1000 };
 
 /* --- Files --- */
 
@@ -108,12 +110,26 @@ static int run_shell(struct spawn shell, uint64_t deadline_ns)
 	return children_wait(spawn_must_start(&shell, "start a shell"), deadline_ns);
 }
 
+/* A background process, such as git's maintenance, may still change the files.  It inherits the pipe.  A server never closes it. */
+static void await_background(const int alive[2])
+{
+	close(alive[1]);
+	(void)poll(&(struct pollfd){ .fd = alive[0], .events = POLLIN }, 1, BACKGROUND_MS);
+	close(alive[0]);
+}
+
 static void run_setup(const struct workspace *w)
 {
 	const char *log = scratch_path("setup.log");
-	const struct spawn shell = { SPAWN_SHELL(w->options.setup, "setup"), .directory = w->live_files, .out = workspace_open(log, O_WRONLY) };
-	const int status = run_shell(shell, w->deadline_ns);
+	struct spawn shell = { SPAWN_SHELL(w->options.setup, "setup"), .directory = w->live_files, .out = workspace_open(log, O_WRONLY) };
+	int alive[2], status;
 
+	if (pipe2(alive, O_CLOEXEC))
+		die(EXIT_SYSTEM, "cannot create a pipe: %s", strerror(errno));
+	shell.inherited = alive[1];
+	shell.inherited_as = ALIVE_FD;
+	status = run_shell(shell, w->deadline_ns);
+	await_background(alive);
 	close(shell.out);
 	if (status)
 		workspace_refuse("the setup", status, "", log);
