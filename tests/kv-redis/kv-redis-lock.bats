@@ -28,9 +28,10 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-# schedule TRACE: prints the faults with their times since readiness.
+# schedule TRACE: prints the network's faults with their times since readiness.  Aimed crashes depend on the server's file calls.
 schedule() {
-	jq -cs 'first(.[] | select(.event == "ready").at) as $ready | .[] | select(.event == "fault") | .at -= $ready' "$1"
+	jq -cs 'first(.[] | select(.event == "ready").at) as $ready | .[] | select(.event == "fault")
+		| select(.fault.type | IN("crash", "restart") | not) | del(.fault.id) | .at -= $ready' "$1"
 }
 
 # faults TRACE
@@ -64,17 +65,18 @@ has_one_holder() {
 	assert_line '1 seed, none fails'
 	refute_output --partial warning
 	diff <(schedule "$sentinel/trace") <(schedule trace)
+	has_partition_and_crash trace
 
 	run -0 handovers
 	assert [ "$(grep -cv calm <<<"$output")" -ge 5 ]
 	assert [ "$(grep -c calm <<<"$output")" -ge 5 ]
 }
 
-@test "hosts-lock with raft-node has one holder at a time under the faults at which Sentinel has two" {
+@test "hosts-lock with raft-node has one holder at a time with the seed at which Sentinel has two" {
 	has_one_holder raft-node
 }
 
-@test "hosts-lock with paxos-node has one holder at a time under the faults at which Sentinel has two" {
+@test "hosts-lock with paxos-node has one holder at a time with the seed at which Sentinel has two" {
 	has_one_holder paxos-node
 }
 

@@ -2,7 +2,7 @@
 # netfault --hosts: faults of a plan that are tied to a call.
 # shellcheck disable=SC2016,SC2154
 # bats file_tags=tool:netfault,tool:simtime,tier:rest
-# inputs: netfault simtime tests/simtime/linux
+# inputs: netfault simtime tests/simtime/linux tests/fixtures/nodes/echo.c
 
 load netfault
 load disk
