@@ -228,12 +228,12 @@ ext4_exactly() {
 	TMPDIR=/dev/shm ext4 'write f 0 a; sync; remove f; write g 0 b; fsync .' g '"" (0) b'
 }
 
-@test "a rename stays if the file that it replaces cannot be saved" {
+@test "a lost rename restores an unreadable file, even if that must be copied" {
 	local wrapper=()
 	[ "$(stat -c %d .)" != "$(stat -c %d /dev/shm)" ] || skip "only one file system"
 	((EUID)) || wrapper=(setpriv '--bounding-set=-dac_override,-dac_read_search')
 	"${wrapper[@]}" true || skip "cannot drop capabilities"
-	TMPDIR=/dev/shm posix 'write f 0 a; chmod f 0; write t 0 b; sync; rename t f' f b
+	TMPDIR=/dev/shm posix 'write f 0 a; chmod f 0; write t 0 b; sync; rename t f' f 'a b'
 }
 
 @test "random operations leave only what the model allows" {
