@@ -366,11 +366,24 @@ static void make_event(struct made *m, uint64_t at)
 		ev->ends = draw(2);
 		ev->fault = wire_text_of("{\"type\":\"heal\"}");
 	}
+	if (ev->kind == TRACE_TRIGGER || ev->kind == TRACE_FLUSH) {
+		ev->node = wire_text_of("n1");
+		ev->text = wire_text_of(random_bytes(m->memory[2], 190, draw(3)).p);
+	}
+	if (ev->kind == TRACE_TRIGGER)
+		ev->fault = wire_text_of("{\"at\":\"1s\",\"type\":\"crash\",\"node\":\"n1\",\"before\":\"write\"}");
+	if (ev->kind == TRACE_FLUSH) {
+		ev->start = draw(1000000);
+		ev->end = ev->start + draw(1000);
+		ev->result = (enum trace_flush_result)draw(TRACE_FLUSH_INTERRUPTED + 1);
+	}
 }
 
 static void write_event(struct trace *t, const struct trace_event *ev)
 {
+	static const char *const results[] = { "ok", "failed", "interrupted" };
 	struct fault_order heal = { .kind = FAULT_ORDER_HEAL, .ends = ev->ends };
+	struct fault_order crash = { .kind = FAULT_ORDER_CRASH, .at_ns = 1000000000, .nodes = (char[]){ "n1" }, .trigger.call = FAULT_CALL_WRITE };
 	struct trace_link link = { ev->src, ev->dest };
 	struct wire_text message = ev->message.p ? ev->message : ev->text;
 	char node[32];
@@ -390,6 +403,10 @@ static void write_event(struct trace *t, const struct trace_event *ev)
 		trace_connection(t, ev->at, ev->kind, link, ev->why.p);
 		break;
 	case TRACE_READY:     trace_ready(t, ev->at); break;
+	case TRACE_TRIGGER:   trace_trigger(t, ev->at, node, ev->text.p, &crash); break;
+	case TRACE_FLUSH:
+		trace_flushed(t, ev->at, &(struct trace_disk_flush){ node, ev->text.p, results[ev->result], ev->start, ev->end });
+		break;
 	default:              trace_end(t, ev->at);
 	}
 }
@@ -401,6 +418,7 @@ static void compare_event(const struct trace_event *a, const struct trace_event 
 	assert_true(same(a->src, b->src) && same(a->dest, b->dest) && same(a->node, b->node));
 	assert_true(same(a->message, b->message) && same(a->text, b->text) && same(a->why, b->why) && same(a->fault, b->fault));
 	assert_true(a->ends == b->ends && a->asked == b->asked && a->status == b->status && a->signal == b->signal);
+	assert_true(a->start == b->start && a->end == b->end && a->result == b->result);
 }
 
 /* As jansson sees it, strictly. */
