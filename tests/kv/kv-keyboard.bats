@@ -39,8 +39,10 @@ quick() {
 	local status=124
 	for ((end = SECONDS + patience; status == 124 && SECONDS < end;)); do
 		status=0
-		timeout 0.4 "$@" || status=$?
+		timeout 0.4 "$@" >quick.out 2>quick.err || status=$?
 	done
+	cat quick.out
+	cat quick.err >&2
 	return "$status"
 }
 
