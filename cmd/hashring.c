@@ -8,6 +8,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/base/os/stop.h"
 #include "lib/hashring/job.h"
 #include "lib/hashring/nodes/mistake.h"
@@ -307,6 +308,7 @@ int main(int argc, char **argv)
 	enum exit_status status;
 
 	hold_descriptors();
+	init_if_first(argv);
 	stop_init();
 	if (sodium_init() < 0)
 		die(EXIT_SYSTEM, "cannot start libsodium");

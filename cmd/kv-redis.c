@@ -2,6 +2,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/base/os/own.h"
 #include "lib/kv/redis/confinement.h"
 #include "lib/kv/redis/connector.h"
@@ -123,6 +124,7 @@ int main(int argc, char **argv)
 	static struct setup s;
 
 	hold_descriptors();
+	init_if_first(argv);
 	parse(&s, argc, argv);
 	client_init(&backend.client, "*");
 	backend.client.extends = !s.timeout_ns;

@@ -11,6 +11,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/kv/command/command.h"
 #include "lib/base/cli/duration.h"
 #include "lib/base/os/own.h"
@@ -368,6 +369,7 @@ int main(int argc, char **argv)
 	const struct verb *verb;
 
 	hold_descriptors();
+	init_if_first(argv);
 	verb = parse(&s, argc, argv);
 	client_init(&s.command.client, s.command.to ? s.command.to : "*");
 	s.command.client.extends = s.command.patient;

@@ -12,6 +12,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/base/output.h"
 #include "lib/kvload/load.h"
 #include "lib/kvload/options.h"
@@ -243,6 +244,7 @@ int main(int argc, char **argv)
 	FILE *out, *rows;
 
 	hold_descriptors();
+	init_if_first(argv);
 	opt_init(&o, &tool, argc, argv);
 	load_setup_read(&setup, &o);
 	if (setup.redraw) {

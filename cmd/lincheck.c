@@ -13,6 +13,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/base/output.h"
 #include "lib/base/os/stop.h"
 #include "lib/base/cli/value.h"
@@ -351,6 +352,7 @@ int main(int argc, char **argv)
 	enum exit_status worst = EXIT_DONE;
 
 	hold_descriptors();
+	init_if_first(argv);
 	stop_init();
 	parse(&setup, argc, argv);
 	if (isatty(STDERR_FILENO))

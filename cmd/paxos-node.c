@@ -13,6 +13,7 @@
 #include "lib/base/err.h"
 #include "lib/base/line.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/node/options.h"
 #include "lib/node/paxos/driver.h"
 
@@ -180,6 +181,7 @@ int main(int argc, char **argv)
 	int id, sig;
 
 	hold_descriptors();
+	init_if_first(argv);
 	opt_init(&state, &tool, argc, argv);
 	node_options_init(&o, &paxos_protocol);
 	o.own = &own;

@@ -6,6 +6,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/node/options.h"
 #include "lib/node/raft/driver.h"
 
@@ -36,6 +37,7 @@ int main(int argc, char **argv)
 	int id, sig;
 
 	hold_descriptors();
+	init_if_first(argv);
 	opt_init(&state, &tool, argc, argv);
 	node_options_init(&o, &raft_protocol);
 	while ((id = opt_next(&state)) != -1)

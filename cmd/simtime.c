@@ -9,6 +9,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/simtime/kit/notice.h"
 #include "lib/simtime/simtime.h"
 #include "lib/base/os/script.h"
@@ -49,6 +50,7 @@ int main(int argc, char **argv)
 	int id;
 
 	hold_descriptors();
+	init_if_first(argv);
 	notice_open();
 	opt_init(&o, &tool, argc, argv);
 	while ((id = opt_next(&o)) != -1) {

@@ -13,6 +13,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/os/init.h"
 #include "lib/base/os/stop.h"
 #include "lib/spacetime/player/player.h"
 #include "lib/spacetime/spacetime.h"
@@ -270,6 +271,7 @@ int main(int argc, char **argv)
 	struct trace_reader *reader;
 
 	hold_descriptors();
+	init_if_first(argv);
 	stop_init();
 	parse(&setup, argc, argv);
 	if (!strcmp(setup.path, "-") && isatty(STDIN_FILENO))

@@ -67,6 +67,8 @@ faultline_refuse() {
 # faultline_command FILE [WORD...]: FILE is faultline.bash.
 faultline_command() {
 	local bin=${1%/*}/../../bin
+	# As process 1 of a container, the script needs an init: see lib/base/os/init.h.
+	[ $$ != 1 ] || FAULTLINE_INIT=1 exec "$bin/kv" "$@"
 	case ${2-} in
 	'') if [ -t 1 ]; then faultline_help >&2 && return 2; else echo "$1"; fi ;;
 	-h | --help) faultline_help || return 4 ;;

@@ -3,6 +3,9 @@
 #
 # $tool is the script's name.  $help is the text of --help, from which the list of options is parsed.
 
+# As process 1 of a container, the script needs an init: see lib/base/os/init.h.
+[ $$ != 1 ] || FAULTLINE_INIT=1 exec "$bin/kv" "$0" "$@"
+
 say() { printf '%s: %s\n' "$tool" "$*" >&2; }
 
 # die STATUS MESSAGE
