@@ -29,7 +29,7 @@ wrong() {
 	wrong ": run: the socket's path '/$(printf %099d 0)/control' is longer than 107 bytes" 'name n1' 'host n1 10.0.0.1' "run /$(printf %099d 0)"
 	wrong ":1: network 'open': must be 'trusted', or left out" 'network open'
 	wrong ": no host is listed: add a line such as 'host n1 10.0.0.1' for each host" 'name n1'
-	wrong ": this host has no name: add a line such as 'name n1'" 'host n1 10.0.0.1'
+	wrong ": this host has no name: add a line such as 'name n1', or set FAULTLINE_SETTING_NAME" 'host n1 10.0.0.1'
 	wrong ": this host has no address: add a line 'host n2 ADDRESS'" 'name n2' 'host n1 10.0.0.1'
 	wrong ": option: raft-node: unknown option '--bogus'" 'name n1' 'host n1 10.0.0.1' 'option --bogus'
 	wrong ": option: raft-node: --snapshot-every '\$(touch ran) \`touch ran\`': must be a size from 1 to 1024T" 'name n1' 'host n1 10.0.0.1' \

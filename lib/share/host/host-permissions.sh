@@ -4,5 +4,5 @@
 # the host's key: the group has a client's rights, and the key would give it a host's.
 set -e
 chgrp -R faultline /etc/faultline
-find /etc/faultline/ ! -type l ! -name own.pem -exec chmod u=rwX,g=rX,o= {} +
-find /etc/faultline/ -type f -name own.pem -exec chmod 600 {} \; -exec chown -h faultline {} \;
+find /etc/faultline/ ! -type l ! -name 'own*.pem' -exec chmod u=rwX,g=rX,o= {} +
+find /etc/faultline/ -type f -name 'own*.pem' -exec chmod 600 {} \; -exec chown -h faultline {} \;

@@ -17,7 +17,7 @@ check_redis() {
 		[ -z "$redis_scripts" ] || say "$settings: redis-scripts has no effect: add a line such as 'redis-port 6379'"
 		return 0
 	fi
-	where="$settings:$redis_line: redis-port '$redis_port'"
+	where="$redis_place: redis-port '$redis_port'"
 	said=$("$bin/kv-redis" --check-isolation 2>&1) || die 2 "$where: $said"
 	if [ "$mode" = closed ]; then
 		say "$where: the port stays closed without certificates or 'network trusted': Redis clients can use '$run/redis'"

@@ -3,7 +3,8 @@
 
 hosts_max=64 settings_bytes_max=1048576
 
-wrong_line() { die 2 "$settings:$line_number: $*"; }
+# $place names the line that is being read.
+wrong_line() { die 2 "$place: $*"; }
 
 whole_number() {
 	case $2 in '' | *[!0-9]* | ??????*) wrong_line "$1 '$2': must be a number from 1 to $3" ;; esac
@@ -85,13 +86,18 @@ add_option() {
 	*=*) ;;
 	--?*) set -- "$first${rest:+=$rest}" ;;
 	esac
+	case $last_option:$1 in
+	--metrics:*) metrics_file=$1 ;;
+	"$last_option":--metrics=*) metrics_file=${1#*=} ;;
+	esac
+	last_option=$1
 	node_options="$node_options $(quoted "$1")"
 }
 
 # set_literal KEY VALUE: applies a setting whose value is the whole rest of its line, because it may contain a #.
 set_literal() {
 	case $2 in
-	*[\ \	]'#'*) warnings="$warnings$settings:$line_number: $1 '$2': the text from '#' on is part of the value: put a comment on its own line
+	*[\ \	]'#'*) warnings="$warnings$place: $1 '$2': the text from '#' on is part of the value: put a comment on its own line
 " ;;
 	esac
 	case $1:$2 in
@@ -125,7 +131,8 @@ set_plain() {
 		listen=$2 ;;
 	clients-port) whole_number "$1" "$2" 65535 && clients_port=$2 ;;
 	peers-port) whole_number "$1" "$2" 65535 && peers_port=$2 ;;
-	redis-port) whole_number "$1" "$2" 65535 && redis_port=$2 redis_line=$line_number ;;
+	redis-port) whole_number "$1" "$2" 65535 && redis_port=$2 redis_place=$place ;;
+	http-port) whole_number "$1" "$2" 65535 && http_port=$2 http_place=$place ;;
 	redis-scripts)
 		[ "$2" = on ] || [ "$2" = off ] || wrong_line "redis-scripts '$2': must be on or off"
 		redis_scripts=$2 ;;
@@ -143,23 +150,79 @@ settings_text() {
 	esac | sed '1s/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g'
 }
 
-# Sets a variable for each setting, and $warnings to the doubtful lines.  No value is ever evaluated.
-read_settings() {
-	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
-	data=/var/lib/faultline backups=/var/backups/faultline line_number=0 warnings='' host_count=0
-	redis_port='' redis_scripts=''
-	[ -f "$settings" ] && [ -r "$settings" ] || die 2 "cannot read the settings: '$settings' is missing or unreadable"
-	while IFS='	 ' read -r key value; do
-		line_number=$((line_number + 1))
-		case $key in
-		'' | '#'*) ;;
-		option | data | run | backups) set_literal "$key" "$value" ;;
-		*) set_plain "$key" "$value" ;;
+apply_setting() {
+	case $1 in
+	option | data | run | backups) set_literal "$1" "$2" ;;
+	*) set_plain "$1" "$2" ;;
+	esac
+}
+
+# read_variable SUFFIX: applies each line of FAULTLINE_SETTING_SUFFIX, and adds the setting to $replaced.
+read_variable() {
+	key=$(printf %s "$1" | tr 'A-Z_' 'a-z-')
+	line_number=0
+	while IFS='	 ' read -r value; do
+		place=FAULTLINE_SETTING_$1:$((line_number += 1))
+		case $key:$value in
+		"$key": | "$key":'#'*) continue ;;
+		join:yes) join=--join ;;
+		join:no) ;;
+		join:*) wrong_line "join '$value': must be yes or no" ;;
+		*) apply_setting "$key" "$value" ;;
 		esac
+		replaced="$replaced$key "
+	done <<.
+$(printenv "FAULTLINE_SETTING_$1" | tr -d '\r')
+.
+}
+
+read_environment() {
+	replaced=' '
+	case $faultline_environment in *FAULTLINE_SETTING_*) ;; *) return ;; esac
+	for suffix in $(env | sed -n 's/^FAULTLINE_SETTING_\([A-Za-z0-9_]*\)=.*/\1/p'); do read_variable "$suffix"; done
+	# The file's name belongs to the file's hosts.  Otherwise all replicas of an image would share that name.
+	[ -z "$hosts" ] || replaced="${replaced}name "
+}
+
+read_file() {
+	[ -f "$settings" ] && [ -r "$settings" ] || die 2 "cannot read the settings: '$settings' is missing or unreadable"
+	line_number=0
+	while IFS='	 ' read -r key value; do
+		place=$settings:$((line_number += 1))
+		case $key in '' | '#'*) continue ;; esac
+		case $replaced in *" $key "*) continue ;; esac
+		apply_setting "$key" "$value"
 	done <<.
 $(settings_text)
 .
+}
+
+# Sets $name to the machine's name, with or without its domain, if the settings list it.
+name_from_hostname() {
+	hostname=$(uname -n)
+	for candidate in "${hostname%%.*}" "$hostname"; do
+		case $hosts in *" $candidate="*) name=$candidate ;; esac
+	done
+}
+
+# Sets $own to the file with this host's key.  Hosts that share one directory have own-NAME.pem in place of own.pem.
+find_own() {
+	own=$certs/own.pem
+	set -- "$certs"/own-*.pem
+	[ -e "$own" ] || [ ! -e "$1" ] || own=$certs/own-$name.pem
+}
+
+# Sets a variable for each setting, and $warnings to the doubtful lines.  No value is ever evaluated.
+read_settings() {
+	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
+	data=/var/lib/faultline backups=/var/backups/faultline warnings='' host_count=0
+	redis_port='' redis_scripts='' http_port='' metrics_file='' last_option=''
+	read_environment
+	# The environment can replace the default file entirely.
+	[ -n "$hosts" ] && [ "$settings" = /etc/faultline/host ] && [ ! -e "$settings" ] || read_file
 	[ -n "$hosts" ] || die 2 "$settings: no host is listed: add a line such as 'host n1 10.0.0.1' for each host"
+	[ -n "$name" ] || name_from_hostname
+	find_own
 }
 
 address_of() {
@@ -171,14 +234,15 @@ address_of() {
 read_host() {
 	run=/run/faultline
 	read_settings
-	[ -n "$name" ] || die 2 "$settings: this host has no name: add a line such as 'name n1'"
+	[ -n "$name" ] || die 2 "$settings: this host has no name: add a line such as 'name n1'," \
+		"or set FAULTLINE_SETTING_NAME"
 	address=$(address_of "$name")
 	[ -n "$address" ] || die 2 "$settings: this host has no address: add a line 'host $name ADDRESS'"
 	# A host may resolve its own name to 127.0.1.1, so a host with a DNS name listens on all addresses.
 	case $address in \[*) ;; *[!0-9.]*) : "${listen:=0.0.0.0}" ;; esac
 	: "${listen:=$address}"
 	mode=${trusted:-closed}
-	[ ! -e "$certs/own.pem" ] || mode=tls
+	[ ! -e "$own" ] && [ "$own" = "$certs/own.pem" ] || mode=tls
 	[ "$mode$trusted" != tlstrusted ] ||
 		die 2 "$settings: the network is trusted, but there are certificates in '$certs': remove one of the two"
 	for host in $hosts; do
@@ -197,19 +261,20 @@ check_host() {
 	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
 	said=$(sh -c "$node$node_options --version" 2>&1) || die 2 "$settings: option: $(printf '%s\n' "$said" | head -n 1)"
 	check_redis
+	check_http
 }
 
 # verify ROLE OPTION...: verifies own.pem against the role's CA.  Fails and sets $invalid to a message if it is invalid.
 verify() {
 	authority=$certs/$1.pem
 	shift
-	said=$(openssl verify -CAfile "$authority" -untrusted "$certs/own.pem" "$@" "$certs/own.pem" 2>&1) && return
+	said=$(openssl verify -CAfile "$authority" -untrusted "$own" "$@" "$own" 2>&1) && return
 	said=$(printf '%s\n' "$said" | sed -n 's/^error [0-9]* at.*lookup: *//p; s/^Could not/could not/p' | head -n 1)
 	case $said in
 	'hostname mismatch') said="it was not issued to '$name'" ;;
 	*issuer* | *signature*) said="it was not signed by the authority in '$authority'" ;;
 	esac
-	invalid="the certificate in '$certs/own.pem' is not valid here: $said"
+	invalid="the certificate in '$own' is not valid here: $said"
 	return 1
 }
 
@@ -218,17 +283,17 @@ check_certificate() {
 	for program in socat openssl; do
 		command -v $program >/dev/null || die 4 "cannot use TLS: $program is not installed"
 	done
-	for file in own hosts clients; do
-		[ -r "$certs/$file.pem" ] || die 2 "cannot read '$certs/$file.pem': it is missing or unreadable"
-		read_certificate "$certs/$file.pem" 2>/dev/null || die 2 "'$certs/$file.pem' does not contain a certificate"
+	for file in "$own" "$certs/hosts.pem" "$certs/clients.pem"; do
+		[ -r "$file" ] || die 2 "cannot read '$file': it is missing or unreadable"
+		read_certificate "$file" 2>/dev/null || die 2 "'$file' does not contain a certificate"
 	done
 	verify "$1" -no_check_time ${2:+-verify_hostname "$2"} || die 2 "$invalid"
-	[ "$(openssl pkey -in "$certs/own.pem" -passin pass: -pubout 2>&1)" = "$(read_certificate "$certs/own.pem" -pubkey)" ] ||
-		die 2 "'$certs/own.pem' does not contain the private key of its certificate"
+	[ "$(openssl pkey -in "$own" -passin pass: -pubout 2>&1)" = "$(read_certificate "$own" -pubkey)" ] ||
+		die 2 "'$own' does not contain the private key of its certificate"
 }
 
 # Prints the time at which own.pem expires, in seconds since 1970.
-expiry() { date -d "$(read_certificate "$certs/own.pem" -enddate | cut -d = -f 2)" +%s; }
+expiry() { date -d "$(read_certificate "$own" -enddate | cut -d = -f 2)" +%s; }
 
 # check_dates ROLE COMMAND...: calls the command with a message if the certificate has expired or is not valid yet.
 check_dates() {
@@ -237,6 +302,6 @@ check_dates() {
 	if ! verify "$role"; then
 		"$@" "$invalid"
 	elif [ "$(expiry)" -lt $(($(date +%s) + 30 * 86400)) ]; then
-		say "the certificate in '$certs/own.pem' expires within 30 days: see faultline-certs(1)"
+		say "the certificate in '$own' expires within 30 days: see faultline-certs(1)"
 	fi
 }

@@ -29,7 +29,7 @@ peer_tcp=$client_tcp,setsockopt-int=6:18:5000
 handshake_timeout=setsockopt=1:20:x0a000000000000000000000000000000
 
 # keys ROLE: prints the socat options that present own.pem and trust the role's certificate authority.
-keys() { printf %s ",cert=$(path "$certs/own.pem"),cafile=$(path "$certs/$1.pem")"; }
+keys() { printf %s ",cert=$(path "$own"),cafile=$(path "$certs/$1.pem")"; }
 
 # tls_to NAME ADDRESS PORT TCP_OPTIONS: prints the socat address of a TLS connection to that host.
 tls_to() { printf %s "OPENSSL:$2:$3$(family "$2"),commonname=$1,connect-timeout=1,$4$(keys hosts)"; }
@@ -174,7 +174,7 @@ start_listener() {
 	listeners="$listeners $!"
 }
 
-certificates_sum() { cat "$certs/own.pem" "$certs/hosts.pem" "$certs/clients.pem" | cksum; }
+certificates_sum() { cat "$own" "$certs/hosts.pem" "$certs/clients.pem" | cksum; }
 
 # socat allows more connections than netfault, which refuses and logs the excess.  socat would leave it waiting.
 start_listeners() {

@@ -1,0 +1,70 @@
+#!/bin/bash
+# host-http.sh: serves one HTTP request for faultline-host, on a socket that is its standard input and output.
+#
+# The port has no authentication.  So a request can only select one of three paths, and the replies are fixed texts or
+# the metrics file.  The request's size and time are limited, and this script starts no process until it is complete.
+#
+# faultline-host sets FAULTLINE_RUN to its sockets' directory, FAULTLINE_NODE to its name, and FAULTLINE_METRICS.
+set -u
+LC_ALL=C
+request_bytes_max=8192 request_us_max=2000000 node_timeout=2s
+method=GET
+
+# reply STATUS BODY [HEADER]: sends the reply, and exits.
+reply() {
+	local body=$2$'\n'
+	printf 'HTTP/1.1 %s\r\nContent-Type: %s\r\nContent-Length: %d\r\nConnection: close\r\n%s\r\n' \
+		"$1" "$content_type" ${#body} "${3:+$3$'\r\n'}"
+	[ "$method" = HEAD ] || printf %s "$body"
+	# Closing a socket with unread input resets the connection, which could discard the reply.
+	! read -r -t 0 || read -r -t 0.2 -N 1048576 _
+	exit 0
+} 2>/dev/null
+
+# Sets $line to the request's next line.
+read_line() {
+	local left_us=$((deadline_us - ${EPOCHREALTIME/./})) seconds
+	((left_us > 0)) || reply '408 Request Timeout' 'the request is incomplete'
+	printf -v seconds %d.%06d $((left_us / 1000000)) $((left_us % 1000000))
+	IFS= read -r -t "$seconds" -n $((left_bytes + 1)) line 2>/dev/null ||
+		reply '408 Request Timeout' 'the request is incomplete'
+	left_bytes=$((left_bytes - ${#line} - 1))
+	((left_bytes >= 0)) || reply '431 Request Header Fields Too Large' "a request has at most $request_bytes_max bytes"
+	line=${line%$'\r'}
+}
+
+# Sets $method and $path.
+read_request() {
+	local deadline_us=$((${EPOCHREALTIME/./} + request_us_max)) left_bytes=$request_bytes_max line
+	local request_line='^([A-Z]+) (http://[^/ ]+)?([^? ]+)[^ ]* HTTP/1\.[01]$'
+	read_line
+	[[ $line =~ $request_line ]] || reply '400 Bad Request' 'this is not an HTTP/1 request'
+	method=${BASH_REMATCH[1]} path=${BASH_REMATCH[3]}
+	while [ -n "$line" ]; do read_line; done
+}
+
+# probe FAILURE ARGUMENT...: replies whether this command of kv succeeds at the host's own node.
+probe() {
+	# --server would split a path at a comma.
+	if cd "$FAULTLINE_RUN" && kv -s unix:clients --to "$FAULTLINE_NODE" -t $node_timeout "${@:2}" </dev/null &>/dev/null; then
+		reply '200 OK' ok
+	fi
+	reply '503 Service Unavailable' "$1"
+}
+
+metrics() {
+	local text
+	{ text=$(<"$FAULTLINE_METRICS"); } 2>/dev/null || reply '503 Service Unavailable' 'the node has not written metrics yet'
+	content_type='text/plain; version=0.0.4; charset=utf-8'
+	reply '200 OK' "$text"
+}
+
+content_type='text/plain; charset=utf-8'
+read_request
+[[ $method == GET || $method == HEAD ]] || reply '405 Method Not Allowed' 'use GET' 'Allow: GET, HEAD'
+case $path in
+/livez) probe 'the node does not respond' status ;;
+/readyz) probe 'the node cannot serve a linearizable read' wait leader ;;
+/metrics) metrics ;;
+*) reply '404 Not Found' 'use /livez, /readyz or /metrics' ;;
+esac
