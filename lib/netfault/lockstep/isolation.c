@@ -182,7 +182,8 @@ void isolation_check(const struct net_options *o)
 		return;
 	if (!isolated)
 		warn("this system forbids namespaces, so hosts share /tmp, /var/tmp, /run, /dev/shm, IPC keys and Unix "
-		     "socket names with the machine, and see the real working directory");
+		     "socket names with the machine, and see the real working directory; in Docker, "
+		     "'docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined' allows them");
 	for (char *const *word = o->argv; word && *word; word++)
 		scan_text(&mentions, *word, SCRIPT_DEPTH);
 	for (size_t i = 0; i < o->nodes + o->clients; i++) {
@@ -338,7 +339,9 @@ static void enter_mounts(const struct party *p)
 	glob_t found = { 0 };
 
 	umask(0);
-	must(unshare_all() && !sethostname(p->end.name, strlen(p->end.name)) && !chdir(scratch_path(".")), p->end.name);
+	must(unshare_all() && !chdir(scratch_path(".")), p->end.name);
+	/* podman's default profile allows namespaces but denies this call.  simtime still reports the host's name. */
+	must(!sethostname(p->end.name, strlen(p->end.name)) || errno == EPERM, p->end.name);
 	bind_to(home, "home");
 	if (!p->l->directory)
 		bind_to(home, "run");
