@@ -296,6 +296,7 @@ check-peers: peers-deps  ## test with other projects' programs and languages; te
 	@$(CHECK) peers $(PEER_UNITS:$(BUILD)/tests/%=%)
 
 check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, soak and mutants
+	@tests/long/container/prepare
 	@$(CHECK) long $(UNITS:$(BUILD)/tests/%=%)
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
@@ -478,6 +479,21 @@ deb:  ## build Debian packages into build/deb
 	cd $(DEB) && env -u MAKEFLAGS -u BUILD -u SAN -u DESTDIR DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage -b -uc
 	rm -rf $(DEB)
 
+# The container image.  The staged copy keeps build/ and .git out of the context.  compose.yaml and kubernetes.yaml use the
+# name localhost/faultline, so that an engine never looks for a missing image in a public registry.
+ENGINE = $(shell command -v podman || command -v docker)
+IMAGE  = faultline localhost/faultline
+BASE   =
+image:  ## build the container image and print its size; ENGINE=podman|docker, BASE=debian:12-slim, IMAGE=NAME, IMAGE_FLAGS=OPTIONS
+	@[ -n $(call q,$(ENGINE)) ] || { echo 'make image needs podman or docker' >&2; exit 1; }
+	@rm -rf $(BUILD)/image && mkdir -p $(BUILD)/image/tests/tools
+	@cp -R Makefile LICENSE cmd lib man $(BUILD)/image && cp tests/tools/packages $(BUILD)/image/tests/tools
+	$(ENGINE) build $(IMAGE:%=-t %) $(BASE:%=--build-arg BASE=%) $(IMAGE_FLAGS) \
+		-f $(BUILD)/image/lib/share/container/Containerfile $(BUILD)/image
+	@rm -rf $(BUILD)/image
+	@bytes=$$($(ENGINE) image inspect --format '{{.Size}}' $(firstword $(IMAGE))) && \
+		echo "image $(firstword $(IMAGE)): $$((bytes / 1000000)) MB"
+
 clean:  ## remove build/
 	rm -rf build
 
@@ -485,6 +501,6 @@ help:  ## show this
 	@awk -F ':.*##' '/^[a-z-]+:.*##/ { printf "make %-12s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: all demo sim check check-peers check-long compile fixtures check-pure deps check-deps peers-deps lint-deps html
-.PHONY: bench bench-build soak mutants fuzz install install-folders uninstall deb clean help FORCE
+.PHONY: bench bench-build soak mutants fuzz install install-folders uninstall deb image clean help FORCE
 .SECONDARY:
 -include $(shell find $(BUILD) -path build/deb -prune -o -path $(BUILD)/bench -prune -o -name '*.d' -print 2>/dev/null)
