@@ -132,7 +132,7 @@ static const struct verb {
 
 	{ { "net", "FAULT ... | faults | links | nodes | proxies | CHANGE",
 	    "inject, heal or list faults, or list nodes or proxies; a CHANGE is peer NODE=ADDR, group NAME=ADDR, "
-	    "forget NODE, proxy NAME=LISTEN=SERVER or unproxy NODE", NULL,
+	    "forget NODE, proxy NAME=LISTEN=SERVER, unproxy NODE, or rights, which reloads --rights", NULL,
 	    "partition one-way isolate crash kill restart pause resume skew heal calm faults links peer forget proxy",
 	    "Network" }, command_net, 1, SIZE_MAX, NULL },
 };

@@ -150,6 +150,11 @@ void die(enum exit_status status, const char *fmt, ...)
 	va_start(args, fmt);
 	say(status, "\n", fmt, args);
 	va_end(args);
+	die_silently(status);
+}
+
+void die_silently(enum exit_status status)
+{
 	dying = true;
 	finish(status);
 }

@@ -40,6 +40,10 @@ void err_observe(void (*observer)(enum exit_status, const char *message));
 __attribute__((format(printf, 1, 2), noreturn))
 void die_usage(const char *fmt, ...);
 
+/* As die, after the caller has printed the error. */
+__attribute__((noreturn))
+void die_silently(enum exit_status);
+
 /*
  * First in every main: a standard descriptor that the caller closed is held by one that fails,
  * so that no file opened later is taken for it.

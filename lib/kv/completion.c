@@ -97,7 +97,7 @@ static void offer_faults(void)
 {
 	static const char *const types[] = {
 		"partition", "one-way", "isolate", "link", "crash", "kill", "restart", "pause", "resume", "skew",
-		"heal", "calm", "peer", "group", "forget", "proxy", "unproxy",
+		"heal", "calm", "peer", "group", "forget", "proxy", "unproxy", "rights",
 	};
 
 	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)

@@ -32,7 +32,7 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 	{ "service maelstrom", .modes = RELAY | NODES | LISTENING, .ignored = PROXY },
 	{ "drain", .modes = RELAY | REAL | LOCKSTEP | LISTENING,
 	  .ignored = WIRE | PROXY | REAL_WORKLOAD | LOCKSTEP_WORKLOAD },
-	{ "peer proxies listen listen-control listen-clients listen-peers", .modes = SOCKETS },
+	{ "peer proxies listen listen-control listen-clients listen-peers rights", .modes = SOCKETS },
 	{ "tcp", .modes = SOCKETS, .ignored = VIRTUAL_TIME },
 	{ "members", .modes = NODES, .ignored = RELAY },
 	{ "no-hints restart workload", .modes = NODES },

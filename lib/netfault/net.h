@@ -15,6 +15,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/fault/fault.h"
+#include "lib/netfault/rights/rules.h"
 #include "lib/netfault/router/access.h"
 
 #include <stdbool.h>
@@ -93,6 +94,8 @@ struct net_options {
 	bool restart;                   /* a node that ends of itself is started again, each time later, 100 ms to 10 s */
 	bool supervise;                 /* with `restart`: the run ends if a node cannot start */
 	char **argv;                    /* NULL at the end; {id} in a word becomes the node's name */
+	const char *rights;             /* the file with the `allow` lines, or NULL */
+	struct rules rules;             /* as read at the start; the network takes them over */
 	const struct net_listen *listen;
 	size_t listens;
 	const struct net_tcp *tcp;

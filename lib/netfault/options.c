@@ -227,6 +227,15 @@ void net_setup_service(struct net_setup *s, const struct opt_state *o)
 	free(list);
 }
 
+void net_setup_rights(struct net_setup *s, const char *path)
+{
+	const char *fault = rules_load(&s->options.rules, path);
+
+	if (fault)
+		die(EXIT_USAGE, "%s", fault);
+	s->options.rights = path;
+}
+
 void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum access access)
 {
 	if (s->options.listens == NET_LISTENS_MAX)

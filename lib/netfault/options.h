@@ -50,6 +50,7 @@ void net_setup_client(struct net_setup *, const struct opt_state *);
 void net_setup_ready(struct net_setup *);
 void net_setup_tcp(struct net_setup *, const struct opt_state *);
 void net_setup_service(struct net_setup *, const struct opt_state *);
+void net_setup_rights(struct net_setup *, const char *path);
 void net_setup_listen(struct net_setup *, const struct opt_state *, enum access);
 /* --loss .. --rate, the name without its hyphens. */
 void net_setup_fault(struct net_setup *, const struct opt_state *, const char *name);

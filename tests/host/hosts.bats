@@ -88,6 +88,7 @@ nothing() {
 }
 
 @test "backups, a renewal, a host replaced, added and removed, an upgrade: the commands of the page" {
+	as_the_page_says 'Restrict clients to their keys'
 	as_the_page_says 'Take backups'
 	as_the_page_says 'Renew certificates'
 	on n2 'systemctl stop faultline; rm -r /var/lib/faultline/n2'

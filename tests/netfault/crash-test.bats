@@ -113,7 +113,6 @@ That is every point, and every state of the ext4 model."
 }
 
 @test "a failure without a crash is status 2" {
-	export ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 # a fatal error exits without freeing memory
 	run -2 crash_test --setup 'echo reason; false' --check true -- touch f
 	assert_output $'faultline crash-test: the setup exits with status 1\n  reason'
 	updates 2 'echo "simtime: this run is not repeatable" >&2; exit 4'

@@ -267,3 +267,25 @@ bool canon_equal(struct wire_text a, struct wire_text b)
 	buf_release(&b_canon);
 	return equal;
 }
+
+bool canon_stem(const struct wire_value *prefix, struct wire_text *stem, struct buf *scratch)
+{
+	struct wire_value text;
+
+	*stem = wire_text_of("");
+	if (prefix->kind == WIRE_STRING && prefix->json.len > 2) {
+		*stem = canon(prefix->json, scratch);
+		stem->len--;
+	}
+	if (prefix->kind == WIRE_STRING || prefix->kind == WIRE_ABSENT)
+		return true;
+	if (*prefix->json.p != '{')
+		return false;
+	wire_fields((const char *const[]){ "json", NULL }, prefix->json, &text);
+	if (text.kind != WIRE_STRING)
+		return false;
+	scratch->len = wire_decode(&text, buf_room(scratch, text.json.len));
+	buf_putc(scratch, '"');
+	*stem = (struct wire_text){ scratch->at, scratch->len - 1 };
+	return true;
+}

@@ -86,10 +86,10 @@ static inline int canon_order(struct wire_text a, struct wire_text b)
 	return c ? c : (a_len > b_len) - (a_len < b_len);
 }
 
-/* Both in canonical form, the prefix a string: is the key a string that begins with it? */
-static inline bool canon_begins(struct wire_text key, struct wire_text prefix)
-{
-	return key.len >= prefix.len && !memcmp(key.p, prefix.p, prefix.len - 1);
-}
+/*
+ * Parses the `prefix` of a request, a string or {"json":TEXT}, into the text with which the canonical form of each matching
+ * key starts.  That stem is empty for all keys, and one more byte follows it in memory.  Returns false for any other value.
+ */
+bool canon_stem(const struct wire_value *prefix, struct wire_text *stem, struct buf *scratch);
 
 #endif

@@ -24,6 +24,11 @@ static inline bool wire_text_equal(struct wire_text a, struct wire_text b)
 	return a.len == b.len && !memcmp(a.p, b.p, a.len);
 }
 
+static inline bool wire_text_starts(struct wire_text text, struct wire_text start)
+{
+	return text.len >= start.len && !memcmp(text.p, start.p, start.len);
+}
+
 static inline struct wire_text wire_text_of(const char *s)
 {
 	return (struct wire_text){ s, strlen(s) };

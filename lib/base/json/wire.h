@@ -42,6 +42,7 @@ enum wire_code {
 	WIRE_KEY_EXISTS = 21,
 	WIRE_PRECONDITION = 22,
 	WIRE_TXN_CONFLICT = 30,
+	WIRE_FORBIDDEN = 40,
 };
 
 /* How the text of error 11 begins if a node lacks disk space. */
@@ -54,6 +55,8 @@ enum wire_code {
 #define WIRE_TTL_MS_MAX UINT64_C(315619200000)
 /* While this key has a timer, other keys expire only once per second. */
 #define WIRE_EXPIRY_PAUSE_KEY "[\"expiry\",\"pause\"]"
+/* How the name of a kv-redis process starts.  Under a client's rights, such a sender gets bookkeeping keys of its own. */
+#define WIRE_REDIS_SENDER "kv-redis-"
 
 struct wire_line {
 	struct wire_text src, dest, type;       /* decoded where they were escaped: then in `decoded` */

@@ -136,6 +136,7 @@ const char *wire_code_text(enum wire_code code)
 	case WIRE_KEY_EXISTS:    return "key already exists";
 	case WIRE_PRECONDITION:  return "precondition failed";
 	case WIRE_TXN_CONFLICT:  return "transaction conflict";
+	case WIRE_FORBIDDEN:     return "forbidden";
 	}
 	return "unknown error";
 }

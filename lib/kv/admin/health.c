@@ -81,10 +81,10 @@ static void post(struct health *h, enum msg_id id, const char *type, const char 
 
 	if (id == WRITE)
 		buf_printf(&r.members, h->machine ? "\"session\":\"%s\",\"seq\":2,\"command\":null" :
-			   "\"key\":\"%s\",\"from\":0,\"to\":0", h->current->name);
+			   "\"key\":\"%s\",\"from\":0,\"to\":0,\"probe\":true", h->current->name);
 	/* A router rejects this key, even if it passes status requests on to a group. */
 	if (id == READ)
-		buf_puts(&r.members, "\"key\":null");
+		buf_puts(&r.members, "\"key\":null,\"probe\":true");
 	(void)!client_send(h->current, &r, id, h->send_by_ns);
 	buf_release(&r.members);
 }
@@ -127,6 +127,8 @@ static void take(struct health *h, const struct wire_line *reply)
 	} else if (client_error(reply, &code, h->why)) {
 		if (is_read ? code == WIRE_ABORT : !is_write && !h->command->to && command_exit(code) == EXIT_USAGE)
 			die(EXIT_USAGE, "cannot check health: %s; check each group with --to GROUP", h->why);
+		if (code == WIRE_FORBIDDEN)
+			die(EXIT_USAGE, "cannot check health: %s", h->why);
 		/* A control socket, or a wrong --to, proves nothing about the cluster.  Another address may serve. */
 		if (command_exit(code) == EXIT_USAGE && h->command->addresses <= 1)
 			die(EXIT_USAGE, "cannot check health: %s", h->why);
@@ -145,6 +147,27 @@ static void report_members(const struct health *h, const char *label, struct buf
 		json_array_append_new(names, json_string(census_member(h->view, i)));
 	}
 	json_object_set_new(object, label, names);
+}
+
+/* Appends the members whose hosts have other `allow` lines than the leader's. */
+static void report_rights(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *names = json_array();
+
+	for (size_t i = 0; census_member(h->view, i); i++) {
+		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
+
+		if (!n || !n->status || census_number(n, "rights_checksum") == census_number(h->view, "rights_checksum"))
+			continue;
+		if (json_array_size(names))
+			buf_printf(line, ", %s", n->name);
+		else
+			buf_printf(line, "; allow lines differ between %s and %s", h->view->name, n->name);
+		json_array_append_new(names, json_string(n->name));
+	}
+	if (json_array_size(names))
+		json_object_set(object, "rights_differ", names);
+	json_decref(names);
 }
 
 /* Appends the least free space of any member, and the members that are low.  Older releases report no space. */
@@ -232,6 +255,7 @@ static bool report(const struct health *h)
 	} else if (h->view) {
 		report_members(h, "down", &line, object);
 		report_members(h, "lagging", &line, object);
+		report_rights(h, &line, object);
 		report_disks(h, &line, object);
 	}
 	if (c->json)

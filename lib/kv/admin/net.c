@@ -24,8 +24,8 @@ static const struct wire_line *require(const struct command *c, const struct wir
 	if (client_is_ok(answer, type))
 		return answer;
 	code = command_code(c, answer, text);
-	warn("cannot %s: %s", c->operand[0], text);
-	if (code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
+	warn("cannot %s: %s", strcmp(type, "rights") ? c->operand[0] : "reload the rights", text);
+	if (code == WIRE_FORBIDDEN || code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
 		finish(EXIT_USAGE);
 	finish(code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM);
 }
@@ -228,12 +228,18 @@ static void order(struct command *c)
 	fault_order_release(&o);
 }
 
+static void reload_rights(struct command *c)
+{
+	call(c, &(struct request){ .type = "rights" });
+}
+
 void command_net(struct command *c)
 {
 	static const struct { const char *word; void (*ask)(struct command *); bool operands; } others[] = {
 		{ "links", list, false }, { "faults", list, false }, { "proxies", list, false },
 		{ "nodes", nodes, false }, { "peer", peer, true }, { "group", peer, true },
 		{ "forget", remove_node, true }, { "proxy", proxy, true }, { "unproxy", remove_node, true },
+		{ "rights", reload_rights, false },
 	};
 
 	if (c->to)

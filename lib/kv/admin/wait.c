@@ -32,6 +32,7 @@ static void wait_for_leader(struct command *c)
 	const struct wire_line *answer;
 
 	request_string(&read, "key", "");
+	request_flag(&read, "probe", true);
 	answer = command_ask(c, &read);
 	command_need_node(c, answer);
 	if (!client_is_error(answer, WIRE_NOT_SUPPORTED))

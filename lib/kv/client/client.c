@@ -44,7 +44,8 @@ bool client_is_early_refusal(const struct client *c, const struct wire_line *lin
 	if (c->link.addresses > 1 &&
 	    (client_is_error(line, WIRE_NOT_SUPPORTED) || client_is_error(line, WIRE_MALFORMED)))
 		return true;
-	return client_is_error(line, WIRE_NO_NODE) || (client_is(line, "error") && wire_text_is(line->src, c->ring));
+	return client_is_error(line, WIRE_NO_NODE) || client_is_error(line, WIRE_FORBIDDEN) ||
+	       (client_is(line, "error") && wire_text_is(line->src, c->ring));
 }
 
 /* --- Hearing --- */
@@ -165,7 +166,7 @@ static void write_greeting(struct client *c, struct wire_text key)
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), c->to, strlen(c->to));
 	if (key.len) {
-		buf_puts(&c->line, "\"type\":\"read\",\"msg_id\":0,\"stale\":true,\"stamp\":true,\"key\":");
+		buf_puts(&c->line, "\"type\":\"read\",\"msg_id\":0,\"stale\":true,\"stamp\":true,\"probe\":true,\"key\":");
 		c->line.len += json_line(key.p, key.len, buf_room(&c->line, key.len));
 	} else {
 		buf_puts(&c->line, "\"type\":\"status\",\"msg_id\":0");

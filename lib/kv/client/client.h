@@ -20,7 +20,7 @@ enum { CLIENT_TEXT_BYTES = 512 };       /* of an error */
 struct client {
 	struct link link;
 	const char *to;                 /* the dest of requests; the caller's, kept */
-	char name[24];                  /* the src, unlike any other's */
+	char name[32];                  /* the src, unlike any other's */
 	char session[24];
 	uint64_t seq, msg_id;           /* the greatest used */
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
@@ -79,7 +79,7 @@ __attribute__((warn_unused_result))
 const struct wire_line *client_try(struct client *, struct request *, uint64_t deadline_ns);
 
 /* The fields of a read that any node serves, and that a ring refuses with error 14. */
-#define CLIENT_RING_PROBE "\"key\":null,\"stale\":true"
+#define CLIENT_RING_PROBE "\"key\":null,\"stale\":true,\"probe\":true"
 /* Asks whether requests reach the nodes without a ring.  False also without a reply.  Other messages are dropped. */
 bool client_is_direct(struct client *);
 

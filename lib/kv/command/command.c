@@ -96,6 +96,7 @@ enum exit_status command_exit(uint64_t code)
 	case WIRE_NO_NODE:
 	case WIRE_NOT_SUPPORTED:
 	case WIRE_MALFORMED:
+	case WIRE_FORBIDDEN:
 		return EXIT_USAGE;
 	default:
 		return EXIT_SYSTEM;

@@ -15,7 +15,7 @@ struct page {
 	bool more;
 };
 
-static void ask_page(const struct command *c, struct pipeline *p, const char *prefix, struct wire_text after)
+static void ask_page(const struct command *c, struct pipeline *p, const char *prefix, struct wire_text after, bool deletes)
 {
 	struct request r = { .type = c->sessions ? "sessions" : "list" };
 
@@ -26,6 +26,7 @@ static void ask_page(const struct command *c, struct pipeline *p, const char *pr
 	if (c->sessions)
 		request_number(&r, "limit", 10000);
 	request_flag(&r, "stale", c->stale);
+	request_flag(&r, "deletes", deletes);
 	pipeline_send(p, r);
 }
 
@@ -99,7 +100,7 @@ static void each_page(struct command *c, const char *prefix, bool deletes)
 	struct pipeline *p = pipeline_new(c);
 	struct page page = { 0 };
 
-	ask_page(c, p, prefix, page.last);
+	ask_page(c, p, prefix, page.last, deletes);
 	do {
 		page = take_page(c, p);
 		if (!page.last.len)
@@ -107,7 +108,7 @@ static void each_page(struct command *c, const char *prefix, bool deletes)
 		if (deletes)
 			delete_page(c, p, &page);
 		if (page.more)
-			ask_page(c, p, prefix, page.last);
+			ask_page(c, p, prefix, page.last, deletes);
 		if (deletes)
 			command_require(c, pipeline_must_receive(p), "txn");
 		else

@@ -175,7 +175,7 @@ static void become(void *with)
 	_exit(error == ENOENT ? NOT_FOUND : NOT_RUN);
 }
 
-/* Reaps the children that have exited.  Returns true if kv has children left, or adopts strangers as process 1. */
+/* Reaps the children that have exited.  Returns true if kv has children left. */
 static bool reap(struct run *r)
 {
 	int status;
@@ -187,7 +187,7 @@ static bool reap(struct run *r)
 		else if (pid == r->guard)
 			r->guard = 0;
 	}
-	return !pid || getpid() == 1;
+	return !pid;
 }
 
 /* `command` gives the program, its arguments, its input and its process group. */

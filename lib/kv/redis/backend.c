@@ -20,6 +20,8 @@ enum { ENVELOPE_BYTES = 1024 };         /* more than a txn request needs besides
 
 void backend_init(struct backend *b, const char *servers, uint64_t timeout_ns)
 {
+	snprintf(b->client.name, sizeof(b->client.name), WIRE_REDIS_SENDER "%.16s", b->client.session);
+	client_new_session(&b->client);
 	b->servers = servers;
 	b->timeout_ns = timeout_ns;
 	b->fence = (struct request){ .type = "read" };
@@ -55,6 +57,8 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 		prefix = "UNKNOWN the command may or may not have been executed:";
 	else if (outcome == BACKEND_DISK_FULL)
 		prefix = "MISCONF the command was not executed:";
+	else if (outcome == BACKEND_FORBIDDEN)
+		prefix = "NOPERM";
 	b->has_failed |= outcome >= BACKEND_DISK_FULL;
 	snprintf(error, BACKEND_ERROR_BYTES, "%s %s", prefix, b->why);
 }
@@ -102,9 +106,11 @@ static enum backend_outcome reword_outdated(struct backend *b)
 
 static enum backend_outcome classify(struct backend *b)
 {
-	struct wire_value done;
+	struct wire_value done, restricted;
 	uint64_t code;
 
+	wire_line_body(WIRE_NAMES("restricted"), b->reply, &restricted);
+	b->is_restricted = wire_true(&restricted) || client_is_error(b->reply, WIRE_FORBIDDEN);
 	if (client_is_ok(b->reply, b->request.type))
 		return BACKEND_OK;
 	if (!client_error(b->reply, &code, b->why)) {
@@ -120,6 +126,8 @@ static enum backend_outcome classify(struct backend *b)
 		return is_disk_full(b->why) ? BACKEND_DISK_FULL : reword_outdated(b);
 	case WIRE_MALFORMED:
 		return client_is_old_txn_refusal(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
+	case WIRE_FORBIDDEN:
+		return BACKEND_FORBIDDEN;
 	case WIRE_NO_NODE:
 		return BACKEND_UNAVAILABLE;
 	case WIRE_CRASH:

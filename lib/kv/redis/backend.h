@@ -19,6 +19,7 @@ enum backend_outcome {
 	BACKEND_MISSING,                /* error 20 */
 	BACKEND_CONFLICT,               /* error 22 */
 	BACKEND_REJECTED,               /* a retry cannot help, but a smaller request may succeed */
+	BACKEND_FORBIDDEN,              /* error 40: the same, because the client lacks a right */
 	BACKEND_OUTDATED,               /* a node may lack version 4: see version.h */
 	BACKEND_DISK_FULL,
 	BACKEND_UNAVAILABLE,
@@ -37,6 +38,7 @@ struct backend {
 	const struct wire_line *reply;  /* after BACKEND_OK or BACKEND_CONFLICT of a query; of a commit, only the latter */
 	char why[CLIENT_TEXT_BYTES];    /* after any other outcome: a clause */
 	uint64_t round_trip_ns;         /* of the last request that needed no retry */
+	bool is_restricted;             /* the last reply came through a socket with one client's rights */
 	bool has_failed;                /* some client got TRYAGAIN, UNKNOWN or MISCONF */
 
 	struct leader leader;

@@ -58,6 +58,7 @@ static const char *begin_pages(struct listing *l, const struct call *c, struct w
 	if (pattern.len > REDIS_KEY_BYTES_MAX)
 		return "ERR the pattern is longer than any key";
 	pages_init(&l->pages, c->state->database, pattern);
+	l->pages.deletes = l->kind == LISTING_FLUSHDB;
 	return NULL;
 }
 

@@ -19,7 +19,7 @@ static struct wire_text text_of(const struct buf *b)
 	return (struct wire_text){ b->at, b->len };
 }
 
-/* --- Ranges.  The store can only list the keys after a given key, so each range needs a key just before it. --- */
+/* --- Ranges.  An older node can only list the keys after a given key, so each range needs a key just before it. --- */
 
 /* The comma after a database's number sorts before the digits, and the bracket after them: 1, 10 to 15, 2, 3. */
 static void put_key_before_database(struct buf *out, unsigned database)
@@ -50,11 +50,13 @@ static void init_string_range(struct key_range *range, unsigned database, struct
 
 	pattern_put_prefix(&literal, pattern);
 	literal.len = earlier(literal.len, PREFIX_BYTES_MAX);
-	while (literal.len && !has_predecessor(literal.at, literal.len))
+	while (literal.len && !json_utf8(literal.at, literal.len))
 		literal.len--;
 	encoding_put_database(&range->prefix, database);
 	wire_put_string(&range->prefix, literal.at, literal.len);
 	range->prefix.len--;            /* the closing quote */
+	while (literal.len && !has_predecessor(literal.at, literal.len))
+		literal.len--;
 	if (literal.len) {
 		literal.at[literal.len - 1]--;
 		buf_puts(&literal, LAST_CHARACTER);
@@ -127,6 +129,14 @@ static enum backend_outcome request_page(const struct pages *p, struct backend *
 	if (after.len)
 		request_json(r, "after", after);
 	request_number(r, "limit", limit);
+	if (p->omits_prefix)
+		return backend_query(b);
+	buf_puts(request_field(r, "prefix"), "{\"json\":");
+	wire_put_string(&r->members, range->prefix.at, range->prefix.len);
+	buf_putc(&r->members, '}');
+	/* The right to a prefix covers no binary keys. */
+	request_flag(r, "if_allowed", range != p->ranges);
+	request_flag(r, "deletes", p->deletes);
 	return backend_query(b);
 }
 
@@ -151,6 +161,17 @@ static bool examine(struct pages *p, const struct wire_value item[2], int64_t *s
 	return result != PATTERN_TOO_COSTLY;
 }
 
+/* After its last page, a listing with a prefix continues in the next range. */
+static void advance(struct pages *p, const struct key_range *range, struct wire_text last_key, bool was_last_page)
+{
+	if (was_last_page && !p->omits_prefix && range == p->ranges)
+		last_key = text_of(&range[1].before);
+	else
+		p->ended |= was_last_page;
+	p->after.len = 0;
+	buf_add(&p->after, last_key.p, last_key.len);
+}
+
 enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit, pages_visit *visit, void *visitor)
 {
 	const struct key_range *range = range_from(p, text_of(&p->after));
@@ -163,6 +184,10 @@ enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit
 	if (p->ended)
 		return BACKEND_OK;
 	outcome = request_page(p, b, range, limit);
+	if (outcome == BACKEND_REJECTED && !p->omits_prefix) {
+		p->omits_prefix = true;
+		outcome = request_page(p, b, range, limit);
+	}
 	if (outcome != BACKEND_OK)
 		return outcome;
 	if (!wire_walk_init(&walk, client_field(b->reply, "items").json))
@@ -177,8 +202,6 @@ enum backend_outcome pages_next(struct pages *p, struct backend *b, size_t limit
 			return backend_fail(b, BACKEND_REJECTED, PATTERN_TOO_COSTLY_TEXT);
 	}
 	more = client_field(b->reply, "more");
-	p->ended |= (!wire_true(&more) && steps < PAGE_STEPS) || !key.kind;
-	p->after.len = 0;
-	buf_add(&p->after, key.json.p, key.json.len);
+	advance(p, range, key.json, (!wire_true(&more) && steps < PAGE_STEPS) || !key.kind);
 	return BACKEND_OK;
 }

@@ -20,6 +20,8 @@ struct pages {
 	} ranges[PAGES_RANGES];
 
 	struct buf after;               /* the last key examined, as JSON; empty at first.  The caller may set it. */
+	bool deletes;                   /* set by the caller, who will delete the keys */
+	bool omits_prefix;              /* an older node has refused that field */
 	bool ended;
 	size_t examined;                /* the keys within the ranges so far, matching or not */
 	struct buf key;

@@ -209,16 +209,45 @@ bool transaction_omits_turn(const struct transaction *t)
 	return v->changes && !t->turn->held && count_operations(v) == operations_max(t);
 }
 
+/* A command such as SETNX needs the right to write even if it changes nothing. */
+static bool is_unused_write(const struct view_entry *e)
+{
+	return e->needs_write_right && !e->changed;
+}
+
+static bool has_unused_writes(const struct view *v)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (is_unused_write(&v->entries[i]))
+			return true;
+	return false;
+}
+
+/* Ends the operations, and leaves the array `writes` open in their place. */
+static void put_unused_writes(struct request *r, const struct view *v)
+{
+	const char *separator = "],\"writes\":[";
+
+	for (const struct view_entry *e = v->entries; e < v->entries + v->count; e++) {
+		if (!is_unused_write(e))
+			continue;
+		buf_puts(&r->members, separator);
+		buf_add(&r->members, view_key(v, e).p, e->key_len);
+		separator = ",";
+	}
+}
+
 enum backend_outcome transaction_commit(struct transaction *t)
 {
 	const struct view *v = t->view;
 	size_t operations = count_operations(v);
 	bool requires_free_turn = v->changes && !t->turn->held && operations < operations_max(t);
+	bool checks_rights = t->backend->is_restricted && has_unused_writes(v);
 	enum backend_outcome outcome = check_run(t);
 	struct request *r;
 
 	assert(!v->misses);
-	if (outcome != BACKEND_OK || !operations || is_snapshot(t))
+	if (outcome != BACKEND_OK || !operations || (is_snapshot(t) && !checks_rights))
 		return outcome;
 	if (operations > REDIS_OPERATIONS_MAX)
 		return too_many_keys(t->backend);
@@ -227,6 +256,8 @@ enum backend_outcome transaction_commit(struct transaction *t)
 		put_missing(r, wire_text_of(TURN_KEY));
 	put_conditions(r, v);
 	put_changes(r, v);
+	if (checks_rights)
+		put_unused_writes(r, v);
 	outcome = backend_send_txn(t->backend, v->changes ? TXN_COMMIT : TXN_QUERY);
 	t->expects_changes = false;
 	return outcome == BACKEND_CONFLICT ? identify_conflict(t, requires_free_turn) : outcome;

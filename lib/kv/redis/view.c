@@ -128,6 +128,7 @@ struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
 {
 	if (may_change)
 		reserve_change(v, e);
+	e->needs_write_right |= may_change;
 	if (e->read || e->changed)
 		return e->value;
 	e->read = true;
@@ -256,7 +257,7 @@ void view_begin_run(struct view *v)
 	for (size_t i = 0; i < v->count; i++) {
 		struct view_entry *e = &v->entries[i];
 
-		e->read = e->changed = e->value_changed = e->ttl_changed = e->may_change = false;
+		e->read = e->changed = e->value_changed = e->ttl_changed = e->may_change = e->needs_write_right = false;
 		e->storage_bytes = 0;
 	}
 	v->misses = v->changes = v->operations = v->guard_count = v->storage_bytes = v->predicted = 0;

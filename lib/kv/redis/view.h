@@ -30,6 +30,7 @@ struct view_entry {
 	/* From the current run */
 	bool read;                      /* the run depends on the stored value */
 	bool changed, value_changed, ttl_changed;       /* the first is set with either of the others */
+	bool needs_write_right;         /* a command that can write has used it */
 	bool may_change;                /* it counts in the view's `operations` as a change */
 	struct wire_text value;         /* if read or changed; p NULL: missing; empty for a hash */
 	bool is_hash;

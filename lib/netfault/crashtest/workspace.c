@@ -96,7 +96,7 @@ void workspace_refuse(const char *what, int status, const char *when, const char
 	if (strstr(quoted.at, "No such file") || strstr(quoted.at, "not found"))
 		warn("hint: commands run in a scratch directory: let --setup copy your files from \"$FAULTLINE_HOME\"");
 	buf_release(&quoted);
-	exit(is_system ? EXIT_SYSTEM : EXIT_USAGE);
+	die_silently(is_system ? EXIT_SYSTEM : EXIT_USAGE);
 }
 
 /* --- Commands --- */

@@ -6,6 +6,7 @@
  */
 #include "lib/netfault/realtime/inside.h"
 #include "lib/base/os/spawn.h"
+#include "lib/netfault/realtime/restricted.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -81,6 +82,7 @@ int child_start(struct child *c)
 	watch_for(c->err, UV_READABLE);
 	c->paused = false;
 	router_started(&c->port.end);
+	restricted_report(&c->port);
 	return 0;
 }
 

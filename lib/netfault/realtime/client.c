@@ -6,6 +6,7 @@
  */
 #include "lib/netfault/realtime/inside.h"
 #include "lib/base/os/own.h"
+#include "lib/netfault/realtime/restricted.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -38,6 +39,8 @@ static struct port *client_new(struct net *n, const char *label, struct listener
 	p->listener = l;
 	if (l)
 		l->connections++;
+	if (l && *l->client && strcmp(l->client, RESTRICTED_ANY_CLIENT) != 0)
+		restricted_attach(p, l->client);
 	return p;
 }
 
@@ -93,6 +96,7 @@ static void client_free(struct port *p)
 	while (*at != p)
 		at = &(*at)->next;
 	*at = p->next;
+	restricted_detach(p);
 	free(p->end.label);
 	free(p);
 }
@@ -190,6 +194,8 @@ static void broken(struct port *p)
 
 void client_turn(struct port *p)
 {
+	if (!p->gone && p->restricted)
+		restricted_turn(p);
 	if (!p->gone && p->broken)
 		broken(p);
 	if (!p->gone && !p->in && settled(p))
@@ -351,16 +357,30 @@ static void listen_at(struct net *n, struct listener *l)
 		     "--listen-clients, --listen-control and --listen-peers each take a part of that", text);
 }
 
+static void parse_listener(struct listener *l, const struct net_listen *given, bool has_rights)
+{
+	const char *option = access_option(given->access), *address = given->address, *why;
+
+	l->access = given->access;
+	if (l->access == ACCESS_CLIENTS)
+		address = restricted_split_address(option, address, l->client);
+	if (*l->client && !has_rights)
+		die_usage("%s '%s': a client's name needs --rights FILE", option, given->address);
+	if (address_parse(&l->address, address, &why))
+		die_usage("%s '%s': %s", option, given->address, why);
+}
+
 void client_listen(struct net *n)
 {
 	const struct net_options *o = n->options;
-	const char *why;
+	bool names_client = false;
 
 	for (size_t i = 0; i < o->listens; i++) {
-		if (address_parse(&n->listener[i].address, o->listen[i].address, &why))
-			die_usage("%s '%s': %s", access_option(o->listen[i].access), o->listen[i].address, why);
-		n->listener[i].access = o->listen[i].access;
+		parse_listener(&n->listener[i], &o->listen[i], o->rights);
+		names_client |= *n->listener[i].client != '\0';
 	}
+	if (o->rights && !names_client)
+		die_usage("--rights restricts nobody: name a client, as in --listen-clients shop=unix:PATH");
 	for (; n->listeners < o->listens; n->listeners++)
 		listen_at(n, &n->listener[n->listeners]);
 }

@@ -3,13 +3,14 @@
  *
  * The sender connects to a Unix socket of --listen-peers, and sends a newline with the descriptor.  The receiver replies with a
  * newline, and uses the descriptor in place of that connection, with the same rights and limits.
+ * At a socket of --listen-clients '*=ADDR', a client's name precedes the first newline, and the descriptor gets its rights.
  */
 #ifndef NETFAULT_REALTIME_HAND_OVER_H
 #define NETFAULT_REALTIME_HAND_OVER_H
 
 #include <stdbool.h>
 
-/* `text` is the address.  Exits on failure. */
+/* `text` is [NAME=]ADDR.  Exits on failure. */
 void hand_over_stdin(const char *text);
 
 /* Call it before the first read of a connection.  Returns true if the port now has the sender's descriptor. */

@@ -55,6 +55,7 @@ struct port {
 	/* Of a client: */
 	struct port *next;              /* in net->clients */
 	struct listener *listener;      /* that accepted it; NULL for stdin */
+	struct restricted *restricted;  /* NULL: it has no client's name */
 	struct port *held_by;           /* for whom too much waits to read on: a node it has sent to, or itself */
 	struct timer *drain;            /* its input has ended, answers are waited for */
 	bool drain_late;                /* the time for that was over at the last look */
@@ -113,6 +114,7 @@ struct listener {
 	struct address address;
 	char bound[ADDRESS_BYTES_MAX + 1];      /* the address, with the port that was chosen */
 	enum access access;
+	char client[WIRE_NAME_BYTES_MAX + 1];   /* whose rights its connections have; empty: all rights */
 	bool manages;                   /* its clients may add and remove proxies */
 	struct watch *watch;
 	struct net *net;
@@ -136,6 +138,7 @@ struct net {
 	size_t peers;
 	struct listener listener[NET_LISTENS_MAX];
 	size_t listeners;
+	struct restrictions *restrictions;      /* NULL: there is no --rights */
 	struct proxy_set *tcp;          /* NULL: there is no --tcp */
 	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
 	size_t client_count;
@@ -172,6 +175,8 @@ void port_open(struct port *, struct net *, int in, int out);
 void port_close(struct port *);
 /* Whole lines to be written: the router's call. */
 enum router_loss port_put(struct router_end *to, struct router_end *from, const char *lines, size_t len);
+/* The same without the filter of a restricted connection. */
+enum router_loss port_send(struct port *to, struct router_end *from, const char *lines, size_t len);
 /* What has come so far and was not read. */
 void port_read_rest(struct port *);
 /* Writes what waits, without waiting, or, with `wait`, for as long as it takes. */

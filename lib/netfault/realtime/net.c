@@ -1,5 +1,6 @@
 /* net: see net.h.  The loop, the signals, the beginning and the end. */
 #include "lib/netfault/realtime/inside.h"
+#include "lib/netfault/realtime/restricted.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -165,6 +166,7 @@ static struct net *open_net(const struct net_options *options)
 	static const struct router_calls calls = {
 		.update_clock = net_update_clock, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse,
 		.peer = peer_set, .proxy = tcp_set_proxy, .faults_changed = tcp_faults_changed, .end = end_run,
+		.reload_rights = restricted_reload,
 	};
 	struct net *n = must_calloc(1, sizeof(*n));
 
@@ -173,6 +175,7 @@ static struct net *open_net(const struct net_options *options)
 	router_open(&n->router, options, &calls, false);
 	n->descriptors = router_raise_limit();
 	open_loop(n);
+	restricted_open(n);
 	if (options->proxies)
 		tcp_open(n);
 	client_listen(n);
@@ -216,6 +219,7 @@ enum exit_status net_run(const struct net_options *options)
 	timer_free(&show);
 	client_close_all(n);
 	port_turn(n);
+	restricted_close(n);
 	tcp_close(n);
 	peer_close_all(n);
 	net_scheduler_stop(n);

@@ -9,6 +9,7 @@
 #include "lib/netfault/realtime/inside.h"
 #include "lib/base/write.h"
 #include "lib/netfault/realtime/hand_over.h"
+#include "lib/netfault/realtime/restricted.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -32,6 +33,14 @@ void port_touch(struct port *p)
 
 /* --- In --- */
 
+static void route(struct port *p, const char *lines, const char *end)
+{
+	if (p->restricted)
+		restricted_receive(p, lines, end);
+	else
+		router_lines(&p->end, lines, end);
+}
+
 /* Bytes after what is in `partial`. */
 static void take(struct port *p, char *bytes, size_t len)
 {
@@ -51,14 +60,14 @@ static void take(struct port *p, char *bytes, size_t len)
 		if (!newline || p->dismissed)
 			return;
 		if (!p->skipping)
-			router_lines(&p->end, p->partial.at, p->partial.at + p->partial.len);
+			route(p, p->partial.at, p->partial.at + p->partial.len);
 		p->skipping = false;
 		bounds_drop(p, KEEP_BYTES);
 		bytes = newline + 1;
 	}
 	newline = memrchr(bytes, '\n', (size_t)(end - bytes));
 	if (newline) {
-		router_lines(&p->end, bytes, newline + 1);
+		route(p, bytes, newline + 1);
 		bytes = newline + 1;
 	}
 	if (bytes < end)
@@ -125,6 +134,10 @@ static void on_readable(void *owner)
 
 	if (!p->known && !p->partial.len && !p->dismissed && hand_over_receive(p))
 		return;
+	if (restricted_lacks_name(p)) {
+		client_ended(p, 0);
+		return;
+	}
 	if (held(p) || (!client_is_behind(p) && read_some(p, &why)))
 		return;
 	if (p->end.kind == ROUTER_NODE)
@@ -191,7 +204,17 @@ static bool paused(const struct port *p)
 
 enum router_loss port_put(struct router_end *to, struct router_end *from, const char *bytes, size_t len)
 {
-	struct port *p = (struct port *)to, *client = from && from->kind == ROUTER_CLIENT ? (struct port *)from : NULL;
+	struct port *p = (struct port *)to;
+	struct wire_text lines = { bytes, len };
+
+	if (p->restricted)
+		lines = restricted_filter(p, bytes, bytes + len);
+	return port_send(p, from, lines.p, lines.len);
+}
+
+enum router_loss port_send(struct port *p, struct router_end *from, const char *bytes, size_t len)
+{
+	struct port *client = from && from->kind == ROUTER_CLIENT ? (struct port *)from : NULL;
 	struct net *n = p->net;
 	size_t at_once = 0;
 

@@ -337,6 +337,14 @@ static const char *read_proxy(struct router_end *from, const struct wire_line *l
 
 /* --- Any request --- */
 
+static const char *reload_rights(struct router *r, enum wire_code *code)
+{
+	if (!r->options->rights)
+		return "this netfault runs without --rights";
+	*code = WIRE_MALFORMED;
+	return r->calls->reload_rights(r);
+}
+
 void router_request(struct router_end *from, const char *text, size_t len)
 {
 	struct wire_value value[FIELDS];
@@ -361,6 +369,8 @@ void router_request(struct router_end *from, const char *text, size_t len)
 		why = read_peer(from->router, &line, value, &code);
 	else if (is_either(line.type, "proxy", "unproxy"))
 		why = read_proxy(from, &line, value, &code);
+	else if (wire_text_is(line.type, "rights"))
+		why = reload_rights(from->router, &code);
 	else if (!is_either(line.type, "nodes", "proxies") && !is_either(line.type, "links", "faults"))
 		why = wire_code_text(code);
 	if (why)

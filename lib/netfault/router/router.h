@@ -114,6 +114,8 @@ struct router_calls {
 	const char *(*peer)(struct router *, const struct net_peer *);
 	/* Adds a proxy or, without `server`, removes it. Returns NULL, or the reason for a refusal and its code. */
 	const char *(*proxy)(struct router *, const struct net_tcp *, enum wire_code *);
+	/* Reads the file of --rights again. Returns NULL, or the reason for a refusal. */
+	const char *(*reload_rights)(struct router *);
 	/* Called after faults have started or ended. May be NULL. */
 	void (*faults_changed)(struct router *);
 	/* The same, with the orders that were applied. May be NULL. */

@@ -13,7 +13,7 @@
 #define NODE_KEYS_BATCH_H
 
 #include "lib/base/json/wire.h"
-#include "lib/node/keys/plain_write.h"
+#include "lib/base/json/plain_write.h"
 
 enum { BATCH_VERSION = 5, BATCH_COMMANDS_MAX = 1024 };
 

@@ -4,14 +4,19 @@
 
 const char *kv_filter_read(struct kv_filter *f, struct wire_text body)
 {
-	struct wire_value field[3];
-	struct buf *part[3] = { &f->prefix, &f->key, &f->value };
+	enum { KEY, VALUE, HOLDER, PREFIX, FIELDS };
+	struct buf *part[PREFIX] = { &f->key, &f->value, &f->holder }, scratch = { 0 };
+	struct wire_value field[FIELDS];
+	struct wire_text stem;
 
-	wire_body(WIRE_NAMES("prefix", "key", "value"), body, field);
+	wire_body(WIRE_NAMES("key", "value", "holder", "prefix"), body, field);
 	*f = (struct kv_filter){ 0 };
-	if (field[0].kind != WIRE_ABSENT && field[0].kind != WIRE_STRING)
+	if (!canon_stem(&field[PREFIX], &stem, &scratch))
 		return "'prefix' must be a string";
-	for (size_t i = 0; i < 3; i++)
+	if (stem.len)
+		buf_add(&f->prefix, stem.p, stem.len);
+	buf_release(&scratch);
+	for (size_t i = 0; i < PREFIX; i++)
 		if (field[i].kind != WIRE_ABSENT)
 			canon_add(part[i], field[i].json);
 	return NULL;
@@ -22,6 +27,7 @@ void kv_filter_release(struct kv_filter *f)
 	buf_release(&f->prefix);
 	buf_release(&f->key);
 	buf_release(&f->value);
+	buf_release(&f->holder);
 }
 
 static bool is(const struct buf *canonical, struct wire_text text)
@@ -52,8 +58,8 @@ bool kv_filter_fits(const struct kv_filter *f, const struct kv_change *change)
 {
 	struct wire_text prefix = { .p = f->prefix.at, .len = f->prefix.len };
 
-	return (!f->key.len || is(&f->key, change->key)) && (prefix.len <= 2 || canon_begins(change->key, prefix)) &&
-	       (!f->value.len || has_value(&f->value, change->value));
+	return (!f->key.len || is(&f->key, change->key)) && (!prefix.len || wire_text_starts(change->key, prefix)) &&
+	       (!f->value.len || has_value(&f->value, change->value) || (f->holder.len && has_value(&f->holder, change->value)));
 }
 
 static bool equal(const struct buf *a, const struct buf *b)

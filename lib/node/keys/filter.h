@@ -5,8 +5,10 @@
 #include "lib/base/buf.h"
 #include "lib/node/keys/changes.h"
 
-/* Each is in canonical form.  An empty one matches anything. */
-struct kv_filter { struct buf prefix, key, value; };
+struct kv_filter {
+	struct buf prefix, key, value;  /* a stem and two canonical forms; an empty one matches anything */
+	struct buf holder;              /* a second value that matches: the private name of a client's lease */
+};
 
 /* Parses a watch request.  Returns NULL, or the text for error 12.  Release the filter in either case. */
 __attribute__((warn_unused_result))

@@ -24,6 +24,7 @@
 #define KEYS_KV_H
 
 #include "lib/base/buf.h"
+#include "lib/base/json/plain_write.h"
 #include "lib/base/json/value.h"
 #include "lib/core/kit/knob.h"
 
@@ -57,9 +58,9 @@ enum {
 #define KV_SESSIONS_TOLD_BYTES_MAX KNOB(KV_SESSIONS_TOLD_BYTES_MAX, 16 << 20)
 #define KV_SESSION_ANSWER_TOLD_MAX KNOB(KV_SESSION_ANSWER_TOLD_MAX, 64 << 10)
 #define KV_TXN_SESSIONS_BYTES_MAX KNOB(KV_TXN_SESSIONS_BYTES_MAX, 16 << 20)  /* of answers that a txn brings */
-#define KV_KEY_BYTES_MAX KNOB(KV_KEY_BYTES_MAX, 64 << 10)
+#define KV_KEY_BYTES_MAX WIRE_KEY_BYTES_MAX
 /* a list that is appended to, too: it has to fit into a line */
-#define KV_VALUE_BYTES_MAX KNOB(KV_VALUE_BYTES_MAX, 12 << 20)
+#define KV_VALUE_BYTES_MAX WIRE_VALUE_BYTES_MAX
 #define KV_LIST_BYTES_MAX KNOB(KV_LIST_BYTES_MAX, 4 << 20)  /* of an answer: `more` is true where it was cut */
 /* of an answer: a txn with a longer one is refused, error 14; in version 2 what it reads counts alone */
 #define KV_TXN_BYTES_MAX KNOB(KV_TXN_BYTES_MAX, 4 << 20)

@@ -5,20 +5,16 @@
  */
 #include "lib/node/keys/state.h"
 
-static bool matches(struct wire_text prefix, struct wire_text key)
-{
-	return prefix.len == 2 || canon_begins(key, prefix);
-}
-
 /* To the first key that is to be listed, if there is one. */
 static void seek(struct tree_walk *walk, const struct kv *kv, const struct request *q)
 {
-	struct wire_text all = { 0 };
+	/* The order of keys ignores the last byte of a string. */
+	struct wire_text first = { q->prefix.p, q->prefix.len + (q->prefix.len && *q->prefix.p == '"') };
 
-	if (q->after.p && (q->prefix.len == 2 || canon_order(q->prefix, q->after) <= 0))
+	if (q->after.p && (!first.len || canon_order(first, q->after) <= 0))
 		tree_seek(walk, &kv->records.tree, q->after, true);
 	else
-		tree_seek(walk, &kv->records.tree, q->prefix.len == 2 ? all : q->prefix, false);
+		tree_seek(walk, &kv->records.tree, first, false);
 }
 
 void list_answer(const struct kv *kv, const struct request *q, struct buf *answer)
@@ -29,7 +25,7 @@ void list_answer(const struct kv *kv, const struct request *q, struct buf *answe
 
 	answer_constant(answer, "\"type\":\"list_ok\",\"items\":[");
 	seek(&walk, kv, q);
-	while ((r = tree_next(&walk)) && matches(q->prefix, record_key(r))) {
+	while ((r = tree_next(&walk)) && wire_text_starts(record_key(r), q->prefix)) {
 		size_t bytes = answer->len - start + r->key_len + r->value_len + 32;
 
 		if (listed == q->limit || (listed && bytes > KV_LIST_BYTES_MAX)) {

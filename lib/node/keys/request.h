@@ -23,7 +23,7 @@ struct request {
 	struct wire_text value;         /* of write */
 	struct wire_text from, to;      /* of cas */
 	bool create;                    /* of cas; of lease: nobody else may have begun it */
-	struct wire_text prefix;        /* of list, in canonical form */
+	struct wire_text prefix;        /* of list: the stem of canon_stem */
 	struct wire_text after;         /* in canonical form; p NULL: none */
 	uint64_t limit;
 	struct wire_text keys;          /* of mget: an array, whose elements mget.c checks */

@@ -83,6 +83,8 @@ static json_t *counters(const struct counters *c)
 	add(o, "dropped_lines", c->dropped_lines);
 	add(o, "dropped_bytes", c->dropped_bytes);
 	add(o, "strangers", c->strangers);
+	if (c->rights_checksum)
+		add(o, "rights_refusals", c->rights_refusals);
 	add(o, "bytes_in", c->bytes_in);
 	add(o, "bytes_out", c->bytes_out);
 	return o;
@@ -102,6 +104,8 @@ json_t *requests_status(struct requests *r)
 	add(status, "waiting", requests_count(r));
 	add(status, "log_bytes", store_log_bytes(storage_store(r->storage)));
 	add(status, "flush_max_us", r->env->counters->flush_max_ns / 1000);
+	if (r->env->counters->rights_checksum)
+		add(status, "rights_checksum", r->env->counters->rights_checksum);
 	space_put_status(r->space, status);
 	if (json_object_size(differs))
 		json_object_set(status, "differs", differs);

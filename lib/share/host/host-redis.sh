@@ -29,11 +29,12 @@ check_redis() {
 }
 
 # supervise_redis PARENT DIRECTORY [OPTION]: the internal command that keeps kv-redis running.  A process that was
-# taken over could ignore SIGTERM, so kv-redis gets SIGKILL when this command exits.
+# taken over could ignore SIGTERM, so kv-redis gets SIGKILL when this command exits.  With - as PARENT, the command
+# belongs to a listener's process group.
 supervise_redis() {
-	trap 'trap - TERM; kill 0' TERM
-	[ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
-	cd "$2" || exit 4          # --server would split a path at a comma
+	[ "$1" = - ] || trap 'trap - TERM; kill 0' TERM
+	[ "$1" = - ] || [ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
+	cd "$2" || exit 4 # --server would split a path at a comma
 	shift 2
 	umask 007 # lets the group connect, if it may enter the directory
 	until [ -S clients ]; do sleep 0.02; done
@@ -50,17 +51,15 @@ supervise_redis() {
 	done
 }
 
-# Starts kv-redis and its listener.  Sets $redis to the process group of kv-redis.
+# Starts kv-redis, and its listener on a trusted network.  Sets $redis to the process group of kv-redis.
 start_redis() {
 	set --
 	[ "$redis_scripts" != off ] || set -- --no-scripts
 	setsid setpriv --pdeathsig TERM "$0" supervise-redis $$ "$run" "$@" </dev/null &
 	redis=$!
-	case $mode in
-	tls) port=$(tls_at "$redis_port" clients "$client_tcp" $redis_clients_max) ;;
-	trusted) port=TCP-LISTEN:$(listen_options "$redis_port" "$client_tcp" $redis_clients_max) ;;
-	closed) return ;;
-	esac
-	# A new connection waits up to 5 s while kv-redis starts or restarts.
-	start_listener redis "$port" "UNIX-CONNECT:$(path "$run/redis"),retry=50,interval=0.1" $redis_block_bytes
+	[ "$mode" != trusted ] || start_listener redis "TCP-LISTEN:$(listen_options "$redis_port" "$client_tcp" $redis_clients_max)" \
+		"$(redis_socket)" $redis_block_bytes
 }
+
+# A new connection waits up to 5 s while kv-redis starts or restarts.
+redis_socket() { printf %s "UNIX-CONNECT:$(path "$run/redis"),retry=50,interval=0.1"; }

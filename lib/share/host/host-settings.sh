@@ -153,6 +153,8 @@ settings_text() {
 apply_setting() {
 	case $1 in
 	option | data | run | backups) set_literal "$1" "$2" ;;
+	allow) rights_place=${rights_place:-$place} rights="$rights$line_number $2
+" ;;
 	*) set_plain "$1" "$2" ;;
 	esac
 }
@@ -216,7 +218,7 @@ find_own() {
 read_settings() {
 	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
 	data=/var/lib/faultline backups=/var/backups/faultline warnings='' host_count=0
-	redis_port='' redis_scripts='' http_port='' metrics_file='' last_option=''
+	redis_port='' redis_scripts='' http_port='' metrics_file='' last_option='' rights='' rights_place=''
 	read_environment
 	# The environment can replace the default file entirely.
 	[ -n "$hosts" ] && [ "$settings" = /etc/faultline/host ] && [ ! -e "$settings" ] || read_file
@@ -262,6 +264,7 @@ check_host() {
 	said=$(sh -c "$node$node_options --version" 2>&1) || die 2 "$settings: option: $(printf '%s\n' "$said" | head -n 1)"
 	check_redis
 	check_http
+	check_rights
 }
 
 # verify ROLE OPTION...: verifies own.pem against the role's CA.  Fails and sets $invalid to a message if it is invalid.

@@ -169,8 +169,8 @@ set_links() {
 #
 # start_listener WHO FROM TO [BLOCK_BYTES].  socat derives the names of the variables that `accept` reads from its -lp option.
 start_listener() {
-	FAULTLINE_RUN=$run setsid setpriv --pdeathsig TERM "$0" listener $$ "$run/reloading-$1" \
-		socat $(no_warnings) -b "${4:-65536}" -lp "faultline_$1" "$2" "$3" &
+	FAULTLINE_RUN=$run PATH=$bin/../share/faultline:$PATH setsid setpriv --pdeathsig TERM \
+		"$0" listener $$ "$run/reloading-$1" socat $(no_warnings) -b "${4:-65536}" -lp "faultline_$1" "$2" "$3" &
 	listeners="$listeners $!"
 }
 
@@ -179,7 +179,7 @@ certificates_sum() { cat "$own" "$certs/hosts.pem" "$certs/clients.pem" | cksum;
 # socat allows more connections than netfault, which refuses and logs the excess.  socat would leave it waiting.
 start_listeners() {
 	loaded=$(certificates_sum)
-	start_listener clients "$(tls_at "$clients_port" clients "$client_tcp" 5000)" "UNIX-CONNECT:$(path "$run/tls")"
+	start_client_listeners
 	start_listener peers "$(tls_at "$peers_port" hosts "$peer_tcp" 500)" 'EXEC:faultline-host accept direct'
 }
 
@@ -188,7 +188,7 @@ renew_listeners() {
 	loaded=$(certificates_sum)
 	touch "$run/reloading-clients" "$run/reloading-peers"
 	[ -z "$redis_port" ] || touch "$run/reloading-redis"
-	kill -s HUP $listeners
+	kill -s HUP $listeners $client_listeners
 }
 
 # check_port PORT: exits if the port is taken or needs privileges.  The former listener has 3 s to exit.  A missing

@@ -6,12 +6,17 @@
  * `,"session":"s","seq":1` and an optional `,"stamp":9` may precede the key or follow the value.  The key and the session are
  * printable ASCII without escapes, and there is no white space or other field.
  *
- * Invariant: the general parsers accept whatever matches, as a KV_WRITE with the same fields.  A mismatch means nothing.
+ * Invariant: the general parsers accept whatever matches, as a write with the same fields.  A mismatch means nothing.
  */
-#ifndef NODE_KEYS_PLAIN_WRITE_H
-#define NODE_KEYS_PLAIN_WRITE_H
+#ifndef JSON_PLAIN_WRITE_H
+#define JSON_PLAIN_WRITE_H
 
 #include "lib/base/json/value.h"
+#include "lib/core/kit/knob.h"
+
+/* The store's limits, as JSON. */
+#define WIRE_KEY_BYTES_MAX KNOB(KV_KEY_BYTES_MAX, 64 << 10)
+#define WIRE_VALUE_BYTES_MAX KNOB(KV_VALUE_BYTES_MAX, 12 << 20)
 
 /* Slices of the request as JSON, so strings have their quotes.  An absent field has the length 0. */
 struct plain_write {

@@ -1,8 +1,7 @@
 /* plain_write: see plain_write.h. */
-#include "lib/node/keys/plain_write.h"
+#include "lib/base/json/plain_write.h"
 #include "lib/base/json/block.h"
 #include "lib/base/json/wire.h"
-#include "lib/node/keys/kv.h"
 
 struct matcher {
 	struct wire_walk walk;
@@ -35,7 +34,7 @@ static bool match_optional_session(struct matcher *m, struct plain_write *write)
 {
 	if (write->session.len || !MATCH(m, ",\"session\":\""))
 		return true;
-	if (!match_string(m, &write->session, KV_SESSION_ID_BYTES_MAX + 2) || write->session.len == 2)
+	if (!match_string(m, &write->session, WIRE_NAME_BYTES_MAX + 2) || write->session.len == 2)
 		return false;
 	if (!MATCH(m, ",\"seq\":") || !match_integer(m, &write->seq, 1))
 		return false;
@@ -47,7 +46,7 @@ static bool match_before_value(struct matcher *m, struct wire_text *msg_id, stru
 	*msg_id = write->session = write->seq = write->stamp = (struct wire_text){ 0 };
 	if (!MATCH(m, "{\"type\":\"write\"") || (MATCH(m, ",\"msg_id\":") && !match_integer(m, msg_id, 0)))
 		return false;
-	return match_optional_session(m, write) && MATCH(m, ",\"key\":\"") && match_string(m, &write->key, KV_KEY_BYTES_MAX) &&
+	return match_optional_session(m, write) && MATCH(m, ",\"key\":\"") && match_string(m, &write->key, WIRE_KEY_BYTES_MAX) &&
 	       MATCH(m, ",\"value\":");
 }
 
@@ -78,7 +77,7 @@ static bool match_name(struct matcher *m, struct wire_text *name)
 static bool match_plain_value(struct matcher *m, struct wire_text *value)
 {
 	if (MATCH(m, "\""))
-		return match_string(m, value, KV_VALUE_BYTES_MAX);
+		return match_string(m, value, WIRE_VALUE_BYTES_MAX);
 	return match_integer(m, value, 0);
 }
 

@@ -1,0 +1,336 @@
+/* rules: see rules.h. */
+#include "lib/netfault/rights/rules.h"
+#include "lib/base/err.h"
+#include "lib/base/json/canon.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { DATABASES = 16, SHOWN_STEM_BYTES = 80, SHOWN_GRANTS_BYTES = 200 };
+
+/* As in lib/kv/redis/encoding.h. */
+#define DATABASE_STEM "[\"db\","
+#define BINARY_STEM "{\"base64\":\""
+
+static struct wire_text stem_of(const struct rule *rule)
+{
+	return (struct wire_text){ rule->stem.len ? rule->stem.at : "", rule->stem.len };
+}
+
+static int compare_texts(struct wire_text a, struct wire_text b)
+{
+	int order = memcmp(a.p, b.p, a.len < b.len ? a.len : b.len);
+
+	return order ? order : (a.len > b.len) - (a.len < b.len);
+}
+
+/* --- Parsing --- */
+
+const char *rules_name_fault(struct wire_text name)
+{
+	bool is_valid = name.len && name.len <= WIRE_NAME_BYTES_MAX && isalnum((unsigned char)*name.p);
+
+	for (size_t i = 0; is_valid && i < name.len; i++)
+		is_valid = isalnum((unsigned char)name.p[i]) || memchr("._-", name.p[i], 3);
+	return is_valid ? NULL : "a client's name starts with a letter or digit, may also contain . _ and -, and has at most 64 characters";
+}
+
+/* Returns an empty word at the end of the line, and at a comment.  A word that starts with a quote may contain spaces. */
+static struct wire_text next_word(struct wire_walk *line)
+{
+	const char *start;
+
+	while (line->p < line->end && isspace((unsigned char)*line->p))
+		line->p++;
+	if (WIRE_TAKE(line, "#"))
+		line->p = line->end;
+	start = line->p;
+	if (WIRE_TAKE(line, "\""))
+		while (line->p < line->end && *line->p != '"')
+			if (!WIRE_TAKE(line, "\\\\") && !WIRE_TAKE(line, "\\\""))
+				line->p++;
+	while (line->p < line->end && !isspace((unsigned char)*line->p))
+		line->p++;
+	return (struct wire_text){ start, (size_t)(line->p - start) };
+}
+
+static void add_stem(struct rules *rules, const struct rule *line, struct wire_text stem)
+{
+	for (enum right right = RIGHT_READ; right <= line->right; right++) {
+		struct rule rule = *line;
+
+		rule.right = right;
+		if (stem.len)
+			buf_add(&rule.stem, stem.p, stem.len);
+		MUST_RESERVE(rules->at, rules->room, rules->count + 1);
+		rules->at[rules->count++] = rule;
+	}
+}
+
+static const char *add_database(struct rules *rules, const struct rule *line, struct wire_text word)
+{
+	struct wire_walk digits = { word.p, word.p + word.len };
+	char stem[32];
+	uint64_t number;
+
+	if (!wire_take_u64(&digits, &number) || !wire_walk_ended(&digits) || number >= DATABASES)
+		return "'database' needs a number from 0 to 15";
+	if (number) {
+		snprintf(stem, sizeof(stem), DATABASE_STEM "%u,", (unsigned)number);
+		add_stem(rules, line, wire_text_of(stem));
+	} else {
+		add_stem(rules, line, wire_text_of("\""));
+		add_stem(rules, line, wire_text_of(BINARY_STEM));
+	}
+	return NULL;
+}
+
+/* Appends the prefix as a canonical JSON string. */
+static const char *quote_prefix(struct buf *json, struct wire_text word)
+{
+	struct json_scan why;
+
+	if (*word.p == '"') {
+		if (wire_alone(word.p, word.len, &why).kind != WIRE_STRING)
+			return "a quoted prefix must be one JSON string";
+		canon_add(json, word);
+		return word.len > 2 ? NULL : "the prefix is empty: write * for all keys";
+	}
+	if (*word.p == '\'')
+		return "quote a prefix with double quotes";
+	if (memchr(word.p, '*', word.len))
+		return "a prefix is not a pattern: remove the *, or put the prefix in double quotes";
+	if (!json_utf8(word.p, word.len) || memchr(word.p, '\0', word.len))
+		return "the prefix is not UTF-8 text";
+	wire_put_string(json, word.p, word.len);
+	return NULL;
+}
+
+static const char *add_keys(struct rules *rules, const struct rule *rule, struct wire_walk *line)
+{
+	struct wire_text word = next_word(line);
+	struct buf json = { 0 };
+	const char *fault;
+
+	if (!word.len)
+		return "the keys are missing: add a prefix, 'database N', or * for all keys";
+	if (wire_text_is(word, "database"))
+		return add_database(rules, rule, next_word(line));
+	if (wire_text_is(word, "*")) {
+		add_stem(rules, rule, wire_text_of(""));
+		return NULL;
+	}
+	fault = quote_prefix(&json, word);
+	if (!fault)
+		add_stem(rules, rule, (struct wire_text){ json.at, json.len - 1 });
+	buf_release(&json);
+	return fault;
+}
+
+static const char *parse_line(struct rules *rules, struct wire_walk line)
+{
+	struct wire_text keyword = next_word(&line), client = next_word(&line), right = next_word(&line);
+	struct rule rule = { .right = wire_text_is(right, "write") ? RIGHT_WRITE : RIGHT_READ };
+	const char *fault = rules_name_fault(client);
+
+	if (!keyword.len)
+		return NULL;
+	if (!wire_text_is(keyword, "allow") || (!wire_text_is(right, "read") && !wire_text_is(right, "write")))
+		return "expected 'allow CLIENT read KEYS' or 'allow CLIENT write KEYS'";
+	if (fault)
+		return fault;
+	memcpy(rule.client, client.p, client.len);
+	fault = add_keys(rules, &rule, &line);
+	if (!fault && next_word(&line).len)
+		return "text follows the keys: write one line per prefix, and put a prefix with spaces in double quotes";
+	return fault;
+}
+
+static int compare_holders(const struct rule *a, const struct rule *b)
+{
+	int order = strcmp(a->client, b->client);
+
+	return order ? order : (int)a->right - (int)b->right;
+}
+
+static int compare_rules(const void *a, const void *b)
+{
+	int order = compare_holders(a, b);
+
+	return order ? order : compare_texts(stem_of(a), stem_of(b));
+}
+
+/* Sorts the rules, and removes those that a shorter stem implies. */
+static void normalize(struct rules *rules)
+{
+	size_t kept = 1;
+
+	qsort(rules->at, rules->count, sizeof(*rules->at), compare_rules);
+	for (struct rule *rule = rules->at + 1; rule < rules->at + rules->count; rule++) {
+		const struct rule *last = &rules->at[kept - 1];
+
+		if (!compare_holders(last, rule) && wire_text_starts(stem_of(rule), stem_of(last)))
+			buf_release(&rule->stem);
+		else
+			rules->at[kept++] = *rule;
+	}
+	rules->count = kept;
+}
+
+const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line_number)
+{
+	struct wire_walk rest = { text.p, text.p + text.len };
+
+	*rules = (struct rules){ 0 };
+	(void)WIRE_TAKE(&rest, "\xef\xbb\xbf");
+	for (*line_number = 1; !wire_walk_ended(&rest); ++*line_number) {
+		const char *start = rest.p, *fault;
+
+		/* A comment must not hide the lines after a lone CR. */
+		while (rest.p < rest.end && *rest.p != '\n' && *rest.p != '\r')
+			rest.p++;
+		fault = parse_line(rules, (struct wire_walk){ start, rest.p });
+		if (fault)
+			return fault;
+		(void)WIRE_TAKE(&rest, "\r");
+		(void)WIRE_TAKE(&rest, "\n");
+	}
+	if (rules->count)
+		normalize(rules);
+	return NULL;
+}
+
+/* Returns NULL, or the cause of a failure. */
+static const char *read_file(struct buf *text, const char *path)
+{
+	FILE *file = fopen(path, "re");
+	const char *fault = NULL;
+
+	if (!file)
+		return strerror(errno);
+	text->len = fread(buf_room(text, RULES_BYTES_MAX + 1), 1, RULES_BYTES_MAX + 1, file);
+	if (ferror(file))
+		fault = strerror(errno);
+	else if (text->len > RULES_BYTES_MAX)
+		fault = "the limit for rules is 4 MiB";
+	fclose(file);
+	return fault;
+}
+
+const char *rules_load(struct rules *rules, const char *path)
+{
+	static char message[1024];
+	struct rules parsed = { 0 };
+	struct buf text = { 0 };
+	const char *fault = read_file(&text, path);
+	size_t line_number;
+
+	if (fault)
+		snprintf(message, sizeof(message), "cannot read '%s': %s", path, fault);
+	else if ((fault = rules_parse(&parsed, (struct wire_text){ text.at, text.len }, &line_number)))
+		snprintf(message, sizeof(message), "%s:%zu: %s", path, line_number, fault);
+	buf_release(&text);
+	if (fault) {
+		rules_release(&parsed);
+		return message;
+	}
+	rules_release(rules);
+	*rules = parsed;
+	return NULL;
+}
+
+void rules_release(struct rules *rules)
+{
+	for (size_t i = 0; i < rules->count; i++)
+		buf_release(&rules->at[i].stem);
+	free(rules->at);
+	*rules = (struct rules){ 0 };
+}
+
+/* --- Queries --- */
+
+uint32_t rules_checksum(const struct rules *rules)
+{
+	unsigned char digest[crypto_generichash_BYTES];
+	struct buf text = { 0 };
+
+	if (!rules->count)
+		return 0;
+	for (const struct rule *rule = rules->at; rule < rules->at + rules->count; rule++)
+		buf_printf(&text, "%s %d %.*s\n", rule->client, rule->right, (int)rule->stem.len, stem_of(rule).p);
+	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.at, text.len, NULL, 0);
+	buf_release(&text);
+	return (uint32_t)digest[0] << 24 | (uint32_t)digest[1] << 16 | (uint32_t)digest[2] << 8 | digest[3] | 1;
+}
+
+struct grants rules_of(const struct rules *rules, const char *client)
+{
+	struct grants grants = { 0 };
+
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct rule *rule = &rules->at[i];
+
+		if (!strcmp(rule->client, client) && !grants.count[rule->right]++)
+			grants.first[rule->right] = rule;
+	}
+	return grants;
+}
+
+/* No stem starts with another, so at most one matches, and a binary search finds it. */
+bool grants_cover(const struct grants *grants, enum right right, struct wire_text text)
+{
+	for (size_t low = 0, high = grants->count[right]; low < high; ) {
+		size_t middle = (low + high) / 2;
+		struct wire_text stem = stem_of(&grants->first[right][middle]);
+		struct wire_text start = { text.p, text.len < stem.len ? text.len : stem.len };
+		int order = compare_texts(start, stem);
+
+		if (!order)
+			return true;
+		if (order < 0)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return false;
+}
+
+void rules_describe_stem(struct buf *out, struct wire_text stem)
+{
+	struct wire_walk rest = { stem.p, stem.p + stem.len };
+	uint64_t database;
+
+	if (!stem.len) {
+		buf_puts(out, "all keys");
+	} else if (wire_text_is(stem, "\"")) {
+		buf_puts(out, "database 0");
+	} else if (WIRE_TAKE(&rest, DATABASE_STEM) && wire_take_u64(&rest, &database)) {
+		buf_printf(out, "database %ju", (uintmax_t)database);
+	} else {
+		buf_puts(out, json_excerpt(stem.p, stem.len, SHOWN_STEM_BYTES).s);
+		buf_putc(out, '"');
+	}
+}
+
+void grants_describe(const struct grants *grants, enum right right, struct buf *out)
+{
+	size_t start = out->len, count = grants->count[right];
+
+	if (!count)
+		buf_puts(out, "nothing");
+	for (size_t i = 0; i < count; i++) {
+		struct wire_text stem = stem_of(&grants->first[right][i]);
+
+		if (wire_text_is(stem, BINARY_STEM))
+			continue;
+		if (out->len - start > SHOWN_GRANTS_BYTES) {
+			buf_printf(out, " and %zu more", count - i);
+			return;
+		}
+		buf_puts(out, i ? ", " : "");
+		rules_describe_stem(out, stem);
+	}
+}

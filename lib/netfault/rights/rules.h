@@ -1,0 +1,47 @@
+/* rules: the `allow` lines of faultline-rights(7).  A stem is a prefix of the canonical JSON text of keys. */
+#ifndef NETFAULT_RIGHTS_RULES_H
+#define NETFAULT_RIGHTS_RULES_H
+
+#include "lib/base/json/wire.h"
+
+enum { RULES_BYTES_MAX = 4 << 20 };
+
+enum right { RIGHT_READ, RIGHT_WRITE, RIGHTS };
+
+struct rule {
+	char client[WIRE_NAME_BYTES_MAX + 1];
+	enum right right;               /* a `write` line makes a rule of each right */
+	struct buf stem;
+};
+
+/* Sorted by client, right and stem.  No rule implies another.  All zero is no rules. */
+struct rules {
+	struct rule *at;
+	size_t count, room;
+};
+
+/* The rules of one client, valid as long as all rules are. */
+struct grants {
+	const struct rule *first[RIGHTS];
+	size_t count[RIGHTS];
+};
+
+/* Returns NULL, or what is wrong with line *line_number.  Release the rules in either case. */
+const char *rules_parse(struct rules *, struct wire_text, size_t *line_number);
+/* Replaces the rules with those of the file.  Or keeps them, and returns a message that is valid until the next call. */
+const char *rules_load(struct rules *, const char *path);
+void rules_release(struct rules *);
+/* Equal for rules that give the same rights, and 0 only for no rules. */
+uint32_t rules_checksum(const struct rules *);
+
+/* Returns NULL, or why this is not the name of a client. */
+const char *rules_name_fault(struct wire_text);
+
+struct grants rules_of(const struct rules *, const char *client);
+/* True if the client has the right to every key whose canonical text starts with this text. */
+bool grants_cover(const struct grants *, enum right, struct wire_text);
+/* Appends the keys to which the client has the right, for people. */
+void grants_describe(const struct grants *, enum right, struct buf *);
+void rules_describe_stem(struct buf *, struct wire_text stem);
+
+#endif

@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# kv-redis behind a socket that has the rights of one client.
+# bats file_tags=tool:kv-redis,tier:rest
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
+# shellcheck disable=SC2154  # eventually.bash sets patience
+
+load ../lib/setup
+
+start_servers() {
+	printf 'allow shop %s\n' 'write shop/' 'read config/' 'write database 1' 'read database 2' >rules
+	netfault -n 1 --listen unix:root --rights rules --listen-clients shop=unix:shop -- raft-node --volatile </dev/null 2>log 3>&- &
+	servers=($!)
+	kv -s unix:root -t "${patience}s" wait leader
+	for client in root shop; do
+		kv-redis -t "${patience}s" -s unix:$client --listen unix:$client.redis </dev/null 3>&- &
+		servers+=($!)
+		eventually listening $client.redis
+	done
+}
+
+teardown() { kill "${servers[@]}"; }
+
+# as CLIENT COMMAND...: prints the replies on one line.
+as() { printf '%s\n' "${@:2}" | kv-redis -t "${patience}s" -s "unix:$1" | tr -d '\r' | paste -s -d ' '; }
+
+@test "every command is allowed with its right, and gets NOPERM without it" {
+	start_servers
+	python3 -B "$BATS_TEST_DIRNAME/clients/rights.py" root.redis shop.redis
+}
+
+@test "a forbidden command does not fail the rest of its pipeline" {
+	start_servers
+	run as shop 'SET shop/a 1' 'SET billing/a 1' 'INCR shop/a'
+	assert_output "+OK -NOPERM client 'shop' may not write the key \"billing/a\" :2"
+}
+
+@test "listings within the rights are complete, and cause no refusal" {
+	start_servers
+	as root 'MSET shop.z 1 shop/a 1 shop0 1 "\xff" 1' 'SELECT 1' 'MSET a 1 "\xff" 1' 'SELECT 10' 'SET a 1'
+	run as shop 'KEYS shop/*' 'SELECT 1' DBSIZE FLUSHDB DBSIZE
+	assert_output "*1 \$6 shop/a +OK :2 +OK :0"
+	run -1 grep refused log
+}
+
+@test "a client neither sees nor flushes the scripts of others" {
+	start_servers
+	digest=$(as root 'SCRIPT LOAD "return 1"' | cut -d ' ' -f 2)
+	assert_equal "$(as shop "SCRIPT EXISTS $digest" 'SCRIPT FLUSH')" '*1 :0 +OK'
+	assert_equal "$(as root "SCRIPT EXISTS $digest")" '*1 :1'
+}
