@@ -141,19 +141,43 @@ static unsigned emulate_instruction(struct thread *t)
 
 #else
 
-/* mrs x0+r, cntvct_el0 and rndr become udf with these numbers, + r. */
-enum { CLOCK = 0xd53be040, RANDOM = 0xd53b2400, NO_CLOCK = 0xc100, NO_RANDOM = 0xc120, REGISTER = 0x1f };
+/* The instruction mrs reads a system register.  Its lowest bits name the destination, and all ones discard the value. */
+enum system_register { CNTVCT, CNTVCTSS, CNTFRQ, RNDR, RNDRRS, SYSTEM_REGISTERS };
+enum { DESTINATION = 0x1f };
 #define COUNTER pc
+
+/* Each mrs is replaced with a udf that has the same destination bits. */
+static const struct { uint32_t mrs, udf; } encodings[SYSTEM_REGISTERS] = {
+	[CNTVCT] = { 0xd53be040, 0xc100 },
+	[CNTVCTSS] = { 0xd53be0c0, 0xc120 },
+	[CNTFRQ] = { 0xd53be000, 0xc140 },
+	[RNDR] = { 0xd53b2400, 0xc160 },
+	[RNDRRS] = { 0xd53b2420, 0xc180 },
+};
+
+/* Returns the register that an instruction or its replacement reads, or SYSTEM_REGISTERS. */
+static enum system_register source_of(uint32_t word)
+{
+	const uint32_t operation = word & ~DESTINATION;
+
+	for (enum system_register source = 0; source < SYSTEM_REGISTERS; source++)
+		if (operation == encodings[source].mrs || operation == encodings[source].udf)
+			return source;
+	return SYSTEM_REGISTERS;
+}
 
 static void replace(const struct thread *t, uint64_t address, const unsigned char *code)
 {
+	const uint32_t mrs_prefix = 0xd53b;
+
 	for (unsigned i = 0; i < BLOCK; i += 4) {
-		uint32_t word, none;
+		uint32_t word;
 
 		memcpy(&word, code + i, sizeof(word));
-		none = (word & REGISTER) | ((word & ~REGISTER) == CLOCK ? NO_CLOCK : NO_RANDOM);
-		if ((word & ~REGISTER) == CLOCK || (word & ~REGISTER) == RANDOM)
-			tracee_poke(t, address + i, &none, sizeof(none));
+		if (word >> 16 != mrs_prefix || source_of(word) == SYSTEM_REGISTERS)
+			continue;
+		word = encodings[source_of(word)].udf | (word & DESTINATION);
+		tracee_poke(t, address + i, &word, sizeof(word));
 	}
 }
 
@@ -161,18 +185,30 @@ static unsigned emulate_instruction(struct thread *t)
 {
 	const uint64_t flags = UINT64_C(0xf) << 28;
 	struct user_regs_struct *r = &t->regs.user;
-	uint32_t word, what;
+	uint64_t value;
+	uint32_t word;
 
 	if (!tracee_read(t, r->pc, &word, sizeof(word)))
 		return 0;
-	what = word & ~REGISTER;
-	if (what != CLOCK && what != NO_CLOCK && what != NO_RANDOM)
+	switch (source_of(word)) {
+	case CNTVCT:
+	case CNTVCTSS:
+		value = read_clock(t);
+		break;
+	case CNTFRQ:
+		value = SECOND_NS;
+		break;
+	case RNDR:
+	case RNDRRS:
+		value = rng_u64();
+		r->pstate &= ~flags;    /* success */
+		break;
+	default:
 		return 0;
-	if (what == NO_RANDOM)
-		r->pstate &= ~flags;
-	if ((word & REGISTER) != REGISTER)
-		r->regs[word & REGISTER] = what == NO_RANDOM ? rng_u64() : read_clock(t);
-	return 4;
+	}
+	if ((word & DESTINATION) != DESTINATION)
+		r->regs[word & DESTINATION] = value;
+	return sizeof(word);
 }
 
 #endif

@@ -169,14 +169,14 @@ static const uint32_t enosys_code[] = { 0x92800000 | (ENOSYS - 1) << 5, 0xd65f03
 
 enum { GETTIME, TIMEVAL, GETRANDOM, FUNCTIONS = 6 };
 
-static struct function { const char *name; uint32_t nr; uint64_t at; } functions[FUNCTIONS] = {
-	[GETTIME] = { VDSO("clock_gettime"), SYS_clock_gettime, 0 },
-	[TIMEVAL] = { VDSO("gettimeofday"), SYS_gettimeofday, 0 },
-	[GETRANDOM] = { VDSO("getrandom"), SYS_getrandom, 0 },
-	{ VDSO("clock_getres"), SYS_clock_getres, 0 },
-	{ VDSO("getcpu"), SYS_getcpu, 0 },
+static struct function { const char *name; uint32_t nr; uint64_t at, bytes; } functions[FUNCTIONS] = {
+	[GETTIME] = { VDSO("clock_gettime"), SYS_clock_gettime, 0, 0 },
+	[TIMEVAL] = { VDSO("gettimeofday"), SYS_gettimeofday, 0, 0 },
+	[GETRANDOM] = { VDSO("getrandom"), SYS_getrandom, 0, 0 },
+	{ VDSO("clock_getres"), SYS_clock_getres, 0, 0 },
+	{ VDSO("getcpu"), SYS_getcpu, 0, 0 },
 #ifdef SYS_time
-	{ VDSO("time"), SYS_time, 0 },
+	{ VDSO("time"), SYS_time, 0, 0 },
 #endif
 };
 
@@ -196,9 +196,27 @@ static void find_functions(const unsigned char *image, size_t bytes)
 		names = (const char *)image + section[section[i].sh_link].sh_offset;
 		for (uint64_t k = 0; k < section[i].sh_size / sizeof(*symbol); k++)
 			for (int j = 0; j < FUNCTIONS; j++)
-				if (functions[j].name && !strcmp(names + symbol[k].st_name, functions[j].name))
+				if (functions[j].name && !strcmp(names + symbol[k].st_name, functions[j].name)) {
 					functions[j].at = symbol[k].st_value;
+					functions[j].bytes = symbol[k].st_size;
+				}
 	}
+}
+
+static void replace_function(const struct thread *t, const struct function *f, const void *code, size_t bytes)
+{
+	uint64_t at = t->process->vdso + f->at;
+
+#if defined(__aarch64__)
+	/* If the kernel has branch protection, an indirect call must land on `bti c`.  Otherwise that instruction does nothing. */
+	const uint32_t landing_pad = 0xd503245f;
+
+	if (f->bytes >= sizeof(landing_pad) + bytes) {
+		tracee_poke(t, at, &landing_pad, sizeof(landing_pad));
+		at += sizeof(landing_pad);
+	}
+#endif
+	tracee_poke(t, at, code, bytes);
 }
 
 /* Reads the initial stack: arguments and environment, each ended by a zero, and then the auxiliary vector. */
@@ -261,10 +279,10 @@ void vdso_exec(struct thread *t)
 	}
 	for (int i = 0; i < FUNCTIONS; i++)
 		if (functions[i].at)
-			tracee_poke(t, t->process->vdso + functions[i].at, code, make_call_code(code, functions[i].nr));
+			replace_function(t, &functions[i], code, make_call_code(code, functions[i].nr));
 	/* getrandom keeps state of its own.  If it fails, the C library makes the system call instead. */
 	if (functions[GETRANDOM].at)
-		tracee_poke(t, t->process->vdso + functions[GETRANDOM].at, enosys_code, sizeof(enosys_code));
+		replace_function(t, &functions[GETRANDOM], enosys_code, sizeof(enosys_code));
 }
 
 static void redirect(const struct thread *t, const struct function *f, const char *to)
@@ -272,7 +290,7 @@ static void redirect(const struct thread *t, const struct function *f, const cha
 	unsigned char code[16];
 	const size_t bytes = make_jump_code(code, PAGE_AT + CLOCK_CODE_AT + (uint32_t)(to - vdso_code));
 
-	tracee_poke(t, t->process->vdso + f->at, code, bytes);
+	replace_function(t, f, code, bytes);
 }
 
 void vdso_redirect(const struct thread *t)
