@@ -19,6 +19,8 @@ deny() { jq --arg call "$1" '.syscalls |= map(.names -= [$call] | select(.names 
 	done
 	run -0 in_image sh -ec 'for page; do man "${page##*.}" "$(basename "${page%.*}")" | grep -c .; done' sh "$top"/man/man*/*.[1-9]
 	refute_line --regexp '[^0-9]'
+	in_image man kv | grep -x 'EXIT STATUS'
+	run ! in_image man missing
 	run ! in_image which cc gcc clang as ld make
 	assert_output ''
 	assert_equal "$(in_image id -un)" faultline
@@ -83,6 +85,13 @@ deny() { jq --arg call "$1" '.syscalls |= map(.names -= [$call] | select(.names 
 	assert_output --partial '--cap-add SYS_PTRACE'
 	run -4 podman run --rm --security-opt seccomp=profile.json faultline faultline crash-test --check true -- touch file
 	assert_output --partial '--cap-add SYS_PTRACE'
+}
+
+@test "with a read-only root, netfault --hosts names the option for a scratch directory" {
+	hosts=(--rm --read-only --read-only-tmpfs=false faultline netfault --hosts -n 'n1=sleep 9' --client c=true)
+	run -4 podman run --tmpfs /tmp:noexec "${hosts[@]}"
+	assert_output --partial '--tmpfs /tmp:exec'
+	podman run --tmpfs /tmp:exec "${hosts[@]}"
 }
 
 @test "with seccomp=unconfined, memory addresses repeat" {

@@ -28,8 +28,10 @@ static bool try(const char *parent)
 	if (!parent || !realpath(parent, real) || statvfs(real, &fs))
 		return false;
 	/* Hosts run programs from the directory.  Without namespaces, its path is in their shell commands and PATH. */
-	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || strpbrk(real, " '\"$\\;&():")))
+	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || strpbrk(real, " '\"$\\;&():"))) {
+		errno = EACCES;
 		return false;
+	}
 	path = mkdtemp(scratch_text("%s/netfault.XXXXXX", real));
 	if (!path)
 		return false;
@@ -94,7 +96,8 @@ char *scratch_text(const char *fmt, ...)
 const char *scratch_root(void)
 {
 	if (!path && !create())
-		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
+		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s; set TMPDIR to a writable "
+		    "directory without noexec, or in Docker use 'docker run --tmpfs /tmp:exec'", strerror(errno));
 	return path;
 }
 
