@@ -207,7 +207,8 @@ endif
 # The test build for the search (tests/node/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node), \
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node) \
+	lib/format/redis_value.c, \
 	$(filter-out lib/kv/redis/%,$(SOURCES)))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 

@@ -17,6 +17,7 @@ enum machine_class {
 	MACHINE_READ, MACHINE_WRITE,
 	MACHINE_WRITE_2,        /* nodes of release 0.1.0 do not understand it: see consensus/upgrade.c */
 	MACHINE_WRITE_4,        /* likewise for releases up to 0.3.0 */
+	MACHINE_WRITE_5,        /* likewise for releases up to 0.4.0 */
 	MACHINE_KEEP,           /* of a lease: for the leader, see requests/lease.c */
 	MACHINE_UNKNOWN,
 };

@@ -125,7 +125,7 @@ static void execute_pending(struct round *r, struct redis_session *sessions)
 
 static void run_clients(struct round *r, struct wire_text input, struct buf *replies)
 {
-	struct call_statistics statistics = { 0 };
+	struct call_statistics statistics = { .topics = &(struct topics){ 0 }, .health.valid_until_ns = UINT64_MAX };
 	struct redis_session sessions[CLIENTS];
 
 	for (size_t i = 0; i < CLIENTS; i++)

@@ -264,10 +264,9 @@ static void check_hash(struct wire_text a, struct wire_text b)
 	fields_set(&original, a, a);
 	fields_set(&original, b, a);
 	fields_set(&original, a, b);
-	encoding_put_hash(&json, &original);
+	encoding_put_fields(&json, REDIS_HASH, &original);
 	value = read_canonical(&json);
-	CHECK(encoding_is_hash(&value));
-	encoding_decode_hash(&value, &decoded);
+	CHECK(encoding_decode_fields(value.json, &decoded) == REDIS_HASH);
 	CHECK(decoded.count == original.count && decoded.size == original.size);
 	CHECK(wire_text_equal(fields_get(&decoded, a), b) && wire_text_equal(fields_get(&decoded, b), a));
 	fields_release(&original);

@@ -40,7 +40,7 @@ crash_all() {
 	timeline <<-'EOF'
 		2000 n1 {"type":"write","key":"first","value":1,"ttl":1} -> {"type":"write_ok"}
 		30000 n1 {"type":"write","key":"a","value":1,"ttl":500} -> {"type":"write_ok"}
-		30000 n1 {"type":"write","key":"far","value":1,"ttl":315619200000} -> {"type":"write_ok"}
+		30000 n1 {"type":"write","key":"far","value":1,"ttl":3155760000000} -> {"type":"write_ok"}
 		30499 n1 {"type":"read","key":"a"} -> {"value":1}
 		30550 n1 {"type":"read","key":"a"} -> {"code":20}
 		39000 n1 {"type":"write","key":"a","value":2,"ttl":500} -> {"type":"write_ok"}
@@ -179,7 +179,7 @@ crash_all() {
 	local ttl
 	{
 		echo '1900 n1 {"type":"status"}'
-		for ttl in -1 0.5 1.5 315619200001 18446744073709551617 '"5"' true '[5]'; do
+		for ttl in -1 0.5 1.5 3155760000001 18446744073709551617 '"5"' true '[5]'; do
 			cat <<-EOF
 				2000 n1 {"type":"write","key":"a","value":1,"ttl":$ttl} -> {"code":12}
 				2000 n2 {"type":"cas","key":"a","from":0,"to":1,"ttl":$ttl} -> {"code":12}

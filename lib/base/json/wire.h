@@ -50,11 +50,15 @@ enum wire_code {
 /* What the text of error 11 contains if a member lacks a feature, or if its version is not known. */
 #define WIRE_OUTDATED "' is not supported by node '"
 #define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"
+/* The name of such a feature. */
+#define WIRE_LONG_TTL "ttl of more than ten years"
 
-/* The longest time to live of a key: 3653 days, which cover any ten years. */
-#define WIRE_TTL_MS_MAX UINT64_C(315619200000)
+/* The longest time to live of a key: 36525 days, which cover any 100 years. */
+#define WIRE_TTL_MS_MAX UINT64_C(3155760000000)
 /* While this key has a timer, other keys expire only once per second. */
 #define WIRE_EXPIRY_PAUSE_KEY "[\"expiry\",\"pause\"]"
+/* kv-redis publishes by writing [[CHANNEL,PAYLOAD],...] to this key. */
+#define WIRE_MESSAGES_KEY "[\"redis\",\"messages\"]"
 /* How the name of a kv-redis process starts.  Under a client's rights, such a sender gets bookkeeping keys of its own. */
 #define WIRE_REDIS_SENDER "kv-redis-"
 

@@ -12,9 +12,6 @@
 static const uint64_t SESSION_IDLE_NS = 10 * SECOND_NS;
 static const uint64_t CONNECT_NS = SECOND_NS;
 
-/* Any key would do for a fence.  No client has a reason to store a large value under this one. */
-static const char FENCE_FIELDS[] = "\"key\":[\"redis\",\"fence\"]";
-
 enum { KEPT_BYTES = 2 << 20 };
 enum { ENVELOPE_BYTES = 1024 };         /* more than a txn request needs besides its operations */
 
@@ -25,7 +22,7 @@ void backend_init(struct backend *b, const char *servers, uint64_t timeout_ns)
 	b->servers = servers;
 	b->timeout_ns = timeout_ns;
 	b->fence = (struct request){ .type = "read" };
-	buf_puts(&b->fence.members, FENCE_FIELDS);
+	buf_puts(&b->fence.members, "\"key\":" BACKEND_FENCE_KEY);
 	leader_init(&b->leader, &b->client);
 }
 
@@ -95,6 +92,8 @@ static enum backend_outcome reword_outdated(struct backend *b)
 {
 	char rest[sizeof(b->why)] = "";
 
+	if (strstr(b->why, WIRE_LONG_TTL))
+		return BACKEND_OUTDATED;
 	if (client_is_old_txn_refusal(b->reply))
 		snprintf(rest, sizeof(rest), WIRE_OUTDATED "%.*s': upgrade that node", (int)b->reply->src.len, b->reply->src.p);
 	else
@@ -371,6 +370,23 @@ uint64_t backend_send(struct backend *b)
 		return 0;
 	b->request.first_to = leader_name(&b->leader);
 	return client_send(&b->client, &b->request, 0, monotonic_ns() + b->timeout_ns);
+}
+
+void backend_disconnect(struct backend *b)
+{
+	link_close(&b->client.link);
+	leader_forget(&b->leader);
+	b->has_version_4 = false;
+	b->session_expiry_ns = 0;
+}
+
+void backend_post(struct backend *b, uint64_t msg_id)
+{
+	bool is_connected = b->client.link.out >= 0;
+
+	if (!is_connected)
+		backend_disconnect(b);
+	(void)!client_send(&b->client, &b->request, msg_id, monotonic_ns() + (is_connected ? b->timeout_ns : CONNECT_NS));
 }
 
 enum backend_outcome backend_send_txn(struct backend *b, enum txn_kind kind)

@@ -28,6 +28,9 @@ enum backend_outcome {
 
 enum { BACKEND_ERROR_BYTES = 1000 };
 
+/* A key that is only read, and never exists. */
+#define BACKEND_FENCE_KEY "[\"redis\",\"fence\"]"
+
 struct backend {
 	struct client client;
 	const char *servers;            /* for messages */
@@ -58,7 +61,7 @@ void backend_init(struct backend *, const char *servers, uint64_t timeout_ns);
 /* Tries once to connect, and warns if that fails.  Exits if the server is a ring. */
 void backend_connect(struct backend *);
 /*
- * Discards the input that arrives between requests.  A broadcast network would block otherwise, and a commit sent into a
+ * Lets the observer see the input that arrives between requests.  A broadcast network would block otherwise, and a commit sent into a
  * closed connection would become unknown.
  */
 void backend_drain(struct backend *);
@@ -71,6 +74,10 @@ enum backend_outcome backend_query(struct backend *);
 enum backend_outcome backend_commit(struct backend *);
 /* Sends a request once, and does not wait for the reply.  Returns its msg_id, or 0 if it cannot be sent now. */
 uint64_t backend_send(struct backend *);
+/* The same with this msg_id, or a new one for 0.  It first connects, if necessary. */
+void backend_post(struct backend *, uint64_t msg_id);
+/* Closes the connection, so that the next request can reach another node. */
+void backend_disconnect(struct backend *);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
 __attribute__((always_inline))

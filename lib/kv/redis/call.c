@@ -1,8 +1,11 @@
 /* call: see call.h */
 #include "lib/kv/redis/call.h"
 #include "lib/kv/redis/encoding.h"
+#include "lib/kv/redis/script/sandbox.h"
 #include "lib/kv/redis/script/scripts.h"
+#include "lib/kv/redis/unsupported.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 
 enum {
@@ -12,12 +15,15 @@ enum {
 	DELETE = CALL_READS | CALL_WRITES,
 	TIMER = CALL_READS | CALL_WRITES,
 	LIST = CALL_READS | CALL_STEPPED,
+	UNSUBSCRIBE = CALL_SUBSCRIPTION | CALL_STEPPED | CALL_NOT_IN_SCRIPT,
+	SUBSCRIBE = UNSUBSCRIBE | CALL_READS,
 	EVAL_READ_ONLY = CALL_READS | CALL_SCRIPTING | CALL_SCRIPT_KEYS,
 	EVAL = EVAL_READ_ONLY | CALL_WRITES,
 };
 
 #define NO_KEYS 0, 0, 0
 #define ONE_KEY 1, 1, 1
+#define TWO_KEYS 1, 2, 1
 #define ALL_KEYS 1, -1, 1
 #define KEY_VALUE_PAIRS 1, -1, 2
 
@@ -63,6 +69,7 @@ const struct redis_command redis_commands[] = {
 	{ "mget", redis_mget, -2, READ, ALL_KEYS, NULL },
 	{ "mset", redis_mset, -3, STORE, KEY_VALUE_PAIRS, NULL },
 	{ "exists", redis_exists, -2, READ, ALL_KEYS, NULL },
+	{ "publish", redis_publish, 3, STORE, NO_KEYS, NULL },
 	{ "setnx", redis_setnx, 3, UPDATE, ONE_KEY, NULL },
 	{ "getset", redis_getset, 3, UPDATE, ONE_KEY, NULL },
 	{ "getdel", redis_getdel, 2, DELETE, ONE_KEY, NULL },
@@ -76,6 +83,8 @@ const struct redis_command redis_commands[] = {
 	{ "strlen", redis_strlen, 2, READ, ONE_KEY, NULL },
 	{ "getrange", redis_getrange, 4, READ, ONE_KEY, NULL },
 	{ "type", redis_type, 2, READ, ONE_KEY, NULL },
+	{ "rename", redis_rename, 3, UPDATE, TWO_KEYS, NULL },
+	{ "renamenx", redis_renamenx, 3, UPDATE, TWO_KEYS, NULL },
 
 	{ "setex", redis_setex, 4, STORE, ONE_KEY, NULL },
 	{ "psetex", redis_psetex, 4, STORE, ONE_KEY, NULL },
@@ -87,6 +96,8 @@ const struct redis_command redis_commands[] = {
 	{ "persist", redis_persist, 2, TIMER, ONE_KEY, NULL },
 	{ "ttl", redis_ttl, 2, READ, ONE_KEY, NULL },
 	{ "pttl", redis_pttl, 2, READ, ONE_KEY, NULL },
+	{ "expiretime", redis_expiretime, 2, READ, ONE_KEY, NULL },
+	{ "pexpiretime", redis_pexpiretime, 2, READ, ONE_KEY, NULL },
 
 	{ "hget", redis_hget, 3, READ, ONE_KEY, NULL },
 	{ "hset", redis_hset, -4, UPDATE, ONE_KEY, NULL },
@@ -97,10 +108,16 @@ const struct redis_command redis_commands[] = {
 	{ "hdel", redis_hdel, -3, DELETE, ONE_KEY, NULL },
 	{ "hexists", redis_hexists, 3, READ, ONE_KEY, NULL },
 	{ "hlen", redis_hlen, 2, READ, ONE_KEY, NULL },
+	{ "hsetnx", redis_hsetnx, 4, UPDATE, ONE_KEY, NULL },
+	{ "hkeys", redis_hkeys, 2, READ, ONE_KEY, NULL },
+	{ "hvals", redis_hvals, 2, READ, ONE_KEY, NULL },
+	{ "hstrlen", redis_hstrlen, 3, READ, ONE_KEY, NULL },
+	{ "hscan", redis_hscan, -3, READ, ONE_KEY, NULL },
+	{ "hincrbyfloat", redis_hincrbyfloat, 4, UPDATE, ONE_KEY, NULL },
 
 	{ "evalsha_ro", redis_evalsha, -3, EVAL_READ_ONLY, NO_KEYS, NULL },
 	{ "eval_ro", redis_eval, -3, EVAL_READ_ONLY, NO_KEYS, NULL },
-	{ "script", NULL, -2, 0, NO_KEYS, script_subcommands },
+	{ "script", NULL, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, script_subcommands },
 	{ "time", redis_time, 1, 0, NO_KEYS, NULL },
 
 	{ "multi", redis_multi, 1, CALL_UNQUEUED, NO_KEYS, NULL },
@@ -113,6 +130,19 @@ const struct redis_command redis_commands[] = {
 	{ "scan", NULL, -2, LIST, NO_KEYS, NULL },
 	{ "dbsize", NULL, 1, LIST, NO_KEYS, NULL },
 	{ "flushdb", NULL, -1, LIST | CALL_WRITES, NO_KEYS, NULL },
+	{ "flushall", NULL, -1, LIST | CALL_WRITES, NO_KEYS, NULL },
+
+	{ "sadd", redis_sadd, -3, UPDATE, ONE_KEY, NULL },
+	{ "srem", redis_srem, -3, DELETE, ONE_KEY, NULL },
+	{ "sismember", redis_sismember, 3, READ, ONE_KEY, NULL },
+	{ "smembers", redis_smembers, 2, READ, ONE_KEY, NULL },
+	{ "scard", redis_scard, 2, READ, ONE_KEY, NULL },
+	{ "sscan", redis_sscan, -3, READ, ONE_KEY, NULL },
+
+	{ "subscribe", NULL, -2, SUBSCRIBE, NO_KEYS, NULL },
+	{ "unsubscribe", NULL, -1, UNSUBSCRIBE, NO_KEYS, NULL },
+	{ "psubscribe", NULL, -2, SUBSCRIBE, NO_KEYS, NULL },
+	{ "punsubscribe", NULL, -1, UNSUBSCRIBE, NO_KEYS, NULL },
 
 	{ "ping", redis_ping, -1, 0, NO_KEYS, NULL },
 	{ "echo", redis_echo, 2, 0, NO_KEYS, NULL },
@@ -120,10 +150,10 @@ const struct redis_command redis_commands[] = {
 	{ "auth", redis_auth, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
 	{ "select", redis_select, 2, 0, NO_KEYS, NULL },
 	{ "quit", redis_quit, -1, CALL_UNQUEUED, NO_KEYS, NULL },
-	{ "client", NULL, -2, 0, NO_KEYS, client_subcommands },
+	{ "client", NULL, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, client_subcommands },
 	{ "info", redis_info, -1, 0, NO_KEYS, NULL },
 	{ "command", redis_command_all, -1, 0, NO_KEYS, command_subcommands },
-	{ "config", NULL, -2, 0, NO_KEYS, config_subcommands },
+	{ "config", NULL, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, config_subcommands },
 	{ 0 },
 };
 
@@ -168,6 +198,7 @@ static void describe_unknown(const struct call *c, char error[static CALL_ERROR_
 	enum { ARGUMENTS_BYTES = 128 };
 	int start = snprintf(error, CALL_ERROR_BYTES, "unknown command '%.*s', with args beginning with: ",
 			     resp_excerpt(c->argv[0]), c->argv[0].p);
+	const char *reason = unsupported_reason(c->argv[0]);
 	int len = 0;
 
 	for (size_t i = 1; i < c->argc && len < ARGUMENTS_BYTES; i++) {
@@ -178,6 +209,8 @@ static void describe_unknown(const struct call *c, char error[static CALL_ERROR_
 		len += snprintf(error + start + len, (size_t)(CALL_ERROR_BYTES - start - len), "'%.*s' ", shown,
 				c->argv[i].p);
 	}
+	if (reason)
+		snprintf(error + start + len, (size_t)(CALL_ERROR_BYTES - start - len), "(%s)", reason);
 }
 
 static void describe_unknown_subcommand(const struct call *c, char error[static CALL_ERROR_BYTES])
@@ -215,6 +248,11 @@ static bool is_supported(const struct call *c, char error[static CALL_ERROR_BYTE
 	return true;
 }
 
+static bool is_for_subscribers(const struct redis_command *command)
+{
+	return command->flags & CALL_SUBSCRIPTION || command->run == redis_ping || command->run == redis_quit;
+}
+
 bool call_resolve(struct call *c, char error[static CALL_ERROR_BYTES])
 {
 	const struct redis_command *parent = NULL;
@@ -239,17 +277,43 @@ bool call_resolve(struct call *c, char error[static CALL_ERROR_BYTES])
 			 parent ? parent->name : "", parent ? "|" : "", c->command->name);
 		return false;
 	}
+	if (call_is_resp2_subscriber(c) && !is_for_subscribers(c->command)) {
+		snprintf(error, CALL_ERROR_BYTES, "Can't execute '%s%s%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / "
+			 "RESET are allowed in this context", parent ? parent->name : "", parent ? "|" : "", c->command->name);
+		return false;
+	}
 	return is_supported(c, error);
 }
 
 /* --- Replies --- */
 
+void call_refuse(struct call *c, const char *format, ...)
+{
+	static char error[CALL_ERROR_BYTES + 64];
+	char why[CALL_ERROR_BYTES];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(why, sizeof(why), format, arguments);
+	va_end(arguments);
+	if (c->context == CALL_IN_SCRIPT) {
+		snprintf(error, sizeof(error), SANDBOX_ERROR "%s", why);
+		sandbox_stop(error);
+	}
+	resp_put_error(c->out, "ERR %s", why);
+	/* A run with misses is discarded anyway, and may have seen false values. */
+	if (c->context == CALL_IN_EXEC && !c->view->misses) {
+		snprintf(error, sizeof(error), "EXECABORT Transaction discarded because of: %s", why);
+		c->scripts->progress.abort = error;
+	}
+}
+
 bool call_require_string(struct call *c, struct view_entry *e)
 {
 	call_value(c, e);
-	if (e->is_hash)
+	if (e->type != REDIS_STRING)
 		resp_put_error(c->out, RESP_WRONG_TYPE);
-	return !e->is_hash;
+	return e->type == REDIS_STRING;
 }
 
 bool call_require_pairs(struct call *c, size_t first)

@@ -8,6 +8,8 @@
 #define KV_REDIS_CALL_H
 
 #include "lib/kv/redis/limits.h"
+#include "lib/kv/redis/health.h"
+#include "lib/kv/redis/pubsub/topics.h"
 #include "lib/kv/redis/reply.h"
 #include "lib/kv/redis/resp.h"
 #include "lib/kv/redis/watch_set.h"
@@ -25,6 +27,7 @@ struct call_state {
 	unsigned database;
 	int protocol;
 	bool quit;
+	bool is_subscribed;
 	bool watching;                  /* false: the watch set is to be cleared */
 	bool watch_failed;              /* a pipeline ignores that error, so its EXEC must abort */
 	/* The commands of a MULTI stay in the parser's queue, and EXEC reads them from there. */
@@ -37,11 +40,13 @@ struct call_state {
 	char name[REDIS_NAME_BYTES_MAX + 1];
 };
 
-/* The figures that INFO and CONFIG GET report. */
+/* The figures that INFO, CONFIG GET and PUBLISH report. */
 struct call_statistics {
 	uint64_t started_ns, connections_received, connections_rejected, commands;
 	size_t connections, connections_max, buffer_bytes;
 	unsigned port;
+	struct cluster_health health;
+	const struct topics *topics;
 };
 
 struct call {
@@ -53,6 +58,7 @@ struct call {
 	struct view *view;              /* NULL outside a round */
 	struct buf *out;
 	size_t reply_start;             /* in `out`; within an EXEC, that of the EXEC */
+	enum { CALL_ALONE, CALL_IN_EXEC, CALL_IN_SCRIPT } context;
 
 	uint64_t client_id;
 	const struct resp_parser *parser;
@@ -70,6 +76,7 @@ enum {
 	CALL_NOT_IN_SCRIPT = 1 << 5,    /* CALL_STEPPED, CALL_UNQUEUED and CALL_SCRIPTING imply that */
 	CALL_SCRIPTING = 1 << 6,        /* --no-scripts refuses it */
 	CALL_SCRIPT_KEYS = 1 << 7,      /* an argument gives the number of its keys */
+	CALL_SUBSCRIPTION = 1 << 8,     /* it subscribes or unsubscribes */
 	CALL_USES_STORE = CALL_READS | CALL_WRITES,
 };
 
@@ -116,7 +123,23 @@ static inline struct wire_text call_value(struct call *c, struct view_entry *e)
 	return view_get(c->view, e, c->command->flags & CALL_WRITES);
 }
 
-/* Reads the key.  Replies with an error, and returns false, if it holds a hash. */
+/* Reads the key's type and timer, but not its value. */
+static inline bool call_exists(struct call *c, struct view_entry *e)
+{
+	return view_exists(c->view, e, c->command->flags & CALL_WRITES);
+}
+
+/* RESP2 cannot tell replies from messages, so such a connection has only a few commands. */
+static inline bool call_is_resp2_subscriber(const struct call *c)
+{
+	return c->state->is_subscribed && c->state->protocol == 2;
+}
+
+/* Replies with an ERR that Redis would not raise.  A script or EXEC then fails as a whole, and has no effect. */
+__attribute__((format(printf, 2, 3)))
+void call_refuse(struct call *, const char *format, ...);
+
+/* Reads the key.  Replies with an error, and returns false, if it holds a hash or a set. */
 bool call_require_string(struct call *, struct view_entry *);
 /* Replies with an error, and returns false, unless the arguments from this position on are pairs. */
 bool call_require_pairs(struct call *, size_t first);
@@ -128,19 +151,27 @@ bool call_reply_is_too_long(struct call *);
 
 /* strings.c */
 call_function redis_get, redis_mget, redis_set, redis_setnx, redis_getset, redis_getdel, redis_mset, redis_msetnx,
-	redis_del, redis_delifeq, redis_exists, redis_append, redis_strlen, redis_getrange, redis_type, redis_setex,
-	redis_psetex;
+	redis_delifeq, redis_append, redis_strlen, redis_getrange, redis_setex, redis_psetex;
+
+/* keyspace.c */
+call_function redis_del, redis_exists, redis_type, redis_rename, redis_renamenx;
 
 /* counters.c */
-call_function redis_incr, redis_decr, redis_incrbyfloat;
+call_function redis_incr, redis_decr, redis_incrbyfloat, redis_hincrbyfloat;
 
 /* hashes.c */
 call_function redis_hget, redis_hmget, redis_hgetall, redis_hexists, redis_hlen, redis_hset, redis_hmset, redis_hdel,
-	redis_hincrby;
+	redis_hincrby, redis_hsetnx, redis_hkeys, redis_hvals, redis_hstrlen, redis_hscan;
+
+/* sets.c */
+call_function redis_sadd, redis_srem, redis_sismember, redis_smembers, redis_scard, redis_sscan;
+
+/* pubsub/pubsub.c */
+call_function redis_publish;
 
 /* expiry.c */
 call_function redis_expire, redis_pexpire, redis_expireat, redis_pexpireat, redis_ttl, redis_pttl, redis_persist,
-	redis_getex;
+	redis_getex, redis_expiretime, redis_pexpiretime;
 
 /* multi.c */
 call_function redis_multi, redis_exec, redis_discard, redis_watch_in_multi, redis_unwatch;
@@ -157,5 +188,7 @@ call_function redis_ping, redis_echo, redis_hello, redis_auth, redis_select, red
 /* info.c */
 call_function redis_info, redis_config_get, redis_command_all, redis_command_count, redis_command_list,
 	redis_command_info, redis_command_docs, redis_command_getkeys;
+/* True for an INFO that reports whether the cluster is reachable. */
+bool redis_info_needs_health(const struct call *);
 
 #endif

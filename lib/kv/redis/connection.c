@@ -172,7 +172,7 @@ static bool run_local_commands(struct redis_connection *c)
 		if (run.commands)
 			redis_session_accept(s);
 		if (run.reply_bytes < PAUSE_BYTES)
-			return redis_session_pending(s);
+			return redis_session_pending(s) && !s->awaits_health;
 		send_replies(c);
 	}
 	return false;
@@ -220,6 +220,12 @@ enum connection_status connection_advance(struct redis_connection *c)
 	struct redis_session *s = &c->session;
 	bool is_ready;
 
+	if (s->subscriber.failure) {
+		if (!is_socket(c))
+			die(EXIT_SYSTEM, "the subscriber on 'stdout' cannot continue: %s", s->subscriber.failure);
+		warn("closing connection %ju: %s", (uintmax_t)s->id, s->subscriber.failure);
+		return CONNECTION_FINISHED;
+	}
 	send_replies(c);
 	is_ready = run_local_commands(c);
 	if (!redis_session_pending(s))
@@ -234,7 +240,7 @@ enum connection_status connection_advance(struct redis_connection *c)
 	}
 	/* The last write may have ended the pause, and then no event would follow. */
 	if (redis_session_pending(s))
-		return is_paused(c) ? CONNECTION_TIMED : CONNECTION_READY;
+		return is_paused(c) || s->awaits_health ? CONNECTION_TIMED : CONNECTION_READY;
 	if (s->final_bytes || (!s->state.quit && !c->input_ended))
 		return CONNECTION_IDLE;
 	return linger(c);

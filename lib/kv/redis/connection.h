@@ -18,7 +18,7 @@ enum connection_status {
 };
 
 struct redis_connection {
-	struct redis_session session;
+	struct redis_session session;   /* first, so that a session leads to its connection */
 	int epoll, in, out;             /* a socket is both `in` and `out` */
 	uint32_t in_events, out_events; /* as registered; a socket has only the former */
 	bool must_read;                 /* standard input may be readable without an event */

@@ -1,5 +1,5 @@
 /* counters: the commands that add to a string that is a number. */
-#include "lib/kv/redis/call.h"
+#include "lib/kv/redis/collection.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -54,6 +54,9 @@ void redis_decr(struct call *c)
 
 enum { FLOAT_BYTES = 5 << 10 };
 
+#define NOT_FLOAT "ERR value is not a valid float"
+#define NOT_FINITE "ERR increment would produce NaN or Infinity"
+
 static bool parse_float(struct wire_text text, long double *number)
 {
 	char digits[FLOAT_BYTES], *end;
@@ -88,11 +91,41 @@ void redis_incrbyfloat(struct call *c)
 	if (!call_require_string(c, e))
 		return;
 	if ((e->value.p && !parse_float(e->value, &value)) || !parse_float(c->argv[2], &amount)) {
-		resp_put_error(c->out, "ERR value is not a valid float");
+		resp_put_error(c->out, NOT_FLOAT);
 	} else if (!isfinite(value + amount)) {
-		resp_put_error(c->out, "ERR increment would produce NaN or Infinity");
+		resp_put_error(c->out, NOT_FINITE);
 	} else {
 		view_update_copy(c->view, e, format_float(digits, value + amount));
 		call_put_value(c, e->value);
 	}
+}
+
+static void add_to_field(struct call *c, struct view_entry *e, long double amount)
+{
+	struct wire_text text = fields_get(view_fields(e), c->argv[2]);
+	char digits[FLOAT_BYTES];
+	long double value = 0;
+
+	if (text.p && !parse_float(text, &value)) {
+		resp_put_error(c->out, "ERR hash value is not a float");
+	} else if (!isfinite(value + amount)) {
+		resp_put_error(c->out, NOT_FINITE);
+	} else {
+		text = format_float(digits, value + amount);
+		if (collection_set(c, e, c->argv[2], text))
+			call_put_value(c, text);
+	}
+}
+
+void redis_hincrbyfloat(struct call *c)
+{
+	struct view_entry *e;
+	long double amount;
+
+	if (!parse_float(c->argv[3], &amount))
+		resp_put_error(c->out, NOT_FLOAT);
+	else if (isinf(amount))
+		resp_put_error(c->out, "ERR value is NaN or Infinity");
+	else if ((e = collection_read(c, REDIS_HASH)))
+		add_to_field(c, e, amount);
 }

@@ -131,7 +131,7 @@ static bool reply_to_get(struct redis_session *s, struct wire_walk *results, str
 		return false;
 	if (!wire_walk_tuple(results, &result, &value, 1))
 		resp_put_null(&s->replies, s->draft.protocol);
-	else if (encoding_is_hash(&value))
+	else if (redis_value_type(value.json) != REDIS_STRING)
 		resp_put_error(&s->replies, RESP_WRONG_TYPE);
 	else
 		resp_put_bulk(&s->replies, encoding_decode_value(&value, scratch));

@@ -130,60 +130,53 @@ struct wire_text encoding_decode_value(const struct wire_value *value, struct bu
 	return (struct wire_text){ scratch->at, scratch->len };
 }
 
-/* --- Hashes --- */
+/* --- Hashes and sets --- */
 
-void encoding_put_hash(struct buf *out, const struct fields *fields)
+void encoding_put_pair(struct buf *out, struct wire_text name, struct wire_text value)
 {
-	const char *separator = "{\"hash\":[[";
+	buf_putc(out, '[');
+	encoding_put_key(out, 0, name);
+	buf_putc(out, ',');
+	encoding_put_value(out, value);
+	buf_putc(out, ']');
+}
+
+void encoding_put_fields(struct buf *out, enum redis_type type, const struct fields *fields)
+{
+	const char *separator = type == REDIS_HASH ? "{\"" REDIS_HASH_NAME "\":[" : "{\"" REDIS_SET_NAME "\":[";
 	struct wire_text name, value;
 
-	for (size_t cursor = 0; fields_next(fields, &cursor, &name, &value); separator = "],[") {
+	for (size_t cursor = 0; fields_next(fields, &cursor, &name, &value); separator = ",") {
 		buf_puts(out, separator);
-		encoding_put_key(out, 0, name);
-		buf_putc(out, ',');
-		encoding_put_value(out, value);
+		if (type == REDIS_HASH)
+			encoding_put_pair(out, name, value);
+		else
+			encoding_put_value(out, name);
 	}
-	buf_puts(out, "]]}");
+	buf_puts(out, "]}");
 }
 
-/* Starts a walk over the array in {"hash":[...]}.  Returns false for any other value. */
-static bool walk_pairs(struct wire_walk *pairs, const struct wire_value *value)
-{
-	struct wire_value array, more;
-	struct wire_text name;
-	struct wire_walk walk;
-
-	if (value->kind != WIRE_OTHER || !wire_walk_object(&walk, value->json) || !wire_walk_member(&walk, &name, &array))
-		return false;
-	return wire_text_is(name, "hash") && !wire_walk_member(&walk, &name, &more) && wire_walk_init(pairs, array.json);
-}
-
-bool encoding_is_hash(const struct wire_value *value)
-{
-	struct wire_value pair, part[3];
-	struct wire_walk pairs;
-	bool has_fields = false;
-
-	if (!walk_pairs(&pairs, value))
-		return false;
-	while (wire_walk_next(&pairs, &pair)) {
-		if (value_elements(pair, part, 3) != 2)
-			return false;
-		has_fields = true;
-	}
-	return has_fields;
-}
-
-void encoding_decode_hash(const struct wire_value *value, struct fields *fields)
+enum redis_type encoding_decode_fields(struct wire_text json, struct fields *fields)
 {
 	struct buf name_scratch = { 0 }, value_scratch = { 0 };
-	struct wire_value pair, part[2];
-	struct wire_walk pairs;
+	struct wire_value element, part[2];
+	struct wire_walk elements;
+	enum redis_type type = redis_value_walk(json, &elements);
 
-	if (!walk_pairs(&pairs, value))
-		return;
-	while (wire_walk_next(&pairs, &pair) && value_elements(pair, part, 2) == 2)
-		fields_set(fields, encoding_decode_value(&part[0], &name_scratch), encoding_decode_value(&part[1], &value_scratch));
+	while (type != REDIS_STRING && wire_walk_next(&elements, &element)) {
+		if (type == REDIS_SET)
+			fields_set(fields, encoding_decode_value(&element, &name_scratch), wire_text_of(""));
+		else if (value_elements(element, part, 2) == 2)
+			fields_set(fields, encoding_decode_value(&part[0], &name_scratch), encoding_decode_value(&part[1], &value_scratch));
+	}
 	buf_release(&name_scratch);
 	buf_release(&value_scratch);
+	return type;
+}
+
+const char *encoding_type_name(enum redis_type type)
+{
+	static const char *const names[REDIS_TYPES] = { [REDIS_STRING] = "string", [REDIS_HASH] = "hash", [REDIS_SET] = "set" };
+
+	return names[type];
 }

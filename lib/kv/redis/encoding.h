@@ -6,7 +6,7 @@
  *     12                "12"                  ["db",3,"12"]                  12
  *     \xff              {"base64":"/w=="}     ["db",3,{"base64":"/w=="}]     {"base64":"/w=="}
  *
- * A hash is the value {"hash":[[NAME,VALUE],...]}.  Its names are encoded as keys of database 0.
+ * lib/format/redis_value.h has the forms of hashes and sets.  The names of a hash are encoded as keys of database 0.
  *
  * Each key has exactly one encoding, which is in the store's canonical form.  Any JSON value can be decoded.
  */
@@ -15,6 +15,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/json/value.h"
+#include "lib/format/redis_value.h"
 #include "lib/kv/redis/fields.h"
 
 void encoding_put_key(struct buf *, unsigned database, struct wire_text key);
@@ -30,10 +31,13 @@ void encoding_put_value(struct buf *, struct wire_text value);
 /* Returns the bytes of a value, which point into the JSON or into `scratch`.  Foreign JSON is returned as its text. */
 struct wire_text encoding_decode_value(const struct wire_value *, struct buf *scratch);
 
-void encoding_put_hash(struct buf *, const struct fields *);
-/* True if the value has the form of a hash with at least one field.  Any other value is a string to Redis clients. */
-bool encoding_is_hash(const struct wire_value *);
-/* Adds the fields of such a value. */
-void encoding_decode_hash(const struct wire_value *, struct fields *);
+/* Appends [NAME,VALUE]: a field of a hash, or a message. */
+void encoding_put_pair(struct buf *, struct wire_text name, struct wire_text value);
+/* These two are for hashes and sets.  The second adds the fields of such a value, and returns the type of any value. */
+void encoding_put_fields(struct buf *, enum redis_type, const struct fields *);
+enum redis_type encoding_decode_fields(struct wire_text json, struct fields *);
+
+/* As TYPE prints it. */
+const char *encoding_type_name(enum redis_type);
 
 #endif

@@ -5,7 +5,7 @@
 
 enum { MS_PER_SECOND = 1000, US_PER_MS = 1000 };
 
-#define INVALID_TIME "ERR invalid expire time in '%s' command"
+#define INVALID_TIME "invalid expire time in '%s' command"
 
 /* --- Time arguments --- */
 
@@ -38,16 +38,17 @@ static bool convert(struct call *c, struct expiry_time *time, bool must_be_posit
 		return false;
 	}
 	if ((must_be_positive && ms <= 0) || (is_seconds && __builtin_mul_overflow(ms, MS_PER_SECOND, &ms))) {
-		resp_put_error(c->out, INVALID_TIME, c->command->name);
+		resp_put_error(c->out, "ERR " INVALID_TIME, c->command->name);
 		return false;
 	}
 	if (is_unix_time && ms > 0)
 		ms -= (int64_t)(realtime_us() / US_PER_MS);
 	if (ms > (int64_t)WIRE_TTL_MS_MAX) {
-		/* Redis too refuses a time near the end of its range, so that error has its text. */
-		const char *reason = ms > INT64_MAX / 2 ? "" : ": the limit is ten years from now";
-
-		resp_put_error(c->out, INVALID_TIME "%s", c->command->name, reason);
+		/* Redis too refuses a duration whose end overflows. */
+		if (!is_unix_time && ms > INT64_MAX - (int64_t)(realtime_us() / US_PER_MS))
+			resp_put_error(c->out, "ERR " INVALID_TIME, c->command->name);
+		else
+			call_refuse(c, INVALID_TIME ": the limit is 100 years from now", c->command->name);
 		return false;
 	}
 	time->ttl_ms = ms;
@@ -120,7 +121,7 @@ static void expire(struct call *c, enum expiry_unit unit)
 	if (!parse_conditions(c, &conditions) || !convert(c, &time, false))
 		return;
 	e = call_key(c, 1);
-	holds = call_value(c, e).p && conditions_hold(&conditions, (int64_t)e->ttl_ms, time.ttl_ms);
+	holds = call_exists(c, e) && conditions_hold(&conditions, (int64_t)e->ttl_ms, time.ttl_ms);
 	if (holds)
 		expiry_apply(c, e, &time);
 	resp_put_integer(c->out, holds);
@@ -148,33 +149,43 @@ void redis_pexpireat(struct call *c)
 
 /* --- TTL, PERSIST and GETEX --- */
 
-static void put_remaining(struct call *c, int64_t unit_ms)
+static void put_expiry(struct call *c, uint64_t now_ms, int64_t unit_ms)
 {
 	enum { NO_KEY = -2, NO_TIMER = -1 };
 	struct view_entry *e = call_key(c, 1);
 
-	if (!call_value(c, e).p)
+	if (!call_exists(c, e))
 		resp_put_integer(c->out, NO_KEY);
 	else if (!e->ttl_ms)
 		resp_put_integer(c->out, NO_TIMER);
 	else
-		resp_put_integer(c->out, ((int64_t)e->ttl_ms + unit_ms / 2) / unit_ms);
+		resp_put_integer(c->out, ((int64_t)(now_ms + e->ttl_ms) + unit_ms / 2) / unit_ms);
 }
 
 void redis_ttl(struct call *c)
 {
-	put_remaining(c, MS_PER_SECOND);
+	put_expiry(c, 0, MS_PER_SECOND);
 }
 
 void redis_pttl(struct call *c)
 {
-	put_remaining(c, 1);
+	put_expiry(c, 0, 1);
+}
+
+void redis_expiretime(struct call *c)
+{
+	put_expiry(c, realtime_us() / US_PER_MS, MS_PER_SECOND);
+}
+
+void redis_pexpiretime(struct call *c)
+{
+	put_expiry(c, realtime_us() / US_PER_MS, 1);
 }
 
 /* Returns true if the key had a timer. */
 static bool remove_timer(struct call *c, struct view_entry *e)
 {
-	if (!call_value(c, e).p || !e->ttl_ms)
+	if (!call_exists(c, e) || !e->ttl_ms)
 		return false;
 	view_set_ttl(c->view, e, 0);
 	return true;

@@ -22,12 +22,12 @@ static struct view_entry *next_wanted(struct fetch *f)
 }
 
 /* ["get",KEY,INDEX], followed by the value if the key exists, and by the remaining time if it has a timer. */
-static bool parse_get(struct wire_walk *walk, struct stored_key *key)
+bool fetch_parse_get(struct wire_walk *walk, struct stored_key *key)
 {
 	enum { INDEX = 2, VALUE, TTL, ELEMENTS };
 	struct wire_value element[ELEMENTS];
 	struct wire_text operation;
-	size_t count = wire_walk_tuple(walk, &operation, element, ELEMENTS);
+	size_t count = wire_walk_ended(walk) ? 0 : wire_walk_tuple(walk, &operation, element, ELEMENTS);
 
 	*key = (struct stored_key){ 0 };
 	if (count <= INDEX || !wire_u64(&element[INDEX], &key->index))
@@ -35,6 +35,25 @@ static bool parse_get(struct wire_walk *walk, struct stored_key *key)
 	if (count > VALUE)
 		key->value = element[VALUE];
 	return count <= TTL || wire_u64(&element[TTL], &key->ttl_ms);
+}
+
+/* If any key needs no value, ends the operations, and leaves the array of their positions open in their place. */
+static void put_outlined(struct request *r, struct fetch ahead, size_t count)
+{
+	const char *separator = "],\"outline\":[";
+
+	for (size_t i = 0; i < count; i++) {
+		if (!view_wants_outline(ahead.view, next_wanted(&ahead)))
+			continue;
+		buf_puts(&r->members, separator);
+		buf_u64(&r->members, i);
+		separator = ",";
+	}
+}
+
+static bool is_next_outlined(struct fetch ahead)
+{
+	return view_wants_outline(ahead.view, next_wanted(&ahead));
 }
 
 static enum backend_outcome get_next_keys(struct fetch *f, size_t count)
@@ -49,6 +68,7 @@ static enum backend_outcome get_next_keys(struct fetch *f, size_t count)
 		backend_put_operation(r, "get", view_key(f->view, next_wanted(&ahead)));
 		buf_putc(&r->members, ']');
 	}
+	put_outlined(r, *f, count);
 	outcome = backend_send_txn(b, f->is_stale ? TXN_STALE_QUERY : TXN_QUERY);
 	if (outcome != BACKEND_OK)
 		return outcome;
@@ -57,7 +77,7 @@ static enum backend_outcome get_next_keys(struct fetch *f, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		struct stored_key key;
 
-		if (wire_walk_ended(&walk) || !parse_get(&walk, &key))
+		if (!fetch_parse_get(&walk, &key))
 			return backend_malformed(b);
 		view_store(f->view, next_wanted(f), &key);
 	}
@@ -98,11 +118,13 @@ enum backend_outcome fetch_all(struct backend *b, struct turn *turn, struct view
 	while (f.remaining) {
 		size_t bytes_before = v->fetched.len;
 		enum backend_outcome outcome;
+		bool uses_get;
 
 		count = has_get ? earlier(count, f.remaining) : 1;
 		turn_renew(turn, b);
-		outcome = count > 1 ? get_next_keys(&f, count) : read_next_key(&f);
-		if (outcome == BACKEND_OUTDATED && count > 1) {
+		uses_get = count > 1 || (has_get && is_next_outlined(f));
+		outcome = uses_get ? get_next_keys(&f, count) : read_next_key(&f);
+		if (outcome == BACKEND_OUTDATED && uses_get) {
 			has_get = false;
 			continue;
 		}

@@ -22,4 +22,7 @@ enum backend_outcome fetch_stale(struct backend *, struct view *);
  */
 enum backend_outcome fetch_all(struct backend *, struct turn *, struct view *, bool may_divide, size_t *requests);
 
+/* Parses the next result of a txn, which must be that of a `get`. */
+bool fetch_parse_get(struct wire_walk *, struct stored_key *);
+
 #endif

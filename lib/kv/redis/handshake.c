@@ -1,10 +1,19 @@
 /* handshake: the commands that set up and test a connection.  There are no passwords, as in Redis by default. */
 #include "lib/kv/redis/call.h"
 
+static void ping_as_subscriber(struct call *c)
+{
+	resp_put_array(c->out, 2);
+	resp_put_string(c->out, "pong");
+	resp_put_bulk(c->out, c->argc == 2 ? c->argv[1] : wire_text_of(""));
+}
+
 void redis_ping(struct call *c)
 {
 	if (c->argc > 2)
 		resp_put_error(c->out, "ERR wrong number of arguments for 'ping' command");
+	else if (call_is_resp2_subscriber(c))
+		ping_as_subscriber(c);
 	else if (c->argc == 2)
 		resp_put_bulk(c->out, c->argv[1]);
 	else
@@ -66,7 +75,7 @@ void redis_auth(struct call *c)
 static bool check_name(struct call *c, struct wire_text name)
 {
 	if (name.len > REDIS_NAME_BYTES_MAX) {
-		resp_put_error(c->out, "ERR Client names cannot be longer than %d bytes.", REDIS_NAME_BYTES_MAX);
+		call_refuse(c, "Client names cannot be longer than %d bytes.", REDIS_NAME_BYTES_MAX);
 		return false;
 	}
 	for (size_t i = 0; i < name.len; i++) {

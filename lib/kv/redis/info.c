@@ -2,20 +2,33 @@
 #include "lib/base/clock.h"
 #include "lib/kv/redis/call.h"
 #include "lib/kv/redis/pattern.h"
+#include "lib/kv/redis/unsupported.h"
 
 #include <ctype.h>
 #include <unistd.h>
 
 /* --- INFO --- */
 
-/* Appends the section's heading and returns true, if the arguments select it. */
-static bool begin_section(const struct call *c, struct buf *text, const char *name)
+static bool is_selected(const struct call *c, const char *name)
 {
 	bool selected = c->argc == 1;
 
 	for (size_t i = 1; i < c->argc; i++)
 		selected |= resp_is_word(c->argv[i], name) || resp_is_word(c->argv[i], "default") ||
 			    resp_is_word(c->argv[i], "all") || resp_is_word(c->argv[i], "everything");
+	return selected;
+}
+
+bool redis_info_needs_health(const struct call *c)
+{
+	return is_selected(c, "persistence") || is_selected(c, "faultline");
+}
+
+/* Appends the section's heading and returns true, if the arguments select it. */
+static bool begin_section(const struct call *c, struct buf *text, const char *name)
+{
+	bool selected = is_selected(c, name);
+
 	if (selected)
 		buf_printf(text, "%s# %c%s\r\n", text->len ? "\r\n" : "", toupper((unsigned char)*name), name + 1);
 	return selected;
@@ -37,16 +50,20 @@ void redis_info(struct call *c)
 			   s->connections_max);
 	if (begin_section(c, &text, "memory"))
 		buf_printf(&text, "used_memory:%zu\r\nmaxmemory:0\r\nmaxmemory_policy:noeviction\r\n", s->buffer_bytes);
+	/* Exporters for Redis know this field. */
 	if (begin_section(c, &text, "persistence"))
-		buf_puts(&text, "loading:0\r\n");
+		buf_printf(&text, "loading:0\r\naof_last_write_status:%s\r\n", s->health.is_reachable ? "ok" : "err");
 	if (begin_section(c, &text, "stats"))
 		buf_printf(&text, "total_connections_received:%ju\r\ntotal_commands_processed:%ju\r\n"
-			   "rejected_connections:%ju\r\n", (uintmax_t)s->connections_received, (uintmax_t)s->commands,
-			   (uintmax_t)s->connections_rejected);
+			   "rejected_connections:%ju\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
+			   (uintmax_t)s->connections_received, (uintmax_t)s->commands, (uintmax_t)s->connections_rejected,
+			   s->topics->count[TOPIC_CHANNEL], s->topics->count[TOPIC_PATTERN]);
 	if (begin_section(c, &text, "replication"))
 		buf_puts(&text, "role:master\r\nconnected_slaves:0\r\n");
 	if (begin_section(c, &text, "cluster"))
 		buf_puts(&text, "cluster_enabled:0\r\n");
+	if (begin_section(c, &text, "faultline"))
+		buf_printf(&text, "cluster_reachable:%d\r\n", s->health.is_reachable);
 	resp_put_verbatim(c->out, c->state->protocol, "txt", (struct wire_text){ text.at, text.len });
 	buf_release(&text);
 }
@@ -106,7 +123,7 @@ void redis_config_get(struct call *c)
 		count++;
 	}
 	if (steps_left < 0) {
-		resp_put_error(c->out, "ERR " PATTERN_TOO_COSTLY_TEXT);
+		call_refuse(c, PATTERN_TOO_COSTLY_TEXT);
 	} else {
 		resp_put_map(c->out, c->state->protocol, count);
 		buf_add(c->out, pairs.at, pairs.len);
@@ -169,8 +186,7 @@ void redis_command_count(struct call *c)
 void redis_command_list(struct call *c)
 {
 	if (c->argc > 2) {
-		resp_put_error(c->out, "ERR kv-redis does not support option '%.*s' of COMMAND LIST", resp_excerpt(c->argv[2]),
-			       c->argv[2].p);
+		call_refuse(c, "kv-redis does not support option '%.*s' of COMMAND LIST", resp_excerpt(c->argv[2]), c->argv[2].p);
 		return;
 	}
 	resp_put_array(c->out, count_commands());
@@ -185,7 +201,7 @@ void redis_command_info(struct call *c)
 		return;
 	}
 	if (c->argc - 2 > REDIS_COMMAND_NAMES_MAX) {
-		resp_put_error(c->out, "ERR COMMAND INFO accepts at most %d names", REDIS_COMMAND_NAMES_MAX);
+		call_refuse(c, "COMMAND INFO accepts at most %d names", REDIS_COMMAND_NAMES_MAX);
 		return;
 	}
 	resp_put_array(c->out, c->argc - 2);
@@ -222,7 +238,9 @@ void redis_command_getkeys(struct call *c)
 {
 	const struct redis_command *command = call_find(redis_commands, c->argv[2]);
 
-	if (!command)
+	if (!command && unsupported_reason(c->argv[2]))
+		call_refuse(c, "Invalid command specified");
+	else if (!command)
 		resp_put_error(c->out, "ERR Invalid command specified");
 	else if (!command->first_key && !(command->flags & CALL_SCRIPT_KEYS))
 		resp_put_error(c->out, "ERR The command has no key arguments");

@@ -3,7 +3,7 @@
 
 static const uint64_t SEARCH_INTERVAL_NS = 250 * MS_NS, CHECK_INTERVAL_NS = SECOND_NS;
 
-static void observe(void *observer, const struct wire_line *line)
+void leader_observe(void *observer, const struct wire_line *line)
 {
 	struct leader *l = observer;
 	char name[sizeof(l->name)];
@@ -31,7 +31,7 @@ static void observe(void *observer, const struct wire_line *line)
 void leader_init(struct leader *l, struct client *client)
 {
 	*l = (struct leader){ .client = client };
-	client->observe = observe;
+	client->observe = leader_observe;
 	client->observer = l;
 }
 

@@ -27,4 +27,7 @@ void leader_probe(struct leader *, uint64_t deadline_ns);
 const char *leader_name(const struct leader *);
 void leader_forget(struct leader *);
 
+/* The client's observer, as leader_init sets it.  Any other observer must call it. */
+void leader_observe(void *leader, const struct wire_line *);
+
 #endif

@@ -8,6 +8,8 @@ enum {
 	REDIS_ARGUMENTS_MAX = 1 << 20,
 	REDIS_INLINE_BYTES_MAX = 64 << 10,
 	REDIS_UNREAD_BYTES_MAX = 64 << 20,      /* the replies of a client that has stopped reading */
+	REDIS_UNREAD_MESSAGE_BYTES_MAX = 32 << 20,      /* the output of a subscriber */
+	REDIS_CHANNEL_MATCH_STEPS_MAX = 1 << 24,        /* of its pattern against one channel */
 	REDIS_BUFFERS_BYTES_MAX = 512 << 20,    /* the commands and replies of all connections */
 	REDIS_CONNECTIONS_MAX = 10000,
 

@@ -1,11 +1,16 @@
 /* listener: see listener.h */
 #include "lib/kv/redis/listener.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/kv/redis/limits.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
+
+enum { OTHER_DESCRIPTORS = 32 };        /* listeners, connections to the cluster, and so on */
 
 void listeners_add(struct listeners *l, const char *text)
 {
@@ -62,4 +67,17 @@ unsigned listeners_port(const struct listeners *l)
 		if (!l->address[i].is_unix)
 			return address_port(l->fd[i]);
 	return 0;
+}
+
+size_t listeners_reserve_descriptors(void)
+{
+	const rlim_t wanted = REDIS_CONNECTIONS_MAX + OTHER_DESCRIPTORS;
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) || limit.rlim_cur >= wanted)
+		return REDIS_CONNECTIONS_MAX;
+	limit.rlim_cur = earlier(limit.rlim_max, wanted);
+	if (setrlimit(RLIMIT_NOFILE, &limit))
+		getrlimit(RLIMIT_NOFILE, &limit);
+	return later(limit.rlim_cur, OTHER_DESCRIPTORS + 1) - OTHER_DESCRIPTORS;
 }

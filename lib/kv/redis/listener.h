@@ -23,4 +23,7 @@ void listeners_close(struct listeners *);
 /* Returns the first TCP port, or 0. */
 unsigned listeners_port(const struct listeners *);
 
+/* Raises the limit of open files as far as needed and allowed.  Returns the number of connections that fit. */
+size_t listeners_reserve_descriptors(void);
+
 #endif

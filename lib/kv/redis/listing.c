@@ -8,14 +8,16 @@
 
 #include <stdlib.h>
 
-/* A page includes values, and may extend into other databases.  So pages start small, and grow with the keys found. */
+/* An older node's page includes values, and may extend into other databases.  So pages start small, and grow with the keys found. */
 enum { FIRST_PAGE_KEYS = 16, PAGE_GROWTH = 3, PAGE_KEYS_MAX = REDIS_BATCH_OPERATIONS, SCAN_COUNT = 10 };
 
 struct listing {
 	enum listing_kind { LISTING_KEYS, LISTING_SCAN, LISTING_DBSIZE, LISTING_FLUSHDB } kind;
 	struct pages pages;
 	size_t examined_max;            /* SCAN's COUNT */
-	bool omits_strings, omits_hashes;       /* SCAN's TYPE */
+	bool selects_type;              /* SCAN has a TYPE */
+	enum redis_type type;
+	bool flushes_all;               /* FLUSHALL is a FLUSHDB of each database in turn */
 	size_t steps, found;
 	struct buf keys;                /* KEYS and SCAN: the reply's elements.  FLUSHDB: the page's keys as JSON. */
 	size_t key_ends[PAGE_KEYS_MAX + 1];     /* FLUSHDB: key i is between the offsets i and i + 1 */
@@ -24,33 +26,38 @@ struct listing {
 
 /* --- Arguments --- */
 
-static void select_type(struct listing *l, struct wire_text type)
+bool listing_parse_cursor(struct wire_text cursor, uint64_t *number)
 {
-	l->omits_strings = !resp_is_word(type, "string");
-	l->omits_hashes = !resp_is_word(type, "hash");
+	return digits_read(cursor.p, cursor.p + cursor.len, number) == cursor.p + cursor.len;
 }
 
-/* Returns NULL, or the error. */
-static const char *parse_scan_options(struct listing *l, const struct call *c, struct wire_text *pattern)
+const char *listing_parse_options(const struct call *c, size_t first, struct scan_options *o)
 {
-	int64_t count = SCAN_COUNT;
-
-	for (size_t i = 2; i < c->argc; i += 2) {
+	*o = (struct scan_options){ .pattern = wire_text_of("*"), .count = SCAN_COUNT };
+	for (size_t i = first; i < c->argc; i += 2) {
 		if (i + 1 == c->argc)
 			return RESP_SYNTAX_ERROR;
 		if (resp_is_word(c->argv[i], "match"))
-			*pattern = c->argv[i + 1];
+			o->pattern = c->argv[i + 1];
 		else if (resp_is_word(c->argv[i], "type"))
-			select_type(l, c->argv[i + 1]);
+			o->type = c->argv[i + 1];
 		else if (!resp_is_word(c->argv[i], "count"))
 			return RESP_SYNTAX_ERROR;
-		else if (!resp_parse_integer(c->argv[i + 1], &count))
+		else if (!resp_parse_integer(c->argv[i + 1], &o->count))
 			return RESP_NOT_INTEGER;
-		if (count < 1)
+		if (o->count < 1)
 			return RESP_SYNTAX_ERROR;
 	}
-	l->examined_max = earlier((uint64_t)count, SIZE_MAX);
 	return NULL;
+}
+
+/* No key has an unknown type. */
+static void select_type(struct listing *l, struct wire_text name)
+{
+	l->selects_type = true;
+	while (l->type < REDIS_TYPES && !resp_is_word(name, encoding_type_name(l->type)))
+		l->type++;
+	l->pages.ended = l->type == REDIS_TYPES;
 }
 
 static const char *begin_pages(struct listing *l, const struct call *c, struct wire_text pattern)
@@ -64,20 +71,22 @@ static const char *begin_pages(struct listing *l, const struct call *c, struct w
 
 static const char *begin_scan(struct listing *l, const struct call *c, struct cursors *cursors)
 {
-	struct wire_text pattern = wire_text_of("*"), cursor = c->argv[1];
+	struct scan_options options;
 	const char *error;
 	uint64_t number;
 
-	if (digits_read(cursor.p, cursor.p + cursor.len, &number) != cursor.p + cursor.len)
-		return "ERR invalid cursor";
-	error = parse_scan_options(l, c, &pattern);
+	if (!listing_parse_cursor(c->argv[1], &number))
+		return LISTING_INVALID_CURSOR;
+	error = listing_parse_options(c, 2, &options);
 	if (!error)
-		error = begin_pages(l, c, pattern);
+		error = begin_pages(l, c, options.pattern);
 	if (error)
 		return error;
 	if (number && !cursors_find(cursors, number, &l->pages.after))
 		return "ERR invalid cursor: it has expired, or belongs to another kv-redis process";
-	l->pages.ended = l->omits_strings && l->omits_hashes;
+	l->examined_max = earlier((uint64_t)options.count, SIZE_MAX);
+	if (options.type.p)
+		select_type(l, options.type);
 	return NULL;
 }
 
@@ -95,6 +104,7 @@ static const char *begin(struct listing *l, const struct call *c, struct cursors
 		return begin_pages(l, c, c->argv[1]);
 	}
 	l->kind = strcmp(name, "dbsize") ? LISTING_FLUSHDB : LISTING_DBSIZE;
+	l->flushes_all = !strcmp(name, "flushall");
 	if (c->argc > 2 || (c->argc == 2 && !resp_is_word(c->argv[1], "sync") && !resp_is_word(c->argv[1], "async")))
 		return RESP_SYNTAX_ERROR;
 	return begin_pages(l, c, wire_text_of("*"));
@@ -166,7 +176,7 @@ static void collect(void *visitor, struct wire_text key, struct wire_text json, 
 {
 	struct listing *l = visitor;
 
-	if ((l->omits_strings || l->omits_hashes) && encoding_is_hash(value) == l->omits_hashes)
+	if (l->selects_type && redis_value_type(value->json) != l->type)
 		return;
 	if (l->kind == LISTING_FLUSHDB && l->found == PAGE_KEYS_MAX)
 		return;
@@ -179,6 +189,29 @@ static void collect(void *visitor, struct wire_text key, struct wire_text json, 
 	}
 }
 
+static void flush_database(struct listing *l, unsigned database)
+{
+	pages_release(&l->pages);
+	pages_init(&l->pages, database, wire_text_of("*"));
+	l->pages.deletes = true;
+	l->found = l->keys.len = 0;
+}
+
+/* Lists one key of each database first, so that a client that lacks a right deletes nothing. */
+static enum backend_outcome begin_flushall(struct listing *l, struct backend *b)
+{
+	enum backend_outcome outcome = BACKEND_OK;
+
+	for (unsigned database = 0; database < REDIS_DATABASES && outcome == BACKEND_OK; database++) {
+		flush_database(l, database);
+		outcome = pages_next(&l->pages, b, 1, collect, l);
+		if (!b->is_restricted)
+			break;
+	}
+	flush_database(l, 0);
+	return outcome;
+}
+
 enum backend_outcome listing_step(struct listing *l, struct backend *b)
 {
 	size_t limit = earlier(FIRST_PAGE_KEYS + PAGE_GROWTH * l->pages.examined + l->steps++, PAGE_KEYS_MAX);
@@ -186,9 +219,13 @@ enum backend_outcome listing_step(struct listing *l, struct backend *b)
 
 	if (l->pages.ended)
 		return BACKEND_OK;
+	if (l->flushes_all && l->steps == 1)
+		return begin_flushall(l, b);
 	outcome = pages_next(&l->pages, b, earlier(limit, l->examined_max - l->pages.examined), collect, l);
 	if (outcome == BACKEND_OK && l->kind == LISTING_FLUSHDB)
 		outcome = delete_page(l, b);
+	if (l->flushes_all && l->pages.ended && l->pages.database + 1 < REDIS_DATABASES)
+		flush_database(l, l->pages.database + 1);
 	if (outcome == BACKEND_OK && l->kind == LISTING_KEYS && l->keys.len > REDIS_REPLY_BYTES_MAX)
 		return backend_fail(b, BACKEND_REJECTED, "the reply would be longer than %d MiB: use SCAN",
 				    REDIS_REPLY_BYTES_MAX >> 20);

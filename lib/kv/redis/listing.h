@@ -20,4 +20,17 @@ enum backend_outcome listing_step(struct listing *, struct backend *);
 bool listing_is_complete(const struct listing *);
 void listing_put_reply(const struct listing *, struct cursors *, struct buf *out);
 
+/* --- Also for HSCAN and SSCAN --- */
+
+#define LISTING_INVALID_CURSOR "ERR invalid cursor"
+
+struct scan_options {
+	struct wire_text pattern, type; /* p NULL: any type */
+	int64_t count;
+};
+
+bool listing_parse_cursor(struct wire_text, uint64_t *);
+/* Parses the arguments from this position on.  Returns NULL, or the error. */
+const char *listing_parse_options(const struct call *, size_t first, struct scan_options *);
+
 #endif

@@ -51,6 +51,7 @@ static void run_queue(const struct call *exec, struct call_multi multi)
 	char error[CALL_ERROR_BYTES];
 	struct call c = *exec;
 
+	c.context = CALL_IN_EXEC;
 	resp_put_array(c.out, multi.count);
 	for (size_t offset = multi.first, left = multi.count; left && !is_discarded(&c); ) {
 		offset = resp_read(c.parser, offset, &arguments);
@@ -58,7 +59,7 @@ static void run_queue(const struct call *exec, struct call_multi multi)
 		c.argc = arguments.count;
 		/* A queued SELECT can make a key too long. */
 		if (!call_resolve(&c, error))
-			resp_put_error(c.out, "ERR %s", error);
+			call_refuse(&c, "%s", error);
 		else if (c.command->flags & CALL_UNQUEUED)
 			continue;
 		else

@@ -10,8 +10,6 @@
 /* A page ends early after this many steps of matching, so that other commands can run. */
 enum { PAGE_STEPS = 1 << 22 };
 
-enum { PREFIX_BYTES_MAX = 1024 };       /* a longer prefix narrows nothing, and might exceed the limit of keys */
-
 static const char LAST_CHARACTER[] = "\xf4\x8f\xbf\xbf";
 
 static struct wire_text text_of(const struct buf *b)
@@ -48,10 +46,7 @@ static void init_string_range(struct key_range *range, unsigned database, struct
 {
 	struct buf literal = { 0 };
 
-	pattern_put_prefix(&literal, pattern);
-	literal.len = earlier(literal.len, PREFIX_BYTES_MAX);
-	while (literal.len && !json_utf8(literal.at, literal.len))
-		literal.len--;
+	pattern_put_text_prefix(&literal, pattern);
 	encoding_put_database(&range->prefix, database);
 	wire_put_string(&range->prefix, literal.at, literal.len);
 	range->prefix.len--;            /* the closing quote */
@@ -136,6 +131,7 @@ static enum backend_outcome request_page(const struct pages *p, struct backend *
 	buf_putc(&r->members, '}');
 	/* The right to a prefix covers no binary keys. */
 	request_flag(r, "if_allowed", range != p->ranges);
+	request_flag(r, "outline", true);
 	request_flag(r, "deletes", p->deletes);
 	return backend_query(b);
 }

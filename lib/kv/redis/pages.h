@@ -27,7 +27,7 @@ struct pages {
 	struct buf key;
 };
 
-/* Gets a matching key, as bytes and as JSON, and its value.  It must not use the backend. */
+/* Gets a matching key, as bytes and as JSON, and the outline of its value.  It must not use the backend. */
 typedef void pages_visit(void *visitor, struct wire_text key, struct wire_text json, const struct wire_value *value);
 
 void pages_init(struct pages *, unsigned database, struct wire_text pattern);

@@ -1,5 +1,6 @@
 /* pattern: see pattern.h */
 #include "lib/kv/redis/pattern.h"
+#include "lib/base/json/text.h"
 
 #include <string.h>
 
@@ -128,4 +129,15 @@ void pattern_put_prefix(struct buf *prefix, struct wire_text pattern_text)
 
 	while (pattern.at < pattern.end && *pattern.at != '*' && *pattern.at != '?' && *pattern.at != '[')
 		buf_putc(prefix, (char)read_literal(&pattern));
+}
+
+void pattern_put_text_prefix(struct buf *out, struct wire_text pattern)
+{
+	enum { PREFIX_BYTES_MAX = 1024 };       /* a longer prefix narrows nothing, and might exceed the limit of keys */
+
+	pattern_put_prefix(out, pattern);
+	if (out->len > PREFIX_BYTES_MAX)
+		out->len = PREFIX_BYTES_MAX;
+	while (out->len && !json_utf8(out->at, out->len))
+		out->len--;
 }

@@ -15,4 +15,7 @@ enum pattern_result pattern_match(struct wire_text pattern, struct wire_text tex
 /* Appends the bytes with which every match starts. */
 void pattern_put_prefix(struct buf *, struct wire_text pattern);
 
+/* The same into an empty buffer, as far as those bytes are UTF-8 and worth sending. */
+void pattern_put_text_prefix(struct buf *, struct wire_text pattern);
+
 #endif

@@ -134,6 +134,11 @@ void resp_put_set(struct buf *out, int protocol, size_t count)
 	put_header(out, protocol == 2 ? '*' : '~', count);
 }
 
+void resp_put_push(struct buf *out, int protocol, size_t count)
+{
+	put_header(out, protocol == 2 ? '*' : '>', count);
+}
+
 void resp_put_map(struct buf *out, int protocol, size_t pairs)
 {
 	if (protocol == 2)

@@ -32,6 +32,7 @@ void resp_put_null_array(struct buf *, int protocol);
 /* These append a header.  The caller appends the elements. */
 void resp_put_array(struct buf *, size_t count);
 void resp_put_set(struct buf *, int protocol, size_t count);
+void resp_put_push(struct buf *, int protocol, size_t count);
 void resp_put_map(struct buf *, int protocol, size_t pairs);
 
 /* The precision for `%.*s` with which an error quotes an argument. */

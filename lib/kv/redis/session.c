@@ -1,5 +1,6 @@
 /* session: see session.h */
 #include "lib/kv/redis/session.h"
+#include "lib/base/err.h"
 #include "lib/kv/redis/listing.h"
 #include "lib/kv/redis/script/scripts.h"
 
@@ -27,7 +28,7 @@ void redis_session_release(struct redis_session *s)
 size_t redis_session_bytes(const struct redis_session *s)
 {
 	return s->parser.queue.len + s->parser.line.len + s->watches.text.len + listing_bytes(s->listing) +
-	       s->replies.len;
+	       s->replies.len + s->subscriber.bytes;
 }
 
 size_t redis_session_pending(const struct redis_session *s)
@@ -38,6 +39,18 @@ size_t redis_session_pending(const struct redis_session *s)
 void redis_session_refuse_received(struct redis_session *s)
 {
 	s->refused_until = s->parser.commands;
+}
+
+void redis_session_push(struct redis_session *s, struct wire_text message)
+{
+	size_t tentative = s->replies.len - s->final_bytes;
+	char *place = buf_room(&s->replies, message.len) - tentative;
+
+	if (tentative)
+		memmove(place + message.len, place, tentative);
+	memcpy(place, message.p, message.len);
+	s->replies.len += message.len;
+	s->final_bytes += message.len;
 }
 
 void redis_session_sent(struct redis_session *s, size_t bytes)
@@ -169,8 +182,15 @@ static void execute(struct redis_session *s, struct redis_run *run, struct call 
 	run->may_have_changed |= flags & CALL_WRITES;
 	if (s->scripts->progress.abort && !s->scripts->progress.run.is_stale) {
 		s->aborted.number = s->draft.executed - 1;
-		s->aborted.error = s->scripts->progress.abort;
+		free(s->aborted.error);
+		s->aborted.error = must_strdup(s->scripts->progress.abort);
 	}
+}
+
+/* A round always stops here.  Its runs must agree, and the verdict can expire between them. */
+static bool must_await_health(struct redis_session *s, const struct redis_run *run, const struct call *c)
+{
+	return redis_info_needs_health(c) && (run->view || !health_is_known(&s->statistics->health));
 }
 
 /* Returns false if the command must wait for another run. */
@@ -190,7 +210,8 @@ static bool run_next(struct redis_session *s, struct redis_run *run)
 	else if (flags & run->error_flags && !(flags & CALL_STEPPED))
 		error = run->error;
 	s->is_at_step = !error && flags & CALL_STEPPED;
-	if (s->is_at_step || (!error && flags & CALL_USES_STORE && !fits(run, &c)))
+	s->awaits_health = is_valid && c.command->run == redis_info && must_await_health(s, run, &c);
+	if (s->is_at_step || s->awaits_health || (!error && flags & CALL_USES_STORE && !fits(run, &c)))
 		return false;
 
 	advance(s, end);
@@ -215,7 +236,7 @@ static void begin_run(struct redis_session *s)
 void redis_session_run(struct redis_session *s, struct redis_run *run)
 {
 	begin_run(s);
-	s->is_at_step = false;
+	s->is_at_step = s->awaits_health = false;
 	while (run->commands < run->commands_max && run->input_bytes < run->input_bytes_max &&
 	       run->reply_bytes < run->reply_bytes_max && s->draft.next < s->parser.complete && !s->draft.quit &&
 	       run_next(s, run)) {
@@ -228,7 +249,7 @@ void redis_session_run(struct redis_session *s, struct redis_run *run)
 bool redis_session_begin_direct(struct redis_session *s)
 {
 	begin_run(s);
-	return !s->draft.multi.open && !is_refused(s);
+	return !s->draft.multi.open && !s->draft.is_subscribed && !is_refused(s);
 }
 
 const struct resp_arguments *redis_session_take(struct redis_session *s)
@@ -256,6 +277,7 @@ void redis_session_accept(struct redis_session *s)
 
 	s->statistics->commands += s->draft.executed - state->executed;
 	*state = s->draft;
+	free(s->aborted.error);
 	s->aborted.error = NULL;
 	s->final_bytes = s->replies.len;
 	if (!state->watching)

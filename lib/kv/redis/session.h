@@ -19,11 +19,13 @@ struct redis_session {
 	struct call_state state, draft;
 	struct watch_set watches;
 	bool is_at_step;                /* the last run stopped before a CALL_STEPPED command */
+	bool awaits_health;             /* the last run stopped before an INFO */
+	struct subscriber subscriber;
 	struct listing *listing;        /* the listing in progress, or NULL */
 	size_t steps;                   /* of the WATCH in progress */
 	size_t refused_until;           /* commands up to this number get TRYAGAIN if they use the store */
-	/* In this round, the command with this number gets the error with which its script was aborted. */
-	struct { size_t number; const char *error; } aborted;
+	/* In this round, the command with this number gets the error with which it was aborted. */
+	struct { size_t number; char *error; } aborted;
 	bool ended_by_failure;          /* `state.quit` was set by a failure of the parser, not by QUIT */
 
 	struct buf replies;
@@ -73,6 +75,8 @@ void redis_session_begin_step(struct redis_session *, struct call *);
  */
 void redis_session_refuse_received(struct redis_session *);
 
+/* Adds a message to the final replies, before any tentative ones. */
+void redis_session_push(struct redis_session *, struct wire_text);
 /* Removes final replies that were sent. */
 void redis_session_sent(struct redis_session *, size_t bytes);
 

@@ -24,7 +24,7 @@ static const struct view_entry *want_key(struct view *v, const struct call *c, s
 {
 	struct view_entry *e = view_entry(v, c->state->database, c->argv[position]);
 
-	view_get(v, e, false);
+	view_exists(v, e, false);
 	return e;
 }
 
@@ -149,7 +149,7 @@ bool stepper_run(struct stepper *st, struct redis_session *s, bool may_wait)
 {
 	char error[BACKEND_ERROR_BYTES];
 	enum backend_outcome outcome;
-	bool is_complete;
+	bool is_complete = true;
 	struct call c;
 
 	redis_session_begin_step(s, &c);
@@ -157,6 +157,8 @@ bool stepper_run(struct stepper *st, struct redis_session *s, bool may_wait)
 		return false;
 	if (call_is_watch(&c))
 		outcome = step_watch(st, s, &c, &is_complete);
+	else if (c.command->flags & CALL_SUBSCRIPTION)
+		outcome = pubsub_step(st->pubsub, st->backend, s, &c);
 	else
 		outcome = step_listing(st, s, &c, &is_complete);
 	if (outcome == BACKEND_OK && !is_complete)

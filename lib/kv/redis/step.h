@@ -4,10 +4,12 @@
 
 #include "lib/kv/redis/backend.h"
 #include "lib/kv/redis/cursors.h"
+#include "lib/kv/redis/pubsub/pubsub.h"
 #include "lib/kv/redis/session.h"
 
 struct stepper {
 	struct backend *backend;
+	struct pubsub *pubsub;
 	struct watch_sets *watch_sets;
 	struct cursors cursors;
 	struct view prefetched;         /* the keys that the sessions of this pass watch next */

@@ -1,4 +1,4 @@
-/* strings: the commands on keys and their values. */
+/* strings: the commands on strings. */
 #include "lib/base/clock.h"
 #include "lib/kv/redis/expiry.h"
 
@@ -24,17 +24,8 @@ void redis_mget(struct call *c)
 		struct view_entry *e = call_key(c, i);
 		struct wire_text value = call_value(c, e);
 
-		call_put_value(c, e->is_hash ? VIEW_DELETED : value);
+		call_put_value(c, e->type == REDIS_STRING ? value : VIEW_DELETED);
 	}
-}
-
-void redis_exists(struct call *c)
-{
-	int64_t count = 0;
-
-	for (size_t i = 1; i < c->argc; i++)
-		count += call_value(c, call_key(c, i)).p != NULL;
-	resp_put_integer(c->out, count);
 }
 
 void redis_strlen(struct call *c)
@@ -71,16 +62,6 @@ void redis_getrange(struct call *c)
 		resp_put_string(c->out, "");
 	else
 		call_put_value(c, (struct wire_text){ e->value.p + start, end - start });
-}
-
-void redis_type(struct call *c)
-{
-	struct view_entry *e = call_key(c, 1);
-
-	if (!call_value(c, e).p)
-		resp_put_status(c->out, "none");
-	else
-		resp_put_status(c->out, e->is_hash ? "hash" : "string");
 }
 
 /* --- SET --- */
@@ -126,12 +107,12 @@ static bool set_if(struct call *c, const struct set_options *o)
 	if (o->condition == SET_IFEQ)
 		holds = has_value(call_value(c, e), o->expected);
 	else if (o->condition != SET_ALWAYS)
-		holds = (call_value(c, e).p != NULL) == (o->condition == SET_XX);
+		holds = call_exists(c, e) == (o->condition == SET_XX);
 	if (o->get)
 		call_put_value(c, call_value(c, e));
 	if (!holds)
 		return false;
-	if (o->keep_ttl && call_value(c, e).p)
+	if (o->keep_ttl && call_exists(c, e))
 		view_update(c->view, e, c->argv[2]);
 	else
 		view_set(c->view, e, c->argv[2]);
@@ -216,28 +197,13 @@ void redis_msetnx(struct call *c)
 	if (!call_require_pairs(c, 1))
 		return;
 	for (size_t i = 1; i < c->argc; i += 2)
-		all_missing &= !call_value(c, call_key(c, i)).p;
+		all_missing &= !call_exists(c, call_key(c, i));
 	if (all_missing)
 		set_pairs(c);
 	resp_put_integer(c->out, all_missing);
 }
 
 /* --- Deleting --- */
-
-void redis_del(struct call *c)
-{
-	int64_t count = 0;
-
-	for (size_t i = 1; i < c->argc; i++) {
-		struct view_entry *e = call_key(c, i);
-
-		if (!call_value(c, e).p)
-			continue;
-		view_set(c->view, e, VIEW_DELETED);
-		count++;
-	}
-	resp_put_integer(c->out, count);
-}
 
 void redis_getdel(struct call *c)
 {
@@ -274,7 +240,7 @@ void redis_append(struct call *c)
 		return;
 	len = e->value.len + c->argv[2].len;
 	if (len > REDIS_VALUE_BYTES_MAX) {
-		resp_put_error(c->out, "ERR string exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);
+		call_refuse(c, "string exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);
 		return;
 	}
 	view_append(c->view, e, c->argv[2]);

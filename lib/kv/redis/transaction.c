@@ -78,7 +78,7 @@ static bool needs_ttl_operation(const struct view_entry *e)
 
 static size_t count_operations(const struct view *v)
 {
-	size_t count = 0;
+	size_t count = v->messages.len > 0;
 
 	for (size_t i = 0; i < v->guard_count; i++)
 		count += v->guards[i]->count;
@@ -136,8 +136,8 @@ static void put_value(struct request *r, struct wire_text key, const struct view
 	backend_put_operation(r, e->value.p ? "w" : "d", key);
 	if (e->value.p)
 		buf_putc(&r->members, ',');
-	if (e->is_hash)
-		encoding_put_hash(&r->members, e->fields);
+	if (e->type != REDIS_STRING)
+		encoding_put_fields(&r->members, e->type, e->fields);
 	else if (e->value.p)
 		encoding_put_value(&r->members, e->value);
 	buf_putc(&r->members, ']');
@@ -163,6 +163,12 @@ static void put_changes(struct request *r, const struct view *v)
 		if (needs_ttl_operation(e))
 			put_timer(r, view_key(v, e), e);
 	}
+	if (!v->messages.len)
+		return;
+	backend_put_operation(r, "w", wire_text_of(WIRE_MESSAGES_KEY));
+	buf_putc(&r->members, ',');
+	buf_add(&r->members, v->messages.at, v->messages.len);
+	buf_puts(&r->members, "]]");
 }
 
 /* True if the key at this position among those read had a timer, and is now missing. */

@@ -12,10 +12,11 @@ enum {
 	ENTRIES_MAX = 2 * REDIS_OPERATIONS_MAX,         /* discarded runs leave entries behind */
 	KEPT_ENTRIES = 4096, KEPT_BYTES = 1 << 20,
 	INTEGER_BYTES = 20,
+	REFETCHES_MAX = 2,
 };
 
-/* The value of a hash, which only shows that the key exists. */
-static const struct wire_text HASH_VALUE = { "", 0 };
+/* The value of a hash or set, which only shows that the key exists. */
+static const struct wire_text FIELDS_VALUE = { "", 0 };
 
 /* --- Entries --- */
 
@@ -102,11 +103,11 @@ struct fields *view_fields(struct view_entry *e)
 	return e->fields;
 }
 
-static void clear_hash(struct view_entry *e)
+static void clear_fields(struct view_entry *e)
 {
 	if (e->fields)
 		fields_release(e->fields);
-	e->is_hash = false;
+	e->type = REDIS_STRING;
 }
 
 static void decode_stored(const struct view *v, struct view_entry *e)
@@ -115,22 +116,18 @@ static void decode_stored(const struct view *v, struct view_entry *e)
 
 	stored.json.p = v->fetched.at + e->stored_offset;
 	e->ttl_ms = e->stored.ttl_ms;
-	e->is_hash = encoding_is_hash(&stored);
-	if (e->is_hash) {
-		encoding_decode_hash(&stored, view_fields(e));
-		e->value = HASH_VALUE;
-	} else {
-		e->value = encoding_decode_value(&stored, &e->storage);
-	}
+	if (*stored.json.p == '{')
+		e->type = encoding_decode_fields(stored.json, view_fields(e));
+	e->value = e->type == REDIS_STRING ? encoding_decode_value(&stored, &e->storage) : FIELDS_VALUE;
 }
 
-struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
+bool view_exists(struct view *v, struct view_entry *e, bool may_change)
 {
 	if (may_change)
 		reserve_change(v, e);
 	e->needs_write_right |= may_change;
 	if (e->read || e->changed)
-		return e->value;
+		return e->value.p;
 	e->read = true;
 	v->operations++;
 	v->misses += !e->fetched;
@@ -138,17 +135,32 @@ struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
 	e->wanted = true;
 	e->value = VIEW_DELETED;
 	e->ttl_ms = 0;
-	clear_hash(e);
+	clear_fields(e);
 	if (e->fetched && e->stored.value.kind)
 		decode_stored(v, e);
+	return e->value.p;
+}
+
+struct wire_text view_get(struct view *v, struct view_entry *e, bool may_change)
+{
+	view_exists(v, e, may_change);
+	if (e->value_changed)
+		return e->value;
+	e->wants_value = true;
+	if (e->fetched && e->is_outline) {
+		v->misses++;
+		v->refetches += !v->needs_refetch;
+		v->needs_refetch = true;
+	}
 	return e->value;
 }
 
-bool view_prefetch(struct view *v, struct view_entry *e)
+bool view_prefetch(struct view *v, struct view_entry *e, bool wants_value)
 {
 	if (e->fetched || e->changed)
 		return true;
-	view_get(v, e, true);
+	view_exists(v, e, true);
+	e->wants_value |= wants_value;
 	return false;
 }
 
@@ -193,7 +205,7 @@ void view_update(struct view *v, struct view_entry *e, struct wire_text value)
 	mark_changed(v, e);
 	e->value_changed = true;
 	e->value = v->copies_values && value.p ? copy_value(e, value) : value;
-	clear_hash(e);
+	clear_fields(e);
 	account_storage(v, e);
 }
 
@@ -230,7 +242,7 @@ void view_append(struct view *v, struct view_entry *e, struct wire_text suffix)
 	view_update(v, e, (struct wire_text){ e->storage.at, e->storage.len });
 }
 
-void view_update_hash(struct view *v, struct view_entry *e)
+void view_update_fields(struct view *v, struct view_entry *e, enum redis_type type)
 {
 	assert(e->read || e->changed);
 	if (!e->fields->count) {
@@ -238,9 +250,38 @@ void view_update_hash(struct view *v, struct view_entry *e)
 		return;
 	}
 	mark_changed(v, e);
-	e->value_changed = e->is_hash = true;
-	e->value = HASH_VALUE;
+	e->value_changed = true;
+	e->type = type;
+	e->value = FIELDS_VALUE;
 	account_storage(v, e);
+}
+
+void view_move(struct view *v, struct view_entry *source, struct view_entry *target)
+{
+	struct fields *replaced = target->fields;
+
+	view_set_ttl(v, target, source->ttl_ms);
+	if (source->type == REDIS_STRING) {
+		view_update_copy(v, target, source->value);
+	} else {
+		target->fields = source->fields;
+		source->fields = replaced;
+		view_update_fields(v, target, source->type);
+	}
+	/* A chain of renames must not keep a copy per key. */
+	buf_release(&source->storage);
+	view_set(v, source, VIEW_DELETED);
+}
+
+void view_publish(struct view *v, struct wire_text channel, struct wire_text payload)
+{
+	size_t before = v->messages.len;
+
+	v->changes += !before;
+	v->operations += !before;
+	buf_putc(&v->messages, before ? ',' : '[');
+	encoding_put_pair(&v->messages, channel, payload);
+	v->storage_bytes += v->messages.len - before;
 }
 
 void view_guard(struct view *v, struct watch_set *set, size_t count)
@@ -261,7 +302,8 @@ void view_begin_run(struct view *v)
 		e->storage_bytes = 0;
 	}
 	v->misses = v->changes = v->operations = v->guard_count = v->storage_bytes = v->predicted = 0;
-	v->too_many_keys = v->reply_too_long = false;
+	v->too_many_keys = v->reply_too_long = v->needs_refetch = false;
+	buf_clear(&v->messages, KEPT_BYTES);
 }
 
 void view_forget(struct view *v)
@@ -274,7 +316,7 @@ void view_forget(struct view *v)
 static void release_entry(struct view_entry *e)
 {
 	buf_release(&e->storage);
-	clear_hash(e);
+	clear_fields(e);
 	free(e->fields);
 	e->fields = NULL;
 }
@@ -290,15 +332,22 @@ void view_clear(struct view *v)
 		v->entries = NULL;
 		v->room = 0;
 	}
-	v->count = v->wanted = 0;
+	v->count = v->wanted = v->refetches = 0;
 	buf_clear(&v->keys, KEPT_BYTES);
 	buf_clear(&v->fetched, KEPT_BYTES);
 	view_begin_run(v);
 }
 
+/* A script that finds out one key at a time which values it needs soon gets them all. */
+bool view_wants_outline(const struct view *v, const struct view_entry *e)
+{
+	return !e->wants_value && v->refetches <= REFETCHES_MAX;
+}
+
 void view_store(struct view *v, struct view_entry *e, const struct stored_key *stored)
 {
 	e->fetched = true;
+	e->is_outline = view_wants_outline(v, e) && stored->value.kind && redis_value_is_outline(stored->value.json);
 	e->stored = *stored;
 	e->stored_offset = v->fetched.len;
 	if (stored->value.kind)

@@ -214,9 +214,57 @@ static bool put_keys(struct check *c, const struct wire_value *keys)
 	return put_array(c, keys, put_key);
 }
 
-static bool put_needs(struct check *c, const struct wire_value *keys)
+static bool put_read_keys(struct check *c, const struct wire_value *keys)
 {
 	return put_array(c, keys, put_read_key);
+}
+
+/* --- Messages.  All clients share their key, so each may only overwrite or watch it. --- */
+
+bool check_is_messages(struct wire_text sender, struct wire_text key)
+{
+	return wire_text_is(key, WIRE_MESSAGES_KEY) && wire_text_starts(sender, wire_text_of(WIRE_REDIS_SENDER));
+}
+
+bool check_message(const struct rights_holder *holder, enum right right, struct wire_text message, struct wire_text *channel)
+{
+	struct wire_value part[2];
+
+	*channel = message;
+	if (split_array(message, part, 2) != 2)
+		return false;
+	*channel = part[0].json;
+	/* kv-redis would decode an array as its text, which may be a channel of another client. */
+	return *channel->p != '[' && check_key(holder, right, *channel);
+}
+
+static bool put_message(struct check *c, const struct wire_value *message)
+{
+	struct wire_text channel;
+
+	if (check_message(c->holder, RIGHT_WRITE, message->json, &channel))
+		return put_as_is(c, message);
+	return forbid_json(c, "write to the channel", channel);
+}
+
+static bool put_publication(struct check *c, const struct wire_value *messages)
+{
+	buf_puts(c->out, "[\"w\"," WIRE_MESSAGES_KEY ",");
+	if (!put_array(c, messages, put_message))
+		return false;
+	buf_putc(c->out, ']');
+	return true;
+}
+
+/* guard.c filters the events of this watch.  A filter by value would confirm a guess of foreign messages. */
+static bool put_watched_key(struct check *c, const struct wire_value *key)
+{
+	struct wire_value value;
+
+	wire_line_body(WIRE_NAMES("value"), c->line, &value);
+	if (check_is_messages(c->line->src, key->json) && value.kind == WIRE_ABSENT)
+		return put_as_is(c, key);
+	return put_key(c, key);
 }
 
 /* --- Transactions --- */
@@ -255,6 +303,8 @@ static bool put_operation(struct check *c, const struct wire_value *json)
 		return forbid_json(c, "use the operation", element[NAME].json);
 	if (count <= KEY || count > ELEMENTS)
 		return malformed(c, "'txn' has an operation with the wrong number of elements");
+	if (count == ELEMENTS && check_is_messages(c->line->src, element[KEY].json) && wire_is(&element[NAME], "w"))
+		return put_publication(c, &element[ARGUMENT]);
 	buf_putc(c->out, '[');
 	put_as_is(c, &element[NAME]);
 	buf_putc(c->out, ',');
@@ -274,25 +324,41 @@ static bool put_operations(struct check *c, const struct wire_value *txn)
 	return put_array(c, txn, put_operation);
 }
 
-/* --- Conditions on a whole request --- */
+/* --- Prefixes, and conditions on a whole request --- */
 
-static bool require_prefix(struct check *c, const char *action)
+static bool require_stem(struct check *c, enum right right, const struct wire_value *prefix, const char *action)
 {
 	struct buf scratch = { 0 };
-	struct wire_value prefix;
 	struct wire_text stem;
 
-	wire_line_body(WIRE_NAMES("prefix"), c->line, &prefix);
-	if (!canon_stem(&prefix, &stem, &scratch)) {
+	if (!canon_stem(prefix, &stem, &scratch)) {
 		malformed(c, "'prefix' must be a string");
-	} else if (!grants_cover(&c->holder->grants, c->right, stem)) {
+	} else if (!grants_cover(&c->holder->grants, right, stem)) {
 		forbid(c, action, "");
 		rules_describe_stem(c->why, stem);
-		buf_puts(c->why, c->right == RIGHT_WRITE ? ": it may write " : ": it may read ");
-		grants_describe(&c->holder->grants, c->right, c->why);
+		buf_puts(c->why, right == RIGHT_WRITE ? ": it may write " : ": it may read ");
+		grants_describe(&c->holder->grants, right, c->why);
 	}
 	buf_release(&scratch);
 	return c->verdict == CHECK_ALLOWED;
+}
+
+static bool put_prefix(struct check *c, const struct wire_value *prefix)
+{
+	return require_stem(c, RIGHT_READ, prefix, "subscribe to") && put_as_is(c, prefix);
+}
+
+static bool put_prefixes(struct check *c, const struct wire_value *prefixes)
+{
+	return put_array(c, prefixes, put_prefix);
+}
+
+static bool require_prefix(struct check *c, const char *action)
+{
+	struct wire_value prefix;
+
+	wire_line_body(WIRE_NAMES("prefix"), c->line, &prefix);
+	return require_stem(c, c->right, &prefix, action);
 }
 
 /* A client that lists in order to delete says so.  It could otherwise be refused after some pages. */
@@ -359,7 +425,7 @@ struct field {
 
 static const struct field *const common_fields = FIELDS(
 	PLAIN("type"), PLAIN("msg_id"), FIELD("session", put_session), PLAIN("seq"), FIELD("stamp", put_stamp),
-	PLAIN("stale"), FIELD("needs", put_needs), PLAIN("unprobed"));
+	PLAIN("stale"), FIELD("needs", put_read_keys), PLAIN("unprobed"));
 
 /* `sessions` is missing on purpose: it exports the replies of all sessions. */
 static const struct type {
@@ -372,14 +438,14 @@ static const struct type {
 	{ TEXT("read"), RIGHT_READ, NULL, FIELDS(FIELD("key", put_key_or_probe), PLAIN("index")) },
 	{ TEXT("txn"), RIGHT_WRITE, NULL,
 	  FIELDS(FIELD("txn", put_operations), PLAIN("brief"), FIELD("writes", put_keys), FIELD("lease", put_lease),
-		 PLAIN("lease_id")) },
+		 PLAIN("lease_id"), PLAIN("outline"), FIELD("reads", put_read_keys), FIELD("prefixes", put_prefixes)) },
 	{ TEXT("mget"), RIGHT_READ, NULL, FIELDS(FIELD("keys", put_keys)) },
 	{ TEXT("cas"), RIGHT_WRITE, NULL,
 	  FIELDS(FIELD("key", put_key_or_probe), PLAIN("from"), PLAIN("to"), PLAIN("create_if_not_exists"), PLAIN("ttl")) },
 	{ TEXT("delete"), RIGHT_WRITE, NULL, FIELDS(FIELD("key", put_key)) },
-	{ TEXT("list"), RIGHT_READ, require_listable, FIELDS(PLAIN("prefix"), PLAIN("after"), PLAIN("limit")) },
+	{ TEXT("list"), RIGHT_READ, require_listable, FIELDS(PLAIN("prefix"), PLAIN("after"), PLAIN("limit"), PLAIN("outline")) },
 	{ TEXT("watch"), RIGHT_READ, require_watchable,
-	  FIELDS(PLAIN("prefix"), FIELD("key", put_key), FIELD("value", put_watched_value), PLAIN("from"), PLAIN("for")) },
+	  FIELDS(PLAIN("prefix"), FIELD("key", put_watched_key), FIELD("value", put_watched_value), PLAIN("from"), PLAIN("for")) },
 	{ TEXT("unwatch"), RIGHT_READ, NULL, FIELDS(PLAIN("watch")) },
 	{ TEXT("lease"), RIGHT_WRITE, require_lock_or_writer,
 	  FIELDS(FIELD("lease", put_lease), FIELD("lock", put_key), PLAIN("ttl"), PLAIN("new"), PLAIN("lease_id")) },

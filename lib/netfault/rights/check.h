@@ -27,4 +27,9 @@ bool check_plain_write(struct rights_holder *, struct wire_text line, struct buf
 /* The key is any valid JSON. */
 bool check_key(const struct rights_holder *, enum right, struct wire_text key);
 
+/* True if a kv-redis uses the key through which it publishes. */
+bool check_is_messages(struct wire_text sender, struct wire_text key);
+/* True if the client has the right to the channel of this element of that key's value. */
+bool check_message(const struct rights_holder *, enum right, struct wire_text message, struct wire_text *channel);
+
 #endif

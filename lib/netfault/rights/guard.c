@@ -139,6 +139,24 @@ static void put_plain_names(const struct guard *g, struct wire_text array, struc
 	buf_putc(out, ']');
 }
 
+static void put_readable_messages(const struct guard *g, struct wire_text batch, struct buf *out)
+{
+	const char *separator = "";
+	struct wire_value message;
+	struct wire_text channel;
+	struct wire_walk walk;
+
+	buf_putc(out, '[');
+	for (bool more = wire_walk_init(&walk, batch); more && wire_walk_next(&walk, &message); ) {
+		if (!check_message(&g->holder, RIGHT_READ, message.json, &channel))
+			continue;
+		buf_puts(out, separator);
+		buf_add(out, message.json.p, message.json.len);
+		separator = ",";
+	}
+	buf_putc(out, ']');
+}
+
 /* These fields of a status count the data of all clients. */
 static bool is_total(struct wire_text name)
 {
@@ -146,7 +164,7 @@ static bool is_total(struct wire_text name)
 	       wire_text_is(name, "leases") || wire_text_is(name, "timers");
 }
 
-static void put_reply(const struct guard *g, const struct wire_line *line, struct wire_text dest, struct buf *out)
+static void put_reply(const struct guard *g, const struct wire_line *line, struct wire_text dest, bool has_messages, struct buf *out)
 {
 	bool hides_totals = g->has_rules && wire_text_is(line->type, "status_ok") &&
 			    !grants_cover(&g->holder.grants, RIGHT_READ, wire_text_of(""));
@@ -158,8 +176,10 @@ static void put_reply(const struct guard *g, const struct wire_line *line, struc
 	for (bool more = wire_walk_object(&walk, line->body); more && wire_walk_member(&walk, &name, &value); ) {
 		buf_add(out, name.p - 1, name.len + 2);
 		buf_putc(out, ':');
-		if (hides_totals && is_total(name))
+		if ((hides_totals && is_total(name)) || (has_messages && wire_text_is(name, "before")))
 			buf_puts(out, "null");
+		else if (has_messages && wire_text_is(name, "value"))
+			put_readable_messages(g, value.json, out);
 		else if (g->has_rules && wire_text_is(name, "ended"))
 			put_plain_names(g, value.json, out);
 		else
@@ -189,17 +209,21 @@ enum check_verdict guard_reply(struct guard *g, struct wire_text text, struct gu
 {
 	enum { KEY, WATCH, FIELDS };
 	struct wire_value field[FIELDS];
+	bool has_messages = false;
+	struct wire_text dest;
 	struct wire_line line;
 
 	if (put_plain_reply(g, text, &out->to_client) || wire_parse(&line, text.p, text.len))
 		return CHECK_ALLOWED;
+	dest = scope_plain(&g->holder.scope, line.dest);
 	if (g->has_rules && wire_text_is(line.type, "event")) {
 		wire_line_body(WIRE_NAMES("key", "watch"), &line, field);
-		if (field[KEY].kind == WIRE_ABSENT || !check_key(&g->holder, RIGHT_READ, field[KEY].json)) {
+		has_messages = field[KEY].kind != WIRE_ABSENT && check_is_messages(dest, field[KEY].json);
+		if (!has_messages && (field[KEY].kind == WIRE_ABSENT || !check_key(&g->holder, RIGHT_READ, field[KEY].json))) {
 			end_watch(g, &line, field[WATCH].json, out);
 			return CHECK_FORBIDDEN;
 		}
 	}
-	put_reply(g, &line, scope_plain(&g->holder.scope, line.dest), &out->to_client);
+	put_reply(g, &line, dest, has_messages, &out->to_client);
 	return CHECK_ALLOWED;
 }

@@ -44,7 +44,9 @@ enum {
 	KV_LEASE_BYTES_MAX = 64,                /* of a name */
 	KV_LEASE_TTL_MS_MIN = 100, KV_LEASE_TTL_MS_MAX = 24 * 60 * 60 * 1000,
 };
-/* The clock stops after 275 years, so that deadlines stay below 2^53. */
+/* The longest time to live in version 4: 3653 days. */
+#define KV_TTL_MS_4_MAX UINT64_C(315619200000)
+/* The clock stops after 185 years, so that deadlines stay below 2^53. */
 #define KV_CLOCK_US_MAX (WIRE_NUMBER_MAX - 1000 * WIRE_TTL_MS_MAX - 1)
 #define KV_SESSIONS_MAX KNOB(KV_SESSIONS_MAX, 65536)  /* more: the one longest unused goes */
 #define KV_SESSION_ENTRIES KNOB(KV_SESSION_ENTRIES, 1 << 22)  /* a session unused for so many entries goes */
@@ -80,6 +82,7 @@ enum kv_class {
 	KV_WRITE,               /* goes through the log: write, cas, delete, txn, and whatever has a session */
 	KV_WRITE_2,             /* the same, of version 2: see kv_version */
 	KV_WRITE_4,             /* the same, of version 4 */
+	KV_WRITE_5,             /* the same, of version 5 */
 	KV_KEEP,                /* keep: for the leader, which answers by kv_keep */
 	KV_UNKNOWN,             /* none of the machine's types */
 };
@@ -101,7 +104,7 @@ struct kv_places { uint32_t key, key_len, value, value_len, needs, needs_len; };
 struct wire_line;
 enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
 
-/* Returns the name of a feature for which this KV_WRITE_4 needs its version, or NULL for any other request. */
+/* Returns the name of a feature for which this KV_WRITE_4 or KV_WRITE_5 needs its version, or NULL for any other request. */
 const char *kv_feature_of_version_4(struct wire_text body);
 
 /* Can this write make the state larger, apart from its session?  Deletes, reads and renewals cannot. */

@@ -4,6 +4,7 @@
  * Invariant: a page that says `more` has an item, so that going on `after` it comes to an end.
  */
 #include "lib/node/keys/state.h"
+#include "lib/format/redis_value.h"
 
 /* To the first key that is to be listed, if there is one. */
 static void seek(struct tree_walk *walk, const struct kv *kv, const struct request *q)
@@ -17,27 +18,40 @@ static void seek(struct tree_walk *walk, const struct kv *kv, const struct reque
 		tree_seek(walk, &kv->records.tree, first, false);
 }
 
+/* A logged request ignores the field, as older nodes do. */
+static bool wants_outlines(const struct request *q)
+{
+	struct wire_value outline;
+
+	wire_body(WIRE_NAMES("outline"), q->body, &outline);
+	return !q->seq && wire_true(&outline);
+}
+
 void list_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
-	size_t start = answer->len, listed = 0;
+	size_t start = answer->len, listed = 0, scanned = 0;
+	bool outlines = wants_outlines(q);
 	const struct record *r;
 	struct tree_walk walk;
 
 	answer_constant(answer, "\"type\":\"list_ok\",\"items\":[");
 	seek(&walk, kv, q);
 	while ((r = tree_next(&walk)) && wire_text_starts(record_key(r), q->prefix)) {
-		size_t bytes = answer->len - start + r->key_len + r->value_len + 32;
+		struct wire_text value = outlines ? redis_value_outline(record_value(r)) : record_value(r);
+		size_t bytes = answer->len - start + scanned + r->key_len + value.len + 32;
 
 		if (listed == q->limit || (listed && bytes > KV_LIST_BYTES_MAX)) {
 			answer_constant(answer, "],\"more\":true");
 			return;
 		}
+		if (outlines)
+			scanned += redis_value_outline_cost(record_value(r));
 		if (listed++)
 			buf_putc(answer, ',');
 		buf_putc(answer, '[');
 		answer_text(answer, record_key(r));
 		buf_putc(answer, ',');
-		answer_text(answer, record_value(r));
+		answer_text(answer, value);
 		buf_putc(answer, ']');
 	}
 	answer_constant(answer, "],\"more\":false");

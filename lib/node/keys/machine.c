@@ -13,7 +13,7 @@ struct kv_state {
 
 static const enum machine_class class[] = {
 	[KV_READ] = MACHINE_READ, [KV_WRITE] = MACHINE_WRITE, [KV_WRITE_2] = MACHINE_WRITE_2, [KV_KEEP] = MACHINE_KEEP,
-	[KV_WRITE_4] = MACHINE_WRITE_4, [KV_UNKNOWN] = MACHINE_UNKNOWN,
+	[KV_WRITE_4] = MACHINE_WRITE_4, [KV_WRITE_5] = MACHINE_WRITE_5, [KV_UNKNOWN] = MACHINE_UNKNOWN,
 };
 
 static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)

@@ -34,6 +34,8 @@ struct request {
 	bool with_index;                /* of read: the answer has the index of the last change */
 	bool second;                    /* release 0.1.0 does not know it, or answers it in another way: KV_WRITE_2 */
 	const char *fourth;             /* NULL, or the name of a feature that makes it a KV_WRITE_4 */
+	bool has_long_ttl;              /* beyond KV_TTL_MS_4_MAX, which makes it a KV_WRITE_5 */
+	struct wire_value outline;      /* of txn, if is_single_pass */
 	bool brief;                     /* of txn: the reply has only the operations that return something */
 	const char *ttl_fault;          /* refuses a new request; an older leader may have logged one, and ignored its `ttl` */
 	struct wire_text needs;         /* an array of keys that have to exist, as they came; p NULL: it does not say */
@@ -90,7 +92,7 @@ static inline bool request_ttl_is_good(uint64_t ttl_ms)
 }
 
 /* Parses the time to live of a key. */
-#define REQUEST_TTL_RANGE "an integer from 1 to 315619200000 (milliseconds, up to ten years)"
+#define REQUEST_TTL_RANGE "an integer from 1 to 3155760000000 (milliseconds, up to 100 years)"
 static inline bool request_parse_ttl(const struct wire_value *value, uint64_t *ttl_ms)
 {
 	return wire_u64(value, ttl_ms) && *ttl_ms >= 1 && *ttl_ms <= WIRE_TTL_MS_MAX;

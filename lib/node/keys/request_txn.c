@@ -12,6 +12,8 @@ static void classify(struct request *q)
 		q->second |= op->kind > OP_APPEND;
 		if (!q->fourth && op->kind >= OP_TTL)
 			q->fourth = op_feature_of_version_4(op);
+		if (op->kind == OP_TTL)
+			q->has_long_ttl |= op->number > (int64_t)KV_TTL_MS_4_MAX;
 		if (op->kind == OP_APPEND)
 			q->appends_deep |= request_is_too_deep_to_append(op->value);
 	}
@@ -54,8 +56,8 @@ bool request_txn_read(struct request *q, struct wire_text body)
 	    !take_optional(&w, ",\"seq\":", &seq) || !take_optional(&w, ",\"stamp\":", &q->stamp) ||
 	    session_of(&session, &seq, q->session, &q->seq) || !WIRE_TAKE(&w, ",\"txn\":"))
 		return false;
-	if (op_list_parse(&q->ops, &w) || !take_optional(&w, ",\"brief\":", &brief) ||
-	    !take_optional(&w, ",\"stale\":", &ignored) || !WIRE_TAKE(&w, "}")) {
+	if (op_list_parse(&q->ops, &w) || !take_optional(&w, ",\"outline\":", &q->outline) ||
+	    !take_optional(&w, ",\"brief\":", &brief) || !take_optional(&w, ",\"stale\":", &ignored) || !WIRE_TAKE(&w, "}")) {
 		op_list_release(&q->ops);
 		return false;
 	}

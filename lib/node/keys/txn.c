@@ -12,6 +12,7 @@
 #include "lib/node/keys/txn.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/format/redis_value.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -358,16 +359,35 @@ static bool is_too_long(const struct txn *txn, const struct op *op, const struct
 	return (txn->second ? txn->read : txn->answer->len - txn->start + more) > KV_TXN_BYTES_MAX;
 }
 
+/* Consumes the next position of `outline` if it is this one. */
+static bool is_outlined(struct txn *txn, uint32_t at)
+{
+	struct wire_walk rest = txn->outlined;
+	struct wire_value element;
+	uint64_t position;
+
+	if (!wire_walk_next(&rest, &element) || !wire_u64(&element, &position) || position != at)
+		return false;
+	txn->outlined = rest;
+	return true;
+}
+
 /* Runs the operation and adds it to the answer; false: the answer says why not. */
 static bool op_run(struct txn *txn, uint32_t at, const struct op *op, const struct key *key)
 {
 	const char *refusal = NULL;
-	struct entry *e;
+	struct entry *e, outlined;
 
 	put_separator(txn, op);
 	if (op->kind == OP_SESSION)
 		return run_session(txn, op);
 	e = entry_of(txn, key);
+	if (!wire_walk_ended(&txn->outlined) && is_outlined(txn, at) && op->kind == OP_GET && e->head.p) {
+		txn->read += redis_value_outline_cost(e->head);
+		outlined = *e;
+		outlined.head = redis_value_outline(e->head);
+		e = &outlined;
+	}
 	if (returns_value(op))
 		txn->read += e->head.len + e->tail.len;
 	/* Before the value is added: a txn may read a large one many times. */
@@ -476,9 +496,18 @@ void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct bu
 void txn_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	struct local_memory local;
+	struct wire_value outline;
+	struct wire_walk positions;
 	struct txn txn;
 
 	txn_init(&txn, kv, q->ops.count, answer, &local);
+	/* A logged txn ignores this field, as older nodes do. */
+	if (q->is_single_pass)
+		outline = q->outline;
+	else
+		wire_body(WIRE_NAMES("outline"), q->body, &outline);
+	if (outline.kind != WIRE_ABSENT && wire_walk_init(&positions, outline.json))
+		txn.outlined = positions;
 	/* Refused or not: the answer says it. */
 	(void)txn_run(&txn, q);
 	txn_release(&txn, &local);

@@ -33,6 +33,7 @@ struct txn {
 	bool is_logged, is_brief;
 	uint32_t ops, results;          /* the operations of the request, and those in the answer so far */
 	size_t read;                    /* bytes of values in the answer */
+	struct wire_walk outlined;      /* the remaining positions of the request's `outline` */
 	uint32_t binds;
 	size_t answers;                 /* bytes that sessions bring */
 	uint64_t known;                 /* the greatest index that its client can have seen */

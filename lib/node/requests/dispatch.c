@@ -97,9 +97,9 @@ static bool has_room(struct requests *r, const struct origin *from, struct wire_
 /* Returns the version that writes of this class need, or 0 if its mark is applied. */
 static uint8_t lacking_version(const struct requests *r, enum machine_class class)
 {
-	uint8_t version = class == MACHINE_WRITE_4 ? 4 : 2;
+	static const uint8_t versions[] = { [MACHINE_WRITE_2] = 2, [MACHINE_WRITE_4] = 4, [MACHINE_WRITE_5] = 5 };
 
-	return class == MACHINE_WRITE || cluster_has_version(r->apply, version) ? 0 : version;
+	return class == MACHINE_WRITE || cluster_has_version(r->apply, versions[class]) ? 0 : versions[class];
 }
 
 /* Returns true if the write may join this turn's proposal.  Otherwise it has been refused, forwarded or queued. */

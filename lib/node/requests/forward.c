@@ -122,7 +122,7 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	}
 	r->env->counters->forwarded++;
 	request = address_to_leader(r, body);
-	request.needs_version_4 = from->version == 4;
+	request.needs_version_4 = from->version >= 4;
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;
 	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake(r, &request))

@@ -102,7 +102,7 @@ bool upgrade_wait_explain_refusal(struct requests *r, const struct origin *from,
 		return false;
 	wire_body(WIRE_NAMES("type"), request, &type);
 	class = apply_classify(r->apply, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, NULL, NULL, &fault);
-	if (class != MACHINE_WRITE_2 && class != MACHINE_WRITE_4 && class != MACHINE_KEEP)
+	if (class != MACHINE_WRITE_2 && class != MACHINE_WRITE_4 && class != MACHINE_WRITE_5 && class != MACHINE_KEEP)
 		return false;
 	refuse(r, from, request, r->view->leader, true);
 	return true;

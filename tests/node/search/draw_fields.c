@@ -478,7 +478,7 @@ static void draw_malformed(void)
 		"\"write\",\"key\":1,\"value\":1,\"seq\":1", "\"delete\",\"key\":1,\"session\":\"s\",\"seq\":0",
 		"\"list\",\"limit\":0", "\"read\",\"key\":1,\"needs\":1", "\"forward\",\"epoch\":1,\"requests\":[]",
 		"\"tick\",\"after\":0,\"elapsed\":9000000,\"upto\":999", "\"write\",\"key\":1,\"value\":1,\"ttl\":-1",
-		"\"txn\",\"txn\":[[\"ttl\",1,315619200001]]", "\"cas\",\"key\":1,\"from\":1,\"to\":1,\"ttl\":true",
+		"\"txn\",\"txn\":[[\"ttl\",1,3155760000001]]", "\"cas\",\"key\":1,\"from\":1,\"to\":1,\"ttl\":true",
 	};
 
 	out->len = 0;

@@ -3,8 +3,10 @@
 #include "lib/base/err.h"
 #include "lib/kv/redis/script/convert.h"
 #include "lib/kv/redis/script/digest.h"
+#include "lib/kv/redis/script/library.h"
 #include "lib/kv/redis/script/sandbox.h"
 #include "lib/kv/redis/script/scripts.h"
+#include "lib/kv/redis/unsupported.h"
 
 #include <stdio.h>
 
@@ -35,6 +37,7 @@ void api_begin(const struct call *c, bool is_read_only)
 	script.call.state = &script.state;
 	script.call.out = &script.reply;
 	script.call.reply_start = 0;
+	script.call.context = CALL_IN_SCRIPT;
 	script.is_read_only = is_read_only;
 	shorten_after_miss();
 }
@@ -98,19 +101,21 @@ static bool resolve(struct call *c)
 	char why[CALL_ERROR_BYTES];
 	bool is_valid = call_resolve(c, why);
 
-	if (!c->command)
+	if (!c->command && unsupported_reason(c->argv[0]))
+		call_refuse(c, "it called '%.*s': %s", resp_excerpt(c->argv[0]), c->argv[0].p, unsupported_reason(c->argv[0]));
+	else if (!c->command)
 		resp_put_error(c->out, "ERR Unknown Redis command called from script: kv-redis does not support '%.*s'",
 			       resp_excerpt(c->argv[0]), c->argv[0].p);
 	else if (!call_has_arity(c->command, c->argc))
 		resp_put_error(c->out, "ERR Wrong number of args calling Redis command from script");
-	else if (!is_valid)
-		resp_put_error(c->out, "ERR %s", why);
 	else if (c->command->flags & (CALL_UNQUEUED | CALL_NOT_IN_SCRIPT | CALL_SCRIPTING))
 		resp_put_error(c->out, "ERR This Redis command is not allowed from script");
-	else if (c->command->flags & CALL_STEPPED)
-		resp_put_error(c->out, "ERR This Redis command is not allowed from script: '%s' is not atomic", c->command->name);
 	else if (c->command->flags & CALL_WRITES && script.is_read_only)
 		resp_put_error(c->out, "ERR Write commands are not allowed from read-only scripts.");
+	else if (!is_valid)
+		call_refuse(c, "%s", why);
+	else if (c->command->flags & CALL_STEPPED)
+		call_refuse(c, "it called '%s', which is not atomic", c->command->name);
 	else
 		return true;
 	return false;
@@ -282,4 +287,5 @@ void api_open(lua_State *lua)
 	}
 	lua_pushliteral(lua, REDIS_VERSION);
 	lua_setfield(lua, -2, "REDIS_VERSION");
+	library_watch_missing(lua);
 }

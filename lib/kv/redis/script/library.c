@@ -1,10 +1,15 @@
 /* library: see library.h */
 #include "lib/kv/redis/script/library.h"
 #include "lib/core/kit/splitmix.h"
+#include "lib/kv/redis/script/sandbox.h"
 
 #include <math.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
+
+#define NAMES(...) (const char *const[]){ __VA_ARGS__, NULL }
+#define FUNCTIONS(...) (const luaL_Reg[]){ __VA_ARGS__, { 0 } }
 
 /* The matcher recurses once for each quantifier and parenthesis. */
 enum { PATTERN_DEPTH_MAX = 1000 };
@@ -38,7 +43,7 @@ static int guard_pattern(lua_State *lua)
 	/* In Lua 5.1, a pattern ends at its first NUL. */
 	for (const char *p = luaL_checkstring(lua, 2); (p = strpbrk(p, "?*+-()")); p++)
 		if (++depth > PATTERN_DEPTH_MAX)
-			return luaL_error(lua, "pattern too complex");
+			sandbox_stop(SANDBOX_ERROR "pattern too complex");
 	return call_original(lua);
 }
 
@@ -104,10 +109,58 @@ static int math_randomseed(lua_State *lua)
 	return 0;
 }
 
+/* --- What only Redis has.  A script that needs it is stopped, so that it has no effect. --- */
+
+static bool is_listed(const char *const *names, const char *name)
+{
+	while (*names && strcmp(*names, name))
+		names++;
+	return *names;
+}
+
+static int stop_for_missing(const char *name)
+{
+	static char error[128];
+
+	sandbox_defer();
+	snprintf(error, sizeof(error), SANDBOX_ERROR "it uses '%s', which kv-redis lacks", name);
+	sandbox_stop(error);
+}
+
+static int call_missing(lua_State *lua)
+{
+	return stop_for_missing(lua_tostring(lua, lua_upvalueindex(1)));
+}
+
+/* A script may test whether the function exists, so its value stays nil.  From here on, a call of nil stops the script. */
+static int look_up_missing(lua_State *lua)
+{
+	if (lua_type(lua, 2) != LUA_TSTRING ||
+	    !is_listed(NAMES("dump", "gfind", "set_repl", "acl_check_cmd", "breakpoint", "debug"), lua_tostring(lua, 2)))
+		return 0;
+	lua_pushnil(lua);
+	lua_newtable(lua);
+	lua_pushvalue(lua, 2);
+	lua_pushcclosure(lua, call_missing, 1);
+	lua_setfield(lua, -2, "__call");
+	lua_setmetatable(lua, -2);
+	return 1;
+}
+
+void library_watch_missing(lua_State *lua)
+{
+	lua_newtable(lua);
+	luaL_register(lua, NULL, FUNCTIONS({ "__index", look_up_missing }));
+	lua_setmetatable(lua, -2);
+}
+
 /* --- Globals --- */
 
 static int refuse_unknown_global(lua_State *lua)
 {
+	if (is_listed(NAMES("bit", "cjson", "cmsgpack", "struct", "coroutine", "load", "loadstring", "getfenv", "setfenv", "newproxy"),
+		      luaL_checkstring(lua, 2)))
+		return stop_for_missing(lua_tostring(lua, 2));
 	return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", luaL_checkstring(lua, 2));
 }
 
@@ -115,13 +168,6 @@ static int refuse_unknown_global(lua_State *lua)
 static int refuse_new_global(lua_State *lua)
 {
 	return luaL_error(lua, "Attempt to modify a readonly table");
-}
-
-static bool is_listed(const char *const *names, const char *name)
-{
-	while (*names && strcmp(*names, name))
-		names++;
-	return *names;
 }
 
 /* Removes all other fields from the table on top of the stack. */
@@ -150,9 +196,6 @@ static void open_library(lua_State *lua, lua_CFunction open, const char *const *
 	}
 }
 
-#define NAMES(...) (const char *const[]){ __VA_ARGS__, NULL }
-#define FUNCTIONS(...) (const luaL_Reg[]){ __VA_ARGS__, { 0 } }
-
 void library_open(lua_State *lua)
 {
 	open_library(lua, luaopen_base,
@@ -165,6 +208,7 @@ void library_open(lua_State *lua)
 			   "upper"),
 		     FUNCTIONS({ "find", guard_find }, { "gmatch", guard_pattern }, { "gsub", guard_pattern },
 			       { "match", guard_pattern }));
+	library_watch_missing(lua);
 	open_library(lua, luaopen_table,
 		     NAMES("concat", "foreach", "foreachi", "getn", "insert", "maxn", "remove", "sort"), FUNCTIONS({ 0 }));
 	open_library(lua, luaopen_math,

@@ -111,7 +111,7 @@ bool program_compile(struct program *program, struct call *c, struct wire_text s
 	struct compilation compilation = { .source = source };
 
 	if (source.len > REDIS_VALUE_BYTES_MAX) {
-		resp_put_error(c->out, "ERR script exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);
+		call_refuse(c, "script exceeds maximum allowed size (%d MiB)", REDIS_VALUE_BYTES_MAX >> 20);
 		return false;
 	}
 	if (!shebang_parse(&compilation.source, &program->access, c->out))

@@ -10,6 +10,8 @@
 #define SOURCE_KEY "[\"redis\",\"script\",\"%s\"]"
 #define NO_SCRIPT "NOSCRIPT No matching script. Please use EVAL."
 
+enum { PREFETCHED_VALUES_MAX = 8 };
+
 void scripts_init(struct scripts *s, bool are_disabled)
 {
 	s->are_disabled = are_disabled;
@@ -100,9 +102,11 @@ static uint64_t fetch_inputs(struct call *c)
 {
 	size_t keys_end = CALL_SCRIPT_FIRST_KEY + call_script_keys(c->argv, c->argc);
 	uint64_t generation = read_generation(c);
+	/* A script with many keys often only deletes them. */
+	bool wants_values = keys_end <= CALL_SCRIPT_FIRST_KEY + PREFETCHED_VALUES_MAX;
 
 	for (size_t i = CALL_SCRIPT_FIRST_KEY; i < keys_end; i++)
-		if (encoding_key_fits(c->state->database, c->argv[i]) && !view_prefetch(c->view, call_key(c, i)))
+		if (encoding_key_fits(c->state->database, c->argv[i]) && !view_prefetch(c->view, call_key(c, i), wants_values))
 			generation = 0;
 	return generation;
 }
@@ -190,7 +194,7 @@ static void store_source(struct call *c, const struct digest *digest, struct wir
 		fields_delete(loaded, oldest);
 	}
 	fields_set(loaded, wire_text_of(digest->hex), wire_text_of(""));
-	view_update_hash(c->view, read_key(c, LOADED_KEY));
+	view_update_fields(c->view, read_key(c, LOADED_KEY), REDIS_HASH);
 	view_set(c->view, source_entry(c, digest), source);
 }
 

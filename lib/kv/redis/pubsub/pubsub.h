@@ -1,0 +1,26 @@
+/* pubsub: PUBLISH, SUBSCRIBE and their relatives.  It connects the feed to the topics. */
+#ifndef KV_REDIS_PUBSUB_PUBSUB_H
+#define KV_REDIS_PUBSUB_PUBSUB_H
+
+#include "lib/kv/redis/pubsub/feed.h"
+#include "lib/kv/redis/session.h"
+
+/* All zero has no subscribers. */
+struct pubsub {
+	struct topics topics;
+	struct feed feed;
+};
+
+static inline bool pubsub_is_active(const struct pubsub *p)
+{
+	return p->feed.next;
+}
+
+/* Runs a command with CALL_SUBSCRIPTION as one step.  The caller replies to a failure. */
+enum backend_outcome pubsub_step(struct pubsub *, struct backend *, struct redis_session *, struct call *);
+/* Gets each line from the cluster. */
+void pubsub_observe(struct pubsub *, const struct wire_line *);
+/* While it is active, call this between rounds, and at least every 100 ms. */
+void pubsub_maintain(struct pubsub *, struct backend *);
+
+#endif

@@ -1,0 +1,10 @@
+/* unsupported: the commands of Redis 7.0 that kv-redis lacks.  An error for one of them is not an error that Redis would raise. */
+#ifndef KV_REDIS_UNSUPPORTED_H
+#define KV_REDIS_UNSUPPORTED_H
+
+#include "lib/base/json/value.h"
+
+/* Returns why the command is missing.  Returns NULL if Redis lacks it too, or does not allow it in scripts. */
+const char *unsupported_reason(struct wire_text name);
+
+#endif
