@@ -97,3 +97,27 @@ redis_as() { send "OPENSSL:$(address_of "$2"):$redis_port,cert=$1/certs/own.pem,
 	run -2 faultline-host -f host check
 	assert_output --partial "host:4: allow: 'network trusted' has no certificates"
 }
+
+@test "damaged settings are refused, because they may have lost their rules" {
+	printf 'name n1\nhost n1 127.0.0.1\n' >host
+	{ cat host && printf 'allow a write \0*\n'; } >nul
+	{ iconv -t UTF-16 host && printf '#\0\0\xd8a\0'; } >surrogate
+	for file in nul surrogate; do
+		run -2 faultline-host -f $file check
+		assert_output --partial "$file:3: the line is damaged"
+	done
+	FAULTLINE_SETTING_ALLOW=$'# comment\rshop write' run -2 faultline-host -f host check
+}
+
+has_no_tail() { ! pgrep -x tail | xargs -I PID readlink /proc/PID/cwd | grep -F "$PWD/"; }
+
+@test "connections that close immediately leave no process" {
+	make_shared_cluster n1
+	allow n1
+	start_redis_host n1
+	for _ in {1..30}; do
+		socat -t 0 -u /dev/null "OPENSSL:$(address_of n1):$clients_port,cert=shop/certs/own.pem,cafile=shop/certs/hosts.pem,retry=50"
+	done
+	as_client shop lock shop/l -- sleep 1
+	eventually has_no_tail
+}

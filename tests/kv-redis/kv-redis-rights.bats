@@ -48,3 +48,19 @@ as() { printf '%s\n' "${@:2}" | kv-redis -t "${patience}s" -s "unix:$1" | tr -d 
 	assert_equal "$(as shop "SCRIPT EXISTS $digest" 'SCRIPT FLUSH')" '*1 :0 +OK'
 	assert_equal "$(as root "SCRIPT EXISTS $digest")" '*1 :1'
 }
+
+# as_redis BODY: sends a request as a kv-redis of shop would after a takeover, and prints the replies.
+as_redis() { echo '{"src":"kv-redis-1","dest":"n1","body":{"msg_id":1,'"$1"'}}' | socat -t "$patience" - UNIX-CONNECT:shop,shut-none; }
+
+@test "a client's kv-redis receives only the messages of its channels" {
+	start_servers
+	as root 'PUBLISH billing/c secret'
+	as root MULTI 'PUBLISH billing/c secret' 'PUBLISH shop/c own' EXEC
+	as_redis '"type":"watch","key":["redis","messages"],"from":1' >events 3>&- &
+	as_redis '"type":"txn","txn":[["w",["redis","messages"],[["shop/c",1]]],["get",["redis","messages"]]]' >reply 3>&- &
+	as_redis '"type":"read","key":["redis","messages"]' >value 3>&- &
+	eventually grep -F '[["shop/c","own"]]' events
+	eventually grep txn_ok reply
+	eventually grep '"code":20' value
+	run -1 grep billing events reply value
+}

@@ -81,6 +81,7 @@ assert_table() {
 	assert_output --partial "client 'shop' may not write the key \"billing/card\""
 	run -1 as shop get shop/a
 	assert_equal "$(grep -c refused: log)" 1
+	run -2 as shop import <<<'["billing/a",1]'
 	run -2 as shop list
 	assert_output --partial 'may not list all keys: it may read "config/", "shared/", "shop/"'
 	for command in 'delete --all' 'delete --prefix config/' 'get billing/card' 'watch billing/' 'watch --initial' \
@@ -189,7 +190,7 @@ has_leases() { [ "$(as root status | jq .leases)" = "$1" ]; }
 @test "a malformed line is refused with its number" {
 	for line in allow 'allow a' 'allow a write' 'allow a write # b' 'allow a write ""' "allow a write ''" 'allow a write "b' \
 		'allow a write b/*' 'allow a write * b' 'allow a all *' 'allow * write b' 'allow a write database' \
-		'allow a write database 16' 'deny a write b' $'allow a write \xff'; do
+		'allow a write database 16' 'deny a write b' $'allow a write \xe2\x80\x9cb' $'allow a write \xff'; do
 		printf '%s\n' '# rules' 'allow a read "b \" c" # valid' "$line" >rules
 		run -2 netfault --rights rules
 		assert_output --partial 'netfault: rules:3: '
@@ -201,4 +202,26 @@ has_leases() { [ "$(as root status | jq .leases)" = "$1" ]; }
 	assert_output --partial 'needs --rights'
 	run -2 netfault --rights /dev/null --listen-clients unix:a -n 1 -- cat
 	assert_output --partial 'restricts nobody'
+}
+
+@test "a client without a rule cannot start a session or a watch" {
+	start_store
+	run send stranger '{"type":"read","key":1,"probe":true,"session":"s","seq":1}'
+	assert_output --partial '"code":40'
+	lines '{"type":"watch","key":["redis",1]}' | sed s/c1/kv-redis-1/ | socat -t "$patience" - UNIX-CONNECT:stranger | grep '"code":40'
+}
+
+@test "a future stamp is refused, unless the cluster's stamps are ahead already" {
+	start_store
+	write='{"type":"write","key":"shop/a","value":1,"session":"s","seq":1,"stamp":'$((EPOCHSECONDS + 86400))'000000}'
+	send shop "$write" | grep 'an hour ahead'
+	send root "$write" | grep write_ok
+	as shop put shop/a 2
+}
+
+@test "only its owner can use the hashed name of a lease" {
+	start_store
+	send "$long" '{"type":"lease","lease":"l","ttl":3600000,"lock":"shared/lock"}'
+	run -1 as shop release "$(as root get shared/lock)"
+	as "$long" release "$(as root get shared/lock)"
 }

@@ -38,6 +38,7 @@ struct import {
 	uint64_t last[PIPELINE_MAX];    /* the last line of each request in flight */
 	uint64_t sent, heard;           /* counts of requests and of replies */
 	uint64_t stored;                /* up to this line */
+	bool forbidden;                 /* the client lacked a right */
 	bool refused;                   /* a request was refused */
 	bool warned;                    /* an ambiguous pair was reported */
 	bool direct;                    /* no ring is in the way, so several requests may be in flight */
@@ -99,6 +100,7 @@ static void hear_one(struct import *im)
 		return;
 	end_show(im);
 	im->refused = true;
+	im->forbidden |= client_is_error(answer, WIRE_FORBIDDEN);
 	if (last == before + 1)
 		warn("%s:%ju: not stored: %s", im->name, (uintmax_t)last, why);
 	else
@@ -113,7 +115,7 @@ static void hear(struct import *im)
 		hear_one(im);
 	while (im->refused && !pipeline_empty(im->pipeline));
 	if (im->refused)
-		die(EXIT_NO, "%s: all other lines up to %ju are stored", im->name, (uintmax_t)im->stored);
+		die(im->forbidden ? EXIT_USAGE : EXIT_NO, "%s: all other lines up to %ju are stored", im->name, (uintmax_t)im->stored);
 	show(im);
 }
 

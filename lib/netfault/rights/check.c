@@ -78,7 +78,7 @@ static bool put_array(struct check *c, const struct wire_value *array, put_funct
 	return true;
 }
 
-static bool put_private(struct check *c, const struct wire_value *value, bool is_in_reply)
+static bool put_private(struct check *c, const struct wire_value *value, enum scope_use use)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
@@ -87,38 +87,38 @@ static bool put_private(struct check *c, const struct wire_value *value, bool is
 		return put_as_is(c, value);
 	if (!wire_string(value, name, WIRE_NAME_BYTES_MAX))
 		return malformed(c, "the name of a session or a lease must be a string of 1 to 64 bytes");
-	scope_put(&c->holder->scope, c->out, wire_text_of(name), is_in_reply);
+	scope_put(&c->holder->scope, c->out, wire_text_of(name), use);
 	return true;
 }
 
-/* All clients must exceed the greatest stamp, so one near 2^53 would stop them for ever.  This limit grows with time. */
-static bool is_stamp_safe(struct wire_text stamp)
+/* The nodes refuse the stamps below that of a forgotten session, so a future stamp would stop other clients. */
+static bool is_stamp_safe(const struct rights_holder *holder, struct wire_text stamp)
 {
-	uint64_t number, half = WIRE_NUMBER_MAX / 2;
+	static const uint64_t HOUR_US = UINT64_C(3600000000);
+	uint64_t number;
 
-	return !wire_take_u64(&(struct wire_walk){ stamp.p, stamp.p + stamp.len }, &number) || number <= half ||
-	       number - half <= realtime_us();
+	return !wire_take_u64(&(struct wire_walk){ stamp.p, stamp.p + stamp.len }, &number) ||
+	       number <= realtime_us() + later(HOUR_US, holder->stamps_ahead_us);
 }
 
 static bool put_stamp(struct check *c, const struct wire_value *stamp)
 {
-	return is_stamp_safe(stamp->json) ? put_as_is(c, stamp) : forbid_json(c, "use the future stamp", stamp->json);
+	if (is_stamp_safe(c->holder, stamp->json))
+		return put_as_is(c, stamp);
+	return forbid_json(c, "use a stamp more than an hour ahead, so check its clock:", stamp->json);
 }
 
 static bool put_session(struct check *c, const struct wire_value *name)
 {
-	return put_private(c, name, false);
+	return put_private(c, name, SCOPE_SESSION);
 }
 
 /* A client may pass on the value of a lock that it holds, which is private already. */
 static bool put_lease(struct check *c, const struct wire_value *name)
 {
-	const struct scope *scope = &c->holder->scope;
-	struct wire_text unquoted = { name->json.p + 1, name->json.len - 1 };
-
-	if (name->kind == WIRE_STRING && wire_text_starts(unquoted, (struct wire_text){ scope->prefix, scope->prefix_len }))
+	if (name->kind == WIRE_STRING && scope_owns(&c->holder->scope, (struct wire_text){ name->json.p + 1, name->json.len - 2 }))
 		return put_as_is(c, name);
-	return put_private(c, name, true);
+	return put_private(c, name, SCOPE_LEASE);
 }
 
 static bool put_leases(struct check *c, const struct wire_value *names)
@@ -249,6 +249,8 @@ static bool put_message(struct check *c, const struct wire_value *message)
 
 static bool put_publication(struct check *c, const struct wire_value *messages)
 {
+	if (!split_array(messages->json, NULL, 0))
+		return malformed(c, "there is no message to publish");
 	buf_puts(c->out, "[\"w\"," WIRE_MESSAGES_KEY ",");
 	if (!put_array(c, messages, put_message))
 		return false;
@@ -509,6 +511,15 @@ static void put_fields(struct check *c, const struct type *type)
 	c->out->at[c->out->len - 1] = '}';      /* in place of the last comma */
 }
 
+/* A client without a rule may probe the cluster, but must not take the place of another's session or watch. */
+static bool leaves_state(const struct wire_line *line)
+{
+	struct wire_value session;
+
+	wire_line_body(WIRE_NAMES("session"), line, &session);
+	return session.kind != WIRE_ABSENT || wire_text_is(line->type, "watch");
+}
+
 enum check_verdict check_request(struct rights_holder *holder, const struct wire_line *line, struct buf *out, struct buf *why)
 {
 	struct check c = { .holder = holder, .line = line, .out = out, .why = why, .verdict = CHECK_ALLOWED };
@@ -522,16 +533,18 @@ enum check_verdict check_request(struct rights_holder *holder, const struct wire
 	c.right = type->right;
 	if (!type->require || type->require(&c))
 		put_fields(&c, type);
+	if (c.verdict == CHECK_ALLOWED && !holder->grants.count[RIGHT_READ] && leaves_state(line))
+		forbid(&c, "read or write", "any key");
 	return c.verdict;
 }
 
 /* --- The fast path --- */
 
 /* Copies the text up to a name's opening quote, and the private name.  Returns the position after the name. */
-static const char *copy_through_name(struct scope *scope, struct buf *out, const char *from, struct wire_text name, bool is_in_reply)
+static const char *copy_through_name(struct scope *scope, struct buf *out, const char *from, struct wire_text name, enum scope_use use)
 {
 	buf_add(out, from, (size_t)(name.p - 1 - from));
-	scope_put(scope, out, name, is_in_reply);
+	scope_put(scope, out, name, use);
 	return name.p + name.len + 1;
 }
 
@@ -542,11 +555,12 @@ bool check_plain_write(struct rights_holder *holder, struct wire_text text, stru
 	const char *rest;
 
 	if (!plain_write_parse_line(text, &line) || !grants_cover(&holder->grants, RIGHT_WRITE, write->key) ||
-	    (write->stamp.len && !is_stamp_safe(write->stamp)))
+	    (write->stamp.len && !is_stamp_safe(holder, write->stamp)))
 		return false;
-	rest = copy_through_name(&holder->scope, out, text.p, line.src, true);
+	rest = copy_through_name(&holder->scope, out, text.p, line.src, SCOPE_SENDER);
 	if (write->session.len)
-		rest = copy_through_name(&holder->scope, out, rest, (struct wire_text){ write->session.p + 1, write->session.len - 2 }, false);
+		rest = copy_through_name(&holder->scope, out, rest, (struct wire_text){ write->session.p + 1, write->session.len - 2 },
+					 SCOPE_SESSION);
 	buf_add(out, rest, (size_t)(text.p + text.len - rest));
 	buf_putc(out, '\n');
 	return true;

@@ -9,6 +9,7 @@ struct rights_holder {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct grants grants;
 	struct scope scope;
+	uint64_t stamps_ahead_us;       /* how far the cluster's stamps were ahead of this clock, by a status */
 };
 
 enum check_verdict {

@@ -1,5 +1,6 @@
 /* guard: see guard.h. */
 #include "lib/netfault/rights/guard.h"
+#include "lib/base/clock.h"
 
 #include <stdio.h>
 
@@ -37,7 +38,7 @@ static enum check_verdict put_request(struct guard *g, const struct wire_line *l
 	enum check_verdict verdict;
 
 	buf_puts(b, "{\"src\":");
-	scope_put(&g->holder.scope, b, line->src, true);
+	scope_put(&g->holder.scope, b, line->src, SCOPE_SENDER);
 	buf_puts(b, ",\"dest\":");
 	wire_put_string(b, line->dest.p, line->dest.len);
 	buf_puts(b, ",\"body\":");
@@ -161,7 +162,7 @@ static void put_readable_messages(const struct guard *g, struct wire_text batch,
 static bool is_total(struct wire_text name)
 {
 	return wire_text_is(name, "keys") || wire_text_is(name, "state_bytes") || wire_text_is(name, "sessions") ||
-	       wire_text_is(name, "leases") || wire_text_is(name, "timers");
+	       wire_text_is(name, "leases") || wire_text_is(name, "timers") || wire_text_is(name, "registers");
 }
 
 static void put_reply(const struct guard *g, const struct wire_line *line, struct wire_text dest, bool has_messages, struct buf *out)
@@ -205,6 +206,15 @@ static void end_watch(const struct guard *g, const struct wire_line *event, stru
 	wire_end(&out->to_nodes);
 }
 
+/* A client must be able to exceed the cluster's greatest stamp. */
+static void note_stamp(struct rights_holder *holder, const struct wire_line *status)
+{
+	uint64_t stamp = wire_line_number(WIRE_NAMES("stamp"), status), now_us = realtime_us();
+
+	if (stamp >= now_us)
+		holder->stamps_ahead_us = later(holder->stamps_ahead_us, stamp + 1 - now_us);
+}
+
 enum check_verdict guard_reply(struct guard *g, struct wire_text text, struct guard_output *out)
 {
 	enum { KEY, WATCH, FIELDS };
@@ -215,6 +225,8 @@ enum check_verdict guard_reply(struct guard *g, struct wire_text text, struct gu
 
 	if (put_plain_reply(g, text, &out->to_client) || wire_parse(&line, text.p, text.len))
 		return CHECK_ALLOWED;
+	if (wire_text_is(line.type, "status_ok"))
+		note_stamp(&g->holder, &line);
 	dest = scope_plain(&g->holder.scope, line.dest);
 	if (g->has_rules && wire_text_is(line.type, "event")) {
 		wire_line_body(WIRE_NAMES("key", "watch"), &line, field);

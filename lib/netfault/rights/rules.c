@@ -99,8 +99,8 @@ static const char *quote_prefix(struct buf *json, struct wire_text word)
 		canon_add(json, word);
 		return word.len > 2 ? NULL : "the prefix is empty: write * for all keys";
 	}
-	if (*word.p == '\'')
-		return "quote a prefix with double quotes";
+	if (*word.p == '\'' || wire_text_starts(word, wire_text_of("\u201c")) || wire_text_starts(word, wire_text_of("\u2018")))
+		return "quote a prefix with plain double quotes";
 	if (memchr(word.p, '*', word.len))
 		return "a prefix is not a pattern: remove the *, or put the prefix in double quotes";
 	if (!json_utf8(word.p, word.len) || memchr(word.p, '\0', word.len))

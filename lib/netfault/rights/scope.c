@@ -7,11 +7,24 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { HASH_BYTES = 12, TAIL_BYTES = WIRE_NAME_BYTES_MAX - 2 * HASH_BYTES - 2 };
+enum {
+	HASHES_END = 1 + 2 * SCOPE_HASH_DIGITS,
+	SENDER_BYTES_MAX = WIRE_NAME_BYTES_MAX - 17,    /* leaves room for the router's alias */
+};
+
+static struct scope_hash hash_of(struct wire_text text)
+{
+	unsigned char digest[crypto_generichash_BYTES];
+	struct scope_hash hash;
+
+	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.p, text.len, NULL, 0);
+	sodium_bin2hex(hash.digits, sizeof(hash.digits), digest, SCOPE_HASH_DIGITS / 2);
+	return hash;
+}
 
 void scope_init(struct scope *s, const char *client)
 {
-	*s = (struct scope){ 0 };
+	*s = (struct scope){ .client_hash = hash_of(wire_text_of(client)) };
 	s->prefix_len = (size_t)snprintf(s->prefix, sizeof(s->prefix), "@%s/", client);
 }
 
@@ -42,36 +55,41 @@ static void remember(struct scope *s, const struct scope_name *private, struct w
 	memcpy(s->long_names[slot].plain.text, plain.p, plain.len);
 }
 
-static struct scope_name shorten(struct wire_text name)
+static struct scope_name shorten(const struct scope *s, struct wire_text name, size_t bytes)
 {
-	const char *end = name.p + name.len, *tail = end - TAIL_BYTES;
-	unsigned char digest[crypto_generichash_BYTES];
-	char hash[2 * HASH_BYTES + 1];
+	const char *end = name.p + name.len, *tail = end - (bytes - HASHES_END - 1);
 	struct scope_name shorter;
 
 	while (tail < end && (*tail & 0xc0) == 0x80)    /* inside a UTF-8 character */
 		tail++;
-	crypto_generichash(digest, sizeof(digest), (const unsigned char *)name.p, name.len, NULL, 0);
-	sodium_bin2hex(hash, sizeof(hash), digest, HASH_BYTES);
-	shorter.len = (size_t)snprintf(shorter.text, sizeof(shorter.text), "@%s~%.*s", hash, (int)(end - tail), tail);
+	shorter.len = (size_t)snprintf(shorter.text, sizeof(shorter.text), "@%s%s~%.*s", s->client_hash.digits,
+				       hash_of(name).digits, (int)(end - tail), tail);
 	return shorter;
 }
 
-void scope_put(struct scope *s, struct buf *out, struct wire_text name, bool remembers)
+bool scope_owns(const struct scope *s, struct wire_text name)
+{
+	if (wire_text_starts(name, (struct wire_text){ s->prefix, s->prefix_len }))
+		return true;
+	return name.len > HASHES_END && *name.p == '@' && !memcmp(name.p + 1, s->client_hash.digits, SCOPE_HASH_DIGITS) &&
+	       name.p[HASHES_END] == '~' && strspn(name.p + 1, "0123456789abcdef") == HASHES_END - 1;
+}
+
+void scope_put(struct scope *s, struct buf *out, struct wire_text name, enum scope_use use)
 {
 	char whole[sizeof(s->prefix) + WIRE_NAME_BYTES_MAX];
-	size_t len = s->prefix_len + name.len;
+	size_t len = s->prefix_len + name.len, len_max = use == SCOPE_SENDER ? SENDER_BYTES_MAX : WIRE_NAME_BYTES_MAX;
 	struct scope_name shorter;
 
 	assert(name.len <= WIRE_NAME_BYTES_MAX);
 	memcpy(whole, s->prefix, sizeof(s->prefix));
 	memcpy(whole + s->prefix_len, name.p, name.len);
-	if (len <= WIRE_NAME_BYTES_MAX) {
+	if (len <= len_max) {
 		wire_put_string(out, whole, len);
 		return;
 	}
-	shorter = shorten((struct wire_text){ whole, len });
-	if (remembers && !find_long_name(s, text_of(&shorter)))
+	shorter = shorten(s, (struct wire_text){ whole, len }, len_max);
+	if (use != SCOPE_SESSION && !find_long_name(s, text_of(&shorter)))
 		remember(s, &shorter, name);
 	wire_put_string(out, shorter.text, shorter.len);
 }

@@ -2,7 +2,7 @@
  * scope: maps a client's names of senders, sessions and leases to names that no other client can use.
  *
  *     x              @shop/x
- *     a long name    @HASH~TAIL    where HASH covers the client and the name, and TAIL is the name's end
+ *     a long name    @HASH~TAIL    where HASH is that of the client and then that of the name, and TAIL is the name's end
  *
  * A client's name contains neither / nor ~, so the two forms never collide.  The tail keeps suffixes such as ".hold".
  */
@@ -11,7 +11,8 @@
 
 #include "lib/base/json/wire.h"
 
-enum { SCOPE_LONG_NAMES_MAX = 1024 };
+enum { SCOPE_LONG_NAMES_MAX = 1024, SCOPE_HASH_DIGITS = 12 };
+enum scope_use { SCOPE_SENDER, SCOPE_SESSION, SCOPE_LEASE };
 
 struct scope_name {
 	char text[WIRE_NAME_BYTES_MAX + 1];
@@ -21,6 +22,7 @@ struct scope_name {
 struct scope {
 	char prefix[WIRE_NAME_BYTES_MAX + 3];
 	size_t prefix_len;
+	struct scope_hash { char digits[SCOPE_HASH_DIGITS + 1]; } client_hash;
 	/* The newest hashed names that replies may contain */
 	struct scope_pair { struct scope_name private, plain; } *long_names;
 	size_t added, room;
@@ -29,8 +31,10 @@ struct scope {
 void scope_init(struct scope *, const char *client);
 void scope_release(struct scope *);
 
-/* Appends the private name as a JSON string.  With `remembers`, scope_plain can reverse even a hashed name. */
-void scope_put(struct scope *, struct buf *, struct wire_text name, bool remembers);
+/* Appends the private name as a JSON string.  scope_plain can reverse it, unless it is a hashed session. */
+void scope_put(struct scope *, struct buf *, struct wire_text name, enum scope_use);
+/* True if this is one of the client's private names. */
+bool scope_owns(const struct scope *, struct wire_text);
 /* Returns the name that the client has used.  Any other name is returned unchanged. */
 struct wire_text scope_plain(const struct scope *, struct wire_text private);
 

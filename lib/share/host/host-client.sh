@@ -19,10 +19,11 @@ require_name() {
 }
 
 # socat closes the connection when this process exits, and logs an error if its SIGTERM kills this process.
+# socat may have exited already, so $PPID could name init.
 serve_store() {
 	netfault --hand-over "$client=unix:tls" || exit
 	trap '' TERM
-	exec setpriv --pdeathsig KILL tail --pid $PPID -s 60 -f /dev/null </dev/null >/dev/null
+	exec setpriv --pdeathsig KILL tail --pid "$FAULTLINE_CLIENTS_PID" -s 60 -f /dev/null </dev/null >/dev/null
 }
 
 # The processes stay in the listener's process group, and stop with it.  They hold the lock on descriptor 9.

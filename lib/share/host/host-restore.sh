@@ -24,9 +24,14 @@ lock_data() {
 	flock --nonblock 8 || die 4 "nothing was restored, because a running host or another restore uses '$directory': stop it first"
 }
 
+make_staging() {
+	rm -rf -- "$staging" && mkdir -- "$staging" || return
+	[ "$(id -u)" != 0 ] || chown -h -- "$owner" "$staging"
+}
+
 # build_directory FILE: creates $staging/data from the backup on standard input.  FILE is its name for messages.
 build_directory() {
-	error=$(as_owner sh -c 'rm -rf "$0" && mkdir "$0" && cat >"$0/backup"' "$staging" 2>&1) ||
+	error=$(make_staging 2>&1 && as_owner sh -c 'cat >"$0/backup"' "$staging" 2>&1) ||
 		die 4 "nothing was restored: cannot copy '$1' to '$staging': ${error##*: }"
 	error=$(kv backup --check - <"$staging/backup" 2>&1) || die 3 "nothing was restored: '$1'${error#kv: \'*\'}"
 	# shellcheck disable=SC2086  # one host per line
@@ -69,6 +74,8 @@ restore() {
 	build_directory "$1"
 	trap '' INT TERM HUP
 	replace_directory
+	[ "$(stat -c %u -- "$directory")" != 0 ] ||
+		say "'$directory' belongs to root: if the host runs as another user outside systemd, give it to that user with chown -R"
 	{
 		printf '%s\n' "Restored '$1' into '$directory'."
 		[ -z "$former" ] || printf '%s\n' "The former data is in '$former'."

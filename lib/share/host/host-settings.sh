@@ -136,6 +136,7 @@ set_plain() {
 	redis-scripts)
 		[ "$2" = on ] || [ "$2" = off ] || wrong_line "redis-scripts '$2': must be on or off"
 		redis_scripts=$2 ;;
+	'(damaged)') wrong_line "the line is damaged: it contains a NUL byte, or cannot be read" ;;
 	redis | kv-redis) wrong_line "unknown setting '$1': to run kv-redis, use a line such as 'redis-port 6379'" ;;
 	keep) whole_number "$1" "$2" 10000 && keep=$2 ;;
 	*) wrong_line "unknown setting '$1'" ;;
@@ -143,11 +144,12 @@ set_plain() {
 }
 
 # Prints the settings file.  Accepts what editors write: UTF-16, a byte order mark, and CRLF or CR line ends.
+# A line with a NUL or a read error is marked, because the lost text may have been `allow` lines.
 settings_text() {
 	case $(head -c 2 -- "$settings" | od -An -t x1) in
-	' ff fe' | ' fe ff') iconv -f UTF-16 -t UTF-8 -- "$settings" ;;
-	*) cat -- "$settings" ;;
-	esac | sed '1s/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g'
+	' ff fe' | ' fe ff') iconv -f UTF-16 -t UTF-8 -- "$settings" || printf '\0' ;;
+	*) cat -- "$settings" || printf '\0' ;;
+	esac | LC_ALL=C sed '1s/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g; s/[^\n]*\x00[^\n]*/(damaged)/g'
 }
 
 apply_setting() {
@@ -174,7 +176,7 @@ read_variable() {
 		esac
 		replaced="$replaced$key "
 	done <<.
-$(printenv "FAULTLINE_SETTING_$1" | tr -d '\r')
+$(printenv "FAULTLINE_SETTING_$1" | sed 's/\r$//; s/\r/\n/g')
 .
 }
 

@@ -13,15 +13,17 @@ WORDS = SCRIPTS | {f"{name}_SHA": hashlib.sha1(text).hexdigest().encode() for na
 # K is the key under test, and A a key that the client may write.  A comma separates the commands of one case.
 READ = """get K; mget A K; exists A K; strlen K; getrange K 0 1; type K; ttl K; pttl K; hget K f; hmget K f; hgetall K;
     hexists K f; hlen K; watch K; keys K*; scan 0 match K*; eval GETTER 1 K; eval_ro GETTER 1 K; evalsha GETTER_SHA 1 K;
-    evalsha_ro GETTER_SHA 1 K; multi, set A 1, get K, exec"""
+    evalsha_ro GETTER_SHA 1 K; multi, set A 1, get K, exec; expiretime K; pexpiretime K; hkeys K; hvals K;
+    hstrlen K f; hscan K 0; sismember K m; smembers K; scard K; sscan K 0; subscribe A K; psubscribe K*"""
 WRITE = """set K 1; set K 1 xx; setnx K 1; getset K 1; mset A 1 K 1; msetnx A 1 K 1; append K 1; del A K; unlink K;
     getdel K; delifeq K 2; incr K; decr K; incrby K 1; decrby K 1; incrbyfloat K 1; hset K f 1; hmset K f 1; hdel K f;
     hincrby K f 1; setex K 900 1; psetex K 900000 1; getex K; persist K; expire K 900; pexpire K 900000; expireat K 1;
-    pexpireat K 1; eval SETTER 0 K; evalsha SETTER_SHA 0 K; multi, set A 1, set K 1, exec"""
+    pexpireat K 1; eval SETTER 0 K; evalsha SETTER_SHA 0 K; multi, set A 1, set K 1, exec; rename K A; rename A K;
+    renamenx A K; hsetnx K f 1; hincrbyfloat K f 1; sadd K m; srem K m; publish K m"""
 READ_DATABASE = "dbsize; keys *; scan 0; get k; get \xff"
 WRITE_DATABASE = "flushdb; set k 1; set \xff 1"
 NOTHING = """ping; echo a; hello; auth a; select 3; quit; client id; info; config get save; time; command count;
-    unwatch; discard; script exists GETTER_SHA; script flush"""
+    unwatch; discard; script exists GETTER_SHA; script flush; unsubscribe; punsubscribe"""
 
 root = Connection(sys.argv[1])
 tested = set()
@@ -63,5 +65,7 @@ for key, database, may_read, may_write in [(b"shop/k", 1, True, True), (b"config
     expect(may_read, READ_DATABASE, database=database)
     expect(may_write, WRITE_DATABASE, database=database)
 expect(True, NOTHING)
+expect(False, "flushall; psubscribe *")
+assert run("flushall, exists \xff", b"", 1) == b":1\r\n"
 commands = {name.text.split(b"|")[0] for name in root.call(b"command", b"list").elements}
 assert commands == tested, f"commands without an entry: {commands ^ tested}"
