@@ -84,7 +84,7 @@ class Client:
             return int(text)
         if kind == b'_' or text == b'-1':
             return None
-        if kind in b'*~':
+        if kind in b'*~>':
             return [self.reply(wire) for _ in range(int(text))]
         if kind == b'%':
             return {self.reply(wire): self.reply(wire) for _ in range(int(text))}
