@@ -5,6 +5,7 @@
  * which must exist.  Prints the commands per second and their number.  Fails at the first error reply.
  */
 #include "tests/bench/now.h"
+#include "tests/bench/redis_socket.h"
 #include "tests/lib/xorshift.h"
 
 #include <err.h>
@@ -12,11 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
-enum { CONNECTIONS = 50, PIPELINE = 20, KEYS = 100000, BUFFER_BYTES = 4096, PATIENCE_MS = 60000, FAILURE = 4 };
+enum { CONNECTIONS = 50, PIPELINE = 20, KEYS = 100000, BUFFER_BYTES = 4096 };
 
 static const struct command {
 	const char *head, *tail;        /* the key's number replaces the last digits of the head */
@@ -31,17 +30,6 @@ struct connection {
 	int fd;
 	unsigned awaited_lines;
 };
-
-static void open_connection(struct connection *c, const char *path, int epoll)
-{
-	struct sockaddr_un address = { .sun_family = AF_UNIX };
-
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
-	*c = (struct connection){ .fd = socket(AF_UNIX, SOCK_STREAM, 0) };
-	if (c->fd < 0 || connect(c->fd, (struct sockaddr *)&address, sizeof(address)) ||
-	    epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &(struct epoll_event){ .events = EPOLLIN, .data.ptr = c }))
-		err(FAILURE, "cannot connect to '%s'", path);
-}
 
 static void send_pipeline(struct connection *c, uint64_t *random)
 {
@@ -85,7 +73,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: redis_mix SOCKET SECONDS");
 	end = start + strtod(argv[2], NULL);
 	for (int i = 0; i < CONNECTIONS; i++) {
-		open_connection(&connections[i], argv[1], epoll);
+		connections[i] = (struct connection){ .fd = redis_socket_open(argv[1], epoll, &connections[i]) };
 		send_pipeline(&connections[i], &random);
 	}
 	while (active) {

@@ -136,7 +136,7 @@ setup_file() {
 		client = Client()
 		words = ['', '0', '-1', 'GET', 'INFO', 'GETKEYS', 'SETNAME', 'SETINFO', 'MATCH', 'COUNT', 'AUTH', 'IFEQ']
 		tails = [[], *([a] for a in words), *([a, b] for a in words[:2] + words[5:6] for b in words), *(['0', '0', a] for a in words)]
-		names = [name for name in client('COMMAND', 'LIST') if name != b'quit']
+		names = [name for name in client('COMMAND', 'LIST') if name != b'quit' and b'subscribe' not in name]
 		client.pipeline([[name, *tail] for name in names for tail in tails] + [['DISCARD']])
 		equal(client('PING'), '+PONG')
 	END
@@ -151,7 +151,7 @@ setup_file() {
 		HELLO 3 'a\r\n+OK' ; PING   -> -ERR Syntax error in HELLO option 'a  +OK' +PONG
 		'GET\x00' k                 -> -ERR unknown command 'GET...
 		%s%n                        -> -ERR unknown command '%s%n'...
-		FLUSHALL                    -> -ERR unknown command 'FLUSHALL'...
+		SHUTDOWN                    -> -ERR unknown command 'SHUTDOWN'...
 	END
 }
 

@@ -61,7 +61,7 @@ setup_file() {
 @test "an invalid time or option is an error, and changes nothing" {
 	converse --twice <<-'END'
 		SET k old EX 315619200               -> +OK
-		SET k v EX 315619201                 -> -ERR invalid expire time in 'set' command: the limit is ten years from now
+		SET k v EX 3155760001                -> -ERR invalid expire time in 'set' command: the limit is 100 years from now
 		SET k v EX 0 GET                     -> -ERR invalid expire time in 'set' command
 		PSETEX k -1 v                        -> -ERR invalid expire time in 'psetex' command
 		GETEX k EXAT 0                       -> -ERR invalid expire time in 'getex' command

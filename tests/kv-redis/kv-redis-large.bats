@@ -15,9 +15,8 @@ setup_file() {
 		keys = [f'large{i}' for i in range(17)]
 		for key in keys:
 		    equal(client('SET', key, b'x' * 4 * MIB), OK)
-		starts(client('DEL', *keys), '-ERR the command would read more than 64 MiB')
-		equal(client('DEL', *keys[:15]), 15)
-		equal(client('DEL', *keys), 2)
+		starts(client.pipeline([['MULTI'], ['MGET', *keys], ['DEL', *keys], ['EXEC']])[-1], '-ERR the command would read more than 64 MiB')
+		equal(client('DEL', *keys), 17)
 	END
 }
 

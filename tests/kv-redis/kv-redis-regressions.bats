@@ -77,7 +77,7 @@ setup_file() {
 		    return 1
 
 		relay.on_request = on_request
-		equal(Server('-s', relay.address).client()('EXISTS', *keys), 3)
+		equal(Server('-s', relay.address).client()('MGET', *keys).count(None), 7)
 		eventually(lambda: has_sent('keep'))
 	END
 }

@@ -32,14 +32,14 @@ has_no_keys() {
 	kv status | grep -q '"keys":0,'
 }
 
-@test "put --ttl accepts 1ms to ten years, and prints nothing" {
-	for ttl in 0s 999us 87673h -1s 60 ''; do
+@test "put --ttl accepts 1ms to 100 years, and prints nothing" {
+	for ttl in 0s 999us 876601h -1s 60 ''; do
 		run -2 kv put a 1 --ttl "$ttl"
-		assert_output --partial 'from 1ms to 87672h'
+		assert_output --partial 'from 1ms to 876600h'
 	done
-	run -0 kv put a 1 --ttl 87672h
+	run -0 kv put a 1 --ttl 876600h
 	assert_output ''
-	assert_hours_left a 87672
+	assert_hours_left a 876600
 	kv --ttl 1ms put a 1
 	eventually has_no_keys
 }

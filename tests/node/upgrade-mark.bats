@@ -79,3 +79,20 @@ upgraded_timeline() {
 		5500 n2 {"type":"write","key":"a","value":1,"ttl":1000} -> {"type":"write_ok"}
 	EOF
 }
+
+@test "a time to live beyond ten years is refused until all members are upgraded" {
+	upgraded_timeline <<-'EOF'
+		1000 net {"type":"restart","node":["n1","n2"]}
+		2500 n1 {"type":"transfer","to":"n3"} -> {"type":"transfer_ok"}
+		3000 n2 {"type":"write","key":"a","value":1,"ttl":315619200001} -> {"code":11}
+		4000 n1 {"type":"transfer","to":"n1"} -> {"type":"transfer_ok"}
+		5000 n1 {"type":"write","key":"a","value":2,"ttl":315619200000} -> {"type":"write_ok"}
+		6000 n2 {"type":"txn","txn":[["w","a",3],["ttl","a",315619200001]]} -> {"code":11}
+		9000 n3 {"type":"read","key":"a"} -> {"value":2}
+		9500 net {"type":"restart","node":"n3"}
+		12000 n2 {"type":"write","key":"a","value":4,"ttl":3155760000000} -> {"type":"write_ok"}
+		13000 n3 {"type":"snapshot"} -> {"type":"snapshot_ok"}
+		14000 net {"type":"restart","node":"n3"}
+		16000 n3 {"type":"read","key":"a"} -> {"value":4}
+	EOF
+}

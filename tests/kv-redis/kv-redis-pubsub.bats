@@ -1,0 +1,87 @@
+#!/usr/bin/env bats
+# kv-redis: pub/sub, and INFO, whose requests no round waits for.
+# bats file_tags=tool:kv-redis,tier:rest
+# inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
+
+load kv-redis.bash
+
+setup_file() {
+	start_cluster 1 --volatile
+}
+
+@test "a subscriber of an isolated process receives only the messages after its subscription" {
+	scenario <<-'END'
+		server, publisher = Server('--isolate'), Client()
+		early, late = server.client(), server.client()
+		equal(early('SUBSCRIBE', b'c\xff'), [b'subscribe', b'c\xff', 1])
+		publisher('PUBLISH', b'c\xff', '007')
+		equal(late('PSUBSCRIBE', 'c*'), [b'psubscribe', b'c*', 1])
+		equal(server.client()('PUBLISH', b'c\xff', b'\0\xff'), 2)
+		equal([message[2] for message in early.replies(2)], [b'007', b'\0\xff'])
+		equal(late.reply(), [b'pmessage', b'c*', b'c\xff', b'\0\xff'])
+		starts(late('GET', 'k'), "-ERR Can't execute 'get'")
+		equal(late('PUNSUBSCRIBE'), [b'punsubscribe', b'c*', 0])
+		equal(late('PING'), '+PONG')
+	END
+}
+
+@test "a discarded script or transaction publishes nothing" {
+	scenario <<-'END'
+		subscriber, client = Client(), Client()
+		subscriber('SUBSCRIBE', 'c')
+		starts(client('EVAL', "redis.call('publish', 'c', 1) redis.call('lpush', 'l', 1)", 0), '-ERR')
+		equal(client.pipeline([['WATCH', 'k'], ['SET', 'k', 1], ['MULTI'], ['PUBLISH', 'c', 2], ['EXEC']])[-1], None)
+		client('EVAL', "redis.call('publish', 'c', 3) redis.call('get', 'undeclared') redis.call('publish', 'c', 4)", 0)
+		equal([message[2] for message in subscriber.replies(2)], [b'3', b'4'])
+	END
+}
+
+@test "lost and duplicated events neither lose nor repeat a message" {
+	scenario <<-'END'
+		import random
+		random.seed(1)
+		relay, publisher = Relay(), Client()
+		subscriber = Server('-s', relay.address).client()
+		subscriber('SUBSCRIBE', 'c')
+		relay.on_reply = lambda body: random.choice([0, 1, 1, 1, 1, 2]) if body['type'] in ('event', 'watch_ok') else 1
+		sent = [b'%d' % (i // 2) for i in range(200)]
+		for payload in sent:
+		    publisher('PUBLISH', 'c', payload)
+		equal([message[2] for message in subscriber.replies(200)], sent)
+	END
+}
+
+@test "a subscriber is disconnected if it does not read, or if the nodes have dropped its messages" {
+	scenario <<-'END'
+		relay, server = Relay(), Server()
+		remote = Server('-s', relay.address)
+		fast, slow, cut_off, publisher = server.client(), server.client(), remote.client(), server.client()
+		relay.on_request = lambda body: int(body['type'] != 'watch')
+		for subscriber in fast, slow, cut_off:
+		    subscriber('SUBSCRIBE', 'c')
+		for _ in range(70):
+		    publisher('PUBLISH', 'c', b'x' * MIB)
+		    equal(len(fast.reply()[2]), MIB)
+		assert len(slow.rest()) < 32 * MIB
+		assert 'it has not read 32 MiB' in server.log()
+		relay.heal()
+		equal(cut_off.rest(), b'')
+		assert 'it may have missed a message' in remote.log()
+	END
+}
+
+@test "INFO shows whether the cluster is reachable, also while a command waits" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address)
+		monitor, blocked = server.client(), server.client()
+		eventually(lambda: b'cluster_reachable:1' in monitor('INFO'))
+		relay.on_request = lambda body: 0
+		eventually(lambda: b'cluster_reachable:0' in monitor('INFO'))
+		blocked.send(['GET', 'missing'])
+		assert b'aof_last_write_status:err' in monitor('INFO', 'persistence')
+		relay.heal()
+		equal(blocked.reply(), None)
+		eventually(lambda: b'aof_last_write_status:ok' in monitor('INFO'))
+	END
+}
