@@ -71,12 +71,10 @@ waits() {
 }
 
 @test "TCP and UDP match Linux under Docker's rules" {
-	[ "$(uname -m)" = x86_64 ] || skip "tests/simtime/linux uses the calls of x86-64"
 	"$top/tests/simtime/linux/private-network" docker "$top/tests/simtime/linux/run" tcp udp
 }
 
 @test "AIO matches Linux under Docker's rules, where only a thread can write to its eventfd" {
-	[ "$(uname -m)" = x86_64 ] || skip "tests/simtime/linux uses the calls of x86-64"
 	docker "$top/tests/simtime/linux/run" aio
 	docker "$top/tests/simtime/linux/run" --host aio
 }

@@ -8,7 +8,6 @@ bats_load_library bats-support
 bats_load_library bats-assert
 
 setup() {
-	[ "$(uname -m)" = x86_64 ] || skip "tests/simtime/linux uses the calls of x86-64"
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
 	root=$BATS_TEST_DIRNAME/../..
 	cd "$BATS_TEST_TMPDIR" || return

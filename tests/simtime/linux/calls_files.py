@@ -4,8 +4,8 @@ import mmap
 import os
 import time
 
-from linux import (BAD, CLOSED, LONG, NOBODY, address, interrupt, kernel, pack, room, show, timespec, timeval, unpack,
-                   when_blocked)
+from linux import (BAD, CLOSED, LONG, NOBODY, ST_MODE_OFFSET, address, interrupt, kernel, pack, room, show, timespec,
+                   timeval, unpack, when_blocked)
 
 HERE, NOFOLLOW = -100, 0x100
 
@@ -63,7 +63,7 @@ def case_stat():
     os.symlink("file", "soft")
     for name in b"file", b"soft", b"none", b"", BAD:
         for call in (kernel.stat, kernel.lstat, lambda *a: kernel.newfstatat(HERE, *a, NOFOLLOW)):
-            show(call(name, status), oct(unpack("I", status, 24)[0]), call(name, BAD))
+            show(call(name, status), oct(unpack("I", status, ST_MODE_OFFSET)[0]), call(name, BAD))
         show(kernel.statx(HERE, name, 0, 0xfff, room()), kernel.statx(HERE, name, 0x6000, 0xfff, room()))
         show(kernel.statfs(name, room()), kernel.statfs(name, BAD))
     show(kernel.fstat(fd, status), kernel.fstat(fd, BAD), kernel.fstat(CLOSED, status), kernel.fstatfs(fd, room()))

@@ -12,8 +12,8 @@ import termios
 from socket import AF_INET, IPPROTO_TCP, MSG_DONTWAIT, SOCK_STREAM, SOL_SOCKET
 
 import aio
-from linux import (BAD, CLOSED, LONG, NOBODY, SHORT, address, kernel, pack, room, show, sigset, timespec, timeval,
-                   unpack, when_blocked)
+from linux import (BAD, CLOSED, IS_X86_64, LONG, NOBODY, SHORT, address, kernel, pack, room, show, sigset, timespec,
+                   timeval, unpack, when_blocked)
 from sockets import events, header, kept, name
 from state import (FAR, HIGH, INT_MAX, INT_MIN, READ_ONLY, Vary, descriptor, duration, library, process,
                    readable, with_state, writable)
@@ -92,7 +92,8 @@ def case_upper_halves(s):
     show(kernel.setpgid(HIGH, HIGH), kernel.sched_getaffinity(HIGH, HIGH, peer))
     for flags in os.O_NONBLOCK, 0:
         show(kernel.fcntl(HIGH | s.udp_peer, HIGH | fcntl.F_SETFL, flags), flags and kernel.read(s.udp_peer, DATA, 1))
-    show(kernel.writev(HIGH | s.tcp, vector().valid, HIGH | 1), kernel.read(HIGH | s.tcp_peer, DATA, 4))
+    count = HIGH | 1 if IS_X86_64 else 1        # Linux 6.12 on arm64 uses all 64 bits of this argument
+    show(kernel.writev(HIGH | s.tcp, vector().valid, count), kernel.read(HIGH | s.tcp_peer, DATA, 4))
     show(kernel.semtimedop(HIGH | s.semaphore, pack("Hhh", 0, -1, 0), HIGH | 1, timespec(SHORT)))
     show(kernel.fcntl(s.scratch, HIGH | fcntl.F_OFD_SETLK, lock))
     child = when_blocked(lambda: kernel.fcntl(s.scratch, fcntl.F_OFD_SETLK, pack("h30x", fcntl.F_UNLCK)))

@@ -24,7 +24,7 @@ def diag_rows(family=AF_INET, protocol=IPPROTO_TCP, states=ALL_STATES):
     """The same from sock_diag, read with a buffer of one page."""
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_SOCK_DIAG) as link:
         link.send(struct.pack("IHHII BBxxI48x", 72, SOCK_DIAG_BY_FAMILY, REQUEST_DUMP, 1, 0, family, protocol, states))
-        while data := link.recv(4096):
+        while data := link.recv(os.sysconf("SC_PAGE_SIZE")):
             while data:
                 length, kind = struct.unpack_from("IH", data)
                 if kind <= DONE:

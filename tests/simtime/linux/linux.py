@@ -7,25 +7,34 @@ import struct
 import sys
 import time
 
+import old_calls
+
 BAD = 8                 # an address that is not mapped
 CLOSED = 60             # a descriptor that is not open
 NOBODY = 0x7ffffff0     # an id that no process has
 LONG = 1000             # seconds: a timeout that never expires
 SHORT = 0.01            # seconds: a timeout that is meant to expire
 
+IS_X86_64 = os.uname().machine == "x86_64"
+EPOLL_EVENT = "=Iq" if IS_X86_64 else "Iq"      # the layout of struct epoll_event
+ST_MODE_OFFSET = 24 if IS_X86_64 else 16        # in struct stat
+
 NUMBERS = {name: int(number) for name, number in (pair.split("=") for pair in os.environ["LINUX_CALLS"].split())}
 NUMBERS.update(futex_waitv=449, futex_wake=454, futex_wait=455, futex_requeue=456)
 libc = ctypes.CDLL(None, use_errno=True)
-libc.syscall.restype = ctypes.c_long
+libc.syscall.restype = libc.time.restype = ctypes.c_long
+
+
+def call_libc(name, *arguments):
+    result = getattr(libc, name)(*[ctypes.c_long(a) if isinstance(a, int) else a for a in arguments])
+    return errno.errorcode[ctypes.get_errno()] if result == -1 else result
 
 
 class Kernel:
     def __getattr__(self, name):
-        def call(*arguments):
-            words = [ctypes.c_long(a) if isinstance(a, int) else a for a in (NUMBERS[name], *arguments, *[0] * 6)[:7]]
-            result = libc.syscall(*words)
-            return errno.errorcode[ctypes.get_errno()] if result == -1 else result
-        return call
+        if name not in NUMBERS:
+            return old_calls.replacements(self, call_libc)[name]
+        return lambda *arguments: call_libc("syscall", NUMBERS[name], *(*arguments, *[0] * 6)[:6])
 
 
 kernel = Kernel()

@@ -12,8 +12,8 @@ import sys
 import termios
 import time
 
-from linux import (BAD, CLOSED, LONG, NOBODY, SHORT, address, await_sleep, bad_times, block, catch, kernel, libc, pack,
-                   room, show, sigset, spawn, timespec, unpack)
+from linux import (BAD, CLOSED, EPOLL_EVENT, LONG, NOBODY, SHORT, address, await_sleep, bad_times, block, catch, kernel,
+                   libc, pack, room, show, sigset, spawn, timespec, unpack)
 from sockets import count, events, option
 
 HIGH = 0x5a5a << 32     # the kernel ignores this part of a 32-bit argument
@@ -64,7 +64,7 @@ class State:
         self.eventfd, self.pidfd = kernel.eventfd2(0, 0), kernel.pidfd_open(self.sleeper, 0)
         self.epoll, self.idle_epoll = kernel.epoll_create1(0), kernel.epoll_create1(0)
         for fd in self.pipe, self.tcp, self.udp, self.timerfd:
-            kernel.epoll_ctl(self.epoll, 1, fd, pack("=Iq", select.EPOLLIN, fd))
+            kernel.epoll_ctl(self.epoll, 1, fd, pack(EPOLL_EVENT, select.EPOLLIN, fd))
         self.before = self.probe()
 
     def make_children(self):
