@@ -62,11 +62,13 @@ static void md5_is_the_same_in_lanes_and_alone_at_every_length(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof batches / sizeof *batches; i++) {
 		compare_md5(0, batches[i]);
+#ifdef __x86_64__
 		if (__builtin_cpu_supports("avx2"))
 			compare_md5(RING_CPU_AVX2, batches[i]);
 		if (__builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq") &&
 		    __builtin_cpu_supports("avx512vl"))
 			compare_md5(RING_CPU_AVX512 | RING_CPU_AVX2, batches[i]);
+#endif
 	}
 }
 

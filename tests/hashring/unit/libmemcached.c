@@ -87,11 +87,15 @@ static void compare(uint32_t n, uint32_t weight_max, int spy)
 {
 	const struct ring_algo *algo = ring_algo_find(spy ? "libmemcached-spy" : "libmemcached");
 	memcached_st *m = make_servers(n, weight_max, spy);
-	struct ring_conf conf = { .cpu = __builtin_cpu_supports("avx2") ? RING_CPU_AVX2 : 0 };
+	struct ring_conf conf = { .cpu = 0 };
 	static uint64_t hash[KEYS];
 	static uint32_t owner[KEYS];
 	struct ring *r;
 
+#ifdef __x86_64__
+	if (__builtin_cpu_supports("avx2"))
+		conf.cpu = RING_CPU_AVX2;
+#endif
 	assert_int_equal(ring_new(&r, algo, &conf, nodes, n), RING_OK);
 	ring_hash(r, keys, KEYS, hash);
 	ring_owner(r, hash, KEYS, owner);
