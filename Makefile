@@ -298,7 +298,7 @@ check-peers: peers-deps  ## test with other projects' programs and languages; te
 
 check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, soak and mutants
 	@tests/long/container/prepare
-	@$(CHECK) long $(UNITS:$(BUILD)/tests/%=%)
+	@CHECK_TIMEOUT=$${CHECK_TIMEOUT:-3600} $(CHECK) long $(UNITS:$(BUILD)/tests/%=%)
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
 	@$(MAKE) --no-print-directory soak

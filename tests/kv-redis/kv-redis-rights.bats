@@ -64,3 +64,16 @@ as_redis() { echo '{"src":"kv-redis-1","dest":"n1","body":{"msg_id":1,'"$1"'}}' 
 	eventually grep '"code":20' value
 	run -1 grep billing events reply value
 }
+
+@test "a subscriber that loses its right is disconnected" {
+	start_servers
+	echo SUBSCRIBE config/c | socat -t 3600 - UNIX-CONNECT:shop.redis,shut-none >messages 3>&- &
+	eventually grep subscribe messages
+	as root 'PUBLISH config/c before'
+	eventually grep before messages
+	sed -i /config/d rules
+	kv -s unix:root net rights
+	as root 'PUBLISH config/c after'
+	wait $!
+	run -1 grep after messages
+}

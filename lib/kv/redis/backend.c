@@ -103,13 +103,17 @@ static enum backend_outcome reword_outdated(struct backend *b)
 			    REDIS_BATCH_OPERATIONS, rest + 1);
 }
 
+uint64_t backend_rights_of(const struct wire_line *line)
+{
+	return wire_line_number(WIRE_NAMES("restricted"), line);
+}
+
 static enum backend_outcome classify(struct backend *b)
 {
-	struct wire_value done, restricted;
+	struct wire_value done;
 	uint64_t code;
 
-	wire_line_body(WIRE_NAMES("restricted"), b->reply, &restricted);
-	b->is_restricted = wire_true(&restricted) || client_is_error(b->reply, WIRE_FORBIDDEN);
+	b->is_restricted = backend_rights_of(b->reply) || client_is_error(b->reply, WIRE_FORBIDDEN);
 	if (client_is_ok(b->reply, b->request.type))
 		return BACKEND_OK;
 	if (!client_error(b->reply, &code, b->why)) {

@@ -102,6 +102,9 @@ bool backend_walk_reply(const struct backend *, const struct wire_names *, struc
 /* Reads one key, given as JSON.  A missing key is BACKEND_OK with an absent value and the index 0. */
 enum backend_outcome backend_read(struct backend *, struct wire_text key, struct stored_key *);
 
+/* Returns a checksum of the rights to read with which this line has arrived, or 0 for all rights. */
+uint64_t backend_rights_of(const struct wire_line *);
+
 /* Sets `why`, and returns the outcome. */
 __attribute__((format(printf, 3, 4)))
 enum backend_outcome backend_fail(struct backend *, enum backend_outcome, const char *format, ...);

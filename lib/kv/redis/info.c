@@ -38,6 +38,8 @@ void redis_info(struct call *c)
 {
 	const struct call_statistics *s = c->statistics;
 	uintmax_t uptime_s = (monotonic_ns() - s->started_ns) / 1000000000;
+	/* A script has just read from the cluster. */
+	bool is_reachable = s->health.is_reachable || c->context == CALL_IN_SCRIPT;
 	struct buf text = { 0 };
 
 	if (begin_section(c, &text, "server"))
@@ -52,7 +54,7 @@ void redis_info(struct call *c)
 		buf_printf(&text, "used_memory:%zu\r\nmaxmemory:0\r\nmaxmemory_policy:noeviction\r\n", s->buffer_bytes);
 	/* Exporters for Redis know this field. */
 	if (begin_section(c, &text, "persistence"))
-		buf_printf(&text, "loading:0\r\naof_last_write_status:%s\r\n", s->health.is_reachable ? "ok" : "err");
+		buf_printf(&text, "loading:0\r\naof_last_write_status:%s\r\n", is_reachable ? "ok" : "err");
 	if (begin_section(c, &text, "stats"))
 		buf_printf(&text, "total_connections_received:%ju\r\ntotal_commands_processed:%ju\r\n"
 			   "rejected_connections:%ju\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
@@ -63,7 +65,7 @@ void redis_info(struct call *c)
 	if (begin_section(c, &text, "cluster"))
 		buf_puts(&text, "cluster_enabled:0\r\n");
 	if (begin_section(c, &text, "faultline"))
-		buf_printf(&text, "cluster_reachable:%d\r\n", s->health.is_reachable);
+		buf_printf(&text, "cluster_reachable:%d\r\n", is_reachable);
 	resp_put_verbatim(c->out, c->state->protocol, "txt", (struct wire_text){ text.at, text.len });
 	buf_release(&text);
 }

@@ -26,9 +26,13 @@ struct listing {
 
 /* --- Arguments --- */
 
+/* As Redis does, this accepts a sign and an empty cursor. */
 bool listing_parse_cursor(struct wire_text cursor, uint64_t *number)
 {
-	return digits_read(cursor.p, cursor.p + cursor.len, number) == cursor.p + cursor.len;
+	const char *end = cursor.p + cursor.len;
+
+	*number = 0;
+	return !cursor.len || digits_read(cursor.p + (*cursor.p == '+' || *cursor.p == '-'), end, number) == end;
 }
 
 const char *listing_parse_options(const struct call *c, size_t first, struct scan_options *o)

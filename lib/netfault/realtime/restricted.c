@@ -119,7 +119,7 @@ void restricted_open(struct net *n)
 		return;
 	n->restrictions = must_calloc(1, sizeof(*n->restrictions));
 	n->restrictions->rules = n->options->rules;
-	n->restrictions->checksum = rules_checksum(&n->restrictions->rules);
+	n->restrictions->checksum = rules_checksum(n->options->rules.at, n->options->rules.count);
 }
 
 void restricted_close(struct net *n)
@@ -155,7 +155,7 @@ const char *restricted_reload(struct router *r)
 	fault = rules_load(&all->rules, n->options->rights);
 	if (fault)
 		return fault;
-	all->checksum = rules_checksum(&all->rules);
+	all->checksum = rules_checksum(all->rules.at, all->rules.count);
 	for (struct port *p = n->clients; p; p = p->next) {
 		if (p->restricted)
 			guard_set_rules(&p->restricted->guard, &all->rules);

@@ -19,6 +19,7 @@ void guard_release(struct guard *g)
 void guard_set_rules(struct guard *g, const struct rules *rules)
 {
 	g->holder.grants = rules_of(rules, g->holder.name);
+	g->read_checksum = rules_checksum(g->holder.grants.first[RIGHT_READ], g->holder.grants.count[RIGHT_READ]) | 1;
 	g->has_rules = rules->count;
 }
 
@@ -189,7 +190,7 @@ static void put_reply(const struct guard *g, const struct wire_line *line, struc
 	}
 	out->len--;
 	if (g->has_rules && is_redis(dest))
-		buf_puts(out, ",\"restricted\":true");
+		wire_put_unless_zero(out, "restricted", g->read_checksum);
 	wire_end(out);
 }
 

@@ -6,6 +6,7 @@
 
 struct guard {
 	struct rights_holder holder;
+	uint32_t read_checksum;         /* never 0; its change shows kv-redis that a subscriber may miss messages */
 	bool has_rules;                 /* false: no client has a rule, so requests pass unchanged */
 };
 

@@ -252,14 +252,14 @@ void rules_release(struct rules *rules)
 
 /* --- Queries --- */
 
-uint32_t rules_checksum(const struct rules *rules)
+uint32_t rules_checksum(const struct rule *first, size_t count)
 {
 	unsigned char digest[crypto_generichash_BYTES];
 	struct buf text = { 0 };
 
-	if (!rules->count)
+	if (!count)
 		return 0;
-	for (const struct rule *rule = rules->at; rule < rules->at + rules->count; rule++)
+	for (const struct rule *rule = first; rule < first + count; rule++)
 		buf_printf(&text, "%s %d %.*s\n", rule->client, rule->right, (int)rule->stem.len, stem_of(rule).p);
 	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.at, text.len, NULL, 0);
 	buf_release(&text);

@@ -32,7 +32,7 @@ const char *rules_parse(struct rules *, struct wire_text, size_t *line_number);
 const char *rules_load(struct rules *, const char *path);
 void rules_release(struct rules *);
 /* Equal for rules that give the same rights, and 0 only for no rules. */
-uint32_t rules_checksum(const struct rules *);
+uint32_t rules_checksum(const struct rule *first, size_t count);
 
 /* Returns NULL, or why this is not the name of a client. */
 const char *rules_name_fault(struct wire_text);

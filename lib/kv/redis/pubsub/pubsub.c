@@ -82,6 +82,16 @@ static enum backend_outcome read_index(struct backend *b, const struct call *c, 
 	return BACKEND_OK;
 }
 
+/* The feed omits the channels that the client may not read. */
+static void note_rights(struct pubsub *p, const struct wire_line *line)
+{
+	uint64_t rights = backend_rights_of(line);
+
+	if (rights && rights != p->rights)
+		topics_fail_all(&p->topics, "the client's rights have changed");
+	p->rights = rights;
+}
+
 static enum backend_outcome subscribe(struct pubsub *p, struct backend *b, struct redis_session *s, struct call *c, enum topic_kind kind)
 {
 	enum backend_outcome outcome;
@@ -93,6 +103,7 @@ static enum backend_outcome subscribe(struct pubsub *p, struct backend *b, struc
 	if (outcome != BACKEND_OK)
 		return outcome;
 	redis_session_begin_step(s, c);         /* the wait has invalidated the arguments */
+	note_rights(p, b->reply);
 	feed_start(&p->feed, index + 1);
 	for (size_t i = 1; i < c->argc; i++) {
 		topics_subscribe(&p->topics, s, kind, c->argv[i], index);
@@ -135,6 +146,8 @@ void pubsub_observe(struct pubsub *p, const struct wire_line *line)
 	struct wire_text batch;
 	uint64_t index = feed_observe(&p->feed, line, &batch);
 
+	if (index || client_is(line, "watch_ok"))
+		note_rights(p, line);
 	if (index)
 		topics_deliver(&p->topics, index, batch);
 }

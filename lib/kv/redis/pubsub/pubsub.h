@@ -9,6 +9,7 @@
 struct pubsub {
 	struct topics topics;
 	struct feed feed;
+	uint64_t rights;                /* with which the subscriptions were checked: see backend_rights_of */
 };
 
 static inline bool pubsub_is_active(const struct pubsub *p)

@@ -277,6 +277,7 @@ void api_open(lua_State *lua)
 	static const struct { const char *name; int value; } numbers[] = {
 		{ "LOG_DEBUG", LEVEL_DEBUG }, { "LOG_VERBOSE", LEVEL_VERBOSE }, { "LOG_NOTICE", LEVEL_NOTICE },
 		{ "LOG_WARNING", LEVEL_WARNING }, { "REDIS_VERSION_NUM", REDIS_VERSION_NUMBER },
+		{ "REPL_NONE", 0 }, { "REPL_AOF", 1 }, { "REPL_REPLICA", 2 }, { "REPL_SLAVE", 2 }, { "REPL_ALL", 3 },
 	};
 
 	lua_newtable(lua);
