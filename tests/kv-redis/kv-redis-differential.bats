@@ -33,6 +33,13 @@ differential() {
 	assert_success
 }
 
+@test "kv-redis handles random pub/sub commands and FLUSHALL as Redis does, in RESP2 and RESP3" {
+	read -ra seeds <<<"${SEEDS:-1 10}"
+	run /usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/differential_pubsub.py" "$socket" redis "${seeds[@]}"
+	assert_output "seeds ${seeds[0]} to ${seeds[-1]}: no difference"
+	assert_success
+}
+
 @test "the differential test reports a difference with its seed and both replies" {
 	run -1 differential small redis 3
 	assert_line 'seed 3 fails:'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Debian's lock and rate-limit libraries for Redis work with kv-redis, unchanged.
-# shellcheck disable=SC2154 # servers.bash sets `port`
+# Debian's lock, group and rate-limit libraries for Redis work with kv-redis, unchanged.
+# shellcheck disable=SC2154 # servers.bash sets `port` and `socket`
 # bats file_tags=tool:kv-redis,tier:peers
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
 
@@ -8,6 +8,8 @@ load clients/servers
 
 setup_file() {
 	start_kv_redis
+	spawn second kv-redis -t 60s --listen "unix:$socket-2"
+	eventually listening "$socket-2"
 }
 
 setup() {
@@ -16,6 +18,10 @@ setup() {
 
 in_python() {
 	timeout 300 /usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/libraries.py" "$1" "$port"
+}
+
+through_two_processes() {
+	timeout 300 /usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/coordination.py" "$1" "$socket" "$socket-2"
 }
 
 # A warning fails the test, because PHP's session handler reports errors only as warnings.
@@ -46,6 +52,22 @@ in_php() {
 
 @test "django-redis acquires and releases a lock" {
 	in_python django_lock
+}
+
+@test "Celery's result backend wakes a caller that waits at another process" {
+	through_two_processes celery_result
+}
+
+@test "the members of a tooz group see each other across processes, and elect one leader" {
+	through_two_processes tooz_group
+}
+
+@test "the commands of Redisson's lock let only its owner reenter, renew and release it" {
+	through_two_processes notifying_lock_ownership
+}
+
+@test "the commands of Redisson's lock wake the waiters of two processes, and protect a counter" {
+	through_two_processes notifying_lock_contention
 }
 
 @test "PHP's session handler locks, stores and unlocks a session" {

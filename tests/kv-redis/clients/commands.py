@@ -32,6 +32,8 @@ TEMPLATES = [
     (5, "GETRANGE key integer integer"),
     (6, "INCRBYFLOAT key real"),
     (3, "TYPE key"),
+    (8, "RENAME key key"),
+    (5, "RENAMENX key key"),
     (12, "SET key value expiry set_option?"),
     (3, "SETEX key seconds value"),
     (3, "PSETEX key milliseconds value"),
@@ -43,6 +45,8 @@ TEMPLATES = [
     (4, "PERSIST key"),
     (12, "TTL key"),
     (6, "PTTL key"),
+    (3, "EXPIRETIME key"),
+    (3, "PEXPIRETIME key"),
     (12, "HSET key field value field_pair*"),
     (2, "HMSET key field_pair field_pair*"),
     (5, "HGET key field"),
@@ -52,6 +56,19 @@ TEMPLATES = [
     (2, "HEXISTS key field"),
     (2, "HLEN key"),
     (6, "HINCRBY key field integer"),
+    (5, "HINCRBYFLOAT key field real"),
+    (4, "HSETNX key field value"),
+    (3, "HKEYS key"),
+    (3, "HVALS key"),
+    (3, "HSTRLEN key field"),
+    (5, "HSCAN key cursor member_scan_option*"),
+    (14, "SADD key member member*"),
+    (6, "SREM key member member*"),
+    (4, "SISMEMBER key member"),
+    (6, "SMEMBERS key"),
+    (3, "SCARD key"),
+    (5, "SSCAN key cursor member_scan_option*"),
+    (4, "PUBLISH key value"),
     (25, "EVAL script key_count key value*"),
     (3, "EVAL_RO script key_count key value*"),
     (20, "EVAL call_script 0 script_command"),
@@ -86,14 +103,39 @@ TEMPLATES = [
     (1, "QUIT"),
 ]
 
-# Scripts also run these commands, with undeclared keys.
-SCRIPT_TEMPLATES = [
-    template for _, template in TEMPLATES
-    if template.split()[1:2] in (["key"], ["pair"]) and template.split()[0] not in ("TTL", "PTTL", "HGETALL")
+# These commands affect all databases, so differential_pubsub.py runs one seed at a time. Keys serve as channels.
+PUBSUB_TEMPLATES = [
+    (10, "SUBSCRIBE key*"),
+    (8, "PSUBSCRIBE channel_pattern*"),
+    (10, "UNSUBSCRIBE key*"),
+    (10, "PUNSUBSCRIBE channel_pattern*"),
+    (30, "PUBLISH key value"),
+    (2, "PUBLISH key value*"),
+    (6, "EVAL call_script 0 PUBLISH key value"),
+    (2, "EVAL_RO call_script 0 PUBLISH key value"),
+    (1, "EVAL call_script 0 SUBSCRIBE key"),
+    (4, "HELLO protocol"),
+    (4, "PING value*"),
+    (4, "SELECT database"),
+    (8, "SET key value"),
+    (4, "GET key"),
+    (4, "DBSIZE"),
+    (2, "FLUSHALL flush_option*"),
+    (1, "CLIENT GETNAME"),
+    (1, "unknown value*"),
 ]
 
-# kv-redis refuses these commands in MULTI, and Redis does not.
-NOT_IN_MULTI = {b"KEYS", b"SCAN", b"DBSIZE", b"FLUSHDB"}
+# Scripts also run the commands on keys, with undeclared keys, except those whose replies need a mask.
+NOT_IN_SCRIPT = {"TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME", "HGETALL", "HKEYS", "HVALS", "HSCAN", "SMEMBERS", "SSCAN"}
+SCRIPT_TEMPLATES = [
+    template for _, template in TEMPLATES
+    if template.split()[1:2] in (["key"], ["pair"]) and template.split()[0] not in NOT_IN_SCRIPT
+]
+
+SCANS = {b"SCAN", b"HSCAN", b"SSCAN"}
+
+# The test cannot follow a cursor in MULTI. kv-redis refuses the other commands there, and Redis does not.
+NOT_IN_MULTI = {*SCANS, b"KEYS", b"DBSIZE", b"FLUSHDB"}
 
 # Redis 7.0 applies the options of HELLO one by one, and kv-redis checks all of them first. Redis 7.0 also has its own
 # error for COMMAND GETKEYS without a key. The arguments of these commands are therefore never changed at random.
@@ -147,7 +189,9 @@ LUA_EXPRESSIONS = [
     "redis.call('hset', KEYS[1], 'a', %s)", "{pcall(redis.call, 'incr', KEYS[1])}", "redis.pcall('multi')",
     "redis.call('get')", "{redis.setresp(3)}", "{unpack(ARGV)}", "error('x')",
 ]
-COMMAND_NAMES = sorted({template.split()[0].encode() for _, template in TEMPLATES if template[0].isupper()})
+COMMAND_NAMES = sorted({
+    template.split()[0].encode() for _, template in TEMPLATES + PUBSUB_TEMPLATES if template[0].isupper()
+})
 
 
 class Vocabulary:
@@ -157,6 +201,7 @@ class Vocabulary:
         self.random = random
         self.databases = databases
         self.keys = random.sample(STRINGS, random.randint(2, 8)) + [random.randbytes(random.randint(1, 40))]
+        self.patterns = [self.pattern() for _ in range(4)]
 
     def expand(self, template):
         words = []
@@ -192,6 +237,12 @@ class Vocabulary:
 
     def field(self):
         return self.random.choice(self.keys[:3])
+
+    def member(self):
+        return self.one_of("field", "field", "value")
+
+    def channel_pattern(self):
+        return self.random.choice(self.patterns)
 
     def field_pair(self):
         return [self.field(), self.value()]
@@ -271,7 +322,7 @@ class Vocabulary:
     def expiry_time(self, units_per_second, origin):
         if self.random.random() < 0.15:
             return self.random.choice([b"0", b"-1", b"%d" % -2**63, b"%d" % 2**63, b"", b"1.5"])
-        return b"%d" % ((origin + TIME_STEP * self.random.randint(1, 300000)) * units_per_second)
+        return b"%d" % ((origin + TIME_STEP * self.random.randint(1, 3000000)) * units_per_second)
 
     def seconds(self):
         return self.expiry_time(1, 0)
@@ -296,7 +347,10 @@ class Vocabulary:
         return self.one_of("NX", "XX", "GT", "LT", "GT", "LT", "unknown")
 
     def scan_option(self):
-        return self.one_of("MATCH pattern", "MATCH pattern", "COUNT integer", "TYPE STRING", "TYPE HASH", "unknown")
+        return self.one_of(*["member_scan_option"] * 4, "TYPE STRING", "TYPE HASH", "TYPE SET")
+
+    def member_scan_option(self):
+        return self.one_of("MATCH pattern", "MATCH pattern", "COUNT integer", "unknown")
 
     def flush_option(self):
         return self.one_of("SYNC", "ASYNC", "unknown")
@@ -322,12 +376,12 @@ def unordered_pairs(reply):
     return reply._replace(elements=tuple(element for pair in pairs for element in pair))
 
 
-def in_steps(units_per_second):
-    """Rounds a remaining time to a multiple of TIME_STEP."""
+def in_steps(units_per_second, origin=lambda: 0):
+    """Rounds the time since the origin to a multiple of TIME_STEP."""
     def mask(reply):
         if int(reply.head[1:]) < 0:
             return reply
-        return Reply(b"(%d steps)" % round(int(reply.head[1:]) / units_per_second / TIME_STEP))
+        return Reply(b"(%d steps)" % round((int(reply.head[1:]) / units_per_second - origin()) / TIME_STEP))
     return mask
 
 
@@ -352,6 +406,11 @@ MASKS = {
     b"KEYS": unordered,
     b"TTL": in_steps(1),
     b"PTTL": in_steps(1000),
+    b"EXPIRETIME": in_steps(1, time.time),
+    b"PEXPIRETIME": in_steps(1000, time.time),
+    b"HKEYS": unordered,
+    b"HVALS": unordered,
+    b"SMEMBERS": unordered,
     b"HGETALL": unordered_pairs,
     b"TIME": type_only,
     b"HELLO": without_identity,

@@ -103,14 +103,19 @@ def is_last_reply(command, reply):
 
 
 def whole_scan(connection, words, reply):
-    """Follows the cursor to its end, and returns the keys as a set."""
+    """Follows the cursor to its end, and returns the keys, members or fields as a set."""
+    name = words[0].upper()
+    at = 1 if name == b"SCAN" else 2
     keys = set()
     while len(reply.elements) == 2:
         cursor, page = reply.elements
-        keys.update(page.elements)
+        if name == b"HSCAN":
+            keys.update(Reply(b"", elements=page.elements[i:i + 2]) for i in range(0, len(page.elements), 2))
+        else:
+            keys.update(page.elements)
         if cursor.text == b"0":
             return Reply(b"(all pages)", elements=tuple(sorted(keys)))
-        reply = connection.call(words[0], cursor.text, *words[2:])
+        reply = connection.call(*words[:at], cursor.text, *words[at + 1:])
     return reply
 
 
@@ -151,7 +156,7 @@ class Client:
                 expect(command, self.redis.receive(), self.ours.receive())
                 self.close()
                 return
-            if command.name == b"SCAN":
+            if command.name in commands.SCANS:
                 self.compare(pending)
                 pending = []
         self.compare(pending)
@@ -165,7 +170,7 @@ class Client:
 def comparable(connection, command, queue, reply):
     if reply in (QUEUED, CLOSED, SILENT):
         return reply
-    if command.name == b"SCAN":
+    if command.name in commands.SCANS:
         return whole_scan(connection, command.words, reply)
     if command.name == b"EXEC" and queue and len(queue) == len(reply.elements):
         elements = (commands.masked(queued.words, element) for queued, element in zip(queue, reply.elements))
