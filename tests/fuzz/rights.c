@@ -103,6 +103,21 @@ static void try_request(struct guard *guard, struct wire_text body, struct repli
 	buf_release(&text);
 }
 
+/* The search finds each rule, and nothing for a shorter text. */
+static void check_search(const struct rules *rules)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct rule *rule = &rules->at[i];
+		struct grants grants = rules_of(rules, rule->client);
+		struct buf key = { 0 };
+
+		buf_printf(&key, "%.*szz", (int)rule->stem.len, rule->stem.len ? rule->stem.at : "");
+		for (size_t len = 0; len <= key.len; len++)
+			CHECK(grants_cover(&grants, rule->right, (struct wire_text){ key.at, len }) == (len >= rule->stem.len));
+		buf_release(&key);
+	}
+}
+
 static void close_replica(struct replica *r)
 {
 	kv_free(r->kv);
@@ -118,7 +133,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct rules rules;
 	size_t line_number;
 
-	(void)rules_parse(&rules, (struct wire_text){ (const char *)data, size }, &line_number);
+	if (!rules_parse(&rules, (struct wire_text){ (const char *)data, size }, &line_number))
+		check_search(&rules);
 	rules_release(&rules);
 	CHECK(!rules_parse(&rules, wire_text_of(RULES), &line_number));
 	guard_init(&guard, "shop", &rules);

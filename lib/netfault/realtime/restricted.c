@@ -231,6 +231,7 @@ void restricted_receive(struct port *p, const char *lines, const char *end)
 {
 	struct guard_output *out = &p->net->restrictions->received;
 
+	p->end.is_guarded = p->restricted->guard.has_rules;
 	while (lines < end) {
 		enum check_verdict verdict = guard_request(&p->restricted->guard, next_line(&lines, end), out);
 

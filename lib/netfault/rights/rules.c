@@ -1,9 +1,11 @@
 /* rules: see rules.h. */
 #include "lib/netfault/rights/rules.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
 
 #include <ctype.h>
+#include <endian.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -25,6 +27,16 @@ static int compare_texts(struct wire_text a, struct wire_text b)
 	int order = memcmp(a.p, b.p, a.len < b.len ? a.len : b.len);
 
 	return order ? order : (a.len > b.len) - (a.len < b.len);
+}
+
+/* The eight bytes from this offset on, padded with zeros, as a number that sorts as they do. */
+static uint64_t head_of(struct wire_text text, size_t offset)
+{
+	uint64_t bytes = 0;
+
+	if (offset < text.len)
+		memcpy(&bytes, text.p + offset, earlier(text.len - offset, sizeof(bytes)));
+	return be64toh(bytes);
 }
 
 /* --- Parsing --- */
@@ -180,6 +192,25 @@ static void normalize(struct rules *rules)
 	rules->count = kept;
 }
 
+/* The stems are sorted, so all share what the first and the last share.  Neither of the two starts with the other. */
+static void set_heads(struct rule *first, struct rule *last)
+{
+	while (first != last && first->stem.at[first->shared] == last->stem.at[first->shared])
+		first->shared++;
+	for (struct rule *rule = first; rule <= last; rule++)
+		rule->head = head_of(stem_of(rule), first->shared);
+}
+
+static void prepare_search(struct rules *rules)
+{
+	for (size_t first = 0, next = 1; next <= rules->count; next++) {
+		if (next < rules->count && !compare_holders(&rules->at[first], &rules->at[next]))
+			continue;
+		set_heads(&rules->at[first], &rules->at[next - 1]);
+		first = next;
+	}
+}
+
 const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line_number)
 {
 	struct wire_walk rest = { text.p, text.p + text.len };
@@ -200,6 +231,7 @@ const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line
 	}
 	if (rules->count)
 		normalize(rules);
+	prepare_search(rules);
 	return NULL;
 }
 
@@ -279,23 +311,21 @@ struct grants rules_of(const struct rules *rules, const char *client)
 	return grants;
 }
 
-/* No stem starts with another, so at most one matches, and a binary search finds it. */
+/* No stem starts with another, so only the last stem up to the text can match.  The last comparison alone grants the right. */
 bool grants_cover(const struct grants *grants, enum right right, struct wire_text text)
 {
-	for (size_t low = 0, high = grants->count[right]; low < high; ) {
-		size_t middle = (low + high) / 2;
-		struct wire_text stem = stem_of(&grants->first[right][middle]);
-		struct wire_text start = { text.p, text.len < stem.len ? text.len : stem.len };
-		int order = compare_texts(start, stem);
+	const struct rule *low = grants->first[right];
+	size_t count = grants->count[right];
+	uint64_t head = count > 1 ? head_of(text, low->shared) : 0;
 
-		if (!order)
-			return true;
-		if (order < 0)
-			high = middle;
-		else
-			low = middle + 1;
+	while (count > 1) {
+		size_t half = count / 2;
+		bool is_after = head == low[half].head ? compare_texts(text, stem_of(&low[half])) >= 0 : head > low[half].head;
+
+		low += half * is_after;
+		count -= half;
 	}
-	return false;
+	return count && wire_text_starts(text, stem_of(low));
 }
 
 void rules_describe_stem(struct buf *out, struct wire_text stem)

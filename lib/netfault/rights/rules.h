@@ -12,6 +12,9 @@ struct rule {
 	char client[WIRE_NAME_BYTES_MAX + 1];
 	enum right right;               /* a `write` line makes a rule of each right */
 	struct buf stem;
+	/* For the search among the rules of one client and right */
+	size_t shared;                  /* of the first: the length of the start that all their stems share */
+	uint64_t head;                  /* the stem's next eight bytes */
 };
 
 /* Sorted by client, right and stem.  No rule implies another.  All zero is no rules. */

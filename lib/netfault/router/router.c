@@ -398,6 +398,8 @@ static bool passes_fast_check(const struct router_end *from, const char *line, s
 		return true;
 	if (!wire_text_equal(dest, last->dest))
 		last->dest_is = router_classify(names_find(&from->router->names, dest.p, dest.len), dest);
+	if (from->is_guarded && last->src_is == ACCESS_CLIENT && last->dest_is != ACCESS_CLIENT)
+		return true;
 	src_is = router_sender_class(from, last->src_is, last->dest_is);
 	return access_is_sure(from->access, &(struct access_line){ line, len, last->src, dest,
 								  src_is, last->dest_is, last->quiet });
@@ -470,7 +472,7 @@ void router_lines(struct router_end *from, const char *lines, const char *end)
 	bool idle = traffic_idle(r->faults.traffic) && !r->unready;
 	const struct last none = {
 		.src = { .p = "" }, .dest = { .p = "" },
-		.quiet = from->access && idle && access_is_quiet(from->access, lines, (size_t)(end - lines)),
+		.quiet = from->access && !from->is_guarded && idle && access_is_quiet(from->access, lines, (size_t)(end - lines)),
 	};
 	struct last last = none;
 

@@ -71,6 +71,7 @@ struct router_end {
 	uint64_t lines, malformed;      /* lines that it wrote; how many of them were malformed */
 
 	/* Clients only: */
+	bool is_guarded;                /* the check of rights has written each of its lines */
 	bool manages;                   /* it came through a Unix or loopback listener that allows control */
 	bool has_other_name;            /* a --client that has sent a line under another name than its own */
 	struct router_end *preferred;   /* the node that gets its lines to "*" */
