@@ -13,7 +13,7 @@ NODE=${NODE:-raft-node}
 start_cluster() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	# A version manager's wrapper takes longer to start than most tests take to run.
-	PYTHON=$(python3 -c 'import sys; print(sys.executable)')
+	PYTHON=$(python3 -I -c 'import sys; print(sys.executable)')
 	export PATH="$bin:$PATH" LC_ALL=C.UTF-8 PYTHON PYTHONPATH=$BATS_TEST_DIRNAME/rig FAULTLINE_SERVER=unix:../net
 	cd "$BATS_FILE_TMPDIR" || return
 	netfault -n "$1" --listen unix:net -- "$NODE" "${@:2}" </dev/null >/dev/null 2>net.log 3>&- &

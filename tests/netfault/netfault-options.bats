@@ -116,7 +116,7 @@ each_is_a_usage_error() {
 		--link) argument='a>b:loss=1' ;;
 		--delay | --drain | --until | --every | --heal-after | --calm | --look-cost | --shrink) argument=1s ;;
 		--rate) argument=1mbit ;;
-		--plan | --check-plan) argument=/dev/null ;;
+		--plan | --check-plan | --rights) argument=/dev/null ;;
 		--nemesis) argument=loss ;;
 		--cut-at) argument=send ;;
 		--disk) argument=ext4 ;;
