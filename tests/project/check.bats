@@ -177,3 +177,9 @@ runs() {
 	assert_line --partial "\`same' in file tests/kv/a.bats, line 6,"
 	assert_line --partial 'in test file tests/kv/a.bats, line 11)'
 }
+
+@test "the second protocol of a long suite stays out of the other tiers" {
+	suite kv/a tool:kv,tier:rest
+	suite long/b tool:raft-node,tool:paxos-node,tier:long,each-protocol,unsanitized
+	assert_equal "$(runs quick,rest,peers)" 'sample kv/a'
+}
