@@ -11,7 +11,8 @@ setup_file() {
 
 @test "a subscriber of an isolated process receives only the messages after its subscription" {
 	scenario <<-'END'
-		server, publisher = Server('--isolate'), Client()
+		# The sanitizers need system calls that the isolation denies.
+		server, publisher = Server(*([] if os.environ.get('SAN') else ['--isolate'])), Client()
 		early, late = server.client(), server.client()
 		equal(early('SUBSCRIBE', b'c\xff'), [b'subscribe', b'c\xff', 1])
 		publisher('PUBLISH', b'c\xff', '007')
