@@ -77,7 +77,7 @@ steps() {
 		echo 'def show(file): print(*(time - 1700000000 for time in os.stat(file)[7:10]))'
 		cat
 	} >steps.py
-	hosts -n 'n1=exec sleep 99' --client "c1=exec $(python3 -c 'import sys; print(sys.executable)') -S ./steps.py"
+	hosts -n 'n1=exec sleep 99' --client "c1=exec $(python3 -I -c 'import sys; print(sys.executable)') -S ./steps.py"
 }
 
 @test "a write keeps the access time" {
@@ -132,7 +132,7 @@ steps() {
 		print(len(numbers))
 	PY
 	python3 unnamed.py || skip "the file system has no O_TMPFILE"
-	run -0 timeout 300 simtime -- "$(python3 -c 'import sys; print(sys.executable)')" -S unnamed.py </dev/null
+	run -0 timeout 300 simtime -- "$(python3 -I -c 'import sys; print(sys.executable)')" -S unnamed.py </dev/null
 	assert_output 50
 }
 

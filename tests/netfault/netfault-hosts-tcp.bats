@@ -7,7 +7,7 @@
 load netfault
 
 setup_file() {
-	python=$(python3 -c 'import sys; print(sys.executable)')
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	export python
 }
 

@@ -10,7 +10,7 @@ bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=$(python3 -c 'import sys; print(sys.executable)')
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" && pwd)
 	cd "$BATS_TEST_TMPDIR" || return
 }

@@ -21,7 +21,7 @@ setup_file() {
 setup() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
-	python=$(python3 -c 'import sys; print(sys.executable)')
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	export PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
 	unset NODE_EXTRA_CA_CERTS	# it makes each start of node parse all certificate authorities
 	cd "$BATS_TEST_TMPDIR" || return
