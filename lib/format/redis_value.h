@@ -31,7 +31,7 @@ static inline enum redis_type redis_value_type(struct wire_text json)
 struct wire_text redis_value_outline(struct wire_text json);
 /* True for those constants. */
 bool redis_value_is_outline(struct wire_text json);
-/* What an outline counts toward a limit on the bytes that one request reads.  It takes a scan of an object. */
+/* Returns the bytes that an outline adds to a request's total of bytes read.  Objects count, because they must be scanned. */
 size_t redis_value_outline_cost(struct wire_text json);
 
 #endif

@@ -1,4 +1,4 @@
-/* txn: a transaction while it runs, for txn.c and txn_condition.c. */
+/* txn: a transaction while it runs, for txn.c, txn_change.c and txn_condition.c. */
 #ifndef KEYS_TXN_H
 #define KEYS_TXN_H
 
@@ -55,5 +55,8 @@ static inline uint64_t index_of(const struct txn *txn, const struct entry *e)
 
 /* Evaluates the condition at this position.  If it fails, the answer is replaced with error 22. */
 bool txn_check(struct txn *, uint32_t at, const struct op *, const struct entry *);
+
+/* Changes the entry, but not yet the store.  Returns NULL, or why the transaction is refused. */
+const char *txn_change(struct txn *, struct entry *, const struct op *);
 
 #endif
