@@ -26,6 +26,15 @@ setup_file() {
 	END
 }
 
+@test "only the empty pattern matches the empty channel, as in Redis" {
+	scenario <<-'END'
+		subscriber = Client()
+		subscriber.pipeline([['PSUBSCRIBE', '*'], ['PSUBSCRIBE', '']])
+		equal(Client()('PUBLISH', '', 'm'), 1)
+		equal(subscriber.reply(), [b'pmessage', b'', b'', b'm'])
+	END
+}
+
 @test "a discarded script or transaction publishes nothing" {
 	scenario <<-'END'
 		subscriber, client = Client(), Client()

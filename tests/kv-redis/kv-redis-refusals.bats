@@ -16,6 +16,7 @@ setup_file() {
 		for step in ["redis.pcall('rpush', 'q', 1)", "redis.pcall('setbit', 'b', 1, 1)", "redis.pcall('keys', '*')",
 		             "redis.pcall('set', 'b', 1, 'ex', 4000000000)", "redis.pcall('get', ('k'):rep(70000))",
 		             "redis.pcall('sadd', 's', ('a'):rep(3e6), ('b'):rep(3e6))", "redis.pcall('command', 'help')",
+		             "redis.pcall('client', 'help')", "redis.pcall('acl', 'help')", "redis.pcall('command', 'getkeys', 'fcall', 'f', 1, 'k')",
 		             "cjson.encode(1)", "bit.band(1, 1)", "redis.set_repl(redis.REPL_ALL)", "('a'):gfind('a')"]:
 		    reply = client('EVAL', f"redis.call('getdel', 'k') pcall(function() {step} end)", 0)
 		    starts(reply, '-ERR the script was stopped, and wrote nothing')

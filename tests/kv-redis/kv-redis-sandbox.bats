@@ -58,11 +58,12 @@ setup_file() {
 		equal(c('EVAL', 'return {({1})[-2^31] or 0, unpack({1}, -2^31, -2^31) or 0}', 0), [0, 0])
 		parameters = ','.join(f'p{i}' for i in range(190))
 		equal(c('EVAL', f'local function f({parameters}, ...) local a, b, c, d, e, g, h, i = 1 return a end return f()', 0), 1)
-		sys.setrecursionlimit(10000)
-		reply = c('EVAL', 'local t = {} t[1] = t return t', 0)
-		while isinstance(reply, list):
-		    reply, = reply
-		equal(reply, '-ERR reached lua stack limit')
+		sys.setrecursionlimit(30000)
+		for nesting, innermost in [('t[1] = t', '-ERR reached lua stack limit'), ('for i = 1, 7900 do t = {t} end', 1)]:
+		    reply = c('EVAL', f'local t = {{1}} {nesting} return t', 0)
+		    while isinstance(reply, list):
+		        reply, = reply
+		    equal(reply, innermost)
 	END
 }
 

@@ -240,7 +240,7 @@ void redis_command_getkeys(struct call *c)
 {
 	const struct redis_command *command = call_find(redis_commands, c->argv[2]);
 
-	if (!command && unsupported_reason(c->argv[2]))
+	if (!command && unsupported_may_have_keys(c->argv[2]))
 		call_refuse(c, "Invalid command specified");
 	else if (!command)
 		resp_put_error(c->out, "ERR Invalid command specified");

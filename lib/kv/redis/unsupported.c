@@ -36,3 +36,15 @@ const char *unsupported_reason(struct wire_text name)
 		return "kv-redis has no lists, sorted sets or streams, so job queues are not supported";
 	return is_among(other_commands, name) ? "kv-redis does not support this command" : NULL;
 }
+
+bool unsupported_is_help(const struct wire_text *argv, size_t argc)
+{
+	static const char *const parents[] = { "acl", "client", "config", "function", "latency", "module", "script", NULL };
+
+	return argc == 2 && resp_is_word(argv[1], "help") && is_among(parents, argv[0]);
+}
+
+bool unsupported_may_have_keys(struct wire_text name)
+{
+	return unsupported_reason(name) || resp_is_word(name, "fcall") || resp_is_word(name, "fcall_ro");
+}

@@ -7,4 +7,10 @@
 /* Returns why the command is missing.  Returns NULL if Redis lacks it too, or does not allow it in scripts. */
 const char *unsupported_reason(struct wire_text name);
 
+/* True for the HELP of a command whose other subcommands Redis does not allow in scripts. */
+bool unsupported_is_help(const struct wire_text *argv, size_t argc);
+
+/* True if Redis' COMMAND GETKEYS may succeed for this missing command. */
+bool unsupported_may_have_keys(struct wire_text name);
+
 #endif

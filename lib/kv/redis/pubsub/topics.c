@@ -144,6 +144,9 @@ static enum pattern_result match(const struct topic *pattern, struct wire_text c
 {
 	int64_t steps_left = REDIS_CHANNEL_MATCH_STEPS_MAX;
 
+	/* In Redis, even `*` does not match the empty channel. */
+	if (!channel.len && pattern->name.len)
+		return PATTERN_DIFFERS;
 	return pattern_match(pattern->name, channel, &steps_left);
 }
 

@@ -103,6 +103,8 @@ static bool resolve(struct call *c)
 
 	if (!c->command && unsupported_reason(c->argv[0]))
 		call_refuse(c, "it called '%.*s': %s", resp_excerpt(c->argv[0]), c->argv[0].p, unsupported_reason(c->argv[0]));
+	else if (!is_valid && unsupported_is_help(c->argv, c->argc))
+		call_refuse(c, "it called the subcommand HELP, which kv-redis does not support");
 	else if (!c->command)
 		resp_put_error(c->out, "ERR Unknown Redis command called from script: kv-redis does not support '%.*s'",
 			       resp_excerpt(c->argv[0]), c->argv[0].p);

@@ -5,10 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum {
-	DEPTH_MAX = 1000,               /* of the tables in a result, which may contain themselves */
-	SLOTS_PER_LEVEL = 4,
-};
+enum { SLOTS_PER_LEVEL = 4 };
 
 void convert_check_length(struct call *c)
 {
@@ -117,7 +114,6 @@ struct conversion {
 	struct call *call;
 	struct buf *out;
 	int protocol, script_protocol;
-	unsigned depth;
 };
 
 static void put_value(struct conversion *c);
@@ -241,8 +237,8 @@ static void put_value(struct conversion *c)
 {
 	int position = lua_gettop(c->lua), type = lua_type(c->lua, position);
 
-	c->depth++;
-	if (c->depth > DEPTH_MAX || !lua_checkstack(c->lua, SLOTS_PER_LEVEL))
+	/* A table may contain itself.  As in Redis, the 8,000 slots of Lua's stack end the recursion. */
+	if (!lua_checkstack(c->lua, SLOTS_PER_LEVEL))
 		resp_put_error(c->out, "ERR reached lua stack limit");
 	else if (type == LUA_TSTRING)
 		resp_put_bulk(c->out, top_string(c->lua));
@@ -254,7 +250,6 @@ static void put_value(struct conversion *c)
 		put_table(c);
 	else
 		resp_put_null(c->out, c->protocol);
-	c->depth--;
 	lua_settop(c->lua, position - 1);
 	/* Tables that share their elements can make a small result arbitrarily long. */
 	convert_check_length(c->call);
