@@ -31,7 +31,7 @@ struct link {
 	/* An owner with other work sets this hook.  It runs every few milliseconds of a wait, and must not use the link. */
 	void (*while_waiting)(void *owner);
 	void *owner;
-	uint64_t hook_due_ns;
+	uint64_t hook_due_ns;           /* 0: at the start of the next wait */
 	/* If set, this function connects to the only address.  It returns a socket that does not block, or -1 and sets errno. */
 	int (*connect)(void);
 };

@@ -45,4 +45,9 @@ void topics_fail_all(struct topics *, const char *why);
 /* Removes and returns a session that has new output or a failure, or returns NULL. */
 struct redis_session *topics_next_notified(struct topics *);
 
+static inline bool topics_has_notified(const struct topics *all)
+{
+	return !LIST_EMPTY(&all->notified);
+}
+
 #endif
