@@ -58,19 +58,24 @@ handovers() {
 		| select(.from < $at and $at < .to).type'
 }
 
-# A search keeps no files of a seed that passes, so the judge copies them.
-has_one_holder() {
+# run_seed NODE SEED.  A search keeps no files of a seed that passes, so the judge copies them.
+run_seed() {
 	# shellcheck disable=SC2016 # netfault sets the variable
-	run -0 faultline hosts-lock "$1" --seeds "$seed" --judge 'lincheck --model lock history && cp history trace "$FAULTLINE_HOME"'
+	run -0 faultline hosts-lock "$1" --seeds "$2" --judge 'lincheck --model lock history && cp history trace "$FAULTLINE_HOME"'
 	assert_line '1 seed, none fails'
 	refute_output --partial warning
+	assert [ "$(handovers | tee -a all-handovers | grep -c calm)" -ge 5 ]
+}
+
+has_one_holder() {
+	run_seed "$1" "$seed"
 	diff <(schedule "$sentinel/trace") <(schedule trace)
 	has_partition_and_crash trace
 
-	run -0 handovers
-	# A lock that is lost in a fault stays taken until it expires, so few handovers may fall within the faults.
-	assert [ "$(grep -cv calm <<<"$output")" -ge 1 ]
-	assert [ "$(grep -c calm <<<"$output")" -ge 5 ]
+	# A client waits a second at an unreachable host, which is as long as many faults.  So one run may have few handovers in them.
+	run_seed "$1" $((seed + 1))
+	run_seed "$1" $((seed + 2))
+	assert [ "$(grep -cv calm all-handovers)" -ge 5 ]
 }
 
 @test "hosts-lock with raft-node has one holder at a time with the seed at which Sentinel has two" {
