@@ -51,6 +51,14 @@ deny() { jq --arg call "$1" '.syscalls |= map(.names -= [$call] | select(.names 
 	assert_output --partial 'stop it first'
 }
 
+@test "a restore by root keeps the owner of the data" {
+	podman stop --time "$patience" store
+	podman run --rm -i --user 0 -v store:/var/lib/faultline faultline faultline-host restore - <backup
+	podman start store
+	assert_equal "$(podman exec store kv -t 1m get kept)" 1
+	assert_equal "$(podman exec store find /var/lib/faultline/n1 ! -user faultline)" ''
+}
+
 @test "the store runs with any user id, a read-only root and no capabilities" {
 	for user in 4242:4242 1000680000:0 0:0; do
 		podman run -d --name any --user $user --cap-drop ALL --read-only --read-only-tmpfs=false \

@@ -102,7 +102,7 @@ assert_table() {
 	as shop delete --prefix shop/
 	as shop lock shop/nightly --min-hold 1h -- true
 	run ! as shop lock shop/nightly --wait 0s -- true
-	assert_equal "$(as shop status | jq -c '[.keys, .state_bytes]')" '[null,null]'
+	assert_equal "$(as shop status | jq -c '[.keys, .state_bytes, .timers, .sessions, .leases, .registers] | unique')" '[null]'
 	kvload -s unix:admin --mix lock=1 --keys 1 --clients 3 --ops 30 --sessions
 	run -1 grep refused log
 }
@@ -142,6 +142,20 @@ has_leases() { [ "$(as root status | jq .leases)" = "$1" ]; }
 	as shop release l
 	eventually test -e locked
 	wait $!
+}
+
+@test "two connections of a client can use the same long sender name" {
+	start_store
+	for key in a b; do
+		{ lines '{"type":"watch","key":"shop/'$key'"}' | sed "s/c1/$long/" && eventually test -e finished; } 3>&- |
+			socat - UNIX-CONNECT:shop >$key.out 3>&- &
+		eventually grep -q watch_ok $key.out
+	done
+	for key in a b; do
+		as root put shop/$key 1
+		eventually grep -q event $key.out
+		assert_equal "$(jq -r 'select(.body.key) | "\(.dest) \(.body.key)"' $key.out)" "$long shop/$key"
+	done
 }
 
 @test "a reload ends an open watch, and another client cannot receive it" {
