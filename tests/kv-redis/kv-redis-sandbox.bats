@@ -59,7 +59,8 @@ setup_file() {
 		parameters = ','.join(f'p{i}' for i in range(190))
 		equal(c('EVAL', f'local function f({parameters}, ...) local a, b, c, d, e, g, h, i = 1 return a end return f()', 0), 1)
 		sys.setrecursionlimit(30000)
-		for nesting, innermost in [('t[1] = t', '-ERR reached lua stack limit'), ('for i = 1, 7900 do t = {t} end', 1)]:
+		for nesting, innermost in [('t[1] = t', '-ERR reached lua stack limit'), ('for i = 1, 7993 do t = {t} end', 1),
+		                           ('for i = 1, 2663 do t = {set = {[t] = 1}} end', 1)]:
 		    reply = c('EVAL', f'local t = {{1}} {nesting} return t', 0)
 		    while isinstance(reply, list):
 		        reply, = reply

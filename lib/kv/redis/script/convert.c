@@ -177,12 +177,12 @@ static void put_map_or_set(struct conversion *c, bool is_map)
 	else
 		resp_put_set(c->out, c->protocol, count);
 	for (lua_pushnil(c->lua); lua_next(c->lua, -2); ) {
-		lua_pushvalue(c->lua, -2);
+		if (!is_map)
+			lua_pop(c->lua, 1);
+		lua_pushvalue(c->lua, is_map ? -2 : -1);
 		put_value(c);
 		if (is_map)
 			put_value(c);
-		else
-			lua_pop(c->lua, 1);
 	}
 }
 
@@ -260,6 +260,9 @@ void convert_to_reply(lua_State *lua, struct call *call, int script_protocol)
 {
 	/* The collector could empty a weak table after its elements have been counted. */
 	lua_gc(lua, LUA_GCSTOP, 0);
+	/* The result needs the whole stack to be as deep as in Redis. */
+	lua_insert(lua, 1);
+	lua_settop(lua, 1);
 	sandbox_defer();
 	put_value(&(struct conversion){
 		.lua = lua, .call = call, .out = call->out, .protocol = call->state->protocol,

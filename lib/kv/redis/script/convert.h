@@ -10,7 +10,7 @@ void convert_to_lua(lua_State *, const char *reply);
 /* Replaces the value on top of the stack with a table that has it in this field, such as {err=VALUE}. */
 void convert_wrap(lua_State *, const char *field);
 
-/* Pops a value, and appends it to the call's reply.  `script_protocol` is the one that redis.setresp has selected. */
+/* Empties the stack, and appends its top value to the call's reply.  `script_protocol` is the one that redis.setresp has selected. */
 void convert_to_reply(lua_State *, struct call *, int script_protocol);
 /* Pushes a field of the table on top of the stack, if the field has this type.  It ignores metatables. */
 bool convert_get_field(lua_State *, const char *field, int type);
