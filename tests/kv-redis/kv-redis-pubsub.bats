@@ -61,6 +61,28 @@ setup_file() {
 	END
 }
 
+@test "earlier messages precede the reply to UNSUBSCRIBE, and the end of standard output" {
+	scenario <<-'END'
+		import subprocess
+		relay, lost = Relay(), set()
+
+		def lose_first_copy(body):
+		    is_first = body['type'] == 'event' and body['index'] not in lost
+		    if is_first:
+		        lost.add(body['index'])
+		    return int(not is_first)
+
+		relay.on_reply = lose_first_copy
+		subscriber = Server('-s', relay.address).client()
+		subscriber('SUBSCRIBE', 'c')
+		Client()('PUBLISH', 'c', 'late')
+		equal(subscriber('UNSUBSCRIBE'), [b'message', b'c', b'late'])
+		equal(subscriber.reply(), [b'unsubscribe', b'c', 0])
+		commands = b'HELLO 3\nSUBSCRIBE c\nPUBLISH c mine\n'
+		assert b'mine' in subprocess.check_output(['kv-redis', '-t', '60s', '-s', relay.address], input=commands)
+	END
+}
+
 @test "a subscriber is disconnected if it does not read, or if the nodes have dropped its messages" {
 	scenario <<-'END'
 		relay, server = Relay(), Server()

@@ -60,6 +60,9 @@ static void execute_round(struct server *s, uint64_t start_ns)
 	note_oldest_wait(s);
 	s->gather.ready_count = 0;
 	round_execute(r);
+	/* The input may end after this round, and the subscriber should still see what it has published. */
+	if (s->stdio && s->stdio->session.subscriber.count)
+		pubsub_catch_up(&s->pubsub, s->backend);
 	plan_gathering(s, start_ns);
 	/* A connection that got no share keeps its place in the queue. */
 	for (size_t i = 0; i < count; i++) {

@@ -90,6 +90,21 @@ void feed_maintain(struct feed *f, struct backend *b)
 		send_watch(f, b);
 }
 
+/* The confirmation of a renewal moves `next` past the entries without messages. */
+void feed_await(struct feed *f, struct backend *b, uint64_t index)
+{
+	uint64_t deadline_ns = monotonic_ns() + b->timeout_ns;
+	struct wire_line line;
+
+	while (f->next <= index && !*f->failure && monotonic_ns() < deadline_ns) {
+		if (!f->watch.silent_ns)
+			f->watch.sent_ns = 0;
+		feed_maintain(f, b);
+		if (b->client.link.in < 0 || client_hear(&b->client, &line, monotonic_ns() + RENEW_NS) < 0)
+			return;
+	}
+}
+
 /* --- Replies and events --- */
 
 static uint64_t number_of(const struct wire_value *value)

@@ -52,16 +52,20 @@ static void put_prefix(struct buf *out, struct wire_text pattern)
 	buf_release(&literal);
 }
 
-/* Reads the current log index.  The request lists the topics for the check of the client's rights. */
-static enum backend_outcome read_index(struct backend *b, const struct call *c, enum topic_kind kind, uint64_t *index)
+/* Begins a request for the current log index. */
+static struct request *begin_index_request(struct backend *b)
 {
 	struct request *r = backend_begin(b, "txn");
-	enum backend_outcome outcome;
-	struct stored_key fence;
-	struct wire_walk walk;
 
 	backend_put_operation(r, "get", wire_text_of(BACKEND_FENCE_KEY));
-	buf_puts(&r->members, kind == TOPIC_PATTERN ? "]],\"prefixes\":" : "]],\"reads\":");
+	buf_putc(&r->members, ']');
+	return r;
+}
+
+/* Lists the topics for the check of the client's rights. */
+static void put_topics(struct request *r, const struct call *c, enum topic_kind kind)
+{
+	buf_puts(&r->members, kind == TOPIC_PATTERN ? "],\"prefixes\":" : "],\"reads\":");
 	for (size_t i = 1; i < c->argc; i++) {
 		buf_putc(&r->members, i == 1 ? '[' : ',');
 		if (kind == TOPIC_PATTERN)
@@ -69,7 +73,14 @@ static enum backend_outcome read_index(struct backend *b, const struct call *c, 
 		else
 			encoding_put_key(&r->members, 0, c->argv[i]);
 	}
-	outcome = backend_send_txn(b, TXN_QUERY);
+}
+
+static enum backend_outcome send_index_request(struct backend *b, uint64_t *index)
+{
+	enum backend_outcome outcome = backend_send_txn(b, TXN_QUERY);
+	struct stored_key fence;
+	struct wire_walk walk;
+
 	if (outcome == BACKEND_OUTDATED)
 		return backend_fail(b, outcome, "subscriptions need nodes of version 0.4.0 or later");
 	if (outcome != BACKEND_OK)
@@ -99,7 +110,8 @@ static enum backend_outcome subscribe(struct pubsub *p, struct backend *b, struc
 
 	if (!are_names_short(c, c->argc))
 		return backend_fail(b, BACKEND_REJECTED, LONG_NAME_TEXT);
-	outcome = read_index(b, c, kind, &index);
+	put_topics(begin_index_request(b), c, kind);
+	outcome = send_index_request(b, &index);
 	if (outcome != BACKEND_OK)
 		return outcome;
 	redis_session_begin_step(s, c);         /* the wait has invalidated the arguments */
@@ -110,6 +122,17 @@ static enum backend_outcome subscribe(struct pubsub *p, struct backend *b, struc
 		confirm(c, c->argv[i], s->subscriber.count);
 	}
 	return BACKEND_OK;
+}
+
+void pubsub_catch_up(struct pubsub *p, struct backend *b)
+{
+	uint64_t index = 0;
+
+	if (!p->feed.next || p->feed.silences)
+		return;
+	begin_index_request(b);
+	if (send_index_request(b, &index) == BACKEND_OK)
+		feed_await(&p->feed, b, index);
 }
 
 static void unsubscribe_all(struct topics *topics, struct redis_session *s, struct call *c, enum topic_kind kind)
@@ -130,6 +153,10 @@ enum backend_outcome pubsub_step(struct pubsub *p, struct backend *b, struct red
 
 	if (c->command->flags & CALL_READS)
 		return subscribe(p, b, s, c, kind);
+	if (s->subscriber.count) {
+		pubsub_catch_up(p, b);
+		redis_session_begin_step(s, c);
+	}
 	if (c->argc == 1)
 		unsubscribe_all(&p->topics, s, c, kind);
 	for (size_t i = 1; i < c->argc; i++) {
