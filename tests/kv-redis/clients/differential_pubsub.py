@@ -56,7 +56,6 @@ def plan(seed):
     """Yields the number of a connection and its pipeline."""
     random = Random(seed)
     vocabulary = commands.Vocabulary(random, [0, 1, 15])
-    vocabulary.keys = list(filter(None, vocabulary.keys))  # Only in kv-redis does * match the empty channel.
     weights, templates = zip(*commands.PUBSUB_TEMPLATES)
     yield 0, [plain(b"FLUSHALL")]
     for number, protocol in enumerate(PROTOCOLS):
