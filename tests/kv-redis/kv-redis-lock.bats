@@ -64,7 +64,8 @@ run_seed() {
 	run -0 faultline hosts-lock "$1" --seeds "$2" --judge 'lincheck --model lock history && cp history trace "$FAULTLINE_HOME"'
 	assert_line '1 seed, none fails'
 	refute_output --partial warning
-	assert [ "$(handovers | tee -a all-handovers | grep -c calm)" -ge 5 ]
+	handovers >"handovers-$2"
+	assert [ "$(grep -c calm "handovers-$2")" -ge 5 ]
 }
 
 has_one_holder() {
@@ -75,7 +76,7 @@ has_one_holder() {
 	# A client waits a second at an unreachable host, which is as long as many faults.  So one run may have few handovers in them.
 	run_seed "$1" $((seed + 1))
 	run_seed "$1" $((seed + 2))
-	assert [ "$(grep -cv calm all-handovers)" -ge 5 ]
+	assert [ "$(grep -chv calm handovers-* | sort -n | tail -n 1)" -ge 5 ]
 }
 
 @test "hosts-lock with raft-node has one holder at a time with the seed at which Sentinel has two" {
