@@ -83,6 +83,25 @@ setup_file() {
 	END
 }
 
+@test "UNSUBSCRIBE also waits for a watch that has been silent, as after a failover" {
+	scenario <<-'END'
+		relay, requests = Relay(), []
+
+		def block_watches_until_unsubscribe(body):
+		    requests.append(body['type'])
+		    is_unsubscribing = 'published' in requests and 'txn' in requests[requests.index('published'):]
+		    return int(body['type'] != 'watch' or is_unsubscribing)
+
+		relay.on_request = block_watches_until_unsubscribe
+		subscriber = Server('-s', relay.address).client()
+		subscriber('SUBSCRIBE', 'c')
+		eventually(lambda: requests.count('watch') > 6)
+		Client()('PUBLISH', 'c', 'late')
+		requests.append('published')
+		equal(subscriber('UNSUBSCRIBE'), [b'message', b'c', b'late'])
+	END
+}
+
 @test "a subscriber is disconnected if it does not read, or if the nodes have dropped its messages" {
 	scenario <<-'END'
 		relay, server = Relay(), Server()

@@ -101,7 +101,7 @@ void feed_await(struct feed *f, struct backend *b, uint64_t index)
 			f->watch.sent_ns = 0;
 		feed_maintain(f, b);
 		if (b->client.link.in < 0 || client_hear(&b->client, &line, monotonic_ns() + RENEW_NS) < 0)
-			return;
+			link_pause_until(&b->client.link, monotonic_ns() + RENEW_NS);
 	}
 }
 

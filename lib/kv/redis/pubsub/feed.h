@@ -34,7 +34,7 @@ void feed_start(struct feed *, uint64_t index);
 void feed_stop(struct feed *, struct backend *);
 /* Starts, renews or replaces the watch.  Call this between rounds, and at least every 100 ms. */
 void feed_maintain(struct feed *, struct backend *);
-/* Waits until the batches up to this index have been returned.  It gives up at the timeout, or if the connection fails. */
+/* Waits until the batches up to this index have been returned.  It gives up at the timeout. */
 void feed_await(struct feed *, struct backend *, uint64_t index);
 /* Gets each line from the cluster.  Returns the index of the next batch, which it stores in *batch, or else 0. */
 uint64_t feed_observe(struct feed *, const struct wire_line *, struct wire_text *batch);

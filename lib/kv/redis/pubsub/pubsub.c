@@ -124,11 +124,17 @@ static enum backend_outcome subscribe(struct pubsub *p, struct backend *b, struc
 	return BACKEND_OK;
 }
 
+/* In an outage, a pipeline of UNSUBSCRIBE commands would otherwise wait for one timeout each. */
+static bool has_just_timed_out(const struct backend *b)
+{
+	return b->timed_out_ns > b->replied_ns && monotonic_ns() - b->timed_out_ns < 100 * MS_NS;
+}
+
 void pubsub_catch_up(struct pubsub *p, struct backend *b)
 {
 	uint64_t index = 0;
 
-	if (!p->feed.next || p->feed.silences)
+	if (!p->feed.next || has_just_timed_out(b))
 		return;
 	begin_index_request(b);
 	if (send_index_request(b, &index) == BACKEND_OK)

@@ -23,7 +23,7 @@ enum backend_outcome pubsub_step(struct pubsub *, struct backend *, struct redis
 void pubsub_observe(struct pubsub *, const struct wire_line *);
 /* While it is active, call this between rounds, and at least every 100 ms. */
 void pubsub_maintain(struct pubsub *, struct backend *);
-/* Waits for all messages that were published before this call, unless the cluster is unreachable. */
+/* Waits for all messages that were published before this call, unless the cluster times out. */
 void pubsub_catch_up(struct pubsub *, struct backend *);
 
 #endif
