@@ -161,6 +161,16 @@ bool node_knows(struct node *node, const struct wire_line *line, bool blank, boo
 	return consensus_admits(node->consensus, line, blank, from_leader);
 }
 
+bool node_postpones_founding(const struct node *node)
+{
+	return consensus_postpones_founding(node->consensus);
+}
+
+bool node_was_outsider(const struct node *node)
+{
+	return consensus_was_outsider(node->consensus);
+}
+
 uint64_t node_cluster_id(const struct node *node)
 {
 	return consensus_view(node->consensus)->cluster_id;

@@ -139,6 +139,9 @@ struct protocol {
 	/* May this node adopt the cluster id of a message?  The driver may send messages to find out. */
 	bool (*same_cluster)(void *, bool from_member, bool from_leader);
 
+	/* The initial members whose replies an empty directory awaits, by position from 0.  NULL after the last. */
+	const char *(*unheard)(void *, size_t position);
+
 	/* --- What is so --- */
 	/*
 	 * The members of a snapshot's first record: `"last_included_index":7,...`.  False: the configuration at that index is not
@@ -279,6 +282,10 @@ static inline bool identity_is_id(uint64_t id)
 
 /* The cluster id of this node, and the one in a message. */
 uint64_t node_cluster_id(const struct node *);
+/* True while an empty directory must not give up on a silent initial member (consensus/founding.h). */
+bool node_postpones_founding(const struct node *);
+/* True if this process has logged that it is not a member.  It then needs a join, and no reply of an initial member. */
+bool node_was_outsider(const struct node *);
 
 static inline uint64_t node_sender(const struct wire_line *line)
 {

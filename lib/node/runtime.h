@@ -19,6 +19,8 @@ struct pending_init {
 	struct queue requests;          /* the inits to answer once loading ends */
 	char *members;                  /* the members that the last init names, as JSON, or NULL */
 	bool restarted;                 /* the last init has "restarted":true, so its list may be out of date */
+	bool is_unlisted;               /* netfault's last init does not list this node as a member */
+	bool from_netfault;             /* some init has come from `net` */
 	struct buf error;               /* the text that startup_init has returned last */
 };
 

@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load messages.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -138,19 +139,19 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	run --separate-stderr kv -s unix:nowhere -t 100ms get k
 	assert_failure 4
 	assert_output ""
-	assert_equal "$stderr" "kv: no reply from unix:nowhere within 100ms: No such file or directory"
+	assert_equal "$stderr" "kv: no reply from unix:nowhere within 100ms: No such file or directory$no_server"
 	serve s gone
 	while kill -0 "${fakes[-1]}" 2>/dev/null; do kv -t 100ms get k 2>/dev/null || true; done
 	run --separate-stderr kv -t 100ms get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no reply from unix:s within 100ms: Connection refused"
+	assert_equal "$stderr" "kv: no reply from unix:s within 100ms: Connection refused$no_server"
 	serve silent
 	run --separate-stderr kv -t 0.1s get k
 	assert_failure 4
 	assert_equal "$stderr" "kv: no reply from unix:silent within 0.1s"
 	run --separate-stderr kv -s tcp:127.0.0.1:1 -t 1s get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no reply from tcp:127.0.0.1:1 within 1s: Connection refused"
+	assert_equal "$stderr" "kv: no reply from tcp:127.0.0.1:1 within 1s: Connection refused$no_server"
 }
 
 @test "a server that comes later is waited for" {
@@ -172,7 +173,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	assert_output 33
 	run --separate-stderr kv -s unix:first,unix:other -t 100ms get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no reply from unix:first,unix:other within 100ms: No such file or directory"
+	assert_equal "$stderr" "kv: no reply from unix:first,unix:other within 100ms: No such file or directory$no_server"
 }
 
 @test "where there are others, one that does not know better is left" {
@@ -227,7 +228,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	run --separate-stderr kv -s unix:nowhere -t 100ms status
 	assert_failure 4
 	assert_output ""
-	assert_equal "$stderr" "kv: no reply from unix:nowhere within 100ms: No such file or directory"
+	assert_equal "$stderr" "kv: no reply from unix:nowhere within 100ms: No such file or directory$no_server"
 	run bash -c 'kv -s unix:nowhere status --watch | head -n 2'
 	assert_output '{"error":"No such file or directory"}
 {"error":"No such file or directory"}'

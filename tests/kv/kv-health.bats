@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load messages.bash
 load ../lib/eventually.bash
 
 # The default time limit of kv is too short for a busy machine.
@@ -88,7 +89,7 @@ fake() {
 }
 
 @test "health exits 1 when nothing replies, and skips dead and frozen addresses" {
-	expect 1 'unhealthy: no reply from unix:s within 100ms: No such file or directory' -t 100ms
+	expect 1 "unhealthy: no reply from unix:s within 100ms: No such file or directory$no_server" -t 100ms
 	expect 1 '\{"healthy":false,"leader":null,"error":"no reply from .*"\}' -t 100ms --json
 	network frozen -n 1 -- "$node" --volatile
 	kill -STOP "${pids[0]}"

@@ -116,7 +116,7 @@ quick() {
 	eventually listening own
 	run kv -s unix:own -t 200ms --to n2 get x
 	assert_failure 4
-	assert_output 'kv: no reply from unix:own within 200ms'
+	assert_output --regexp '^kv: no reply from unix:own within 200ms(; n2 cannot be reached; .*)?$'
 	for address in unix:own unix:control; do
 		run kv -s "$address" --to n3 status
 		assert_failure 2

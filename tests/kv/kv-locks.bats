@@ -8,6 +8,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load messages.bash
 load ../lib/eventually.bash
 load locks.bash
 
@@ -224,10 +225,10 @@ have_begun() {
 	kill "$child"
 	reap "$child"
 	assert_equal "$status" 143
-	assert_equal "$(cat told)" "kv: no reply from unix:nowhere within 100ms: No such file or directory; retrying"
+	assert_equal "$(cat told)" "kv: no reply from unix:nowhere within 100ms: No such file or directory$no_server; retrying"
 	run kv -s unix:nowhere -t 100ms lock late -- ./work true
 	assert_failure 4
-	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory"
+	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory$no_server"
 }
 
 @test "a lease has keys that go with it, with a command or without one" {

@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load messages.bash
 load ../lib/eventually.bash
 
 # The default time limit of kv is too short for a busy machine.
@@ -108,7 +109,7 @@ bodies() {
 	assert_output '{"type":"heal"}'
 	run kv -s unix:nowhere -t 100ms net heal
 	assert_failure 4
-	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory"
+	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory$no_server"
 }
 
 @test "an error of net is its text, and the exit status says whose fault it is" {

@@ -7,6 +7,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load messages.bash
 
 # What is asked is waited for as long as it takes.
 kv() {
@@ -222,5 +223,5 @@ gives_back() {
 	head -c 600000 /dev/zero | tr '\0' x >long
 	run command kv -s unix:nowhere put long --from long
 	assert_failure 4
-	assert_output "kv: no reply from unix:nowhere within 6s: No such file or directory"
+	assert_output "kv: no reply from unix:nowhere within 6s: No such file or directory$no_server"
 }

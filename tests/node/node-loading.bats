@@ -54,7 +54,8 @@ large() {
 	grep '"type":"init_ok"' out
 	run -2 --separate-stderr "$NODE" --data d <<<"${init/'["n1"]'/'["n1","n2"]'}"
 	# A slow machine tells of the loading before.
-	assert_equal "${stderr##*$'\n'}" "$NODE: init: the cluster of node 'n1' was created with the members [\"n1\"], not [\"n1\",\"n2\"]"
+	assert_equal "${stderr##*$'\n'}" "$NODE: init: the cluster of node 'n1' was created with the members [\"n1\"], not [\"n1\",\"n2\"];\
+ to grow it, restart netfault with \`--members n1\` as its first option, and run \`kv join n2\`"
 }
 
 @test "a directory that a process of another machine has is in use, too" {

@@ -89,7 +89,7 @@ second_start() {
 	for names in n1 'n1 n4 n5' 'n1 n2 n3 n4 n5 n6' 'n1 n2 n4 n5'; do
 		# shellcheck disable=SC2086
 		run -2 second_start n1 $names
-		assert_equal "$(cat err)" "$NODE: init: the cluster of node 'n1' was created with the members [\"n1\",\"n2\",\"n3\"], not [\"${names// /\",\"}\"]"
+		assert_equal "$(cut -d ';' -f 1 err)" "$NODE: init: the cluster of node 'n1' was created with the members [\"n1\",\"n2\",\"n3\"], not [\"${names// /\",\"}\"]"
 	done
 	run -2 second_start n2 n1 n2 n3
 	# The host has run for long, and nearly all others are new.

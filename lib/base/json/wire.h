@@ -47,6 +47,8 @@ enum wire_code {
 
 /* How the text of error 11 begins if a node lacks disk space. */
 #define WIRE_DISK_FULL "disk full: "
+/* How it begins if a new cluster is postponed for a limited time. */
+#define WIRE_STARTING "starting: "
 /* What the text of error 11 contains if a member lacks a feature, or if its version is not known. */
 #define WIRE_OUTDATED "' is not supported by node '"
 #define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"

@@ -429,6 +429,8 @@ const struct paxos_quorums *paxos_quorums_now(const struct paxos *);
 const struct paxos_quorums *paxos_quorums_base(const struct paxos *);
 /* A peer whose different quorums keep this node from voting; this node if its options are not in force; or NULL. */
 const char *paxos_quorums_conflict(const struct paxos *);
+/* True if this node and that peer both use majorities, of different numbers of initial members. */
+bool paxos_conflict_is_size(const struct paxos *);
 
 /* Are these members of paxos_config_chosen, by place a bit each, a quorum of phase 1? */
 bool paxos_suffices(const struct paxos *, uint64_t members);

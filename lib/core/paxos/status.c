@@ -139,11 +139,18 @@ const struct paxos_quorums *paxos_quorums_base(const struct paxos *px)
 const char *paxos_quorums_conflict(const struct paxos *px)
 {
 	const struct paxos_server *s = &px->server;
-	const char *peer = paxos_readmission_conflicting_peer(&px->readmission);
+	const struct paxos_peer *peer = paxos_readmission_conflicting_peer(&px->readmission);
 
 	if (!peer && s->self.requested_quorums && s->self.is_voter && !paxos_roles_options_are_in_force(s))
 		return s->self.name;
-	return peer;
+	return peer ? peer->name : NULL;
+}
+
+bool paxos_conflict_is_size(const struct paxos *px)
+{
+	const struct paxos_peer *peer = paxos_readmission_conflicting_peer(&px->readmission);
+
+	return peer && peer->hello_reply.has_other_size;
 }
 
 bool paxos_suffices(const struct paxos *px, uint64_t members)

@@ -157,6 +157,11 @@ void raft_load_established(struct raft *r)
 	r->readmission.is_established = true;
 }
 
+void raft_postpone_founding(struct raft *r, bool is_postponed)
+{
+	r->readmission.is_postponed = is_postponed;
+}
+
 void raft_load_met(struct raft *r, const char *name, uint64_t incarnation)
 {
 	raft_identity_load_known(&r->server.self, raft_config_latest(r), name, incarnation);

@@ -250,6 +250,9 @@ void raft_load_votes(struct raft *, bool);
 void raft_load_established(struct raft *);
 void raft_load_met(struct raft *, const char *name, uint64_t incarnation);
 
+/* Call it before any step.  While it is set, a majority of empty directories keeps waiting for the other initial members. */
+void raft_postpone_founding(struct raft *, bool);
+
 void raft_step(struct raft *, const struct raft_in *, struct raft_out *);
 
 /* --- Queries --- */

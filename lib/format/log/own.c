@@ -127,7 +127,8 @@ int own_header_check(const struct store *s, const struct own_header *h, const ch
 	} else if (s->cluster && !h->cluster.p) {
 		folder_say(f, name, report, " was created without a cluster configuration");
 	} else if (s->cluster && !wire_text_is(h->cluster, s->cluster)) {
-		folder_say(f, name, report, " belongs to another cluster: %.*s", shown(h->cluster.len), h->cluster.p);
+		folder_say(f, name, report, " belongs to another cluster: %.*s; to add members to it, "
+			   "keep its --nodes, and run `kv join NAME` for each new node", shown(h->cluster.len), h->cluster.p);
 	} else {
 		return 0;
 	}

@@ -9,6 +9,7 @@
  * others, and a slow reply still counts.  Statuses are polled meanwhile, so the report needs no time of its own.
  */
 #include "lib/kv/admin/census.h"
+#include "lib/kv/command/exits.h"
 
 #include <string.h>
 
@@ -170,6 +171,33 @@ static void report_rights(const struct health *h, struct buf *line, json_t *obje
 	json_decref(names);
 }
 
+/* Appends the running nodes that were started as members, but have never joined. */
+static void report_outsiders(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *outsiders = json_object_get(h->view->status, "outsiders"), *name;
+	size_t i;
+
+	json_array_foreach(outsiders, i, name)
+		if (json_is_string(name))
+			buf_printf(line, "%s%s", i ? ", " : "; not members until `kv join`: ", json_string_value(name));
+	if (outsiders)
+		json_object_set(object, "outsiders", outsiders);
+}
+
+/* Appends why members are down, unless that was requested. */
+static void report_exits(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *exits;
+
+	if (h->healthy && !json_array_size(json_object_get(object, "down")))
+		return;
+	exits = exits_query(h->command, false);
+	exits_describe(line, exits);
+	if (json_array_size(exits))
+		json_object_set(object, "exits", exits);
+	json_decref(exits);
+}
+
 /* Appends the least free space of any member, and the members that are low.  Older releases report no space. */
 static void report_disks(const struct health *h, struct buf *line, json_t *object)
 {
@@ -246,7 +274,9 @@ static bool report(const struct health *h)
 		buf_printf(&line, "no %s within %s", h->written ? "read confirmed" : "write committed", c->timeout);
 	else
 		buf_printf(&line, "no reply from %s within %s", c->servers, c->timeout);
-	if (!healthy && why && *why)
+	if (!h->view)
+		command_explain_silence(c, why, &line);
+	else if (!healthy && why && *why)
 		buf_printf(&line, ": %s", why);
 	if (!healthy)
 		json_object_set_new(object, "error", json_stringn(line.at, line.len));
@@ -256,7 +286,9 @@ static bool report(const struct health *h)
 		report_members(h, "down", &line, object);
 		report_members(h, "lagging", &line, object);
 		report_rights(h, &line, object);
+		report_outsiders(h, &line, object);
 		report_disks(h, &line, object);
+		report_exits(h, &line, object);
 	}
 	if (c->json)
 		command_print_object(json_incref(object));

@@ -19,6 +19,16 @@ static bool pause_before(uint64_t deadline_ns)
 	return true;
 }
 
+__attribute__((noreturn))
+static void die_without_leader(const struct command *c)
+{
+	struct buf cause = { 0 };
+
+	command_explain_silence(c, NULL, &cause);
+	buf_putc(&cause, '\0');
+	die(EXIT_SYSTEM, "no leader within %s%s", c->timeout, cause.at);
+}
+
 /* --- A leader --- */
 
 /*
@@ -44,7 +54,7 @@ static void wait_for_leader(struct command *c)
 		if (client_is(answer, "status_ok") && client_field(answer, "leader").kind == WIRE_STRING)
 			return;
 	} while (pause_before(deadline_ns));
-	die(EXIT_SYSTEM, "no leader within %s", c->timeout);
+	die_without_leader(c);
 }
 
 /* --- Caught up --- */
@@ -82,11 +92,31 @@ static const struct census_node *behind(const struct census *all, json_int_t ind
 	return NULL;
 }
 
-__attribute__((noreturn))
-static void give_up(const struct command *c, const struct census_node *n, json_int_t index)
+static bool is_outsider(const struct census *all, const char *name)
 {
-	if (!n->status)
-		die(EXIT_SYSTEM, "no reply from '%s' within %s", n->name, c->timeout);
+	const json_t *outsider;
+	size_t at;
+
+	for (size_t i = 0; i < all->nodes; i++)
+		json_array_foreach(json_object_get(all->node[i].status, "outsiders"), at, outsider)
+			if (json_is_string(outsider) && !strcmp(json_string_value(outsider), name))
+				return true;
+	return false;
+}
+
+__attribute__((noreturn))
+static void give_up(const struct census *all, const struct census_node *n, json_int_t index)
+{
+	const struct command *c = all->command;
+	struct buf cause = { 0 };
+
+	if (is_outsider(all, n->name))
+		die(EXIT_SYSTEM, "'%s' is not a member of the cluster: to add it, run `kv join %s`", n->name, n->name);
+	if (!n->status) {
+		command_explain_silence(c, NULL, &cause);
+		buf_putc(&cause, '\0');
+		die(EXIT_SYSTEM, "no reply from '%s' within %s%s", n->name, c->timeout, cause.at);
+	}
 	if (census_number(n, "last_applied") < index)
 		die(EXIT_SYSTEM, "'%s' has applied only %jd of %jd entries after %s", n->name,
 		    (intmax_t)census_number(n, "last_applied"), (intmax_t)index, c->timeout);
@@ -108,11 +138,11 @@ static void wait_caught_up(struct command *c, const char *name)
 		if (committed(&all, &index))
 			break;
 		if (!pause_before(deadline_ns))
-			die(EXIT_SYSTEM, "no leader within %s", c->timeout);
+			die_without_leader(c);
 	}
 	while ((last = behind(&all, index, name))) {
 		if (!pause_before(deadline_ns) || monotonic_ns() >= deadline_ns)
-			give_up(c, last, index);
+			give_up(&all, last, index);
 		census_ask_until(&all, deadline_ns);
 	}
 	census_release(&all);

@@ -177,10 +177,15 @@ static void write_greeting(struct client *c, struct wire_text key)
 int client_open(struct client *c, uint64_t deadline_ns)
 {
 	write_greeting(c, (struct wire_text){ 0 });
-	if (!link_open(&c->link, c->line.at, c->line.len, deadline_ns))
-		return 0;
-	c->why = c->link.why;
-	return -1;
+	if (link_open(&c->link, c->line.at, c->line.len, deadline_ns)) {
+		c->why = c->connect_error = c->link.why;
+		return -1;
+	}
+	/* A server that started late is not the cause of a later silence. */
+	if (c->why == c->connect_error)
+		c->why = NULL;
+	c->connect_error = NULL;
+	return 0;
 }
 
 /* The key of the request, or that of its first operation; or empty.  It points into `body`. */
@@ -360,6 +365,8 @@ bool client_must_retry(struct client *c, const struct wire_line *reply)
 		return false;
 	c->why = c->answered;
 	c->refused = code == WIRE_UNAVAILABLE;
+	if (!strncmp(c->answered, WIRE_STARTING, strlen(WIRE_STARTING)))
+		c->pending_ns = monotonic_ns();
 	return true;
 }
 

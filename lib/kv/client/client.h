@@ -31,13 +31,14 @@ struct client {
 	bool awaits_probe;              /* client_hear also returns the replies to probes and greetings */
 	bool sent_long;                 /* a long request may still be pending */
 	bool repeats;                   /* the last request has had so many tries that sending it is not progress */
-	uint64_t pending_ns;            /* when a reply to a probe last reported progress; 0: never */
+	uint64_t pending_ns;            /* when a reply last reported progress; 0: never */
 	uint64_t transit_ns;            /* until then the last long request may be moving unseen */
 	char dest[WIRE_NAME_BYTES_MAX + 1];     /* of the last request */
 	struct unicast unicast;
 	struct buf line;
 	struct wire_line reply;         /* what client_ask and client_try return */
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
+	const char *connect_error;      /* why the last attempt to connect failed, or NULL */
 	char answered[CLIENT_TEXT_BYTES];       /* where that was an answer that leaves the outcome open: its text */
 	bool refused;                   /* and it says that nothing happened: it may be asked for again */
 	bool disk_full;                 /* client_ask has failed, and the write was refused for lack of space */

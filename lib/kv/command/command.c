@@ -1,7 +1,9 @@
 /* command: see command.h */
 #include "lib/kv/command/command.h"
 #include "lib/base/visible.h"
+#include "lib/kv/command/exits.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -35,17 +37,41 @@ void command_print_line(const char *fmt, ...)
 	printf("%.*s\n", (int)visible_text(line, strlen(line), "", shown), shown);
 }
 
+void command_explain_silence(const struct command *c, const char *why, struct buf *text)
+{
+	json_t *exits;
+
+	if (why && *why)
+		buf_printf(text, ": %s", why);
+	if (why && (!strcmp(why, strerror(ENOENT)) || !strcmp(why, strerror(ECONNREFUSED)))) {
+		buf_puts(text, "; no server listens there: check the address, and the server's standard error");
+		return;
+	}
+	exits = exits_query(c, true);
+	exits_describe(text, exits);
+	json_decref(exits);
+}
+
+void command_warn_silence(const struct command *c, const char *why, const char *consequence)
+{
+	struct buf cause = { 0 };
+
+	command_explain_silence(c, why, &cause);
+	warn("no reply from %s within %s%.*s%s", c->servers, c->timeout, (int)cause.len, cause.len ? cause.at : "", consequence);
+	buf_release(&cause);
+}
+
 void command_no_answer(const struct command *c, const char *why)
 {
-	const char *colon = why ? ": " : "";
-
 	if (c->client.disk_full)
 		die(EXIT_SYSTEM, "%s was refused, and did not happen: %s", c->name, c->client.answered);
 	if (why && !strncmp(why, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)))
 		die(EXIT_SYSTEM, "%s did not succeed within %s: %s", c->name, c->timeout, why);
 	if (!c->addresses)
-		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", colon, why ? why : "");
-	die(EXIT_SYSTEM, "no reply from %s within %s%s%s", c->servers, c->timeout, colon, why ? why : "");
+		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", why ? ": " : "", why ? why : "");
+	(void)flush_answers();
+	command_warn_silence(c, why, "");
+	die_silently(EXIT_SYSTEM);
 }
 
 void command_give_time(struct command *c, size_t request_bytes)

@@ -66,6 +66,10 @@ const struct wire_line *command_ask(struct command *, struct request *);
 const struct wire_line *command_call(struct command *, struct request *);
 __attribute__((noreturn))
 void command_no_answer(const struct command *, const char *why);
+/* Prints its message for a command that continues, and appends the consequence. */
+void command_warn_silence(const struct command *, const char *why, const char *consequence);
+/* Appends `why`, which may be NULL, and the nodes that have exited. */
+void command_explain_silence(const struct command *, const char *why, struct buf *);
 
 /*
  * Returns EXIT_DONE for a successful reply to a request of this type.  Otherwise it prints the reason and returns the

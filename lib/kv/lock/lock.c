@@ -195,8 +195,7 @@ static void check_silence(struct holding *h)
 	if ((l->state == LEASE_ASKED && !h->elect) || (l->state != LEASE_WAITS && now >= h->limit_ns))
 		command_no_answer(h->c, why);
 	if (l->first_ns != h->told_ns)
-		warn("no reply from %s within %s%s%s; retrying", h->c->servers, h->c->timeout, why ? ": " : "",
-		     why ? why : "");
+		command_warn_silence(h->c, why, "; retrying");
 	h->told_ns = l->first_ns;
 }
 

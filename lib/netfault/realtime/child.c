@@ -254,6 +254,7 @@ static void buried(struct child *c, int status)
 	port_read_rest(&c->port);
 	down(c);
 	last_words(c);
+	router_note_last_words(&c->port.end, c->words.last);
 	/* A process may only have been slow to exit, for example on a busy disk.  SIGKILL then changed nothing. */
 	if (c->overdue && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
 		warn("%s did not end within %d ms of SIGTERM: sending SIGKILL", c->port.end.label, NET_GRACE_MS);

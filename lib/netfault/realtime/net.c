@@ -223,8 +223,8 @@ enum exit_status net_run(const struct net_options *options)
 	tcp_close(n);
 	peer_close_all(n);
 	net_scheduler_stop(n);
-	/* Once a workload is over, nobody waits for what nodes still say to each other. */
-	if (options->workload)
+	/* Nobody waits for what the nodes send to each other while they are being stopped. */
+	if (options->workload || n->signal)
 		n->router.lost[LOSS_DOWN] = n->lost_down;
 	bounds_log_closed(n);
 	status = router_close(&n->router, n->status);

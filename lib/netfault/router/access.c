@@ -23,13 +23,14 @@ static const struct type types[] = {
 	TYPE("sync_ok", ACCESS_BETWEEN),
 	TYPE("accepted", ACCESS_BETWEEN), TYPE("hello_ok", ACCESS_BETWEEN), TYPE("snapshot", ACCESS_CHANGE),
 	TYPE("transfer", ACCESS_CHANGE),
+	TYPE("siblings", ACCESS_BETWEEN),
 	TYPE("flushing", ACCESS_BETWEEN), TYPE("identity", ACCESS_BETWEEN), TYPE("fragment", ACCESS_BETWEEN),
 	TYPE("peer_down", ACCESS_BETWEEN), TYPE("long_line", ACCESS_BETWEEN),
 	TYPE("forward_ok", ACCESS_BETWEEN),
 	TYPE("prepare_now", ACCESS_BETWEEN), TYPE("timeout_now", ACCESS_BETWEEN), TYPE("fragment_ok", ACCESS_BETWEEN),
 	TYPE("request_vote", ACCESS_BETWEEN),
 	TYPE("chosen_values", ACCESS_BETWEEN),
-	TYPE("append_entries", ACCESS_BETWEEN),
+	TYPE("append_entries", ACCESS_BETWEEN), TYPE("cluster_exists", ACCESS_BETWEEN),
 	TYPE("request_vote_ok", ACCESS_BETWEEN),
 	TYPE("install_snapshot", ACCESS_BETWEEN),
 	TYPE("append_entries_ok", ACCESS_BETWEEN),
@@ -264,7 +265,7 @@ static enum access_why of_client(enum access access, const struct access_line *l
 	if (l->src_is != ACCESS_CLIENT)
 		return l->src_is == ACCESS_NET ? ACCESS_OF_NET : ACCESS_OF_NODE;
 	if (l->dest_is == ACCESS_NET)
-		return access == ACCESS_CONTROL ? ACCESS_PASSES : ACCESS_TO_NET;
+		return access == ACCESS_CONTROL || wire_text_is(parsed->type, "exits") ? ACCESS_PASSES : ACCESS_TO_NET;
 	if (l->dest_is == ACCESS_CLIENT)
 		return ACCESS_TO_CLIENT;
 	if (type >= ACCESS_BETWEEN || parsed->in_reply_to.kind != WIRE_ABSENT)

@@ -3,7 +3,7 @@
  *
  *     ACCESS_ALL      --listen: everything except init
  *     ACCESS_CONTROL  --listen-control: status, membership, leadership and snapshot requests, and requests to `net`
- *     ACCESS_CLIENTS  --listen-clients: status and all other requests to nodes, including unknown types
+ *     ACCESS_CLIENTS  --listen-clients: status and all other requests to nodes, including unknown types; `exits` to `net`
  *     ACCESS_PEERS    --listen-peers, and every connection to a peer: lines that another netfault forwards
  *
  * The router and a node in any language must interpret a line in the same way. Strict JSON parsers reject a duplicate

@@ -88,6 +88,18 @@ bool router_reject_unknown_dest(struct router_end *from, const char *text, size_
 	return true;
 }
 
+void router_check_peer_name(const struct router_end *peer, const char *lines, const char *end)
+{
+	const char *newline = memchr(lines, '\n', (size_t)(end - lines));
+	struct wire_line first;
+
+	if (peer->group || !newline || wire_parse(&first, lines, (size_t)(newline - lines)))
+		return;
+	if (wire_text_is(first.type, "hello") && !wire_text_is(first.src, peer->name))
+		router_warn(peer->router, "%s sends as '%.*s': check its address and its --id", peer->label,
+			    (int)first.src.len, first.src.p);
+}
+
 bool router_admit(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest)
 {
 	const struct names *names = &from->router->names;

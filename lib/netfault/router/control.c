@@ -40,6 +40,7 @@ static void send_init(struct router_end *e)
 	buf_printf(line, ",\"node_ids\":%.*s", (int)e->in->members.len, e->in->members.at);
 	if (!r->options->maelstrom && e->initialized && (r->nodes > r->here || r->options->peers))
 		buf_puts(line, ",\"restarted\":true");
+	router_siblings_start(e, line);
 	wire_end(line);
 	router_send_direct(e, from, wire_text_of(e->name));
 }
@@ -71,6 +72,10 @@ void router_exited(struct router_end *e, int status, bool requested)
 	else if (!requested && !r->options->restart && r->options->workload)
 		maelstrom_failed(r->options->workload, r->now_ns, e->name, "ended by itself");
 	router_is_ready(e);
+	router_siblings_exit(e);
+	e->last_exit.has_happened = true;
+	e->last_exit.was_requested = requested;
+	e->last_exit.status = status;
 	if (!requested || (WIFEXITED(status) && !is_expected_exit(status)))
 		router_hint_exit(e, status);
 	if (r->faults.trace)
@@ -275,6 +280,7 @@ void router_handle_init_reply(struct router_end *node, const char *text, size_t 
 
 	if (router_parse(&line, text, len))
 		return;
+	router_siblings_receive(node, &line);
 	if (wire_text_is(line.type, "init_ok")) {
 		node->initialized = true;
 		router_is_ready(node);

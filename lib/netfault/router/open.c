@@ -309,8 +309,10 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 	log_losses(r);
 	router_update_clock(r);
 	status = fault_setup_close(&r->faults, r->now_ns, status);
-	for (size_t i = 0; i < r->nodes; i++)
+	for (size_t i = 0; i < r->nodes; i++) {
 		free(r->node[i]->label);
+		free(r->node[i]->last_exit.message);
+	}
 	names_release(&r->names);
 	buf_release(&r->single.members);
 	for (size_t i = 0; i < r->options->groups; i++)

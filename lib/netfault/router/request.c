@@ -2,6 +2,7 @@
  * router: see router.h. Clients' requests to `net`, and its replies. A request without msg_id gets no reply.
  *
  *     nodes -> nodes_ok {nodes, down}
+ *     exits -> exits_ok {exits, unreachable, log}     why local nodes and peers are down
  *     links -> links_ok {faults}                      the active faults
  *     faults -> faults_ok {faults}                    the same with those of --link, and each with its id
  *     proxy {node, listen, server} -> proxy_ok        adds a TCP proxy; unproxy {node} removes it; proxies lists them
@@ -142,6 +143,10 @@ static void reply_ok(struct router *r, struct wire_text type, struct wire_text s
 	if (wire_text_is(type, "nodes")) {
 		put_names(r, false);
 		put_names(r, true);
+	} else if (wire_text_is(type, "exits")) {
+		const struct router_end *client = names_find(&r->names, src.p, src.len);
+
+		router_put_exits(r, client && client->access != ACCESS_CLIENTS);
 	} else if (is_either(type, "links", "faults")) {
 		put_faults(r, wire_text_is(type, "links"));
 	} else if (is_either(type, "proxies", "proxy")) {
@@ -371,7 +376,8 @@ void router_request(struct router_end *from, const char *text, size_t len)
 		why = read_proxy(from, &line, value, &code);
 	else if (wire_text_is(line.type, "rights"))
 		why = reload_rights(from->router, &code);
-	else if (!is_either(line.type, "nodes", "proxies") && !is_either(line.type, "links", "faults"))
+	else if (!is_either(line.type, "nodes", "proxies") && !is_either(line.type, "links", "faults") &&
+		 !wire_text_is(line.type, "exits"))
 		why = wire_code_text(code);
 	if (why)
 		reply_error(from->router, line.src, line.msg_id.json, code, why);

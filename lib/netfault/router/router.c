@@ -478,6 +478,8 @@ void router_lines(struct router_end *from, const char *lines, const char *end)
 
 	if (!idle)
 		router_update_clock(r);
+	if (from->kind == ROUTER_PEER && !from->lines)
+		router_check_peer_name(from, lines, end);
 	if (r->wire) {
 		wire_lines(from, lines, end);
 		return;

@@ -46,6 +46,13 @@ enum router_loss {
 	LOSSES,
 };
 
+/* How a node's last process has ended. */
+struct router_exit {
+	bool has_happened, was_requested;
+	int status;                     /* of waitpid */
+	char *message;                  /* its last line on standard error, or NULL */
+};
+
 /* The router's part of a node, peer or client. Real and virtual time embed it in their own structs. */
 struct router_end {
 	struct router *router;
@@ -66,6 +73,10 @@ struct router_end {
 	uint64_t hinted_ns;             /* when this incarnation first got peer_down, or FAULT_NEVER */
 	uint64_t started_ns;            /* when this incarnation started */
 	uint64_t restart_ms;            /* --restart: the last delay */
+	bool has_started;               /* this incarnation has replied to init, or has exited */
+	bool holds_data, is_empty;      /* what the node has last reported of its directory */
+	bool has_lists;                 /* the last report of its siblings has named some */
+	struct router_exit last_exit;
 	bool warned_partial;            /* its missing final newline has been reported */
 	struct buf *inbox;              /* of a built-in end: its lines wait here until the turn ends */
 	uint64_t lines, malformed;      /* lines that it wrote; how many of them were malformed */
@@ -253,6 +264,8 @@ enum access_name router_sender_class(const struct router_end *from, enum access_
 /* True if the line is accepted. A refused line gets an error reply, or is counted as lost. */
 bool router_admit(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest);
 
+/* Examines the first lines of a peer. Warns if they are the hello of a node with another name. */
+void router_check_peer_name(const struct router_end *peer, const char *lines, const char *end);
 /* Replies to a connection's request for an unknown dest with the list of nodes. Returns false if it sent no reply. */
 bool router_reject_unknown_dest(struct router_end *from, const char *line, size_t len, struct wire_text dest);
 
@@ -279,10 +292,25 @@ const char *router_script_fault(const struct router_end *, int status);
 void router_down(struct router_end *, bool everywhere);
 /* Applies a fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */
 const char *router_order(struct router *, const struct fault_order *, uint64_t *id);
-/* Handles a node's line for `net`: the reply to init. */
+/* Handles a node's line for `net`, such as the reply to init. */
 void router_handle_init_reply(struct router_end *node, const char *line, size_t len);
 /* Sends router.line, which bypasses the faults. */
 void router_send_direct(struct router_end *to, const char *src, struct wire_text dest);
+
+/* --- router/siblings.c: what empty nodes must know about the other local nodes --- */
+
+/* Call when a node's process has started. Appends fields to its init, if it needs them before its first step. */
+void router_siblings_start(struct router_end *, struct buf *init);
+/* Examines a node's line for `net`. */
+void router_siblings_receive(struct router_end *, const struct wire_line *);
+void router_siblings_exit(struct router_end *);
+
+/* --- router/exits.c: why nodes are down --- */
+
+/* Keeps the last message of a node that has exited. `lines` is the end of its standard error. */
+void router_note_last_words(struct router_end *, const char *lines);
+/* Appends the fields of exits_ok to router.line. The details are those messages, and the path of the log. */
+void router_put_exits(struct router *, bool with_details);
 
 /* --- router/request.c: clients' requests to `net` --- */
 

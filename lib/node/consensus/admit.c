@@ -94,6 +94,8 @@ static bool is_ours(struct consensus *c, const struct wire_line *line, uint64_t 
 		return id % 2 == 0;
 	if (log_has(c, id))
 		return true;
+	if (founding_holds_sole_member(c))
+		return false;
 	/* The message may be a late one from a former cluster.  An echoed nonce proves that the sender is alive. */
 	if (id != c->identity.live_id) {
 		if (!c->identity.nonce)
@@ -123,6 +125,12 @@ static bool adopt(struct consensus *c, const struct wire_line *line, uint64_t id
 	return false;
 }
 
+/* These two messages tell a node without an id whether it has taken part before. */
+static bool is_greeting(const struct wire_line *line)
+{
+	return wire_text_is(line->type, "hello") || wire_text_is(line->type, "hello_ok");
+}
+
 static bool admits_cluster_id(struct consensus *c, const struct wire_line *line, bool blank, bool from_leader)
 {
 	uint64_t ours = c->view.cluster_id, theirs = node_sender(line);
@@ -130,8 +138,7 @@ static bool admits_cluster_id(struct consensus *c, const struct wire_line *line,
 
 	if (theirs == ours && ours != IDENTITY_FOUNDING)
 		return true;
-	/* These two messages tell a node without an id whether it has taken part before, so they pass. */
-	greeting = wire_text_is(line->type, "hello") || wire_text_is(line->type, "hello_ok");
+	greeting = is_greeting(line);
 	if (theirs == ours) {
 		if (!greeting && !c->identity.recorded)
 			identity_set(c, ours);  /* before the first entry, which would make the directory look LEGACY */
@@ -174,6 +181,8 @@ bool consensus_admits(struct consensus *c, const struct wire_line *line, bool bl
 {
 	uint64_t ours = c->view.restore_id, theirs = restore_id_of(line);
 
+	if (is_greeting(line) && !founding_admits_greeting(c, line))
+		return false;
 	blank = blank && !c->hooks->snapshot_is_pending(c->env->node);
 	if (theirs != ours && !blank)
 		refuse(c, line, ours ? "does not belong to this new cluster" : "belongs to a new cluster",

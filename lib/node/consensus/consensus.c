@@ -34,6 +34,7 @@ void consensus_free(struct consensus *c)
 {
 	if (c->driver)
 		c->protocol->close(c->driver);
+	buf_release(&c->founding.text);
 	free(c->versions.peer);
 	free(c);
 }

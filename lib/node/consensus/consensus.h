@@ -14,7 +14,7 @@
  * So `commit` never covers an entry before a quorum has flushed it.  The leader need not be part of that quorum.
  * Outside a step, `commit` changes only when a snapshot is loaded, and a snapshot holds only committed entries.
  *
- * This module also protects the protocol from faults outside its model: nodes of another cluster (identity.c,
+ * This module also protects the protocol from faults outside its model: nodes of another cluster (founding.c, identity.c,
  * restore_id.c), older releases (upgrade.c), slow disks (timers.c) and rolled-back disks (lineage.c).
  *
  * Invariants:
@@ -110,7 +110,7 @@ const struct outcome *consensus_step(struct consensus *, const struct event *);
 uint64_t consensus_propose(struct consensus *, const struct wire_text *commands, size_t count);
 /* Passes a peer's message to the protocol.  The outcome has `unknown` set if the type is not one of the protocol's. */
 const struct outcome *consensus_receive(struct consensus *, const struct wire_line *);
-/* Handles the types identity, flushing, peer_down and versions.  Returns false for any other type. */
+/* Handles the messages of this module's own files, such as identity and peer_down.  Returns false for any other type. */
 bool consensus_receive_notice(struct consensus *, const struct wire_line *);
 /* A fragment or an acknowledgment that advances a long message shows that its sender is alive. */
 void consensus_receive_link_news(struct consensus *, const struct wire_line *, const struct link_news *);
@@ -206,6 +206,29 @@ bool consensus_is_founding_record(struct wire_text json, uint64_t *restore_id);
 bool consensus_force_new_cluster(struct consensus *);
 /* A restore shifts the indexes that clients see.  Returns that shift while its entry is loaded but not applied, or 0. */
 uint64_t consensus_pending_index_offset(const struct consensus *, uint64_t applied);
+
+/* --- The founding of a new cluster: see founding.h --- */
+
+/* True if this node has a directory without any data of a cluster, so that it could help to found an empty one. */
+bool consensus_is_empty(const struct consensus *);
+/* Handles the fields of netfault's message `siblings`, which an init can have too. */
+void consensus_receive_siblings(struct consensus *, const struct wire_line *);
+/* True while this node must not give up on a silent initial member. */
+bool consensus_postpones_founding(const struct consensus *);
+/* When that ends by itself, or UINT64_MAX. */
+uint64_t consensus_founding_deadline(const struct consensus *);
+/* Call it in each turn.  Logs that another node's data prevents the founding. */
+void consensus_watch_founding(struct consensus *);
+/* Returns why this node has no cluster, or NULL if no special cause is known.  The text is valid until the next call. */
+const char *consensus_founding_obstacle(struct consensus *);
+/* An outsider was started beside a cluster that it is not a member of.  It is one until it receives entries. */
+void consensus_set_outsider(struct consensus *);
+bool consensus_is_outsider(const struct consensus *);
+bool consensus_was_outsider(const struct consensus *);
+/* True if this node has no data, and knows of a cluster that has some. */
+bool consensus_lacks_data(const struct consensus *);
+/* Returns an array of the outsiders that have recently contacted this node. */
+json_t *consensus_outsiders(const struct consensus *);
 
 /* --- Rolling upgrades.  A version numbers the set of commands that a release understands: see upgrade.c --- */
 

@@ -46,6 +46,10 @@ bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)
 		receive_peer_down(c, line);
 	else if (wire_text_is(line->type, "versions"))
 		versions_receive(c, line);
+	else if (wire_text_is(line->type, "cluster_exists"))
+		founding_receive_cluster_exists(c, line);
+	else if (wire_text_is(line->type, "siblings"))
+		consensus_receive_siblings(c, line);
 	else
 		return false;
 	return true;

@@ -61,6 +61,7 @@ void consensus_start(struct consensus *c)
 	assert(c->driver);
 	assert(!c->started);
 	c->started = true;
+	c->started_ns = c->env->now_ns;
 	consensus_step(c, &(struct event){ .kind = EVENT_START });
 }
 

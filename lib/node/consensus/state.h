@@ -4,6 +4,7 @@
 
 #include "lib/node/consensus/commit_record.h"
 #include "lib/node/consensus/consensus.h"
+#include "lib/node/consensus/founding.h"
 #include "lib/node/consensus/identity.h"
 #include "lib/node/consensus/lineage.h"
 #include "lib/node/consensus/timers.h"
@@ -20,6 +21,7 @@ struct consensus {
 	void *driver;                   /* the protocol's state; NULL before consensus_open */
 	bool loaded_promise;            /* the log has a Paxos promise: the node may have taken part without any entry */
 	bool started;                   /* consensus_start was called */
+	uint64_t started_ns;            /* when */
 	bool stepping;                  /* a step is running */
 	struct outcome outcome;         /* of the last step */
 	struct consensus_view view;
@@ -27,6 +29,7 @@ struct consensus {
 	/* The term for which LANE_ENTRIES holds messages. */
 	struct { uint64_t term; char proposer[WIRE_NAME_BYTES_MAX + 1]; bool has_leader; } lane;
 
+	struct founding founding;
 	struct identity identity;
 	struct upgrade upgrade;
 	struct versions versions;

@@ -68,6 +68,13 @@ static bool same_cluster(void *driver, bool from_member, bool from_leader)
 	return cluster_filter_may_adopt_id(&d->filter, from_member, from_leader);
 }
 
+static const char *unheard(void *driver, size_t position)
+{
+	const struct paxos_driver *d = driver;
+
+	return paxos_unheard(d->core, position);
+}
+
 static bool may_retire(void *driver, const char *name)
 {
 	struct paxos_driver *d = driver;
@@ -121,6 +128,7 @@ const struct protocol paxos_protocol = {
 	.event = paxos_driver_event,
 	.alone = paxos_driver_force_new_cluster,
 	.same_cluster = same_cluster,
+	.unheard = unheard,
 	.snapshot_header = snapshot_header,
 	.keep_from = keep_from,
 	.registers = registers_extent,

@@ -173,6 +173,8 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 
 	if (!d->begun)
 		begin(d);
+	if (!d->voted)
+		raft_postpone_founding(d->core, node_postpones_founding(d->node));
 	in->now_ns = node_now(d->node);
 	raft_step(d->core, in, out);
 	persist(d, in, out);
@@ -376,6 +378,13 @@ static bool snapshot_header(void *p, uint64_t index, struct buf *b)
 	return config->count > 0;
 }
 
+static const char *unheard(void *p, size_t position)
+{
+	const struct raft_driver *d = p;
+
+	return d->voted ? NULL : raft_unheard(d->core, position);
+}
+
 static void members(void *p, struct members *all)
 {
 	memcpy(all, raft_config_committed(((struct raft_driver *)p)->core), sizeof(*all));
@@ -428,6 +437,6 @@ const struct protocol raft_protocol = {
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
 	.load_commit = raft_driver_load_commit,
-	.alone = alone, .same_cluster = raft_driver_same_cluster,
+	.alone = alone, .same_cluster = raft_driver_same_cluster, .unheard = unheard,
 	.snapshot_header = snapshot_header, .members = members, .standing = standing,
 };

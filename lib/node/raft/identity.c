@@ -21,6 +21,10 @@ void raft_driver_report(struct raft_driver *d)
 {
 	bool forgot = raft_forgot(d->core);
 
+	if (node_was_outsider(d->node)) {
+		d->voted |= raft_votes(d->core);
+		return;
+	}
 	if (forgot && !d->forgot)
 		warn("node '%s' has lost its directory or missed the cluster's first start: "
 		     "it does not vote until the other members re-admit it",

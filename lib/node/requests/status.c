@@ -9,6 +9,14 @@ static void add(json_t *to, const char *name, uint64_t value)
 	json_object_set_new(to, name, json_integer((json_int_t)value));
 }
 
+/* Releases the array or object. */
+static void add_unless_empty(json_t *to, const char *name, json_t *value)
+{
+	if (json_object_size(value) || json_array_size(value))
+		json_object_set(to, name, value);
+	json_decref(value);
+}
+
 static json_t *followers(const struct requests *r, const struct standing *standing)
 {
 	json_t *all = json_object();
@@ -92,7 +100,7 @@ static json_t *counters(const struct counters *c)
 
 json_t *requests_status(struct requests *r)
 {
-	json_t *status = json_object(), *differs = apply_checksum_differences(r->apply);
+	json_t *status = json_object();
 
 	json_object_set_new(status, "id", json_string(r->env->id));
 	add(status, "understands", NODE_VERSION);
@@ -107,9 +115,8 @@ json_t *requests_status(struct requests *r)
 	if (r->env->counters->rights_checksum)
 		add(status, "rights_checksum", r->env->counters->rights_checksum);
 	space_put_status(r->space, status);
-	if (json_object_size(differs))
-		json_object_set(status, "differs", differs);
-	json_decref(differs);
+	add_unless_empty(status, "differs", apply_checksum_differences(r->apply));
+	add_unless_empty(status, "outsiders", consensus_outsiders(r->consensus));
 	apply_put_status(r->apply, status);
 	json_object_set_new(status, "counters", counters(r->env->counters));
 	return status;

@@ -35,11 +35,14 @@ static void fail_overdue(void *ctx, struct waiting *w)
 	const struct wait_class *class = r->class[error->class];
 	uint64_t progress_ns = class->progress ? class->progress(r, w) : 0;
 	uint64_t due_ns = progress_ns + r->env->options->request_timeout_ns;
+	const char *obstacle;
 
-	if (due_ns > r->env->now_ns)
+	if (due_ns > r->env->now_ns) {
 		queue_postpone(r->queue[error->class], w, due_ns);
-	else
-		wait_fail(r, w, w->sent ? WIRE_TIMEOUT : error->code, error->text);
+		return;
+	}
+	obstacle = consensus_founding_obstacle(r->consensus);
+	wait_fail(r, w, w->sent ? WIRE_TIMEOUT : error->code, obstacle ? obstacle : error->text);
 }
 
 void wait_fail_overdue(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
@@ -79,9 +82,13 @@ bool wait_is_full(const struct requests *r)
 
 bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 {
-	if (from->forward || *r->view->leader || consensus_membership(r->consensus, r->env->id) != NOT_A_MEMBER)
+	if (from->forward || *r->view->leader)
 		return false;
-	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
-			   "this node is not a member of a cluster: use another node");
+	if (consensus_is_outsider(r->consensus))
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, consensus_founding_obstacle(r->consensus));
+	else if (consensus_membership(r->consensus, r->env->id) == NOT_A_MEMBER)
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "this node is not a member of a cluster: use another node");
+	else
+		return false;
 	return true;
 }

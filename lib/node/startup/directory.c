@@ -13,17 +13,28 @@ void directory_set_node_id(struct node *node, const char *id)
 	node->env.id_len = strlen(node->env.id);
 }
 
-bool directory_has_log(const struct node *node, const char *id)
+/* The directory may also have files of the user, such as netfault.log. */
+static bool is_store_file(const char *name)
+{
+	const char *suffix = name + strspn(name, "0123456789");
+
+	return suffix > name && (!strcmp(suffix, ".log") || !strcmp(suffix, ".snapshot"));
+}
+
+bool directory_has_log(const struct node *node)
 {
 	const struct node_options *options = node->env.options;
 	char own[NAME_MAX + 1];
-	const char *path = options->data ? options->data : own;
-	DIR *dir = snprintf(own, sizeof(own), "%s.%s", id, options->protocol->name) < 0 ? NULL : opendir(path);
 	struct dirent *entry;
 	bool has = false;
+	DIR *dir;
 
+	if (options->is_volatile)
+		return false;
+	snprintf(own, sizeof(own), "%s.%s", node->env.id, options->protocol->name);
+	dir = opendir(options->data ? options->data : own);
 	while (dir && !has && (entry = readdir(dir)))
-		has = strstr(entry->d_name, ".log") || strstr(entry->d_name, ".snapshot");
+		has = is_store_file(entry->d_name);
 	if (dir)
 		closedir(dir);
 	return has;

@@ -12,8 +12,8 @@
 
 /* Sets the node's name, which also names its default directory. */
 void directory_set_node_id(struct node *, const char *id);
-/* True if a log was ever started in the directory of the node with this name. */
-bool directory_has_log(const struct node *, const char *id);
+/* True if a log was ever started in the node's directory.  The node must have its name. */
+bool directory_has_log(const struct node *);
 /* Opens or creates the directory, or exits.  `members` is the text to store or to expect; NULL accepts any. */
 void directory_open(struct node *, const char *members);
 /* The initial members of the open directory; none for a joiner.  Exits if the list lacks this node. */

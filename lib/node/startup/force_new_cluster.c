@@ -167,9 +167,9 @@ void startup_force_new_cluster(struct node *n)
 		die_usage("--new-cluster-may-lose-writes needs --id and cannot be used with --restore, "
 			  "--join or --volatile");
 	snprintf(dir, sizeof(dir), "%s%s%s", o->data ? o->data : o->id, o->data ? "" : ".", o->data ? "" : o->protocol->name);
-	if (!directory_has_log(n, o->id))
-		die(EXIT_USAGE, "cannot create a new cluster from '%s': the directory has no log", dir);
 	directory_set_node_id(n, o->id);
+	if (!directory_has_log(n))
+		die(EXIT_USAGE, "cannot create a new cluster from '%s': the directory has no log", dir);
 	directory_open(n, NULL);
 	load_begin(n, &null_machine, &snapshot_offset);
 	while (!load_some(n, true))

@@ -283,7 +283,7 @@ static bool has_begun(struct node *n, struct file *f, const char *members)
 	struct found found = { 0 };
 	bool snapshot;
 
-	if (!directory_has_log(n, n->env.id))
+	if (!directory_has_log(n))
 		return false;
 	directory_open(n, members);
 	snapshot = scan_directory(n, &found);

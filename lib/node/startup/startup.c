@@ -1,46 +1,21 @@
 /* startup: see startup.h. */
 #include "lib/node/startup/startup.h"
 #include "lib/base/err.h"
+#include "lib/node/startup/announce.h"
 #include "lib/node/startup/directory.h"
 #include "lib/node/startup/load.h"
+#include "lib/node/startup/member_list.h"
 #include "lib/node/startup/notify.h"
 #include "lib/node/startup/restore.h"
 
 #include <stdlib.h>
 
-/*
- * An init may name other nodes than the initial members, because some have joined or left since, or will.  But if the
- * named nodes that are not members could form a majority, they may be another cluster.  A cluster with a restore id
- * (consensus/restore_id.c) ignores such a one anyway.  Returns NULL, or the text of the mismatch.
- */
-static const char *check_members(struct node *node, const char *named)
-{
-	const char *initial = store_cluster(storage_store(node->storage));
-	struct buf *error = &node->init.error;
-	struct standing standing;
-	struct members listed;
-	uint32_t common = 0;
-
-	/* A joiner gets its members from the log, whatever the init names. */
-	if (node->init.restarted || !strcmp(initial, DIRECTORY_JOINER) || !strcmp(initial, named))
-		return NULL;
-	consensus_standing(node->consensus, &standing);
-	directory_parse_members(named, &listed);
-	for (uint32_t i = 0; i < listed.count; i++)
-		common += members_find(&standing.members, listed.member[i].name) != NULL;
-	if (!node->env.options->member_count && (consensus_view(node->consensus)->restore_id ||
-						 (2 * common > listed.count && 2 * common > standing.members.count)))
-		return NULL;
-	error->len = 0;
-	buf_printf(error, "the cluster of node '%s' was created with the members %s, not %s%c",
-		   node->env.id, initial, named, 0);
-	return error->at;
-}
-
 void startup_reply_to_init(struct node *node, const struct origin *from)
 {
 	if (node->loading)
 		queue_push(&node->init.requests, 0, from, (struct wire_text){ 0 });
+	else if (wire_text_is(from->src, "net") && consensus_is_empty(node->consensus))
+		outbox_reply(node->outbox, from, TEXT("\"type\":\"init_ok\",\"empty\":true"));
 	else
 		outbox_reply(node->outbox, from, TEXT("\"type\":\"init_ok\""));
 }
@@ -49,13 +24,16 @@ void startup_reply_to_init(struct node *node, const struct origin *from)
 static void start_serving(struct node *node)
 {
 	struct pending_init *init = &node->init;
-	const char *why = init->members ? check_members(node, init->members) : NULL;
+	const char *why = init->members ? member_list_check(node, init->members) : NULL;
 
 	if (why)
 		die(EXIT_USAGE, "init: %s", why);
+	announce_started();
 	node->serving = true;
 	requests_start(node->requests);
 	space_start(node->space);
+	if (init->is_unlisted)
+		consensus_set_outsider(node->consensus);
 	consensus_start(node->consensus);
 	for (struct waiting *w; (w = queue_front(&init->requests)); queue_pop(&init->requests)) {
 		struct origin from = waiting_origin(w);
@@ -99,9 +77,9 @@ static void close_without_members(struct node *node)
 }
 
 /* The text of the initial members, which the caller frees.  NULL: the directory has to supply it. */
-static char *initial_text(const struct node_options *options, const char *const *members, size_t count)
+static char *initial_text(const struct node *node, const char *const *members, size_t count)
 {
-	if (options->join)
+	if (node->env.options->join || node->init.is_unlisted)
 		return must_strdup(DIRECTORY_JOINER);
 	return count ? directory_format_members(members, count) : NULL;
 }
@@ -109,7 +87,7 @@ static char *initial_text(const struct node_options *options, const char *const 
 static void open_node(struct node *node, const char *const *members, size_t count)
 {
 	const struct node_options *o = node->env.options;
-	char *initial = initial_text(o, members, count);
+	char *initial = initial_text(node, members, count);
 
 	if (o->restore)
 		restore_directory(node, initial);
@@ -127,25 +105,41 @@ static void open_node(struct node *node, const char *const *members, size_t coun
 		start_serving(node);
 }
 
-const char *startup_init(struct node *node, const char *id, const char *const *members, size_t count, bool restarted)
+/* netfault starts the nodes outside its --members so that they can join. */
+static bool is_unlisted(const struct node *node, const struct startup_request *request)
+{
+	const struct node_options *o = node->env.options;
+
+	for (size_t i = 0; i < request->count; i++)
+		if (!strcmp(request->members[i], request->id))
+			return false;
+	return request->from_netfault && !o->join && !o->restore;
+}
+
+const char *startup_init(struct node *node, const struct startup_request *request)
 {
 	struct pending_init *init = &node->init;
 
-	init->restarted = restarted;
-	if (*node->env.id && !env_is_self(&node->env, id)) {
+	init->restarted = request->restarted;
+	init->is_unlisted = is_unlisted(node, request);
+	init->from_netfault |= request->from_netfault;
+	if (!*node->env.id)
+		directory_set_node_id(node, request->id);
+	if (request->from_netfault)
+		announce_opening(node);
+	if (!env_is_self(&node->env, request->id)) {
 		init->error.len = 0;
-		buf_printf(&init->error, "this is node '%s', not '%s'%c", node->env.id, id, 0);
+		buf_printf(&init->error, "this is node '%s', not '%s'%s%c", node->env.id, request->id,
+			   request->from_netfault ? "; under netfault, omit --id or write --id {id}" : "", 0);
 		return init->error.at;
 	}
-	if (!node->serving && !node->loading) {
-		directory_set_node_id(node, id);
-		open_node(node, members, count);
-	}
-	if (!count)
+	if (!node->serving && !node->loading)
+		open_node(node, request->members, request->count);
+	if (!request->count)
 		return NULL;
 	free(init->members);
-	init->members = directory_format_members(members, count);
-	return node->serving ? check_members(node, init->members) : NULL;
+	init->members = directory_format_members(request->members, request->count);
+	return node->serving ? member_list_check(node, init->members) : NULL;
 }
 
 /* --- Options --- */
@@ -157,7 +151,7 @@ static bool began_with(struct node *node, const char *const *members)
 	char *text;
 	bool same;
 
-	if (node->env.options->is_volatile || !directory_has_log(node, node->env.id))
+	if (!directory_has_log(node))
 		return false;
 	text = directory_format_members(members, node->env.options->member_count);
 	directory_open(node, NULL);
@@ -196,13 +190,18 @@ static const char *const *members_of_options(struct node *node)
 void startup_begin(struct node *node)
 {
 	const struct node_options *o = node->env.options;
-	const char *why = NULL;
+	struct startup_request request = { .id = o->id, .count = o->member_count };
+	const char *why;
 
 	if (!o->id)
 		return;
 	directory_set_node_id(node, o->id);
-	if (o->member_count || o->join || (!o->is_volatile && directory_has_log(node, o->id)))
-		why = startup_init(node, o->id, members_of_options(node), o->member_count, false);
+	if (directory_has_log(node))
+		announce_starting(node);
+	else if (!o->member_count && !o->join)
+		return;
+	request.members = members_of_options(node);
+	why = startup_init(node, &request);
 	if (why)
 		die(EXIT_USAGE, "init: %s", why);
 }

@@ -9,13 +9,22 @@
 
 #include "lib/node/runtime.h"
 
+/* The contents of an init, or of the options that replace it. */
+struct startup_request {
+	const char *id;
+	const char *const *members;
+	size_t count;
+	bool restarted;
+	bool from_netfault;
+};
+
 /* Starts the node if the options and the directory suffice.  Otherwise the node waits for an init. */
 void startup_begin(struct node *);
 /*
- * Starts the node with the name and the members of an init, or checks them if it has started.  `restarted` is the
- * init's field.  Returns NULL, or the text of the mismatch, which is valid until the next call.
+ * Starts the node with the name and the members of an init, or checks them if it has started.  Returns NULL, or the text of
+ * the mismatch, which is valid until the next call.
  */
-const char *startup_init(struct node *, const char *id, const char *const *members, size_t count, bool restarted);
+const char *startup_init(struct node *, const struct startup_request *);
 /* Sends `init_ok` now, or once the directory is loaded. */
 void startup_reply_to_init(struct node *, const struct origin *);
 /* Call in each turn while node->loading is set. */

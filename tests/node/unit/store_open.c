@@ -36,7 +36,8 @@ static void a_directory_of_another_node_protocol_or_cluster_is_refused(void **st
 	assert_int_equal(try_open_as("paxos", "n1", NULL), STORE_EOTHER);
 	assert_string_equal(report.text, expected);
 	assert_int_equal(try_open_as("raft", "n1", "[\"n1\"]"), STORE_EOTHER);
-	snprintf(expected, sizeof(expected), "'%s' belongs to another cluster: [\"n1\",\"n2\"]", dir);
+	snprintf(expected, sizeof(expected), "'%s' belongs to another cluster: [\"n1\",\"n2\"]; to add members to it, "
+		 "keep its --nodes, and run `kv join NAME` for each new node", dir);
 	assert_string_equal(report.text, expected);
 	assert_int_equal(try_open_as("raft", "n1", NULL), 0);
 	assert_string_equal(store_cluster(store), "[\"n1\",\"n2\"]");

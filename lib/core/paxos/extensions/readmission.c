@@ -79,11 +79,17 @@ void paxos_readmission_start(struct paxos_readmission *readmission)
 	decide(readmission->server);
 }
 
+/* A server that a configuration names with its incarnation votes without any reply. */
+static bool awaits_replies(const struct paxos_server *s)
+{
+	return is_undecided(s) && !paxos_incarnation_is_named(s, s->self.name, s->options.incarnation);
+}
+
 const char *paxos_readmission_awaited_voter(const struct paxos_readmission *readmission, size_t number)
 {
 	const struct paxos_server *s = readmission->server;
 
-	if (!is_undecided(s) || paxos_incarnation_is_named(s, s->self.name, s->options.incarnation))
+	if (!awaits_replies(s))
 		return NULL;
 	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
 		if (is_voter_in_force(s, p) && !p->hello_reply.is_received && number-- == 0)
@@ -91,13 +97,13 @@ const char *paxos_readmission_awaited_voter(const struct paxos_readmission *read
 	return NULL;
 }
 
-const char *paxos_readmission_conflicting_peer(const struct paxos_readmission *readmission)
+const struct paxos_peer *paxos_readmission_conflicting_peer(const struct paxos_readmission *readmission)
 {
 	const struct paxos_server *s = readmission->server;
 
-	for (uint32_t i = 0; i < s->peer_count && is_undecided(s); i++)
+	for (uint32_t i = 0; i < s->peer_count && awaits_replies(s); i++)
 		if (s->peer[i].hello_reply.has_other_quorums)
-			return s->peer[i].name;
+			return &s->peer[i];
 	return NULL;
 }
 
@@ -241,6 +247,7 @@ bool paxos_readmission_receive_hello_reply(struct paxos_readmission *readmission
 	if (s->self.is_original)
 		return false;
 	reply->has_other_quorums = has_other_quorums(s, m);
+	reply->has_other_size = reply->has_other_quorums && !s->self.requested_quorums && paxos_roles_is_majority_digest(m->quorums);
 	reply->is_received = m->known || (!reply->has_other_quorums && !awaits_stated_quorums(s, m));
 	if (!reply->is_received)
 		return false;

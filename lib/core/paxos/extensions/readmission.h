@@ -52,6 +52,6 @@ bool paxos_readmission_receive_hello_reply(struct paxos_readmission *, struct pa
 /* The voters whose replies are missing, by number from 0.  NULL: there are no more. */
 const char *paxos_readmission_awaited_voter(const struct paxos_readmission *, size_t number);
 /* A peer whose reply does not count because it has other quorums, or NULL. */
-const char *paxos_readmission_conflicting_peer(const struct paxos_readmission *);
+const struct paxos_peer *paxos_readmission_conflicting_peer(const struct paxos_readmission *);
 
 #endif

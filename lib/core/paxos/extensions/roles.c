@@ -34,6 +34,16 @@ uint64_t paxos_roles_base_digest(const struct paxos_server *s)
 	return digest_of(base, paxos_quorum_size(base, voters, PAXOS_PHASE_1), paxos_quorum_size(base, voters, PAXOS_PHASE_2));
 }
 
+bool paxos_roles_is_majority_digest(uint64_t digest)
+{
+	const struct paxos_quorums majorities = { 0 };
+
+	for (uint32_t size = 1; size <= PAXOS_MEMBERS_MAX / 2 + 1; size++)
+		if (digest == digest_of(&majorities, size, size))
+			return true;
+	return false;
+}
+
 /* --- Abstaining --- */
 
 static paxos_member_set known_abstainers(struct paxos_server *s, const struct paxos_config *config)

@@ -36,6 +36,8 @@ void paxos_roles_adjust(struct paxos_membership *);
 
 /* 0 for a joiner. */
 uint64_t paxos_roles_base_digest(const struct paxos_server *);
+/* True for the digest of a cluster of any size that has no quorum options. */
+bool paxos_roles_is_majority_digest(uint64_t digest);
 bool paxos_roles_options_are_in_force(const struct paxos_server *);
 
 #endif

@@ -55,6 +55,7 @@ struct paxos_hello_reply {
 	bool is_received;
 	bool is_unsure, needs_readmission;
 	bool has_other_quorums;
+	bool has_other_size;            /* its quorums differ because it has another number of initial members */
 	uint64_t incarnation;
 };
 

@@ -85,7 +85,7 @@ static void decide_with_wait(struct raft_readmission *readmission, bool all_have
 		return;
 	if (readmission->is_established)
 		decide(s, false);
-	else if (!s->options.wait_for_all)
+	else if (!s->options.wait_for_all && !readmission->is_postponed)
 		decide(s, true);
 }
 

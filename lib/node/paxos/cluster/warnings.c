@@ -12,7 +12,7 @@ void vote_warnings_init(struct vote_warnings *warnings, const struct voter *vote
 void vote_warnings_log_readmission(const struct vote_warnings *warnings)
 {
 	/* It is normal for a joiner to wait for admission. */
-	if (warnings->voter->is_joiner)
+	if (warnings->voter->is_joiner || node_was_outsider(warnings->voter->node))
 		return;
 	warn("node '%s' has lost its directory or missed the cluster's first start: "
 	     "it does not vote until the other members re-admit it", node_id(warnings->voter->node));
@@ -36,7 +36,10 @@ static void check_quorum_conflict(struct vote_warnings *warnings)
 		warn("node '%s' uses the cluster's quorums: its own options apply once all members have them", self);
 		return;
 	}
-	warn("node '%s' does not vote: its quorum options differ from those of '%s'", self, name);
+	if (paxos_conflict_is_size(warnings->voter->core))
+		warn("node '%s' does not vote: '%s' was started with other initial members; give all nodes the same list", self, name);
+	else
+		warn("node '%s' does not vote: its quorum options differ from those of '%s'", self, name);
 	/* The conflict is why the node waits, so the other warning would mislead. */
 	warnings->logged_waiting = true;
 }
@@ -56,13 +59,15 @@ static void check_missing_peers(struct vote_warnings *warnings)
 		buf_printf(&names, "'%s'", paxos_unheard(core, i));
 	}
 	warn("node '%s' has an empty directory and does not vote until it hears from %.*s, "
-	     "in case it has voted before; for a member that has never run, see --founding",
-	     node_id(warnings->voter->node), (int)names.len, names.at);
+	     "in case it has voted before%s", node_id(warnings->voter->node), (int)names.len, names.at,
+	     node_postpones_founding(warnings->voter->node) ? "" : "; for a member that has never run, see --founding");
 	buf_release(&names);
 }
 
 void vote_warnings_check(struct vote_warnings *warnings)
 {
+	if (node_was_outsider(warnings->voter->node))
+		return;
 	if (!warnings->logged_conflict)
 		check_quorum_conflict(warnings);
 	if (!warnings->logged_waiting && !warnings->voter->may_vote && !warnings->voter->is_joiner)

@@ -1,0 +1,269 @@
+/* founding: see founding.h. */
+#include "lib/base/err.h"
+#include "lib/node/consensus/state.h"
+
+#include <stdio.h>
+
+/* An outsider sends hello once per heartbeat. */
+enum { OUTSIDER_SILENT_TIMEOUTS = 4 };
+
+/* --- Sets of names --- */
+
+/* Returns the position of the name, or MEMBERS_MAX if it does not fit. */
+static uint32_t add_name(struct members *set, struct wire_text name)
+{
+	for (uint32_t i = 0; i < set->count; i++)
+		if (wire_text_is(name, set->member[i].name))
+			return i;
+	if (set->count == MEMBERS_MAX)
+		return MEMBERS_MAX;
+	snprintf(set->member[set->count].name, sizeof(set->member[0].name), "%.*s", (int)name.len, name.p);
+	return set->count++;
+}
+
+static void remove_name(struct members *set, struct wire_text name)
+{
+	for (uint32_t i = set->count; i-- > 0;)
+		if (wire_text_is(name, set->member[i].name))
+			set->member[i] = set->member[--set->count];
+}
+
+static void parse_names(struct members *set, const struct wire_value *array)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct wire_value item;
+	struct wire_walk walk;
+
+	set->count = 0;
+	if (array->kind != WIRE_OTHER || !wire_walk_init(&walk, array->json))
+		return;
+	while (wire_walk_next(&walk, &item))
+		if (wire_string(&item, name, WIRE_NAME_BYTES_MAX))
+			add_name(set, wire_text_of(name));
+}
+
+static bool is_member(const struct consensus *c, struct wire_text name)
+{
+	struct standing standing;
+
+	consensus_standing(c, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++)
+		if (wire_text_is(name, standing.members.member[i].name))
+			return true;
+	return false;
+}
+
+/* --- The state of an empty node --- */
+
+bool consensus_is_empty(const struct consensus *c)
+{
+	return view_is_founding(&c->view) && !c->identity.inherited && !c->env->options->is_volatile;
+}
+
+bool consensus_is_outsider(const struct consensus *c)
+{
+	return c->founding.was_outsider && !storage_last_index(c->storage);
+}
+
+bool consensus_was_outsider(const struct consensus *c)
+{
+	return c->founding.was_outsider;
+}
+
+/* Returns a node that holds data, or NULL. */
+static const char *data_holder(const struct consensus *c)
+{
+	const struct founding *f = &c->founding;
+
+	if (!consensus_is_empty(c))
+		return NULL;
+	if (f->with_data.count)
+		return f->with_data.member[0].name;
+	return f->announced.count ? f->announced.member[0].name : NULL;
+}
+
+bool consensus_lacks_data(const struct consensus *c)
+{
+	return consensus_is_outsider(c) || data_holder(c);
+}
+
+static bool awaits_sibling(const struct consensus *c)
+{
+	return c->founding.starting.count && c->env->now_ns < c->founding.postponed_until_ns && consensus_is_empty(c);
+}
+
+bool consensus_postpones_founding(const struct consensus *c)
+{
+	return data_holder(c) || awaits_sibling(c);
+}
+
+static uint32_t count_members(const struct consensus *c)
+{
+	struct members members;
+
+	consensus_members(c, &members);
+	return members.count;
+}
+
+bool founding_holds_sole_member(const struct consensus *c)
+{
+	return consensus_postpones_founding(c) && count_members(c) == 1;
+}
+
+/* In a larger cluster, the protocol's own wait for the initial members covers the nodes that are starting. */
+bool founding_allows_id(const struct consensus *c)
+{
+	return !data_holder(c) && !founding_holds_sole_member(c);
+}
+
+uint64_t consensus_founding_deadline(const struct consensus *c)
+{
+	return awaits_sibling(c) ? c->founding.postponed_until_ns : UINT64_MAX;
+}
+
+/* --- Explanations --- */
+
+static void explain_outsider(const struct consensus *c, struct buf *text)
+{
+	buf_printf(text, "node '%s' is not a member of the running cluster: to add it, run `kv join", c->env->id);
+	buf_put_shell_word(text, c->env->id);
+	buf_putc(text, '`');
+}
+
+static void explain_data(const struct consensus *c, struct buf *text)
+{
+	buf_printf(text, "node '%s' is empty, and does not start a new cluster while '%s' holds data", c->env->id, data_holder(c));
+	if (count_members(c) == 1)
+		buf_puts(text, ": if it has lost its directory, restart it with an empty one and --join");
+}
+
+/* Appends nothing if all initial members have replied, and no other node is awaited. */
+static void explain_wait(const struct consensus *c, struct buf *text)
+{
+	uint32_t silent = 0;
+
+	while (c->protocol->unheard(c->driver, silent))
+		silent++;
+	if (awaits_sibling(c) && (silent ? !c->env->options->wait_for_all && 2 * silent < count_members(c) : c->view.leads)) {
+		buf_printf(text, WIRE_STARTING "a new cluster waits up to %u s for '%s', which may hold data",
+			   (unsigned)(FOUNDING_POSTPONED_NS / 1000000000), c->founding.starting.member[0].name);
+		return;
+	}
+	if (silent)
+		buf_printf(text, "node '%s' is empty, and waits for a reply from ", c->env->id);
+	for (uint32_t i = 0; i < silent; i++)
+		buf_printf(text, "%s'%s'", i ? ", " : "", c->protocol->unheard(c->driver, i));
+}
+
+const char *consensus_founding_obstacle(struct consensus *c)
+{
+	struct buf *text = &c->founding.text;
+
+	text->len = 0;
+	if (consensus_is_outsider(c))
+		explain_outsider(c, text);
+	else if (data_holder(c))
+		explain_data(c, text);
+	else if (consensus_is_empty(c))
+		explain_wait(c, text);
+	buf_putc(text, '\0');
+	return *text->at ? text->at : NULL;
+}
+
+/* A node that replaces a lost directory also has peers with data.  It learns their id long before this warning is due. */
+void consensus_watch_founding(struct consensus *c)
+{
+	struct founding *f = &c->founding;
+
+	if (!view_is_founding(&c->view) || f->logged_data || f->was_outsider || !data_holder(c) ||
+	    c->env->now_ns - c->started_ns < FOUNDING_WARNING_NS || !count_members(c))
+		return;
+	f->logged_data = true;
+	warn("%s", consensus_founding_obstacle(c));
+}
+
+void consensus_set_outsider(struct consensus *c)
+{
+	if (c->founding.was_outsider || storage_last_index(c->storage))
+		return;
+	c->founding.was_outsider = true;
+	warn("%s", consensus_founding_obstacle(c));
+}
+
+/* --- Messages --- */
+
+void consensus_receive_siblings(struct consensus *c, const struct wire_line *line)
+{
+	struct founding *f = &c->founding;
+	struct wire_value field[2];
+
+	if (!wire_text_is(line->src, "net"))
+		return;
+	wire_line_body(WIRE_NAMES("starting", "with_data"), line, field);
+	parse_names(&f->starting, &field[0]);
+	parse_names(&f->with_data, &field[1]);
+	if (!f->postponed_until_ns)
+		f->postponed_until_ns = c->env->now_ns + FOUNDING_POSTPONED_NS;
+}
+
+void founding_receive_cluster_exists(struct consensus *c, const struct wire_line *line)
+{
+	struct wire_value member;
+
+	if (!is_member(c, line->src))
+		return;
+	add_name(&c->founding.announced, line->src);
+	wire_line_body(WIRE_NAMES("member"), line, &member);
+	if (wire_text_is(member.json, "false"))
+		consensus_set_outsider(c);
+}
+
+static void reply_to_outsider(struct consensus *c, struct wire_text name)
+{
+	struct founding *f = &c->founding;
+	uint32_t position = add_name(&f->outsiders, name);
+
+	if (position == MEMBERS_MAX)
+		return;
+	f->hello_ns[position] = c->env->now_ns;
+	outbox_send(c->outbox, f->outsiders.member[position].name, "\"type\":\"cluster_exists\",\"member\":false");
+}
+
+bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
+{
+	bool sender_is_founding = node_sender(line) == IDENTITY_FOUNDING;
+
+	if (sender_is_founding)
+		remove_name(&c->founding.announced, line->src);
+	/* With the replies to its hellos, an outsider could become a voter of the member list that it was started with. */
+	if (wire_text_is(line->type, "hello_ok"))
+		return !consensus_is_outsider(c);
+	if (sender_is_founding && !view_is_founding(&c->view) && storage_last_index(c->storage) &&
+	    is_member(c, wire_text_of(c->env->id)) && !is_member(c, line->src))
+		reply_to_outsider(c, line->src);
+	return true;
+}
+
+static void insert_sorted(json_t *names, const char *name)
+{
+	size_t at = 0;
+
+	while (at < json_array_size(names) && strverscmp(json_string_value(json_array_get(names, at)), name) < 0)
+		at++;
+	json_array_insert_new(names, at, json_string(name));
+}
+
+json_t *consensus_outsiders(const struct consensus *c)
+{
+	const struct founding *f = &c->founding;
+	json_t *names = json_array();
+
+	for (uint32_t i = 0; i < f->outsiders.count; i++) {
+		const char *name = f->outsiders.member[i].name;
+
+		if (c->env->now_ns - f->hello_ns[i] < OUTSIDER_SILENT_TIMEOUTS * c->env->options->election_max_ns &&
+		    !is_member(c, wire_text_of(name)))
+			insert_sorted(names, name);
+	}
+	return names;
+}

@@ -1,0 +1,74 @@
+/* announce: see announce.h. */
+#include "lib/node/startup/announce.h"
+#include "lib/base/err.h"
+#include "lib/node/startup/directory.h"
+
+#include <time.h>
+#include <unistd.h>
+
+enum { LINGER_NS = 100000000 };
+
+static struct node *starting_node;
+
+void announce_data(struct node *node, struct wire_text dest)
+{
+	struct buf line = { 0 };
+
+	wire_begin(&line, node->env.id, node->env.id_len, dest.p, dest.len);
+	buf_puts(&line, "\"type\":\"cluster_exists\"");
+	wire_end(&line);
+	outbox_add_line(node->outbox, &line);
+	buf_release(&line);
+}
+
+/* The node may exit or block before its next turn, which handles an error. */
+static void announce_to_netfault(struct node *node)
+{
+	announce_data(node, TEXT("net"));
+	(void)outbox_write(node->outbox, STDOUT_FILENO);
+}
+
+void announce_opening(struct node *node)
+{
+	if (directory_has_log(node) && !(node->serving && consensus_is_empty(node->consensus)))
+		announce_to_netfault(node);
+}
+
+/* In virtual time, netfault ignores the data of a node that has started. */
+void announce_cluster_id(struct node *node)
+{
+	const struct node_options *options = node->env.options;
+
+	if (node->init.from_netfault && !options->lockstep && !options->is_volatile &&
+	    !view_is_founding(consensus_view(node->consensus)))
+		announce_data(node, TEXT("net"));
+}
+
+/* A node without peers is a plain filter, whose output has only replies. */
+static void announce_failure(enum exit_status status, const char *message)
+{
+	struct node *node = starting_node;
+	const struct node_options *options = node->env.options;
+
+	(void)message;
+	if (status == EXIT_DONE || options->member_count < 2)
+		return;
+	announce_started();
+	for (size_t i = 0; i < options->member_count; i++)
+		if (!env_is_self(&node->env, options->members[i]))
+			announce_data(node, wire_text_of(options->members[i]));
+	announce_to_netfault(node);
+	/* socat drops the unread output of a program that has failed. */
+	nanosleep(&(struct timespec){ .tv_nsec = LINGER_NS }, NULL);
+}
+
+void announce_starting(struct node *node)
+{
+	starting_node = node;
+	err_observe(announce_failure);
+}
+
+void announce_started(void)
+{
+	err_observe(NULL);
+}

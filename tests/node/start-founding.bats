@@ -1,0 +1,221 @@
+#!/usr/bin/env bats
+# Empty nodes found no cluster beside a node that holds data, a cluster grows by the printed commands, and it stops quietly.
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:quick,each-protocol
+# inputs: raft-node paxos-node netfault kv simtime
+
+load ../lib/setup
+load start.bash
+
+NODE=${NODE:-raft-node}
+
+raft_only() {
+	[ "$NODE" = raft-node ] || skip "paxos-node always waits for all initial members"
+}
+
+refute_founded() {
+	assert_output --partial "does not start a new cluster while 'n1' holds data"
+	refute_output --regexp 'does not exist|^healthy'
+}
+
+# grow FROM TO: restarts with more nodes, follows the advice, and then needs the new nodes for a quorum.
+grow() {
+	FROM=$1 TO=$2 script <<-'.'
+		seed "$FROM"
+		start -n "$TO" -- $NODE --data {id}
+		sleep 15
+		kv add counter >/dev/null 2>advice
+		stop
+		start $(grep -o -e '--members [^`]*' advice) -n "$TO" -- $NODE --data {id}
+		eval "$(grep -o 'kv join [^`]*' advice)" && kv net crash n1 && kv get a
+		stop
+		start -n "$TO" -- $NODE --data {id}
+		sleep 5
+		kv wait caught-up && kv status | jq -sc 'map(.voters | length) | unique'
+	.
+	assert_output "precious"$'\n'"[$2]"
+	refute_regex "$(sed -n '/is not a member/,$p' log)" 'empty directory|quorum|lost its directory|member (removed|demoted)'
+}
+
+@test "a cluster of one grows to three by the printed commands" {
+	grow 1 3
+}
+
+@test "a cluster of three grows to seven by the printed commands" {
+	grow 3 7
+}
+
+@test "a node outside --members joins without --join, and the same command restarts the cluster" {
+	script <<-'.'
+		seed 1
+		start --members n1 -n 2 -- $NODE --data {id}
+		kv join n2
+		stop
+		start --members n1 -n 2 -- $NODE --data {id}
+		kv --to n2 get a
+	.
+	assert_output precious
+	assert_regex "$(cat log)" "node 'n2' is not a member .*kv join n2"
+}
+
+@test "extra nodes log that they are not members, and nothing else" {
+	script <<-'.'
+		seed 3
+		start -n 5 -- $NODE --quiet --data {id}
+		sleep 15
+		kv health --json | jq -c .outsiders
+	.
+	assert_output '["n4","n5"]'
+	run sort log
+	assert_output - <<-.
+		n4: $NODE: node 'n4' is not a member of the running cluster: to add it, run \`kv join n4\`
+		n5: $NODE: node 'n5' is not a member of the running cluster: to add it, run \`kv join n5\`
+	.
+}
+
+@test "empty nodes wait for a node that needs 8 s to start, and then refuse" {
+	script <<-'.'
+		seed 1
+		start -n 3 -- sh -c "[ {id} != n1 ] || sleep 8; exec $NODE --data {id}"
+		sleep 30
+		kv get a
+	.
+	refute_founded
+}
+
+@test "empty nodes found no cluster beside a damaged directory" {
+	script <<-'.'
+		seed 3
+		rm -r n2 n3
+		sed -i 's/precious/worthless/' n1/*.log
+		start -n 3 -- $NODE --data {id}
+		sleep 30
+		kv get a
+	.
+	refute_founded
+	assert_output --partial 'n1 exited with status 3'
+}
+
+@test "empty nodes found no cluster beside a crashed node, and do once it has lost its data too" {
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		kv put a precious && kv wait caught-up && kv net crash n1,n2,n3
+		rm -r n2 n3
+		kv net restart n2,n3
+		sleep 30
+		kv get a 2>refused
+		rm -r n1
+		kv net restart n1
+		kv put a new && kv get a
+	.
+	assert_output new
+	run cat refused
+	refute_founded
+}
+
+@test "a sole initial member that has lost its directory serves no empty store" {
+	script <<-'.'
+		start --members n2 -n 3 -- $NODE --data {id}
+		kv put a precious && kv join n1 && kv join n3
+		stop
+		rm -r n2
+		start --members n2 -n 3 -- $NODE --data {id}
+		sleep 30
+		kv --to n2 get a
+		stop
+		rm -r n2
+		start --members n2 -n n1="$NODE --data n1" -n n2="$NODE --data n2 --join" -n n3="$NODE --data n3"
+		kv -t 20s wait caught-up n2 && kv --to n2 get a
+	.
+	assert_line --index 0 --regexp 'does not start a new cluster while .* an empty one and --join'
+	assert_line --index 1 precious
+}
+
+@test "empty nodes found no cluster in lockstep beside a node that refuses the list" {
+	netfault --lockstep --seed 1 --until 1s -n 1 -- "$NODE" --data '{id}' </dev/null
+	run --separate-stderr netfault --lockstep --seed 1 --until 30s -n 3 -- "$NODE" --data '{id}' \
+		<<<'{"at":20000000000,"src":"c","dest":"n2","body":{"type":"read","msg_id":1,"key":"a"}}'
+	refute_founded
+}
+
+@test "a group with data does not delay a new group" {
+	script <<-'.'
+		start --group old=1 -- $NODE --data {id}
+		kv put a precious
+		stop
+		start --group old=1 --group new=3 -- $NODE --data {id}
+		kv -t 1s --to new put a b && echo stored
+	.
+	assert_output stored
+}
+
+@test "a new cluster starts within 3 s without a member that has exited" {
+	raft_only
+	script <<-'.'
+		start -n 2 -n n3="$NODE --dta n3" -- $NODE --data {id}
+		kv -t 3s put a b && echo stored
+	.
+	assert_output stored
+}
+
+@test "a new cluster starts within 11 s without a silent member, and kv waits for that by default" {
+	raft_only
+	script <<-'.'
+		start -n 2 -n n3='sleep 1000' -- $NODE --data {id}
+		kv -t 5s put a b
+		kv put a b && echo "stored after $SECONDS s"
+	.
+	assert_line --index 0 --partial "a new cluster waits up to 10 s for 'n3', which may hold data"
+	assert_line --index 1 --regexp '^stored after 1[01] s$'
+}
+
+@test "an existing cluster serves within 1 s beside a silent member, and re-admits an empty one" {
+	script <<-'.'
+		seed 5
+		rm -r n4
+		start -n 4 -n n5='sleep 1000' -- $NODE --data {id}
+		kv -t 1s --to n1 get a && kv -t 8s wait caught-up n4 && echo admitted
+	.
+	assert_output $'precious\nadmitted'
+}
+
+@test "kv waits for nodes that are being restarted" {
+	script <<-'.'
+		start -n 3 --restart -- sh -c "[ -e ready ] || exit 4; exec $NODE --data {id}"
+		{ sleep 2; touch ready; } &
+		kv put a b && echo stored
+	.
+	assert_output stored
+}
+
+@test "a client address reports the exit status, but neither the message nor the log's path" {
+	script <<-'.'
+		start -n 1 --listen-clients unix:clients -- $NODE --secret
+		kv -s unix:clients get a
+	.
+	assert_output --partial 'n1 exited with status 2; the reason is logged'
+	refute_output --regexp 'secret|/log'
+}
+
+@test "a healthy cluster with a failed node reports its exit status" {
+	script <<-'.'
+		seed 3
+		start -n 2 -n n3='echo broken >&2; exit 7' -- $NODE --data {id}
+		kv health --json | jq -c '[.healthy, .down, (.exits[] | .node, .status, .message)]'
+	.
+	assert_output '[true,["n3"],"n3",7,"broken"]'
+}
+
+@test "stopping a healthy cluster logs nothing" {
+	for signal in INT TERM; do
+		SIGNAL=$signal script <<-'.'
+			set -m
+			start -n 3 -- $NODE --data {id}
+			kv put a b && kv wait caught-up && sleep 1
+			: >log
+			kill -"$SIGNAL" $!
+			wait
+		.
+		run cat log
+		refute_output --regexp 'quorum|lost|no leader'
+	done
+}
