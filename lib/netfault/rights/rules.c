@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
 #include "lib/base/stable_sort.h"
+#include "lib/netfault/rights/misread.h"
 
 #include <ctype.h>
 #include <endian.h>
@@ -13,6 +14,8 @@
 #include <stdlib.h>
 
 enum { DATABASES = 16, SHOWN_STEM_BYTES = 80, SHOWN_GRANTS_BYTES = 200 };
+
+#define EXPECTED "expected 'allow CLIENT read KEYS' or 'allow CLIENT write KEYS'"
 
 /* As in lib/kv/redis/encoding.h. */
 #define DATABASE_STEM "[\"db\","
@@ -90,7 +93,8 @@ static const char *add_database(struct rules *rules, const struct rule *line, st
 	uint64_t number;
 
 	if (!wire_take_u64(&digits, &number) || !wire_walk_ended(&digits) || number >= DATABASES)
-		return "'database' needs a number from 0 to 15";
+		return misread_is_list(word) ? "a rule cannot have a list of databases: write one line per database" :
+		       "'database' needs a number from 0 to 15";
 	if (number) {
 		snprintf(stem, sizeof(stem), DATABASE_STEM "%u,", (unsigned)number);
 		add_stem(rules, line, wire_text_of(stem));
@@ -108,21 +112,24 @@ static const char *quote_prefix(struct buf *json, struct wire_text word)
 
 	if (*word.p == '"') {
 		if (wire_alone(word.p, word.len, &why).kind != WIRE_STRING)
-			return "a quoted prefix must be one JSON string";
+			return misread_is_list(word) ? "a quoted prefix must be one JSON string, not a list: write one line per prefix" :
+			       "a quoted prefix must be one JSON string";
 		canon_add(json, word);
 		return word.len > 2 ? NULL : "the prefix is empty: write * for all keys";
 	}
+	if (wire_text_is(word, "'*'") || wire_text_is(word, "\u201c*\u201d") || wire_text_is(word, "\u2018*\u2019"))
+		return "write * without quotes for all keys";
 	if (*word.p == '\'' || wire_text_starts(word, wire_text_of("\u201c")) || wire_text_starts(word, wire_text_of("\u2018")))
 		return "quote a prefix with plain double quotes";
 	if (memchr(word.p, '*', word.len))
-		return "a prefix is not a pattern: remove the *, or put the prefix in double quotes";
+		return "a prefix is not a pattern: remove the *, or write \\u002a in double quotes to match an asterisk";
 	if (!json_utf8(word.p, word.len) || memchr(word.p, '\0', word.len))
 		return "the prefix is not UTF-8 text";
 	wire_put_string(json, word.p, word.len);
 	return NULL;
 }
 
-static const char *add_keys(struct rules *rules, const struct rule *rule, struct wire_walk *line)
+static const char *add_keys(struct rules *rules, const struct rule *rule, struct wire_walk *line, const char **warning)
 {
 	struct wire_text word = next_word(line);
 	struct buf json = { 0 };
@@ -137,28 +144,63 @@ static const char *add_keys(struct rules *rules, const struct rule *rule, struct
 		return NULL;
 	}
 	fault = quote_prefix(&json, word);
-	if (!fault)
+	if (!fault) {
 		add_stem(rules, rule, (struct wire_text){ json.at, json.len - 1 });
+		*warning = misread_prefix(word);
+	}
 	buf_release(&json);
 	return fault;
 }
 
-static const char *parse_line(struct rules *rules, struct wire_walk line)
+static bool is_right(struct wire_text word)
+{
+	return wire_text_is(word, "read") || wire_text_is(word, "write");
+}
+
+/* Explains a line whose second and third words are not a client and a right. */
+static const char *explain_words(struct wire_text client, struct wire_text right, struct wire_text next)
+{
+	if (wire_text_is(client, "allow") && !is_right(right))
+		return "'allow' is in the place of the client's name: remove that word";
+	if (misread_is_list(client) || (!is_right(client) && !is_right(right) && !misread_is_list(right) && is_right(next)))
+		return "a rule cannot have a list of clients: write one line per client";
+	if (misread_is_list(right))
+		return "a rule cannot have a list of clients or rights: write one line per client, with 'write' for both rights";
+	if (!is_right(right))
+		return EXPECTED;
+	if (memchr(client.p, '*', client.len))
+		return "a client's name is not a pattern, so it cannot contain a *: write one line per client";
+	return rules_name_fault(client);
+}
+
+static const char *parse_line(struct rules *rules, struct wire_walk line, const char **warning)
 {
 	struct wire_text keyword = next_word(&line), client = next_word(&line), right = next_word(&line);
 	struct rule rule = { .right = wire_text_is(right, "write") ? RIGHT_WRITE : RIGHT_READ };
-	const char *fault = rules_name_fault(client);
+	const char *fault;
 
 	if (!keyword.len)
 		return NULL;
-	if (!wire_text_is(keyword, "allow") || (!wire_text_is(right, "read") && !wire_text_is(right, "write")))
-		return "expected 'allow CLIENT read KEYS' or 'allow CLIENT write KEYS'";
-	if (fault)
-		return fault;
+	if (!wire_text_is(keyword, "allow"))
+		return EXPECTED;
+	if (!is_right(right) || rules_name_fault(client))
+		return explain_words(client, right, next_word(&line));
 	memcpy(rule.client, client.p, client.len);
-	fault = add_keys(rules, &rule, &line);
+	fault = add_keys(rules, &rule, &line, warning);
 	if (!fault && next_word(&line).len)
 		return "text follows the keys: write one line per prefix, and put a prefix with spaces in double quotes";
+	return fault;
+}
+
+/* An invisible character explains an invalid line better than the fault that it causes. */
+static const char *first_cause(struct wire_walk line, const char *fault)
+{
+	for (struct wire_text word; (word = next_word(&line)).len;) {
+		const char *hidden = misread_invisible(word);
+
+		if (hidden)
+			return hidden;
+	}
 	return fault;
 }
 
@@ -212,21 +254,24 @@ static void prepare_search(struct rules *rules)
 	}
 }
 
-const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line_number)
+/* Logs the warnings if the text is from a file with this path. */
+static const char *parse(struct rules *rules, struct wire_text text, size_t *line_number, const char *path)
 {
 	struct wire_walk rest = { text.p, text.p + text.len };
 
 	*rules = (struct rules){ 0 };
 	(void)WIRE_TAKE(&rest, "\xef\xbb\xbf");
 	for (*line_number = 1; !wire_walk_ended(&rest); ++*line_number) {
-		const char *start = rest.p, *fault;
+		const char *start = rest.p, *fault, *warning = NULL;
 
 		/* A comment must not hide the lines after a lone CR. */
 		while (rest.p < rest.end && *rest.p != '\n' && *rest.p != '\r')
 			rest.p++;
-		fault = parse_line(rules, (struct wire_walk){ start, rest.p });
+		fault = parse_line(rules, (struct wire_walk){ start, rest.p }, &warning);
 		if (fault)
-			return fault;
+			return first_cause((struct wire_walk){ start, rest.p }, fault);
+		if (warning && path)
+			warn("%s:%zu: %s", path, *line_number, warning);
 		(void)WIRE_TAKE(&rest, "\r");
 		(void)WIRE_TAKE(&rest, "\n");
 	}
@@ -234,6 +279,11 @@ const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line
 		normalize(rules);
 	prepare_search(rules);
 	return NULL;
+}
+
+const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line_number)
+{
+	return parse(rules, text, line_number, NULL);
 }
 
 /* Returns NULL, or the cause of a failure. */
@@ -263,7 +313,7 @@ const char *rules_load(struct rules *rules, const char *path)
 
 	if (fault)
 		snprintf(message, sizeof(message), "cannot read '%s': %s", path, fault);
-	else if ((fault = rules_parse(&parsed, (struct wire_text){ text.at, text.len }, &line_number)))
+	else if ((fault = parse(&parsed, (struct wire_text){ text.at, text.len }, &line_number, path)))
 		snprintf(message, sizeof(message), "%s:%zu: %s", path, line_number, fault);
 	buf_release(&text);
 	if (fault) {

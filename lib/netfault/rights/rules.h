@@ -31,7 +31,10 @@ struct grants {
 
 /* Returns NULL, or what is wrong with line *line_number.  Release the rules in either case. */
 const char *rules_parse(struct rules *, struct wire_text, size_t *line_number);
-/* Replaces the rules with those of the file.  Or keeps them, and returns a message that is valid until the next call. */
+/*
+ * Replaces the rules with those of the file, and warns of those that mislead.  If the file is invalid, keeps the rules, and
+ * returns a message that is valid until the next call.
+ */
 const char *rules_load(struct rules *, const char *path);
 void rules_release(struct rules *);
 /* Equal for rules that give the same rights, and 0 only for no rules. */
