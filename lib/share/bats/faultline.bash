@@ -84,6 +84,8 @@ declare -gA faultline_asked=() faultline_answers=()
 . "$faultline_home/evidence.bash"
 # shellcheck source=lib/share/bats/judges.bash
 . "$faultline_home/judges.bash"
+# shellcheck source=lib/share/bats/paths.bash
+. "$faultline_home/paths.bash"
 # shellcheck source=lib/share/bats/proxy.bash
 . "$faultline_home/proxy.bash"
 # shellcheck source=lib/share/bats/simulate.bash
@@ -225,24 +227,6 @@ faultline_take_words() {
 		break
 	done
 	[ ${#_words[@]} -gt 0 ] && faultline_whole_paths
-}
-
-# Words of the command, and plans, that are files here get their whole paths: the nodes run elsewhere.
-faultline_whole_paths() {
-	local _i
-	for _i in "${!_words[@]}"; do
-		[[ ${_words[_i]} == /* || ! -f ${_words[_i]} || $_i == 0 && ${_words[_i]} != */* ]] || _words[_i]=$PWD/${_words[_i]}
-	done
-	for _i in "${!_options[@]}"; do
-		case ${_options[_i]} in
-		--plan=* | --replay=*) _options[_i]=${_options[_i]%%=*}=$(faultline_whole_path "${_options[_i]#*=}") ;;
-		--plan | --replay) _options[_i + 1]=$(faultline_whole_path "${_options[_i + 1]:-}") ;;
-		esac
-	done
-}
-
-faultline_whole_path() {
-	if [[ $1 != /* && -e $1 ]]; then echo "$PWD/$1"; else echo "$1"; fi
 }
 
 # faultline_new_directory [DIR]: each cluster of a test has its own; its nodes run in there, or in DIR.
@@ -403,10 +387,25 @@ faultline_draw() {
 		command rm -f "$_picture"
 }
 
+# Prints the test's name as the file has it, with backslashes and variables, because `bats -f` matches that text.
+faultline_written_name() {
+	local _number _line _pattern='^[[:blank:]]*@test[[:blank:]]+(.*[^[:blank:]])[[:blank:]]+\{'
+	# bats turns the line of a test into the first line of a function.
+	_number=$(shopt -s extdebug && declare -F -- "$BATS_TEST_NAME") || true
+	_number=${_number#* }
+	_line=$(command sed -n "${_number%% *}{s/\r//g;p;}" "$BATS_TEST_FILENAME" 2>/dev/null) || true
+	if [[ -n $_number && $_line =~ $_pattern ]]; then
+		_line=${BASH_REMATCH[1]#[\'\"]}
+		printf '%s\n' "${_line%[\'\"]}"
+	else
+		printf '%s\n' "$BATS_TEST_DESCRIPTION"
+	fi
+}
+
 # What is where, and what to do with it.
 faultline_tell_kept() {
 	local _filter
-	_filter=$(command sed 's/[][\().*+?^$|{}]/\\&/g' <<<"$BATS_TEST_DESCRIPTION")
+	_filter=$(command sed 's/[][\().*+?^$|{}]/\\&/g' <<<"$(faultline_written_name)")
 	echo "faultline: kept in $_kept:"
 	command ls "$_kept" | command sed 's/^/  /'
 	echo 'faultline: to rerun the test with its seed, read the trace, and recheck the history:'

@@ -5,7 +5,7 @@ faultline_settling=20   # seconds of calm, after which all have to agree
 # cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONS are kvload's, in one word, each OPTION
 # is netfault's.
 cluster_simulate() {
-	local _load='' _words _options _nodes
+	local _load='' _dir='' _whole _words _options _nodes
 	faultline_may_start cluster_simulate || return 1
 	if [ "${1:-}" = --load ] && [ $# -gt 1 ]; then
 		_load=$2
@@ -13,6 +13,8 @@ cluster_simulate() {
 	fi
 	[[ ${1:-} =~ ^[1-9][0-9]*$ && ${2:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:3}" ||
 		faultline_fail "usage: cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
+	faultline_whole_command "kvload $_load"
+	_load=${_whole#kvload }
 	faultline_new_directory || return 1
 	faultline_guard
 	faultline_take_seed "${_options[@]}"
