@@ -56,11 +56,11 @@ wrong() {
 @test "check warns of a comment that becomes part of a path or an option" {
 	local key
 	for key in data run backups option; do
-		printf '%s\n' 'name n1' 'host n1 10.0.0.1' 'data /a#b' 'option --metrics' "$key /big	# the large disk" >settings
-		[ $key = option ] || echo 'option /m' >>settings
+		printf '%s\n' 'name n1' 'host n1 10.0.0.1' "data $PWD/a#b" 'option --metrics' "$key $PWD/big	# the large disk" >settings
+		[ $key = option ] || echo 'option m' >>settings
 		run faultline-host -f settings check
 		assert_success
-		assert_output "faultline-host: settings:5: $key '/big	# the large disk': the text from '#' on is part of the value: put a comment on its own line"
+		assert_output "faultline-host: settings:5: $key '$PWD/big	# the large disk': the text from '#' on is part of the value: put a comment on its own line"
 	done
 }
 

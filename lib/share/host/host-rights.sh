@@ -7,14 +7,17 @@
 
 # Prints the `allow` lines, each at its line number, so that netfault's messages have that number.
 print_rights() {
-	printf %s "$rights" | awk '{ while (++printed < $1 + 0) print ""; sub(/^[0-9]*/, "allow"); print }'
+	lines_of allow | LC_ALL=C awk '{ while (++printed < $2 + 0) print ""; sub(/^[^ ]+ [^ ]+ /, ""); print }'
 }
 
 check_rights() {
-	[ -n "$rights" ] || return 0
+	[ -n "$rights_place" ] || return 0
 	[ "$mode" != trusted ] ||
 		die 2 "$rights_place: allow: 'network trusted' has no certificates, so no client has a name: remove one of the two"
-	said=$(print_rights | netfault --rights /dev/stdin 2>&1) || die 2 "${rights_place%:*}:${said#*/dev/stdin:}"
+	said=$(print_rights | netfault --rights /dev/stdin 2>&1)
+	rights_status=$?
+	printf %s "$said" | prefix="$tool: ${rights_place%:*}" awk '{ sub(/^netfault: (\/dev\/stdin:)?/, ""); print ENVIRON["prefix"] ":" $0 }' >&2
+	[ $rights_status = 0 ] || exit 2
 	[ "$mode" = tls ] || say "$rights_place: allow has no effect without certificates: local sockets keep all rights"
 }
 

@@ -3,8 +3,11 @@
 
 hosts_max=64 settings_bytes_max=1048576
 
-# $place names the line that is being read.
-wrong_line() { die 2 "$place: $*"; }
+# $place names the line that is being read, and $line is its text.
+wrong_line() {
+	hidden=$(printf '%s\n' "$line" | sed 's/[[:blank:]]#.*//' | find_invisible | cut -f 1)
+	die 2 "$place: $*${hidden:+; the line contains the invisible character $hidden}"
+}
 
 whole_number() {
 	case $2 in '' | *[!0-9]* | ??????*) wrong_line "$1 '$2': must be a number from 1 to $3" ;; esac
@@ -38,74 +41,28 @@ add_host() {
 	hosts="$hosts $first=$rest"
 }
 
-# Warns of each host that has the address of an earlier one.  This is not an error, because a host that
-# has left the cluster may still be listed.  No name is resolved.
-warn_of_shared_addresses() {
-	# shellcheck disable=SC2086  # one host per line
-	printf '%s\n' $hosts | awk -F = '
-		function ipv4_groups(text,    byte) {
-			split(text, byte, ".")
-			return sprintf("%x:%x", byte[1] * 256 + byte[2], byte[3] * 256 + byte[4])
-		}
-		# Returns a DNS name in lower case, or an IP address as eight groups without leading zeros.
-		function normal(address,    group, groups, zeros, i) {
-			address = tolower(address)
-			if (address == "localhost") address = "127.0.0.1"
-			if (address ~ /^[0-9.]*$/) address = "[::ffff:" address "]"
-			if (!gsub(/\[|\]/, "", address)) return address
-			if (match(address, /[0-9]*\.[0-9.]*$/))
-				address = substr(address, 1, RSTART - 1) ipv4_groups(substr(address, RSTART))
-			for (i = split(address, group, ":"); i <= 8; i++) zeros = zeros ":"
-			sub(/::/, zeros ":", address)
-			split(address, group, ":")
-			for (i = 1; i <= 8; i++) {
-				sub(/^0*/, "", group[i])
-				groups = groups group[i] ":"
-			}
-			return groups
-		}
-		{ address = normal($2) }
-		address in owner { print owner[address], $1, $2; next }
-		{ owner[address] = $1 }' |
-		while read -r earlier later shared; do
-			say "$settings: hosts '$earlier' and '$later' have the same address, $shared:" \
-				"all hosts use the same ports, so only one of them can be reached there"
-		done
-}
-
 # check_size COMMAND...: calls the command with a message if the file is too large to be settings.
 check_size() {
 	[ ! -f "$settings" ] || [ "$(stat -L -c %s -- "$settings")" -le $settings_bytes_max ] ||
 		"$@" "$settings: the file is larger than 1 MiB, which is the limit for settings"
 }
 
-# Adds one word to the node's command.  `--name value` means `--name=value`, so that the values can form a column.
-add_option() {
-	split "$1"
-	case $first in
-	*=*) ;;
-	--?*) set -- "$first${rest:+=$rest}" ;;
-	esac
-	case $last_option:$1 in
-	--metrics:*) metrics_file=$1 ;;
-	"$last_option":--metrics=*) metrics_file=${1#*=} ;;
-	esac
-	last_option=$1
-	node_options="$node_options $(quoted "$1")"
-}
-
-# set_literal KEY VALUE: applies a setting whose value is the whole rest of its line, because it may contain a #.
-set_literal() {
-	case $2 in
-	*[\ \	]'#'*) warnings="$warnings$place: $1 '$2': the text from '#' on is part of the value: put a comment on its own line
-" ;;
-	esac
+# set_directory KEY VALUE: the value is the whole rest of its line, because it may contain a #.
+set_directory() {
 	case $1:$2 in
-	option:*) add_option "$2" ;;
 	data:/*) data=$2 ;;
 	run:/*) run=$2 ;;
 	backups:/*) backups=$2 ;;
 	*) wrong_line "$1 '$2': must begin with /" ;;
+	esac
+}
+
+set_join() {
+	case $origin:$1 in
+	file: | FAULTLINE_*:yes) join=--join ;;
+	file:*) wrong_line "join takes no value" ;;
+	*:no) ;;
+	*) wrong_line "join '$1': must be yes or no" ;;
 	esac
 }
 
@@ -120,9 +77,7 @@ set_plain() {
 	node)
 		[ "$2" = raft-node ] || [ "$2" = paxos-node ] || wrong_line "node '$2': must be raft-node or paxos-node"
 		node=$2 ;;
-	join)
-		[ -z "$2" ] || wrong_line "join takes no value"
-		join=--join ;;
+	join) set_join "$2" ;;
 	network)
 		[ "$2" = trusted ] || wrong_line "network '$2': must be 'trusted', or left out"
 		trusted=trusted ;;
@@ -152,54 +107,78 @@ settings_text() {
 	esac | LC_ALL=C sed '1s/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g; s/[^\n]*\x00[^\n]*/(damaged)/g'
 }
 
-apply_setting() {
-	case $1 in
-	option | data | run | backups) set_literal "$1" "$2" ;;
-	allow) rights_place=${rights_place:-$place} rights="$rights$line_number $2
-" ;;
-	*) set_plain "$1" "$2" ;;
-	esac
-}
+# Each function below prints settings as `ORIGIN NUMBER KEY VALUE`, one per line.  ORIGIN is `file` or a variable's name.
+# The shell copies a string to append to it, so only awk collects the settings that may be repeated without limit.
 
-# read_variable SUFFIX: applies each line of FAULTLINE_SETTING_SUFFIX, and adds the setting to $replaced.
-read_variable() {
-	key=$(printf %s "$1" | tr 'A-Z_' 'a-z-')
-	line_number=0
-	while IFS='	 ' read -r value; do
-		place=FAULTLINE_SETTING_$1:$((line_number += 1))
-		case $key:$value in
-		"$key": | "$key":'#'*) continue ;;
-		join:yes) join=--join ;;
-		join:no) ;;
-		join:*) wrong_line "join '$value': must be yes or no" ;;
-		*) apply_setting "$key" "$value" ;;
-		esac
-		replaced="$replaced$key "
-	done <<.
-$(printenv "FAULTLINE_SETTING_$1" | sed 's/\r$//; s/\r/\n/g')
-.
-}
-
-read_environment() {
-	replaced=' '
+variable_lines() {
 	case $faultline_environment in *FAULTLINE_SETTING_*) ;; *) return ;; esac
-	for suffix in $(env | sed -n 's/^FAULTLINE_SETTING_\([A-Za-z0-9_]*\)=.*/\1/p'); do read_variable "$suffix"; done
-	# The file's name belongs to the file's hosts.  Otherwise all replicas of an image would share that name.
-	[ -z "$hosts" ] || replaced="${replaced}name "
+	for variable in $(env | sed -n 's/^\(FAULTLINE_SETTING_[A-Za-z0-9_]\{1,\}\)=.*/\1/p'); do
+		printenv "$variable" | LC_ALL=C sed 's/\r$//; s/\r/\n/g' | LC_ALL=C awk -v variable="$variable" '
+			BEGIN { key = tolower(substr(variable, length("FAULTLINE_SETTING_") + 1)); gsub(/_/, "-", key) }
+			!/^[ \t]*(#|$)/ { sub(/^[ \t]*/, ""); print variable, NR, key, $0 }'
+	done
 }
 
-read_file() {
+# Omits the settings that $replaced lists.
+file_lines() {
+	settings_text | LC_ALL=C awk -v replaced="$replaced" '
+		!/^[ \t]*(#|$)/ && !index(replaced, " " $1 " ") { print "file", NR, $0 }'
+}
+
+# lines_of KEY...: prints the lines of these settings, with single spaces before the value and none after it.
+lines_of() {
+	printf '%s\n' "$setting_lines" | LC_ALL=C awk -v keys=" $* " 'index(keys, " " $3 " ") {
+		start = $1 " " $2 " " $3 " "
+		sub(/^[^ ]+ [^ ]+[ \t]+[^ \t]+[ \t]*/, "")
+		sub(/[ \t]+$/, "")
+		print start $0
+	}'
+}
+
+# Sets $place for messages, from $origin and $line_number.
+set_place() {
+	if [ "$origin" = file ]; then place=$settings:$line_number; else place=$origin:$line_number; fi
+}
+
+is_replaced() { case $replaced in *" $1 "*) ;; *) return 1 ;; esac; }
+
+# Sets $setting_lines to the lines of the variables, followed by those of the file that no variable replaces.
+read_lines() {
+	setting_lines=$(variable_lines)
+	replaced=" $(printf %s "$setting_lines" | awk '!seen[$3]++ { printf "%s ", $3 }')"
+	if is_replaced host; then
+		# The environment can replace the default file entirely.
+		[ "$settings" != /etc/faultline/host ] || [ -e "$settings" ] || return 0
+		# The file's name belongs to the file's hosts.  Otherwise all replicas of an image would share that name.
+		replaced="${replaced}name "
+	fi
 	[ -f "$settings" ] && [ -r "$settings" ] || die 2 "cannot read the settings: '$settings' is missing or unreadable"
-	line_number=0
-	while IFS='	 ' read -r key value; do
-		place=$settings:$((line_number += 1))
-		case $key in '' | '#'*) continue ;; esac
-		case $replaced in *" $key "*) continue ;; esac
-		apply_setting "$key" "$value"
+	setting_lines="$setting_lines
+$(file_lines)"
+}
+
+apply_lines() {
+	while IFS='	 ' read -r origin line_number key value; do
+		line="$key $value"
+		set_place
+		case $key in
+		'') ;;
+		allow) rights_place=${rights_place:-$place} ;;
+		option) option_place=${option_place:-$place} ;;
+		data | run | backups) set_directory "$key" "$value" ;;
+		*) set_plain "$key" "$value" ;;
+		esac
 	done <<.
-$(settings_text)
+$setting_lines
 .
 }
+
+# Prints the words of the node's options, one per line.  `--name value` means `--name=value`, so that the values can
+# form a column.
+option_words() { lines_of option | cut -d ' ' -f 4- | LC_ALL=C sed -E 's/^(--[^=[:blank:]]+)[[:blank:]]+/\1=/'; }
+
+# Quotes each line of the input as one word for sh, after a space.
+quote_lines() { LC_ALL=C sed "s/'/'\\\\''/g; s/.*/ '&'/" | tr -d '\n'; }
 
 # Sets $name to the machine's name, with or without its domain, if the settings list it.
 name_from_hostname() {
@@ -216,14 +195,14 @@ find_own() {
 	[ -e "$own" ] || [ ! -e "$1" ] || own=$certs/own-$name.pem
 }
 
-# Sets a variable for each setting, and $warnings to the doubtful lines.  No value is ever evaluated.
+# Sets a variable for each setting.  No value is ever evaluated.
 read_settings() {
 	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
-	data=/var/lib/faultline backups=/var/backups/faultline warnings='' host_count=0
-	redis_port='' redis_scripts='' http_port='' metrics_file='' last_option='' rights='' rights_place=''
-	read_environment
-	# The environment can replace the default file entirely.
-	[ -n "$hosts" ] && [ "$settings" = /etc/faultline/host ] && [ ! -e "$settings" ] || read_file
+	data=/var/lib/faultline backups=/var/backups/faultline host_count=0
+	redis_port='' redis_scripts='' http_port='' option_place='' rights_place=''
+	read_lines
+	apply_lines
+	[ -z "$option_place" ] || node_options=$(option_words | quote_lines)
 	[ -n "$hosts" ] || die 2 "$settings: no host is listed: add a line such as 'host n1 10.0.0.1' for each host"
 	[ -n "$name" ] || name_from_hostname
 	find_own
@@ -233,15 +212,26 @@ address_of() {
 	for host in $hosts; do [ "${host%%=*}" != "$1" ] || echo "${host#*=}"; done
 }
 
+refuse_missing_name() {
+	! is_replaced host || die 2 "this host has no name: set FAULTLINE_SETTING_NAME," \
+		"because FAULTLINE_SETTING_HOST also discards the line 'name' of '$settings'"
+	die 2 "$settings: this host has no name: add a line such as 'name n1', or set FAULTLINE_SETTING_NAME"
+}
+
+refuse_missing_address() {
+	! is_replaced host || die 2 "this host has no address: add a line '$name ADDRESS' to FAULTLINE_SETTING_HOST," \
+		"which replaces the hosts of '$settings'"
+	die 2 "$settings: this host has no address: add a line 'host $name ADDRESS'"
+}
+
 # Reads the settings, and determines what a host needs but a client does not: its own name and listening address.
 # Sets $mode to tls, trusted (plain TCP) or closed (no ports).
 read_host() {
 	run=/run/faultline
 	read_settings
-	[ -n "$name" ] || die 2 "$settings: this host has no name: add a line such as 'name n1'," \
-		"or set FAULTLINE_SETTING_NAME"
+	[ -n "$name" ] || refuse_missing_name
 	address=$(address_of "$name")
-	[ -n "$address" ] || die 2 "$settings: this host has no address: add a line 'host $name ADDRESS'"
+	[ -n "$address" ] || refuse_missing_address
 	# A host may resolve its own name to 127.0.1.1, so a host with a DNS name listens on all addresses.
 	case $address in \[*) ;; *[!0-9.]*) : "${listen:=0.0.0.0}" ;; esac
 	: "${listen:=$address}"
@@ -257,13 +247,13 @@ read_host() {
 	[ "$mode" = closed ] || [ "$clients_port" -ne "$peers_port" ] || die 2 "$settings: clients-port and peers-port must differ"
 }
 
-# Prints the warnings, and runs the checks that need other programs: openssl for the certificate, the node for its
-# options, and kv-redis.  If the certificate is outside its validity period, calls the command "$@" with a message.
+# Prints the warnings, and runs the checks that need other programs: openssl for the certificate, the node for the syntax
+# of its options, and kv-redis.  If the certificate is outside its validity period, calls the command "$@" with a message.
 check_host() {
-	printf %s "$warnings" | while IFS= read -r warning; do say "$warning"; done
+	warn_of_values
 	warn_of_shared_addresses
 	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
-	said=$(sh -c "$node$node_options --version" 2>&1) || die 2 "$settings: option: $(printf '%s\n' "$said" | head -n 1)"
+	check_option_syntax
 	check_redis
 	check_http
 	check_rights

@@ -1,10 +1,22 @@
-# shellcheck shell=sh disable=SC2016,SC2154  # the script that sources this file sets $tool and $help
+# shellcheck shell=sh disable=SC2016,SC2154  # the script that sources this file sets $tool, $help and $examples
 # tool.sh: gives faultline-certs and faultline-host the same usage errors, help and shell completion as the C tools.
 #
-# $tool is the script's name.  $help is the text of --help, from which the list of options is parsed.
+# $tool is the script's name.  $help is the text of --help, from which -h and the list of options are derived.  $examples
+# has the three commands that -h shows.
 
-# As process 1 of a container, the script needs an init: see lib/base/os/init.h.
-[ $$ != 1 ] || FAULTLINE_INIT=1 exec "$bin/kv" "$0" "$@"
+# Prints the environment that the script was started with, separated by NULs.  It includes the names with a hyphen, which
+# dash drops.  The `:` keeps the process that opened the file from becoming cat, which would empty the file.
+first_environment() {
+	if [ -r /proc/self/environ ]; then { cat; :; } </proc/self/environ; else env -0; fi
+}
+
+# As process 1 of a container, the script needs an init: see lib/base/os/init.h.  FAULTLINE_INIT_VARIABLES passes on the
+# names that dash drops.
+if [ $$ = 1 ]; then
+	dropped=$(first_environment | LC_ALL=C sed -z -n 's/^\([^=]*[^=A-Za-z0-9_][^=]*\)=..*/\1/p' | tr '\0' '\n')
+	[ -z "$dropped" ] || export FAULTLINE_INIT_VARIABLES="$dropped"
+	FAULTLINE_INIT=1 exec "$bin/kv" "$0" "$@"
+fi
 
 say() { printf '%s: %s\n' "$tool" "$*" >&2; }
 
@@ -32,21 +44,24 @@ options() {
 	printf '%s\n' "$help" | sed -n 's/^  \(-.\), --\([a-z-]*\)\( [A-Z]*\)\?  */\1 \2 /p; s/^      --\([a-z-]*\)\( [A-Z]*\)\?  */- \1 /p'
 }
 
+# An awk function: the edit distance between two strings.
+awk_distance='
+	function distance(a, b,    i, j, d, least) {
+		for (i = 0; i <= length(a); i++) d[i, 0] = i
+		for (j = 0; j <= length(b); j++) d[0, j] = j
+		for (i = 1; i <= length(a); i++)
+			for (j = 1; j <= length(b); j++) {
+				least = d[i - 1, j - 1] + (substr(a, i, 1) != substr(b, j, 1))
+				if (d[i - 1, j] + 1 < least) least = d[i - 1, j] + 1
+				if (d[i, j - 1] + 1 < least) least = d[i, j - 1] + 1
+				d[i, j] = least
+			}
+		return d[length(a), length(b)]
+	}'
+
 # Prints the long option with the smallest edit distance from a mistyped one, if any is close enough.
 near() {
-	options | awk -v typed="$1" '
-		function distance(a, b,    i, j, d, least) {
-			for (i = 0; i <= length(a); i++) d[i, 0] = i
-			for (j = 0; j <= length(b); j++) d[0, j] = j
-			for (i = 1; i <= length(a); i++)
-				for (j = 1; j <= length(b); j++) {
-					least = d[i - 1, j - 1] + (substr(a, i, 1) != substr(b, j, 1))
-					if (d[i - 1, j] + 1 < least) least = d[i - 1, j] + 1
-					if (d[i, j - 1] + 1 < least) least = d[i, j - 1] + 1
-					d[i, j] = least
-				}
-			return d[length(a), length(b)]
-		}
+	options | awk -v typed="$1" "$awk_distance"'
 		BEGIN { best = int((length(typed) + 1) / 3) + 1 }
 		(d = distance(typed, $2)) < best { best = d; name = $2 }
 		END { print name }'
@@ -80,10 +95,24 @@ completion() {
 	esac
 }
 
+# Prints the text of -h: the purpose, the examples, and the first line of each command and of each of the tool's own options.
+summary() {
+	echo "usage: $tool [options] COMMAND [ARGUMENT ...]"
+	printf '%s\n' "$help" | sed '/^$/,$d; /^usage: /d; /^ /d'
+	printf '\nExamples:\n'
+	printf '%s\n' "$examples" | sed 's/^/  $ /'
+	printf '\nMain commands:\n'
+	printf '%s\n' "$help" | sed -n '/^Commands:/,/^$/{ /^  [a-z]/p; }'
+	printf '\nMain options:\n'
+	printf '%s\n' "$help" | sed -n '/^Options:/,/ -h, /{ / -h, /!{ /^ *-/p; }; }'
+	printf '\nMore: %s --help, man %s\n' "$tool" "$tool"
+}
+
 # manners WORD...: handles the options that every tool has, rejects any other option, and exits.
 manners() {
 	case $1 in
-	-h | --help) printf '%s\n' "$help" | out ;;
+	-h) summary | out ;;
+	--help) printf '%s\n' "$help" | out ;;
 	-V | --version) "$bin/kv" --version | sed "s/^kv/$tool/" | out ;;
 	--completion) [ $# -gt 1 ] || refuse "option '--completion' needs bash, zsh or fish"
 		text=$(completion "$2") || exit

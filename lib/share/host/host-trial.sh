@@ -1,0 +1,249 @@
+# shellcheck shell=sh disable=SC2015,SC2016,SC2034,SC2154  # faultline-host shares variables
+# host-trial.sh: finds out whether the node would start, without disturbing a host that is running.
+#
+# The real node starts once on a temporary copy of its data, and gets the `init` that netfault would send.  The trial
+# replaces the options that reach outside that copy: --data, --metrics, --machine and --notify-fd.  Their values are only
+# inspected.  A state machine never runs, because it may own files of the running host.
+#
+# The arguments of check_start and check_special_options are a command, which gets a message for each obstacle.
+
+# --- The node's options ---------------------------------------------------------------
+
+# Prints the options, one per line, with {id} replaced as by netfault.  Those that this file inspects are spelled out, as
+# --NAME=VALUE.  check_option_syntax has rejected any ambiguous abbreviation.
+spelled_options() {
+	option_words | LC_ALL=C awk -v id="$name" '
+		function spelled(word,    i) {
+			for (i = 1; i <= count; i++)
+				if (word ~ /^--./ && word !~ /^--re?$/ && index(known[i], word) == 1) return known[i]
+			return word
+		}
+		BEGIN { count = split("--data --metrics --machine --notify-fd --restore --lockstep", known) }
+		{ gsub(/[{]id[}]/, id) }
+		pending { print pending "=" $0; pending = ""; next }
+		{
+			word = $0
+			sub(/=.*/, "", word)
+			full = spelled(word)
+			if (word == $0 && full ~ /^--(data|metrics|machine|notify-fd|restore)$/) pending = full
+			else print full substr($0, length(word) + 1)
+		}
+		END { if (pending) print pending }'
+}
+
+# option_value NAME: prints the value that the node would use.
+option_value() { spelled_options | LC_ALL=C sed -n "s/^--$1=//p" | tail -n 1; }
+
+has_option() { spelled_options | LC_ALL=C grep -Eq "^--($1=|$1\$)"; }
+
+# Exits unless the node accepts each option on its own.  A last option that lacks its value takes the first --version.
+check_option_syntax() {
+	[ -n "$option_place" ] || return 0
+	said=$(printf '%s\n' "exec $node$node_options --version --version </dev/null" | sh 2>&1) && return
+	case $said in *"'--version'"*) said="$node: $(option_words | tail -n 1) needs a value" ;; esac
+	die 2 "${option_place%:*}: option: $(printf '%s\n' "$said" | head -n 1)"
+}
+
+# Reports the options that the node accepts, but that do not suit a host.
+check_special_options() {
+	[ "${FAULTLINE_LOCKSTEP-}" != 1 ] || "$@" "FAULTLINE_LOCKSTEP stops the node's clock: unset it"
+	[ -n "$option_place" ] || return 0
+	! has_option lockstep || "$@" "${option_place%:*}: option --lockstep stops the node's clock: remove it"
+	! has_option data ||
+		say "${option_place%:*}: option --data overrides the setting 'data', which 'restore' still uses: set 'data' instead"
+}
+
+# --- Files and programs ---------------------------------------------------------------
+
+# Each function here prints the obstacle, if there is one.
+
+# write_obstacle WHAT DIRECTORY: another user's directory causes only a warning, because the host may run as that user.
+write_obstacle() {
+	[ ! -w "$2" ] || return 0
+	if [ -O "$2" ]; then
+		printf '%s\n' "$1: the directory '$2' is not writable"
+	else
+		say "$1: this user cannot write to '$2': check again as the user who runs the host"
+	fi
+}
+
+# directory_obstacle KEY DIRECTORY DEFAULT: the host creates the directory with its parents.  systemd creates the default.
+directory_obstacle() {
+	existing=$2
+	while [ ! -e "$existing" ] && [ ! -L "$existing" ]; do existing=$(dirname -- "$existing"); done
+	if [ ! -d "$existing" ]; then
+		printf '%s\n' "$1 '$2': '$existing' is not a directory"
+	elif [ "$2" != "$3" ]; then
+		write_obstacle "$1 '$2'" "$existing"
+	fi
+}
+
+# True if the directory exists when the node starts.
+will_exist() {
+	[ ! -d "$1" ] || return 0
+	for created in "$run" "$data"; do
+		case $(readlink -m -- "$created")/ in "$(readlink -m -- "$1")"/*) return 0 ;; esac
+	done
+	return 1
+}
+
+metrics_obstacle() {
+	target=$(readlink -m -- "${1:-.}")
+	parent=$(dirname -- "$target")
+	if will_exist "$target" || { [ -e "$target" ] && [ ! -f "$target" ]; } || [ "${1%/}" != "$1" ]; then
+		printf '%s\n' "option --metrics: '$1' is not a regular file"
+	elif will_exist "$parent"; then
+		[ ! -d "$parent" ] || write_obstacle 'option --metrics' "$parent"
+	elif [ "$parent" != /run/faultline-metrics ]; then
+		printf '%s\n' "option --metrics: cannot write '$1': the directory '$parent' does not exist"
+	elif [ ! -d /run/systemd/system ]; then
+		say "option --metrics: '$parent' does not exist: create it, unless faultline.service starts the host"
+	fi
+}
+
+# program_obstacle PROGRAM
+program_obstacle() {
+	case $1 in
+	*/*) ;;
+	*) sh -c 'command -v -- "$0"' "$1" >/dev/null || printf '%s\n' "the program '$1' is not in PATH"; return ;;
+	esac
+	if [ ! -e "$1" ]; then
+		printf '%s\n' "the program '$1' does not exist"
+	elif [ ! -f "$1" ] || [ ! -x "$1" ]; then
+		printf '%s\n' "'$1' is not an executable file"
+	else
+		interpreter=$(head -c 256 -- "$1" 2>/dev/null | LC_ALL=C sed -n -E '1s/^#! *(\/usr\/bin\/env +([^- ][^ ]*)|([^ ]+)).*/\2\3/p')
+		[ -z "$interpreter" ] || command -v -- "$interpreter" >/dev/null ||
+			printf '%s\n' "the interpreter '$interpreter' of '$1' does not exist"
+	fi
+}
+
+# command_obstacle COMMAND: inspects the program, and the script of a common interpreter.  It skips words that sh expands.
+command_obstacle() {
+	sh -n -c -- "$1" 2>&1 || return 0
+	# xargs removes quotes as sh does.
+	printf '%s\n' "$1" | xargs printf '%s\n' 2>/dev/null | sed -E '/^PATH=/s/.*/$PATH/; /^([A-Za-z_0-9]+=|(exec|env|-u)$)/d' | {
+		IFS= read -r program
+		IFS= read -r script
+		case $program in
+		'') echo 'the command is empty'; return ;;
+		-* | *[][\$\`\(\)\<\>\|\&\;*?~]*) return ;;
+		esac
+		program_obstacle "$program"
+		case $script in '' | -* | *[][\$\`\(\)\<\>\|\&\;*?~]*) return ;; esac
+		case ${program##*/} in
+		sh | bash | dash | python | python[0-9]* | perl | ruby | php | lua*)
+			[ -e "$script" ] || printf '%s\n' "the script '$script' does not exist" ;;
+		esac
+	}
+}
+
+# A peer's invalid address only makes that peer unreachable.
+address_obstacle() {
+	[ "$mode" != closed ] || [ -n "$http_port" ] || return 0
+	case $listen in \[*) ;; *) return ;; esac
+	groups=$(printf '%s\n' "$listen" | sed -E 's/[][]//g; s/([0-9]{1,3}\.){3}[0-9]{1,3}$/0:0/; s/[0-9a-fA-F]{1,4}/g/g')
+	printf '%s\n' "$groups" | grep -Eqx 'g(:g){7}|(g(:g)*)?::(g(:g)*)?' && [ ${#groups} -le 16 ] ||
+		echo "cannot listen at '$listen': it is not an IPv6 address"
+}
+
+file_obstacles() {
+	directory_obstacle data "$data" /var/lib/faultline
+	directory_obstacle run "$run" /run/faultline
+	address_obstacle
+	if [ -d "$node_data" ]; then
+		write_obstacle data "$node_data"
+	elif [ -e "$node_data" ] || [ -L "$node_data" ]; then
+		printf '%s\n' "the node's directory '$node_data' is not a directory"
+	elif [ -z "$node_data" ] || ! will_exist "$(dirname -- "$node_data")"; then
+		printf '%s\n' "option --data: cannot create '$node_data': its parent directory does not exist"
+	fi
+	! has_option metrics || metrics_obstacle "$(option_value metrics)"
+	! has_option machine || command_obstacle "$(option_value machine)" | sed 's/^/option --machine: /'
+}
+
+# --- The trial ------------------------------------------------------------------------
+
+copy_kib_max=32768
+# A state machine whose one reply suits every request.
+stand_in="sed -u 's/.*/{\"restored\":true,\"snapshot\":0}/'"
+
+# Copies the node's data, if it has any.  Fails if the data is large or unreadable, or if a file vanishes meanwhile.
+copy_data() {
+	[ -d "$node_data" ] || return 0
+	size=$(du -s -k -D --exclude=disk-reserve -- "$node_data" 2>/dev/null) && [ "${size%%[!0-9]*}" -le $copy_kib_max ] &&
+		mkdir "$trial/data" &&
+		find -H "$node_data" -maxdepth 1 -type f ! -name disk-reserve -exec cp -t "$trial/data" -- {} + 2>/dev/null
+}
+
+# In place of a copy, creates an empty log with the protocol, the name and the initial members of the node's data.
+imitate_data() {
+	rm -rf -- "$trial/data"
+	set -- "$node_data"/*.log
+	read -r protocol logged_name initial <<.
+$(head -n 1 -- "$1" 2>/dev/null | sed -n -E 's/.*"log":"(raft|paxos)".*"id":"([^"]*)".*"cluster":(\[.*\]|"join").*/\1 \2 \3/p')
+.
+	case $initial in
+	'') return ;;
+	'"join"') set -- --join ;;
+	*) set -- --nodes "$(printf '%s\n' "$initial" | tr -d '[]"')" ;;
+	esac
+	"$protocol-node" --id "$logged_name" "$@" --data "$trial/data" </dev/null >/dev/null 2>&1
+}
+
+# Prints the options for the trial.  A backup is not read from a pipe, and not compared with an imitation.
+trial_options() {
+	backup=$(option_value restore) skipped='data|metrics|machine'
+	[ -z "$initial" ] && [ ! -p "$backup" ] || skipped="$skipped|restore"
+	descriptor=$(option_value notify-fd)
+	case $descriptor in '' | [012]) ;; *) [ ! -e "/dev/fd/$descriptor" ] || skipped="$skipped|notify-fd" ;; esac
+	! has_option machine || echo "--machine=$stand_in"
+	spelled_options | LC_ALL=C sed -E "/^--($skipped)=/d"
+}
+
+# Prints why the node does not start in the directory $trial.
+trial_obstacle() {
+	unset NOTIFY_SOCKET
+	# shellcheck disable=SC2086  # one host per line
+	members="[$(printf '%s\n' $hosts | sed 's/\(.*\)=.*/"\1"/' | paste -s -d ,)]"
+	initial='' is_live=false
+	! is_running || is_live=true
+	copy_data || imitate_data
+	# With `restarted`, the node accepts any list of hosts.  A running host may list one that has yet to join, and an
+	# imitation lacks the changes of membership.
+	[ $is_live = false ] && [ -z "$initial" ] || members=$members',"restarted":true'
+	[ ! -e "$data/$name/restored" ] || join=''
+	printf '%s\n' "exec $node $join --data $(quoted "$trial/data")$(trial_options | quote_lines)" >"$trial/start"
+	printf '{"src":"net","dest":"%s","body":{"type":"init","msg_id":1,"node_id":"%s","node_ids":%s}}\n' "$name" "$name" "$members" |
+		sh "$trial/start" >"$trial/output" 2>"$trial/errors"
+	trial_status=$?
+	if [ $trial_status = 3 ] && $is_live; then
+		: # the copy of a log that is being written may look damaged
+	elif [ $trial_status != 0 ]; then
+		said=$(grep -v "^Try '" "$trial/errors" | tail -n 1)
+		case $said in *"$trial/data"*) said=${said%%"$trial/data"*}$node_data${said#*"$trial/data"} ;; esac
+		printf '%s\n' "the node cannot start: ${said:-$node exits with status $trial_status}"
+	elif ! grep -q '"type":"init_ok"' "$trial/output"; then
+		echo "the node cannot start: an option such as --help, --version or --founding makes it exit: remove that option"
+	fi
+}
+
+run_trial() (
+	# A container may have a read-only /tmp.
+	trial=$(mktemp -d 2>/dev/null || mktemp -d -p /dev/shm 2>/dev/null) ||
+		{ say "the node's start is not checked: cannot create a temporary directory: set TMPDIR"; exit; }
+	trap 'rm -rf -- "$trial"' EXIT
+	trap 'exit 4' HUP INT TERM
+	trial_obstacle
+)
+
+check_start() {
+	check_special_options "$@"
+	node_data=$data/$name
+	! has_option data || node_data=$(option_value data)
+	obstacle=$(file_obstacles | sed -n 1p)
+	# netfault passes the whole command as one argument, and Linux limits an argument to 128 KiB.
+	[ $((${#node_options} + ${#data} + 200)) -lt 131072 ] || obstacle='the options are longer than 128 KiB'
+	[ -n "$obstacle" ] || obstacle=$(run_trial)
+	[ -z "$obstacle" ] || "$@" "$settings: $obstacle"
+}

@@ -1,0 +1,214 @@
+#!/usr/bin/env bats
+# faultline-host check: settings with which the node cannot start, and settings that mislead.
+# bats file_tags=tool:faultline-host,tier:rest,unsanitized
+# inputs: faultline-host kv netfault paxos-node raft-node
+# shellcheck disable=SC2016,SC2154  # commands stay text; host.bash sets `started`
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load host.bash
+
+# settings LINE...: writes the settings of n1, whose own lines start at line 5.
+settings() { printf '%s\n' 'name n1' 'host n1 127.0.0.1' "data $PWD/data" "run $PWD/run" "$@" >host; }
+
+# checked STATUS TEXT LINE...
+checked() {
+	settings "${@:3}"
+	run "-$1" faultline-host -f host check
+	assert_output --partial "$2"
+}
+
+silent() {
+	settings "$@"
+	run -0 faultline-host -f host check
+	assert_output ''
+}
+
+three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
+
+@test "check refuses the options with which either node exits" {
+	for node in 'node raft-node' 'node paxos-node'; do
+		checked 2 "unexpected operand 'wait-for-all'" "$node" 'option wait-for-all'
+		checked 2 'mutually exclusive' "$node" 'option --volatile'
+		checked 2 'must be shorter' "$node" 'option --heartbeat 500ms'
+		checked 2 "this is node 'n2', not 'n1'" "$node" 'option --id=n2'
+		checked 2 'mutually exclusive' "$node" join 'option --nodes=n1'
+		checked 2 "cannot open 'missing'" "$node" 'option --restore=missing'
+		checked 2 '--notify-fd 77' "$node" 'option --notify-fd=77'
+		checked 2 'makes it exit' "$node" 'option --help'
+		checked 2 'makes it exit' "$node" 'option -V'
+		checked 2 "stops the node's clock" "$node" 'option --lock'
+		checked 2 '--heartbeat needs a value' "$node" 'option --heartbeat'
+		checked 2 '--metrics' "$node" 'option --metrics'
+		silent "$node" 'option --heartbeat 500ms' 'option --election-timeout 1s' 'option --id={id}'
+	done
+	assert_equal "$(ls)" host
+}
+
+@test "check compares Paxos quorums with the initial members" {
+	checked 2 'larger than the cluster' 'node paxos-node' 'option --quorum1=2'
+	checked 2 'need not meet' 'node paxos-node' "${three[@]}" 'option --quorum1=1' 'option --quorum2=2'
+	checked 2 'makes it exit' 'node paxos-node' 'option --founding' 'option --id=n1' 'option --nodes=n1'
+	silent 'node paxos-node' "${three[@]}" 'option --quorum1=2' 'option --quorum2=2'
+}
+
+@test "check compares the settings with the node's data, small or large, and leaves the data unchanged" {
+	local quorums=('node paxos-node' 'option --quorum1=2' 'option --quorum2=2')
+	mkdir data
+	paxos-node --id n1 --nodes n1,n2,n3 --data data/n1 --quorum1 2 --quorum2 2 --founding
+	cp -a data before
+	checked 2 'was created with the members' "${quorums[@]}"
+	checked 2 'belongs to another cluster' "${quorums[@]}" "${three[@]}" join
+	diff -r before data
+	for size in 0 40M; do
+		head -c $size /dev/urandom >data/n1/filler
+		silent "${quorums[@]}" "${three[@]}" 'host n4 127.0.0.4'
+		checked 2 "'$PWD/data/n1' belongs to paxos node n1" "${three[@]}"
+	done
+}
+
+@test "check looks for the state machine's program, and does not run it" {
+	printf '#!/bin/sh\ntouch ran\n' >'my machine'
+	printf '#!/no/shell\n' >orphan
+	chmod +x orphan
+	checked 2 "the program './missing' does not exist" 'option --mach' 'option ./missing -v'
+	checked 2 "the program 'no-such' is not in PATH" 'option --machine=A=1 exec no-such'
+	checked 2 "the script 'sum.py' does not exist" 'option --machine sh sum.py'
+	checked 2 "the interpreter '/no/shell'" 'option --machine=./orphan'
+	checked 2 'the command is empty' 'option --machine='
+	checked 2 'option --machine: ' 'option --machine=cat "'
+	checked 2 'is not an executable file' "option --machine='./my machine'"
+	chmod +x 'my machine'
+	silent "option --machine='./my machine' --verbose"
+	silent 'option --machine=cd / && $PROGRAM'
+	[ ! -e ran ]
+}
+
+@test "check accepts the log and the snapshot of a state machine" {
+	settings 'option --snapshot-every=2' "option --machine=sed -u 's/.*/{\"restored\":true,\"snapshot\":7}/'"
+	faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	for _ in 1 2 3 4 5; do on_host . apply 1; done
+	eventually compgen -G 'data/n1/*.snapshot'
+	stop_host .
+	FAULTLINE_SETTING_OPTION=$'--machine=cat\n--snapshot-every=1' run -0 faultline-host -f host check
+	assert_output ''
+}
+
+@test "check refuses files, directories and addresses that the host cannot use" {
+	checked 2 "the directory '$PWD/missing' does not exist" "option --metrics=$PWD/missing/m"
+	checked 2 'is not a regular file' "option --metrics=$PWD"
+	checked 2 "'$PWD/host' is not a directory" "data $PWD/host/data"
+	checked 2 "'$PWD/host' is not a directory" "run $PWD/host"
+	checked 2 'its parent directory does not exist' "option --data=$PWD/missing/n1"
+	checked 0 "overrides the setting 'data'" "option --data=$PWD/elsewhere"
+	checked 2 'not an IPv6 address' 'network trusted' 'listen [1::2::3]'
+	silent 'network trusted' 'listen [::ffff:127.0.0.1]'
+	silent "option --metrics=$PWD/run/{id}.prom"
+	assert_equal "$(ls)" host
+	mkdir run
+	echo mine >run/control
+	checked 2 'is not a file of faultline-host'
+}
+
+@test "a host with doubtful settings runs with warnings, and check leaves it alone" {
+	settings "option --metrics=$PWD/m --quiet" 'allow shop read "*"'
+	env FAULTLINE_SETTING_HTTP-PORT=1 faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	on_host . put k v
+	grep 'host:5: .*the second option' n1.log
+	grep 'host:6: a quoted "\*"' n1.log
+	grep 'did you mean FAULTLINE_SETTING_HTTP_PORT' n1.log
+	mkdir tmp
+	echo 'host n2 127.0.0.2' >>host
+	TMPDIR=$PWD/tmp run -0 faultline-host -f host check
+	assert_equal "$(ls tmp)" ''
+	assert_equal "$(on_host . get k)" v
+	echo 'option --volatile' >>host
+	run -0 faultline-host -f host reload
+	assert_output --partial 'the node cannot start'
+}
+
+@test "two options in one value, and an invisible character in a setting, are named" {
+	checked 0 'the second option' 'option --metrics=m --wait-for-all'
+	checked 0 'the second option' 'option --metrics=m,--quiet'
+	checked 0 'the second option' 'option --machine cat --wait-for-all'
+	checked 2 'the second option' 'option --wait-for-all --quiet'
+	checked 0 'invisible character U+200B' "backups /backups"$'\xe2\x80\x8b'
+	checked 2 'invisible character U+FEFF' $'\xef\xbb\xbfallow shop read a'
+	checked 2 'invisible character U+00A0' $'keep\xc2\xa07'
+	silent 'option --machine cat --show-all' $'backups /caf\xc3\xa9'
+}
+
+@test "a near miss of a variable's name gets a warning, and other tools' variables get none" {
+	settings
+	for pair in FAULTLINE_SETTING_REDIS-SCRIPTS:REDIS_SCRIPTS faultline_setting_allow:ALLOW FAULTLINE_SETTINGS_ALLOW:ALLOW \
+		FAULTLINE_ALLOW:ALLOW FAULTLINE_OPTIONS:OPTION FAULTLINE_NAME:NAME FAULTLINE_REDIS_PORT:REDIS_PORT FALTLINE_SETING_JOIN:JOIN \
+		FAULTLINE-SETTING-DATA:DATA FAULTLINE_SETTINGS_ALOW:ALLOW FAULTLINE_HOST_NAME:NAME SETTING_ALLOW:ALLOW; do
+		run -0 env "${pair%:*}=1" faultline-host -f host check
+		assert_output "faultline-host: the variable ${pair%:*} is ignored: did you mean FAULTLINE_SETTING_${pair#*:}?"
+	done
+	FAULTLINE_SETTINGS=host run -0 faultline-host -f host check
+	assert_output --partial 'use -f for a settings file'
+	run -0 env FAULTLINE_{SERVER,SEED,KEEP,HOSTS,NODE,RUN,HOME,USER,KEY,IMAGE,CLIENT,INDEX,LEASE,TOKEN,VALUE,METRICS,CPU}=1 \
+		FAULTLINE_{SERVICE_HOST,SERVICE_PORT,SERVICE_PORT_REDIS,PORT_7000_TCP_PORT,REDIS_SERVICE_PORT,ENV_FAULTLINE_SETTING_NAME}=1 \
+		FAULTLINE_{PORT,REDIS_PORT,PEERS_PORT}=tcp://127.0.0.1:7000 FAULTLINE_NAME=/web/faultline FAULTLINE_ALLOW= \
+		faultline-host -f host check
+	assert_output ''
+}
+
+@test "an error about a variable does not ask for a line that the file has" {
+	settings
+	FAULTLINE_SETTING_ALLOW='allow shop write shop/' run -2 faultline-host -f host check
+	assert_output "faultline-host: FAULTLINE_SETTING_ALLOW:1: 'allow' is in the place of the client's name: remove that word"
+	FAULTLINE_SETTING_HOST='n1 127.0.0.1' run -2 faultline-host -f host check
+	assert_output --partial "FAULTLINE_SETTING_HOST also discards the line 'name'"
+	FAULTLINE_SETTING_NAME=n1 FAULTLINE_SETTING_HOST='n2 127.0.0.1' run -2 faultline-host -f host check
+	assert_output --partial "add a line 'n1 ADDRESS' to FAULTLINE_SETTING_HOST"
+}
+
+@test "a rule that cannot match what it seems to is named, in the file and in a variable" {
+	while IFS='|' read -r expected text rule; do
+		printf -v rule %b "$rule"
+		checked "$expected" "$text" "allow $rule"
+		assert_line --index 0 --partial 'faultline-host: host:5: '
+		FAULTLINE_SETTING_ALLOW=$'a read a\r\n'$rule run "-$expected" faultline-host -f host check
+		assert_line --index 0 --partial 'faultline-host: FAULTLINE_SETTING_ALLOW:2: '
+		assert_line --index 0 --partial "$text"
+	done <<-'.'
+	0|U+00A0 (a no-break space)|shop write shop/\xc2\xa0
+	0|U+200B|shop write "\xe2\x80\x8bshop/"
+	2|U+00A0|shop\xc2\xa0write shop/
+	2|U+FEFF|\xef\xbb\xbfshop write shop/
+	0|not a list|shop write a/,b/
+	0|not a list|shop write "a/, b/"
+	2|not a list|shop write "a/","b/"
+	2|list of clients|shop,billing write a/
+	2|list of clients|shop billing write a/
+	2|or rights|shop read,write a/
+	2|list of databases|shop write database 1,2
+	0|without quotes for all keys|shop write "*"
+	2|without quotes for all keys|shop write '*'
+	2|not a pattern|shop write shop/*
+	0|not a pattern|shop write "shop/*"
+	2|not a pattern|* read shop/
+	0|quotation mark|shop write \xe2\x80\x9eshop/\xe2\x80\x9c
+	0|Redis database|shop write "database 3"
+	.
+	checked 0 'no effect without certificates' 'allow a read "a,b"' 'allow a read "\u002a"' $'allow a read caf\xc3\xa9 # a,\xc2\xa0b'
+	assert_equal "${#lines[@]}" 1
+}
+
+# The limit is on CPU time, and relative to a tenth of the lines.  Quadratic growth gives a factor above 40.
+@test "the CPU time of check grows linearly with the number of lines" {
+	local TIMEFORMAT=%3U used
+	for line in 'allow app& write tenant/&/' 'option --seed=&'; do
+		used=()
+		for count in 3000 30000; do
+			settings "$(seq $count | sed "s|.*|$line|")"
+			used+=("$({ time faultline-host -f host check 2>/dev/null || true; } 2>&1 | tr -d .,)")
+		done
+		((10#${used[1]} < 25 * (10#${used[0]} + 10))) || fail "$line: ${used[*]} ms"
+	done
+}
