@@ -2,7 +2,7 @@
 # faultline-host check: settings with which the node cannot start, and settings that mislead.
 # bats file_tags=tool:faultline-host,tier:rest,unsanitized
 # inputs: faultline-host kv netfault paxos-node raft-node
-# shellcheck disable=SC2016,SC2154  # commands stay text; host.bash sets `started`
+# shellcheck disable=SC2016,SC2030,SC2031,SC2154  # commands stay text; host.bash sets `started`
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
