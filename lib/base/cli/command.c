@@ -5,8 +5,7 @@
 
 #include "lib/base/err.h"
 
-/* True if `word` is in the space-separated list. Ignores case, because some users type commands in capitals. */
-static bool is_among(const char *words, const char *word)
+bool opt_is_among(const char *words, const char *word)
 {
 	size_t len = strlen(word);
 
@@ -23,28 +22,45 @@ static bool is_among(const char *words, const char *word)
 const char *opt_advice(const struct opt_tool *tool, const char *word)
 {
 	for (const struct opt_guess *guess = tool->guesses; guess && guess->words; guess++)
-		if (is_among(guess->words, word))
+		if (opt_is_among(guess->words, word))
 			return guess->advice;
 	return NULL;
 }
 
-const struct opt_command *opt_command(const struct opt_tool *tool, const char *name)
+const struct opt_command *opt_command_alias(const struct opt_command *(*command)(size_t), const char *name)
 {
-	const char *names[OPT_COMMANDS_MAX + 1] = { NULL }, *near;
 	const struct opt_command *c;
 
-	for (size_t i = 0; (c = tool->command(i)); i++) {
+	for (size_t i = 0; (c = command(i)); i++)
+		if (opt_is_among(c->elsewhere, name) || opt_is_among(c->name, name))
+			return c;
+	return NULL;
+}
+
+const char *opt_command_near(const struct opt_command *(*command)(size_t), const char *name)
+{
+	const char *names[OPT_COMMANDS_MAX + 1] = { NULL };
+
+	for (size_t i = 0; command(i); i++)
+		names[i] = command(i)->name;
+	return opt_near(name, names);
+}
+
+const struct opt_command *opt_command(const struct opt_tool *tool, const char *name)
+{
+	const struct opt_command *c;
+	const char *near;
+
+	for (size_t i = 0; (c = tool->command(i)); i++)
 		if (!strcmp(c->name, name))
 			return c;
-		names[i] = c->name;
-	}
-	for (size_t i = 0; (c = tool->command(i)); i++)
-		if (is_among(c->elsewhere, name) || is_among(c->name, name))
-			die_usage("'%s' is called '%s' here: %s %s%s%s", name, c->name, tool->name, c->name,
-				  *c->operands ? " " : "", c->operands);
+	c = opt_command_alias(tool->command, name);
+	if (c)
+		die_usage("'%s' is called '%s' here: %s %s%s%s", name, c->name, tool->name, c->name,
+			  *c->operands ? " " : "", c->operands);
 	if (opt_advice(tool, name))
 		die_usage("'%s': no such command: %s", name, opt_advice(tool, name));
-	near = opt_near(name, names);
+	near = opt_command_near(tool->command, name);
 	if (near)
 		die_usage("'%s': no such command: did you mean '%s'?", name, near);
 	die_usage("'%s': no such command", name);
@@ -54,10 +70,10 @@ bool opt_command_takes(const struct opt_tool *tool, const struct opt_command *co
 {
 	const struct opt_command *c;
 
-	if (is_among(command->options, option))
+	if (opt_is_among(command->options, option))
 		return true;
 	for (size_t i = 0; (c = tool->command(i)); i++)
-		if (is_among(c->options, option))
+		if (opt_is_among(c->options, option))
 			return false;
 	return true;
 }

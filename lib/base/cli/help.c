@@ -1,4 +1,4 @@
-/* help: prints a tool's options and commands for --help: see opt.h */
+/* help: prints a tool's options and commands for -h and --help: see opt.h */
 #include "lib/base/cli/opt.h"
 
 #include <assert.h>
@@ -83,6 +83,27 @@ static size_t wider(size_t widest, size_t wide)
 	return wide <= LABEL_WIDTH_MAX && wide > widest ? wide : widest;
 }
 
+void opt_print_paragraph(const char *text)
+{
+	putchar('\n');
+	put_wrapped(text, 0, 0);
+	putchar('\n');
+}
+
+void opt_print_examples(const char *lines)
+{
+	bool is_continued = false;
+
+	puts("\nExamples:");
+	while (*lines) {
+		size_t length = strcspn(lines, "\n");
+
+		printf("%s%.*s\n", is_continued ? "    " : "  $ ", (int)length, lines);
+		is_continued = length && lines[length - 1] == '\\';
+		lines += length + (lines[length] == '\n');
+	}
+}
+
 /* --- Options --- */
 
 static size_t label(char *text, const struct opt *o)
@@ -95,6 +116,30 @@ static size_t label(char *text, const struct opt *o)
 	                      o->argument ? " " : "", o->argument ? o->argument : "");
 	assert(length > 0 && length < LABEL_BYTES_MAX);
 	return columns(text, (size_t)length);
+}
+
+static void put_option(const struct opt *o, size_t indent)
+{
+	char text[LABEL_BYTES_MAX];
+	size_t at = put_row(text, label(text, o), o->help, indent);
+
+	if (o->hint == OPT_CHOICE && *o->choices != ' ')
+		put_choices(o->choices, at, indent);
+	putchar('\n');
+}
+
+static void put_main_options(const struct opt_tool *tool, const char *names)
+{
+	char text[LABEL_BYTES_MAX];
+	size_t indent = 0;
+
+	puts("\nMain options:");
+	for (size_t i = 0; i < tool->count; i++)
+		if (opt_is_among(names, tool->options[i].name))
+			indent = wider(indent, label(text, &tool->options[i]));
+	for (size_t i = 0; i < tool->count; i++)
+		if (opt_is_among(names, tool->options[i].name))
+			put_option(&tool->options[i], indent + 2);
 }
 
 /* Prints the command's options, or all options if `command` is NULL. */
@@ -116,10 +161,7 @@ static void put_options(const struct opt_tool *tool, const struct opt_command *c
 		if (heading)
 			printf(*heading ? "\n%s:\n" : "\n", heading);
 		heading = NULL;
-		size_t at = put_row(text, label(text, o), o->help, indent);
-		if (o->hint == OPT_CHOICE && *o->choices != ' ')
-			put_choices(o->choices, at, indent);
-		putchar('\n');
+		put_option(o, indent);
 	}
 }
 
@@ -133,21 +175,30 @@ static size_t command_label(char *text, const struct opt_command *c)
 	return columns(text, (size_t)length);
 }
 
-static void put_commands(const struct opt_tool *tool)
+/* Prints the commands with these names, or all commands under their headings if `names` is NULL. */
+static void put_commands(const struct opt_command *(*command)(size_t), const char *names)
 {
 	char text[LABEL_BYTES_MAX];
 	const struct opt_command *c;
 	size_t indent = 0;
 
-	for (size_t i = 0; (c = tool->command(i)); i++)
-		indent = wider(indent, command_label(text, c));
-	for (size_t i = 0; (c = tool->command(i)); i++) {
-		if (c->heading)
+	for (size_t i = 0; (c = command(i)); i++)
+		if (!names || opt_is_among(names, c->name))
+			indent = wider(indent, command_label(text, c));
+	for (size_t i = 0; (c = command(i)); i++) {
+		if (names && !opt_is_among(names, c->name))
+			continue;
+		if (c->heading && !names)
 			printf("\n%s:\n", c->heading);
 		size_t at = command_label(text, c);
 		put_row(text, at, c->help, indent + 2);
 		putchar('\n');
 	}
+}
+
+void opt_print_commands(const struct opt_command *(*command)(size_t))
+{
+	put_commands(command, NULL);
 }
 
 /* --- The whole page --- */
@@ -163,26 +214,67 @@ static void put_usage(const char *usage)
 	putchar('\n');
 }
 
+static void put_command(const struct opt_tool *tool, const struct opt_command *command, bool is_brief)
+{
+	printf("usage: %s [options] %s%s%s\n", tool->name, command->name, *command->operands ? " " : "", command->operands);
+	putchar(toupper((unsigned char)*command->help));
+	put_wrapped(command->help + 1, 1, 0);
+	puts(".");
+	if (tool->explain)
+		tool->explain(command->name, is_brief);
+}
+
 void opt_help(const struct opt_tool *tool, const char *about)
 {
 	const struct opt_command *command = tool->command && about ? opt_command(tool, about) : NULL;
 
 	if (command) {
-		printf("usage: %s [options] %s%s%s\n", tool->name, command->name, *command->operands ? " " : "", command->operands);
-		putchar(toupper((unsigned char)*command->help));
-		put_wrapped(command->help + 1, 1, 0);
-		putchar('.');
+		put_command(tool, command, false);
 	} else {
 		put_usage(tool->usage);
 		put_wrapped(tool->purpose, 0, 0);
+		putchar('\n');
+		if (tool->brief.examples)
+			opt_print_examples(tool->brief.examples);
+		if (tool->command)
+			opt_print_commands(tool->command);
 	}
-	putchar('\n');
-	if (tool->command && !command)
-		put_commands(tool);
 	put_options(tool, command);
-	if (tool->ending) {
-		putchar('\n');
-		put_wrapped(tool->ending, 0, 0);
-		putchar('\n');
+	if (tool->ending)
+		opt_print_paragraph(tool->ending);
+}
+
+/* --- One screen --- */
+
+static void put_brief(const struct opt_tool *tool)
+{
+	printf("usage: %.*s\n", (int)strcspn(tool->usage, "\n"), tool->usage);
+	put_wrapped(tool->brief.summary, 0, 0);
+	putchar('\n');
+	opt_print_examples(tool->brief.examples);
+	if (tool->command) {
+		puts("\nMain commands:");
+		put_commands(tool->command, tool->brief.commands);
 	}
+	if (tool->brief.options)
+		put_main_options(tool, tool->brief.options);
+}
+
+void opt_help_briefly(const struct opt_tool *tool, const char *about)
+{
+	const struct opt_command *command = tool->command && about ? opt_command(tool, about) : NULL;
+
+	if (command) {
+		put_command(tool, command, true);
+		if (command->options)
+			put_main_options(tool, command->options);
+		printf("\nMore: %s help %s, man ", tool->name, command->name);
+	} else {
+		put_brief(tool);
+		printf("\nMore: %s --help, man ", tool->name);
+	}
+	/* The page of `faultline crash-test` is faultline-crash-test(1). */
+	for (const char *p = tool->name; *p; p++)
+		putchar(*p == ' ' ? '-' : *p);
+	putchar('\n');
 }

@@ -173,6 +173,10 @@ static void die_wrong(const struct opt_state *s, int at, int answer)
 		die_usage("option '-%c' needs an argument: %s", optopt, opt_by_letter(&t->tool, optopt)->argument);
 	if (optopt < 0 || optopt > 126)         /* a byte of a longer character */
 		die_usage("unknown option '-\\x%02x'%s", (unsigned)optopt & 0xff, behind);
+
+	const char *advice = opt_advice(&t->tool, (char[]){ '-', (char)optopt, '\0' });
+	if (advice && !*behind)
+		die_usage("unknown option '-%c': %s", optopt, advice);
 	die_usage("unknown option '-%c'%s", optopt, behind);
 }
 
@@ -191,7 +195,8 @@ static void table_options(struct table *t, const struct opt_tool *tool)
 	}
 	t->options[n] = (struct opt){
 		.id = opt_by_letter(tool, 'h') ? LONG_BASE : 'h', .name = "help",
-		.help = "show this help", .heading = headings ? "Other" : NULL,
+		.help = tool->brief.summary ? "show this help; -h shows a summary" : "show this help",
+		.heading = headings ? "Other" : NULL,
 	};
 	t->options[n + 1] = (struct opt){
 		.id = opt_by_letter(tool, 'V') ? LONG_BASE : 'V', .name = "version", .help = "show the version",
@@ -242,6 +247,14 @@ static void arrange(struct opt_state *s)
 	free(words.operand);
 }
 
+/* True for `TOOL help`, and for `TOOL help COMMAND` with any options. */
+static bool wants_help(const struct opt_state *s)
+{
+	if (s->options >= s->argc || strcmp(s->argv[s->options], "help") != 0)
+		return false;
+	return s->tool->command || (s->argc == 2 && !s->tool->has_free_operand);
+}
+
 void opt_init(struct opt_state *s, const struct opt_tool *tool, int argc, char **argv)
 {
 	struct table *t = must_calloc(1, sizeof(*t));
@@ -257,7 +270,7 @@ void opt_init(struct opt_state *s, const struct opt_tool *tool, int argc, char *
 		finish((enum exit_status)opt_complete(&t->tool, argv[2], argc - 2, argv + 2));
 	if (argc < 2 || strcmp(argv[1], "--completion") != 0) {
 		arrange(s);
-		if (!tool->command || s->options >= argc || strcmp(argv[s->options], "help") != 0)
+		if (!wants_help(s))
 			return;
 		opt_help(&t->tool, argv[s->options + 1]);
 		finish(EXIT_DONE);
@@ -329,7 +342,12 @@ int opt_next(struct opt_state *s)
 	const struct opt *o = answer < LONG_BASE ? opt_by_letter(&t->tool, answer) : &t->options[answer - LONG_BASE];
 	assert(o);
 	if (o == &t->options[s->tool->count]) {
-		opt_help(&t->tool, s->options < s->argc ? s->argv[s->options] : NULL);
+		const char *about = s->options < s->argc ? s->argv[s->options] : NULL;
+
+		if (answer == 'h' && t->tool.brief.summary)
+			opt_help_briefly(&t->tool, about);
+		else
+			opt_help(&t->tool, about);
 		finish(EXIT_DONE);
 	}
 	if (o == &t->options[s->tool->count + 1]) {

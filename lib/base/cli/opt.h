@@ -1,5 +1,5 @@
 /*
- * opt: one table of a tool's options makes its getopt_long, its --help and its
+ * opt: one table of a tool's options makes its getopt_long, its -h, its --help and its
  * completions; a test compares it with the man page.
  *
  * --help (-h) and --version (-V) are in every table by themselves, the letters where
@@ -65,6 +65,14 @@ struct opt_asked {
 	int argc;
 };
 
+/* What -h shows.  It must fit in 24 lines of 80 columns. */
+struct opt_brief {
+	const char *summary;    /* one or two lines; NULL: -h is the same as --help */
+	const char *examples;   /* three, for opt_print_examples; --help has them too */
+	const char *options;    /* long names of the main options, separated by spaces; or NULL */
+	const char *commands;   /* the same for the main commands */
+};
+
 /* Texts are wrapped at 79 columns; a line of them that fits is shown as it is. */
 struct opt_tool {
 	const char *name;
@@ -77,6 +85,9 @@ struct opt_tool {
 	void (*offer)(const struct opt_asked *);        /* calls opt_offer for each word that it could be; or NULL */
 	const struct opt_guess *guesses;                /* ends with a zeroed entry; or NULL */
 	const struct opt_abbreviation *abbreviations;   /* the same */
+	struct opt_brief brief;
+	void (*explain)(const char *command, bool is_brief);    /* prints the middle of a command's help; or NULL */
+	bool has_free_operand;  /* the lone operand `help` names a file or a program, and does not show the help */
 };
 
 struct opt_state {
@@ -122,8 +133,20 @@ const char *opt_last(const struct opt_state *, const char *earlier);
 const struct opt_command *opt_command(const struct opt_tool *, const char *name);
 bool opt_command_takes(const struct opt_tool *, const struct opt_command *, const char *option);
 
-/* What --help shows, on stdout.  `about`: a command, or NULL: all. */
+/* Returns the command that other programs call `name`, or NULL.  `command` is as in struct opt_tool. */
+const struct opt_command *opt_command_alias(const struct opt_command *(*command)(size_t), const char *name);
+/* Returns the name of the command that is closest to a misspelt one, or NULL. */
+const char *opt_command_near(const struct opt_command *(*command)(size_t), const char *name);
+
+/* What --help and -h show, on stdout.  `about`: a command, or NULL: all. */
 void opt_help(const struct opt_tool *, const char *about);
+void opt_help_briefly(const struct opt_tool *, const char *about);
+
+/* For opt_tool.explain.  Each prints an empty line first. */
+void opt_print_paragraph(const char *text);
+void opt_print_commands(const struct opt_command *(*command)(size_t));
+/* Each line is a shell command, or continues one after a backslash. */
+void opt_print_examples(const char *lines);
 
 /* Its long name. */
 const char *opt_name(const struct opt_tool *, int id);
@@ -138,6 +161,9 @@ const char *opt_near(const char *typed, const char *const *words);
 char *opt_list_trim(const char *list);
 
 /* --- Within the module --- */
+
+/* True if `word` is in the space-separated list.  Ignores case, because some users type commands in capitals. */
+bool opt_is_among(const char *words, const char *word);
 
 /* Returns the tool's advice for an unknown option or command, or NULL. */
 const char *opt_advice(const struct opt_tool *, const char *word);

@@ -253,6 +253,19 @@ static void help_is_wrapped_and_aligned_in_its_groups(void **state)
 	assert_ended(EXIT_DONE, ring_help, "");
 }
 
+static void short_help_has_the_first_usage_and_the_main_options(void **state)
+{
+	struct opt_tool runner = ring_tool;
+
+	(void)state;
+	runner.brief = (struct opt_brief){ "Maps keys.", "hash-ring -r 2 \\\n-f nodes\nhash-ring -0", .options = "file replicas" };
+	RUN_TOOL(&runner, "-h");
+	assert_ended(EXIT_DONE, "usage: hash-ring -n LIST [FILE ...]\nMaps keys.\n\n"
+		"Examples:\n  $ hash-ring -r 2 \\\n    -f nodes\n  $ hash-ring -0\n\n"
+		"Main options:\n  -r, --replicas N  nodes for each key\n  -f, --file FILE   read the nodes here\n\n"
+		"More: hash-ring --help, man hash-ring\n", "");
+}
+
 static void a_command_is_shown_with_the_options_it_takes(void **state)
 {
 	struct opt_tool runner = human_tool;
@@ -444,6 +457,7 @@ int main(void)
 		cmocka_unit_test(a_missing_argument_names_the_option_and_what_it_wants),
 		cmocka_unit_test(an_argument_that_is_not_wanted_is_an_error),
 		cmocka_unit_test(help_is_wrapped_and_aligned_in_its_groups),
+		cmocka_unit_test(short_help_has_the_first_usage_and_the_main_options),
 		cmocka_unit_test(a_command_is_shown_with_the_options_it_takes),
 		cmocka_unit_test(a_command_that_is_not_there_is_told_its_name_here_or_the_near_miss),
 		cmocka_unit_test(a_letter_the_table_uses_is_not_help_or_version),
