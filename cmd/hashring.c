@@ -77,7 +77,17 @@ static const struct opt options[] = {
 };
 
 static const struct opt_guess guesses[] = {
-	{ "--peers --servers --hosts --members --cluster", "list the nodes with --nodes a,b,c" },
+	{ "--peers --servers --hosts --members --cluster --backends --shards", "list the nodes with --nodes a,b,c" },
+	{ "--vnodes --vnode --virtual-nodes --virtual --tokens --num-tokens",
+	  "set the virtual nodes per unit of weight with --points, as in: hashring -n a,b,c --points 160 alice" },
+	{ "--add --add-node --join", "--diff compares the old and the new list of nodes, as in: seq 100 | hashring --diff a,b,c a,b,c,d" },
+	{ "--remove --remove-node --delete --drop --leave --without",
+	  "--diff compares the old and the new list of nodes, as in: seq 100 | hashring --diff a,b,c a,b" },
+	{ "--replication-factor --rf --copies",
+	  "print several owners per key with --replicas, as in: hashring -n a,b,c --replicas 2 alice" },
+	{ "--weight --weights", "append the weight to the node's name, as in: hashring -n a,b=2,c alice" },
+	{ "--keys --lookup --get --find", "pass the keys as operands or on standard input, as in: hashring -n a,b,c alice bob" },
+	{ "--balance --distribution", "report the balance with --stats, as in: seq 1000 | hashring -n a,b,c --stats" },
 	{ 0 },
 };
 
@@ -96,6 +106,14 @@ static const struct opt_tool tool = {
 		  "See hashring(1), and hashring-layouts(7) for the layout of your client.",
 	.guesses = guesses,
 	.abbreviations = abbreviations,
+	.brief = {
+		.summary = "Map keys to nodes by consistent hashing.  Prints KEY<TAB>NODE for each KEY, or\n"
+			   "for each line of standard input.",
+		.examples = "hashring -n a,b,c alice bob  # print the owner of each key\n"
+			    "seq 1000 | hashring -n a,b=2,c --stats  # check the balance\n"
+			    "seq 1000 | hashring --diff a,b,c a,b,c,d  # list the keys that move to d",
+		.options = "nodes file like points replicas field only stats diff",
+	},
 };
 
 static const struct ring_algo *algorithm(const struct opt_state *o)

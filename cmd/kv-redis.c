@@ -2,6 +2,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/base/os/own.h"
 #include "lib/kv/redis/confinement.h"
@@ -43,6 +44,13 @@ static const struct opt_tool tool = {
 	.ending = "Exit status: 0 success; 2 usage error; 3 invalid input; 4 the cluster or the system failed.  "
 		  "See kv-redis(1).",
 	.guesses = guesses,
+	.brief = {
+		.summary = "Serve the keys of raft-node or paxos-node to Redis clients.",
+		.examples = START_CLUSTER "\n"
+			    "echo 'INCR visitors' | kv-redis -s unix:net  # run one command\n"
+			    "kv-redis -s unix:net --listen unix:redis &  # for redis-cli -s redis",
+		.options = "server listen timeout no-scripts",
+	},
 };
 
 struct setup {
@@ -85,6 +93,7 @@ static void parse(struct setup *s, int argc, char **argv)
 	}
 	if (o.operand < argc)
 		die_usage("unexpected operand '%s': commands come from standard input or from --listen", argv[o.operand]);
+	start_require_server(s->servers.len);
 	s->addresses = servers_parse(&s->servers, s->address);
 	if (!s->addresses && !s->listeners.count)
 		die_usage("--server - needs --listen: standard input and output cannot serve both the cluster and a client");

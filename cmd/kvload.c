@@ -12,6 +12,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/base/output.h"
 #include "lib/kvload/load.h"
@@ -74,6 +75,10 @@ static const struct opt options[] = {
 static const struct opt_guess guesses[] = {
 	{ "--port --host --address --addr --connect --endpoint --endpoints --url --socket --peers --cluster",
 	  "use --server tcp:HOST:PORT or --server unix:PATH" },
+	{ "--concurrency --connections --conns --threads --workers -c", "set the number of concurrent clients with --clients N" },
+	{ "--duration --time-limit", "set the length of the run with --time T" },
+	{ "--requests --count --total -n", "set the number of operations with --ops N" },
+	{ "--qps --rps", "set the operations per second with --rate R" },
 	{ 0 },
 };
 
@@ -88,6 +93,14 @@ static const struct opt_tool tool = {
 	.ending = "Exit status: 0 success, 1 no write or no final read of --exec succeeded, 2 usage error, "
 		  "3 invalid plot data or adapter output, 4 no connection, no reply or a failed write.  See kvload(1).",
 	.guesses = guesses,
+	.brief = {
+		.summary = "Simulate concurrent clients of a key-value store.  Measure throughput and\n"
+			   "latency, or record a history for lincheck.",
+		.examples = START_CLUSTER "\n"
+			    "kvload -s unix:net --ops 1000 --keys 10 --history history  # for lincheck\n"
+			    "kvload -s unix:net --clients 100 --mix write --time 1s  # measure writes",
+		.options = "server clients rate ops time mix keys history",
+	},
 };
 
 #define PROGRESS_NS UINT64_C(1000000000)

@@ -13,6 +13,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/base/output.h"
 #include "lib/base/os/stop.h"
@@ -64,6 +65,15 @@ static const struct opt_tool tool = {
 	.options = options,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 valid, 1 not valid, 2 usage, 3 malformed history, 4 no verdict.  See lincheck(1).",
+	.brief = {
+		.summary = "Check that a recorded history of client operations is linearizable, or that\n"
+			   "its transactions satisfy an isolation level.",
+		.examples = START_CLUSTER "\n"
+			    "kvload -s unix:net --clients 5 --ops 1000 --keys 10 --history history\n"
+			    "lincheck --svg anomaly.svg history  # draws a diagram only on failure",
+		.options = "model key all timeout json svg",
+	},
+	.has_free_operand = true,
 };
 
 struct setup {

@@ -23,14 +23,11 @@ static const struct opt_tool tool = {
 		   "The node exchanges JSON lines on standard input and output, and a router such as netfault delivers them.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Start three nodes, and store a key:\n"
-		  "  netfault -n 3 --listen unix:net -- raft-node --data {id} &\n"
-		  "  kv -s unix:net put greeting hello\n"
-		  "\n"
-		  "Exit status: 0 end of input, 2 invalid usage or configuration, 3 damaged, deleted or diverged data, "
+	.ending = "Exit status: 0 end of input, 2 invalid usage or configuration, 3 damaged, deleted or diverged data, "
 		  "4 disk, system or state machine failure.  See raft-node(1), faultline-cluster(7) and faultline-recovery(7).",
 	.guesses = node_guesses,
 	.abbreviations = abbreviations,
+	.brief = NODE_BRIEF("raft-node", "Raft"),
 };
 
 int main(int argc, char **argv)
@@ -46,7 +43,7 @@ int main(int argc, char **argv)
 	while ((id = opt_next(&state)) != -1)
 		node_options_take(&o, id, &state);
 	if (state.operand < argc)
-		die_usage("unexpected operand '%s'", argv[state.operand]);
+		node_refuse_operand(&o, argv[state.operand]);
 	node_options_end(&o);
 	sig = node_run(&o);
 	if (sig) {

@@ -33,6 +33,15 @@ static const struct opt_tool tool = {
 	.options = options,
 	.count = sizeof(options) / sizeof(*options),
 	.ending = "Exit status: PROGRAM's, or 1 runs differ, 2 usage, 4 system, 126 cannot run, 127 not found.  See simtime(1).",
+	.brief = {
+		.summary = "Run an unmodified program deterministically in virtual time.  Waits take no\n"
+			   "real time, and the same seed reproduces the run.",
+		.examples = "simtime -- sh -c 'sleep 3600; echo done'  # prints done immediately\n"
+			    "simtime --seed 7 -- od -An -N4 -tx4 /dev/urandom  # the same on each run\n"
+			    "simtime --start 2030-01-01 -- date -u +%F  # prints 2030-01-01",
+		.options = "seed start twice until",
+	},
+	.has_free_operand = true,
 };
 
 static uint64_t read_start(const struct opt_state *o)

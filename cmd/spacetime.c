@@ -60,6 +60,16 @@ static const struct opt_tool tool = {
 	.abbreviations = abbreviations,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 success, 2 usage error, 3 invalid trace, 4 system error.  See spacetime(1).",
+	.brief = {
+		.summary = "Draw a trace from netfault --trace as a space-time diagram, or play it in a\n"
+			   "browser.",
+		.examples = "netfault --lockstep --scratch --delay 5ms --until 1s --trace run.trace \\\n"
+			    "-n 3 -- raft-node </dev/null  # record an election\n"
+			    "spacetime --types '!heartbeats' run.trace >run.svg\n"
+			    "spacetime --play run.trace >run.html",
+		.options = "play animate text from to nodes types",
+	},
+	.has_free_operand = true,
 };
 
 struct setup {

@@ -20,7 +20,7 @@ static void check_nodes(const struct job *j)
 	if (f->like && j->hash_tag)
 		die_usage("--hash-tag cannot be used with --like: the configuration decides which part of a key is hashed");
 	if (f->replication && !(traits & RING_TOKENED))
-		die_usage("--replication requires -a cassandra or --like cassandra");
+		die_usage("--replication requires -a cassandra or --like cassandra; for several owners per key, use --replicas R");
 	if (j->diff && (f->list || f->file || f->state))
 		die_usage("--diff takes its nodes from OLD and NEW, not from --nodes, --file or --state");
 	if (f->file && !strcmp(f->file, "-") && !j->operands && !j->explain && !j->draw && !j->update)

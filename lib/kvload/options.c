@@ -2,6 +2,7 @@
 #include "lib/kvload/options.h"
 #include "lib/base/clock.h"
 #include "lib/base/cli/duration.h"
+#include "lib/base/cli/start.h"
 #include "lib/base/err.h"
 #include "lib/base/json/text.h"
 #include "lib/base/json/wire.h"
@@ -213,14 +214,13 @@ static void check_server(struct load_setup *s)
 	const struct load_options *l = &s->load;
 	const char *list = l->lockstep ? "-" : getenv("FAULTLINE_SERVER");
 
+	start_require_server(s->server || l->lockstep);
 	/* kv may have several there, parted by commas: the first. */
 	if (!s->server && list) {
 		char *rest = must_strdup(list);
 
 		s->server = strsep(&rest, ",");
 	}
-	if (!s->server)
-		die_usage("no server: use -s ADDR or set FAULTLINE_SERVER");
 	if (l->lockstep && strcmp(s->server, "-") != 0)
 		die_usage("-s '%s': in virtual time the server must be - (stdin and stdout)", s->server);
 	if (s->leader && s->to)

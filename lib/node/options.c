@@ -22,14 +22,30 @@ enum { LINE_BYTES_MIN = 1024, SEGMENT_BYTES_MAX = 1 << 30 };
 #define SEGMENT_BYTES_MIN KNOB(SEGMENT_BYTES_MIN, 64 << 10)
 
 const struct opt_guess node_guesses[] = {
-	{ "--peers --peer --members --cluster --initial-cluster --servers",
+	{ "--peers --peer --members --cluster --initial-cluster --servers --seeds --initial-advertise-peer-urls",
 	  "name the members with --nodes n1,n2,n3, and give their addresses to netfault --peer" },
-	{ "--port --listen --host --bind --address --addr --socket",
+	{ "--port -p --listen --host --bind --address --addr --socket --advertise --http-addr --raft-addr "
+	  "--listen-client-urls --listen-peer-urls --advertise-client-urls",
 	  "a node uses only stdin and stdout; to serve a port, run it under netfault --listen tcp:HOST:PORT" },
-	{ "--name --node-id", "name the node with --id NAME" },
-	{ "--data-dir --datadir --dir --directory", "set the directory with --data DIR" },
+	{ "--name --node-id --node-name", "name the node with --id NAME" },
+	{ "--data-dir --datadir --dir --directory -d --db --path --storage --store --wal-dir --log-dir",
+	  "set the directory with --data DIR" },
+	{ "-n --count --size --replicas --node-count --cluster-size --bootstrap --bootstrap-expect --dev",
+	  "netfault -n COUNT starts the nodes of a cluster; -h shows an example" },
+	{ "--retry-join --add --learner --initial-cluster-state", "to add a node to a cluster, see 'kv help join'" },
+	{ "--memory --in-memory --inmem --ephemeral", "keep the state only in memory with --volatile" },
+	{ "--config --config-file -c", "a node has no configuration file; for a service, see faultline-host(1)" },
+	{ "--leader --primary", "the nodes elect the leader; 'kv transfer NODE' moves the leadership" },
+	{ "--verbose --debug --log-level --log-file", "a node logs to standard error; netfault --trace FILE records all messages" },
 	{ 0 },
 };
+
+void node_refuse_operand(const struct node_options *o, const char *operand)
+{
+	if (o->join)
+		die_usage("unexpected operand '%s': --join takes no address; see 'kv help join'", operand);
+	die_usage("unexpected operand '%s'", operand);
+}
 
 void node_options_init(struct node_options *o, const struct protocol *protocol)
 {

@@ -5,6 +5,7 @@
 #define NODE_OPTIONS_H
 
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/start.h"
 #include "lib/node/node.h"
 
 enum node_option {
@@ -56,7 +57,22 @@ enum node_option {
 	  "seed all random choices (default: a random seed, logged with --lockstep)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_LINE, "line-max", "SIZE", "accept client lines of up to SIZE (default 12M)", OPT_TEXT, NULL, NULL }
 
+/* For the tool's -h. */
+#define NODE_BRIEF(tool, protocol) { \
+	.summary = "Run one node of a key-value store that is replicated with " protocol ".\n" \
+		   "To crash a node, see 'kv help net'.  To add nodes, see 'kv help join'.", \
+	.examples = START_NODES("3", tool) "\n" \
+		    START_EXPORT "; kv put greeting hello; kv get greeting\n" \
+		    "echo '{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"status\",\"msg_id\":1}}' | \\\n" \
+		    tool " --id n1 --nodes n1 --volatile  # one node, without netfault", \
+	.options = "id nodes join data volatile machine metrics", \
+}
+
 extern const struct opt_guess node_guesses[];
+
+/* Exits with a usage error, because a node takes no operands. */
+__attribute__((noreturn))
+void node_refuse_operand(const struct node_options *, const char *operand);
 
 /* The defaults, and what FAULTLINE_LOCKSTEP and FAULTLINE_SEED ask for. */
 void node_options_init(struct node_options *, const struct protocol *);

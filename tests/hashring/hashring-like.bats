@@ -487,7 +487,7 @@ ring_txt() {
 		--like 'ring': --like reads other programs' nodes; select this algorithm with -a|--like ring -n a
 		--section requires --file and --like with nginx, haproxy, twemproxy or Envoy|--section x -n a
 		--section requires --file and --like with nginx, haproxy, twemproxy or Envoy|--like libmemcached --section x -n a
-		--replication requires -a cassandra or --like cassandra|--replication 3 -n a
+		--replication requires -a cassandra or --like cassandra; for several owners per key, use --replicas R|--replication 3 -n a
 		--replication and --replicas exclude each other|-a cassandra --replication 3 -r 2 -n a
 	END
 }

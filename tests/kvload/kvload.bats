@@ -393,7 +393,6 @@ asked() {
 Try 'kvload --help'.\$"
 		assert_regex "${stderr%%$'\n'*}" "${line%% : *}"
 	done <<-'END'
-		no server: use -s ADDR or set FAULTLINE_SERVER : 
 		-s 'x': must be unix:PATH or tcp:HOST:PORT : -s x
 		'extra': kvload takes no operands : -s unix:x extra
 		--mix 'x': 'x' must be read, write, cas, delete, txn, append, check, lock or add; queues have enqueue and dequeue : -s unix:x --mix x

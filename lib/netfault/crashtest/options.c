@@ -33,6 +33,17 @@ static const struct opt_tool tool = {
 	.ending = "The check finds the program's output so far in the files $FAULTLINE_STDOUT and $FAULTLINE_STDERR.  "
 		  "$FAULTLINE_EXITED is 1 after its exit, and otherwise 0.  $FAULTLINE_HOME is the current directory.\n"
 		  "Exit status: 0 safe, 1 a check fails, 2 usage or a failure without a crash, 4 system.  See faultline-crash-test(1).",
+	.brief = {
+		.summary = "Simulate a power failure at each file call of a program, and run a check on\n"
+			   "each state that its files can be left in.",
+		.examples = "faultline crash-test --setup 'echo old >f' --check 'grep -qE \"old|new\" f' \\\n"
+			    "-- sh -c 'echo new >t; mv t f'  # fails, and names the missing fsync\n"
+			    "faultline crash-test --setup 'echo old >f' --check 'grep -qE \"old|new\" f' \\\n"
+			    "-- sh -c 'echo new >t; sync t; mv t f'  # passes\n"
+			    "faultline crash-test --setup 'seq 9 >f' --check 'grep 9 f || gzip -t f.gz' \\\n"
+			    "-- gzip --synchronous f  # passes",
+		.options = "setup check disk time keep",
+	},
 };
 
 static unsigned count_processors(void)

@@ -6,7 +6,8 @@
 
 faultline_help() {
 	cat <<-'.'
-	usage: faultline --help | --version
+	usage: faultline help [TOOL | EXAMPLE | crash-test]
+	       faultline -h | --help | --version
 	       faultline crash-test ...
 	       faultline EXAMPLE ...
 	Unix tools for Raft and Paxos replication, consistent hashing and deterministic
@@ -53,9 +54,37 @@ faultline_help() {
 
 	  faultline pipes-fifo | pipes-socat | pipes-shards
 
-	Each tool has --help and a manual page.  faultline(7) helps you choose.
+	Each tool has -h, --help and a manual page.  faultline(7) helps you choose.
 	To test your own program with bats, see faultline-bats(7) ('load faultline').
 	.
+}
+
+# Prints one screen.  The list of tools comes from faultline_help.
+faultline_help_briefly() {
+	cat <<-'.' || return
+	usage: faultline help [NAME] | crash-test ... | EXAMPLE ...
+	Unix tools for Raft and Paxos replication, consistent hashing and deterministic
+	fault injection.  Each tool below is a separate program.  Start with 'kv -h'.
+
+	Examples:
+	  $ faultline crash-test --setup 'echo old >f' --check 'grep -qE "old|new" f' \
+	    -- sh -c 'echo new >t; mv t f'  # fails, and names the missing fsync
+	  $ faultline help sql  # explain an example system, a replicated SQLite
+	  $ faultline help kv join  # show how to add a node to a cluster
+
+	Main commands:
+	.
+	faultline_help | sed -n '/^  raft-node /,/^  hashring /p' || return
+	printf '\n%s\n' 'More: faultline --help, man faultline'
+}
+
+# faultline_help_on FILE NAME [WORD...]: runs the --help of a tool, an example or crash-test.
+faultline_help_on() {
+	local bin=${1%/*}/../../bin name=${2##*/} program
+	for program in "$bin/$name" "$bin/faultline-$name"; do
+		[ ! -f "$program" ] || exec "$program" --help "${@:3}"
+	done
+	faultline_command "$1" "$2" --help
 }
 
 # faultline_refuse WHY
@@ -71,11 +100,16 @@ faultline_command() {
 	[ $$ != 1 ] || FAULTLINE_INIT=1 exec "$bin/kv" "$@"
 	case ${2-} in
 	'') if [ -t 1 ]; then faultline_help >&2 && return 2; else echo "$1"; fi ;;
-	-h | --help) faultline_help || return 4 ;;
+	-h) faultline_help_briefly || return 4 ;;
+	--help) faultline_help || return 4 ;;
+	help) if [[ ${3-} == @(|help|-*) ]]; then faultline_help || return 4; else faultline_help_on "$1" "${@:3}"; fi ;;
+	start | up | run | serve) faultline_refuse "there is no '$2': 'kv -h' shows how to start a cluster" ;;
+	version) faultline_refuse "there is no '$2': use --version" ;;
 	-V | --version) "$bin/kv" --version | sed 's/^kv/faultline/' ;;
 	crash-test) PATH=$PATH:$(CDPATH='' cd "$bin" && pwd) exec -a 'faultline crash-test' "$bin/netfault" "${@:3}" ;;
 	-*) faultline_refuse "unknown option '$2'" ;;
 	*) if [ -x "${1%/*}/examples/${2##*/}" ]; then
+			[ "${*:3}" != -h ] || set -- "$1" "$2" --help
 			PATH=$(cd "$bin" && pwd):$PATH exec "${1%/*}/examples/${2##*/}" "${@:3}"
 		elif [ -x "$bin/${2##*/}" ]; then
 			faultline_refuse "'$2' is a separate program: run it without 'faultline'"
