@@ -11,8 +11,11 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
+#include "lib/kv/admin/net.h"
 #include "lib/kv/command/command.h"
+#include "lib/kv/help.h"
 #include "lib/base/cli/duration.h"
 #include "lib/base/os/own.h"
 
@@ -111,13 +114,13 @@ static const struct verb {
 
 	{ { "health", "", "check that the cluster serves reads and writes, and that its replicas agree", "json",
 	    "ping healthcheck", "Cluster" }, command_health, 0, 0, NULL },
-	{ { "status", "", "print the state of each node", "json watch", "member members nodes info endpoint cluster",
+	{ { "status", "", "print the state of each node", "json watch", "members member-list nodes peers info endpoint ps",
 	    NULL }, command_status, 0, 0, NULL },
 	{ { "wait", "leader | caught-up [NODE]", "wait for a leader, or until nodes have caught up and can vote",
 	    NULL, NULL, NULL }, command_wait, 1, 2, "60s" },
-	{ { "join", "NODE", "add a node to the cluster", NULL, "member-add", NULL }, command_join, 1, 1, "60s" },
-	{ { "leave", "NODE", "remove a node from the cluster", NULL, "member-remove evict", NULL },
-	  command_leave, 1, 1, "60s" },
+	{ { "join", "NODE", "add a node to the cluster", NULL, "member-add add-member add-node", NULL }, command_join, 1, 1, "60s" },
+	{ { "leave", "NODE", "remove a node from the cluster", NULL, "member-remove remove-member remove-node force-leave evict",
+	    NULL }, command_leave, 1, 1, "60s" },
 	{ { "transfer", "[NODE]", "transfer leadership to NODE, or to the most up-to-date voter", NULL,
 	    "move-leader failover", NULL }, command_transfer, 0, 1, "60s" },
 	{ { "snapshot", "", "make one node take a snapshot and compact its log", NULL, "compact compaction", NULL },
@@ -130,9 +133,7 @@ static const struct verb {
 	{ { "change", "INSTANCE [FROM TO]", "set a Paxos register to TO if its value is FROM, and print its value",
 	    "raw json", NULL, NULL }, command_change, 1, 3, NULL },
 
-	{ { "net", "FAULT ... | faults | links | nodes | proxies | CHANGE",
-	    "inject, heal or list faults, or list nodes or proxies; a CHANGE is peer NODE=ADDR, group NAME=ADDR, "
-	    "forget NODE, proxy NAME=LISTEN=SERVER, unproxy NODE, or rights, which reloads --rights", NULL,
+	{ { "net", "FAULT ...", "inject, end or list faults, or change netfault's peers and proxies", NULL,
 	    "partition one-way isolate crash kill restart pause resume skew heal calm faults links peer forget proxy",
 	    "Network" }, command_net, 1, SIZE_MAX, NULL },
 };
@@ -145,14 +146,6 @@ static const struct opt_command *command_at(size_t i)
 
 static void offer(const struct opt_asked *);
 
-static const struct opt_guess guesses[] = {
-	{ "--port --host --address --addr --connect --endpoint --endpoints --url --socket --peers --cluster",
-	  "use --server tcp:HOST:PORT or --server unix:PATH" },
-	{ "export dump", "'kv list --json' prints the keys in the format that 'kv import' reads" },
-	{ "delay latency loss", "set the faults of links, as in: kv net link '*>*' delay=100ms loss=5%" },
-	{ 0 },
-};
-
 static const struct opt_tool tool = {
 	.name = "kv",
 	.usage = "kv [options] COMMAND ...\nkv help COMMAND",
@@ -164,15 +157,23 @@ static const struct opt_tool tool = {
 		  "3 invalid input; 4 no reply or system error (a change may have taken effect).  See kv(1).",
 	.command = command_at,
 	.offer = offer,
-	.guesses = guesses,
+	.guesses = help_guesses,
+	.brief = {
+		.summary = "The client of a replicated key-value store, at -s ADDR or $FAULTLINE_SERVER.\n"
+			   "'kv help COMMAND' has examples.  To add nodes, see 'kv help join'.",
+		.examples = START_CLUSTER "\n" START_EXPORT "; kv put greeting hello; kv get greeting\n"
+			    "kv net crash \"$(kv health --json | jq -r .leader)\"  # crash the leader",
+		.commands = "get put delete list watch lock health status join net",
+	},
+	.explain = help_explain,
 };
 
 /* For who types `kv` to see what it is. */
 static const char first_steps[] =
 	"kv is the client of a replicated key-value store.  To try it with three nodes:\n"
 	"\n"
-	"  netfault -n 3 --listen unix:s -- raft-node --volatile 2>log &\n"
-	"  export FAULTLINE_SERVER=unix:s\n"
+	"  " START_CLUSTER "\n"
+	"  " START_EXPORT "\n"
 	"  kv put greeting hello\n"
 	"  kv get greeting\n"
 	"  kv list\n"
@@ -193,6 +194,8 @@ struct setup {
 
 static void parse_servers(struct setup *s)
 {
+	s->command.has_server_option = s->servers.len;
+	start_require_server(s->servers.len);
 	s->command.addresses = servers_parse(&s->servers, s->command.address);
 	s->command.servers = s->servers.at;
 }
@@ -330,6 +333,10 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	command->name = verb->is.name;
 	command->operand = argv + o.operand + 1;
 	command->operands = (size_t)(argc - o.operand - 1);
+	if (verb->run == command_leader && !command->operands)
+		help_refuse_leader(&s->servers);
+	if (verb->run == command_net)
+		net_check_command(command);
 	if (command->operands < verb->least || command->operands > verb->most)
 		die_usage("%s takes %s", verb->is.name, *verb->is.operands ? verb->is.operands : "no operands");
 	if (command->to && !client_names_node(command->to))

@@ -1,5 +1,6 @@
 /* completion: completes keys and nodes for the shell.  It offers nothing unless the store replies quickly. */
 #include "lib/base/cli/opt.h"
+#include "lib/kv/admin/net.h"
 #include "lib/kv/command/command.h"
 #include "lib/base/cli/value.h"
 
@@ -95,13 +96,8 @@ static void offer_nodes(struct command *c, void (*offer)(const char *))
 
 static void offer_faults(void)
 {
-	static const char *const types[] = {
-		"partition", "one-way", "isolate", "link", "crash", "kill", "restart", "pause", "resume", "skew",
-		"heal", "calm", "peer", "group", "forget", "proxy", "unproxy", "rights",
-	};
-
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
-		opt_offer(types[i], NULL);
+	for (size_t i = 0; net_command(i); i++)
+		opt_offer(net_command(i)->name, net_command(i)->help);
 }
 
 static bool is_one(const char *what, const char *const *words)

@@ -346,7 +346,6 @@ Try 'kv --help'.\$"
 		no command : -s unix:s
 		'gett': no such command: did you mean 'get'? : -s unix:s gett k
 		'xyzzy': no such command$ : -s unix:s xyzzy
-		no server: use --server ADDR, or set FAULTLINE_SERVER : get k
 		get takes K : -s unix:s get
 		put takes K V : -s unix:s put k
 		cas takes K FROM TO : -s unix:s cas k 1

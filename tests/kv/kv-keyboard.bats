@@ -94,7 +94,7 @@ quick() {
 	while read -r -a words; do
 		run quick kv "${words[@]}"
 		assert_failure 2
-		assert_output --regexp "^kv: cannot [a-z]+( 'x')?: there is no node 'n9', only n1, n2 and n3\$"
+		assert_output --regexp "^kv: cannot [a-z]+( 'x')?: there is no node 'n9', only n1, n2 and n3(; 'kv help join' .*)?\$"
 	done <<-'END'
 		--to n9 get x
 		--to n9 list

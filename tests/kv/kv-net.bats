@@ -135,7 +135,7 @@ bodies() {
 		assert_line --index 0 "kv: $why"
 		assert_line --index 1 "Try 'kv --help'."
 	done <<-'END'
-		crsh n1	type 'crsh' is unknown: did you mean 'crash'?
+		crsh n1	'crsh' is not a fault: did you mean 'crash'?  The faults are crash, kill, restart, pause, resume, isolate, partition, one-way, link, skew, disk, heal and calm; see 'kv help net'
 		crash	crash: which node?
 		link n1 loss=1	link 'n1': must be FROM>TO or A<>B, as n1>n2 or client<>n*
 		'link' 'n1>n2' loss=2	loss '2': a probability must be at most 1, or 100%
@@ -164,7 +164,7 @@ bodies() {
 	END
 	run kv net
 	assert_failure 2
-	assert_line --index 0 "kv: net takes FAULT ... | faults | links | nodes | proxies | CHANGE"
+	assert_line --index 0 --partial "kv: net takes FAULT ...; the faults are crash, "
 	[ ! -s s.log ]
 }
 

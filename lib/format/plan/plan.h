@@ -98,6 +98,10 @@ ssize_t plan_read(const char *path, struct fault_order **, size_t *count, struct
 __attribute__((warn_unused_result))
 int plan_words(struct fault_order *, int argc, char **argv, struct plan_error *);
 
+/* Returns the i-th first word that plan_words accepts, with its help, or NULL after the last. */
+struct opt_command;
+const struct opt_command *plan_command(size_t i);
+
 /* --nemesis: words parted by commas; bits of enum fault_nemesis.  -1: error names the wrong one, and the near miss. */
 __attribute__((warn_unused_result))
 int plan_nemesis(const char *text, unsigned *bits, struct plan_error *);

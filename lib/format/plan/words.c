@@ -1,5 +1,6 @@
 /* Faults as words of a command line: orders, the option of a link, what the nemesis may do. */
 #include "lib/format/plan/inside.h"
+#include "lib/base/cli/opt.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/digits.h"
 
@@ -263,6 +264,31 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 	case FAULT_ORDER_CALM: return w->count ? plan_wrong(e, "calm takes no '%.*s'", SHOWN(word(w, 0))) : 0;
 	default: return take_nodes(o, w, e);
 	}
+}
+
+static const struct opt_command commands[] = {
+	{ "crash", "NODES", "stop the nodes, as a power failure would", .elsewhere = "stop down halt shutdown fail", .heading = "Faults" },
+	{ "kill", "NODES", "kill only the nodes' processes", .elsewhere = "sigkill terminate" },
+	{ "restart", "NODES", "start the nodes again", .elsewhere = "start up recover reboot revive" },
+	{ "pause", "NODES", "suspend the nodes' processes", .elsewhere = "freeze suspend hang sigstop hammer-time" },
+	{ "resume", "NODES", "let paused nodes continue", .elsewhere = "unpause unfreeze thaw continue sigcont" },
+	{ "isolate", "NODES", "cut each node off from all others", .elsewhere = "disconnect blackhole offline" },
+	{ "partition", "GROUPS", "cut groups off from each other, as in n1,n2 n3",
+	  .elsewhere = "split netsplit split-brain cut block start-partition" },
+	{ "one-way", "GROUPS", "drop messages from the first group to the others", .elsewhere = "asymmetric" },
+	{ "link", "LINK SETTING ...", "degrade a link, as in 'n1>n2' loss=5% delay=50ms", .elsewhere = "flaky netem toxic" },
+	{ "skew", "NODES SETTING ...", "skew the clocks in virtual time, as in offset=50ms", .elsewhere = "clock drift bump" },
+	{ "disk", "NODES SETTING ...", "fail or slow the disks of --hosts, as in error=EIO", .elsewhere = "fsync io" },
+	{ "heal", "[ID]", "end all network faults, or the fault with this id",
+	  .elsewhere = "connect reconnect unpartition unisolate repair fix stop-partition" },
+	{ "calm", "", "end all faults", .elsewhere = "clear restore" },
+};
+enum { COMMANDS = sizeof(commands) / sizeof(*commands) };
+_Static_assert(COMMANDS == PLAN_TYPES + 1, "each type needs a command, and one-way is the only other command");
+
+const struct opt_command *plan_command(size_t i)
+{
+	return i < COMMANDS ? &commands[i] : NULL;
 }
 
 int plan_words(struct fault_order *o, int argc, char **argv, struct plan_error *e)

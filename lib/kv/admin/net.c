@@ -4,6 +4,7 @@
  * A fault is ordered once: where no answer comes nobody knows whether it began, and a second crash would be
  * another one.  So only the connection is tried again, as long as nothing was sent.
  */
+#include "lib/kv/admin/net.h"
 #include "lib/kv/keys/data.h"
 #include "lib/base/cli/value.h"
 #include "lib/base/os/address.h"
@@ -15,19 +16,23 @@
 
 static const uint64_t PAUSE_NS = UINT64_C(20) * 1000000;
 
-/* As command_require, with the network's meaning of the error codes. */
-static const struct wire_line *require(const struct command *c, const struct wire_line *answer, const char *type)
+/* Prints an error reply.  Returns the exit status for the network's meaning of its code. */
+static enum exit_status report_error(const struct command *c, const struct wire_line *answer, const char *type)
 {
 	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
+	uint64_t code = command_code(c, answer, text);
 
-	if (client_is_ok(answer, type))
-		return answer;
-	code = command_code(c, answer, text);
 	warn("cannot %s: %s", strcmp(type, "rights") ? c->operand[0] : "reload the rights", text);
 	if (code == WIRE_FORBIDDEN || code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
-		finish(EXIT_USAGE);
-	finish(code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM);
+		return EXIT_USAGE;
+	return code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM;
+}
+
+static const struct wire_line *require(const struct command *c, const struct wire_line *answer, const char *type)
+{
+	if (!client_is_ok(answer, type))
+		finish(report_error(c, answer, type));
+	return answer;
 }
 
 static const struct wire_line *call(struct command *c, struct request *r)
@@ -108,7 +113,7 @@ static void peer(struct command *c)
 /* --- Orders --- */
 
 /* Sends the request once, and returns its reply.  Only the connection is retried. */
-static const struct wire_line *call_at_most_once(struct command *c, struct request *r)
+static const struct wire_line *ask_at_most_once(struct command *c, struct request *r)
 {
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
 	const struct wire_line *answer;
@@ -122,7 +127,12 @@ static const struct wire_line *call_at_most_once(struct command *c, struct reque
 	if (!answer)
 		command_no_answer(c, c->client.why);
 	buf_release(&r->members);
-	return require(c, answer, r->type);
+	return answer;
+}
+
+static const struct wire_line *call_at_most_once(struct command *c, struct request *r)
+{
+	return require(c, ask_at_most_once(c, r), r->type);
 }
 
 static void proxy(struct command *c)
@@ -211,15 +221,23 @@ static void order(struct command *c)
 	struct plan_error error;
 	struct request r;
 	struct buf text = { 0 };
+	const struct wire_line *reply;
 
-	refuse_setting(c);
 	for (size_t i = 1; i < c->operands; i++)
 		c->operand[i] = opt_list_trim(c->operand[i]);
 	if (plan_words(&o, (int)c->operands, c->operand, &error))
 		die_usage("%s", error.why);
 	plan_print(&text, &o, false);
 	r = split(&text);
-	print_warning(call_at_most_once(c, &r));
+	reply = ask_at_most_once(c, &r);
+	if (!client_is_ok(reply, r.type)) {
+		enum exit_status status = report_error(c, reply, r.type);
+
+		if (status == EXIT_USAGE)
+			net_advise_on_roles(c);
+		die_silently(status);
+	}
+	print_warning(reply);
 	if (o.settings.set & FAULT_SET_RESET && !(o.settings.set & FAULT_SET_RESET_RELATIVE) && !o.settings.reset_ns)
 		warn("reset=0s turns resets off; reset=+0s resets connections immediately");
 	if (o.settings.set & FAULT_SET_LIMIT && !(o.settings.set & FAULT_SET_LIMIT_RELATIVE) && !o.settings.limit_bytes)
@@ -233,24 +251,75 @@ static void reload_rights(struct command *c)
 	call(c, &(struct request){ .type = "rights" });
 }
 
+/* --- The commands --- */
+
+static const struct {
+	struct opt_command is;
+	command_run *run;
+} others[] = {
+	{ { "faults", "", .help = "list the active faults with their ids", .elsewhere = "list ls show status",
+	    .heading = "Other commands" }, list },
+	{ { "links", "", .help = "list the faults, except those of netfault --link" }, list },
+	{ { "nodes", "", .help = "list the nodes, and mark those that are down", .elsewhere = "ps members" }, nodes },
+	{ { "peer", "NODE=ADDR", .help = "set the address of a remote node" }, peer },
+	{ { "group", "NAME=ADDR,...", .help = "set the addresses of a remote group" }, peer },
+	{ { "forget", "NODE", .help = "remove the address of a node or group" }, remove_node },
+	{ { "proxy", "NAME=LISTEN=SERVER", .help = "add a TCP proxy" }, proxy },
+	{ { "unproxy", "NODE", .help = "remove a TCP proxy" }, remove_node },
+	{ { "proxies", "", .help = "list the TCP proxies" }, list },
+	{ { "rights", "", .help = "reload the file of netfault --rights", .elsewhere = "reload" }, reload_rights },
+};
+enum { OTHERS = sizeof(others) / sizeof(*others) };
+
+const struct opt_command *net_command(size_t i)
+{
+	size_t faults = 0;
+
+	while (plan_command(faults))
+		faults++;
+	if (i < faults)
+		return plan_command(i);
+	return i - faults < OTHERS ? &others[i - faults].is : NULL;
+}
+
+void net_list_faults(struct buf *b)
+{
+	for (size_t i = 0; plan_command(i); i++)
+		buf_printf(b, "%s%s", !i ? "" : plan_command(i + 1) ? ", " : " and ", plan_command(i)->name);
+}
+
+void net_check_command(const struct command *c)
+{
+	const char *word = c->operands ? c->operand[0] : "", *meant;
+	const struct opt_command *alias = opt_command_alias(net_command, word);
+	struct buf advice = { 0 };
+
+	if (alias && !strcmp(alias->name, word))
+		return;
+	if (!c->operands) {
+		net_list_faults(&advice);
+		die_usage("net takes FAULT ...; the faults are %.*s; see 'kv help net'", (int)advice.len, advice.at);
+	}
+	refuse_setting(c);
+	meant = alias ? alias->name : opt_command_near(net_command, word);
+	if (meant)
+		buf_printf(&advice, ": did you mean '%s'?", meant);
+	buf_puts(&advice, meant ? "  The faults are " : ".  The faults are ");
+	net_list_faults(&advice);
+	die_usage("'%s' is not a fault%.*s; see 'kv help net'", word, (int)advice.len, advice.at);
+}
+
 void command_net(struct command *c)
 {
-	static const struct { const char *word; void (*ask)(struct command *); bool operands; } others[] = {
-		{ "links", list, false }, { "faults", list, false }, { "proxies", list, false },
-		{ "nodes", nodes, false }, { "peer", peer, true }, { "group", peer, true },
-		{ "forget", remove_node, true }, { "proxy", proxy, true }, { "unproxy", remove_node, true },
-		{ "rights", reload_rights, false },
-	};
-
 	if (c->to)
 		die_usage("--to does not apply to net");
 	c->client.to = "net";
-	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
-		if (strcmp(c->operand[0], others[i].word) != 0)
+	for (size_t i = 0; i < OTHERS; i++) {
+		if (strcmp(c->operand[0], others[i].is.name) != 0)
 			continue;
-		if (c->operands > 1 && !others[i].operands)
+		if (c->operands > 1 && !*others[i].is.operands)
 			die_usage("net %s takes no operands", c->operand[0]);
-		others[i].ask(c);
+		others[i].run(c);
 		return;
 	}
 	order(c);

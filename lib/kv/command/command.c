@@ -61,6 +61,15 @@ void command_warn_silence(const struct command *c, const char *why, const char *
 	buf_release(&cause);
 }
 
+void command_put_invocation(struct buf *b, const char *servers)
+{
+	buf_puts(b, "kv");
+	if (!*servers)
+		return;
+	buf_puts(b, " -s");
+	buf_put_shell_word(b, servers);
+}
+
 void command_no_answer(const struct command *c, const char *why)
 {
 	if (c->client.disk_full)
@@ -143,7 +152,8 @@ void command_need_node(const struct command *c, const struct wire_line *answer)
 	char text[CLIENT_TEXT_BYTES];
 
 	if (client_is(answer, "error") && command_code(c, answer, text) == WIRE_NO_NODE)
-		die(EXIT_USAGE, "cannot %s: %s", c->name, text);
+		die(EXIT_USAGE, "cannot %s: %s%s", c->name, text,
+		    strcmp(c->name, "join") ? "" : "; 'kv help join' shows how to start a new node");
 }
 
 enum exit_status command_expect(const struct command *c, const struct wire_line *answer, const char *type)

@@ -17,6 +17,7 @@ struct command {
 	struct address address[SERVERS_MAX];
 	size_t addresses;               /* none: standard input and output */
 	const char *servers;            /* as they were given, for messages; NULL: the command needs none */
+	bool has_server_option;         /* `servers` comes from -s, not from FAULTLINE_SERVER */
 	const char *to;                 /* NULL: any node */
 	const char *timeout;            /* as it was given, for messages */
 	uint64_t timeout_ns;
@@ -56,6 +57,9 @@ void command_print_object(struct json_t *);
 /* Prints one line of at most 8 KiB, with control characters escaped, whatever the nodes have sent. */
 __attribute__((format(printf, 1, 2)))
 void command_print_line(const char *fmt, ...);
+
+/* Appends "kv" as the start of a command that the user can paste, with -s unless `servers` is empty. */
+void command_put_invocation(struct buf *, const char *servers);
 
 /* Where nobody gave a time, a request of many megabytes has more: it is written to the disks of a majority. */
 void command_give_time(struct command *, size_t request_bytes);
