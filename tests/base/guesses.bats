@@ -41,6 +41,31 @@ points() {
 	points '--nodes a,b,c' hashring --peers a,b
 }
 
+@test "the options of etcd, Consul, Maelstrom and load generators point to the right form" {
+	for node in raft-node paxos-node; do
+		points 'netfault --listen' "$node" --listen-client-urls tcp:127.0.0.1:2379
+		points 'netfault --listen' "$node" -p 7000
+		points 'netfault -n COUNT' "$node" --bootstrap-expect 3
+		points 'kv help join' "$node" --join tcp:127.0.0.1:7000
+	done
+	points '-n COUNT' netfault --nodes 3
+	points '-n COUNT' netfault --node-count 3
+	points '--until T' netfault --time-limit 10
+	points '--clients N' kvload -c 10
+	points '--time T' kvload --duration 10s
+	points '--listen tcp:' kv-redis -p 6379
+}
+
+@test "kv points from the commands of other stores to its own" {
+	points 'kv join NODE' kv member add n4
+	points 'kv join NODE' kv add-node n4
+	points 'kv leave NODE' kv remove-node n4
+	points 'kv net crash NODE' kv stop n1
+	points 'kv help join' kv scale 5
+	points 'kv delete --all' kv FLUSHALL
+	points '--ttl T' kv put k v --expire 5
+}
+
 @test "a guess takes no abbreviation away" {
 	netfault --host --version
 	netfault --peer n2=unix:n2 --version
