@@ -93,7 +93,6 @@ static void parse(struct setup *s, int argc, char **argv)
 	}
 	if (o.operand < argc)
 		die_usage("unexpected operand '%s': commands come from standard input or from --listen", argv[o.operand]);
-	start_require_server(s->servers.len);
 	s->addresses = servers_parse(&s->servers, s->address);
 	if (!s->addresses && !s->listeners.count)
 		die_usage("--server - needs --listen: standard input and output cannot serve both the cluster and a client");

@@ -195,7 +195,6 @@ struct setup {
 static void parse_servers(struct setup *s)
 {
 	s->command.has_server_option = s->servers.len;
-	start_require_server(s->servers.len);
 	s->command.addresses = servers_parse(&s->servers, s->command.address);
 	s->command.servers = s->servers.at;
 }

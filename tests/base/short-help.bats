@@ -6,7 +6,8 @@
 
 load pasting.bash
 
-tools=(hashring kv kv-redis kvload lincheck netfault paxos-node raft-node simtime spacetime faultline 'faultline crash-test')
+tools=(hashring kv kv-redis kvload lincheck netfault paxos-node raft-node simtime spacetime faultline 'faultline crash-test'
+	faultline-certs faultline-host)
 
 # help_of TOOL OPTION: the tool's name may be two words.
 help_of() {

@@ -1,5 +1,6 @@
 /* servers: see servers.h */
 #include "lib/kv/client/servers.h"
+#include "lib/base/cli/start.h"
 #include "lib/base/err.h"
 
 #include <stdlib.h>
@@ -16,10 +17,9 @@ size_t servers_parse(struct buf *list, struct address address[static SERVERS_MAX
 	size_t count = 0;
 	char *rest, *text;
 
+	start_require_server(list->len);
 	if (!list->len && environment)
 		buf_puts(list, environment);
-	if (!list->len)
-		die_usage("no server: use --server ADDR, or set FAULTLINE_SERVER");
 	buf_putc(list, '\0');
 	if (!strcmp(list->at, "-"))
 		return 0;
