@@ -44,6 +44,25 @@ grow() {
 	grow 3 7
 }
 
+@test "extra nodes that are cut off while they catch up elect no leader of their own" {
+	script <<-'.'
+		start -n 1 -- $NODE --data {id}
+		printf '["k%d","%020000d"]\n' $(seq 50 | sed p) | kv import >/dev/null
+		kv put a precious
+		stop
+		start -n 3 -- $NODE --data {id}
+		sleep 1
+		stop
+		start --members n1 -n 3 --link 'n1>*:rate=1mbit' -- $NODE --data {id}
+		for id in n2 n3; do kv --to n1 join $id & done
+		sleep 5
+		kv net partition n1 n2,n3
+		sleep 5
+		kv status | jq -r 'select(.role == "leader").id'
+	.
+	assert_output n1
+}
+
 @test "a node outside --members joins without --join, and the same command restarts the cluster" {
 	script <<-'.'
 		seed 1

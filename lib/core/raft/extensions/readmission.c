@@ -200,12 +200,16 @@ static bool knows_another_directory(const struct raft_server *s, const struct ra
 
 static void reply_to_hello(struct raft_server *s, const struct raft_peer *p, const struct raft_message *hello)
 {
-	struct raft_message *reply = raft_send(s, p->name, RAFT_HELLO_OK);
+	bool is_known = knows_another_directory(s, p, hello->incarnation);
+	struct raft_message *reply;
 
+	if (!is_known && !p->is_voter)
+		return;
+	reply = raft_send(s, p->name, RAFT_HELLO_OK);
 	reply->asked = hello->incarnation;
-	reply->known = knows_another_directory(s, p, hello->incarnation);
+	reply->known = is_known;
 	reply->after_persist = true;
-	if (reply->known)
+	if (is_known)
 		return;
 	raft_identity_add_known(&s->self, latest_config(s), p->name, hello->incarnation, s->out);
 	/* The sender may be able to vote now. */

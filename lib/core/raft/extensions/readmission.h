@@ -13,6 +13,8 @@
  * - A server needs readmission if a peer or the configuration has another incarnation for its name.  The leader makes it a
  *   learner, by an entry that records the new incarnation and that a majority of the others commits.  The leader promotes
  *   it once it has caught up (membership.h).
+ * - No server vouches for a learner.  The learner may have been started with a longer list of initial members, which is its
+ *   configuration until its log reaches the first change.  Such learners could otherwise form a majority of that list.
  *
  * Counting the server as soon as it has caught up would be unsafe.  Its predecessor's vote in a later term may still be in
  * flight, and could elect a leader that lacks what the new incarnation has helped to commit.  A candidate that has the entry
