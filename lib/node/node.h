@@ -64,6 +64,7 @@ struct node_options {
 	size_t line_max;                /* of a client's line */
 	bool lockstep;
 	bool under_netfault;            /* lockstep comes from the environment, as netfault sets it */
+	bool started_by_netfault;       /* known before the init, in real time too */
 	bool lease_reads;
 	uint64_t seed;
 	bool seeded;                    /* else one is drawn */

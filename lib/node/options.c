@@ -58,6 +58,7 @@ void node_options_init(struct node_options *o, const struct protocol *protocol)
 		.lockstep = lockstep && !strcmp(lockstep, "1"),
 	};
 	o->under_netfault = o->lockstep;
+	o->started_by_netfault = o->lockstep || getenv("FAULTLINE_NETFAULT");
 	if (seed && *seed) {
 		char *end;
 

@@ -264,15 +264,15 @@ void state_log_step(struct node *n, const struct stepped *s)
 		l->leader_term = *s->leader ? 0 : s->term;
 	}
 	l->term = *s->leader ? s->epoch : s->term;
-	/* The members that an outsider was started with have never been its cluster's. */
-	if (consensus_is_outsider(n->consensus))
-		l->members.count = 0;
 	if (s->is_reply && (peer = members_find(&l->members, s->peer)))
 		l->replied_ns[peer - l->members.member] = n->env.now_ns;
 	for (; l->snapshots < n->counters.snapshots_installed; l->snapshots++)
 		LOG(n, "snapshot installed", "this node was behind the sender's log and is now at index %" PRIu64,
 		    apply_visible_index(n->apply, apply_index(n->apply)));
-	if (l->replaying ? !s->config_pending : s->config_changed)
+	/* The members that an outsider was started with have never been its cluster's. */
+	if (consensus_is_outsider(n->consensus))
+		l->members.count = 0;
+	else if (l->replaying ? !s->config_pending : s->config_changed)
 		watch_members(n);
 	l->replaying &= s->config_pending;
 	/* When the whole cluster stops, the others exit while the leader still tries to hand over.  That is not an outage. */

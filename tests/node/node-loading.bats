@@ -58,6 +58,12 @@ large() {
  to grow it, restart netfault with \`--members n1\` as its first option, and run \`kv join n2\`"
 }
 
+@test "a node that is loading replies to a hello that its cluster exists" {
+	large 60 | "$NODE" "${alone[@]}" >/dev/null
+	run -0 --separate-stderr "$NODE" "${alone[@]}" <<<'{"src":"n2","dest":"n1","body":{"type":"hello","cluster_id":1}}'
+	assert_output '{"src":"n1","dest":"n2","body":{"type":"cluster_exists"}}'
+}
+
 @test "a directory that a process of another machine has is in use, too" {
 	"$NODE" "${alone[@]}" </dev/null
 	# All that NFS tells of that process is its lock.

@@ -63,6 +63,21 @@ grow() {
 	assert_output n1
 }
 
+@test "an extra node joins a restored cluster" {
+	script <<-'.'
+		start -n 1 -- $NODE --data old
+		kv put a precious && kv backup saved >/dev/null
+		stop
+		start -n 1 -- $NODE --data {id} --restore saved
+		kv wait caught-up
+		stop
+		start -n 3 -- $NODE --data {id}
+		sleep 5
+		kv join n2 && kv join n3 && kv net crash n1 && kv get a
+	.
+	assert_output precious
+}
+
 @test "a node outside --members joins without --join, and the same command restarts the cluster" {
 	script <<-'.'
 		seed 1
@@ -79,12 +94,12 @@ grow() {
 @test "extra nodes log that they are not members, and nothing else" {
 	script <<-'.'
 		seed 3
-		start -n 5 -- $NODE --quiet --data {id}
+		start -n 5 -- $NODE --data {id}
 		sleep 15
 		kv health --json | jq -c .outsiders
 	.
 	assert_output '["n4","n5"]'
-	run sort log
+	run grep '^n[45]:' <(sort log)
 	assert_output - <<-.
 		n4: $NODE: node 'n4' is not a member of the running cluster: to add it, run \`kv join n4\`
 		n5: $NODE: node 'n5' is not a member of the running cluster: to add it, run \`kv join n5\`
@@ -101,17 +116,58 @@ grow() {
 	refute_founded
 }
 
-@test "empty nodes found no cluster beside a damaged directory" {
+@test "an empty node serves no stale read while another node is starting" {
 	script <<-'.'
-		seed 3
-		rm -r n2 n3
-		sed -i 's/precious/worthless/' n1/*.log
-		start -n 3 -- $NODE --data {id}
+		seed 1
+		start -n 3 -- sh -c "[ {id} != n1 ] || sleep 3; exec $NODE --data {id}"
+		kv --to n2 get --stale a
+	.
+	refute_founded
+}
+
+@test "an empty node serves no stale read that directly follows netfault's init" {
+	run --separate-stderr "$NODE" --data n2 <<-'.'
+		{"src":"net","dest":"n2","body":{"type":"init","msg_id":1,"node_id":"n2","node_ids":["n1","n2","n3"]}}
+		{"src":"c","dest":"n2","body":{"type":"read","msg_id":1,"key":"a","stale":true}}
+	.
+	assert_line --regexp "\"dest\":\"c\".*\"code\":11.*waits for a reply from 'n1', 'n3'"
+}
+
+@test "acceptors that --founding has created wait for a node that is starting" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has --founding"
+	script <<-'.'
+		seed 1
+		for id in n2 n3; do $NODE --id $id --nodes n1,n2,n3 --data $id --founding 2>>log; done
+		start -n 3 -- sh -c "[ {id} != n1 ] || sleep 8; exec $NODE --data {id}"
+		kv get a
+	.
+	refute_founded
+}
+
+@test "empty nodes found no cluster beside a damaged directory, with or without --id" {
+	for options in '' '--id {id}'; do
+		rm -rf n1
+		OPTIONS=$options script <<-'.'
+			rm -rf n2 n3
+			seed 3
+			rm -r n2 n3
+			sed -i 's/precious/worthless/' n1/*.log
+			start -n 3 -- $NODE --data {id} $OPTIONS
+			sleep 30
+			kv get a
+		.
+		refute_founded
+		assert_output --partial 'n1 exited with status 3'
+	done
+}
+
+@test "empty nodes found no cluster beside a node that fails to restore a backup" {
+	script <<-'.'
+		start -n n1="$NODE --data n1 --restore missing" -n n2="$NODE --data n2" -n n3="$NODE --data n3"
 		sleep 30
 		kv get a
 	.
 	refute_founded
-	assert_output --partial 'n1 exited with status 3'
 }
 
 @test "empty nodes found no cluster beside a crashed node, and do once it has lost its data too" {

@@ -47,8 +47,9 @@ enum wire_code {
 
 /* How the text of error 11 begins if a node lacks disk space. */
 #define WIRE_DISK_FULL "disk full: "
-/* How it begins if a new cluster is postponed for a limited time. */
+/* How it begins if a new cluster is postponed for at most WIRE_STARTING_S. */
 #define WIRE_STARTING "starting: "
+#define WIRE_STARTING_S 10
 /* What the text of error 11 contains if a member lacks a feature, or if its version is not known. */
 #define WIRE_OUTDATED "' is not supported by node '"
 #define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"

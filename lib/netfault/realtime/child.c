@@ -60,8 +60,10 @@ static void enlarge(const struct net *n, int fd)
 int child_start(struct child *c)
 {
 	struct net *n = c->port.net;
+	char variable[] = "FAULTLINE_NETFAULT=1";
+	char *const environment[] = { c->port.end.kind == ROUTER_NODE ? variable : NULL, NULL };
 	struct spawned s;
-	int why = spawn_process(&(struct spawn){ .argv = c->argv, .directory = n->options->directory }, &s);
+	int why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->directory }, &s);
 
 	c->port.end.argv = c->argv;
 	c->port.end.directory = n->options->directory;

@@ -211,9 +211,9 @@ uint64_t consensus_pending_index_offset(const struct consensus *, uint64_t appli
 
 /* True if this node has a directory without any data of a cluster, so that it could help to found an empty one. */
 bool consensus_is_empty(const struct consensus *);
-/* Handles the fields of netfault's message `siblings`, which an init can have too. */
+/* Handles netfault's message `siblings`, or an init, which can have the same fields. */
 void consensus_receive_siblings(struct consensus *, const struct wire_line *);
-/* True while this node must not give up on a silent initial member. */
+/* True while this node must neither propose a cluster id nor give up on a silent initial member. */
 bool consensus_postpones_founding(const struct consensus *);
 /* When that ends by itself, or UINT64_MAX. */
 uint64_t consensus_founding_deadline(const struct consensus *);
@@ -225,10 +225,12 @@ const char *consensus_founding_obstacle(struct consensus *);
 void consensus_set_outsider(struct consensus *);
 bool consensus_is_outsider(const struct consensus *);
 bool consensus_was_outsider(const struct consensus *);
-/* True if this node has no data, and knows of a cluster that has some. */
-bool consensus_lacks_data(const struct consensus *);
+/* True if this node has no data, and another node has some or may still report some. */
+bool consensus_may_lack_data(const struct consensus *);
 /* Returns an array of the outsiders that have recently contacted this node. */
 json_t *consensus_outsiders(const struct consensus *);
+/* True if this node has ever notified that node that it is not a member. */
+bool consensus_has_met_outsider(const struct consensus *, const char *name);
 
 /* --- Rolling upgrades.  A version numbers the set of commands that a release understands: see upgrade.c --- */
 

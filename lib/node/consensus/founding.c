@@ -82,11 +82,6 @@ static const char *data_holder(const struct consensus *c)
 	return f->announced.count ? f->announced.member[0].name : NULL;
 }
 
-bool consensus_lacks_data(const struct consensus *c)
-{
-	return consensus_is_outsider(c) || data_holder(c);
-}
-
 static bool awaits_sibling(const struct consensus *c)
 {
 	return c->founding.starting.count && c->env->now_ns < c->founding.postponed_until_ns && consensus_is_empty(c);
@@ -95,6 +90,14 @@ static bool awaits_sibling(const struct consensus *c)
 bool consensus_postpones_founding(const struct consensus *c)
 {
 	return data_holder(c) || awaits_sibling(c);
+}
+
+/* A request can arrive before netfault's first `siblings`, so any initial member that has not replied may hold data. */
+bool consensus_may_lack_data(const struct consensus *c)
+{
+	bool awaits_member = c->founding.postponed_until_ns && consensus_is_empty(c) && c->protocol->unheard(c->driver, 0);
+
+	return consensus_is_outsider(c) || consensus_postpones_founding(c) || awaits_member;
 }
 
 static uint32_t count_members(const struct consensus *c)
@@ -108,12 +111,6 @@ static uint32_t count_members(const struct consensus *c)
 bool founding_holds_sole_member(const struct consensus *c)
 {
 	return consensus_postpones_founding(c) && count_members(c) == 1;
-}
-
-/* In a larger cluster, the protocol's own wait for the initial members covers the nodes that are starting. */
-bool founding_allows_id(const struct consensus *c)
-{
-	return !data_holder(c) && !founding_holds_sole_member(c);
 }
 
 uint64_t consensus_founding_deadline(const struct consensus *c)
@@ -141,12 +138,14 @@ static void explain_data(const struct consensus *c, struct buf *text)
 static void explain_wait(const struct consensus *c, struct buf *text)
 {
 	uint32_t silent = 0;
+	bool can_found;
 
 	while (c->protocol->unheard(c->driver, silent))
 		silent++;
-	if (awaits_sibling(c) && (silent ? !c->env->options->wait_for_all && 2 * silent < count_members(c) : c->view.leads)) {
-		buf_printf(text, WIRE_STARTING "a new cluster waits up to %u s for '%s', which may hold data",
-			   (unsigned)(FOUNDING_POSTPONED_NS / 1000000000), c->founding.starting.member[0].name);
+	can_found = silent ? !c->env->options->wait_for_all && 2 * silent < count_members(c) : count_members(c) > 0;
+	if (can_found && awaits_sibling(c)) {
+		buf_printf(text, WIRE_STARTING "a new cluster waits up to %d s for '%s', which may hold data",
+			   WIRE_STARTING_S, c->founding.starting.member[0].name);
 		return;
 	}
 	if (silent)
@@ -197,7 +196,7 @@ void consensus_receive_siblings(struct consensus *c, const struct wire_line *lin
 	struct founding *f = &c->founding;
 	struct wire_value field[2];
 
-	if (!wire_text_is(line->src, "net"))
+	if (!wire_text_is(line->src, "net") || (c->env->options->lockstep && wire_text_is(line->type, "init")))
 		return;
 	wire_line_body(WIRE_NAMES("starting", "with_data"), line, field);
 	parse_names(&f->starting, &field[0]);
@@ -242,6 +241,11 @@ bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
 	    is_member(c, wire_text_of(c->env->id)) && !is_member(c, line->src))
 		reply_to_outsider(c, line->src);
 	return true;
+}
+
+bool consensus_has_met_outsider(const struct consensus *c, const char *name)
+{
+	return members_find(&c->founding.outsiders, name);
 }
 
 static void insert_sorted(json_t *names, const char *name)

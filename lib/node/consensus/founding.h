@@ -18,14 +18,14 @@
 
 #include "lib/node/consensus/consensus.h"
 
-#define FOUNDING_POSTPONED_NS (10 * UINT64_C(1000000000))
+#define FOUNDING_POSTPONED_NS (WIRE_STARTING_S * UINT64_C(1000000000))
 #define FOUNDING_WARNING_NS (2 * UINT64_C(1000000000))
 
 struct founding {
 	/* At an empty node */
 	struct members starting, with_data;     /* as netfault has last reported them */
 	struct members announced;               /* the peers that have sent cluster_exists */
-	uint64_t postponed_until_ns;            /* 0: netfault has reported nothing */
+	uint64_t postponed_until_ns;            /* 0: this node does not run under netfault */
 	bool was_outsider;                      /* a member has replied that this node is not one */
 	bool logged_data;
 	struct buf text;                        /* the last result of consensus_founding_obstacle */
@@ -40,7 +40,5 @@ void founding_receive_cluster_exists(struct consensus *, const struct wire_line 
 bool founding_admits_greeting(struct consensus *, const struct wire_line *);
 /* True for a postponed sole initial member.  It votes already, so it must not follow a cluster in which it may have voted. */
 bool founding_holds_sole_member(const struct consensus *);
-/* True if a leader of an empty cluster may propose its id. */
-bool founding_allows_id(const struct consensus *);
 
 #endif

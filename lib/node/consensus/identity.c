@@ -173,7 +173,7 @@ void consensus_require_cluster_id(struct consensus *c)
 static bool may_propose_id(struct consensus *c)
 {
 	if (view_is_founding(&c->view))
-		return founding_allows_id(c) && (c->env->options->machine || versions_allow_founding(c));
+		return !consensus_postpones_founding(c) && (c->env->options->machine || versions_allow_founding(c));
 	return c->identity.required_epoch == c->view.epoch || versions_allow_id(c);
 }
 

@@ -170,7 +170,7 @@ static bool knows_voters(const struct wire_value *voters, const struct members *
 enum { VOTERS, CLUSTER, BALLOT, CLUSTER_ID, LAST_INDEX, FIELDS };
 
 /* Clusters differ in their cluster ids, or else in their restore ids, or else in their members. */
-static bool is_in_other_cluster(const struct requests *r, const struct wire_value *field)
+static bool is_in_other_cluster(const struct requests *r, const char *name, const struct wire_value *field)
 {
 	uint64_t restore_id = 0, id = 0, last = 0;
 	struct members ours;
@@ -185,6 +185,8 @@ static bool is_in_other_cluster(const struct requests *r, const struct wire_valu
 		return false;           /* a blank node follows any leader */
 	if (id)
 		return id != r->view->cluster_id;
+	if (!last && !restore_id && consensus_has_met_outsider(r->consensus, name))
+		return false;           /* an outsider does not vote, so it is blank too */
 	if (restore_id != r->view->restore_id)
 		return restore_id || any;
 	return !restore_id && any && !known;
@@ -199,7 +201,7 @@ static void check_cluster(const struct requests *r, struct joiner *j, const stru
 	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
 		snprintf(j->why, sizeof(j->why), "node '%s' runs %s-node, but the cluster uses the other protocol",
 			 j->name, paxos ? "raft" : "paxos");
-	else if (is_in_other_cluster(r, field))
+	else if (is_in_other_cluster(r, j->name, field))
 		snprintf(j->why, sizeof(j->why),
 			 "node '%s' belongs to another cluster: to add it, start it with an empty directory and --join",
 			 j->name);

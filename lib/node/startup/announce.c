@@ -28,9 +28,14 @@ static void announce_to_netfault(struct node *node)
 	(void)outbox_write(node->outbox, STDOUT_FILENO);
 }
 
+static bool has_data(const struct node *node)
+{
+	return node->env.options->restore || directory_has_log(node);
+}
+
 void announce_opening(struct node *node)
 {
-	if (directory_has_log(node) && !(node->serving && consensus_is_empty(node->consensus)))
+	if (has_data(node) && !(node->serving && consensus_is_empty(node->consensus)))
 		announce_to_netfault(node);
 }
 
@@ -44,14 +49,14 @@ void announce_cluster_id(struct node *node)
 		announce_data(node, TEXT("net"));
 }
 
-/* A node without peers is a plain filter, whose output has only replies. */
+/* A node without peers and without netfault is a plain filter, whose output has only replies. */
 static void announce_failure(enum exit_status status, const char *message)
 {
 	struct node *node = starting_node;
 	const struct node_options *options = node->env.options;
 
 	(void)message;
-	if (status == EXIT_DONE || options->member_count < 2)
+	if (status == EXIT_DONE || (options->member_count < 2 && !options->started_by_netfault))
 		return;
 	announce_started();
 	for (size_t i = 0; i < options->member_count; i++)
@@ -64,6 +69,8 @@ static void announce_failure(enum exit_status status, const char *message)
 
 void announce_starting(struct node *node)
 {
+	if (!has_data(node))
+		return;
 	starting_node = node;
 	err_observe(announce_failure);
 }

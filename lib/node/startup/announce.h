@@ -10,11 +10,11 @@
 #include "lib/node/runtime.h"
 
 void announce_data(struct node *, struct wire_text dest);
-/* Call it at netfault's init.  If the directory has a log, the message leaves before the log is read. */
+/* Call it at netfault's init.  If the node has a log or a backup, the message leaves before either is read. */
 void announce_opening(struct node *);
 /* Call it when the node's cluster id has changed. */
 void announce_cluster_id(struct node *);
-/* Call it if the directory has a log.  Until announce_started, a fatal error is announced to the members of --nodes and to netfault. */
+/* Until announce_started, a node with a log or a backup announces a fatal error to the members of --nodes and to netfault. */
 void announce_starting(struct node *);
 void announce_started(void);
 

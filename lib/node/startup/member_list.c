@@ -74,7 +74,7 @@ const char *member_list_check(struct node *node, const char *named)
 	if (node->env.options->member_count)
 		buf_puts(error, "; omit --nodes, or give it the list of init");
 	else if (consensus_is_empty(node->consensus))
-		buf_puts(error, "; that cluster has never run, so this node's directory has no data and can be deleted");
+		buf_puts(error, "; its directory has no client's data, so delete it");
 	else if (common == standing.members.count)
 		advise_growth(error, &standing.members, &listed);
 	else

@@ -196,9 +196,8 @@ void startup_begin(struct node *node)
 	if (!o->id)
 		return;
 	directory_set_node_id(node, o->id);
-	if (directory_has_log(node))
-		announce_starting(node);
-	else if (!o->member_count && !o->join)
+	announce_starting(node);
+	if (!o->member_count && !o->join && !directory_has_log(node))
 		return;
 	request.members = members_of_options(node);
 	why = startup_init(node, &request);
