@@ -243,6 +243,22 @@ grow() {
 	assert_line --index 1 --regexp '^stored after 1[01] s$'
 }
 
+@test "every kind of kv command waits by default until a postponed cluster starts" {
+	script <<-'.'
+		start --members n1 -n 1 -n n2='sleep 1000' -- $NODE --data {id}
+		for command in 'get a' list health 'lock l true' 'add c' 'put b 1' 'delete d'; do
+			{ kv $command; echo "$command: $?"; } >>errors 2>&1 &
+			pids+=($!)
+		done
+		timeout 20 kv watch w 2>>errors
+		wait "${pids[@]}"
+		cat errors
+	.
+	assert_line 'health: 0'
+	assert_line 'lock l true: 0'
+	refute_output --regexp 'no reply|: 4'
+}
+
 @test "an existing cluster serves within 1 s beside a silent member, and re-admits an empty one" {
 	script <<-'.'
 		seed 5
@@ -278,6 +294,14 @@ grow() {
 		kv health --json | jq -c '[.healthy, .down, (.exits[] | .node, .status, .message)]'
 	.
 	assert_output '[true,["n3"],"n3",7,"broken"]'
+}
+
+@test "kv health --json lists the exits when no node is running" {
+	script <<-'.'
+		start -n 2 -- sh -c 'exit 7'
+		kv health --json | jq -c '[.healthy, (.exits[] | .node, .status)]'
+	.
+	assert_output '[false,"n1",7,"n2",7]'
 }
 
 @test "stopping a healthy cluster logs nothing" {

@@ -184,7 +184,7 @@ static void report_outsiders(const struct health *h, struct buf *line, json_t *o
 		json_object_set(object, "outsiders", outsiders);
 }
 
-/* Appends why members are down, unless that was requested. */
+/* Appends why members are down, unless that was requested.  Without any reply, the line has that already. */
 static void report_exits(const struct health *h, struct buf *line, json_t *object)
 {
 	json_t *exits;
@@ -192,7 +192,8 @@ static void report_exits(const struct health *h, struct buf *line, json_t *objec
 	if (h->healthy && !json_array_size(json_object_get(object, "down")))
 		return;
 	exits = exits_query(h->command, false);
-	exits_describe(line, exits);
+	if (h->view)
+		exits_describe(line, exits);
 	if (json_array_size(exits))
 		json_object_set(object, "exits", exits);
 	json_decref(exits);
@@ -289,6 +290,8 @@ static bool report(const struct health *h)
 		report_outsiders(h, &line, object);
 		report_disks(h, &line, object);
 		report_exits(h, &line, object);
+	} else if (c->json) {
+		report_exits(h, &line, object);
 	}
 	if (c->json)
 		command_print_object(json_incref(object));
@@ -308,6 +311,9 @@ void command_health(struct command *c)
 	h.command = c;
 	h.deadline_ns = start + c->timeout_ns;
 	for (uint64_t now = start; now < h.deadline_ns && !(h.attempts && is_done(&h)); now = monotonic_ns()) {
+		command_allow_start(c, h.why);
+		if (!h.healthy)
+			h.deadline_ns = start + c->timeout_ns;
 		if (now >= retry_ns && !h.healthy) {
 			retry(&h);
 			retry_ns = now + earlier(RETRY_NS, c->timeout_ns / 4) + (now - start) / 8;

@@ -61,6 +61,19 @@ static void take_greeting(struct client *c, const struct wire_line *reply)
 		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
 }
 
+bool client_is_starting(const char *why)
+{
+	return why && !strncmp(why, WIRE_STARTING, strlen(WIRE_STARTING));
+}
+
+static bool is_postponed(const struct wire_line *message)
+{
+	char text[CLIENT_TEXT_BYTES];
+	uint64_t code;
+
+	return client_error(message, &code, text) && client_is_starting(text);
+}
+
 /* The next reply to a greeting, or the next other message. */
 static int hear(struct client *c, struct wire_line *message, bool greeting, uint64_t deadline_ns)
 {
@@ -78,7 +91,7 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 			c->observe(c->observer, message);
 		if (client_is_reply(message, 0))
 			take_greeting(c, message);
-		if (client_is_pending(message))
+		if (client_is_pending(message) || is_postponed(message))
 			c->pending_ns = monotonic_ns();
 		if (client_is_reply(message, 0) == greeting || ((c->awaits_probe || c->unicast.unprobed) && !greeting))
 			return 1;
@@ -365,8 +378,6 @@ bool client_must_retry(struct client *c, const struct wire_line *reply)
 		return false;
 	c->why = c->answered;
 	c->refused = code == WIRE_UNAVAILABLE;
-	if (!strncmp(c->answered, WIRE_STARTING, strlen(WIRE_STARTING)))
-		c->pending_ns = monotonic_ns();
 	return true;
 }
 

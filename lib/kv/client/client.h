@@ -101,6 +101,8 @@ __attribute__((warn_unused_result))
 int client_hear(struct client *, struct wire_line *, uint64_t deadline_ns);
 /* The same until `until_ns`, or up to client_deadline while a transfer makes progress. */
 int client_await(struct client *, struct wire_line *, uint64_t until_ns, uint64_t deadline_ns);
+/* True if the text of an error, which may be NULL, reports that a new cluster is postponed for a limited time. */
+bool client_is_starting(const char *why);
 /* Returns the deadline, or with `extends` a later one while a long transfer may be running. */
 uint64_t client_deadline(const struct client *, uint64_t deadline_ns);
 

@@ -83,15 +83,26 @@ void command_no_answer(const struct command *c, const char *why)
 	die_silently(EXIT_SYSTEM);
 }
 
-void command_give_time(struct command *c, size_t request_bytes)
+static void extend_default_timeout(struct command *c, uint64_t seconds)
 {
-	uint64_t ns = (LEAST_S + request_bytes / BYTES_A_SECOND) * UINT64_C(1000000000);
+	uint64_t ns = seconds * UINT64_C(1000000000);
 
 	if (!c->patient || ns <= c->timeout_ns)
 		return;
 	c->timeout_ns = ns;
 	duration_write(c->own_timeout, ns);
 	c->timeout = c->own_timeout;
+}
+
+void command_give_time(struct command *c, size_t request_bytes)
+{
+	extend_default_timeout(c, LEAST_S + request_bytes / BYTES_A_SECOND);
+}
+
+void command_allow_start(struct command *c, const char *why)
+{
+	if (client_is_starting(why))
+		extend_default_timeout(c, LEAST_S + WIRE_STARTING_S);
 }
 
 const struct wire_line *command_ask(struct command *c, struct request *r)

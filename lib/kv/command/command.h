@@ -70,7 +70,9 @@ const struct wire_line *command_ask(struct command *, struct request *);
 const struct wire_line *command_call(struct command *, struct request *);
 __attribute__((noreturn))
 void command_no_answer(const struct command *, const char *why);
-/* Prints its message for a command that continues, and appends the consequence. */
+/* Extends a default timeout if the error `why` reports that a new cluster is postponed.  command_ask does not need it. */
+void command_allow_start(struct command *, const char *why);
+/* Prints the message of command_no_answer, followed by the consequence, and returns. */
 void command_warn_silence(const struct command *, const char *why, const char *consequence);
 /* Appends `why`, which may be NULL, and the nodes that have exited. */
 void command_explain_silence(const struct command *, const char *why, struct buf *);

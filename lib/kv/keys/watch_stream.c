@@ -318,6 +318,7 @@ bool watch_stream_start(struct watch_stream *w, uint64_t deadline_ns)
 			die_refused(w);
 		if (result == NO_REPLY)
 			back_off(w);
+		deadline_ns = client_deadline(&w->command->client, deadline_ns);
 	}
 	return w->id;
 }

@@ -190,6 +190,7 @@ static void check_silence(struct holding *h)
 	const char *why = *l->text ? l->text : l->client->why;
 	uint64_t now = run_now_ns();
 
+	command_allow_start(h->c, why);
 	if (!l->first_ns || now < l->first_ns + h->c->timeout_ns)
 		return;
 	if ((l->state == LEASE_ASKED && !h->elect) || (l->state != LEASE_WAITS && now >= h->limit_ns))
