@@ -88,6 +88,30 @@ log_reports() {
 	client_reports '/dev/null' "'--dta'"
 }
 
+@test "netfault: the nodes' standard output goes to files" {
+	script <<-'.'
+		start -n 3 -- sh -c "$NODE --data {id} >{id}.out"
+		kv put a b
+	.
+	client_reports 'n1, n2, n3 wrote no message to standard output'
+}
+
+@test "netfault: a filter changes the nodes' standard output" {
+	script <<-'.'
+		start -n 3 -- sh -c "$NODE --data {id} | cat -n"
+		kv put a b
+	.
+	client_reports 'n1, n2, n3 wrote no message to standard output'
+}
+
+@test "netfault: the directory is an operand" {
+	script <<-'.'
+		start -n 3 -- $NODE {id}
+		kv put a b
+	.
+	client_reports "unexpected operand 'n1'"
+}
+
 # --- netfault: names ---
 
 @test "netfault: one --id for all nodes" {
@@ -154,7 +178,7 @@ log_reports() {
 	script <<-'.'
 		seed 3
 		start -n 5 -- $NODE --data {id}
-		kv get a; kv health; kv --to n4 wait caught-up
+		kv get a; kv health; kv -t 5s --to n4 wait caught-up
 	.
 	assert_line precious
 	assert_line --regexp '^healthy: .*; not members until `kv join`: n4, n5;'
@@ -196,6 +220,16 @@ log_reports() {
 		kv put a b
 	.
 	client_reports 'n1, n2, n3 exited with status 4' 'var/lib/n1.*No such file or directory'
+}
+
+@test "netfault: two directories are swapped" {
+	script <<-'.'
+		seed 3
+		mv n1 first && mv n2 n1 && mv first n2
+		start -n 3 -- $NODE --data {id}
+		kv get a
+	.
+	client_reports 'n1, n2 exited with status 2' "'n1' belongs to (raft|paxos) node n2"
 }
 
 @test "netfault: a file is in place of a directory" {

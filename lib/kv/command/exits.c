@@ -23,6 +23,9 @@ static void add_reply(json_t *exits, const struct wire_line *reply, bool all)
 	json_array_foreach(json_object_get(body, "unreachable"), i, item)
 		if (all && json_is_string(item))
 			json_array_append_new(exits, json_pack("{s:O, s:O*}", "node", item, "log", log));
+	json_array_foreach(json_object_get(body, "mute"), i, item)
+		if (all && json_is_string(item))
+			json_array_append_new(exits, json_pack("{s:O, s:b}", "node", item, "mute", true));
 	json_decref(body);
 }
 
@@ -81,7 +84,7 @@ static const char *text_of(const json_t *exit, const char *field)
 
 static bool ended_alike(const json_t *a, const json_t *b)
 {
-	static const char *const fields[] = { "status", "signal", "requested", "restarts" };
+	static const char *const fields[] = { "status", "signal", "requested", "restarts", "mute" };
 
 	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
 		const json_t *of_a = json_object_get(a, fields[i]), *of_b = json_object_get(b, fields[i]);
@@ -98,6 +101,8 @@ static void put_end(struct buf *text, const json_t *exit)
 
 	if (json_object_get(exit, "requested"))
 		buf_puts(text, " crashed on request");
+	else if (json_object_get(exit, "mute"))
+		buf_puts(text, " wrote no message to standard output");
 	else if (status)
 		buf_printf(text, " exited with status %" JSON_INTEGER_FORMAT, json_integer_value(status));
 	else if (signal)
@@ -135,7 +140,7 @@ void exits_describe(struct buf *text, const json_t *exits)
 		continues = next && ended_alike(exit, next);
 		if (!continues)
 			put_end(text, exit);
-		if (!first_failure && !json_object_get(exit, "requested"))
+		if (!first_failure && !json_object_get(exit, "requested") && !json_object_get(exit, "mute"))
 			first_failure = exit;
 	}
 	if (first_failure)

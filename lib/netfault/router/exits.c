@@ -64,6 +64,11 @@ static bool has_exited(const struct router_end *e)
 	return e->last_exit.has_happened && (!e->up || (!e->has_started && !e->last_exit.was_requested));
 }
 
+static bool is_mute(const struct router_end *e)
+{
+	return e->up && !e->last_exit.has_happened && e->lines == e->malformed && !e->router->options->hosts;
+}
+
 void router_put_exits(struct router *r, bool with_details)
 {
 	buf_puts(&r->line, ",\"exits\":[");
@@ -73,6 +78,10 @@ void router_put_exits(struct router *r, bool with_details)
 	buf_puts(&r->line, "],\"unreachable\":[");
 	for (size_t i = r->here; i < r->nodes; i++)
 		if (!r->node[i]->up)
+			router_put_name(&r->line, r->node[i]->name);
+	buf_puts(&r->line, "],\"mute\":[");
+	for (size_t i = 0; i < r->here; i++)
+		if (is_mute(r->node[i]))
 			router_put_name(&r->line, r->node[i]->name);
 	buf_putc(&r->line, ']');
 	if (with_details)

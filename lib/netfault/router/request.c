@@ -2,7 +2,7 @@
  * router: see router.h. Clients' requests to `net`, and its replies. A request without msg_id gets no reply.
  *
  *     nodes -> nodes_ok {nodes, down}
- *     exits -> exits_ok {exits, unreachable, log}     why local nodes and peers are down
+ *     exits -> exits_ok {exits, unreachable, mute, log}       why local nodes and peers do not reply
  *     links -> links_ok {faults}                      the active faults
  *     faults -> faults_ok {faults}                    the same with those of --link, and each with its id
  *     proxy {node, listen, server} -> proxy_ok        adds a TCP proxy; unproxy {node} removes it; proxies lists them
