@@ -38,7 +38,7 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 		checked 2 '--notify-fd 77' "$node" 'option --notify-fd=77'
 		checked 2 'makes it exit' "$node" 'option --help'
 		checked 2 'makes it exit' "$node" 'option -V'
-		checked 2 "stops the node's clock" "$node" 'option --lock'
+		checked 0 "stops the node's clock" "$node" 'option --lock'
 		checked 2 '--heartbeat needs a value' "$node" 'option --heartbeat'
 		checked 2 '--metrics' "$node" 'option --metrics'
 		silent "$node" 'option --heartbeat 500ms' 'option --election-timeout 1s' 'option --id={id}'
@@ -81,7 +81,10 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	checked 2 'is not an executable file' "option --machine='./my machine'"
 	chmod +x 'my machine'
 	silent "option --machine='./my machine' --verbose"
-	silent 'option --machine=cd / && $PROGRAM'
+	for command in 'cd / && $PROGRAM' 'env -u HOME cat' 'A=1;cat' 'A=$(echo a b) cat' './missing || cat' 'f () { cat; }; f'; do
+		silent "option --machine=$command"
+	done
+	checked 2 "the script 'sum.py' does not exist" "option --machine=sh -u sum.py 'a;b' 2>&1"
 	[ ! -e ran ]
 }
 
@@ -106,10 +109,83 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	checked 2 'not an IPv6 address' 'network trusted' 'listen [1::2::3]'
 	silent 'network trusted' 'listen [::ffff:127.0.0.1]'
 	silent "option --metrics=$PWD/run/{id}.prom"
+	silent "option --metrics=$PWD/data/{id}/node.prom"
 	assert_equal "$(ls)" host
 	mkdir run
 	echo mine >run/control
 	checked 2 'is not a file of faultline-host'
+}
+
+@test "check refuses a port that another host has, and warns of an address that the machine lacks" {
+	local open=('network trusted' "listen $(address_of n1)" "clients-port $clients_port" "peers-port $peers_port")
+	silent "${open[@]}"
+	faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	on_host . put k v
+	silent "${open[@]}"
+	checked 2 "cannot listen at $(address_of n1):$clients_port: Address already in use" "${open[@]}" "run $PWD/other"
+	checked 0 '192.0.2.1 is not an address of this machine' "${open[@]}" "run $PWD/other" 'listen 192.0.2.1'
+}
+
+# Root keeps its user id, but loses the capabilities that override permissions.
+@test "check passes files that only the host's user can inspect" {
+	local unprivileged=()
+	[ "$(id -u)" != 0 ] || unprivileged=(setpriv --bounding-set '-dac_override,-dac_read_search' --inh-caps -all)
+	mkdir -p private/sub
+	: >backup
+	chmod 0 private backup
+	for option in --metrics=private/sub/m --machine=private/machine '--machine=sh private/machine' --data=private/sub/n1 \
+		--restore=private/backup --restore=backup; do
+		settings "option $option"
+		run -0 "${unprivileged[@]}" faultline-host -f host check
+	done
+	chmod 700 private
+}
+
+@test "check does not restore a large backup into its temporary directory" {
+	echo damaged >backup
+	checked 2 'the node cannot start' 'option --restore=backup'
+	truncate -s 40M backup
+	silent 'option --restore=backup'
+}
+
+# stub PROGRAM COMMAND: replaces a program that the trial runs.
+stub() {
+	mkdir -p stubs tmp
+	printf '#!/bin/sh\n%s\nexec %s "$@"\n' "$2" "$(command -v "$1")" >"stubs/$1"
+	chmod +x "stubs/$1"
+}
+
+@test "the copy of the data is private, and a signal removes it" {
+	mkdir data
+	raft-node --id n1 --nodes n1 --data data/n1 </dev/null
+	settings
+	for signal in TERM HUP; do
+		stub cp "stat -c %a tmp/* >mode; kill -s $signal 0"
+		PATH=$PWD/stubs:$PATH TMPDIR=$PWD/tmp run ! setsid -w faultline-host -f host check
+		assert_equal "$(<mode)" 700
+		eventually rmdir tmp
+	done
+}
+
+@test "a full temporary directory causes a warning, and no failure" {
+	settings
+	stub mktemp 'mkdir tmp/d; ln -s /nowhere/start tmp/d/start; ln -s /dev/full tmp/d/space; echo "$PWD/tmp/d"; exit'
+	PATH=$PWD/stubs:$PATH run -0 faultline-host -f host check
+	assert_output "faultline-host: the node's start is not checked, because '$PWD/tmp' is full: set TMPDIR to another directory"
+}
+
+@test "a host with a comma in its run directory reloads, makes a backup and refuses a second start" {
+	settings "run $PWD/a,b" "backups $PWD/backups"
+	ln -s a,b run
+	faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	on_host . put k v
+	faultline-host -f host reload
+	faultline-host -f host backup
+	kv backup --check backups/n1-2*
+	run -4 faultline-host -f host run
+	assert_output --partial 'this host is already running'
 }
 
 @test "a host with doubtful settings runs with warnings, and check leaves it alone" {

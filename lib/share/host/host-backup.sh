@@ -46,7 +46,7 @@ delete_old_backups() {
 }
 
 # take_backup FILE [OPTION]
-take_backup() { kv -s "unix:$run/control" --to "$name" --timeout 30m ${2:+"$2"} backup "$1"; }
+take_backup() { kv_at control --to "$name" --timeout 30m ${2:+"$2"} backup "$1"; }
 
 # save_stale CAUSE: saves this node's own state, and exits.  That state may lack acknowledged writes, so it gets a name of
 # its own and never displaces a complete backup.
@@ -58,15 +58,15 @@ save_stale() {
 # Exits unless this node can provide the current state of the cluster.  No check writes, so all pass with a full disk.
 check_backup_source() {
 	for socket in control clients; do
-		node_status=$(kv -s "unix:$run/$socket" --to "$name" status 2>&1) ||
+		node_status=$(kv_at "$socket" --to "$name" status 2>&1) ||
 			die 4 "no backup, because node '$name' does not reply at '$run/$socket': ${node_status#kv: }"
 	done
 	case $node_status in
 	*'"voters":[]'*) die 4 "no backup, because node '$name' has not joined a cluster yet" ;;
 	esac
-	error=$(kv -s "unix:$run/clients" --to "$name" --timeout 10s wait leader 2>&1) ||
+	error=$(kv_at clients --to "$name" --timeout 10s wait leader 2>&1) ||
 		save_stale "this host reaches no majority (${error#kv: })"
-	! kv -s "unix:$run/clients" status 2>/dev/null | grep -q '"differs":' ||
+	! kv_at clients status 2>/dev/null | grep -q '"differs":' ||
 		save_stale "the replicas differ (see 'kv health')"
 }
 

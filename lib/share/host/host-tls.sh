@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2015,SC2016,SC2046,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
+# shellcheck shell=sh disable=SC2015,SC2016,SC2034,SC2046,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
 # host-tls.sh: the mutual TLS connections of faultline-host, which socat carries.
 #
 #     port for clients --> listener --------------> $run/tls   \
@@ -191,12 +191,20 @@ renew_listeners() {
 	kill -s HUP $listeners $client_listeners
 }
 
-# check_port PORT: exits if the port is taken or needs privileges.  The former listener has 3 s to exit.  A missing
-# address is not an error here, because it may be configured later.
-check_port() {
+# --- Ports ----------------------------------------------------------------------------
+
+open_ports() {
+	[ "$mode" = closed ] || echo "$clients_port $peers_port $redis_port"
+	echo "$http_port"
+}
+
+# is_port_usable PORT: fails if the port is taken or needs privileges.  The former listener has 3 s to exit.  A missing
+# address is not an error here, because it may be configured later.  Sets $bind_error to a message.
+is_port_usable() {
 	for _ in 1 2 3 4 5 6 7 8 9 10; do
-		said=$(socat -u OPEN:/dev/null "TCP-LISTEN:$1,bind=$listen$(family "$listen"),reuseaddr,accept-timeout=0.001" 2>&1)
+		said=$(LC_ALL=C socat -u OPEN:/dev/null "TCP-LISTEN:$1,bind=$listen$(family "$listen"),reuseaddr,accept-timeout=0.001" 2>&1)
+		bind_error="cannot listen at $listen:$1: ${said##*: }"
 		case $said in *'Address'*' in use' | *'Permission denied') sleep 0.3 ;; *) return 0 ;; esac
 	done
-	die 2 "cannot listen at $listen:$1: ${said##*: }"
+	return 1
 }

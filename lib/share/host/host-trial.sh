@@ -5,7 +5,7 @@
 # replaces the options that reach outside that copy: --data, --metrics, --machine and --notify-fd.  Their values are only
 # inspected.  A state machine never runs, because it may own files of the running host.
 #
-# The arguments of check_start and check_special_options are a command, which gets a message for each obstacle.
+# The check may run as another user than the host.  A file that this user cannot inspect is therefore never an obstacle.
 
 # --- The node's options ---------------------------------------------------------------
 
@@ -44,18 +44,33 @@ check_option_syntax() {
 	die 2 "${option_place%:*}: option: $(printf '%s\n' "$said" | head -n 1)"
 }
 
-# Reports the options that the node accepts, but that do not suit a host.
-check_special_options() {
-	[ "${FAULTLINE_LOCKSTEP-}" != 1 ] || "$@" "FAULTLINE_LOCKSTEP stops the node's clock: unset it"
+# Warns of the options with which the node starts, but that do not suit a host.
+warn_of_special_options() {
+	[ "${FAULTLINE_LOCKSTEP-}" != 1 ] || say "FAULTLINE_LOCKSTEP stops the node's clock: unset it"
 	[ -n "$option_place" ] || return 0
-	! has_option lockstep || "$@" "${option_place%:*}: option --lockstep stops the node's clock: remove it"
+	! has_option lockstep || say "${option_place%:*}: option --lockstep stops the node's clock: remove it"
 	! has_option data ||
 		say "${option_place%:*}: option --data overrides the setting 'data', which 'restore' still uses: set 'data' instead"
 }
 
 # --- Files and programs ---------------------------------------------------------------
 
-# Each function here prints the obstacle, if there is one.
+# Prints the longest leading part of a path that exists for this user.
+existing_part() {
+	existing=$1
+	while [ ! -e "$existing" ] && [ ! -L "$existing" ]; do existing=$(dirname -- "$existing"); done
+	printf '%s\n' "$existing"
+}
+
+# True if the path is in a directory that this user may not search.
+is_hidden() {
+	existing=$(existing_part "$1")
+	[ "$existing" != "$1" ] && [ -d "$existing" ] && [ ! -x "$existing" ]
+}
+
+is_missing() { [ ! -e "$1" ] && ! is_hidden "$1"; }
+
+# Each function NAME_obstacle prints the obstacle, if there is one.
 
 # write_obstacle WHAT DIRECTORY: another user's directory causes only a warning, because the host may run as that user.
 write_obstacle() {
@@ -69,8 +84,7 @@ write_obstacle() {
 
 # directory_obstacle KEY DIRECTORY DEFAULT: the host creates the directory with its parents.  systemd creates the default.
 directory_obstacle() {
-	existing=$2
-	while [ ! -e "$existing" ] && [ ! -L "$existing" ]; do existing=$(dirname -- "$existing"); done
+	existing=$(existing_part "$2")
 	if [ ! -d "$existing" ]; then
 		printf '%s\n' "$1 '$2': '$existing' is not a directory"
 	elif [ "$2" != "$3" ]; then
@@ -78,10 +92,10 @@ directory_obstacle() {
 	fi
 }
 
-# True if the directory exists when the node starts.
+# will_exist DIRECTORY [CREATED]: true if the directory exists once the host has created its own, and CREATED.
 will_exist() {
 	[ ! -d "$1" ] || return 0
-	for created in "$run" "$data"; do
+	for created in "$run" "$data" ${2:+"$2"}; do
 		case $(readlink -m -- "$created")/ in "$(readlink -m -- "$1")"/*) return 0 ;; esac
 	done
 	return 1
@@ -90,9 +104,9 @@ will_exist() {
 metrics_obstacle() {
 	target=$(readlink -m -- "${1:-.}")
 	parent=$(dirname -- "$target")
-	if will_exist "$target" || { [ -e "$target" ] && [ ! -f "$target" ]; } || [ "${1%/}" != "$1" ]; then
+	if will_exist "$target" "$node_data" || { [ -e "$target" ] && [ ! -f "$target" ]; } || [ "${1%/}" != "$1" ]; then
 		printf '%s\n' "option --metrics: '$1' is not a regular file"
-	elif will_exist "$parent"; then
+	elif is_hidden "$parent" || will_exist "$parent" "$node_data"; then
 		[ ! -d "$parent" ] || write_obstacle 'option --metrics' "$parent"
 	elif [ "$parent" != /run/faultline-metrics ]; then
 		printf '%s\n' "option --metrics: cannot write '$1': the directory '$parent' does not exist"
@@ -108,8 +122,8 @@ program_obstacle() {
 	*) sh -c 'command -v -- "$0"' "$1" >/dev/null || printf '%s\n' "the program '$1' is not in PATH"; return ;;
 	esac
 	if [ ! -e "$1" ]; then
-		printf '%s\n' "the program '$1' does not exist"
-	elif [ ! -f "$1" ] || [ ! -x "$1" ]; then
+		is_hidden "$1" || printf '%s\n' "the program '$1' does not exist"
+	elif [ -z "$(find "$(readlink -f -- "$1")" -prune -type f -perm /111)" ]; then
 		printf '%s\n' "'$1' is not an executable file"
 	else
 		interpreter=$(head -c 256 -- "$1" 2>/dev/null | LC_ALL=C sed -n -E '1s/^#! *(\/usr\/bin\/env +([^- ][^ ]*)|([^ ]+)).*/\2\3/p')
@@ -118,25 +132,32 @@ program_obstacle() {
 	fi
 }
 
+# True if the command has a list, a subshell or a substitution outside quotes, so that its first word proves nothing.
+is_compound() {
+	printf '%s\n' "$1" | sed -E "s/\\\\.|'[^']*'|\"[^\"]*\"|&&|>&//g" | grep -Eq '[;&(`]|\|\|'
+}
+
 # command_obstacle COMMAND: inspects the program, and the script of a common interpreter.  It skips words that sh expands.
 command_obstacle() {
-	sh -n -c -- "$1" 2>&1 || return 0
+	sh -n -c -- "$1" 2>&1 && ! is_compound "$1" || return 0
 	# xargs removes quotes as sh does.
-	printf '%s\n' "$1" | xargs printf '%s\n' 2>/dev/null | sed -E '/^PATH=/s/.*/$PATH/; /^([A-Za-z_0-9]+=|(exec|env|-u)$)/d' | {
+	printf '%s\n' "$1" | xargs printf '%s\n' 2>/dev/null | sed -E '/^PATH=/s/.*/$PATH/; /^([A-Za-z_0-9]+=|(exec|env)$)/d' | {
 		IFS= read -r program
 		IFS= read -r script
-		case $program in
-		'') echo 'the command is empty'; return ;;
-		-* | *[][\$\`\(\)\<\>\|\&\;*?~]*) return ;;
-		esac
+		[ "$script" != -u ] || IFS= read -r script
+		[ -n "$program" ] || { echo 'the command is empty'; return; }
+		is_literal "$program" || return
 		program_obstacle "$program"
-		case $script in '' | -* | *[][\$\`\(\)\<\>\|\&\;*?~]*) return ;; esac
+		is_literal "$script" || return
 		case ${program##*/} in
 		sh | bash | dash | python | python[0-9]* | perl | ruby | php | lua*)
-			[ -e "$script" ] || printf '%s\n' "the script '$script' does not exist" ;;
+			! is_missing "$script" || printf '%s\n' "the script '$script' does not exist" ;;
 		esac
 	}
 }
+
+# True if the word is not an option, and sh passes it on unchanged.
+is_literal() { case $1 in '' | -* | *[][\$\`\(\)\<\>\|\&\;*?~]*) return 1 ;; esac; }
 
 # A peer's invalid address only makes that peer unreachable.
 address_obstacle() {
@@ -155,7 +176,7 @@ file_obstacles() {
 		write_obstacle data "$node_data"
 	elif [ -e "$node_data" ] || [ -L "$node_data" ]; then
 		printf '%s\n' "the node's directory '$node_data' is not a directory"
-	elif [ -z "$node_data" ] || ! will_exist "$(dirname -- "$node_data")"; then
+	elif [ -z "$node_data" ] || ! { is_hidden "$node_data" || will_exist "$(dirname -- "$node_data")"; }; then
 		printf '%s\n' "option --data: cannot create '$node_data': its parent directory does not exist"
 	fi
 	! has_option metrics || metrics_obstacle "$(option_value metrics)"
@@ -167,6 +188,11 @@ file_obstacles() {
 copy_kib_max=32768
 # A state machine whose one reply suits every request.
 stand_in="sed -u 's/.*/{\"restored\":true,\"snapshot\":0}/'"
+
+# True if the host runs, or if this user may not find out.
+may_be_running() {
+	is_running || is_hidden "$run/control" || { [ -S "$run/control" ] && [ ! -w "$run/control" ]; }
+}
 
 # Copies the node's data, if it has any.  Fails if the data is large or unreadable, or if a file vanishes meanwhile.
 copy_data() {
@@ -191,10 +217,16 @@ $(head -n 1 -- "$1" 2>/dev/null | sed -n -E 's/.*"log":"(raft|paxos)".*"id":"([^
 	"$protocol-node" --id "$logged_name" "$@" --data "$trial/data" </dev/null >/dev/null 2>&1
 }
 
-# Prints the options for the trial.  A backup is not read from a pipe, and not compared with an imitation.
+# True if the trial must not read this backup: it is a pipe, or large, or only for another user.
+is_backup_skipped() {
+	[ -e "$1" ] || { is_hidden "$1"; return; }
+	[ -p "$1" ] || [ ! -r "$1" ] || [ "$(stat -L -c %s -- "$1")" -gt $((copy_kib_max * 1024)) ]
+}
+
+# Prints the options for the trial.  A backup is not compared with an imitation.
 trial_options() {
-	backup=$(option_value restore) skipped='data|metrics|machine'
-	[ -z "$initial" ] && [ ! -p "$backup" ] || skipped="$skipped|restore"
+	skipped='data|metrics|machine'
+	[ -z "$initial" ] && ! is_backup_skipped "$(option_value restore)" || skipped="$skipped|restore"
 	descriptor=$(option_value notify-fd)
 	case $descriptor in '' | [012]) ;; *) [ ! -e "/dev/fd/$descriptor" ] || skipped="$skipped|notify-fd" ;; esac
 	! has_option machine || echo "--machine=$stand_in"
@@ -207,7 +239,7 @@ trial_obstacle() {
 	# shellcheck disable=SC2086  # one host per line
 	members="[$(printf '%s\n' $hosts | sed 's/\(.*\)=.*/"\1"/' | paste -s -d ,)]"
 	initial='' is_live=false
-	! is_running || is_live=true
+	! may_be_running || is_live=true
 	copy_data || imitate_data
 	# With `restarted`, the node accepts any list of hosts.  A running host may list one that has yet to join, and an
 	# imitation lacks the changes of membership.
@@ -228,22 +260,48 @@ trial_obstacle() {
 	fi
 }
 
+skip_trial() { say "the node's start is not checked, because $1: set TMPDIR to another directory"; }
+
+# The temporary directory is private, because it gets the store's data.
 run_trial() (
-	# A container may have a read-only /tmp.
-	trial=$(mktemp -d 2>/dev/null || mktemp -d -p /dev/shm 2>/dev/null) ||
-		{ say "the node's start is not checked: cannot create a temporary directory: set TMPDIR"; exit; }
+	trial=''
 	trap 'rm -rf -- "$trial"' EXIT
-	trap 'exit 4' HUP INT TERM
-	trial_obstacle
+	trap 'exit 4' HUP INT QUIT PIPE TERM
+	# A container may have a read-only /tmp.
+	trial=$(mktemp -d 2>/dev/null || mktemp -d -p /dev/shm 2>/dev/null) || { skip_trial 'no temporary directory can be created'; exit; }
+	obstacle=$(trial_obstacle 2>/dev/null)
+	if [ -z "$obstacle" ] || head -c 1M /dev/zero 2>/dev/null >"$trial/space"; then
+		printf '%s\n' "$obstacle"
+	else
+		skip_trial "'${trial%/*}' is full"
+	fi
 )
 
+# check_start COMMAND...: calls the command with a message for the first obstacle.
 check_start() {
-	check_special_options "$@"
+	warn_of_special_options
 	node_data=$data/$name
 	! has_option data || node_data=$(option_value data)
 	obstacle=$(file_obstacles | sed -n 1p)
 	# netfault passes the whole command as one argument, and Linux limits an argument to 128 KiB.
 	[ $((${#node_options} + ${#data} + 200)) -lt 131072 ] || obstacle='the options are longer than 128 KiB'
-	[ -n "$obstacle" ] || obstacle=$(run_trial)
+	[ -n "$obstacle" ] || obstacle=$(run_trial) || exit
 	[ -z "$obstacle" ] || "$@" "$settings: $obstacle"
+}
+
+# --- Ports ----------------------------------------------------------------------------
+
+# Exits if another program has one of the ports.  Other errors are warnings, because the host may run elsewhere or as another user.
+check_ports() {
+	! may_be_running || return 0
+	for port in $(open_ports); do
+		is_port_usable "$port"
+		case $bind_error in
+		*' in use') may_be_running || die 2 "$settings: $bind_error" ;;
+		*'Permission denied') say "$settings: $bind_error: check again as the user who runs the host" ;;
+		*'Cannot assign'* | *'not available') say "$settings: $listen is not an address of this machine, so the host cannot listen here" ;;
+		*) continue ;;
+		esac
+		return 0
+	done
 }
