@@ -66,6 +66,22 @@ teardown() {
 	assert_all_passed
 }
 
+@test "netfault's --client, --ready and --judge find their scripts" {
+	for name in client ready judge; do echo 'touch "$0.ran"' >"$name.sh"; done
+	suite options <<-'.'
+	@ test "client and judge" {
+		cluster_simulate 1 1 raft-node -- --client 'extra=sh client.sh' --judge='sh judge.sh'
+	}
+	@ test "ready" {
+		# The node serves no request, so the simulation fails after the script has run.
+		cluster_simulate 1 1 sleep 1000 -- --until 1s --hosts --ready 'sh ready.sh' || true
+	}
+	.
+	suites options
+	assert_all_passed
+	assert_equal "$(echo ./*.ran)" './client.sh.ran ./judge.sh.ran ./ready.sh.ran'
+}
+
 @test "the printed command reruns exactly the failed test, whatever its name" {
 	suite 'my names' <<-'.'
 	word=same other=same

@@ -40,8 +40,8 @@ faultline_whole_option() {
 	case $1 in
 	--plan | --replay) [[ $2 == /* || ! -e $2 ]] || _whole=$PWD/$2 ;;
 	--pl | --pla | --rep | --repl | --repla | --ri | --rig | --righ | --right | --rights) faultline_whole_file "$2" ;;
-	--rea | --read | --ready | --ju | --jud | --judg | --judge | --draw | --ex | --exe | --exec) faultline_whole_command "$2" ;;
-	-n | --nod | --node | --client | --gr | --gro | --grou | --group)
+	--rea | --read | --ready | --ju | --jud | --judg | --judge | --ex | --exe | --exec) faultline_whole_command "$2" ;;
+	-n | --nod | --node | --client)
 		[[ $2 == *=* ]] || return 0
 		faultline_whole_command "${2#*=}"
 		_whole=${2%%=*}=$_whole ;;
