@@ -13,7 +13,6 @@
 #include "lib/base/cli/opt.h"
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
-#include "lib/kv/admin/net.h"
 #include "lib/kv/command/command.h"
 #include "lib/kv/help.h"
 #include "lib/base/cli/duration.h"
@@ -133,9 +132,8 @@ static const struct verb {
 	{ { "change", "INSTANCE [FROM TO]", "set a Paxos register to TO if its value is FROM, and print its value",
 	    "raw json", NULL, NULL }, command_change, 1, 3, NULL },
 
-	{ { "net", "FAULT ...", "inject, end or list faults, or change netfault's peers and proxies", NULL,
-	    "partition one-way isolate crash kill restart pause resume skew heal calm faults links peer forget proxy",
-	    "Network" }, command_net, 1, SIZE_MAX, NULL },
+	{ { "net", "FAULT ...", "inject, end or list faults, or change netfault's peers and proxies", NULL, NULL, "Network" },
+	  command_net, 1, SIZE_MAX, NULL },
 };
 enum { VERBS = sizeof verbs / sizeof *verbs };
 
@@ -327,15 +325,12 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	}
 	if (o.operand == argc)
 		die_usage("no command");
+	help_check_guess(&tool, &s->servers, argv + o.operand);
 	verb = find_verb(s, argv[o.operand]);
 	command->ttl_ns = parse_ttl(&s->ttl, verb);
 	command->name = verb->is.name;
 	command->operand = argv + o.operand + 1;
 	command->operands = (size_t)(argc - o.operand - 1);
-	if (verb->run == command_leader && !command->operands)
-		help_refuse_leader(&s->servers);
-	if (verb->run == command_net)
-		net_check_command(command);
 	if (command->operands < verb->least || command->operands > verb->most)
 		die_usage("%s takes %s", verb->is.name, *verb->is.operands ? verb->is.operands : "no operands");
 	if (command->to && !client_names_node(command->to))

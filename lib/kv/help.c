@@ -4,6 +4,7 @@
 #include "lib/kv/admin/net.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define START_REGISTERS "netfault -n 3 --listen unix:paxos -- paxos-node --volatile 2>paxos.log &\n"
 
@@ -22,6 +23,8 @@ const struct opt_guess help_guesses[] = {
 	{ "start up run serve server agent init", "start three nodes with: " START_CLUSTER " " START_EXPORT },
 	{ "stop down shutdown", "'kv net crash NODE' stops one node, and a SIGTERM to netfault stops all its nodes" },
 	{ "split fault nemesis chaos", "'kv net' injects faults, as in: kv net partition n1 n2,n3" },
+	{ "crash kill restart pause resume isolate partition one-way link skew disk heal calm faults links peer forget proxy",
+	  "it belongs to 'kv net'; see 'kv help net'" },
 	{ "role primary master", "to see the cluster's leader, run: kv health" },
 	{ "flushall flushdb clear", "'kv delete --all' deletes all keys" },
 	{ "exists", "'kv get K' exits with status 1 if the key is missing" },
@@ -57,9 +60,11 @@ static const struct {
 	{ "health", .examples = "kv health\nkv health --json | jq -r .leader" },
 	{ "status", .examples = "kv status\nkv status --to n1 --json" },
 	{ "wait", .examples = "kv wait leader\nkv wait caught-up n2" },
-	{ "join", "kill %netfault; wait\n" START_NODES("5", "raft-node") "\nkv join n4\nkv join n5\nkv status",
-	  "The node must be running.  To grow a cluster from three nodes to five, stop its netfault.  Start it again in the "
-	  "same directory, with -n 5 and the same node command.  Then add the new nodes:" },
+	{ "join", "kill %netfault; wait\nnetfault -n 5 --members n1,n2,n3 \\\n" START_ARGUMENTS("raft-node") "\n"
+	  "kv join n4\nkv join n5\nkv status",
+	  "The node must be running.  To grow a cluster, stop its netfault.  Start it again in the same directory, with the "
+	  "same node command, the new count after -n, and the current members after --members.  Then add the new nodes, one "
+	  "at a time.  For a single node, use --members n1.  This example grows three nodes to five:" },
 	{ "leave", .examples = "kv leave n3" },
 	{ "transfer", .examples = "kv transfer n2" },
 	{ "snapshot", .examples = "kv snapshot --to n1" },
@@ -99,12 +104,60 @@ void help_explain(const char *command, bool is_brief)
 	}
 }
 
-void help_refuse_leader(struct buf *servers)
-{
-	struct buf kv = { 0 };
+/* --- Wrong guesses --- */
 
-	buf_putc(servers, '\0');
-	command_put_invocation(&kv, servers->at);
-	die_usage("leader takes the NAME of a lock or election; to see the cluster's leader, run: %.*s health",
-		  (int)kv.len, kv.at);
+/* Refuses `kv crash n1`, which lacks the word `net`. */
+static void refuse_bare_fault(const char *kv, char **words)
+{
+	const struct opt_command *fault = opt_command_alias(net_command, words[0]);
+	struct buf line = { 0 };
+
+	if (!fault || strcasecmp(fault->name, words[0]) != 0)
+		return;
+	if (!words[1] && *fault->operands && *fault->operands != '[')
+		die_usage("'%s' is a command of 'kv net': %s net %s %s", words[0], kv, fault->name, fault->operands);
+	buf_printf(&line, "%s net %s", kv, fault->name);
+	for (char **operand = words + 1; *operand; operand++)
+		buf_put_shell_word(&line, *operand);
+	die_usage("'%s' is a command of 'kv net'; run: %.*s", words[0], (int)line.len, line.at);
+}
+
+/* Refuses `kv join n4 n5` and `kv join n4,n5`, and the same for leave. */
+static void refuse_several_nodes(const char *kv, char **words)
+{
+	struct buf line = { 0 };
+
+	if (!words[1] || (!words[2] && !strchr(words[1], ',')))
+		return;
+	for (char **operand = words + 1; *operand; operand++) {
+		for (char *name = strtok(*operand, ", "); name; name = strtok(NULL, ", ")) {
+			if (wire_name_wrong(name) || strchr(name, ':'))
+				die_usage("%s takes NODE, which is a name such as n4; see 'kv help %s'", words[0], words[0]);
+			buf_printf(&line, "%s%s %s %s", line.len ? " && " : "", kv, words[0], name);
+		}
+	}
+	if (!line.len)
+		die_usage("%s takes NODE", words[0]);
+	die_usage("%s takes one NODE at a time; run: %.*s", words[0], (int)line.len, line.at);
+}
+
+void help_check_guess(const struct opt_tool *tool, const struct buf *servers, char **words)
+{
+	struct buf list = { 0 }, kv = { 0 };
+
+	buf_add(&list, servers->at, servers->len);
+	buf_putc(&list, '\0');
+	/* The pasted command cannot take over this one's standard input. */
+	command_put_invocation(&kv, strcmp(list.at, "-") ? list.at : "");
+	buf_putc(&kv, '\0');
+	buf_release(&list);
+	if (!opt_command_alias(tool->command, words[0]))
+		refuse_bare_fault(kv.at, words);
+	else if (!strcmp(words[0], "leader") && !words[1])
+		die_usage("leader takes the NAME of a lock or election; to see the cluster's leader, run: %s health", kv.at);
+	else if (!strcmp(words[0], "join") || !strcmp(words[0], "leave"))
+		refuse_several_nodes(kv.at, words);
+	else if (!strcmp(words[0], "net"))
+		net_check_command(kv.at, words + 1);
+	buf_release(&kv);
 }

@@ -11,10 +11,9 @@ extern const struct opt_guess help_guesses[];
 void help_explain(const char *command, bool is_brief);
 
 /*
- * Exits with the usage error for `kv leader` without a name, whose author probably wants the cluster's leader.
- * `servers` has the arguments of -s, and may be empty.
+ * Exits with a usage error that has the right command, if the words are a usual wrong guess.  `words` are the command and
+ * its operands, and end with NULL.  `servers` has the arguments of -s, and may be empty.
  */
-__attribute__((noreturn))
-void help_refuse_leader(struct buf *servers);
+void help_check_guess(const struct opt_tool *, const struct buf *servers, char **words);
 
 #endif

@@ -151,6 +151,29 @@ crashes_by_role() {
 	assert_equal "$(nodes_down)" leader
 }
 
+@test "a fault without the word net, and a setting without a link, print a command with the same server" {
+	start_cluster -n 3 -- raft-node --volatile
+	paste_advice 'run: ' kv -s unix:net crash n2
+	assert_equal "$(nodes_down)" n2
+	paste_advice 'run: ' kv -s unix:net link 'n1>n2' loss=1%
+	paste_advice 'use: ' kv -s unix:net net delay 1ms
+	assert_equal "$(kv -s unix:net net faults | grep -c '"link"')" 2
+	run -2 kv crash
+	assert_line --index 0 --partial 'kv net crash NODES'
+	run -2 kv help crash
+	assert_line --index 0 --partial "see 'kv help net'"
+}
+
+@test "kv join and kv leave print one command for each of several nodes" {
+	start_cluster -n 3 --members n1 -- raft-node --volatile
+	paste_advice 'run: ' kv -s unix:net join n2 n3
+	assert_equal "$(kv -s unix:net --to n1 status | jq -c .voters)" '["n1","n2","n3"]'
+	paste_advice 'run: ' kv -s unix:net leave n2,n3
+	assert_equal "$advice" 'kv -s unix:net leave n2 && kv -s unix:net leave n3'
+	run -2 kv join n4 tcp:127.0.0.1:7000
+	assert_line --index 0 --partial "see 'kv help join'"
+}
+
 @test "kv join points to its help if the node has not been started" {
 	start_cluster -n 1 -- raft-node --volatile
 	# kv waits only briefly for the network to refuse the name.

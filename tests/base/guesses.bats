@@ -66,6 +66,14 @@ points() {
 	points '--ttl T' kv put k v --expire 5
 }
 
+@test "netfault points from a guessed command to the tool that does the job" {
+	points 'netfault -n 3 --listen' netfault start 3 raft-node
+	points 'kv help net' netfault crash leader
+	points 'kv help join' netfault add n4
+	points 'put -- before' netfault -n 3 raft-node --data d
+	points 'kv help join' kv net add n4
+}
+
 @test "a guess takes no abbreviation away" {
 	netfault --host --version
 	netfault --peer n2=unix:n2 --version

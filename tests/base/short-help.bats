@@ -125,6 +125,26 @@ node_examples_work() {
 	node_examples_work paxos-node
 }
 
+@test "kv help join grows a single node to three, and those to seven" {
+	export FAULTLINE_SERVER=unix:net
+	for node in raft-node paxos-node; do
+		mkdir "$BATS_TEST_TMPDIR/$node"
+		cd "$BATS_TEST_TMPDIR/$node"
+		start_cluster -n 1 -- "$node" --data '{id}'
+		kv -t "${patience}s" put greeting hello
+		for edit in 's/-n 5/-n 3/; s/n1,n2,n3/n1/; s/n4/n2/; s/n5/n3/' 's/-n 5/-n 7/; s/kv status/kv join n6 \&\& kv join n7/'; do
+			kv help join | sed "s/raft-node/$node/; $edit" >page
+			paste_examples cat page
+			assert_regex "$statuses" '^0 0 0 0 '
+			assert_equal "$(kv -t "${patience}s" get greeting)" hello
+		done
+		kv wait caught-up
+		assert_equal "$(kv status | jq '.voters | length' | sort -u)" 7
+		teardown
+		wait
+	done
+}
+
 @test "the examples of kv-redis serve a pipe and a socket" {
 	paste_examples kv-redis -h
 	assert_equal "$statuses" '0 0 0'

@@ -153,9 +153,8 @@ quick() {
 		incr x
 		members
 		GET x
-		crash n1
 	END
-	assert_equal "$(cat told)" $'set put\ndel delete\nrm delete\nls list\ncat get\nincr add\nmembers status\nGET get\ncrash net'
+	assert_equal "$(cat told)" $'set put\ndel delete\nrm delete\nls list\ncat get\nincr add\nmembers status\nGET get'
 }
 
 @test "a negative number is an operand; for others the message names --" {

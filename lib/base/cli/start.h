@@ -5,7 +5,8 @@
 #include <stdbool.h>
 
 #define START_SERVER "unix:net"
-#define START_NODES(count, node) "netfault -n " count " --listen " START_SERVER " -- " node " --data {id} 2>>net.log &"
+#define START_ARGUMENTS(node) "--listen " START_SERVER " -- " node " --data {id} 2>>net.log &"
+#define START_NODES(count, node) "netfault -n " count " " START_ARGUMENTS(node)
 #define START_CLUSTER START_NODES("3", "raft-node")
 #define START_EXPORT "export FAULTLINE_SERVER=" START_SERVER
 

@@ -189,7 +189,7 @@ static void print_warning(const struct wire_line *reply)
 }
 
 /* Exits with the right form if the fault is a setting of links, as in `net delay 100ms`. */
-static void refuse_setting(const struct command *c)
+static void refuse_setting(const char *kv, char **operand)
 {
 	static const struct { const char *word, *setting, *example; } guesses[] = {
 		{ "delay", "delay", "100ms" }, { "latency", "delay", "100ms" }, { "slow", "delay", "100ms" },
@@ -198,8 +198,8 @@ static void refuse_setting(const struct command *c)
 		{ "rate", "rate", "1mbit" }, { "bandwidth", "rate", "1mbit" }, { "chunk", "chunk", "1K" },
 		{ "close", "close", "2s" }, { "reset", "reset", "+0s" }, { "limit", "limit", "64K" },
 	};
-	struct wire_text word = { c->operand[0], strcspn(c->operand[0], "=") };
-	const char *typed = word.p[word.len] ? word.p + word.len + 1 : c->operands > 1 ? c->operand[1] : "";
+	struct wire_text word = { operand[0], strcspn(operand[0], "=") };
+	const char *typed = word.p[word.len] ? word.p + word.len + 1 : operand[1] ? operand[1] : "";
 
 	for (size_t i = 0; i < sizeof(guesses) / sizeof(*guesses); i++) {
 		const char *setting = guesses[i].setting;
@@ -210,8 +210,8 @@ static void refuse_setting(const struct command *c)
 			continue;
 		if (plan_setting(&settings, setting, strlen(setting), typed, strlen(typed), &error))
 			typed = guesses[i].example;
-		die_usage("%s is a setting of links; for all links, use: kv net link '*>*' %s=%s",
-			  setting, setting, typed);
+		die_usage("%s is a setting of links; for all links, use: %s net link '*>*' %s=%s",
+			  setting, kv, setting, typed);
 	}
 }
 
@@ -288,19 +288,21 @@ void net_list_faults(struct buf *b)
 		buf_printf(b, "%s%s", !i ? "" : plan_command(i + 1) ? ", " : " and ", plan_command(i)->name);
 }
 
-void net_check_command(const struct command *c)
+void net_check_command(const char *kv, char **operand)
 {
-	const char *word = c->operands ? c->operand[0] : "", *meant;
+	const char *word = operand[0] ? operand[0] : "", *meant;
 	const struct opt_command *alias = opt_command_alias(net_command, word);
 	struct buf advice = { 0 };
 
 	if (alias && !strcmp(alias->name, word))
 		return;
-	if (!c->operands) {
+	if (!operand[0]) {
 		net_list_faults(&advice);
 		die_usage("net takes FAULT ...; the faults are %.*s; see 'kv help net'", (int)advice.len, advice.at);
 	}
-	refuse_setting(c);
+	refuse_setting(kv, operand);
+	if (opt_is_among("add add-node join grow scale", word))
+		die_usage("'%s' is not a fault: to add nodes to the cluster, see 'kv help join'", word);
 	meant = alias ? alias->name : opt_command_near(net_command, word);
 	if (meant)
 		buf_printf(&advice, ": did you mean '%s'?", meant);

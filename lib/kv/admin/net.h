@@ -11,8 +11,11 @@ const struct opt_command *net_command(size_t i);
 /* Appends the names of the faults, as "a, b and c". */
 void net_list_faults(struct buf *);
 
-/* Exits with a usage error unless the first operand is a command of `kv net`.  Needs no server. */
-void net_check_command(const struct command *);
+/*
+ * Exits with a usage error unless the first operand is a command of `kv net`.  Needs no server.  The operands end with NULL.
+ * `kv` is the start of a command that the user can paste.
+ */
+void net_check_command(const char *kv, char **operand);
 
 /*
  * Call this after the network has refused a fault.  If the fault has a role such as `leader` in place of a node's name,
