@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/node/startup/directory.h"
 
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -49,14 +50,23 @@ void announce_cluster_id(struct node *node)
 		announce_data(node, TEXT("net"));
 }
 
-/* A node without peers and without netfault is a plain filter, whose output has only replies. */
+/* A node that reads a file or a terminal, or has no peers, is a plain filter, whose output has only replies. */
+static bool has_network(const struct node_options *options)
+{
+	struct stat input;
+
+	if (fstat(STDIN_FILENO, &input) || !(S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)))
+		return false;
+	return options->member_count > 1 || options->started_by_netfault;
+}
+
 static void announce_failure(enum exit_status status, const char *message)
 {
 	struct node *node = starting_node;
 	const struct node_options *options = node->env.options;
 
 	(void)message;
-	if (status == EXIT_DONE || (options->member_count < 2 && !options->started_by_netfault))
+	if (status == EXIT_DONE || !has_network(options))
 		return;
 	announce_started();
 	for (size_t i = 0; i < options->member_count; i++)

@@ -130,7 +130,7 @@ const char *startup_init(struct node *node, const struct startup_request *reques
 	if (!env_is_self(&node->env, request->id)) {
 		init->error.len = 0;
 		buf_printf(&init->error, "this is node '%s', not '%s'%s%c", node->env.id, request->id,
-			   request->from_netfault ? "; under netfault, omit --id or write --id {id}" : "", 0);
+			   request->from_netfault && node->counters.lines == 1 ? "; under netfault, omit --id or write --id {id}" : "", 0);
 		return init->error.at;
 	}
 	if (!node->serving && !node->loading)
