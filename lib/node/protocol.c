@@ -166,6 +166,11 @@ bool node_postpones_founding(const struct node *node)
 	return consensus_postpones_founding(node->consensus);
 }
 
+bool node_knows_of_data(const struct node *node)
+{
+	return consensus_knows_of_data(node->consensus);
+}
+
 bool node_was_outsider(const struct node *node)
 {
 	return consensus_was_outsider(node->consensus);

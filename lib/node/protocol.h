@@ -284,6 +284,8 @@ static inline bool identity_is_id(uint64_t id)
 uint64_t node_cluster_id(const struct node *);
 /* True while an empty directory must not give up on a silent initial member (consensus/founding.h). */
 bool node_postpones_founding(const struct node *);
+/* True if this directory is empty, and another node is known to hold data. */
+bool node_knows_of_data(const struct node *);
 /* True if this process has logged that it is not a member.  It then needs a join, and no reply of an initial member. */
 bool node_was_outsider(const struct node *);
 

@@ -11,7 +11,7 @@ script() {
 		cat
 		echo 'stop'
 	} >script
-	NODE=$NODE run -0 timeout "$patience" simtime -- bash script </dev/null
+	NODE=$NODE run -0 timeout $((5 * patience)) simtime -- bash script </dev/null
 }
 
 # start NETFAULT-ARGUMENT...

@@ -221,6 +221,8 @@ uint64_t consensus_founding_deadline(const struct consensus *);
 void consensus_watch_founding(struct consensus *);
 /* Returns why this node has no cluster, or NULL if no special cause is known.  The text is valid until the next call. */
 const char *consensus_founding_obstacle(struct consensus *);
+/* True if this node is empty, and another one is known to hold data. */
+bool consensus_knows_of_data(const struct consensus *);
 /* An outsider was started beside a cluster that it is not a member of.  It is one until it receives entries. */
 void consensus_set_outsider(struct consensus *);
 bool consensus_is_outsider(const struct consensus *);

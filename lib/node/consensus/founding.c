@@ -82,6 +82,11 @@ static const char *data_holder(const struct consensus *c)
 	return f->announced.count ? f->announced.member[0].name : NULL;
 }
 
+bool consensus_knows_of_data(const struct consensus *c)
+{
+	return data_holder(c);
+}
+
 static bool awaits_sibling(const struct consensus *c)
 {
 	return c->founding.starting.count && c->env->now_ns < c->founding.postponed_until_ns && consensus_is_empty(c);

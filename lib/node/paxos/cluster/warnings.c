@@ -60,7 +60,7 @@ static void check_missing_peers(struct vote_warnings *warnings)
 	}
 	warn("node '%s' has an empty directory and does not vote until it hears from %.*s, "
 	     "in case it has voted before%s", node_id(warnings->voter->node), (int)names.len, names.at,
-	     node_postpones_founding(warnings->voter->node) ? "" : "; for a member that has never run, see --founding");
+	     node_knows_of_data(warnings->voter->node) ? "" : "; for a member that has never run, see --founding");
 	buf_release(&names);
 }
 
