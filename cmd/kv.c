@@ -29,7 +29,7 @@ static const struct opt options[] = {
 	  "list several addresses with commas (default: $FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
 	{ OPT_TO, "to", "NODE", "send requests to this node or group (default: any node)", OPT_TEXT, NULL, NULL },
 	{ 't', "timeout", "T", "give up after T (default: 5s; apply: 15s; wait, join, leave, transfer, snapshot, "
-	  "backup: 60s; wait-for: 24h)", OPT_TEXT, NULL, NULL },
+	  "backup: 60s; scrub: 1h; wait-for: 24h)", OPT_TEXT, NULL, NULL },
 	{ OPT_RAW, "raw", NULL, "treat values as strings, even if they are valid JSON", OPT_TEXT, NULL,
 	  "Keys and values" },
 	{ OPT_JSON_KEYS, "json-keys", NULL, "parse keys as JSON, so that 1 is a number; import: read two "
@@ -124,6 +124,8 @@ static const struct verb {
 	    "move-leader failover", NULL }, command_transfer, 0, 1, "60s" },
 	{ { "snapshot", "", "make one node take a snapshot and compact its log", NULL, "compact compaction", NULL },
 	  command_snapshot, 0, 0, "60s" },
+	{ { "scrub", "", "make the nodes check their files now, and repair any damage", NULL, "fsck verify repair check", NULL },
+	  command_scrub, 0, 0, "1h" },
 	{ { "backup", "FILE", "save the whole state to FILE (- is standard output), or verify FILE with --check",
 	    "stale check json", "save bgsave", NULL }, command_backup, 1, 1, "60s" },
 

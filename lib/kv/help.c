@@ -68,6 +68,7 @@ static const struct {
 	{ "leave", .examples = "kv leave n3" },
 	{ "transfer", .examples = "kv transfer n2" },
 	{ "snapshot", .examples = "kv snapshot --to n1" },
+	{ "scrub", .examples = "kv scrub\nkv scrub --to n2" },
 	{ "backup", .examples = "kv backup store.backup\nkv backup --check store.backup" },
 	{ "propose", START_REGISTERS "kv -s unix:paxos propose color red  # prints red", "Only paxos-node has registers." },
 	{ "change", START_REGISTERS "kv -s unix:paxos change owner null alice  # prints alice",

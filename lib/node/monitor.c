@@ -54,6 +54,7 @@ static void write_metrics(struct node *n)
 	set(status, "flush_in_progress_ns", storage_is_busy(n->storage) ? n->env.now_ns - storage_busy_since_ns(n->storage) : 0);
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
 	set(status, "checksum_mismatch", json_object_get(status, "differs") != NULL);
+	set(status, "repair_pending", json_object_get(status, "repairing") != NULL);
 	add_members(n, status);
 	failed = metrics_write(n->env.options->metrics, status, &n->counters.latency, include, &report);
 	if (failed && !report.no_room)

@@ -4,6 +4,7 @@
 #include "lib/node/hooks.h"
 #include "lib/node/input.h"
 #include "lib/node/loop.h"
+#include "lib/node/startup/damaged.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
 #include "lib/node/turn.h"
@@ -12,6 +13,32 @@
 #include <signal.h>
 
 enum { LARGE_BYTES = 32 << 10 };
+
+static void create_upper_modules(struct node *node)
+{
+	const struct node_env *env = &node->env;
+
+	node->consensus = consensus_new(env, &node_consensus_hooks, node->storage, node->outbox);
+	node->apply = apply_new(env, &node_apply_hooks, node->storage, node->consensus);
+	node->space = space_new(env, node->storage, node->consensus, node->apply);
+	node->requests = requests_new(env, node->storage, node->outbox, node->consensus, node->apply, node->space);
+}
+
+static void free_upper_modules(struct node *node)
+{
+	apply_free(node->apply);
+	requests_free(node->requests);
+	space_free(node->space);
+	consensus_free(node->consensus);
+}
+
+/* The outbox stays, because it may hold a partly written line. */
+void node_reset_modules(struct node *node)
+{
+	free_upper_modules(node);
+	storage_clear(node->storage);
+	create_upper_modules(node);
+}
 
 static void create(struct node *node, const struct node_options *options)
 {
@@ -26,20 +53,14 @@ static void create(struct node *node, const struct node_options *options)
 	};
 	node->storage = storage_new(env, &node_storage_hooks);
 	node->outbox = outbox_new(env, &node_outbox_hooks, node->storage);
-	node->consensus = consensus_new(env, &node_consensus_hooks, node->storage, node->outbox);
-	node->apply = apply_new(env, &node_apply_hooks, node->storage, node->consensus);
-	node->space = space_new(env, node->storage, node->consensus, node->apply);
-	node->requests = requests_new(env, node->storage, node->outbox, node->consensus, node->apply, node->space);
+	create_upper_modules(node);
 	input_open(node);
 }
 
 static void destroy(struct node *node)
 {
 	turn_drain_disk(node);
-	apply_free(node->apply);
-	requests_free(node->requests);
-	space_free(node->space);
-	consensus_free(node->consensus);
+	free_upper_modules(node);
 	outbox_free(node->outbox);
 	storage_free(node->storage);
 	state_log_close(node);
@@ -79,6 +100,8 @@ int node_run(const struct node_options *options)
 			outbox_finish_links(node.outbox);
 		turn_write_output(&node);
 	}
+	if (node.damaged && !node.signal)
+		damaged_give_up(&node);
 	if (node.output_closed)
 		die_of_closed_output(&node);
 	destroy(&node);

@@ -131,7 +131,7 @@ void node_reset(struct node *node, uint64_t index)
 
 struct wire_text node_entry(struct node *node, uint64_t index)
 {
-	return storage_entry(node->storage, index);
+	return storage_entry_if_intact(node->storage, index);
 }
 
 bool node_log_fits(const struct node *node, size_t bytes)

@@ -122,6 +122,8 @@ struct protocol {
 	void (*close)(void *);
 	const char *(*load_snapshot)(void *, struct wire_text header, uint64_t bytes);
 	const char *(*load_record)(void *, struct wire_text json, struct store_pos);
+	/* NULL, or after the last record: returns the index of an entry that the log lacks, or 0. */
+	uint64_t (*missing_entry)(void *);
 	/* After the last record: the loaded entries up to this index are committed. */
 	void (*load_commit)(void *, uint64_t index);
 	/* The entry that a record holds: its index and command.  False: it holds none. */
@@ -139,6 +141,8 @@ struct protocol {
 	/* May this node adopt the cluster id of a message?  The driver may send messages to find out. */
 	bool (*same_cluster)(void *, bool from_member, bool from_leader);
 
+	/* Asks the leader to re-admit this directory.  A protocol does that by itself once it has a configuration. */
+	void (*request_readmission)(void *, const char *leader);
 	/* The initial members whose replies an empty directory awaits, by position from 0.  NULL after the last. */
 	const char *(*unheard)(void *, size_t position);
 
@@ -152,6 +156,8 @@ struct protocol {
 	struct store_pos (*keep_from)(void *);
 	/* NULL for a protocol without registers. */
 	struct registers_extent (*registers)(void *);
+	/* Likewise.  Appends some of the registers again whose records are in this segment or an older one. */
+	void (*move_registers)(void *, uint32_t segment);
 	/*
 	 * NULL, or: what a backup needs beside the state of the log, as records of a log, each followed by a newline.  With all that was
 	 * acknowledged before since - 1 ns; 0: what is here.  False: it is asked for, call again in a later turn.
@@ -252,8 +258,8 @@ void node_truncate(struct node *, uint64_t from);
 void node_reset(struct node *, uint64_t index);
 
 /*
- * The text of an entry, from memory or the disk; valid until the next call.  An entry that should be there and is
- * not readable ends the process.
+ * The text of an entry, from memory or the disk; valid until the next call.  It is NULL if the entry is damaged.  The runtime
+ * then repairs the log.
  */
 struct wire_text node_entry(struct node *, uint64_t index);
 

@@ -24,6 +24,18 @@ struct pending_init {
 	struct buf error;               /* the text that startup_init has returned last */
 };
 
+/* The state of startup/rejoin.c. */
+struct rejoin {
+	uint64_t review_ns;
+	uint64_t old_bytes;             /* of the files that were moved aside; UINT64_MAX: not measured yet */
+	uint64_t demoted_epoch, demoted_index;  /* that leader listed this node as a learner when this was its last index */
+	bool is_demoted;
+	uint64_t admitted_records;      /* the re-admission is durable with this many records; 0: it has not happened */
+	bool is_deleting;
+	int error;                      /* the worker writes these two */
+	struct store_report report;
+};
+
 struct node {
 	struct node_env env;
 	struct counters counters;
@@ -37,6 +49,8 @@ struct node {
 
 	/* startup/ */
 	struct loading *loading;        /* not NULL while the directory is being loaded */
+	struct damaged *damaged;        /* not NULL while the node waits to rejoin, because the directory is damaged */
+	struct rejoin rejoin;
 	bool serving;                   /* it is loaded, and the node takes part in the cluster */
 	struct pending_init init;
 	struct huge_pages huge_pages;
@@ -59,5 +73,8 @@ struct node {
 	bool sigpipe_ignored;           /* the parent process has set SIGPIPE to be ignored */
 	int signal;                     /* the signal that asks the node to stop, or 0 */
 };
+
+/* Discards whatever was loaded, and closes the directory.  The node must not be serving. */
+void node_reset_modules(struct node *);
 
 #endif

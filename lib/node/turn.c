@@ -11,6 +11,8 @@
 #include "lib/base/err.h"
 #include "lib/node/input.h"
 #include "lib/node/loop.h"
+#include "lib/node/startup/damaged.h"
+#include "lib/node/startup/rejoin.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
 
@@ -91,6 +93,8 @@ static void serve(struct node *node, bool input_waits)
 	requests_turn(node->requests);
 	space_turn(node->space);
 	apply_snapshot_turn(node->apply);
+	if (node->env.is_rejoining)
+		rejoin_turn(node);
 	outbox_send_forwards(node->outbox, consensus_view(node->consensus)->epoch);
 	state_log_turn(node);
 	outbox_run_links(node->outbox);
@@ -105,9 +109,9 @@ static void serve(struct node *node, bool input_waits)
 void turn_run(struct node *node, bool input_waits)
 {
 	node->repeat_turn = false;
-	if (node->loading) {
-		node->repeat_turn = true;
+	if (node->loading || node->damaged) {
 		startup_continue(node);
+		node->repeat_turn |= !node->damaged;
 	} else if (node->serving) {
 		serve(node, input_waits);
 	}
@@ -125,13 +129,14 @@ uint64_t turn_deadline(const struct node *node)
 	uint64_t tick_ns, first;
 
 	if (!node->serving)
-		return UINT64_MAX;
+		return node->damaged ? damaged_deadline(node) : UINT64_MAX;
 	tick_ns = consensus_tick_ns(node->consensus);
 	first = earlier(tick_ns, consensus_watch_disk_ns(node->consensus));
 	first = earlier(first, consensus_founding_deadline(node->consensus));
 	first = earlier(first, requests_deadline(node->requests));
 	first = earlier(first, outbox_links_deadline(node->outbox));
 	first = earlier(first, node->monitor.due_ns);
+	first = earlier(first, storage_scrub_deadline(node->storage));
 	/* Held log lines and unused memory wait for the next tick, if one is due, so that they change no timing. */
 	if (node->env.real_time && tick_ns == UINT64_MAX)
 		first = earlier(first, earlier(state_log_deadline(node), reclaim_deadline(node)));
@@ -152,7 +157,7 @@ void turn_drain_disk(struct node *node)
 {
 	if (!node->serving)
 		return;
-	while (storage_is_busy(node->storage) || apply_snapshot_status(node->apply).busy)
+	while (storage_is_busy(node->storage) || apply_snapshot_status(node->apply).busy || node->rejoin.is_deleting)
 		uv_run(uv_default_loop(), UV_RUN_ONCE);
 	storage_flush_blocking(node->storage);
 }

@@ -37,7 +37,7 @@ def node(name: str, leader: str = 'n1', members: tuple[str, ...] = NAMES, **chan
             FAST_FLUSHES: f'0+99x{MINUTES}', 'flush_in_progress_seconds': always(0.01),
             CERTIFICATE: always(31 * DAY), BACKUP: always(0), 'checksum_mismatch': always(0),
             'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_needed_bytes': always(100),
-            'log_bytes': always(0)}
+            'log_bytes': always(0), 'damaged_files_total': always(0), 'repair_pending': always(0)}
     file[f'leader{{leader="{leader}"}}' if leader else 'leader'] = always(1 if leader else 0)
     for member in members:
         file[f'member_voter{{member="{member}"}}'] = always(1)
@@ -195,6 +195,10 @@ def storage_cases() -> list[dict[str, Any]]:
         case('a snapshot briefly takes space', cluster(n2=node('n2', disk_free_bytes=f'200 150 {always(200)}')), {}),
         case('a replica differs until it is replaced', cluster(n3=node('n3', checksum_mismatch=f'0 0 1 1 {always(0)}')),
              {1: '', 2: 'ChecksumMismatch:n3', 4: ''}),
+        case('a node repairs a file', cluster(n2=node('n2', damaged_files_total=f'0 0 {always(1)}')),
+             {1: '', 2: 'DamagedFiles:n2', 61: 'DamagedFiles:n2', 63: ''}),
+        case('a repair does not end', cluster(n2=node('n2', repair_pending=always(1))),
+             {14: '', 16: 'RepairPending:n2'}),
     ]
 
 

@@ -6,7 +6,7 @@
 # script <SCRIPT: runs it with bats' `run`, and then stops its servers.
 script() {
 	{
-		printf 'source %q\n' "${BASH_SOURCE[0]}"
+		printf 'source %q\n' "${BASH_SOURCE[0]}" "${BASH_SOURCE[0]%/*}/repair.bash"
 		echo 'export FAULTLINE_SERVER=unix:net'
 		cat
 		echo 'stop'

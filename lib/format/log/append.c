@@ -66,6 +66,7 @@ static void begin_segment(struct store *s)
 		add_own(s);
 		store_segment_add(s, number, 0);
 	}
+	needed_note_flush(s);
 	own_header(&s->text, s, store_newest(s)->number, s->flush, s->chain);
 	add_own(s);
 	s->begun = true;
@@ -89,6 +90,7 @@ struct store_pos store_append(struct store *s, const struct store_part *part, si
 		begin_segment(s);
 		*rotated = true;
 	} else if (!s->pending.pieces) {
+		needed_note_flush(s);
 		own_flush(&s->text, s->flush, s->chain);
 		add_own(s);
 	}
@@ -137,8 +139,12 @@ bool store_flush_begin(struct store *s)
 
 void store_flush_end(struct store *s)
 {
+	const struct piece *last;
+
 	assert(s->flush_under_way);
-	s->flushed_segment = s->flushing.piece[s->flushing.pieces - 1].segment;
+	last = &s->flushing.piece[s->flushing.pieces - 1];
+	s->flushed_segment = last->segment;
+	s->durable_end = (struct store_pos){ last->segment, last->offset + (uint32_t)last->len };
 	buf_clear(&s->flushing.bytes, STORE_KEEP_BYTES);
 	s->flushing.pieces = 0;
 	s->flush_under_way = false;

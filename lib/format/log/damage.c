@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 enum { SECTOR_BYTES = 512 };
+enum { STRAY_BYTES_MAX = RECORD_EXTRA_BYTES };  /* fewer bytes in the padding are not the remains of a record */
 
 int64_t damage_find(int fd, uint64_t from, uint64_t to, bool zeros_too)
 {
@@ -96,9 +97,26 @@ static int look_beyond(int fd, uint64_t at, struct line_reader *lines, bool *goo
 	return status < 0 ? -1 : 0;
 }
 
+/* Counts the bytes from a place on that are neither newlines nor zeros, but only up to STRAY_BYTES_MAX. */
+static int64_t count_text(int fd, uint64_t from, uint64_t size)
+{
+	int64_t count = 0;
+
+	for (; count < STRAY_BYTES_MAX; count++) {
+		int64_t found = damage_find(fd, from, size, true);
+
+		if (found < 0)
+			return -1;
+		if (found == (int64_t)size)
+			break;
+		from = (uint64_t)found + 1;
+	}
+	return count;
+}
+
 int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct line_reader *lines)
 {
-	int64_t written = damage_find(fd, at, size, true), sector_end, blank_end;
+	int64_t written = damage_find(fd, at, size, true), sector_end, blank_end, strays;
 	struct fragment f;
 	bool good, flush, blank;
 
@@ -108,6 +126,11 @@ int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct l
 		return DAMAGE_NONE;
 	if (f.end != '\n')
 		return f.end ? DAMAGE_TRUNCATED : DAMAGE_ZEROED;
+	strays = count_text(fd, at, size);
+	if (strays < 0)
+		return -1;
+	if (strays < STRAY_BYTES_MAX && (!f.len || f.wrong))
+		return DAMAGE_NONE;
 	/* Not the newlines between: there may be megabytes of them. */
 	if (look_beyond(fd, (uint64_t)written, lines, &good, &flush))
 		return -1;
@@ -116,11 +139,11 @@ int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct l
 	if (blank_end < 0)
 		return -1;
 	blank = blank_end == sector_end;
-	if (f.wrong || (f.len && !blank))
+	if (f.wrong || (f.len && (at + f.len) % SECTOR_BYTES != 0) || (!blank && (f.len || !good)))
 		return DAMAGE_WRONG;
 	if (!good)
 		return DAMAGE_TORN_RECORD;
-	if (blank && !flush && (!f.len || (at + f.len) % SECTOR_BYTES == 0))
+	if (blank && !flush)
 		return DAMAGE_TORN_FLUSH;
 	return f.len ? DAMAGE_WRONG : DAMAGE_MISSING;
 }

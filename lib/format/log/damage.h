@@ -4,8 +4,10 @@
  * A crash can only have hit the last flush, which was not acknowledged. That flush overwrote flushed newlines, so each
  * sector (512 bytes) holds either its new text or those newlines. The place is therefore torn only if:
  *
- * - it holds the start of a record, or nothing, and then newlines to the end of the sector; and
+ * - it holds the start of a record up to a sector boundary, or nothing, and then newlines to the end of the sector; and
  * - no later record begins a flush. Other records may follow, as the disk writes sectors in any order.
+ *
+ * A few stray bytes in the padding are neither: no record is that short.
  *
  * Zeros and the end of the file are never part of a torn record. A crash leaves them only while filling a file.
  * All return -1 and errno where the file cannot be read.

@@ -33,6 +33,7 @@ static void close_full(struct store *s)
 	/* On a nearly full disk, the node has counted on all of them. */
 	uint64_t waste = atomic_load(&s->no_spare) ? 0 : MIN(STORE_FILL_FIRST_BYTES, s->segment_bytes / 4);
 
+	s->fills_segments = end > MIN(STORE_FILL_FIRST_BYTES, s->segment_bytes) / 2;
 	if (s->file.filled > end + waste)
 		deletion_trim(s, &s->file, end);
 	else
@@ -42,7 +43,7 @@ static void close_full(struct store *s)
 /* A node that writes next to nothing needs no 8 MiB. */
 static bool wants_spare(const struct store *s, uint64_t used)
 {
-	return s->folder.fd >= 0 && (s->file.segment > 1 || used > STORE_FILL_FIRST_BYTES / 2) &&
+	return s->folder.fd >= 0 && (s->fills_segments || used > STORE_FILL_FIRST_BYTES / 2) &&
 		(s->file.filled < s->segment_bytes || s->next.fd < 0 || s->next.filled < s->segment_bytes);
 }
 

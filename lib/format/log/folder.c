@@ -50,6 +50,7 @@ bool folder_is_full(int error)
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	report->no_room = folder_is_full(errno);
+	report->unreadable = !strcmp(what, "read") && (errno == EIO || errno == EBADMSG || errno == EUCLEAN);
 	snprintf(report->text, sizeof(report->text), "cannot %s '%s%s%s': %m", what, path_of(f), name ? "/" : "",
 		 name ? name : "");
 	return STORE_ESYSTEM;

@@ -39,6 +39,7 @@ enum {
 	STORE_KEEP_BYTES = 1 << 20,              /* a buffer at rest keeps no more */
 	STORE_SEGMENT_BYTES_MIN = 4 << 10,
 	STORE_SEGMENT_BYTES_MAX = 1 << 30,
+	STORE_FLUSH_STARTS = 64,
 	STORE_HEADER_BYTES_MAX = 1 << 20,       /* of what the caller says in it */
 	STORE_LINE_BYTES_MAX = STORE_RECORD_BYTES_MAX + RECORD_HEAD_BYTES,
 };
@@ -47,6 +48,7 @@ enum {
 struct segment {
 	uint32_t number, end;           /* end: of its newest record, flushed or not */
 	int64_t changed_ns;             /* the file's ctime when verify.c last read it */
+	bool is_unread;                 /* the start did not need it; `end` is the size of its file */
 };
 
 /* The last bytes that a flush has written. */
@@ -97,8 +99,12 @@ struct snapshot_file {
 	uint64_t bytes, started;        /* written; of these on their way to the disk */
 };
 
-/* The oldest segment, the newest one with a flushed header, and the newest snapshot. 0: unknown or none. */
-struct manifest { uint64_t first, last, snapshot; };
+/* A field is 0 if it is unknown, or if there is no such file. */
+struct manifest {
+	uint64_t first, last;           /* the oldest segment, and the newest one with a flushed header */
+	uint64_t snapshot;              /* the newest */
+	struct store_pos needed;        /* see needed.c */
+};
 
 /* A file whose blocks after the first `keep` bytes are to be freed. */
 struct deletion {
@@ -134,7 +140,10 @@ struct store {
 	struct batch pending, flushing;
 	bool flush_under_way;
 	uint32_t flushed_segment;       /* the newest that was flushed since the open; 0: none */
+	struct store_pos durable_end;   /* of the last finished flush, or of the replay */
 	struct buf text;                /* of the record that the store adds */
+	struct store_pos flush_start[STORE_FLUSH_STARTS];       /* a ring of the newest headers and flush records */
+	size_t flush_starts;
 
 	/* The owner's: reading. */
 	struct line_reader lines;
@@ -142,6 +151,9 @@ struct store {
 	struct snapshot_load load;
 	struct snapshot_file received;
 	struct snapshot_lines received_lines;
+	uint32_t first_unread;          /* the oldest segment that the replay skips; 0: it skips none */
+	struct scrub *scrub;            /* the running pass, or NULL */
+	uint32_t abandoned;             /* of store_abandon */
 	size_t verify_next;
 	uint64_t seen_snapshot;         /* of the last store_snapshot_changed */
 	int64_t seen_changed_ns;
@@ -149,18 +161,21 @@ struct store {
 	/* Of the thread that flushes. */
 	struct file file, next;
 	struct tail tail;               /* of the last flush */
-	char overwritten[FOLDER_NAME_BYTES_MAX];        /* a segment in which a flush has missed the tail, or "" */
+	uint32_t overwritten;           /* the newest segment in which a flush has missed the tail, or 0 */
 	uint64_t written_bytes;         /* of `appended` */
 	bool failed;
+	bool fills_segments;            /* the previous segment was not ended while it was nearly empty */
 	atomic_bool wants_spare;
 
 	/* Shared by the threads. */
 	struct manifest manifest;
+	struct manifest needs;          /* of the last store_snapshot_needs */
 	struct deletions deletions;
-	pthread_mutex_t manifest_lock, reserve_lock;
+	pthread_mutex_t manifest_lock, reserve_lock, needs_lock;
 	_Atomic uint64_t allocated, reserve;            /* as in struct store_space */
 	atomic_bool denied, no_spare;
 	_Atomic uint64_t snapshot_newest;               /* its index, or 0 */
+	_Atomic uint64_t publications;                  /* changes before and after a snapshot gets its name */
 	_Atomic uint32_t first_file, first_kept;        /* the segments in between are dropped but not yet unlinked */
 };
 
@@ -171,6 +186,10 @@ static inline struct segment *store_newest(const struct store *s)
 
 void store_segment_add(struct store *, uint32_t number, uint32_t end);
 void store_segment_name(char name[FOLDER_NAME_BYTES_MAX], uint32_t number);
+/* The number in a segment's name, or 0 for any other name. */
+uint32_t store_segment_number(const char *name);
+/* Returns the id as a JSON string, which the caller frees. */
+char *store_id_json(const char *id);
 
 /* --- own.c: the records of the store itself; texts are in s->text --- */
 
@@ -192,6 +211,8 @@ struct own_header {
 	uint32_t chain;
 };
 
+/* False: it is not a flush record. */
+bool own_flush_read(const char *json, size_t len, uint64_t *flush, uint32_t *chain);
 /* False: it is no header. */
 bool own_header_read(struct own_header *, const char *json, size_t len);
 
@@ -203,6 +224,10 @@ int own_header_check(const struct store *, const struct own_header *, const char
 
 __attribute__((warn_unused_result))
 int manifest_read(struct store *, struct store_report *);
+/* True for the record of a manifest that has another owner. */
+bool manifest_is_foreign(const struct store *, const char *json, size_t len);
+/* True if these bytes begin with the record that was written last.  The caller holds manifest_lock. */
+bool manifest_is_current(const struct store *, const char *bytes, size_t len);
 /* Raises each field that is lower than the given one, and flushes the file. */
 __attribute__((warn_unused_result))
 int manifest_raise(struct store *, struct manifest, struct store_report *);
@@ -220,6 +245,16 @@ static inline bool manifest_has_dropped(const struct store *s)
 
 /* Each file in the queue of deletions holds a descriptor, so dropped segments keep their names while it is long. */
 bool manifest_may_remove_dropped(const struct store *);
+
+/* --- needed.c --- */
+
+/* A header or a flush record is about to be appended. */
+void needed_note_flush(struct store *);
+/* What the manifest may state once this snapshot is durable. */
+struct manifest needed_for_snapshot(struct store *, uint64_t index);
+/* Takes the segments that the replay does not need out of the table, and puts them back after it. */
+void needed_skip_segments(struct store *);
+void needed_restore_segments(struct store *);
 
 /* --- deletion.c --- */
 
@@ -302,6 +337,7 @@ int file_next_line(struct line_reader *, int fd, char **line, size_t *len);
 /* --- snapshot.c, receive.c --- */
 
 extern const char snapshot_crlf[];
+void snapshot_name(char name[FOLDER_NAME_BYTES_MAX], uint64_t index, const char *ending);
 /* The JSON of the next line, or NULL: more has to be read, or something is wrong. */
 const char *snapshot_lines_next(struct snapshot_lines *, size_t *len);
 /* All `bytes` of it were there: 0 if they are a whole snapshot, else STORE_ECORRUPT. */

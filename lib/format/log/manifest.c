@@ -1,11 +1,11 @@
 /*
  * manifest: a small file that records which segments and which snapshot the directory must contain.
  *
- *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id}
+ *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id,"needed":[6,4096]}
  *
  * Without it, a missing oldest segment looks like one that was dropped, and an emptied newest segment looks like one
  * that was never written. `first` is durable before older segments are unlinked. `last` and `snapshot` are raised after
- * their files are durable. The record is overwritten in place within one sector, so a crash leaves the old or the new
+ * their files are durable, and `needed` (needed.c) with `snapshot`. The record is overwritten in place within one sector, so a crash leaves the old or the new
  * one. The file holds no data: if it is missing, damaged or another node's, the next start writes it again.
  */
 #include "lib/format/log/inside.h"
@@ -21,35 +21,89 @@
 static const char manifest_name[] = STORE_MANIFEST_NAME;
 enum { REMOVALS_PER_STEP = 16 };
 
+/* Earlier releases neither write nor read this field. */
+static struct store_pos parse_needed(struct wire_walk *w)
+{
+	uint64_t segment, offset;
+
+	if (WIRE_TAKE(w, ",\"needed\":[") && wire_take_u64(w, &segment) && WIRE_TAKE(w, ",") && wire_take_u64(w, &offset) &&
+	    segment < UINT32_MAX && offset < UINT32_MAX)
+		return (struct store_pos){ (uint32_t)segment, (uint32_t)offset };
+	return (struct store_pos){ 0 };
+}
+
+/* Returns false if the record is not a manifest.  Sets *is_ours by its owner. */
+static bool parse_manifest(const struct store *s, struct wire_walk w, struct manifest *m, bool *is_ours)
+{
+	uint64_t owner;
+
+	if (!WIRE_TAKE(&w, "{\"first\":") || !wire_take_u64(&w, &m->first) || m->first >= UINT32_MAX ||
+	    !WIRE_TAKE(&w, ",\"last\":") || !wire_take_u64(&w, &m->last) ||
+	    !WIRE_TAKE(&w, ",\"snapshot\":") || !wire_take_u64(&w, &m->snapshot) ||
+	    !WIRE_TAKE(&w, ",\"owner\":") || !wire_take_u64(&w, &owner))
+		return false;
+	m->needed = parse_needed(&w);
+	*is_ours = owner == store_crc32c(s->id_json, strlen(s->id_json));
+	return true;
+}
+
+bool manifest_is_foreign(const struct store *s, const char *json, size_t len)
+{
+	struct manifest m;
+	bool is_ours;
+
+	return parse_manifest(s, (struct wire_walk){ json, json + len }, &m, &is_ours) && !is_ours;
+}
+
 int manifest_read(struct store *s, struct store_report *report)
 {
 	char line[MANIFEST_BYTES];
 	int fd = folder_open(&s->folder, manifest_name, O_RDONLY | O_NONBLOCK), rc = 0;
 	ssize_t n = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
 	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : NULL;
-	struct wire_walk w = { line + RECORD_HEAD_BYTES, end };
 	struct manifest m;
-	uint64_t owner;
+	bool is_ours;
 
 	if (n < 0 && errno != ENOENT)
 		rc = folder_fail(&s->folder, "read", manifest_name, report);
 	if (fd >= 0)
 		close(fd);
 	if (end && record_whole(line, (size_t)(end - line)) &&
-	    WIRE_TAKE(&w, "{\"first\":") && wire_take_u64(&w, &m.first) && m.first < UINT32_MAX &&
-	    WIRE_TAKE(&w, ",\"last\":") && wire_take_u64(&w, &m.last) &&
-	    WIRE_TAKE(&w, ",\"snapshot\":") && wire_take_u64(&w, &m.snapshot) &&
-	    WIRE_TAKE(&w, ",\"owner\":") && wire_take_u64(&w, &owner) &&
-	    owner == store_crc32c(s->id_json, strlen(s->id_json)))
+	    parse_manifest(s, (struct wire_walk){ line + RECORD_HEAD_BYTES, end }, &m, &is_ours) && is_ours)
 		s->manifest = m;
 	return rc;
 }
 
+static void format_manifest(const struct store *s, char line[static MANIFEST_BYTES])
+{
+	const struct manifest *m = &s->manifest;
+	struct buf json = { 0 };
+
+	buf_printf(&json, "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 ",\"owner\":%" PRIu32,
+		   m->first, m->last, m->snapshot, store_crc32c(s->id_json, strlen(s->id_json)));
+	if (m->needed.segment)
+		buf_printf(&json, ",\"needed\":[%" PRIu32 ",%" PRIu32 "]", m->needed.segment, m->needed.offset);
+	buf_putc(&json, '}');
+	memset(line, '\n', MANIFEST_BYTES);
+	store_snapshot_line(line, json.at, json.len);
+	buf_release(&json);
+}
+
+bool manifest_is_current(const struct store *s, const char *bytes, size_t len)
+{
+	char line[MANIFEST_BYTES];
+	size_t record_len;
+
+	format_manifest(s, line);
+	record_len = (size_t)((const char *)memchr(line, '\n', sizeof(line)) + 1 - line);
+	return len >= record_len && !memcmp(bytes, line, record_len);
+}
+
 int manifest_raise(struct store *s, struct manifest to, struct store_report *report)
 {
-	char json[MANIFEST_BYTES - RECORD_EXTRA_BYTES], line[MANIFEST_BYTES];
+	char line[MANIFEST_BYTES];
 	struct manifest *m = &s->manifest;
-	int fd, len, rc;
+	int fd, rc;
 
 	if (s->folder.fd < 0)
 		return 0;
@@ -57,12 +111,12 @@ int manifest_raise(struct store *s, struct manifest to, struct store_report *rep
 	if (fd < 0)
 		return folder_fail(&s->folder, "open", manifest_name, report);
 	pthread_mutex_lock(&s->manifest_lock);
-	*m = (struct manifest){ MAX(m->first, to.first), MAX(m->last, to.last), MAX(m->snapshot, to.snapshot) };
-	len = snprintf(json, sizeof(json),
-		       "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 ",\"owner\":%" PRIu32 "}",
-		       m->first, m->last, m->snapshot, store_crc32c(s->id_json, strlen(s->id_json)));
-	memset(line, '\n', sizeof(line));
-	store_snapshot_line(line, json, (size_t)len);
+	m->first = MAX(m->first, to.first);
+	m->last = MAX(m->last, to.last);
+	m->snapshot = MAX(m->snapshot, to.snapshot);
+	if (store_pos_is_before(m->needed, to.needed))
+		m->needed = to.needed;
+	format_manifest(s, line);
 	rc = file_write_durably(s, fd, manifest_name, line, sizeof(line), 0, report);
 	pthread_mutex_unlock(&s->manifest_lock);
 	close(fd);

@@ -6,6 +6,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/text.h"
 #include "lib/core/kit/digits.h"
+#include "lib/format/log/aside.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -22,7 +23,7 @@ void store_segment_name(char name[FOLDER_NAME_BYTES_MAX], uint32_t number)
 	snprintf(name, FOLDER_NAME_BYTES_MAX, "%08" PRIu32 ".log", number);
 }
 
-static uint32_t segment_number(const char *name)
+uint32_t store_segment_number(const char *name)
 {
 	char same[FOLDER_NAME_BYTES_MAX];
 	uint64_t number;
@@ -36,7 +37,7 @@ static uint32_t segment_number(const char *name)
 static void take_name(void *ctx, const char *name)
 {
 	struct store *s = ctx;
-	uint32_t number = segment_number(name);
+	uint32_t number = store_segment_number(name);
 	uint64_t snapshot = store_snapshot_index(name, ".snapshot");
 
 	if (number && (!s->first_file || number < s->first_file))
@@ -56,7 +57,7 @@ static int by_number(const void *a, const void *b)
 	return (one->number > two->number) - (one->number < two->number);
 }
 
-/* The first line of the oldest segment says whose the log is; where it is damaged store_replay tells. */
+/* The first line of the oldest needed segment says whose the log is; where it is damaged store_replay tells. */
 static int read_owner(struct store *s, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX], *line;
@@ -124,14 +125,18 @@ static int check_names(struct store *s, struct store_report *report)
 
 static int look_around(struct store *s, struct store_report *report)
 {
-	int rc = manifest_read(s, report);
+	int rc = aside_resume(&s->folder, report);
 
+	if (!rc)
+		rc = manifest_read(s, report);
 	if (rc)
 		return rc;
 	if (folder_list(&s->folder, take_name, s))
 		return folder_fail(&s->folder, "read", NULL, report);
-	if (s->segments) {
+	if (s->segments)
 		qsort(s->segment, s->segments, sizeof(*s->segment), by_number);
+	needed_skip_segments(s);
+	if (s->segments) {
 		rc = read_owner(s, report);
 		if (rc)
 			return rc;
@@ -150,7 +155,7 @@ static int look_around(struct store *s, struct store_report *report)
 	return 0;
 }
 
-static char *json_string(const char *text)
+char *store_id_json(const char *text)
 {
 	size_t len = strlen(text);
 	char *json = must_malloc(6 * len + 3);
@@ -179,7 +184,7 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 		return rc;
 	}
 	s->kind = must_strdup(o->kind);
-	s->id_json = json_string(o->id);
+	s->id_json = store_id_json(o->id);
 	s->cluster = o->cluster && !o->cluster_if_new ? must_strdup(o->cluster) : NULL;
 	s->segment_bytes = o->segment_bytes ? o->segment_bytes : STORE_SEGMENT_BYTES;
 	s->fresh = true;
@@ -187,6 +192,7 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	s->file.fd = s->next.fd = s->received.fd = s->load.fd = -1;
 	pthread_mutex_init(&s->manifest_lock, NULL);
 	pthread_mutex_init(&s->reserve_lock, NULL);
+	pthread_mutex_init(&s->needs_lock, NULL);
 	deletion_init(&s->deletions);
 	rc = look_around(s, report);
 	if (o->cluster && !s->cluster)
@@ -196,6 +202,11 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	else
 		*out = s;
 	return rc;
+}
+
+struct folder *store_folder(struct store *s)
+{
+	return &s->folder;
 }
 
 bool store_fresh(const struct store *s)
@@ -220,11 +231,13 @@ void store_close(struct store *s)
 	line_release(&s->received_lines.reader);
 	store_snapshot_leave(s);
 	store_replay_end(s);
+	store_scrub_stop(s);
 	if (!s->failed && manifest_remove_all_dropped(s, &(struct store_report){ 0 }))
 		s->failed = true;       /* the next start keeps or removes the files */
 	deletion_release(s);
 	pthread_mutex_destroy(&s->manifest_lock);
 	pthread_mutex_destroy(&s->reserve_lock);
+	pthread_mutex_destroy(&s->needs_lock);
 	file_close(&s->file);
 	file_close(&s->next);
 	release_batch(&s->pending);

@@ -70,7 +70,7 @@ void own_header(struct buf *out, const struct store *s, uint32_t segment, uint64
 	buf_putc(out, '}');
 }
 
-/* --- Reading a header --- */
+/* --- Reading --- */
 
 static bool take_chain(struct wire_walk *w, uint32_t *chain)
 {
@@ -80,6 +80,13 @@ static bool take_chain(struct wire_walk *w, uint32_t *chain)
 		return false;
 	*chain = (uint32_t)strtoul(text.json.p + 1, NULL, 16);
 	return strspn(text.json.p + 1, "0123456789abcdef") == RECORD_CRC_BYTES;
+}
+
+bool own_flush_read(const char *json, size_t len, uint64_t *flush, uint32_t *chain)
+{
+	struct wire_walk w = { json, json + len };
+
+	return WIRE_TAKE(&w, "{\"flush\":") && wire_take_u64(&w, flush) && WIRE_TAKE(&w, ",\"chain\":") && take_chain(&w, chain);
 }
 
 bool own_header_read(struct own_header *h, const char *json, size_t len)

@@ -143,6 +143,7 @@ int store_read(struct store *s, struct store_pos pos, store_record_fn *record, v
 	}
 	for (size_t i = pos.segment - s->segment[0].number; i < s->segments && !rc; i++) {
 		rc = read_segment(&r, &s->segment[i]);
+		report->segment = s->segment[i].number;
 		r.at = (struct store_pos){ .segment = s->segment[i].number + 1 };
 	}
 	return rc;
@@ -162,6 +163,24 @@ int store_drop_before(struct store *s, struct store_pos pos, struct store_report
 	memmove(s->segment, s->segment + gone, s->segments * sizeof(*s->segment));
 	atomic_store(&s->first_kept, s->segment[0].number);
 	return s->folder.fd < 0 ? manifest_remove_all_dropped(s, report) : 0;
+}
+
+bool store_abandon(struct store *s, uint32_t segment)
+{
+	if (segment <= s->abandoned)
+		return false;
+	s->abandoned = segment;
+	return true;
+}
+
+bool store_may_drop(const struct store *s, uint32_t segment)
+{
+	return segment >= s->segment[0].number && segment < s->flushed_segment;
+}
+
+bool store_has_segment(const struct store *s, uint32_t segment)
+{
+	return segment >= atomic_load(&s->first_file);
 }
 
 uint64_t store_bytes_before(const struct store *s, struct store_pos pos)

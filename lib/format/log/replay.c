@@ -1,5 +1,5 @@
 /*
- * replay: a log is read from its oldest record on, and made fit to go on.
+ * replay: a log is read from its oldest needed record on (needed.c), and made fit to go on.
  *
  * Records stand one behind the other.  The first place where none does is the end of the log, or damage that a
  * crash explains (torn: cut off here), or damage that it does not (corruption: nothing is changed).
@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,7 +30,7 @@ struct replay {
 	int fd;                                 /* -1: it is not open */
 	uint64_t size;
 	struct store_pos at;                    /* the next record */
-	uint64_t line;                          /* its number in the file, from 1 */
+	uint64_t line;                          /* its number in the file, from 1; 0: unknown, as lines were skipped */
 	struct store_pos flush;                 /* the newest record that begins a flush */
 	bool begun, closed;                     /* the segment's header, its {"next"} were there */
 	const char *why;
@@ -38,8 +39,10 @@ struct replay {
 /* `'n1.raft/00000003.log', line 17, byte 2043: WHAT`: of the place where the next record is. */
 static void say(const struct replay *r, struct store_report *report, const char *what)
 {
-	folder_say(&r->s->folder, r->name, report, ", line %" PRIu64 ", byte %" PRIu32 ": %s",
-		   r->line, r->at.offset, what);
+	if (r->line)
+		folder_say(&r->s->folder, r->name, report, ", line %" PRIu64 ", byte %" PRIu32 ": %s", r->line, r->at.offset, what);
+	else
+		folder_say(&r->s->folder, r->name, report, ", byte %" PRIu32 ": %s", r->at.offset, what);
 }
 
 static int corrupt(const struct replay *r, const char *why)
@@ -109,6 +112,31 @@ static int take_record(struct replay *r, const char *json, size_t len)
 	return rc;
 }
 
+/* The header is read.  Continues at the flush record that the manifest names, and adopts its chain. */
+static int skip_unneeded(struct replay *r)
+{
+	struct store *s = r->s;
+	struct store_pos needed = s->manifest.needed;
+	char *line;
+	size_t len;
+	int status;
+
+	if (needed.segment != r->at.segment || !needed.offset)
+		return 0;
+	r->at = r->flush = needed;
+	r->line = 0;
+	line_release(&s->lines);
+	status = lseek(r->fd, needed.offset, SEEK_SET) < 0 ? -1 : file_next_line(&s->lines, r->fd, &line, &len);
+	if (status < 0)
+		return folder_fail(&s->folder, "read", r->name, r->report);
+	if (status != LINE_WHOLE || !record_whole(line, len) ||
+	    !own_flush_read(line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES, &s->flush, &s->chain))
+		return corrupt(r, "the first record that the snapshot needs is damaged or missing");
+	s->chain = record_crc_extend(s->chain, line, RECORD_CRC_BYTES);
+	r->at.offset += (uint32_t)len + 1;
+	return 0;
+}
+
 /* Records up to the first place where there is none. */
 static int take_records(struct replay *r)
 {
@@ -128,7 +156,9 @@ static int take_records(struct replay *r)
 			return rc;
 		r->s->chain = record_crc_extend(r->s->chain, line, RECORD_CRC_BYTES);
 		r->at.offset += (uint32_t)len + 1;
-		r->line++;
+		r->line += r->line > 0;
+		if (r->i == 0 && r->line == 2)
+			rc = skip_unneeded(r);
 		if (rc)
 			return rc;
 	}
@@ -197,7 +227,8 @@ static int judge_end(struct replay *r, size_t i)
 
 	if (damage < 0)
 		return folder_fail(&r->s->folder, "read", r->name, r->report);
-	later = any_written(r, i + 1);
+	/* Without a `next` record, the manifest's word proves that the log never reached the later files. */
+	later = r->begun && r->at.segment == r->s->manifest.last ? 0 : any_written(r, i + 1);
 	if (later < 0)
 		return later;
 	if (later || damage > DAMAGE_TORN_FLUSH)
@@ -240,11 +271,7 @@ static int open_segment(struct replay *r)
 static int end_segment(struct replay *r)
 {
 	r->s->segment[r->i].end = r->at.offset;
-	if (!r->closed)
-		return judge_end(r, r->i);
-	if (damage_find(r->fd, r->at.offset, r->size, true) != (int64_t)r->size)
-		return corrupt(r, "unexpected data after the segment's last record");
-	return 0;
+	return r->closed ? 0 : judge_end(r, r->i);
 }
 
 static void close_segment(struct replay *r)
@@ -265,11 +292,12 @@ static int check_numbers(struct replay *r)
 {
 	const struct segment *segment = r->s->segment;
 	const struct manifest *m = &r->s->manifest;
+	uint64_t first = MAX(m->first, m->needed.segment);
 
 	if (!r->s->segments && m->last)
 		return missing(r, (uint32_t)m->last);
 	/* A snapshot that the manifest lacks may be from an older release, which drops segments without recording it. */
-	if (r->s->segments && m->first && segment[0].number > m->first && r->s->snapshot_newest <= m->snapshot)
+	if (r->s->segments && first && segment[0].number > first && r->s->snapshot_newest <= m->snapshot)
 		return missing(r, segment[0].number - 1);
 	for (size_t i = 1; i < r->s->segments; i++)
 		if (segment[i].number != segment[i - 1].number + 1)
@@ -326,11 +354,14 @@ static int settle(struct replay *r, size_t last)
 	s->segments = last + 1;         /* those after it are blank: the next ones to be written */
 	s->begun = r->begun;
 	s->appended = s->written_bytes = store_log_bytes(s);
-	s->tail.end = (struct store_pos){ s->segment[last].number, s->segment[last].end };
+	if (s->manifest.needed.segment == s->segment[0].number)
+		s->appended = s->written_bytes -= s->manifest.needed.offset;
+	s->tail.end = s->durable_end = (struct store_pos){ s->segment[last].number, s->segment[last].end };
+	now.last = s->segment[last].number - !s->begun;
+	needed_restore_segments(s);
 	space_update_allocated(s);
 	now.first = s->segment[0].number;
 	s->first_kept = s->segment[0].number;
-	now.last = s->segment[last].number - !s->begun;
 	if (!s->first_file)
 		s->first_file = s->segment[0].number;
 	/* The names are durable before the manifest lists them, and its own name before it is relied on. */

@@ -31,7 +31,7 @@ struct store_writer {
 	uint64_t lines;
 };
 
-static void snapshot_name(char name[FOLDER_NAME_BYTES_MAX], uint64_t index, const char *ending)
+void snapshot_name(char name[FOLDER_NAME_BYTES_MAX], uint64_t index, const char *ending)
 {
 	assert(index > 0 && index <= INDEX_MAX);
 	snprintf(name, FOLDER_NAME_BYTES_MAX, "%016" PRIu64 "%s", index, ending);
@@ -97,10 +97,12 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 	snapshot_name(name, f->index, ".snapshot");
 	/* A file of this name is freed in steps, which must not begin before the rename is durable. */
 	replaced = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
+	s->publications++;
 	if (folder_flush(&s->folder, f->fd))
 		rc = folder_fail(&s->folder, "flush", part, report);
 	else if (folder_rename(&s->folder, part, name))
 		rc = folder_fail(&s->folder, "rename", part, report);
+	s->publications++;
 	if (rc) {
 		store_close_file(s, replaced);
 		snapshot_file_abandon(s, f);
@@ -116,7 +118,7 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 	if (!rc && f->index > s->snapshot_newest)
 		s->snapshot_newest = f->index;
 	if (!rc)
-		rc = manifest_raise(s, (struct manifest){ .snapshot = f->index }, report);
+		rc = manifest_raise(s, needed_for_snapshot(s, f->index), report);
 	report->no_room = false;        /* the file has its name, so it cannot be abandoned */
 	return rc;
 }

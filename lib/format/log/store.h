@@ -12,7 +12,7 @@
  * member is none of "log", "flush" and "next", or, in a snapshot, "end".
  *
  * Two threads: all calls belong to the owner's, but store_flush and store_prepare, which may run in
- * another one, one at a time, while the owner goes on appending.  store_delete_step may run in a third.
+ * another one, one at a time, while the owner goes on appending.  store_delete_step and store_scrub may run in others.
  *
  *     append ... append; if (store_flush_begin()) { other thread: store_flush(); owner: store_flush_end() }
  *
@@ -49,6 +49,15 @@ enum {
 struct store_report {
 	char text[512];
 	bool no_room;           /* with STORE_ESYSTEM: the disk is full.  A snapshot may be tried again. */
+	bool unreadable;        /* with STORE_ESYSTEM: the disk has failed to read a file */
+	uint32_t segment;       /* of an error of store_read */
+};
+
+/* A damaged file of a running store.  If it names neither a segment nor a snapshot, the store has replaced it already. */
+struct store_damage {
+	uint32_t segment;
+	uint64_t snapshot;
+	struct store_report report;
 };
 
 /* Where a record is; positions grow in the order of appending. */
@@ -57,12 +66,15 @@ struct store_pos {
 	uint32_t offset;        /* of its line in the file */
 };
 
+static inline bool store_pos_is_before(struct store_pos a, struct store_pos b)
+{
+	return a.segment != b.segment ? a.segment < b.segment : a.offset < b.offset;
+}
+
 /* The one before the other; nowhere is after all. */
 static inline struct store_pos store_pos_older(struct store_pos a, struct store_pos b)
 {
-	bool first = a.segment != b.segment ? a.segment < b.segment : a.offset <= b.offset;
-
-	return !b.segment || (a.segment && first) ? a : b;
+	return !b.segment || (a.segment && store_pos_is_before(a, b)) ? a : b;
 }
 
 struct store_options {
@@ -82,6 +94,9 @@ struct store;
 __attribute__((warn_unused_result))
 int store_open(struct store **, const struct store_options *, struct store_report *);
 
+/* For aside.h. */
+struct folder *store_folder(struct store *);
+
 /* Was nothing ever flushed there before store_open? */
 bool store_fresh(const struct store *);
 
@@ -99,7 +114,7 @@ typedef int store_record_fn(void *ctx, const char *json, size_t len, struct stor
 typedef int store_line_fn(void *ctx, const char *json, size_t len, const char **why);
 
 /*
- * Reads every record from the oldest segment on, in order; once, before the first append.  The text is valid
+ * Reads every record that the newest snapshot needs (store_snapshot_needs), in order; once, before the first append.  The text is valid
  * during the call; a return other than 0 stops, is passed on, and is taken for corruption if it is
  * STORE_ECORRUPT (the report then names the place and *why).  A torn tail is cut off and `torn` gets a sentence
  * for the user, else "".  `ctx` is handed on.
@@ -131,6 +146,9 @@ uint32_t store_segment_bytes(const struct store *);
 
 /* Makes the next record begin a new segment, so that all earlier records can be dropped. */
 void store_end_segment(struct store *);
+
+/* No record that is appended from now on lies before this position. */
+struct store_pos store_next_position(const struct store *);
 
 /* Bytes of all records that were replayed or appended since the open. */
 uint64_t store_appended(const struct store *);
@@ -175,12 +193,34 @@ uint64_t store_log_bytes(const struct store *);
 /* Those in the segments before that of pos; nowhere is after all. */
 uint64_t store_bytes_before(const struct store *, struct store_pos);
 
-/*
- * STORE_ESYSTEM if the directory is missing.  STORE_ECORRUPT if it was replaced, or a segment was deleted or replaced.
- * Not while store_flush or store_prepare runs.
- */
+/* --- Damage to a running store --- */
+
+/* STORE_ESYSTEM if the directory is missing, and STORE_ECORRUPT if it was replaced. */
 __attribute__((warn_unused_result))
-int store_verify(struct store *, struct store_report *);
+int store_verify_directory(struct store *, struct store_report *);
+/* False if a segment was deleted or replaced, or does not end as it was written.  Not while store_flush or store_prepare runs. */
+bool store_verify_segments(struct store *, struct store_damage *);
+
+/*
+ * A pass of the scrubber checks every file that a start needs, one slice at a time:
+ *
+ *     while (store_scrub_begin()) { any thread: store_scrub(); owner: store_scrub_end() }
+ *
+ * store_scrub_end returns STORE_ECORRUPT for damage, after which the pass continues.  STORE_ESYSTEM: a write has failed.
+ */
+bool store_scrub_begin(struct store *);
+void store_scrub(struct store *);
+__attribute__((warn_unused_result))
+int store_scrub_end(struct store *, struct store_damage *);
+/* The next store_scrub_begin starts a new pass. */
+void store_scrub_stop(struct store *);
+
+/* The caller will drop the segments up to this one, so they are not checked again.  False: it has said so before. */
+bool store_abandon(struct store *, uint32_t segment);
+/* True if a later segment is flushed, and this one is not dropped yet. */
+bool store_may_drop(const struct store *, uint32_t segment);
+/* True until the segment's file is unlinked. */
+bool store_has_segment(const struct store *, uint32_t segment);
 
 /* --- Deletion: a large file loses its name immediately, and its blocks later --- */
 
@@ -233,6 +273,12 @@ int store_snapshot_create_in_memory(struct store *, uint64_t index, struct store
 /* Returns a descriptor for store_close_file, or a negative error. */
 __attribute__((warn_unused_result))
 int store_writer_detach(struct store_writer *, struct store_report *);
+
+/*
+ * A start from the snapshot of this index needs no record before `oldest`.  That takes effect when the snapshot is finished
+ * or installed.  All records that are appended by now must be durable before then.
+ */
+void store_snapshot_needs(struct store *, uint64_t index, struct store_pos oldest);
 
 /* The newest whole snapshot, or STORE_ENONE.  Parts of unfinished ones are removed at store_open. */
 __attribute__((warn_unused_result))

@@ -56,18 +56,13 @@ static bool has_tail(struct store *s, const char *name, const struct tail *tail)
 	return has;
 }
 
-static int verify_tail(struct store *s, const struct tail *tail, struct store_report *report)
+static bool is_checked(const struct store *s, uint32_t segment)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
-
-	if (tail->end.segment < s->segment[0].number)
-		return 0;
-	store_segment_name(name, tail->end.segment);
-	return has_tail(s, name, tail) ? 0 : changed(s, name, report);
+	return segment >= s->segment[0].number && segment > s->abandoned;
 }
 
 /* A full segment may be replaced with an equal copy.  It is read only if its status has changed. */
-static int verify_full(struct store *s, struct segment *segment, struct store_report *report)
+static bool full_is_intact(struct store *s, struct segment *segment)
 {
 	struct tail tail = { .end = { segment->number, segment->end } };
 	char name[FOLDER_NAME_BYTES_MAX];
@@ -76,51 +71,78 @@ static int verify_full(struct store *s, struct segment *segment, struct store_re
 
 	store_segment_name(name, segment->number);
 	if (fstatat(s->folder.fd, name, &st, 0))
-		return is_missing() ? changed(s, name, report) : 0;
+		return !is_missing();
 	changed_ns = verify_changed_ns(&st);
 	if (changed_ns == segment->changed_ns && st.st_size >= segment->end)
-		return 0;
+		return true;
 	segment->changed_ns = changed_ns;
 	own_next(&s->text, segment->number + 1);
 	tail.len = (size_t)(store_snapshot_line(tail.bytes, s->text.at, s->text.len) - tail.bytes);
-	return has_tail(s, name, &tail) ? 0 : changed(s, name, report);
+	return has_tail(s, name, &tail);
 }
 
-static int verify_full_segments(struct store *s, struct store_report *report)
+/* Returns a segment that has changed, or 0. */
+static uint32_t find_changed_segment(struct store *s)
 {
 	size_t full = s->file.segment - s->segment[0].number;
-	int rc = 0;
+	const struct file *f = &s->file;
 
-	for (size_t i = 0; !rc && i < full && i < SEGMENTS_PER_CHECK; i++)
-		rc = verify_full(s, &s->segment[s->verify_next++ % full], report);
-	return rc;
+	if (is_checked(s, f->segment) &&
+	    (!names_file(s->folder.fd, f->name, f->fd, f->filled) || (s->tail.len && !has_tail(s, f->name, &s->tail))))
+		return f->segment;
+	if (is_checked(s, s->overwritten))
+		return s->overwritten;
+	for (size_t i = 0; i < full && i < SEGMENTS_PER_CHECK; i++) {
+		struct segment *segment = &s->segment[s->verify_next++ % full];
+
+		if (!segment->is_unread && is_checked(s, segment->number) && !full_is_intact(s, segment))
+			return segment->number;
+	}
+	return 0;
 }
 
-int store_verify(struct store *s, struct store_report *report)
+/* The prepared segment has no records, so it is simply prepared again. */
+static void discard_next(struct store *s)
 {
-	int rc;
+	(void)deletion_remove(s, s->next.name);
+	store_close_file(s, s->next.fd);
+	s->next.fd = -1;
+	space_update_allocated(s);
+}
 
+int store_verify_directory(struct store *s, struct store_report *report)
+{
 	if (s->folder.fd < 0)
 		return 0;
 	if (access(s->folder.path, F_OK) && is_missing())
 		return folder_fail(&s->folder, "find", NULL, report);
-	if (!names_file(AT_FDCWD, s->folder.path, s->folder.fd, 0))
-		return changed(s, NULL, report);
-	if (!names_file(s->folder.fd, s->file.name, s->file.fd, s->file.filled))
-		return changed(s, s->file.name, report);
-	if (s->next.fd >= 0 && !names_file(s->folder.fd, s->next.name, s->next.fd, s->next.filled))
-		return changed(s, s->next.name, report);
-	if (*s->overwritten)
-		return changed(s, s->overwritten, report);
-	rc = verify_tail(s, &s->tail, report);
+	return names_file(AT_FDCWD, s->folder.path, s->folder.fd, 0) ? 0 : changed(s, NULL, report);
+}
+
+bool store_verify_segments(struct store *s, struct store_damage *damage)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	bool is_intact = true;
+
+	*damage = (struct store_damage){ 0 };
+	if (s->folder.fd < 0)
+		return true;
 	space_update_reserve(s);
-	return rc ? rc : verify_full_segments(s, report);
+	if (s->next.fd >= 0 && !names_file(s->folder.fd, s->next.name, s->next.fd, s->next.filled)) {
+		is_intact = !changed(s, s->next.name, &damage->report);
+		discard_next(s);
+	}
+	damage->segment = find_changed_segment(s);
+	if (!damage->segment)
+		return is_intact;
+	store_segment_name(name, damage->segment);
+	return !changed(s, name, &damage->report);
 }
 
 void verify_before_write(struct store *s)
 {
-	if (s->folder.fd >= 0 && s->tail.len && !*s->overwritten && !file_has_tail(s->file.fd, &s->tail))
-		store_segment_name(s->overwritten, s->file.segment);
+	if (s->folder.fd >= 0 && s->tail.len && !file_has_tail(s->file.fd, &s->tail))
+		s->overwritten = s->file.segment;
 }
 
 void verify_remember(struct store *s, const struct piece *piece, const char *bytes)

@@ -257,6 +257,20 @@ static bool report_differences(const struct health *h, struct buf *line)
 	return pairs > 0;
 }
 
+/* Describes the first node whose repair is pending.  False: there is none. */
+static bool report_repair(const struct health *h, struct buf *line)
+{
+	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
+		const char *finding = json_string_value(json_object_get(n->status, "repairing"));
+
+		if (finding) {
+			buf_printf(line, "%s has not completed a repair: %s", n->name, finding);
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns the verdict. */
 static bool report(const struct health *h)
 {
@@ -264,10 +278,10 @@ static bool report(const struct health *h)
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
 	struct buf line = { 0 };
-	bool differ = report_differences(h, &line), healthy = h->healthy && !differ;
+	bool has_defect = report_differences(h, &line) || report_repair(h, &line), healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
-	if (differ)
+	if (has_defect)
 		why = NULL;
 	else if (healthy)
 		buf_printf(&line, "leader %s", leader ? leader : "unknown");

@@ -39,7 +39,7 @@ typedef void command_run(struct command *);
 
 command_run command_get, command_put, command_cas, command_delete, command_list, command_txn, command_apply;
 command_run command_add, command_import, command_watch, command_wait_for, command_status, command_wait;
-command_run command_health;
+command_run command_health, command_scrub;
 command_run command_lock, command_elect, command_leader, command_lease, command_keep, command_release;
 command_run command_join, command_leave, command_transfer, command_snapshot, command_backup, command_backup_check;
 command_run command_net;

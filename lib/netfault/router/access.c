@@ -16,6 +16,7 @@ static const struct type types[] = {
 	TYPE("init", ACCESS_INIT), TYPE("join", ACCESS_CHANGE), TYPE("nack", ACCESS_BETWEEN),
 	TYPE("sync", ACCESS_BETWEEN), TYPE("tick", ACCESS_BETWEEN),
 	TYPE("error", ACCESS_BETWEEN), TYPE("hello", ACCESS_BETWEEN), TYPE("leave", ACCESS_CHANGE),
+	TYPE("scrub", ACCESS_CHANGE),
 	TYPE("accept", ACCESS_BETWEEN), TYPE("backup", ACCESS_CHANGE), TYPE("chosen", ACCESS_BETWEEN),
 	TYPE("status", ACCESS_STATUS),
 	TYPE("catchup", ACCESS_BETWEEN), TYPE("forward", ACCESS_BETWEEN), TYPE("prepare", ACCESS_BETWEEN),

@@ -67,10 +67,10 @@ void apply_free(struct apply *);
 /* Takes ownership of an open state machine, and finds the newest snapshot.  Call it after consensus_open. */
 void apply_open(struct apply *, const struct machine *, void *state);
 /*
- * Loads about *budget bytes of that snapshot, and subtracts them from *budget.  Returns true once the snapshot is
- * loaded, or if there is none.  Exits if it is damaged.
+ * Loads about *budget bytes of that snapshot, and subtracts them from *budget.  Returns 0 once the snapshot is
+ * loaded, or if there is none, 1 before that, or an error of the store.
  */
-bool apply_load_snapshot(struct apply *, uint64_t *budget);
+int apply_load_snapshot(struct apply *, uint64_t *budget, struct store_report *);
 /* Call it after each record of the log.  It applies the entries that are known to be committed, and limits the cache. */
 void apply_record_loaded(struct apply *);
 /* A later record has replaced or removed this entry. */
@@ -120,7 +120,7 @@ struct snapshot_status {
 	uint64_t estimate, written;     /* with taking_to_disk: its expected size, and its size so far; else 0 */
 	bool receiving;                 /* a peer's snapshot has arrived completely, and is not loaded yet */
 	bool checking;                  /* a snapshot file is being read back to verify it */
-	bool busy;                      /* a worker thread writes, installs or deletes a snapshot */
+	bool busy;                      /* a worker thread writes, installs, deletes or scrubs a file */
 	uint64_t progress_ns;           /* when the snapshot that is being taken began or last grew, or 0 */
 };
 
@@ -145,6 +145,12 @@ void apply_verify_snapshot(struct apply *);
 bool apply_trim_log(struct apply *, uint64_t upto);
 /* To free space: ends the current segment, and takes the next snapshot early.  False: none can be taken now. */
 bool apply_hurry_snapshot(struct apply *);
+
+/* --- Repairs from memory: see rewrite.h --- */
+
+void apply_damage_found(struct apply *, const struct store_damage *);
+/* Returns the description of damage that is not repaired yet, or NULL. */
+const char *apply_pending_repair(const struct apply *);
 
 /* --- Checksums of the applied entries, which replicas compare: see checksum.h --- */
 

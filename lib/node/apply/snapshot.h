@@ -65,6 +65,10 @@ void snapshot_check_stop(struct apply *);
 
 /* --- snapshot_compact.c --- */
 void snapshot_replace_newest(struct apply *, uint64_t index, uint64_t bytes);
+/* The oldest record that the entries after this index or the protocol need, apart from the state that is repeated. */
+struct store_pos snapshot_oldest_needed(const struct apply *, uint64_t index);
+/* Lets a start from this future snapshot skip the records that it covers.  Appends records, which must be durable first. */
+void snapshot_mark_needed(struct apply *, uint64_t index);
 /* Compacts the log if that is due and no follower needs it. */
 void snapshot_compact_turn(struct apply *);
 void snapshot_compact(struct apply *);
@@ -83,9 +87,9 @@ void snapshot_warn_no_room(const struct apply *, uint64_t index);
 
 /* --- snapshot_load.c --- */
 void snapshot_find_newest(struct apply *);
-/* Continues to read a snapshot into the machine, as apply_load_snapshot does.  Exits if the snapshot is damaged. */
-bool snapshot_load_some(struct apply *, struct snapshot_load *, uint64_t *budget);
-/* Replaces the machine's state with a whole snapshot. */
+/* Continues to read a snapshot into the machine, as apply_load_snapshot does. */
+int snapshot_load_some(struct apply *, struct snapshot_load *, uint64_t *budget, struct store_report *);
+/* Replaces the machine's state with a whole snapshot.  Exits if the snapshot is damaged. */
 void snapshot_load_whole(struct apply *, struct snapshot_load *);
 /* Resets the machine to the newest snapshot, or to empty without one.  The log is then applied again from there. */
 void snapshot_roll_back(struct apply *);

@@ -23,6 +23,21 @@ void snapshot_replace_newest(struct apply *a, uint64_t index, uint64_t bytes)
 	s->bytes = bytes;
 }
 
+struct store_pos snapshot_oldest_needed(const struct apply *a, uint64_t index)
+{
+	return store_pos_older(storage_oldest_after(a->storage, index), consensus_oldest_record(a->consensus));
+}
+
+void snapshot_mark_needed(struct apply *a, uint64_t index)
+{
+	struct store_pos state;
+
+	if (a->env->options->is_volatile)
+		return;
+	state = storage_repeat_state(a->storage);
+	store_snapshot_needs(storage_store(a->storage), index, store_pos_older(state, snapshot_oldest_needed(a, index)));
+}
+
 /* The status and the metrics show the index of each follower and of each checksum mismatch, even if that entry is compacted. */
 static void compact_counts(struct apply *a)
 {

@@ -33,31 +33,28 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 	return STORE_ECORRUPT;
 }
 
-bool snapshot_load_some(struct apply *a, struct snapshot_load *load, uint64_t *budget)
+int snapshot_load_some(struct apply *a, struct snapshot_load *load, uint64_t *budget, struct store_report *report)
 {
 	struct reader r = { a, load, *budget };
-	struct store_report report;
-	int rc = store_snapshot_load(storage_store(a->storage), load->index, load_line, &r, &report);
+	int rc = store_snapshot_load(storage_store(a->storage), load->index, load_line, &r, report);
 
 	*budget = r.budget;
-	if (rc > 0)
-		return false;
-	node_check(rc, &report);
+	if (rc)
+		return rc;
 	checksum_load(a, load->index, (struct wire_text){ load->header.at, load->header.len });
 	a->machine->loaded(a->machine_state, load->index);
 	a->submitted = a->applied = load->index;
-	return true;
+	return 0;
 }
 
 void snapshot_load_whole(struct apply *a, struct snapshot_load *load)
 {
 	uint64_t budget = UINT64_MAX;
-	bool loaded;
+	struct store_report report;
 
 	assert(!a->snapshots.checking);
 	a->machine->reset(a->machine_state);
-	loaded = snapshot_load_some(a, load, &budget);
-	assert(loaded);
+	node_check(snapshot_load_some(a, load, &budget, &report), &report);
 }
 
 void snapshot_find_newest(struct apply *a)

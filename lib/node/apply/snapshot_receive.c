@@ -17,7 +17,7 @@ struct receiving {
 	struct apply *apply;
 	struct store *store;
 	struct snapshot_load load;
-	uint64_t records;               /* of the log, when the last chunk came */
+	uint64_t records;               /* of the log, in the turn of the last chunk; 0 before */
 	bool in_worker;
 	struct store_report report;
 	int rc;
@@ -42,20 +42,22 @@ static void adopt(struct apply *a, const struct snapshot_load *load)
 	poison_reset(a, load->index);
 }
 
-bool apply_load_snapshot(struct apply *a, uint64_t *budget)
+int apply_load_snapshot(struct apply *a, uint64_t *budget, struct store_report *report)
 {
 	struct snapshot_load *load = &a->snapshots.startup;
+	int rc;
 
 	if (!load->index)
-		return true;
-	if (!snapshot_load_some(a, load, budget))
-		return false;
+		return 0;
+	rc = snapshot_load_some(a, load, budget, report);
+	if (rc)
+		return rc;
 	adopt(a, load);
 	consensus_load_snapshot(a->consensus, header_of(load), load->bytes);
 	storage_load_snapshot(a->storage, load->index);
 	buf_release(&load->header);
 	load->index = 0;
-	return true;
+	return 0;
 }
 
 /* --- Installing --- */
@@ -131,7 +133,13 @@ void snapshot_receive_turn(struct apply *a)
 
 	if (!r) {
 		store_snapshot_discard(storage_store(a->storage), a->applied);
-	} else if (!r->in_worker && storage_records_durable(a->storage) >= r->records) {
+		return;
+	}
+	if (!r->records) {
+		snapshot_mark_needed(a, r->load.index);
+		r->records = storage_records(a->storage);
+	}
+	if (!r->in_worker && storage_records_durable(a->storage) >= r->records) {
 		r->in_worker = true;
 		env_run_in_worker(a->env, install_work, install_done, r);
 	}
@@ -187,7 +195,7 @@ bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool do
 	if (!rc && done && !s->receiving) {
 		s->receiving = must_malloc(sizeof(*s->receiving));
 		*s->receiving = (struct receiving){
-			.apply = a, .store = store, .load.index = index, .records = storage_records(a->storage),
+			.apply = a, .store = store, .load.index = index,
 		};
 	}
 	return !rc;

@@ -71,10 +71,8 @@ void snapshot_check_turn(struct apply *a)
 	a->hooks->snapshot_progressed(a->env->node);
 	if (rc > 0)
 		return;
-	if (rc) {
-		warn("node '%s' is replacing a damaged snapshot: %s", a->env->id, report.text);
-		s->damaged = s->checking;
-	}
+	if (rc)
+		apply_damage_found(a, &(struct store_damage){ .snapshot = s->checking, .report = report });
 	s->checking = 0;
 }
 

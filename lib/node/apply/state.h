@@ -5,6 +5,7 @@
 #include "lib/node/apply/apply.h"
 #include "lib/node/apply/checksum.h"
 #include "lib/node/apply/poison_command.h"
+#include "lib/node/apply/rewrite.h"
 #include "lib/node/apply/snapshot.h"
 
 struct apply {
@@ -23,6 +24,7 @@ struct apply {
 	bool replay_is_void;            /* the log has replaced an entry that replay.c has used */
 
 	struct snapshots snapshots;
+	struct rewrite rewrite;
 	struct checksum checksum;
 	struct poison poison;
 };

@@ -177,6 +177,15 @@ void consensus_standing(const struct consensus *c, struct standing *standing)
 	standing->own = standing->more = NULL;
 }
 
+void consensus_request_readmission(struct consensus *c)
+{
+	struct standing standing;
+
+	consensus_standing(c, &standing);
+	if (*c->view.leader && !standing.members.count && !view_is_founding(&c->view))
+		c->protocol->request_readmission(c->driver, c->view.leader);
+}
+
 bool consensus_is_quorum(const struct consensus *c, uint64_t subset, uint64_t voters)
 {
 	assert(!(subset & ~voters));
@@ -210,6 +219,12 @@ struct store_pos consensus_oldest_record(const struct consensus *c)
 struct registers_extent consensus_registers(const struct consensus *c)
 {
 	return c->protocol->registers ? c->protocol->registers(c->driver) : (struct registers_extent){ 0 };
+}
+
+void consensus_move_registers(struct consensus *c, uint32_t segment)
+{
+	if (c->protocol->move_registers)
+		c->protocol->move_registers(c->driver, segment);
 }
 
 struct request_cost consensus_own_request_cost(const struct consensus *c, struct wire_text type, struct wire_text body)

@@ -98,6 +98,8 @@ void consensus_load_snapshot(struct consensus *, struct wire_text header, uint64
 const char *consensus_load_record(struct consensus *, struct wire_text json, struct store_pos);
 /* The entries up to this index are loaded, and a loaded record states that they are committed. */
 uint64_t consensus_loaded_commit(const struct consensus *);
+/* After the last record: returns 0, or STORE_ECORRUPT if an entry is missing. */
+int consensus_check_loaded(const struct consensus *, struct store_report *);
 void consensus_load_finished(struct consensus *);
 /* Makes the first step.  From now on the node takes part in the cluster. */
 void consensus_start(struct consensus *);
@@ -164,6 +166,8 @@ enum membership consensus_membership(const struct consensus *, const char *name)
 void consensus_standing(const struct consensus *, struct standing *);
 /* Also sets the two JSON objects of protocol-specific status fields (`own` and `more`), which the caller releases. */
 void consensus_status(const struct consensus *, struct standing *);
+/* The initial configuration is not an entry, so a member that has returned without it must ask its leader for a new one. */
+void consensus_request_readmission(struct consensus *);
 /* Can this subset of the voters elect a leader?  Both sets have one bit per position in the configuration. */
 bool consensus_is_quorum(const struct consensus *, uint64_t subset, uint64_t voters);
 /* At a leader: true if this learner has caught up, but lacks the Paxos role to become a voter. */
@@ -178,6 +182,8 @@ bool consensus_put_snapshot_header(const struct consensus *, uint64_t index, str
 /* The oldest record, entries apart, that the protocol still needs.  Segment 0: it needs none. */
 struct store_pos consensus_oldest_record(const struct consensus *);
 struct registers_extent consensus_registers(const struct consensus *);
+/* Appends some of the registers again whose records are in this segment or an older one. */
+void consensus_move_registers(struct consensus *, uint32_t segment);
 /* Returns the bytes that one of the protocol's own requests will log. */
 struct request_cost consensus_own_request_cost(const struct consensus *, struct wire_text type, struct wire_text body);
 /*

@@ -2,24 +2,10 @@
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"
 
-#include <stdio.h>
-
 /* An outsider sends hello once per heartbeat. */
 enum { OUTSIDER_SILENT_TIMEOUTS = 4 };
 
 /* --- Sets of names --- */
-
-/* Returns the position of the name, or MEMBERS_MAX if it does not fit. */
-static uint32_t add_name(struct members *set, struct wire_text name)
-{
-	for (uint32_t i = 0; i < set->count; i++)
-		if (wire_text_is(name, set->member[i].name))
-			return i;
-	if (set->count == MEMBERS_MAX)
-		return MEMBERS_MAX;
-	snprintf(set->member[set->count].name, sizeof(set->member[0].name), "%.*s", (int)name.len, name.p);
-	return set->count++;
-}
 
 static void remove_name(struct members *set, struct wire_text name)
 {
@@ -39,7 +25,7 @@ static void parse_names(struct members *set, const struct wire_value *array)
 		return;
 	while (wire_walk_next(&walk, &item))
 		if (wire_string(&item, name, WIRE_NAME_BYTES_MAX))
-			add_name(set, wire_text_of(name));
+			members_add(set, wire_text_of(name));
 }
 
 static bool is_member(const struct consensus *c, struct wire_text name)
@@ -57,7 +43,7 @@ static bool is_member(const struct consensus *c, struct wire_text name)
 
 bool consensus_is_empty(const struct consensus *c)
 {
-	return view_is_founding(&c->view) && !c->identity.inherited && !c->env->options->is_volatile;
+	return view_is_founding(&c->view) && !c->identity.inherited && !c->env->options->is_volatile && !c->env->is_rejoining;
 }
 
 bool consensus_is_outsider(const struct consensus *c)
@@ -216,7 +202,7 @@ void founding_receive_cluster_exists(struct consensus *c, const struct wire_line
 
 	if (!is_member(c, line->src))
 		return;
-	add_name(&c->founding.announced, line->src);
+	members_add(&c->founding.announced, line->src);
 	wire_line_body(WIRE_NAMES("member"), line, &member);
 	if (wire_text_is(member.json, "false"))
 		consensus_set_outsider(c);
@@ -225,7 +211,7 @@ void founding_receive_cluster_exists(struct consensus *c, const struct wire_line
 static void reply_to_outsider(struct consensus *c, struct wire_text name)
 {
 	struct founding *f = &c->founding;
-	uint32_t position = add_name(&f->outsiders, name);
+	uint32_t position = members_add(&f->outsiders, name);
 
 	if (position == MEMBERS_MAX)
 		return;

@@ -291,11 +291,11 @@ bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line,
 bool consensus_has_command(struct consensus *c, uint64_t index, struct wire_text command)
 {
 	const size_t flags = JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
-	struct wire_text entry = storage_entry(c->storage, index);
+	struct wire_text entry = storage_entry_if_intact(c->storage, index);
 	json_t *ours, *theirs;
 	bool same;
 
-	if (wire_text_equal(entry, command))
+	if (!entry.p || wire_text_equal(entry, command))
 		return true;
 	ours = json_loadb(entry.p, entry.len, flags, NULL);
 	theirs = json_loadb(command.p, command.len, flags, NULL);

@@ -9,6 +9,7 @@
 #include "lib/node/consensus/state.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 void consensus_open(struct consensus *c, const struct members *initial)
 {
@@ -43,6 +44,16 @@ const char *consensus_load_record(struct consensus *c, struct wire_text json, st
 		return NULL;
 	c->loaded_promise |= WIRE_TAKE(&walk, "{\"promised\":");
 	return c->protocol->load_record(c->driver, json, pos);
+}
+
+int consensus_check_loaded(const struct consensus *c, struct store_report *report)
+{
+	uint64_t missing = c->protocol->missing_entry ? c->protocol->missing_entry(c->driver) : 0;
+
+	if (!missing)
+		return 0;
+	snprintf(report->text, sizeof(report->text), "entry %ju is missing from the log", (uintmax_t)missing);
+	return STORE_ECORRUPT;
 }
 
 void consensus_load_finished(struct consensus *c)

@@ -19,6 +19,7 @@ struct counters {
 	uint64_t flushes, flushed_bytes, flush_ns, flush_max_ns;
 	uint64_t dropped_lines, dropped_bytes, bytes_out;
 	uint64_t leader_changes;
+	uint64_t scrubs, damaged_files, repairs;
 	uint64_t writes, ticks;         /* for lockstep: the dispatched writes, and the lines of the type `tick` */
 	uint64_t rights_checksum, rights_refusals;      /* as the local netfault has last reported them */
 	uint64_t strangers;             /* messages from the nodes of another cluster */
@@ -31,6 +32,7 @@ struct node_env {
 	size_t id_len;
 	uint64_t now_ns;                /* the time of the current turn, or of the input that precedes it */
 	bool real_time;                 /* the event loop runs; false in lockstep (virtual time, --lockstep) */
+	bool is_rejoining;              /* it has set its damaged files aside, and is not re-admitted yet */
 	struct counters *counters;
 
 	/* The first argument of every hook and of the functions below.  Modules cannot look inside it. */

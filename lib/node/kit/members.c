@@ -109,3 +109,15 @@ bool members_are_in(struct wire_text text)
 	wire_body(WIRE_NAMES("type"), text, &type);
 	return wire_is(&type, "config");
 }
+
+uint32_t members_add(struct members *all, struct wire_text name)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (wire_text_is(name, all->member[i].name))
+			return i;
+	if (all->count == MEMBERS_MAX || name.len > WIRE_NAME_BYTES_MAX)
+		return MEMBERS_MAX;
+	all->member[all->count] = (struct member){ .voter = true };
+	memcpy(all->member[all->count].name, name.p, name.len);
+	return all->count++;
+}

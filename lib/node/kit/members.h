@@ -26,6 +26,9 @@ struct members {
 /* Returns NULL if no member has this name. */
 const struct member *members_find(const struct members *, const char *name);
 
+/* Adds a voter, unless a member has this name.  Returns its position, or MEMBERS_MAX if it does not fit. */
+uint32_t members_add(struct members *, struct wire_text name);
+
 /* The first appends `"voters":[...],"learners":[...]`; the second `,"incarnations":{...}` if any member has one. */
 void members_write(struct buf *, const struct members *);
 void members_write_incarnations(struct buf *, const struct members *);

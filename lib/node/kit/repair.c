@@ -1,11 +1,10 @@
 /* repair: see repair.h */
 #include "lib/node/kit/repair.h"
 #include "lib/base/buf.h"
-#include "lib/base/err.h"
 #include "lib/base/os/file_calls.h"
+#include "lib/format/log/aside.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -22,6 +21,18 @@ void repair_set_directory(const char *dir)
 	snprintf(directory, sizeof(directory), "%s%.*s", len && *dir == '-' ? "./" : "", (int)len, dir ? dir : "");
 }
 
+bool repair_has_directory(void)
+{
+	return *directory;
+}
+
+json_t *repair_json(const char *finding)
+{
+	json_t *text = json_string(finding);
+
+	return text ? text : json_string("a file is damaged");
+}
+
 /* True if mv can rename the directory, and the node can then create it again in the same place. */
 static bool is_movable(void)
 {
@@ -34,7 +45,18 @@ static bool is_movable(void)
 	return S_ISDIR(dir.st_mode) && !file_is_mount_point(directory) && dir.st_ino != here.st_ino && !access(parent, W_OK);
 }
 
-/* Returns the command that moves the directory's files to a place whose name ends in `suffix`. */
+/* Returns the command that creates the directory if it is missing, and its marker. */
+static const char *create_marked(void)
+{
+	static struct buf word, command;
+
+	buf_put_shell_word(&word, directory);
+	buf_putc(&word, '\0');
+	buf_printf(&command, "mkdir -p -m 700%s && touch%s/" ASIDE_MARKER "%c", word.at, word.at, '\0');
+	return command.at;
+}
+
+/* Returns the command that moves the directory's files to a place whose name ends in `suffix`, and leaves the marker. */
 static const char *set_aside(const char *suffix)
 {
 	static struct buf from, to, command;
@@ -53,8 +75,8 @@ static const char *set_aside(const char *suffix)
 		buf_printf(&command, "mv%s%s", from.at, to.at);
 	else
 		buf_printf(&command, "mkdir%s && find%s/ -mindepth 1 -maxdepth 1 "
-			   "\\( -name '0*' -o -name manifest \\) -exec mv -t%s {} +", to.at, from.at, to.at);
-	buf_putc(&command, '\0');
+			   "\\( -name '0*' -o -name manifest -o -name '" ASIDE_MARKER "*' \\) -exec mv -t%s {} +", to.at, from.at, to.at);
+	buf_printf(&command, " && %s%c", create_marked(), '\0');
 	return command.at;
 }
 
@@ -62,8 +84,21 @@ void repair_die(const char *damage)
 {
 	if (!*directory)
 		die(EXIT_DATA, "%s", damage);
-	die(EXIT_DATA, "%s; to repair the node from its peers, run `%s` and start it again (with --join if its "
-	    "cluster began as one node)", damage, set_aside("damaged"));
+	die(EXIT_DATA, "%s; if a majority of the nodes is intact, start this node again while they run, and it rejoins by itself; "
+	    "otherwise stop all nodes, and give all their directories to `%s --salvage DIR... >backup`", damage, err_tool_name());
+}
+
+void repair_die_rejoining(const char *damage)
+{
+	die(EXIT_DATA, "%s; this node has not completed its previous repair, so its disk may be failing; "
+	    "to rejoin on this disk anyway, run `%s` and start the node again", damage, set_aside("damaged"));
+}
+
+void repair_die_displaced(enum exit_status status, const char *id, const char *finding)
+{
+	die(status, "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the current files if they "
+	    "were only moved.  Otherwise run `%s` and start it again, and it copies the state from its peers", finding, id,
+	    access(directory, F_OK) ? create_marked() : set_aside("replaced"));
 }
 
 void repair_die_diverged(const char *id, const char *finding)
@@ -79,8 +114,7 @@ void repair_die_diverged(const char *id, const char *finding)
 	warn("%s", finding);
 	warn("the data of node '%s' is unchanged; each side may hold acknowledged writes that the other lacks, "
 	     "so choose which data to keep", id);
-	warn("to keep the leader's data: run `%s` and start this node again (with --join if its cluster began as one "
-	     "node)", set_aside("diverged"));
+	warn("to keep the leader's data: run `%s` and start this node again", set_aside("diverged"));
 	die(EXIT_DATA, "to keep this node's data: stop the other nodes, run `%s %.*s --new-cluster-may-lose-writes`, "
 	    "start this node, start the others with empty directories and --join, and add each with `kv join`",
 	    err_tool_name(), (int)options.len, options.at);

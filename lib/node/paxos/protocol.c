@@ -8,6 +8,9 @@
 #include "lib/node/paxos/instance.h"
 #include "lib/node/paxos/registers/room.h"
 #include "lib/node/paxos/replay.h"
+#include "lib/node/paxos/state/outgoing.h"
+
+#include <stdio.h>
 
 /* --- Storage --- */
 
@@ -52,6 +55,13 @@ static struct registers_extent registers_extent(void *driver)
 	return register_store_extent(&d->registers.store);
 }
 
+static void move_registers(void *driver, uint32_t segment)
+{
+	struct paxos_driver *d = driver;
+
+	register_store_move(&d->registers.store, segment);
+}
+
 static bool back_up_registers(void *driver, uint64_t since, struct buf *records)
 {
 	struct paxos_driver *d = driver;
@@ -66,6 +76,15 @@ static bool same_cluster(void *driver, bool from_member, bool from_leader)
 	struct paxos_driver *d = driver;
 
 	return cluster_filter_may_adopt_id(&d->filter, from_member, from_leader);
+}
+
+static void request_readmission(void *driver, const char *leader)
+{
+	const struct paxos_driver *d = driver;
+	struct paxos_message hello = { .type = PAXOS_HELLO, .incarnation = d->voter.incarnation, .fresh = true, .known = true };
+
+	snprintf(hello.peer, sizeof(hello.peer), "%s", leader);
+	outgoing_send_hello(&d->voter, &hello);
 }
 
 static const char *unheard(void *driver, size_t position)
@@ -128,10 +147,12 @@ const struct protocol paxos_protocol = {
 	.event = paxos_driver_event,
 	.alone = paxos_driver_force_new_cluster,
 	.same_cluster = same_cluster,
+	.request_readmission = request_readmission,
 	.unheard = unheard,
 	.snapshot_header = snapshot_header,
 	.keep_from = keep_from,
 	.registers = registers_extent,
+	.move_registers = move_registers,
 	.beside = back_up_registers,
 	.may_retire = may_retire,
 	.stays_learner = stays_learner,

@@ -127,16 +127,16 @@ static void persist(struct raft_driver *d, const struct raft_in *in, const struc
 
 /* --- A step --- */
 
-static void check_loaded(const struct raft_driver *d)
+static uint64_t missing_entry(void *p)
 {
-	if (d->gap)
-		node_die(STORE_ECORRUPT, "entry %ju is missing from the log", (uintmax_t)d->loaded_last + 1);
+	const struct raft_driver *d = p;
+
+	return d->gap ? d->loaded_last + 1 : 0;
 }
 
 /* A directory from a release without incarnations gets one here, and keeps its vote. */
 static void begin(struct raft_driver *d)
 {
-	check_loaded(d);
 	d->begun = true;
 	d->begun_ns = node_now(d->node);
 	if (identity_is_id(node_cluster_id(d->node)))
@@ -351,7 +351,6 @@ static uint64_t alone(void *p)
 	raft_term term = raft_current_term(d->core), newest = raft_term_at(d->core, last);
 	const struct raft_config *latest = raft_config_latest(d->core);
 
-	check_loaded(d);
 	if (latest->count == 1 && !strcmp(latest->member[0].name, node_id(d->node)))
 		return 0;
 	node_new_cluster(d->node);
@@ -376,6 +375,15 @@ static bool snapshot_header(void *p, uint64_t index, struct buf *b)
 	buf_putc(b, ',');
 	raft_config_lists(b, config);
 	return config->count > 0;
+}
+
+static void request_readmission(void *p, const char *leader)
+{
+	struct raft_driver *d = p;
+	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .forgot = true, .after_persist = true };
+
+	snprintf(hello.peer, sizeof(hello.peer), "%s", leader);
+	raft_driver_send(d, &hello);
 }
 
 static const char *unheard(void *p, size_t position)
@@ -436,7 +444,8 @@ const struct protocol raft_protocol = {
 	.name = "raft", .term_name = "term", .record_end = OLD_END,
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
-	.load_commit = raft_driver_load_commit,
+	.missing_entry = missing_entry, .load_commit = raft_driver_load_commit,
 	.alone = alone, .same_cluster = raft_driver_same_cluster, .unheard = unheard,
+	.request_readmission = request_readmission,
 	.snapshot_header = snapshot_header, .members = members, .standing = standing,
 };

@@ -9,17 +9,20 @@
 /* The subjects of labels.  A snapshot adds its index. */
 enum { SUBJECT_LOG = 1, SUBJECT_PROBE, SUBJECT_SNAPSHOT };
 
-/* The text is cached, because the next follower usually gets the same entries. */
-static void make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
+/* The text is cached, because the next follower usually gets the same entries.  False: one of them is damaged. */
+static bool make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
 {
 	struct buf *b = &d->entries;
 
 	if (d->entries_count == count && d->entries_prev == prev)
-		return;
+		return true;
 	b->len = 0;
+	d->entries_count = 0;
 	for (uint32_t i = 1; i <= count; i++) {
 		struct wire_text text = node_entry(d->node, prev + i);
 
+		if (!text.p)
+			return false;
 		buf_puts(b, i > 1 ? ",{\"term\":" : "{\"term\":");
 		buf_u64(b, raft_term_at(d->core, prev + i));
 		buf_puts(b, ",\"command\":");
@@ -28,16 +31,16 @@ static void make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
 	}
 	d->entries_prev = prev;
 	d->entries_count = count;
+	return true;
 }
 
-/* A NULL shipment is urgent.  A chunk completes its own label. */
+/* A NULL shipment is urgent.  A chunk completes its own label.  Entries must have been made. */
 static void send_line(struct raft_driver *d, const struct raft_message *m, struct shipment *shipment)
 {
 	struct buf *b = node_send(d->node, m->peer, m->after_persist);
 
 	raft_body_write(b, m, node_id(d->node));
 	if (m->type == RAFT_APPEND_ENTRIES && m->count) {
-		make_entries(d, m->prev_log_index, m->count);
 		buf_puts(b, ",\"entries\":[");
 		buf_add(b, d->entries.at, d->entries.len);
 		buf_putc(b, ']');
@@ -76,6 +79,9 @@ static void send_entries(struct raft_driver *d, const struct raft_message *m)
 		rest.count = (uint32_t)(end - first);
 		m = &rest;
 	}
+	/* The message is lost.  After the repair, the core sends a snapshot instead. */
+	if (!make_entries(d, m->prev_log_index, m->count))
+		return;
 	send_line(d, m, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_LOG, first, end }, .has_commit = true });
 }
 

@@ -1,5 +1,5 @@
 /*
- * admin: the requests join, leave, transfer and snapshot.
+ * admin: the requests join, leave, transfer, snapshot and scrub.
  *
  * The first three go to the leader.  A change that the protocol cannot accept yet, because the previous one is not
  * committed, waits and is retried.  So is one that another leader's change has overridden.  The reply is sent when the
@@ -341,12 +341,26 @@ static void receive_snapshot(struct requests *r, const struct origin *from)
 	r->admin->recheck = true;
 }
 
+/* A pass can take longer than any timeout, so the client polls the status for its result. */
+static void start_scrub(struct requests *r, const struct origin *from)
+{
+	struct buf fields = { 0 };
+
+	buf_printf(&fields, "\"type\":\"scrub_ok\",\"scrubs\":%ju", (uintmax_t)storage_request_scrub(r->storage));
+	outbox_reply(r->outbox, from, (struct wire_text){ fields.at, fields.len });
+	buf_release(&fields);
+}
+
 static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	enum admin_kind kind = 0;
 
 	if (wire_text_is(type, "status")) {
 		status_reply(r, from, body);
+		return true;
+	}
+	if (wire_text_is(type, "scrub")) {
+		start_scrub(r, from);
 		return true;
 	}
 	while (kind < ADMIN_KINDS && !wire_text_is(type, kinds[kind].type))

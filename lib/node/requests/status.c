@@ -1,5 +1,6 @@
 /* status: collects the fields of `status_ok` from all modules.  The metrics file is made from the same fields. */
 #include "lib/node/requests/status.h"
+#include "lib/node/kit/repair.h"
 #include "lib/node/requests/progress.h"
 
 #include <stdlib.h>
@@ -87,6 +88,9 @@ static json_t *counters(const struct counters *c)
 	add(o, "flush_us", c->flush_ns / 1000);
 	add(o, "snapshots", c->snapshots);
 	add(o, "snapshots_installed", c->snapshots_installed);
+	add(o, "scrubs", c->scrubs);
+	add(o, "damaged_files", c->damaged_files);
+	add(o, "repairs", c->repairs);
 	add(o, "leader_changes", c->leader_changes);
 	add(o, "dropped_lines", c->dropped_lines);
 	add(o, "dropped_bytes", c->dropped_bytes);
@@ -100,6 +104,7 @@ static json_t *counters(const struct counters *c)
 
 json_t *requests_status(struct requests *r)
 {
+	const char *repair = r->env->is_rejoining ? "the node is rejoining with an empty log" : apply_pending_repair(r->apply);
 	json_t *status = json_object();
 
 	json_object_set_new(status, "id", json_string(r->env->id));
@@ -115,6 +120,10 @@ json_t *requests_status(struct requests *r)
 	if (r->env->counters->rights_checksum)
 		add(status, "rights_checksum", r->env->counters->rights_checksum);
 	space_put_status(r->space, status);
+	if (storage_has_requested_scrub(r->storage))
+		json_object_set_new(status, "scrubbing", json_true());
+	if (repair)
+		json_object_set_new(status, "repairing", repair_json(repair));
 	add_unless_empty(status, "differs", apply_checksum_differences(r->apply));
 	add_unless_empty(status, "outsiders", consensus_outsiders(r->consensus));
 	apply_put_status(r->apply, status);

@@ -11,15 +11,20 @@ enum { LINGER_NS = 100000000 };
 
 static struct node *starting_node;
 
-void announce_data(struct node *node, struct wire_text dest)
+void announce_send(struct node *node, struct wire_text dest, const char *fields)
 {
 	struct buf line = { 0 };
 
 	wire_begin(&line, node->env.id, node->env.id_len, dest.p, dest.len);
-	buf_puts(&line, "\"type\":\"cluster_exists\"");
+	buf_puts(&line, fields);
 	wire_end(&line);
 	outbox_add_line(node->outbox, &line);
 	buf_release(&line);
+}
+
+void announce_data(struct node *node, struct wire_text dest)
+{
+	announce_send(node, dest, "\"type\":\"cluster_exists\"");
 }
 
 /* The node may exit or block before its next turn, which handles an error. */

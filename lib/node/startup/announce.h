@@ -9,6 +9,8 @@
 
 #include "lib/node/runtime.h"
 
+/* Sends a message without the fields that need an open directory. */
+void announce_send(struct node *, struct wire_text dest, const char *fields);
 void announce_data(struct node *, struct wire_text dest);
 /* Call it at netfault's init.  If the node has a log or a backup, the message leaves before either is read. */
 void announce_opening(struct node *);

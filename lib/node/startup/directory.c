@@ -1,6 +1,7 @@
 /* directory: see directory.h. */
 #include "lib/node/startup/directory.h"
 #include "lib/base/err.h"
+#include "lib/format/log/aside.h"
 #include "lib/node/kit/repair.h"
 
 #include <dirent.h>
@@ -13,6 +14,15 @@ void directory_set_node_id(struct node *node, const char *id)
 	node->env.id_len = strlen(node->env.id);
 }
 
+const char *directory_path(const struct node *node)
+{
+	const struct node_options *options = node->env.options;
+	static char own[NAME_MAX + 1];
+
+	snprintf(own, sizeof(own), "%s.%s", node->env.id, options->protocol->name);
+	return options->data ? options->data : own;
+}
+
 /* The directory may also have files of the user, such as netfault.log. */
 static bool is_store_file(const char *name)
 {
@@ -23,16 +33,14 @@ static bool is_store_file(const char *name)
 
 bool directory_has_log(const struct node *node)
 {
-	const struct node_options *options = node->env.options;
-	char own[NAME_MAX + 1];
 	struct dirent *entry;
-	bool has = false;
+	bool has;
 	DIR *dir;
 
-	if (options->is_volatile)
+	if (node->env.options->is_volatile)
 		return false;
-	snprintf(own, sizeof(own), "%s.%s", node->env.id, options->protocol->name);
-	dir = opendir(options->data ? options->data : own);
+	has = aside_is_marked(directory_path(node));
+	dir = opendir(directory_path(node));
 	while (dir && !has && (entry = readdir(dir)))
 		has = is_store_file(entry->d_name);
 	if (dir)
@@ -40,27 +48,32 @@ bool directory_has_log(const struct node *node)
 	return has;
 }
 
-void directory_open(struct node *node, const char *members)
+int directory_try_open(struct node *node, const char *members, struct store_report *report)
 {
 	const struct node_options *o = node->env.options;
 	const char *id = node->env.id;
-	char own[WIRE_NAME_BYTES_MAX + 64];
 	struct store_options options = {
-		.dir = o->data ? o->data : own, .kind = o->protocol->name, .id = id, .cluster = members,
+		.dir = directory_path(node), .kind = o->protocol->name, .id = id, .cluster = members,
 		.cluster_if_new = !o->member_count && !o->join,       /* the list comes from an init */
 		.segment_bytes = o->segment_bytes,
 	};
 
 	if (!o->data && strchr(id, '/'))
 		die_usage("node '%s' needs --data because its name contains a slash", id);
-	snprintf(own, sizeof(own), "%s.%s", id, o->protocol->name);
 	if (o->is_volatile) {
 		options.dir = NULL;
 		warn("node '%s' keeps its state only in memory: "
 		     "its votes and acknowledged writes are lost when it exits", id);
 	}
 	repair_set_directory(options.dir);
-	storage_open(node->storage, &options);
+	return storage_open(node->storage, &options, report);
+}
+
+void directory_open(struct node *node, const char *members)
+{
+	struct store_report report;
+
+	node_check(directory_try_open(node, members, &report), &report);
 }
 
 /* --- The initial members --- */
@@ -110,7 +123,7 @@ void directory_parse_members(const char *text, struct members *all)
 
 void directory_initial_members(const struct node *node, struct members *all)
 {
-	directory_parse_members(store_cluster(storage_store(node->storage)), all);
+	directory_parse_members(node->env.is_rejoining ? DIRECTORY_JOINER : store_cluster(storage_store(node->storage)), all);
 	if (all->count && !members_find(all, node->env.id))
 		die_usage("this node is not one of the initial members: to add it to an existing cluster, use --join");
 }

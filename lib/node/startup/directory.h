@@ -12,11 +12,15 @@
 
 /* Sets the node's name, which also names its default directory. */
 void directory_set_node_id(struct node *, const char *id);
-/* True if a log was ever started in the node's directory.  The node must have its name. */
+/* True if a log was ever started in the node's directory, even if it was moved aside.  The node must have its name. */
 bool directory_has_log(const struct node *);
-/* Opens or creates the directory, or exits.  `members` is the text to store or to expect; NULL accepts any. */
+/* The path that the options or the node's name give.  It is valid until the next call. */
+const char *directory_path(const struct node *);
+/* Opens or creates the directory.  `members` is the text to store or to expect; NULL accepts any.  The second form exits on failure. */
+__attribute__((warn_unused_result))
+int directory_try_open(struct node *, const char *members, struct store_report *);
 void directory_open(struct node *, const char *members);
-/* The initial members of the open directory; none for a joiner.  Exits if the list lacks this node. */
+/* The initial members of the open directory; none for a joiner, and while the node rejoins.  Exits if the list lacks this node. */
 void directory_initial_members(const struct node *, struct members *);
 
 /* Converts names to the stored text, which the caller frees, and back.  The first exits if a name is repeated. */

@@ -14,6 +14,7 @@
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/base/write.h"
+#include "lib/format/log/aside.h"
 #include "lib/node/startup/directory.h"
 #include "lib/node/startup/load.h"
 #include "lib/node/startup/startup.h"
@@ -170,6 +171,8 @@ void startup_force_new_cluster(struct node *n)
 	directory_set_node_id(n, o->id);
 	if (!directory_has_log(n))
 		die(EXIT_USAGE, "cannot create a new cluster from '%s': the directory has no log", dir);
+	if (aside_is_marked(dir))
+		die(EXIT_USAGE, "cannot create a new cluster from '%s': its node is rejoining, and may lack most of the data", dir);
 	directory_open(n, NULL);
 	load_begin(n, &null_machine, &snapshot_offset);
 	while (!load_some(n, true))

@@ -61,7 +61,7 @@ const char *member_list_check(struct node *node, const char *named)
 	uint32_t common = 0;
 
 	/* A joiner gets its members from the log, whatever the init names. */
-	if (node->init.restarted || !strcmp(initial, DIRECTORY_JOINER) || !strcmp(initial, named))
+	if (node->init.restarted || node->env.is_rejoining || !strcmp(initial, DIRECTORY_JOINER) || !strcmp(initial, named))
 		return NULL;
 	consensus_standing(node->consensus, &standing);
 	directory_parse_members(named, &listed);

@@ -154,7 +154,7 @@ static struct backup_head check(const struct node *n, struct file *f)
 /* --- The directory --- */
 
 /* cluster: the last restore id in the log. others: the log has records that a restore does not write. */
-struct found { uint64_t cluster; bool others; };
+struct found { uint64_t cluster; bool others, is_damaged; };
 
 static int scan_record(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
@@ -172,9 +172,13 @@ static bool scan_directory(struct node *n, struct found *found)
 {
 	struct store_report torn, report;
 	uint64_t index, bytes;
+	int rc = store_replay(storage_store(n->storage), scan_record, found, &torn, &report);
 
-	node_check(store_replay(storage_store(n->storage), scan_record, found, &torn, &report), &report);
-	node_check(store_check_complete(storage_store(n->storage), &report), &report);
+	if (!rc)
+		rc = store_check_complete(storage_store(n->storage), &report);
+	found->is_damaged = rc == STORE_ECORRUPT;
+	if (!found->is_damaged)
+		node_check(rc, &report);
 	return store_snapshot_newest(storage_store(n->storage), &index, &bytes) != STORE_ENONE;
 }
 
@@ -288,6 +292,8 @@ static bool has_begun(struct node *n, struct file *f, const char *members)
 	directory_open(n, members);
 	snapshot = scan_directory(n, &found);
 	storage_close(n->storage);
+	if (found.is_damaged)
+		return true;            /* loading finds that too, and handles it */
 	if (!found.cluster && !found.others && !snapshot)
 		return false;           /* the node was killed before it wrote a record */
 	if (!was_restored_from(n, f, found.cluster, snapshot))

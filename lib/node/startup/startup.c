@@ -2,17 +2,19 @@
 #include "lib/node/startup/startup.h"
 #include "lib/base/err.h"
 #include "lib/node/startup/announce.h"
+#include "lib/node/startup/damaged.h"
 #include "lib/node/startup/directory.h"
 #include "lib/node/startup/load.h"
 #include "lib/node/startup/member_list.h"
 #include "lib/node/startup/notify.h"
+#include "lib/node/startup/rejoin.h"
 #include "lib/node/startup/restore.h"
 
 #include <stdlib.h>
 
 void startup_reply_to_init(struct node *node, const struct origin *from)
 {
-	if (node->loading)
+	if (node->loading || node->damaged)
 		queue_push(&node->init.requests, 0, from, (struct wire_text){ 0 });
 	else if (wire_text_is(from->src, "net") && consensus_is_empty(node->consensus))
 		outbox_reply(node->outbox, from, TEXT("\"type\":\"init_ok\",\"empty\":true"));
@@ -32,7 +34,7 @@ static void start_serving(struct node *node)
 	node->serving = true;
 	requests_start(node->requests);
 	space_start(node->space);
-	if (init->is_unlisted)
+	if (init->is_unlisted && !node->env.is_rejoining)
 		consensus_set_outsider(node->consensus);
 	consensus_start(node->consensus);
 	for (struct waiting *w; (w = queue_front(&init->requests)); queue_pop(&init->requests)) {
@@ -43,15 +45,10 @@ static void start_serving(struct node *node)
 	notify_ready(&node->env);
 }
 
-void startup_continue(struct node *node)
-{
-	if (load_some(node, false))
-		start_serving(node);
-}
-
 void startup_release(struct node *node)
 {
 	load_release(node);
+	damaged_release(node);
 	queue_release(&node->init.requests);
 	buf_release(&node->init.error);
 	free(node->init.members);
@@ -68,9 +65,13 @@ static int ignore_record(void *ctx, const char *json, size_t len, struct store_p
 /* The log names no members.  Unless that is damage, the first start was interrupted, and the node waits for an init. */
 static void close_without_members(struct node *node)
 {
-	struct store_report torn, report;
+	struct store_report torn, report = { 0 };
+	int rc = store_replay(storage_store(node->storage), ignore_record, NULL, &torn, &report);
 
-	node_check(store_replay(storage_store(node->storage), ignore_record, NULL, &torn, &report), &report);
+	if (rc) {
+		damaged_begin(node, rc, &report);
+		return;
+	}
 	warn("node '%s' is new and has no cluster configuration: use --nodes or --join, or send an init message",
 	     node->env.id);
 	storage_close(node->storage);
@@ -84,15 +85,21 @@ static char *initial_text(const struct node *node, const char *const *members, s
 	return count ? directory_format_members(members, count) : NULL;
 }
 
-static void open_node(struct node *node, const char *const *members, size_t count)
+static void open_directory(struct node *node, const char *initial)
 {
 	const struct node_options *o = node->env.options;
-	char *initial = initial_text(node, members, count);
+	struct store_report report = { 0 };
+	int rc;
 
-	if (o->restore)
+	rejoin_detect(node);
+	/* The backup is older than the cluster that a rejoining node returns to. */
+	if (o->restore && !node->env.is_rejoining)
 		restore_directory(node, initial);
-	directory_open(node, initial);
-	free(initial);
+	rc = directory_try_open(node, !initial && node->env.is_rejoining ? DIRECTORY_JOINER : initial, &report);
+	if (rc) {
+		damaged_begin(node, rc, &report);
+		return;
+	}
 	if (!store_cluster(storage_store(node->storage))) {
 		close_without_members(node);
 		return;
@@ -103,6 +110,27 @@ static void open_node(struct node *node, const char *const *members, size_t coun
 		load_begin(node, &kv_machine, kv_machine_open(o->seed));
 	if (load_some(node, true))
 		start_serving(node);
+}
+
+static void open_node(struct node *node, const char *const *members, size_t count)
+{
+	char *initial = initial_text(node, members, count);
+
+	open_directory(node, initial);
+	free(initial);
+}
+
+void startup_continue(struct node *node)
+{
+	char *initial;
+
+	if (node->loading) {
+		if (load_some(node, false))
+			start_serving(node);
+	} else if (damaged_turn(node, &initial)) {
+		open_directory(node, initial);
+		free(initial);
+	}
 }
 
 /* netfault starts the nodes outside its --members so that they can join. */
@@ -133,7 +161,7 @@ const char *startup_init(struct node *node, const struct startup_request *reques
 			   request->from_netfault && node->counters.lines == 1 ? "; under netfault, omit --id or write --id {id}" : "", 0);
 		return init->error.at;
 	}
-	if (!node->serving && !node->loading)
+	if (!node->serving && !node->loading && !node->damaged)
 		open_node(node, request->members, request->count);
 	if (!request->count)
 		return NULL;

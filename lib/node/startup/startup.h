@@ -2,7 +2,8 @@
  * startup: brings a node from its options, or from an `init` message, to the point where it serves.
  *
  * Once the node knows its name, it restores a backup if asked to, opens its directory, and loads the snapshot and the
- * log.  A long load continues over several turns.  Every error in the options or in the directory ends the process.
+ * log.  A long load continues over several turns.  A damaged directory makes the node wait to rejoin (damaged.h).
+ * Every other error in the options or in the directory ends the process.
  */
 #ifndef NODE_STARTUP_STARTUP_H
 #define NODE_STARTUP_STARTUP_H
@@ -27,7 +28,7 @@ void startup_begin(struct node *);
 const char *startup_init(struct node *, const struct startup_request *);
 /* Sends `init_ok` now, or once the directory is loaded. */
 void startup_reply_to_init(struct node *, const struct origin *);
-/* Call in each turn while node->loading is set. */
+/* Call in each turn while node->loading or node->damaged is set. */
 void startup_continue(struct node *);
 void startup_release(struct node *);
 

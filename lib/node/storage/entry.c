@@ -10,6 +10,7 @@
 #include "lib/node/storage/state.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 enum { WINDOW_ENTRIES = 1024 };
 #define WINDOW_BYTES KNOB(ENTRY_WINDOW_BYTES, 1 << 17)
@@ -86,7 +87,8 @@ static int read_placed(void *ctx, const char *json, size_t len, struct store_pos
 	return r->placed == r->placed_end || !follows(r->placed - 1, r->placed);
 }
 
-static void read_window(struct storage *s, uint64_t index)
+/* The entries before a damaged record are kept.  Returns false, and sets *damage, if there is one. */
+static bool read_window(struct storage *s, uint64_t index, struct store_damage *damage)
 {
 	const struct log *l = &s->log;
 	struct window *w = &s->window;
@@ -94,7 +96,7 @@ static void read_window(struct storage *s, uint64_t index)
 		.protocol = s->env->options->protocol, .log = l, .window = w,
 		.placed = log_placed_from(l, index), .placed_end = l->placed + l->placed_count,
 	};
-	struct store_report report;
+	struct store_report *report = &damage->report;
 	int rc;
 
 	if (!w->command)
@@ -103,15 +105,17 @@ static void read_window(struct storage *s, uint64_t index)
 	w->count = 0;
 	w->bytes.len = 0;
 	if (r.placed && r.placed->index == index) {
-		rc = store_read(s->store, r.placed->pos, read_placed, &r, &report);
+		rc = store_read(s->store, r.placed->pos, read_placed, &r, report);
 	} else {
 		r.mark = log_mark_of(l, index);
-		rc = store_read(s->store, l->mark[r.mark].pos, read_in_order, &r, &report);
+		rc = store_read(s->store, l->mark[r.mark].pos, read_in_order, &r, report);
 	}
-	if (rc < 0)
-		node_die(rc, "%s", report.text);
+	if (rc < 0 && rc != STORE_ECORRUPT && !(rc == STORE_ESYSTEM && report->unreadable))
+		node_die(rc, "%s", report->text);
 	for (size_t i = 0; i < w->count; i++)
 		w->command[(index + i) % WINDOW_ENTRIES].p = w->bytes.at + r.offset[i];
+	damage->segment = report->segment;
+	return rc >= 0;
 }
 
 static bool window_has(const struct window *w, uint64_t index)
@@ -128,17 +132,40 @@ struct wire_text storage_cached_entry(const struct storage *s, uint64_t index)
 	return s->window.command[index % WINDOW_ENTRIES];
 }
 
+static struct wire_text read_entry(struct storage *s, uint64_t index, bool is_needed)
+{
+	struct store_damage damage = { 0 };
+	bool is_intact = window_has(&s->window, index) || read_window(s, index, &damage);
+
+	if (is_intact && !s->window.count)
+		snprintf(damage.report.text, sizeof(damage.report.text), "entry %ju is missing from the log", (uintmax_t)index);
+	if (!s->window.count && is_needed)
+		node_die(STORE_ECORRUPT, "%s", damage.report.text);
+	if (!is_intact || !s->window.count)
+		storage_report_damage(s, &damage);
+	if (s->window.count)
+		return s->window.command[index % WINDOW_ENTRIES];
+	s->unreadable = later(s->unreadable, index);
+	return (struct wire_text){ 0 };
+}
+
 struct wire_text storage_entry(struct storage *s, uint64_t index)
 {
 	assert(index >= s->log.first);
 	assert(index <= s->log.last);
-	if (log_cached(&s->log, index))
-		return log_text(&s->log, index);
-	if (!window_has(&s->window, index))
-		read_window(s, index);
-	if (!s->window.count)
-		node_die(STORE_ECORRUPT, "entry %llu is missing from the log", (unsigned long long)index);
-	return s->window.command[index % WINDOW_ENTRIES];
+	return log_cached(&s->log, index) ? log_text(&s->log, index) : read_entry(s, index, true);
+}
+
+struct wire_text storage_entry_if_intact(struct storage *s, uint64_t index)
+{
+	assert(index >= s->log.first);
+	assert(index <= s->log.last);
+	return log_cached(&s->log, index) ? log_text(&s->log, index) : read_entry(s, index, false);
+}
+
+uint64_t storage_unreadable_index(const struct storage *s)
+{
+	return s->unreadable;
 }
 
 void storage_evict(struct storage *s, uint64_t applied)

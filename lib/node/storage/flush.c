@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/kit/fatal.h"
+#include "lib/node/kit/repair.h"
 #include "lib/node/storage/state.h"
 
 #include <assert.h>
@@ -14,21 +15,20 @@ static const uint64_t VERIFY_EVERY_NS = 250 * UINT64_C(1000000);
 static const uint64_t HUNG_LEAST_NS = 3 * UINT64_C(1000000000), USUAL_MOST_NS = 2 * UINT64_C(1000000000);
 enum { HUNG_TIMEOUTS = 10, HUNG_FLUSHES = 5 };
 
-/* Nothing may be acknowledged from files that a restart would not find. */
+/* A restart would not notice that its directory was replaced, so nothing more may be acknowledged then. */
 static void verify_directory(struct storage *s)
 {
-	struct store_report report;
+	struct store_damage damage;
 	int rc;
 
 	if (s->env->now_ns < s->verify_due_ns)
 		return;
 	s->verify_due_ns = s->env->now_ns + VERIFY_EVERY_NS;
-	rc = store_verify(s->store, &report);
+	rc = store_verify_directory(s->store, &damage.report);
 	if (rc)
-		die(rc == STORE_ESYSTEM ? EXIT_SYSTEM : EXIT_DATA,
-		    "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the "
-		    "current files if they were only moved.  Otherwise start it with an empty directory, and it copies "
-		    "the state from its peers", report.text, s->env->id);
+		repair_die_displaced(rc == STORE_ESYSTEM ? EXIT_SYSTEM : EXIT_DATA, s->env->id, damage.report.text);
+	if (!store_verify_segments(s->store, &damage))
+		storage_report_damage(s, &damage);
 	s->hooks->directory_verified(s->env->node);
 }
 
@@ -116,6 +116,7 @@ void storage_turn(struct storage *s)
 		s->deleting = true;
 		env_run_in_worker(s->env, run_deletion, finish_deletion, s);
 	}
+	scrubber_turn(s);
 	if (s->segment_started) {
 		s->segment_started = false;
 		s->hooks->segment_started(s->env->node);

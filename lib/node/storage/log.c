@@ -20,6 +20,7 @@ void log_init(struct log *l)
 {
 	*l = (struct log){ .first = 1, .cached = 1, .last = 0, .mask = FIRST_SLOTS - 1 };
 	l->text = must_calloc(FIRST_SLOTS, sizeof(*l->text));
+	l->pos = must_calloc(FIRST_SLOTS, sizeof(*l->pos));
 }
 
 void log_release(struct log *l)
@@ -32,6 +33,7 @@ void log_release(struct log *l)
 	}
 	free(l->spare);
 	free(l->text);
+	free(l->pos);
 	free(l->mark);
 	free(l->placed);
 	*l = (struct log){ 0 };
@@ -82,11 +84,16 @@ static void grow_slots(struct log *l)
 {
 	size_t mask = l->mask * 2 + 1;
 	struct wire_text *text = must_calloc(mask + 1, sizeof(*text));
+	struct store_pos *pos = must_calloc(mask + 1, sizeof(*pos));
 
-	for (uint64_t i = l->cached; i <= l->last; i++)
+	for (uint64_t i = l->cached; i <= l->last; i++) {
 		text[i & mask] = l->text[i & l->mask];
+		pos[i & mask] = l->pos[i & l->mask];
+	}
 	free(l->text);
+	free(l->pos);
 	l->text = text;
+	l->pos = pos;
 	l->mask = mask;
 }
 
@@ -101,7 +108,7 @@ void log_mark(struct log *l, uint64_t index, struct store_pos pos)
 	l->mark[l->marks++] = (struct log_mark){ .index = index, .pos = pos };
 }
 
-static void put_text(struct log *l, uint64_t index, struct wire_text text)
+static void put_text(struct log *l, uint64_t index, struct wire_text text, struct store_pos pos)
 {
 	char *copy;
 
@@ -110,6 +117,7 @@ static void put_text(struct log *l, uint64_t index, struct wire_text text)
 		if (index - l->cached > l->mask)
 			grow_slots(l);
 		l->last = index;
+		l->pos[index & l->mask] = pos;
 	}
 	copy = keep_text(l, index, text.len);
 	memcpy(copy, text.p, text.len);
@@ -120,7 +128,7 @@ void log_put(struct log *l, uint64_t index, struct wire_text text, struct store_
 {
 	bool is_new = index > l->last;
 
-	put_text(l, index, text);
+	put_text(l, index, text, pos);
 	if (is_new)
 		log_mark(l, index, pos);
 }
@@ -152,7 +160,7 @@ void log_place(struct log *l, uint64_t index, struct wire_text text, struct stor
 	}
 	l->placed[at].pos = pos;
 	if (index >= l->cached)
-		put_text(l, index, text);
+		put_text(l, index, text, pos);
 }
 
 struct store_pos log_oldest(const struct log *l)
@@ -160,6 +168,22 @@ struct store_pos log_oldest(const struct log *l)
 	struct store_pos oldest = l->marks ? l->mark[0].pos : (struct store_pos){ 0 };
 
 	for (size_t i = 0; i < l->placed_count; i++)
+		oldest = store_pos_older(oldest, l->placed[i].origin);
+	return oldest;
+}
+
+/* The entries that are stored in order follow the record that was first stored for index + 1. */
+struct store_pos log_oldest_after(const struct log *l, uint64_t index)
+{
+	struct store_pos oldest = { 0 };
+
+	if (index >= l->last)
+		return oldest;
+	if (log_cached(l, index + 1))
+		oldest = l->pos[(index + 1) & l->mask];
+	else if (l->marks)
+		oldest = l->mark[l->mark[0].index <= index ? log_mark_of(l, index + 1) : 0].pos;
+	for (size_t i = placed_at(l, index + 1); i < l->placed_count; i++)
 		oldest = store_pos_older(oldest, l->placed[i].origin);
 	return oldest;
 }

@@ -30,6 +30,7 @@ struct log_mark {
 struct log {
 	uint64_t first, cached, last;   /* empty: last == first - 1 */
 	struct wire_text *text;         /* of index i at i & mask */
+	struct store_pos *pos;          /* likewise: of the first record that was stored for it */
 	size_t mask;
 	struct log_block *oldest, *newest, *spare;
 	size_t bytes;                   /* of the blocks */
@@ -54,6 +55,9 @@ const struct log_mark *log_placed_from(const struct log *, uint64_t index);
 
 /* Where the oldest record is that is still needed; segment 0: none is. */
 struct store_pos log_oldest(const struct log *);
+
+/* The same for the entries after this index. */
+struct store_pos log_oldest_after(const struct log *, uint64_t index);
 
 /* The same without the text: for what is read at the start. */
 void log_mark(struct log *, uint64_t index, struct store_pos);

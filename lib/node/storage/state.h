@@ -22,6 +22,13 @@ struct extent {
 
 enum job { JOB_NONE, JOB_FLUSH, JOB_PREPARE };
 
+struct scrubber {
+	bool is_running;                /* a pass has started */
+	bool is_reading;                /* the worker reads a slice */
+	bool restarts, hurries;         /* after a request */
+	uint64_t started_ns, due_ns;
+};
+
 struct storage {
 	const struct node_env *env;
 	const struct storage_hooks *hooks;
@@ -44,6 +51,12 @@ struct storage {
 	uint64_t last_flush_ns;         /* how long the last flush took */
 	uint64_t verify_due_ns;         /* when the directory is checked next */
 	bool deleting;                  /* another worker thread frees the blocks of a deleted file */
+	struct scrubber scrubber;
+	uint64_t unreadable;            /* of storage_unreadable_index */
 };
+
+void scrubber_turn(struct storage *);
+/* Calls the hook damage_found, unless the segment is being replaced already. */
+void storage_report_damage(struct storage *, const struct store_damage *);
 
 #endif

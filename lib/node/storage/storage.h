@@ -38,13 +38,19 @@ struct storage_hooks {
 	void (*segment_started)(struct node *);
 	/* The periodic check has found the directory and its segments in place. */
 	void (*directory_verified)(struct node *);
+	/* A file is damaged.  This can be called during any read of an entry, so it may only take note. */
+	void (*damage_found)(struct node *, const struct store_damage *);
 };
 
 struct storage *storage_new(const struct node_env *, const struct storage_hooks *);
 void storage_free(struct storage *);
+/* Closes the directory, and returns to the state after storage_new. */
+void storage_clear(struct storage *);
 
-/* Opens and locks the data directory, or exits. */
-void storage_open(struct storage *, const struct store_options *);
+/* Opens and locks the data directory.  Returns 0, or an error of the store. */
+__attribute__((warn_unused_result))
+int storage_open(struct storage *, const struct store_options *, struct store_report *);
+bool storage_is_open(const struct storage *);
 /* Closes the directory without a flush.  It may be opened again, unless entries were loaded or appended. */
 void storage_close(struct storage *);
 /*
@@ -79,6 +85,9 @@ void storage_place_entry(struct storage *, uint64_t index, struct wire_text comm
 /* Makes the next record start a new segment, so that all earlier records can be dropped later. */
 void storage_end_segment(struct storage *);
 
+/* Calls the hook segment_started now, so that no earlier copy of that state is needed.  Returns where the new one starts. */
+struct store_pos storage_repeat_state(struct storage *);
+
 /* --- Removing entries --- */
 
 /* Removes the entries from this index on.  This writes nothing: the protocol's records imply it at the next start. */
@@ -95,6 +104,8 @@ void storage_compact_counts(struct storage *, const uint64_t *kept, size_t count
 /* The range of the log.  An empty log has last = first - 1. */
 uint64_t storage_first_index(const struct storage *);
 uint64_t storage_last_index(const struct storage *);
+/* The position of the oldest record that the entries after this index need.  Segment 0: there are none. */
+struct store_pos storage_oldest_after(const struct storage *, uint64_t index);
 /* The commands in the entries after + 1 .. upto, with each command of a batch.  For compacted entries it is an estimate. */
 uint64_t storage_commands_between(const struct storage *, uint64_t after, uint64_t upto);
 /*
@@ -102,7 +113,11 @@ uint64_t storage_commands_between(const struct storage *, uint64_t after, uint64
  * storage.  Exits if the entry cannot be read.
  */
 struct wire_text storage_entry(struct storage *, uint64_t index);
-/* The same without reading the disk.  The text is NULL if the entry is not in memory. */
+/* The same, but if the entry is damaged, this reports that and returns a NULL text. */
+struct wire_text storage_entry_if_intact(struct storage *, uint64_t index);
+/* The highest index for which that has happened, or 0. */
+uint64_t storage_unreadable_index(const struct storage *);
+/* As storage_entry, without reading the disk.  The text is NULL if the entry is not in memory. */
 struct wire_text storage_cached_entry(const struct storage *, uint64_t index);
 /* Limits the cache.  Entries up to `applied` are evicted first, and those after storage_persisted never are. */
 void storage_evict(struct storage *, uint64_t applied);
@@ -137,6 +152,16 @@ bool storage_is_busy(const struct storage *);
 bool storage_is_deleting(const struct storage *);
 /* When the running job started.  The value stays valid after the job, until the next storage_turn. */
 uint64_t storage_busy_since_ns(const struct storage *);
+
+/* --- Scrubbing: storage_turn reads all files back from time to time --- */
+
+/* Starts a pass now.  Returns the value of the counter `scrubs` after it. */
+uint64_t storage_request_scrub(struct storage *);
+/* True from that call until the pass is complete. */
+bool storage_has_requested_scrub(const struct storage *);
+uint64_t storage_scrub_deadline(const struct storage *);
+/* True while a worker reads.  storage_close must wait for it. */
+bool storage_is_scrubbing(const struct storage *);
 
 /* --- Slow disks --- */
 

@@ -114,6 +114,28 @@ groups:
           description: The replicas have applied different entries, so clients can get wrong replies.
           runbook: man/guide/operations.md#faultlinechecksummismatch
 
+      # The counter starts again with the process, which may have repaired its files before the first scrape.
+      - alert: FaultlineDamagedFiles
+        expr: >-
+          faultline:node:fresh and ignoring (cluster_id)
+          (faultline_damaged_files_total > 0 unless faultline_damaged_files_total == faultline_damaged_files_total offset 1h)
+        labels:
+          severity: warning
+        annotations:
+          summary: Node {{ $labels.id }} of cluster {{ $labels.cluster_id }} has found damaged files in the last hour
+          description: The node repairs them, but its disk may be failing.
+          runbook: man/guide/operations.md#faultlinedamagedfiles
+
+      - alert: FaultlineRepairPending
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_repair_pending == 1)
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.id }} of cluster {{ $labels.cluster_id }} has not completed a repair
+          description: The node cannot restart from its own files, so the cluster has less redundancy.
+          runbook: man/guide/operations.md#faultlinerepairpending
+
       # One node is enough for a critical alert: all replicas store the same state, so the others usually follow.
       - alert: FaultlineDiskLow
         expr: faultline:node:fresh and ignoring (cluster_id) (faultline_disk_low == 1)

@@ -90,9 +90,17 @@ static inline void on_directory_verified(struct node *n)
 	rig.verifications++;
 }
 
+static inline void on_damage_found(struct node *n, const struct store_damage *damage)
+{
+	record(STORAGE, "damage_found");
+	if (n->apply)
+		apply_damage_found(n->apply, damage);
+}
+
 static const struct storage_hooks recording_storage_hooks = {
 	.flush_starting = on_flush_starting, .flush_finished = on_flush_finished,
 	.segment_started = on_segment_started, .directory_verified = on_directory_verified,
+	.damage_found = on_damage_found,
 };
 
 static inline void on_put_common_fields(struct node *n, const char *dest, struct buf *message)
@@ -298,15 +306,15 @@ static inline void load_directory(void)
 	struct store_report torn, report;
 	uint64_t budget = UINT64_MAX;
 
-	storage_open(node.storage, &(struct store_options){
+	assert_false(storage_open(node.storage, &(struct store_options){
 		.dir = *disk.directory ? disk.directory : NULL, .kind = "raft", .id = "n1", .cluster = "[\"n1\",\"n2\",\"n3\"]",
 		.segment_bytes = rig.setup.on_disk ? SEGMENT_BYTES : 0,
-	});
+	}, &report));
 	if (node.consensus)
 		consensus_open(node.consensus, &initial);
 	if (node.apply) {
 		apply_open(node.apply, machine ? machine : &kv_machine, machine ? NULL : kv_machine_open(1));
-		assert_true(apply_load_snapshot(node.apply, &budget));
+		assert_int_equal(apply_load_snapshot(node.apply, &budget, &report), 0);
 	}
 	assert_int_equal(store_replay(storage_store(node.storage), load_record, NULL, &torn, &report), 0);
 }

@@ -40,23 +40,42 @@ static void goes_on(uint64_t count, bool is_torn)
 	must_close();
 }
 
-static void a_last_record_torn_at_any_byte_is_cut_off(void **state)
+enum { SECTOR = 512 };
+
+/* The last record of the sample spans a sector boundary. */
+static struct sample make_long_sample(void)
 {
 	struct sample s = make_sample();
+
+	free(s.b.p);
+	must_open();
+	s.flush = store_log_bytes(store);
+	s.last = append(10).offset;
+	assert_int_equal(flush(), 0);
+	s.end = store_log_bytes(store);
+	must_close();
+	s.b = file_bytes(segment_path(1));
+	assert_true(s.last / SECTOR < s.end / SECTOR);
+	return s;
+}
+
+static void the_last_record_is_torn_only_at_a_sector_boundary(void **state)
+{
+	struct sample s = make_long_sample();
 	char *copy = malloc(s.b.len);
 
 	(void)state;
-	for (size_t cut = s.flush; cut < s.end; cut++) {
-		bool is_torn = cut != s.flush && cut != s.last;
-
+	for (size_t cut = s.last; cut < s.end; cut++) {
 		memcpy(copy, s.b.p, s.b.len);
 		memset(copy + cut, '\n', s.end - cut);
 		put_bytes(segment_path(1), copy, s.b.len);
 		/* A newline that was not written is one that was. */
-		if (cut == s.end - 1 || cut == s.last - 1)
-			goes_on(cut == s.end - 1 ? 10 : 9, false);
+		if (cut == s.end - 1)
+			goes_on(11, false);
+		else if (cut == s.last || cut % SECTOR == 0)
+			goes_on(10, cut != s.last);
 		else
-			goes_on(9, is_torn);
+			assert_int_equal(try_open(), STORE_ECORRUPT);
 	}
 	free(copy);
 	free(s.b.p);
@@ -64,14 +83,15 @@ static void a_last_record_torn_at_any_byte_is_cut_off(void **state)
 
 static void a_torn_record_is_said_with_its_place(void **state)
 {
-	struct sample s = make_sample();
+	struct sample s = make_long_sample();
+	size_t cut = (s.last / SECTOR + 1) * SECTOR;
 	char expected[256];
 
 	(void)state;
-	memset(s.b.p + s.last + 5, '\n', s.end - s.last - 5);
+	memset(s.b.p + cut, '\n', s.end - cut);
 	put_bytes(segment_path(1), s.b.p, s.b.len);
 	must_open();
-	snprintf(expected, sizeof(expected), "'%s', line 20, byte %zu: discarding a torn record, "
+	snprintf(expected, sizeof(expected), "'%s', line 22, byte %zu: discarding a torn record, "
 		 "which was never acknowledged", segment_path(1), s.last);
 	assert_string_equal(torn.text, expected);
 	free(s.b.p);
@@ -82,15 +102,27 @@ static void a_changed_byte_in_the_last_record_is_corruption(void **state)
 	struct sample s = make_sample();
 
 	(void)state;
-	/* Without its last quote the record is the start of a longer one. */
 	for (size_t at = s.last; at < s.end; at++) {
 		s.b.p[at] ^= 1;
 		put_bytes(segment_path(1), s.b.p, s.b.len);
 		s.b.p[at] ^= 1;
-		assert_int_equal(try_open(), at == s.end - 3 ? 0 : STORE_ECORRUPT);
-		if (store)
-			must_close();
+		assert_int_equal(try_open(), STORE_ECORRUPT);
 	}
+	free(s.b.p);
+}
+
+static void a_flipped_bit_in_the_padding_is_harmless(void **state)
+{
+	struct sample s = make_sample();
+
+	(void)state;
+	for (size_t at = s.end; at < s.b.len; at += at < s.end + 4 ? 1 : 97)
+		for (unsigned bit = 0; bit < 8; bit++) {
+			s.b.p[at] = (char)('\n' ^ 1 << bit);
+			put_bytes(segment_path(1), s.b.p, s.b.len);
+			s.b.p[at] = '\n';
+			goes_on(10, false);
+		}
 	free(s.b.p);
 }
 
@@ -275,7 +307,6 @@ static void a_record_replaced_by_another_whole_one_is_corruption(void **state)
 
 static void a_hole_is_torn_in_the_last_flush_and_corruption_in_an_earlier_one(void **state)
 {
-	enum { SECTOR = 512 };
 	size_t first, end, later;
 	struct bytes b;
 	char *copy;
@@ -418,9 +449,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_dir, remove_dir)
 	const struct CMUnitTest tests[] = {
-		TEST(a_last_record_torn_at_any_byte_is_cut_off),
+		TEST(the_last_record_is_torn_only_at_a_sector_boundary),
 		TEST(a_torn_record_is_said_with_its_place),
 		TEST(a_changed_byte_in_the_last_record_is_corruption),
+		TEST(a_flipped_bit_in_the_padding_is_harmless),
 		TEST(leftovers_after_the_end_are_wiped),
 		TEST(a_byte_changed_anywhere_before_the_last_flush_is_corruption_and_nothing_is_touched),
 		TEST(corruption_is_said_with_file_line_and_byte),

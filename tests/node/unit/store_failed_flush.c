@@ -200,6 +200,7 @@ static void a_torn_record_stays_erased_if_a_flush_of_the_start_fails(void **stat
 	for (bool failed = true; failed;) {
 		static char torn_record[100000] = "01234567 {\"n\":\"";
 		struct bytes segment;
+		size_t torn_bytes;
 		int fd;
 
 		reset(EIO);
@@ -207,7 +208,8 @@ static void a_torn_record_stays_erased_if_a_flush_of_the_start_fails(void **stat
 		memset(strchr(torn_record, '\0'), 'x', sizeof(torn_record) - 1 - strlen(torn_record));
 		segment = file_bytes(segment_path(1));
 		fd = open(segment_path(1), O_RDWR);
-		assert_true(pwrite(fd, torn_record, strlen(torn_record), (off_t)written_end(segment)) > 0);
+		torn_bytes = (written_end(segment) + strlen(torn_record)) / 512 * 512 - written_end(segment);
+		assert_true(pwrite(fd, torn_record, torn_bytes, (off_t)written_end(segment)) > 0);
 		assert_false(fdatasync(fd));
 		close(fd);
 		free(segment.p);

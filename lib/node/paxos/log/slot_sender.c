@@ -27,21 +27,28 @@ void slot_sender_invalidate(struct slot_sender *sender, paxos_slot from)
 		sender->cached_slot = 0;
 }
 
-static void write_item(struct slot_sender *sender, const struct paxos_message *m, uint32_t index)
+/* Returns false if the value is damaged. */
+static bool write_item(struct slot_sender *sender, const struct paxos_message *m, uint32_t index)
 {
 	paxos_slot slot = paxos_message_slot(m, index);
 	struct wire_text value = slot_store_value(sender->store, slot);
 
+	if (!value.p)
+		return false;
 	if (m->type != PAXOS_PROMISE) {
 		buf_add(&sender->list, value.p, value.len);
-		return;
+		return true;
 	}
 	paxos_entry_write_prefix(&sender->list, slot, &m->values[index].ballot);
 	buf_add(&sender->list, value.p, value.len);
 	buf_putc(&sender->list, '}');
+	return true;
 }
 
-/* Fills sender->list with as many of the message's items as fit, and returns their number. */
+/*
+ * Fills sender->list with as many of the message's items as fit, and returns their number.  Returns 0 if one is damaged.  The
+ * whole message must then be dropped: a promise without a slot would claim that this acceptor has accepted nothing there.
+ */
 static uint32_t build_list(struct slot_sender *sender, const struct paxos_message *m)
 {
 	/* The items of a promise include ballots, so its list is not cached. */
@@ -57,7 +64,10 @@ static uint32_t build_list(struct slot_sender *sender, const struct paxos_messag
 
 		if (count)
 			buf_putc(list, ',');
-		write_item(sender, m, count);
+		if (!write_item(sender, m, count)) {
+			sender->cached_slot = 0;
+			return 0;
+		}
 		if (count && list->len > PAXOS_TEXT_BYTES_MAX) {
 			list->len = previous_len;
 			break;
@@ -87,10 +97,14 @@ static void send_unless_in_transit(struct slot_sender *sender, const struct paxo
 {
 	struct shipment shipment = { .lane = LANE_ENTRIES, .label = label, .tracked = true };
 	struct paxos_message part = *m;
+	uint32_t count;
 
 	if (outgoing_is_in_transit(sender->node, m->peer, &shipment))
 		return;
-	if (build_list(sender, m) < m->count)
+	count = build_list(sender, m);
+	if (m->count && !count)
+		return;
+	if (count < m->count)
 		part.more = true;
 	send_with_list(sender, &part, &shipment);
 }
@@ -123,7 +137,8 @@ static void send_accept(struct slot_sender *sender, const struct paxos_message *
 
 		part.count = (uint32_t)(end - part.slot);
 		next = part.slot + build_list(sender, &part);
-		assert(next > part.slot);
+		if (next == part.slot)
+			return;
 		shipment.label = (struct flow_label){ .subject = SUBJECT_LOG, .first = part.slot, .end = next };
 		send_with_list(sender, &part, &shipment);
 		part.slot = next;
@@ -182,7 +197,8 @@ static void send_chosen_values(void *context, uint64_t from)
 	if (part.count > remaining)
 		part.count = (uint32_t)remaining;
 	shipment.label.end = from + build_list(reply->sender, &part);
-	send_with_list(reply->sender, &part, &shipment);
+	if (shipment.label.end > from || !part.count)
+		send_with_list(reply->sender, &part, &shipment);
 }
 
 static void send_chunk(void *context, uint64_t offset)

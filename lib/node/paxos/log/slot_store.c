@@ -45,7 +45,9 @@ struct wire_text slot_store_value(const struct slot_store *store, paxos_slot slo
 
 static bool has_entry(const struct slot_store *store, paxos_slot slot, struct wire_text value)
 {
-	return slot <= store->last && wire_text_equal(node_entry(store->node, slot), value);
+	struct wire_text entry = slot <= store->last ? node_entry(store->node, slot) : (struct wire_text){ 0 };
+
+	return entry.p && wire_text_equal(entry, value);
 }
 
 static struct wire_text config_value(struct slot_store *store, const struct paxos_config *config)

@@ -4,6 +4,8 @@
 
 #include <assert.h>
 
+enum { MOVE_BYTES = 1 << 20 };          /* per turn */
+
 void register_store_init(struct register_store *store, struct paxos *core, struct recorder *recorder, size_t segment_bytes)
 {
 	assert(segment_bytes > 0);
@@ -139,6 +141,18 @@ void register_store_rotated(struct register_store *store)
 	if (epoch)
 		register_store_record_synced(store, epoch);
 	rewrite_oldest(store);
+}
+
+void register_store_move(struct register_store *store, uint32_t segment)
+{
+	for (size_t bytes = 0; bytes < MOVE_BYTES && store->table.oldest && store->table.oldest->pos.segment <= segment;) {
+		struct stored_register *reg = store->table.oldest;
+
+		if (!node_log_fits(store->node, reg->record_bytes))
+			return;
+		bytes += reg->record_bytes;
+		record_register(store, reg);
+	}
 }
 
 /* --- Queries --- */

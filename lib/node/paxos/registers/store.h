@@ -44,6 +44,8 @@ void register_store_persist(struct register_store *, const struct paxos_out *, c
 void register_store_record_synced(struct register_store *, uint64_t epoch);
 /* Call this when a new segment has the voter's records. */
 void register_store_rotated(struct register_store *);
+/* Rewrites some of the registers whose records are in this segment or an older one.  The next record must be in a later one. */
+void register_store_move(struct register_store *, uint32_t segment);
 
 /* Returns true if the registers were fetched for this epoch, and are durable. */
 bool register_store_is_synced(const struct register_store *, uint64_t epoch);

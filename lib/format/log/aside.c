@@ -1,0 +1,263 @@
+/* aside: see aside.h. */
+#include "lib/format/log/aside.h"
+#include "lib/base/err.h"
+#include "lib/base/json/wire.h"
+#include "lib/format/log/inside.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MOVING_MARKER ASIDE_MARKER ".part"
+#define RECORD_BEGIN "{\"aside\":\""
+enum { MARKER_BYTES = 128, SUBDIRECTORY_MODE = 0700 };
+
+/* A walk over the store's files in one folder. */
+struct visit {
+	struct folder *folder;
+	int (*file)(struct visit *, const char *name);
+	void *ctx;
+	struct store_report *report;
+	int rc;
+};
+
+static void visit_name(void *ctx, const char *name)
+{
+	struct visit *v = ctx;
+
+	if (!v->rc && (store_segment_number(name) || store_snapshot_index(name, ".snapshot") || !strcmp(name, STORE_MANIFEST_NAME)))
+		v->rc = v->file(v, name);
+}
+
+static int visit_files(struct folder *f, int (*file)(struct visit *, const char *), void *ctx, struct store_report *report)
+{
+	struct visit v = { f, file, ctx, report, 0 };
+
+	return folder_list(f, visit_name, &v) ? folder_fail(f, "read", NULL, report) : v.rc;
+}
+
+/* --- Markers --- */
+
+/* Reads the name of the subdirectory.  Returns false if the file is missing, or is not a whole marker. */
+static bool read_marker(int directory, const char *path, char name[static FOLDER_NAME_BYTES_MAX])
+{
+	char line[MARKER_BYTES];
+	int fd = openat(directory, path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	ssize_t got = fd < 0 ? -1 : read(fd, line, sizeof(line) - 1);
+
+	if (fd >= 0)
+		close(fd);
+	if (got < 1 || !record_whole(line, (size_t)got - 1))
+		return false;
+	line[got] = '\0';
+	return sscanf(line + RECORD_HEAD_BYTES, RECORD_BEGIN "%47[a-z0-9.]", name) == 1 && *name != '.';
+}
+
+bool aside_is_marked(const char *path)
+{
+	char file[PATH_MAX + sizeof(MOVING_MARKER)], name[FOLDER_NAME_BYTES_MAX];
+
+	snprintf(file, sizeof(file), "%s/" ASIDE_MARKER, path);
+	if (!access(file, F_OK))
+		return true;
+	snprintf(file, sizeof(file), "%s/" MOVING_MARKER, path);
+	return read_marker(AT_FDCWD, file, name);
+}
+
+static int write_marker(struct folder *f, const char *name, struct store_report *report)
+{
+	char json[MARKER_BYTES - RECORD_EXTRA_BYTES], line[MARKER_BYTES];
+	int len = snprintf(json, sizeof(json), RECORD_BEGIN "%s\"}", name), rc = 0;
+	const char *end = store_snapshot_line(line, json, (size_t)len);
+	int fd = folder_open(f, MOVING_MARKER, O_WRONLY | O_CREAT | O_TRUNC);
+
+	if (fd < 0 || file_write(fd, line, (size_t)(end - line), 0) || folder_flush(f, fd) || folder_flush_names(f))
+		rc = folder_fail(f, "write", MOVING_MARKER, report);
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+/* Opens the subdirectory without a lock.  Close it with close_subdirectory, also after a failure. */
+static bool open_subdirectory(const struct folder *f, const char *name, struct folder *sub)
+{
+	struct buf path = { 0 };
+
+	buf_printf(&path, "%s/%s%c", f->path, name, '\0');
+	*sub = (struct folder){ .path = path.at, .fd = openat(f->fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) };
+	return sub->fd >= 0;
+}
+
+static void close_subdirectory(struct folder *sub)
+{
+	if (sub->fd >= 0)
+		close(sub->fd);
+	free(sub->path);
+}
+
+/* --- Moving --- */
+
+static int move_file(struct visit *v, const char *name)
+{
+	const struct folder *to = v->ctx;
+
+	return renameat(v->folder->fd, name, to->fd, name) ? folder_fail(v->folder, "move", name, v->report) : 0;
+}
+
+int aside_resume(struct folder *f, struct store_report *report)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct folder sub;
+	int rc;
+
+	if (f->fd < 0 || !read_marker(f->fd, MOVING_MARKER, name))
+		return 0;
+	rc = open_subdirectory(f, name, &sub) ? visit_files(f, move_file, &sub, report) : folder_fail(f, "open", name, report);
+	if (!rc && (folder_flush_names(&sub) || folder_flush_names(f)))
+		rc = folder_fail(f, "flush", NULL, report);
+	close_subdirectory(&sub);
+	if (!rc && (folder_rename(f, MOVING_MARKER, ASIDE_MARKER) || folder_flush_names(f)))
+		rc = folder_fail(f, "rename", MOVING_MARKER, report);
+	return rc;
+}
+
+/* An existing subdirectory may be the operator's. */
+static int make_subdirectory(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX], struct store_report *report)
+{
+	snprintf(name, FOLDER_NAME_BYTES_MAX, "damaged");
+	for (unsigned number = 2; mkdirat(f->fd, name, SUBDIRECTORY_MODE); number++) {
+		if (errno != EEXIST)
+			return folder_fail(f, "make", name, report);
+		snprintf(name, FOLDER_NAME_BYTES_MAX, "damaged.%u", number);
+	}
+	return folder_flush_names(f) ? folder_fail(f, "flush", NULL, report) : 0;
+}
+
+int aside_move(struct folder *f, struct store_report *report)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+
+	/* On a full disk, the reserve makes room for the marker. */
+	(void)folder_remove(f, STORE_RESERVE_NAME);
+	if (make_subdirectory(f, name, report) || write_marker(f, name, report))
+		return STORE_ESYSTEM;
+	return aside_resume(f, report);
+}
+
+/* --- Deleting --- */
+
+static int add_size(struct visit *v, const char *name)
+{
+	int64_t size = folder_size(v->folder, name);
+
+	*(uint64_t *)v->ctx += size > 0 ? (uint64_t)size : 0;
+	return 0;
+}
+
+uint64_t aside_bytes(struct folder *f)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct store_report ignored;
+	struct folder sub;
+	uint64_t bytes = 0;
+
+	if (!read_marker(f->fd, ASIDE_MARKER, name))
+		return 0;
+	if (open_subdirectory(f, name, &sub))
+		(void)visit_files(&sub, add_size, &bytes, &ignored);
+	close_subdirectory(&sub);
+	return bytes;
+}
+
+static int delete_file(struct visit *v, const char *name)
+{
+	return folder_remove(v->folder, name) ? folder_fail(v->folder, "remove", name, v->report) : 0;
+}
+
+int aside_delete(struct folder *f, bool keeps_marker, struct store_report *report)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct folder sub;
+	int rc = 0;
+
+	if (read_marker(f->fd, ASIDE_MARKER, name)) {
+		if (open_subdirectory(f, name, &sub))
+			rc = visit_files(&sub, delete_file, NULL, report);
+		close_subdirectory(&sub);
+		(void)unlinkat(f->fd, name, AT_REMOVEDIR);      /* it stays if the operator has put files there */
+	}
+	if (rc || keeps_marker)
+		return rc;
+	if ((folder_remove(f, ASIDE_MARKER) && errno != ENOENT) || folder_flush_names(f))
+		return folder_fail(f, "remove", ASIDE_MARKER, report);
+	return 0;
+}
+
+/* --- Inspecting --- */
+
+struct inspection {
+	struct store owner;             /* only its folder, kind and id are set */
+	store_line_fn *record;
+	void *ctx;
+	bool is_satisfied;              /* `record` wants no more */
+};
+
+static int inspect_record(struct visit *v, const char *name, const char *json, size_t len)
+{
+	struct inspection *i = v->ctx;
+	struct own_header header;
+	const char *why;
+
+	if (own_header_read(&header, json, len))
+		return own_header_check(&i->owner, &header, name, v->report);
+	if (manifest_is_foreign(&i->owner, json, len)) {
+		folder_say(v->folder, name, v->report, " belongs to another node");
+		return STORE_EOTHER;
+	}
+	i->is_satisfied = i->is_satisfied || i->record(i->ctx, json, len, &why);
+	return 0;
+}
+
+/* The first record of each file is examined in any case.  A read error ends a file. */
+static int inspect_file(struct visit *v, const char *name)
+{
+	const struct inspection *i = v->ctx;
+	int fd = store_snapshot_index(name, ".snapshot") ? -1 : folder_open(v->folder, name, O_RDONLY | O_NONBLOCK);
+	struct line_reader lines;
+	int status, rc = 0;
+	char *line;
+	size_t len;
+
+	if (fd < 0)
+		return 0;
+	line_init(&lines, STORE_LINE_BYTES_MAX);
+	do {
+		status = file_next_line(&lines, fd, &line, &len);
+		if (status == LINE_WHOLE && record_whole(line, len))
+			rc = inspect_record(v, name, line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES);
+	} while (status > LINE_NONE && !rc && !i->is_satisfied);
+	line_release(&lines);
+	close(fd);
+	return rc;
+}
+
+int aside_inspect(struct folder *f, const char *kind, const char *id, store_line_fn *record, void *ctx, struct store_report *report)
+{
+	struct inspection *i = must_calloc(1, sizeof(*i));
+	int rc;
+
+	i->owner.folder.path = f->path;
+	i->owner.kind = must_strdup(kind);
+	i->owner.id_json = store_id_json(id);
+	i->record = record;
+	i->ctx = ctx;
+	rc = visit_files(f, inspect_file, i, report);
+	free(i->owner.kind);
+	free(i->owner.id_json);
+	free(i);
+	return rc;
+}

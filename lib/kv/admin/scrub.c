@@ -1,0 +1,129 @@
+/*
+ * scrub: makes every member read its files back now, and waits for the results and for the repairs.
+ *
+ * A pass can take hours, so a node replies to `scrub` immediately, and the command then polls the statuses.
+ */
+#include "lib/kv/admin/census.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const uint64_t POLL_NS = 100 * MS_NS;
+
+struct check {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	bool was_repairing;
+	json_int_t damaged_before;      /* the node's counter */
+	json_int_t scrubs;              /* its counter after the requested pass; 0: no pass was started */
+	char refusal[CLIENT_TEXT_BYTES];
+};
+
+static json_int_t counter(const struct census_node *n, const char *name)
+{
+	return json_integer_value(json_object_get(json_object_get(n->status, "counters"), name));
+}
+
+static const char *pending_repair(const struct census_node *n)
+{
+	return json_string_value(json_object_get(n->status, "repairing"));
+}
+
+static void start_check(struct census *all, const struct census_node *n, struct check *check)
+{
+	struct request request = { .type = "scrub", .to = n->name };
+	const struct wire_line *reply = NULL;
+	uint64_t code, scrubs;
+
+	memcpy(check->name, n->name, sizeof(check->name));
+	if (!n->status)
+		return;
+	check->was_repairing = pending_repair(n);
+	check->damaged_before = counter(n, "damaged_files");
+	for (size_t i = 0; i < all->clients && !reply; i++)
+		reply = client_try(&all->client[i], &request, monotonic_ns() + CENSUS_PATIENCE_NS);
+	if (reply && client_is_ok(reply, "scrub") && client_number(reply, "scrubs", &scrubs))
+		check->scrubs = (json_int_t)scrubs;
+	else if (reply)
+		(void)client_error(reply, &code, check->refusal);
+}
+
+/* A node that has stopped replying counts as busy until the timeout, because it may be slow. */
+static bool is_busy(const struct census *all, const struct check *check)
+{
+	const struct census_node *n = census_find(all, check->name);
+
+	if (!check->scrubs)
+		return false;
+	return !n || !n->status || counter(n, "scrubs") < check->scrubs || pending_repair(n);
+}
+
+/* Prints the node's line.  Returns EXIT_NO for damage, and EXIT_SYSTEM if the node was not checked. */
+static enum exit_status report(const struct census *all, const struct check *check)
+{
+	const struct census_node *n = census_find(all, check->name);
+	json_int_t damaged = n ? counter(n, "damaged_files") - check->damaged_before : 0;
+
+	if (n && pending_repair(n)) {
+		command_print_line("%s: damaged, and not repaired yet: %s", check->name, pending_repair(n));
+	} else if (damaged > 0 || check->was_repairing) {
+		command_print_line("%s: damaged, and repaired; see the node's log", check->name);
+	} else if (check->scrubs && !is_busy(all, check)) {
+		command_print_line("%s: intact", check->name);
+		return EXIT_DONE;
+	} else {
+		command_print_line("%s: not checked: %s", check->name, *check->refusal ? check->refusal :
+				   n && n->status && check->scrubs ? "the timeout has expired" : "no reply");
+		return EXIT_SYSTEM;
+	}
+	return EXIT_NO;
+}
+
+/* A node that has neither completed the pass nor is running it was restarted. */
+static void restart_lost_checks(struct census *all, struct check *check, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct census_node *n = census_find(all, check[i].name);
+
+		if (n && n->status && check[i].scrubs && !json_is_true(json_object_get(n->status, "scrubbing")) &&
+		    counter(n, "scrubs") < check[i].scrubs)
+			start_check(all, n, &check[i]);
+	}
+}
+
+static bool is_any_busy(const struct census *all, const struct check *check, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (is_busy(all, &check[i]))
+			return true;
+	return false;
+}
+
+void command_scrub(struct command *c)
+{
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	enum exit_status status = EXIT_DONE;
+	struct check *check;
+	struct census all;
+	size_t count;
+
+	census_init(&all, c);
+	all.alone = c->to;
+	census_ask_until(&all, deadline_ns);
+	count = all.nodes;
+	check = must_calloc(count, sizeof(*check));
+	for (size_t i = 0; i < count; i++)
+		start_check(&all, &all.node[i], &check[i]);
+	while (is_any_busy(&all, check, count) && monotonic_ns() < deadline_ns) {
+		link_sleep_until(monotonic_ns() + POLL_NS);
+		census_ask(&all);
+		restart_lost_checks(&all, check, count);
+	}
+	for (size_t i = 0; i < count; i++) {
+		enum exit_status own = report(&all, &check[i]);
+
+		status = status == EXIT_NO || own == EXIT_DONE ? status : own;
+	}
+	free(check);
+	census_release(&all);
+	finish(status);
+}

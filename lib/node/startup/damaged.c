@@ -1,0 +1,274 @@
+/* damaged: see damaged.h. */
+#include "lib/node/startup/damaged.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/format/log/aside.h"
+#include "lib/node/kit/repair.h"
+#include "lib/node/startup/announce.h"
+#include "lib/node/startup/directory.h"
+#include "lib/node/startup/load.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SECOND_NS UINT64_C(1000000000)
+static const uint64_t POLL_NS = SECOND_NS / 4, WAIT_NS = 30 * SECOND_NS, CONTACT_NS = 2 * SECOND_NS;
+/* A leader without a quorum steps down after one election timeout, or after four while it has unread input. */
+enum { LEADER_TIMEOUTS = 5, WAIT_TIMEOUTS = 20 };
+
+struct damaged {
+	int error;
+	struct store_report report;
+	struct folder folder;
+	char *initial;                  /* the stored members, or NULL if they are lost */
+	uint64_t cluster_id;            /* or no valid id, if that is lost */
+
+	struct members peers;           /* all known names, with this node's */
+	uint64_t damaged_peers;         /* a bit per position */
+	char leader[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t leader_since_ns, leader_seen_ns;
+
+	uint64_t started_ns;            /* 0 before the first turn */
+	uint64_t loading_ns;            /* when a peer last reported that it is loading */
+	uint64_t poll_ns;
+	bool logged;
+};
+
+/* --- Peers --- */
+
+/* Returns the peer's bit, or 0 if there are too many. */
+static uint64_t add_peer(struct damaged *d, struct wire_text name)
+{
+	uint32_t position = members_add(&d->peers, name);
+
+	return position < MEMBERS_MAX ? UINT64_C(1) << position : 0;
+}
+
+static void add_peers(struct damaged *d, const char *list)
+{
+	struct members members;
+
+	directory_parse_members(list ? list : "", &members);
+	for (uint32_t i = 0; i < members.count; i++)
+		add_peer(d, wire_text_of(members.member[i].name));
+}
+
+static void send_polls(struct node *node)
+{
+	const struct members *peers = &node->damaged->peers;
+
+	for (uint32_t i = 0; i < peers->count; i++)
+		if (!env_is_self(&node->env, peers->member[i].name))
+			announce_send(node, wire_text_of(peers->member[i].name), "\"type\":\"status\",\"msg_id\":1");
+}
+
+/* --- Beginning --- */
+
+static int find_cluster_id(void *ctx, const char *json, size_t len, const char **why)
+{
+	struct damaged *d = ctx;
+	struct wire_walk walk = { json, json + len };
+
+	(void)why;
+	return WIRE_TAKE(&walk, "{\"cluster_id\":") && wire_take_u64(&walk, &d->cluster_id) && identity_is_id(d->cluster_id);
+}
+
+static void add_loaded_members(struct node *node, struct damaged *d)
+{
+	struct standing standing;
+
+	consensus_standing(node->consensus, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++)
+		add_peer(d, wire_text_of(standing.members.member[i].name));
+}
+
+void damaged_begin(struct node *node, int error, const struct store_report *report)
+{
+	const struct node_options *options = node->env.options;
+	const char *initial = storage_is_open(node->storage) ? store_cluster(storage_store(node->storage)) : NULL;
+	struct store_report problem;
+	struct damaged *d;
+
+	if ((error != STORE_ECORRUPT && !(error == STORE_ESYSTEM && report->unreadable)) || !repair_has_directory() || options->anew)
+		node_die(error, "%s", report->text);
+	if (aside_is_marked(directory_path(node)))
+		repair_die_rejoining(report->text);
+	d = node->damaged = must_calloc(1, sizeof(*d));
+	d->error = error;
+	d->report = *report;
+	d->initial = initial ? must_strdup(initial) : NULL;
+	add_peer(d, wire_text_of(node->env.id));
+	if (node->loading)
+		add_loaded_members(node, d);
+	load_release(node);
+	node_reset_modules(node);
+	node_check(folder_init(&d->folder, directory_path(node), &problem), &problem);
+	node_check(aside_inspect(&d->folder, options->protocol->name, node->env.id, find_cluster_id, d, &problem), &problem);
+	node->counters.damaged_files++;
+}
+
+void damaged_release(struct node *node)
+{
+	if (!node->damaged)
+		return;
+	folder_release(&node->damaged->folder);
+	free(node->damaged->initial);
+	free(node->damaged);
+	node->damaged = NULL;
+}
+
+/* --- Lines --- */
+
+static bool lists(const json_t *status, const char *name)
+{
+	struct members members;
+
+	return members_read(status, &members) && members_find(&members, name);
+}
+
+static void examine_status(struct node *node, const struct wire_line *line, const json_t *status)
+{
+	struct damaged *d = node->damaged;
+	const char *role = json_string_value(json_object_get(status, "role"));
+	const char *leader = json_string_value(json_object_get(status, "leader"));
+	uint64_t peer = add_peer(d, line->src), cluster_id = node_sender(line);
+
+	d->damaged_peers &= ~peer;
+	if (role && !strcmp(role, "damaged"))
+		d->damaged_peers |= peer;
+	if (leader)
+		add_peer(d, wire_text_of(leader));
+	if (!role || strcmp(role, "leader") != 0 || !lists(status, node->env.id) ||
+	    (identity_is_id(d->cluster_id) && cluster_id != d->cluster_id)) {
+		if (wire_text_is(line->src, d->leader))
+			*d->leader = '\0';
+		return;
+	}
+	if (!wire_text_is(line->src, d->leader)) {
+		snprintf(d->leader, sizeof(d->leader), "%.*s", (int)line->src.len, line->src.p);
+		d->leader_since_ns = node->env.now_ns;
+	}
+	d->leader_seen_ns = node->env.now_ns;
+}
+
+static void reply_with_status(struct node *node, const struct origin *to)
+{
+	const struct damaged *d = node->damaged;
+	json_t *status = json_pack("{s:s, s:s, s:i, s:s, s:n, s:o, s:[], s:o}", "type", "status_ok", "id", node->env.id,
+				   "understands", NODE_VERSION, "role", "damaged", "leader", "voters",
+				   members_names(&d->peers, true), "learners", "repairing", repair_json(d->report.text));
+	char *text = json_dumps(status, JSON_COMPACT);
+
+	outbox_reply(node->outbox, to, (struct wire_text){ text + 1, strlen(text) - 2 });
+	free(text);
+	json_decref(status);
+}
+
+static void refuse(struct node *node, const struct origin *to)
+{
+	json_t *finding = repair_json(node->damaged->report.text);
+	struct buf text = { 0 };
+
+	buf_printf(&text, "node '%s' is damaged, and waits for a leader to rejoin: %s%c", node->env.id, json_string_value(finding), 0);
+	outbox_reply_error(node->outbox, to, WIRE_UNAVAILABLE, text.at);
+	buf_release(&text);
+	json_decref(finding);
+}
+
+static void receive_reply(struct node *node, const struct wire_line *line)
+{
+	json_t *body = json_loadb(line->body.p, line->body.len, 0, NULL);
+	const char *error = json_string_value(json_object_get(body, "text"));
+
+	if (wire_text_is(line->type, "status_ok"))
+		examine_status(node, line, body);
+	else if (error && !strncmp(error, LOAD_TEXT_BEGIN, strlen(LOAD_TEXT_BEGIN)))
+		node->damaged->loading_ns = node->env.now_ns;
+	json_decref(body);
+}
+
+void damaged_receive(struct node *node, const struct wire_line *line)
+{
+	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
+
+	/* Only nodes send this field.  A leader that has joined later is known in no other way. */
+	if (line->in_reply_to.kind == WIRE_ABSENT && node_sender(line) != IDENTITY_LEGACY)
+		add_peer(node->damaged, line->src);
+	if (wire_text_is(line->type, "hello"))
+		announce_data(node, line->src);
+	else if (line->in_reply_to.kind != WIRE_ABSENT)
+		receive_reply(node, line);
+	else if (line->msg_id.kind != WIRE_ABSENT && wire_text_is(line->type, "status"))
+		reply_with_status(node, &from);
+	else if (line->msg_id.kind != WIRE_ABSENT)
+		refuse(node, &from);
+}
+
+/* --- The decision --- */
+
+static uint64_t leader_ns(const struct node *node)
+{
+	return LEADER_TIMEOUTS * node->env.options->election_max_ns;
+}
+
+static uint64_t wait_ns(const struct node *node)
+{
+	return later(WAIT_NS, WAIT_TIMEOUTS * node->env.options->election_max_ns);
+}
+
+/* Half of the known nodes are damaged, so the others cannot elect a leader.  A node without peers is such a case. */
+static bool is_hopeless(const struct node *node)
+{
+	const struct damaged *d = node->damaged;
+	uint32_t damaged = 1 + (uint32_t)__builtin_popcountll(d->damaged_peers);
+
+	return !*d->leader && 2 * damaged >= d->peers.count && node->env.now_ns - d->started_ns >= later(CONTACT_NS, leader_ns(node));
+}
+
+void damaged_give_up(const struct node *node)
+{
+	node_die(node->damaged->error, "%s", node->damaged->report.text);
+}
+
+static void move_aside(struct node *node, char **initial)
+{
+	struct damaged *d = node->damaged;
+	struct store_report report;
+
+	warn("node '%s' is moving its damaged files aside, and rejoins the cluster of leader '%s'", node->env.id, d->leader);
+	node_check(aside_move(&d->folder, &report), &report);
+	*initial = d->initial;
+	d->initial = NULL;
+	damaged_release(node);
+}
+
+bool damaged_turn(struct node *node, char **initial)
+{
+	struct damaged *d = node->damaged;
+	uint64_t now_ns = node->env.now_ns;
+
+	if (*d->leader && d->leader_seen_ns - d->leader_since_ns >= leader_ns(node)) {
+		move_aside(node, initial);
+		return true;
+	}
+	if (now_ns < d->poll_ns)
+		return false;
+	/* A node whose input has ended prints only the error. */
+	if (d->poll_ns && !d->logged)
+		warn("%s; node '%s' waits up to %ju s for a leader, and then rejoins its cluster", d->report.text, node->env.id,
+		     (uintmax_t)(wait_ns(node) / SECOND_NS));
+	d->logged = d->poll_ns != 0;
+	if (!d->poll_ns)
+		d->started_ns = now_ns;
+	add_peers(d, node->init.members);
+	if (is_hopeless(node) || now_ns - later(d->started_ns, d->loading_ns) >= wait_ns(node))
+		damaged_give_up(node);
+	d->poll_ns = now_ns + POLL_NS;
+	send_polls(node);
+	return false;
+}
+
+uint64_t damaged_deadline(const struct node *node)
+{
+	return node->damaged->poll_ns;
+}

@@ -1,0 +1,30 @@
+/*
+ * damaged: a node that has found damage at its start waits for a cluster that can re-admit it.
+ *
+ * It holds the directory's lock, changes no file, and takes no part in the protocol.  It replies to `status`, refuses other
+ * requests, and polls its peers.  Once a leader of its cluster has kept a quorum without it, the node moves its files aside
+ * (lib/format/log/aside.h) and starts again with an empty log (rejoin.h).  Without such a leader it exits with status 3.
+ *
+ * The wait only prevents needless resets: safety rests on the re-admission.  The node never keeps a part of its log, because it
+ * would then vote without entries that it has acknowledged.
+ */
+#ifndef NODE_STARTUP_DAMAGED_H
+#define NODE_STARTUP_DAMAGED_H
+
+#include "lib/node/runtime.h"
+
+/*
+ * Handles an error of opening or loading the directory.  For damage, it discards what was loaded and sets node->damaged.
+ * Any other error is fatal.
+ */
+void damaged_begin(struct node *, int error, const struct store_report *);
+/* Handles a line other than init. */
+void damaged_receive(struct node *, const struct wire_line *);
+/* Returns true once the files are moved aside.  It then sets *initial to the stored members or NULL, which the caller frees. */
+bool damaged_turn(struct node *, char **initial);
+uint64_t damaged_deadline(const struct node *);
+__attribute__((noreturn))
+void damaged_give_up(const struct node *);
+void damaged_release(struct node *);
+
+#endif

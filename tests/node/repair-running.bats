@@ -1,0 +1,154 @@
+#!/usr/bin/env bats
+# Running nodes find damage to their files, and repair it from memory. All scripts run in virtual time.
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
+# inputs: $NODE netfault kv simtime
+
+load ../lib/setup
+load start.bash
+
+NODE=${NODE:-raft-node}
+
+# repairs COMMAND: the command damages the directory $dir of each node. No election may follow, and no key may be lost.
+repairs() {
+	DAMAGE=$1 script <<-'.'
+		cluster=(-n 3 -- $NODE --data {id} --segment-size 64K)
+		start "${cluster[@]}"
+		fill 1 30
+		for id in n1 n2 n3; do kv --to $id snapshot; done
+		fill 31 90
+		sleep 1
+		: >log
+		for dir in n1 n2 n3; do eval "$DAMAGE"; done
+		sleep 65
+		for id in n1 n2 n3; do field $id '[.counters.repairs > 0, .repairing]'; done | sort -u
+		kv put k0 0
+		cp log during
+		restart_and_count "${cluster[@]}"
+	.
+	assert_output $'[true,null]\n91\nintact'
+	refute_regex "$(cat during)" 'elect|ended'
+	assert_equal "$(grep -c 'has repaired its files from memory' during)" 3
+}
+
+@test "a flipped bit in a closed segment of every node is repaired" {
+	repairs 'flip $(grep -l \"k35\" $dir/*.log) k35'
+}
+
+@test "a flipped bit in the current segment of every node is repaired" {
+	repairs 'flip $(grep -l \"k90\" $dir/*.log) k90'
+}
+
+@test "a flipped bit in a segment that the snapshot covers is repaired" {
+	repairs 'flip $dir/00000001.log \"log\"'
+}
+
+@test "a flipped bit in the snapshot of every node is repaired" {
+	repairs 'flip $dir/*.snapshot k17'
+}
+
+@test "a flipped bit in the manifest of every node is repaired" {
+	repairs 'flip $dir/manifest first'
+}
+
+@test "a removed record is repaired" {
+	repairs 'perl -i -ne "print unless /\"k35\"/" $dir/*.log'
+}
+
+@test "truncated segments are repaired" {
+	repairs 'truncate -s 1000 $dir/*.log'
+}
+
+@test "the deletion of every file is repaired" {
+	repairs 'rm $dir/*.log $dir/*.snapshot $dir/manifest'
+}
+
+@test "kv scrub exits with 0 for intact files, 1 after damage, and 4 if a node is down" {
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		fill 1 10
+		kv scrub; echo $?
+		flip n2/00000001.log k5
+		kv scrub; echo $?
+		kv net crash n3
+		kv scrub; echo $?
+		kv scrub --to n2; echo $?
+	.
+	assert_output - <<-.
+		n1: intact
+		n2: intact
+		n3: intact
+		0
+		n1: intact
+		n2: damaged, and repaired; see the node's log
+		n3: intact
+		1
+		n1: intact
+		n2: intact
+		n3: not checked: no reply
+		4
+		n2: intact
+		0
+	.
+}
+
+@test "a leader sends a snapshot instead of an entry that it cannot read" {
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		kv transfer n1 && fill 1 3 && kv net crash n3
+		for i in $(seq 40); do printf '["big%d","%0100000d"]\n' $i $i; done | kv import >/dev/null
+		flip n1/00000001.log big1
+		kv net restart n3
+		kv -t 20s wait caught-up && kv --to n3 list --stale | wc -l
+		field n1 '[.role, .counters.repairs]'
+	.
+	assert_output $'43\n["leader",1]'
+}
+
+@test "a single node repairs itself" {
+	script <<-'.'
+		start -n 1 -- $NODE --data {id}
+		fill 1 10
+		flip n1/00000001.log k5
+		kv scrub >/dev/null
+		restart_and_count -n 1 -- $NODE --data {id}
+	.
+	assert_output $'10\nintact'
+}
+
+@test "registers in a damaged segment survive its repair" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		kv propose color crimson >/dev/null
+		sleep 1
+		for id in n1 n2 n3; do flip $id/00000001.log crimson; done
+		kv scrub >/dev/null
+		restart_and_count -n 3 -- $NODE --data {id}
+		kv propose color blue
+	.
+	assert_output $'0\nintact\ncrimson'
+}
+
+@test "a node whose program gives no snapshots keeps serving, fails kv health, and rejoins after a restart" {
+	cat >count <<-'.'
+		#!/bin/sh
+		n=0
+		while read -r line; do
+			case $line in *'"command"'*) n=$((n + 1)); echo $n ;; *) echo null ;; esac
+		done
+	.
+	chmod +x count
+	script <<-'.'
+		start -n 3 -- $NODE --data {id} --machine ./count
+		kv apply precious && kv wait caught-up
+		flip n2/00000001.log precious
+		kv -t 5s scrub --to n2 | cut -d : -f 1,2
+		kv health | cut -d : -f 1,2
+		kv --to n2 apply again
+		kv net restart n2
+		sleep 10
+		kv health | cut -d : -f 1
+		kv --to n2 apply again
+	.
+	assert_output $'1\nn2: damaged, and not repaired yet\nunhealthy: n2 has not completed a repair\n2\nhealthy\n3'
+}
