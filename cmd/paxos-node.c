@@ -34,7 +34,8 @@ static const struct opt_abbreviation abbreviations[] = { { "re", "request-timeou
 
 static const struct opt_tool tool = {
 	.name = "paxos-node",
-	.usage = "paxos-node [--id NAME (--nodes LIST | --join)] [options]",
+	.usage = "paxos-node [--id NAME (--nodes LIST | --join)] [options]\n"
+		 "paxos-node --salvage DIR... >BACKUP",
 	.purpose = "Run one node of a key-value store that is replicated with Paxos, with registers that need no leader.  "
 		   "The node exchanges JSON lines on standard input and output, and a router such as netfault delivers them.",
 	.options = options,
@@ -160,6 +161,8 @@ static void found(struct node_options *o)
 {
 	int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
 
+	if (o->salvage.on)
+		die_usage("--founding and --salvage are mutually exclusive");
 	if (!o->id || !o->member_count)
 		die_usage("--founding needs --id and --nodes");
 	if (o->is_volatile || o->restore)
@@ -189,8 +192,7 @@ int main(int argc, char **argv)
 	while ((id = opt_next(&state)) != -1)
 		if (!node_options_take(&o, id, &state))
 			take_own(&own, id, &state);
-	if (state.operand < argc)
-		node_refuse_operand(&o, argv[state.operand]);
+	node_options_take_operands(&o, argv + state.operand, argc - state.operand);
 	if (own.quorums.rows && (own.quorums.count1 || own.quorums.count2))
 		die_usage("--quorum-grid cannot be used with --quorum1 or --quorum2");
 	node_options_end(&o);

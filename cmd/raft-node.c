@@ -18,7 +18,8 @@ static const struct opt_abbreviation abbreviations[] = { { "r", "request-timeout
 
 static const struct opt_tool tool = {
 	.name = "raft-node",
-	.usage = "raft-node [--id NAME (--nodes LIST | --join)] [options]",
+	.usage = "raft-node [--id NAME (--nodes LIST | --join)] [options]\n"
+		 "raft-node --salvage DIR... >BACKUP",
 	.purpose = "Run one node of a key-value store that is replicated with Raft.  "
 		   "The node exchanges JSON lines on standard input and output, and a router such as netfault delivers them.",
 	.options = options,
@@ -42,8 +43,7 @@ int main(int argc, char **argv)
 	node_options_init(&o, &raft_protocol);
 	while ((id = opt_next(&state)) != -1)
 		node_options_take(&o, id, &state);
-	if (state.operand < argc)
-		node_refuse_operand(&o, argv[state.operand]);
+	node_options_take_operands(&o, argv + state.operand, argc - state.operand);
 	node_options_end(&o);
 	sig = node_run(&o);
 	if (sig) {

@@ -8,15 +8,16 @@ void node_applied(struct node *node, uint64_t index, struct wire_text answer)
 
 void node_machine_ready(struct node *node)
 {
-	apply_machine_ready(node->apply);
+	if (node)
+		apply_machine_ready(node->apply);
 }
 
 bool node_hangs(struct node *node, uint64_t index)
 {
-	return apply_machine_hangs(node->apply, index);
+	return !node || apply_machine_hangs(node->apply, index);
 }
 
 enum machine_verdict node_failed(struct node *node, uint64_t index)
 {
-	return apply_machine_failed(node->apply, index);
+	return node ? apply_machine_failed(node->apply, index) : MACHINE_WAITS;
 }

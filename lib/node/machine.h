@@ -95,6 +95,7 @@ void *kv_machine_open(uint64_t seed);
 /*
  * The program is started by sh -c; deadline_ns: without an answer for so long it hangs (0: never).  In lockstep every call
  * waits for the program's answer, so that apply returns true unless it hangs; else the loop has to run.
+ * A salvage has no node: it passes NULL, uses lockstep, and handles each command that fails.
  */
 void *external_machine_open(struct node *, const char *command, uint64_t deadline_ns, bool lockstep);
 

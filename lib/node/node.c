@@ -4,6 +4,7 @@
 #include "lib/node/hooks.h"
 #include "lib/node/input.h"
 #include "lib/node/loop.h"
+#include "lib/node/salvage/salvage.h"
 #include "lib/node/startup/damaged.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
@@ -80,12 +81,27 @@ static void die_of_closed_output(struct node *node)
 	die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(EPIPE));
 }
 
+static void salvage(const struct node_options *o)
+{
+	const struct machine *machine = o->machine ? &external_machine : &kv_machine;
+	void *state;
+
+	signal(SIGPIPE, SIG_IGN);
+	state = o->machine ? external_machine_open(NULL, o->machine, o->machine_timeout_ns, true) : kv_machine_open(o->seed);
+	salvage_run(o, machine, state);
+	machine->close(state);
+}
+
 int node_run(const struct node_options *options)
 {
 	struct node node;
 
 	/* Memory is returned after a burst: large buffers get pages of their own, and threads share one heap. */
 	allocator_stay_small(LARGE_BYTES);
+	if (options->salvage.on) {
+		salvage(options);
+		return 0;
+	}
 	create(&node, options);
 	if (options->anew) {
 		node.env.now_ns = loop_clock_ns();

@@ -56,6 +56,11 @@ struct node_options {
 	bool is_volatile;
 	const char *restore;            /* a backup that the directory begins with, or NULL */
 	bool anew;                      /* make a cluster of this node alone of what the directory has, and return */
+	struct {
+		bool on, may_lose_writes;
+		char **directories;
+		size_t count;
+	} salvage;                      /* write a backup from these directories, and return */
 	uint32_t segment_bytes;
 	uint64_t election_min_ns, election_max_ns, heartbeat_ns;
 	uint64_t request_timeout_ns;

@@ -40,11 +40,16 @@ const struct opt_guess node_guesses[] = {
 	{ 0 },
 };
 
-void node_refuse_operand(const struct node_options *o, const char *operand)
+void node_options_take_operands(struct node_options *o, char **operands, int count)
 {
-	if (o->join)
-		die_usage("unexpected operand '%s': --join takes no address; see 'kv help join'", operand);
-	die_usage("unexpected operand '%s'", operand);
+	if (o->salvage.on) {
+		o->salvage.directories = operands;
+		o->salvage.count = (size_t)count;
+	} else if (count && o->join) {
+		die_usage("unexpected operand '%s': --join takes no address; see 'kv help join'", *operands);
+	} else if (count) {
+		die_usage("unexpected operand '%s'", *operands);
+	}
 }
 
 void node_options_init(struct node_options *o, const struct protocol *protocol)
@@ -147,6 +152,11 @@ static bool take_disk(struct node_options *o, int id, const struct opt_state *st
 	case NODE_OPT_ANEW:
 		o->anew = true;
 		return true;
+	case NODE_OPT_SALVAGE:
+	case NODE_OPT_SALVAGE_LOSS:
+		o->salvage.on = true;
+		o->salvage.may_lose_writes |= id == NODE_OPT_SALVAGE_LOSS;
+		return true;
 	case NODE_OPT_SNAPSHOT:
 		take_snapshot(o, state);
 		return true;
@@ -222,12 +232,26 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 	}
 }
 
+static void check_salvage(const struct node_options *o)
+{
+	if (o->data || o->restore || o->join || o->is_volatile || o->anew)
+		die_usage("--salvage cannot be used with --data, --restore, --join, --volatile or --new-cluster-may-lose-writes");
+	if (!o->salvage.count)
+		die_usage("--salvage needs the data directories of the cluster's nodes");
+	if (o->salvage.count > NODE_MEMBERS_MAX)
+		die_usage("--salvage: more than %d directories", NODE_MEMBERS_MAX);
+	if (isatty(STDOUT_FILENO))
+		die_usage("--salvage does not write a backup to a terminal: redirect standard output to a file");
+}
+
 void node_options_end(struct node_options *o)
 {
+	if (o->salvage.on)
+		check_salvage(o);
 	if (o->join && o->member_count)
 		die_usage("--join and --nodes are mutually exclusive: "
 			  "a joining node gets the member list from the leader");
-	if (o->member_count && !o->id)
+	if (o->member_count && !o->id && !o->salvage.on)
 		die_usage("--nodes needs --id");
 	if (o->restore && o->join)
 		die_usage("--restore and --join are mutually exclusive: a joining node gets the state from the leader");

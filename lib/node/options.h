@@ -13,6 +13,7 @@ enum node_option {
 	NODE_OPT_SNAPSHOT, NODE_OPT_ELECTION, NODE_OPT_HEARTBEAT, NODE_OPT_REQUEST, NODE_OPT_LEASE, NODE_OPT_LOCKSTEP,
 	NODE_OPT_SEED, NODE_OPT_MACHINE, NODE_OPT_MACHINE_TIMEOUT, NODE_OPT_METRICS, NODE_OPT_METRICS_EVERY,
 	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT, NODE_OPT_QUIET, NODE_OPT_NO_BATCH,
+	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS,
 	NODE_OPT_OWN,                   /* a protocol's own options have numbers from here on */
 };
 
@@ -36,6 +37,10 @@ enum node_option {
 	{ NODE_OPT_RESTORE, "restore", "FILE", "create a new cluster from a backup file or pipe", OPT_FILE, NULL, NULL }, \
 	{ NODE_OPT_ANEW, "new-cluster-may-lose-writes", NULL, \
 	  "recover from a lost majority: make this node a cluster of one, and exit", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_SALVAGE, "salvage", NULL, \
+	  "write a backup from the damaged directories of a stopped cluster to stdout", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_SALVAGE_LOSS, "salvage-may-lose-writes", NULL, \
+	  "salvage even if acknowledged writes may be missing", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_VOLATILE, "volatile", NULL, "keep all state in memory, and lose it on exit", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SNAPSHOT, "snapshot-every", "N|SIZE", \
 	  "take a snapshot every N commands, or every SIZE of log growth (default 16M)", OPT_TEXT, NULL, NULL }, \
@@ -70,9 +75,8 @@ enum node_option {
 
 extern const struct opt_guess node_guesses[];
 
-/* Exits with a usage error, because a node takes no operands. */
-__attribute__((noreturn))
-void node_refuse_operand(const struct node_options *, const char *operand);
+/* Takes the directories of --salvage.  Any other operand is a usage error. */
+void node_options_take_operands(struct node_options *, char **operands, int count);
 
 /* The defaults, and what FAULTLINE_LOCKSTEP and FAULTLINE_SEED ask for. */
 void node_options_init(struct node_options *, const struct protocol *);

@@ -24,6 +24,7 @@
 
 struct node;
 struct node_options;
+struct salvage_rules;
 
 /* Those up to PEER_DOWN are the inputs of the cores, in the order that both have them in. */
 enum event_kind {
@@ -108,6 +109,7 @@ struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
 	const char *term_name;          /* "term" or "ballot" */
 	const char *record_end;         /* ends a record of the runtime, so that older releases read it as one without effect */
+	const struct salvage_rules *salvage;
 	/*
 	 * Types of requests that the protocol answers itself, at whatever node they came to: node_answer or node_refuse with the
 	 * request's number, now or later.  The last is NULL.

@@ -8,6 +8,7 @@
 #include "lib/node/paxos/instance.h"
 #include "lib/node/paxos/registers/room.h"
 #include "lib/node/paxos/replay.h"
+#include "lib/node/paxos/salvage/salvage.h"
 #include "lib/node/paxos/state/outgoing.h"
 
 #include <stdio.h>
@@ -138,6 +139,7 @@ const struct protocol paxos_protocol = {
 	.record_end = ",\"reserved\":0}",
 	.own_requests = { "propose", "change" },
 	.own_request_cost = request_cost,
+	.salvage = &paxos_salvage_rules,
 	.open = paxos_driver_open,
 	.close = paxos_driver_close,
 	.load_snapshot = paxos_driver_load_snapshot,

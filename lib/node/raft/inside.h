@@ -64,4 +64,6 @@ const char *raft_driver_load_record(void *, struct wire_text json, struct store_
 void raft_driver_load_commit(void *, uint64_t index);
 bool raft_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command);
 
+extern const struct salvage_rules raft_salvage_rules;
+
 #endif

@@ -7,8 +7,6 @@
 static const uint64_t RETRY_NS = 200 * UINT64_C(1000000);
 static const uint64_t SINCE_ANY_TIME = 1;
 
-static const struct paxos_ballot restored_ballot = { .round = 1, .node = "backup" };
-
 void register_collector_init(struct register_collector *collector, const struct register_store *store,
 			     struct register_sender *sender)
 {
@@ -23,30 +21,6 @@ void register_collector_release(struct register_collector *collector)
 
 /* --- Merging --- */
 
-static bool supersedes(const struct paxos_register *candidate, const struct stored_register *best)
-{
-	if (!candidate->accepted.round && !candidate->chosen)
-		return false;
-	if (!best)
-		return true;
-	if (best->chosen)
-		return false;
-	return candidate->chosen || paxos_ballot_cmp(&candidate->accepted, &best->accepted) > 0;
-}
-
-static void merge(struct register_table *found, const struct paxos_register *candidate, struct wire_text value)
-{
-	struct stored_register *reg;
-
-	if (!supersedes(candidate, register_table_find(found, candidate->instance)))
-		return;
-	reg = register_table_put(found, candidate->instance, (struct store_pos){ 0 });
-	reg->accepted = candidate->accepted;
-	reg->change = candidate->change;
-	reg->chosen = candidate->chosen;
-	stored_register_set_value(reg, value);
-}
-
 static void merge_table(struct register_table *found, const struct register_table *table)
 {
 	for (const struct stored_register *reg = table->oldest; reg; reg = reg->newer) {
@@ -57,7 +31,7 @@ static void merge_table(struct register_table *found, const struct register_tabl
 			.chosen = reg->chosen,
 		};
 
-		merge(found, &candidate, (struct wire_text){ reg->text, reg->len });
+		register_table_merge(found, &candidate, (struct wire_text){ reg->text, reg->len });
 	}
 }
 
@@ -203,7 +177,7 @@ void register_collector_receive(struct register_collector *collector, const stru
 	if (page == PAXOS_PAGE_STRAY)
 		return;
 	for (uint32_t i = 0; i < m->count; i++)
-		merge(&collection->found, &m->registers[i], payload->text[i]);
+		register_table_merge(&collection->found, &m->registers[i], payload->text[i]);
 	if (page == PAXOS_PAGE_MORE)
 		request_page(collector, member, true);
 	else
@@ -214,16 +188,8 @@ void register_collector_receive(struct register_collector *collector, const stru
 
 static void write_records(struct register_table *found, struct buf *records)
 {
-	/* Round 1 is reserved, so that no member's first ballot has the round of the restored registers. */
-	if (found->count)
-		buf_puts(records, "{\"reserved\":1}\n");
-	for (struct stored_register *reg = found->oldest; reg; reg = reg->newer) {
-		reg->promised = restored_ballot;
-		reg->accepted = restored_ballot;
-		stored_register_write_prefix(reg, records);
-		buf_add(records, reg->text, reg->len);
-		buf_puts(records, "}\n");
-	}
+	for (struct stored_register *reg = found->oldest; reg; reg = reg->newer)
+		stored_register_write_backup(reg, records);
 }
 
 static void write_local_records(const struct register_collector *collector, struct buf *records)

@@ -126,3 +126,43 @@ void stored_register_write_prefix(const struct stored_register *reg, struct buf 
 	if (reg->text)
 		buf_puts(b, ",\"value\":");
 }
+
+/* --- Backups --- */
+
+static bool supersedes(const struct paxos_register *candidate, const struct stored_register *best)
+{
+	if (!candidate->accepted.round && !candidate->chosen)
+		return false;
+	if (!best)
+		return true;
+	if (best->chosen)
+		return false;
+	return candidate->chosen || paxos_ballot_cmp(&candidate->accepted, &best->accepted) > 0;
+}
+
+void register_table_merge(struct register_table *found, const struct paxos_register *candidate, struct wire_text value)
+{
+	struct stored_register *reg;
+
+	if (!supersedes(candidate, register_table_find(found, candidate->instance)))
+		return;
+	reg = register_table_put(found, candidate->instance, (struct store_pos){ 0 });
+	reg->accepted = candidate->accepted;
+	reg->change = candidate->change;
+	reg->chosen = candidate->chosen;
+	stored_register_set_value(reg, value);
+}
+
+void stored_register_write_backup(struct stored_register *reg, struct buf *records)
+{
+	static const struct paxos_ballot restored_ballot = { .round = 1, .node = "backup" };
+
+	/* Round 1 is reserved, so that no member's first ballot has the round of the restored registers. */
+	if (!reg->older)
+		buf_puts(records, "{\"reserved\":1}\n");
+	reg->promised = restored_ballot;
+	reg->accepted = restored_ballot;
+	stored_register_write_prefix(reg, records);
+	buf_add(records, reg->text, reg->len);
+	buf_puts(records, "}\n");
+}

@@ -50,4 +50,9 @@ void stored_register_set_value(struct stored_register *, struct wire_text);
 /* Appends the start of the register's record.  The caller adds the value, if there is one, and the closing brace. */
 void stored_register_write_prefix(const struct stored_register *, struct buf *);
 
+/* Stores the candidate if it is chosen, or has a higher ballot than a register that is not chosen. */
+void register_table_merge(struct register_table *, const struct paxos_register *candidate, struct wire_text value);
+/* Resets the register's ballots, and appends its line of a backup.  Call it for all registers of a table, the oldest first. */
+void stored_register_write_backup(struct stored_register *, struct buf *records);
+
 #endif

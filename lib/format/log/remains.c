@@ -1,0 +1,345 @@
+/* remains: see remains.h.  This file lists and reads the files, and remains_survey.c finds the spans. */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/core/kit/digits.h"
+#include "lib/core/kit/lower_bound.h"
+#include "lib/format/log/remains_inside.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+enum { READ_BYTES = 64 << 10 };
+
+/* --- The directory --- */
+
+static int open_file(struct remains *r, const char *name)
+{
+	return folder_open(&r->folder, name, O_RDONLY | O_NONBLOCK);
+}
+
+/* A node holds both locks of folder.c.  The second one may belong to a node on another machine. */
+static bool is_in_use(struct remains *r)
+{
+	struct flock lock = { .l_type = F_RDLCK, .l_whence = SEEK_SET };
+	bool is_locked;
+	int fd;
+
+	if (flock(r->folder.fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK)
+		return true;
+	fd = open_file(r, "lock");
+	if (fd < 0)
+		return false;
+	is_locked = !fcntl(fd, F_GETLK, &lock) && lock.l_type != F_UNLCK;
+	close(fd);
+	return is_locked;
+}
+
+/* Reads [SEGMENT,OFFSET].  Anything else is segment 0. */
+static struct store_pos parse_position(const struct wire_value *value)
+{
+	struct wire_value item[2];
+	struct wire_walk walk;
+	uint64_t segment, offset;
+
+	if (value->kind != WIRE_OTHER || !wire_walk_init(&walk, value->json) || !wire_walk_next(&walk, &item[0]) ||
+	    !wire_walk_next(&walk, &item[1]) || !wire_u64(&item[0], &segment) || !wire_u64(&item[1], &offset))
+		return (struct store_pos){ 0 };
+	return (struct store_pos){ (uint32_t)segment, (uint32_t)offset };
+}
+
+static void read_manifest(struct remains *r)
+{
+	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, FIELDS };
+	char line[MANIFEST_BYTES];
+	int fd = open_file(r, STORE_MANIFEST_NAME);
+	ssize_t len = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
+	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : NULL;
+	struct wire_value field[FIELDS];
+	struct wire_text json = { line + RECORD_HEAD_BYTES, 0 };
+	uint64_t owner;
+
+	if (fd >= 0)
+		close(fd);
+	if (!end || !record_whole(line, (size_t)(end - line)))
+		return;
+	json.len = (size_t)(end - json.p);
+	wire_body(WIRE_NAMES("first", "last", "snapshot", "owner", "needed"), json, field);
+	if (!wire_u64(&field[OWNER], &owner))
+		return;
+	r->facts.has_manifest = true;
+	r->facts.owner = (uint32_t)owner;
+	wire_u64(&field[FIRST], &r->first);
+	wire_u64(&field[LAST], &r->last);
+	wire_u64(&field[SNAPSHOT], &r->facts.newest_snapshot);
+	r->needed = parse_position(&field[NEEDED]);
+}
+
+static void add_file(void *ctx, const char *name)
+{
+	struct remains *r = ctx;
+	struct remains_facts *facts = &r->facts;
+	uint64_t index = store_snapshot_index(name, ".snapshot"), number;
+	char segment_name[FOLDER_NAME_BYTES_MAX];
+	struct stat st;
+
+	if (index) {
+		MUST_RESERVE(facts->snapshot, r->snapshot_room, facts->snapshots + 1);
+		facts->snapshot[facts->snapshots++] = index;
+		facts->newest_snapshot = later(facts->newest_snapshot, index);
+	}
+	if (!digits_read(name, NULL, &number) || !number || number >= UINT32_MAX)
+		return;
+	store_segment_name(segment_name, (uint32_t)number);
+	if (strcmp(name, segment_name) != 0 || fstatat(r->folder.fd, name, &st, 0) || !S_ISREG(st.st_mode))
+		return;
+	MUST_RESERVE(r->segment, r->segment_room, facts->segments + 1);
+	r->segment[facts->segments++] = number;
+	facts->log_bytes += (uint64_t)st.st_size;
+}
+
+static int by_number(const void *a, const void *b)
+{
+	const uint64_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+static int list_files(struct remains *r, struct store_report *report)
+{
+	if (r->folder.fd < 0)
+		return folder_fail(&r->folder, "open", NULL, report);
+	if (is_in_use(r)) {
+		folder_say(&r->folder, NULL, report, " is in use by a running node");
+		return STORE_ELOCKED;
+	}
+	read_manifest(r);
+	if (folder_list(&r->folder, add_file, r))
+		return folder_fail(&r->folder, "read", NULL, report);
+	if (r->segment)
+		qsort(r->segment, r->facts.segments, sizeof(*r->segment), by_number);
+	return 0;
+}
+
+int remains_open(struct remains **out, const char *path, struct store_report *report)
+{
+	struct remains *r = must_calloc(1, sizeof(*r));
+	/* folder_init would create the directory and its lock file. */
+	int rc = folder_init(&r->folder, NULL, report);
+
+	r->window.fd = -1;
+	r->folder.path = must_strdup(path);
+	r->folder.fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (!rc)
+		rc = list_files(r, report);
+	if (rc)
+		remains_close(r);
+	else
+		*out = r;
+	return rc;
+}
+
+void remains_close(struct remains *r)
+{
+	if (r->window.fd >= 0)
+		close(r->window.fd);
+	buf_release(&r->window.bytes);
+	folder_release(&r->folder);
+	free(r->facts.header.kind);
+	free(r->facts.header.id);
+	free(r->facts.header.cluster);
+	free(r->facts.snapshot);
+	free(r->segment);
+	free(r->span);
+	free(r);
+}
+
+const struct remains_facts *remains_facts(const struct remains *r)
+{
+	return &r->facts;
+}
+
+/* --- The window --- */
+
+int remains_open_segment(struct remains *r, uint32_t segment, struct store_report *report)
+{
+	struct window *w = &r->window;
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct stat st;
+
+	if (w->fd >= 0 && w->segment == segment)
+		return 0;
+	if (w->fd >= 0)
+		close(w->fd);
+	buf_clear(&w->bytes, STORE_KEEP_BYTES);
+	store_segment_name(name, segment);
+	w->fd = open_file(r, name);
+	if (w->fd < 0 || fstat(w->fd, &st))
+		return folder_fail(&r->folder, "open", name, report);
+	w->segment = segment;
+	w->size = earlier((uint64_t)st.st_size, UINT32_MAX);
+	w->offset = 0;
+	return 0;
+}
+
+/* Returns false at the end of the file. */
+static bool extend(struct window *w)
+{
+	uint64_t from = w->offset + w->bytes.len;
+	size_t len = from < w->size ? (size_t)earlier(READ_BYTES, w->size - from) : 0;
+	size_t block = (size_t)earlier(len, STORE_BLOCK_BYTES - from % STORE_BLOCK_BYTES);
+	char *to = buf_room(&w->bytes, len + 1);
+	ssize_t got = pread(w->fd, to, len, (off_t)from);
+
+	if (got <= 0)
+		got = pread(w->fd, to, block, (off_t)from);
+	if (got <= 0) {
+		memset(to, 0, block);
+		got = (ssize_t)block;
+	}
+	w->bytes.len += (size_t)got;
+	to[got] = '\0';
+	return got > 0;
+}
+
+struct wire_text remains_bytes_at(struct window *w, uint64_t offset)
+{
+	bool is_inside = offset >= w->offset && offset < w->offset + w->bytes.len;
+
+	buf_drop(&w->bytes, is_inside ? (size_t)(offset - w->offset) : w->bytes.len);
+	w->offset = offset;
+	if (!is_inside)
+		extend(w);
+	return (struct wire_text){ w->bytes.at, w->bytes.len };
+}
+
+struct wire_text remains_text_at(struct window *w, uint64_t offset)
+{
+	size_t len = 0;
+
+	remains_bytes_at(w, offset);
+	do
+		len = (size_t)(strchrnul(w->bytes.at + len, '\n') - w->bytes.at);
+	while (len == w->bytes.len && len <= STORE_LINE_BYTES_MAX && extend(w));
+	return (struct wire_text){ w->bytes.at, len };
+}
+
+/* --- Records --- */
+
+static int fail_changed(struct remains *r, struct store_report *report)
+{
+	folder_say(&r->folder, NULL, report, " changed while it was being read, or its disk is failing");
+	return STORE_ESYSTEM;
+}
+
+/* Reads the record at the position of remains_next, which may be framing. */
+static int read_record(struct remains *r, struct wire_text *json, struct store_report *report)
+{
+	const struct span *span = &r->span[r->next_span];
+	struct wire_text line;
+
+	if (remains_open_segment(r, (uint32_t)span->segment, report))
+		return STORE_ESYSTEM;
+	line = remains_text_at(&r->window, r->next_offset);
+	line.len = (size_t)earlier(line.len, span->to - 1 - r->next_offset);
+	if (!record_whole(line.p, line.len))
+		return fail_changed(r, report);
+	r->next_offset += (uint32_t)line.len + 1;
+	*json = (struct wire_text){ line.p + RECORD_HEAD_BYTES, line.len - RECORD_HEAD_BYTES };
+	return 0;
+}
+
+int remains_seek(struct remains *r, struct store_pos pos, struct store_report *report)
+{
+	size_t i = LOWER_BOUND(r->span, 0, r->spans, segment, pos.segment);
+
+	while (i < r->spans && r->span[i].to <= pos.offset)
+		i++;
+	if (i == r->spans || r->span[i].segment != pos.segment)
+		return fail_changed(r, report);
+	r->next_span = i;
+	r->next_offset = pos.offset;
+	return 0;
+}
+
+int remains_next(struct remains *r, struct wire_text *json, struct store_report *report)
+{
+	if (r->next_offset == r->span[r->next_span].to) {
+		if (r->next_span + 1 == r->spans)
+			return fail_changed(r, report);
+		r->next_offset = r->span[++r->next_span].from;
+	}
+	return read_record(r, json, report);
+}
+
+static void visit_hole(struct remains *r, struct remains_hole hole, const struct remains_visitor *visitor)
+{
+	struct store_report report;
+
+	if (!hole.bytes)
+		return;
+	if (!remains_open_segment(r, hole.pos.segment, &report))
+		hole.text = remains_text_at(&r->window, (uint64_t)hole.pos.offset + RECORD_HEAD_BYTES);
+	visitor->hole(visitor->ctx, &hole);
+}
+
+int remains_visit(struct remains *r, const struct remains_visitor *visitor, struct store_report *report)
+{
+	for (r->next_span = 0; r->next_span < r->spans; r->next_span++) {
+		const struct span *span = &r->span[r->next_span];
+
+		visit_hole(r, span->before, visitor);
+		for (r->next_offset = span->from; r->next_offset < span->to;) {
+			struct store_pos pos = { (uint32_t)span->segment, r->next_offset };
+			struct wire_text json = { 0 };
+
+			if (read_record(r, &json, report))
+				return STORE_ESYSTEM;
+			if (!own_is(json.p, json.len))
+				visitor->record(visitor->ctx, json, pos);
+			visitor->advanced(visitor->ctx, json.len + RECORD_EXTRA_BYTES);
+		}
+	}
+	visit_hole(r, r->tail, visitor);
+	return 0;
+}
+
+/* --- Snapshots --- */
+
+int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line, void *ctx, struct store_report *report)
+{
+	struct snapshot_lines lines = { 0 };
+	char name[FOLDER_NAME_BYTES_MAX];
+	uint64_t bytes = 0;
+	ssize_t got = 1;
+	int fd;
+
+	snprintf(name, sizeof(name), "%016" PRIu64 ".snapshot", index);
+	fd = open_file(r, name);
+	if (fd < 0)
+		return folder_fail(&r->folder, "open", name, report);
+	line_init(&lines.reader, STORE_LINE_BYTES_MAX);
+	while (got > 0 && !lines.why) {
+		const char *json;
+		size_t len;
+
+		got = line_read(&lines.reader, fd);
+		if (got < 0)
+			lines.why = "the file cannot be read";
+		else
+			bytes += (uint64_t)got;
+		while ((json = snapshot_lines_next(&lines, &len)))
+			if (line(ctx, json, len, &lines.why) && !lines.why)
+				lines.why = "the record is invalid";
+	}
+	line_release(&lines.reader);
+	close(fd);
+	if (!lines.why && lines.ended && lines.byte == bytes)
+		return 0;
+	folder_say(&r->folder, name, report, ", line %" PRIu64 ": %s", lines.lines + 1 + lines.ended,
+		   lines.why ? lines.why : "the last record is missing");
+	return STORE_ECORRUPT;
+}

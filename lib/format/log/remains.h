@@ -1,0 +1,81 @@
+/*
+ * remains: reads what is intact in a damaged directory, and changes nothing in it.
+ *
+ * A survey divides the log into *spans* of intact records, with *holes* between them.  A record is intact if its checksum
+ * matches, even if damage has joined it to a neighbour.  If a flush has only such records but breaks the chain, all of that
+ * flush is a hole.  A block that cannot be read counts as zeros.
+ *
+ * Invariants: wherever a flushed record may be missing, a hole is reported, also before the first record and after the last.
+ * A torn flush is not a hole, because it was never acknowledged.  Only the lists of files and spans grow with the directory.
+ *
+ * No call prints.
+ */
+#ifndef LOG_REMAINS_H
+#define LOG_REMAINS_H
+
+#include "lib/base/json/value.h"
+#include "lib/format/log/store.h"
+
+#define REMAINS_UNBOUNDED UINT64_MAX
+
+struct remains_hole {
+	struct store_pos pos;
+	uint64_t bytes;                 /* an upper bound on the lost records, or REMAINS_UNBOUNDED */
+	bool is_unneeded;               /* a snapshot of this directory has replaced the lost entries, and no live register is lost */
+	struct wire_text text;          /* the start of the first damaged line after its checksum, which proves nothing */
+};
+
+/* The first intact segment header.  The texts are JSON, and NULL if they are unknown. */
+struct remains_header {
+	uint64_t version;
+	char *kind, *id, *cluster;
+};
+
+struct remains_facts {
+	struct remains_header header;   /* complete after the survey, like the next three fields */
+	bool has_mixed_headers;         /* another header has a different version, kind or id */
+	size_t holes;
+	struct store_pos first_hole;
+	bool has_manifest;
+	uint32_t owner;                 /* from the manifest: the checksum of the id's JSON */
+	uint64_t newest_snapshot;       /* in a name or in the manifest, whether or not it is intact */
+	uint64_t *snapshot;             /* the indexes of the snapshot files */
+	size_t snapshots, segments;
+	uint64_t log_bytes;             /* of the segment files */
+};
+
+/* `record` gets the records other than framing.  `advanced` gets the number of bytes read since its last call. */
+struct remains_visitor {
+	void (*record)(void *ctx, struct wire_text json, struct store_pos);
+	void (*hole)(void *ctx, const struct remains_hole *);
+	void (*advanced)(void *ctx, uint64_t bytes);
+	void *ctx;
+};
+
+struct remains;
+
+/* Keeps nodes out of the directory until remains_close.  STORE_ELOCKED: a node is running there. */
+__attribute__((warn_unused_result))
+int remains_open(struct remains **, const char *path, struct store_report *);
+void remains_close(struct remains *);
+const struct remains_facts *remains_facts(const struct remains *);
+
+/* Finds the spans.  It reports no holes, and may report records that it then assigns to a hole.  Call it once. */
+__attribute__((warn_unused_result))
+int remains_survey(struct remains *, const struct remains_visitor *, struct store_report *);
+
+/* After the survey: reports the records and holes in order.  This call and the next two fail if a file has changed. */
+__attribute__((warn_unused_result))
+int remains_visit(struct remains *, const struct remains_visitor *, struct store_report *);
+/* Continues at a position that remains_visit has reported. */
+__attribute__((warn_unused_result))
+int remains_seek(struct remains *, struct store_pos, struct store_report *);
+/* Reads the next record, which is valid until the next call. */
+__attribute__((warn_unused_result))
+int remains_next(struct remains *, struct wire_text *json, struct store_report *);
+
+/* Passes each record of a snapshot, except the last, to `line`.  STORE_ECORRUPT: it is damaged, or `line` returned that. */
+__attribute__((warn_unused_result))
+int remains_read_snapshot(struct remains *, uint64_t index, store_line_fn *line, void *ctx, struct store_report *);
+
+#endif

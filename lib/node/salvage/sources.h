@@ -1,0 +1,62 @@
+/*
+ * sources: the directories of a salvage, with the node and the cluster that each belongs to.
+ *
+ * A node that rejoins keeps its former files in a subdirectory such as `damaged`, which is a source of its own.
+ *
+ * Invariant: after sources_open, every source has data, and no two are known to belong to different clusters.
+ */
+#ifndef NODE_SALVAGE_SOURCES_H
+#define NODE_SALVAGE_SOURCES_H
+
+#include "lib/format/log/remains.h"
+#include "lib/node/node.h"
+
+enum { SOURCES_MAX = 2 * MEMBERS_MAX };
+
+enum source_vote { VOTE_UNRECORDED, VOTE_YES, VOTE_NO };
+
+struct source {
+	size_t number;                  /* its position in struct sources */
+	char *path;
+	struct remains *files;
+	const struct remains_facts *facts;
+	bool is_former;                 /* it is such a subdirectory */
+	bool is_rejoining;              /* it has the marker of a rejoin */
+	bool has_data;                  /* it has an entry, a register or a snapshot */
+	char name[WIRE_NAME_BYTES_MAX + 1];     /* of the node, or "" if that is lost */
+
+	/* From the last intact record of each kind; 0 if there is none. */
+	uint64_t incarnation, restore_id, cluster_id;
+	uint64_t proposed_id;           /* the cluster id in an entry, which may not be committed */
+	enum source_vote vote;
+	uint64_t committed;             /* the highest index that it shows as committed */
+
+	/* The position of source_entry. */
+	struct store_pos run;
+	uint64_t next_index;
+};
+
+struct sources {
+	struct source source[SOURCES_MAX];
+	size_t count;
+	const struct node_options *options;
+	struct members met;             /* the incarnations whose votes the nodes have counted */
+	struct members initial;         /* the configuration before the first entry; none if it is lost */
+	uint64_t committed;             /* the highest of all sources */
+};
+
+/* Opens and surveys the directories in the options.  Exits unless they belong to one stopped cluster of this protocol. */
+void sources_open(struct sources *, const struct node_options *);
+void sources_close(struct sources *);
+/* Exits unless the result of a call of remains.h is 0. */
+void sources_check(int rc, const struct store_report *);
+
+/* True if the source is the directory with which this member votes. */
+bool source_is_voter(const struct sources *, const struct source *, const struct member *);
+/* The voters that have a source for which `passes` is set, one bit per position.  The array has one element per source. */
+uint64_t sources_voters(const struct sources *, const struct members *, const bool *passes);
+
+/* Reads an entry of the consecutive entry records at `run`.  The text is valid until the next read from this source. */
+struct wire_text source_entry(const struct sources *, struct source *, struct store_pos run, uint64_t index);
+
+#endif

@@ -1,0 +1,215 @@
+#!/usr/bin/env bats
+# --salvage on the directories of real clusters: damage, wrong directories, and the restore that follows.
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# inputs: paxos-node raft-node kv netfault tests/fixtures/machines tests/node/salvage-trial
+# shellcheck disable=SC2154 # setup.bash sets top
+
+load salvage.bash
+
+setup() {
+	common_setup
+	: "${NODE:=raft-node}"
+}
+
+# simulate OPTION... <BODIES: sends one request each 20 ms to a cluster in n1, n2 and n3.  The replies are in `replies`.
+simulate() {
+	jq -cn '[inputs] | to_entries[] | {at: (2e9 + .key * 2e7), src: "c", dest: "n1", body: (.value + {msg_id: .key})}' >requests
+	netfault --lockstep --seed "${seed:-1}" --until 12s --delay 1ms -n 3 -- \
+		"$NODE" --data "{id}${suffix-}" --segment-size 64K "$@" <requests >replies 2>log
+}
+
+# writes FIRST LAST
+writes() {
+	seq "$1" "$2" | jq -c '{type: "write", key: "k\(.)", value: ("v" * 400)}'
+}
+
+has_keys() {
+	assert_equal "$(keys)" "$(seq -s ' ' -f k%g "$1")"
+}
+
+# damage KEY DIRECTORY...
+damage() {
+	local directory
+	for directory in "${@:2}"; do
+		sed -i "s/\"key\":\"$1\"/\"kex\":\"$1\"/" "$directory"/0*
+	done
+}
+
+# Runs the commands that the last salvage has printed.
+restore() {
+	# shellcheck disable=SC2016 # the backquotes are text
+	sed -n 's/.*run `\(.*\)`$/\1/p' messages | bash -e
+}
+
+@test "entries that are damaged on different nodes are merged, no file changes, and the printed commands restore them" {
+	writes 1 200 | simulate
+	damage k10 n1 n2
+	damage k150 n2 n3
+	rm n1/lock
+	before=$(find n? -printf '%p %s %C@\n')
+	salvages n?
+	assert_equal "$(find n? -printf '%p %s %C@\n')" "$before"
+	has_keys 200
+	mkdir n2.restored
+	salvages n?
+	restore
+	echo '{"type":"list"}' | suffix=.restored.2 simulate
+	assert_equal "$(grep -o '"k[0-9]*"' replies | wc -l)" 200
+}
+
+@test "an entry that is intact nowhere is named, and after its accepted loss the indexes still rise" {
+	writes 1 30 | simulate
+	index=$(grep -h '"k20"' n1/*.log | cut -c 10- | jq '.index // .slot')
+	damage k20 n?
+	refuses 3 "the entry at index $index is not intact" n?
+	assert_output --partial "the entries from $index to $((index + 10)) are lost"
+	salvages --salvage-may-lose-writes n?
+	has_keys 19
+	restore
+	echo '{"type":"txn","txn":[["get","k1"]]}' | suffix=.restored simulate
+	assert [ "$(jq '.body.txn[0][2]' replies)" -gt $((index + 10)) ]
+}
+
+@test "a restored cluster is salvaged, but not together with its predecessor" {
+	writes 1 5 | simulate
+	salvages n?
+	restore
+	writes 6 9 | suffix=.restored simulate
+	damage k7 n1.restored n2.restored
+	salvages n?.restored
+	assert_equal "$(keys | tr ' ' '\n' | sort | xargs)" "$(seq -s ' ' -f k%g 9)"
+	refuses 2 'belong to different clusters' n1 n2.restored n3.restored
+}
+
+@test "damaged snapshots are replaced by an older one or by the log, and otherwise a backup is needed" {
+	writes 1 30 | simulate --snapshot-every 20
+	sed -i '2s/^/x/' n?/*.snapshot
+	salvages n?
+	has_keys 30
+
+	rm -r n?
+	writes 1 400 | simulate --snapshot-every 90
+	for node in n?; do
+		sed -i '2s/^/x/' "$(printf '%s\n' "$node"/*.snapshot | tail -n 1)"
+	done
+	salvages n?
+	has_keys 400
+	sed -i '2s/^/x/' n?/*.snapshot
+	refuses 3 'restore an earlier backup' --salvage-may-lose-writes n?
+}
+
+@test "a line that was deleted from every log is a loss, and from one log is not" {
+	writes 1 9 | simulate
+	sed -i '/"k5"/d' n1/*.log
+	salvages n?
+	has_keys 9
+	sed -i '/"k5"/d' n?/*.log
+	refuses 3 'is not intact' n?
+}
+
+@test "a torn last flush on every node is not damage" {
+	writes 1 9 | simulate
+	for log in n?/00000001.log; do
+		end=$(grep . "$log" | wc -c)
+		printf '01234567 {"index":99,"value":"%0512d' 0 | head -c $((512 - end % 512)) |
+			dd of="$log" bs=1 seek="$end" conv=notrunc status=none
+	done
+	salvages n?
+	has_keys 9
+}
+
+@test "too few directories are refused, and an empty one does not count" {
+	writes 1 5 | simulate
+	salvages n1 n3
+	assert_output --partial "node 'n2' voted is missing"
+	mkdir empty
+	refuses 3 "node 'n2' voted is missing" n1 empty
+	refuses 3 'nothing to salvage' --salvage-may-lose-writes empty
+}
+
+@test "the same directory, a copy, another cluster and another protocol are refused" {
+	writes 1 5 | simulate
+	writes 1 5 | seed=2 suffix=.other simulate
+	cp -r n1 copy
+	refuses 2 'are the same directory' n1 ./n1/
+	refuses 2 "both directories of node 'n1'" n1 copy
+	refuses 2 'belong to different clusters' n1 n2 n3.other
+	refuses 2 "cannot open 'n4'" n1 n2 n4
+	refuses 2 'needs the data directories'
+	refuses 2 'cannot be used with --data' --data n1 n2
+	refuses 2 'cannot be used with --machine' --machine cat n?
+	[ "$NODE" = raft-node ] && other=paxos-node || other=raft-node
+	message="belongs to a $NODE"
+	NODE=$other refuses 2 "$message" n?
+}
+
+@test "an old copy does no harm beside enough directories, and does not count after a re-admission" {
+	writes 1 5 | simulate
+	mv n3 old
+	writes 6 9 | seed=2 simulate
+	salvages n1 n2 old
+	has_keys 9
+	salvages n1 n3
+	refuses 3 "node 'n3' voted is missing" n1 old
+}
+
+@test "a rejoining node counts only with its former files" {
+	writes 1 5 | simulate
+	mv n3 former
+	"$NODE" --id n3 --nodes n1,n2,n3 --data n3 </dev/null >/dev/null
+	touch n3/rejoining
+	refuses 3 "node 'n3' voted is missing" n1 n3
+	mv former n3/damaged
+	damage k3 n1
+	salvages n1 n3
+	has_keys 5
+	mv n3/damaged n3/damaged.2
+	echo '00000000 {"aside":"damaged.2"}' >n3/rejoining
+	salvages n1 n3
+	has_keys 5
+}
+
+@test "a single node is salvaged after damage to its segment's header" {
+	writes 1 5 | jq -c '{src: "c", dest: "n1", body: .}' | "$NODE" --id n1 --nodes n1 --data n1 --quiet
+	sed -i '1s/log/lug/' n1/00000001.log
+	refuses 3 'specify them with --nodes' n1
+	salvages --nodes n1 n1
+	has_keys 5
+}
+
+@test "a locked directory, a terminal and a full output are refused" {
+	writes 1 5 | simulate
+	run -4 flock n2 "$NODE" --salvage n?
+	assert_output --partial "'n2' is in use by a running node"
+	run -2 python3 -c 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))' "$NODE" --salvage n? </dev/null
+	assert_output --partial 'to a terminal'
+	run -4 bash -c "$NODE --salvage n? >/dev/full"
+	refute_output --partial 'restore'
+}
+
+@test "the state of a program is salvaged, without an unacknowledged command that it crashes on" {
+	bank="mawk -W interactive -f $top/tests/fixtures/machines/bank.awk"
+	seq 30 | jq -c '{type: "apply", command: {from: "ann", to: "bob", amount: 1}}' | simulate --machine "$bank" --snapshot-every 25
+	refuses 2 "add the cluster's --machine" n?
+	salvages --machine "$bank" n?
+	restore
+	echo '{"type":"apply","command":{"balance":"bob"}}' | suffix=.restored simulate --machine "$bank"
+	assert_equal "$(jq .body.result replies)" 130
+
+	# Each log ends after the last command, before that command is final.
+	for log in n?.restored/00000001.log; do
+		sed -i '/"balance"/q' "$log"
+		printf '\n%.0s' {1..1024} >>"$log"
+	done
+	echo '/"balance"/ { exit 1 }' >crash.awk
+	salvages --machine "${bank/-f/-f crash.awk -f}" n?.restored
+	assert_output --partial 'which was never acknowledged'
+	grep -q '"bob":130' backup
+	echo '/"amount"/ { exit 1 }' >crash.awk
+	refuses 4 'which the cluster has completed' --machine "${bank/-f/-f crash.awk -f}" n?
+}
+
+@test "seeded runs under faults: a salvage that succeeds has every acknowledged write" {
+	run -0 "$top/tests/node/salvage-trial" "$NODE" 1 "$(scaled 20 3)"
+	assert_line --regexp '^flip_bit complete [0-9]+ refused 0$'
+}
