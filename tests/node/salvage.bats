@@ -211,5 +211,6 @@ restore() {
 
 @test "seeded runs under faults: a salvage that succeeds has every acknowledged write" {
 	run -0 "$top/tests/node/salvage-trial" "$NODE" 1 "$(scaled 20 3)"
-	assert_line --regexp '^flip_bit complete [0-9]+ refused 0$'
+	assert_line --regexp '^zero_block complete [1-9]'
+	assert_line --regexp '^runs with conflicting entries [1-9]'
 }
