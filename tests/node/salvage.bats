@@ -153,6 +153,13 @@ restore() {
 	refuses 3 "node 'n3' voted is missing" n1 old
 }
 
+@test "an old copy does not replace a missing directory" {
+	writes 1 5 | simulate
+	cp -r n3 old
+	writes 6 9 | seed=2 simulate
+	refuses 3 "'old' lacks committed entries, so it may be an old copy" n1 old
+}
+
 @test "a rejoining node counts only with its former files" {
 	writes 1 5 | simulate
 	mv n3 former

@@ -11,14 +11,6 @@
 
 /* --- Losses --- */
 
-static bool has_directory(const struct sources *all, const struct member *member)
-{
-	for (size_t i = 0; i < all->count; i++)
-		if (source_is_voter(all, &all->source[i], member))
-			return true;
-	return false;
-}
-
 static void report_unproven(const struct job *job)
 {
 	const struct salvage_verdict *v = &job->verdict;
@@ -29,23 +21,26 @@ static void report_unproven(const struct job *job)
 		warn("no directory has an intact list of the initial members: specify them with --nodes");
 	for (uint32_t i = 0; i < v->voters.count; i++) {
 		const struct member *member = &v->voters.member[i];
+		const struct source *source = sources_find_voter(&job->sources, member);
 
 		if (!member->voter || v->witnesses >> i & 1)
 			continue;
-		if (has_directory(&job->sources, member))
-			warn("the directory of node '%s' may have lost entries, or has some that cannot be used", member->name);
-		else
+		if (!source)
 			warn("the directory with which node '%s' voted is missing: add it, if it still exists", member->name);
+		else if (source_may_be_old_copy(&job->sources, source, &v->voters))
+			warn("'%s' lacks committed entries, so it may be an old copy", source->path);
+		else
+			warn("'%s' may have lost entries, or has some that cannot be used", source->path);
 	}
 }
 
-/* An old copy of a directory cannot be detected, and matters only if the others do not suffice. */
+/* Old copies that agree with each other cannot be detected. */
 static void report_missing_directories(const struct job *job)
 {
 	const struct members *members = &job->verdict.members;
 
 	for (uint32_t i = 0; i < members->count; i++)
-		if (members->member[i].voter && !has_directory(&job->sources, &members->member[i]))
+		if (members->member[i].voter && !sources_find_voter(&job->sources, &members->member[i]))
 			warn("the directory with which node '%s' voted is missing: the backup is complete only if "
 			     "no other directory is an old copy", members->member[i].name);
 }

@@ -19,7 +19,8 @@
  * A committed entry is on a quorum, so a witness has it or a successor of it.  Each protocol's file completes the argument.
  *
  * The argument trusts a record's checksum, and assumes that no directory is an old copy of itself.  An old copy looks like
- * a node that stopped early.  It is harmless if the other directories suffice as witnesses.
+ * a node that stopped early.  It is harmless if the other directories suffice as witnesses.  As a precaution, a directory
+ * that lacks committed entries is a witness only if no voter's directory is missing.
  *
  * Votes and promises are not salvaged: a restore creates another cluster, whose indexes exceed all earlier ones.
  */

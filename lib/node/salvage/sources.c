@@ -35,7 +35,7 @@ static void add_source(struct sources *all, char *path, bool is_former)
 	free(marker);
 	sources_check(remains_open(&s->files, path, &report), &report);
 	s->facts = remains_facts(s->files);
-	s->committed = s->facts->newest_snapshot;
+	s->committed = s->highest = s->facts->newest_snapshot;
 	s->has_data = s->facts->newest_snapshot > 0;
 }
 
@@ -159,6 +159,7 @@ static void survey_record(void *ctx, struct wire_text json, struct store_pos pos
 	(void)pos;
 	if (surveyor->all->options->protocol->entry_of(json, &index, &command)) {
 		s->has_data = true;
+		s->highest = later(s->highest, index);
 		if (mark_parse(command, &mark) && mark.has_id)
 			s->proposed_id = mark.id;
 	} else if (WIRE_TAKE(&w, "{\"instance\":") || WIRE_TAKE(&w, "{\"slot\":") || WIRE_TAKE(&w, "{\"index\":")) {
@@ -391,7 +392,7 @@ static bool has_only_incarnation(const struct sources *all, const struct member 
 	return !has_predecessor(all, &(struct source){ .incarnation = member->incarnation }, member->name);
 }
 
-bool source_is_voter(const struct sources *all, const struct source *s, const struct member *member)
+static bool source_is_voter(const struct sources *all, const struct source *s, const struct member *member)
 {
 	if (!member->voter || !has_name(all, s, member->name))
 		return false;
@@ -407,14 +408,37 @@ bool source_is_voter(const struct sources *all, const struct source *s, const st
 	return !s->incarnation || (s->facts->holes && !has_predecessor(all, s, member->name));
 }
 
+const struct source *sources_find_voter(const struct sources *all, const struct member *member)
+{
+	for (const struct source *s = all->source; s < all->source + all->count; s++)
+		if (source_is_voter(all, s, member))
+			return s;
+	return NULL;
+}
+
+bool sources_lack_voter(const struct sources *all, const struct members *config)
+{
+	for (uint32_t m = 0; m < config->count; m++)
+		if (config->member[m].voter && !sources_find_voter(all, &config->member[m]))
+			return true;
+	return false;
+}
+
+bool source_may_be_old_copy(const struct sources *all, const struct source *s, const struct members *config)
+{
+	return s->highest < all->committed && sources_lack_voter(all, config);
+}
+
 uint64_t sources_voters(const struct sources *all, const struct members *config, const bool *passes)
 {
 	uint64_t voters = 0;
 
-	for (uint32_t m = 0; m < config->count; m++)
-		for (size_t i = 0; i < all->count; i++)
-			if (passes[i] && source_is_voter(all, &all->source[i], &config->member[m]))
-				voters |= UINT64_C(1) << m;
+	for (const struct source *s = all->source; s < all->source + all->count; s++) {
+		if (!passes[s->number] || source_may_be_old_copy(all, s, config))
+			continue;
+		for (uint32_t m = 0; m < config->count; m++)
+			voters |= (uint64_t)source_is_voter(all, s, &config->member[m]) << m;
+	}
 	return voters;
 }
 

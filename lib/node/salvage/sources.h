@@ -29,6 +29,7 @@ struct source {
 	uint64_t incarnation, restore_id, cluster_id;
 	uint64_t proposed_id;           /* the cluster id in an entry, which may not be committed */
 	enum source_vote vote;
+	uint64_t highest;               /* the highest index of an entry or a snapshot */
 	uint64_t committed;             /* the highest index that it shows as committed */
 
 	/* The position of source_entry. */
@@ -51,9 +52,12 @@ void sources_close(struct sources *);
 /* Exits unless the result of a call of remains.h is 0. */
 void sources_check(int rc, const struct store_report *);
 
-/* True if the source is the directory with which this member votes. */
-bool source_is_voter(const struct sources *, const struct source *, const struct member *);
-/* The voters that have a source for which `passes` is set, one bit per position.  The array has one element per source. */
+/* Returns the directory with which this member votes, or NULL. */
+const struct source *sources_find_voter(const struct sources *, const struct member *);
+bool sources_lack_voter(const struct sources *, const struct members *);
+/* True if the source lacks committed entries, and another voter's directory is missing.  The two could have committed more. */
+bool source_may_be_old_copy(const struct sources *, const struct source *, const struct members *);
+/* The voters, one bit per position, whose source is not such a copy and has its element of `passes` set. */
 uint64_t sources_voters(const struct sources *, const struct members *, const bool *passes);
 
 /* Reads an entry of the consecutive entry records at `run`.  The text is valid until the next read from this source. */

@@ -144,16 +144,12 @@ static bool suffices(const struct paxos_salvage *s, uint64_t set)
 	const struct paxos_quorums *q = s->config.stated ? &s->config.quorums : &s->base;
 	uint32_t voters = (uint32_t)__builtin_popcountll(voters_of(&s->members));
 	uint32_t others = voters - (uint32_t)__builtin_popcountll(set);
-	bool all[SOURCES_MAX];
 
 	if (!set || s->needs_all_members)
 		return set && !others;
 	/* Majorities are then only a guess, so no directory may be missing. */
-	if (!s->config.stated && !s->has_base) {
-		memset(all, true, sizeof(all));
-		if (sources_voters(s->sources, &s->members, all) != voters_of(&s->members))
-			return false;
-	}
+	if (!s->config.stated && !s->has_base && sources_lack_voter(s->sources, &s->members))
+		return false;
 	if (q->rows)
 		return has_whole_row(q, &s->members, set);
 	if (q->count1 && !q->count2)
