@@ -140,7 +140,7 @@ static struct wire_text read_entry(struct storage *s, uint64_t index, bool is_ne
 	if (is_intact && !s->window.count)
 		snprintf(damage.report.text, sizeof(damage.report.text), "entry %ju is missing from the log", (uintmax_t)index);
 	if (!s->window.count && is_needed)
-		node_die(STORE_ECORRUPT, "%s", damage.report.text);
+		node_die(STORE_ECORRUPT, "%s; entry %ju is not applied yet", damage.report.text, (uintmax_t)index);
 	if (!is_intact || !s->window.count)
 		storage_report_damage(s, &damage);
 	if (s->window.count)

@@ -47,10 +47,13 @@ static void trip(struct node *n, const uint64_t *arg, int how)
 	n->off_ns = arg[0] * MS;
 }
 
-static void wipe(struct node *n, const uint64_t *arg, int unused)
+static void wipe(struct node *n, const uint64_t *arg, int is_marked)
 {
-	(void)unused;
-	if (operator_may_lose(n))
+	if (!operator_may_lose(n))
+		return;
+	if (is_marked && !set.in_memory)
+		repair_replace_directory(n, arg[0] * MS);
+	else
 		operator_wipe(n, arg[0] * MS);
 }
 
@@ -58,6 +61,7 @@ static void damage(struct node *n, const uint64_t *arg, int how)
 {
 	bool stops = arg[0] && n->pid && n->applied;
 
+	repair_note_marker(n);
 	if (set.in_memory || n->history != history || n->deleted || !operator_may_lose(n))
 		return;
 	if (arg[0])
@@ -66,7 +70,20 @@ static void damage(struct node *n, const uint64_t *arg, int how)
 		return;
 	/* A directory that was stopped earlier may end in a torn write, and a second flip may undo the first. */
 	n->must_refuse &= stops && !n->damaged;
-	n->damaged = true;
+	repair_note_damage(n);
+}
+
+static void trip_in_repair(struct node *n, const uint64_t *arg, int cuts_power)
+{
+	n->repair_trip.off_ns = arg[0] * MS;
+	n->repair_trip.calls = (uint32_t)arg[1];
+	n->repair_trip.cuts_power = cuts_power;
+}
+
+static void scrub(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)arg, (void)unused;
+	call_own(n, "scrub", "");
 }
 
 static void fill_disk(struct node *n, const uint64_t *arg, int unused)
@@ -210,14 +227,19 @@ static const struct verb {
 } verbs[] = {
 	/* Milliseconds until the node starts again. */
 	{ "crash", crash, false }, { "cut-power", crash, true }, { "terminate", stop, SIGTERM },
-	{ "end-input", stop, 0 }, { "wipe", wipe, 0 }, { "kill-program", kill_program, 0 },
+	{ "end-input", stop, 0 }, { "wipe", wipe, false }, { "wipe-and-mark", wipe, true },
+	{ "kill-program", kill_program, 0 },
 	/* The same, and at which disk call from now on it happens. */
 	{ "crash-at", trip, 0 }, { "cut-power-at", trip, -1 }, { "disk-error-at", trip, EIO },
 	{ "disk-full-at", trip, ENOSPC },
+	/* The same, but the calls count from the moment at which the node next finds damage. */
+	{ "crash-in-repair", trip_in_repair, false }, { "cut-power-in-repair", trip_in_repair, true },
 	/* The same (0: the node keeps running), and the file and the place for directory_damage. */
 	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
 	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
 	{ "replace-file", damage, DAMAGE_REPLACE },
+	/* The node gets a request to check its files. */
+	{ "scrub", scrub, 0 },
 	/* Milliseconds, and the bytes that another program leaves free for that time. */
 	{ "fill-disk", fill_disk, 0 },
 	/* These hit a running node. A segment is counted from the newest one. A replacement is a copy. */

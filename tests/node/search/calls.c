@@ -205,7 +205,7 @@ static void judge_status(const struct call *c)
 	}
 	if (status_differs(c->reply))
 		wrong(c, "equal replicas are reported to differ", "");
-	if (!has_type(c->reply, "status_ok") || set.machine)
+	if (!has_type(c->reply, "status_ok") || set.machine || !strcmp(string_of(field(c->reply, "role")), "damaged"))
 		return;
 	if (!history->former && number_in(c->reply, "last_applied") != visible(c->node->applied))
 		wrong(c, "status has a wrong index", "");

@@ -1,7 +1,7 @@
 /*
  * The directory of a running node, or a file in it, is deleted or replaced by a copy. The node's descriptors still work,
- * but a restart would lose what it writes through them. It must therefore exit within a second.
- * A missing snapshot may be written again instead.
+ * but a restart would lose what it writes through them. Within a second, the node must therefore exit if it has lost the
+ * directory, and start to repair a file.
  */
 #include "lib/base/err.h"
 #include "tests/node/search/judge.h"
@@ -55,7 +55,7 @@ static const char *delete_file(const struct node *n, enum deletion how, uint64_t
 
 void deletion_strike(struct node *n, enum deletion how, uint64_t file)
 {
-	if (set.in_memory || !n->pid || !n->applied || n->damaged || n->history != history ||
+	if (set.in_memory || !n->pid || !n->applied || n->damaged || n->rejoins || n->history != history ||
 	    !operator_may_lose(n))
 		return;
 	n->deleted = how < DELETE_SEGMENT ? delete_directory(n, how) : delete_file(n, how, file);
@@ -63,7 +63,8 @@ void deletion_strike(struct node *n, enum deletion how, uint64_t file)
 		return;
 	tell("%s is deleted or replaced", n->deleted);
 	n->deleted_ns = world.now_ns;
-	n->damaged = true;
+	repair_note_damage(n);
+	n->must_refuse = false;
 	n->damaged_ns = NEVER;
 }
 
@@ -73,8 +74,10 @@ static bool is_snapshot(const char *path)
 }
 
 /* Meanwhile the node may have written the snapshot again or a newer one, or may have dropped the segment. */
-static bool is_missed(const struct node *n)
+bool deletion_is_pending(const struct node *n)
 {
+	if (!n->deleted)
+		return false;
 	if (is_snapshot(n->deleted))
 		return directory_snapshot(n) < strtoull(strchr(n->deleted, '/') + 1, NULL, 10);
 	return !strstr(n->deleted, ".log") || !directory_has_dropped(n, n->deleted);
@@ -96,10 +99,10 @@ void deletion_judge(const struct node *n, const struct report *report)
 	const char *what;
 	bool acknowledges;
 
-	if (!n->deleted || world.now_ns <= n->deleted_ns + SECOND)
+	if (!n->deleted || world.now_ns <= n->deleted_ns + SECOND || (report->repairs && strchr(n->deleted, '/')))
 		return;
 	acknowledges = report->persisted > n->report.persisted && !is_snapshot(n->deleted);
-	if ((!acknowledges && (report->exits || !is_overdue(n))) || !is_missed(n))
+	if ((!acknowledges && (report->exits || !is_overdue(n))) || !deletion_is_pending(n))
 		return;
 	what = is_snapshot(n->deleted) ? "snapshot" : strstr(n->deleted, ".log") ? "segment" : "directory";
 	found(text_of("a node %s without its %s", acknowledges ? "acknowledges entries" : "continues", what), "%s",

@@ -294,14 +294,18 @@ bool directory_has_dropped(const struct node *n, const char *segment)
 }
 
 /* Does the next start have to read this file? Only a manifest that names the newest snapshot settles that. */
-static bool is_needed(const struct node *n, const char *path)
+static bool is_needed(const struct node *n, const char *path, size_t at)
 {
 	uint64_t number = strtoull(strchr(path, '/') + 1, NULL, 10), snapshot = directory_snapshot(n);
+	char *needed = strstr(text_in(text_of("%s/manifest", n->name)).at, "\"needed\":[");
+	uint64_t segment = needed ? strtoull(strchr(needed, '[') + 1, &needed, 10) : 0;
 
 	if (in_manifest(n, "snapshot") != snapshot)
 		return false;
 	if (strstr(path, ".snapshot"))
 		return number == snapshot;
+	if (number < segment || (number == segment && at < strtoull(needed + 1, NULL, 10)))
+		return false;
 	return number >= in_manifest(n, "first") && number <= in_manifest(n, "last");
 }
 
@@ -320,7 +324,7 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 	const char *path = files.gl_pathc ? files.gl_pathv[i] : NULL;
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	size_t records = fd < 0 ? 0 : last_record(fd), at = byte_at(place, records);
-	bool done = false, needed = path && is_needed(n, path);
+	bool done = false, needed = path && is_needed(n, path, at);
 	bool is_new = path && strstr(path, ".snapshot") && directory_snapshot(n) > n->report.snapshot;
 
 	/* Without its only file the directory would be an empty one, which is another fault. */

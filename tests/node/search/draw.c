@@ -27,7 +27,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_losses", "wipes", "any_loss rivals anew restore strangers members crashes aimed relapses" },
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes outages" },
 	{ "on_catching_up", "snapshots big small members", "knobs many_keys wipes crashes live_damage aimed probes" },
-	{ "on_repairs", "snapshots live_damage members probes aimed", "knobs backups crashes idle" },
+	{ "on_repairs", "snapshots live_damage members probes aimed", "knobs backups crashes idle trips power cuts registers" },
+	{ "on_rejoins", "damage trips aimed", "live_damage power wipes any_loss members cuts relapses small_volumes" },
 	{ "on_leases", "leases watches", "txn churn few_changes transfers pauses clocks clogs knobs" },
 	{ "on_expiry", "expiry txn", "watches leases many_keys snapshots knobs backups restore crashes clocks churn" },
 	{ "on_ticks", "expiry cuts aimed", "paxos transfers holds pauses probes bursts" },
@@ -79,6 +80,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.knobs, "COMMIT_NOTICE_CREDIT", 1, 2 },
 	{ &with.knobs, "POOL_SLACK_BYTES", 1, 200 }, { &with.knobs, "SHRINK_STEP_BYTES", 1, 200 },
 	{ &with.knobs, "RECLAIM_PERIOD_NS", 20 * MS, 200 * MS }, { &with.knobs, "CHANGES_CHUNK_BYTES", 100, 200 },
+	{ &with.live_damage, "SCRUB_PAUSE_MS", 20, 500 }, { &with.live_damage, "SCRUB_SLICE_BYTES", 4096, 16384 },
 };
 
 uint64_t draw_below(uint64_t limit)
@@ -310,6 +312,7 @@ static void draw_surroundings(void)
 	put("power", with.power);
 	put("volume_kb", with.small_volumes ? with.overwrites || with.large_register ? (with.large_register ? 640 : 448) : DRAW(192, 256, 384) : 0);
 	put("fills_last", with.full_disks && draw_chance(50));
+	put("damages_last", with.live_damage && draw_chance(50));
 	put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);

@@ -22,7 +22,7 @@ static const struct fault {
 	{ &with.stops, "terminate", TIME, 4, false }, { &with.stops, "end-input", TIME, 2, false },
 	{ &with.pauses, "pause", TIME, 6, false }, { &with.stalls, "stall-disk", TIME, 6, true },
 	{ &with.clogs, "clog-output", TIME, 6, false }, { &with.hints, "peer-down", HINT, 5, false },
-	{ &with.wipes, "wipe", TIME, 6, true },
+	{ &with.wipes, "wipe", TIME, 5, true }, { &with.wipes, "wipe-and-mark", TIME, 2, true },
 	{ &with.damage, "flip-bit", DAMAGE, 2, false }, { &with.damage, "zero-block", DAMAGE, 2, false },
 	{ &with.damage, "truncate-file", DAMAGE, 2, false }, { &with.damage, "remove-file", DAMAGE, 3, false },
 	{ &with.live_damage, "flip-bit", LIVE_DAMAGE, 3, false },
@@ -263,8 +263,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	if (shape == CALLS)
 		buf_printf(action, " %" PRIu64, draw_scale(40));
 	if (shape == DAMAGE || shape == LIVE_DAMAGE) {
-		/* A running node reads little but its newest snapshot. */
-		bool snapshot = draw_chance(shape == DAMAGE ? 25 : 65);
+		bool snapshot = draw_chance(shape == DAMAGE ? 25 : 40);
 
 		buf_printf(action, " %" PRIu64,
 			   snapshot ? SNAPSHOTS_ONLY : draw_chance(30) ? OLDEST_SEGMENT : draw_below(DRAW(3, 60)));
@@ -295,6 +294,11 @@ static const char *draw_sequel(enum shape shape, nodeset victims)
 		return isolation_of(world.all & ~victims);
 	if (shape == SPACE && has_register && loads_drawn++ < 2 * LOADS_MAX)
 		return text_of("read-register n%d 1000 10", __builtin_ffs((int)draw_victim()));
+	if ((shape == DAMAGE || shape == LIVE_DAMAGE) && (with.trips || with.power) && draw_chance(50))
+		return text_of("%s-in-repair n%d %" PRIu64 " %" PRIu64, with.power && draw_chance(60) ? "cut-power" : "crash",
+			       __builtin_ffs((int)victims), draw_scale(200), draw_scale(64));
+	if (shape == LIVE_DAMAGE && draw_chance(40))
+		return text_of("scrub n%d", __builtin_ffs((int)victims));
 	/* The replies are still on their way to the node. */
 	if (shape == REPLIES && lasts)
 		return text_of("%s n%d %d", draw_chance(50) ? "crash" : "pause", __builtin_ffs((int)victims), LASTING_MS);

@@ -244,6 +244,12 @@ static bool are_taken_in(void)
 	       count_of(latest()->voters) / 2 == count_of(latest()->voters & ~(set.voteless & healthy())) / 2;
 }
 
+static bool are_repaired(void)
+{
+	waiting = "a node does not repair its files";
+	return repair_is_complete(healthy() & ~set.far);
+}
+
 static bool has_worked(struct probe *p, struct node *n)
 {
 	if (p->call && p->call->reply) {
@@ -458,6 +464,22 @@ static bool survives_full_disks(void)
 	return reach(all_requests_work) && reach(have_caught_up);
 }
 
+/* No node may exit for the damage, and the restart may find none. */
+static bool survives_damage(void)
+{
+	nodeset damaged = healthy() & whole_nodes() & latest()->voters & ~set.far;
+
+	run_for(SECOND + 3000 * set.disk_us);
+	repair_damage_all(damaged);
+	if (!reach(are_repaired))
+		return false;
+	EACH_NODE(n, damaged)
+		operator_crash(n, 0, true);
+	memset(probes, 0, sizeof(probes));
+	run_for(LOOK_NS);
+	return reach(all_requests_work) && reach(have_caught_up);
+}
+
 static bool first_probe_works(void)
 {
 	waiting = "no leader";
@@ -551,7 +573,7 @@ bool ending(void)
 	}
 	loads = !set.idle;
 	keep_busy(NULL);
-	reached = (set.idle || reach(a_healthy_node_leads)) && reach(are_taken_in) &&
+	reached = (set.idle || reach(a_healthy_node_leads)) && reach(are_repaired) && reach(are_taken_in) &&
 		  reach(a_node_joins_and_leaves) && reach(the_leader_changes);
 	loads = false;
 	if (!reached || !reach(keys_have_expired) || !reach(all_requests_work) || !reach(leases_have_ended) ||
@@ -560,6 +582,8 @@ bool ending(void)
 	if (set.outgrown && !set.machine && !set.in_memory && !outgrown_follower_returns())
 		return false;
 	if (set.fills_last && !set.machine && !set.in_memory && !survives_full_disks())
+		return false;
+	if (set.damages_last && set.machine != 2 && !set.in_memory && !survives_damage())
 		return false;
 	if (set.machine)
 		judge_programs();

@@ -54,7 +54,12 @@ struct report {
 	uint64_t id;                    /* of the cluster */
 	uint64_t heap_bytes;            /* if the order asks for it */
 	uint64_t program_sum;
+	uint64_t scrubs;                /* passes that this process has completed */
 	uint32_t output_bytes;
+	bool serves;                    /* it has loaded its directory; otherwise the fields on its log and role are 0 */
+	bool scrubbing;                 /* on request */
+	bool repairs;                   /* it is replacing a damaged file */
+	bool rejoins;
 	bool leads;
 	bool hands_over;                /* it leads, but takes no more requests */
 	bool led;                       /* at some time since the last report */
@@ -86,8 +91,8 @@ static inline uint64_t volume_round_up(uint64_t bytes)
 	return (bytes + VOLUME_BLOCK_BYTES - 1) / VOLUME_BLOCK_BYTES * VOLUME_BLOCK_BYTES;
 }
 
-/* The space that the files of a directory use. */
-static inline uint64_t volume_used_bytes(int parent, const char *path)
+/* The space that the files of a directory use, with those that a node has moved aside. */
+static inline uint64_t volume_used_bytes(int parent, const char *path) /* NOLINT(misc-no-recursion) */
 {
 	DIR *dir = fdopendir(openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 	uint64_t used = 0;
@@ -97,7 +102,7 @@ static inline uint64_t volume_used_bytes(int parent, const char *path)
 		return 0;
 	for (const struct dirent *e; (e = readdir(dir));)
 		if (*e->d_name != '.' && !fstatat(dirfd(dir), e->d_name, &st, 0))
-			used += volume_round_up((uint64_t)st.st_size);
+			used += S_ISDIR(st.st_mode) ? volume_used_bytes(dirfd(dir), e->d_name) : volume_round_up((uint64_t)st.st_size);
 	closedir(dir);
 	return used;
 }

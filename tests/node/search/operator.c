@@ -1,5 +1,5 @@
 /*
- * The operator starts the nodes and follows the manual: a damaged directory is emptied, a node that has left comes back
+ * The operator starts the nodes and follows the manual: a lost directory is replaced, a node that has left comes back
  * with --join, and a cluster begins again from a backup or from one node.
  */
 #include "lib/base/err.h"
@@ -180,10 +180,11 @@ void operator_start(struct node *n)
 	if (n->pid || n->gone)
 		return;
 	/* What is left of the directory could pass as an older copy of it. */
-	if (n->deleted) {
-		operator_wipe(n, 0);
+	if (deletion_is_pending(n)) {
+		repair_replace_directory(n, 0);
 		return;
 	}
+	n->deleted = NULL;
 	add_options(&a, n);
 	if (set.paxos)
 		add_paxos_options(&a, n);
@@ -260,6 +261,15 @@ void operator_begin(void)
 
 /* --- Lost directories --- */
 
+void operator_forget_directory(struct node *n)
+{
+	n->owed = n->bit & latest()->voters || (n->owed && n->bit & members());
+	n->flushed = n->settled = n->incarnation = n->announced = n->admitted = n->met = 0;
+	n->damaged = n->retiring = n->rejoins = false;
+	n->deleted = NULL;
+	n->lost = true;
+}
+
 static void empty(struct node *n, uint64_t off_ns)
 {
 	tell("%s gets an empty directory", n->name);
@@ -267,11 +277,8 @@ static void empty(struct node *n, uint64_t off_ns)
 	directory_remove(n->name);
 	directory_forget_journal(n);
 	n->history = history;
-	n->flushed = n->settled = n->incarnation = n->admitted = n->met = 0;
-	n->damaged = false;
-	n->deleted = NULL;
-	n->lost = true;
-	n->owed = n->retiring = false;
+	operator_forget_directory(n);
+	n->owed = false;
 	n->start_ns = world.now_ns + off_ns;
 }
 
@@ -287,14 +294,20 @@ static void keep_apart(nodeset survivors, uint64_t ns)
 /*
  * Empty first members found a cluster of their own if none of the others is left. Without --wait-for-all, a majority of
  * them also does so unless a survivor replies within two seconds. The operator avoids exactly these two cases.
+ * A node with the marker founds nothing, so it does not count.
  */
 static void prevent_founding(void)
 {
-	nodeset survivors = world.first & whole_nodes() & members(), empty_ones = 0;
-	bool most = count_of(world.first & ~survivors) > set.first / 2;
+	nodeset survivors = world.first & whole_nodes() & members(), empty_ones = 0, marked = 0;
+	bool most;
 
-	EACH_NODE(n, world.first)
-		empty_ones |= n->lost && !n->joins && n->history == history ? n->bit : 0;
+	EACH_NODE(n, world.first) {
+		marked |= n->rejoins && n->lost ? n->bit : 0;
+		empty_ones |= n->lost && !n->joins && !n->rejoins && n->history == history ? n->bit : 0;
+	}
+	most = count_of(world.first & ~survivors & ~marked) > set.first / 2;
+	if (!most && count_of(marked | empty_ones) > set.first / 2)
+		keep_apart(survivors, 3 * SECOND);
 	if (!empty_ones || (survivors && !most))
 		return;
 	if (survivors && waits_for_all()) {
@@ -317,17 +330,28 @@ static void prevent_founding(void)
 	}
 }
 
-void operator_wipe(struct node *n, uint64_t off_ns)
+static void wipe(struct node *n, uint64_t off_ns, bool is_marked)
 {
 	bool owed = n->bit & latest()->voters || (n->owed && n->bit & members());
 
 	empty(n, off_ns);
 	n->owed = owed;
+	n->rejoins = is_marked;
 	n->joins |= set.first == 1 || world.began_anew || !(n->bit & members());
 	n->restores &= random_below(&world.dice, 2);
 	/* Nobody remembers a raft-node with --volatile, so it must not come back. */
 	n->gone |= set.in_memory && !set.paxos;
 	prevent_founding();
+}
+
+void operator_wipe(struct node *n, uint64_t off_ns)
+{
+	wipe(n, off_ns, false);
+}
+
+void operator_wipe_marked(struct node *n, uint64_t off_ns)
+{
+	wipe(n, off_ns, true);
 }
 
 /* A voter that has left keeps running until a `leave` for it has succeeded. */

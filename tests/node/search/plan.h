@@ -66,6 +66,7 @@
 	X(down_cut, 0)                  /* they run, but 1: hear nothing, 2: are not heard */ \
 	X(down_full, 0)                 /* they run, but their disks are full */ \
 	X(fills_last, 0)                /* the last stage fills all disks */ \
+	X(damages_last, 0)              /* the last stage damages all running nodes, and restarts them after their repairs */ \
 	X(outgrown, 0)                  /* the keys outgrow a follower's volume for a while; 2: it is then wiped */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
 	X(expiry, 0)                    /* a key gets a timer in the end */ \

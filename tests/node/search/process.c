@@ -91,6 +91,7 @@ void process_start(struct node *n, const char *const *argv)
 	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
 	n->reign = 0;
 	n->damaged_ns = n->marked = 0;
+	n->scrubs_to_repair = 1;
 	n->trip_cuts_power = n->may_fail = n->may_end = false;
 	network_greet(n);
 	run_event(n, "starts");
@@ -186,8 +187,10 @@ static void judge_exit(struct node *n, int status)
 	const char *errors = process_errors(n);
 
 	tell("%s ends with status %d", n->name, code);
-	if ((code == EXIT_DATA && n->damaged) || (code == EXIT_SYSTEM && n->deleted && strstr(errors, strerror(ENOENT)))) {
-		operator_wipe(n, 10 * MS);
+	if (code == EXIT_DATA && n->damaged) {
+		repair_follow_advice(n, errors);
+	} else if (code == EXIT_SYSTEM && n->deleted && strstr(errors, strerror(ENOENT))) {
+		repair_replace_directory(n, 10 * MS);
 	} else if (code == EXIT_DATA && rollback_excuses_exit(n, errors)) {
 		tell("%s contradicts its leader", n->name);
 	} else if (code == EXIT_SYSTEM && space_excuses_exit(n, errors)) {
@@ -286,6 +289,7 @@ static bool read_report(struct node *n, struct buf *output)
 	if (report.epoch > world.epoch)
 		world.epoch = report.epoch;
 	deletion_judge(n, &report);
+	repair_note_report(n, &report);
 	note_capture(n, &report);
 	rival_note(n, &report);
 	quorums_note(n, &report);

@@ -66,6 +66,9 @@ struct node {
 	bool damaged;
 	bool must_refuse;               /* if `damaged`: the manual promises that the next start detects it */
 	uint64_t damaged_ns;            /* the process can detect all damage from then on */
+	uint64_t scrubs_to_repair;      /* if `damaged`: the process has found all damage after this many passes */
+	bool rejoins;                   /* it has the marker of a rejoining node */
+	struct { uint32_t calls; uint64_t off_ns; bool cuts_power; } repair_trip;       /* a crash in its next repair */
 	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
 	uint64_t deleted_ns;
 	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
@@ -196,6 +199,10 @@ void operator_crash(struct node *, uint64_t off_ns, bool power);
 /* The arguments are the members before the latest entry. */
 void operator_members_changed(nodeset voters, nodeset learners);
 void operator_wipe(struct node *, uint64_t off_ns);
+/* The same, if the caller creates the marker of a rejoining node. */
+void operator_wipe_marked(struct node *, uint64_t off_ns);
+/* The node has lost all that it had stored. */
+void operator_forget_directory(struct node *);
 bool operator_may_lose(const struct node *);
 /* Can the nodes `good` elect a leader and commit, if these are the voters? */
 bool is_quorum(nodeset voters, nodeset good);
@@ -267,7 +274,22 @@ enum deletion {
 
 /* `file` counts from the newest segment. */
 void deletion_strike(struct node *, enum deletion, uint64_t file);
+/* True if the directory still lacks what was deleted. */
+bool deletion_is_pending(const struct node *);
 void deletion_judge(const struct node *, const struct report *);
+
+/* --- repair.c --- */
+void repair_note_damage(struct node *);
+/* Looks whether a damaged node has moved its files aside. */
+void repair_note_marker(struct node *);
+void repair_note_report(struct node *, const struct report *);
+/* The node gets a directory that has only the marker of a rejoining node. */
+void repair_replace_directory(struct node *, uint64_t off_ns);
+/* A node has exited because of damage, with these messages. */
+void repair_follow_advice(struct node *, const char *errors);
+/* Requests a scrub from each of these nodes that is damaged.  True if none is. */
+bool repair_is_complete(nodeset);
+void repair_damage_all(nodeset);
 
 /* --- rollback.c --- */
 void rollback_copy(struct node *);

@@ -4,8 +4,10 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
@@ -144,6 +146,19 @@ int wrap_fdatasync(int fd)
 
 /* --- Names --- */
 
+/* Returns the name of `dir` if it is the subdirectory for damaged files, and otherwise NULL. */
+static const char *subdirectory(int dir)
+{
+	static char path[PATH_MAX];
+	char link[32];
+	ssize_t len;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", dir);
+	len = readlink(link, path, sizeof(path) - 1);
+	path[len > 0 ? len : 0] = '\0';
+	return len > 0 && !strncmp(strrchr(path, '/'), "/damaged", strlen("/damaged")) ? strrchr(path, '/') + 1 : NULL;
+}
+
 static void note_name(int dir, struct disk_call call, const char *name, const char *other)
 {
 	snprintf(call.name, sizeof(call.name), "%s", name);
@@ -173,7 +188,7 @@ int wrap_openat(int dir, const char *name, int flags, ...)
 	va_start(args, flags);
 	mode = flags & O_CREAT ? va_arg(args, mode_t) : 0;
 	va_end(args);
-	if (dir != AT_FDCWD)
+	if (dir != AT_FDCWD && (*name != '.' || !subdirectory(dir)))
 		volume_set_directory(dir);
 	/* The reserve holds no data. Counting its creation would move the calls at which kept plans end a process. */
 	if (creates && strcmp(name, "disk-reserve") && fails())
@@ -185,9 +200,14 @@ int wrap_openat(int dir, const char *name, int flags, ...)
 
 int wrap_renameat(int dir, const char *from, int to_dir, const char *to)
 {
+	char moved[JOURNAL_NAME_BYTES];
+
 	if (fails())
 		return -1;
-	if (journal) {
+	if (journal && dir != to_dir) {
+		snprintf(moved, sizeof(moved), "%s/%s", subdirectory(to_dir), to);
+		note_name(dir, (struct disk_call){ .kind = CALL_RENAME }, from, moved);
+	} else if (journal) {
 		note_removal(to_dir, to);
 		note_name(dir, (struct disk_call){ .kind = CALL_RENAME }, from, to);
 	}
@@ -198,7 +218,7 @@ int wrap_unlinkat(int dir, const char *name, int flags)
 {
 	if (fails())
 		return -1;
-	if (journal)
+	if (journal && !subdirectory(dir))
 		note_removal(dir, name);
 	return real_unlinkat(dir, name, flags);
 }

@@ -260,6 +260,11 @@ void witness_report(void)
 		return;
 	view = consensus_view(node->consensus);
 	persisted = storage_persisted(node->storage);
+	report.serves = true;
+	report.scrubs = node->counters.scrubs;
+	report.scrubbing = storage_has_requested_scrub(node->storage);
+	report.repairs = apply_pending_repair(node->apply);
+	report.rejoins = node->env.is_rejoining;
 	report.leads = view_can_propose(view);
 	report.hands_over = view->leads && !report.leads;
 	report.commit = view->commit;
