@@ -24,11 +24,14 @@
 #include "lib/base/buf.h"
 #include "lib/base/line.h"
 #include "lib/base/json/cursor.h"
+#include "lib/core/kit/splitmix.h"
 #include "lib/format/log/folder.h"
 #include "lib/format/log/record.h"
 #include "lib/format/log/store.h"
 
+#include <endian.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <sys/stat.h>
 
 enum {
@@ -80,6 +83,7 @@ struct snapshot_lines {
 	uint64_t lines;                 /* of the caller's, before the place */
 	uint64_t byte;                  /* the place: the line given last or, if that is done with, the next */
 	size_t given;                   /* bytes of that line */
+	uint64_t sum;                   /* of the lines given: see sum.c */
 	bool ended;                     /* the last record was there */
 	const char *why;                /* what is wrong; then there is nothing more to be had */
 };
@@ -88,6 +92,7 @@ struct snapshot_lines {
 struct snapshot_load {
 	int fd;
 	uint64_t index, size, read;     /* size: when it was opened */
+	uint64_t publications;          /* the store's, before it was opened */
 	struct snapshot_lines lines;
 };
 
@@ -97,13 +102,18 @@ struct snapshot_file {
 	char name[FOLDER_NAME_BYTES_MAX];       /* the working name */
 	int fd;                         /* -1: none */
 	uint64_t bytes, started;        /* written; of these on their way to the disk */
+	uint64_t sum;                   /* see sum.c */
 };
+
+/* The snapshot of this index has one of two sums.  They are equal unless it is being replaced. */
+struct snapshot_sum { uint64_t index, value, other; };
 
 /* A field is 0 if it is unknown, or if there is no such file. */
 struct manifest {
 	uint64_t first, last;           /* the oldest segment, and the newest one with a flushed header */
 	uint64_t snapshot;              /* the newest */
 	struct store_pos needed;        /* see needed.c */
+	struct snapshot_sum sum;        /* changes under manifest_lock and needs_lock, so either allows reading it */
 };
 
 /* A file whose blocks after the first `keep` bytes are to be freed. */
@@ -255,6 +265,28 @@ struct manifest needed_for_snapshot(struct store *, uint64_t index);
 /* Takes the segments that the replay does not need out of the table, and puts them back after it. */
 void needed_skip_segments(struct store *);
 void needed_restore_segments(struct store *);
+
+/* --- sum.c --- */
+
+/* A line starts with the CRC of its record, so hashing those digits covers the record without a second pass over it. */
+static inline uint64_t sum_hash(const char *line)
+{
+	uint64_t hash;
+
+	memcpy(&hash, line, sizeof(hash));
+	hash = le64toh(hash) * SPLITMIX_GAMMA;
+	return hash ^ hash >> 29;
+}
+
+struct snapshot_sum sum_of_snapshot(uint64_t index, uint64_t sum);
+/* Makes the manifest allow this file's sum as well, if the file replaces a snapshot with another one. */
+__attribute__((warn_unused_result))
+int sum_before_rename(struct store *, const struct snapshot_file *, struct store_report *);
+/* STORE_ECORRUPT if the manifest has another sum.  `publications` is the store's, from before the file was opened. */
+__attribute__((warn_unused_result))
+int sum_check(struct store *, uint64_t index, uint64_t sum, uint64_t publications, struct store_report *);
+/* A snapshot was read and is intact.  If the store starts from it, the replay writes its sum to the manifest. */
+void sum_note_load(struct store *, uint64_t index, uint64_t sum);
 
 /* --- deletion.c --- */
 

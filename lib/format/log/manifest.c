@@ -1,12 +1,13 @@
 /*
  * manifest: a small file that records which segments and which snapshot the directory must contain.
  *
- *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id,"needed":[6,4096]}
+ *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id,"needed":[6,4096],"sum":[100,SUM]}
  *
  * Without it, a missing oldest segment looks like one that was dropped, and an emptied newest segment looks like one
  * that was never written. `first` is durable before older segments are unlinked. `last` and `snapshot` are raised after
- * their files are durable, and `needed` (needed.c) with `snapshot`. The record is overwritten in place within one sector, so a crash leaves the old or the new
- * one. The file holds no data: if it is missing, damaged or another node's, the next start writes it again.
+ * their files are durable, and `needed` (needed.c) and `sum` (sum.c) with `snapshot`. The record is overwritten in place
+ * within one sector, so a crash leaves the old or the new one. The file holds no data: if it is missing, damaged or
+ * another node's, the next start writes it again.
  */
 #include "lib/format/log/inside.h"
 
@@ -21,15 +22,26 @@
 static const char manifest_name[] = STORE_MANIFEST_NAME;
 enum { REMOVALS_PER_STEP = 16 };
 
-/* Earlier releases neither write nor read this field. */
+/* Earlier releases neither write nor read `needed` and `sum`. */
 static struct store_pos parse_needed(struct wire_walk *w)
 {
 	uint64_t segment, offset;
 
 	if (WIRE_TAKE(w, ",\"needed\":[") && wire_take_u64(w, &segment) && WIRE_TAKE(w, ",") && wire_take_u64(w, &offset) &&
-	    segment < UINT32_MAX && offset < UINT32_MAX)
+	    WIRE_TAKE(w, "]") && segment < UINT32_MAX && offset < UINT32_MAX)
 		return (struct store_pos){ (uint32_t)segment, (uint32_t)offset };
 	return (struct store_pos){ 0 };
+}
+
+static struct snapshot_sum parse_sum(struct wire_walk *w)
+{
+	struct snapshot_sum sum;
+
+	if (!WIRE_TAKE(w, ",\"sum\":[") || !wire_take_u64(w, &sum.index) || !WIRE_TAKE(w, ",") || !wire_take_u64(w, &sum.value))
+		return (struct snapshot_sum){ 0 };
+	if (!WIRE_TAKE(w, ",") || !wire_take_u64(w, &sum.other))
+		sum.other = sum.value;
+	return sum;
 }
 
 /* Returns false if the record is not a manifest.  Sets *is_ours by its owner. */
@@ -43,6 +55,7 @@ static bool parse_manifest(const struct store *s, struct wire_walk w, struct man
 	    !WIRE_TAKE(&w, ",\"owner\":") || !wire_take_u64(&w, &owner))
 		return false;
 	m->needed = parse_needed(&w);
+	m->sum = parse_sum(&w);
 	*is_ours = owner == store_crc32c(s->id_json, strlen(s->id_json));
 	return true;
 }
@@ -74,6 +87,14 @@ int manifest_read(struct store *s, struct store_report *report)
 	return rc;
 }
 
+static void put_sum(struct buf *json, const struct snapshot_sum *sum)
+{
+	buf_printf(json, ",\"sum\":[%" PRIu64 ",%" PRIu64, sum->index, sum->value);
+	if (sum->other != sum->value)
+		buf_printf(json, ",%" PRIu64, sum->other);
+	buf_putc(json, ']');
+}
+
 static void format_manifest(const struct store *s, char line[static MANIFEST_BYTES])
 {
 	const struct manifest *m = &s->manifest;
@@ -83,6 +104,8 @@ static void format_manifest(const struct store *s, char line[static MANIFEST_BYT
 		   m->first, m->last, m->snapshot, store_crc32c(s->id_json, strlen(s->id_json)));
 	if (m->needed.segment)
 		buf_printf(&json, ",\"needed\":[%" PRIu32 ",%" PRIu32 "]", m->needed.segment, m->needed.offset);
+	if (m->sum.index)
+		put_sum(&json, &m->sum);
 	buf_putc(&json, '}');
 	memset(line, '\n', MANIFEST_BYTES);
 	store_snapshot_line(line, json.at, json.len);
@@ -116,6 +139,10 @@ int manifest_raise(struct store *s, struct manifest to, struct store_report *rep
 	m->snapshot = MAX(m->snapshot, to.snapshot);
 	if (store_pos_is_before(m->needed, to.needed))
 		m->needed = to.needed;
+	pthread_mutex_lock(&s->needs_lock);
+	if (to.sum.index >= m->sum.index)
+		m->sum = to.sum;
+	pthread_mutex_unlock(&s->needs_lock);
 	format_manifest(s, line);
 	rc = file_write_durably(s, fd, manifest_name, line, sizeof(line), 0, report);
 	pthread_mutex_unlock(&s->manifest_lock);

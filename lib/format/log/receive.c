@@ -56,6 +56,7 @@ int store_snapshot_install(struct store *s, uint64_t index, uint64_t *bytes, str
 		return STORE_ENONE;
 	}
 	*bytes = s->received.bytes;
+	s->received.sum = lines->sum;
 	rc = snapshot_lines_end(lines, s, index, s->received.bytes, report);
 	if (!rc)
 		rc = snapshot_file_publish(s, &s->received, report);

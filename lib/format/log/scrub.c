@@ -105,7 +105,9 @@ static enum result scrub_snapshot(struct store *s, struct scrub *c)
 		;
 	if (!c->lines.why && (size_t)got == SLICE_BYTES)
 		return MORE;
-	return snapshot_lines_end(&c->lines, s, c->snapshot, c->read, &c->report) ? DAMAGED : INTACT;
+	if (snapshot_lines_end(&c->lines, s, c->snapshot, c->read, &c->report))
+		return DAMAGED;
+	return sum_check(s, c->snapshot, c->lines.sum, c->publications, &c->report) ? DAMAGED : INTACT;
 }
 
 /* Returns NULL, or what is wrong with the segment's next line. */

@@ -92,8 +92,14 @@ void snapshot_file_abandon(struct store *s, struct snapshot_file *f)
 int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX], *part = f->name;
-	int rc = 0, replaced;
+	struct manifest manifest;
+	int rc = sum_before_rename(s, f, report), replaced;
 
+	if (rc) {
+		snapshot_file_abandon(s, f);
+		report->no_room = false;        /* the manifest in memory has changed */
+		return rc;
+	}
 	snapshot_name(name, f->index, ".snapshot");
 	/* A file of this name is freed in steps, which must not begin before the rename is durable. */
 	replaced = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
@@ -117,8 +123,10 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 	f->fd = -1;
 	if (!rc && f->index > s->snapshot_newest)
 		s->snapshot_newest = f->index;
+	manifest = needed_for_snapshot(s, f->index);
+	manifest.sum = sum_of_snapshot(f->index, f->sum);
 	if (!rc)
-		rc = manifest_raise(s, needed_for_snapshot(s, f->index), report);
+		rc = manifest_raise(s, manifest, report);
 	report->no_room = false;        /* the file has its name, so it cannot be abandoned */
 	return rc;
 }
@@ -153,12 +161,17 @@ int store_snapshot_create_in_memory(struct store *s, uint64_t index, struct stor
 int store_writer_write(struct store_writer *w, const char *lines, size_t len, struct store_report *report)
 {
 	const char *end = lines + len;
+	uint64_t count = w->lines, sum = w->file.sum;
 
-	for (const char *p = lines; p < end; w->lines++) {
+	for (const char *p = lines; p < end; count++) {
+		if (count)
+			sum += sum_hash(p);
 		p = memchr(p, '\n', (size_t)(end - p));
 		assert(p);
 		p++;
 	}
+	w->lines = count;
+	w->file.sum = sum;
 	return snapshot_file_write(w->store, &w->file, lines, len, report);
 }
 
@@ -227,8 +240,10 @@ const char *snapshot_lines_next(struct snapshot_lines *l, size_t *len)
 		l->given = *len + 1;
 		*len -= RECORD_HEAD_BYTES;
 		line += RECORD_HEAD_BYTES;
-		if (*len < 7 || memcmp(line, "{\"end\":", 7) != 0)
+		if (*len < 7 || memcmp(line, "{\"end\":", 7) != 0) {
+			l->sum += l->lines ? sum_hash(line - RECORD_HEAD_BYTES) : 0;
 			return line;
+		}
 		l->ended = end_record(expected, l->lines) == *len && !memcmp(expected, line, *len);
 		if (l->ended)
 			l->byte += l->given;
@@ -276,11 +291,14 @@ void store_snapshot_leave(struct store *s)
 static int begin_load(struct store *s, uint64_t index, struct store_report *report)
 {
 	struct stat st;
+	uint64_t publications = s->publications;
 	int fd = store_snapshot_open(s, index, report);
 
 	if (fd < 0)
 		return fd;
-	s->load = (struct snapshot_load){ .fd = fd, .index = index, .size = fstat(fd, &st) ? 0 : (uint64_t)st.st_size };
+	s->load = (struct snapshot_load){
+		.fd = fd, .index = index, .size = fstat(fd, &st) ? 0 : (uint64_t)st.st_size, .publications = publications,
+	};
 	line_init(&s->load.lines.reader, STORE_LINE_BYTES_MAX);
 	return 0;
 }
@@ -318,6 +336,10 @@ int store_snapshot_load(struct store *s, uint64_t index, store_line_fn *take, vo
 		rc = folder_fail(&s->folder, "read", name, report);
 	else if (rc == 0 || rc == STORE_ECORRUPT)
 		rc = snapshot_lines_end(lines, s, index, s->load.read, report);
+	if (!rc)
+		rc = sum_check(s, index, lines->sum, s->load.publications, report);
+	if (!rc)
+		sum_note_load(s, index, lines->sum);
 	store_snapshot_leave(s);
 	return rc;
 }

@@ -51,6 +51,7 @@ struct snapshots {
 	struct buf chunk_out;
 	struct snapshot_hold hold;
 	uint64_t checking, damaged;     /* indexes of snapshots, or 0 */
+	bool delays_transfer;           /* no transfer of that snapshot may end before the running check does */
 	uint64_t checked_for_peer, checked_for_peer_ns;         /* the last check that a transfer has started */
 	uint64_t unsent;                /* a new file.  An earlier one of its index may have had another order of lines */
 };

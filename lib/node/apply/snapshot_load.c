@@ -11,6 +11,7 @@ struct reader {
 	struct apply *apply;
 	struct snapshot_load *load;
 	uint64_t budget;                /* bytes to read before the next pause */
+	bool is_refused;                /* by the state machine */
 };
 
 static int load_line(void *ctx, const char *json, size_t len, const char **why)
@@ -27,18 +28,36 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 		r->budget -= earlier(len, r->budget);
 		return !r->budget;
 	}
-	/* Its checksum is right, so the directory needs no repair. */
-	repair_set_directory(NULL);
+	r->is_refused = true;
 	*why = "the state machine cannot load this record (check --machine and the release)";
 	return STORE_ECORRUPT;
 }
 
+static int skip_line(void *ctx, const char *json, size_t len, const char **why)
+{
+	(void)ctx, (void)json, (void)len, (void)why;
+	return 0;
+}
+
+/* A replaced record can contradict another one.  Only the whole file shows whether the directory needs a repair. */
+static void explain_refusal(struct apply *a, uint64_t index, struct store_report *report)
+{
+	struct store_report damage = { 0 };
+
+	if (store_snapshot_load(storage_store(a->storage), index, skip_line, NULL, &damage) == STORE_ECORRUPT)
+		*report = damage;
+	else
+		repair_set_directory(NULL);
+}
+
 int snapshot_load_some(struct apply *a, struct snapshot_load *load, uint64_t *budget, struct store_report *report)
 {
-	struct reader r = { a, load, *budget };
+	struct reader r = { .apply = a, .load = load, .budget = *budget };
 	int rc = store_snapshot_load(storage_store(a->storage), load->index, load_line, &r, report);
 
 	*budget = r.budget;
+	if (r.is_refused)
+		explain_refusal(a, load->index, report);
 	if (rc)
 		return rc;
 	checksum_load(a, load->index, (struct wire_text){ load->header.at, load->header.len });

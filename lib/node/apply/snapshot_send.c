@@ -7,7 +7,8 @@
  * Checking: the file may have been damaged since it was written.  It is read back, a slice per turn, whenever a
  * transfer starts or repeats a chunk, and before an existing snapshot satisfies a request.  The state in memory is
  * intact, so snapshot_take.c replaces a damaged snapshot.  A follower that keeps starting again causes one check in
- * the time that it could need to load the snapshot.
+ * the time that it could need to load the snapshot.  A follower cannot detect a record that was replaced as a whole, so
+ * the last chunk waits for the check that the first chunk has started.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -45,6 +46,7 @@ void snapshot_check_stop(struct apply *a)
 	if (a->snapshots.checking)
 		store_snapshot_leave(storage_store(a->storage));
 	a->snapshots.checking = 0;
+	a->snapshots.delays_transfer = false;
 }
 
 struct slice { uint64_t index; size_t bytes; };
@@ -58,22 +60,26 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 	return *why ? STORE_ECORRUPT : slice->bytes >= CHECK_SLICE_BYTES;
 }
 
-void snapshot_check_turn(struct apply *a)
+static void check_slice(struct apply *a)
 {
 	struct snapshots *s = &a->snapshots;
 	struct slice slice = { .index = s->checking };
 	struct store_report report;
-	int rc;
+	int rc = store_snapshot_load(storage_store(a->storage), s->checking, check_line, &slice, &report);
 
-	if (!s->checking)
-		return;
-	rc = store_snapshot_load(storage_store(a->storage), s->checking, check_line, &slice, &report);
 	a->hooks->snapshot_progressed(a->env->node);
 	if (rc > 0)
 		return;
 	if (rc)
 		apply_damage_found(a, &(struct store_damage){ .snapshot = s->checking, .report = report });
 	s->checking = 0;
+	s->delays_transfer = false;
+}
+
+void snapshot_check_turn(struct apply *a)
+{
+	if (a->snapshots.checking)
+		check_slice(a);
 }
 
 void apply_verify_snapshot(struct apply *a)
@@ -121,6 +127,8 @@ static void hold_for_chunk(struct apply *a, uint64_t index, uint64_t offset)
 
 	if (!offset || repeated)
 		check_for_peer(a, index);
+	if (!offset && a->snapshots.checking == index)
+		a->snapshots.delays_transfer = true;
 	if (repeated)
 		return;
 	if (!snapshot_is_held(a))
@@ -144,6 +152,17 @@ void apply_learner_replied(struct apply *a, const char *peer)
 
 /* --- Chunks --- */
 
+/* One slice completes the check of a small snapshot.  That of a large one normally ends long before its transfer. */
+static bool must_wait_for_check(struct apply *a, uint64_t index)
+{
+	const struct snapshots *s = &a->snapshots;
+
+	if (s->checking != index || !s->delays_transfer)
+		return false;
+	check_slice(a);
+	return s->checking;
+}
+
 uint64_t apply_put_chunk(struct apply *a, struct buf *message, uint64_t index, uint64_t offset)
 {
 	struct snapshots *s = &a->snapshots;
@@ -158,7 +177,7 @@ uint64_t apply_put_chunk(struct apply *a, struct buf *message, uint64_t index, u
 		s->unsent = 0;
 	if (len < 0)
 		snapshot_check(a, index);
-	if (len < 0 || index == s->damaged) {
+	if (len < 0 || ((size_t)len <= CHUNK_BYTES && must_wait_for_check(a, index)) || index == s->damaged) {
 		buf_puts(message, ",\"data\":\"\",\"done\":false");
 		return UINT64_MAX;
 	}
