@@ -124,7 +124,7 @@ static const struct verb {
 	    "move-leader failover", NULL }, command_transfer, 0, 1, "60s" },
 	{ { "snapshot", "", "make one node take a snapshot and compact its log", NULL, "compact compaction", NULL },
 	  command_snapshot, 0, 0, "60s" },
-	{ { "scrub", "", "make the nodes check their files now, and repair any damage", NULL, "fsck verify repair check", NULL },
+	{ { "scrub", "", "make the nodes check and repair their files, and compare their states", NULL, "fsck verify repair check", NULL },
 	  command_scrub, 0, 0, "1h" },
 	{ { "backup", "FILE", "save the whole state to FILE (- is standard output), or verify FILE with --check",
 	    "stale check json", "save bgsave", NULL }, command_backup, 1, 1, "60s" },

@@ -234,7 +234,7 @@ static void report_disks(const struct health *h, struct buf *line, json_t *objec
 	buf_printf(line, "; least free disk: %.1f %s on %s", amount, units[unit], least->name);
 }
 
-/* Describes the pairs of nodes that have applied different entries.  False: no node reports any. */
+/* Describes the pairs of nodes whose entries or states differ.  False: no node reports any. */
 static bool report_differences(const struct health *h, struct buf *line)
 {
 	size_t pairs = 0;

@@ -1,5 +1,5 @@
 /*
- * scrub: makes every member read its files back now, and waits for the results and for the repairs.
+ * scrub: makes every member read its files back and compare its state now, and waits for the results and for the repairs.
  *
  * A pass can take hours, so a node replies to `scrub` immediately, and the command then polls the statuses.
  */
@@ -28,6 +28,13 @@ static const char *pending_repair(const struct census_node *n)
 	return json_string_value(json_object_get(n->status, "repairing"));
 }
 
+static bool comparison_is(const struct census_node *n, const char *outcome)
+{
+	const char *own = json_string_value(json_object_get(n->status, "comparison"));
+
+	return own && !strcmp(own, outcome);
+}
+
 static void start_check(struct census *all, const struct census_node *n, struct check *check)
 {
 	struct request request = { .type = "scrub", .to = n->name };
@@ -48,7 +55,7 @@ static void start_check(struct census *all, const struct census_node *n, struct 
 }
 
 /* A node that has stopped replying counts as busy until the timeout, because it may be slow. */
-static bool is_busy(const struct census *all, const struct check *check)
+static bool is_scrubbing(const struct census *all, const struct check *check)
 {
 	const struct census_node *n = census_find(all, check->name);
 
@@ -57,23 +64,63 @@ static bool is_busy(const struct census *all, const struct check *check)
 	return !n || !n->status || counter(n, "scrubs") < check->scrubs || pending_repair(n);
 }
 
-/* Prints the node's line.  Returns EXIT_NO for damage, and EXIT_SYSTEM if the node was not checked. */
+static bool is_busy(const struct census *all, const struct check *check)
+{
+	return is_scrubbing(all, check) || (check->scrubs && comparison_is(census_find(all, check->name), "pending"));
+}
+
+/* Prints the node's line if it differs from any peer, which only that peer may have noticed yet. */
+static bool report_differences(const struct census *all, const struct census_node *n)
+{
+	struct buf peers = { 0 };
+	const char *name;
+	json_t *index;
+
+	json_object_foreach(json_object_get(n->status, "differs"), name, index)
+		buf_printf(&peers, "%s%s", peers.len ? ", " : "", name);
+	for (const struct census_node *peer = all->node; peer < all->node + all->nodes; peer++)
+		if (json_object_get(json_object_get(peer->status, "differs"), n->name) &&
+		    !json_object_get(json_object_get(n->status, "differs"), peer->name))
+			buf_printf(&peers, "%s%s", peers.len ? ", " : "", peer->name);
+	if (!peers.len)
+		return false;
+	command_print_line("%s: its state differs from %.*s; see faultline-recovery(7)", n->name, (int)peers.len, peers.at);
+	buf_release(&peers);
+	return true;
+}
+
+static enum exit_status report_intact(const struct census_node *n)
+{
+	if (comparison_is(n, "done") || comparison_is(n, "alone")) {
+		command_print_line("%s: intact", n->name);
+		return EXIT_DONE;
+	}
+	if (comparison_is(n, "unsupported")) {
+		command_print_line("%s: files intact; the state of a --machine program is not compared", n->name);
+		return EXIT_DONE;
+	}
+	command_print_line("%s: files intact; state not compared: %s", n->name, comparison_is(n, "pending") ?
+			   "the timeout has expired" : "it needs a leader and a follower of one release that are not taking snapshots");
+	return EXIT_SYSTEM;
+}
+
+/* Prints the node's lines.  Returns EXIT_NO for damage or a difference, and EXIT_SYSTEM if the node was not fully checked. */
 static enum exit_status report(const struct census *all, const struct check *check)
 {
 	const struct census_node *n = census_find(all, check->name);
 	json_int_t damaged = n ? counter(n, "damaged_files") - check->damaged_before : 0;
+	bool differs = n && report_differences(all, n);
 
 	if (n && pending_repair(n)) {
 		command_print_line("%s: damaged, and not repaired yet: %s", check->name, pending_repair(n));
 	} else if (damaged > 0 || check->was_repairing) {
 		command_print_line("%s: damaged, and repaired; see the node's log", check->name);
-	} else if (check->scrubs && !is_busy(all, check)) {
-		command_print_line("%s: intact", check->name);
-		return EXIT_DONE;
+	} else if (n && check->scrubs && !is_scrubbing(all, check)) {
+		return differs ? EXIT_NO : report_intact(n);
 	} else {
 		command_print_line("%s: not checked: %s", check->name, *check->refusal ? check->refusal :
 				   n && n->status && check->scrubs ? "the timeout has expired" : "no reply");
-		return EXIT_SYSTEM;
+		return differs ? EXIT_NO : EXIT_SYSTEM;
 	}
 	return EXIT_NO;
 }

@@ -161,6 +161,18 @@ void apply_compare_checksum(struct apply *, struct wire_text peer, const struct 
 /* Returns a new object with the members that differ from this node, each with an index. */
 json_t *apply_checksum_differences(const struct apply *);
 
+/* --- Checksums of the state, which replicas compare in rounds: see comparison.h --- */
+
+#define COMPARISON_ENTRY "{\"type\":\"noop\",\"compare\":true}"
+
+/* For a leader: true if it should propose that entry. */
+bool apply_comparison_is_due(struct apply *);
+/* When the next slice of the state is due to be hashed, or UINT64_MAX. */
+uint64_t apply_comparison_deadline(const struct apply *);
+void apply_request_comparison(struct apply *);
+/* The status field `comparison`, or NULL if none was requested. */
+const char *apply_comparison_outcome(const struct apply *);
+
 /* --- For the state machine and the protocol's driver, through the node_* functions of machine.h and protocol.h --- */
 
 /* The machine has replied to the oldest submitted entry. */

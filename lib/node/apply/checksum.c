@@ -5,9 +5,6 @@
 
 #include <inttypes.h>
 
-static const uint64_t EVERY_NS = 1000 * UINT64_C(1000000);
-static const uint64_t SUM_MASK = (UINT64_C(1) << 53) - 1;       /* every JSON parser keeps such numbers exact */
-
 static uint64_t *sum_at(struct checksum *c, uint64_t index)
 {
 	return &c->sum[index % CHECKSUM_HISTORY];
@@ -27,22 +24,21 @@ static void restart(struct checksum *c, struct checksum_at at)
 
 /* --- The field --- */
 
+/* Leaves the object open. */
 static void put_field(const struct checksum *c, uint64_t index, struct buf *b)
 {
-	buf_printf(b, ",\"checksum\":{\"index\":%" PRIu64 ",\"base\":%" PRIu64 ",\"sum\":%" PRIu64 "}", index, c->base,
-		   c->sum[index % CHECKSUM_HISTORY] & SUM_MASK);
+	buf_printf(b, ",\"checksum\":{\"index\":%" PRIu64 ",\"base\":%" PRIu64 ",\"sum\":%" PRIu64, index, c->base,
+		   c->sum[index % CHECKSUM_HISTORY] & CHECKSUM_MASK);
 }
 
 /* A relay that sorts fields or adds white space changes the entries too.  Its checksums are ignored. */
-static bool parse_field(const struct wire_value *field, struct checksum_at *at)
+static bool parse_field(const struct wire_value *field, struct checksum_at *at, struct wire_walk *w)
 {
-	struct wire_walk w;
-
 	if (field->kind != WIRE_OTHER)
 		return false;
-	w = (struct wire_walk){ field->json.p, field->json.p + field->json.len };
-	return WIRE_TAKE(&w, "{\"index\":") && wire_take_u64(&w, &at->index) && WIRE_TAKE(&w, ",\"base\":") &&
-	       wire_take_u64(&w, &at->base) && WIRE_TAKE(&w, ",\"sum\":") && wire_take_u64(&w, &at->sum) &&
+	*w = (struct wire_walk){ field->json.p, field->json.p + field->json.len };
+	return WIRE_TAKE(w, "{\"index\":") && wire_take_u64(w, &at->index) && WIRE_TAKE(w, ",\"base\":") &&
+	       wire_take_u64(w, &at->base) && WIRE_TAKE(w, ",\"sum\":") && wire_take_u64(w, &at->sum) &&
 	       at->base <= at->index;
 }
 
@@ -51,18 +47,21 @@ void checksum_load(struct apply *a, uint64_t index, struct wire_text header)
 	struct wire_value field = { 0 };
 	struct checksum_at at;
 	struct json_scan scan;
+	struct wire_walk rest;
 
 	if (index && !json_scan(&scan, header.p, header.len, NULL, 0, NULL))
 		wire_body(WIRE_NAMES("checksum"), header, &field);
-	if (!parse_field(&field, &at) || at.index != index)
+	if (!parse_field(&field, &at, &rest) || at.index != index)
 		at = (struct checksum_at){ .index = index, .base = index };
 	restart(&a->checksum, at);
 }
 
 void checksum_put_header(const struct apply *a, uint64_t index, struct buf *b)
 {
-	if (has(&a->checksum, index))
-		put_field(&a->checksum, index, b);
+	if (!has(&a->checksum, index))
+		return;
+	put_field(&a->checksum, index, b);
+	buf_putc(b, '}');
 }
 
 /* --- Comparing --- */
@@ -84,11 +83,10 @@ static void compare(struct apply *a, struct checksum_peer *p, struct checksum_at
 		return;
 	if (theirs.base < c->base) {
 		adopt(c, theirs);
-	} else if ((*sum_at(c, theirs.index) & SUM_MASK) != theirs.sum) {
+	} else if ((*sum_at(c, theirs.index) & CHECKSUM_MASK) != theirs.sum) {
 		if (!p->differs)
 			warn("node '%s' differs from '%s': they applied different entries at or before index %" PRIu64
-			     "; back up both with `kv --to NODE backup --stale`, and give the wrong one an empty directory",
-			     a->env->id, p->name, apply_visible_index(a, theirs.index));
+			     "; " CHECKSUM_ADVICE, a->env->id, p->name, apply_visible_index(a, theirs.index));
 		if (!p->differs || theirs.index < p->differs)
 			p->differs = theirs.index;
 	} else if (p->differs && theirs.index >= p->differs) {
@@ -147,7 +145,7 @@ static struct checksum_peer *peer_of(struct apply *a, struct wire_text name)
 	/* A restarted node has just read its entries from the disk, so it sends its first checksum without delay. */
 	*oldest = (struct checksum_peer){ .sent_ns = now_ns };
 	if (!store_fresh(storage_store(a->storage)))
-		oldest->sent_ns -= EVERY_NS;
+		oldest->sent_ns -= CHECKSUM_EVERY_NS;
 	memcpy(oldest->name, name.p, name.len);
 	return oldest;
 }
@@ -156,20 +154,31 @@ void apply_put_checksum(struct apply *a, const char *dest, struct buf *b)
 {
 	struct checksum_peer *p = peer_of(a, wire_text_of(dest));
 
-	if (a->env->now_ns - p->sent_ns < EVERY_NS || !a->checksum.last)
+	if (a->env->now_ns - p->sent_ns < CHECKSUM_EVERY_NS || !a->checksum.last)
 		return;
 	p->sent_ns = a->env->now_ns;
 	put_field(&a->checksum, a->checksum.last, b);
+	comparison_put_field(a, b);
+	buf_putc(b, '}');
+}
+
+void checksum_send_soon(struct apply *a)
+{
+	for (struct checksum_peer *p = a->checksum.peer; p < a->checksum.peer + a->checksum.peers; p++)
+		if (a->env->now_ns - p->sent_ns < CHECKSUM_EVERY_NS)
+			p->sent_ns -= CHECKSUM_EVERY_NS;
 }
 
 void apply_compare_checksum(struct apply *a, struct wire_text peer, const struct wire_value *field)
 {
 	struct checksum_peer *p;
 	struct checksum_at theirs;
+	struct wire_walk rest;
 
-	if (!parse_field(field, &theirs))
+	if (!parse_field(field, &theirs, &rest))
 		return;
 	p = peer_of(a, peer);
+	comparison_read_field(a, p, rest);
 	/* A node that lags by more than a second would never reach the newest index. */
 	if (theirs.index <= a->checksum.last)
 		compare(a, p, theirs);
@@ -179,15 +188,22 @@ void apply_compare_checksum(struct apply *a, struct wire_text peer, const struct
 }
 
 /* Followers exchange no messages, so a mismatch with a former leader could never end.  It is left to the new leader. */
+bool checksum_reports_peer(const struct apply *a, const struct checksum_peer *p)
+{
+	if (consensus_membership(a->consensus, p->name) == NOT_A_MEMBER)
+		return false;
+	return !consensus_can_forward(a->consensus) || !strcmp(p->name, a->view->leader);
+}
+
 json_t *apply_checksum_differences(const struct apply *a)
 {
 	json_t *all = json_object();
 
 	for (const struct checksum_peer *p = a->checksum.peer; p < a->checksum.peer + a->checksum.peers; p++) {
-		if (!p->differs || consensus_membership(a->consensus, p->name) == NOT_A_MEMBER)
-			continue;
-		if (!consensus_can_forward(a->consensus) || !strcmp(p->name, a->view->leader))
-			json_object_set_new(all, p->name, json_integer((json_int_t)apply_visible_index(a, p->differs)));
+		uint64_t index = p->differs ? p->differs : p->state.differs;
+
+		if (index && checksum_reports_peer(a, p))
+			json_object_set_new(all, p->name, json_integer((json_int_t)apply_visible_index(a, index)));
 	}
 	return all;
 }

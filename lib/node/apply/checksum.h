@@ -1,5 +1,5 @@
 /*
- * checksum: detects replicas that have applied different entries, whatever the cause.  It does not cover the resulting state.
+ * checksum: detects replicas that have applied different entries, whatever the cause.  comparison.h covers the resulting state.
  *
  * The checksum at an index is the sum of the hashes of all entries after `base`, up to that index.  A snapshot's header
  * stores it.  About once a second, each node adds its checksum to the next message for each peer:
@@ -15,7 +15,11 @@
 #ifndef NODE_APPLY_CHECKSUM_H
 #define NODE_APPLY_CHECKSUM_H
 
-#include "lib/node/apply/apply.h"
+#include "lib/node/apply/comparison.h"
+
+#define CHECKSUM_EVERY_NS UINT64_C(1000000000)
+#define CHECKSUM_MASK ((UINT64_C(1) << 53) - 1)         /* every JSON parser keeps such numbers exact */
+#define CHECKSUM_ADVICE "back up both with `kv --to NODE backup --stale`, and give the wrong one an empty directory"
 
 enum { CHECKSUM_HISTORY = 1024 };       /* indexes; a power of two */
 
@@ -26,6 +30,7 @@ struct checksum_peer {
 	uint64_t sent_ns;
 	struct checksum_at pending;     /* its checksum at an index that this node has not reached; index 0: none */
 	uint64_t differs;               /* the first index at which a mismatch was seen, or 0 */
+	struct comparison_peer state;
 };
 
 struct checksum {
@@ -42,5 +47,9 @@ void checksum_add(struct apply *, uint64_t index, struct wire_text entry);
 void checksum_load(struct apply *, uint64_t index, struct wire_text header);
 /* Adds the field to the header of the snapshot at this index. */
 void checksum_put_header(const struct apply *, uint64_t index, struct buf *);
+/* The next message to each peer gets the field. */
+void checksum_send_soon(struct apply *);
+/* True if the status would list a mismatch with this peer. */
+bool checksum_reports_peer(const struct apply *, const struct checksum_peer *);
 
 #endif

@@ -41,7 +41,7 @@ void snapshot_mark_needed(struct apply *a, uint64_t index)
 /* The status and the metrics show the index of each follower and of each checksum mismatch, even if that entry is compacted. */
 static void compact_counts(struct apply *a)
 {
-	uint64_t kept[3 * MEMBERS_MAX];
+	uint64_t kept[4 * MEMBERS_MAX];
 	struct standing standing;
 	size_t count = 0;
 
@@ -52,9 +52,12 @@ static void compact_counts(struct apply *a)
 			kept[count++] = standing.complete[i];
 		}
 	}
-	for (size_t i = 0; i < a->checksum.peers; i++)
+	for (size_t i = 0; i < a->checksum.peers; i++) {
 		if (a->checksum.peer[i].differs)
 			kept[count++] = a->checksum.peer[i].differs;
+		if (a->checksum.peer[i].state.differs)
+			kept[count++] = a->checksum.peer[i].state.differs;
+	}
 	storage_compact_counts(a->storage, count ? kept : NULL, count);
 }
 

@@ -4,6 +4,7 @@
 
 #include "lib/node/apply/apply.h"
 #include "lib/node/apply/checksum.h"
+#include "lib/node/apply/comparison.h"
 #include "lib/node/apply/poison_command.h"
 #include "lib/node/apply/rewrite.h"
 #include "lib/node/apply/snapshot.h"
@@ -26,6 +27,7 @@ struct apply {
 	struct snapshots snapshots;
 	struct rewrite rewrite;
 	struct checksum checksum;
+	struct comparison comparison;
 	struct poison poison;
 };
 

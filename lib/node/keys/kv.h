@@ -217,4 +217,9 @@ uint64_t kv_stamp(const struct kv *);           /* the greatest stamp of an appl
 /* A hash of the whole state (keys, values, sessions) that does not depend on the seed: equal states, equal hashes. */
 uint64_t kv_fingerprint(const struct kv *);
 
+/* Starts a snapshot that is only hashed, and returns the initial sum.  kv_snapshot_abandon ends it early. */
+uint64_t kv_digest_begin(struct kv *);
+/* Adds the hashes of about this many bytes of lines to *sum.  Returns false once the sum is complete. */
+bool kv_digest_next(struct kv *, size_t bytes, uint64_t *sum);
+
 #endif

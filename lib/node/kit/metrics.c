@@ -66,7 +66,7 @@ static const struct help helps[] = {
 	{ "disk_needed_bytes", "Free space that the node needs for its next snapshot, with a margin." },
 	{ "rights_checksum", "Checksum of the allow lines of this host; absent without such lines." },
 	{ "disk_low", "1 if the node has too little disk space for its state to grow; otherwise 0." },
-	{ "checksum_mismatch", "1 if the node and a peer have applied different entries; otherwise 0." },
+	{ "checksum_mismatch", "1 if the node and a peer have different entries or states; otherwise 0." },
 	{ "repair_pending", "1 if the node has a damaged file that it has not replaced yet, or is rejoining; otherwise 0." },
 	{ "scrubs", "Completed checks of all files of the node's directory." },
 	{ "damaged_files", "Damaged or missing files that the node has found." },

@@ -346,6 +346,7 @@ static void start_scrub(struct requests *r, const struct origin *from)
 {
 	struct buf fields = { 0 };
 
+	apply_request_comparison(r->apply);
 	buf_printf(&fields, "\"type\":\"scrub_ok\",\"scrubs\":%ju", (uintmax_t)storage_request_scrub(r->storage));
 	outbox_reply(r->outbox, from, (struct wire_text){ fields.at, fields.len });
 	buf_release(&fields);

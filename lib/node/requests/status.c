@@ -124,6 +124,8 @@ json_t *requests_status(struct requests *r)
 		json_object_set_new(status, "scrubbing", json_true());
 	if (repair)
 		json_object_set_new(status, "repairing", repair_json(repair));
+	if (apply_comparison_outcome(r->apply))
+		json_object_set_new(status, "comparison", json_string(apply_comparison_outcome(r->apply)));
 	add_unless_empty(status, "differs", apply_checksum_differences(r->apply));
 	add_unless_empty(status, "outsiders", consensus_outsiders(r->consensus));
 	apply_put_status(r->apply, status);

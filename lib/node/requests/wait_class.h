@@ -30,6 +30,7 @@
 	X(lease_timers) \
 	X(ticks) \
 	X(admin) \
+	X(rounds) \
 	X(backups) \
 	X(watches)
 

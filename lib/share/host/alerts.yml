@@ -111,7 +111,7 @@ groups:
           severity: critical
         annotations:
           summary: Node {{ $labels.id }} of cluster {{ $labels.cluster_id }} differs from a peer
-          description: The replicas have applied different entries, so clients can get wrong replies.
+          description: The replicas have different entries or states, so clients can get wrong replies.
           runbook: man/guide/operations.md#faultlinechecksummismatch
 
       # The counter starts again with the process, which may have repaired its files before the first scrape.

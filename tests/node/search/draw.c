@@ -81,6 +81,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.knobs, "POOL_SLACK_BYTES", 1, 200 }, { &with.knobs, "SHRINK_STEP_BYTES", 1, 200 },
 	{ &with.knobs, "RECLAIM_PERIOD_NS", 20 * MS, 200 * MS }, { &with.knobs, "CHANGES_CHUNK_BYTES", 100, 200 },
 	{ &with.live_damage, "SCRUB_PAUSE_MS", 20, 500 }, { &with.live_damage, "SCRUB_SLICE_BYTES", 4096, 16384 },
+	{ &with.knobs, "COMPARISON_EVERY_MS", 100, 1000 }, { &with.knobs, "COMPARISON_SLICE_BYTES", 1, 200 },
 };
 
 uint64_t draw_below(uint64_t limit)

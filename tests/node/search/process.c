@@ -152,6 +152,7 @@ static unsigned count_in(const char *text, const char *words)
 static void judge_errors(struct node *n)
 {
 	const char *text = process_errors(n), *differs = strstr(text, "differs from the reply");
+	const char *state_differs = strstr(text, "their states differ");
 
 	for (const char *bad = text; (bad = strstr(bad, "<stdin>:")); bad++) {
 		int len = (int)strcspn(bad, "\n");
@@ -161,6 +162,8 @@ static void judge_errors(struct node *n)
 	}
 	if (count_in(text, "received a damaged snapshot") > DAMAGED_SNAPSHOTS_MAX)
 		found("a damaged snapshot is sent again and again", "to %s", n->name);
+	if (state_differs && !world.rolled_back)
+		found("equal replicas are reported to differ", "%s: %.100s", n->name, state_differs);
 	if (differs)
 		found("programs answer differently", "%s: %.200s", n->name, differs);
 }
