@@ -55,7 +55,11 @@ struct event {
 		const char *name;
 		struct { uint64_t index, first, bytes; struct wire_text header; } snapshot;
 		struct { uint64_t number; struct wire_text type, body; } request;
-		struct { const char *peer; unsigned lanes; } fragment;  /* one bit per lane */
+		struct {
+			const char *peer;
+			unsigned lanes;         /* one bit per lane */
+			bool peer_leads;        /* only then may the fragment delay an election */
+		} fragment;
 	};
 };
 
@@ -200,6 +204,7 @@ struct stepped {
 	bool config_changed;            /* the committed one */
 	bool transfer_failed;
 	bool leads;
+	bool from_leader;               /* the input is a message that only the current leader sends */
 	const char *leader;             /* "" while unknown; valid as long as the core */
 	uint64_t epoch;                 /* grows with every leader: Raft's term, a ballot's round */
 	uint64_t deadline_ns;           /* of the next tick; UINT64_MAX: none */

@@ -68,6 +68,36 @@ write_line="{'src':'n2','dest':'n1','body':{'type':'write','key':'k','value':'a\
 	assert_equal "$(tr '\n' ' ' <leaders)" '"n2" null '
 }
 
+# leader_after MS LANE FIELDS: n2 leads, and then sends only fragments with those further fields.  Prints n1's leader at that time.
+leader_after() {
+	local heartbeat='{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0}' seq
+	[ "$NODE" = raft-node ] || heartbeat='{"type":"chosen","ballot":[1,"n2"],"upto":0}'
+	{
+		greetings
+		at 5010 n2 "$heartbeat"
+		for ((seq = 0; 100 * (seq + 1) < $1; seq++)); do
+			fragment $((5100 + 100 * seq)) "$seq" "$seq" 1000 x | sed "s/\"lane\":0/\"lane\":$2$3/"
+		done
+		at $((5000 + $1)) c1 '{"type":"status","msg_id":1}'
+	} | node
+	sent status_ok .leader
+}
+
+@test "a fragment of any lane delays an election only if its sender still leads" {
+	for lane in 0 1 2 3; do
+		assert_equal "$(leader_after 3000 $lane ',"leads":true')" '"n2"'
+		assert_equal "$(leader_after 400 $lane ',"leads":false')" null
+	done
+}
+
+@test "fragments of an older release delay an election for a limited time, unless they carry entries" {
+	assert_equal "$(leader_after 3000 0 '')" '"n2"'
+	for lane in 1 2 3; do
+		assert_equal "$(leader_after 900 $lane '')" '"n2"'
+		assert_equal "$(leader_after 1300 $lane '')" null
+	done
+}
+
 @test "malformed fragments are logged with their line and their fault" {
 	local forged="{'src':'n3','dest':'n1','body':{'type':'tick'}}"
 	{

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# One of three nodes is dead or slow, and the other two must keep serving.  NODE names the tool that the nodes are.
+# A minority of the nodes is dead or slow, and the others must keep serving.  NODE names the tool that the nodes are.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
 # inputs: $NODE netfault
 
@@ -35,5 +35,23 @@ large_replies() {
 		large_replies 5000 30 n2
 		writes 7000 100 5 n2 10
 	} | simulate 8000 --delay 1ms --plan plan
+	assert_all_writes_succeed
+}
+
+@test "a deposed leader that still sends replies over a slow link does not keep a follower from voting" {
+	# The replies take 24 s.  After the partition, n1 reaches only n2 and steps down.  n2, n3 and n4 are a quorum.
+	cat >plan <<-END
+		{"at":"0s","type":"link","link":"n1>n2","rate":"10mbit,0"}
+		{"at":"2s","type":"crash","node":"n5"}
+		{"at":"5200ms","type":"partition","groups":[["n1"],["n3","n4"]]}
+	END
+	{
+		request 3000 n1 '"type":"transfer","to":"n1"'
+		writes 4100 1 1 n1 500000
+		large_replies 5000 60 n2
+		writes 7000 500 4 n3 10
+	} >requests
+	timeout 600 netfault --lockstep --scratch --seed 1 --until 9s --delay 1ms --plan plan -n 5 -- "$NODE" <requests >replies 2>log
+	grep -q transfer_ok replies
 	assert_all_writes_succeed
 }

@@ -124,7 +124,9 @@ void consensus_excuse_silence(struct consensus *c)
 
 		if (standing.match[i] && silent_ns >= options->election_min_ns && silent_ns < EXCUSED_TIMEOUTS * options->election_max_ns)
 			consensus_step(c, &(struct event){
-				.kind = EVENT_PEER_RECEIVING, .fragment = { standing.members.member[i].name, 1U << LANE_ENTRIES } });
+				.kind = EVENT_PEER_RECEIVING,
+				.fragment = { .peer = standing.members.member[i].name, .lanes = 1U << LANE_ENTRIES },
+			});
 	}
 }
 

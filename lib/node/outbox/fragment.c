@@ -127,3 +127,18 @@ const char *fragment_parse_ack(const struct wire_line *line, struct flow_ack *ac
 		return "'ranges' must be an array with an even number of integers";
 	return NULL;
 }
+
+void fragment_write_role(struct buf *b, bool leads)
+{
+	buf_puts(b, leads ? ",\"leads\":true" : ",\"leads\":false");
+}
+
+enum fragment_role fragment_parse_role(const struct wire_line *line)
+{
+	struct wire_value field;
+
+	wire_line_body(WIRE_NAMES("leads"), line, &field);
+	if (field.kind == WIRE_ABSENT)
+		return FRAGMENT_ROLE_UNKNOWN;
+	return wire_true(&field) ? FRAGMENT_FROM_LEADER : FRAGMENT_FROM_NON_LEADER;
+}

@@ -1,7 +1,7 @@
 /*
  * fragment: the text of fragments and of their acknowledgments.  man/guide/internals.md describes the fields.
  *
- *     {"type":"fragment","stream":71,"seq":4,"lane":0,"offset":0,"bytes":90210,"data":"{'src':'n1','dest':..."}
+ *     {"type":"fragment","stream":71,"seq":4,"lane":0,"offset":0,"bytes":90210,"data":"{'src':'n1',...","leads":true}
  *     {"type":"fragment_ok","stream":71,"receiver":35,"next":3,"ranges":[4,9]}
  */
 #ifndef NODE_OUTBOX_FRAGMENT_H
@@ -17,5 +17,11 @@ void fragment_write_ack(struct buf *, const struct flow_ack *);
 /* Both return NULL, or why the line is malformed.  The fragment's data is decoded into `data`. */
 const char *fragment_parse(const struct wire_line *, struct flow_fragment *, struct buf *data);
 const char *fragment_parse_ack(const struct wire_line *, struct flow_ack *);
+
+/* The field `leads` of a fragment with data.  Older releases do not send it. */
+enum fragment_role { FRAGMENT_ROLE_UNKNOWN, FRAGMENT_FROM_LEADER, FRAGMENT_FROM_NON_LEADER };
+
+void fragment_write_role(struct buf *, bool leads);
+enum fragment_role fragment_parse_role(const struct wire_line *);
 
 #endif

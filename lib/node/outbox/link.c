@@ -160,6 +160,21 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 	return passes;
 }
 
+void outbox_set_leading(struct outbox *o, bool leads)
+{
+	o->links.leads = leads;
+}
+
+static void send_fragment(struct outbox *o, const char *peer, const struct flow_fragment *fragment)
+{
+	struct buf *b = outbox_begin(o, peer, false);
+
+	fragment_write(b, fragment);
+	if (fragment->len)
+		fragment_write_role(b, o->links.leads);
+	outbox_end(o);
+}
+
 static void send_output(struct outbox *o, const char *peer, const struct flow_output *out)
 {
 	switch (out->kind) {
@@ -167,8 +182,7 @@ static void send_output(struct outbox *o, const char *peer, const struct flow_ou
 		outbox_add_message(o, (struct wire_text){ out->fragment.data, out->fragment.len });
 		break;
 	case FLOW_FRAGMENT:
-		fragment_write(outbox_begin(o, peer, false), &out->fragment);
-		outbox_end(o);
+		send_fragment(o, peer, &out->fragment);
 		break;
 	case FLOW_QUERY:
 		outbox_send(o, peer, "\"type\":\"status\",\"msg_id\":" QUERY_ID ",\"fragments\":true");
@@ -271,6 +285,7 @@ static void receive_fragment(struct outbox *o, const struct wire_line *line, str
 		return;
 	l->arrived_ns[fragment.lane] = now_ns;
 	news->arrived = 1U << fragment.lane;
+	news->role = fragment_parse_role(line);
 }
 
 static void receive_ack(struct outbox *o, const struct wire_line *line, struct link_news *news)

@@ -29,6 +29,7 @@
 
 #include "lib/node/kit/lane.h"
 #include "lib/node/kit/origin.h"
+#include "lib/node/outbox/fragment.h"
 #include "lib/node/storage/storage.h"
 
 struct outbox;
@@ -73,11 +74,15 @@ bool outbox_links_have_more(const struct outbox *);
 /* At the end of the input, no query gets a reply.  Makes the messages ready that wait for one. */
 void outbox_finish_links(struct outbox *);
 
+/* Each fragment states whether its sender leads at the time when the fragment leaves. */
+void outbox_set_leading(struct outbox *, bool leads);
+
 /* The effect of a line on a link.  Sets of lanes have one bit per lane. */
 struct link_news {
 	const char *why;                /* not NULL: the line is malformed */
 	unsigned arrived;               /* the lane in which new data has arrived */
 	unsigned acknowledged;          /* the lanes in which the peer has acknowledged new data */
+	enum fragment_role role;        /* of the peer, if data has arrived */
 };
 /* Handles a fragment, an acknowledgment or the reply to a query.  Returns false for any other message. */
 bool outbox_receive(struct outbox *, const struct wire_line *, struct link_news *);

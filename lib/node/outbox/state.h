@@ -24,6 +24,7 @@ struct links {
 	size_t count;
 	uint64_t deadline_ns;
 	bool have_more;                 /* the last run has stopped at its limit */
+	bool leads;                     /* each fragment states this */
 	struct buf data;                /* of the fragment that was received last */
 };
 

@@ -177,12 +177,26 @@ static bool uses_lane(const struct event *event, enum lane lane)
 	return event->fragment.lanes & (1U << lane);
 }
 
+/* The core of a follower takes each fragment of the proposer that it supports for a reason to delay its election. */
+static bool is_from_former_proposer(const struct paxos_driver *d, const struct event *event)
+{
+	const char *leader = paxos_leader(d->core);
+
+	if (event->kind != EVENT_PEER_SENDING || event->fragment.peer_leads)
+		return false;
+	if (*leader)
+		return !strcmp(leader, event->fragment.peer);
+	return uses_lane(event, LANE_ENTRIES) && paxos_role(d->core) != PAXOS_IS_CANDIDATE;
+}
+
 static void report_fragment(struct paxos_driver *d, const struct event *event)
 {
 	struct paxos_in in = { .name = event->fragment.peer };
 
 	if (d->registers.proposer.proposals.count && uses_lane(event, LANE_OTHER))
 		step(d, &(struct paxos_in){ .kind = PAXOS_REGISTER_IN_TRANSIT });
+	if (is_from_former_proposer(d, event))
+		return;
 	/* Without a leader, the only long messages in LANE_ENTRIES are promises. */
 	if (!*paxos_leader(d->core) && uses_lane(event, LANE_ENTRIES))
 		in.kind = PAXOS_PROMISE_IN_TRANSIT;

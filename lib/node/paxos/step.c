@@ -61,6 +61,7 @@ static void report_step(struct paxos_driver *d, const struct paxos_in *in, const
 {
 	const struct paxos_message *m = in->message;
 	enum paxos_role role = paxos_role(d->core);
+	struct paxos_ballot promised = paxos_promised(d->core);
 	bool is_fragment = in->kind >= PAXOS_PEER_SENDING;
 
 	node_stepped(d->node, &(struct stepped){
@@ -71,12 +72,13 @@ static void report_step(struct paxos_driver *d, const struct paxos_in *in, const
 		.config_changed = out->config_changed,
 		.transfer_failed = out->transfer_failed,
 		.leads = role == PAXOS_IS_LEADER,
+		.from_leader = is_from_current_leader(m, &promised),
 		.leader = paxos_leader(d->core),
 		.epoch = paxos_ballot(d->core).round,
 		.deadline_ns = out->deadline_ns,
 		.cause = is_fragment ? EVENT_PEER_SENDING : (enum event_kind)in->kind,
 		.peer = m ? m->peer : "",
-		.term = paxos_promised(d->core).round,
+		.term = promised.round,
 		.is_reply = m && (m->type == PAXOS_ACCEPTED || m->type == PAXOS_PROMISE || m->type == PAXOS_NACK),
 		.candidate = role == PAXOS_IS_CANDIDATE,
 		.config_pending = paxos_config_latest(d->core) != paxos_config_chosen(d->core),

@@ -187,6 +187,8 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 		.leads = raft_role(d->core) == RAFT_LEADER, .leader = raft_leader(d->core), .epoch = raft_current_term(d->core),
 		.deadline_ns = out->deadline_ns, .cause = in->kind <= RAFT_PEER_DOWN ? (enum event_kind)in->kind : EVENT_PEER_SENDING,
 		.peer = m ? m->peer : "",
+		.from_leader = m && (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT) &&
+			       m->term == raft_current_term(d->core),
 		.is_reply = m && (m->type == RAFT_APPEND_ENTRIES_OK || m->type == RAFT_REQUEST_VOTE_OK ||
 				  m->type == RAFT_INSTALL_SNAPSHOT_OK),
 		.term = raft_current_term(d->core), .candidate = raft_role(d->core) == RAFT_CANDIDATE,
@@ -199,6 +201,14 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 }
 
 /* --- Events --- */
+
+/* The core of a follower takes each fragment of its last leader for a heartbeat. */
+static bool is_sign_of_life(const struct raft_driver *d, const struct event *e)
+{
+	if (e->kind == EVENT_PEER_RECEIVING)
+		return e->fragment.lanes & 1U << LANE_ENTRIES;
+	return e->fragment.peer_leads || raft_role(d->core) == RAFT_LEADER;
+}
 
 static bool header_fits(const struct raft_driver *d, const struct raft_message *m)
 {
@@ -319,7 +329,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		return;
 	case EVENT_PEER_SENDING:
 	case EVENT_PEER_RECEIVING:
-		if (e->kind == EVENT_PEER_RECEIVING && !(e->fragment.lanes & 1U << LANE_ENTRIES))
+		if (!is_sign_of_life(d, e))
 			return;
 		in.kind = e->kind == EVENT_PEER_SENDING ? RAFT_PEER_SENDING : RAFT_PEER_RECEIVING;
 		in.name = e->fragment.peer;
