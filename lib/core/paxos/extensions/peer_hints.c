@@ -1,6 +1,8 @@
 /* peer_hints: see peer_hints.h. */
 #include "lib/core/paxos/extensions/peer_hints.h"
 #include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/long_promise.h"
+#include "lib/core/paxos/rules/phase1.h"
 #include "lib/core/paxos/state/cluster.h"
 #include "lib/core/paxos/state/progress.h"
 
@@ -57,16 +59,16 @@ void paxos_hints_peer_sending(struct paxos_peer_hints *hints, const char *name)
 		paxos_hints_peer_receiving(hints, name);
 }
 
-/* Neither end of a long promise starts another election, or helps a third server to do so. */
+/* Both ends of a long promise delay other elections: see rules/long_promise.h. */
 void paxos_hints_promise_in_transit(struct paxos_peer_hints *hints, const char *name)
 {
 	struct paxos_server *s = hints->server;
-	const struct paxos_peer *p = paxos_peer_find(s, name);
-	bool is_receiver = p && paxos_awaits_promise(s, p);
-	bool is_sender = s->state == PAXOS_FOLLOWER && !paxos_knows_leader(s) && paxos_name_is(s->promised.node, name);
+	struct paxos_peer *p = paxos_peer_find(s, name);
 
-	if (!is_receiver && !is_sender)
-		return;
-	election_timer_reset(&s->timer, s->now_ns);
-	paxos_protect_long_promise(s);
+	if (p && paxos_awaits_promise(s, p)) {
+		paxos_promise_has_advanced(s, p);
+	} else if (s->state != PAXOS_CANDIDATE && !paxos_knows_leader(s) && paxos_name_is(s->promised.node, name)) {
+		paxos_wait_for_candidate(s);
+		paxos_protect_long_promise(s);
+	}
 }

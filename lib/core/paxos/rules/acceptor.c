@@ -1,7 +1,7 @@
 /* acceptor: see acceptor.h. */
 #include "lib/core/paxos/rules/acceptor.h"
-#include "lib/core/paxos/rules/election.h"
 #include "lib/core/paxos/rules/learner.h"
+#include "lib/core/paxos/rules/long_promise.h"
 #include "lib/core/paxos/state/identity.h"
 #include "lib/core/paxos/state/log.h"
 #include "lib/core/paxos/state/missing.h"

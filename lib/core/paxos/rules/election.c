@@ -1,5 +1,6 @@
 /* election: see election.h. */
 #include "lib/core/paxos/rules/election.h"
+#include "lib/core/paxos/rules/long_promise.h"
 #include "lib/core/paxos/state/ballots.h"
 #include "lib/core/paxos/state/cluster.h"
 #include "lib/core/paxos/state/identity.h"
@@ -39,6 +40,7 @@ void paxos_become_leader(struct paxos_server *s)
 	assert(s->state == PAXOS_CANDIDATE);
 	s->state = PAXOS_LEADER;
 	paxos_name_set(s->leader, s->self.name);
+	s->candidate_wait = (struct paxos_candidate_wait){ 0 };
 	election_timer_clear_attempts(&s->timer);
 	election_timer_end_quiet(&s->timer);
 
@@ -79,7 +81,10 @@ void paxos_yield_to_candidate(struct paxos_server *s, const struct paxos_message
 	if (paxos_ballot_cmp(&m->ballot, &s->promised) == 0 && paxos_knows_leader(s))
 		return;
 	paxos_become_follower(s);
-	election_timer_reset(&s->timer, s->now_ns);
+	if (paxos_ballot_cmp(&m->ballot, &s->promised) == 0)
+		paxos_wait_for_candidate(s);
+	else
+		election_timer_reset(&s->timer, s->now_ns);
 	election_timer_end_quiet(&s->timer);
 }
 
@@ -88,6 +93,7 @@ void paxos_follow_leader(struct paxos_server *s, const struct paxos_message *m)
 	if (s->state != PAXOS_FOLLOWER || !paxos_name_is(s->leader, m->peer)) {
 		paxos_become_follower(s);
 		paxos_name_set(s->leader, m->peer);
+		s->candidate_wait = (struct paxos_candidate_wait){ 0 };
 	}
 	s->ballot = m->ballot;
 	election_timer_clear_attempts(&s->timer);
@@ -152,9 +158,4 @@ void paxos_expedite_election(struct paxos_server *s)
 	uint64_t earliest_ns = s->options.lease_reads ? s->timer.quiet_until_ns : 0;
 
 	election_timer_expedite(&s->timer, s->now_ns, paxos_round_trip_ns(s) + 1, earliest_ns);
-}
-
-void paxos_protect_long_promise(struct paxos_server *s)
-{
-	s->long_promise_until_ns = s->now_ns + election_timer_quiet_ns(&s->timer);
 }

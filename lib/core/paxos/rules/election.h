@@ -47,7 +47,5 @@ void paxos_start_first_timeout(struct paxos_server *);
 void paxos_postpone_election(struct paxos_server *);
 /* Makes the timeout elapse soon, but not together with that of other servers that have the same reason. */
 void paxos_expedite_election(struct paxos_server *);
-/* A new ballot would restart a long promise from its first part, so this server supports no rival for a while. */
-void paxos_protect_long_promise(struct paxos_server *);
 
 #endif

@@ -2,6 +2,7 @@
 #include "lib/core/paxos/rules/phase1.h"
 #include "lib/core/paxos/rules/election.h"
 #include "lib/core/paxos/rules/learner.h"
+#include "lib/core/paxos/rules/long_promise.h"
 #include "lib/core/paxos/state/ballots.h"
 #include "lib/core/paxos/state/cluster.h"
 #include "lib/core/paxos/state/identity.h"
@@ -73,6 +74,7 @@ static void request_promise(struct paxos_server *s, struct paxos_peer *p, paxos_
 
 	assert(from > s->chosen_upto);
 	p->prepared_from = from;
+	p->promise_ns = s->now_ns;
 	/* The acceptor omits the proposals that this server already has. */
 	if (from <= s->slots.last)
 		m->has_in = *paxos_slots_run(&s->slots, from, &m->has);
@@ -107,11 +109,24 @@ static bool adopt_reported_proposals(struct paxos_server *s, paxos_slot requeste
 	return true;
 }
 
-/* A promise that is too long for one message arrives in parts.  The election does not time out while they arrive. */
-static void request_next_part(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
+/* The election does not time out, so the candidate repeats its other requests.  A quorum may not need the slow acceptor. */
+void paxos_promise_has_advanced(struct paxos_server *s, struct paxos_peer *sender)
 {
+	sender->promise_ns = s->now_ns;
 	election_timer_reset(&s->timer, s->now_ns);
 	paxos_protect_long_promise(s);
+	for (uint32_t i = 0; i < s->peer_count; i++) {
+		struct paxos_peer *p = &s->peer[i];
+
+		if (p->is_voter && paxos_awaits_promise(s, p) && s->now_ns - p->promise_ns >= s->options.election_max_ns)
+			request_promise(s, p, paxos_max(p->prepared_from, s->chosen_upto + 1));
+	}
+}
+
+/* A promise that is too long for one message arrives in parts. */
+static void request_next_part(struct paxos_server *s, struct paxos_peer *p, const struct paxos_message *m)
+{
+	paxos_promise_has_advanced(s, p);
 	request_promise(s, p, paxos_max(m->values[m->count - 1].slot, s->chosen_upto) + 1);
 }
 

@@ -20,6 +20,8 @@
 void paxos_start_phase1(struct paxos_server *, const struct paxos_ballot *predecessor);
 /* Returns true if the promise, or this part of it, was recorded.  The caller then calls paxos_try_to_lead. */
 bool paxos_receive_promise(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);
+/* More of this acceptor's long promise has arrived. */
+void paxos_promise_has_advanced(struct paxos_server *, struct paxos_peer *);
 bool paxos_quorum_has_promised(const struct paxos_server *);
 
 /* Stores the proposal of this ballot, whose value is values[at] of the step's input, if the slot has only a lower one or none. */

@@ -81,6 +81,7 @@ struct paxos_peer {
 	uint64_t replied_ns;            /* before the first reply: the time of the election */
 
 	paxos_name name;
+	uint64_t promise_ns;            /* phase 1: when its promise was last requested, or last advanced */
 	bool is_member, is_voter;       /* in the configuration in force, or in a pending one */
 	bool is_learner;                /* a member of the latest configuration, but not a voter there */
 	struct paxos_peer_identity identity;

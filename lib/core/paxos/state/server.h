@@ -123,6 +123,14 @@ struct paxos_hooks {
 	void (*config_chosen)(struct paxos *, uint64_t previous_epoch);
 };
 
+/* An acceptor's wait for a candidate: see rules/long_promise.h. */
+struct paxos_candidate_wait {
+	struct paxos_ballot ballot;
+	uint64_t since_ns;
+	uint32_t doublings;             /* of the period, since the last leader */
+	bool is_overdue;                /* the first period is over */
+};
+
 struct paxos_server {
 	/*
 	 * The acceptor.  Section 2.2: its whole state is its highest promise and, per slot, its acceptance with the highest
@@ -148,6 +156,7 @@ struct paxos_server {
 	paxos_name leader;              /* null: unknown */
 	struct election_timer timer;
 	uint64_t long_promise_until_ns; /* a promise in several parts is presumed to be in transit until then */
+	struct paxos_candidate_wait candidate_wait;
 	struct paxos_ballot predecessor;        /* extensions/transfer.h: of the leader that handed over; round 0: none */
 
 	/* The set of servers, at the end of section 3 */
