@@ -108,24 +108,94 @@ teardown() {
 	assert_recovered take
 }
 
-@test "a follower that has no room for the stored replies returns, although the quorum has room" {
+@test "a follower that has no room for the replies of idle sessions returns, although the quorum has room" {
 	{
 		fill_keys 30 100000
 		each_key 30 take '"type":"txn","txn":[["r","k#",null],["d","k#"]]' 0
-		send 30000 net '"type":"crash","node":"n2"'
+		send 400000 net '"type":"crash","node":"n2"'
 		write_and_restart
 	} | simulate_on 64m 64m 2m
 	assert_recovered take
 }
 
-@test "a follower without room makes the leader drop replies at most four times per minute" {
+# read_in SESSION SEQ CLIENT: reads the key `kept` at n1.
+read_in() {
+	send 10 n1 "\"type\":\"read\",\"key\":\"kept\",\"session\":\"$1\",\"seq\":$2,\"stamp\":$2" "$3"
+}
+
+# assert_reads CLIENT COUNT: that many reads of this client have succeeded.
+assert_reads() {
+	assert_equal "$(grep "\"dest\":\"$1\"" replies | grep -c read_ok)" "$2"
+}
+
+# read_in_sessions SEQ CLIENT: stores 3 MB of replies in 30 sessions.
+read_in_sessions() {
+	local i
+	for i in {1..30}; do
+		read_in "s$i" "$1" "$2"
+	done
+}
+
+write_kept() {
+	send 10 n1 "\"type\":\"write\",\"key\":\"kept\",\"value\":\"$(<value)\""
+}
+
+@test "a follower returns at the cost of the replies of idle sessions, and a live session keeps its replies" {
 	{
-		fill_keys 5 100000
-		for _ in {1..40}; do
-			each_key 10 read '"type":"read","key":"k1"' 0
-			send 1000 n1 '"type":"write","key":"large","value":"'"$(<value)"'"'
+		write_kept
+		read_in live 1 live
+		read_in_sessions 1 first
+		for _ in {1..7}; do
+			send 60000 n3 '"type":"status"' status
+			read_in live 1 live
 		done
-		send 100 n1 '"type":"status"' status
-	} | simulate_on 256m 256m 2m
-	assert_regex "$(cat drops)" '^[1-4]$'
+		send 0 n1 '"type":"status"' leader
+		send 1000 n3 '"type":"status"' follower
+		read_in s1 1 late
+		read_in s1 2 next
+	} | simulate_on 64m 64m 2m
+	assert_equal "$(cat drops)" 1
+	assert_reads live 8
+	assert_reads late 0
+	assert_reads next 1
+	assert_equal "$(jq 'select(.dest == "follower").body.applied' replies)" "$(jq -e 'select(.dest == "leader").body.applied' replies)"
+}
+
+@test "a full follower costs no live session, also during a transfer and a short outage of the other follower" {
+	{
+		write_kept
+		read_in_sessions 1 first
+		send 240000 net '"type":"pause","node":"n2","for":"2s"'
+		send 4000 net '"type":"link","link":"n1<>n2","delay":"30ms"'
+		send 100 n1 '"type":"transfer","to":"n2"'
+		send 4000 n1 '"type":"status"'
+		read_in_sessions 1 retry
+		read_in_sessions 2 next
+	} | simulate_on 64m 64m 2m
+	grep -q "'n3' is low on disk space" log
+	assert_reads retry 30
+	assert_reads next 30
+}
+
+@test "a full follower costs no session, however long that is unused" {
+	local write='"type":"write","key":"x","value":1'
+	{
+		each_key 3000 first "$write" 1
+		fill_keys 8 100000
+		send 420000 n1 '"type":"status"'
+		sessions=0 each_key 3000 next "$write" 1 | sed 's/"seq":1/"seq":2/'
+	} | simulate_on 64m 64m 2m
+	grep -q "'n3' is low on disk space" log
+	assert_equal "$(grep '"dest":"next"' replies | grep -c write_ok)" 3000
+}
+
+@test "a full leader transfers leadership to a quorum with room, and drops no reply" {
+	{
+		write_kept
+		read_in_sessions 1 first
+		fill_keys 30 100000
+		read_in_sessions 1 retry | sed 's/ n1 / n2 /'
+	} | simulate_on 8m 64m 64m
+	grep -q "'n1' is transferring leadership: its disk is full" log
+	assert_reads retry 30
 }

@@ -10,6 +10,7 @@
  *
  * Only a leader proposes the entry, when the disks are full (requests/reply_drop.c).
  */
+#include "lib/node/keys/session_inside.h"
 #include "lib/node/keys/state.h"
 
 /* An entry spares this fraction of the replies or sessions.  They are the newest, which clients may be about to retry. */
@@ -39,6 +40,38 @@ void kv_drop_replies_prepare(const struct kv *kv, struct buf *command)
 		buf_printf(command, "\"sessions\":%ju}", (uintmax_t)(kv->sessions.guarded / SPARED_FRACTION));
 	else
 		buf_puts(command, "\"deletions\":true}");
+}
+
+/*
+ * sessions_drop_replies works through three classes of size, in each from the least recently used session on.  So it reaches
+ * the idle replies of a class only if no other session has a reply in an earlier class.
+ */
+uint64_t kv_idle_reply_bytes(const struct kv *kv, uint64_t idle_index)
+{
+	enum { LARGE, MEDIUM, SMALL, CLASSES };
+	uint64_t idle[CLASSES] = { 0 }, live[CLASSES] = { 0 }, total = 0;
+
+	for (const struct session *s = kv->sessions.oldest; s; s = s->newer) {
+		for (uint64_t seq = session_first(s); seq <= s->seq; seq++) {
+			size_t bytes = session_reply_bytes(&kv->sessions, s, seq % KV_ANSWERS_KEPT);
+			int size = bytes > KV_ANSWER_SMALL_BYTES ? LARGE : bytes > sizeof(SESSION_DONE) ? MEDIUM : SMALL;
+
+			(s->last <= idle_index ? idle : live)[size] += bytes;
+		}
+	}
+	for (int size = LARGE; size < CLASSES; size++) {
+		total += idle[size];
+		if (live[size])
+			break;
+	}
+	return total;
+}
+
+void kv_drop_idle_replies_prepare(const struct kv *kv, uint64_t idle_index, struct buf *command)
+{
+	uint64_t keep = kv->sessions.reply_bytes - kv_idle_reply_bytes(kv, idle_index);
+
+	buf_printf(command, "{\"type\":\"drop_replies\",\"keep\":%ju}", (uintmax_t)keep);
 }
 
 void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command, struct buf *answer)

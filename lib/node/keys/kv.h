@@ -113,6 +113,10 @@ bool kv_grows(const struct kv *, struct wire_text body);
 uint64_t kv_droppable_bytes(const struct kv *);
 /* Appends such an entry, which frees a part of these bytes.  It needs version 5. */
 void kv_drop_replies_prepare(const struct kv *, struct buf *command);
+/* The bytes of replies that such an entry can drop without touching a session that was used after `idle_index`. */
+uint64_t kv_idle_reply_bytes(const struct kv *, uint64_t idle_index);
+/* Appends the entry that drops just those replies, provided that it is the next entry to be applied. */
+void kv_drop_idle_replies_prepare(const struct kv *, uint64_t idle_index, struct buf *command);
 
 /* --- Applying and reading --- */
 

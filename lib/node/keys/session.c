@@ -91,8 +91,7 @@ bool session_is_dropped(const struct session *s, size_t place)
 	return s->word[place] == WORD_TOO_LONG;
 }
 
-/* The bytes of a reply in a snapshot, or 0 if it is absent or dropped. */
-static size_t reply_bytes(const struct sessions *sessions, const struct session *s, size_t place)
+size_t session_reply_bytes(const struct sessions *sessions, const struct session *s, size_t place)
 {
 	const size_t punctuation = strlen("{},");
 	uint8_t word = s->word[place];
@@ -106,14 +105,14 @@ static size_t reply_bytes(const struct sessions *sessions, const struct session 
 
 static void count_answer(struct sessions *sessions, const struct session *s, size_t place)
 {
-	sessions->reply_bytes += reply_bytes(sessions, s, place);
+	sessions->reply_bytes += session_reply_bytes(sessions, s, place);
 	sessions->dropped += session_is_dropped(s, place);
 }
 
 /* Leaves the place as in a new session: WORD_TEXT without a text. */
 static void forget_answer(struct sessions *sessions, struct session *s, size_t place)
 {
-	sessions->reply_bytes -= reply_bytes(sessions, s, place);
+	sessions->reply_bytes -= session_reply_bytes(sessions, s, place);
 	sessions->dropped -= session_is_dropped(s, place);
 	s->word[place] = WORD_TEXT;
 	if (!s->kept || !s->kept[place])
@@ -391,7 +390,7 @@ static void drop_replies_above(struct sessions *sessions, size_t bytes, uint64_t
 {
 	for (struct session *s = sessions->oldest; s && sessions->reply_bytes > keep; s = s->newer)
 		for (uint64_t seq = session_first(s); seq <= s->seq && sessions->reply_bytes > keep; seq++)
-			if (reply_bytes(sessions, s, seq % KV_ANSWERS_KEPT) > bytes)
+			if (session_reply_bytes(sessions, s, seq % KV_ANSWERS_KEPT) > bytes)
 				drop_answer(sessions, s, seq, sizeof(SESSION_DONE));
 }
 

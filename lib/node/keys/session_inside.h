@@ -1,4 +1,4 @@
-/* session_inside: the interface between session.c (the session table) and session_text.c (its JSON form). */
+/* session_inside: what session.c (the session table) shares with session_text.c (its JSON form) and drop_replies.c. */
 #ifndef KEYS_SESSION_INSIDE_H
 #define KEYS_SESSION_INSIDE_H
 
@@ -21,6 +21,8 @@ static inline void session_raise(uint64_t *greatest, uint64_t stamp)
 uint64_t session_first_kept(uint64_t seq);
 /* True if error 13 has replaced the reply at this place of `word`. */
 bool session_is_dropped(const struct session *, size_t place);
+/* The bytes that the reply at this place takes in a snapshot, or 0 if it is absent or dropped. */
+size_t session_reply_bytes(const struct sessions *, const struct session *, size_t place);
 void session_set_guarded(struct sessions *, struct session *, bool guarded);
 bool session_keep_answer(struct sessions *, struct session *, uint64_t seq, struct wire_text answer, bool stored);
 struct session *session_use(struct sessions *sessions, uint64_t index, const char *id, struct session *s);

@@ -7,8 +7,11 @@
  * - A write is about to be refused for lack of space.
  * - The leader or its quorum is low.  Reads and deletes are still admitted then, and their sessions must not use up the room
  *   for the next snapshot, because only that snapshot can free the log.
- * - A stalled follower has no room for a snapshot, but would have after the drop.  The quorum does not need that, so the
- *   number of such rounds is limited.
+ * - A stalled follower has no room for a snapshot, but would have after the drop.
+ *
+ * A minority's disk never costs a live session.  So the first two reasons do not count while a quorum with room is about to
+ * take over (space_lack_is_of_minority).  A round for a follower drops only the replies of idle sessions, which no client
+ * has used for five minutes.  It keeps the sessions themselves and the record of deletions, so it fails no new request.
  *
  * Writes wait during a round:
  *
@@ -27,15 +30,17 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define DROP_USEFUL_BYTES KNOB(DROP_USEFUL_BYTES, 32 << 10)
 
 static const uint64_t POLL_NS = 10 * UINT64_C(1000000);
 static const uint64_t WARN_EVERY_NS = 60 * UINT64_C(1000000000);
-static const uint64_t FOLLOWER_PERIOD_NS = 60 * UINT64_C(1000000000);
+static const uint64_t FOLLOWER_CHECK_NS = 5 * UINT64_C(1000000000);
+static const uint64_t MINUTE_NS = 60 * UINT64_C(1000000000);
 
 enum {
-	FOLLOWER_ROUNDS_MAX = 4,        /* per period */
+	IDLE_MINUTES = 5,
 	DROP_VERSION = 5,
 	LOG_BYTES = 512,                /* of the mark and the entry */
 };
@@ -50,12 +55,34 @@ struct reply_drop {
 	int64_t droppable;              /* at its start */
 	size_t len;                     /* of the write that started it, or 0 */
 	bool grows;
+	bool is_for_follower;
 	uint64_t retry_ns;              /* no round starts earlier, because the last one has failed */
-	uint64_t follower_period_end_ns;
-	unsigned follower_rounds;       /* in that period */
+	uint64_t follower_check_ns;     /* the earliest time to count the idle replies again */
+	uint64_t applied[IDLE_MINUTES + 1];     /* the applied index once per minute, oldest first */
+	uint64_t sample_ns;             /* when the next of those is due */
 	uint64_t warn_ns;
 	uint64_t report_ns;             /* the earliest time to log the next round */
 };
+
+/* --- Idle sessions --- */
+
+/* Sessions know their last use only as an index. */
+static void sample_applied_index(struct requests *r)
+{
+	struct reply_drop *drop = r->reply_drop;
+
+	if (r->env->now_ns < drop->sample_ns)
+		return;
+	drop->sample_ns = r->env->now_ns + MINUTE_NS;
+	memmove(drop->applied, drop->applied + 1, IDLE_MINUTES * sizeof(*drop->applied));
+	drop->applied[IDLE_MINUTES] = apply_index(r->apply);
+}
+
+/* A session is idle if no later entry has used it. */
+static uint64_t idle_index(const struct requests *r)
+{
+	return r->reply_drop->applied[0];
+}
 
 /* --- Starting a round --- */
 
@@ -93,6 +120,7 @@ static void start_round(struct requests *r, int64_t droppable, size_t len, bool 
 	drop->index = 0;
 	drop->len = len;
 	drop->grows = grows;
+	drop->is_for_follower = false;
 }
 
 bool reply_drop_start(struct requests *r, size_t len, bool grows)
@@ -107,6 +135,8 @@ bool reply_drop_start(struct requests *r, size_t len, bool grows)
 	 */
 	if (!droppable || space_log_room(r->space) + 2 * droppable < 2 * (int64_t)len)
 		return false;
+	if (space_lack_is_of_minority(r->space, len, grows))
+		return false;
 	start_round(r, droppable, len, grows);
 	return true;
 }
@@ -118,25 +148,18 @@ static bool is_due_for_quorum(struct requests *r, int64_t droppable)
 
 	if (r->env->now_ns - drop->applied_ns < r->env->options->election_min_ns && droppable < drop->droppable / 2)
 		return false;
-	return space_is_low(r->space);
+	return space_is_low(r->space) && !space_lack_is_of_minority(r->space, 0, true);
 }
 
-/* Counts the round if it returns true. */
-static bool allow_round_for_follower(struct requests *r, int64_t droppable)
+static bool is_due_for_follower(struct requests *r)
 {
 	struct reply_drop *drop = r->reply_drop;
 	int64_t shortfall = space_follower_shortfall(r->space);
 
-	if (!shortfall || shortfall > droppable)
+	if (!shortfall || r->env->now_ns < drop->follower_check_ns)
 		return false;
-	if (r->env->now_ns >= drop->follower_period_end_ns) {
-		drop->follower_period_end_ns = r->env->now_ns + FOLLOWER_PERIOD_NS;
-		drop->follower_rounds = 0;
-	}
-	if (drop->follower_rounds == FOLLOWER_ROUNDS_MAX)
-		return false;
-	drop->follower_rounds++;
-	return true;
+	drop->follower_check_ns = r->env->now_ns + FOLLOWER_CHECK_NS;
+	return (uint64_t)shortfall <= kv_idle_reply_bytes(apply_keys(r->apply), idle_index(r));
 }
 
 static void start_early(struct requests *r)
@@ -146,8 +169,14 @@ static void start_early(struct requests *r)
 	if (!space_has_shortage(r->space))
 		return;
 	droppable = droppable_bytes(r);
-	if (droppable && (is_due_for_quorum(r, droppable) || allow_round_for_follower(r, droppable)))
+	if (!droppable)
+		return;
+	if (is_due_for_quorum(r, droppable)) {
 		start_round(r, droppable, 0, false);
+	} else if (is_due_for_follower(r)) {
+		start_round(r, droppable, 0, false);
+		r->reply_drop->is_for_follower = true;
+	}
 }
 
 bool reply_drop_is_running(const struct requests *r)
@@ -191,7 +220,13 @@ static void propose(struct requests *r)
 	const struct kv *keys = apply_keys(r->apply);
 	struct buf command = { 0 };
 
-	kv_drop_replies_prepare(keys, &command);
+	/* The entry has only a number of bytes.  It spares the live sessions only if no other entry takes effect before it. */
+	if (drop->is_for_follower && apply_index(r->apply) < storage_last_index(r->storage))
+		return;
+	if (drop->is_for_follower)
+		kv_drop_idle_replies_prepare(keys, idle_index(r), &command);
+	else
+		kv_drop_replies_prepare(keys, &command);
 	drop->index = consensus_propose(r->consensus, &(struct wire_text){ command.at, command.len }, 1);
 	buf_release(&command);
 	if (!drop->index)
@@ -232,6 +267,7 @@ static void turn(struct requests *r)
 {
 	struct reply_drop *drop = r->reply_drop;
 
+	sample_applied_index(r);
 	if (drop->phase == IDLE)
 		start_early(r);
 	if (drop->phase == IDLE)

@@ -21,6 +21,7 @@
 #define DISK_PLENTY_BYTES KNOB(DISK_PLENTY_BYTES, 256 << 20)
 
 enum { REPORT_TIMEOUTS = 10 };          /* election timeouts for which a report counts */
+enum { TRANSFER_ATTEMPTS = 3 };         /* after that many, a full leader assumes that it stays the leader */
 
 static const struct room unlimited = { ROOM_UNLIMITED, ROOM_UNLIMITED };
 
@@ -197,28 +198,71 @@ static const char *best_successor(const struct space *s, const struct survey *v)
 }
 
 /* Equal disks fill at the same time.  The margin keeps the leadership from moving in circles then. */
-static void transfer_if_others_have_room(struct space *s, const struct survey *v, struct room needed)
+static unsigned recent_transfers(const struct space *s)
+{
+	return s->env->now_ns < s->transfer_ns + REPORT_TIMEOUTS * s->env->options->election_max_ns ? s->transfers : 0;
+}
+
+static bool others_have_room(const struct space *s, const struct survey *v, uint64_t others, struct room needed)
 {
 	int64_t margin = s->measured.margin;
+
+	return best(s, v, others, v->state) >= needed.state + margin ||
+	       (space_log_room(s) < needed.log && best(s, v, others, v->log) >= needed.log + margin / 4);
+}
+
+static void transfer_if_others_have_room(struct space *s, const struct survey *v, struct room needed)
+{
 	const char *to = best_successor(s, v);
 
-	if (best(s, v, v->responsive, v->state) < needed.state + margin &&
-	    (space_log_room(s) >= needed.log || best(s, v, v->responsive, v->log) < needed.log + margin / 4))
+	if (!others_have_room(s, v, v->responsive, needed))
 		return;
+	s->transfers = recent_transfers(s) + 1;
 	s->transfer_ns = s->env->now_ns + REPORT_TIMEOUTS * s->env->options->election_max_ns / 2;
 	/* A Paxos voter may lack the role to lead. */
 	if (to && (consensus_transfer(s->consensus, to) || consensus_transfer(s->consensus, "")))
 		warn("node '%s' is transferring leadership: its disk is full", s->env->id);
 }
 
+static bool covers(struct room room, struct room needed)
+{
+	return room.state >= needed.state && room.log >= needed.log;
+}
+
 static bool leader_lacks(const struct space *s, struct room needed)
 {
-	struct room own;
-
 	if (!view_can_propose(consensus_view(s->consensus)) || s->env->now_ns < s->transfer_ns)
 		return false;
-	own = space_own_room(s);
-	return own.state < needed.state || own.log < needed.log;
+	return !covers(space_own_room(s), needed);
+}
+
+static void note_leadership(struct space *s)
+{
+	const struct consensus_view *view = consensus_view(s->consensus);
+
+	if (!view->leads || view->epoch == s->led_epoch)
+		return;
+	s->led_epoch = view->epoch;
+	s->led_since_ns = s->env->now_ns;
+	s->transfers = 0;
+}
+
+bool space_lack_is_of_minority(struct space *s, size_t len, bool grows)
+{
+	uint64_t outage_ns = REPORT_TIMEOUTS * s->env->options->election_max_ns, others = 0;
+	struct room needed = space_needed_room(s, len, grows);
+	struct survey v;
+
+	note_leadership(s);
+	survey(s, &v);
+	for (uint32_t i = 0; i < v.standing.members.count; i++)
+		if (s->env->now_ns < MAX(v.standing.match[i] ? v.standing.heard_ns[i] : 0, s->led_since_ns) + outage_ns)
+			others |= UINT64_C(1) << i;
+	others &= ~v.self;
+	if (!covers(space_own_room(s), needed))
+		return recent_transfers(s) < TRANSFER_ATTEMPTS && others_have_room(s, &v, others, needed);
+	return !covers(s->quorum, needed) &&
+	       covers((struct room){ best(s, &v, others | v.self, v.state), best(s, &v, others | v.self, v.log) }, needed);
 }
 
 void space_note_commit(struct space *s)
@@ -267,6 +311,7 @@ void space_update_quorum(struct space *s, struct room needed)
 	struct survey v;
 	uint64_t set;
 
+	note_leadership(s);
 	forget_old_reports(s);
 	s->quorum = unlimited;
 	if (!s->peers && !lacks)

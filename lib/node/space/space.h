@@ -102,6 +102,11 @@ void space_snapshot_ended(struct space *, uint64_t estimate, uint64_t bytes, boo
 bool space_has_shortage(const struct space *);
 /* True if this leader or its best quorum is low, so that further growth may leave no room for a snapshot. */
 bool space_is_low(struct space *);
+/*
+ * True if only a minority's disks lack the room for this write, so that it will soon fit without any loss of state.  Either
+ * the leadership is about to move to a node with room, or the member that completes a quorum with room is only briefly silent.
+ */
+bool space_lack_is_of_minority(struct space *, size_t len, bool grows);
 /* The state may grow by this much on a low node before it endangers the next snapshot. */
 int64_t space_tolerated_growth(const struct space *);
 /* The fewest bytes by which the state must shrink for its snapshot to fit a stalled follower.  0: no follower needs that. */

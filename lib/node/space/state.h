@@ -103,6 +103,8 @@ struct space {
 	size_t peers;
 	struct room quorum;             /* of the best quorum without regard to this node's disk */
 	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
+	uint64_t led_epoch, led_since_ns;       /* of this node's last leadership */
+	unsigned transfers;             /* attempts in that leadership, without a long pause between them */
 	uint64_t commit, commit_ns;     /* when the commit index last advanced, or had reached the end of the log */
 	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
 	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
