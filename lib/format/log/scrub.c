@@ -95,14 +95,16 @@ static enum result scrub_manifest(struct store *s, struct scrub *c)
 static enum result scrub_snapshot(struct store *s, struct scrub *c)
 {
 	ssize_t got = read_uncached(s, c, SLICE_BYTES);
+	const char *json;
 	size_t len;
 
 	if (got < 0)
 		return read_failed(s, c);
 	c->read += (uint64_t)got;
 	line_feed(&c->lines.reader, c->block, (size_t)got);
-	while (snapshot_lines_next(&c->lines, &len))
-		;
+	while ((json = snapshot_lines_next(&c->lines, &len)))
+		if (!c->lines.lines)
+			c->lines.why = store_snapshot_misnamed(json, len, c->snapshot);
 	if (!c->lines.why && (size_t)got == SLICE_BYTES)
 		return MORE;
 	if (snapshot_lines_end(&c->lines, s, c->snapshot, c->read, &c->report))

@@ -254,6 +254,18 @@ const char *snapshot_lines_next(struct snapshot_lines *l, size_t *len)
 	return NULL;
 }
 
+const char *store_snapshot_misnamed(const char *json, size_t len, uint64_t index)
+{
+	struct wire_walk w = { json, json + len };
+	uint64_t own;
+
+	if (WIRE_TAKE(&w, "{\"backup\":"))
+		return "the header belongs to a backup";
+	if (WIRE_TAKE(&w, "{\"last_included_index\":") && wire_take_u64(&w, &own) && own != index)
+		return "the header belongs to another snapshot";
+	return NULL;
+}
+
 int store_snapshot_open(struct store *s, uint64_t index, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];

@@ -280,6 +280,9 @@ int store_writer_detach(struct store_writer *, struct store_report *);
  */
 void store_snapshot_needs(struct store *, uint64_t index, struct store_pos oldest);
 
+/* Returns NULL, or the reason why this record cannot belong to the snapshot of that index. */
+const char *store_snapshot_misnamed(const char *json, size_t len, uint64_t index);
+
 /* The newest whole snapshot, or STORE_ENONE.  Parts of unfinished ones are removed at store_open. */
 __attribute__((warn_unused_result))
 int store_snapshot_newest(struct store *, uint64_t *index, uint64_t *bytes);

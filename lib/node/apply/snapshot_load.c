@@ -2,7 +2,6 @@
 #include "lib/base/clock.h"
 #include "lib/node/apply/state.h"
 #include "lib/node/kit/repair.h"
-#include "lib/node/kit/snapshot_text.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -21,7 +20,7 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 
 	if (!r->load->header.len) {
 		buf_add(&r->load->header, json, len);
-		*why = snapshot_misnamed((struct wire_text){ json, len }, r->load->index);
+		*why = store_snapshot_misnamed(json, len, r->load->index);
 		return *why ? STORE_ECORRUPT : 0;
 	}
 	if (a->machine->load(a->machine_state, json, len)) {

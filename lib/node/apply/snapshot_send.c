@@ -56,7 +56,7 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 	struct slice *slice = ctx;
 
 	slice->bytes += len;
-	*why = snapshot_misnamed((struct wire_text){ json, len }, slice->index);
+	*why = store_snapshot_misnamed(json, len, slice->index);
 	return *why ? STORE_ECORRUPT : slice->bytes >= CHECK_SLICE_BYTES;
 }
 

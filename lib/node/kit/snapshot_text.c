@@ -21,18 +21,6 @@ uint64_t snapshot_put_lines(struct buf *to, const struct buf *text)
 	return count;
 }
 
-const char *snapshot_misnamed(struct wire_text line, uint64_t index)
-{
-	struct wire_walk w = { line.p, line.p + line.len };
-	uint64_t own;
-
-	if (WIRE_TAKE(&w, "{\"backup\":"))
-		return "the header belongs to a backup";
-	if (WIRE_TAKE(&w, "{\"last_included_index\":") && wire_take_u64(&w, &own) && own != index)
-		return "the header belongs to another snapshot";
-	return NULL;
-}
-
 ssize_t snapshot_put_chunk(struct buf *b, const char *bytes, size_t len, size_t most)
 {
 	size_t whole = len > most ? most : len;

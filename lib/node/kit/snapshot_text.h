@@ -13,8 +13,6 @@ enum { SNAPSHOT_CHECKSUM_BYTES = 9 };   /* of a record, with the space after it 
 void snapshot_put_line(struct buf *, const char *json, size_t len);
 /* Does the same for each line of the text.  Returns their number. */
 uint64_t snapshot_put_lines(struct buf *, const struct buf *text);
-/* Returns NULL, or the reason why this line cannot belong to the snapshot of that index. */
-const char *snapshot_misnamed(struct wire_text line, uint64_t index);
 /*
  * Ends a message with at most `most` of these bytes, in whole characters: `,"data":"..","done":true`.
  * Returns how many it has added, or -1 without any output if they are not UTF-8.

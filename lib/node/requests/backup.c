@@ -84,7 +84,7 @@ static bool cut(struct backup *b, uint64_t index)
 
 	/* The file may have been replaced by another snapshot since it was checked. */
 	if (!head_end || head_end < json || !count ||
-	    snapshot_misnamed((struct wire_text){ json, (size_t)(head_end - json) }, index))
+	    store_snapshot_misnamed(json, (size_t)(head_end - json), index))
 		return false;
 	b->from = (uint64_t)(head_end + 1 - first);
 	b->upto = (uint64_t)(tail + (newline + 1 - last));

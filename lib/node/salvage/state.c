@@ -37,7 +37,7 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 		return 0;
 	r->job->base_header.len = 0;
 	buf_add(&r->job->base_header, json, len);
-	*why = WIRE_TAKE(&w, "{\"last_included_index\":") ? snapshot_misnamed((struct wire_text){ json, len }, r->index) :
+	*why = WIRE_TAKE(&w, "{\"last_included_index\":") ? store_snapshot_misnamed(json, len, r->index) :
 		"the first record is not a snapshot's header";
 	return *why ? STORE_ECORRUPT : 0;
 }
