@@ -2,7 +2,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/keys/batch.h"
-#include "lib/node/kit/snapshot_text.h"
 #include "lib/node/salvage/job.h"
 
 #include <inttypes.h>
