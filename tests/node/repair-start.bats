@@ -108,6 +108,11 @@ rejoins() {
 	rejoins 'rm n2/*.log'
 }
 
+@test "a node that has lost its stored members keeps those of --nodes" {
+	stopped_cluster
+	rejoins 'rm n2/*.log' --id '{id}' --nodes n1,n2,n3
+}
+
 @test "a node keeps the operator's directory named damaged" {
 	stopped_cluster
 	mkdir n2/damaged && echo mine >n2/damaged/00000001.log

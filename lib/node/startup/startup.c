@@ -77,10 +77,15 @@ static void close_without_members(struct node *node)
 	storage_close(node->storage);
 }
 
+static bool is_joiner(const struct node *node)
+{
+	return node->env.options->join || node->init.is_unlisted;
+}
+
 /* The text of the initial members, which the caller frees.  NULL: the directory has to supply it. */
 static char *initial_text(const struct node *node, const char *const *members, size_t count)
 {
-	if (node->env.options->join || node->init.is_unlisted)
+	if (is_joiner(node))
 		return must_strdup(DIRECTORY_JOINER);
 	return count ? directory_format_members(members, count) : NULL;
 }
@@ -122,14 +127,14 @@ static void open_node(struct node *node, const char *const *members, size_t coun
 
 void startup_continue(struct node *node)
 {
-	char *initial;
+	char *stored;
 
 	if (node->loading) {
 		if (load_some(node, false))
 			start_serving(node);
-	} else if (damaged_turn(node, &initial)) {
-		open_directory(node, initial);
-		free(initial);
+	} else if (damaged_turn(node, &stored)) {
+		open_directory(node, stored ? stored : is_joiner(node) ? DIRECTORY_JOINER : node->init.members);
+		free(stored);
 	}
 }
 
