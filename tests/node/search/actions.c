@@ -80,6 +80,13 @@ static void trip_in_repair(struct node *n, const uint64_t *arg, int cuts_power)
 	n->repair_trip.cuts_power = cuts_power;
 }
 
+static void strand_entry(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	if (!set.in_memory && n->history == history)
+		repair_strand_entry(n, arg[0] * MS);
+}
+
 static void scrub(struct node *n, const uint64_t *arg, int unused)
 {
 	(void)arg, (void)unused;
@@ -258,7 +265,7 @@ static const struct verb {
 	{ "lose-types", lose_types, 0 },
 	/* Milliseconds. */
 	{ "pause", stall, PROCESS }, { "stall-disk", stall, DISK }, { "clog-output", stall, OUTPUT },
-	{ "stall-program", stall, PROGRAM },
+	{ "stall-program", stall, PROGRAM }, { "strand-entry", strand_entry, 0 },
 	/* The nodes that hear that this one is down. */
 	{ "peer-down", hint, 0 },
 	/* Milliseconds, and the number of large writes in that time. */

@@ -28,7 +28,9 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes outages" },
 	{ "on_catching_up", "snapshots big small members", "knobs many_keys wipes crashes live_damage aimed probes" },
 	{ "on_repairs", "snapshots live_damage members probes aimed", "knobs backups crashes idle trips power cuts registers" },
-	{ "on_rejoins", "damage trips aimed", "live_damage power wipes any_loss members cuts relapses small_volumes" },
+	{ "on_rejoins", "damage trips aimed", "live_damage power markers members cuts relapses small_volumes" },
+	{ "on_markers", "markers any_loss", "damage members restore" },
+	{ "on_stranding", "stranding", "paxos snapshots crashes trips" },
 	{ "on_leases", "leases watches", "txn churn few_changes transfers pauses clocks clogs knobs" },
 	{ "on_expiry", "expiry txn", "watches leases many_keys snapshots knobs backups restore crashes clocks churn" },
 	{ "on_ticks", "expiry cuts aimed", "paxos transfers holds pauses probes bursts" },
@@ -81,6 +83,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.knobs, "POOL_SLACK_BYTES", 1, 200 }, { &with.knobs, "SHRINK_STEP_BYTES", 1, 200 },
 	{ &with.knobs, "RECLAIM_PERIOD_NS", 20 * MS, 200 * MS }, { &with.knobs, "CHANGES_CHUNK_BYTES", 100, 200 },
 	{ &with.live_damage, "SCRUB_PAUSE_MS", 20, 500 }, { &with.live_damage, "SCRUB_SLICE_BYTES", 4096, 16384 },
+	{ &with.stranding, "NODE_BACKLOG_BYTES", 1000, 2000 },
 	{ &with.knobs, "COMPARISON_EVERY_MS", 100, 1000 }, { &with.knobs, "COMPARISON_SLICE_BYTES", 1, 200 },
 };
 
@@ -167,18 +170,18 @@ static void draw_features(void)
 	if (with.rollbacks)
 		with.members = with.wipes = with.any_loss = with.damage = with.live_damage = with.deletions = with.restore =
 			with.anew = with.rivals = with.absent = with.quorums = with.other_quorums = with.roles =
-			with.in_memory = with.machine = false;
+			with.in_memory = with.machine = with.stranding = with.markers = false;
 	/* The bulk load has the real limits, and only the links may slow it down. */
 	if (with.bulk)
 		with.small_budget = with.minority = with.overwrites = with.large_replies = with.large_register =
 			with.outgrown = with.small = with.floods = with.knobs = with.few_waiting = with.many_keys = with.slow_disk = with.far =
 			with.machine = with.in_memory = with.quorums = with.other_quorums = with.grid =
-			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = false;
+			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = with.stranding = false;
 	/* The nodes outside the minority stay healthy. */
 	if (with.minority)
 		with.loss = with.late = with.slow_links = with.slow_disk = with.few_waiting = with.floods = with.early =
 			with.machine = with.in_memory = with.restore = with.anew = with.rivals = with.long_run =
-			with.timers = with.far = with.absent = false;
+			with.timers = with.far = with.absent = with.stranding = false;
 	if (!with.paxos)
 		with.quorums = with.grid = with.roles = with.registers = with.large_register = with.other_quorums = false;
 	/* The search knows only a generous bound for the size of such a state, by which no small volume has room. */
@@ -186,7 +189,7 @@ static void draw_features(void)
 		with.sessions = with.merges = with.few_sessions = with.few_answers = with.big = with.registers = false;
 	with.progress |= with.minority;
 	/* A full queue of requests refuses writes, and a bad command stops all programs. */
-	with.progress &= !with.few_waiting && !with.machine && !with.in_memory;
+	with.progress &= !with.few_waiting && !with.stranding && !with.machine && !with.in_memory;
 	with.overwrites |= with.large_replies;
 	/* Tiny fragments of large values would take most of the search's time. */
 	with.fragments &= !(with.overwrites || with.large_register || with.outgrown) || forced_on.fragments;

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES, SPACE, SEGMENT,
-	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS };
+	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS, MARK };
 
 static const struct fault {
 	const bool *feature;
@@ -22,7 +22,7 @@ static const struct fault {
 	{ &with.stops, "terminate", TIME, 4, false }, { &with.stops, "end-input", TIME, 2, false },
 	{ &with.pauses, "pause", TIME, 6, false }, { &with.stalls, "stall-disk", TIME, 6, true },
 	{ &with.clogs, "clog-output", TIME, 6, false }, { &with.hints, "peer-down", HINT, 5, false },
-	{ &with.wipes, "wipe", TIME, 5, true }, { &with.wipes, "wipe-and-mark", TIME, 2, true },
+	{ &with.wipes, "wipe", TIME, 6, true }, { &with.markers, "wipe-and-mark", MARK, 6, true },
 	{ &with.damage, "flip-bit", DAMAGE, 2, false }, { &with.damage, "zero-block", DAMAGE, 2, false },
 	{ &with.damage, "truncate-file", DAMAGE, 2, false }, { &with.damage, "remove-file", DAMAGE, 3, false },
 	{ &with.live_damage, "flip-bit", LIVE_DAMAGE, 3, false },
@@ -30,6 +30,7 @@ static const struct fault {
 	{ &with.live_damage, "truncate-file", LIVE_DAMAGE, 1, false },
 	{ &with.live_damage, "remove-file", LIVE_DAMAGE, 1, false },
 	{ &with.damage, "replace-file", DAMAGE, 1, false }, { &with.live_damage, "replace-file", LIVE_DAMAGE, 1, false },
+	{ &with.stranding, "strand-entry", TIME, 8, false },
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
 	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
@@ -337,7 +338,7 @@ uint64_t draw_fault(struct buf *action)
 			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
 		if (f->shape == COPY && draw_chance(70))
 			victims = world.all;
-		if (f->shape == ROLLBACK && draw_chance(70))
+		if ((f->shape == ROLLBACK || (f->shape == MARK && with.any_loss)) && draw_chance(70))
 			victims = bare_majority();
 		if (with.minority && (!is_load(f->shape) || (f->shape == REPLIES && draw_chance(85))))
 			victims = draw_from_minority(f->spreads);

@@ -63,6 +63,48 @@ void repair_note_report(struct node *n, const struct report *report)
 	}
 }
 
+/* --- An entry that only one follower has --- */
+
+enum { STRANDED_BYTES = 3000, SEGMENTS_TRIED = 3 };
+
+struct stranding {
+	struct node *leader, *follower;
+	uint64_t persisted, end_ns;
+};
+
+static void await_flush(void *arg)
+{
+	const struct stranding *s = arg;
+	struct node *n = s->follower;
+
+	if (world.now_ns >= s->end_ns || world.now_ns < world.quiet_ns || !n->pid || n->deleted || !operator_may_lose(n))
+		return;
+	if (n->report.persisted <= s->persisted) {
+		after(MS / 4, await_flush, arg);
+		return;
+	}
+	network_cut(s->leader->bit, world.all, s->end_ns - world.now_ns, false);
+	for (uint64_t file = 0; file < SEGMENTS_TRIED; file++)
+		if (directory_damage(n, DAMAGE_FLIP, file, LAST_RECORD)) {
+			n->must_refuse = false;
+			repair_note_damage(n);
+			return;
+		}
+}
+
+void repair_strand_entry(struct node *follower, uint64_t ns)
+{
+	EACH_NODE(n, running_nodes() & ~follower->bit) {
+		struct stranding s = { n, follower, follower->report.persisted, world.now_ns + ns };
+
+		if (!n->report.leads)
+			continue;
+		network_cut(n->bit, world.all & ~follower->bit, ns, false);
+		load_overwrite(n, 0, 1, STRANDED_BYTES);
+		await_flush(memcpy(must_malloc(sizeof(s)), &s, sizeof(s)));
+	}
+}
+
 /* --- Exits --- */
 
 void repair_replace_directory(struct node *n, uint64_t off_ns)

@@ -283,6 +283,11 @@ void repair_note_damage(struct node *);
 /* Looks whether a damaged node has moved its files aside. */
 void repair_note_marker(struct node *);
 void repair_note_report(struct node *, const struct report *);
+/*
+ * For this time, the leader's next entry reaches only this follower, which does not learn that it is committed.  Its record is
+ * then damaged, so the next election depends on an entry that the follower may be unable to read.
+ */
+void repair_strand_entry(struct node *follower, uint64_t ns);
 /* The node gets a directory that has only the marker of a rejoining node. */
 void repair_replace_directory(struct node *, uint64_t off_ns);
 /* A node has exited because of damage, with these messages. */
