@@ -20,6 +20,10 @@ stopped_cluster() {
 	: >log
 }
 
+cluster_id() {
+	grep -h -o '"cluster_id":[0-9]*' "$1"/*.log | tail -n 1
+}
+
 # rejoins COMMAND [NODE-OPTION...]: the command damages n2, which must then become one of the two voters of a quorum.
 rejoins() {
 	DAMAGE=$1 OPTIONS="${*:2}" script <<-'.'
@@ -169,7 +173,8 @@ rejoins() {
 @test "a damaged node does not rejoin another cluster of the same names" {
 	stopped_cluster
 	mv n2 other && rm -r n1 n3
-	stopped_cluster
+	stopped_cluster --seed 2        # in virtual time, the same run would choose the same cluster id
+	assert_not_equal "$(cluster_id other)" "$(cluster_id n2)"
 	rm -r n2 && mv other n2
 	script <<-'.'
 		flip n2/00000002.log k30
