@@ -170,6 +170,17 @@ rejoins() {
 	assert_output $'unhealthy: n2 has not completed a repair\n0\nnetfault: node \'n2\' ended with status 3'
 }
 
+@test "netfault --supervise gives up on a damaged node that finds no leader" {
+	stopped_cluster
+	script <<-'.'
+		flip n2/00000002.log k30
+		timeout 1000 netfault --supervise --listen unix:supervised -n 2 -n n3='sleep 2000' -- $NODE --data {id} 2>log
+		echo $?
+		grep 'giving up' log
+	.
+	assert_output $'1\nnetfault: node \'n2\' failed to start 5 times in a row: giving up'
+}
+
 @test "a damaged node does not rejoin another cluster of the same names" {
 	stopped_cluster
 	mv n2 other && rm -r n1 n3

@@ -204,12 +204,14 @@ static void on_again(void *owner)
 
 /*
  * Counts the failed starts in a row. A process that wrote no line has failed to start, however long it was loading.
+ * So has one that reports bad data before its reply to init: a damaged node first waits for its peers.
  * Once the node has served, a system failure such as a full disk does not count, because it may pass.
  */
-static bool cannot_start(struct child *c, int status)
+static bool cannot_start(struct child *c, int status, bool replied_to_init)
 {
 	const struct router_end *e = &c->port.end;
-	bool wrote = e->lines > c->lines_before, lasted = (e->router->now_ns - e->started_ns) / 1000000 >= START_MS;
+	bool refused_data = !replied_to_init && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_DATA;
+	bool wrote = e->lines > c->lines_before, lasted = !refused_data && (e->router->now_ns - e->started_ns) / 1000000 >= START_MS;
 	bool killed = WIFSIGNALED(status) && is_expected_exit(status);
 
 	c->has_served |= wrote && lasted;
@@ -227,9 +229,10 @@ static void judge(struct child *c, int status)
 	bool as_asked = c->asked_to_end && is_expected_exit(status);
 	bool again = n->options->restart && !c->asked_to_end && !n->ending;
 	bool fails = !again && !as_asked && !(n->ending && n->options->workload);
+	bool replied_to_init = c->port.end.has_started;
 
 	router_exited(&c->port.end, status, c->asked_to_end);
-	if (again && n->options->supervise && cannot_start(c, status)) {
+	if (again && n->options->supervise && cannot_start(c, status, replied_to_init)) {
 		router_log_exit(&c->port.end, status, true, false);
 		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
 		n->status = EXIT_NO;
