@@ -44,8 +44,29 @@ assert_exits() {
 	assert_regex "$(cat err)" "$NODE: $2; node 'n1' stops"
 }
 
-assert_stops() {
-	assert_exits 3 "'$1' was deleted or replaced while the node was running"
+# After the command of the node's last message, the node must not start a new cluster.
+assert_advice_founds_nothing() {
+	eval "$(tail -n 1 err | cut -d '`' -f 2)"
+	now=0
+	start_node "${alone[@]}" --lockstep --data d
+	send 1000 '{"type":"status"}'
+	send 60000 '{"type":"status"}'
+	assert_equal "$(jq -c '.body | [.role, .leader, .voters]' <<<"$heard")" '["learner",null,[]]'
+}
+
+has_repaired() {
+	send 1000 '{"type":"status"}'
+	jq -e '.body | .counters.repairs == 1 and .repairing == null' <<<"$heard" >/dev/null
+}
+
+# assert_repairs FILE KEYS: the node keeps serving, names the file and replaces it.  A restart finds these keys and one more.
+assert_repairs() {
+	write_keys 1
+	eventually has_repaired
+	assert_regex "$(cat err)" "is replacing a damaged segment of its log: '$1' was deleted or replaced while the node was running"
+	end_node
+	start_node "${alone[@]}" --data d --request-timeout 1m
+	eventually status_is ".keys == $2 + 1"
 }
 
 newest_segment() {
@@ -55,38 +76,40 @@ newest_segment() {
 @test "a deleted directory stops the node" {
 	rm -r d
 	assert_exits 4 "cannot find 'd': No such file or directory"
+	assert_advice_founds_nothing
 }
 
 @test "a directory that is replaced with a copy stops the node" {
 	mv d moved
 	cp -a moved d
-	assert_stops d
+	assert_exits 3 "'d' was deleted or replaced while the node was running"
+	assert_advice_founds_nothing
 }
 
-@test "a deleted newest segment stops the node" {
+@test "a deleted newest segment is repaired" {
 	segment=$(newest_segment)
 	rm "$segment"
-	assert_stops "$segment"
+	assert_repairs "$segment" 11
 }
 
-@test "a deleted old segment stops the node" {
+@test "a deleted old segment is repaired" {
 	rm d/00000001.log
-	assert_stops d/00000001.log
+	assert_repairs d/00000001.log 11
 }
 
-@test "an old segment that is overwritten with an earlier copy stops the node" {
+@test "an old segment that is overwritten with an earlier copy is repaired" {
 	send 1000 '{"type":"status"}'
 	cp older/00000001.log d/
-	assert_stops d/00000001.log
+	assert_repairs d/00000001.log 11
 }
 
-@test "a newest segment that is overwritten in place stops the node, even if it has written there since" {
+@test "a newest segment that is overwritten in place is repaired, even if the node has written there since" {
 	segment=$(newest_segment)
 	cp "$segment" copy
 	send 1000 '{"type":"write","key":"a","value":1}'
 	cp copy "$segment"
 	send 1 '{"type":"write","key":"b","value":1}'
-	assert_stops "$segment"
+	assert_repairs "$segment" 13
 }
 
 @test "an equal copy of a full segment, or a deleted manifest, does no harm" {

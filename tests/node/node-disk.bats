@@ -178,17 +178,31 @@ snapshot_is_after() {
 
 # ---- damage ----
 
-@test "a torn last record is cut off with a note, wherever it was torn" {
-	start_node "${alone[@]}" --quiet --data d
-	write 1 2 3
-	crash
-	newest_log d
-	record "$log" -1
-	cp -a d good
-	for cut in 1 7 8 9 10 $((bytes / 2)) $((bytes - 1)); do
-		echo "after $cut of $bytes bytes"
+# align_last_record CUT: ends the log with a write of k3 that has a sector boundary after CUT bytes, or -CUT bytes before its end.
+# Sets `cut` to the number of bytes before the boundary, and the variables of `record`.
+align_last_record() {
+	local attempt pad=0 end=0 overhead
+	for attempt in {1..20}; do
+		ask "{\"type\":\"write\",\"key\":\"pad\",\"value\":\"$(printf '%*s' $pad '')\"}"
+		write 3
+		newest_log d
+		record "$log" -1
+		cut=$(($1 < 0 ? bytes + $1 : $1))
+		(((offset + cut) % 512)) || return 0
+		overhead=$((offset - end - pad)) end=$((offset + bytes))
+		pad=$((512 - (end + overhead + cut) % 512))
+	done
+	fail "no alignment after $attempt attempts"
+}
+
+@test "a last record that is torn at a sector boundary is cut off with a note, wherever that boundary is" {
+	for place in 1 7 8 9 10 50 -1; do
 		rm -rf d
-		cp -a good d
+		start_node "${alone[@]}" --quiet --data d
+		write 1 2
+		align_last_record $place
+		crash
+		echo "after $cut of $bytes bytes"
 		: >err
 		head -c $((bytes - cut)) /dev/zero | tr '\0' '\n' | overwrite "$log" $((offset + cut))
 		start_node "${alone[@]}" --quiet --data d
@@ -205,13 +219,14 @@ snapshot_is_after() {
 	done
 }
 
-@test "a log that is truncated, zeroed at its end or missing is exit 3, with a repair command that works" {
+@test "a log that is truncated, zeroed at its end, cut within a sector or missing is exit 3, names --salvage, and changes nothing" {
 	start_node "${alone[@]}" --data "it's"
 	write 1 2 3
 	crash
 	mv "it's" good
-	for damage in truncated emptied zeroed missing; do
+	for damage in truncated emptied zeroed cut missing; do
 		echo "$damage"
+		rm -rf "it's"
 		cp -a good "it's"
 		newest_log "it's"
 		record "$log" -1
@@ -219,15 +234,18 @@ snapshot_is_after() {
 		truncated) truncate -s "$offset" "$log" ;;
 		emptied) : >"$log" ;;
 		zeroed) head -c 4096 /dev/zero | overwrite "$log" "$offset" ;;
+		cut)
+			cut=$(((offset + 20) % 512 ? 20 : 21))
+			head -c $((bytes - cut)) /dev/zero | tr '\0' '\n' | overwrite "$log" $((offset + cut))
+			;;
 		missing) rm "$log" ;;
 		esac
+		contents "it's" >before
 		run --separate-stderr timeout 300 "$NODE" "${alone[@]}" --data "it's" </dev/null
 		assert_failure 3
-		assert_regex "$stderr" "^$NODE: '$log'.*to repair the node from its peers"
-		eval "$(cut -d '`' -f 2 <<<"$stderr")"
-		[ ! -e "it's" ]
+		assert_regex "$stderr" "^$NODE: '$log'.*rejoins by itself.*$NODE --salvage"
+		contents "it's" | diff before -
 	done
-	[ -e "it's.damaged.4/manifest" ]
 }
 
 @test "a damaged record with good ones after it is exit 3, names file, line and byte, and changes nothing" {
