@@ -131,7 +131,7 @@ start_fails() {
 	iconv -f UTF-8 -t UTF-8 out >/dev/null
 }
 
-@test "the repair command works for a symbolic link and for the working directory" {
+@test "after damage during a rejoin, the printed command works for a symbolic link and for the working directory" {
 	start_alone
 	write_snapshot value
 	end_node
@@ -141,7 +141,8 @@ start_fails() {
 		cp -a good d
 		[ "$directory" = link ] || cd d
 		echo mine >"$directory/notes"
-		: >"$directory/00000001.log"
+		: >"$directory/00000002.log"
+		touch "$directory/rejoining"
 		start_fails 3 "$directory"
 		eval "$(cut -d '`' -f 2 <<<"$stderr")"
 		"$NODE" --id n1 --join --data "$directory" </dev/null
@@ -149,11 +150,12 @@ start_fails() {
 		cmp good/*.snapshot d/damaged/*.snapshot
 		[ -L link ]
 		[ -f d/notes ]
+		[ -f d/rejoining ]
 		rm -r d
 	done
 }
 
-@test "the repair command for a symbolic link succeeds without a manifest, and with only a manifest" {
+@test "after damage during a rejoin, the command for a symbolic link succeeds without a manifest, and with only a manifest" {
 	start_alone
 	write_snapshot value
 	end_node
@@ -161,12 +163,24 @@ start_fails() {
 	ln -s d 01      # this name starts like that of a segment
 	for lost in 'manifest *.log' '0*'; do
 		cp -a good d
-		(cd d && eval "rm $lost")
+		(cd d && eval "rm $lost" && touch rejoining)
 		start_fails 3 01
 		bash -c "$(cut -d '`' -f 2 <<<"$stderr")"
-		assert_equal "$(echo d/*)" "d/damaged d/lock"
+		assert_equal "$(echo d/*)" "d/damaged d/lock d/rejoining"
 		rm -r d
 	done
+}
+
+@test "the advice after damage does not overwrite a file named backup, as the manual names backups" {
+	start_alone
+	write_snapshot value
+	end_node
+	: >d/00000002.log
+	echo mine >backup
+	start_fails 3 d
+	command=$(cut -d '`' -f 2 <<<"$stderr")
+	run -3 bash -c "${command/DIR.../d}"
+	assert_equal "$(cat backup)" mine
 }
 
 @test "a restore that was interrupted is exit 2 without --restore, and a pipe can complete it" {

@@ -85,7 +85,7 @@ void repair_die(const char *damage)
 	if (!*directory)
 		die(EXIT_DATA, "%s", damage);
 	die(EXIT_DATA, "%s; if a majority of the nodes is intact, start this node again while they run, and it rejoins by itself; "
-	    "otherwise stop all nodes, and give all their directories to `%s --salvage DIR... >backup`", damage, err_tool_name());
+	    "otherwise stop all nodes, and give all their directories to `%s --salvage DIR... >salvaged`", damage, err_tool_name());
 }
 
 void repair_die_rejoining(const char *damage)
