@@ -125,7 +125,7 @@ static const struct verb {
 	{ { "snapshot", "", "make one node take a snapshot and compact its log", NULL, "compact compaction", NULL },
 	  command_snapshot, 0, 0, "60s" },
 	{ { "scrub", "", "make the nodes check and repair their files, and compare their states", NULL, "fsck verify repair check", NULL },
-	  command_scrub, 0, 0, "1h" },
+	  command_scrub, 0, 0, NULL },
 	{ { "backup", "FILE", "save the whole state to FILE (- is standard output), or verify FILE with --check",
 	    "stale check json", "save bgsave", NULL }, command_backup, 1, 1, "60s" },
 

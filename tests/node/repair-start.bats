@@ -134,6 +134,7 @@ rejoins() {
 		fill 21 40
 	.
 	rejoins 'flip n2/00000001.log k30' --restore backup
+	assert_regex "$(cat log)" "node 'n2' ignores --restore"
 }
 
 @test "the only initial member of a grown cluster rejoins" {
@@ -168,6 +169,24 @@ rejoins() {
 		grep ended log
 	.
 	assert_output $'unhealthy: n2 has not completed a repair\n0\nnetfault: node \'n2\' ended with status 3'
+}
+
+@test "kv scrub waits for a node that rejoins" {
+	stopped_cluster
+	script <<-'.'
+		flip n2/00000002.log k30
+		start -n 3 -- $NODE --data {id}
+		kv scrub | grep n2
+	.
+	assert_output "n2: damaged, and repaired; see the node's log"
+}
+
+@test "kv scrub gives up after the usual timeout if no server listens" {
+	script <<-'.'
+		timeout 60 kv scrub 2>/dev/null
+		echo $?
+	.
+	assert_output 4
 }
 
 @test "netfault --supervise gives up on a damaged node that finds no leader" {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const uint64_t POLL_NS = 100 * MS_NS;
+static const uint64_t POLL_NS = 100 * MS_NS, DEFAULT_TIMEOUT_NS = 3600000 * MS_NS;
 
 struct check {
 	char name[WIRE_NAME_BYTES_MAX + 1];
@@ -54,13 +54,16 @@ static void start_check(struct census *all, const struct census_node *n, struct 
 		(void)client_error(reply, &code, check->refusal);
 }
 
-/* A node that has stopped replying counts as busy until the timeout, because it may be slow. */
+/*
+ * A node that has stopped replying counts as busy until the timeout, because it may be slow.  A node that waits to rejoin has
+ * refused the request, and exits unless it finds a leader.
+ */
 static bool is_scrubbing(const struct census *all, const struct check *check)
 {
 	const struct census_node *n = census_find(all, check->name);
 
 	if (!check->scrubs)
-		return false;
+		return n && pending_repair(n);
 	return !n || !n->status || counter(n, "scrubs") < check->scrubs || pending_repair(n);
 }
 
@@ -113,6 +116,8 @@ static enum exit_status report(const struct census *all, const struct check *che
 
 	if (n && pending_repair(n)) {
 		command_print_line("%s: damaged, and not repaired yet: %s", check->name, pending_repair(n));
+	} else if (check->was_repairing && !(n && n->status)) {
+		command_print_line("%s: damaged, and not repaired yet: no reply", check->name);
 	} else if (damaged > 0 || check->was_repairing) {
 		command_print_line("%s: damaged, and repaired; see the node's log", check->name);
 	} else if (n && check->scrubs && !is_scrubbing(all, check)) {
@@ -147,7 +152,7 @@ static bool is_any_busy(const struct census *all, const struct check *check, siz
 
 void command_scrub(struct command *c)
 {
-	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	uint64_t deadline_ns = monotonic_ns() + (c->patient ? DEFAULT_TIMEOUT_NS : c->timeout_ns);
 	enum exit_status status = EXIT_DONE;
 	struct check *check;
 	struct census all;
@@ -155,7 +160,7 @@ void command_scrub(struct command *c)
 
 	census_init(&all, c);
 	all.alone = c->to;
-	census_ask_until(&all, deadline_ns);
+	census_ask_until(&all, monotonic_ns() + c->timeout_ns);
 	count = all.nodes;
 	check = must_calloc(count, sizeof(*check));
 	for (size_t i = 0; i < count; i++)

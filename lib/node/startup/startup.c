@@ -1,6 +1,7 @@
 /* startup: see startup.h. */
 #include "lib/node/startup/startup.h"
 #include "lib/base/err.h"
+#include "lib/format/log/aside.h"
 #include "lib/node/startup/announce.h"
 #include "lib/node/startup/damaged.h"
 #include "lib/node/startup/directory.h"
@@ -98,7 +99,10 @@ static void open_directory(struct node *node, const char *initial)
 
 	rejoin_detect(node);
 	/* The backup is older than the cluster that a rejoining node returns to. */
-	if (o->restore && !node->env.is_rejoining)
+	if (o->restore && node->env.is_rejoining)
+		warn("node '%s' ignores --restore, because '%s/" ASIDE_MARKER "' marks it as rejoining a cluster that exists", node->env.id,
+		     directory_path(node));
+	else if (o->restore)
 		restore_directory(node, initial);
 	rc = directory_try_open(node, !initial && node->env.is_rejoining ? DIRECTORY_JOINER : initial, &report);
 	if (rc) {
