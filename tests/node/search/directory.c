@@ -304,7 +304,7 @@ static bool is_needed(const struct node *n, const char *path, size_t at)
 		return false;
 	if (strstr(path, ".snapshot"))
 		return number == snapshot;
-	if (number < segment || (number == segment && at < strtoull(needed + 1, NULL, 10)))
+	if (needed && (number < segment || (number == segment && at < strtoull(needed + 1, NULL, 10))))
 		return false;
 	return number >= in_manifest(n, "first") && number <= in_manifest(n, "last");
 }

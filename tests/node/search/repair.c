@@ -69,7 +69,7 @@ enum { STRANDED_BYTES = 3000, SEGMENTS_TRIED = 3 };
 
 struct stranding {
 	struct node *leader, *follower;
-	uint64_t persisted, end_ns;
+	uint64_t durable_bytes, end_ns;
 };
 
 static void await_flush(void *arg)
@@ -79,7 +79,7 @@ static void await_flush(void *arg)
 
 	if (world.now_ns >= s->end_ns || world.now_ns < world.quiet_ns || !n->pid || n->deleted || !operator_may_lose(n))
 		return;
-	if (n->report.persisted <= s->persisted) {
+	if (n->report.durable_bytes < s->durable_bytes + STRANDED_BYTES) {
 		after(MS / 4, await_flush, arg);
 		return;
 	}
@@ -95,7 +95,7 @@ static void await_flush(void *arg)
 void repair_strand_entry(struct node *follower, uint64_t ns)
 {
 	EACH_NODE(n, running_nodes() & ~follower->bit) {
-		struct stranding s = { n, follower, follower->report.persisted, world.now_ns + ns };
+		struct stranding s = { n, follower, follower->report.durable_bytes, world.now_ns + ns };
 
 		if (!n->report.leads)
 			continue;
