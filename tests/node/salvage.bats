@@ -11,36 +11,6 @@ setup() {
 	: "${NODE:=raft-node}"
 }
 
-# simulate OPTION... <BODIES: sends one request each 20 ms to a cluster in n1, n2 and n3.  The replies are in `replies`.
-simulate() {
-	jq -cn '[inputs] | to_entries[] | {at: (2e9 + .key * 2e7), src: "c", dest: "n1", body: (.value + {msg_id: .key})}' >requests
-	netfault --lockstep --seed "${seed:-1}" --until 12s --delay 1ms -n 3 -- \
-		"$NODE" --data "{id}${suffix-}" --segment-size 64K "$@" <requests >replies 2>log
-}
-
-# writes FIRST LAST
-writes() {
-	seq "$1" "$2" | jq -c '{type: "write", key: "k\(.)", value: ("v" * 400)}'
-}
-
-has_keys() {
-	assert_equal "$(keys)" "$(seq -s ' ' -f k%g "$1")"
-}
-
-# damage KEY DIRECTORY...
-damage() {
-	local directory
-	for directory in "${@:2}"; do
-		sed -i "s/\"key\":\"$1\"/\"kex\":\"$1\"/" "$directory"/0*
-	done
-}
-
-# Runs the commands that the last salvage has printed.
-restore() {
-	# shellcheck disable=SC2016 # the backquotes are text
-	sed -n 's/.*run `\(.*\)`$/\1/p' messages | bash -e
-}
-
 @test "entries that are damaged on different nodes are merged, no file changes, and the printed commands restore them" {
 	writes 1 200 | simulate
 	damage k10 n1 n2

@@ -12,7 +12,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-enum { READ_BYTES = 64 << 10 };
+enum { READ_BYTES = 64 << 10, NUMBERS_MAX = 3 };
 
 /* --- The directory --- */
 
@@ -38,36 +38,38 @@ static bool is_in_use(struct remains *r)
 	return is_locked;
 }
 
-/* Reads [SEGMENT,OFFSET].  Anything else is segment 0. */
-static struct store_pos parse_position(const struct wire_value *value)
+/* Reads the first numbers of an array, and returns their count. */
+static size_t parse_numbers(const struct wire_value *value, uint64_t number[static NUMBERS_MAX])
 {
-	struct wire_value item[2];
+	struct wire_value item;
 	struct wire_walk walk;
-	uint64_t segment, offset;
+	size_t count = 0;
 
-	if (value->kind != WIRE_OTHER || !wire_walk_init(&walk, value->json) || !wire_walk_next(&walk, &item[0]) ||
-	    !wire_walk_next(&walk, &item[1]) || !wire_u64(&item[0], &segment) || !wire_u64(&item[1], &offset))
-		return (struct store_pos){ 0 };
-	return (struct store_pos){ (uint32_t)segment, (uint32_t)offset };
+	if (value->kind != WIRE_OTHER || !wire_walk_init(&walk, value->json))
+		return 0;
+	while (count < NUMBERS_MAX && wire_walk_next(&walk, &item) && wire_u64(&item, &number[count]))
+		count++;
+	return count;
 }
 
 static void read_manifest(struct remains *r)
 {
-	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, FIELDS };
+	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, SUM, FIELDS };
 	char line[MANIFEST_BYTES];
 	int fd = open_file(r, STORE_MANIFEST_NAME);
 	ssize_t len = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
 	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : NULL;
 	struct wire_value field[FIELDS];
 	struct wire_text json = { line + RECORD_HEAD_BYTES, 0 };
-	uint64_t owner;
+	uint64_t owner, number[NUMBERS_MAX];
+	size_t count;
 
 	if (fd >= 0)
 		close(fd);
 	if (!end || !record_whole(line, (size_t)(end - line)))
 		return;
 	json.len = (size_t)(end - json.p);
-	wire_body(WIRE_NAMES("first", "last", "snapshot", "owner", "needed"), json, field);
+	wire_body(WIRE_NAMES("first", "last", "snapshot", "owner", "needed", "sum"), json, field);
 	if (!wire_u64(&field[OWNER], &owner))
 		return;
 	r->facts.has_manifest = true;
@@ -75,7 +77,11 @@ static void read_manifest(struct remains *r)
 	wire_u64(&field[FIRST], &r->first);
 	wire_u64(&field[LAST], &r->last);
 	wire_u64(&field[SNAPSHOT], &r->facts.newest_snapshot);
-	r->needed = parse_position(&field[NEEDED]);
+	if (parse_numbers(&field[NEEDED], number) == 2)
+		r->needed = (struct store_pos){ (uint32_t)number[0], (uint32_t)number[1] };
+	count = parse_numbers(&field[SUM], number);
+	if (count >= 2)
+		r->sum = (struct snapshot_sum){ number[0], number[1], number[count - 1] };
 }
 
 static void add_file(void *ctx, const char *name)
@@ -309,6 +315,22 @@ int remains_visit(struct remains *r, const struct remains_visitor *visitor, stru
 
 /* --- Snapshots --- */
 
+void remains_share_sum(struct remains *one, struct remains *other)
+{
+	if (!one->facts.has_manifest)
+		one->sum = other->sum;
+	else if (!other->facts.has_manifest)
+		other->sum = one->sum;
+}
+
+static int check_sum(struct remains *r, const char *name, struct snapshot_sum found, struct store_report *report)
+{
+	if (r->sum.index != found.index || r->sum.value == found.value || r->sum.other == found.value)
+		return 0;
+	folder_say(&r->folder, name, report, ": the records do not match the checksum in the manifest");
+	return STORE_ECORRUPT;
+}
+
 int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line, void *ctx, struct store_report *report)
 {
 	struct snapshot_lines lines = { 0 };
@@ -338,7 +360,7 @@ int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line
 	line_release(&lines.reader);
 	close(fd);
 	if (!lines.why && lines.ended && lines.byte == bytes)
-		return 0;
+		return check_sum(r, name, sum_of_snapshot(index, lines.sum), report);
 	folder_say(&r->folder, name, report, ", line %" PRIu64 ": %s", lines.lines + 1 + lines.ended,
 		   lines.why ? lines.why : "the last record is missing");
 	return STORE_ECORRUPT;

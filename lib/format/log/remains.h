@@ -74,7 +74,12 @@ int remains_seek(struct remains *, struct store_pos, struct store_report *);
 __attribute__((warn_unused_result))
 int remains_next(struct remains *, struct wire_text *json, struct store_report *);
 
-/* Passes each record of a snapshot, except the last, to `line`.  STORE_ECORRUPT: it is damaged, or `line` returned that. */
+/* For two parts of one directory.  The snapshots of both are then checked against the manifest, whichever part has it. */
+void remains_share_sum(struct remains *, struct remains *);
+/*
+ * Passes each record of a snapshot, except the last, to `line`.
+ * STORE_ECORRUPT: the file is damaged, it does not match the manifest's checksum, or `line` returned that.
+ */
 __attribute__((warn_unused_result))
 int remains_read_snapshot(struct remains *, uint64_t index, store_line_fn *line, void *ctx, struct store_report *);
 

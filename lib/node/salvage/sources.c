@@ -78,17 +78,25 @@ static bool read_marker(const char *directory, const char *marker, char name[sta
 	return has_line && sscanf(line, "%*8[0-9a-f] {\"aside\":\"%[a-z.0-9]", name) == 1 && *name != '.';
 }
 
-static void add_former_files(struct sources *all, const char *operand)
+static void add_former_files(struct sources *all, struct source *parent)
 {
 	char name[MARKER_BYTES];
-	bool is_named = read_marker(operand, "rejoining.part", name) || read_marker(operand, "rejoining", name);
-	char *path = path_of(operand, is_named ? name : "damaged");
+	bool is_moving = read_marker(parent->path, "rejoining.part", name);
+	char *path = path_of(parent->path, is_moving || read_marker(parent->path, "rejoining", name) ? name : "damaged");
+	const struct source *former;
 	struct stat st;
 
-	if (!stat(path, &st) && S_ISDIR(st.st_mode) && !find_directory(all, &st))
-		add_source(all, path, true);
-	else
+	if (stat(path, &st) || !S_ISDIR(st.st_mode)) {
 		free(path);
+		return;
+	}
+	if (find_directory(all, &st))
+		free(path);
+	else
+		add_source(all, path, true);
+	former = find_directory(all, &st);
+	if (is_moving && former)
+		remains_share_sum(parent->files, former->files);
 }
 
 static void leave_out(struct sources *all, struct source *s, const char *why)
@@ -356,7 +364,7 @@ void sources_open(struct sources *all, const struct node_options *options)
 	for (size_t i = 0; i < options->salvage.count; i++)
 		add_operand(all, options->salvage.directories[i]);
 	for (size_t i = 0; i < options->salvage.count; i++)
-		add_former_files(all, options->salvage.directories[i]);
+		add_former_files(all, &all->source[i]);
 	survey(all);
 	keep_one_cluster(all);
 	find_initial_members(all);

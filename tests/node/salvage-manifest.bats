@@ -1,0 +1,131 @@
+#!/usr/bin/env bats
+# --salvage with the manifest's checksum and `needed` position, with a directory in the middle of a rejoin, and its progress.
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# inputs: $NODE kv netfault simtime tests/fixtures/machines
+# shellcheck disable=SC2154 # setup.bash sets top
+
+load salvage.bash
+
+NODE=${NODE:-raft-node}
+
+# snapshots NODE...: prints a request for a snapshot of each node.
+snapshots() {
+	printf '{"type":"snapshot","dest":"%s"}\n' "$@"
+}
+
+# Leaves a snapshot on each node in which the balance is 250.  `old` is the record of an earlier snapshot, with 100.
+two_balances() {
+	{ echo '{"type":"write","key":"balance","value":100}' && snapshots n1; } | simulate
+	old=$(grep -h '"balance"' n1/*.snapshot)
+	{ echo '{"type":"write","key":"balance","value":250}' && writes 1 3 && snapshots n1 n2 n3; } | seed=2 simulate
+	newest=$(cd n1 && printf '%s\n' *.snapshot | tail -n 1)
+}
+
+# make_stale DIRECTORY...
+make_stale() {
+	local directory
+	for directory; do
+		sed -i "s/.*\"balance\".*/$old/" "$directory/$newest"
+	done
+}
+
+has_newest_balance() {
+	assert_output --partial 'do not match the checksum in the manifest'
+	assert_equal "$(cut -c 10- backup | jq 'select(.key == "balance").value')" 250
+}
+
+# begin_move DIRECTORY FILE...: leaves a rejoin that has crashed after moving these files.
+begin_move() {
+	mkdir "$1/damaged"
+	echo '908a52d3 {"aside":"damaged"}' >"$1/rejoining.part"
+	(($# == 1)) || (cd "$1" && mv "${@:2}" damaged)
+}
+
+@test "a snapshot with a stale record is replaced by another node's, or by the log" {
+	two_balances
+	make_stale n1
+	salvages n?
+	has_newest_balance
+	make_stale n2 n3
+	salvages n?
+	has_newest_balance
+}
+
+@test "a stale record is found when a rejoin has separated the snapshot from the manifest" {
+	two_balances
+	make_stale n1 n2 n3
+	begin_move n1 manifest
+	begin_move n2 "$newest"
+	salvages n?
+	has_newest_balance
+}
+
+@test "damage before the needed position is harmless on every node, and after it is a loss" {
+	writes 1 30 | simulate --snapshot-every 20
+	grep -q '"needed"' n1/manifest
+	for log in n?/00000001.log; do
+		dd if=/dev/zero of="$log" bs=4096 seek=1 count=1 conv=notrunc status=none
+	done
+	salvages n?
+	has_keys 30
+	refute_output --partial register
+	damage k25 n?
+	refuses 3 'is not intact' n?
+}
+
+@test "damage just before the needed position is not a damaged end of the log" {
+	{ writes 1 9 && snapshots n1 n2 n3; } | simulate
+	sed -i 's/"key":"k9"/"kex":"k9"/' n?/*.log
+	salvages n?
+	has_keys 9
+	rm n?/00000001.log
+	salvages n?
+	has_keys 9
+}
+
+@test "damage before the needed position does not excuse a damaged end of the log" {
+	writes 1 30 | simulate --snapshot-every 20
+	for log in n[12]/00000001.log; do
+		dd if=/dev/zero of="$log" bs=4096 seek=1 count=20 conv=notrunc status=none
+	done
+	refuses 3 'may be missing' n?
+}
+
+@test "a directory counts wherever a crash has interrupted the move of its files" {
+	writes 1 200 | simulate --snapshot-every 90
+	damage k195 n1 n2
+	mv n3 whole
+	mapfile -t files < <(cd whole && printf '%s\n' 0* manifest)
+	for ((moved = 0; moved <= ${#files[@]}; moved++)); do
+		for part in "${files[*]:0:moved}" "${files[*]:moved}"; do
+			rm -rf n3 && cp -r whole n3
+			# shellcheck disable=SC2086 # several names
+			begin_move n3 $part
+			salvages n?
+			has_keys 200
+		done
+	done
+}
+
+@test "a node that has begun to rejoin supplies an entry from its former files" {
+	writes 1 9 | simulate
+	damage k3 n3
+	# The other nodes lose their power as soon as n3 has moved its files.
+	netfault --lockstep --seed 2 --until 10s --delay 1ms -n "n1=exec $NODE --data n1" -n "n2=exec $NODE --data n2" \
+		-n "n3=exec $NODE --data n3" --client 'stop=until [ -e n3/rejoining ]; do
+			read -r _; echo "{\"src\":\"stop\",\"dest\":\"net\",\"body\":{\"type\":\"idle\",\"wake\":$((at += 1000000))}}"; done' \
+		</dev/null 2>log
+	assert [ -e n3/rejoining ]
+	assert [ -e n3/damaged/00000001.log ]
+	damage k5 n1 n2
+	salvages n?
+	has_keys 9
+}
+
+@test "a slow salvage reports its progress within a stage" {
+	bank="mawk -W interactive -f $top/tests/fixtures/machines/bank.awk"
+	seq 60 | jq -c '{type: "apply", command: {from: "ann", to: "bob", amount: 1}}' | simulate --machine "$bank"
+	echo '{ system("sleep 0.2") }' >slow.awk
+	simtime -- "$NODE" --salvage --machine "${bank/-f/-f slow.awk -f}" n? >backup 2>messages
+	assert [ "$(grep -Ec 'applying the entries: [0-9]+ %$' messages)" -gt 2 ]
+}
