@@ -48,6 +48,11 @@ stops_at() {
 	gives 'a b c'
 }
 
+@test "raft: a deposed leader's entry does not fill a hole before committed entries" {
+	logs raft '1/1=a c1 2/2=x' '1/1=a c1 !2/3=b 3/4=c c3' '1/1=a c1 !2/3=b 3/4=c c3'
+	stops_at 2 a
+}
+
 @test "raft: a commit record proves an entry whose successor is damaged" {
 	logs raft '1/1=a 2/1=b c2 !3/2=c 4/2=d' '1/1=a !2/1=b 3/2=c 4/2=d' '1/1=a'
 	gives 'a b c d'

@@ -262,7 +262,10 @@ static bool suffices(const struct raft_salvage *s, uint64_t witnesses)
 	return count > voters / 2 && (count == voters || !s->needs_all_members);
 }
 
-/* The most up-to-date entry comes first.  If its log has a gap, another log may reach further and have enough witnesses. */
+/*
+ * The most up-to-date entry comes first.  If its log has a gap, another log may reach further and have enough witnesses.
+ * That log must not continue after its own head: committed entries there may follow other entries than the head's.
+ */
 static void choose_head(struct raft_salvage *s)
 {
 	struct entry_id head = s->base;
@@ -279,7 +282,9 @@ static void choose_head(struct raft_salvage *s)
 
 		mark_log(s, s->end[i].last);
 		end = find_end(s);
-		if (s->limit == UINT64_MAX && is_after(end, s->last) && suffices(s, find_witnesses(s, end))) {
+		if (s->limit != UINT64_MAX || is_after(end, s->end[i].last))
+			continue;
+		if (is_after(end, s->last) && suffices(s, find_witnesses(s, end))) {
 			head = s->end[i].last;
 			s->last = end;
 		}
