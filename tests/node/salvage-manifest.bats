@@ -110,7 +110,8 @@ begin_move() {
 @test "a node that has begun to rejoin supplies an entry from its former files" {
 	writes 1 9 | simulate
 	damage k3 n3
-	# The other nodes lose their power as soon as n3 has moved its files.
+	# The run ends as soon as n3 has moved its files.
+	# shellcheck disable=SC2016 # for the client's shell
 	netfault --lockstep --seed 2 --until 10s --delay 1ms -n "n1=exec $NODE --data n1" -n "n2=exec $NODE --data n2" \
 		-n "n3=exec $NODE --data n3" --client 'stop=until [ -e n3/rejoining ]; do
 			read -r _; echo "{\"src\":\"stop\",\"dest\":\"net\",\"body\":{\"type\":\"idle\",\"wake\":$((at += 1000000))}}"; done' \
