@@ -359,11 +359,12 @@ check-peers: peers-deps  ## test with other projects' programs and languages; te
 	@$(MAKE) $(SUBMAKE) all static $(FIXTURES) $(PEER_UNITS)
 	@$(CHECK) peers $(PEER_UNITS:$(BUILD)/tests/%=%)
 
-check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, soak and mutants
+check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, repair trial, soak and mutants
 	@tests/long/container/prepare
 	@CHECK_TIMEOUT=$${CHECK_TIMEOUT:-3600} $(CHECK) long $(UNITS:$(BUILD)/tests/%=%)
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
+	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/repair-trial $$node 1 100 || exit 1; done
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory mutants
 
