@@ -176,7 +176,7 @@ static void log_step_down(struct node *n, const struct stepped *s)
 		watch_quorum(n, n->env.now_ns - n->env.options->election_max_ns);
 	} else if (view(n)->transferring) {
 		buf_printf(b, "leadership was transferred %s", n->signal ? "before shutdown" :
-			   storage_is_stuck(n->storage) ? "because the disk is stalled" : "on request");
+			   consensus_transfers_for_disk(n->consensus) ? "because the disk is stalled" : "on request");
 	} else {
 		buf_printf(b, "'%s' reported a higher %s", s->peer, n->env.options->protocol->term_name);
 	}

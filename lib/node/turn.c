@@ -78,10 +78,25 @@ static void flush_before_applying(struct node *node)
 	sched_yield();
 }
 
+/* The start of the oldest disk operation for which new writes wait, or UINT64_MAX.  Freeing space may need any of the workers. */
+static uint64_t writes_held_since_ns(const struct node *node)
+{
+	uint64_t since_ns = storage_is_busy(node->storage) ? storage_busy_since_ns(node->storage) : UINT64_MAX;
+	struct snapshot_status snapshot;
+
+	if (!space_is_freeing(node->space))
+		return storage_is_backlogged(node->storage, 0) ? since_ns : UINT64_MAX;
+	if (storage_is_deleting(node->storage))
+		since_ns = earlier(since_ns, storage_deleting_since_ns(node->storage));
+	snapshot = apply_snapshot_status(node->apply);
+	return snapshot.taking_to_disk && snapshot.busy ? earlier(since_ns, snapshot.progress_ns) : since_ns;
+}
+
 /* Every step that can append a record precedes the last storage_turn, so that no record waits for a later turn. */
 static void serve(struct node *node, bool input_waits)
 {
 	consensus_watch_disk(node->consensus);
+	consensus_watch_held_writes(node->consensus, writes_held_since_ns(node));
 	consensus_watch_founding(node->consensus);
 	tick(node, input_waits);
 	propose(node);

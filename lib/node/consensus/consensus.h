@@ -133,6 +133,10 @@ static inline bool consensus_transfer(struct consensus *consensus, const char *n
 
 /* Notifies the peers while a vote waits for the disk, and transfers the leadership if the disk hangs. */
 void consensus_watch_disk(struct consensus *);
+/* Transfers the leadership if only this disk delays writes.  They wait for an operation that started then; UINT64_MAX: for none. */
+void consensus_watch_held_writes(struct consensus *, uint64_t since_ns);
+/* True if one of those two functions has started the running transfer. */
+bool consensus_transfers_for_disk(const struct consensus *);
 /* Call before a leader's tick if unread input may hold replies.  It then waits up to three more timeouts for them. */
 void consensus_excuse_silence(struct consensus *);
 /* When consensus_watch_disk is due, or UINT64_MAX. */

@@ -11,16 +11,19 @@
  * send none could elect a leader.  Some of those may be down, so it obeys the notices that continue for longer.
  *
  * A disk that is busy for far longer than usual is hung.  Its node stops sending `flushing`, starts no election, and
- * transfers leadership if it leads.  None of this affects safety: it only delays ticks.
+ * transfers leadership if it leads.  Until then, the other nodes can commit without the leader's disk.  A leader therefore
+ * transfers earlier only if it has to hold new writes back, although a quorum has stored all entries.  If all disks are slow,
+ * the quorum is still busy then, and the leader stays.
+ *
+ * None of this affects safety: it only delays ticks.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
-enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3 };
+enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3, HELD_TIMEOUTS = 4 };
 
 uint64_t consensus_tick_ns(const struct consensus *c)
 {
@@ -132,16 +135,17 @@ void consensus_excuse_silence(struct consensus *c)
 
 /* --- A turn --- */
 
-static void transfer_from_hung_disk(struct consensus *c)
+/* `since_ns` is the start of the operation that hangs. */
+static void transfer_from_hung_disk(struct consensus *c, uint64_t since_ns)
 {
-	uint64_t since_ns = storage_busy_since_ns(c->storage);
-
+	if (!c->view.leads || c->view.transferring || c->env->now_ns < c->timers.transfer_ns)
+		return;
 	c->timers.transfer_ns = c->env->now_ns + 2 * c->env->options->election_max_ns;
 	if (!consensus_transfer(c, ""))
 		return;
 	if (c->timers.logged_flush_ns != since_ns)
-		warn("node '%s' is transferring leadership: its disk has not completed a flush for %" PRIu64 " s",
-		     c->env->id, (c->env->now_ns - since_ns) / 1000000000);
+		warn("node '%s' is transferring leadership: its disk has not completed a flush for %.1f s",
+		     c->env->id, (double)(c->env->now_ns - since_ns) / 1e9);
 	c->timers.logged_flush_ns = since_ns;
 }
 
@@ -149,9 +153,28 @@ void consensus_watch_disk(struct consensus *c)
 {
 	if (c->env->now_ns >= consensus_watch_disk_ns(c))
 		send_notices(c);
-	if (c->view.leads && !c->view.transferring && storage_is_hung(c->storage) &&
-	    c->env->now_ns >= c->timers.transfer_ns)
-		transfer_from_hung_disk(c);
+	if (storage_is_hung(c->storage))
+		transfer_from_hung_disk(c, storage_busy_since_ns(c->storage));
+}
+
+void consensus_watch_held_writes(struct consensus *c, uint64_t since_ns)
+{
+	struct timers *t = &c->timers;
+
+	if (!c->view.leads || since_ns == UINT64_MAX) {
+		t->quorum_idle_ns = 0;
+		return;
+	}
+	/* The leader's own entries, such as the expiry of a lease, do not end the wait. */
+	if (t->quorum_idle_ns < since_ns || !t->quorum_idle_ns)
+		t->quorum_idle_ns = c->view.commit >= storage_last_index(c->storage) ? c->env->now_ns : 0;
+	if (t->quorum_idle_ns && c->env->now_ns - t->quorum_idle_ns >= HELD_TIMEOUTS * c->env->options->election_max_ns)
+		transfer_from_hung_disk(c, since_ns);
+}
+
+bool consensus_transfers_for_disk(const struct consensus *c)
+{
+	return c->env->now_ns < c->timers.transfer_ns;
 }
 
 uint64_t consensus_watch_disk_ns(const struct consensus *c)

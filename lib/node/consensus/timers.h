@@ -17,6 +17,7 @@ struct timers {
 	uint64_t vote_records;          /* the last vote is durable once this many records are */
 	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* the sender that caused the vote; may be a non-member */
 	uint64_t notice_ns;             /* when the next `flushing` is due */
+	uint64_t quorum_idle_ns;        /* since when only this leader's disk has held the writes back; 0: it does not */
 	uint64_t transfer_ns;           /* the earliest time for the next transfer because of a hung disk */
 	uint64_t logged_flush_ns;       /* the start of the hung flush that was last logged */
 };

@@ -114,6 +114,7 @@ void storage_turn(struct storage *s)
 {
 	if (!s->deleting && store_wants_deletion(s->store)) {
 		s->deleting = true;
+		s->deletion_started_ns = s->env->now_ns;
 		env_run_in_worker(s->env, run_deletion, finish_deletion, s);
 	}
 	scrubber_turn(s);
@@ -157,6 +158,11 @@ bool storage_is_busy(const struct storage *s)
 bool storage_is_deleting(const struct storage *s)
 {
 	return s->deleting;
+}
+
+uint64_t storage_deleting_since_ns(const struct storage *s)
+{
+	return s->deletion_started_ns;
 }
 
 uint64_t storage_busy_since_ns(const struct storage *s)

@@ -51,6 +51,7 @@ struct storage {
 	uint64_t last_flush_ns;         /* how long the last flush took */
 	uint64_t verify_due_ns;         /* when the directory is checked next */
 	bool deleting;                  /* another worker thread frees the blocks of a deleted file */
+	uint64_t deletion_started_ns;   /* of its running step */
 	struct scrubber scrubber;
 	uint64_t unreadable;            /* of storage_unreadable_index */
 };

@@ -150,6 +150,8 @@ bool storage_is_flushing(const struct storage *);
 bool storage_is_busy(const struct storage *);
 /* True while another worker frees the blocks of a deleted file.  No flush waits for it, but storage_close must. */
 bool storage_is_deleting(const struct storage *);
+/* When that worker's running step started. */
+uint64_t storage_deleting_since_ns(const struct storage *);
 /* When the running job started.  The value stays valid after the job, until the next storage_turn. */
 uint64_t storage_busy_since_ns(const struct storage *);
 

@@ -394,6 +394,33 @@ static void a_leader_with_a_hung_disk_transfers_the_leadership(void **state)
 	assert_int_equal(core.events[EVENT_TRANSFER], 1);
 }
 
+static void a_leader_transfers_early_if_only_its_disk_holds_writes_back(void **state)
+{
+	uint64_t index, since_ns;
+
+	(void)state;
+	start();
+	elect("n1");
+	index = propose(1);
+	turn();
+	since_ns = node.env.now_ns;
+	for (int i = 0; i < 3; i++) {
+		consensus_watch_held_writes(node.consensus, since_ns);
+		pass_time(10 * SECOND);
+	}
+	commit(index);
+	consensus_watch_held_writes(node.consensus, since_ns);
+	pass_time(10 * SECOND);
+	/* The next operation starts the wait again. */
+	since_ns = node.env.now_ns;
+	consensus_watch_held_writes(node.consensus, since_ns);
+	assert_false(view->transferring);
+	pass_time(4 * node.env.options->election_max_ns);
+	consensus_watch_held_writes(node.consensus, since_ns);
+	assert_true(view->transferring);
+	assert_true(consensus_transfers_for_disk(node.consensus));
+}
+
 /* --- Records --- */
 
 static int collect_record(void *records, const char *json, size_t len, struct store_pos pos, const char **why)
@@ -472,6 +499,7 @@ int main(void)
 		NODE_TEST(a_node_notifies_its_peers_while_its_vote_waits_for_the_disk),
 		NODE_TEST(a_node_with_a_hung_disk_starts_no_election_and_delays_none),
 		NODE_TEST(a_leader_with_a_hung_disk_transfers_the_leadership),
+		NODE_TEST(a_leader_transfers_early_if_only_its_disk_holds_writes_back),
 		NODE_TEST(a_new_segment_repeats_the_records_of_the_older_ones),
 		NODE_TEST(an_idle_node_stores_its_commit_index_for_the_next_start),
 	};
