@@ -145,11 +145,22 @@ static void send_accept(struct slot_sender *sender, const struct paxos_message *
 	}
 }
 
-/* An accept without values refers to those before it, so it must not overtake them. */
+static bool has_chosen_values_in_transit(const struct slot_sender *sender, const char *peer, paxos_slot from)
+{
+	struct flow_transit transit = node_in_transit(sender->node, peer, LANE_TRANSFERS, SUBJECT_LOG, from);
+
+	return transit.end > from || transit.later;
+}
+
+/*
+ * An accept without values refers to those before it, so it must not overtake them.  Chosen values travel in another lane, so
+ * a probe is left out until they have arrived.  The peer would report them as missing, and get all later slots again.
+ */
 static void send_empty_accept(struct slot_sender *sender, const struct paxos_message *m)
 {
 	if (!m->has_in.round) {
-		send_unless_in_transit(sender, m, (struct flow_label){ .subject = SUBJECT_PROBE, .first = 0, .end = 1 });
+		if (!has_chosen_values_in_transit(sender, m->peer, m->from))
+			send_unless_in_transit(sender, m, (struct flow_label){ .subject = SUBJECT_PROBE, .first = 0, .end = 1 });
 		return;
 	}
 	build_list(sender, m);
