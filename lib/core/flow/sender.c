@@ -170,6 +170,8 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 	}
 	stream->receiver = ack->receiver;
 	lanes = flow_stream_ack(stream, ack, now_ns);
+	/* The interval may come from a round trip that included a pause of the peer. */
+	s->pace_ns = MIN(s->pace_ns, now_ns + stream->window.last_ns);
 	for (unsigned i = 0; i < FLOW_LANES; i++) {
 		flow_lane_acknowledge(&s->lane[i], stream->first);
 		if (lanes >> i & 1)

@@ -20,6 +20,7 @@ enum {
 	GROWTH = 8,                     /* of the ceiling, per round trip */
 	FRAGMENT_GROWTH = 8,
 	WINDOW_FRAGMENTS_MIN = 3,
+	PACED_FRAGMENTS_MIN = 2,        /* per round trip */
 	WINDOW_FRAGMENTS_MAX = FLOW_SPAN_MAX / 16,
 	ROUND_TRIP_FRAGMENTS = 16,      /* a long link gets longer fragments, which save headers */
 	WHOLE_BYTES_MAX = 2 << 20,      /* a relay passes on nothing else until it has read the whole line */
@@ -103,11 +104,17 @@ size_t flow_window_whole_bytes(const struct flow_window *w, uint64_t now_ns)
 	return MAX(fragment_for_rate(w), MIN(MIN(bytes_in(w, LOCAL_QUEUE_NS), recent), WHOLE_BYTES_MAX));
 }
 
+/*
+ * A fragment that finds the link empty measures no rate.  So an estimate that is far too low, as after a pause of the peer,
+ * recovers only if the next fragment leaves before the acknowledgment arrives.
+ */
 uint64_t flow_window_pace_ns(const struct flow_window *w, size_t bytes)
 {
+	uint64_t overlapping_ns = w->last_ns * bytes / (PACED_FRAGMENTS_MIN * w->fragment_bytes);
+
 	if (!flow_window_has_rate(w) || is_short(w))
 		return 0;
-	return (uint64_t)((double)bytes / (PACE_GAIN * gain(w) * rate(w)));
+	return MIN((uint64_t)((double)bytes / (PACE_GAIN * gain(w) * rate(w))), overlapping_ns);
 }
 
 size_t flow_window_probe_bytes(const struct flow_window *w)

@@ -113,6 +113,38 @@ static void the_window_follows_a_longer_route(void **state)
 	}
 }
 
+/* A paused node acknowledges everything together when it resumes.  Here the earlier acknowledgments are dropped instead. */
+static void pause_receiver(uint64_t ns)
+{
+	for (uint64_t until_ns = rig.now_ns + ns; rig.now_ns < until_ns; run_for(MS)) {
+		for (struct packet **at = &rig.packets, *p; (p = *at);) {
+			if (p->kind != ACK) {
+				at = &p->next;
+				continue;
+			}
+			*at = p->next;
+			free_packet(p);
+		}
+	}
+}
+
+static void a_transfer_regains_its_speed_after_the_receiver_was_paused(void **state)
+{
+	(void)state;
+	for (uint64_t pause_ms = 500; pause_ms <= 8000; pause_ms *= 2) {
+		for (size_t len = 5000; len < 100000; len += 7000) {
+			rig_start((struct link){ .mbit = 20, .round_trip_ns = 20 * MS });
+			run_until_delivered(offer(0, 100000));
+			run_for(100 * MS);
+			offer(0, len);
+			pause_receiver(pause_ms * MS);
+			run_for(200 * MS);
+			assert_in_range(run_until_delivered(offer(0, 500000)) / MS, 0, 500);
+			rig_teardown(NULL);
+		}
+	}
+}
+
 static void a_link_that_was_fast_is_measured_again_after_a_pause(void **state)
 {
 	(void)state;
@@ -596,6 +628,7 @@ int main(void)
 		FLOW_TEST(a_link_that_drops_on_overflow_is_filled_too),
 		FLOW_TEST(the_window_follows_a_changing_rate),
 		FLOW_TEST(the_window_follows_a_longer_route),
+		FLOW_TEST(a_transfer_regains_its_speed_after_the_receiver_was_paused),
 		FLOW_TEST(a_link_that_was_fast_is_measured_again_after_a_pause),
 		FLOW_TEST(two_senders_share_a_link_and_keep_its_queue_short),
 		FLOW_TEST(sparse_short_messages_cause_no_other_line),
