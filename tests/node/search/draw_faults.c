@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES, SPACE, SEGMENT,
-	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS, MARK };
+	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS, MARK, STRAND };
 
 static const struct fault {
 	const bool *feature;
@@ -30,7 +30,7 @@ static const struct fault {
 	{ &with.live_damage, "truncate-file", LIVE_DAMAGE, 1, false },
 	{ &with.live_damage, "remove-file", LIVE_DAMAGE, 1, false },
 	{ &with.damage, "replace-file", DAMAGE, 1, false }, { &with.live_damage, "replace-file", LIVE_DAMAGE, 1, false },
-	{ &with.stranding, "strand-entry", TIME, 8, false },
+	{ &with.stranding, "strand-entry", STRAND, 8, false },
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
 	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
@@ -49,6 +49,7 @@ static const struct fault {
 enum { FAULTS = sizeof(faults) / sizeof(*faults) };
 enum { LOADS_MAX = 4 };                 /* per run, because each takes much processor time */
 enum { LASTING_MS = 5000 };             /* time for a load, and then more than the limit of progress.c */
+enum { STRANDED_MS = 800 };             /* time for an election */
 
 static nodeset aimed_at, last_victims;
 static nodeset minority;                /* with that feature, the faults hit only these nodes */
@@ -233,6 +234,8 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 		ms = set.length_ms;
 	if (lasts)
 		ms = LASTING_MS + draw_below(2000);
+	if (shape == STRAND)
+		ms = STRANDED_MS;
 	/* The segments that a node has prepared hide a short lack of space. */
 	if (shape == SPACE)
 		ms = ms * DRAW(1, 4, 16) + (has_register ? 1000 : 0);
@@ -336,6 +339,8 @@ uint64_t draw_fault(struct buf *action)
 			victims = n->report.leads ? n->bit : victims;
 		if (f->spreads)
 			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
+		EACH_NODE(n, f->shape == STRAND ? running_nodes() & latest()->voters : 0)
+			victims = !n->report.leads && draw_chance(70) ? n->bit : victims;
 		if (f->shape == COPY && draw_chance(70))
 			victims = world.all;
 		if ((f->shape == ROLLBACK || (f->shape == MARK && with.any_loss)) && draw_chance(70))
@@ -362,6 +367,8 @@ uint64_t draw_fault(struct buf *action)
 		undisturbed_ns = world.now_ns + (draw_chance(80) ? LASTING_MS : draw_below(LASTING_MS)) * MS;
 		return undisturbed_ns - world.now_ns;
 	}
+	if (f && f->shape == STRAND)
+		return (STRANDED_MS + draw_below(STRANDED_MS)) * MS;
 	/* The same nodes are hit again while they recover. */
 	if (with.relapses && f && !aimed_at && draw_chance(35)) {
 		aimed_at = last_victims;
