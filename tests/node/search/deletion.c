@@ -58,6 +58,8 @@ void deletion_strike(struct node *n, enum deletion how, uint64_t file)
 	if (set.in_memory || !n->pid || !n->applied || n->damaged || n->rejoins || n->history != history ||
 	    !operator_may_lose(n))
 		return;
+	n->deleted_no_records = (how == DELETE_SEGMENT || how == REPLACE_SEGMENT) && directory_segment(n, file) &&
+				!directory_file_has(directory_segment(n, file), "{");
 	n->deleted = how < DELETE_SEGMENT ? delete_directory(n, how) : delete_file(n, how, file);
 	if (!n->deleted)
 		return;

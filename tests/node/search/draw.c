@@ -396,6 +396,9 @@ void draw_settings(uint64_t seed, struct buf *text)
 		/* Each slice is a piece of disk work: on a slow disk one snapshot would take minutes. */
 		if (!value || !*knobs[i].feature || (with.slow_disk && !strcmp(knobs[i].name, "SNAPSHOT_SLICE_BYTES")))
 			continue;
+		/* Each round is an entry, so a slow node would never have applied the last one. */
+		if ((with.slow_disk || with.far) && !strcmp(knobs[i].name, "COMPARISON_EVERY_MS"))
+			continue;
 		buf_printf(plan, "knob %s %" PRIu64 "\n", knobs[i].name, value);
 		if (knobs[i].feature == &with.few_changes)
 			buf_puts(plan, "knob CHANGES_PIECE_BYTES 256\n");

@@ -55,6 +55,7 @@ struct report {
 	uint64_t heap_bytes;            /* if the order asks for it */
 	uint64_t program_sum;
 	uint64_t scrubs;                /* passes that this process has completed */
+	uint64_t repaired;              /* repairs that it has completed */
 	uint32_t output_bytes;
 	bool serves;                    /* it has loaded its directory; otherwise the fields on its log and role are 0 */
 	bool scrubbing;                 /* on request */

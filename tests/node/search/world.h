@@ -71,6 +71,7 @@ struct node {
 	struct { uint32_t calls; uint64_t off_ns; bool cuts_power; } repair_trip;       /* a crash in its next repair */
 	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
 	uint64_t deleted_ns;
+	bool deleted_no_records;        /* that path is a segment that the log had not reached */
 	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
 	uint64_t filled_ns;             /* when that began */
 	uint64_t safe_bytes;            /* the reserve was then large enough for this value of report.log_bytes */

@@ -262,6 +262,7 @@ void witness_report(void)
 	persisted = storage_persisted(node->storage);
 	report.serves = true;
 	report.scrubs = node->counters.scrubs;
+	report.repaired = node->counters.repairs;
 	report.scrubbing = storage_has_requested_scrub(node->storage);
 	report.repairs = apply_pending_repair(node->apply);
 	report.rejoins = node->env.is_rejoining;
