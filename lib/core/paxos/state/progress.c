@@ -67,11 +67,15 @@ void paxos_progress_rewind(struct paxos_peer *p, paxos_slot slot)
 	struct inflight *window = &p->replication.inflight;
 
 	while (window->count > 0) {
-		const struct inflight_message *newest = inflight_at(window, window->count - 1);
+		struct inflight_message *newest = inflight_at(window, window->count - 1);
 
 		if (newest->last_index < slot)
 			break;
-		/* A request that contains the slot is sent again as a whole. */
+		/* The values before the slot have arrived.  Repeating them could fill the link's queue before the slot each time. */
+		if (newest->bytes && !newest->is_acknowledged && slot > paxos_max(newest->first_index, p->accepted_upto + 1)) {
+			newest->last_index = slot - 1;
+			break;
+		}
 		slot = paxos_min(slot, newest->first_index);
 		inflight_free_newest(window);
 	}
