@@ -511,7 +511,8 @@ static bool outgrown_follower_returns(void)
 	EACH_NODE(n, able)
 		if (!n->report.leads && is_quorum(latest()->voters, able & ~n->bit) && operator_may_lose(n))
 			outgrown = n;
-	if (!outgrown)
+	/* Peers that flush for longer than the maximum election timeout count as out, and the follower then uses up its volume. */
+	if (!outgrown || (outgrown->bit & set.fast_disks && set.disk_us >= 2000 * set.election_ms))
 		return true;
 	tell("THE STATE OUTGROWS %s", outgrown->name);
 	space_limit_to_state(outgrown);
