@@ -54,7 +54,7 @@ struct apply_hooks {
 
 	/* Disk space for snapshots: see the space_snapshot_* functions of the same names in space/space.h. */
 	bool (*snapshot_fits)(struct node *);
-	bool (*snapshot_may_write)(struct node *, size_t bytes);
+	bool (*snapshot_may_write)(struct node *, uint64_t received, size_t bytes);
 	void (*snapshot_ended)(struct node *, uint64_t estimate, uint64_t bytes, bool complete);
 };
 

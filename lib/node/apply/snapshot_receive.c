@@ -183,7 +183,7 @@ bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool do
 	struct store_report report = { .no_room = true };
 	int rc = STORE_ESYSTEM;
 
-	if (a->hooks->snapshot_may_write(a->env->node, s->chunk_in.len))
+	if (a->hooks->snapshot_may_write(a->env->node, offset, s->chunk_in.len))
 		rc = store_snapshot_receive(store, index, offset, s->chunk_in.at, s->chunk_in.len, &report);
 	if (rc == STORE_ESYSTEM && !report.no_room)
 		node_die(rc, "%s", report.text);

@@ -68,13 +68,17 @@ struct room space_own_room(const struct space *s)
 	return (struct room){ .state = s->low ? 0 : MAX(state, 1), .log = MAX(log, 0) };
 }
 
-int64_t space_largest_snapshot(const struct space *s)
+int64_t space_volume(const struct space *s)
 {
 	uint64_t replaced = store_log_bytes(storage_store(s->storage)) + apply_snapshot_status(s->apply).bytes;
 	int64_t registers = (int64_t)consensus_registers(s->consensus).bytes + s->measured.rewrite;
-	int64_t volume = space_free_bytes(s) + space_preallocated(s) + (int64_t)replaced - registers;
 
-	return MIN(space_snapshot_room(s) - space_floor(s), (volume - s->measured.margin) / 2);
+	return space_free_bytes(s) + space_preallocated(s) + (int64_t)replaced - registers;
+}
+
+int64_t space_largest_snapshot(const struct space *s)
+{
+	return MIN(space_snapshot_room(s) - space_floor(s), (space_volume(s) - s->measured.margin) / 2);
 }
 
 int64_t space_log_room(const struct space *s)

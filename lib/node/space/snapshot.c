@@ -52,11 +52,22 @@ bool space_snapshot_is_blocked(const struct space *s)
 	       (s->exhausted || !may_take(s));
 }
 
-bool space_snapshot_may_write(struct space *s, size_t bytes)
+/*
+ * A snapshot of more than half the volume would leave no room for the next one, so the node would be stuck with it.
+ * The received part is already subtracted from the volume.
+ */
+static bool is_too_large(const struct space *s, uint64_t received, size_t bytes)
+{
+	return received && space_is_dispensable(s) && (int64_t)(received + 2 * bytes) > space_volume(s);
+}
+
+bool space_snapshot_may_write(struct space *s, uint64_t received, size_t bytes)
 {
 	int64_t lacking;
 
 	space_measure(s);
+	if (is_too_large(s, received, bytes))
+		return false;
 	/* With the reserve spent, the snapshot's room is less than the free space.  Half a margin then suffices for the log. */
 	if (space_snapshot_room(s) < (int64_t)bytes && space_free_bytes(s) < (int64_t)bytes + s->measured.margin / 2)
 		return false;
@@ -80,7 +91,7 @@ static void note_result(struct space *s, struct snapshot_retry *retry, uint64_t 
 void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bool complete)
 {
 	s->measured.at_ns = 0;
-	note_result(s, estimate ? &s->take : &s->receive, bytes, complete);
+	note_result(s, estimate ? &s->take : &s->receive, !estimate && space_is_dispensable(s) ? 2 * bytes : bytes, complete);
 	if (estimate && apply_keys(s->apply) && (complete || bytes > estimate))
 		s->excess = MAX((int64_t)(bytes - estimate), 0);
 	if (estimate)

@@ -91,8 +91,8 @@ bool space_may_send_entries(struct space *, const char *peer);
 bool space_snapshot_fits(const struct space *);
 /* True if no snapshot is in progress, and none can start before space is added. */
 bool space_snapshot_is_blocked(const struct space *);
-/* Call before each write to a snapshot file.  False: the snapshot has to be abandoned. */
-bool space_snapshot_may_write(struct space *, size_t bytes);
+/* Call before each write to a snapshot file.  `received` is the size so far of a peer's snapshot.  False: abandon the file. */
+bool space_snapshot_may_write(struct space *, uint64_t received, size_t bytes);
 /* A snapshot was completed or abandoned with this many bytes.  `estimate` is 0 for a received one. */
 void space_snapshot_ended(struct space *, uint64_t estimate, uint64_t bytes, bool complete);
 

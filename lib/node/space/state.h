@@ -124,6 +124,8 @@ int64_t space_floor(const struct space *);
 /* The log can grow by this much before it reaches the floor. */
 int64_t space_above_floor(const struct space *);
 int64_t space_snapshot_room(const struct space *);
+/* The space that would be free without the log and the newest snapshot. */
+int64_t space_volume(const struct space *);
 /* The room that this node reports. */
 struct room space_own_room(const struct space *);
 /* The largest snapshot that this node could receive now, and then replace by one of its own. */

@@ -203,9 +203,9 @@ static inline bool on_snapshot_fits(struct node *n)
 	return n->space ? space_snapshot_fits(n->space) : !rig.disk_is_full;
 }
 
-static inline bool on_snapshot_may_write(struct node *n, size_t bytes)
+static inline bool on_snapshot_may_write(struct node *n, uint64_t received, size_t bytes)
 {
-	return n->space ? space_snapshot_may_write(n->space, bytes) : !rig.disk_is_full;
+	return n->space ? space_snapshot_may_write(n->space, received, bytes) : !rig.disk_is_full;
 }
 
 static inline void on_snapshot_ended(struct node *n, uint64_t estimate, uint64_t bytes, bool complete)

@@ -381,11 +381,24 @@ static void a_snapshot_fits_only_if_there_is_room_for_the_whole_state(void **sta
 	commit(append_entry(json_text("{'type':'write','key':'x','value':'%*s'}", 4 * MARGIN, "")));
 	set_free(PLENTY);
 	assert_true(space_snapshot_fits(node.space));
-	assert_true(space_snapshot_may_write(node.space, 4 * (size_t)MARGIN));
+	assert_true(space_snapshot_may_write(node.space, 0, 4 * (size_t)MARGIN));
 	set_free(MARGIN);
 	assert_false(space_snapshot_fits(node.space));
 	assert_true(space_snapshot_is_blocked(node.space));
-	assert_false(space_snapshot_may_write(node.space, 4 * (size_t)MARGIN));
+	assert_false(space_snapshot_may_write(node.space, 0, 4 * (size_t)MARGIN));
+}
+
+static void a_dispensable_follower_refuses_a_snapshot_of_more_than_half_its_volume(void **state)
+{
+	const uint64_t small = 2 * (uint64_t)MARGIN, large = 20 * (uint64_t)MARGIN;
+
+	(void)state;
+	start("n2");
+	set_free(10 * (uint64_t)MARGIN);
+	assert_true(space_snapshot_may_write(node.space, large, 1000));
+	report("n2", "'dispensable':true");
+	assert_true(space_snapshot_may_write(node.space, small, 1000));
+	assert_false(space_snapshot_may_write(node.space, large, 1000));
 }
 
 static void an_abandoned_snapshot_is_retried_after_a_pause(void **state)
@@ -455,6 +468,7 @@ int main(void)
 		NODE_TEST(a_low_peer_that_lacks_only_uncommitted_entries_is_needed_after_one_timeout),
 		NODE_TEST(a_low_leader_stays_if_no_quorum_has_more_room),
 		NODE_TEST(a_snapshot_fits_only_if_there_is_room_for_the_whole_state),
+		NODE_TEST(a_dispensable_follower_refuses_a_snapshot_of_more_than_half_its_volume),
 		NODE_TEST(an_abandoned_snapshot_is_retried_after_a_pause),
 		NODE_TEST(the_wait_after_an_abandoned_snapshot_doubles_and_delays_no_received_one),
 		NODE_TEST(a_follower_that_abandons_a_received_snapshot_is_stalled),
