@@ -53,6 +53,22 @@ stops_at() {
 	stops_at 2 a
 }
 
+@test "raft: a deposed leader's entries do not replace a damaged snapshot of a later term" {
+	local stale='1/1=a c1 2/1=x 3/1=y 4/1=z' term='{"term":2,"voted_for":null}' log
+	for log in "1/1=a c1 $term" "1/1=a c1 !$term" "$stale $term {\"truncate\":4}" "$stale $term !{\"truncate\":4}"; do
+		logs raft "$stale" "$log" "$log"
+		touch n{2,3}/0000000000000003.snapshot
+		refuses 3 'index 2 ' n?
+	done
+}
+
+@test "raft: a log replaces a damaged snapshot of the same term" {
+	local term='{"term":1,"voted_for":null}'
+	logs raft '1/1=a 2/1=b 3/1=c' "1/1=a $term" "1/1=a $term"
+	touch n{2,3}/0000000000000003.snapshot
+	gives 'a b c'
+}
+
 @test "raft: a commit record proves an entry whose successor is damaged" {
 	logs raft '1/1=a 2/1=b c2 !3/2=c 4/2=d' '1/1=a !2/1=b 3/2=c 4/2=d' '1/1=a'
 	gives 'a b c d'

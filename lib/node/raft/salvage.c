@@ -13,6 +13,8 @@
  * entry, and is no more up to date than the result.  So the witnesses would vote for a candidate with the resulting log.  If
  * they are a majority of its configuration, then by Leader Completeness it has every committed entry.  Half of the voters
  * are not enough, because the other half may have changed the configuration.
+ *
+ * A log may also end in a snapshot that is newer than every intact one.  The node's term then limits that snapshot's term.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -20,7 +22,8 @@
 #include "lib/node/raft/inside.h"
 #include "lib/node/salvage/rules.h"
 
-/* The shortest line with an entry, in the format of lib/format/log/store.h. */
+/* The shortest lines with a truncation and with an entry, in the format of lib/format/log/store.h. */
+#define TRUNCATION_BYTES_MIN (sizeof("00000000 {\"truncate\":1}"))
 #define ENTRY_BYTES_MIN (sizeof("00000000 {\"index\":1,\"term\":1,\"command\":[\"version\",2]}"))
 
 struct entry_id { uint64_t term, index; };
@@ -44,6 +47,8 @@ struct live_run {
 struct log_end {
 	struct entry_id last;           /* the last entry record */
 	bool is_damaged;                /* a hole after it may hide further entries */
+	bool may_be_truncated;          /* a record or a hole after it may have removed it in favour of a snapshot */
+	uint64_t term;                  /* the node's current term, or 0 if it is unknown */
 };
 
 struct raft_salvage {
@@ -125,7 +130,7 @@ static void add_entry(struct raft_salvage *s, struct source *source, struct entr
 	struct run *run = top ? &s->run[top->run] : NULL;
 	uint64_t previous_term;
 
-	s->end[source->number] = (struct log_end){ .last = id };
+	s->end[source->number] = (struct log_end){ .last = id, .term = s->end[source->number].term };
 	if (run && top->run + 1 == s->runs && run->term == id.term && run->last == top->last && run->last + 1 == id.index) {
 		run->last = top->last = id.index;
 		return;
@@ -160,6 +165,9 @@ static bool read_record(void *state, struct source *source, struct wire_text jso
 	} else if (WIRE_TAKE(&w, "{\"truncate\":") && wire_take_u64(&w, &id.index)) {
 		/* A snapshot has contradicted the log, so the earlier entries may be wrong too. */
 		s->lives = id.index ? 0 : s->lives;
+		s->end[source->number].may_be_truncated |= id.index > 0;
+	} else if (WIRE_TAKE(&w, "{\"term\":")) {
+		wire_take_u64(&w, &s->end[source->number].term);
 	} else if (WIRE_TAKE(&w, "{\"slot\":") || WIRE_TAKE(&w, "{\"instance\":")) {
 		return false;
 	}
@@ -169,11 +177,16 @@ static bool read_record(void *state, struct source *source, struct wire_text jso
 static void read_hole(void *state, struct source *source, const struct remains_hole *hole)
 {
 	struct raft_salvage *s = state;
+	struct log_end *end = &s->end[source->number];
 
+	if (hole->bytes < TRUNCATION_BYTES_MIN)
+		return;
+	end->may_be_truncated = true;
+	end->term = 0;
 	if (hole->bytes < ENTRY_BYTES_MIN)
 		return;
 	s->lives = 0;
-	s->end[source->number].is_damaged |= !hole->is_unneeded;
+	end->is_damaged |= !hole->is_unneeded;
 }
 
 /* --- The head's log --- */
@@ -243,13 +256,25 @@ static struct entry_id find_end(const struct raft_salvage *s)
 	return end;
 }
 
+/* True if the directory's log may end in a lost snapshot that is more up to date than this entry. */
+static bool may_end_in_later_snapshot(const struct raft_salvage *s, const struct source *source, struct entry_id last)
+{
+	const struct log_end *end = &s->end[source->number];
+	uint64_t index = source->facts->newest_snapshot;
+
+	if (index <= s->base.index || (index < end->last.index && !end->may_be_truncated))
+		return false;
+	return !end->term || is_after((struct entry_id){ end->term, index }, last);
+}
+
 /* The voters that would vote for a log with this last entry, one bit per position. */
 static uint64_t find_witnesses(const struct raft_salvage *s, struct entry_id last)
 {
 	bool is_witness[SOURCES_MAX] = { false };
 
 	for (size_t i = 0; i < s->sources->count; i++)
-		is_witness[i] = !s->end[i].is_damaged && !is_after(s->end[i].last, last);
+		is_witness[i] = !s->end[i].is_damaged && !is_after(s->end[i].last, last) &&
+				!may_end_in_later_snapshot(s, &s->sources->source[i], last);
 	return sources_voters(s->sources, &s->members, is_witness);
 }
 
@@ -356,6 +381,19 @@ static void read_entry(void *state, uint64_t index, struct wire_text command)
 	s->needs_all_members = false;
 }
 
+/* A lost snapshot may have replaced each entry of the result that no commit record covers. */
+static uint64_t first_unproven(const struct raft_salvage *s, uint64_t last)
+{
+	uint64_t committed = s->base.index;
+	bool has_doubt = false;
+
+	for (size_t i = 0; i < s->sources->count; i++)
+		has_doubt |= may_end_in_later_snapshot(s, &s->sources->source[i], s->last);
+	for (size_t i = 0; i < s->runs; i++)
+		committed = later(committed, s->run[i].committed);
+	return (has_doubt ? earlier(committed, last) : last) + 1;
+}
+
 static void conclude(void *state, uint64_t last, struct salvage_verdict *verdict)
 {
 	struct raft_salvage *s = state;
@@ -365,7 +403,7 @@ static void conclude(void *state, uint64_t last, struct salvage_verdict *verdict
 	verdict->members = verdict->voters = s->members;
 	verdict->witnesses = last == s->last.index ? find_witnesses(s, s->last) : 0;
 	if (!suffices(s, verdict->witnesses))
-		verdict->unproven = last + 1;
+		verdict->unproven = first_unproven(s, last);
 }
 
 const struct salvage_rules raft_salvage_rules = {
