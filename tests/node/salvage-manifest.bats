@@ -91,6 +91,35 @@ begin_move() {
 	refuses 3 'may be missing' n?
 }
 
+@test "a deposed leader's log does not replace the damaged snapshots of a majority" {
+	echo '{"at":"2500ms","type":"partition","groups":[["n1"],["n2","n3"]]}' >plan
+	{
+		echo '{"at":1000000000,"dest":"n1","body":{"type":"transfer","to":"n1"}}'
+		writes 11 19 | jq -c '{at: 2510000000, dest: "n1", body: .}'
+		writes 1 2 | jq -c '{at: 6000000000, dest: "n2", body: .}'
+		snapshots n2 n3 | jq -c '{at: 7000000000, dest, body: {type}}'
+	} | jq -c '.src = "c" | .body.msg_id = input_line_number' >requests
+	netfault --lockstep --seed 1 --until 9s --delay 1ms --plan plan -n 3 -- \
+		"$NODE" --data '{id}' --segment-size 64K <requests >replies 2>log
+	assert_equal "$(grep -c write_ok replies)" 2
+	rm n[23]/00000001.log
+	salvages n?
+	assert_equal "$(keys | cut -d ' ' -f 1,2)" 'k1 k2'
+	damage k1 n2 n3
+	refuses 3 'no backup was written' n?
+}
+
+@test "the manifest of another node is ignored" {
+	{ writes 1 9 && snapshots n1 n2 n3; } | simulate
+	mv n3/manifest foreign
+	rm -r n?
+	writes 1 3 | simulate
+	cp foreign n1/manifest
+	salvages n?
+	has_keys 3
+	refute_output --partial damaged
+}
+
 @test "a directory counts wherever a crash has interrupted the move of its files" {
 	writes 1 200 | simulate --snapshot-every 90
 	damage k195 n1 n2

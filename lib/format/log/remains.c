@@ -52,6 +52,22 @@ static size_t parse_numbers(const struct wire_value *value, uint64_t number[stat
 	return count;
 }
 
+/* A node also ignores the manifest of another one.  Without an intact header, the manifest is the only evidence. */
+static bool is_owner(struct remains *r, uint64_t owner)
+{
+	struct store_report report;
+	struct own_header header;
+
+	for (size_t i = 0; i < r->facts.segments && !remains_open_segment(r, (uint32_t)r->segment[i], &report); i++) {
+		struct wire_text line = remains_text_at(&r->window, 0);
+
+		if (record_whole(line.p, line.len) &&
+		    own_header_read(&header, line.p + RECORD_HEAD_BYTES, line.len - RECORD_HEAD_BYTES) && header.id.len)
+			return owner == store_crc32c(header.id.p, header.id.len);
+	}
+	return true;
+}
+
 static void read_manifest(struct remains *r)
 {
 	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, SUM, FIELDS };
@@ -61,7 +77,7 @@ static void read_manifest(struct remains *r)
 	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : NULL;
 	struct wire_value field[FIELDS];
 	struct wire_text json = { line + RECORD_HEAD_BYTES, 0 };
-	uint64_t owner, number[NUMBERS_MAX];
+	uint64_t owner, snapshot, number[NUMBERS_MAX];
 	size_t count;
 
 	if (fd >= 0)
@@ -70,13 +86,14 @@ static void read_manifest(struct remains *r)
 		return;
 	json.len = (size_t)(end - json.p);
 	wire_body(WIRE_NAMES("first", "last", "snapshot", "owner", "needed", "sum"), json, field);
-	if (!wire_u64(&field[OWNER], &owner))
+	if (!wire_u64(&field[OWNER], &owner) || !is_owner(r, owner))
 		return;
 	r->facts.has_manifest = true;
 	r->facts.owner = (uint32_t)owner;
 	wire_u64(&field[FIRST], &r->first);
 	wire_u64(&field[LAST], &r->last);
-	wire_u64(&field[SNAPSHOT], &r->facts.newest_snapshot);
+	if (wire_u64(&field[SNAPSHOT], &snapshot))
+		r->facts.newest_snapshot = later(r->facts.newest_snapshot, snapshot);
 	if (parse_numbers(&field[NEEDED], number) == 2)
 		r->needed = (struct store_pos){ (uint32_t)number[0], (uint32_t)number[1] };
 	count = parse_numbers(&field[SUM], number);
@@ -122,11 +139,11 @@ static int list_files(struct remains *r, struct store_report *report)
 		folder_say(&r->folder, NULL, report, " is in use by a running node");
 		return STORE_ELOCKED;
 	}
-	read_manifest(r);
 	if (folder_list(&r->folder, add_file, r))
 		return folder_fail(&r->folder, "read", NULL, report);
 	if (r->segment)
 		qsort(r->segment, r->facts.segments, sizeof(*r->segment), by_number);
+	read_manifest(r);
 	return 0;
 }
 
