@@ -11,6 +11,21 @@
 
 /* --- Losses --- */
 
+static void request_directory(const struct member *member)
+{
+	warn("the directory with which node '%s' voted is missing: add it, if it still exists", member->name);
+}
+
+/* A forgotten directory may have what the others lack. */
+static void request_missing_directories(const struct job *job)
+{
+	const struct members *members = &job->verdict.members;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->member[i].voter && !sources_find_voter(&job->sources, &members->member[i]))
+			request_directory(&members->member[i]);
+}
+
 static void report_unproven(const struct job *job)
 {
 	const struct salvage_verdict *v = &job->verdict;
@@ -26,7 +41,7 @@ static void report_unproven(const struct job *job)
 		if (!member->voter || v->witnesses >> i & 1)
 			continue;
 		if (!source)
-			warn("the directory with which node '%s' voted is missing: add it, if it still exists", member->name);
+			request_directory(member);
 		else if (source_may_be_old_copy(&job->sources, source, &v->voters))
 			warn("'%s' lacks committed entries, so it may be an old copy", source->path);
 		else
@@ -63,15 +78,15 @@ static bool report_lost_entries(const struct job *job)
 
 static void require_data(const struct job *job)
 {
-	if (job->last)
+	if (job->last || (job->verdict.has_registers && !job->sources.committed))
 		return;
+	request_missing_directories(job);
 	for (size_t i = 0; i < job->sources.count; i++)
 		if (job->sources.source[i].facts->newest_snapshot)
 			die(EXIT_DATA, "every snapshot is damaged or missing, and no directory has the log from index 1: "
 			    "restore an earlier backup with --restore");
-	if (!job->verdict.has_registers || job->sources.committed)
-		die(EXIT_DATA, "nothing to salvage: the entry at index 1 is not intact in any directory; "
-		    "restore an earlier backup with --restore");
+	die(EXIT_DATA, "nothing to salvage: the entry at index 1 is not intact in any directory; "
+	    "restore an earlier backup with --restore");
 }
 
 void salvage_judge(struct job *job)
@@ -83,6 +98,8 @@ void salvage_judge(struct job *job)
 	lacks_entries = report_lost_entries(job);
 	if (v->unproven && (!lacks_entries || v->unproven <= job->last || job->sources.committed <= job->last))
 		report_unproven(job);
+	else if (lacks_entries || v->lost_register.len)
+		request_missing_directories(job);
 	if (v->lost_register.len)
 		warn("the newest value of the register %.*s is not intact in any directory", (int)v->lost_register.len, v->lost_register.at);
 	else if (v->may_lack_registers)

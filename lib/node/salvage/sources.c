@@ -279,7 +279,8 @@ static void keep_one_cluster(struct sources *all)
 		if (!all->source[i].has_data)
 			leave_out(all, &all->source[i], "has no entries and no snapshot");
 	if (!all->count)
-		die(EXIT_DATA, "nothing to salvage: no directory has an intact entry or a snapshot");
+		die(EXIT_DATA, "nothing to salvage: no directory has an intact entry or a snapshot; "
+		    "specify the directory that each node had as --data");
 	for (size_t i = all->count; i--;) {
 		struct source *s = &all->source[i], *known = find_reference(all);
 
