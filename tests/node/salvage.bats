@@ -176,6 +176,12 @@ setup() {
 	refute_output --partial 'restore'
 }
 
+@test "a file that also receives the messages is refused" {
+	writes 1 5 | simulate
+	run -2 bash -c "$NODE --salvage n? >backup 2>&1"
+	assert_regex "$(<backup)" 'redirect standard error'
+}
+
 @test "the state of a program is salvaged, without an unacknowledged command that it crashes on" {
 	bank="mawk -W interactive -f $top/tests/fixtures/machines/bank.awk"
 	seq 30 | jq -c '{type: "apply", command: {from: "ann", to: "bob", amount: 1}}' | simulate --machine "$bank" --snapshot-every 25

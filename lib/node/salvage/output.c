@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { SLICE_BYTES = 1 << 18 };
@@ -86,10 +87,21 @@ static void write_state(struct output *out)
 	} while (more == MACHINE_MORE);
 }
 
+/* nohup also sends stderr to the file of stdout. */
+static void refuse_shared_file(void)
+{
+	struct stat out, err;
+
+	if (!fstat(STDOUT_FILENO, &out) && !fstat(STDERR_FILENO, &err) && S_ISREG(out.st_mode) && out.st_dev == err.st_dev &&
+	    out.st_ino == err.st_ino)
+		die(EXIT_USAGE, "no backup was written, because these messages would damage it: redirect standard error to another file");
+}
+
 void salvage_write_backup(struct job *job)
 {
 	struct output out = { .job = job };
 
+	refuse_shared_file();
 	meter_start(&job->meter, "writing the backup", 0);
 	put_header(job, &out.records);
 	write_state(&out);
