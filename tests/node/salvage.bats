@@ -125,6 +125,17 @@ setup() {
 	NODE=$other refuses 2 "$message" n?
 }
 
+@test "a directory that has lost its cluster's id is used with a warning" {
+	writes 1 30 | simulate --snapshot-every 20
+	salvages n?
+	refute_output --partial "cluster's id"
+	damage k5 n1 n2
+	rm n[12]/*.snapshot n3/*.log
+	salvages n?
+	assert_output --partial "'n3' has lost its cluster's id"
+	has_keys 30
+}
+
 @test "an old copy does no harm beside enough directories, and does not count after a re-admission" {
 	writes 1 5 | simulate
 	mv n3 old

@@ -290,6 +290,8 @@ static void keep_one_cluster(struct sources *all)
 			leave_out(all, s, "belongs to another cluster");
 		else if (is_unconfirmed(s, known))
 			leave_out(all, s, "has no record of this cluster's id");
+		else if (identity_is_id(known->cluster_id) && !identity_is_id(s->cluster_id) && !s->proposed_id && s->facts->holes)
+			warn("'%s' has lost its cluster's id: make sure that it belongs to the same cluster as '%s'", s->path, known->path);
 	}
 }
 
