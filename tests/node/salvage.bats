@@ -97,7 +97,7 @@ setup() {
 	refuses 3 'nothing to salvage' --salvage-may-lose-writes empty
 }
 
-@test "a forgotten directory is named before a loss is offered or an earlier backup is advised" {
+@test "a refusal mentions forgotten directories before it offers a loss or an earlier backup" {
 	writes 1 5 | simulate
 	damage k2 n1 n2
 	refuses 3 "node 'n3' voted is missing: add it" n1 n2
@@ -106,7 +106,7 @@ setup() {
 	writes 1 30 | simulate --snapshot-every 20
 	rm n[12]/00000001.log
 	sed -i '2s/^/x/' n[12]/*.snapshot
-	refuses 3 "node 'n3' voted is missing: add it" n1 n2
+	refuses 3 'add the directories of any other nodes' n1 n2
 }
 
 @test "the same directory, a copy, another cluster and another protocol are refused" {

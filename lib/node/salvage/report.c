@@ -80,13 +80,12 @@ static void require_data(const struct job *job)
 {
 	if (job->last || (job->verdict.has_registers && !job->sources.committed))
 		return;
-	request_missing_directories(job);
 	for (size_t i = 0; i < job->sources.count; i++)
 		if (job->sources.source[i].facts->newest_snapshot)
 			die(EXIT_DATA, "every snapshot is damaged or missing, and no directory has the log from index 1: "
-			    "restore an earlier backup with --restore");
+			    "add the directories of any other nodes, or restore an earlier backup with --restore");
 	die(EXIT_DATA, "nothing to salvage: the entry at index 1 is not intact in any directory; "
-	    "restore an earlier backup with --restore");
+	    "add the directories of any other nodes, or restore an earlier backup with --restore");
 }
 
 void salvage_judge(struct job *job)
@@ -202,5 +201,6 @@ void salvage_advise(const struct job *job)
 	warn("restore the backup with --restore into a new, empty directory for every member");
 	print_restores(job, &job->verdict.members, backup_word.at);
 	warn("then start every member with its new directory as --data, and never again with an old one");
+	warn("if faultline-host runs the nodes, instead give the backup to 'faultline-host restore' on every host");
 	buf_release(&backup_word);
 }
