@@ -283,6 +283,8 @@ static void a_follower_that_keeps_restarting_a_transfer_does_not_keep_the_snapsh
 	(void)state;
 	start();
 	options.snapshot_entries = 3;
+	/* A snapshot of one chunk is checked before that chunk leaves. */
+	append_entry(json_text("{'type':'write','key':'large','value':'%*s'}", 200000, ""));
 	apply_writes(3);
 	send_chunk(3);
 	assert_false(apply_snapshot_is_ready(node.apply, 3));
