@@ -8,6 +8,7 @@
 #include "lib/core/paxos/state/identity.h"
 #include "lib/core/paxos/state/log.h"
 #include "lib/core/paxos/state/missing.h"
+#include "lib/core/paxos/state/progress.h"
 
 /* A peer's requests form one series until it pauses for so many election timeouts. */
 enum { SERIES_TIMEOUTS = 8 };

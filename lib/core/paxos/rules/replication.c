@@ -8,12 +8,6 @@
 enum { BURST_BYTES = 1 << 20 };
 /* Slots beyond its log that a learner is sent while it fetches older ones. */
 #define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
-#define CHEAP_BYTES KNOB(LINK_SMALL_BYTES, 8 << 10)
-
-bool paxos_is_cheap_to_resend(uint64_t bytes)
-{
-	return bytes <= CHEAP_BYTES;
-}
 
 static bool has_requests_in_flight(const struct paxos_peer *p)
 {

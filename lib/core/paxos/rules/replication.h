@@ -31,7 +31,5 @@ static inline void paxos_schedule_heartbeat(struct paxos_server *s)
 
 /* The peer gets the slots from this one on without requesting them.  UINT64_MAX: it gets none at present. */
 paxos_slot paxos_first_replicated_slot(const struct paxos_server *, const struct paxos_peer *);
-/* True if it is simpler to send so many bytes twice than to wait for them. */
-bool paxos_is_cheap_to_resend(uint64_t bytes);
 
 #endif

@@ -1,5 +1,13 @@
 /* progress: see progress.h. */
 #include "lib/core/paxos/state/progress.h"
+#include "lib/core/kit/knob.h"
+
+#define CHEAP_BYTES KNOB(LINK_SMALL_BYTES, 8 << 10)
+
+bool paxos_is_cheap_to_resend(uint64_t bytes)
+{
+	return bytes <= CHEAP_BYTES;
+}
 
 void paxos_progress_clear(const struct paxos_server *s, struct paxos_peer *p)
 {
@@ -62,6 +70,13 @@ void paxos_progress_acknowledge(struct paxos_peer *p, paxos_slot first, paxos_sl
 	p->replication.next_slot = paxos_max(p->replication.next_slot, p->accepted_upto + 1);
 }
 
+/* The values before a missing slot have arrived.  If they are large, repeating them could fill the link's queue each time. */
+static bool has_useful_start(const struct paxos_peer *p, const struct inflight_message *request, paxos_slot missing)
+{
+	return !paxos_is_cheap_to_resend(request->bytes) && !request->is_acknowledged &&
+	       missing > paxos_max(request->first_index, p->accepted_upto + 1);
+}
+
 void paxos_progress_rewind(struct paxos_peer *p, paxos_slot slot)
 {
 	struct inflight *window = &p->replication.inflight;
@@ -71,8 +86,7 @@ void paxos_progress_rewind(struct paxos_peer *p, paxos_slot slot)
 
 		if (newest->last_index < slot)
 			break;
-		/* The values before the slot have arrived.  Repeating them could fill the link's queue before the slot each time. */
-		if (newest->bytes && !newest->is_acknowledged && slot > paxos_max(newest->first_index, p->accepted_upto + 1)) {
+		if (has_useful_start(p, newest, slot)) {
 			newest->last_index = slot - 1;
 			break;
 		}

@@ -22,6 +22,8 @@ void paxos_progress_clear(const struct paxos_server *, struct paxos_peer *);
 void paxos_progress_sent(struct paxos_peer *, paxos_slot last, uint64_t bytes);
 /* The peer has accepted these slots. */
 void paxos_progress_acknowledge(struct paxos_peer *, paxos_slot first, paxos_slot last);
+/* True if it is simpler to send so many bytes twice than to wait for them. */
+bool paxos_is_cheap_to_resend(uint64_t bytes);
 /* Treats the requests from this slot on as lost. */
 void paxos_progress_rewind(struct paxos_peer *, paxos_slot);
 /* Treats all requests as lost, and stops sending values until the peer replies. */
