@@ -2,6 +2,7 @@
 # Running nodes find damage to their files, and repair it from memory. All scripts run in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
 # inputs: $NODE netfault kv simtime
+# shellcheck disable=SC2016 # the commands are for the scripts
 
 load ../lib/setup
 load start.bash
@@ -60,6 +61,24 @@ repairs() {
 
 @test "the deletion of every file is repaired" {
 	repairs 'rm $dir/*.log $dir/*.snapshot $dir/manifest'
+}
+
+@test "zeros directly after the last record are repaired" {
+	repairs 'last=$(grep -l \"log\" $dir/*.log | tail -n 1)
+		head -c 100 /dev/zero | dd of=$last bs=1 seek=$(grep . $last | wc -c) conv=notrunc status=none'
+}
+
+@test "damaged padding stays harmless when the log grows into it" {
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		fill 1 2
+		head -c 16384 /dev/zero >n1.block; tr '\0' x <n1.block >n2.block; seq 3000 >n3.block
+		for id in n1 n2 n3; do dd if=$id.block of=$id/00000001.log bs=4096 seek=3 conv=notrunc status=none; done
+		fill 3 6
+		restart_and_count -n 3 -- $NODE --data {id}
+	.
+	assert_output $'6\nintact'
+	refute_regex "$(cat log)" 'rejoin'
 }
 
 @test "kv scrub exits with 0 for intact files, 1 after damage, and 4 if a node is down" {

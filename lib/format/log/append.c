@@ -131,6 +131,8 @@ bool store_flush_begin(struct store *s)
 	assert(!s->flush_under_way && !empty.pieces);
 	if (!s->pending.pieces)
 		return false;
+	/* flush.c writes padding after the records. */
+	memset(buf_room(&s->pending.bytes, STORE_SECTOR_BYTES), '\n', STORE_SECTOR_BYTES);
 	s->flushing = s->pending;
 	s->pending = empty;
 	s->flush_under_way = true;

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { SECTOR_BYTES = 512 };
 enum { STRAY_BYTES_MAX = RECORD_EXTRA_BYTES };  /* fewer bytes in the padding are not the remains of a record */
 
 int64_t damage_find(int fd, uint64_t from, uint64_t to, bool zeros_too)
@@ -134,12 +133,12 @@ int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct l
 	/* Not the newlines between: there may be megabytes of them. */
 	if (look_beyond(fd, (uint64_t)written, lines, &good, &flush))
 		return -1;
-	sector_end = (int64_t)((at + f.len) / SECTOR_BYTES + 1) * SECTOR_BYTES;
+	sector_end = (int64_t)((at + f.len) / STORE_SECTOR_BYTES + 1) * STORE_SECTOR_BYTES;
 	blank_end = damage_find(fd, at + f.len, (uint64_t)sector_end, true);
 	if (blank_end < 0)
 		return -1;
 	blank = blank_end == sector_end;
-	if (f.wrong || (f.len && (at + f.len) % SECTOR_BYTES != 0) || (!blank && (f.len || !good)))
+	if (f.wrong || (f.len && (at + f.len) % STORE_SECTOR_BYTES != 0) || (!blank && (f.len || !good)))
 		return DAMAGE_WRONG;
 	if (!good)
 		return DAMAGE_TORN_RECORD;

@@ -9,10 +9,12 @@
 #include <assert.h>
 #include <sys/param.h>
 
+/* A start judges the end of the log by the rest of its sector.  That padding may be damaged, so the last piece writes it again. */
 static int write_piece(struct store *s, const struct piece *p, const char *bytes, struct store_report *report)
 {
 	/* One newline more: a file that ends with a record, or inside one, was truncated. */
 	uint64_t end = (uint64_t)p->offset + p->len + 1, target = 2 * s->file.filled;
+	size_t len = p->len;
 
 	assert(s->file.segment == p->segment);
 	if (end > s->file.filled) {
@@ -23,7 +25,9 @@ static int write_piece(struct store *s, const struct piece *p, const char *bytes
 		if (file_fill(s, &s->file, end, target, report))
 			return STORE_ESYSTEM;
 	}
-	return file_write_durably(s, s->file.fd, s->file.name, bytes, p->len, p->offset, report);
+	if (p == &s->flushing.piece[s->flushing.pieces - 1])
+		len = (size_t)(MIN(roundup(end, STORE_SECTOR_BYTES), MAX(s->file.filled, end)) - p->offset);
+	return file_write_durably(s, s->file.fd, s->file.name, bytes, len, p->offset, report);
 }
 
 /* A segment that ends early returns its unused blocks.  They do no harm if that fails. */

@@ -38,6 +38,7 @@ enum {
 	STORE_VERSION = 1,
 	STORE_FILL_FIRST_BYTES = 64 << 10,      /* a segment begins with this much of newlines, and doubles */
 	STORE_FILL_STEP_BYTES = 512 << 10,      /* filled by one store_prepare */
+	STORE_SECTOR_BYTES = 512,               /* a crash leaves each one old or new */
 	STORE_BLOCK_BYTES = 4096,               /* of most file systems */
 	STORE_KEEP_BYTES = 1 << 20,              /* a buffer at rest keeps no more */
 	STORE_SEGMENT_BYTES_MIN = 4 << 10,

@@ -6,6 +6,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/core/kit/knob.h"
+#include "lib/format/log/damage.h"
 #include "lib/format/log/inside.h"
 
 #include <errno.h>
@@ -15,11 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SLICE_BYTES KNOB(SCRUB_SLICE_BYTES, 1 << 20)    /* a multiple of STORE_BLOCK_BYTES */
 
-enum stage { MANIFEST, SNAPSHOT, LOG };
+enum stage { MANIFEST, SNAPSHOT, LOG, PADDING, DONE };
 enum result { MORE, INTACT, DAMAGED, FAILED };
 
 struct scrub {
@@ -32,7 +34,7 @@ struct scrub {
 
 	uint64_t snapshot, publications;
 	uint32_t segment;
-	struct store_pos log_end;       /* what was durable when the pass reached the log */
+	struct store_pos log_end;       /* what was durable when the pass reached the log, or the padding */
 	bool has_chain;
 	uint32_t chain;
 
@@ -168,11 +170,34 @@ static enum result scrub_segment(struct store *s, struct scrub *c)
 	return DAMAGED;
 }
 
+/* A start refuses damaged padding if records may have been there. */
+static enum result scrub_padding(struct store *s, struct scrub *c)
+{
+	int fd = folder_open(&s->folder, c->name, O_RDONLY | O_NONBLOCK), damage = -1;
+	enum result result = INTACT;
+	struct stat st;
+
+	if (fd >= 0 && !fstat(fd, &st)) {
+		(void)posix_fadvise(fd, c->log_end.offset, 0, POSIX_FADV_DONTNEED);
+		damage = damage_judge(fd, c->log_end.offset, (uint64_t)st.st_size, false, &c->lines.reader);
+	}
+	if (damage < 0) {
+		result = read_failed(s, c);
+	} else if (damage > DAMAGE_TORN_FLUSH) {
+		folder_say(&s->folder, c->name, &c->report, ", byte %" PRIu32 ": the end of the log is damaged", c->log_end.offset);
+		result = DAMAGED;
+	}
+	store_close_file(s, fd);
+	return result;
+}
+
 void store_scrub(struct store *s)
 {
-	struct scrub *c = s->scrub;
+	static enum result (*const check[])(struct store *, struct scrub *) = {
+		[MANIFEST] = scrub_manifest, [SNAPSHOT] = scrub_snapshot, [LOG] = scrub_segment, [PADDING] = scrub_padding,
+	};
 
-	c->result = c->stage == MANIFEST ? scrub_manifest(s, c) : c->stage == SNAPSHOT ? scrub_snapshot(s, c) : scrub_segment(s, c);
+	s->scrub->result = check[s->scrub->stage](s, s->scrub);
 }
 
 /* --- The order of a pass --- */
@@ -181,6 +206,9 @@ static bool file_is_current(const struct store *s, const struct scrub *c)
 {
 	if (c->stage == SNAPSHOT)
 		return c->publications == s->publications && c->snapshot == s->snapshot_newest;
+	/* A later flush overwrites the padding, perhaps while it is being read. */
+	if (c->stage == PADDING && (s->flush_under_way || store_pos_is_before(c->log_end, s->durable_end)))
+		return false;
 	return c->stage == MANIFEST || (c->segment >= s->segment[0].number && c->segment > s->abandoned);
 }
 
@@ -197,9 +225,17 @@ static void next_file(const struct store *s, struct scrub *c, bool was_intact)
 		c->stage = LOG;
 		c->segment = s->segment[0].number;
 		c->log_end = s->durable_end;
-	} else {
+	} else if (c->stage == PADDING) {
+		c->stage = DONE;
+	} else if (c->segment < c->log_end.segment) {
 		c->segment++;
+	} else {
+		c->stage = PADDING;
+		c->log_end = s->durable_end;
+		c->segment = c->log_end.segment;
 	}
+	if (c->stage >= LOG && !store_pos_is_before((struct store_pos){ c->segment, 0 }, c->log_end))
+		c->stage = DONE;
 }
 
 static void open_file(struct scrub *c)
@@ -227,11 +263,6 @@ void store_scrub_stop(struct store *s)
 	s->scrub = NULL;
 }
 
-static bool is_complete(const struct scrub *c)
-{
-	return c->stage == LOG && !store_pos_is_before((struct store_pos){ c->segment, 0 }, c->log_end);
-}
-
 bool store_scrub_begin(struct store *s)
 {
 	struct scrub *c = s->scrub;
@@ -244,9 +275,9 @@ bool store_scrub_begin(struct store *s)
 		if (!c->block)
 			die_of_memory(SLICE_BYTES);
 	}
-	while (!is_complete(c) && (!file_is_current(s, c) || (c->stage == SNAPSHOT && !c->snapshot)))
+	while (c->stage != DONE && (!file_is_current(s, c) || (c->stage == SNAPSHOT && !c->snapshot)))
 		next_file(s, c, false);
-	if (is_complete(c)) {
+	if (c->stage == DONE) {
 		store_scrub_stop(s);
 		return false;
 	}
@@ -261,7 +292,7 @@ int store_scrub_end(struct store *s, struct store_damage *damage)
 	bool is_damaged = c->result == DAMAGED && file_is_current(s, c);
 
 	*damage = (struct store_damage){
-		.segment = c->stage == LOG ? c->segment : 0, .snapshot = c->stage == SNAPSHOT ? c->snapshot : 0, .report = c->report,
+		.segment = c->stage >= LOG ? c->segment : 0, .snapshot = c->stage == SNAPSHOT ? c->snapshot : 0, .report = c->report,
 	};
 	if (c->result == FAILED)
 		return STORE_ESYSTEM;
