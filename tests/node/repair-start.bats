@@ -239,6 +239,18 @@ rejoins() {
 	assert_output 4
 }
 
+@test "a directory with the marker serves no stale read" {
+	mkdir n1 n2 n3
+	touch n{1,2,3}/rejoining
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		kv get --stale a 2>error; echo $?
+		kv list --stale 2>/dev/null; echo $?
+	.
+	assert_output $'4\n4'
+	assert_regex "$(cat error)" 'is rejoining its cluster'
+}
+
 @test "a move that a crash has interrupted is completed" {
 	stopped_cluster
 	mkdir n2/damaged

@@ -104,6 +104,8 @@ const char *consensus_stale_refusal(const struct consensus *c, uint64_t applied)
 {
 	const struct commit_record *record = &c->commit_record;
 
+	if (c->env->is_rejoining)
+		return "this node has lost its data, and is rejoining its cluster: use another node";
 	if (record->tracking && applied >= record->floor)
 		return NULL;
 	if (record->tracking)

@@ -83,7 +83,7 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 	/* Clients greet a node with a request for a stamp, and any old stamp is safe.  A new node merely lags. */
 	if (!wire_true(&field[1]) && consensus_may_lack_data(r->consensus))
 		refusal = consensus_founding_obstacle(r->consensus);
-	else if (!wire_true(&field[1]) && !consensus_started_empty(r->consensus))
+	else if (!wire_true(&field[1]) && (r->env->is_rejoining || !consensus_started_empty(r->consensus)))
 		refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 	/* With a leader, the read can wait as a linearizable one. */
 	if (refusal && *r->view->leader)
