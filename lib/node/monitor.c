@@ -2,6 +2,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/runtime.h"
+#include "lib/node/startup/damaged.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -39,36 +40,44 @@ static void add_members(struct node *n, json_t *status)
 	}
 }
 
-static void write_metrics(struct node *n)
+static void write_metrics(struct node *n, json_t *status, uint64_t cluster_id)
 {
-	const struct consensus_view *view = consensus_view(n->consensus);
 	const char *include = getenv("FAULTLINE_METRICS_INCLUDE");
-	json_t *status = requests_status(n->requests);
 	struct store_report report = { 0 };
-	char cluster_id[24] = "";
+	char label[24] = "";
 	bool failed;
 
-	if (identity_is_id(view->cluster_id))
-		snprintf(cluster_id, sizeof(cluster_id), "%" PRIu64, view->cluster_id);
-	set(add_family(status, "metrics_timestamp_us"), cluster_id, realtime_us());
+	if (identity_is_id(cluster_id))
+		snprintf(label, sizeof(label), "%" PRIu64, cluster_id);
+	set(add_family(status, "metrics_timestamp_us"), label, realtime_us());
 	set(status, "flush_in_progress_ns", storage_is_busy(n->storage) ? n->env.now_ns - storage_busy_since_ns(n->storage) : 0);
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
 	set(status, "checksum_mismatch", json_object_get(status, "differs") != NULL);
 	set(status, "repair_pending", json_object_get(status, "repairing") != NULL);
-	add_members(n, status);
 	failed = metrics_write(n->env.options->metrics, status, &n->counters.latency, include, &report);
+	json_decref(status);
+	n->monitor.due_ns = n->env.now_ns + n->env.options->metrics_every_ns;
+	/* A damaged node's exit status has to report the damage. */
+	if (n->damaged)
+		return;
 	if (failed && !report.no_room)
 		node_die(STORE_ESYSTEM, "%s", report.text);
 	if (failed && !n->monitor.no_room)
 		warn("%s; the metrics file is not updated until disk space is available", report.text);
 	n->monitor.no_room = failed;
-	json_decref(status);
+}
+
+void monitor_damaged_turn(struct node *n)
+{
+	if (n->monitor.due_ns <= n->env.now_ns)
+		write_metrics(n, damaged_status(n), damaged_cluster_id(n));
 }
 
 void monitor_turn(struct node *n)
 {
 	const struct consensus_view *view = consensus_view(n->consensus);
 	struct monitor *m = &n->monitor;
+	json_t *status;
 
 	/* The first leader does not count: it may have led long before this process started. */
 	if (view->epoch > m->elected_epoch && *view->leader) {
@@ -77,6 +86,7 @@ void monitor_turn(struct node *n)
 	}
 	if (m->due_ns > n->env.now_ns)
 		return;
-	write_metrics(n);
-	m->due_ns = n->env.now_ns + n->env.options->metrics_every_ns;
+	status = requests_status(n->requests);
+	add_members(n, status);
+	write_metrics(n, status, view->cluster_id);
 }

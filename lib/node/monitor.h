@@ -16,5 +16,7 @@ struct monitor {
 
 /* Exits if the file cannot be written, unless the disk is full. */
 void monitor_turn(struct node *);
+/* For a node that waits to rejoin.  It ignores errors. */
+void monitor_damaged_turn(struct node *);
 
 #endif

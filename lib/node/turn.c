@@ -127,6 +127,8 @@ void turn_run(struct node *node, bool input_waits)
 	if (node->loading || node->damaged) {
 		startup_continue(node);
 		node->repeat_turn |= !node->damaged;
+		if (node->damaged)
+			monitor_damaged_turn(node);
 	} else if (node->serving) {
 		serve(node, input_waits);
 	}

@@ -171,6 +171,20 @@ rejoins() {
 	assert_output $'unhealthy: n2 has not completed a repair\n0\nnetfault: node \'n2\' ended with status 3'
 }
 
+@test "a damaged node that waits writes the metrics that its alerts need" {
+	stopped_cluster
+	id=$(cluster_id n2)
+	script <<-'.'
+		flip n2/00000002.log k30
+		start -n 2 -n n3='sleep 1000' -- $NODE --data {id} --metrics {id}.prom
+		sleep 5
+	.
+	run -0 cat n2.prom
+	assert_line 'faultline_damaged_files_total{id="n2"} 1'
+	assert_line 'faultline_repair_pending{id="n2"} 1'
+	assert_line --partial "faultline_metrics_timestamp_seconds{id=\"n2\",cluster_id=\"${id#*:}\"}"
+}
+
 @test "kv scrub waits for a node that rejoins" {
 	stopped_cluster
 	script <<-'.'

@@ -151,12 +151,24 @@ static void examine_status(struct node *node, const struct wire_line *line, cons
 	d->leader_seen_ns = node->env.now_ns;
 }
 
-static void reply_with_status(struct node *node, const struct origin *to)
+json_t *damaged_status(const struct node *node)
 {
 	const struct damaged *d = node->damaged;
-	json_t *status = json_pack("{s:s, s:s, s:i, s:s, s:n, s:o, s:[], s:o}", "type", "status_ok", "id", node->env.id,
-				   "understands", NODE_VERSION, "role", "damaged", "leader", "voters",
-				   members_names(&d->peers, true), "learners", "repairing", repair_json(d->report.text));
+
+	return json_pack("{s:s, s:s, s:i, s:s, s:n, s:o, s:[], s:o, s:{s:I}}", "type", "status_ok", "id", node->env.id,
+			 "understands", NODE_VERSION, "role", "damaged", "leader", "voters", members_names(&d->peers, true),
+			 "learners", "repairing", repair_json(d->report.text),
+			 "counters", "damaged_files", (json_int_t)node->counters.damaged_files);
+}
+
+uint64_t damaged_cluster_id(const struct node *node)
+{
+	return node->damaged->cluster_id;
+}
+
+static void reply_with_status(struct node *node, const struct origin *to)
+{
+	json_t *status = damaged_status(node);
 	char *text = json_dumps(status, JSON_COMPACT);
 
 	outbox_reply(node->outbox, to, (struct wire_text){ text + 1, strlen(text) - 2 });

@@ -20,6 +20,10 @@
 void damaged_begin(struct node *, int error, const struct store_report *);
 /* Handles a line other than init. */
 void damaged_receive(struct node *, const struct wire_line *);
+/* Returns the body of `status_ok`, which the caller releases. */
+json_t *damaged_status(const struct node *);
+/* Returns no valid id if the damage has hit that record. */
+uint64_t damaged_cluster_id(const struct node *);
 /* Returns true once the files are moved aside.  It then sets *initial to the stored members or NULL, which the caller frees. */
 bool damaged_turn(struct node *, char **initial);
 uint64_t damaged_deadline(const struct node *);
