@@ -145,6 +145,19 @@ rejoins() {
 	rejoins 'flip n2/00000001.log k30'
 }
 
+@test "a damaged node waits for the peers that only its unloaded records name" {
+	script <<-'.'
+		start --members n1 -n 3 -- $NODE --data {id}
+		fill 1 10 && kv join n2 && kv join n3 && kv --to n2 snapshot
+		stop
+		flip n1/00000001.log k5; flip n2/*.snapshot k5
+		for id in n1 n2; do
+			sleep 10 | $NODE --id $id --data $id 2>/dev/null | grep -c '"dest":"n3".*"status"' | awk '{ print ($1 > 30) }'
+		done
+	.
+	assert_output $'1\n1'
+}
+
 @test "a damaged majority changes no file, exits with status 3 and names --salvage" {
 	stopped_cluster
 	script <<-'.'

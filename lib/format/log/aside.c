@@ -201,16 +201,14 @@ int aside_delete(struct folder *f, bool keeps_marker, struct store_report *repor
 
 struct inspection {
 	struct store owner;             /* only its folder, kind and id are set */
-	store_line_fn *record;
+	aside_record_fn *record;
 	void *ctx;
-	bool is_satisfied;              /* `record` wants no more */
 };
 
 static int inspect_record(struct visit *v, const char *name, const char *json, size_t len)
 {
 	struct inspection *i = v->ctx;
 	struct own_header header;
-	const char *why;
 
 	if (own_header_read(&header, json, len))
 		return own_header_check(&i->owner, &header, name, v->report);
@@ -218,15 +216,15 @@ static int inspect_record(struct visit *v, const char *name, const char *json, s
 		folder_say(v->folder, name, v->report, " belongs to another node");
 		return STORE_EOTHER;
 	}
-	i->is_satisfied = i->is_satisfied || i->record(i->ctx, json, len, &why);
+	i->record(i->ctx, json, len);
 	return 0;
 }
 
-/* The first record of each file is examined in any case.  A read error ends a file. */
+/* A read error ends a file. */
 static int inspect_file(struct visit *v, const char *name)
 {
-	const struct inspection *i = v->ctx;
-	int fd = store_snapshot_index(name, ".snapshot") ? -1 : folder_open(v->folder, name, O_RDONLY | O_NONBLOCK);
+	bool is_snapshot = store_snapshot_index(name, ".snapshot");
+	int fd = folder_open(v->folder, name, O_RDONLY | O_NONBLOCK);
 	struct line_reader lines;
 	int status, rc = 0;
 	char *line;
@@ -239,13 +237,13 @@ static int inspect_file(struct visit *v, const char *name)
 		status = file_next_line(&lines, fd, &line, &len);
 		if (status == LINE_WHOLE && record_whole(line, len))
 			rc = inspect_record(v, name, line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES);
-	} while (status > LINE_NONE && !rc && !i->is_satisfied);
+	} while (status > LINE_NONE && !rc && !is_snapshot);
 	line_release(&lines);
 	close(fd);
 	return rc;
 }
 
-int aside_inspect(struct folder *f, const char *kind, const char *id, store_line_fn *record, void *ctx, struct store_report *report)
+int aside_inspect(struct folder *f, const char *kind, const char *id, aside_record_fn *record, void *ctx, struct store_report *report)
 {
 	struct inspection *i = must_calloc(1, sizeof(*i));
 	int rc;

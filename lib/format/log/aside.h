@@ -30,11 +30,13 @@ uint64_t aside_bytes(struct folder *);
 __attribute__((warn_unused_result))
 int aside_delete(struct folder *, bool keeps_marker, struct store_report *);
 
+typedef void aside_record_fn(void *ctx, const char *json, size_t len);
+
 /*
- * Passes each intact record of the segments to `record`, until that returns other than 0.  Returns STORE_EOTHER if an intact
- * header or manifest shows that the directory is not that of this kind of log and this node.
+ * Passes each intact record of the segments, and the header of each snapshot, to `record`.
+ * Returns STORE_EOTHER if an intact header or manifest shows that the directory is not that of this kind of log and this node.
  */
 __attribute__((warn_unused_result))
-int aside_inspect(struct folder *, const char *kind, const char *id, store_line_fn *record, void *ctx, struct store_report *);
+int aside_inspect(struct folder *, const char *kind, const char *id, aside_record_fn *record, void *ctx, struct store_report *);
 
 #endif

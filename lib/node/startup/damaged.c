@@ -10,7 +10,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#define VOTERS_FIELD "\"voters\":"
 #define SECOND_NS UINT64_C(1000000000)
 static const uint64_t POLL_NS = SECOND_NS / 4, WAIT_NS = 30 * SECOND_NS, CONTACT_NS = 2 * SECOND_NS;
 /* A leader without a quorum steps down after one election timeout, or after four while it has unread input. */
@@ -44,13 +46,18 @@ static uint64_t add_peer(struct damaged *d, struct wire_text name)
 	return position < MEMBERS_MAX ? UINT64_C(1) << position : 0;
 }
 
+static void add_members(struct damaged *d, const struct members *members)
+{
+	for (uint32_t i = 0; i < members->count; i++)
+		add_peer(d, wire_text_of(members->member[i].name));
+}
+
 static void add_peers(struct damaged *d, const char *list)
 {
 	struct members members;
 
 	directory_parse_members(list ? list : "", &members);
-	for (uint32_t i = 0; i < members.count; i++)
-		add_peer(d, wire_text_of(members.member[i].name));
+	add_members(d, &members);
 }
 
 static void send_polls(struct node *node)
@@ -64,13 +71,38 @@ static void send_polls(struct node *node)
 
 /* --- Beginning --- */
 
-static int find_cluster_id(void *ctx, const char *json, size_t len, const char **why)
+/* Adds the members of a configuration entry or of a snapshot's header. */
+static void add_recorded_members(struct node *node, struct wire_text record)
 {
-	struct damaged *d = ctx;
+	struct wire_text command;
+	struct members members;
+	uint64_t index;
+	json_t *config;
+
+	if (node->env.options->protocol->entry_of(record, &index, &command)) {
+		if (!members_are_in(command))
+			return;
+		record = command;
+	} else if (!memmem(record.p, record.len, VOTERS_FIELD, strlen(VOTERS_FIELD))) {
+		return;
+	}
+	config = json_loadb(record.p, record.len, 0, NULL);
+	if (members_read(config, &members))
+		add_members(node->damaged, &members);
+	json_decref(config);
+}
+
+/* The cluster may have grown in records that the load has not reached. */
+static void find_cluster(void *ctx, const char *json, size_t len)
+{
+	struct node *node = ctx;
+	struct damaged *d = node->damaged;
 	struct wire_walk walk = { json, json + len };
 
-	(void)why;
-	return WIRE_TAKE(&walk, "{\"cluster_id\":") && wire_take_u64(&walk, &d->cluster_id) && identity_is_id(d->cluster_id);
+	if (!identity_is_id(d->cluster_id) && WIRE_TAKE(&walk, "{\"cluster_id\":"))
+		(void)wire_take_u64(&walk, &d->cluster_id);
+	else
+		add_recorded_members(node, (struct wire_text){ json, len });
 }
 
 static void add_loaded_members(struct node *node, struct damaged *d)
@@ -78,8 +110,7 @@ static void add_loaded_members(struct node *node, struct damaged *d)
 	struct standing standing;
 
 	consensus_standing(node->consensus, &standing);
-	for (uint32_t i = 0; i < standing.members.count; i++)
-		add_peer(d, wire_text_of(standing.members.member[i].name));
+	add_members(d, &standing.members);
 }
 
 void damaged_begin(struct node *node, int error, const struct store_report *report)
@@ -103,7 +134,7 @@ void damaged_begin(struct node *node, int error, const struct store_report *repo
 	load_release(node);
 	node_reset_modules(node);
 	node_check(folder_init(&d->folder, directory_path(node), &problem), &problem);
-	node_check(aside_inspect(&d->folder, options->protocol->name, node->env.id, find_cluster_id, d, &problem), &problem);
+	node_check(aside_inspect(&d->folder, options->protocol->name, node->env.id, find_cluster, node, &problem), &problem);
 	node->counters.damaged_files++;
 }
 
@@ -228,13 +259,20 @@ static uint64_t wait_ns(const struct node *node)
 	return later(WAIT_NS, WAIT_TIMEOUTS * node->env.options->election_max_ns);
 }
 
-/* Half of the known nodes are damaged, so the others cannot elect a leader.  A node without peers is such a case. */
+static uint64_t waited_ns(const struct node *node)
+{
+	return node->env.now_ns - later(node->damaged->started_ns, node->damaged->loading_ns);
+}
+
+/* Half of the known nodes are damaged, so the others cannot elect a leader.  That includes a cluster of one. */
 static bool is_hopeless(const struct node *node)
 {
 	const struct damaged *d = node->damaged;
 	uint32_t damaged = 1 + (uint32_t)__builtin_popcountll(d->damaged_peers);
 
-	return !*d->leader && 2 * damaged >= d->peers.count && node->env.now_ns - d->started_ns >= later(CONTACT_NS, leader_ns(node));
+	if (*d->leader || (d->peers.count == 1 && node->env.options->join))
+		return false;
+	return 2 * damaged >= d->peers.count && waited_ns(node) >= later(CONTACT_NS, leader_ns(node));
 }
 
 void damaged_give_up(const struct node *node)
@@ -273,7 +311,7 @@ bool damaged_turn(struct node *node, char **initial)
 	if (!d->poll_ns)
 		d->started_ns = now_ns;
 	add_peers(d, node->init.members);
-	if (is_hopeless(node) || now_ns - later(d->started_ns, d->loading_ns) >= wait_ns(node))
+	if (is_hopeless(node) || waited_ns(node) >= wait_ns(node))
 		damaged_give_up(node);
 	d->poll_ns = now_ns + POLL_NS;
 	send_polls(node);
