@@ -9,7 +9,7 @@
 #include "lib/node/storage/state.h"
 
 #define SECOND_NS UINT64_C(1000000000)
-#define PAUSE_LEAST_NS (KNOB(SCRUB_PAUSE_MS, 60000) * (SECOND_NS / 600))
+#define PAUSE_LEAST_NS (KNOB(SCRUB_PAUSE_MS, 60000) * (SECOND_NS / 1000))
 static const uint64_t PAUSE_MOST_NS = 3600 * SECOND_NS, SLICE_EVERY_NS = SECOND_NS / 6;
 enum { PAUSE_PER_PASS = 60 };
 
