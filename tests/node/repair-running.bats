@@ -51,6 +51,11 @@ repairs() {
 	repairs 'flip $dir/manifest first'
 }
 
+# Not even root can open a symbolic link to itself.
+@test "a manifest that cannot be opened is replaced" {
+	repairs 'rm $dir/manifest; ln -s manifest $dir/manifest'
+}
+
 @test "a removed record is repaired" {
 	repairs 'perl -i -ne "print unless /\"k35\"/" $dir/*.log'
 }
@@ -110,17 +115,26 @@ repairs() {
 	.
 }
 
-@test "a leader sends a snapshot instead of an entry that it cannot read" {
-	script <<-'.'
+# catches_up_despite COMMAND: the command damages the entries of the leader n1 that n3 lacks.
+catches_up_despite() {
+	DAMAGE=$1 script <<-'.'
 		start -n 3 -- $NODE --data {id}
 		kv transfer n1 && fill 1 3 && kv net crash n3
 		for i in $(seq 40); do printf '["big%d","%0100000d"]\n' $i $i; done | kv import >/dev/null
-		flip n1/00000001.log big1
+		eval "$DAMAGE"
 		kv net restart n3
 		kv -t 20s wait caught-up && kv --to n3 list --stale | wc -l
 		field n1 '[.role, .counters.repairs]'
 	.
 	assert_output $'43\n["leader",1]'
+}
+
+@test "a leader sends a snapshot instead of an entry that it cannot read" {
+	catches_up_despite 'flip n1/00000001.log big1'
+}
+
+@test "a leader sends a snapshot instead of a segment that it cannot open" {
+	catches_up_despite 'rm n1/00000001.log; ln -s 00000001.log n1/00000001.log'
 }
 
 @test "a single node repairs itself" {

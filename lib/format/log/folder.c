@@ -47,6 +47,11 @@ bool folder_is_full(int error)
 	return error == ENOSPC || error == EDQUOT;
 }
 
+bool folder_blames_file(int error)
+{
+	return error != EMFILE && error != ENFILE && error != ENOMEM && error != EINTR;
+}
+
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	report->no_room = folder_is_full(errno);

@@ -58,8 +58,8 @@ static int read_file(struct reading *r, uint32_t end)
 
 	store_segment_name(name, r->at.segment);
 	fd = folder_open(&r->s->folder, name, O_RDONLY);
-	if (fd < 0 && errno == ENOENT)
-		return damaged(r, "the file is missing");
+	if (fd < 0 && folder_blames_file(errno))
+		return damaged(r, errno == ENOENT ? "the file is missing" : strerror(errno));
 	if (fd < 0)
 		return folder_fail(&r->s->folder, "open", name, r->report);
 	begin_again(lines);

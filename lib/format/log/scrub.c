@@ -63,11 +63,10 @@ static ssize_t read_uncached(struct store *s, struct scrub *c, size_t len)
 	return got;
 }
 
-/* A lack of descriptors or of memory says nothing about the file, so the slice is read again later. */
 static enum result read_failed(struct store *s, struct scrub *c)
 {
-	if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == EINTR)
-		return MORE;
+	if (!folder_blames_file(errno))
+		return MORE;    /* the slice is read again later */
 	folder_fail(&s->folder, "read", c->name, &c->report);
 	return DAMAGED;
 }
@@ -84,6 +83,9 @@ static enum result scrub_manifest(struct store *s, struct scrub *c)
 	got = read_uncached(s, c, STORE_BLOCK_BYTES);
 	if (got < 0) {
 		result = read_failed(s, c);
+		/* A file that cannot be read may not be writable either. */
+		if (result == DAMAGED)
+			(void)folder_remove(&s->folder, c->name);
 	} else if (!manifest_is_current(s, c->block, (size_t)got)) {
 		folder_say(&s->folder, c->name, &c->report, " is damaged");
 		result = DAMAGED;
