@@ -86,6 +86,17 @@ rejoins() {
 	assert_output $'42\nintact'
 }
 
+# A read at the start of /proc/self/mem fails with EIO.
+@test "an I/O error in the manifest of every node is harmless" {
+	stopped_cluster
+	script <<-'.'
+		for id in n1 n2 n3; do ln -sf /proc/self/mem $id/manifest; done
+		restart_and_count -n 3 -- $NODE --data {id}
+	.
+	assert_output $'40\nintact'
+	refute_regex "$(cat log)" 'rejoin|damaged'
+}
+
 @test "a node with a damaged entry rejoins" {
 	stopped_cluster
 	rejoins 'flip n2/00000002.log k30'

@@ -47,6 +47,11 @@ bool folder_is_full(int error)
 	return error == ENOSPC || error == EDQUOT;
 }
 
+bool folder_is_unreadable(int error)
+{
+	return error == EIO || error == EBADMSG || error == EUCLEAN;
+}
+
 bool folder_blames_file(int error)
 {
 	return error != EMFILE && error != ENFILE && error != ENOMEM && error != EINTR;
@@ -55,7 +60,7 @@ bool folder_blames_file(int error)
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	report->no_room = folder_is_full(errno);
-	report->unreadable = !strcmp(what, "read") && (errno == EIO || errno == EBADMSG || errno == EUCLEAN);
+	report->unreadable = !strcmp(what, "read") && folder_is_unreadable(errno);
 	snprintf(report->text, sizeof(report->text), "cannot %s '%s%s%s': %m", what, path_of(f), name ? "/" : "",
 		 name ? name : "");
 	return STORE_ESYSTEM;

@@ -51,6 +51,8 @@ void folder_say(const struct folder *, const char *name, struct store_report *, 
 
 /* Does this errno mean that the disk, or the user's quota, is full? */
 bool folder_is_full(int error);
+/* Does this errno mean that the disk or the file system has lost the data? */
+bool folder_is_unreadable(int error);
 /* Of the errno of an open or a read.  A lack of descriptors or of memory says nothing about the file. */
 bool folder_blames_file(int error);
 

@@ -163,6 +163,7 @@ struct store {
 	struct snapshot_file received;
 	struct snapshot_lines received_lines;
 	uint32_t first_unread;          /* the oldest segment that the replay skips; 0: it skips none */
+	bool manifest_is_unreadable;    /* the replay replaces the file */
 	struct scrub *scrub;            /* the running pass, or NULL */
 	uint32_t abandoned;             /* of store_abandon */
 	size_t verify_next;

@@ -6,8 +6,8 @@
  * Without it, a missing oldest segment looks like one that was dropped, and an emptied newest segment looks like one
  * that was never written. `first` is durable before older segments are unlinked. `last` and `snapshot` are raised after
  * their files are durable, and `needed` (needed.c) and `sum` (sum.c) with `snapshot`. The record is overwritten in place
- * within one sector, so a crash leaves the old or the new one. The file holds no data: if it is missing, damaged or
- * another node's, the next start writes it again.
+ * within one sector, so a crash leaves the old or the new one. The file holds no data: if it is missing, damaged,
+ * unreadable or another node's, the next start writes it again.
  */
 #include "lib/format/log/inside.h"
 
@@ -77,7 +77,8 @@ int manifest_read(struct store *s, struct store_report *report)
 	struct manifest m;
 	bool is_ours;
 
-	if (n < 0 && errno != ENOENT)
+	s->manifest_is_unreadable = n < 0 && folder_is_unreadable(errno);
+	if (n < 0 && errno != ENOENT && !s->manifest_is_unreadable)
 		rc = folder_fail(&s->folder, "read", manifest_name, report);
 	if (fd >= 0)
 		close(fd);

@@ -364,6 +364,8 @@ static int settle(struct replay *r, size_t last)
 	s->first_kept = s->segment[0].number;
 	if (!s->first_file)
 		s->first_file = s->segment[0].number;
+	if (s->manifest_is_unreadable)
+		(void)folder_remove(&s->folder, STORE_MANIFEST_NAME);
 	/* The names are durable before the manifest lists them, and its own name before it is relied on. */
 	if (file_flush_names(s, r->report) || manifest_raise(s, now, r->report))
 		return STORE_ESYSTEM;
