@@ -181,6 +181,13 @@ rejoins() {
 	assert_output --regexp "n1, n2 exited with status 3.*$NODE --salvage"
 }
 
+@test "a node with an I/O error and no leader exits with status 4, and names --salvage" {
+	stopped_cluster
+	ln -sf /proc/self/mem n2/00000002.log
+	run -4 "$NODE" --id n2 --data n2 </dev/null
+	assert_output --regexp "cannot read 'n2/00000002.log'.*$NODE --salvage"
+}
+
 @test "a damaged node waits 30 s for a leader, and fails kv health meanwhile" {
 	stopped_cluster
 	script <<-'.'

@@ -19,6 +19,6 @@ void node_die(enum store_error error, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	if (status[-error] == EXIT_DATA)
-		repair_die(text);
+		repair_die(EXIT_DATA, text);
 	die(status[-error], "%s", text);
 }

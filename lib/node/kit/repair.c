@@ -80,11 +80,11 @@ static const char *set_aside(const char *suffix)
 	return command.at;
 }
 
-void repair_die(const char *damage)
+void repair_die(enum exit_status status, const char *damage)
 {
 	if (!*directory)
-		die(EXIT_DATA, "%s", damage);
-	die(EXIT_DATA, "%s; if a majority of the nodes is intact, start this node again while they run, and it rejoins by itself; "
+		die(status, "%s", damage);
+	die(status, "%s; if a majority of the nodes is intact, start this node again while they run, and it rejoins by itself; "
 	    "otherwise stop all nodes, and give all their directories to `%s --salvage DIR... >salvaged`", damage, err_tool_name());
 }
 

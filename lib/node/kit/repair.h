@@ -19,10 +19,10 @@ bool repair_has_directory(void);
 /* Returns a finding as a JSON string, even if the path in it is not UTF-8. */
 json_t *repair_json(const char *finding);
 
-/* Prints `damage`, then how to repair the node from its peers or to salvage the cluster, and exits with status 3. */
+/* Prints `damage`, then how to repair the node from its peers or to salvage the cluster, and exits. */
 __attribute__((noreturn))
-void repair_die(const char *damage);
-/* The same for damage that was found before an earlier repair was complete. */
+void repair_die(enum exit_status, const char *damage);
+/* The same for damage that was found before an earlier repair was complete.  The status is 3. */
 __attribute__((noreturn))
 void repair_die_rejoining(const char *damage);
 /* The directory of a running node was deleted or replaced. */

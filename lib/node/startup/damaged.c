@@ -277,7 +277,7 @@ static bool is_hopeless(const struct node *node)
 
 void damaged_give_up(const struct node *node)
 {
-	node_die(node->damaged->error, "%s", node->damaged->report.text);
+	repair_die(node->damaged->error == STORE_ECORRUPT ? EXIT_DATA : EXIT_SYSTEM, node->damaged->report.text);
 }
 
 static void move_aside(struct node *node, char **initial)
