@@ -197,7 +197,7 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 	raft_driver_report(d);
 	if (out->lost)
 		warn("node '%s' has lost entries that it acknowledged, probably because its directory is an old copy: "
-		     "restart it with an empty directory", out->lost);
+		     "restart it with a directory that has only an empty file named rejoining", out->lost);
 }
 
 /* --- Events --- */
