@@ -154,7 +154,7 @@ write_kept() {
 		read_in s1 1 late
 		read_in s1 2 next
 	} | simulate_on 64m 64m 2m
-	assert_equal "$(cat drops)" 1
+	assert_equal "$(grep -c 'is dropping stored replies' log)" 1
 	assert_reads live 8
 	assert_reads late 0
 	assert_reads next 1
