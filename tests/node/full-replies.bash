@@ -60,8 +60,7 @@ write_and_restart() {
 	send 5000 n1 '"type":"write","key":"z","value":2' final
 }
 
-# simulate_on SIZE... <REQUESTS: one node per size, of which n1 leads.  It writes the files `replies` and `log`, and the
-# number of drop entries in n1's log to `drops`.
+# simulate_on SIZE... <REQUESTS: one node per size, of which n1 leads.  It writes the files `replies` and `log`.
 simulate_on() {
 	local mounts='' count=0 size
 	for size; do
@@ -73,7 +72,7 @@ simulate_on() {
 		printf "{\"at\":%d000000,\"dest\":\"%s\",\"src\":\"%s\",\"body\":{\"msg_id\":%d,%s}}\n", at, $2, $3, NR, $4
 	}' >requests
 	# shellcheck disable=SC2016
-	unshare -rm sh -c "$mounts"' "$@" && cat n1/d/* | grep -ac drop_replies >drops; test -e drops' sh \
+	unshare -rm sh -c "$mounts"' "$@"' sh \
 		timeout 300 netfault --lockstep --seed 1 --delay 1ms -n $count -- "$NODE" --data '{id}/d' \
 		<requests >replies 2>log
 }
