@@ -17,7 +17,7 @@ export FAULTLINE_SETTING_NODE=${NODE:-raft-node}
 	on_host n1 wait caught-up
 	for name in n1 n2 n3; do stop_host $name; done
 	for name in n1 n2 n3; do sed -i "s/\"key-$name\"/\"kex-$name\"/" $name/data/$name/*.log; done
-	run ! faultline-host -f n1/host check
+	run -3 faultline-host -f n1/host check
 	assert_output --partial "node --salvage"
 
 	"$FAULTLINE_SETTING_NODE" --salvage n?/data/n? >salvaged 2>messages

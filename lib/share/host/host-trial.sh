@@ -277,6 +277,14 @@ run_trial() (
 	fi
 )
 
+# refuse_start MESSAGE: damaged data is not a wrong setting, so it has another status.
+refuse_start() {
+	case $1 in
+	*'--salvage DIR'*) die 3 "$1" ;;
+	*) die 2 "$1" ;;
+	esac
+}
+
 # check_start COMMAND...: calls the command with a message for the first obstacle.
 check_start() {
 	warn_of_special_options
