@@ -17,11 +17,18 @@ static void move(const char *from, const char *to)
 		die(EXIT_SYSTEM, "cannot rename '%s': %s", from, strerror(errno));
 }
 
+static bool has_records(const char *segment)
+{
+	return directory_file_has(segment, "{");
+}
+
 /* Returns the path that the node has to miss. An emptied directory is whole again once its segments are dropped. */
 static const char *delete_directory(const struct node *n, enum deletion how)
 {
 	const char *aside = text_of("%s.aside", n->name), *segment = directory_segment(n, 0);
 
+	if (segment && !has_records(segment))
+		segment = directory_segment(n, 1);
 	directory_remove(aside);
 	if (how == DELETE_DIRECTORY) {
 		directory_remove(n->name);
@@ -59,7 +66,7 @@ void deletion_strike(struct node *n, enum deletion how, uint64_t file)
 	    !operator_may_lose(n))
 		return;
 	n->deleted_no_records = (how == DELETE_SEGMENT || how == REPLACE_SEGMENT) && directory_segment(n, file) &&
-				!directory_file_has(directory_segment(n, file), "{");
+				!has_records(directory_segment(n, file));
 	n->deleted = how < DELETE_SEGMENT ? delete_directory(n, how) : delete_file(n, how, file);
 	if (!n->deleted)
 		return;

@@ -57,6 +57,9 @@ bool space_excuses_exit(const struct node *n, const char *errors)
 {
 	if (!strstr(errors, "No space left"))
 		return false;
+	/* The volume is measured by the directory's name, so a node whose directory has moved gets too little. */
+	if (n->deleted && !strcmp(n->deleted, n->name))
+		return true;
 	/* The failure of a write is reported with a delay, in which the space may have returned. */
 	if (!n->order.usable_bytes)
 		return n->filled_ns && is_surprised(n);
