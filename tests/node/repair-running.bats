@@ -129,6 +129,20 @@ catches_up_despite() {
 	assert_output $'43\n["leader",1]'
 }
 
+@test "kv scrub stops waiting for a node that has exited during its check" {
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		fill 1 10
+		# The comparison of the states needs a follower, and so stays pending.
+		kv net partition n1 n2 n3
+		timeout 300 kv scrub --to n3 &
+		sleep 0.05 && kv net crash n3
+		wait $!
+		echo $?
+	.
+	assert_output $'n3: not checked: no reply\n4'
+}
+
 @test "a leader sends a snapshot instead of an entry that it cannot read" {
 	catches_up_despite 'flip n1/00000001.log big1'
 }

@@ -8,13 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const uint64_t POLL_NS = 100 * MS_NS, DEFAULT_TIMEOUT_NS = 3600000 * MS_NS;
+static const uint64_t POLL_NS = 100 * MS_NS, SILENCE_NS = 60000 * MS_NS, DEFAULT_TIMEOUT_NS = 3600000 * MS_NS;
 
 struct check {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	bool was_repairing;
 	json_int_t damaged_before;      /* the node's counter */
 	json_int_t scrubs;              /* its counter after the requested pass; 0: no pass was started */
+	uint64_t replied_ns;            /* when it last sent its status */
 	char refusal[CLIENT_TEXT_BYTES];
 };
 
@@ -44,6 +45,7 @@ static void start_check(struct census *all, const struct census_node *n, struct 
 	memcpy(check->name, n->name, sizeof(check->name));
 	if (!n->status)
 		return;
+	check->replied_ns = monotonic_ns();
 	check->was_repairing = pending_repair(n);
 	check->damaged_before = counter(n, "damaged_files");
 	for (size_t i = 0; i < all->clients && !reply; i++)
@@ -55,8 +57,8 @@ static void start_check(struct census *all, const struct census_node *n, struct 
 }
 
 /*
- * A node that has stopped replying counts as busy until the timeout, because it may be slow.  A node that waits to rejoin has
- * refused the request, and exits unless it finds a leader.
+ * A node that has stopped replying counts as busy for a minute, because it may be slow or restarting.  A node that waits to
+ * rejoin has refused the request, and exits unless it finds a leader.
  */
 static bool is_scrubbing(const struct census *all, const struct check *check)
 {
@@ -64,12 +66,16 @@ static bool is_scrubbing(const struct census *all, const struct check *check)
 
 	if (!check->scrubs)
 		return n && pending_repair(n);
-	return !n || !n->status || counter(n, "scrubs") < check->scrubs || pending_repair(n);
+	if (!n || !n->status)
+		return monotonic_ns() - check->replied_ns < SILENCE_NS;
+	return counter(n, "scrubs") < check->scrubs || pending_repair(n);
 }
 
 static bool is_busy(const struct census *all, const struct check *check)
 {
-	return is_scrubbing(all, check) || (check->scrubs && comparison_is(census_find(all, check->name), "pending"));
+	const struct census_node *n = census_find(all, check->name);
+
+	return is_scrubbing(all, check) || (check->scrubs && n && comparison_is(n, "pending"));
 }
 
 /* Prints the node's line if it differs from any peer, which only that peer may have noticed yet. */
@@ -120,7 +126,7 @@ static enum exit_status report(const struct census *all, const struct check *che
 		command_print_line("%s: damaged, and not repaired yet: no reply", check->name);
 	} else if (damaged > 0 || check->was_repairing) {
 		command_print_line("%s: damaged, and repaired; see the node's log", check->name);
-	} else if (n && check->scrubs && !is_scrubbing(all, check)) {
+	} else if (n && n->status && check->scrubs && !is_scrubbing(all, check)) {
 		return differs ? EXIT_NO : report_intact(n);
 	} else {
 		command_print_line("%s: not checked: %s", check->name, *check->refusal ? check->refusal :
@@ -139,6 +145,16 @@ static void restart_lost_checks(struct census *all, struct check *check, size_t 
 		if (n && n->status && check[i].scrubs && !json_is_true(json_object_get(n->status, "scrubbing")) &&
 		    counter(n, "scrubs") < check[i].scrubs)
 			start_check(all, n, &check[i]);
+	}
+}
+
+static void note_replies(const struct census *all, struct check *check, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct census_node *n = census_find(all, check[i].name);
+
+		if (n && n->status)
+			check[i].replied_ns = monotonic_ns();
 	}
 }
 
@@ -168,6 +184,7 @@ void command_scrub(struct command *c)
 	while (is_any_busy(&all, check, count) && monotonic_ns() < deadline_ns) {
 		link_sleep_until(monotonic_ns() + POLL_NS);
 		census_ask(&all);
+		note_replies(&all, check, count);
 		restart_lost_checks(&all, check, count);
 	}
 	for (size_t i = 0; i < count; i++) {
