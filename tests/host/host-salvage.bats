@@ -14,6 +14,7 @@ export FAULTLINE_SETTING_NODE=${NODE:-raft-node}
 	make_cluster n1 n2 n3
 	start_host n1 n2 n3
 	for name in n1 n2 n3; do on_host n1 put "key-$name" "$name"; done
+	on_host n1 put last intact
 	on_host n1 wait caught-up
 	for name in n1 n2 n3; do stop_host $name; done
 	for name in n1 n2 n3; do sed -i "s/\"key-$name\"/\"kex-$name\"/" $name/data/$name/*.log; done

@@ -145,6 +145,13 @@ stops_at() {
 	stops_at 3 'a b'
 }
 
+@test "paxos: a damaged line between its neighbouring slots does not count as a damaged tail" {
+	logs paxos '1/1=a c1 2/1=b 3/1=c' '1/1=a c1 2/1=b 3/1=c' '1/1=a c1 2/1=b 3/1=c'
+	sed -i 's/"key":"b"/"key":"B"/' n2/*.log
+	sed -i 's/"key":"c"/"key":"C"/' n3/*.log
+	gives 'a b c'
+}
+
 @test "paxos: flexible quorums decide how many directories suffice" {
 	local quorums='{"incarnation":1,"quorums":{"quorum1":3,"quorum2":1}}'
 	logs paxos "$quorums 1/1=a" "$quorums 1/1=a" "$quorums 1/1=a 2/1=b"

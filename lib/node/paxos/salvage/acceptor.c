@@ -3,6 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/lower_bound.h"
+#include "lib/format/log/record.h"
 
 /* The shortest line with an acceptance, in the format of lib/format/log/store.h. */
 #define ACCEPTANCE_BYTES_MIN (sizeof("00000000 {\"from\":1,\"upto\":1,\"ballot\":[1,\"n\"]}"))
@@ -112,8 +113,16 @@ void acceptor_hole(struct acceptor *a, const struct remains_hole *hole)
 		added.reach = a->source->facts->newest_snapshot + 1;
 	else if (WIRE_TAKE(&w, "{\"slot\":"))
 		wire_take_u64(&w, &added.legible);
+	added.is_next_slot = added.legible == a->highest + 1 && hole->bytes <= RECORD_HEAD_BYTES + hole->text.len + 1;
 	MUST_RESERVE(a->hole, a->hole_room, a->holes + 1);
 	a->hole[a->holes++] = added;
+}
+
+static void pass_hole(struct slot_hole *hole, paxos_slot next)
+{
+	hole->next = next;
+	if (hole->is_next_slot && hole->legible + 1 == next)
+		hole->reach = earlier(hole->reach, next);
 }
 
 static void close_holes(struct acceptor *a, paxos_slot committed)
@@ -153,7 +162,7 @@ void acceptor_accepted(struct acceptor *a, paxos_slot slot, const struct paxos_b
 	a->previous_slot = slot;
 	a->previous_pos = run.pos;
 	for (; slot > a->highest && a->unpassed < a->holes; a->unpassed++)
-		a->hole[a->unpassed].next = slot;
+		pass_hole(&a->hole[a->unpassed], slot);
 	if (a->unclosed < a->unpassed && !strcmp(ballot->node, a->source->name))
 		close_holes(a, slot);
 	a->highest = later(a->highest, slot);

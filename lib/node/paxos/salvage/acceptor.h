@@ -7,6 +7,7 @@
  *   slot itself.  The same is assumed once the node has recorded that slot's commit, or if it writes no commit records.  The
  *   assumption fails for a slot that overtook its predecessors and whose damaged line is illegible.  Such a slot is missed
  *   only if that happens in each directory that has it, and no commit record covers it.
+ *   A single damaged line that names the one slot between its neighbours is that slot's record, also without a commit record.
  *
  * Invariant: the runs are ordered by slot, and do not overlap.
  */
@@ -31,6 +32,7 @@ struct slot_hole {
 	paxos_slot next;                        /* the first new slot after it, or 0 */
 	paxos_slot reach;                       /* it hides only slots below this one */
 	paxos_slot legible;                     /* the slot in its damaged line, or 0 */
+	bool is_next_slot;                      /* it is that one line, and the slot follows the highest one before it */
 };
 
 struct acceptor {
