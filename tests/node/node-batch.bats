@@ -199,7 +199,7 @@ has_commit_record_of_all() {
 
 # replace_committed_write COMMAND...: runs the command between two loads, and then changes a write after its commit record.
 replace_committed_write() {
-	local last
+	local last file
 	start_network
 	kvload --leader --clients 100 --mix write=1 --ops 300
 	"$@"
@@ -209,14 +209,15 @@ replace_committed_write() {
 	kv wait caught-up
 	eventually has_commit_record_of_all
 	stop_network
+	file=$(grep -l '"original"' n1/*.log)
 	{
-		grep . n1/00000001.log
-		grep '"original"' n1/00000001.log | sed 's/"original"/"replaced"/'
-		grep '{"commit":' n1/00000001.log | tail -n 1
+		grep . "$file"
+		grep '"original"' "$file" | sed 's/"original"/"replaced"/'
+		grep '{"commit":' "$file" | tail -n 1
 		printf '\n\n'
 	} >segment
 	"$BATS_TEST_DIRNAME/edit-log" '' '' segment
-	dd if=segment of=n1/00000001.log conv=notrunc status=none
+	dd if=segment of="$file" conv=notrunc status=none
 
 	start_node --id n1 --nodes n1,n2,n3 --data n1
 	eventually status_is ".last_applied >= $last"
