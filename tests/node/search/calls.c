@@ -343,11 +343,16 @@ static void judge_entry(uint64_t at)
 		found("a request is done more often than sent", "entry %" PRIu64 " %s", at, shown(e->command));
 }
 
-/* A request's timeout starts at its last progress.  On a slow link, the register requests of a node take turns. */
+/*
+ * A request's timeout starts at its last progress.  A write makes progress while the large entries before it reach a distant
+ * node.  On a slow link, the register requests of a node take turns.
+ */
 static uint64_t waits_since_ns(const struct call *c)
 {
 	uint64_t since_ns = c->sent_ns > world.calm_ns ? c->sent_ns : world.calm_ns;
 
+	if (c->writes && set.far && world.large_entry_ns > since_ns)
+		since_ns = world.large_entry_ns;
 	if (!set.rate_kbit || !is_one_of(c->request, "propose change"))
 		return since_ns;
 	for (size_t i = 0; calls[i] != c; i++)

@@ -244,6 +244,8 @@ static void take_applied(struct node *n, char *text)
 	}
 	n->applied = at;
 	bulk_note_entry(n, command_len);
+	if (at > history->top && command_len > 8 << 10)
+		world.large_entry_ns = world.now_ns;
 	if (at > history->top)
 		take_new(n, e, text + 1, command_len);
 	known = &history->entry[at];

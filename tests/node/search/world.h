@@ -86,6 +86,7 @@ struct world {
 	uint64_t quiet_ns;              /* no faults happen before this time */
 	uint64_t apart_ns;              /* the faults do not end before this time */
 	uint64_t calm_ns;               /* when they ended */
+	uint64_t large_entry_ns;        /* when the last entry that needs fragments in any case was committed */
 	uint64_t dice;
 	uint64_t steps;
 	uint64_t joined;                /* messages that have arrived in fragments */
