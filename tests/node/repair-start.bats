@@ -248,7 +248,7 @@ rejoins() {
 @test "a damaged node does not rejoin another cluster of the same names" {
 	stopped_cluster
 	mv n2 other && rm -r n1 n3
-	stopped_cluster --seed 2        # in virtual time, the same run would choose the same cluster id
+	stopped_cluster
 	assert_not_equal "$(cluster_id other)" "$(cluster_id n2)"
 	rm -r n2 && mv other n2
 	script <<-'.'

@@ -4,6 +4,7 @@
 # A script has the functions below, `$NODE`, and FAULTLINE_SERVER=unix:net.  The servers' standard error goes to `log`.
 
 # script <SCRIPT: runs it with bats' `run`, and then stops its servers.
+# Each script of a test has its own seed, because the clients of two scripts would otherwise choose the same session ids.
 script() {
 	{
 		printf 'source %q\n' "${BASH_SOURCE[0]}" "${BASH_SOURCE[0]%/*}/repair.bash"
@@ -11,7 +12,7 @@ script() {
 		cat
 		echo 'stop'
 	} >script
-	NODE=$NODE run -0 timeout $((5 * patience)) simtime -- bash script </dev/null
+	NODE=$NODE run -0 timeout $((5 * patience)) simtime --seed $((++scripts)) --start 2024-08-22 -- bash script </dev/null
 }
 
 # start NETFAULT-ARGUMENT...
