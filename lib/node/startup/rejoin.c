@@ -78,7 +78,7 @@ void rejoin_receive(struct node *node, const struct wire_line *line)
 
 /* --- A turn --- */
 
-/* Each re-admission records the incarnation.  An older configuration may list the former directory without one. */
+/* The committed configuration may be an old one that lists the former directory.  The protocol then awaits its vote. */
 static bool is_admitted(const struct node *node)
 {
 	const struct member *self;
@@ -92,7 +92,7 @@ static bool is_admitted(const struct node *node)
 	awaits_vote = json_object_get(standing.more, "awaits_vote");
 	json_decref(standing.own);
 	json_decref(standing.more);
-	return self && !awaits_vote && (!self->voter || self->incarnation) && apply_index(node->apply) >= standing.commit;
+	return self && members_find(&standing.members, node->env.id) && !awaits_vote && apply_index(node->apply) >= standing.commit;
 }
 
 void rejoin_turn(struct node *node)
