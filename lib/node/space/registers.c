@@ -78,6 +78,13 @@ bool space_may_move_register(const struct space *s, struct store_pos record, siz
 	return move_fits(s, bytes) && (!(s->is_short || s->segment_end.pending) || pass_moves(s, record));
 }
 
+bool space_is_moving_registers(const struct space *s)
+{
+	struct store_pos kept = consensus_oldest_record(s->consensus), oldest = consensus_registers(s->consensus).oldest;
+
+	return kept.segment && kept.segment < oldest.segment && storage_records_durable(s->storage) < storage_records(s->storage);
+}
+
 bool space_must_move_registers(struct space *s, int64_t least)
 {
 	struct registers_extent registers = consensus_registers(s->consensus);

@@ -99,7 +99,7 @@ static bool make_room(struct space *s)
 		return true;
 	if (m->gain >= least && (space_snapshot_fits(s) ? apply_hurry_snapshot(s->apply) : release_preallocated(s)))
 		return true;
-	return (space_must_move_registers(s, least) && end_segment(s)) || separate_old_log(s);
+	return space_is_moving_registers(s) || (space_must_move_registers(s, least) && end_segment(s)) || separate_old_log(s);
 }
 
 /* The log of a low node is about to use the room for a snapshot, so even a small gain is worth one. */

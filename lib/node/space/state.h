@@ -145,6 +145,8 @@ void space_help_stalled_followers(struct space *);
 int64_t space_kept_by_registers(const struct space *, const struct registers_extent *);
 /* True if ending the segment helps to free at least this many bytes. */
 bool space_must_move_registers(struct space *, int64_t least);
+/* True while the old records of moved registers are kept, because the new ones are not durable yet. */
+bool space_is_moving_registers(const struct space *);
 
 /* --- peers.c --- */
 bool space_peer_is_stalled(struct space *, const char *name);
