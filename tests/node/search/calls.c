@@ -345,7 +345,7 @@ static void judge_entry(uint64_t at)
 
 /*
  * A request's timeout starts at its last progress.  A write makes progress while the large entries before it reach a distant
- * node.  On a slow link, the register requests of a node take turns.
+ * node.  On a slow link, the register requests of a node take turns, and so do those of several nodes for one register.
  */
 static uint64_t waits_since_ns(const struct call *c)
 {
@@ -355,9 +355,14 @@ static uint64_t waits_since_ns(const struct call *c)
 		since_ns = world.large_entry_ns;
 	if (!set.rate_kbit || !is_one_of(c->request, "propose change"))
 		return since_ns;
-	for (size_t i = 0; calls[i] != c; i++)
-		if (calls[i]->node == c->node && calls[i]->replied_ns > since_ns && is_one_of(calls[i]->request, "propose change"))
-			since_ns = calls[i]->replied_ns;
+	for (size_t i = 0; i < call_count; i++) {
+		const struct call *other = calls[i];
+		bool is_ahead = other->node == c->node ? other->sent_ns <= c->sent_ns :
+			json_equal(field(other->request, "instance"), field(c->request, "instance"));
+
+		if (is_ahead && other->replied_ns > since_ns && is_one_of(other->request, "propose change"))
+			since_ns = other->replied_ns;
+	}
 	return since_ns;
 }
 
