@@ -2,6 +2,7 @@
 # kv health: its verdict, the members that it names, and what it leaves behind.  NODE names the tool that the nodes are.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,each-protocol
 # inputs: $NODE hashring kv netfault
+# shellcheck disable=SC2154 # messages.bash sets no_server
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
