@@ -136,3 +136,74 @@ setup_file() {
 		eventually(lambda: b'aof_last_write_status:ok' in monitor('INFO'))
 	END
 }
+
+@test "a subscription waits through an outage, also behind a failed command, while other commands get TRYAGAIN" {
+	scenario <<-'END'
+		relay = Relay()
+		server = Server('-s', relay.address, timeout='200ms')
+		first, second, other = server.client(), server.client(), server.client()
+		equal(first('SUBSCRIBE', 'old'), [b'subscribe', b'old', 1])
+		relay.on_request = lambda body: 0
+		first.send(['SUBSCRIBE', 'c'], ['PING'])
+		second.send(['GET', 'k'], ['PSUBSCRIBE', 'c*'])
+		starts(second.reply(), '-TRYAGAIN')
+		for _ in range(5):
+		    starts(other('GET', 'k'), '-TRYAGAIN')
+		Client()('PUBLISH', 'old', 'during')
+		relay.heal()
+		equal(sorted(first.replies(3)), [[b'message', b'old', b'during'], [b'pong', b''], [b'subscribe', b'c', 2]])
+		equal(second.reply(), [b'psubscribe', b'c*', 1])
+		Client()('PUBLISH', 'c', 'after')
+		equal([first.reply()[-1], second.reply()[-1]], [b'after', b'after'])
+	END
+}
+
+@test "a subscription waits while netfault knows no node" {
+	scenario <<-'END'
+		relay = Relay()
+		relay.rewrite = lambda line: line.replace(b'"dest":"*"', b'"dest":"none"').replace(b'"dest":"n1"', b'"dest":"none"')
+		subscriber = Server('-s', relay.address, timeout='200ms').client()
+		subscriber.send(['SUBSCRIBE', 'c'])
+		eventually(lambda: len(relay.requests) > 8)
+		relay.rewrite = lambda line: line
+		equal(subscriber.reply(), [b'subscribe', b'c', 1])
+	END
+}
+
+@test "a waiting subscription ends with its client's input, or with the process" {
+	scenario <<-'END'
+		relay = Relay()
+		relay.on_request = lambda body: 0
+		server = Server('-s', relay.address, timeout='200ms')
+		leaving, staying = server.client(), server.client()
+		for subscriber in leaving, staying:
+		    subscriber.send(['SUBSCRIBE', 'c'])
+		eventually(lambda: 'no reply from the cluster' in server.log())
+		leaving.socket.shutdown(socket.SHUT_WR)
+		assert leaving.rest().startswith(b'-TRYAGAIN')
+		server.process.terminate()
+		equal(staying.rest(), b'')
+		equal(run_stdio(b'SUBSCRIBE c\n', '-s', relay.address, '-t', '200ms').returncode, 4)
+	END
+}
+
+@test "RESET ends the subscriptions, the transaction and the watches, and restores the connection's defaults" {
+	scenario <<-'END'
+		client, other = Client(), Client()
+		other('SET', 'home', 0)
+		for protocol, subscribes in (2, False), (3, False), (2, True), (3, True):
+		    client.pipeline([['HELLO', protocol, 'SETNAME', 'app'], ['SELECT', 1], ['WATCH', 'home']])
+		    if subscribes:
+		        client.pipeline([['SUBSCRIBE', 'r'], ['PSUBSCRIBE', 'r*']])
+		    client.pipeline([['MULTI'], ['SET', 'queued', 1]])
+		    other.pipeline([['SELECT', 1], ['SET', 'home', 1]])
+		    equal(client('RESET'), '+RESET')
+		    equal(other('PUBLISH', 'r', 'm'), 0)
+		    assert re.search(b' name= .* db=0 .* resp=2', client('CLIENT', 'INFO'))
+		    equal(client.pipeline([['MULTI'], ['GET', 'home'], ['EXEC']]), ['+OK', '+QUEUED', [b'0']])
+		equal(other('EXISTS', 'queued'), 0)
+		starts(client('RESET', 'all'), '-ERR wrong number of arguments')
+		starts(client('EVAL', "return redis.call('reset')", 0), '-ERR This Redis command is not allowed')
+		equal(client('COMMAND', 'INFO', 'reset')[0][:2], [b'reset', 1])
+	END
+}

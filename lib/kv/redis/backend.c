@@ -56,7 +56,7 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 		prefix = "MISCONF the command was not executed:";
 	else if (outcome == BACKEND_FORBIDDEN)
 		prefix = "NOPERM";
-	b->has_failed |= outcome >= BACKEND_DISK_FULL;
+	b->has_failed |= backend_is_transient(outcome);
 	snprintf(error, BACKEND_ERROR_BYTES, "%s %s", prefix, b->why);
 }
 

@@ -26,6 +26,12 @@ enum backend_outcome {
 	BACKEND_UNKNOWN,
 };
 
+/* True for a failure of the cluster, which the same request may not meet later. */
+static inline bool backend_is_transient(enum backend_outcome outcome)
+{
+	return outcome >= BACKEND_DISK_FULL;
+}
+
 enum { BACKEND_ERROR_BYTES = 1000 };
 
 /* A key that is only read, and never exists. */

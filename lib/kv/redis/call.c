@@ -149,6 +149,7 @@ const struct redis_command redis_commands[] = {
 	{ "auth", redis_auth, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, NULL },
 	{ "select", redis_select, 2, 0, NO_KEYS, NULL },
 	{ "quit", redis_quit, -1, CALL_UNQUEUED, NO_KEYS, NULL },
+	{ "reset", redis_reset, 1, CALL_UNQUEUED | CALL_SUBSCRIPTION, NO_KEYS, NULL },
 	{ "client", NULL, -2, CALL_NOT_IN_SCRIPT, NO_KEYS, client_subcommands },
 	{ "info", redis_info, -1, 0, NO_KEYS, NULL },
 	{ "command", redis_command_all, -1, 0, NO_KEYS, command_subcommands },

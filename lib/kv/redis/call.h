@@ -183,7 +183,7 @@ void redis_multi_end(struct call_state *);
 call_function redis_eval, redis_evalsha, redis_script_load, redis_script_exists, redis_script_flush, redis_time;
 
 /* handshake.c */
-call_function redis_ping, redis_echo, redis_hello, redis_auth, redis_select, redis_quit, redis_client_id,
+call_function redis_ping, redis_echo, redis_hello, redis_auth, redis_select, redis_quit, redis_reset, redis_client_id,
 	redis_client_getname, redis_client_setname, redis_client_setinfo, redis_client_info;
 
 /* info.c */

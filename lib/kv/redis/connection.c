@@ -60,8 +60,8 @@ static bool wants_input(const struct redis_connection *c)
 	const struct redis_session *s = &c->session;
 
 	if (!accepts_commands(c))
-		return is_socket(c) && !c->input_ended;
-	return !c->input_ended && s->parser.complete - s->state.next < BACKLOG_BYTES;
+		return is_socket(c) && !s->input_ended;
+	return !s->input_ended && s->parser.complete - s->state.next < BACKLOG_BYTES;
 }
 
 bool connection_must_read(const struct redis_connection *c)
@@ -83,7 +83,7 @@ void connection_read(struct redis_connection *c)
 	}
 	if (n < 0 && !is_socket(c) && errno != ECONNRESET)
 		die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
-	c->input_ended = n <= 0;
+	c->session.input_ended = n <= 0;
 	if (n > 0 && accepts_commands(c))
 		resp_feed(&c->session.parser, bytes, (size_t)n);
 }
@@ -157,6 +157,8 @@ static bool is_paused(const struct redis_connection *c)
 	/* A command that has started runs to its end. */
 	if (c->session.listing)
 		return false;
+	if (c->session.retry_ns && monotonic_ns() < c->session.retry_ns)
+		return true;
 	return unread >= REDIS_UNREAD_BYTES_MAX || (unread >= PAUSE_BYTES && !has_stopped_reading(c));
 }
 
@@ -198,7 +200,7 @@ static bool has_undelivered_output(const struct redis_connection *c)
 
 static enum connection_status linger(struct redis_connection *c)
 {
-	if (c->input_ended || !is_socket(c))
+	if (c->session.input_ended || !is_socket(c))
 		return CONNECTION_FINISHED;
 	/* An idle client of a pool would not close its end, and must not delay the exit. */
 	if (c->is_stopping && !has_undelivered_output(c))
@@ -241,7 +243,7 @@ enum connection_status connection_advance(struct redis_connection *c)
 	/* The last write may have ended the pause, and then no event would follow. */
 	if (redis_session_pending(s))
 		return is_paused(c) || s->awaits_health ? CONNECTION_TIMED : CONNECTION_READY;
-	if (s->final_bytes || (!s->state.quit && !c->input_ended))
+	if (s->final_bytes || (!s->state.quit && !s->input_ended))
 		return CONNECTION_IDLE;
 	return linger(c);
 }

@@ -22,7 +22,7 @@ struct redis_connection {
 	int epoll, in, out;             /* a socket is both `in` and `out` */
 	uint32_t in_events, out_events; /* as registered; a socket has only the former */
 	bool must_read;                 /* standard input may be readable without an event */
-	bool input_ended, output_failed, is_stopping;
+	bool output_failed, is_stopping;
 	uint64_t output_moved_ns;       /* when a write last left replies unsent after sending some */
 	uint64_t linger_until_ns;       /* not 0: the last reply is sent, and input is discarded */
 

@@ -31,6 +31,17 @@ void redis_quit(struct call *c)
 	resp_put_status(c->out, "OK");
 }
 
+/* For a subscriber, pubsub_step first ends the subscriptions. */
+void redis_reset(struct call *c)
+{
+	redis_multi_end(c->state);
+	c->state->database = 0;
+	c->state->protocol = 2;
+	c->state->is_subscribed = false;
+	*c->state->name = '\0';
+	resp_put_status(c->out, "RESET");
+}
+
 void redis_select(struct call *c)
 {
 	int64_t database;

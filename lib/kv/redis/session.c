@@ -41,6 +41,11 @@ void redis_session_refuse_received(struct redis_session *s)
 	s->refused_until = s->parser.commands;
 }
 
+bool redis_session_outlasts_outage(const struct redis_session *s, const struct call *c)
+{
+	return c->command->flags & CALL_SUBSCRIPTION && !s->input_ended;
+}
+
 void redis_session_push(struct redis_session *s, struct wire_text message)
 {
 	size_t tentative = s->replies.len - s->final_bytes;
@@ -98,6 +103,9 @@ static unsigned effective_flags(const struct call *c)
 {
 	const struct call_multi *multi = &c->state->multi;
 
+	/* No run can undo the end of a subscription. */
+	if (c->state->is_subscribed && c->command->run == redis_reset)
+		return CALL_STEPPED;
 	if (!multi->open)
 		return c->command->flags;
 	return is_exec(c) && !multi->failed ? multi->flags | CALL_READS : 0;
@@ -203,7 +211,7 @@ static bool run_next(struct redis_session *s, struct redis_run *run)
 	bool is_valid = call_resolve(&c, why);
 	unsigned flags = is_valid ? effective_flags(&c) : 0;
 
-	if (flags & CALL_USES_STORE && is_refused(s))
+	if (flags & CALL_USES_STORE && is_refused(s) && !redis_session_outlasts_outage(s, &c))
 		error = REFUSED;
 	else if (s->aborted.error && s->aborted.number == s->draft.executed)
 		error = s->aborted.error;
@@ -267,7 +275,7 @@ void redis_session_begin_step(struct redis_session *s, struct call *c)
 	begin_run(s);
 	advance(s, peek(s, c));
 	is_valid = call_resolve(c, why);
-	assert(is_valid && c->command->flags & CALL_STEPPED);
+	assert(is_valid && effective_flags(c) & CALL_STEPPED);
 }
 
 void redis_session_accept(struct redis_session *s)

@@ -20,6 +20,8 @@ struct redis_session {
 	struct watch_set watches;
 	bool is_at_step;                /* the last run stopped before a CALL_STEPPED command */
 	bool awaits_health;             /* the last run stopped before an INFO */
+	bool input_ended;               /* the client sends no further command */
+	uint64_t retry_ns;              /* not 0: the next command has failed without a reply, and runs again from this time on */
 	struct subscriber subscriber;
 	struct listing *listing;        /* the listing in progress, or NULL */
 	size_t steps;                   /* of the WATCH in progress */
@@ -74,6 +76,12 @@ void redis_session_begin_step(struct redis_session *, struct call *);
  * its first reply is TRYAGAIN.  It also keeps a long pipeline from waiting once per round.
  */
 void redis_session_refuse_received(struct redis_session *);
+
+/*
+ * True if this command is repeated after a transient failure.  Client libraries renew their subscriptions by themselves
+ * and ignore an error, so they would stay connected and never get a message.
+ */
+bool redis_session_outlasts_outage(const struct redis_session *, const struct call *);
 
 /* Adds a message to the final replies, before any tentative ones. */
 void redis_session_push(struct redis_session *, struct wire_text);

@@ -7,6 +7,8 @@
 
 enum { PREFETCH_KEYS = 1000, PREFETCH_KEY_BYTES = 256 << 10 };
 
+static const uint64_t RETRY_PAUSE_NS = 100 * MS_NS;
+
 static enum backend_outcome too_many_watched_keys(struct backend *b)
 {
 	return backend_fail(b, BACKEND_REJECTED, "too many keys: a connection watches at most %d", REDIS_WATCHED_KEYS_MAX);
@@ -163,6 +165,10 @@ bool stepper_run(struct stepper *st, struct redis_session *s, bool may_wait)
 		outcome = step_listing(st, s, &c, &is_complete);
 	if (outcome == BACKEND_OK && !is_complete)
 		return true;
+	if (backend_is_transient(outcome) && redis_session_outlasts_outage(s, &c)) {
+		s->retry_ns = monotonic_ns() + RETRY_PAUSE_NS;
+		return true;
+	}
 	if (outcome != BACKEND_OK) {
 		backend_describe(st->backend, outcome, error);
 		resp_put_error(c.out, "%s", error);
@@ -172,6 +178,7 @@ bool stepper_run(struct stepper *st, struct redis_session *s, bool may_wait)
 	listing_free(s->listing);
 	s->listing = NULL;
 	s->steps = 0;
+	s->retry_ns = 0;
 	s->is_at_step = false;
 	redis_session_accept(s);
 	return true;

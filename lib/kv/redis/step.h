@@ -1,4 +1,4 @@
-/* step: runs the commands that a round's transaction cannot express: WATCH, which needs indexes, and the listings. */
+/* step: runs the commands that a round's transaction cannot express: WATCH, which needs indexes, subscriptions and listings. */
 #ifndef KV_REDIS_STEP_H
 #define KV_REDIS_STEP_H
 

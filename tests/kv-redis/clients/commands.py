@@ -100,6 +100,7 @@ TEMPLATES = [
     (1, "CONFIG GET parameter"),
     (1, "container unknown value?"),
     (1, "unknown value*"),
+    (2, "RESET"),
     (1, "QUIT"),
 ]
 
@@ -115,6 +116,10 @@ PUBSUB_TEMPLATES = [
     (2, "EVAL_RO call_script 0 PUBLISH key value"),
     (1, "EVAL call_script 0 SUBSCRIBE key"),
     (4, "HELLO protocol"),
+    (4, "RESET"),
+    (1, "RESET value"),
+    (1, "EVAL call_script 0 RESET"),
+    (1, "CLIENT SETNAME client_name"),
     (4, "PING value*"),
     (4, "SELECT database"),
     (8, "SET key value"),

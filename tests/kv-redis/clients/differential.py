@@ -102,6 +102,10 @@ def is_last_reply(command, reply):
     return reply.head.startswith(b"-ERR Protocol error") or (command.name == b"QUIT" and reply == OK)
 
 
+def is_reset(command, reply):
+    return command.name == b"RESET" and reply.type == b"+"
+
+
 def whole_scan(connection, words, reply):
     """Follows the cursor to its end, and returns the keys, members or fields as a set."""
     name = words[0].upper()
@@ -126,7 +130,8 @@ class Client:
         self.ours, self.redis = map(Connection, paths)
         self.queue = None  # the commands that Redis has queued since MULTI
         self.closed = False
-        self.run([plain(b"SELECT", b"%d" % database)])
+        self.select = plain(b"SELECT", b"%d" % database)
+        self.run([self.select])
 
     def close(self):
         self.ours.close()
@@ -138,7 +143,7 @@ class Client:
             self.queue.append(command)
         elif command.name == b"MULTI" and reply == OK:
             self.queue = []
-        elif command.name == b"EXEC" or (command.name == b"DISCARD" and reply == OK):
+        elif command.name == b"EXEC" or (command.name == b"DISCARD" and reply == OK) or is_reset(command, reply):
             self.queue = None
 
     def run(self, pipeline):
@@ -159,6 +164,9 @@ class Client:
             if command.name in commands.SCANS:
                 self.compare(pending)
                 pending = []
+            # Database 0 may belong to another seed.
+            if is_reset(command, reply):
+                pending.append((self.select, None, self.redis.call(*self.select.words)))
         self.compare(pending)
 
     def compare(self, pending):

@@ -17,8 +17,8 @@ SCRIPT = b"redis.call('append', KEYS[1], ARGV[1]) return {redis.call('publish', 
 def subscribe(path, protocol, *command):
     connection = Connection(path)
     connection.call(b"HELLO", protocol)
-    while not (reply := connection.call(*command)).elements:
-        assert reply.head.startswith(b"-TRYAGAIN"), reply
+    reply = connection.call(*command)
+    assert reply.elements, reply
     return connection
 
 

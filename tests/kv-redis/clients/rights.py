@@ -22,7 +22,7 @@ WRITE = """set K 1; set K 1 xx; setnx K 1; getset K 1; mset A 1 K 1; msetnx A 1 
     renamenx A K; hsetnx K f 1; hincrbyfloat K f 1; sadd K m; srem K m; publish K m"""
 READ_DATABASE = "dbsize; keys *; scan 0; get k; get \xff"
 WRITE_DATABASE = "flushdb; set k 1; set \xff 1"
-NOTHING = """ping; echo a; hello; auth a; select 3; quit; client id; info; config get save; time; command count;
+NOTHING = """ping; echo a; hello; auth a; select 3; reset; quit; client id; info; config get save; time; command count;
     unwatch; discard; script exists GETTER_SHA; script flush; unsubscribe; punsubscribe"""
 
 root = Connection(sys.argv[1])

@@ -163,6 +163,11 @@ enum backend_outcome pubsub_step(struct pubsub *p, struct backend *b, struct red
 		pubsub_catch_up(p, b);
 		redis_session_begin_step(s, c);
 	}
+	if (c->command->run == redis_reset) {
+		topics_unsubscribe_all(&p->topics, s);
+		redis_reset(c);
+		return BACKEND_OK;
+	}
 	if (c->argc == 1)
 		unsubscribe_all(&p->topics, s, c, kind);
 	for (size_t i = 1; i < c->argc; i++) {

@@ -127,7 +127,7 @@ static void clear_notification(struct redis_session *session)
 	session->subscriber.is_notified = false;
 }
 
-void topics_remove_session(struct topics *all, struct redis_session *session)
+void topics_unsubscribe_all(struct topics *all, struct redis_session *session)
 {
 	for (enum topic_kind kind = 0; kind < TOPIC_KINDS; kind++) {
 		struct subscription *s = LINKED_FIRST(&session->subscriber.subscriptions[kind], struct subscription, session_link);
@@ -137,6 +137,11 @@ void topics_remove_session(struct topics *all, struct redis_session *session)
 			remove_subscription(all, s);
 		}
 	}
+}
+
+void topics_remove_session(struct topics *all, struct redis_session *session)
+{
+	topics_unsubscribe_all(all, session);
 	clear_notification(session);
 }
 

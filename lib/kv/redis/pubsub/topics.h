@@ -32,6 +32,7 @@ struct topics {
 /* The session receives the messages after this log index.  A repeated subscription changes nothing. */
 void topics_subscribe(struct topics *, struct redis_session *, enum topic_kind, struct wire_text name, uint64_t index);
 void topics_unsubscribe(struct topics *, struct redis_session *, enum topic_kind, struct wire_text name);
+void topics_unsubscribe_all(struct topics *, struct redis_session *);
 /* Returns the name of one of the session's subscriptions, or p NULL. */
 struct wire_text topics_any_name(const struct redis_session *, enum topic_kind);
 /* Call this before the session is released. */
