@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: deeply nested scripts and requests get the same replies under any limit of the stack.
-# bats file_tags=tool:kv-redis,tier:quick
+# bats file_tags=tool:kv-redis,tier:quick,unsanitized
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash
@@ -61,7 +61,6 @@ compare_stacks() {
 }
 
 @test "no script or request overflows a stack of 128 KiB under --isolate" {
-	[ -z "${SAN:-}" ] || skip "the sanitizers need system calls that the isolation denies"
 	kv-redis --check-isolation || skip "this system does not support --isolate"
 	compare_stacks --isolate
 }

@@ -44,6 +44,10 @@ void stack_run(void (*function)(void *), void *argument)
 	const stack_t stack = map_stack();
 	sigset_t switch_signal;
 
+#ifdef __SANITIZE_ADDRESS__
+	/* On a signal stack, ASan takes a lock in each longjmp.  The sandbox's timer could interrupt it, and jump too. */
+	function(argument);
+#endif
 	caller.function = function;
 	caller.argument = argument;
 	sigemptyset(&switch_signal);
