@@ -89,6 +89,11 @@ same() {
 	assert_equal "$(grep -c '^processor' <<<"$output")" 1
 }
 
+@test "a process is in no cgroup, so that the caller's limits change no run" {
+	run -0 simtime -- cat /proc/self/cgroup
+	assert_output ''
+}
+
 @test "the values in /proc are possible on Linux, and agree with each other" {
 	cat >../values.py <<-'PY'
 		import ctypes, os, struct

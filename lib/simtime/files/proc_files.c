@@ -226,6 +226,12 @@ static void write_maps(struct text *x)
 	}
 }
 
+/* A program would size itself by the limits of the caller's cgroup. */
+static void write_no_cgroup(struct text *x)
+{
+	(void)x;
+}
+
 static const struct {
 	const char *name;
 	bool of_process;
@@ -242,6 +248,7 @@ static const struct {
 	{ "stat", true, write_stat, NULL }, { "statm", true, write_pages, NULL }, { "status", true, write_status, NULL },
 	{ "maps", true, write_maps, NULL }, { "io", true, write_counters, NULL }, { "schedstat", true, write_counters, NULL },
 	{ "dev", true, write_counters, NULL }, { "snmp6", true, write_counters, NULL }, { "netstat", true, write_counters, NULL },
+	{ "cgroup", true, write_no_cgroup, NULL },
 };
 
 /* Reads the kernel's text, and appends a NUL. */
