@@ -11,6 +11,7 @@
 #ifndef NODE_NODE_H
 #define NODE_NODE_H
 
+#include "lib/base/os/memory_limit.h"
 #include "lib/core/kit/knob.h"
 #include "lib/node/keys/kv.h"
 #include "lib/node/protocol.h"
@@ -67,6 +68,7 @@ struct node_options {
 	uint64_t snapshot_entries, snapshot_bytes;      /* of the log since the last; 0: that is no reason */
 	bool no_batch;                  /* as the leader, log one command per entry */
 	size_t line_max;                /* of a client's line */
+	struct memory_limit memory;     /* the budget; 0 bytes: there is none */
 	bool lockstep;
 	bool under_netfault;            /* lockstep comes from the environment, as netfault sets it */
 	bool started_by_netfault;       /* known before the init, in real time too */

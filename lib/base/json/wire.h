@@ -45,8 +45,9 @@ enum wire_code {
 	WIRE_FORBIDDEN = 40,
 };
 
-/* How the text of error 11 begins if a node lacks disk space. */
+/* How the text of error 11 begins if a node lacks disk space, or memory. */
 #define WIRE_DISK_FULL "disk full: "
+#define WIRE_MEMORY_FULL "out of memory: "
 /* How it begins if a new cluster is postponed for at most WIRE_STARTING_S. */
 #define WIRE_STARTING "starting: "
 #define WIRE_STARTING_S 10
