@@ -33,7 +33,7 @@ enum { NODE_VERSION = KV_VERSION };     /* the newest commands that this node un
 #define NODE_STAGE_BYTES KNOB(NODE_STAGE_BYTES, 1 << 20)
 /* Of one turn.  With fewer small writes, a batch would gain little, and the log is easier to read without one. */
 #define NODE_BUSY_COMMANDS KNOB(BATCH_BUSY_COMMANDS, 8)
-#define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 1000)
+#define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 100000)
 #define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */
 #define NODE_LINE_BYTES KNOB(NODE_LINE_BYTES, 12 << 20)  /* of a client's line, the default */
 /* of a line between nodes that release 0.1.0 reads */

@@ -7,9 +7,9 @@
  * The whole input is also parsed as rules.
  */
 #include "lib/netfault/rights/guard.h"
-#include "lib/node/keys/filter.h"
 #include "lib/node/keys/kv.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/lib/filter_model.h"
 
 #define FOREIGN_KEYS(EACH) EACH("\"b/k\"") "," EACH("\"s\"") "," EACH("\"s0\"") "," EACH("\"\"") "," EACH("1") "," \
 	EACH("null") "," EACH("[\"db\",10,\"k\"]") "," EACH("[\"redis\",\"turn\"]") "," EACH("{\"base64\":\"cy8=\"}")
@@ -75,7 +75,7 @@ static void check_watch(struct wire_text body)
 	CHECK(wire_walk_init(&keys, wire_text_of("[" FOREIGN_KEYS(ITSELF) "]")));
 	if (!kv_filter_read(&filter, body))
 		while (wire_walk_next(&keys, &key))
-			CHECK(!kv_filter_fits(&filter, &(struct kv_change){ .key = key.json, .value = { { "7", 1 } } }));
+			CHECK(!model_filter_matches(&filter, &(struct kv_change){ .key = key.json, .value = { { "7", 1 } } }));
 	kv_filter_release(&filter);
 }
 

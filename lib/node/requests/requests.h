@@ -71,6 +71,12 @@ void requests_turn(struct requests *);
 void requests_expire(struct requests *);
 /* True if something has happened since requests_turn that needs another turn immediately. */
 bool requests_need_turn(const struct requests *);
+/* What the watches hold, and their limits. */
+struct watch_usage {
+	size_t count, count_max, bytes, bytes_max;
+	const char *last_canceled;      /* the sender whose watch last ended at a limit, or "" */
+};
+struct watch_usage requests_watch_usage(const struct requests *);
 /* Once the outbox is empty: sends events to the watches that are behind.  True: another turn would send more. */
 bool requests_catch_up_watches(struct requests *);
 

@@ -85,6 +85,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.live_damage, "SCRUB_PAUSE_MS", 20, 500 }, { &with.live_damage, "SCRUB_SLICE_BYTES", 4096, 16384 },
 	{ &with.stranding, "NODE_BACKLOG_BYTES", 1000, 2000 },
 	{ &with.knobs, "COMPARISON_EVERY_MS", 100, 1000 }, { &with.knobs, "COMPARISON_SLICE_BYTES", 1, 200 },
+	{ &with.few_waiting, "WATCHES_BYTES_MAX", 700, 1500 },
 };
 
 uint64_t draw_below(uint64_t limit)
