@@ -40,6 +40,7 @@ struct state_log {
 	uint64_t replied_ns[MEMBERS_MAX];
 	bool replaying;                         /* the configurations of the loaded log are not all committed */
 	uint64_t snapshots, flushes;            /* the node's counters, as last seen */
+	uint64_t watches_canceled;              /* likewise */
 	uint64_t slow_ns, slowest_ns;           /* when a flush was last slow; the longest one, or 0 if none is */
 	uint64_t due_ns;                        /* when the held lines are examined again */
 };
@@ -283,6 +284,16 @@ void state_log_step(struct node *n, const struct stepped *s)
 	l->has_leader = *s->leader != '\0';
 }
 
+static void log_watch_limit(struct node *n)
+{
+	struct watch_usage usage = requests_watch_usage(n->requests);
+
+	n->state_log->watches_canceled = n->counters.watches_canceled;
+	LOG(n, "watch limit reached", "canceled a watch of '%s' (%" PRIu64 " in total): the node holds %zu of at most %zu watches, "
+	    "in %zu of at most %zu bytes", usage.last_canceled, n->counters.watches_canceled, usage.count, usage.count_max,
+	    usage.bytes, usage.bytes_max);
+}
+
 void state_log_turn(struct node *n)
 {
 	struct state_log *l = n->state_log;
@@ -307,6 +318,8 @@ void state_log_turn(struct node *n)
 		LOG(n, "disk recovered", "flushes are no longer slow; the slowest took %.1f s", SECONDS(l->slowest_ns));
 		l->slowest_ns = 0;
 	}
+	if (l->watches_canceled != n->counters.watches_canceled)
+		log_watch_limit(n);
 	print_held(n, false);
 }
 

@@ -95,6 +95,7 @@ static json_t *counters(const struct counters *c)
 	add(o, "dropped_lines", c->dropped_lines);
 	add(o, "dropped_bytes", c->dropped_bytes);
 	add(o, "strangers", c->strangers);
+	add(o, "watches_canceled", c->watches_canceled);
 	if (c->rights_checksum)
 		add(o, "rights_refusals", c->rights_refusals);
 	add(o, "bytes_in", c->bytes_in);
@@ -115,6 +116,8 @@ json_t *requests_status(struct requests *r)
 		add(status, "cluster", r->view->restore_id);
 	add_protocol(r, status);
 	add(status, "waiting", requests_count(r));
+	add(status, "watches", requests_watch_usage(r).count);
+	add(status, "watch_bytes", requests_watch_usage(r).bytes);
 	add(status, "log_bytes", store_log_bytes(storage_store(r->storage)));
 	add(status, "flush_max_us", r->env->counters->flush_max_ns / 1000);
 	if (r->env->counters->rights_checksum)
