@@ -65,6 +65,22 @@ as_redis() { echo '{"src":"kv-redis-1","dest":"n1","body":{"msg_id":1,'"$1"'}}' 
 	run -1 grep billing events reply value
 }
 
+@test "the node sends a client's kv-redis no event for the messages of other clients" {
+	start_servers
+	as root 'PUBLISH billing/c secret'
+	as root 'PUBLISH shop/c own'
+	as_redis '"type":"watch","key":["redis","messages"],"from":1,"for":3600000' >events 3>&- &
+	eventually grep -F '"value":[["shop/c","own"]],"number":1,' events
+}
+
+@test "foreign messages in the batches of a client do not use up the credit of its watch" {
+	start_servers
+	foreign=$(printf %050000d 0)
+	for i in {1..60}; do as root MULTI "PUBLISH billing/c $foreign" "PUBLISH shop/c own-$i" EXEC; done
+	as_redis '"type":"watch","key":["redis","messages"],"from":1,"for":3600000' >events 3>&- &
+	eventually grep -F '[["shop/c","own-60"]]' events
+}
+
 @test "a subscriber that loses its right is disconnected" {
 	start_servers
 	echo SUBSCRIBE config/c | socat -t 3600 - UNIX-CONNECT:shop.redis,shut-none >messages 3>&- &

@@ -8,12 +8,14 @@ void guard_init(struct guard *g, const char *client, const struct rules *rules)
 {
 	snprintf(g->holder.name, sizeof(g->holder.name), "%s", client);
 	scope_init(&g->holder.scope, client);
+	g->subscription = (struct subscription){ 0 };
 	guard_set_rules(g, rules);
 }
 
 void guard_release(struct guard *g)
 {
 	scope_release(&g->holder.scope);
+	subscription_release(&g->subscription);
 }
 
 void guard_set_rules(struct guard *g, const struct rules *rules)
@@ -21,6 +23,7 @@ void guard_set_rules(struct guard *g, const struct rules *rules)
 	g->holder.grants = rules_of(rules, g->holder.name);
 	g->read_checksum = rules_checksum(g->holder.grants.first[RIGHT_READ], g->holder.grants.count[RIGHT_READ]) | 1;
 	g->has_rules = rules->count;
+	subscription_release(&g->subscription);
 }
 
 void guard_output_release(struct guard_output *out)
@@ -35,7 +38,7 @@ void guard_output_release(struct guard_output *out)
 static enum check_verdict put_request(struct guard *g, const struct wire_line *line, struct guard_output *out)
 {
 	struct buf *b = &out->to_nodes;
-	size_t start = b->len;
+	size_t start = b->len, body_start;
 	enum check_verdict verdict;
 
 	buf_puts(b, "{\"src\":");
@@ -43,7 +46,10 @@ static enum check_verdict put_request(struct guard *g, const struct wire_line *l
 	buf_puts(b, ",\"dest\":");
 	wire_put_string(b, line->dest.p, line->dest.len);
 	buf_puts(b, ",\"body\":");
+	body_start = b->len;
 	verdict = check_request(&g->holder, line, b, &out->why);
+	if (verdict == CHECK_ALLOWED)
+		subscription_request(&g->subscription, &g->holder.grants, line, b, body_start);
 	buf_puts(b, "}\n");
 	if (verdict == CHECK_ALLOWED && b->len - start > WIRE_LINE_BYTES_MAX) {
 		buf_puts(&out->why, "the line is longer than 16 MiB");
@@ -163,7 +169,8 @@ static void put_readable_messages(const struct guard *g, struct wire_text batch,
 static bool is_total(struct wire_text name)
 {
 	return wire_text_is(name, "keys") || wire_text_is(name, "state_bytes") || wire_text_is(name, "sessions") ||
-	       wire_text_is(name, "leases") || wire_text_is(name, "timers") || wire_text_is(name, "registers");
+	       wire_text_is(name, "leases") || wire_text_is(name, "timers") || wire_text_is(name, "registers") ||
+	       wire_text_is(name, "watches") || wire_text_is(name, "watch_bytes");
 }
 
 static void put_reply(const struct guard *g, const struct wire_line *line, struct wire_text dest, bool has_messages, struct buf *out)
@@ -220,6 +227,7 @@ enum check_verdict guard_reply(struct guard *g, struct wire_text text, struct gu
 {
 	enum { KEY, WATCH, FIELDS };
 	struct wire_value field[FIELDS];
+	size_t start = out->to_client.len;
 	bool has_messages = false;
 	struct wire_text dest;
 	struct wire_line line;
@@ -238,5 +246,7 @@ enum check_verdict guard_reply(struct guard *g, struct wire_text text, struct gu
 		}
 	}
 	put_reply(g, &line, dest, has_messages, &out->to_client);
+	if (has_messages)
+		subscription_event(&g->subscription, &line, text.len, out->to_client.len - start, &out->to_nodes);
 	return CHECK_ALLOWED;
 }

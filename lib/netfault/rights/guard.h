@@ -3,9 +3,11 @@
 #define NETFAULT_RIGHTS_GUARD_H
 
 #include "lib/netfault/rights/check.h"
+#include "lib/netfault/rights/subscription.h"
 
 struct guard {
 	struct rights_holder holder;
+	struct subscription subscription;
 	uint32_t read_checksum;         /* never 0; its change shows kv-redis that a subscriber may miss messages */
 	bool has_rules;                 /* false: no client has a rule, so requests pass unchanged */
 };
