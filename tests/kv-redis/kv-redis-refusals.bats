@@ -151,3 +151,32 @@ with_refusals() {
 		equal(client.pipeline([['SET', 'dots', '...']]) + client.pipeline([['EXISTS', 'dots'], ['GET', 'dots']]), [OK, 1, b'...'])
 	END
 }
+
+@test "full memory gives OOM to the commands that store a value, also in transactions and scripts, while deletions continue" {
+	scenario <<-'END'
+		relay = Relay()
+		client = Server('-s', relay.address).client()
+		equal(client('MSET', 'a', 1, 'b', 2, 'c', 3), OK)
+
+		def refuse_growth(line):
+		    message = json.loads(line)
+		    body = message['body']
+		    if is_commit(body) and any(operation[0] == 'w' for operation in body['txn']):
+		        message['body'] = {'type': 'growth', 'msg_id': body['msg_id']}
+		    elif body['type'] == 'error' and body['code'] == 10:
+		        body.update(code=11, text='out of memory: the budget is 1M')
+		    else:
+		        return line
+		    return json.dumps(message).encode() + b'\n'
+
+		relay.rewrite = refuse_growth
+		refusal = '-OOM the command was not executed: out of memory: the budget is 1M'
+		equal(client('SET', 'a', 2), refusal)
+		equal(client.pipeline([['GET', 'a'], ['INCR', 'a'], ['DEL', 'b']]), [b'1', refusal, 1])
+		equal(client.pipeline([['MULTI'], ['DEL', 'c'], ['SET', 'd', 1], ['EXEC']])[-1], refusal)
+		equal(client('EVAL', "redis.call('del', 'c') redis.pcall('set', 'd', 1)", 0), refusal)
+		equal(client('MGET', 'a', 'b', 'c', 'd'), [b'1', None, b'3', None])
+		equal(client('EVAL', "return redis.call('del', 'c')", 0), 1)
+		equal(run_stdio(b'SET a 2\n', '-s', relay.address).returncode, 4)
+	END
+}

@@ -44,6 +44,16 @@ enum backend_outcome backend_malformed(struct backend *b)
 			    b->reply->type.p, (int)b->reply->src.len, b->reply->src.p);
 }
 
+static bool is_memory_full(const char *text)
+{
+	return !strncmp(text, WIRE_MEMORY_FULL, strlen(WIRE_MEMORY_FULL));
+}
+
+static bool is_full(const char *text)
+{
+	return !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)) || is_memory_full(text);
+}
+
 void backend_describe(struct backend *b, enum backend_outcome outcome, char error[static BACKEND_ERROR_BYTES])
 {
 	const char *prefix = "ERR";
@@ -52,17 +62,14 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 		prefix = "TRYAGAIN the command was not executed:";
 	else if (outcome == BACKEND_UNKNOWN)
 		prefix = "UNKNOWN the command may or may not have been executed:";
-	else if (outcome == BACKEND_DISK_FULL)
+	else if (outcome == BACKEND_FULL && is_memory_full(b->why))
+		prefix = "OOM the command was not executed:";
+	else if (outcome == BACKEND_FULL)
 		prefix = "MISCONF the command was not executed:";
 	else if (outcome == BACKEND_FORBIDDEN)
 		prefix = "NOPERM";
 	b->has_failed |= backend_is_transient(outcome);
 	snprintf(error, BACKEND_ERROR_BYTES, "%s %s", prefix, b->why);
-}
-
-static bool is_disk_full(const char *text)
-{
-	return !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
 }
 
 /* True for an error 11 that lasts until an operator acts. */
@@ -73,7 +80,7 @@ static bool is_lasting_refusal(const struct wire_line *reply)
 
 	if (!client_error(reply, &code, text) || code != WIRE_UNAVAILABLE)
 		return false;
-	return is_disk_full(text) || strstr(text, WIRE_OUTDATED) || strstr(text, WIRE_MAYBE_OUTDATED);
+	return is_full(text) || strstr(text, WIRE_OUTDATED) || strstr(text, WIRE_MAYBE_OUTDATED);
 }
 
 /* A session's reply is lost.  Retries would get the same error. */
@@ -126,7 +133,7 @@ static enum backend_outcome classify(struct backend *b)
 	case WIRE_PRECONDITION:
 		return BACKEND_CONFLICT;
 	case WIRE_UNAVAILABLE:
-		return is_disk_full(b->why) ? BACKEND_DISK_FULL : reword_outdated(b);
+		return is_full(b->why) ? BACKEND_FULL : reword_outdated(b);
 	case WIRE_MALFORMED:
 		return client_is_old_txn_refusal(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
 	case WIRE_FORBIDDEN:
@@ -357,7 +364,7 @@ enum backend_outcome backend_commit(struct backend *b)
 	else
 		outcome = r->seq ? BACKEND_UNKNOWN : BACKEND_UNAVAILABLE;
 	b->session_expiry_ns = monotonic_ns() + SESSION_IDLE_NS;
-	is_refused = outcome == BACKEND_DISK_FULL || outcome == BACKEND_OUTDATED;
+	is_refused = outcome == BACKEND_FULL || outcome == BACKEND_OUTDATED;
 	if (!b->reply || is_refused) {
 		b->fence.seq = r->seq;
 		b->fence.stamp = r->stamp;

@@ -21,7 +21,7 @@ enum backend_outcome {
 	BACKEND_REJECTED,               /* a retry cannot help, but a smaller request may succeed */
 	BACKEND_FORBIDDEN,              /* error 40: the same, because the client lacks a right */
 	BACKEND_OUTDATED,               /* a node may lack version 4: see version.h */
-	BACKEND_DISK_FULL,
+	BACKEND_FULL,                   /* the nodes lack disk space or memory, as `why` shows */
 	BACKEND_UNAVAILABLE,
 	BACKEND_UNKNOWN,
 };
@@ -29,7 +29,7 @@ enum backend_outcome {
 /* True for a failure of the cluster, which the same request may not meet later. */
 static inline bool backend_is_transient(enum backend_outcome outcome)
 {
-	return outcome >= BACKEND_DISK_FULL;
+	return outcome >= BACKEND_FULL;
 }
 
 enum { BACKEND_ERROR_BYTES = 1000 };
@@ -48,7 +48,7 @@ struct backend {
 	char why[CLIENT_TEXT_BYTES];    /* after any other outcome: a clause */
 	uint64_t round_trip_ns;         /* of the last request that needed no retry */
 	bool is_restricted;             /* the last reply came through a socket with one client's rights */
-	bool has_failed;                /* some client got TRYAGAIN, UNKNOWN or MISCONF */
+	bool has_failed;                /* some client got TRYAGAIN, UNKNOWN, MISCONF or OOM */
 
 	struct leader leader;
 	struct request fence;           /* has a seq while a commit is unresolved */

@@ -71,7 +71,7 @@ struct call {
 enum {
 	CALL_READS = 1 << 0,
 	CALL_WRITES = 1 << 1,
-	CALL_GROWS = 1 << 2,            /* it stores a value, which a full disk refuses */
+	CALL_GROWS = 1 << 2,            /* it stores a value, which a full store refuses */
 	CALL_STEPPED = 1 << 3,          /* it runs between rounds, and is refused in MULTI */
 	CALL_UNQUEUED = 1 << 4,         /* it runs immediately in MULTI */
 	CALL_NOT_IN_SCRIPT = 1 << 5,    /* CALL_STEPPED, CALL_UNQUEUED and CALL_SCRIPTING imply that */
