@@ -4,6 +4,7 @@
 #include "lib/base/cli/opt.h"
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
+#include "lib/base/os/memory_limit.h"
 #include "lib/base/os/own.h"
 #include "lib/kv/redis/confinement.h"
 #include "lib/kv/redis/connector.h"
@@ -131,6 +132,7 @@ static void serve(void *setup)
 {
 	static struct backend backend;
 	struct setup *s = setup;
+	uint64_t memory_bytes = memory_limit().bytes;   /* an isolated process cannot read it */
 
 	client_init(&backend.client, "*");
 	backend.client.extends = !s->timeout_ns;
@@ -138,7 +140,7 @@ static void serve(void *setup)
 	backend_init(&backend, s->servers.at, s->timeout_ns ? s->timeout_ns : DEFAULT_TIMEOUT_NS);
 	if (s->is_isolated)
 		isolate(s, &backend.client.link);
-	redis_server_run(&backend, &s->listeners, s->scripts_are_disabled);
+	redis_server_run(&backend, &s->listeners, s->scripts_are_disabled, memory_bytes);
 }
 
 int main(int argc, char **argv)

@@ -122,6 +122,24 @@ setup_file() {
 	END
 }
 
+@test "under a memory limit of 256 MiB, clients that do not read or finish their commands are closed, and others are served" {
+	[ -z "${SAN-}" ] || skip 'the sanitizers need more than any limit'
+	scenario <<-'END'
+		server = Server(prefix=['prlimit', f'--data={256 * MIB}'])
+		healthy = server.client()
+		healthy('SET', 'large', bytes(MIB))
+		stalled = [server.client() for _ in range(50)]
+		for client in stalled[:20]:
+		    client.offer(b'*1\r\n$%d\r\n' % (16 * MIB - 1) + bytes(15 * MIB))
+		for client in stalled[20:]:
+		    equal(client('SUBSCRIBE', 'c')[0], b'subscribe')
+		for _ in range(20):
+		    assert isinstance(healthy('PUBLISH', 'c', b'x' * MIB), int)
+		equal(healthy('GETDEL', 'large'), bytes(MIB))
+		assert 'all connections together buffer more than 64 MiB' in server.log()
+	END
+}
+
 @test "a connection beyond 10,000, or beyond the limit of open files, is refused until another closes" {
 	scenario <<-'END'
 		import resource

@@ -10,7 +10,8 @@ enum {
 	REDIS_UNREAD_BYTES_MAX = 64 << 20,      /* the replies of a client that has stopped reading */
 	REDIS_UNREAD_MESSAGE_BYTES_MAX = 32 << 20,      /* the output of a subscriber */
 	REDIS_CHANNEL_MATCH_STEPS_MAX = 1 << 24,        /* of its pattern against one channel */
-	REDIS_BUFFERS_BYTES_MAX = 512 << 20,    /* the commands and replies of all connections */
+	/* The commands and replies of all connections: a part of the process's memory, within these bounds. */
+	REDIS_BUFFERS_DIVISOR = 4, REDIS_BUFFERS_BYTES_MIN = 20 << 20, REDIS_BUFFERS_BYTES_MAX = 512 << 20,
 	REDIS_CONNECTIONS_MAX = 10000,
 
 	/* Beyond these, the command fails. */

@@ -15,6 +15,7 @@ struct server {
 	size_t ready_count;
 	struct { size_t ready_count; uint64_t until_ns; } gather;       /* the two conditions that end it */
 	uint64_t timer_ns;              /* 0: no connection waits for time */
+	size_t buffer_bytes_max;        /* of all connections */
 	bool has_seen_http;
 	bool is_stopping;               /* only the listings in progress continue */
 	struct call_statistics statistics;

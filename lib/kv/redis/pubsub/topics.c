@@ -198,11 +198,11 @@ static void push_message(struct topics *all, struct redis_session *session)
 {
 	struct buf *message = &all->message;
 
-	_Static_assert(REDIS_UNREAD_MESSAGE_BYTES_MAX == 32 << 20 && REDIS_BUFFERS_BYTES_MAX == 512 << 20, "the texts state the limits");
+	_Static_assert(REDIS_UNREAD_MESSAGE_BYTES_MAX == 32 << 20, "the text states the limit");
 	if (session->final_bytes + message->len > REDIS_UNREAD_MESSAGE_BYTES_MAX) {
 		session->subscriber.failure = "it has not read 32 MiB of messages";
-	} else if (all->notified_bytes > REDIS_BUFFERS_BYTES_MAX) {
-		session->subscriber.failure = "the copies of its messages for all subscribers exceed 512 MiB";
+	} else if (all->notified_bytes > all->notified_bytes_max) {
+		session->subscriber.failure = "the copies of its messages for all subscribers exceed the limit of all buffers";
 	} else {
 		*message->at = session->state.protocol == 2 ? '*' : '>';
 		redis_session_push(session, (struct wire_text){ message->at, message->len });

@@ -25,7 +25,7 @@ struct topics {
 	struct linked_list all[TOPIC_KINDS];
 	size_t count[TOPIC_KINDS];
 	struct linked_list notified;    /* the sessions with new output or a failure */
-	size_t notified_bytes;
+	size_t notified_bytes, notified_bytes_max;      /* their new output; the owner sets its limit */
 	struct buf channel, payload, message;
 };
 
