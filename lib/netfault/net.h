@@ -103,6 +103,7 @@ struct net_options {
 	bool proxies;                   /* --tcp or --proxies was given */
 	uint64_t drain_ms;              /* how long answers are waited for once a client's input has ended */
 	size_t queue_bytes_max;
+	bool has_queue;                 /* --queue was given, so the limits do not follow from the memory */
 
 	/* What is Maelstrom's (router/maelstrom.c). */
 	bool maelstrom;                 /* nodes are treated as it does */

@@ -220,7 +220,7 @@ memory_kb() {
 }
 
 @test "lines that do not end have 256 MiB together, and one of 16 MiB goes through" {
-	open_doors -n n1="$node"
+	open_doors --queue 64M -n n1="$node"
 	hold clients 40 15000000
 	perl -e 'my $begin = q({"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"value":");
 		print $begin, "x" x ((16 << 20) - length($begin) - 3), "\"}}\n"' >long

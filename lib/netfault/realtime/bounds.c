@@ -1,12 +1,8 @@
 /*
- * bounds: limits what connections can use: memory for unfinished and unread lines, and connection slots.
+ * bounds: limits the number of connections, and closes those that speak another protocol. budget.c limits their memory.
  *
- * No connection is closed only for being idle or slow. When memory is short, the connection that has waited longest for
- * the next piece of its line is closed. When slots are short, the newest connection that has sent nothing, or only part
- * of a line, is closed. Each kind of listener has its own limit (access_quota).
- *
- * Invariant: unread_bytes is the sum of `weighed`, and unfinished_bytes is the sum of `counted`. Both are within their
- * limits at the end of a turn.
+ * No connection is closed only for being idle or slow. When slots are short, the newest connection that has sent nothing,
+ * or only part of a line, is closed. Each kind of listener has its own limit (access_quota).
  */
 #include "lib/netfault/realtime/inside.h"
 #include "lib/base/os/allocator.h"
@@ -17,9 +13,6 @@
 #include <string.h>
 
 enum {
-	QUEUES = 4, LINES_BYTES_MIN = 64 << 20, /* unfinished lines: times --queue, and a minimum */
-	UNREAD_QUEUES = 16,                     /* unread output, in multiples of --queue */
-	BUF_BYTES = 256,                        /* a buffer's initial size, which doubles */
 	PIECE_BYTES = 1 << 16,                  /* a line's progress is measured in such pieces */
 	SLOW_MS = 2000,                         /* allowed for one piece, or for the first bytes */
 	FIRST_BYTES = 512,                      /* examined to detect other protocols */
@@ -28,9 +21,9 @@ enum {
 	LARGE_BYTES = 1 << 20,
 };
 
-static void dismiss(struct port *p, enum closing kind, const char *why)
+void bounds_dismiss(struct port *p, enum closing kind, const char *why)
 {
-	if (!p->net->closings[kind]++)
+	if (!p->net->closings[kind]++ && why)
 		warn("%s is closed: %s", p->end.label, why);
 	p->dismissed = true;
 	p->broken = ECONNABORTED;
@@ -72,19 +65,11 @@ bool bounds_foreign(struct port *p, const char *bytes, size_t len)
 	memcpy(first + had, bytes, more);
 	why = protocol(first, had + more);
 	if (why)
-		dismiss(p, CLOSED_FOREIGN, why);
+		bounds_dismiss(p, CLOSED_FOREIGN, why);
 	return why;
 }
 
 /* --- Unfinished lines --- */
-
-static void count(struct port *p)
-{
-	size_t room = p->end.access ? p->partial.room : 0;
-
-	p->net->unfinished_bytes += room - p->counted;
-	p->counted = room;
-}
 
 void bounds_trim_heap(size_t bytes)
 {
@@ -97,96 +82,20 @@ void bounds_drop(struct port *p, size_t keep)
 	size_t had = p->partial.room;
 
 	buf_clear(&p->partial, keep);
-	count(p);
+	budget_update(p);
 	if (!keep)
 		bounds_trim_heap(had);
 }
 
-/* True if `p` holds at least `share` bytes and has waited longer than `than`. Empty buffers are freed first. */
-static bool is_slower(const struct port *p, const struct port *than, size_t share)
-{
-	if (p->counted < share || !p->counted)
-		return false;
-	return !than || (than->partial.len && (!p->partial.len || p->pace_ms < than->pace_ms));
-}
-
-static struct port *slowest(struct net *n, size_t share)
-{
-	struct port *found = NULL;
-
-	for (struct port *p = n->clients; p; p = p->next)
-		if (is_slower(p, found, share))
-			found = p;
-	for (size_t i = 0; i < n->peers; i++)
-		if (is_slower(&n->peer[i]->port, found, share))
-			found = &n->peer[i]->port;
-	return found;
-}
-
-static void make_room(struct net *n, size_t bytes)
-{
-	size_t most = later(QUEUES * n->options->queue_bytes_max, LINES_BYTES_MIN);
-	/* A connection that holds less than an equal share is not the cause. */
-	size_t share = (most - bytes) / (n->client_count + n->peers + 1);
-	struct port *p;
-
-	while (n->unfinished_bytes + bytes > most && (p = slowest(n, share))) {
-		if (p->partial.len)
-			dismiss(p, CLOSED_SLOW, "too many lines are incomplete, and it is the slowest sender");
-		else
-			bounds_drop(p, 0);
-	}
-}
-
 void bounds_add_partial(struct port *p, const char *bytes, size_t len)
 {
-	size_t room = p->partial.room ? p->partial.room : BUF_BYTES, all = p->partial.len + len;
+	size_t all = p->partial.len + len;
 
-	while (room < all)
-		room *= 2;
-	if (p->end.access && room > p->partial.room)
-		make_room(p->net, room - p->partial.room);
-	if (p->dismissed)
-		return;
 	if (!p->partial.len || all - p->pace_len >= PIECE_BYTES) {
 		p->pace_ms = uv_now(&p->net->loop);
 		p->pace_len = all;
 	}
-	buf_add(&p->partial, bytes, len);
-	count(p);
-}
-
-/* --- Unread output --- */
-
-static void weigh(struct port *p)
-{
-	size_t waits = p->end.kind == ROUTER_CLIENT && p->end.access ? p->queue.len : 0;
-
-	p->net->unread_bytes += waits - p->weighed;
-	p->weighed = waits;
-}
-
-static struct port *slowest_reader(const struct net *n, size_t share)
-{
-	struct port *found = NULL;
-
-	for (struct port *p = n->clients; p; p = p->next)
-		if (p->weighed >= share && p->full && (!found || p->full_ms < found->full_ms))
-			found = p;
-	return found;
-}
-
-void bounds_weigh(struct port *p)
-{
-	struct net *n = p->net;
-	size_t most = UNREAD_QUEUES * n->options->queue_bytes_max;
-
-	weigh(p);
-	while (n->unread_bytes > most && (p = slowest_reader(n, most / (n->client_count + 1)))) {
-		dismiss(p, CLOSED_UNREAD, "the output queues are full, and it has not read for the longest time");
-		buf_release(&p->queue);
-		weigh(p);
-	}
+	budget_append(p, &p->partial, bytes, len);
 }
 
 /* --- Connection slots --- */
@@ -220,7 +129,7 @@ bool bounds_admit(struct net *n, const struct listener *l)
 		    (p->known && !p->partial.len && !p->skipping) ||
 		    now - p->pace_ms < SLOW_MS)
 			continue;
-		dismiss(p, CLOSED_SILENT, "other clients are waiting, and it has sent no complete line");
+		bounds_dismiss(p, CLOSED_SILENT, "other clients are waiting, and it has sent no complete line");
 		return true;
 	}
 	return false;
@@ -244,6 +153,7 @@ void bounds_log_closed(const struct net *n)
 	static const char *const why[CLOSINGS] = {
 		[CLOSED_FOREIGN] = "that began as HTTP, TLS or SSH", [CLOSED_SLOW] = "whose lines did not end", [CLOSED_UNREAD] = "that did not read",
 		[CLOSED_SILENT] = "that were silent while others waited", [CLOSED_MANY] = "that were too many",
+		[CLOSED_MEMORY] = "that held the most memory",
 	};
 	struct buf text = { 0 };
 

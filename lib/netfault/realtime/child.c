@@ -5,12 +5,14 @@
  * whichever is seen first.
  */
 #include "lib/netfault/realtime/inside.h"
+#include "lib/base/os/memory_limit.h"
 #include "lib/base/os/spawn.h"
 #include "lib/netfault/realtime/restricted.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/wait.h>
 
 enum {
@@ -60,11 +62,13 @@ static void enlarge(const struct net *n, int fd)
 int child_start(struct child *c)
 {
 	struct net *n = c->port.net;
-	char variable[] = "FAULTLINE_NETFAULT=1";
-	char *const environment[] = { c->port.end.kind == ROUTER_NODE ? variable : NULL, NULL };
+	char variable[] = "FAULTLINE_NETFAULT=1", share[sizeof(MEMORY_SHARE_VARIABLE "=100")];
+	char *const environment[] = { c->port.end.kind == ROUTER_NODE ? variable : NULL, share, NULL };
 	struct spawned s;
-	int why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->directory }, &s);
+	int why;
 
+	snprintf(share, sizeof(share), MEMORY_SHARE_VARIABLE "=%u", n->budget.node_percent);
+	why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->directory }, &s);
 	c->port.end.argv = c->argv;
 	c->port.end.directory = n->options->directory;
 	if (why)
@@ -264,7 +268,7 @@ static void buried(struct child *c, int status)
 	if (c->overdue && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
 		warn("%s did not end within %d ms of SIGTERM: sending SIGKILL", c->port.end.label, NET_GRACE_MS);
 	judge(c, status);
-	port_lose_queue(&c->port);
+	port_lose_queue(&c->port, LOSS_DOWN);
 	port_close(&c->port);
 	restart_or_tell(c);
 }

@@ -37,8 +37,10 @@ static struct port *client_new(struct net *n, const char *label, struct listener
 	n->clients = p;
 	n->client_count++;
 	p->listener = l;
-	if (l)
+	if (l) {
 		l->connections++;
+		p->account.holder = &l->holder;
+	}
 	if (l && *l->client && strcmp(l->client, RESTRICTED_ANY_CLIENT) != 0)
 		restricted_attach(p, l->client);
 	return p;

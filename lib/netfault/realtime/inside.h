@@ -14,6 +14,7 @@
 #include "lib/base/os/address.h"
 #include "lib/netfault/net.h"
 #include "lib/netfault/router/router.h"
+#include "lib/netfault/realtime/budget.h"
 #include "lib/netfault/realtime/watch.h"
 #include "lib/netfault/words.h"
 
@@ -35,14 +36,13 @@ struct port {
 	struct net *net;
 	struct watch *in, *out;         /* NULL: closed */
 	struct buf partial;             /* of a line whose end has not come */
-	size_t counted;                 /* of it in net->unfinished_bytes */
 	uint64_t pace_ms;               /* when it said something last: a connection, the end of a line, or so much of one */
 	size_t pace_len;                /* of `partial`, then */
 	bool known;                     /* a first line has come, or need not */
 	bool dismissed;                 /* we close it, and read no more of it */
 	bool skipping;                  /* inside a line that is too long */
 	struct buf queue;               /* waits to be written */
-	size_t weighed;                 /* of it in net->unread_bytes */
+	struct budget_account account;
 	bool full;                      /* the loop tells when `out` takes more */
 	uint64_t full_ms;               /* since then */
 	bool overflowed;                /* that lines were lost has been told */
@@ -108,7 +108,7 @@ struct peer {
 };
 
 /* Why a connection was closed by us. */
-enum closing { CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED_MANY, CLOSINGS };
+enum closing { CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED_MANY, CLOSED_MEMORY, CLOSINGS };
 
 struct listener {
 	struct address address;
@@ -119,6 +119,7 @@ struct listener {
 	struct watch *watch;
 	struct net *net;
 	size_t connections;
+	struct budget_holder holder;    /* of its connections without a client's name */
 	uint64_t refused, warn_ms;      /* connections refused so far; the earliest time for the next warning */
 	dev_t dev;                      /* of a Unix socket's file, which goes at the end */
 	ino_t ino;
@@ -143,12 +144,12 @@ struct net {
 	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
 	size_t client_count;
 	size_t descriptors;             /* that we may have */
-	size_t unread_bytes;            /* that wait for connections */
-	size_t unfinished_bytes;        /* memory of lines that came by connections and have not ended */
+	struct budget budget;
 	uint64_t closings[CLOSINGS];
 	struct timer *admit;            /* those who wait to be let in are looked at again */
 	struct port *dirty;
 	size_t hold_bytes;
+	size_t crowd_bytes;             /* clients are held back while more than that is under way */
 	bool ending;
 	int signal;                     /* that asked to end, or SIGPIPE */
 	uint64_t signal_ms;             /* when */
@@ -187,7 +188,7 @@ void port_touch(struct port *);
 /* No client waits for this port any more, because it cannot read. */
 void port_release_all(struct port *);
 /* Counts the lines in its queue as lost. */
-void port_lose_queue(const struct port *);
+void port_lose_queue(const struct port *, enum router_loss);
 
 /* --- scheduler.c --- */
 
@@ -236,8 +237,8 @@ void bounds_add_partial(struct port *, const char *bytes, size_t len);
 void bounds_drop(struct port *, size_t keep);
 /* Who had so many is gone: the system gets them, however the heap lies. */
 void bounds_trim_heap(size_t bytes);
-/* More waits for it, or less.  Where that is too much for all connections, those that have not read for longest are closed. */
-void bounds_weigh(struct port *);
+/* Closes a connection at the end of the turn.  The first `why` of each kind is logged, unless it is NULL. */
+void bounds_dismiss(struct port *, enum closing, const char *why);
 /* Is there room for one more connection?  One that has said nothing makes some. */
 bool bounds_admit(struct net *, const struct listener *);
 /* One that was not let in. */

@@ -59,6 +59,8 @@ static void on_turn(uv_prepare_t *handle)
 {
 	net_scheduler_turn(handle->data);
 	port_turn(handle->data);
+	router_trim(handle->data);
+	restricted_trim(handle->data);
 }
 
 static void on_signal(uv_signal_t *handle, int sig)
@@ -173,6 +175,7 @@ static struct net *open_net(const struct net_options *options)
 	n->options = options;
 	n->hold_bytes = least(options->queue_bytes_max / 2, NET_HOLD_BYTES);
 	router_open(&n->router, options, &calls, false);
+	budget_open(n);
 	n->descriptors = router_raise_limit();
 	open_loop(n);
 	restricted_open(n);

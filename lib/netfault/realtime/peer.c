@@ -83,7 +83,7 @@ void peer_lost(struct peer *p, int why)
 	if (!p->port.end.up)    /* its input and its output may both tell */
 		return;
 	p->port.end.up = false;
-	port_lose_queue(&p->port);
+	port_lose_queue(&p->port, LOSS_DOWN);
 	port_close(&p->port);
 	p->port.broken = 0;
 	keep_own_name(p);
@@ -125,7 +125,7 @@ static void forget(struct peer *p)
 
 	if (p->port.end.up)
 		router_down(&p->port.end, false);
-	port_lose_queue(&p->port);
+	port_lose_queue(&p->port, LOSS_DOWN);
 	router_remove_peer(&n->router, &p->port.end);
 	stop_trying(p);
 	while (n->peer[i] != p)
@@ -273,6 +273,7 @@ static struct peer *peer_new(struct net *n, const struct net_peer *is)
 	p->next = memcpy(p->given, is->address, bytes);
 	p->wait_ms = WAIT_MS_MIN;
 	p->port.net = n;
+	p->port.account.holder = &n->budget.peers;
 	p->port.end = (struct router_end){ .kind = ROUTER_PEER, .name = p->name, .group = is->group };
 	return n->peer[n->peers++] = p;
 }

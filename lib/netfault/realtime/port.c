@@ -41,6 +41,17 @@ static void route(struct port *p, const char *lines, const char *end)
 		router_lines(&p->end, lines, end);
 }
 
+/* The line leaves the port first, because routing it may close any connection or shrink its buffers. */
+static void route_partial(struct port *p)
+{
+	struct buf line = p->partial;
+
+	p->partial = (struct buf){ 0 };
+	budget_update(p);
+	route(p, line.at, line.at + line.len);
+	p->partial = line;
+}
+
 /* Bytes after what is in `partial`. */
 static void take(struct port *p, char *bytes, size_t len)
 {
@@ -60,7 +71,7 @@ static void take(struct port *p, char *bytes, size_t len)
 		if (!newline || p->dismissed)
 			return;
 		if (!p->skipping)
-			route(p, p->partial.at, p->partial.at + p->partial.len);
+			route_partial(p);
 		p->skipping = false;
 		bounds_drop(p, KEEP_BYTES);
 		bytes = newline + 1;
@@ -113,7 +124,7 @@ static bool held(struct port *p)
 		return false;
 	if (p->queue.len > n->hold_bytes)
 		p->held_by = p;
-	if (n->router.faults.traffic->bytes > n->options->queue_bytes_max / 2)
+	if (n->router.faults.traffic->bytes > n->crowd_bytes)
 		n->crowded = true;
 	if (p->held_by && p->held_by->queue.len <= n->hold_bytes / 2) {
 		p->held_by = NULL;
@@ -220,7 +231,7 @@ enum router_loss port_send(struct port *p, struct router_end *from, const char *
 
 	if (!p->out || p->broken)
 		return p == n->own ? LOSS_REPORTED : port_is_node(p) ? LOSS_DOWN : LOSS_LEFT;
-	if (p->queue.len >= n->options->queue_bytes_max && !n->router.wire) {
+	if ((p->queue.len >= n->options->queue_bytes_max || !budget_admits(p, client)) && !n->router.wire) {
 		if (!p->overflowed)
 			warn("%s does not read: %zu bytes wait, and what is sent to it meanwhile is lost",
 			     p == n->own ? "stdout" : p->end.label, p->queue.len);
@@ -230,9 +241,9 @@ enum router_loss port_send(struct port *p, struct router_end *from, const char *
 	if (!p->queue.len && len >= DIRECT_BYTES)
 		at_once = write_now(p, bytes, len);
 	if (at_once < len) {
-		buf_add(&p->queue, bytes + at_once, len - at_once);
-		bounds_weigh(p);
 		port_touch(p);
+		if (!budget_append(p, &p->queue, bytes + at_once, len - at_once))
+			return LOSS_QUEUE;
 	}
 	if (p->queue.len >= BURST_BYTES && !p->full)
 		port_flush(p, false);
@@ -247,10 +258,10 @@ void port_flush(struct port *p, bool wait)
 		struct pollfd room = { .fd = p->out->fd, .events = POLLOUT };
 
 		buf_drop(&p->queue, write_now(p, p->queue.at, p->queue.len));
-		bounds_weigh(p);
 		if (p->queue.len && !p->broken && !wait) {
 			p->full = true;
 			p->full_ms = uv_now(&p->net->loop);
+			budget_update(p);
 			watch_for(p->out, UV_WRITABLE);
 			return;
 		}
@@ -261,7 +272,7 @@ void port_flush(struct port *p, bool wait)
 		buf_release(&p->queue);
 	else
 		buf_clear(&p->queue, p->end.access ? BURST_BYTES : KEEP_BYTES);
-	bounds_weigh(p);
+	budget_update(p);
 	if (p->out)
 		watch_for(p->out, 0);
 }
@@ -308,10 +319,10 @@ void port_open(struct port *p, struct net *n, int in, int out)
 	watch_for(p->in, UV_READABLE);
 }
 
-void port_lose_queue(const struct port *p)
+void port_lose_queue(const struct port *p, enum router_loss why)
 {
 	for (size_t i = 0; i < p->queue.len; i++)
-		p->net->router.lost[LOSS_DOWN] += p->queue.at[i] == '\n';
+		p->net->router.lost[why] += p->queue.at[i] == '\n';
 }
 
 void port_close(struct port *p)
@@ -322,7 +333,6 @@ void port_close(struct port *p)
 	watch_free(&p->out);
 	p->full = false;
 	buf_release(&p->queue);
-	bounds_weigh(p);
 	bounds_drop(p, 0);
 	bounds_trim_heap(had);
 	port_release_all(p);

@@ -14,6 +14,7 @@ struct client_log {
 	struct client_log *next;
 	char client[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t events[LOG_KINDS];     /* in this period */
+	struct budget_holder holder;
 };
 
 struct restrictions {
@@ -196,6 +197,7 @@ void restricted_attach(struct port *p, const char *client)
 
 	p->restricted = must_calloc(1, sizeof(*p->restricted));
 	p->restricted->log = log_of(all, client);
+	p->account.holder = &p->restricted->log->holder;
 	guard_init(&p->restricted->guard, client, &all->rules);
 	buf_printf(&label, "client '%s'%c", client, '\0');
 	free(p->end.label);
@@ -263,6 +265,12 @@ struct wire_text restricted_filter(struct port *p, const char *lines, const char
 		port_touch(p);
 	}
 	return (struct wire_text){ out->to_client.at, out->to_client.len };
+}
+
+void restricted_trim(struct net *n)
+{
+	if (n->restrictions)
+		buf_clear(&n->restrictions->sent.to_client, KEPT_BYTES);
 }
 
 void restricted_turn(struct port *p)

@@ -31,6 +31,8 @@ bool restricted_lacks_name(const struct port *);
 void restricted_receive(struct port *, const char *lines, const char *end);
 /* Returns the lines to write, which are valid until the next call. */
 struct wire_text restricted_filter(struct port *, const char *lines, const char *end);
+/* At the end of a turn: frees the copy of a long line. */
+void restricted_trim(struct net *);
 /* At the end of a turn: routes the requests that end forbidden watches. */
 void restricted_turn(struct port *);
 

@@ -56,7 +56,7 @@ static void wake_at(struct net *n, uint64_t ns)
 /* Resumes reading from clients once the congestion has cleared. */
 static void resume_clients(struct net *n)
 {
-	if (!n->crowded || n->router.faults.traffic->bytes > n->options->queue_bytes_max / 4)
+	if (!n->crowded || n->router.faults.traffic->bytes > n->crowd_bytes / 2)
 		return;
 	n->crowded = false;
 	for (struct port *p = n->clients; p; p = p->next)

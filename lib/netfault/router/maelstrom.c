@@ -98,7 +98,7 @@ bool router_holds(struct router_end *from, const struct router_end *to, const ch
 
 	if (from->kind != ROUTER_CLIENT || to->kind != ROUTER_NODE || (r->all_ready && to->ready))
 		return false;
-	if (r->held.len > r->options->queue_bytes_max)
+	if (r->held.len > r->held_bytes_max)
 		r->lost[LOSS_QUEUE]++;
 	else
 		buf_add(&r->held, line, len + 1);

@@ -13,6 +13,7 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 
+enum { KEPT_COPY_BYTES = 1 << 20 };
 enum { UNDER_WAY_QUEUES = 16 };         /* the limit on bytes in flight, in multiples of --queue */
 
 void router_warn(const struct router *r, const char *fmt, ...)
@@ -273,6 +274,7 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	uint64_t seed = o->fault.seed;
 
 	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet, .all_ready = !o->nodes };
+	r->held_bytes_max = o->queue_bytes_max;
 	failure_clock(&r->now_ns);
 	/* A wire applies backpressure instead of dropping lines, so it needs no limit. */
 	fault_setup_open(&r->faults, o, wire ? 0 : UNDER_WAY_QUEUES * o->queue_bytes_max);
@@ -281,6 +283,15 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	names_init(&r->names, seed);
 	open_groups(r);
 	router_builtin_open(r);
+}
+
+void router_trim(struct router *r)
+{
+	struct buf *copies[] = { &r->numbered, &r->line, &r->for_any, &r->aliased, &r->unaliased };
+
+	for (size_t i = 0; i < sizeof(copies) / sizeof(struct buf *); i++)
+		if (copies[i]->room > KEPT_COPY_BYTES)
+			buf_release(copies[i]);
 }
 
 static void log_losses(struct router *r)

@@ -170,6 +170,7 @@ struct router {
 	size_t unready;                 /* running local nodes that have not replied to init */
 	bool all_ready;                 /* all nodes were ready at some point */
 	struct buf held;                /* requests that wait for a node to be ready, with newlines */
+	size_t held_bytes_max;
 	uint64_t numbers;               /* the next Maelstrom id */
 	uint64_t between;               /* lines between nodes and services since all were ready */
 	FILE *history;                  /* of the workload; or NULL */
@@ -182,6 +183,8 @@ struct router {
 
 /* Call before any process starts. Exits if the options, the plan or the trace are invalid. */
 void router_open(struct router *, const struct net_options *, const struct router_calls *, bool quiet);
+/* Frees the copies of a long line.  Call it while no line is being routed. */
+void router_trim(struct router *);
 /* Reports lost lines and closes the trace. Returns `status`, or EXIT_SYSTEM if the trace could not be written. */
 enum exit_status router_close(struct router *, enum exit_status);
 

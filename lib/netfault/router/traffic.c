@@ -205,7 +205,7 @@ static inline void enqueue(struct traffic *t, uint64_t now, const struct traffic
 	size_t room = sizeof(*head) + line.len + 1;
 	struct traffic_message *m;
 
-	if (t->options.bytes_max && line.len > t->options.bytes_max - t->bytes) {
+	if (t->options.bytes_max && t->bytes + t->queue.count * t->options.overhead_bytes + line.len > t->options.bytes_max) {
 		drop(t, now, c, "queue");
 		t->overflowed++;
 		return;

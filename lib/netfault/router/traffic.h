@@ -25,6 +25,7 @@ struct traffic_options {
 	struct chain *chain;                    /* sees each line that is sent; or NULL; the caller's */
 	uint64_t delay_ns;                      /* of a link without a delay setting; no heal or calm ends it */
 	size_t bytes_max;                       /* under way at once; more is lost with why "queue"; 0: no bound */
+	size_t overhead_bytes;                  /* that each message under way counts besides its line */
 };
 
 /* A further one shares its record, and so its name in the trace, with all that are too many: "?" to "?". */

@@ -27,7 +27,6 @@
 
 enum {
 	HELD_BYTES = 16 << 20,          /* the most that one direction queues */
-	HELD_ALL_BYTES = 512 << 20,     /* per process; above it, a direction queues one small read */
 	HELD_READ_BYTES = 16 << 10,
 	BULK_BYTES = 64 << 10,          /* after a read this large, use splice */
 	RATE_PIECES = 100,              /* per second */
@@ -83,7 +82,7 @@ static size_t rate_room(const struct direction *d)
 /* Returns how many bytes may be read now. */
 static size_t room(const struct direction *d)
 {
-	bool much = tcp_process.held >= HELD_ALL_BYTES;
+	bool much = tcp_process.held >= tcp_process.options->held_bytes_max;
 
 	/* Discard the input of a side that is slow to read its last bytes: it may not read before it has sent all. */
 	if (d->broken)

@@ -16,6 +16,7 @@
 
 enum { WORKERS_MIN = 2, WORKERS_MAX = 8, CONNECTIONS = 10000, END_MS = 1000 };
 enum { ACCEPTS_MAX = 64, EVENTS_MAX = 512 };    /* per turn */
+enum { WORKER_HELD_BYTES_MAX = 512 << 20 };
 enum { DESCRIPTORS = 1024 };    /* more than are open at startup */
 
 struct worker {
@@ -433,6 +434,7 @@ void tcp_start(struct net *n)
 	struct tcp_worker_options *c = &n->tcp->options;
 
 	*c = (struct tcp_worker_options){ .seed = n->router.faults.seed, .traces = n->options->trace };
+	c->held_bytes_max = least(n->budget.in_flight_bytes / worker_count(n), WORKER_HELD_BYTES_MAX);
 	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
 		if (n->listener[i].manages)
 			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);

@@ -80,6 +80,7 @@ struct tcp_worker_options {
 	uint64_t seed;
 	struct tcp_place control[NET_LISTENS_MAX];      /* the sockets that manage proxies */
 	size_t controls;
+	size_t held_bytes_max;          /* of all its connections; above it, a direction queues one small read */
 	bool traces;                    /* send events for the trace */
 };
 

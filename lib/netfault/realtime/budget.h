@@ -1,0 +1,58 @@
+/*
+ * budget: limits the memory of the ports' buffers in real time, and leaves the rest of the process's limit to the nodes.
+ *
+ * Clients and the cluster have separate limits, so neither pays for the other.  At the clients' limit, the largest holder
+ * loses a connection.  A holder is a named client with all its connections, or else all connections of one listener.
+ * At the cluster's limit, the longest queues lose new lines.
+ *
+ * Invariant: `used` is the sum of the ports' `charged`.  Whoever changes a port's buffers calls budget_update.
+ */
+#ifndef NETFAULT_REALTIME_BUDGET_H
+#define NETFAULT_REALTIME_BUDGET_H
+
+#include "lib/base/buf.h"
+
+#include <stdbool.h>
+
+struct net;
+struct port;
+
+enum budget_use {
+	BUDGET_CLIENTS,                 /* the capacity of both buffers of the clients' connections */
+	BUDGET_PEER_LINES,              /* the capacity for the incomplete lines of other hosts */
+	BUDGET_BACKLOG,                 /* the bytes for nodes, peers and stdout, without each queue's longest line */
+	BUDGET_UNFINISHED,              /* by --queue: the capacity for the incomplete lines of all connections */
+	BUDGET_UNREAD,                  /* by --queue: the bytes for all accepted connections */
+	BUDGET_USES,
+};
+
+struct budget_holder {
+	size_t bytes, connections;      /* valid only while a connection is being chosen */
+	uint64_t closed, warn_ms;       /* connections closed so far; the earliest time for the next warning */
+};
+
+/* The part of a port that belongs to this module. */
+struct budget_account {
+	struct budget_holder *holder;   /* NULL: the port is never closed for memory */
+	size_t charged[BUDGET_USES];
+	size_t longest;                 /* of the additions since the queue was last empty */
+};
+
+struct budget {
+	size_t used[BUDGET_USES], limit[BUDGET_USES];
+	size_t in_flight_bytes;         /* for delayed lines, or for the bytes of proxies */
+	unsigned node_percent;          /* FAULTLINE_MEMORY_SHARE of each local node */
+	struct budget_holder peers;
+	const struct buf *growing;      /* is charged with `growing_room` before it has that capacity */
+	size_t growing_room;
+};
+
+/* Sets these limits, and those of the open router. */
+void budget_open(struct net *);
+void budget_update(struct port *);
+/* Appends to the port's `partial` or `queue`.  It may close any connection for that, and returns false if it closed this one. */
+bool budget_append(struct port *, struct buf *, const char *bytes, size_t len);
+/* False if a further line for this port is to be dropped.  The sender may be NULL. */
+bool budget_admits(const struct port *to, const struct port *from);
+
+#endif
