@@ -26,6 +26,8 @@ x-host: &host
     - sh
     - -c
     - trap 'exit 143' TERM; until [ -e /etc/faultline/certs/own.pem ]; do sleep 0.2; done; exec faultline-host run
+  # A node holds all data in memory, and refuses writes before this limit.  Without one, each host assumes the whole machine.
+  mem_limit: ${FAULTLINE_MEMORY_LIMIT:-1g}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true

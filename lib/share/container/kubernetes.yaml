@@ -96,9 +96,10 @@ spec:
             httpGet: {path: /readyz, port: 7002}
             periodSeconds: 5
             timeoutSeconds: 5
-          # A node holds all data in memory, so raise the request as the data grows.
+          # A node holds all data in memory, and refuses writes before the limit.  Raise both values as the data grows.
           resources:
             requests: {cpu: 100m, memory: 256Mi}
+            limits: {memory: 256Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -11,6 +11,7 @@ set -u
 tool=faultline-host
 . "${0%/*}/tool.sh"
 . "${0%/*}/host-tls.sh"
+. "${0%/*}/host-memory.sh"
 cd "$FAULTLINE_RUN" || exit 4
 
 require_name() {
@@ -35,7 +36,7 @@ start_redis() {
 		sleep 1
 	done &
 	if [ "$1" = on ]; then set --; else set -- --no-scripts; fi
-	faultline-host supervise-redis - . "$@" &
+	FAULTLINE_MEMORY_SHARE=$(client_redis_share ../../rights) faultline-host supervise-redis - . "$@" &
 } </dev/null >/dev/null
 
 # Logs at most one line per client and minute.

@@ -4,7 +4,7 @@
 #     port for Redis --> listener --> $run/redis --> kv-redis --> $run/clients
 #
 # kv-redis runs the clients' scripts, so a client might take it over.  It therefore isolates itself (--isolate), and
-# gets no environment.  Only socat holds the TLS key.
+# gets no environment but its share of the memory.  Only socat holds the TLS key.
 
 redis_clients_max=5000
 # A block must fit into a socket that is ready for writing.  Otherwise socat waits, and stops forwarding the commands of
@@ -39,7 +39,8 @@ supervise_redis() {
 	umask 007 # lets the group connect, if it may enter the directory
 	until [ -S clients ]; do sleep 0.02; done
 	while :; do
-		setpriv --pdeathsig KILL env -i "$bin/kv-redis" --isolate --server unix:clients --listen unix:redis "$@" >/dev/null &
+		setpriv --pdeathsig KILL env -i FAULTLINE_MEMORY_SHARE="${FAULTLINE_MEMORY_SHARE-}" \
+			"$bin/kv-redis" --isolate --server unix:clients --listen unix:redis "$@" >/dev/null &
 		wait $! 2>/dev/null
 		status=$?
 		if [ $status -gt 128 ]; then

@@ -254,6 +254,7 @@ check_host() {
 	warn_of_shared_addresses
 	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
 	check_option_syntax
+	check_memory_share
 	check_redis
 	check_http
 	check_rights
