@@ -6,7 +6,7 @@
 # shellcheck disable=SC2154     # what is loaded sets them
 load store.bash
 
-other=paxos-node status='voters=[] understands=5'
+other=paxos-node status='voters=[] understands=6'
 [ "$NODE" = raft-node ] || other=raft-node status+=' ballot=null'
 # One that says that it is there while the file `there` is, and never has anything of the log.
 mute="n8=exec python3 '$BATS_TEST_DIRNAME/../fixtures/nodes/mute.py' n8 there $status"

@@ -137,14 +137,14 @@ static uint64_t jump_target(const struct consensus *c)
 }
 
 /*
- * A new cluster starts at this release's version, unless a member is known to be older.  Every other cluster gets the lowest
+ * A new cluster starts at KV_FOUNDING_VERSION, unless a member is known to be older.  Every other cluster gets the lowest
  * version that has an id, so that it can still be downgraded.  A --machine program has no later version.
  */
 static unsigned first_version(struct consensus *c)
 {
 	if (!view_is_founding(&c->view) || c->env->options->machine || versions_has_older_member(c))
 		return 3;
-	return NODE_VERSION;
+	return KV_FOUNDING_VERSION;
 }
 
 static void propose_id(struct consensus *c)

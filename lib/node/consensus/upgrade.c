@@ -14,6 +14,9 @@
  * that can be a batch.  Version 3 does not wait: the leader of an older cluster proposes it once all members understand it.
  * Its mark carries the cluster id, and precedes the marks of later versions.  A new cluster gets its id and its version
  * from one mark (identity.c).
+ *
+ * Version 6 changes only how clients under rights share the limits, so it waits for their first session or lease, also in a new
+ * cluster (requests/client_shares.c).
  */
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"

@@ -2,7 +2,7 @@
  * versions: the table of the versions that the other members understand.  upgrade.c explains what a version protects.
  *
  * A node states its version in the field `understands` of `hello`, `hello_ok` and `status_ok`.  Every release replies to
- * `status`.  While the cluster is below this release's version, each node polls the others, and shares its table:
+ * `status`.  While the cluster may need a later version, each node polls the others, and shares its table:
  *
  *     {"type":"versions","understands":5,"versions":[["n2",5,1],["n3",4,2]]}   a message to the peers that know it
  *     {"versions":[["n2",5,1],["n3",4,2]],"truncate":0}                        a record in each segment
@@ -276,7 +276,7 @@ bool versions_has_older_member(struct consensus *c)
 	struct walk walk;
 
 	for (const struct peer_version *peer = first_member(c, &walk); peer; peer = next_member(c, &walk))
-		if (peer->serial && peer->version < NODE_VERSION)
+		if (peer->serial && peer->version < KV_FOUNDING_VERSION)
 			return true;
 	return false;
 }

@@ -25,7 +25,7 @@ struct versions {
 bool versions_allow_founding(struct consensus *);
 /* Polls the members from time to time.  Returns true if all of them understand version 3. */
 bool versions_allow_id(struct consensus *);
-/* True if a member has stated a version below this release's, or has replied without one. */
+/* True if a member has stated a version below that of a new cluster, or has replied without one. */
 bool versions_has_older_member(struct consensus *);
 /* Handles a message of the type `versions`. */
 void versions_receive(struct consensus *, const struct wire_line *);

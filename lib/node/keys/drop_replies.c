@@ -8,6 +8,8 @@
  * After the first two, a retry gets error 13 and does not run again: either its session still shows that it has run, or its
  * stamp is refused (session.h).  The third can only make an `absent` condition fail (deletions.h).
  *
+ * From version 6 on, the first two forms may have "largest":true, which takes from the clients with the largest shares first.
+ *
  * Only a leader proposes the entry, when the disks are full (requests/reply_drop.c).
  */
 #include "lib/node/keys/session_inside.h"
@@ -34,6 +36,8 @@ void kv_drop_replies_prepare(const struct kv *kv, struct buf *command)
 	uint64_t deletions = deletions_bytes(&kv->deletions, kv->applied);
 
 	buf_puts(command, "{\"type\":\"drop_replies\",");
+	if (kv->version >= KV_SHARES_VERSION)
+		buf_puts(command, "\"largest\":true,");
 	if (replies >= sessions && replies >= deletions)
 		buf_printf(command, "\"keep\":%ju}", (uintmax_t)(replies / SPARED_FRACTION));
 	else if (sessions >= deletions)
@@ -76,19 +80,27 @@ void kv_drop_idle_replies_prepare(const struct kv *kv, uint64_t idle_index, stru
 
 void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command, struct buf *answer)
 {
-	enum { KEEP, SESSIONS, DELETIONS, FIELDS };
+	enum { KEEP, SESSIONS, DELETIONS, LARGEST, FIELDS };
 	struct wire_value field[FIELDS];
 	uint64_t keep;
+	bool starts_with_largest;
 
 	if (kv->version < 5) {
 		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 		return;
 	}
-	wire_body(WIRE_NAMES("keep", "sessions", "deletions"), command, field);
-	if (wire_u64(&field[KEEP], &keep))
+	wire_body(WIRE_NAMES("keep", "sessions", "deletions", "largest"), command, field);
+	starts_with_largest = kv->version >= KV_SHARES_VERSION && wire_true(&field[LARGEST]);
+	if (wire_u64(&field[KEEP], &keep)) {
+		if (starts_with_largest)
+			sessions_drop_largest_replies(&kv->sessions, keep);
 		sessions_drop_replies(&kv->sessions, keep);
-	if (wire_u64(&field[SESSIONS], &keep))
+	}
+	if (wire_u64(&field[SESSIONS], &keep)) {
+		if (starts_with_largest)
+			sessions_evict_largest_guarded(&kv->sessions, keep);
 		sessions_evict_guarded(&kv->sessions, keep);
+	}
 	if (wire_true(&field[DELETIONS]))
 		deletions_reset(&kv->deletions, index);
 	answer_constant(answer, "\"type\":\"drop_replies_ok\"");

@@ -21,7 +21,7 @@ struct kv *kv_new(uint64_t seed)
 	struct kv *kv = must_calloc(1, sizeof(*kv));
 
 	records_init(&kv->records, seed);
-	leases_init(&kv->leases);
+	leases_init(&kv->leases, kv->records.seed);
 	kv->version = 1;
 	sessions_init(&kv->sessions, answers, kv->records.seed);
 	kv->sessions.before_change = snapshot_before_session;
@@ -105,6 +105,11 @@ uint64_t kv_leases(const struct kv *kv)
 uint32_t kv_version(const struct kv *kv)
 {
 	return kv->version;
+}
+
+bool kv_has_named_clients(const struct kv *kv)
+{
+	return kv->sessions.has_clients || kv->leases.has_clients;
 }
 
 uint64_t kv_sessions(const struct kv *kv)
@@ -193,5 +198,11 @@ uint64_t kv_fingerprint(const struct kv *kv)
 		sum += expiry_fingerprint(&kv->expiry) + deletions_fingerprint(&kv->deletions);
 	if (kv->sessions.strict)
 		sum += fold(kv->sessions.forgotten, kv->sessions.stamp, (struct wire_text){ "stamp", 5 });
+	for (size_t i = 0; i < kv->sessions.shares.count; i++) {
+		const struct share *share = shares_at(&kv->sessions.shares, i);
+
+		if (share->forgotten > kv->sessions.forgotten)
+			sum += fold(share->forgotten, 3, share_prefix(share));
+	}
 	return kv->version == 1 ? sum : fold(sum, kv->leases.since, (struct wire_text){ 0 });
 }

@@ -33,7 +33,9 @@
 #include <stdint.h>
 
 enum {
-	KV_VERSION = 5,                         /* the newest version of the store: see kv_version */
+	KV_VERSION = 6,                         /* the newest version of the store: see kv_version */
+	KV_FOUNDING_VERSION = 5,                /* of a new cluster */
+	KV_SHARES_VERSION = 6,                  /* divides the limits on sessions and leases among the clients */
 	KV_SESSION_ID_BYTES_MAX = 64,
 	KV_ANSWERS_KEPT = 16,                   /* of a session */
 	KV_DEPTH_MAX = 100,                     /* containers in each other, of a key or a value: more than wire lets pass */
@@ -50,6 +52,7 @@ enum {
 #define KV_CLOCK_US_MAX (WIRE_NUMBER_MAX - 1000 * WIRE_TTL_MS_MAX - 1)
 #define KV_SESSIONS_MAX KNOB(KV_SESSIONS_MAX, 65536)  /* more: the one longest unused goes */
 #define KV_SESSION_ENTRIES KNOB(KV_SESSION_ENTRIES, 1 << 22)  /* a session unused for so many entries goes */
+#define KV_SESSION_ENTRIES_6 (256 * (uint64_t)KV_SESSION_ENTRIES)  /* in version 6, so that a busy client ages no other */
 /* of one that is kept; a repeat of a longer one gets error 13 */
 #define KV_ANSWER_BYTES_MAX KNOB(KV_ANSWER_BYTES_MAX, 1 << 20)
 /* of all that are kept; beyond, answers are dropped, and before version 3 the session longest unused */
@@ -66,7 +69,7 @@ enum {
 #define KV_LIST_BYTES_MAX KNOB(KV_LIST_BYTES_MAX, 4 << 20)  /* of an answer: `more` is true where it was cut */
 /* of an answer: a txn with a longer one is refused, error 14; in version 2 what it reads counts alone */
 #define KV_TXN_BYTES_MAX KNOB(KV_TXN_BYTES_MAX, 4 << 20)
-#define KV_LEASES_MAX KNOB(KV_LEASES_MAX, 65536)
+#define KV_LEASES_MAX KNOB(KV_LEASES_MAX, 65536)  /* in version 6, of one client: see lease_shares.c */
 #define KV_LEASE_KEYS_MAX KNOB(KV_LEASE_KEYS_MAX, 10000)  /* that are bound to one lease */
 
 struct kv;
@@ -129,8 +132,11 @@ void kv_drop_idle_replies_prepare(const struct kv *, uint64_t idle_index, struct
  * 3: the entry ["version",3,ID,JUMP] was applied (consensus/upgrade.c).
  * 4: its mark (mark.h) was applied.  It adds timers (expiry.h), `get`, `absent`, `brief` and long transactions.
  * 5: likewise.  It adds batches (batch.h), and the entry that drops stored replies.
+ * 6: likewise.  Each client has a share of the sessions (session_shares.c) and of the leases (lease_shares.c).
  */
 uint32_t kv_version(const struct kv *);
+/* True if this process has seen a session or a lease of a client under rights.  It is not part of the state. */
+bool kv_has_named_clients(const struct kv *);
 
 /*
  * Indexes in requests, replies, changes and snapshots are log indexes plus this offset, which a restore and each batch
@@ -191,6 +197,16 @@ void kv_keep(struct kv *, const char *body, size_t len, uint64_t now_ns, struct 
  * is over, and *next_ns says when to ask again, at the latest (UINT64_MAX: there is none).
  */
 bool kv_lease_over(struct kv *, uint64_t now_ns, struct buf *command, uint64_t *next_ns);
+
+/* All zero while every client can create a lease. */
+struct kv_lease_shortage {
+	uint64_t clients;               /* how many of the clients that hold leases cannot create another */
+	bool refuses_all;               /* nor can a client that holds none */
+	bool refuses_unnamed;           /* nor can the clients without a name */
+	struct wire_text largest;       /* the prefix of the client with the most leases (shares.h) */
+	uint64_t largest_leases;
+};
+struct kv_lease_shortage kv_lease_shortage(const struct kv *);
 
 /* --- Snapshots --- */
 

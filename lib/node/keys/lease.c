@@ -8,11 +8,12 @@
 #include <assert.h>
 #include <stdlib.h>
 
-void leases_init(struct leases *leases)
+void leases_init(struct leases *leases, const uint8_t seed[16])
 {
 	*leases = (struct leases){ .soonest_ns = UINT64_MAX };
 	table_init(&leases->table);
 	table_init(&leases->bound);
+	shares_init(&leases->shares, seed);
 }
 
 void leases_release(struct leases *leases)
@@ -32,6 +33,7 @@ void leases_release(struct leases *leases)
 	}
 	table_release(&leases->table);
 	table_release(&leases->bound);
+	shares_release(&leases->shares);
 }
 
 /* --- By name --- */
@@ -73,6 +75,9 @@ struct lease *lease_new(struct kv *kv, struct wire_text name, uint64_t ttl_ms, u
 	*(lease->older ? &lease->older->newer : &leases->oldest) = lease;
 	leases->newest = lease;
 	leases->count++;
+	leases->has_clients |= has_client_prefix(name);
+	lease->share = shares_open(&leases->shares, client_prefix(name));
+	shares_add(&leases->shares, lease->share, SHARE_COUNT, 1);
 	table_add(&leases->table, hash_of(kv, name), lease);
 	return lease;
 }
@@ -87,6 +92,9 @@ static void lease_free(struct kv *kv, struct lease *lease)
 	*(lease->newer ? &lease->newer->older : &leases->newest) = lease->older;
 	leases->count--;
 	leases->idle -= lease->idle;
+	shares_add(&leases->shares, lease->share, SHARE_COUNT, -1);
+	if (!lease->share->amount[SHARE_COUNT])
+		shares_close(&leases->shares, lease->share);
 	table_remove(&leases->table, hash_of(kv, lease_name(lease)), lease);
 	free(lease);
 }
@@ -308,10 +316,8 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 		answer_error(answer, WIRE_ABORT, "the key is there and is no lock");
 		return;
 	}
-	if (!lease && kv->leases.count == KV_LEASES_MAX) {
-		answer_error(answer, WIRE_ABORT, KV_LIMIT_TEXT(kv, "there are too many leases", "the limit is 65536"));
+	if (!lease && !lease_admit(kv, name, answer))
 		return;
-	}
 	if (lease) {
 		lease_again(kv, index, lease);
 	} else {

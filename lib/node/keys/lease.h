@@ -13,7 +13,7 @@
 #include "lib/node/keys/kv.h"
 #include "lib/node/keys/records.h"
 #include "lib/node/keys/request.h"
-#include "lib/node/keys/table.h"
+#include "lib/node/keys/shares.h"
 
 struct lock {
 	struct record *record;
@@ -34,6 +34,7 @@ struct lease {
 	struct lock *lock;                      /* the lock that it holds or waits for, or NULL */
 	struct lease *ahead, *behind;           /* in the queue */
 	struct bound *bound;
+	struct share *share;
 	uint64_t index;                         /* of the command that created it */
 	uint64_t last;                          /* the index of the last `lease` command for it */
 	uint32_t bound_count;
@@ -52,6 +53,8 @@ struct leases {
 	struct table bound;                     /* by the key's hash */
 	struct lease *oldest, *newest;
 	uint64_t count, idle;                   /* all leases; the idle ones */
+	struct shares shares;
+	bool has_clients;                       /* not replicated: see kv_has_named_clients */
 	uint64_t since;                         /* the index of the last takeover entry, or 0 */
 	/* Not replicated: see lease_time.c. */
 	uint64_t soonest_ns;                    /* the earliest expiry among the leases that the search has passed */
@@ -62,7 +65,7 @@ struct leases {
 	struct lease *search;                   /* the next lease to check for expiry; NULL: no search is running */
 };
 
-void leases_init(struct leases *);
+void leases_init(struct leases *, const uint8_t seed[16]);
 void leases_release(struct leases *);
 
 struct lease *lease_find(const struct kv *, struct wire_text name);
@@ -74,6 +77,11 @@ static inline struct wire_text lease_name(const struct lease *lease)
 {
 	return (struct wire_text){ .p = lease->name, .len = lease->name_len };
 }
+
+/* lease_shares.c.  The most leases of all clients together. */
+uint64_t leases_capacity(const struct kv *);
+/* Whether the limits allow a new lease of this name.  Otherwise the error is in `answer`. */
+bool lease_admit(struct kv *, struct wire_text name, struct buf *answer);
 
 /* Creates the newest lease.  The caller has checked that the name is free and the limit is not reached. */
 struct lease *lease_new(struct kv *, struct wire_text name, uint64_t ttl_ms, uint64_t index);

@@ -100,7 +100,8 @@ static bool load_lease(struct kv *kv, const struct lease_line *line, struct wire
 	if (!wire_u64(&line->ttl, &ttl) || !request_ttl_is_good(ttl) || !wire_u64(&line->index, &index) ||
 	    !wire_u64(&line->last, last) || *last < index || idle_ms > ttl || counted_ms > idle_ms)
 		return false;
-	if (index <= (kv->leases.newest ? kv->leases.newest->index : 0) || kv->leases.count == KV_LEASES_MAX || lease_find(kv, name))
+	if (index <= (kv->leases.newest ? kv->leases.newest->index : 0) || kv->leases.count == leases_capacity(kv) ||
+	    lease_find(kv, name))
 		return false;
 	lease = lease_new(kv, name, ttl, index);
 	lease->last = *last;

@@ -118,6 +118,8 @@ static void forget_answer(struct sessions *sessions, struct session *s, size_t p
 	if (!s->kept || !s->kept[place])
 		return;
 	sessions->kept_bytes -= s->kept[place]->len;
+	if (s->share)
+		shares_add(&sessions->shares, s->share, SHARE_BYTES, -(int64_t)s->kept[place]->len);
 	free(s->kept[place]);
 	s->kept[place] = NULL;
 }
@@ -156,6 +158,8 @@ static void keep_text(struct sessions *sessions, struct session *s, size_t place
 	memcpy(kept->text, text.p, text.len);
 	s->kept[place] = kept;
 	sessions->kept_bytes += text.len;
+	if (s->share)
+		shares_add(&sessions->shares, s->share, SHARE_BYTES, kept->len);
 	count_answer(sessions, s, place);
 }
 
@@ -197,6 +201,8 @@ static void link_newest(struct sessions *sessions, struct session *s)
 	s->newer = s->older ? s->older->newer : sessions->oldest;
 	*(s->older ? &s->older->newer : &sessions->oldest) = s;
 	*(s->newer ? &s->newer->older : &sessions->newest) = s;
+	if (s->share)
+		session_share_reorder(s);
 }
 
 static void unlink_session(struct sessions *sessions, struct session *s)
@@ -238,12 +244,18 @@ void sessions_init(struct sessions *sessions, const struct session_words *words,
 	*sessions = (struct sessions){ .words = words };
 	memcpy(sessions->seed, seed, sizeof(sessions->seed));
 	table_init(&sessions->table);
+	shares_init(&sessions->shares, seed);
 }
 
 static void session_free(struct sessions *sessions, struct session *s)
 {
 	for (size_t i = 0; i < KV_ANSWERS_KEPT; i++)
-		forget_answer(sessions, s, i);
+		if (s->word[i] != WORD_TEXT || s->kept)
+			forget_answer(sessions, s, i);
+	if (s->share)
+		session_share_leave(sessions, s);
+	else
+		session_raise(&sessions->forgotten, s->stamp);
 	free(s->kept);
 	free(s);
 }
@@ -258,6 +270,7 @@ void sessions_release(struct sessions *sessions)
 	}
 	assert(!sessions->kept_bytes);
 	table_release(&sessions->table);
+	shares_release(&sessions->shares);
 }
 
 static bool same_id(const void *session, const void *key)
@@ -286,6 +299,7 @@ struct session *session_new(struct sessions *sessions, const char *name, uint64_
 	link_newest(sessions, s);
 	sessions->count++;
 	sessions->id_bytes += len;
+	sessions->has_clients |= has_client_prefix(session_id(s));
 	return s;
 }
 
@@ -305,7 +319,6 @@ static void before_change(struct sessions *sessions, struct session *s)
 void session_remove(struct sessions *sessions, struct session *s)
 {
 	before_change(sessions, s);
-	session_raise(&sessions->forgotten, s->stamp);
 	table_remove(&sessions->table, records_hash(sessions->seed, s->id, s->id_len), s);
 	unlink_session(sessions, s);
 	sessions->count--;
@@ -317,7 +330,8 @@ void session_remove(struct sessions *sessions, struct session *s)
 void sessions_expire(struct sessions *sessions, uint64_t index)
 {
 	sessions_sort(sessions);
-	while (sessions->oldest && index - sessions->oldest->last > KV_SESSION_ENTRIES)
+	while (sessions->oldest && index - sessions->oldest->last > KV_SESSION_ENTRIES &&
+	       (!sessions->is_divided || index - sessions->oldest->last > KV_SESSION_ENTRIES_6))
 		session_remove(sessions, sessions->oldest);
 }
 
@@ -331,25 +345,14 @@ void sessions_jump(struct sessions *sessions, uint64_t from, uint64_t to)
 
 /* --- Requests --- */
 
-/* Removes the session that is unused for longest.  False: there is none that may go. */
-static bool evict(struct sessions *sessions)
-{
-	struct session *s = sessions->oldest;
-
-	if (s && s == sessions->busy)
-		s = s->newer;
-	if (s)
-		session_remove(sessions, s);
-	return s;
-}
-
 /* The session, or a new one in place of NULL, is used at this index. */
 struct session *session_use(struct sessions *sessions, uint64_t index, const char *id, struct session *s)
 {
 	if (!s) {
-		while (sessions->count >= KV_SESSIONS_MAX && evict(sessions))
-			;
+		sessions_make_room(sessions, id);
 		s = session_new(sessions, id, index);
+		if (sessions->is_divided)
+			session_share_join(sessions, s);
 		session_set_guarded(sessions, s, sessions->guards);
 		return s;
 	}
@@ -360,8 +363,7 @@ struct session *session_use(struct sessions *sessions, uint64_t index, const cha
 	return s;
 }
 
-/* Replaces the reply by a text of at most `bytes`. */
-static void drop_answer(struct sessions *sessions, struct session *s, uint64_t seq, size_t bytes)
+void session_drop_answer(struct sessions *sessions, struct session *s, uint64_t seq, size_t bytes)
 {
 	size_t place = seq % KV_ANSWERS_KEPT;
 	struct wire_text rest = shortened(s, session_text(sessions, s, seq));
@@ -372,57 +374,6 @@ static void drop_answer(struct sessions *sessions, struct session *s, uint64_t s
 		keep_text(sessions, s, place, rest);
 	else
 		set_word(sessions, s, place, WORD_TOO_LONG);
-}
-
-/* Drops texts longer than `bytes`, the oldest first, until all texts take at most `goal` bytes. */
-static void drop_answers(struct sessions *sessions, size_t bytes, uint64_t goal)
-{
-	for (struct session *s = sessions->oldest; s && sessions->kept_bytes > goal; s = s->newer)
-		for (uint64_t seq = session_first(s); s->kept && seq <= s->seq && sessions->kept_bytes > goal; seq++) {
-			const struct kept *kept = s->kept[seq % KV_ANSWERS_KEPT];
-
-			if (kept && kept->len > bytes)
-				drop_answer(sessions, s, seq, bytes);
-		}
-}
-
-static void drop_replies_above(struct sessions *sessions, size_t bytes, uint64_t keep)
-{
-	for (struct session *s = sessions->oldest; s && sessions->reply_bytes > keep; s = s->newer)
-		for (uint64_t seq = session_first(s); seq <= s->seq && sessions->reply_bytes > keep; seq++)
-			if (session_reply_bytes(sessions, s, seq % KV_ANSWERS_KEPT) > bytes)
-				drop_answer(sessions, s, seq, sizeof(SESSION_DONE));
-}
-
-void sessions_drop_replies(struct sessions *sessions, uint64_t keep)
-{
-	drop_replies_above(sessions, KV_ANSWER_SMALL_BYTES, keep);
-	drop_replies_above(sessions, sizeof(SESSION_DONE), keep);
-	drop_replies_above(sessions, 0, keep);
-}
-
-void sessions_evict_guarded(struct sessions *sessions, uint64_t keep)
-{
-	struct session *newer;
-
-	for (struct session *s = sessions->oldest; s && sessions->guarded > keep; s = newer) {
-		newer = s->newer;
-		if (s->guarded)
-			session_remove(sessions, s);
-	}
-}
-
-void sessions_keep_limits(struct sessions *sessions)
-{
-	/* A quarter of the room is freed, so this walk is rare. */
-	uint64_t goal = KV_ANSWERS_BYTES_MAX - KV_ANSWERS_BYTES_MAX / 4;
-
-	if (sessions->strict && sessions->kept_bytes > KV_ANSWERS_BYTES_MAX) {
-		drop_answers(sessions, KV_ANSWER_SMALL_BYTES, goal);
-		drop_answers(sessions, 0, goal);
-	}
-	while ((sessions->kept_bytes > KV_ANSWERS_BYTES_MAX || sessions->count > KV_SESSIONS_MAX) && evict(sessions))
-		;
 }
 
 /* From then on its last request is this one, and what it had of those in between is none. */
@@ -456,6 +407,8 @@ void session_leave_out(struct sessions *sessions, uint64_t index, const char *id
 
 bool session_is_stale(const struct sessions *sessions, const char *id, uint64_t seq, uint64_t stamp)
 {
+	if (sessions->is_divided)
+		return session_is_stale_in_share(sessions, id, seq, stamp);
 	return stamp && stamp <= sessions->forgotten && session_lacks(sessions, id, seq);
 }
 

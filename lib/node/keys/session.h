@@ -8,7 +8,8 @@
  * and a request may still come that has one of them.
  *
  * All sessions are in the order of their last use (session_order).  The oldest go, by rules that depend on nothing but the commands: see
- * KV_SESSIONS_MAX, KV_SESSION_ENTRIES, KV_ANSWERS_BYTES_MAX.
+ * KV_SESSIONS_MAX, KV_SESSION_ENTRIES, KV_ANSWERS_BYTES_MAX.  From version 6 on, the client that holds the most loses
+ * first: see session_shares.c.
  *
  * A request can have a stamp, a number that is the same in all its copies.  Invariant: if a stamped request was
  * applied, either its session shows that, or its stamp is at most `forgotten`.  So a request with a greater stamp runs
@@ -19,7 +20,7 @@
 
 #include "lib/base/json/wire.h"
 #include "lib/node/keys/kv.h"
-#include "lib/node/keys/table.h"
+#include "lib/node/keys/shares.h"
 
 /* An answer, or how it begins: as the client hears it, and as a snapshot has it. */
 struct session_words { struct wire_text said, stored; };
@@ -45,6 +46,8 @@ struct session {
 	uint8_t word[KV_ANSWERS_KEPT];          /* of the answer to seq, at seq % KV_ANSWERS_KEPT: its number in `words`, or SESSION_NONE */
 	bool guarded;                           /* it has started in version 5, and each of its requests had a stamp */
 	struct kept **kept;                     /* texts, by the same places; NULL while there are none */
+	struct share *share;                    /* NULL before version 6 */
+	struct linked_node of_share;
 	uint32_t id_len;
 	char id[];                              /* with a NUL behind it */
 };
@@ -61,6 +64,9 @@ struct sessions {
 	bool guards;                            /* version 5: new sessions can be guarded, and short forms load */
 	bool abbreviates;                       /* session_write uses version 5's short form for dropped replies */
 	bool strict;                            /* version 3: stamps count; long answers evict no session */
+	bool is_divided;                        /* version 6: each session has a share */
+	bool has_clients;                       /* not replicated: see kv_has_named_clients */
+	struct shares shares;
 	uint64_t stamp, forgotten;              /* the greatest stamp of all sessions, and of those that are gone */
 	const struct session *busy;             /* its request is being applied, so it stays; or NULL */
 	bool unsorted;                          /* loaded, and not yet put in order */
@@ -100,6 +106,12 @@ void sessions_expire(struct sessions *, uint64_t index);
 void sessions_drop_replies(struct sessions *, uint64_t keep);
 /* Forgets the oldest guarded sessions until `keep` of them remain.  Their stamps keep every retry from running again. */
 void sessions_evict_guarded(struct sessions *, uint64_t keep);
+
+/* Starts version 6. */
+void sessions_divide(struct sessions *);
+/* These work toward the same goals as the two above, at the expense of the largest shares.  They may stop short. */
+void sessions_drop_largest_replies(struct sessions *, uint64_t keep);
+void sessions_evict_largest_guarded(struct sessions *, uint64_t keep);
 
 /* The index jumps.  Each session keeps its age. */
 void sessions_jump(struct sessions *, uint64_t from, uint64_t to);
@@ -149,9 +161,9 @@ void session_put_answers(const struct sessions *, const struct session *, size_t
 
 /* A line of a snapshot: `{"session":"c1","last":17,"seq":3,"answers":[{...},...]}`; none of its requests is under way. */
 void session_write(const struct sessions *, const struct session *, struct buf *lines);
-/* The line before those of the sessions, `{"forgotten":0,"stamp":0}`; nothing before version 3. */
+/* The lines before those of the sessions: `{"forgotten":0,"stamp":0}` and the shares; nothing before version 3. */
 void sessions_write_head(const struct sessions *, struct buf *lines);
-/* Loads either kind of line.  False: it is invalid, and nothing has changed. */
+/* Loads any such kind of line.  False: it is invalid, and nothing has changed. */
 __attribute__((warn_unused_result))
 bool session_load_line(struct sessions *, struct wire_text line, uint64_t *last);
 

@@ -49,7 +49,7 @@ static size_t choose(const struct sessions *sessions, const char *after, const s
 		if (strcmp(s->id, after) > 0)
 			chosen[count++] = s;
 	}
-	for (*forgotten = sessions->forgotten; s; s = s->older)
+	for (*forgotten = sessions_greatest_forgotten(sessions); s; s = s->older)
 		session_raise(forgotten, s->stamp);
 	qsort(chosen, count, sizeof(*chosen), name_order);
 	return count;

@@ -1,4 +1,4 @@
-/* session_inside: what session.c (the session table) shares with session_text.c (its JSON form) and drop_replies.c. */
+/* session_inside: what session.c (the session table) shares with the other session_*.c and with drop_replies.c. */
 #ifndef KEYS_SESSION_INSIDE_H
 #define KEYS_SESSION_INSIDE_H
 
@@ -18,6 +18,11 @@ static inline void session_raise(uint64_t *greatest, uint64_t stamp)
 		*greatest = stamp;
 }
 
+static inline struct wire_text session_id(const struct session *s)
+{
+	return (struct wire_text){ s->id, s->id_len };
+}
+
 uint64_t session_first_kept(uint64_t seq);
 /* True if error 13 has replaced the reply at this place of `word`. */
 bool session_is_dropped(const struct session *, size_t place);
@@ -31,5 +36,35 @@ void sessions_keep_limits(struct sessions *sessions);
 struct session *session_find(const struct sessions *sessions, const char *name);
 struct session *session_new(struct sessions *sessions, const char *name, uint64_t last);
 void session_remove(struct sessions *sessions, struct session *s);
+/* Replaces the reply by a text of at most `bytes`. */
+void session_drop_answer(struct sessions *, struct session *, uint64_t seq, size_t bytes);
+
+/* --- session_limits.c --- */
+
+/* Evicts sessions until there is room for a new one of this name. */
+void sessions_make_room(struct sessions *, const char *id);
+/* Drops the session's texts of more than `bytes`, the oldest first, until *total, which counts them, is at most `goal`. */
+void session_drop_texts(struct sessions *, struct session *, size_t bytes, const uint64_t *total, uint64_t goal);
+
+/* --- session_shares.c --- */
+
+void session_share_join(struct sessions *, struct session *);
+/* The session must have no texts left. */
+void session_share_leave(struct sessions *, struct session *);
+/* Call after the session has moved in the list of all sessions. */
+void session_share_reorder(struct session *);
+/*
+ * The oldest session that is not busy of the client with the most sessions, or NULL.  The client of `new_id`, which may be NULL,
+ * wins a tie.  The table must have a share.
+ */
+struct session *sessions_oldest_of_largest(const struct sessions *, const char *new_id);
+/* Drops a quarter of the texts of the client that has the most bytes of them. */
+void sessions_shrink_largest(struct sessions *);
+bool session_is_stale_in_share(const struct sessions *, const char *id, uint64_t seq, uint64_t stamp);
+/* The stamp up to which a request of any client may have been forgotten. */
+uint64_t sessions_greatest_forgotten(const struct sessions *);
+void sessions_write_shares(const struct sessions *, struct buf *lines);
+__attribute__((warn_unused_result))
+bool sessions_load_share(struct sessions *, const struct wire_value *client, uint64_t forgotten);
 
 #endif

@@ -126,11 +126,11 @@ const char *session_answers_fault(uint64_t seq, struct wire_text answers)
 	       "'session' in 'txn' must list the last 16 replies, or all replies if there are fewer";
 }
 
-enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, GUARDED, FIELDS };
+enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, GUARDED, CLIENT, FIELDS };
 
 static const struct wire_names *line_names(void)
 {
-	return WIRE_NAMES("session", "last", "seq", "answers", "stamp", "forgotten", "guarded");
+	return WIRE_NAMES("session", "last", "seq", "answers", "stamp", "forgotten", "guarded", "client");
 }
 
 static void take_stamps(struct sessions *sessions, const struct wire_value field[FIELDS])
@@ -179,6 +179,8 @@ static bool load_session(struct sessions *sessions, const struct wire_value fiel
 	if (take_answers(sessions, s, seq, field[ANSWERS].json) && sessions->kept_bytes <= KV_ANSWERS_BYTES_MAX) {
 		s->stamp = session_stamp(&field[STAMP]);
 		session_set_guarded(sessions, s, wire_true(&field[GUARDED]));
+		if (sessions->is_divided)
+			session_share_join(sessions, s);
 		return true;
 	}
 	session_remove(sessions, s);
@@ -190,6 +192,7 @@ void sessions_write_head(const struct sessions *sessions, struct buf *lines)
 	if (sessions->strict)
 		buf_printf(lines, "{\"forgotten\":%ju,\"stamp\":%ju}\n", (uintmax_t)sessions->forgotten,
 			   (uintmax_t)sessions->stamp);
+	sessions_write_shares(sessions, lines);
 }
 
 bool session_load_line(struct sessions *sessions, struct wire_text line, uint64_t *last)
@@ -199,10 +202,12 @@ bool session_load_line(struct sessions *sessions, struct wire_text line, uint64_
 	wire_body(line_names(), line, field);
 	if (field[ID].kind != WIRE_ABSENT)
 		return load_session(sessions, field, last);
+	*last = 0;
+	if (field[CLIENT].kind != WIRE_ABSENT)
+		return sessions_load_share(sessions, &field[CLIENT], session_stamp(&field[FORGOTTEN]));
 	if (sessions->strict || field[FORGOTTEN].kind != WIRE_NUMBER || field[STAMP].kind != WIRE_NUMBER)
 		return false;
 	sessions->strict = true;
 	take_stamps(sessions, field);
-	*last = 0;
 	return true;
 }

@@ -20,6 +20,7 @@ struct origin {
 	bool admin;                     /* not a read or write of data: left out of the latency histogram */
 	bool keep;                      /* it renews a lease, and so may overtake other forwarded requests */
 	uint8_t version;                /* it needs this version, whose mark this node had not applied at dispatch; or 0 */
+	uint16_t account;               /* of its client in the ledger of the queues; 0: `src` determines that */
 };
 
 /* The text of an indefinite error, for a request that a former leader may have proposed. */

@@ -38,13 +38,24 @@ static void add_straggler(struct queue *q, struct straggler straggler)
 	q->stragglers++;
 }
 
+/* The request lies at the end of the buffer. */
+__attribute__((noinline))
+static void add_to_ledger(struct queue *q, const struct origin *o)
+{
+	struct waiting *w = (struct waiting *)(void *)(q->bytes.at + q->bytes.len);
+
+	w->account = origin_account(o, q->ledger);
+	if (w->account)
+		ledger_charge(q->ledger, w->account, size_of(w));
+}
+
 void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wire_text body)
 {
 	struct waiting w = {
 		.key = key, .deadline_ns = o->deadline_ns, .sent = o->sent, .forward = o->forward, .process = o->process,
 		.admin = o->admin, .keep = o->keep, .arrival = o->arrival, .postponed_ns = o->postponed_ns,
 		.version = o->version,
-		.src_len = (uint32_t)o->src.len, .msg_id_len = (uint32_t)o->msg_id.len, .body_len = (uint32_t)body.len,
+		.src_len = (uint16_t)o->src.len, .msg_id_len = (uint32_t)o->msg_id.len, .body_len = (uint32_t)body.len,
 	};
 	size_t size = size_of(&w);
 	char *p = buf_room(&q->bytes, size);
@@ -58,8 +69,10 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 	memcpy(p += sizeof(w), o->src.p, o->src.len);
 	memcpy(p += o->src.len, o->msg_id.len ? o->msg_id.p : "", o->msg_id.len);
 	memcpy(p + o->msg_id.len, body.len ? body.p : "", body.len);
-	q->bytes.len += size;
 	q->count++;
+	if (origin_is_named(o) && q->ledger)
+		add_to_ledger(q, o);
+	q->bytes.len += size;
 }
 
 struct waiting *queue_front(const struct queue *q)
@@ -74,11 +87,18 @@ struct waiting *queue_next(const struct queue *q, struct waiting *w)
 	return next < q->bytes.at + q->bytes.len ? (struct waiting *)(void *)next : NULL;
 }
 
+static void remove_from_ledger(struct queue *q, const struct waiting *w)
+{
+	if (w->account)
+		ledger_refund(q->ledger, w->account, size_of(w));
+}
+
 void queue_pop(struct queue *q)
 {
 	size_t size = q->count ? size_of(queue_front(q)) : 0;
 
 	assert(size);
+	remove_from_ledger(q, queue_front(q));
 	buf_drop(&q->bytes, size);
 	q->popped += size;
 	q->count--;
@@ -101,9 +121,11 @@ struct waiting *queue_find(const struct queue *q, uint64_t key)
 
 void queue_release(struct queue *q)
 {
+	for (struct waiting *w = queue_front(q); w; w = queue_next(q, w))
+		remove_from_ledger(q, w);
 	buf_release(&q->bytes);
 	free(q->straggler);
-	*q = (struct queue){ .popped = q->popped };
+	*q = (struct queue){ .popped = q->popped, .ledger = q->ledger };
 }
 
 static struct waiting *first_unexamined(const struct queue *q)
@@ -199,8 +221,10 @@ void queue_truncate(struct queue *q, uint64_t position)
 
 	assert(position >= q->popped);
 	assert(position <= queue_position(q, NULL));
-	for (struct waiting *w = queue_at(q, position); w; w = queue_next(q, w))
+	for (struct waiting *w = queue_at(q, position); w; w = queue_next(q, w)) {
+		remove_from_ledger(q, w);
 		q->count--;
+	}
 	q->bytes.len = position - q->popped;
 	q->examined = earlier(q->examined, position);
 	/* Later requests will have these positions.  The heap is rebuilt in place. */

@@ -13,6 +13,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
+#include "lib/node/kit/ledger.h"
 #include "lib/node/kit/origin.h"
 
 /* A waiting request: this struct, followed by src, msg_id and body. */
@@ -20,7 +21,9 @@ struct waiting {
 	uint64_t key;                   /* chosen by the queue's owner, such as the index that it waits for */
 	uint64_t deadline_ns, postponed_ns, arrival;
 	uint64_t forward, process;
-	uint32_t src_len, msg_id_len, body_len;
+	uint32_t msg_id_len, body_len;
+	uint16_t src_len;
+	uint16_t account;               /* in the queue's ledger, which counts the request until it is removed */
 	bool sent : 1, admin : 1, keep : 1;     /* see struct origin */
 	bool done : 1;                  /* answered or moved; stays queued until it reaches the front */
 	uint8_t version;
@@ -31,12 +34,24 @@ struct waiting {
 struct queue {
 	struct buf bytes;
 	size_t count;
+	struct ledger *ledger;          /* may be shared with other queues; NULL: none */
 	uint64_t popped;                /* the position of the front */
 	uint64_t examined;              /* a position; the requests before it are done or postponed */
 	uint64_t latest_ns;             /* no deadline is later */
 	struct straggler *straggler;    /* a min-heap by deadline; it may still list some that are done or popped */
 	size_t stragglers, straggler_room;
 };
+
+static inline bool origin_is_named(const struct origin *o)
+{
+	return o->account || (o->src.len && *o->src.p == '@');
+}
+
+/* Returns the account of the request's client. */
+static inline uint16_t origin_account(const struct origin *o, struct ledger *ledger)
+{
+	return o->account ? o->account : ledger_account(ledger, ledger_client_id(o->src));
+}
 
 void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire_text body);
 /* The first request, which stays queued until queue_pop, and the next one.  NULL at the end of the queue. */
@@ -56,6 +71,7 @@ void queue_pop(struct queue *);
 void queue_pop_done(struct queue *);
 /* If the queue is empty, frees its memory beyond `keep` bytes. */
 void queue_shrink(struct queue *, size_t keep);
+/* Leaves an empty queue with the same ledger. */
 void queue_release(struct queue *);
 
 /* The position of a request.  For NULL, the position of the next one to be pushed. */
@@ -74,7 +90,7 @@ static inline struct origin waiting_origin(const struct waiting *w)
 		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
 		.admin = w->admin, .keep = w->keep, .arrival = w->arrival, .postponed_ns = w->postponed_ns,
-		.version = w->version,
+		.version = w->version, .account = w->account,
 	};
 }
 

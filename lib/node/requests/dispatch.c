@@ -161,8 +161,8 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 		dispatch_to_class(r, from, type, body);
 	else if (error)
 		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, error);
-	else if (wait_is_full(r))
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
+	else if (wait_refuse_if_full(r, from, body))
+		return;
 	else if (class == MACHINE_READ)
 		dispatch_read(r, from, body);
 	else if (class == MACHINE_KEEP)
@@ -174,9 +174,7 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 void requests_receive_plain_write(struct requests *r, const struct origin *from, struct wire_text body,
 				  const struct plain_write *write)
 {
-	if (wait_is_full(r))
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
-	else if (admit_write(r, from, MACHINE_WRITE, body))
+	if (!wait_refuse_if_full(r, from, body) && admit_write(r, from, MACHINE_WRITE, body))
 		write_add_plain(r, from, body, write);
 }
 

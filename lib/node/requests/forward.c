@@ -16,6 +16,8 @@
  * An older leader would ignore the `ttl` of a write.  So until the mark of version 4, such a request is sent as
  * {"id":7,"body":{"type":"version_4"},"version_4":{...}}, which that leader refuses as unknown.
  *
+ * The request of a client under rights also has the field `client`, a hash of its name, by which the leader divides its queues.
+ *
  * An answer without a body returns the request: the receiver led in that epoch, and did not propose it.  With
  * "sent":true it began a membership change and then lost the leadership.  A request whose reply may be lost with its
  * leader is sent to the next one only if that is harmless: it has a session, or changes nothing.  Any other request
@@ -32,6 +34,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/value.h"
+#include "lib/node/keys/shares.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/overtake.h"
 #include "lib/node/requests/progress.h"
@@ -45,12 +48,14 @@
 
 /* So few bytes of requests leave without waiting for the link. */
 enum { PROMPT_BYTES = 8192 };
+enum { KEEP_BYTES = 1 << 16 };
 
 struct forwarded {
 	struct queue queue;             /* key: the request's number */
 	uint64_t next_number;
 	uint64_t process;               /* identifies this process to the leader */
 	char leader[WIRE_NAME_BYTES_MAX + 1];   /* as of the last turn */
+	struct buf fields;              /* for with_client */
 
 	/* Of the requests that keep their order: the greatest number that the leader has received, and has answered. */
 	uint64_t received, answered;
@@ -111,6 +116,14 @@ static bool overtake(struct requests *r, const struct outbox_forward *request)
 	return overtake_request(r, request, r->forwarded->last_large > r->forwarded->received);
 }
 
+/* Returns the body with the field `client` after it.  Both become part of the request's object. */
+static struct wire_text with_client(struct forwarded *f, struct wire_text body, uint64_t client_id)
+{
+	buf_add(&f->fields, body.p, body.len);
+	wire_put_unless_zero(&f->fields, "client", client_id);
+	return (struct wire_text){ f->fields.at, f->fields.len };
+}
+
 void forward_request(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct outbox_forward request;
@@ -122,11 +135,15 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	}
 	r->env->counters->forwarded++;
 	request = address_to_leader(r, body);
+	if (has_client_prefix(from->src))
+		request.body = with_client(r->forwarded, body, ledger_client_id(from->src));
 	request.needs_version_4 = from->version >= 4;
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;
 	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake(r, &request))
 		outbox_forward(r->outbox, &request);
+	if (r->forwarded->fields.len)
+		buf_clear(&r->forwarded->fields, KEEP_BYTES);
 	queue_push(&r->forwarded->queue, request.number, from, body);
 }
 
@@ -313,6 +330,7 @@ static struct queue *open_class(struct requests *r)
 
 static void close_class(struct requests *r)
 {
+	buf_release(&r->forwarded->fields);
 	free(r->forwarded);
 }
 
@@ -321,9 +339,9 @@ static void expire(struct requests *r)
 	wait_expire(r, &r->forwarded->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
 }
 
-static bool uses_part_of_limit(const struct queue *queue, size_t divisor)
+static bool uses_part_of_limit(const struct requests *r, const struct queue *queue, size_t divisor)
 {
-	return queue->count >= NODE_REQUESTS_MAX / divisor || queue->bytes.len >= NODE_REQUEST_BYTES_MAX / divisor;
+	return queue->count >= r->limit.load.count / divisor || queue->bytes.len >= r->limit.load.bytes / divisor;
 }
 
 static void move_late_requests(struct requests *r)
@@ -331,9 +349,9 @@ static void move_late_requests(struct requests *r)
 	struct forwarded *f = r->forwarded;
 	struct queue *late = &r->late_forwards->queue;
 
-	if (!uses_part_of_limit(&f->queue, 4))
+	if (!uses_part_of_limit(r, &f->queue, 4))
 		return;
-	for (struct waiting *w; (w = queue_front(&f->queue)) && !uses_part_of_limit(late, 1); queue_pop(&f->queue)) {
+	for (struct waiting *w; (w = queue_front(&f->queue)) && !uses_part_of_limit(r, late, 1); queue_pop(&f->queue)) {
 		struct origin from = waiting_origin(w);
 
 		if (w->done)

@@ -143,7 +143,8 @@ static void receive_request(struct requests *r, const struct origin *from, struc
 static void receive_requests(struct requests *r, const struct wire_line *line, struct wire_walk items, uint64_t process)
 {
 	struct sender *sender = sender_of(r->forward_history, line->src, process);
-	struct wire_value item, field[3];
+	struct wire_value item, field[4];
+	uint64_t client_id;
 	struct origin from = {
 		.src = line->src, .process = process, .deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns,
 		.arrival = r->env->counters->lines,
@@ -152,9 +153,12 @@ static void receive_requests(struct requests *r, const struct wire_line *line, s
 	while (wire_walk_next(&items, &item)) {
 		if (!is_object(&item))
 			continue;
-		wire_body(WIRE_NAMES("id", "body", "version_4"), item.json, field);
+		wire_body(WIRE_NAMES("id", "body", "version_4", "client"), item.json, field);
 		if (field[2].kind != WIRE_ABSENT)
 			field[1] = field[2];
+		from.account = LEDGER_UNNAMED;
+		if (field[3].kind == WIRE_NUMBER && wire_u64(&field[3], &client_id))
+			from.account = ledger_account(&r->ledger, client_id);
 		if (wire_u64(&field[0], &from.forward) && from.forward && is_object(&field[1]) && is_first(sender, from.forward))
 			receive_request(r, &from, field[1].json, line->deep);
 	}

@@ -12,6 +12,7 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/client_shares.h"
 #include "lib/node/requests/upgrade_wait.h"
 
 #include <inttypes.h>
@@ -44,7 +45,8 @@ static void share_versions(struct requests *r)
 	const struct kv *keys = apply_keys(r->apply);
 
 	r->outdated->share_ns = UINT64_MAX;
-	if (keys && kv_version(keys) < NODE_VERSION && !view_is_founding(r->view) && is_past_founding(r, keys))
+	if (keys && (kv_version(keys) < KV_FOUNDING_VERSION || client_shares_need_version(r)) &&
+	    !view_is_founding(r->view) && is_past_founding(r, keys))
 		r->outdated->share_ns = consensus_share_versions(r->consensus,
 								 space_log_fits(r->space, VERSIONS_RECORD_BYTES));
 }

@@ -3,7 +3,10 @@
  *
  * Each request has a number that encodes its position in the queue, and the protocol returns that number with the
  * reply.  The outcome of a request that times out is indeterminate.
+ *
+ * The protocol holds the bodies, and runs only so many requests concurrently.  These limits have a ledger of their own.
  */
+#include "lib/node/requests/protocol_request.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/write.h"
@@ -11,10 +14,65 @@
 #include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 16 };
+enum { RUNNING_MAX = 4096 };            /* PAXOS_REQUESTS_MAX also has room for the reserve */
+
+/* What a request adds to the load.  It is zeroed when the request ends. */
+struct charge {
+	uint32_t bytes;
+	uint16_t account;
+};
 
 struct protocol_requests {
-	struct queue queue;             /* key: the request's number, which is its position plus 1 */
+	struct queue queue;             /* key: the request's number, which is its position plus 1.  Body: its struct charge. */
+	struct load running;
+	struct ledger ledger;
 };
+
+/* --- The load --- */
+
+size_t protocol_request_bytes(const struct requests *r)
+{
+	return r->protocol_requests->running.bytes;
+}
+
+static bool refuse_if_busy(struct requests *r, const struct origin *from, struct charge charge)
+{
+	const struct protocol_requests *all = r->protocol_requests;
+	struct load_limit limit = { { RUNNING_MAX, r->limit.load.bytes }, r->limit.request_bytes };
+
+	if (!ledger_admits(&all->ledger, charge.account, charge.bytes, all->running, &limit))
+		wait_refuse_too_many(r, from, "register requests", RUNNING_MAX);
+	else if (storage_is_backlogged(r->storage, write_batch(r).bytes))
+		wait_refuse_too_many(r, from, "requests", r->limit.load.count);
+	else
+		return false;
+	return true;
+}
+
+static void add_charge(struct protocol_requests *all, struct charge charge)
+{
+	all->running.count++;
+	all->running.bytes += charge.bytes;
+	if (charge.account)
+		ledger_charge(&all->ledger, charge.account, charge.bytes);
+}
+
+static void remove_charge(struct protocol_requests *all, struct waiting *w)
+{
+	char *body = (char *)(w + 1) + w->src_len + w->msg_id_len;
+	struct charge charge;
+
+	memcpy(&charge, body, sizeof(charge));
+	if (!charge.bytes)
+		return;
+	all->running.count--;
+	all->running.bytes -= charge.bytes;
+	if (charge.account)
+		ledger_refund(&all->ledger, charge.account, charge.bytes);
+	memset(body, 0, sizeof(charge));
+}
+
+/* --- Requests --- */
 
 static bool is_protocol_type(const struct protocol *protocol, struct wire_text type)
 {
@@ -46,16 +104,17 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 	struct queue *queue = &r->protocol_requests->queue;
 	struct origin from = *origin;
 	uint64_t number = queue_position(queue, NULL) + 1;
+	struct charge charge = { .bytes = (uint32_t)body.len };
 
 	if (from.forward || !is_protocol_type(r->env->options->protocol, type))
 		return false;
 	from.admin = false;     /* registers are data */
-	if (wait_is_full(r) || storage_is_backlogged(r->storage, write_batch(r).bytes)) {
-		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
-	} else if (has_room(r, &from, type, body)) {
-		queue_push(queue, number, &from, (struct wire_text){ 0 });
-		consensus_step(r->consensus, &(struct event){ .kind = EVENT_REQUEST, .request = { number, type, body } });
-	}
+	charge.account = ledger_account(&r->protocol_requests->ledger, ledger_client_id(from.src));
+	if (wait_refuse_if_full(r, &from, body) || refuse_if_busy(r, &from, charge) || !has_room(r, &from, type, body))
+		return true;
+	add_charge(r->protocol_requests, charge);
+	queue_push(queue, number, &from, (struct wire_text){ (const char *)&charge, sizeof(charge) });
+	consensus_step(r->consensus, &(struct event){ .kind = EVENT_REQUEST, .request = { number, type, body } });
 	return true;
 }
 
@@ -69,10 +128,16 @@ static struct waiting *find(const struct requests *r, uint64_t number)
 	return w && !w->done ? w : NULL;
 }
 
-static void pop_done(struct requests *r)
+/* Call after `ended`, which may be NULL, or the overdue requests have got their replies. */
+static void pop_done(struct requests *r, struct waiting *ended)
 {
-	queue_pop_done(&r->protocol_requests->queue);
-	queue_shrink(&r->protocol_requests->queue, KEEP_BYTES);
+	struct protocol_requests *all = r->protocol_requests;
+
+	if (ended)
+		remove_charge(all, ended);
+	for (struct waiting *w; (w = queue_front(&all->queue)) && w->done; queue_pop(&all->queue))
+		remove_charge(all, w);
+	queue_shrink(&all->queue, KEEP_BYTES);
 }
 
 void requests_protocol_reply(struct requests *r, uint64_t number, struct wire_text fields)
@@ -81,7 +146,7 @@ void requests_protocol_reply(struct requests *r, uint64_t number, struct wire_te
 
 	if (w)
 		wait_reply(r, w, fields);
-	pop_done(r);
+	pop_done(r, w);
 }
 
 void requests_protocol_error(struct requests *r, uint64_t number, enum wire_code code, const char *text)
@@ -90,7 +155,7 @@ void requests_protocol_error(struct requests *r, uint64_t number, enum wire_code
 
 	if (w)
 		wait_fail(r, w, code, text);
-	pop_done(r);
+	pop_done(r, w);
 }
 
 uint64_t requests_protocol_deadline(const struct requests *r)
@@ -113,12 +178,14 @@ static struct queue *open_class(struct requests *r)
 
 static void close_class(struct requests *r)
 {
+	ledger_release(&r->protocol_requests->ledger);
 	free(r->protocol_requests);
 }
 
 static void expire(struct requests *r)
 {
-	wait_expire(r, &r->protocol_requests->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
+	wait_fail_overdue(r, &r->protocol_requests->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
+	pop_done(r, NULL);
 }
 
 static uint64_t progress(struct requests *r, const struct waiting *w)

@@ -110,12 +110,8 @@ bool read_barrier_unordered(struct requests *r, enum wait_class_number class, co
 			    struct wire_text body)
 {
 	assert(r->class[class]->resume);
-	if (wait_refuse_if_outside(r, from))
+	if (wait_refuse_if_outside(r, from) || wait_refuse_if_full(r, from, body))
 		return false;
-	if (wait_is_full(r)) {
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, ERROR_TOO_MANY);
-		return false;
-	}
 	queue_push(&r->reads->queue, class, from, body);
 	r->reads->unbatched++;
 	return true;

@@ -12,12 +12,18 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
+/* The request serves all clients of a follower, so under rights it has an account of its own. */
+enum { FOLLOWERS_ID = 1 };
+
+static bool receive(struct requests *r, const struct origin *origin, struct wire_text type, struct wire_text body)
 {
+	struct origin follower = *origin, *from = &follower;
 	struct wire_value unordered;
 
 	if (!from->forward || !wire_text_is(type, "read_index"))
 		return false;
+	if (r->env->counters->rights_checksum)
+		from->account = ledger_account(&r->ledger, FOLLOWERS_ID);
 	wire_body(WIRE_NAMES("unordered"), body, &unordered);
 	if (wire_true(&unordered))
 		read_barrier_unordered(r, WAIT_CLASS_read_index, from, body);

@@ -13,6 +13,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+enum { MEMORY_DIVISOR = 16 };           /* the waiting requests get this fraction of the budget */
+
 #define WAIT_CLASS_ADDRESS(name) &name##_class,
 
 static void open_classes(struct requests *r)
@@ -25,8 +27,10 @@ static void open_classes(struct requests *r)
 		r->queue[i] = classes[i]->open ? classes[i]->open(r) : NULL;
 		assert(!r->queue[i] == !classes[i]->expire);
 		assert(r->queue[i] || !classes[i]->limited);
-		if (classes[i]->limited)
-			r->limited[limited++] = r->queue[i];
+		if (!classes[i]->limited)
+			continue;
+		r->queue[i]->ledger = &r->ledger;
+		r->limited[limited++] = r->queue[i];
 	}
 }
 
@@ -39,6 +43,10 @@ struct requests *requests_new(const struct node_env *env, struct storage *storag
 		.env = env, .storage = storage, .outbox = outbox, .consensus = consensus,
 		.view = consensus_view(consensus), .apply = apply, .space = space,
 		.forward_history = forward_history_new(),
+		.limit = {
+			.load = { NODE_REQUESTS_MAX, env_memory_share(env, MEMORY_DIVISOR, NODE_REQUEST_BYTES_MAX) },
+			.request_bytes = env->options->line_max,
+		},
 	};
 	open_classes(r);
 	return r;
@@ -52,6 +60,7 @@ void requests_free(struct requests *r)
 		if (r->class[i]->close)
 			r->class[i]->close(r);
 	}
+	ledger_release(&r->ledger);
 	forward_history_free(r->forward_history);
 	free(r);
 }

@@ -24,8 +24,9 @@
  * - A definite error ("this did not happen") is sent only for a write that no node has proposed, or that all nodes
  *   skip.  Any other write whose result is unknown gets the indefinite error code 0.
  * - A leader proposes each forwarded request at most once, however often the network delivers it.
- * - New requests are refused while NODE_REQUESTS_MAX wait.  The queues of admin requests and of backups do not count,
- *   and have a limit of their own.  A backup does count while it waits as a read.
+ * - New requests are refused while NODE_REQUESTS_MAX wait, or while their bytes exceed their share of the memory.  Under
+ *   rights, the clients that hold little can use a reserve (kit/ledger.h).  The queues of admin requests and of backups do
+ *   not count, and have a limit of their own.  A backup does count while it waits as a read.
  */
 #ifndef NODE_REQUESTS_REQUESTS_H
 #define NODE_REQUESTS_REQUESTS_H
@@ -86,6 +87,8 @@ uint64_t requests_deadline(const struct requests *);
 uint64_t requests_protocol_deadline(const struct requests *);
 /* The number of requests that count against NODE_REQUESTS_MAX. */
 size_t requests_count(const struct requests *);
+/* The bytes that all waiting requests hold. */
+size_t requests_bytes(const struct requests *);
 /* Returns a new object with the fields of `status_ok`. */
 json_t *requests_status(struct requests *);
 

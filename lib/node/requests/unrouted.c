@@ -49,7 +49,7 @@ struct queue unrouted_take_all(struct requests *r)
 {
 	struct queue all = r->unrouted->queue;
 
-	r->unrouted->queue = (struct queue){ 0 };
+	r->unrouted->queue = (struct queue){ .ledger = all.ledger };
 	return all;
 }
 

@@ -1,7 +1,9 @@
 /* wait_class: the functions that all kinds of waiting request share. */
 #include "lib/node/requests/wait_class.h"
+#include "lib/node/requests/protocol_request.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 void wait_reply(struct requests *r, struct waiting *w, struct wire_text fields)
 {
@@ -69,15 +71,42 @@ size_t requests_count(const struct requests *r)
 	return count;
 }
 
-bool wait_is_full(const struct requests *r)
+size_t requests_bytes(const struct requests *r)
 {
-	size_t count = 0, bytes = 0;
+	size_t bytes = protocol_request_bytes(r);
+
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
+		bytes += r->queue[i] ? r->queue[i]->bytes.len : 0;
+	return bytes;
+}
+
+void wait_refuse_too_many(struct requests *r, const struct origin *from, const char *kind, size_t count_max)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "too many %s are pending on this node: the limits are %zu requests and %.4g MiB", kind,
+		 count_max, (double)r->limit.load.bytes / (1 << 20));
+	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text);
+}
+
+__attribute__((noinline))
+static bool refuse_unless_reserved(struct requests *r, const struct origin *from, size_t bytes, struct load total)
+{
+	if (ledger_admits(&r->ledger, origin_account(from, &r->ledger), bytes, total, &r->limit))
+		return false;
+	wait_refuse_too_many(r, from, "requests", r->limit.load.count);
+	return true;
+}
+
+bool wait_refuse_if_full(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	struct load total = { 0 };
 
 	for (const struct queue *const *queue = r->limited; *queue; queue++) {
-		count += (*queue)->count;
-		bytes += (*queue)->bytes.len;
+		total.count += (*queue)->count;
+		total.bytes += (*queue)->bytes.len;
 	}
-	return count >= NODE_REQUESTS_MAX || bytes > NODE_REQUEST_BYTES_MAX;
+	return !load_is_within(total, &r->limit) && refuse_unless_reserved(r, from, body.len, total);
 }
 
 bool wait_refuse_if_outside(struct requests *r, const struct origin *from)

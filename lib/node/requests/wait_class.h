@@ -23,6 +23,7 @@
 	X(protocol_requests) \
 	X(upgrade_wait) \
 	X(outdated) \
+	X(client_shares) \
 	X(reply_drop) \
 	X(reads) \
 	X(held_reads) \
@@ -40,7 +41,7 @@ struct wait_class {
 	struct queue *(*open)(struct requests *);
 	/* Frees the private struct.  The queue is already released. */
 	void (*close)(struct requests *);
-	/* The queue counts against NODE_REQUESTS_MAX and NODE_REQUEST_BYTES_MAX. */
+	/* The queue counts against the limit in `struct requests`. */
 	bool limited;
 
 	/*
@@ -82,6 +83,8 @@ struct requests {
 
 	const struct wait_class *class[WAIT_CLASS_COUNT];
 	const struct queue *limited[WAIT_CLASS_COUNT + 1];      /* the queues of the limited classes, then NULL */
+	struct load_limit limit;                                /* of those queues together */
+	struct ledger ledger;                                   /* of those queues */
 	struct queue *queue[WAIT_CLASS_COUNT];
 	struct forward_history *forward_history;                /* forward_receive.c */
 	WAIT_CLASSES(WAIT_CLASS_STATE)
@@ -89,7 +92,6 @@ struct requests {
 
 /* The text of the indefinite error for a write that has timed out. */
 #define ERROR_NO_RESULT "the request timed out: it may have taken effect or may do so later"
-#define ERROR_TOO_MANY "too many requests are pending on this node: the limits are 65536 requests and 256 MiB"
 
 /* Both send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);
@@ -101,8 +103,10 @@ void wait_fail(struct requests *, struct waiting *, enum wire_code, const char *
 void wait_fail_overdue(struct requests *, struct queue *, enum wire_code, const char *text);
 /* Does the same, and then pops the requests that are done. */
 void wait_expire(struct requests *, struct queue *, enum wire_code, const char *text);
-/* True if no further request may wait, by the number or the bytes of those in the limited queues. */
-bool wait_is_full(const struct requests *);
+/* Refuses the request, and returns true, if the limited queues have no room for its client. */
+bool wait_refuse_if_full(struct requests *, const struct origin *, struct wire_text body);
+/* Replies that too many requests of this kind are pending. */
+void wait_refuse_too_many(struct requests *, const struct origin *, const char *kind, size_t count_max);
 /* Refuses a client's request, and returns true, if this node is not a member and knows no leader. */
 bool wait_refuse_if_outside(struct requests *, const struct origin *);
 

@@ -12,6 +12,8 @@ struct features with;
 /* The features that a seed of this theme always has, and those that it often has. */
 static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_sessions", "sessions txn", "merges few_sessions few_answers needs odd_texts snapshots crashes" },
+	{ "on_clients", "clients sessions leases few_sessions few_waiting",
+	  "few_answers txn merges needs snapshots crashes restore bursts pipelines cuts" },
 	{ "on_leaders", "aimed cuts",
 	  "deafness holds pauses transfers sessions hints lease_reads echoes" },
 	{ "on_equal_texts", "same_text cuts", "paxos aimed holds pauses" },

@@ -12,14 +12,22 @@ static const char *const keys[] = {
 	"\"a\"", "\"b\"", "\"\\u0061\"", "\"ab\"", "\"list\"", "\"sum\"", "\"door\"", "7", "[\"slot\",1]", "\"é\"",
 	"{\"x\":1,\"y\":2}", "{\"y\":2, \"x\":1}",
 };
-static const struct { const char *name; unsigned ttl_ms; } leases[] = {
+static const struct lease_kind { const char *name; unsigned ttl_ms; } plain_leases[] = {
 	{ "x", 100 }, { "y", 300 }, { "z\\\"é", 1000 }, { "\\u0079", 300 },
+}, client_leases[] = {
+	{ "@a/x", 100 }, { "@a/y", 300 }, { "@b/z\\\"é", 1000 }, { "\\u0040a/y", 300 },
+	{ "@a/w", 1000 }, { "@a/v", 1000 }, { "@b/y", 300 }, { "y", 1000 },
 };
 
 struct draft draft;
 static struct buf *const out = &draft.body;
 
 /* --- Parts --- */
+
+static const struct lease_kind *pick_lease(void)
+{
+	return with.clients ? &PICK(client_leases) : &PICK(plain_leases);
+}
 
 /* As deep as a value may be, or nearly. */
 static const char *deep_value(void)
@@ -266,7 +274,7 @@ static void draw_operation(const char *key)
 		buf_printf(out, "[\"unchanged\",%s,%" PRIu64 "]", key,
 			   draw_chance(50) ? cell_of(key)->index : draw_index());
 		break;
-	default: buf_printf(out, "[\"bind\",%s,\"%s\"]", key, PICK(leases).name);
+	default: buf_printf(out, "[\"bind\",%s,\"%s\"]", key, pick_lease()->name);
 	}
 }
 
@@ -292,7 +300,7 @@ static void draw_expiry_operation(const char *key)
 
 static void draw_txn(void)
 {
-	const char *key = draw_key(), *lease = PICK(leases).name;
+	const char *key = draw_key(), *lease = pick_lease()->name;
 
 	buf_puts(out, ",\"txn\":[");
 	for (uint64_t i = draw_merge(), count = DRAW(1, 1, 2, 3, 6); i < count; i++) {
@@ -327,10 +335,10 @@ static void put_lease(const char *name, unsigned id_percent)
 
 static void draw_lease(void)
 {
-	uint64_t which = draw_below(sizeof(leases) / sizeof(*leases));
+	const struct lease_kind *lease = pick_lease();
 
-	put_lease(leases[which].name, 15);
-	buf_printf(out, ",\"ttl\":%u", draw_chance(95) ? leases[which].ttl_ms : 200);
+	put_lease(lease->name, 15);
+	buf_printf(out, ",\"ttl\":%u", draw_chance(95) ? lease->ttl_ms : 200);
 	if (draw_chance(70))
 		buf_printf(out, ",\"lock\":%s", draw_chance(85) ? "\"door\"" : draw_key());
 	draw_maybe(20, ",\"new\":true");
@@ -338,11 +346,13 @@ static void draw_lease(void)
 
 static void draw_release(void)
 {
-	put_lease(PICK(leases).name, 50);
+	put_lease(pick_lease()->name, 50);
 }
 
 static void draw_keep(void)
 {
+	const struct lease_kind *leases = with.clients ? client_leases : plain_leases;
+
 	if (draw_chance(80)) {
 		draw_release();
 		return;

@@ -45,6 +45,14 @@ static uint64_t draw_stamp(void)
 	return 1 + ++draft.counter / resolution;
 }
 
+/* Under rights, a name starts with its client.  Client a has half of the names, and some belong to a local socket. */
+static const char *client_prefix_of(uint64_t number)
+{
+	static const char *const prefixes[] = { "@a/", "@b/", "@a/", "" };
+
+	return with.clients ? prefixes[number % 4] : "";
+}
+
 static void put_session_fields(void)
 {
 	static struct { uint64_t name, seq; } sessions[SESSIONS];
@@ -57,9 +65,9 @@ static void put_session_fields(void)
 	}
 	/* With `needs`, other groups get some of the requests of a session. */
 	sessions[which].seq += with.needs && draw_chance(mentions("\"needs\"") ? 40 : 2) ? draw_scale(20) : 1;
-	buf_printf(out, ",\"session\":\"%s%" PRIu64 "%s\",\"seq\":%" PRIu64,
+	buf_printf(out, ",\"session\":\"%s%s%" PRIu64 "%s\",\"seq\":%" PRIu64, client_prefix_of(which),
 		   with.odd_texts && draw_chance(30) ? "\\u0073" : "s", sessions[which].name,
-		   draw_ending(sessions[which].name, 58), sessions[which].seq);
+		   draw_ending(sessions[which].name, with.clients ? 55 : 58), sessions[which].seq);
 	if (draw_chance(80))
 		buf_printf(out, ",\"stamp\":%" PRIu64, draw_stamp());
 }
@@ -98,7 +106,8 @@ static bool is_crowded(void)
 /* Makes the line about as long as it may be. Repeats have the field already. */
 static void fill_line(void)
 {
-	size_t room = SMALL_LINE_BYTES - strlen("{\"src\":\"c1\",\"dest\":\"n1\",\"body\":,\"fill\":\"\"}}");
+	size_t room = SMALL_LINE_BYTES - strlen(client_prefix_of(0)) -
+		      strlen("{\"src\":\"c1\",\"dest\":\"n1\",\"body\":,\"fill\":\"\"}}");
 
 	if (out->len < room - 3 && !mentions("\"tag\"") && !mentions("\"fill\"") && !mentions("\"watch\""))
 		buf_printf(out, ",\"fill\":\"%*s\"", (int)(room - out->len + 1 - draw_below(4)), "");
@@ -121,6 +130,13 @@ static struct node *draw_receiver(void)
 	if (!among)
 		among = draw_chance(95) ? members() : world.all;
 	return &world.node[draw_name(among)[1] - '1'];
+}
+
+static const char *draw_sender(void)
+{
+	uint64_t number = draw_below(4);
+
+	return text_of("%sc%" PRIu64, client_prefix_of(number), 1 + number);
 }
 
 uint64_t draw_probe(nodeset victims)
@@ -155,7 +171,7 @@ uint64_t draw_request(struct buf *action)
 		if (!draft.node)
 			draft.node = draw_receiver();
 		if (!draft.client)
-			draft.client = text_of("c%" PRIu64, 1 + draw_below(4));
+			draft.client = draw_sender();
 		buf_printf(action, "send %s %s %.*s}", draft.node->name, draft.client, (int)out->len, out->at);
 	}
 	probed = 0;

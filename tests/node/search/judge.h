@@ -160,6 +160,8 @@ bool key_has_prefix(int key, const json_t *prefix);
 bool same_answer(const json_t *, const json_t *);
 json_t *model_error(int code);
 const struct lease *model_lease(const struct state *, const char *name);
+/* True if both names of sessions or leases start with the same @CLIENT/, or neither has a client. */
+bool model_same_client(const char *, const char *);
 /* The token of the lease, JSON's null while it waits, or NULL if it wants no lock. */
 json_t *model_token(const struct state *, const struct lease *);
 bool model_lacks(const struct state *, const json_t *request);

@@ -209,6 +209,23 @@ static void end_lease(struct state *s, const struct lease *lease, uint64_t index
 		pass_lock(s, held, index);
 }
 
+bool model_same_client(const char *a, const char *b)
+{
+	return *a == '@' ? !strncmp(a, b, strcspn(a, "/") + 1) : *b != '@';
+}
+
+/* From version 6 on, there are twice as many leases, and a client must hold fewer than remain free. */
+static bool has_room_for_lease(const struct state *s, const char *name)
+{
+	uint64_t most = plan_knob("KV_LEASES_MAX", LEASES_MAX), held = 0;
+
+	if (s->version < 6)
+		return s->leases < most;
+	for (unsigned i = 0; i < s->leases; i++)
+		held += model_same_client(name, s->lease[i].name);
+	return held + s->leases < 2 * most;
+}
+
 static json_t *begin_lease(struct state *s, const json_t *request, uint64_t at)
 {
 	struct lease new = {
@@ -221,7 +238,7 @@ static json_t *begin_lease(struct state *s, const json_t *request, uint64_t at)
 	if (lease && (json_is_true(field(request, "new")) || lease->ttl_ms != new.ttl_ms || lease->lock != new.lock))
 		return model_error(ABORT);
 	if (!lease) {
-		if (s->leases == plan_knob("KV_LEASES_MAX", LEASES_MAX) ||
+		if (!has_room_for_lease(s, new.name) ||
 		    (new.lock != NO_KEY && s->cell[new.lock].value && !s->cell[new.lock].lock))
 			return model_error(ABORT);
 		s->lease[s->leases] = new;

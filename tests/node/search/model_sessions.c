@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-enum { WINDOW = 16, SEQ_MAX = 256 };
+enum { WINDOW = 16, SEQ_MAX = 256, AGE_FACTOR_6 = 256 };
 
 #define STAMPS "faultline:stamps"       /* not a session: it carries the stamps of a group to another */
 
@@ -62,6 +62,23 @@ uint64_t sessions_count(const struct history *h, uint64_t at)
 	return count;
 }
 
+/* In version 6, a full table evicts a session of the client with the most.  That client has more than an equal share. */
+static bool may_exceed_share(const struct history *h, const struct sessions *s)
+{
+	uint64_t all = 0, own = 0, clients = 0, most = plan_knob("KV_SESSIONS_MAX", NEVER);
+
+	for (const struct sessions *other = h->sessions; other; other = other->next) {
+		const struct sessions *same = other->next;
+
+		while (same && !model_same_client(same->name, other->name))
+			same = same->next;
+		all++;
+		own += model_same_client(s->name, other->name);
+		clients += !same;
+	}
+	return all > most && own * clients > most;
+}
+
 static bool may_be_forgotten(const struct history *h, const struct sessions *s, uint64_t at)
 {
 	uint64_t others = 0;
@@ -70,6 +87,10 @@ static bool may_be_forgotten(const struct history *h, const struct sessions *s, 
 		return s->shaky;
 	for (const struct sessions *other = h->sessions; other; other = other->next)
 		others += other != s && other->named >= s->used;
+	if (h->entry[at - 1].state->version >= 6 && may_exceed_share(h, s))
+		return true;
+	if (h->entry[s->used].state->version >= 6)
+		return (at - s->used) / AGE_FACTOR_6 >= plan_knob("KV_SESSION_ENTRIES", NEVER);
 	return others >= plan_knob("KV_SESSIONS_MAX", NEVER) || at - s->used > plan_knob("KV_SESSION_ENTRIES", NEVER);
 }
 

@@ -115,7 +115,7 @@ const char *plan_take(void);
 	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
 	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35) \
 	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
-	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20)
+	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(clients, 25)
 
 struct features {
 #define X(name, percent) bool name;

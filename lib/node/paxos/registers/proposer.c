@@ -84,7 +84,8 @@ bool register_proposer_start(struct register_proposer *proposer, const struct ev
 	struct proposal p = { .number = event->request.number, .deadline_ns = node_now(proposer->node) + proposer->timeout_ns };
 	const char *why;
 
-	if (proposer->proposals.request_bytes > NODE_REQUEST_BYTES_MAX) {
+	/* requests/protocol_request.c has the usual limit.  Proposals can outlive their requests. */
+	if (proposer->proposals.request_bytes > 2 * (size_t)NODE_REQUEST_BYTES_MAX) {
 		node_refuse(proposer->node, p.number, WIRE_UNAVAILABLE, too_many_requests);
 		return false;
 	}

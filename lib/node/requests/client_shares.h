@@ -1,0 +1,10 @@
+/* client_shares: raises the store to the version that gives each client a share, and reports a shortage of leases. */
+#ifndef NODE_REQUESTS_CLIENT_SHARES_H
+#define NODE_REQUESTS_CLIENT_SHARES_H
+
+#include "lib/node/requests/wait_class.h"
+
+/* True if clients use the store under rights, and it is still below KV_SHARES_VERSION. */
+bool client_shares_need_version(const struct requests *);
+
+#endif
