@@ -1,6 +1,7 @@
 """The node and the clients of netfault-memory.bats. The argument names a function."""
 import json
 import os
+import select
 import socket
 import sys
 import time
@@ -110,6 +111,21 @@ def deaf_nodes():
     assert Client("local").ask(700, 100 * KIB, to=["d1", "d2", "d3", "d4"]).sizes() == []
     for _ in range(10):
         assert Client("billing").ask(1, MIB, MIB).sizes() == [MIB]
+
+
+def concurrent_long_lines():
+    """All clients have begun their line before any of them completes it."""
+    clients = [Client("shop") for _ in range(32)]
+    rest = {client.socket: memoryview(client.request(1, 10, MIB)) for client in clients}
+    for connection in rest:
+        connection.setblocking(False)
+    while rest:
+        for connection in select.select([], list(rest), [])[1]:
+            rest[connection] = rest[connection][connection.send(rest[connection][:64 * KIB]):]
+            if not rest[connection]:
+                del rest[connection]
+                connection.setblocking(True)
+    assert [client.sizes() for client in clients] == [[10]] * 32
 
 
 def flood():

@@ -2,7 +2,7 @@
 # netfault in real time under a memory limit: who pays when its buffers are full, and what its nodes get.
 # shellcheck disable=SC2016,SC2034,SC2154 # netfault.bash and bats set and use them; the nodes' shell expands variables
 # bats file_tags=tool:netfault,tier:rest,unsanitized
-# inputs: netfault tests/fixtures/nodes/echo.c tests/netfault/memory_cases.py
+# inputs: netfault simtime tests/fixtures/nodes/echo.c tests/netfault/memory_cases.py
 
 load netfault.bash
 
@@ -40,6 +40,14 @@ limited() {
 
 @test "a request and a reply of the largest size pass, also beside stalled connections" {
 	limited largest_lines
+}
+
+@test "healthy clients whose long lines exceed the limit together send them in turns" {
+	run -0 env PATIENCE=60 simtime -- sh -c '
+		prlimit --data=$((256 << 20)) netfault --listen-clients unix:shop -n n1="exec python3 $0 node" </dev/null &
+		until [ -S shop ]; do sleep 1; done
+		python3 -B "$0" concurrent_long_lines && kill $!' "$BATS_TEST_DIRNAME/memory_cases.py"
+	assert_output ''
 }
 
 @test "nodes that do not read leave room for one that does" {

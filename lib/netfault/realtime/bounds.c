@@ -83,6 +83,7 @@ void bounds_drop(struct port *p, size_t keep)
 
 	buf_clear(&p->partial, keep);
 	budget_update(p);
+	intake_end_line(p);
 	if (!keep)
 		bounds_trim_heap(had);
 }

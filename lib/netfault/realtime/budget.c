@@ -72,11 +72,6 @@ void budget_open(struct net *n)
 
 /* --- Counting --- */
 
-static bool is_client(const struct port *p)
-{
-	return p->end.access && p->end.access != ACCESS_PEERS;
-}
-
 static size_t capacity(const struct budget *b, const struct buf *buf)
 {
 	return buf == b->growing ? b->growing_room : buf->room;
@@ -97,7 +92,7 @@ void budget_update(struct port *p)
 	charge(p, BUDGET_UNFINISHED, unfinished);
 	if (p->listener)
 		charge(p, BUDGET_UNREAD, p->queue.len);
-	if (is_client(p)) {
+	if (port_is_accepted_client(p)) {
 		charge(p, BUDGET_CLIENTS, unfinished + capacity(b, &p->queue) + (p->full && p->queue.len ? SOCKET_BYTES : 0));
 	} else {
 		charge(p, BUDGET_PEER_LINES, unfinished);
@@ -116,7 +111,7 @@ bool budget_admits(const struct port *to, const struct port *from)
 
 	if (backlog < NET_READ_BYTES)
 		return true;
-	return backlog / (from && is_client(from) ? 2 : 8) < limit - least(b->used[BUDGET_BACKLOG], limit);
+	return backlog / (from && port_is_accepted_client(from) ? 2 : 8) < limit - least(b->used[BUDGET_BACKLOG], limit);
 }
 
 /* --- Making room --- */

@@ -15,6 +15,7 @@
 #include "lib/netfault/net.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/realtime/budget.h"
+#include "lib/netfault/realtime/intake.h"
 #include "lib/netfault/realtime/watch.h"
 #include "lib/netfault/words.h"
 
@@ -43,6 +44,7 @@ struct port {
 	bool skipping;                  /* inside a line that is too long */
 	struct buf queue;               /* waits to be written */
 	struct budget_account account;
+	struct intake_ticket ticket;
 	bool full;                      /* the loop tells when `out` takes more */
 	uint64_t full_ms;               /* since then */
 	bool overflowed;                /* that lines were lost has been told */
@@ -145,6 +147,7 @@ struct net {
 	size_t client_count;
 	size_t descriptors;             /* that we may have */
 	struct budget budget;
+	struct intake intake;
 	uint64_t closings[CLOSINGS];
 	struct timer *admit;            /* those who wait to be let in are looked at again */
 	struct port *dirty;
@@ -168,6 +171,12 @@ struct net {
 static inline bool port_is_node(const struct port *p)
 {
 	return p->end.kind != ROUTER_CLIENT;
+}
+
+/* False for stdin, and for the connection of another host. */
+static inline bool port_is_accepted_client(const struct port *p)
+{
+	return p->end.access && p->end.access != ACCESS_PEERS;
 }
 
 /* --- port.c --- */

@@ -59,6 +59,7 @@ static void on_turn(uv_prepare_t *handle)
 {
 	net_scheduler_turn(handle->data);
 	port_turn(handle->data);
+	intake_resume(handle->data);
 	router_trim(handle->data);
 	restricted_trim(handle->data);
 }
@@ -103,6 +104,7 @@ static void close_handle(uv_handle_t *handle, void *unused)
 static void close_loop(struct net *n)
 {
 	timer_free(&n->grace);
+	timer_free(&n->intake.timer);
 	uv_walk(&n->loop, close_handle, NULL);
 	while (uv_run(&n->loop, UV_RUN_DEFAULT))
 		;

@@ -104,8 +104,12 @@ static void take_last(struct port *p)
 /* One read; false: there is nothing more, and *why is 0 or errno. */
 static bool read_some(struct port *p, int *why)
 {
-	ssize_t got = read(p->in->fd, p->net->chunk, NET_READ_BYTES);
+	size_t bytes = intake_read_bytes(p);
+	ssize_t got;
 
+	if (!bytes)
+		return true;
+	got = read(p->in->fd, p->net->chunk, bytes);
 	*why = got < 0 ? errno : 0;
 	if (got > 0)
 		take(p, p->net->chunk, (size_t)got);
