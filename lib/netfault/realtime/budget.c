@@ -13,7 +13,6 @@ enum {
 	BUFFERS_BYTES_MIN = 36 * MIB,
 	PROCESS_BYTES = 6 * MIB,        /* besides the buffers */
 	AMPLE_BYTES = 1 << 30,          /* with such buffers, the memory that malloc retains does not matter */
-	SOCKET_BYTES = 256 << 10,       /* the kernel's memory for a full socket, which a cgroup counts too */
 	DELAYED_OVERHEAD_BYTES = 128,   /* per line: its header, its rounding and its place in the queue */
 	FIRST_ROOM = 256,
 	STALLED_MS = 2000, WARN_EVERY_MS = 60000,
@@ -93,7 +92,7 @@ void budget_update(struct port *p)
 	if (p->listener)
 		charge(p, BUDGET_UNREAD, p->queue.len);
 	if (port_is_accepted_client(p)) {
-		charge(p, BUDGET_CLIENTS, unfinished + capacity(b, &p->queue) + (p->full && p->queue.len ? SOCKET_BYTES : 0));
+		charge(p, BUDGET_CLIENTS, unfinished + capacity(b, &p->queue));
 	} else {
 		charge(p, BUDGET_PEER_LINES, unfinished);
 		charge(p, BUDGET_BACKLOG, p->queue.len - p->account.longest);
