@@ -18,6 +18,8 @@ x-host: &host
     FAULTLINE_SETTING_OPTION: --wait-for-all
     FAULTLINE_SETTING_REDIS_PORT: "6379"
     FAULTLINE_SETTING_HTTP_PORT: "7002"
+    # The three hosts share the machine's memory.  Remove this percentage if you give each a `mem_limit`.
+    FAULTLINE_MEMORY_SHARE: "30"
   depends_on:
     certs:
       condition: service_completed_successfully
@@ -26,8 +28,6 @@ x-host: &host
     - sh
     - -c
     - trap 'exit 143' TERM; until [ -e /etc/faultline/certs/own.pem ]; do sleep 0.2; done; exec faultline-host run
-  # A node holds all data in memory, and refuses writes before this limit.  Without one, each host assumes the whole machine.
-  mem_limit: ${FAULTLINE_MEMORY_LIMIT:-1g}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true
