@@ -30,7 +30,7 @@ static const struct opt options[] = {
 	{ FOUNDING, "founding", NULL, "create the directory of an initial member that has never run, and exit", OPT_TEXT, NULL, NULL },
 };
 
-static const struct opt_abbreviation abbreviations[] = { { "re", "request-timeout" }, { 0 } };
+static const struct opt_abbreviation abbreviations[] = { { "re", "request-timeout" }, { "me", "metrics" }, { 0 } };
 
 static const struct opt_tool tool = {
 	.name = "paxos-node",

@@ -14,7 +14,9 @@ static const struct opt options[] = {
 	NODE_OPTIONS("raft"),
 };
 
-static const struct opt_abbreviation abbreviations[] = { { "r", "request-timeout" }, { "re", "request-timeout" }, { 0 } };
+static const struct opt_abbreviation abbreviations[] = {
+	{ "r", "request-timeout" }, { "re", "request-timeout" }, { "me", "metrics" }, { 0 },
+};
 
 static const struct opt_tool tool = {
 	.name = "raft-node",

@@ -3,6 +3,7 @@
 #include "lib/base/os/allocator.h"
 #include "lib/node/hooks.h"
 #include "lib/node/input.h"
+#include "lib/node/keys/pool.h"
 #include "lib/node/loop.h"
 #include "lib/node/salvage/salvage.h"
 #include "lib/node/startup/damaged.h"
@@ -98,6 +99,7 @@ int node_run(const struct node_options *options)
 
 	/* Memory is returned after a burst: large buffers get pages of their own, and threads share one heap. */
 	allocator_stay_small(LARGE_BYTES);
+	pool_unmap_purged(options->memory.counts_mappings);
 	if (options->salvage.on) {
 		salvage(options);
 		return 0;

@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/base/cli/duration.h"
 #include "lib/base/json/text.h"
+#include "lib/node/kit/budget.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +21,7 @@
 
 enum { LINE_BYTES_MIN = 1024, SEGMENT_BYTES_MAX = 1 << 30 };
 #define SEGMENT_BYTES_MIN KNOB(SEGMENT_BYTES_MIN, 64 << 10)
+#define MEMORY_BYTES_MIN KNOB(MEMORY_BYTES_MIN, 8 << 20)
 
 const struct opt_guess node_guesses[] = {
 	{ "--peers --peer --members --cluster --initial-cluster --servers --seeds --initial-advertise-peer-urls",
@@ -33,7 +35,8 @@ const struct opt_guess node_guesses[] = {
 	{ "-n --count --size --replicas --node-count --cluster-size --bootstrap --bootstrap-expect --dev",
 	  "netfault -n COUNT starts the nodes of a cluster; -h shows an example" },
 	{ "--retry-join --add --learner --initial-cluster-state", "to add a node to a cluster, see 'kv help join'" },
-	{ "--memory --in-memory --inmem --ephemeral", "keep the state only in memory with --volatile" },
+	{ "--in-memory --inmem --ephemeral", "keep the state only in memory with --volatile" },
+	{ "--maxmemory --max-memory --memory-limit --quota --quota-backend-bytes", "limit the memory with --memory SIZE" },
 	{ "--config --config-file -c", "a node has no configuration file; for a service, see faultline-host(1)" },
 	{ "--leader --primary", "the nodes elect the leader; 'kv transfer NODE' moves the leadership" },
 	{ "--verbose --debug --log-level --log-file", "a node logs to standard error; netfault --trace FILE records all messages" },
@@ -157,6 +160,11 @@ static bool take_disk(struct node_options *o, int id, const struct opt_state *st
 		o->salvage.on = true;
 		o->salvage.may_lose_writes |= id == NODE_OPT_SALVAGE_LOSS;
 		return true;
+	case NODE_OPT_MEMORY:
+		o->memory = (struct memory_limit){
+			.bytes = opt_size(state, MEMORY_BYTES_MIN, UINT64_C(1) << 50), .source = "--memory",
+		};
+		return true;
 	case NODE_OPT_SNAPSHOT:
 		take_snapshot(o, state);
 		return true;
@@ -271,6 +279,7 @@ void node_options_end(struct node_options *o)
 		o->heartbeat_ns = o->election_min_ns / 3;
 	if (o->heartbeat_ns >= o->election_min_ns)
 		die_usage("--heartbeat must be shorter than the minimum --election-timeout");
+	budget_detect(o);
 	if (o->seeded)
 		return;
 	if (sodium_init() < 0)

@@ -13,7 +13,7 @@ enum node_option {
 	NODE_OPT_SNAPSHOT, NODE_OPT_ELECTION, NODE_OPT_HEARTBEAT, NODE_OPT_REQUEST, NODE_OPT_LEASE, NODE_OPT_LOCKSTEP,
 	NODE_OPT_SEED, NODE_OPT_MACHINE, NODE_OPT_MACHINE_TIMEOUT, NODE_OPT_METRICS, NODE_OPT_METRICS_EVERY,
 	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT, NODE_OPT_QUIET, NODE_OPT_NO_BATCH,
-	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS,
+	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS, NODE_OPT_MEMORY,
 	NODE_OPT_OWN,                   /* a protocol's own options have numbers from here on */
 };
 
@@ -42,6 +42,8 @@ enum node_option {
 	{ NODE_OPT_SALVAGE_LOSS, "salvage-may-lose-writes", NULL, \
 	  "salvage even if acknowledged writes may be missing", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_VOLATILE, "volatile", NULL, "keep all state in memory, and lose it on exit", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_MEMORY, "memory", "SIZE", \
+	  "refuse growth before the node uses SIZE (default: the limit of the process)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SNAPSHOT, "snapshot-every", "N|SIZE", \
 	  "take a snapshot every N commands, or every SIZE of log growth (default 16M)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SEGMENT, "segment-size", "SIZE", "set the size of each log file (default 8M)", OPT_TEXT, NULL, NULL }, \

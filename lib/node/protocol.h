@@ -100,6 +100,7 @@ struct standing {
 struct registers_extent {
 	uint64_t bytes;
 	uint64_t largest_bytes;         /* no record is larger */
+	uint64_t memory_bytes;          /* with the copies that a backup makes */
 	uint64_t oldest_bytes;
 	struct store_pos oldest;
 };
@@ -107,6 +108,7 @@ struct registers_extent {
 struct request_cost {
 	size_t bytes;
 	bool grows;                     /* it may make the stored data larger */
+	bool creates;                   /* even a read adds a register that does not exist */
 };
 
 struct protocol {

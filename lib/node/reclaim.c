@@ -2,6 +2,7 @@
 #include "lib/node/reclaim.h"
 #include "lib/base/os/allocator.h"
 #include "lib/core/kit/knob.h"
+#include "lib/node/keys/memory.h"
 #include "lib/node/keys/shrink.h"
 #include "lib/node/runtime.h"
 
@@ -10,14 +11,11 @@
 void reclaim_turn(struct node *node)
 {
 	struct reclaim *reclaim = &node->reclaim;
-	struct kv *kv;
+	struct kv *kv = apply_keys(node->apply);
 
-	if (!reclaim->running && node->env.now_ns < reclaim->due_ns)
+	if (!kv || (!reclaim->running && node->env.now_ns < reclaim->due_ns && !kv_has_many_gaps(kv)))
 		return;
 	reclaim->due_ns = node->env.now_ns + PERIOD_NS;
-	kv = apply_keys(node->apply);
-	if (!kv)
-		return;
 	if (!reclaim->running)
 		kv_shrink_begin(kv);
 	if (kv_shrink_step(kv)) {
@@ -28,7 +26,20 @@ void reclaim_turn(struct node *node)
 	/* The keys are not in malloc's heap, so this call is short. */
 	if (reclaim->running)
 		allocator_trim();
+	node->repeat_turn |= reclaim->running && kv_has_many_gaps(kv);
 	reclaim->running = false;
+}
+
+void reclaim_while_loading(struct node *node)
+{
+	struct kv *kv = apply_keys(node->apply);
+
+	space_measure_memory(node->space);
+	while (kv && kv_is_congested(kv)) {
+		kv_shrink_begin(kv);
+		while (kv_shrink_step(kv))
+			continue;
+	}
 }
 
 uint64_t reclaim_deadline(const struct node *node)

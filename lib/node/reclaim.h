@@ -1,4 +1,4 @@
-/* reclaim: returns a node's unused memory to the kernel.  It starts a round per second, and does one step per turn. */
+/* reclaim: returns a node's unused memory to the kernel.  It starts a round per second or when memory is short, and does one step per turn. */
 #ifndef NODE_RECLAIM_H
 #define NODE_RECLAIM_H
 
@@ -13,6 +13,8 @@ struct reclaim {
 };
 
 void reclaim_turn(struct node *);
+/* Keeps the history and the gaps within the budget between two slices of the log. */
+void reclaim_while_loading(struct node *);
 /* When an idle node needs a turn, or UINT64_MAX. */
 uint64_t reclaim_deadline(const struct node *);
 

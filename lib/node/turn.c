@@ -62,7 +62,7 @@ static void tune_heap(struct node *node)
 	if (apply_index(node->apply) >= node->huge_pages.until_index)
 		huge_pages_stop(&node->huge_pages);
 	else if (apply_submitted(node->apply) < consensus_view(node->consensus)->commit)
-		huge_pages_grow(&node->huge_pages);
+		huge_pages_grow(&node->huge_pages, node->env.options);
 }
 
 /*
@@ -106,6 +106,7 @@ static void serve(struct node *node, bool input_waits)
 	requests_run_reads(node->requests);
 	consensus_propose_cluster_id(node->consensus, apply_submitted(node->apply));
 	requests_turn(node->requests);
+	node->counters.memory.watch_bytes = requests_watch_usage(node->requests).bytes;
 	space_turn(node->space);
 	apply_snapshot_turn(node->apply);
 	if (node->env.is_rejoining)
@@ -123,6 +124,8 @@ static void serve(struct node *node, bool input_waits)
 
 void turn_run(struct node *node, bool input_waits)
 {
+	bool reads_wait;
+
 	node->repeat_turn = false;
 	if (node->loading || node->damaged) {
 		startup_continue(node);
@@ -132,8 +135,9 @@ void turn_run(struct node *node, bool input_waits)
 	} else if (node->serving) {
 		serve(node, input_waits);
 	}
+	reads_wait = outbox_is_backed_up(node->outbox);
 	if (turn_write_output(node))
-		node->repeat_turn |= requests_catch_up_watches(node->requests) || outbox_links_have_more(node->outbox);
+		node->repeat_turn |= requests_catch_up_watches(node->requests) || outbox_links_have_more(node->outbox) || reads_wait;
 }
 
 void turn_repeat(struct node *node)

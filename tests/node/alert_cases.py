@@ -37,7 +37,8 @@ def node(name: str, leader: str = 'n1', members: tuple[str, ...] = NAMES, **chan
             FAST_FLUSHES: f'0+99x{MINUTES}', 'flush_in_progress_seconds': always(0.01),
             CERTIFICATE: always(31 * DAY), BACKUP: always(0), 'checksum_mismatch': always(0),
             'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_needed_bytes': always(100),
-            'log_bytes': always(0), 'damaged_files_total': always(0), 'repair_pending': always(0)}
+            'log_bytes': always(0), 'damaged_files_total': always(0), 'repair_pending': always(0),
+            'memory_low': always(0), 'memory_used_bytes': always(79), 'memory_budget_bytes': always(100)}
     file[f'leader{{leader="{leader}"}}' if leader else 'leader'] = always(1 if leader else 0)
     for member in members:
         file[f'member_voter{{member="{member}"}}'] = always(1)
@@ -190,6 +191,10 @@ def storage_cases() -> list[dict[str, Any]]:
     return [
         case('a disk fills up, and gets more room', cluster(n2=filling),
              {4: '', 6: 'DiskFilling:n2', 10: 'DiskLow:n2', 14: ''}),
+        case('the memory fills up, and keys are deleted',
+             cluster(n2=node('n2', memory_used_bytes=f'80+0x7 100+0x4 {always(50)}',
+                             memory_low=f'0+0x7 1+0x4 {always(0)}')),
+             {4: '', 6: 'MemoryFilling:n2', 10: 'MemoryFilling:n2 MemoryLow:n2', 14: ''}),
         case('the log takes space until the next snapshot',
              cluster(n2=node('n2', disk_free_bytes=always(110), log_bytes=always(90))), {}),
         case('a snapshot briefly takes space', cluster(n2=node('n2', disk_free_bytes=f'200 150 {always(200)}')), {}),

@@ -4,7 +4,6 @@
 
 #include <ctype.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -215,10 +214,10 @@ static uint64_t resource_limit(int resource)
 struct memory_limit memory_limit(void)
 {
 	const struct memory_limit limits[] = {
-		{ share_of(machine_bytes()), "the machine's memory" },
-		{ share_of(memory_limit_of_cgroup("")), "the cgroup" },
-		{ resource_limit(RLIMIT_DATA), "ulimit -d" },
-		{ resource_limit(RLIMIT_AS), "ulimit -v" },
+		{ share_of(machine_bytes()), "the machine's memory", false },
+		{ share_of(memory_limit_of_cgroup("")), "the cgroup", false },
+		{ resource_limit(RLIMIT_DATA), "ulimit -d", true },
+		{ resource_limit(RLIMIT_AS), "ulimit -v", true },
 	};
 	struct memory_limit least = limits[0];
 

@@ -7,6 +7,7 @@
 #ifndef BASE_OS_MEMORY_LIMIT_H
 #define BASE_OS_MEMORY_LIMIT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define MEMORY_SHARE_VARIABLE "FAULTLINE_MEMORY_SHARE"
@@ -14,6 +15,7 @@
 struct memory_limit {
 	uint64_t bytes;                 /* UINT64_MAX: no limit is known */
 	const char *source;             /* for messages, such as "the cgroup" or "ulimit -d" */
+	bool counts_mappings;           /* it counts mapped pages even if they are unused, and counts no file in memory */
 };
 
 /* The lowest of all limits.  Call it early: the address space that the process has mapped by then is subtracted. */

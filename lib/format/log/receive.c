@@ -40,6 +40,11 @@ int store_snapshot_receive(struct store *s, uint64_t index, uint64_t offset, con
 	return snapshot_file_write(s, &s->received, bytes, len, report);
 }
 
+uint64_t store_snapshot_received_lines(const struct store *s)
+{
+	return s->received_lines.lines;
+}
+
 void store_snapshot_discard(struct store *s, uint64_t upto)
 {
 	if (s->received.index <= upto)

@@ -64,6 +64,18 @@ void store_measure(struct store *s, struct store_space *space)
 		space->free = (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
+uint64_t store_memory_bytes(struct store *s)
+{
+	uint64_t bytes = 0;
+	struct stat st;
+
+	pthread_mutex_lock(&s->folder.lock);
+	for (size_t i = 0; i < s->folder.files; i++)
+		bytes += fstat(s->folder.memory[i].fd, &st) ? 0 : (uint64_t)st.st_size;
+	pthread_mutex_unlock(&s->folder.lock);
+	return bytes;
+}
+
 static bool extend_with_zeros(int fd, uint64_t bytes)
 {
 	static const char zeros[4096];

@@ -242,6 +242,8 @@ struct store_space {
 	bool deleting;                  /* the blocks of dropped segments or snapshots are about to be freed */
 };
 void store_measure(struct store *, struct store_space *);
+/* The size of all files of a store in memory. */
+uint64_t store_memory_bytes(struct store *);
 /* Enlarges the reserve to this size, as far as there is room. */
 void store_reserve_grow(struct store *, uint64_t bytes);
 /* Shrinks it by up to this much.  False: it was empty. */
@@ -311,6 +313,8 @@ int store_snapshot_drop_before(struct store *, uint64_t index, struct store_repo
 __attribute__((warn_unused_result))
 int store_snapshot_receive(struct store *, uint64_t index, uint64_t offset, const char *bytes, size_t len,
 			   struct store_report *);
+/* The number of records in the chunks so far. */
+uint64_t store_snapshot_received_lines(const struct store *);
 __attribute__((warn_unused_result))
 int store_snapshot_install(struct store *, uint64_t index, uint64_t *bytes, struct store_report *);
 /* Removes a partly received snapshot whose index is at most `upto`. */

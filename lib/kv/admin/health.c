@@ -234,6 +234,24 @@ static void report_disks(const struct health *h, struct buf *line, json_t *objec
 	buf_printf(line, "; least free disk: %.1f %s on %s", amount, units[unit], least->name);
 }
 
+/* Appends the members that are low on memory. */
+static void report_memory(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *low = json_array();
+
+	for (size_t i = 0; census_member(h->view, i); i++) {
+		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
+
+		if (!n || !json_is_true(json_object_get(n->status, "memory_low")))
+			continue;
+		buf_printf(line, "%s%s", json_array_size(low) ? ", " : "; low on memory: ", n->name);
+		json_array_append_new(low, json_string(n->name));
+	}
+	if (json_array_size(low))
+		json_object_set(object, "memory_low", low);
+	json_decref(low);
+}
+
 /* Describes the pairs of nodes whose entries or states differ.  False: no node reports any. */
 static bool report_differences(const struct health *h, struct buf *line)
 {
@@ -302,6 +320,7 @@ static bool report(const struct health *h)
 		report_members(h, "lagging", &line, object);
 		report_rights(h, &line, object);
 		report_outsiders(h, &line, object);
+		report_memory(h, &line, object);
 		report_disks(h, &line, object);
 		report_exits(h, &line, object);
 	} else if (c->json) {

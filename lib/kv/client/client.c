@@ -453,7 +453,7 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 	while (monotonic_ns() < deadline_ns) {
 		int rc;
 
-		c->disk_full = false;
+		c->is_full = false;
 		retry_start(&retry);
 		rc = try(c, r, retry.due_ns, deadline_ns);
 		deadline_ns = client_deadline(c, deadline_ns);
@@ -467,12 +467,12 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 			return NULL;
 		maybe_applied |= r->seq && !c->refused;
 		all_refused &= c->refused;
-		c->disk_full = all_refused && !strncmp(c->answered, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
+		c->is_full = all_refused && client_is_full_error(c->answered);
 		if (rc < 0)
 			retry_fail(&retry, !c->refused);
 		retry_end(&retry, &c->link);
 		/* Another attempt could end without a reply, and leave the outcome unknown. */
-		if (c->disk_full && retry.due_ns + PATIENCE_NS / 5 >= deadline_ns)
+		if (c->is_full && retry.due_ns + PATIENCE_NS / 5 >= deadline_ns)
 			return NULL;
 		link_pause_until(&c->link, earlier(retry.due_ns, deadline_ns));
 	}

@@ -41,7 +41,7 @@ struct client {
 	const char *connect_error;      /* why the last attempt to connect failed, or NULL */
 	char answered[CLIENT_TEXT_BYTES];       /* where that was an answer that leaves the outcome open: its text */
 	bool refused;                   /* and it says that nothing happened: it may be asked for again */
-	bool disk_full;                 /* client_ask has failed, and the write was refused for lack of space */
+	bool is_full;                   /* client_ask has failed, and the write was refused for lack of disk space or memory */
 	void (*observe)(void *observer, const struct wire_line *);      /* gets each message for us; or NULL */
 	void *observer;
 };
@@ -135,6 +135,8 @@ bool client_number(const struct wire_line *, const char *name, uint64_t *);
 bool client_error(const struct wire_line *, uint64_t *code, char text[CLIENT_TEXT_BYTES]);
 /* Is it an error with this code? */
 bool client_is_error(const struct wire_line *, enum wire_code);
+/* True if the text of an error reports a full disk or full memory. */
+bool client_is_full_error(const char *text);
 /* True for the errors with which only releases up to 0.3.0 refuse an unknown operation or a long txn. */
 bool client_is_old_txn_refusal(const struct wire_line *);
 

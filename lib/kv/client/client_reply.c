@@ -78,3 +78,8 @@ bool client_is_old_txn_refusal(const struct wire_line *reply)
 			return true;
 	return false;
 }
+
+bool client_is_full_error(const char *text)
+{
+	return !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)) || !strncmp(text, WIRE_MEMORY_FULL, strlen(WIRE_MEMORY_FULL));
+}

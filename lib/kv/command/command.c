@@ -72,9 +72,9 @@ void command_put_invocation(struct buf *b, const char *servers)
 
 void command_no_answer(const struct command *c, const char *why)
 {
-	if (c->client.disk_full)
+	if (c->client.is_full)
 		die(EXIT_SYSTEM, "%s was refused, and did not happen: %s", c->name, c->client.answered);
-	if (why && !strncmp(why, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)))
+	if (why && client_is_full_error(why))
 		die(EXIT_SYSTEM, "%s did not succeed within %s: %s", c->name, c->timeout, why);
 	if (!c->addresses)
 		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", why ? ": " : "", why ? why : "");

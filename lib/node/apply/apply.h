@@ -85,6 +85,8 @@ void apply_run(struct apply *);
 bool apply_is_behind(const struct apply *);
 /* True if nothing is left to submit, no reply of the machine is outstanding, and no snapshot is in progress. */
 bool apply_is_idle(const struct apply *);
+/* True while entries wait for a snapshot, a digest or a round of shrinking to free memory. */
+bool apply_is_congested(const struct apply *);
 /* True while the program fails to answer a command, and the cluster has not decided to skip it. */
 bool apply_is_stuck(const struct apply *);
 

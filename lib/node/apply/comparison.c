@@ -189,8 +189,12 @@ void comparison_turn(struct apply *a)
 	/* In lockstep, the time comes with the first line. */
 	if (!c->hourly_ns)
 		c->hourly_ns = a->env->now_ns + EVERY_NS;
-	if (a->env->now_ns >= apply_comparison_deadline(a))
+	if (c->is_walking && apply_is_congested(a)) {
 		walk_slice(a);
+		env_repeat_turn(a->env);
+	} else if (a->env->now_ns >= apply_comparison_deadline(a)) {
+		walk_slice(a);
+	}
 	if (c->outcome != COMPARISON_PENDING)
 		return;
 	if (is_busy(a) || is_any_peer_busy(a))

@@ -2,8 +2,8 @@
  * changes: an in-memory history of recent key changes, for watches that start in the past or lag behind.
  *
  * The history has all changes from some index on, in log order.  It is the same on every node, except for how far back
- * it reaches.  It takes at most KV_CHANGES_BYTES_MAX; the oldest changes are dropped first.  That limit counts
- * the uncompressed size, so compression saves memory and does not change how far back the history reaches.
+ * it reaches.  It takes at most KV_CHANGES_BYTES_MAX, and less if memory is short.  The oldest changes are dropped first.  The limit
+ * counts the uncompressed size, so compression saves memory and does not change how far back the history reaches.
  */
 #ifndef KEYS_CHANGES_H
 #define KEYS_CHANGES_H
@@ -48,6 +48,8 @@ struct value;
 
 struct changes *changes_new(void);
 void changes_free(struct changes *);
+/* Lowers the limit, and drops what exceeds it.  0 restores the usual limit. */
+void changes_set_limit(struct changes *, size_t bytes);
 
 /*
  * Call before a key changes.  `r` is its record, or NULL. `value` is what state_put will store, or {0} for a deletion.

@@ -147,6 +147,7 @@ void lease_bind(struct kv *kv, struct lease *lease, uint64_t hash, struct record
 		b->next->previous = b;
 	lease->bound = b;
 	lease->bound_count++;
+	kv->leases.bound_count++;
 	table_add(&kv->leases.bound, hash, b);
 	r->bound = true;
 }
@@ -159,6 +160,7 @@ void lease_unbind(struct kv *kv, uint64_t hash, struct record *r)
 		b->next->previous = b->previous;
 	*(b->previous ? &b->previous->next : &b->lease->bound) = b->next;
 	b->lease->bound_count--;
+	kv->leases.bound_count--;
 	table_remove(&kv->leases.bound, hash, b);
 	free(b);
 	r->bound = false;

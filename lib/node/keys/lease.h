@@ -55,6 +55,7 @@ struct leases {
 	uint64_t count, idle;                   /* all leases; the idle ones */
 	struct shares shares;
 	bool has_clients;                       /* not replicated: see kv_has_named_clients */
+	uint64_t bound_count;                   /* of all their keys */
 	uint64_t since;                         /* the index of the last takeover entry, or 0 */
 	/* Not replicated: see lease_time.c. */
 	uint64_t soonest_ns;                    /* the earliest expiry among the leases that the search has passed */

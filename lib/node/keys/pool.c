@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 
 /* gcc announces AddressSanitizer by a macro, and clang, which builds the fuzzers, by a feature. */
 #if defined(__SANITIZE_ADDRESS__)
@@ -44,6 +45,8 @@ enum {
 	SMALL_REGIONS = 2,              /* the first regions have small pages, so that a small store stays small */
 	HEADER_BYTES = 64,
 	GRAIN_BITS = 4,                 /* sizes are multiples of 16 */
+	PAGE_BYTES = 4096, MIB_BITS = 20,
+	FILL_LEVELS = 16,               /* by which an evacuation orders the slabs */
 	CLASS_BITS = 4,                 /* there are 16 classes from one power of two to the next */
 };
 
@@ -66,7 +69,12 @@ struct slab {
 
 _Static_assert(sizeof(struct slab) <= HEADER_BYTES, "the objects start after the header");
 
-static bool uses_huge_pages;
+struct pool_region {
+	char *start;
+	unsigned holes;                 /* one bit for each slab that is unmapped */
+};
+
+static bool uses_huge_pages, unmaps_purged;
 
 /* --- Size classes --- */
 
@@ -91,6 +99,11 @@ size_t pool_usable_bytes(size_t bytes)
 	if (bytes > POOL_OBJECT_BYTES_MAX)
 		return bytes;
 	return ((bytes - 1) | (((size_t)1 << step_bits(bytes)) - 1)) + 1;
+}
+
+static size_t capacity_of(size_t object_bytes)
+{
+	return (POOL_SLAB_BYTES - HEADER_BYTES) / object_bytes;
 }
 
 /* --- Regions --- */
@@ -134,14 +147,19 @@ void pool_use_huge_pages(bool on)
 	uses_huge_pages = on;
 }
 
+void pool_unmap_purged(bool on)
+{
+	unmaps_purged = on;
+}
+
 /* The slabs of a huge page are resident from the start. */
 static void add_region(struct pool *pool)
 {
 	char *region = map_region();
-	bool is_small = pool->regions.count < SMALL_REGIONS, is_huge = !is_small && uses_huge_pages;
+	bool is_small = pool->regions.count < SMALL_REGIONS, is_huge = !is_small && uses_huge_pages && !pool->evacuating;
 
 	MUST_RESERVE(pool->regions.at, pool->regions.room, pool->regions.count + 1);
-	pool->regions.at[pool->regions.count++] = region;
+	pool->regions.at[pool->regions.count++] = (struct pool_region){ .start = region };
 	if (is_small)
 		(void)madvise(region, REGION_BYTES, MADV_NOHUGEPAGE);
 	else if (is_huge)
@@ -159,14 +177,44 @@ static void add_region(struct pool *pool)
 	}
 }
 
+static void unmap(void *start, size_t bytes)
+{
+	UNPOISON(start, bytes);
+	(void)munmap(start, bytes);
+}
+
+/* Other mappings may lie in the holes. */
+static void release_region(const struct pool_region *region)
+{
+	REMOVE_ROOTS(region->start, REGION_BYTES);
+	if (!region->holes) {
+		unmap(region->start, REGION_BYTES);
+		return;
+	}
+	for (size_t i = 0; i < REGION_BYTES / POOL_SLAB_BYTES; i++)
+		if (!(region->holes >> i & 1))
+			unmap(region->start + i * POOL_SLAB_BYTES, POOL_SLAB_BYTES);
+}
+
+static void unmap_slab(struct pool *pool, struct slab *slab)
+{
+	struct pool_region *region = pool->regions.at;
+
+	while (region->start != align_down(slab, REGION_BYTES))
+		region++;
+	region->holes |= 1U << ((char *)slab - region->start) / POOL_SLAB_BYTES;
+	unmap(slab, POOL_SLAB_BYTES);
+	if (region->holes != (1U << REGION_BYTES / POOL_SLAB_BYTES) - 1)
+		return;
+	release_region(region);
+	*region = pool->regions.at[--pool->regions.count];
+}
+
 void pool_release(struct pool *pool)
 {
-	for (size_t i = 0; i < pool->regions.count; i++) {
-		REMOVE_ROOTS(pool->regions.at[i], REGION_BYTES);
-		UNPOISON(pool->regions.at[i], REGION_BYTES);
-		(void)munmap(pool->regions.at[i], REGION_BYTES);
-	}
-	free((void *)pool->regions.at);
+	for (size_t i = 0; i < pool->regions.count; i++)
+		release_region(&pool->regions.at[i]);
+	free(pool->regions.at);
 	free((void *)pool->vacant.at);
 	*pool = (struct pool){ 0 };
 }
@@ -187,7 +235,7 @@ static struct slab *take_unused(struct pool *pool)
 {
 	struct slab *slab;
 
-	if (!pool->empty.first && !pool->vacant.count)
+	if (!pool->vacant.count && (pool->evacuating || !pool->empty.first))
 		add_region(pool);
 	if (!pool->vacant.count || (!pool->evacuating && pool->empty.first))
 		return take_empty(pool);
@@ -210,6 +258,7 @@ static struct slab *start_slab(struct pool *pool, size_t bytes)
 		.used_bytes = HEADER_BYTES,
 		.resident_bytes = slab->resident_bytes,
 	};
+	pool->class[class_of(bytes)].object_bytes = slab->object_bytes;
 	POISON((char *)slab + HEADER_BYTES, POOL_SLAB_BYTES - HEADER_BYTES);
 	add_partial(pool, slab);
 	return slab;
@@ -241,6 +290,31 @@ static void *take_object(struct pool *pool, struct slab *slab)
 	return object;
 }
 
+static size_t *large_count_of(struct pool *pool, size_t bytes)
+{
+	return &pool->large_count[MIN(bytes >> MIB_BITS, POOL_LARGE_CLASSES - 1)];
+}
+
+/* malloc's header may start another page. */
+static size_t mapped_bytes(size_t bytes)
+{
+	return (bytes + HEADER_BYTES + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
+}
+
+static void *alloc_large(struct pool *pool, size_t bytes)
+{
+	pool->large_bytes += mapped_bytes(bytes);
+	++*large_count_of(pool, bytes);
+	return must_malloc(bytes);
+}
+
+static void free_large(struct pool *pool, void *object, size_t bytes)
+{
+	pool->large_bytes -= mapped_bytes(bytes);
+	--*large_count_of(pool, bytes);
+	free(object);
+}
+
 void *pool_alloc(struct pool *pool, size_t bytes)
 {
 	struct slab *slab;
@@ -248,12 +322,13 @@ void *pool_alloc(struct pool *pool, size_t bytes)
 
 	assert(bytes);
 	if (bytes > POOL_OBJECT_BYTES_MAX)
-		return must_malloc(bytes);
+		return alloc_large(pool, bytes);
 	slab = LINKED_FIRST(&pool->partial[class_of(bytes)], struct slab, link);
 	if (!slab)
 		slab = start_slab(pool, bytes);
 	object = take_object(pool, slab);
 	slab->objects++;
+	pool->class[class_of(bytes)].objects++;
 	pool->live_bytes += slab->object_bytes;
 	if (is_full(slab))
 		linked_list_remove(&slab->link);
@@ -269,6 +344,7 @@ static void free_in_slab(struct pool *pool, struct slab *slab, struct free_objec
 	slab->free = object;
 	POISON(object, slab->object_bytes);
 	pool->live_bytes -= slab->object_bytes;
+	pool->class[class_of(slab->object_bytes)].objects--;
 	slab->objects--;
 	if (slab->objects)
 		return;
@@ -279,12 +355,51 @@ static void free_in_slab(struct pool *pool, struct slab *slab, struct free_objec
 void pool_free(struct pool *pool, void *object, size_t bytes)
 {
 	if (bytes > POOL_OBJECT_BYTES_MAX)
-		free(object);
+		free_large(pool, object, bytes);
 	else
 		free_in_slab(pool, align_down(object, POOL_SLAB_BYTES), object);
 }
 
+size_t pool_gap_bytes(const struct pool *pool)
+{
+	return pool->resident_bytes - pool->live_bytes;
+}
+
+/* A class keeps the end of each slab, and free places for less than one slab. */
+size_t pool_lasting_gap_bytes(const struct pool *pool)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < POOL_CLASSES; i++) {
+		size_t objects = pool->class[i].objects, object_bytes = pool->class[i].object_bytes, capacity;
+
+		if (!objects)
+			continue;
+		capacity = capacity_of(object_bytes);
+		bytes += (objects / capacity + 1) * (POOL_SLAB_BYTES - capacity * object_bytes) +
+			 MIN(objects * object_bytes / 3, POOL_SLAB_BYTES);
+	}
+	return bytes;
+}
+
+size_t pool_largest_bytes(const struct pool *pool)
+{
+	size_t mib = POOL_LARGE_CLASSES - 1;
+
+	while (mib && !pool->large_count[mib])
+		mib--;
+	return mib << MIB_BITS;
+}
+
 /* --- Returning memory --- */
+
+static void vacate(struct pool *pool, struct slab *slab)
+{
+	/* Otherwise khugepaged would fill the gap again. */
+	(void)madvise(align_down(slab, REGION_BYTES), REGION_BYTES, MADV_NOHUGEPAGE);
+	(void)madvise(slab, POOL_SLAB_BYTES, MADV_DONTNEED);
+	add_vacant(pool, slab);
+}
 
 bool pool_has_surplus(const struct pool *pool)
 {
@@ -299,10 +414,10 @@ bool pool_purge(struct pool *pool, size_t count)
 		struct slab *slab = take_empty(pool);
 
 		pool->resident_bytes -= slab->resident_bytes;
-		/* Otherwise khugepaged would fill the gap again. */
-		(void)madvise(align_down(slab, REGION_BYTES), REGION_BYTES, MADV_NOHUGEPAGE);
-		(void)madvise(slab, POOL_SLAB_BYTES, MADV_DONTNEED);
-		add_vacant(pool, slab);
+		if (unmaps_purged)
+			unmap_slab(pool, slab);
+		else
+			vacate(pool, slab);
 	}
 	return true;
 }
@@ -315,22 +430,37 @@ bool pool_is_fragmented(const struct pool *pool)
 	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / LIVE_PER_GAP;
 }
 
-void pool_begin_evacuation(struct pool *pool)
+/* A slab that is mostly gaps goes in any case.  At most three of them remain once no slab fits into the others. */
+static void choose_sparse(struct pool *pool, struct linked_list *partial, size_t capacity)
 {
-	struct slab *next;
+	struct linked_list by_fill[FILL_LEVELS] = { { 0 } };
+	size_t free_places = 0;
+	struct slab *slab;
 
-	assert(!pool->evacuating);
-	pool->evacuating = true;
-	for (size_t i = 0; i < POOL_CLASSES; i++) {
-		for (struct slab *slab = LINKED_FIRST(&pool->partial[i], struct slab, link); slab; slab = next) {
-			next = LINKED_NEXT(slab, link);
-			if (slab->objects * slab->object_bytes >= slab->resident_bytes / 4 * 3)
-				continue;
+	while ((slab = LINKED_FIRST(partial, struct slab, link))) {
+		linked_list_remove(&slab->link);
+		linked_list_prepend(&by_fill[(size_t)slab->objects * FILL_LEVELS / capacity], &slab->link);
+		free_places += capacity - slab->objects;
+	}
+	for (size_t level = 0; level < FILL_LEVELS; level++) {
+		while ((slab = LINKED_FIRST(&by_fill[level], struct slab, link))) {
+			bool fits = free_places >= capacity;
+
+			free_places -= fits ? capacity : 0;
+			slab->is_sparse = fits || slab->objects * slab->object_bytes < slab->resident_bytes / 4 * 3;
 			linked_list_remove(&slab->link);
-			linked_list_prepend(&pool->sparse, &slab->link);
-			slab->is_sparse = true;
+			linked_list_prepend(slab->is_sparse ? &pool->sparse : partial, &slab->link);
 		}
 	}
+}
+
+void pool_begin_evacuation(struct pool *pool)
+{
+	assert(!pool->evacuating);
+	pool->evacuating = true;
+	for (size_t i = 0; i < POOL_CLASSES; i++)
+		if (pool->partial[i].first)
+			choose_sparse(pool, &pool->partial[i], capacity_of(pool->class[i].object_bytes));
 }
 
 void *pool_move(struct pool *pool, void *object, size_t bytes)

@@ -101,16 +101,19 @@ bool kv_can_shrink(const struct kv *kv)
 {
 	const struct pool *pool = &kv->records.pool;
 
-	return pool_has_surplus(pool) || pool->evacuating || pool_is_fragmented(pool) || changes_can_pack(kv->changes);
+	return pool_has_surplus(pool) || pool->evacuating || pool_is_fragmented(pool) || kv_has_many_gaps(kv) ||
+	       changes_can_pack(kv->changes);
 }
 
 void kv_shrink_begin(struct kv *kv)
 {
 	struct pool *pool = &kv->records.pool;
+	bool is_urgent = kv_has_many_gaps(kv);
 
-	if (!pool->evacuating && pool_is_fragmented(pool))
+	/* A purge is much faster, so it comes first if it suffices for half of the gaps. */
+	if (!pool->evacuating && (pool_is_fragmented(pool) || (is_urgent && pool->empty_bytes < kv_memory(kv).gaps / 2)))
 		pool_begin_evacuation(pool);
-	kv->shrink.purging = pool->evacuating || pool_has_surplus(pool);
+	kv->shrink.purging = pool->evacuating || pool_has_surplus(pool) || is_urgent;
 	changes_begin_packing(kv->changes);
 }
 

@@ -18,6 +18,8 @@
 #include <assert.h>
 
 enum { PASSED_BYTES = 64 };     /* what passing a key costs that is no part of the snapshot, as if it were written */
+/* A command that overwrites values with others of the same size copies less than this. */
+#define COMMAND_COPY_BYTES KNOB(SNAPSHOT_COPY_BYTES, 16 << 20)
 
 /* --- Lines --- */
 
@@ -70,10 +72,17 @@ static bool is_unwritten(const struct snapshot *snapshot, const struct record *r
 	return !snapshot->key.len || canon_order(record_key(r), cursor(snapshot)) > 0;
 }
 
+/* Commands wait above the limit, so only a single one that deletes many keys can overflow. */
 void snapshot_before_record(struct kv *kv, const struct record *r)
 {
-	if (is_unwritten(&kv->snapshot, r))
-		put_record(kv, &kv->snapshot.early, r);
+	struct snapshot *snapshot = &kv->snapshot;
+
+	if (!is_unwritten(snapshot, r))
+		return;
+	if (kv->limits.copies && snapshot->early.len > kv->limits.copies + COMMAND_COPY_BYTES)
+		snapshot->has_overflowed = true;
+	else
+		put_record(kv, &snapshot->early, r);
 }
 
 /* The start of a timer does not change the key's index, so the snapshot must remember that it has the key. */
@@ -202,6 +211,7 @@ bool kv_snapshot_next(struct kv *kv, size_t bytes, struct buf *lines)
 	size_t start = lines->len, end = start + (bytes ? bytes : 1);
 
 	assert(snapshot->on);
+	assert(!snapshot->has_overflowed);
 	if (!snapshot->early.len && !snapshot->session && snapshot->keys_done) {
 		snapshot_release(snapshot);
 		return false;

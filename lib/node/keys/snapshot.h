@@ -15,6 +15,7 @@
 struct snapshot {
 	bool on;
 	bool keys_done;
+	bool has_overflowed;            /* `early` lacks a line: see memory.h */
 	uint64_t index;                 /* what changed after it is no part */
 	struct session *session;        /* the next to hand out; NULL: all were */
 	struct buf key;                 /* the last one handed out; empty: none was */

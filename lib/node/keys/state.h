@@ -10,6 +10,7 @@
 #include "lib/node/keys/deletions.h"
 #include "lib/node/keys/expiry.h"
 #include "lib/node/keys/lease.h"
+#include "lib/node/keys/memory.h"
 #include "lib/node/keys/records.h"
 #include "lib/node/keys/request.h"
 #include "lib/node/keys/session.h"
@@ -37,6 +38,7 @@ struct kv {
 	uint32_t version;               /* kv_version */
 	struct changes *changes;
 	struct shrink shrink;
+	struct kv_limits limits;
 	uint64_t applied;               /* the index of the last command, with the offset; 0 before the first */
 	uint64_t offset, jumped;        /* kv_offset, kv_jumped */
 	struct expected expected[KV_AHEAD];     /* by index */

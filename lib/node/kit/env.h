@@ -6,6 +6,7 @@
 #ifndef NODE_KIT_ENV_H
 #define NODE_KIT_ENV_H
 
+#include "lib/node/kit/budget.h"
 #include "lib/node/kit/metrics.h"
 #include "lib/node/node.h"
 
@@ -25,6 +26,11 @@ struct counters {
 	uint64_t strangers;             /* messages from the nodes of another cluster */
 	uint64_t watches_canceled;      /* at the limit of their number or their bytes */
 	struct metrics_latency latency;
+	struct {
+		uint64_t watch_bytes, replaced_snapshot_bytes;
+		uint64_t spare_bytes;   /* see budget.h */
+		bool is_scarcer;        /* than disk space, so it explains any lack of room */
+	} memory;                       /* present values, not totals */
 };
 
 struct node_env {
@@ -67,6 +73,17 @@ static inline void env_wake(const struct node_env *env)
 static inline bool env_is_self(const struct node_env *env, const char *name)
 {
 	return !strcmp(name, env->id);
+}
+
+static inline uint64_t env_budget_share(const struct node_env *env, enum budget_holder holder, uint64_t most)
+{
+	return budget_share(env->options, holder, env->counters->memory.spare_bytes, most);
+}
+
+/* The end of a log line about a lack of room. */
+static inline const char *env_shortage(const struct node_env *env)
+{
+	return env->counters->memory.is_scarcer ? "its memory is full" : "its disk is full";
 }
 
 /* The limit of one holder of memory: the budget divided by `divisor`, but at most `most` bytes. */

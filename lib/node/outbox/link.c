@@ -145,7 +145,7 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 		return true;
 	l = open_link(o, wire_text_of(peer));
 	/* The protocol's own window limits the short messages of the first two lanes. */
-	if (flow_sender_bytes(l->sender, shipment->lane) > LANE_BYTES &&
+	if (flow_sender_bytes(l->sender, shipment->lane) > env_budget_share(o->env, BUDGET_LANE, LANE_BYTES) &&
 	    (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
 		o->env->counters->dropped_lines++;
 		o->env->counters->dropped_bytes += line.len;

@@ -90,14 +90,19 @@ static struct buf *begin_line(struct outbox *o, struct buf *b, struct wire_text 
 	return b;
 }
 
+static size_t output_limit(const struct outbox *o)
+{
+	return env_budget_share(o->env, BUDGET_OUTPUT, NODE_OUTPUT_BYTES_MAX);
+}
+
 /* Returns the length of the complete line, or 0 if it is dropped. */
 static size_t keep_or_drop_line(struct outbox *o)
 {
 	struct buf *b = o->line_buffer;
-	size_t len = b->len - o->line_start;
+	size_t len = b->len - o->line_start, held = o->ready.len + o->next_flush.lines.len + o->running_flush.lines.len;
 
 	o->line_buffer = NULL;
-	if (o->ready.len + o->next_flush.lines.len + o->running_flush.lines.len <= NODE_OUTPUT_BYTES_MAX)
+	if (held <= NODE_OUTPUT_BYTES_MAX && (held <= KEEP_BYTES || held <= output_limit(o) + env_line_limit(o->env)))
 		return len;
 	o->env->counters->dropped_lines++;
 	o->env->counters->dropped_bytes += len;
@@ -205,6 +210,11 @@ void outbox_add_line(struct outbox *o, const struct buf *line)
 struct wire_text outbox_ready(const struct outbox *o)
 {
 	return (struct wire_text){ o->ready.at, o->ready.len };
+}
+
+bool outbox_is_backed_up(const struct outbox *o)
+{
+	return o->ready.len > KEEP_BYTES && o->ready.len >= output_limit(o);
 }
 
 int outbox_write(struct outbox *o, int fd)

@@ -21,8 +21,8 @@
  * Invariants:
  * - An after_flush message becomes ready only when every record that was appended before it is durable.
  * - The lines of one buffer keep their order.  A ready line may overtake a held one.
- * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together.  A message or reply beyond that is dropped and counted,
- *   as if the network had lost it.  Each lane of each peer has the same limit to itself.
+ * - The buffers hold at most NODE_OUTPUT_BYTES_MAX together, or their share of the budget.  A message or reply beyond that is
+ *   dropped and counted, as if the network had lost it.  Each lane of each peer has a similar limit to itself.
  */
 #ifndef NODE_OUTBOX_OUTBOX_H
 #define NODE_OUTBOX_OUTBOX_H
@@ -143,6 +143,8 @@ void outbox_send_forwards(struct outbox *, uint64_t epoch);
 
 /* The ready lines.  The text is valid until the outbox changes. */
 struct wire_text outbox_ready(const struct outbox *);
+/* True if so much is unread that only one more long line fits.  Replies that can wait should do so. */
+bool outbox_is_backed_up(const struct outbox *);
 /* Writes the ready lines.  Returns 0 if all were written, or else an errno value.  After EAGAIN the rest stays ready. */
 int outbox_write(struct outbox *, int fd);
 /* Drops the ready lines. */

@@ -2,6 +2,7 @@
 #include "lib/node/paxos/instance.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/knob.h"
+#include "lib/node/kit/budget.h"
 #include "lib/node/node.h"
 #include "lib/node/paxos/codec/config.h"
 #include "lib/node/paxos/driver.h"
@@ -24,7 +25,7 @@ static struct paxos_options options_for_core(const struct node *node, const stru
 		.election_min_ns = options->election_min_ns,
 		.election_max_ns = options->election_max_ns,
 		.heartbeat_ns = options->heartbeat_ns,
-		.window_bytes = WINDOW_BYTES,
+		.window_bytes = budget_share(options, BUDGET_WINDOW, 0, WINDOW_BYTES),
 		.window_messages = WINDOW_MESSAGES,
 		.message_bytes = MESSAGE_BYTES,
 		.lease_reads = options->lease_reads,

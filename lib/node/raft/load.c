@@ -5,6 +5,7 @@
  * was written by a later leader, and replaces the entries from that index on.
  */
 #include "lib/base/err.h"
+#include "lib/node/kit/budget.h"
 #include "lib/node/raft/inside.h"
 
 #include <stddef.h>
@@ -39,7 +40,8 @@ void *raft_driver_open(struct node *node, const struct node_options *o, const st
 	struct raft_driver *d = must_calloc(1, sizeof(*d));
 	struct raft_options options = {
 		.id = node_id(node), .election_min_ns = o->election_min_ns, .election_max_ns = o->election_max_ns,
-		.heartbeat_ns = o->heartbeat_ns, .window_bytes = WINDOW_BYTES, .window_messages = WINDOW_MESSAGES,
+		.heartbeat_ns = o->heartbeat_ns, .window_bytes = budget_share(o, BUDGET_WINDOW, 0, WINDOW_BYTES),
+		.window_messages = WINDOW_MESSAGES,
 		.message_bytes = MESSAGE_BYTES, .pre_vote = true, .check_quorum = true, .lease_reads = o->lease_reads,
 		.seed = node_seed(node), .founding_wait_ns = RAFT_FOUNDING_WAIT_NS, .wait_for_all = o->wait_for_all,
 	};

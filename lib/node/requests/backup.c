@@ -35,8 +35,11 @@ enum { BACKUP, OFFSET, STALE };        /* fields of a request */
 struct backup {
 	uint64_t number, read_ns;       /* when it was last read from */
 	int fd;
+	uint64_t index;                 /* of the snapshot */
 	struct buf head, tail;
 	uint64_t from, upto, lines, checked;    /* lines: before the last record; checked: bytes given to `reader` */
+	uint64_t memory_bytes;          /* of the tail, and of a snapshot in memory */
+	bool is_sent;                   /* its last chunk has been sent */
 	struct backup_reader *reader;
 };
 
@@ -139,7 +142,7 @@ static struct backup *make(struct requests *r, int fd, uint64_t index, const str
 	if (all->count == BACKUPS_MAX)
 		drop(r, least_read(all));
 	b = &all->backup[all->count++];
-	*b = (struct backup){ .number = env_random_id(r->env), .fd = fd, .lines = 1, .reader = backup_new() };
+	*b = (struct backup){ .number = env_random_id(r->env), .fd = fd, .index = index, .lines = 1, .reader = backup_new() };
 	put_head(r, b, index);
 	if (fd >= 0 && !cut(b, index)) {
 		drop(r, b);
@@ -203,6 +206,7 @@ static void send_chunk(struct requests *r, struct backup *b, const struct origin
 	sent = len < 0 ? len : snapshot_put_chunk(&fields, bytes, (size_t)len, CHUNK_BYTES);
 	if (sent >= 0 && is_intact(b, offset, bytes, (size_t)sent, sent == len)) {
 		outbox_reply(r->outbox, to, (struct wire_text){ fields.at, fields.len });
+		b->is_sent |= sent == len;
 	} else if (len > 0 && sent < 0 && offset != b->checked && ((unsigned char)*bytes & 0xc0) == 0x80) {
 		outbox_reply_error(r->outbox, to, WIRE_MALFORMED,
 				   "'offset' points into the middle of a UTF-8 character");
@@ -264,11 +268,28 @@ static bool fetch_protocol_state(struct requests *r, const struct waiting *w, st
 	return consensus_export_state(r->consensus, before_ns, protocol_state);
 }
 
+/* Drops the backups that are sent, if memory is short.  False: the others hold too much. */
+static bool make_room(struct requests *r, uint64_t room)
+{
+	struct backups *all = r->backups;
+	uint64_t held = 0;
+
+	for (size_t i = 0; i < all->count; i++)
+		held += all->backup[i].memory_bytes;
+	for (size_t i = all->count; i-- > 0 && held > room;) {
+		if (all->backup[i].is_sent) {
+			held -= all->backup[i].memory_bytes;
+			drop(r, &all->backup[i]);
+		}
+	}
+	return held <= room;
+}
+
 /* Replies with the first chunk, or with an error.  False: the request has to wait. */
 static bool serve(struct requests *r, const struct waiting *w, struct buf *protocol_state)
 {
 	struct origin to = waiting_origin(w);
-	uint64_t index = w->key;
+	uint64_t index = w->key, room = space_memory_for_backups(r->space), copy_bytes = 0;
 	struct backup *made;
 	int fd;
 
@@ -279,15 +300,26 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 		return true;
 	}
 	/* A snapshot is taken in memory only if the disk has no room for one. */
-	if (!apply_snapshot_is_ready(r->apply, index) && !space_snapshot_is_blocked(r->space))
-		return false;
-	if (!fetch_protocol_state(r, w, protocol_state) || !apply_open_snapshot(r->apply, &index, &fd))
+	if (!apply_snapshot_is_ready(r->apply, index)) {
+		if (!space_snapshot_is_blocked(r->space))
+			return false;
+		copy_bytes = apply_state_bytes(r->apply);
+	}
+	if (copy_bytes > room) {
+		outbox_reply_error(r->outbox, &to, WIRE_UNAVAILABLE,
+				   WIRE_DISK_FULL "the snapshot fits neither on the disk nor in memory; add space");
+		return true;
+	}
+	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, protocol_state) ||
+	    !apply_open_snapshot(r->apply, &index, &fd))
 		return false;
 	made = make(r, fd, index, protocol_state);
-	if (made)
-		send_chunk(r, made, &to, 0);
-	else
+	if (!made) {
 		refuse_unreadable(r, &to);
+		return true;
+	}
+	made->memory_bytes = made->tail.len + (copy_bytes ? made->upto : 0);
+	send_chunk(r, made, &to, 0);
 	return true;
 }
 
@@ -355,10 +387,23 @@ static uint64_t deadline(const struct requests *r)
 	return r->backups->count ? least_read(r->backups)->read_ns + KEPT_NS : UINT64_MAX;
 }
 
+/* With --volatile, a backup keeps its snapshot in memory after a newer one has replaced it. */
 static void turn(struct requests *r)
 {
-	while (r->backups->count && deadline(r) <= r->env->now_ns)
-		drop(r, least_read(r->backups));
+	struct backups *all = r->backups;
+	uint64_t *replaced_bytes = &r->env->counters->memory.replaced_snapshot_bytes;
+
+	while (all->count && deadline(r) <= r->env->now_ns)
+		drop(r, least_read(all));
+	*replaced_bytes = 0;
+	for (size_t i = all->count; i-- > 0 && r->env->options->is_volatile;) {
+		if (all->backup[i].index == apply_snapshot_status(r->apply).index)
+			continue;
+		if (all->backup[i].is_sent && all->backup[i].upto > space_memory_for_backups(r->space) / 4)
+			drop(r, &all->backup[i]);
+		else
+			*replaced_bytes += all->backup[i].upto;
+	}
 }
 
 /* A retry would need a newer snapshot.  Under load, one that takes longer than the timeout would satisfy no request. */

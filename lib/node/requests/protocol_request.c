@@ -90,12 +90,13 @@ static bool has_room(struct requests *r, const struct origin *from, struct wire_
 
 	if (!cost.bytes || !space_is_scarce(r->space, write_batch(r), cost.bytes))
 		return true;
-	if (!cost.grows && space_register_fits(r->space, cost.bytes))
+	if (!cost.grows && space_register_fits(r->space, cost.bytes) && (!cost.creates || space_register_may_be_added(r->space)))
 		return true;
 	/* A write that grows the state counts twice. */
 	verdict = write_admit(r, from, cost.bytes / 2, true);
 	if (verdict == SPACE_WAIT)
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "this node is freeing disk space");
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, r->env->counters->memory.is_scarcer ?
+				   "this node is short of memory" : "this node is freeing disk space");
 	return verdict == SPACE_ACCEPT;
 }
 

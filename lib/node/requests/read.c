@@ -286,6 +286,8 @@ static bool resume_batch(struct requests *r, struct read_batch *b)
 		struct waiting *w = queue_front(queue);
 		struct origin from = waiting_origin(w);
 
+		if (outbox_is_backed_up(r->outbox))
+			return false;
 		if (r->reads->reply_bytes >= NODE_STAGE_BYTES) {
 			env_repeat_turn(r->env);
 			return false;

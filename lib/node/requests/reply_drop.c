@@ -129,11 +129,8 @@ bool reply_drop_start(struct requests *r, size_t len, bool grows)
 
 	if (reply_drop_is_running(r))
 		return true;
-	/*
-	 * A write that would not fit even without any replies must not cost the clients theirs.  The replies take space in the
-	 * present snapshot, and in the room that is kept for the next one.
-	 */
-	if (!droppable || space_log_room(r->space) + 2 * droppable < 2 * (int64_t)len)
+	/* A write that would not fit even without any replies must not cost the clients theirs. */
+	if (!droppable || !space_could_admit(r->space, len, grows, droppable))
 		return false;
 	if (space_lack_is_of_minority(r->space, len, grows))
 		return false;
@@ -186,6 +183,11 @@ bool reply_drop_is_running(const struct requests *r)
 
 /* --- The phases --- */
 
+static const char *scarce_resource(const struct requests *r)
+{
+	return r->env->counters->memory.is_scarcer ? "memory" : "disk space";
+}
+
 static void end_round(struct requests *r)
 {
 	r->reply_drop->phase = IDLE;
@@ -208,8 +210,8 @@ static void raise_version(struct requests *r)
 		return;
 	if (r->env->now_ns >= drop->warn_ns) {
 		drop->warn_ns = r->env->now_ns + WARN_EVERY_NS;
-		warn("node '%s' cannot drop stored replies to free disk space, because node '%s' is not known to support "
-		     "that: upgrade and start that node", r->env->id, outdated.name);
+		warn("node '%s' cannot drop stored replies to free %s, because node '%s' is not known to support "
+		     "that: upgrade and start that node", r->env->id, scarce_resource(r), outdated.name);
 	}
 	fail_round(r);
 }
@@ -236,7 +238,7 @@ static void propose(struct requests *r)
 	if (r->env->now_ns < drop->report_ns)
 		return;
 	drop->report_ns = r->env->now_ns + WARN_EVERY_NS;
-	warn("node '%s' is dropping stored replies to free disk space: they take %" PRIu64 " bytes", r->env->id,
+	warn("node '%s' is dropping stored replies to free %s: they take %" PRIu64 " bytes", r->env->id, scarce_resource(r),
 	     kv_droppable_bytes(keys));
 }
 
@@ -246,6 +248,9 @@ static bool has_settled(struct requests *r)
 
 	if (!drop->len || space_admit(r->space, (struct space_batch){ 0 }, drop->len, drop->grows) != SPACE_REFUSE)
 		return true;
+	/* Memory is free immediately, and disk space only after a snapshot. */
+	if (r->env->counters->memory.is_scarcer && !r->env->options->is_volatile)
+		return r->env->now_ns - drop->applied_ns >= 2 * r->env->options->heartbeat_ns;
 	return r->env->now_ns - drop->applied_ns >= r->env->options->election_max_ns &&
 	       !apply_snapshot_status(r->apply).taking;
 }

@@ -1,4 +1,4 @@
-/* admit: decides whether a client's write, or the content of a peer's message, fits on the disks. */
+/* admit: decides whether a client's write, or the content of a peer's message, fits on the disks and in memory. */
 #include "lib/node/space/state.h"
 
 #include <sys/param.h>
@@ -30,7 +30,7 @@ static int64_t in_flight(const struct space *s, struct space_batch batch)
 	return (int64_t)(space_logged_bytes(s) - s->measured.applied_bytes) + batch_bytes(batch);
 }
 
-static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+static enum space_verdict disk_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
 {
 	int64_t margin = s->measured.margin, headroom = space_headroom(s), batched = batch_bytes(batch);
 	int64_t cost = space_cost(len, grows);
@@ -43,6 +43,14 @@ static enum space_verdict own_verdict(const struct space *s, struct space_batch 
 	if (space_above_floor(s) - batched < space_cost(len, false) || (grows && headroom < least))
 		return SPACE_REFUSE;
 	return grows && headroom - batched - in_flight(s, batch) < least ? SPACE_WAIT : SPACE_ACCEPT;
+}
+
+static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+{
+	enum space_verdict disk = disk_verdict(s, batch, len, grows);
+	enum space_verdict memory = grows ? space_memory_verdict(s, in_flight(s, batch), len) : SPACE_ACCEPT;
+
+	return MAX(disk, memory);
 }
 
 /* A report may or may not include the entries in flight, so a write waits for those rather than being refused. */
@@ -86,10 +94,25 @@ enum space_verdict space_admit(struct space *s, struct space_batch batch, size_t
 		if (consensus_view(s->consensus)->transferring)
 			return SPACE_WAIT;
 	} else if (verdict == SPACE_WAIT) {
-		s->wanted = len;
-		s->wanted_grows = grows;
+		space_want(s, len, grows);
+		s->wants_no_disk = disk_verdict(s, batch, len, grows) == SPACE_ACCEPT;
 	}
 	return verdict;
+}
+
+void space_want(struct space *s, size_t len, bool grows)
+{
+	s->wanted = len;
+	s->wanted_grows = grows;
+	s->wants_no_disk = false;
+}
+
+bool space_could_admit(const struct space *s, size_t len, bool grows, int64_t freed)
+{
+	/* The freed bytes are in the present snapshot, and in the room that is kept for the next one. */
+	if (space_log_room(s) + 2 * freed < 2 * (int64_t)len)
+		return false;
+	return !grows || space_memory_needed(s, len) <= space_memory_room(s) + 2 * freed;
 }
 
 bool space_is_freeing(const struct space *s)
@@ -124,7 +147,8 @@ static int64_t entries_cost(const struct space *s, size_t bytes)
 /* Once the log has filled the disk, no snapshot can arrive to replace it.  So a follower stops earlier if it may. */
 bool space_entries_fit(const struct space *s, size_t bytes)
 {
-	if (bytes && space_is_dispensable(s) && space_snapshot_room(s) - entries_cost(s, bytes) < s->measured.needed)
+	if (bytes && space_is_dispensable(s) &&
+	    (space_snapshot_room(s) - entries_cost(s, bytes) < s->measured.needed || space_memory_below_ceiling(s) < entries_cost(s, bytes)))
 		return false;
 	return space_log_fits(s, bytes);
 }
@@ -138,13 +162,18 @@ static void note_size(struct space *s, size_t bytes)
 	s->dropped_index = last;
 }
 
+static bool has_plenty(const struct space *s, size_t len)
+{
+	return space_headroom(s) > 16 * (s->measured.margin + (int64_t)len) && (int64_t)len < space_memory_plenty(s);
+}
+
 bool space_must_drop(struct space *s, const struct wire_line *line)
 {
 	struct wire_value field[FIELDS];
 	uint64_t index = 0;
 	size_t bytes;
 
-	if (!s->dropping && !s->receive.earliest_ns && space_headroom(s) > 16 * (s->measured.margin + (int64_t)line->body.len))
+	if (!s->dropping && !s->receive.earliest_ns && has_plenty(s, line->body.len))
 		return false;
 	space_measure_if_older(s, FRESH_NS);
 	/* Any message can append a vote, and the floor has room for only so many. */
@@ -162,8 +191,7 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 		return false;
 	note_size(s, bytes);
 	if (space_headroom(s) < entries_cost(s, bytes) && !s->exhausted) {
-		s->wanted = bytes;
-		s->wanted_grows = true;
+		space_want(s, bytes, true);
 		return true;
 	}
 	s->dropping = !space_entries_fit(s, bytes);

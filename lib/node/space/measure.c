@@ -1,4 +1,4 @@
-/* measure: measures the disk, and derives how much of it each purpose may use. */
+/* measure: measures the disk, and derives how much of it each purpose may use.  memory.c adds the memory. */
 #include "lib/node/space/state.h"
 
 #include <sys/param.h>
@@ -58,14 +58,25 @@ bool space_is_stalled(const struct space *s)
 	return s->dropping || s->lacks_snapshot;
 }
 
+static int64_t disk_state_room(const struct space *s)
+{
+	return space_headroom(s) - s->measured.margin + (s->exhausted ? 0 : s->measured.freeable);
+}
+
 struct room space_own_room(const struct space *s)
 {
-	int64_t state = space_headroom(s) - s->measured.margin + (s->exhausted ? 0 : s->measured.freeable);
-	int64_t log = space_above_floor(s);
+	int64_t disk = disk_state_room(s), memory = space_memory_room(s), log = space_above_floor(s);
 
 	if (space_is_stalled(s))
 		return (struct room){ 0 };
-	return (struct room){ .state = s->low ? 0 : MAX(state, 1), .log = MAX(log, 0) };
+	return (struct room){ .state = s->low ? 0 : MIN(MAX(disk, 1), memory), .log = MAX(log, 0) };
+}
+
+bool space_memory_is_scarcer(const struct space *s)
+{
+	if (space_files_use_memory(s) || s->too_large_index)
+		return true;
+	return !s->lacks_snapshot && s->env->options->memory.bytes && space_memory_room(s) <= disk_state_room(s);
 }
 
 int64_t space_volume(const struct space *s)
@@ -78,7 +89,10 @@ int64_t space_volume(const struct space *s)
 
 int64_t space_largest_snapshot(const struct space *s)
 {
-	return MIN(space_snapshot_room(s) - space_floor(s), (space_volume(s) - s->measured.margin) / 2);
+	int64_t disk = MIN(space_snapshot_room(s) - space_floor(s), (space_volume(s) - s->measured.margin) / 2);
+	int64_t memory = space_memory_largest_snapshot(s);
+
+	return MIN(disk, memory);
 }
 
 int64_t space_log_room(const struct space *s)
@@ -120,6 +134,10 @@ void space_measure(struct space *s)
 	int64_t state = (int64_t)apply_state_bytes(s->apply) + s->excess;
 
 	store_measure(store, &m->disk);
+	space_measure_memory(s);
+	space_update_memory_low(s);
+	if (space_files_use_memory(s))
+		space_measure_memory_as_disk(s, &m->disk);
 	m->at_ns = s->env->now_ns;
 	m->taking = snapshot.taking_to_disk;
 	m->margin = (int64_t)MIN(DISK_MARGIN_BYTES, m->disk.total / MARGINS_PER_DISK);
@@ -136,7 +154,8 @@ void space_measure(struct space *s)
 	m->needed -= MIN(m->gain, 0);
 	m->freeable = MAX(m->gain + (m->rewrite ? space_kept_by_registers(s, &registers) : 0), 0);
 	m->gain = MAX(m->gain, 0);
-	m->plenty = (space_headroom(s) - m->margin) / 8;
+	m->plenty = MIN((space_headroom(s) - m->margin) / 8, space_memory_plenty(s));
+	s->env->counters->memory.is_scarcer = space_memory_is_scarcer(s);
 	advance_mark(s);
 }
 

@@ -1,5 +1,5 @@
 /*
- * peers: the disk space of the other nodes.
+ * peers: the room of the other nodes.
  *
  * A node with little room adds two fields to each message that it sends to another node:
  *
@@ -7,6 +7,8 @@
  *
  * A message without them means plenty of room.  Older releases ignore the fields and never send them.  The reports are
  * advice: they decide whether a leader refuses a write, and never whether an entry is committed.
+ *
+ * A node whose room is limited by its memory adds `memory_budget`, for the text of refusals.
  *
  * A stalled node adds `snapshot_room`, the size of the largest snapshot that would help it (followers.c).  A leader adds
  * "dispensable":true to its messages to a node with little room, while a quorum without that node has room and commits.
@@ -35,9 +37,14 @@ static struct space_peer *find(struct space *s, struct wire_text name)
 	return NULL;
 }
 
-/* In a simulated run the messages stay reproducible until the disk is nearly full.  A small volume is the run's own. */
+/*
+ * In a simulated run the messages stay reproducible until the disk is nearly full.  A small volume is the run's own.
+ * The reserve of a budget holds what is in flight to a follower, so a report of memory can start late.
+ */
 static int64_t plenty_bytes(const struct space *s)
 {
+	if (s->env->counters->memory.is_scarcer)
+		return (int64_t)MIN(DISK_PLENTY_BYTES, budget_reserve(s->env->options));
 	if (s->env->options->lockstep && s->measured.disk.total >= DISK_PLENTY_BYTES)
 		return s->measured.margin + 2 * (int64_t)s->dropped_bytes;
 	return (int64_t)DISK_PLENTY_BYTES;
@@ -48,8 +55,12 @@ void space_put_room(struct space *s, const char *peer, struct buf *message)
 	const struct space_peer *p = s->peers ? find(s, wire_text_of(peer)) : NULL;
 	struct room room = space_own_room(s);
 
-	if (room.state < plenty_bytes(s))
-		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)room.log);
+	if (room.state < plenty_bytes(s)) {
+		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state,
+			   (intmax_t)MIN(room.log, (int64_t)WIRE_NUMBER_MAX));
+		if (s->env->counters->memory.is_scarcer)
+			buf_printf(message, ",\"memory_budget\":%ju", (uintmax_t)s->env->options->memory.bytes);
+	}
 	if (!room.log && space_largest_snapshot(s) > 0)
 		buf_printf(message, ",\"snapshot_room\":%jd", (intmax_t)space_largest_snapshot(s));
 	if (p && p->dispensable)
@@ -64,14 +75,14 @@ static void note_demand(struct space *s, bool dispensable, const struct wire_val
 	uint64_t bytes = 0;
 
 	wire_u64(backlog, &bytes);
-	s->is_needed = !dispensable && (!bytes || s->is_needed || space_log_fits(s, bytes));
+	s->is_needed = !dispensable && (!bytes || s->is_needed || (space_log_fits(s, bytes) && space_memory_fits_backlog(s, bytes)));
 	s->dispensable_epoch = s->is_needed ? 0 : consensus_view(s->consensus)->epoch;
 	s->is_needed &= bytes > 0;
 }
 
 void space_note_room(struct space *s, struct wire_text name, const struct wire_value field[SPACE_FIELDS])
 {
-	enum { STATE_ROOM, LOG_ROOM, SNAPSHOT_ROOM, BACKLOG, DISPENSABLE };
+	enum { STATE_ROOM, LOG_ROOM, MEMORY_BUDGET, SNAPSHOT_ROOM, BACKLOG, DISPENSABLE };
 	const struct consensus_view *view = consensus_view(s->consensus);
 	struct space_peer *p = find(s, name);
 	uint64_t state, log, snapshot = 0;
@@ -92,6 +103,8 @@ void space_note_room(struct space *s, struct wire_text name, const struct wire_v
 		memcpy(p->name, name.p, name.len);
 	}
 	wire_u64(&field[SNAPSHOT_ROOM], &snapshot);
+	p->memory_budget = 0;
+	wire_u64(&field[MEMORY_BUDGET], &p->memory_budget);
 	p->room = (struct room){ (int64_t)state, (int64_t)log };
 	p->snapshot_room = (int64_t)snapshot;
 	p->reported_ns = s->env->now_ns;
@@ -221,7 +234,7 @@ static void transfer_if_others_have_room(struct space *s, const struct survey *v
 	s->transfer_ns = s->env->now_ns + REPORT_TIMEOUTS * s->env->options->election_max_ns / 2;
 	/* A Paxos voter may lack the role to lead. */
 	if (to && (consensus_transfer(s->consensus, to) || consensus_transfer(s->consensus, "")))
-		warn("node '%s' is transferring leadership: its disk is full", s->env->id);
+		warn("node '%s' is transferring leadership: %s", s->env->id, env_shortage(s->env));
 }
 
 static bool covers(struct room room, struct room needed)
@@ -300,7 +313,7 @@ static void find_dispensable(struct space *s, const struct survey *v)
 		bool is_level = m && v->standing.complete[i] >= view->commit;
 		bool commits = now_ns - s->commit_ns < (is_level ? s->env->options->election_max_ns : outage_ns);
 
-		p->dispensable = m && !s->low && commits && best(s, v, set & ~(UINT64_C(1) << i), v->state) > 0;
+		p->dispensable = m && !s->low && !s->memory.is_low && commits && best(s, v, set & ~(UINT64_C(1) << i), v->state) > 0;
 		p->backlog = m ? backlog_of(v, i) : 0;
 	}
 }
@@ -349,23 +362,4 @@ bool space_may_send_entries(struct space *s, const char *peer)
 		return false;
 	p->probe_ns = s->env->now_ns + s->env->options->election_max_ns;
 	return true;
-}
-
-/* --- Refusals --- */
-
-void space_put_refusal(const struct space *s, size_t len, struct buf *text)
-{
-	struct room own = space_own_room(s);
-	const char *separator = "";
-
-	buf_puts(text, WIRE_DISK_FULL "no room for this write on ");
-	for (size_t i = 0; i < s->peers; i++)
-		if (MIN(s->peer[i].room.state, s->peer[i].room.log) < 2 * (int64_t)len) {
-			buf_printf(text, "%s'%s'", separator, s->peer[i].name);
-			separator = ", ";
-		}
-	if (!*separator || own.state < 2 * (int64_t)len)
-		buf_printf(text, "%s'%s'", separator, s->env->id);
-	buf_puts(text, MIN(own.log, s->quorum.log) > s->measured.margin / 16 ? "; delete keys or add space" : "; add space");
-	buf_putc(text, '\0');
 }

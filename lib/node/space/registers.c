@@ -34,11 +34,9 @@ bool space_register_fits(struct space *s, size_t bytes)
 bool space_admit_register(struct space *s, size_t bytes, bool grows)
 {
 	if (space_register_fits(s, bytes + (grows ? (size_t)s->measured.largest_register : 0)))
-		return true;
-	if (!s->exhausted) {
-		s->wanted = bytes;
-		s->wanted_grows = true;
-	}
+		return !grows || (int64_t)bytes <= space_memory_below_ceiling(s);
+	if (!s->exhausted)
+		space_want(s, bytes, true);
 	return false;
 }
 

@@ -3,18 +3,18 @@
 
 bool space_has_shortage(const struct space *s)
 {
-	return s->low || s->peers;
+	return s->low || s->memory.is_low || s->peers;
 }
 
 bool space_is_low(struct space *s)
 {
 	if (s->quorum.state <= 0)
 		return true;
-	if (!s->low)
+	if (!s->low && !s->memory.is_low)
 		return false;
 	/* The state may have shrunk in this turn. */
 	space_measure(s);
-	return space_headroom(s) < s->measured.margin;
+	return (s->low && space_headroom(s) < s->measured.margin) || s->memory.is_low;
 }
 
 int64_t space_tolerated_growth(const struct space *s)

@@ -27,6 +27,8 @@ static bool may_take(const struct space *s)
 /* Another snapshot than the abandoned one may be smaller. */
 bool space_may_receive(struct space *s, uint64_t index)
 {
+	if (s->too_large_index && index == s->too_large_index)
+		return false;
 	if (!may_retry(s, &s->receive, index == s->offered_index ? s->receive.room : 0))
 		return false;
 	s->receive.earliest_ns = 0;
@@ -58,7 +60,16 @@ bool space_snapshot_is_blocked(const struct space *s)
  */
 static bool is_too_large(const struct space *s, uint64_t received, size_t bytes)
 {
-	return received && space_is_dispensable(s) && (int64_t)(received + 2 * bytes) > space_volume(s);
+	return space_is_dispensable(s) && (int64_t)(received + 2 * bytes) > space_volume(s);
+}
+
+static bool exceeds_memory(struct space *s, uint64_t bytes)
+{
+	if (space_memory_fits_snapshot(s, bytes, store_snapshot_received_lines(storage_store(s->storage))))
+		return false;
+	s->too_large_index = s->offered_index;
+	s->env->counters->memory.is_scarcer = true;
+	return true;
 }
 
 bool space_snapshot_may_write(struct space *s, uint64_t received, size_t bytes)
@@ -66,7 +77,7 @@ bool space_snapshot_may_write(struct space *s, uint64_t received, size_t bytes)
 	int64_t lacking;
 
 	space_measure(s);
-	if (is_too_large(s, received, bytes))
+	if (received && (exceeds_memory(s, received + bytes) || is_too_large(s, received, bytes)))
 		return false;
 	/* With the reserve spent, the snapshot's room is less than the free space.  Half a margin then suffices for the log. */
 	if (space_snapshot_room(s) < (int64_t)bytes && space_free_bytes(s) < (int64_t)bytes + s->measured.margin / 2)
@@ -97,6 +108,8 @@ void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bo
 	if (estimate)
 		return;
 	s->lacks_snapshot = !complete;
+	if (s->too_large_index != s->offered_index)
+		s->too_large_index = 0;
 	s->lacks_since = apply_index(s->apply);
 	s->chunk_ns = 0;
 	if (!complete)
@@ -104,4 +117,5 @@ void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bo
 	/* The state is another one now, and the entries that did not fit may be part of it. */
 	s->take = (struct snapshot_retry){ 0 };
 	s->dropped_bytes = 0;
+	s->memory.per_offered_byte = 0;
 }

@@ -1,15 +1,13 @@
-/* space: frees space in each turn, as far as that is needed and possible, and reports the result. */
+/* space: frees space in each turn, as far as that is needed and possible. */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/space/state.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 enum { NEW_SEGMENT_BYTES = 128 << 10 }; /* more than a new segment preallocates */
 #define IDLE_NS (250 * MS)              /* between measurements without writes */
-#define REFUSAL_SHOWN_NS (30000 * MS)
 
 struct space *space_new(const struct node_env *env, struct storage *storage, struct consensus *consensus,
 			struct apply *apply)
@@ -83,16 +81,21 @@ static bool separate_old_log(struct space *s)
 	return end_segment(s);
 }
 
+static bool wants_disk(const struct space *s)
+{
+	return s->wanted && !s->wants_no_disk;
+}
+
 /* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
 static bool make_room(struct space *s)
 {
 	const struct measurement *m = &s->measured;
-	int64_t least = space_headroom(s) < m->margin / 2 || s->wanted ? m->margin / 4 : m->margin / 2;
-	bool trimming = space_trim_log(s, s->wanted || space_headroom(s) < m->margin);
+	int64_t least = space_headroom(s) < m->margin / 2 || wants_disk(s) ? m->margin / 4 : m->margin / 2;
+	bool trimming = space_trim_log(s, wants_disk(s) || space_headroom(s) < m->margin);
 
 	if (space_headroom(s) >= m->margin / 2)
 		least = MAX(least, m->needed / 16);
-	if (space_headroom(s) >= m->margin && !s->wanted)
+	if (space_headroom(s) >= m->margin && !wants_disk(s))
 		least = MAX(least, m->rewrite / 4);
 	space_measure(s);
 	if (trimming || m->disk.deleting || m->taking || apply_snapshot_status(s->apply).receiving || s->segment_end.pending)
@@ -114,28 +117,6 @@ static void snapshot_while_it_fits(struct space *s)
 
 /* --- A turn --- */
 
-static int64_t shown_free_bytes(const struct space *s)
-{
-	int64_t bytes = space_free_bytes(s);
-
-	return MAX(bytes, 0);
-}
-
-static int64_t shown_needed_bytes(const struct space *s)
-{
-	return s->measured.needed + s->measured.rewrite + s->measured.margin;
-}
-
-static void set_low(struct space *s, bool low)
-{
-	if (low && !s->low)
-		warn("node '%s' is low on disk space: %" PRId64 " bytes are free, and it needs %" PRId64
-		     "; delete keys or add space", s->env->id, shown_free_bytes(s), shown_needed_bytes(s));
-	else if (!low && s->low)
-		warn("node '%s' has enough disk space again", s->env->id);
-	s->low = low;
-}
-
 /* A simulated run makes many directories, and needs no reserve in them. */
 static void refill_reserve(struct space *s)
 {
@@ -143,7 +124,7 @@ static void refill_reserve(struct space *s)
 	int64_t size = s->env->options->lockstep ? 0 : m->margin, missing = size - (int64_t)m->disk.reserve;
 	int64_t spare;
 
-	if (s->env->now_ns < s->refill_ns || (missing <= 0 && !m->disk.denied))
+	if (s->env->options->is_volatile || s->env->now_ns < s->refill_ns || (missing <= 0 && !m->disk.denied))
 		return;
 	spare = (int64_t)MIN(m->disk.free, ROOM_UNLIMITED) + MIN(space_preallocated(s), 0) - m->needed - m->rewrite;
 	if (spare < missing || apply_snapshot_status(s->apply).taking)
@@ -160,20 +141,23 @@ void space_turn(struct space *s)
 	bool waited = s->wanted, tight;
 
 	snapshot_while_it_fits(s);
-	if (s->wanted)
+	if (s->wanted || (s->memory.is_low && apply_index(s->apply) != s->memory.applied))
 		space_measure(s);
 	else
-		space_measure_if_older(s, storage_pending_bytes(s->storage) ? FRESH_NS : IDLE_NS);
+		space_measure_if_older(s, storage_pending_bytes(s->storage) || apply_is_behind(s->apply) ? FRESH_NS : IDLE_NS);
 	poll_segment_end(s);
 	refill_reserve(s);
 	store_allow_spare(store, space_headroom(s) > 2 * m->margin + 4 * (int64_t)store_segment_bytes(store));
 	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
 	tight = space_headroom(s) < MAX(2 * m->margin + m->largest_register + m->freeable / 2, 2 * (int64_t)s->dropped_bytes);
-	s->is_short = s->wanted || tight;
+	s->is_short = wants_disk(s) || tight;
 	s->exhausted = s->is_short && !make_room(s);
 	s->lacks_snapshot &= apply_index(s->apply) == s->lacks_since && !consensus_view(s->consensus)->leads;
+	if (!s->lacks_snapshot)
+		s->too_large_index = 0;
 	s->dropping = s->dropping && !space_entries_fit(s, s->dropped_bytes);
-	set_low(s, space_is_stalled(s) || (space_headroom(s) < m->margin && (s->low || s->exhausted)));
+	s->low = space_is_stalled(s) || (space_headroom(s) < m->margin && (s->low || s->exhausted));
+	space_log_shortage(s);
 	space_note_commit(s);
 	space_update_quorum(s, space_needed_room(s, 0, true));
 	space_help_stalled_followers(s);
@@ -181,24 +165,4 @@ void space_turn(struct space *s)
 		s->wanted = 0;
 		env_repeat_turn(s->env);
 	}
-}
-
-/* --- Status --- */
-
-/* A write that is longer than the margin can be refused while short ones still fit. */
-static bool has_refused(const struct space *s)
-{
-	return s->refused_bytes && s->env->now_ns - s->refused_ns < REFUSAL_SHOWN_NS &&
-	       space_headroom(s) + s->measured.gain < space_cost(s->refused_bytes, true);
-}
-
-void space_put_status(struct space *s, json_t *status)
-{
-	space_measure_if_older(s, FRESH_NS);
-	/* Free space changes from run to run, which a simulated run must not. */
-	if (!s->measured.disk.total || (s->env->options->lockstep && !s->low))
-		return;
-	json_object_set_new(status, "disk_free_bytes", json_integer(shown_free_bytes(s)));
-	json_object_set_new(status, "disk_needed_bytes", json_integer(shown_needed_bytes(s)));
-	json_object_set_new(status, "disk_low", json_boolean(s->low || has_refused(s)));
 }

@@ -1,5 +1,5 @@
 /*
- * space: keeps a node alive on a disk that fills up.  It decides which writes, messages and snapshots fit.
+ * space: keeps a node alive when its disk or its memory fills up.  It decides which writes, messages and snapshots fit.
  *
  * The directory holds a snapshot and the log after it.  Only the next snapshot frees that log, so the node keeps space
  * for one.  These terms are used:
@@ -17,6 +17,9 @@
  *
  * A leader also applies these rules to the quorum that has the most room (peers.c).  A follower outside that quorum drops
  * entries already when they would use the room for a snapshot, so that it can return with one (followers.c).
+ *
+ * The room for the state is also limited by the memory budget (memory.c).  A node that is low on memory refuses the same
+ * writes, and a follower without memory stalls in the same way.
  *
  * Invariants:
  * - The log grows only into space that was free at the last measurement, and a floor remains for elections.
@@ -36,7 +39,9 @@ void space_free(struct space *);
 void space_start(struct space *);
 /* Call once per turn, after the turn's writes were proposed.  Frees space if it is short. */
 void space_turn(struct space *);
-/* Adds the disk's fields to a status. */
+/* Also sets the limits that follow from the spare memory.  Call it while the directory is being loaded. */
+void space_measure_memory(struct space *);
+/* Adds the fields of the disk and of the memory to a status. */
 void space_put_status(struct space *, json_t *status);
 
 /* --- Writes --- */
@@ -50,6 +55,8 @@ enum space_verdict { SPACE_ACCEPT, SPACE_WAIT, SPACE_REFUSE };
 bool space_is_scarce(struct space *, struct space_batch, size_t len);
 /* May a write of this length be proposed?  `grows`: it can make the state larger. */
 enum space_verdict space_admit(struct space *, struct space_batch, size_t len, bool grows);
+/* False if the write would not fit even if the state were smaller by `freed` bytes of a snapshot. */
+bool space_could_admit(const struct space *, size_t len, bool grows, int64_t freed);
 /* True from a SPACE_WAIT until it is worth asking again. */
 bool space_is_freeing(const struct space *);
 /* Appends the text of the error for SPACE_REFUSE, which names the nodes without room, and a NUL byte. */
@@ -65,6 +72,8 @@ int64_t space_log_room(const struct space *);
 bool space_register_fits(struct space *, size_t bytes);
 /* The same.  If they do not fit, the node tries to free that much.  `grows`: they make a value larger. */
 bool space_admit_register(struct space *, size_t bytes, bool grows);
+/* True if the memory has room for a register without a value. */
+bool space_register_may_be_added(const struct space *);
 /* True if this old record may be written again, so that its segment can be dropped. */
 bool space_may_move_register(const struct space *, struct store_pos record, size_t bytes);
 
@@ -77,8 +86,8 @@ bool space_is_stalled(const struct space *);
 /* Adds this node's room to a message, unless it has plenty. */
 void space_put_room(struct space *, const char *peer, struct buf *message);
 /* Stores these fields of a peer's message.  If they are absent, the peer has plenty of room. */
-#define SPACE_FIELD_NAMES "state_room", "log_room", "snapshot_room", "backlog", "dispensable"
-enum { SPACE_FIELDS = 5 };
+#define SPACE_FIELD_NAMES "state_room", "log_room", "memory_budget", "snapshot_room", "backlog", "dispensable"
+enum { SPACE_FIELDS = 6 };
 void space_note_room(struct space *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
 /* True if some peer has sent such fields, so that space_note_room must also see messages without the fields. */
 bool space_has_reports(const struct space *);
@@ -95,6 +104,8 @@ bool space_snapshot_is_blocked(const struct space *);
 bool space_snapshot_may_write(struct space *, uint64_t received, size_t bytes);
 /* A snapshot was completed or abandoned with this many bytes.  `estimate` is 0 for a received one. */
 void space_snapshot_ended(struct space *, uint64_t estimate, uint64_t bytes, bool complete);
+/* The memory that all open backups may hold together. */
+uint64_t space_memory_for_backups(const struct space *);
 
 /* --- Shortages --- */
 

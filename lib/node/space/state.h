@@ -28,6 +28,21 @@ struct measurement {
 	uint64_t mark_bytes, mark_index;        /* its next value, once that index is applied */
 };
 
+/* The last measurement of the memory. */
+struct memory_measurement {
+	uint64_t applied;               /* the index at that time */
+	int64_t state;                  /* see budget.h */
+	int64_t data;                   /* the state without the sessions */
+	int64_t peak;                   /* the part of the state that is kept free for the copies of its largest value */
+	int64_t files;                  /* of --volatile */
+	int64_t room;                   /* up to the state's limit; negative above it */
+	int64_t margin;                 /* by how much a write may exceed the room */
+	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */
+	double per_snapshot_byte, per_offered_byte;
+	bool is_low;
+	int64_t low_data;               /* `data` when there last was no room */
+};
+
 /* The current segment was ended early to free space. */
 struct segment_end {
 	bool pending;                   /* the next segment is not durable yet */
@@ -53,6 +68,7 @@ struct snapshot_retry {
 struct space_peer {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct room room;
+	uint64_t memory_budget;         /* if memory, and not the disk, limits that room; else 0 */
 	int64_t snapshot_room;          /* the largest snapshot that a stalled peer can receive and keep; else 0 */
 	bool dispensable;               /* this node leads a quorum that has room without the peer */
 	uint64_t backlog;               /* otherwise: the bytes that the peer has to log in order to catch up */
@@ -66,11 +82,13 @@ struct space {
 	struct consensus *consensus;
 	struct apply *apply;
 	struct measurement measured;
+	struct memory_measurement memory;
 
 	/* admit.c */
 	size_t wanted;                  /* the length of a write that waits for room, or 0 */
 	bool wanted_grows;
-	size_t refused_bytes;           /* of the last write that this node's own disk had no room for */
+	bool wants_no_disk;             /* it waits only for the entries in flight, and this disk has room */
+	size_t refused_bytes;           /* of the last write that this node itself had no room for */
 	uint64_t refused_ns;
 	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
 	size_t dropped_bytes;           /* the room that the largest message has needed since the log reached this index */
@@ -80,16 +98,20 @@ struct space {
 	int64_t excess;                 /* by how much the last snapshot was larger than estimated */
 	struct snapshot_retry take, receive;
 	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
+	uint64_t too_large_index;       /* that snapshot would exceed the memory, so a retry is useless; else 0 */
 	uint64_t lacks_since;           /* the applied index at that time */
 	uint64_t offered_index, chunk_ns;       /* of the last chunk that was let through */
 
 	/* space.c */
-	bool low;
+	bool low;                       /* on disk space, or stalled */
 	bool is_short;                  /* space is short, so the node frees what it can */
 	bool exhausted;                 /* the node has no way to free more space */
 	struct segment_end segment_end;
 	uint64_t separated_index;       /* the last index of the log when separate_old_log ended a segment */
 	uint64_t refill_ns;             /* the earliest time for the next attempt to enlarge the reserve */
+
+	/* refusal.c */
+	struct { bool of_disk, of_memory; } warned;
 
 	/* followers.c */
 	struct old_log old_log;
@@ -131,6 +153,29 @@ struct room space_own_room(const struct space *);
 /* The largest snapshot that this node could receive now, and then replace by one of its own. */
 int64_t space_largest_snapshot(const struct space *);
 
+/* True if memory, and not the disk, limits the room of this node. */
+bool space_memory_is_scarcer(const struct space *);
+
+/* --- memory.c: without a budget, the room is unlimited --- */
+/* True with --volatile, unless the limit ignores files in memory. */
+bool space_files_use_memory(const struct space *);
+void space_measure_memory_as_disk(const struct space *, struct store_space *);
+void space_update_memory_low(struct space *);
+/* By how much the state may still grow, and how much of that a growing write of this length needs. */
+int64_t space_memory_room(const struct space *);
+int64_t space_memory_needed(const struct space *, size_t len);
+/* For a write that grows the state. */
+enum space_verdict space_memory_verdict(const struct space *, int64_t in_flight, size_t len);
+/* While less than this is in flight, every write fits. */
+int64_t space_memory_plenty(const struct space *);
+/* What a follower or an acceptor may still add to its state. */
+int64_t space_memory_below_ceiling(const struct space *);
+bool space_memory_fits_backlog(const struct space *, uint64_t bytes);
+/* True if a peer's snapshot with this many bytes and records can be loaded. */
+bool space_memory_fits_snapshot(struct space *, uint64_t bytes, uint64_t lines);
+int64_t space_memory_largest_snapshot(const struct space *);
+void space_put_memory_status(const struct space *, json_t *status, bool is_low);
+
 /* --- snapshot.c --- */
 /* False if a chunk of the snapshot with this index has to be dropped. */
 bool space_may_receive(struct space *, uint64_t index);
@@ -157,11 +202,17 @@ void space_note_commit(struct space *);
 /* Updates `quorum`.  A leader without the room that it needs transfers its leadership if others have that room. */
 void space_update_quorum(struct space *, struct room needed);
 
+/* --- refusal.c --- */
+/* Logs when this node becomes low, and when it has room again. */
+void space_log_shortage(struct space *);
+
 /* --- admit.c --- */
 /* The bytes that a write of this length uses, and the room that a node must report in order to accept it. */
 int64_t space_cost(size_t len, bool grows);
 struct room space_needed_room(const struct space *, size_t len, bool grows);
 enum space_verdict space_verdict(const struct space *, struct space_batch, size_t len, bool grows);
+/* A write of this length waits for room on the disk. */
+void space_want(struct space *, size_t len, bool grows);
 /* True if this follower may store that many bytes of entries. */
 bool space_entries_fit(const struct space *, size_t bytes);
 

@@ -9,6 +9,7 @@
 #include "lib/base/err.h"
 #include "lib/base/os/allocator.h"
 #include "lib/node/keys/pool.h"
+#include "lib/node/kit/budget.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -50,11 +51,12 @@ static void grown(char *at, size_t len, bool large)
 		pthread_detach(thread);
 }
 
-void huge_pages_grow(struct huge_pages *h)
+void huge_pages_grow(struct huge_pages *h, const struct node_options *options)
 {
 	char *end = sbrk(0);
 
-	if (h->turns++ < SMALL_TURNS)
+	/* The budget's reserve has to hold a step. */
+	if (h->turns++ < SMALL_TURNS || (options->memory.bytes && budget_reserve(options) < 4 * (uint64_t)STEP_BYTES))
 		return;
 	if (!h->end) {
 		allocator_start_large_steps(STEP_BYTES);

@@ -4,6 +4,8 @@
 
 #include <stdint.h>
 
+struct node_options;
+
 struct huge_pages {
 	unsigned turns, steps;          /* calls of huge_pages_grow, and how often the heap has grown */
 	char *start;                    /* the end of the heap before huge pages were requested */
@@ -12,7 +14,7 @@ struct huge_pages {
 };
 
 /* Call before each turn that loads or applies much. */
-void huge_pages_grow(struct huge_pages *);
+void huge_pages_grow(struct huge_pages *, const struct node_options *);
 /* Returns to small pages, and clears until_index. */
 void huge_pages_stop(struct huge_pages *);
 

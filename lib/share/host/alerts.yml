@@ -161,6 +161,28 @@ groups:
           description: The disk has room for less than three times the state.
           runbook: man/guide/operations.md#faultlinediskfilling
 
+      - alert: FaultlineMemoryLow
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_memory_low == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.id }} on {{ $labels.instance }} has reached its memory budget
+          description: Writes that grow the state are refused unless a quorum of the nodes has enough memory.
+          runbook: man/guide/operations.md#faultlinememorylow
+
+      # It keeps firing while the node is low, because a full store can be low for less than a minute at a time.
+      - alert: FaultlineMemoryFilling
+        expr: |
+          faultline:node:fresh and ignoring (cluster_id) (faultline_memory_used_bytes >= 0.8 * faultline_memory_budget_bytes)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Node {{ $labels.id }} on {{ $labels.instance }} uses more than 80 % of its memory budget
+          description: The node refuses writes that grow the state when it reaches the budget.
+          runbook: man/guide/operations.md#faultlinememoryfilling
+
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
         expr: |

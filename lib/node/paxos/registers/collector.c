@@ -204,13 +204,20 @@ static void write_local_records(const struct register_collector *collector, stru
 
 bool register_collector_backup(struct register_collector *collector, uint64_t since, struct buf *records)
 {
+	struct register_collection *collection = &collector->collection;
+
 	if (!since) {
 		write_local_records(collector, records);
 		return true;
 	}
+	if (collection->is_consumed)
+		start_collection(collector, paxos_config_chosen(collector->core));
 	if (!collect(collector, since))
 		return false;
-	write_records(&collector->collection.found, records);
+	write_records(&collection->found, records);
+	register_table_release(&collection->found);
+	register_table_init(&collection->found, node_seed(collector->node));
+	collection->is_consumed = true;
 	return true;
 }
 

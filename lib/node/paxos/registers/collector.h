@@ -19,6 +19,7 @@
 /* This is the running collection, or the last one.  Members are identified by their index in its configuration. */
 struct register_collection {
 	bool is_running;
+	bool is_consumed;               /* a backup has taken the registers, and their memory is freed */
 	uint64_t started;               /* the start time in ns, plus 1; 0 before the first collection */
 	uint64_t retry_ns;
 	uint64_t epoch, config_version;

@@ -85,7 +85,7 @@ bool register_room_admits_message(const struct register_store *store, const stru
 		size_t value_len = payload->count ? payload->text[0].len : 0;
 
 		bytes = message_bytes(&store->table, m, value_len);
-		grows = value_len > current_len(&store->table, m->instance);
+		grows = value_len > current_len(&store->table, m->instance) || !register_table_find(&store->table, m->instance);
 	} else if (m->type == PAXOS_SYNC_OK) {
 		bytes = page_bytes(&store->table, payload);
 	}
@@ -114,7 +114,7 @@ struct request_cost register_room_request_cost(const struct register_table *tabl
 	if (wire_text_is(type, "propose"))
 		return (struct request_cost){ .bytes = current + 2 * MAX(current, next), .grows = true };
 	accepted = field[TO].kind == WIRE_ABSENT ? current : next;
-	return (struct request_cost){ .bytes = current + accepted, .grows = next > current };
+	return (struct request_cost){ .bytes = current + accepted, .grows = next > current, .creates = !reg };
 }
 
 /* The value may have come from another acceptor, and so be larger than the request's cost assumed. */

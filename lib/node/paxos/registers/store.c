@@ -5,6 +5,8 @@
 #include <assert.h>
 
 enum { MOVE_BYTES = 1 << 20 };          /* per turn */
+/* A backup makes two more copies of each value.  A register also has an item in up to three tables. */
+enum { COPIES = 3, REGISTER_BYTES = 1024 };
 
 void register_store_init(struct register_store *store, struct paxos *core, struct recorder *recorder, size_t segment_bytes)
 {
@@ -171,6 +173,7 @@ struct registers_extent register_store_extent(const struct register_store *store
 	return (struct registers_extent){
 		.bytes = table->record_bytes,
 		.largest_bytes = table->largest_bytes,
+		.memory_bytes = COPIES * table->record_bytes + table->count * REGISTER_BYTES,
 		.oldest_bytes = table->oldest->record_bytes,
 		.oldest = table->oldest->pos,
 	};

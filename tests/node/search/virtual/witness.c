@@ -277,9 +277,9 @@ void witness_report(void)
 }
 
 /* Huge pages for a long log would only slow each start down. */
-void wrap_huge_pages_grow(struct huge_pages *pages)
+void wrap_huge_pages_grow(struct huge_pages *pages, const struct node_options *options)
 {
-	(void)pages;
+	(void)pages, (void)options;
 }
 
 void wrap_huge_pages_stop(struct huge_pages *pages)

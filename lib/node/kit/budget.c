@@ -1,0 +1,42 @@
+/* budget: see budget.h */
+#include "lib/node/kit/budget.h"
+#include "lib/base/clock.h"
+
+enum {
+	BASE_BYTES = 16 << 20,          /* the program, its stacks, and the buffers that it keeps */
+	THREAD_STACKS_BYTES = 32 << 20, /* libuv maps them, but hardly uses them */
+	STATE_PER_RESERVE = 4,
+};
+
+void budget_detect(struct node_options *options)
+{
+	struct memory_limit *limit = &options->memory;
+
+	if (limit->bytes || options->lockstep)
+		return;
+	*limit = memory_limit();
+	if (limit->bytes == UINT64_MAX)
+		limit->bytes = 0;
+	if (limit->counts_mappings)
+		limit->bytes -= earlier(THREAD_STACKS_BYTES, limit->bytes / 2);
+}
+
+static uint64_t base_bytes(const struct node_options *options)
+{
+	return earlier(BASE_BYTES, options->memory.bytes / 4);
+}
+
+uint64_t budget_state_limit(const struct node_options *options)
+{
+	return (options->memory.bytes - base_bytes(options)) / (STATE_PER_RESERVE + 1) * STATE_PER_RESERVE;
+}
+
+uint64_t budget_reserve(const struct node_options *options)
+{
+	return options->memory.bytes - budget_state_limit(options);
+}
+
+uint64_t budget_used(const struct node_options *options, uint64_t state_bytes)
+{
+	return base_bytes(options) + state_bytes + state_bytes / STATE_PER_RESERVE;
+}

@@ -1,0 +1,218 @@
+/*
+ * memory: the room for the state within the node's budget.  lib/node/kit/budget.h divides the budget.
+ *
+ * This room joins that of the disk, so the same rules refuse writes, report to the peers and move the leadership.  As the
+ * state grows, the node
+ *
+ *  1. shortens its history and its queues, which have borrowed the spare memory;
+ *  2. becomes low at the state's limit;
+ *  3. as a follower that the quorum does not need, stalls at the ceiling, which lies within the reserve.  Nodes with equal
+ *     budgets never get there, because their leader is low first.
+ *
+ * With --volatile, the log and the snapshots are in memory too.  The room beside the state is then the node's disk.
+ */
+#include "lib/node/keys/changes.h"
+#include "lib/node/keys/memory.h"
+#include "lib/node/space/state.h"
+
+#include <sys/param.h>
+
+enum {
+	MARGIN_BYTES = 4 << 20, MARGINS_PER_BUDGET = 64,
+	COPIES_OF_A_VALUE = 10,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
+	GROWTH_PER_LOGGED_BYTE = 8,     /* at most, by a transaction of tiny keys */
+};
+
+static bool has_budget(const struct space *s)
+{
+	return s->env->options->memory.bytes;
+}
+
+static int64_t reserve(const struct space *s)
+{
+	return (int64_t)budget_reserve(s->env->options);
+}
+
+static int64_t limit(const struct space *s)
+{
+	return (int64_t)budget_state_limit(s->env->options);
+}
+
+/* --- Measuring --- */
+
+/* The copies of a large value count as state, as far as half of the reserve does not hold them. */
+static int64_t peak_of_value(const struct space *s, uint64_t len)
+{
+	return MAX((int64_t)len * COPIES_OF_A_VALUE - reserve(s) / 2, 0);
+}
+
+static void set_limits(const struct space *s, struct kv *keys, int64_t gaps)
+{
+	const struct node_options *options = s->env->options;
+	uint64_t room = (uint64_t)MAX(s->memory.room, 0), spare = room - MIN(room, (uint64_t)gaps);
+
+	s->env->counters->memory.spare_bytes = spare;
+	if (keys)
+		kv_set_limits(keys, (struct kv_limits){
+			.history = budget_share(options, BUDGET_HISTORY, spare, KV_CHANGES_BYTES_MAX),
+			.copies = budget_share(options, BUDGET_COPIES, spare, ROOM_UNLIMITED),
+			.gaps = budget_share(options, BUDGET_GAPS, room, ROOM_UNLIMITED),
+		});
+}
+
+/* The files in memory, if the limit counts them. */
+static int64_t file_bytes(const struct space *s)
+{
+	if (!space_files_use_memory(s))
+		return 0;
+	return (int64_t)(store_memory_bytes(storage_store(s->storage)) + s->env->counters->memory.replaced_snapshot_bytes);
+}
+
+void space_measure_memory(struct space *s)
+{
+	struct memory_measurement *m = &s->memory;
+	struct kv *keys = apply_keys(s->apply);
+	struct registers_extent registers;
+	struct kv_memory store = { 0 };
+
+	m->room = ROOM_UNLIMITED;
+	if (!has_budget(s))
+		return;
+	m->applied = apply_index(s->apply);
+	registers = consensus_registers(s->consensus);
+	if (keys)
+		store = kv_memory(keys);
+	m->margin = (int64_t)MIN(MARGIN_BYTES, s->env->options->memory.bytes / MARGINS_PER_BUDGET);
+	m->peak = peak_of_value(s, MAX(store.largest_record, MIN(registers.largest_bytes, registers.bytes)));
+	m->state = (int64_t)(store.state + registers.memory_bytes + s->env->counters->memory.watch_bytes) + m->peak;
+	m->data = m->state - (int64_t)store.sessions;
+	m->files = file_bytes(s);
+	m->room = limit(s) - m->state - m->files;
+	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
+	set_limits(s, keys, (int64_t)store.gaps);
+}
+
+bool space_files_use_memory(const struct space *s)
+{
+	return s->env->options->is_volatile && has_budget(s) && !s->env->options->memory.counts_mappings;
+}
+
+void space_measure_memory_as_disk(const struct space *s, struct store_space *disk)
+{
+	disk->total = (uint64_t)limit(s);
+	disk->free = (uint64_t)MAX(s->memory.room, 0);
+}
+
+/* The room for the state.  The files of --volatile shrink when a write needs their room. */
+static int64_t state_room(const struct space *s)
+{
+	return s->memory.room + s->memory.files;
+}
+
+/* --- Being low --- */
+
+/* Sessions come and go.  A little room that they return does not end a shortage, so that refusals are steady. */
+void space_update_memory_low(struct space *s)
+{
+	struct memory_measurement *m = &s->memory;
+
+	if (state_room(s) <= 0)
+		m->low_data = m->data;
+	m->is_low = state_room(s) <= 0 || (m->is_low && m->data >= m->low_data && state_room(s) < m->margin / 4);
+}
+
+int64_t space_memory_room(const struct space *s)
+{
+	return s->memory.is_low ? 0 : MAX(state_room(s), 0);
+}
+
+/* --- Writes --- */
+
+/* A write may use up the margin, so that the node becomes low rather than refusing only the longer writes. */
+int64_t space_memory_needed(const struct space *s, size_t len)
+{
+	int64_t peak = has_budget(s) ? MAX(peak_of_value(s, len) - s->memory.peak, 0) : 0;
+
+	return MAX((int64_t)len + peak - s->memory.margin, 1);
+}
+
+enum space_verdict space_memory_verdict(const struct space *s, int64_t in_flight, size_t len)
+{
+	int64_t room = space_memory_room(s), needed = space_memory_needed(s, len);
+
+	if (room < needed)
+		return SPACE_REFUSE;
+	return room + s->memory.margin - GROWTH_PER_LOGGED_BYTE * in_flight < needed ? SPACE_WAIT : SPACE_ACCEPT;
+}
+
+int64_t space_memory_plenty(const struct space *s)
+{
+	return space_memory_room(s) / (GROWTH_PER_LOGGED_BYTE + COPIES_OF_A_VALUE);
+}
+
+/* --- Followers --- */
+
+int64_t space_memory_below_ceiling(const struct space *s)
+{
+	return has_budget(s) ? state_room(s) + reserve(s) / 3 : ROOM_UNLIMITED;
+}
+
+/* A state that is above the budget still needs the deletes that its leader sends. */
+bool space_memory_fits_backlog(const struct space *s, uint64_t bytes)
+{
+	return !has_budget(s) || (int64_t)bytes <= MAX(space_memory_below_ceiling(s), reserve(s) / 4);
+}
+
+/* The old state is freed before the new one is loaded. */
+bool space_memory_fits_snapshot(struct space *s, uint64_t bytes, uint64_t lines)
+{
+	int64_t needed = (int64_t)kv_memory_of_snapshot(bytes, lines);
+	const struct kv *keys = apply_keys(s->apply);
+
+	if (!has_budget(s) || !keys || needed <= (int64_t)kv_memory(keys).state + MAX(space_memory_below_ceiling(s), 0))
+		return true;
+	s->memory.per_offered_byte = (double)needed / (double)bytes;
+	return false;
+}
+
+int64_t space_memory_largest_snapshot(const struct space *s)
+{
+	const struct memory_measurement *m = &s->memory;
+	const struct kv *keys = apply_keys(s->apply);
+	double per_byte = m->per_offered_byte ? m->per_offered_byte : m->per_snapshot_byte;
+
+	if (!has_budget(s) || !keys)
+		return ROOM_UNLIMITED;
+	return (int64_t)((double)((int64_t)kv_memory(keys).state + state_room(s)) / MAX(per_byte, 1));
+}
+
+/* --- Registers, backups and the status --- */
+
+bool space_register_may_be_added(const struct space *s)
+{
+	return space_memory_below_ceiling(s) > 0;
+}
+
+uint64_t space_memory_for_backups(const struct space *s)
+{
+	return has_budget(s) ? (uint64_t)MAX(s->memory.room + reserve(s) / 3, 0) : UINT64_MAX;
+}
+
+/* With --volatile, the next snapshot counts as used, and the files that it would replace do not. */
+static uint64_t used_bytes(const struct space *s)
+{
+	int64_t state = s->memory.state;
+
+	if (space_files_use_memory(s))
+		state = MAX(limit(s) - (space_headroom(s) - s->measured.margin + s->measured.freeable), state);
+	return budget_used(s->env->options, (uint64_t)state);
+}
+
+void space_put_memory_status(const struct space *s, json_t *status, bool is_low)
+{
+	if (!has_budget(s))
+		return;
+	json_object_set_new(status, "memory_used_bytes", json_integer((json_int_t)used_bytes(s)));
+	json_object_set_new(status, "memory_budget_bytes", json_integer((json_int_t)s->env->options->memory.bytes));
+	json_object_set_new(status, "memory_low", json_boolean(is_low));
+}

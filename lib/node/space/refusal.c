@@ -1,0 +1,141 @@
+/* refusal: explains a lack of room: in the error of a write, in the log, and in the status. */
+#include "lib/base/err.h"
+#include "lib/node/space/state.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#define REFUSAL_SHOWN_NS (30000 * MS)
+#define MEMORY_REMEDY "delete keys or raise the limit"
+
+static uint64_t whole_mib(uint64_t bytes)
+{
+	return (bytes + (1 << 19)) >> 20;
+}
+
+/* --- Errors --- */
+
+static bool peer_lacks_room(const struct space_peer *p, size_t len)
+{
+	return MIN(p->room.state, p->room.log) < 2 * (int64_t)len;
+}
+
+static bool self_lacks_room(const struct space *s, size_t len)
+{
+	return space_own_room(s).state < 2 * (int64_t)len || space_memory_room(s) < space_memory_needed(s, len);
+}
+
+static bool self_lacks_memory(const struct space *s, size_t len)
+{
+	return space_memory_is_scarcer(s) || (!s->low && space_memory_room(s) < space_memory_needed(s, len));
+}
+
+/* The nodes without room, and the first budget among them that is the cause; 0 if their disks are. */
+struct culprits {
+	struct buf names;
+	uint64_t budget;
+	const char *source;             /* of that budget, if it is this node's */
+};
+
+static struct culprits find_culprits(const struct space *s, size_t len)
+{
+	struct culprits c = { 0 };
+
+	for (const struct space_peer *p = s->peer; p < s->peer + s->peers; p++) {
+		if (!peer_lacks_room(p, len))
+			continue;
+		buf_printf(&c.names, "%s'%s'", c.names.len ? ", " : "", p->name);
+		c.budget = c.budget ? c.budget : p->memory_budget;
+	}
+	if (c.names.len && !self_lacks_room(s, len))
+		return c;
+	buf_printf(&c.names, "%s'%s'", c.names.len ? ", " : "", s->env->id);
+	c.budget = self_lacks_memory(s, len) ? s->env->options->memory.bytes : 0;
+	c.source = s->env->options->memory.source;
+	return c;
+}
+
+void space_put_refusal(const struct space *s, size_t len, struct buf *text)
+{
+	struct culprits c = find_culprits(s, len);
+
+	buf_printf(text, "%sno room for this write on %.*s", c.budget ? WIRE_MEMORY_FULL : WIRE_DISK_FULL, (int)c.names.len, c.names.at);
+	if (c.budget)
+		buf_printf(text, "; the budget is %" PRIu64 " MiB%s%s; " MEMORY_REMEDY, whole_mib(c.budget),
+			   c.source ? ", set by " : "", c.source ? c.source : "");
+	else if (MIN(space_own_room(s).log, s->quorum.log) > s->measured.margin / 16)
+		buf_puts(text, "; delete keys or add space");
+	else
+		buf_puts(text, "; add space");
+	buf_putc(text, '\0');
+	buf_release(&c.names);
+}
+
+/* --- The log --- */
+
+static int64_t shown_free_bytes(const struct space *s)
+{
+	int64_t bytes = space_free_bytes(s);
+
+	return MAX(bytes, 0);
+}
+
+static int64_t shown_needed_bytes(const struct space *s)
+{
+	return s->measured.needed + s->measured.rewrite + s->measured.margin;
+}
+
+static bool is_low_on_memory(const struct space *s)
+{
+	return s->memory.is_low || (s->low && space_memory_is_scarcer(s));
+}
+
+static bool is_low_on_disk(const struct space *s)
+{
+	return s->low && !space_memory_is_scarcer(s);
+}
+
+/* A store whose clients write as soon as a key is deleted is low again and again.  It logs that once. */
+void space_log_shortage(struct space *s)
+{
+	const struct memory_limit *budget = &s->env->options->memory;
+
+	if (is_low_on_disk(s) && !s->warned.of_disk)
+		warn("node '%s' is low on disk space: %" PRId64 " bytes are free, and it needs %" PRId64
+		     "; delete keys or add space", s->env->id, shown_free_bytes(s), shown_needed_bytes(s));
+	else if (!is_low_on_disk(s) && s->warned.of_disk)
+		warn("node '%s' has enough disk space again", s->env->id);
+	s->warned.of_disk = is_low_on_disk(s);
+	if (is_low_on_memory(s) && !s->warned.of_memory) {
+		warn("node '%s' is low on memory: its budget is %" PRIu64 " MiB, set by %s; " MEMORY_REMEDY, s->env->id,
+		     whole_mib(budget->bytes), budget->source);
+		s->warned.of_memory = true;
+	} else if (!is_low_on_memory(s) && s->warned.of_memory && space_own_room(s).state > s->memory.margin) {
+		warn("node '%s' has enough memory again", s->env->id);
+		s->warned.of_memory = false;
+	}
+}
+
+/* --- The status --- */
+
+/* A write that is longer than the margin can be refused while short ones still fit. */
+static bool has_refused_recently(const struct space *s)
+{
+	return s->refused_bytes && s->env->now_ns - s->refused_ns < REFUSAL_SHOWN_NS;
+}
+
+void space_put_status(struct space *s, json_t *status)
+{
+	bool refuses_for_disk, refuses_for_memory;
+
+	space_measure_if_older(s, FRESH_NS);
+	refuses_for_disk = has_refused_recently(s) && space_headroom(s) + s->measured.gain < space_cost(s->refused_bytes, true);
+	refuses_for_memory = has_refused_recently(s) && space_memory_room(s) < space_memory_needed(s, s->refused_bytes);
+	space_put_memory_status(s, status, is_low_on_memory(s) || refuses_for_memory || (refuses_for_disk && space_files_use_memory(s)));
+	/* Free space changes from run to run, which a simulated run must not. */
+	if (!s->measured.disk.total || space_files_use_memory(s) || (s->env->options->lockstep && !is_low_on_disk(s)))
+		return;
+	json_object_set_new(status, "disk_free_bytes", json_integer(shown_free_bytes(s)));
+	json_object_set_new(status, "disk_needed_bytes", json_integer(shown_needed_bytes(s)));
+	json_object_set_new(status, "disk_low", json_boolean(is_low_on_disk(s) || refuses_for_disk));
+}

@@ -1,0 +1,25 @@
+#!/usr/bin/env bats
+# Full nodes under real memory limits: see memory-trial.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:long,each-protocol,unsanitized
+# inputs: $NODE kv netfault tests/long/memory-trial
+
+load ../lib/setup
+
+trial() {
+	run "$top/tests/long/memory-trial" "${NODE:-raft-node}" "$@"
+	[ "$status" != 77 ] || skip "$output"
+	assert_success
+	assert_line --partial 'values of 8 MB'
+}
+
+@test "values of 1 KB fill half of a cgroup of 256 MiB, and no node is killed" {
+	trial 256 50
+}
+
+@test "values of 1 KB fill 65 % of a cgroup of 2 GiB, and no node is killed" {
+	trial 2048 65
+}
+
+@test "values of 1 KB fill half of a data limit of 256 MiB, and no allocation fails" {
+	LIMIT=ulimit trial 256 50
+}

@@ -1,0 +1,244 @@
+#!/usr/bin/env bats
+# Clusters with small memory budgets.  NODE names the tool that the nodes are.  tests/long/memory.bats has real limits.
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# inputs: $NODE kv netfault
+
+load volumes.bash
+
+setup() {
+	volumes_setup
+	keys=0
+}
+
+teardown() {
+	volumes_teardown
+}
+
+# start_with BUDGET...: one node per budget.  A node reads the file ID.budget when it starts.  STORAGE replaces --data.
+start_with() {
+	local i
+	for ((i = 1; i <= $#; i++)); do
+		echo "${!i}" >"n$i.budget"
+	done
+	# shellcheck disable=SC2016
+	netfault -n $# --listen unix:s -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
+		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms </dev/null 2>log 3>&- &
+	network=$!
+	kv wait caught-up
+}
+
+# write COUNT: adds that many keys of 100 kB.
+write() {
+	seq $((keys + 1)) $((keys + $1)) | awk -v value="$(<value)" '{ print "[\"k" $1 "\",\"" value "\"]" }' | kv import
+	keys=$((keys + $1))
+}
+
+# True if one more key is refused, and if kv health fails for that reason.
+stays_full() {
+	request_has "\"type\":\"write\",\"key\":\"k$((++keys))\",\"value\":\"$(<value)\"" '"code":11,"text":"out of memory: ' &&
+		health_is 1 '^unhealthy: .*out of memory: .*; low on memory: n.'
+}
+
+fill_up() {
+	while request_has "\"type\":\"write\",\"key\":\"k$((++keys))\",\"value\":\"$(<value)\"" write_ok; do
+		((keys < 200)) || fail "the nodes accept more than their budget"
+	done
+	eventually stays_full
+}
+
+status_is() {
+	[ "$(kv --to "$1" status | jq -c "$2")" = "$3" ]
+}
+
+@test "a full store refuses growth; reads, deletes, expiry, renewals, backups and restarts work, and deletes make room" {
+	start_with 16M 16M 16M
+	request_has '"type":"lease","lease":"held","ttl":600000' lease_ok
+	kv put small 1
+	write 80
+	fill_up
+	run -4 command kv -t 2s put new 1
+	assert_output --regexp "did not happen: out of memory: no room for this write on 'n.*; the budget is 16 MiB, set by --memory; \
+delete keys or raise the limit$"
+	assert_equal "$(kv get k1 | wc -c)" 100001
+	eventually request_has '"type":"keep","lease":"held"' keep_ok
+	request_has '"type":"lease","lease":"new","ttl":600000' '"code":11,"text":"out of memory: '
+	kv backup saved
+	assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
+	kv net restart '*'
+	kv wait caught-up
+	eventually stays_full
+	eventually grep -qx 'faultline_memory_low{id="n1"} 1' n1.prom
+	grep -qx 'faultline_memory_budget_bytes{id="n1"} 16777216' n1.prom
+	status_is n1 '.memory_used_bytes / .memory_budget_bytes | . > 0.99 and . < 1.03' true
+	grep -q "node 'n1' is low on memory: its budget is 16 MiB, set by --memory; delete keys or raise the limit" log
+	kv txn '["ttl","small",50]'
+	eventually request_has '"type":"read","key":"small"' '"code":20'
+	kv delete k{1..10}
+	kv put one-more --from value
+	eventually health_is 0 '^healthy: leader n.; least free disk: '
+	eventually grep -q "node 'n1' has enough memory again" log
+	run ! grep 'low on disk\|disk is full' log
+	assert_no_exit
+}
+
+@test "many concurrent writes do not overshoot the budget" {
+	start_with 16M 16M 16M
+	for key in $(seq 0 2000 400000); do
+		printf '{"src":"c","dest":"n1","body":{"msg_id":%s,"type":"txn","txn":[%s]}}\n' "$key" \
+			"$(seq "$key" $((key + 1999)) | sed 's/.*/["w",&,1]/' | paste -sd,)"
+	done | timeout 120 socat -t 120 - unix-connect:s >replies
+	grep -q txn_ok replies
+	grep -q 'out of memory' replies
+	kv wait caught-up
+	status_is n2 '.memory_used_bytes / .memory_budget_bytes < 1.06' true
+}
+
+@test "a follower with a small budget stalls, does not stop the others, and returns when the state fits again" {
+	start_with 64M 64M 12M
+	kv transfer n1
+	# The stored replies of an import would keep the values for five minutes.
+	for key in {1..250}; do
+		kv put "k$key" --from value
+	done
+	eventually health_is 0 '^healthy: leader n.; lagging: n3; low on memory: n3; '
+	status_is n3 '.keys < 150' true
+	assert_equal "$(kv --to n3 get k250 | wc -c)" 100001
+	kv delete k{20..250}
+	kv wait caught-up
+	status_is n3 '[.keys, .memory_low]' '[19,false]'
+	run ! grep 'low on disk\|disk is full' log
+	assert_no_exit
+}
+
+@test "a wiped follower refuses a snapshot that it could not load, and installs a smaller one" {
+	start_with 64M 64M 64M
+	kv transfer n1
+	write 250
+	kv snapshot
+	kv put after 1
+	kv snapshot
+	kv net crash n3
+	rm -r n3
+	echo 12M >n3.budget
+	kv net restart n3
+	eventually grep -q "node 'n3' has abandoned snapshot [0-9]*, and will retry: its memory is full" log
+	status_is n3 '[.keys, .memory_low]' '[0,true]'
+	kv delete k{20..250}
+	eventually status_is n3 '[.keys, .memory_low]' '[20,false]'
+	assert_no_exit
+}
+
+@test "a leader with a small budget hands over, and no write fails" {
+	start_with 12M 64M 64M
+	kv transfer n1
+	write 200
+	grep -q "node 'n1' is transferring leadership: its memory is full" log
+	assert_equal "$(kv list | wc -l)" 200
+}
+
+@test "a leader with a large budget refuses growth before its followers exceed theirs" {
+	start_with 1G 16M 16M
+	kv transfer n1
+	fill_up
+	run request "\"type\":\"write\",\"key\":\"new\",\"value\":\"$(<value)\""
+	assert_output --regexp "no room for this write on 'n[23]', 'n[23]'; the budget is 16 MiB; "
+	kv delete k{1..10}
+	kv put new --from value
+}
+
+@test "directories above the budget open, refuse growth, and accept deletes until they fit" {
+	start_with 64M 64M 64M
+	write 200
+	kv snapshot
+	write 50
+	echo 12M | tee n{1,2,3}.budget
+	kv net restart '*'
+	kv wait caught-up
+	assert_equal "$(kv list | wc -l)" 250
+	eventually stays_full
+	for key in {20..250}; do
+		echo "[\"d\",\"k$key\"]"
+	done | kv import --operations
+	kv put new --from value
+	kv wait caught-up
+	assert_no_exit
+}
+
+@test "the stored replies of reads give way, and do not fill a store" {
+	start_with 16M 16M 16M
+	write 50
+	for session in {1..100}; do
+		eventually request_has "\"type\":\"read\",\"key\":\"k1\",\"session\":\"s$session\",\"seq\":1" read_ok
+	done
+	grep -q 'is dropping stored replies to free memory' log
+	kv put new --from value
+	status_is n1 '.memory_used_bytes / .memory_budget_bytes < 1.03' true
+}
+
+@test "the history of changes shrinks before a write is refused" {
+	start_with 64M
+	write 100
+	request_has '"type":"watch","key":"k1","from":1' '"key":"k1"'
+	write 250
+	request_has '"type":"watch","key":"k1","from":1' '"type":"error"'
+}
+
+@test "volatile nodes count their log and their snapshots, and survive any number of overwrites" {
+	STORAGE=--volatile start_with 24M 24M 24M
+	for _ in {1..10}; do
+		keys=0
+		write 30
+	done
+	fill_up
+	((keys < 80))
+	kv backup saved
+	kv delete k{1..20}
+	kv put new --from value
+	status_is n1 .disk_low null
+	run ! grep 'low on disk\|disk is full' log
+	assert_no_exit
+}
+
+@test "Paxos registers count, and a smaller value makes room" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	start_with 16M 16M 16M
+	until request_has "\"type\":\"change\",\"instance\":\"r$((++keys))\",\"from\":null,\"to\":\"$(<value)\"" 'out of memory: '; do
+		((keys < 60)) || fail "the nodes accept more than their budget"
+	done
+	eventually request_has '"type":"change","instance":"r1"' xxxxx
+	kv backup saved
+	kv backup again
+	assert_equal "$(grep -c '{"instance":' again)" "$(grep -c '{"instance":' saved)"
+	for key in {1..5}; do
+		eventually request_has "\"type\":\"change\",\"instance\":\"r$key\",\"from\":\"$(<value)\",\"to\":0" change_ok
+	done
+	eventually request_has "\"type\":\"change\",\"instance\":\"new\",\"from\":null,\"to\":\"$(<value)\"" change_ok
+}
+
+# budget OPTION...: prints the budget of a node with these options.
+budget() {
+	echo '{"src":"c","dest":"n1","body":{"type":"status","msg_id":1}}' |
+		"$NODE" --id n1 --nodes n1 --volatile --seed 1 "$@" 2>/dev/null | jq 'select(.dest == "c").body.memory_budget_bytes'
+}
+
+@test "the budget follows from the limits and the share, and in lockstep only from the option" {
+	whole=$(budget)
+	((whole > 0))
+	assert_equal "$(FAULTLINE_MEMORY_SHARE=10 budget --memory 1G)" $((1 << 30))
+	assert_equal "$(budget --lockstep)" null
+	assert_equal "$(budget --lockstep --memory 20M)" $((20 << 20))
+	[ "$(ulimit -d)$(ulimit -v)" = unlimitedunlimited ] || skip "the tests run under a resource limit"
+	assert_equal "$(FAULTLINE_MEMORY_SHARE=10 budget)" $((whole / 10))
+	[ -z "${SAN:-}" ] || skip "the sanitizers map more than any resource limit allows"
+	assert_equal "$(ulimit -d 102400 && budget)" $((68 << 20))
+	(($(ulimit -v 204800 && budget) < 168 << 20))
+}
+
+@test "a wrong budget or share is a usage error, and --me still abbreviates --metrics" {
+	run -2 "$NODE" --memory 1M
+	assert_output --partial "--memory '1M'"
+	FAULTLINE_MEMORY_SHARE=0.5 run -2 "$NODE" --volatile
+	assert_output --partial "FAULTLINE_MEMORY_SHARE '0.5': must be a whole percentage from 1 to 100"
+	"$NODE" --id n1 --nodes n1 --volatile --me metrics </dev/null
+	grep -q '^faultline_memory_used_bytes' metrics
+}
