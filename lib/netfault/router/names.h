@@ -17,6 +17,7 @@ struct names {
 	uint32_t *hash;                 /* linear probing; 0 marks an entry that was never used */
 	void **owner;                   /* per entry; NULL: no owner */
 	struct names_entry *entry;      /* the other fields, kept apart so that scans stay compact */
+	uint32_t *chain;                /* by the hash of an owner: the first of the entries with such owners */
 	struct names_stem *stem;        /* a cache of lookups */
 	size_t mask;
 	size_t used, owned;             /* entries with a name; entries with an owner */
