@@ -21,6 +21,7 @@
 #include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 16 };
+enum { WATCH_COST_BYTES = 512 };        /* a watch request counts as such a reply, so that a burst of them delays no heartbeat */
 static const uint64_t OWN_WRITES_WAIT_NS = 100 * UINT64_C(1000000);
 
 /* One bit per client slot. */
@@ -294,6 +295,8 @@ static bool resume_batch(struct requests *r, struct read_batch *b)
 		}
 		if (!w->done)
 			r->class[w->key]->resume(r, &from, waiting_body(w), b->index);
+		if (w->key == WAIT_CLASS_watches)
+			r->reads->reply_bytes += WATCH_COST_BYTES;
 		assert(w == queue_front(queue));
 		queue_pop(queue);
 	}

@@ -225,6 +225,20 @@ static void a_snapshot_ends_many_watches_in_pieces_and_none_silently(void **stat
 	assert_int_equal(requests_watch_usage(node.requests).bytes, 0);
 }
 
+static void a_burst_of_watches_starts_in_several_turns(void **state)
+{
+	(void)state;
+	start("n1");
+	for (unsigned i = 0; i < 5000; i++)
+		send_watch("c1", i, "");
+	settle();
+	confirm_round(core.step.commit);
+	turn();
+	assert_in_range(requests_watch_usage(node.requests).count, 1, 2500);
+	settle();
+	assert_int_equal(requests_watch_usage(node.requests).count, 5000);
+}
+
 static void a_watch_expires_unless_it_is_renewed(void **state)
 {
 	(void)state;
@@ -248,6 +262,7 @@ int main(void)
 		NODE_TEST(a_watch_catches_up_although_the_outbox_is_never_empty),
 		NODE_TEST(watches_that_resume_together_read_the_history_together),
 		NODE_TEST(a_snapshot_ends_many_watches_in_pieces_and_none_silently),
+		NODE_TEST(a_burst_of_watches_starts_in_several_turns),
 		NODE_TEST(a_watch_expires_unless_it_is_renewed),
 	};
 
