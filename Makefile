@@ -334,7 +334,7 @@ search-build: $(SEARCH)/search $(SEARCH_PROGRAMS:%=$(or $(PLANTED),$(SEARCH))/%)
 # Objects are made anew when the compiler or its flags change.
 FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
 $(BUILD)/flags: FORCE
-	@mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(FLAGS))' | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
+	@mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(FLAGS))' 2>/dev/null | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 
 # One compiler per processor, unless the user gave -j. -s omits a line for each target that is up to date.
 SUBMAKE = --no-print-directory $(if $(V),,-s) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
