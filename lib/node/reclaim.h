@@ -1,4 +1,8 @@
-/* reclaim: returns a node's unused memory to the kernel.  It starts a round per second or when memory is short, and does one step per turn. */
+/*
+ * reclaim: returns a node's unused memory to the kernel.
+ *
+ * It starts a round per second, or earlier if memory is short, and does one step per turn.
+ */
 #ifndef NODE_RECLAIM_H
 #define NODE_RECLAIM_H
 

@@ -6,7 +6,7 @@
 load ../lib/setup
 
 trial() {
-	run "$top/tests/long/memory-trial" "${NODE:-raft-node}" "$@"
+	run "$BATS_TEST_DIRNAME/memory-trial" "${NODE:-raft-node}" "$@"
 	[ "$status" != 77 ] || skip "$output"
 	assert_success
 	assert_line --partial 'values of 8 MB'
@@ -21,5 +21,5 @@ trial() {
 }
 
 @test "values of 1 KB fill half of a data limit of 256 MiB, and no allocation fails" {
-	LIMIT=ulimit trial 256 50
+	LIMIT='ulimit' trial 256 50
 }

@@ -23,6 +23,7 @@ start_with() {
 	# shellcheck disable=SC2016
 	netfault -n $# --listen unix:s -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
 		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms </dev/null 2>log 3>&- &
+	# shellcheck disable=SC2034 # volumes_teardown stops it
 	network=$!
 	kv wait caught-up
 }

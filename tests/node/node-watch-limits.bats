@@ -52,7 +52,7 @@ send() {
 }
 
 @test "a lone client holds and renews 100,000 watches, and beyond that only its own oldest ones end" {
-	start_store --request-timeout "${patience}s"
+	start_store --request-timeout "${patience}s" --memory 1G
 	connect shop
 	send shop 1 100000
 	send shop 1 100000
@@ -72,4 +72,19 @@ send() {
 	assert has_lines shop.out '"code":11' 10001
 	eventually grep "watch limit reached: canceled a watch of '@shop/w" log
 	(($(grep -c 'watch limit' log) < 100))
+}
+
+@test "watches take a sixteenth of the memory budget, and the client that holds most of it pays" {
+	start_store --request-timeout "${patience}s" --memory 64M
+	connect billing
+	send billing 1 1000
+	connect shop
+	send shop 1 2000 "$(printf %03000d 0)"
+	grep -q '"dest":"w1".*"code":11.*limit of 4194304 bytes.*--memory' shop.out
+	as billing put billing/1/a 1
+	eventually grep '"event"' billing.out
+	run -1 grep error billing.out
+	bytes=$(echo '{"src":"c1","dest":"n1","body":{"type":"status","msg_id":1}}' | socat -t "$patience" - UNIX-CONNECT:root |
+		jq .body.watch_bytes)
+	((bytes > 4000000 && bytes <= 4194304))
 }
