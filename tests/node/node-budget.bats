@@ -2,6 +2,7 @@
 # Clusters with small memory budgets.  NODE names the tool that the nodes are.  tests/long/memory.bats has real limits.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
 # inputs: $NODE kv netfault
+# shellcheck disable=SC2030,SC2031 # each test counts its own keys
 
 load volumes.bash
 

@@ -172,5 +172,5 @@ void storage_evict(struct storage *s, uint64_t applied)
 {
 	log_evict(&s->log, NODE_CACHE_BYTES, earlier(applied, s->durable.index));
 	/* Entries that wait long for a quorum or for the state machine are read back from the disk. */
-	log_evict(&s->log, env_budget_share(s->env, BUDGET_BACKLOG, NODE_BACKLOG_BYTES), s->durable.index);
+	log_evict(&s->log, storage_backlog_limit(s), s->durable.index);
 }

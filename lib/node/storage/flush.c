@@ -189,8 +189,7 @@ bool storage_is_hung(const struct storage *s)
 /* A hung leader holds writes back at any backlog: the successor must catch up, and its disk may be slow. */
 bool storage_is_backlogged(const struct storage *s, size_t batch_bytes)
 {
-	return store_pending(s->store) + batch_bytes >= env_budget_share(s->env, BUDGET_BACKLOG, NODE_BACKLOG_BYTES) ||
-	       storage_is_hung(s);
+	return store_pending(s->store) + batch_bytes >= storage_backlog_limit(s) || storage_is_hung(s);
 }
 
 /* Twice the backlog, so that a leader that has stopped proposing can still hand over and learn of its successor. */

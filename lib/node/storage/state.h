@@ -60,4 +60,9 @@ void scrubber_turn(struct storage *);
 /* Calls the hook damage_found, unless the segment is being replaced already. */
 void storage_report_damage(struct storage *, const struct store_damage *);
 
+static inline uint64_t storage_backlog_limit(const struct storage *s)
+{
+	return env_budget_share(s->env, BUDGET_BACKLOG, NODE_BACKLOG_BYTES);
+}
+
 #endif
