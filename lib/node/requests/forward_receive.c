@@ -10,7 +10,11 @@
 /* --- Duplicates --- */
 
 enum {
-	WINDOW = 1 << 16,               /* a number that is this far behind the greatest counts as a duplicate */
+	/*
+	 * A number that is this far behind the greatest counts as a duplicate.  A request can overtake all that wait at its node:
+	 * the limit, its reserve and the late requests.
+	 */
+	WINDOW = 1 << 18,
 	SENDERS_MAX = 2 * NODE_MEMBERS_MAX,
 };
 

@@ -114,6 +114,16 @@ static void the_leader_charges_a_forwarded_request_to_its_client(void **state)
 	assert_int_equal(requests_count(node.requests), NODE_REQUESTS_MAX + 1);
 }
 
+static void a_request_that_overtakes_a_full_queue_does_not_make_its_requests_duplicates(void **state)
+{
+	(void)state;
+	start("n1");
+	forward_for("@b/1", 1);
+	forward_for("@b/1", 3 * NODE_REQUESTS_MAX);
+	forward_for("@a/1", 2);
+	assert_int_equal(requests_count(node.requests), 3);
+}
+
 static void the_requests_on_registers_have_a_reserve_too(void **state)
 {
 	(void)state;
@@ -138,6 +148,7 @@ int main(void)
 		NODE_TEST(the_first_flood_gets_the_limit_and_each_further_one_half_of_the_reserve),
 		NODE_TEST(a_follower_names_the_client_of_a_forwarded_request),
 		NODE_TEST(the_leader_charges_a_forwarded_request_to_its_client),
+		NODE_TEST(a_request_that_overtakes_a_full_queue_does_not_make_its_requests_duplicates),
 		NODE_TEST(the_requests_on_registers_have_a_reserve_too),
 	};
 
