@@ -402,6 +402,9 @@ void draw_settings(uint64_t seed, struct buf *text)
 		/* Each round is an entry, so a slow node would never have applied the last one. */
 		if ((with.slow_disk || with.far) && !strcmp(knobs[i].name, "COMPARISON_EVERY_MS"))
 			continue;
+		/* A client's only watch is not ended for that of another, so each of the three clients needs room for one. */
+		if (with.clients && strstr(knobs[i].name, "WATCHES"))
+			value *= 3;
 		buf_printf(plan, "knob %s %" PRIu64 "\n", knobs[i].name, value);
 		if (knobs[i].feature == &with.few_changes)
 			buf_puts(plan, "knob CHANGES_PIECE_BYTES 256\n");

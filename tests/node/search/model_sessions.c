@@ -62,7 +62,10 @@ uint64_t sessions_count(const struct history *h, uint64_t at)
 	return count;
 }
 
-/* In version 6, a full table evicts a session of the client with the most.  That client has more than an equal share. */
+/*
+ * In version 6, a full table evicts a session of the client with the most.  That client has more than an equal share, unless
+ * each client has only one session.
+ */
 static bool may_exceed_share(const struct history *h, const struct sessions *s)
 {
 	uint64_t all = 0, own = 0, clients = 0, most = plan_knob("KV_SESSIONS_MAX", NEVER);
@@ -76,7 +79,7 @@ static bool may_exceed_share(const struct history *h, const struct sessions *s)
 		own += model_same_client(s->name, other->name);
 		clients += !same;
 	}
-	return all > most && own * clients > most;
+	return all > most && (own * clients > most || clients >= most);
 }
 
 static bool may_be_forgotten(const struct history *h, const struct sessions *s, uint64_t at)
