@@ -100,3 +100,17 @@ teardown() {
 	run -0 kv-redis -t 60s <<<'INCR a'
 	assert_output $':6\r'
 }
+
+@test "a store that has filled its memory gives OOM, and accepts writes again after deletions" {
+	scenario <<-'END'
+		node = os.environ.get('NODE', 'raft-node')
+		spawn('netfault', '-n', '1', '--listen', 'unix:small', '--', node, '--volatile', '--memory', '32M', stderr=open('small.log', 'w'))
+		client, value = Server('-s', 'unix:small').client(), 'x' * 100000
+		replies = (client('SET', n, value) for n in range(1000))
+		starts(next(reply for reply in replies if reply != OK), '-OOM the command was not executed: out of memory: ')
+		starts(client('EVAL', "redis.call('del', 0) redis.pcall('set', 'k', ARGV[1])", 0, value), '-OOM')
+		starts(client.pipeline([['MULTI'], ['SET', 'k', value], ['EXEC']])[-1], '-OOM')
+		equal([client('STRLEN', 0), client('FLUSHDB')], [len(value), OK])
+		eventually(lambda: client('SET', 'k', value) == OK)
+	END
+}
