@@ -57,6 +57,10 @@ read_once() {
 	run ! as mail lock job true
 	assert_output --partial 'this client has used up its share'
 	grep -q 'refuses new leases to the clients that hold the most: 65536 of .* "@shop/"$' log
+	has_status '.lease_limited_clients == 3 and .leases_exhausted == false'
+	run -0 as billing health
+	assert_output --regexp '^healthy: .*; clients at their limit of leases: 3'
+	eventually grep -qx 'faultline_lease_limited_clients{id="n1"} 3' n1.prom
 }
 
 @test "without rights, the leases are one total, and the store stays at version 5" {
@@ -66,7 +70,12 @@ read_once() {
 	run ! as billing lock job true
 	assert_output --partial 'there are too many leases: the limit is 65536'
 	grep -q 'refuses new leases to all clients' log
-	has_status '.store_version == 5'
+	has_status '.store_version == 5 and .leases_exhausted'
+	run -1 as billing health
+	assert_output --partial 'unhealthy: no client can get a lock, because there are too many leases'
+	eventually grep -qx 'faultline_leases_exhausted{id="n1"} 1' n1.prom
+	as root release leak1
+	as billing health
 }
 
 @test "many sessions and large replies of other clients evict no stored reply" {

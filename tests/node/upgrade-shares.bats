@@ -52,9 +52,10 @@ leak() {
 		for second in 6 7 8; do
 			assert_equal "$(reply $second '[.store_version, .leases, .differs]')" '[5,65536,null]'
 		done
+		assert_equal "$(reply 6 .leases_exhausted)" true
 		grep -q 'refuses new leases to all clients: .*"@shop/"; .* once all members run 0.6.0' log
 		{ request 4 n3 "$(lease @billing/job)" && request 6 n2 "$get_status"; } | mixed new new new
-		assert_equal "$(reply 4 .type) $(reply 6 '[.store_version, .leases]')" 'lease_ok [6,65537]'
+		assert_equal "$(reply 4 .type) $(reply 6 '[.store_version, .leases, .lease_limited_clients]')" 'lease_ok [6,65537,1]'
 	done
 }
 

@@ -289,6 +289,26 @@ static bool report_repair(const struct health *h, struct buf *line)
 	return false;
 }
 
+/* False: a client without leases can get a lock. */
+static bool report_exhausted_leases(const struct health *h, struct buf *line)
+{
+	if (!h->healthy || !json_is_true(json_object_get(h->view->status, "leases_exhausted")))
+		return false;
+	buf_puts(line, "no client can get a lock, because there are too many leases");
+	return true;
+}
+
+/* Appends how many clients have used up their share of the leases, while the others still get locks. */
+static void report_lease_shares(const struct health *h, struct buf *line, json_t *object)
+{
+	json_int_t clients = census_number(h->view, "lease_limited_clients");
+
+	if (clients <= 0 || json_is_true(json_object_get(h->view->status, "leases_exhausted")))
+		return;
+	buf_printf(line, "; clients at their limit of leases: %" JSON_INTEGER_FORMAT, clients);
+	json_object_set_new(object, "lease_limited_clients", json_integer(clients));
+}
+
 /* Returns the verdict. */
 static bool report(const struct health *h)
 {
@@ -296,7 +316,8 @@ static bool report(const struct health *h)
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
 	struct buf line = { 0 };
-	bool has_defect = report_differences(h, &line) || report_repair(h, &line), healthy = h->healthy && !has_defect;
+	bool has_defect = report_differences(h, &line) || report_repair(h, &line) || report_exhausted_leases(h, &line);
+	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
 	if (has_defect)
@@ -319,6 +340,7 @@ static bool report(const struct health *h)
 		report_members(h, "down", &line, object);
 		report_members(h, "lagging", &line, object);
 		report_rights(h, &line, object);
+		report_lease_shares(h, &line, object);
 		report_outsiders(h, &line, object);
 		report_memory(h, &line, object);
 		report_disks(h, &line, object);

@@ -113,6 +113,8 @@ static const struct help helps[] = {
 	{ "sessions", "Client sessions retained to detect retries." },
 	{ "stamp", "Highest session stamp of any applied request; 0 if there is none." },
 	{ "leases", "Number of active leases." },
+	{ "lease_limited_clients", "Clients that hold leases and cannot create another; those without a name count as one." },
+	{ "leases_exhausted", "1 if no client can create a lease or get a lock; otherwise 0." },
 	{ "timers", "Number of keys with a time to live." },
 	{ "machine_commands", "Commands sent to the --machine program." },
 	{ "answers_differ", "Commands for which the local --machine program's reply differed from the leader's." },

@@ -68,6 +68,18 @@ static bool is_exhausted(const struct requests *r, const struct kv_lease_shortag
 	return has_rules(r) ? shortage->refuses_all : shortage->refuses_unnamed;
 }
 
+void client_shares_put_status(const struct requests *r, json_t *status)
+{
+	const struct kv *keys = apply_keys(r->apply);
+	struct kv_lease_shortage shortage;
+
+	if (!keys)
+		return;
+	shortage = kv_lease_shortage(keys);
+	json_object_set_new(status, "lease_limited_clients", json_integer((json_int_t)shortage.clients));
+	json_object_set_new(status, "leases_exhausted", json_boolean(is_exhausted(r, &shortage)));
+}
+
 static void report_shortage(struct requests *r, const struct kv *keys)
 {
 	struct kv_lease_shortage shortage = kv_lease_shortage(keys);

@@ -1,6 +1,7 @@
 /* status: collects the fields of `status_ok` from all modules.  The metrics file is made from the same fields. */
 #include "lib/node/requests/status.h"
 #include "lib/node/kit/repair.h"
+#include "lib/node/requests/client_shares.h"
 #include "lib/node/requests/progress.h"
 
 #include <stdlib.h>
@@ -132,6 +133,7 @@ json_t *requests_status(struct requests *r)
 	add_unless_empty(status, "differs", apply_checksum_differences(r->apply));
 	add_unless_empty(status, "outsiders", consensus_outsiders(r->consensus));
 	apply_put_status(r->apply, status);
+	client_shares_put_status(r, status);
 	json_object_set_new(status, "counters", counters(r->env->counters));
 	return status;
 }
