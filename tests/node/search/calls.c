@@ -232,6 +232,8 @@ static void judge_reply(struct call *c)
 
 	if (space_is_refusal(c->reply))
 		space_judge_refusal(c);
+	if (memory_is_refusal(c->reply))
+		memory_judge_refusal(c);
 	if (is_bad(c)) {
 		if (code != UNSUPPORTED && code != MALFORMED && code != UNAVAILABLE && code != TIMEOUT)
 			wrong(c, "a bad request is not refused", "");

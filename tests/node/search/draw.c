@@ -38,6 +38,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_ticks", "expiry cuts aimed", "paxos transfers holds pauses probes bursts" },
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
 	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed outgrown" },
+	{ "on_memory", "tiny_memory big many_keys",
+	  "snapshots knobs overwrites outgrown progress sessions leases registers backups crashes wipes members" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
 	{ "on_links", "fragments slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
 	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers roles" },
@@ -87,6 +89,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.live_damage, "SCRUB_PAUSE_MS", 20, 500 }, { &with.live_damage, "SCRUB_SLICE_BYTES", 4096, 16384 },
 	{ &with.stranding, "NODE_BACKLOG_BYTES", 1000, 2000 },
 	{ &with.knobs, "COMPARISON_EVERY_MS", 100, 1000 }, { &with.knobs, "COMPARISON_SLICE_BYTES", 1, 200 },
+	{ &with.tiny_memory, "SNAPSHOT_COPY_BYTES", 1, 2000 }, { &with.tiny_memory, "POOL_SLACK_BYTES", 1, 200 },
 	{ &with.few_waiting, "WATCHES_BYTES_MAX", 700, 1500 },
 };
 
@@ -190,6 +193,8 @@ static void draw_features(void)
 	/* The search knows only a generous bound for the size of such a state, by which no small volume has room. */
 	if (with.minority && with.small_volumes)
 		with.sessions = with.merges = with.few_sessions = with.few_answers = with.big = with.registers = false;
+	/* A volatile node cannot restart with another budget. */
+	with.tiny_memory &= !with.bulk && !with.in_memory && !with.machine && !with.minority;
 	with.progress |= with.minority;
 	/* A full queue of requests refuses writes, and a bad command stops all programs. */
 	with.progress &= !with.few_waiting && !with.stranding && !with.machine && !with.in_memory;
@@ -263,6 +268,10 @@ static void draw_cluster(void)
 		put("far", one_of_first(first));
 		put("far_ms", DRAW(40, 100, 250));
 	}
+	if (with.tiny_memory) {
+		put("memory_kb", DRAW(64, 96, 128, 256));
+		put("tight", DRAW((1U << NODES) - 1, (1U << NODES) - 1, one_of_first(first), one_of_first(first) | special));
+	}
 	if (with.down) {
 		put("down", draw_below(1U << NODES));
 		put("down_leader", draw_chance(50));
@@ -321,6 +330,7 @@ static void draw_surroundings(void)
 	put("fills_last", with.full_disks && draw_chance(50));
 	put("damages_last", with.live_damage && draw_chance(50));
 	put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
+	put("outgrows_memory", with.outgrown && (with.tiny_memory || draw_chance(30)));
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
 	put("expiry", with.expiry);
@@ -385,11 +395,13 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_links();
 	if (with.packing)
 		buf_printf(plan, "knob BATCH_BUSY_COMMANDS 2\nknob BATCH_BYTES_MAX %" PRIu64 "\n", DRAW(300, 4000, 4000));
+	if (with.tiny_memory || with.outgrown)
+		buf_puts(plan, "knob MEMORY_BYTES_MIN 1\n");
 	if (with.small_budget)
 		buf_printf(plan, "knob LINK_LANE_BYTES %" PRIu64 "\n", DRAW(16, 32, 64) << 10);
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
-	if (with.full_disks || with.small_volumes || with.outgrown)
+	if (with.full_disks || with.small_volumes || with.outgrown || with.tiny_memory)
 		buf_printf(plan, "knob DISK_MARGIN_BYTES %" PRIu64 "\nknob DISK_PLENTY_BYTES %" PRIu64 "\n",
 			   (with.overwrites || with.large_register ? 32 : DRAW(32, 32, 64)) << 10, DRAW(1, 256) << 20);
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {

@@ -200,6 +200,7 @@ static void calm_down(void)
 			operator_wipe(n, 0);
 	EACH_NODE(n, world.all)
 		await_stop(n);
+	memory_lift_budgets();
 	if (set.down_leader && leads)
 		take_down(leads);
 	EACH_NODE(n, set.down & world.all)
@@ -503,7 +504,7 @@ static bool has_returned(void)
 	return outgrown->applied >= deleted_at && !outgrown->lost;
 }
 
-/* Large keys outgrow the volume of one follower, and are deleted again. The volume keeps its size. */
+/* Large keys outgrow the volume or the memory of one follower, and are deleted again. That limit stays. */
 static bool outgrown_follower_returns(void)
 {
 	nodeset able = healthy() & whole_nodes() & latest()->voters & ~set.far;
@@ -515,7 +516,10 @@ static bool outgrown_follower_returns(void)
 	if (!outgrown || (outgrown->bit & set.fast_disks && set.disk_us >= 2000 * set.election_ms))
 		return true;
 	tell("THE STATE OUTGROWS %s", outgrown->name);
-	space_limit_to_state(outgrown);
+	if (set.outgrows_memory)
+		memory_limit_to_state(outgrown);
+	else
+		space_limit_to_state(outgrown);
 	if (!change_large_keys("write", text_of(",\"value\":\"%*s\"", LARGE_BYTES, "")) || !change_large_keys("delete", ""))
 		return false;
 	tell("THE STATE FITS AGAIN");
@@ -525,6 +529,10 @@ static bool outgrown_follower_returns(void)
 	if (!reach(has_returned))
 		return false;
 	outgrown->full_ns = 0;
+	if (set.outgrows_memory) {
+		outgrown->budget_kb = 0;
+		operator_crash(outgrown, 0, false);
+	}
 	return reach(have_caught_up);
 }
 

@@ -253,6 +253,8 @@ void calls_settle(void);
 void progress_note_reply(const struct call *);
 bool space_is_refusal(const json_t *reply);
 void space_judge_refusal(const struct call *);
+bool memory_is_refusal(const json_t *reply);
+void memory_judge_refusal(const struct call *);
 void rollback_answered(struct node *, const json_t *reply, const char *client);
 
 /* --- judge_*.c --- */

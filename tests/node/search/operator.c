@@ -157,6 +157,7 @@ static void add_options(struct arguments *a, const struct node *n)
 	add_number(a, "--election-timeout", set.election_ms, "ms");
 	add_number(a, "--heartbeat", set.heartbeat_ms, "ms");
 	add_number(a, "--segment-size", set.segment_kb, "K");
+	add_number(a, "--memory", memory_budget_kb(n), "K");
 	add_number(a, "--snapshot-every", set.snapshot_entries, "");
 	add_number(a, "--snapshot-every", set.snapshot_kb, "K");
 	add_number(a, "--line-max", set.small ? SMALL_LINE_BYTES >> 10 : 0, "K");

@@ -58,6 +58,8 @@
 	X(fast, 0)                      /* the set whose clocks run a tenth faster, and are set anew at each start */ \
 	X(power, 0)                     /* nodes keep a journal for power failures */ \
 	X(volume_kb, 0)                 /* the space for each node's files until the faults end */ \
+	X(memory_kb, 0)                 /* the budget of the nodes in `tight` until the faults end */ \
+	X(tight, 0) \
 	X(progress, 0)                  /* small writes must succeed during the faults: see progress.c */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
@@ -68,6 +70,7 @@
 	X(fills_last, 0)                /* the last stage fills all disks */ \
 	X(damages_last, 0)              /* the last stage damages all running nodes, and restarts them after their repairs */ \
 	X(outgrown, 0)                  /* the keys outgrow a follower's volume for a while; 2: it is then wiped */ \
+	X(outgrows_memory, 0)           /* its memory, and not its volume */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
 	X(expiry, 0)                    /* a key gets a timer in the end */ \
 	X(churn, 0)                     /* leaders keep changing while the last leases and timers end; 2: quickly */ \
@@ -115,7 +118,7 @@ const char *plan_take(void);
 	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
 	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35) \
 	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
-	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(clients, 25)
+	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(tiny_memory, 8) X(clients, 25)
 
 struct features {
 #define X(name, percent) bool name;

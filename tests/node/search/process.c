@@ -382,6 +382,7 @@ static void judge_report(struct node *n)
 	/* Unread output has a limit of its own, which only some plans scale down. */
 	if (n->report.heap_bytes > HEAP_BYTES_MAX && (!n->order.clogged || plan_knob("NODE_OUTPUT_BYTES_MAX", 0)))
 		found("memory is not bounded", "%s has %" PRIu64 " bytes", n->name, n->report.heap_bytes);
+	memory_judge_use(n);
 	if (n->report.busy_ns > 2 * SECOND) {
 		found("a node never rests", "%s", n->name);
 		run_end();

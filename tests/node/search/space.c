@@ -42,7 +42,7 @@ void space_note_start(struct node *n)
 
 bool space_may_lack(void)
 {
-	return world.lacked_space || set.volume_kb;
+	return world.lacked_space || set.volume_kb || memory_may_lack();
 }
 
 /* The records that a node appends before it measures the free space again may not fit into the reserve. */
@@ -141,7 +141,7 @@ void space_limit_to_state(struct node *n)
 
 bool space_has_room(const struct node *n, uint64_t since_ns)
 {
-	if (n->full_ns > since_ns)
+	if (n->full_ns > since_ns || memory_is_tight(n))
 		return false;
 	return !set.volume_kb || (!set.machine && volume_for(largest_state_bytes(false)) <= set.volume_kb << 10);
 }

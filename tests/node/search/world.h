@@ -72,6 +72,7 @@ struct node {
 	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
 	uint64_t deleted_ns;
 	bool deleted_no_records;        /* that path is a segment that the log had not reached */
+	uint64_t budget_kb;             /* if not 0: its memory, whatever the plan sets */
 	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
 	uint64_t filled_ns;             /* when that began */
 	uint64_t safe_bytes;            /* the reserve was then large enough for this value of report.log_bytes */
@@ -101,6 +102,7 @@ struct world {
 	bool has_rival;                 /* see rival.c */
 	bool rolled_back;               /* see rollback.c */
 	bool lacked_space;              /* some disk was full */
+	bool lacked_memory;
 	bool ending;                    /* the faults are over */
 	bool has_counts;                /* some node had --quorum1 or --quorum2 */
 	bool program_faults;            /* some --machine program was stalled or killed */
@@ -262,11 +264,22 @@ void space_limit_to_state(struct node *);
 /* For the node's order. */
 uint64_t space_usable_bytes(const struct node *);
 void space_note_start(struct node *);
-/* False if every disk has had plenty of room so far. */
+/* False if every node has had plenty of disk space and memory so far. */
 bool space_may_lack(void);
 /* True if the volume has met the sizing rule since this time. */
 bool space_has_room(const struct node *, uint64_t since_ns);
 bool space_excuses_exit(const struct node *, const char *errors);
+
+/* --- memory.c --- */
+bool memory_is_tight(const struct node *);
+uint64_t memory_budget_kb(const struct node *);
+/* Restarts the nodes whose tiny budgets end with the faults. */
+void memory_lift_budgets(void);
+/* Restarts the node with a budget that holds little more than its present state. */
+void memory_limit_to_state(struct node *);
+/* False if every node has had plenty of memory so far. */
+bool memory_may_lack(void);
+void memory_judge_use(const struct node *);
 
 /* --- deletion.c --- */
 enum deletion {

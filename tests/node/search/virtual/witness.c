@@ -16,6 +16,7 @@
  */
 #include "lib/core/flow/lane.h"
 #include "lib/node/keys/batch.h"
+#include "lib/node/keys/memory.h"
 #include "lib/node/keys/session.h"
 #include "lib/node/consensus/state.h"
 #include "lib/node/paxos/instance.h"
@@ -261,6 +262,9 @@ void witness_report(void)
 	view = consensus_view(node->consensus);
 	persisted = storage_persisted(node->storage);
 	report.serves = true;
+	report.state_bytes = consensus_registers(node->consensus).memory_bytes;
+	if (apply_keys(node->apply))
+		report.state_bytes += kv_memory(apply_keys(node->apply)).state;
 	report.scrubs = node->counters.scrubs;
 	report.repaired = node->counters.repairs;
 	report.scrubbing = storage_has_requested_scrub(node->storage);
