@@ -18,6 +18,7 @@
 #define RECORD_BEGIN "{\"commit\":"
 static const uint64_t BUSY_NS = 10 * UINT64_C(1000000);         /* the least time between two records */
 static const uint64_t IDLE_NS = 500 * UINT64_C(1000000);        /* how long an index waits for another flush */
+enum { RECORD_BYTES = 64 };
 
 bool commit_record_load(struct consensus *c, struct wire_text json)
 {
@@ -83,8 +84,13 @@ void commit_record_step(struct consensus *c, const struct progress *progress)
 	}
 	if (!record->due_ns)
 		record->due_ns = c->env->now_ns + IDLE_NS;
-	if (c->env->now_ns >= record->due_ns || (flushes_anyway && c->env->now_ns - record->stored_ns >= BUSY_NS))
+	if (c->env->now_ns < record->due_ns && !(flushes_anyway && c->env->now_ns - record->stored_ns >= BUSY_NS))
+		return;
+	/* The node would exit if the flush found no room, and it can do without the record. */
+	if (flushes_anyway || c->hooks->log_fits(c->env->node, RECORD_BYTES))
 		commit_record_write(c, false);
+	else
+		record->due_ns = c->env->now_ns + IDLE_NS;
 }
 
 /* A release without commit records may have overwritten committed entries after a rollback. */

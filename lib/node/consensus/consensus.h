@@ -60,6 +60,8 @@ struct consensus_hooks {
 	bool (*snapshot_is_pending)(struct node *);
 	/* Query: the number under which clients know the entry at this index. */
 	uint64_t (*visible_index)(struct node *, uint64_t index);
+	/* Query: see space_log_fits. */
+	bool (*log_fits)(struct node *, size_t bytes);
 };
 
 struct consensus *consensus_new(const struct node_env *, const struct consensus_hooks *, struct storage *,

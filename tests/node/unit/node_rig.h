@@ -144,9 +144,14 @@ static inline uint64_t on_visible_index(struct node *n, uint64_t index)
 	return index;
 }
 
+static inline bool on_log_fits(struct node *n, size_t bytes)
+{
+	return n->space ? space_log_fits(n->space, bytes) : !rig.disk_is_full;
+}
+
 static const struct consensus_hooks recording_consensus_hooks = {
 	.stepped = on_stepped, .cluster_id_changed = on_cluster_id_changed,
-	.snapshot_is_pending = on_snapshot_is_pending, .visible_index = on_visible_index,
+	.snapshot_is_pending = on_snapshot_is_pending, .visible_index = on_visible_index, .log_fits = on_log_fits,
 };
 
 static inline void on_state_changed(struct node *n)
