@@ -11,6 +11,7 @@
 #include "lib/node/requests/read.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/kit/queue_senders.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/held_read.h"
 #include "lib/node/requests/progress.h"
@@ -50,6 +51,7 @@ struct reads {
 	size_t batches, batch_room;
 	size_t unbatched;               /* requests at the end of the queue that belong to no batch yet */
 	struct client_set unbatched_clients;
+	struct queue_senders senders, held_senders;     /* of `queue`, and of the held reads */
 	struct buf reply;
 	size_t reply_bytes;             /* since requests_run_reads began */
 };
@@ -126,17 +128,10 @@ void read_barrier(struct requests *r, enum wait_class_number class, const struct
 		r->reads->unbatched_clients.bits[slot / 64] |= UINT64_C(1) << slot % 64;
 }
 
-static bool has_client(const struct queue *queue, struct wire_text client)
-{
-	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
-		if (wire_text_equal(waiting_origin(w).src, client))
-			return true;
-	return false;
-}
-
 bool read_waits_for_client(const struct requests *r, struct wire_text client)
 {
-	return has_client(&r->reads->queue, client) || has_client(r->queue[WAIT_CLASS_held_reads], client);
+	return queue_senders_has(&r->reads->senders, &r->reads->queue, client) ||
+	       queue_senders_has(&r->reads->held_senders, r->queue[WAIT_CLASS_held_reads], client);
 }
 
 static void close_batch(struct reads *reads)
@@ -363,6 +358,8 @@ void requests_run_reads(struct requests *r)
 		if (!resume_batch(r, b))
 			break;
 	}
+	queue_senders_trim(&reads->senders, &reads->queue);
+	queue_senders_trim(&reads->held_senders, r->queue[WAIT_CLASS_held_reads]);
 	if (reads->reply.room > KEEP_BYTES)
 		buf_clear(&reads->reply, KEEP_BYTES);
 	if (!done)
@@ -383,6 +380,8 @@ static struct queue *open_class(struct requests *r)
 
 static void close_class(struct requests *r)
 {
+	queue_senders_release(&r->reads->senders);
+	queue_senders_release(&r->reads->held_senders);
 	buf_release(&r->reads->reply);
 	free(r->reads->batch);
 	free(r->reads);
