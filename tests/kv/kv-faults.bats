@@ -224,6 +224,17 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 ["n1","status"]'
 }
 
+@test "watch keeps its watch when a busy node refuses a renewal, and starts a new one after another error" {
+	ok='{"type":"watch_ok","index":3,"events":0,"start":3}'
+	busy='{"type":"error","code":11,"text":"too many requests are pending on this node: the limits are 1 requests and 1 MiB"}'
+	serve s "$ok" "$busy" 'also {"type":"event","watch":%id,"index":3,"key":"k","value":1,"number":1,"start":3}' \
+		'{"type":"error","code":11,"text":"the watch was canceled"}' \
+		"$ok" 'also {"type":"event","watch":%id,"index":4,"key":"k","value":2,"number":2,"start":3}'
+	run -0 bash -c 'timeout 120 kv -t 60s watch | head -n 2 | jq .value | xargs'
+	assert_output '1 2'
+	assert_equal "$(head -n 4 s.log | jq .body.msg_id | uniq -c | awk '{ print $1 }' | xargs)" '3 1'
+}
+
 @test "status: nobody answers is exit 4; --watch says it a line a second" {
 	run --separate-stderr kv -s unix:nowhere -t 100ms status
 	assert_failure 4

@@ -12,6 +12,7 @@ enum {
 	FOR_MS = 10000,                 /* a node forgets a watch that is not renewed for this long */
 	PIECE_BYTES = 256 << 10,        /* renew after this many bytes: a node sends at most 1 MiB ahead */
 	REPEATS_MAX = 4,                /* by then a node has replied with an error: --request-timeout */
+	REFUSALS_MAX = 10,              /* of consecutive renewals, by a busy node */
 };
 
 /* The interval between renewals, the wait for a reply, and the pause between tries. */
@@ -171,7 +172,7 @@ static enum start_result handle_start(struct watch_stream *w, const struct wire_
 	w->start = w->index;
 	memcpy(w->node, answer->src.p, answer->src.len);
 	w->node[answer->src.len] = '\0';
-	w->lines = w->bytes = 0;
+	w->lines = w->bytes = w->refusals = 0;
 	w->since_ns = w->forgotten = 0;
 	/* An old node is asked for its status immediately, so that a restart is noticed. */
 	if (w->old)
@@ -369,11 +370,29 @@ static bool handle_event(struct watch_stream *w, const struct wire_line *line, s
 	return true;
 }
 
+/*
+ * True if the node has refused a renewal only because its queue is full.  The watch continues there, and a new one would
+ * add to the load and take a second place.  A node that stays that busy is left like any other that fails.
+ */
+static bool is_node_busy(struct watch_stream *w, const struct wire_line *answer)
+{
+	char text[CLIENT_TEXT_BYTES];
+	uint64_t code;
+
+	return client_error(answer, &code, text) && code == WIRE_UNAVAILABLE && strstr(text, " are pending on this node") &&
+	       ++w->refusals <= REFUSALS_MAX;
+}
+
 /* A renewal's reply confirms that the node has sent all events before its index. */
 static void handle_renewal(struct watch_stream *w, const struct wire_line *answer)
 {
 	uint64_t index, events, start;
 
+	if (is_node_busy(w, answer)) {
+		retry_rest(&w->retry, monotonic_ns() + RENEW_NS);
+		w->bytes = 0;
+		return;
+	}
 	check_cluster(w, answer);
 	if (!client_is(answer, "watch_ok") || !client_number(answer, "index", &index) ||
 	    !client_number(answer, "events", &events) || events > w->events || index < w->index ||
@@ -383,7 +402,7 @@ static void handle_renewal(struct watch_stream *w, const struct wire_line *answe
 	}
 	advance(w, index);
 	schedule_renewal(w);
-	w->bytes = w->repeats = 0;
+	w->bytes = w->repeats = w->refusals = 0;
 }
 
 /* On a broadcast network every node starts the watch.  The first one keeps it, and the others' watches are ended. */

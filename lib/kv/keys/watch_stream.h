@@ -40,6 +40,7 @@ struct watch_stream {
 	char node[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t events;                /* the number of the last event that was delivered */
 	struct retry retry;             /* of its renewals */
+	unsigned refusals;              /* of its last renewals, by a busy node */
 	size_t bytes;                   /* of events since the last renewal */
 	bool old;                       /* its node is of release 0.1.0 */
 	uint64_t lines;                 /* that node's count of lines, to detect a restart */

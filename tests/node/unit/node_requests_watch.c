@@ -253,6 +253,46 @@ static void a_watch_expires_unless_it_is_renewed(void **state)
 	expect_nothing_sent("c1");
 }
 
+static void a_renewal_that_is_not_confirmed_keeps_its_watch(void **state)
+{
+	(void)state;
+	start("n1");
+	start_watches("c1", 1, ",'for':100");
+	for (unsigned i = 0; i < 3; i++) {
+		pass_time(90 * MS);
+		send_watch("c1", 0, ",'for':100");
+		requests_catch_up_watches(node.requests);
+	}
+	assert_int_equal(requests_watch_usage(node.requests).count, 1);
+}
+
+static bool is_unwatch_immediate(const char *client)
+{
+	const struct wire_line *line = line_from(client, "{'type':'unwatch'}");
+	struct origin from = { .src = wire_text_of(client), .msg_id = wire_text_of("9"), .deadline_ns = node.env.now_ns + TIMEOUT_NS };
+
+	outbox_discard(node.outbox);
+	requests_receive(node.requests, &from, line->type, line->body, line);
+	return outbox_has("unwatch_ok");
+}
+
+static void an_unwatch_waits_only_for_the_pending_requests_of_its_sender(void **state)
+{
+	(void)state;
+	start("n1");
+	send_watch("c12", 1, "");
+	assert_true(is_unwatch_immediate("c1"));
+	send_watch("c1", 1, "");
+	assert_false(is_unwatch_immediate("c1"));
+	assert_true(is_unwatch_immediate("c123"));
+	settle();
+	confirm_and_settle();
+	assert_int_equal(requests_watch_usage(node.requests).count, 1);
+	send_watch("c2", 1, "");
+	assert_true(is_unwatch_immediate("c12"));
+	assert_false(is_unwatch_immediate("c2"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -264,6 +304,8 @@ int main(void)
 		NODE_TEST(a_snapshot_ends_many_watches_in_pieces_and_none_silently),
 		NODE_TEST(a_burst_of_watches_starts_in_several_turns),
 		NODE_TEST(a_watch_expires_unless_it_is_renewed),
+		NODE_TEST(a_renewal_that_is_not_confirmed_keeps_its_watch),
+		NODE_TEST(an_unwatch_waits_only_for_the_pending_requests_of_its_sender),
 	};
 
 	return cmocka_run_group_tests_name("node_requests_watch", tests, NULL, NULL);
