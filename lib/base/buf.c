@@ -32,6 +32,16 @@ char *buf_grow(struct buf *b, size_t n)
 	return b->at + b->len;
 }
 
+void buf_resize(struct buf *b, size_t room)
+{
+	char *memory = b->at ? b->at - b->start : NULL;
+
+	assert(room && room >= b->len);
+	if (memory && b->start)
+		memmove(memory, b->at, b->len);
+	*b = (struct buf){ .at = room == b->room ? memory : must_realloc(memory, room), .len = b->len, .room = room };
+}
+
 void buf_excerpt(struct buf *b, const char *text, size_t len, size_t most)
 {
 	size_t n = utf8_prefix(text, len, most);

@@ -29,6 +29,9 @@ static inline void buf_release(struct buf *b)
 /* Room for n more bytes, at the end of those there; the caller adds to len what it wrote. */
 char *buf_grow(struct buf *, size_t n);
 
+/* Sets the capacity, which must hold the bytes, and moves them to the front. */
+void buf_resize(struct buf *, size_t room);
+
 static inline char *buf_room(struct buf *b, size_t n)
 {
 	return b->room - b->start - b->len >= n && b->at ? b->at + b->len : buf_grow(b, n);

@@ -1,9 +1,11 @@
 """The node and the clients of netfault-memory.bats. The argument names a function."""
+import fcntl
 import json
 import os
 import select
 import socket
 import sys
+import termios
 import time
 
 KIB, MIB = 1 << 10, 1 << 20
@@ -126,6 +128,36 @@ def concurrent_long_lines():
                 del rest[connection]
                 connection.setblocking(True)
     assert [client.sizes() for client in clients] == [[10]] * 32
+
+
+def unread_sockets():
+    """Every fifth client reads for a while, which earns it a large buffer.  Most of the connections are then closed."""
+    clients = []
+    for i in range(200):
+        clients += stall("shop", 1, 10, 100 * KIB)
+        if i % 5 == 0:
+            clients[-1].input.read(100 * KIB)
+    unread = [int.from_bytes(fcntl.ioctl(c.socket, termios.FIONREAD, bytes(4)), sys.byteorder) for c in clients]
+    assert 0 < sum(size > 32 * KIB for size in unread) <= 16, unread
+    assert len(clients[0].input.read()) < 900 * KIB
+    assert Client("billing").ask(5, MIB).sizes() == [MIB] * 5
+
+
+def watch_as(client, numbers):
+    """Sends a watch from a long name per number, and checks that the replies come to those names."""
+    names = [f"{number:060}" for number in numbers]
+    client.send(b"".join(line(name, "n1", type="watch", msg_id=1, prefix="shop/") for name in names))
+    return all(json.loads(client.input.readline() or '{"dest":""}')["dest"] == name for name in names)
+
+
+def long_watcher_names():
+    client = Client("shop")
+    assert watch_as(client, range(3000))
+    try:
+        assert not all(watch_as(client, range(first, first + 1000)) for first in range(3000, 130000, 1000))
+    except ConnectionError:
+        pass
+    assert Client("billing").ask(1, 10).sizes() == [10]
 
 
 def flood():

@@ -33,6 +33,15 @@ limited() {
 	refute_regex "$(cat err)" "client 'billing': closed"
 }
 
+@test "the sockets of clients that do not read hold little output, also after they are closed" {
+	limited unread_sockets
+}
+
+@test "replies reach thousands of watchers with hashed names, and those names obey the limit" {
+	limited long_watcher_names
+	assert_regex "$(cat err)" "client 'shop': closed a connection"
+}
+
 @test "incomplete lines obey the limit, and those of clients do not close a peer" {
 	limited incomplete_lines
 	((peak_mib < 60))

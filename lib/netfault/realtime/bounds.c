@@ -113,7 +113,7 @@ static bool is_full(const struct listener *l)
 
 static bool lacks_descriptors(const struct net *n, enum access access)
 {
-	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + OWN_DESCRIPTORS;
+	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + n->send_buffers.descriptors + OWN_DESCRIPTORS;
 
 	return descriptors >= access_quota(access, n->descriptors);
 }

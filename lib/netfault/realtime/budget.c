@@ -3,6 +3,7 @@
 #include "lib/base/os/allocator.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/netfault/realtime/inside.h"
+#include "lib/netfault/realtime/restricted.h"
 
 enum {
 	MIB = 1 << 20,
@@ -65,8 +66,10 @@ void budget_open(struct net *n)
 	b->in_flight_bytes = SIZE_MAX;
 	b->node_percent = node_percent(limit, o->nodes);
 	n->crowd_bytes = o->queue_bytes_max / 2;
-	if (!o->has_queue)
-		follow_memory(n, buffers_bytes(limit, o->nodes));
+	if (o->has_queue)
+		return;
+	follow_memory(n, buffers_bytes(limit, o->nodes));
+	send_buffers_open(&n->send_buffers, limit);
 }
 
 /* --- Counting --- */
@@ -92,7 +95,7 @@ void budget_update(struct port *p)
 	if (p->listener)
 		charge(p, BUDGET_UNREAD, p->queue.len);
 	if (port_is_accepted_client(p)) {
-		charge(p, BUDGET_CLIENTS, unfinished + capacity(b, &p->queue));
+		charge(p, BUDGET_CLIENTS, unfinished + capacity(b, &p->queue) + restricted_bytes(p));
 	} else {
 		charge(p, BUDGET_PEER_LINES, unfinished);
 		charge(p, BUDGET_BACKLOG, p->queue.len - p->account.longest);
@@ -115,16 +118,6 @@ bool budget_admits(const struct port *to, const struct port *from)
 
 /* --- Making room --- */
 
-/* Also moves the bytes to the front. */
-static void resize(struct buf *buf, size_t room)
-{
-	char *memory = buf->at ? buf->at - buf->start : NULL;
-
-	if (memory && buf->start)
-		memmove(memory, buf->at, buf->len);
-	*buf = (struct buf){ .at = room == buf->room ? memory : must_realloc(memory, room), .len = buf->len, .room = room };
-}
-
 static void shrink(const struct budget *b, struct buf *buf)
 {
 	if (buf == b->growing)
@@ -132,7 +125,7 @@ static void shrink(const struct budget *b, struct buf *buf)
 	if (!buf->len)
 		buf_release(buf);
 	else if (buf->len < buf->room / 2)
-		resize(buf, buf->len);
+		buf_resize(buf, buf->len);
 }
 
 /* Returns the connection after `p`, or the first for NULL.  The accepted ones come first, and then the peers. */
@@ -251,7 +244,7 @@ static void make_room(struct net *n, enum budget_use use)
 		close_connection(p, use);
 }
 
-static void enforce_limits(struct port *p)
+void budget_enforce(struct port *p)
 {
 	const struct budget *b = &p->net->budget;
 
@@ -279,7 +272,7 @@ bool budget_append(struct port *p, struct buf *buf, const char *bytes, size_t le
 	if (must_grow) {
 		b->growing = buf;
 		b->growing_room = next_room(buf, buf->len + len);
-		enforce_limits(p);
+		budget_enforce(p);
 		b->growing = NULL;
 	}
 	if (p->dismissed) {
@@ -287,7 +280,7 @@ bool budget_append(struct port *p, struct buf *buf, const char *bytes, size_t le
 		return false;
 	}
 	if (must_grow)
-		resize(buf, b->growing_room);
+		buf_resize(buf, b->growing_room);
 	buf_add(buf, bytes, len);
 	if (buf == &p->queue)
 		p->account.longest = later(p->account.longest, len);

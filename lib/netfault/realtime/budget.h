@@ -18,7 +18,7 @@ struct net;
 struct port;
 
 enum budget_use {
-	BUDGET_CLIENTS,                 /* the capacity of both buffers of the clients' connections */
+	BUDGET_CLIENTS,                 /* the capacity of both buffers of the clients' connections, and their hashed names */
 	BUDGET_PEER_LINES,              /* the capacity for the incomplete lines of other hosts */
 	BUDGET_BACKLOG,                 /* the bytes for nodes, peers and stdout, without each queue's longest line */
 	BUDGET_UNFINISHED,              /* by --queue: the capacity for the incomplete lines of all connections */
@@ -50,6 +50,8 @@ struct budget {
 /* Sets these limits, and those of the open router. */
 void budget_open(struct net *);
 void budget_update(struct port *);
+/* Also closes connections, if a limit is exceeded. */
+void budget_enforce(struct port *);
 /* Appends to the port's `partial` or `queue`.  It may close any connection for that, and returns false if it closed this one. */
 bool budget_append(struct port *, struct buf *, const char *bytes, size_t len);
 /* False if a further line for this port is to be dropped.  The sender may be NULL. */

@@ -32,11 +32,11 @@ static struct port *client_new(struct net *n, const char *label, struct listener
 
 	p->end = (struct router_end){ .router = &n->router, .kind = ROUTER_CLIENT, .access = access,
 				      .label = must_strdup(label), .up = true, .manages = l && l->manages };
+	p->listener = l;
 	port_open(p, n, in, out);
 	p->next = n->clients;
 	n->clients = p;
 	n->client_count++;
-	p->listener = l;
 	if (l) {
 		l->connections++;
 		p->account.holder = &l->holder;

@@ -16,6 +16,7 @@
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/realtime/budget.h"
 #include "lib/netfault/realtime/intake.h"
+#include "lib/netfault/realtime/send_buffers.h"
 #include "lib/netfault/realtime/watch.h"
 #include "lib/netfault/words.h"
 
@@ -45,6 +46,7 @@ struct port {
 	struct buf queue;               /* waits to be written */
 	struct budget_account account;
 	struct intake_ticket ticket;
+	struct send_buffer_slot *send_buffer;   /* NULL: it has no large one */
 	bool full;                      /* the loop tells when `out` takes more */
 	uint64_t full_ms;               /* since then */
 	bool overflowed;                /* that lines were lost has been told */
@@ -148,6 +150,7 @@ struct net {
 	size_t descriptors;             /* that we may have */
 	struct budget budget;
 	struct intake intake;
+	struct send_buffers send_buffers;
 	uint64_t closings[CLOSINGS];
 	struct timer *admit;            /* those who wait to be let in are looked at again */
 	struct port *dirty;

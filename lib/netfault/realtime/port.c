@@ -286,6 +286,7 @@ static void on_writable(void *owner)
 	struct port *p = owner;
 
 	p->full = false;
+	send_buffers_enlarge(p);
 	port_touch(p);
 }
 
@@ -320,6 +321,7 @@ void port_open(struct port *p, struct net *n, int in, int out)
 	p->full = p->overflowed = p->skipping = p->dismissed = false;
 	p->known = p->end.kind != ROUTER_CLIENT || !p->end.access;
 	p->pace_ms = uv_now(&n->loop);
+	send_buffers_attach(p);
 	watch_for(p->in, UV_READABLE);
 }
 
@@ -333,6 +335,7 @@ void port_close(struct port *p)
 {
 	size_t had = p->queue.room;
 
+	send_buffers_detach(p);
 	watch_free(&p->in);
 	watch_free(&p->out);
 	p->full = false;

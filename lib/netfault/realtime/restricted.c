@@ -216,6 +216,11 @@ void restricted_detach(struct port *p)
 	free(p->restricted);
 }
 
+size_t restricted_bytes(const struct port *p)
+{
+	return p->restricted && p->out && !p->dismissed ? scope_bytes(&p->restricted->guard.holder.scope) : 0;
+}
+
 bool restricted_lacks_name(const struct port *p)
 {
 	return p->listener && *p->listener->client && !p->restricted && p->net->restrictions->checksum;
@@ -232,6 +237,7 @@ static struct wire_text next_line(const char **lines, const char *end)
 void restricted_receive(struct port *p, const char *lines, const char *end)
 {
 	struct guard_output *out = &p->net->restrictions->received;
+	size_t bytes = restricted_bytes(p);
 
 	p->end.is_guarded = p->restricted->guard.has_rules;
 	while (lines < end) {
@@ -249,6 +255,8 @@ void restricted_receive(struct port *p, const char *lines, const char *end)
 		router_lines(&p->end, out->to_nodes.at, out->to_nodes.at + out->to_nodes.len);
 	buf_clear(&out->to_client, KEPT_BYTES);
 	buf_clear(&out->to_nodes, KEPT_BYTES);
+	if (restricted_bytes(p) != bytes)
+		budget_enforce(p);
 }
 
 struct wire_text restricted_filter(struct port *p, const char *lines, const char *end)

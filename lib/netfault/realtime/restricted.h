@@ -24,6 +24,8 @@ const char *restricted_split_address(const char *option, const char *text, char 
 /* Restricts a connection before its first read. */
 void restricted_attach(struct port *, const char *client);
 void restricted_detach(struct port *);
+/* The memory for the names of an open connection. */
+size_t restricted_bytes(const struct port *);
 /* True for a connection that must not be read, because there are rules and nobody has named its client. */
 bool restricted_lacks_name(const struct port *);
 

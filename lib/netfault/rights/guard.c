@@ -42,7 +42,7 @@ static enum check_verdict put_request(struct guard *g, const struct wire_line *l
 	enum check_verdict verdict;
 
 	buf_puts(b, "{\"src\":");
-	scope_put(&g->holder.scope, b, line->src, SCOPE_SENDER);
+	scope_put(&g->holder.scope, b, line->src, wire_text_is(line->type, "watch") ? SCOPE_WATCHER : SCOPE_SENDER);
 	buf_puts(b, ",\"dest\":");
 	wire_put_string(b, line->dest.p, line->dest.len);
 	buf_puts(b, ",\"body\":");

@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 
 #include <assert.h>
+#include <search.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 enum {
 	HASHES_END = 1 + 2 * SCOPE_HASH_DIGITS,
 	SENDER_BYTES_MAX = WIRE_NAME_BYTES_MAX - 17,    /* leaves room for the router's alias */
+	PAIR_OVERHEAD_BYTES = 40,                       /* the tree's node, and malloc's headers */
 };
 
 static struct scope_hash hash_of(struct wire_text text)
@@ -28,32 +30,87 @@ void scope_init(struct scope *s, const char *client)
 	s->prefix_len = (size_t)snprintf(s->prefix, sizeof(s->prefix), "@%s/", client);
 }
 
-void scope_release(struct scope *s)
-{
-	free(s->long_names);
-}
+/* --- The hashed names --- */
+
+struct scope_pair {
+	struct scope_name private, plain;       /* the first is the key */
+	struct scope_recent *recent;
+	struct linked_node link;
+};
 
 static struct wire_text text_of(const struct scope_name *name)
 {
 	return (struct wire_text){ name->text, name->len };
 }
 
-static const struct scope_pair *find_long_name(const struct scope *s, struct wire_text private)
+static struct scope_name name_of(struct wire_text text)
 {
-	for (size_t i = 0; i < s->added && i < SCOPE_LONG_NAMES_MAX; i++)
-		if (wire_text_equal(text_of(&s->long_names[i].private), private))
-			return &s->long_names[i];
-	return NULL;
+	struct scope_name name = { .len = text.len };
+
+	memcpy(name.text, text.p, text.len);
+	return name;
 }
 
-static void remember(struct scope *s, const struct scope_name *private, struct wire_text plain)
+static int compare_names(const void *left, const void *right)
 {
-	size_t slot = s->added++ % SCOPE_LONG_NAMES_MAX;
+	const struct scope_name *a = left, *b = right;
 
-	MUST_RESERVE(s->long_names, s->room, slot + 1);
-	s->long_names[slot] = (struct scope_pair){ .private = *private, .plain.len = plain.len };
-	memcpy(s->long_names[slot].plain.text, plain.p, plain.len);
+	return a->len != b->len ? (int)a->len - (int)b->len : memcmp(a->text, b->text, a->len);
 }
+
+static struct scope_pair *find_long_name(const struct scope *s, const struct scope_name *private)
+{
+	struct scope_pair **found = tfind(private, &s->long_names, compare_names);
+
+	return found ? *found : NULL;
+}
+
+static void forget_beyond(struct scope *s, struct scope_recent *recent, size_t most)
+{
+	while (recent->count > most) {
+		struct scope_pair *pair = LINKED_FIRST(&recent->names, struct scope_pair, link);
+
+		linked_queue_remove(&recent->names, &pair->link);
+		recent->count--;
+		tdelete(pair, &s->long_names, compare_names);
+		free(pair);
+	}
+}
+
+/* A watcher stays one, whatever else it sends. */
+static void remember(struct scope *s, const struct scope_name *private, struct wire_text plain, enum scope_use use)
+{
+	struct scope_pair *pair = find_long_name(s, private);
+
+	if (pair) {
+		linked_queue_remove(&pair->recent->names, &pair->link);
+		pair->recent->count--;
+	} else {
+		pair = must_malloc(sizeof(*pair));
+		*pair = (struct scope_pair){ .private = *private, .plain = name_of(plain), .recent = &s->others };
+		if (!tsearch(pair, &s->long_names, compare_names))
+			die(EXIT_SYSTEM, "out of memory");
+	}
+	if (use == SCOPE_WATCHER)
+		pair->recent = &s->watchers;
+	linked_queue_append(&pair->recent->names, &pair->link);
+	pair->recent->count++;
+	forget_beyond(s, &s->watchers, SCOPE_WATCHERS_MAX);
+	forget_beyond(s, &s->others, SCOPE_LONG_NAMES_MAX);
+}
+
+void scope_release(struct scope *s)
+{
+	forget_beyond(s, &s->watchers, 0);
+	forget_beyond(s, &s->others, 0);
+}
+
+size_t scope_bytes(const struct scope *s)
+{
+	return (s->watchers.count + s->others.count) * (sizeof(struct scope_pair) + PAIR_OVERHEAD_BYTES);
+}
+
+/* --- Mapping --- */
 
 static struct scope_name shorten(const struct scope *s, struct wire_text name, size_t bytes)
 {
@@ -78,7 +135,8 @@ bool scope_owns(const struct scope *s, struct wire_text name)
 void scope_put(struct scope *s, struct buf *out, struct wire_text name, enum scope_use use)
 {
 	char whole[sizeof(s->prefix) + WIRE_NAME_BYTES_MAX];
-	size_t len = s->prefix_len + name.len, len_max = use == SCOPE_SENDER ? SENDER_BYTES_MAX : WIRE_NAME_BYTES_MAX;
+	size_t len = s->prefix_len + name.len;
+	size_t len_max = use == SCOPE_SENDER || use == SCOPE_WATCHER ? SENDER_BYTES_MAX : WIRE_NAME_BYTES_MAX;
 	struct scope_name shorter;
 
 	assert(name.len <= WIRE_NAME_BYTES_MAX);
@@ -89,17 +147,21 @@ void scope_put(struct scope *s, struct buf *out, struct wire_text name, enum sco
 		return;
 	}
 	shorter = shorten(s, (struct wire_text){ whole, len }, len_max);
-	if (use != SCOPE_SESSION && !find_long_name(s, text_of(&shorter)))
-		remember(s, &shorter, name);
+	if (use != SCOPE_SESSION)
+		remember(s, &shorter, name, use);
 	wire_put_string(out, shorter.text, shorter.len);
 }
 
 struct wire_text scope_plain(const struct scope *s, struct wire_text private)
 {
 	const struct scope_pair *pair;
+	struct scope_name name;
 
 	if (wire_text_starts(private, (struct wire_text){ s->prefix, s->prefix_len }))
 		return (struct wire_text){ private.p + s->prefix_len, private.len - s->prefix_len };
-	pair = find_long_name(s, private);
+	if (!s->long_names || private.len > WIRE_NAME_BYTES_MAX)
+		return private;
+	name = name_of(private);
+	pair = find_long_name(s, &name);
 	return pair ? text_of(&pair->plain) : private;
 }

@@ -10,9 +10,10 @@
 #define NETFAULT_RIGHTS_SCOPE_H
 
 #include "lib/base/json/wire.h"
+#include "lib/core/kit/linked.h"
 
-enum { SCOPE_LONG_NAMES_MAX = 1024, SCOPE_HASH_DIGITS = 12 };
-enum scope_use { SCOPE_SENDER, SCOPE_SESSION, SCOPE_LEASE };
+enum { SCOPE_LONG_NAMES_MAX = 1024, SCOPE_WATCHERS_MAX = 1 << 17, SCOPE_HASH_DIGITS = 12 };
+enum scope_use { SCOPE_SENDER, SCOPE_WATCHER, SCOPE_SESSION, SCOPE_LEASE };     /* a watcher is the sender of a watch */
 
 struct scope_name {
 	char text[WIRE_NAME_BYTES_MAX + 1];
@@ -23,13 +24,18 @@ struct scope {
 	char prefix[WIRE_NAME_BYTES_MAX + 3];
 	size_t prefix_len;
 	struct scope_hash { char digits[SCOPE_HASH_DIGITS + 1]; } client_hash;
-	/* The newest hashed names that replies may contain */
-	struct scope_pair { struct scope_name private, plain; } *long_names;
-	size_t added, room;
+	/* The hashed names that replies may contain.  Events arrive long after their request, so watchers have their own limit. */
+	void *long_names;               /* a tree of tsearch(3) */
+	struct scope_recent {
+		struct linked_queue names;      /* the least recently used first */
+		size_t count;
+	} watchers, others;
 };
 
 void scope_init(struct scope *, const char *client);
 void scope_release(struct scope *);
+/* The memory for the hashed names. */
+size_t scope_bytes(const struct scope *);
 
 /* Appends the private name as a JSON string.  scope_plain can reverse it, unless it is a hashed session. */
 void scope_put(struct scope *, struct buf *, struct wire_text name, enum scope_use);

@@ -119,6 +119,24 @@ static void the_guard_does_not_renew_after_an_unwatch_or_a_change_of_rules(void 
 	assert_string_equal(event(1, 300000), "");
 }
 
+static void a_watcher_with_a_hashed_name_outlasts_other_long_names(void **state)
+{
+	struct buf line = { 0 };
+
+	(void)state;
+	start_watch("allow shop write shop/\n");
+	for (int i = 0; i < 3 * SCOPE_LONG_NAMES_MAX; i++) {
+		buf_printf(&line, "{\"src\":\"%060d\",\"dest\":\"n1\",\"body\":{\"type\":\"%s\",\"msg_id\":1,\"key\":\"shop/a\"}}", i,
+			   i ? "read" : "watch");
+		assert_int_equal(guard_request(&guard, (struct wire_text){ line.at, line.len }, &out), CHECK_ALLOWED);
+		line.len = 0;
+	}
+	assert_int_equal(guard.holder.scope.others.count, SCOPE_LONG_NAMES_MAX);
+	/* The first request starts with {"src":"NAME". */
+	assert_int_equal(scope_plain(&guard.holder.scope, (struct wire_text){ out.to_nodes.at + 8, strcspn(out.to_nodes.at + 8, "\"") }).len, 60);
+	buf_release(&line);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -128,6 +146,7 @@ int main(void)
 		cmocka_unit_test_teardown(the_guard_renews_the_watch_at_its_node_after_it_has_removed_many_bytes, teardown),
 		cmocka_unit_test_teardown(the_guard_does_not_renew_for_a_client_that_has_used_its_credit, teardown),
 		cmocka_unit_test_teardown(the_guard_does_not_renew_after_an_unwatch_or_a_change_of_rules, teardown),
+		cmocka_unit_test_teardown(a_watcher_with_a_hashed_name_outlasts_other_long_names, teardown),
 	};
 
 	return cmocka_run_group_tests_name("subscription", tests, NULL, NULL);
