@@ -140,6 +140,24 @@ setup_file() {
 	END
 }
 
+@test "at the lowest limit of the buffers, their memory stays near it, and the longest command still fits" {
+	[ -z "${SAN-}" ] || skip 'the sanitizers need more than any limit'
+	scenario <<-'END'
+		server = Server(prefix=['prlimit', f'--data={80 * MIB}'])
+		healthy = server.client()
+		stalled = [server.client() for _ in range(30)]
+		for client in stalled:
+		    equal(client('SUBSCRIBE', 'c')[0], b'subscribe')
+		for _ in range(20):
+		    assert isinstance(healthy('PUBLISH', 'c', b'x' * MIB), int)
+		eventually(lambda: healthy('PUBLISH', 'c', b'x' * MIB) == 0)
+		with open(f'/proc/{server.process.pid}/status') as status:
+		    peak_kib = int(re.search(r'VmHWM:\s*(\d+)', status.read())[1])
+		assert peak_kib < 40 << 10, peak_kib
+		starts(healthy(bytes(16 * MIB - 1)), '-ERR unknown command')
+	END
+}
+
 @test "a connection beyond 10,000, or beyond the limit of open files, is refused until another closes" {
 	scenario <<-'END'
 		import resource

@@ -30,7 +30,7 @@ struct redis_connection {
 	struct linked_node link, ready_link;
 	bool is_ready, is_executing, is_finished;
 	uint64_t ready_ns;
-	size_t buffer_bytes;
+	size_t buffer_bytes, spare_bytes;
 };
 
 /* The connection owns the descriptors, which do not block.  Its events have it as their pointer. */

@@ -31,6 +31,32 @@ size_t redis_session_bytes(const struct redis_session *s)
 	       s->replies.len + s->subscriber.bytes;
 }
 
+static size_t spare(const struct buf *b)
+{
+	return b->room - b->len;
+}
+
+size_t redis_session_spare_bytes(const struct redis_session *s)
+{
+	return spare(&s->parser.queue) + spare(&s->parser.line) + spare(&s->replies);
+}
+
+/* A sixteenth stays free, so that a growing buffer is not copied for each addition. */
+static void shrink(struct buf *b)
+{
+	if (!b->len)
+		buf_release(b);
+	else if (spare(b) > b->len / 8)
+		buf_resize(b, b->len + b->len / 16);
+}
+
+void redis_session_shrink(struct redis_session *s)
+{
+	shrink(&s->parser.queue);
+	shrink(&s->parser.line);
+	shrink(&s->replies);
+}
+
 size_t redis_session_pending(const struct redis_session *s)
 {
 	return s->state.quit ? 0 : s->parser.commands - s->state.executed;

@@ -53,6 +53,10 @@ void redis_session_release(struct redis_session *);
 
 /* The memory in use for commands, watched keys and replies. */
 size_t redis_session_bytes(const struct redis_session *);
+/* The memory that its buffers have allocated beyond that. */
+size_t redis_session_spare_bytes(const struct redis_session *);
+/* Reduces the spare memory to an eighth of that in use.  As a wait for the store does, it invalidates the arguments. */
+void redis_session_shrink(struct redis_session *);
 /* The number of complete commands that have not been accepted. */
 size_t redis_session_pending(const struct redis_session *);
 

@@ -207,6 +207,7 @@ static void push_message(struct topics *all, struct redis_session *session)
 		*message->at = session->state.protocol == 2 ? '*' : '>';
 		redis_session_push(session, (struct wire_text){ message->at, message->len });
 		all->notified_bytes += message->len;
+		all->on_message(all->owner, session);
 	}
 	notify(all, session);
 }

@@ -26,6 +26,8 @@ struct topics {
 	size_t count[TOPIC_KINDS];
 	struct linked_list notified;    /* the sessions with new output or a failure */
 	size_t notified_bytes, notified_bytes_max;      /* their new output; the owner sets its limit */
+	void (*on_message)(void *owner, struct redis_session *);        /* the session has got one; it must not be released here */
+	void *owner;
 	struct buf channel, payload, message;
 };
 
