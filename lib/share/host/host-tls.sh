@@ -21,10 +21,12 @@ path() {
 family() { case $1 in \[*) echo ,pf=ip6 ;; esac }
 
 # An idle connection ends after 11 s without a reply to keepalive probes.
-client_tcp=nodelay,keepalive,keepidle=5,keepintvl=2,keepcnt=3
+kept_alive=nodelay,keepalive,keepidle=5,keepintvl=2,keepcnt=3
+# The kernel holds 128 KiB for a client that does not read, instead of 4 MiB (TCP_NOTSENT_LOWAT).  That is two of socat's blocks.
+client_tcp=$kept_alive,setsockopt-int=6:25:131072
 # Between hosts it also ends when data stays unacknowledged for 5 s (TCP_USER_TIMEOUT).  A client's connection must not
 # have this timeout, because it also expires while the receiver has paused reading.
-peer_tcp=$client_tcp,setsockopt-int=6:18:5000
+peer_tcp=$kept_alive,setsockopt-int=6:18:5000
 # A caller that stays silent for 10 s (SO_RCVTIMEO) during the TLS handshake is disconnected.
 handshake_timeout=setsockopt=1:20:x0a000000000000000000000000000000
 
