@@ -1,7 +1,7 @@
 /*
  * scrubber: decides when the second worker reads the next slice of the directory back.
  *
- * A pass reads six slices of 1 MiB per second.  The pause after it is a multiple of its duration, so a small store is checked
+ * A pass reads four slices of 1 MiB per second.  The pause after it is a multiple of its duration, so a small store is checked
  * every minute, and a large one every hour.  A requested pass starts from the beginning, and does not pause.
  */
 #include "lib/base/clock.h"
@@ -10,7 +10,7 @@
 
 #define SECOND_NS UINT64_C(1000000000)
 #define PAUSE_LEAST_NS (KNOB(SCRUB_PAUSE_MS, 60000) * (SECOND_NS / 1000))
-static const uint64_t PAUSE_MOST_NS = 3600 * SECOND_NS, SLICE_EVERY_NS = SECOND_NS / 6;
+static const uint64_t PAUSE_MOST_NS = 3600 * SECOND_NS, SLICE_EVERY_NS = SECOND_NS / 4;
 enum { PAUSE_PER_PASS = 60 };
 
 uint64_t storage_request_scrub(struct storage *s)
