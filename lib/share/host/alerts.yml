@@ -183,6 +183,17 @@ groups:
           description: The node refuses writes that grow the state when it reaches the budget.
           runbook: man/guide/operations.md#faultlinememoryfilling
 
+      - alert: FaultlineLeasesRefused
+        expr: |
+          group by (cluster_id) (faultline:node:fresh and ignoring (cluster_id) (faultline_lease_limited_clients > 0))
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Cluster {{ $labels.cluster_id }} refuses new leases
+          description: At least one client has too many leases, and gets no further lease or lock.
+          runbook: man/guide/operations.md#faultlineleasesrefused
+
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
         expr: |
