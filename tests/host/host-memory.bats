@@ -9,33 +9,38 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load host.bash
 
-# start_alone LINE...: starts a host without certificates.  Its limit is that of a process, because a cgroup needs root.
+# start_alone LINE...: starts a host without certificates.
 start_alone() {
 	mkdir n1
 	printf '%s\n' 'name n1' 'host n1 127.0.0.1' "data $PWD/n1/data" "run $PWD/n1/run" "$@" >n1/host
-	ulimit -d $((256 << 10))
 	start_host n1
 	on_host n1 put k v
 }
 
-# shares: prints the shares of netfault and of the node.
-shares() {
-	local netfault pid
+# budget_of_lone_node: prints the budget of a node that has this shell's limit to itself.
+budget_of_lone_node() {
+	echo '{"src":"c","dest":"n1","body":{"type":"status","msg_id":1}}' |
+		FAULTLINE_MEMORY_SHARE=100 raft-node --id n1 --nodes n1 --volatile 2>/dev/null | jq .body.memory_budget_bytes
+}
+
+# assert_share PERCENT: netfault has that share of the limit, and the node has from 3/4 to 7/8 of that.
+assert_share() {
+	local netfault share budget
 	netfault=$(pgrep -P "${started[0]}" -x netfault)
-	for pid in "$netfault" "$(pgrep -P "$netfault")"; do
-		tr '\0' '\n' <"/proc/$pid/environ" | sed -n 's/^FAULTLINE_MEMORY_SHARE=//p'
-	done | xargs
+	assert_equal "$(tr '\0' '\n' <"/proc/$netfault/environ" | sed -n 's/^FAULTLINE_MEMORY_SHARE=//p')" "$1"
+	share=$(($(budget_of_lone_node) * $1 / 100)) budget=$(on_host n1 status | jq .memory_budget_bytes)
+	((budget > share * 3 / 4 && budget <= share * 7 / 8)) || fail "the node has $budget of $share bytes"
 }
 
 @test "the node gets what the scripts and netfault leave" {
 	start_alone
-	assert_equal "$(shares)" '95 79'
+	assert_share 95
 }
 
 @test "kv-redis gets a part too, and the host's own share applies to all" {
 	export FAULTLINE_MEMORY_SHARE=50
 	start_alone 'redis-port 6379'
-	assert_equal "$(shares)" '43 35'
+	assert_share 43
 }
 
 @test "check rejects an invalid share" {

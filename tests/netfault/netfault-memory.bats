@@ -74,10 +74,10 @@ limited() {
 	limited patient_reader --queue 64M
 }
 
-# shares NODES: prints the share of each node of a netfault that may use 256 MiB.
+# shares NODES: prints the MiB of each node of a netfault that may use 256 MiB.
 shares() {
-	prlimit --data=$((256 << 20)) netfault -n "$1" --until 1h --listen unix:net -- \
-		sh -c 'echo "$FAULTLINE_MEMORY_SHARE" >>shares; exec cat >/dev/null 3>&1' </dev/null >/dev/null 2>&1 3>&- &
+	FAULTLINE_MEMORY_PART=$((256 << 20)) netfault -n "$1" --until 1h --listen unix:net -- \
+		sh -c 'echo $((FAULTLINE_MEMORY_PART >> 20)) >>shares; exec cat >/dev/null 3>&1' </dev/null >/dev/null 2>&1 3>&- &
 	eventually have "$1" shares
 	kill $!
 	wait $! || true
@@ -85,10 +85,11 @@ shares() {
 	rm shares
 }
 
-@test "the nodes divide what netfault leaves, and nested shares multiply" {
-	assert_equal "$(shares 1)" 83
-	assert_equal "$(shares 3)" '27 27 27'
-	assert_equal "$(FAULTLINE_MEMORY_SHARE=50 shares 2)" '20 20'
+@test "the nodes divide what netfault leaves" {
+	assert_equal "$(shares 1)" 214
+	assert_equal "$(shares 3)" '71 71 71'
+	FAULTLINE_MEMORY_PART=1G run -2 netfault -n 1 -- cat </dev/null
+	assert_output --partial "FAULTLINE_MEMORY_PART '1G': must be a positive number of bytes"
 	FAULTLINE_MEMORY_SHARE=0 run -2 netfault -n 1 -- cat </dev/null
 	assert_output --partial "FAULTLINE_MEMORY_SHARE '0'"
 }

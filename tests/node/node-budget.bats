@@ -227,6 +227,7 @@ budget() {
 	whole=$(budget)
 	((whole > 0))
 	assert_equal "$(FAULTLINE_MEMORY_SHARE=10 budget --memory 1G)" $((1 << 30))
+	assert_equal "$(FAULTLINE_MEMORY_PART=50000000 budget)" 50000000
 	assert_equal "$(budget --lockstep)" null
 	assert_equal "$(budget --lockstep --memory 20M)" $((20 << 20))
 	[ "$(ulimit -d)$(ulimit -v)" = unlimitedunlimited ] || skip "the tests run under a resource limit"

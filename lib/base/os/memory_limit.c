@@ -167,7 +167,7 @@ uint64_t memory_limit_of_cgroup(const char *root)
 
 /* --- All limits --- */
 
-unsigned memory_share_percent(void)
+static unsigned memory_share_percent(void)
 {
 	const char *text = getenv(MEMORY_SHARE_VARIABLE);
 	unsigned long percent;
@@ -186,6 +186,20 @@ static uint64_t share_of(uint64_t bytes)
 	uint64_t percent = memory_share_percent();
 
 	return bytes == UINT64_MAX ? bytes : bytes * percent / 100;
+}
+
+static uint64_t part_bytes(void)
+{
+	const char *text = getenv(MEMORY_PART_VARIABLE);
+	uint64_t bytes;
+	char *end;
+
+	if (!text || !*text)
+		return UINT64_MAX;
+	bytes = strtoull(text, &end, 10);
+	if (*end || !isdigit((unsigned char)*text) || !bytes)
+		die_usage(MEMORY_PART_VARIABLE " '%s': must be a positive number of bytes", text);
+	return bytes;
 }
 
 static uint64_t machine_bytes(void)
@@ -211,18 +225,29 @@ static uint64_t resource_limit(int resource)
 	return limit.rlim_cur - (resource == RLIMIT_AS ? MIN(mapped_bytes(), limit.rlim_cur) : 0);
 }
 
+static struct memory_limit lower(struct memory_limit a, struct memory_limit b)
+{
+	return b.bytes < a.bytes ? b : a;
+}
+
+struct memory_limit memory_limit_with_children(void)
+{
+	bool is_shared = memory_share_percent() < 100;
+	struct memory_limit machine = {
+		.bytes = share_of(machine_bytes()), .source = is_shared ? "its share of the machine's memory" : "the machine's memory",
+	};
+	struct memory_limit cgroup = {
+		.bytes = share_of(memory_limit_of_cgroup("")), .source = is_shared ? "its share of the cgroup" : "the cgroup",
+	};
+	struct memory_limit part = { .bytes = part_bytes(), .source = "its part of netfault's limit" };
+
+	return lower(lower(machine, cgroup), part);
+}
+
 struct memory_limit memory_limit(void)
 {
-	const struct memory_limit limits[] = {
-		{ share_of(machine_bytes()), "the machine's memory", false },
-		{ share_of(memory_limit_of_cgroup("")), "the cgroup", false },
-		{ resource_limit(RLIMIT_DATA), "ulimit -d", true },
-		{ resource_limit(RLIMIT_AS), "ulimit -v", true },
-	};
-	struct memory_limit least = limits[0];
+	struct memory_limit data = { resource_limit(RLIMIT_DATA), "ulimit -d", true };
+	struct memory_limit address_space = { resource_limit(RLIMIT_AS), "ulimit -v", true };
 
-	for (size_t i = 1; i < sizeof(limits) / sizeof(*limits); i++)
-		if (limits[i].bytes < least.bytes)
-			least = limits[i];
-	return least;
+	return lower(memory_limit_with_children(), lower(data, address_space));
 }

@@ -3,6 +3,9 @@
  *
  * A process shares the limit of its cgroup, and the machine's memory, with other processes.  MEMORY_SHARE_VARIABLE gives
  * its percentage of those two.  The resource limits apply to each process alone.
+ *
+ * netfault gives each node a part of its own limit in MEMORY_PART_VARIABLE.  That is a number of bytes, because a percentage
+ * would also apply to a cgroup that the node enters alone.
  */
 #ifndef BASE_OS_MEMORY_LIMIT_H
 #define BASE_OS_MEMORY_LIMIT_H
@@ -11,6 +14,7 @@
 #include <stdint.h>
 
 #define MEMORY_SHARE_VARIABLE "FAULTLINE_MEMORY_SHARE"
+#define MEMORY_PART_VARIABLE "FAULTLINE_MEMORY_PART"
 
 struct memory_limit {
 	uint64_t bytes;                 /* UINT64_MAX: no limit is known */
@@ -20,8 +24,8 @@ struct memory_limit {
 
 /* The lowest of all limits.  Call it early: the address space that the process has mapped by then is subtracted. */
 struct memory_limit memory_limit(void);
-/* The percentage in MEMORY_SHARE_VARIABLE, or 100.  An invalid value is a usage error. */
-unsigned memory_share_percent(void);
+/* The same without the resource limits: what the process shares with its children.  An invalid variable is a usage error. */
+struct memory_limit memory_limit_with_children(void);
 
 /*
  * The lowest limit of this process' cgroup and of its visible ancestors, in version 1 or 2; UINT64_MAX if there is none.

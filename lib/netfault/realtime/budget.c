@@ -27,12 +27,11 @@ static size_t buffers_bytes(uint64_t limit, size_t nodes)
 	return later(nodes ? limit / 8 : limit / 8 * 3, BUFFERS_BYTES_MIN);
 }
 
-static unsigned node_percent(uint64_t limit, size_t nodes)
+static uint64_t node_bytes(uint64_t limit, size_t nodes)
 {
-	uint64_t own = earlier(buffers_bytes(limit, nodes) + PROCESS_BYTES, limit / 2);
-	double rest = 1 - (double)own / (double)later(limit, 1);
+	uint64_t shared = memory_limit_with_children().bytes, own = earlier(buffers_bytes(limit, nodes) + PROCESS_BYTES, shared / 2);
 
-	return (unsigned)later((uint64_t)(rest * memory_share_percent()) / later(nodes, 1), 1);
+	return later((shared - own) / later(nodes, 1), 1);
 }
 
 static void follow_memory(struct net *n, size_t buffers)
@@ -64,7 +63,7 @@ void budget_open(struct net *n)
 	b->limit[BUDGET_UNFINISHED] = later(UNFINISHED_QUEUES * o->queue_bytes_max, UNFINISHED_BYTES_MIN);
 	b->limit[BUDGET_UNREAD] = UNREAD_QUEUES * o->queue_bytes_max;
 	b->in_flight_bytes = SIZE_MAX;
-	b->node_percent = node_percent(limit, o->nodes);
+	b->node_bytes = node_bytes(limit, o->nodes);
 	n->crowd_bytes = o->queue_bytes_max / 2;
 	if (o->has_queue)
 		return;

@@ -41,7 +41,7 @@ struct budget_account {
 struct budget {
 	size_t used[BUDGET_USES], limit[BUDGET_USES];
 	size_t in_flight_bytes;         /* for delayed lines, or for the bytes of proxies */
-	unsigned node_percent;          /* FAULTLINE_MEMORY_SHARE of each local node */
+	uint64_t node_bytes;            /* FAULTLINE_MEMORY_PART of each local node */
 	struct budget_holder peers;
 	const struct buf *growing;      /* is charged with `growing_room` before it has that capacity */
 	size_t growing_room;

@@ -62,12 +62,12 @@ static void enlarge(const struct net *n, int fd)
 int child_start(struct child *c)
 {
 	struct net *n = c->port.net;
-	char variable[] = "FAULTLINE_NETFAULT=1", share[sizeof(MEMORY_SHARE_VARIABLE "=100")];
-	char *const environment[] = { c->port.end.kind == ROUTER_NODE ? variable : NULL, share, NULL };
+	char variable[] = "FAULTLINE_NETFAULT=1", part[sizeof(MEMORY_PART_VARIABLE "=18446744073709551615")];
+	char *const environment[] = { c->port.end.kind == ROUTER_NODE ? variable : NULL, part, NULL };
 	struct spawned s;
 	int why;
 
-	snprintf(share, sizeof(share), MEMORY_SHARE_VARIABLE "=%u", n->budget.node_percent);
+	snprintf(part, sizeof(part), MEMORY_PART_VARIABLE "=%ju", (uintmax_t)n->budget.node_bytes);
 	why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->directory }, &s);
 	c->port.end.argv = c->argv;
 	c->port.end.directory = n->options->directory;

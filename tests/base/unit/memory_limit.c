@@ -86,7 +86,7 @@ static void version_1_is_found_below_the_mounted_cgroup(void **state)
 	assert_int_equal(memory_limit_of_cgroup("root"), 5000);
 }
 
-static void the_share_applies_to_the_shared_limits(void **state)
+static void the_share_applies_to_the_shared_limits_and_not_to_the_part(void **state)
 {
 	struct memory_limit whole, part;
 	struct rlimit data = { 0 }, space = { 0 };
@@ -96,11 +96,14 @@ static void the_share_applies_to_the_shared_limits(void **state)
 	if (data.rlim_cur != RLIM_INFINITY || space.rlim_cur != RLIM_INFINITY)
 		skip();
 	unsetenv(MEMORY_SHARE_VARIABLE);
+	unsetenv(MEMORY_PART_VARIABLE);
 	whole = memory_limit();
 	setenv(MEMORY_SHARE_VARIABLE, "25", 1);
 	part = memory_limit();
 	assert_int_equal(part.bytes, whole.bytes / 4);
-	assert_string_equal(part.source, whole.source);
+	assert_non_null(strstr(part.source, whole.source));
+	setenv(MEMORY_PART_VARIABLE, "1000", 1);
+	assert_int_equal(memory_limit().bytes, 1000);
 }
 
 int main(void)
@@ -109,7 +112,7 @@ int main(void)
 		cmocka_unit_test_teardown(version_2_has_the_lowest_limit_of_all_ancestors, remove_root),
 		cmocka_unit_test_teardown(a_container_with_a_cgroup_namespace_has_its_limit_at_the_top, remove_root),
 		cmocka_unit_test_teardown(version_1_is_found_below_the_mounted_cgroup, remove_root),
-		cmocka_unit_test(the_share_applies_to_the_shared_limits),
+		cmocka_unit_test(the_share_applies_to_the_shared_limits_and_not_to_the_part),
 	};
 	const char *parent = getenv("TMPDIR");
 	char directory[] = "memory_limit.XXXXXX";
