@@ -102,6 +102,7 @@ static size_t keep_or_drop_line(struct outbox *o)
 	size_t len = b->len - o->line_start, held = o->ready.len + o->next_flush.lines.len + o->running_flush.lines.len;
 
 	o->line_buffer = NULL;
+	o->env->counters->memory.output_is_backed_up |= outbox_is_backed_up(o);
 	if (held <= NODE_OUTPUT_BYTES_MAX && (held <= KEEP_BYTES || held <= output_limit(o) + env_line_limit(o->env)))
 		return len;
 	o->env->counters->dropped_lines++;
@@ -217,6 +218,15 @@ bool outbox_is_backed_up(const struct outbox *o)
 	return o->ready.len > KEEP_BYTES && o->ready.len >= output_limit(o);
 }
 
+/* Entries wait to be applied while the output is backed up. */
+static void note_drained(struct outbox *o)
+{
+	if (!o->env->counters->memory.output_is_backed_up || outbox_is_backed_up(o))
+		return;
+	o->env->counters->memory.output_is_backed_up = false;
+	env_repeat_turn(o->env);
+}
+
 int outbox_write(struct outbox *o, int fd)
 {
 	size_t before = o->ready.len;
@@ -227,10 +237,12 @@ int outbox_write(struct outbox *o, int fd)
 	o->env->counters->bytes_out += before - o->ready.len;
 	if (!error)
 		buf_clear(&o->ready, KEEP_BYTES);
+	note_drained(o);
 	return error;
 }
 
 void outbox_discard(struct outbox *o)
 {
 	buf_release(&o->ready);
+	note_drained(o);
 }
