@@ -391,6 +391,16 @@ size_t pool_largest_bytes(const struct pool *pool)
 	return mib << MIB_BITS;
 }
 
+size_t pool_object_bytes_max(const struct pool *pool)
+{
+	if (pool->large_bytes)
+		return MIN(pool->large_bytes, pool_largest_bytes(pool) + ((size_t)1 << MIB_BITS));
+	for (size_t i = POOL_CLASSES; i-- > 0;)
+		if (pool->class[i].objects)
+			return pool->class[i].object_bytes;
+	return 0;
+}
+
 /* --- Returning memory --- */
 
 static void vacate(struct pool *pool, struct slab *slab)
@@ -430,9 +440,11 @@ bool pool_is_fragmented(const struct pool *pool)
 	return gap_bytes > POOL_SLACK_BYTES + pool->live_bytes / LIVE_PER_GAP;
 }
 
-/* A slab that is mostly gaps goes in any case.  At most three of them remain once no slab fits into the others. */
-static void choose_sparse(struct pool *pool, struct linked_list *partial, size_t capacity)
+/* If a small class still has many gaps once no slab fits into the others, one more slab goes.  It fills all their gaps. */
+static void choose_sparse(struct pool *pool, size_t class)
 {
+	size_t capacity = capacity_of(pool->class[class].object_bytes), tolerated_places = pool->class[class].objects / 3;
+	struct linked_list *partial = &pool->partial[class];
 	struct linked_list by_fill[FILL_LEVELS] = { { 0 } };
 	size_t free_places = 0;
 	struct slab *slab;
@@ -444,10 +456,10 @@ static void choose_sparse(struct pool *pool, struct linked_list *partial, size_t
 	}
 	for (size_t level = 0; level < FILL_LEVELS; level++) {
 		while ((slab = LINKED_FIRST(&by_fill[level], struct slab, link))) {
-			bool fits = free_places >= capacity;
+			bool has_gaps = slab->objects * slab->object_bytes < slab->resident_bytes / 4 * 3;
 
-			free_places -= fits ? capacity : 0;
-			slab->is_sparse = fits || slab->objects * slab->object_bytes < slab->resident_bytes / 4 * 3;
+			slab->is_sparse = free_places >= capacity || (has_gaps && free_places > tolerated_places);
+			free_places -= slab->is_sparse ? MIN(capacity, free_places) : 0;
 			linked_list_remove(&slab->link);
 			linked_list_prepend(slab->is_sparse ? &pool->sparse : partial, &slab->link);
 		}
@@ -460,7 +472,7 @@ void pool_begin_evacuation(struct pool *pool)
 	pool->evacuating = true;
 	for (size_t i = 0; i < POOL_CLASSES; i++)
 		if (pool->partial[i].first)
-			choose_sparse(pool, &pool->partial[i], capacity_of(pool->class[i].object_bytes));
+			choose_sparse(pool, i);
 }
 
 void *pool_move(struct pool *pool, void *object, size_t bytes)

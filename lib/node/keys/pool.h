@@ -65,6 +65,8 @@ size_t pool_gap_bytes(const struct pool *);
 size_t pool_lasting_gap_bytes(const struct pool *);
 /* The size of the largest object, rounded down to a MiB. */
 size_t pool_largest_bytes(const struct pool *);
+/* An upper bound of that size. */
+size_t pool_object_bytes_max(const struct pool *);
 
 /* True if the empty slabs exceed the slack and an eighth of the live bytes.  A store that grows needs those. */
 bool pool_has_surplus(const struct pool *);

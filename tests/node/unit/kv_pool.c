@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <cmocka.h>
 #if SANITIZED
@@ -134,6 +135,58 @@ static void an_evacuation_empties_sparse_slabs_and_tolerates_a_missed_object(voi
 	pool_release(&pool);
 }
 
+/* Allocates objects of up to a random size, and frees a random part of them.  A freed object has the size 0. */
+static void fragment(struct pool *pool, size_t bytes[OBJECTS], uint64_t *random)
+{
+	uint32_t most = 16U << xorshift_below(random, 12), least = 1 + xorshift_below(random, most);
+	uint32_t freed_percent = xorshift_below(random, 100);
+
+	for (size_t i = 0; i < OBJECTS; i++) {
+		bytes[i] = pool->live_bytes < 16 << 20 ? pool_usable_bytes(least + xorshift_below(random, most - least + 1)) : 0;
+		if (bytes[i])
+			objects[i] = memset(pool_alloc(pool, bytes[i]), (unsigned char)i, bytes[i]);
+	}
+	for (size_t i = 0; i < OBJECTS; i++) {
+		if (bytes[i] && xorshift_below(random, 100) < freed_percent) {
+			pool_free(pool, objects[i], bytes[i]);
+			bytes[i] = 0;
+		}
+	}
+}
+
+/* Each class may start one slab.  No slab is purged meanwhile, which is the worst case. */
+static void an_evacuation_hardly_grows_the_pool_and_leaves_only_the_lasting_gaps(void **state)
+{
+	static size_t bytes[OBJECTS];
+
+	(void)state;
+	for (uint64_t seed = 1; seed <= 30; seed++) {
+		uint64_t random = seed * UINT64_C(0x9e3779b97f4a7c15);
+		struct pool pool = { 0 };
+		size_t allowed;
+
+		fragment(&pool, bytes, &random);
+		allowed = pool.resident_bytes;
+		for (size_t i = 0; i < POOL_CLASSES; i++)
+			allowed += MIN(pool.class[i].objects * pool.class[i].object_bytes + 64, POOL_SLAB_BYTES);
+		pool_begin_evacuation(&pool);
+		for (size_t i = 0; i < OBJECTS; i++)
+			if (bytes[i])
+				objects[i] = pool_move(&pool, objects[i], bytes[i]);
+		pool_end_evacuation(&pool);
+		assert_in_range(pool.resident_bytes, pool.live_bytes, allowed);
+		pool_purge(&pool, SIZE_MAX);
+		assert_in_range(pool_gap_bytes(&pool), 0, pool_lasting_gap_bytes(&pool));
+		for (size_t i = 0; i < OBJECTS; i++) {
+			if (bytes[i]) {
+				assert_intact(i, bytes[i]);
+				assert_true(bytes[i] <= pool_object_bytes_max(&pool));
+			}
+		}
+		pool_release(&pool);
+	}
+}
+
 #if SANITIZED
 static void address_sanitizer_knows_that_an_object_is_freed(void **state)
 {
@@ -155,6 +208,7 @@ int main(void)
 		cmocka_unit_test(objects_of_random_sizes_do_not_overlap),
 		cmocka_unit_test(empty_slabs_are_reused_and_then_returned_in_steps),
 		cmocka_unit_test(an_evacuation_empties_sparse_slabs_and_tolerates_a_missed_object),
+		cmocka_unit_test(an_evacuation_hardly_grows_the_pool_and_leaves_only_the_lasting_gaps),
 #if SANITIZED
 		cmocka_unit_test(address_sanitizer_knows_that_an_object_is_freed),
 #endif
