@@ -127,6 +127,7 @@ delete keys or raise the limit$"
 	status_is n3 '[.keys, .memory_low]' '[0,true]'
 	kv delete k{20..250}
 	eventually status_is n3 '[.keys, .memory_low]' '[20,false]'
+	run ! grep 'low on disk\|disk is full' log
 	assert_no_exit
 }
 
@@ -175,6 +176,37 @@ delete keys or raise the limit$"
 	grep -q 'is dropping stored replies to free memory' log
 	kv put new --from value
 	status_is n1 '.memory_used_bytes / .memory_budget_bytes < 1.03' true
+}
+
+# long_txn FIRST LAST OPERATION: prints the reply of n1 to one transaction.  & is the key.
+long_txn() {
+	printf '{"src":"c","dest":"n1","body":{"msg_id":1,"type":"txn","brief":true,"txn":[%s]}}\n' \
+		"$(seq "$1" "$2" | sed "s/.*/$3/" | paste -sd,)" | timeout 120 socat -t 120 - unix-connect:s | cut -c -400
+}
+
+@test "the long replies of one session count with their copies in a snapshot" {
+	start_with 64M
+	write 1
+	for seq in {1..16}; do
+		request_has "\"type\":\"txn\",\"txn\":[$(yes '["r","k1",null]' | head -n 10 | paste -sd,)],\"session\":\"s\",\"seq\":$seq" txn_ok
+	done
+	status_is n1 '.memory_used_bytes > 50e6' true
+}
+
+@test "a small follower stalls at a transaction that is too large for it, and returns by a snapshot" {
+	start_with 1G 1G 24M
+	kv transfer n1
+	long_txn 1 100000 '["w",&,1]' | grep -q txn_ok
+	eventually status_is n3 '[.keys, .memory_low]' '[0,true]'
+	long_txn 2 100000 '["d",&]' | grep -q txn_ok
+	eventually status_is n3 '[.keys, .memory_low]' '[1,false]'
+	assert_no_exit
+}
+
+@test "a small follower stores a transaction that is too large for it if the quorum needs it" {
+	start_with 1G 32M 32M
+	kv transfer n1
+	long_txn 1 100000 '["d",&]' | grep -q txn_ok
 }
 
 @test "the history of changes shrinks before a write is refused" {

@@ -43,6 +43,7 @@ struct kv_memory kv_memory(const struct kv *kv)
 		.sessions = session_bytes(&kv->sessions),
 		.gaps = gaps - earlier(gaps, lasting_gaps),
 		.largest_record = pool_largest_bytes(pool),
+		.largest_session = earlier(kv->sessions.kept_bytes, KV_ANSWERS_KEPT * (uint64_t)KV_ANSWER_BYTES_MAX),
 	};
 
 	m.state = pool->live_bytes + pool->large_bytes + lasting_gaps + timer_bytes(&kv->expiry.timers) +

@@ -17,6 +17,7 @@ struct kv_memory {
 	uint64_t sessions;              /* the part of `state` that the sessions take */
 	uint64_t gaps;                  /* freed memory that a round of shrink.h would return */
 	uint64_t largest_record;        /* rounded down to a MiB */
+	uint64_t largest_session;       /* an upper bound of the stored replies of one session */
 };
 
 struct kv_memory kv_memory(const struct kv *);

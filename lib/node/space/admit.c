@@ -24,8 +24,7 @@ static int64_t batch_bytes(struct space_batch batch)
 	return (int64_t)(batch.bytes + batch.count * RECORD_BYTES);
 }
 
-/* Bytes that are proposed, or about to be, and that may yet grow the state. */
-static int64_t in_flight(const struct space *s, struct space_batch batch)
+int64_t space_in_flight(const struct space *s, struct space_batch batch)
 {
 	return (int64_t)(space_logged_bytes(s) - s->measured.applied_bytes) + batch_bytes(batch);
 }
@@ -42,13 +41,13 @@ static enum space_verdict disk_verdict(const struct space *s, struct space_batch
 		return SPACE_WAIT;
 	if (space_above_floor(s) - batched < space_cost(len, false) || (grows && headroom < least))
 		return SPACE_REFUSE;
-	return grows && headroom - batched - in_flight(s, batch) < least ? SPACE_WAIT : SPACE_ACCEPT;
+	return grows && headroom - batched - space_in_flight(s, batch) < least ? SPACE_WAIT : SPACE_ACCEPT;
 }
 
 static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
 {
 	enum space_verdict disk = disk_verdict(s, batch, len, grows);
-	enum space_verdict memory = grows ? space_memory_verdict(s, in_flight(s, batch), len) : SPACE_ACCEPT;
+	enum space_verdict memory = grows ? space_memory_verdict(s, space_in_flight(s, batch), len) : SPACE_ACCEPT;
 
 	return MAX(disk, memory);
 }
@@ -57,7 +56,7 @@ static enum space_verdict own_verdict(const struct space *s, struct space_batch 
 static enum space_verdict quorum_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
 {
 	struct room needed = space_needed_room(s, len, grows);
-	int64_t unapplied = in_flight(s, batch);
+	int64_t unapplied = space_in_flight(s, batch);
 
 	if (s->quorum.state < needed.state || s->quorum.log < needed.log)
 		return SPACE_REFUSE;
@@ -76,7 +75,7 @@ enum space_verdict space_verdict(const struct space *s, struct space_batch batch
 bool space_is_scarce(struct space *s, struct space_batch batch, size_t len)
 {
 	space_measure_if_older(s, FRESH_NS);
-	if (!s->peers && !s->low && in_flight(s, batch) + space_cost(len, false) < s->measured.plenty)
+	if (!s->peers && !s->low && space_in_flight(s, batch) + space_cost(len, false) < s->measured.plenty)
 		return false;
 	return space_verdict(s, batch, len, true) != SPACE_ACCEPT || own_verdict(s, batch, len, false) != SPACE_ACCEPT;
 }
@@ -105,6 +104,7 @@ void space_want(struct space *s, size_t len, bool grows)
 	s->wanted = len;
 	s->wanted_grows = grows;
 	s->wants_no_disk = false;
+	s->claims.wanted = 0;
 }
 
 bool space_could_admit(const struct space *s, size_t len, bool grows, int64_t freed)
@@ -141,7 +141,7 @@ static size_t stored_bytes(const struct wire_value *list)
 /* The space that entries need beyond the next snapshot.  A follower that the quorum needs takes the risk of those in flight. */
 static int64_t entries_cost(const struct space *s, size_t bytes)
 {
-	return 2 * (int64_t)bytes + (space_is_dispensable(s) ? in_flight(s, (struct space_batch){ 0 }) : 0);
+	return 2 * (int64_t)bytes + (space_is_dispensable(s) ? space_in_flight(s, (struct space_batch){ 0 }) : 0);
 }
 
 /* Once the log has filled the disk, no snapshot can arrive to replace it.  So a follower stops earlier if it may. */
@@ -154,11 +154,12 @@ bool space_entries_fit(const struct space *s, size_t bytes)
 }
 
 /* The messages after a dropped one may be smaller, but the log advances only with that one. */
-static void note_size(struct space *s, size_t bytes)
+static void note_size(struct space *s, size_t bytes, int64_t peak)
 {
 	uint64_t last = storage_last_index(s->storage);
 
 	s->dropped_bytes = last == s->dropped_index ? MAX(s->dropped_bytes, bytes) : bytes;
+	s->dropped_peak = last == s->dropped_index ? MAX(s->dropped_peak, peak) : peak;
 	s->dropped_index = last;
 }
 
@@ -170,10 +171,11 @@ static bool has_plenty(const struct space *s, size_t len)
 bool space_must_drop(struct space *s, const struct wire_line *line)
 {
 	struct wire_value field[FIELDS];
+	int64_t peak = space_peak_of_message(s, line->body);
 	uint64_t index = 0;
 	size_t bytes;
 
-	if (!s->dropping && !s->receive.earliest_ns && has_plenty(s, line->body.len))
+	if (!peak && !s->dropping && !s->receive.earliest_ns && has_plenty(s, line->body.len))
 		return false;
 	space_measure_if_older(s, FRESH_NS);
 	/* Any message can append a vote, and the floor has room for only so many. */
@@ -189,11 +191,13 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 	bytes = stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]);
 	if (!bytes)
 		return false;
-	note_size(s, bytes);
+	note_size(s, bytes, peak);
 	if (space_headroom(s) < entries_cost(s, bytes) && !s->exhausted) {
 		space_want(s, bytes, true);
 		return true;
 	}
-	s->dropping = !space_entries_fit(s, bytes);
+	s->dropping = !space_entries_fit(s, bytes) || space_follower_avoids_peak(s, peak);
+	if (!s->dropping)
+		space_memory_expect_peak(s, peak);
 	return s->dropping;
 }

@@ -20,6 +20,7 @@
 enum {
 	MARGIN_BYTES = 4 << 20, MARGINS_PER_BUDGET = 64,
 	COPIES_OF_A_VALUE = 10,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
+	COPIES_OF_A_SESSION = 2,
 	GROWTH_PER_LOGGED_BYTE = 8,     /* at most, by a transaction of tiny keys */
 };
 
@@ -46,10 +47,16 @@ static int64_t peak_of_value(const struct space *s, uint64_t len)
 	return MAX((int64_t)len * COPIES_OF_A_VALUE - reserve(s) / 2, 0);
 }
 
+/* The same for a session, which is one line of a snapshot. */
+static int64_t peak_of_session(const struct space *s, uint64_t len)
+{
+	return MAX((int64_t)len * COPIES_OF_A_SESSION - reserve(s) / 2, 0);
+}
+
 static void set_limits(const struct space *s, struct kv *keys, int64_t gaps)
 {
 	const struct node_options *options = s->env->options;
-	uint64_t room = (uint64_t)MAX(s->memory.room, 0), spare = room - MIN(room, (uint64_t)gaps);
+	uint64_t room = (uint64_t)MAX(s->memory.room - s->memory.expected_peak, 0), spare = room - MIN(room, (uint64_t)gaps);
 
 	s->env->counters->memory.spare_bytes = spare;
 	if (keys)
@@ -79,6 +86,8 @@ void space_measure_memory(struct space *s)
 	if (!has_budget(s))
 		return;
 	m->applied = apply_index(s->apply);
+	if (s->env->now_ns >= m->expected_until_ns)
+		m->expected_peak = 0;
 	registers = consensus_registers(s->consensus);
 	if (keys)
 		store = kv_memory(keys);
@@ -86,6 +95,8 @@ void space_measure_memory(struct space *s)
 	m->peak = peak_of_value(s, MAX(store.largest_record, MIN(registers.largest_bytes, registers.bytes)));
 	m->state = (int64_t)(store.state + registers.memory_bytes + s->env->counters->memory.watch_bytes) + m->peak;
 	m->data = m->state - (int64_t)store.sessions;
+	m->session_peak = peak_of_session(s, store.largest_session);
+	m->state += m->session_peak;
 	m->files = file_bytes(s);
 	m->room = limit(s) - m->state - m->files;
 	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
@@ -150,11 +161,44 @@ int64_t space_memory_plenty(const struct space *s)
 	return space_memory_room(s) / (GROWTH_PER_LOGGED_BYTE + COPIES_OF_A_VALUE);
 }
 
+/* --- Peaks and claims --- */
+
+int64_t space_memory_for_peak(const struct space *s)
+{
+	return MAX(s->memory.room, 0) + s->memory.peak + reserve(s) / 3 * 2;
+}
+
+void space_memory_expect_peak(struct space *s, int64_t bytes)
+{
+	struct memory_measurement *m = &s->memory;
+	int64_t borrowed = has_budget(s) ? bytes - reserve(s) / 3 - m->peak : 0;
+	bool is_higher = borrowed > m->expected_peak;
+
+	if (borrowed <= m->expected_peak / 2)
+		return;
+	m->expected_until_ns = s->env->now_ns + s->env->options->request_timeout_ns;
+	m->expected_peak = MAX(m->expected_peak, borrowed);
+	if (is_higher)
+		space_measure_memory(s);
+}
+
+/* Half of the way to the ceiling, so that claims stall no follower with an equal budget. */
+int64_t space_memory_for_claims(const struct space *s)
+{
+	return state_room(s) + reserve(s) / 6;
+}
+
 /* --- Followers --- */
+
+/* The peak of a session makes a leader drop replies.  A follower that stalled for it would miss that entry. */
+static int64_t follower_room(const struct space *s)
+{
+	return state_room(s) + s->memory.session_peak;
+}
 
 int64_t space_memory_below_ceiling(const struct space *s)
 {
-	return has_budget(s) ? state_room(s) + reserve(s) / 3 : ROOM_UNLIMITED;
+	return has_budget(s) ? follower_room(s) + reserve(s) / 3 : ROOM_UNLIMITED;
 }
 
 /* A state that is above the budget still needs the deletes that its leader sends. */
@@ -183,7 +227,7 @@ int64_t space_memory_largest_snapshot(const struct space *s)
 
 	if (!has_budget(s) || !keys)
 		return ROOM_UNLIMITED;
-	return (int64_t)((double)((int64_t)kv_memory(keys).state + state_room(s)) / MAX(per_byte, 1));
+	return (int64_t)((double)((int64_t)kv_memory(keys).state + follower_room(s)) / MAX(per_byte, 1));
 }
 
 /* --- Registers, backups and the status --- */

@@ -125,6 +125,14 @@ bool space_is_dispensable(const struct space *s)
 	return s->dispensable_epoch && s->dispensable_epoch == view->epoch && *view->leader && !view->leads;
 }
 
+bool space_leader_lacks_memory(const struct space *s)
+{
+	for (const struct space_peer *p = s->peer; p < s->peer + s->peers; p++)
+		if (!strcmp(p->name, consensus_view(s->consensus)->leader))
+			return p->memory_budget && p->memory_budget <= s->env->options->memory.bytes;
+	return false;
+}
+
 static struct room room_of(struct space *s, const char *name)
 {
 	const struct space_peer *p = find(s, wire_text_of(name));

@@ -71,6 +71,15 @@ void space_put_refusal(const struct space *s, size_t len, struct buf *text)
 	buf_release(&c.names);
 }
 
+void space_put_request_refusal(const struct space *s, struct buf *text)
+{
+	const struct memory_limit *budget = &s->env->options->memory;
+
+	buf_printf(text, WIRE_MEMORY_FULL "no room for a request of this size on '%s'; the budget is %" PRIu64
+		   " MiB, set by %s; split the request, " MEMORY_REMEDY, s->env->id, whole_mib(budget->bytes), budget->source);
+	buf_putc(text, '\0');
+}
+
 /* --- The log --- */
 
 static int64_t shown_free_bytes(const struct space *s)

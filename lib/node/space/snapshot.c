@@ -67,6 +67,9 @@ static bool exceeds_memory(struct space *s, uint64_t bytes)
 {
 	if (space_memory_fits_snapshot(s, bytes, store_snapshot_received_lines(storage_store(s->storage))))
 		return false;
+	/* A node with plenty of room has not read the index.  It learns that from the one retry. */
+	if (!s->offered_index)
+		s->offered_index = UINT64_MAX;
 	s->too_large_index = s->offered_index;
 	s->env->counters->memory.is_scarcer = true;
 	return true;
@@ -117,5 +120,6 @@ void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bo
 	/* The state is another one now, and the entries that did not fit may be part of it. */
 	s->take = (struct snapshot_retry){ 0 };
 	s->dropped_bytes = 0;
+	s->dropped_peak = 0;
 	s->memory.per_offered_byte = 0;
 }

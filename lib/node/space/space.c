@@ -140,6 +140,7 @@ void space_turn(struct space *s)
 	struct store *store = storage_store(s->storage);
 	bool waited = s->wanted, tight;
 
+	space_release_claims(s);
 	snapshot_while_it_fits(s);
 	if (s->wanted || (s->memory.is_low && apply_index(s->apply) != s->memory.applied))
 		space_measure(s);
@@ -155,13 +156,14 @@ void space_turn(struct space *s)
 	s->lacks_snapshot &= apply_index(s->apply) == s->lacks_since && !consensus_view(s->consensus)->leads;
 	if (!s->lacks_snapshot)
 		s->too_large_index = 0;
-	s->dropping = s->dropping && !space_entries_fit(s, s->dropped_bytes);
+	s->dropping = s->dropping && (!space_entries_fit(s, s->dropped_bytes) || space_follower_avoids_peak(s, s->dropped_peak));
 	s->low = space_is_stalled(s) || (space_headroom(s) < m->margin && (s->low || s->exhausted));
 	space_log_shortage(s);
 	space_note_commit(s);
 	space_update_quorum(s, space_needed_room(s, 0, true));
 	space_help_stalled_followers(s);
-	if (waited && space_verdict(s, (struct space_batch){ 0 }, s->wanted, s->wanted_grows) != SPACE_WAIT) {
+	if (waited && !space_claim_must_wait(s, s->claims.wanted) &&
+	    space_verdict(s, (struct space_batch){ 0 }, s->wanted, s->wanted_grows) != SPACE_WAIT) {
 		s->wanted = 0;
 		env_repeat_turn(s->env);
 	}

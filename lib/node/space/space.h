@@ -19,7 +19,7 @@
  * entries already when they would use the room for a snapshot, so that it can return with one (followers.c).
  *
  * The room for the state is also limited by the memory budget (memory.c).  A node that is low on memory refuses the same
- * writes, and a follower without memory stalls in the same way.
+ * writes, and a follower without memory stalls in the same way.  demand.c limits long requests and long replies.
  *
  * Invariants:
  * - The log grows only into space that was free at the last measurement, and a floor remains for elections.
@@ -55,6 +55,11 @@ enum space_verdict { SPACE_ACCEPT, SPACE_WAIT, SPACE_REFUSE };
 bool space_is_scarce(struct space *, struct space_batch, size_t len);
 /* May a write of this length be proposed?  `grows`: it can make the state larger. */
 enum space_verdict space_admit(struct space *, struct space_batch, size_t len, bool grows);
+/* Call after space_admit has accepted a write.  Claims the memory of its stored reply and of its timers. */
+enum space_verdict space_claim(struct space *, struct space_batch, struct wire_text body);
+/* False if this node lacks the memory to handle a request of any kind.  The second function appends the error's text and a NUL. */
+bool space_request_fits(struct space *, struct wire_text body);
+void space_put_request_refusal(const struct space *, struct buf *text);
 /* False if the write would not fit even if the state were smaller by `freed` bytes of a snapshot. */
 bool space_could_admit(const struct space *, size_t len, bool grows, int64_t freed);
 /* True from a SPACE_WAIT until it is worth asking again. */

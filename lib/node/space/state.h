@@ -34,6 +34,7 @@ struct memory_measurement {
 	int64_t state;                  /* see budget.h */
 	int64_t data;                   /* the state without the sessions */
 	int64_t peak;                   /* the part of the state that is kept free for the copies of its largest value */
+	int64_t session_peak;           /* the same for its largest session */
 	int64_t files;                  /* of --volatile */
 	int64_t room;                   /* up to the state's limit; negative above it */
 	int64_t margin;                 /* by how much a write may exceed the room */
@@ -41,6 +42,15 @@ struct memory_measurement {
 	double per_snapshot_byte, per_offered_byte;
 	bool is_low;
 	int64_t low_data;               /* `data` when there last was no room */
+	int64_t expected_peak;          /* the spare memory that long requests may need until this time */
+	uint64_t expected_until_ns;
+};
+
+/* The memory of the stored replies and timers that entries in flight may add. */
+struct claims {
+	int64_t older, newer;           /* of the entries up to this index, and of the others */
+	uint64_t older_index;
+	int64_t wanted;                 /* by the write that waits */
 };
 
 /* The current segment was ended early to free space. */
@@ -92,7 +102,11 @@ struct space {
 	uint64_t refused_ns;
 	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
 	size_t dropped_bytes;           /* the room that the largest message has needed since the log reached this index */
+	int64_t dropped_peak;           /* the same for its memory: see demand.c */
 	uint64_t dropped_index;
+
+	/* demand.c */
+	struct claims claims;
 
 	/* snapshot.c */
 	int64_t excess;                 /* by how much the last snapshot was larger than estimated */
@@ -168,6 +182,11 @@ int64_t space_memory_needed(const struct space *, size_t len);
 enum space_verdict space_memory_verdict(const struct space *, int64_t in_flight, size_t len);
 /* While less than this is in flight, every write fits. */
 int64_t space_memory_plenty(const struct space *);
+/* The room for the peak of one request, and for claims: see demand.c. */
+int64_t space_memory_for_peak(const struct space *);
+int64_t space_memory_for_claims(const struct space *);
+/* Takes back the spare memory that such a peak needs. */
+void space_memory_expect_peak(struct space *, int64_t bytes);
 /* What a follower or an acceptor may still add to its state. */
 int64_t space_memory_below_ceiling(const struct space *);
 bool space_memory_fits_backlog(const struct space *, uint64_t bytes);
@@ -175,6 +194,15 @@ bool space_memory_fits_backlog(const struct space *, uint64_t bytes);
 bool space_memory_fits_snapshot(struct space *, uint64_t bytes, uint64_t lines);
 int64_t space_memory_largest_snapshot(const struct space *);
 void space_put_memory_status(const struct space *, json_t *status, bool is_low);
+
+/* --- demand.c --- */
+/* 0 for a message of the usual size. */
+int64_t space_peak_of_message(const struct space *, struct wire_text body);
+/* True if this follower has to drop a message with that peak. */
+bool space_follower_avoids_peak(const struct space *, int64_t peak);
+bool space_claim_must_wait(const struct space *, int64_t bytes);
+/* Releases the claims of applied entries.  Call it after the turn's writes were proposed. */
+void space_release_claims(struct space *);
 
 /* --- snapshot.c --- */
 /* False if a chunk of the snapshot with this index has to be dropped. */
@@ -198,6 +226,8 @@ bool space_peer_is_stalled(struct space *, const char *name);
 int64_t space_peer_snapshot_room(struct space *, const char *name);
 /* True if the leader has room without this node, or if this node has no room to catch up with it. */
 bool space_is_dispensable(const struct space *);
+/* True if the leader has reported little room in a budget that is not larger than this node's. */
+bool space_leader_lacks_memory(const struct space *);
 void space_note_commit(struct space *);
 /* Updates `quorum`.  A leader without the room that it needs transfers its leadership if others have that room. */
 void space_update_quorum(struct space *, struct room needed);
@@ -207,6 +237,8 @@ void space_update_quorum(struct space *, struct room needed);
 void space_log_shortage(struct space *);
 
 /* --- admit.c --- */
+/* Bytes that are proposed, or about to be, and that may yet grow the state. */
+int64_t space_in_flight(const struct space *, struct space_batch);
 /* The bytes that a write of this length uses, and the room that a node must report in order to accept it. */
 int64_t space_cost(size_t len, bool grows);
 struct room space_needed_room(const struct space *, size_t len, bool grows);
