@@ -21,6 +21,7 @@ enum {
 	MARGIN_BYTES = 4 << 20, MARGINS_PER_BUDGET = 64,
 	COPIES_OF_A_VALUE = 10,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
 	COPIES_OF_A_SESSION = 2,
+	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
 	GROWTH_PER_LOGGED_BYTE = 8,     /* at most, by a transaction of tiny keys */
 };
 
@@ -50,7 +51,7 @@ static int64_t peak_of_value(const struct space *s, uint64_t len)
 /* The same for a session, which is one line of a snapshot. */
 static int64_t peak_of_session(const struct space *s, uint64_t len)
 {
-	return MAX((int64_t)len * COPIES_OF_A_SESSION - reserve(s) / 2, 0);
+	return MAX((int64_t)len * COPIES_OF_A_SESSION - MAX(reserve(s) / 2, IMPORT_SESSION_BYTES), 0);
 }
 
 static void set_limits(const struct space *s, struct kv *keys, int64_t gaps)
