@@ -212,7 +212,7 @@ long_txn() {
 @test "the history of changes shrinks before a write is refused" {
 	start_with 64M
 	write 100
-	request_has '"type":"watch","key":"k1","from":1' '"key":"k1"'
+	request_has '"type":"watch","key":"k1","from":1' watch_ok
 	write 250
 	request_has '"type":"watch","key":"k1","from":1' '"type":"error"'
 }
