@@ -202,7 +202,7 @@ uint64_t kv_fingerprint(const struct kv *kv)
 		const struct share *share = shares_at(&kv->sessions.shares, i);
 
 		if (share->forgotten > kv->sessions.forgotten)
-			sum += fold(share->forgotten, 3, share_prefix(share));
+			sum += fold(share->forgotten, share->client, (struct wire_text){ "client", 6 });
 	}
 	return kv->version == 1 ? sum : fold(sum, kv->leases.since, (struct wire_text){ 0 });
 }

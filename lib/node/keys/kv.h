@@ -203,10 +203,11 @@ struct kv_lease_shortage {
 	uint64_t clients;               /* how many of the clients that hold leases cannot create another */
 	bool refuses_all;               /* nor can a client that holds none */
 	bool refuses_unnamed;           /* nor can the clients without a name */
-	struct wire_text largest;       /* the prefix of the client with the most leases (shares.h) */
-	uint64_t largest_leases;
+	uint64_t largest_leases;        /* of the client with the most */
 };
 struct kv_lease_shortage kv_lease_shortage(const struct kv *);
+/* The prefix of the client with the most leases (shares.h), if possible with its name.  It may visit all leases. */
+struct wire_text kv_largest_lease_holder(const struct kv *);
 
 /* --- Snapshots --- */
 

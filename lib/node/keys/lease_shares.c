@@ -31,7 +31,7 @@ bool lease_admit(struct kv *kv, struct wire_text name, struct buf *answer)
 	kv->leases.has_clients |= has_client_prefix(name);
 	if (kv->leases.count < KV_LEASES_MAX)
 		return true;
-	share = shares_find(&kv->leases.shares, client_prefix(name));
+	share = shares_find(&kv->leases.shares, client_id_of(name));
 	if (has_room(kv, share))
 		return true;
 	if (kv->version >= KV_SHARES_VERSION && held_by(share) < kv->leases.count)
@@ -52,8 +52,22 @@ struct kv_lease_shortage kv_lease_shortage(const struct kv *kv)
 	for (size_t i = 0; i < shares->count; i++)
 		shortage.clients += !has_room(kv, shares_at(shares, i));
 	shortage.refuses_all = !has_room(kv, NULL);
-	shortage.refuses_unnamed = !has_room(kv, shares_find(shares, wire_text_of("")));
-	shortage.largest = share_prefix(largest);
+	shortage.refuses_unnamed = !has_room(kv, shares_find(shares, CLIENT_UNNAMED));
 	shortage.largest_leases = held_by(largest);
 	return shortage;
+}
+
+struct wire_text kv_largest_lease_holder(const struct kv *kv)
+{
+	const struct share *largest = shares_largest(&kv->leases.shares, SHARE_COUNT);
+	struct wire_text prefix = { "", 0 };
+
+	for (const struct lease *lease = kv->leases.oldest; lease; lease = lease->newer) {
+		if (lease->share != largest)
+			continue;
+		prefix = client_prefix(lease_name(lease));
+		if (!prefix.len || prefix.p[prefix.len - 1] == '/')
+			break;
+	}
+	return prefix;
 }

@@ -7,7 +7,7 @@
  * An eviction raises only the `forgotten` of its own share, so it makes no other client's request stale.  A share passes
  * that stamp on to the whole table when its last session is removed.  A snapshot has the stamps that exceed the table's:
  *
- *     {"client":"@shop/","forgotten":1798231132000000}
+ *     {"client":544293353000483,"forgotten":1798231132000000}
  */
 #include "lib/base/clock.h"
 #include "lib/node/keys/session_inside.h"
@@ -30,7 +30,7 @@ void session_share_reorder(struct session *s)
 
 static void join(struct sessions *sessions, struct session *s)
 {
-	s->share = shares_open(&sessions->shares, client_prefix(session_id(s)));
+	s->share = shares_open(&sessions->shares, client_id_of(session_id(s)));
 	linked_queue_append(&s->share->sessions, &s->of_share);
 	shares_add(&sessions->shares, s->share, SHARE_COUNT, 1);
 	for (size_t place = 0; s->kept && place < KV_ANSWERS_KEPT; place++)
@@ -71,7 +71,7 @@ void sessions_divide(struct sessions *sessions)
 struct session *sessions_oldest_of_largest(const struct sessions *sessions, const char *new_id)
 {
 	const struct share *share = shares_largest(&sessions->shares, SHARE_COUNT);
-	const struct share *own = new_id ? shares_find(&sessions->shares, client_prefix(wire_text_of(new_id))) : NULL;
+	const struct share *own = new_id ? shares_find(&sessions->shares, client_id_of(wire_text_of(new_id))) : NULL;
 	struct session *s;
 
 	if (own && own->amount[SHARE_COUNT] == share->amount[SHARE_COUNT])
@@ -113,7 +113,7 @@ void sessions_evict_largest_guarded(struct sessions *sessions, uint64_t keep)
 
 bool session_is_stale_in_share(const struct sessions *sessions, const char *id, uint64_t seq, uint64_t stamp)
 {
-	const struct share *share = shares_find(&sessions->shares, client_prefix(wire_text_of(id)));
+	const struct share *share = shares_find(&sessions->shares, client_id_of(wire_text_of(id)));
 
 	return stamp && stamp <= later(sessions->forgotten, share ? share->forgotten : 0) && session_lacks(sessions, id, seq);
 }
@@ -134,20 +134,17 @@ void sessions_write_shares(const struct sessions *sessions, struct buf *lines)
 
 		if (share->forgotten <= sessions->forgotten)
 			continue;
-		buf_puts(lines, "{\"client\":");
-		wire_put_string(lines, share->prefix, share->prefix_len);
-		buf_printf(lines, ",\"forgotten\":%ju}\n", (uintmax_t)share->forgotten);
+		buf_printf(lines, "{\"client\":%ju,\"forgotten\":%ju}\n", (uintmax_t)share->client, (uintmax_t)share->forgotten);
 	}
 }
 
 bool sessions_load_share(struct sessions *sessions, const struct wire_value *client, uint64_t forgotten)
 {
-	char prefix[KV_SESSION_ID_BYTES_MAX + 1];
+	uint64_t id;
 
-	if (!sessions->is_divided || !wire_string(client, prefix, KV_SESSION_ID_BYTES_MAX) || forgotten <= sessions->forgotten ||
-	    forgotten > sessions->stamp || sessions->shares.count >= KV_SESSIONS_MAX ||
-	    shares_find(&sessions->shares, wire_text_of(prefix)))
+	if (!sessions->is_divided || !wire_u64(client, &id) || !client_id_is_valid(id) || forgotten <= sessions->forgotten ||
+	    forgotten > sessions->stamp || sessions->shares.count >= KV_SESSIONS_MAX || shares_find(&sessions->shares, id))
 		return false;
-	shares_open(&sessions->shares, wire_text_of(prefix))->forgotten = forgotten;
+	shares_open(&sessions->shares, id)->forgotten = forgotten;
 	return true;
 }

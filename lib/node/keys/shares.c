@@ -4,12 +4,16 @@
 #include "lib/core/kit/heap.h"
 #include "lib/node/keys/records.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
-/* --- Prefixes --- */
+/* --- Clients --- */
 
 /* A hashed name has "@", the digits of the client's hash and of the name's hash, and "~". */
-enum { HASH_DIGITS = 12, HASHES_END = 1 + 2 * HASH_DIGITS };
+enum { HASH_BYTES = 6, HASH_DIGITS = 2 * HASH_BYTES, HASHES_END = 1 + 2 * HASH_DIGITS };
+enum { CACHED_CLIENTS = 64 };
+
+#define NAMED_BIT (UINT64_C(1) << 8 * HASH_BYTES)
 
 static bool is_hashed(struct wire_text name)
 {
@@ -30,6 +34,64 @@ struct wire_text client_prefix(struct wire_text name)
 	return (struct wire_text){ name.p, slash ? (size_t)(slash + 1 - name.p) : 0 };
 }
 
+static uint64_t id_of_hash(const unsigned char *hash)
+{
+	uint64_t number = 0;
+
+	for (size_t i = 0; i < HASH_BYTES; i++)
+		number = number << 8 | hash[i];
+	return NAMED_BIT | number;
+}
+
+static uint64_t hash_client(struct wire_text client)
+{
+	unsigned char hash[crypto_generichash_blake2b_BYTES];
+
+	crypto_generichash_blake2b(hash, sizeof(hash), (const unsigned char *)client.p, client.len, NULL, 0);
+	return id_of_hash(hash);
+}
+
+/* Each request needs the id several times, and the hash costs about as much as a write. */
+static uint64_t hash_client_cached(struct wire_text client)
+{
+	static _Thread_local struct cached_client {
+		uint64_t id;
+		size_t len;
+		char name[WIRE_NAME_BYTES_MAX];
+	} cache[CACHED_CLIENTS];
+	struct cached_client *cached;
+	size_t slot = 0;
+
+	if (client.len > sizeof(cached->name))
+		return hash_client(client);
+	for (size_t i = 0; i < client.len; i++)
+		slot = slot * 31 + (unsigned char)client.p[i];
+	cached = &cache[slot % CACHED_CLIENTS];
+	if (!cached->id || !wire_text_equal((struct wire_text){ cached->name, cached->len }, client)) {
+		*cached = (struct cached_client){ .id = hash_client(client), .len = client.len };
+		memcpy(cached->name, client.p, client.len);
+	}
+	return cached->id;
+}
+
+uint64_t client_id_of(struct wire_text name)
+{
+	struct wire_text prefix = client_prefix(name);
+	unsigned char hash[HASH_BYTES];
+
+	if (!prefix.len)
+		return CLIENT_UNNAMED;
+	if (prefix.p[prefix.len - 1] == '/')
+		return hash_client_cached((struct wire_text){ prefix.p + 1, prefix.len - 2 });
+	sodium_hex2bin(hash, sizeof(hash), prefix.p + 1, HASH_DIGITS, NULL, NULL, NULL);
+	return id_of_hash(hash);
+}
+
+bool client_id_is_valid(uint64_t id)
+{
+	return id == CLIENT_UNNAMED || id / NAMED_BIT == 1;
+}
+
 /* --- The heaps --- */
 
 static bool is_larger(const void *context, const void *left, const void *right)
@@ -39,7 +101,7 @@ static bool is_larger(const void *context, const void *left, const void *right)
 
 	if (a->amount[measure] != b->amount[measure])
 		return a->amount[measure] > b->amount[measure];
-	return strcmp(a->prefix, b->prefix) < 0;
+	return a->client < b->client;
 }
 
 static void moved_by_count(const void *item, size_t place)
@@ -86,31 +148,30 @@ void shares_release(struct shares *shares)
 	table_release(&shares->table);
 }
 
-static uint64_t hash_of(const struct shares *shares, struct wire_text prefix)
+static uint64_t hash_of(const struct shares *shares, uint64_t client)
 {
-	return records_hash(shares->seed, prefix.p, prefix.len);
+	return records_hash(shares->seed, (const char *)&client, sizeof(client));
 }
 
-static bool has_prefix(const void *share, const void *prefix)
+static bool has_client(const void *share, const void *client)
 {
-	return wire_text_equal(share_prefix(share), *(const struct wire_text *)prefix);
+	return ((const struct share *)share)->client == *(const uint64_t *)client;
 }
 
-struct share *shares_find(const struct shares *shares, struct wire_text prefix)
+struct share *shares_find(const struct shares *shares, uint64_t client)
 {
-	return table_find(&shares->table, hash_of(shares, prefix), has_prefix, &prefix);
+	return table_find(&shares->table, hash_of(shares, client), has_client, &client);
 }
 
-struct share *shares_open(struct shares *shares, struct wire_text prefix)
+struct share *shares_open(struct shares *shares, uint64_t client)
 {
-	struct share *share = shares_find(shares, prefix);
+	struct share *share = shares_find(shares, client);
 
 	if (share)
 		return share;
-	share = must_calloc(1, sizeof(*share) + prefix.len + 1);
-	share->prefix_len = (uint32_t)prefix.len;
-	memcpy(share->prefix, prefix.p, prefix.len);
-	table_add(&shares->table, hash_of(shares, prefix), share);
+	share = must_calloc(1, sizeof(*share));
+	share->client = client;
+	table_add(&shares->table, hash_of(shares, client), share);
 	shares->count++;
 	for (enum share_measure measure = 0; measure < SHARE_MEASURES; measure++) {
 		MUST_RESERVE(shares->heap[measure], shares->room[measure], shares->count);
@@ -125,6 +186,6 @@ void shares_close(struct shares *shares, struct share *share)
 	for (enum share_measure measure = 0; measure < SHARE_MEASURES; measure++)
 		if (share->place[measure] < shares->count)
 			put(shares, measure, share->place[measure], shares->heap[measure][shares->count]);
-	table_remove(&shares->table, hash_of(shares, share_prefix(share)), share);
+	table_remove(&shares->table, hash_of(shares, share->client), share);
 	free(share);
 }

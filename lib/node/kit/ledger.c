@@ -2,8 +2,6 @@
 #include "lib/node/kit/ledger.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/core/kit/splitmix.h"
-#include "lib/node/keys/shares.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -17,16 +15,6 @@ void ledger_release(struct ledger *ledger)
 }
 
 /* --- Accounts --- */
-
-uint64_t ledger_client_id(struct wire_text sender)
-{
-	struct wire_text prefix = client_prefix(sender);
-	uint64_t hash = 0;
-
-	for (size_t i = 0; i < prefix.len; i++)
-		hash = splitmix_mix(hash + (unsigned char)prefix.p[i]);
-	return prefix.len ? hash >> 12 | UINT64_C(1) << 52 : 0;
-}
 
 uint16_t ledger_account(struct ledger *ledger, uint64_t client_id)
 {

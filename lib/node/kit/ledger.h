@@ -10,7 +10,7 @@
 #ifndef NODE_KIT_LEDGER_H
 #define NODE_KIT_LEDGER_H
 
-#include "lib/base/json/wire.h"
+#include "lib/node/keys/shares.h"
 
 enum { LEDGER_UNNAMED = 0 };            /* in place of an account's number */
 
@@ -29,9 +29,7 @@ struct load_limit {
 
 void ledger_release(struct ledger *);
 
-/* Returns a number below 2^53 that identifies the sender's client on all nodes, or 0 for a sender without one. */
-uint64_t ledger_client_id(struct wire_text sender);
-/* Returns the number of the client's account.  An account without requests may be reused by the next call. */
+/* Returns the number of the account for a result of client_id_of.  An account without requests may be reused by the next call. */
 uint16_t ledger_account(struct ledger *, uint64_t client_id);
 
 /* The account is not LEDGER_UNNAMED. */

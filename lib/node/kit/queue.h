@@ -50,7 +50,7 @@ static inline bool origin_is_named(const struct origin *o)
 /* Returns the account of the request's client. */
 static inline uint16_t origin_account(const struct origin *o, struct ledger *ledger)
 {
-	return o->account ? o->account : ledger_account(ledger, ledger_client_id(o->src));
+	return o->account ? o->account : ledger_account(ledger, client_id_of(o->src));
 }
 
 void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire_text body);

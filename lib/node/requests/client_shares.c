@@ -84,13 +84,15 @@ static void report_shortage(struct requests *r, const struct kv *keys)
 {
 	struct kv_lease_shortage shortage = kv_lease_shortage(keys);
 	struct buf holder = { 0 };
+	struct wire_text prefix;
 
 	if (!shortage.clients)
 		return;
 	r->client_shares->report_ns = r->env->now_ns + REPORT_NS;
-	if (shortage.largest.len) {
+	prefix = kv_largest_lease_holder(keys);
+	if (prefix.len) {
 		buf_puts(&holder, "the client whose names start with ");
-		wire_put_string(&holder, shortage.largest.p, shortage.largest.len);
+		wire_put_string(&holder, prefix.p, prefix.len);
 	} else {
 		buf_puts(&holder, "clients without a name");
 	}

@@ -136,7 +136,7 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	r->env->counters->forwarded++;
 	request = address_to_leader(r, body);
 	if (has_client_prefix(from->src))
-		request.body = with_client(r->forwarded, body, ledger_client_id(from->src));
+		request.body = with_client(r->forwarded, body, client_id_of(from->src));
 	request.needs_version_4 = from->version >= 4;
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;

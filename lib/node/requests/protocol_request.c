@@ -6,7 +6,7 @@
  *
  * The protocol holds the bodies, and runs only so many requests concurrently.  These limits have a ledger of their own.
  */
-#include "lib/node/requests/protocol_request.h"
+#include "lib/node/requests/wait_class.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/write.h"
@@ -29,11 +29,6 @@ struct protocol_requests {
 };
 
 /* --- The load --- */
-
-size_t protocol_request_bytes(const struct requests *r)
-{
-	return r->protocol_requests->running.bytes;
-}
 
 static bool refuse_if_busy(struct requests *r, const struct origin *from, struct charge charge)
 {
@@ -110,7 +105,7 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 	if (from.forward || !is_protocol_type(r->env->options->protocol, type))
 		return false;
 	from.admin = false;     /* registers are data */
-	charge.account = ledger_account(&r->protocol_requests->ledger, ledger_client_id(from.src));
+	charge.account = ledger_account(&r->protocol_requests->ledger, client_id_of(from.src));
 	if (wait_refuse_if_full(r, &from, body) || refuse_if_busy(r, &from, charge) || !has_room(r, &from, type, body))
 		return true;
 	add_charge(r->protocol_requests, charge);

@@ -87,8 +87,6 @@ uint64_t requests_deadline(const struct requests *);
 uint64_t requests_protocol_deadline(const struct requests *);
 /* The number of requests that count against NODE_REQUESTS_MAX. */
 size_t requests_count(const struct requests *);
-/* The bytes that all waiting requests hold. */
-size_t requests_bytes(const struct requests *);
 /* Returns a new object with the fields of `status_ok`. */
 json_t *requests_status(struct requests *);
 

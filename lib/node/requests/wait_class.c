@@ -1,6 +1,5 @@
 /* wait_class: the functions that all kinds of waiting request share. */
 #include "lib/node/requests/wait_class.h"
-#include "lib/node/requests/protocol_request.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -69,15 +68,6 @@ size_t requests_count(const struct requests *r)
 	for (const struct queue *const *queue = r->limited; *queue; queue++)
 		count += (*queue)->count;
 	return count;
-}
-
-size_t requests_bytes(const struct requests *r)
-{
-	size_t bytes = protocol_request_bytes(r);
-
-	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
-		bytes += r->queue[i] ? r->queue[i]->bytes.len : 0;
-	return bytes;
 }
 
 void wait_refuse_too_many(struct requests *r, const struct origin *from, const char *kind, size_t count_max)

@@ -9,6 +9,7 @@
 #define MARK_6 "[\"version\",6]"
 #define NO_SHARE ERROR(14, "there are too many leases: this client has used up its share")
 #define NO_LEASES ERROR(14, "there are too many leases: the limit is 65536")
+#define SHOP_ID UINT64_C(544293353000483)
 
 enum { LARGE_BYTES = 200000, BODY_BYTES = 256 };
 
@@ -46,7 +47,7 @@ static struct machine replica_of(struct machine *m)
 
 /* --- Names and heaps --- */
 
-static void the_private_names_of_a_client_have_its_prefix_or_its_hash(void **state)
+static void the_private_names_of_a_client_have_one_id(void **state)
 {
 	static const char *const unnamed[] = { "", "x", "a/b", "@", "@shop", "@0123456789abcdef0123456g~x" };
 	struct buf out = { 0 };
@@ -62,25 +63,49 @@ static void the_private_names_of_a_client_have_its_prefix_or_its_hash(void **sta
 		scope_put(&scope, &out, wire_text_of(form(name, sizeof(name), "/%0*d", len - 1, len)), SCOPE_SESSION);
 		prefix = client_prefix((struct wire_text){ out.at + 1, out.len - 2 });
 		assert_true(wire_text_is(prefix, len <= 58 ? "@shop/" : form(name, sizeof(name), "@%s", scope.client_hash.digits)));
+		assert_int_equal(client_id_of((struct wire_text){ out.at + 1, out.len - 2 }), SHOP_ID);
 	}
 	for (size_t i = 0; i < COUNT(unnamed); i++)
-		assert_int_equal(client_prefix(wire_text_of(unnamed[i])).len, 0);
+		assert_int_equal(client_id_of(wire_text_of(unnamed[i])), CLIENT_UNNAMED);
 	scope_release(&scope);
 	buf_release(&out);
 }
 
-static void the_largest_share_is_the_first_by_amount_and_then_by_prefix(void **state)
+/* Returns the start of a hashed name of the client. */
+static const char *hashed_prefix(const char *client)
+{
+	static char prefix[32];
+	struct scope scope;
+
+	scope_init(&scope, client);
+	form(prefix, sizeof(prefix), "@%s0123456789ab~", scope.client_hash.digits);
+	scope_release(&scope);
+	return prefix;
+}
+
+static void both_forms_of_a_name_have_the_same_id_for_many_clients(void **state)
+{
+	char client[128], name[BODY_BYTES];
+
+	(void)state;
+	for (int i = 0; i < 2000; i++) {
+		form(client, sizeof(client), "%0*d", 1 + i % 500 / 8, i % 500);
+		assert_int_equal(client_id_of(wire_text_of(form(name, sizeof(name), "@%s/x", client))),
+				 client_id_of(wire_text_of(hashed_prefix(client))));
+	}
+}
+
+static void the_largest_share_is_the_first_by_amount_and_then_by_client(void **state)
 {
 	struct shares shares;
 	uint64_t seed = 1;
-	char prefix[8];
 
 	(void)state;
 	shares_init(&shares, (const uint8_t[16]){ 0 });
 	for (int step = 0; step < 20000; step++) {
 		uint64_t dice = splitmix_next(&seed);
 		enum share_measure measure = dice >> 8 & 1;
-		struct share *share = shares_open(&shares, wire_text_of(form(prefix, sizeof(prefix), "@%d/", (int)(dice % 23))));
+		struct share *share = shares_open(&shares, dice % 23);
 
 		if ((dice >> 16) % 5)
 			shares_add(&shares, share, measure, (int64_t)(dice >> 32 & 3) - (int64_t)share->amount[measure]);
@@ -90,7 +115,7 @@ static void the_largest_share_is_the_first_by_amount_and_then_by_prefix(void **s
 			const struct share *other = shares_at(&shares, i), *largest = shares_largest(&shares, measure);
 
 			assert_true(other->amount[measure] < largest->amount[measure] ||
-				    (other->amount[measure] == largest->amount[measure] && strcmp(largest->prefix, other->prefix) <= 0));
+				    (other->amount[measure] == largest->amount[measure] && largest->client <= other->client));
 		}
 	}
 	shares_release(&shares);
@@ -128,12 +153,25 @@ static void a_lone_client_gets_all_leases_and_each_further_one_half_of_the_rest(
 		assert_int_equal(kv_lease_shortage(m.kv).refuses_unnamed, i >= 2);
 		assert_false(kv_lease_shortage(m.kv).refuses_all);
 	}
-	assert_true(wire_text_is(kv_lease_shortage(m.kv).largest, "@a/"));
+	assert_true(wire_text_is(kv_largest_lease_holder(m.kv), "@a/"));
 	replica = replica_of(&m);
 	assert_string_equal(lease(&replica, "@b/", KV_LEASES_MAX), NO_SHARE);
 	assert_true(is_ok(lease(&replica, "@a/", 0)));
 	assert_true(is_ok(lease(&replica, "@new/", 0)));
 	machine_release(&replica);
+	machine_release(&m);
+}
+
+static void hashed_names_give_a_client_no_second_share_of_leases(void **state)
+{
+	struct machine m;
+
+	(void)state;
+	start(&m, 6);
+	assert_true(is_ok(lease(&m, hashed_prefix("a"), 0)));
+	assert_int_equal(leak(&m, "@a/"), KV_LEASES_MAX - 1);
+	assert_string_equal(lease(&m, hashed_prefix("a"), 1), NO_LEASES);
+	assert_true(wire_text_is(kv_largest_lease_holder(m.kv), "@a/"));
 	machine_release(&m);
 }
 
@@ -222,6 +260,21 @@ static void an_eviction_makes_only_the_requests_of_its_client_stale(void **state
 	machine_release(&m);
 }
 
+/* As in version 5.  With two shares, the flood would evict the sessions that are newer than the hashed one. */
+static void a_lone_client_loses_its_oldest_session_whatever_its_name(void **state)
+{
+	struct machine m;
+
+	(void)state;
+	start(&m, 6);
+	read_in_session(&m, hashed_prefix("a"), 0, "small", 1);
+	read_in_session(&m, "@a/", 0, "small", 2);
+	flood(&m, "@a/", KV_SESSIONS_MAX - 1, "none");
+	assert_true(has_reply(&m, "@a/", 0));
+	assert_non_null(strstr(read_in_session(&m, hashed_prefix("a"), 0, "small", 1), "may have been forgotten"));
+	machine_release(&m);
+}
+
 static void the_entries_of_a_busy_client_do_not_expire_a_session(void **state)
 {
 	struct machine m;
@@ -260,8 +313,9 @@ static void a_full_disk_costs_the_largest_share_first(void **state)
 static void a_snapshot_with_an_invalid_share_is_refused(void **state)
 {
 	static const char *const lines[] = {
-		"{\"client\":\"@a/\",\"forgotten\":7}", "{\"client\":\"@b/\",\"forgotten\":5}", "{\"client\":\"@b/\",\"forgotten\":10}",
-		"{\"client\":1,\"forgotten\":7}", "{\"client\":\"@b/\"}",
+		"{\"client\":0,\"forgotten\":7}", "{\"client\":281474976710656,\"forgotten\":5}",
+		"{\"client\":281474976710656,\"forgotten\":10}",
+		"{\"client\":1,\"forgotten\":7}", "{\"client\":281474976710656}",
 	};
 	char line[BODY_BYTES];
 
@@ -328,12 +382,15 @@ static void a_modest_client_loses_nothing_to_several_floods_and_replicas_stay_eq
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_private_names_of_a_client_have_its_prefix_or_its_hash),
-		cmocka_unit_test(the_largest_share_is_the_first_by_amount_and_then_by_prefix),
+		cmocka_unit_test(the_private_names_of_a_client_have_one_id),
+		cmocka_unit_test(both_forms_of_a_name_have_the_same_id_for_many_clients),
+		cmocka_unit_test(the_largest_share_is_the_first_by_amount_and_then_by_client),
 		cmocka_unit_test(a_lone_client_gets_all_leases_and_each_further_one_half_of_the_rest),
+		cmocka_unit_test(hashed_names_give_a_client_no_second_share_of_leases),
 		cmocka_unit_test(the_leases_are_one_total_until_the_mark_of_version_6),
 		cmocka_unit_test(a_flood_evicts_sessions_and_replies_of_others_only_before_version_6),
 		cmocka_unit_test(an_eviction_makes_only_the_requests_of_its_client_stale),
+		cmocka_unit_test(a_lone_client_loses_its_oldest_session_whatever_its_name),
 		cmocka_unit_test(the_entries_of_a_busy_client_do_not_expire_a_session),
 		cmocka_unit_test(a_full_disk_costs_the_largest_share_first),
 		cmocka_unit_test(a_snapshot_with_an_invalid_share_is_refused),

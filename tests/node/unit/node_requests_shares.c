@@ -76,13 +76,12 @@ static void the_first_flood_gets_the_limit_and_each_further_one_half_of_the_rese
 	start("");
 	assert_int_equal(flood("@a/1", WRITE), NODE_REQUESTS_MAX);
 	assert_int_equal(flood("@a/2", READ), 0);
+	assert_int_equal(flood("@8928aae63c840123456789ab~3", READ), 0);
 	assert_int_equal(flood("admin", WRITE), NODE_REQUESTS_MAX / 8);
 	assert_int_equal(flood("@b/1", READ), NODE_REQUESTS_MAX / 16);
-	assert_true(requests_bytes(node.requests) > NODE_REQUESTS_MAX * strlen(WRITE));
 	pass_time(TIMEOUT_NS);
 	requests_expire(node.requests);
 	outbox_discard(node.outbox);
-	assert_int_equal(requests_bytes(node.requests), 0);
 	assert_int_equal(flood("@b/1", WRITE), NODE_REQUESTS_MAX);
 	assert_int_equal(flood("@a/1", WRITE), NODE_REQUESTS_MAX / 8);
 }
@@ -93,14 +92,14 @@ static void a_follower_names_the_client_of_a_forwarded_request(void **state)
 	start("n2");
 	request("@a/1", WRITE);
 	expect_sent("n2", "{'type':'forward','requests':[{'body':{'type':'write'},'client':%" PRIu64 "}]}",
-		    ledger_client_id(TEXT("@a/2")));
+		    client_id_of(TEXT("@a/2")));
 }
 
 static void forward_for(const char *sender, int id)
 {
 	assert_true(requests_receive_forward(node.requests, line_from("n2",
 		"{'type':'forward','cluster_id':%d,'epoch':%" PRIu64 ",'process':1,'requests':[{'id':%d,'body':%s,'client':%" PRIu64 "}]}",
-		CLUSTER_ID, core.step.epoch, id, READ, ledger_client_id(wire_text_of(sender)))));
+		CLUSTER_ID, core.step.epoch, id, READ, client_id_of(wire_text_of(sender)))));
 }
 
 static void the_leader_charges_a_forwarded_request_to_its_client(void **state)
@@ -136,7 +135,6 @@ static void the_requests_on_registers_have_a_reserve_too(void **state)
 	pass_time(TIMEOUT_NS);
 	requests_expire(node.requests);
 	outbox_discard(node.outbox);
-	assert_int_equal(requests_bytes(node.requests), 0);
 	assert_int_equal(flood("admin", REGISTER), 4096);
 }
 
