@@ -110,14 +110,55 @@ void queue_pop_done(struct queue *q)
 		queue_pop(q);
 }
 
-struct waiting *queue_find(const struct queue *q, uint64_t key)
+/* --- Finding by key --- */
+
+/* A leader refuses requests while tens of thousands of earlier ones wait, so a search may have to skip that many. */
+enum { INDEX_STRIDE = 32 };
+
+/* Returns the last indexed request with a smaller key, or else the front. */
+static struct waiting *search_start(const struct queue *q, uint64_t key)
+{
+	size_t low = 0, high = q->indexed;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		const struct waiting *w = queue_at(q, q->index[middle]);
+
+		if (!w || w->key < key)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low && q->index[low - 1] >= q->popped ? queue_at(q, q->index[low - 1]) : queue_front(q);
+}
+
+static void add_to_index(struct queue *q, uint64_t position)
+{
+	size_t half = q->indexed / 2;
+
+	if (q->indexed && position <= q->index[q->indexed - 1])
+		return;
+	if (half && q->index[half - 1] < q->popped) {
+		q->indexed -= half;
+		memmove(q->index, q->index + half, q->indexed * sizeof(*q->index));
+	}
+	MUST_RESERVE(q->index, q->index_room, q->indexed + 1);
+	q->index[q->indexed++] = position;
+}
+
+struct waiting *queue_find(struct queue *q, uint64_t key)
 {
 	struct waiting *w = queue_front(q);
 
-	while (w && (w->key < key || (w->key == key && w->done)))
-		w = queue_next(q, w);
+	if (w && w->key < key)
+		w = search_start(q, key);
+	for (size_t steps = 1; w && (w->key < key || (w->key == key && w->done)); w = queue_next(q, w), steps++)
+		if (steps % INDEX_STRIDE == 0 && w->key)
+			add_to_index(q, queue_position(q, w));
 	return w && w->key == key ? w : NULL;
 }
+
+/* --- Removal, deadlines and positions --- */
 
 void queue_release(struct queue *q)
 {
@@ -125,6 +166,7 @@ void queue_release(struct queue *q)
 		remove_from_ledger(q, w);
 	buf_release(&q->bytes);
 	free(q->straggler);
+	free(q->index);
 	*q = (struct queue){ .popped = q->popped, .ledger = q->ledger };
 }
 
@@ -199,8 +241,10 @@ void queue_shrink(struct queue *q, size_t keep)
 		return;
 	buf_clear(&q->bytes, keep);
 	free(q->straggler);
+	free(q->index);
 	q->straggler = NULL;
-	q->stragglers = q->straggler_room = 0;
+	q->index = NULL;
+	q->stragglers = q->straggler_room = q->indexed = q->index_room = 0;
 }
 
 uint64_t queue_position(const struct queue *q, const struct waiting *w)
@@ -227,6 +271,8 @@ void queue_truncate(struct queue *q, uint64_t position)
 	}
 	q->bytes.len = position - q->popped;
 	q->examined = earlier(q->examined, position);
+	while (q->indexed && q->index[q->indexed - 1] >= position)
+		q->indexed--;
 	/* Later requests will have these positions.  The heap is rebuilt in place. */
 	q->stragglers = 0;
 	for (size_t i = 0; i < listed; i++)

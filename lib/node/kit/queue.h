@@ -40,6 +40,8 @@ struct queue {
 	uint64_t latest_ns;             /* no deadline is later */
 	struct straggler *straggler;    /* a min-heap by deadline; it may still list some that are done or popped */
 	size_t stragglers, straggler_room;
+	uint64_t *index;                /* for queue_find: increasing positions of some requests, which may be popped */
+	size_t indexed, index_room;
 };
 
 static inline bool origin_is_named(const struct origin *o)
@@ -57,8 +59,11 @@ void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire
 /* The first request, which stays queued until queue_pop, and the next one.  NULL at the end of the queue. */
 struct waiting *queue_front(const struct queue *);
 struct waiting *queue_next(const struct queue *, struct waiting *);
-/* Returns the first request that has this key and is not done, or NULL.  The keys must not decrease. */
-struct waiting *queue_find(const struct queue *, uint64_t key);
+/*
+ * Returns the first request that has this key and is not done, or NULL, in amortized logarithmic time.  The keys must not
+ * decrease, except that the last ones may still be 0.
+ */
+struct waiting *queue_find(struct queue *, uint64_t key);
 /* No request times out before this.  UINT64_MAX for an empty queue. */
 uint64_t queue_deadline(const struct queue *);
 /* Calls `expire` for each request that is due by now_ns.  That call must mark it as done, or postpone it. */

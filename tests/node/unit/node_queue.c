@@ -262,6 +262,55 @@ static void the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order(v
 	queue_release(&q);
 }
 
+static struct waiting *find_by_scan(const struct queue *q, uint64_t key)
+{
+	struct waiting *w = queue_front(q);
+
+	while (w && (w->key != key || w->done))
+		w = queue_next(q, w);
+	return w;
+}
+
+static void a_search_finds_the_same_request_as_a_scan(void **state)
+{
+	struct queue q = { 0 };
+	uint64_t seed = 1, last = 1;
+
+	(void)state;
+	for (int step = 0; step < 50000; step++) {
+		uint64_t dice = splitmix_next(&seed), key = 1 + last - (dice >> 32) % earlier(last, 400);
+		struct waiting *w = queue_find(&q, key);
+
+		assert_ptr_equal(w, find_by_scan(&q, key));
+		if (dice % 1000 == 0 && w)
+			queue_truncate(&q, queue_position(&q, w));
+		else if (dice % 4 == 1 && w)
+			w->done = true;
+		else
+			push(&q, last += dice >> 8 & 1);
+		while (q.count > (step % 9000 ? 1000 : 0))
+			queue_pop(&q);
+		queue_shrink(&q, 0);
+		assert_true(q.indexed < 200);
+	}
+	queue_release(&q);
+}
+
+/* A search that started at the front again would stop at the key that is planted near it. */
+static void a_search_does_not_visit_all_earlier_requests_again(void **state)
+{
+	struct queue q = { 0 };
+
+	(void)state;
+	for (uint64_t key = 1; key <= 10000; key++)
+		push(&q, key);
+	assert_non_null(queue_find(&q, 10000));
+	queue_next(&q, queue_front(&q))->key = UINT64_MAX;
+	for (uint64_t key = 100; key <= 10000; key++)
+		assert_non_null(queue_find(&q, key));
+	queue_release(&q);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -277,6 +326,8 @@ int main(void)
 		cmocka_unit_test(a_truncated_straggler_does_not_expire_the_request_that_takes_its_position),
 		cmocka_unit_test(a_postponed_request_keeps_its_deadline_and_does_not_delay_the_others),
 		cmocka_unit_test(the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order),
+		cmocka_unit_test(a_search_finds_the_same_request_as_a_scan),
+		cmocka_unit_test(a_search_does_not_visit_all_earlier_requests_again),
 	};
 
 	return cmocka_run_group_tests_name("node_queue", tests, NULL, NULL);
