@@ -26,6 +26,7 @@
  * On a slow link a request makes progress while it is sent, while the leader reports it as pending (progress.h), and
  * while its reply arrives.  Requests reach the leader in order, and writes are answered in order.  So a link that is
  * busy counts for a request only until a later one has passed it, which shows that the request or its reply was lost.
+ * A refusal shows no such thing, because it passes the writes that the leader has accepted.  Those keep the time they have earned.
  *
  * A request at the front of the queue keeps the answered ones behind it in memory.  It may wait for a dead leader, or for
  * a slow joiner.  Before that fills the queue, such a request moves to a second one, which has a limit of its own.
@@ -61,6 +62,7 @@ struct forwarded {
 	uint64_t received, answered;
 	uint64_t received_end;          /* the position of `received` in the queue, plus its length */
 	uint64_t received_ns;           /* when that was learned */
+	uint64_t refused_position;      /* in the queue, of the last request that got an error */
 	uint64_t last_large;            /* the last request of more than PROMPT_BYTES */
 	uint64_t reported_ns;           /* when the leader last reported any request as pending */
 };
@@ -246,6 +248,18 @@ static uint64_t progress(struct requests *r, const struct waiting *w)
 	return later(pending_ns(r, w), later(sent_ns, receiving_ns(r, w->key)));
 }
 
+/* Progress is normally examined at a request's deadline.  By then, the refusal would hide it. */
+static void postpone_passed(struct requests *r, const struct waiting *refused)
+{
+	struct forwarded *f = r->forwarded;
+	struct waiting *w = queue_at(&f->queue, later(f->refused_position, f->queue.popped));
+
+	for (; w != refused; w = queue_next(&f->queue, w))
+		if (!w->done && keeps_order(w))
+			queue_postpone(&f->queue, w, progress(r, w) + r->env->options->request_timeout_ns);
+	f->refused_position = queue_position(&f->queue, refused);
+}
+
 /* --- Replies --- */
 
 bool forward_is_own_process(const struct requests *r, uint64_t process)
@@ -266,6 +280,9 @@ void forward_complete(struct requests *r, uint64_t number, struct wire_text repl
 	from.sent |= sent;
 	if (reply.len)
 		duplicate_share_reply(r, w, (struct wire_text){ reply.p + 1, reply.len - 2 });
+	if (keeps_order(w) && number > r->forwarded->answered && queue == &r->forwarded->queue &&
+	    wire_text_starts(reply, TEXT("{\"type\":\"error\"")))
+		postpone_passed(r, w);
 	w->done = true;
 	note_received(r, w);
 	if (keeps_order(w))

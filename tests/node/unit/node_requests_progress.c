@@ -110,6 +110,27 @@ static void arriving_replies_do_not_postpone_a_write_that_a_later_one_has_passed
 	expect_expiry("c3", TIMEOUT_NS, WIRE_TIMEOUT);
 }
 
+static void a_write_that_a_refusal_passes_keeps_its_progress_but_gets_no_more(void **state)
+{
+	json_t *second, *third;
+
+	(void)state;
+	start("n2");
+	request("c1", WRITE);
+	expect_forward("n2", "write");
+	request("c2", WRITE);
+	second = expect_forward("n2", "write");
+	request("c3", WRITE);
+	third = expect_forward("n2", "write");
+	fragment_arrives(LANE_OTHER, 0);
+	answer("n2", second, "'body':{'type':'error','code':11}");
+	expect_error("c2", WIRE_UNAVAILABLE);
+	fragment_arrives(LANE_OTHER, 1);
+	answer("n2", third, "'body':{'type':'error','code':11}");
+	expect_error("c3", WIRE_UNAVAILABLE);
+	expect_expiry("c1", TIMEOUT_NS / 2, WIRE_TIMEOUT);
+}
+
 static void a_read_times_out_one_timeout_after_the_last_fragment_of_an_entry(void **state)
 {
 	(void)state;
@@ -286,6 +307,7 @@ int main(void)
 		NODE_TEST(a_malformed_report_postpones_nothing),
 		NODE_TEST(the_latency_of_a_postponed_request_counts_from_its_arrival),
 		NODE_TEST(arriving_replies_do_not_postpone_a_write_that_a_later_one_has_passed),
+		NODE_TEST(a_write_that_a_refusal_passes_keeps_its_progress_but_gets_no_more),
 		NODE_TEST(a_read_times_out_one_timeout_after_the_last_fragment_of_an_entry),
 		NODE_TEST(arriving_entries_do_not_postpone_a_read_that_the_leader_has_not_confirmed),
 		NODE_TEST(entries_that_are_being_delivered_postpone_a_command_only_until_the_machine_hangs),
