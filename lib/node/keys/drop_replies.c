@@ -94,12 +94,14 @@ void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command,
 	if (wire_u64(&field[KEEP], &keep)) {
 		if (starts_with_largest)
 			sessions_drop_largest_replies(&kv->sessions, keep);
-		sessions_drop_replies(&kv->sessions, keep);
+		else
+			sessions_drop_replies(&kv->sessions, keep);
 	}
 	if (wire_u64(&field[SESSIONS], &keep)) {
 		if (starts_with_largest)
 			sessions_evict_largest_guarded(&kv->sessions, keep);
-		sessions_evict_guarded(&kv->sessions, keep);
+		else
+			sessions_evict_guarded(&kv->sessions, keep);
 	}
 	if (wire_true(&field[DELETIONS]))
 		deletions_reset(&kv->deletions, index);

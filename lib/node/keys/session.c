@@ -103,16 +103,23 @@ size_t session_reply_bytes(const struct sessions *sessions, const struct session
 	return s->kept && s->kept[place] ? s->kept[place]->len + punctuation : 0;
 }
 
+static void add_reply_bytes(struct sessions *sessions, const struct session *s, int64_t bytes)
+{
+	sessions->reply_bytes += (uint64_t)bytes;
+	if (s->share)
+		shares_add(&sessions->shares, s->share, SHARE_STORED_BYTES, bytes);
+}
+
 static void count_answer(struct sessions *sessions, const struct session *s, size_t place)
 {
-	sessions->reply_bytes += session_reply_bytes(sessions, s, place);
+	add_reply_bytes(sessions, s, (int64_t)session_reply_bytes(sessions, s, place));
 	sessions->dropped += session_is_dropped(s, place);
 }
 
 /* Leaves the place as in a new session: WORD_TEXT without a text. */
 static void forget_answer(struct sessions *sessions, struct session *s, size_t place)
 {
-	sessions->reply_bytes -= session_reply_bytes(sessions, s, place);
+	add_reply_bytes(sessions, s, -(int64_t)session_reply_bytes(sessions, s, place));
 	sessions->dropped -= session_is_dropped(s, place);
 	s->word[place] = WORD_TEXT;
 	if (!s->kept || !s->kept[place])
@@ -305,6 +312,8 @@ struct session *session_new(struct sessions *sessions, const char *name, uint64_
 
 void session_set_guarded(struct sessions *sessions, struct session *s, bool guarded)
 {
+	if (s->share)
+		shares_add(&sessions->shares, s->share, SHARE_GUARDED, guarded - s->guarded);
 	sessions->guarded -= s->guarded;
 	s->guarded = guarded;
 	sessions->guarded += s->guarded;

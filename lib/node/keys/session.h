@@ -109,7 +109,7 @@ void sessions_evict_guarded(struct sessions *, uint64_t keep);
 
 /* Starts version 6. */
 void sessions_divide(struct sessions *);
-/* These work toward the same goals as the two above, at the expense of the largest shares.  They may stop short. */
+/* These work toward the same goals as the two above, at the expense of the largest shares. */
 void sessions_drop_largest_replies(struct sessions *, uint64_t keep);
 void sessions_evict_largest_guarded(struct sessions *, uint64_t keep);
 

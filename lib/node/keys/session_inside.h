@@ -45,6 +45,8 @@ void session_drop_answer(struct sessions *, struct session *, uint64_t seq, size
 void sessions_make_room(struct sessions *, const char *id);
 /* Drops the session's texts of more than `bytes`, the oldest first, until *total, which counts them, is at most `goal`. */
 void session_drop_texts(struct sessions *, struct session *, size_t bytes, const uint64_t *total, uint64_t goal);
+/* The same for all replies, by their bytes in a snapshot. */
+void session_drop_replies(struct sessions *, struct session *, size_t bytes, const uint64_t *total, uint64_t goal);
 
 /* --- session_shares.c --- */
 

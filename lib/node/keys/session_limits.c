@@ -55,12 +55,17 @@ void sessions_keep_limits(struct sessions *sessions)
 
 /* --- For drop_replies.c --- */
 
+void session_drop_replies(struct sessions *sessions, struct session *s, size_t bytes, const uint64_t *total, uint64_t goal)
+{
+	for (uint64_t seq = session_first(s); seq <= s->seq && *total > goal; seq++)
+		if (session_reply_bytes(sessions, s, seq % KV_ANSWERS_KEPT) > bytes)
+			session_drop_answer(sessions, s, seq, sizeof(SESSION_DONE));
+}
+
 static void drop_replies_above(struct sessions *sessions, size_t bytes, uint64_t keep)
 {
 	for (struct session *s = sessions->oldest; s && sessions->reply_bytes > keep; s = s->newer)
-		for (uint64_t seq = session_first(s); seq <= s->seq && sessions->reply_bytes > keep; seq++)
-			if (session_reply_bytes(sessions, s, seq % KV_ANSWERS_KEPT) > bytes)
-				session_drop_answer(sessions, s, seq, sizeof(SESSION_DONE));
+		session_drop_replies(sessions, s, bytes, &sessions->reply_bytes, keep);
 }
 
 void sessions_drop_replies(struct sessions *sessions, uint64_t keep)

@@ -33,6 +33,9 @@ static void join(struct sessions *sessions, struct session *s)
 	s->share = shares_open(&sessions->shares, client_id_of(session_id(s)));
 	linked_queue_append(&s->share->sessions, &s->of_share);
 	shares_add(&sessions->shares, s->share, SHARE_COUNT, 1);
+	shares_add(&sessions->shares, s->share, SHARE_GUARDED, s->guarded);
+	for (size_t place = 0; place < KV_ANSWERS_KEPT; place++)
+		shares_add(&sessions->shares, s->share, SHARE_STORED_BYTES, (int64_t)session_reply_bytes(sessions, s, place));
 	for (size_t place = 0; s->kept && place < KV_ANSWERS_KEPT; place++)
 		if (s->kept[place])
 			shares_add(&sessions->shares, s->share, SHARE_BYTES, s->kept[place]->len);
@@ -51,6 +54,7 @@ void session_share_leave(struct sessions *sessions, struct session *s)
 	s->share = NULL;
 	linked_queue_remove(&share->sessions, &s->of_share);
 	shares_add(&sessions->shares, share, SHARE_COUNT, -1);
+	shares_add(&sessions->shares, share, SHARE_GUARDED, -s->guarded);
 	session_raise(&share->forgotten, s->stamp);
 	if (share->amount[SHARE_COUNT])
 		return;
@@ -99,14 +103,35 @@ void sessions_shrink_largest(struct sessions *sessions)
 
 void sessions_drop_largest_replies(struct sessions *sessions, uint64_t keep)
 {
-	while (sessions->reply_bytes > keep && sessions->kept_bytes)
-		sessions_shrink_largest(sessions);
+	const size_t sizes[] = { KV_ANSWER_SMALL_BYTES, sizeof(SESSION_DONE), 0 };
+
+	while (sessions->reply_bytes > keep) {
+		struct share *share = shares_largest(&sessions->shares, SHARE_STORED_BYTES);
+		const uint64_t *bytes = &share->amount[SHARE_STORED_BYTES];
+		uint64_t goal = *bytes - earlier((*bytes + 3) / 4, sessions->reply_bytes - keep);
+
+		for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++)
+			for (struct session *s = LINKED_FIRST(&share->sessions, struct session, of_share); s && *bytes > goal;
+			     s = LINKED_NEXT(s, of_share))
+				session_drop_replies(sessions, s, sizes[i], bytes, goal);
+	}
 }
 
 void sessions_evict_largest_guarded(struct sessions *sessions, uint64_t keep)
 {
-	for (struct session *s; sessions->guarded > keep && (s = sessions_oldest_of_largest(sessions, NULL)) && s->guarded;)
-		session_remove(sessions, s);
+	for (size_t i = 0; i < sessions->shares.count; i++) {
+		struct share *share = shares_at(&sessions->shares, i);
+
+		share->next_candidate = LINKED_FIRST(&share->sessions, struct session, of_share);
+	}
+	while (sessions->guarded > keep) {
+		struct share *share = shares_largest(&sessions->shares, SHARE_GUARDED);
+		struct session *s = share->next_candidate;
+
+		share->next_candidate = LINKED_NEXT(s, of_share);
+		if (s->guarded)
+			session_remove(sessions, s);
+	}
 }
 
 /* --- Stamps --- */

@@ -114,9 +114,21 @@ static void moved_by_bytes(const void *item, size_t place)
 	(*(struct share *const *)item)->place[SHARE_BYTES] = (uint32_t)place;
 }
 
+static void moved_by_stored(const void *item, size_t place)
+{
+	(*(struct share *const *)item)->place[SHARE_STORED_BYTES] = (uint32_t)place;
+}
+
+static void moved_by_guarded(const void *item, size_t place)
+{
+	(*(struct share *const *)item)->place[SHARE_GUARDED] = (uint32_t)place;
+}
+
 static const struct heap_order orders[SHARE_MEASURES] = {
 	[SHARE_COUNT] = { .size = sizeof(struct share *), .before = is_larger, .moved = moved_by_count },
 	[SHARE_BYTES] = { .size = sizeof(struct share *), .before = is_larger, .moved = moved_by_bytes },
+	[SHARE_STORED_BYTES] = { .size = sizeof(struct share *), .before = is_larger, .moved = moved_by_stored },
+	[SHARE_GUARDED] = { .size = sizeof(struct share *), .before = is_larger, .moved = moved_by_guarded },
 };
 
 static void put(struct shares *shares, enum share_measure measure, size_t place, struct share *share)
@@ -126,6 +138,8 @@ static void put(struct shares *shares, enum share_measure measure, size_t place,
 
 void shares_add(struct shares *shares, struct share *share, enum share_measure measure, int64_t amount)
 {
+	if (!amount)
+		return;
 	share->amount[measure] += (uint64_t)amount;
 	put(shares, measure, share->place[measure], share);
 }

@@ -15,13 +15,20 @@
 #include "lib/node/keys/table.h"
 
 enum { CLIENT_UNNAMED = 0 };
-enum share_measure { SHARE_COUNT, SHARE_BYTES, SHARE_MEASURES };
+enum share_measure {
+	SHARE_COUNT,
+	SHARE_BYTES,            /* of the texts of replies, in memory */
+	SHARE_STORED_BYTES,     /* of all replies, in a snapshot */
+	SHARE_GUARDED,          /* sessions */
+	SHARE_MEASURES,
+};
 
 struct share {
 	uint64_t client;
 	uint64_t amount[SHARE_MEASURES];
 	uint32_t place[SHARE_MEASURES];         /* in the heaps */
 	struct linked_queue sessions;           /* in session_order */
+	struct session *next_candidate;         /* valid only during sessions_evict_largest_guarded */
 	uint64_t forgotten;                     /* the greatest stamp of the client's evicted sessions */
 };
 

@@ -104,7 +104,7 @@ static void the_largest_share_is_the_first_by_amount_and_then_by_client(void **s
 	shares_init(&shares, (const uint8_t[16]){ 0 });
 	for (int step = 0; step < 20000; step++) {
 		uint64_t dice = splitmix_next(&seed);
-		enum share_measure measure = dice >> 8 & 1;
+		enum share_measure measure = (dice >> 8) % SHARE_MEASURES;
 		struct share *share = shares_open(&shares, dice % 23);
 
 		if ((dice >> 16) % 5)
@@ -297,6 +297,8 @@ static void a_full_disk_costs_the_largest_share_first(void **state)
 	(void)state;
 	start(&m, 6);
 	read_in_session(&m, "@b/", 1, "small", 1);
+	/* Without a stamp, this session is not guarded, so it stays the oldest of its client. */
+	read_in_session(&m, "@a/", 0, "none", 0);
 	flood(&m, "@a/", 10, "large");
 	flood(&m, "@a/", 5000, "none");
 	while (kv_droppable_bytes(m.kv) > 50000) {
@@ -307,6 +309,30 @@ static void a_full_disk_costs_the_largest_share_first(void **state)
 	}
 	assert_true(has_reply(&m, "@b/", 1));
 	buf_release(&command);
+	machine_release(&m);
+}
+
+/* A session stores no text for write_ok, but the reply takes room in a snapshot. */
+static void a_full_disk_costs_many_short_replies_before_one_text_of_another_client(void **state)
+{
+	struct machine m, replica;
+	char body[BODY_BYTES];
+
+	(void)state;
+	start(&m, 6);
+	read_in_session(&m, "@b/", 1, "small", 1);
+	for (int i = 0; i < 8000; i++)
+		apply(&m, form(body, sizeof(body), "{\"type\":\"write\",\"key\":1,\"value\":1,\"session\":\"@%c/%d\",\"seq\":%d}",
+			       "ac"[i / 20 % 2], i / 20, 1 + i % 20));
+	replica = replica_of(&m);
+	for (int keep = 60000; keep >= 0; keep -= 20000) {
+		assert_true(has_reply(&m, "@b/", 1) && has_reply(&replica, "@b/", 1));
+		apply(&m, form(body, sizeof(body), "{\"type\":\"drop_replies\",\"largest\":true,\"keep\":%d}", keep));
+		apply(&replica, body);
+		assert_int_equal(kv_fingerprint(replica.kv), kv_fingerprint(m.kv));
+	}
+	assert_false(has_reply(&m, "@b/", 1));
+	machine_release(&replica);
 	machine_release(&m);
 }
 
@@ -393,6 +419,7 @@ int main(void)
 		cmocka_unit_test(a_lone_client_loses_its_oldest_session_whatever_its_name),
 		cmocka_unit_test(the_entries_of_a_busy_client_do_not_expire_a_session),
 		cmocka_unit_test(a_full_disk_costs_the_largest_share_first),
+		cmocka_unit_test(a_full_disk_costs_many_short_replies_before_one_text_of_another_client),
 		cmocka_unit_test(a_snapshot_with_an_invalid_share_is_refused),
 		cmocka_unit_test(a_modest_client_loses_nothing_to_several_floods_and_replicas_stay_equal),
 	};
