@@ -178,10 +178,24 @@ delete keys or raise the limit$"
 	status_is n1 '.memory_used_bytes / .memory_budget_bytes < 1.03' true
 }
 
+# pipeline COUNT FIELDS: sends that many requests to n1 concurrently, and prints the start of each reply.  & is the request's number.
+pipeline() {
+	seq "$1" | sed "s/.*/{\"src\":\"c\",\"dest\":\"n1\",\"body\":{\"msg_id\":&,$2}}/" | timeout 120 socat -t 120 - unix-connect:s | cut -c -300
+}
+
 # long_txn FIRST LAST OPERATION: prints the reply of n1 to one transaction.  & is the key.
 long_txn() {
 	printf '{"src":"c","dest":"n1","body":{"msg_id":1,"type":"txn","brief":true,"txn":[%s]}}\n' \
 		"$(seq "$1" "$2" | sed "s/.*/$3/" | paste -sd,)" | timeout 120 socat -t 120 - unix-connect:s | cut -c -400
+}
+
+@test "concurrent reads with sessions do not overshoot the budget by their stored replies" {
+	start_with 16M
+	write 80
+	pipeline 600 '"type":"read","key":"k1","session":"s&","seq":1' >replies
+	assert_equal "$(grep -c read_ok replies)" 600
+	bytes=$(sed -n 's/.*dropping stored replies to free memory: they take \([0-9]*\) bytes/\1/p' log | head -n 1)
+	assert [ "$bytes" -lt 5000000 ]
 }
 
 @test "the long replies of one session count with their copies in a snapshot" {
@@ -191,6 +205,22 @@ long_txn() {
 		request_has "\"type\":\"txn\",\"txn\":[$(yes '["r","k1",null]' | head -n 10 | paste -sd,)],\"session\":\"s\",\"seq\":$seq" txn_ok
 	done
 	status_is n1 '.memory_used_bytes > 50e6' true
+}
+
+@test "stale reads and transactions with long replies wait for the output, and none is dropped" {
+	start_with 16M
+	write 1
+	assert_equal "$(pipeline 600 '"type":"read","key":"k1","stale":true' | grep -c read_ok)" 600
+	assert_equal "$(pipeline 600 '"type":"txn","txn":[["r","k1",null],["d",&]]' | grep -c txn_ok)" 600
+}
+
+@test "a request that is too large for the budget is refused, even a read or a delete, and its parts fit" {
+	start_with 24M
+	for operation in '["w",&,1]' '["get",&]' '["d",&]'; do
+		run long_txn 1 100000 "$operation"
+		assert_output --partial "out of memory: no room for a request of this size on 'n1'; the budget is 24 MiB, set by --memory; split"
+		long_txn 1 20000 "$operation" | grep -q txn_ok
+	done
 }
 
 @test "a small follower stalls at a transaction that is too large for it, and returns by a snapshot" {
@@ -207,6 +237,20 @@ long_txn() {
 	start_with 1G 32M 32M
 	kv transfer n1
 	long_txn 1 100000 '["d",&]' | grep -q txn_ok
+}
+
+@test "a full store accepts new timers only up to a limit, and still changes and removes timers" {
+	start_with 16M
+	while long_txn $((keys + 1)) $((keys + 2000)) '["w",&,1]' | grep -q txn_ok; do
+		keys=$((keys + 2000))
+	done
+	for ((first = 1; first < keys; first += 10000)); do
+		long_txn $first $((first + 9999 < keys ? first + 9999 : keys)) '["ttl",&,600000]'
+	done >replies
+	grep -q txn_ok replies
+	grep -q 'out of memory: ' replies
+	long_txn 1 1000 '["ttl",&,700000]' | grep -q txn_ok
+	long_txn 1 1000 '["ttl",&,null]' | grep -q txn_ok
 }
 
 @test "the history of changes shrinks before a write is refused" {

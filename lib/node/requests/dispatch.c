@@ -41,7 +41,8 @@ static bool read_follows_write(const struct requests *r, const struct origin *fr
 
 static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	if (read_stale(r, from, body))
+	/* The reply to a stale read would be dropped while the output is backed up.  With a leader, the read can wait. */
+	if (!(outbox_is_backed_up(r->outbox) && *r->view->leader) && read_stale(r, from, body))
 		return;
 	/* A follower that cannot store entries would never reach the index of the read. */
 	if (space_is_stalled(r->space) && consensus_can_forward(r->consensus) && !from->forward)
@@ -94,6 +95,34 @@ static bool has_room(struct requests *r, const struct origin *from, struct wire_
 	return verdict == SPACE_ACCEPT;
 }
 
+/* The same for the memory of its stored reply and of its timers. */
+static bool claim_memory(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	enum space_verdict verdict = space_claim(r->space, write_batch(r), body);
+	struct buf text = { 0 };
+
+	if (verdict == SPACE_WAIT)
+		defer_write(r, from, body);
+	if (verdict != SPACE_REFUSE)
+		return verdict == SPACE_ACCEPT;
+	space_put_refusal(r->space, body.len, &text);
+	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
+	buf_release(&text);
+	return false;
+}
+
+static bool refuse_if_too_large(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	struct buf text = { 0 };
+
+	if (space_request_fits(r->space, body))
+		return false;
+	space_put_request_refusal(r->space, &text);
+	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
+	buf_release(&text);
+	return true;
+}
+
 /* Returns the version that writes of this class need, or 0 if its mark is applied. */
 static uint8_t lacking_version(const struct requests *r, enum machine_class class)
 {
@@ -118,7 +147,7 @@ static bool admit_write(struct requests *r, const struct origin *from, enum mach
 		defer_write(r, &write, body);
 		return false;
 	}
-	return has_room(r, &write, body);
+	return has_room(r, &write, body) && claim_memory(r, &write, body);
 }
 
 /* A broadcast network would let every node run such a request: see lib/kv/client/unicast.h. */
@@ -161,7 +190,7 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 		dispatch_to_class(r, from, type, body);
 	else if (error)
 		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, error);
-	else if (wait_refuse_if_full(r, from, body))
+	else if (wait_refuse_if_full(r, from, body) || refuse_if_too_large(r, from, body))
 		return;
 	else if (class == MACHINE_READ)
 		dispatch_read(r, from, body);
