@@ -19,7 +19,7 @@
 
 enum {
 	MARGIN_BYTES = 4 << 20, MARGINS_PER_BUDGET = 64,
-	COPIES_OF_A_VALUE = 10,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
+	COPIES_OF_A_VALUE = 12,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
 	COPIES_OF_A_SESSION = 2,
 	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
 	GROWTH_PER_LOGGED_BYTE = 8,     /* at most, by a transaction of tiny keys */

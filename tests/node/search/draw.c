@@ -397,6 +397,9 @@ void draw_settings(uint64_t seed, struct buf *text)
 		buf_printf(plan, "knob BATCH_BUSY_COMMANDS 2\nknob BATCH_BYTES_MAX %" PRIu64 "\n", DRAW(300, 4000, 4000));
 	if (with.tiny_memory || with.outgrown)
 		buf_puts(plan, "knob MEMORY_BYTES_MIN 1\n");
+	/* A node checks a received snapshot against its budget from the second chunk on. */
+	if (with.tiny_memory)
+		buf_puts(plan, "knob SNAPSHOT_CHUNK_BYTES 2048\n");
 	if (with.small_budget)
 		buf_printf(plan, "knob LINK_LANE_BYTES %" PRIu64 "\n", DRAW(16, 32, 64) << 10);
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))

@@ -524,7 +524,8 @@ static bool outgrown_follower_returns(void)
 		return false;
 	tell("THE STATE FITS AGAIN");
 	deleted_at = history->top;
-	if (set.outgrown == 2)
+	/* Fixed quorums limit the voters, so a waiting learner would take the place of the wiped node. */
+	if (set.outgrown == 2 && (members() == latest()->voters || !(set.quorum1 || set.quorum2)))
 		operator_wipe(outgrown, 0);
 	if (!reach(has_returned))
 		return false;

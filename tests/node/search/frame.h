@@ -54,6 +54,7 @@ struct report {
 	uint64_t id;                    /* of the cluster */
 	uint64_t heap_bytes;            /* if the order asks for it */
 	uint64_t state_bytes;           /* in memory, as the node counts its keys, sessions, leases and registers */
+	uint64_t register_bytes;        /* the part of that for the registers */
 	uint64_t program_sum;
 	uint64_t scrubs;                /* passes that this process has completed */
 	uint64_t repaired;              /* repairs that it has completed */

@@ -32,10 +32,10 @@ void memory_lift_budgets(void)
 		operator_crash(n, 0, false);
 }
 
-/* The state may take three fifths of a tiny budget, and a peer's snapshot has to fit by an estimate. */
+/* The state may take three fifths of a tiny budget.  The copies of the largest register count as state too. */
 void memory_limit_to_state(struct node *n)
 {
-	n->budget_kb = 2 * (n->report.state_bytes >> 10) + 64;
+	n->budget_kb = ((2 * n->report.state_bytes + 8 * n->report.register_bytes) >> 10) + 64;
 	world.lacked_memory = true;
 	operator_crash(n, 0, false);
 }
@@ -50,6 +50,15 @@ bool memory_is_refusal(const json_t *reply)
 	return code_of(reply) == UNAVAILABLE && strstr(string_of(field(reply, "text")), "out of memory: ");
 }
 
+/* A node with less room than its leader may have stalled, and the quorum may need it.  Registers differ between the nodes. */
+static bool all_have_equal_room(void)
+{
+	EACH_NODE(n, world.all)
+		if (!(n->bit & set.tight) || n->report.register_bytes)
+			return false;
+	return true;
+}
+
 void memory_judge_refusal(const struct call *c)
 {
 	bool adds_nothing = has_type(c->request, "read") || has_type(c->request, "list") || has_type(c->request, "keep") ||
@@ -57,8 +66,7 @@ void memory_judge_refusal(const struct call *c)
 
 	if (!set.memory_kb)
 		found("a request is refused although a quorum has memory", "%s gets %s", shown(c->request), shown(c->reply));
-	/* Nodes with a smaller budget than their leader's may have stalled, and the quorum may need them. */
-	else if (adds_nothing && (set.tight & world.all) == world.all)
+	else if (adds_nothing && all_have_equal_room())
 		found("full memory refuses a request that adds nothing", "%s gets %s", shown(c->request), shown(c->reply));
 }
 

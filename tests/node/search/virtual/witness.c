@@ -262,7 +262,7 @@ void witness_report(void)
 	view = consensus_view(node->consensus);
 	persisted = storage_persisted(node->storage);
 	report.serves = true;
-	report.state_bytes = consensus_registers(node->consensus).memory_bytes;
+	report.state_bytes = report.register_bytes = consensus_registers(node->consensus).memory_bytes;
 	if (apply_keys(node->apply))
 		report.state_bytes += kv_memory(apply_keys(node->apply)).state;
 	report.scrubs = node->counters.scrubs;
