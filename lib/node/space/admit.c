@@ -163,8 +163,11 @@ static void note_size(struct space *s, size_t bytes, int64_t peak)
 	s->dropped_index = last;
 }
 
-static bool has_plenty(const struct space *s, size_t len)
+/* An idle node's measurement is old.  If the disk has filled since, the reserve holds only a short message. */
+static bool has_plenty(struct space *s, size_t len)
 {
+	if ((int64_t)len > s->measured.margin / 8)
+		space_measure_if_older(s, FRESH_NS);
 	return space_headroom(s) > 16 * (s->measured.margin + (int64_t)len) && (int64_t)len < space_memory_plenty(s);
 }
 
