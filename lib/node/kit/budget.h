@@ -13,6 +13,8 @@
 #include "lib/node/node.h"
 
 enum budget_holder {
+	BUDGET_REQUESTS,                /* that wait */
+	BUDGET_WATCHES,                 /* they also count as state */
 	BUDGET_OUTPUT,                  /* lines that stdout has not accepted yet */
 	BUDGET_LANE,                    /* one queue of messages for one peer */
 	BUDGET_WINDOW,                  /* entries in flight to one peer */
@@ -27,6 +29,8 @@ static inline uint64_t budget_share(const struct node_options *options, enum bud
 {
 	/* The divisors of the budget, and of the spare memory if the holder may borrow. */
 	static const struct { uint8_t own, borrowed; } divisors[] = {
+		[BUDGET_REQUESTS] = { 16, 0 },
+		[BUDGET_WATCHES] = { 16, 0 },
 		[BUDGET_OUTPUT] = { 64, 8 },
 		[BUDGET_LANE] = { 64, 8 },
 		[BUDGET_WINDOW] = { 128, 0 },

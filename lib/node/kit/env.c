@@ -37,10 +37,3 @@ size_t env_line_limit(const struct node_env *env)
 
 	return (most > KV_VALUE_BYTES_MAX ? most : KV_VALUE_BYTES_MAX) + NODE_LINE_SLACK_BYTES;
 }
-
-uint64_t env_memory_share(const struct node_env *env, unsigned divisor, uint64_t most)
-{
-	uint64_t budget = env->options->memory.bytes;
-
-	return budget && budget / divisor < most ? budget / divisor : most;
-}

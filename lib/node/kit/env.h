@@ -87,9 +87,6 @@ static inline const char *env_shortage(const struct node_env *env)
 	return env->counters->memory.is_scarcer ? "its memory is full" : "its disk is full";
 }
 
-/* The limit of one holder of memory: the budget divided by `divisor`, but at most `most` bytes. */
-uint64_t env_memory_share(const struct node_env *, unsigned divisor, uint64_t most);
-
 /* The longest line that the node reads.  A peer's message wraps a request, so it may be longer than a client's line. */
 size_t env_line_limit(const struct node_env *);
 

@@ -95,6 +95,13 @@ static size_t output_limit(const struct outbox *o)
 	return env_budget_share(o->env, BUDGET_OUTPUT, NODE_OUTPUT_BYTES_MAX);
 }
 
+__attribute__((cold))
+static bool long_output_fits(struct outbox *o, size_t held)
+{
+	o->env->counters->memory.output_is_backed_up |= outbox_is_backed_up(o);
+	return held <= output_limit(o) + env_line_limit(o->env);
+}
+
 /* Returns the length of the complete line, or 0 if it is dropped. */
 static size_t keep_or_drop_line(struct outbox *o)
 {
@@ -102,8 +109,7 @@ static size_t keep_or_drop_line(struct outbox *o)
 	size_t len = b->len - o->line_start, held = o->ready.len + o->next_flush.lines.len + o->running_flush.lines.len;
 
 	o->line_buffer = NULL;
-	o->env->counters->memory.output_is_backed_up |= outbox_is_backed_up(o);
-	if (held <= NODE_OUTPUT_BYTES_MAX && (held <= KEEP_BYTES || held <= output_limit(o) + env_line_limit(o->env)))
+	if ((held <= KEEP_BYTES || long_output_fits(o, held)) && held <= NODE_OUTPUT_BYTES_MAX)
 		return len;
 	o->env->counters->dropped_lines++;
 	o->env->counters->dropped_bytes += len;

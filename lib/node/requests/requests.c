@@ -13,8 +13,6 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { MEMORY_DIVISOR = 16 };           /* the waiting requests get this fraction of the budget */
-
 #define WAIT_CLASS_ADDRESS(name) &name##_class,
 
 static void open_classes(struct requests *r)
@@ -44,7 +42,7 @@ struct requests *requests_new(const struct node_env *env, struct storage *storag
 		.view = consensus_view(consensus), .apply = apply, .space = space,
 		.forward_history = forward_history_new(),
 		.limit = {
-			.load = { NODE_REQUESTS_MAX, env_memory_share(env, MEMORY_DIVISOR, NODE_REQUEST_BYTES_MAX) },
+			.load = { NODE_REQUESTS_MAX, env_budget_share(env, BUDGET_REQUESTS, NODE_REQUEST_BYTES_MAX) },
 			.request_bytes = env->options->line_max,
 		},
 	};
