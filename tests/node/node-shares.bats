@@ -12,15 +12,21 @@ start_store() {
 	for client in shop mail billing; do listeners+=(--listen-clients "$client=unix:$client"); done
 	[ -e rules ] || printf 'allow %s write *\n' shop mail billing >rules
 	netfault -n "$1" --drain "${patience}s" --listen unix:root --rights rules "${listeners[@]}" -- \
-		"${NODE:-raft-node}" --volatile --metrics '{id}.prom' --request-timeout "${patience}s" "${@:2}" </dev/null 2>log 3>&- &
+		"${NODE:-raft-node}" "${STORAGE:---volatile}" --metrics '{id}.prom' --request-timeout "${patience}s" "${@:2}" </dev/null 2>log 3>&- &
 	network=$!
 	as billing put small "$(printf '%02000d' 0)"
 }
 
-teardown() {
-	cat log
+stop_store() {
+	[ -n "$network" ] || return 0
 	kill "$network"
 	wait "$network" || [ $? = 143 ]
+	network=
+}
+
+teardown() {
+	cat log
+	stop_store
 }
 
 as() { kv -s "unix:$1" -t "${patience}s" "${@:2}" 3>&-; }
@@ -99,4 +105,27 @@ read_once() {
 	requests 1 100 '"type":"read","key":"none"' | exchange billing >modest 3>&- &
 	eventually has_status '.waiting == 65536 + 100'
 	assert [ ! -s modest ]
+}
+
+# assert_restores FILE: the backup has the clients' records, passes the check, and starts a new store.
+assert_restores() {
+	assert_equal "$(grep -c '{"client":[0-9]*,"forgotten":' "$1")" 2
+	assert_equal "$(kv backup --check --json "$1" | jq .keys)" 1
+	STORAGE=--data=$1.restored start_store 1 --restore "$1"
+	has_status '.store_version == 6 and .leases == 1'
+	stop_store
+}
+
+@test "a backup and a salvage of version 6 pass the check, and can be restored" {
+	STORAGE=--data=data start_store 1
+	eventually has_status '.store_version == 6'
+	requests 1 1 '"type":"lease","lease":"kept","ttl":86400000' | exchange shop | grep -q lease_ok
+	for client in shop mail; do
+		flood $client 44 '"type":"delete","key":"none","session":"s&","seq":1,"stamp":&' >/dev/null
+	done
+	as root backup saved
+	stop_store
+	"${NODE:-raft-node}" --salvage data >salvaged
+	assert_restores saved
+	assert_restores salvaged
 }

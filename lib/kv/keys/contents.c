@@ -8,7 +8,7 @@
 enum field { KEY, SESSION, LOCK, LEASE, INSTANCE, RESERVED, VERSION, FORGOTTEN, STATE, DELETED, KINDS,
 	     INDEX = KINDS, TOKEN, FIELDS };
 
-enum { NEWEST_VERSION = 5 };    /* of the store */
+enum { NEWEST_VERSION = 6 };    /* of the store */
 
 /* A snapshot has its records in this order. */
 enum rank { RANK_VERSION_3, RANK_FORGOTTEN, RANK_VERSION_2, RANK_LEASE, RANK_OTHER };
@@ -98,6 +98,15 @@ static const char *add_version(struct contents *c, struct wire_text record, cons
 	return add_name(c, VERSION, wire_text_of("3"));
 }
 
+/* There is one record for all sessions, and from version 6 on at most one per client. */
+static const char *add_forgotten(struct contents *c, struct wire_text record)
+{
+	struct wire_value client;
+
+	wire_body(WIRE_NAMES("client"), record, &client);
+	return add_name(c, FORGOTTEN, client.kind == WIRE_ABSENT ? wire_text_of("") : client.json);
+}
+
 /* Leases are in the order of their creation. */
 static const char *add_lease(struct contents *c, const struct wire_value *field)
 {
@@ -149,6 +158,8 @@ const char *contents_add(struct contents *c, struct wire_text record)
 		return add_lease(c, field);
 	case LOCK:
 		return add_lock(c, field);
+	case FORGOTTEN:
+		return add_forgotten(c, record);
 	case KEY:
 	case SESSION:
 	case INSTANCE:
