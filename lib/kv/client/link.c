@@ -56,13 +56,11 @@ void link_pause_until(struct link *l, uint64_t ns)
 }
 
 /* 1: ready, or broken, which the next call on it says; 0: too late. */
-static int await(struct link *l, int fd, short events, uint64_t deadline_ns)
+static int await(struct link *l, struct pollfd *fds, nfds_t count, uint64_t deadline_ns)
 {
-	struct pollfd p = { .fd = fd, .events = events };
-
 	for (;;) {
 		struct timespec left = link_timespec(link_yield(l, deadline_ns));
-		int n = ppoll(&p, 1, &left, NULL);
+		int n = ppoll(fds, count, &left, NULL);
 
 		if (n > 0 || (n == 0 && monotonic_ns() >= deadline_ns))
 			return n;
@@ -115,6 +113,7 @@ void link_release(struct link *l)
 	l->in = l->out = -1;
 	l->unsent = 0;
 	line_release(&l->lines);
+	buf_release(&l->early);
 }
 
 void link_close(struct link *l)
@@ -152,6 +151,45 @@ bool link_is_sending(struct link *l)
 	return l->unsent > LONG_BYTES;
 }
 
+/*
+ * netfault stops reading a client whose output is unread, so a sender has to receive too.  The bytes do not go to `lines`,
+ * because the caller may still use the last line.  Returns false at the deadline.
+ */
+static bool await_room(struct link *l, uint64_t deadline_ns)
+{
+	struct pollfd fds[] = { { .fd = l->out, .events = POLLOUT }, { .fd = l->in, .events = POLLIN } };
+
+	while (await(l, fds, l->early.len < LINE_MAX_BYTES ? 2 : 1, deadline_ns)) {
+		ssize_t n;
+
+		if (fds[0].revents || !fds[1].revents)
+			return true;
+		n = read(l->in, buf_room(&l->early, LINE_READ_BYTES), LINE_READ_BYTES);
+		if (n > 0)
+			l->early.len += (size_t)n;
+		else if (n == 0 || (errno != EAGAIN && errno != EINTR))
+			fds[1].fd = -1;
+		fds[1].revents = 0;
+		if (monotonic_ns() >= deadline_ns)
+			break;
+	}
+	return false;
+}
+
+/* As line_read, but starts with the bytes that arrived during a send. */
+static ssize_t receive(struct link *l)
+{
+	size_t n = earlier(l->early.len, LINE_READ_BYTES);
+
+	if (!n)
+		return line_read(&l->lines, l->in);
+	line_feed(&l->lines, l->early.at, n);
+	buf_drop(&l->early, n);
+	if (!l->early.len)
+		buf_release(&l->early);
+	return (ssize_t)n;
+}
+
 int link_send_some(struct link *l, const char **text, size_t *len, uint64_t until_ns)
 {
 	for (bool waited = false; *len;) {
@@ -165,7 +203,7 @@ int link_send_some(struct link *l, const char **text, size_t *len, uint64_t unti
 				l->sent_ns = monotonic_ns();
 		} else if (errno != EAGAIN && errno != EINTR) {
 			return lost(l, strerror(errno));
-		} else if (monotonic_ns() >= until_ns || !await(l, l->out, POLLOUT, until_ns)) {
+		} else if (monotonic_ns() >= until_ns || !await_room(l, until_ns)) {
 			return 0;
 		} else {
 			waited = true;
@@ -195,14 +233,14 @@ int link_line(struct link *l, char **line, size_t *len, uint64_t deadline_ns)
 		if (l->lines.ended)
 			return lost(l, closed);
 		/* Before poll: that does not tell the end of a pipe whose writer was gone when it was opened. */
-		n = line_read(&l->lines, l->in);
+		n = receive(l);
 		if (n > 0 && l->lines.end - l->lines.start > LONG_BYTES)
 			l->received_ns = monotonic_ns();
 		if (n >= 0 || errno == EINTR)
 			continue;
 		if (errno != EAGAIN)
 			return lost(l, strerror(errno));
-		if (!await(l, l->in, POLLIN, deadline_ns))
+		if (!await(l, &(struct pollfd){ .fd = l->in, .events = POLLIN }, 1, deadline_ns))
 			return 0;
 	}
 }

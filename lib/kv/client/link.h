@@ -11,6 +11,7 @@
 #define KV_LINK_H
 
 #include "lib/base/clock.h"
+#include "lib/base/buf.h"
 #include "lib/base/line.h"
 #include "lib/base/os/address.h"
 
@@ -26,6 +27,7 @@ struct link {
 	int in, out;                    /* one and the same for a socket; -1: not connected */
 	const char *why;                /* after -1: a clause */
 	struct line_reader lines;
+	struct buf early;               /* received while a send was blocked, and not yet in `lines` */
 	uint64_t sent_ns, received_ns;  /* when a part of a long line last left, and arrived; 0: never */
 	size_t unsent;                  /* the bytes in the socket's send queue at the last look */
 	/* An owner with other work sets this hook.  It runs every few milliseconds of a wait, and must not use the link. */
