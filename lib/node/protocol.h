@@ -169,6 +169,7 @@ struct protocol {
 	/*
 	 * NULL, or: what a backup needs beside the state of the log, as records of a log, each followed by a newline.  With all that was
 	 * acknowledged before since - 1 ns; 0: what is here.  False: it is asked for, call again in a later turn.
+	 * With `records` NULL, it only reports whether they are complete.
 	 */
 	bool (*beside)(void *, uint64_t since, struct buf *records);
 	/* NULL, or: has a quorum stored the committed change of this member?  False: call again later. */

@@ -16,6 +16,7 @@ teardown() {
 }
 
 # start_with BUDGET...: one node per budget.  A node reads the file ID.budget when it starts.  STORAGE replaces --data.
+# ELECTION sets the election timeout, which a long transaction would exceed on a busy machine.
 start_with() {
 	local i
 	for ((i = 1; i <= $#; i++)); do
@@ -23,7 +24,8 @@ start_with() {
 	done
 	# shellcheck disable=SC2016
 	netfault -n $# --listen unix:s -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
-		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms </dev/null 2>log 3>&- &
+		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms --election-timeout "${ELECTION:-150ms}" \
+		</dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
 	network=$!
 	kv wait caught-up
@@ -84,7 +86,7 @@ delete keys or raise the limit$"
 }
 
 @test "many concurrent writes do not overshoot the budget" {
-	start_with 16M 16M 16M
+	ELECTION=1s start_with 16M 16M 16M
 	for key in $(seq 0 2000 400000); do
 		printf '{"src":"c","dest":"n1","body":{"msg_id":%s,"type":"txn","txn":[%s]}}\n' "$key" \
 			"$(seq "$key" $((key + 1999)) | sed 's/.*/["w",&,1]/' | paste -sd,)"
@@ -224,7 +226,8 @@ long_txn() {
 }
 
 @test "a small follower stalls at a transaction that is too large for it, and returns by a snapshot" {
-	start_with 1G 1G 24M
+	[ -z "${SAN:-}" ] || skip "under the sanitizers, the transaction takes longer than its timeout"
+	ELECTION=1s start_with 1G 1G 24M
 	kv transfer n1
 	long_txn 1 100000 '["w",&,1]' | grep -q txn_ok
 	eventually status_is n3 '[.keys, .memory_low]' '[0,true]'
@@ -234,7 +237,8 @@ long_txn() {
 }
 
 @test "a small follower stores a transaction that is too large for it if the quorum needs it" {
-	start_with 1G 32M 32M
+	[ -z "${SAN:-}" ] || skip "under the sanitizers, the transaction takes longer than its timeout"
+	ELECTION=1s start_with 1G 32M 32M
 	kv transfer n1
 	long_txn 1 100000 '["d",&]' | grep -q txn_ok
 }

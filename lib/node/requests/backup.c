@@ -310,9 +310,10 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 				   WIRE_DISK_FULL "the snapshot fits neither on the disk nor in memory; add space");
 		return true;
 	}
-	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, protocol_state) ||
-	    !apply_open_snapshot(r->apply, &index, &fd))
+	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, NULL) || !apply_open_snapshot(r->apply, &index, &fd))
 		return false;
+	/* The protocol then frees what it has collected, so this has to come last. */
+	fetch_protocol_state(r, w, protocol_state);
 	made = make(r, fd, index, protocol_state);
 	if (!made) {
 		refuse_unreadable(r, &to);

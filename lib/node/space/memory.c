@@ -22,7 +22,7 @@ enum {
 	COPIES_OF_A_VALUE = 12,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
 	COPIES_OF_A_SESSION = 2,
 	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
-	GROWTH_PER_LOGGED_BYTE = 8,     /* at most, by a transaction of tiny keys */
+	GROWTH_PER_LOGGED_BYTE = 12,    /* at most, by a transaction of tiny keys */
 };
 
 static bool has_budget(const struct space *s)

@@ -207,13 +207,16 @@ bool register_collector_backup(struct register_collector *collector, uint64_t si
 	struct register_collection *collection = &collector->collection;
 
 	if (!since) {
-		write_local_records(collector, records);
+		if (records)
+			write_local_records(collector, records);
 		return true;
 	}
 	if (collection->is_consumed)
 		start_collection(collector, paxos_config_chosen(collector->core));
 	if (!collect(collector, since))
 		return false;
+	if (!records)
+		return true;
 	write_records(&collection->found, records);
 	register_table_release(&collection->found);
 	register_table_init(&collection->found, node_seed(collector->node));
