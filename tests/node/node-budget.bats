@@ -16,7 +16,7 @@ teardown() {
 }
 
 # start_with BUDGET...: one node per budget.  A node reads the file ID.budget when it starts.  STORAGE replaces --data.
-# ELECTION sets the election timeout, which a long transaction would exceed on a busy machine.
+# ELECTION sets the election timeout and raises that of requests.  A long transaction would exceed both on a busy machine.
 start_with() {
 	local i
 	for ((i = 1; i <= $#; i++)); do
@@ -25,7 +25,7 @@ start_with() {
 	# shellcheck disable=SC2016
 	netfault -n $# --listen unix:s -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
 		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms --election-timeout "${ELECTION:-150ms}" \
-		</dev/null 2>log 3>&- &
+		${ELECTION:+--request-timeout=60s} </dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
 	network=$!
 	kv wait caught-up
