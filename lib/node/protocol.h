@@ -98,6 +98,7 @@ struct standing {
 
 /* The records of Paxos registers that are still needed.  All zeros: there is none. */
 struct registers_extent {
+	uint64_t count;
 	uint64_t bytes;
 	uint64_t largest_bytes;         /* no record is larger */
 	uint64_t memory_bytes;          /* with the copies that a backup makes */
@@ -108,6 +109,7 @@ struct registers_extent {
 struct request_cost {
 	size_t bytes;
 	bool grows;                     /* it may make the stored data larger */
+	int64_t growth;                 /* by about this much */
 	bool creates;                   /* even a read adds a register that does not exist */
 };
 

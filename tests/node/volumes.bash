@@ -20,6 +20,7 @@ volumes_setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	head -c 100000 /dev/zero | tr '\0' x >value
 	network=
+	net_options=()
 }
 
 volumes_teardown() {
@@ -41,7 +42,8 @@ start_on() {
 	[ -e program ] || echo "$NODE" >program
 	[ $# -gt 0 ] || set -- -- --metrics '{id}.prom'
 	# shellcheck disable=SC2016
-	unshare -rm sh -c "$mounts"' exec "$@"' sh netfault -n $count --listen unix:s -- sh -c 'exec "$(cat program)" "$@"' sh \
+	unshare -rm sh -c "$mounts"' exec "$@"' sh netfault -n $count --listen unix:s "${net_options[@]}" -- \
+		sh -c 'exec "$(cat program)" "$@"' sh \
 		--data '{id}/d' --segment-size 256K --snapshot-every 512K --metrics-every 200ms "${@:2}" </dev/null 2>log 3>&- &
 	network=$!
 	kv wait caught-up

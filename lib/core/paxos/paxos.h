@@ -40,7 +40,7 @@ enum {
 	PAXOS_MEMBERS_MAX = 64,
 	PAXOS_NAME_BYTES_MAX = 64,
 	PAXOS_INSTANCE_BYTES_MAX = 256,         /* of a register's name */
-	PAXOS_REGISTERS_MAX = 65536,
+	PAXOS_REGISTERS_MAX = 81920,
 	PAXOS_REQUESTS_MAX = 5120,              /* on registers, under way at a node */
 	PAXOS_GAP_MAX = 65536,                  /* slots accepted beyond the first that is missing */
 };

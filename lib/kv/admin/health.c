@@ -298,6 +298,15 @@ static bool report_exhausted_leases(const struct health *h, struct buf *line)
 	return true;
 }
 
+/* False: the leader has refused no client that has filled the store. */
+static bool report_refused_clients(const struct health *h, struct buf *line)
+{
+	if (!h->healthy || !json_is_true(json_object_get(h->view->status, "clients_refused")))
+		return false;
+	buf_puts(line, "the store is nearly full, and refuses the clients that have added the most: delete keys or add room");
+	return true;
+}
+
 /* Appends how many clients have used up their share of the leases, while the others still get locks. */
 static void report_lease_shares(const struct health *h, struct buf *line, json_t *object)
 {
@@ -316,7 +325,8 @@ static bool report(const struct health *h)
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
 	struct buf line = { 0 };
-	bool has_defect = report_differences(h, &line) || report_repair(h, &line) || report_exhausted_leases(h, &line);
+	bool has_defect = report_differences(h, &line) || report_repair(h, &line) || report_exhausted_leases(h, &line) ||
+			  report_refused_clients(h, &line);
 	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 

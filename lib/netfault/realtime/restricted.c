@@ -79,8 +79,8 @@ static void send_report(struct port *node)
 	struct buf line = { 0 };
 
 	wire_begin(&line, "net", strlen("net"), node->end.name, strlen(node->end.name));
-	buf_printf(&line, "\"type\":\"rights\",\"checksum\":%ju,\"refusals\":%ju", (uintmax_t)all->checksum,
-		   (uintmax_t)all->refusals);
+	buf_printf(&line, "\"type\":\"rights\",\"checksum\":%ju,\"refusals\":%ju,\"writers\":%zu", (uintmax_t)all->checksum,
+		   (uintmax_t)all->refusals, rules_writers(&all->rules));
 	wire_end(&line);
 	(void)port_send(node, NULL, line.at, line.len);
 	buf_release(&line);

@@ -349,6 +349,20 @@ uint32_t rules_checksum(const struct rule *first, size_t count)
 	return (uint32_t)digest[0] << 24 | (uint32_t)digest[1] << 16 | (uint32_t)digest[2] << 8 | digest[3] | 1;
 }
 
+size_t rules_writers(const struct rules *rules)
+{
+	const char *last = "";
+	size_t count = 0;
+
+	for (size_t i = 0; i < rules->count; i++) {
+		if (rules->at[i].right == RIGHT_WRITE && strcmp(rules->at[i].client, last) != 0) {
+			last = rules->at[i].client;
+			count++;
+		}
+	}
+	return count;
+}
+
 struct grants rules_of(const struct rules *rules, const char *client)
 {
 	struct grants grants = { 0 };

@@ -39,6 +39,8 @@ const char *rules_load(struct rules *, const char *path);
 void rules_release(struct rules *);
 /* Equal for rules that give the same rights, and 0 only for no rules. */
 uint32_t rules_checksum(const struct rule *first, size_t count);
+/* The number of clients that may write some key. */
+size_t rules_writers(const struct rules *);
 
 /* Returns NULL, or why this is not the name of a client. */
 const char *rules_name_fault(struct wire_text);

@@ -18,16 +18,21 @@ uint64_t growth_dropped_bytes(const struct kv *kv)
 	return kv->sessions.dropped * (kv->version >= 5 ? ABBREVIATED_BYTES : DROPPED_BYTES);
 }
 
+/* It leaves out the digits of the indexes, so that it changes only when a command changes keys or leases. */
+uint64_t kv_data_bytes(const struct kv *kv)
+{
+	return kv->records.bytes + kv->records.count * KEY_LINE_BYTES + kv_timers(kv) * TIMER_BYTES +
+	       (uint64_t)kv->leases.count * LEASE_LINE_BYTES + OTHER_BYTES;
+}
+
 uint64_t kv_snapshot_bytes(const struct kv *kv)
 {
 	uint64_t digits = 1;
 
 	for (uint64_t index = kv->applied; index >= 10; index /= 10)
 		digits++;
-	return kv->records.bytes + kv->records.count * (KEY_LINE_BYTES + digits) + kv->sessions.reply_bytes +
-	       kv_timers(kv) * TIMER_BYTES + deletions_bytes(&kv->deletions, kv->applied) +
-	       growth_session_bytes(kv, kv->sessions.count) + growth_dropped_bytes(kv) +
-	       (uint64_t)kv->leases.count * LEASE_LINE_BYTES + OTHER_BYTES;
+	return kv_data_bytes(kv) + kv->records.count * digits + kv->sessions.reply_bytes +
+	       deletions_bytes(&kv->deletions, kv->applied) + growth_session_bytes(kv, kv->sessions.count) + growth_dropped_bytes(kv);
 }
 
 static bool txn_grows(const struct op_list *ops)

@@ -232,6 +232,7 @@ void kv_loaded(struct kv *, uint64_t index);
 uint64_t kv_keys(const struct kv *);
 uint64_t kv_bytes(const struct kv *);           /* of keys and values */
 uint64_t kv_snapshot_bytes(const struct kv *);  /* an estimate */
+uint64_t kv_data_bytes(const struct kv *);      /* the part of it for keys, timers and leases; never 0 */
 uint64_t kv_sessions(const struct kv *);
 uint64_t kv_leases(const struct kv *);
 uint64_t kv_stamp(const struct kv *);           /* the greatest stamp of an applied request */

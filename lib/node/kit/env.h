@@ -22,7 +22,7 @@ struct counters {
 	uint64_t leader_changes;
 	uint64_t scrubs, damaged_files, repairs;
 	uint64_t writes, ticks;         /* for lockstep: the dispatched writes, and the lines of the type `tick` */
-	uint64_t rights_checksum, rights_refusals;      /* as the local netfault has last reported them */
+	uint64_t rights_checksum, rights_refusals, rights_writers;      /* from the local netfault's last report */
 	uint64_t strangers;             /* messages from the nodes of another cluster */
 	uint64_t watches_canceled;      /* at the limit of their number or their bytes */
 	struct metrics_latency latency;

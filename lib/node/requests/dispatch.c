@@ -105,7 +105,7 @@ static bool claim_memory(struct requests *r, const struct origin *from, struct w
 		defer_write(r, from, body);
 	if (verdict != SPACE_REFUSE)
 		return verdict == SPACE_ACCEPT;
-	space_put_refusal(r->space, body.len, &text);
+	space_put_refusal(r->space, (struct space_write){ .len = body.len, .grows = true }, &text);
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
 	buf_release(&text);
 	return false;

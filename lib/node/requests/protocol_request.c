@@ -5,6 +5,7 @@
  * reply.  The outcome of a request that times out is indeterminate.
  *
  * The protocol holds the bodies, and runs only so many requests concurrently.  These limits have a ledger of their own.
+ * A second ledger counts the registers that each client has created at this node since its start.
  */
 #include "lib/node/requests/wait_class.h"
 #include "lib/base/err.h"
@@ -15,8 +16,9 @@
 
 enum { KEEP_BYTES = 1 << 16 };
 enum { RUNNING_MAX = 4096 };            /* PAXOS_REQUESTS_MAX also has room for the reserve */
+enum { REGISTERS_MAX = 65536 };         /* and so has PAXOS_REGISTERS_MAX */
 
-/* What a request adds to the load.  It is zeroed when the request ends. */
+/* The load of one request.  It is zeroed when the request ends. */
 struct charge {
 	uint32_t bytes;
 	uint16_t account;
@@ -25,7 +27,7 @@ struct charge {
 struct protocol_requests {
 	struct queue queue;             /* key: the request's number, which is its position plus 1.  Body: its struct charge. */
 	struct load running;
-	struct ledger ledger;
+	struct ledger ledger, created;
 };
 
 /* --- The load --- */
@@ -77,10 +79,20 @@ static bool is_protocol_type(const struct protocol *protocol, struct wire_text t
 	return false;
 }
 
-/* Even a read of a register logs its value.  These requests cannot wait for room, so their clients retry. */
-static bool has_room(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
+static bool refuse_if_too_many_registers(struct requests *r, const struct origin *from, uint16_t account)
 {
-	struct request_cost cost = consensus_own_request_cost(r->consensus, type, body);
+	static const struct load_limit limit = { .load.count = REGISTERS_MAX };
+	struct load total = { .count = consensus_registers(r->consensus).count };
+
+	if (ledger_admits(&r->protocol_requests->created, account, 0, total, &limit))
+		return false;
+	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "there are too many registers: the limit is 65536");
+	return true;
+}
+
+/* Even a read of a register logs its value.  These requests cannot wait for room, so their clients retry. */
+static bool has_room(struct requests *r, const struct origin *from, struct request_cost cost)
+{
 	enum space_verdict verdict;
 
 	if (!cost.bytes || !space_is_scarce(r->space, write_batch(r), cost.bytes))
@@ -95,6 +107,21 @@ static bool has_room(struct requests *r, const struct origin *from, struct wire_
 	return verdict == SPACE_ACCEPT;
 }
 
+/* Returns false if it has refused the request. */
+static bool admit(struct requests *r, const struct origin *from, struct request_cost cost)
+{
+	struct ledger *created = &r->protocol_requests->created;
+	uint64_t client = client_id_of(from->src);
+	uint16_t account = ledger_account(created, client);
+
+	if ((cost.creates && refuse_if_too_many_registers(r, from, account)) || !has_room(r, from, cost))
+		return false;
+	if (cost.creates && account)
+		ledger_charge(created, account, 0);
+	space_note_growth(r->space, client, cost.growth);
+	return true;
+}
+
 static bool receive(struct requests *r, const struct origin *origin, struct wire_text type, struct wire_text body)
 {
 	struct queue *queue = &r->protocol_requests->queue;
@@ -106,7 +133,8 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 		return false;
 	from.admin = false;     /* registers are data */
 	charge.account = ledger_account(&r->protocol_requests->ledger, client_id_of(from.src));
-	if (wait_refuse_if_full(r, &from, body) || refuse_if_busy(r, &from, charge) || !has_room(r, &from, type, body))
+	if (wait_refuse_if_full(r, &from, body) || refuse_if_busy(r, &from, charge) ||
+	    !admit(r, &from, consensus_own_request_cost(r->consensus, type, body)))
 		return true;
 	add_charge(r->protocol_requests, charge);
 	queue_push(queue, number, &from, (struct wire_text){ (const char *)&charge, sizeof(charge) });
@@ -175,6 +203,7 @@ static struct queue *open_class(struct requests *r)
 static void close_class(struct requests *r)
 {
 	ledger_release(&r->protocol_requests->ledger);
+	ledger_release(&r->protocol_requests->created);
 	free(r->protocol_requests);
 }
 

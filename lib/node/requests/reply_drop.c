@@ -53,8 +53,7 @@ struct reply_drop {
 	uint64_t index;                 /* of its entry, or 0 */
 	uint64_t applied_ns;
 	int64_t droppable;              /* at its start */
-	size_t len;                     /* of the write that started it, or 0 */
-	bool grows;
+	struct space_write write;       /* that started it, unless its length is 0 */
 	bool is_for_follower;
 	uint64_t retry_ns;              /* no round starts earlier, because the last one has failed */
 	uint64_t follower_check_ns;     /* the earliest time to count the idle replies again */
@@ -109,7 +108,7 @@ static int64_t droppable_bytes(const struct requests *r)
 	return bytes >= useful_bytes(r) && space_log_fits(r->space, LOG_BYTES) ? (int64_t)bytes : 0;
 }
 
-static void start_round(struct requests *r, int64_t droppable, size_t len, bool grows)
+static void start_round(struct requests *r, int64_t droppable, struct space_write write)
 {
 	struct reply_drop *drop = r->reply_drop;
 
@@ -118,23 +117,22 @@ static void start_round(struct requests *r, int64_t droppable, size_t len, bool 
 	drop->started_ns = r->env->now_ns;
 	drop->droppable = droppable;
 	drop->index = 0;
-	drop->len = len;
-	drop->grows = grows;
+	drop->write = write;
 	drop->is_for_follower = false;
 }
 
-bool reply_drop_start(struct requests *r, size_t len, bool grows)
+bool reply_drop_start(struct requests *r, struct space_write write)
 {
 	int64_t droppable = droppable_bytes(r);
 
 	if (reply_drop_is_running(r))
 		return true;
 	/* A write that would not fit even without any replies must not cost the clients theirs. */
-	if (!droppable || !space_could_admit(r->space, len, grows, droppable))
+	if (!droppable || !space_could_admit(r->space, write, droppable))
 		return false;
-	if (space_lack_is_of_minority(r->space, len, grows))
+	if (space_lack_is_of_minority(r->space, write))
 		return false;
-	start_round(r, droppable, len, grows);
+	start_round(r, droppable, write);
 	return true;
 }
 
@@ -145,7 +143,7 @@ static bool is_due_for_quorum(struct requests *r, int64_t droppable)
 
 	if (r->env->now_ns - drop->applied_ns < r->env->options->election_min_ns && droppable < drop->droppable / 2)
 		return false;
-	return space_is_low(r->space) && !space_lack_is_of_minority(r->space, 0, true);
+	return space_is_low(r->space) && !space_lack_is_of_minority(r->space, (struct space_write){ .grows = true });
 }
 
 static bool is_due_for_follower(struct requests *r)
@@ -169,9 +167,9 @@ static void start_early(struct requests *r)
 	if (!droppable)
 		return;
 	if (is_due_for_quorum(r, droppable)) {
-		start_round(r, droppable, 0, false);
+		start_round(r, droppable, (struct space_write){ 0 });
 	} else if (is_due_for_follower(r)) {
-		start_round(r, droppable, 0, false);
+		start_round(r, droppable, (struct space_write){ 0 });
 		r->reply_drop->is_for_follower = true;
 	}
 }
@@ -246,7 +244,7 @@ static bool has_settled(struct requests *r)
 {
 	const struct reply_drop *drop = r->reply_drop;
 
-	if (!drop->len || space_admit(r->space, (struct space_batch){ 0 }, drop->len, drop->grows) != SPACE_REFUSE)
+	if (!drop->write.len || space_admit(r->space, (struct space_batch){ 0 }, drop->write) != SPACE_REFUSE)
 		return true;
 	/* Memory is free immediately, and disk space only after a snapshot. */
 	if (r->env->counters->memory.is_scarcer && !r->env->options->is_volatile)

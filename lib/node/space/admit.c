@@ -12,11 +12,18 @@ int64_t space_cost(size_t len, bool grows)
 }
 
 /* A write may use up the margin, so that the node becomes low rather than refusing only the longer writes. */
-struct room space_needed_room(const struct space *s, size_t len, bool grows)
+struct room space_needed_room(const struct space *s, struct space_write w)
 {
-	int64_t state = space_cost(len, true) - s->measured.margin;
+	int64_t state = space_cost(w.len, true) + (w.leaves ? w.leaves : -s->measured.margin);
 
-	return (struct room){ .state = grows ? MAX(state, 1) : 0, .log = space_cost(len, false) };
+	return (struct room){ .state = w.grows ? MAX(state, 1) : 0, .log = space_cost(w.len, false) };
+}
+
+int64_t space_needed_headroom(const struct space *s, struct space_write w)
+{
+	int64_t cost = space_cost(w.len, true), margin = s->measured.margin;
+
+	return w.leaves ? margin + w.leaves + cost : MAX(margin, cost);
 }
 
 static int64_t batch_bytes(struct space_batch batch)
@@ -29,45 +36,50 @@ int64_t space_in_flight(const struct space *s, struct space_batch batch)
 	return (int64_t)(space_logged_bytes(s) - s->measured.applied_bytes) + batch_bytes(batch);
 }
 
-static enum space_verdict disk_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+/* The entries in flight may be those of the same client, which then has to leave that much more. */
+static int64_t in_flight_before(const struct space *s, struct space_batch batch, struct space_write w)
+{
+	return space_in_flight(s, batch) * (w.leaves ? 2 : 1);
+}
+
+static enum space_verdict disk_verdict(const struct space *s, struct space_batch batch, struct space_write w)
 {
 	int64_t margin = s->measured.margin, headroom = space_headroom(s), batched = batch_bytes(batch);
-	int64_t cost = space_cost(len, grows);
-	int64_t least = grows ? MAX(margin, cost) : margin / 4 + cost;
+	int64_t least = w.grows ? space_needed_headroom(s, w) : margin / 4 + space_cost(w.len, false);
 
-	if (grows && s->low)
+	if (w.grows && s->low)
 		return SPACE_REFUSE;
 	if (headroom - batched < least && !s->exhausted)
 		return SPACE_WAIT;
-	if (space_above_floor(s) - batched < space_cost(len, false) || (grows && headroom < least))
+	if (space_above_floor(s) - batched < space_cost(w.len, false) || (w.grows && headroom < least))
 		return SPACE_REFUSE;
-	return grows && headroom - batched - space_in_flight(s, batch) < least ? SPACE_WAIT : SPACE_ACCEPT;
+	return w.grows && headroom - batched - in_flight_before(s, batch, w) < least ? SPACE_WAIT : SPACE_ACCEPT;
 }
 
-static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+static enum space_verdict own_verdict(const struct space *s, struct space_batch batch, struct space_write w)
 {
-	enum space_verdict disk = disk_verdict(s, batch, len, grows);
-	enum space_verdict memory = grows ? space_memory_verdict(s, space_in_flight(s, batch), len) : SPACE_ACCEPT;
+	enum space_verdict disk = disk_verdict(s, batch, w);
+	enum space_verdict memory = w.grows ? space_memory_verdict(s, in_flight_before(s, batch, w), w) : SPACE_ACCEPT;
 
 	return MAX(disk, memory);
 }
 
 /* A report may or may not include the entries in flight, so a write waits for those rather than being refused. */
-static enum space_verdict quorum_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+static enum space_verdict quorum_verdict(const struct space *s, struct space_batch batch, struct space_write w)
 {
-	struct room needed = space_needed_room(s, len, grows);
-	int64_t unapplied = space_in_flight(s, batch);
+	struct room needed = space_needed_room(s, w);
+	int64_t unapplied = in_flight_before(s, batch, w);
 
 	if (s->quorum.state < needed.state || s->quorum.log < needed.log)
 		return SPACE_REFUSE;
-	if ((grows && s->quorum.state - 2 * unapplied < needed.state) || s->quorum.log - unapplied < needed.log)
+	if ((w.grows && s->quorum.state - 2 * unapplied < needed.state) || s->quorum.log - unapplied < needed.log)
 		return batch.count || apply_index(s->apply) < storage_last_index(s->storage) ? SPACE_WAIT : SPACE_ACCEPT;
 	return SPACE_ACCEPT;
 }
 
-enum space_verdict space_verdict(const struct space *s, struct space_batch batch, size_t len, bool grows)
+enum space_verdict space_verdict(const struct space *s, struct space_batch batch, struct space_write w)
 {
-	enum space_verdict own = own_verdict(s, batch, len, grows), quorum = quorum_verdict(s, batch, len, grows);
+	enum space_verdict own = own_verdict(s, batch, w), quorum = quorum_verdict(s, batch, w);
 
 	return MAX(own, quorum);
 }
@@ -77,47 +89,48 @@ bool space_is_scarce(struct space *s, struct space_batch batch, size_t len)
 	space_measure_if_older(s, FRESH_NS);
 	if (!s->peers && !s->low && space_in_flight(s, batch) + space_cost(len, false) < s->measured.plenty)
 		return false;
-	return space_verdict(s, batch, len, true) != SPACE_ACCEPT || own_verdict(s, batch, len, false) != SPACE_ACCEPT;
+	return space_verdict(s, batch, (struct space_write){ len, true, space_shared_room(s) }) != SPACE_ACCEPT ||
+	       own_verdict(s, batch, (struct space_write){ .len = len }) != SPACE_ACCEPT;
 }
 
-enum space_verdict space_admit(struct space *s, struct space_batch batch, size_t len, bool grows)
+enum space_verdict space_admit(struct space *s, struct space_batch batch, struct space_write w)
 {
 	enum space_verdict verdict;
 
 	space_measure(s);
-	verdict = space_verdict(s, batch, len, grows);
-	if (verdict == SPACE_REFUSE && own_verdict(s, batch, len, grows) == SPACE_REFUSE) {
-		s->refused_bytes = len;
+	verdict = space_verdict(s, batch, w);
+	space_note_verdict(s, w, verdict);
+	if (verdict == SPACE_REFUSE && own_verdict(s, batch, w) == SPACE_REFUSE) {
+		s->refused = w;
 		s->refused_ns = s->env->now_ns;
-		space_update_quorum(s, space_needed_room(s, len, grows));
+		space_update_quorum(s, space_needed_room(s, w));
 		if (consensus_view(s->consensus)->transferring)
 			return SPACE_WAIT;
 	} else if (verdict == SPACE_WAIT) {
-		space_want(s, len, grows);
-		s->wants_no_disk = disk_verdict(s, batch, len, grows) == SPACE_ACCEPT;
+		space_want(s, w);
+		s->wants_no_disk = disk_verdict(s, batch, w) == SPACE_ACCEPT;
 	}
 	return verdict;
 }
 
-void space_want(struct space *s, size_t len, bool grows)
+void space_want(struct space *s, struct space_write w)
 {
-	s->wanted = len;
-	s->wanted_grows = grows;
+	s->wanted = w;
 	s->wants_no_disk = false;
 	s->claims.wanted = 0;
 }
 
-bool space_could_admit(const struct space *s, size_t len, bool grows, int64_t freed)
+bool space_could_admit(const struct space *s, struct space_write w, int64_t freed)
 {
 	/* The freed bytes are in the present snapshot, and in the room that is kept for the next one. */
-	if (space_log_room(s) + 2 * freed < 2 * (int64_t)len)
+	if (space_log_room(s) + 2 * freed < 2 * (int64_t)w.len)
 		return false;
-	return !grows || space_memory_needed(s, len) <= space_memory_room(s) + 2 * freed;
+	return !w.grows || space_memory_needed(s, w) <= space_memory_room(s) + 2 * freed;
 }
 
 bool space_is_freeing(const struct space *s)
 {
-	return s->wanted;
+	return s->wanted.len;
 }
 
 /* --- Messages --- */
@@ -196,7 +209,7 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 		return false;
 	note_size(s, bytes, peak);
 	if (space_headroom(s) < entries_cost(s, bytes) && !s->exhausted) {
-		space_want(s, bytes, true);
+		space_want(s, (struct space_write){ .len = bytes, .grows = true });
 		return true;
 	}
 	s->dropping = !space_entries_fit(s, bytes) || space_follower_avoids_peak(s, peak);

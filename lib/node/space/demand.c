@@ -96,7 +96,7 @@ enum space_verdict space_claim(struct space *s, struct space_batch batch, struct
 	if (demand.timer_bytes && space_memory_for_claims(s) < 0)
 		return SPACE_REFUSE;
 	if (space_claim_must_wait(s, bytes)) {
-		space_want(s, body.len, false);
+		space_want(s, (struct space_write){ .len = body.len });
 		s->wants_no_disk = true;
 		s->claims.wanted = bytes;
 		return SPACE_WAIT;

@@ -141,16 +141,16 @@ int64_t space_memory_room(const struct space *s)
 /* --- Writes --- */
 
 /* A write may use up the margin, so that the node becomes low rather than refusing only the longer writes. */
-int64_t space_memory_needed(const struct space *s, size_t len)
+int64_t space_memory_needed(const struct space *s, struct space_write w)
 {
-	int64_t peak = has_budget(s) ? MAX(peak_of_value(s, len) - s->memory.peak, 0) : 0;
+	int64_t peak = has_budget(s) ? MAX(peak_of_value(s, w.len) - s->memory.peak, 0) : 0;
 
-	return MAX((int64_t)len + peak - s->memory.margin, 1);
+	return MAX((int64_t)w.len + peak + (w.leaves ? w.leaves : -s->memory.margin), 1);
 }
 
-enum space_verdict space_memory_verdict(const struct space *s, int64_t in_flight, size_t len)
+enum space_verdict space_memory_verdict(const struct space *s, int64_t in_flight, struct space_write w)
 {
-	int64_t room = space_memory_room(s), needed = space_memory_needed(s, len);
+	int64_t room = space_memory_room(s), needed = space_memory_needed(s, w);
 
 	if (room < needed)
 		return SPACE_REFUSE;
@@ -159,7 +159,7 @@ enum space_verdict space_memory_verdict(const struct space *s, int64_t in_flight
 
 int64_t space_memory_plenty(const struct space *s)
 {
-	return space_memory_room(s) / (GROWTH_PER_LOGGED_BYTE + COPIES_OF_A_VALUE);
+	return (space_memory_room(s) - space_shared_room(s)) / (GROWTH_PER_LOGGED_BYTE + COPIES_OF_A_VALUE);
 }
 
 /* --- Peaks and claims --- */

@@ -268,10 +268,10 @@ static void note_leadership(struct space *s)
 	s->transfers = 0;
 }
 
-bool space_lack_is_of_minority(struct space *s, size_t len, bool grows)
+bool space_lack_is_of_minority(struct space *s, struct space_write w)
 {
 	uint64_t outage_ns = REPORT_TIMEOUTS * s->env->options->election_max_ns, others = 0;
-	struct room needed = space_needed_room(s, len, grows);
+	struct room needed = space_needed_room(s, w);
 	struct survey v;
 
 	note_leadership(s);

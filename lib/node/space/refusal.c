@@ -15,19 +15,19 @@ static uint64_t whole_mib(uint64_t bytes)
 
 /* --- Errors --- */
 
-static bool peer_lacks_room(const struct space_peer *p, size_t len)
+static bool peer_lacks_room(const struct space_peer *p, struct space_write w)
 {
-	return MIN(p->room.state, p->room.log) < 2 * (int64_t)len;
+	return MIN(p->room.state - w.leaves, p->room.log) < space_cost(w.len, true);
 }
 
-static bool self_lacks_room(const struct space *s, size_t len)
+static bool self_lacks_room(const struct space *s, struct space_write w)
 {
-	return space_own_room(s).state < 2 * (int64_t)len || space_memory_room(s) < space_memory_needed(s, len);
+	return space_own_room(s).state - w.leaves < space_cost(w.len, true) || space_memory_room(s) < space_memory_needed(s, w);
 }
 
-static bool self_lacks_memory(const struct space *s, size_t len)
+static bool self_lacks_memory(const struct space *s, struct space_write w)
 {
-	return space_memory_is_scarcer(s) || (!s->low && space_memory_room(s) < space_memory_needed(s, len));
+	return space_memory_is_scarcer(s) || (!s->low && space_memory_room(s) < space_memory_needed(s, w));
 }
 
 /* The nodes without room, and the first budget among them that is the cause; 0 if their disks are. */
@@ -37,29 +37,31 @@ struct culprits {
 	const char *source;             /* of that budget, if it is this node's */
 };
 
-static struct culprits find_culprits(const struct space *s, size_t len)
+static struct culprits find_culprits(const struct space *s, struct space_write w)
 {
 	struct culprits c = { 0 };
 
 	for (const struct space_peer *p = s->peer; p < s->peer + s->peers; p++) {
-		if (!peer_lacks_room(p, len))
+		if (!peer_lacks_room(p, w))
 			continue;
 		buf_printf(&c.names, "%s'%s'", c.names.len ? ", " : "", p->name);
 		c.budget = c.budget ? c.budget : p->memory_budget;
 	}
-	if (c.names.len && !self_lacks_room(s, len))
+	if (c.names.len && !self_lacks_room(s, w))
 		return c;
 	buf_printf(&c.names, "%s'%s'", c.names.len ? ", " : "", s->env->id);
-	c.budget = self_lacks_memory(s, len) ? s->env->options->memory.bytes : 0;
+	c.budget = self_lacks_memory(s, w) ? s->env->options->memory.bytes : 0;
 	c.source = s->env->options->memory.source;
 	return c;
 }
 
-void space_put_refusal(const struct space *s, size_t len, struct buf *text)
+void space_put_refusal(const struct space *s, struct space_write w, struct buf *text)
 {
-	struct culprits c = find_culprits(s, len);
+	struct culprits c = find_culprits(s, w);
 
 	buf_printf(text, "%sno room for this write on %.*s", c.budget ? WIRE_MEMORY_FULL : WIRE_DISK_FULL, (int)c.names.len, c.names.at);
+	if (w.leaves && space_refuses_clients(s))
+		buf_puts(text, "; the rest is kept for other clients");
 	if (c.budget)
 		buf_printf(text, "; the budget is %" PRIu64 " MiB%s%s; " MEMORY_REMEDY, whole_mib(c.budget),
 			   c.source ? ", set by " : "", c.source ? c.source : "");
@@ -127,10 +129,10 @@ void space_log_shortage(struct space *s)
 
 /* --- The status --- */
 
-/* A write that is longer than the margin can be refused while short ones still fit. */
+/* A write that is longer than the margin, or that of one client, can be refused while others still fit. */
 static bool has_refused_recently(const struct space *s)
 {
-	return s->refused_bytes && s->env->now_ns - s->refused_ns < REFUSAL_SHOWN_NS;
+	return s->refused.len && (s->env->now_ns - s->refused_ns < REFUSAL_SHOWN_NS || space_refuses_clients(s));
 }
 
 void space_put_status(struct space *s, json_t *status)
@@ -138,8 +140,10 @@ void space_put_status(struct space *s, json_t *status)
 	bool refuses_for_disk, refuses_for_memory;
 
 	space_measure_if_older(s, FRESH_NS);
-	refuses_for_disk = has_refused_recently(s) && space_headroom(s) + s->measured.gain < space_cost(s->refused_bytes, true);
-	refuses_for_memory = has_refused_recently(s) && space_memory_room(s) < space_memory_needed(s, s->refused_bytes);
+	refuses_for_disk = has_refused_recently(s) && space_headroom(s) + s->measured.gain < space_needed_headroom(s, s->refused);
+	refuses_for_memory = has_refused_recently(s) && space_memory_room(s) < space_memory_needed(s, s->refused);
+	if (space_refuses_clients(s))
+		json_object_set_new(status, "clients_refused", json_true());
 	space_put_memory_status(s, status, is_low_on_memory(s) || refuses_for_memory || (refuses_for_disk && space_files_use_memory(s)));
 	/* Free space changes from run to run, which a simulated run must not. */
 	if (!s->measured.disk.total || space_files_use_memory(s) || (s->env->options->lockstep && !is_low_on_disk(s)))

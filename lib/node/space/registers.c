@@ -36,7 +36,7 @@ bool space_admit_register(struct space *s, size_t bytes, bool grows)
 	if (space_register_fits(s, bytes + (grows ? (size_t)s->measured.largest_register : 0)))
 		return !grows || (int64_t)bytes <= space_memory_below_ceiling(s);
 	if (!s->exhausted)
-		space_want(s, bytes, true);
+		space_want(s, (struct space_write){ .len = bytes, .grows = true });
 	return false;
 }
 

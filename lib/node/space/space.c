@@ -83,7 +83,7 @@ static bool separate_old_log(struct space *s)
 
 static bool wants_disk(const struct space *s)
 {
-	return s->wanted && !s->wants_no_disk;
+	return s->wanted.len && !s->wants_no_disk;
 }
 
 /* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
@@ -94,7 +94,7 @@ static bool make_room(struct space *s)
 	bool trimming = space_trim_log(s, wants_disk(s) || space_headroom(s) < m->margin);
 
 	if (space_headroom(s) >= m->margin / 2)
-		least = MAX(least, m->needed / 16);
+		least = MAX(least, m->needed / STATE_PER_USEFUL_GAIN);
 	if (space_headroom(s) >= m->margin && !wants_disk(s))
 		least = MAX(least, m->rewrite / 4);
 	space_measure(s);
@@ -138,11 +138,11 @@ void space_turn(struct space *s)
 {
 	const struct measurement *m = &s->measured;
 	struct store *store = storage_store(s->storage);
-	bool waited = s->wanted, tight;
+	bool waited = s->wanted.len, tight;
 
 	space_release_claims(s);
 	snapshot_while_it_fits(s);
-	if (s->wanted || (s->memory.is_low && apply_index(s->apply) != s->memory.applied))
+	if (s->wanted.len || (s->memory.is_low && apply_index(s->apply) != s->memory.applied))
 		space_measure(s);
 	else
 		space_measure_if_older(s, storage_pending_bytes(s->storage) || apply_is_behind(s->apply) ? FRESH_NS : IDLE_NS);
@@ -160,11 +160,12 @@ void space_turn(struct space *s)
 	s->low = space_is_stalled(s) || (space_headroom(s) < m->margin && (s->low || s->exhausted));
 	space_log_shortage(s);
 	space_note_commit(s);
-	space_update_quorum(s, space_needed_room(s, 0, true));
+	space_update_quorum(s, space_needed_room(s, (struct space_write){ .grows = true }));
+	space_update_clients(s);
 	space_help_stalled_followers(s);
 	if (waited && !space_claim_must_wait(s, s->claims.wanted) &&
-	    space_verdict(s, (struct space_batch){ 0 }, s->wanted, s->wanted_grows) != SPACE_WAIT) {
-		s->wanted = 0;
+	    space_verdict(s, (struct space_batch){ 0 }, s->wanted) != SPACE_WAIT) {
+		s->wanted.len = 0;
 		env_repeat_turn(s->env);
 	}
 }

@@ -20,6 +20,7 @@
  *
  * The room for the state is also limited by the memory budget (memory.c).  A node that is low on memory refuses the same
  * writes, and a follower without memory stalls in the same way.  demand.c limits long requests and long replies.
+ * Under rights, clients.c keeps the last of the room from the client that has filled the store.
  *
  * Invariants:
  * - The log grows only into space that was free at the last measurement, and a floor remains for elections.
@@ -49,23 +50,36 @@ void space_put_status(struct space *, json_t *status);
 /* The writes that the leader has accepted in this turn, and has not appended to the log yet. */
 struct space_batch { size_t count, bytes; };
 
+struct space_write {
+	size_t len;
+	bool grows;                     /* it can make the state larger */
+	int64_t leaves;                 /* the room that must remain for other clients; it then cannot use the margin either */
+};
+
 enum space_verdict { SPACE_ACCEPT, SPACE_WAIT, SPACE_REFUSE };
 
 /* A quick test.  False if every write of this length is accepted, so that space_admit need not be called. */
 bool space_is_scarce(struct space *, struct space_batch, size_t len);
-/* May a write of this length be proposed?  `grows`: it can make the state larger. */
-enum space_verdict space_admit(struct space *, struct space_batch, size_t len, bool grows);
+/* A client's id comes from client_id_of.  It is CLIENT_UNNAMED if it is not known. */
+struct space_write space_write_of(const struct space *, uint64_t client, size_t len, bool grows);
+/* Decides whether the write may be proposed. */
+enum space_verdict space_admit(struct space *, struct space_batch, struct space_write);
+/* While this is true, call the second function after each applied command. */
+bool space_follows_growth(const struct space *);
+void space_note_applied(struct space *, uint64_t client);
+/* Counts bytes that a client adds without a command, which are those of registers. */
+void space_note_growth(struct space *, uint64_t client, int64_t bytes);
 /* Call after space_admit has accepted a write.  Claims the memory of its stored reply and of its timers. */
 enum space_verdict space_claim(struct space *, struct space_batch, struct wire_text body);
 /* False if this node lacks the memory to handle a request of any kind.  The second function appends the error's text and a NUL. */
 bool space_request_fits(struct space *, struct wire_text body);
 void space_put_request_refusal(const struct space *, struct buf *text);
 /* False if the write would not fit even if the state were smaller by `freed` bytes of a snapshot. */
-bool space_could_admit(const struct space *, size_t len, bool grows, int64_t freed);
+bool space_could_admit(const struct space *, struct space_write, int64_t freed);
 /* True from a SPACE_WAIT until it is worth asking again. */
 bool space_is_freeing(const struct space *);
 /* Appends the text of the error for SPACE_REFUSE, which names the nodes without room, and a NUL byte. */
-void space_put_refusal(const struct space *, size_t len, struct buf *text);
+void space_put_refusal(const struct space *, struct space_write, struct buf *text);
 /* True if an internal entry or record of this size fits, such as a lease's expiry.  It may use half of the floor. */
 bool space_log_fits(const struct space *, size_t bytes);
 /* By how many bytes the log can grow without using the floor. */
@@ -122,7 +136,7 @@ bool space_is_low(struct space *);
  * True if only a minority's disks lack the room for this write, so that it will soon fit without any loss of state.  Either
  * the leadership is about to move to a node with room, or the member that completes a quorum with room is only briefly silent.
  */
-bool space_lack_is_of_minority(struct space *, size_t len, bool grows);
+bool space_lack_is_of_minority(struct space *, struct space_write);
 /* The state may grow by this much on a low node before it endangers the next snapshot. */
 int64_t space_tolerated_growth(const struct space *);
 /* The fewest bytes by which the state must shrink for its snapshot to fit a stalled follower.  0: no follower needs that. */

@@ -2,9 +2,11 @@
 #ifndef NODE_SPACE_STATE_H
 #define NODE_SPACE_STATE_H
 
+#include "lib/node/space/growers.h"
 #include "lib/node/space/space.h"
 
 enum { RECORD_BYTES = 128 };            /* that the log adds to a command, at most */
+enum { STATE_PER_USEFUL_GAIN = 16 };    /* a snapshot is worth its cost if it frees this part of its size */
 #define MS UINT64_C(1000000)
 #define FRESH_NS (10 * MS)              /* a measurement is good for this long */
 
@@ -53,6 +55,14 @@ struct claims {
 	int64_t wanted;                 /* by the write that waits */
 };
 
+/* See clients.c. */
+struct client_room {
+	bool is_near_limit;             /* the growth is being followed */
+	struct growers growers;
+	int64_t data_bytes;             /* kv_data_bytes after the last command; 0: not known yet */
+	int64_t refused_room;           /* that the refused writes of named clients need; 0: none is refused */
+};
+
 /* The current segment was ended early to free space. */
 struct segment_end {
 	bool pending;                   /* the next segment is not durable yet */
@@ -95,15 +105,17 @@ struct space {
 	struct memory_measurement memory;
 
 	/* admit.c */
-	size_t wanted;                  /* the length of a write that waits for room, or 0 */
-	bool wanted_grows;
+	struct space_write wanted;      /* waits for room, unless its length is 0 */
 	bool wants_no_disk;             /* it waits only for the entries in flight, and this disk has room */
-	size_t refused_bytes;           /* of the last write that this node itself had no room for */
+	struct space_write refused;     /* the last write that this node itself had no room for */
 	uint64_t refused_ns;
 	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
 	size_t dropped_bytes;           /* the room that the largest message has needed since the log reached this index */
 	int64_t dropped_peak;           /* the same for its memory: see demand.c */
 	uint64_t dropped_index;
+
+	/* clients.c */
+	struct client_room clients;
 
 	/* demand.c */
 	struct claims claims;
@@ -175,11 +187,11 @@ bool space_memory_is_scarcer(const struct space *);
 bool space_files_use_memory(const struct space *);
 void space_measure_memory_as_disk(const struct space *, struct store_space *);
 void space_update_memory_low(struct space *);
-/* By how much the state may still grow, and how much of that a growing write of this length needs. */
+/* By how much the state may still grow, and how much of that a growing write needs. */
 int64_t space_memory_room(const struct space *);
-int64_t space_memory_needed(const struct space *, size_t len);
+int64_t space_memory_needed(const struct space *, struct space_write);
 /* For a write that grows the state. */
-enum space_verdict space_memory_verdict(const struct space *, int64_t in_flight, size_t len);
+enum space_verdict space_memory_verdict(const struct space *, int64_t in_flight, struct space_write);
 /* While less than this is in flight, every write fits. */
 int64_t space_memory_plenty(const struct space *);
 /* The room for the peak of one request, and for claims: see demand.c. */
@@ -187,13 +199,21 @@ int64_t space_memory_for_peak(const struct space *);
 int64_t space_memory_for_claims(const struct space *);
 /* Takes back the spare memory that such a peak needs. */
 void space_memory_expect_peak(struct space *, int64_t bytes);
-/* What a follower or an acceptor may still add to its state. */
+/* The bytes that a follower or an acceptor may still add to its state. */
 int64_t space_memory_below_ceiling(const struct space *);
 bool space_memory_fits_backlog(const struct space *, uint64_t bytes);
 /* True if a peer's snapshot with this many bytes and records can be loaded. */
 bool space_memory_fits_snapshot(struct space *, uint64_t bytes, uint64_t lines);
 int64_t space_memory_largest_snapshot(const struct space *);
 void space_put_memory_status(const struct space *, json_t *status, bool is_low);
+
+/* --- clients.c --- */
+/* The most room that one client has to leave for the others.  0 unless the rights name several writers. */
+int64_t space_shared_room(const struct space *);
+void space_update_clients(struct space *);
+void space_note_verdict(struct space *, struct space_write, enum space_verdict);
+/* True while this leader refuses the usual writes of some named client. */
+bool space_refuses_clients(const struct space *);
 
 /* --- demand.c --- */
 /* 0 for a message of the usual size. */
@@ -241,10 +261,12 @@ void space_log_shortage(struct space *);
 int64_t space_in_flight(const struct space *, struct space_batch);
 /* The bytes that a write of this length uses, and the room that a node must report in order to accept it. */
 int64_t space_cost(size_t len, bool grows);
-struct room space_needed_room(const struct space *, size_t len, bool grows);
-enum space_verdict space_verdict(const struct space *, struct space_batch, size_t len, bool grows);
-/* A write of this length waits for room on the disk. */
-void space_want(struct space *, size_t len, bool grows);
+struct room space_needed_room(const struct space *, struct space_write);
+/* For a write that grows the state. */
+int64_t space_needed_headroom(const struct space *, struct space_write);
+enum space_verdict space_verdict(const struct space *, struct space_batch, struct space_write);
+/* The write waits for room on the disk. */
+void space_want(struct space *, struct space_write);
 /* True if this follower may store that many bytes of entries. */
 bool space_entries_fit(const struct space *, size_t bytes);
 

@@ -6,6 +6,7 @@
 enum { MARGIN = 128 << 10, TOTAL = 32 * MARGIN, PLENTY = TOTAL / 2, SHORT_WRITE = 100 };
 
 static const struct space_batch no_batch;
+static const struct space_write short_write = { .len = SHORT_WRITE, .grows = true };
 
 /* Makes the node measure this much free space, and react to it. */
 static void set_free(uint64_t bytes)
@@ -28,7 +29,7 @@ static void start(const char *leader)
 
 static enum space_verdict admit(size_t len, bool grows)
 {
-	return space_admit(node.space, no_batch, len, grows);
+	return space_admit(node.space, no_batch, (struct space_write){ .len = len, .grows = grows });
 }
 
 static void expect_status(const char *pattern)
@@ -76,8 +77,8 @@ static void the_writes_of_the_batch_count_against_the_room(void **state)
 {
 	(void)state;
 	start("n1");
-	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY / 8 }, SHORT_WRITE, true), SPACE_ACCEPT);
-	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY }, SHORT_WRITE, true), SPACE_WAIT);
+	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY / 8 }, short_write), SPACE_ACCEPT);
+	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY }, short_write), SPACE_WAIT);
 }
 
 static void a_write_waits_while_a_snapshot_frees_the_log(void **state)
@@ -259,7 +260,7 @@ static void a_refusal_names_the_nodes_without_room(void **state)
 	start("n1");
 	report("n2", FULL);
 	report("n3", LOW);
-	space_put_refusal(node.space, SHORT_WRITE, &text);
+	space_put_refusal(node.space, short_write, &text);
 	assert_non_null(strstr(text.at, "n2"));
 	assert_non_null(strstr(text.at, "n3"));
 	assert_null(strstr(text.at, "n1"));

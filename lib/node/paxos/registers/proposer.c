@@ -11,7 +11,7 @@
 static const char unknown_outcome[] = "the request may have taken effect or may do so later";
 static const char too_many_requests[] =
 	"too many register requests are pending on this node: the limits are 4096 requests and 256 MiB";
-static const char too_many_registers[] = "there are too many registers: the limit is 65536";
+static const char too_many_registers[] = "there are too many registers: the limit is 81920 for all clients together";
 static const char not_a_proposer[] = "this node lacks the proposer role, or is not a member of a cluster";
 static const char no_room[] = "this node has no disk space to log the register's value";
 static const char no_value[] = "the register has no value";

@@ -101,7 +101,8 @@ struct request_cost register_room_request_cost(const struct register_table *tabl
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
 	struct wire_value field[FIELDS];
 	const struct stored_register *reg;
-	size_t current, next, accepted;
+	struct request_cost cost;
+	size_t current, next;
 
 	wire_body(WIRE_NAMES("instance", "value", "to"), body, field);
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX))
@@ -112,9 +113,12 @@ struct request_cost register_room_request_cost(const struct register_table *tabl
 	current = record_bytes(instance, reg ? reg->len : 0);
 	next = record_bytes(instance, field[VALUE].json.len + field[TO].json.len);
 	if (wire_text_is(type, "propose"))
-		return (struct request_cost){ .bytes = current + 2 * MAX(current, next), .grows = true };
-	accepted = field[TO].kind == WIRE_ABSENT ? current : next;
-	return (struct request_cost){ .bytes = current + accepted, .grows = next > current, .creates = !reg };
+		cost = (struct request_cost){ .bytes = current + 2 * MAX(current, next), .grows = true };
+	else
+		cost = (struct request_cost){ .bytes = current + (field[TO].kind == WIRE_ABSENT ? current : next), .grows = next > current };
+	cost.creates = !reg;
+	cost.growth = MAX((int64_t)next - (reg ? (int64_t)current : 0), 0);
+	return cost;
 }
 
 /* The value may have come from another acceptor, and so be larger than the request's cost assumed. */

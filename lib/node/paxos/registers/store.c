@@ -171,6 +171,7 @@ struct registers_extent register_store_extent(const struct register_store *store
 	if (!table->oldest)
 		return (struct registers_extent){ 0 };
 	return (struct registers_extent){
+		.count = table->count,
 		.bytes = table->record_bytes,
 		.largest_bytes = table->largest_bytes,
 		.memory_bytes = COPIES * table->record_bytes + table->count * REGISTER_BYTES,
