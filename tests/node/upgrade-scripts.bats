@@ -4,10 +4,6 @@
 # inputs: .git netfault paxos-node raft-node
 # shellcheck disable=SC2154 # releases.bash and upgrade.bash set them
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-load releases.bash
 load upgrade.bash
 
 # prefixes PROGRAM: prints each prefix of up to five letters of each option, as a word that causes an error with the full name.

@@ -6,11 +6,6 @@
 # inputs: build/share/faultline/examples/database*
 # shellcheck disable=SC2154 # releases.bash and upgrade.bash set older, today and pids
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-load ../lib/eventually.bash
-load releases.bash
 load upgrade.bash
 
 write_with_ttl='"type":"write","key":"timed","value":1,"ttl":3600000'

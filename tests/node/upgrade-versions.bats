@@ -4,11 +4,6 @@
 # inputs: .git kv netfault paxos-node raft-node
 # shellcheck disable=SC2154 # releases.bash and upgrade.bash set older and today
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-load ../lib/eventually.bash
-load releases.bash
 load upgrade.bash
 
 write='"type":"write","key":"plain","value":1'

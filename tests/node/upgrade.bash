@@ -1,6 +1,12 @@
 # upgrade: a cluster of three hosts under load, each of which runs an older release or the current one.
 # shellcheck disable=SC2154 # releases.bash sets top and older
 
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load ../lib/eventually.bash
+load releases.bash
+
 setup() {
 	today=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	PATH=$today:$PATH

@@ -4,11 +4,6 @@
 # inputs: .git kv kvload lincheck netfault paxos-node raft-node tests/long/witnesses
 # shellcheck disable=SC2154,SC2034 # variables are shared with releases.bash and upgrade.bash
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-load ../lib/eventually.bash
-load releases.bash
 load upgrade.bash
 
 # refuses NODE: it is told there who has to be upgraded for what the older release does not know.
