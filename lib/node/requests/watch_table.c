@@ -3,8 +3,8 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/heap.h"
+#include "lib/node/keys/shares.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 
 struct watch_id {
@@ -28,30 +28,6 @@ static void *shrink(void *array, size_t *room, size_t count, size_t size)
 
 /* --- Clients --- */
 
-enum { CLIENT_HASH_BYTES = 6, CLIENT_HASH_DIGITS = 2 * CLIENT_HASH_BYTES };
-
-/*
- * A private name is @CLIENT/x.  If that is too long, it starts with @ and the hash of CLIENT, and has ~ after a second
- * hash (lib/netfault/rights/scope.h).  Returns that first hash for both forms, and an empty text for any other name.
- */
-static struct wire_text client_name(struct wire_text src, char hash[CLIENT_HASH_DIGITS + 1])
-{
-	unsigned char digest[crypto_generichash_BYTES];
-	size_t len = 1;
-
-	if (!src.len || *src.p != '@')
-		return wire_text_of("");
-	while (len < src.len && src.p[len] != '/' && src.p[len] != '~')
-		len++;
-	if (len < src.len && src.p[len] == '~' && len == 1 + 2 * CLIENT_HASH_DIGITS)
-		return (struct wire_text){ src.p + 1, CLIENT_HASH_DIGITS };
-	if (len == src.len || src.p[len] != '/')
-		return wire_text_of("");
-	crypto_generichash(digest, sizeof(digest), (const unsigned char *)src.p + 1, len - 1, NULL, 0);
-	sodium_bin2hex(hash, CLIENT_HASH_DIGITS + 1, digest, CLIENT_HASH_BYTES);
-	return (struct wire_text){ hash, CLIENT_HASH_DIGITS };
-}
-
 /* The larger of the client's two fractions, times both limits. */
 static uint64_t share_of(const struct watch_table *table, const struct watch_client *client)
 {
@@ -72,8 +48,8 @@ static const struct heap_order by_share = { sizeof(struct watch_client *), has_l
 
 static void join_client(struct watch_table *table, struct watch *w, struct wire_text src)
 {
-	char hash[CLIENT_HASH_DIGITS + 1];
-	struct trie_node *node = trie_hold(&table->clients, &table->client_memory, client_name(src, hash));
+	uint64_t id = client_id_of(src);
+	struct trie_node *node = trie_hold(&table->clients, &table->client_memory, (struct wire_text){ (const char *)&id, sizeof(id) });
 	struct watch_client *client = TRIE_ITEM(node, struct watch_client);
 
 	if (!client->count++) {
