@@ -56,6 +56,8 @@ enum wire_code {
 #define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"
 /* The name of such a feature. */
 #define WIRE_LONG_TTL "ttl of more than ten years"
+/* Error 11 contains this if a queue of the node is full. */
+#define WIRE_BUSY " are pending on this node"
 
 /* The longest time to live of a key: 36525 days, which cover any 100 years. */
 #define WIRE_TTL_MS_MAX UINT64_C(3155760000000)

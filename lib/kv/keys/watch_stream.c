@@ -379,8 +379,7 @@ static bool is_node_busy(struct watch_stream *w, const struct wire_line *answer)
 	char text[CLIENT_TEXT_BYTES];
 	uint64_t code;
 
-	return client_error(answer, &code, text) && code == WIRE_UNAVAILABLE && strstr(text, " are pending on this node") &&
-	       ++w->refusals <= REFUSALS_MAX;
+	return client_error(answer, &code, text) && code == WIRE_UNAVAILABLE && strstr(text, WIRE_BUSY) && ++w->refusals <= REFUSALS_MAX;
 }
 
 /* A renewal's reply confirms that the node has sent all events before its index. */

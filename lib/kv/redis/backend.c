@@ -49,11 +49,6 @@ static bool is_memory_full(const char *text)
 	return !strncmp(text, WIRE_MEMORY_FULL, strlen(WIRE_MEMORY_FULL));
 }
 
-static bool is_full(const char *text)
-{
-	return !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)) || is_memory_full(text);
-}
-
 void backend_describe(struct backend *b, enum backend_outcome outcome, char error[static BACKEND_ERROR_BYTES])
 {
 	const char *prefix = "ERR";
@@ -80,7 +75,7 @@ static bool is_lasting_refusal(const struct wire_line *reply)
 
 	if (!client_error(reply, &code, text) || code != WIRE_UNAVAILABLE)
 		return false;
-	return is_full(text) || strstr(text, WIRE_OUTDATED) || strstr(text, WIRE_MAYBE_OUTDATED);
+	return client_is_full_error(text) || strstr(text, WIRE_OUTDATED) || strstr(text, WIRE_MAYBE_OUTDATED);
 }
 
 /* A session's reply is lost.  Retries would get the same error. */
@@ -133,7 +128,7 @@ static enum backend_outcome classify(struct backend *b)
 	case WIRE_PRECONDITION:
 		return BACKEND_CONFLICT;
 	case WIRE_UNAVAILABLE:
-		return is_full(b->why) ? BACKEND_FULL : reword_outdated(b);
+		return client_is_full_error(b->why) ? BACKEND_FULL : reword_outdated(b);
 	case WIRE_MALFORMED:
 		return client_is_old_txn_refusal(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
 	case WIRE_FORBIDDEN:

@@ -74,7 +74,7 @@ void wait_refuse_too_many(struct requests *r, const struct origin *from, const c
 {
 	char text[160];
 
-	snprintf(text, sizeof(text), "too many %s are pending on this node: the limits are %zu requests and %.4g MiB", kind,
+	snprintf(text, sizeof(text), "too many %s" WIRE_BUSY ": the limits are %zu requests and %.4g MiB", kind,
 		 count_max, (double)r->limit.load.bytes / (1 << 20));
 	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text);
 }
