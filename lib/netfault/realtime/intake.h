@@ -20,7 +20,7 @@ struct port;
 /* The part of a port that belongs to this module. */
 struct intake_ticket {
 	bool is_waiting;
-	uint64_t deadline_ms;           /* its current line waits no longer; 0: that line has not waited */
+	uint64_t deadline_ms;           /* when its current line stops waiting; 0: that line has not waited */
 	struct linked_node link;
 };
 

@@ -54,7 +54,7 @@ static inline struct wire_text trie_text(const struct trie_node *node)
 	return (struct wire_text){ (const char *)(node + 1), node->len };
 }
 
-/* What malloc takes for a block of this size: a header of 8 bytes, in steps of 16, and at least 32. */
+/* The bytes that malloc uses for a block of this size: a header of 8 bytes, in steps of 16, and at least 32. */
 static inline size_t trie_block_bytes(size_t size)
 {
 	return size < 24 ? 32 : (size + 8 + 15) / 16 * 16;

@@ -72,7 +72,7 @@ void requests_turn(struct requests *);
 void requests_expire(struct requests *);
 /* True if something has happened since requests_turn that needs another turn immediately. */
 bool requests_need_turn(const struct requests *);
-/* What the watches hold, and their limits. */
+/* The number and memory of the watches, and their limits. */
 struct watch_usage {
 	size_t count, count_max, bytes, bytes_max;
 	const char *last_canceled;      /* the sender whose watch last ended at a limit, or "" */

@@ -16,7 +16,7 @@ struct watch_slot {
 	struct trie_node node;
 };
 
-/* What a term matches.  `value` is empty for any value. */
+/* The keys and values that a term matches.  `value` is empty for any value. */
 struct pattern {
 	enum watch_subject subject;
 	struct wire_text text, value;

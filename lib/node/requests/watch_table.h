@@ -37,7 +37,7 @@ struct watch {
 	uint16_t terms;
 	uint8_t state;                  /* enum watch_state */
 	bool has_for : 1;
-	bool has_gap : 1;               /* the changes from its position on are no longer kept */
+	bool has_gap : 1;               /* the history has dropped the changes at its position */
 	bool is_in_sweep : 1, has_sent : 1;     /* during a sweep: it is still a member; it has got an event */
 	struct watch_term term[];
 };
