@@ -296,6 +296,11 @@ rejoins() {
 	assert_regex "$(cat error)" 'is rejoining its cluster'
 }
 
+@test "a node that a crash has interrupted while it deleted files for room rejoins" {
+	stopped_cluster
+	rejoins 'touch n2/rejoining.part; rm n2/*.snapshot n2/manifest'
+}
+
 @test "a move that a crash has interrupted is completed" {
 	stopped_cluster
 	mkdir n2/damaged

@@ -10,11 +10,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define MOVING_MARKER ASIDE_MARKER ".part"
 #define RECORD_BEGIN "{\"aside\":\""
-enum { MARKER_BYTES = 128, SUBDIRECTORY_MODE = 0700 };
+enum {
+	MARKER_BYTES = 128,
+	SUBDIRECTORY_MODE = 0700,
+	START_BYTES = 128 << 10,        /* for the subdirectory, the marker, a manifest and the start of a segment */
+};
 
 /* A walk over the store's files in one folder. */
 struct visit {
@@ -59,13 +65,13 @@ static bool read_marker(int directory, const char *path, char name[static FOLDER
 
 bool aside_is_marked(const char *path)
 {
-	char file[PATH_MAX + sizeof(MOVING_MARKER)], name[FOLDER_NAME_BYTES_MAX];
+	char file[PATH_MAX + sizeof(MOVING_MARKER)];
 
 	snprintf(file, sizeof(file), "%s/" ASIDE_MARKER, path);
 	if (!access(file, F_OK))
 		return true;
 	snprintf(file, sizeof(file), "%s/" MOVING_MARKER, path);
-	return read_marker(AT_FDCWD, file, name);
+	return !access(file, F_OK);
 }
 
 static int write_marker(struct folder *f, const char *name, struct store_report *report)
@@ -99,31 +105,70 @@ static void close_subdirectory(struct folder *sub)
 	free(sub->path);
 }
 
-/* --- Moving --- */
+/* --- Making room --- */
 
-static int move_file(struct visit *v, const char *name)
+static int add_size(struct visit *v, const char *name)
 {
-	const struct folder *to = v->ctx;
+	int64_t size = folder_size(v->folder, name);
 
-	return renameat(v->folder->fd, name, to->fd, name) ? folder_fail(v->folder, "move", name, v->report) : 0;
+	*(uint64_t *)v->ctx += size > 0 ? (uint64_t)size : 0;
+	return 0;
 }
 
-int aside_resume(struct folder *f, struct store_report *report)
+static bool lacks_room(const struct folder *f, uint64_t freeable)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
-	struct folder sub;
+	struct statvfs fs;
+
+	return !fstatvfs(f->fd, &fs) && fs.f_blocks && (uint64_t)fs.f_bavail * fs.f_frsize + freeable < START_BYTES;
+}
+
+/* The peers can replace a snapshot more surely than the end of the log, so snapshots come first, and old files before new ones. */
+static int find_least_useful(struct visit *v, const char *name)
+{
+	char *least = v->ctx;
+	int order = !!store_segment_number(name) - !!store_segment_number(least);
+
+	if (strcmp(name, STORE_MANIFEST_NAME) != 0 && (!*least || (order ? order : strcmp(name, least)) < 0))
+		snprintf(least, FOLDER_NAME_BYTES_MAX, "%s", name);
+	return 0;
+}
+
+/* An empty file needs no block.  As a marker, it keeps a start from loading the files that remain. */
+static int write_empty_marker(struct folder *f, struct store_report *report)
+{
+	int fd = folder_open(f, MOVING_MARKER, O_WRONLY | O_CREAT);
+
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 || folder_flush_names(f) ? folder_fail(f, "write", MOVING_MARKER, report) : 0;
+}
+
+/* Deletes no file if even all of them would not free enough. */
+static int make_room(struct folder *f, struct store_report *report)
+{
+	uint64_t bytes = 0;
 	int rc;
 
-	if (f->fd < 0 || !read_marker(f->fd, MOVING_MARKER, name))
+	(void)folder_remove(f, STORE_RESERVE_NAME);
+	if (!lacks_room(f, 0))
 		return 0;
-	rc = open_subdirectory(f, name, &sub) ? visit_files(f, move_file, &sub, report) : folder_fail(f, "open", name, report);
-	if (!rc && (folder_flush_names(&sub) || folder_flush_names(f)))
-		rc = folder_fail(f, "flush", NULL, report);
-	close_subdirectory(&sub);
-	if (!rc && (folder_rename(f, MOVING_MARKER, ASIDE_MARKER) || folder_flush_names(f)))
-		rc = folder_fail(f, "rename", MOVING_MARKER, report);
+	rc = visit_files(f, add_size, &bytes, report);
+	if (rc || lacks_room(f, bytes))
+		return rc;
+	rc = write_empty_marker(f, report);
+	while (!rc && lacks_room(f, 0)) {
+		char name[FOLDER_NAME_BYTES_MAX] = "";
+
+		rc = visit_files(f, find_least_useful, name, report);
+		if (rc || !*name)
+			break;
+		if (folder_remove(f, name) || folder_flush_names(f))
+			rc = folder_fail(f, "remove", name, report);
+	}
 	return rc;
 }
+
+/* --- Moving --- */
 
 /* An existing subdirectory may be the operator's. */
 static int make_subdirectory(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX], struct store_report *report)
@@ -137,26 +182,52 @@ static int make_subdirectory(struct folder *f, char name[static FOLDER_NAME_BYTE
 	return folder_flush_names(f) ? folder_fail(f, "flush", NULL, report) : 0;
 }
 
+/* Step 1.  A node that is restarted on a full disk must not leave another subdirectory each time. */
+static int begin_move(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX], struct store_report *report)
+{
+	char recorded[FOLDER_NAME_BYTES_MAX];
+
+	if (make_room(f, report) || make_subdirectory(f, name, report))
+		return STORE_ESYSTEM;
+	if (!write_marker(f, name, report))
+		return 0;
+	if (!read_marker(f->fd, MOVING_MARKER, recorded))
+		(void)unlinkat(f->fd, name, AT_REMOVEDIR);
+	return STORE_ESYSTEM;
+}
+
+static int move_file(struct visit *v, const char *name)
+{
+	const struct folder *to = v->ctx;
+
+	return renameat(v->folder->fd, name, to->fd, name) ? folder_fail(v->folder, "move", name, v->report) : 0;
+}
+
 int aside_move(struct folder *f, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
+	struct folder sub;
+	int rc;
 
-	/* On a full disk, the reserve makes room for the marker. */
-	(void)folder_remove(f, STORE_RESERVE_NAME);
-	if (make_subdirectory(f, name, report) || write_marker(f, name, report))
+	if (!read_marker(f->fd, MOVING_MARKER, name) && begin_move(f, name, report))
 		return STORE_ESYSTEM;
-	return aside_resume(f, report);
+	rc = open_subdirectory(f, name, &sub) ? visit_files(f, move_file, &sub, report) : folder_fail(f, "open", name, report);
+	if (!rc && (folder_flush_names(&sub) || folder_flush_names(f)))
+		rc = folder_fail(f, "flush", NULL, report);
+	close_subdirectory(&sub);
+	if (!rc && (folder_rename(f, MOVING_MARKER, ASIDE_MARKER) || folder_flush_names(f)))
+		rc = folder_fail(f, "rename", MOVING_MARKER, report);
+	return rc;
+}
+
+int aside_resume(struct folder *f, struct store_report *report)
+{
+	struct stat st;
+
+	return f->fd < 0 || fstatat(f->fd, MOVING_MARKER, &st, 0) ? 0 : aside_move(f, report);
 }
 
 /* --- Deleting --- */
-
-static int add_size(struct visit *v, const char *name)
-{
-	int64_t size = folder_size(v->folder, name);
-
-	*(uint64_t *)v->ctx += size > 0 ? (uint64_t)size : 0;
-	return 0;
-}
 
 uint64_t aside_bytes(struct folder *f)
 {

@@ -2,12 +2,13 @@
  * aside: moves a damaged directory's files out of the way, so that its node can rejoin its cluster with an empty log.
  *
  *     1. `rejoining.part` is written.  Its one record names a new subdirectory: CRC {"aside":"damaged"}
- *     2. The segments, the snapshots and the manifest move there.  store_open completes this step after a crash.
+ *        On a full disk, the file is first created empty, and old files are deleted until a new log has room.
+ *     2. The segments, the snapshots and the manifest move there.
  *     3. The file is renamed to `rejoining`, the marker.
  *     4. Once the node is re-admitted, the subdirectory is deleted, and then the marker.
  *
  * Nothing leaves the directory, so it may be a mount point.  An operator may create an empty marker in an empty directory.
- * Invariant: from step 2 until step 4, a directory that lacks some of its files has one of the two markers.
+ * Invariant: until step 4, a directory that lacks some of its files has one of the two markers.
  */
 #ifndef LOG_ASIDE_H
 #define LOG_ASIDE_H
@@ -21,7 +22,7 @@ bool aside_is_marked(const char *path);
 /* Steps 1 to 3. */
 __attribute__((warn_unused_result))
 int aside_move(struct folder *, struct store_report *);
-/* Steps 2 and 3, if step 1 is complete. */
+/* Completes these steps after a crash, if `rejoining.part` exists. */
 __attribute__((warn_unused_result))
 int aside_resume(struct folder *, struct store_report *);
 /* The size of the files that were moved. */

@@ -1,0 +1,40 @@
+#!/usr/bin/env bats
+# A damaged node whose volume is full rejoins its cluster.
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
+# inputs: $NODE netfault kv
+
+load repair.bash
+load volumes.bash
+
+# Leaves n3 stopped, with a damaged log of 1 MB and a state of 100 kB.
+setup() {
+	volumes_setup
+	start_on 64m 64m 8m -- --snapshot-every 100G
+	for _ in $(seq 10); do kv put precious --from value; done
+	kv wait caught-up
+	kv net crash n3
+	data=/proc/$network/cwd/n3/d
+	flip "$data/00000001.log" precious
+}
+
+teardown() {
+	volumes_teardown
+}
+
+rejoins() {
+	fill_quietly n3
+	kv net restart n3
+	eventually grep -q "'n3' has repaired its files from its peers" log
+	assert_equal "$(kv --to n3 get --stale precious)" "$(<value)"
+	assert [ ! -e "$data/damaged" ]
+	assert_no_exit
+}
+
+@test "a damaged node on a full volume uses its reserve to rejoin" {
+	rejoins
+}
+
+@test "a damaged node whose log has used up the reserve deletes old files to rejoin" {
+	: >"$data/disk-reserve"
+	rejoins
+}
