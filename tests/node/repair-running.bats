@@ -47,6 +47,28 @@ repairs() {
 	repairs 'flip $dir/*.snapshot k17'
 }
 
+# repairs_snapshots COUNT: damages that many of the two snapshots of n2, starting with the previous one.
+repairs_snapshots() {
+	COUNT=$1 script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		for keys in '1 5' '6 9'; do fill $keys && kv --to n2 snapshot; done
+		for file in $(ls n2/*.snapshot | head -n $COUNT); do flip $file k3; done
+		kv scrub --to n2; echo $?
+		ls n2/*.snapshot | wc -l
+		field n2 .counters.damaged_files
+		restart_and_count -n 3 -- $NODE --data {id}
+	.
+	assert_output $'n2: damaged, and repaired; see the node\'s log\n1\n1\n'"$1"$'\n9\nintact'
+}
+
+@test "a damaged previous snapshot is found and deleted" {
+	repairs_snapshots 1
+}
+
+@test "damage to both snapshots is repaired in one pass" {
+	repairs_snapshots 2
+}
+
 @test "a flipped bit in the manifest of every node is repaired" {
 	repairs 'flip $dir/manifest first'
 }

@@ -1,5 +1,7 @@
 /*
- * scrub: reads the manifest, the newest snapshot and the flushed log back from the disk, and checks them as a start would.
+ * scrub: reads the manifest, the snapshots and the flushed log back from the disk, and checks them as a start would.
+ *
+ * Older snapshots count, because a follower may still receive one, and a salvage falls back on them.
  *
  * The owner chooses a slice, any thread reads it, and the owner then examines the result.  Files are replaced and dropped in the
  * meantime, so a finding counts only if the store still has the file that the slice was chosen from.
@@ -204,18 +206,46 @@ void store_scrub(struct store *s)
 
 /* --- The order of a pass --- */
 
+static bool has_snapshot(const struct store *s, uint64_t index)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct stat st;
+
+	snapshot_name(name, index, ".snapshot");
+	return !fstatat(s->folder.fd, name, &st, AT_SYMLINK_NOFOLLOW);
+}
+
+struct older_search { uint64_t limit, found; };
+
+static void note_older(void *ctx, const char *name)
+{
+	struct older_search *search = ctx;
+	uint64_t index = store_snapshot_index(name, ".snapshot");
+
+	if (index < search->limit)
+		search->found = MAX(search->found, index);
+}
+
+/* Returns the index of the newest snapshot before this one, or 0. */
+static uint64_t older_snapshot(struct store *s, uint64_t index)
+{
+	struct older_search search = { .limit = index };
+
+	return index && !folder_list(&s->folder, note_older, &search) ? search.found : 0;
+}
+
 static bool file_is_current(const struct store *s, const struct scrub *c)
 {
 	if (c->stage == SNAPSHOT)
-		return c->publications == s->publications && c->snapshot == s->snapshot_newest;
+		return c->publications == s->publications && (c->snapshot == s->snapshot_newest || has_snapshot(s, c->snapshot));
 	/* A later flush overwrites the padding, perhaps while it is being read. */
 	if (c->stage == PADDING && (s->flush_under_way || store_pos_is_before(c->log_end, s->durable_end)))
 		return false;
 	return c->stage == MANIFEST || (c->segment >= s->segment[0].number && c->segment > s->abandoned);
 }
 
-/* A snapshot that is published during the pass was just written, and waits for the next pass. */
-static void next_file(const struct store *s, struct scrub *c, bool was_intact)
+/* A snapshot that is published during the pass waits for the next pass.  The file that was being read then is read again. */
+static void next_file(struct store *s, struct scrub *c, bool was_intact)
 {
 	c->has_file = false;
 	c->has_chain &= was_intact;
@@ -224,7 +254,10 @@ static void next_file(const struct store *s, struct scrub *c, bool was_intact)
 		c->publications = s->publications;
 		c->snapshot = s->snapshot_newest;
 	} else if (c->stage == SNAPSHOT) {
-		c->stage = LOG;
+		if (!c->snapshot || c->publications == s->publications || !has_snapshot(s, c->snapshot))
+			c->snapshot = older_snapshot(s, c->snapshot);
+		c->publications = s->publications;
+		c->stage = c->snapshot ? SNAPSHOT : LOG;
 		c->segment = s->segment[0].number;
 		c->log_end = s->durable_end;
 	} else if (c->stage == PADDING) {
@@ -277,7 +310,7 @@ bool store_scrub_begin(struct store *s)
 		if (!c->block)
 			die_of_memory(SLICE_BYTES);
 	}
-	while (c->stage != DONE && (!file_is_current(s, c) || (c->stage == SNAPSHOT && !c->snapshot)))
+	while (c->stage != DONE && ((c->stage == SNAPSHOT && !c->snapshot) || !file_is_current(s, c)))
 		next_file(s, c, false);
 	if (c->stage == DONE) {
 		store_scrub_stop(s);

@@ -7,11 +7,13 @@ void apply_damage_found(struct apply *a, const struct store_damage *damage)
 {
 	struct rewrite *r = &a->rewrite;
 
-	if (damage->snapshot && damage->snapshot <= a->snapshots.damaged)
+	if (damage->snapshot && (damage->snapshot == a->snapshots.damaged || damage->snapshot <= r->old_snapshot))
 		return;
 	warn("node '%s' is replacing a damaged %s: %s", a->env->id,
 	     damage->snapshot ? "snapshot" : damage->segment ? "segment of its log" : "file", damage->report.text);
 	a->env->counters->damaged_files++;
+	if (damage->snapshot)
+		r->old_snapshot = later(r->old_snapshot, earlier(a->snapshots.damaged, damage->snapshot));
 	a->snapshots.damaged = later(a->snapshots.damaged, damage->snapshot);
 	r->segment = (uint32_t)later(r->segment, damage->segment);
 	r->finding = damage->report;
@@ -79,6 +81,12 @@ void rewrite_turn(struct apply *a)
 
 	if (!r->is_pending)
 		return;
+	if (!a->snapshots.damaged) {
+		a->snapshots.damaged = r->old_snapshot;
+		r->old_snapshot = 0;
+		if (a->snapshots.damaged)
+			env_repeat_turn(a->env);
+	}
 	if (r->segment)
 		replace_segments(a);
 	if (r->segment || a->snapshots.damaged)

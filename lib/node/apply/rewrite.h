@@ -1,7 +1,8 @@
 /*
  * rewrite: repairs the damaged files of a running node from its memory.  It needs no peer and no election.
  *
- * A damaged snapshot is taken again (snapshot_take.c).  A damaged segment is made unnecessary, and then dropped:
+ * The newest snapshot is taken again (snapshot_take.c), and an older one is dropped (snapshot_compact.c).
+ * A damaged segment is made unnecessary, and then dropped:
  *
  *  1. The current segment ends, so that a later one has the term, the vote and the promises.
  *  2. The Paxos registers in the damaged segments are appended again.
@@ -18,6 +19,7 @@
 
 struct rewrite {
 	uint32_t segment;               /* the newest damaged segment that still exists, or 0 */
+	uint64_t old_snapshot;          /* a damaged one that waits for the repair of a newer one, or 0 */
 	bool is_pending;                /* damage was found, and its repair is not logged yet */
 	bool logged_unsupported;
 	struct store_report finding;    /* the latest */

@@ -72,7 +72,7 @@ void snapshot_compact(struct apply *a)
 
 	if (s->damaged && s->damaged < s->index) {
 		s->previous = later(s->previous, s->damaged + 1);
-		s->damaged = 0;
+		s->damaged = s->dropped = 0;
 	}
 	assert(s->previous <= s->index);
 	s->compaction_due = false;
