@@ -125,15 +125,53 @@ setup() {
 	NODE=$other refuses 2 "$message" n?
 }
 
-@test "a directory that has lost its cluster's id is used with a warning" {
-	writes 1 30 | simulate --snapshot-every 20
+@test "a directory that has lost its cluster's id is used if it shares a write with the others" {
+	writes 1 30 | simulate
+	damage k25 n1 n2
+	dd if=/dev/zero of=n3/00000001.log bs=4096 count=1 conv=notrunc status=none
 	salvages n?
 	refute_output --partial "cluster's id"
+	has_keys 30
+}
+
+@test "the snapshot of a directory that has lost its cluster's id is used only after an acceptance" {
+	writes 1 30 | simulate --snapshot-every 20
+	writes 101 130 | seed=2 suffix=.other simulate --snapshot-every 25
+	rm n3.other/*.log
+	refuses 3 "'n3.other' has lost its cluster's id" n1 n2 n3.other
+
 	damage k5 n1 n2
 	rm n[12]/*.snapshot n3/*.log
-	salvages n?
-	assert_output --partial "'n3' has lost its cluster's id"
+	refuses 3 "'n3' has lost its cluster's id" n?
+	salvages --salvage-may-lose-writes n?
 	has_keys 30
+}
+
+@test "after damage to the end of every log, the acceptance and the printed commands restore all earlier writes" {
+	writes 1 9 | simulate
+	for log in n?/00000001.log; do
+		truncate -s "$(grep -bo '"key":"k9"' "$log" | cut -d : -f 1)" "$log"
+	done
+	refuses 3 'repeat the command with --salvage-may-lose-writes' n?
+	salvages --salvage-may-lose-writes n?
+	restore
+	echo '{"type":"list"}' | suffix=.restored simulate
+	assert_equal "$(jq -r '.body.items | map(.[0]) | join(" ")' replies)" "$(seq -s ' ' -f k%g 8)"
+}
+
+@test "a node that had joined without the acceptor role is a learner again after the printed commands" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has roles"
+	nodes() {
+		netfault --lockstep --seed 1 --until 12s --delay 1ms -n n1="$NODE --data n1$1" -n n2="$NODE --data n2$1" \
+			-n n3="$NODE --data n3$1" -n n4="$NODE --data n4$1 --roles learner $2" "${@:3}" 2>log
+	}
+	echo '{"at":2000000000,"src":"c","dest":"n1","body":{"type":"join","node":"n4","msg_id":1}}' |
+		nodes '' --join --members n1,n2,n3 | grep join_ok
+	salvages n?
+	assert_output --partial 'remove --join'
+	restore
+	run -0 nodes .restored '' <<<'{"at":9000000000,"src":"c","dest":"n1","body":{"type":"status","msg_id":1}}'
+	assert_equal "$(jq -c '.body | [.voters, .learners]' <<<"$output")" '[["n1","n2","n3"],["n4"]]'
 }
 
 @test "an old copy does no harm beside enough directories, and does not count after a re-admission" {

@@ -48,6 +48,7 @@ struct job {
 void salvage_load_base(struct job *);
 /* Call for each chosen entry in order.  Exits if the entry is for another kind of state machine. */
 void salvage_inspect_entry(struct job *, uint64_t index, struct wire_text command);
+bool salvage_is_from_client(struct wire_text command);
 void salvage_apply_entries(struct job *);
 
 /* --- report.c --- */

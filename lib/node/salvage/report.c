@@ -76,6 +76,21 @@ static bool report_lost_entries(const struct job *job)
 	return true;
 }
 
+/* Returns true if the backup may have another cluster's data. */
+static bool report_doubtful_directories(const struct job *job)
+{
+	bool has_doubts = false;
+
+	for (const struct source *s = job->sources.source; s < job->sources.source + job->sources.count; s++) {
+		if (s->is_doubtful)
+			warn("'%s' has lost its cluster's id, and shares no write with the other directories: "
+			     "%s unless you are sure that it belongs to the same cluster",
+			     s->path, s->is_former ? "move it elsewhere" : "omit it");
+		has_doubts |= s->is_doubtful;
+	}
+	return has_doubts;
+}
+
 static void require_data(const struct job *job)
 {
 	if (job->last || (job->verdict.has_registers && !job->sources.committed))
@@ -103,7 +118,7 @@ void salvage_judge(struct job *job)
 		warn("the newest value of the register %.*s is not intact in any directory", (int)v->lost_register.len, v->lost_register.at);
 	else if (v->may_lack_registers)
 		warn("if the cluster has registers, the damage may hide their newest values: check them after the restore");
-	job->may_lose_writes = lacks_entries || v->unproven || v->lost_register.len;
+	job->may_lose_writes = report_doubtful_directories(job) || lacks_entries || v->unproven || v->lost_register.len;
 	if (!job->may_lose_writes)
 		report_missing_directories(job);
 	else if (!job->options->salvage.may_lose_writes)
@@ -201,6 +216,7 @@ void salvage_advise(const struct job *job)
 	warn("restore the backup with --restore into a new, empty directory for every member");
 	print_restores(job, &job->verdict.members, backup_word.at);
 	warn("then start every member with its new directory as --data, and never again with an old one");
+	warn("keep its other options, but remove --join and --restore, and make any --nodes or --members the list above");
 	warn("if faultline-host runs the nodes, instead give the backup to 'faultline-host restore' on every host");
 	buf_release(&backup_word);
 }

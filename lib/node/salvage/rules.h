@@ -5,7 +5,7 @@
  * 1. open.
  * 2. record and hole, for one directory after the other, in the order of its log.
  * 3. begin.
- * 4. choose, for each index after the previous choice, until it fails.  Between these calls, `entry` gets each chosen entry.
+ * 4. choose, for the index after the last chosen entry, until it fails.  Between these calls, `entry` gets each chosen entry.
  * 5. conclude, put_registers and close.
  */
 #ifndef NODE_SALVAGE_RULES_H

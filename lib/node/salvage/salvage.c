@@ -66,6 +66,19 @@ static bool is_same_command(struct wire_text a, struct wire_text b)
 	return is_same;
 }
 
+/* A client's command at the same index shows that directories belong to one cluster.  Any two clusters may share other entries. */
+static void settle_doubts(struct sources *all, const struct salvage_choice *choice, struct wire_text command)
+{
+	size_t doubtful = 0;
+
+	for (size_t i = 0; i < choice->copies; i++)
+		doubtful += choice->copy[i].source->is_doubtful;
+	if (!doubtful || doubtful == choice->copies || !salvage_is_from_client(command))
+		return;
+	for (size_t i = 0; i < choice->copies; i++)
+		sources_confirm(all, choice->copy[i].source);
+}
+
 /* Returns false if the copies differ.  That exposes a foreign directory whose ids are lost, or that never had any. */
 static bool take_entry(struct job *job, const struct salvage_choice *choice)
 {
@@ -82,6 +95,7 @@ static bool take_entry(struct job *job, const struct salvage_choice *choice)
 		job->contradicted = index;
 		return false;
 	}
+	settle_doubts(&job->sources, choice, command);
 	job->rules->entry(job->rules_state, index, command);
 	salvage_inspect_entry(job, index, command);
 	meter_add(&job->meter, command.len);
@@ -97,6 +111,14 @@ static void add_stretch(struct job *job, struct salvage_copy copy)
 	job->stretch[job->stretches++] = (struct stretch){ copy, job->last };
 }
 
+static bool has_doubts(const struct sources *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (all->source[i].is_doubtful)
+			return true;
+	return false;
+}
+
 static void choose_entries(struct job *job)
 {
 	struct salvage_base base = { job->base_index, { job->base_header.at, job->base_header.len } };
@@ -107,6 +129,9 @@ static void choose_entries(struct job *job)
 	job->last = base.index;
 	while (!job->contradicted && job->rules->choose(job->rules_state, job->last + 1, &choice)) {
 		assert(choice.copies > 0 && choice.last > job->last);
+		/* A doubtful directory's copies may start in the middle of the choice, and must be compared. */
+		if (has_doubts(&job->sources))
+			choice.last = job->last + 1;
 		while (job->last < choice.last && take_entry(job, &choice))
 			;
 		add_stretch(job, choice.copy[0]);

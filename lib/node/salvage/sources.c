@@ -32,6 +32,7 @@ static void add_source(struct sources *all, char *path, bool is_former)
 	struct store_report report;
 
 	*s = (struct source){ .number = all->count++, .path = path, .is_former = is_former, .is_rejoining = !access(marker, F_OK) };
+	s->origin = s->number;
 	free(marker);
 	sources_check(remains_open(&s->files, path, &report), &report);
 	s->facts = remains_facts(s->files);
@@ -83,7 +84,7 @@ static void add_former_files(struct sources *all, struct source *parent)
 	char name[MARKER_BYTES];
 	bool is_moving = read_marker(parent->path, "rejoining.part", name);
 	char *path = path_of(parent->path, is_moving || read_marker(parent->path, "rejoining", name) ? name : "damaged");
-	const struct source *former;
+	struct source *former;
 	struct stat st;
 
 	if (stat(path, &st) || !S_ISDIR(st.st_mode)) {
@@ -95,8 +96,10 @@ static void add_former_files(struct sources *all, struct source *parent)
 	else
 		add_source(all, path, true);
 	former = find_directory(all, &st);
-	if (is_moving && former)
-		remains_share_sum(parent->files, former->files);
+	if (!is_moving || !former)
+		return;
+	remains_share_sum(parent->files, former->files);
+	former->origin = parent->origin;
 }
 
 static void leave_out(struct sources *all, struct source *s, const char *why)
@@ -273,6 +276,22 @@ static struct source *find_reference(struct sources *all)
 	return best;
 }
 
+/* An incarnation is random, so only the peers in its own cluster have recorded it. */
+static bool is_doubtful(const struct sources *all, const struct source *s, const struct source *known)
+{
+	for (uint32_t i = 0; i < all->met.count; i++)
+		if (s->incarnation && all->met.member[i].incarnation == s->incarnation)
+			return false;
+	return (identity_is_id(known->cluster_id) || known->proposed_id) && !identity_is_id(s->cluster_id) && !s->proposed_id &&
+	       s->facts->holes;
+}
+
+void sources_confirm(struct sources *all, const struct source *confirmed)
+{
+	for (struct source *s = all->source; s < all->source + all->count; s++)
+		s->is_doubtful &= s->origin != confirmed->origin;
+}
+
 static void keep_one_cluster(struct sources *all)
 {
 	for (size_t i = all->count; i--;)
@@ -290,8 +309,8 @@ static void keep_one_cluster(struct sources *all)
 			leave_out(all, s, "belongs to another cluster");
 		else if (is_unconfirmed(s, known))
 			leave_out(all, s, "has no record of this cluster's id");
-		else if (identity_is_id(known->cluster_id) && !identity_is_id(s->cluster_id) && !s->proposed_id && s->facts->holes)
-			warn("'%s' has lost its cluster's id: make sure that it belongs to the same cluster as '%s'", s->path, known->path);
+		else
+			s->is_doubtful = is_doubtful(all, s, known);
 	}
 }
 
@@ -372,6 +391,8 @@ void sources_open(struct sources *all, const struct node_options *options)
 	keep_one_cluster(all);
 	find_initial_members(all);
 	for (struct source *s = all->source; s < all->source + all->count; s++) {
+		if (!s->is_doubtful)
+			sources_confirm(all, s);
 		find_name(all, s);
 		all->committed = later(all->committed, s->committed);
 	}

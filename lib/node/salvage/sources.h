@@ -17,12 +17,14 @@ enum source_vote { VOTE_UNRECORDED, VOTE_YES, VOTE_NO };
 
 struct source {
 	size_t number;                  /* its position in struct sources */
+	size_t origin;                  /* equal for the two parts of a directory whose move was interrupted */
 	char *path;
 	struct remains *files;
 	const struct remains_facts *facts;
 	bool is_former;                 /* it is such a subdirectory */
 	bool is_rejoining;              /* it has the marker of a rejoin */
 	bool has_data;                  /* it has an entry, a register or a snapshot */
+	bool is_doubtful;               /* it has lost its cluster's id, and nothing else shows yet that it belongs to this cluster */
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* of the node, or "" if that is lost */
 
 	/* From the last intact record of each kind; 0 if there is none. */
@@ -51,6 +53,9 @@ void sources_open(struct sources *, const struct node_options *);
 void sources_close(struct sources *);
 /* Exits unless the result of a call of remains.h is 0. */
 void sources_check(int rc, const struct store_report *);
+
+/* Notes that this source belongs to the cluster. */
+void sources_confirm(struct sources *, const struct source *);
 
 /* Returns the directory with which this member votes, or NULL. */
 const struct source *sources_find_voter(const struct sources *, const struct member *);

@@ -149,6 +149,19 @@ static bool is_store_command(const struct wire_value *type)
 	return false;
 }
 
+bool salvage_is_from_client(struct wire_text command)
+{
+	struct wire_value type;
+	struct batch batch;
+
+	if (batch_parse(command, &batch))
+		return true;
+	if (!machine_entry_is_object(command))
+		return false;
+	wire_body(WIRE_NAMES("type"), command, &type);
+	return is_store_command(&type) || wire_is(&type, "apply");
+}
+
 void salvage_inspect_entry(struct job *job, uint64_t index, struct wire_text command)
 {
 	enum { TYPE, UPTO, INDEX, FIELDS };
