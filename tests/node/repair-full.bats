@@ -2,6 +2,7 @@
 # A damaged node whose volume is full rejoins its cluster.
 # bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
 # inputs: $NODE netfault kv
+# shellcheck disable=SC2154 # volumes.bash sets network
 
 load repair.bash
 load volumes.bash

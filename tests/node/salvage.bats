@@ -225,6 +225,15 @@ setup() {
 	refute_output --partial 'restore'
 }
 
+@test "a file that has other content is refused" {
+	writes 1 5 | simulate
+	salvages n?
+	cp backup earlier
+	run -2 bash -c "$NODE --salvage n? >>backup"
+	assert_output --partial 'the output file is not empty'
+	cmp backup earlier
+}
+
 @test "a file that also receives the messages is refused" {
 	writes 1 5 | simulate
 	run -2 bash -c "$NODE --salvage n? >backup 2>&1"

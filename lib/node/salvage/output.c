@@ -87,14 +87,17 @@ static void write_state(struct output *out)
 	} while (more == MACHINE_MORE);
 }
 
-/* nohup also sends stderr to the file of stdout. */
+/* A backup must be all of its file.  nohup also sends stderr to the file of stdout, and appends to it. */
 static void refuse_shared_file(void)
 {
 	struct stat out, err;
 
-	if (!fstat(STDOUT_FILENO, &out) && !fstat(STDERR_FILENO, &err) && S_ISREG(out.st_mode) && out.st_dev == err.st_dev &&
-	    out.st_ino == err.st_ino)
+	if (fstat(STDOUT_FILENO, &out) || !S_ISREG(out.st_mode))
+		return;
+	if (!fstat(STDERR_FILENO, &err) && out.st_dev == err.st_dev && out.st_ino == err.st_ino)
 		die(EXIT_USAGE, "no backup was written, because these messages would damage it: redirect standard error to another file");
+	if (out.st_size)
+		die(EXIT_USAGE, "no backup was written, because the output file is not empty: redirect with > to a new file");
 }
 
 void salvage_write_backup(struct job *job)
