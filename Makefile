@@ -17,7 +17,8 @@ kv_MODULES         = kv -kv/redis core/fault format/log format/plan
 kv-redis_MODULES   = kv/client kv/redis core/ring/sha1.c format/redis_value.c
 kvload_MODULES     = kvload core/fault format/bands.c format/plan format/trace
 lincheck_MODULES   = lincheck core/kit/search core/lin core/object core/serial format/names.c
-netfault_MODULES   = netfault core/fault format/bands.c format/inodes.c format/names.c format/plan format/trace format/unsynced
+netfault_MODULES   = netfault core/fault format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
+	format/trace format/unsynced
 paxos-node_MODULES = $(NODE_MODULES) -node/raft core/paxos
 raft-node_MODULES  = $(NODE_MODULES) -node/paxos core/raft
 simtime_MODULES    = simtime format/inodes.c format/unsynced

@@ -170,6 +170,45 @@ grow() {
 	refute_founded
 }
 
+@test "empty nodes found no cluster beside the data of a node whose own command is wrong" {
+	for command in "$NODE --hartbeat 1s --data 'old data'" "$NODE --dta=old/n1" "./missing --data $PWD/old/n1" "cd defaults && $NODE -x"; do
+		COMMAND=$command script <<-'.'
+			rm -rf n? old* defaults
+			seed 1
+			mkdir old defaults
+			for copy in 'old data' old/n1 defaults/n1.${NODE%-node}; do cp -r n1 "$copy"; done
+			rm -r n1
+			start -n n1="$COMMAND" -n n2="$NODE --data n2" -n n3="$NODE --data n3"
+			sleep 30
+			kv get a
+		.
+		refute_founded
+	done
+}
+
+@test "empty nodes found no cluster beside a directory that this user cannot read" {
+	mkdir -m 0 n1
+	ls n1 2>/dev/null && skip "this user can read any directory"
+	script <<-'.'
+		start -n 3 -- $NODE --data {id}
+		sleep 30
+		kv get a
+		rmdir n1
+	.
+	refute_founded
+}
+
+@test "the user's own files in the directory of a failed node do not prevent a new cluster" {
+	raft_only
+	mkdir n3
+	touch n3/{1,2024,netfault}.log
+	script <<-'.'
+		start -n 2 -n n3="$NODE --data n3 -x" -- $NODE --data {id}
+		kv -t 3s put a b && echo stored
+	.
+	assert_output stored
+}
+
 @test "empty nodes found no cluster beside a crashed node, and do once it has lost its data too" {
 	script <<-'.'
 		start -n 3 -- $NODE --data {id}

@@ -72,7 +72,7 @@ void router_exited(struct router_end *e, int status, bool requested)
 	else if (!requested && !r->options->restart && r->options->workload)
 		maelstrom_failed(r->options->workload, r->now_ns, e->name, "ended by itself");
 	router_is_ready(e);
-	router_siblings_exit(e);
+	router_siblings_exit(e, status, requested);
 	e->last_exit.has_happened = true;
 	e->last_exit.was_requested = requested;
 	e->last_exit.status = status;

@@ -306,7 +306,7 @@ void router_send_direct(struct router_end *to, const char *src, struct wire_text
 void router_siblings_start(struct router_end *, struct buf *init);
 /* Examines a node's line for `net`. */
 void router_siblings_receive(struct router_end *, const struct wire_line *);
-void router_siblings_exit(struct router_end *);
+void router_siblings_exit(struct router_end *, int status, bool requested);
 
 /* --- router/exits.c: why nodes are down --- */
 

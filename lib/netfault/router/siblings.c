@@ -5,9 +5,15 @@
  *     node -> net   init_ok {empty: true}             it holds none, and wants the following message
  *     net -> node   siblings {starting, with_data}    whenever these lists change
  *
+ * A node that fails on a mistyped option or program sends neither. The directories in its command are then inspected instead.
  * A simulation must show what separate hosts would do. So in virtual time, a node's data counts only if its start has failed.
  */
+#include "lib/base/err.h"
+#include "lib/format/log/presence.h"
 #include "lib/netfault/router/router.h"
+
+#include <stdlib.h>
+#include <sys/wait.h>
 
 static bool is_alone(const struct router_end *e)
 {
@@ -92,10 +98,63 @@ void router_siblings_receive(struct router_end *e, const struct wire_line *line)
 	notify_empty_nodes(e->in);
 }
 
-void router_siblings_exit(struct router_end *e)
+/* True if the directory, or the node's default directory in it, holds a store. */
+static bool has_store(const struct router_end *e, const char *directory)
+{
+	static const char *const defaults[] = { NULL, "raft", "paxos" };
+	struct buf path = { 0 };
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) && !found; i++) {
+		path.len = 0;
+		if (e->directory && *directory != '/')
+			buf_printf(&path, "%s/", e->directory);
+		buf_puts(&path, directory);
+		if (defaults[i])
+			buf_printf(&path, "/%s.%s", e->name, defaults[i]);
+		buf_putc(&path, '\0');
+		found = store_presence(path.at) == STORE_PRESENT;
+	}
+	buf_release(&path);
+	return found;
+}
+
+/* An argument may be a path, --NAME=PATH or a shell command. */
+static bool names_store(const struct router_end *e, const char *argument)
+{
+	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
+		char *copy = must_strdup(argument), *rest = copy;
+
+		for (char *word; !found && (word = strsep(&rest, separators[i]));)
+			found = *word && has_store(e, word);
+		free(copy);
+	}
+	return found;
+}
+
+/* With status 3 or 4 a node has examined its directory, and may have created the store that is there now. */
+static bool has_unreported_data(const struct router_end *e, int status)
+{
+	bool found;
+
+	if (!e->argv || e->router->options->hosts || e->in->count == 1 ||
+	    (WIFEXITED(status) && (WEXITSTATUS(status) == EXIT_DATA || WEXITSTATUS(status) == EXIT_SYSTEM)))
+		return false;
+	found = has_store(e, ".");
+	for (char *const *argument = e->argv; *argument && !found; argument++)
+		found = names_store(e, *argument);
+	return found;
+}
+
+void router_siblings_exit(struct router_end *e, int status, bool requested)
 {
 	bool was_starting = !e->has_started;
 
+	if (was_starting && e->kind == ROUTER_NODE && !requested && !e->holds_data)
+		e->holds_data = has_unreported_data(e, status);
 	e->has_started = true;
 	e->is_empty = false;
 	if (was_starting && e->kind == ROUTER_NODE)

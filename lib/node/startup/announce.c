@@ -1,6 +1,7 @@
 /* announce: see announce.h. */
 #include "lib/node/startup/announce.h"
 #include "lib/base/err.h"
+#include "lib/format/log/presence.h"
 #include "lib/node/startup/directory.h"
 
 #include <sys/stat.h>
@@ -34,9 +35,13 @@ static void announce_to_netfault(struct node *node)
 	(void)outbox_write(node->outbox, STDOUT_FILENO);
 }
 
+/* A directory that this user may not list is typically left from a start as another user. */
 static bool has_data(const struct node *node)
 {
-	return node->env.options->restore || directory_has_log(node);
+	const struct node_options *options = node->env.options;
+
+	return options->restore || directory_has_log(node) ||
+	       (!options->is_volatile && store_presence(directory_path(node)) == STORE_HIDDEN);
 }
 
 void announce_opening(struct node *node)

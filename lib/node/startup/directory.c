@@ -2,9 +2,9 @@
 #include "lib/node/startup/directory.h"
 #include "lib/base/err.h"
 #include "lib/format/log/aside.h"
+#include "lib/format/log/presence.h"
 #include "lib/node/kit/repair.h"
 
-#include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
 
@@ -23,29 +23,11 @@ const char *directory_path(const struct node *node)
 	return options->data ? options->data : own;
 }
 
-/* The directory may also have files of the user, such as netfault.log. */
-static bool is_store_file(const char *name)
-{
-	const char *suffix = name + strspn(name, "0123456789");
-
-	return suffix > name && (!strcmp(suffix, ".log") || !strcmp(suffix, ".snapshot"));
-}
-
 bool directory_has_log(const struct node *node)
 {
-	struct dirent *entry;
-	bool has;
-	DIR *dir;
+	const char *path = directory_path(node);
 
-	if (node->env.options->is_volatile)
-		return false;
-	has = aside_is_marked(directory_path(node));
-	dir = opendir(directory_path(node));
-	while (dir && !has && (entry = readdir(dir)))
-		has = is_store_file(entry->d_name);
-	if (dir)
-		closedir(dir);
-	return has;
+	return !node->env.options->is_volatile && (aside_is_marked(path) || store_presence(path) == STORE_PRESENT);
 }
 
 int directory_try_open(struct node *node, const char *members, struct store_report *report)
