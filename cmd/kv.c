@@ -14,6 +14,7 @@
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/kv/command/command.h"
+#include "lib/kv/command/diagnosis.h"
 #include "lib/kv/help.h"
 #include "lib/base/cli/duration.h"
 #include "lib/base/os/own.h"
@@ -377,6 +378,7 @@ int main(int argc, char **argv)
 	client_init(&s.command.client, s.command.to ? s.command.to : "*");
 	s.command.client.extends = s.command.patient;
 	open_descriptors(&s, &s.command.client.link);
+	diagnosis_schedule(&s.command, verb->run != command_wait && verb->run != command_wait_for);
 	verb->run(&s.command);
 	client_release(&s.command.client);
 	buf_release(&s.servers);

@@ -15,6 +15,7 @@
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/base/output.h"
+#include "lib/kv/client/exits.h"
 #include "lib/kvload/load.h"
 #include "lib/kvload/options.h"
 #include "lib/kvload/plot.h"
@@ -233,17 +234,36 @@ static void catch_signals(void)
 	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, the adapters' exit statuses are lost */
 }
 
+/* Names the nodes of netfault that are down, if the run has achieved nothing. */
+static _Noreturn void die_of_server(const struct load_setup *s, const struct load_result *r, const char *trouble)
+{
+	struct buf cause = { 0 };
+	struct address address;
+	const char *why;
+
+	if (!r->ops && !s->load.lockstep && !address_parse(&address, s->server, &why)) {
+		json_t *exits = exits_query(&address, 1, s->load.timeout_ns, true);
+
+		exits_describe(&cause, exits);
+		json_decref(exits);
+	}
+	buf_putc(&cause, '\0');
+	die(EXIT_SYSTEM, "'%s': %s%s", s->server, trouble, cause.at);
+}
+
 static _Noreturn void end(const struct load_setup *s, const struct load_result *r, const char *trouble)
 {
+	if (trouble && s->load.exec)
+		die(EXIT_NO, "'%s': %s", s->server, trouble);
 	if (trouble)
-		die(s->load.exec ? EXIT_NO : EXIT_SYSTEM, "'%s': %s", s->server, trouble);
+		die_of_server(s, r, trouble);
 	if (load_stopped) {
 		flush_output();
 		signal(load_stopped, SIG_DFL);
 		raise(load_stopped);
 	}
 	if (!r->ops && !s->load.exec)
-		die(EXIT_SYSTEM, "'%s': no operation completed", s->server);
+		die_of_server(s, r, "no operation completed");
 	finish(EXIT_DONE);
 }
 

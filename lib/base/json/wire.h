@@ -51,6 +51,8 @@ enum wire_code {
 /* How it begins if a new cluster is postponed for at most WIRE_STARTING_S. */
 #define WIRE_STARTING "starting: "
 #define WIRE_STARTING_S 10
+/* What it contains if no cluster is started, because another node holds data. */
+#define WIRE_NO_FOUNDING "does not start a new cluster"
 /* What the text of error 11 contains if a member lacks a feature, or if its version is not known. */
 #define WIRE_OUTDATED "' is not supported by node '"
 #define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"

@@ -16,6 +16,8 @@ void census_init(struct census *c, struct command *command)
 			link_init(&c->client[i].link, &command->address[i], 1);
 		else
 			c->client[i].link = command->client.link;
+		c->client[i].link.while_waiting = command->client.link.while_waiting;
+		c->client[i].link.owner = command->client.link.owner;
 	}
 	if (!command->addresses)
 		link_init_given(&command->client.link, -1, -1); /* it moved */

@@ -9,7 +9,7 @@
  * others, and a slow reply still counts.  Statuses are polled meanwhile, so the report needs no time of its own.
  */
 #include "lib/kv/admin/census.h"
-#include "lib/kv/command/exits.h"
+#include "lib/kv/client/exits.h"
 
 #include <string.h>
 
@@ -191,7 +191,7 @@ static void report_exits(const struct health *h, struct buf *line, json_t *objec
 
 	if (h->healthy && !json_array_size(json_object_get(object, "down")))
 		return;
-	exits = exits_query(h->command, false);
+	exits = command_exits(h->command, false);
 	if (h->view)
 		exits_describe(line, exits);
 	if (json_array_size(exits))

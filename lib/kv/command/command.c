@@ -1,7 +1,7 @@
 /* command: see command.h */
 #include "lib/kv/command/command.h"
 #include "lib/base/visible.h"
-#include "lib/kv/command/exits.h"
+#include "lib/kv/client/exits.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -37,6 +37,11 @@ void command_print_line(const char *fmt, ...)
 	printf("%.*s\n", (int)visible_text(line, strlen(line), "", shown), shown);
 }
 
+json_t *command_exits(const struct command *c, bool all)
+{
+	return exits_query(c->address, c->addresses, c->timeout_ns, all);
+}
+
 void command_explain_silence(const struct command *c, const char *why, struct buf *text)
 {
 	json_t *exits;
@@ -47,7 +52,7 @@ void command_explain_silence(const struct command *c, const char *why, struct bu
 		buf_puts(text, "; no server listens there: check the address, and the server's standard error");
 		return;
 	}
-	exits = exits_query(c, true);
+	exits = command_exits(c, true);
 	exits_describe(text, exits);
 	json_decref(exits);
 }

@@ -74,6 +74,8 @@ void command_no_answer(const struct command *, const char *why);
 void command_allow_start(struct command *, const char *why);
 /* Prints the message of command_no_answer, followed by the consequence, and returns. */
 void command_warn_silence(const struct command *, const char *why, const char *consequence);
+/* As exits_query, at the command's addresses. */
+struct json_t *command_exits(const struct command *, bool all);
 /* Appends `why`, which may be NULL, and the nodes that have exited. */
 void command_explain_silence(const struct command *, const char *why, struct buf *);
 

@@ -120,7 +120,7 @@ static void explain_outsider(const struct consensus *c, struct buf *text)
 
 static void explain_data(const struct consensus *c, struct buf *text)
 {
-	buf_printf(text, "node '%s' is empty, and does not start a new cluster while '%s' holds data", c->env->id, data_holder(c));
+	buf_printf(text, "node '%s' is empty, and " WIRE_NO_FOUNDING " while '%s' holds data", c->env->id, data_holder(c));
 	if (count_members(c) == 1)
 		buf_puts(text, ": if it has lost its directory, restart it with an empty one and --join");
 }

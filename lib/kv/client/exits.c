@@ -1,6 +1,10 @@
 /* exits: see exits.h. */
-#include "lib/kv/command/exits.h"
+#include "lib/kv/client/exits.h"
+#include "lib/base/err.h"
+#include "lib/base/json/wire.h"
 
+#include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,24 +53,24 @@ static bool receive_reply(struct link *link, const char *name, struct wire_line 
 
 	while (link->in >= 0 && link_line(link, &line, &len, deadline_ns) == 1)
 		if (!wire_parse(reply, line, len) && wire_text_is(reply->src, "net") && wire_text_is(reply->dest, name))
-			return client_is(reply, "exits_ok");
+			return wire_text_is(reply->type, "exits_ok");
 	return false;
 }
 
-json_t *exits_query(const struct command *c, bool all)
+json_t *exits_query(const struct address *address, size_t addresses, uint64_t timeout_ns, bool all)
 {
-	uint64_t deadline_ns = monotonic_ns() + earlier(QUERY_NS, c->timeout_ns / 4);
-	struct link *link = must_calloc(c->addresses, sizeof(*link));
-	char name[sizeof(c->client.name) + sizeof("-exits")];
+	uint64_t deadline_ns = monotonic_ns() + earlier(QUERY_NS, timeout_ns / 4);
+	struct link *link = must_calloc(addresses, sizeof(*link));
+	char name[32];
 	json_t *exits = json_array();
 	struct wire_line reply;
 
-	snprintf(name, sizeof(name), "%s-exits", c->client.name);
-	for (size_t i = 0; i < c->addresses; i++) {
-		link_init(&link[i], &c->address[i], 1);
+	snprintf(name, sizeof(name), "kv-%08x%08x-exits", randombytes_random(), randombytes_random());
+	for (size_t i = 0; i < addresses; i++) {
+		link_init(&link[i], &address[i], 1);
 		send_query(&link[i], name, deadline_ns);
 	}
-	for (size_t i = 0; i < c->addresses; i++) {
+	for (size_t i = 0; i < addresses; i++) {
 		if (receive_reply(&link[i], name, &reply, deadline_ns))
 			add_reply(exits, &reply, all);
 		link_release(&link[i]);
