@@ -68,8 +68,8 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	done
 }
 
-@test "check looks for the state machine's program, and does not run it" {
-	printf '#!/bin/sh\ntouch ran\n' >'my machine'
+@test "check looks for the state machine's program" {
+	printf '#!/bin/sh\nexec cat\n' >'my machine'
 	printf '#!/no/shell\n' >orphan
 	chmod +x orphan
 	checked 2 "the program './missing' does not exist" 'option --mach' 'option ./missing -v'
@@ -81,10 +81,36 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	checked 2 'is not an executable file' "option --machine='./my machine'"
 	chmod +x 'my machine'
 	silent "option --machine='./my machine' --verbose"
-	for command in 'cd / && $PROGRAM' 'env -u HOME cat' 'A=1;cat' 'A=$(echo a b) cat' './missing || cat' 'f () { cat; }; f'; do
+	for command in 'cd / && ${PROGRAM:-cat}' 'env -u HOME cat' 'A=1;cat' 'A=$(echo a b) cat' './missing || cat' 'f () { cat; }; f'; do
 		silent "option --machine=$command"
 	done
 	checked 2 "the script 'sum.py' does not exist" "option --machine=sh -u sum.py 'a;b' 2>&1"
+}
+
+@test "check refuses a state machine that exits, prints a banner or does not reply" {
+	for node in 'node raft-node' 'node paxos-node'; do
+		checked 2 "state machine 'true': ended with status 0" "$node" 'option --machine=true'
+		checked 2 'ended with status 3, after: no such module' "$node" 'option --machine=sleep 1; echo no such module >&2; exit 3'
+	done
+	checked 2 'hello' 'option --machine=echo hello; cat'
+	checked 2 'no reply within 0.1 s' 'option --machine=sleep 1000' 'option --machine-timeout 100ms'
+	assert_equal "$(ls)" host
+}
+
+@test "check does not run the state machine of a running host, and warns if it has changed" {
+	settings 'option --machine=echo >>starts; cat'
+	faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	on_host . apply 1
+	silent 'option --machine=echo >>starts; cat'
+	checked 0 'is not tried while the host runs' 'option --machine=echo >>starts'
+	assert_equal "$(wc -l <starts)" 1
+}
+
+@test "check does not run the state machine of another user's host" {
+	[ ! -O /usr ] || { mkdir theirs && chown 65534 theirs; } || skip "no directory has another owner"
+	[ -e theirs ] || ln -s /usr theirs
+	checked 0 'is not tried, because this user does not own' "data $PWD/theirs" 'option --machine=touch ran'
 	[ ! -e ran ]
 }
 
@@ -209,12 +235,12 @@ stub() {
 @test "two options in one value, and an invisible character in a setting, are named" {
 	checked 0 'the second option' 'option --metrics=m --wait-for-all'
 	checked 0 'the second option' 'option --metrics=m,--quiet'
-	checked 0 'the second option' 'option --machine cat --wait-for-all'
+	checked 2 'the second option' 'option --machine cat --wait-for-all'
 	checked 2 'the second option' 'option --wait-for-all --quiet'
 	checked 0 'invisible character U+200B' "backups /backups"$'\xe2\x80\x8b'
 	checked 2 'invisible character U+FEFF' $'\xef\xbb\xbfallow shop read a'
 	checked 2 'invisible character U+00A0' $'keep\xc2\xa07'
-	silent 'option --machine cat --show-all' $'backups /caf\xc3\xa9'
+	silent 'option --machine cat --squeeze-blank' $'backups /caf\xc3\xa9'
 }
 
 @test "a near miss of a variable's name gets a warning, and other tools' variables get none" {

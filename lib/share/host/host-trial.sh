@@ -3,7 +3,7 @@
 #
 # The real node starts once on a temporary copy of its data, and gets the `init` that netfault would send.  The trial
 # replaces the options that reach outside that copy: --data, --metrics, --machine and --notify-fd.  Their values are only
-# inspected.  A state machine never runs, because it may own files of the running host.
+# inspected.  A state machine may own files of the host, so it gets a trial of its own, only as the user of a stopped host.
 #
 # The check may run as another user than the host.  A file that this user cannot inspect is therefore never an obstacle.
 
@@ -18,14 +18,14 @@ spelled_options() {
 				if (word ~ /^--./ && word !~ /^--re?$/ && index(known[i], word) == 1) return known[i]
 			return word
 		}
-		BEGIN { count = split("--data --metrics --machine --notify-fd --restore --lockstep", known) }
+		BEGIN { count = split("--data --metrics --machine --machine-timeout --notify-fd --restore --lockstep", known) }
 		{ gsub(/[{]id[}]/, id) }
 		pending { print pending "=" $0; pending = ""; next }
 		{
 			word = $0
 			sub(/=.*/, "", word)
 			full = spelled(word)
-			if (word == $0 && full ~ /^--(data|metrics|machine|notify-fd|restore)$/) pending = full
+			if (word == $0 && full ~ /^--(data|metrics|machine|machine-timeout|notify-fd|restore)$/) pending = full
 			else print full substr($0, length(word) + 1)
 		}
 		END { if (pending) print pending }'
@@ -260,6 +260,41 @@ trial_obstacle() {
 	fi
 }
 
+# ask_trial_node MSG_ID FIELDS: prints a request, and waits for its reply or for the node's exit.
+ask_trial_node() {
+	printf '{"src":"check","dest":"%s","body":{"msg_id":%s,%s}}\n' "$name" "$1" "$2"
+	until [ -e "$trial/exited" ] || [ ! -d "$trial" ] || grep -qs "\"in_reply_to\":$1" "$trial/replies"; do sleep 0.05; done
+}
+
+# Prints why the real state machine fails in an empty node.  Its reply to a request for a snapshot proves that it has started.
+machine_obstacle() {
+	unset NOTIFY_SOCKET
+	set -- --machine "$(option_value machine)"
+	! has_option machine-timeout || set -- "$@" --machine-timeout "$(option_value machine-timeout)"
+	{
+		# A snapshot needs a log entry.  This one belongs to no session, and so never reaches the program.
+		ask_trial_node 1 '"type":"apply","session":"check","seq":2,"command":null'
+		ask_trial_node 2 '"type":"snapshot"'
+	} | {
+		"$node" --id "$name" --nodes "$name" --data "$trial/machine" --quiet --request-timeout 1h "$@" >"$trial/replies" 2>"$trial/errors" ||
+			printf '%s\n' "the node cannot start: $(tail -n 2 "$trial/errors" | sed -n '1h; 2{G; s/\n/, after: /}; $p')"
+		: >"$trial/exited"
+	}
+}
+
+# True if the state machine can run as it would at the host's next start.  A running host has proved its own.
+may_try_machine() {
+	if may_be_running; then
+		[ "$(fixed_settings)" != "$(cat "$run/started" 2>/dev/null)" ] || return 1
+		say "option --machine: the program is not tried while the host runs"
+	elif [ -O "$data" ] || { [ ! -e "$data" ] && ! is_hidden "$data" && [ "$settings" != /etc/faultline/host ]; }; then
+		return 0
+	else
+		say "option --machine: the program is not tried, because this user does not own '$data'"
+	fi
+	return 1
+}
+
 skip_trial() { say "the node's start is not checked, because $1: set TMPDIR to another directory"; }
 
 # The temporary directory is private, because it gets the store's data.
@@ -270,6 +305,12 @@ run_trial() (
 	# A container may have a read-only /tmp.
 	trial=$(mktemp -d 2>/dev/null || mktemp -d -p /dev/shm 2>/dev/null) || { skip_trial 'no temporary directory can be created'; exit; }
 	obstacle=$(trial_obstacle 2>/dev/null)
+	if [ -z "$obstacle" ] && [ "$what" = check ] && has_option machine && may_try_machine; then
+		obstacle=$(machine_obstacle 2>/dev/null)
+		case $obstacle in
+		*'Permission denied'*) [ -O "$data" ] || { say "$obstacle: check again as the user who runs the host"; obstacle=''; } ;;
+		esac
+	fi
 	if [ -z "$obstacle" ] || head -c 1M /dev/zero 2>/dev/null >"$trial/space"; then
 		printf '%s\n' "$obstacle"
 	else
