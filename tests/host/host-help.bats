@@ -24,6 +24,16 @@ examples_of() { "$1" -h | sed -n 's/^  \$ //p'; }
 	done
 }
 
+@test "a closed pipe causes no message" {
+	mkfifo pipe
+	exec 7<>pipe
+	exec 8>pipe 7<&-
+	for tool in faultline-host faultline-certs; do
+		run -141 env --default-signal=PIPE sh -c "$tool --help >&8"
+		assert_output ''
+	done
+}
+
 @test "the examples of faultline-certs issue and list four certificates" {
 	run -0 sh -ec "$(examples_of faultline-certs)"
 	assert_line --regexp $'^client\talice\t'

@@ -35,8 +35,11 @@ refuse() {
 }
 
 # Copies standard input to standard output.  If the write fails, reports the cause and exits with status 4.
+# A closed pipe is not reported, and causes the status of SIGPIPE, as in the other tools.
 out() {
-	why=$(cat 2>&1 >&3) 3>&1 || die 4 "cannot write 'stdout': ${why##*: }"
+	why=$(cat 2>&1 >&3) 3>&1 && return
+	[ -n "$why" ] || exit 141
+	die 4 "cannot write 'stdout': ${why##*: }"
 }
 
 # Prints `SHORT LONG DESCRIPTION` for each option.  SHORT is - if the option has no short form.
