@@ -44,7 +44,7 @@ log_reports() {
 		start -n n1="$NODE-x --data n1"
 		kv put a b
 	.
-	client_reports 'n1 exited with status 127' "$NODE-x.*not found"
+	client_reports 'n1 exited with status 127' "sh: .*$NODE-x: "
 }
 
 @test "netfault: its own option after the node's" {
