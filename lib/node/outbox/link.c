@@ -136,6 +136,25 @@ static void run_notice(struct outbox *o, struct link *l)
 
 /* --- Sending --- */
 
+static uint64_t lane_limit(const struct outbox *o)
+{
+	return env_budget_share(o->env, BUDGET_LANE, LANE_BYTES);
+}
+
+uint64_t outbox_forward_excess(const struct outbox *o, const char *leader)
+{
+	const struct link *l = find(o, wire_text_of(leader));
+	uint64_t bytes = l ? flow_sender_bytes(l->sender, LANE_FORWARDS) : 0;
+
+	return bytes - earlier(bytes, lane_limit(o));
+}
+
+/* Nothing repeats a forwarded request, so its node refuses it at the limit.  Short requests may still follow a long one. */
+static bool is_overfull(const struct outbox *o, const struct link *l, enum lane lane)
+{
+	return flow_sender_bytes(l->sender, lane) > lane_limit(o) + (lane == LANE_FORWARDS ? env_line_limit(o->env) : 0);
+}
+
 bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipment, struct wire_text line, bool is_held)
 {
 	struct link *l;
@@ -145,8 +164,7 @@ bool links_pass(struct outbox *o, const char *peer, const struct shipment *shipm
 		return true;
 	l = open_link(o, wire_text_of(peer));
 	/* The protocol's own window limits the short messages of the first two lanes. */
-	if (flow_sender_bytes(l->sender, shipment->lane) > env_budget_share(o->env, BUDGET_LANE, LANE_BYTES) &&
-	    (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
+	if (is_overfull(o, l, shipment->lane) && (line.len > SHORT_BYTES || shipment->lane >= LANE_FORWARDS)) {
 		o->env->counters->dropped_lines++;
 		o->env->counters->dropped_bytes += line.len;
 		return false;

@@ -134,6 +134,8 @@ struct outbox_forward {
 };
 
 void outbox_forward(struct outbox *, const struct outbox_forward *);
+/* The bytes by which the requests on their way to the leader exceed the limit of their lane. */
+uint64_t outbox_forward_excess(const struct outbox *, const char *leader);
 /* Returns a forwarded request to its sender without a reply, because this node cannot propose it. */
 void outbox_return_request(struct outbox *, const struct origin *);
 /* Call once per turn, with the current epoch.  Makes the collected requests and replies ready. */
