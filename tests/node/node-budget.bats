@@ -97,6 +97,20 @@ delete keys or raise the limit$"
 	status_is n2 '.memory_used_bytes / .memory_budget_bytes < 1.06' true
 }
 
+@test "a follower refuses long writes that its link to a full leader cannot hold, and still forwards short ones" {
+	ELECTION=1s start_with 16M 16M 16M
+	write 80
+	fill_up
+	kv transfer n1
+	kv net link 'n2>n1' delay=50ms
+	{
+		printf '{"src":"c","dest":"n2","body":{"msg_id":%d,"type":"write","key":"long","value":"%0400000d"}}\n' 1 0 2 0
+		echo '{"src":"d","dest":"n2","body":{"msg_id":3,"type":"delete","key":"k1"}}'
+	} >requests
+	socat -t 30 - unix-connect:s <requests >replies
+	assert_equal "$(grep -c '"code":11' replies) $(grep -c delete_ok replies)" '2 1'
+}
+
 @test "a follower with a small budget stalls, does not stop the others, and returns when the state fits again" {
 	start_with 64M 64M 12M
 	kv transfer n1

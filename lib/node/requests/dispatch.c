@@ -18,6 +18,8 @@
 
 #include <stdlib.h>
 
+enum { SHORT_REQUEST_BYTES = 8 << 10 };
+
 static bool has_too_many_uncommitted(const struct requests *r)
 {
 	uint64_t commit = r->view->commit, last = storage_last_index(r->storage), limit = 2 * (uint64_t)NODE_REQUESTS_MAX;
@@ -53,6 +55,17 @@ static void dispatch_read(struct requests *r, const struct origin *from, struct 
 		read_barrier(r, WAIT_CLASS_reads, from, body);
 }
 
+/* The link would drop the request, and its outcome would be unknown.  A short one fits while the waiting requests explain the excess. */
+static void forward_unless_full(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	uint64_t tolerated = body.len <= SHORT_REQUEST_BYTES ? r->queue[WAIT_CLASS_forwarded]->bytes.len : 0;
+
+	if (from->forward || from->keep || outbox_forward_excess(r->outbox, r->view->leader) <= tolerated)
+		forward_request(r, from, body);
+	else
+		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "too many requests" WIRE_BUSY ": its link to the leader is full");
+}
+
 /* Forwards a write to the leader, or holds it at a leader that cannot propose it yet. */
 static void defer_write(struct requests *r, const struct origin *from, struct wire_text body)
 {
@@ -64,7 +77,7 @@ static void defer_write(struct requests *r, const struct origin *from, struct wi
 	else if (view_can_propose(r->view))
 		unrouted_push(r, from, body);           /* until it accepts writes again */
 	else if (from->forward || (consensus_can_forward(r->consensus) && !follows_write && !unrouted_is_paused(r)))
-		forward_request(r, from, body);
+		forward_unless_full(r, from, body);
 	else if (!wait_refuse_if_outside(r, from))
 		unrouted_push(r, from, body);
 }
