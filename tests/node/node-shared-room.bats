@@ -38,17 +38,21 @@ start_with() {
 	kv wait caught-up
 }
 
-# writes CLIENT FIRST LAST: sends writes of 1,000 bytes to new keys without waiting, and prints the replies.
+# requests CLIENT FIRST LAST FIELDS: sends one request per number without waiting, and prints the replies.  & is the number.
+requests() {
+	seq "$2" "$3" | sed 's|.*|{"src":"c","dest":"n1","body":{"msg_id":&,'"$4"'}}|' | socat -t 60 - "UNIX-CONNECT:$1"
+}
+
+# writes CLIENT FIRST LAST: writes BYTES or 1,000 bytes to each key.
 writes() {
-	seq "$2" "$3" | sed 's|.*|{"src":"c","dest":"n1","body":{"msg_id":&,"type":"write","key":"'"$1"'/&","value":"'"$(head -c 1000 value)"'"}}|' |
-		socat -t 60 - "UNIX-CONNECT:$1"
+	requests "$@" '"type":"write","key":"'"$1"'/&","value":"'"$(head -c "${BYTES:-1000}" value)"'"'
 }
 
 # fill_as CLIENT: writes until a whole burst is refused.  Leaves those replies in the file `replies`.
 fill_as() {
-	local first
-	for ((first = 1; first < 100000; first += 500)); do
-		writes "$1" $first $((first + 499)) >replies
+	local first burst=${BURST:-500}
+	for ((first = 1; first < 500000; first += burst)); do
+		writes "$1" $first $((first + burst - 1)) >replies
 		grep -q write_ok replies || ! grep -q 'no room for this write' replies || return 0
 	done
 	fail "the nodes accept everything"
@@ -106,6 +110,51 @@ assert_others_continue() {
 	assert [ "$(keys_of shop)" -le $((before + 20)) ]
 }
 
+@test "a client that has filled the store cannot use up the rest with timers" {
+	start_with 32M
+	fill_as shop
+	requests shop 1 15000 '"type":"txn","brief":true,"txn":[["ttl","shop/&",600000]]' >replies
+	grep -q 'the rest is kept for other clients' replies
+	assert_equal "$(writes mail 1 100 | grep -c write_ok)" 100
+}
+
+@test "the retries of a client that has filled the store cost no other client its stored replies" {
+	start_with 32M
+	fill_as shop
+	stamp=$(date +%s)000000
+	for first in {1..1000..50}; do
+		requests mail "$first" $((first + 49)) '"type":"write","key":"k","value":1,"session":"s&","seq":1,"stamp":'"$stamp" >replies
+		assert_equal "$(grep -c write_ok replies)" 50
+		writes shop 1 1 | grep -q 'no room for this write'
+	done
+	run ! grep 'dropping stored replies' log
+}
+
+@test "the log of a steady writer does not use up the disk space that two other clients have left" {
+	start_on 192m -- --request-timeout 60s --election-timeout 1s --snapshot-every 1G
+	BYTES=100000 BURST=20 fill_as shop
+	BYTES=100000 BURST=20 fill_as mail
+	assert_equal "$(requests billing 1 600 '"type":"write","key":"k","value":"'"$(head -c 20000 value)"'"' | grep -c write_ok)" 600
+}
+
+@test "kv health passes as soon as a few deletes let the refused client write to the disk again" {
+	start_on 32m -- --request-timeout 60s --election-timeout 1s
+	fill_as shop
+	health_is 1 '^unhealthy: the store is nearly full'
+	assert_equal "$(requests shop 1 300 '"type":"delete","key":"shop/&"' | grep -c delete_ok)" 300
+	writes shop 1 1 | grep -q write_ok
+	eventually health_is 0 '^healthy'
+}
+
+@test "a reload that leaves one writer gives it the rest of the room" {
+	start_with 32M
+	fill_as shop
+	allow shop
+	kv net rights
+	eventually health_is 0 '^healthy'
+	assert_equal "$(writes shop 1000001 1000300 | grep -c write_ok)" 300
+}
+
 @test "the only client with a right to write fills the whole budget" {
 	allow shop
 	start_with 32M
@@ -119,9 +168,7 @@ assert_others_continue() {
 create_registers() {
 	local first
 	for ((first = $2; first <= $3; first += 3000)); do
-		seq $first $((first + 2999)) |
-			sed 's|.*|{"src":"c","dest":"n1","body":{"msg_id":&,"type":"propose","instance":"'"$1"'&","value":1}}|' |
-			socat -t 60 - "UNIX-CONNECT:$1"
+		requests "$1" $first $((first + 2999)) '"type":"propose","instance":"'"$1"'&","value":1'
 	done | tee replies | grep -c propose_ok
 }
 

@@ -7,6 +7,7 @@
  */
 #include "lib/node/requests/dispatch.h"
 #include "lib/node/keys/batch.h"
+#include "lib/node/keys/demand.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/lease.h"
@@ -93,16 +94,23 @@ static void dispatch_keep(struct requests *r, const struct origin *from, struct 
 		defer_write(r, &keep, body);
 }
 
+/* A full store accepts new timers, because they make room.  A client that has filled it could use up the others' room with them. */
+static bool grows(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	const struct kv *keys = apply_keys(r->apply);
+
+	return !keys || kv_grows(keys, body) ||
+	       (space_has_added(r->space, write_client(r, from)) && kv_demand(keys, body, 0).timer_bytes);
+}
+
 /* False if the write lacks disk space: it is refused, or has to wait. */
 static bool has_room(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	enum space_verdict verdict;
-	struct kv *keys;
 
 	if (!space_is_scarce(r->space, write_batch(r), body.len))
 		return true;
-	keys = apply_keys(r->apply);
-	verdict = write_admit(r, from, body.len, !keys || kv_grows(keys, body));
+	verdict = write_admit(r, from, body.len, grows(r, from, body));
 	if (verdict == SPACE_WAIT)
 		defer_write(r, from, body);
 	return verdict == SPACE_ACCEPT;

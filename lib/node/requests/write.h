@@ -20,5 +20,7 @@ void write_fail(struct requests *, uint64_t index, enum wire_code, const char *t
 /* These fail writes as indefinite: those from an index on, and those up to the index of an installed snapshot. */
 void write_truncated(struct requests *, uint64_t from);
 void write_results_lost(struct requests *, uint64_t upto);
+/* The id of the request's client, as from client_id_of. */
+uint64_t write_client(const struct requests *, const struct origin *);
 
 #endif

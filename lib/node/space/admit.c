@@ -89,7 +89,7 @@ bool space_is_scarce(struct space *s, struct space_batch batch, size_t len)
 	space_measure_if_older(s, FRESH_NS);
 	if (!s->peers && !s->low && space_in_flight(s, batch) + space_cost(len, false) < s->measured.plenty)
 		return false;
-	return space_verdict(s, batch, (struct space_write){ len, true, space_shared_room(s) }) != SPACE_ACCEPT ||
+	return space_verdict(s, batch, (struct space_write){ .len = len, .grows = true, .leaves = space_shared_room(s) }) != SPACE_ACCEPT ||
 	       own_verdict(s, batch, (struct space_write){ .len = len }) != SPACE_ACCEPT;
 }
 
@@ -123,7 +123,7 @@ void space_want(struct space *s, struct space_write w)
 bool space_could_admit(const struct space *s, struct space_write w, int64_t freed)
 {
 	/* The freed bytes are in the present snapshot, and in the room that is kept for the next one. */
-	if (space_log_room(s) + 2 * freed < 2 * (int64_t)w.len)
+	if (space_log_room(s) + 2 * freed < 2 * (int64_t)w.len || !space_drop_helps_client(s, w, freed))
 		return false;
 	return !w.grows || space_memory_needed(s, w) <= space_memory_room(s) + 2 * freed;
 }

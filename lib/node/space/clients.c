@@ -39,7 +39,7 @@ void space_update_clients(struct space *s)
 	int64_t shared = space_shared_room(s), room = shared ? cluster_room(s) : 0;
 
 	if (!space_refuses_clients(s))
-		c->refused_room = 0;
+		c->refused.len = 0;
 	if (room < NEAR_SHARED_ROOMS * shared)
 		c->is_near_limit = true;
 	else if (c->is_near_limit)
@@ -70,27 +70,53 @@ void space_note_applied(struct space *s, uint64_t client)
 		space_note_growth(s, client, c->data_bytes - before);
 }
 
+bool space_has_added(const struct space *s, uint64_t client)
+{
+	return client != CLIENT_UNNAMED && growers_bytes(&s->clients.growers, client);
+}
+
 /* --- Writes --- */
 
 struct space_write space_write_of(const struct space *s, uint64_t client, size_t len, bool grows)
 {
-	struct space_write write = { .len = len, .grows = grows };
+	struct space_write write = { .len = len, .grows = grows, .client = client };
 
 	if (grows && client != CLIENT_UNNAMED)
 		write.leaves = MIN(growers_bytes(&s->clients.growers, client) + (int64_t)len, space_shared_room(s));
 	return write;
 }
 
+/*
+ * All writes wait while replies are dropped.  The sessions of the other clients take the room that was left for them, so a
+ * client that retries would start a round again and again.  Half of the droppable bytes therefore have to suffice.
+ */
+bool space_drop_helps_client(const struct space *s, struct space_write write, int64_t droppable)
+{
+	return write.leaves <= (int64_t)write.len || cluster_room(s) + droppable / 2 >= space_needed_room(s, write).state;
+}
+
+/* --- Refusals --- */
+
+/* The refused write, with the room that its client has to leave now. */
+static struct space_write refused_write(const struct space *s)
+{
+	return space_write_of(s, s->clients.refused.client, s->clients.refused.len, true);
+}
+
 /* A single long write can be refused while the store is far from full. */
+static int64_t room_for(const struct space *s, struct space_write write)
+{
+	return write.len ? MIN(space_needed_room(s, write).state, 2 * space_shared_room(s)) : 0;
+}
+
 void space_note_verdict(struct space *s, struct space_write write, enum space_verdict verdict)
 {
-	struct client_room *c = &s->clients;
-	int64_t needed = MIN(space_needed_room(s, write).state, 2 * space_shared_room(s));
-
-	if (verdict == SPACE_ACCEPT && needed >= c->refused_room)
-		c->refused_room = 0;
-	else if (verdict == SPACE_REFUSE && write.leaves && cluster_room(s) < needed)
-		c->refused_room = MAX(c->refused_room, needed);
+	if (!write.leaves || room_for(s, write) < room_for(s, refused_write(s)))
+		return;
+	if (verdict == SPACE_ACCEPT)
+		s->clients.refused.len = 0;
+	else if (verdict == SPACE_REFUSE && cluster_room(s) < room_for(s, write))
+		s->clients.refused = write;
 }
 
 /* The room on a disk includes a log that may be too short to be worth a snapshot. */
@@ -98,6 +124,8 @@ bool space_refuses_clients(const struct space *s)
 {
 	int64_t doubtful = s->env->counters->memory.is_scarcer ? 0 : space_shared_room(s);
 
-	return s->clients.refused_room && consensus_view(s->consensus)->leads &&
-	       cluster_room(s) - doubtful < s->clients.refused_room;
+	if (!s->clients.refused.len || !space_shared_room(s) || !consensus_view(s->consensus)->leads)
+		return false;
+	return cluster_room(s) - doubtful < room_for(s, refused_write(s)) &&
+	       space_verdict(s, (struct space_batch){ 0 }, refused_write(s)) != SPACE_ACCEPT;
 }

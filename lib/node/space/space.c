@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 enum { NEW_SEGMENT_BYTES = 128 << 10 }; /* more than a new segment preallocates */
+enum { SHARED_ROOM_FRACTION = 8 };      /* remains after three more clients have taken half each */
 #define IDLE_NS (250 * MS)              /* between measurements without writes */
 
 struct space *space_new(const struct node_env *env, struct storage *storage, struct consensus *consensus,
@@ -86,6 +87,20 @@ static bool wants_disk(const struct space *s)
 	return s->wanted.len && !s->wants_no_disk;
 }
 
+static bool is_tight(const struct space *s)
+{
+	const struct measurement *m = &s->measured;
+
+	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
+	return space_headroom(s) < MAX(2 * m->margin + m->largest_register + m->freeable / 2, 2 * (int64_t)s->dropped_bytes);
+}
+
+/* The room that is left for the other clients may be a fraction of the shared room.  Their log must not use it up. */
+static int64_t useful_gain(const struct space *s)
+{
+	return s->measured.needed / STATE_PER_USEFUL_GAIN / (space_shared_room(s) && is_tight(s) ? SHARED_ROOM_FRACTION : 1);
+}
+
 /* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
 static bool make_room(struct space *s)
 {
@@ -94,7 +109,7 @@ static bool make_room(struct space *s)
 	bool trimming = space_trim_log(s, wants_disk(s) || space_headroom(s) < m->margin);
 
 	if (space_headroom(s) >= m->margin / 2)
-		least = MAX(least, m->needed / STATE_PER_USEFUL_GAIN);
+		least = MAX(least, useful_gain(s));
 	if (space_headroom(s) >= m->margin && !wants_disk(s))
 		least = MAX(least, m->rewrite / 4);
 	space_measure(s);
@@ -138,7 +153,7 @@ void space_turn(struct space *s)
 {
 	const struct measurement *m = &s->measured;
 	struct store *store = storage_store(s->storage);
-	bool waited = s->wanted.len, tight;
+	bool waited = s->wanted.len;
 
 	space_release_claims(s);
 	snapshot_while_it_fits(s);
@@ -149,9 +164,7 @@ void space_turn(struct space *s)
 	poll_segment_end(s);
 	refill_reserve(s);
 	store_allow_spare(store, space_headroom(s) > 2 * m->margin + 4 * (int64_t)store_segment_bytes(store));
-	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
-	tight = space_headroom(s) < MAX(2 * m->margin + m->largest_register + m->freeable / 2, 2 * (int64_t)s->dropped_bytes);
-	s->is_short = wants_disk(s) || tight;
+	s->is_short = wants_disk(s) || is_tight(s);
 	s->exhausted = s->is_short && !make_room(s);
 	s->lacks_snapshot &= apply_index(s->apply) == s->lacks_since && !consensus_view(s->consensus)->leads;
 	if (!s->lacks_snapshot)

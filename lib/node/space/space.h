@@ -53,6 +53,7 @@ struct space_batch { size_t count, bytes; };
 struct space_write {
 	size_t len;
 	bool grows;                     /* it can make the state larger */
+	uint64_t client;
 	int64_t leaves;                 /* the room that must remain for other clients; it then cannot use the margin either */
 };
 
@@ -67,6 +68,8 @@ enum space_verdict space_admit(struct space *, struct space_batch, struct space_
 /* While this is true, call the second function after each applied command. */
 bool space_follows_growth(const struct space *);
 void space_note_applied(struct space *, uint64_t client);
+/* True if a named client has recently added to a store that is nearly full. */
+bool space_has_added(const struct space *, uint64_t client);
 /* Counts bytes that a client adds without a command, which are those of registers. */
 void space_note_growth(struct space *, uint64_t client, int64_t bytes);
 /* Call after space_admit has accepted a write.  Claims the memory of its stored reply and of its timers. */

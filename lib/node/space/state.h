@@ -60,7 +60,7 @@ struct client_room {
 	bool is_near_limit;             /* the growth is being followed */
 	struct growers growers;
 	int64_t data_bytes;             /* kv_data_bytes after the last command; 0: not known yet */
-	int64_t refused_room;           /* that the refused writes of named clients need; 0: none is refused */
+	struct space_write refused;     /* the named client's write that needs the most room, unless its length is 0 */
 };
 
 /* The current segment was ended early to free space. */
@@ -211,6 +211,8 @@ void space_put_memory_status(const struct space *, json_t *status, bool is_low);
 /* The most room that one client has to leave for the others.  0 unless the rights name several writers. */
 int64_t space_shared_room(const struct space *);
 void space_update_clients(struct space *);
+/* False if dropping replies is not worth it for a client that has to leave room. */
+bool space_drop_helps_client(const struct space *, struct space_write, int64_t droppable);
 void space_note_verdict(struct space *, struct space_write, enum space_verdict);
 /* True while this leader refuses the usual writes of some named client. */
 bool space_refuses_clients(const struct space *);
