@@ -154,6 +154,8 @@ void space_measure(struct space *s)
 	m->needed -= MIN(m->gain, 0);
 	m->freeable = MAX(m->gain + (m->rewrite ? space_kept_by_registers(s, &registers) : 0), 0);
 	m->gain = MAX(m->gain, 0);
+	/* Otherwise the rest of the turn would refuse writes, and blame the memory. */
+	s->low &= space_is_stalled(s) || space_headroom(s) < m->margin;
 	s->env->counters->memory.is_scarcer = space_memory_is_scarcer(s);
 	m->plenty = MIN((space_headroom(s) - m->margin - space_shared_room(s)) / 8, space_memory_plenty(s));
 	advance_mark(s);
