@@ -7,19 +7,22 @@
 load repair.bash
 load volumes.bash
 
-# Leaves n3 stopped, with a damaged log of 1 MB and a state of 100 kB.
+# Leaves n3 with a log of 1 MB and a state of 100 kB.
 setup() {
 	volumes_setup
 	start_on 64m 64m 8m -- --snapshot-every 100G
 	for _ in $(seq 10); do kv put precious --from value; done
 	kv wait caught-up
-	kv net crash n3
 	data=/proc/$network/cwd/n3/d
-	flip "$data/00000001.log" precious
 }
 
 teardown() {
 	volumes_teardown
+}
+
+stop_and_damage() {
+	kv net crash n3
+	flip "$data/00000001.log" precious
 }
 
 rejoins() {
@@ -32,10 +35,24 @@ rejoins() {
 }
 
 @test "a damaged node on a full volume uses its reserve to rejoin" {
+	stop_and_damage
 	rejoins
 }
 
 @test "a damaged node whose log has used up the reserve deletes old files to rejoin" {
+	stop_and_damage
 	: >"$data/disk-reserve"
+	rejoins
+}
+
+@test "a running node without room for a snapshot reports its pending repair, and rejoins after a restart" {
+	kv net pause n3
+	flip "$data/00000001.log" precious
+	: >"$data/disk-reserve"
+	fill_quietly n3
+	kv net resume n3
+	command kv -t 1s scrub --to n3 || true
+	eventually health_is 1 'n3 has not completed a repair'
+	kv net crash n3
 	rejoins
 }
