@@ -120,6 +120,17 @@ const char *path_below(const char *path, const char *directory)
 	return path[len] == '/' ? path + len + 1 : NULL;
 }
 
+void path_create_parents(const char *path)
+{
+	char *copy = must_strdup(path);
+
+	for (char *slash = copy; *slash && (slash = strchr(slash + 1, '/')) && slash[strspn(slash, "/")]; *slash = '/') {
+		*slash = '\0';
+		mkdir(copy, 0777);
+	}
+	free(copy);
+}
+
 int path_open_own(const char *path, int flags)
 {
 	int fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW);

@@ -33,6 +33,9 @@ bool path_write(const char *directory, const char *name, const char *bytes, size
  */
 char *path_make_new(const char *name);
 
+/* Creates the missing directories above a path, as far as possible. */
+void path_create_parents(const char *path);
+
 /* Returns the rest of a path after a directory, "." for the directory itself, or NULL if the path is elsewhere. */
 const char *path_below(const char *path, const char *directory);
 

@@ -11,6 +11,7 @@ struct walk_directory {
 	size_t name_offset, path_len;
 	struct buf names;               /* of the files that remain, each with a NUL */
 	int error;
+	bool is_unlocked;
 };
 
 void walk_init(struct walk *w, const char *top, enum walk_scope scope)
@@ -84,10 +85,14 @@ static const struct walk_entry *visit_child(struct walk *w, struct walk_director
 static const struct walk_entry *leave(struct walk *w)
 {
 	struct walk_directory *d = &w->directory[--w->depth];
-	struct walk_entry *e = start_entry(w, WALK_LEAVE, d->name_offset);
+	struct walk_entry *e;
 
+	w->path.len = d->path_len;
+	e = start_entry(w, WALK_LEAVE, d->name_offset);
 	e->stat = d->stat;
 	e->error = d->error;
+	if (d->is_unlocked)
+		chmod(e->path, d->stat.st_mode);
 	buf_release(&d->names);
 	return e;
 }
@@ -103,6 +108,8 @@ const struct walk_entry *walk_next(struct walk *w)
 	if (!w->depth)
 		return NULL;
 	d = &w->directory[w->depth - 1];
+	if (w->entry.visit == WALK_ENTER && w->unlocks && (~d->stat.st_mode & (S_IRUSR | S_IXUSR)))
+		d->is_unlocked = !chmod(w->entry.path, d->stat.st_mode | S_IRUSR | S_IXUSR);
 	if (w->entry.visit == WALK_ENTER && (w->scope == WALK_ALL_DEVICES || d->stat.st_dev == w->directory[0].stat.st_dev))
 		d->error = list_names(&d->names, w->entry.path);
 	w->path.len = d->path_len;
@@ -111,8 +118,8 @@ const struct walk_entry *walk_next(struct walk *w)
 
 void walk_release(struct walk *w)
 {
-	for (size_t i = 0; i < w->depth; i++)
-		buf_release(&w->directory[i].names);
+	while (w->depth)
+		leave(w);
 	free(w->directory);
 	buf_release(&w->path);
 }

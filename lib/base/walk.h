@@ -31,6 +31,7 @@ struct walk_entry {
 
 struct walk {
 	enum walk_scope scope;
+	bool unlocks;                   /* set it to enter directories whose mode forbids that; they get their modes back */
 	bool has_started;
 	struct walk_entry entry;
 	struct buf path;

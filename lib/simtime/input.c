@@ -13,6 +13,7 @@
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/base/os/peek.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +27,7 @@
 enum {
 	SILENT_TICKS = 50,              /* of real time; a writer this silent may be waiting for output */
 	LINE_BYTES_MAX = 1 << 16,       /* the capacity of a pipe; a longer line is fed in parts */
+	PEEK_BYTES = 4096,
 	NAP_MS = 100,
 };
 
@@ -68,6 +70,17 @@ static size_t next_line_bytes(void)
 	return 0;
 }
 
+/* Reads no further than the end of the line, so that the lines which the program never reads stay with the caller. */
+static ssize_t read_rest_of_line(void)
+{
+	char *const room = buf_room(&input.unfed, LINE_BYTES_MAX);
+	const size_t most = earlier(LINE_BYTES_MAX - input.unfed.len, PEEK_BYTES);
+	const ssize_t peeked = peek(input.from, room, most);
+	const char *newline = peeked > 0 ? memchr(room, '\n', (size_t)peeked) : NULL;
+
+	return read(input.from, room, newline ? (size_t)(newline + 1 - room) : peeked > 0 ? (size_t)peeked : most);
+}
+
 /* Reads more input, waiting up to SILENT_TICKS if wait_ms is set.  False: none came. */
 static bool read_more(int wait_ms)
 {
@@ -78,7 +91,7 @@ static bool read_more(int wait_ms)
 	while (poll(&f, 1, wait_ms) < 1)
 		if (!wait_ms || (unsigned)tracer.ticks - began > SILENT_TICKS)
 			return false;
-	got = read(input.from, buf_room(&input.unfed, LINE_BYTES_MAX), LINE_BYTES_MAX - input.unfed.len);
+	got = read_rest_of_line();
 	if (got > 0) {
 		input.unfed.len += (size_t)got;
 	} else {
