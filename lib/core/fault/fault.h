@@ -185,6 +185,7 @@ enum fault_call {
 	FAULT_CALL_NONE,
 	FAULT_CALL_WRITE, FAULT_CALL_FLUSH, FAULT_CALL_CREATE, FAULT_CALL_RENAME, FAULT_CALL_UNLINK, FAULT_CALL_TRUNCATE,
 	FAULT_CALL_SEND,                /* to another host, while a write is unflushed */
+	FAULT_CALL_MODE,                /* a change of permissions; no trigger has it */
 	FAULT_CALLS,
 };
 

@@ -6,7 +6,7 @@ const char *const plan_moment_name[FAULT_MOMENTS] = { "before", "during", "after
 const char *const plan_call_name[FAULT_CALLS] = {
 	[FAULT_CALL_WRITE] = "write", [FAULT_CALL_FLUSH] = "flush", [FAULT_CALL_CREATE] = "create",
 	[FAULT_CALL_RENAME] = "rename", [FAULT_CALL_UNLINK] = "unlink", [FAULT_CALL_TRUNCATE] = "truncate",
-	[FAULT_CALL_SEND] = "send",
+	[FAULT_CALL_SEND] = "send", [FAULT_CALL_MODE] = "chmod",
 };
 
 static int parse_call(struct fault_trigger *t, enum fault_moment moment, struct wire_text value, struct plan_error *e)
@@ -14,7 +14,7 @@ static int parse_call(struct fault_trigger *t, enum fault_moment moment, struct 
 	if (t->call)
 		return plan_wrong(e, "a fault can have only one of before, during and after");
 	t->moment = moment;
-	for (enum fault_call call = FAULT_CALL_WRITE; call < FAULT_CALLS; call++)
+	for (enum fault_call call = FAULT_CALL_WRITE; call <= FAULT_CALL_SEND; call++)
 		if (wire_text_is(value, plan_call_name[call]))
 			t->call = call;
 	if (t->call)

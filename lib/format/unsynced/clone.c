@@ -12,7 +12,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/mman.h>
+#include <stdio.h>
 #include <unistd.h>
 
 /* Distinguishes the inode numbers of files that were not copied from those of all copies. */
@@ -60,7 +60,7 @@ static int copy_entry(struct clone *c, const struct walk_entry *e, const char *t
 	if (!e->depth)
 		c->dev = st->st_dev;
 	known = numbering_find(&c->inodes, st->st_ino);
-	if (known != INDEX_NONE)
+	if (known < c->room)
 		return journal_link(c->copied[known].path, to);
 	if (e->visit == WALK_ENTER)
 		why = mkdir(to, S_IRWXU) ? errno : 0;
@@ -76,20 +76,82 @@ static bool is_skipped(const struct clone *c, const struct walk_entry *e)
 	       strncmp(e->name, SAVED_NAME, strlen(SAVED_NAME)) != 0;
 }
 
-static int copy_tree(struct clone *c)
+static int copy_tree(struct clone *c, const char *from, const char *top)
 {
 	struct walk tree;
 	int why = 0;
 
-	walk_init(&tree, c->from, WALK_ONE_DEVICE);
+	walk_init(&tree, from, WALK_ONE_DEVICE);
+	tree.unlocks = true;
 	for (const struct walk_entry *e; !why && (e = walk_next(&tree));) {
-		char *to = e->depth ? path_of(c->to, path_below(e->path, c->from)) : must_strdup(c->to);
+		char *to = e->depth ? path_of(top, path_below(e->path, from)) : must_strdup(top);
 
 		why = is_skipped(c, e) ? 0 : copy_entry(c, e, to);
 		free(to);
 	}
 	walk_release(&tree);
 	return why;
+}
+
+/* --- Paths outside the directory --- */
+
+/* A path elsewhere keeps its directories, so that it follows their renames. */
+static struct journal_path translate_path(const struct clone *c, const char *path)
+{
+	const char *rest = path_below(path, c->from);
+	struct journal_path copy;
+
+	if (rest)
+		snprintf(copy.text, PATH_MAX, "%s/%s", c->to, rest);
+	else
+		snprintf(copy.text, PATH_MAX, "%s/" UNSYNCED_ELSEWHERE "%s", c->to, path);
+	return copy;
+}
+
+static bool is_rename(const struct record *r)
+{
+	return r->kind == RECORD_RENAMED || r->kind == RECORD_SWAPPED;
+}
+
+/* Creates the directories above the old path of a rename, except those that the undo of a later rename brings back. */
+static void create_origin(const struct clone *c, const struct record *r, const struct record *end)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", record_old_path(r));
+	for (const struct record *later = record_next(r); later < end; later = record_next(later))
+		if (is_rename(later) && path_below(path, record_old_path(later)))
+			path[strlen(record_old_path(later))] = '\0';
+	path_create_parents(translate_path(c, path).text);
+}
+
+/* Copies the file that a rename has moved out of the directory, unless it has returned or was removed. */
+static void copy_departed(struct clone *c, const struct record *r, const struct record *end)
+{
+	const char *path = record_text(r);
+	struct stat st;
+
+	for (const struct record *later = r; later < end; later = record_next(later))
+		if (is_rename(later) && later->ino == r->ino)
+			path = record_text(later);
+	if (path_below(path, c->from) || lstat(path, &st))
+		return;
+	path_create_parents(translate_path(c, path).text);
+	(void)copy_tree(c, path, translate_path(c, path).text);
+}
+
+/* Prepares the undo of a rename into the directory, or out of it. */
+static void prepare_elsewhere(struct clone *c, const struct record *r, const struct record *end)
+{
+	if (!is_rename(r) || !path_below(record_text(r), c->from) == !path_below(record_old_path(r), c->from))
+		return;
+	if (path_below(record_old_path(r), c->from)) {
+		copy_departed(c, r, end);
+		return;
+	}
+	create_origin(c, r, end);
+	if (r->kind == RECORD_SWAPPED)
+		(void)copy_tree(c, record_old_path(r), translate_path(c, record_old_path(r)).text);
 }
 
 /* --- The journal --- */
@@ -101,15 +163,9 @@ static uint64_t translate_inode(const struct clone *c, uint64_t ino)
 	return i < c->room ? c->copied[i].ino : ino | NOT_COPIED;
 }
 
-/* A path elsewhere gets a name of its own at the top of the copy. */
 static void put_path(struct buf *out, const struct clone *c, const char *path)
 {
-	const char *rest = path_below(path, c->from);
-
-	if (rest)
-		buf_printf(out, "%s/%s", c->to, rest);
-	else
-		buf_puts(out, journal_wrote_path(c->to, 0, path).text);
+	buf_puts(out, translate_path(c, path).text);
 	buf_putc(out, '\0');
 }
 
@@ -121,11 +177,11 @@ static void put_record(struct buf *out, const struct clone *c, const struct reco
 
 	buf_add(out, &r, sizeof(r));
 	r.ino = translate_inode(c, r.ino);
-	if (r.kind >= RECORD_PATH && r.kind <= RECORD_SWAPPED) {
+	if (record_has_paths(&r)) {
 		r.dir = translate_inode(c, r.dir);
 		r.to_dir = translate_inode(c, r.to_dir);
 		put_path(out, c, text);
-		put_path(out, c, text + strlen(text) + 1);
+		put_path(out, c, record_old_path(original));
 		while (out->len % sizeof(uint64_t))
 			buf_putc(out, '\0');
 		buf_add(out, record_attributes(original), sizeof(struct attributes));
@@ -150,22 +206,25 @@ static int write_journal(const struct clone *c, const char *name, struct buf *by
 }
 
 /* The records of other file systems are left out, because their flushes do not affect this one. */
-static int copy_journal(const struct clone *c, const char *name)
+static int copy_journal(struct clone *c, const char *name)
 {
 	struct journal_head *original = journal_map(c->journal, 0), head;
 	struct buf out = { 0 };
-	const char *first;
+	const struct record *first, *end;
 	int why;
 
 	if (!original)
 		return errno;
 	head = *original;
-	first = (const char *)(original + 1);
+	first = (const void *)(original + 1);
+	end = (const void *)((const char *)first + head.tail);
+	for (const struct record *r = first; r < end; r = record_next(r))
+		prepare_elsewhere(c, r, end);
 	buf_add(&out, &head, sizeof(head));
-	for (const struct record *r = (const void *)first; (const char *)r < first + head.tail; r = record_next(r))
+	for (const struct record *r = first; r < end; r = record_next(r))
 		if (r->dev == c->dev || r->kind == RECORD_ALL || !(translate_inode(c, r->ino) & NOT_COPIED))
 			put_record(&out, c, r);
-	munmap(original, (size_t)JOURNAL_BYTES_MAX);
+	journal_unmap(original);
 	head.tail = out.len - sizeof(head);
 	memcpy(out.at, &head, sizeof(head));
 	why = write_journal(c, name, &out);
@@ -176,7 +235,7 @@ static int copy_journal(const struct clone *c, const char *name)
 int unsynced_clone(const char *from, const char *to, const char *journal)
 {
 	struct clone c = { from, to, .journal = journal ? path_of(from, journal) : NULL };
-	int why = copy_tree(&c);
+	int why = copy_tree(&c, from, to);
 
 	if (!why && journal)
 		why = copy_journal(&c, journal);

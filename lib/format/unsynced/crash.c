@@ -17,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 enum { POSIX_AS_EXT4 = 8 };             /* one seed in this many */
@@ -95,6 +94,8 @@ static void read_record(struct crash *c, const struct record *r)
 	*e = (struct entry){ .r = r, .file = f };
 	*(f->last ? &f->last->next : &f->first) = e;
 	f->last = e;
+	if ((r->kind == RECORD_FLUSHED || r->kind == RECORD_RANGE) && !(r->flags & FLUSH_DATA))
+		f->attributes_ns = r->ns;
 	if (r->kind == RECORD_ALL) {
 		c->durable_ns = r->ns;
 	} else if (r->kind == RECORD_FLUSHED) {
@@ -122,6 +123,8 @@ void crash_read(struct crash *c, const struct journal_head *head)
 	c->began_ns = head->began_ns;
 	for (const struct record *r = all; r < end; r = record_next(r))
 		read_record(c, r);
+	if (geteuid())
+		modes_unlock_all(c);
 }
 
 /* --- Deciding --- */
@@ -200,6 +203,7 @@ static void decide_names(struct crash *c)
 		if (e->dir && !e->file->shared && ns > c->durable_ns && ns > e->dir->names_ns && ns > e->to_dir->names_ns)
 			e->is_lost = c->ext4 ? ns > c->commit_ns : !crash_choose(c, mood, 0, 1);
 	}
+	modes_decide(c, mood);
 }
 
 void crash_decide(struct crash *c, uint64_t now_ns)
@@ -218,6 +222,7 @@ bool crash_uses_ext4(const struct unsynced_loss *loss)
 
 void crash_release(struct crash *c)
 {
+	modes_lock_all(c);
 	free(c->move);
 	memory_release(&c->memory);
 }
@@ -231,6 +236,7 @@ static void undo_unflushed(struct crash *c, uint64_t now_ns)
 	for (struct file *f = c->exposed; f; f = f->next_exposed)
 		undo_data(c, f, f->exposed_path, &f->present);
 	undo_names(c);
+	modes_undo(c);
 	if (c->loss->lists)
 		losses_list(c);
 }
@@ -247,7 +253,7 @@ int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint
 		undo_failed(&c);
 		if (!loss->only_failed)
 			undo_unflushed(&c, head->timed ? loss->now_ns : 0);
-		munmap(head, (size_t)JOURNAL_BYTES_MAX);
+		journal_unmap(head);
 	}
 	crash_release(&c);
 	unsynced_forget(directory);

@@ -23,6 +23,7 @@ struct touch {
 struct file {
 	uint64_t dev, ino;              /* at present; ino 0: it does not exist */
 	uint64_t flushed_ns, names_ns;  /* its data, and the names in it, are durable up to these times */
+	uint64_t attributes_ns;         /* the same for its mode */
 	struct entry *first, *last;     /* its entries, linked by `next` */
 	bool shared;                    /* others write it too */
 	bool examined;                  /* by crash_prepare */
@@ -43,6 +44,7 @@ struct file {
 	uint64_t old_size;
 	struct unsynced_range lost, regrown;    /* by lost writes, and by a lost truncation */
 	uint64_t name_lost_ns;          /* the time of its first lost change to a name, or 0 */
+	uint64_t mode_lost_ns;          /* the same for its mode */
 	bool listed;
 
 	/* For the ext4 model. */
@@ -57,7 +59,7 @@ struct entry {
 	struct entry *next;
 	size_t moves;                   /* the number of moves up to this entry, including its own */
 	uint64_t size;                  /* for the ext4 model: the length after a SIZE or CUT */
-	bool is_lost;                   /* a change to names that is to be undone */
+	bool is_lost;                   /* a change to names or to a mode that is to be undone */
 };
 
 /* A call, and the time at which it takes effect. */
@@ -85,6 +87,9 @@ struct crash {
 	/* Each rename and removal, by the program and then by the undo.  A removal is a move to saved.N. */
 	struct move { const char *from, *to; size_t from_length; } *move;
 	size_t moves, moves_room;
+	/* The directories that have another mode until the end of the undo. */
+	struct unlocked { dev_t dev; ino_t ino; mode_t mode; int fd; } *unlocked;
+	size_t unlocked_count, unlocked_room;
 };
 
 #define CRASH_NEW(memory, array, count) \
@@ -116,8 +121,8 @@ void ext4_prepare(struct crash *);
 /* Decides for all files, and sets commit_ns.  It can be repeated with other draws. */
 void ext4_decide(struct crash *, uint64_t now_ns);
 
-/* Lists the file's touches by its records after a time. */
-void touch_list(struct crash *, struct file *, uint64_t unit, uint64_t after_ns);
+/* Lists the file's touches by its records after a time.  The path is its present one, or NULL. */
+void touch_list(struct crash *, struct file *, const char *path, uint64_t unit, uint64_t after_ns);
 /* Returns the index of the first touch of the unit after that of touch k. */
 size_t touch_next_unit(const struct file *, size_t k);
 /* Restores what a DATA record has saved of the unit in `bytes`. */
@@ -132,6 +137,8 @@ void undo_failed(struct crash *);
 
 /* Adds the moves of the program's entry. */
 void undo_track(struct crash *, struct entry *);
+/* Finds the present path of a name that existed just after the entry. */
+void undo_follow(const struct crash *, const struct entry *, const char *then, char path[PATH_MAX]);
 /* Finds a present path of the file.  Returns false if it has none. */
 bool undo_find(const struct crash *, const struct file *, char path[PATH_MAX]);
 /* The same for its newest link outside the journal's directory. */
@@ -139,6 +146,14 @@ bool undo_find_name(const struct crash *, const struct file *, char path[PATH_MA
 /* True if the path is in the journal's directory, so the program has removed the file. */
 bool undo_is_saved(const struct crash *, const char *path);
 void undo_names(struct crash *);
+
+/* Lets this user change a directory, or all that the journal needs, until modes_lock_all. */
+void modes_unlock(struct crash *, const char *directory);
+void modes_unlock_all(struct crash *);
+void modes_lock_all(struct crash *);
+void modes_decide(struct crash *, enum mood);
+/* Call after undo_names. */
+void modes_undo(struct crash *);
 
 /* Call these before the undo, before the undo of each file's data, and after the undo. */
 void losses_begin(struct crash *);

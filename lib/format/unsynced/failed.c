@@ -209,7 +209,7 @@ static bool has_flag(const struct stat *st, uint32_t flag)
 /* The bytes that the program is about to replace are not listed as lost. */
 static void evict(const char *path, const struct stat *st, uint64_t replaced_from, uint64_t replaced_to)
 {
-	const int fd = has_flag(st, DATA_FAILED) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+	const int fd = has_flag(st, DATA_FAILED) ? journal_open_file(path, st, O_WRONLY) : -1;
 	struct unsynced_lost lost = { .change = UNSYNCED_WRITE, .failed = true };
 
 	if (fd < 0)

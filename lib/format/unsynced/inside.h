@@ -8,6 +8,7 @@
  *     SIZE     before a write extends the file: the file had `at` bytes, and will have at most `span`
  *     CUT      the same before truncate or fallocate, which affects the bytes between `from` and `to`
  *     PATH     the file's path at its first write.  It also directly precedes each record with a saved.N
+ *     MODE     before a change of permissions: the file had these attributes
  *     MADE     a file, link or directory was created, and had `span` bytes
  *     GONE     a name was removed; its file is saved.N
  *     RENAMED  a name was changed; the file that it replaced is saved.N
@@ -29,6 +30,8 @@
 #include "lib/format/unsynced/journal.h"
 #include "lib/format/unsynced/unsynced.h"
 
+#include <string.h>
+
 #define JOURNAL_NAME "journal"
 #define SAVED_NAME "saved"
 #define WROTE_NAME "wrote"
@@ -38,7 +41,6 @@ enum {
 	SECTOR_BYTES = 512,
 	BLOCK_BYTES = 4096,
 	DATA_BYTES_MAX = 1 << 16,       /* in one record */
-	BLIND_BYTES_MAX = 1 << 24,      /* writes to a longer mapped file are not undone */
 };
 #define JOURNAL_BYTES_MAX (INT64_C(1) << 34)    /* sparse; only unflushed changes */
 #define OFFSET_MAX (INT64_MAX - BLOCK_BYTES + 1)
@@ -58,6 +60,7 @@ struct journal_head {
 	uint64_t tail;                  /* bytes of records */
 	uint64_t last_ns, last_saved;
 	uint64_t began_ns;              /* when the journal was last emptied */
+	uint64_t gaps;                  /* as unsynced_gaps returns them */
 	uint64_t timed;                 /* nonzero: the records have virtual times */
 };
 
@@ -106,6 +109,16 @@ static inline const char *record_text(const struct record *r)
 	return (const char *)(r + 1);
 }
 
+static inline bool record_has_paths(const struct record *r)
+{
+	return r->kind >= RECORD_PATH && r->kind <= RECORD_SWAPPED;
+}
+
+static inline const char *record_old_path(const struct record *r)
+{
+	return record_text(r) + strlen(record_text(r)) + 1;
+}
+
 static inline const struct record *record_next(const struct record *r)
 {
 	return (const struct record *)((const char *)r + r->bytes);
@@ -128,6 +141,11 @@ static inline bool record_has_failed(const struct record *r)
 
 /* Maps the journal, which is opened with `flags`.  Returns NULL with errno set on failure. */
 struct journal_head *journal_map(const char *directory, int flags);
+void journal_unmap(struct journal_head *);
+/* The size of that mapping: JOURNAL_BYTES_MAX, or less under a limit on the address space or on files. */
+size_t journal_capacity(void);
+/* Opens a file for the journal's purposes, even if its mode forbids that.  The path may be a link in /proc. */
+int journal_open_file(const char *path, const struct stat *, int flags);
 /* A path in the journal's directory.  As a result, it is valid until the end of the calling statement. */
 struct journal_path { char text[PATH_MAX]; };
 struct journal_path journal_wrote_path(const char *directory, uint64_t ino, const char *file);

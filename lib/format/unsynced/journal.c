@@ -13,6 +13,8 @@
 enum {
 	BLIND_FILES_MAX = 256,          /* each takes a descriptor */
 	RANGES_MAX = 16,
+	BLIND_BYTES_MAX = 64 << 20, LARGE_BLIND_BYTES_MAX = 1 << 30,
+	SETTLED_BYTES = 16 << 20,       /* of flushed records, before the mapped files are saved anew */
 };
 
 const char *journal_directory;
@@ -26,10 +28,13 @@ static struct seen {
 	uint64_t changed_ns;            /* of its last record, if that is not flushed; or 0 */
 	struct range { off_t from, to; uint64_t ns; } range[RANGES_MAX];        /* they include its unflushed writes */
 	size_t ranges;
+	bool has_new_mode;              /* that is not flushed */
+	off_t image_bytes;
 	bool noted;                     /* its path is in the journal */
 	int blind;                      /* a descriptor, if it may get untraced writes; or 0 */
 } *seen;
 static size_t files, files_room, blind_files;
+static off_t blind_bytes_max = BLIND_BYTES_MAX;
 static bool inherited;                  /* an earlier incarnation has left unflushed changes */
 
 void journal_open(const char *directory, const uint64_t *now_ns)
@@ -44,6 +49,11 @@ void journal_open(const char *directory, const uint64_t *now_ns)
 	failed_collect();
 }
 
+void journal_allow_large_mappings(void)
+{
+	blind_bytes_max = (off_t)earlier(LARGE_BLIND_BYTES_MAX, journal_capacity() / 4);
+}
+
 /* --- Appending --- */
 
 /* Starts a record with these fields and room for n more bytes.  The record counts once it is committed. */
@@ -52,8 +62,9 @@ static struct record *append(struct record fields, size_t n)
 	struct record *r = (struct record *)((char *)(journal_head + 1) + journal_head->tail);
 	size_t bytes = (sizeof(*r) + n + 7) / 8 * 8;
 
-	if ((int64_t)(journal_head->tail + bytes + sizeof(*journal_head)) > JOURNAL_BYTES_MAX)
-		die(EXIT_SYSTEM, "more than 16 GiB that the program wrote are not flushed");
+	if (journal_head->tail + bytes + sizeof(*journal_head) > journal_capacity())
+		die(EXIT_SYSTEM, "more than %zu MiB that the program wrote are not flushed%s", journal_capacity() >> 20,
+		    journal_capacity() < JOURNAL_BYTES_MAX ? ": raise ulimit -v and ulimit -f" : "");
 	*r = fields;
 	r->ns = clock_ns && *clock_ns > journal_head->last_ns ? *clock_ns : journal_head->last_ns + 1;
 	journal_head->last_ns = r->ns;
@@ -93,7 +104,7 @@ static struct seen *file_of(const struct stat *st)
 	if (f)
 		return f;
 	for (size_t i = 0; i < files && !f; i++)
-		if (!seen[i].changed_ns && !seen[i].blind)
+		if (!seen[i].changed_ns && !seen[i].blind && !seen[i].has_new_mode)
 			f = &seen[i];
 	if (!f) {
 		MUST_RESERVE(seen, files_room, files + 1);
@@ -117,6 +128,16 @@ static struct seen *note_file(int fd, const struct stat *st)
 	mknod(journal_wrote_path(journal_directory, f->ino, path).text, S_IFREG | 0600, 0);
 	f->noted = true;
 	return f;
+}
+
+/* Returns -1, and notes the gap, if the file's old contents cannot be saved. */
+static int open_to_save(const char *path, const struct stat *st)
+{
+	const int fd = journal_open_file(path, st, O_RDONLY);
+
+	if (fd < 0)
+		journal_note_gap(GAP_UNREADABLE);
+	return fd;
 }
 
 static const char zeros[DATA_BYTES_MAX];
@@ -190,9 +211,16 @@ static void note_unflushed(struct seen *f, off_t from, off_t to)
 	f->range[f->ranges++] = (struct range){ from, to, journal_head->last_ns };
 }
 
+static bool fits_image(off_t size)
+{
+	if (size > blind_bytes_max)
+		journal_note_gap(GAP_LARGE_MAPPING);
+	return size <= blind_bytes_max;
+}
+
 void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const int fd = open_to_save(path, st);
 	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
 	const off_t end = at + (off_t)n;
 
@@ -202,7 +230,7 @@ void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 	if (end > st->st_size)
 		put_size(f, (struct record){ .kind = RECORD_SIZE }, st->st_size, end);
 	put_data(f, fd, st, at, end, end > st->st_size ? DATA_PART : 0);
-	if (f->blind && st->st_size < block_floor(at) && end <= BLIND_BYTES_MAX)
+	if (f->blind && st->st_size < block_floor(at) && fits_image(end))
 		put_data(f, fd, st, st->st_size, block_floor(at), DATA_IMAGE);
 	note_unflushed(f, at, end);
 	extents_fill_holes(st, block_ceiling(st->st_size), block_floor(at), EXTENT_HOLE);
@@ -223,7 +251,7 @@ static void cut_extents(const struct stat *st, unsigned how, off_t from, off_t t
 
 void journal_cut(const char *path, const struct stat *st, unsigned how, off_t from, off_t to)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const int fd = open_to_save(path, st);
 	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
 	off_t size = how & CUT_EXTENDS && to > st->st_size ? to : st->st_size;
 
@@ -244,9 +272,15 @@ void journal_cut(const char *path, const struct stat *st, unsigned how, off_t fr
 	cut_extents(st, how, from, to, size);
 	if (f->blind)
 		put_unknown_size(f, size);
-	if (f->blind && size > st->st_size && size <= BLIND_BYTES_MAX)
+	if (f->blind && size > st->st_size && fits_image(size))
 		put_data(f, fd, st, st->st_size, size, DATA_IMAGE);
 	close(fd);
+}
+
+void journal_mode(const char *path, const struct stat *st)
+{
+	file_of(st)->has_new_mode = true;
+	journal_put_paths((struct record){ RECORD_MODE, .dev = st->st_dev, .ino = st->st_ino }, path, "", attributes_of(st));
 }
 
 /* --- Files with untraced writes are saved whole --- */
@@ -257,6 +291,7 @@ static void stop_images(struct seen *f)
 		return;
 	close(f->blind);
 	f->blind = 0;
+	f->image_bytes = 0;
 	blind_files--;
 }
 
@@ -265,10 +300,11 @@ static void put_image(struct seen *f, off_t from, off_t to)
 {
 	struct stat st;
 
-	if (!f->blind || fstat(f->blind, &st) || st.st_size > BLIND_BYTES_MAX) {
+	if (!f->blind || fstat(f->blind, &st) || !fits_image(st.st_size)) {
 		stop_images(f);
 		return;
 	}
+	f->image_bytes = st.st_size;
 	put_unknown_size(note_file(f->blind, &st), st.st_size);
 	put_data(f, f->blind, &st, from, to && to < st.st_size ? to : st.st_size, DATA_IMAGE);
 }
@@ -285,9 +321,10 @@ void journal_renew_image(dev_t dev, ino_t ino)
 void journal_blind(const char *path, const struct stat *st)
 {
 	struct seen *f = file_of(st);
-	int fd = f->blind || blind_files == BLIND_FILES_MAX ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+	int fd = f->blind || blind_files == BLIND_FILES_MAX ? -1 : open_to_save(path, st);
 
 	failed_before_mapping(path, st);
+	journal_note_gap(f->blind || blind_files < BLIND_FILES_MAX ? GAP_STORE_ORDER : GAP_MANY_MAPPINGS);
 	if (fd < 0)
 		return;
 	f->blind = fd;
@@ -335,18 +372,25 @@ void journal_closed(dev_t dev, ino_t ino)
 	commit(append((struct record){ RECORD_CLOSED, .dev = dev, .ino = ino }, 0));
 }
 
-/* Empties the journal if a crash could undo nothing but untraced writes. */
+/* Empties the journal if a crash could undo nothing but untraced writes.  In a long journal, modes count as flushed too. */
 static void begin_anew(void)
 {
-	if (inherited || journal_has_names() || failed_any() || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
+	uint64_t least = 0;
+
+	if (inherited || journal_has_names() || failed_any())
 		return;
-	for (size_t i = 0; i < files; i++)
+	for (size_t i = 0; i < files; i++) {
 		if (seen[i].changed_ns && !seen[i].blind)
 			return;
+		if (seen[i].blind || seen[i].has_new_mode)
+			least = larger(least, SETTLED_BYTES) + (uint64_t)seen[i].image_bytes;
+	}
+	if (journal_head->tail < least)
+		return;
 	journal_head->tail = 0;
 	journal_head->began_ns = journal_head->last_ns;
 	for (size_t i = 0; i < files; i++) {
-		seen[i].noted = false;
+		seen[i].noted = seen[i].has_new_mode = false;
 		put_image(&seen[i], 0, 0);
 	}
 }
@@ -401,6 +445,7 @@ void journal_flush(const struct flush *given)
 			continue;
 		if (!x.dev || (!x.to && f->changed_ns <= x.began))
 			f->changed_ns = f->ranges = 0;
+		f->has_new_mode &= (x.flags & FLUSH_DATA) != 0;
 		put_image(f, x.from, x.to);
 	}
 	begin_anew();

@@ -2,10 +2,12 @@
  * journal: records a program's file changes: writes and lengths before the change, names after it.
  *
  * One process writes the journal, in the order of the changes. It exits with a message if a change cannot be recorded,
- * as when more than 16 GiB are unflushed. Writes to a file that it cannot read are not recorded.
+ * as when more than 16 GiB are unflushed.
  */
 #ifndef UNSYNCED_JOURNAL_H
 #define UNSYNCED_JOURNAL_H
+
+#include "lib/format/unsynced/unsynced.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -15,16 +17,22 @@
 #include <sys/types.h>
 
 enum record_kind {                      /* see inside.h */
-	RECORD_DATA = 1, RECORD_SIZE, RECORD_CUT, RECORD_PATH, RECORD_MADE, RECORD_GONE, RECORD_RENAMED, RECORD_SWAPPED,
-	RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL, RECORD_WRITEBACK, RECORD_CLOSED,
+	RECORD_DATA = 1, RECORD_SIZE, RECORD_CUT, RECORD_PATH, RECORD_MODE, RECORD_MADE, RECORD_GONE, RECORD_RENAMED,
+	RECORD_SWAPPED, RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL, RECORD_WRITEBACK, RECORD_CLOSED,
 };
 
 /* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is NULL in real time. */
 void journal_open(const char *directory, const uint64_t *now_ns);
+/* Raises the size up to which mapped files are saved from 64 MiB to 1 GiB.  Each flush of such a file then copies it. */
+void journal_allow_large_mappings(void);
+/* Records that the program makes a change that cannot be undone. */
+void journal_note_gap(enum unsynced_gap);
 
 /* Each `path` is a descriptor's link in /proc, or any other path of the regular file. */
 void journal_write(const char *path, const struct stat *, off_t at, size_t n);  /* before n bytes are written at `at` */
 void journal_blind(const char *path, const struct stat *);                      /* before untraced writes (mmap) */
+/* Before a change of permissions.  This path is canonical, and the file may be of any type. */
+void journal_mode(const char *path, const struct stat *);
 
 /* The effects of truncate or fallocate on a range. */
 enum {

@@ -60,8 +60,10 @@ static void track_saved(const struct stat *old, struct name *change)
 	else if (old->st_nlink == 1)
 		journal_put_freed(old->st_dev, old->st_ino, change->saved);
 	/* A file that could not be saved cannot come back.  A disk may always be up to date, so all changes stay. */
-	if (!st.st_ino)
-		journal_flush(&(struct flush){ 0 });
+	if (st.st_ino)
+		return;
+	journal_note_gap(GAP_UNREADABLE);
+	journal_flush(&(struct flush){ 0 });
 }
 
 void journal_named(const struct naming *n, bool succeeded)

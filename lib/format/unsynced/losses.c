@@ -5,6 +5,7 @@
  */
 #include "lib/format/unsynced/crash.h"
 #include "lib/base/clock.h"
+#include "lib/base/path.h"
 #include "lib/base/write.h"
 
 #include <assert.h>
@@ -143,6 +144,15 @@ static void list(const struct crash *c, enum unsynced_change change, const char 
 	losses_append(c->directory, &lost);
 }
 
+/* In a clone, a file that has left the directory counts as removed. */
+static bool has_departed(const struct crash *c, const struct file *f)
+{
+	char elsewhere[PATH_MAX];
+
+	snprintf(elsewhere, sizeof(elsewhere), "%.*s/" UNSYNCED_ELSEWHERE, (int)(strrchr(c->directory, '/') - c->directory), c->directory);
+	return path_below(f->old_path, elsewhere);
+}
+
 static void list_file(const struct crash *c, const struct file *f)
 {
 	const struct unsynced_range naming = { .written_ns = f->name_lost_ns };
@@ -158,10 +168,12 @@ static void list_file(const struct crash *c, const struct file *f)
 		list(c, UNSYNCED_WRITE, known, f->lost);
 	if (f->regrown.to && f->old_path)
 		list(c, UNSYNCED_TRUNCATE, known, f->regrown);
-	if (f->name_lost_ns && !f->old_path)
+	if (f->name_lost_ns && (!f->old_path || has_departed(c, f)))
 		list(c, UNSYNCED_REMOVE, path, naming);
 	else if (f->name_lost_ns && strcmp(path, f->old_path) != 0)
 		list(c, UNSYNCED_RENAME, f->old_path, naming);
+	if (f->mode_lost_ns)
+		list(c, UNSYNCED_MODE, known, (struct unsynced_range){ .written_ns = f->mode_lost_ns });
 }
 
 /* The order is that of the records.  The list of files and the FREED records depend on the machine's inode numbers. */

@@ -1,13 +1,35 @@
 /* paths: finds the files in a journal's directory, and resolves the program's paths. */
 #include "lib/format/unsynced/inside.h"
+#include "lib/base/clock.h"
 #include "lib/core/kit/splitmix.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <unistd.h>
+
+/* The other three quarters of the address space are for the models, which list each sector of the records. */
+enum { ADDRESSES_PER_JOURNAL_BYTE = 4 };
+
+static uint64_t resource_limit(int resource)
+{
+	struct rlimit limit;
+
+	return getrlimit(resource, &limit) ? RLIM_INFINITY : limit.rlim_cur;
+}
+
+size_t journal_capacity(void)
+{
+	static size_t bytes;
+
+	if (!bytes)
+		bytes = earlier(earlier(resource_limit(RLIMIT_AS) / ADDRESSES_PER_JOURNAL_BYTE, resource_limit(RLIMIT_FSIZE)), JOURNAL_BYTES_MAX);
+	return bytes;
+}
 
 struct journal_head *journal_map(const char *directory, int flags)
 {
@@ -19,10 +41,26 @@ struct journal_head *journal_map(const char *directory, int flags)
 	fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
 	if (fd < 0)
 		return NULL;
-	if (!ftruncate(fd, JOURNAL_BYTES_MAX))
-		at = mmap(NULL, (size_t)JOURNAL_BYTES_MAX, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
+	if (!ftruncate(fd, (off_t)journal_capacity()))
+		at = mmap(NULL, journal_capacity(), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
 	close(fd);
 	return at == MAP_FAILED ? NULL : at;
+}
+
+void journal_unmap(struct journal_head *head)
+{
+	munmap(head, journal_capacity());
+}
+
+int journal_open_file(const char *path, const struct stat *st, int flags)
+{
+	int fd = open(path, flags | O_CLOEXEC);
+
+	if (fd < 0 && errno == EACCES && !chmod(path, st->st_mode | S_IRUSR | S_IWUSR)) {
+		fd = open(path, flags | O_CLOEXEC);
+		chmod(path, st->st_mode);
+	}
+	return fd;
 }
 
 struct journal_path journal_wrote_path(const char *directory, uint64_t ino, const char *file)

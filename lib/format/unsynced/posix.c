@@ -73,7 +73,7 @@ void posix_decide(struct crash *c, struct file *f)
 
 	f->size = choose_size(c, f, mood, settle_size(f, durable_ns), present_size);
 	if (!f->unit)
-		touch_list(c, f, SECTOR_BYTES, durable_ns);
+		touch_list(c, f, f->exposed_path, SECTOR_BYTES, durable_ns);
 	for (size_t k = 0; k < f->touches; k = touch_next_unit(f, k))
 		f->touch[k].kept_ns = choose_version(c, mood, f->touch + k, touch_next_unit(f, k) - k,
 						     f->touch[k].at >= present_size);

@@ -9,7 +9,6 @@
 #include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
-#include <sys/mman.h>
 
 /* The search ends after TRIES_MIN tries, plus TRIES_FACTOR times those that the last new outcome has needed. */
 enum { TRIES_MIN = 1000, TRIES_FACTOR = 8, TRIES_MAX = 20000 };
@@ -87,8 +86,8 @@ int unsynced_sample(const char *directory, const struct unsynced_loss *base, str
 	crash_prepare(&posix);
 	crash_prepare(&ext4);
 	collect(&posix, &ext4, *base, sample);
-	crash_release(&posix);
 	crash_release(&ext4);
-	munmap(head, (size_t)JOURNAL_BYTES_MAX);
+	crash_release(&posix);
+	journal_unmap(head);
 	return 0;
 }

@@ -1,5 +1,6 @@
 /* steps: prepares what the ext4 model needs for any seed: the order of the calls, and each file's lengths and pages. */
 #include "lib/format/unsynced/crash.h"
+#include "lib/base/path.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -75,12 +76,12 @@ static void prepare_file(struct crash *c, struct file *f)
 	char path[PATH_MAX];
 	struct stat st;
 	const bool found = undo_find(c, f, path) && !lstat(path, &st);
-	const int fd = found ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK) : -1;
+	const int fd = found ? path_open_own(path, O_RDONLY | O_NONBLOCK) : -1;
 
 	CRASH_NEW(&c->memory, f->change, f->changes);
 	f->changes = 0;
 	find_sizes(f, found ? &st : NULL);
-	touch_list(c, f, BLOCK_BYTES, 0);
+	touch_list(c, f, found ? path : NULL, BLOCK_BYTES, 0);
 	if (fd < 0)
 		return;
 	for (size_t k = 0; k < f->touches; k = touch_next_unit(f, k))

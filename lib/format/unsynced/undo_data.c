@@ -24,8 +24,48 @@ static int by_place(const void *a, const void *b)
 	return x->r < y->r ? -1 : x->r > y->r;
 }
 
-void touch_list(struct crash *c, struct file *f, uint64_t unit, uint64_t after_ns)
+/* True if the unit that starts with touch k is only in images, and has the same contents in all of them as now. */
+static bool is_unchanged(const struct file *f, size_t k, int fd)
 {
+	char present[BLOCK_BYTES] = { 0 }, saved[BLOCK_BYTES];
+
+	if (pread(fd, present, f->unit, (off_t)f->touch[k].at) < 0)
+		return false;
+	for (const struct touch *t = f->touch + k, *end = f->touch + touch_next_unit(f, k); t < end; t++) {
+		if (t->r->kind == RECORD_RANGE)
+			continue;
+		if (!(t->r->flags & DATA_IMAGE))
+			return false;
+		memcpy(saved, present, f->unit);
+		touch_undo(t, f->unit, saved);
+		if (memcmp(saved, present, f->unit) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* Most of a large mapped file gets no store, and would only slow the models down. */
+static void drop_unchanged(struct file *f, const char *path)
+{
+	const int fd = path_open_own(path, O_RDONLY | O_NONBLOCK);
+	size_t kept = 0;
+
+	if (fd < 0)
+		return;
+	for (size_t k = 0, next; k < f->touches; k = next) {
+		next = touch_next_unit(f, k);
+		if (is_unchanged(f, k, fd))
+			continue;
+		memmove(f->touch + kept, f->touch + k, (next - k) * sizeof(*f->touch));
+		kept += next - k;
+	}
+	f->touches = kept;
+	close(fd);
+}
+
+void touch_list(struct crash *c, struct file *f, const char *path, uint64_t unit, uint64_t after_ns)
+{
+	bool has_image = false;
 	size_t room = 0;
 
 	f->unit = unit;
@@ -34,6 +74,7 @@ void touch_list(struct crash *c, struct file *f, uint64_t unit, uint64_t after_n
 
 		if (r->ns <= after_ns || !(r->kind == RECORD_DATA || (r->kind == RECORD_RANGE && !c->ext4)))
 			continue;
+		has_image |= r->kind == RECORD_DATA && r->flags & DATA_IMAGE;
 		for (uint64_t at = r->at / unit * unit; at < r->at + r->span; at += unit) {
 			if (!MEMORY_RESERVE(&c->memory, f->touch, room, f->touches + 1))
 				die_of_memory(room * sizeof(*f->touch));
@@ -42,6 +83,8 @@ void touch_list(struct crash *c, struct file *f, uint64_t unit, uint64_t after_n
 	}
 	if (f->touches)
 		qsort(f->touch, f->touches, sizeof(*f->touch), by_place);
+	if (has_image && path)
+		drop_unchanged(f, path);
 }
 
 size_t touch_next_unit(const struct file *f, size_t k)

@@ -16,11 +16,6 @@
 
 /* --- Following paths --- */
 
-static const char *old_path(const struct record *r)
-{
-	return record_text(r) + strlen(record_text(r)) + 1;
-}
-
 static void add_move(struct crash *c, const char *from, const char *to)
 {
 	const size_t n = strlen(from) + 1, m = strlen(to) + 1;
@@ -45,9 +40,9 @@ void undo_track(struct crash *c, struct entry *e)
 	if (e->dir && r->saved)
 		add_move(c, record_text(r), journal_saved_path(c->directory, r->saved).text);
 	if (r->kind == RECORD_RENAMED)
-		add_move(c, old_path(r), record_text(r));
+		add_move(c, record_old_path(r), record_text(r));
 	if (r->kind == RECORD_SWAPPED)
-		add_swap(c, old_path(r), record_text(r));
+		add_swap(c, record_old_path(r), record_text(r));
 	e->moves = c->moves;
 }
 
@@ -83,6 +78,11 @@ static void follow(const struct crash *c, const struct entry *e, const char *the
 			length = (size_t)snprintf(path, PATH_MAX, "%s", moved);
 }
 
+void undo_follow(const struct crash *c, const struct entry *e, const char *then, char path[PATH_MAX])
+{
+	follow(c, e, then, true, path);
+}
+
 static bool is_at(const char *path, const struct file *f)
 {
 	struct stat st;
@@ -93,7 +93,7 @@ static bool is_at(const char *path, const struct file *f)
 /* Returns true if the entry's path, followed to the present, still leads to its file. */
 static bool locate(const struct crash *c, const struct entry *e, char path[PATH_MAX])
 {
-	if (e->r->kind < RECORD_PATH || e->r->kind > RECORD_SWAPPED)
+	if (!record_has_paths(e->r))
 		return false;
 	follow(c, e, record_text(e->r), false, path);
 	return is_at(path, e->file);
@@ -149,6 +149,7 @@ static void restore(struct crash *c, struct file *f, const char *saved, const ch
 	if (!crash_check(c, directory ? make_directory(path, lost) : journal_link(found ? now : saved, path)))
 		return;
 	c->undone++;
+	modes_unlock(c, path);
 	add_move(c, saved, path);
 	if (lstat(path, &st))
 		return;
@@ -237,7 +238,7 @@ static void undo_name(struct crash *c, const struct entry *e)
 	char from[PATH_MAX], to[PATH_MAX];
 	struct parent old, new;
 
-	follow(c, e, old_path(e->r), true, from);
+	follow(c, e, record_old_path(e->r), true, from);
 	follow(c, e, record_text(e->r), true, to);
 	parent_save(&old, from);
 	parent_save(&new, to);
@@ -250,6 +251,6 @@ static void undo_name(struct crash *c, const struct entry *e)
 void undo_names(struct crash *c)
 {
 	for (const struct entry *e = c->entry + c->entries; e-- > c->entry;)
-		if (e->is_lost)
+		if (e->is_lost && e->dir)
 			undo_name(c, e);
 }

@@ -9,9 +9,9 @@
  * After the kill, unsynced_crash undoes a subset that the seed chooses. crash.c describes the two models, and
  * failed.c the effect of a flush that fails.
  *
- * Limits: writes through a mapping are not traced. A mapped file of up to 16 MiB is saved whole when it is mapped and
- * after each flush. A longer file keeps such writes. Owners, modes and times are not undone, and the undo does not
- * change them. At most 16 GiB can be unflushed.
+ * Limits: writes through a mapping are not traced. A mapped file is saved whole when it is mapped and after each flush,
+ * unless it is too large. Owners and times are not undone, and the undo does not change them. unsynced_gaps reports such
+ * changes. At most 16 GiB can be unflushed, or less under a resource limit.
  */
 #ifndef UNSYNCED_UNSYNCED_H
 #define UNSYNCED_UNSYNCED_H
@@ -23,6 +23,7 @@
 #include <sys/stat.h>
 
 #define UNSYNCED_ENV "FAULTLINE_UNSYNCED"
+#define UNSYNCED_ELSEWHERE "elsewhere"
 
 /* An extreme loses as much as the model allows of the data, the changes to names, or both.  It keeps the rest. */
 enum unsynced_extreme { UNSYNCED_RANDOM, UNSYNCED_DATA = 1, UNSYNCED_NAMES = 2, UNSYNCED_BOTH = 3 };
@@ -66,12 +67,12 @@ int unsynced_sample(const char *directory, const struct unsynced_loss *base, str
 /*
  * Copies a directory, with links, holes and attributes.  `to` must not exist.  `journal` is the name of a journal's directory in
  * it, or NULL.  With a journal, both paths must be canonical and on one file system.  A crash with the journal's copy then
- * changes nothing outside `to`.  Returns 0 or an errno value.
+ * changes nothing outside `to`, whose directory UNSYNCED_ELSEWHERE stands for all other paths.  Returns 0 or an errno value.
  */
 __attribute__((warn_unused_result))
 int unsynced_clone(const char *from, const char *to, const char *journal);
 
-enum unsynced_change { UNSYNCED_WRITE, UNSYNCED_TRUNCATE, UNSYNCED_CREATE, UNSYNCED_RENAME, UNSYNCED_REMOVE };
+enum unsynced_change { UNSYNCED_WRITE, UNSYNCED_TRUNCATE, UNSYNCED_CREATE, UNSYNCED_RENAME, UNSYNCED_REMOVE, UNSYNCED_MODE };
 
 /* The smallest range of bytes that includes some changes, and the time of the first on the node's clock.  to 0: empty. */
 struct unsynced_range { uint64_t from, to, written_ns; };
@@ -86,6 +87,19 @@ struct unsynced_lost {
 
 /* Calls `each` for the losses since the last call. */
 void unsynced_read_losses(const char *directory, void (*each)(void *with, const struct unsynced_lost *), void *with);
+
+/* The kinds of change that a crash always keeps.  The first ones affect the contents of files. */
+enum unsynced_gap {
+	GAP_LARGE_MAPPING, GAP_MANY_MAPPINGS, GAP_UNREADABLE, GAP_SHIFT,
+	GAP_STORE_ORDER, GAP_OWNER, GAP_TIMES, GAP_EXTENDED_ATTRIBUTES,
+	UNSYNCED_GAPS,
+};
+enum { UNSYNCED_DATA_GAPS = (1 << GAP_STORE_ORDER) - 1 };
+
+/* Returns one bit for each kind that the program has made since the last crash. */
+unsigned unsynced_gaps(const char *directory);
+/* Returns a plural noun phrase. */
+const char *unsynced_gap_text(enum unsynced_gap);
 
 /* Removes the journal, so that all changes stay. */
 void unsynced_forget(const char *directory);

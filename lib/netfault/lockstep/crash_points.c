@@ -108,8 +108,8 @@ uint32_t crash_points_watched(const struct party *p)
 		return p->l->router.faults.trace ? 1U << FAULT_CALL_FLUSH : 0;
 	/* The nemesis needs only the first send after each file call. */
 	if (calls->unflushed.count && (!calls->has_sent || triggers_await_send(&points->triggers)))
-		return UINT32_MAX;
-	return ~(1U << FAULT_CALL_SEND);
+		return ~(1U << FAULT_CALL_MODE);
+	return ~(1U << FAULT_CALL_MODE | 1U << FAULT_CALL_SEND);
 }
 
 static void aim_at(struct party *p, const struct file_call *c)

@@ -126,7 +126,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 {
 	static const char *const changes[] = {
 		[UNSYNCED_WRITE] = "write", [UNSYNCED_TRUNCATE] = "truncate", [UNSYNCED_CREATE] = "create",
-		[UNSYNCED_RENAME] = "rename", [UNSYNCED_REMOVE] = "remove",
+		[UNSYNCED_RENAME] = "rename", [UNSYNCED_REMOVE] = "remove", [UNSYNCED_MODE] = "mode",
 	};
 	struct party *p = with;
 	struct router *r = &p->l->router;
@@ -139,6 +139,16 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 	p->l->damaged |= lost->failed;
 	if (r->faults.trace && !is_in_memory(p->l, loss.file))
 		trace_lost(traffic_trace(r->faults.traffic), r->now_ns, &loss);
+}
+
+void disk_warn_of_gaps(struct party *p)
+{
+	const unsigned gaps = p->l->options->lose_unsynced ? unsynced_gaps(p->journal) & UNSYNCED_DATA_GAPS & ~p->l->reported_gaps : 0;
+
+	p->l->reported_gaps |= gaps;
+	for (enum unsynced_gap gap = 0; gap < UNSYNCED_GAPS; gap++)
+		if (gaps >> gap & 1)
+			warn("warning: a power failure of '%s' keeps what it could lose: %s are not modelled", p->end.name, unsynced_gap_text(gap));
 }
 
 void disk_trace_losses(struct party *p)

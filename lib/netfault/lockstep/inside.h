@@ -121,6 +121,7 @@ struct lockstep {
 	uint64_t longest_ms;            /* the CPU time of the longest computation that ended */
 	bool hinted;
 	bool damaged;                   /* a failed flush has cost a node data */
+	unsigned reported_gaps;         /* see unsynced_gaps */
 	struct party *party;            /* the nodes, then the clients */
 	size_t parties, nodes, clients_left;
 	struct party own;
@@ -229,6 +230,8 @@ void disk_update_excuse(struct party *);
 bool disk_excuse_exit(struct party *, int status);
 /* Adds the losses that the node's journal lists to the trace. */
 void disk_trace_losses(struct party *);
+/* Call before a power failure. */
+void disk_warn_of_gaps(struct party *);
 
 /* --- process.c --- */
 

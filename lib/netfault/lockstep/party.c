@@ -182,8 +182,10 @@ int party_lose_unsynced(struct party *p)
 		.restored = inodes ? inodes_restored : NULL, .with = inodes,
 	};
 	uint64_t undone;
-	int why = unsynced_crash(p->journal, &loss, &undone);
+	int why;
 
+	disk_warn_of_gaps(p);
+	why = unsynced_crash(p->journal, &loss, &undone);
 	if (inodes)
 		inodes_note_all(inodes);
 	return why;

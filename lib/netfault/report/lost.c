@@ -46,6 +46,8 @@ static void put_change(struct buf *b, const struct wire_value *field)
 		buf_printf(b, "its truncation to %ju bytes at", from);
 	else if (wire_is(&field[CHANGE], "rename"))
 		buf_puts(b, "the rename to this name at");
+	else if (wire_is(&field[CHANGE], "mode"))
+		buf_puts(b, "its change of mode at");
 	else
 		buf_puts(b, "its removal at");
 	buf_printf(b, " %.3f s", seconds(number(&field[WRITTEN])));

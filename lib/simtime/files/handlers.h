@@ -30,6 +30,13 @@ syscall_handler sys_close;
 syscall_handler sys_close_range;
 syscall_handler sys_dup3;
 
+/* attributes.c */
+syscall_handler points_sys_chmod;
+syscall_handler journal_sys_chmod;
+syscall_handler journal_sys_chown;
+syscall_handler journal_sys_removexattr;
+syscall_handler journal_sys_utimensat;
+
 /* direct.c */
 syscall_handler direct_sys_open;
 syscall_handler direct_sys_fcntl;

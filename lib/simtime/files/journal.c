@@ -43,6 +43,8 @@ void journal_begin(void)
 	sim.journal = true;
 	sim.realtime = !sim.netfault && !sim.disk;
 	journal_open(directory, sim.realtime ? NULL : &sched.now_ns);
+	if (sim.disk && !sim.host)
+		journal_allow_large_mappings();
 	unsetenv(UNSYNCED_ENV);
 }
 
@@ -155,10 +157,12 @@ void journal_sys_fallocate(struct thread *t)
 	if (!(mode & FALLOC_FL_PUNCH_HOLE))
 		how |= CUT_ALLOCATES;
 	/* A shift cannot be undone, and earlier records do not fit after it. */
-	if (mode & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE))
+	if (mode & (FALLOC_FL_COLLAPSE_RANGE | FALLOC_FL_INSERT_RANGE)) {
+		journal_note_gap(GAP_SHIFT);
 		expect_flush(t, begin_flush(&o.st, 0, 0, 0));
-	else
+	} else {
 		journal_cut(o.link.text, &o.st, how, at, at + n);
+	}
 }
 
 /* --- Flushes --- */

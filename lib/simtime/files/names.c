@@ -1,6 +1,8 @@
 /* names: see names.h. */
 #include "lib/simtime/files/names.h"
+#include "lib/simtime/kit/config.h"
 
+#include <dirent.h>
 #include <stdio.h>
 
 struct call file_call_normalize(const struct thread *t)
@@ -63,6 +65,47 @@ bool file_place(const struct thread *t, uint64_t dir, uint64_t at, struct place 
 	else
 		link = descriptor_path(t, (int)dir);
 	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
+}
+
+/* Replaces the last part of the path with a name of this inode in the same directory. */
+static bool find_link(char path[PATH_MAX], char *name, ino_t ino)
+{
+	const struct dirent *e = NULL;
+	DIR *directory;
+
+	*name = '\0';
+	directory = opendir(path);
+	while (directory && (e = readdir(directory)) && e->d_ino != ino)
+		continue;
+	if (e)
+		snprintf(name, (size_t)(path + PATH_MAX - name), "%s", e->d_name);
+	if (directory)
+		closedir(directory);
+	return e;
+}
+
+bool file_find_name(const char *link, char path[PATH_MAX])
+{
+	static const char deleted[] = " (deleted)", unnamed[] = "#unnamed";
+	struct stat st, named;
+	bool is_unnamed;
+	char *name;
+
+	if (!procfs_readlink(path, PATH_MAX, link) || *path != '/')
+		return false;
+	name = strrchr(path, '/') + 1;
+	if (strlen(name) <= strlen(deleted) || strcmp(name + strlen(name) - strlen(deleted), deleted) != 0)
+		return true;
+	if (stat(link, &st))
+		return false;
+	if (!lstat(path, &named) && named.st_ino == st.st_ino)
+		return true;
+	is_unnamed = *name == '#';
+	if (st.st_nlink && find_link(path, name, st.st_ino))
+		return true;
+	memcpy(name, unnamed, sizeof(unnamed));
+	/* On a host, such a file would count as unflushed for ever. */
+	return is_unnamed && (st.st_nlink || !sim.host);
 }
 
 long file_call_execute(struct thread *t, int dir, uint64_t at)

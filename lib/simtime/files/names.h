@@ -18,6 +18,11 @@ struct call file_call_normalize(const struct thread *);
 enum named file_path(const struct thread *, int dir, uint64_t at, char path[FILE_PATH_BYTES]);
 /* The same, to a canonical path.  Returns false if its directory does not exist. */
 bool file_place(const struct thread *, uint64_t dir, uint64_t at, struct place *);
+/*
+ * Finds a path of the file behind a descriptor's link in /proc.  If the name under which it was opened is gone, that is another
+ * name in the same directory.  A file from O_TMPFILE is called #unnamed until it has one.  Returns false for a removed file.
+ */
+bool file_find_name(const char *link, char path[PATH_MAX]);
 /* Runs the thread's call, with kernel ids in the path at `at`, and returns the result. */
 long file_call_execute(struct thread *, int dir, uint64_t at);
 

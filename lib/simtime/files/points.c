@@ -75,16 +75,10 @@ long points_end(struct point *point, long result)
 	return result;
 }
 
-/* Returns false unless the descriptor refers to a named file or directory on the disk. */
+/* Returns false unless the descriptor refers to a file or directory on the disk that has a name, or may get one. */
 static bool read_path(const struct thread *t, int fd, char path[PATH_MAX])
 {
-	static const char deleted[] = " (deleted)";
-	size_t len;
-
-	if (descriptor_kind(t, fd) != KIND_FILE || !procfs_readlink(path, PATH_MAX, descriptor_path(t, fd).text))
-		return false;
-	len = strlen(path);
-	return disk_has_path(path) && strcmp(path + len - MIN(len, strlen(deleted)), deleted) != 0;
+	return descriptor_kind(t, fd) == KIND_FILE && file_find_name(descriptor_path(t, fd).text, path) && disk_has_path(path);
 }
 
 /* --- Writes --- */
@@ -196,6 +190,12 @@ static void begin_change(struct thread *t, enum fault_call call, const char *pat
 	begin(t, &t->point, call, path, new_path);
 	if (t->point.error)
 		call_return(t, -t->point.error);
+}
+
+void points_begin_chmod(struct thread *t, const char *path)
+{
+	if (is_watched(FAULT_CALL_MODE))
+		begin_change(t, FAULT_CALL_MODE, path, "");
 }
 
 void points_sys_ftruncate(struct thread *t)

@@ -13,5 +13,7 @@
 long points_begin_write(struct thread *, struct point *, const struct file_write *, struct call as);
 /* Call before the duration of a flush is chosen.  fd is unused for sync and msync. */
 void points_begin_flush(const struct thread *, struct point *, int fd);
+/* Call before a change of permissions. */
+void points_begin_chmod(struct thread *, const char *path);
 
 #endif

@@ -19,13 +19,16 @@ enum {
 	SYS_open = 300, SYS_creat, SYS_stat, SYS_lstat, SYS_mkdir, SYS_mknod, SYS_symlink, SYS_link, SYS_unlink,
 	SYS_rmdir, SYS_rename, SYS_utime, SYS_utimes, SYS_pipe, SYS_getdents, SYS_readlink, SYS_access, SYS_fork,
 	SYS_vfork, SYS_getpgrp, SYS_pause, SYS_signalfd, SYS_alarm, SYS_time, SYS_poll, SYS_select, SYS_epoll_wait,
-	SYS_dup2,
+	SYS_dup2, SYS_chmod, SYS_chown, SYS_lchown,
 };
 #endif
 
 /* Older headers lack these calls. */
 #ifndef SYS_futex_waitv
 enum { SYS_futex_waitv = 449 };
+#endif
+#ifndef SYS_fchmodat2
+enum { SYS_fchmodat2 = 452 };
 #endif
 #ifndef SYS_futex_wake
 enum { SYS_futex_wake = 454, SYS_futex_wait, SYS_futex_requeue };

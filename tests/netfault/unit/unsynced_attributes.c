@@ -12,13 +12,18 @@ static struct item { const char *path; mode_t mode; struct stat before; ino_t re
 };
 enum { ITEMS = sizeof(items) / sizeof(*items), REMOVED = 4 };
 
-static void set_attributes(const struct item *i)
+static void set_times(const struct item *i)
 {
 	const struct timespec times[2] = { { MODIFIED_S, 0 }, { MODIFIED_S, MODIFIED_NS } };
 
+	need(!utimensat(AT_FDCWD, i->path, times, AT_SYMLINK_NOFOLLOW));
+}
+
+static void set_attributes(const struct item *i)
+{
 	(void)!lchown(i->path, OTHER_ID, OTHER_ID);     /* only root can */
 	need(S_ISLNK(i->mode) || !chmod(i->path, i->mode & 07777));
-	need(!utimensat(AT_FDCWD, i->path, times, AT_SYMLINK_NOFOLLOW));
+	set_times(i);
 }
 
 static void make_items(void)
@@ -39,7 +44,7 @@ static void removes_and_writes(void *with)
 	fill("p/written", O_APPEND, "b");
 	for (struct item *i = items; i < items + ITEMS; i++) {
 		for (const struct item *later = i; later < items + ITEMS; later++)
-			set_attributes(later);
+			set_times(later);
 		need(i >= items + REMOVED || !remove(i->path));
 	}
 }
@@ -64,7 +69,8 @@ static bool check_items(void)
 		if (lstat(i->path, &st))
 			continue;
 		found++;
-		assert_int_equal(st.st_mode, i->before.st_mode);
+		/* The write itself clears these bits, unless root makes it. */
+		assert_int_equal(st.st_mode, i->before.st_mode & ~(geteuid() && i == items + REMOVED ? S_ISUID | S_ISGID : 0U));
 		assert_int_equal(st.st_uid, i->before.st_uid);
 		assert_int_equal(st.st_gid, i->before.st_gid);
 		assert_int_equal(st.st_mtim.tv_sec, MODIFIED_S);

@@ -64,7 +64,7 @@ static void check_sequence(uint64_t sequence)
 	}
 	free(c.move);
 	memory_release(&c.memory);
-	munmap(head, (size_t)JOURNAL_BYTES_MAX);
+	journal_unmap(head);
 }
 
 static void the_ext4_model_keeps_flushed_files(void **state)

@@ -243,7 +243,7 @@ static uint64_t search_model(struct search *s)
 		seed++;
 	free(s->c.move);
 	memory_release(&s->c.memory);
-	munmap(head, (size_t)JOURNAL_BYTES_MAX);
+	journal_unmap(head);
 	return seed <= MODEL_SEEDS ? seed : 0;
 }
 

@@ -210,6 +210,23 @@ def case_names(s):
 
 
 @with_state
+def case_attributes(s):
+    old, here, fd = path(b"file", b"none", b""), directory(s), descriptor(s.file, s.path)
+    key = readable(b"user.key", b"", b"x" * 300)
+    s.fails(kernel.chmod, old, 0o600)
+    s.fails(kernel.fchmod, fd, 0o600)
+    s.fails(kernel.fchmodat, here, old, 0o600)
+    s.fails(kernel.fchmodat2, here, old, 0o600, Vary(0, UNKNOWN_FLAG))
+    for call, file in (kernel.chown, old), (kernel.lchown, old), (kernel.fchown, fd):
+        s.fails(call, file, -1, -1)
+    s.fails(kernel.fchownat, here, old, -1, -1, Vary(0, UNKNOWN_FLAG))
+    for call, file in (kernel.setxattr, old), (kernel.lsetxattr, old), (kernel.fsetxattr, fd):
+        s.fails(call, file, key, readable(b"a"), 1, Vary(0, UNKNOWN_FLAG))
+    for call, file in (kernel.removexattr, old), (kernel.lremovexattr, old), (kernel.fremovexattr, fd):
+        s.fails(call, file, key)
+
+
+@with_state
 def case_lookups(s):
     old, here = path(b"file", b"none", b""), directory(s)
     for call in kernel.stat, kernel.lstat, kernel.statfs:

@@ -20,7 +20,7 @@ EPOLL_EVENT = "=Iq" if IS_X86_64 else "Iq"      # the layout of struct epoll_eve
 ST_MODE_OFFSET = 24 if IS_X86_64 else 16        # in struct stat
 
 NUMBERS = {name: int(number) for name, number in (pair.split("=") for pair in os.environ["LINUX_CALLS"].split())}
-NUMBERS.update(futex_waitv=449, futex_wake=454, futex_wait=455, futex_requeue=456)
+NUMBERS.update(fchmodat2=452, futex_waitv=449, futex_wake=454, futex_wait=455, futex_requeue=456)
 libc = ctypes.CDLL(None, use_errno=True)
 libc.syscall.restype = libc.time.restype = ctypes.c_long
 

@@ -1,0 +1,35 @@
+/* gaps: the changes that the journal cannot undo, so that a verdict can name them. */
+#include "lib/format/unsynced/writer.h"
+
+const char *unsynced_gap_text(enum unsynced_gap gap)
+{
+	static const char *const texts[UNSYNCED_GAPS] = {
+		[GAP_LARGE_MAPPING] = "stores to a mapped file that is too large",
+		[GAP_MANY_MAPPINGS] = "stores to more than 256 mapped files",
+		[GAP_UNREADABLE] = "changes to a file that only another user can read",
+		[GAP_SHIFT] = "inserted or collapsed ranges of a file",
+		[GAP_STORE_ORDER] = "crashes between stores through a mapping",
+		[GAP_OWNER] = "lost changes of owner",
+		[GAP_TIMES] = "lost changes of timestamps",
+		[GAP_EXTENDED_ATTRIBUTES] = "extended attributes",
+	};
+
+	return texts[gap];
+}
+
+void journal_note_gap(enum unsynced_gap gap)
+{
+	journal_head->gaps |= 1U << gap;
+}
+
+unsigned unsynced_gaps(const char *directory)
+{
+	struct journal_head *head = journal_map(directory, 0);
+	unsigned gaps;
+
+	if (!head)
+		return 0;
+	gaps = (unsigned)head->gaps;
+	journal_unmap(head);
+	return gaps;
+}
