@@ -53,3 +53,18 @@ setup() {
 		assert_equal "$(find $kept -type f -exec cat {} +) $(echo $kept.*)" $'mine\nmine '$kept.2
 	done
 }
+
+@test "assert_crash_safe shows the warnings of a passing test, and fails if nothing was tested" {
+	suite outside <<-'.'
+	@ test "partly outside" {
+		assert_crash_safe --check true -- touch f "$BATS_TEST_TMPDIR/g"
+	}
+	@ test "only outside" {
+		assert_crash_safe --check true -- touch "$BATS_TEST_TMPDIR/g"
+	}
+	.
+	suites outside
+	assert_line --regexp '^# faultline crash-test: warning: the program changes files outside .*/1/g'
+	assert_line 'ok 1 partly outside'
+	assert_line 'not ok 2 only outside'
+}

@@ -150,13 +150,8 @@ That is every point, and every state of the ext4 model."
 	TMPDIR=$PWD run -0 crash_test --disk posix --setup 'mkdir d; touch d/old; echo a >f' --check true \
 		-- sh -c 'rm -r d; ln -s "$FAULTLINE_HOME/outside" d; echo b >>f; mv f d; echo c >d/g'
 	assert_line --partial 'warning: the program changes files outside'
-	assert_equal "$(echo outside/*; cat outside/*)" $'outside/f outside/g\na\nb\nc'
-}
-
-@test "a program whose second run differs is not reported as exhaustively tested" {
-	run -0 crash_test --check true -- sh -c '! mkdir "$FAULTLINE_HOME/once" || echo >f'
-	assert_line --partial "Not exhaustive: the program's two runs differ"
 	refute_line --partial 'every state'
+	assert_equal "$(echo outside/*; cat outside/*)" $'outside/f outside/g\na\nb\nc'
 }
 
 @test "unflushed data behind a hard link is one weakness, and unrelated files are not blamed" {
@@ -168,6 +163,7 @@ That is every point, and every state of the ext4 model."
 @test "a program that leaves a background process gets a warning" {
 	run -0 crash_test --check 'test ! -e b' -- sh -c 'touch a; (sleep 1; touch b) &'
 	assert_line --partial 'warning: the program exits before its background processes'
+	refute_line --partial 'every state'
 	run -1 crash_test --check 'test ! -e b' -- sh -c 'touch a; (sleep 1; touch b; rm b) & wait'
 	refute_line --partial warning
 }
@@ -199,20 +195,6 @@ That is every point, and every state of the ext4 model."
 	done
 	rmdir tmp
 	while read -r pid; do [ ! -e "/proc/$pid" ]; done <pids
-}
-
-@test "a user without privileges gets both verdicts" {
-	local nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups env -u TMPDIR -C /) copy statuses=''
-	"${nobody[@]}" true || skip "the other tests already run without privileges"
-	copy=$("${nobody[@]}" mktemp -d)
-	install "$FAULTLINE_BIN"/{netfault,simtime} "$copy"
-	for script in 'echo new >f' "echo new >t; chmod 400 t; $replace"; do
-		run "${nobody[@]}" bash -c 'cd "$0" && exec -a "faultline crash-test" ./netfault "$@"' "$copy" \
-			--setup 'echo old >f' --check "$durable" -- sh -c "$script" </dev/null
-		statuses+="${output%%:*} $status "
-	done
-	rm -r "$copy"
-	assert_equal "$statuses" 'unsafe 1 passed 0 '
 }
 
 @test "--help fits in 80 columns, and has the options of the manual page" {

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
@@ -38,6 +39,44 @@ int children_wait(pid_t pid, uint64_t deadline_ns)
 		kill(pid, SIGKILL);
 	status = spawn_wait(pid);
 	return is_late ? CHILD_TIMED_OUT : status;
+}
+
+struct spawned children_start(const struct spawn *s)
+{
+	struct spawned child;
+	const int why = spawn_start(s, &child);
+
+	if (why)
+		die(EXIT_SYSTEM, "cannot start %s: %s", s->argv ? s->argv[0] : "a process", strerror(why));
+	return child;
+}
+
+void *children_share(size_t bytes)
+{
+	void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (memory == MAP_FAILED)
+		die_of_memory(bytes);
+	return memory;
+}
+
+int children_run_shell(struct spawn shell, uint64_t deadline_ns)
+{
+	shell.in = SPAWN_NULL;
+	shell.err = STDOUT_FILENO;
+	shell.own_group = true;
+	shell.death_signal = SIGKILL;
+	return children_wait(spawn_must_start(&shell, "start a shell"), deadline_ns);
+}
+
+void children_await_worker(pid_t pid)
+{
+	const int status = spawn_wait(pid);
+
+	if (WIFSIGNALED(status))
+		die(EXIT_SYSTEM, "a worker %s", children_describe(status));
+	if (status)
+		exit(EXIT_SYSTEM);      /* the worker has printed the reason */
 }
 
 /* Returns false if there is no child to kill. */

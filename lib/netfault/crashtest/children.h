@@ -9,6 +9,14 @@
 
 enum { CHILD_TIMED_OUT = -1 };          /* in place of a status of waitpid */
 
+/* As spawn_start, but exits on failure. */
+struct spawned children_start(const struct spawn *);
+/* Returns zeroed memory that later children share.  munmap frees it. */
+void *children_share(size_t bytes);
+/* Runs a shell without input, whose stderr is its stdout.  Returns a status of children_wait. */
+int children_run_shell(struct spawn, uint64_t deadline_ns);
+/* Waits for a child that runs a function of this program.  Exits if the child has failed. */
+void children_await_worker(pid_t);
 /* Returns the milliseconds until a monotonic time, for poll. */
 int children_timeout_ms(uint64_t deadline_ns);
 /* Like poll, but a signal does not end the wait.  A deadline of UINT64_MAX is none. */

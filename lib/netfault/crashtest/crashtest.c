@@ -3,12 +3,17 @@
 #include "lib/base/clock.h"
 #include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/findings.h"
+#include "lib/netfault/crashtest/outside.h"
+#include "lib/netfault/crashtest/recording.h"
 #include "lib/netfault/crashtest/workers.h"
 #include "lib/netfault/lockstep/lockstep.h"
 
 #include <unistd.h>
 
 #define SECOND_NS UINT64_C(1000000000)
+/* The parts of --time at which the test may reach its first and its last point. */
+#define FIRST_POINT_TIME 0.3
+#define LAST_POINT_TIME 0.9
 
 /* A check hangs if it takes CHECK_S_MIN seconds, plus CHECK_FACTOR times as long as without a crash. */
 enum { CHECK_S_MIN = 10, CHECK_FACTOR = 20 };
@@ -17,71 +22,90 @@ struct test {
 	struct workspace workspace;
 	struct workers *workers;
 	struct findings findings;
+	bool is_failure_confirmed;      /* a check has failed alone too */
+	bool checks_interfere;          /* a check has failed only beside others, so the results are void */
 	uint64_t shown_ns;              /* when the progress was last shown */
 };
 
-/* --- The run without a crash --- */
-
-static void check_clean_result(struct test *t, const struct program_point *exit_point)
+static double used_time(const struct workspace *w)
 {
-	const uint64_t start_ns = monotonic_ns();
-	const struct crash_state *state;
-
-	t->workspace.check_ns_max = t->workspace.options.time_ns;
-	workers_start(t->workers, exit_point, states_test_kill);
-	state = &workers_collect(t->workers)->state[0];
-	if (states_status(state))
-		workspace_refuse("the check", states_status(state), " on the result of a run without a crash", states_log(state));
-	t->workspace.check_ns_max = CHECK_S_MIN * SECOND_NS + CHECK_FACTOR * (monotonic_ns() - start_ns);
+	return (double)(monotonic_ns() - w->start_ns) / (double)w->options.time_ns;
 }
+
+/* --- The result without a crash --- */
 
 static bool has_changed_files(const struct findings *f, const struct execution *program)
 {
 	for (size_t i = 0; i < program->calls; i++)
-		if (program->call[i].type != FAULT_CALL_FLUSH)
+		if (program->call[i].type != FAULT_CALL_FLUSH && !program->call[i].is_elsewhere)
 			return true;
 	return f->initial.hash != f->final.hash;
 }
 
-static void require_point(const struct test *t)
+static void examine_run(struct test *t, const struct execution *program)
 {
-	if (t->workspace.options.point > t->findings.points)
-		die_usage("--point %ju: the last point is %ju", (uintmax_t)t->workspace.options.point, (uintmax_t)t->findings.points);
-}
+	struct workspace *w = &t->workspace;
+	struct findings *f = &t->findings;
 
-static void run_without_crash(struct test *t)
-{
-	const struct workspace *w = &t->workspace;
-	struct execution *program = execution_start(w);
-
-	while (execution_advance(program))
-		t->findings.points++;
-	t->findings.initial = file_tree_read(w->initial_files);
-	t->findings.final = file_tree_read(w->live_files);
-	if (!has_changed_files(&t->findings, program))
-		warn("warning: the program changes no file in the scratch directory, so the test proves nothing: use relative paths");
-	if (program->outside)
+	f->points = program->point.number;
+	f->initial = file_tree_read(w->initial_files);
+	f->final = file_tree_read(scratch_text("%s/" IMAGE_FILES, states_image(&program->point)));
+	f->outside = outside_find_lasting(program);
+	f->left_background = program->left_background;
+	if (!has_changed_files(f, program)) {
+		outside_refuse_if_changed(program);
+		warn("warning: the program changes no file, so the test proves nothing");
+	}
+	if (f->outside)
 		warn("warning: the program changes files outside the scratch directory, such as '%s': they are neither tested nor restored",
-		     program->outside);
-	if (program->left_background)
+		     f->outside);
+	if (f->left_background)
 		warn("warning: the program exits before its background processes, so their later changes are not tested");
-	require_point(t);
-	check_clean_result(t, &program->point);
-	execution_free(program);
+	if (w->options.point > f->points)
+		die_usage("--point %ju: the last point is %ju", (uintmax_t)w->options.point, (uintmax_t)f->points);
 }
 
-/* --- The run with crashes --- */
+static void stop_isolating(struct test *t)
+{
+	t->workspace.is_isolated = false;
+	t->workspace.options.jobs = 1;
+	states_forget_results();
+}
+
+/* Returns the state, and sets the time limit of the following checks. */
+static struct crash_state check_exit(struct test *t, const struct program_point *exit_point)
+{
+	const uint64_t start_ns = monotonic_ns();
+	struct crash_state state;
+
+	t->workspace.check_ns_max = t->workspace.options.time_ns;
+	state = states_test_kill(&t->workspace, exit_point);
+	t->workspace.check_ns_max = CHECK_S_MIN * SECOND_NS + CHECK_FACTOR * (monotonic_ns() - start_ns);
+	return state;
+}
+
+/* An isolated check cannot reach the machine's servers. */
+static void check_clean_result(struct test *t, const struct program_point *exit_point)
+{
+	struct crash_state state = check_exit(t, exit_point);
+
+	if (states_status(&state) && t->workspace.is_isolated) {
+		stop_isolating(t);
+		state = check_exit(t, exit_point);
+	}
+	if (states_status(&state))
+		workspace_refuse("the check", states_status(&state), " on the result of a run without a crash", states_log(&state));
+}
+
+/* --- The crashes --- */
 
 /* A test that falls behind skips points evenly, instead of omitting the end of the program. */
 static bool is_selected(const struct test *t, const struct program_point *point)
 {
-	const struct workspace *w = &t->workspace;
-	const double used = (double)(monotonic_ns() - w->start_ns) / (double)w->options.time_ns;
 	const double reached = (double)point->number / (double)t->findings.points;
 
-	if (w->options.point)
-		return point->number == w->options.point;
-	return point->has_exited || used < (point->is_rare ? 1 : 0.3 + 0.6 * reached);
+	return t->workspace.options.point ||
+	       used_time(&t->workspace) < (point->is_rare ? 1 : FIRST_POINT_TIME + (LAST_POINT_TIME - FIRST_POINT_TIME) * reached);
 }
 
 static void show_progress(struct test *t, const struct program_point *point)
@@ -96,6 +120,22 @@ static void show_progress(struct test *t, const struct program_point *point)
 		(uintmax_t)t->findings.points, found->states.count, found->failed_states.count, is_terminal ? '\r' : '\n');
 }
 
+/* Parallel checks can share a lock or a socket outside the scratch directory.  So the first failure is repeated alone. */
+static void confirm_failure(struct test *t, const struct point_states *states)
+{
+	size_t i = 0;
+
+	if (t->is_failure_confirmed || t->workspace.options.jobs == 1)
+		return;
+	while (i < states->count && !states_status(&states->state[i]))
+		i++;
+	if (i == states->count)
+		return;
+	workers_await_all(t->workers);
+	t->is_failure_confirmed = states_fails_again(&t->workspace, states, i);
+	t->checks_interfere = !t->is_failure_confirmed;
+}
+
 /* Returns false if no point is left to collect. */
 static bool collect_point(struct test *t, const struct execution *program)
 {
@@ -103,47 +143,106 @@ static bool collect_point(struct test *t, const struct execution *program)
 
 	if (!states)
 		return false;
-	findings_add(&t->findings, program, states);
+	if (!t->checks_interfere)
+		confirm_failure(t, states);
+	if (!t->checks_interfere)
+		findings_add(&t->findings, program, states);
 	show_progress(t, &states->point);
 	return true;
 }
 
-static void run_with_crashes(struct test *t)
+static void test_point(struct test *t, const struct execution *program, const struct program_point *point, bool is_wanted)
 {
-	struct execution *program = execution_start(&t->workspace);
-
-	while (execution_advance(program)) {
-		if (!is_selected(t, &program->point))
-			continue;
-		if (workers_are_full(t->workers))
-			collect_point(t, program);
-		workers_start(t->workers, &program->point, states_test);
+	if (!is_wanted || t->checks_interfere) {
+		scratch_remove_tree(states_image(point));
+		return;
 	}
-	t->findings.runs_differ = t->findings.points != program->point.number;
-	t->findings.points = program->point.number;
-	require_point(t);
-	while (collect_point(t, program))
+	if (workers_are_full(t->workers))
+		collect_point(t, program);
+	workers_start(t->workers, point);
+}
+
+/* Returns the fraction of the points from `next` on for which the time suffices.  It is not positive if none is left. */
+static double affordable_fraction(const struct test *t, uint64_t next)
+{
+	const double used = used_time(&t->workspace), per_point = used / (double)later(t->findings.tested, 1);
+
+	return (LAST_POINT_TIME - used) / per_point / (double)(later(t->findings.points, next + 1) - next);
+}
+
+/* Tests and removes the images.  Returns the plan of the next run, whose `first` is 0 if there is none. */
+static struct recording_plan test_recording(struct test *t, const struct recording *r)
+{
+	const uint64_t only = t->workspace.options.point;
+	struct recording_plan plan = { .last = UINT64_MAX };
+
+	t->workers = workers_new(&t->workspace);
+	t->findings.runs_differ |= r->program->point.number != t->findings.points;
+	for (size_t i = 0; i < r->points; i++)
+		test_point(t, r->program, &r->point[i], is_selected(t, &r->point[i]));
+	while (r->next && collect_point(t, r->program))
 		continue;
+	plan.fraction = r->next ? affordable_fraction(t, r->next) : 0;
+	plan.first = plan.fraction > 0 ? r->next : 0;
+	test_point(t, r->program, &r->program->point, only ? only == r->program->point.number : !plan.first);
+	while (collect_point(t, r->program))
+		continue;
+	workers_free(t->workers);
+	return plan;
+}
+
+static struct recording_plan first_plan(const struct crash_options *o)
+{
+	return (struct recording_plan){ .first = later(o->point, 1), .last = o->point ? o->point : UINT64_MAX, .fraction = 1 };
+}
+
+static struct recording_plan start_again_alone(struct test *t)
+{
+	warn("warning: a check has failed only beside other checks, so the test starts again with --jobs 1");
+	t->checks_interfere = false;
+	t->workspace.options.jobs = 1;
+	states_forget_results();
+	findings_forget_points(&t->findings);
+	return first_plan(&t->workspace.options);
+}
+
+static void test_all_points(struct test *t, struct recording r)
+{
+	for (;;) {
+		struct recording_plan plan = test_recording(t, &r);
+
+		recording_release(&r);
+		if (t->checks_interfere)
+			plan = start_again_alone(t);
+		if (!plan.first)
+			break;
+		r = recording_make(&t->workspace, plan);
+	}
 	if (t->shown_ns > t->workspace.start_ns && isatty(STDERR_FILENO))
 		fputs("\033[K", stderr);
-	execution_free(program);
 }
 
 static void run_test(void *test)
 {
 	struct test *t = test;
-	bool is_unsafe;
+	struct workspace *w = &t->workspace;
+	struct recording first;
+	enum exit_status status;
 
 	unsetenv(ISOLATION_ENV);
-	workspace_set_up(&t->workspace);
-	t->workers = workers_new(&t->workspace);
-	run_without_crash(t);
-	run_with_crashes(t);
-	findings_print(&t->findings);
-	is_unsafe = t->findings.weaknesses.count > 0;
+	workspace_set_up(w);
+	states_forget_results();
+	first = recording_make(w, first_plan(&w->options));
+	t->findings.gaps = first.gaps;
+	examine_run(t, first.program);
+	/* The recovery probably uses the same files outside, and a namespace does not separate those. */
+	if (!w->is_isolated || t->findings.outside || w->options.point)
+		w->options.jobs = 1;
+	check_clean_result(t, &first.program->point);
+	test_all_points(t, first);
+	status = findings_print(&t->findings);
 	findings_release(&t->findings);
-	workers_free(t->workers);
-	finish(is_unsafe ? EXIT_NO : EXIT_DONE);
+	finish(status);
 }
 
 enum exit_status crash_test_main(int argc, char **argv)
@@ -152,6 +251,6 @@ enum exit_status crash_test_main(int argc, char **argv)
 
 	t.shown_ns = t.workspace.start_ns = monotonic_ns();
 	t.workspace.deadline_ns = t.workspace.start_ns + t.workspace.options.time_ns;
-	t.workspace.has_namespaces = isolation_probe();
+	t.workspace.is_isolated = isolation_probe();
 	return children_supervise(run_test, &t);
 }

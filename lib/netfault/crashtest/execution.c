@@ -5,61 +5,28 @@
 #include "lib/base/write.h"
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/netfault/crashtest/children.h"
+#include "lib/netfault/crashtest/input.h"
 #include "lib/netfault/crashtest/scripts.h"
 #include "lib/netfault/lockstep/lockstep.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 enum { CHANNEL_FD = 198, RARE_CALLS = 2, CHUNK_BYTES = 1 << 16, OUTPUT_BYTES_MAX = 256 << 20 };
 
+#define RELAY_NS UINT64_C(5000000000)   /* for the input's process to exit */
+
 /* All calls count as those of one process, so that a point names the two calls around it. */
 enum { PROCESS = 1 };
 
 /* --- The start --- */
-
-/* Runs in a child, so that an input that never ends does not block a program that never reads it. */
-static void relay_input(void *is_first)
-{
-	const int saved = workspace_open(scratch_path(PROGRAM_INPUT), O_RDWR);
-	static char chunk[CHUNK_BYTES];
-	ssize_t got;
-
-	if (!*(const bool *)is_first) {
-		(void)write_from(STDOUT_FILENO, saved);
-		return;
-	}
-	while (!isatty(STDIN_FILENO) && (got = read(STDIN_FILENO, chunk, sizeof(chunk))) > 0)
-		if (!write_all(saved, chunk, (size_t)got) || !write_all(STDOUT_FILENO, chunk, (size_t)got))
-			return;
-}
-
-static struct spawned must_spawn(const struct spawn *s)
-{
-	struct spawned child;
-	const int why = spawn_start(s, &child);
-
-	if (why)
-		die(EXIT_SYSTEM, "cannot start %s: %s", s->argv ? s->argv[0] : "a process", strerror(why));
-	return child;
-}
-
-/* Returns the program's stdin. */
-static int start_input(struct execution *p)
-{
-	bool is_first = access(scratch_path(PROGRAM_INPUT), F_OK) != 0;
-	struct spawned relay;
-
-	close(workspace_open(scratch_path(PROGRAM_INPUT), O_WRONLY));
-	relay = must_spawn(&(struct spawn){ .function = relay_input, .with = &is_first, .out = SPAWN_PIPE, .death_signal = SIGKILL });
-	p->relay = relay.pid;
-	return relay.out;
-}
 
 /* The clock starts at the present, because the setup and the check run in real time. */
 static struct buf simtime_words(const struct crash_options *o)
@@ -82,7 +49,7 @@ static void start_simtime(struct execution *p, int input, int channel)
 	const struct workspace *w = p->workspace;
 	char *environment[] = { scratch_text(CALL_REPORT_ENV "=%d", CHANNEL_FD), scratch_text(UNSYNCED_ENV "=%s/" IMAGE_JOURNAL, w->live), NULL };
 	struct buf words = simtime_words(&w->options);
-	const struct spawned simtime = must_spawn(&(struct spawn){
+	const struct spawned simtime = children_start(&(struct spawn){
 		.argv = (void *)words.at, .more = environment, .directory = w->live_files, .in = input, .out = SPAWN_PIPE, .err = SPAWN_PIPE,
 		.inherited = channel, .inherited_as = CHANNEL_FD, .death_signal = SIGKILL, .own_group = true,
 	});
@@ -96,7 +63,7 @@ static void start_simtime(struct execution *p, int input, int channel)
 struct execution *execution_start(const struct workspace *w)
 {
 	struct execution *p = must_calloc(1, sizeof(*p));
-	const int input = start_input(p);
+	const struct spawned input = input_start();
 	int pair[2];
 
 	workspace_reset(w);
@@ -107,15 +74,15 @@ struct execution *execution_start(const struct workspace *w)
 	p->channel = pair[0];
 	p->output[0] = workspace_open(scratch_text("%s/" IMAGE_STDOUT, w->live), O_WRONLY);
 	p->output[1] = workspace_open(scratch_text("%s/" IMAGE_STDERR, w->live), O_WRONLY);
-	start_simtime(p, input, pair[1]);
-	close(input);
+	p->relay = input.pid;
+	start_simtime(p, input.out, pair[1]);
+	close(input.out);
 	close(pair[1]);
 	return p;
 }
 
 void execution_free(struct execution *p)
 {
-	(void)children_wait(p->relay, 0);
 	close(p->channel);
 	close(p->output[0]);
 	close(p->output[1]);
@@ -131,6 +98,13 @@ static _Noreturn void refuse(const struct execution *p, int status)
 {
 	const char *log = lseek(p->output[1], 0, SEEK_END) > 0 ? IMAGE_STDERR : IMAGE_STDOUT;
 
+	for (size_t i = p->calls; i-- > 0;) {
+		if (!p->call[i].crosses_devices)
+			continue;
+		warn("the rename of '%s' to '%s' has failed, because they are on different file systems; " CROSS_DEVICE_HINT,
+		     p->call[i].path, p->call[i].new_path);
+		break;
+	}
 	workspace_refuse("the program", status, " without a crash", scratch_text("%s/%s", p->workspace->live, log));
 }
 
@@ -171,14 +145,34 @@ static bool receive_report(struct execution *p, struct call_report *report)
 	return recv(p->channel, report, sizeof(*report), 0) > 0;
 }
 
-/* Returns the path relative to the directory if it is inside.  Otherwise it stays absolute. */
-static const char *relative_path(struct execution *p, enum fault_call type, const char *path)
+static const char *shown_path(const struct workspace *w, const char *path)
 {
-	const char *inside = *path ? path_below(path, p->workspace->live_files) : path;
+	const char *inside = *path ? path_below(path, w->live_files) : path;
+	const char *temporary = w->temporary ? path_below(path, w->temporary) : NULL;
 
-	if (!inside && !p->outside && type != FAULT_CALL_FLUSH)
-		p->outside = scratch_text("%s", path);
-	return inside ? inside : path;
+	if (inside)
+		return scratch_text("%s", inside);
+	return temporary ? scratch_text("$TMPDIR/%s", temporary) : scratch_text("%s", path);
+}
+
+static dev_t device_of_directory(const char *path)
+{
+	struct stat st;
+
+	return stat(dirname(scratch_text("%s", path)), &st) ? 0 : st.st_dev;
+}
+
+static struct program_call parse_call(const struct execution *p, const struct call_report *report)
+{
+	const char *path = report->paths, *new_path = path + strlen(path) + 1, *files = p->workspace->live_files;
+	struct program_call c = { report->call, shown_path(p->workspace, path), .new_path = shown_path(p->workspace, new_path) };
+	struct stat st;
+
+	c.is_elsewhere = *path && !path_below(path, files) && !path_below(new_path, files);
+	if (c.type == FAULT_CALL_RENAME || c.type == FAULT_CALL_UNLINK)
+		c.is_directory = !lstat(path, &st) && S_ISDIR(st.st_mode);
+	c.crosses_devices = c.type == FAULT_CALL_RENAME && device_of_directory(path) != device_of_directory(new_path);
+	return c;
 }
 
 static void reach_point(struct execution *p)
@@ -186,23 +180,32 @@ static void reach_point(struct execution *p)
 	p->point = (struct program_point){ .number = p->point.number + 1, .calls = p->calls, .printed = p->printed };
 }
 
-static bool begin_call(struct execution *p, const struct call_report *report)
+static void reach_call(struct execution *p, const struct program_call *call, uint64_t id)
 {
-	struct file_call c = { .id = report->id, .type = report->call, .process = PROCESS };
+	struct file_call c = { .id = id, .type = call->type, .process = PROCESS, .path = call->path, .new_path = call->new_path };
 
-	c.path = relative_path(p, c.type, report->paths);
-	c.new_path = relative_path(p, c.type, report->paths + strlen(report->paths) + 1);
-	if (*c.path == '/' && (!*c.new_path || *c.new_path == '/'))
-		return false;
 	c.kind = kinds_count(&p->kinds, &c, calls_previous(&p->past, &c)->kind);
 	reach_point(p);
 	p->point.is_rare = c.kind->count <= RARE_CALLS;
 	p->point.text = calls_describe(&p->past, &c, FAULT_BEFORE, false);
+	p->has_new_call = !call->is_elsewhere;
+	if (call->is_elsewhere)
+		return;
 	calls_add(&p->past, &c);
-	MUST_RESERVE(p->call, p->room, p->calls + 1);
-	p->call[p->calls++] = (struct program_call){ c.type, scratch_text("%s", c.path), scratch_text("%s", c.new_path) };
 	p->verdict.follows = c.type == FAULT_CALL_FLUSH;
-	return true;
+}
+
+static bool begin_call(struct execution *p, const struct call_report *report)
+{
+	const struct program_call c = parse_call(p, report);
+	const bool has_news = p->has_new_call || (p->point.number && p->printed != p->point.printed);
+	const bool is_point = c.is_elsewhere ? c.type == FAULT_CALL_FLUSH && has_news : !c.crosses_devices;
+
+	if (is_point)
+		reach_call(p, &c, report->id);
+	MUST_RESERVE(p->call, p->room, p->calls + 1);
+	p->call[p->calls++] = c;
+	return is_point;
 }
 
 /* Returns true if the report is a crash point. */
@@ -230,25 +233,24 @@ static void reach_exit(struct execution *p)
 {
 	const int status = spawn_wait(p->pid);
 
+	(void)children_wait(p->relay, monotonic_ns() + RELAY_NS);
 	if (status)
 		refuse(p, status);
 	reach_point(p);
 	p->point.has_exited = p->point.is_rare = true;
-	snprintf(p->point.text.s, sizeof(p->point.text.s), "after %s%sthe exit", p->past.last[PROCESS].text, p->calls ? ", and after " : "");
+	snprintf(p->point.text.s, sizeof(p->point.text.s), "after %s%sthe exit", p->past.last[PROCESS].text, p->past.last[PROCESS].id ? ", and after " : "");
 }
 
 bool execution_advance(struct execution *p)
 {
 	struct call_report report;
 
-	if (p->point.has_exited)
-		return false;
 	do {
 		if (p->verdict.watched)
 			(void)!send(p->channel, &p->verdict, sizeof(p->verdict), MSG_NOSIGNAL);
 		if (!receive_report(p, &report)) {
 			reach_exit(p);
-			return true;
+			return false;
 		}
 	} while (!handle_report(p, &report));
 	return true;

@@ -2,7 +2,8 @@
  * execution: runs the program under simtime in the live image, from one crash point to the next.
  *
  * There is a point before each call on a file of the directory, and one after the exit.  The end of a flush is a point too if
- * another thread has printed or changed something meanwhile.  No thread runs while the program is at a point.
+ * another thread has printed or changed something meanwhile.  So is a flush elsewhere that follows a call in the directory, because
+ * it can commit that call.  No thread runs while the program is at a point.
  */
 #ifndef CRASHTEST_EXECUTION_H
 #define CRASHTEST_EXECUTION_H
@@ -13,7 +14,16 @@
 
 #include <sys/types.h>
 
-struct program_call { enum fault_call type; const char *path, *new_path; };
+/* A path is relative if it is in the directory.  It starts with $TMPDIR if it is in the test's own, and is otherwise absolute. */
+struct program_call {
+	enum fault_call type;
+	const char *path, *new_path;
+	bool is_elsewhere;              /* it has no path in the directory */
+	bool is_directory;
+	bool crosses_devices;           /* it is a rename that fails for that reason */
+};
+
+#define CROSS_DEVICE_HINT "set TMPDIR to the program's temporary directory to test with both on one file system"
 
 struct program_point {
 	uint64_t number;                /* from 1 */
@@ -27,26 +37,23 @@ struct program_point {
 struct execution {
 	const struct workspace *workspace;
 	struct program_point point;     /* the current one */
-	struct program_call *call;      /* all so far, with relative paths */
+	struct program_call *call;      /* all so far */
 	size_t calls, room;
-	const char *outside;            /* the first path that it has changed outside the directory; or NULL */
 	bool left_background;           /* other processes were running at its exit */
 
 	pid_t pid, relay;               /* simtime, and the process that supplies its input */
 	int channel, pipe[2], output[2];        /* of stdout and stderr */
 	uint64_t printed;
+	bool has_new_call;              /* in the directory, since the last flush elsewhere */
 	uint64_t left_ns;               /* of real time for the program's own work */
 	struct call_verdict verdict;    /* for the current report; watched is 0 if there is none */
 	struct host_calls past;
 	struct point_kinds kinds;
 };
 
-/* The file of the scratch directory in which the first run saves its input for the second. */
-#define PROGRAM_INPUT "stdin"
-
 /* Resets the live image first. */
 struct execution *execution_start(const struct workspace *);
-/* Returns false after the last point.  Exits if the program fails. */
+/* Returns false at the last point, when the program and its descendants are gone.  Exits if the program fails. */
 bool execution_advance(struct execution *);
 void execution_free(struct execution *);
 

@@ -1,8 +1,10 @@
 /* findings: see findings.h. */
 #include "lib/netfault/crashtest/findings.h"
+#include "lib/base/clock.h"
 #include "lib/base/path.h"
 #include "lib/base/visible.h"
 #include "lib/netfault/crashtest/children.h"
+#include "lib/netfault/crashtest/input.h"
 #include "lib/netfault/lockstep/lockstep.h"
 
 #include <errno.h>
@@ -26,12 +28,12 @@ static bool is_same_in(const struct file_tree *tree, const char *path, const str
 {
 	const struct tree_file *other = file_tree_find(tree, path);
 
-	return file && other ? file->hash == other->hash : file == other;
+	return file && other ? file->hash == other->hash && file->mode == other->mode : file == other;
 }
 
 static void put_file(struct file_rows *rows, const char *path)
 {
-	const struct tree_file *file = file_tree_find(&rows->damaged, path);
+	const struct tree_file *file = file_tree_find(&rows->damaged, path), *last = file_tree_find(&rows->findings->final, path);
 	const bool is_initial = is_same_in(&rows->findings->initial, path, file), is_final = is_same_in(&rows->findings->final, path, file);
 	struct buf *b = &rows->findings->text;
 
@@ -41,6 +43,8 @@ static void put_file(struct file_rows *rows, const char *path)
 		return;
 	buf_printf(b, ROW "%s: ", rows->count == 1 ? "files" : "", path);
 	file_tree_describe(b, rows->directory, file);
+	if (file && last && file->mode != last->mode && file->hash == last->hash)
+		buf_printf(b, ", mode %o", file->mode & ALLPERMS);
 	if (is_initial != is_final)
 		buf_puts(b, is_initial ? " (as at the start)" : " (as at the end)");
 	buf_putc(b, '\n');
@@ -76,7 +80,7 @@ static const char *keep_image(const struct crash_options *o, const char *image)
 	const char *kept = o->keep ? o->keep : DEFAULT_KEEP;
 	int why;
 
-	workspace_create_parents(kept);
+	path_create_parents(kept);
 	for (unsigned n = 2; (why = unsynced_clone(image, kept, NULL)) == EEXIST && !o->keep; n++)
 		kept = scratch_text(DEFAULT_KEEP ".%u", n);
 	if (why)
@@ -154,7 +158,7 @@ static void add_weakness(void *findings, const struct weakness *w)
 		return;
 	losses = states_create(w->states, w->state, image);
 	describe(f, w, image, find_loss(&losses, w->loss_key));
-	if (!w->states->point.calls && !w->states->point.printed && !w->states->point.has_exited)
+	if (w->states->point.number == 1 && !w->states->point.printed && !w->states->point.has_exited)
 		buf_printf(&f->text, ROW "the check must accept the initial files unless $FAULTLINE_EXITED is 1\n", "hint");
 	if (f->weaknesses.count == 1)
 		keep(f, image, w->states->point.number);
@@ -169,6 +173,13 @@ void findings_add(struct findings *f, const struct execution *program, const str
 	weaknesses_add(&f->weaknesses, program, states, add_weakness, f);
 }
 
+void findings_forget_points(struct findings *f)
+{
+	weaknesses_release(&f->weaknesses);
+	f->weaknesses = (struct weaknesses){ 0 };
+	f->tested = f->sampled = 0;
+}
+
 /* --- The verdict --- */
 
 static const char *plural(uint64_t count)
@@ -180,12 +191,19 @@ static void print_coverage(const struct findings *f)
 {
 	const struct crash_options *o = &f->workspace->options;
 	const char *model = o->ext4 ? "ext4" : "posix";
-	const uintmax_t skipped = f->points - f->tested;
+	const uintmax_t skipped = f->points - earlier(f->tested, f->points);
 
-	if (f->runs_differ)
-		puts("Not exhaustive: the program's two runs differ, so it depends on something outside the scratch directory.");
-	else if (!skipped && !f->sampled)
+	if (!skipped && !f->sampled && !f->runs_differ && !f->outside && !f->left_background && !f->gaps)
 		printf("That is every point, and every state of the %s model.\n", model);
+	if (f->runs_differ)
+		puts("Not exhaustive: the program's runs differ, so it depends on something outside the scratch directory.");
+	if (f->outside)
+		puts("Not exhaustive: the changes outside the scratch directory were not tested.");
+	if (f->left_background)
+		puts("Not exhaustive: the changes of background processes after the exit were not tested.");
+	for (enum unsynced_gap gap = 0; gap < UNSYNCED_GAPS; gap++)
+		if (f->gaps >> gap & 1)
+			printf("Not exhaustive: %s are not modelled.\n", unsynced_gap_text(gap));
 	if (f->sampled)
 		printf("Not exhaustive: at %ju point%s, only a sample of the %s model's states was tested.  Another --seed tests others.\n",
 		       (uintmax_t)f->sampled, plural(f->sampled), model);
@@ -193,23 +211,25 @@ static void print_coverage(const struct findings *f)
 		printf("Not exhaustive: %s has skipped %ju of %ju points.\n", o->point ? "--point" : "--time", skipped, (uintmax_t)f->points);
 }
 
-void findings_print(const struct findings *f)
+enum exit_status findings_print(const struct findings *f)
 {
 	const struct weaknesses *w = &f->weaknesses;
+	const bool has_kept_data = f->gaps & UNSYNCED_DATA_GAPS;
 
 	if (w->count)
 		printf("unsafe: %zu weakness%s; the check fails in %u of ", w->count, w->count == 1 ? "" : "es", w->failed_states.count);
 	else
-		printf("passed: the check accepts ");
+		printf("%s the check accepts ", has_kept_data ? "no verdict: some data could not be lost, and" : "passed:");
 	printf("%u state%s at %ju crash point%s\n", w->states.count, plural(w->states.count), (uintmax_t)f->tested, plural(f->tested));
 	print_coverage(f);
 	if (!w->count)
-		return;
+		return has_kept_data ? EXIT_USAGE : EXIT_DONE;
 	visible_print(stdout, f->text.at, f->text.len);
 	if (w->count > WEAKNESSES_SHOWN)
 		printf("\n%zu more weaknesses are not shown.\n", w->count - WEAKNESSES_SHOWN);
 	putchar('\n');
 	visible_print(stdout, f->ending.at, f->ending.len);
+	return EXIT_NO;
 }
 
 void findings_release(struct findings *f)

@@ -32,7 +32,7 @@ static const struct opt_tool tool = {
 	.count = sizeof(options) / sizeof(*options),
 	.ending = "The check finds the program's output so far in the files $FAULTLINE_STDOUT and $FAULTLINE_STDERR.  "
 		  "$FAULTLINE_EXITED is 1 after its exit, and otherwise 0.  $FAULTLINE_HOME is the current directory.\n"
-		  "Exit status: 0 safe, 1 a check fails, 2 usage or a failure without a crash, 4 system.  See faultline-crash-test(1).",
+		  "Exit status: 0 safe, 1 a check fails, 2 usage or no verdict, 4 system.  See faultline-crash-test(1).",
 	.brief = {
 		.summary = "Simulate a power failure at each file call of a program, and run a check on\n"
 			   "each state that its files can be left in.",

@@ -1,5 +1,6 @@
 /* scripts: see scripts.h. */
 #include "lib/netfault/crashtest/scripts.h"
+#include "lib/base/path.h"
 #include "lib/base/pattern.h"
 #include "lib/netfault/crashtest/workspace.h"
 #include "lib/netfault/lockstep/lockstep.h"
@@ -26,7 +27,7 @@ static void copy_script(const char *word, const char *directory)
 	if (!is_script(word) || strstr(word, "../") || !realpath(word, real))
 		return;
 	to = scratch_text("%s/%s", directory, word);
-	workspace_create_parents(to);
+	path_create_parents(to);
 	if (access(to, F_OK))
 		workspace_copy(real, to, NULL);
 }

@@ -3,13 +3,19 @@
 #include "lib/base/clock.h"
 #include "lib/base/path.h"
 #include "lib/base/write.h"
+#include "lib/netfault/crashtest/checks.h"
+#include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/tree.h"
 #include "lib/netfault/lockstep/lockstep.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <unistd.h>
+
+#define RESULTS "results"
 
 enum { SMALL_SAMPLE = 20 };              /* at a point that resembles earlier ones */
 
@@ -51,6 +57,7 @@ struct state_losses states_create(const struct point_states *all, size_t i, cons
 		unsynced_read_losses(journal, add_loss, &listing);
 	}
 	scratch_remove_tree(journal);
+	scratch_remove_tree(scratch_text("%s/" UNSYNCED_ELSEWHERE, image));
 	return listing.losses;
 }
 
@@ -59,7 +66,7 @@ uint64_t states_loss_key(struct state_loss loss)
 	char pattern[FAULT_FILE_BYTES_MAX + 1];
 
 	kinds_pattern(pattern, loss.path);
-	return fault_stream(state_loss_is_data(loss), pattern, "", 0, "", 0).key;
+	return fault_stream(loss.change == UNSYNCED_MODE ? 2 : state_loss_is_data(loss), pattern, "", 0, "", 0).key;
 }
 
 bool states_has_loss(const struct crash_state *s, uint64_t key)
@@ -72,14 +79,19 @@ bool states_has_loss(const struct crash_state *s, uint64_t key)
 
 /* --- Checking it once --- */
 
+void states_forget_results(void)
+{
+	scratch_fresh(RESULTS);
+}
+
 static int open_status(const struct crash_state *s)
 {
-	return workspace_open(scratch_path(scratch_text("status.%jx", (uintmax_t)s->id)), O_RDWR);
+	return workspace_open(scratch_path(scratch_text(RESULTS "/status.%jx", (uintmax_t)s->id)), O_RDWR);
 }
 
 const char *states_log(const struct crash_state *s)
 {
-	return scratch_path(scratch_text("log.%jx", (uintmax_t)s->id));
+	return scratch_path(scratch_text(RESULTS "/log.%jx", (uintmax_t)s->id));
 }
 
 static void check_once(const struct workspace *w, const struct crash_state *s, const char *image, bool has_exited)
@@ -87,7 +99,7 @@ static void check_once(const struct workspace *w, const struct crash_state *s, c
 	const int fd = open_status(s);
 
 	if (!flock(fd, LOCK_EX | LOCK_NB) && lseek(fd, 0, SEEK_END) == 0) {
-		const int log = workspace_open(states_log(s), O_WRONLY | O_APPEND), status = workspace_check(w, image, has_exited, log);
+		const int log = workspace_open(states_log(s), O_WRONLY | O_APPEND), status = checks_run(w, image, has_exited, log);
 
 		close(log);
 		if (!status)
@@ -124,13 +136,14 @@ static void test_next(const struct workspace *w, struct point_states *all, struc
 	free(losses.loss);
 	files = file_tree_read(scratch_text("%s/" IMAGE_FILES, image));
 	s->files_hash = files.hash;
+	s->contents_hash = files.contents_hash;
 	s->id = splitmix_mix(files.hash) + 2 * all->point.printed + all->point.has_exited;
 	file_tree_release(&files);
 	check_once(w, s, image, all->point.has_exited);
 	scratch_remove_tree(image);
 }
 
-void states_test_kill(const struct workspace *w, struct point_states *all)
+static void test_kill(const struct workspace *w, struct point_states *all)
 {
 	all->count = 0;
 	test_next(w, all, (struct unsynced_loss){ 0 });
@@ -147,11 +160,64 @@ void states_test(const struct workspace *w, struct point_states *all)
 	const struct unsynced_loss base = { .seed = splitmix_mix(w->options.seed) + all->point.number, .ext4 = w->options.ext4, .lists = true };
 	struct unsynced_sample sample;
 
-	states_test_kill(w, all);
+	test_kill(w, all);
 	must_simulate(unsynced_sample(scratch_text("%s/" IMAGE_JOURNAL, states_image(&all->point)), &base, &sample));
 	if (!sample.is_complete && !all->point.is_rare)
 		sample.count = earlier(sample.count, SMALL_SAMPLE);
 	for (size_t i = 0; i < sample.count && has_time(w, all, &sample.loss[i]); i++)
 		test_next(w, all, sample.loss[i]);
 	all->is_complete = sample.is_complete && all->count > sample.count;
+}
+
+/* --- Single checks --- */
+
+/* This is in shared memory.  A check needs a process of its own, because all children are killed afterwards. */
+struct single_check {
+	const struct workspace *workspace;
+	struct point_states states;
+	size_t state;
+	int status;
+};
+
+static void run_single(struct single_check *check, void (*task)(void *))
+{
+	struct single_check *shared = children_share(sizeof(*shared));
+
+	*shared = *check;
+	children_await_worker(children_start(&(struct spawn){ .function = task, .with = shared, .death_signal = SIGKILL }).pid);
+	*check = *shared;
+	munmap(shared, sizeof(*shared));
+}
+
+static void test_single_kill(void *single)
+{
+	struct single_check *check = single;
+
+	test_kill(check->workspace, &check->states);
+}
+
+struct crash_state states_test_kill(const struct workspace *w, const struct program_point *point)
+{
+	struct single_check check = { w, .states.point = *point };
+
+	run_single(&check, test_single_kill);
+	return check.states.state[0];
+}
+
+static void repeat_single(void *single)
+{
+	struct single_check *check = single;
+	const char *image = scratch_path("repeated");
+
+	free(states_create(&check->states, check->state, image).loss);
+	check->status = checks_run(check->workspace, image, check->states.point.has_exited, SPAWN_NULL);
+	scratch_remove_tree(image);
+}
+
+bool states_fails_again(const struct workspace *w, const struct point_states *all, size_t i)
+{
+	struct single_check check = { w, *all, .state = i };
+
+	run_single(&check, repeat_single);
+	return check.status;
 }

@@ -13,7 +13,7 @@ enum { STATE_LOSSES_MAX = 64 };
 
 struct crash_state {
 	struct unsynced_loss loss;      /* unless it is the kill */
-	uint64_t files_hash;
+	uint64_t files_hash, contents_hash;     /* see struct file_tree */
 	uint64_t id;                    /* a hash of all that the check can see */
 	size_t losses;
 	uint64_t loss_key[STATE_LOSSES_MAX];    /* distinct results of states_loss_key */
@@ -27,12 +27,16 @@ struct point_states {
 	bool is_complete;
 };
 
-/* Returns the path of the point's image, which its worker needs. */
+/* Returns the path of the point's image. */
 const char *states_image(const struct program_point *);
 /* Tests the point's states, as far as the deadline allows. */
 void states_test(const struct workspace *, struct point_states *);
-/* Tests only the kill. */
-void states_test_kill(const struct workspace *, struct point_states *);
+/* The next two start a worker, and wait for it.  This one tests only the kill. */
+struct crash_state states_test_kill(const struct workspace *, const struct program_point *);
+/* Repeats the check of state i, and stores no result. */
+bool states_fails_again(const struct workspace *, const struct point_states *, size_t i);
+/* Call before the first check, and whenever the results so far are void. */
+void states_forget_results(void);
 
 /* Returns the status of the state's check, for which it may wait. */
 int states_status(const struct crash_state *);
@@ -45,7 +49,7 @@ struct state_losses { struct state_loss *loss; size_t count, room; };
 
 /* Creates a new image with state i.  The caller frees the array of its losses. */
 struct state_losses states_create(const struct point_states *, size_t i, const char *image);
-/* Two losses have one key if both are of data or both of names, and their files have the same pattern. */
+/* Two losses have one key if both are of data, of names or of modes, and their files have the same pattern. */
 uint64_t states_loss_key(struct state_loss);
 bool states_has_loss(const struct crash_state *, uint64_t key);
 

@@ -52,7 +52,7 @@ static struct tree_file read_file(const struct walk_entry *e, const char *direct
 	if (e->error)
 		die(EXIT_SYSTEM, "cannot read '%s': %s", f.path, strerror(e->error));
 	f.size = S_ISREG(f.mode) ? (uint64_t)e->stat.st_size : 0;
-	f.hash = hash_bytes(splitmix_mix(f.size) + f.mode, f.path, strlen(f.path));
+	f.hash = hash_bytes(splitmix_mix(f.size) + (f.mode & S_IFMT), f.path, strlen(f.path));
 	if (S_ISREG(f.mode))
 		hash_contents(&f, e->path);
 	else if (readlink(e->path, target, sizeof(target) - 1) > 0)
@@ -74,14 +74,18 @@ struct file_tree file_tree_read(const char *directory)
 {
 	struct walk walk;
 	struct file_tree t = { 0 };
+	uint64_t contents;
 
 	walk_init(&walk, directory, WALK_ONE_DEVICE);
+	walk.unlocks = true;
 	for (const struct walk_entry *e; (e = walk_next(&walk));) {
 		if (!e->depth || (e->visit == WALK_LEAVE && !e->error))
 			continue;
 		MUST_RESERVE(t.file, t.room, t.count + 1);
 		t.file[t.count] = read_file(e, directory);
-		t.hash += splitmix_mix(t.file[t.count++].hash + e->stat.st_nlink);
+		contents = splitmix_mix(t.file[t.count++].hash + e->stat.st_nlink);
+		t.contents_hash += contents;
+		t.hash += splitmix_mix(contents + e->stat.st_mode);
 	}
 	walk_release(&walk);
 	if (t.count)
@@ -99,39 +103,6 @@ void file_tree_release(struct file_tree *t)
 	for (size_t i = 0; i < t->count; i++)
 		free(t->file[i].path);
 	free(t->file);
-}
-
-/* --- Searching --- */
-
-/* Each read overlaps the next one by a page, so that no path is split. */
-static bool file_contains(const char *path, mode_t mode, const char *text)
-{
-	char bytes[16 * PAGE_BYTES];
-	ssize_t got = readlink(path, bytes, sizeof(bytes));
-	bool is_found = got > 0 && memmem(bytes, (size_t)got, text, strlen(text));
-	const int fd = S_ISREG(mode) ? path_open_own(path, O_RDONLY) : -1;
-
-	if (fd < 0)
-		return is_found;
-	for (off_t at = 0; !is_found && (at = lseek(fd, at, SEEK_DATA)) >= 0; at += (off_t)sizeof(bytes) - PAGE_BYTES) {
-		got = read(fd, bytes, sizeof(bytes));
-		is_found = got > 0 && memmem(bytes, (size_t)got, text, strlen(text));
-	}
-	close(fd);
-	return is_found;
-}
-
-bool file_tree_contains(const char *directory, const char *text)
-{
-	struct walk walk;
-	const struct walk_entry *e;
-	bool is_found = false;
-
-	walk_init(&walk, directory, WALK_ONE_DEVICE);
-	while (!is_found && (e = walk_next(&walk)))
-		is_found = !e->error && file_contains(e->path, e->stat.st_mode, text);
-	walk_release(&walk);
-	return is_found;
 }
 
 /* --- Descriptions --- */

@@ -10,7 +10,7 @@
 struct tree_file {
 	char *path;                     /* relative */
 	mode_t mode;
-	uint64_t size, hash;            /* the hash includes the other fields */
+	uint64_t size, hash;            /* the hash includes the path, the type and the contents */
 	uint64_t nonzero_blocks;
 };
 
@@ -18,6 +18,7 @@ struct file_tree {
 	struct tree_file *file;         /* sorted by path */
 	size_t count, room;
 	uint64_t hash;
+	uint64_t contents_hash;         /* without the permissions */
 };
 
 struct file_tree file_tree_read(const char *directory);
@@ -26,7 +27,5 @@ const struct tree_file *file_tree_find(const struct file_tree *, const char *pat
 /* Appends a text such as `empty` or `4 bytes: "old\n"`.  The file may be NULL. */
 void file_tree_describe(struct buf *, const char *directory, const struct tree_file *);
 void file_tree_release(struct file_tree *);
-/* Returns true if a file or the target of a symbolic link contains the text, which is at most as long as a path. */
-bool file_tree_contains(const char *directory, const char *text);
 
 #endif

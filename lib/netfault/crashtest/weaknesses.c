@@ -29,34 +29,51 @@ void weaknesses_release(struct weaknesses *all)
 	memory_release(&all->memory);
 }
 
+static uint64_t with_promises(const struct analysis *a, uint64_t contents_hash)
+{
+	return contents_hash + 2 * a->states->point.printed + a->states->point.has_exited + 1;
+}
+
+/* Permissions are ignored, so that a later chmod does not hide the earlier state.  They are to blame if nothing else differs. */
 static bool is_premature(const struct analysis *a, size_t state)
 {
-	return contains(&a->all->passed_files, a->states->state[state].files_hash);
+	const uint64_t contents = a->states->state[state].contents_hash;
+
+	if (contains(&a->all->passed_files, a->states->state[state].files_hash) || (a->states->point.number == 1 && a->states->point.printed))
+		return true;
+	return contains(&a->all->passed_contents, contents) && !contains(&a->all->passed_contents, with_promises(a, contents));
 }
 
 static struct weakness weakness_of(const struct analysis *a, size_t state, uint64_t loss_key)
 {
-	const struct program_point *point = &a->states->point;
 	const struct crash_evidence evidence = {
-		.call = a->program->call, .point = point, .next = point->calls < a->program->calls ? &a->program->call[point->calls] : NULL,
-		.is_premature = is_premature(a, state),
+		.call = a->program->call, .before = a->states->point.calls, .calls = a->program->calls, .is_premature = is_premature(a, state),
 	};
 
 	a->all->count++;
 	return (struct weakness){ a->states, state, loss_key, evidence };
 }
 
-/* A later power failure can lead back to the same state of the call's file, so the losses of that file become known too. */
+static void mark_losses_known(const struct analysis *a, const char *path)
+{
+	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_WRITE, path }));
+	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_CREATE, path }));
+}
+
+/*
+ * A later power failure can lead back to the same state of the call's file, so the losses of that file become known too.
+ * So do those of the next call's file, if the program has reported its change too early.
+ */
 static bool is_new_kill(const struct analysis *a)
 {
-	const size_t calls = a->states->point.calls;
-	const struct program_call *last = calls ? &a->program->call[calls - 1] : &(struct program_call){ .path = "" };
+	const struct program_call *last = remedy_last_change(a->program->call, a->states->point.calls);
 	const uint64_t data = states_loss_key((struct state_loss){ UNSYNCED_WRITE, last->path });
 
 	if (a->all->last_kill_failed)
 		return false;
-	insert(a->all, &a->all->known, data);
-	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_CREATE, last->path }));
+	mark_losses_known(a, last->path);
+	if (is_premature(a, 0) && a->states->point.calls < a->program->calls)
+		mark_losses_known(a, a->program->call[a->states->point.calls].path);
 	return insert(a->all, &a->all->known, data + 1);
 }
 
@@ -117,10 +134,13 @@ static void record_states(const struct analysis *a)
 		const struct crash_state *s = &a->states->state[i];
 
 		insert(a->all, &a->all->states, s->id);
-		if (a->fails[i])
+		if (a->fails[i]) {
 			insert(a->all, &a->all->failed_states, s->id);
-		else
-			insert(a->all, &a->all->passed_files, s->files_hash);
+			continue;
+		}
+		insert(a->all, &a->all->passed_files, s->files_hash);
+		insert(a->all, &a->all->passed_contents, s->contents_hash);
+		insert(a->all, &a->all->passed_contents, with_promises(a, s->contents_hash));
 	}
 	a->all->last_kill_failed = a->fails[0];
 	if (a->fails[0])

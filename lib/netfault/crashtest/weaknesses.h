@@ -2,7 +2,7 @@
  * weaknesses: reduces the failing states to distinct weaknesses.
  *
  * If a kill fails, the weakness is the call that has made the files unacceptable, and the following points that fail too belong to
- * it.  Otherwise the weakness is one loss: the data or the name of a file.  A state that has a known loss is no new weakness.
+ * it.  Otherwise the weakness is one loss: the data, the name or the mode of a file.  A state that has a known loss is no new weakness.
  */
 #ifndef CRASHTEST_WEAKNESSES_H
 #define CRASHTEST_WEAKNESSES_H
@@ -13,6 +13,7 @@
 struct weaknesses {
 	struct memory memory;
 	struct numbering states, failed_states; /* by id */
+	struct numbering passed_contents;       /* by contents_hash, and also by that hash with the point's promises */
 	struct numbering passed_files, failed_kills;    /* by files_hash */
 	struct numbering known;                 /* the keys of losses and of calls */
 	bool last_kill_failed;

@@ -1,15 +1,13 @@
 /* workers: see workers.h. */
 #include "lib/netfault/crashtest/workers.h"
+#include "lib/base/clock.h"
 #include "lib/base/os/pidfd.h"
 #include "lib/netfault/crashtest/children.h"
-#include "lib/netfault/crashtest/tree.h"
 #include "lib/netfault/lockstep/lockstep.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Finished workers wait to be collected, so that a slow point does not leave the other processors idle. */
@@ -22,8 +20,7 @@ struct workers {
 	uint64_t started, collected;
 	const char *collected_image;    /* to remove; or NULL */
 	struct point_worker {
-		struct workspace workspace;
-		worker_task *task;
+		const struct workspace *workspace;
 		pid_t pid;
 		struct point_states states;
 	} worker[WORKERS_PER_JOB * CRASH_JOBS_MAX];
@@ -36,17 +33,10 @@ static uint64_t capacity(const struct workers *all)
 
 struct workers *workers_new(const struct workspace *w)
 {
-	struct workers *all = mmap(NULL, sizeof(*all), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct workers *all = children_share(sizeof(*all));
 
-	if (all == MAP_FAILED)
-		die_of_memory(sizeof(*all));
 	all->workspace = w;
 	return all;
-}
-
-void workers_free(struct workers *all)
-{
-	munmap(all, sizeof(*all));
 }
 
 bool workers_are_full(const struct workers *all)
@@ -65,7 +55,7 @@ static void work(void *worker)
 {
 	struct point_worker *w = worker;
 
-	w->task(&w->workspace, &w->states);
+	states_test(w->workspace, &w->states);
 }
 
 static struct pollfd *await_free_job(struct workers *all)
@@ -82,37 +72,45 @@ static struct pollfd *await_free_job(struct workers *all)
 	return job;
 }
 
-void workers_start(struct workers *all, const struct program_point *point, worker_task *task)
+void workers_start(struct workers *all, const struct program_point *point)
 {
 	struct pollfd *job = await_free_job(all);
 	struct point_worker *w = &all->worker[all->started++ % capacity(all)];
 
 	remove_collected_image(all);
-	workspace_copy(all->workspace->live, states_image(point), IMAGE_JOURNAL);
-	w->workspace = *all->workspace;
-	w->workspace.borrows_live = !w->workspace.has_namespaces && file_tree_contains(states_image(point), w->workspace.live_files);
-	w->task = task;
+	w->workspace = all->workspace;
 	w->states.point = *point;
 	w->pid = spawn_must_start(&(struct spawn){ .function = work, .with = w, .death_signal = SIGKILL }, "start a worker");
 	*job = (struct pollfd){ .fd = pidfd_of(w->pid), .events = POLLIN };
-	if (w->workspace.borrows_live)
-		children_poll(job, 1, UINT64_MAX);
+}
+
+static uint64_t used_jobs(const struct workers *all)
+{
+	return earlier(all->started, all->workspace->options.jobs);
+}
+
+void workers_await_all(struct workers *all)
+{
+	for (uint64_t i = 0; i < used_jobs(all); i++)
+		children_poll(&all->job[i], 1, UINT64_MAX);
 }
 
 const struct point_states *workers_collect(struct workers *all)
 {
 	const struct point_worker *w = &all->worker[all->collected % capacity(all)];
-	int status;
 
 	remove_collected_image(all);
 	if (all->collected == all->started)
 		return NULL;
-	status = spawn_wait(w->pid);
-	if (WIFSIGNALED(status))
-		die(EXIT_SYSTEM, "a worker %s", children_describe(status));
-	if (status)
-		exit(EXIT_SYSTEM);      /* the worker has printed the reason */
+	children_await_worker(w->pid);
 	all->collected++;
 	all->collected_image = states_image(&w->states.point);
 	return &w->states;
+}
+
+void workers_free(struct workers *all)
+{
+	for (uint64_t i = 0; i < used_jobs(all); i++)
+		close(all->job[i].fd);
+	munmap(all, sizeof(*all));
 }

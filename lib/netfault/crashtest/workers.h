@@ -4,13 +4,13 @@
 
 #include "lib/netfault/crashtest/states.h"
 
-typedef void worker_task(const struct workspace *, struct point_states *);
-
 struct workers *workers_new(const struct workspace *);
 bool workers_are_full(const struct workers *);
-/* Copies the live image, and starts a worker for it.  The workers must not be full. */
-void workers_start(struct workers *, const struct program_point *, worker_task *);
-/* Waits for the oldest worker, or returns NULL if there is none.  The result and its image are valid until the next call here. */
+/* Starts a worker for a point that has an image.  The workers must not be full. */
+void workers_start(struct workers *, const struct program_point *);
+/* Waits until no worker is running.  Their results stay to be collected. */
+void workers_await_all(struct workers *);
+/* Waits for the oldest worker, or returns NULL if there is none.  The next call here ends the result, and removes its image. */
 const struct point_states *workers_collect(struct workers *);
 void workers_free(struct workers *);
 

@@ -1,6 +1,7 @@
 /* workspace: see workspace.h. */
 #include "lib/netfault/crashtest/workspace.h"
 #include "lib/base/clock.h"
+#include "lib/base/path.h"
 #include "lib/base/visible.h"
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/netfault/crashtest/children.h"
@@ -10,10 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
-#include <signal.h>
-#include <sys/mount.h>
-#include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -31,12 +29,6 @@ void workspace_copy(const char *from, const char *to, const char *journal)
 		    why == ENOSPC ? "; set TMPDIR to a directory with more room" : "");
 }
 
-void workspace_create_parents(const char *path)
-{
-	for (const char *slash = path; (slash = strchr(slash + 1, '/')) && slash[strspn(slash, "/")];)
-		mkdir(scratch_text("%.*s", (int)(slash - path), path), 0777);
-}
-
 int workspace_open(const char *path, int flags)
 {
 	const int fd = open(path, flags | O_CREAT | O_CLOEXEC, 0644);
@@ -46,10 +38,14 @@ int workspace_open(const char *path, int flags)
 	return fd;
 }
 
+void workspace_empty_live(void)
+{
+	chmod(scratch_fresh("live"), 0711);
+}
+
 void workspace_reset(const struct workspace *w)
 {
-	scratch_fresh("live");
-	chmod(w->live, 0711);
+	workspace_empty_live();
 	scratch_fresh("live/" IMAGE_JOURNAL);
 	workspace_copy(w->initial_files, w->live_files, NULL);
 }
@@ -100,16 +96,7 @@ void workspace_refuse(const char *what, int status, const char *when, const char
 	die_silently(is_system ? EXIT_SYSTEM : EXIT_USAGE);
 }
 
-/* --- Commands --- */
-
-static int run_shell(struct spawn shell, uint64_t deadline_ns)
-{
-	shell.in = SPAWN_NULL;
-	shell.err = STDOUT_FILENO;
-	shell.own_group = true;
-	shell.death_signal = SIGKILL;
-	return children_wait(spawn_must_start(&shell, "start a shell"), deadline_ns);
-}
+/* --- The setup --- */
 
 /* A background process, such as git's maintenance, may still change the files.  It inherits the pipe.  A server never closes it. */
 static void await_background(const int alive[2])
@@ -129,11 +116,24 @@ static void run_setup(const struct workspace *w)
 		die(EXIT_SYSTEM, "cannot create a pipe: %s", strerror(errno));
 	shell.inherited = alive[1];
 	shell.inherited_as = ALIVE_FD;
-	status = run_shell(shell, w->deadline_ns);
+	status = children_run_shell(shell, w->deadline_ns);
 	await_background(alive);
 	close(shell.out);
 	if (status)
 		workspace_refuse("the setup", status, "", log);
+}
+
+/* The scratch directory is in the caller's TMPDIR, if that is usable.  Either way, a rename from there stays on one file system. */
+static void choose_temporary(struct workspace *w)
+{
+	const char *given = getenv("TMPDIR");
+	char real[PATH_MAX];
+
+	if (given && realpath(given, real) && path_below(scratch_root(), real))
+		return;
+	w->temporary = scratch_fresh("tmp");
+	chmod(w->temporary, S_ISVTX | 0777);
+	setenv("TMPDIR", w->temporary, 1);
 }
 
 void workspace_set_up(struct workspace *w)
@@ -145,6 +145,7 @@ void workspace_set_up(struct workspace *w)
 	w->initial_files = scratch_fresh("initial");
 	chmod(w->initial_files, 0755);
 	setenv("PWD", w->live_files, 1);
+	choose_temporary(w);
 	scripts_copy(&w->options, w->initial_files);
 	if (!w->options.setup)
 		return;
@@ -152,53 +153,4 @@ void workspace_set_up(struct workspace *w)
 	run_setup(w);
 	scratch_remove_tree(w->initial_files);
 	workspace_copy(w->live_files, w->initial_files, NULL);
-}
-
-struct overlay { const char *image, *live, *files; };
-
-/* Files may contain absolute paths, so the check sees its image in the place of the live one. */
-static void mount_overlay(void *overlay)
-{
-	const struct overlay *o = overlay;
-
-	if (!isolation_unshare(CLONE_NEWNS) || mount(o->image, o->live, NULL, MS_BIND, NULL) || chdir(o->files))
-		warn("cannot mount the state at '%s': %s", o->live, strerror(errno));
-}
-
-static int run_check(const struct workspace *w, const char *image, bool has_exited, int log)
-{
-	char *environment[] = {
-		scratch_text("FAULTLINE_STDOUT=%s/" IMAGE_STDOUT, image), scratch_text("FAULTLINE_STDERR=%s/" IMAGE_STDERR, image),
-		scratch_text("FAULTLINE_EXITED=%d", has_exited), NULL,
-	};
-	const struct spawn shell = {
-		SPAWN_SHELL(w->options.check, "check"), .directory = scratch_text("%s/" IMAGE_FILES, image), .more = environment, .out = log,
-		.function = w->has_namespaces ? mount_overlay : NULL, .with = &(struct overlay){ image, w->live, w->live_files },
-	};
-	int status;
-
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	status = run_shell(shell, monotonic_ns() + w->check_ns_max);
-	children_kill_all();
-	return status;
-}
-
-static void swap_with_live(const struct workspace *w, const char *image)
-{
-	const char *aside = scratch_path("aside");
-
-	if (rename(w->live, aside) || rename(image, w->live) || rename(aside, image))
-		die(EXIT_SYSTEM, "cannot move the state to '%s': %s", w->live, strerror(errno));
-}
-
-int workspace_check(const struct workspace *w, const char *image, bool has_exited, int log)
-{
-	int status;
-
-	if (!w->borrows_live)
-		return run_check(w, image, has_exited, log);
-	swap_with_live(w, image);
-	status = run_check(w, w->live, has_exited, log);
-	swap_with_live(w, image);
-	return status;
 }

@@ -3,14 +3,20 @@
 
 # assert_crash_safe [OPTION...] --check COMMAND -- PROGRAM [ARGUMENT...]
 assert_crash_safe() {
-	local _kept _status=0
+	local _kept _status=0 _report
 	[ -n "${BATS_TEST_TMPDIR:-}" ] || faultline_fail 'assert_crash_safe belongs in a test or in setup' || return 1
 	faultline_choose_kept
 	# The teardown of a cluster replaces the directory without this suffix.
 	_kept+=.crash
 	faultline_make_room
-	(exec -a 'faultline crash-test' "${faultline_tools}netfault" --seed "${FAULTLINE_SEED:-1}" --keep "$_kept" "$@" 3>&- 4>&-) ||
-		_status=$?
+	_report=$(mktemp "$BATS_TEST_TMPDIR/crash.XXXXXX") || return
+	(exec -a 'faultline crash-test' "${faultline_tools}netfault" --seed "${FAULTLINE_SEED:-1}" --keep "$_kept" "$@" \
+		>"$_report" 2>"$_report.errors" 3>&- 4>&-) || _status=$?
+	cat "$_report.errors" >&2
+	cat "$_report"
+	# bats hides the output of a test that passes.
+	((_status)) || sed -n '/: warning: \|^Not exhaustive: /s/^/# /p' "$_report.errors" "$_report" 2>/dev/null >&3 || true
+	rm "$_report" "$_report.errors"
 	faultline_record_evidence
 	return "$_status"
 }

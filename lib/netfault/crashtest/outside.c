@@ -1,0 +1,84 @@
+/* outside: see outside.h. */
+#include "lib/netfault/crashtest/outside.h"
+#include "lib/base/err.h"
+#include "lib/base/path.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+
+static uint64_t key_of(const char *path)
+{
+	return fault_stream(0, path, "", 0, "", 0).key;
+}
+
+/* `created` has the outside paths that the program has created so far. */
+static bool is_lasting(const char *path, const struct numbering *created)
+{
+	struct stat st;
+
+	return *path == '/' && (numbering_find(created, key_of(path)) == INDEX_NONE || !lstat(path, &st));
+}
+
+const char *outside_find_lasting(const struct execution *p)
+{
+	struct numbering created = { 0 };
+	struct memory memory = { 0 };
+	const char *found = NULL;
+
+	for (const struct program_call *c = p->call; c < p->call + p->calls && !found; c++) {
+		const char *made = c->type == FAULT_CALL_CREATE ? c->path : c->new_path;
+
+		if (*made == '/' && numbering_add(&created, &memory, key_of(made)) == INDEX_NONE)
+			die_of_memory(created.count * sizeof(uint64_t));
+		if (c->type == FAULT_CALL_FLUSH)
+			continue;
+		if (is_lasting(c->new_path, &created))
+			found = c->new_path;
+		else if (is_lasting(c->path, &created))
+			found = c->path;
+	}
+	memory_release(&memory);
+	return found;
+}
+
+static bool is_in_home(const char *path)
+{
+	const char *variable = getenv("HOME"), *caller = getenv("FAULTLINE_HOME");
+	char home[PATH_MAX];
+
+	if (!variable || !realpath(variable, home) || !path_below(path, home))
+		return false;
+	/* A project in the home directory is not found through $HOME. */
+	return !caller || !strcmp(caller, home) || !path_below(caller, home) || !path_below(path, caller);
+}
+
+static void explain(const struct crash_options *o, const char *path)
+{
+	struct buf command = { 0 };
+
+	if (!is_in_home(path)) {
+		warn("hint: give the setup, the program and the check a relative path, or one below \"$PWD\" in single quotes, "
+		     "as in: -- sh -c 'PROGRAM \"$PWD/file\"'");
+		return;
+	}
+	for (char **word = o->argv; *word; word++)
+		buf_put_shell_word(&command, *word);
+	warn("hint: if the program finds that file through $HOME, start the setup and the check with 'export HOME=$PWD;', and run: "
+	     "-- sh -c 'HOME=$PWD exec \"$@\"' sh%.*s", (int)command.len, command.at);
+	warn("hint: otherwise give all three a relative path");
+	buf_release(&command);
+}
+
+void outside_refuse_if_changed(const struct execution *p)
+{
+	const char *path = outside_find_lasting(p);
+
+	for (size_t i = 0; i < p->calls && !path; i++)
+		if (p->call[i].type != FAULT_CALL_FLUSH && p->call[i].is_elsewhere)
+			path = p->call[i].path;
+	if (!path)
+		return;
+	warn("nothing was tested: the program changes only files outside the scratch directory, such as '%s'", path);
+	explain(&p->workspace->options, path);
+	die_silently(EXIT_USAGE);
+}

@@ -1,0 +1,115 @@
+#!/usr/bin/env bats
+# faultline crash-test: each way to change a file is modelled, or the verdict states that it is not.
+# shellcheck disable=SC2016,SC2154
+# bats file_tags=tool:netfault,tool:faultline,tier:rest,unsanitized
+# inputs: faultline netfault simtime
+
+load crash-test
+
+python=(/usr/bin/python3 -BIS -c)
+whole='[ ! -e f ] || grep -qx new f'
+
+# unprivileged ARGUMENT...: runs a crash test as a user to whom modes apply.
+unprivileged() {
+	local as=(setpriv --reuid 65534 --regid 65534 --clear-groups env -u TMPDIR -C /) copy status=0
+	"${as[@]}" true 2>/dev/null || as=(env)
+	copy=$("${as[@]}" mktemp -d)
+	install "$FAULTLINE_BIN"/{netfault,simtime} "$copy"
+	"${as[@]}" bash -c 'cd "$0" && exec -a "faultline crash-test" ./netfault "$@"' "$copy" "$@" </dev/null || status=$?
+	chmod -R u+rwX "$copy"
+	rm -r "$copy"
+	return $status
+}
+
+# store SIZE STATEMENT
+store() {
+	run crash_test --setup "echo old >f; truncate -s $1 f" --check '[ $FAULTLINE_EXITED = 0 ] || [ $(head -c 3 f) = new ]' \
+		-- "${python[@]}" "import mmap, os; m = mmap.mmap(os.open('f', os.O_RDWR), 0); m[:3] = b'new'; $2"
+}
+
+@test "a store to a mapped file of 100 MB is lost without an msync" {
+	store 100M ''
+	assert_failure 1
+	store 100M 'm.flush()'
+	assert_success
+	assert_line 'Not exhaustive: crashes between stores through a mapping are not modelled.'
+}
+
+@test "a mapped file above the limit gets no verdict" {
+	store 3G ''
+	assert_failure 2
+	assert_line --regexp '^no verdict: '
+	assert_line 'Not exhaustive: stores to a mapped file that is too large are not modelled.'
+}
+
+@test "a file from O_TMPFILE must be flushed before it is linked" {
+	local write='import os; fd = os.open(".", os.O_TMPFILE | os.O_WRONLY); os.write(fd, b"new\n")'
+	local link='os.link(f"/proc/self/fd/{fd}", "f", src_dir_fd=0, follow_symlinks=True)'
+	is_unsafe "fsync the file before linking it to 'f'" --check "$whole" -- "${python[@]}" "$write; $link; os.fsync(fd)"
+	is_safe --check "$whole" -- "${python[@]}" "$write; os.fsync(fd); $link"
+}
+
+@test "a write is a crash point after the file's first name is removed" {
+	run -1 crash_test --check '[ "$(cat f)" != a ]' -- sh -c 'exec 3>t; ln t f; rm t; sync .; echo a >&3; echo b >&3; sync f'
+	assert_line --partial 'kill after write f, before write f'
+}
+
+@test "a directory that is filled in TMPDIR can lose its files, and its rename" {
+	local fill='t=$(mktemp -d); mkdir $t/s; echo new >$t/s/a' check='[ ! -e d ] || grep -qx new d/s/a'
+	is_unsafe "fsync the files in '" --check "$check" -- sh -c "$fill; mv \$t d; sync ."
+	is_safe --check "$check" -- sh -c "$fill; sync \$t/s/a \$t/s \$t; mv \$t d"
+	is_unsafe "fsync the directory '.'" --check '[ $FAULTLINE_EXITED = 0 ] || [ -e d ]' -- sh -c "$fill; sync; mv \$t d"
+	is_unsafe "fsync the directory '.'" --check '[ $FAULTLINE_EXITED = 0 ] || [ -e a ]' -- sh -c "$fill; sync; mv \$t/s/a .; mv \$t d"
+}
+
+@test "mktemp, sync and mv are judged as on one disk" {
+	unset TMPDIR
+	is_safe --setup 'echo old >f' --check "$durable"' && [ "$(ls -A)" = f ]' -- sh -c 't=$(mktemp); echo new >$t; sync $t; mv $t f; sync .'
+	is_unsafe "fsync '\$TMPDIR/tmp." --setup 'echo old >f' --check "$atomic" -- sh -c 't=$(mktemp); echo new >$t; mv $t f; sync .'
+}
+
+@test "a file that is renamed out of the directory can return" {
+	unset TMPDIR
+	is_unsafe "fsync the directory '.'" --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || [ ! -e f ]' \
+		-- sh -c 't=$(mktemp -d); mv f $t/a; mv $t/a $t/b'
+}
+
+@test "a flush of another directory's file is a crash point" {
+	run -1 crash_test --check '[ ! -s "$FAULTLINE_STDOUT" ] || [ -e f ]' -- sh -c ': >f; echo done; t=$(mktemp); sync $t; rm $t'
+}
+
+@test "without root, files and directories lose changes whatever their modes" {
+	run -1 unprivileged --check "$whole" -- sh -c 'umask 777; echo new >t; chmod 644 t; mv t f'
+	run -0 unprivileged --check "$whole" -- sh -c 'umask 777; echo new >t; chmod 444 t; sync t; mv t f'
+	for mode in 555 311 0; do
+		local check='[ $FAULTLINE_EXITED = 0 ] || { chmod 755 d d/e; grep -q x d/e/a; }'
+		run -1 unprivileged --setup 'mkdir -p d/e' --check "$check" -- sh -c "echo x >d/e/a; sync d/e/a; mv d/e/a d/e/b; sync; mv d/e/b d/e/a; chmod $mode d/e d"
+		run -1 unprivileged --setup 'mkdir -p d/e; : >d/e/a' --check "$check" -- sh -c "echo x >>d/e/a; chmod $mode d/e d; sync ."
+		run -0 unprivileged --setup 'mkdir -p d/e' --check "[ \$FAULTLINE_EXITED = 0 -o \$(stat -c %a d) = $mode ] && { $check; }" \
+			-- sh -c "echo x >d/e/a; chmod $mode d/e d; sync"
+	done
+}
+
+@test "without root, a directory gets its old mode back" {
+	run -1 unprivileged --setup 'mkdir -m 555 d' --check '[ $FAULTLINE_EXITED = 0 -o $(stat -c %a d) != 555 ]' \
+		-- sh -c 'chmod 755 d; : >d/a; chmod 500 d'
+	assert_line --partial 'power failure after chmod d, and after the exit'
+}
+
+@test "a mode that cp sets through an ACL can be lost" {
+	run -1 crash_test --setup 'echo new >a; chmod 751 a' --check '[ $FAULTLINE_EXITED = 0 -o $(stat -c %a f) = 751 ]' \
+		-- sh -c ': >f; sync; cp --attributes-only --preserve=mode a f'
+	assert_line --partial 'f: empty, mode 6'
+	refute_line --partial 'extended attributes'
+}
+
+@test "timestamps, owners and extended attributes are named as not modelled" {
+	run -0 crash_test --setup ': >f' --check true -- sh -c 'touch g; touch -d 2001-01-01 f; chown 1 f || true'
+	assert_line 'Not exhaustive: lost changes of timestamps are not modelled.'
+	assert_line 'Not exhaustive: lost changes of owner are not modelled.'
+	refute_line --partial 'every state'
+	run -0 crash_test --check true -- "${python[@]}" 'import os; open("f", "w")
+try: os.setxattr("f", "user.a", b"1")
+except OSError: pass'
+	assert_line 'Not exhaustive: extended attributes are not modelled.'
+}

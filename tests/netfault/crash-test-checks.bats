@@ -1,0 +1,125 @@
+#!/usr/bin/env bats
+# faultline crash-test: the surroundings of the program and of its checks: ports, locks, paths, input and limits.
+# shellcheck disable=SC2016,SC2030,SC2031,SC2154
+# bats file_tags=tool:netfault,tool:faultline,tier:rest,unsanitized
+# inputs: faultline netfault simtime
+
+load crash-test
+
+replace='echo new >t; sync t; mv t f; sync .'
+
+# Writes server.py, which listens on a port and holds a lock while it runs a shell command.  Sets `port` to a free one.
+write_server() {
+	cat >server.py <<-'.'
+		import fcntl, socket, subprocess, sys
+		listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+		print(listener.getsockname()[1], flush=True)
+		lock = open(sys.argv[2])
+		fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+		sys.exit(subprocess.call(sys.argv[3], shell=True))
+	.
+	server='/usr/bin/python3 -BIS server.py'
+	port=$($server 0 . true 2>/dev/null || true)
+}
+
+@test "the program's port and lock are free for each check, with and without namespaces" {
+	write_server
+	for _ in 1 2; do
+		run -0 crash_test --jobs 3 --setup 'echo old >f; : >lock' --check "$server $port lock 'sleep 0.05; $durable'" \
+			-- sh -c "exec $server $port lock '$replace'"
+		refute_line --partial warning
+		export NETFAULT_ISOLATION=0
+	done
+}
+
+@test "checks that share a lock outside the directory are repeated one at a time" {
+	touch lock
+	run -0 crash_test --jobs 3 --setup 'echo old >f' --check "flock -n '$PWD/lock' sleep 0.1 && $atomic" -- sh -c "$replace"
+	assert_line --partial 'every state'
+}
+
+@test "a check can use a server of the machine" {
+	write_server
+	$server "$port" server.py 'touch ready; while [ ! -e stop ]; do sleep 0.1; done' >/dev/null 3>&- &
+	eventually test -e ready
+	run crash_test --setup 'echo old >f' --check "bash -c ': </dev/tcp/127.0.0.1/$port' && $atomic" -- sh -c "$replace"
+	touch stop
+	wait $!
+	assert_success
+}
+
+@test "a link from outside leads to the damaged state, with and without namespaces" {
+	for _ in 1 2; do
+		APP=$PWD/app run -1 crash_test --setup 'echo old >f; ln -sfn "$PWD" "$APP"' --check 'grep -qxE "old|new" "$APP/f"' \
+			-- sed -i s/old/new/ "$PWD/app/f"
+		export NETFAULT_ISOLATION=0
+	done
+}
+
+@test "a program that changes only files outside is status 2, and its hint brings HOME inside" {
+	run -2 crash_test --check true -- touch "$PWD/f"
+	assert_line --partial "nothing was tested: the program changes only files outside the scratch directory, such as '$(pwd -P)/f'"
+	assert_line --partial 'a relative path'
+	run -2 crash_test --check true -- sh -c 'echo new >$(mktemp)'
+	mkdir home
+	HOME=$PWD/home run -2 crash_test --check true -- sh -c 'echo new >~/f'
+	assert_line --partial "'export HOME=\$PWD;'"
+	HOME=$PWD/home run -1 bash -c "faultline crash-test --setup 'export HOME=\$PWD; echo old >~/f' --check 'export HOME=\$PWD; [ -s ~/f ]' \
+		${lines[1]##*and run: }" </dev/null
+}
+
+@test "a temporary file outside that is gone again causes no warning" {
+	run -0 crash_test --check true -- sh -c 'echo 1 >"$0/t"; mv "$0/t" "$0/u"; rm "$0/u"; : >f' "$PWD"
+	assert_line --partial 'every state'
+}
+
+# rest PROGRAM: prints what is left of stdin after a test of that script.
+rest() {
+	timeout 600 faultline crash-test --check true -- sh -c "$1; : >f" >/dev/null
+	cat
+}
+
+@test "the input that the program has not read is left to the caller" {
+	seq 3000 >numbers
+	{ declare -f rest; echo 'rest "$program"'; } >rest.sh
+	for count in 0 1 1500; do
+		program="head -n $count >g"
+		seq $((count + 1)) 3000 >expected
+		rest "$program" <numbers | cmp - expected
+		seq 3000 | rest "$program" | cmp - expected
+		program=$program socat -t 600 - SYSTEM:'bash rest.sh' <numbers | cmp - expected
+	done
+}
+
+@test "a program that does not read is not delayed by an input that never ends" {
+	mkfifo never
+	exec 5<>never
+	input=never run -0 crash_test --check true -- touch f
+}
+
+# Allows the images of one run only 1 MB.
+with_little_memory() {
+	FAULTLINE_MEMORY_PART=4000000 "$@"
+}
+
+@test "images that do not fit are recorded by further runs, with the same input and result" {
+	local test=(--setup 'yes | head -c 600000 >ballast; echo old >f' --check "$durable" -- sh -c 'cat >t; sync t; rm f; mv t f; sync .')
+	echo new >text
+	input=text run -1 crash_test --keep kept "${test[@]}"
+	rm -r kept
+	input=text with_little_memory crash_test --keep kept "${test[@]}" >report || true
+	assert_equal "$(<report)" "$output"
+}
+
+@test "a program whose runs differ is not reported as exhaustively tested" {
+	run -0 with_little_memory crash_test --setup 'yes | head -c 1200000 >ballast' --check true \
+		-- sh -c '! mkdir "$FAULTLINE_HOME/once" || echo >f; echo >g'
+	assert_line --partial "Not exhaustive: the program's runs differ"
+	refute_line --partial 'every state'
+}
+
+@test "both verdicts are reached under ulimit -v and ulimit -f" {
+	ulimit -v $((2 << 20)) -f $((1 << 20))
+	updates 0 "$replace"
+	updates 1 'echo new >f'
+}
