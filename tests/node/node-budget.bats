@@ -85,6 +85,18 @@ delete keys or raise the limit$"
 	assert_no_exit
 }
 
+@test "kv import names the first line that a full store has refused" {
+	ELECTION=1s start_with 16M 16M 16M
+	write 80
+	fill_up
+	kv delete k1 k2 k3 k4 k5 k6 k7 k8 k9 k10
+	kv put small --from value
+	seq 5000 | sed "s|.*|[\"new/&\",\"$(head -c 1000 value)\"]|" >lines
+	run -4 command kv -t 5s import lines
+	assert_line --regexp "^kv: lines: no line from $(($(kv list new/ | wc -l) + 1)) on is stored: out of memory: "
+	refute_output --partial unknown
+}
+
 @test "many concurrent writes do not overshoot the budget" {
 	ELECTION=1s start_with 16M 16M 16M
 	for key in $(seq 0 2000 400000); do

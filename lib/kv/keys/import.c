@@ -61,14 +61,18 @@ static void show(struct import *im)
 	fprintf(stderr, "\r\033[K%ju lines stored", (uintmax_t)im->stored);
 }
 
-/* Ends the import when the outcome of the oldest request is unknown.  why NULL: there was no answer. */
+/* Ends the import when the oldest request has no final reply.  why NULL: there was no answer. */
 __attribute__((noreturn))
 static void give_up(const struct import *im, const char *why)
 {
+	const char *refusal = why ? NULL : pipeline_refusal(im->pipeline);
+
 	end_show(im);
 	if (im->stored)
 		warn("%s: all %slines up to %ju are stored", im->name, im->refused ? "other " : "",
 		     (uintmax_t)im->stored);
+	if (refusal)
+		die(EXIT_SYSTEM, "%s: no line from %ju on is stored: %s", im->name, (uintmax_t)im->stored + 1, refusal);
 	warn("%s: the outcome is unknown for lines %ju to %ju", im->name, (uintmax_t)im->stored + 1,
 	     (uintmax_t)im->last[(im->sent - 1) % PIPELINE_MAX]);
 	if (why)

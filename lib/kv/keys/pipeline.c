@@ -14,10 +14,14 @@ enum {
 
 /* After this idle time the nodes may have forgotten the session, so a new one is started. */
 static const uint64_t IDLE_NS = SECOND_NS;
+/* The reply to the last try at a full store may take this long after the deadline. */
+static const uint64_t LAST_REFUSAL_NS = 2 * SECOND_NS;
 
 struct pending {
 	struct request request;
 	uint64_t tries;
+	uint64_t refusals;              /* so many of the first tries have not run */
+	bool is_full;                   /* the last of those was refused for lack of room */
 	uint64_t first_in_turn;         /* msg_id of the first try sent with no earlier request open */
 	bool sent;                      /* it was sent since the last failure */
 	bool answered, again;           /* again: the reply was inconclusive */
@@ -39,6 +43,7 @@ struct pipeline {
 	uint64_t silent_ns;             /* since when no request has had a reply; 0: no retry was needed yet */
 	uint64_t retried_ns;            /* the last retry that followed silence */
 	struct retry retry;             /* shared; after a failure, only send_again sends */
+	char refusal[CLIENT_TEXT_BYTES];        /* the last error for a lack of room */
 };
 
 static struct pending *pending(struct pipeline *p, uint64_t number)
@@ -179,6 +184,18 @@ static struct wire_text copy_text(struct buf *b, struct wire_text text)
 	return (struct wire_text){ b->at + b->len - text.len, text.len };
 }
 
+static void count_refusal(struct pipeline *p, struct pending *q, uint64_t id, const struct wire_line *line)
+{
+	if (!client_is_error(line, WIRE_UNAVAILABLE) && !client_is_error(line, WIRE_ABORT))
+		return;
+	if (q->refusals < q->tries && id == q->request.first_id + q->refusals % (TRIES - 1)) {
+		q->refusals++;
+		q->is_full = client_is_full_error(p->client->answered);
+		if (q->is_full)
+			memcpy(p->refusal, p->client->answered, sizeof(p->refusal));
+	}
+}
+
 static void handle_reply(struct pipeline *p, struct pending *q, const struct wire_line *line)
 {
 	uint64_t id = request_replied(&q->request, line);
@@ -189,6 +206,8 @@ static void handle_reply(struct pipeline *p, struct pending *q, const struct wir
 	p->client->awaits_probe = false;
 	q->again = is_inconclusive(p->client, q, id, line);
 	q->answered = !q->again;
+	if (q->again)
+		count_refusal(p, q, id, line);
 	if (q->answered) {
 		q->text.len = 0;
 		(void)buf_room(&q->text, line->src.len + line->type.len + line->body.len);
@@ -297,7 +316,8 @@ const struct wire_line *pipeline_receive(struct pipeline *p)
 	if (p->retry.state != RETRY_FAILED)
 		retry_start(&p->retry);
 	while (!oldest->answered) {
-		uint64_t deadline_ns = deadline(p);
+		bool awaits_refusal = oldest->is_full && oldest->refusals + 1 == oldest->tries && p->retry.state != RETRY_FAILED;
+		uint64_t deadline_ns = deadline(p) + (awaits_refusal ? LAST_REFUSAL_NS : 0);
 
 		if (monotonic_ns() >= deadline_ns || link_is_gone(&p->client->link))
 			return NULL;
@@ -314,6 +334,13 @@ const struct wire_line *pipeline_receive(struct pipeline *p)
 	p->first++;
 	p->client->sent_long &= !pipeline_empty(p);
 	return &oldest->answer;
+}
+
+const char *pipeline_refusal(struct pipeline *p)
+{
+	const struct pending *oldest = pending(p, p->first);
+
+	return oldest->is_full && oldest->refusals == oldest->tries ? p->refusal : NULL;
 }
 
 const struct wire_line *pipeline_must_receive(struct pipeline *p)

@@ -30,4 +30,7 @@ const struct wire_line *pipeline_receive(struct pipeline *);
 /* The same, but exits with status 4 if there is no reply. */
 const struct wire_line *pipeline_must_receive(struct pipeline *);
 
+/* After no reply: returns the error if a full store has refused every try of the oldest request.  No later change has run either. */
+const char *pipeline_refusal(struct pipeline *);
+
 #endif
