@@ -227,9 +227,15 @@ enum router_loss port_put(struct router_end *to, struct router_end *from, const 
 	return port_send(p, from, lines.p, lines.len);
 }
 
+/* Returns NULL unless the end is a client's connection.  The clients of a workload are built in, and have no port. */
+static struct port *client_port(struct router_end *end)
+{
+	return end && end->kind == ROUTER_CLIENT && !end->inbox ? (struct port *)end : NULL;
+}
+
 enum router_loss port_send(struct port *p, struct router_end *from, const char *bytes, size_t len)
 {
-	struct port *client = from && from->kind == ROUTER_CLIENT ? (struct port *)from : NULL;
+	struct port *client = client_port(from);
 	struct net *n = p->net;
 	size_t at_once = 0;
 

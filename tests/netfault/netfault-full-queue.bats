@@ -1,0 +1,15 @@
+#!/usr/bin/env bats
+# netfault in real time: the senders of lines for a node whose queue is full.
+# bats file_tags=tool:netfault,tier:quick
+# inputs: netfault
+
+load ../lib/setup
+
+# The workload's end is smaller than a connection's, by more than the sanitizer's usual red zone.
+@test "a workload that fills a node's queue is not treated as a connection" {
+	ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}redzone=1024 run timeout 600 netfault --seed 1 --queue 100 --workload echo:ops=5 --keep run -n 1 -- \
+		jq -c --unbuffered '{src: .dest, dest: .src, body: (.body + {type: (.body.type + "_ok"), in_reply_to: .body.msg_id})}' </dev/null
+	refute_output --partial Sanitizer
+	assert [ "$status" -le 1 ]
+	assert [ -s run/history ]
+}
