@@ -119,8 +119,8 @@ static struct router_end *end_of(struct router *r, struct traffic_link *link, st
 	return to;
 }
 
-/* Delivers a line now, and counts it as a request or a reply of its client. */
-static void deliver(struct router *r, struct traffic_link *link, struct wire_text src, struct wire_text dest, const char *line,
+/* Delivers a line now, and counts it as a request or a reply of its client. Returns false if it is lost. */
+static bool deliver(struct router *r, struct traffic_link *link, struct wire_text src, struct wire_text dest, const char *line,
 		    size_t len)
 {
 	struct router_end *to = end_of(r, link, dest), *from = names_find(&r->names, src.p, src.len);
@@ -133,18 +133,19 @@ static void deliver(struct router *r, struct traffic_link *link, struct wire_tex
 				    (int)dest.len, dest.p, who);
 		if (link)
 			traffic_undelivered(r->faults.traffic, r->now_ns, link, "nobody");
-		return;
+		return false;
 	}
 	if (to->tag)
 		to = router_recipient(to, dest, line, len);
 	if (router_put(r, link, to, from, line, len) != ROUTER_DELIVERED)
-		return;
+		return false;
 	if (to->kind == ROUTER_CLIENT && HAS_FIELD(line, len, NULL, "\"in_reply_to\"")) {
 		to->replies += !link || r->options->lockstep;
 		note_reply(to, from, line, len, NULL);
 	}
 	if (from && from->kind == ROUTER_CLIENT)
 		from->requests += HAS_FIELD(line, len, NULL, "\"msg_id\"");
+	return true;
 }
 
 void router_too_long(struct router_end *from)
@@ -203,6 +204,13 @@ static void before_faults(struct router_end *from, struct traffic_link *link, st
 		to->replies += HAS_FIELD(line, len, NULL, "\"in_reply_to\"");
 }
 
+/* The error is the reply that the client waits for. */
+static void refuse_for_group(struct router_end *from, const struct router_end *group, const char *line, size_t len)
+{
+	from->requests += from->kind == ROUTER_CLIENT && HAS_FIELD(line, len, NULL, "\"msg_id\"");
+	router_unserved(from->router, group->name, line, len);
+}
+
 /* `said` is the src field of the line. */
 static void send(struct router_end *from, struct wire_text said, struct wire_text dest, const char *line, size_t len)
 {
@@ -211,7 +219,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 	struct wire_text src = from->kind == ROUTER_NODE || from->group ? wire_text_of(from->name) : said;
 	struct traffic_link *link = NULL;
 	const struct wire_text came = { line, len };
-	struct router_end *to;
+	struct router_end *to, *served = NULL;
 
 	if (from->kind == ROUTER_CLIENT && names_find(&r->names, src.p, src.len) == from)
 		(void)router_track_request(from, line, len,
@@ -237,11 +245,10 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 		if (to && to->group && is_from_network(said))
 			return;
 		if (to && to->group) {
-			if (!router_serving(to)->up) {
-				from->requests += from->kind == ROUTER_CLIENT &&
-						  HAS_FIELD(line, len, NULL, "\"msg_id\"");
-				router_unserved(r, to->name, line, len);
-			}
+			if (router_serving(to)->up)
+				served = to;
+			else
+				refuse_for_group(from, to, line, len);
 			line = router_for_any(r, line, &len, dest);
 			dest = wire_text_of(router_serving(to)->name);
 		}
@@ -250,13 +257,19 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 		return;
 	r->between += from->kind != ROUTER_CLIENT && to && to->kind != ROUTER_CLIENT && r->all_ready;
 	if (!traffic_idle(r->faults.traffic)) {
+		const size_t in_flight = r->faults.traffic->bytes;
+
 		link = traffic_link(r->faults.traffic, src, dest);
 		if (!r->options->lockstep)
 			before_faults(from, link, dest, line, len);
 		if (!traffic_send(r->faults.traffic, r->now_ns, link, line, len))
 			return;
+		/* A duplicate may still arrive, so the loss of this copy decides nothing. */
+		if (r->faults.traffic->bytes > in_flight)
+			served = NULL;
 	}
-	deliver(r, link, src, dest, line, len);
+	if (!deliver(r, link, src, dest, line, len) && served)
+		refuse_for_group(from, served, line, len);
 }
 
 /* Extracts src and dest without parsing. Fails if a name has an escape. */
