@@ -20,6 +20,8 @@
  * If other processes outlive the program, its last report has FAULT_CALL_NONE.
  */
 #define CALL_REPORT_ENV "FAULTLINE_CALL_REPORTS"
+/* The last part of the path of a file from O_TMPFILE. */
+#define CALL_REPORT_UNNAMED "#unnamed"
 
 struct call_report {
 	uint64_t id;                    /* of the call, from 1 */

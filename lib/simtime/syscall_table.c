@@ -116,7 +116,7 @@ const struct syscall syscall_table[SYSCALLS_MAX] = {
 	CALL(getdents, .handle = sys_unrepeatable),
 
 	/* Memory */
-	CALL(mmap, .journal = journal_sys_mmap, .handle = sys_mmap),
+	CALL(mmap, .point = points_sys_mmap, .journal = journal_sys_mmap, .handle = sys_mmap),
 	CALL(mprotect, .journal = journal_sys_mprotect),
 
 	/* Descriptors */

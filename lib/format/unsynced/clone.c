@@ -57,11 +57,14 @@ static int copy_entry(struct clone *c, const struct walk_entry *e, const char *t
 		attributes_set(to, attributes_of(st));
 		return 0;
 	}
-	if (!e->depth)
+	if (!c->inodes.count)
 		c->dev = st->st_dev;
+	if (!e->depth && st->st_dev != c->dev)
+		return EXDEV;
 	known = numbering_find(&c->inodes, st->st_ino);
+	/* The trees that are copied from outside can overlap. */
 	if (known < c->room)
-		return journal_link(c->copied[known].path, to);
+		return lstat(to, &(struct stat){ 0 }) ? journal_link(c->copied[known].path, to) : 0;
 	if (e->visit == WALK_ENTER)
 		why = mkdir(to, S_IRWXU) ? errno : 0;
 	else
@@ -113,45 +116,97 @@ static bool is_rename(const struct record *r)
 	return r->kind == RECORD_RENAMED || r->kind == RECORD_SWAPPED;
 }
 
-/* Creates the directories above the old path of a rename, except those that the undo of a later rename brings back. */
-static void create_origin(const struct clone *c, const struct record *r, const struct record *end)
+static bool is_outside(const struct clone *c, const char *path)
+{
+	return !path_below(path, c->from);
+}
+
+/* Returns false unless the path is in the directory `from`, which `to` then replaces. */
+static bool move_path(char path[PATH_MAX], const char *from, const char *to)
+{
+	char moved[PATH_MAX];
+
+	if (!path_below(path, from) || snprintf(moved, sizeof(moved), "%s%s", to, path + strlen(from)) >= PATH_MAX)
+		return false;
+	memcpy(path, moved, strlen(moved) + 1);
+	return true;
+}
+
+/* Changes a path that was valid just after the record into the present one. */
+static void follow_renames(char path[PATH_MAX], const struct record *r, const struct record *end)
+{
+	while ((r = record_next(r)) < end)
+		if (is_rename(r) && !move_path(path, record_old_path(r), record_text(r)) && r->kind == RECORD_SWAPPED)
+			move_path(path, record_text(r), record_old_path(r));
+}
+
+/* Copies the directories above a path, without their files.  Returns false if one of them does not exist. */
+static bool copy_parents(struct clone *c, char *path)
+{
+	bool exists = true;
+	struct stat st;
+
+	mkdir(translate_path(c, "/").text, S_IRWXU);
+	for (char *slash = path; exists && (slash = strchr(slash + 1, '/')); *slash = '/') {
+		*slash = '\0';
+		exists = !lstat(path, &st) && S_ISDIR(st.st_mode);
+		if (exists && !mkdir(translate_path(c, path).text, S_IRWXU) && st.st_dev == c->dev)
+			(void)remember(c, st.st_ino, translate_path(c, path).text);
+	}
+	return exists;
+}
+
+/* Copies the file that the record has left at this path, from the place where it is now. */
+static void copy_moved(struct clone *c, const char *then, const struct record *r, const struct record *end)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s", record_old_path(r));
-	for (const struct record *later = record_next(r); later < end; later = record_next(later))
-		if (is_rename(later) && path_below(path, record_old_path(later)))
-			path[strlen(record_old_path(later))] = '\0';
-	path_create_parents(translate_path(c, path).text);
+	snprintf(path, sizeof(path), "%s", then);
+	follow_renames(path, r, end);
+	if (is_outside(c, path) && copy_parents(c, path))
+		(void)copy_tree(c, path, translate_path(c, path).text);
 }
 
-/* Copies the file that a rename has moved out of the directory, unless it has returned or was removed. */
-static void copy_departed(struct clone *c, const struct record *r, const struct record *end)
+/* Copies what remains of the directories in which a rename has started. */
+static void copy_origin(struct clone *c, const struct record *r, const struct record *end)
 {
-	const char *path = record_text(r);
+	const char *old = record_old_path(r);
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%.*s", (int)(strrchr(old, '/') - old + 1), old);
+	follow_renames(path, r, end);
+	if (is_outside(c, path))
+		copy_parents(c, path);
+}
+
+/* The undo finds a file by the path of its first change, which may be a hard link from outside. */
+static void copy_outer_link(struct clone *c, const struct record *r, const struct record *end)
+{
+	const uint32_t i = numbering_find(&c->inodes, r->ino);
 	struct stat st;
 
-	for (const struct record *later = r; later < end; later = record_next(later))
-		if (is_rename(later) && later->ino == r->ino)
-			path = record_text(later);
-	if (path_below(path, c->from) || lstat(path, &st))
-		return;
-	path_create_parents(translate_path(c, path).text);
-	(void)copy_tree(c, path, translate_path(c, path).text);
+	if (i < c->room && is_outside(c, record_text(r)) && !lstat(c->copied[i].path, &st) && S_ISREG(st.st_mode))
+		copy_moved(c, record_text(r), r, end);
 }
 
-/* Prepares the undo of a rename into the directory, or out of it. */
-static void prepare_elsewhere(struct clone *c, const struct record *r, const struct record *end)
+/* Copies all that is needed outside to undo the first rename into the directory or out of it, and the later renames. */
+static void copy_elsewhere(struct clone *c, const struct record *first, const struct record *end)
 {
-	if (!is_rename(r) || !path_below(record_text(r), c->from) == !path_below(record_old_path(r), c->from))
-		return;
-	if (path_below(record_old_path(r), c->from)) {
-		copy_departed(c, r, end);
-		return;
+	bool has_crossed = false;
+
+	for (const struct record *r = first; r < end; r = record_next(r)) {
+		if (r->dev == c->dev && (r->kind == RECORD_PATH || r->kind == RECORD_MODE))
+			copy_outer_link(c, r, end);
+		if (r->dev != c->dev || !is_rename(r))
+			continue;
+		has_crossed |= is_outside(c, record_text(r)) != is_outside(c, record_old_path(r));
+		if (!has_crossed || (!is_outside(c, record_text(r)) && !is_outside(c, record_old_path(r))))
+			continue;
+		copy_origin(c, r, end);
+		copy_moved(c, record_text(r), r, end);
+		if (r->kind == RECORD_SWAPPED)
+			copy_moved(c, record_old_path(r), r, end);
 	}
-	create_origin(c, r, end);
-	if (r->kind == RECORD_SWAPPED)
-		(void)copy_tree(c, record_old_path(r), translate_path(c, record_old_path(r)).text);
 }
 
 /* --- The journal --- */
@@ -218,8 +273,7 @@ static int copy_journal(struct clone *c, const char *name)
 	head = *original;
 	first = (const void *)(original + 1);
 	end = (const void *)((const char *)first + head.tail);
-	for (const struct record *r = first; r < end; r = record_next(r))
-		prepare_elsewhere(c, r, end);
+	copy_elsewhere(c, first, end);
 	buf_add(&out, &head, sizeof(head));
 	for (const struct record *r = first; r < end; r = record_next(r))
 		if (r->dev == c->dev || r->kind == RECORD_ALL || !(translate_inode(c, r->ino) & NOT_COPIED))

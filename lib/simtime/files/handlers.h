@@ -99,6 +99,7 @@ syscall_handler sys_connect;
 
 /* points.c */
 syscall_handler points_sys_write;
+syscall_handler points_sys_mmap;
 syscall_handler points_sys_ftruncate;
 syscall_handler points_sys_open;
 syscall_handler points_sys_change_name;

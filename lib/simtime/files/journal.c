@@ -80,7 +80,7 @@ static struct flush begin_writeback(const struct stat *st, off_t from, off_t to,
 static bool read_writable(const struct thread *t, uint64_t fd, struct opened *o)
 {
 	if (!opened_read(t, fd, o) || (o->flags & O_ACCMODE) == O_RDONLY ||
-	    (!o->st.st_nlink && (o->flags & O_TMPFILE) != O_TMPFILE))
+	    (!o->st.st_nlink && (o->flags & O_TMPFILE) != O_TMPFILE && !file_was_unnamed(o->link.text)))
 		return false;
 	if (!o->st.st_nlink && !o->st.st_size)
 		journal_fresh(&o->st);
@@ -326,13 +326,12 @@ void journal_sys_open(struct thread *t)
 	const uint64_t flags = c.nr == SYS_truncate ? O_TRUNC : c.args[2];
 	struct place p;
 
-	if (flags & O_CREAT)
-		journal_sys_change_name(t);
-	else
-		closes_check();
-	if (!(flags & O_TRUNC) || (flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL))
+	closes_check();
+	if (!(flags & (O_CREAT | O_TRUNC)) || !file_place_opened(t, &c, &p))
 		return;
-	if (!file_place(t, c.args[0], c.args[1], &p) || stat(p.path, &p.st) || !S_ISREG(p.st.st_mode))
+	if (flags & O_CREAT && !p.there)
+		expect(t, &(struct change){ .naming = { RECORD_MADE, .from = p, .to = p } });
+	if (!(flags & O_TRUNC) || (flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL) || stat(p.path, &p.st) || !S_ISREG(p.st.st_mode))
 		return;
 	if (c.nr == SYS_truncate)
 		note_cut(p.path, &p.st, (off_t)c.args[2], false);

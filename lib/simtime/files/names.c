@@ -1,9 +1,14 @@
 /* names: see names.h. */
 #include "lib/simtime/files/names.h"
 #include "lib/simtime/kit/config.h"
+#include "lib/base/path.h"
+#include "lib/format/call_report.h"
 
 #include <dirent.h>
+#include <libgen.h>
 #include <stdio.h>
+
+enum { LINKS_MAX = 40 };                /* that Linux follows in one path */
 
 struct call file_call_normalize(const struct thread *t)
 {
@@ -52,19 +57,70 @@ enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FIL
 	return BY_DESCRIPTOR;
 }
 
+static bool place_below(struct procfs_path link, const char *path, struct place *p)
+{
+	char base[PATH_MAX];
+
+	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
+}
+
+static struct procfs_path root_of(const struct thread *t)
+{
+	return procfs_path("/proc/%d/root", t->tid);
+}
+
 bool file_place(const struct thread *t, uint64_t dir, uint64_t at, struct place *p)
 {
-	char path[PATH_MAX], base[PATH_MAX];
-	struct procfs_path link;
+	char path[PATH_MAX];
 
 	if (!tracee_read_string(t, at, path, sizeof(path)))
 		return false;
 	proc_translate_path(t, (int)dir, path, sizeof(path));
-	if (*path == '/')
-		link = procfs_path("/proc/%d/root", t->tid);
-	else
-		link = descriptor_path(t, (int)dir);
-	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
+	return place_below(*path == '/' ? root_of(t) : descriptor_path(t, (int)dir), path, p);
+}
+
+/* Replaces the place of a symbolic link with that of its target. */
+static bool follow_link(const struct thread *t, struct place *p)
+{
+	char target[PATH_MAX];
+
+	if (!procfs_readlink(target, sizeof(target), p->path))
+		return false;
+	if (*target != '/')
+		return journal_place(p, dirname(p->path), target);
+	if (path_below(p->path, "/proc"))
+		return journal_place(p, "/", target);
+	proc_translate_path(t, AT_FDCWD, target, sizeof(target));
+	return place_below(root_of(t), target, p);
+}
+
+/* The text of a descriptor's link in /proc is not a path if the file is a pipe, or has lost that name. */
+static bool has_target_path(const char *link)
+{
+	char target[PATH_MAX];
+	struct stat st;
+
+	return !path_below(link, "/proc") || (procfs_readlink(target, sizeof(target), link) && *target == '/' && !lstat(target, &st));
+}
+
+bool file_place_opened(const struct thread *t, const struct call *c, struct place *p)
+{
+	const uint64_t flags = c->nr == SYS_truncate ? 0 : c->args[2];
+	const bool follows = !(flags & O_NOFOLLOW) && (flags & (O_CREAT | O_EXCL)) != (O_CREAT | O_EXCL);
+
+	if (!file_place(t, c->args[0], c->args[1], p))
+		return false;
+	for (int links = 0; follows && p->there && S_ISLNK(p->st.st_mode) && has_target_path(p->path); links++)
+		if (links == LINKS_MAX || !follow_link(t, p))
+			return false;
+	return true;
+}
+
+bool file_was_unnamed(const char *link)
+{
+	char path[PATH_MAX];
+
+	return procfs_readlink(path, sizeof(path), link) && *path == '/' && strrchr(path, '/')[1] == '#';
 }
 
 /* Replaces the last part of the path with a name of this inode in the same directory. */
@@ -86,7 +142,7 @@ static bool find_link(char path[PATH_MAX], char *name, ino_t ino)
 
 bool file_find_name(const char *link, char path[PATH_MAX])
 {
-	static const char deleted[] = " (deleted)", unnamed[] = "#unnamed";
+	static const char deleted[] = " (deleted)", unnamed[] = CALL_REPORT_UNNAMED;
 	struct stat st, named;
 	bool is_unnamed;
 	char *name;

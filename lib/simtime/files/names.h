@@ -18,6 +18,10 @@ struct call file_call_normalize(const struct thread *);
 enum named file_path(const struct thread *, int dir, uint64_t at, char path[FILE_PATH_BYTES]);
 /* The same, to a canonical path.  Returns false if its directory does not exist. */
 bool file_place(const struct thread *, uint64_t dir, uint64_t at, struct place *);
+/* The same for a normalized open or truncate.  It follows symbolic links as that call does, also to a missing file. */
+bool file_place_opened(const struct thread *, const struct call *, struct place *);
+/* True if the descriptor's link in /proc has the name that Linux gives to a file from O_TMPFILE. */
+bool file_was_unnamed(const char *link);
 /*
  * Finds a path of the file behind a descriptor's link in /proc.  If the name under which it was opened is gone, that is another
  * name in the same directory.  A file from O_TMPFILE is called #unnamed until it has one.  Returns false for a removed file.

@@ -5,8 +5,10 @@
 #include "lib/simtime/files/handlers.h"
 #include "lib/simtime/files/metadata.h"
 #include "lib/simtime/files/names.h"
+#include "lib/simtime/kit/config.h"
 
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 
@@ -146,6 +148,17 @@ void points_sys_write(struct thread *t)
 		call_return(t, result);
 }
 
+/* Stores cannot be traced, so a crash test takes the mapping for a write. */
+void points_sys_mmap(struct thread *t)
+{
+	const uint64_t *args = t->call.args;
+	char path[PATH_MAX];
+
+	if (!sim.host && is_watched(FAULT_CALL_WRITE) && args[2] & PROT_WRITE && (args[3] & (MAP_SHARED | MAP_ANONYMOUS)) == MAP_SHARED &&
+	    read_path(t, (int)args[4], path))
+		begin(t, &t->point, FAULT_CALL_WRITE, path, "");
+}
+
 /* --- Flushes and sends --- */
 
 void points_begin_flush(const struct thread *t, struct point *point, int fd)
@@ -214,7 +227,7 @@ void points_sys_open(struct thread *t)
 	const uint64_t flags = c.nr == SYS_truncate ? O_TRUNC : c.args[2];
 	struct place p;
 
-	if (!is_watched(FAULT_CALL_CREATE) || !(flags & (O_CREAT | O_TRUNC)) || !file_place(t, c.args[0], c.args[1], &p))
+	if (!is_watched(FAULT_CALL_CREATE) || !(flags & (O_CREAT | O_TRUNC)) || !file_place_opened(t, &c, &p))
 		return;
 	if (!p.there && flags & O_CREAT)
 		begin_change(t, FAULT_CALL_CREATE, p.path, "");
