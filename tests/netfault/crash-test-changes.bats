@@ -74,6 +74,49 @@ store() {
 		-- sh -c 't=$(mktemp -d); mv f $t/a; mv $t/a $t/b'
 }
 
+@test "a rename from a temporary directory is lost, also after that directory is removed, renamed or created again" {
+	local move='t=$(mktemp -u); move() { mkdir $t; echo $1 >$t/f; sync $t/f; mv $t/f f; }'
+	unset TMPDIR
+	for rest in 'move new; rmdir $t' 'move new; mv $t $t.2' 'move old; rmdir $t; move new' 'move old; rmdir $t; move new; rmdir $t'; do
+		updates 1 "$move; $rest"
+		assert_line --partial "remedy  fsync the directory '.'"
+		is_safe --setup 'echo old >f' --check "$durable" -- sh -c "$move; $rest; sync ."
+	done
+}
+
+@test "a directory that is renamed out returns with its files, whatever happens to it there" {
+	unset TMPDIR
+	for rest in 'rm -r $t' 'mv $t/d/a $t/a; mv $t $t.2'; do
+		local test=(--setup 'mkdir d; echo x >d/a' -- sh -c "t=\$(mktemp -d); mv d \$t/d; $rest")
+		run -1 crash_test --check '[ $FAULTLINE_EXITED = 0 ] || [ ! -e d/a ]' "${test[@]}"
+		run -0 crash_test --check '[ ! -e d ] || grep -q x d/a' "${test[@]}"
+	done
+}
+
+@test "an open follows symbolic links, also to a missing file" {
+	local links='mkdir d; ln -s d/m f; ln -s x d/m' check='[ $FAULTLINE_EXITED = 0 ] || [ -e d/x ]'
+	is_unsafe "fsync the directory 'd' after the creation of 'd/x'" --setup "$links" --check "$check" -- sh -c ': >f'
+	is_safe --setup "$links; ln -s loop loop" --check "$check" -- sh -c ': >f; sync d; ! echo >loop'
+	is_unsafe "do not write 'f' in place" --setup 'echo old >f' --check '[ -s f ]' -- sh -c '{ echo new >/dev/stdout; } >>f'
+}
+
+@test "a change through a hard link from outside is a crash point" {
+	unset TMPDIR
+	is_unsafe "do not write 'f' in place" --setup 'echo old >f' --check "$atomic" -- sh -c 't=$(mktemp -u); ln f $t; echo new >$t; sync; rm $t'
+	updates 1 't=$(mktemp -u); ln f $t; echo new >>$t'
+}
+
+@test "a file from O_TMPFILE loses what is written through a second descriptor, also in TMPDIR" {
+	TMPDIR=$PWD run -1 crash_test --check "$whole" -- "${python[@]}" 'import os
+link = "/proc/self/fd/%d" % os.open(os.environ["TMPDIR"], os.O_TMPFILE | os.O_WRONLY)
+os.write(os.open(link, os.O_WRONLY), b"new"); os.link(link, "f", src_dir_fd=0, follow_symlinks=True)'
+	refute_line --partial warning
+}
+
+@test "the scratch directory itself can lose its mode" {
+	run -1 crash_test --check '[ $FAULTLINE_EXITED = 0 -o $(stat -c %a .) = 700 ]' -- chmod 700 .
+}
+
 @test "a flush of another directory's file is a crash point" {
 	run -1 crash_test --check '[ ! -s "$FAULTLINE_STDOUT" ] || [ -e f ]' -- sh -c ': >f; echo done; t=$(mktemp); sync $t; rm $t'
 }

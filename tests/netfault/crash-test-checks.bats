@@ -68,6 +68,25 @@ write_server() {
 		${lines[1]##*and run: }" </dev/null
 }
 
+@test "a change outside through a symbolic link or a mapping is status 2" {
+	for _ in creation truncation; do
+		run -2 crash_test --setup 'ln -s "$FAULTLINE_HOME/x" f' --check true -- sh -c 'echo new >f'
+	done
+	run -2 crash_test --check true -- /usr/bin/python3 -BIS -c "import mmap, os; mmap.mmap(os.open('$PWD/x', os.O_RDWR), 0)[0] = 0"
+	assert_line --partial 'nothing was tested'
+}
+
+@test "a change to the setup's file in TMPDIR causes a warning" {
+	unset TMPDIR
+	run -0 crash_test --setup ': >$TMPDIR/f' --check true -- sh -c 'echo >$TMPDIR/f; : >g'
+	assert_line --partial "outside the scratch directory, such as '\$TMPDIR/f'"
+}
+
+@test "a check that fails on its own leftovers gives no verdict" {
+	run -2 crash_test --setup 'echo old >f' --check "mkdir '$PWD/lock' && $atomic" -- sh -c "$replace"
+	assert_line --partial 'the check exits with status 1 when it is repeated on the result of a run without a crash'
+}
+
 @test "a temporary file outside that is gone again causes no warning" {
 	run -0 crash_test --check true -- sh -c 'echo 1 >"$0/t"; mv "$0/t" "$0/u"; rm "$0/u"; : >f' "$PWD"
 	assert_line --partial 'every state'

@@ -61,6 +61,18 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 @test "a link before the fsync" {
 	initial=: check='[ ! -e f ] || grep -q new f' \
 		fixes "fsync the file before linking it to 'f'" 'echo new >t; ln t f' 'echo new >t; sync t; ln t f'
+	initial=: check='[ ! -e f ] || grep -q new f' \
+		fixes "'t' is written after its fsync: .*before linking" 'exec 3>t; sync t; echo new >&3; ln t f' 'echo new >t; sync t; ln t f'
+}
+
+@test "a removal before a new symbolic link" {
+	initial='touch a b; ln -s a f' check='[ -e f ]' \
+		fixes "do not remove 'f' first: create the new one under a temporary name" 'rm f; ln -s b f' 'ln -s b t; mv t f'
+}
+
+@test "a store after the msync" {
+	local map='/usr/bin/python3 -IS -c "import mmap, os; m = mmap.mmap(os.open(\"f\", os.O_RDWR), 0)' store='m[:3] = b\"new\"'
+	fixes "'f' is changed after its flush: msync" "$map; m.flush(); $store\"" "$map; $store; m.flush()\""
 }
 
 @test "the swap of a directory, by an exchange or by a symbolic link" {

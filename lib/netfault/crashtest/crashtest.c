@@ -22,6 +22,7 @@ struct test {
 	struct workspace workspace;
 	struct workers *workers;
 	struct findings findings;
+	struct program_point clean;     /* point 0, whose image is a lasting copy of the one after the exit */
 	bool is_failure_confirmed;      /* a check has failed alone too */
 	bool checks_interfere;          /* a check has failed only beside others, so the results are void */
 	uint64_t shown_ns;              /* when the progress was last shown */
@@ -95,6 +96,8 @@ static void check_clean_result(struct test *t, const struct program_point *exit_
 	}
 	if (states_status(&state))
 		workspace_refuse("the check", states_status(&state), " on the result of a run without a crash", states_log(&state));
+	t->clean = (struct program_point){ .has_exited = true };
+	workspace_copy(states_image(exit_point), states_image(&t->clean), IMAGE_JOURNAL);
 }
 
 /* --- The crashes --- */
@@ -120,19 +123,32 @@ static void show_progress(struct test *t, const struct program_point *point)
 		(uintmax_t)t->findings.points, found->states.count, found->failed_states.count, is_terminal ? '\r' : '\n');
 }
 
+/* A check can be spoiled by what earlier checks have left outside the scratch directory.  Its failures then prove nothing. */
+static void require_clean_result_to_pass(struct test *t)
+{
+	const char *log = scratch_path("control.log");
+	const int status = states_repeat(&t->workspace, &(struct point_states){ .point = t->clean }, 0, log);
+
+	if (!status)
+		return;
+	warn("hint: let the check remove its locks, sockets and other files outside the scratch directory, or keep them inside");
+	workspace_refuse("the check", status, " when it is repeated on the result of a run without a crash", log);
+}
+
 /* Parallel checks can share a lock or a socket outside the scratch directory.  So the first failure is repeated alone. */
 static void confirm_failure(struct test *t, const struct point_states *states)
 {
 	size_t i = 0;
 
-	if (t->is_failure_confirmed || t->workspace.options.jobs == 1)
+	if (t->is_failure_confirmed)
 		return;
 	while (i < states->count && !states_status(&states->state[i]))
 		i++;
 	if (i == states->count)
 		return;
 	workers_await_all(t->workers);
-	t->is_failure_confirmed = states_fails_again(&t->workspace, states, i);
+	require_clean_result_to_pass(t);
+	t->is_failure_confirmed = t->workspace.options.jobs == 1 || states_repeat(&t->workspace, states, i, "/dev/null");
 	t->checks_interfere = !t->is_failure_confirmed;
 }
 

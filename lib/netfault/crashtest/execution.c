@@ -2,6 +2,7 @@
 #include "lib/netfault/crashtest/execution.h"
 #include "lib/base/clock.h"
 #include "lib/base/path.h"
+#include "lib/base/walk.h"
 #include "lib/base/write.h"
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/netfault/crashtest/children.h"
@@ -152,7 +153,7 @@ static const char *shown_path(const struct workspace *w, const char *path)
 
 	if (inside)
 		return scratch_text("%s", inside);
-	return temporary ? scratch_text("$TMPDIR/%s", temporary) : scratch_text("%s", path);
+	return temporary ? scratch_text(SHOWN_TMPDIR "/%s", temporary) : scratch_text("%s", path);
 }
 
 static dev_t device_of_directory(const char *path)
@@ -162,9 +163,28 @@ static dev_t device_of_directory(const char *path)
 	return stat(dirname(scratch_text("%s", path)), &st) ? 0 : st.st_dev;
 }
 
+/* Returns the file's name in the directory if the call changes it through a hard link from outside, and otherwise its path. */
+static const char *prefer_inner_link(const struct workspace *w, enum fault_call type, const char *path)
+{
+	const char *inner = NULL;
+	struct walk tree;
+	struct stat st;
+
+	if (type == FAULT_CALL_RENAME || type == FAULT_CALL_UNLINK || path_below(path, w->live_files) || lstat(path, &st) ||
+	    !S_ISREG(st.st_mode) || st.st_nlink < 2)
+		return path;
+	walk_init(&tree, w->live_files, WALK_ONE_DEVICE);
+	for (const struct walk_entry *e; !inner && (e = walk_next(&tree));)
+		if (!e->error && e->stat.st_ino == st.st_ino && e->stat.st_dev == st.st_dev)
+			inner = scratch_text("%s", e->path);
+	walk_release(&tree);
+	return inner ? inner : path;
+}
+
 static struct program_call parse_call(const struct execution *p, const struct call_report *report)
 {
-	const char *path = report->paths, *new_path = path + strlen(path) + 1, *files = p->workspace->live_files;
+	const char *path = prefer_inner_link(p->workspace, report->call, report->paths), *files = p->workspace->live_files;
+	const char *new_path = report->paths + strlen(report->paths) + 1;
 	struct program_call c = { report->call, shown_path(p->workspace, path), .new_path = shown_path(p->workspace, new_path) };
 	struct stat st;
 

@@ -23,6 +23,7 @@ struct program_call {
 	bool crosses_devices;           /* it is a rename that fails for that reason */
 };
 
+#define SHOWN_TMPDIR "$TMPDIR"
 #define CROSS_DEVICE_HINT "set TMPDIR to the program's temporary directory to test with both on one file system"
 
 struct program_point {

@@ -136,8 +136,11 @@ static void describe(struct findings *f, const struct weakness *w, const char *i
 {
 	const struct program_point *point = &w->states->point;
 	const struct crash_state *state = &w->states->state[w->state];
-	const char *remedy = loss ? remedy_for_loss(&w->evidence, *loss) : remedy_for_kill(&w->evidence);
+	struct crash_evidence evidence = w->evidence;
+	const char *remedy;
 
+	evidence.has_mappings = f->gaps >> GAP_STORE_ORDER & 1;
+	remedy = loss ? remedy_for_loss(&evidence, *loss) : remedy_for_kill(&evidence);
 	buf_printf(&f->text, "\n%zu. %s %s (point %ju)\n", f->weaknesses.count, w->state ? "power failure" : "kill", point->text.s,
 		   (uintmax_t)point->number);
 	put_files(f, image, loss ? loss->path : "");

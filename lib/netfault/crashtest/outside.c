@@ -4,6 +4,7 @@
 #include "lib/base/path.h"
 
 #include <limits.h>
+#include <stdio.h>
 #include <sys/stat.h>
 
 static uint64_t key_of(const char *path)
@@ -11,12 +12,29 @@ static uint64_t key_of(const char *path)
 	return fault_stream(0, path, "", 0, "", 0).key;
 }
 
-/* `created` has the outside paths that the program has created so far. */
+static bool is_outside(const char *path)
+{
+	return *path == '/' || path_below(path, SHOWN_TMPDIR);
+}
+
+/* `created` has the outside paths that the program has created so far.  A directory brings its files along. */
+static bool is_created(const char *path, const struct numbering *created)
+{
+	char above[PATH_MAX], *slash;
+
+	snprintf(above, sizeof(above), "%s", path);
+	for (; (slash = strrchr(above, '/')); *slash = '\0')
+		if (!strcmp(slash + 1, CALL_REPORT_UNNAMED) || numbering_find(created, key_of(above)) != INDEX_NONE)
+			return true;
+	return false;
+}
+
+/* New files in the test's own TMPDIR vanish with it. */
 static bool is_lasting(const char *path, const struct numbering *created)
 {
 	struct stat st;
 
-	return *path == '/' && (numbering_find(created, key_of(path)) == INDEX_NONE || !lstat(path, &st));
+	return is_outside(path) && (!is_created(path, created) || (*path == '/' && !lstat(path, &st)));
 }
 
 const char *outside_find_lasting(const struct execution *p)
@@ -28,7 +46,7 @@ const char *outside_find_lasting(const struct execution *p)
 	for (const struct program_call *c = p->call; c < p->call + p->calls && !found; c++) {
 		const char *made = c->type == FAULT_CALL_CREATE ? c->path : c->new_path;
 
-		if (*made == '/' && numbering_add(&created, &memory, key_of(made)) == INDEX_NONE)
+		if (is_outside(made) && numbering_add(&created, &memory, key_of(made)) == INDEX_NONE)
 			die_of_memory(created.count * sizeof(uint64_t));
 		if (c->type == FAULT_CALL_FLUSH)
 			continue;

@@ -82,6 +82,24 @@ static bool is_written_after_flush(const struct crash_evidence *e, const struct 
 	return false;
 }
 
+/* True if the last of the calls before `end` that concern the file's data is its flush. */
+static bool ends_with_flush(const struct crash_evidence *e, const struct program_call *end, const char *path)
+{
+	for (const struct program_call *c = end; c-- > e->call && !changes_data(c, path);)
+		if (is_call(c, FAULT_CALL_FLUSH, path))
+			return true;
+	return false;
+}
+
+/* A report does not name the source of a link, so this assumes the file that was written last. */
+static const char *find_link_source(const struct crash_evidence *e, const struct program_call *link)
+{
+	for (const struct program_call *c = link; c-- > e->call;)
+		if (c->type == FAULT_CALL_WRITE)
+			return c->path;
+	return link->path;
+}
+
 /* --- Texts --- */
 
 static const char *deadline_of(const struct crash_evidence *e)
@@ -89,8 +107,15 @@ static const char *deadline_of(const struct crash_evidence *e)
 	return e->is_premature ? "before reporting success" : "before the changes that depend on it";
 }
 
-static const char *flush_later(const char *path, const char *deadline)
+/* Returns NULL unless the calls before `end` flush the file, but too early. */
+static const char *flush_later(const struct crash_evidence *e, const struct program_call *end, const char *path, const char *deadline)
 {
+	const bool is_written = is_written_after_flush(e, end, path);
+
+	if (e->has_mappings && (is_written || ends_with_flush(e, end, path)))
+		return scratch_text("'%s' is changed after its flush: msync or fsync after the last store or write, %s", path, deadline);
+	if (!is_written)
+		return NULL;
 	return scratch_text("'%s' is written after its fsync: empty the program's buffer (fflush) first, and fsync after the last write, %s",
 			    path, deadline);
 }
@@ -113,10 +138,20 @@ static const struct program_call *find_replacement(const struct crash_evidence *
 	return NULL;
 }
 
+/* True if the program writes to the path after the point, which it does not for a new link. */
+static bool is_rewritten(const struct crash_evidence *e, const char *path)
+{
+	for (const struct program_call *c = e->call + e->before; c < e->call + e->calls; c++)
+		if (changes_data(c, path))
+			return true;
+	return false;
+}
+
 static const char *remedy_for_removal(const struct crash_evidence *e, const struct program_call *last)
 {
 	const struct program_call *replacement = find_replacement(e, last->path);
 	const bool is_recreated = is_call(next_call_on(e, last->path), FAULT_CALL_CREATE, last->path);
+	const char *preparation = "";
 
 	if ((replacement && replacement->is_directory) || (is_recreated && last->is_directory))
 		return scratch_text("a rename cannot replace a directory that has files: exchange the new directory with '%s' "
@@ -124,8 +159,9 @@ static const char *remedy_for_removal(const struct crash_evidence *e, const stru
 				    replacement ? replacement->new_path : last->path);
 	if (!replacement && !is_recreated)
 		return NULL;
-	return scratch_text("do not remove '%s' first: %sa rename replaces it atomically%s", last->path,
-			    replacement ? "" : "write and fsync a temporary file; ",
+	if (!replacement)
+		preparation = is_rewritten(e, last->path) ? "write and fsync a temporary file; " : "create the new one under a temporary name; ";
+	return scratch_text("do not remove '%s' first: %sa rename replaces it atomically%s", last->path, preparation,
 			    last->type == FAULT_CALL_RENAME ? ", and a hard link keeps the old file" : "");
 }
 
@@ -159,27 +195,36 @@ static const char *flush_before_rename(const struct crash_evidence *e, const str
 {
 	const char *old = scratch_text("%s%s", rename->path, path + strlen(rename->new_path));
 	const char *deadline = scratch_text("before the rename to '%s'", rename->new_path);
+	const char *later = flush_later(e, rename, old, deadline);
 
-	if (is_written_after_flush(e, rename, old))
-		return flush_later(old, deadline);
+	if (later)
+		return later;
 	if (strcmp(rename->new_path, path) != 0)
-		return scratch_text("fsync the files in '%s' %s", rename->path, deadline);
+		return scratch_text("fsync the files in '%s' %s, including '%s'", rename->path, deadline, path_below(path, rename->new_path));
 	return scratch_text("fsync '%s' %s", old, deadline);
+}
+
+static const char *flush_before_link(const struct crash_evidence *e, const struct program_call *link)
+{
+	const char *later = flush_later(e, link, find_link_source(e, link), scratch_text("before linking it to '%s'", link->path));
+
+	return later ? later : scratch_text("fsync the file before linking it to '%s'", link->path);
 }
 
 static const char *remedy_for_data(const struct crash_evidence *e, const char *path)
 {
 	const struct program_call *rename = find_rename(e, path), *last = remedy_last_change(e->call, e->before);
+	const char *later = flush_later(e, e->call + e->before, path, deadline_of(e));
 
 	if (rename)
 		return flush_before_rename(e, rename, path);
 	/* Only a link has data at its creation. */
 	if (is_call(last, FAULT_CALL_CREATE, path))
-		return scratch_text("fsync the file before linking it to '%s'", path);
+		return flush_before_link(e, last);
 	if (!e->is_premature && changes_data(last, path))
 		return scratch_text("a write is not atomic: let the recovery detect a partial one, or replace '%s' by fsync and rename", path);
-	if (is_written_after_flush(e, e->call + e->before, path) && !is_call(next_call_on(e, path), FAULT_CALL_FLUSH, path))
-		return flush_later(path, deadline_of(e));
+	if (later && !is_call(next_call_on(e, path), FAULT_CALL_FLUSH, path))
+		return later;
 	return scratch_text("fsync '%s' %s", path, deadline_of(e));
 }
 

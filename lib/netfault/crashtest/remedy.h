@@ -7,6 +7,7 @@
 struct crash_evidence {
 	const struct program_call *call;        /* all calls of the run */
 	size_t before, calls;                   /* the numbers of those before the point, and of all */
+	bool has_mappings;              /* so data can change without a call */
 	bool is_premature;              /* these files pass the check at an earlier point, so only the promise of success is wrong */
 };
 

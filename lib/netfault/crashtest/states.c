@@ -176,6 +176,7 @@ struct single_check {
 	const struct workspace *workspace;
 	struct point_states states;
 	size_t state;
+	const char *log;
 	int status;
 };
 
@@ -210,13 +211,13 @@ static void repeat_single(void *single)
 	const char *image = scratch_path("repeated");
 
 	free(states_create(&check->states, check->state, image).loss);
-	check->status = checks_run(check->workspace, image, check->states.point.has_exited, SPAWN_NULL);
+	check->status = checks_run(check->workspace, image, check->states.point.has_exited, workspace_open(check->log, O_WRONLY | O_APPEND));
 	scratch_remove_tree(image);
 }
 
-bool states_fails_again(const struct workspace *w, const struct point_states *all, size_t i)
+int states_repeat(const struct workspace *w, const struct point_states *all, size_t i, const char *log)
 {
-	struct single_check check = { w, *all, .state = i };
+	struct single_check check = { w, *all, .state = i, .log = log };
 
 	run_single(&check, repeat_single);
 	return check.status;

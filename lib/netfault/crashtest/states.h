@@ -33,8 +33,8 @@ const char *states_image(const struct program_point *);
 void states_test(const struct workspace *, struct point_states *);
 /* The next two start a worker, and wait for it.  This one tests only the kill. */
 struct crash_state states_test_kill(const struct workspace *, const struct program_point *);
-/* Repeats the check of state i, and stores no result. */
-bool states_fails_again(const struct workspace *, const struct point_states *, size_t i);
+/* Repeats the check of state i, with its output in the file `log`.  Returns its status, and stores no result. */
+int states_repeat(const struct workspace *, const struct point_states *, size_t i, const char *log);
 /* Call before the first check, and whenever the results so far are void. */
 void states_forget_results(void);
 

@@ -79,6 +79,8 @@ struct file_tree file_tree_read(const char *directory)
 	walk_init(&walk, directory, WALK_ONE_DEVICE);
 	walk.unlocks = true;
 	for (const struct walk_entry *e; (e = walk_next(&walk));) {
+		if (!e->depth && e->visit == WALK_ENTER)
+			t.hash += splitmix_mix(e->stat.st_mode);
 		if (!e->depth || (e->visit == WALK_LEAVE && !e->error))
 			continue;
 		MUST_RESERVE(t.file, t.room, t.count + 1);
