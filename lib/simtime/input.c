@@ -35,6 +35,7 @@ static struct {
 	int from, to;                   /* -1: stdin is not a pipe, or has ended */
 	bool silent;                    /* after a long silence, stdin counts as outside */
 	struct buf unfed;
+	size_t lent;                    /* bytes at the end of the last line that are still in `from` */
 } input = { .from = -1, .to = -1 };
 
 void input_open(void)
@@ -70,7 +71,7 @@ static size_t next_line_bytes(void)
 	return 0;
 }
 
-/* Reads no further than the end of the line, so that the lines which the program never reads stay with the caller. */
+/* The end of a line is only lent to the program, so that what it never reads stays with the caller. */
 static ssize_t read_rest_of_line(void)
 {
 	char *const room = buf_room(&input.unfed, LINE_BYTES_MAX);
@@ -78,7 +79,21 @@ static ssize_t read_rest_of_line(void)
 	const ssize_t peeked = peek(input.from, room, most);
 	const char *newline = peeked > 0 ? memchr(room, '\n', (size_t)peeked) : NULL;
 
-	return read(input.from, room, newline ? (size_t)(newline + 1 - room) : peeked > 0 ? (size_t)peeked : most);
+	if (!newline)
+		return read(input.from, room, peeked > 0 ? (size_t)peeked : most);
+	input.lent = (size_t)(newline + 1 - room);
+	return (ssize_t)input.lent;
+}
+
+void input_consume(void)
+{
+	char used[PEEK_BYTES];
+	int unread = 0;
+
+	if (input.lent && !ioctl(STDIN_FILENO, FIONREAD, &unread) && (size_t)unread < input.lent &&
+	    poll(&(struct pollfd){ .fd = input.from, .events = POLLIN }, 1, 0) > 0)
+		(void)!read(input.from, used, input.lent - (size_t)unread);
+	input.lent = 0;
 }
 
 /* Reads more input, waiting up to SILENT_TICKS if wait_ms is set.  False: none came. */
@@ -109,6 +124,7 @@ static bool feed(void)
 
 	if (ioctl(STDIN_FILENO, FIONREAD, &left) || left)
 		return false;
+	input_consume();
 	while (!next_line_bytes() && input.from >= 0)
 		if (!read_more(input.silent ? 0 : NAP_MS)) {
 			if (!input.silent)
