@@ -68,6 +68,26 @@ write_server() {
 		${lines[1]##*and run: }" </dev/null
 }
 
+@test "the hint brings an XDG directory inside" {
+	mkdir -p home/.config
+	export HOME=$PWD/home XDG_CONFIG_HOME=$PWD/home/.config
+	run -2 crash_test --check true -- sh -c 'echo new >$XDG_CONFIG_HOME/f'
+	assert_line --partial "'export HOME=\$PWD XDG_CONFIG_HOME=\$PWD;'"
+	run -1 bash -c "faultline crash-test --setup 'echo old >f' --check '[ -s f ]' ${lines[1]##*and run: }" </dev/null
+}
+
+@test "a file in /dev/shm causes no warning, but is status 2 if nothing else changes" {
+	[ -w /dev/shm ] || skip "there is no /dev/shm"
+	local shared
+	shared=$(mktemp -p /dev/shm)
+	run crash_test --check true -- sh -c "echo >$shared"
+	local alone=$status
+	run crash_test --check true -- sh -c "echo >$shared; : >f"
+	rm "$shared"
+	assert_equal "$alone $status" '2 0'
+	assert_line --partial 'every state'
+}
+
 @test "a change outside through a symbolic link or a mapping is status 2" {
 	for _ in creation truncation; do
 		run -2 crash_test --setup 'ln -s "$FAULTLINE_HOME/x" f' --check true -- sh -c 'echo new >f'
@@ -108,6 +128,11 @@ rest() {
 		seq 3000 | rest "$program" | cmp - expected
 		program=$program socat -t 600 - SYSTEM:'bash rest.sh' <numbers | cmp - expected
 	done
+}
+
+@test "a line that the program only polls, or reads in part, is left to the caller" {
+	assert_equal "$(seq 10 12 | rest '/usr/bin/python3 -IS -c "import select; select.select([0], [], [])"')" $'10\n11\n12'
+	assert_equal "$(seq 10 12 | rest 'dd bs=1 count=4')" $'1\n12'
 }
 
 @test "a program that does not read is not delayed by an input that never ends" {

@@ -2,6 +2,7 @@
 #include "lib/netfault/crashtest/outside.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
+#include "lib/netfault/lockstep/lockstep.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -12,9 +13,12 @@ static uint64_t key_of(const char *path)
 	return fault_stream(0, path, "", 0, "", 0).key;
 }
 
+/* An object of shm_open is memory, which no program expects to survive. */
 static bool is_outside(const char *path)
 {
-	return *path == '/' || path_below(path, SHOWN_TMPDIR);
+	const char *shared = path_below(path, "/dev/shm");
+
+	return shared ? strchr(shared, '/') != NULL : *path == '/' || path_below(path, SHOWN_TMPDIR);
 }
 
 /* `created` has the outside paths that the program has created so far.  A directory brings its files along. */
@@ -59,9 +63,9 @@ const char *outside_find_lasting(const struct execution *p)
 	return found;
 }
 
-static bool is_in_home(const char *path)
+static bool is_found_through(const char *name, const char *path)
 {
-	const char *variable = getenv("HOME"), *caller = getenv("FAULTLINE_HOME");
+	const char *variable = getenv(name), *caller = getenv("FAULTLINE_HOME");
 	char home[PATH_MAX];
 
 	if (!variable || !realpath(variable, home) || !path_below(path, home))
@@ -72,17 +76,25 @@ static bool is_in_home(const char *path)
 
 static void explain(const struct crash_options *o, const char *path)
 {
+	static const char *const names[] = { "HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_RUNTIME_DIR" };
+	const char *name = NULL, *assignments = "";
 	struct buf command = { 0 };
 
-	if (!is_in_home(path)) {
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		if (!is_found_through(names[i], path))
+			continue;
+		assignments = scratch_text("%s%s%s=$PWD", assignments, name ? " " : "", names[i]);
+		name = names[i];
+	}
+	if (!name) {
 		warn("hint: give the setup, the program and the check a relative path, or one below \"$PWD\" in single quotes, "
 		     "as in: -- sh -c 'PROGRAM \"$PWD/file\"'");
 		return;
 	}
 	for (char **word = o->argv; *word; word++)
 		buf_put_shell_word(&command, *word);
-	warn("hint: if the program finds that file through $HOME, start the setup and the check with 'export HOME=$PWD;', and run: "
-	     "-- sh -c 'HOME=$PWD exec \"$@\"' sh%.*s", (int)command.len, command.at);
+	warn("hint: if the program finds that file through $%s, start the setup and the check with 'export %s;', and run: "
+	     "-- sh -c '%s exec \"$@\"' sh%.*s", name, assignments, assignments, (int)command.len, command.at);
 	warn("hint: otherwise give all three a relative path");
 	buf_release(&command);
 }

@@ -52,9 +52,9 @@ bool disk_has_path(const char *path)
 
 	if (((*working || getcwd(working, sizeof(working))) && path_below(path, working)) || starts_with(path, "/run/netfault/"))
 		return true;
-	/* A crash test warns of all changes outside its directory, except those of shm_open. */
-	if (!sim.host && starts_with(path, "/dev/shm/"))
-		return strchr(path + strlen("/dev/shm/"), '/');
+	/* A crash test must know of all changes outside its directory. */
+	if (!sim.host && (starts_with(path, "/dev/shm/") || starts_with(path, "/run/")))
+		return true;
 	for (size_t i = 0; i < sizeof(in_memory) / sizeof(*in_memory); i++)
 		if (path_below(path, in_memory[i]))
 			return false;
