@@ -46,6 +46,19 @@ bool space_snapshot_fits(const struct space *s)
 	return space_snapshot_room(s) >= needed && may_take(s);
 }
 
+/*
+ * A flush pads each segment that it opens, and the padding is trimmed only afterwards.  A snapshot that is written meanwhile
+ * could fail although it fits.  Two consecutive segments hold more than the size of one.
+ */
+bool space_snapshot_may_start(const struct space *s)
+{
+	int64_t segment = store_segment_bytes(storage_store(s->storage));
+	int64_t padding = -2 * space_preallocated(s) / segment * MIN(segment, NEW_SEGMENT_BYTES);
+	bool is_flushed = storage_records_durable(s->storage) >= storage_records(s->storage);
+
+	return space_snapshot_fits(s) && (is_flushed || padding <= 0 || space_free_bytes(s) - padding >= s->measured.needed);
+}
+
 bool space_snapshot_is_blocked(const struct space *s)
 {
 	struct snapshot_status snapshot = apply_snapshot_status(s->apply);

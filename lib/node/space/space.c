@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { NEW_SEGMENT_BYTES = 128 << 10 }; /* more than a new segment preallocates */
 enum { SHARED_ROOM_FRACTION = 8 };      /* remains after three more clients have taken half each */
 #define IDLE_NS (250 * MS)              /* between measurements without writes */
 

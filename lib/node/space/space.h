@@ -120,6 +120,8 @@ bool space_may_send_entries(struct space *, const char *peer);
 
 /* Is there room for a whole snapshot, and is no retry pending? */
 bool space_snapshot_fits(const struct space *);
+/* The same, but false while a long flush of the log may need that room temporarily. */
+bool space_snapshot_may_start(const struct space *);
 /* True if no snapshot is in progress, and none can start before space is added. */
 bool space_snapshot_is_blocked(const struct space *);
 /* Call before each write to a snapshot file.  `received` is the size so far of a peer's snapshot.  False: abandon the file. */

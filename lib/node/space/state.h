@@ -5,6 +5,7 @@
 #include "lib/node/space/growers.h"
 #include "lib/node/space/space.h"
 
+enum { NEW_SEGMENT_BYTES = 128 << 10 }; /* more than a new segment preallocates */
 enum { RECORD_BYTES = 128 };            /* that the log adds to a command, at most */
 enum { STATE_PER_USEFUL_GAIN = 16 };    /* a snapshot is worth its cost if it frees this part of its size */
 #define MS UINT64_C(1000000)

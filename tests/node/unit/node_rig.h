@@ -205,7 +205,7 @@ static inline void on_write_places(struct node *n, uint64_t index, struct kv_pla
 
 static inline bool on_snapshot_fits(struct node *n)
 {
-	return n->space ? space_snapshot_fits(n->space) : !rig.disk_is_full;
+	return n->space ? space_snapshot_may_start(n->space) : !rig.disk_is_full;
 }
 
 static inline bool on_snapshot_may_write(struct node *n, uint64_t received, size_t bytes)
