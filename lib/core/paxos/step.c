@@ -386,6 +386,10 @@ static void dispatch(struct paxos *px, const struct paxos_in *in, struct paxos_o
 	case PAXOS_INSTALL_FAILED:
 		paxos_snapshot_failed(&px->server);
 		break;
+	case PAXOS_RESIGN:
+		if (paxos_is_leader(&px->server))
+			paxos_transfer_resign(&px->server, paxos_transfer_best_target(&px->server));
+		break;
 	case PAXOS_PEER_DOWN:
 		paxos_hints_peer_down(&px->hints, in->name);
 		paxos_transfer_peer_down(&px->transfer, in->name);

@@ -258,6 +258,14 @@ static enum raft_refusal propose(struct raft *r, const struct raft_in *in)
 	return raft_append_commands(&r->server, in->entries, in->count);
 }
 
+static void resign(struct raft *r)
+{
+	if (!raft_is_leader(&r->server))
+		return;
+	raft_transfer_nominate(&r->transfer);
+	raft_become_follower(&r->server);
+}
+
 static void dispatch(struct raft *r, const struct raft_in *in, struct raft_out *out)
 {
 	struct raft_server *s = &r->server;
@@ -297,6 +305,9 @@ static void dispatch(struct raft *r, const struct raft_in *in, struct raft_out *
 		break;
 	case RAFT_INSTALL_FAILED:
 		raft_snapshot_failed(s);
+		break;
+	case RAFT_RESIGN:
+		resign(r);
 		break;
 	case RAFT_PEER_DOWN:
 		raft_hints_peer_down(&r->hints, in->name);

@@ -41,6 +41,7 @@ struct consensus_view {
 	bool transferring;              /* this node leads, and is transferring the leadership */
 	uint64_t led_epoch;             /* the last epoch in which this process led, or 0 */
 	uint64_t inherited;             /* its last index when it won that epoch, which covers all earlier commits */
+	uint64_t backlogged_ns;         /* when it last had unread input at a heartbeat */
 
 	/* The results of consensus_confirm_leadership, whose rounds are numbered in increasing order. */
 	uint64_t confirmed_round;       /* the rounds up to this one are confirmed */

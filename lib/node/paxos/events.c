@@ -265,6 +265,9 @@ void paxos_driver_event(void *driver, const struct event *event, struct outcome 
 	case EVENT_READ:
 		step_request(d, &(struct paxos_in){ .kind = PAXOS_READ }, outcome);
 		break;
+	case EVENT_RESIGN:
+		step_request(d, &(struct paxos_in){ .kind = PAXOS_RESIGN }, outcome);
+		break;
 	case EVENT_JOIN:
 	case EVENT_LEAVE:
 	case EVENT_TRANSFER:

@@ -337,6 +337,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	case EVENT_TICK:
 	case EVENT_READ:
 	case EVENT_INSTALL_FAILED:
+	case EVENT_RESIGN:
 	case EVENT_REQUEST:             /* Raft has no requests of its own */
 		break;
 	}

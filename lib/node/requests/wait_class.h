@@ -32,6 +32,7 @@
 	X(ticks) \
 	X(admin) \
 	X(rounds) \
+	X(round_trip) \
 	X(backups) \
 	X(watches)
 

@@ -1,0 +1,107 @@
+/*
+ * round_trip: a leader resigns if its round trip to a quorum exceeds the longest election timeout.
+ *
+ * Heartbeats bypass flow control, so on links that are too slow even for them, the network's queues grow without limit.
+ * The followers still receive heartbeats and the leader still receives replies, but ever older ones.  No timer expires,
+ * although every write times out.  A transfer would fail, because its target cannot catch up.
+ *
+ * While an entry is overdue, the leader therefore measures the round trip with a confirmation round, which waits for no disk.
+ * It does not resign if load explains the delay, or if the other voters could not replace it.
+ *
+ * The heartbeats cause enough turns at a leader, so the class needs no deadline.
+ */
+#include "lib/base/err.h"
+#include "lib/node/requests/progress.h"
+
+#include <stdlib.h>
+
+enum { BUSY_ENTRIES = 64 };             /* links that commit this many entries during a round have room for heartbeats */
+
+struct round_trip {
+	uint64_t epoch;
+	uint64_t index, appended_ns;    /* an uncommitted entry, and when it was first seen; 0: there is none */
+	uint64_t round;                 /* the last one that this class has requested */
+	uint64_t since_ns;              /* the start of the wait for that round */
+	uint64_t commit, confirmed_round;       /* at that time */
+};
+
+static struct queue *open_class(struct requests *r)
+{
+	r->round_trip = must_calloc(1, sizeof(*r->round_trip));
+	return NULL;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->round_trip);
+}
+
+static bool entry_is_overdue(struct requests *r)
+{
+	struct round_trip *t = r->round_trip;
+	uint64_t last = storage_last_index(r->storage);
+
+	if (r->view->commit >= t->index) {
+		t->index = last > r->view->commit ? last : 0;
+		t->appended_ns = r->env->now_ns;
+	}
+	return r->env->now_ns - t->appended_ns > r->env->options->election_min_ns;
+}
+
+static void restart_wait(struct requests *r)
+{
+	struct round_trip *t = r->round_trip;
+
+	t->since_ns = r->env->now_ns;
+	t->commit = r->view->commit;
+	t->confirmed_round = r->view->confirmed_round;
+}
+
+/* A round may wait for an earlier one, for unread input, or behind a large entry. */
+static bool delay_is_explained(struct requests *r)
+{
+	const struct round_trip *t = r->round_trip;
+
+	return r->view->confirmed_round != t->confirmed_round || r->view->backlogged_ns >= t->since_ns ||
+	       r->view->commit - t->commit >= BUSY_ENTRIES || progress_of_log(r) >= t->since_ns;
+}
+
+static bool is_replaceable(const struct requests *r)
+{
+	uint64_t voters = 0, self = 0;
+	struct members members;
+
+	consensus_members(r->consensus, &members);
+	for (size_t i = 0; i < members.count; i++) {
+		voters |= (uint64_t)members.member[i].voter << i;
+		self |= (uint64_t)env_is_self(r->env, members.member[i].name) << i;
+	}
+	return consensus_is_quorum(r->consensus, voters & ~self, voters);
+}
+
+static void turn(struct requests *r)
+{
+	struct round_trip *t = r->round_trip;
+	bool is_overdue;
+
+	/* A new leader confirms no round before it has committed an entry. */
+	if (!view_can_propose(r->view) || r->view->commit <= r->view->inherited || t->epoch != r->view->epoch) {
+		*t = (struct round_trip){ .epoch = r->view->epoch };
+		return;
+	}
+	is_overdue = entry_is_overdue(r);
+	if (r->env->now_ns - t->since_ns <= r->env->options->election_max_ns)
+		return;
+	if (t->round <= later(r->view->confirmed_round, r->view->lost_round)) {
+		if (!is_overdue)
+			return;
+		restart_wait(r);
+		t->round = consensus_confirm_leadership(r->consensus);
+	} else if (delay_is_explained(r) || !is_replaceable(r)) {
+		restart_wait(r);
+	} else {
+		consensus_step(r->consensus, &(struct event){ .kind = EVENT_RESIGN });
+	}
+}
+
+const struct wait_class round_trip_class = { .open = open_class, .close = close_class, .turn = turn };
