@@ -63,6 +63,8 @@ bool snapshot_is_held(const struct apply *);
 void snapshot_check(struct apply *, uint64_t index);
 void snapshot_check_turn(struct apply *);
 void snapshot_check_stop(struct apply *);
+/* Verifies a snapshot file in one go, while no other check runs.  Returns false if it is damaged, and starts the repair. */
+bool snapshot_check_whole(struct apply *, uint64_t index);
 
 /* --- snapshot_compact.c --- */
 void snapshot_replace_newest(struct apply *, uint64_t index, uint64_t bytes);

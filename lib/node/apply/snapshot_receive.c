@@ -3,6 +3,9 @@
  *
  * Chunks go to a file.  When the last has arrived and the log up to then is durable, with any truncation that the
  * snapshot requires, another thread checks and names the file.  Then the state machine loads it.
+ *
+ * Loading discards the old state, so the file is read back first.  If the disk has damaged it, the node keeps its state, and
+ * requests the snapshot again.
  */
 #include "lib/base/err.h"
 #include "lib/base/json/scan.h"
@@ -117,7 +120,7 @@ static void install_done(void *arg)
 		snapshot_warn_no_room(a, r->load.index);
 	else if (r->rc)
 		warn("received a damaged snapshot: %s", r->report.text);
-	if (r->rc)
+	if (r->rc || !snapshot_check_whole(a, r->load.index))
 		consensus_step(a->consensus, &(struct event){ .kind = EVENT_INSTALL_FAILED });
 	else if (r->load.index <= a->submitted)
 		install_outdated(a, r);

@@ -82,6 +82,21 @@ void snapshot_check_turn(struct apply *a)
 		check_slice(a);
 }
 
+bool snapshot_check_whole(struct apply *a, uint64_t index)
+{
+	struct store_report report;
+	int rc;
+
+	do
+		rc = store_snapshot_load(storage_store(a->storage), index, check_line, &(struct slice){ .index = index }, &report);
+	while (rc > 0);
+	if (rc)
+		apply_damage_found(a, &(struct store_damage){ .snapshot = index, .report = report });
+	else if (a->snapshots.damaged == index)
+		a->snapshots.damaged = 0;
+	return !rc;
+}
+
 void apply_verify_snapshot(struct apply *a)
 {
 	const struct snapshots *s = &a->snapshots;
