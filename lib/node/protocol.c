@@ -264,9 +264,9 @@ void node_transfer(struct node *node, const struct transfer *transfer)
 	outbox_transfer(node->outbox, transfer);
 }
 
-void node_cancel(struct node *node, const char *peer, enum lane lane)
+void node_cancel_after(struct node *node, const char *peer, enum lane lane, uint64_t subject, uint64_t end)
 {
-	outbox_cancel(node->outbox, peer, lane);
+	outbox_cancel_after(node->outbox, peer, lane, subject, end);
 }
 
 bool node_may_send_entries(struct node *node, const char *peer)

@@ -332,7 +332,8 @@ void node_send_end_commit_notice(struct node *);
 /* As outbox_in_transit, outbox_transfer and outbox_cancel. */
 struct flow_transit node_in_transit(const struct node *, const char *peer, enum lane, uint64_t subject, uint64_t position);
 void node_transfer(struct node *, const struct transfer *);
-void node_cancel(struct node *, const char *peer, enum lane);
+/* Drops the lane's messages after the one whose label has this subject and end, or all if there is none. */
+void node_cancel_after(struct node *, const char *peer, enum lane, uint64_t subject, uint64_t end);
 
 /* False if a message with entries should be left out, as if it were lost: the peer has no room for them. */
 bool node_may_send_entries(struct node *, const char *peer);

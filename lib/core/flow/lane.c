@@ -122,16 +122,32 @@ void flow_lane_acknowledge(struct flow_lane *lane, uint64_t seq)
 		free(remove_first(lane, &lane->sent));
 }
 
+static bool ends_at(const struct flow_copy *m, uint64_t subject, uint64_t end)
+{
+	return subject && m->item.label.subject == subject && m->item.label.end == end;
+}
+
 /* The stream has no gaps, so the fragments that were cut from a cancelled message stay available for retransmission. */
+void flow_lane_cancel_after(struct flow_lane *lane, uint64_t subject, uint64_t end)
+{
+	while (lane->waiting.head) {
+		struct flow_copy *m = lane->waiting.tail;
+
+		if (ends_at(m, subject, end))
+			return;
+		lane->unsent -= m->len - m->sent;
+		if (m->sent)
+			append(&lane->sent, pop(&lane->waiting));
+		else
+			free(remove_message(lane, &lane->waiting, m));
+	}
+	for (struct flow_copy *m = lane->sent.head ? lane->sent.tail : NULL; m && !ends_at(m, subject, end); m = m->previous)
+		cancel(lane, m);
+}
+
 void flow_lane_cancel(struct flow_lane *lane)
 {
-	if (lane->waiting.head && lane->waiting.head->sent)
-		append(&lane->sent, pop(&lane->waiting));
-	while (lane->waiting.head)
-		free(remove_first(lane, &lane->waiting));
-	lane->unsent = 0;
-	for (struct flow_copy *m = lane->sent.head; m; m = m->next)
-		cancel(lane, m);
+	flow_lane_cancel_after(lane, 0, 0);
 }
 
 /* A recent message may have left out what an old one carries, and then needs it. */

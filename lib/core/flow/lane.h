@@ -36,6 +36,8 @@ struct flow_fragment flow_lane_cut(struct flow_lane *, size_t most, uint64_t seq
 /* Frees the messages whose fragments all precede `seq`. */
 void flow_lane_acknowledge(struct flow_lane *, uint64_t seq);
 void flow_lane_cancel(struct flow_lane *);
+/* Spares the last message whose label has this subject and end, and all before it. */
+void flow_lane_cancel_after(struct flow_lane *, uint64_t subject, uint64_t end);
 /* Makes all messages wait again, from their first byte. */
 void flow_lane_rewind(struct flow_lane *);
 /* The next rewind drops the messages that have a label, and were queued before this time. */

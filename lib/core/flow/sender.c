@@ -218,6 +218,12 @@ void flow_sender_cancel(struct flow_sender *s, unsigned lane)
 	flow_lane_acknowledge(&s->lane[lane], s->stream.first);
 }
 
+void flow_sender_cancel_after(struct flow_sender *s, unsigned lane, uint64_t subject, uint64_t end)
+{
+	flow_lane_cancel_after(&s->lane[lane], subject, end);
+	flow_lane_acknowledge(&s->lane[lane], s->stream.first);
+}
+
 /* --- Outputs --- */
 
 /* Returns true if the time has come.  Otherwise it becomes a deadline. */

@@ -274,6 +274,14 @@ void outbox_cancel(struct outbox *o, const char *peer, enum lane lane)
 			flow_sender_cancel(o->links.link[i].sender, lane);
 }
 
+void outbox_cancel_after(struct outbox *o, const char *peer, enum lane lane, uint64_t subject, uint64_t end)
+{
+	struct link *l = find(o, wire_text_of(peer));
+
+	if (l)
+		flow_sender_cancel_after(l->sender, lane, subject, end);
+}
+
 /* The report may be wrong, so the queued messages stay. */
 void outbox_peer_down(struct outbox *o, const char *peer)
 {

@@ -99,6 +99,8 @@ bool outbox_wants_more(const struct outbox *, const char *peer, enum lane);
 void outbox_transfer(struct outbox *, const struct transfer *);
 /* Drops the unsent messages of a lane.  A NULL peer means all peers. */
 void outbox_cancel(struct outbox *, const char *peer, enum lane);
+/* See flow_sender_cancel_after. */
+void outbox_cancel_after(struct outbox *, const char *peer, enum lane, uint64_t subject, uint64_t end);
 /* The network reports the peer as down. */
 void outbox_peer_down(struct outbox *, const char *peer);
 /* When the peer last acknowledged fragments of the lane, or a line left the lane's queue.  0: never. */

@@ -250,6 +250,8 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 	step(d, &(struct raft_in){ .kind = RAFT_RECV, .message = &m }, &out);
 	if (out.chunk)
 		take_chunk(d, &m);
+	if (m.type == RAFT_APPEND_ENTRIES_OK && !m.success)
+		raft_driver_note_refusal(d, m.peer);
 }
 
 /* After the snapshot, the log either restarts empty or keeps the existing entries that follow the snapshot. */

@@ -44,6 +44,8 @@ bool raft_header_read(struct wire_text header, struct raft_snapshot *, struct ra
 uint64_t raft_new_incarnation(const struct node *);
 
 void raft_driver_send(struct raft_driver *, const struct raft_message *);
+/* Call after the core has handled a follower's refusal of entries. */
+void raft_driver_note_refusal(struct raft_driver *, const char *peer);
 void raft_driver_put_echo(const struct raft_driver *, struct buf *, const char *peer);
 bool raft_driver_admits(struct raft_driver *, const struct wire_line *, struct raft_message *);
 /* Logs why the node does not vote, once for each reason. */

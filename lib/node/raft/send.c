@@ -60,6 +60,13 @@ static void send_line(struct raft_driver *d, const struct raft_message *m, struc
 
 /* --- Entries --- */
 
+/* The follower would refuse the entries after a gap.  Those before it stay in transit. */
+static void cancel_after_gap(struct raft_driver *d, const char *peer, struct flow_transit transit)
+{
+	if (transit.later)
+		node_cancel_after(d->node, peer, LANE_ENTRIES, SUBJECT_LOG, transit.end);
+}
+
 static void send_entries(struct raft_driver *d, const struct raft_message *m)
 {
 	raft_index first = m->prev_log_index + 1, end = first + m->count;
@@ -68,10 +75,8 @@ static void send_entries(struct raft_driver *d, const struct raft_message *m)
 
 	if (transit.end >= end || !node_may_send_entries(d->node, m->peer))
 		return;
-	/* The follower would refuse the entries after the gap. */
-	if (transit.later)
-		node_cancel(d->node, m->peer, LANE_ENTRIES);
-	if (transit.end > first && !transit.later) {
+	cancel_after_gap(d, m->peer, transit);
+	if (transit.end > first) {
 		rest = *m;
 		first = transit.end;
 		rest.prev_log_index = first - 1;
@@ -83,6 +88,15 @@ static void send_entries(struct raft_driver *d, const struct raft_message *m)
 	if (!make_entries(d, m->prev_log_index, m->count))
 		return;
 	send_line(d, m, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_LOG, first, end }, .has_commit = true });
+}
+
+/* If the core is already probing, as after a silence, a refusal does not make it repeat the entries. */
+void raft_driver_note_refusal(struct raft_driver *d, const char *name)
+{
+	struct raft_progress peer;
+
+	if (raft_progress(d->core, name, &peer) && peer.state == RAFT_PROBE)
+		cancel_after_gap(d, name, node_in_transit(d->node, name, LANE_ENTRIES, SUBJECT_LOG, peer.next_index));
 }
 
 /* A probe asks whether the entries in flight have arrived, so it must not overtake them.  A heartbeat may. */
@@ -115,6 +129,10 @@ static void send_chunk(void *context, uint64_t offset)
 
 static void transfer_snapshot(struct raft_driver *d, const struct raft_message *m)
 {
+	struct raft_progress peer;
+
+	if (raft_progress(d->core, m->peer, &peer))
+		cancel_after_gap(d, m->peer, node_in_transit(d->node, m->peer, LANE_ENTRIES, SUBJECT_LOG, peer.match_index + 1));
 	node_transfer(d->node, &(struct transfer){
 		.peer = m->peer, .lane = LANE_ENTRIES, .subject = SUBJECT_SNAPSHOT + m->last_included_index,
 		.position = m->offset, .end = UINT64_MAX, .send = send_chunk, .context = &(struct request){ d, m },

@@ -293,6 +293,25 @@ static void a_cancelled_message_stops_and_its_lane_continues(void **state)
 	assert_int_equal(queued_bytes() + rig.there.untrusted.bytes, 0);
 }
 
+static void the_messages_before_a_cancelled_one_arrive(void **state)
+{
+	/* The third message is waiting, partly sent, or sent but not acknowledged. */
+	for (uint64_t ms = 100; ms < 1000; ms += 20) {
+		rig_start(slow);
+		for (int i = 0; i < 3; i++)
+			offer(0, 100000);
+		run_for(ms * MS);
+		flow_sender_cancel_after(rig.sender, 0, 1, 3);
+		assert_int_equal(flow_sender_find(rig.sender, 0, 1, 3).end, 3);
+		run_until_delivered(offer(0, 50000));
+		run_for(SECOND);
+		assert_true(rig.message[1].deliveries && rig.message[2].deliveries);
+		assert_true(ms > 100 || !rig.message[3].deliveries);
+		assert_int_equal(queued_bytes(), 0);
+		rig_teardown(state);
+	}
+}
+
 /* --- Peers that fail --- */
 
 static void silence_repeats_no_data_and_the_transfer_resumes(void **state)
@@ -638,6 +657,7 @@ int main(void)
 		FLOW_TEST(a_gated_message_waits_for_its_number),
 		FLOW_TEST(a_message_is_in_transit_until_it_is_acknowledged),
 		FLOW_TEST(a_cancelled_message_stops_and_its_lane_continues),
+		FLOW_TEST(the_messages_before_a_cancelled_one_arrive),
 		FLOW_TEST(silence_repeats_no_data_and_the_transfer_resumes),
 		FLOW_TEST(a_restarted_receiver_gets_the_message_from_its_start),
 		FLOW_TEST(a_peer_that_restarts_after_an_outage_gets_no_stale_message),
