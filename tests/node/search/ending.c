@@ -509,8 +509,10 @@ static bool outgrown_follower_returns(void)
 {
 	nodeset able = healthy() & whole_nodes() & latest()->voters & ~set.far;
 
+	/* A learner may become a voter later, even if it has no room. */
 	EACH_NODE(n, able)
-		if (!n->report.leads && is_quorum(latest()->voters, able & ~n->bit) && operator_may_lose(n))
+		if (!n->report.leads && is_quorum(latest()->voters, able & ~n->bit) && is_quorum(members(), able & ~n->bit) &&
+		    operator_may_lose(n))
 			outgrown = n;
 	/* Peers that flush for longer than the maximum election timeout count as out, and the follower then uses up its volume. */
 	if (!outgrown || (outgrown->bit & set.fast_disks && set.disk_us >= 2000 * set.election_ms))
