@@ -38,13 +38,13 @@ enum event_kind {
 	EVENT_COMPACTED,                /* snapshot: ours, durable; entries before `first` are gone */
 	EVENT_INSTALLED,                /* snapshot: a received one, durable and loaded, or of no use by now; its first record */
 	EVENT_INSTALL_FAILED,
-	EVENT_RESIGN,                   /* a leader steps down immediately, and nominates a successor */
 	EVENT_PEER_DOWN,                /* name */
 	EVENT_START,                    /* all that the directory has is loaded */
 	EVENT_ROTATED,                  /* append the records that a log needs which has no older segments */
 	EVENT_REQUEST,                  /* request: see own_requests */
 	EVENT_PEER_SENDING,             /* fragment: part of a long message has arrived from this peer */
 	EVENT_PEER_RECEIVING,           /* fragment: this peer has acknowledged part of a long message */
+	EVENT_RESIGN,                   /* a leader steps down immediately, and nominates a successor */
 };
 
 struct event {

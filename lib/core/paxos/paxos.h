@@ -223,7 +223,6 @@ enum paxos_in_kind {
 	PAXOS_INSTALLED,                /* snapshot, config: a received one is durable and loaded; slots up to its index go,
 					   later ones stay */
 	PAXOS_INSTALL_FAILED,           /* what was received is of no use: begin again at offset 0 */
-	PAXOS_RESIGN,                   /* a leader steps down immediately, and nominates a successor */
 	PAXOS_PEER_DOWN,                /* name: the network says that it is gone; a hint */
 	PAXOS_REGISTER,                 /* instance, change, request: begin a proposal; ends with out.registers */
 	PAXOS_REGISTER_VALUE,           /* request: the answer to PAXOS_REGISTER_DECIDE; keep: what was adopted goes again */
@@ -233,6 +232,8 @@ enum paxos_in_kind {
 	PAXOS_PEER_RECEIVING,           /* name: it has acknowledged part of a message */
 	PAXOS_PROMISE_IN_TRANSIT,       /* name: either of the two, where the message is a promise */
 	PAXOS_REGISTER_IN_TRANSIT,      /* in addition to either of the two, if the message may be about a register */
+
+	PAXOS_RESIGN,                   /* a leader steps down immediately, and nominates a successor */
 };
 
 struct paxos_snapshot {

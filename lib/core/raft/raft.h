@@ -137,11 +137,12 @@ enum raft_in_kind {
 	RAFT_INSTALLED,                 /* snapshot, config: a received snapshot is durable and loaded.  raft_first_index and
 					   raft_last_index then show whether the log is retained. */
 	RAFT_INSTALL_FAILED,            /* the received bytes are unusable, so the transfer restarts at offset 0 */
-	RAFT_RESIGN,                    /* a leader steps down immediately, and nominates a successor */
 	RAFT_PEER_DOWN,                 /* name: a hint of the network that this peer is down */
 	/* Optional, for a shell that cuts long messages.  Both count as signs of life while heartbeats are delayed. */
 	RAFT_PEER_SENDING,              /* name: part of a message has arrived from it */
 	RAFT_PEER_RECEIVING,            /* name: it has acknowledged part of a message with entries or a chunk */
+
+	RAFT_RESIGN,                    /* a leader steps down immediately, and nominates a successor */
 };
 
 struct raft_snapshot {

@@ -57,12 +57,18 @@ static void report_progress(struct paxos_driver *d, const struct paxos_message *
 	});
 }
 
+static enum event_kind cause_of(enum paxos_in_kind kind)
+{
+	if (kind == PAXOS_RESIGN)
+		return EVENT_RESIGN;
+	return kind >= PAXOS_PEER_SENDING ? EVENT_PEER_SENDING : (enum event_kind)kind;
+}
+
 static void report_step(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
 {
 	const struct paxos_message *m = in->message;
 	enum paxos_role role = paxos_role(d->core);
 	struct paxos_ballot promised = paxos_promised(d->core);
-	bool is_fragment = in->kind >= PAXOS_PEER_SENDING;
 
 	node_stepped(d->node, &(struct stepped){
 		.commit = out->chosen_upto,
@@ -76,7 +82,7 @@ static void report_step(struct paxos_driver *d, const struct paxos_in *in, const
 		.leader = paxos_leader(d->core),
 		.epoch = paxos_ballot(d->core).round,
 		.deadline_ns = out->deadline_ns,
-		.cause = is_fragment ? EVENT_PEER_SENDING : (enum event_kind)in->kind,
+		.cause = cause_of(in->kind),
 		.peer = m ? m->peer : "",
 		.term = promised.round,
 		.is_reply = m && (m->type == PAXOS_ACCEPTED || m->type == PAXOS_PROMISE || m->type == PAXOS_NACK),

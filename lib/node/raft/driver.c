@@ -167,6 +167,13 @@ static void report_progress(struct raft_driver *d, const struct raft_message *m,
 	});
 }
 
+static enum event_kind cause_of(enum raft_in_kind kind)
+{
+	if (kind == RAFT_RESIGN)
+		return EVENT_RESIGN;
+	return kind <= RAFT_PEER_DOWN ? (enum event_kind)kind : EVENT_PEER_SENDING;
+}
+
 static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out)
 {
 	const struct raft_message *m = in->message;
@@ -185,7 +192,7 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 		.commit = out->commit_index, .reads_confirmed = out->reads_confirmed, .read_index = out->read_index,
 		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
 		.leads = raft_role(d->core) == RAFT_LEADER, .leader = raft_leader(d->core), .epoch = raft_current_term(d->core),
-		.deadline_ns = out->deadline_ns, .cause = in->kind <= RAFT_PEER_DOWN ? (enum event_kind)in->kind : EVENT_PEER_SENDING,
+		.deadline_ns = out->deadline_ns, .cause = cause_of(in->kind),
 		.peer = m ? m->peer : "",
 		.from_leader = m && (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT) &&
 			       m->term == raft_current_term(d->core),
@@ -336,10 +343,12 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		in.kind = e->kind == EVENT_PEER_SENDING ? RAFT_PEER_SENDING : RAFT_PEER_RECEIVING;
 		in.name = e->fragment.peer;
 		break;
+	case EVENT_RESIGN:
+		in.kind = RAFT_RESIGN;
+		break;
 	case EVENT_TICK:
 	case EVENT_READ:
 	case EVENT_INSTALL_FAILED:
-	case EVENT_RESIGN:
 	case EVENT_REQUEST:             /* Raft has no requests of its own */
 		break;
 	}
