@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault in real time: the senders of lines for a node whose queue is full.
 # bats file_tags=tool:netfault,tier:quick
-# inputs: netfault
+# inputs: lincheck netfault spacetime
 
 load ../lib/setup
 
