@@ -44,7 +44,7 @@ static void put_file(struct file_rows *rows, const char *path)
 	buf_printf(b, ROW "%s: ", rows->count == 1 ? "files" : "", path);
 	file_tree_describe(b, rows->directory, file);
 	if (file && last && file->mode != last->mode && file->hash == last->hash)
-		buf_printf(b, ", mode %o", file->mode & ALLPERMS);
+		buf_printf(b, ", mode %o", file->mode & ~(mode_t)S_IFMT);
 	if (is_initial != is_final)
 		buf_puts(b, is_initial ? " (as at the start)" : " (as at the end)");
 	buf_putc(b, '\n');

@@ -12,6 +12,7 @@ enum {
 	IMAGES_BYTES_MAX = 512 << 20,
 	ROOM_PER_IMAGE_BYTE = 4,        /* the rest is for the program, the states and the checks */
 	TIME_PER_COPYING = 10,
+	STAT_BLOCK_BYTES = 512,
 	FILE_BYTES = 1024,              /* beyond its blocks */
 };
 
@@ -35,7 +36,7 @@ static uint64_t save_image(const struct workspace *w, const struct program_point
 	tree.unlocks = true;
 	for (const struct walk_entry *e; (e = walk_next(&tree));)
 		if (e->visit != WALK_LEAVE && !e->error)
-			bytes += (uint64_t)e->stat.st_blocks * S_BLKSIZE + FILE_BYTES;
+			bytes += (uint64_t)e->stat.st_blocks * STAT_BLOCK_BYTES + FILE_BYTES;
 	walk_release(&tree);
 	return bytes;
 }
