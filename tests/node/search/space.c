@@ -150,6 +150,9 @@ void space_judge_refusal(const struct call *c)
 {
 	bool reads = has_type(c->request, "read") || has_type(c->request, "list") || has_type(c->request, "keep");
 
+	/* A node cannot compact its log while its disk is stalled, so the log may have taken the room for a snapshot. */
+	if (has_type(c->request, "snapshot") && c->node->order.disk_stalled_ns > c->sent_ns)
+		return;
 	if (has_always_had_room())
 		found("a request is refused on a volume that is large enough", "%s gets %s", shown(c->request), shown(c->reply));
 	else if (reads && !c->writes)
