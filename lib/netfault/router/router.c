@@ -124,6 +124,7 @@ static bool deliver(struct router *r, struct traffic_link *link, struct wire_tex
 		    size_t len)
 {
 	struct router_end *to = end_of(r, link, dest), *from = names_find(&r->names, src.p, src.len);
+	bool is_delivered;
 
 	if (!to) {
 		const char *who = count_unknown_dest(r, dest);
@@ -137,12 +138,13 @@ static bool deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	}
 	if (to->tag)
 		to = router_recipient(to, dest, line, len);
-	if (router_put(r, link, to, from, line, len) != ROUTER_DELIVERED)
-		return false;
-	if (to->kind == ROUTER_CLIENT && HAS_FIELD(line, len, NULL, "\"in_reply_to\"")) {
-		to->replies += !link || r->options->lockstep;
+	is_delivered = router_put(r, link, to, from, line, len) == ROUTER_DELIVERED;
+	if (to->kind == ROUTER_CLIENT && to->up && HAS_FIELD(line, len, NULL, "\"in_reply_to\"")) {
+		to->replies += r->options->lockstep ? is_delivered : !link;
 		note_reply(to, from, line, len, NULL);
 	}
+	if (!is_delivered)
+		return false;
 	if (from && from->kind == ROUTER_CLIENT)
 		from->requests += HAS_FIELD(line, len, NULL, "\"msg_id\"");
 	return true;
@@ -205,9 +207,9 @@ static void before_faults(struct router_end *from, struct traffic_link *link, st
 }
 
 /* The error is the reply that the client waits for. */
-static void refuse_for_group(struct router_end *from, const struct router_end *group, const char *line, size_t len)
+static void refuse_for_group(struct router_end *from, const struct router_end *group, bool is_request, const char *line, size_t len)
 {
-	from->requests += from->kind == ROUTER_CLIENT && HAS_FIELD(line, len, NULL, "\"msg_id\"");
+	from->requests += is_request;
 	router_unserved(from->router, group->name, line, len);
 }
 
@@ -220,10 +222,10 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 	struct traffic_link *link = NULL;
 	const struct wire_text came = { line, len };
 	struct router_end *to, *served = NULL;
+	bool is_request = false;
 
 	if (from->kind == ROUTER_CLIENT && names_find(&r->names, src.p, src.len) == from)
-		(void)router_track_request(from, line, len,
-					   dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
+		is_request = router_track_request(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
 	if (wire_text_is(dest, "net") ||
 	    (from->kind == ROUTER_NODE && !from->ready && wire_text_is(dest, router_init_from(r)))) {
 		router_trace(r, src, dest, line, len);
@@ -248,7 +250,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 			if (router_serving(to)->up)
 				served = to;
 			else
-				refuse_for_group(from, to, line, len);
+				refuse_for_group(from, to, is_request, line, len);
 			line = router_for_any(r, line, &len, dest);
 			dest = wire_text_of(router_serving(to)->name);
 		}
@@ -269,7 +271,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 			served = NULL;
 	}
 	if (!deliver(r, link, src, dest, line, len) && served)
-		refuse_for_group(from, served, line, len);
+		refuse_for_group(from, served, is_request, line, len);
 }
 
 /* Extracts src and dest without parsing. Fails if a name has an escape. */
@@ -365,8 +367,19 @@ static void wire_lines(struct router_end *end, const char *lines, const char *st
 struct run {
 	const char *start;
 	struct router_end *to;
-	size_t lines;
+	size_t lines, requests;
 };
+
+static void pass(struct router_end *from, struct run *run, const char *end)
+{
+	if (run->to) {
+		enum router_loss why = router_deliver(run->to, from, run->start, (size_t)(end - run->start));
+
+		from->router->lost[why] += run->lines;
+		from->requests += why == ROUTER_DELIVERED ? run->requests : 0;
+	}
+	*run = (struct run){ .start = end };
+}
 
 /* A cache of the previous line's lookups. The next line probably has the same names. */
 struct last {
@@ -431,11 +444,12 @@ static void put_to_group(struct router_end *from, const char *line, size_t len, 
  * The fast path, while no fault is active. Sets *to to the recipient, or NULL if the line was lost or already
  * delivered. Returns false if the line must go through router_line.
  */
-static bool destination(struct router_end *from, const char *line, size_t len, struct last *last, struct router_end **to)
+static bool destination(struct router_end *from, const char *line, size_t len, struct last *last, struct run *run)
 {
 	const struct names *names = &from->router->names;
 	const struct router_end *owner = from;
 	struct wire_text src, dest;
+	bool is_request;
 
 	if (!quick(line, len, &src, &dest) || !src.len || wire_text_is(dest, "net"))
 		return false;
@@ -451,6 +465,7 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 		return false;
 	from->lines++;
 	if (!last->to || !wire_text_equal(dest, last->dest)) {
+		pass(from, run, line);
 		last->to = resolve_dest(from, line, len, dest, last);
 		last->dest = dest;
 	}
@@ -462,20 +477,17 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 		last->to->replies++;
 		note_reply(last->to, from, line, len, dest.p + dest.len);
 	}
-	if (last->to && last->of_client)
-		from->requests += router_track_request(from, line, len, dest.p + dest.len);
-	*to = last->group ? NULL : last->to;
-	if (last->group && last->to && !is_from_network(src))
+	is_request = last->of_client && router_track_request(from, line, len, dest.p + dest.len);
+	if (last->to && !last->group) {
+		if (!run->to)
+			*run = (struct run){ .start = line, .to = last->to };
+		run->lines++;
+		run->requests += is_request;
+	} else if (last->to && !is_from_network(src)) {
+		from->requests += is_request;
 		put_to_group(from, line, len, dest, last);
+	}
 	return true;
-}
-
-static void pass(struct router_end *from, const struct run *run, const char *end)
-{
-	struct router *r = from->router;
-
-	if (run->to)
-		r->lost[router_deliver(run->to, from, run->start, (size_t)(end - run->start))] += run->lines;
 }
 
 void router_lines(struct router_end *from, const char *lines, const char *end)
@@ -500,15 +512,9 @@ void router_lines(struct router_end *from, const char *lines, const char *end)
 	while (lines < end) {
 		const char *newline = memchr(lines, '\n', (size_t)(end - lines));
 		size_t len = (size_t)(newline - lines);
-		struct router_end *to = NULL;
-		bool goes = idle && destination(from, lines, len, &last, &to);
 
-		if (to != run.to || !goes) {
+		if (!idle || !destination(from, lines, len, &last, &run)) {
 			pass(from, &run, lines);
-			run = (struct run){ .start = lines, .to = to };
-		}
-		run.lines++;
-		if (!goes) {
 			router_line(from, lines, len);
 			idle = traffic_idle(r->faults.traffic) && !r->unready;
 			last = none;            /* the line may have changed the names */
