@@ -9,7 +9,7 @@
 
 #include "lib/base/cli/opt.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 /* An option as it was given. */
 struct net_word {

@@ -1,6 +1,6 @@
 /* options: see options.h. Parses and checks the fault options: --link, --plan, --nemesis, and --loss to --rate. */
 #include "lib/netfault/options.h"
-#include "lib/netfault/router/fault_setup.h"
+#include "lib/netfault/network/fault_setup.h"
 #include "lib/base/cli/date.h"
 #include "lib/format/plan/plan.h"
 

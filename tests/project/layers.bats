@@ -39,7 +39,7 @@ ordered() {
 
 @test "a file may include from its own folder and from the layers below" {
 	includes cmd/raft-node.c '"lib/node/node.h"'
-	includes lib/netfault/tcp/a.c '"lib/format/plan/plan.h"'
+	includes lib/netfault/realtime/tcp/a.c '"lib/format/plan/plan.h"'
 	includes lib/format/a.c '"lib/base/buf.h"'
 	includes lib/core/lin/a.c '"lib/core/kit/heap.h"'
 }
@@ -86,7 +86,7 @@ ordered() {
 
 @test "netfault's router cannot use the real-time loop that runs it, but the command can" {
 	ordered lib/netfault router realtime
-	calls cmd/netfault.o lib/netfault/tcp/b.o
+	calls cmd/netfault.o lib/netfault/realtime/tcp/b.o
 }
 
 @test "a subfolder that its folder's line omits is refused, even if it includes nothing" {

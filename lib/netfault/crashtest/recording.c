@@ -4,7 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/walk.h"
-#include "lib/netfault/blame.h"
+#include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/crashtest/states.h"
 #include "lib/netfault/lockstep/lockstep.h"
 

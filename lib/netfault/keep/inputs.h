@@ -2,7 +2,7 @@
 #ifndef KEEP_INPUTS_H
 #define KEEP_INPUTS_H
 
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 #include <sys/stat.h>
 

@@ -11,7 +11,7 @@
 #ifndef KEEP_KEEP_H
 #define KEEP_KEEP_H
 
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 #define KEEP_PREFIX "netfault-"
 enum { KEEP_NAME_BYTES = 320 };

@@ -13,12 +13,12 @@
 #include "lib/base/buf.h"
 #include "lib/format/inodes.h"
 #include "lib/format/virtual.h"
-#include "lib/netfault/lockstep/census.h"
-#include "lib/netfault/lockstep/crash_points.h"
+#include "lib/netfault/lockstep/observers/census.h"
+#include "lib/netfault/lockstep/observers/crash_points.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/lockstep/readiness.h"
 #include "lib/netfault/router/router.h"
-#include "lib/netfault/words.h"
+#include "lib/netfault/evidence/words.h"
 
 #include <stdbool.h>
 #include <stdint.h>

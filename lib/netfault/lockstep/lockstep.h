@@ -13,7 +13,7 @@
 #ifndef LOCKSTEP_LOCKSTEP_H
 #define LOCKSTEP_LOCKSTEP_H
 
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 #include <stdio.h>
 

@@ -9,7 +9,7 @@
 #include "lib/base/pattern.h"
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/format/virtual.h"
-#include "lib/netfault/failure.h"
+#include "lib/netfault/kit/failure.h"
 
 #include <signal.h>
 #include <string.h>

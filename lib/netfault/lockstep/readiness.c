@@ -2,7 +2,7 @@
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/cli/duration.h"
 #include "lib/base/visible.h"
-#include "lib/netfault/failure.h"
+#include "lib/netfault/kit/failure.h"
 
 #include <string.h>
 #include <sys/wait.h>

@@ -9,7 +9,7 @@
 #ifndef LOCKSTEP_READINESS_H
 #define LOCKSTEP_READINESS_H
 
-#include "lib/netfault/words.h"
+#include "lib/netfault/evidence/words.h"
 
 struct lockstep;
 struct party;

@@ -6,8 +6,8 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/output.h"
 #include "lib/base/os/spawn.h"
-#include "lib/netfault/blame.h"
-#include "lib/netfault/failure.h"
+#include "lib/netfault/evidence/blame.h"
+#include "lib/netfault/kit/failure.h"
 #include "lib/netfault/keep/keep.h"
 #include "lib/netfault/report/report.h"
 

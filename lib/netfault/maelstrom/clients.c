@@ -2,7 +2,7 @@
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
 #include "lib/format/history_line.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 #include <assert.h>
 #include <stdlib.h>

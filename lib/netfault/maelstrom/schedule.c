@@ -1,6 +1,6 @@
 /* schedule: see maelstrom.h. Decides when the phases change, when operations start, and when requests time out. */
 #include "lib/netfault/maelstrom/inside.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 static const uint64_t setup_ns = 20000000000;   /* for all nodes to accept the setup */
 static const uint64_t chained_retry_ns = 20000000000;   /* a chain may leave the nodes no time without faults */

@@ -1,6 +1,6 @@
 /* verdict: see maelstrom.h. Records violations, and computes a run's measurements and verdict. */
 #include "lib/netfault/maelstrom/inside.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 
 #include <stdarg.h>
 #include <stdio.h>

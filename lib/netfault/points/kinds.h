@@ -8,7 +8,7 @@
 #define POINTS_KINDS_H
 
 #include "lib/core/kit/index.h"
-#include "lib/netfault/coverage.h"
+#include "lib/netfault/kit/coverage.h"
 #include "lib/netfault/points/calls.h"
 
 /* The faults that the nemesis aims: kills and power failures, or disk errors. */

@@ -12,13 +12,13 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/os/address.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 #include "lib/netfault/router/router.h"
-#include "lib/netfault/realtime/budget.h"
-#include "lib/netfault/realtime/intake.h"
-#include "lib/netfault/realtime/send_buffers.h"
-#include "lib/netfault/realtime/watch.h"
-#include "lib/netfault/words.h"
+#include "lib/netfault/realtime/port/budget.h"
+#include "lib/netfault/realtime/port/intake.h"
+#include "lib/netfault/realtime/port/send_buffers.h"
+#include "lib/netfault/realtime/port/watch.h"
+#include "lib/netfault/evidence/words.h"
 
 #include <stdbool.h>
 #include <sys/types.h>

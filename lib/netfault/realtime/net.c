@@ -1,6 +1,6 @@
 /* net: see net.h.  The loop, the signals, the beginning and the end. */
 #include "lib/netfault/realtime/inside.h"
-#include "lib/netfault/realtime/restricted.h"
+#include "lib/netfault/realtime/ends/restricted.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* chart: draws throughput and latency over the run's time, with the faults shaded and the failure marked. */
 #include "lib/netfault/report/report.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 #include "lib/base/err.h"
 #include "lib/base/histogram.h"
 #include "lib/base/svg.h"

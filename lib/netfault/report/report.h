@@ -5,10 +5,10 @@
 #ifndef REPORT_REPORT_H
 #define REPORT_REPORT_H
 
-#include "lib/netfault/failure.h"
+#include "lib/netfault/kit/failure.h"
 #include "lib/netfault/keep/keep.h"
 #include "lib/netfault/keep/listing.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 #include "lib/format/bands.h"
 #include "lib/base/json/wire.h"
 

@@ -2,8 +2,8 @@
  * router: see router.h. Process events and faults, and the notices from `net` to nodes: init {node_id, node_ids} and
  * peer_down {node}. The router consumes the replies to init.
  */
-#include "lib/netfault/blame.h"
-#include "lib/netfault/failure.h"
+#include "lib/netfault/evidence/blame.h"
+#include "lib/netfault/kit/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/router/router.h"
 #include "lib/base/os/script.h"

@@ -2,7 +2,7 @@
  * router: see router.h. Setup and shutdown: registers the ends, builds their commands, and reports lost lines.
  */
 #include "lib/base/err.h"
-#include "lib/netfault/failure.h"
+#include "lib/netfault/kit/failure.h"
 #include "lib/netfault/router/router.h"
 
 #include <assert.h>

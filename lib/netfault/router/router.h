@@ -15,9 +15,9 @@
 #include "lib/base/os/address.h"
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
-#include "lib/netfault/router/access.h"
-#include "lib/netfault/router/fault_setup.h"
-#include "lib/netfault/router/names.h"
+#include "lib/netfault/rights/access.h"
+#include "lib/netfault/network/fault_setup.h"
+#include "lib/netfault/kit/names.h"
 
 #include <stdbool.h>
 #include <stddef.h>

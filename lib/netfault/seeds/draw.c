@@ -13,7 +13,7 @@
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/kit/settings.h"
 #include "lib/base/os/script.h"
 
 #include <stdio.h>

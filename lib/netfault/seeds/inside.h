@@ -7,7 +7,7 @@
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 #include "lib/core/fault/fault.h"
-#include "lib/netfault/failure.h"
+#include "lib/netfault/kit/failure.h"
 #include "lib/netfault/seeds/seeds.h"
 
 #include <signal.h>

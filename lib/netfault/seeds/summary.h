@@ -7,7 +7,7 @@
 #define SEEDS_SUMMARY_H
 
 #include "lib/core/kit/index.h"
-#include "lib/netfault/coverage.h"
+#include "lib/netfault/kit/coverage.h"
 
 struct summary {
 	uint64_t runs, histories, faults, disk_exits;

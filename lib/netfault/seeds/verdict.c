@@ -1,7 +1,7 @@
 /* verdict: how a run ended.  Its exit status and its failure record decide; its log is only quoted. */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/json/value.h"
-#include "lib/netfault/blame.h"
+#include "lib/netfault/evidence/blame.h"
 
 bool verdict_same(const struct verdict *a, const struct verdict *b)
 {

@@ -243,10 +243,10 @@ static void every_message_type_between_nodes_is_classified(void **state)
 	(void)state;
 	for (unsigned i = 0; (type = raft_type(i)); i++)
 		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
-			fail_msg("lib/netfault/router/access.c does not know '%s' of Raft", type);
+			fail_msg("lib/netfault/rights/access.c does not know '%s' of Raft", type);
 	for (unsigned i = 0; (type = paxos_type_name(i)); i++)
 		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
-			fail_msg("lib/netfault/router/access.c does not know '%s' of Paxos", type);
+			fail_msg("lib/netfault/rights/access.c does not know '%s' of Paxos", type);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
 		assert_int_equal(access_type(wire_text_of(others[i])), ACCESS_BETWEEN);
 	/* `expire` too: it is an entry, no message, and a program of somebody else may have such a request. */

@@ -1,6 +1,6 @@
 /* tags=tool:netfault,tier:quick */
 /* router: whose a line is, in what order and pieces it goes there, what is lost, and what `net` answers. */
-#include "lib/netfault/failure.h"
+#include "lib/netfault/kit/failure.h"
 #include "lib/netfault/router/router.h"
 
 #include <setjmp.h>

@@ -1,0 +1,148 @@
+/* failure: see failure.h */
+#include "lib/netfault/kit/failure.h"
+#include "lib/base/err.h"
+#include "lib/base/write.h"
+
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static struct failure recorded;
+static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES]; } *ended;
+static struct { char text[PIPE_BUF]; bool printed; } last_warning;
+static int file = -1;
+static bool staged;
+static const uint64_t *clock_ns;
+
+void failure_init(void)
+{
+	const char *path = getenv(FAILURE_ENV);
+
+	if (path)
+		file = open(path, O_WRONLY | O_CLOEXEC);
+	staged = path && getenv(FAILURE_STAGED_ENV);
+	unsetenv(FAILURE_ENV);
+	unsetenv(FAILURE_STAGED_ENV);
+}
+
+void failure_clock(const uint64_t *now_ns)
+{
+	clock_ns = now_ns;
+}
+
+uint64_t failure_now(void)
+{
+	return clock_ns ? *clock_ns : 0;
+}
+
+void failure_warn(enum failure_source source, const char *subject, const char *fmt, ...)
+{
+	struct failure f = { .source = source, .log_bytes = lseek(STDERR_FILENO, 0, SEEK_CUR) };
+	size_t len = (size_t)snprintf(f.kind, sizeof(f.kind), "%s", fmt);
+	const bool replaces = source == FAILURE_SYSTEM && recorded.source != FAILURE_SYSTEM;
+	va_list args;
+
+	for (; *subject && len + 1 < sizeof(f.kind); subject++)
+		if (!isdigit((unsigned char)*subject))
+			f.kind[len++] = *subject;
+	va_start(args, fmt);
+	vsnprintf(f.message, sizeof(f.message), fmt, args);
+	va_end(args);
+	warn("%s", f.message);
+	/* The last warning may be unrelated to the run's end. */
+	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
+	f.ready_ns = recorded.ready_ns;
+	f.coverage = recorded.coverage;
+	memcpy(f.unrepeatable, recorded.unrepeatable, sizeof(f.unrepeatable));
+	memcpy(f.hint, recorded.hint, sizeof(f.hint));
+	if (replaces || (recorded.source <= FAILURE_CUT_OFF && source >= recorded.source))
+		recorded = f;
+}
+
+void failure_add_cause(const char *cause)
+{
+	const size_t len = recorded.source > FAILURE_WARNING ? strlen(recorded.message) : 0;
+
+	warn("%s", cause);
+	snprintf(recorded.message + len, sizeof(recorded.message) - len, "%s%s", len ? "; " : "", cause);
+	recorded.source = FAILURE_SYSTEM;
+}
+
+void failure_remember(const char *warning, bool printed)
+{
+	snprintf(last_warning.text, sizeof(last_warning.text), "%s", warning);
+	last_warning.printed = printed;
+}
+
+void failure_stop(enum failure_source source)
+{
+	if (recorded.source >= FAILURE_STUCK)
+		return;
+	recorded.source = source;
+	memcpy(recorded.message, last_warning.text, sizeof(recorded.message));
+	if (!last_warning.printed && *recorded.message)
+		warn("%s", recorded.message);
+}
+
+char *failure_error(const char *name)
+{
+	struct ended **e = &ended;
+
+	while (*e && strcmp((*e)->name, name))
+		e = &(*e)->next;
+	if (!*e)
+		*e = must_calloc(1, sizeof(**e));
+	snprintf((*e)->name, sizeof((*e)->name), "%s", name);
+	return (*e)->error;
+}
+
+void failure_warn_exit(enum failure_source source, const char *name, const char *label, int status, const char *suffix)
+{
+	bool first = recorded.source <= FAILURE_WARNING;
+
+	if (WIFEXITED(status))
+		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
+	else
+		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
+	if (first && source != FAILURE_WARNING && name) {
+		snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
+		memcpy(recorded.error, failure_error(name), sizeof(recorded.error));
+	}
+	/* A client's status is its verdict. */
+	if (first && source == FAILURE_CLIENT)
+		snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %d", status);
+}
+
+void failure_narrow(const char *reason)
+{
+	for (size_t len = strlen(recorded.kind); *reason && *reason != ';' && len + 1 < sizeof(recorded.kind); reason++)
+		if (isalpha((unsigned char)*reason))
+			recorded.kind[len++] = *reason;
+}
+
+struct failure *failure_record(void)
+{
+	return &recorded;
+}
+
+bool failure_is_wanted(void)
+{
+	return file >= 0;
+}
+
+bool failure_is_staged(void)
+{
+	return staged;
+}
+
+void failure_report(void)
+{
+	/* Without the record, the parent still has the exit status. */
+	if (file >= 0)
+		(void)!write_all(file, &recorded, sizeof(recorded));
+}

@@ -1,0 +1,45 @@
+/*
+ * census: measures the coverage (lib/netfault/kit/coverage.h) of a run of --hosts in a search.
+ *
+ * During the run it only notes when faults start and end.  Afterwards it reads the file `history` once.  A completion
+ * is dated by its `time` if that is on the hosts' monotonic clock, which no fault skews on a client.  Any other
+ * completion is dated by the size that the file had at each change of the faults.
+ */
+#ifndef LOCKSTEP_CENSUS_H
+#define LOCKSTEP_CENSUS_H
+
+#include "lib/core/fault/fault.h"
+
+struct lockstep;
+struct party;
+struct router;
+
+/* A moment at which faults started or ended. */
+struct census_change {
+	uint64_t at_ns, history_bytes;
+	bool in_force;                  /* some fault is in force from then on */
+};
+
+struct census {
+	const char *history;            /* the path; NULL: this run is not measured */
+	struct census_change *change;
+	size_t changes, room;
+	size_t changes_to_last_start;   /* the number of changes up to and including the last fault's start */
+	uint64_t faults;
+	uint64_t disk_exits;            /* servers that were restarted because they exited after a disk error */
+	bool crash_after_flush_error;   /* a node with saw_flush_error has lost power */
+	uint64_t restarts;              /* the orders of census_restart that `faults` does not include yet */
+	const struct fault_order *last_restart;
+};
+
+void census_open(struct lockstep *);
+/* Call for each running node that an order restarts.  Such an order is one fault, a power failure. */
+void census_restart(struct census *, const struct fault_order *);
+/* The router's call, after it has applied these orders. */
+void census_faults(struct router *, const struct fault_out *);
+/* Call for each packet that reaches a host. */
+void census_packet(struct party *from, struct party *to, const char *line, size_t len);
+/* Call after all hosts have ended.  If the run has passed, puts its coverage into the failure record. */
+void census_close(struct lockstep *);
+
+#endif

@@ -1,0 +1,155 @@
+/* fault_setup: see fault_setup.h */
+#include "lib/netfault/network/fault_setup.h"
+#include "lib/netfault/kit/failure.h"
+#include "lib/netfault/options.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { HOSTS_DELAY_NS = 1000000 };
+
+/* --- Names --- */
+
+/* Where there are groups, those here too that are in none are one for themselves. */
+static void name_groups(struct fault_setup *r, struct fault_options *f)
+{
+	const struct net_options *o = r->options;
+	size_t node = o->nodes;
+	bool some = o->groups || o->proxies;
+
+	for (size_t i = 0; i < o->peers; i++)
+		some |= o->peer[i].group;
+	f->group = some ? r->group : NULL;
+	for (size_t i = 0; i < NET_TCPS_MAX; i++)
+		r->group[o->nodes + i] = o->groups + 1 + i;
+	for (size_t i = o->groups; i--;)
+		for (size_t left = o->group[i].count; left--;)
+			r->group[--node] = i + 1;
+}
+
+static void name_nodes(struct fault_setup *r, struct fault_options *f)
+{
+	const struct net_options *o = r->options;
+
+	for (size_t i = 0; i < o->nodes; i++)
+		r->names[f->node_count++] = o->node[i].name;
+	for (size_t i = 0; i < o->tcps; i++)
+		r->names[f->node_count++] = o->tcp[i].name;
+	f->local_count = f->node_count;
+	for (size_t i = 0; i < o->peers; i++)
+		r->names[f->node_count++] = o->peer[i].name;
+	/* The last, as the trace does not list it. */
+	if (o->proxies)
+		r->names[f->node_count++] = "client";
+	name_groups(r, f);
+	for (size_t i = 0; i < o->clients; i++)
+		r->clients[f->clients_known_count++] = o->client[i].name;
+	for (size_t i = 0; i < SERVICES; i++)
+		if (o->services >> i & 1)
+			r->clients[f->clients_known_count++] = service_name[i];
+	if (!o->lockstep)
+		f->nodes_max = o->nodes + (o->proxies ? NET_TCPS_MAX + 1 : 0) + NET_PEERS_MAX;
+}
+
+static bool known(const struct fault_options *f, const char *name)
+{
+	for (size_t i = 0; i < f->node_count; i++)
+		if (!strcmp(f->nodes[i], name))
+			return true;
+	return false;
+}
+
+/* A wire has the nodes that its faults name.  Patterns, draws and "client" are not names. */
+static void name_of_wire(struct fault_setup *r, struct fault_options *f)
+{
+	size_t count = f->order_count;
+	const struct fault_order *orders = r->replay ? trace_replay_orders(r->replay, &count) : f->orders;
+	struct buf all = { 0 };
+
+	for (size_t i = 0; i < count; i++)
+		buf_printf(&all, "%s,", orders[i].nodes ? orders[i].nodes : "");
+	buf_putc(&all, '\0');
+	r->wire_names = all.at;
+	for (char *name = strtok(all.at, ",|<>"); name && f->node_count < FAULT_NODES_MAX; name = strtok(NULL, ",|<>"))
+		if (!strpbrk(name, "*?") && strcmp(name, "client") != 0 && !known(f, name))
+			r->names[f->node_count++] = name;
+}
+
+/* --- Beginning and end --- */
+
+static struct trace *open_trace(const struct net_options *o, const struct fault_options *f)
+{
+	struct trace_header header = {
+		.seed = f->seed, .lockstep = o->lockstep, .nodes = f->nodes, .node_count = f->node_count - o->proxies,
+		.command = o->argv, .options = o->given,
+	};
+	struct trace *trace = o->trace ? trace_open(o->trace, &header) : NULL;
+
+	if (o->trace && !trace)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", o->trace, strerror(errno));
+	return trace;
+}
+
+void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t bytes_max)
+{
+	struct traffic_options t = {
+		.fault = o->fault, .cut_at_send = o->cut_at_send, .replay = o->replayed, .bytes_max = bytes_max,
+		.delay_ns = o->hosts ? HOSTS_DELAY_NS : 0, .packets = o->hosts,
+	};
+	const char *why;
+	size_t bad;
+
+	*r = (struct fault_setup){ .options = o, .seed = o->fault.seed, .replay = o->replayed };
+	t.fault.nodes = r->names;
+	t.fault.clients_known = r->clients;
+	t.fault.server_first = o->nodes;
+	t.fault.server_count = o->tcps;
+	t.fault.clients |= !o->nodes && !o->peers;
+	t.fault.open = net_is_wire(o);
+	t.fault.skew = o->lockstep;
+	t.fault.disks = o->hosts;
+	if (net_is_wire(o))
+		name_of_wire(r, &t.fault);
+	else
+		name_nodes(r, &t.fault);
+	t.trace = r->trace = open_trace(o, &t.fault);
+	if (o->chain) {
+		t.chain = r->chain = chain_new(&t.fault, o->chain);
+		t.fault.nemesis = 0;
+	}
+	r->traffic = traffic_new(&t, &bad, &why);
+	if (!r->traffic && !why)
+		die(EXIT_SYSTEM, "no memory");
+	if (!r->traffic && r->replay)
+		die(EXIT_DATA, "%s: its fault %zu: %s", o->replay, bad + 1, why);
+	if (!r->traffic)
+		net_wrong_order(&o->place[bad], why);
+}
+
+static void tell_failure(struct fault_setup *r, int failed)
+{
+	if (!failed || r->failed)
+		return;
+	r->failed = true;
+	failure_warn(FAILURE_SYSTEM, "", "cannot write '%s': %s", r->options->trace, strerror(errno));
+}
+
+void fault_setup_flush(struct fault_setup *r)
+{
+	if (r->trace)
+		tell_failure(r, trace_flush(r->trace));
+}
+
+enum exit_status fault_setup_close(struct fault_setup *r, uint64_t now_ns, enum exit_status status)
+{
+	traffic_close(r->traffic, now_ns);
+	if (r->trace) {
+		trace_end(r->trace, now_ns);
+		tell_failure(r, trace_close(r->trace));
+	}
+	r->trace = NULL;
+	free(r->chain);
+	free(r->wire_names);
+	return r->failed ? EXIT_SYSTEM : status;
+}

@@ -1,0 +1,34 @@
+/*
+ * fault_setup: the faulty network as the options describe it, with its record, in real and in virtual time.
+ *
+ * What is not right with it ends the process before anything has been started.
+ */
+#ifndef NETWORK_FAULT_SETUP_H
+#define NETWORK_FAULT_SETUP_H
+
+#include "lib/netfault/maelstrom/service/service.h"
+#include "lib/netfault/kit/settings.h"
+#include "lib/netfault/network/traffic.h"
+
+struct fault_setup {
+	const struct net_options *options;
+	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire: those that its faults name */
+	size_t group[NET_NODES_MAX + NET_TCPS_MAX];     /* of each local one: which group it is in, 0 for none */
+	const char *clients[NET_PROCESSES_MAX + SERVICES];      /* those that are processes, and services */
+	char *wire_names;               /* a wire's names have their memory here */
+	uint64_t seed;                  /* of the options, or of the replayed trace */
+	struct trace *trace;            /* NULL: none */
+	const struct trace_replay *replay;      /* NULL: none */
+	struct traffic *traffic;
+	struct chain *chain;            /* NULL: none */
+	bool failed;                    /* a write of the trace has, and that was told */
+};
+
+/* `bytes_max` as in traffic_options. */
+void fault_setup_open(struct fault_setup *, const struct net_options *, size_t bytes_max);
+/* Writes what the trace has so far; a failure is told once. */
+void fault_setup_flush(struct fault_setup *);
+/* Told in the trace, that is closed.  `status`, or EXIT_SYSTEM where it could not be written. */
+enum exit_status fault_setup_close(struct fault_setup *, uint64_t now_ns, enum exit_status status);
+
+#endif

@@ -1,0 +1,101 @@
+/* send_buffers: see send_buffers.h */
+#include "lib/netfault/realtime/port/send_buffers.h"
+#include "lib/netfault/realtime/inside.h"
+
+#include <fcntl.h>
+#include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+	SMALL_BYTES = 16 << 10, LARGE_BYTES = 256 << 10,
+	MEMORY_PER_SLOT = 64 * LARGE_BYTES, SLOTS_MIN = 4,
+};
+
+/* With this much memory, the default buffers of all Unix sockets take an eighth at most. */
+static const uint64_t AMPLE_BYTES = UINT64_C(8) * NET_CLIENTS_MAX * LARGE_BYTES;
+
+void send_buffers_open(struct send_buffers *all, uint64_t memory_bytes)
+{
+	if (memory_bytes < AMPLE_BYTES)
+		all->slots = earlier(later(memory_bytes / MEMORY_PER_SLOT, SLOTS_MIN), SEND_BUFFER_SLOTS_MAX);
+}
+
+/* For TCP, only the unsent bytes are limited, so that a long link keeps its window.  Linux doubles SO_SNDBUF. */
+static void set_size(int fd, int bytes)
+{
+	if (setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes)))
+		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){ bytes / 2 }, sizeof(int));
+}
+
+static bool holds_much(int fd)
+{
+	int bytes;
+
+	return !ioctl(fd, SIOCOUTQ, &bytes) && bytes > SMALL_BYTES;
+}
+
+static bool is_managed(const struct port *p)
+{
+	return p->net->send_buffers.slots && port_is_accepted_client(p) && p->out;
+}
+
+void send_buffers_attach(struct port *p)
+{
+	if (is_managed(p))
+		set_size(p->out->fd, SMALL_BYTES);
+}
+
+/* Returns false if the slot is still needed. */
+static bool vacate(struct send_buffers *all, struct send_buffer_slot *slot)
+{
+	if (!slot->fd)
+		return true;
+	if ((slot->port && slot->port->queue.len) || holds_much(slot->fd))
+		return false;
+	if (slot->port) {
+		set_size(slot->fd, SMALL_BYTES);
+		slot->port->send_buffer = NULL;
+	} else {
+		close(slot->fd);
+		all->descriptors--;
+	}
+	return true;
+}
+
+/* It examines one slot, because a client with much output calls it often. */
+void send_buffers_enlarge(struct port *p)
+{
+	struct send_buffers *all = &p->net->send_buffers;
+	struct send_buffer_slot *slot;
+
+	if (p->send_buffer || !is_managed(p))
+		return;
+	slot = &all->slot[all->hand++ % all->slots];
+	if (!vacate(all, slot))
+		return;
+	*slot = (struct send_buffer_slot){ .port = p, .fd = p->out->fd };
+	p->send_buffer = slot;
+	set_size(slot->fd, LARGE_BYTES);
+}
+
+/* After the shutdown, the client sees a closed connection. */
+void send_buffers_detach(struct port *p)
+{
+	struct send_buffer_slot *slot = p->send_buffer;
+	int fd;
+
+	if (!slot)
+		return;
+	fd = holds_much(slot->fd) ? fcntl(slot->fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1) : -1;
+	*slot = (struct send_buffer_slot){ 0 };
+	p->send_buffer = NULL;
+	if (fd < 0)
+		return;
+	shutdown(fd, SHUT_RDWR);
+	slot->fd = fd;
+	p->net->send_buffers.descriptors++;
+}
