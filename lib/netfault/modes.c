@@ -91,7 +91,7 @@ static enum mode mode_of(const struct net_options *o, bool workload)
 		return workload ? LOCKSTEP_WORKLOAD : LOCKSTEP;
 	if (workload)
 		return REAL_WORKLOAD;
-	return o->nodes ? REAL : o->peers ? RELAY : o->proxies ? PROXY : WIRE;
+	return o->topology.nodes ? REAL : o->topology.peers ? RELAY : o->topology.proxies ? PROXY : WIRE;
 }
 
 _Noreturn static void die_without_nodes(const char *option)
@@ -116,7 +116,7 @@ _Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode 
 
 static bool works(const struct use *use, enum mode mode, const struct net_options *o)
 {
-	return use->modes & mode || (use->modes & LISTENING && o->listens);
+	return use->modes & mode || (use->modes & LISTENING && o->real_time.listens);
 }
 
 static const char *why_ignored(const struct use *use, enum mode mode)
@@ -149,7 +149,7 @@ static void check_plan_alone(const struct net_setup *s)
 	for (; w->name; w++)
 		if (strcmp(w->name, "check-plan") != 0)
 			die_usage("--check-plan stands alone");
-	if (w - s->word > 1 || s->options.argv)
+	if (w - s->word > 1 || s->options.topology.argv)
 		warn("--check-plan takes one file: only '%s' is checked", w[-1].argument);
 }
 
@@ -158,7 +158,7 @@ void modes_check(const struct net_setup *s)
 	const struct net_word *given = s->word;
 	const struct net_options *o = &s->options;
 	enum mode mode = mode_of(o, find(given, "workload"));
-	const char *option, *clock = o->hosts ? "hosts" : "lockstep";
+	const char *option, *clock = o->virtual_time.hosts ? "hosts" : "lockstep";
 
 	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++)
 		if ((option = find(given, needs[i].options)) && !find(given, needs[i].needed))
@@ -174,16 +174,16 @@ void modes_check(const struct net_setup *s)
 			die_of_conflict(conflicts[i].option, option);
 	if (find(given, "proxies") && !find(given, "listen listen-control"))
 		die_usage("--proxies needs --listen-control or --listen");
-	if (o->lockstep && o->peers)
+	if (o->lockstep && o->topology.peers)
 		die_of_conflict("group NAME=ADDR", clock);
 	/* The command of --draw may print the nodes.  Then the run of each seed checks them. */
-	if (o->lockstep && !o->nodes && !find(given, "draw"))
+	if (o->lockstep && !o->topology.nodes && !find(given, "draw"))
 		die_without_nodes(clock);
-	if (o->hosts && find(given, "seeds") && !find(given, "client until draw"))
+	if (o->virtual_time.hosts && find(given, "seeds") && !find(given, "client until draw"))
 		die_usage("--seeds with --hosts needs --client or --until, or no run would end");
 	if (mode == REAL_WORKLOAD && net_is_wire(o))
 		die_without_nodes("workload");
-	if (find(given, "hand-over") && (given[1].name || o->argv))
+	if (find(given, "hand-over") && (given[1].name || o->topology.argv))
 		die_usage("--hand-over stands alone");
 	if (find(given, "check-plan"))
 		check_plan_alone(s);

@@ -11,9 +11,10 @@
 void net_setup_init(struct net_setup *s)
 {
 	s->options = (struct net_options){
-		.node = s->node, .group = s->group, .client = s->client, .peer = s->peer, .listen = s->listen, .tcp = s->tcp,
-		.drain_ms = 5000, .queue_bytes_max = 64 << 20, .until_ns = FAULT_NEVER, .look_ns = 10000,
-		.fault = { .every_ns = UINT64_C(10000000000), .calm_ns = FAULT_NEVER },
+		.topology = { .node = s->node, .group = s->group, .client = s->client, .peer = s->peer, .tcp = s->tcp },
+		.real_time.listen = s->listen,
+		.drain_ms = 5000, .queue_bytes_max = 64 << 20, .until_ns = FAULT_NEVER, .virtual_time.look_ns = 10000,
+		.faults.model = { .every_ns = UINT64_C(10000000000), .calm_ns = FAULT_NEVER },
 	};
 }
 
@@ -22,19 +23,19 @@ void net_setup_init(struct net_setup *s)
 /* Returns what has the name already: "node", "peer", "group", "client" or "server".  Returns "" if the name is free. */
 static const char *owner_of(const struct net_setup *s, const char *name)
 {
-	for (size_t i = 0; i < s->options.nodes; i++)
+	for (size_t i = 0; i < s->options.topology.nodes; i++)
 		if (!strcmp(s->node[i].name, name))
 			return "node";
-	for (size_t i = 0; i < s->options.peers; i++)
+	for (size_t i = 0; i < s->options.topology.peers; i++)
 		if (!strcmp(s->peer[i].name, name))
 			return s->peer[i].group ? "group" : "peer";
-	for (size_t i = 0; i < s->options.groups; i++)
+	for (size_t i = 0; i < s->options.topology.groups; i++)
 		if (!strcmp(s->group[i].name, name))
 			return "group";
-	for (size_t i = 0; i < s->options.clients; i++)
+	for (size_t i = 0; i < s->options.topology.clients; i++)
 		if (!strcmp(s->client[i].name, name))
 			return "client";
-	for (size_t i = 0; i < s->options.tcps; i++)
+	for (size_t i = 0; i < s->options.topology.tcps; i++)
 		if (!strcmp(s->tcp[i].name, name))
 			return "server";
 	return "";
@@ -50,7 +51,7 @@ static char *new_name(const struct net_setup *s, const struct opt_state *o, cons
 		die(EXIT_SYSTEM, "no memory");
 	why = wire_name_wrong(name);
 	/* A resolver ignores case, and takes digits and dots for an address. modes_check refuses --tcp. */
-	if (s->options.hosts && strcmp(o->given, "--tcp") != 0 &&
+	if (s->options.virtual_time.hosts && strcmp(o->given, "--tcp") != 0 &&
 	    (pattern_matches("^localhost$|^[^a-z]|[^-a-z0-9_.]", name) || len > 63))
 		why = "a host name has up to 63 of a-z 0-9 - _ ., starts with a letter, and is not localhost";
 	if (why)
@@ -89,9 +90,9 @@ static void add_node(struct net_setup *s, const struct opt_state *o, char *name,
 {
 	struct net_node *at = &s->node[s->single];
 
-	if (s->options.nodes == NET_NODES_MAX)
+	if (s->options.topology.nodes == NET_NODES_MAX)
 		die_usage("%s '%s': more than %d nodes", o->given, o->argument, NET_NODES_MAX);
-	memmove(at + 1, at, (s->options.nodes++ - s->single++) * sizeof(*at));
+	memmove(at + 1, at, (s->options.topology.nodes++ - s->single++) * sizeof(*at));
 	*at = (struct net_node){ .name = name, .command = command };
 }
 
@@ -102,15 +103,15 @@ static void add_group(struct net_setup *s, const struct opt_state *o, char *name
 	char node[2 * WIRE_NAME_BYTES_MAX];
 	size_t count = opt_number(&of_count, 1, NET_NODES_MAX);
 
-	if (count > NET_NODES_MAX - s->options.nodes)
+	if (count > NET_NODES_MAX - s->options.topology.nodes)
 		die_usage("%s '%s': more than %d nodes", o->given, o->argument, NET_NODES_MAX);
 	for (size_t i = 1; i <= count; i++) {
 		int len = snprintf(node, sizeof(node), "%s.%zu", name, i);
 
-		s->node[s->options.nodes].name = new_name(s, o, node, (size_t)len);
-		s->node[s->options.nodes++].command = command;
+		s->node[s->options.topology.nodes].name = new_name(s, o, node, (size_t)len);
+		s->node[s->options.topology.nodes++].command = command;
 	}
-	s->group[s->options.groups++] = (struct net_group){ .name = name, .count = count };
+	s->group[s->options.topology.groups++] = (struct net_group){ .name = name, .count = count };
 }
 
 /* COUNT or NAME=COMMAND. */
@@ -121,7 +122,7 @@ void net_setup_nodes(struct net_setup *s, const struct opt_state *o)
 
 	if (!o->argument[strspn(o->argument, "0123456789")]) {
 		for (size_t i = 0, count = opt_number(o, 1, NET_NODES_MAX); i < count; i++) {
-			int len = snprintf(number, sizeof(number), "n%zu", i + !s->options.maelstrom);
+			int len = snprintf(number, sizeof(number), "n%zu", i + !s->options.cluster.maelstrom);
 
 			add_node(s, o, new_name(s, o, number, (size_t)len), NULL);
 		}
@@ -129,7 +130,7 @@ void net_setup_nodes(struct net_setup *s, const struct opt_state *o)
 	}
 	command = split(s, o, "a count or NAME=COMMAND", "command", &name);
 	/* One that has the name of a service is asked for that, and knows nothing of the others. */
-	if (s->options.maelstrom && is_service(name))
+	if (s->options.cluster.maelstrom && is_service(name))
 		add_group(s, o, name, "1", command);
 	else
 		add_node(s, o, name, command);
@@ -141,11 +142,11 @@ void net_setup_peer(struct net_setup *s, const struct opt_state *o)
 	char *name;
 	const char *why, *text = split(s, o, "NAME=ADDR", "address", &name);
 
-	if (s->options.peers == NET_PEERS_MAX)
+	if (s->options.topology.peers == NET_PEERS_MAX)
 		die_usage("%s '%s': more than %d peers", o->given, o->argument, NET_PEERS_MAX);
 	if (address_parse(&address, text, &why))
 		die_usage("%s '%s': %s", o->given, o->argument, why);
-	s->peer[s->options.peers++] = (struct net_peer){ .name = name, .address = text };
+	s->peer[s->options.topology.peers++] = (struct net_peer){ .name = name, .address = text };
 }
 
 /* NAME=COUNT, `NAME=COUNT COMMAND`, or NAME=ADDR[,ADDR...]. */
@@ -162,12 +163,12 @@ void net_setup_group(struct net_setup *s, const struct opt_state *o)
 		free(count);
 		return;
 	}
-	if (s->options.peers == NET_PEERS_MAX)
+	if (s->options.topology.peers == NET_PEERS_MAX)
 		die_usage("%s '%s': more than %d peers and groups", o->given, o->argument, NET_PEERS_MAX);
 	why = address_list_wrong(text);
 	if (why)
 		die_usage("%s '%s': %s", o->given, o->argument, why);
-	s->peer[s->options.peers++] = (struct net_peer){ .name = name, .address = text, .group = true };
+	s->peer[s->options.topology.peers++] = (struct net_peer){ .name = name, .address = text, .group = true };
 }
 
 void net_setup_client(struct net_setup *s, const struct opt_state *o)
@@ -175,15 +176,15 @@ void net_setup_client(struct net_setup *s, const struct opt_state *o)
 	char *name;
 	const char *command = split(s, o, "NAME=COMMAND", "command", &name);
 
-	if (s->options.clients == NET_PROCESSES_MAX)
+	if (s->options.topology.clients == NET_PROCESSES_MAX)
 		die_usage("%s '%s': more than %d clients", o->given, o->argument, NET_PROCESSES_MAX);
-	s->client[s->options.clients++] = (struct net_node){ .name = name, .command = command };
+	s->client[s->options.topology.clients++] = (struct net_node){ .name = name, .command = command };
 }
 
 void net_setup_ready(struct net_setup *s)
 {
 	static char name[] = "ready";
-	const char *command = s->options.ready;
+	const char *command = s->options.virtual_time.ready;
 
 	if (!command)
 		return;
@@ -191,20 +192,20 @@ void net_setup_ready(struct net_setup *s)
 		die_usage("--ready '': the command is empty");
 	if (*owner_of(s, name))
 		die_usage("--ready runs on a host named '%s': give the %s another name", name, owner_of(s, name));
-	if (s->options.clients == NET_PROCESSES_MAX)
+	if (s->options.topology.clients == NET_PROCESSES_MAX)
 		die_usage("--ready '%s': more than %d clients", command, NET_PROCESSES_MAX);
-	s->client[s->options.clients++] = (struct net_node){ .name = name, .command = command };
+	s->client[s->options.topology.clients++] = (struct net_node){ .name = name, .command = command };
 }
 
 /* [NAME=]LISTEN=SERVER; LISTEN may be a port of this machine alone. */
 void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
 {
 	const char *server = strrchr(o->argument, '='), *listen = o->argument, *equals;
-	struct net_tcp *t = &s->tcp[s->options.tcps];
+	struct net_tcp *t = &s->tcp[s->options.topology.tcps];
 
 	if (!server || server == o->argument || !server[1])
 		die_usage("%s '%s': must be PORT=HOST:PORT or NAME=PORT=HOST:PORT", o->given, o->argument);
-	if (s->options.tcps == NET_TCPS_MAX)
+	if (s->options.topology.tcps == NET_TCPS_MAX)
 		die_usage("%s '%s': more than %d servers", o->given, o->argument, NET_TCPS_MAX);
 	equals = memchr(listen, '=', (size_t)(server - listen));
 	if (!equals && strcspn(listen, "/[") < (size_t)(server - listen))
@@ -214,8 +215,8 @@ void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
 	t->listen = must_strdup(listen);
 	t->listen[server - listen] = '\0';
 	t->server = server + 1;
-	s->options.tcps++;
-	s->options.proxies = true;
+	s->options.topology.tcps++;
+	s->options.topology.proxies = true;
 }
 
 void net_setup_service(struct net_setup *s, const struct opt_state *o)
@@ -223,35 +224,35 @@ void net_setup_service(struct net_setup *s, const struct opt_state *o)
 	char *list = must_strdup(o->argument);
 
 	for (char *name = strtok(list, ","); name; name = strtok(NULL, ","))
-		s->options.services |= 1U << opt_choice(o, "service", name, service_name);
+		s->options.topology.services |= 1U << opt_choice(o, "service", name, service_name);
 	free(list);
 }
 
 void net_setup_rights(struct net_setup *s, const char *path)
 {
-	const char *fault = rules_load(&s->options.rules, path);
+	const char *fault = rules_load(&s->options.real_time.rules, path);
 
 	if (fault)
 		die(EXIT_USAGE, "%s", fault);
-	s->options.rights = path;
+	s->options.real_time.rights = path;
 }
 
 void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum access access)
 {
-	if (s->options.listens == NET_LISTENS_MAX)
+	if (s->options.real_time.listens == NET_LISTENS_MAX)
 		die_usage("%s '%s': more than %d addresses", o->given, o->argument, NET_LISTENS_MAX);
-	s->listen[s->options.listens++] = (struct net_listen){ o->argument, access };
+	s->listen[s->options.real_time.listens++] = (struct net_listen){ o->argument, access };
 }
 
 /* --- All together --- */
 
 static void check_members(const struct net_setup *s)
 {
-	char *list = s->options.members ? must_strdup(s->options.members) : NULL, *rest = list;
+	char *list = s->options.topology.members ? must_strdup(s->options.topology.members) : NULL, *rest = list;
 
 	for (const char *name; (name = strsep(&rest, ","));)
 		if (strcmp(owner_of(s, name), "node") != 0 && strcmp(owner_of(s, name), "peer") != 0)
-			die_usage("--members '%s': there is no node '%s'", s->options.members, name);
+			die_usage("--members '%s': there is no node '%s'", s->options.topology.members, name);
 	free(list);
 }
 
@@ -259,14 +260,14 @@ static void check_commands(const struct net_setup *s)
 {
 	size_t plain = 0;
 
-	for (size_t i = 0; i < s->options.nodes; i++)
+	for (size_t i = 0; i < s->options.topology.nodes; i++)
 		plain += !s->node[i].command;
-	if (plain && !s->options.argv && s->options.groups)
+	if (plain && !s->options.topology.argv && s->options.topology.groups)
 		die_usage("--group: the nodes have no command: add -- COMMAND");
-	if (plain && !s->options.argv)
+	if (plain && !s->options.topology.argv)
 		die_usage("-n %zu: the nodes have no command: add -- COMMAND", plain);
-	if (!plain && s->options.argv)
-		die_usage("'%s': a COMMAND is for -n COUNT", s->options.argv[0]);
+	if (!plain && s->options.topology.argv)
+		die_usage("'%s': a COMMAND is for -n COUNT", s->options.topology.argv[0]);
 }
 
 /* With --maelstrom all services are there, but those whose names others have. */
@@ -276,27 +277,27 @@ static void check_services(struct net_setup *s)
 		const char *name = service_name[i];
 		bool taken = *owner_of(s, name);
 
-		if (taken && s->options.services >> i & 1)
+		if (taken && s->options.topology.services >> i & 1)
 			die_usage("--service '%s': another has that name", name);
-		if (s->options.maelstrom && !taken)
-			s->options.services |= 1U << i;
+		if (s->options.cluster.maelstrom && !taken)
+			s->options.topology.services |= 1U << i;
 	}
-	s->options.no_hints |= s->options.maelstrom;
+	s->options.cluster.no_hints |= s->options.cluster.maelstrom;
 }
 
 void net_setup_check(struct net_setup *s)
 {
 	/* Virtual time opens no sockets. modes_check has warned about --tcp. */
 	if (s->options.lockstep) {
-		s->options.tcps = 0;
-		s->options.proxies = false;
+		s->options.topology.tcps = 0;
+		s->options.topology.proxies = false;
 	}
 	check_services(s);
 	check_members(s);
 	check_commands(s);
 	if (s->plan_is_stdin && net_is_wire(&s->options))
 		die_usage("--plan '-': without nodes, standard input carries the messages");
-	if (s->options.replay && !strcmp(s->options.replay, "-") && net_is_wire(&s->options))
+	if (s->options.faults.replay && !strcmp(s->options.faults.replay, "-") && net_is_wire(&s->options))
 		die_usage("--replay '-': without nodes, standard input carries the messages");
 	net_setup_check_faults(s);
 }

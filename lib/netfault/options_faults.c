@@ -18,7 +18,7 @@ void net_setup_fault(struct net_setup *s, const struct opt_state *o, const char 
 	struct plan_error error;
 
 	/* The error starts with the option's name and quotes the argument. */
-	if (plan_setting(&s->options.fault.settings, name, strlen(name), o->argument, strlen(o->argument), &error))
+	if (plan_setting(&s->options.faults.model.settings, name, strlen(name), o->argument, strlen(o->argument), &error))
 		die_usage("--%s", error.why);
 }
 
@@ -93,29 +93,29 @@ void net_setup_nemesis(struct net_setup *s, const struct opt_state *o)
 
 	if (plan_nemesis(o->argument, &bits, &error))
 		die_usage("%s '%s': %s", o->given, o->argument, error.why);
-	if (s->options.hosts && (bits & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
+	if (s->options.virtual_time.hosts && (bits & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
 		bits |= FAULT_NEMESIS_KILL;
-	s->options.fault.nemesis |= bits;
+	s->options.faults.model.nemesis |= bits;
 }
 
 /* --- Checks across options --- */
 
 bool net_cuts_only_nodes(const struct net_options *o)
 {
-	return (o->nodes || o->peers) && !o->tcps && !o->proxies;
+	return (o->topology.nodes || o->topology.peers) && !o->topology.tcps && !o->topology.proxies;
 }
 
 void net_warn_without_effect(const struct net_setup *s)
 {
 	const struct net_options *o = &s->options;
-	const char **names = must_calloc(o->nodes + o->peers + 1, sizeof(*names));
+	const char **names = must_calloc(o->topology.nodes + o->topology.peers + 1, sizeof(*names));
 	size_t count = 0;
 	bool warned = false;
 
-	for (size_t i = 0; i < o->nodes; i++)
-		names[count++] = o->node[i].name;
-	for (size_t i = 0; i < o->peers; i++)
-		names[count++] = o->peer[i].name;
+	for (size_t i = 0; i < o->topology.nodes; i++)
+		names[count++] = o->topology.node[i].name;
+	for (size_t i = 0; i < o->topology.peers; i++)
+		names[count++] = o->topology.peer[i].name;
 	for (size_t i = 0; i < s->orders && !warned; i++) {
 		const struct fault_order *order = &s->order[i];
 		const char *why = net_cuts_only_nodes(o) ? plan_without_effect(order, names, count) : NULL;
@@ -142,10 +142,10 @@ static void check_nemesis(struct net_setup *s)
 	const unsigned of_links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
 	const unsigned of_processes = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_KILL |
 				      FAULT_NEMESIS_PAUSE;
-	unsigned *nemesis = &s->options.fault.nemesis, can = of_links;
+	unsigned *nemesis = &s->options.faults.model.nemesis, can = of_links;
 	bool network = !net_is_wire(&s->options), all = (*nemesis & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL;
 
-	if (*nemesis & FAULT_NEMESIS_DISK && !s->options.hosts)
+	if (*nemesis & FAULT_NEMESIS_DISK && !s->options.virtual_time.hosts)
 		die_usage("--nemesis disk needs --hosts");
 	if (network)
 		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK;
@@ -155,7 +155,7 @@ static void check_nemesis(struct net_setup *s)
 		*nemesis &= can;
 	if (!network && *nemesis & ~can)
 		die_usage("--nemesis: without nodes, only loss and slow are possible");
-	if (!all && !s->options.nodes && !s->options.proxies && *nemesis & of_processes)
+	if (!all && !s->options.topology.nodes && !s->options.topology.proxies && *nemesis & of_processes)
 		warn("--nemesis: crash, crash-all, kill and pause have no effect without local nodes");
 	if (*nemesis & ~can)
 		die_usage("--nemesis skew: clock skew needs --lockstep");
@@ -188,16 +188,16 @@ static void check_orders(const struct net_setup *s)
 	struct net_options o = s->options;
 	struct fault_setup setup;
 
-	o.trace = NULL;
+	o.faults.trace = NULL;
 	fault_setup_open(&setup, &o, 0);
 	(void)fault_setup_close(&setup, 0, EXIT_DONE);
 }
 
 void net_setup_check_faults(struct net_setup *s)
 {
-	s->options.fault.orders = s->order;
-	s->options.fault.order_count = s->orders;
-	s->options.place = s->place;
+	s->options.faults.model.orders = s->order;
+	s->options.faults.model.order_count = s->orders;
+	s->options.faults.place = s->place;
 	check_nemesis(s);
 	check_kinds(s);
 	check_orders(s);
@@ -209,32 +209,32 @@ static void read_replay(struct net_options *o)
 	const char *version;
 	size_t faults;
 
-	o->replayed = trace_replay_read(o->replay, why, sizeof(why));
-	if (!o->replayed && errno)
-		die(EXIT_SYSTEM, "cannot read '%s': %s", o->replay, why);
-	if (!o->replayed)
-		die(EXIT_DATA, "%s: %s", o->replay, why);
-	if (trace_replay_has_ready(o->replayed) && !o->ready)
-		die_usage("'%s' was recorded with --ready: give the same --ready", o->replay);
+	o->faults.replayed = trace_replay_read(o->faults.replay, why, sizeof(why));
+	if (!o->faults.replayed && errno)
+		die(EXIT_SYSTEM, "cannot read '%s': %s", o->faults.replay, why);
+	if (!o->faults.replayed)
+		die(EXIT_DATA, "%s: %s", o->faults.replay, why);
+	if (trace_replay_has_ready(o->faults.replayed) && !o->virtual_time.ready)
+		die_usage("'%s' was recorded with --ready: give the same --ready", o->faults.replay);
 	/* A run that never got ready has neither that event nor faults. */
-	(void)trace_replay_orders(o->replayed, &faults);
-	if (!trace_replay_has_ready(o->replayed) && o->ready && faults)
-		die_usage("'%s' was recorded without --ready: omit that option", o->replay);
-	o->fault.seed = trace_replay_seed(o->replayed);
-	version = trace_replay_version(o->replayed);
+	(void)trace_replay_orders(o->faults.replayed, &faults);
+	if (!trace_replay_has_ready(o->faults.replayed) && o->virtual_time.ready && faults)
+		die_usage("'%s' was recorded without --ready: omit that option", o->faults.replay);
+	o->faults.model.seed = trace_replay_seed(o->faults.replayed);
+	version = trace_replay_version(o->faults.replayed);
 	if (strcmp(version, FAULTLINE_VERSION) != 0)
-		warn("'%s' was written by %s%s and this is version %s: the run may differ", o->replay,
+		warn("'%s' was written by %s%s and this is version %s: the run may differ", o->faults.replay,
 		     *version ? "version " : "an unknown version", version, FAULTLINE_VERSION);
 }
 
 /* A replay starts at the date of its trace, unless --start gives another.  A new trace records that date too. */
 static void use_replayed_start(struct net_setup *s)
 {
-	const char *date = trace_replay_start(s->options.replayed), **word = s->traced;
+	const char *date = trace_replay_start(s->options.faults.replayed), **word = s->traced;
 
-	if (!*date || s->options.start_s || !s->options.virtual_time)
+	if (!*date || s->options.virtual_time.start_s || !s->options.virtual_time.simtime)
 		return;
-	s->options.start_s = date_option(&(struct opt_state){ .given = "the trace's --start", .argument = date });
+	s->options.virtual_time.start_s = date_option(&(struct opt_state){ .given = "the trace's --start", .argument = date });
 	while (*word)
 		word++;
 	word[0] = "--start";
@@ -243,10 +243,10 @@ static void use_replayed_start(struct net_setup *s)
 
 void net_setup_seed(struct net_setup *s)
 {
-	struct fault_options *fault = &s->options.fault;
+	struct fault_options *fault = &s->options.faults.model;
 	uint32_t seed;
 
-	if (s->options.replay) {
+	if (s->options.faults.replay) {
 		read_replay(&s->options);
 		use_replayed_start(s);
 		return;

@@ -38,7 +38,7 @@ void router_builtin_open(struct router *r)
 	for (int i = 0; i < SERVICES; i++) {
 		struct builtin_endpoint *s;
 
-		if (!(o->services >> i & 1))
+		if (!(o->topology.services >> i & 1))
 			continue;
 		s = add(r, ROUTER_SERVICE, service_name[i]);
 		s->end.name = service_name[i];
@@ -46,17 +46,17 @@ void router_builtin_open(struct router *r)
 		if (!names_put(&r->names, s->end.name, strlen(s->end.name), &s->end))
 			die(EXIT_SYSTEM, "no room for the name '%s'", s->end.name);
 	}
-	if (o->workload)
+	if (o->cluster.workload)
 		add(r, ROUTER_CLIENT, "the workload");
-	r->history = o->history ? fopen(o->history, "we") : NULL;
-	if (o->history && !r->history)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", o->history, strerror(errno));
+	r->history = o->cluster.history ? fopen(o->cluster.history, "we") : NULL;
+	if (o->cluster.history && !r->history)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", o->cluster.history, strerror(errno));
 }
 
 /* router_builtin_close reports a write error. */
 static void write_history(struct router *r, size_t least)
 {
-	struct buf *b = r->history ? maelstrom_history(r->options->workload) : NULL;
+	struct buf *b = r->history ? maelstrom_history(r->options->cluster.workload) : NULL;
 
 	if (!b || !b->len || b->len < least)
 		return;
@@ -66,11 +66,11 @@ static void write_history(struct router *r, size_t least)
 
 void router_builtin_close(struct router *r)
 {
-	if (r->options->workload)
-		maelstrom_messages(r->options->workload, r->between);
+	if (r->options->cluster.workload)
+		maelstrom_messages(r->options->cluster.workload, r->between);
 	write_history(r, 0);
 	if (r->history && (ferror(r->history) | fclose(r->history)))
-		die(EXIT_SYSTEM, "cannot write '%s': %s", r->options->history, strerror(errno));
+		die(EXIT_SYSTEM, "cannot write '%s': %s", r->options->cluster.history, strerror(errno));
 	for (size_t i = 0; i < r->builtins; i++) {
 		free(r->builtin[i].end.label);
 		buf_release(&r->builtin[i].inbox);
@@ -90,7 +90,7 @@ static void serve(struct builtin_endpoint *i, const char *line, size_t len, stru
 
 	i->end.lines++;
 	if (!i->service)
-		maelstrom_receive(i->end.router->options->workload, i->end.router->now_ns, line, len);
+		maelstrom_receive(i->end.router->options->cluster.workload, i->end.router->now_ns, line, len);
 	else if (!router_parse(&request, line, len))
 		service_handle(i->service, &request, answers);
 }
@@ -99,7 +99,7 @@ static void serve(struct builtin_endpoint *i, const char *line, size_t len, stru
 static void calm(struct router *r)
 {
 	const struct fault_order calm = { .kind = FAULT_ORDER_CALM };
-	const struct maelstrom *w = r->options->workload;
+	const struct maelstrom *w = r->options->cluster.workload;
 
 	if (maelstrom_rests(w) && !fault_net_calm(r->faults.traffic->net))
 		(void)router_order(r, &calm, &(uint64_t){ 0 });
@@ -123,13 +123,13 @@ void router_builtin_turn(struct router *r)
 		}
 		buf_release(&inbox);
 		if (!i->service && r->all_ready)
-			maelstrom_turn(r->options->workload, r->now_ns, &lines);
+			maelstrom_turn(r->options->cluster.workload, r->now_ns, &lines);
 		if (lines.len)
 			router_lines(&i->end, lines.at, lines.at + lines.len);
 		router_blank(&lines);
 	}
 	buf_release(&lines);
-	if (r->options->workload)
+	if (r->options->cluster.workload)
 		calm(r);
 	if (router_next_init(r) <= r->now_ns)
 		router_check_inits(r);
@@ -142,5 +142,5 @@ uint64_t router_builtin_due(const struct router *r)
 		if (r->builtin[i].inbox.len)
 			return r->now_ns;
 	return least(router_next_init(r),
-		     r->options->workload && r->all_ready ? maelstrom_due(r->options->workload) : FAULT_NEVER);
+		     r->options->cluster.workload && r->all_ready ? maelstrom_due(r->options->cluster.workload) : FAULT_NEVER);
 }

@@ -51,7 +51,7 @@ static void put_exit(struct buf *line, const struct router_end *e, bool with_det
 		buf_printf(line, ",\"signal\":%d", WTERMSIG(last->status));
 	if (last->was_requested)
 		buf_puts(line, ",\"requested\":true");
-	else if (e->router->options->restart)
+	else if (e->router->options->cluster.restart)
 		buf_puts(line, ",\"restarts\":true");
 	if (with_details && last->message && !last->was_requested)
 		put_text(line, "message", last->message);
@@ -66,7 +66,7 @@ static bool has_exited(const struct router_end *e)
 
 static bool is_mute(const struct router_end *e)
 {
-	return e->up && !e->last_exit.has_happened && e->lines == e->malformed && !e->router->options->hosts;
+	return e->up && !e->last_exit.has_happened && e->lines == e->malformed && !e->router->options->virtual_time.hosts;
 }
 
 void router_put_exits(struct router *r, bool with_details)

@@ -344,7 +344,7 @@ static const char *read_proxy(struct router_end *from, const struct wire_line *l
 
 static const char *reload_rights(struct router *r, enum wire_code *code)
 {
-	if (!r->options->rights)
+	if (!r->options->real_time.rights)
 		return "this netfault runs without --rights";
 	*code = WIRE_MALFORMED;
 	return r->calls->reload_rights(r);

@@ -65,5 +65,5 @@ const char *router_script_fault(const struct router_end *e, int status)
 	snprintf(message, sizeof(message), "%s", failure_error(e->name));
 	named[0] = program_in(message);
 	argv = named[0] ? named : e->argv;
-	return e->router->options->hosts ? fault_of_host(argv) : script_fault_of_argv(argv, e->directory);
+	return e->router->options->virtual_time.hosts ? fault_of_host(argv) : script_fault_of_argv(argv, e->directory);
 }

@@ -73,7 +73,7 @@ static void notify_empty_nodes(const struct router_group *g)
 void router_siblings_start(struct router_end *e, struct buf *init)
 {
 	e->has_started = e->is_empty = e->has_lists = false;
-	if (!e->router->options->maelstrom && !e->router->options->lockstep && !e->outside && e->in->count > 1 && is_alone(e))
+	if (!e->router->options->cluster.maelstrom && !e->router->options->lockstep && !e->outside && e->in->count > 1 && is_alone(e))
 		e->has_lists = put_lists(init, e);
 }
 
@@ -140,7 +140,7 @@ static bool has_unreported_data(const struct router_end *e, int status)
 {
 	bool found;
 
-	if (!e->argv || e->router->options->hosts || e->in->count == 1 ||
+	if (!e->argv || e->router->options->virtual_time.hosts || e->in->count == 1 ||
 	    (WIFEXITED(status) && (WEXITSTATUS(status) == EXIT_DATA || WEXITSTATUS(status) == EXIT_SYSTEM)))
 		return false;
 	found = has_store(e, ".");

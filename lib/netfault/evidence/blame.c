@@ -78,7 +78,7 @@ void blame_open(const struct net_options *o)
 	struct rlimit limit;
 
 	evidence.open = true;
-	evidence.default_date = o->virtual_time && !o->start_s && !o->replay;
+	evidence.default_date = o->virtual_time.simtime && !o->virtual_time.start_s && !o->faults.replay;
 	for (size_t i = 0; i < LIMITS; i++) {
 		getrlimit(limits[i].resource, &limit);
 		/* netfault raises this soft limit. */

@@ -74,8 +74,8 @@ void words_keep(const char *directory, const struct net_options *o)
 {
 	logs = must_strdup(directory);
 	(void)mkdir(logs, 0777);
-	for (size_t i = 0; i < o->nodes; i++)
-		write_log(o->node[i].name, O_TRUNC, NULL, NULL);
+	for (size_t i = 0; i < o->topology.nodes; i++)
+		write_log(o->topology.node[i].name, O_TRUNC, NULL, NULL);
 }
 
 /* Passes `partial` on, as whole lines. */

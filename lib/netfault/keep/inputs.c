@@ -56,12 +56,12 @@ void inputs_init(struct inputs *in, const struct net_options *o)
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (!fstat(fd, &st))
 			add(in, &st, fd == STDIN_FILENO ? INPUT_NAMED : INPUT_WRITTEN);
-	add_path(in, o->trace, INPUT_WRITTEN);
-	add_path(in, o->replay, INPUT_REPLAYED);
-	add_path(in, o->replay, INPUT_NAMED);
-	for (const char *const *word = o->given; word && *word; word++)
+	add_path(in, o->faults.trace, INPUT_WRITTEN);
+	add_path(in, o->faults.replay, INPUT_REPLAYED);
+	add_path(in, o->faults.replay, INPUT_NAMED);
+	for (const char *const *word = o->faults.given; word && *word; word++)
 		add_word(in, *word);
-	for (char *const *word = o->argv; word && *word; word++)
+	for (char *const *word = o->topology.argv; word && *word; word++)
 		add_word(in, *word);
 }
 

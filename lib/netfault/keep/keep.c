@@ -315,9 +315,9 @@ char *keep_node_logs(const struct net_options *o)
 	struct entry e = entry_of(NULL, "node-logs");
 	struct buf path = { 0 };
 
-	for (size_t i = 0; i < o->nodes + o->clients; i++) {
+	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++) {
 		path.len = 0;
-		buf_printf(&path, "node-logs/%s.log%c", i < o->nodes ? o->node[i].name : o->client[i - o->nodes].name, '\0');
+		buf_printf(&path, "node-logs/%s.log%c", i < o->topology.nodes ? o->topology.node[i].name : o->topology.client[i - o->topology.nodes].name, '\0');
 		listing_add(&e.tree, path.at);
 	}
 	buf_release(&path);

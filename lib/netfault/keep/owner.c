@@ -10,10 +10,10 @@ void owner_init(struct owner *w, const char *directory, const struct net_options
 {
 	*w = (struct owner){ .directory = directory };
 	inputs_init(&w->inputs, o);
-	for (size_t i = 0; i < o->nodes; i++)
-		listing_add(&w->processes, o->node[i].name);
-	for (size_t i = 0; i < o->clients; i++)
-		listing_add(&w->processes, o->client[i].name);
+	for (size_t i = 0; i < o->topology.nodes; i++)
+		listing_add(&w->processes, o->topology.node[i].name);
+	for (size_t i = 0; i < o->topology.clients; i++)
+		listing_add(&w->processes, o->topology.client[i].name);
 }
 
 void owner_release(struct owner *w)

@@ -81,75 +81,98 @@ struct net_place {
 	size_t line;                    /* of the plan */
 };
 
-struct net_options {
-	const struct net_node *node;    /* those of groups last, in the order of these */
+/* The ends of the network. */
+struct net_topology {
+	const struct net_node *node;    /* the nodes of groups come last, in the order of the groups */
 	size_t nodes;
 	const struct net_group *group;
 	size_t groups;
 	const struct net_peer *peer;
 	size_t peers;
-	const char *members;            /* names parted by commas, each a node's or a peer's: what init lists; NULL: all.  A
-					   group of which it names none has all, too */
-	bool no_hints;                  /* nodes are not told when another one is down */
-	bool restart;                   /* a node that ends of itself is started again, each time later, 100 ms to 10 s */
-	bool supervise;                 /* with `restart`: the run ends if a node cannot start */
-	char **argv;                    /* NULL at the end; {id} in a word becomes the node's name */
-	const char *rights;             /* the file with the `allow` lines, or NULL */
-	struct rules rules;             /* as read at the start; the network takes them over */
-	const struct net_listen *listen;
-	size_t listens;
+	const struct net_node *client;  /* client processes; they get no init, and the run ends when all have exited */
+	size_t clients;
 	const struct net_tcp *tcp;
 	size_t tcps;
 	bool proxies;                   /* --tcp or --proxies was given */
-	uint64_t drain_ms;              /* how long answers are waited for once a client's input has ended */
-	size_t queue_bytes_max;
-	bool has_queue;                 /* --queue was given, so the limits do not follow from the memory */
-
-	/* What is Maelstrom's (router/maelstrom.c). */
-	bool maelstrom;                 /* nodes are treated as it does */
 	unsigned services;              /* bits, by service_name */
-	struct maelstrom *workload;     /* asks the nodes, and the run ends when it is over; NULL: none */
-	struct maelstrom *again;        /* with `twice`: for the second run */
-	const char *history;            /* the file of what it was answered; or NULL */
+	const char *members;            /* the names that init lists, with commas; NULL: all.  If it names no node of a
+					   group, all nodes of that group are members */
+	char **argv;                    /* ends with NULL; {id} in a word becomes the node's name */
+};
 
-	struct net_over over;           /* judge NULL: nobody */
-
-	/* Faults.  fault.nodes are filled in by net_run: the nodes, then the peers. */
-	struct fault_options fault;
-	const struct net_place *place;          /* of each of fault.orders */
+struct net_faults {
+	struct fault_options model;     /* without the names of nodes, which the network adds */
+	const struct net_place *place;  /* of each of model.orders */
 	uint64_t chain;                 /* faults per chain of --fault-chain; 0: the nemesis strikes at random times */
 	bool cut_at_send;
-	uint64_t until_ns;              /* the run ends then; FAULT_NEVER */
-	bool stop;                      /* its processes are left standing then; with lockstep */
 	const char *trace, *replay;     /* files, or NULL */
-	struct trace_replay *replayed;  /* the contents of `replay`; fault.seed is its seed */
-	const char *const *given;       /* the options as given, for the trace; NULL at the end */
+	struct trace_replay *replayed;  /* the contents of `replay`; model.seed is its seed */
+	const char *const *given;       /* the options as given, for the trace; ends with NULL */
+};
 
-	/* Virtual time. */
-	bool lockstep, twice, virtual_time, hosts, lose_unsynced;
+/* The treatment of nodes, with either clock. */
+struct net_cluster {
+	bool no_hints;                  /* nodes get no peer_down */
+	bool restart;                   /* a node that exits by itself is restarted, with a backoff from 100 ms to 10 s */
+	bool maelstrom;                 /* Maelstrom's conventions apply */
+	struct maelstrom *workload;     /* sends the requests, and ends the run; or NULL */
+	const char *history;            /* the file for the workload's history; or NULL */
+};
+
+struct net_real_time {
+	const struct net_listen *listen;
+	size_t listens;
+	const char *rights;             /* the file with the `allow` lines, or NULL */
+	struct rules rules;             /* as read at the start; the run takes ownership */
+	bool supervise;                 /* with `restart`: the run ends if a node cannot start */
+	bool has_queue;                 /* --queue was given, so the limits do not follow from the memory */
+	const char *directory;          /* where nodes run; NULL: here */
+};
+
+struct net_virtual_time {
+	bool simtime;                   /* --virtual or --hosts: the programs run under simtime */
+	bool hosts, lose_unsynced;
 	bool ext4;                      /* the disk model of lose_unsynced; false: POSIX */
-	const char *directory;          /* in real time: where nodes run; NULL: here */
-	bool scratch;                   /* nodes run in an empty directory of the run's own, removed at the end */
-	uint64_t requests;              /* that each client process may make; then its input ends; 0: any number */
-	const char *judge;              /* for sh -c, in that directory, once the run has ended well; or NULL */
-	const char *keep;               /* where that directory is copied to; or NULL */
-	uint64_t start_s;               /* the Unix time at which the clocks start under virtual_time; 0: NET_START_S */
-	uint64_t look_ns;               /* what a look at the clock costs under virtual_time */
-	const struct net_node *client;  /* processes that are clients: no init, and the run ends when all of them have */
-	size_t clients;
+	bool scratch;                   /* nodes run in an empty directory, which is removed at the end */
+	bool stop;                      /* the processes are left stopped at until_ns */
+	uint64_t requests;              /* after so many, a client's input is closed; 0: no limit */
+	uint64_t start_s;               /* the Unix time at which simtime's clocks start; 0: NET_START_S */
+	uint64_t look_ns;               /* the cost of reading the clock under simtime */
 	const char *ready;              /* the command of --ready, whose host is the last client; or NULL */
+};
+
+/* The checks that follow a run. */
+struct net_trial {
+	const char *judge;              /* for sh -c in the run's directory, if the run has passed; or NULL */
+	const char *keep;               /* the destination for a copy of that directory; or NULL */
+	bool twice;
+	struct maelstrom *again;        /* the workload of the second run */
+	struct net_over over;           /* its `judge` may be NULL */
+};
+
+struct net_options {
+	bool lockstep;                  /* the clock is virtual */
+	uint64_t until_ns;              /* the end of the run, or FAULT_NEVER */
+	uint64_t drain_ms;              /* the wait for replies after a client's input has ended */
+	size_t queue_bytes_max;
+	struct net_topology topology;
+	struct net_faults faults;
+	struct net_cluster cluster;
+	struct net_real_time real_time;
+	struct net_virtual_time virtual_time;
+	struct net_trial trial;
 };
 
 /* Is it a filter for one direction of a wire, from stdin to stdout? */
 static inline bool net_is_wire(const struct net_options *o)
 {
-	return !o->nodes && !o->peers && !o->proxies;
+	return !o->topology.nodes && !o->topology.peers && !o->topology.proxies;
 }
 
 /* True if proxies are its only job.  Only then can clients add and remove them. */
 static inline bool net_is_for_proxies(const struct net_options *o)
 {
-	return o->proxies && !o->nodes && !o->peers && !o->services;
+	return o->topology.proxies && !o->topology.nodes && !o->topology.peers && !o->topology.services;
 }
 
 static inline uint64_t least(uint64_t a, uint64_t b)

@@ -18,7 +18,7 @@
 /* True if the party gets no turn.  A paused host's kernel keeps running. */
 static bool is_frozen(const struct party *p)
 {
-	return p->paused && !p->l->options->hosts;
+	return p->paused && !p->l->options->virtual_time.hosts;
 }
 
 /* Puts the party into the heap, at the time of its next action. */
@@ -56,7 +56,7 @@ bool party_start(struct party *p)
 	}
 	p->busy_ns = l->router.now_ns;
 	/* Clients and hosts get no init, so they start with a wake-up. */
-	p->wake_shown_ns = p->end.kind == ROUTER_CLIENT || l->options->hosts ? 0 : FAULT_NEVER;
+	p->wake_shown_ns = p->end.kind == ROUTER_CLIENT || l->options->virtual_time.hosts ? 0 : FAULT_NEVER;
 	p->killed = p->has_postponed = false;
 	if (p->end.kind == ROUTER_NODE)
 		router_started(&p->end);
@@ -109,7 +109,7 @@ static const char *bad_input(const struct party *p, int status)
 static void died(struct party *p)
 {
 	struct lockstep *l = p->l;
-	bool closed = !process_gone(p, true), first_of_hosts = l->options->hosts && l->status == EXIT_DONE;
+	bool closed = !process_gone(p, true), first_of_hosts = l->options->virtual_time.hosts && l->status == EXIT_DONE;
 	const char *problem;
 	bool restarts;
 	int status;
@@ -127,7 +127,7 @@ static void died(struct party *p)
 		return;
 	}
 	/* A host keeps its power, so a later crash can still lose what the process left unflushed. */
-	p->killed = l->options->hosts;
+	p->killed = l->options->virtual_time.hosts;
 	if (p->journal && !p->killed)
 		unsynced_forget(p->journal);
 	if (p->end.kind == ROUTER_CLIENT) {
@@ -141,7 +141,7 @@ static void died(struct party *p)
 	}
 	router_exited(&p->end, status, false);
 	words_last(&p->words);
-	restarts = disk_excuse_exit(p, status) || l->options->restart;
+	restarts = disk_excuse_exit(p, status) || l->options->cluster.restart;
 	party_log_exit(p, status, !restarts, restarts);
 	if (restarts)
 		p->restart_ns = l->router.now_ns + p->end.restart_ms * 1000000;
@@ -175,9 +175,9 @@ int party_lose_unsynced(struct party *p)
 	const bool keeps_names = p->crashed_at_call && fault_below(draws, ~p->crashes, 2);
 	const struct unsynced_loss loss = {
 		.extreme = keeps_names ? UNSYNCED_DATA : UNSYNCED_RANDOM,
-		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
-		.only_failed = !p->l->options->lose_unsynced,
-		.lists = p->l->options->virtual_time,   /* the names and times of other programs vary from run to run */
+		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->virtual_time.ext4,
+		.only_failed = !p->l->options->virtual_time.lose_unsynced,
+		.lists = p->l->options->virtual_time.simtime,   /* the names and times of other programs vary from run to run */
 		.now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)),
 		.restored = inodes ? inodes_restored : NULL, .with = inodes,
 	};
@@ -270,7 +270,7 @@ static void act_on_held(struct party *p)
 		memcpy(&len, p->held.at, sizeof(len));
 		buf_add(b, p->held.at + sizeof(len), len + 1);
 		buf_drop(&p->held, sizeof(len) + len + 1);
-	} while (p->held.len && p->l->options->hosts);
+	} while (p->held.len && p->l->options->virtual_time.hosts);
 	act(p, b->at, b->len - 1);
 }
 
@@ -297,7 +297,7 @@ static void kill_processes(struct party *p)
 {
 	bool runs = p->pid && !p->killed;
 
-	if (!p->l->options->hosts || !p->pid) {
+	if (!p->l->options->virtual_time.hosts || !p->pid) {
 		bury(p);
 	} else if (runs) {
 		crash_points_exited(p);
@@ -370,7 +370,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 	}
 	if ((o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME) && p->pid && !p->killed) {
 		/* In the pause, a host has reported only the timers of its network. */
-		if (p->paused && p->l->options->hosts)
+		if (p->paused && p->l->options->virtual_time.hosts)
 			p->wake_shown_ns = 0;
 		p->paused = o->kind == FAULT_ORDER_PAUSE;
 		party_schedule(p);

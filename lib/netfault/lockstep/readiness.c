@@ -25,7 +25,7 @@ void readiness_start(struct lockstep *l)
 	struct readiness *r = &l->readiness;
 	const uint64_t until_ns = l->options->until_ns;
 
-	if (!l->options->ready) {
+	if (!l->options->virtual_time.ready) {
 		start_parties(l, 0, l->parties);
 		return;
 	}
@@ -186,7 +186,7 @@ void readiness_finish(struct lockstep *l)
 	} else if (l->status == EXIT_DONE) {
 		duration_write(limit, l->readiness.limit_ns);
 		failure_warn(FAILURE_INPUT, "", "the cluster is not ready after %s of virtual time: --ready '%s' %s",
-			     limit, l->options->ready, probe_outcome(&l->readiness));
+			     limit, l->options->virtual_time.ready, probe_outcome(&l->readiness));
 	}
 	quote_logs(l);
 	l->status = EXIT_USAGE;

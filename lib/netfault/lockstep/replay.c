@@ -17,7 +17,7 @@ static bool from_client(const struct lockstep *l, struct wire_text src)
 
 void replay_open(struct lockstep *l)
 {
-	const char *path = l->options->replay;
+	const char *path = l->options->faults.replay;
 	struct trace_reader *r;
 	struct trace_event e;
 	struct stat st;

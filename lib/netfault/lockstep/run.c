@@ -53,10 +53,10 @@ uint64_t run_until(const struct lockstep *l)
 /* Once stdin has been sent, answers are waited for a while. */
 static void look_at_end(struct lockstep *l)
 {
-	const bool has_clients = l->options->clients > (l->options->ready ? 1 : 0);
+	const bool has_clients = l->options->topology.clients > (l->options->virtual_time.ready ? 1 : 0);
 
-	if (l->ready.len || l->options->workload || l->input_next < l->input->count || l->clients_left ||
-	    ((l->options->until_ns != FAULT_NEVER || l->options->hosts) && !has_clients))
+	if (l->ready.len || l->options->cluster.workload || l->input_next < l->input->count || l->clients_left ||
+	    ((l->options->until_ns != FAULT_NEVER || l->options->virtual_time.hosts) && !has_clients))
 		return;
 	/* What could not be asked yet: the nodes have their time to begin first. */
 	if (l->router.held.len)
@@ -178,8 +178,8 @@ void run_tick(struct lockstep *l)
 	post_flush(l);
 	if (ticks % FLUSH_TICKS == 0)
 		fault_setup_flush(&l->router.faults);
-	if (l->options->over.show)
-		l->options->over.show(l->options->over.what, l->router.now_ns);
+	if (l->options->trial.over.show)
+		l->options->trial.over.show(l->options->trial.over.what, l->router.now_ns);
 }
 
 static void loop(struct lockstep *l)
@@ -200,11 +200,11 @@ static void loop(struct lockstep *l)
 static void make(struct lockstep *l, size_t i)
 {
 	const struct net_options *o = l->options;
-	const struct net_node *node = i < o->nodes ? &o->node[i] : &o->client[i - o->nodes];
+	const struct net_node *node = i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes];
 	struct party *p = l->heap[i] = &l->party[i];
 
 	*p = (struct party){
-		.end = { .router = &l->router, .kind = i < o->nodes ? ROUTER_NODE : ROUTER_CLIENT, .name = node->name },
+		.end = { .router = &l->router, .kind = i < o->topology.nodes ? ROUTER_NODE : ROUTER_CLIENT, .name = node->name },
 		.l = l, .argv = router_words(o, node), .in = -1, .out = -1, .err = -1, .talk = -1, .place = i,
 		.clock = { .drift = 1 }, .wake_shown_ns = FAULT_NEVER, .restart_ns = FAULT_NEVER, .due_ns = FAULT_NEVER,
 	};
@@ -224,9 +224,9 @@ static void make_all(struct lockstep *l)
 {
 	const struct net_options *o = l->options;
 
-	l->nodes = o->nodes;
-	l->clients_left = o->clients;
-	l->parties = o->nodes + o->clients;
+	l->nodes = o->topology.nodes;
+	l->clients_left = o->topology.clients;
+	l->parties = o->topology.nodes + o->topology.clients;
 	l->party = must_calloc(l->parties, sizeof(*l->party));
 	l->heap = must_calloc(l->parties, sizeof(*l->heap));
 	for (size_t i = 0; i < l->parties; i++)
@@ -298,11 +298,11 @@ static void end_test(struct lockstep *l)
 {
 	const struct net_options *o = l->options;
 
-	if (o->stop)
+	if (o->virtual_time.stop)
 		lockstep_freeze(l);
-	if (o->hosts && l->router.now_ns == l->until_ns)
+	if (o->virtual_time.hosts && l->router.now_ns == l->until_ns)
 		cut_off_clients(l);
-	if (o->hosts && o->fault.nemesis && !l->router.faulted && l->status == EXIT_DONE && !lockstep_was_frozen())
+	if (o->virtual_time.hosts && o->faults.model.nemesis && !l->router.faulted && l->status == EXIT_DONE && !lockstep_was_frozen())
 		run_warn_untested(l, "the nemesis started no fault: lower --every, or raise --calm");
 	if (l->status <= EXIT_NO && !signals_came() && !lockstep_was_frozen())
 		crash_points_warn(l);
@@ -323,12 +323,12 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	};
 	struct lockstep l = { .options = options, .input = input, .until_ns = options->until_ns, .drain_ns = FAULT_NEVER };
 
-	if (options->virtual_time) {
+	if (options->virtual_time.simtime) {
 		aslr_disable();
 		say_when();
 		l.inodes = inodes_open(-1);
 	}
-	if (options->scratch)
+	if (options->virtual_time.scratch)
 		l.directory = scratch_fresh("run");
 	router_open(&l.router, options, &calls, quiet);
 	running = &l;
@@ -341,7 +341,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	if (!l.readiness.waiting)
 		end_test(&l);
 	/* A server cannot shut down cleanly once its network and its clock have stopped. */
-	if (options->hosts)
+	if (options->virtual_time.hosts)
 		process_kill_all(&l);
 	process_end_all(&l);
 	readiness_finish(&l);
@@ -367,7 +367,7 @@ static void clean_up(void)
 /* True if something reads the run's directory, which then has the trace and the output. */
 static bool is_examined(const struct net_options *o)
 {
-	return o->judge || o->keep || o->workload;
+	return o->trial.judge || o->trial.keep || o->cluster.workload;
 }
 
 static void move(const char *from, const char *to)
@@ -382,13 +382,13 @@ static void move(const char *from, const char *to)
  */
 static enum exit_status run_again(struct net_options o, const struct input *input, enum exit_status status)
 {
-	const char *first = o.trace, *second = scratch_path("second/trace");
+	const char *first = o.faults.trace, *second = scratch_path("second/trace");
 	enum exit_status again;
 
 	move("run", "first");
 	if (!is_examined(&o))
-		o.trace = second = scratch_path("trace.2");
-	o.workload = o.again;
+		o.faults.trace = second = scratch_path("trace.2");
+	o.cluster.workload = o.trial.again;
 	again = run_once(&o, input, true);
 	move("run", "second");
 	move("first", "run");
@@ -410,22 +410,22 @@ static enum exit_status run_again(struct net_options o, const struct input *inpu
 static enum exit_status run_judged(struct net_options o, const struct input *input, struct output *traced)
 {
 	/* A run of a search writes its trace only if something will read it. */
-	const bool traces = o.judge || o.keep || o.twice || traced->file || !failure_is_wanted();
+	const bool traces = o.trial.judge || o.trial.keep || o.trial.twice || traced->file || !failure_is_wanted();
 	const int own = is_examined(&o) ? judge_capture() : -1;
 	enum exit_status status;
 
-	o.scratch = true;
-	o.trace = traces ? scratch_path(is_examined(&o) ? "run/trace" : "trace") : "/dev/null";
-	if (o.keep && !o.workload)
+	o.virtual_time.scratch = true;
+	o.faults.trace = traces ? scratch_path(is_examined(&o) ? "run/trace" : "trace") : "/dev/null";
+	if (o.trial.keep && !o.cluster.workload)
 		words_keep(scratch_path("node-logs"), &o);
 	status = run_once(&o, input, false);
 	if (own >= 0)
 		judge_end_capture(own);
 	if (traced->file) {
-		scratch_copy(o.trace, traced->file);
+		scratch_copy(o.faults.trace, traced->file);
 		output_close(traced);
 	}
-	if (o.twice && status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came())
+	if (o.trial.twice && status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came())
 		status = run_again(o, input, status);
 	return judge_all(&o, input, status);
 }
@@ -433,16 +433,16 @@ static enum exit_status run_judged(struct net_options o, const struct input *inp
 enum exit_status lockstep_run(const struct net_options *options)
 {
 	struct net_options o = *options;
-	const bool judged = is_examined(&o) || o.twice;
+	const bool judged = is_examined(&o) || o.trial.twice;
 	struct output traced = { .file = NULL };
 	enum exit_status status;
 	struct input input;
 
-	if (judged && o.trace)
-		output_open(&traced, o.trace);
+	if (judged && o.faults.trace)
+		output_open(&traced, o.faults.trace);
 	/* A search gives each run an empty directory, and keeps the results itself. */
-	if (o.keep && !o.workload)
-		keep_open(o.keep, &o, !failure_is_wanted());
+	if (o.trial.keep && !o.cluster.workload)
+		keep_open(o.trial.keep, &o, !failure_is_wanted());
 	input_read(&input, &o);
 	router_raise_limit();
 	spawn_pin();
@@ -450,11 +450,11 @@ enum exit_status lockstep_run(const struct net_options *options)
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	atexit(clean_up);
 	signals_begin();
-	o.history = o.workload ? scratch_path("run/history") : NULL;
+	o.cluster.history = o.cluster.workload ? scratch_path("run/history") : NULL;
 	status = judged ? run_judged(o, &input, &traced) : run_once(&o, &input, false);
 	if (signals_came())
 		blame_interrupted();
-	if ((status == EXIT_NO || signals_came()) && *failure_record()->hint && !o.workload && !failure_is_wanted())
+	if ((status == EXIT_NO || signals_came()) && *failure_record()->hint && !o.cluster.workload && !failure_is_wanted())
 		warn("hint: %s", failure_record()->hint);
 	input_release(&input);
 	scratch_remove();

@@ -15,16 +15,16 @@ enum { HOSTS_DELAY_NS = 1000000 };
 static void name_groups(struct fault_setup *r, struct fault_options *f)
 {
 	const struct net_options *o = r->options;
-	size_t node = o->nodes;
-	bool some = o->groups || o->proxies;
+	size_t node = o->topology.nodes;
+	bool some = o->topology.groups || o->topology.proxies;
 
-	for (size_t i = 0; i < o->peers; i++)
-		some |= o->peer[i].group;
+	for (size_t i = 0; i < o->topology.peers; i++)
+		some |= o->topology.peer[i].group;
 	f->group = some ? r->group : NULL;
 	for (size_t i = 0; i < NET_TCPS_MAX; i++)
-		r->group[o->nodes + i] = o->groups + 1 + i;
-	for (size_t i = o->groups; i--;)
-		for (size_t left = o->group[i].count; left--;)
+		r->group[o->topology.nodes + i] = o->topology.groups + 1 + i;
+	for (size_t i = o->topology.groups; i--;)
+		for (size_t left = o->topology.group[i].count; left--;)
 			r->group[--node] = i + 1;
 }
 
@@ -32,24 +32,24 @@ static void name_nodes(struct fault_setup *r, struct fault_options *f)
 {
 	const struct net_options *o = r->options;
 
-	for (size_t i = 0; i < o->nodes; i++)
-		r->names[f->node_count++] = o->node[i].name;
-	for (size_t i = 0; i < o->tcps; i++)
-		r->names[f->node_count++] = o->tcp[i].name;
+	for (size_t i = 0; i < o->topology.nodes; i++)
+		r->names[f->node_count++] = o->topology.node[i].name;
+	for (size_t i = 0; i < o->topology.tcps; i++)
+		r->names[f->node_count++] = o->topology.tcp[i].name;
 	f->local_count = f->node_count;
-	for (size_t i = 0; i < o->peers; i++)
-		r->names[f->node_count++] = o->peer[i].name;
+	for (size_t i = 0; i < o->topology.peers; i++)
+		r->names[f->node_count++] = o->topology.peer[i].name;
 	/* The last, as the trace does not list it. */
-	if (o->proxies)
+	if (o->topology.proxies)
 		r->names[f->node_count++] = "client";
 	name_groups(r, f);
-	for (size_t i = 0; i < o->clients; i++)
-		r->clients[f->clients_known_count++] = o->client[i].name;
+	for (size_t i = 0; i < o->topology.clients; i++)
+		r->clients[f->clients_known_count++] = o->topology.client[i].name;
 	for (size_t i = 0; i < SERVICES; i++)
-		if (o->services >> i & 1)
+		if (o->topology.services >> i & 1)
 			r->clients[f->clients_known_count++] = service_name[i];
 	if (!o->lockstep)
-		f->nodes_max = o->nodes + (o->proxies ? NET_TCPS_MAX + 1 : 0) + NET_PEERS_MAX;
+		f->nodes_max = o->topology.nodes + (o->topology.proxies ? NET_TCPS_MAX + 1 : 0) + NET_PEERS_MAX;
 }
 
 static bool known(const struct fault_options *f, const char *name)
@@ -81,50 +81,50 @@ static void name_of_wire(struct fault_setup *r, struct fault_options *f)
 static struct trace *open_trace(const struct net_options *o, const struct fault_options *f)
 {
 	struct trace_header header = {
-		.seed = f->seed, .lockstep = o->lockstep, .nodes = f->nodes, .node_count = f->node_count - o->proxies,
-		.command = o->argv, .options = o->given,
+		.seed = f->seed, .lockstep = o->lockstep, .nodes = f->nodes, .node_count = f->node_count - o->topology.proxies,
+		.command = o->topology.argv, .options = o->faults.given,
 	};
-	struct trace *trace = o->trace ? trace_open(o->trace, &header) : NULL;
+	struct trace *trace = o->faults.trace ? trace_open(o->faults.trace, &header) : NULL;
 
-	if (o->trace && !trace)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", o->trace, strerror(errno));
+	if (o->faults.trace && !trace)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", o->faults.trace, strerror(errno));
 	return trace;
 }
 
 void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t bytes_max)
 {
 	struct traffic_options t = {
-		.fault = o->fault, .cut_at_send = o->cut_at_send, .replay = o->replayed, .bytes_max = bytes_max,
-		.delay_ns = o->hosts ? HOSTS_DELAY_NS : 0, .packets = o->hosts,
+		.fault = o->faults.model, .cut_at_send = o->faults.cut_at_send, .replay = o->faults.replayed, .bytes_max = bytes_max,
+		.delay_ns = o->virtual_time.hosts ? HOSTS_DELAY_NS : 0, .packets = o->virtual_time.hosts,
 	};
 	const char *why;
 	size_t bad;
 
-	*r = (struct fault_setup){ .options = o, .seed = o->fault.seed, .replay = o->replayed };
+	*r = (struct fault_setup){ .options = o, .seed = o->faults.model.seed, .replay = o->faults.replayed };
 	t.fault.nodes = r->names;
 	t.fault.clients_known = r->clients;
-	t.fault.server_first = o->nodes;
-	t.fault.server_count = o->tcps;
-	t.fault.clients |= !o->nodes && !o->peers;
+	t.fault.server_first = o->topology.nodes;
+	t.fault.server_count = o->topology.tcps;
+	t.fault.clients |= !o->topology.nodes && !o->topology.peers;
 	t.fault.open = net_is_wire(o);
 	t.fault.skew = o->lockstep;
-	t.fault.disks = o->hosts;
+	t.fault.disks = o->virtual_time.hosts;
 	if (net_is_wire(o))
 		name_of_wire(r, &t.fault);
 	else
 		name_nodes(r, &t.fault);
 	t.trace = r->trace = open_trace(o, &t.fault);
-	if (o->chain) {
-		t.chain = r->chain = chain_new(&t.fault, o->chain);
+	if (o->faults.chain) {
+		t.chain = r->chain = chain_new(&t.fault, o->faults.chain);
 		t.fault.nemesis = 0;
 	}
 	r->traffic = traffic_new(&t, &bad, &why);
 	if (!r->traffic && !why)
 		die(EXIT_SYSTEM, "no memory");
 	if (!r->traffic && r->replay)
-		die(EXIT_DATA, "%s: its fault %zu: %s", o->replay, bad + 1, why);
+		die(EXIT_DATA, "%s: its fault %zu: %s", o->faults.replay, bad + 1, why);
 	if (!r->traffic)
-		net_wrong_order(&o->place[bad], why);
+		net_wrong_order(&o->faults.place[bad], why);
 }
 
 static void tell_failure(struct fault_setup *r, int failed)
@@ -132,7 +132,7 @@ static void tell_failure(struct fault_setup *r, int failed)
 	if (!failed || r->failed)
 		return;
 	r->failed = true;
-	failure_warn(FAILURE_SYSTEM, "", "cannot write '%s': %s", r->options->trace, strerror(errno));
+	failure_warn(FAILURE_SYSTEM, "", "cannot write '%s': %s", r->options->faults.trace, strerror(errno));
 }
 
 void fault_setup_flush(struct fault_setup *r)

@@ -117,13 +117,13 @@ static void make_children(struct net *n)
 {
 	const struct net_options *o = n->options;
 
-	n->child = must_calloc(o->nodes, sizeof(*n->child));
-	for (; n->children < o->nodes; n->children++) {
+	n->child = must_calloc(o->topology.nodes, sizeof(*n->child));
+	for (; n->children < o->topology.nodes; n->children++) {
 		struct child *c = &n->child[n->children];
 
-		c->argv = router_words(o, &o->node[n->children]);
+		c->argv = router_words(o, &o->topology.node[n->children]);
 		c->port.net = n;
-		c->port.end = (struct router_end){ .kind = ROUTER_NODE, .name = o->node[n->children].name };
+		c->port.end = (struct router_end){ .kind = ROUTER_NODE, .name = o->topology.node[n->children].name };
 		router_add(&n->router, &c->port.end);
 	}
 }
@@ -162,7 +162,7 @@ static void on_show(void *owner)
 	struct net *n = owner;
 
 	net_update_clock(&n->router);
-	n->options->over.show(n->options->over.what, n->router.now_ns);
+	n->options->trial.over.show(n->options->trial.over.what, n->router.now_ns);
 }
 
 static struct net *open_net(const struct net_options *options)
@@ -181,10 +181,10 @@ static struct net *open_net(const struct net_options *options)
 	n->descriptors = router_raise_limit();
 	open_loop(n);
 	restricted_open(n);
-	if (options->proxies)
+	if (options->topology.proxies)
 		tcp_open(n);
 	client_listen(n);
-	if (options->proxies)
+	if (options->topology.proxies)
 		tcp_start(n);
 	make_children(n);
 	peer_open_all(n);
@@ -217,7 +217,7 @@ enum exit_status net_run(const struct net_options *options)
 		start_children(n);
 		net_scheduler_turn(n);  /* a file is read before the first turn ends */
 	}
-	if (options->over.show)
+	if (options->trial.over.show)
 		timer_set(&show, &n->loop, SHOW_MS, true, on_show, n);
 	if (!n->ending || n->alive)
 		uv_run(&n->loop, UV_RUN_DEFAULT);
@@ -229,14 +229,14 @@ enum exit_status net_run(const struct net_options *options)
 	peer_close_all(n);
 	net_scheduler_stop(n);
 	/* Nobody waits for what the nodes send to each other while they are being stopped. */
-	if (options->workload || n->signal)
+	if (options->cluster.workload || n->signal)
 		n->router.lost[LOSS_DOWN] = n->lost_down;
 	bounds_log_closed(n);
 	status = router_close(&n->router, n->status);
 	sig = n->signal;
 	free_net(n);
-	if (options->over.judge)
-		status = options->over.judge(options->over.what, NULL, status);
+	if (options->trial.over.judge)
+		status = options->trial.over.judge(options->trial.over.what, NULL, status);
 	if (sig) {
 		signal(sig, SIG_DFL);
 		raise(sig);

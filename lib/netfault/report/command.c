@@ -38,9 +38,9 @@ static bool put_plan(struct report *r, const struct net_options *o, const char *
 	char name[32];
 	bool written;
 
-	for (size_t i = 0; i < o->fault.order_count; i++)
-		if (o->place[i].file && !strcmp(o->place[i].file, strcmp(file, "-") ? file : "<stdin>")) {
-			plan_print(&plan, &o->fault.orders[i], true);
+	for (size_t i = 0; i < o->faults.model.order_count; i++)
+		if (o->faults.place[i].file && !strcmp(o->faults.place[i].file, strcmp(file, "-") ? file : "<stdin>")) {
+			plan_print(&plan, &o->faults.model.orders[i], true);
 			buf_putc(&plan, '\n');
 		}
 	snprintf(name, sizeof(name), "plan.%d", number);
@@ -68,18 +68,18 @@ bool report_command(struct report *r, const struct net_options *o, const struct 
 	int plans = 0;
 
 	report_put_directory(r);
-	buf_printf(b, o->replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->fault.seed);
-	if (o->replay && is_transient(o->replay))
+	buf_printf(b, o->faults.replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->faults.model.seed);
+	if (o->faults.replay && is_transient(o->faults.replay))
 		put_path(r, path_of(r->kept, keep_name(r->directory, "trace").s));
-	else if (o->replay)
-		buf_put_shell_word(b, o->replay);
-	for (const char *const *word = o->given; *word; word++)
-		if (word != o->given && !strcmp(word[-1], "--plan") && is_transient(*word))
+	else if (o->faults.replay)
+		buf_put_shell_word(b, o->faults.replay);
+	for (const char *const *word = o->faults.given; *word; word++)
+		if (word != o->faults.given && !strcmp(word[-1], "--plan") && is_transient(*word))
 			written &= put_plan(r, o, *word, ++plans);
 		else
 			buf_put_shell_word(b, strcmp(*word, "--node") ? *word : "-n");
-	buf_puts(b, o->argv ? " --" : "");
-	for (char *const *word = o->argv; word && *word; word++)
+	buf_puts(b, o->topology.argv ? " --" : "");
+	for (char *const *word = o->topology.argv; word && *word; word++)
 		buf_put_shell_word(b, *word);
 	buf_puts(b, input ? " <" : r->hosts ? "" : " </dev/null");
 	return (!input || put_copy(r, "input", input)) && written;

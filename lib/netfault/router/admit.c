@@ -59,7 +59,7 @@ static void put_nodes(struct buf *b, const struct router *r)
 /* Lists the local and the remote groups. When "*" is ambiguous, every node is in one of them. */
 static void put_groups(struct buf *b, const struct router *r)
 {
-	size_t here = r->options->groups, count = here + r->nodes - r->here;
+	size_t here = r->options->topology.groups, count = here + r->nodes - r->here;
 
 	buf_puts(b, count <= NAMED_MAX ? ": " : "");
 	for (size_t i = 0; i < count; i++)

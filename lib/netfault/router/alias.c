@@ -15,7 +15,7 @@ enum { TAG_BYTES = 17, STEM_BYTES_MAX = WIRE_NAME_BYTES_MAX - TAG_BYTES };
 /* A fault selects messages by the names in them, not by the process that has sent them. */
 static void warn_of_missed_fault(struct router_end *from, struct wire_text src)
 {
-	const struct fault_options *faults = &from->router->options->fault;
+	const struct fault_options *faults = &from->router->options->faults.model;
 
 	if (from->kind != ROUTER_CLIENT || !from->name || from->has_other_name || wire_text_is(src, from->name))
 		return;

@@ -38,7 +38,7 @@ static void send_init(struct router_end *e)
 	buf_printf(line, "\"type\":\"init\",\"msg_id\":%d,\"node_id\":", INIT_MSG_ID);
 	wire_put_string(line, e->name, strlen(e->name));
 	buf_printf(line, ",\"node_ids\":%.*s", (int)e->in->members.len, e->in->members.at);
-	if (!r->options->maelstrom && e->initialized && (r->nodes > r->here || r->options->peers))
+	if (!r->options->cluster.maelstrom && e->initialized && (r->nodes > r->here || r->options->topology.peers))
 		buf_puts(line, ",\"restarted\":true");
 	router_siblings_start(e, line);
 	wire_end(line);
@@ -54,12 +54,12 @@ void router_started(struct router_end *e)
 	e->hinted_ns = FAULT_NEVER;
 	if (r->faults.trace)
 		trace_start(traffic_trace(r->faults.traffic), r->now_ns, e->name);
-	if (r->options->hosts)
+	if (r->options->virtual_time.hosts)
 		return;
 	send_init(e);
 	e->ready = false;
 	router_hold_init(e, false);
-	r->unready += r->options->maelstrom;
+	r->unready += r->options->cluster.maelstrom;
 }
 
 void router_exited(struct router_end *e, int status, bool requested)
@@ -67,10 +67,10 @@ void router_exited(struct router_end *e, int status, bool requested)
 	struct router *r = e->router;
 
 	router_update_clock(r);
-	if (!requested && !r->options->restart && !e->ready)
+	if (!requested && !r->options->cluster.restart && !e->ready)
 		router_no_init(e, "ended before it answered its init");
-	else if (!requested && !r->options->restart && r->options->workload)
-		maelstrom_failed(r->options->workload, r->now_ns, e->name, "ended by itself");
+	else if (!requested && !r->options->cluster.restart && r->options->cluster.workload)
+		maelstrom_failed(r->options->cluster.workload, r->now_ns, e->name, "ended by itself");
 	router_is_ready(e);
 	router_siblings_exit(e, status, requested);
 	e->last_exit.has_happened = true;
@@ -87,7 +87,7 @@ static bool is_starting(const struct router_end *e)
 {
 	enum { START_NS = 100000000 };
 
-	return e->kind == ROUTER_NODE && !e->router->options->hosts ? !e->initialized : e->router->now_ns < START_NS;
+	return e->kind == ROUTER_NODE && !e->router->options->virtual_time.hosts ? !e->initialized : e->router->now_ns < START_NS;
 }
 
 void router_log_exit(struct router_end *e, int status, bool fails, bool restarts)
@@ -132,7 +132,7 @@ void router_down(struct router_end *gone, bool everywhere)
 {
 	struct router *r = gone->router;
 
-	for (size_t i = 0; i < r->nodes && !r->options->no_hints && gone->in; i++) {
+	for (size_t i = 0; i < r->nodes && !r->options->cluster.no_hints && gone->in; i++) {
 		struct router_end *e = r->listed[i];
 
 		if (!e->up || e == gone || e->in != gone->in || (e->kind == ROUTER_PEER && !everywhere))
@@ -160,8 +160,8 @@ static void apply_orders(struct router *r, const struct fault_out *out)
 		size_t len;
 
 		r->faulted |= o->kind != FAULT_ORDER_CALM;
-		if (o->kind == FAULT_ORDER_CALM && r->options->workload)
-			maelstrom_recovered(r->options->workload);
+		if (o->kind == FAULT_ORDER_CALM && r->options->cluster.workload)
+			maelstrom_recovered(r->options->cluster.workload);
 		if (o->kind < FAULT_ORDER_CRASH || o->kind == FAULT_ORDER_CALM || !name)
 			continue;               /* a network fault, already applied */
 		for (; *name; name += len + (name[len] != '\0')) {
@@ -243,7 +243,7 @@ static uint64_t next_step(const struct router *r)
 /* As in Maelstrom, faults start only after all nodes are ready. */
 uint64_t router_faults_due(const struct router *r)
 {
-	if (r->options->maelstrom && !r->all_ready)
+	if (r->options->cluster.maelstrom && !r->all_ready)
 		return FAULT_NEVER;
 	return least(next_deadline(r), next_step(r));
 }
@@ -264,8 +264,8 @@ void router_release_faults(struct router *r)
 void router_faults(struct router *r)
 {
 	(void)advance(r);
-	if (next_step(r) <= r->now_ns && chain_step(r->faults.chain, r) && r->options->workload)
-		maelstrom_recovered(r->options->workload);
+	if (next_step(r) <= r->now_ns && chain_step(r->faults.chain, r) && r->options->cluster.workload)
+		maelstrom_recovered(r->options->cluster.workload);
 }
 
 /* --- From nodes --- */
@@ -284,8 +284,8 @@ void router_handle_init_reply(struct router_end *node, const char *text, size_t 
 	if (wire_text_is(line.type, "init_ok")) {
 		node->initialized = true;
 		router_is_ready(node);
-		if (r->options->workload)
-			maelstrom_node_started(r->options->workload, r->now_ns, node->name);
+		if (r->options->cluster.workload)
+			maelstrom_node_started(r->options->cluster.workload, r->now_ns, node->name);
 	}
 	if (!wire_text_is(line.type, "error") || !wire_u64(&line.in_reply_to, &msg_id) || msg_id != INIT_MSG_ID)
 		return;

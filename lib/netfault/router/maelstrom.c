@@ -43,10 +43,10 @@ void router_no_init(struct router_end *e, const char *how)
 {
 	struct router *r = e->router;
 
-	if (!r->options->maelstrom)
+	if (!r->options->cluster.maelstrom)
 		return;
-	if (r->options->workload)
-		maelstrom_failed(r->options->workload, r->now_ns, e->name, how);
+	if (r->options->cluster.workload)
+		maelstrom_failed(r->options->cluster.workload, r->now_ns, e->name, how);
 	for (size_t i = 0; i < r->here; i++)
 		r->node[i]->init_by_ns = FAULT_NEVER;
 	r->calls->end(r, EXIT_NO);
@@ -85,7 +85,7 @@ void router_is_ready(struct router_end *e)
 {
 	struct router *r = e->router;
 
-	if (!r->options->maelstrom || e->ready)
+	if (!r->options->cluster.maelstrom || e->ready)
 		return;
 	e->ready = true;
 	r->all_ready |= !--r->unready;
@@ -111,7 +111,7 @@ void router_hint_no_reply(struct router *r)
 {
 	router_update_clock(r);
 	/* In real time, a node may just be slow to start. */
-	if (r->options->maelstrom || r->options->hosts || (r->now_ns < second_ns && !r->options->lockstep))
+	if (r->options->cluster.maelstrom || r->options->virtual_time.hosts || (r->now_ns < second_ns && !r->options->lockstep))
 		return;
 	for (size_t i = 0; i < r->here && !r->hinted_maelstrom; i++) {
 		if (r->node[i]->initialized || !r->node[i]->up)

@@ -72,7 +72,7 @@ static int by_name(const void *a, const void *b)
 /* Sorts the nodes, and decides what "*" means. If all nodes are in one group, it means that group. */
 static void nodes_changed(struct router *r)
 {
-	size_t groups = r->options->groups;
+	size_t groups = r->options->topology.groups;
 	bool others = r->single.count;
 
 	/* Sorting makes all hosts send the same node_ids, whatever the order of their options. */
@@ -94,7 +94,7 @@ static void nodes_changed(struct router *r)
 static struct router_group *group_of(struct router *r, const struct router_end *e)
 {
 	struct router_end **at = &r->node[r->nodes];
-	size_t i = r->options->groups;
+	size_t i = r->options->topology.groups;
 
 	if (e->group)
 		return NULL;
@@ -141,10 +141,10 @@ bool net_is_member(const struct net_options *o, const char *name)
 {
 	size_t len = strlen(name);
 
-	for (const char *list = o->members; list; list = strchr(list, ','), list += list != NULL)
+	for (const char *list = o->topology.members; list; list = strchr(list, ','), list += list != NULL)
 		if (!strncmp(list, name, len) && (!list[len] || list[len] == ','))
 			return true;
-	return !o->members;
+	return !o->topology.members;
 }
 
 void router_add(struct router *r, struct router_end *e)
@@ -155,11 +155,11 @@ void router_add(struct router *r, struct router_end *e)
 	if (!add(r, e))
 		die(EXIT_USAGE, "'%s' cannot be the name of a node", e->name);
 	r->here += e->kind == ROUTER_NODE;
-	if (r->nodes < o->nodes + o->peers)
+	if (r->nodes < o->topology.nodes + o->topology.peers)
 		return;
 	nodes_changed(r);
 	list_members(r, &r->single);
-	for (size_t i = 0; i < o->groups; i++)
+	for (size_t i = 0; i < o->topology.groups; i++)
 		list_members(r, &r->group[i]);
 }
 
@@ -218,7 +218,7 @@ static char *fill_in(const char *word, const char *name)
 char **router_words(const struct net_options *o, const struct net_node *node)
 {
 	const char *shell[] = { "/bin/sh", "-c", node->command, NULL };
-	const char *const *words = node->command ? shell : (const char *const *)o->argv;
+	const char *const *words = node->command ? shell : (const char *const *)o->topology.argv;
 	size_t count = 0;
 	char **argv;
 
@@ -253,14 +253,14 @@ size_t router_raise_limit(void)
 static void open_groups(struct router *r)
 {
 	const struct net_options *o = r->options;
-	struct router_end **node = r->node + o->nodes;
+	struct router_end **node = r->node + o->topology.nodes;
 
-	r->group = must_calloc(o->groups + 1, sizeof(*r->group));
-	for (size_t i = o->groups; i--;) {
+	r->group = must_calloc(o->topology.groups + 1, sizeof(*r->group));
+	for (size_t i = o->topology.groups; i--;) {
 		struct router_group *g = &r->group[i];
 
-		g->end = (struct router_end){ .router = r, .kind = ROUTER_GROUP, .name = o->group[i].name, .group = true };
-		g->count = o->group[i].count;
+		g->end = (struct router_end){ .router = r, .kind = ROUTER_GROUP, .name = o->topology.group[i].name, .group = true };
+		g->count = o->topology.group[i].count;
 		g->node = node -= g->count;
 		if (!names_put(&r->names, g->end.name, strlen(g->end.name), &g->end))
 			die(EXIT_USAGE, "'%s' cannot be the name of a group", g->end.name);
@@ -271,9 +271,9 @@ static void open_groups(struct router *r)
 void router_open(struct router *r, const struct net_options *o, const struct router_calls *calls, bool quiet)
 {
 	bool wire = net_is_wire(o);
-	uint64_t seed = o->fault.seed;
+	uint64_t seed = o->faults.model.seed;
 
-	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet, .all_ready = !o->nodes };
+	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet, .all_ready = !o->topology.nodes };
 	r->held_bytes_max = o->queue_bytes_max;
 	failure_clock(&r->now_ns);
 	/* A wire applies backpressure instead of dropping lines, so it needs no limit. */
@@ -305,7 +305,7 @@ static void log_losses(struct router *r)
 
 	r->lost[LOSS_QUEUE] += r->faults.traffic->overflowed;
 	/* Packets to a host that is down are part of a normal run. */
-	if (r->options->hosts)
+	if (r->options->virtual_time.hosts)
 		r->lost[LOSS_DOWN] = r->lost[LOSS_LEFT] = 0;
 	for (int i = 0; i < LOSSES; i++)
 		if (r->lost[i] && why[i])
@@ -326,7 +326,7 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 	}
 	names_release(&r->names);
 	buf_release(&r->single.members);
-	for (size_t i = 0; i < r->options->groups; i++)
+	for (size_t i = 0; i < r->options->topology.groups; i++)
 		buf_release(&r->group[i].members);
 	free(r->group);
 	router_builtin_close(r);

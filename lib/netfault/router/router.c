@@ -59,7 +59,7 @@ enum router_loss router_deliver(struct router_end *to, struct router_end *from, 
 		buf_add(to->inbox, lines, len);
 		return ROUTER_DELIVERED;
 	}
-	if (r->options->maelstrom && to->kind == ROUTER_NODE)
+	if (r->options->cluster.maelstrom && to->kind == ROUTER_NODE)
 		lines = router_number(r, lines, &len);
 	return r->calls->put(to, from, lines, len);
 }
@@ -286,7 +286,7 @@ static void no_message(struct router_end *from, const char *line, size_t len, co
 	struct buf why = { 0 };
 
 	buf_puts(&why, error);
-	if (len && from->router->options->maelstrom && from->kind == ROUTER_NODE && !from->malformed) {
+	if (len && from->router->options->cluster.maelstrom && from->kind == ROUTER_NODE && !from->malformed) {
 		buf_puts(&why, ": '");
 		buf_excerpt(&why, line, len, EXCERPT_BYTES);
 		buf_puts(&why, *line == '{' ? "'" : "'; print log messages to standard error");

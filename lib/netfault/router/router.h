@@ -387,7 +387,7 @@ static inline struct buf *router_blank(struct buf *b)
 /* Returns the src of init messages. */
 static inline const char *router_init_from(const struct router *r)
 {
-	return r->options->maelstrom ? "c0" : "net";
+	return r->options->cluster.maelstrom ? "c0" : "net";
 }
 
 static inline bool router_owns(const struct router_end *e, struct wire_text name)

@@ -183,10 +183,10 @@ void isolation_check(const struct net_options *o)
 		warn("this system forbids namespaces, so hosts share /tmp, /var/tmp, /run, /dev/shm, IPC keys and Unix "
 		     "socket names with the machine, and see the real working directory; in Docker, "
 		     "'docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined' allows them");
-	for (char *const *word = o->argv; word && *word; word++)
+	for (char *const *word = o->topology.argv; word && *word; word++)
 		scan_text(&mentions, *word, SCRIPT_DEPTH);
-	for (size_t i = 0; i < o->nodes + o->clients; i++) {
-		const char *command = i < o->nodes ? o->node[i].command : o->client[i - o->nodes].command;
+	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++) {
+		const char *command = i < o->topology.nodes ? o->topology.node[i].command : o->topology.client[i - o->topology.nodes].command;
 
 		scan_text(&mentions, command ? command : "", SCRIPT_DEPTH);
 	}
@@ -298,11 +298,11 @@ const char *isolation_open(struct party *p)
 	for (char *rest = scratch_text("%s", getenv("PATH") ? getenv("PATH") : ""); rest;)
 		add_programs(strsep(&rest, ":"));
 	for (size_t i = 0; i < p->l->parties; i++) {
-		char **given = router_words(o, i < o->nodes ? &o->node[i] : &o->client[i - o->nodes]);
+		char **given = router_words(o, i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes]);
 
 		for (size_t k = 0; given[k]; k++) {
 			free(p[i].argv[k]);
-			p[i].argv[k] = k || !access(*given, X_OK) ? rewrite(given[k], k > 0, o->judge ? o->judge : "") :
+			p[i].argv[k] = k || !access(*given, X_OK) ? rewrite(given[k], k > 0, o->trial.judge ? o->trial.judge : "") :
 				must_strdup(*given);
 		}
 		router_free_words(given);

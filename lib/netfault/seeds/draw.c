@@ -79,7 +79,7 @@ static void choose_chain(const struct net_setup *o, struct rng *rng, struct reci
 	recipe_add(r, "fault-chain", number);
 	recipe_set_default(r, "rate", rate[rng_below(rng, 4)]);
 	/* A node that is cut off holds its requests, and must still get more. But kafka's checks follow each client. */
-	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->options.nodes, 1)));
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->options.topology.nodes, 1)));
 	if (strcmp(maelstrom_workload_name(o->workload.workload), "kafka") != 0)
 		recipe_set_default(r, "clients", number);
 	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
@@ -89,7 +89,7 @@ static void choose_chain(const struct net_setup *o, struct rng *rng, struct reci
 
 static void choose_nemesis(const struct net_setup *o, bool chains, struct recipe *r)
 {
-	const struct fault_options *fault = &o->options.fault;
+	const struct fault_options *fault = &o->options.faults.model;
 	struct rng rng = { fault_stream(r->seed, "seeds", "", 0, "", 0), 0 };
 	char every[DURATION_BYTES];
 	struct buf kinds = { 0 };
@@ -112,7 +112,7 @@ static bool sets_delay(const struct net_setup *o)
 	for (size_t i = 0; i < o->orders; i++)
 		if (o->order[i].settings.set & FAULT_SET_DELAY)
 			return true;
-	return o->options.fault.settings.set & FAULT_SET_DELAY;
+	return o->options.faults.model.settings.set & FAULT_SET_DELAY;
 }
 
 /* With the hosts' constant 1 ms, requests never overtake each other, and a reply rarely beats a flush.  Odd seeds keep it. */
@@ -173,7 +173,7 @@ static void embed_plans(struct recipe *r, const struct net_setup *net)
 
 struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 {
-	struct recipe r = { .seed = seed, .argv = o->net->options.argv }, drawn = { .argv = NULL };
+	struct recipe r = { .seed = seed, .argv = o->net->options.topology.argv }, drawn = { .argv = NULL };
 	char number[32];
 
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)seed);
@@ -192,7 +192,7 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	if (o->draw)
 		run_draw_command(o, number, &drawn);
 	choose_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
-	if (o->net->options.hosts && !sets_delay(o->net) && !recipe_find(&drawn, "delay"))
+	if (o->net->options.virtual_time.hosts && !sets_delay(o->net) && !recipe_find(&drawn, "delay"))
 		choose_delay(&r);
 	buf_add(&r.words, drawn.words.at, drawn.words.len);
 	buf_add(&r.plan, drawn.plan.at, drawn.plan.len);

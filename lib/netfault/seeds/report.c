@@ -18,7 +18,7 @@ enum { NAME_BYTES = 32 };
 
 static bool keeps_nothing(const struct net_options *o, const struct recipe *r)
 {
-	return recipe_find(r, "workload") && o->keep && !strcmp(o->keep, "/dev/null");
+	return recipe_find(r, "workload") && o->trial.keep && !strcmp(o->trial.keep, "/dev/null");
 }
 
 /* Returns the directory of --keep, or a new one: seed-7, or seed-7.2 if seed-7 exists.  The caller frees the name. */
@@ -27,11 +27,11 @@ static char *make_directory(const struct net_options *o, const struct recipe *r)
 	char name[NAME_BYTES], *made;
 	struct buf printed = { 0 };
 
-	if (o->keep) {
-		if (!keeps_nothing(o, r) && !shell_reads(NULL, "mkdir -p -- \"$0\"", o->keep, &printed))
-			warn("cannot create '%s'", o->keep);
+	if (o->trial.keep) {
+		if (!keeps_nothing(o, r) && !shell_reads(NULL, "mkdir -p -- \"$0\"", o->trial.keep, &printed))
+			warn("cannot create '%s'", o->trial.keep);
 		buf_release(&printed);
-		return must_strdup(o->keep);
+		return must_strdup(o->trial.keep);
 	}
 	snprintf(name, sizeof(name), "seed-%ju", (uintmax_t)r->seed);
 	made = path_make_new(name);
@@ -253,7 +253,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	const bool keeps = !keeps_nothing(o, r);
 	char *directory = make_directory(o, r);
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
-			       .hosts = o->hosts };
+			       .hosts = o->virtual_time.hosts };
 	struct verdict repeated = { .status = 0 };
 	const struct verdict *v = first;
 	bool has_files, complete;
@@ -268,7 +268,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	page.unrepeatable = *v->failure.unrepeatable ? v->failure.unrepeatable : first->failure.unrepeatable;
 	if (has_files)
 		explain(&page, r, v);
-	prepend_shrunk(&page, s, o->hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
+	prepend_shrunk(&page, s, o->virtual_time.hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
 	complete = has_files && (!keeps || write_page(&page, r, v));
 	if (page.directory != directory)
 		complete &= keep_publish();

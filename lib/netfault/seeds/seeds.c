@@ -135,7 +135,7 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	int input;
 
 	/* The pool blocks the stop signals, so a read after it opens could not be interrupted. */
-	input = o->net->options.hosts ? -1 : read_input();
+	input = o->net->options.virtual_time.hosts ? -1 : read_input();
 	pool_open(&pool, o->jobs);
 	pool.input = input;
 	pool.on_stop = on_stop;

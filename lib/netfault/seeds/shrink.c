@@ -464,7 +464,7 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	pool->started_ns = monotonic_ns();
 	pool->until_ns = pool->started_ns + o->shrink_ns;
 	s.base = recipe_copy(r);
-	s.load_ns = o->net->options.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
+	s.load_ns = o->net->options.virtual_time.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
 	again = record(&s, r);
 	shrunk.before = size_of(&s);
 	shrunk.reduced = again && fails_as_plan(&s, r);

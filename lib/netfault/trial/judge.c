@@ -146,21 +146,21 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	bool killed;
 	int status;
 
-	setenv("FAULTLINE_SEED", scratch_text("%ju", (uintmax_t)o->fault.seed), 1);
-	status = run_there(directory, judge_paths(o->judge, directory), "judge", output);
+	setenv("FAULTLINE_SEED", scratch_text("%ju", (uintmax_t)o->faults.model.seed), 1);
+	status = run_there(directory, judge_paths(o->trial.judge, directory), "judge", output);
 	printed = *output;
 	if (!status || signals_came())
 		return EXIT_DONE;
 	blame_output(printed, strlen(printed));
 	blame_exit(status, printed, false);
-	why = why_not_run(o->judge, directory, status, printed);
+	why = why_not_run(o->trial.judge, directory, status, printed);
 	if (why) {
-		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->judge, why);
+		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->trial.judge, why);
 		return blame_settle(EXIT_USAGE);
 	}
 	/* lincheck has run out of time or memory.  A client that was cut off remains the failure. */
 	why = find_line(printed, (const char *[]){ "(^|: )unknown: ", NULL });
-	if (why && WEXITSTATUS(status) == EXIT_SYSTEM && strstr(o->judge, "lincheck") &&
+	if (why && WEXITSTATUS(status) == EXIT_SYSTEM && strstr(o->trial.judge, "lincheck") &&
 	    failure_record()->source != FAILURE_CUT_OFF) {
 		failure_warn(FAILURE_STUCK, "", "the judge has reached no verdict: %s", why);
 		return blame_settle(EXIT_SYSTEM);
@@ -178,9 +178,9 @@ static bool copy_to_stage(const struct net_options *o, const char *directory, co
 	char *printed;
 
 	/* A workload writes its logs to the destination. */
-	if (!run_there(directory, o->workload ? "cp -R . \"$0\"" : "cp -R . ../node-logs \"$0\"", to, &printed))
+	if (!run_there(directory, o->cluster.workload ? "cp -R . \"$0\"" : "cp -R . ../node-logs \"$0\"", to, &printed))
 		return true;
-	failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->keep,
+	failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->trial.keep,
 		     *printed ? strsep(&printed, "\n") : "cp has failed");
 	return false;
 }
@@ -190,7 +190,7 @@ static void put_verdict(struct report *r, const struct net_options *o, char *jud
 	const struct failure *f = failure_record();
 	const char *last = NULL;
 
-	buf_printf(&r->verdict, "seed %ju %s", (uintmax_t)o->fault.seed,
+	buf_printf(&r->verdict, "seed %ju %s", (uintmax_t)o->faults.model.seed,
 		   r->failed ? "fails: " : lockstep_was_frozen() ? "was stopped by --stop" : "passes");
 	if (!r->failed)
 		return;
@@ -209,7 +209,7 @@ static bool write_report(const struct net_options *o, const char *stage, const s
 {
 	const struct failure *f = failure_record();
 	struct report r = {
-		.directory = stage, .kept = o->keep, .failed = failed, .virtual_time = true, .hosts = o->hosts,
+		.directory = stage, .kept = o->trial.keep, .failed = failed, .virtual_time = true, .hosts = o->virtual_time.hosts,
 		.at_ns = failed ? f->at_ns : 0, .unrepeatable = f->unrepeatable,
 	};
 	bool written;
@@ -218,7 +218,7 @@ static bool write_report(const struct net_options *o, const char *stage, const s
 	put_verdict(&r, o, judge_output);
 	written = report_command(&r, o, input->count ? &input->text : NULL);
 	buf_puts(&r.rows, failed ? "" : f->rows);
-	report_explain_judged(&r, o->judge, f);
+	report_explain_judged(&r, o->trial.judge, f);
 	written &= report_write(&r, true);
 	report_release(&r);
 	return written;
@@ -229,19 +229,19 @@ static bool is_kept(const struct net_options *o, enum exit_status status)
 {
 	if (failure_is_staged())
 		return status == EXIT_NO && !signals_came();
-	return o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came() || lockstep_was_frozen());
+	return o->trial.keep && (o->trial.over.judge ? status != EXIT_USAGE : !signals_came() || lockstep_was_frozen());
 }
 
 static enum exit_status keep_run(const struct net_options *o, const struct input *input, enum exit_status status,
 				 char *judge_output)
 {
 	/* A workload and a search write their own reports. */
-	const bool reports = !o->workload && !failure_is_wanted() && status <= EXIT_NO;
+	const bool reports = !o->cluster.workload && !failure_is_wanted() && status <= EXIT_NO;
 	const char *stage = keep_stage();
 	bool complete;
 
 	if (!stage) {
-		failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->keep, strerror(errno));
+		failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->trial.keep, strerror(errno));
 		return EXIT_SYSTEM;
 	}
 	complete = copy_to_stage(o, scratch_path("run"), stage) &&
@@ -257,12 +257,12 @@ enum exit_status judge_all(const struct net_options *o, const struct input *inpu
 	/* What a client recorded before it was cut off can already prove a violation. */
 	const bool judged = status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF;
 
-	if (o->judge && judged && !signals_came() && !lockstep_was_frozen()) {
+	if (o->trial.judge && judged && !signals_came() && !lockstep_was_frozen()) {
 		enum exit_status verdict = judge(o, directory, &output);
 
 		status = verdict == EXIT_DONE ? status : verdict;
 	}
-	if (o->over.judge)
-		status = o->over.judge(o->over.what, directory, status);
+	if (o->trial.over.judge)
+		status = o->trial.over.judge(o->trial.over.what, directory, status);
 	return is_kept(o, status) ? keep_run(o, input, status, output) : status;
 }

@@ -44,7 +44,7 @@ static bool is_empty(const char *directory)
 /* Creates the directory of --keep, or one named after the workload: broadcast, broadcast.2 and so on. */
 static void make(struct trial *t)
 {
-	const char *keep = t->net.keep;
+	const char *keep = t->net.trial.keep;
 
 	t->directory = keep ? must_strdup(keep) : path_make_new(t->name);
 	t->made = keep ? !mkdir(keep, 0777) : t->directory != NULL;
@@ -89,13 +89,13 @@ static void run_in(struct net_options *o, const char *directory)
 
 	scratch_home();
 	scratch_words(argv);
-	o->argv = argv;
-	o->directory = directory;
+	o->topology.argv = argv;
+	o->real_time.directory = directory;
 }
 
 void output_dir_open(struct trial *t)
 {
-	bool kept = !t->net.keep || strcmp(t->net.keep, nothing) != 0;
+	bool kept = !t->net.trial.keep || strcmp(t->net.trial.keep, nothing) != 0;
 
 	if (kept) {
 		make(t);
@@ -106,14 +106,14 @@ void output_dir_open(struct trial *t)
 		t->directory = make_temporary();
 		t->made = t->was_empty = true;
 	}
-	t->net.keep = kept ? t->directory : NULL;
+	t->net.trial.keep = kept ? t->directory : NULL;
 	if (t->net.lockstep)
 		return;
 	run_in(&t->net, t->directory);
 	blame_watch(t->directory, "give --keep a directory with more room");
 	t->history = path_of(t->directory, "history");
 	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
-	kept |= t->net.fault.nemesis || t->net.fault.order_count || t->net.fault.settings.set || t->net.replay;
+	kept |= t->net.faults.model.nemesis || t->net.faults.model.order_count || t->net.faults.model.settings.set || t->net.faults.replay;
 	t->trace = kept ? path_of(t->directory, "trace") : must_strdup(nothing);
 }
 
@@ -123,7 +123,7 @@ void output_dir_discard(struct trial *t)
 	struct stat st;
 
 	/* A partly written history is still useful, so keep it. */
-	if (!t->was_empty || (t->net.keep && t->history && !stat(t->history, &st) && st.st_size))
+	if (!t->was_empty || (t->net.trial.keep && t->history && !stat(t->history, &st) && st.st_size))
 		return;
 	listing_add_entries(&entries, t->directory, NULL);
 	for (size_t i = 0; i < entries.count; i++) {
@@ -143,7 +143,7 @@ void output_dir_link_trace(const struct trial *t)
 	char target[PATH_MAX];
 	struct stat st;
 
-	if (t->trace && t->net.trace != t->trace && realpath(t->net.trace, target) &&
+	if (t->trace && t->net.faults.trace != t->trace && realpath(t->net.faults.trace, target) &&
 	    !stat(target, &st) && S_ISREG(st.st_mode))
 		(void)!symlink(target, t->trace);
 }

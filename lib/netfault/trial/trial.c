@@ -176,10 +176,10 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
 	t->started = true;
-	if (t->net.over.show)
+	if (t->net.trial.over.show)
 		fputs("\033[K", stderr);
 	t->report.directory = directory ? directory : t->directory;
-	t->report.kept = t->net.keep;
+	t->report.kept = t->net.trial.keep;
 	output_dir_link_trace(t);
 	report_reserve(&t->report, false);
 	t->report.unrepeatable = failure_record()->unrepeatable;
@@ -196,7 +196,7 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	if (!strcmp(r.finding->check, "unavailable cas all"))
 		snprintf(failure_record()->hint, sizeof(failure_record()->hint),
 			 "to test a register without cas, use --workload lin-kv:mix=read,write");
-	keeps = t->net.keep && (!failure_is_staged() || ((t->report.failed || status != EXIT_DONE) && !signals_came()));
+	keeps = t->net.trial.keep && (!failure_is_staged() || ((t->report.failed || status != EXIT_DONE) && !signals_came()));
 	/* A search needs only the verdict. */
 	if (!broken && (keeps || (t->report.failed && !failure_is_wanted())))
 		report_explain(&t->report, failure_record());
@@ -210,7 +210,7 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	report_unrepeatable(&t->report, &t->report.rows);
 	print_rows(t, false);
 	buf_release(&why);
-	if (!t->net.keep && !t->net.lockstep)
+	if (!t->net.trial.keep && !t->net.lockstep)
 		output_dir_discard(t);
 	return blame_settle(t->report.failed && status == EXIT_DONE ? EXIT_NO : status);
 }
@@ -247,25 +247,25 @@ static void put_command(struct trial *t, const struct net_options *o)
 enum exit_status trial_run(const struct net_options *options, const struct maelstrom_options *workload)
 {
 	static struct trial t;
-	const char **nodes = must_calloc(options->nodes, sizeof(*nodes));
+	const char **nodes = must_calloc(options->topology.nodes, sizeof(*nodes));
 	struct net_options *o = &t.net;
 	enum exit_status status;
 
 	t = (struct trial){
 		.net = *options, .options = *workload, .name = maelstrom_workload_name(workload->workload),
 	};
-	for (size_t i = 0; i < o->nodes; i++)
-		if (!o->node[i].command)
-			nodes[t.options.nodes++] = o->node[i].name;
+	for (size_t i = 0; i < o->topology.nodes; i++)
+		if (!o->topology.node[i].command)
+			nodes[t.options.nodes++] = o->topology.node[i].name;
 	if (!t.options.nodes)
 		die_usage("--workload %s: there are no nodes to test: give -n COUNT -- COMMAND", t.name);
 	if (t.options.clients > MAELSTROM_CLIENTS_MAX / t.options.nodes)
 		die_usage("--workload %s: %ju clients per node on %zu nodes exceed the limit of %d", t.name,
 			  (uintmax_t)t.options.clients, t.options.nodes, MAELSTROM_CLIENTS_MAX);
 	t.options.node = nodes;
-	t.options.seed = o->fault.seed;
-	t.options.faultless = !o->fault.nemesis && !o->fault.order_count && !o->fault.clients && !o->listens &&
-			    !o->replay && !o->restart;
+	t.options.seed = o->faults.model.seed;
+	t.options.faultless = !o->faults.model.nemesis && !o->faults.model.order_count && !o->faults.model.clients && !o->real_time.listens &&
+			    !o->faults.replay && !o->cluster.restart;
 	t.report.virtual_time = o->lockstep;
 	running = &t;
 	atexit(discard_unless_started);
@@ -274,17 +274,17 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 		read_stdin_from("/dev/null");
 	output_dir_open(&t);
 	/* A search builds the command and writes the page itself. */
-	if (o->keep && !failure_is_wanted())
+	if (o->trial.keep && !failure_is_wanted())
 		put_command(&t, options);
-	if (!o->trace)
-		o->trace = t.trace;
-	o->history = t.history;
-	o->workload = t.workload = maelstrom_new(&t.options);
-	o->again = o->twice ? maelstrom_new(&t.options) : NULL;
-	o->over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : NULL, &t };
+	if (!o->faults.trace)
+		o->faults.trace = t.trace;
+	o->cluster.history = t.history;
+	o->cluster.workload = t.workload = maelstrom_new(&t.options);
+	o->trial.again = o->trial.twice ? maelstrom_new(&t.options) : NULL;
+	o->trial.over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : NULL, &t };
 	status = o->lockstep ? lockstep_run(o) : net_run(o);
-	maelstrom_free(o->workload);
-	maelstrom_free(o->again);
+	maelstrom_free(o->cluster.workload);
+	maelstrom_free(o->trial.again);
 	report_release(&t.report);
 	buf_release(&t.warnings);
 	free(nodes);

@@ -42,7 +42,7 @@ static int open_router(void **state)
 	node[0].name = names[0];
 	node[1].name = names[1];
 	options = (struct net_options){
-		.node = node, .nodes = 2, .queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .fault = { .calm_ns = FAULT_NEVER },
+		.topology.node = node, .topology.nodes = 2, .queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model = { .calm_ns = FAULT_NEVER },
 	};
 	router_open(&router, &options, &calls, true);
 	n1 = (struct router_end){ .kind = ROUTER_NODE, .name = names[0], .up = true };

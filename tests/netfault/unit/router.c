@@ -48,11 +48,11 @@ static int open_router(void **state)
 	static char names[NODES][3] = { "n1", "n2", "n3" }, client_label[] = "client", other_label[] = "other";
 
 	options = (struct net_options){
-		.node = node, .nodes = NODES, .queue_bytes_max = 1 << 20, .members = "n1,n2", .until_ns = FAULT_NEVER,
-		.fault = { .calm_ns = FAULT_NEVER },
+		.topology.node = node, .topology.nodes = NODES, .queue_bytes_max = 1 << 20, .topology.members = "n1,n2", .until_ns = FAULT_NEVER,
+		.faults.model = { .calm_ns = FAULT_NEVER },
 	};
 	if (*state)
-		options.fault.settings = *(const struct fault_settings *)*state;
+		options.faults.model.settings = *(const struct fault_settings *)*state;
 	for (size_t i = 0; i < NODES; i++)
 		node[i].name = names[i];
 	router_open(&router, &options, &calls, true);

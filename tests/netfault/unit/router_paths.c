@@ -129,8 +129,8 @@ static struct world *open_world(const char *trace, uint64_t seed)
 		peer[i] = (struct net_peer){ .name = (char *)(uintptr_t)server_name[NODES + i], .group = i == PEERS - 1 };
 	group = (struct net_group){ .name = (char *)(uintptr_t)"a", .count = 2 };
 	*options = (struct net_options){
-		.node = node, .nodes = NODES, .peer = peer, .peers = PEERS, .group = &group, .groups = 1, .trace = trace,
-		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .fault.calm_ns = FAULT_NEVER,
+		.topology.node = node, .topology.nodes = NODES, .topology.peer = peer, .topology.peers = PEERS, .topology.group = &group, .topology.groups = 1, .faults.trace = trace,
+		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model.calm_ns = FAULT_NEVER,
 	};
 	world->random = seed;
 	router_open(&world->router, options, &calls, true);

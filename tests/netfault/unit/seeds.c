@@ -142,13 +142,13 @@ static void two_failures_are_the_same_if_only_their_numbers_differ(void **state)
 static void a_seed_has_a_subset_of_the_requested_kinds(void **state)
 {
 	static struct net_word none[1];
-	static struct net_setup net = { .word = none, .options.fault.every_ns = 4000 };
+	static struct net_setup net = { .word = none, .options.faults.model.every_ns = 4000 };
 	const unsigned asked = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_PAUSE | FAULT_NEMESIS_LOSS;
 	const struct seeds_options o = { .net = &net };
 	unsigned seen[16] = { 0 }, kinds, whole = 0;
 
 	(void)state;
-	net.options.fault.nemesis = asked;
+	net.options.faults.model.nemesis = asked;
 	for (uint64_t seed = 0; seed < 400; seed++) {
 		struct plan_error e;
 		struct recipe r = recipe_for_seed(&o, seed);

@@ -15,7 +15,7 @@ enum { TYPE, F, VALUE, TIME, FIELDS };
 
 void census_open(struct lockstep *l)
 {
-	if (l->options->hosts && l->directory && failure_is_wanted() && !l->router.quiet)
+	if (l->options->virtual_time.hosts && l->directory && failure_is_wanted() && !l->router.quiet)
 		l->census.history = scratch_text("%s/history", l->directory);
 }
 
@@ -205,7 +205,7 @@ static bool plans_fault(const struct fault_options *o)
 void census_close(struct lockstep *l)
 {
 	struct coverage found = {
-		.measured = true, .faults = l->census.faults, .has_plan = plans_fault(&l->options->fault),
+		.measured = true, .faults = l->census.faults, .has_plan = plans_fault(&l->options->faults.model),
 		.disk_exits = l->census.disk_exits, .failed_flush_untested = is_failed_flush_untested(l),
 	};
 

@@ -27,29 +27,29 @@ static void add_trigger(struct lockstep *l, const struct fault_order *given, con
 	if (!o.nodes)
 		die_of_memory(strlen(given->nodes));
 	if (!o.for_ns && !fault_is_single_error(&o))
-		o.for_ns = l->options->fault.heal_after_ns;
+		o.for_ns = l->options->faults.model.heal_after_ns;
 	triggers_add(&l->points.triggers, &o, place);
 }
 
 void crash_points_open(struct lockstep *l)
 {
 	const struct net_options *o = l->options;
-	size_t count = o->fault.order_count;
-	const struct fault_order *orders = o->replayed ? trace_replay_orders(o->replayed, &count) : o->fault.orders;
+	size_t count = o->faults.model.order_count;
+	const struct fault_order *orders = o->faults.replayed ? trace_replay_orders(o->faults.replayed, &count) : o->faults.model.orders;
 	struct crash_points *points = &l->points;
 
-	if (!o->hosts)
+	if (!o->virtual_time.hosts)
 		return;
 	points->calls = must_calloc(l->nodes + 1, sizeof(*points->calls));
 	points->triggers = (struct triggers){ .nodes = l->router.faults.names, .node_count = l->nodes };
 	points->aim = (struct aim){
-		.net = l->router.faults.traffic->net, .kinds = &points->kinds, .seed = o->fault.seed, .every_ns = o->fault.every_ns,
-		.end_ns = least(o->fault.calm_ns, o->until_ns),
+		.net = l->router.faults.traffic->net, .kinds = &points->kinds, .seed = o->faults.model.seed, .every_ns = o->faults.model.every_ns,
+		.end_ns = least(o->faults.model.calm_ns, o->until_ns),
 	};
-	aim_open(&points->aim, l->nodes, o->ready);
+	aim_open(&points->aim, l->nodes, o->virtual_time.ready);
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].trigger.call)
-			add_trigger(l, &orders[i], o->replayed ? NULL : &o->place[i]);
+			add_trigger(l, &orders[i], o->faults.replayed ? NULL : &o->faults.place[i]);
 }
 
 static void warn_of_trigger(struct lockstep *l, const struct trigger *t)
@@ -63,7 +63,7 @@ static void warn_of_trigger(struct lockstep *l, const struct trigger *t)
 	if (most <= wanted->skipped)
 		why = scratch_text("it needs %ju matching call%s, and saw %ju", (uintmax_t)wanted->skipped + 1, wanted->skipped ? "s" : "",
 				   (uintmax_t)most);
-	run_warn_untested(l, scratch_text("%s:%zu: the trigger '%s %s%s%s' never fired: %s", t->place ? t->place->file : l->options->replay,
+	run_warn_untested(l, scratch_text("%s:%zu: the trigger '%s %s%s%s' never fired: %s", t->place ? t->place->file : l->options->faults.replay,
 					  t->order.line, plan_moment_name[wanted->moment], plan_call_name[wanted->call],
 					  *wanted->file ? " " : "", wanted->file, why));
 }

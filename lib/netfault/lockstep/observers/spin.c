@@ -66,7 +66,7 @@ void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
 	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
 	/* Only a reply excuses CPU time, or a loop that sends forever would never reach the limit. */
-	const char *reply = p->l->options->hosts ? "\"data\":" : "in_reply_to";
+	const char *reply = p->l->options->virtual_time.hosts ? "\"data\":" : "in_reply_to";
 	const bool replied = p->turn_end && memmem(p->output.at, p->turn_end, reply, strlen(reply));
 
 	if (wait_ns) {
@@ -77,8 +77,8 @@ void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 	s->asked = got_line || (s->asked && !replied);
 	s->polled_ns = wait_ns > REST_NS && !p->polls ? 0 : s->polled_ns + (p->talk >= 0 ? ran_ns + wait_ns : WAKE_NS);
 	s->polled_ns -= got_line ? least(s->polled_ns, REST_NS) : 0;
-	if (s->polled_ns > most_ns && p->l->options->look_ns < REST_NS / 2 && !p->l->hinted)
-		hint(p, p->l->options->hosts ?
+	if (s->polled_ns > most_ns && p->l->options->virtual_time.look_ns < REST_NS / 2 && !p->l->hinted)
+		hint(p, p->l->options->virtual_time.hosts ?
 		     "polls without waiting, which slows virtual time: turn off busy polling in its settings" :
 		     "polls without waiting, which slows virtual time: use a blocking read, or --look-cost 1ms",
 		     "keeps asking to be woken within 250us, which slows virtual time: send a later \"wake\", or none");
@@ -106,7 +106,7 @@ void spin_probe(struct lockstep *l)
 	struct party *p = &l->party[suspect % l->parties];
 	uint64_t ns;
 
-	if (signals_ticks() < last + PROBE_TICKS || l->options->virtual_time || l->hinted)
+	if (signals_ticks() < last + PROBE_TICKS || l->options->virtual_time.simtime || l->hinted)
 		return;
 	last = signals_ticks();
 	ns = p->pid && l->numbers / last < SLOW_EVENTS_PER_TICK ? cpu_ns(p->pid) : 0;
@@ -134,8 +134,8 @@ void spin_fail(struct party *p)
 	if (!l->router.quiet)
 		failure_warn(p->end.kind == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT, p->end.label,
 			     "%s never stops computing at virtual time %s", p->end.label, at);
-	if (l->options->workload)
-		maelstrom_failed(l->options->workload, l->router.now_ns, p->end.name, "never stops computing");
+	if (l->options->cluster.workload)
+		maelstrom_failed(l->options->cluster.workload, l->router.now_ns, p->end.name, "never stops computing");
 	kill(-p->pid, SIGKILL);
 	run_stop(l, EXIT_NO);
 }

@@ -47,7 +47,7 @@ bool clock_skew(struct party *p, int64_t offset_ns, double drift)
 
 	if (p->journal)
 		buf_add(&p->past_clocks, &p->clock, sizeof(p->clock));
-	p->clock = (struct clock){ now_ns, p->l->options->virtual_time ? drifted_ns : offset_ns, drift };
+	p->clock = (struct clock){ now_ns, p->l->options->virtual_time.simtime ? drifted_ns : offset_ns, drift };
 	p->step_ns = offset_ns - p->clock.offset_ns;
 	return p->step_ns != old_step_ns;
 }

@@ -18,13 +18,13 @@ static const uint64_t SHUTDOWN_NS = 10000000000 + NOTICE_DISK_ERROR_NS;
 
 bool disk_needs_journal(const struct net_options *o)
 {
-	size_t count = o->fault.order_count;
-	const struct fault_order *orders = o->replayed ? trace_replay_orders(o->replayed, &count) : o->fault.orders;
+	size_t count = o->faults.model.order_count;
+	const struct fault_order *orders = o->faults.replayed ? trace_replay_orders(o->faults.replayed, &count) : o->faults.model.orders;
 
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].kind == FAULT_ORDER_DISK)
 			return true;
-	return o->lose_unsynced || o->fault.nemesis & FAULT_NEMESIS_DISK;
+	return o->virtual_time.lose_unsynced || o->faults.model.nemesis & FAULT_NEMESIS_DISK;
 }
 
 /* The choice depends on no other fault, so that shrinking can remove the others. */
@@ -111,7 +111,7 @@ const char *disk_relative_path(struct lockstep *l, const char *path)
 	if (!inside)
 		inside = path_below(path, l->real_directory);
 	/* Without namespaces, the home of a host is the scratch directory itself. */
-	if (!inside && l->options->hosts)
+	if (!inside && l->options->virtual_time.hosts)
 		inside = path_below(path, scratch_root());
 	return inside ? inside : path;
 }
@@ -119,7 +119,7 @@ const char *disk_relative_path(struct lockstep *l, const char *path)
 /* A power failure empties these directories of a host, so nobody expects their files to survive. */
 static bool is_in_memory(const struct lockstep *l, const char *path)
 {
-	return l->options->hosts && (path_below(path, "/run") || path_below(path, "/dev/shm"));
+	return l->options->virtual_time.hosts && (path_below(path, "/run") || path_below(path, "/dev/shm"));
 }
 
 static void trace_one(void *with, const struct unsynced_lost *lost)
@@ -143,7 +143,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 
 void disk_warn_of_gaps(struct party *p)
 {
-	const unsigned gaps = p->l->options->lose_unsynced ? unsynced_gaps(p->journal) & UNSYNCED_DATA_GAPS & ~p->l->reported_gaps : 0;
+	const unsigned gaps = p->l->options->virtual_time.lose_unsynced ? unsynced_gaps(p->journal) & UNSYNCED_DATA_GAPS & ~p->l->reported_gaps : 0;
 
 	p->l->reported_gaps |= gaps;
 	for (enum unsynced_gap gap = 0; gap < UNSYNCED_GAPS; gap++)

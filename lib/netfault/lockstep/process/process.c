@@ -27,17 +27,17 @@ static void fill_in(char **word, const struct party *p, const char *root)
 {
 	const struct lockstep *l = p->l;
 	struct fault_stream draws = fault_stream(l->router.faults.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
-	const uint64_t start_unix_ns = (l->options->start_s ? l->options->start_s : NET_START_S) * 1000000000;
+	const uint64_t start_unix_ns = (l->options->virtual_time.start_s ? l->options->virtual_time.start_s : NET_START_S) * 1000000000;
 	struct buf names = { 0 };
 
-	if (l->options->virtual_time)
+	if (l->options->virtual_time.simtime)
 		unsetenv("FAULTLINE_LOCKSTEP");         /* of a netfault that we run under */
 	else
 		*word++ = scratch_text("FAULTLINE_LOCKSTEP=1");
 	*word++ = scratch_text("FAULTLINE_SEED=%ju", (uintmax_t)l->router.faults.seed);
 	if (p->talk >= 0 || p->journal)
 		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju", p->talk >= 0 ? TALK_FD : -1,
-				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)l->options->look_ns,
+				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)l->options->virtual_time.look_ns,
 				       (uintmax_t)start_unix_ns);
 	if (l->inodes)
 		*word++ = scratch_text(INODES_ENV "=%d", inodes_descriptor(l->inodes));
@@ -132,24 +132,24 @@ static void prepare_child(void *party)
 		fcntl(inodes_descriptor(p->l->inodes), F_SETFD, 0);
 	if (p->unconfirmed)
 		notices_inherit();
-	if (p->l->options->hosts)
+	if (p->l->options->virtual_time.hosts)
 		isolation_enter(party);
 }
 
 int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
-	const char *root = l->options->hosts ? isolation_open(p) : NULL;
+	const char *root = l->options->virtual_time.hosts ? isolation_open(p) : NULL;
 	char *more[8] = { NULL };
 	struct buf argv = { 0 };
-	const bool traced = l->options->virtual_time || p->journal;
+	const bool traced = l->options->virtual_time.simtime || p->journal;
 	struct spawn s = { .more = more, .directory = l->directory, .same_addresses = true,
 			   .function = prepare_child, .with = p };
 	struct spawned spawned;
 	int pair[2] = { -1, -1 }, why;
 
 	if ((traced && !can_run(p->argv[0], l->directory, root)) ||
-	    (l->options->virtual_time && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair)))
+	    (l->options->virtual_time.simtime && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair)))
 		return errno;
 	p->talk = pair[0];
 	s.inherited = pair[1];
@@ -225,7 +225,7 @@ static int last_child(size_t at_least, size_t *count)
 int process_bury(struct party *p)
 {
 	size_t children = 0, left;
-	int status, orphan = p->l->options->hosts ? last_child(0, &children) : 0;
+	int status, orphan = p->l->options->virtual_time.hosts ? last_child(0, &children) : 0;
 
 	/* Its group is ended while its number is still taken, so that it is nobody else's; and orphans of it are ours. */
 	kill(-p->pid, SIGKILL);
@@ -278,7 +278,7 @@ static size_t bury_ended(struct lockstep *l)
 		if (!all_ended(p))
 			left++;
 		else if (!is_expected_exit(status = process_bury(p)))
-			party_log_exit(p, status, !l->options->workload, false);
+			party_log_exit(p, status, !l->options->cluster.workload, false);
 	}
 	return left;
 }

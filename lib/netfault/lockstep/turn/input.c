@@ -56,7 +56,7 @@ void input_read(struct input *in, const struct net_options *o)
 	size_t room = 0;
 
 	*in = (struct input){ .count = 0 };
-	if (o->hosts)
+	if (o->virtual_time.hosts)
 		return;
 	if (isatty(STDIN_FILENO))
 		warn("reading JSON lines from the terminal; ^D ends");

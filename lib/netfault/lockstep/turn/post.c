@@ -66,7 +66,7 @@ enum router_loss post_put(struct router_end *e, struct router_end *from, const c
 	}
 	if (to->held.len + to->input.len > l->options->queue_bytes_max || l->ready.len > 2 * l->options->queue_bytes_max)
 		return LOSS_QUEUE;
-	if (l->options->hosts)
+	if (l->options->virtual_time.hosts)
 		census_packet((struct party *)from, to, line, len);
 	buf_add(&l->ready, &r, sizeof(r));
 	buf_add(&l->ready, line, len);
@@ -90,7 +90,7 @@ void post_ready(struct lockstep *l)
 /* False: it has asked as often as it may.  It is woken, to see that nothing more comes. */
 static bool may_send(struct party *from, const char *line, size_t len)
 {
-	uint64_t most = from->l->options->requests;
+	uint64_t most = from->l->options->virtual_time.requests;
 
 	if (!most || from->end.kind != ROUTER_CLIENT || from == &from->l->own || !memmem(line, len, "\"msg_id\"", 8))
 		return true;

@@ -227,7 +227,7 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 
 bool turn_later(struct party *p, const char *line, size_t len)
 {
-	if (!p->l->options->hosts || !memmem(line, len, VIRTUAL_DELAYED, strlen(VIRTUAL_DELAYED)))
+	if (!p->l->options->virtual_time.hosts || !memmem(line, len, VIRTUAL_DELAYED, strlen(VIRTUAL_DELAYED)))
 		return false;
 	pipe_put(p, "", 0, line, len);
 	p->unannounced += len + 1;

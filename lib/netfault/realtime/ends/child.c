@@ -68,9 +68,9 @@ int child_start(struct child *c)
 	int why;
 
 	snprintf(part, sizeof(part), MEMORY_PART_VARIABLE "=%ju", (uintmax_t)n->budget.node_bytes);
-	why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->directory }, &s);
+	why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->real_time.directory }, &s);
 	c->port.end.argv = c->argv;
-	c->port.end.directory = n->options->directory;
+	c->port.end.directory = n->options->real_time.directory;
 	if (why)
 		return why;
 	c->pid = s.pid;
@@ -231,12 +231,12 @@ static void judge(struct child *c, int status)
 {
 	struct net *n = c->port.net;
 	bool as_asked = c->asked_to_end && is_expected_exit(status);
-	bool again = n->options->restart && !c->asked_to_end && !n->ending;
-	bool fails = !again && !as_asked && !(n->ending && n->options->workload);
+	bool again = n->options->cluster.restart && !c->asked_to_end && !n->ending;
+	bool fails = !again && !as_asked && !(n->ending && n->options->cluster.workload);
 	bool replied_to_init = c->port.end.has_started;
 
 	router_exited(&c->port.end, status, c->asked_to_end);
-	if (again && n->options->supervise && cannot_start(c, status, replied_to_init)) {
+	if (again && n->options->real_time.supervise && cannot_start(c, status, replied_to_init)) {
 		router_log_exit(&c->port.end, status, true, false);
 		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
 		n->status = EXIT_NO;

@@ -124,7 +124,7 @@ static bool unread(const struct net *n)
 /* Is there nobody who could answer any more? */
 static bool nobody(const struct net *n)
 {
-	return !n->up && !n->peers && !n->options->restart;
+	return !n->up && !n->peers && !n->options->cluster.restart;
 }
 
 /* Its requests are answered, and what it said besides has been read. */
@@ -251,7 +251,7 @@ void client_own(struct net *n)
 
 	accept_more(n);
 	/* A workload asks instead, and there is nobody who could be asked but through the connections of --tcp. */
-	if (n->options->workload || (!n->children && !n->peers && n->options->proxies))
+	if (n->options->cluster.workload || (!n->children && !n->peers && n->options->topology.proxies))
 		return;
 	in = own_descriptor(STDIN_FILENO);
 	out = own_descriptor(STDOUT_FILENO);
@@ -377,12 +377,12 @@ void client_listen(struct net *n)
 	const struct net_options *o = n->options;
 	bool names_client = false;
 
-	for (size_t i = 0; i < o->listens; i++) {
-		parse_listener(&n->listener[i], &o->listen[i], o->rights);
+	for (size_t i = 0; i < o->real_time.listens; i++) {
+		parse_listener(&n->listener[i], &o->real_time.listen[i], o->real_time.rights);
 		names_client |= *n->listener[i].client != '\0';
 	}
-	if (o->rights && !names_client)
+	if (o->real_time.rights && !names_client)
 		die_usage("--rights restricts nobody: name a client, as in --listen-clients shop=unix:PATH");
-	for (; n->listeners < o->listens; n->listeners++)
+	for (; n->listeners < o->real_time.listens; n->listeners++)
 		listen_at(n, &n->listener[n->listeners]);
 }

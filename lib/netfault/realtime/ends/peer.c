@@ -317,8 +317,8 @@ void peer_open_all(struct net *n)
 {
 	struct timer *timer = NULL;
 
-	for (size_t i = 0; i < n->options->peers; i++)
-		router_add(&n->router, &peer_new(n, &n->options->peer[i])->port.end);
+	for (size_t i = 0; i < n->options->topology.peers; i++)
+		router_add(&n->router, &peer_new(n, &n->options->topology.peer[i])->port.end);
 	if (!n->peers)
 		return;
 	for (size_t i = 0; i < n->peers; i++)

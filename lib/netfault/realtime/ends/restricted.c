@@ -116,11 +116,11 @@ static void count_refusal(struct port *p, const char *why)
 
 void restricted_open(struct net *n)
 {
-	if (!n->options->rights)
+	if (!n->options->real_time.rights)
 		return;
 	n->restrictions = must_calloc(1, sizeof(*n->restrictions));
-	n->restrictions->rules = n->options->rules;
-	n->restrictions->checksum = rules_checksum(n->options->rules.at, n->options->rules.count);
+	n->restrictions->rules = n->options->real_time.rules;
+	n->restrictions->checksum = rules_checksum(n->options->real_time.rules.at, n->options->real_time.rules.count);
 }
 
 void restricted_close(struct net *n)
@@ -151,9 +151,9 @@ const char *restricted_reload(struct router *r)
 	struct stat file;
 
 	/* A pipe is empty by now, which would mean all rights. */
-	if (!stat(n->options->rights, &file) && !S_ISREG(file.st_mode))
+	if (!stat(n->options->real_time.rights, &file) && !S_ISREG(file.st_mode))
 		return "--rights does not name a regular file";
-	fault = rules_load(&all->rules, n->options->rights);
+	fault = rules_load(&all->rules, n->options->real_time.rights);
 	if (fault)
 		return fault;
 	all->checksum = rules_checksum(all->rules.at, all->rules.count);

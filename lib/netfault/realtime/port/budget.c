@@ -63,11 +63,11 @@ void budget_open(struct net *n)
 	b->limit[BUDGET_UNFINISHED] = later(UNFINISHED_QUEUES * o->queue_bytes_max, UNFINISHED_BYTES_MIN);
 	b->limit[BUDGET_UNREAD] = UNREAD_QUEUES * o->queue_bytes_max;
 	b->in_flight_bytes = SIZE_MAX;
-	b->node_bytes = node_bytes(limit, o->nodes);
+	b->node_bytes = node_bytes(limit, o->topology.nodes);
 	n->crowd_bytes = o->queue_bytes_max / 2;
-	if (o->has_queue)
+	if (o->real_time.has_queue)
 		return;
-	follow_memory(n, buffers_bytes(limit, o->nodes));
+	follow_memory(n, buffers_bytes(limit, o->topology.nodes));
 	send_buffers_open(&n->send_buffers, limit);
 }
 

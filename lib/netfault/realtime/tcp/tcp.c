@@ -416,8 +416,8 @@ void tcp_open(struct net *n)
 	enum wire_code code;
 
 	n->tcp = must_calloc(1, sizeof(*n->tcp));
-	for (size_t i = 0; i < n->options->tcps; i++) {
-		const char *why = add(n, &n->options->tcp[i], &code);
+	for (size_t i = 0; i < n->options->topology.tcps; i++) {
+		const char *why = add(n, &n->options->topology.tcp[i], &code);
 
 		if (!why)
 			continue;
@@ -433,7 +433,7 @@ void tcp_start(struct net *n)
 {
 	struct tcp_worker_options *c = &n->tcp->options;
 
-	*c = (struct tcp_worker_options){ .seed = n->router.faults.seed, .traces = n->options->trace };
+	*c = (struct tcp_worker_options){ .seed = n->router.faults.seed, .traces = n->options->faults.trace };
 	c->held_bytes_max = least(n->budget.in_flight_bytes / worker_count(n), WORKER_HELD_BYTES_MAX);
 	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
 		if (n->listener[i].manages)
