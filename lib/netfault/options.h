@@ -66,13 +66,7 @@ void net_setup_check_faults(struct net_setup *);
 /* Takes seed and date from the trace of --replay, or chooses a seed, which it prints if the run is sure to use it. */
 void net_setup_seed(struct net_setup *);
 
-/* True if the nodes and peers are all that a partition can separate.  A filter and a proxy have other ends. */
-bool net_cuts_only_nodes(const struct net_options *);
 /* Warns of the first planned fault that can have no effect. */
 void net_warn_without_effect(const struct net_setup *);
-
-/* What is wrong with an order that was given there ends the process. */
-__attribute__((noreturn))
-void net_wrong_order(const struct net_place *, const char *why);
 
 #endif

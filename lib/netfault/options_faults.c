@@ -1,6 +1,6 @@
 /* options: see options.h. Parses and checks the fault options: --link, --plan, --nemesis, and --loss to --rate. */
 #include "lib/netfault/options.h"
-#include "lib/netfault/network/fault_setup.h"
+#include "lib/netfault/network/network.h"
 #include "lib/base/cli/date.h"
 #include "lib/format/plan/plan.h"
 
@@ -100,11 +100,6 @@ void net_setup_nemesis(struct net_setup *s, const struct opt_state *o)
 
 /* --- Checks across options --- */
 
-bool net_cuts_only_nodes(const struct net_options *o)
-{
-	return (o->topology.nodes || o->topology.peers) && !o->topology.tcps && !o->topology.proxies;
-}
-
 void net_warn_without_effect(const struct net_setup *s)
 {
 	const struct net_options *o = &s->options;
@@ -127,13 +122,6 @@ void net_warn_without_effect(const struct net_setup *s)
 			warn("%s:%zu: %s", s->place[i].file, s->place[i].line, why);
 	}
 	free(names);
-}
-
-void net_wrong_order(const struct net_place *p, const char *why)
-{
-	if (!p->file)
-		die_usage("--link '%s': %s", p->text, why);
-	die(EXIT_USAGE, "%s:%zu: %s", p->file, p->line, why);
 }
 
 /* "all" means the kinds that this run supports. Naming an unsupported kind is an error, or a warning in a relay. */
@@ -186,11 +174,11 @@ static void check_kinds(const struct net_setup *s)
 static void check_orders(const struct net_setup *s)
 {
 	struct net_options o = s->options;
-	struct fault_setup setup;
+	struct network setup;
 
 	o.faults.trace = NULL;
-	fault_setup_open(&setup, &o, 0);
-	(void)fault_setup_close(&setup, 0, EXIT_DONE);
+	network_open(&setup, &o, 0);
+	(void)network_close(&setup, 0, EXIT_DONE);
 }
 
 void net_setup_check_faults(struct net_setup *s)

@@ -1,146 +1,150 @@
-/*
- * router: see router.h. The built-in ends: Maelstrom's services, and the clients of a workload.
- *
- * Lines for them wait in an inbox until the turn ends, so that they never send while another line is being routed.
- */
-#include "lib/base/err.h"
+/* builtin: see builtin.h */
+#include "lib/netfault/cluster/builtin.h"
+#include "lib/netfault/kit/message.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
-#include "lib/netfault/router/router.h"
 #include "lib/netfault/maelstrom/service/service.h"
 
+#include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 enum { HISTORY_BYTES = 1 << 16 };
 
-struct builtin_endpoint {
-	struct router_end end;          /* must be first: the router casts it */
+struct builtin {
+	struct router_end end;
 	struct buf inbox;
 	struct service *service;        /* NULL: the clients of the workload */
 };
 
-/* --- Opening and closing --- */
-
-static struct builtin_endpoint *add(struct router *r, enum router_kind kind, const char *label)
+static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
-	struct builtin_endpoint *i = &r->builtin[r->builtins++];
+	struct builtin *b = (struct builtin *)to;
 
-	i->end = (struct router_end){ .router = r, .kind = kind, .label = must_strdup(label), .up = true, .inbox = &i->inbox };
-	return i;
+	(void)from;
+	assert(to->ops->put == put);
+	buf_add(&b->inbox, lines, len);
+	return ROUTER_DELIVERED;
 }
 
-void router_builtin_open(struct router *r)
-{
-	const struct net_options *o = r->options;
+/* --- Opening and closing --- */
 
-	r->builtin = must_calloc(SERVICES + 1, sizeof(*r->builtin));
+static struct builtin *add(struct builtins *all, enum router_role role, const char *label)
+{
+	static const struct end_ops ops = { .put = put };
+	struct builtin *b = &all->builtin[all->count++];
+
+	b->end = (struct router_end){ .ops = &ops, .role = role, .label = must_strdup(label), .up = true };
+	return b;
+}
+
+void builtins_open(struct builtins *all, struct router *router, struct faults *faults, const struct handshake *handshake)
+{
+	const struct net_options *o = router->run->options;
+
+	*all = (struct builtins){
+		.run = router->run, .router = router, .faults = faults, .handshake = handshake, .workload = o->cluster.workload,
+	};
+	all->builtin = must_calloc(SERVICES + 1, sizeof(*all->builtin));
 	for (int i = 0; i < SERVICES; i++) {
-		struct builtin_endpoint *s;
+		struct builtin *s;
 
 		if (!(o->topology.services >> i & 1))
 			continue;
-		s = add(r, ROUTER_SERVICE, service_name[i]);
+		s = add(all, ROUTER_SERVICE, service_name[i]);
 		s->end.name = service_name[i];
-		s->service = service_new(service_name[i], r->faults.seed);
-		if (!names_put(&r->names, s->end.name, strlen(s->end.name), &s->end))
+		s->service = service_new(service_name[i], faults->network->seed);
+		if (!names_put(&router->ends.names, s->end.name, strlen(s->end.name), &s->end))
 			die(EXIT_SYSTEM, "no room for the name '%s'", s->end.name);
 	}
 	if (o->cluster.workload)
-		add(r, ROUTER_CLIENT, "the workload");
-	r->history = o->cluster.history ? fopen(o->cluster.history, "we") : NULL;
-	if (o->cluster.history && !r->history)
+		add(all, ROUTER_CLIENT, "the workload");
+	all->history = o->cluster.history ? fopen(o->cluster.history, "we") : NULL;
+	if (o->cluster.history && !all->history)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", o->cluster.history, strerror(errno));
 }
 
-/* router_builtin_close reports a write error. */
-static void write_history(struct router *r, size_t least)
+/* builtins_close reports a write error. */
+static void write_history(struct builtins *all, size_t bytes_min)
 {
-	struct buf *b = r->history ? maelstrom_history(r->options->cluster.workload) : NULL;
+	struct buf *b = all->history ? maelstrom_history(all->workload) : NULL;
 
-	if (!b || !b->len || b->len < least)
+	if (!b || !b->len || b->len < bytes_min)
 		return;
-	(void)!fwrite(b->at, 1, b->len, r->history);
-	router_blank(b);
+	(void)!fwrite(b->at, 1, b->len, all->history);
+	message_blank(b);
 }
 
-void router_builtin_close(struct router *r)
+void builtins_close(struct builtins *all)
 {
-	if (r->options->cluster.workload)
-		maelstrom_messages(r->options->cluster.workload, r->between);
-	write_history(r, 0);
-	if (r->history && (ferror(r->history) | fclose(r->history)))
-		die(EXIT_SYSTEM, "cannot write '%s': %s", r->options->cluster.history, strerror(errno));
-	for (size_t i = 0; i < r->builtins; i++) {
-		free(r->builtin[i].end.label);
-		buf_release(&r->builtin[i].inbox);
-		if (r->builtin[i].service)
-			service_free(r->builtin[i].service);
+	if (all->workload)
+		maelstrom_messages(all->workload, all->server_messages);
+	write_history(all, 0);
+	if (all->history && (ferror(all->history) | fclose(all->history)))
+		die(EXIT_SYSTEM, "cannot write '%s': %s", all->run->options->cluster.history, strerror(errno));
+	for (size_t i = 0; i < all->count; i++) {
+		free(all->builtin[i].end.label);
+		buf_release(&all->builtin[i].inbox);
+		if (all->builtin[i].service)
+			service_free(all->builtin[i].service);
 	}
-	free(r->builtin);
-	buf_release(&r->held);
-	buf_release(&r->numbered);
+	free(all->builtin);
 }
 
-/* --- Services, and clients --- */
+/* --- Turns --- */
 
-static void serve(struct builtin_endpoint *i, const char *line, size_t len, struct buf *answers)
+static void serve(const struct builtins *all, struct builtin *b, const char *line, size_t len, struct buf *replies)
 {
 	struct wire_line request;
 
-	i->end.lines++;
-	if (!i->service)
-		maelstrom_receive(i->end.router->options->cluster.workload, i->end.router->now_ns, line, len);
-	else if (!router_parse(&request, line, len))
-		service_handle(i->service, &request, answers);
+	b->end.lines++;
+	if (!b->service)
+		maelstrom_receive(all->workload, all->run->now_ns, line, len);
+	else if (!message_parse(&request, line, len))
+		service_handle(b->service, &request, replies);
 }
 
 /* All faults end with the load phase, so that the nodes can converge. */
-static void calm(struct router *r)
+static void calm(struct builtins *all)
 {
 	const struct fault_order calm = { .kind = FAULT_ORDER_CALM };
-	const struct maelstrom *w = r->options->cluster.workload;
+	const struct maelstrom *w = all->workload;
 
-	if (maelstrom_rests(w) && !fault_net_calm(r->faults.traffic->net))
-		(void)router_order(r, &calm, &(uint64_t){ 0 });
+	if (maelstrom_rests(w) && !fault_net_calm(all->router->traffic->net))
+		(void)faults_order(all->faults, &calm, &(uint64_t){ 0 });
 	if (maelstrom_over(w))
-		r->calls->end(r, EXIT_DONE);
+		run_end(all->run);
 }
 
-void router_builtin_turn(struct router *r)
+void builtins_turn(struct builtins *all)
 {
 	struct buf lines = { 0 };
 
-	router_update_clock(r);
-	for (size_t k = 0; k < r->builtins; k++) {
-		struct builtin_endpoint *i = &r->builtin[k];
-		struct buf inbox = i->inbox;
+	run_update_clock(all->run);
+	for (size_t k = 0; k < all->count; k++) {
+		struct builtin *b = &all->builtin[k];
+		struct buf inbox = b->inbox;
 
-		i->inbox = (struct buf){ 0 };
+		b->inbox = (struct buf){ 0 };
 		for (const char *p = inbox.at, *end = p + inbox.len, *newline; p < end; p = newline + 1) {
 			newline = memchr(p, '\n', (size_t)(end - p));
-			serve(i, p, (size_t)(newline - p), &lines);
+			serve(all, b, p, (size_t)(newline - p), &lines);
 		}
 		buf_release(&inbox);
-		if (!i->service && r->all_ready)
-			maelstrom_turn(r->options->cluster.workload, r->now_ns, &lines);
+		if (!b->service && all->handshake->all_ready)
+			maelstrom_turn(all->workload, all->run->now_ns, &lines);
 		if (lines.len)
-			router_lines(&i->end, lines.at, lines.at + lines.len);
-		router_blank(&lines);
+			router_lines(all->router, &b->end, lines.at, lines.at + lines.len);
+		message_blank(&lines);
 	}
 	buf_release(&lines);
-	if (r->options->cluster.workload)
-		calm(r);
-	if (router_next_init(r) <= r->now_ns)
-		router_check_inits(r);
-	write_history(r, HISTORY_BYTES);
+	if (all->workload)
+		calm(all);
+	write_history(all, HISTORY_BYTES);
 }
 
-uint64_t router_builtin_due(const struct router *r)
+uint64_t builtins_deadline(const struct builtins *all)
 {
-	for (size_t i = 0; i < r->builtins; i++)
-		if (r->builtin[i].inbox.len)
-			return r->now_ns;
-	return least(router_next_init(r),
-		     r->options->cluster.workload && r->all_ready ? maelstrom_due(r->options->cluster.workload) : FAULT_NEVER);
+	for (size_t i = 0; i < all->count; i++)
+		if (all->builtin[i].inbox.len)
+			return all->run->now_ns;
+	return all->workload && all->handshake->all_ready ? maelstrom_due(all->workload) : FAULT_NEVER;
 }

@@ -1,17 +1,89 @@
-/*
- * router: see router.h. The reply to `exits`: how each node that is down has ended, and where its messages are.
- *
- * A start script usually sends netfault's standard error to a file, so a client is the first to notice a failed start.
- */
-#include "lib/base/err.h"
+/* exits: see exits.h */
+#include "lib/netfault/cluster/exits.h"
 #include "lib/base/json/text.h"
-#include "lib/netfault/router/router.h"
+#include "lib/base/os/script.h"
+#include "lib/netfault/cluster/script.h"
+#include "lib/netfault/evidence/blame.h"
+#include "lib/netfault/kit/failure.h"
+#include "lib/netfault/kit/message.h"
 
-#include <limits.h>
-#include <stdlib.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+/* The delay of --restart doubles each time.  It is reset after a process has run for the longest delay. */
+enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 10000 };
+
+/* --- The log --- */
+
+bool exit_is_expected(int status)
+{
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == 128 + SIGTERM;
+	return WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGKILL;
+}
+
+/* Clients and hosts get no init to reply to. */
+static bool is_starting(const struct member *m)
+{
+	enum { START_NS = 100000000 };
+
+	return m->end->role == ROUTER_NODE && !m->run->options->virtual_time.hosts ? !m->initialized : m->run->now_ns < START_NS;
+}
+
+void exit_report(struct member *m, int status, bool fails, bool restarts)
+{
+	enum failure_source source = !fails ? FAILURE_WARNING : m->end->role == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT;
+	const char *fault = script_fault_of_member(m, status);
+	char again[64] = "", suffix[SCRIPT_FAULT_BYTES + sizeof(again) + 2];
+
+	if (restarts) {
+		bool ran_long = (m->run->now_ns - m->started_ns) / 1000000 >= RESTART_MS_MAX;
+
+		m->restart_ms = ran_long || !m->restart_ms ? RESTART_MS_MIN : least(2 * m->restart_ms, RESTART_MS_MAX);
+		snprintf(again, sizeof(again), "; it is started again in %ju ms", (uintmax_t)m->restart_ms);
+	}
+	snprintf(suffix, sizeof(suffix), "%s%s%s", fault ? ": " : "", fault ? fault : "", again);
+	blame_exit(status, failure_error(m->end->name), is_starting(m));
+	if (!m->run->quiet)
+		failure_warn_exit(source, m->end->name, m->end->label, status, suffix);
+	if (fails)
+		run_fail(m->run, EXIT_NO);
+}
+
+enum exit_status exit_report_start_error(const struct member *m, int why)
+{
+	run_warn(m->run, "cannot start %s: '%s': %s", m->end->label, m->argv[0],
+		    script_strerror(m->argv[0], m->directory, why));
+	if (why != EAGAIN && why != ENOMEM && why != EMFILE && why != ENFILE)
+		return EXIT_USAGE;
+	failure_stop(FAILURE_SYSTEM);
+	/* This error does not say which resource is missing. */
+	if (why == EAGAIN)
+		blame_output(strerror(why), strlen(strerror(why)));
+	return EXIT_SYSTEM;
+}
+
+/* --- The reply to `exits` --- */
+
+void exit_keep_message(struct member *m, const char *lines)
+{
+	const char *end = lines + strlen(lines), *start;
+
+	free(m->last_exit.message);
+	m->last_exit.message = NULL;
+	for (; end > lines && !m->last_exit.message; end = start) {
+		start = end - 1;
+		while (start > lines && start[-1] != '\n')
+			start--;
+		/* The line after a usage error only refers to --help. */
+		if (*start != '\n' && strncmp(start, "Try '", strlen("Try '")) != 0)
+			m->last_exit.message = strndup(start, strcspn(start, "\n"));
+	}
+}
 
 /* Appends the text as a JSON string, in ASCII if it is not UTF-8. */
 static void put_text(struct buf *line, const char *field, const char *text)
@@ -39,19 +111,19 @@ static void put_log(struct buf *line)
 	put_text(line, "log", path);
 }
 
-static void put_exit(struct buf *line, const struct router_end *e, bool with_details)
+static void put_exit(struct buf *line, const struct member *m, bool with_details)
 {
-	const struct router_exit *last = &e->last_exit;
+	const struct member_exit *last = &m->last_exit;
 
 	buf_puts(line, line->at[line->len - 1] == '[' ? "{\"node\":" : ",{\"node\":");
-	wire_put_string(line, e->name, strlen(e->name));
+	wire_put_string(line, m->end->name, strlen(m->end->name));
 	if (WIFEXITED(last->status))
 		buf_printf(line, ",\"status\":%d", WEXITSTATUS(last->status));
 	else
 		buf_printf(line, ",\"signal\":%d", WTERMSIG(last->status));
 	if (last->was_requested)
 		buf_puts(line, ",\"requested\":true");
-	else if (e->router->options->cluster.restart)
+	else if (m->run->options->cluster.restart)
 		buf_puts(line, ",\"restarts\":true");
 	if (with_details && last->message && !last->was_requested)
 		put_text(line, "message", last->message);
@@ -59,47 +131,33 @@ static void put_exit(struct buf *line, const struct router_end *e, bool with_det
 }
 
 /* A node that fails at every start may be between its start and its next exit. */
-static bool has_exited(const struct router_end *e)
+static bool has_exited(const struct member *m)
 {
-	return e->last_exit.has_happened && (!e->up || (!e->has_started && !e->last_exit.was_requested));
+	return m->last_exit.has_happened && (!m->end->up || (!m->has_started && !m->last_exit.was_requested));
 }
 
-static bool is_mute(const struct router_end *e)
+static bool is_mute(const struct member *m)
 {
-	return e->up && !e->last_exit.has_happened && e->lines == e->malformed && !e->router->options->virtual_time.hosts;
+	return m->end->up && !m->last_exit.has_happened && m->end->lines == m->end->malformed && !m->run->options->virtual_time.hosts;
 }
 
-void router_put_exits(struct router *r, bool with_details)
+void exits_put(struct buf *line, const struct members *all, bool with_details)
 {
-	buf_puts(&r->line, ",\"exits\":[");
-	for (size_t i = 0; i < r->here; i++)
-		if (has_exited(r->node[i]))
-			put_exit(&r->line, r->node[i], with_details);
-	buf_puts(&r->line, "],\"unreachable\":[");
-	for (size_t i = r->here; i < r->nodes; i++)
-		if (!r->node[i]->up)
-			router_put_name(&r->line, r->node[i]->name);
-	buf_puts(&r->line, "],\"mute\":[");
-	for (size_t i = 0; i < r->here; i++)
-		if (is_mute(r->node[i]))
-			router_put_name(&r->line, r->node[i]->name);
-	buf_putc(&r->line, ']');
+	const struct ends *ends = &all->router->ends;
+
+	buf_puts(line, ",\"exits\":[");
+	for (size_t i = 0; i < ends->here; i++)
+		if (has_exited(&all->member[i]))
+			put_exit(line, &all->member[i], with_details);
+	buf_puts(line, "],\"unreachable\":[");
+	for (size_t i = ends->here; i < ends->nodes; i++)
+		if (!ends->node[i]->up)
+			message_put_name(line, ends->node[i]->name);
+	buf_puts(line, "],\"mute\":[");
+	for (size_t i = 0; i < ends->here; i++)
+		if (is_mute(&all->member[i]))
+			message_put_name(line, ends->node[i]->name);
+	buf_putc(line, ']');
 	if (with_details)
-		put_log(&r->line);
-}
-
-void router_note_last_words(struct router_end *e, const char *lines)
-{
-	const char *end = lines + strlen(lines), *start;
-
-	free(e->last_exit.message);
-	e->last_exit.message = NULL;
-	for (; end > lines && !e->last_exit.message; end = start) {
-		start = end - 1;
-		while (start > lines && start[-1] != '\n')
-			start--;
-		/* The line after a usage error only refers to --help. */
-		if (*start != '\n' && strncmp(start, "Try '", strlen("Try '")) != 0)
-			e->last_exit.message = strndup(start, strcspn(start, "\n"));
-	}
+		put_log(line);
 }

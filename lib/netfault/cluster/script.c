@@ -1,5 +1,5 @@
-/* script: finds the script that made a process fail because it cannot run: see router.h */
-#include "lib/netfault/router/router.h"
+/* script: see script.h */
+#include "lib/netfault/cluster/script.h"
 #include "lib/netfault/kit/failure.h"
 #include "lib/base/os/script.h"
 #include "lib/base/err.h"
@@ -55,15 +55,15 @@ static const char *fault_of_host(char *const *argv)
 	return fault;
 }
 
-const char *router_script_fault(const struct router_end *e, int status)
+const char *script_fault_of_member(const struct member *m, int status)
 {
 	char message[FAILURE_ERROR_BYTES], *named[2] = { NULL };
 	char *const *argv;
 
-	if (!e->argv || !WIFEXITED(status) || !WEXITSTATUS(status))
+	if (!WIFEXITED(status) || !WEXITSTATUS(status))
 		return NULL;
-	snprintf(message, sizeof(message), "%s", failure_error(e->name));
+	snprintf(message, sizeof(message), "%s", failure_error(m->end->name));
 	named[0] = program_in(message);
-	argv = named[0] ? named : e->argv;
-	return e->router->options->virtual_time.hosts ? fault_of_host(argv) : script_fault_of_argv(argv, e->directory);
+	argv = named[0] ? named : m->argv;
+	return m->run->options->virtual_time.hosts ? fault_of_host(argv) : script_fault_of_argv(argv, m->directory);
 }

@@ -1,48 +1,40 @@
-/*
- * router: see router.h. Tells empty nodes about the other local nodes of their group, so that they found no second cluster.
- *
- *     node -> net   cluster_exists                    its directory holds data; this outlasts its process
- *     node -> net   init_ok {empty: true}             it holds none, and wants the following message
- *     net -> node   siblings {starting, with_data}    whenever these lists change
- *
- * A node that fails on a mistyped option or program sends neither. The directories in its command are then inspected instead.
- * A simulation must show what separate hosts would do. So in virtual time, a node's data counts only if its start has failed.
- */
-#include "lib/base/err.h"
+/* siblings: see siblings.h */
+#include "lib/netfault/cluster/siblings.h"
 #include "lib/format/log/presence.h"
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/kit/message.h"
 
-#include <stdlib.h>
 #include <sys/wait.h>
 
-static bool is_alone(const struct router_end *e)
+static bool is_alone(const struct members *all, const struct member *m)
 {
-	const struct router *r = e->router;
+	const struct ends *ends = &all->router->ends;
 
-	for (size_t i = 0; i < r->nodes; i++)
-		if (r->node[i] != e && r->node[i]->in == e->in && !r->node[i]->outside)
+	for (size_t i = 0; i < ends->nodes; i++)
+		if (ends->node[i] != m->end && ends->node[i]->in == m->end->in && !ends->node[i]->outside)
 			return false;
 	return true;
 }
 
 /* Only a sole member waits for nodes outside --members, because it has no other node to ask. */
-static bool is_awaited(const struct router_end *by, const struct router_end *sibling)
+static bool is_awaited(const struct members *all, const struct member *by, const struct member *sibling)
 {
-	return !sibling->has_started && !by->router->options->lockstep && (!sibling->outside || is_alone(by));
+	return !sibling->has_started && !all->run->options->lockstep && (!sibling->end->outside || is_alone(all, by));
 }
 
 /* Appends the two lists. Returns false if both are empty. */
-static bool put_lists(struct buf *line, const struct router_end *to)
+static bool put_lists(const struct members *all, struct buf *line, const struct member *to)
 {
-	const struct router_group *g = to->in;
+	const struct router_group *g = to->end->in;
 	bool any = false;
 
 	for (int with_data = 0; with_data <= 1; with_data++) {
 		buf_puts(line, with_data ? ",\"with_data\":[" : ",\"starting\":[");
 		for (size_t i = 0; i < g->count; i++) {
-			if (g->node[i] == to || !(with_data ? g->node[i]->holds_data : is_awaited(to, g->node[i])))
+			const struct member *sibling = members_get(all, g->node[i]);
+
+			if (sibling == to || !(with_data ? sibling->holds_data : is_awaited(all, to, sibling)))
 				continue;
-			router_put_name(line, g->node[i]->name);
+			message_put_name(line, g->node[i]->name);
 			any = true;
 		}
 		buf_putc(line, ']');
@@ -50,56 +42,60 @@ static bool put_lists(struct buf *line, const struct router_end *to)
 	return any;
 }
 
-static void send_siblings(struct router_end *to)
+static void send_siblings(const struct members *all, struct member *to)
 {
-	struct buf *line = router_blank(&to->router->line);
+	struct delivery *delivery = &all->router->delivery;
+	struct buf *line = deliver_begin(delivery, "net", wire_text_of(to->end->name));
 	bool had_lists = to->has_lists;
 
-	wire_begin(line, "net", strlen("net"), to->name, strlen(to->name));
 	buf_puts(line, "\"type\":\"siblings\"");
-	to->has_lists = put_lists(line, to);
-	wire_end(line);
+	to->has_lists = put_lists(all, line, to);
 	if (to->has_lists || had_lists)
-		router_send_direct(to, "net", wire_text_of(to->name));
+		deliver_notice(delivery, "net", to->end);
 }
 
-static void notify_empty_nodes(const struct router_group *g)
+static void notify_empty_nodes(const struct members *all, const struct router_group *g)
 {
-	for (size_t i = 0; i < g->count; i++)
-		if (g->node[i]->up && g->node[i]->is_empty)
-			send_siblings(g->node[i]);
+	for (size_t i = 0; i < g->count; i++) {
+		struct member *m = members_get(all, g->node[i]);
+
+		if (m->end->up && m->is_empty)
+			send_siblings(all, m);
+	}
 }
 
-void router_siblings_start(struct router_end *e, struct buf *init)
+void siblings_start(const struct members *all, struct member *m, struct buf *init)
 {
-	e->has_started = e->is_empty = e->has_lists = false;
-	if (!e->router->options->cluster.maelstrom && !e->router->options->lockstep && !e->outside && e->in->count > 1 && is_alone(e))
-		e->has_lists = put_lists(init, e);
+	m->has_started = m->is_empty = m->has_lists = false;
+	if (all->run->options->cluster.maelstrom || all->run->options->lockstep)
+		return;
+	if (!m->end->outside && m->end->in->count > 1 && is_alone(all, m))
+		m->has_lists = put_lists(all, init, m);
 }
 
-void router_siblings_receive(struct router_end *e, const struct wire_line *line)
+void siblings_receive(const struct members *all, struct member *m, const struct wire_line *line)
 {
 	struct wire_value empty;
 
 	if (wire_text_is(line->type, "cluster_exists")) {
-		e->holds_data = true;
-		e->is_empty = false;
+		m->holds_data = true;
+		m->is_empty = false;
 		/* In virtual time, either the reply to init or the exit follows in the same turn. */
-		if (e->router->options->lockstep)
+		if (m->run->options->lockstep)
 			return;
 	} else if (wire_text_is(line->type, "init_ok")) {
 		wire_line_body(WIRE_NAMES("empty"), line, &empty);
-		e->has_started = true;
-		e->is_empty = wire_true(&empty);
-		e->holds_data &= !e->is_empty && !e->router->options->lockstep;
+		m->has_started = true;
+		m->is_empty = wire_true(&empty);
+		m->holds_data &= !m->is_empty && !m->run->options->lockstep;
 	} else {
 		return;
 	}
-	notify_empty_nodes(e->in);
+	notify_empty_nodes(all, m->end->in);
 }
 
 /* True if the directory, or the node's default directory in it, holds a store. */
-static bool has_store(const struct router_end *e, const char *directory)
+static bool has_store(const struct member *m, const char *directory)
 {
 	static const char *const defaults[] = { NULL, "raft", "paxos" };
 	struct buf path = { 0 };
@@ -107,11 +103,11 @@ static bool has_store(const struct router_end *e, const char *directory)
 
 	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) && !found; i++) {
 		path.len = 0;
-		if (e->directory && *directory != '/')
-			buf_printf(&path, "%s/", e->directory);
+		if (m->directory && *directory != '/')
+			buf_printf(&path, "%s/", m->directory);
 		buf_puts(&path, directory);
 		if (defaults[i])
-			buf_printf(&path, "/%s.%s", e->name, defaults[i]);
+			buf_printf(&path, "/%s.%s", m->end->name, defaults[i]);
 		buf_putc(&path, '\0');
 		found = store_presence(path.at) == STORE_PRESENT;
 	}
@@ -120,7 +116,7 @@ static bool has_store(const struct router_end *e, const char *directory)
 }
 
 /* An argument may be a path, --NAME=PATH or a shell command. */
-static bool names_store(const struct router_end *e, const char *argument)
+static bool names_store(const struct member *m, const char *argument)
 {
 	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
 	bool found = false;
@@ -129,34 +125,34 @@ static bool names_store(const struct router_end *e, const char *argument)
 		char *copy = must_strdup(argument), *rest = copy;
 
 		for (char *word; !found && (word = strsep(&rest, separators[i]));)
-			found = *word && has_store(e, word);
+			found = *word && has_store(m, word);
 		free(copy);
 	}
 	return found;
 }
 
 /* With status 3 or 4 a node has examined its directory, and may have created the store that is there now. */
-static bool has_unreported_data(const struct router_end *e, int status)
+static bool has_unreported_data(const struct member *m, int status)
 {
 	bool found;
 
-	if (!e->argv || e->router->options->virtual_time.hosts || e->in->count == 1 ||
+	if (m->run->options->virtual_time.hosts || m->end->in->count == 1 ||
 	    (WIFEXITED(status) && (WEXITSTATUS(status) == EXIT_DATA || WEXITSTATUS(status) == EXIT_SYSTEM)))
 		return false;
-	found = has_store(e, ".");
-	for (char *const *argument = e->argv; *argument && !found; argument++)
-		found = names_store(e, *argument);
+	found = has_store(m, ".");
+	for (char *const *argument = m->argv; *argument && !found; argument++)
+		found = names_store(m, *argument);
 	return found;
 }
 
-void router_siblings_exit(struct router_end *e, int status, bool requested)
+void siblings_exit(const struct members *all, struct member *m, int status, bool requested)
 {
-	bool was_starting = !e->has_started;
+	bool was_starting = !m->has_started;
 
-	if (was_starting && e->kind == ROUTER_NODE && !requested && !e->holds_data)
-		e->holds_data = has_unreported_data(e, status);
-	e->has_started = true;
-	e->is_empty = false;
-	if (was_starting && e->kind == ROUTER_NODE)
-		notify_empty_nodes(e->in);
+	if (was_starting && !requested && !m->holds_data)
+		m->holds_data = has_unreported_data(m, status);
+	m->has_started = true;
+	m->is_empty = false;
+	if (was_starting)
+		notify_empty_nodes(all, m->end->in);
 }

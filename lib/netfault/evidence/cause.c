@@ -1,7 +1,9 @@
-/* cause: see report.h. Reads backwards over stack frames, to a line that has the form of a language's error. */
-#include "lib/netfault/report/report.h"
+/* cause: see cause.h. Reads backwards over stack frames, to a line that has the form of a language's error. */
+#include "lib/netfault/evidence/cause.h"
 #include "lib/base/pattern.h"
 #include "lib/base/utf8.h"
+
+#include <stdio.h>
 
 /* An error that more ordinary lines follow was probably handled. */
 enum { ORDINARY_MAX = 8, QUOTED_BYTES = 250 };
@@ -40,7 +42,7 @@ static char *pop_line(struct buf *b)
 	return line;
 }
 
-void report_cause(struct buf *printed, char *error, size_t room)
+void cause_find(struct buf *printed, char *error, size_t room)
 {
 	const char *last = "", *next = "";      /* the last line outside a stack trace, and the line after this one */
 

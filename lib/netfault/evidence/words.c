@@ -1,9 +1,10 @@
 /* words: see words.h */
 #include "lib/netfault/evidence/words.h"
 #include "lib/netfault/evidence/blame.h"
-#include "lib/netfault/report/report.h"
+#include "lib/netfault/evidence/cause.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
+#include "lib/netfault/kit/failure.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -143,7 +144,7 @@ void words_end(struct words *w)
 		pass_on(w);
 	len = (int)least(w->tail.len, sizeof(w->last) - 1);
 	snprintf(w->last, sizeof(w->last), "%.*s", len, len ? w->tail.at + w->tail.len - len : "");
-	report_cause(&w->tail, failure_error(w->name ? w->name : ""), FAILURE_ERROR_BYTES);
+	cause_find(&w->tail, failure_error(w->name ? w->name : ""), FAILURE_ERROR_BYTES);
 	buf_release(&w->tail);
 	buf_release(&w->partial);
 }

@@ -17,6 +17,7 @@
 #define FAILURE_ENV "NETFAULT_FAILURE"
 /* If this is set, the run keeps its files only if it fails. */
 #define FAILURE_STAGED_ENV "NETFAULT_STAGED"
+#define FAILURE_ROW "  %-13s "          /* the format of the label that starts a row below the verdict */
 enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
 
 /*

@@ -1,16 +1,6 @@
-/*
- * net: a network of processes that speak JSON lines.
- *
- * Each node is a process; a line that it prints goes to whom its dest names, byte for byte as it was printed:
- * another node, or the client that last used that name.  Clients are netfault's own stdin and stdout and the
- * connections to its listening addresses.
- *
- * Losses are those of a network: a line to nobody, to a node that is down, or to one that does not read
- * while `queue_bytes_max` wait for it is dropped and counted.  A client that sends faster than a node
- * reads is held back before that; a node never is, as nodes that wait for each other would stand still.
- */
-#ifndef NETFAULT_NET_H
-#define NETFAULT_NET_H
+/* settings: the options of a run, as all modules read them.  They do not change once the run has started. */
+#ifndef NETFAULT_KIT_SETTINGS_H
+#define NETFAULT_KIT_SETTINGS_H
 
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -182,11 +172,16 @@ static inline uint64_t least(uint64_t a, uint64_t b)
 
 /* Does init name this node (--members)? */
 bool net_is_member(const struct net_options *, const char *name);
+/* True if the nodes and peers are all that a partition can separate.  A filter and a proxy have other ends. */
+bool net_cuts_only_nodes(const struct net_options *);
+/* Exits with a usage error for the order that was given at this place. */
+__attribute__((noreturn))
+void net_wrong_order(const struct net_place *, const char *why);
 
-/*
- * Runs until stdin has ended and nothing listens, or a signal asks to end; then the nodes are ended.
- * Nothing of `options` is changed or kept.  Returns the exit status, or dies of the signal.
- */
-enum exit_status net_run(const struct net_options *options);
+/* Returns the argv of a node or a client, with {id} replaced. */
+char **net_argv(const struct net_options *, const struct net_node *);
+void net_argv_free(char **);
+/* Raises the limit on open descriptors as far as possible.  Returns the new limit. */
+size_t net_raise_descriptor_limit(void);
 
 #endif

@@ -13,7 +13,7 @@
 
 static void stop(struct party *p)
 {
-	const struct virtual_go go = { .at_ns = clock_shows(&p->clock, p->l->router.now_ns), .bytes = VIRTUAL_STAND };
+	const struct virtual_go go = { .at_ns = clock_shows(&p->clock, p->l->run.now_ns), .bytes = VIRTUAL_STAND };
 
 	if (p->pid && p->killed)
 		process_bury(p);
@@ -25,7 +25,7 @@ static void stop(struct party *p)
 		return;
 	}
 	kill(-p->pid, SIGSTOP);
-	router_warn(&p->l->router, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
+	run_warn(&p->l->run, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
 }
 
 static bool frozen;
@@ -40,8 +40,8 @@ void lockstep_freeze(struct lockstep *l)
 	char at[DURATION_BYTES];
 	size_t left;
 
-	frozen = l->router.now_ns == l->until_ns;
-	duration_write(at, l->router.now_ns / 1000000 * 1000000);
+	frozen = l->run.now_ns == l->until_ns;
+	duration_write(at, l->run.now_ns / 1000000 * 1000000);
 	if (!frozen && !signals_came())
 		warn("--stop has had no effect, because the run ended at %s: give an earlier --until", at);
 	if (!frozen)

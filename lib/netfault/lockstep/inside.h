@@ -17,7 +17,8 @@
 #include "lib/netfault/lockstep/observers/crash_points.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/lockstep/readiness.h"
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/cluster/cluster.h"
+#include "lib/netfault/cluster/exits.h"
 #include "lib/netfault/evidence/words.h"
 
 #include <stdbool.h>
@@ -48,7 +49,7 @@ struct spin {
 struct party {
 	struct router_end end;          /* first: the router knows a party by it; up: there is a process */
 	struct lockstep *l;
-	char **argv;
+	struct member *member;
 
 	/* The process. */
 	pid_t pid;                      /* 0: there is none */
@@ -109,7 +110,8 @@ struct input {
 };
 
 struct lockstep {
-	struct router router;           /* first: the router's calls find the run by it */
+	struct run run;
+	struct cluster cluster;
 	const struct net_options *options;
 	const struct input *input;
 	size_t input_next;
@@ -138,8 +140,6 @@ struct lockstep {
 	int broken;                     /* errno of a write of it that failed */
 	uint64_t *asked_at;             /* of a replay: when faults were asked for by messages */
 	size_t asked_count, asked_next, ordered;
-	bool over;                      /* something ends the run before its time; status says what */
-	enum exit_status status;
 	struct buf line;                /* being made, for a process */
 	struct buf taken;               /* a line that its party holds no longer */
 	struct buf without;             /* a line without the time that it came with */
@@ -149,10 +149,6 @@ struct lockstep {
 
 /* Does the periodic work, if a tick of real time has passed. */
 void run_tick(struct lockstep *);
-/* Ends the run before its time. */
-void run_stop(struct lockstep *, enum exit_status);
-/* Warns that the run has tested less than was requested.  A search repeats the warning if the run passes. */
-void run_warn_untested(struct lockstep *, const char *text);
 
 /* --- twice.c --- */
 
@@ -180,7 +176,7 @@ void replay_open(struct lockstep *);
 /* Do faults of that time wait for a message that asks for them? */
 bool replay_waits(struct lockstep *, uint64_t at_ns);
 /* The id of the fault of this time and kind that the trace has; false: it has none, or no further one.  The router's call. */
-bool replay_order(struct router *, enum fault_kind, uint64_t *id);
+bool replay_order(void *owner, enum fault_kind, uint64_t *id);
 
 /* --- signals.c --- */
 
@@ -309,8 +305,6 @@ uint64_t run_until(const struct lockstep *);
 
 /* It starts, with its init or its first wake-up.  False: it could not, and the run is over. */
 bool party_start(struct party *);
-/* As router_log_exit, and sets the status of a run that fails. */
-void party_log_exit(struct party *, int status, bool fails, bool restarts);
 int party_lose_unsynced(struct party *);        /* by its journal; returns 0 or an errno value */
 /* A line is there for it: now, or as soon as it can take it. */
 void party_take(struct party *, const char *line, size_t len);
@@ -318,7 +312,7 @@ void party_take(struct party *, const char *line, size_t len);
 void party_due(struct party *);
 /* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
 void party_apply_fault(struct router_end *, const struct fault_order *);
-const char *party_refuse(const struct router_end *, enum fault_kind);
+const char *party_refuse(struct router_end *, enum fault_kind);
 
 /* --- clock.c --- */
 

@@ -9,6 +9,7 @@
 #include "lib/base/pattern.h"
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/format/virtual.h"
+#include "lib/netfault/cluster/script.h"
 #include "lib/netfault/kit/failure.h"
 
 #include <signal.h>
@@ -34,9 +35,9 @@ static void party_schedule(struct party *p)
 	else if (is_frozen(p))
 		due = FAULT_NEVER;
 	else if (p->held.len || !p->wake_shown_ns)      /* a skew can hold the clock at 0 */
-		due = later(p->busy_ns, l->router.now_ns);
+		due = later(p->busy_ns, l->run.now_ns);
 	else if (p->wake_shown_ns != FAULT_NEVER)
-		due = later(clock_when(&p->clock, p->wake_shown_ns), later(p->busy_ns, l->router.now_ns));
+		due = later(clock_when(&p->clock, p->wake_shown_ns), later(p->busy_ns, l->run.now_ns));
 	heap_set(l, p, due);
 }
 
@@ -47,29 +48,20 @@ bool party_start(struct party *p)
 	struct lockstep *l = p->l;
 	int why = process_start(p);
 
-	p->end.argv = p->argv;
-	p->end.directory = l->directory;
 	p->restart_ns = FAULT_NEVER;
 	if (why) {
-		run_stop(l, router_cannot_start(&p->end, p->argv[0], why));
+		run_stop(&l->run, exit_report_start_error(p->member, why));
 		return false;
 	}
-	p->busy_ns = l->router.now_ns;
+	p->busy_ns = l->run.now_ns;
 	/* Clients and hosts get no init, so they start with a wake-up. */
-	p->wake_shown_ns = p->end.kind == ROUTER_CLIENT || l->options->virtual_time.hosts ? 0 : FAULT_NEVER;
+	p->wake_shown_ns = p->end.role == ROUTER_CLIENT || l->options->virtual_time.hosts ? 0 : FAULT_NEVER;
 	p->killed = p->has_postponed = false;
-	if (p->end.kind == ROUTER_NODE)
-		router_started(&p->end);
+	if (p->end.role == ROUTER_NODE)
+		cluster_node_started(&p->l->cluster, p->member);
 	readiness_party_started(p);
 	party_schedule(p);
 	return true;
-}
-
-void party_log_exit(struct party *p, int status, bool fails, bool restarts)
-{
-	router_log_exit(&p->end, status, fails, restarts);
-	if (fails && p->l->status == EXIT_DONE)
-		p->l->status = EXIT_NO;
 }
 
 /* Returns the last line of an ended process's stderr that matches the pattern, or NULL. */
@@ -89,7 +81,7 @@ static const char *bad_input(const struct party *p, int status)
 	/* The words of dash, bash and Python. */
 	const char *missing = last_match(p, ": [0-9]+: .*: not found$|: command not found$|^ModuleNotFoundError: ");
 	const char *error = failure_error(p->end.name), *kvload = last_match(p, "^kvload: ");
-	const char *fault = router_script_fault(&p->end, status);
+	const char *fault = script_fault_of_member(p->member, status);
 	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
 
 	if (fault && (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND))
@@ -100,7 +92,7 @@ static const char *bad_input(const struct party *p, int status)
 	if (kvload && (code == EXIT_USAGE || (code == EXIT_DATA && !p->l->damaged)))
 		return missing && strstr(kvload, "is missing") ? missing : kvload;
 	/* A script can hide the status of a missing command. */
-	if (!missing || (p->end.kind == ROUTER_CLIENT && !status))
+	if (!missing || (p->end.role == ROUTER_CLIENT && !status))
 		return NULL;
 	return !strcmp(missing, error) || (kvload && strstr(kvload, "no write succeeded")) ? missing : NULL;
 }
@@ -109,17 +101,17 @@ static const char *bad_input(const struct party *p, int status)
 static void died(struct party *p)
 {
 	struct lockstep *l = p->l;
-	bool closed = !process_gone(p, true), first_of_hosts = l->options->virtual_time.hosts && l->status == EXIT_DONE;
+	bool closed = !process_gone(p, true), first_of_hosts = l->options->virtual_time.hosts && l->run.status == EXIT_DONE;
 	const char *problem;
 	bool restarts;
 	int status;
 
 	if (closed)
-		router_warn(&l->router, "%s closed its output: sending SIGKILL", p->end.label);
+		run_warn(&l->run, "%s closed its output: sending SIGKILL", p->end.label);
 	status = process_bury(p);
 	if (first_of_hosts && (problem = bad_input(p, status))) {
 		failure_warn(FAILURE_INPUT, "", "cannot run %s: %s", p->end.label, problem);
-		run_stop(l, EXIT_USAGE);
+		run_stop(&l->run, EXIT_USAGE);
 		return;
 	}
 	if (p == l->readiness.probe) {
@@ -130,24 +122,24 @@ static void died(struct party *p)
 	p->killed = l->options->virtual_time.hosts;
 	if (p->journal && !p->killed)
 		unsynced_forget(p->journal);
-	if (p->end.kind == ROUTER_CLIENT) {
+	if (p->end.role == ROUTER_CLIENT) {
 		l->clients_left--;
 		/* A client whose input was cut off may exit with an error. */
 		if (!p->cut_short && status)
-			party_log_exit(p, status, true, false);
+			exit_report(p->member, status, true, false);
 		if (first_of_hosts && status)
 			failure_narrow(failure_error(p->end.name));
 		return;
 	}
-	router_exited(&p->end, status, false);
+	cluster_node_exited(&p->l->cluster, p->member, status, false);
 	words_last(&p->words);
 	restarts = disk_excuse_exit(p, status) || l->options->cluster.restart;
-	party_log_exit(p, status, !restarts, restarts);
+	exit_report(p->member, status, !restarts, restarts);
 	if (restarts)
-		p->restart_ns = l->router.now_ns + p->end.restart_ms * 1000000;
+		p->restart_ns = l->run.now_ns + p->member->restart_ms * 1000000;
 	else if (l->readiness.waiting)
-		l->over = true;
-	router_down(&p->end, true);
+		l->run.over = true;
+	cluster_announce_down(&p->l->cluster, &p->end);
 }
 
 /* Ends the node's process, or what a kill has left of its host. */
@@ -159,8 +151,8 @@ static void bury(struct party *p)
 	if (p->pid) {
 		status = process_bury(p);
 		if (!p->killed) {
-			router_exited(&p->end, status, true);
-			router_down(&p->end, true);
+			cluster_node_exited(&p->l->cluster, p->member, status, true);
+			cluster_announce_down(&p->l->cluster, &p->end);
 		}
 	}
 	party_schedule(p);
@@ -169,7 +161,7 @@ static void bury(struct party *p)
 int party_lose_unsynced(struct party *p)
 {
 	const char *name = p->end.name;
-	struct fault_stream draws = fault_stream(p->l->router.faults.seed, "unsynced", name, strlen(name), "", 0);
+	struct fault_stream draws = fault_stream(p->l->cluster.network.seed, "unsynced", name, strlen(name), "", 0);
 	struct inodes *inodes = p->l->inodes;
 	/* A crash that undoes the last rename or unlink does not test the point after it. */
 	const bool keeps_names = p->crashed_at_call && fault_below(draws, ~p->crashes, 2);
@@ -178,7 +170,7 @@ int party_lose_unsynced(struct party *p)
 		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->virtual_time.ext4,
 		.only_failed = !p->l->options->virtual_time.lose_unsynced,
 		.lists = p->l->options->virtual_time.simtime,   /* the names and times of other programs vary from run to run */
-		.now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)),
+		.now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->run.now_ns)),
 		.restored = inodes ? inodes_restored : NULL, .with = inodes,
 	};
 	uint64_t undone;
@@ -209,8 +201,8 @@ static void crash(struct party *p, const struct fault_order *o)
 	why = isolation_power_cut(p);
 	disk_trace_losses(p);
 	if (why) {
-		router_warn(&l->router, "cannot undo what node '%s' did not flush: %s", p->end.name, strerror(why));
-		run_stop(l, EXIT_SYSTEM);
+		run_warn(&l->run, "cannot undo what node '%s' did not flush: %s", p->end.name, strerror(why));
+		run_stop(&l->run, EXIT_SYSTEM);
 	}
 }
 
@@ -228,9 +220,9 @@ static void act(struct party *p, const char *line, size_t len)
 	struct lockstep *l = p->l;
 	bool lives = turn(p, line, len);
 
-	if (l->over || signals_came())
+	if (l->run.over || signals_came())
 		return;
-	if (lives && (p->at_point || (p->busy_ns > l->router.now_ns && p->turn_end)))
+	if (lives && (p->at_point || (p->busy_ns > l->run.now_ns && p->turn_end)))
 		p->speaks = true;
 	else
 		speak(p);
@@ -251,7 +243,7 @@ void party_take(struct party *p, const char *line, size_t len)
 {
 	if (!p->pid)
 		return;         /* it died before it could read that */
-	if (is_frozen(p) || p->speaks || p->held.len || p->busy_ns > p->l->router.now_ns)
+	if (is_frozen(p) || p->speaks || p->held.len || p->busy_ns > p->l->run.now_ns)
 		hold(p, line, len);
 	else if (turn_later(p, line, len))
 		party_schedule(p);
@@ -301,7 +293,7 @@ static void kill_processes(struct party *p)
 		bury(p);
 	} else if (runs) {
 		crash_points_exited(p);
-		router_exited(&p->end, SIGKILL, true);
+		cluster_node_exited(&p->l->cluster, p->member, SIGKILL, true);
 		p->paused = false;
 		p->kill_due = true;
 		act(p, NULL, 0);
@@ -334,7 +326,7 @@ static void restart_killed(struct party *p)
 	if (p->pid)
 		take_orphans(p, &orphans);
 	bury(p);
-	if (!p->l->over && party_start(p) && orphans.len) {
+	if (!p->l->run.over && party_start(p) && orphans.len) {
 		pipe_put(p, "", 0, orphans.at, orphans.len - 1);
 		p->unannounced = orphans.len;
 	}
@@ -345,7 +337,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct party *p = (struct party *)e;
 
-	if (p->l->over)
+	if (p->l->run.over)
 		return;
 	if (o->kind == FAULT_ORDER_RESTART && !o->ends && p->pid && !p->killed)
 		census_restart(&p->l->census, o);
@@ -356,7 +348,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 	/* At the end of a crash: what has been started again in the meantime goes on. */
 	else if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !(o->ends && p->pid)))
 		crash(p, o);
-	if (o->kind == FAULT_ORDER_RESTART && !p->pid && !p->l->over)
+	if (o->kind == FAULT_ORDER_RESTART && !p->pid && !p->l->run.over)
 		party_start(p);
 	if (o->kind == FAULT_ORDER_DISK) {
 		disk_apply_fault(p, o);
@@ -378,7 +370,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 	disk_update_excuse(p);
 }
 
-const char *party_refuse(const struct router_end *e, enum fault_kind kind)
+const char *party_refuse(struct router_end *e, enum fault_kind kind)
 {
 	const struct party *p = (const struct party *)e;
 

@@ -16,7 +16,7 @@ static const uint64_t FIRST_PAUSE_NS = 100000000, PAUSE_NS_MAX = 1000000000;
 
 static void start_parties(struct lockstep *l, size_t from, size_t to)
 {
-	for (size_t i = from; i < to && !l->over && !signals_came(); i++)
+	for (size_t i = from; i < to && !l->run.over && !signals_came(); i++)
 		party_start(&l->party[i]);
 }
 
@@ -36,7 +36,7 @@ void readiness_start(struct lockstep *l)
 	};
 	r->probe->end.label = scratch_text("the command of --ready");
 	l->clients_left--;
-	router_hold_faults(&l->router);
+	faults_hold(&l->cluster.faults);
 	start_parties(l, 0, l->nodes);
 	start_parties(l, l->parties - 1, l->parties);
 }
@@ -48,19 +48,19 @@ void readiness_party_started(struct party *p)
 
 	if (p != r->probe)
 		return;
-	l->until_ns = least(l->router.now_ns + r->timeout_ns, r->limit_ns);
-	r->allowed_ns = l->until_ns - l->router.now_ns;
+	l->until_ns = least(l->run.now_ns + r->timeout_ns, r->limit_ns);
+	r->allowed_ns = l->until_ns - l->run.now_ns;
 }
 
 static void become_ready(struct lockstep *l)
 {
-	const uint64_t now_ns = l->router.now_ns, until_ns = l->options->until_ns;
+	const uint64_t now_ns = l->run.now_ns, until_ns = l->options->until_ns;
 
 	l->readiness.waiting = false;
 	l->until_ns = until_ns == FAULT_NEVER ? FAULT_NEVER : now_ns + until_ns;
-	if (!l->router.quiet)
+	if (!l->run.quiet)
 		failure_record()->ready_ns = now_ns;
-	router_release_faults(&l->router);
+	faults_start(&l->cluster.faults);
 	start_parties(l, l->nodes, l->parties - 1);
 }
 
@@ -76,7 +76,7 @@ static void schedule_retry(struct lockstep *l)
 	struct readiness *r = &l->readiness;
 
 	remember_log(r);
-	r->probe->restart_ns = l->router.now_ns + r->pause_ns;
+	r->probe->restart_ns = l->run.now_ns + r->pause_ns;
 	r->pause_ns = least(2 * r->pause_ns, PAUSE_NS_MAX);
 	l->until_ns = r->limit_ns;
 	heap_set(l, r->probe, r->probe->restart_ns);
@@ -108,8 +108,8 @@ void readiness_expire(struct lockstep *l)
 
 	if (r->probe->pid)
 		r->longest_ns = later(r->longest_ns, r->allowed_ns);
-	if (l->router.now_ns >= r->limit_ns) {
-		l->over = true;
+	if (l->run.now_ns >= r->limit_ns) {
+		l->run.over = true;
 		return;
 	}
 	kill_attempt(r->probe);
@@ -172,22 +172,22 @@ void readiness_finish(struct lockstep *l)
 	struct failure *f = failure_record();
 	char limit[DURATION_BYTES];
 
-	if (!l->readiness.waiting || l->status == EXIT_SYSTEM || signals_came())
+	if (!l->readiness.waiting || l->run.status == EXIT_SYSTEM || signals_came())
 		return;
-	if (l->router.quiet) {
-		l->status = EXIT_USAGE;
+	if (l->run.quiet) {
+		l->run.status = EXIT_USAGE;
 		return;
 	}
-	if (l->status == EXIT_NO) {
+	if (l->run.status == EXIT_NO) {
 		const char *cause = scratch_text("%s", f->message);
 
 		f->source = FAILURE_NONE;       /* otherwise the record keeps the first failure */
 		failure_warn(FAILURE_INPUT, "", "the cluster did not get ready: %s", cause);
-	} else if (l->status == EXIT_DONE) {
+	} else if (l->run.status == EXIT_DONE) {
 		duration_write(limit, l->readiness.limit_ns);
 		failure_warn(FAILURE_INPUT, "", "the cluster is not ready after %s of virtual time: --ready '%s' %s",
 			     limit, l->options->virtual_time.ready, probe_outcome(&l->readiness));
 	}
 	quote_logs(l);
-	l->status = EXIT_USAGE;
+	l->run.status = EXIT_USAGE;
 }

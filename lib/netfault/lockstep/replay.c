@@ -10,9 +10,9 @@
 
 static bool from_client(const struct lockstep *l, struct wire_text src)
 {
-	const struct router_end *e = names_find(&l->router.names, src.p, src.len);
+	const struct router_end *e = names_find(&l->cluster.router.ends.names, src.p, src.len);
 
-	return !e || e->kind != ROUTER_NODE;
+	return !e || e->role != ROUTER_NODE;
 }
 
 void replay_open(struct lockstep *l)
@@ -45,17 +45,17 @@ bool replay_waits(struct lockstep *l, uint64_t at_ns)
 	return l->asked_next < l->asked_count && l->asked_at[l->asked_next] == at_ns;
 }
 
-bool replay_order(struct router *r, enum fault_kind kind, uint64_t *id)
+bool replay_order(void *owner, enum fault_kind kind, uint64_t *id)
 {
-	struct lockstep *l = (struct lockstep *)r;
+	struct lockstep *l = owner;
 	const struct fault_order *orders;
 	size_t count;
 
-	router_faults(r);
-	orders = trace_replay_orders(l->router.faults.replay, &count);
-	while (l->ordered < count && orders[l->ordered].at_ns < l->router.now_ns)
+	faults_apply_due(&l->cluster.faults);
+	orders = trace_replay_orders(l->cluster.network.replay, &count);
+	while (l->ordered < count && orders[l->ordered].at_ns < l->run.now_ns)
 		l->ordered++;
-	for (size_t i = l->ordered; i < count && orders[i].at_ns == l->router.now_ns; i++)
+	for (size_t i = l->ordered; i < count && orders[i].at_ns == l->run.now_ns; i++)
 		if (orders[i].kind == kind) {
 			*id = orders[i].id;
 			l->ordered = i + 1;

@@ -24,14 +24,6 @@ static const uint64_t ms_ns = 1000000;
 /* For atexit: what runs now. */
 static struct lockstep *running;
 
-void run_stop(struct lockstep *l, enum exit_status status)
-{
-	l->over = true;
-	l->status = status;
-	if (status == EXIT_SYSTEM)
-		failure_stop(FAILURE_STUCK);
-}
-
 /* --- The loop --- */
 
 static uint64_t next_input(const struct lockstep *l)
@@ -41,13 +33,13 @@ static uint64_t next_input(const struct lockstep *l)
 
 uint64_t run_until(const struct lockstep *l)
 {
-	struct traffic *t = l->router.faults.traffic;
+	struct traffic *t = l->cluster.network.traffic;
 
 	if (l->ready.len)
-		return l->router.now_ns;
-	return least(least(least(traffic_next(t), router_faults_due(&l->router)),
-			   least(l->until_ns, router_builtin_due(&l->router))),
-		     least(next_input(l), l->router.now_ns + LOCKSTEP_SLICE_NS));
+		return l->run.now_ns;
+	return least(least(least(traffic_next(t), faults_deadline(&l->cluster.faults)),
+			   least(l->until_ns, cluster_deadline(&l->cluster))),
+		     least(next_input(l), l->run.now_ns + LOCKSTEP_SLICE_NS));
 }
 
 /* Once stdin has been sent, answers are waited for a while. */
@@ -59,12 +51,12 @@ static void look_at_end(struct lockstep *l)
 	    ((l->options->until_ns != FAULT_NEVER || l->options->virtual_time.hosts) && !has_clients))
 		return;
 	/* What could not be asked yet: the nodes have their time to begin first. */
-	if (l->router.held.len)
+	if (l->cluster.handshake.held.len)
 		return;
 	if (l->drain_ns == FAULT_NEVER)
-		l->drain_ns = l->router.now_ns + l->options->drain_ms * ms_ns;
-	if (l->own.end.replies >= l->own.end.requests && !traffic_clients_under_way(l->router.faults.traffic))
-		l->over = true;
+		l->drain_ns = l->run.now_ns + l->options->drain_ms * ms_ns;
+	if (l->own.end.replies >= l->own.end.requests && !traffic_clients_under_way(l->cluster.network.traffic))
+		l->run.over = true;
 }
 
 static void end_of_drain(struct lockstep *l)
@@ -72,13 +64,13 @@ static void end_of_drain(struct lockstep *l)
 	const struct router_end *own = &l->own.end;
 
 	if (own->requests > own->replies)
-		router_warn(&l->router, "stdin: %ju of %ju requests have no answer after %ju ms",
+		run_warn(&l->run, "stdin: %ju of %ju requests have no answer after %ju ms",
 			    (uintmax_t)(own->requests - own->replies), (uintmax_t)own->requests,
 			    (uintmax_t)l->options->drain_ms);
 	process_look_at_last(l);
 	if (own->requests > own->replies)
-		router_hint_no_reply(&l->router);
-	l->over = true;
+		advice_on_silence(&l->cluster.advice);
+	l->run.over = true;
 }
 
 /* Nobody will do anything any more. */
@@ -87,13 +79,12 @@ static void asleep(struct lockstep *l)
 	for (size_t i = l->nodes; i < l->parties; i++) {
 		if (!l->party[i].pid)
 			continue;
-		router_warn(&l->router, "%s is blocked, and no message or timer is pending", l->party[i].end.label);
-		if (l->status == EXIT_DONE)
-			l->status = EXIT_NO;
+		run_warn(&l->run, "%s is blocked, and no message or timer is pending", l->party[i].end.label);
+		run_fail(&l->run, EXIT_NO);
 	}
 	if (!l->clients_left)
 		end_of_drain(l);
-	l->over = true;
+	l->run.over = true;
 }
 
 static void send_input(struct lockstep *l)
@@ -101,14 +92,14 @@ static void send_input(struct lockstep *l)
 	const struct input_line *line = &l->input->line[l->input_next++];
 
 	l->own.end.lines = line->number - 1;
-	router_line(&l->own.end, l->input->text.at + line->start, line->len);
+	router_line(&l->cluster.router, &l->own.end, l->input->text.at + line->start, line->len);
 }
 
 /* Does time pass at all? */
 static bool moves(struct lockstep *l, uint64_t next)
 {
-	if (next > l->router.now_ns) {
-		l->router.now_ns = next;
+	if (next > l->run.now_ns) {
+		l->run.now_ns = next;
 		l->still = 0;
 	}
 	if (++l->still < LOCKSTEP_STILL_MAX)
@@ -117,21 +108,21 @@ static bool moves(struct lockstep *l, uint64_t next)
 		spin_fail(l->heap[0]);
 		return false;
 	}
-	router_warn(&l->router, "virtual time stands still at %ju ns, because messages have no delay: give --delay, and --client-links for clients",
-	     (uintmax_t)l->router.now_ns);
-	run_stop(l, EXIT_SYSTEM);
+	run_warn(&l->run, "virtual time stands still at %ju ns, because messages have no delay: give --delay, and --client-links for clients",
+	     (uintmax_t)l->run.now_ns);
+	run_stop(&l->run, EXIT_SYSTEM);
 	return false;
 }
 
 /* One event. */
 static void step(struct lockstep *l)
 {
-	struct traffic *t = l->router.faults.traffic;
-	uint64_t arrival = traffic_next(t), fault = router_faults_due(&l->router), due = l->heap[0]->due_ns;
-	uint64_t inside = router_builtin_due(&l->router), input = next_input(l), next;
+	struct traffic *t = l->cluster.network.traffic;
+	uint64_t arrival = traffic_next(t), fault = faults_deadline(&l->cluster.faults), due = l->heap[0]->due_ns;
+	uint64_t inside = cluster_deadline(&l->cluster), input = next_input(l), next;
 
 	if (l->ready.len) {
-		if (moves(l, l->router.now_ns))
+		if (moves(l, l->run.now_ns))
 			post_ready(l);
 		return;
 	}
@@ -141,27 +132,27 @@ static void step(struct lockstep *l)
 		return;
 	}
 	if (next >= l->until_ns && l->readiness.waiting) {
-		l->router.now_ns = l->until_ns;
+		l->run.now_ns = l->until_ns;
 		readiness_expire(l);
 		return;
 	}
 	if (next >= l->until_ns || next > l->drain_ns) {
-		l->router.now_ns = least(l->until_ns, l->drain_ns);
-		if (l->router.now_ns == l->drain_ns)
+		l->run.now_ns = least(l->until_ns, l->drain_ns);
+		if (l->run.now_ns == l->drain_ns)
 			end_of_drain(l);
-		l->over = true;
+		l->run.over = true;
 		return;
 	}
 	if (!moves(l, next))
 		return;
 	if (fault == next && !(least(arrival, least(due, input)) == next && replay_waits(l, next)))
-		router_faults(&l->router);
+		faults_apply_due(&l->cluster.faults);
 	else if (inside == next)
-		router_builtin_turn(&l->router);
+		cluster_turn(&l->cluster);
 	else if (input == next)
 		send_input(l);
 	else if (arrival == next)
-		router_arrival(&l->router);
+		router_arrival(&l->cluster.router);
 	else
 		party_due(l->heap[0]);
 }
@@ -177,16 +168,16 @@ void run_tick(struct lockstep *l)
 	blame_sample();
 	post_flush(l);
 	if (ticks % FLUSH_TICKS == 0)
-		fault_setup_flush(&l->router.faults);
+		network_flush(&l->cluster.network);
 	if (l->options->trial.over.show)
-		l->options->trial.over.show(l->options->trial.over.what, l->router.now_ns);
+		l->options->trial.over.show(l->options->trial.over.what, l->run.now_ns);
 }
 
 static void loop(struct lockstep *l)
 {
-	while (!l->over && !signals_came()) {
+	while (!l->run.over && !signals_came()) {
 		look_at_end(l);
-		if (l->over)
+		if (l->run.over)
 			break;
 		step(l);
 		run_tick(l);
@@ -196,6 +187,8 @@ static void loop(struct lockstep *l)
 
 /* --- The beginning --- */
 
+static const struct end_ops ops = { .put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse };
+
 /* The nodes come first, then the clients. */
 static void make(struct lockstep *l, size_t i)
 {
@@ -204,20 +197,18 @@ static void make(struct lockstep *l, size_t i)
 	struct party *p = l->heap[i] = &l->party[i];
 
 	*p = (struct party){
-		.end = { .router = &l->router, .kind = i < o->topology.nodes ? ROUTER_NODE : ROUTER_CLIENT, .name = node->name },
-		.l = l, .argv = router_words(o, node), .in = -1, .out = -1, .err = -1, .talk = -1, .place = i,
+		.end = { .ops = &ops, .role = i < o->topology.nodes ? ROUTER_NODE : ROUTER_CLIENT, .name = node->name },
+		.l = l, .in = -1, .out = -1, .err = -1, .talk = -1, .place = i,
 		.clock = { .drift = 1 }, .wake_shown_ns = FAULT_NEVER, .restart_ns = FAULT_NEVER, .due_ns = FAULT_NEVER,
 	};
+	p->member = members_register(&l->cluster.members, &p->end, net_argv(o, node), l->directory);
 	if (l->directory && !node->command)
-		scratch_words(p->argv);
-	if (p->end.kind == ROUTER_NODE) {
-		router_add(&l->router, &p->end);
+		scratch_words(p->member->argv);
+	if (p->end.role == ROUTER_NODE) {
 		p->journal = disk_needs_journal(o) ? scratch_fresh(scratch_text("unsynced.%zu", i + 1)) : NULL;
 		return;
 	}
 	p->end.label = scratch_text("client '%s'", node->name);
-	if (!names_put(&l->router.names, node->name, strlen(node->name), &p->end))
-		die(EXIT_USAGE, "'%s' cannot be the name of a client", node->name);
 }
 
 static void make_all(struct lockstep *l)
@@ -232,7 +223,7 @@ static void make_all(struct lockstep *l)
 	for (size_t i = 0; i < l->parties; i++)
 		make(l, i);
 	l->own = (struct party){
-		.end = { .router = &l->router, .kind = ROUTER_CLIENT, .label = scratch_text("stdin"), .up = true },
+		.end = { .ops = &ops, .role = ROUTER_CLIENT, .label = scratch_text("stdin"), .up = true },
 		.l = l,
 	};
 }
@@ -242,7 +233,6 @@ static void make_all(struct lockstep *l)
 static void free_all(struct lockstep *l)
 {
 	for (size_t i = 0; i < l->parties; i++) {
-		router_free_words(l->party[i].argv);
 		buf_release(&l->party[i].past_clocks);
 	}
 	buf_release(&l->ready);
@@ -268,28 +258,18 @@ static void say_when(void)
 		usleep(500);
 }
 
-void run_warn_untested(struct lockstep *l, const char *text)
-{
-	struct failure *f = failure_record();
-	const size_t len = strlen(f->rows);
-
-	router_warn(&l->router, "%s", text);
-	if (!l->router.quiet)
-		snprintf(f->rows + len, sizeof(f->rows) - len, REPORT_ROW "%s\n", "warning", text);
-}
-
 /* A client that is cut off has not made its last checks, such as a final read, so the run must not pass. */
 static void cut_off_clients(struct lockstep *l)
 {
 	char at[DURATION_BYTES];
 
 	duration_write(at, l->options->until_ns);
-	for (struct party *p = l->party + l->nodes; p < l->party + l->parties && l->status == EXIT_DONE; p++) {
+	for (struct party *p = l->party + l->nodes; p < l->party + l->parties && l->run.status == EXIT_DONE; p++) {
 		if (!p->pid)
 			continue;
-		if (!l->router.quiet)
+		if (!l->run.quiet)
 			failure_warn(FAILURE_CUT_OFF, "", "%s has not finished at --until %s", p->end.label, at);
-		l->status = EXIT_NO;
+		l->run.status = EXIT_NO;
 	}
 }
 
@@ -300,28 +280,17 @@ static void end_test(struct lockstep *l)
 
 	if (o->virtual_time.stop)
 		lockstep_freeze(l);
-	if (o->virtual_time.hosts && l->router.now_ns == l->until_ns)
+	if (o->virtual_time.hosts && l->run.now_ns == l->until_ns)
 		cut_off_clients(l);
-	if (o->virtual_time.hosts && o->faults.model.nemesis && !l->router.faulted && l->status == EXIT_DONE && !lockstep_was_frozen())
-		run_warn_untested(l, "the nemesis started no fault: lower --every, or raise --calm");
-	if (l->status <= EXIT_NO && !signals_came() && !lockstep_was_frozen())
+	if (o->virtual_time.hosts && o->faults.model.nemesis && !l->cluster.faults.has_started_any && l->run.status == EXIT_DONE && !lockstep_was_frozen())
+		run_warn_untested(&l->run, "the nemesis started no fault: lower --every, or raise --calm");
+	if (l->run.status <= EXIT_NO && !signals_came() && !lockstep_was_frozen())
 		crash_points_warn(l);
-}
-
-static void end_run(struct router *r, enum exit_status status)
-{
-	struct lockstep *l = (struct lockstep *)r;
-
-	run_stop(l, l->status == EXIT_DONE ? status : l->status);
 }
 
 static enum exit_status run_once(const struct net_options *options, const struct input *input, bool quiet)
 {
-	static const struct router_calls calls = {
-		.put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse, .replayed = replay_order,
-		.faults_applied = census_faults, .end = end_run,
-	};
-	struct lockstep l = { .options = options, .input = input, .until_ns = options->until_ns, .drain_ns = FAULT_NEVER };
+	struct lockstep l = { .run = { .options = options, .quiet = quiet }, .options = options, .input = input, .until_ns = options->until_ns, .drain_ns = FAULT_NEVER };
 
 	if (options->virtual_time.simtime) {
 		aslr_disable();
@@ -330,7 +299,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	}
 	if (options->virtual_time.scratch)
 		l.directory = scratch_fresh("run");
-	router_open(&l.router, options, &calls, quiet);
+	cluster_open(&l.cluster, &l.run, (struct engine){ .faults_applied = census_faults, .find_replayed = replay_order, .owner = &l });
 	running = &l;
 	make_all(&l);
 	replay_open(&l);
@@ -349,9 +318,9 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	running = NULL;
 	crash_points_close(&l);
 	post_flush(&l);
-	l.status = router_close(&l.router, l.status);
+	cluster_close(&l.cluster);
 	free_all(&l);
-	return blame_settle(l.status);
+	return blame_settle(l.run.status);
 }
 
 /* --- The whole command --- */
@@ -444,7 +413,7 @@ enum exit_status lockstep_run(const struct net_options *options)
 	if (o.trial.keep && !o.cluster.workload)
 		keep_open(o.trial.keep, &o, !failure_is_wanted());
 	input_read(&input, &o);
-	router_raise_limit();
+	net_raise_descriptor_limit();
 	spawn_pin();
 	spin_open();
 	prctl(PR_SET_CHILD_SUBREAPER, 1);

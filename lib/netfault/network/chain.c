@@ -1,6 +1,7 @@
 /* chain: see chain.h */
 #include "lib/netfault/network/chain.h"
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/kit/message.h"
+#include "lib/netfault/kit/settings.h"
 
 enum {
 	TYPES_MAX = 64,                 /* further types of messages count as the last one */
@@ -205,7 +206,7 @@ void chain_observe(struct chain *c, uint64_t now_ns, int from, int to, const cha
 	size_t type;
 
 	count_down(c, &c->messages_left, now_ns);
-	if ((from >= 0 && is_silent(c, (size_t)from)) || router_parse(&line, text, len))
+	if ((from >= 0 && is_silent(c, (size_t)from)) || message_parse(&line, text, len))
 		return;
 	type = type_of(c, line.type);
 	if (from < 0 && to >= 0)
@@ -331,7 +332,7 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 	}
 }
 
-static void start_fault(struct chain *c, bool faulty, struct router *r)
+static void start_fault(struct chain *c, bool faulty, chain_apply *apply, void *owner)
 {
 	const struct step s = c->left = choose_step(c, faulty);
 	size_t nodes = c->options.node_count;
@@ -350,7 +351,7 @@ static void start_fault(struct chain *c, bool faulty, struct router *r)
 	put_fault(c, s.move, target, count, &o, &names);
 	buf_putc(&names, '\0');
 	o.nodes = names.at;
-	(void)router_order(r, &o, &c->force[c->steps % SPAN_MAX].id);   /* few nodes allow few partitions */
+	c->force[c->steps % SPAN_MAX].id = apply(owner, &o);   /* few nodes allow few partitions */
 	c->force[c->steps % SPAN_MAX].until = until;
 	for (size_t i = 0; i < count && SILENCING >> s.move & 1 && !o.for_ns; i++)
 		c->node[(target + i) % nodes].silent_until = until;
@@ -361,7 +362,7 @@ static void start_fault(struct chain *c, bool faulty, struct router *r)
 }
 
 /* Returns true if a fault stays in force. */
-static bool end_faults(struct chain *c, struct router *r)
+static bool end_faults(struct chain *c, chain_apply *apply, void *owner)
 {
 	bool stays = false;
 
@@ -369,7 +370,7 @@ static bool end_faults(struct chain *c, struct router *r)
 		const struct fault_order heal = { .kind = FAULT_ORDER_HEAL, .id = c->force[i].id };
 
 		if (heal.id && c->force[i].until <= c->steps) {
-			(void)router_order(r, &heal, &(uint64_t){ 0 }); /* a brief crash has already ended */
+			apply(owner, &heal);    /* a brief crash has already ended */
 			c->force[i].id = 0;
 		}
 		stays |= c->force[i].id != 0;
@@ -384,9 +385,8 @@ static bool prepares_rewind(struct chain *c)
 	       random_below(c, 2);
 }
 
-bool chain_step(struct chain *c, struct router *r)
+bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *owner)
 {
-	const uint64_t now_ns = r->now_ns;
 	bool recovered = c->recovering, faulty, gap;
 
 	c->steps++;
@@ -396,7 +396,7 @@ bool chain_step(struct chain *c, struct router *r)
 	c->first_hub = c->hub;
 	c->taken_over = c->reacted = c->served = false;
 	c->left = (struct step){ .replies = RECOVERY_REPLIES, .limit_factor = 8 };
-	faulty = end_faults(c, r);
+	faulty = end_faults(c, apply, owner);
 	gap = c->style == SPLIT ? faulty && c->faults == 2 : c->style == MIXED && c->faults && !random_below(c, 4);
 	if (recovered)
 		c->style = styles[random_below(c, STYLES)];
@@ -405,12 +405,12 @@ bool chain_step(struct chain *c, struct router *r)
 	if (c->recovering) {
 		c->faults = 0;
 	} else if (c->rewind.by_ns) {
-		start_fault(c, faulty, r);
+		start_fault(c, faulty, apply, owner);
 		c->rewind.by_ns = 0;
 	} else if (c->faults < c->length && !recovered && !gap) {
 		c->rewind.waits = prepares_rewind(c);
 		if (!c->rewind.waits)
-			start_fault(c, faulty, r);
+			start_fault(c, faulty, apply, owner);
 	}
 	c->learning = !c->hub_type && !faulty && !c->force[c->steps % SPAN_MAX].id;
 	limit_step(c, now_ns);

@@ -27,7 +27,9 @@
 enum { CHAIN_FAULTS_MAX = 1000 };
 
 struct chain;
-struct router;
+
+/* Applies an order immediately.  Returns the id of its fault, or 0 if the order has none or has failed. */
+typedef uint64_t chain_apply(void *owner, const struct fault_order *);
 
 /* Uses the seed, local nodes, `nemesis` and `every_ns`. Each chain has `length` faults. The caller frees it. */
 struct chain *chain_new(const struct fault_options *, uint64_t length);
@@ -39,6 +41,6 @@ void chain_observe(struct chain *, uint64_t now_ns, int from, int to, const char
 uint64_t chain_due(const struct chain *);
 
 /* Ends the current step and starts the next one. Returns true if the nodes have just recovered from a chain. */
-bool chain_step(struct chain *, struct router *);
+bool chain_step(struct chain *, uint64_t now_ns, chain_apply *, void *owner);
 
 #endif

@@ -13,7 +13,9 @@
 #include "lib/base/buf.h"
 #include "lib/base/os/address.h"
 #include "lib/netfault/kit/settings.h"
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/cluster/cluster.h"
+#include "lib/netfault/cluster/exits.h"
+#include "lib/netfault/realtime/net.h"
 #include "lib/netfault/realtime/port/budget.h"
 #include "lib/netfault/realtime/port/intake.h"
 #include "lib/netfault/realtime/port/send_buffers.h"
@@ -69,12 +71,12 @@ struct port {
 /* What is to be done when a node is down. */
 struct ask {
 	bool restart;
-	struct router_requester *asker; /* or NULL: a fault of its own */
+	struct deferred_reply *asker; /* or NULL: a fault of its own */
 };
 
 struct child {
 	struct port port;               /* up: until its pipe is closed or it ends */
-	char **argv;
+	struct member *member;
 	pid_t pid;                      /* 0: there is no process */
 	bool asked_to_end;              /* what ends it is ours */
 	bool overdue;                   /* it still ran when the grace period after SIGTERM expired */
@@ -132,7 +134,8 @@ struct listener {
 struct proxy_set;
 
 struct net {
-	struct router router;           /* first: the router's calls find the net by it */
+	struct run run;
+	struct cluster cluster;
 	const struct net_options *options;
 	uv_loop_t loop;
 	uv_prepare_t turn;
@@ -156,13 +159,9 @@ struct net {
 	struct port *dirty;
 	size_t hold_bytes;
 	size_t crowd_bytes;             /* clients are held back while more than that is under way */
-	bool ending;
-	int signal;                     /* that asked to end, or SIGPIPE */
 	uint64_t signal_ms;             /* when */
 	uint64_t lost_down;             /* for nodes that were down, when the end began */
 	struct timer *grace;
-	enum exit_status status;
-	uint64_t started_ns;            /* when the nodes were: by the monotonic clock */
 	uint64_t until_ns;              /* the run ends then */
 	struct watch *due;              /* a timer that wakes the loop at due_ns */
 	uint64_t due_ns;
@@ -173,7 +172,7 @@ struct net {
 
 static inline bool port_is_node(const struct port *p)
 {
-	return p->end.kind != ROUTER_CLIENT;
+	return p->end.role != ROUTER_CLIENT;
 }
 
 /* False for stdin, and for the connection of another host. */
@@ -185,6 +184,7 @@ static inline bool port_is_accepted_client(const struct port *p)
 /* --- port.c --- */
 
 void port_open(struct port *, struct net *, int in, int out);
+void port_throttle(struct router_end *sender, struct router_end *receiver);
 void port_close(struct port *);
 /* Whole lines to be written: the router's call. */
 enum router_loss port_put(struct router_end *to, struct router_end *from, const char *lines, size_t len);
@@ -206,8 +206,6 @@ void port_lose_queue(const struct port *, enum router_loss);
 
 /* Time begins. */
 void net_scheduler_start(struct net *);
-/* Brings the router's time up to date: its call. */
-void net_update_clock(struct router *);
 /* At the end of a turn: what is due. */
 void net_scheduler_turn(struct net *);
 void net_scheduler_stop(struct net *);
@@ -225,7 +223,7 @@ void child_closed(struct child *);
 void child_signal(struct child *, int sig);
 /* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
 void child_apply_fault(struct router_end *, const struct fault_order *);
-const char *child_refuse(const struct router_end *, enum fault_kind);
+const char *child_refuse(struct router_end *, enum fault_kind);
 
 /* --- peer.c --- */
 
@@ -237,7 +235,7 @@ void peer_lost(struct peer *, int why);
 /* At the end of a turn: writing may have failed. */
 void peer_turn(struct peer *);
 /* A client says where a node or a group elsewhere is, or, with no address, that it has gone: the router's call. */
-const char *peer_set(struct router *, const struct net_peer *);
+const char *peer_set(void *owner, const struct net_peer *);
 
 /* --- bounds.c: what connections may take up --- */
 
@@ -283,16 +281,11 @@ void tcp_open(struct net *);
 /* Starts the workers.  Call it after client_listen: they must know the control sockets. */
 void tcp_start(struct net *);
 /* The router's call to add or remove a proxy. */
-const char *tcp_set_proxy(struct router *, const struct net_tcp *, enum wire_code *);
+const char *tcp_set_proxy(void *owner, const struct net_tcp *, enum wire_code *);
 void tcp_close(struct net *);
 /* Sends changed faults to the workers: the router's call. */
-void tcp_faults_changed(struct router *);
+void tcp_faults_changed(void *net, const struct fault_out *);
 /* Crash, restart, pause and resume of a server. */
 void tcp_apply_fault(struct router_end *, const struct fault_order *);
-
-/* --- net.c --- */
-
-/* Nothing is left to do for clients, or a signal came: the nodes are ended, then the loop. */
-void net_end(struct net *);
 
 #endif

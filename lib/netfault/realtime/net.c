@@ -21,13 +21,12 @@ static void on_grace_over(void *owner)
 	}
 }
 
-void net_end(struct net *n)
+static void shut_down(void *owner)
 {
-	if (n->ending)
-		return;
-	n->ending = true;
-	n->router.closing = !n->own;
-	n->lost_down = n->router.lost[LOSS_DOWN];
+	struct net *n = owner;
+
+	n->cluster.router.losses.closing = !n->own;
+	n->lost_down = n->cluster.router.losses.count[LOSS_DOWN];
 	for (size_t i = 0; i < n->children; i++) {
 		n->child[i].asked_to_end = true;
 		child_signal(&n->child[i], SIGTERM);
@@ -41,10 +40,10 @@ void net_end(struct net *n)
 /* A second signal is impatient; but timeout(1) sends two at once, and a terminal may. */
 static void stop(struct net *n, int sig)
 {
-	if (!n->signal) {
-		n->signal = sig;
+	if (!n->run.signal) {
+		n->run.signal = sig;
 		n->signal_ms = uv_now(&n->loop);
-		net_end(n);
+		run_end(&n->run);
 		return;
 	}
 	if (uv_now(&n->loop) < n->signal_ms + IMPATIENT_MS)
@@ -57,10 +56,12 @@ static void stop(struct net *n, int sig)
 
 static void on_turn(uv_prepare_t *handle)
 {
-	net_scheduler_turn(handle->data);
+	struct net *n = handle->data;
+
+	net_scheduler_turn(n);
 	port_turn(handle->data);
 	intake_resume(handle->data);
-	router_trim(handle->data);
+	cluster_trim(&n->cluster);
 	restricted_trim(handle->data);
 }
 
@@ -115,16 +116,16 @@ static void close_loop(struct net *n)
 
 static void make_children(struct net *n)
 {
+	static const struct end_ops ops = { .put = port_put, .apply_fault = child_apply_fault, .refuse = child_refuse };
 	const struct net_options *o = n->options;
 
 	n->child = must_calloc(o->topology.nodes, sizeof(*n->child));
 	for (; n->children < o->topology.nodes; n->children++) {
 		struct child *c = &n->child[n->children];
 
-		c->argv = router_words(o, &o->topology.node[n->children]);
 		c->port.net = n;
-		c->port.end = (struct router_end){ .kind = ROUTER_NODE, .name = o->topology.node[n->children].name };
-		router_add(&n->router, &c->port.end);
+		c->port.end = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = o->topology.node[n->children].name };
+		c->member = members_register(&n->cluster.members, &c->port.end, net_argv(o, &o->topology.node[n->children]), o->real_time.directory);
 	}
 }
 
@@ -137,48 +138,30 @@ static void start_children(struct net *n)
 
 		if (!why)
 			continue;
-		n->status = router_cannot_start(&c->port.end, c->argv[0], why);
-		net_end(n);
+		n->run.status = exit_report_start_error(c->member, why);
+		run_end(&n->run);
 		return;
 	}
-}
-
-static void apply_fault(struct router_end *e, const struct fault_order *o)
-{
-	(e->kind == ROUTER_TCP ? tcp_apply_fault : child_apply_fault)(e, o);
-}
-
-static void end_run(struct router *r, enum exit_status status)
-{
-	struct net *n = (struct net *)r;
-
-	if (n->status == EXIT_DONE)
-		n->status = status;
-	net_end(n);
 }
 
 static void on_show(void *owner)
 {
 	struct net *n = owner;
 
-	net_update_clock(&n->router);
-	n->options->trial.over.show(n->options->trial.over.what, n->router.now_ns);
+	run_update_clock(&n->run);
+	n->options->trial.over.show(n->options->trial.over.what, n->run.now_ns);
 }
 
 static struct net *open_net(const struct net_options *options)
 {
-	static const struct router_calls calls = {
-		.update_clock = net_update_clock, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse,
-		.peer = peer_set, .proxy = tcp_set_proxy, .faults_changed = tcp_faults_changed, .end = end_run,
-		.reload_rights = restricted_reload,
-	};
 	struct net *n = must_calloc(1, sizeof(*n));
 
 	n->options = options;
 	n->hold_bytes = least(options->queue_bytes_max / 2, NET_HOLD_BYTES);
-	router_open(&n->router, options, &calls, false);
+	n->run = (struct run){ .options = options, .shut_down = shut_down, .owner = n };
+	cluster_open(&n->cluster, &n->run, (struct engine){ peer_set, tcp_set_proxy, restricted_reload, tcp_faults_changed, .owner = n });
 	budget_open(n);
-	n->descriptors = router_raise_limit();
+	n->descriptors = net_raise_descriptor_limit();
 	open_loop(n);
 	restricted_open(n);
 	if (options->topology.proxies)
@@ -196,7 +179,6 @@ static void free_net(struct net *n)
 {
 	for (size_t i = 0; i < n->children; i++) {
 		port_close(&n->child[i].port);
-		router_free_words(n->child[i].argv);
 	}
 	close_loop(n);
 	free(n->child);
@@ -212,14 +194,14 @@ enum exit_status net_run(const struct net_options *options)
 	enum exit_status status;
 	int sig;
 
-	if (!n->ending) {
+	if (!n->run.over) {
 		net_scheduler_start(n);
 		start_children(n);
 		net_scheduler_turn(n);  /* a file is read before the first turn ends */
 	}
 	if (options->trial.over.show)
 		timer_set(&show, &n->loop, SHOW_MS, true, on_show, n);
-	if (!n->ending || n->alive)
+	if (!n->run.over || n->alive)
 		uv_run(&n->loop, UV_RUN_DEFAULT);
 	timer_free(&show);
 	client_close_all(n);
@@ -229,11 +211,12 @@ enum exit_status net_run(const struct net_options *options)
 	peer_close_all(n);
 	net_scheduler_stop(n);
 	/* Nobody waits for what the nodes send to each other while they are being stopped. */
-	if (options->cluster.workload || n->signal)
-		n->router.lost[LOSS_DOWN] = n->lost_down;
+	if (options->cluster.workload || n->run.signal)
+		n->cluster.router.losses.count[LOSS_DOWN] = n->lost_down;
 	bounds_log_closed(n);
-	status = router_close(&n->router, n->status);
-	sig = n->signal;
+	cluster_close(&n->cluster);
+	status = n->run.status;
+	sig = n->run.signal;
 	free_net(n);
 	if (options->trial.over.judge)
 		status = options->trial.over.judge(options->trial.over.what, NULL, status);

@@ -22,14 +22,6 @@ enum {
 	FAULT_LAG_NS = 1000000000,      /* other events do not wait for a backlog of faults that is older */
 };
 
-void net_update_clock(struct router *r)
-{
-	const struct net *n = (const struct net *)r;
-	uint64_t now = n->started_ns ? monotonic_ns() - n->started_ns : 0;
-
-	r->now_ns = later(r->now_ns, now);
-}
-
 static void on_due(void *owner)
 {
 	struct net *n = owner;
@@ -43,7 +35,7 @@ static void on_due(void *owner)
 /* Wakes the loop no later than `ns`. An earlier timer stays set, because an extra wake-up is harmless. */
 static void wake_at(struct net *n, uint64_t ns)
 {
-	uint64_t at = ns < FAULT_NEVER - n->started_ns ? n->started_ns + ns : FAULT_NEVER;
+	uint64_t at = ns < FAULT_NEVER - n->run.started_ns ? n->run.started_ns + ns : FAULT_NEVER;
 	struct itimerspec when = { .it_value = { (time_t)(at / 1000000000), (long)(at % 1000000000) } };
 
 	if (ns >= n->due_ns)
@@ -56,7 +48,7 @@ static void wake_at(struct net *n, uint64_t ns)
 /* Resumes reading from clients once the congestion has cleared. */
 static void resume_clients(struct net *n)
 {
-	if (!n->crowded || n->router.faults.traffic->bytes > n->crowd_bytes / 2)
+	if (!n->crowded || n->cluster.network.traffic->bytes > n->crowd_bytes / 2)
 		return;
 	n->crowded = false;
 	for (struct port *p = n->clients; p; p = p->next)
@@ -66,10 +58,10 @@ static void resume_clients(struct net *n)
 
 static void arrive(struct net *n)
 {
-	struct traffic *t = n->router.faults.traffic;
+	struct traffic *t = n->cluster.network.traffic;
 	bool of_clients = traffic_clients_under_way(t);
 
-	router_arrival(&n->router);
+	router_arrival(&n->cluster.router);
 	/* A client whose input has ended may have been waiting for this last message. */
 	if (of_clients && !traffic_clients_under_way(t))
 		for (struct port *p = n->clients; p; p = p->next)
@@ -79,7 +71,7 @@ static void arrive(struct net *n)
 /* A wire drops nothing: messages that are due stay in flight while stdout is full. */
 static bool can_deliver(const struct net *n)
 {
-	if (!n->router.wire || !n->own)
+	if (!n->cluster.router.filter.end || !n->own)
 		return true;
 	if (n->own->queue.len > n->hold_bytes && !n->own->full)
 		port_flush(n->own, false);
@@ -89,34 +81,33 @@ static bool can_deliver(const struct net *n)
 /* Returns the time of the next event that is not a fault. */
 static uint64_t next_other(const struct net *n)
 {
-	uint64_t arrival = can_deliver(n) ? traffic_next(n->router.faults.traffic) : FAULT_NEVER;
+	uint64_t arrival = can_deliver(n) ? traffic_next(n->cluster.network.traffic) : FAULT_NEVER;
 
-	return least(least(n->until_ns, router_builtin_due(&n->router)), arrival);
+	return least(least(n->until_ns, cluster_deadline(&n->cluster)), arrival);
 }
 
 /* Runs the next event. Returns false if none can run in this turn. `clock` caches the time. */
 static bool run_next(struct net *n, uint64_t *clock)
 {
-	struct router *r = &n->router;
-	uint64_t fault = router_faults_due(r), next;
+	uint64_t fault = faults_deadline(&n->cluster.faults), next;
 
-	if (!r->fault_steps && fault < *clock && *clock - fault > FAULT_LAG_NS)
+	if (!n->cluster.faults.steps_left && fault < *clock && *clock - fault > FAULT_LAG_NS)
 		fault = FAULT_NEVER;
 	next = least(fault, next_other(n));
 	if (next == FAULT_NEVER)
 		return false;
 	if (next > *clock)
-		*clock = monotonic_ns() - n->started_ns;
-	if (next > *clock || (next == fault && !r->fault_steps))
+		*clock = monotonic_ns() - n->run.started_ns;
+	if (next > *clock || (next == fault && !n->cluster.faults.steps_left))
 		return false;
-	r->now_ns = later(r->now_ns, next);
+	n->run.now_ns = later(n->run.now_ns, next);
 	if (next == fault) {
-		router_faults(r);
-	} else if (next == router_builtin_due(r)) {
-		router_builtin_turn(r);
+		faults_apply_due(&n->cluster.faults);
+	} else if (next == cluster_deadline(&n->cluster)) {
+		cluster_turn(&n->cluster);
 	} else if (next == n->until_ns) {
 		n->until_ns = FAULT_NEVER;
-		net_end(n);
+		run_end(&n->run);
 	} else {
 		arrive(n);
 	}
@@ -129,19 +120,19 @@ void net_scheduler_turn(struct net *n)
 
 	if (!n->due)
 		return;                 /* the run is ending before it started */
-	n->router.fault_steps = FAULT_STEPS_MAX;
-	for (size_t left = n->router.faults.traffic->queue.count + EVENTS_MAX; left; left--)
+	n->cluster.faults.steps_left = FAULT_STEPS_MAX;
+	for (size_t left = n->cluster.network.traffic->queue.count + EVENTS_MAX; left; left--)
 		if (!run_next(n, &clock))
 			break;
 	resume_clients(n);
-	wake_at(n, least(router_faults_due(&n->router), next_other(n)));
+	wake_at(n, least(faults_deadline(&n->cluster.faults), next_other(n)));
 }
 
 static void on_flush(void *owner)
 {
 	struct net *n = owner;
 
-	fault_setup_flush(&n->router.faults);
+	network_flush(&n->cluster.network);
 }
 
 void net_scheduler_start(struct net *n)
@@ -154,8 +145,8 @@ void net_scheduler_start(struct net *n)
 	watch_for(n->due, UV_READABLE);
 	n->due_ns = FAULT_NEVER;
 	n->until_ns = n->options->until_ns;
-	n->started_ns = monotonic_ns();
-	if (n->router.faults.trace)
+	n->run.started_ns = monotonic_ns();
+	if (n->cluster.network.trace)
 		timer_set(&n->flush, &n->loop, FLUSH_MS, true, on_flush, n);
 }
 

@@ -137,7 +137,7 @@ void report_faults(struct report *r, double at_s, double involved_s)
 	struct buf *b = &r->rows;
 	double last_s = -1;
 
-	buf_printf(b, REPORT_ROW "%s%s", "faults", options ? all->options + 1 : "", options ? "; " : "");
+	buf_printf(b, FAILURE_ROW "%s%s", "faults", options ? all->options + 1 : "", options ? "; " : "");
 	if (!list_faults(b, "", all, at_s, HUGE_VAL, named)) {
 		buf_puts(b, options ? "no other fault in force" : "none in force");
 		for (size_t i = 0; i < all->count; i++)

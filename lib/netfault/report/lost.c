@@ -94,7 +94,7 @@ void report_lost_files(struct report *r, uint64_t until_ns)
 	const char *line = list.at;
 
 	if (first)
-		buf_printf(&r->rows, REPORT_ROW "%zu earlier loss%s: see \"Earlier losses of data\" in index.html\n",
+		buf_printf(&r->rows, FAILURE_ROW "%zu earlier loss%s: see \"Earlier losses of data\" in index.html\n",
 			   "lost data", first, first > 1 ? "es" : "");
 	for (size_t i = 0; i < count; i++) {
 		const size_t len = (size_t)((const char *)memchr(line, '\n', (size_t)(list.at + list.len - line)) + 1 - line);
@@ -102,7 +102,7 @@ void report_lost_files(struct report *r, uint64_t until_ns)
 		if (i < first)
 			buf_add(&r->earlier_losses, line, len);
 		else
-			buf_printf(&r->rows, REPORT_ROW "%.*s", i ? "" : "lost data", (int)len, line);
+			buf_printf(&r->rows, FAILURE_ROW "%.*s", i ? "" : "lost data", (int)len, line);
 		line += len;
 	}
 	buf_release(&list);

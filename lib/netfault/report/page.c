@@ -186,7 +186,7 @@ static void put_file_names(struct report *r)
 {
 	static const char *const files[] = { "why.svg", "picture.svg", "crash-point.svg", "results.json" };
 
-	buf_printf(&r->rows, REPORT_ROW "%s/%s; beside it: ", "report", r->kept,
+	buf_printf(&r->rows, FAILURE_ROW "%s/%s; beside it: ", "report", r->kept,
 		   keep_name(r->directory, report_name(r, "index.html").s).s);
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
 		put_file_name(r, report_name(r, files[i]).s);

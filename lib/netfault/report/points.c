@@ -29,11 +29,11 @@ void report_points(struct report *r, uint64_t until_ns)
 	}
 	first = count > ROWS_MAX ? count - ROWS_MAX : 0;
 	if (first)
-		buf_printf(&r->rows, REPORT_ROW "%zu earlier: see the trigger events in the trace\n", "crash point", first);
+		buf_printf(&r->rows, FAILURE_ROW "%zu earlier: see the trigger events in the trace\n", "crash point", first);
 	for (size_t i = first; i < count; i++) {
 		struct buf *row = &last[i % ROWS_MAX];
 
-		buf_printf(&r->rows, REPORT_ROW "%.*s\n", i ? "" : "crash point", (int)row->len, row->at);
+		buf_printf(&r->rows, FAILURE_ROW "%.*s\n", i ? "" : "crash point", (int)row->len, row->at);
 		buf_release(row);
 	}
 	trace_reader_free(reader);

@@ -27,7 +27,7 @@ void report_release(struct report *r)
 void report_unrepeatable(const struct report *r, struct buf *b)
 {
 	if (r->unrepeatable && *r->unrepeatable)
-		buf_printf(b, REPORT_ROW "this run is not repeatable, so its command may not reproduce it: %s\n",
+		buf_printf(b, FAILURE_ROW "this run is not repeatable, so its command may not reproduce it: %s\n",
 			   "warning", r->unrepeatable);
 }
 
@@ -253,7 +253,7 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 
 	while (report_next(&end, line + 1) && end.process != start.process)
 		;
-	buf_printf(b, REPORT_ROW "client %ju", label, (uintmax_t)start.process);
+	buf_printf(b, FAILURE_ROW "client %ju", label, (uintmax_t)start.process);
 	put_value(b, " = ", start.field[REPORT_CLIENT]);
 	put_value(b, " on ", start.field[REPORT_NODE]);
 	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line,
@@ -305,11 +305,11 @@ void report_explain(struct report *r, const struct failure *f)
 	if (!r->failed)
 		return;
 	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;
-	buf_printf(&r->rows, REPORT_ROW "%s at %.3f s of %s time\n", "failure",
+	buf_printf(&r->rows, FAILURE_ROW "%s at %.3f s of %s time\n", "failure",
 		   *r->anomaly ? anomaly_name(r) : dated ? "detected" : "detected when the run ended",
 		   report_seconds(at_s), r->virtual_time ? "virtual" : "real");
 	if (*r->lost_writes)
-		buf_printf(&r->rows, REPORT_ROW "%s\n", "lost writes", r->lost_writes);
+		buf_printf(&r->rows, FAILURE_ROW "%s\n", "lost writes", r->lost_writes);
 	r->failure_ns = *f->dead ? f->at_ns : r->at_ns;
 	qsort(r->line, REPORT_LINES_MAX, sizeof(*r->line), sort_compare_u64);
 	for (uint64_t i = 0, previous = 0; i < REPORT_LINES_MAX; i++) {
@@ -318,7 +318,7 @@ void report_explain(struct report *r, const struct failure *f)
 		previous = r->line[i];
 	}
 	if (*node) {
-		buf_printf(&r->rows, REPORT_ROW "%s", "involved", *f->dead ? f->message : node);
+		buf_printf(&r->rows, FAILURE_ROW "%s", "involved", *f->dead ? f->message : node);
 		if (r->kept)
 			buf_printf(&r->rows, "; see %s/%s.log", keep_name(r->directory, "node-logs").s, node);
 		buf_putc(&r->rows, '\n');
@@ -329,7 +329,7 @@ void report_explain(struct report *r, const struct failure *f)
 	report_points(r, dated ? r->at_ns : r->bands.end_ns);
 	report_lost_files(r, dated ? r->at_ns : r->bands.end_ns);
 	if (*f->hint)
-		buf_printf(&r->rows, REPORT_ROW "%s\n", "hint", f->hint);
+		buf_printf(&r->rows, FAILURE_ROW "%s\n", "hint", f->hint);
 }
 
 void report_explain_judged(struct report *r, const char *judge, const struct failure *f)
@@ -342,7 +342,7 @@ void report_explain_judged(struct report *r, const char *judge, const struct fai
 	buf_release(&why);
 	/* The other rows count from the start of the run, as the trace and the logs do. */
 	if (f->ready_ns)
-		buf_printf(&r->rows, REPORT_ROW "at %ju.%03ju s; the plan, --calm and --until count from then\n", "ready",
+		buf_printf(&r->rows, FAILURE_ROW "at %ju.%03ju s; the plan, --calm and --until count from then\n", "ready",
 			   ready_ms / 1000, ready_ms % 1000);
 	report_explain(r, f);
 }

@@ -15,7 +15,6 @@
 #include <stdio.h>
 
 enum { REPORT_LINES_MAX = 8, REPORT_TEXT_BYTES = 100 };
-#define REPORT_ROW "  %-13s "           /* the format of the label that starts a row below the verdict */
 
 struct report {
 	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
@@ -67,8 +66,6 @@ bool report_write(struct report *, bool draw);
 /* Appends the row that belongs beside the command, if the run was not repeatable. */
 void report_unrepeatable(const struct report *, struct buf *);
 void report_release(struct report *);
-/* Finds the error in the last output of a dead process: the last line, unless a stack trace follows the error. */
-void report_cause(struct buf *printed, char *error, size_t room);
 
 /* --- Private to this module --- */
 

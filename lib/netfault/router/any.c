@@ -1,17 +1,11 @@
-/*
- * router: see router.h. Chooses the node for a line addressed to "*" or to a group.
- *
- * The choice is sticky while the node is up and serving. For "*" each client has its own node. A group has one node for
- * all clients.
- */
-#include "lib/netfault/router/router.h"
-
-#include <string.h>
+/* any: see any.h */
+#include "lib/netfault/router/any.h"
+#include "lib/netfault/kit/message.h"
 
 /* True for error 11: the node cannot serve now, but another one may. */
 static bool declines(const char *line, size_t len, const char *dest_end)
 {
-	const char *type = router_type_at(line, len, dest_end);
+	const char *type = message_type_at(line, len, dest_end);
 	struct wire_line parsed;
 
 	if (type && *type != 'e' && *type != '\\')
@@ -20,8 +14,6 @@ static bool declines(const char *line, size_t len, const char *dest_end)
 		return false;
 	return wire_line_number(WIRE_NAMES("code"), &parsed) == WIRE_UNAVAILABLE;
 }
-
-/* --- Choosing a node --- */
 
 /* Returns `p` or another running node. A node outside --members may not have joined yet, so it is a last resort. */
 static struct router_end *one_of(struct router_group *g, struct router_end *p)
@@ -35,31 +27,31 @@ static struct router_end *one_of(struct router_group *g, struct router_end *p)
 	return p;
 }
 
-struct router_end *router_serving(struct router_end *to)
+struct router_end *any_serving(struct router_end *to)
 {
-	struct router_group *g = (struct router_group *)to;
+	struct router_group *g = to->stands_for;
 
-	return to->kind == ROUTER_GROUP ? g->serves = one_of(g, g->serves) : to;
+	if (!g)
+		return to;
+	g->serves = one_of(g, g->serves);
+	return g->serves;
 }
 
-struct router_end *router_any_node(struct router_end *client)
+struct router_end *any_node(struct ends *ends, struct router_end *client)
 {
-	struct router *r = client->router;
-
-	client->preferred = one_of(&r->single, client->preferred);
+	client->preferred = one_of(&ends->single, client->preferred);
 	if (client->preferred && client->preferred->up)
 		return client->preferred;
-	if (r->any && router_serving(r->any)->up)
-		return router_serving(r->any);
+	if (ends->any && any_serving(ends->any)->up)
+		return any_serving(ends->any);
 	/* Forward only if there are no local nodes. Otherwise a host whose nodes are also down would send it back. */
-	for (size_t i = r->here; i < r->nodes && !r->single.count; i++)
-		if (r->node[i]->up && !r->node[i]->group)
-			return r->node[i];
-	r->lost[LOSS_DOWN]++;
+	for (size_t i = ends->here; i < ends->nodes && !ends->single.count; i++)
+		if (ends->node[i]->up && !ends->node[i]->is_group)
+			return ends->node[i];
 	return NULL;
 }
 
-void router_declined(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
+void any_examine_reply(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
 {
 	struct router_end **at = client->preferred == by ? &client->preferred : &by->in->serves;
 
@@ -70,11 +62,9 @@ void router_declined(struct router_end *client, struct router_end *by, const cha
 		*at = one_of(by->in, NULL);
 }
 
-/* --- Rewriting the line --- */
-
-const char *router_for_any(struct router *r, const char *line, size_t *len, struct wire_text dest)
+const char *any_readdress(struct buf *copy, const char *line, size_t *len, struct wire_text dest)
 {
-	struct buf *b = router_blank(&r->for_any);
+	struct buf *b = message_blank(copy);
 	const char *end = line + *len, *rest = dest.p + dest.len;
 	struct wire_line parsed;
 
@@ -83,7 +73,7 @@ const char *router_for_any(struct router *r, const char *line, size_t *len, stru
 		buf_putc(b, '*');
 		buf_add(b, rest, (size_t)(end + 1 - rest));
 	} else if (!wire_parse(&parsed, line, *len)) {  /* dest had an escape */
-		router_readdress(b, parsed.src, wire_text_of("*"), parsed.body);
+		message_compose(b, parsed.src, wire_text_of("*"), parsed.body);
 	}
 	*len = b->len - 1;
 	return b->at;

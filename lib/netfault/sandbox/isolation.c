@@ -298,14 +298,14 @@ const char *isolation_open(struct party *p)
 	for (char *rest = scratch_text("%s", getenv("PATH") ? getenv("PATH") : ""); rest;)
 		add_programs(strsep(&rest, ":"));
 	for (size_t i = 0; i < p->l->parties; i++) {
-		char **given = router_words(o, i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes]);
+		char **given = net_argv(o, i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes]);
 
 		for (size_t k = 0; given[k]; k++) {
-			free(p[i].argv[k]);
-			p[i].argv[k] = k || !access(*given, X_OK) ? rewrite(given[k], k > 0, o->trial.judge ? o->trial.judge : "") :
+			free(p[i].member->argv[k]);
+			p[i].member->argv[k] = k || !access(*given, X_OK) ? rewrite(given[k], k > 0, o->trial.judge ? o->trial.judge : "") :
 				must_strdup(*given);
 		}
-		router_free_words(given);
+		net_argv_free(given);
 	}
 	umask(mask);
 	return root;

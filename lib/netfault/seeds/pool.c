@@ -9,7 +9,6 @@
 #include "lib/base/os/spawn.h"
 #include "lib/core/kit/sort.h"
 #include "lib/netfault/lockstep/lockstep.h"
-#include "lib/netfault/router/router.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -39,7 +38,7 @@ void pool_open(struct pool *p, unsigned jobs)
 	if (!jobs)
 		p->jobs = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 :
 			  (unsigned)least((uint64_t)CPU_COUNT(&cpus), SEEDS_JOBS_MAX);
-	router_raise_limit();           /* each job holds three descriptors */
+	net_raise_descriptor_limit();           /* each job holds three descriptors */
 	signal(SIGCHLD, SIG_DFL);
 	sigemptyset(&p->signals);
 	sigaddset(&p->signals, SIGCHLD);

@@ -114,7 +114,7 @@ static void quote_bad_input(struct report *page, const struct buf *log)
 	for (char *rest = lines; (line = strsep(&rest, "\n")) && !is_bad_input(line);)
 		;
 	if (line)
-		buf_printf(&page->rows, REPORT_ROW "%s\n", "logged", line);
+		buf_printf(&page->rows, FAILURE_ROW "%s\n", "logged", line);
 	free(lines);
 }
 

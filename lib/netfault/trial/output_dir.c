@@ -8,7 +8,6 @@
 #include "lib/base/path.h"
 #include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/lockstep/lockstep.h"
-#include "lib/netfault/router/router.h"
 #include "lib/netfault/keep/ledger.h"
 #include "lib/netfault/evidence/words.h"
 #include "lib/netfault/trial/inside.h"
@@ -85,7 +84,7 @@ static void open_logs(const struct net_options *o)
 /* Makes the nodes run in `directory`. Paths in their command still refer to the current directory. */
 static void run_in(struct net_options *o, const char *directory)
 {
-	char **argv = router_words(o, &(struct net_node){ .name = (char[]){ "{id}" } });        /* an unchanged copy */
+	char **argv = net_argv(o, &(struct net_node){ .name = (char[]){ "{id}" } });        /* an unchanged copy */
 
 	scratch_home();
 	scratch_words(argv);

@@ -52,7 +52,7 @@ void results_passed(const struct maelstrom_results *r, const struct maelstrom_li
 
 static void put_row(struct buf *b, const char *what, const struct histogram *times)
 {
-	buf_printf(b, REPORT_ROW, what);
+	buf_printf(b, FAILURE_ROW, what);
 	put_time(b, "median ", histogram_quantile(times, P50));
 	put_time(b, ", p99 ", histogram_quantile(times, P99));
 	put_time(b, ", max ", histogram_quantile(times, MOST));
@@ -63,16 +63,16 @@ void results_rows(const struct maelstrom_results *r, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 
-	buf_printf(b, REPORT_ROW "%ju: %ju succeeded, %ju failed, %ju with an unknown outcome\n", "operations",
+	buf_printf(b, FAILURE_ROW "%ju: %ju succeeded, %ju failed, %ju with an unknown outcome\n", "operations",
 		   (uintmax_t)c->ops, (uintmax_t)c->ok, (uintmax_t)c->failed, (uintmax_t)c->unknown);
 	if (!c->ops)
 		return;                 /* nothing was measured */
-	buf_printf(b, REPORT_ROW "%.4g%%\n", "availability", 100 * r->availability);
+	buf_printf(b, FAILURE_ROW "%.4g%%\n", "availability", 100 * r->availability);
 	if (c->ok)
 		put_row(b, "latency", r->latency);
 	if (c->ok && r->delay)
 		put_row(b, "propagation", r->delay);
-	buf_printf(b, REPORT_ROW "%.2f per operation, between nodes\n", "messages", r->messages);
+	buf_printf(b, FAILURE_ROW "%.2f per operation, between nodes\n", "messages", r->messages);
 }
 
 /* --- JSON --- */

@@ -6,6 +6,7 @@
 #include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/kit/failure.h"
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/realtime/net.h"
 #include "lib/netfault/trial/inside.h"
 
 #include <fcntl.h>
@@ -76,7 +77,7 @@ static void add_warnings(struct trial *t, struct buf *lines)
 {
 	buf_putc(lines, '\0');
 	for (char *line = strtok(lines->at, "\n"); line; line = strtok(NULL, "\n")) {
-		buf_printf(&t->report.rows, REPORT_ROW "%s\n", "warning", line);
+		buf_printf(&t->report.rows, FAILURE_ROW "%s\n", "warning", line);
 		buf_puts(&t->warnings, t->warnings.len ? "," : "");
 		wire_put_string(&t->warnings, line, strlen(line));
 	}

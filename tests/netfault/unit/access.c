@@ -1,6 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:quick */
 /* access: the lines that each listener accepts, ambiguous lines, and the classes of all message types of the nodes. */
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/cluster/cluster.h"
 #include "lib/node/paxos/codec/message.h"
 #include "lib/node/raft/codec.h"
 #include "tests/lib/sample.h"
@@ -19,7 +19,8 @@ enum { ALL = 1 << ACCESS_ALL, CONTROL = 1 << ACCESS_CONTROL, CLIENTS = 1 << ACCE
 
 static struct net_node node[2];
 static struct net_options options;
-static struct router router;
+static struct run run;
+static struct cluster cluster;
 static struct router_end n1, n2, n3, client, other;
 static struct buf to_nodes;             /* lines for the nodes and the other client */
 static struct buf to_client;            /* replies to the sending client */
@@ -34,7 +35,7 @@ static enum router_loss put(struct router_end *to, struct router_end *from, cons
 /* n1 and n2 run here, n3 elsewhere; `other` is known as c9. */
 static int open_router(void **state)
 {
-	static const struct router_calls calls = { .put = put };
+	static const struct end_ops ops = { .put = put };
 	static char names[2][3] = { "n1", "n2" }, label[] = "client", other_label[] = "other";
 	static const char hello[] = "{\"src\":\"c9\",\"dest\":\"n1\",\"body\":{\"type\":\"read\"}}\n";
 
@@ -44,16 +45,17 @@ static int open_router(void **state)
 	options = (struct net_options){
 		.topology.node = node, .topology.nodes = 2, .queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model = { .calm_ns = FAULT_NEVER },
 	};
-	router_open(&router, &options, &calls, true);
-	n1 = (struct router_end){ .kind = ROUTER_NODE, .name = names[0], .up = true };
-	n2 = (struct router_end){ .kind = ROUTER_NODE, .name = names[1], .up = true };
-	n3 = (struct router_end){ .kind = ROUTER_PEER, .name = "n3", .up = true };
-	router_add(&router, &n1);
-	router_add(&router, &n2);
-	router_add(&router, &n3);
-	client = (struct router_end){ .router = &router, .kind = ROUTER_CLIENT, .label = label, .up = true };
-	other = (struct router_end){ .router = &router, .kind = ROUTER_CLIENT, .label = other_label, .up = true };
-	router_lines(&other, hello, hello + strlen(hello));
+	run = (struct run){ .options = &options, .quiet = true };
+	cluster_open(&cluster, &run, (struct engine){ 0 });
+	n1 = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = names[0], .up = true };
+	n2 = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = names[1], .up = true };
+	n3 = (struct router_end){ .ops = &ops, .role = ROUTER_PEER, .name = "n3", .up = true };
+	members_register(&cluster.members, &n1, must_calloc(1, sizeof(char *)), NULL);
+	members_register(&cluster.members, &n2, must_calloc(1, sizeof(char *)), NULL);
+	ends_add(&cluster.router.ends, &n3);
+	client = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = label, .up = true };
+	other = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = other_label, .up = true };
+	router_lines(&cluster.router, &other, hello, hello + strlen(hello));
 	to_nodes.len = 0;
 	return 0;
 }
@@ -63,7 +65,8 @@ static int close_router(void **state)
 	(void)state;
 	buf_release(&to_nodes);
 	buf_release(&to_client);
-	return router_close(&router, EXIT_DONE);
+	cluster_close(&cluster);
+	return run.status;
 }
 
 /* Did it reach anybody?  Both ways that lines take say the same. */
@@ -75,10 +78,10 @@ static bool passes(enum access access, const char *line)
 	client.access = access;
 	buf_printf(&b, "%s\n", line);
 	to_nodes.len = to_client.len = 0;
-	router_line(&client, b.at, b.len - 1);
+	router_line(&cluster.router, &client, b.at, b.len - 1);
 	alone = to_nodes.len == b.len && !memcmp(to_nodes.at, b.at, b.len);
 	to_nodes.len = to_client.len = 0;
-	router_lines(&client, b.at, b.at + b.len);
+	router_lines(&cluster.router, &client, b.at, b.at + b.len);
 	among = to_nodes.len == b.len && !memcmp(to_nodes.at, b.at, b.len);
 	if (alone != among || (!alone && to_nodes.len))
 		fail_msg("listener %d: %d and %d: %s", access, alone, among, line);
@@ -189,7 +192,7 @@ static void assert_reply(const char *text)
 
 static void a_refused_request_gets_a_reply_and_other_refused_lines_are_counted(void **state)
 {
-	uint64_t lost = router.lost[LOSS_REFUSED];
+	uint64_t lost = cluster.router.losses.count[LOSS_REFUSED];
 
 	(void)state;
 	assert_false(passes(ACCESS_CLIENTS, FROM("n2", "{\"type\":\"join\",\"msg_id\":7}")));
@@ -198,14 +201,14 @@ static void a_refused_request_gets_a_reply_and_other_refused_lines_are_counted(v
 	assert_reply("\"in_reply_to\":\"a\",\"code\":10,\"text\":\"this address does not take such a request; that of --listen-control does");
 	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":1,}")));
 	assert_reply("\"code\":12,");
-	assert_int_equal(router.lost[LOSS_REFUSED], lost);
+	assert_int_equal(cluster.router.losses.count[LOSS_REFUSED], lost);
 	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\"}")));
 	assert_int_equal(to_client.len, 0);
-	assert_int_equal(router.lost[LOSS_REFUSED], lost + 2);
+	assert_int_equal(cluster.router.losses.count[LOSS_REFUSED], lost + 2);
 	/* Whoever was refused has not got the name. */
-	assert_ptr_equal(names_find(&router.names, "c9", 2), &other);
+	assert_ptr_equal(names_find(&cluster.router.ends.names, "c9", 2), &other);
 	assert_false(passes(ACCESS_CLIENTS, "{\"src\":\"c9\",\"dest\":\"n1\",\"body\":{\"type\":\"join\"}}"));
-	assert_ptr_equal(names_find(&router.names, "c9", 2), &other);
+	assert_ptr_equal(names_find(&cluster.router.ends.names, "c9", 2), &other);
 }
 
 /* n3 says it, on the connection that we made. */
@@ -215,7 +218,7 @@ static bool send_from_peer(const char *line)
 
 	buf_printf(&b, "%s\n", line);
 	to_nodes.len = 0;
-	router_lines(&n3, b.at, b.at + b.len);
+	router_lines(&cluster.router, &n3, b.at, b.at + b.len);
 	buf_release(&b);
 	return to_nodes.len;
 }

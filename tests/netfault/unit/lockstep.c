@@ -98,7 +98,7 @@ static struct party *first_of(struct party *all)
 
 static void the_heap_has_the_earliest_first_and_of_those_the_one_that_came_first(void **state)
 {
-	struct lockstep l = { .router.now_ns = 0 };
+	struct lockstep l = { .run.now_ns = 0 };
 	struct party all[PARTIES];
 	uint64_t s = 2;
 
@@ -107,10 +107,10 @@ static void the_heap_has_the_earliest_first_and_of_those_the_one_that_came_first
 	for (int i = 0; i < STEPS; i++) {
 		struct party *p = &all[draw(&s) % PARTIES];
 
-		heap_set(&l, p, draw(&s) % 4 ? l.router.now_ns + draw(&s) % 50 : FAULT_NEVER);
+		heap_set(&l, p, draw(&s) % 4 ? l.run.now_ns + draw(&s) % 50 : FAULT_NEVER);
 		assert_ptr_equal(heap_first(&l), first_of(all));
 		if (draw(&s) % 3 == 0 && heap_first(&l)) {
-			l.router.now_ns = heap_first(&l)->due_ns;
+			l.run.now_ns = heap_first(&l)->due_ns;
 			heap_set(&l, heap_first(&l), FAULT_NEVER);
 			assert_ptr_equal(heap_first(&l), first_of(all));
 		}
@@ -120,7 +120,7 @@ static void the_heap_has_the_earliest_first_and_of_those_the_one_that_came_first
 
 static void one_that_is_always_due_lets_the_others_come_first(void **state)
 {
-	struct lockstep l = { .router.now_ns = 7 };
+	struct lockstep l = { .run.now_ns = 7 };
 	struct party all[2];
 
 	(void)state;

@@ -1,7 +1,7 @@
 /* tags=tool:netfault,tier:quick */
 /* router: whose a line is, in what order and pieces it goes there, what is lost, and what `net` answers. */
 #include "lib/netfault/kit/failure.h"
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/cluster/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,10 +15,11 @@ enum { NODES = 3 };
 
 static struct net_node node[NODES];
 static struct net_options options;
-static struct router router;
+static struct run run;
+static struct cluster cluster;
 static struct router_end ends[NODES], client, other;
 static struct buf received;             /* `NAME<LINES` of each piece that was put */
-static struct router_requester *waits;  /* for a node to be down */
+static struct deferred_reply *waits;  /* for a node to be down */
 
 static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
@@ -34,17 +35,17 @@ static void apply_fault(struct router_end *e, const struct fault_order *o)
 	if (o->kind != FAULT_ORDER_CRASH)
 		return;
 	e->up = false;
-	waits = router_wait(e->router);
+	waits = request_defer(&cluster.requests);
 }
 
-static const char *refuse(const struct router_end *e, enum fault_kind kind)
+static const char *refuse(struct router_end *e, enum fault_kind kind)
 {
 	return kind == FAULT_ORDER_CRASH && !e->up ? "the node is down" : NULL;
 }
 
 static int open_router(void **state)
 {
-	static const struct router_calls calls = { .put = put, .apply_fault = apply_fault, .refuse = refuse };
+	static const struct end_ops ops = { .put = put, .apply_fault = apply_fault, .refuse = refuse };
 	static char names[NODES][3] = { "n1", "n2", "n3" }, client_label[] = "client", other_label[] = "other";
 
 	options = (struct net_options){
@@ -55,13 +56,14 @@ static int open_router(void **state)
 		options.faults.model.settings = *(const struct fault_settings *)*state;
 	for (size_t i = 0; i < NODES; i++)
 		node[i].name = names[i];
-	router_open(&router, &options, &calls, true);
+	run = (struct run){ .options = &options, .quiet = true };
+	cluster_open(&cluster, &run, (struct engine){ 0 });
 	for (size_t i = 0; i < NODES; i++) {
-		ends[i] = (struct router_end){ .kind = ROUTER_NODE, .name = names[i], .up = true };
-		router_add(&router, &ends[i]);
+		ends[i] = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = names[i], .up = true };
+		members_register(&cluster.members, &ends[i], must_calloc(1, sizeof(char *)), NULL);
 	}
-	client = (struct router_end){ .router = &router, .kind = ROUTER_CLIENT, .label = client_label, .up = true };
-	other = (struct router_end){ .router = &router, .kind = ROUTER_CLIENT, .label = other_label, .up = true };
+	client = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = client_label, .up = true };
+	other = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = other_label, .up = true };
 	return 0;
 }
 
@@ -69,7 +71,8 @@ static int close_router(void **state)
 {
 	(void)state;
 	buf_release(&received);
-	return router_close(&router, EXIT_DONE);
+	cluster_close(&cluster);
+	return run.status;
 }
 
 /* A line, in short: its src, dest and the rest of its body. */
@@ -83,7 +86,7 @@ static void send_line(struct router_end *from, const char *src, const char *dest
 	struct buf b = { 0 };
 
 	line(&b, src, dest, body);
-	router_lines(from, b.at, b.at + b.len);
+	router_lines(&cluster.router, from, b.at, b.at + b.len);
 	buf_release(&b);
 }
 
@@ -142,7 +145,7 @@ static void a_client_of_any_node_stays_with_one_until_it_is_down_or_declines(voi
 	ends[2].up = false;
 	send_line(&client, "c1", "*", "");
 	assert_received(NULL, "", "", "");
-	assert_int_equal(router.lost[LOSS_DOWN], 1);
+	assert_int_equal(cluster.router.losses.count[LOSS_DOWN], 1);
 }
 
 static void neighbours_for_one_end_are_one_piece_and_none_passes_another(void **state)
@@ -155,7 +158,7 @@ static void neighbours_for_one_end_are_one_piece_and_none_passes_another(void **
 	buf_puts(&lines, "no message\n");
 	line(&lines, "c\\u0031", "n1", "\"type\":\"x\"");
 	line(&lines, "c1", "n1", "\"i\":4");
-	router_lines(&client, lines.at, lines.at + lines.len);
+	router_lines(&cluster.router, &client, lines.at, lines.at + lines.len);
 	buf_puts(&all, "node 'n1'<");
 	line(&all, "c1", "n1", "\"i\":1");
 	line(&all, "c1", "n1", "\"i\":2");
@@ -165,7 +168,7 @@ static void neighbours_for_one_end_are_one_piece_and_none_passes_another(void **
 	line(&all, "c1", "n1", "\"i\":4");
 	assert_int_equal(received.len, all.len);
 	assert_memory_equal(received.at, all.at, all.len);
-	assert_int_equal(router.lost[LOSS_NO_MESSAGE], 1);
+	assert_int_equal(cluster.router.losses.count[LOSS_NO_MESSAGE], 1);
 	assert_int_equal(client.lines, 5);
 	buf_release(&lines);
 	buf_release(&all);
@@ -176,7 +179,7 @@ static void a_crash_request_gets_its_reply_when_the_node_is_down(void **state)
 	(void)state;
 	send_line(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":7,\"node\":\"n2\"");
 	assert_received(NULL, "", "", "");
-	router_waited(&router, waits, 0);
+	request_complete(&cluster.requests, waits, 0);
 	assert_received("client", "net", "c1", "\"type\":\"crash_ok\",\"in_reply_to\":7");
 	send_line(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":8,\"node\":\"n2\"");
 	assert_received("client", "net", "c1",
@@ -191,7 +194,7 @@ static void a_partition_applies_from_the_line_after_its_request(void **state)
 	line(&lines, "n2", "n1", "\"i\":1");
 	line(&lines, "c1", "net", "\"type\":\"partition\",\"groups\":[[\"n1\"],[\"n2\",\"n3\"]]");
 	line(&lines, "n2", "n1", "\"i\":2");
-	router_lines(&other, lines.at, lines.at + lines.len);
+	router_lines(&cluster.router, &other, lines.at, lines.at + lines.len);
 	assert_received("node 'n1'", "n2", "n1", "\"i\":1");
 	buf_release(&lines);
 }
@@ -210,7 +213,7 @@ static void names_that_a_client_has_not_used_for_long_make_room(void **state)
 		received.len = 0;
 	}
 	assert_int_equal(client.malformed, 0);
-	assert_true(router.names.owned <= NAMES_MAX);
+	assert_true(cluster.router.ends.names.owned <= NAMES_MAX);
 	send_line(&ends[0], "n1", "busy", "");
 	assert_received("client", "n1", "busy", "");
 	send_line(&ends[0], "n1", name, "");
@@ -222,7 +225,7 @@ static void names_that_a_client_has_not_used_for_long_make_room(void **state)
 static void init_lists_the_members_and_no_other(void **state)
 {
 	(void)state;
-	router_started(&ends[2]);
+	cluster_node_started(&cluster, members_get(&cluster.members, &ends[2]));
 	assert_received("node 'n3'", "net", "n3",
 			"\"type\":\"init\",\"msg_id\":1,\"node_id\":\"n3\",\"node_ids\":[\"n1\",\"n2\"]");
 }
@@ -231,7 +234,7 @@ static void a_node_is_notified_when_a_peer_is_down(void **state)
 {
 	(void)state;
 	ends[1].up = ends[2].up = false;
-	router_down(&ends[1], true);
+	cluster_announce_down(&cluster, &ends[1]);
 	assert_received("node 'n1'", "net", "n1", "\"type\":\"peer_down\",\"node\":\"n2\"");
 }
 
@@ -247,7 +250,7 @@ static void only_an_error_in_reply_to_init_is_reported(void **state)
 	char *message = failure_record()->message;
 
 	(void)state;
-	router.quiet = false;
+	run.quiet = false;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		*message = '\0';
 		send_line(&ends[0], "n1", "net", cases[i].body);
@@ -332,7 +335,7 @@ static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(v
 
 	(void)state;
 	request_as(&client, "c1", read_1, first);
-	names_forget(&router.names, &client, router_owed(&client));
+	alias_forget(&cluster.router.aliases, &client);
 	send_line(&other, "c1", "n1", "\"type\":\"write\"");
 	received.len = 0;
 	request_as(&other, "c1", read_1, second);
@@ -352,7 +355,7 @@ static void under_a_fault_a_reply_for_a_client_that_left_is_not_counted_for_the_
 	(void)state;
 	send_line(&other, "c2", "net", "\"type\":\"partition\",\"groups\":[[\"n1\"],[\"n2\",\"n3\"]]");
 	request_as(&client, "c1", read_1, first);
-	names_forget(&router.names, &client, router_owed(&client));
+	alias_forget(&cluster.router.aliases, &client);
 	request_as(&other, "c1", read_1, second);
 	send_line(&ends[0], "n1", first, reply_1);
 	assert_int_equal(other.requests - other.replies, 1);
@@ -372,7 +375,7 @@ static void events_reach_only_the_client_that_started_the_watch(void **state)
 	request_as(&other, "c1", read_1, second);
 	send_line(&ends[0], "n1", first, event);
 	assert_received("client", "n1", "c1", event);
-	names_forget(&router.names, &client, router_owed(&client));
+	alias_forget(&cluster.router.aliases, &client);
 	request_as(&other, "c1", read_1, second);
 	send_line(&ends[0], "n1", first, event);
 	assert_received(NULL, NULL, NULL, NULL);
@@ -386,7 +389,7 @@ static void a_name_without_a_conflict_or_a_random_name_gets_no_alias(void **stat
 	request_as(&client, "c1", read_1, src);
 	send_line(&ends[0], "n1", src, reply_1);
 	received.len = 0;
-	names_forget(&router.names, &client, router_owed(&client));
+	alias_forget(&cluster.router.aliases, &client);
 	request_as(&other, "c1", read_1, src);
 	assert_string_equal(src, "c1");
 	request_as(&other, "kv-0123456789abcdef", read_1, src);

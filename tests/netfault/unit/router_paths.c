@@ -5,7 +5,7 @@
  * A seed chooses batches of lines, disconnects, crashes and full queues.  Two routers get them: one without a trace, which
  * allows the fast path, and one with a trace, which selects the general path for every line.
  */
-#include "lib/netfault/router/router.h"
+#include "lib/netfault/cluster/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,7 +39,8 @@ struct request {
 
 struct world {
 	struct net_options options;
-	struct router router;
+	struct run run;
+	struct cluster cluster;
 	struct fake end[ENDS];
 	struct request recent[SERVERS][RECENT];
 	size_t requests[SERVERS];
@@ -96,12 +97,14 @@ static enum router_loss put(struct router_end *to, struct router_end *from, cons
 	return ROUTER_DELIVERED;
 }
 
+static const struct end_ops ops = { .put = put };
+
 static void connect_client(size_t i)
 {
 	static char label[] = "client";
 
 	world->end[i].end = (struct router_end){
-		.router = &world->router, .kind = ROUTER_CLIENT, .access = client_access[i - SERVERS], .label = label, .up = true,
+		.ops = &ops, .role = ROUTER_CLIENT, .access = client_access[i - SERVERS], .label = label, .up = true,
 	};
 }
 
@@ -109,13 +112,12 @@ static void reconnect_client(size_t i)
 {
 	struct router_end *e = &world->end[i].end;
 
-	names_forget(&world->router.names, e, router_owed(e));
+	alias_forget(&world->cluster.router.aliases, e);
 	connect_client(i);
 }
 
 static struct world *open_world(const char *trace, uint64_t seed)
 {
-	static const struct router_calls calls = { .put = put };
 	static struct net_node node[NODES];
 	static struct net_peer peer[PEERS];
 	static struct net_group group;
@@ -133,22 +135,27 @@ static struct world *open_world(const char *trace, uint64_t seed)
 		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model.calm_ns = FAULT_NEVER,
 	};
 	world->random = seed;
-	router_open(&world->router, options, &calls, true);
+	world->run = (struct run){ .options = options, .quiet = true };
+	cluster_open(&world->cluster, &world->run, (struct engine){ 0 });
 	for (size_t i = 0; i < SERVERS; i++) {
 		world->end[i].end = (struct router_end){
-			.kind = i < NODES ? ROUTER_NODE : ROUTER_PEER, .name = server_name[i], .group = i == SERVERS - 1, .up = true,
+			.ops = &ops, .role = i < NODES ? ROUTER_NODE : ROUTER_PEER, .name = server_name[i], .is_group = i == SERVERS - 1, .up = true,
 		};
-		router_add(&world->router, &world->end[i].end);
+		if (i < NODES)
+			members_register(&world->cluster.members, &world->end[i].end, must_calloc(1, sizeof(char *)), NULL);
+		else
+			ends_add(&world->cluster.router.ends, &world->end[i].end);
 	}
 	for (size_t i = SERVERS; i < ENDS; i++)
 		connect_client(i);
-	assert_int_equal(traffic_idle(world->router.faults.traffic), !trace);
+	assert_int_equal(traffic_idle(world->cluster.network.traffic), !trace);
 	return world;
 }
 
 static void close_world(struct world *w)
 {
-	assert_int_equal(router_close(&w->router, EXIT_DONE), EXIT_DONE);
+	cluster_close(&w->cluster);
+	assert_int_equal(w->run.status, EXIT_DONE);
 	for (size_t i = 0; i < ENDS; i++)
 		buf_release(&w->end[i].received);
 	buf_release(&w->batch);
@@ -212,7 +219,7 @@ static void send_batch(size_t i)
 		else
 			put_request(lines);
 	}
-	router_lines(&world->end[i].end, lines->at, lines->at + lines->len);
+	router_lines(&world->cluster.router, &world->end[i].end, lines->at, lines->at + lines->len);
 }
 
 static void step(struct world *w)
@@ -238,19 +245,21 @@ static void step(struct world *w)
 /* --- The comparison --- */
 
 /* The counts decide whether a later client of the same name gets an alias. */
-static void describe(struct buf *text, const struct fake *f)
+static void describe(struct buf *text, const struct world *w, size_t end)
 {
+	const struct fake *f = &w->end[end];
+
 	buf_add(text, f->received.at, f->received.len);
 	buf_printf(text, "%ju requests, %ju replies, %ju lines, owed %ju%c", (uintmax_t)f->end.requests, (uintmax_t)f->end.replies,
-		   (uintmax_t)f->end.lines, (uintmax_t)router_owed(&f->end), '\0');
+		   (uintmax_t)f->end.lines, (uintmax_t)alias_owed(&w->cluster.router.aliases, &f->end), '\0');
 }
 
 static void assert_same(const struct world *fast, const struct world *general, size_t end, uint64_t seed)
 {
 	struct buf one = { 0 }, other = { 0 };
 
-	describe(&one, &fast->end[end]);
-	describe(&other, &general->end[end]);
+	describe(&one, fast, end);
+	describe(&other, general, end);
 	if (strcmp(one.at, other.at) != 0)
 		fail_msg("seed %ju, end %zu, after the batch\n%.*s\nfast path:\n%s\ngeneral path:\n%s", (uintmax_t)seed, end,
 			 (int)fast->batch.len, fast->batch.at, one.at, other.at);

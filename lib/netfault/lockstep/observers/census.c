@@ -15,7 +15,7 @@ enum { TYPE, F, VALUE, TIME, FIELDS };
 
 void census_open(struct lockstep *l)
 {
-	if (l->options->virtual_time.hosts && l->directory && failure_is_wanted() && !l->router.quiet)
+	if (l->options->virtual_time.hosts && l->directory && failure_is_wanted() && !l->run.quiet)
 		l->census.history = scratch_text("%s/history", l->directory);
 }
 
@@ -40,10 +40,9 @@ void census_restart(struct census *c, const struct fault_order *o)
 /* The fault net still lists the pause of a node that has been restarted, so the nodes' own states count for pauses. */
 static bool is_fault_in_force(const struct lockstep *l)
 {
-	const struct router *r = &l->router;
 	struct fault_out in_force;
 
-	fault_net_in_force(r->faults.traffic->net, r->now_ns - r->fault_origin_ns, &in_force);
+	fault_net_in_force(l->cluster.network.traffic->net, l->run.now_ns - l->cluster.faults.origin_ns, &in_force);
 	for (size_t i = 0; i < in_force.count; i++)
 		if (in_force.orders[i].kind != FAULT_ORDER_PAUSE)
 			return true;
@@ -53,9 +52,9 @@ static bool is_fault_in_force(const struct lockstep *l)
 	return false;
 }
 
-void census_faults(struct router *r, const struct fault_out *applied)
+void census_faults(void *owner, const struct fault_out *applied)
 {
-	struct lockstep *l = (struct lockstep *)r;
+	struct lockstep *l = owner;
 	struct census *c = &l->census;
 	const uint64_t faults_before = c->faults;
 	struct stat st;
@@ -71,7 +70,7 @@ void census_faults(struct router *r, const struct fault_out *applied)
 		return;
 	MUST_RESERVE(c->change, c->room, c->changes + 1);
 	c->change[c->changes++] = (struct census_change){
-		.at_ns = r->now_ns, .in_force = is_fault_in_force(l),
+		.at_ns = l->run.now_ns, .in_force = is_fault_in_force(l),
 		.history_bytes = stat(c->history, &st) ? 0 : (uint64_t)st.st_size,
 	};
 	if (c->faults > faults_before)
@@ -82,7 +81,7 @@ void census_packet(struct party *from, struct party *to, const char *line, size_
 {
 	static const char payload[] = ",\"data\":";
 
-	if (!to->l->census.history || !from || from->end.kind != ROUTER_NODE || to->end.kind != ROUTER_NODE)
+	if (!to->l->census.history || !from || from->end.role != ROUTER_NODE || to->end.role != ROUTER_NODE)
 		return;
 	if (from->exchanged_data && to->exchanged_data)
 		return;
@@ -122,7 +121,7 @@ static size_t changes_before(const struct lockstep *l, const struct wire_value *
 	uint64_t time_ns;
 	/* A host can be slightly ahead of the network. */
 	const bool timed = wire_u64(time, &time_ns) && time_ns >= MONOTONIC_START_NS &&
-			   time_ns - MONOTONIC_START_NS <= 2 * l->router.now_ns;
+			   time_ns - MONOTONIC_START_NS <= 2 * l->run.now_ns;
 
 	while (low < high) {
 		const size_t middle = (low + high) / 2;
@@ -209,7 +208,7 @@ void census_close(struct lockstep *l)
 		.disk_exits = l->census.disk_exits, .failed_flush_untested = is_failed_flush_untested(l),
 	};
 
-	if (l->census.history && l->status == EXIT_DONE) {
+	if (l->census.history && l->run.status == EXIT_DONE) {
 		count_operations(l, &found);
 		find_silent_node(l, &found);
 		kinds_list(&l->points.kinds, &found);

@@ -12,7 +12,6 @@
 
 struct lockstep;
 struct party;
-struct router;
 
 /* A moment at which faults started or ended. */
 struct census_change {
@@ -36,7 +35,7 @@ void census_open(struct lockstep *);
 /* Call for each running node that an order restarts.  Such an order is one fault, a power failure. */
 void census_restart(struct census *, const struct fault_order *);
 /* The router's call, after it has applied these orders. */
-void census_faults(struct router *, const struct fault_out *);
+void census_faults(void *owner, const struct fault_out *);
 /* Call for each packet that reaches a host. */
 void census_packet(struct party *from, struct party *to, const char *line, size_t len);
 /* Call after all hosts have ended.  If the run has passed, puts its coverage into the failure record. */

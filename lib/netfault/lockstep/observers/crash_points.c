@@ -13,17 +13,17 @@ static size_t node_of(const struct party *p)
 /* Returns NULL unless the party is a node on a host. */
 static struct host_calls *calls_of(const struct party *p)
 {
-	return p->l->points.calls && p->end.kind == ROUTER_NODE ? &p->l->points.calls[node_of(p)] : NULL;
+	return p->l->points.calls && p->end.role == ROUTER_NODE ? &p->l->points.calls[node_of(p)] : NULL;
 }
 
 /* --- The start and the end of a run --- */
 
 static void add_trigger(struct lockstep *l, const struct fault_order *given, const struct net_place *place)
 {
-	const struct fault_stream draws = fault_stream(l->router.faults.seed, "trigger", "", 0, "", 0);
+	const struct fault_stream draws = fault_stream(l->cluster.network.seed, "trigger", "", 0, "", 0);
 	struct fault_order o = *given;
 
-	o.nodes = fault_names_drawn(l->router.faults.traffic->net, given, (struct fault_stream){ fault_bits(draws, given->line) });
+	o.nodes = fault_names_drawn(l->cluster.network.traffic->net, given, (struct fault_stream){ fault_bits(draws, given->line) });
 	if (!o.nodes)
 		die_of_memory(strlen(given->nodes));
 	if (!o.for_ns && !fault_is_single_error(&o))
@@ -41,9 +41,9 @@ void crash_points_open(struct lockstep *l)
 	if (!o->virtual_time.hosts)
 		return;
 	points->calls = must_calloc(l->nodes + 1, sizeof(*points->calls));
-	points->triggers = (struct triggers){ .nodes = l->router.faults.names, .node_count = l->nodes };
+	points->triggers = (struct triggers){ .nodes = l->cluster.network.names, .node_count = l->nodes };
 	points->aim = (struct aim){
-		.net = l->router.faults.traffic->net, .kinds = &points->kinds, .seed = o->faults.model.seed, .every_ns = o->faults.model.every_ns,
+		.net = l->cluster.network.traffic->net, .kinds = &points->kinds, .seed = o->faults.model.seed, .every_ns = o->faults.model.every_ns,
 		.end_ns = least(o->faults.model.calm_ns, o->until_ns),
 	};
 	aim_open(&points->aim, l->nodes, o->virtual_time.ready);
@@ -63,7 +63,7 @@ static void warn_of_trigger(struct lockstep *l, const struct trigger *t)
 	if (most <= wanted->skipped)
 		why = scratch_text("it needs %ju matching call%s, and saw %ju", (uintmax_t)wanted->skipped + 1, wanted->skipped ? "s" : "",
 				   (uintmax_t)most);
-	run_warn_untested(l, scratch_text("%s:%zu: the trigger '%s %s%s%s' never fired: %s", t->place ? t->place->file : l->options->faults.replay,
+	run_warn_untested(&l->run, scratch_text("%s:%zu: the trigger '%s %s%s%s' never fired: %s", t->place ? t->place->file : l->options->faults.replay,
 					  t->order.line, plan_moment_name[wanted->moment], plan_call_name[wanted->call],
 					  *wanted->file ? " " : "", wanted->file, why));
 }
@@ -77,7 +77,7 @@ void crash_points_warn(struct lockstep *l)
 		if (all->trigger[i].order.line && count++ < WARNINGS_MAX)
 			warn_of_trigger(l, &all->trigger[i]);
 	if (count > WARNINGS_MAX)
-		run_warn_untested(l, scratch_text("%zu triggers in all never fired", count));
+		run_warn_untested(&l->run, scratch_text("%zu triggers in all never fired", count));
 }
 
 void crash_points_close(struct lockstep *l)
@@ -105,7 +105,7 @@ uint32_t crash_points_watched(const struct party *p)
 	if (!calls || p->l->readiness.waiting)
 		return 0;
 	if (!can_fire(points))
-		return p->l->router.faults.trace ? 1U << FAULT_CALL_FLUSH : 0;
+		return p->l->cluster.network.trace ? 1U << FAULT_CALL_FLUSH : 0;
 	/* The nemesis needs only the first send after each file call. */
 	if (calls->unflushed.count && (!calls->has_sent || triggers_await_send(&points->triggers)))
 		return ~(1U << FAULT_CALL_MODE);
@@ -149,23 +149,21 @@ static void begin_call(struct party *p, const struct call_report *report, uint64
 
 static void trace_flush_end(struct party *p, const struct file_use *flush, uint64_t end_ns, const char *result)
 {
-	struct router *r = &p->l->router;
-	const uint64_t start_ns = r->fault_origin_ns + flush->at_ns;
+	const uint64_t start_ns = p->l->cluster.faults.origin_ns + flush->at_ns;
 
-	if (r->faults.trace)
-		trace_flushed(traffic_trace(r->faults.traffic), r->now_ns,
+	if (p->l->cluster.network.trace)
+		trace_flushed(network_trace(&p->l->cluster.network), p->l->run.now_ns,
 			      &(struct trace_disk_flush){ p->end.name, flush->path, result, start_ns, later(start_ns, end_ns) });
 }
 
 struct call_verdict crash_points_judge(struct party *p, const struct call_report *report)
 {
-	const struct router *r = &p->l->router;
-	const uint64_t now_ns = later(clock_when(&p->clock, report->now_ns), r->now_ns);
+	const uint64_t now_ns = later(clock_when(&p->clock, report->now_ns), p->l->run.now_ns);
 	const struct file_use *flush = calls_find_flush(calls_of(p), report->id);
 	struct call_verdict verdict = { 0 };
 
 	if (report->moment == FAULT_BEFORE) {
-		begin_call(p, report, now_ns - r->fault_origin_ns, &verdict);
+		begin_call(p, report, now_ns - p->l->cluster.faults.origin_ns, &verdict);
 	} else if (report->moment == FAULT_AFTER && flush) {
 		trace_flush_end(p, flush, now_ns, report->has_failed ? "failed" : "ok");
 		calls_end_flush(calls_of(p), flush, !report->has_failed);
@@ -183,16 +181,14 @@ struct call_verdict crash_points_judge(struct party *p, const struct call_report
 
 static void fire(struct party *p, const struct trigger *t)
 {
-	struct router *r = &p->l->router;
-
 	t->kind->is_tested = true;
-	if (r->faults.trace)
-		trace_trigger(traffic_trace(r->faults.traffic), r->now_ns, p->end.name, t->point, &t->order);
+	if (p->l->cluster.network.trace)
+		trace_trigger(network_trace(&p->l->cluster.network), p->l->run.now_ns, p->end.name, t->point, &t->order);
 	if (fault_is_single_error(&t->order)) {
-		r->faulted = true;
-		census_faults(r, &(struct fault_out){ &t->order, 1 });
-	} else if (!fault_net_calm(r->faults.traffic->net)) {
-		(void)router_order(r, &t->order, &(uint64_t){ 0 });
+		p->l->cluster.faults.has_started_any = true;
+		census_faults(p->l, &(struct fault_out){ &t->order, 1 });
+	} else if (!fault_net_calm(p->l->cluster.network.traffic->net)) {
+		(void)faults_order(&p->l->cluster.faults, &t->order, &(uint64_t){ 0 });
 	}
 }
 
@@ -209,15 +205,14 @@ void crash_points_fire(struct party *p)
 
 void crash_points_exited(struct party *p)
 {
-	const struct router *r = &p->l->router;
 	struct host_calls *calls = calls_of(p);
 
 	if (!calls)
 		return;
 	/* A flush that would start now has not started. */
 	for (size_t i = 0; i < calls->flushing.count; i++)
-		if (r->fault_origin_ns + calls->flushing.use[i].at_ns < r->now_ns)
-			trace_flush_end(p, &calls->flushing.use[i], r->now_ns, "interrupted");
+		if (p->l->cluster.faults.origin_ns + calls->flushing.use[i].at_ns < p->l->run.now_ns)
+			trace_flush_end(p, &calls->flushing.use[i], p->l->run.now_ns, "interrupted");
 	calls_forget_processes(calls);
 	aim_note_exit(&p->l->points.aim, node_of(p));
 	triggers_unbind(&p->l->points.triggers, node_of(p));

@@ -31,7 +31,7 @@ static void fail(struct party *p, const char *why)
 {
 	blame_output(why, strlen(why));
 	failure_warn(FAILURE_SYSTEM, "", "simtime has failed for %s: %s", p->end.label, why);
-	run_stop(p->l, EXIT_SYSTEM);
+	run_stop(&p->l->run, EXIT_SYSTEM);
 }
 
 static void handle_notice(struct lockstep *l, const char *line)
@@ -75,7 +75,7 @@ void notices_collect(struct party *p, int status)
 		return;
 	notices_read(p->l);
 	/* The host's namespaces, the exec or the dynamic loader have failed. */
-	if (p->unconfirmed && !is_expected_exit(status))
+	if (p->unconfirmed && !exit_is_expected(status))
 		fail(p, *error ? error : WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it cannot start");
 	p->unconfirmed = false;
 }

@@ -61,7 +61,7 @@ static void hint(struct party *p, const char *under_virtual, const char *in_lock
 void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 {
 	struct spin *s = &p->spin;
-	const uint64_t most_ns = least(POLLING_MS, ALL_POLLING_MS / (p->end.initialized ? p->l->nodes : 1)) * MS;
+	const uint64_t most_ns = least(POLLING_MS, ALL_POLLING_MS / (p->member->initialized ? p->l->nodes : 1)) * MS;
 	/* More than a slice passes only if simtime skips time for a thread that computes. */
 	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
 	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
@@ -120,7 +120,7 @@ void spin_probe(struct lockstep *l)
 
 static off_t slot(const struct lockstep *l)
 {
-	return (off_t)(HINT_BYTES + l->router.faults.seed % SLOTS * sizeof(uint64_t));
+	return (off_t)(HINT_BYTES + l->cluster.network.seed % SLOTS * sizeof(uint64_t));
 }
 
 void spin_fail(struct party *p)
@@ -130,14 +130,14 @@ void spin_fail(struct party *p)
 	char at[DURATION_BYTES];
 
 	(void)!pwrite(shared, &again_ms, sizeof(again_ms), slot(l));
-	duration_write(at, l->router.now_ns / MS * MS);
-	if (!l->router.quiet)
-		failure_warn(p->end.kind == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT, p->end.label,
+	duration_write(at, l->run.now_ns / MS * MS);
+	if (!l->run.quiet)
+		failure_warn(p->end.role == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT, p->end.label,
 			     "%s never stops computing at virtual time %s", p->end.label, at);
 	if (l->options->cluster.workload)
-		maelstrom_failed(l->options->cluster.workload, l->router.now_ns, p->end.name, "never stops computing");
+		maelstrom_failed(l->options->cluster.workload, l->run.now_ns, p->end.name, "never stops computing");
 	kill(-p->pid, SIGKILL);
-	run_stop(l, EXIT_NO);
+	run_stop(&l->run, EXIT_NO);
 }
 
 void spin_sample(struct lockstep *l)
@@ -147,14 +147,14 @@ void spin_sample(struct lockstep *l)
 
 	(void)!pread(shared, &again_ms, sizeof(again_ms), slot(l));
 	limit_ms = limit_ms ? limit_ms : LIMIT_MS;
-	for (struct party *p = l->party; p < l->party + l->parties && !l->over; p++) {
+	for (struct party *p = l->party; p < l->party + l->parties && !l->run.over; p++) {
 		struct spin *s = &p->spin;
 		const uint64_t ns = p->pid && s->busy ? cpu_ns(p->pid) : 0;
 
 		s->from_ns = s->from_ns ? s->from_ns : ns;
 		s->used_ms = (ns - least(ns, s->from_ns + s->excused_ns)) / MS;
 		/* Nodes that spin take turns, so their times add up.  Nodes that are only starting do not count. */
-		all_ms += p->end.initialized ? s->used_ms : 0;
+		all_ms += p->member->initialized ? s->used_ms : 0;
 		if (s->used_ms > least(limit_ms, again_ms ? again_ms : UINT64_MAX))
 			spin_fail(p);
 		else if (s->used_ms && later(s->used_ms, all_ms) > limit_ms / 6)

@@ -42,7 +42,7 @@ uint64_t clock_when(const struct clock *c, uint64_t shown_ns)
 /* A node in lockstep has only one clock, so the offset moves that. */
 bool clock_skew(struct party *p, int64_t offset_ns, double drift)
 {
-	const uint64_t now_ns = p->l->router.now_ns;
+	const uint64_t now_ns = p->l->run.now_ns;
 	const int64_t drifted_ns = (int64_t)(clock_shows(&p->clock, now_ns) - now_ns), old_step_ns = p->step_ns;
 
 	if (p->journal)
@@ -58,5 +58,5 @@ uint64_t clock_past_time(const struct party *p, uint64_t shown_ns)
 
 	for (size_t i = p->past_clocks.len / sizeof(*past); i > 0 && shown_ns < clock_shows(then, then->from_ns); i--)
 		then = &past[i - 1];
-	return least(clock_when(then, shown_ns), p->l->router.now_ns);
+	return least(clock_when(then, shown_ns), p->l->run.now_ns);
 }

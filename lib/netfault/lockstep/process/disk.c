@@ -32,14 +32,14 @@ static bool choose_eviction(const struct party *p, uint64_t at_ns)
 {
 	const char *name = p->end.name;
 
-	return fault_below(fault_stream(p->l->router.faults.seed, "disk", name, strlen(name), "", 0), at_ns, 2);
+	return fault_below(fault_stream(p->l->cluster.network.seed, "disk", name, strlen(name), "", 0), at_ns, 2);
 }
 
 /* Shrinking moves the time of a call, so all single errors of a node make the same choice. */
 bool disk_expect_error(struct party *p, bool of_flush)
 {
 	p->had_disk_fault = true;
-	p->end.restart_ms = 0;          /* the disk still works, so a restart needs no backoff */
+	p->member->restart_ms = 0;          /* the disk still works, so a restart needs no backoff */
 	p->had_flush_fault |= of_flush;
 	return choose_eviction(p, 0);
 }
@@ -77,7 +77,7 @@ void disk_note_error(struct party *p, uint64_t shown_ns)
 
 void disk_update_excuse(struct party *p)
 {
-	const uint64_t now_ns = p->l->router.now_ns;
+	const uint64_t now_ns = p->l->run.now_ns;
 
 	if (now_ns >= p->excused_until_ns)
 		return;
@@ -92,10 +92,10 @@ bool disk_excuse_exit(struct party *p, int status)
 {
 	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
 
-	if (p->l->router.now_ns >= p->excused_until_ns || sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
+	if (p->l->run.now_ns >= p->excused_until_ns || sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
 		return false;
 	p->l->census.disk_exits++;
-	p->end.restart_ms = least(p->end.restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */
+	p->member->restart_ms = least(p->member->restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */
 	return true;
 }
 
@@ -129,7 +129,6 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 		[UNSYNCED_RENAME] = "rename", [UNSYNCED_REMOVE] = "remove", [UNSYNCED_MODE] = "mode",
 	};
 	struct party *p = with;
-	struct router *r = &p->l->router;
 	const struct trace_loss loss = {
 		.node = p->end.name, .file = disk_relative_path(p->l, lost->path), .change = changes[lost->change],
 		.from = lost->range.from, .to = lost->range.to, .written = clock_past_time(p, lost->range.written_ns),
@@ -137,8 +136,8 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 	};
 
 	p->l->damaged |= lost->failed;
-	if (r->faults.trace && !is_in_memory(p->l, loss.file))
-		trace_lost(traffic_trace(r->faults.traffic), r->now_ns, &loss);
+	if (p->l->cluster.network.trace && !is_in_memory(p->l, loss.file))
+		trace_lost(network_trace(&p->l->cluster.network), p->l->run.now_ns, &loss);
 }
 
 void disk_warn_of_gaps(struct party *p)

@@ -26,7 +26,7 @@ enum {
 static void fill_in(char **word, const struct party *p, const char *root)
 {
 	const struct lockstep *l = p->l;
-	struct fault_stream draws = fault_stream(l->router.faults.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
+	struct fault_stream draws = fault_stream(l->cluster.network.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
 	const uint64_t start_unix_ns = (l->options->virtual_time.start_s ? l->options->virtual_time.start_s : NET_START_S) * 1000000000;
 	struct buf names = { 0 };
 
@@ -34,7 +34,7 @@ static void fill_in(char **word, const struct party *p, const char *root)
 		unsetenv("FAULTLINE_LOCKSTEP");         /* of a netfault that we run under */
 	else
 		*word++ = scratch_text("FAULTLINE_LOCKSTEP=1");
-	*word++ = scratch_text("FAULTLINE_SEED=%ju", (uintmax_t)l->router.faults.seed);
+	*word++ = scratch_text("FAULTLINE_SEED=%ju", (uintmax_t)l->cluster.network.seed);
 	if (p->talk >= 0 || p->journal)
 		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju", p->talk >= 0 ? TALK_FD : -1,
 				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)l->options->virtual_time.look_ns,
@@ -61,7 +61,7 @@ static void set_flags(struct party *p, const struct spawned *s)
 	p->err = s->err;
 	fcntl(p->in, F_SETFL, O_WRONLY | O_NONBLOCK);
 	fcntl(p->err, F_SETFL, O_RDONLY | O_NONBLOCK);
-	p->words.name = p->l->router.quiet ? NULL : p->end.name;
+	p->words.name = p->l->run.quiet ? NULL : p->end.name;
 	p->line = p->seen = p->turn_end = p->turn_next = 0;
 	p->blocks = true;
 	p->spin = (struct spin){ 0 };
@@ -148,7 +148,7 @@ int process_start(struct party *p)
 	struct spawned spawned;
 	int pair[2] = { -1, -1 }, why;
 
-	if ((traced && !can_run(p->argv[0], l->directory, root)) ||
+	if ((traced && !can_run(p->member->argv[0], l->directory, root)) ||
 	    (l->options->virtual_time.simtime && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair)))
 		return errno;
 	p->talk = pair[0];
@@ -161,7 +161,7 @@ int process_start(struct party *p)
 	fill_in(more + traced, p, root);
 	if (traced)
 		buf_add(&argv, (const char *[]){ process_simtime(), "--" }, 2 * sizeof(char *));
-	for (char **word = p->argv; *word; word++)
+	for (char **word = p->member->argv; *word; word++)
 		buf_add(&argv, word, sizeof(*word));
 	buf_add(&argv, &(char *){ NULL }, sizeof(char *));
 	s.argv = (void *)argv.at;
@@ -200,7 +200,7 @@ bool process_gone(const struct party *p, bool about_to)
 static void look_at_last(struct party *p)
 {
 	if (p->output.len && p->output.at[p->output.len - 1] != '\n')
-		router_warn_partial_line(&p->end);
+		losses_warn_partial_line(&p->l->cluster.router.losses, &p->end);
 }
 
 void process_look_at_last(struct lockstep *l)
@@ -277,8 +277,8 @@ static size_t bury_ended(struct lockstep *l)
 		p->output.len = 0;      /* the run is over */
 		if (!all_ended(p))
 			left++;
-		else if (!is_expected_exit(status = process_bury(p)))
-			party_log_exit(p, status, !l->options->cluster.workload, false);
+		else if (!exit_is_expected(status = process_bury(p)))
+			exit_report(p->member, status, !l->options->cluster.workload, false);
 	}
 	return left;
 }
@@ -290,7 +290,7 @@ static void kill_overdue(struct party *p)
 	int status = process_bury(p);
 
 	if (left_children || (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL))
-		router_warn(&p->l->router, "%s did not end within %d ms of SIGTERM: sending SIGKILL", p->end.label,
+		run_warn(&p->l->run, "%s did not end within %d ms of SIGTERM: sending SIGKILL", p->end.label,
 			    LOCKSTEP_GRACE_MS);
 }
 

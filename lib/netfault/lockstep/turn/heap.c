@@ -19,7 +19,7 @@ static const struct heap_order order = { sizeof(struct party *), before, moved }
 
 void heap_set(struct lockstep *l, struct party *p, uint64_t due_ns)
 {
-	if (p->due_ns == due_ns && due_ns > l->router.now_ns)
+	if (p->due_ns == due_ns && due_ns > l->run.now_ns)
 		return;
 	p->due_ns = due_ns;
 	p->number = ++l->numbers;

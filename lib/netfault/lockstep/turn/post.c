@@ -21,7 +21,7 @@ struct ready { struct party *to; uint64_t starts; size_t len; };
 /* On stdout. */
 static void print(struct lockstep *l, const char *line, size_t len)
 {
-	if (l->router.quiet)
+	if (l->run.quiet)
 		return;
 	buf_add(&l->print, line, len);
 	if (l->print.len >= PRINT_BYTES)
@@ -50,8 +50,8 @@ void post_flush(struct lockstep *l)
 	if (l->broken == EPIPE)
 		signals_take(SIGPIPE);
 	else
-		router_warn(&l->router, "cannot write 'stdout': %s", strerror(l->broken));
-	run_stop(l, EXIT_SYSTEM);
+		run_warn(&l->run, "cannot write 'stdout': %s", strerror(l->broken));
+	run_stop(&l->run, EXIT_SYSTEM);
 }
 
 enum router_loss post_put(struct router_end *e, struct router_end *from, const char *line, size_t len)
@@ -92,7 +92,7 @@ static bool may_send(struct party *from, const char *line, size_t len)
 {
 	uint64_t most = from->l->options->virtual_time.requests;
 
-	if (!most || from->end.kind != ROUTER_CLIENT || from == &from->l->own || !memmem(line, len, "\"msg_id\"", 8))
+	if (!most || from->end.role != ROUTER_CLIENT || from == &from->l->own || !memmem(line, len, "\"msg_id\"", 8))
 		return true;
 	if (from->requests < most) {
 		from->requests++;
@@ -114,12 +114,11 @@ void post_lines(struct party *from, const char *lines, size_t len)
 		const char *newline = memchr(lines, '\n', (size_t)(end - lines));
 
 		if (!newline) {
-			from->end.lines++;
-			router_malformed(&from->end, "it is incomplete");
+			losses_incomplete(&from->l->cluster.router.losses, &from->end);
 			return;
 		}
 		if (may_send(from, lines, (size_t)(newline - lines)))
-			router_line(&from->end, lines, (size_t)(newline - lines));
+			router_line(&from->l->cluster.router, &from->end, lines, (size_t)(newline - lines));
 		lines = newline + 1;
 	}
 }

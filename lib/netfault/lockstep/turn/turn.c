@@ -20,20 +20,20 @@ static bool goes_on(struct party *p, unsigned began)
 	const bool floods = p->output.len > LOCKSTEP_TURN_BYTES_MAX;
 
 	run_tick(l);
-	if (floods && !l->over && (p->talk >= 0 || p->end.initialized))
+	if (floods && !l->run.over && (p->talk >= 0 || p->member->initialized))
 		spin_fail(p);
-	if (signals_came() || l->over)
+	if (signals_came() || l->run.over)
 		return false;
 	/* A process that gets a tenth of a CPU reaches the limit on CPU time first. */
 	if (!floods && (signals_ticks() - began) * LOCKSTEP_TICK_MS < LOCKSTEP_SILENT_MS + 10 * p->spin.used_ms)
 		return true;
 	if (floods)
-		router_warn(&l->router, "%s prints more than %d MiB in one turn: end each turn with an idle message", p->end.label,
+		run_warn(&l->run, "%s prints more than %d MiB in one turn: end each turn with an idle message", p->end.label,
 			    LOCKSTEP_TURN_BYTES_MAX >> 20);
 	else
-		router_warn(&l->router, "%s %s", p->end.label, p->talk >= 0 ? "is blocked outside of the run" :
+		run_warn(&l->run, "%s %s", p->end.label, p->talk >= 0 ? "is blocked outside of the run" :
 			    "sends no idle message: a program without lockstep support needs --virtual");
-	run_stop(l, EXIT_SYSTEM);
+	run_stop(&l->run, EXIT_SYSTEM);
 	return false;
 }
 
@@ -155,7 +155,7 @@ static void end_output(struct party *p)
 	}
 	if (p->output.len && p->output.at[p->output.len - 1] == '}') {
 		buf_putc(&p->output, '\n');
-		router_warn_partial_line(&p->end);
+		losses_warn_partial_line(&p->l->cluster.router.losses, &p->end);
 	}
 	p->turn_end = p->turn_next = p->output.len;
 }
@@ -166,9 +166,9 @@ static void drop_late(struct party *p)
 	if (!p->output.len)
 		return;
 	if (!p->told_late)
-		router_warn(&p->l->router, "%s printed output after its idle message: that output is discarded", p->end.label);
+		run_warn(&p->l->run, "%s printed output after its idle message: that output is discarded", p->end.label);
 	p->told_late = true;
-	p->l->router.lost[LOSS_NO_MESSAGE]++;
+	p->l->cluster.router.losses.count[LOSS_NO_MESSAGE]++;
 	buf_clear(&p->output, KEEP_BYTES);
 }
 
@@ -218,7 +218,7 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 	p->polls = idle->polls;
 	p->fills |= p->output.len >= FILLS_BYTES;
 	p->shown_ns = later(idle->now_ns, p->shown_ns);
-	p->busy_ns = later(clock_when(&p->clock, idle->now_ns), p->l->router.now_ns);
+	p->busy_ns = later(clock_when(&p->clock, idle->now_ns), p->l->run.now_ns);
 	p->turn_end = p->output.len;
 	while (p->turn_end && p->output.at[p->turn_end - 1] != '\n')
 		p->turn_end--;
@@ -231,7 +231,7 @@ bool turn_later(struct party *p, const char *line, size_t len)
 		return false;
 	pipe_put(p, "", 0, line, len);
 	p->unannounced += len + 1;
-	p->wake_shown_ns = least(p->wake_shown_ns, shown(p, p->l->router.now_ns + VIRTUAL_DELAYED_NS));
+	p->wake_shown_ns = least(p->wake_shown_ns, shown(p, p->l->run.now_ns + VIRTUAL_DELAYED_NS));
 	return true;
 }
 
@@ -291,12 +291,12 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 
 bool turn(struct party *p, const char *line, size_t len)
 {
-	const uint64_t from_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns));
+	const uint64_t from_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->run.now_ns));
 	bool lives;
 
 	p->shown_ns = from_ns;
 	p->spin.busy = true;
-	p->busy_ns = p->l->router.now_ns;
+	p->busy_ns = p->l->run.now_ns;
 	p->wake_shown_ns = FAULT_NEVER;
 	lives = p->talk >= 0 ? turn_by_socket(p, line, len) : turn_by_lines(p, line, len);
 	process_words(p);

@@ -34,7 +34,7 @@ static void on_stderr(void *owner)
 {
 	struct child *c = owner;
 
-	router_update_clock(&c->port.net->router);
+	run_update_clock(&c->port.net->run);
 	if (!words_read(&c->words, c->err->fd))
 		end_stderr(c);
 }
@@ -63,14 +63,12 @@ int child_start(struct child *c)
 {
 	struct net *n = c->port.net;
 	char variable[] = "FAULTLINE_NETFAULT=1", part[sizeof(MEMORY_PART_VARIABLE "=18446744073709551615")];
-	char *const environment[] = { c->port.end.kind == ROUTER_NODE ? variable : NULL, part, NULL };
+	char *const environment[] = { c->port.end.role == ROUTER_NODE ? variable : NULL, part, NULL };
 	struct spawned s;
 	int why;
 
 	snprintf(part, sizeof(part), MEMORY_PART_VARIABLE "=%ju", (uintmax_t)n->budget.node_bytes);
-	why = spawn_process(&(struct spawn){ .argv = c->argv, .more = environment, .directory = n->options->real_time.directory }, &s);
-	c->port.end.argv = c->argv;
-	c->port.end.directory = n->options->real_time.directory;
+	why = spawn_process(&(struct spawn){ .argv = c->member->argv, .more = environment, .directory = n->options->real_time.directory }, &s);
 	if (why)
 		return why;
 	c->pid = s.pid;
@@ -87,7 +85,7 @@ int child_start(struct child *c)
 	c->err = watch_new(&n->loop, s.err, on_stderr, c);
 	watch_for(c->err, UV_READABLE);
 	c->paused = false;
-	router_started(&c->port.end);
+	cluster_node_started(&n->cluster, c->member);
 	restricted_report(&c->port);
 	return 0;
 }
@@ -104,22 +102,22 @@ static void restart_or_tell(struct child *c)
 	for (size_t i = 0; i < c->ask_count; i++)
 		restart |= c->ask[i].restart;
 	if (restart) {
-		why = n->ending ? ECANCELED : child_start(c);
-		if (why && !n->ending)
-			router_cannot_start(&c->port.end, c->argv[0], why);
+		why = n->run.over ? ECANCELED : child_start(c);
+		if (why && !n->run.over)
+			exit_report_start_error(c->member, why);
 	}
 	for (size_t i = 0; i < c->ask_count; i++)
-		router_waited(&n->router, c->ask[i].asker, c->ask[i].restart ? why : 0);
+		request_complete(&n->cluster.requests, c->ask[i].asker, c->ask[i].restart ? why : 0);
 	c->ask_count = 0;
 }
 
 /* Kills it, and starts it again where that is asked for, or just that where it does not run. */
 static void end(struct child *c, bool restart)
 {
-	bool asked = c->port.net->router.requester;
+	bool asked = c->port.net->cluster.requests.current;
 
 	if ((restart || (c->pid && asked)) && c->ask_count < NET_ASKS_MAX)
-		c->ask[c->ask_count++] = (struct ask){ restart, router_wait(&c->port.net->router) };
+		c->ask[c->ask_count++] = (struct ask){ restart, request_defer(&c->port.net->cluster.requests) };
 	c->by_fault = !asked;
 	c->asked_to_end = true;
 	child_signal(c, SIGKILL);
@@ -127,7 +125,7 @@ static void end(struct child *c, bool restart)
 		restart_or_tell(c);
 }
 
-const char *child_refuse(const struct router_end *e, enum fault_kind kind)
+const char *child_refuse(struct router_end *e, enum fault_kind kind)
 {
 	const struct child *c = (const struct child *)e;
 
@@ -149,7 +147,7 @@ void child_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct child *c = (struct child *)e;
 
-	if (c->port.net->ending)
+	if (c->port.net->run.over)
 		return;
 	if (o->kind == FAULT_ORDER_CRASH)
 		end(c, false);
@@ -180,8 +178,8 @@ static void down(struct child *c)
 		return;
 	c->port.end.up = false;
 	n->up--;
-	if (!n->ending)
-		router_down(&c->port.end, true);
+	if (!n->run.over)
+		cluster_announce_down(&n->cluster, &c->port.end);
 	for (struct port *p = n->clients; p; p = p->next)
 		port_touch(p);          /* one that has ended may have nobody left to wait for */
 }
@@ -201,9 +199,8 @@ static void on_again(void *owner)
 
 	if (!why)
 		return;
-	router_cannot_start(&c->port.end, c->argv[0], why);
-	if (n->status == EXIT_DONE)
-		n->status = EXIT_NO;
+	exit_report_start_error(c->member, why);
+	run_fail(&n->run, EXIT_NO);
 }
 
 /*
@@ -215,8 +212,8 @@ static bool cannot_start(struct child *c, int status, bool replied_to_init)
 {
 	const struct router_end *e = &c->port.end;
 	bool refused_data = !replied_to_init && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_DATA;
-	bool wrote = e->lines > c->lines_before, lasted = !refused_data && (e->router->now_ns - e->started_ns) / 1000000 >= START_MS;
-	bool killed = WIFSIGNALED(status) && is_expected_exit(status);
+	bool wrote = e->lines > c->lines_before, lasted = !refused_data && (c->member->run->now_ns - c->member->started_ns) / 1000000 >= START_MS;
+	bool killed = WIFSIGNALED(status) && exit_is_expected(status);
 
 	c->has_served |= wrote && lasted;
 	if ((wrote && (lasted || killed)) || (c->has_served && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SYSTEM))
@@ -230,28 +227,26 @@ static bool cannot_start(struct child *c, int status, bool replied_to_init)
 static void judge(struct child *c, int status)
 {
 	struct net *n = c->port.net;
-	bool as_asked = c->asked_to_end && is_expected_exit(status);
-	bool again = n->options->cluster.restart && !c->asked_to_end && !n->ending;
-	bool fails = !again && !as_asked && !(n->ending && n->options->cluster.workload);
-	bool replied_to_init = c->port.end.has_started;
+	bool as_asked = c->asked_to_end && exit_is_expected(status);
+	bool again = n->options->cluster.restart && !c->asked_to_end && !n->run.over;
+	bool fails = !again && !as_asked && !(n->run.over && n->options->cluster.workload);
+	bool replied_to_init = c->member->has_started;
 
-	router_exited(&c->port.end, status, c->asked_to_end);
+	cluster_node_exited(&n->cluster, c->member, status, c->asked_to_end);
 	if (again && n->options->real_time.supervise && cannot_start(c, status, replied_to_init)) {
-		router_log_exit(&c->port.end, status, true, false);
+		exit_report(c->member, status, true, false);
 		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
-		n->status = EXIT_NO;
-		net_end(n);
+		n->run.status = EXIT_NO;
+		run_end(&n->run);
 		return;
 	}
-	if (as_asked && (n->ending || c->by_fault))
+	if (as_asked && (n->run.over || c->by_fault))
 		return;
 	if (!as_asked)
 		words_last(&c->words);
-	router_log_exit(&c->port.end, status, fails, again);
+	exit_report(c->member, status, fails, again);
 	if (again)
-		timer_set(&c->again, &n->loop, c->port.end.restart_ms, true, on_again, c);
-	if (fails && n->status == EXIT_DONE)
-		n->status = EXIT_NO;
+		timer_set(&c->again, &n->loop, c->member->restart_ms, true, on_again, c);
 }
 
 static void buried(struct child *c, int status)
@@ -263,7 +258,7 @@ static void buried(struct child *c, int status)
 	port_read_rest(&c->port);
 	down(c);
 	last_words(c);
-	router_note_last_words(&c->port.end, c->words.last);
+	exit_keep_message(c->member, c->words.last);
 	/* A process may only have been slow to exit, for example on a busy disk.  SIGKILL then changed nothing. */
 	if (c->overdue && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
 		warn("%s did not end within %d ms of SIGTERM: sending SIGKILL", c->port.end.label, NET_GRACE_MS);
@@ -287,6 +282,6 @@ void child_reap(struct net *n)
 		if (waitpid(c->pid, &status, 0) == c->pid)
 			buried(c, status);
 	}
-	if (n->ending && !n->alive)
+	if (n->run.over && !n->alive)
 		uv_stop(&n->loop);
 }

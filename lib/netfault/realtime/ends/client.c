@@ -27,10 +27,11 @@ enum {
 
 static struct port *client_new(struct net *n, const char *label, struct listener *l, int in, int out)
 {
+	static const struct end_ops ops = { .put = port_put, .throttle = port_throttle };
 	struct port *p = must_calloc(1, sizeof(*p));
 	enum access access = l ? l->access : ACCESS_NONE;
 
-	p->end = (struct router_end){ .router = &n->router, .kind = ROUTER_CLIENT, .access = access,
+	p->end = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .access = access,
 				      .label = must_strdup(label), .up = true, .manages = l && l->manages };
 	p->listener = l;
 	port_open(p, n, in, out);
@@ -62,8 +63,8 @@ static void tell_unanswered(struct net *n)
 {
 	for (size_t i = 0; i < n->children; i++)
 		if (n->child[i].port.partial.len)
-			router_warn_partial_line(&n->child[i].port.end);
-	router_hint_no_reply(&n->router);
+			losses_warn_partial_line(&n->cluster.router.losses, &n->child[i].port.end);
+	advice_on_silence(&n->cluster.advice);
 }
 
 static void close_client(struct port *p)
@@ -76,7 +77,7 @@ static void close_client(struct port *p)
 	if (!p->broken && p->end.requests > p->end.replies)
 		tell_unanswered(n);
 	timer_free(&p->drain);
-	names_forget(&n->router.names, &p->end, router_owed(&p->end));
+	alias_forget(&n->cluster.router.aliases, &p->end);
 	port_close(p);
 	port_touch(p);
 	n->client_count--;
@@ -86,9 +87,9 @@ static void close_client(struct port *p)
 	if (p != n->own)
 		return;
 	n->own = NULL;
-	n->router.closing = n->ending;
+	n->cluster.router.losses.closing = n->run.over;
 	if (!n->listeners)
-		net_end(n);
+		run_end(&n->run);
 }
 
 static void client_free(struct port *p)
@@ -130,11 +131,11 @@ static bool nobody(const struct net *n)
 /* Its requests are answered, and what it said besides has been read. */
 static bool settled(const struct port *p)
 {
-	const struct traffic *t = p->net->router.faults.traffic;
+	const struct traffic *t = p->net->cluster.network.traffic;
 
-	if (p->queue.len || traffic_clients_under_way(t) || p->net->router.held.len)
+	if (p->queue.len || traffic_clients_under_way(t) || p->net->cluster.handshake.held.len)
 		return false;
-	if (p->net->router.wire)
+	if (p->net->cluster.router.filter.end)
 		return !t->queue.count;
 	return nobody(p->net) || (p->end.replies >= p->end.requests && (p != p->net->own || !unread(p->net)));
 }
@@ -145,14 +146,14 @@ static void on_drain(void *owner)
 	bool in_time = uv_now(&p->net->loop) < p->drain_ends_ms || !p->drain_late;
 
 	/* What could not be asked yet: the nodes have their time to begin, and then there is as much for the answers. */
-	if (p->net->router.held.len) {
+	if (p->net->cluster.handshake.held.len) {
 		p->drain_ends_ms = uv_now(&p->net->loop) + p->net->options->drain_ms;
 		return;
 	}
 	/* Where we were kept from running, answers may have come in time: they are read before the next look. */
 	p->drain_late = uv_now(&p->net->loop) >= p->drain_ends_ms;
 	/* stdout is waited for as long as it takes, as by any filter, and by a wire so is what is under way. */
-	if (!settled(p) && (in_time || p->net->router.wire || (p == p->net->own && p->queue.len)))
+	if (!settled(p) && (in_time || p->net->cluster.router.filter.end || (p == p->net->own && p->queue.len)))
 		return;
 	/* What another client misses it knows itself: it may have asked again, by another number or connection, and been answered. */
 	if (p == p->net->own && p->end.requests > p->end.replies)
@@ -169,7 +170,7 @@ void client_ended(struct port *p, int why)
 	watch_free(&p->in);
 	if (why && p == n->own) {
 		warn("cannot read 'stdin': %s", strerror(why));
-		n->status = EXIT_SYSTEM;
+		n->run.status = EXIT_SYSTEM;
 	}
 	/* A connection that was reset gets no more answers. */
 	if ((why && p != n->own) || settled(p)) {
@@ -186,10 +187,10 @@ static void broken(struct port *p)
 	struct net *n = p->net;
 
 	if (p == n->own && p->broken == EPIPE && !n->listeners) {
-		n->signal = SIGPIPE;
+		n->run.signal = SIGPIPE;
 	} else if (p == n->own && p->broken != EPIPE) {
 		warn("cannot write 'stdout': %s", strerror(p->broken));
-		n->status = EXIT_SYSTEM;
+		n->run.status = EXIT_SYSTEM;
 	}
 	close_client(p);
 }
@@ -227,7 +228,7 @@ void client_close_all(struct net *n)
 {
 	/* A wire that is ended before its input waits for no reader. */
 	if (n->own)
-		port_flush(n->own, !n->signal && !n->router.wire);
+		port_flush(n->own, !n->run.signal && !n->cluster.router.filter.end);
 	for (struct port *p = n->clients; p; p = p->next)
 		close_client(p);
 	listen_no_more(n);
@@ -262,7 +263,7 @@ void client_own(struct net *n)
 	if (isatty(STDIN_FILENO) && !client_is_behind(n->own))
 		warn("reading %slines from the terminal; ^D ends", n->peers || n->children ? "JSON " : "");
 	if (!n->peers && !n->children)
-		n->router.wire = &n->own->end;
+		n->cluster.router.filter.end = &n->own->end;
 	/* The client's are the only ones: when it is over, who is at the other end knows. */
 	if (null >= 0) {
 		dup2(null, STDIN_FILENO);

@@ -68,7 +68,7 @@ static bool leads_here(const struct net *n, int fd)
 /* Clients that were behind it may be elsewhere by now. */
 static void keep_own_name(struct peer *p)
 {
-	struct names *names = &p->port.net->router.names;
+	struct names *names = &p->port.net->cluster.router.ends.names;
 	struct router_end *e = &p->port.end;
 
 	names_forget(names, e, 0);
@@ -87,14 +87,14 @@ void peer_lost(struct peer *p, int why)
 	port_close(&p->port);
 	p->port.broken = 0;
 	keep_own_name(p);
-	if (n->ending)
+	if (n->run.over)
 		return;
 	if (uv_now(&n->loop) - p->since_ms >= WAIT_MS_MAX)
 		p->wait_ms = WAIT_MS_MIN;
 	warn("%s: the connection to '%s' is lost: %s", p->port.end.label, p->address.text,
 	     why ? strerror(why) : "it was closed there");
 	p->told = true;
-	router_down(&p->port.end, false);
+	cluster_announce_down(&n->cluster, &p->port.end);
 	wait_for_next(p);
 }
 
@@ -124,9 +124,9 @@ static void forget(struct peer *p)
 	size_t i = 0;
 
 	if (p->port.end.up)
-		router_down(&p->port.end, false);
+		cluster_announce_down(&n->cluster, &p->port.end);
 	port_lose_queue(&p->port, LOSS_DOWN);
-	router_remove_peer(&n->router, &p->port.end);
+	ends_remove_peer(&n->cluster.router.ends, &p->port.end);
 	stop_trying(p);
 	while (n->peer[i] != p)
 		i++;
@@ -149,7 +149,7 @@ void peer_turn(struct peer *p)
 			peer_lost(p, p->port.broken);
 		return;
 	}
-	names_forget(&n->router.names, &p->port.end, 0);
+	names_forget(&n->cluster.router.ends.names, &p->port.end, 0);
 	port_close(&p->port);
 	free_forgotten(p);
 }
@@ -233,7 +233,7 @@ static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *host
 /* Those of a group one after the other.  They were looked at before. */
 static void take_next_address(struct peer *p)
 {
-	size_t len = strcspn(p->next, p->port.end.group ? "," : "");
+	size_t len = strcspn(p->next, p->port.end.is_group ? "," : "");
 	const char *why;
 
 	snprintf(p->text, sizeof(p->text), "%.*s", (int)len, p->next);
@@ -266,6 +266,7 @@ static void attempt(void *peer)
 /* The address was looked at before. */
 static struct peer *peer_new(struct net *n, const struct net_peer *is)
 {
+	static const struct end_ops ops = { .put = port_put };
 	size_t bytes = strlen(is->address) + 1;
 	struct peer *p = must_calloc(1, sizeof(*p) + bytes);
 
@@ -274,19 +275,19 @@ static struct peer *peer_new(struct net *n, const struct net_peer *is)
 	p->wait_ms = WAIT_MS_MIN;
 	p->port.net = n;
 	p->port.account.holder = &n->budget.peers;
-	p->port.end = (struct router_end){ .kind = ROUTER_PEER, .name = p->name, .group = is->group };
+	p->port.end = (struct router_end){ .ops = &ops, .role = ROUTER_PEER, .name = p->name, .is_group = is->group };
 	return n->peer[n->peers++] = p;
 }
 
-const char *peer_set(struct router *r, const struct net_peer *is)
+const char *peer_set(void *owner, const struct net_peer *is)
 {
-	struct net *n = (struct net *)r;
+	struct net *n = owner;
 	struct peer *p = NULL;
 
 	for (size_t i = 0; i < n->peers; i++)
 		if (!strcmp(n->peer[i]->name, is->name))
 			p = n->peer[i];
-	if (p ? is->address && p->port.end.group == is->group && !strcmp(p->given, is->address) : !is->address)
+	if (p ? is->address && p->port.end.is_group == is->group && !strcmp(p->given, is->address) : !is->address)
 		return NULL;
 	if (!p && n->peers == NET_PEERS_MAX)
 		return "there are 1023 peers already";
@@ -295,7 +296,7 @@ const char *peer_set(struct router *r, const struct net_peer *is)
 	if (!is->address)
 		return NULL;
 	p = peer_new(n, is);
-	if (!router_add_peer(r, &p->port.end)) {
+	if (!ends_add_peer(&n->cluster.router.ends, &p->port.end)) {
 		n->peers--;
 		free(p);
 		return "there are too many names";
@@ -318,13 +319,13 @@ void peer_open_all(struct net *n)
 	struct timer *timer = NULL;
 
 	for (size_t i = 0; i < n->options->topology.peers; i++)
-		router_add(&n->router, &peer_new(n, &n->options->topology.peer[i])->port.end);
+		ends_add(&n->cluster.router.ends, &peer_new(n, &n->options->topology.peer[i])->port.end);
 	if (!n->peers)
 		return;
 	for (size_t i = 0; i < n->peers; i++)
 		attempt(n->peer[i]);
 	timer_set(&timer, &n->loop, FIRST_MS, false, NULL, NULL);
-	while (trying(n) && timer && !n->signal)
+	while (trying(n) && timer && !n->run.signal)
 		uv_run(&n->loop, UV_RUN_ONCE);
 	timer_free(&timer);
 }

@@ -142,9 +142,9 @@ void restricted_close(struct net *n)
 	free(all);
 }
 
-const char *restricted_reload(struct router *r)
+const char *restricted_reload(void *owner)
 {
-	struct net *n = (struct net *)r;
+	struct net *n = owner;
 	struct restrictions *all = n->restrictions;
 	uint32_t former = all->checksum;
 	const char *fault;
@@ -247,12 +247,12 @@ void restricted_receive(struct port *p, const char *lines, const char *end)
 		if (verdict == CHECK_FORBIDDEN)
 			count_refusal(p, out->why.at);
 		else if (verdict == CHECK_MALFORMED)
-			router_malformed(&p->end, out->why.at);
+			losses_malformed(&p->net->cluster.router.losses, &p->end, out->why.at);
 	}
 	if (out->to_client.len)
 		(void)port_send(p, NULL, out->to_client.at, out->to_client.len);
 	if (out->to_nodes.len)
-		router_lines(&p->end, out->to_nodes.at, out->to_nodes.at + out->to_nodes.len);
+		router_lines(&p->net->cluster.router, &p->end, out->to_nodes.at, out->to_nodes.at + out->to_nodes.len);
 	buf_clear(&out->to_client, KEPT_BYTES);
 	buf_clear(&out->to_nodes, KEPT_BYTES);
 	if (restricted_bytes(p) != bytes)
@@ -288,6 +288,6 @@ void restricted_turn(struct port *p)
 	if (!lines.len)
 		return;
 	p->restricted->unwatches = (struct buf){ 0 };
-	router_lines(&p->end, lines.at, lines.at + lines.len);
+	router_lines(&p->net->cluster.router, &p->end, lines.at, lines.at + lines.len);
 	buf_release(&lines);
 }

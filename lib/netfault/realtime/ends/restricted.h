@@ -9,13 +9,12 @@
 
 struct net;
 struct port;
-struct router;
 
 /* These two do nothing without --rights. */
 void restricted_open(struct net *);
 void restricted_close(struct net *);
 /* The router's call to read the rules again.  Returns NULL, or why the former ones stay. */
-const char *restricted_reload(struct router *);
+const char *restricted_reload(void *owner);
 /* Sends the rules' checksum and the number of refusals to a local node, for its status and metrics. */
 void restricted_report(struct port *node);
 

@@ -37,14 +37,14 @@ static uint64_t node_bytes(uint64_t limit, size_t nodes)
 static void follow_memory(struct net *n, size_t buffers)
 {
 	struct budget *b = &n->budget;
-	struct traffic_options *traffic = &n->router.faults.traffic->options;
+	struct traffic_options *traffic = &n->cluster.network.traffic->options;
 
 	b->limit[BUDGET_CLIENTS] = later(buffers / 2, CLIENTS_BYTES_MIN);
 	b->limit[BUDGET_BACKLOG] = later(buffers / 5, BACKLOG_BYTES_MIN);
 	b->limit[BUDGET_PEER_LINES] = later(buffers / 4, 2 * LINE_ROOM + 2 * MIB);
 	b->in_flight_bytes = later(buffers / 4, LINE_ROOM);
 	n->crowd_bytes = least(n->crowd_bytes, b->in_flight_bytes / 4);
-	n->router.held_bytes_max = least(n->router.held_bytes_max, b->limit[BUDGET_BACKLOG] / 2);
+	n->cluster.handshake.held_bytes_max = least(n->cluster.handshake.held_bytes_max, b->limit[BUDGET_BACKLOG] / 2);
 	traffic->bytes_max = least(traffic->bytes_max, b->in_flight_bytes);
 	traffic->overhead_bytes = DELAYED_OVERHEAD_BYTES;
 	/* A large buffer then grows by remapping, so its old and new memory never exist together. */
@@ -105,14 +105,14 @@ void budget_update(struct port *p)
  * Dynamic thresholds (Choudhury and Hahne, 1998): a queue may hold a multiple of the free memory.  So queues that are
  * not read always leave room for the others.  The lines of clients are dropped before those of the cluster.
  */
-bool budget_admits(const struct port *to, const struct port *from)
+bool budget_admits(const struct port *to, const struct router_end *from)
 {
 	const struct budget *b = &to->net->budget;
 	size_t backlog = to->account.charged[BUDGET_BACKLOG], limit = b->limit[BUDGET_BACKLOG];
 
 	if (backlog < NET_READ_BYTES)
 		return true;
-	return backlog / (from && port_is_accepted_client(from) ? 2 : 8) < limit - least(b->used[BUDGET_BACKLOG], limit);
+	return backlog / (from && from->access && from->access != ACCESS_PEERS ? 2 : 8) < limit - least(b->used[BUDGET_BACKLOG], limit);
 }
 
 /* --- Making room --- */

@@ -16,6 +16,7 @@
 
 struct net;
 struct port;
+struct router_end;
 
 enum budget_use {
 	BUDGET_CLIENTS,                 /* the capacity of both buffers of the clients' connections, and their hashed names */
@@ -55,6 +56,6 @@ void budget_enforce(struct port *);
 /* Appends to the port's `partial` or `queue`.  It may close any connection for that, and returns false if it closed this one. */
 bool budget_append(struct port *, struct buf *, const char *bytes, size_t len);
 /* False if a further line for this port is to be dropped.  The sender may be NULL. */
-bool budget_admits(const struct port *to, const struct port *from);
+bool budget_admits(const struct port *to, const struct router_end *from);
 
 #endif

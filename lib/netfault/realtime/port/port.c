@@ -38,7 +38,7 @@ static void route(struct port *p, const char *lines, const char *end)
 	if (p->restricted)
 		restricted_receive(p, lines, end);
 	else
-		router_lines(&p->end, lines, end);
+		router_lines(&p->net->cluster.router, &p->end, lines, end);
 }
 
 /* The line leaves the port first, because routing it may close any connection or shrink its buffers. */
@@ -64,7 +64,7 @@ static void take(struct port *p, char *bytes, size_t len)
 		if (!p->skipping)
 			bounds_add_partial(p, bytes, newline ? (size_t)(newline + 1 - bytes) : len);
 		if (!p->skipping && p->partial.len > WIRE_LINE_BYTES_MAX + 1) {
-			router_too_long(&p->end);
+			router_too_long(&p->net->cluster.router, &p->end);
 			p->skipping = true;
 			bounds_drop(p, 0);
 		}
@@ -90,12 +90,11 @@ static void take_last(struct port *p)
 {
 	struct wire_line line;
 
-	if (p->partial.len && (p->net->router.wire || !wire_parse(&line, p->partial.at, p->partial.len))) {
-		router_warn_partial_line(&p->end);
+	if (p->partial.len && (p->net->cluster.router.filter.end || !wire_parse(&line, p->partial.at, p->partial.len))) {
+		losses_warn_partial_line(&p->net->cluster.router.losses, &p->end);
 		take(p, (char[]){ '\n' }, 1);
 	} else if (p->partial.len) {
-		p->end.lines++;
-		router_malformed(&p->end, "it is incomplete");
+		losses_incomplete(&p->net->cluster.router.losses, &p->end);
 	}
 	bounds_drop(p, 0);
 	p->skipping = false;
@@ -128,7 +127,7 @@ static bool held(struct port *p)
 		return false;
 	if (p->queue.len > n->hold_bytes)
 		p->held_by = p;
-	if (n->router.faults.traffic->bytes > n->crowd_bytes)
+	if (n->cluster.network.traffic->bytes > n->crowd_bytes)
 		n->crowded = true;
 	if (p->held_by && p->held_by->queue.len <= n->hold_bytes / 2) {
 		p->held_by = NULL;
@@ -155,9 +154,9 @@ static void on_readable(void *owner)
 	}
 	if (held(p) || (!client_is_behind(p) && read_some(p, &why)))
 		return;
-	if (p->end.kind == ROUTER_NODE)
+	if (p->end.role == ROUTER_NODE)
 		child_closed((struct child *)p);
-	else if (p->end.kind == ROUTER_PEER)
+	else if (p->end.role == ROUTER_PEER)
 		peer_lost((struct peer *)p, why);
 	else
 		client_ended(p, why);
@@ -214,7 +213,7 @@ static size_t write_now(struct port *p, const char *bytes, size_t len)
 /* Nobody waits for a node that cannot read. */
 static bool paused(const struct port *p)
 {
-	return p->end.kind == ROUTER_NODE && ((const struct child *)p)->paused;
+	return p->end.role == ROUTER_NODE && ((const struct child *)p)->paused;
 }
 
 enum router_loss port_put(struct router_end *to, struct router_end *from, const char *bytes, size_t len)
@@ -227,21 +226,19 @@ enum router_loss port_put(struct router_end *to, struct router_end *from, const 
 	return port_send(p, from, lines.p, lines.len);
 }
 
-/* Returns NULL unless the end is a client's connection.  The clients of a workload are built in, and have no port. */
-static struct port *client_port(struct router_end *end)
+void port_throttle(struct router_end *sender, struct router_end *receiver)
 {
-	return end && end->kind == ROUTER_CLIENT && !end->inbox ? (struct port *)end : NULL;
+	((struct port *)sender)->held_by = (struct port *)receiver;
 }
 
 enum router_loss port_send(struct port *p, struct router_end *from, const char *bytes, size_t len)
 {
-	struct port *client = client_port(from);
 	struct net *n = p->net;
 	size_t at_once = 0;
 
 	if (!p->out || p->broken)
 		return p == n->own ? LOSS_REPORTED : port_is_node(p) ? LOSS_DOWN : LOSS_LEFT;
-	if ((p->queue.len >= n->options->queue_bytes_max || !budget_admits(p, client)) && !n->router.wire) {
+	if ((p->queue.len >= n->options->queue_bytes_max || !budget_admits(p, from)) && !n->cluster.router.filter.end) {
 		if (!p->overflowed)
 			warn("%s does not read: %zu bytes wait, and what is sent to it meanwhile is lost",
 			     p == n->own ? "stdout" : p->end.label, p->queue.len);
@@ -257,8 +254,8 @@ enum router_loss port_send(struct port *p, struct router_end *from, const char *
 	}
 	if (p->queue.len >= BURST_BYTES && !p->full)
 		port_flush(p, false);
-	if (client && port_is_node(p) && p->queue.len > n->hold_bytes && !paused(p))
-		client->held_by = p;
+	if (from && from->ops->throttle && port_is_node(p) && p->queue.len > n->hold_bytes && !paused(p))
+		from->ops->throttle(from, &p->end);
 	return ROUTER_DELIVERED;
 }
 
@@ -306,9 +303,9 @@ void port_turn(struct net *n)
 		if (!p->full)
 			port_flush(p, false);
 		release_held(p);
-		if (p->end.kind == ROUTER_NODE && p->broken) {
+		if (p->end.role == ROUTER_NODE && p->broken) {
 			watch_free(&p->out);    /* it reads no more, and may still speak */
-		} else if (p->end.kind == ROUTER_PEER) {
+		} else if (p->end.role == ROUTER_PEER) {
 			peer_turn((struct peer *)p);
 		} else if (!port_is_node(p)) {
 			client_turn(p);
@@ -325,7 +322,7 @@ void port_open(struct port *p, struct net *n, int in, int out)
 	p->out = watch_new(&n->loop, out, on_writable, p);
 	p->broken = 0;
 	p->full = p->overflowed = p->skipping = p->dismissed = false;
-	p->known = p->end.kind != ROUTER_CLIENT || !p->end.access;
+	p->known = p->end.role != ROUTER_CLIENT || !p->end.access;
 	p->pace_ms = uv_now(&n->loop);
 	send_buffers_attach(p);
 	watch_for(p->in, UV_READABLE);
@@ -334,7 +331,7 @@ void port_open(struct port *p, struct net *n, int in, int out)
 void port_lose_queue(const struct port *p, enum router_loss why)
 {
 	for (size_t i = 0; i < p->queue.len; i++)
-		p->net->router.lost[why] += p->queue.at[i] == '\n';
+		p->net->cluster.router.losses.count[why] += p->queue.at[i] == '\n';
 }
 
 void port_close(struct port *p)

@@ -82,32 +82,32 @@ static void on_connection(void *owner)
 static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 {
 	static const char *const by[] = { NULL, [TCP_BY_LIMIT] = "limit", "reset", "crash" };
-	struct trace *trace = traffic_trace(n->router.faults.traffic);
+	struct trace *trace = network_trace(&n->cluster.network);
 	char name[2 * WIRE_NAME_BYTES_MAX];
 	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection);
 	struct wire_text client = { name, len }, server = wire_text_of(e->server);
 	struct trace_link link = e->dir == TCP_UP ? (struct trace_link){ client, server } :
 						    (struct trace_link){ server, client };
-	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
+	uint64_t at = e->at_ns > n->run.started_ns ? e->at_ns - n->run.started_ns : 0;
 
 	/* Events of different workers can arrive out of order, but the trace's time must not decrease. */
-	n->router.now_ns = later(n->router.now_ns, at);
+	n->run.now_ns = later(n->run.now_ns, at);
 	if (e->kind == TCP_SENT)
-		trace_send(trace, n->router.now_ns, link, e->seq, bytes, e->len);
+		trace_send(trace, n->run.now_ns, link, e->seq, bytes, e->len);
 	else if (e->kind == TCP_DELIVERED)
-		trace_deliver(trace, n->router.now_ns, link, e->seq, 1);
+		trace_deliver(trace, n->run.now_ns, link, e->seq, 1);
 	else if (e->kind == TCP_CONNECTED)
-		trace_connection(trace, n->router.now_ns, TRACE_CONNECT, link, NULL);
+		trace_connection(trace, n->run.now_ns, TRACE_CONNECT, link, NULL);
 	else
-		trace_connection(trace, n->router.now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET, link,
+		trace_connection(trace, n->run.now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET, link,
 				 e->kind == TCP_FAILED ? tcp_error_text(e->why) : by[e->why]);
 }
 
-static struct server *find(struct router *r, const char *name)
+static struct server *find(struct net *n, const char *name)
 {
-	struct router_end *e = names_find(&r->names, name, strlen(name));
+	struct router_end *e = names_find(&n->cluster.router.ends.names, name, strlen(name));
 
-	return e && e->kind == ROUTER_TCP ? (struct server *)e : NULL;
+	return e && e->role == ROUTER_TCP ? (struct server *)e : NULL;
 }
 
 /* Reads up to EVENTS_MAX waiting events. Returns false if the worker has exited. */
@@ -124,12 +124,12 @@ static bool receive_events(struct worker *w)
 
 		if (got <= 0)
 			return got < 0 && (errno == EAGAIN || errno == EINTR);
-		s = e.kind == TCP_FAILED ? find(&n->router, e.server) : NULL;
+		s = e.kind == TCP_FAILED ? find(n, e.server) : NULL;
 		if (s && !s->warned) {
 			s->warned = true;
 			warn("server '%s': cannot connect to '%s': %s", e.server, s->is.server, tcp_error_text(e.why));
 		}
-		if (n->router.faults.trace)
+		if (n->cluster.network.trace)
 			record(n, &e, n->tcp->bytes);
 	}
 	return true;
@@ -142,11 +142,11 @@ static void on_events(void *owner)
 	if (receive_events(w))
 		return;
 	watch_for(w->events, 0);
-	if (w->net->ending)
+	if (w->net->run.over)
 		return;
 	warn("a proxy worker has exited");
-	w->net->status = EXIT_SYSTEM;
-	net_end(w->net);
+	w->net->run.status = EXIT_SYSTEM;
+	run_end(&w->net->run);
 }
 
 /* --- Faults --- */
@@ -165,7 +165,7 @@ static void send_faults(struct server *s, enum tcp_direction dir, const struct f
 {
 	const struct tcp_command none = { .what = TCP_FAULT, .fault.dir = dir };
 	struct tcp_command merged = none;
-	uint64_t started_ns = s->listener.net->started_ns;
+	uint64_t started_ns = s->listener.net->run.started_ns;
 
 	for (size_t i = 0; i < out->count; i++) {
 		const struct fault_order *o = &out->orders[i];
@@ -185,7 +185,7 @@ static void send_faults(struct server *s, enum tcp_direction dir, const struct f
 /* Sends the workers the faults that currently apply to the server's connections. */
 static void send_state(struct server *s)
 {
-	struct fault_net *faults = s->is.end.router->faults.traffic->net;
+	struct fault_net *faults = s->listener.net->cluster.network.traffic->net;
 	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
 	struct fault_out out;
 
@@ -197,14 +197,17 @@ static void send_state(struct server *s)
 		fault_net_list(faults, 0, from, to, &out);
 		send_faults(s, dir, &out);
 	}
-	s->state.down = s->is.end.refuses;
+	s->state.down = s->is.refuses;
 	broadcast(s, (struct tcp_command){ .what = TCP_STATE, .state = s->state });
 }
 
-void tcp_faults_changed(struct router *r)
+void tcp_faults_changed(void *owner, const struct fault_out *applied)
 {
-	for (size_t i = 0; i < r->proxies; i++)
-		send_state((struct server *)r->proxy[i]);
+	struct net *n = owner;
+
+	(void)applied;
+	for (size_t i = 0; i < n->cluster.router.ends.proxies; i++)
+		send_state((struct server *)n->cluster.router.ends.proxy[i]);
 }
 
 /* Returns NULL, or why the proxy cannot listen. */
@@ -220,16 +223,16 @@ static const char *open_listener(struct server *s)
 /* Stops or resumes listening. After shutdown a socket keeps its address, but only a TCP socket can listen again. */
 static void refuse(struct server *s, bool down)
 {
-	struct router *r = s->is.end.router;
+	struct net *n = s->listener.net;
 	const char *why = NULL;
 
-	if (down == s->is.end.refuses)
+	if (down == s->is.refuses)
 		return;
-	s->is.end.refuses = down;
-	if (r->faults.trace && down)
-		trace_death(traffic_trace(r->faults.traffic), r->now_ns, s->state.name, SIGKILL, true);
-	else if (r->faults.trace)
-		trace_start(traffic_trace(r->faults.traffic), r->now_ns, s->state.name);
+	s->is.refuses = down;
+	if (n->cluster.network.trace && down)
+		trace_death(network_trace(&n->cluster.network), n->run.now_ns, s->state.name, SIGKILL, true);
+	else if (n->cluster.network.trace)
+		trace_start(network_trace(&n->cluster.network), n->run.now_ns, s->state.name);
 	if (down)
 		shutdown(s->listener.watch->fd, SHUT_RD);
 	else if (s->listener.address.is_unix)
@@ -248,7 +251,7 @@ void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
 
 	/* As for a process, a crash ends a pause, and a server that is down cannot be paused. */
 	if (o->kind != FAULT_ORDER_RESTART)
-		s->paused = o->kind == FAULT_ORDER_PAUSE && !e->refuses;
+		s->paused = o->kind == FAULT_ORDER_PAUSE && !s->is.refuses;
 	/* The restart that ends a timed crash must not crash a server that was restarted in the meantime. */
 	if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !o->ends))
 		refuse(s, true);
@@ -296,6 +299,7 @@ static const char *start_listening(struct server *s)
 /* Opens a proxy in a free slot. Returns NULL, or the reason for a refusal and its code. */
 static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *code)
 {
+	static const struct end_ops ops = { .apply_fault = tcp_apply_fault };
 	struct proxy_set *t = n->tcp;
 	struct server *s = t->server;
 	char listen[ADDRESS_BYTES_MAX + 1];
@@ -316,12 +320,11 @@ static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *c
 		return REFUSAL(t, "'%s': must be a port, HOST:PORT or unix:PATH", o->listen);
 	*code = WIRE_PRECONDITION;
 	why = start_listening(s);
-	if (why || !names_put(&n->router.names, o->name, strlen(o->name), s)) {
+	s->is.end = (struct router_end){ .ops = &ops, .role = ROUTER_TCP, .name = s->state.name };
+	if (why || !ends_add_proxy(&n->cluster.router.ends, &s->is)) {
 		listener_close(&s->listener);
 		return REFUSAL(t, "cannot listen at '%s': %s", listen, why ? why : "there are too many names");
 	}
-	s->is.end = (struct router_end){ .router = &n->router, .kind = ROUTER_TCP, .name = s->state.name };
-	n->router.proxy[n->router.proxies++] = &s->is;
 	watch_for(s->listener.watch, UV_READABLE);
 	return NULL;
 }
@@ -329,43 +332,35 @@ static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *c
 /* Resets its connections: after a normal close, a partial reply would look complete. */
 static void remove_proxy(struct net *n, struct server *s)
 {
-	struct router *r = &n->router;
-	size_t kept = 0;
-
 	listener_close(&s->listener);
-	s->is.end.refuses = true;
+	s->is.refuses = true;
 	send_state(s);
 	n->tcp->numbered = later(n->tcp->numbered, s->connections);
-	traffic_remove_node(r->faults.traffic, s->state.name);
-	names_drop(&r->names, s->state.name, strlen(s->state.name));
-	for (size_t i = 0; i < r->proxies; i++)
-		if (r->proxy[i] != &s->is)
-			r->proxy[kept++] = r->proxy[i];
-	r->proxies = kept;
+	ends_remove_proxy(&n->cluster.router.ends, &s->is);
 }
 
-const char *tcp_set_proxy(struct router *r, const struct net_tcp *o, enum wire_code *code)
+const char *tcp_set_proxy(void *owner, const struct net_tcp *o, enum wire_code *code)
 {
-	struct net *n = (struct net *)r;
-	const struct router_end *was = names_find(&r->names, o->name, strlen(o->name));
+	struct net *n = owner;
+	const struct router_end *was = names_find(&n->cluster.router.ends.names, o->name, strlen(o->name));
 	const char *why = wire_name_wrong(o->name);
 
 	*code = why ? WIRE_MALFORMED : WIRE_PRECONDITION;
 	if (why)
 		return REFUSAL(n->tcp, "'%s': %s", o->name, why);
-	if (o->server ? was && router_owns(was, wire_text_of(o->name)) : !find(r, o->name))
+	if (o->server ? was && end_owns(was, wire_text_of(o->name)) : !find(n, o->name))
 		return REFUSAL(n->tcp, o->server ? "the name '%s' is in use" : "there is no proxy '%s'", o->name);
-	if (o->server && r->proxies == NET_TCPS_MAX)
+	if (o->server && n->cluster.router.ends.proxies == NET_TCPS_MAX)
 		return REFUSAL(n->tcp, "there are %d proxies already, which is the limit", NET_TCPS_MAX);
-	router_update_clock(r);
-	router_faults(r);               /* brings the time of the faults up to date */
+	run_update_clock(&n->run);
+	faults_apply_due(&n->cluster.faults);               /* brings the time of the faults up to date */
 	if (!o->server)
-		remove_proxy(n, find(r, o->name));
-	else if ((why = add(n, o, code)) || !traffic_add_node(r->faults.traffic, find(r, o->name)->state.name, true))
+		remove_proxy(n, find(n, o->name));
+	else if ((why = add(n, o, code)) || !traffic_add_node(n->cluster.network.traffic, find(n, o->name)->state.name, true))
 		return why;             /* the traffic has room for NET_TCPS_MAX servers */
-	if (r->faults.trace)
-		trace_peer(traffic_trace(r->faults.traffic), r->now_ns, o->name, !o->server);
-	router_faults(r);               /* traces the faults that ended, and updates the workers */
+	if (n->cluster.network.trace)
+		trace_peer(network_trace(&n->cluster.network), n->run.now_ns, o->name, !o->server);
+	faults_apply_due(&n->cluster.faults);               /* traces the faults that ended, and updates the workers */
 	return NULL;
 }
 
@@ -433,14 +428,14 @@ void tcp_start(struct net *n)
 {
 	struct tcp_worker_options *c = &n->tcp->options;
 
-	*c = (struct tcp_worker_options){ .seed = n->router.faults.seed, .traces = n->options->faults.trace };
+	*c = (struct tcp_worker_options){ .seed = n->cluster.network.seed, .traces = n->options->faults.trace };
 	c->held_bytes_max = least(n->budget.in_flight_bytes / worker_count(n), WORKER_HELD_BYTES_MAX);
 	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
 		if (n->listener[i].manages)
 			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);
 	for (size_t wanted = worker_count(n); n->tcp->workers < wanted;)
 		start_worker(n);
-	tcp_faults_changed(&n->router);
+	tcp_faults_changed(n, NULL);
 }
 
 void tcp_close(struct net *n)
@@ -449,8 +444,8 @@ void tcp_close(struct net *n)
 
 	if (!t)
 		return;
-	for (size_t i = 0; i < n->router.proxies; i++)
-		listener_close(&((struct server *)n->router.proxy[i])->listener);
+	for (size_t i = 0; i < n->cluster.router.ends.proxies; i++)
+		listener_close(&((struct server *)n->cluster.router.ends.proxy[i])->listener);
 	for (size_t i = 0; i < t->workers; i++) {
 		struct pollfd ready = { .fd = t->worker[i].events->fd, .events = POLLIN };
 
@@ -460,7 +455,7 @@ void tcp_close(struct net *n)
 			;
 		watch_free(&t->worker[i].events);
 	}
-	n->router.proxies = 0;
+	n->cluster.router.ends.proxies = 0;
 	free(t);
 	n->tcp = NULL;
 }

@@ -1,7 +1,6 @@
-/* fault_setup: see fault_setup.h */
-#include "lib/netfault/network/fault_setup.h"
+/* network: see network.h */
+#include "lib/netfault/network/network.h"
 #include "lib/netfault/kit/failure.h"
-#include "lib/netfault/options.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -12,7 +11,7 @@ enum { HOSTS_DELAY_NS = 1000000 };
 /* --- Names --- */
 
 /* Where there are groups, those here too that are in none are one for themselves. */
-static void name_groups(struct fault_setup *r, struct fault_options *f)
+static void name_groups(struct network *r, struct fault_options *f)
 {
 	const struct net_options *o = r->options;
 	size_t node = o->topology.nodes;
@@ -28,7 +27,7 @@ static void name_groups(struct fault_setup *r, struct fault_options *f)
 			r->group[--node] = i + 1;
 }
 
-static void name_nodes(struct fault_setup *r, struct fault_options *f)
+static void name_nodes(struct network *r, struct fault_options *f)
 {
 	const struct net_options *o = r->options;
 
@@ -61,7 +60,7 @@ static bool known(const struct fault_options *f, const char *name)
 }
 
 /* A wire has the nodes that its faults name.  Patterns, draws and "client" are not names. */
-static void name_of_wire(struct fault_setup *r, struct fault_options *f)
+static void name_of_wire(struct network *r, struct fault_options *f)
 {
 	size_t count = f->order_count;
 	const struct fault_order *orders = r->replay ? trace_replay_orders(r->replay, &count) : f->orders;
@@ -91,7 +90,7 @@ static struct trace *open_trace(const struct net_options *o, const struct fault_
 	return trace;
 }
 
-void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t bytes_max)
+void network_open(struct network *r, const struct net_options *o, size_t bytes_max)
 {
 	struct traffic_options t = {
 		.fault = o->faults.model, .cut_at_send = o->faults.cut_at_send, .replay = o->faults.replayed, .bytes_max = bytes_max,
@@ -100,7 +99,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	const char *why;
 	size_t bad;
 
-	*r = (struct fault_setup){ .options = o, .seed = o->faults.model.seed, .replay = o->faults.replayed };
+	*r = (struct network){ .options = o, .seed = o->faults.model.seed, .replay = o->faults.replayed };
 	t.fault.nodes = r->names;
 	t.fault.clients_known = r->clients;
 	t.fault.server_first = o->topology.nodes;
@@ -127,7 +126,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 		net_wrong_order(&o->faults.place[bad], why);
 }
 
-static void tell_failure(struct fault_setup *r, int failed)
+static void tell_failure(struct network *r, int failed)
 {
 	if (!failed || r->failed)
 		return;
@@ -135,13 +134,18 @@ static void tell_failure(struct fault_setup *r, int failed)
 	failure_warn(FAILURE_SYSTEM, "", "cannot write '%s': %s", r->options->faults.trace, strerror(errno));
 }
 
-void fault_setup_flush(struct fault_setup *r)
+struct trace *network_trace(struct network *r)
+{
+	return r->trace ? traffic_trace(r->traffic) : NULL;
+}
+
+void network_flush(struct network *r)
 {
 	if (r->trace)
 		tell_failure(r, trace_flush(r->trace));
 }
 
-enum exit_status fault_setup_close(struct fault_setup *r, uint64_t now_ns, enum exit_status status)
+enum exit_status network_close(struct network *r, uint64_t now_ns, enum exit_status status)
 {
 	traffic_close(r->traffic, now_ns);
 	if (r->trace) {

@@ -1,16 +1,16 @@
 /*
- * fault_setup: the faulty network as the options describe it, with its record, in real and in virtual time.
+ * network: the faulty network as the options describe it, with its record, in real and in virtual time.
  *
  * What is not right with it ends the process before anything has been started.
  */
-#ifndef NETWORK_FAULT_SETUP_H
-#define NETWORK_FAULT_SETUP_H
+#ifndef NETWORK_NETWORK_H
+#define NETWORK_NETWORK_H
 
-#include "lib/netfault/maelstrom/service/service.h"
+#include "lib/format/names.h"
 #include "lib/netfault/kit/settings.h"
 #include "lib/netfault/network/traffic.h"
 
-struct fault_setup {
+struct network {
 	const struct net_options *options;
 	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire: those that its faults name */
 	size_t group[NET_NODES_MAX + NET_TCPS_MAX];     /* of each local one: which group it is in, 0 for none */
@@ -25,10 +25,12 @@ struct fault_setup {
 };
 
 /* `bytes_max` as in traffic_options. */
-void fault_setup_open(struct fault_setup *, const struct net_options *, size_t bytes_max);
+void network_open(struct network *, const struct net_options *, size_t bytes_max);
+/* Returns the trace for one new event, or NULL if the run has none. */
+struct trace *network_trace(struct network *);
 /* Writes what the trace has so far; a failure is told once. */
-void fault_setup_flush(struct fault_setup *);
+void network_flush(struct network *);
 /* Told in the trace, that is closed.  `status`, or EXIT_SYSTEM where it could not be written. */
-enum exit_status fault_setup_close(struct fault_setup *, uint64_t now_ns, enum exit_status status);
+enum exit_status network_close(struct network *, uint64_t now_ns, enum exit_status status);
 
 #endif

@@ -1,0 +1,10 @@
+/* cause: finds the error in the last output of a dead process. */
+#ifndef NETFAULT_EVIDENCE_CAUSE_H
+#define NETFAULT_EVIDENCE_CAUSE_H
+
+#include "lib/base/buf.h"
+
+/* The error is the last line, unless a stack trace follows it.  Consumes `printed`. */
+void cause_find(struct buf *printed, char *error, size_t room);
+
+#endif
