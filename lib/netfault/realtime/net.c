@@ -1,55 +1,72 @@
-/* net: see net.h.  The loop, the signals, the beginning and the end. */
-#include "lib/netfault/realtime/inside.h"
-#include "lib/netfault/realtime/ends/restricted.h"
+/* net: see net.h */
+#include "lib/netfault/realtime/net.h"
+#include "lib/netfault/realtime/ends/accepted.h"
+#include "lib/netfault/realtime/ends/stdio_client.h"
+#include "lib/netfault/realtime/port/bounds.h"
+#include "lib/netfault/realtime/scheduler.h"
+#include "lib/netfault/realtime/tcp/proxies.h"
 
 #include <signal.h>
-#include <stdlib.h>
-#include <string.h>
 
 enum { IMPATIENT_MS = 500, SHOW_MS = 250 };
 
-/* --- The end --- */
+struct net {
+	struct run run;
+	uv_loop_t loop;
+	uv_prepare_t turn;
+	uv_signal_t on_signal[4];
+	uint64_t signal_ms;             /* when run.signal arrived */
+	uint64_t lost_down;             /* the lines lost for nodes that were down, before the shutdown */
+	struct scheduler scheduler;
+	struct restrictions restrictions;
+	struct children children;
+	struct peers peers;
+	struct clients clients;
+	struct proxies *proxies;        /* or NULL */
+	struct listeners listeners;
+	struct cluster cluster;
+	struct ports ports;
+};
 
-static void on_grace_over(void *owner)
+/* --- The engine --- */
+
+static const char *set_peer(void *net, const struct net_peer *peer)
 {
-	struct net *n = owner;
+	struct net *n = net;
 
-	child_reap(n);          /* where we were kept from running, some may have ended in time */
-	for (size_t i = 0; i < n->children; i++) {
-		n->child[i].overdue = true;
-		child_signal(&n->child[i], SIGKILL);
-	}
+	return peers_set(&n->peers, peer);
 }
 
-static void shut_down(void *owner)
+static const char *set_proxy(void *net, const struct net_tcp *proxy, enum wire_code *code)
 {
-	struct net *n = owner;
+	struct net *n = net;
 
-	n->cluster.router.losses.closing = !n->own;
+	return proxies_set(n->proxies, proxy, code);
+}
+
+static const char *reload_rights(void *net)
+{
+	struct net *n = net;
+
+	return accepted_reload_rights(&n->clients);
+}
+
+static void on_faults_applied(void *net, const struct fault_out *applied)
+{
+	struct net *n = net;
+
+	(void)applied;
+	if (n->proxies)
+		proxies_send_faults(n->proxies);
+}
+
+static void shut_down(void *net)
+{
+	struct net *n = net;
+
+	n->cluster.router.losses.closing = !n->ports.stdio;
 	n->lost_down = n->cluster.router.losses.count[LOSS_DOWN];
-	for (size_t i = 0; i < n->children; i++) {
-		n->child[i].asked_to_end = true;
-		child_signal(&n->child[i], SIGTERM);
-	}
-	if (!n->alive)
-		uv_stop(&n->loop);
-	else
-		timer_set(&n->grace, &n->loop, NET_GRACE_MS, false, on_grace_over, n);
-}
-
-/* A second signal is impatient; but timeout(1) sends two at once, and a terminal may. */
-static void stop(struct net *n, int sig)
-{
-	if (!n->run.signal) {
-		n->run.signal = sig;
-		n->signal_ms = uv_now(&n->loop);
-		run_end(&n->run);
-		return;
-	}
-	if (uv_now(&n->loop) < n->signal_ms + IMPATIENT_MS)
-		return;
-	for (size_t i = 0; i < n->children; i++)
-		child_signal(&n->child[i], SIGKILL);
+	children_stop(&n->children);
 }
 
 /* --- The loop --- */
@@ -58,19 +75,36 @@ static void on_turn(uv_prepare_t *handle)
 {
 	struct net *n = handle->data;
 
-	net_scheduler_turn(n);
-	port_turn(handle->data);
-	intake_resume(handle->data);
+	scheduler_turn(&n->scheduler);
+	ports_end_turn(&n->ports);
+	intake_resume(&n->ports);
 	cluster_trim(&n->cluster);
-	restricted_trim(handle->data);
+	restrictions_trim(&n->restrictions);
 }
 
+/* A second signal kills the nodes, unless it follows closely: timeout(1) and terminals can send two. */
 static void on_signal(uv_signal_t *handle, int sig)
 {
-	if (sig == SIGCHLD)
-		child_reap(handle->data);
-	else
-		stop(handle->data, sig);
+	struct net *n = handle->data;
+
+	if (sig == SIGCHLD) {
+		children_reap(&n->children);
+	} else if (!n->run.signal) {
+		n->run.signal = sig;
+		n->signal_ms = uv_now(&n->loop);
+		run_end(&n->run);
+	} else if (uv_now(&n->loop) >= n->signal_ms + IMPATIENT_MS) {
+		children_kill(&n->children);
+	}
+}
+
+static void on_show(void *owner)
+{
+	struct run *run = owner;
+	const struct net_over *over = &run->options->trial.over;
+
+	run_update_clock(run);
+	over->show(over->what, run->now_ns);
 }
 
 static void open_loop(struct net *n)
@@ -104,122 +138,94 @@ static void close_handle(uv_handle_t *handle, void *unused)
 
 static void close_loop(struct net *n)
 {
-	timer_free(&n->grace);
-	timer_free(&n->intake.timer);
 	uv_walk(&n->loop, close_handle, NULL);
 	while (uv_run(&n->loop, UV_RUN_DEFAULT))
 		;
 	uv_loop_close(&n->loop);
 }
 
-/* --- The beginning --- */
+/* --- The run --- */
 
-static void make_children(struct net *n)
+static void open_net(struct net *n, const struct net_options *options)
 {
-	static const struct end_ops ops = { .put = port_put, .apply_fault = child_apply_fault, .refuse = child_refuse };
-	const struct net_options *o = n->options;
+	const struct engine engine = {
+		.set_peer = set_peer, .set_proxy = set_proxy, .reload_rights = reload_rights, .faults_applied = on_faults_applied,
+		.owner = n,
+	};
+	struct handshake *handshake = &n->cluster.handshake;
 
-	n->child = must_calloc(o->topology.nodes, sizeof(*n->child));
-	for (; n->children < o->topology.nodes; n->children++) {
-		struct child *c = &n->child[n->children];
-
-		c->port.net = n;
-		c->port.end = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = o->topology.node[n->children].name };
-		c->member = members_register(&n->cluster.members, &c->port.end, net_argv(o, &o->topology.node[n->children]), o->real_time.directory);
-	}
-}
-
-/* All of them, or none is left. */
-static void start_children(struct net *n)
-{
-	for (size_t i = 0; i < n->children; i++) {
-		struct child *c = &n->child[i];
-		int why = child_start(c);
-
-		if (!why)
-			continue;
-		n->run.status = exit_report_start_error(c->member, why);
-		run_end(&n->run);
-		return;
-	}
-}
-
-static void on_show(void *owner)
-{
-	struct net *n = owner;
-
-	run_update_clock(&n->run);
-	n->options->trial.over.show(n->options->trial.over.what, n->run.now_ns);
-}
-
-static struct net *open_net(const struct net_options *options)
-{
-	struct net *n = must_calloc(1, sizeof(*n));
-
-	n->options = options;
-	n->hold_bytes = least(options->queue_bytes_max / 2, NET_HOLD_BYTES);
 	n->run = (struct run){ .options = options, .shut_down = shut_down, .owner = n };
-	cluster_open(&n->cluster, &n->run, (struct engine){ peer_set, tcp_set_proxy, restricted_reload, tcp_faults_changed, .owner = n });
-	budget_open(n);
-	n->descriptors = net_raise_descriptor_limit();
+	n->clients = (struct clients){
+		.run = &n->run, .cluster = &n->cluster, .ports = &n->ports, .listeners = &n->listeners,
+		.restrictions = &n->restrictions, .children = &n->children, .peers = &n->peers,
+	};
+	cluster_open(&n->cluster, &n->run, engine);
+	ports_open(&n->ports, &n->cluster.router, &n->loop);
+	handshake->held_bytes_max = least(handshake->held_bytes_max, n->ports.budget.limit[BUDGET_BACKLOG] / 2);
 	open_loop(n);
-	restricted_open(n);
+	restrictions_open(&n->restrictions, &n->ports);
 	if (options->topology.proxies)
-		tcp_open(n);
-	client_listen(n);
-	if (options->topology.proxies)
-		tcp_start(n);
-	make_children(n);
-	peer_open_all(n);
-	client_own(n);
-	return n;
+		n->proxies = proxies_open(&n->cluster, &n->ports);
+	accepted_listen(&n->clients);
+	if (n->proxies)
+		proxies_start(n->proxies, &n->listeners);
+	children_open(&n->children, &n->cluster, &n->ports, &n->restrictions);
+	peers_open(&n->peers, &n->cluster, &n->ports, &n->listeners);
+	listeners_resume(&n->listeners);
+	stdio_client_open(&n->clients);
 }
 
-static void free_net(struct net *n)
+static void serve(struct net *n)
 {
-	for (size_t i = 0; i < n->children; i++) {
-		port_close(&n->child[i].port);
+	struct timer *show = NULL;
+
+	if (!n->run.over) {
+		scheduler_start(&n->scheduler, &n->cluster, &n->ports);
+		children_spawn(&n->children);
+		scheduler_turn(&n->scheduler);  /* a file is read before the first turn ends */
 	}
+	if (n->run.options->trial.over.show)
+		timer_set(&show, &n->loop, SHOW_MS, true, on_show, &n->run);
+	if (!n->run.over || n->children.alive)
+		uv_run(&n->loop, UV_RUN_DEFAULT);
+	timer_free(&show);
+}
+
+static void close_net(struct net *n)
+{
+	clients_close(&n->clients);
+	ports_end_turn(&n->ports);
+	restrictions_close(&n->restrictions);
+	if (n->proxies)
+		proxies_close(n->proxies);
+	peers_close(&n->peers);
+	scheduler_stop(&n->scheduler);
+	/* Nobody waits for the lines that the nodes exchange while they are being stopped. */
+	if (n->run.options->cluster.workload || n->run.signal)
+		n->cluster.router.losses.count[LOSS_DOWN] = n->lost_down;
+	bounds_log_closed(&n->ports);
+	cluster_close(&n->cluster);
+	children_close(&n->children);
+	ports_close(&n->ports);
 	close_loop(n);
-	free(n->child);
-	while (n->peers)
-		free(n->peer[--n->peers]);
-	free(n);
+	peers_free(&n->peers);
 }
 
 enum exit_status net_run(const struct net_options *options)
 {
-	struct net *n = open_net(options);
-	struct timer *show = NULL;
+	const struct net_over *over = &options->trial.over;
+	struct net *n = must_calloc(1, sizeof(*n));
 	enum exit_status status;
 	int sig;
 
-	if (!n->run.over) {
-		net_scheduler_start(n);
-		start_children(n);
-		net_scheduler_turn(n);  /* a file is read before the first turn ends */
-	}
-	if (options->trial.over.show)
-		timer_set(&show, &n->loop, SHOW_MS, true, on_show, n);
-	if (!n->run.over || n->alive)
-		uv_run(&n->loop, UV_RUN_DEFAULT);
-	timer_free(&show);
-	client_close_all(n);
-	port_turn(n);
-	restricted_close(n);
-	tcp_close(n);
-	peer_close_all(n);
-	net_scheduler_stop(n);
-	/* Nobody waits for what the nodes send to each other while they are being stopped. */
-	if (options->cluster.workload || n->run.signal)
-		n->cluster.router.losses.count[LOSS_DOWN] = n->lost_down;
-	bounds_log_closed(n);
-	cluster_close(&n->cluster);
+	open_net(n, options);
+	serve(n);
+	close_net(n);
 	status = n->run.status;
 	sig = n->run.signal;
-	free_net(n);
-	if (options->trial.over.judge)
-		status = options->trial.over.judge(options->trial.over.what, NULL, status);
+	free(n);
+	if (over->judge)
+		status = over->judge(over->what, NULL, status);
 	if (sig) {
 		signal(sig, SIG_DFL);
 		raise(sig);

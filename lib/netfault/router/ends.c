@@ -3,6 +3,7 @@
 #include "lib/netfault/kit/message.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <sys/random.h>
 
 /* --- Nodes and peers --- */
@@ -82,10 +83,11 @@ static struct router_group *group_of(struct ends *ends, const struct router_end 
 
 char *ends_label(const char *what, const char *name)
 {
-	struct buf label = { 0 };
+	char *label;
 
-	buf_printf(&label, "%s '%s'%c", what, name, '\0');
-	return label.at;
+	if (asprintf(&label, "%s '%s'", what, name) < 0)
+		die_of_memory(strlen(name));
+	return label;
 }
 
 /* False: there are too many names. */

@@ -1,26 +1,57 @@
-/*
- * Nodes: processes with pipes for stdin, stdout and stderr.
- *
- * Each leads a process group of its own (spawn.h).  A node is down once its pipe closes or its process ends,
- * whichever is seen first.
- */
-#include "lib/netfault/realtime/inside.h"
+/* child: see child.h */
+#include "lib/netfault/realtime/ends/child.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/os/spawn.h"
-#include "lib/netfault/realtime/ends/restricted.h"
+#include "lib/netfault/cluster/exits.h"
+#include "lib/netfault/evidence/words.h"
+#include "lib/netfault/realtime/port/backpressure.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <sys/wait.h>
 
 enum {
-	PIPE_BYTES = 1 << 16,           /* Linux's, where nothing else was asked for */
-	PIPES_BYTES_MAX = 1 << 25,      /* of all to and from nodes */
+	PIPE_BYTES = 1 << 16,           /* Linux's default */
+	PIPES_BYTES_MAX = 1 << 25,      /* of all pipes to and from nodes */
 	START_MS = 10000,               /* a node that fails sooner has failed to start */
 	FAILED_STARTS_MAX = 5,
+	PENDING_MAX = 1024,
+	GRACE_MS = 2000,
 };
+
+/* A crash or a restart that waits for the exit of the process. */
+struct pending_order {
+	bool restart;
+	struct deferred_reply *reply;   /* NULL unless a client has requested it */
+};
+
+struct child {
+	struct port port;
+	struct children *all;
+	struct member *member;
+	pid_t pid;                      /* 0: there is no process */
+	bool is_stopping;               /* netfault has sent it a fatal signal */
+	bool by_fault;                  /* a plan or the nemesis has done that, so the exit is not logged */
+	bool overdue;                   /* it still ran when the grace period expired */
+	struct watch *err;
+	struct words words;
+	struct pending_order pending[PENDING_MAX];
+	size_t pending_count;
+	struct timer *restart;          /* for --restart */
+	uint64_t lines_before;          /* that its earlier processes wrote */
+	unsigned failed_starts;         /* --supervise: in a row */
+	bool has_served;                /* --supervise: one of its processes started well */
+};
+
+static const struct port_kind child_kind;
+
+static struct child *child_of(struct port *p)
+{
+	assert(p->kind == &child_kind);
+	return (struct child *)p;
+}
 
 /* --- stderr --- */
 
@@ -34,13 +65,13 @@ static void on_stderr(void *owner)
 {
 	struct child *c = owner;
 
-	run_update_clock(&c->port.net->run);
+	run_update_clock(c->all->run);
 	if (!words_read(&c->words, c->err->fd))
 		end_stderr(c);
 }
 
-/* Its last words, as much as the pipe holds: what it left behind may speak on and on. */
-static void last_words(struct child *c)
+/* Reads only as much as the pipe holds, because a process that the node has left behind may write for ever. */
+static void drain_stderr(struct child *c)
 {
 	if (!c->err)
 		return;
@@ -48,159 +79,153 @@ static void last_words(struct child *c)
 	end_stderr(c);
 }
 
-/* --- Start --- */
+/* --- Starting --- */
 
-/* Large pipes save turns, but what a user may have in all pipes is bounded too (pipe(7): 64 MiB). */
-static void enlarge(const struct net *n, int fd)
+/* Large pipes save turns, but the total of a user's pipes is limited (pipe(7): 64 MiB). */
+static void enlarge(const struct children *all, int fd)
 {
-	int bytes = (int)(PIPES_BYTES_MAX / (2 * n->children));
+	int bytes = (int)(PIPES_BYTES_MAX / (2 * all->count));
 
 	if (bytes > PIPE_BYTES)
-		fcntl(fd, F_SETPIPE_SZ, bytes < NET_PIPE_BYTES ? bytes : NET_PIPE_BYTES);
+		fcntl(fd, F_SETPIPE_SZ, bytes < PORT_PIPE_BYTES ? bytes : PORT_PIPE_BYTES);
 }
 
-int child_start(struct child *c)
+/* Returns 0 or an errno value. */
+static int start_process(struct child *c)
 {
-	struct net *n = c->port.net;
+	struct children *all = c->all;
 	char variable[] = "FAULTLINE_NETFAULT=1", part[sizeof(MEMORY_PART_VARIABLE "=18446744073709551615")];
-	char *const environment[] = { c->port.end.role == ROUTER_NODE ? variable : NULL, part, NULL };
+	char *const environment[] = { variable, part, NULL };
 	struct spawned s;
 	int why;
 
-	snprintf(part, sizeof(part), MEMORY_PART_VARIABLE "=%ju", (uintmax_t)n->budget.node_bytes);
-	why = spawn_process(&(struct spawn){ .argv = c->member->argv, .more = environment, .directory = n->options->real_time.directory }, &s);
+	snprintf(part, sizeof(part), MEMORY_PART_VARIABLE "=%ju", (uintmax_t)all->ports->budget.node_bytes);
+	why = spawn_process(&(struct spawn){ .argv = c->member->argv, .more = environment, .directory = c->member->directory }, &s);
 	if (why)
 		return why;
 	c->pid = s.pid;
 	c->lines_before = c->port.end.lines;
-	c->asked_to_end = c->by_fault = false;
-	timer_free(&c->again);
+	c->is_stopping = c->by_fault = false;
+	timer_free(&c->restart);
 	c->port.end.up = true;
-	n->up++;
-	n->alive++;
-	enlarge(n, s.in);
-	enlarge(n, s.out);
-	port_open(&c->port, n, s.out, s.in);
+	all->up++;
+	all->alive++;
+	enlarge(all, s.in);
+	enlarge(all, s.out);
+	port_open(&c->port, s.out, s.in);
 	c->words.name = c->port.end.name;
-	c->err = watch_new(&n->loop, s.err, on_stderr, c);
+	c->err = watch_new(all->ports->loop, s.err, on_stderr, c);
 	watch_for(c->err, UV_READABLE);
-	c->paused = false;
-	cluster_node_started(&n->cluster, c->member);
-	restricted_report(&c->port);
+	c->port.is_paused = false;
+	cluster_node_started(all->cluster, c->member);
+	restrictions_report(all->restrictions, &c->port);
 	return 0;
 }
 
 /* --- Faults --- */
 
-/* It is down: who asked for that is told, and it starts again if that was asked. */
-static void restart_or_tell(struct child *c)
+/* Signals the whole process group, and cancels a scheduled restart. */
+static void send_signal(struct child *c, int sig)
 {
-	struct net *n = c->port.net;
+	timer_free(&c->restart);
+	if (!c->pid)
+		return;
+	kill(-c->pid, sig);
+	if (sig != SIGKILL)
+		kill(-c->pid, SIGCONT);         /* a stopped process does not handle signals */
+}
+
+/* Call once the node has no process. */
+static void complete_orders(struct child *c)
+{
+	struct children *all = c->all;
 	bool restart = false;
 	int why = 0;
 
-	for (size_t i = 0; i < c->ask_count; i++)
-		restart |= c->ask[i].restart;
+	for (size_t i = 0; i < c->pending_count; i++)
+		restart |= c->pending[i].restart;
 	if (restart) {
-		why = n->run.over ? ECANCELED : child_start(c);
-		if (why && !n->run.over)
+		why = all->run->over ? ECANCELED : start_process(c);
+		if (why && !all->run->over)
 			exit_report_start_error(c->member, why);
 	}
-	for (size_t i = 0; i < c->ask_count; i++)
-		request_complete(&n->cluster.requests, c->ask[i].asker, c->ask[i].restart ? why : 0);
-	c->ask_count = 0;
+	for (size_t i = 0; i < c->pending_count; i++)
+		request_complete(&all->cluster->requests, c->pending[i].reply, c->pending[i].restart ? why : 0);
+	c->pending_count = 0;
 }
 
-/* Kills it, and starts it again where that is asked for, or just that where it does not run. */
-static void end(struct child *c, bool restart)
+static void kill_process(struct child *c, bool restart)
 {
-	bool asked = c->port.net->cluster.requests.current;
+	bool is_requested = c->all->cluster->requests.current;
 
-	if ((restart || (c->pid && asked)) && c->ask_count < NET_ASKS_MAX)
-		c->ask[c->ask_count++] = (struct ask){ restart, request_defer(&c->port.net->cluster.requests) };
-	c->by_fault = !asked;
-	c->asked_to_end = true;
-	child_signal(c, SIGKILL);
+	if ((restart || (c->pid && is_requested)) && c->pending_count < PENDING_MAX)
+		c->pending[c->pending_count++] = (struct pending_order){ restart, request_defer(&c->all->cluster->requests) };
+	c->by_fault = !is_requested;
+	c->is_stopping = true;
+	send_signal(c, SIGKILL);
 	if (!c->pid)
-		restart_or_tell(c);
+		complete_orders(c);
 }
 
-const char *child_refuse(struct router_end *e, enum fault_kind kind)
+static const char *refuse(struct router_end *e, enum fault_kind kind)
 {
-	const struct child *c = (const struct child *)e;
+	const struct child *c = child_of(port_of(e));
 
-	if (kind == FAULT_ORDER_CRASH && !c->pid && !c->again)
+	if (kind == FAULT_ORDER_CRASH && !c->pid && !c->restart)
 		return "the node is down";
-	return c->ask_count >= NET_ASKS_MAX ? "too many such requests are pending" : NULL;
+	return c->pending_count >= PENDING_MAX ? "too many such requests are pending" : NULL;
 }
 
 static void pause_or_resume(struct child *c, bool pause)
 {
 	if (c->pid)
 		kill(-c->pid, pause ? SIGSTOP : SIGCONT);
-	c->paused = pause && c->pid;
-	if (c->paused)
-		port_release_all(&c->port);
+	c->port.is_paused = pause && c->pid;
+	if (c->port.is_paused)
+		backpressure_release(&c->port);
 }
 
-void child_apply_fault(struct router_end *e, const struct fault_order *o)
+static void apply_fault(struct router_end *e, const struct fault_order *o)
 {
-	struct child *c = (struct child *)e;
+	struct child *c = child_of(port_of(e));
 
-	if (c->port.net->run.over)
+	if (c->all->run->over)
 		return;
 	if (o->kind == FAULT_ORDER_CRASH)
-		end(c, false);
+		kill_process(c, false);
 	else if (o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME)
 		pause_or_resume(c, o->kind == FAULT_ORDER_PAUSE);
-	/* At the end of a crash: what has been started again in the meantime goes on. */
-	else if (o->kind == FAULT_ORDER_RESTART && (!o->ends || !c->pid || c->asked_to_end))
-		end(c, true);
+	/* The end of a timed crash does not affect a node that was restarted meanwhile. */
+	else if (o->kind == FAULT_ORDER_RESTART && (!o->ends || !c->pid || c->is_stopping))
+		kill_process(c, true);
 }
 
-/* --- End --- */
+/* --- Exits --- */
 
-void child_signal(struct child *c, int sig)
+static void set_down(struct child *c)
 {
-	timer_free(&c->again);
-	if (!c->pid)
-		return;
-	kill(-c->pid, sig);
-	if (sig != SIGKILL)
-		kill(-c->pid, SIGCONT);         /* a stopped one would never know */
-}
-
-static void down(struct child *c)
-{
-	struct net *n = c->port.net;
+	struct children *all = c->all;
 
 	if (!c->port.end.up)
 		return;
 	c->port.end.up = false;
-	n->up--;
-	if (!n->run.over)
-		cluster_announce_down(&n->cluster, &c->port.end);
-	for (struct port *p = n->clients; p; p = p->next)
-		port_touch(p);          /* one that has ended may have nobody left to wait for */
-}
-
-void child_closed(struct child *c)
-{
-	down(c);
-	watch_free(&c->port.in);
+	all->up--;
+	if (!all->run->over)
+		cluster_announce_down(all->cluster, &c->port.end);
+	ports_touch_clients(all->ports);        /* a draining client may have nobody left to wait for */
 }
 
 /* --restart: the timer repeats until a process starts. */
-static void on_again(void *owner)
+static void on_restart_due(void *owner)
 {
 	struct child *c = owner;
-	struct net *n = c->port.net;
-	int why = child_start(c);
+	struct children *all = c->all;
+	int why = start_process(c);
 
 	if (!why)
 		return;
 	exit_report_start_error(c->member, why);
-	run_fail(&n->run, EXIT_NO);
+	run_fail(all->run, EXIT_NO);
 }
 
 /*
@@ -223,65 +248,158 @@ static bool cannot_start(struct child *c, int status, bool replied_to_init)
 	return c->failed_starts >= FAILED_STARTS_MAX;
 }
 
-/* Says how it ended, where that is not just as it should be. */
-static void judge(struct child *c, int status)
+/* Logs an unexpected exit, and schedules a restart or fails the run. */
+static void handle_exit(struct child *c, int status)
 {
-	struct net *n = c->port.net;
-	bool as_asked = c->asked_to_end && exit_is_expected(status);
-	bool again = n->options->cluster.restart && !c->asked_to_end && !n->run.over;
-	bool fails = !again && !as_asked && !(n->run.over && n->options->cluster.workload);
+	struct children *all = c->all;
+	bool is_expected = c->is_stopping && exit_is_expected(status);
+	bool restarts = all->run->options->cluster.restart && !c->is_stopping && !all->run->over;
+	bool fails = !restarts && !is_expected && !(all->run->over && all->run->options->cluster.workload);
 	bool replied_to_init = c->member->has_started;
 
-	cluster_node_exited(&n->cluster, c->member, status, c->asked_to_end);
-	if (again && n->options->real_time.supervise && cannot_start(c, status, replied_to_init)) {
+	cluster_node_exited(all->cluster, c->member, status, c->is_stopping);
+	if (restarts && all->run->options->real_time.supervise && cannot_start(c, status, replied_to_init)) {
 		exit_report(c->member, status, true, false);
 		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
-		n->run.status = EXIT_NO;
-		run_end(&n->run);
+		all->run->status = EXIT_NO;
+		run_end(all->run);
 		return;
 	}
-	if (as_asked && (n->run.over || c->by_fault))
+	if (is_expected && (all->run->over || c->by_fault))
 		return;
-	if (!as_asked)
+	if (!is_expected)
 		words_last(&c->words);
-	exit_report(c->member, status, fails, again);
-	if (again)
-		timer_set(&c->again, &n->loop, c->member->restart_ms, true, on_again, c);
+	exit_report(c->member, status, fails, restarts);
+	if (restarts)
+		timer_set(&c->restart, all->ports->loop, c->member->restart_ms, true, on_restart_due, c);
 }
 
-static void buried(struct child *c, int status)
+static void on_reaped(struct child *c, int status)
 {
-	struct net *n = c->port.net;
+	struct children *all = c->all;
 
 	c->pid = 0;
-	n->alive--;
+	all->alive--;
 	port_read_rest(&c->port);
-	down(c);
-	last_words(c);
+	set_down(c);
+	assert(all->up <= all->alive);
+	drain_stderr(c);
 	exit_keep_message(c->member, c->words.last);
 	/* A process may only have been slow to exit, for example on a busy disk.  SIGKILL then changed nothing. */
 	if (c->overdue && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
-		warn("%s did not end within %d ms of SIGTERM: sending SIGKILL", c->port.end.label, NET_GRACE_MS);
-	judge(c, status);
+		warn("%s did not end within %d ms of SIGTERM: sending SIGKILL", c->port.end.label, GRACE_MS);
+	handle_exit(c, status);
 	port_lose_queue(&c->port, LOSS_DOWN);
 	port_close(&c->port);
-	restart_or_tell(c);
+	complete_orders(c);
 }
 
-void child_reap(struct net *n)
+void children_reap(struct children *all)
 {
-	for (size_t i = 0; i < n->children; i++) {
-		struct child *c = &n->child[i];
+	for (size_t i = 0; i < all->count; i++) {
+		struct child *c = &all->child[i];
 		siginfo_t what = { .si_pid = 0 };
 		int status;
 
-		/* Its group is ended while its number is still taken, so that it is nobody else's. */
+		/* Kill the group before reaping its leader, while the id cannot be reused. */
 		if (!c->pid || waitid(P_PID, (id_t)c->pid, &what, WEXITED | WNOHANG | WNOWAIT) || !what.si_pid)
 			continue;
 		kill(-c->pid, SIGKILL);
 		if (waitpid(c->pid, &status, 0) == c->pid)
-			buried(c, status);
+			on_reaped(c, status);
 	}
-	if (n->run.over && !n->alive)
-		uv_stop(&n->loop);
+	if (all->run->over && !all->alive)
+		uv_stop(all->ports->loop);
+}
+
+/* --- The port --- */
+
+static void on_input_ended(struct port *p, int why)
+{
+	(void)why;
+	set_down(child_of(p));
+	watch_free(&p->in);
+}
+
+/* A node that has closed its stdin may still write. */
+static void on_turn_ended(struct port *p)
+{
+	if (p->broken)
+		watch_free(&p->out);
+}
+
+static const struct port_kind child_kind = {
+	.end = { .put = port_put, .apply_fault = apply_fault, .refuse = refuse },
+	.input_ended = on_input_ended, .turn_ended = on_turn_ended, .throttles_senders = true,
+};
+
+/* --- All nodes --- */
+
+void children_open(struct children *all, struct cluster *cluster, struct ports *ports, const struct restrictions *restrictions)
+{
+	const struct net_options *o = cluster->run->options;
+
+	*all = (struct children){ .run = cluster->run, .cluster = cluster, .ports = ports, .restrictions = restrictions };
+	all->child = must_calloc(o->topology.nodes, sizeof(*all->child));
+	for (; all->count < o->topology.nodes; all->count++) {
+		const struct net_node *node = &o->topology.node[all->count];
+		struct child *c = &all->child[all->count];
+
+		port_init(&c->port, ports, &child_kind, (struct router_end){ .role = ROUTER_NODE, .name = node->name });
+		linked_queue_append(&ports->nodes, &c->port.link);
+		c->all = all;
+		c->member = members_register(&cluster->members, &c->port.end, net_argv(o, node), o->real_time.directory);
+	}
+}
+
+void children_spawn(struct children *all)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		struct child *c = &all->child[i];
+		int why = start_process(c);
+
+		if (!why)
+			continue;
+		all->run->status = exit_report_start_error(c->member, why);
+		run_end(all->run);
+		return;
+	}
+}
+
+void children_kill(struct children *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		send_signal(&all->child[i], SIGKILL);
+}
+
+static void on_grace_over(void *children)
+{
+	struct children *all = children;
+
+	children_reap(all);     /* if netfault itself was stalled, some may have exited in time */
+	for (size_t i = 0; i < all->count; i++)
+		all->child[i].overdue = true;
+	children_kill(all);
+}
+
+void children_stop(struct children *all)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		all->child[i].is_stopping = true;
+		send_signal(&all->child[i], SIGTERM);
+	}
+	if (!all->alive)
+		uv_stop(all->ports->loop);
+	else
+		timer_set(&all->grace, all->ports->loop, GRACE_MS, false, on_grace_over, all);
+}
+
+void children_close(struct children *all)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		port_close(&all->child[i].port);
+		linked_queue_remove(&all->ports->nodes, &all->child[i].port.link);
+	}
+	timer_free(&all->grace);
+	free(all->child);
 }

@@ -1,7 +1,6 @@
 /* hand_over: see hand_over.h. */
 #include "lib/netfault/realtime/ends/hand_over.h"
 #include "lib/base/os/descriptor.h"
-#include "lib/netfault/realtime/inside.h"
 #include "lib/netfault/realtime/ends/restricted.h"
 
 #include <errno.h>
@@ -50,17 +49,13 @@ static bool is_valid_message(const char *message, size_t len, bool needs_name)
 	return needs_name ? !rules_name_fault((struct wire_text){ message, len - 1 }) : len == 1;
 }
 
-bool hand_over_receive(struct port *p)
+bool hand_over_receive(struct port *p, bool needs_name, char message[static WIRE_NAME_BYTES_MAX + 1])
 {
-	bool needs_name = !p->restricted && !strcmp(p->listener->client, RESTRICTED_ANY_CLIENT);
-	char message[WIRE_NAME_BYTES_MAX + 1];
 	int in, out = -1;
 	ssize_t len;
 
-	if ((p->end.access != ACCESS_PEERS && !needs_name) || !p->listener->address.is_unix)
-		return false;
 	/* An ordinary connection keeps its first bytes. */
-	len = descriptor_receive(p->in->fd, message, sizeof(message), MSG_PEEK, &in);
+	len = descriptor_receive(p->in->fd, message, WIRE_NAME_BYTES_MAX + 1, MSG_PEEK, &in);
 	if (len < 0 || in < 0)
 		return false;
 	if (is_valid_message(message, (size_t)len, needs_name) && is_stream_socket(in) && !fcntl(in, F_SETFL, O_NONBLOCK))
@@ -73,8 +68,6 @@ bool hand_over_receive(struct port *p)
 	message[len - 1] = '\0';
 	send(p->in->fd, "\n", 1, MSG_NOSIGNAL);
 	port_close(p);
-	port_open(p, p->net, in, out);
-	if (needs_name)
-		restricted_attach(p, message);
+	port_open(p, in, out);
 	return true;
 }

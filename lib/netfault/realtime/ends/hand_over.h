@@ -8,13 +8,15 @@
 #ifndef NETFAULT_REALTIME_HAND_OVER_H
 #define NETFAULT_REALTIME_HAND_OVER_H
 
-#include <stdbool.h>
+#include "lib/netfault/realtime/port/port.h"
 
 /* `text` is [NAME=]ADDR.  Exits on failure. */
 void hand_over_stdin(const char *text);
 
-/* Call it before the first read of a connection.  Returns true if the port now has the sender's descriptor. */
-struct port;
-bool hand_over_receive(struct port *);
+/*
+ * Call it before the first read of a Unix socket.  Returns true if the port now has the sender's descriptor.
+ * With `needs_name`, `message` is then the client's name.
+ */
+bool hand_over_receive(struct port *, bool needs_name, char message[static WIRE_NAME_BYTES_MAX + 1]);
 
 #endif

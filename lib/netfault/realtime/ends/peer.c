@@ -1,37 +1,52 @@
-/*
- * Peers: nodes elsewhere, each behind a connection that we make, and make again whenever it is lost, for ever.
- *
- * At the other end there is a netfault that listens there, or the node itself, behind socat(1) say.  Lines for the
- * peer's name go out on its connection, and are lost while there is none.  What comes back is routed as
- * what any node prints: the answers to our clients come this way.
- *
- *     looking up a host's name -> connecting -> up -> (lost) -> waiting, 50 ms to 1 s -> ...
- *
- * One that is forgotten may be in the midst of any of these, and may itself be who asks for it: it is out of everything at once, but its
- * connection is closed at the end of the turn, and its memory freed when no lookup leads to it.
- */
-#include "lib/netfault/realtime/inside.h"
+/* peer: see peer.h */
+#include "lib/netfault/realtime/ends/peer.h"
+#include "lib/netfault/realtime/port/port.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum {
-	WAIT_MS_MIN = 50, WAIT_MS_MAX = 1000,   /* from one attempt to the next */
-	ATTEMPT_MS = 2000,                      /* that one may take */
-	FIRST_MS = 500,                         /* that the first ones are waited for */
+	WAIT_MS_MIN = 50, WAIT_MS_MAX = 1000,   /* between attempts */
+	ATTEMPT_MS = 2000,                      /* the timeout of one attempt */
+	FIRST_MS = 500,                         /* the start of the nodes waits so long for the first attempts */
 };
 
+struct peer {
+	struct port port;               /* up while it is connected */
+	struct peers *all;
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	const char *next;               /* in `given`: the address of the next attempt */
+	char text[ADDRESS_BYTES_MAX + 1];       /* of `address` */
+	struct address address;         /* of the last attempt */
+	bool warned;                    /* the outage has been logged */
+	struct watch *connecting;
+	struct timer *timer;            /* ends an attempt, or starts the next one */
+	uint64_t wait_ms;               /* before the next attempt */
+	uint64_t since_ms;              /* when it was connected */
+	uv_getaddrinfo_t lookup;
+	bool is_resolving;
+	struct addrinfo *hosts;         /* from the last lookup */
+	size_t attempts;
+	bool closed;                    /* no attempt follows */
+	bool forgotten;                 /* it has also left the list */
+	char given[];                   /* its address; a group has several, with commas */
+};
+
+static const struct port_kind peer_kind;
 static void attempt(void *peer);
 
-/* --- Up and down --- */
+static struct peer *peer_of(struct port *p)
+{
+	assert(p->kind == &peer_kind);
+	return (struct peer *)p;
+}
 
-/* Has the last attempt been made at the last of its addresses? */
+/* --- Failures --- */
+
+/* True if the last attempt has used the last of its addresses. */
 static bool tried_all(const struct peer *p)
 {
 	return p->next == p->given;
@@ -39,36 +54,26 @@ static bool tried_all(const struct peer *p)
 
 static void wait_for_next(struct peer *p)
 {
-	timer_set(&p->timer, &p->port.net->loop, tried_all(p) ? p->wait_ms : 0, false, attempt, p);
+	timer_set(&p->timer, p->all->ports->loop, tried_all(p) ? p->wait_ms : 0, false, attempt, p);
 	if (tried_all(p))
 		p->wait_ms = least(2 * p->wait_ms, WAIT_MS_MAX);
 }
 
-/* Told once, however many attempts fail. */
-static void failed(struct peer *p, const char *why)
+static void fail_attempt(struct peer *p, const char *why)
 {
 	if (p->closed)
 		return;
-	if (!p->told)
+	if (!p->warned)
 		warn("%s: cannot connect to '%s': %s", p->port.end.label, p->address.text, why);
-	p->told = true;
+	p->warned = true;
 	watch_free(&p->connecting);
 	wait_for_next(p);
 }
 
-/* Lines would go round for ever. */
-static bool leads_here(const struct net *n, int fd)
-{
-	for (size_t i = 0; i < n->listeners; i++)
-		if (address_leads_to(fd, n->listener[i].watch->fd))
-			return true;
-	return false;
-}
-
-/* Clients that were behind it may be elsewhere by now. */
+/* The clients behind it may have moved to another host. */
 static void keep_own_name(struct peer *p)
 {
-	struct names *names = &p->port.net->cluster.router.ends.names;
+	struct names *names = &p->all->cluster->router.ends.names;
 	struct router_end *e = &p->port.end;
 
 	names_forget(names, e, 0);
@@ -76,39 +81,39 @@ static void keep_own_name(struct peer *p)
 		assert(!"there was room for it");
 }
 
-void peer_lost(struct peer *p, int why)
+static void on_lost(struct port *port, int why)
 {
-	struct net *n = p->port.net;
+	struct peer *p = peer_of(port);
+	struct peers *all = p->all;
 
-	if (!p->port.end.up)    /* its input and its output may both tell */
+	if (!p->port.end.up)    /* its input and its output may both fail */
 		return;
 	p->port.end.up = false;
 	port_lose_queue(&p->port, LOSS_DOWN);
 	port_close(&p->port);
 	p->port.broken = 0;
 	keep_own_name(p);
-	if (n->run.over)
+	if (all->run->over)
 		return;
-	if (uv_now(&n->loop) - p->since_ms >= WAIT_MS_MAX)
+	if (uv_now(all->ports->loop) - p->since_ms >= WAIT_MS_MAX)
 		p->wait_ms = WAIT_MS_MIN;
 	warn("%s: the connection to '%s' is lost: %s", p->port.end.label, p->address.text,
 	     why ? strerror(why) : "it was closed there");
-	p->told = true;
-	cluster_announce_down(&n->cluster, &p->port.end);
+	p->warned = true;
+	cluster_announce_down(all->cluster, &p->port.end);
 	wait_for_next(p);
 }
 
-/* --- Its end --- */
+/* --- Removal --- */
 
 static void free_forgotten(struct peer *p)
 {
-	if (p->looking || p->port.dirty)
+	if (p->is_resolving || p->port.dirty)
 		return;
 	free(p->port.end.label);
 	free(p);
 }
 
-/* No more attempts. */
 static void stop_trying(struct peer *p)
 {
 	p->closed = true;
@@ -120,18 +125,15 @@ static void stop_trying(struct peer *p)
 
 static void forget(struct peer *p)
 {
-	struct net *n = p->port.net;
-	size_t i = 0;
+	struct peers *all = p->all;
 
 	if (p->port.end.up)
-		cluster_announce_down(&n->cluster, &p->port.end);
+		cluster_announce_down(all->cluster, &p->port.end);
 	port_lose_queue(&p->port, LOSS_DOWN);
-	ends_remove_peer(&n->cluster.router.ends, &p->port.end);
+	ends_remove_peer(&all->cluster->router.ends, &p->port.end);
 	stop_trying(p);
-	while (n->peer[i] != p)
-		i++;
-	n->peers--;
-	memmove(&n->peer[i], &n->peer[i + 1], (n->peers - i) * sizeof(struct peer *));
+	linked_queue_remove(&all->ports->peers, &p->port.link);
+	all->count--;
 	p->port.end.up = false;
 	p->port.broken = ECONNABORTED;          /* nothing is read or written any more */
 	if (p->port.in)
@@ -140,53 +142,58 @@ static void forget(struct peer *p)
 	port_touch(&p->port);
 }
 
-void peer_turn(struct peer *p)
+static void on_turn_ended(struct port *port)
 {
-	struct net *n = p->port.net;
+	struct peer *p = peer_of(port);
+	struct peers *all = p->all;
 
 	if (!p->forgotten) {
 		if (p->port.broken)
-			peer_lost(p, p->port.broken);
+			on_lost(port, p->port.broken);
 		return;
 	}
-	names_forget(&n->cluster.router.ends.names, &p->port.end, 0);
+	names_forget(&all->cluster->router.ends.names, &p->port.end, 0);
 	port_close(&p->port);
 	free_forgotten(p);
 }
+
+static const struct port_kind peer_kind = {
+	.end = { .put = port_put }, .input_ended = on_lost, .turn_ended = on_turn_ended, .throttles_senders = true,
+};
 
 /* --- An attempt --- */
 
 static void on_connected(void *owner)
 {
 	struct peer *p = owner;
-	struct net *n = p->port.net;
+	struct peers *all = p->all;
 	int fd = p->connecting->fd, why = address_error(fd), in, out;
 
-	if (why || leads_here(n, fd)) {
-		failed(p, why ? strerror(why) : "this netfault itself listens there");
+	if (why || listeners_are_target(all->listeners, fd)) {
+		fail_attempt(p, why ? strerror(why) : "this netfault itself listens there");
 		return;
 	}
 	in = fcntl(fd, F_DUPFD_CLOEXEC, 0);
 	out = in < 0 ? -1 : fcntl(in, F_DUPFD_CLOEXEC, 0);
 	if (out < 0) {
-		failed(p, strerror(errno));
+		fail_attempt(p, strerror(errno));
 		if (in >= 0)
 			close(in);
 		return;
 	}
 	watch_free(&p->connecting);
 	timer_free(&p->timer);
-	if (p->told)
+	if (p->warned)
 		warn("%s: connected to '%s'", p->port.end.label, p->address.text);
-	p->told = false;
-	p->since_ms = uv_now(&n->loop);
+	p->warned = false;
+	p->since_ms = uv_now(all->ports->loop);
 	p->port.end.up = true;
-	port_open(&p->port, n, in, out);
+	port_open(&p->port, in, out);
 }
 
-static void on_too_long(void *owner)
+static void on_timeout(void *owner)
 {
-	failed(owner, strerror(ETIMEDOUT));
+	fail_attempt(owner, strerror(ETIMEDOUT));
 }
 
 /* A host may have several addresses: each attempt is made at the next one. */
@@ -202,20 +209,20 @@ static void connect_to(struct peer *p)
 		host = host->ai_next;
 	fd = address_connect_begin(&p->address, host);
 	if (fd < 0) {
-		failed(p, strerror(errno));
+		fail_attempt(p, strerror(errno));
 		return;
 	}
 	address_keep_alive(fd, true);
-	p->connecting = watch_new(&p->port.net->loop, fd, on_connected, p);
+	p->connecting = watch_new(p->all->ports->loop, fd, on_connected, p);
 	watch_for(p->connecting, UV_WRITABLE);
-	timer_set(&p->timer, &p->port.net->loop, ATTEMPT_MS, false, on_too_long, p);
+	timer_set(&p->timer, p->all->ports->loop, ATTEMPT_MS, false, on_timeout, p);
 }
 
-static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *hosts)
+static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *hosts)
 {
 	struct peer *p = lookup->data;
 
-	p->looking = false;
+	p->is_resolving = false;
 	if (p->closed) {
 		uv_freeaddrinfo(hosts);
 		if (p->forgotten)
@@ -225,20 +232,19 @@ static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *host
 	uv_freeaddrinfo(p->hosts);
 	p->hosts = hosts;
 	if (status)
-		failed(p, uv_strerror(status));
+		fail_attempt(p, uv_strerror(status));
 	else
 		connect_to(p);
 }
 
-/* Those of a group one after the other.  They were looked at before. */
-static void take_next_address(struct peer *p)
+static void parse_next_address(struct peer *p)
 {
 	size_t len = strcspn(p->next, p->port.end.is_group ? "," : "");
 	const char *why;
 
 	snprintf(p->text, sizeof(p->text), "%.*s", (int)len, p->next);
 	if (address_parse(&p->address, p->text, &why))
-		assert(!"it was right");
+		assert(!"the address is valid");
 	p->next = p->next[len] ? p->next + len + 1 : p->given;
 }
 
@@ -249,55 +255,63 @@ static void attempt(void *peer)
 	struct addrinfo want = { .ai_socktype = SOCK_STREAM };
 	int rc;
 
-	take_next_address(p);
+	parse_next_address(p);
 	if (p->address.is_unix) {
 		connect_to(p);
 		return;
 	}
 	p->lookup.data = p;
-	rc = uv_getaddrinfo(&p->port.net->loop, &p->lookup, on_found, p->address.host, p->address.port, &want);
-	p->looking = !rc;
+	rc = uv_getaddrinfo(p->all->ports->loop, &p->lookup, on_resolved, p->address.host, p->address.port, &want);
+	p->is_resolving = !rc;
 	if (rc)
-		failed(p, uv_strerror(rc));
+		fail_attempt(p, uv_strerror(rc));
 }
 
-/* --- The beginning and the end --- */
+/* --- All peers --- */
 
-/* The address was looked at before. */
-static struct peer *peer_new(struct net *n, const struct net_peer *is)
+/* The address must be valid. */
+static struct peer *peer_new(struct peers *all, const struct net_peer *is)
 {
-	static const struct end_ops ops = { .put = port_put };
 	size_t bytes = strlen(is->address) + 1;
 	struct peer *p = must_calloc(1, sizeof(*p) + bytes);
 
 	snprintf(p->name, sizeof(p->name), "%s", is->name);
 	p->next = memcpy(p->given, is->address, bytes);
 	p->wait_ms = WAIT_MS_MIN;
-	p->port.net = n;
-	p->port.account.holder = &n->budget.peers;
-	p->port.end = (struct router_end){ .ops = &ops, .role = ROUTER_PEER, .name = p->name, .is_group = is->group };
-	return n->peer[n->peers++] = p;
+	p->all = all;
+	p->port.account.holder = &all->ports->budget.peers;
+	port_init(&p->port, all->ports, &peer_kind, (struct router_end){ .role = ROUTER_PEER, .name = p->name, .is_group = is->group });
+	linked_queue_append(&all->ports->peers, &p->port.link);
+	all->count++;
+	return p;
 }
 
-const char *peer_set(void *owner, const struct net_peer *is)
+static struct peer *find(const struct peers *all, const char *name)
 {
-	struct net *n = owner;
-	struct peer *p = NULL;
+	struct port *p;
 
-	for (size_t i = 0; i < n->peers; i++)
-		if (!strcmp(n->peer[i]->name, is->name))
-			p = n->peer[i];
+	LINKED_EACH(p, &all->ports->peers, link)
+		if (!strcmp(p->end.name, name))
+			return peer_of(p);
+	return NULL;
+}
+
+const char *peers_set(struct peers *all, const struct net_peer *is)
+{
+	struct peer *p = find(all, is->name);
+
 	if (p ? is->address && p->port.end.is_group == is->group && !strcmp(p->given, is->address) : !is->address)
 		return NULL;
-	if (!p && n->peers == NET_PEERS_MAX)
+	if (!p && all->count == NET_PEERS_MAX)
 		return "there are 1023 peers already";
 	if (p)
 		forget(p);
 	if (!is->address)
 		return NULL;
-	p = peer_new(n, is);
-	if (!ends_add_peer(&n->cluster.router.ends, &p->port.end)) {
-		n->peers--;
+	p = peer_new(all, is);
+	if (!ends_add_peer(&all->cluster->router.ends, &p->port.end)) {
+		linked_queue_remove(&all->ports->peers, &p->port.link);
+		all->count--;
 		free(p);
 		return "there are too many names";
 	}
@@ -305,39 +319,55 @@ const char *peer_set(void *owner, const struct net_peer *is)
 	return NULL;
 }
 
-/* Is some first attempt under way? */
-static bool trying(const struct net *n)
+static bool has_first_attempt(const struct peers *all)
 {
-	for (size_t i = 0; i < n->peers; i++)
-		if (n->peer[i]->looking || n->peer[i]->connecting || (!n->peer[i]->port.end.up && !tried_all(n->peer[i])))
+	struct port *port;
+
+	LINKED_EACH(port, &all->ports->peers, link) {
+		const struct peer *p = peer_of(port);
+
+		if (p->is_resolving || p->connecting || (!port->end.up && !tried_all(p)))
 			return true;
+	}
 	return false;
 }
 
-void peer_open_all(struct net *n)
+void peers_open(struct peers *all, struct cluster *cluster, struct ports *ports, const struct listeners *listeners)
 {
+	const struct net_topology *topology = &cluster->run->options->topology;
 	struct timer *timer = NULL;
+	struct port *p;
 
-	for (size_t i = 0; i < n->options->topology.peers; i++)
-		ends_add(&n->cluster.router.ends, &peer_new(n, &n->options->topology.peer[i])->port.end);
-	if (!n->peers)
+	*all = (struct peers){ .run = cluster->run, .cluster = cluster, .ports = ports, .listeners = listeners };
+	for (size_t i = 0; i < topology->peers; i++)
+		ends_add(&cluster->router.ends, &peer_new(all, &topology->peer[i])->port.end);
+	if (!all->count)
 		return;
-	for (size_t i = 0; i < n->peers; i++)
-		attempt(n->peer[i]);
-	timer_set(&timer, &n->loop, FIRST_MS, false, NULL, NULL);
-	while (trying(n) && timer && !n->run.signal)
-		uv_run(&n->loop, UV_RUN_ONCE);
+	LINKED_EACH(p, &ports->peers, link)
+		attempt(peer_of(p));
+	timer_set(&timer, ports->loop, FIRST_MS, false, NULL, NULL);
+	while (has_first_attempt(all) && timer && !all->run->signal)
+		uv_run(ports->loop, UV_RUN_ONCE);
 	timer_free(&timer);
 }
 
-void peer_close_all(struct net *n)
+void peers_close(struct peers *all)
 {
-	for (size_t i = 0; i < n->peers; i++) {
-		struct peer *p = n->peer[i];
+	struct port *p;
 
-		if (p->port.end.up)
-			port_flush(&p->port, false);
-		stop_trying(p);
-		port_close(&p->port);
+	LINKED_EACH(p, &all->ports->peers, link) {
+		if (p->end.up)
+			port_flush(p, false);
+		stop_trying(peer_of(p));
+		port_close(p);
+	}
+}
+
+void peers_free(struct peers *all)
+{
+	for (struct port *p = LINKED_FIRST(&all->ports->peers, struct port, link), *next; p; p = next) {
+		next = LINKED_NEXT(p, link);
+		assert(!peer_of(p)->is_resolving);
+		free(peer_of(p));
 	}
 }

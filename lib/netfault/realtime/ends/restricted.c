@@ -1,9 +1,7 @@
-/* restricted: see restricted.h. */
+/* restricted: see restricted.h */
 #include "lib/netfault/realtime/ends/restricted.h"
-#include "lib/netfault/realtime/inside.h"
-#include "lib/netfault/rights/guard.h"
+#include "lib/netfault/realtime/port/reclaim.h"
 
-#include <stdlib.h>
 #include <sys/stat.h>
 
 enum { REPORT_MS = 1000, LOG_PERIOD_MS = 60000, LOG_LINES_PER_PERIOD = 10, KEPT_BYTES = 1 << 20 };
@@ -17,16 +15,9 @@ struct client_log {
 	struct budget_holder holder;
 };
 
-struct restrictions {
-	struct rules rules;
-	uint32_t checksum;
-	uint64_t refusals;
-	struct client_log *logs;
-	struct timer *report, *log_period;
-	struct guard_output received, sent;     /* two, because routing a request can deliver a reply */
-};
-
 struct restricted {
+	struct restrictions *all;
+	struct port *port;
 	struct guard guard;
 	struct client_log *log;
 	struct buf unwatches;
@@ -64,18 +55,17 @@ static void end_log_period(void *restrictions)
 }
 
 /* Counts an event.  Returns true if it is to be logged. */
-static bool count_event(struct port *p, enum log_kind kind)
+static bool count_event(struct restricted *r, enum log_kind kind)
 {
-	struct restrictions *all = p->net->restrictions;
+	struct restrictions *all = r->all;
 
 	if (!all->log_period)
-		timer_set(&all->log_period, &p->net->loop, LOG_PERIOD_MS, false, end_log_period, all);
-	return ++p->restricted->log->events[kind] <= LOG_LINES_PER_PERIOD;
+		timer_set(&all->log_period, all->ports->loop, LOG_PERIOD_MS, false, end_log_period, all);
+	return ++r->log->events[kind] <= LOG_LINES_PER_PERIOD;
 }
 
-static void send_report(struct port *node)
+static void send_report(const struct restrictions *all, struct port *node)
 {
-	const struct restrictions *all = node->net->restrictions;
 	struct buf line = { 0 };
 
 	wire_begin(&line, "net", strlen("net"), node->end.name, strlen(node->end.name));
@@ -86,49 +76,43 @@ static void send_report(struct port *node)
 	buf_release(&line);
 }
 
-void restricted_report(struct port *node)
+void restrictions_report(const struct restrictions *all, struct port *node)
 {
-	if (node->net->restrictions && node->net->restrictions->checksum)
-		send_report(node);
+	if (all->checksum)
+		send_report(all, node);
 }
 
-static void report_to_all(void *net)
+static void report_to_all(void *restrictions)
 {
-	struct net *n = net;
+	const struct restrictions *all = restrictions;
+	struct port *node;
 
-	for (size_t i = 0; i < n->children; i++)
-		if (n->child[i].port.end.up)
-			send_report(&n->child[i].port);
+	LINKED_EACH(node, &all->ports->nodes, link)
+		if (node->end.up)
+			send_report(all, node);
 }
 
-static void count_refusal(struct port *p, const char *why)
+static void count_refusal(struct restricted *r, const char *why)
 {
-	struct restrictions *all = p->net->restrictions;
+	struct restrictions *all = r->all;
 
 	all->refusals++;
 	if (!all->report)
-		timer_set(&all->report, &p->net->loop, REPORT_MS, false, report_to_all, p->net);
-	if (count_event(p, LOG_REFUSALS))
+		timer_set(&all->report, all->ports->loop, REPORT_MS, false, report_to_all, all);
+	if (count_event(r, LOG_REFUSALS))
 		warn("refused: %s", why);
 }
 
 /* --- The rules --- */
 
-void restricted_open(struct net *n)
+void restrictions_open(struct restrictions *all, struct ports *ports)
 {
-	if (!n->options->real_time.rights)
-		return;
-	n->restrictions = must_calloc(1, sizeof(*n->restrictions));
-	n->restrictions->rules = n->options->real_time.rules;
-	n->restrictions->checksum = rules_checksum(n->options->real_time.rules.at, n->options->real_time.rules.count);
+	*all = (struct restrictions){ .ports = ports, .rules = ports->run->options->real_time.rules };
+	all->checksum = rules_checksum(all->rules.at, all->rules.count);
 }
 
-void restricted_close(struct net *n)
+void restrictions_close(struct restrictions *all)
 {
-	struct restrictions *all = n->restrictions;
-
-	if (!all)
-		return;
 	end_log_period(all);
 	for (struct client_log *log = all->logs, *next; log; log = next) {
 		next = log->next;
@@ -139,39 +123,34 @@ void restricted_close(struct net *n)
 	guard_output_release(&all->received);
 	guard_output_release(&all->sent);
 	rules_release(&all->rules);
-	free(all);
 }
 
-const char *restricted_reload(void *owner)
+const char *restrictions_load(struct restrictions *all)
 {
-	struct net *n = owner;
-	struct restrictions *all = n->restrictions;
-	uint32_t former = all->checksum;
-	const char *fault;
+	const char *path = all->ports->run->options->real_time.rights, *fault;
 	struct stat file;
 
 	/* A pipe is empty by now, which would mean all rights. */
-	if (!stat(n->options->real_time.rights, &file) && !S_ISREG(file.st_mode))
+	if (!stat(path, &file) && !S_ISREG(file.st_mode))
 		return "--rights does not name a regular file";
-	fault = rules_load(&all->rules, n->options->real_time.rights);
-	if (fault)
-		return fault;
-	all->checksum = rules_checksum(all->rules.at, all->rules.count);
-	for (struct port *p = n->clients; p; p = p->next) {
-		if (p->restricted)
-			guard_set_rules(&p->restricted->guard, &all->rules);
-		/* See "The first rule" in the design. */
-		if (!former && all->checksum && p->in && p->listener && *p->listener->client)
-			client_ended(p, 0);
-	}
-	if (all->checksum == former)
-		return NULL;
+	fault = rules_load(&all->rules, path);
+	if (!fault)
+		all->checksum = rules_checksum(all->rules.at, all->rules.count);
+	return fault;
+}
+
+void restrictions_announce(struct restrictions *all)
+{
 	if (all->checksum)
 		warn("the clients' rights have changed: their checksum is %ju", (uintmax_t)all->checksum);
 	else
 		warn("no 'allow' line is left: every client can access all keys");
-	report_to_all(n);
-	return NULL;
+	report_to_all(all);
+}
+
+void restrictions_trim(struct restrictions *all)
+{
+	buf_clear(&all->sent.to_client, KEPT_BYTES);
 }
 
 /* --- Connections --- */
@@ -190,40 +169,39 @@ const char *restricted_split_address(const char *option, const char *text, char 
 	return text + name.len + 1;
 }
 
-void restricted_attach(struct port *p, const char *client)
+struct restricted *restricted_new(struct restrictions *all, struct port *p, const char *client)
 {
-	struct restrictions *all = p->net->restrictions;
-	struct buf label = { 0 };
+	struct restricted *r = must_calloc(1, sizeof(*r));
 
-	p->restricted = must_calloc(1, sizeof(*p->restricted));
-	p->restricted->log = log_of(all, client);
-	p->account.holder = &p->restricted->log->holder;
-	guard_init(&p->restricted->guard, client, &all->rules);
-	buf_printf(&label, "client '%s'%c", client, '\0');
+	*r = (struct restricted){ .all = all, .port = p, .log = log_of(all, client) };
+	guard_init(&r->guard, client, &all->rules);
+	p->account.holder = &r->log->holder;
 	free(p->end.label);
-	p->end.label = must_strdup(label.at);
-	buf_release(&label);
-	if (count_event(p, LOG_CONNECTIONS))
+	p->end.label = ends_label("client", client);
+	if (count_event(r, LOG_CONNECTIONS))
 		warn("%s connected%s", p->end.label, all->checksum ? "" : ", and can access all keys: there is no 'allow' line");
+	return r;
 }
 
-void restricted_detach(struct port *p)
+void restricted_free(struct restricted *r)
 {
-	if (!p->restricted)
+	if (!r)
 		return;
-	guard_release(&p->restricted->guard);
-	buf_release(&p->restricted->unwatches);
-	free(p->restricted);
+	guard_release(&r->guard);
+	buf_release(&r->unwatches);
+	free(r);
 }
 
-size_t restricted_bytes(const struct port *p)
+/* The guard remembers names, which count against the client's budget. */
+static void charge_names(const struct restricted *r)
 {
-	return p->restricted && p->out && !p->dismissed ? scope_bytes(&p->restricted->guard.holder.scope) : 0;
+	r->port->account.extra_bytes = scope_bytes(&r->guard.holder.scope);
 }
 
-bool restricted_lacks_name(const struct port *p)
+void restricted_update(struct restricted *r)
 {
-	return p->listener && *p->listener->client && !p->restricted && p->net->restrictions->checksum;
+	guard_set_rules(&r->guard, &r->all->rules);
+	charge_names(r);
 }
 
 static struct wire_text next_line(const char **lines, const char *end)
@@ -234,60 +212,56 @@ static struct wire_text next_line(const char **lines, const char *end)
 	return (struct wire_text){ start, (size_t)(newline - start) };
 }
 
-void restricted_receive(struct port *p, const char *lines, const char *end)
+void restricted_receive(struct restricted *r, const char *lines, const char *end)
 {
-	struct guard_output *out = &p->net->restrictions->received;
-	size_t bytes = restricted_bytes(p);
+	struct guard_output *out = &r->all->received;
+	size_t bytes = r->port->account.extra_bytes;
 
-	p->end.is_guarded = p->restricted->guard.has_rules;
+	r->port->end.is_guarded = r->guard.has_rules;
 	while (lines < end) {
-		enum check_verdict verdict = guard_request(&p->restricted->guard, next_line(&lines, end), out);
+		enum check_verdict verdict = guard_request(&r->guard, next_line(&lines, end), out);
 
-		p->end.lines += verdict != CHECK_ALLOWED;
+		r->port->end.lines += verdict != CHECK_ALLOWED;
 		if (verdict == CHECK_FORBIDDEN)
-			count_refusal(p, out->why.at);
+			count_refusal(r, out->why.at);
 		else if (verdict == CHECK_MALFORMED)
-			losses_malformed(&p->net->cluster.router.losses, &p->end, out->why.at);
+			losses_malformed(&r->all->ports->router->losses, &r->port->end, out->why.at);
 	}
+	charge_names(r);
 	if (out->to_client.len)
-		(void)port_send(p, NULL, out->to_client.at, out->to_client.len);
+		(void)port_send(r->port, NULL, out->to_client.at, out->to_client.len);
 	if (out->to_nodes.len)
-		router_lines(&p->net->cluster.router, &p->end, out->to_nodes.at, out->to_nodes.at + out->to_nodes.len);
+		router_lines(r->all->ports->router, &r->port->end, out->to_nodes.at, out->to_nodes.at + out->to_nodes.len);
 	buf_clear(&out->to_client, KEPT_BYTES);
 	buf_clear(&out->to_nodes, KEPT_BYTES);
-	if (restricted_bytes(p) != bytes)
-		budget_enforce(p);
+	if (r->port->account.extra_bytes != bytes)
+		reclaim_enforce(r->port);
 }
 
-struct wire_text restricted_filter(struct port *p, const char *lines, const char *end)
+struct wire_text restricted_filter(struct restricted *r, const char *lines, const char *end)
 {
-	struct guard_output *out = &p->net->restrictions->sent;
+	struct guard_output *out = &r->all->sent;
 
 	buf_clear(&out->to_client, KEPT_BYTES);
 	while (lines < end)
-		if (guard_reply(&p->restricted->guard, next_line(&lines, end), out) == CHECK_FORBIDDEN)
-			count_refusal(p, out->why.at);
+		if (guard_reply(&r->guard, next_line(&lines, end), out) == CHECK_FORBIDDEN)
+			count_refusal(r, out->why.at);
+	charge_names(r);
 	if (out->to_nodes.len) {
-		buf_add(&p->restricted->unwatches, out->to_nodes.at, out->to_nodes.len);
+		buf_add(&r->unwatches, out->to_nodes.at, out->to_nodes.len);
 		out->to_nodes.len = 0;
-		port_touch(p);
+		port_touch(r->port);
 	}
 	return (struct wire_text){ out->to_client.at, out->to_client.len };
 }
 
-void restricted_trim(struct net *n)
+void restricted_turn(struct restricted *r)
 {
-	if (n->restrictions)
-		buf_clear(&n->restrictions->sent.to_client, KEPT_BYTES);
-}
-
-void restricted_turn(struct port *p)
-{
-	struct buf lines = p->restricted->unwatches;
+	struct buf lines = r->unwatches;
 
 	if (!lines.len)
 		return;
-	p->restricted->unwatches = (struct buf){ 0 };
-	router_lines(&p->net->cluster.router, &p->end, lines.at, lines.at + lines.len);
+	r->unwatches = (struct buf){ 0 };
+	router_lines(r->all->ports->router, &r->port->end, lines.at, lines.at + lines.len);
 	buf_release(&lines);
 }

@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct net;
 struct port;
+struct ports;
 
 /* The part of a port that belongs to this module. */
 struct intake_ticket {
@@ -36,6 +36,6 @@ size_t intake_read_bytes(struct port *);
 /* The port's incomplete line has ended, or is dropped. */
 void intake_end_line(struct port *);
 /* Call this at the end of each turn of the loop. */
-void intake_resume(struct net *);
+void intake_resume(struct ports *);
 
 #endif

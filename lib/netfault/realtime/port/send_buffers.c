@@ -1,6 +1,6 @@
 /* send_buffers: see send_buffers.h */
 #include "lib/netfault/realtime/port/send_buffers.h"
-#include "lib/netfault/realtime/inside.h"
+#include "lib/netfault/realtime/port/ports.h"
 
 #include <fcntl.h>
 #include <linux/sockios.h>
@@ -40,7 +40,7 @@ static bool holds_much(int fd)
 
 static bool is_managed(const struct port *p)
 {
-	return p->net->send_buffers.slots && port_is_accepted_client(p) && p->out;
+	return p->all->send_buffers.slots && is_accepted_client(&p->end) && p->out;
 }
 
 void send_buffers_attach(struct port *p)
@@ -69,7 +69,7 @@ static bool vacate(struct send_buffers *all, struct send_buffer_slot *slot)
 /* It examines one slot, because a client with much output calls it often. */
 void send_buffers_enlarge(struct port *p)
 {
-	struct send_buffers *all = &p->net->send_buffers;
+	struct send_buffers *all = &p->all->send_buffers;
 	struct send_buffer_slot *slot;
 
 	if (p->send_buffer || !is_managed(p))
@@ -97,5 +97,5 @@ void send_buffers_detach(struct port *p)
 		return;
 	shutdown(fd, SHUT_RDWR);
 	slot->fd = fd;
-	p->net->send_buffers.descriptors++;
+	p->all->send_buffers.descriptors++;
 }

@@ -2,7 +2,7 @@
  * tcp: a TCP proxy that injects faults in each direction: `--tcp 6380=localhost:6379`.
  *
  * Worker processes (worker.c) forward the bytes. The proxy can therefore use all processors and exceed one process's
- * descriptor limit. The main process (tcp.c) accepts connections, distributes them round-robin, and sends the workers
+ * descriptor limit. The main process (proxies.c) accepts connections, distributes them round-robin, and sends the workers
  * the active faults:
  *
  *     main process -> worker    struct tcp_command, with the connection's descriptor

@@ -1,9 +1,10 @@
-/* tcp: see tcp.h. The main process: accepts and distributes connections, sends out faults, and writes the trace. */
+/* proxies: see proxies.h */
+#include "lib/netfault/realtime/tcp/proxies.h"
 #include "lib/base/os/spawn.h"
-#include "lib/netfault/realtime/inside.h"
 #include "lib/netfault/realtime/tcp/tcp.h"
 #include "lib/base/os/descriptor.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -20,27 +21,40 @@ enum { WORKER_HELD_BYTES_MAX = 512 << 20 };
 enum { DESCRIPTORS = 1024 };    /* more than are open at startup */
 
 struct worker {
-	struct net *net;
+	struct proxies *all;
 	struct watch *events;           /* the socket, for commands too */
 };
 
 struct server {
-	struct router_proxy is;         /* must be first: the router casts it */
+	struct router_proxy is;
+	struct proxies *all;
 	struct listener listener;       /* without a watch, the slot is free */
 	struct tcp_state state;
 	uint64_t connections;
 	bool paused, warned;
 };
 
-struct proxy_set {
+struct proxies {
+	struct run *run;
+	struct cluster *cluster;
+	struct ends *ends;
+	const struct ports *ports;
 	struct server server[NET_TCPS_MAX];
-	struct tcp_worker_options options;
+	struct tcp_worker_options worker_options;
 	struct worker worker[WORKERS_MAX];
 	size_t workers, next;
 	uint64_t numbered;              /* the last connection of a removed proxy; a trace needs unique names */
 	char bytes[TCP_EVENT_BYTES_MAX];
 	char why[2 * ADDRESS_BYTES_MAX];
 };
+
+static const struct end_ops server_ops;
+
+static struct server *server_of(struct router_end *e)
+{
+	assert(e->ops == &server_ops);
+	return (struct server *)e;
+}
 
 /* --- To the workers --- */
 
@@ -61,61 +75,61 @@ static void send_command(struct worker *w, const struct tcp_command *o, int fd)
 static void on_connection(void *owner)
 {
 	struct server *s = owner;
-	struct proxy_set *t = s->listener.net->tcp;
+	struct proxies *all = s->all;
 
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
 		int fd = accept4(s->listener.watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 		struct tcp_command o = {
-			.what = TCP_ADD, .server = (uint32_t)(s - t->server), .connection = s->connections + 1,
+			.what = TCP_ADD, .server = (uint32_t)(s - all->server), .connection = s->connections + 1,
 		};
 
 		if (fd < 0)
 			return;
 		s->connections++;
-		send_command(&t->worker[t->next++ % t->workers], &o, fd);
+		send_command(&all->worker[all->next++ % all->workers], &o, fd);
 		close(fd);
 	}
 }
 
 /* --- Events from the workers --- */
 
-static void record(struct net *n, const struct tcp_event *e, const char *bytes)
+static void record(struct proxies *all, const struct tcp_event *e, const char *bytes)
 {
 	static const char *const by[] = { NULL, [TCP_BY_LIMIT] = "limit", "reset", "crash" };
-	struct trace *trace = network_trace(&n->cluster.network);
+	struct trace *trace = network_trace(&all->cluster->network);
 	char name[2 * WIRE_NAME_BYTES_MAX];
 	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection);
 	struct wire_text client = { name, len }, server = wire_text_of(e->server);
 	struct trace_link link = e->dir == TCP_UP ? (struct trace_link){ client, server } :
 						    (struct trace_link){ server, client };
-	uint64_t at = e->at_ns > n->run.started_ns ? e->at_ns - n->run.started_ns : 0;
+	uint64_t at = e->at_ns > all->run->started_ns ? e->at_ns - all->run->started_ns : 0;
 
 	/* Events of different workers can arrive out of order, but the trace's time must not decrease. */
-	n->run.now_ns = later(n->run.now_ns, at);
+	all->run->now_ns = later(all->run->now_ns, at);
 	if (e->kind == TCP_SENT)
-		trace_send(trace, n->run.now_ns, link, e->seq, bytes, e->len);
+		trace_send(trace, all->run->now_ns, link, e->seq, bytes, e->len);
 	else if (e->kind == TCP_DELIVERED)
-		trace_deliver(trace, n->run.now_ns, link, e->seq, 1);
+		trace_deliver(trace, all->run->now_ns, link, e->seq, 1);
 	else if (e->kind == TCP_CONNECTED)
-		trace_connection(trace, n->run.now_ns, TRACE_CONNECT, link, NULL);
+		trace_connection(trace, all->run->now_ns, TRACE_CONNECT, link, NULL);
 	else
-		trace_connection(trace, n->run.now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET, link,
+		trace_connection(trace, all->run->now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET, link,
 				 e->kind == TCP_FAILED ? tcp_error_text(e->why) : by[e->why]);
 }
 
-static struct server *find(struct net *n, const char *name)
+static struct server *find(struct proxies *all, const char *name)
 {
-	struct router_end *e = names_find(&n->cluster.router.ends.names, name, strlen(name));
+	struct router_end *e = names_find(&all->ends->names, name, strlen(name));
 
-	return e && e->role == ROUTER_TCP ? (struct server *)e : NULL;
+	return e && e->ops == &server_ops ? server_of(e) : NULL;
 }
 
 /* Reads up to EVENTS_MAX waiting events. Returns false if the worker has exited. */
 static bool receive_events(struct worker *w)
 {
-	struct net *n = w->net;
+	struct proxies *all = w->all;
 	struct tcp_event e;
-	struct iovec part[2] = { { &e, sizeof(e) }, { n->tcp->bytes, TCP_EVENT_BYTES_MAX } };
+	struct iovec part[2] = { { &e, sizeof(e) }, { all->bytes, TCP_EVENT_BYTES_MAX } };
 	struct msghdr message = { .msg_iov = part, .msg_iovlen = 2 };
 
 	for (int i = 0; i < EVENTS_MAX; i++) {
@@ -124,13 +138,13 @@ static bool receive_events(struct worker *w)
 
 		if (got <= 0)
 			return got < 0 && (errno == EAGAIN || errno == EINTR);
-		s = e.kind == TCP_FAILED ? find(n, e.server) : NULL;
+		s = e.kind == TCP_FAILED ? find(all, e.server) : NULL;
 		if (s && !s->warned) {
 			s->warned = true;
 			warn("server '%s': cannot connect to '%s': %s", e.server, s->is.server, tcp_error_text(e.why));
 		}
-		if (n->cluster.network.trace)
-			record(n, &e, n->tcp->bytes);
+		if (all->cluster->network.trace)
+			record(all, &e, all->bytes);
 	}
 	return true;
 }
@@ -142,22 +156,22 @@ static void on_events(void *owner)
 	if (receive_events(w))
 		return;
 	watch_for(w->events, 0);
-	if (w->net->run.over)
+	if (w->all->run->over)
 		return;
 	warn("a proxy worker has exited");
-	w->net->run.status = EXIT_SYSTEM;
-	run_end(&w->net->run);
+	w->all->run->status = EXIT_SYSTEM;
+	run_end(w->all->run);
 }
 
 /* --- Faults --- */
 
 static void broadcast(struct server *s, struct tcp_command o)
 {
-	struct proxy_set *t = s->listener.net->tcp;
+	struct proxies *all = s->all;
 
-	o.server = (uint32_t)(s - t->server);
-	for (size_t i = 0; i < t->workers; i++)
-		send_command(&t->worker[i], &o, -1);
+	o.server = (uint32_t)(s - all->server);
+	for (size_t i = 0; i < all->workers; i++)
+		send_command(&all->worker[i], &o, -1);
 }
 
 /* Merging keeps the work of the workers constant while a plan adds thousands of orders to one link. */
@@ -165,7 +179,7 @@ static void send_faults(struct server *s, enum tcp_direction dir, const struct f
 {
 	const struct tcp_command none = { .what = TCP_FAULT, .fault.dir = dir };
 	struct tcp_command merged = none;
-	uint64_t started_ns = s->listener.net->run.started_ns;
+	uint64_t started_ns = s->all->run->started_ns;
 
 	for (size_t i = 0; i < out->count; i++) {
 		const struct fault_order *o = &out->orders[i];
@@ -185,7 +199,7 @@ static void send_faults(struct server *s, enum tcp_direction dir, const struct f
 /* Sends the workers the faults that currently apply to the server's connections. */
 static void send_state(struct server *s)
 {
-	struct fault_net *faults = s->listener.net->cluster.network.traffic->net;
+	struct fault_net *faults = s->all->cluster->network.traffic->net;
 	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
 	struct fault_out out;
 
@@ -201,19 +215,16 @@ static void send_state(struct server *s)
 	broadcast(s, (struct tcp_command){ .what = TCP_STATE, .state = s->state });
 }
 
-void tcp_faults_changed(void *owner, const struct fault_out *applied)
+void proxies_send_faults(struct proxies *all)
 {
-	struct net *n = owner;
-
-	(void)applied;
-	for (size_t i = 0; i < n->cluster.router.ends.proxies; i++)
-		send_state((struct server *)n->cluster.router.ends.proxy[i]);
+	for (size_t i = 0; i < all->ends->proxies; i++)
+		send_state(server_of(&all->ends->proxy[i]->end));
 }
 
 /* Returns NULL, or why the proxy cannot listen. */
 static const char *open_listener(struct server *s)
 {
-	const char *why = listener_open(&s->listener, s->listener.net, on_connection, s);
+	const char *why = listener_open(&s->listener, s->all->ports->loop, on_connection, s);
 
 	if (!why)
 		s->state.own = tcp_place_of(&s->listener.address, s->listener.watch->fd);
@@ -223,16 +234,16 @@ static const char *open_listener(struct server *s)
 /* Stops or resumes listening. After shutdown a socket keeps its address, but only a TCP socket can listen again. */
 static void refuse(struct server *s, bool down)
 {
-	struct net *n = s->listener.net;
+	struct proxies *all = s->all;
 	const char *why = NULL;
 
 	if (down == s->is.refuses)
 		return;
 	s->is.refuses = down;
-	if (n->cluster.network.trace && down)
-		trace_death(network_trace(&n->cluster.network), n->run.now_ns, s->state.name, SIGKILL, true);
-	else if (n->cluster.network.trace)
-		trace_start(network_trace(&n->cluster.network), n->run.now_ns, s->state.name);
+	if (all->cluster->network.trace && down)
+		trace_death(network_trace(&all->cluster->network), all->run->now_ns, s->state.name, SIGKILL, true);
+	else if (all->cluster->network.trace)
+		trace_start(network_trace(&all->cluster->network), all->run->now_ns, s->state.name);
 	if (down)
 		shutdown(s->listener.watch->fd, SHUT_RD);
 	else if (s->listener.address.is_unix)
@@ -245,9 +256,9 @@ static void refuse(struct server *s, bool down)
 	send_state(s);
 }
 
-void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
+static void apply_fault(struct router_end *e, const struct fault_order *o)
 {
-	struct server *s = (struct server *)e;
+	struct server *s = server_of(e);
 
 	/* As for a process, a crash ends a pause, and a server that is down cannot be paused. */
 	if (o->kind != FAULT_ORDER_RESTART)
@@ -258,6 +269,8 @@ void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
 	if (o->kind == FAULT_ORDER_RESTART)
 		refuse(s, false);
 }
+
+static const struct end_ops server_ops = { .apply_fault = apply_fault };
 
 /* --- Adding and removing proxies --- */
 
@@ -290,85 +303,82 @@ static const char *start_listening(struct server *s)
 		if (!(why = open_listener(s)))
 			warn("server '%s': listening at '%s'", s->state.name, l->bound);
 	}
-	error = why ? 0 : forbidden(&l->net->tcp->options, &s->state);
+	error = why ? 0 : forbidden(&s->all->worker_options, &s->state);
 	return error ? tcp_error_text(error) : why;
 }
 
-#define REFUSAL(t, ...) (snprintf((t)->why, sizeof((t)->why), __VA_ARGS__), (t)->why)
+#define REFUSAL(all, ...) (snprintf((all)->why, sizeof((all)->why), __VA_ARGS__), (all)->why)
 
 /* Opens a proxy in a free slot. Returns NULL, or the reason for a refusal and its code. */
-static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *code)
+static const char *add(struct proxies *all, const struct net_tcp *o, enum wire_code *code)
 {
-	static const struct end_ops ops = { .apply_fault = tcp_apply_fault };
-	struct proxy_set *t = n->tcp;
-	struct server *s = t->server;
+	struct server *s = all->server;
 	char listen[ADDRESS_BYTES_MAX + 1];
 	const char *why;
 
 	while (s->listener.watch)
 		s++;
-	*s = (struct server){ .listener.net = n, .is.listen = s->listener.bound, .connections = t->numbered };
+	*s = (struct server){ .all = all, .is.listen = s->listener.bound, .connections = all->numbered };
 	snprintf(listen, sizeof(listen), o->listen[strspn(o->listen, "0123456789")] ? "%s" : "127.0.0.1:%s", o->listen);
 	snprintf(s->is.server, sizeof(s->is.server), "%s", o->server);
 	*code = WIRE_MALFORMED;
 	if (snprintf(s->state.name, sizeof(s->state.name), "%s", o->name) > TCP_NAME_BYTES_MAX)
-		return REFUSAL(t, "'%s': the name of a server has %d bytes at most", o->name, TCP_NAME_BYTES_MAX);
+		return REFUSAL(all, "'%s': the name of a server has %d bytes at most", o->name, TCP_NAME_BYTES_MAX);
 	if (address_parse(&s->state.server, s->is.server, &why) || !strcmp(s->state.server.port, "0"))
-		return REFUSAL(t, "'%s': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535",
+		return REFUSAL(all, "'%s': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535",
 			       o->server);
 	if (address_parse(&s->listener.address, listen, &why))
-		return REFUSAL(t, "'%s': must be a port, HOST:PORT or unix:PATH", o->listen);
+		return REFUSAL(all, "'%s': must be a port, HOST:PORT or unix:PATH", o->listen);
 	*code = WIRE_PRECONDITION;
 	why = start_listening(s);
-	s->is.end = (struct router_end){ .ops = &ops, .role = ROUTER_TCP, .name = s->state.name };
-	if (why || !ends_add_proxy(&n->cluster.router.ends, &s->is)) {
+	s->is.end = (struct router_end){ .ops = &server_ops, .role = ROUTER_TCP, .name = s->state.name };
+	if (why || !ends_add_proxy(all->ends, &s->is)) {
 		listener_close(&s->listener);
-		return REFUSAL(t, "cannot listen at '%s': %s", listen, why ? why : "there are too many names");
+		return REFUSAL(all, "cannot listen at '%s': %s", listen, why ? why : "there are too many names");
 	}
 	watch_for(s->listener.watch, UV_READABLE);
 	return NULL;
 }
 
 /* Resets its connections: after a normal close, a partial reply would look complete. */
-static void remove_proxy(struct net *n, struct server *s)
+static void remove_proxy(struct proxies *all, struct server *s)
 {
 	listener_close(&s->listener);
 	s->is.refuses = true;
 	send_state(s);
-	n->tcp->numbered = later(n->tcp->numbered, s->connections);
-	ends_remove_proxy(&n->cluster.router.ends, &s->is);
+	all->numbered = later(all->numbered, s->connections);
+	ends_remove_proxy(all->ends, &s->is);
 }
 
-const char *tcp_set_proxy(void *owner, const struct net_tcp *o, enum wire_code *code)
+const char *proxies_set(struct proxies *all, const struct net_tcp *o, enum wire_code *code)
 {
-	struct net *n = owner;
-	const struct router_end *was = names_find(&n->cluster.router.ends.names, o->name, strlen(o->name));
+	const struct router_end *was = names_find(&all->ends->names, o->name, strlen(o->name));
 	const char *why = wire_name_wrong(o->name);
 
 	*code = why ? WIRE_MALFORMED : WIRE_PRECONDITION;
 	if (why)
-		return REFUSAL(n->tcp, "'%s': %s", o->name, why);
-	if (o->server ? was && end_owns(was, wire_text_of(o->name)) : !find(n, o->name))
-		return REFUSAL(n->tcp, o->server ? "the name '%s' is in use" : "there is no proxy '%s'", o->name);
-	if (o->server && n->cluster.router.ends.proxies == NET_TCPS_MAX)
-		return REFUSAL(n->tcp, "there are %d proxies already, which is the limit", NET_TCPS_MAX);
-	run_update_clock(&n->run);
-	faults_apply_due(&n->cluster.faults);               /* brings the time of the faults up to date */
+		return REFUSAL(all, "'%s': %s", o->name, why);
+	if (o->server ? was && end_owns(was, wire_text_of(o->name)) : !find(all, o->name))
+		return REFUSAL(all, o->server ? "the name '%s' is in use" : "there is no proxy '%s'", o->name);
+	if (o->server && all->ends->proxies == NET_TCPS_MAX)
+		return REFUSAL(all, "there are %d proxies already, which is the limit", NET_TCPS_MAX);
+	run_update_clock(all->run);
+	faults_apply_due(&all->cluster->faults);               /* brings the time of the faults up to date */
 	if (!o->server)
-		remove_proxy(n, find(n, o->name));
-	else if ((why = add(n, o, code)) || !traffic_add_node(n->cluster.network.traffic, find(n, o->name)->state.name, true))
+		remove_proxy(all, find(all, o->name));
+	else if ((why = add(all, o, code)) || !traffic_add_node(all->cluster->network.traffic, find(all, o->name)->state.name, true))
 		return why;             /* the traffic has room for NET_TCPS_MAX servers */
-	if (n->cluster.network.trace)
-		trace_peer(network_trace(&n->cluster.network), n->run.now_ns, o->name, !o->server);
-	faults_apply_due(&n->cluster.faults);               /* traces the faults that ended, and updates the workers */
+	if (all->cluster->network.trace)
+		trace_peer(network_trace(&all->cluster->network), all->run->now_ns, o->name, !o->server);
+	faults_apply_due(&all->cluster->faults);               /* traces the faults that ended, and updates the workers */
 	return NULL;
 }
 
 /* --- Opening and closing --- */
 
-static void become_worker(void *net)
+static void become_worker(void *proxies)
 {
-	const struct net *n = net;
+	const struct proxies *all = proxies;
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGPIPE };
 
 	/* A worker ignores the terminal's signals. It exits when the main process closes the socket. */
@@ -377,85 +387,85 @@ static void become_worker(void *net)
 		signal(ignored[i], SIG_IGN);
 	for (int fd = TCP_COMMANDS_FD + 1; fd < DESCRIPTORS; fd++)
 		close(fd);
-	tcp_worker_run(&n->tcp->options);
+	tcp_worker_run(&all->worker_options);
 }
 
-static void start_worker(struct net *n)
+static void start_worker(struct proxies *all)
 {
-	struct worker *w = &n->tcp->worker[n->tcp->workers++];
+	struct worker *w = &all->worker[all->workers++];
 	struct spawn s = {
-		.function = become_worker, .with = n, .inherited_as = TCP_COMMANDS_FD, .keep_signals = true,
+		.function = become_worker, .with = all, .inherited_as = TCP_COMMANDS_FD, .keep_signals = true,
 	};
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
-	w->net = n;
+	w->all = all;
 	s.inherited = pair[1];
 	spawn_must_start(&s, "start a process");
 	close(pair[1]);
-	w->events = watch_new(&n->loop, pair[0], on_events, w);
+	w->events = watch_new(all->ports->loop, pair[0], on_events, w);
 	watch_for(w->events, UV_READABLE);
 }
 
 /* One worker per processor, or more if the descriptor limit is low: each connection needs two descriptors. */
-static size_t worker_count(const struct net *n)
+static size_t worker_count(const struct proxies *all)
 {
-	size_t cpus = (size_t)sysconf(_SC_NPROCESSORS_ONLN), full = CONNECTIONS / (n->descriptors / 2 + 1) + 1;
+	size_t cpus = (size_t)sysconf(_SC_NPROCESSORS_ONLN), full = CONNECTIONS / (all->ports->descriptors / 2 + 1) + 1;
 
 	return least(later(later(cpus, full), WORKERS_MIN), WORKERS_MAX);
 }
 
-void tcp_open(struct net *n)
+struct proxies *proxies_open(struct cluster *cluster, const struct ports *ports)
 {
+	struct proxies *all = must_calloc(1, sizeof(*all));
 	enum wire_code code;
 
-	n->tcp = must_calloc(1, sizeof(*n->tcp));
-	for (size_t i = 0; i < n->options->topology.tcps; i++) {
-		const char *why = add(n, &n->options->topology.tcp[i], &code);
+	all->run = cluster->run;
+	all->cluster = cluster;
+	all->ends = &cluster->router.ends;
+	all->ports = ports;
+	for (size_t i = 0; i < all->run->options->topology.tcps; i++) {
+		const char *why = add(all, &all->run->options->topology.tcp[i], &code);
 
 		if (!why)
 			continue;
 		while (i--)
-			listener_close(&n->tcp->server[i].listener);
+			listener_close(&all->server[i].listener);
 		if (code == WIRE_MALFORMED)
 			die_usage("--tcp %s", why);
 		die(EXIT_USAGE, "%s", why);
 	}
+	return all;
 }
 
-void tcp_start(struct net *n)
+void proxies_start(struct proxies *all, const struct listeners *listeners)
 {
-	struct tcp_worker_options *c = &n->tcp->options;
+	struct tcp_worker_options *c = &all->worker_options;
 
-	*c = (struct tcp_worker_options){ .seed = n->cluster.network.seed, .traces = n->options->faults.trace };
-	c->held_bytes_max = least(n->budget.in_flight_bytes / worker_count(n), WORKER_HELD_BYTES_MAX);
-	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
-		if (n->listener[i].manages)
-			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);
-	for (size_t wanted = worker_count(n); n->tcp->workers < wanted;)
-		start_worker(n);
-	tcp_faults_changed(n, NULL);
+	*c = (struct tcp_worker_options){ .seed = all->cluster->network.seed, .traces = all->run->options->faults.trace };
+	c->held_bytes_max = least(all->ports->budget.in_flight_bytes / worker_count(all), WORKER_HELD_BYTES_MAX);
+	for (size_t i = 0; i < listeners->count && net_is_for_proxies(all->run->options); i++)
+		if (listeners->listener[i].manages)
+			c->control[c->controls++] = tcp_place_of(&listeners->listener[i].address, listeners->listener[i].watch->fd);
+	for (size_t wanted = worker_count(all); all->workers < wanted;)
+		start_worker(all);
+	proxies_send_faults(all);
 }
 
-void tcp_close(struct net *n)
+void proxies_close(struct proxies *all)
 {
-	struct proxy_set *t = n->tcp;
-
-	if (!t)
-		return;
-	for (size_t i = 0; i < n->cluster.router.ends.proxies; i++)
-		listener_close(&((struct server *)n->cluster.router.ends.proxy[i])->listener);
-	for (size_t i = 0; i < t->workers; i++) {
-		struct pollfd ready = { .fd = t->worker[i].events->fd, .events = POLLIN };
+	for (size_t i = 0; i < all->ends->proxies; i++)
+		listener_close(&server_of(&all->ends->proxy[i]->end)->listener);
+	for (size_t i = 0; i < all->workers; i++) {
+		struct pollfd ready = { .fd = all->worker[i].events->fd, .events = POLLIN };
 
 		/* Make the worker exit, and record its remaining events. */
 		shutdown(ready.fd, SHUT_WR);
-		while (poll(&ready, 1, END_MS) > 0 && receive_events(&t->worker[i]))
+		while (poll(&ready, 1, END_MS) > 0 && receive_events(&all->worker[i]))
 			;
-		watch_free(&t->worker[i].events);
+		watch_free(&all->worker[i].events);
 	}
-	n->cluster.router.ends.proxies = 0;
-	free(t);
-	n->tcp = NULL;
+	all->ends->proxies = 0;
+	free(all);
 }

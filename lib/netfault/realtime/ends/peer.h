@@ -1,0 +1,34 @@
+/*
+ * peer: the remote nodes.  netfault connects to each, and reconnects for ever.
+ *
+ * The other side is a netfault that listens there, or the node itself behind socat(1).  Lines for the peer's name leave
+ * on its connection, and are lost while there is none.  Replies to local clients return on the same connection.
+ *
+ *     resolving the host's name -> connecting -> up -> (lost) -> waiting, 50 ms to 1 s -> ...
+ *
+ * A peer can be removed in any of these states, even by its own request.  It loses its name immediately, and its connection
+ * at the end of the turn.  Invariant: its memory is freed only when no lookup refers to it.
+ */
+#ifndef NETFAULT_REALTIME_ENDS_PEER_H
+#define NETFAULT_REALTIME_ENDS_PEER_H
+
+#include "lib/netfault/cluster/cluster.h"
+#include "lib/netfault/realtime/port/listener.h"
+
+struct peers {
+	struct run *run;
+	struct cluster *cluster;
+	struct ports *ports;
+	const struct listeners *listeners;
+	size_t count;
+};
+
+/* Adds the peers of the options, and runs the event loop briefly for their first attempts. */
+void peers_open(struct peers *, struct cluster *, struct ports *, const struct listeners *);
+/* The engine's `set_peer`.  A peer with a new address is a new peer. */
+const char *peers_set(struct peers *, const struct net_peer *);
+void peers_close(struct peers *);
+/* Call after the event loop was closed. */
+void peers_free(struct peers *);
+
+#endif
