@@ -84,8 +84,12 @@ ordered() {
 	calls cmd/kv-redis.o lib/kv/redis/script/b.o
 }
 
-@test "netfault's router cannot use the real-time loop that runs it, but the command can" {
-	ordered lib/netfault router realtime
+@test "netfault's modules depend one way, and the command may use them all" {
+	ordered lib/netfault rights kit points network router evidence sandbox keep maelstrom cluster realtime report trial . seeds
+	ordered lib/netfault/realtime port ends tcp .
+	ordered lib/netfault/lockstep process observers turn .
+	run -1 calls lib/netfault/lockstep/a.o lib/netfault/realtime/b.o
+	run -1 calls lib/netfault/crashtest/a.o lib/netfault/cluster/b.o
 	calls cmd/netfault.o lib/netfault/realtime/tcp/b.o
 }
 

@@ -57,7 +57,7 @@ void exit_report(struct member *m, int status, bool fails, bool restarts)
 enum exit_status exit_report_start_error(const struct member *m, int why)
 {
 	run_warn(m->run, "cannot start %s: '%s': %s", m->end->label, m->argv[0],
-		    script_strerror(m->argv[0], m->directory, why));
+		 script_strerror(m->argv[0], m->directory, why));
 	if (why != EAGAIN && why != ENOMEM && why != EMFILE && why != ENFILE)
 		return EXIT_USAGE;
 	failure_stop(FAILURE_SYSTEM);

@@ -191,7 +191,7 @@ void handshake_receive(struct handshake *h, struct member *m, struct wire_text t
 		return;
 	wire_line_body(WIRE_NAMES("text"), &line, &value);
 	run_warn(h->run, "%s replied to init with an error: %s", m->end->label,
-		    wire_string(&value, why, sizeof(why) - 1) ? why : "no reason given");
+		 wire_string(&value, why, sizeof(why) - 1) ? why : "no reason given");
 	h->advice->is_settled = true;
 	fail_init(h, m, "answered its init with an error");
 }

@@ -2,7 +2,8 @@
 #include "lib/netfault/crashtest/checks.h"
 #include "lib/base/clock.h"
 #include "lib/netfault/crashtest/children.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/isolation.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <net/if.h>

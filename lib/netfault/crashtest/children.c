@@ -2,10 +2,12 @@
 #include "lib/netfault/crashtest/children.h"
 #include "lib/base/clock.h"
 #include "lib/base/os/pidfd.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>

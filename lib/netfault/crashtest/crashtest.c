@@ -6,7 +6,8 @@
 #include "lib/netfault/crashtest/outside.h"
 #include "lib/netfault/crashtest/recording.h"
 #include "lib/netfault/crashtest/workers.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/isolation.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <unistd.h>
 

@@ -8,7 +8,8 @@
 #include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/input.h"
 #include "lib/netfault/crashtest/scripts.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/programs.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -35,10 +36,10 @@ static struct buf simtime_words(const struct crash_options *o)
 	static time_t start_s;
 	struct buf words = { 0 };
 
-	process_require_simtime(EXIT_SYSTEM);
+	program_require_simtime(EXIT_SYSTEM);
 	if (!start_s)
 		start_s = time(NULL);
-	buf_add(&words, (const char *[]){ process_simtime(), scratch_text("--seed=%ju", (uintmax_t)o->seed),
+	buf_add(&words, (const char *[]){ program_simtime(), scratch_text("--seed=%ju", (uintmax_t)o->seed),
 					  scratch_text("--start=%jd", (intmax_t)start_s), "--", scripts_locate_program(o) }, 5 * sizeof(char *));
 	for (char **word = o->argv; *word; word++)
 		buf_add(&words, word + 1, sizeof(*word));

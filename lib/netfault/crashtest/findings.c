@@ -5,7 +5,7 @@
 #include "lib/base/visible.h"
 #include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/input.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -5,7 +5,7 @@
 #include "lib/base/write.h"
 #include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/workspace.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <fcntl.h>
 #include <signal.h>

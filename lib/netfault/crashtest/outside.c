@@ -2,7 +2,7 @@
 #include "lib/netfault/crashtest/outside.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <limits.h>
 #include <stdio.h>

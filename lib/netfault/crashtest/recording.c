@@ -6,7 +6,7 @@
 #include "lib/base/walk.h"
 #include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/crashtest/states.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 enum {
 	IMAGES_BYTES_MAX = 512 << 20,

@@ -1,7 +1,7 @@
 /* remedy: see remedy.h. */
 #include "lib/netfault/crashtest/remedy.h"
 #include "lib/base/path.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <libgen.h>
 

@@ -3,7 +3,7 @@
 #include "lib/base/path.h"
 #include "lib/base/pattern.h"
 #include "lib/netfault/crashtest/workspace.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <limits.h>
 #include <sys/stat.h>

@@ -6,7 +6,7 @@
 #include "lib/netfault/crashtest/checks.h"
 #include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/tree.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/os/pidfd.h"
 #include "lib/netfault/crashtest/children.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -6,7 +6,7 @@
 #include "lib/format/unsynced/unsynced.h"
 #include "lib/netfault/crashtest/children.h"
 #include "lib/netfault/crashtest/scripts.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <fcntl.h>

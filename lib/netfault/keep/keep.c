@@ -2,7 +2,7 @@
 #include "lib/netfault/keep/keep.h"
 #include "lib/netfault/keep/ledger.h"
 #include "lib/netfault/keep/owner.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 
@@ -317,7 +317,7 @@ char *keep_node_logs(const struct net_options *o)
 
 	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++) {
 		path.len = 0;
-		buf_printf(&path, "node-logs/%s.log%c", i < o->topology.nodes ? o->topology.node[i].name : o->topology.client[i - o->topology.nodes].name, '\0');
+		buf_printf(&path, "node-logs/%s.log%c", net_process(o, i)->name, '\0');
 		listing_add(&e.tree, path.at);
 	}
 	buf_release(&path);

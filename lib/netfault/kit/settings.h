@@ -165,6 +165,12 @@ static inline bool net_is_for_proxies(const struct net_options *o)
 	return o->topology.proxies && !o->topology.nodes && !o->topology.peers && !o->topology.services;
 }
 
+/* Returns a node or a client process.  The nodes come first. */
+static inline const struct net_node *net_process(const struct net_options *o, size_t i)
+{
+	return i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes];
+}
+
 static inline uint64_t least(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;

@@ -1,11 +1,9 @@
-/*
- * freeze: --stop leaves the processes stopped at the end of a run, so that a debugger can attach.
- *
- * simtime detaches from its processes and prints their ids. A process that implements lockstep itself gets SIGSTOP.
- */
-#include "lib/netfault/lockstep/inside.h"
+/* freeze: see freeze.h */
+#include "lib/netfault/lockstep/freeze.h"
 #include "lib/base/cli/duration.h"
 #include "lib/format/virtual.h"
+#include "lib/netfault/lockstep/shutdown.h"
+#include "lib/netfault/sandbox/signals.h"
 
 #include <signal.h>
 #include <sys/socket.h>
@@ -13,49 +11,49 @@
 
 static void stop(struct party *p)
 {
-	const struct virtual_go go = { .at_ns = clock_shows(&p->clock, p->l->run.now_ns), .bytes = VIRTUAL_STAND };
+	const struct virtual_go go = { .at_ns = clock_shows(&p->process->time.clock, p->all->run->now_ns), .bytes = VIRTUAL_STAND };
 
-	if (p->pid && p->killed)
-		process_bury(p);
-	if (!p->pid)
+	if (p->process->pid && p->process->killed)
+		party_reap(p);
+	if (!p->process->pid)
 		return;
 	/* If the send fails, the process has exited. That is reported when it is reaped. */
-	if (p->talk >= 0) {
-		(void)!send(p->talk, &go, sizeof(go), MSG_NOSIGNAL);
+	if (p->process->pipes.talk >= 0) {
+		(void)!send(p->process->pipes.talk, &go, sizeof(go), MSG_NOSIGNAL);
 		return;
 	}
-	kill(-p->pid, SIGSTOP);
-	run_warn(&p->l->run, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
+	kill(-p->process->pid, SIGSTOP);
+	run_warn(p->all->run, "%s stands, to be looked into: gdb -p %d", p->end.label, p->process->pid);
 }
 
 static bool frozen;
 
-bool lockstep_was_frozen(void)
+bool freeze_has_happened(void)
 {
 	return frozen;
 }
 
-void lockstep_freeze(struct lockstep *l)
+void freeze_all(struct parties *all, struct console *console)
 {
 	char at[DURATION_BYTES];
 	size_t left;
 
-	frozen = l->run.now_ns == l->until_ns;
-	duration_write(at, l->run.now_ns / 1000000 * 1000000);
+	frozen = all->run->now_ns == all->agenda->until_ns;
+	duration_write(at, all->run->now_ns / 1000000 * 1000000);
 	if (!frozen && !signals_came())
 		warn("--stop has had no effect, because the run ended at %s: give an earlier --until", at);
 	if (!frozen)
 		return;
-	for (size_t i = 0; i < l->parties; i++)
-		stop(&l->party[i]);
-	post_flush(l);
+	for (size_t i = 0; i < all->count; i++)
+		stop(&all->party[i]);
+	console_flush(console);
 	do {
 		usleep(20000);
 		left = 0;
-		for (struct party *p = l->party; p < l->party + l->parties; p++) {
-			process_words(p);
-			left += p->pid && !process_gone(p, false);
+		for (struct party *p = all->party; p < all->party + all->count; p++) {
+			pipe_read_stderr(&p->process->pipes);
+			left += p->process->pid && !process_has_exited(p->process);
 		}
 	} while (left && !signals_came());
-	process_kill_all(l);
+	shutdown_kill_all(all);
 }

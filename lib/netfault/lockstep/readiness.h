@@ -4,17 +4,15 @@
  * Until then only the nodes run, on a network without faults.  The other clients and the faults start at that moment,
  * and --until counts from it.  The trace, the logs and the histories keep counting from the start of the run.
  *
- * Invariant: while `waiting`, the run's until_ns is the deadline of the current attempt, or else the limit.
+ * Invariant: while `waiting`, the agenda's until_ns is the deadline of the current attempt, or else the limit.
  */
 #ifndef LOCKSTEP_READINESS_H
 #define LOCKSTEP_READINESS_H
 
-#include "lib/netfault/evidence/words.h"
-
-struct lockstep;
-struct party;
+#include "lib/netfault/lockstep/party.h"
 
 struct readiness {
+	struct parties *all;
 	struct party *probe;            /* the last party; NULL without --ready */
 	bool waiting;                   /* the probe has not succeeded yet */
 	uint64_t limit_ns;              /* the time at which the run gives up */
@@ -27,14 +25,10 @@ struct readiness {
 };
 
 /* Starts the nodes and the probe.  Without --ready, it starts the nodes and the clients. */
-void readiness_start(struct lockstep *);
-/* Call when the process of a party has started. */
-void readiness_party_started(struct party *);
-/* Call when the probe has exited by itself, with the status of waitpid. */
-void readiness_probe_exited(struct lockstep *, int status);
+void readiness_start(struct readiness *, struct parties *);
 /* Call when a waiting run has reached its until_ns.  Kills the attempt, or ends the run. */
-void readiness_expire(struct lockstep *);
+void readiness_expire(struct readiness *);
 /* Call after all hosts have ended.  Turns a run that was never ready into an error of the setup. */
-void readiness_finish(struct lockstep *);
+void readiness_finish(struct readiness *);
 
 #endif

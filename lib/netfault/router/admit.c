@@ -83,7 +83,7 @@ void admit_check_peer_name(struct admission *a, const struct router_end *peer, c
 		return;
 	if (wire_text_is(first.type, "hello") && !wire_text_is(first.src, peer->name))
 		run_warn(a->ends->run, "%s sends as '%.*s': check its address and its --id", peer->label,
-			    (int)first.src.len, first.src.p);
+			 (int)first.src.len, first.src.p);
 }
 
 bool admit_line(struct admission *a, struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest)

@@ -24,7 +24,7 @@ static void warn_of_missed_fault(struct aliases *a, struct router_end *from, str
 		if (!plan_mentions(o, from->name) || (o->kind == FAULT_ORDER_LINK && !strcmp(from->name, "client")))
 			continue;
 		run_warn(a->ends->run, "a fault that names '%s' does not affect the messages that this client sends as "
-			    "'%.*s': use a link of all clients, as in 'client<>n1'", from->name, (int)src.len, src.p);
+			 "'%.*s': use a link of all clients, as in 'client<>n1'", from->name, (int)src.len, src.p);
 		return;
 	}
 }

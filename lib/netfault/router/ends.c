@@ -203,7 +203,8 @@ static void open_groups(struct ends *ends)
 	for (size_t i = o->topology.groups; i--;) {
 		struct router_group *g = &ends->group[i];
 
-		g->end = (struct router_end){ .role = ROUTER_GROUP, .name = o->topology.group[i].name, .is_group = true, .stands_for = g };
+		g->end = (struct router_end){ .role = ROUTER_GROUP, .name = o->topology.group[i].name, .is_group = true };
+		g->end.stands_for = g;
 		g->count = o->topology.group[i].count;
 		g->node = node -= g->count;
 		if (!names_put(&ends->names, g->end.name, strlen(g->end.name), &g->end))

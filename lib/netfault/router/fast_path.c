@@ -48,7 +48,7 @@ static struct router_end *resolve_dest(struct router *r, struct router_end *from
 		r->losses.count[end_loss(to)]++;
 	else if (!admit_reject_unknown_dest(&r->admission, from, line, len, dest) && (who = losses_unknown_dest(&r->losses, dest)))
 		run_warn(r->run, "%s: line %ju is for '%.*s', %s", from->label, (uintmax_t)from->lines,
-			    (int)dest.len, dest.p, who);
+			 (int)dest.len, dest.p, who);
 	return NULL;
 }
 

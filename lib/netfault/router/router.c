@@ -68,7 +68,7 @@ static bool deliver(struct router *r, struct traffic_link *link, struct wire_tex
 
 		if (who)
 			run_warn(r->run, "a line of '%.*s' is for '%.*s', %s", (int)src.len, src.p,
-				    (int)dest.len, dest.p, who);
+				 (int)dest.len, dest.p, who);
 		if (link)
 			traffic_undelivered(r->traffic, r->run->now_ns, link, "nobody");
 		return false;

@@ -1,18 +1,10 @@
-/*
- * isolation: the namespaces, files and environment of each host under --hosts.  simtime runs inside the namespaces too,
- * so it resolves paths as its program does.
- *
- * With namespaces, hosts see the scratch directory as /run/netfault, so that no path depends on where netfault runs:
- *
- *     run/          the working directory; without --scratch, netfault's own is mounted here
- *     home/         netfault's working directory; `parent` links to the directory above it
- *     bin/          scripts that start the programs of the caller's PATH; `tools` links to netfault's directory
- *     private/K.I/  what host K has mounted as private[I]
- */
-#include "lib/netfault/lockstep/inside.h"
+/* isolation: see isolation.h */
+#include "lib/netfault/sandbox/isolation.h"
 #include "lib/base/path.h"
 #include "lib/base/os/spawn.h"
 #include "lib/format/virtual.h"
+#include "lib/netfault/sandbox/programs.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -23,6 +15,7 @@
 #include <limits.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
@@ -159,8 +152,8 @@ static void scan_text(struct mentions *m, const char *text, int depth)
 static void list_hidden(struct buf *list, const struct mentions *m, const char *path)
 {
 	for (const char *word = NULL; (word = buf_next_string(&m->commands, word));) {
-		const char *wanted = has_word(&m->functions, word) ? NULL : process_find(word, getenv("PATH"));
-		const char *found = wanted ? process_find(word, path) : NULL;
+		const char *wanted = has_word(&m->functions, word) ? NULL : program_find(word, getenv("PATH"));
+		const char *found = wanted ? program_find(word, path) : NULL;
 		struct stat one, other;
 
 		if (found && !stat(wanted, &one) && !stat(found, &other) && S_ISREG(one.st_mode) &&
@@ -172,7 +165,7 @@ static void list_hidden(struct buf *list, const struct mentions *m, const char *
 void isolation_check(const struct net_options *o)
 {
 	const char *known = getenv(ISOLATION_ENV);
-	const char *path = scratch_text("%s:" SYSTEM_PATH, dirname(scratch_text("%s", process_simtime())));
+	const char *path = scratch_text("%s:" SYSTEM_PATH, dirname(scratch_text("%s", program_simtime())));
 	struct mentions mentions = { 0 };
 	struct buf hidden = { 0 };
 
@@ -186,7 +179,7 @@ void isolation_check(const struct net_options *o)
 	for (char *const *word = o->topology.argv; word && *word; word++)
 		scan_text(&mentions, *word, SCRIPT_DEPTH);
 	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++) {
-		const char *command = i < o->topology.nodes ? o->topology.node[i].command : o->topology.client[i - o->topology.nodes].command;
+		const char *command = net_process(o, i)->command;
 
 		scan_text(&mentions, command ? command : "", SCRIPT_DEPTH);
 	}
@@ -274,19 +267,24 @@ static char *rewrite(const char *word, bool argument, const char *judge)
 	return out.at;
 }
 
-/* The commands are rewritten once per run, so that files created during the run do not change them. */
-const char *isolation_open(struct party *p)
+void isolation_rewrite(char **argv, const char *judge)
 {
-	const struct net_options *o = p->l->options;
-	const char *tools = dirname(scratch_text("%s", process_simtime()));
-	mode_t mask;
+	for (size_t i = access(*argv, X_OK) ? 1 : 0; argv[i]; i++) {
+		char *given = argv[i];
 
-	if (p != p->l->party || p->starts)
-		return root;
-	mask = umask(022);
+		argv[i] = rewrite(given, i > 0, judge ? judge : "");
+		free(given);
+	}
+}
+
+const char *isolation_open(const char *directory)
+{
+	const char *tools = dirname(scratch_text("%s", program_simtime()));
+	const mode_t mask = umask(022);
+
 	root = isolated ? "/run/netfault" : scratch_path(".");
 	chmod(scratch_path("."), geteuid() ? 0700 : 0711);      /* root's hosts may become other users */
-	chmod(p->l->directory ? p->l->directory : scratch_fresh("run"), 0755);
+	chmod(directory ? directory : scratch_fresh("run"), 0755);
 	chmod(scratch_fresh("bin"), 0755);
 	scratch_fresh("private");
 	home = getenv("FAULTLINE_HOME");
@@ -297,16 +295,6 @@ const char *isolation_open(struct party *p)
 	need(tools, 0);
 	for (char *rest = scratch_text("%s", getenv("PATH") ? getenv("PATH") : ""); rest;)
 		add_programs(strsep(&rest, ":"));
-	for (size_t i = 0; i < p->l->parties; i++) {
-		char **given = net_argv(o, i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes]);
-
-		for (size_t k = 0; given[k]; k++) {
-			free(p[i].member->argv[k]);
-			p[i].member->argv[k] = k || !access(*given, X_OK) ? rewrite(given[k], k > 0, o->trial.judge ? o->trial.judge : "") :
-				must_strdup(*given);
-		}
-		net_argv_free(given);
-	}
 	umask(mask);
 	return root;
 }
@@ -328,52 +316,51 @@ static void bind_to(const char *from, const char *to)
 	must(!mount(from, to, NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, from);
 }
 
-static const char *own(const struct party *p, int i)
+static const char *own(const struct isolation_host *host, int i)
 {
-	return scratch_text("private/%td.%d", p - p->l->party, i);
+	return scratch_text("private/%zu.%d", host->index, i);
 }
 
-static void enter_mounts(const struct party *p)
+static void enter_mounts(const struct isolation_host *host)
 {
 	glob_t found = { 0 };
 
 	umask(0);
-	must(unshare_all() && !chdir(scratch_path(".")), p->end.name);
+	must(unshare_all() && !chdir(scratch_path(".")), host->name);
 	/* podman's default profile allows namespaces but denies this call.  simtime still reports the host's name. */
-	must(!sethostname(p->end.name, strlen(p->end.name)) || errno == EPERM, p->end.name);
+	must(!sethostname(host->name, strlen(host->name)) || errno == EPERM, host->name);
 	bind_to(home, "home");
-	if (!p->l->directory)
+	if (!host->has_scratch)
 		bind_to(home, "run");
 	mount("mqueue", "/dev/mqueue", "mqueue", 0, NULL);
 	for (int i = 0; i < PRIVATES; i++)
-		mkdir(own(p, i), 01777);
+		mkdir(own(host, i), 01777);
 	/* Packages expect their directory in /run to exist. */
 	glob("/run/*/", 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)
-		mkdir(scratch_text("%s%s", own(p, 0), found.gl_pathv[i] + strlen("/run")), 01777);
-	bind_to(".", scratch_text("%s/netfault", own(p, 0)));
+		mkdir(scratch_text("%s%s", own(host, 0), found.gl_pathv[i] + strlen("/run")), 01777);
+	bind_to(".", scratch_text("%s/netfault", own(host, 0)));
 	for (const char *at = needed.at; at && at < needed.at + needed.len; at += strlen(at) + 1)
 		bind_to(scratch_text("%s%s", private[*at - '0'], at + 2),
-			scratch_text("%s%s", own(p, *at - '0'), at + 1));
+			scratch_text("%s%s", own(host, *at - '0'), at + 1));
 	for (int i = 0; i < PRIVATES; i++)
-		must(!mount(own(p, i), private[i], NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, private[i]);
+		must(!mount(own(host, i), private[i], NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, private[i]);
 	must(!chdir(ISOLATION_RUN), root);
 }
 
 /* Nothing that a program inherits may depend on netfault's caller. */
-void isolation_enter(void *party)
+void isolation_enter(const struct isolation_host *host)
 {
-	const struct party *p = party;
 	const char *const fixed[][2] = {
 		{ "PATH", isolation_path(root) }, { "HOME", isolated ? "/tmp" : root },
-		{ "HOSTNAME", p->end.name }, { "LANG", "C.UTF-8" }, { "TZ", "UTC" }, { "PYTHONDONTWRITEBYTECODE", "1" },
+		{ "HOSTNAME", host->name }, { "LANG", "C.UTF-8" }, { "TZ", "UTC" }, { "PYTHONDONTWRITEBYTECODE", "1" },
 		{ "FAULTLINE_HOME", scratch_text("%s/home", root) }, { VIRTUAL_BEGAN_ENV, getenv(VIRTUAL_BEGAN_ENV) },
 		{ "LOCALDOMAIN", "" },  /* keeps glibc from asking the machine's nscd */
 	};
 	struct rlimit limit;
 
 	if (isolated)
-		enter_mounts(p);
+		enter_mounts(host);
 	clearenv();
 	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
 		setenv(fixed[i][0], fixed[i][1], 1);
@@ -391,20 +378,28 @@ void isolation_enter(void *party)
 
 /* --- A power cut --- */
 
-static void undo_inside(void *party)
-{
-	struct party *p = party;
+struct power_cut {
+	const struct isolation_host *host;
+	const char *journal;
+	isolation_undo *undo;
+	void *with;
+};
 
-	enter_mounts(p);
-	p->journal = scratch_text("%s%s", root, strrchr(p->journal, '/'));
-	_exit(party_lose_unsynced(p));
+static void undo_inside(void *power_cut)
+{
+	const struct power_cut *cut = power_cut;
+
+	enter_mounts(cut->host);
+	_exit(cut->undo(cut->with, scratch_text("%s%s", root, strrchr(cut->journal, '/'))));
 }
 
-int isolation_power_cut(struct party *p)
+int isolation_power_cut(const struct isolation_host *host, const char *journal, isolation_undo *undo, void *with)
 {
-	int why = !p->journal ? 0 : isolated ? in_child(undo_inside, p) : party_lose_unsynced(p);
+	int why = 0;
 
+	if (journal)
+		why = isolated ? in_child(undo_inside, &(struct power_cut){ host, journal, undo, with }) : undo(with, journal);
 	for (int i = 0; isolated && i < IN_MEMORY; i++)
-		scratch_remove_tree(scratch_path(own(p, i)));
+		scratch_remove_tree(scratch_path(own(host, i)));
 	return why;
 }

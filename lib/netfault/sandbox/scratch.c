@@ -2,7 +2,7 @@
  * scratch: a directory of the run's own, on memory where there is room for that; and what of ours it needs to be seen
  * from there.
  */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/sandbox/scratch.h"
 #include "lib/base/walk.h"
 #include "lib/netfault/evidence/blame.h"
 

@@ -3,7 +3,7 @@
  *
  * A signal that comes just before a read begins to block is seen at the next tick.
  */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/sandbox/signals.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -18,7 +18,7 @@ static void on_signal(int sig)
 {
 	if (sig == SIGALRM)
 		ticks++;
-	else if (came && (ticks - came_at) * LOCKSTEP_TICK_MS >= IMPATIENT_MS)
+	else if (came && (ticks - came_at) * SIGNALS_TICK_MS >= IMPATIENT_MS)
 		again = 1;
 	else if (!came)
 		signals_take(sig);
@@ -33,7 +33,7 @@ void signals_begin(void)
 			sigaction(stop_signals[i], &action, NULL);
 	sigaction(SIGALRM, &action, NULL);
 	signal(SIGPIPE, SIG_IGN);
-	ualarm(LOCKSTEP_TICK_MS * 1000, LOCKSTEP_TICK_MS * 1000);
+	ualarm(SIGNALS_TICK_MS * 1000, SIGNALS_TICK_MS * 1000);
 }
 
 void signals_end(void)

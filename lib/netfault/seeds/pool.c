@@ -8,7 +8,8 @@
 #include "lib/base/write.h"
 #include "lib/base/os/spawn.h"
 #include "lib/core/kit/sort.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/lockstep/observers/spin.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
  *
  * Parallel runs can fail together, so each gets its own directory.  The report copies one of them.
  */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/sandbox/scratch.h"
 #include "lib/netfault/seeds/inside.h"
 
 #include <stdio.h>

@@ -3,16 +3,19 @@
  *
  * The directory has the files that nodes and clients wrote, `trace`, and `output` (netfault's stdout).
  */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/trial/judge.h"
 #include "lib/base/pattern.h"
 #include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/kit/failure.h"
 #include "lib/netfault/keep/keep.h"
+#include "lib/netfault/lockstep/freeze.h"
 #include "lib/netfault/report/report.h"
 #include "lib/base/os/shell.h"
 #include "lib/base/os/spawn.h"
 #include "lib/base/os/script.h"
 #include "lib/base/write.h"
+#include "lib/netfault/sandbox/scratch.h"
+#include "lib/netfault/sandbox/signals.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -191,7 +194,7 @@ static void put_verdict(struct report *r, const struct net_options *o, char *jud
 	const char *last = NULL;
 
 	buf_printf(&r->verdict, "seed %ju %s", (uintmax_t)o->faults.model.seed,
-		   r->failed ? "fails: " : lockstep_was_frozen() ? "was stopped by --stop" : "passes");
+		   r->failed ? "fails: " : freeze_has_happened() ? "was stopped by --stop" : "passes");
 	if (!r->failed)
 		return;
 	for (const char *line; f->source == FAILURE_JUDGE && (line = strsep(&judge_output, "\n"));)
@@ -229,7 +232,7 @@ static bool is_kept(const struct net_options *o, enum exit_status status)
 {
 	if (failure_is_staged())
 		return status == EXIT_NO && !signals_came();
-	return o->trial.keep && (o->trial.over.judge ? status != EXIT_USAGE : !signals_came() || lockstep_was_frozen());
+	return o->trial.keep && (o->trial.over.judge ? status != EXIT_USAGE : !signals_came() || freeze_has_happened());
 }
 
 static enum exit_status keep_run(const struct net_options *o, const struct input *input, enum exit_status status,
@@ -257,7 +260,7 @@ enum exit_status judge_all(const struct net_options *o, const struct input *inpu
 	/* What a client recorded before it was cut off can already prove a violation. */
 	const bool judged = status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF;
 
-	if (o->trial.judge && judged && !signals_came() && !lockstep_was_frozen()) {
+	if (o->trial.judge && judged && !signals_came() && !freeze_has_happened()) {
 		enum exit_status verdict = judge(o, directory, &output);
 
 		status = verdict == EXIT_DONE ? status : verdict;

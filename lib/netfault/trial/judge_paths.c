@@ -5,9 +5,11 @@
  * an earlier run, which would pass a run that has written none.  The arguments of grep, echo and similar commands stay
  * as they are, because `! grep -q server.py log` must search for that very text.
  */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/trial/judge.h"
 #include "lib/base/pattern.h"
+#include "lib/netfault/sandbox/scratch.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

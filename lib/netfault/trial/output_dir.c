@@ -7,7 +7,7 @@
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/netfault/evidence/blame.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/sandbox/scratch.h"
 #include "lib/netfault/keep/ledger.h"
 #include "lib/netfault/evidence/words.h"
 #include "lib/netfault/trial/inside.h"
@@ -112,7 +112,8 @@ void output_dir_open(struct trial *t)
 	blame_watch(t->directory, "give --keep a directory with more room");
 	t->history = path_of(t->directory, "history");
 	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
-	kept |= t->net.faults.model.nemesis || t->net.faults.model.order_count || t->net.faults.model.settings.set || t->net.faults.replay;
+	kept |= t->net.faults.model.nemesis || t->net.faults.model.order_count || t->net.faults.model.settings.set ||
+		t->net.faults.replay;
 	t->trace = kept ? path_of(t->directory, "trace") : must_strdup(nothing);
 }
 

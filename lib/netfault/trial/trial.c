@@ -5,9 +5,12 @@
 #include "lib/base/visible.h"
 #include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/kit/failure.h"
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/turn/input.h"
 #include "lib/netfault/realtime/net.h"
+#include "lib/netfault/sandbox/scratch.h"
+#include "lib/netfault/sandbox/signals.h"
 #include "lib/netfault/trial/inside.h"
+#include "lib/netfault/trial/virtual.h"
 
 #include <fcntl.h>
 #include <errno.h>
@@ -265,8 +268,8 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 			  (uintmax_t)t.options.clients, t.options.nodes, MAELSTROM_CLIENTS_MAX);
 	t.options.node = nodes;
 	t.options.seed = o->faults.model.seed;
-	t.options.faultless = !o->faults.model.nemesis && !o->faults.model.order_count && !o->faults.model.clients && !o->real_time.listens &&
-			    !o->faults.replay && !o->cluster.restart;
+	t.options.faultless = !o->faults.model.nemesis && !o->faults.model.order_count && !o->faults.model.clients &&
+			      !o->real_time.listens && !o->faults.replay && !o->cluster.restart;
 	t.report.virtual_time = o->lockstep;
 	running = &t;
 	atexit(discard_unless_started);
@@ -283,7 +286,7 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	o->cluster.workload = t.workload = maelstrom_new(&t.options);
 	o->trial.again = o->trial.twice ? maelstrom_new(&t.options) : NULL;
 	o->trial.over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : NULL, &t };
-	status = o->lockstep ? lockstep_run(o) : net_run(o);
+	status = o->lockstep ? virtual_run(o) : net_run(o);
 	maelstrom_free(o->cluster.workload);
 	maelstrom_free(o->trial.again);
 	report_release(&t.report);

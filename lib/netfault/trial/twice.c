@@ -1,7 +1,10 @@
 /* twice: the same run two times: is it one?  Their traces, line by line, say. */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/trial/twice.h"
+#include "lib/base/err.h"
 #include "lib/base/os/difference.h"
+#include "lib/format/trace/trace.h"
 #include "lib/netfault/kit/failure.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -43,7 +43,8 @@ static int open_router(void **state)
 	node[0].name = names[0];
 	node[1].name = names[1];
 	options = (struct net_options){
-		.topology.node = node, .topology.nodes = 2, .queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model = { .calm_ns = FAULT_NEVER },
+		.topology = { .node = node, .nodes = 2 },
+		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model = { .calm_ns = FAULT_NEVER },
 	};
 	run = (struct run){ .options = &options, .quiet = true };
 	cluster_open(&cluster, &run, (struct engine){ 0 });

@@ -1,7 +1,8 @@
 /* tags=tool:netfault,tier:quick */
 /* lockstep: clocks that are not right and the order of what parties do next, against what they have to be. */
 #include "lib/core/kit/splitmix.h"
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/process/clock.h"
+#include "lib/netfault/lockstep/turn/timetable.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -68,26 +69,15 @@ static void it_is_woken_when_its_clock_shows_that_and_not_before(void **state)
 
 enum { PARTIES = 100, STEPS = 20000 };
 
-/* Puts `count` parties into the heap, with nothing to do. */
-static void fill(struct lockstep *l, struct party *all, size_t count)
-{
-	l->parties = count;
-	l->heap = test_calloc(count, sizeof(*l->heap));
-	for (size_t i = 0; i < count; i++) {
-		all[i] = (struct party){ .l = l, .due_ns = FAULT_NEVER, .place = i };
-		l->heap[i] = &all[i];
-	}
-}
-
-static struct party *heap_first(const struct lockstep *l)
+static struct timetable_entry *heap_first(const struct timetable *l)
 {
 	return l->heap[0]->due_ns == FAULT_NEVER ? NULL : l->heap[0];
 }
 
 /* The first by time, and by who was put there first. */
-static struct party *first_of(struct party *all)
+static struct timetable_entry *first_of(struct timetable_entry *all)
 {
-	struct party *first = NULL;
+	struct timetable_entry *first = NULL;
 
 	for (size_t i = 0; i < PARTIES; i++)
 		if (all[i].due_ns != FAULT_NEVER && (!first || all[i].due_ns < first->due_ns ||
@@ -98,39 +88,39 @@ static struct party *first_of(struct party *all)
 
 static void the_heap_has_the_earliest_first_and_of_those_the_one_that_came_first(void **state)
 {
-	struct lockstep l = { .run.now_ns = 0 };
-	struct party all[PARTIES];
+	struct timetable l;
+	uint64_t now_ns = 0;
 	uint64_t s = 2;
 
 	(void)state;
-	fill(&l, all, PARTIES);
+	timetable_init(&l, PARTIES);
 	for (int i = 0; i < STEPS; i++) {
-		struct party *p = &all[draw(&s) % PARTIES];
+		struct timetable_entry *p = &l.entry[draw(&s) % PARTIES];
 
-		heap_set(&l, p, draw(&s) % 4 ? l.run.now_ns + draw(&s) % 50 : FAULT_NEVER);
-		assert_ptr_equal(heap_first(&l), first_of(all));
+		timetable_set(&l, p->index, draw(&s) % 4 ? now_ns + draw(&s) % 50 : FAULT_NEVER, now_ns);
+		assert_ptr_equal(heap_first(&l), first_of(l.entry));
 		if (draw(&s) % 3 == 0 && heap_first(&l)) {
-			l.run.now_ns = heap_first(&l)->due_ns;
-			heap_set(&l, heap_first(&l), FAULT_NEVER);
-			assert_ptr_equal(heap_first(&l), first_of(all));
+			now_ns = heap_first(&l)->due_ns;
+			timetable_set(&l, heap_first(&l)->index, FAULT_NEVER, now_ns);
+			assert_ptr_equal(heap_first(&l), first_of(l.entry));
 		}
 	}
-	test_free(l.heap);
+	timetable_release(&l);
 }
 
 static void one_that_is_always_due_lets_the_others_come_first(void **state)
 {
-	struct lockstep l = { .run.now_ns = 7 };
-	struct party all[2];
+	struct timetable l;
+	uint64_t now_ns = 7;
 
 	(void)state;
-	fill(&l, all, 2);
-	heap_set(&l, &all[0], 7);
-	heap_set(&l, &all[1], 7);
-	assert_ptr_equal(heap_first(&l), &all[0]);
-	heap_set(&l, &all[0], 7);
-	assert_ptr_equal(heap_first(&l), &all[1]);
-	test_free(l.heap);
+	timetable_init(&l, 2);
+	timetable_set(&l, 0, 7, now_ns);
+	timetable_set(&l, 1, 7, now_ns);
+	assert_ptr_equal(heap_first(&l), &l.entry[0]);
+	timetable_set(&l, 0, 7, now_ns);
+	assert_ptr_equal(heap_first(&l), &l.entry[1]);
+	timetable_release(&l);
 }
 
 int main(void)

@@ -49,7 +49,8 @@ static int open_router(void **state)
 	static char names[NODES][3] = { "n1", "n2", "n3" }, client_label[] = "client", other_label[] = "other";
 
 	options = (struct net_options){
-		.topology.node = node, .topology.nodes = NODES, .queue_bytes_max = 1 << 20, .topology.members = "n1,n2", .until_ns = FAULT_NEVER,
+		.topology = { .node = node, .nodes = NODES, .members = "n1,n2" },
+		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER,
 		.faults.model = { .calm_ns = FAULT_NEVER },
 	};
 	if (*state)

@@ -131,7 +131,8 @@ static struct world *open_world(const char *trace, uint64_t seed)
 		peer[i] = (struct net_peer){ .name = (char *)(uintptr_t)server_name[NODES + i], .group = i == PEERS - 1 };
 	group = (struct net_group){ .name = (char *)(uintptr_t)"a", .count = 2 };
 	*options = (struct net_options){
-		.topology.node = node, .topology.nodes = NODES, .topology.peer = peer, .topology.peers = PEERS, .topology.group = &group, .topology.groups = 1, .faults.trace = trace,
+		.topology = { .node = node, .nodes = NODES, .peer = peer, .peers = PEERS, .group = &group, .groups = 1 },
+		.faults.trace = trace,
 		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model.calm_ns = FAULT_NEVER,
 	};
 	world->random = seed;
@@ -139,7 +140,8 @@ static struct world *open_world(const char *trace, uint64_t seed)
 	cluster_open(&world->cluster, &world->run, (struct engine){ 0 });
 	for (size_t i = 0; i < SERVERS; i++) {
 		world->end[i].end = (struct router_end){
-			.ops = &ops, .role = i < NODES ? ROUTER_NODE : ROUTER_PEER, .name = server_name[i], .is_group = i == SERVERS - 1, .up = true,
+			.ops = &ops, .role = i < NODES ? ROUTER_NODE : ROUTER_PEER, .name = server_name[i],
+			.is_group = i == SERVERS - 1, .up = true,
 		};
 		if (i < NODES)
 			members_register(&world->cluster.members, &world->end[i].end, must_calloc(1, sizeof(char *)), NULL);

@@ -1,6 +1,7 @@
 /* census: see census.h */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/observers/census.h"
 #include "lib/netfault/kit/failure.h"
+#include "lib/netfault/sandbox/scratch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +14,11 @@ enum { TYPE, F, VALUE, TIME, FIELDS };
 
 /* --- During the run --- */
 
-void census_open(struct lockstep *l)
+void census_open(struct census *c, const struct processes *all)
 {
-	if (l->options->virtual_time.hosts && l->directory && failure_is_wanted() && !l->run.quiet)
-		l->census.history = scratch_text("%s/history", l->directory);
+	*c = (struct census){ .all = all, .exchanged_data = must_calloc(all->nodes, sizeof(bool)) };
+	if (c->all->run->options->virtual_time.hosts && c->all->directory && failure_is_wanted() && !c->all->run->quiet)
+		c->history = scratch_text("%s/history", c->all->directory);
 }
 
 /* Whether a restart is a fault depends on its nodes, so census_restart counts it. */
@@ -38,24 +40,22 @@ void census_restart(struct census *c, const struct fault_order *o)
 }
 
 /* The fault net still lists the pause of a node that has been restarted, so the nodes' own states count for pauses. */
-static bool is_fault_in_force(const struct lockstep *l)
+static bool is_fault_in_force(const struct census *c)
 {
 	struct fault_out in_force;
 
-	fault_net_in_force(l->cluster.network.traffic->net, l->run.now_ns - l->cluster.faults.origin_ns, &in_force);
+	fault_net_in_force(c->all->cluster->network.traffic->net, c->all->run->now_ns - c->all->cluster->faults.origin_ns, &in_force);
 	for (size_t i = 0; i < in_force.count; i++)
 		if (in_force.orders[i].kind != FAULT_ORDER_PAUSE)
 			return true;
-	for (size_t i = 0; i < l->nodes; i++)
-		if (l->party[i].paused)
+	for (size_t i = 0; i < c->all->nodes; i++)
+		if (c->all->process[i].paused)
 			return true;
 	return false;
 }
 
-void census_faults(void *owner, const struct fault_out *applied)
+void census_faults(struct census *c, const struct fault_out *applied)
 {
-	struct lockstep *l = owner;
-	struct census *c = &l->census;
 	const uint64_t faults_before = c->faults;
 	struct stat st;
 
@@ -70,23 +70,23 @@ void census_faults(void *owner, const struct fault_out *applied)
 		return;
 	MUST_RESERVE(c->change, c->room, c->changes + 1);
 	c->change[c->changes++] = (struct census_change){
-		.at_ns = l->run.now_ns, .in_force = is_fault_in_force(l),
+		.at_ns = c->all->run->now_ns, .in_force = is_fault_in_force(c),
 		.history_bytes = stat(c->history, &st) ? 0 : (uint64_t)st.st_size,
 	};
 	if (c->faults > faults_before)
 		c->changes_to_last_start = c->changes;
 }
 
-void census_packet(struct party *from, struct party *to, const char *line, size_t len)
+void census_packet(struct census *c, const struct router_end *from, const struct router_end *to, const char *line, size_t len)
 {
 	static const char payload[] = ",\"data\":";
 
-	if (!to->l->census.history || !from || from->end.role != ROUTER_NODE || to->end.role != ROUTER_NODE)
+	if (!c->history || !from || from->role != ROUTER_NODE || to->role != ROUTER_NODE)
 		return;
-	if (from->exchanged_data && to->exchanged_data)
+	if (c->exchanged_data[from->index] && c->exchanged_data[to->index])
 		return;
 	if (memmem(line, len, payload, strlen(payload)))
-		from->exchanged_data = to->exchanged_data = true;
+		c->exchanged_data[from->index] = c->exchanged_data[to->index] = true;
 }
 
 /* --- The history --- */
@@ -114,14 +114,13 @@ static bool is_write(const struct wire_value *field)
 }
 
 /* Returns the number of changes that precede a completion, whose line starts at this offset of the history. */
-static size_t changes_before(const struct lockstep *l, const struct wire_value *time, uint64_t offset)
+static size_t changes_before(const struct census *c, const struct wire_value *time, uint64_t offset)
 {
-	const struct census *c = &l->census;
 	size_t low = 0, high = c->changes;
 	uint64_t time_ns;
 	/* A host can be slightly ahead of the network. */
 	const bool timed = wire_u64(time, &time_ns) && time_ns >= MONOTONIC_START_NS &&
-			   time_ns - MONOTONIC_START_NS <= 2 * l->run.now_ns;
+			   time_ns - MONOTONIC_START_NS <= 2 * c->all->run->now_ns;
 
 	while (low < high) {
 		const size_t middle = (low + high) / 2;
@@ -135,9 +134,8 @@ static size_t changes_before(const struct lockstep *l, const struct wire_value *
 	return low;
 }
 
-static void count_line(const struct lockstep *l, struct coverage *found, struct wire_text line, uint64_t offset)
+static void count_line(const struct census *c, struct coverage *found, struct wire_text line, uint64_t offset)
 {
-	const struct census *c = &l->census;
 	struct wire_value field[FIELDS];
 	struct json_scan error;
 	size_t changes;
@@ -148,7 +146,7 @@ static void count_line(const struct lockstep *l, struct coverage *found, struct 
 	found->has_history |= field[TYPE].kind == WIRE_STRING;
 	if (!wire_is(&field[TYPE], "ok"))
 		return;
-	changes = changes_before(l, &field[TIME], offset);
+	changes = changes_before(c, &field[TIME], offset);
 	if (!changes)
 		found->succeeded[COVERAGE_BEFORE]++;
 	else if (c->change[changes - 1].in_force)
@@ -158,7 +156,7 @@ static void count_line(const struct lockstep *l, struct coverage *found, struct 
 	found->write_before_fault |= changes < c->changes_to_last_start && is_write(field);
 }
 
-static void count_operations(const struct lockstep *l, struct coverage *found)
+static void count_operations(const struct census *c, struct coverage *found)
 {
 	struct stat st;
 	FILE *history;
@@ -167,25 +165,25 @@ static void count_operations(const struct lockstep *l, struct coverage *found)
 	uint64_t offset = 0;
 
 	/* Opening a FIFO would block. */
-	if (stat(l->census.history, &st) || !S_ISREG(st.st_mode) || !(history = fopen(l->census.history, "re")))
+	if (stat(c->history, &st) || !S_ISREG(st.st_mode) || !(history = fopen(c->history, "re")))
 		return;
 	for (ssize_t len; (len = getline(&text, &room, history)) > 0; offset += (uint64_t)len)
-		count_line(l, found, (struct wire_text){ text, strcspn(text, "\r\n") }, offset);
+		count_line(c, found, (struct wire_text){ text, strcspn(text, "\r\n") }, offset);
 	free(text);
 	fclose(history);
 }
 
-static void find_silent_node(const struct lockstep *l, struct coverage *found)
+static void find_silent_node(const struct census *c, struct coverage *found)
 {
-	for (size_t i = 0; l->nodes > 1 && i < l->nodes && !*found->silent_node; i++)
-		if (!l->party[i].exchanged_data)
-			snprintf(found->silent_node, sizeof(found->silent_node), "%s", l->party[i].end.name);
+	for (size_t i = 0; c->all->nodes > 1 && i < c->all->nodes && !*found->silent_node; i++)
+		if (!c->exchanged_data[i])
+			snprintf(found->silent_node, sizeof(found->silent_node), "%s", c->all->process[i].end->name);
 }
 
-static bool is_failed_flush_untested(const struct lockstep *l)
+static bool is_failed_flush_untested(const struct disks *disks)
 {
-	for (size_t i = 0; i < l->nodes && !l->census.crash_after_flush_error; i++)
-		if (l->party[i].saw_flush_error)
+	for (size_t i = 0; i < disks->all->nodes && !disks->crash_after_flush_error; i++)
+		if (disks->disk[i].saw_flush_error)
 			return true;
 	return false;
 }
@@ -201,18 +199,19 @@ static bool plans_fault(const struct fault_options *o)
 	return false;
 }
 
-void census_close(struct lockstep *l)
+void census_close(struct census *c, const struct disks *disks, const struct point_kinds *kinds)
 {
 	struct coverage found = {
-		.measured = true, .faults = l->census.faults, .has_plan = plans_fault(&l->options->faults.model),
-		.disk_exits = l->census.disk_exits, .failed_flush_untested = is_failed_flush_untested(l),
+		.measured = true, .faults = c->faults, .has_plan = plans_fault(&c->all->run->options->faults.model),
+		.disk_exits = disks->excused_exits, .failed_flush_untested = is_failed_flush_untested(disks),
 	};
 
-	if (l->census.history && l->run.status == EXIT_DONE) {
-		count_operations(l, &found);
-		find_silent_node(l, &found);
-		kinds_list(&l->points.kinds, &found);
+	if (c->history && c->all->run->status == EXIT_DONE) {
+		count_operations(c, &found);
+		find_silent_node(c, &found);
+		kinds_list(kinds, &found);
 		failure_record()->coverage = found;
 	}
-	free(l->census.change);
+	free(c->change);
+	free(c->exchanged_data);
 }

@@ -8,10 +8,8 @@
 #ifndef LOCKSTEP_CENSUS_H
 #define LOCKSTEP_CENSUS_H
 
-#include "lib/core/fault/fault.h"
-
-struct lockstep;
-struct party;
+#include "lib/netfault/lockstep/process/disk.h"
+#include "lib/netfault/points/kinds.h"
 
 /* A moment at which faults started or ended. */
 struct census_change {
@@ -20,25 +18,25 @@ struct census_change {
 };
 
 struct census {
+	const struct processes *all;
+	bool *exchanged_data;           /* by node: with another node */
 	const char *history;            /* the path; NULL: this run is not measured */
 	struct census_change *change;
 	size_t changes, room;
 	size_t changes_to_last_start;   /* the number of changes up to and including the last fault's start */
 	uint64_t faults;
-	uint64_t disk_exits;            /* servers that were restarted because they exited after a disk error */
-	bool crash_after_flush_error;   /* a node with saw_flush_error has lost power */
 	uint64_t restarts;              /* the orders of census_restart that `faults` does not include yet */
 	const struct fault_order *last_restart;
 };
 
-void census_open(struct lockstep *);
+void census_open(struct census *, const struct processes *);
 /* Call for each running node that an order restarts.  Such an order is one fault, a power failure. */
 void census_restart(struct census *, const struct fault_order *);
-/* The router's call, after it has applied these orders. */
-void census_faults(void *owner, const struct fault_out *);
+/* Call after these orders were applied. */
+void census_faults(struct census *, const struct fault_out *);
 /* Call for each packet that reaches a host. */
-void census_packet(struct party *from, struct party *to, const char *line, size_t len);
+void census_packet(struct census *, const struct router_end *from, const struct router_end *to, const char *line, size_t len);
 /* Call after all hosts have ended.  If the run has passed, puts its coverage into the failure record. */
-void census_close(struct lockstep *);
+void census_close(struct census *, const struct disks *, const struct point_kinds *);
 
 #endif

@@ -1,14 +1,10 @@
-/*
- * spin: finds processes that poll, by virtual time, or that never stop computing, by CPU time.
- *
- * The runs of --seeds share a sparse file with their parent.  It starts with a hint, which the parent prints once.  A
- * seed that reaches the CPU limit then has a slot with a lower limit, which makes its later runs short.
- */
-#include "lib/netfault/lockstep/inside.h"
+/* spin: see spin.h */
+#include "lib/netfault/lockstep/observers/spin.h"
 #include "lib/base/clock.h"
 #include "lib/base/cli/duration.h"
 #include "lib/netfault/kit/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
+#include "lib/netfault/sandbox/signals.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -49,36 +45,36 @@ void spin_print(void)
 	}
 }
 
-static void hint(struct party *p, const char *under_virtual, const char *in_lockstep)
+static void hint(struct spins *spins, const struct process *p, const char *under_virtual, const char *in_lockstep)
 {
 	char text[HINT_BYTES] = "";
 
-	snprintf(text, sizeof(text), "%s %s", p->end.label, p->talk >= 0 ? under_virtual : in_lockstep);
-	p->l->hinted = p->l->hinted || pwrite(shared, text, sizeof(text), 0) > 0;
+	snprintf(text, sizeof(text), "%s %s", p->end->label, p->pipes.talk >= 0 ? under_virtual : in_lockstep);
+	spins->hinted = spins->hinted || pwrite(shared, text, sizeof(text), 0) > 0;
 	spin_print();
 }
 
-void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
+void spin_idle(struct spins *spins, const struct process *p, const struct spin_turn *turn)
 {
-	struct spin *s = &p->spin;
-	const uint64_t most_ns = least(POLLING_MS, ALL_POLLING_MS / (p->member->initialized ? p->l->nodes : 1)) * MS;
+	struct spin *s = &spins->spin[p->index];
+	const uint64_t most_ns = least(POLLING_MS, ALL_POLLING_MS / (p->member->initialized ? p->all->nodes : 1)) * MS;
 	/* More than a slice passes only if simtime skips time for a thread that computes. */
-	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
-	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
+	const uint64_t ran_ns = least(p->time.shown_ns - turn->from_ns, PROCESS_SLICE_NS);
+	const uint64_t wait_ns = later(p->time.wake_shown_ns, p->time.shown_ns) - p->time.shown_ns;
 	/* Only a reply excuses CPU time, or a loop that sends forever would never reach the limit. */
-	const char *reply = p->l->options->virtual_time.hosts ? "\"data\":" : "in_reply_to";
-	const bool replied = p->turn_end && memmem(p->output.at, p->turn_end, reply, strlen(reply));
+	const char *reply = p->run->options->virtual_time.hosts ? "\"data\":" : "in_reply_to";
+	const bool replied = turn->printed && memmem(p->pipes.output.at, turn->printed, reply, strlen(reply));
 
 	if (wait_ns) {
-		p->l->longest_ms = later(p->l->longest_ms, s->used_ms);
+		spins->longest_ms = later(spins->longest_ms, s->used_ms);
 		*s = (struct spin){ .polled_ns = s->polled_ns };
 	}
-	s->excused_ns += (p->turn_end ? 0 : ran_ns) + (s->asked && replied ? REPLY_MS * MS : 0);
-	s->asked = got_line || (s->asked && !replied);
-	s->polled_ns = wait_ns > REST_NS && !p->polls ? 0 : s->polled_ns + (p->talk >= 0 ? ran_ns + wait_ns : WAKE_NS);
-	s->polled_ns -= got_line ? least(s->polled_ns, REST_NS) : 0;
-	if (s->polled_ns > most_ns && p->l->options->virtual_time.look_ns < REST_NS / 2 && !p->l->hinted)
-		hint(p, p->l->options->virtual_time.hosts ?
+	s->excused_ns += (turn->printed ? 0 : ran_ns) + (s->asked && replied ? REPLY_MS * MS : 0);
+	s->asked = turn->got_line || (s->asked && !replied);
+	s->polled_ns = wait_ns > REST_NS && !turn->polls ? 0 : s->polled_ns + (p->pipes.talk >= 0 ? ran_ns + wait_ns : WAKE_NS);
+	s->polled_ns -= turn->got_line ? least(s->polled_ns, REST_NS) : 0;
+	if (s->polled_ns > most_ns && p->run->options->virtual_time.look_ns < REST_NS / 2 && !spins->hinted)
+		hint(spins, p, p->run->options->virtual_time.hosts ?
 		     "polls without waiting, which slows virtual time: turn off busy polling in its settings" :
 		     "polls without waiting, which slows virtual time: use a blocking read, or --look-cost 1ms",
 		     "keeps asking to be woken within 250us, which slows virtual time: send a later \"wake\", or none");
@@ -100,55 +96,56 @@ static uint64_t cpu_ns(pid_t pid)
 	return ns;
 }
 
-void spin_probe(struct lockstep *l)
+void spins_probe(struct spins *spins, uint64_t events)
 {
-	static unsigned last, suspect, hits;
-	struct party *p = &l->party[suspect % l->parties];
+	const struct processes *all = spins->all;
+	struct process *p = &all->process[spins->suspect % all->count];
 	uint64_t ns;
 
-	if (signals_ticks() < last + PROBE_TICKS || l->options->virtual_time.simtime || l->hinted)
+	if (signals_ticks() < spins->probed_tick + PROBE_TICKS || all->run->options->virtual_time.simtime || spins->hinted)
 		return;
-	last = signals_ticks();
-	ns = p->pid && l->numbers / last < SLOW_EVENTS_PER_TICK ? cpu_ns(p->pid) : 0;
+	spins->probed_tick = signals_ticks();
+	ns = p->pid && events / spins->probed_tick < SLOW_EVENTS_PER_TICK ? cpu_ns(p->pid) : 0;
 	if (!ns || usleep(PROBE_US) || cpu_ns(p->pid) < ns + MS) {
-		hits -= hits > 0;
-		suspect++;
-	} else if (++hits > PROBE_HITS) {
-		hint(p, "", "polls or computes between its turns, which is slow: block on stdin, in every thread");
+		spins->hits -= spins->hits > 0;
+		spins->suspect++;
+	} else if (++spins->hits > PROBE_HITS) {
+		hint(spins, p, "", "polls or computes between its turns, which is slow: block on stdin, in every thread");
 	}
 }
 
-static off_t slot(const struct lockstep *l)
+static off_t slot(const struct processes *all)
 {
-	return (off_t)(HINT_BYTES + l->cluster.network.seed % SLOTS * sizeof(uint64_t));
+	return (off_t)(HINT_BYTES + all->cluster->network.seed % SLOTS * sizeof(uint64_t));
 }
 
-void spin_fail(struct party *p)
+void spin_fail(const struct spins *spins, const struct process *p)
 {
-	struct lockstep *l = p->l;
-	const uint64_t again_ms = AGAIN_MS + 2 * l->longest_ms;
+	struct processes *all = p->all;
+	const uint64_t again_ms = AGAIN_MS + 2 * spins->longest_ms;
 	char at[DURATION_BYTES];
 
-	(void)!pwrite(shared, &again_ms, sizeof(again_ms), slot(l));
-	duration_write(at, l->run.now_ns / MS * MS);
-	if (!l->run.quiet)
-		failure_warn(p->end.role == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT, p->end.label,
-			     "%s never stops computing at virtual time %s", p->end.label, at);
-	if (l->options->cluster.workload)
-		maelstrom_failed(l->options->cluster.workload, l->run.now_ns, p->end.name, "never stops computing");
+	(void)!pwrite(shared, &again_ms, sizeof(again_ms), slot(all));
+	duration_write(at, all->run->now_ns / MS * MS);
+	if (!all->run->quiet)
+		failure_warn(p->end->role == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT, p->end->label,
+			     "%s never stops computing at virtual time %s", p->end->label, at);
+	if (all->run->options->cluster.workload)
+		maelstrom_failed(all->run->options->cluster.workload, all->run->now_ns, p->end->name, "never stops computing");
 	kill(-p->pid, SIGKILL);
-	run_stop(&l->run, EXIT_NO);
+	run_stop(all->run, EXIT_NO);
 }
 
-void spin_sample(struct lockstep *l)
+void spins_sample(struct spins *spins)
 {
+	const struct processes *all = spins->all;
 	const char *given = getenv("FAULTLINE_COMPUTE_MS");
 	uint64_t limit_ms = given ? strtoull(given, NULL, 10) : 0, again_ms = 0, all_ms = 0;
 
-	(void)!pread(shared, &again_ms, sizeof(again_ms), slot(l));
+	(void)!pread(shared, &again_ms, sizeof(again_ms), slot(all));
 	limit_ms = limit_ms ? limit_ms : LIMIT_MS;
-	for (struct party *p = l->party; p < l->party + l->parties && !l->run.over; p++) {
-		struct spin *s = &p->spin;
+	for (struct process *p = all->process; p < all->process + all->count && !all->run->over; p++) {
+		struct spin *s = &spins->spin[p->index];
 		const uint64_t ns = p->pid && s->busy ? cpu_ns(p->pid) : 0;
 
 		s->from_ns = s->from_ns ? s->from_ns : ns;
@@ -156,9 +153,19 @@ void spin_sample(struct lockstep *l)
 		/* Nodes that spin take turns, so their times add up.  Nodes that are only starting do not count. */
 		all_ms += p->member->initialized ? s->used_ms : 0;
 		if (s->used_ms > least(limit_ms, again_ms ? again_ms : UINT64_MAX))
-			spin_fail(p);
+			spin_fail(spins, p);
 		else if (s->used_ms && later(s->used_ms, all_ms) > limit_ms / 6)
-			hint(p, "keeps computing without waiting: make each loop block or sleep, in every thread",
+			hint(spins, p, "keeps computing without waiting: make each loop block or sleep, in every thread",
 			     "keeps computing without waiting: end each turn with idle, or use --virtual");
 	}
+}
+
+void spins_init(struct spins *spins, const struct processes *all)
+{
+	*spins = (struct spins){ .all = all, .spin = must_calloc(all->count, sizeof(*spins->spin)) };
+}
+
+void spins_release(struct spins *spins)
+{
+	free(spins->spin);
 }

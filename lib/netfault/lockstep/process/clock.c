@@ -1,5 +1,5 @@
 /* clock: a node's clock that is not right, and when it shows what. */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/process/clock.h"
 
 /* How far it runs from what it was set to; a double is exact for the first 104 days. */
 static double gone(const struct clock *c, uint64_t at_ns)
@@ -40,23 +40,23 @@ uint64_t clock_when(const struct clock *c, uint64_t shown_ns)
 }
 
 /* A node in lockstep has only one clock, so the offset moves that. */
-bool clock_skew(struct party *p, int64_t offset_ns, double drift)
+bool clock_skew(struct process_time *p, const struct run *run, int64_t offset_ns, double drift)
 {
-	const uint64_t now_ns = p->l->run.now_ns;
+	const uint64_t now_ns = run->now_ns;
 	const int64_t drifted_ns = (int64_t)(clock_shows(&p->clock, now_ns) - now_ns), old_step_ns = p->step_ns;
 
-	if (p->journal)
+	if (p->keeps_past)
 		buf_add(&p->past_clocks, &p->clock, sizeof(p->clock));
-	p->clock = (struct clock){ now_ns, p->l->options->virtual_time.simtime ? drifted_ns : offset_ns, drift };
+	p->clock = (struct clock){ now_ns, run->options->virtual_time.simtime ? drifted_ns : offset_ns, drift };
 	p->step_ns = offset_ns - p->clock.offset_ns;
 	return p->step_ns != old_step_ns;
 }
 
-uint64_t clock_past_time(const struct party *p, uint64_t shown_ns)
+uint64_t clock_past_time(const struct process_time *p, const struct run *run, uint64_t shown_ns)
 {
 	const struct clock *past = (const struct clock *)(const void *)p->past_clocks.at, *then = &p->clock;
 
 	for (size_t i = p->past_clocks.len / sizeof(*past); i > 0 && shown_ns < clock_shows(then, then->from_ns); i--)
 		then = &past[i - 1];
-	return least(clock_when(then, shown_ns), p->l->run.now_ns);
+	return least(clock_when(then, shown_ns), run->now_ns);
 }

@@ -1,11 +1,7 @@
-/*
- * pipe: bytes to and from the process that acts.
- *
- * It is read by a read that blocks, as that is the quickest where a process answers soon; only where it does not, or
- * where a line was more than its pipe holds, all its pipes are polled.
- */
-#include "lib/netfault/lockstep/inside.h"
+/* pipe: see pipe.h */
+#include "lib/netfault/lockstep/process/pipe.h"
 #include "lib/base/write.h"
+#include "lib/netfault/sandbox/signals.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +13,7 @@
 enum {
 	READ_BYTES = 1 << 14,           /* at least, at once */
 	KEEP_BYTES = 1 << 16,           /* of memory, after a long line */
+	STDERR_BYTES_MAX = 1 << 20,     /* per call, because a leftover child may write for ever */
 };
 
 bool pipe_may_retry(int why)
@@ -25,13 +22,13 @@ bool pipe_may_retry(int why)
 }
 
 /* What waits, as far as it goes.  Where nobody reads it any more it goes nowhere: the end of the output tells of that. */
-static void flush(struct party *p)
+static void flush(struct pipes *p)
 {
 	if (write_buf(p->in, &p->input) || errno != EAGAIN)
 		buf_clear(&p->input, KEEP_BYTES);
 }
 
-void pipe_put(struct party *p, const char *head, size_t head_len, const char *line, size_t len)
+void pipe_put(struct pipes *p, const char *head, size_t head_len, const char *line, size_t len)
 {
 	struct iovec piece[2] = {
 		{ .iov_base = (void *)(uintptr_t)head, .iov_len = head_len },
@@ -53,7 +50,7 @@ void pipe_put(struct party *p, const char *head, size_t head_len, const char *li
 	buf_add(&p->input, line + done, len + 1 - done);
 }
 
-ssize_t pipe_read(struct party *p)
+ssize_t pipe_read(struct pipes *p)
 {
 	size_t room = p->output.len > READ_BYTES ? p->output.len : READ_BYTES;
 	ssize_t got = read(p->out, buf_room(&p->output, room), room);
@@ -63,7 +60,7 @@ ssize_t pipe_read(struct party *p)
 	return got;
 }
 
-void pipe_block(struct party *p, bool blocks)
+void pipe_block(struct pipes *p, bool blocks)
 {
 	if (blocks == p->blocks)
 		return;
@@ -71,15 +68,15 @@ void pipe_block(struct party *p, bool blocks)
 	p->blocks = blocks;
 }
 
-void pipe_drain(struct party *p)
+void pipe_drain(struct pipes *p)
 {
 	pipe_block(p, false);
 	/* A short read has emptied the pipe.  The limit stops a leftover child that prints without end. */
-	while (p->output.len <= LOCKSTEP_TURN_BYTES_MAX && pipe_read(p) >= READ_BYTES)
+	while (p->output.len <= PIPE_OUTPUT_BYTES_MAX && pipe_read(p) >= READ_BYTES)
 		;
 }
 
-void pipe_any(struct party *p, int fd)
+void pipe_wait(struct pipes *p, int fd)
 {
 	struct pollfd all[] = {
 		{ .fd = p->out, .events = POLLIN },
@@ -89,12 +86,46 @@ void pipe_any(struct party *p, int fd)
 	};
 	int logged;
 
-	if (poll(all, sizeof(all) / sizeof(*all), LOCKSTEP_TICK_MS) <= 0)
+	if (poll(all, sizeof(all) / sizeof(*all), SIGNALS_TICK_MS) <= 0)
 		return;
 	/* The process may have been waiting for room for its log. */
 	p->fills |= all[1].revents && !ioctl(p->err, FIONREAD, &logged) && logged >= READ_BYTES;
 	if (all[1].revents)
-		process_words(p);
+		pipe_read_stderr(p);
 	if (all[2].revents)
 		flush(p);
+}
+
+void pipe_read_stderr(struct pipes *p)
+{
+	words_drain(&p->words, p->err, STDERR_BYTES_MAX);
+}
+
+void pipes_open(struct pipes *p, const struct spawned *s, int talk, const char *name)
+{
+	p->in = s->in;
+	p->out = s->out;
+	p->err = s->err;
+	p->talk = talk;
+	fcntl(p->in, F_SETFL, O_WRONLY | O_NONBLOCK);
+	fcntl(p->err, F_SETFL, O_RDONLY | O_NONBLOCK);
+	p->words.name = name;
+	p->blocks = true;
+}
+
+void pipe_close(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+	*fd = -1;
+}
+
+void pipes_close(struct pipes *p)
+{
+	pipe_close(&p->in);
+	pipe_close(&p->out);
+	pipe_close(&p->err);
+	pipe_close(&p->talk);
+	buf_release(&p->input);
+	buf_release(&p->output);
 }

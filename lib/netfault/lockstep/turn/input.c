@@ -3,13 +3,13 @@
  *
  * A line is sent at its `at`, or at time 0 where it has none; those of one time in the order they came in.
  */
-#include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/turn/input.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { READ_BYTES = 1 << 16 };
+enum { READ_BYTES = 1 << 16, INPUT_BYTES_MAX = 1 << 30 };
 
 static void read_all(struct buf *b)
 {
@@ -23,8 +23,8 @@ static void read_all(struct buf *b)
 		if (!got)
 			break;
 		b->len += (size_t)got;
-		if (b->len > LOCKSTEP_INPUT_BYTES_MAX)
-			die(EXIT_DATA, "stdin has more than %d MiB", LOCKSTEP_INPUT_BYTES_MAX >> 20);
+		if (b->len > INPUT_BYTES_MAX)
+			die(EXIT_DATA, "stdin has more than %d MiB", INPUT_BYTES_MAX >> 20);
 	}
 	if (b->len && b->at[b->len - 1] != '\n')
 		buf_putc(b, '\n');

@@ -1,43 +1,63 @@
-/*
- * turn: a process is handed a line, and waited for until it says that it is done.
- *
- * One that speaks lockstep says so by a line, the last one that it prints.  One under `virtual` says so on a socket,
- * and then what it printed is in its pipe.
- */
-#include "lib/netfault/lockstep/inside.h"
-#include "lib/format/virtual.h"
+/* turn: see turn.h */
+#include "lib/netfault/lockstep/turn/turn.h"
+#include "lib/netfault/evidence/blame.h"
+#include "lib/netfault/sandbox/signals.h"
 
+#include <assert.h>
 #include <errno.h>
-#include <string.h>
 #include <sys/socket.h>
 
-enum { KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10, FILLS_BYTES = 1 << 15 };
+enum {
+	KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10, FILLS_BYTES = 1 << 15,
+	SILENT_MS = 30000,              /* of real time, for a turn that uses no CPU time */
+	FLUSH_TICKS = 10,               /* between flushes of the trace */
+};
+
+/* --- Real time --- */
+
+void turns_tick(struct turns *turns)
+{
+	const struct run *run = turns->cluster->run;
+	const struct net_over *over = &run->options->trial.over;
+
+	if (turns->ticks == signals_ticks())
+		return;
+	turns->ticks = signals_ticks();
+	spins_sample(&turns->observers->spins);
+	blame_sample();
+	console_flush(turns->console);
+	if (turns->ticks % FLUSH_TICKS == 0)
+		network_flush(&turns->cluster->network);
+	if (over->show)
+		over->show(over->what, run->now_ns);
+}
 
 /* Returns false if the wait for a turn that began at this tick must end, because of a signal or a limit. */
-static bool goes_on(struct party *p, unsigned began)
+static bool keep_waiting(struct turn *t, unsigned began)
 {
-	struct lockstep *l = p->l;
-	const bool floods = p->output.len > LOCKSTEP_TURN_BYTES_MAX;
+	struct process *p = t->process;
+	const struct spins *spins = &t->turns->observers->spins;
+	const bool floods = p->pipes.output.len > PIPE_OUTPUT_BYTES_MAX;
 
-	run_tick(l);
-	if (floods && !l->run.over && (p->talk >= 0 || p->member->initialized))
-		spin_fail(p);
-	if (signals_came() || l->run.over)
+	turns_tick(t->turns);
+	if (floods && !p->run->over && (p->pipes.talk >= 0 || p->member->initialized))
+		spin_fail(spins, p);
+	if (signals_came() || p->run->over)
 		return false;
 	/* A process that gets a tenth of a CPU reaches the limit on CPU time first. */
-	if (!floods && (signals_ticks() - began) * LOCKSTEP_TICK_MS < LOCKSTEP_SILENT_MS + 10 * p->spin.used_ms)
+	if (!floods && (signals_ticks() - began) * SIGNALS_TICK_MS < SILENT_MS + 10 * spins->spin[p->index].used_ms)
 		return true;
 	if (floods)
-		run_warn(&l->run, "%s prints more than %d MiB in one turn: end each turn with an idle message", p->end.label,
-			    LOCKSTEP_TURN_BYTES_MAX >> 20);
+		run_warn(p->run, "%s prints more than %d MiB in one turn: end each turn with an idle message", p->end->label,
+			 PIPE_OUTPUT_BYTES_MAX >> 20);
 	else
-		run_warn(&l->run, "%s %s", p->end.label, p->talk >= 0 ? "is blocked outside of the run" :
-			    "sends no idle message: a program without lockstep support needs --virtual");
-	run_stop(&l->run, EXIT_SYSTEM);
+		run_warn(p->run, "%s %s", p->end->label, p->pipes.talk >= 0 ? "is blocked outside of the run" :
+			 "sends no idle message: a program without lockstep support needs --virtual");
+	run_stop(p->run, EXIT_SYSTEM);
 	return false;
 }
 
-/* --- By lines --- */
+/* --- Programs with lockstep support --- */
 
 static bool is_space(char c)
 {
@@ -51,8 +71,8 @@ static const char *back_over_space(const char *p)
 	return p;
 }
 
-/* The line without its member `at`, in l->without: with the comma behind it, or where it is the last, before it. */
-static void take_out(struct lockstep *l, const char *line, size_t len, const struct wire_text value)
+/* Copies the line without the field that has this value, and without one adjacent comma. */
+static void copy_without_field(struct buf *copy, const char *line, size_t len, const struct wire_text value)
 {
 	const char *end = line + len, *next = value.p + value.len, *begin = back_over_space(value.p) - 1;
 
@@ -64,53 +84,56 @@ static void take_out(struct lockstep *l, const char *line, size_t len, const str
 		next++;
 	else if (*(back_over_space(begin) - 1) == ',')
 		begin = back_over_space(begin) - 1;
-	buf_clear(&l->without, KEEP_BYTES);
-	buf_add(&l->without, line, (size_t)(begin - line));
-	buf_add(&l->without, next, (size_t)(end - next));
-	buf_putc(&l->without, '\n');
+	buf_clear(copy, KEEP_BYTES);
+	buf_add(copy, line, (size_t)(begin - line));
+	buf_add(copy, next, (size_t)(end - next));
+	buf_putc(copy, '\n');
 }
 
-/* The time as the first member of the line's object; one that is there already goes. */
-static void put_stamped(struct party *p, const char *line, size_t len)
+/* Writes the line with the time as its first field, which replaces an existing `at`. */
+static void put_stamped(struct turn *t, const char *line, size_t len)
 {
-	struct buf *b = &p->l->line;
+	struct process *p = t->process;
+	struct buf *b = &t->turns->head;
 	struct wire_line parsed;
 	size_t next = 1;
 
 	for (; len && is_space(*line); len--)
 		line++;
 	if (!len || *line != '{') {
-		pipe_put(p, "", 0, line, len);
+		pipe_put(&p->pipes, "", 0, line, len);
 		return;
 	}
 	if (memmem(line, len, "\"at\"", 4) && !wire_parse(&parsed, line, len) && parsed.at.kind != WIRE_ABSENT) {
-		take_out(p->l, line, len, parsed.at.json);
-		line = p->l->without.at;
-		len = p->l->without.len - 1;
+		copy_without_field(&t->turns->unstamped, line, len, parsed.at.json);
+		line = t->turns->unstamped.at;
+		len = t->turns->unstamped.len - 1;
 	}
 	while (next < len && is_space(line[next]))
 		next++;
 	buf_clear(b, KEEP_BYTES);
 	buf_puts(b, "{\"at\":");
-	buf_u64(b, p->shown_ns);
+	buf_u64(b, p->time.shown_ns);
 	if (next < len && line[next] != '}')
 		buf_putc(b, ',');
-	pipe_put(p, b->at, b->len, line + 1, len - 1);
+	pipe_put(&p->pipes, b->at, b->len, line + 1, len - 1);
 }
 
-static void put_tick(struct party *p)
+static void put_tick(struct turn *t)
 {
-	struct buf *b = &p->l->line;
+	struct process *p = t->process;
+	struct buf *b = &t->turns->head;
 
 	buf_clear(b, KEEP_BYTES);
 	buf_printf(b, "{\"at\":%ju,\"src\":\"net\",\"dest\":\"%s\",\"body\":{\"type\":\"tick\"}}\n",
-		   (uintmax_t)p->shown_ns, p->end.name);
-	pipe_put(p, "", 0, b->at, b->len - 1);
+		   (uintmax_t)p->time.shown_ns, p->end->name);
+	pipe_put(&p->pipes, "", 0, b->at, b->len - 1);
 }
 
-/* Is the line an idle?  Then when it wants to be woken is known. */
-static bool is_idle(struct party *p, const char *line, size_t len)
+/* Returns false unless the line is `idle`, which sets the next wake-up. */
+static bool parse_idle(struct turn *t, const char *line, size_t len)
 {
+	struct process *p = t->process;
 	struct wire_line parsed;
 	struct wire_value field[2];
 	struct wire_text src, dest;
@@ -120,199 +143,233 @@ static bool is_idle(struct party *p, const char *line, size_t len)
 	if (wire_parse(&parsed, line, len) || !wire_text_is(parsed.type, "idle"))
 		return false;
 	wire_body(WIRE_NAMES("wake", "postponed"), parsed.body, field);
-	p->has_postponed = wire_true(&field[1]);
-	/* The last time that can be told is none. */
-	if (!wire_u64(&field[0], &p->wake_shown_ns) || p->wake_shown_ns >= WIRE_NUMBER_MAX - 1)
-		p->wake_shown_ns = FAULT_NEVER;
+	t->has_postponed = wire_true(&field[1]);
+	/* The greatest time means never. */
+	if (!wire_u64(&field[0], &p->time.wake_shown_ns) || p->time.wake_shown_ns >= WIRE_NUMBER_MAX - 1)
+		p->time.wake_shown_ns = FAULT_NEVER;
 	return true;
 }
 
-/* Looks at what was printed and not looked at before. */
-static bool find_idle(struct party *p)
+/* Examines only the output that is new since the last call. */
+static bool find_idle(struct turn *t)
 {
-	const char *at = p->output.at, *newline;
+	struct process *p = t->process;
+	const char *at = p->pipes.output.at, *newline;
 
-	while ((newline = p->output.len > p->seen ? memchr(at + p->seen, '\n', p->output.len - p->seen) : NULL)) {
+	while ((newline = p->pipes.output.len > t->seen ? memchr(at + t->seen, '\n', p->pipes.output.len - t->seen) : NULL)) {
 		size_t next = (size_t)(newline + 1 - at);
 
-		if (is_idle(p, at + p->line, next - 1 - p->line)) {
-			p->turn_end = p->line;
-			p->turn_next = next;
+		if (parse_idle(t, at + t->line, next - 1 - t->line)) {
+			t->end = t->line;
+			t->next = next;
 			return true;
 		}
-		p->line = p->seen = next;
+		t->line = t->seen = next;
 	}
-	p->seen = p->output.len;
+	t->seen = p->pipes.output.len;
 	return false;
 }
 
-/* No more comes: what was printed is the turn's; its last line may lack the newline. */
-static void end_output(struct party *p)
+/* After the end of the output, all of it belongs to the turn.  The last line may lack its newline. */
+static void end_output(struct turn *t)
 {
-	if (p->talk < 0 && find_idle(p)) {
-		p->turn_next = p->output.len;
+	struct process *p = t->process;
+
+	if (p->pipes.talk < 0 && find_idle(t)) {
+		t->next = p->pipes.output.len;
 		return;
 	}
-	if (p->output.len && p->output.at[p->output.len - 1] == '}') {
-		buf_putc(&p->output, '\n');
-		losses_warn_partial_line(&p->l->cluster.router.losses, &p->end);
+	if (p->pipes.output.len && p->pipes.output.at[p->pipes.output.len - 1] == '}') {
+		buf_putc(&p->pipes.output, '\n');
+		losses_warn_partial_line(&p->all->cluster->router.losses, p->end);
 	}
-	p->turn_end = p->turn_next = p->output.len;
+	t->end = t->next = p->pipes.output.len;
 }
 
-/* Lines that it printed when it was not its turn would be heard at a time that depends on the machine. */
-static void drop_late(struct party *p)
+/* Output between turns would be routed at a time that depends on the machine. */
+static void drop_late(struct turn *t)
 {
-	if (!p->output.len)
+	struct process *p = t->process;
+
+	if (!p->pipes.output.len)
 		return;
-	if (!p->told_late)
-		run_warn(&p->l->run, "%s printed output after its idle message: that output is discarded", p->end.label);
-	p->told_late = true;
-	p->l->cluster.router.losses.count[LOSS_NO_MESSAGE]++;
-	buf_clear(&p->output, KEEP_BYTES);
+	if (!t->warned_late)
+		run_warn(p->run, "%s printed output after its idle message: that output is discarded", p->end->label);
+	t->warned_late = true;
+	p->all->cluster->router.losses.count[LOSS_NO_MESSAGE]++;
+	buf_clear(&p->pipes.output, KEEP_BYTES);
 }
 
-static bool turn_by_lines(struct party *p, const char *line, size_t len)
+static bool turn_by_lines(struct turn *t, const char *line, size_t len)
 {
+	struct process *p = t->process;
 	const unsigned began = signals_ticks();
 	ssize_t got;
 
-	drop_late(p);
-	p->line = p->seen = p->turn_end = p->turn_next = 0;
+	drop_late(t);
+	t->line = t->seen = t->end = t->next = 0;
 	if (line)
-		put_stamped(p, line, len);
+		put_stamped(t, line, len);
 	else
-		put_tick(p);
-	for (bool polls = p->input.len;;) {
+		put_tick(t);
+	for (bool polls = p->pipes.input.len;;) {
 		if (polls)
-			pipe_any(p, -1);
-		pipe_block(p, !polls);
-		got = pipe_read(p);
-		if (got > 0 && find_idle(p))
+			pipe_wait(&p->pipes, -1);
+		pipe_block(&p->pipes, !polls);
+		got = pipe_read(&p->pipes);
+		if (got > 0 && find_idle(t))
 			return true;
-		if (got > 0 && !polls && p->output.len <= LOCKSTEP_TURN_BYTES_MAX)
+		if (got > 0 && !polls && p->pipes.output.len <= PIPE_OUTPUT_BYTES_MAX)
 			continue;
-		if (!got || (got < 0 && !pipe_may_retry(errno)) || process_gone(p, false))
+		if (!got || (got < 0 && !pipe_may_retry(errno)) || process_has_exited(p))
 			break;
-		if (!goes_on(p, began))
+		if (!keep_waiting(t, began))
 			return false;
 		polls = true;
 	}
-	pipe_drain(p);
-	end_output(p);
+	pipe_drain(&p->pipes);
+	end_output(t);
 	return false;
 }
 
-/* --- By the socket --- */
+/* --- Programs under simtime --- */
 
-static uint64_t shown(const struct party *p, uint64_t at_ns)
+static uint64_t shown(const struct process *p, uint64_t at_ns)
 {
-	return at_ns == FAULT_NEVER ? at_ns : clock_shows(&p->clock, at_ns);
+	return at_ns == FAULT_NEVER ? at_ns : clock_shows(&p->time.clock, at_ns);
 }
 
-/* What it said, as of now: all that was printed has come. */
-static void take_idle(struct party *p, const struct virtual_idle *idle)
+static void handle_idle(struct turn *t, const struct virtual_idle *idle)
 {
-	pipe_drain(p);
-	p->wake_shown_ns = idle->wake_ns;
-	p->polls = idle->polls;
-	p->fills |= p->output.len >= FILLS_BYTES;
-	p->shown_ns = later(idle->now_ns, p->shown_ns);
-	p->busy_ns = later(clock_when(&p->clock, idle->now_ns), p->l->run.now_ns);
-	p->turn_end = p->output.len;
-	while (p->turn_end && p->output.at[p->turn_end - 1] != '\n')
-		p->turn_end--;
-	p->turn_next = p->turn_end;
+	struct process *p = t->process;
+
+	pipe_drain(&p->pipes);
+	p->time.wake_shown_ns = idle->wake_ns;
+	t->polls = idle->polls;
+	p->pipes.fills |= p->pipes.output.len >= FILLS_BYTES;
+	p->time.shown_ns = later(idle->now_ns, p->time.shown_ns);
+	p->time.busy_ns = later(clock_when(&p->time.clock, idle->now_ns), p->run->now_ns);
+	t->end = p->pipes.output.len;
+	while (t->end && p->pipes.output.at[t->end - 1] != '\n')
+		t->end--;
+	t->next = t->end;
 }
 
-bool turn_later(struct party *p, const char *line, size_t len)
+void turn_queue(struct turn *t, const char *line, size_t len)
 {
-	if (!p->l->options->virtual_time.hosts || !memmem(line, len, VIRTUAL_DELAYED, strlen(VIRTUAL_DELAYED)))
+	pipe_put(&t->process->pipes, "", 0, line, len);
+	t->unannounced += len + 1;
+}
+
+bool turn_defer(struct turn *t, const char *line, size_t len)
+{
+	struct process *p = t->process;
+
+	if (!p->run->options->virtual_time.hosts || !memmem(line, len, VIRTUAL_DELAYED, strlen(VIRTUAL_DELAYED)))
 		return false;
-	pipe_put(p, "", 0, line, len);
-	p->unannounced += len + 1;
-	p->wake_shown_ns = least(p->wake_shown_ns, shown(p, p->l->run.now_ns + VIRTUAL_DELAYED_NS));
+	turn_queue(t, line, len);
+	p->time.wake_shown_ns = least(p->time.wake_shown_ns, shown(p, p->run->now_ns + VIRTUAL_DELAYED_NS));
 	return true;
 }
 
 /* Like recv for the end of a turn.  Replies to the reports of calls that come before it. */
-static ssize_t receive_idle(struct party *p, struct virtual_idle *idle, int flags)
+static ssize_t receive_idle(struct turn *t, struct virtual_idle *idle, int flags)
 {
+	struct process *p = t->process;
 	union { struct virtual_idle idle; struct call_report call; } message;
 	ssize_t got;
 
-	while ((got = recv(p->talk, &message, sizeof(message), flags)) > (ssize_t)sizeof(*idle)) {
-		const struct call_verdict verdict = crash_points_judge(p, &message.call);
+	while ((got = recv(p->pipes.talk, &message, sizeof(message), flags)) > (ssize_t)sizeof(*idle)) {
+		const struct call_verdict verdict = crash_points_judge(&t->turns->observers->points, p, &message.call);
 
-		(void)!send(p->talk, &verdict, sizeof(verdict), MSG_NOSIGNAL);
+		(void)!send(p->pipes.talk, &verdict, sizeof(verdict), MSG_NOSIGNAL);
 	}
 	if (got == sizeof(*idle))
 		*idle = message.idle;
 	return got;
 }
 
-static bool turn_by_socket(struct party *p, const char *line, size_t len)
+static bool turn_by_socket(struct turn *t, const char *line, size_t len)
 {
+	struct process *p = t->process;
 	struct virtual_go go = {
-		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)),
-		.bytes = p->kill_due ? VIRTUAL_KILL : p->unannounced + (line ? len + 1 : 0),
-		.step_ns = p->step_ns, .paused = p->paused, .disk = p->disk, .watched = crash_points_watched(p),
+		.at_ns = p->time.shown_ns, .until_ns = shown(p, agenda_horizon(t->turns->agenda)),
+		.bytes = t->kills ? VIRTUAL_KILL : t->unannounced + (line ? len + 1 : 0),
+		.step_ns = p->time.step_ns, .paused = p->paused, .disk = observers_disk(t->turns->observers, p)->fault,
+		.watched = crash_points_watched(&t->turns->observers->points, p),
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
 
-	p->unannounced = p->kill_due ? p->unannounced : 0;
+	t->unannounced = t->kills ? t->unannounced : 0;
 	if (line)
-		pipe_put(p, "", 0, line, len);
-	/* Where that fails it has ended, as is seen below. */
-	(void)!send(p->talk, &go, sizeof(go), MSG_NOSIGNAL);
+		pipe_put(&p->pipes, "", 0, line, len);
+	/* If this fails, the process has exited, which the loop detects. */
+	(void)!send(p->pipes.talk, &go, sizeof(go), MSG_NOSIGNAL);
 	/* A blocking recv is faster, but leaves a process with a full pipe waiting until the next tick. */
-	for (bool polls = p->input.len || p->fills;; polls = true) {
+	for (bool polls = p->pipes.input.len || p->pipes.fills;; polls = true) {
 		ssize_t got;
 
 		if (polls) {
-			pipe_any(p, p->talk);
-			pipe_drain(p);          /* it may wait for room in its stdout */
+			pipe_wait(&p->pipes, p->pipes.talk);
+			pipe_drain(&p->pipes);          /* it may wait for room in its stdout */
 		}
-		got = receive_idle(p, &idle, polls ? MSG_DONTWAIT : 0);
+		got = receive_idle(t, &idle, polls ? MSG_DONTWAIT : 0);
 		if (got == sizeof(idle)) {
-			take_idle(p, &idle);
+			handle_idle(t, &idle);
 			return true;
 		}
-		if (got >= 0 || !pipe_may_retry(errno) || process_gone(p, false)) {
-			pipe_drain(p);
-			end_output(p);
+		if (got >= 0 || !pipe_may_retry(errno) || process_has_exited(p)) {
+			pipe_drain(&p->pipes);
+			end_output(t);
 			return false;
 		}
-		if (!goes_on(p, began))
+		if (!keep_waiting(t, began))
 			return false;
 	}
 }
 
-bool turn(struct party *p, const char *line, size_t len)
-{
-	const uint64_t from_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->run.now_ns));
-	bool lives;
+/* --- Any program --- */
 
-	p->shown_ns = from_ns;
-	p->spin.busy = true;
-	p->busy_ns = p->l->run.now_ns;
-	p->wake_shown_ns = FAULT_NEVER;
-	lives = p->talk >= 0 ? turn_by_socket(p, line, len) : turn_by_lines(p, line, len);
-	process_words(p);
-	if (p->had_disk_fault)
-		notices_read(p->l);
-	if (p->had_flush_fault)
-		disk_trace_losses(p);
-	if (lives)
-		spin_idle(p, from_ns, line != NULL);
-	return lives;
+void turn_reset(struct turn *t)
+{
+	*t = (struct turn){ .turns = t->turns, .process = t->process, .warned_late = t->warned_late };
 }
 
-void turn_done(struct party *p)
+bool turn_execute(struct turn *t, const char *line, size_t len)
 {
-	buf_drop(&p->output, p->turn_next);
-	p->turn_end = p->turn_next = 0;
-	if (!p->output.len)
-		buf_clear(&p->output, KEEP_BYTES);
+	struct process *p = t->process;
+	struct spin_turn seen = { .from_ns = later(p->time.shown_ns, clock_shows(&p->time.clock, p->run->now_ns)), .got_line = line };
+	bool is_idle;
+
+	assert(p->pid);
+	p->time.shown_ns = seen.from_ns;
+	p->time.busy_ns = p->run->now_ns;
+	p->time.wake_shown_ns = FAULT_NEVER;
+	observers_before_turn(t->turns->observers, p);
+	is_idle = p->pipes.talk >= 0 ? turn_by_socket(t, line, len) : turn_by_lines(t, line, len);
+	pipe_read_stderr(&p->pipes);
+	assert(p->time.shown_ns >= seen.from_ns);
+	seen.printed = t->end;
+	seen.polls = t->polls;
+	observers_after_turn(t->turns->observers, p, is_idle ? &seen : NULL);
+	return is_idle;
+}
+
+void turn_finish(struct turn *t)
+{
+	struct process *p = t->process;
+
+	assert(t->end <= t->next);
+	assert(t->next <= p->pipes.output.len);
+	buf_drop(&p->pipes.output, t->next);
+	t->end = t->next = 0;
+	if (!p->pipes.output.len)
+		buf_clear(&p->pipes.output, KEEP_BYTES);
+}
+
+void turns_release(struct turns *turns)
+{
+	buf_release(&turns->head);
+	buf_release(&turns->unstamped);
 }

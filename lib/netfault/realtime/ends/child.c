@@ -237,7 +237,8 @@ static bool cannot_start(struct child *c, int status, bool replied_to_init)
 {
 	const struct router_end *e = &c->port.end;
 	bool refused_data = !replied_to_init && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_DATA;
-	bool wrote = e->lines > c->lines_before, lasted = !refused_data && (c->member->run->now_ns - c->member->started_ns) / 1000000 >= START_MS;
+	bool wrote = e->lines > c->lines_before;
+	bool lasted = !refused_data && (c->member->run->now_ns - c->member->started_ns) / 1000000 >= START_MS;
 	bool killed = WIFSIGNALED(status) && exit_is_expected(status);
 
 	c->has_served |= wrote && lasted;

@@ -74,7 +74,8 @@ size_t intake_read_bytes(struct port *p)
 {
 	struct ports *all = p->all;
 
-	if (!is_memory_short(&all->budget) || !is_accepted_client(&p->end) || is_overdue(p) || (all->intake.sender == p && has_sender(all)))
+	if (!is_memory_short(&all->budget) || !is_accepted_client(&p->end) || is_overdue(p) ||
+	    (all->intake.sender == p && has_sender(all)))
 		return PORT_READ_BYTES;
 	if (p->partial.len < SHORT_BYTES)
 		return SHORT_BYTES;

@@ -1,0 +1,21 @@
+/* console: the client that sends the lines of stdin, and prints its replies on stdout.  A failed write ends the run. */
+#ifndef NETFAULT_LOCKSTEP_TURN_CONSOLE_H
+#define NETFAULT_LOCKSTEP_TURN_CONSOLE_H
+
+#include "lib/base/buf.h"
+#include "lib/netfault/kit/run.h"
+#include "lib/netfault/router/end.h"
+
+struct console {
+	struct router_end end;
+	struct run *run;
+	struct buf output;
+	int broken;                     /* the errno of a failed write, or 0 */
+};
+
+void console_open(struct console *, struct run *);
+void console_flush(struct console *);
+/* Flushes first. */
+void console_close(struct console *);
+
+#endif
