@@ -35,6 +35,22 @@ store() {
 	assert_line 'Not exhaustive: crashes between stores through a mapping are not modelled.'
 }
 
+@test "a store is lost after mprotect has made its mapping writable" {
+	run -1 crash_test --setup 'echo old >f' --check "$durable" -- "${python[@]}" 'import ctypes as c, os
+libc = c.CDLL(None); libc.mmap.restype = c.c_void_p
+at = c.c_void_p(libc.mmap(None, 4, 1, 1, os.open("f", os.O_RDWR), c.c_long(0)))
+libc.mprotect(at, 4, 3); c.memmove(at, b"new", 3)'
+}
+
+@test "an msync flushes nothing through a mapping of a read-only descriptor" {
+	local program='import ctypes as c, os, sys
+libc = c.CDLL(None); libc.mmap.restype = c.c_void_p
+os.write(os.open("f", os.O_WRONLY), b"new")
+libc.msync(c.c_void_p(libc.mmap(None, 4, 1, 1, os.open("f", getattr(os, sys.argv[1])), c.c_long(0))), 4, 4)'
+	run -1 crash_test --setup 'echo old >f' --check "$durable" -- "${python[@]}" "$program" O_RDONLY
+	run -0 crash_test --setup 'echo old >f' --check "$durable" -- "${python[@]}" "$program" O_RDWR
+}
+
 @test "a mapped file above the limit gets no verdict" {
 	store 3G ''
 	assert_failure 2
@@ -155,4 +171,17 @@ os.write(os.open(link, os.O_WRONLY), b"new"); os.link(link, "f", src_dir_fd=0, f
 try: os.setxattr("f", "user.a", b"1")
 except OSError: pass'
 	assert_line 'Not exhaustive: extended attributes are not modelled.'
+}
+
+@test "a touch of an old file is named as not modelled, and is status 2 if nothing else changes" {
+	run -0 crash_test --setup ': >f' --check true -- touch f g
+	assert_line 'Not exhaustive: lost changes of timestamps are not modelled.'
+	run -2 crash_test --setup ': >f' --check true -- touch f
+	assert_line --partial 'nothing was tested: lost changes of timestamps are not modelled'
+}
+
+@test "a check that fails beside extended attributes gets a hint" {
+	run -2 crash_test --check false -- "${python[@]}" 'import contextlib, os; open("f", "w")
+with contextlib.suppress(OSError): os.setxattr("f", "user.a", b"1")'
+	assert_line --partial 'hint: the check cannot see the extended attributes'
 }

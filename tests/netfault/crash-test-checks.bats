@@ -102,6 +102,25 @@ write_server() {
 	assert_line --partial "outside the scratch directory, such as '\$TMPDIR/f'"
 }
 
+@test "a program that exits before its background process writes is status 2, until it waits" {
+	run -2 crash_test --setup 'echo old >f' --check "$atomic" -- sh -c '(sleep 1; echo new >f) &'
+	assert_line --partial 'nothing was tested: the program exits before its background processes'
+	run -1 crash_test --setup 'echo old >f' --check "$atomic" -- sh -c '(sleep 1; echo new >f) & wait'
+}
+
+@test "the changes of the setup's server are named as not tested, and are status 2 if nothing else changes" {
+	local server='echo old >f; (read -r line <"$FAULTLINE_HOME/requests"; echo "$line" >"$PWD/f") &'
+	local client='echo new >"$FAULTLINE_HOME/requests"; until grep -q new f; do :; done'
+	mkfifo requests
+	run -2 crash_test --setup "$server" --check "$atomic" -- sh -c "$client"
+	assert_line --regexp 'nothing was tested: .* let the program start its server'
+	run -0 crash_test --setup "$server" --check "$atomic" -- sh -c "$client; : >g"
+	assert_line --partial "warning: a background process of the setup changes files, such as 'f'"
+	refute_line --partial 'every state'
+	run -0 crash_test --setup "$server" --check true -- sh -c 'mkdir d; mv f d; mv d e'
+	assert_line --partial 'every state'
+}
+
 @test "a check that fails on its own leftovers gives no verdict" {
 	run -2 crash_test --setup 'echo old >f' --check "mkdir '$PWD/lock' && $atomic" -- sh -c "$replace"
 	assert_line --partial 'the check exits with status 1 when it is repeated on the result of a run without a crash'

@@ -41,7 +41,25 @@ static bool has_changed_files(const struct findings *f, const struct execution *
 	for (size_t i = 0; i < program->calls; i++)
 		if (program->call[i].type != FAULT_CALL_FLUSH && !program->call[i].is_elsewhere)
 			return true;
-	return f->initial.hash != f->final.hash;
+	/* A mapping that mprotect makes writable has no call. */
+	return f->gaps >> GAP_STORE_ORDER & 1 && f->initial.hash != f->final.hash;
+}
+
+/* A program without a testable change passes only if there is no sign of any other change. */
+static void refuse_untested_changes(const struct findings *f, const struct execution *program)
+{
+	outside_refuse_if_changed(program);
+	if (f->workspace->has_background)
+		die(EXIT_USAGE, "nothing was tested: the program changes no file, and the setup's background processes are not traced; "
+		    "let the program start its server, as in: -- sh -c 'SERVER & CLIENT'");
+	if (f->left_background)
+		die(EXIT_USAGE, "nothing was tested: the program exits before its background processes change a file; "
+		    "run them in the foreground, or wait for them");
+	if (f->initial.hash != f->final.hash)
+		die(EXIT_USAGE, "nothing was tested: the files change without a file call of the program");
+	for (enum unsynced_gap gap = 0; gap < UNSYNCED_GAPS; gap++)
+		if (f->gaps >> gap & 1)
+			die(EXIT_USAGE, "nothing was tested: %s are not modelled, and the program changes nothing else", unsynced_gap_text(gap));
 }
 
 static void examine_run(struct test *t, const struct execution *program)
@@ -54,8 +72,10 @@ static void examine_run(struct test *t, const struct execution *program)
 	f->final = file_tree_read(scratch_text("%s/" IMAGE_FILES, states_image(&program->point)));
 	f->outside = outside_find_lasting(program);
 	f->left_background = program->left_background;
+	if (w->has_background)
+		f->changed_by_setup = outside_find_untraced(program, &f->initial, &f->final);
 	if (!has_changed_files(f, program)) {
-		outside_refuse_if_changed(program);
+		refuse_untested_changes(f, program);
 		warn("warning: the program changes no file, so the test proves nothing");
 	}
 	if (f->outside)
@@ -63,6 +83,8 @@ static void examine_run(struct test *t, const struct execution *program)
 		     f->outside);
 	if (f->left_background)
 		warn("warning: the program exits before its background processes, so their later changes are not tested");
+	if (f->changed_by_setup)
+		warn("warning: a background process of the setup changes files, such as '%s': its changes are not tested", f->changed_by_setup);
 	if (w->options.point > f->points)
 		die_usage("--point %ju: the last point is %ju", (uintmax_t)w->options.point, (uintmax_t)f->points);
 }
@@ -95,6 +117,8 @@ static void check_clean_result(struct test *t, const struct program_point *exit_
 		stop_isolating(t);
 		state = check_exit(t, exit_point);
 	}
+	if (states_status(&state) && t->findings.gaps >> GAP_EXTENDED_ATTRIBUTES & 1)
+		warn("hint: the check cannot see the extended attributes that the program sets");
 	if (states_status(&state))
 		workspace_refuse("the check", states_status(&state), " on the result of a run without a crash", states_log(&state));
 	t->clean = (struct program_point){ .has_exited = true };

@@ -196,12 +196,14 @@ static void print_coverage(const struct findings *f)
 	const char *model = o->ext4 ? "ext4" : "posix";
 	const uintmax_t skipped = f->points - earlier(f->tested, f->points);
 
-	if (!skipped && !f->sampled && !f->runs_differ && !f->outside && !f->left_background && !f->gaps)
+	if (!skipped && !f->sampled && !f->runs_differ && !f->outside && !f->changed_by_setup && !f->left_background && !f->gaps)
 		printf("That is every point, and every state of the %s model.\n", model);
 	if (f->runs_differ)
 		puts("Not exhaustive: the program's runs differ, so it depends on something outside the scratch directory.");
 	if (f->outside)
 		puts("Not exhaustive: the changes outside the scratch directory were not tested.");
+	if (f->changed_by_setup)
+		puts("Not exhaustive: the changes of the setup's background processes were not tested.");
 	if (f->left_background)
 		puts("Not exhaustive: the changes of background processes after the exit were not tested.");
 	for (enum unsynced_gap gap = 0; gap < UNSYNCED_GAPS; gap++)

@@ -63,6 +63,34 @@ const char *outside_find_lasting(const struct execution *p)
 	return found;
 }
 
+static bool is_changed_by_call(const struct execution *p, const char *path)
+{
+	for (const struct program_call *c = p->call; c < p->call + p->calls; c++)
+		if (c->type == FAULT_CALL_RENAME ? path_below(path, c->path) || path_below(path, c->new_path) :
+						   c->type != FAULT_CALL_FLUSH && !strcmp(path, c->path))
+			return true;
+	return false;
+}
+
+/* The bind that creates a socket is not a file call. */
+static const char *find_untraced(const struct execution *p, const struct file_tree *tree, const struct file_tree *other)
+{
+	for (size_t i = 0; i < tree->count; i++) {
+		const struct tree_file *file = &tree->file[i], *twin = file_tree_find(other, file->path);
+
+		if (!S_ISSOCK(file->mode) && (!twin || twin->hash != file->hash) && !is_changed_by_call(p, file->path))
+			return file->path;
+	}
+	return NULL;
+}
+
+const char *outside_find_untraced(const struct execution *p, const struct file_tree *initial, const struct file_tree *final)
+{
+	const char *written = find_untraced(p, final, initial);
+
+	return written ? written : find_untraced(p, initial, final);
+}
+
 static bool is_found_through(const char *name, const char *path)
 {
 	const char *variable = getenv(name), *caller = getenv("FAULTLINE_HOME");

@@ -99,14 +99,14 @@ void workspace_refuse(const char *what, int status, const char *when, const char
 /* --- The setup --- */
 
 /* A background process, such as git's maintenance, may still change the files.  It inherits the pipe.  A server never closes it. */
-static void await_background(const int alive[2])
+static void await_background(struct workspace *w, const int alive[2])
 {
 	close(alive[1]);
-	(void)poll(&(struct pollfd){ .fd = alive[0], .events = POLLIN }, 1, BACKGROUND_MS);
+	w->has_background = !poll(&(struct pollfd){ .fd = alive[0], .events = POLLIN }, 1, BACKGROUND_MS);
 	close(alive[0]);
 }
 
-static void run_setup(const struct workspace *w)
+static void run_setup(struct workspace *w)
 {
 	const char *log = scratch_path("setup.log");
 	struct spawn shell = { SPAWN_SHELL(w->options.setup, "setup"), .directory = w->live_files, .out = workspace_open(log, O_WRONLY) };
@@ -117,7 +117,7 @@ static void run_setup(const struct workspace *w)
 	shell.inherited = alive[1];
 	shell.inherited_as = ALIVE_FD;
 	status = children_run_shell(shell, w->deadline_ns);
-	await_background(alive);
+	await_background(w, alive);
 	close(shell.out);
 	if (status)
 		workspace_refuse("the setup", status, "", log);

@@ -15,6 +15,7 @@
 
 struct workspace {
 	struct crash_options options;
+	bool has_background;            /* a process of the setup is still running */
 	bool is_isolated;               /* each check has namespaces of its own: see checks.h */
 	uint64_t start_ns, deadline_ns; /* monotonic */
 	uint64_t check_ns_max;

@@ -1,6 +1,7 @@
 /* attributes: reports and records changes of permissions.  Owners, timestamps and extended attributes only leave a gap in the journal. */
 #include "lib/simtime/files/disk.h"
 #include "lib/simtime/files/handlers.h"
+#include "lib/simtime/files/metadata.h"
 #include "lib/simtime/files/names.h"
 #include "lib/simtime/files/points.h"
 
@@ -127,15 +128,19 @@ void journal_sys_removexattr(struct thread *t)
 		journal_note_gap(GAP_EXTENDED_ATTRIBUTES);
 }
 
-/* Any write sets the time to the present too, so only other times count. */
+/* A creation or a write sets the time to the present too.  So the present counts only for a file that the run has not written. */
 void journal_sys_utimensat(struct thread *t)
 {
-	const uint64_t given = file_call_normalize(t).args[2];
-	struct timespec times[2];
+	const struct call c = file_call_normalize(t);
+	struct timespec times[2] = { [1].tv_nsec = c.args[2] ? 0 : UTIME_NOW };
+	char path[FILE_PATH_BYTES];
+	const enum named by = file_path(t, (int)c.args[0], c.args[1], path);
+	struct statx x;
 
-	if (!given)
+	if (t->call.nr == SYS_utimensat && c.args[2] && !tracee_read(t, c.args[2], times, sizeof(times)))
 		return;
-	if (t->call.nr != SYS_utimensat ||
-	    (tracee_read(t, given, times, sizeof(times)) && times[1].tv_nsec != UTIME_NOW && times[1].tv_nsec != UTIME_OMIT))
+	if (by == BY_NOTHING || !metadata_read(path, by == BY_PATH ? (int)c.args[3] & AT_SYMLINK_NOFOLLOW : 0, &x))
+		return;
+	if (times[1].tv_nsec == UTIME_NOW ? !metadata_is_recent(x.stx_mtime) : times[1].tv_nsec != UTIME_OMIT)
 		journal_note_gap(GAP_TIMES);
 }

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -226,6 +227,16 @@ void journal_sys_mmap(struct thread *t)
 		protectable = true;
 }
 
+/* Linux flushes nothing through a mapping of a descriptor that cannot write.  The link has that descriptor's access mode. */
+static bool is_from_read_only(const struct thread *t, const struct mapping *m)
+{
+	char link[80];
+	struct stat st;
+
+	snprintf(link, sizeof(link), "/proc/%d/map_files/%lx-%lx", t->tid, m->from, m->to);
+	return m->permissions[1] != 'w' && !lstat(link, &st) && !(st.st_mode & S_IWUSR);
+}
+
 /* Handles each shared mapping of a file in the call's range: as flushed by `msync`, or as writable if that is NULL. */
 static void note_maps(const struct thread *t, const struct flush *msync)
 {
@@ -235,7 +246,7 @@ static void note_maps(const struct thread *t, const struct flush *msync)
 	struct stat st;
 
 	for (uint64_t at = first; at < end && mapping_after(t->tid, at, &m) && m.from < end; at = m.to) {
-		if (m.permissions[3] != 's')
+		if (m.permissions[3] != 's' || is_from_read_only(t, &m))
 			continue;
 		/* The name is preferred, because overlayfs shows another device here. */
 		if (stat(m.name, &st))
