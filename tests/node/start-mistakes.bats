@@ -59,9 +59,10 @@ log_reports() {
 @test "netfault: no node count" {
 	script <<-'.'
 		start -- $NODE --data {id}
-		kv put a b && echo stored
+		kv put a b
 	.
-	assert_regex "$output $(cat log)" 'stored|-n'
+	client_reports 'no server listens there'
+	log_reports 'needs nodes: give -n COUNT'
 }
 
 @test "netfault: a --machine program that does not exist" {
