@@ -14,8 +14,9 @@ setup_file() {
 
 # The mounts and their loop devices end with the namespace.
 compare() {
-	PATH=$PATH:/usr/sbin run -0 timeout 3000 unshare --mount /usr/bin/python3 -B "$top/tests/fixtures/crash-pairs/ext4.py" 5 "$1"
+	PATH=$PATH:/usr/sbin run timeout 3000 unshare --mount /usr/bin/python3 -B "$top/tests/fixtures/crash-pairs/ext4.py" 5 "$1"
 	printf '# %s\n' "${lines[@]}" >&3
+	assert_success
 	assert_line --regexp ' incorrect: damaged in [1-5] of'
 }
 

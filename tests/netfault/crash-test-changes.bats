@@ -70,6 +70,18 @@ libc.msync(c.c_void_p(libc.mmap(None, 4, 1, 1, os.open("f", getattr(os, sys.argv
 	assert_line --partial 'kill after write f, before write f'
 }
 
+@test "a file that is left with another hard link has crash points, and loses its unflushed data" {
+	local place moved kept='[ "$FAULTLINE_EXITED" = 0 ] || grep -qx new d/f'
+	for place in d . '$TMPDIR'; do
+		moved="exec 3>$place/t; ln $place/t d/f; rm $place/t; sync"
+		run -1 crash_test --setup 'mkdir d' --check '[ "$(cat d/f)" != a ]' -- sh -c "$moved; printf a >&3; printf b >&3; sync"
+		run -1 crash_test --setup 'mkdir d' --check "$kept" -- sh -c "$moved; echo new >&3"
+		run -0 crash_test --setup 'mkdir d' --check "$kept" -- sh -c "$moved; echo new >&3; sync d/f"
+		run -1 crash_test --setup 'mkdir d; : >d/f' --check "$kept" \
+			-- sh -c "ln d/f $place/t; sync; echo new >>$place/t; rm $place/t; sync $place"
+	done
+}
+
 @test "a directory that is filled in TMPDIR can lose its files, and its rename" {
 	local fill='t=$(mktemp -d); mkdir $t/s; echo new >$t/s/a' check='[ ! -e d ] || grep -qx new d/s/a'
 	is_unsafe "fsync the files in '" --check "$check" -- sh -c "$fill; mv \$t d; sync ."
@@ -147,6 +159,11 @@ os.write(os.open(link, os.O_WRONLY), b"new"); os.link(link, "f", src_dir_fd=0, f
 		run -0 unprivileged --setup 'mkdir -p d/e' --check "[ \$FAULTLINE_EXITED = 0 -o \$(stat -c %a d) = $mode ] && { $check; }" \
 			-- sh -c "echo x >d/e/a; chmod $mode d/e d; sync"
 	done
+}
+
+@test "without root, a creation below a directory without search permission gets no verdict" {
+	run -2 unprivileged --setup 'mkdir -p d/e' --check true -- sh -c 'cd d/e; chmod 0 ..; : >f'
+	assert_line --partial 'without search permission are not modelled'
 }
 
 @test "without root, a directory gets its old mode back" {

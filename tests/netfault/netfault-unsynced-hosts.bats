@@ -58,3 +58,18 @@ mapped_store() {
 	EOF
 	assert_equal "$(outcomes --lose-unsynced --disk ext4 | tr ' ' '\n' | sort -u | xargs)" 'linked locked/a staged/a unreadable'
 }
+
+@test "a file that is left with a hard link in another directory can lose its data" {
+	crash_at 2s
+	node <<-'EOF'
+		names = "before", "after"
+		if restarted: say(*[name for name in names if open("d/" + name).read() != "new"])
+		else:
+		    before, after = map(create, names); os.mkdir("d")
+		    for name in names: os.link(name, "d/" + name)
+		    os.sync(); os.write(before, b"new")
+		    for name in names: os.unlink(name)
+		    os.fsync(os.open(".", os.O_RDONLY)); os.write(after, b"new")
+	EOF
+	assert_equal "$(outcomes --lose-unsynced | tr ' ' '\n' | sort -u | xargs)" 'after before'
+}

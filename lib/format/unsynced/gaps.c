@@ -7,6 +7,7 @@ const char *unsynced_gap_text(enum unsynced_gap gap)
 		[GAP_LARGE_MAPPING] = "stores to a mapped file that is too large",
 		[GAP_MANY_MAPPINGS] = "stores to more than 256 mapped files",
 		[GAP_UNREADABLE] = "changes to a file that only another user can read",
+		[GAP_UNSEARCHABLE] = "changes to names below a directory without search permission",
 		[GAP_SHIFT] = "inserted or collapsed ranges of a file",
 		[GAP_STORE_ORDER] = "crashes between stores through a mapping",
 		[GAP_OWNER] = "lost changes of owner",

@@ -97,6 +97,13 @@ static struct seen *find_file(dev_t dev, ino_t ino)
 	return NULL;
 }
 
+bool journal_is_unflushed(dev_t dev, ino_t ino)
+{
+	const struct seen *f = find_file(dev, ino);
+
+	return f && (f->changed_ns || f->has_new_mode);
+}
+
 static struct seen *file_of(const struct stat *st)
 {
 	struct seen *f = find_file(st->st_dev, st->st_ino);
@@ -124,6 +131,8 @@ static struct seen *note_file(int fd, const struct stat *st)
 		return f;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	(void)!readlink(link, path, PATH_MAX - 1);
+	if (*path == '/' && strstr(path, " (deleted)"))
+		journal_find_link(st, path);
 	journal_put_paths((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "", attributes_of(st));
 	mknod(journal_wrote_path(journal_directory, f->ino, path).text, S_IFREG | 0600, 0);
 	f->noted = true;

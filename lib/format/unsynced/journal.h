@@ -94,5 +94,7 @@ struct naming {
 bool journal_place(struct place *, const char *base, const char *path);
 void journal_save(struct naming *);     /* before the call: saves the file that is to lose its name */
 void journal_named(const struct naming *, bool succeeded);      /* after the call */
+/* Replaces a file's removed, absolute path with a hard link beside it or below the working directory.  Returns false if there is none. */
+bool journal_find_link(const struct stat *, char path[PATH_MAX]);
 
 #endif

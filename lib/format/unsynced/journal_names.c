@@ -1,7 +1,11 @@
 /* journal_names: records creations, removals and renames, and keeps each removed file until its removal is flushed. */
 #include "lib/format/unsynced/writer.h"
 #include "lib/base/err.h"
+#include "lib/base/path.h"
+#include "lib/base/walk.h"
 
+#include <dirent.h>
+#include <stdio.h>
 #include <unistd.h>
 
 /* The unflushed changes to names. */
@@ -10,8 +14,85 @@ static struct name {
 	ino_t dir, to_dir;
 	uint64_t saved;
 	ino_t saved_ino;                /* of the file, if saved.N is its only link; or 0 */
+	ino_t lost_ino;                 /* of the file that has lost its name, if saved.N is a link to it; or 0 */
 } *name;
 static size_t names, names_room;
+
+/* The last search of the working directory, which is valid until a name changes.  The path is empty if it has failed. */
+static struct { dev_t dev; ino_t ino; char path[PATH_MAX]; } searched;
+
+/* --- Other names of a file --- */
+
+static bool has_unsaved_link(const struct stat *st)
+{
+	nlink_t saved = 0;
+
+	for (size_t i = 0; i < names; i++)
+		saved += name[i].lost_ino == st->st_ino && name[i].dev == st->st_dev;
+	return st->st_nlink > saved;
+}
+
+static bool find_beside(ino_t ino, char path[PATH_MAX])
+{
+	const int length = (int)(strrchr(path, '/') + 1 - path);
+	const struct dirent *e = NULL;
+	char parent[PATH_MAX];
+	DIR *directory;
+
+	snprintf(parent, sizeof(parent), "%.*s", length, path);
+	directory = opendir(parent);
+	while (directory && (e = readdir(directory)) && e->d_ino != ino)
+		continue;
+	if (e)
+		snprintf(path + length, (size_t)(PATH_MAX - length), "%s", e->d_name);
+	if (directory)
+		closedir(directory);
+	return e;
+}
+
+static void search_working_directory(const struct stat *st)
+{
+	char top[PATH_MAX], journal[PATH_MAX];
+	struct walk tree;
+
+	searched.dev = st->st_dev;
+	searched.ino = st->st_ino;
+	*searched.path = '\0';
+	if (!journal_directory || !realpath(journal_directory, journal) || !getcwd(top, sizeof(top)))
+		return;
+	walk_init(&tree, top, WALK_ONE_DEVICE);
+	for (const struct walk_entry *e; !*searched.path && (e = walk_next(&tree));)
+		if (!e->error && e->stat.st_ino == st->st_ino && e->stat.st_dev == st->st_dev && !path_below(e->path, journal))
+			snprintf(searched.path, PATH_MAX, "%s", e->path);
+	walk_release(&tree);
+}
+
+bool journal_find_link(const struct stat *st, char path[PATH_MAX])
+{
+	if (!has_unsaved_link(st))
+		return false;
+	if (find_beside(st->st_ino, path))
+		return true;
+	if (searched.ino != st->st_ino || searched.dev != st->st_dev)
+		search_working_directory(st);
+	if (*searched.path)
+		memcpy(path, searched.path, PATH_MAX);
+	return *searched.path;
+}
+
+/* A crash needs a path to each unflushed file, and may have no other than saved.N. */
+static void record_remaining_link(const struct name *n)
+{
+	struct stat st;
+
+	if (!journal_is_unflushed(n->dev, n->lost_ino) || lstat(journal_saved_path(journal_directory, n->saved).text, &st) || st.st_nlink < 2)
+		return;
+	search_working_directory(&st);
+	if (*searched.path)
+		journal_put_paths((struct record){ RECORD_PATH, .dev = st.st_dev, .ino = st.st_ino }, searched.path, "", attributes_of(&st));
+}
+
+/* --- Changes --- */
 
 bool journal_has_names(void)
 {
@@ -32,6 +113,8 @@ void journal_flush_names(const struct flush *x)
 		}
 		if (n.saved_ino)
 			journal_put_freed(n.dev, n.saved_ino, 0);
+		else if (n.lost_ino && x->dev)
+			record_remaining_link(&n);
 		if (n.saved)
 			unlink(journal_saved_path(journal_directory, n.saved).text);
 	}
@@ -55,7 +138,9 @@ static void track_saved(const struct stat *old, struct name *change)
 	struct stat st = { 0 };
 
 	lstat(journal_saved_path(journal_directory, change->saved).text, &st);
-	if (old->st_nlink == 1 && st.st_ino == old->st_ino && st.st_dev == old->st_dev)
+	if (st.st_ino == old->st_ino && st.st_dev == old->st_dev)
+		change->lost_ino = old->st_ino;
+	if (old->st_nlink == 1 && change->lost_ino)
 		change->saved_ino = old->st_ino;
 	else if (old->st_nlink == 1)
 		journal_put_freed(old->st_dev, old->st_ino, change->saved);
@@ -73,6 +158,7 @@ void journal_named(const struct naming *n, bool succeeded)
 	struct stat st = from->st;
 
 	lost.tag = n->tag;
+	searched.ino = 0;
 	/* A rename between two links of one file changes nothing. */
 	if (!succeeded || (n->kind == RECORD_MADE && lstat(to->path, &st)) ||
 	    (n->kind == RECORD_RENAMED && to->there && to->st.st_ino == st.st_ino)) {
@@ -91,7 +177,7 @@ void journal_named(const struct naming *n, bool succeeded)
 					   .span = (uint64_t)st.st_size, .saved = n->saved,
 					   .flags = n->linked ? MADE_LINK : 0 }, to->path, from->path, lost);
 	MUST_RESERVE(name, names_room, names + 1);
-	name[names++] = (struct name){ to->dev, from->dir, to->dir, n->saved, 0 };
+	name[names++] = (struct name){ to->dev, from->dir, to->dir, .saved = n->saved };
 	if (n->saved && !S_ISDIR(to->st.st_mode))
 		track_saved(&to->st, &name[names - 1]);
 }

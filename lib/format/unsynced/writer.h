@@ -12,6 +12,7 @@ extern struct journal_head *journal_head;
 void journal_put_paths(struct record fields, const char *path, const char *old, struct attributes lost);
 void journal_put_freed(dev_t, ino_t, uint64_t saved);
 void journal_renew_image(dev_t, ino_t);
+bool journal_is_unflushed(dev_t, ino_t);        /* its data or its mode */
 
 /* --- journal_names.c --- */
 

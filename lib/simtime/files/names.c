@@ -4,7 +4,7 @@
 #include "lib/base/path.h"
 #include "lib/format/call_report.h"
 
-#include <dirent.h>
+#include <errno.h>
 #include <libgen.h>
 #include <stdio.h>
 
@@ -61,7 +61,14 @@ static bool place_below(struct procfs_path link, const char *path, struct place 
 {
 	char base[PATH_MAX];
 
-	return procfs_readlink(base, sizeof(base), link.text) && journal_place(p, base, path);
+	if (!procfs_readlink(base, sizeof(base), link.text))
+		return false;
+	if (journal_place(p, base, path))
+		return true;
+	/* The program can still use a directory that it has entered or opened before. */
+	if (sim.journal && access(base, F_OK) && errno == EACCES)
+		journal_note_gap(GAP_UNSEARCHABLE);
+	return false;
 }
 
 static struct procfs_path root_of(const struct thread *t)
@@ -123,23 +130,6 @@ bool file_was_unnamed(const char *link)
 	return procfs_readlink(path, sizeof(path), link) && *path == '/' && strrchr(path, '/')[1] == '#';
 }
 
-/* Replaces the last part of the path with a name of this inode in the same directory. */
-static bool find_link(char path[PATH_MAX], char *name, ino_t ino)
-{
-	const struct dirent *e = NULL;
-	DIR *directory;
-
-	*name = '\0';
-	directory = opendir(path);
-	while (directory && (e = readdir(directory)) && e->d_ino != ino)
-		continue;
-	if (e)
-		snprintf(name, (size_t)(path + PATH_MAX - name), "%s", e->d_name);
-	if (directory)
-		closedir(directory);
-	return e;
-}
-
 bool file_find_name(const char *link, char path[PATH_MAX])
 {
 	static const char deleted[] = " (deleted)", unnamed[] = CALL_REPORT_UNNAMED;
@@ -157,7 +147,7 @@ bool file_find_name(const char *link, char path[PATH_MAX])
 	if (!lstat(path, &named) && named.st_ino == st.st_ino)
 		return true;
 	is_unnamed = *name == '#';
-	if (st.st_nlink && find_link(path, name, st.st_ino))
+	if (journal_find_link(&st, path))
 		return true;
 	memcpy(name, unnamed, sizeof(unnamed));
 	/* On a host, such a file would count as unflushed for ever. */

@@ -24,7 +24,7 @@ bool file_place_opened(const struct thread *, const struct call *, struct place 
 bool file_was_unnamed(const char *link);
 /*
  * Finds a path of the file behind a descriptor's link in /proc.  If the name under which it was opened is gone, that is another
- * name in the same directory.  A file from O_TMPFILE is called #unnamed until it has one.  Returns false for a removed file.
+ * hard link.  A file from O_TMPFILE is called #unnamed until it has one.  Returns false for a removed file.
  */
 bool file_find_name(const char *link, char path[PATH_MAX]);
 /* Runs the thread's call, with kernel ids in the path at `at`, and returns the result. */
