@@ -226,6 +226,16 @@ grow() {
 	refute_founded
 }
 
+@test "empty members wait for a slow node outside --members that holds data" {
+	script <<-'.'
+		seed 1
+		start --members n2,n3 -n 3 -- sh -c "[ {id} != n1 ] || sleep 3; exec $NODE --data {id}"
+		sleep 15
+		kv --to n2 get a
+	.
+	refute_founded
+}
+
 @test "a sole initial member that has lost its directory serves no empty store" {
 	script <<-'.'
 		start --members n2 -n 3 -- $NODE --data {id}

@@ -5,6 +5,55 @@
 
 #include <sys/wait.h>
 
+/* True if the directory, or the node's default directory in it, holds a store. */
+static bool has_store(const struct member *m, const char *directory)
+{
+	static const char *const defaults[] = { NULL, "raft", "paxos" };
+	struct buf path = { 0 };
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) && !found; i++) {
+		path.len = 0;
+		if (m->directory && *directory != '/')
+			buf_printf(&path, "%s/", m->directory);
+		buf_puts(&path, directory);
+		if (defaults[i])
+			buf_printf(&path, "/%s.%s", m->end->name, defaults[i]);
+		buf_putc(&path, '\0');
+		found = store_presence(path.at) == STORE_PRESENT;
+	}
+	buf_release(&path);
+	return found;
+}
+
+/* An argument may be a path, --NAME=PATH or a shell command. */
+static bool names_store(const struct member *m, const char *argument)
+{
+	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
+		char *copy = must_strdup(argument), *rest = copy;
+
+		for (char *word; !found && (word = strsep(&rest, separators[i]));)
+			found = *word && has_store(m, word);
+		free(copy);
+	}
+	return found;
+}
+
+static bool command_has_store(const struct member *m)
+{
+	bool found;
+
+	if (m->run->options->virtual_time.hosts)
+		return false;
+	found = has_store(m, ".");
+	for (char *const *argument = m->argv; *argument && !found; argument++)
+		found = names_store(m, *argument);
+	return found;
+}
+
 static bool is_alone(const struct members *all, const struct member *m)
 {
 	const struct ends *ends = &all->router->ends;
@@ -15,10 +64,12 @@ static bool is_alone(const struct members *all, const struct member *m)
 	return true;
 }
 
-/* Only a sole member waits for nodes outside --members, because it has no other node to ask. */
+/* A node outside --members is awaited if it has a store.  A sole member awaits all, because it has no other node to query. */
 static bool is_awaited(const struct members *all, const struct member *by, const struct member *sibling)
 {
-	return !sibling->has_started && !all->run->options->lockstep && (!sibling->end->outside || is_alone(all, by));
+	if (sibling->has_started || all->run->options->lockstep)
+		return false;
+	return !sibling->end->outside || is_alone(all, by) || command_has_store(sibling);
 }
 
 /* Appends the two lists. Returns false if both are empty. */
@@ -94,55 +145,12 @@ void siblings_receive(const struct members *all, struct member *m, const struct 
 	notify_empty_nodes(all, m->end->in);
 }
 
-/* True if the directory, or the node's default directory in it, holds a store. */
-static bool has_store(const struct member *m, const char *directory)
-{
-	static const char *const defaults[] = { NULL, "raft", "paxos" };
-	struct buf path = { 0 };
-	bool found = false;
-
-	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) && !found; i++) {
-		path.len = 0;
-		if (m->directory && *directory != '/')
-			buf_printf(&path, "%s/", m->directory);
-		buf_puts(&path, directory);
-		if (defaults[i])
-			buf_printf(&path, "/%s.%s", m->end->name, defaults[i]);
-		buf_putc(&path, '\0');
-		found = store_presence(path.at) == STORE_PRESENT;
-	}
-	buf_release(&path);
-	return found;
-}
-
-/* An argument may be a path, --NAME=PATH or a shell command. */
-static bool names_store(const struct member *m, const char *argument)
-{
-	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
-	bool found = false;
-
-	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
-		char *copy = must_strdup(argument), *rest = copy;
-
-		for (char *word; !found && (word = strsep(&rest, separators[i]));)
-			found = *word && has_store(m, word);
-		free(copy);
-	}
-	return found;
-}
-
 /* With status 3 or 4 a node has examined its directory, and may have created the store that is there now. */
 static bool has_unreported_data(const struct member *m, int status)
 {
-	bool found;
-
-	if (m->run->options->virtual_time.hosts || m->end->in->count == 1 ||
-	    (WIFEXITED(status) && (WEXITSTATUS(status) == EXIT_DATA || WEXITSTATUS(status) == EXIT_SYSTEM)))
+	if (m->end->in->count == 1 || (WIFEXITED(status) && (WEXITSTATUS(status) == EXIT_DATA || WEXITSTATUS(status) == EXIT_SYSTEM)))
 		return false;
-	found = has_store(m, ".");
-	for (char *const *argument = m->argv; *argument && !found; argument++)
-		found = names_store(m, *argument);
-	return found;
+	return command_has_store(m);
 }
 
 void siblings_exit(const struct members *all, struct member *m, int status, bool requested)
