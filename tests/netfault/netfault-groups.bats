@@ -358,6 +358,20 @@ users"
 	assert_equal "$(tail -n +2 again)" "$(tail -n +2 trace)"
 }
 
+@test "a node's line with an escaped group name and a null msg_id reaches the group" {
+	message sender '\u0061' note '"msg_id":null' >line
+	touch seen
+	run -0 timeout "$patience" netfault -n 'sender=cat line; cat >/dev/null; true' --group a=1 -- sh -c 'cat >>seen; true' \
+		< <(eventually have 2 seen)
+	assert_equal "$(tail -n 1 seen)" "$(message sender '*' note '"msg_id":null')"
+}
+
+@test "traced lines with a group's name as src can fill a node's queue" {
+	jq -nc 'range(10) | {src: "a", dest: "a.1", body: {type: "note", pad: ("x" * 1000)}}' >input
+	run -0 timeout "$patience" netfault --queue 4K --trace trace --group a=1 -- "$node" mute <input
+	assert_line --partial "node 'a.1' does not read"
+}
+
 @test "wrong groups are refused by name" {
 	while IFS='|' read -r options why; do
 		# shellcheck disable=SC2086     # several options

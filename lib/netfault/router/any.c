@@ -72,7 +72,7 @@ const char *any_readdress(struct buf *copy, const char *line, size_t *len, struc
 		buf_add(b, line, (size_t)(dest.p - line));
 		buf_putc(b, '*');
 		buf_add(b, rest, (size_t)(end + 1 - rest));
-	} else if (!wire_parse(&parsed, line, *len)) {  /* dest had an escape */
+	} else if (!message_parse(&parsed, line, *len)) {       /* dest had an escape */
 		message_compose(b, parsed.src, wire_text_of("*"), parsed.body);
 	}
 	*len = b->len - 1;

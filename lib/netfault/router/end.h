@@ -54,7 +54,7 @@ struct end_alias {
 };
 
 struct router_end {
-	const struct end_ops *ops;
+	const struct end_ops *ops;      /* never NULL for the owner of a name */
 	enum router_role role;
 	enum access access;             /* the rules that apply to its lines */
 	const char *name;               /* NULL for a client that is not a process */

@@ -194,8 +194,10 @@ void ends_remove_proxy(struct ends *ends, const struct router_proxy *proxy)
 
 /* --- Opening and closing --- */
 
+/* A group receives no line itself, but it is the sender of a line that has its name as src. */
 static void open_groups(struct ends *ends)
 {
+	static const struct end_ops no_ops;
 	const struct net_options *o = ends->run->options;
 	struct router_end **node = ends->node + o->topology.nodes;
 
@@ -203,7 +205,7 @@ static void open_groups(struct ends *ends)
 	for (size_t i = o->topology.groups; i--;) {
 		struct router_group *g = &ends->group[i];
 
-		g->end = (struct router_end){ .role = ROUTER_GROUP, .name = o->topology.group[i].name, .is_group = true };
+		g->end = (struct router_end){ .ops = &no_ops, .role = ROUTER_GROUP, .name = o->topology.group[i].name, .is_group = true };
 		g->end.stands_for = g;
 		g->count = o->topology.group[i].count;
 		g->node = node -= g->count;
