@@ -31,6 +31,14 @@ mapped_store() {
 	grep -q "warning: a power failure of 'n1' keeps what it could lose: stores to a mapped file that is too large" log
 }
 
+@test "the warning about a mapped file is printed once for several power failures" {
+	crash_at 2s
+	crash_at 3s
+	node <<<'f = create("f"); os.ftruncate(f, 100 << 20); os.sync(); m = mmap.mmap(f, 0); m[0] += 1; say("stored")'
+	assert_equal "$(results 1 --lose-unsynced --twice)" 'stored stored stored'
+	assert_equal "$(grep -c 'keeps what it could lose' log)" 1
+}
+
 @test "a mode can be lost, and the trace lists that" {
 	crash_at 2s
 	node <<-'EOF'

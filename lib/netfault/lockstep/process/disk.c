@@ -171,10 +171,10 @@ void disk_trace_losses(struct disk *d)
 		unsynced_read_losses(p->journal, trace_one, d);
 }
 
-static void warn_of_gaps(struct disk *d, const char *journal)
+static void warn_of_gaps(struct disk *d)
 {
 	const struct process *p = d->process;
-	const unsigned gaps = unsynced_gaps(journal) & UNSYNCED_DATA_GAPS & ~d->disks->reported_gaps;
+	const unsigned gaps = unsynced_gaps(p->journal) & UNSYNCED_DATA_GAPS & ~d->disks->reported_gaps;
 
 	d->disks->reported_gaps |= gaps;
 	for (enum unsynced_gap gap = 0; gap < UNSYNCED_GAPS; gap++)
@@ -183,9 +183,10 @@ static void warn_of_gaps(struct disk *d, const char *journal)
 			     unsynced_gap_text(gap));
 }
 
+/* With namespaces, this runs in a child process, so it cannot change the state of the run. */
 static int lose_unsynced(void *with, const char *journal)
 {
-	struct disk *d = with;
+	const struct disk *d = with;
 	const struct process *p = d->process;
 	const char *name = p->end->name;
 	struct fault_stream draws = fault_stream(p->all->cluster->network.seed, "unsynced", name, strlen(name), "", 0);
@@ -203,8 +204,6 @@ static int lose_unsynced(void *with, const char *journal)
 	uint64_t undone;
 	int why;
 
-	if (!loss.only_failed)
-		warn_of_gaps(d, journal);
 	why = unsynced_crash(journal, &loss, &undone);
 	if (inodes)
 		inodes_note_all(inodes);
@@ -221,6 +220,8 @@ void disk_cut_power(struct disk *d, bool at_call)
 	d->crashes++;
 	d->crashed_at_call = at_call;
 	d->disks->crash_after_flush_error |= d->saw_flush_error;
+	if (p->run->options->virtual_time.lose_unsynced && !p->run->quiet)
+		warn_of_gaps(d);
 	why = isolation_power_cut(&host, p->journal, lose_unsynced, d);
 	disk_trace_losses(d);
 	if (why) {
