@@ -61,3 +61,16 @@ history() {
 	assert_output '{"b": 0.1}'
 	kv --to lww-kv put a 1
 }
+
+@test "in lockstep, each of a service's simultaneous replies has its own turn and time, also without a trace" {
+	message n1 lin-kv read '"msg_id":1,"key":1' >requests
+	message n1 lin-kv read '"msg_id":2,"key":1' >>requests
+	message n1 net idle >idle
+	cat >program <<-'EOF'
+		read -r init
+		cat requests idle
+		while read -r line; do echo "$line" >>seen; cat idle; done
+	EOF
+	run -0 timeout "$patience" netfault --lockstep --seed 1 --until 1s --service lin-kv -n 1 -- sh program </dev/null
+	assert_equal "$(jq -c '[.at, .body.in_reply_to]' seen)" $'[0,1]\n[0,2]'
+}

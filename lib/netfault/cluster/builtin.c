@@ -102,6 +102,19 @@ static void serve(const struct builtins *all, struct builtin *b, const char *lin
 		service_handle(b->service, &request, replies);
 }
 
+/* In virtual time, each line needs its own turn, so the lines must not be delivered as a batch. */
+static void route(const struct builtins *all, struct builtin *b, const char *lines, const char *end)
+{
+	if (!all->run->options->lockstep) {
+		router_lines(all->router, &b->end, lines, end);
+		return;
+	}
+	for (const char *newline; lines < end; lines = newline + 1) {
+		newline = memchr(lines, '\n', (size_t)(end - lines));
+		router_line(all->router, &b->end, lines, (size_t)(newline - lines));
+	}
+}
+
 /* All faults end with the load phase, so that the nodes can converge. */
 static void calm(struct builtins *all)
 {
@@ -132,7 +145,7 @@ void builtins_turn(struct builtins *all)
 		if (!b->service && all->handshake->all_ready)
 			maelstrom_turn(all->workload, all->run->now_ns, &lines);
 		if (lines.len)
-			router_lines(all->router, &b->end, lines.at, lines.at + lines.len);
+			route(all, b, lines.at, lines.at + lines.len);
 		message_blank(&lines);
 	}
 	buf_release(&lines);

@@ -46,7 +46,7 @@ void parties_close(struct parties *);
 /* Gives the agenda's first line to its party, or holds it. */
 void parties_deliver(struct parties *);
 
-/* The `put` of every party. */
+/* The `put` of every party.  It takes one line. */
 enum router_loss party_put(struct router_end *to, struct router_end *from, const char *line, size_t len);
 /* The end must be that of a party. */
 struct party *party_of(struct router_end *);
