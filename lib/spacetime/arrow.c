@@ -1,5 +1,5 @@
 /*
- * spacetime_arrow: the messages.
+ * arrow: the messages.
  *
  * Solid: delivered; dashed with a cross: lost, where it was lost; double: a message that came twice; a wave: changed on its way.
  * A filled head is a request's, an open one an answer's.  Labels come after all lines and heads: none lies on another

@@ -1,4 +1,4 @@
-/* spacetime_axis: the time beside the lines, where it is shortened and what happened there, and the processes' names. */
+/* axis: the time beside the lines, where it is shortened and what happened there, and the processes' names. */
 #include <math.h>
 #include <stdlib.h>
 

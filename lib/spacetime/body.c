@@ -1,5 +1,5 @@
 /*
- * spacetime_body: a message's body as a person wants it told.
+ * body: a message's body as a person wants it told.
  *
  * One table has the words of the protocols that are known, in short; every other member is told as it stands.
  * Bodies have been checked by wire_parse, so a member ends where its brackets do.

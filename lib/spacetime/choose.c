@@ -1,4 +1,4 @@
-/* spacetime_choose: lists of names and globs, as --nodes and --types have them. */
+/* choose: lists of names and globs, as --nodes and --types have them. */
 #include "lib/core/fault/inside.h"
 #include "lib/spacetime/inside.h"
 

@@ -1,5 +1,5 @@
 /*
- * spacetime_connection: draws connections to servers (netfault --tcp), and labels data that has no message type.
+ * connection: draws connections to servers (netfault --tcp), and labels data that has no message type.
  *
  * The clients of a server db are called db.1, db.2 and so on, and each one's line shows its connection.  The line
  * starts at the connect.  It ends when both sides have closed, or with a cross when the connection is reset or cut.

@@ -1,4 +1,4 @@
-/* spacetime_draw: inside the picture of a trace, the page being drawn and its parts. */
+/* draw: inside the picture of a trace, the page being drawn and its parts. */
 #ifndef SPACETIME_DRAW_H
 #define SPACETIME_DRAW_H
 
@@ -40,7 +40,7 @@ void page_spot_text(const struct page *, size_t i, char *out, size_t room);
 /* Is the message inside a shortened stretch, not drawn and only counted? */
 bool page_folds(const struct page *, const struct message *);
 
-/* spacetime_lines.c */
+/* lines.c */
 /* Which brackets are beside each other; makes the page wider where its last line has many. */
 void stack_operations(struct page *);
 void draw_spotlights(struct page *);    /* and the gaps between them */
@@ -48,14 +48,14 @@ void draw_bands(struct page *);
 void draw_lives(struct page *);
 void draw_marks(struct page *);         /* crashes and starts, who leads, what clients ask */
 
-/* spacetime_arrow.c */
+/* arrow.c */
 void draw_messages(struct page *);
 
-/* spacetime_axis.c: time, and the processes' names */
+/* axis.c: time, and the processes' names */
 void draw_axis(struct page *);
 void draw_names(struct page *);
 
-/* spacetime_legend.c */
+/* legend.c */
 void legend_find(struct page *);
 /* Draws it from y on (out NULL: only measures); returns its height. */
 double legend_draw(struct page *, FILE *out, double x, double y, double width);

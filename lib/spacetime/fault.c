@@ -1,4 +1,4 @@
-/* spacetime_fault: a fault in a few words: "partition n1,n2 | n3", "n1>n2 loss=0.3 delay=50ms", "skew +5s". */
+/* fault: a fault in a few words: "partition n1,n2 | n3", "n1>n2 loss=0.3 delay=50ms", "skew +5s". */
 #include "lib/core/fault/fault.h"
 #include "lib/format/bands.h"
 #include "lib/format/plan/plan.h"

@@ -1,5 +1,5 @@
 /*
- * spacetime_flight: the messages on their way, by link and number, so that what arrives can be told.
+ * flight: the messages on their way, by link and number, so that what arrives can be told.
  *
  * A search tree holds the messages in flight, up to SPACETIME_FLIGHTS_MAX.  A small table by link
  * knows whether the last word of a leader was a heartbeat, so that the answer to it is one too.

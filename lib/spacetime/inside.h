@@ -1,9 +1,9 @@
 /*
- * spacetime_inside: what the files of the picture of a trace share: what it shows, before it is drawn, and where
+ * inside: what the files of the picture of a trace share: what it shows, before it is drawn, and where
  * things stand when it is.
  *
  * Places have two coordinates: `u` across the lines of the processes, `v` along time.  Down: x is u, y is v;
- * across: the other way round.  Only spacetime_pen.c knows which.
+ * across: the other way round.
  */
 #ifndef SPACETIME_INSIDE_H
 #define SPACETIME_INSIDE_H
@@ -20,7 +20,7 @@ enum {
 	SPAN_LABEL_BYTES = 160,
 };
 
-/* --- A message's body (spacetime_body.c) --- */
+/* --- A message's body (body.c) --- */
 
 /* What the picture wants to know of a message, whatever its protocol; of none of them more than this is known. */
 struct body {
@@ -51,7 +51,7 @@ void packet_read(struct body *, struct wire_text message);
 /* The JSON as a person reads it, members of the first two levels on lines of their own; cut at HOVER_BYTES. */
 void body_pretty(struct buf *, struct wire_text json);
 
-/* --- What is chosen (spacetime_choose.c) --- */
+/* --- What is chosen (choose.c) --- */
 
 /* The list's first item that fits, from 0, or -1. */
 int list_find(const char *list, const char *s, size_t len);
@@ -62,7 +62,7 @@ bool types_show(const char *types, const struct body *, bool heartbeat);
 /* Are heartbeats asked for by name? */
 bool types_want_heartbeats(const char *types);
 
-/* --- Messages on their way (spacetime_flight.c) --- */
+/* --- Messages on their way (flight.c) --- */
 
 enum fate { UNDER_WAY, DELIVERED, LOST };
 
@@ -124,7 +124,7 @@ struct copy *message_fate(struct message *, const struct trace_event *);
 /* Was it lost, and the one before it on its link was not? */
 bool flights_first_loss(struct flights *, const struct message *, bool lost);
 
-/* --- The model (spacetime.c, spacetime_lives.c) --- */
+/* --- The model (spacetime.c, lives.c) --- */
 
 enum lane_kind { LANE_NODE, LANE_CLIENT, LANE_OTHERS };
 
@@ -257,7 +257,7 @@ void spotlight_sent(struct spacetime *, struct message *);
 void spotlight_arrived(struct spacetime *, const struct message *, const struct copy *);
 void spotlight_close(struct spacetime *);
 
-/* spacetime_names.c */
+/* names.c */
 void names_node(struct spacetime *, struct wire_text);
 /* Gives the spots their lanes, after the nodes and before any other client. */
 void names_spots(struct spacetime *);
@@ -272,7 +272,7 @@ void names_note(struct spacetime *, struct wire_text);
 /* Has it a place of its own: a node, the network, a client with a line? */
 bool names_known(const struct spacetime *, struct wire_text);
 
-/* spacetime_lives.c: what an event says of the processes, of faults and of who leads */
+/* lives.c: what an event says of the processes, of faults and of who leads */
 void lives_event(struct spacetime *, const struct trace_event *);
 /* Ends the span whose index is *open, if there is one. */
 void lives_close_span(struct spacetime *, int *open, uint64_t at);
@@ -281,11 +281,11 @@ void lives_delivered(struct spacetime *, const struct message *, uint64_t at);
 /* At the end: the lives that no event told of. */
 void lives_close(struct spacetime *);
 
-/* spacetime_connection.c: one begins or ends; and what its bytes are called, as any text that is no message, in TYPE_BYTES */
+/* connection.c: one begins or ends; and what its bytes are called, as any text that is no message, in TYPE_BYTES */
 void connection_event(struct spacetime *, const struct trace_event *);
 bool text_type(char *type, struct wire_text);  /* returns true if it has cut the text */
 
-/* spacetime_fault.c: a fault in a few words, at its band; and as an order, "crash n1" */
+/* fault.c: a fault in a few words, at its band; and as an order, "crash n1" */
 void fault_label(char *out, size_t room, const struct fault_order *);
 void fault_words(char *out, size_t room, const struct fault_order *);
 

@@ -1,4 +1,4 @@
-/* spacetime_legend: what the lines and marks mean, of those that are in the picture. */
+/* legend: what the lines and marks mean, of those that are in the picture. */
 #include "lib/base/svg.h"
 #include "lib/spacetime/draw.h"
 

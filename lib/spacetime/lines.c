@@ -1,4 +1,4 @@
-/* spacetime_lines: the lives of the processes, and what befalls them: bands, thick lines, crosses, brackets. */
+/* lines: the lives of the processes, and what befalls them: bands, thick lines, crosses, brackets. */
 #include <math.h>
 #include <sys/param.h>
 

@@ -1,5 +1,5 @@
 /*
- * spacetime_lives: what becomes of the processes: they start, die, pause, are cut off, and lead.
+ * lives: what becomes of the processes: they start, die, pause, are cut off, and lead.
  *
  * Who leads is seen from messages alone.  Raft: a node that sends append_entries or install_snapshot of a term as its
  * leader; Multi-Paxos: one that sends accept or chosen with a ballot of its own.  It leads until it sends a

@@ -1,5 +1,5 @@
 /*
- * spacetime_names: which line a name has.
+ * names: which line a name has.
  *
  * The nodes are known from the header on.  Whoever else sends something that is shown is a client; `net` is neither.
  * The first clients have lines of their own, the rest share one, and names that have no line are not remembered.

@@ -1,4 +1,4 @@
-/* spacetime_page: the whole picture: its caption, its size, and its parts in their order. */
+/* page: the whole picture: its caption, its size, and its parts in their order. */
 #include <math.h>
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /*
- * spacetime_place: which places are taken, by texts, by heads of arrows and by crosses.
+ * place: which places are taken, by texts, by heads of arrows and by crosses.
  *
  * Boxes are kept in strips along time, each in all strips it touches.  Two boxes lie on each other unless a line parts
  * them that is parallel to a side of one of the two.  A line is a box without height.

@@ -1,4 +1,4 @@
-/* spacetime_sheet: see spacetime_sheet.h */
+/* sheet: see sheet.h */
 #include "lib/spacetime/sheet.h"
 
 #include <math.h>

@@ -1,6 +1,6 @@
 /*
- * spacetime_sheet: what is written on: places for texts so that none lies on another, lines and marks by the two
- * coordinates of spacetime_inside.h, texts by their centre.
+ * sheet: what is written on: places for texts so that none lies on another, lines and marks by the two
+ * coordinates of inside.h, texts by their centre.
  */
 #ifndef SPACETIME_SHEET_H
 #define SPACETIME_SHEET_H
@@ -46,7 +46,7 @@ void sheet_move(struct sheet *, char command, double u, double v);      /* M or 
 void sheet_rect(struct sheet *, const char *class, double u0, double u1, double v0, double v1);
 void sheet_cross(struct sheet *, const char *class, struct point, double half); /* takes its place */
 
-/* --- Places (spacetime_place.c) --- */
+/* --- Places (place.c) --- */
 
 void places_add(struct places *, const struct box *);
 bool places_are_free(const struct places *, const struct box *);

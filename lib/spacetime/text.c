@@ -1,5 +1,5 @@
 /*
- * spacetime_text: a trace as text, a line an event in columns that never move.
+ * text: a trace as text, a line an event in columns that never move.
  *
  *         10.000  n1       -->  n2        append_entries       term=2 prev=4/2 entries=1
  *

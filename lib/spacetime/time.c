@@ -1,4 +1,4 @@
-/* spacetime_time: see spacetime_time.h */
+/* time: see time.h */
 #include "lib/spacetime/time.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 /*
- * spacetime_time: time as a length: linear, at one scale for the whole picture, but for stretches in which nothing
+ * time: time as a length: linear, at one scale for the whole picture, but for stretches in which nothing
  * happens, which are shortened and marked.
  *
  * The scale is chosen so that the moments that matter are apart: of a run of ten seconds in which bursts of messages take

@@ -1,5 +1,5 @@
 /* tags=tool:base,tier:quick */
-/* lib/base/address: how addresses may be written. */
+/* lib/base/os/address: how addresses may be written. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

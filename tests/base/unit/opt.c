@@ -1,5 +1,5 @@
 /* tags=tool:base,tier:quick */
-/* lib/base/opt: how options are read, and what is shown of them: help, completions, versions. */
+/* lib/base/cli/opt: how options are read, and what is shown of them: help, completions, versions. */
 #include "lib/base/cli/opt.h"
 #include "tests/base/unit/base_rig.h"
 

@@ -1,5 +1,5 @@
 /* tags=tool:base,tier:quick */
-/* lib/base/opt: numbers, sizes and decimals as arguments, and which word a slip was near to. */
+/* lib/base/cli/opt: numbers, sizes and decimals as arguments, and which word a slip was near to. */
 #include "lib/base/cli/opt.h"
 #include "tests/base/unit/base_rig.h"
 

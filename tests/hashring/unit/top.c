@@ -1,5 +1,5 @@
 /* tags=tool:hashring,tier:quick */
-/* lib/hashring/top against the counts of all keys, which it stands for. */
+/* lib/hashring/report/top against the counts of all keys, which it stands for. */
 #include "lib/hashring/report/top.h"
 
 #include <setjmp.h>

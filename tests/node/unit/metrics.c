@@ -1,7 +1,7 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* inputs: tests/tools/exposition */
 /*
- * lib/node/metrics: what a status becomes, judged by tests/tools/exposition, a strict checker of the format; and
+ * lib/node/kit/metrics: what a status becomes, judged by tests/tools/exposition, a strict checker of the format; and
  * that a reader of the file never sees a part of it.
  */
 #include "lib/node/kit/metrics.h"

@@ -1,6 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
- * lib/node/log: the texts of entries by index, what leaves the memory, and where the rest is found.
+ * lib/node/storage/log: the texts of entries by index, what leaves the memory, and where the rest is found.
  */
 #include <setjmp.h>
 #include <stdarg.h>
