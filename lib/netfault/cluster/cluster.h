@@ -5,6 +5,8 @@
  * An engine (lib/netfault/realtime or lib/netfault/lockstep) owns the processes and the I/O.  It passes each line to the
  * router, reports starts and exits here, and runs three kinds of events when they are due: faults_apply_due, cluster_turn
  * and router_arrival.
+ *
+ * Invariant: for each node, cluster_node_started precedes cluster_node_exited.  The parts point to each other, and never move.
  */
 #ifndef NETFAULT_CLUSTER_CLUSTER_H
 #define NETFAULT_CLUSTER_CLUSTER_H

@@ -11,6 +11,8 @@
  *     crash {node} -> crash_ok                        SIGKILL; the reply follows when the node is down
  *     restart {node} -> restart_ok                    starts a new process, after killing a running one
  *     partition, heal, pause, ... -> partition_ok {id}  other faults (lib/format/plan); a lasting one has an id
+ *
+ * Invariant: `left` of a deferred reply counts its outstanding calls of request_complete.  The last one frees it.
  */
 #ifndef NETFAULT_CLUSTER_REQUEST_H
 #define NETFAULT_CLUSTER_REQUEST_H

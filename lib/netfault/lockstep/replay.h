@@ -3,6 +3,8 @@
  *
  * All faults of the trace form the replay's plan, so a repeated request has no effect of its own.  It must still precede
  * its fault, as in the recorded run, so the planned faults of that time wait for it.
+ *
+ * Invariant: both cursors only advance, so each order of the trace matches at most one request.
  */
 #ifndef NETFAULT_LOCKSTEP_REPLAY_H
 #define NETFAULT_LOCKSTEP_REPLAY_H

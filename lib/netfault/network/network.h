@@ -2,6 +2,8 @@
  * network: the faulty network as the options describe it, with its record, in real and in virtual time.
  *
  * What is not right with it ends the process before anything has been started.
+ *
+ * Invariant: the traffic refers to the names and the trace in this struct, which must not move while it is open.
  */
 #ifndef NETWORK_NETWORK_H
 #define NETWORK_NETWORK_H

@@ -1,4 +1,8 @@
-/* losses: counts the lines that were not delivered, and logs the first ones. */
+/*
+ * losses: counts the lines that were not delivered, and logs the first ones.
+ *
+ * Invariant: each malformed line counts both for its end and in the total.  Only the first one of an end is logged.
+ */
 #ifndef NETFAULT_ROUTER_LOSSES_H
 #define NETFAULT_ROUTER_LOSSES_H
 

@@ -4,6 +4,8 @@
  * During the run it only notes when faults start and end.  Afterwards it reads the file `history` once.  A completion
  * is dated by its `time` if that is on the hosts' monotonic clock, which no fault skews on a client.  Any other
  * completion is dated by the size that the file had at each change of the faults.
+ *
+ * Invariant: the changes are in order of time.  Measuring does not affect the run.
  */
 #ifndef LOCKSTEP_CENSUS_H
 #define LOCKSTEP_CENSUS_H

@@ -2,6 +2,8 @@
  * crash_points: connects the reports of the hosts' calls (lib/format/call_report.h) to lib/netfault/points and to the trace.
  *
  * Nodes report from readiness on.  Unless a fault can start at a call, they report only their flushes, for the trace.
+ *
+ * Invariant: only a host with running processes is stopped at a call.  A trigger fires at most once.
  */
 #ifndef LOCKSTEP_CRASH_POINTS_H
 #define LOCKSTEP_CRASH_POINTS_H

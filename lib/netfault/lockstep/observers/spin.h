@@ -3,6 +3,8 @@
  *
  * The runs of --seeds share a sparse file with their parent.  It starts with a hint, which the parent prints once.  A
  * seed that reaches the CPU limit then has a slot with a lower limit, which makes its later runs short.
+ *
+ * Invariant: CPU time can end a run, but never changes the order of its events.
  */
 #ifndef NETFAULT_LOCKSTEP_OBSERVERS_SPIN_H
 #define NETFAULT_LOCKSTEP_OBSERVERS_SPIN_H

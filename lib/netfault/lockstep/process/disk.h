@@ -1,4 +1,8 @@
-/* disk: the faults of a node's disk, its power failures, and the trace's record of the data that it has lost. */
+/*
+ * disk: the faults of a node's disk, its power failures, and the trace's record of the data that it has lost.
+ *
+ * Invariant: a disk's fault outlasts a restart, but the excuse for an exit does not.  Power fails only while there is no process.
+ */
 #ifndef NETFAULT_LOCKSTEP_PROCESS_DISK_H
 #define NETFAULT_LOCKSTEP_PROCESS_DISK_H
 

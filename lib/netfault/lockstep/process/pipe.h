@@ -3,6 +3,8 @@
  *
  * A blocking read is fastest if the process replies soon.  All descriptors are polled only if it does not, or if its input
  * did not fit into the pipe.
+ *
+ * Invariant: a write never blocks, and new bytes never overtake those in `input`.
  */
 #ifndef NETFAULT_LOCKSTEP_PROCESS_PIPE_H
 #define NETFAULT_LOCKSTEP_PROCESS_PIPE_H

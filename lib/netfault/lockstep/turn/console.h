@@ -1,4 +1,8 @@
-/* console: the client that sends the lines of stdin, and prints its replies on stdout.  A failed write ends the run. */
+/*
+ * console: the client that sends the lines of stdin, and prints its replies on stdout.  A failed write ends the run.
+ *
+ * Invariant: after a failed write, nothing more is written.  A quiet run writes nothing.
+ */
 #ifndef NETFAULT_LOCKSTEP_TURN_CONSOLE_H
 #define NETFAULT_LOCKSTEP_TURN_CONSOLE_H
 
