@@ -77,7 +77,8 @@ void cluster_open(struct cluster *c, struct run *run, struct engine engine)
 
 void cluster_trim(struct cluster *c)
 {
-	buf_clear(&c->stamp.lines, KEPT_COPY_BYTES);
+	if (c->stamp.lines.room > KEPT_COPY_BYTES)
+		buf_release(&c->stamp.lines);
 	router_trim(&c->router);
 }
 
@@ -152,6 +153,8 @@ void cluster_announce_down(struct cluster *c, const struct router_end *gone)
 
 uint64_t cluster_deadline(const struct cluster *c)
 {
+	if (!c->builtins.count && !c->handshake.unready)
+		return FAULT_NEVER;
 	return earlier(builtins_deadline(&c->builtins), handshake_deadline(&c->handshake));
 }
 

@@ -23,7 +23,7 @@ void filter_lines(struct filter *f, struct delivery *d, const char *lines, const
 	struct traffic *traffic = d->ends->network->traffic;
 
 	if (traffic_idle(traffic)) {
-		d->losses->count[deliver_lines(d, f->end, f->end, lines, (size_t)(end - lines))]++;
+		d->losses->count[f->end->ops->put(f->end, f->end, lines, (size_t)(end - lines))]++;
 		return;
 	}
 	while (lines < end) {

@@ -21,13 +21,18 @@ void router_open(struct router *r, struct run *run, struct network *network, str
 	ends_open(&r->ends, run, network);
 }
 
+static void free_copy(struct buf *copy, size_t kept_bytes)
+{
+	if (copy->room > kept_bytes)
+		buf_release(copy);
+}
+
 static void free_copies(struct router *r, size_t kept_bytes)
 {
-	struct buf *copies[] = { &r->delivery.line, &r->for_any, &r->aliases.request, &r->aliases.reply };
-
-	for (size_t i = 0; i < sizeof(copies) / sizeof(struct buf *); i++)
-		if (copies[i]->room > kept_bytes)
-			buf_release(copies[i]);
+	free_copy(&r->delivery.line, kept_bytes);
+	free_copy(&r->for_any, kept_bytes);
+	free_copy(&r->aliases.request, kept_bytes);
+	free_copy(&r->aliases.reply, kept_bytes);
 }
 
 void router_trim(struct router *r)
