@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What makes a workload find bugs: random arrivals, the retry phase, --fault-chain, and the options that --seeds chooses.
 # bats file_tags=tool:netfault,tier:rest,sanitized-long
-# inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/quirks.py tests/fixtures/nodes/raft.py
+# inputs: lincheck netfault paxos-node raft-node simtime spacetime tests/fixtures/nodes/quirks.py tests/fixtures/nodes/raft.py
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -85,6 +85,12 @@ requests() {
 	run -0 jq -nr 'foreach inputs as $e (null; if $e.message.body.type == "append_entries" then $e.src else . end;
 		select($e.fault.type == "isolate") | [$e.fault.node] == [.])' a/trace
 	assert_equal "${lines[*]}" "true true true true"
+}
+
+@test "a message that coincides with a fault does not shorten the steps of a chain" {
+	run -0 timeout 300 netfault --lockstep --seed 8 --workload lin-kv:time=3s --nemesis all --fault-chain 3 --delay 2ms \
+		--keep run -n 5 -- paxos-node </dev/null
+	assert [ "$(jq -s 'map(select(.fault)) | length' run/trace)" -lt 1000 ]
 }
 
 @test "a chain waits for a new leader, also if followers forward requests" {

@@ -158,7 +158,9 @@ static void observe_reaction(struct chain *c, uint64_t now_ns, size_t from)
 	if (c->reacted || !is_silent(c, c->first_hub))
 		return;
 	c->reacted = true;
-	c->reaction_ns = later(c->reaction_ns, now_ns - c->started_ns);
+	/* An earlier message only coincides with the fault. It would make all steps too short to observe a real reaction. */
+	if (now_ns - c->started_ns >= GRAIN_NS)
+		c->reaction_ns = later(c->reaction_ns, now_ns - c->started_ns);
 	limit_step(c, now_ns);
 }
 
