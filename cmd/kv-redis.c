@@ -6,10 +6,10 @@
 #include "lib/base/os/init.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/os/own.h"
-#include "lib/kv/redis/confinement.h"
-#include "lib/kv/redis/connector.h"
+#include "lib/kv/redis/process/confinement.h"
+#include "lib/kv/redis/process/connector.h"
 #include "lib/kv/redis/server.h"
-#include "lib/kv/redis/stack.h"
+#include "lib/kv/redis/process/stack.h"
 #include "lib/kv/client/servers.h"
 
 enum option { OPT_LISTEN = 256, OPT_NO_SCRIPTS, OPT_ISOLATE, OPT_CHECK_ISOLATION };

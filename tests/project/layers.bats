@@ -81,7 +81,7 @@ ordered() {
 	ordered lib/base . json cli os
 	run -1 calls lib/hashring/config/envoy/a.o lib/hashring/layout/b.o
 	calls lib/hashring/config/envoy/a.o lib/hashring/config/b.o
-	calls cmd/kv-redis.o lib/kv/redis/script/b.o
+	calls cmd/kv-redis.o lib/kv/redis/commands/script/b.o
 }
 
 @test "netfault's modules depend one way, and the command may use them all" {

@@ -8,7 +8,7 @@
 #ifndef KV_REDIS_CONNECTION_H
 #define KV_REDIS_CONNECTION_H
 
-#include "lib/kv/redis/session.h"
+#include "lib/kv/redis/commands/session.h"
 
 enum connection_status {
 	CONNECTION_IDLE,                /* it waits for an event */

@@ -1,6 +1,6 @@
 /* schedule: decides when the commands of the ready connections run, in a round or as steps. */
 #include "lib/kv/redis/server_inside.h"
-#include "lib/kv/redis/stop_signal.h"
+#include "lib/kv/redis/process/stop_signal.h"
 
 #include <poll.h>
 

@@ -8,8 +8,8 @@
 #ifndef KV_REDIS_SERVER_H
 #define KV_REDIS_SERVER_H
 
-#include "lib/kv/redis/backend.h"
-#include "lib/kv/redis/listener.h"
+#include "lib/kv/redis/cluster/backend.h"
+#include "lib/kv/redis/process/listener.h"
 
 /* Serves the listeners, or standard input and output if there are none, and then exits. */
 __attribute__((noreturn))

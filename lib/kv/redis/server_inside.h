@@ -3,9 +3,9 @@
 #define KV_REDIS_SERVER_INSIDE_H
 
 #include "lib/kv/redis/connection.h"
-#include "lib/kv/redis/round.h"
-#include "lib/kv/redis/script/scripts.h"
-#include "lib/kv/redis/step.h"
+#include "lib/kv/redis/rounds/round.h"
+#include "lib/kv/redis/commands/script/scripts.h"
+#include "lib/kv/redis/rounds/step.h"
 
 struct server {
 	int epoll;

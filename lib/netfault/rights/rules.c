@@ -17,7 +17,7 @@ enum { DATABASES = 16, SHOWN_STEM_BYTES = 80, SHOWN_GRANTS_BYTES = 200 };
 
 #define EXPECTED "expected 'allow CLIENT read KEYS' or 'allow CLIENT write KEYS'"
 
-/* As in lib/kv/redis/encoding.h. */
+/* As in lib/kv/redis/data/encoding.h. */
 #define DATABASE_STEM "[\"db\","
 #define BINARY_STEM "{\"base64\":\""
 
