@@ -19,10 +19,11 @@
 #include "lib/base/os/stop.h"
 #include "lib/base/cli/value.h"
 #include "lib/base/json/wire.h"
-#include "lib/lincheck/judge.h"
-#include "lib/lincheck/read.h"
+#include "lib/lincheck/check/judge.h"
+#include "lib/lincheck/history/read.h"
 #include "lib/lincheck/model/model.h"
 #include "lib/lincheck/model/program.h"
+#include "lib/lincheck/report/report.h"
 
 enum option {
 	OPT_TIMEOUT = 256, OPT_MEMORY, OPT_ORDER, OPT_SVG, OPT_KEY, OPT_ALL, OPT_STATS, OPT_JSON, OPT_MODEL, OPT_LEVEL, OPT_INITIAL,
