@@ -188,6 +188,22 @@ rejoins() {
 	assert_output --regexp "cannot read 'n2/00000002.log'.*$NODE --salvage"
 }
 
+@test "kv wait caught-up returns only after a rejoin is complete, so that kv health passes" {
+	stopped_cluster
+	script <<-'.'
+		for id in n1 n2 n3; do
+			for file in $id/*.snapshot; do flip $file k1; done
+			start -n 3 -- $NODE --data {id}
+			kv -t 30s wait caught-up
+			ls $id | grep -x rejoining
+			kv health | cut -d : -f 1
+			stop
+		done
+	.
+	assert_output $'healthy\nhealthy\nhealthy'
+	assert_equal "$(grep -c 'repaired its files from its peers' log)" 3
+}
+
 @test "a damaged node waits 30 s for a leader, and fails kv health meanwhile" {
 	stopped_cluster
 	script <<-'.'

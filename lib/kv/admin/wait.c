@@ -78,7 +78,12 @@ static bool awaits_vote(const struct census_node *n)
 	return json_is_true(json_object_get(n->status, "awaits_vote"));
 }
 
-/* Returns the first node that has not applied up to the index or still waits to become a voter, or NULL. */
+static bool is_rejoining(const struct census_node *n)
+{
+	return json_is_true(json_object_get(n->status, "rejoining"));
+}
+
+/* Returns the first node that has not applied up to the index, still waits to become a voter or is rejoining, or NULL. */
 static const struct census_node *behind(const struct census *all, json_int_t index, const char *name)
 {
 	for (size_t i = 0; i < all->nodes; i++) {
@@ -86,7 +91,7 @@ static const struct census_node *behind(const struct census *all, json_int_t ind
 
 		if (name && strcmp(n->name, name) != 0)
 			continue;
-		if (!n->status || census_number(n, "last_applied") < index || awaits_vote(n))
+		if (!n->status || census_number(n, "last_applied") < index || awaits_vote(n) || is_rejoining(n))
 			return n;
 	}
 	return NULL;
@@ -120,6 +125,8 @@ static void give_up(const struct census *all, const struct census_node *n, json_
 	if (census_number(n, "last_applied") < index)
 		die(EXIT_SYSTEM, "'%s' has applied only %jd of %jd entries after %s", n->name,
 		    (intmax_t)census_number(n, "last_applied"), (intmax_t)index, c->timeout);
+	if (!awaits_vote(n))
+		die(EXIT_SYSTEM, "'%s' has caught up, but has not completed its rejoin after %s", n->name, c->timeout);
 	die(EXIT_SYSTEM, "'%s' has caught up, but cannot vote after %s: a quorum of the other voters must admit it",
 	    n->name, c->timeout);
 }

@@ -126,6 +126,8 @@ json_t *requests_status(struct requests *r)
 	space_put_status(r->space, status);
 	if (storage_has_requested_scrub(r->storage))
 		json_object_set_new(status, "scrubbing", json_true());
+	if (r->env->is_rejoining)
+		json_object_set_new(status, "rejoining", json_true());
 	if (repair)
 		json_object_set_new(status, "repairing", repair_json(repair));
 	if (apply_comparison_outcome(r->apply))
