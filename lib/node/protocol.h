@@ -329,7 +329,7 @@ struct buf *node_send(struct node *, const char *dest, bool after_persist);
 void node_send_end(struct node *, const struct shipment *);
 /* Ends an urgent message that has only the leader's commit index.  It may wait briefly for entries that replace it. */
 void node_send_end_commit_notice(struct node *);
-/* As outbox_in_transit, outbox_transfer and outbox_cancel. */
+/* As outbox_in_transit and outbox_transfer. */
 struct flow_transit node_in_transit(const struct node *, const char *peer, enum lane, uint64_t subject, uint64_t position);
 void node_transfer(struct node *, const struct transfer *);
 /* Drops the lane's messages after the one whose label has this subject and end, or all if there is none. */
