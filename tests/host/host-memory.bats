@@ -34,13 +34,13 @@ assert_share() {
 
 @test "the node gets what the scripts and netfault leave" {
 	start_alone
-	assert_share 95
+	assert_share 96
 }
 
 @test "kv-redis gets a part too, and the host's own share applies to all" {
 	export FAULTLINE_MEMORY_SHARE=50
 	start_alone 'redis-port 6379'
-	assert_share 43
+	assert_share 44
 }
 
 @test "check rejects an invalid share" {

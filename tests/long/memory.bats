@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Full nodes under real memory limits: see memory-trial.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,each-protocol,unsanitized
-# inputs: $NODE kv netfault tests/long/memory-trial
+# inputs: $NODE faultline-certs faultline-host kv netfault tests/long/memory-trial
 
 load ../lib/setup
 
@@ -14,6 +14,10 @@ trial() {
 
 @test "values of 1 KB fill half of a cgroup of 256 MiB, and no node is killed" {
 	trial 256 50
+}
+
+@test "values of 1 KB fill half of a cgroup of 256 MiB that holds a whole host, and no node is killed" {
+	HOSTS=1 trial 256 50
 }
 
 @test "values of 1 KB fill 65 % of a cgroup of 2 GiB, and no node is killed" {
