@@ -22,7 +22,7 @@ static void create_upper_modules(struct node *node)
 
 	node->consensus = consensus_new(env, &node_consensus_hooks, node->storage, node->outbox);
 	node->apply = apply_new(env, &node_apply_hooks, node->storage, node->consensus);
-	node->space = space_new(env, node->storage, node->consensus, node->apply);
+	node->space = space_new(env, node->storage, node->outbox, node->consensus, node->apply);
 	node->requests = requests_new(env, node->storage, node->outbox, node->consensus, node->apply, node->space);
 }
 

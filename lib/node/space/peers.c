@@ -302,6 +302,24 @@ static uint64_t backlog_of(const struct survey *v, size_t i)
 	return MIN(MIN(v->standing.backlog[i], WIRE_NUMBER_MAX) + entries * RECORD_BYTES, WIRE_NUMBER_MAX);
 }
 
+/* True if the next entry is still crossing the links to a quorum without this member. */
+static bool others_are_receiving(const struct space *s, const struct survey *v, size_t member)
+{
+	uint64_t stored = v->self, receiving = 0;
+
+	for (uint32_t i = 0; i < v->standing.members.count; i++) {
+		uint64_t delivered_ns = outbox_delivered_ns(s->outbox, v->standing.members.member[i].name, LANE_ENTRIES);
+
+		if (i == member)
+			continue;
+		if (v->standing.complete[i] > s->commit)
+			stored |= UINT64_C(1) << i;
+		else if (s->env->now_ns < delivered_ns + s->env->options->election_max_ns)
+			receiving |= UINT64_C(1) << i;
+	}
+	return receiving && is_quorum(s, v, stored | receiving);
+}
+
 /*
  * A peer that gives up its room for a snapshot may never return, so a short outage of another member is no reason for that,
  * unless the peer lacks only the entries that wait for a quorum.
@@ -319,7 +337,9 @@ static void find_dispensable(struct space *s, const struct survey *v)
 		const struct member *m = view->leads ? members_find(&v->standing.members, p->name) : NULL;
 		size_t i = m ? (size_t)(m - v->standing.members.member) : 0;
 		bool is_level = m && v->standing.complete[i] >= view->commit;
-		bool commits = now_ns - s->commit_ns < (is_level ? s->env->options->election_max_ns : outage_ns);
+		uint64_t waited_ns = now_ns - s->commit_ns;
+		bool commits = waited_ns < s->env->options->election_max_ns ||
+			       (waited_ns < outage_ns && (!is_level || others_are_receiving(s, v, i)));
 
 		p->dispensable = m && !s->low && !s->memory.is_low && commits && best(s, v, set & ~(UINT64_C(1) << i), v->state) > 0;
 		p->backlog = m ? backlog_of(v, i) : 0;

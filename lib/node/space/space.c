@@ -9,13 +9,14 @@
 enum { SHARED_ROOM_FRACTION = 8 };      /* remains after three more clients have taken half each */
 #define IDLE_NS (250 * MS)              /* between measurements without writes */
 
-struct space *space_new(const struct node_env *env, struct storage *storage, struct consensus *consensus,
+struct space *space_new(const struct node_env *env, struct storage *storage, const struct outbox *outbox, struct consensus *consensus,
 			struct apply *apply)
 {
 	struct space *s = must_calloc(1, sizeof(*s));
 
 	s->env = env;
 	s->storage = storage;
+	s->outbox = outbox;
 	s->consensus = consensus;
 	s->apply = apply;
 	s->quorum = (struct room){ ROOM_UNLIMITED, ROOM_UNLIMITED };

@@ -34,7 +34,7 @@
 
 struct space;
 
-struct space *space_new(const struct node_env *, struct storage *, struct consensus *, struct apply *);
+struct space *space_new(const struct node_env *, struct storage *, const struct outbox *, struct consensus *, struct apply *);
 void space_free(struct space *);
 /* Makes the first measurement.  Call it when the directory is loaded. */
 void space_start(struct space *);

@@ -100,6 +100,7 @@ struct space_peer {
 struct space {
 	const struct node_env *env;
 	struct storage *storage;
+	const struct outbox *outbox;
 	struct consensus *consensus;
 	struct apply *apply;
 	struct measurement measured;

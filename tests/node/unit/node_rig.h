@@ -290,7 +290,7 @@ static inline void create_modules(enum module top)
 	if (top >= APPLY)
 		node.apply = apply_new(env, whole ? &node_apply_hooks : &recording_apply_hooks, node.storage, node.consensus);
 	if (top >= SPACE)
-		node.space = space_new(env, node.storage, node.consensus, node.apply);
+		node.space = space_new(env, node.storage, node.outbox, node.consensus, node.apply);
 	if (whole)
 		node.requests = requests_new(env, node.storage, node.outbox, node.consensus, node.apply, node.space);
 }
