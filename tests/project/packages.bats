@@ -155,3 +155,12 @@ planned() {
 @test "before the compiler is installed, make prints no error and plans the same tests" {
 	assert_equal "$(planned CC=no-such-compiler)" "$(planned)"
 }
+
+@test "make deps needs only the files that the Containerfile has copied before it" {
+	local top=${packages%/tests/*} file directory
+	while read -r _ file directory; do
+		install -D -t "source/$directory" "$top/$file"
+	done < <(sed -n '/make deps/q; /^COPY /p' "$top/lib/share/container/Containerfile")
+	run -0 env -u MAKEFLAGS make -C source --dry-run deps
+	assert_output --partial libsodium-dev
+}
