@@ -1,5 +1,5 @@
 # faultline.  `make help` lists what can be asked for.
-# Yours to set: CC CPPFLAGS CFLAGS LDFLAGS LUA_LIBS PREFIX DESTDIR WERROR=1 SAN=address,undefined BUILD=DIR V=1.
+# Yours to set: CC CPPFLAGS CFLAGS LDFLAGS LUA_LIBS PREFIX DESTDIR TLS=no WERROR=1 SAN=address,undefined BUILD=DIR V=1.
 
 # With its built-in rules, make needs ten times as long to find that nothing has changed.
 MAKEFLAGS += --no-builtin-rules
@@ -8,6 +8,12 @@ VERSION = 0.6.0
 PREFIX ?= /usr/local
 CFLAGS ?= -O2 -g
 BUILD  ?= build$(if $(SAN),/san)
+
+# Only glibc defines this macro. The result is empty until `make deps` has installed the compiler.
+NOT_GLIBC := $(filter __GLIBC__,$(shell echo __GLIBC__ | $(CC) $(CPPFLAGS) -include features.h -E -P -x c - 2>/dev/null))
+# TLS=no builds netfault without OpenSSL.
+TLS ?= $(if $(NOT_GLIBC),no,yes)
+SSL = $(if $(filter no,$(TLS)),,ssl)
 
 # The modules of lib that each tool consists of, besides base and the top of core/kit: directories with their subdirectories, or
 # single files. A leading - excludes a directory.
@@ -30,16 +36,17 @@ kv_LIBRARIES         = jansson sodium
 kv-redis_LIBRARIES   = sodium lua
 kvload_LIBRARIES     = jansson sodium
 lincheck_LIBRARIES   = sodium
-netfault_LIBRARIES   = jansson sodium uv
+netfault_LIBRARIES   = jansson sodium uv $(SSL)
 paxos-node_LIBRARIES = jansson sodium uv lz4
 raft-node_LIBRARIES  = jansson sodium uv lz4
 simtime_LIBRARIES    =
 spacetime_LIBRARIES  = jansson sodium
-LIBRARIES       = sodium jansson uv lz4 yaml lua
+LIBRARIES       = sodium jansson uv lz4 yaml lua $(SSL)
 jansson_PACKAGE = libjansson-dev
 lua_PACKAGE     = liblua5.1-0-dev
 lz4_PACKAGE     = liblz4-dev
 sodium_PACKAGE  = libsodium-dev
+ssl_PACKAGE     = libssl-dev
 uv_PACKAGE      = libuv1-dev
 yaml_PACKAGE    = libyaml-dev
 
@@ -76,15 +83,19 @@ NM  ?= nm
 # Lua 5.1 has several names, and so has the static libuv.
 LUA_LIBS ?= $(shell pkg-config --libs lua5.1 2>/dev/null || pkg-config --libs lua-5.1 2>/dev/null || echo -llua5.1)
 UV_LIBS   = -luv
+CRYPTO_LIBS = -lcrypto
+# A static OpenSSL may also need its libraries for compression.
+STATIC_CRYPTO_LIBS = -lcrypto $(foreach library,z zstd jitterentropy, \
+	$(shell $(CC) $(LDFLAGS) -static -nostdlib -r -l$(library) -o /dev/null 2>/dev/null && echo -l$(library)))
 STATIC_UV_LIBS = $(shell $(CC) $(LDFLAGS) -static -nostdlib -r -luv -o /dev/null 2>/dev/null && echo -luv || echo -luv_a)
 # flags_of LIBRARIES: the linker's options. A program depends only on the libraries that it calls.
 flags_of = -Wl,--as-needed $(patsubst %,-l%,$(filter-out lua uv,$(1))) $(if $(filter uv,$(1)),$(UV_LIBS)) \
-	$(if $(filter lua,$(1)),$(LUA_LIBS)) -lm
+	$(if $(filter lua,$(1)),$(LUA_LIBS)) $(if $(filter ssl,$(1)),$(CRYPTO_LIBS)) -lm
 LIBS = $(call flags_of,$(LIBRARIES))
 
 ALL_TOOLS := $(basename $(notdir $(wildcard cmd/*.c)))
 TOOLS   = $(ALL_TOOLS)
-LIB_FILES := $(sort $(shell find lib -name '*.[ch]'))
+LIB_FILES := $(filter-out lib/netfault/realtime/tls/$(if $(SSL),absent.c,openssl/%),$(sort $(shell find lib -name '*.[ch]')))
 # The objects of these modules.
 objects_in = $(patsubst %.c,$(BUILD)/%.o,$(filter $(foreach module,$(1),lib/$(module) lib/$(module)/%.c),$(LIB_FILES)))
 objects_of = $(filter-out $(call objects_in,$(patsubst -%,%,$(filter -%,$(1)))),$(call objects_in,$(filter-out -%,$(1))))
@@ -96,8 +107,6 @@ PEER_UNITS = $(BUILD)/tests/hashring/unit/libmemcached
 UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/*/unit/*.c)))
 # Until `make deps` has installed the compiler, the kernel names the architecture.
 MACHINE := $(shell { $(CC) -dumpmachine || uname -m; } 2>/dev/null)
-# Only glibc defines this macro. The result is empty until `make deps` has installed the compiler.
-NOT_GLIBC := $(filter __GLIBC__,$(shell echo __GLIBC__ | $(CC) $(CPPFLAGS) -include features.h -E -P -x c - 2>/dev/null))
 # simtime needs glibc, and the registers of these processors. The tests of lib/format/unsynced run by it.
 ifeq ($(if $(NOT_GLIBC),,$(filter x86_64% aarch64%,$(MACHINE))),)
 TOOLS := $(filter-out simtime,$(TOOLS))
@@ -169,6 +178,7 @@ static: $(TOOLS:%=$(BUILD)/static/bin/%)  ## link the tools without shared libra
 # The linker warns that glibc loads libraries for name services, and Lua for its modules. Neither happens in these tools.
 $(BUILD)/static/bin/%: private OWN_LDFLAGS = -static
 $(BUILD)/static/bin/%: private UV_LIBS = $(STATIC_UV_LIBS)
+$(BUILD)/static/bin/%: private CRYPTO_LIBS = $(STATIC_CRYPTO_LIBS)
 $(BUILD)/static/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/base/os/static.o $(BUILD)/cmd/%.a | $(BUILD)/layers
 	@mkdir -p $(@D)
 	$(Q)$(LINK_COMMAND) 2>$(BUILD)/static/$*.log || { cat $(BUILD)/static/$*.log >&2; exit 1; }
@@ -333,7 +343,7 @@ search-build: $(SEARCH)/search $(SEARCH_PROGRAMS:%=$(or $(PLANTED),$(SEARCH))/%)
 .PHONY: search-build search
 
 # Objects are made anew when the compiler or its flags change.
-FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
+FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)$(if $(SSL),, -DWITHOUT_TLS)
 $(BUILD)/flags: FORCE
 	@mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(FLAGS))' 2>/dev/null | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 

@@ -3,6 +3,7 @@
 #include "lib/base/os/address.h"
 #include "lib/base/pattern.h"
 #include "lib/netfault/maelstrom/service/service.h"
+#include "lib/netfault/realtime/ends/peer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,7 +145,7 @@ void net_setup_peer(struct net_setup *s, const struct opt_state *o)
 
 	if (s->options.topology.peers == NET_PEERS_MAX)
 		die_usage("%s '%s': more than %d peers", o->given, o->argument, NET_PEERS_MAX);
-	if (address_parse(&address, text, &why))
+	if (address_parse_tls(&address, text, &why))
 		die_usage("%s '%s': %s", o->given, o->argument, why);
 	s->peer[s->options.topology.peers++] = (struct net_peer){ .name = name, .address = text };
 }
@@ -241,7 +242,30 @@ void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum acces
 {
 	if (s->options.real_time.listens == NET_LISTENS_MAX)
 		die_usage("%s '%s': more than %d addresses", o->given, o->argument, NET_LISTENS_MAX);
-	s->listen[s->options.real_time.listens++] = (struct net_listen){ o->argument, access };
+	s->listen[s->options.real_time.listens++] = (struct net_listen){ .address = o->argument, .access = access };
+}
+
+void net_setup_relay(struct net_setup *s, const struct opt_state *o)
+{
+	static const char separator[] = "=unix:";
+	char *address = must_strdup(o->argument), *rest = strstr(address, separator);
+
+	if (!rest || !rest[strlen(separator)])
+		die_usage("%s '%s': must be ADDR=unix:PATH", o->given, o->argument);
+	*rest = '\0';
+	net_setup_listen(s, &(struct opt_state){ .given = o->given, .argument = address }, ACCESS_CLIENTS);
+	s->listen[s->options.real_time.listens - 1].relay = rest + strlen(separator);
+}
+
+void net_setup_background(struct net_setup *s, const struct opt_state *o)
+{
+	struct net_real_time *real_time = &s->options.real_time;
+
+	if (!*o->argument)
+		die_usage("%s '': the command is empty", o->given);
+	if (real_time->backgrounds == NET_BACKGROUNDS_MAX)
+		die_usage("%s '%s': more than %d commands", o->given, o->argument, NET_BACKGROUNDS_MAX);
+	real_time->background[real_time->backgrounds++] = o->argument;
 }
 
 /* --- All together --- */
@@ -254,6 +278,16 @@ static void check_members(const struct net_setup *s)
 		if (strcmp(owner_of(s, name), "node") != 0 && strcmp(owner_of(s, name), "peer") != 0)
 			die_usage("--members '%s': there is no node '%s'", s->options.topology.members, name);
 	free(list);
+}
+
+static void check_peers(const struct net_setup *s)
+{
+	for (const struct net_peer *p = s->peer; p < s->peer + s->options.topology.peers; p++) {
+		const char *why = peers_obstacle(p, &s->options);
+
+		if (why)
+			die_usage("--peer '%s=%s': %s", p->name, p->address, why);
+	}
 }
 
 static void check_commands(const struct net_setup *s)
@@ -294,6 +328,7 @@ void net_setup_check(struct net_setup *s)
 	}
 	check_services(s);
 	check_members(s);
+	check_peers(s);
 	check_commands(s);
 	if (s->plan_is_stdin && net_is_wire(&s->options))
 		die_usage("--plan '-': without nodes, standard input carries the messages");

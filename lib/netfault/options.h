@@ -53,6 +53,8 @@ void net_setup_tcp(struct net_setup *, const struct opt_state *);
 void net_setup_service(struct net_setup *, const struct opt_state *);
 void net_setup_rights(struct net_setup *, const char *path);
 void net_setup_listen(struct net_setup *, const struct opt_state *, enum access);
+void net_setup_relay(struct net_setup *, const struct opt_state *);
+void net_setup_background(struct net_setup *, const struct opt_state *);
 /* --loss .. --rate, the name without its hyphens. */
 void net_setup_fault(struct net_setup *, const struct opt_state *, const char *name);
 void net_setup_link(struct net_setup *, const struct opt_state *);

@@ -1,6 +1,7 @@
 /* monitor: see monitor.h. */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/kit/host.h"
 #include "lib/node/runtime.h"
 #include "lib/node/startup/damaged.h"
 
@@ -54,6 +55,7 @@ static void write_metrics(struct node *n, json_t *status, uint64_t cluster_id)
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
 	set(status, "checksum_mismatch", json_object_get(status, "differs") != NULL);
 	set(status, "repair_pending", json_object_get(status, "repairing") != NULL);
+	host_put_metrics(&n->counters, status);
 	failed = metrics_write(n->env.options->metrics, status, &n->counters.latency, include, &report);
 	json_decref(status);
 	n->monitor.due_ns = n->env.now_ns + n->env.options->metrics_every_ns;

@@ -67,6 +67,7 @@ static void destroy(struct node *node)
 	storage_free(node->storage);
 	state_log_close(node);
 	startup_release(node);
+	json_decref(node->counters.host_report);
 	input_close(node);
 }
 

@@ -46,7 +46,7 @@ start_cluster() {
 	run ! cli n1 n1 set a 1
 	run ! cli other/clients/alice n1 set a 1
 	assert_equal "$(cli alice n1 exists a)" 0
-	eventually grep -q 'faultline_redis.*peer did not return a certificate' n1.log
+	eventually grep -q ":$redis_port': peer did not return a certificate" n1.log
 }
 
 @test "a reload refuses a revoked client and keeps the open connections" {

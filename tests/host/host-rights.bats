@@ -33,10 +33,11 @@ redis_as() { send "OPENSSL:$(address_of "$2"):$redis_port,cert=$1/certs/own.pem,
 	run -2 as_client shop get billing/card
 	run -2 as_client shop delete --all
 	run -2 as_client alice get shop/cart
-	for client in shop alice; do
-		run redis_as $client n3 "EVAL \"return redis.call('get', 'billing/card')\" 0"
-		assert_output "-NOPERM client '$client' may not read the key \"billing/card\""
-	done
+	run redis_as shop n3 "EVAL \"return redis.call('get', 'billing/card')\" 0"
+	assert_output "-NOPERM client 'shop' may not read the key \"billing/card\""
+	run redis_as alice n3 'GET billing/card' 'EVAL "return 1" 0'
+	assert_line --index 0 --regexp '^-NOPERM client .* may not read the key'
+	assert_line --index 1 --partial 'scripts are disabled'
 	assert_equal "$(on_host n1 get billing/card)" secret
 	grep "refused: client 'shop'" n3.log
 	run -0 as_client shop health
@@ -107,18 +108,4 @@ redis_as() { send "OPENSSL:$(address_of "$2"):$redis_port,cert=$1/certs/own.pem,
 		assert_output --partial "$file:3: the line is damaged"
 	done
 	FAULTLINE_SETTING_ALLOW=$'# comment\rshop write' run -2 faultline-host -f host check
-}
-
-# One sleeping process in the host's run directory keeps each connection open.
-has_no_connection_process() { ! pgrep -fx 'sleep infinity' | xargs -I PID readlink /proc/PID/cwd | grep -F "$PWD/"; }
-
-@test "connections that close immediately leave no process" {
-	make_shared_cluster n1
-	allow n1
-	start_redis_host n1
-	for _ in {1..30}; do
-		socat -t 0 -u /dev/null "OPENSSL:$(address_of n1):$clients_port,cert=shop/certs/own.pem,cafile=shop/certs/hosts.pem,retry=50"
-	done
-	as_client shop lock shop/l -- sleep 1
-	eventually has_no_connection_process
 }

@@ -70,7 +70,6 @@ served_serial() {
 	assert_equal "$(served_serial "$clients_port")" "$(openssl x509 -noout -serial -in n1/certs/own.pem)"
 	assert_equal "$(served_serial "$peers_port")" "$(openssl x509 -noout -serial -in n1/certs/own.pem)"
 	assert_equal "$(cat n?.log | grep -c 'is lost' || true)" "$losses"
-	# The connections of the former listener end with the host.
 	stop_host n1
 	eventually has_exited "$held"
 }
@@ -102,7 +101,6 @@ served_serial() {
 	faultline-certs host "n2=$(address_of n2)"
 	start_host n1
 	on_host n1 put a 1
-	# The port may open later than the node's socket. Without shut-none, the listener may terminate its command before that has logged.
 	for certs in $n2 $n2 n1/certs; do
 		address=$(tls_address "$certs" "$peers_port"),retry=600,interval=0.1,shut-none
 		run --separate-stderr socat -t "$patience" - "$address" <<<"$(request backup 1)"
@@ -118,33 +116,20 @@ served_serial() {
 	eventually has_exited "$held"
 }
 
-@test "a host that stops leaves no socat behind, even one that does not react to SIGTERM" {
-	local socats pid
-	make_cluster n1 n2
-	start_host n1
-	start_host n2
-	eventually are_connected
-	mapfile -t socats < <(list_socats "$(cat n1/run/pid)")
-	assert [ "${#socats[@]}" -ge 4 ]
-	kill -s STOP "${socats[@]}" || true
-	stop_host n1
-	for pid in "${socats[@]}"; do
-		eventually has_exited "$pid"
-	done
-}
-
 # After a package upgrade, the running listener of 0.4.0 executes the new script without the operand `direct`.
-@test "a listener of an earlier version gets a relay, which ends when a reload removes the peer" {
+@test "a listener of an earlier version gets a relay, which ends with the peer's link" {
 	make_cluster n1
 	echo "host n2 $(address_of n2)" >>n1/host
 	start_host n1
 	on_host n1 --to n1 status
+	flock --no-fork n1/run/host-n2 sleep 600 3>&- & # as the link of that version does
+	started+=($!)
+	link=$!
 	eventually is_locked n1/run/host-n2
 	FAULTLINE_RUN=$PWD/n1/run FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME=n2 hold 'EXEC:faultline-host accept'
 	has_reply 1
 	assert_equal "$(count_socats "$held")" 1
-	sed -i '/^host n2 /d' n1/host
-	faultline-host -f n1/host reload
+	kill "$link"
 	eventually has_exited "$held"
 }
 
@@ -157,20 +142,67 @@ served_serial() {
 	address=$(tls_address alice/certs "$peers_port"),shut-none
 	run --separate-stderr socat -t "$patience" - "$address" <<<"$(request status 1)"
 	assert_output ''
-	# socat 1.8 logs a failed handshake only as a warning, which the listener turns off.
-	socat -d0 -V &>/dev/null || eventually grep -q 'faultline_peers.*certificate verify failed' n1.log
+	eventually grep -q "refused a connection from .*:$peers_port': .*certificate" n1.log
 	hold "$(tls_address alice/certs "$clients_port"),retry=600,interval=0.1"
 	has_reply 2
 }
 
-@test "besides its two listeners, a host runs two relays per peer and one per client" {
+@test "a host runs no relay for its peers and clients" {
 	make_cluster n1 n2
 	start_host n1 n2
 	eventually are_connected
-	eventually has_socats n1 $((2 + 2))
 	hold "$(tls_address alice/certs "$clients_port")"
 	has_reply 1
-	eventually has_socats n1 $((2 + 2 + 1))
+	has_socats n1 0
+}
+
+@test "moving a host closes both directions" {
+	make_cluster n1 n2
+	start_host n1 n2
+	eventually are_connected
+	hold "$(tls_address n2/certs "$peers_port")"
+	has_reply 1
+	sed -i "s/^host n2 .*/host n2 $(address_of n9)/" n1/host
+	faultline-host -f n1/host reload
+	eventually has_exited "$held"
+	assert_equal "$(kv -s unix:n1/run/control net nodes)" $'n1\nn2\tdown'
+}
+
+@test "a host retries a peer with an expired certificate, and logs the address and the cause once" {
+	make_cluster n1 n2
+	cp n2/certs/own.pem good
+	expire_certificate n2
+	start_host n2 n1
+	eventually grep -q "$(address_of n2):$peers_port.*certificate has expired" n1.log
+	sleep 5
+	assert_equal "$(grep -c "$(address_of n2):$peers_port.*certificate has expired" n1.log)" 1
+	cp good n2/certs/own.pem
+	faultline-host -f n2/host reload
+	eventually are_connected
+}
+
+@test "a node that is composed by hand with socat joins a host" {
+	local keys=cafile=n2/certs/hosts.pem,cert=n2/certs/own.pem
+	make_cluster n1 n2
+	start_host n1
+	netfault -n 'n2=raft-node --data n2/data' --peer n1=unix:to-n1 --listen unix:by-hand </dev/null 2>n2.log 3>&- &
+	started+=($!)
+	socat UNIX-LISTEN:to-n1,fork "$(tls_address n2/certs "$peers_port")" 3>&- &
+	started+=($!)
+	socat "OPENSSL-LISTEN:$peers_port,bind=$(address_of n2),fork,reuseaddr,$keys" UNIX-CONNECT:by-hand 3>&- &
+	started+=($!)
+	as_client alice put a 1
+	assert_equal "$(kv -s unix:by-hand -t "${patience}s" --to n2 get a)" 1
+}
+
+@test "without certificates, hosts reach each other through the sockets to-NAME" {
+	make_cluster n1 n2
+	rm -r n1/certs n2/certs
+	start_host n1 n2
+	ln -s "$PWD/n2/run/peers" n1/run/to-n2
+	ln -s "$PWD/n1/run/peers" n2/run/to-n1
+	on_host n1 put a 1
+	assert_equal "$(on_host n2 get a)" 1
 }
 
 @test "join, leave and backup work at the control socket of any host" {

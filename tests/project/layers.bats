@@ -86,7 +86,7 @@ ordered() {
 
 @test "netfault's modules depend one way, and the command may use them all" {
 	ordered lib/netfault rights kit points network router evidence sandbox keep maelstrom cluster realtime report trial . seeds
-	ordered lib/netfault/realtime port ends tcp .
+	ordered lib/netfault/realtime tls port ends tcp .
 	ordered lib/netfault/lockstep process observers turn .
 	run -1 calls lib/netfault/lockstep/a.o lib/netfault/realtime/b.o
 	run -1 calls lib/netfault/crashtest/a.o lib/netfault/cluster/b.o

@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -75,7 +76,21 @@ int address_parse(struct address *a, const char *text, const char **why)
 	if (is_bare(text) && !parse_tcp(a, text, why))
 		return 0;
 	*why = "must be unix:PATH or tcp:HOST:PORT";
+	if (behind(text, "tls:"))
+		*why = "TLS is not supported here: a client reaches a host with 'faultline-host connect COMMAND'";
 	return -1;
+}
+
+/* `tls:7000` is a port of the host named tls. */
+int address_parse_tls(struct address *a, const char *text, const char **why)
+{
+	if (!address_parse(a, text, why))
+		return 0;
+	if (!behind(text, "tls:"))
+		return -1;
+	a->is_tls = !parse_tcp(a, behind(text, "tls:"), why);
+	*why = "must be tls:HOST:PORT";
+	return a->is_tls ? 0 : -1;
 }
 
 const char *address_list_wrong(const char *text)
@@ -291,10 +306,10 @@ void address_no_delay(int fd)
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }
 
-void address_keep_alive(int fd, bool takes)
+static void keep_alive(int fd, int idle_s, int every_s, bool takes)
 {
 	int on = 1, dead_ms = ADDRESS_DEAD_MS;
-	int every_s = 1, idle_s = 2, times = ADDRESS_DEAD_MS / 1000 - idle_s;
+	int times = 3;
 
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
@@ -302,4 +317,28 @@ void address_keep_alive(int fd, bool takes)
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
 	if (takes)
 		setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof(dead_ms));
+}
+
+void address_keep_alive(int fd, bool takes)
+{
+	keep_alive(fd, 2, 1, takes);
+}
+
+void address_tune_remote(int fd, bool is_peer)
+{
+	const int unsent_bytes = 128 << 10;
+
+	address_no_delay(fd);
+	keep_alive(fd, 5, 2, is_peer);
+	if (!is_peer)
+		setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes, sizeof(unsent_bytes));
+}
+
+struct address_host address_remote_host(int fd)
+{
+	struct address_host host;
+	struct place there;
+
+	snprintf(host.text, sizeof(host.text), "%s", find_place(fd, true, &there) ? there.host : "?");
+	return host;
 }

@@ -20,7 +20,7 @@ enum {
 
 struct address {
 	const char *text;               /* the caller's, kept */
-	bool is_unix;
+	bool is_unix, is_tls;
 	char path[sizeof(((struct sockaddr_un *)0)->sun_path)];
 	char host[ADDRESS_HOST_BYTES_MAX + 1];
 	char port[6];
@@ -29,6 +29,10 @@ struct address {
 /* 0; or -1 where the text is none, and why, a constant. */
 __attribute__((warn_unused_result))
 int address_parse(struct address *, const char *text, const char **why);
+
+/* The same, and it accepts `tls:HOST:PORT`.  The caller adds TLS to the TCP socket. */
+__attribute__((warn_unused_result))
+int address_parse_tls(struct address *, const char *text, const char **why);
 
 /* Of several with commas between them: why they are not, a constant; NULL: they are right. */
 const char *address_list_wrong(const char *text);
@@ -69,5 +73,15 @@ void address_no_delay(int fd);
  * within ADDRESS_DEAD_MS where what was sent is not taken.
  */
 void address_keep_alive(int fd, bool takes);
+
+/*
+ * Sets the options of a host's connection.  An idle one ends after 11 s without a reply to keepalive probes.  A peer's also
+ * ends as with `takes`.  A client may pause reading, so the kernel instead holds only 128 KiB of unsent bytes for it.
+ */
+void address_tune_remote(int fd, bool is_peer);
+
+/* The numeric address of the other side, or "?". */
+struct address_host { char text[80]; };
+struct address_host address_remote_host(int fd);
 
 #endif

@@ -234,3 +234,14 @@ void spawn_pin(void)
 	CPU_SET((size_t)(here < 0 ? 0 : here), &set);
 	(void)!sched_setaffinity(0, sizeof(set), &set);
 }
+
+bool spawn_reap_group(pid_t pid, int *status)
+{
+	siginfo_t exit = { .si_pid = 0 };
+
+	if (waitid(P_PID, (id_t)pid, &exit, WEXITED | WNOHANG | WNOWAIT) || !exit.si_pid)
+		return false;
+	/* The id cannot be reused until the leader is reaped. */
+	kill(-pid, SIGKILL);
+	return waitpid(pid, status, 0) == pid;
+}

@@ -58,6 +58,9 @@ void spawn_exec(const char *program, char *const *argv, char *const *variables);
 /* Waits for the child's exit, also across signals.  Returns the status of waitpid. */
 int spawn_wait(pid_t);
 
+/* If this leader of a group has exited, kills the rest of the group, sets the status of waitpid, and returns true. */
+bool spawn_reap_group(pid_t, int *status);
+
 /* Pins this process and its future children to one CPU: if they take turns, that is faster than waking another CPU. */
 void spawn_pin(void);
 

@@ -9,6 +9,7 @@
  * others, and a slow reply still counts.  Statuses are polled meanwhile, so the report needs no time of its own.
  */
 #include "lib/kv/admin/census.h"
+#include "lib/kv/admin/health_hosts.h"
 #include "lib/kv/client/exits.h"
 
 #include <string.h>
@@ -148,27 +149,6 @@ static void report_members(const struct health *h, const char *label, struct buf
 		json_array_append_new(names, json_string(census_member(h->view, i)));
 	}
 	json_object_set_new(object, label, names);
-}
-
-/* Appends the members whose hosts have other `allow` lines than the leader's. */
-static void report_rights(const struct health *h, struct buf *line, json_t *object)
-{
-	json_t *names = json_array();
-
-	for (size_t i = 0; census_member(h->view, i); i++) {
-		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
-
-		if (!n || !n->status || census_number(n, "rights_checksum") == census_number(h->view, "rights_checksum"))
-			continue;
-		if (json_array_size(names))
-			buf_printf(line, ", %s", n->name);
-		else
-			buf_printf(line, "; allow lines differ between %s and %s", h->view->name, n->name);
-		json_array_append_new(names, json_string(n->name));
-	}
-	if (json_array_size(names))
-		json_object_set(object, "rights_differ", names);
-	json_decref(names);
 }
 
 /* Appends the running nodes that were started as members, but have never joined. */
@@ -326,7 +306,7 @@ static bool report(const struct health *h)
 	const char *why = *h->why || h->view ? h->why : h->current->why;
 	struct buf line = { 0 };
 	bool has_defect = report_differences(h, &line) || report_repair(h, &line) || report_exhausted_leases(h, &line) ||
-			  report_refused_clients(h, &line);
+			  report_refused_clients(h, &line) || (h->healthy && health_hosts_find_defect(&h->all, h->view, &line));
 	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
@@ -349,7 +329,7 @@ static bool report(const struct health *h)
 	} else if (h->view) {
 		report_members(h, "down", &line, object);
 		report_members(h, "lagging", &line, object);
-		report_rights(h, &line, object);
+		health_hosts_report(&h->all, h->view, &line, object);
 		report_lease_shares(h, &line, object);
 		report_outsiders(h, &line, object);
 		report_memory(h, &line, object);

@@ -102,7 +102,7 @@ static void peer(struct command *c)
 	why = wire_name_wrong(text);
 	if (!why && group)
 		why = address_list_wrong(equals + 1);
-	if (why || (!group && address_parse(&address, equals + 1, &why)))
+	if (why || (!group && address_parse_tls(&address, equals + 1, &why)))
 		die_usage("net %s '%s=%s': %s", c->operand[0], text, equals + 1, why);
 	put_text(&r, "node", text);
 	put_text(&r, "address", equals + 1);
@@ -267,7 +267,7 @@ static const struct {
 	{ { "proxy", "NAME=LISTEN=SERVER", .help = "add a TCP proxy" }, proxy },
 	{ { "unproxy", "NODE", .help = "remove a TCP proxy" }, remove_node },
 	{ { "proxies", "", .help = "list the TCP proxies" }, list },
-	{ { "rights", "", .help = "reload the file of netfault --rights", .elsewhere = "reload" }, reload_rights },
+	{ { "rights", "", .help = "reload netfault's rights and certificates", .elsewhere = "reload" }, reload_rights },
 };
 enum { OTHERS = sizeof(others) / sizeof(*others) };
 

@@ -1,4 +1,4 @@
-/* engine: the operations on a whole run that real or virtual time provides.  Each may be NULL. */
+/* engine: the operations on a whole run that real or virtual time provides.  Those that it lacks are NULL. */
 #ifndef NETFAULT_CLUSTER_ENGINE_H
 #define NETFAULT_CLUSTER_ENGINE_H
 
@@ -12,7 +12,7 @@ struct engine {
 	const char *(*set_peer)(void *owner, const struct net_peer *);
 	/* Adds a proxy or, without `server`, removes it.  Returns NULL, or the reason for a refusal and its code. */
 	const char *(*set_proxy)(void *owner, const struct net_tcp *, enum wire_code *);
-	/* Reads the file of --rights again.  Returns NULL, or the reason for a refusal. */
+	/* Reads the files of --rights and --certificate again.  Returns NULL, or the reason for a refusal. */
 	const char *(*reload_rights)(void *owner);
 	/* Called after these orders have started or ended faults. */
 	void (*faults_applied)(void *owner, const struct fault_out *);

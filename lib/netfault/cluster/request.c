@@ -261,7 +261,7 @@ static const char *read_peer(struct requests *r, const struct wire_line *line, c
 	if (!wire_string(&value[ADDRESS], text, is.group ? ADDRESS_LIST_BYTES_MAX : ADDRESS_BYTES_MAX))
 		return "address has to be unix:PATH or tcp:HOST:PORT";
 	is.address = text;
-	why = is.group ? address_list_wrong(text) : address_parse(&address, text, &why) ? why : NULL;
+	why = is.group ? address_list_wrong(text) : address_parse_tls(&address, text, &why) ? why : NULL;
 	return why ? why : set_peer(r, &is, code);
 }
 
@@ -290,7 +290,7 @@ static const char *read_proxy(struct requests *r, const struct router_end *from,
 
 static const char *reload_rights(struct requests *r, enum wire_code *code)
 {
-	if (!r->run->options->real_time.rights)
+	if (!r->run->options->real_time.rights && !r->run->options->real_time.certificate)
 		return "this netfault runs without --rights";
 	*code = WIRE_MALFORMED;
 	return r->engine->reload_rights(r->engine->owner);

@@ -26,13 +26,12 @@ void net_wrong_order(const struct net_place *p, const char *why)
 	die(EXIT_USAGE, "%s:%zu: %s", p->file, p->line, why);
 }
 
-/* `word` with {id} replaced by the name. */
-static char *fill_in(const char *word, const char *name)
+char *net_fill_in(const char *word, const char *placeholder, const char *name)
 {
 	struct buf b = { 0 };
 	const char *hole;
 
-	for (; (hole = strstr(word, "{id}")); word = hole + 4) {
+	for (; (hole = strstr(word, placeholder)); word = hole + strlen(placeholder)) {
 		buf_add(&b, word, (size_t)(hole - word));
 		buf_puts(&b, name);
 	}
@@ -52,7 +51,7 @@ char **net_argv(const struct net_options *o, const struct net_node *node)
 		count++;
 	argv = must_calloc(count + 1, sizeof(*argv));
 	for (size_t i = 0; i < count; i++)
-		argv[i] = fill_in(words[i], node->name);
+		argv[i] = net_fill_in(words[i], "{id}", node->name);
 	return argv;
 }
 

@@ -17,11 +17,15 @@ enum {
 	NET_PEERS_MAX = 1023,
 	NET_PROCESSES_MAX = 256,        /* clients that are processes */
 	NET_LISTENS_MAX = 64,
+	NET_BACKGROUNDS_MAX = 16,
 	NET_TCPS_MAX = 64,
 	NET_CLIENTS_MAX = 4096,         /* connections of clients at once */
 	NET_CONTROLS_MAX = 256,         /* of those that administer */
 	NET_START_S = 1700000000,       /* 2023-11-14T22:13:20Z: a fixed date lets a seed repeat on any day */
 };
+
+/* In --relay and --background. */
+#define NET_CLIENT_PLACEHOLDER "{client}"
 
 struct net_node {
 	char *name;
@@ -52,6 +56,7 @@ struct net_tcp {
 struct net_listen {
 	const char *address;            /* as address.h has them */
 	enum access access;
+	const char *relay;              /* the path of --relay, or NULL */
 };
 
 /*
@@ -114,6 +119,9 @@ struct net_real_time {
 	size_t listens;
 	const char *rights;             /* the file with the `allow` lines, or NULL */
 	struct rules rules;             /* as read at the start; the run takes ownership */
+	const char *certificate, *await_rights;         /* files, or NULL */
+	const char *background[NET_BACKGROUNDS_MAX];
+	size_t backgrounds;
 	bool supervise;                 /* with `restart`: the run ends if a node cannot start */
 	bool has_queue;                 /* --queue was given, so the limits do not follow from the memory */
 	const char *directory;          /* where nodes run; NULL: here */
@@ -184,6 +192,8 @@ bool net_cuts_only_nodes(const struct net_options *);
 __attribute__((noreturn))
 void net_wrong_order(const struct net_place *, const char *why);
 
+/* Returns a copy of the word, with the name in place of each placeholder.  The caller frees it. */
+char *net_fill_in(const char *word, const char *placeholder, const char *name);
 /* Returns the argv of a node or a client, with {id} replaced. */
 char **net_argv(const struct net_options *, const struct net_node *);
 void net_argv_free(char **);

@@ -3,6 +3,7 @@
 #include "lib/netfault/realtime/ends/accepted.h"
 #include "lib/netfault/realtime/ends/stdio_client.h"
 #include "lib/netfault/realtime/port/bounds.h"
+#include "lib/netfault/realtime/reload.h"
 #include "lib/netfault/realtime/scheduler.h"
 #include "lib/netfault/realtime/tcp/proxies.h"
 
@@ -18,10 +19,18 @@ struct net {
 	uint64_t signal_ms;             /* when run.signal arrived */
 	uint64_t lost_down;             /* the lines lost for nodes that were down, before the shutdown */
 	struct scheduler scheduler;
+	struct tenants tenants;
+	struct slots slots;
 	struct restrictions restrictions;
+	struct host_report report;
 	struct children children;
 	struct peers peers;
 	struct clients clients;
+	struct background background;
+	struct relays relays;
+	struct acceptor acceptor;
+	struct probation probation;
+	struct reload reload;
 	struct proxies *proxies;        /* or NULL */
 	struct listeners listeners;
 	struct cluster cluster;
@@ -33,8 +42,10 @@ struct net {
 static const char *set_peer(void *net, const struct net_peer *peer)
 {
 	struct net *n = net;
+	const char *why = peers_set(&n->peers, peer);
 
-	return peers_set(&n->peers, peer);
+	accepted_update_peers(&n->clients);
+	return why;
 }
 
 static const char *set_proxy(void *net, const struct net_tcp *proxy, enum wire_code *code)
@@ -48,7 +59,7 @@ static const char *reload_rights(void *net)
 {
 	struct net *n = net;
 
-	return accepted_reload_rights(&n->clients);
+	return reload_files(&n->reload);
 }
 
 static void on_faults_applied(void *net, const struct fault_out *applied)
@@ -88,6 +99,7 @@ static void on_signal(uv_signal_t *handle, int sig)
 	struct net *n = handle->data;
 
 	if (sig == SIGCHLD) {
+		background_reap(&n->background);
 		children_reap(&n->children);
 	} else if (!n->run.signal) {
 		n->run.signal = sig;
@@ -146,6 +158,21 @@ static void close_loop(struct net *n)
 
 /* --- The run --- */
 
+/* Connects the modules that have no function to open them. */
+static void wire_modules(struct net *n)
+{
+	n->tenants = (struct tenants){ .loop = &n->loop };
+	n->slots = (struct slots){ .ports = &n->ports, .tenants = &n->tenants };
+	n->clients = (struct clients){
+		.run = &n->run, .cluster = &n->cluster, .ports = &n->ports, .listeners = &n->listeners,
+		.restrictions = &n->restrictions, .children = &n->children, .peers = &n->peers, .slots = &n->slots,
+	};
+	n->relays = (struct relays){
+		.ports = &n->ports, .slots = &n->slots, .restrictions = &n->restrictions, .background = &n->background,
+	};
+	n->reload = (struct reload){ .acceptor = &n->acceptor, .probation = &n->probation, .report = &n->report };
+}
+
 static void open_net(struct net *n, const struct net_options *options)
 {
 	const struct engine engine = {
@@ -155,21 +182,21 @@ static void open_net(struct net *n, const struct net_options *options)
 	struct handshake *handshake = &n->cluster.handshake;
 
 	n->run = (struct run){ .options = options, .shut_down = shut_down, .owner = n };
-	n->clients = (struct clients){
-		.run = &n->run, .cluster = &n->cluster, .ports = &n->ports, .listeners = &n->listeners,
-		.restrictions = &n->restrictions, .children = &n->children, .peers = &n->peers,
-	};
+	wire_modules(n);
 	cluster_open(&n->cluster, &n->run, engine);
+	open_loop(n);
 	ports_open(&n->ports, &n->cluster.router, &n->loop);
 	handshake->held_bytes_max = least(handshake->held_bytes_max, n->ports.budget.limit[BUDGET_BACKLOG] / 2);
-	open_loop(n);
-	restrictions_open(&n->restrictions, &n->ports);
+	restrictions_open(&n->restrictions, &n->ports, &n->tenants);
 	if (options->topology.proxies)
 		n->proxies = proxies_open(&n->cluster, &n->ports);
-	accepted_listen(&n->clients);
+	acceptor_open(&n->acceptor, &n->clients, &n->relays);
 	if (n->proxies)
 		proxies_start(n->proxies, &n->listeners);
-	children_open(&n->children, &n->cluster, &n->ports, &n->restrictions);
+	probation_open(&n->probation, &n->clients, &n->report);
+	host_report_open(&n->report, &n->restrictions, &n->listeners);
+	background_open(&n->background, &n->run, &n->loop);
+	children_open(&n->children, &n->cluster, &n->ports, &n->report);
 	peers_open(&n->peers, &n->cluster, &n->ports, &n->listeners);
 	listeners_resume(&n->listeners);
 	stdio_client_open(&n->clients);
@@ -193,9 +220,16 @@ static void serve(struct net *n)
 
 static void close_net(struct net *n)
 {
+	acceptor_close(&n->acceptor);
+	relays_close(&n->relays);
+	background_close(&n->background);
 	clients_close(&n->clients);
 	ports_end_turn(&n->ports);
+	probation_close(&n->probation);
+	host_report_close(&n->report);
 	restrictions_close(&n->restrictions);
+	tenants_close(&n->tenants);
+	buf_release(&n->reload.why);
 	if (n->proxies)
 		proxies_close(n->proxies);
 	peers_close(&n->peers);

@@ -82,7 +82,7 @@ static bool run_next(struct scheduler *s, uint64_t *clock)
 		*clock = monotonic_ns() - s->run->started_ns;
 	if (next > *clock || (next == fault && !s->cluster->faults.steps_left))
 		return false;
-	s->run->now_ns = later(s->run->now_ns, next);
+	run_advance(s->run, next);
 	if (next == fault) {
 		faults_apply_due(&s->cluster->faults);
 	} else if (next == cluster_deadline(s->cluster)) {

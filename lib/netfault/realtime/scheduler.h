@@ -6,6 +6,8 @@
  *
  * Events can become due faster than they run. Each turn therefore runs a bounded number of them, and leaves the rest to
  * the next turn. The loop handles requests and signals in between.
+ *
+ * Invariant: the run's clock never goes back, even if an event runs late.
  */
 #ifndef NETFAULT_REALTIME_SCHEDULER_H
 #define NETFAULT_REALTIME_SCHEDULER_H

@@ -23,7 +23,17 @@ void guard_set_rules(struct guard *g, const struct rules *rules)
 	g->holder.grants = rules_of(rules, g->holder.name);
 	g->read_checksum = rules_checksum(g->holder.grants.first[RIGHT_READ], g->holder.grants.count[RIGHT_READ]) | 1;
 	g->has_rules = rules->count;
+	g->suspension = NULL;
 	subscription_release(&g->subscription);
+}
+
+void guard_suspend(struct guard *g, const char *why)
+{
+	if (!why)
+		return;
+	g->holder.grants = (struct grants){ 0 };
+	g->has_rules = true;
+	g->suspension = why;
 }
 
 void guard_output_release(struct guard_output *out)
@@ -60,11 +70,16 @@ static enum check_verdict put_request(struct guard *g, const struct wire_line *l
 	return verdict;
 }
 
-static void refuse_request(const struct wire_line *line, enum check_verdict verdict, struct guard_output *out)
+static void refuse_request(const struct guard *g, const struct wire_line *line, enum check_verdict verdict, struct guard_output *out)
 {
 	struct wire_text empty_list = wire_text_of("\"type\":\"list_ok\",\"items\":[],\"more\":false");
 	enum wire_code code = verdict == CHECK_FORBIDDEN ? WIRE_FORBIDDEN : WIRE_MALFORMED;
 
+	if (g->suspension && verdict == CHECK_FORBIDDEN) {
+		code = WIRE_UNAVAILABLE;
+		out->why.len = 0;
+		buf_puts(&out->why, g->suspension);
+	}
 	buf_putc(&out->why, '\0');
 	if (!line->src.p || line->msg_id.kind == WIRE_ABSENT)
 		return;
@@ -94,7 +109,7 @@ enum check_verdict guard_request(struct guard *g, struct wire_text text, struct 
 	else
 		verdict = put_request(g, &line, out);
 	if (verdict != CHECK_ALLOWED)
-		refuse_request(&line, verdict, out);
+		refuse_request(g, &line, verdict, out);
 	return verdict;
 }
 

@@ -98,6 +98,12 @@ static const struct help helps[] = {
 	{ "leader_elections", "Completed elections that the node has observed, excluding the first after it started." },
 	{ "dropped_lines", "Messages dropped because the output or the disk was too far behind, or the disk was full." },
 	{ "dropped_bytes", "Bytes of output dropped because the reader was too far behind." },
+	{ "revocations", "Clients that this host has revoked; absent without any." },
+	{ "revocations_checksum", "Checksum of the revocations of this host; absent without any." },
+	{ "refusing_clients", "1 if this host lacks its allow lines, a valid certificate or its address; otherwise 0." },
+	{ "client_connections", "Open connections of the client at this host." },
+	{ "client_connections_refused", "Connections of the client that this host refused, displaced or revoked." },
+	{ "client_requests_refused", "Requests of the client that this host refused for lack of a right." },
 	{ "rights_refusals", "Requests that this host refused because the client lacked the right." },
 	{ "strangers", "Messages ignored because they came from another cluster." },
 	{ "watches_canceled", "Watches ended because the node reached its limit for their number or their memory." },
@@ -181,7 +187,7 @@ static void put_number(struct text *t, const char *name, const char *type, doubl
 }
 
 /* The label is the first word of the name, as in follower_index.  The timestamp carries the cluster's id. */
-static void put_family(struct text *t, const char *name, json_t *samples)
+static void put_family(struct text *t, const char *name, const char *type, json_t *samples)
 {
 	char label[METRIC_BYTES] = "cluster_id";
 	const char *key;
@@ -189,7 +195,7 @@ static void put_family(struct text *t, const char *name, json_t *samples)
 
 	if (strcmp(name, "metrics_timestamp_us") != 0)
 		snprintf(label, sizeof(label), "%.*s", (int)strcspn(name, "_"), name);
-	begin_metric(t, name, "gauge");
+	begin_metric(t, name, type);
 	json_object_foreach(samples, key, number)
 		put_sample(t, "", label, key, json_number_value(number) / t->divisor);
 }
@@ -249,7 +255,7 @@ static void put_member(struct text *t, const char *name, json_t *value)
 	else if (json_is_array(value))
 		put_list(t, name, value);
 	else if (json_object_size(value))
-		put_family(t, name, value);
+		put_family(t, name, "gauge", value);
 }
 
 static void put_status(struct text *t, json_t *status)
@@ -263,6 +269,8 @@ static void put_status(struct text *t, json_t *status)
 	json_object_foreach(counters, name, value)
 		if (help_of(name) && json_is_number(value))
 			put_number(t, name, "counter", json_number_value(value));
+		else if (help_of(name) && json_object_size(value))
+			put_family(t, name, "counter", value);
 }
 
 /* --- The file --- */

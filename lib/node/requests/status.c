@@ -1,5 +1,6 @@
 /* status: collects the fields of `status_ok` from all modules.  The metrics file is made from the same fields. */
 #include "lib/node/requests/status.h"
+#include "lib/node/kit/host.h"
 #include "lib/node/kit/repair.h"
 #include "lib/node/requests/client_shares.h"
 #include "lib/node/requests/progress.h"
@@ -121,8 +122,7 @@ json_t *requests_status(struct requests *r)
 	add(status, "watch_bytes", requests_watch_usage(r).bytes);
 	add(status, "log_bytes", store_log_bytes(storage_store(r->storage)));
 	add(status, "flush_max_us", r->env->counters->flush_max_ns / 1000);
-	if (r->env->counters->rights_checksum)
-		add(status, "rights_checksum", r->env->counters->rights_checksum);
+	host_put_status(r->env->counters, status);
 	space_put_status(r->space, status);
 	if (storage_has_requested_scrub(r->storage))
 		json_object_set_new(status, "scrubbing", json_true());

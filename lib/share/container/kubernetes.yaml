@@ -16,6 +16,18 @@ spec:
     - {name: peers, port: 7001}
     - {name: http, port: 7002}
 ---
+# Clients connect here.  Unlike the Service above, it lists only the pods that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: faultline-clients
+  labels: {app.kubernetes.io/name: faultline}
+spec:
+  selector: {app.kubernetes.io/name: faultline}
+  ports:
+    - {name: redis, port: 6379}
+    - {name: clients, port: 7000}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

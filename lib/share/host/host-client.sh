@@ -1,5 +1,7 @@
 #!/bin/sh
-# host-client.sh: serves one TLS connection with the rights of its certificate's holder.  socat has verified the
+# host-client.sh: legacy, for a running host of 0.5.0; see host-legacy.sh.
+#
+# It serves one TLS connection with the rights of its certificate's holder.  socat has verified the
 # certificate, and the decrypted connection is on standard input.
 #
 #     store          gives the connection to netfault, under the client's name

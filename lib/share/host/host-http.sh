@@ -4,7 +4,8 @@
 # The port has no authentication.  So a request can only select one of three paths, and the replies are fixed texts or
 # the metrics file.  The request's size and time are limited, and this script starts no process until it is complete.
 #
-# faultline-host sets FAULTLINE_RUN to its sockets' directory, FAULTLINE_NODE to its name, and FAULTLINE_METRICS.
+# faultline-host sets FAULTLINE_RUN to its sockets' directory, FAULTLINE_NODE to its name, FAULTLINE_METRICS and
+# FAULTLINE_HAS_REDIS.
 set -u
 LC_ALL=C
 request_bytes_max=8192 request_us_max=2000000 node_timeout=2s
@@ -43,18 +44,34 @@ read_request() {
 	while [ -n "$line" ]; do read_line; done
 }
 
-# probe FAILURE ARGUMENT...: replies whether this command of kv succeeds at the host's own node.
-probe() {
-	# --server would split a path at a comma.
-	if cd "$FAULTLINE_RUN" && kv -s unix:clients --to "$FAULTLINE_NODE" -t $node_timeout "${@:2}" </dev/null &>/dev/null; then
-		reply '200 OK' ok
+# ask_node ARGUMENT...: runs kv at the host's own node.  --server would split a path at a comma.
+ask_node() { cd "$FAULTLINE_RUN" && kv -s unix:clients --to "$FAULTLINE_NODE" -t $node_timeout "$@" </dev/null 2>/dev/null; }
+
+unavailable() { reply '503 Service Unavailable' "$1"; }
+
+live() {
+	ask_node status >/dev/null || unavailable 'the node does not respond'
+	reply '200 OK' ok
+}
+
+# The netfault that carries the read also serves the ports.  The status names what else keeps remote clients out.
+ready() {
+	local status refusing='"refusing":"([^"]*)"'
+	if ! ask_node wait leader >/dev/null || ! status=$(ask_node status); then
+		unavailable 'the node cannot serve a linearizable read'
 	fi
-	reply '503 Service Unavailable' "$1"
+	[[ ! $status =~ $refusing ]] || unavailable "the host serves no remote clients, because ${BASH_REMATCH[1]}"
+	[[ $status != *'"awaiting":'* ]] || unavailable 'the host is new, and has not reached the other hosts yet'
+	if [ -n "${FAULTLINE_HAS_REDIS-}" ]; then
+		[[ $(cd "$FAULTLINE_RUN" && timeout 1 socat -t 1 - UNIX-CONNECT:redis <<<PING 2>/dev/null) == +PONG* ]] ||
+			unavailable 'kv-redis does not respond'
+	fi
+	reply '200 OK' ok
 }
 
 metrics() {
 	local text
-	{ text=$(<"$FAULTLINE_METRICS"); } 2>/dev/null || reply '503 Service Unavailable' 'the node has not written metrics yet'
+	{ text=$(<"$FAULTLINE_METRICS"); } 2>/dev/null || unavailable 'the node has not written metrics yet'
 	content_type='text/plain; version=0.0.4; charset=utf-8'
 	reply '200 OK' "$text"
 }
@@ -63,8 +80,8 @@ content_type='text/plain; charset=utf-8'
 read_request
 [[ $method == GET || $method == HEAD ]] || reply '405 Method Not Allowed' 'use GET' 'Allow: GET, HEAD'
 case $path in
-/livez) probe 'the node does not respond' status ;;
-/readyz) probe 'the node cannot serve a linearizable read' wait leader ;;
+/livez) live ;;
+/readyz) ready ;;
 /metrics) metrics ;;
 *) reply '404 Not Found' 'use /livez, /readyz or /metrics' ;;
 esac

@@ -2,7 +2,7 @@
 # host-memory.sh: divides the memory limit that the processes of a host share.  FAULTLINE_MEMORY_SHARE gives each its
 # percentage of that limit.  netfault keeps what its queues need, and passes the rest of its share to the node.
 
-scripts_percent=4 # for the shells and socat, which take about 8 MiB in a cluster of three
+scripts_percent=4 # for the shells and the state of TLS connections
 redis_percent=8
 
 check_memory_share() {

@@ -1,15 +1,14 @@
-# shellcheck shell=sh disable=SC2034,SC2154  # faultline-host shares variables
+# shellcheck shell=sh disable=SC2015,SC2034,SC2154  # faultline-host shares variables
 # host-redis.sh: runs kv-redis for faultline-host, if the settings have redis-port.
 #
-#     port for Redis --> listener --> $run/redis --> kv-redis --> $run/clients
+#     port for Redis --> netfault --relay --> $run/redis --> kv-redis --> $run/clients
+#
+# With rules, the relay leads to a process that has only one client's rights:
+#
+#     $run/as/NAME/redis --> kv-redis --> $run/as/NAME/clients --> netfault, as NAME
 #
 # kv-redis runs the clients' scripts, so a client might take it over.  It therefore isolates itself (--isolate), and
-# gets no environment but its share of the memory.  Only socat holds the TLS key.
-
-redis_clients_max=5000
-# A block must fit into a socket that is ready for writing.  Otherwise socat waits, and stops forwarding the commands of
-# a client that sends its whole pipeline before it reads a reply: a deadlock.
-redis_block_bytes=8192
+# gets no environment but its share of the memory.  Only netfault holds the TLS key.
 
 # Checks the Redis settings, and that this system can isolate kv-redis.
 check_redis() {
@@ -28,6 +27,12 @@ check_redis() {
 	command -v socat >/dev/null || die 4 "$where: cannot open the port: socat is not installed"
 }
 
+# start_kv_redis [OPTION]: serves the socket `redis` of this directory in the background.
+start_kv_redis() {
+	setpriv --pdeathsig KILL env -i FAULTLINE_MEMORY_SHARE="${FAULTLINE_MEMORY_SHARE-}" \
+		"$bin/kv-redis" --isolate --server unix:clients --listen unix:redis "$@" >/dev/null &
+}
+
 # supervise_redis PARENT DIRECTORY [OPTION]: the internal command that keeps kv-redis running.  A process that was
 # taken over could ignore SIGTERM, so kv-redis gets SIGKILL when this command exits.  With - as PARENT, the command
 # belongs to a listener's process group.
@@ -39,8 +44,7 @@ supervise_redis() {
 	umask 007 # lets the group connect, if it may enter the directory
 	until [ -S clients ]; do sleep 0.02; done
 	while :; do
-		setpriv --pdeathsig KILL env -i FAULTLINE_MEMORY_SHARE="${FAULTLINE_MEMORY_SHARE-}" \
-			"$bin/kv-redis" --isolate --server unix:clients --listen unix:redis "$@" >/dev/null &
+		start_kv_redis "$@"
 		wait $! 2>/dev/null
 		status=$?
 		if [ $status -gt 128 ]; then
@@ -52,15 +56,39 @@ supervise_redis() {
 	done
 }
 
-# Starts kv-redis, and its listener on a trusted network.  Sets $redis to the process group of kv-redis.
-start_redis() {
-	set --
-	[ "$redis_scripts" != off ] || set -- --no-scripts
-	setsid setpriv --pdeathsig TERM "$0" supervise-redis $$ "$run" "$@" </dev/null &
-	redis=$!
-	[ "$mode" != trusted ] || start_listener redis "TCP-LISTEN:$(listen_options "$redis_port" "$client_tcp" $redis_clients_max)" \
-		"$(redis_socket)" $redis_block_bytes
+# client_redis PARENT DIRECTORY NAME [OPTION]: the internal command that serves one client.  It exits with either of its
+# processes.  netfault then kills the other, and runs the command again for the client's next connection.
+client_redis() {
+	trap 'kill -s KILL 0' TERM
+	[ "$PPID" = "$1" ] || exit # the parent exited before its death signal took effect
+	client=$3
+	mkdir -p "$2/as/$client" && cd "$2/as/$client" && rm -f clients redis || exit 4
+	shift 3
+	[ "$client" != _unlisted ] || set -- --no-scripts
+	FAULTLINE_MEMORY_SHARE=$(client_redis_share ../../rights)
+	{
+		# shellcheck disable=SC2046  # the option may be empty
+		socat $(no_warnings) UNIX-LISTEN:clients,unlink-early,fork "EXEC:netfault --hand-over $client=unix\\:../../tls,nofork"
+		kill $$
+	} &
+	until [ -S clients ]; do
+		kill -0 $! || exit 4
+		sleep 0.02
+	done
+	start_kv_redis "$@"
+	wait $! 2>/dev/null
 }
 
-# A new connection waits up to 5 s while kv-redis starts or restarts.
-redis_socket() { printf %s "UNIX-CONNECT:$(path "$run/redis"),retry=50,interval=0.1"; }
+# Prints netfault's options for kv-redis and its port, quoted for sh.
+redis_options() {
+	scripts=''
+	[ "$redis_scripts" != off ] || scripts=' --no-scripts'
+	share=FAULTLINE_MEMORY_SHARE=$FAULTLINE_MEMORY_SHARE
+	background "$share" "supervise-redis \$PPID $(quoted "$run")$scripts"
+	case $mode in
+	trusted) printf ' --relay %s' "$(quoted "tcp:$listen:$redis_port=unix:$run/redis")" ;;
+	tls)
+		printf ' --relay %s' "$(quoted "tls:$listen:$redis_port=unix:$run/as/{client}/redis")"
+		background "$share" "client-redis \$PPID $(quoted "$run") {client}$scripts" ;;
+	esac
+}

@@ -73,6 +73,8 @@ restore() {
 	trap 'exit 143' TERM
 	build_directory "$1"
 	trap '' INT TERM HUP
+	mark_new_host
+	[ ! -e "$(new_host_file)" ] || chown -h "$owner" -- "$(new_host_file)" 2>/dev/null
 	replace_directory
 	[ "$(stat -c %u -- "$directory")" != 0 ] ||
 		say "'$directory' belongs to root: if the host runs as another user outside systemd, give it to that user with chown -R"

@@ -1,9 +1,5 @@
-# shellcheck shell=sh disable=SC2015,SC2034,SC2086,SC2154  # faultline-host shares variables; pid lists are split at spaces
+# shellcheck shell=sh disable=SC2015,SC2034,SC2154  # faultline-host shares variables
 # host-rights.sh: the `allow` lines of faultline-host.  netfault parses and enforces them, from the file $run/rights.
-#
-# Once a host has had such a line, its listeners give each connection to host-client.sh, which names the client.  Until
-# then they save that process.  netfault refuses unnamed connections while there are rules, so the order of a reload's
-# steps cannot open a gap.
 
 # Prints the `allow` lines, each at its line number, so that netfault's messages have that number.
 print_rights() {
@@ -26,27 +22,29 @@ write_rights() {
 		die 4 "cannot write '$run/rights'"
 }
 
-# Starts the TLS listeners for kv and for Redis clients, and sets $client_listeners to their process groups.
-start_client_listeners() {
-	other_listeners=$listeners listeners=''
-	to_store=UNIX-CONNECT:$(path "$run/tls") to_redis=$(redis_socket) names_clients=''
-	if [ -s "$run/rights" ]; then
-		to_store='EXEC:host-client.sh store' to_redis="EXEC:host-client.sh redis ${redis_scripts:-on}" names_clients=yes
-	fi
-	start_listener clients "$(tls_at "$clients_port" clients "$client_tcp" 5000)" "$to_store"
-	[ -z "$redis_port" ] ||
-		start_listener redis "$(tls_at "$redis_port" clients "$client_tcp" "$redis_clients_max")" "$to_redis" "$redis_block_bytes"
-	client_listeners=$listeners listeners=$other_listeners
+# A host without data may replace one whose rules were forgotten.  netfault then compares with the other hosts first, for as
+# long as this file exists.  It lies beside the data, so that a restart does not end the wait.
+new_host_file() { printf %s "$data/$name.awaits-rights"; }
+
+mark_new_host() {
+	[ "$mode" = tls ] && [ -z "$rights_place" ] && [ "$host_count" -gt 1 ] || return 0
+	node_data=$data/$name
+	! has_option data || node_data=$(option_value data)
+	set -- "$node_data"/*.log
+	[ ! -e "$1" ] || return 0
+	touch -- "$(new_host_file)" && sync -- "$data" || die 4 "cannot create '$(new_host_file)'"
 }
 
-# Has netfault read $run/rights again.  At the first rule, replaces the listeners, which closes their connections.
+has_revocations() { LC_ALL=C grep -Eiqs '^[^#]*revoked[[:blank:]]' "$certs/clients.pem"; }
+
+# Has netfault read the rules and the certificates again.  If it refuses them, $run/rights is restored too.
 apply_rights() {
-	net rights 2>"$run/reload-error" || return
-	rm -f "$run/reload-error"
-	[ -s "$run/rights" ] && [ -z "$names_clients" ] || return 0
-	unnamed=$client_listeners
-	start_client_listeners
-	sleep 1 # for the replies in flight
-	end $unnamed
-	wait $unnamed 2>/dev/null
+	former_rights=$(cat "$run/rights")
+	write_rights
+	if ! net rights; then
+		printf %s "$former_rights" >"$run/rights"
+		exit 2
+	fi
+	# At the first rule, the Redis connections that have all rights get a second for their last replies.
+	[ -n "$former_rights" ] || [ -z "$rights_place" ] || [ -z "$redis_port" ] || sleep 1.1
 }

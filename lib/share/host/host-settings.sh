@@ -252,7 +252,7 @@ read_host() {
 check_host() {
 	warn_of_values
 	warn_of_shared_addresses
-	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
+	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_credentials && check_dates hosts "$@"; }
 	check_option_syntax
 	check_memory_share
 	check_redis
@@ -274,7 +274,7 @@ verify() {
 	return 1
 }
 
-# check_certificate ROLE [NAME]: checks all but the dates in advance, because socat would report only a failed handshake.
+# check_certificate ROLE [NAME]: checks all but the dates in advance, because a failed handshake would explain less.
 check_certificate() {
 	for program in socat openssl; do
 		command -v $program >/dev/null || die 4 "cannot use TLS: $program is not installed"
@@ -286,6 +286,11 @@ check_certificate() {
 	verify "$1" -no_check_time ${2:+-verify_hostname "$2"} || die 2 "$invalid"
 	[ "$(openssl pkey -in "$own" -passin pass: -pubout 2>&1)" = "$(read_certificate "$own" -pubkey)" ] ||
 		die 2 "'$own' does not contain the private key of its certificate"
+}
+
+# netfault also reads the revocations, and may lack OpenSSL.
+check_credentials() {
+	said=$(netfault --certificate "$own" 2>&1) || die 2 "${said#netfault: }"
 }
 
 # Prints the time at which own.pem expires, in seconds since 1970.

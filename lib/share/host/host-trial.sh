@@ -285,7 +285,7 @@ machine_obstacle() {
 # True if the state machine can run as it would at the host's next start.  A running host has proved its own.
 may_try_machine() {
 	if may_be_running; then
-		[ "$(fixed_settings)" != "$(cat "$run/started" 2>/dev/null)" ] || return 1
+		[ "$(fixed_settings)" != "$(head -n 1 "$run/started" 2>/dev/null)" ] || return 1
 		say "option --machine: the program is not tried while the host runs"
 	elif [ -O "$data" ] || { [ ! -e "$data" ] && ! is_hidden "$data" && [ "$settings" != /etc/faultline/host ]; }; then
 		return 0

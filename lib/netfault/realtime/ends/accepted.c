@@ -1,15 +1,10 @@
 /* accepted: see accepted.h */
 #include "lib/netfault/realtime/ends/accepted.h"
 #include "lib/netfault/realtime/ends/hand_over.h"
-#include "lib/netfault/realtime/ends/slots.h"
 #include "lib/netfault/realtime/port/backpressure.h"
+#include "lib/netfault/realtime/port/bounds.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-enum { ACCEPTS_MAX = 64 };      /* per turn */
+enum { SLOW_MS = 2000 };        /* allowed for one piece of a line, or for the first bytes */
 
 /* A connection that was reset can receive no replies. */
 static void on_input_ended(struct port *p, int why)
@@ -46,52 +41,58 @@ static const struct port_kind restricted_kind = {
 	.input_ended = on_input_ended, .turn_ended = end_restricted_turn, .is_accepted = true,
 };
 
-static void restrict_client(struct client *c, const char *name)
+static void restrict_client(struct client *c)
 {
-	c->restricted = restricted_new(c->all->restrictions, &c->port, name);
+	c->restricted = restricted_new(c->all->restrictions, &c->port, c->tenant);
 	port_set_kind(&c->port, &restricted_kind);
 }
 
-const char *accepted_reload_rights(struct clients *all)
+static void name_client(struct client *c, struct tenant *tenant)
 {
-	const uint32_t former = all->restrictions->checksum;
-	const char *fault = restrictions_load(all->restrictions);
-	struct port *p;
+	const struct restrictions *rights = c->all->restrictions;
 
-	if (fault)
-		return fault;
-	LINKED_EACH(p, &all->ports->clients, link) {
-		struct client *c = client_of(p);
-
-		if (c->restricted)
-			restricted_update(c->restricted);
-		/* See "The first rule" in lib/netfault/rights/README.md. */
-		if (!former && all->restrictions->checksum && p->in && c->listener && *c->listener->client)
-			client_drain(c);
-	}
-	if (all->restrictions->checksum != former)
-		restrictions_announce(all->restrictions);
-	return NULL;
+	c->tenant = tenant;
+	c->port.account.holder = &tenant->holder;
+	free(c->port.end.label);
+	c->port.end.label = ends_label("client", tenant->name);
+	/* Without rules, a TLS connection saves the cost of the guard.  The first rule closes it. */
+	if (!*c->slot.listener->client || (c->port.io.tls && !restrictions_apply(rights)))
+		return;
+	restrict_client(c);
+	if (tenants_count_event(rights->tenants, tenant, TENANT_CONNECTION))
+		warn("%s connected%s", c->port.end.label,
+		     restrictions_apply(rights) ? "" : ", and can access all keys: there is no 'allow' line");
 }
 
 /* --- Plain connections --- */
 
-static bool is_for_any_client(const struct listener *l)
+/* A connection that was handed over competes for its slot again, under its name. */
+static void rename_client(struct client *c, const char *name)
 {
-	return !strcmp(l->client, RESTRICTED_ANY_CLIENT);
+	struct slots *slots = c->all->slots;
+	struct tenant *tenant = tenants_get(slots->tenants, name);
+
+	slot_release(slots, &c->slot);
+	if (slots_make_room(slots, c->slot.listener, tenant)) {
+		slot_take(slots, &c->slot, tenant);
+		name_client(c, tenant);
+	} else {
+		slots_refuse(slots, c->slot.listener, tenant);
+		client_close(c);
+	}
 }
 
 /* Returns true if another process has replaced the connection with one of its own. */
 static bool receive_hand_over(struct client *c)
 {
-	const struct listener *l = c->listener;
-	const bool needs_name = is_for_any_client(l);
+	const struct listener *l = c->slot.listener;
+	const bool needs_name = listener_is_for_any_client(l);
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
 	if (!l->address.is_unix || (l->access != ACCESS_PEERS && !needs_name) || !hand_over_receive(&c->port, needs_name, name))
 		return false;
 	if (needs_name)
-		restrict_client(c, name);
+		rename_client(c, name);
 	return true;
 }
 
@@ -101,7 +102,7 @@ static bool before_plain_read(struct port *p)
 
 	if (!p->known && !p->partial.len && !p->dismissed && receive_hand_over(c))
 		return false;
-	if (*c->listener->client && c->all->restrictions->checksum) {
+	if (*c->slot.listener->client && restrictions_apply(c->all->restrictions)) {
 		client_drain(c);
 		return false;
 	}
@@ -113,98 +114,81 @@ static const struct port_kind plain_kind = {
 	.is_accepted = true,
 };
 
-/* --- Listeners --- */
+/* --- Both --- */
 
-static void open_connection(struct clients *all, struct listener *l, int in, int out)
+static void evict(void *client, enum closing why)
 {
-	char label[sizeof("a client of ''") + ADDRESS_HOST_BYTES_MAX + sizeof(l->address.path)];
-	struct client *c;
+	struct client *c = client;
 
-	snprintf(label, sizeof(label), "a client of '%s'", l->address.text);
-	address_no_delay(in);
-	address_keep_alive(in, l->access == ACCESS_PEERS);      /* a netfault reads at any time; a client may not */
-	c = client_new(all, &plain_kind, l, label, in, out);
-	if (*l->client && !is_for_any_client(l))
-		restrict_client(c, l->client);
+	bounds_dismiss(&c->port, why, NULL);
 }
 
-static void on_connection(void *owner)
+struct client *accepted_open(struct clients *all, struct listener *l, struct socket socket, int out, struct tenant *tenant)
 {
-	struct listener *l = owner;
-	struct clients *all = l->owner;
+	struct client *c = client_new(all, &plain_kind, ends_label("a client of", l->address.text));
 
-	for (int i = 0; i < ACCEPTS_MAX; i++) {
-		bool admitted = slots_admit(all, l);
-		int in, out;
+	c->port.end.access = l->access;
+	c->port.end.manages = l->manages;
+	c->port.account.holder = &l->holder;
+	c->slot = (struct slot){ .listener = l, .descriptors = out < 0 ? 1 : 2, .evict = evict, .owner = c };
+	slot_take(all->slots, &c->slot, tenant);
+	port_open(&c->port, socket, out);
+	if (*tenant->name)
+		name_client(c, tenant);
+	return c;
+}
 
-		if (!admitted && l->access == ACCESS_ALL) {
-			listeners_postpone(all->listeners, l, all->ports->loop);
-			return;
-		}
-		in = accept4(l->watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-		if (in < 0 && (errno == EMFILE || errno == ENFILE))
-			watch_for(l->watch, 0); /* until a client closes */
-		if (in < 0)
-			return;
-		if (!admitted) {
-			close(in);
-			slots_refuse(all, l);
+static bool is_silent(const struct port *p)
+{
+	return (!p->known || p->partial.len || p->skipping) && uv_now(p->all->loop) - p->pace_ms >= SLOW_MS;
+}
+
+/* The holder of a certificate may keep an idle pool of connections, so only slots_make_room closes those. */
+bool accepted_dismiss_silent(struct clients *all, const struct listener *l)
+{
+	struct port *p;
+
+	LINKED_EACH(p, &all->ports->clients, link) {
+		struct client *c = client_of(p);
+
+		if (!c->slot.is_taken || p->dismissed || p->io.tls || p->end.access != l->access || !is_silent(p))
 			continue;
-		}
-		out = fcntl(in, F_DUPFD_CLOEXEC, 0);
-		if (out < 0) {
-			close(in);
-			watch_for(l->watch, 0);
-			return;
-		}
-		open_connection(all, l, in, out);
+		if (c->slot.listener != l && slots_is_full(l))
+			continue;
+		bounds_dismiss(p, CLOSED_SILENT, "other clients are waiting, and it has sent no complete line");
+		return true;
+	}
+	return false;
+}
+
+void accepted_update_rights(struct clients *all, bool has_first_rule)
+{
+	struct port *p;
+
+	LINKED_EACH(p, &all->ports->clients, link) {
+		struct client *c = client_of(p);
+
+		if (c->restricted)
+			restricted_update(c->restricted);
+		/* See "The first rule" in lib/netfault/rights/README.md. */
+		if (!has_first_rule || c->gone || !c->slot.listener || !*c->slot.listener->client)
+			continue;
+		/* The events of its watches must not pass unchecked while it drains. */
+		if (!c->restricted && p->io.tls)
+			restrict_client(c);
+		if (p->io.in)
+			client_drain(c);
 	}
 }
 
-static void listen_at(struct clients *all, struct listener *l)
+void accepted_update_peers(struct clients *all)
 {
-	const char *text = l->address.text, *why = listener_open(l, all->ports->loop, on_connection, l);
+	struct port *p;
 
-	if (why) {
-		listeners_close_all(all->listeners);
-		if (l->access != ACCESS_ALL)
-			die_usage("%s '%s': cannot listen there: %s", access_option(l->access), text, why);
-		die(EXIT_USAGE, "cannot listen at '%s': %s", text, why);
+	LINKED_EACH(p, &all->ports->clients, link) {
+		const struct client *c = client_of(p);
+
+		if (c->peer_id && !c->gone && !p->dismissed && !peers_has_id(all->peers, c->peer_id))
+			bounds_dismiss(p, CLOSED_REVOKED, NULL);
 	}
-	if (!strcmp(l->address.port, "0"))
-		warn("listening at '%s'", l->bound);
-	l->owner = all;
-	l->manages = (l->access == ACCESS_ALL || l->access == ACCESS_CONTROL) && address_is_own(l->watch->fd);
-	if (l->access == ACCESS_ALL && !l->manages)
-		warn("at '%s' whoever reaches it reads and writes all data, changes the members, speaks as any node and kills nodes; "
-		     "--listen-clients, --listen-control and --listen-peers each take a part of that", text);
-}
-
-static void parse_listener(struct listener *l, const struct net_listen *given, bool has_rights)
-{
-	const char *option = access_option(given->access), *address = given->address, *why;
-
-	l->access = given->access;
-	if (l->access == ACCESS_CLIENTS)
-		address = restricted_split_address(option, address, l->client);
-	if (*l->client && !has_rights)
-		die_usage("%s '%s': a client's name needs --rights FILE", option, given->address);
-	if (address_parse(&l->address, address, &why))
-		die_usage("%s '%s': %s", option, given->address, why);
-}
-
-void accepted_listen(struct clients *all)
-{
-	const struct net_options *o = all->run->options;
-	struct listeners *listeners = all->listeners;
-	bool names_client = false;
-
-	for (size_t i = 0; i < o->real_time.listens; i++) {
-		parse_listener(&listeners->listener[i], &o->real_time.listen[i], o->real_time.rights);
-		names_client |= *listeners->listener[i].client != '\0';
-	}
-	if (o->real_time.rights && !names_client)
-		die_usage("--rights restricts nobody: name a client, as in --listen-clients shop=unix:PATH");
-	for (; listeners->count < o->real_time.listens; listeners->count++)
-		listen_at(all, &listeners->listener[listeners->count]);
 }

@@ -112,13 +112,13 @@ static int start_process(struct child *c)
 	all->alive++;
 	enlarge(all, s.in);
 	enlarge(all, s.out);
-	port_open(&c->port, s.out, s.in);
+	port_open(&c->port, (struct socket){ .fd = s.out }, s.in);
 	c->words.name = c->port.end.name;
 	c->err = watch_new(all->ports->loop, s.err, on_stderr, c);
 	watch_for(c->err, UV_READABLE);
 	c->port.is_paused = false;
 	cluster_node_started(all->cluster, c->member);
-	restrictions_report(all->restrictions, &c->port);
+	host_report_send(all->report, &c->port);
 	return 0;
 }
 
@@ -299,14 +299,9 @@ void children_reap(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
 		struct child *c = &all->child[i];
-		siginfo_t what = { .si_pid = 0 };
 		int status;
 
-		/* Kill the group before reaping its leader, while the id cannot be reused. */
-		if (!c->pid || waitid(P_PID, (id_t)c->pid, &what, WEXITED | WNOHANG | WNOWAIT) || !what.si_pid)
-			continue;
-		kill(-c->pid, SIGKILL);
-		if (waitpid(c->pid, &status, 0) == c->pid)
+		if (c->pid && spawn_reap_group(c->pid, &status))
 			on_reaped(c, status);
 	}
 	if (all->run->over && !all->alive)
@@ -319,14 +314,14 @@ static void on_input_ended(struct port *p, int why)
 {
 	(void)why;
 	set_down(child_of(p));
-	watch_free(&p->in);
+	watch_free(&p->io.in);
 }
 
 /* A node that has closed its stdin may still write. */
 static void on_turn_ended(struct port *p)
 {
 	if (p->broken)
-		watch_free(&p->out);
+		watch_free(&p->io.out);
 }
 
 static const struct port_kind child_kind = {
@@ -336,11 +331,11 @@ static const struct port_kind child_kind = {
 
 /* --- All nodes --- */
 
-void children_open(struct children *all, struct cluster *cluster, struct ports *ports, const struct restrictions *restrictions)
+void children_open(struct children *all, struct cluster *cluster, struct ports *ports, const struct host_report *report)
 {
 	const struct net_options *o = cluster->run->options;
 
-	*all = (struct children){ .run = cluster->run, .cluster = cluster, .ports = ports, .restrictions = restrictions };
+	*all = (struct children){ .run = cluster->run, .cluster = cluster, .ports = ports, .report = report };
 	all->child = must_calloc(o->topology.nodes, sizeof(*all->child));
 	for (; all->count < o->topology.nodes; all->count++) {
 		const struct net_node *node = &o->topology.node[all->count];

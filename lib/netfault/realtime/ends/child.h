@@ -10,19 +10,19 @@
 #define NETFAULT_REALTIME_ENDS_CHILD_H
 
 #include "lib/netfault/cluster/cluster.h"
-#include "lib/netfault/realtime/ends/restricted.h"
+#include "lib/netfault/realtime/ends/host_report.h"
 
 struct children {
 	struct run *run;
 	struct cluster *cluster;
 	struct ports *ports;
-	const struct restrictions *restrictions;
+	const struct host_report *report;
 	struct child *child;
 	size_t count, alive, up;
 	struct timer *grace;            /* between SIGTERM and SIGKILL */
 };
 
-void children_open(struct children *, struct cluster *, struct ports *, const struct restrictions *);
+void children_open(struct children *, struct cluster *, struct ports *, const struct host_report *);
 /* Ends the run if a node cannot be started. */
 void children_spawn(struct children *);
 /* Call after SIGCHLD.  Stops the event loop when the last process of a run that is over has exited. */

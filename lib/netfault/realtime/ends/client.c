@@ -1,5 +1,6 @@
 /* client: see client.h */
 #include "lib/netfault/realtime/ends/client.h"
+#include "lib/netfault/realtime/port/backpressure.h"
 
 #include <assert.h>
 #include <sys/ioctl.h>
@@ -12,22 +13,13 @@ struct client *client_of(struct port *p)
 	return (struct client *)p;
 }
 
-struct client *client_new(struct clients *all, const struct port_kind *kind, struct listener *l, const char *label, int in, int out)
+struct client *client_new(struct clients *all, const struct port_kind *kind, char *label)
 {
 	struct client *c = must_calloc(1, sizeof(*c));
 
-	port_init(&c->port, all->ports, kind, (struct router_end){ .role = ROUTER_CLIENT, .label = must_strdup(label), .up = true });
+	port_init(&c->port, all->ports, kind, (struct router_end){ .role = ROUTER_CLIENT, .label = label, .up = true });
 	c->all = all;
-	c->listener = l;
-	if (l) {
-		c->port.end.access = l->access;
-		c->port.end.manages = l->manages;
-		c->port.account.holder = &l->holder;
-		l->connections++;
-	}
-	port_open(&c->port, in, out);
 	linked_list_prepend(&all->ports->clients, &c->port.link);
-	all->count++;
 	return c;
 }
 
@@ -62,9 +54,7 @@ void client_close(struct client *c)
 	alias_forget(&all->cluster->router.aliases, &p->end);
 	port_close(p);
 	port_touch(p);
-	all->count--;
-	if (c->listener)
-		c->listener->connections--;
+	slot_release(all->slots, &c->slot);
 	listeners_resume(all->listeners);
 	if (!is_stdio(c))
 		return;
@@ -76,8 +66,9 @@ void client_close(struct client *c)
 
 static void client_free(struct client *c)
 {
-	assert(!c->port.in);
-	assert(!c->port.out);
+	assert(!c->port.io.in);
+	assert(!c->port.io.out);
+	backpressure_forget(&c->port);
 	linked_list_remove(&c->port.link);
 	restricted_free(c->restricted);
 	free(c->port.end.label);
@@ -93,7 +84,6 @@ void clients_close(struct clients *all)
 		port_flush(all->ports->stdio, !all->run->signal && !all->cluster->router.filter.end);
 	LINKED_EACH(p, &all->ports->clients, link)
 		client_close(client_of(p));
-	assert(!all->count);
 	listeners_close_all(all->listeners);
 }
 
@@ -110,9 +100,9 @@ static bool has_unread_lines(const struct ports *ports)
 	LINKED_EACH(p, &ports->nodes, link) {
 		int in_pipe = 0;
 
-		if (!p->end.up || !p->out || p->is_paused)
+		if (!p->end.up || !p->io.out || p->is_paused)
 			continue;
-		if (p->queue.len || (!ioctl(p->out->fd, FIONREAD, &in_pipe) && in_pipe))
+		if (p->queue.len || (!ioctl(p->io.out->fd, FIONREAD, &in_pipe) && in_pipe))
 			return true;
 	}
 	return false;
@@ -170,7 +160,7 @@ void client_drain(struct client *c)
 {
 	uv_loop_t *loop = c->all->ports->loop;
 
-	watch_free(&c->port.in);
+	watch_free(&c->port.io.in);
 	if (is_drained(c)) {
 		client_close(c);
 		return;
@@ -183,7 +173,7 @@ void client_end_turn(struct port *p)
 {
 	struct client *c = client_of(p);
 
-	if (!c->gone && (p->broken || (!p->in && is_drained(c))))
+	if (!c->gone && (p->broken || (!p->io.in && is_drained(c))))
 		client_close(c);
 	if (c->gone && !p->dirty)
 		client_free(c);

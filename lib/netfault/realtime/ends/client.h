@@ -12,6 +12,7 @@
 
 #include "lib/netfault/realtime/ends/child.h"
 #include "lib/netfault/realtime/ends/peer.h"
+#include "lib/netfault/realtime/ends/slots.h"
 
 struct clients {
 	struct run *run;
@@ -21,14 +22,16 @@ struct clients {
 	struct restrictions *restrictions;
 	const struct children *children;
 	const struct peers *peers;
-	size_t count;                   /* that are not gone */
+	struct slots *slots;
 };
 
 struct client {
 	struct port port;
 	struct clients *all;
-	struct listener *listener;      /* that accepted it, or NULL */
-	struct restricted *restricted;  /* NULL: it has no client's name */
+	struct slot slot;               /* zeroed unless a listener has accepted it */
+	struct tenant *tenant;          /* NULL: it has no client's name */
+	uint64_t peer_id;               /* of the peer that its certificate names; or 0 */
+	struct restricted *restricted;  /* or NULL */
 	bool gone;
 	struct timer *drain;
 	uint64_t drain_ends_ms;
@@ -38,8 +41,8 @@ struct client {
 /* The `end` of each client's kind. */
 #define CLIENT_END_OPS { .put = port_put, .throttle = port_throttle }
 
-/* Opens a client on these descriptors.  The listener may be NULL.  The label is copied. */
-struct client *client_new(struct clients *, const struct port_kind *, struct listener *, const char *label, int in, int out);
+/* Takes ownership of the label.  The caller opens the port. */
+struct client *client_new(struct clients *, const struct port_kind *, char *label);
 /* The port must be that of a client. */
 struct client *client_of(struct port *);
 /* Reads no more from it, and closes it once it has its replies. */

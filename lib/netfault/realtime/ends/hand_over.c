@@ -46,7 +46,7 @@ static bool is_valid_message(const char *message, size_t len, bool needs_name)
 {
 	if (!len || message[len - 1] != '\n')
 		return false;
-	return needs_name ? !rules_name_fault((struct wire_text){ message, len - 1 }) : len == 1;
+	return needs_name ? !restricted_name_fault((struct wire_text){ message, len - 1 }) : len == 1;
 }
 
 bool hand_over_receive(struct port *p, bool needs_name, char message[static WIRE_NAME_BYTES_MAX + 1])
@@ -55,7 +55,7 @@ bool hand_over_receive(struct port *p, bool needs_name, char message[static WIRE
 	ssize_t len;
 
 	/* An ordinary connection keeps its first bytes. */
-	len = descriptor_receive(p->in->fd, message, WIRE_NAME_BYTES_MAX + 1, MSG_PEEK, &in);
+	len = descriptor_receive(p->io.in->fd, message, WIRE_NAME_BYTES_MAX + 1, MSG_PEEK, &in);
 	if (len < 0 || in < 0)
 		return false;
 	if (is_valid_message(message, (size_t)len, needs_name) && is_stream_socket(in) && !fcntl(in, F_SETFL, O_NONBLOCK))
@@ -64,10 +64,10 @@ bool hand_over_receive(struct port *p, bool needs_name, char message[static WIRE
 		close(in);
 		return false;
 	}
-	recv(p->in->fd, message, (size_t)len, 0);
+	recv(p->io.in->fd, message, (size_t)len, 0);
 	message[len - 1] = '\0';
-	send(p->in->fd, "\n", 1, MSG_NOSIGNAL);
+	send(p->io.in->fd, "\n", 1, MSG_NOSIGNAL);
 	port_close(p);
-	port_open(p, in, out);
+	port_open(p, (struct socket){ .fd = in }, out);
 	return true;
 }

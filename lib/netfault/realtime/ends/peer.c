@@ -4,26 +4,29 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
-#include <unistd.h>
 
 enum {
 	WAIT_MS_MIN = 50, WAIT_MS_MAX = 1000,   /* between attempts */
 	ATTEMPT_MS = 2000,                      /* the timeout of one attempt */
+	TLS_ERROR_WAIT_MS = 2000,
+	CONFIRM_MS = 500,                       /* a TLS connection that ends sooner counts as a failed attempt */
 	FIRST_MS = 500,                         /* the start of the nodes waits so long for the first attempts */
 };
 
 struct peer {
 	struct port port;               /* up while it is connected */
 	struct peers *all;
+	uint64_t id;
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	const char *next;               /* in `given`: the address of the next attempt */
 	char text[ADDRESS_BYTES_MAX + 1];       /* of `address` */
 	struct address address;         /* of the last attempt */
 	bool warned;                    /* the outage has been logged */
+	struct once errors;             /* of this outage */
 	struct watch *connecting;
-	struct timer *timer;            /* ends an attempt, or starts the next one */
+	struct negotiation *negotiation;
+	struct timer *timer;            /* ends an attempt, confirms it, or starts the next one */
 	uint64_t wait_ms;               /* before the next attempt */
 	uint64_t since_ms;              /* when it was connected */
 	uv_getaddrinfo_t lookup;
@@ -59,15 +62,34 @@ static void wait_for_next(struct peer *p)
 		p->wait_ms = least(2 * p->wait_ms, WAIT_MS_MAX);
 }
 
+/* With TLS, each new cause is logged, because "refused" may give way to a wrong certificate. */
 static void fail_attempt(struct peer *p, const char *why)
 {
 	if (p->closed)
 		return;
-	if (!p->warned)
+	if (p->address.is_tls ? once_is_new(&p->errors, why, uv_now(p->all->ports->loop)) : !p->warned)
 		warn("%s: cannot connect to '%s': %s", p->port.end.label, p->address.text, why);
 	p->warned = true;
 	watch_free(&p->connecting);
 	wait_for_next(p);
+}
+
+/* `error` is as for negotiation_done.  The other host has to compute each failed handshake too. */
+static void fail_tls(struct peer *p, const char *error)
+{
+	if (error)
+		p->wait_ms = TLS_ERROR_WAIT_MS;
+	fail_attempt(p, error ? error : "the other host has closed the connection: its log may give the reason");
+}
+
+/* A write can fail before the alert that explains the failure was read. */
+static const char *read_tls_error(const struct port *p)
+{
+	if (!p->io.tls)
+		return NULL;
+	if (p->broken)
+		(void)channel_read(&p->io, p->all->chunk, PORT_READ_BYTES);
+	return tls_error(p->io.tls);
 }
 
 /* The clients behind it may have moved to another host. */
@@ -85,6 +107,7 @@ static void on_lost(struct port *port, int why)
 {
 	struct peer *p = peer_of(port);
 	struct peers *all = p->all;
+	const char *tls_failure = read_tls_error(port);
 
 	if (!p->port.end.up)    /* its input and its output may both fail */
 		return;
@@ -95,12 +118,16 @@ static void on_lost(struct port *port, int why)
 	keep_own_name(p);
 	if (all->run->over)
 		return;
+	cluster_announce_down(all->cluster, &p->port.end);
+	if (p->timer || tls_failure) {
+		fail_tls(p, tls_failure);
+		return;
+	}
 	if (uv_now(all->ports->loop) - p->since_ms >= WAIT_MS_MAX)
 		p->wait_ms = WAIT_MS_MIN;
 	warn("%s: the connection to '%s' is lost: %s", p->port.end.label, p->address.text,
 	     why ? strerror(why) : "it was closed there");
 	p->warned = true;
-	cluster_announce_down(all->cluster, &p->port.end);
 	wait_for_next(p);
 }
 
@@ -117,6 +144,7 @@ static void free_forgotten(struct peer *p)
 static void stop_trying(struct peer *p)
 {
 	p->closed = true;
+	negotiation_cancel(&p->negotiation);
 	watch_free(&p->connecting);
 	timer_free(&p->timer);
 	uv_freeaddrinfo(p->hosts);
@@ -136,8 +164,8 @@ static void forget(struct peer *p)
 	all->count--;
 	p->port.end.up = false;
 	p->port.broken = ECONNABORTED;          /* nothing is read or written any more */
-	if (p->port.in)
-		watch_for(p->port.in, 0);
+	if (p->port.io.in)
+		watch_for(p->port.io.in, 0);
 	p->forgotten = true;
 	port_touch(&p->port);
 }
@@ -163,32 +191,54 @@ static const struct port_kind peer_kind = {
 
 /* --- An attempt --- */
 
-static void on_connected(void *owner)
+static void on_confirmed(void *peer)
 {
-	struct peer *p = owner;
-	struct peers *all = p->all;
-	int fd = p->connecting->fd, why = address_error(fd), in, out;
+	struct peer *p = peer;
 
-	if (why || listeners_are_target(all->listeners, fd)) {
-		fail_attempt(p, why ? strerror(why) : "this netfault itself listens there");
-		return;
-	}
-	in = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-	out = in < 0 ? -1 : fcntl(in, F_DUPFD_CLOEXEC, 0);
-	if (out < 0) {
-		fail_attempt(p, strerror(errno));
-		if (in >= 0)
-			close(in);
-		return;
-	}
-	watch_free(&p->connecting);
-	timer_free(&p->timer);
 	if (p->warned)
 		warn("%s: connected to '%s'", p->port.end.label, p->address.text);
 	p->warned = false;
-	p->since_ms = uv_now(all->ports->loop);
+	p->errors = (struct once){ 0 };
+}
+
+static void set_up(struct peer *p, struct socket socket)
+{
+	p->since_ms = uv_now(p->all->ports->loop);
 	p->port.end.up = true;
-	port_open(&p->port, in, out);
+	port_open(&p->port, socket, -1);
+}
+
+/* In TLS 1.3, the other host checks this one's certificate only after the handshake has ended here. */
+static void on_negotiated(void *peer, struct socket socket, const char *error)
+{
+	struct peer *p = peer;
+
+	p->negotiation = NULL;
+	if (!socket.tls) {
+		fail_tls(p, error);
+		return;
+	}
+	set_up(p, socket);
+	timer_set(&p->timer, p->all->ports->loop, CONFIRM_MS, false, on_confirmed, p);
+}
+
+static void on_connected(void *peer)
+{
+	struct peer *p = peer;
+	const int fd = p->connecting->fd, why = address_error(fd);
+
+	if (why || listeners_are_target(p->all->listeners, fd)) {
+		fail_attempt(p, why ? strerror(why) : "this netfault itself listens there");
+		return;
+	}
+	watch_release(&p->connecting);
+	timer_free(&p->timer);
+	if (p->address.is_tls) {
+		p->negotiation = negotiation_start(&p->all->ports->negotiations, fd, TLS_HOSTS, p->name, on_negotiated, p);
+	} else {
+		on_confirmed(p);
+		set_up(p, (struct socket){ .fd = fd });
+	}
 }
 
 static void on_timeout(void *owner)
@@ -243,7 +293,7 @@ static void parse_next_address(struct peer *p)
 	const char *why;
 
 	snprintf(p->text, sizeof(p->text), "%.*s", (int)len, p->next);
-	if (address_parse(&p->address, p->text, &why))
+	if (address_parse_tls(&p->address, p->text, &why))
 		assert(!"the address is valid");
 	p->next = p->next[len] ? p->next + len + 1 : p->given;
 }
@@ -279,6 +329,7 @@ static struct peer *peer_new(struct peers *all, const struct net_peer *is)
 	p->next = memcpy(p->given, is->address, bytes);
 	p->wait_ms = WAIT_MS_MIN;
 	p->all = all;
+	p->id = ++all->last_id;
 	p->port.account.holder = &all->ports->budget.peers;
 	port_init(&p->port, all->ports, &peer_kind, (struct router_end){ .role = ROUTER_PEER, .name = p->name, .is_group = is->group });
 	linked_queue_append(&all->ports->peers, &p->port.link);
@@ -296,10 +347,43 @@ static struct peer *find(const struct peers *all, const char *name)
 	return NULL;
 }
 
+uint64_t peers_identify(const struct peers *all, const struct tls_stream *stream)
+{
+	struct port *p;
+
+	LINKED_EACH(p, &all->ports->peers, link)
+		if (!p->end.is_group && tls_has_name(stream, p->end.name))
+			return peer_of(p)->id;
+	return 0;
+}
+
+bool peers_has_id(const struct peers *all, uint64_t id)
+{
+	struct port *p;
+
+	LINKED_EACH(p, &all->ports->peers, link)
+		if (peer_of(p)->id == id)
+			return true;
+	return false;
+}
+
+const char *peers_obstacle(const struct net_peer *is, const struct net_options *o)
+{
+	struct address address;
+	const char *why;
+
+	if (!is->address || is->group)
+		return NULL;
+	return address_parse_tls(&address, is->address, &why) ? why : negotiation_obstacle(&address, o);
+}
+
 const char *peers_set(struct peers *all, const struct net_peer *is)
 {
 	struct peer *p = find(all, is->name);
+	const char *why = peers_obstacle(is, all->run->options);
 
+	if (why)
+		return why;
 	if (p ? is->address && p->port.end.is_group == is->group && !strcmp(p->given, is->address) : !is->address)
 		return NULL;
 	if (!p && all->count == NET_PEERS_MAX)
@@ -326,7 +410,7 @@ static bool has_first_attempt(const struct peers *all)
 	LINKED_EACH(port, &all->ports->peers, link) {
 		const struct peer *p = peer_of(port);
 
-		if (p->is_resolving || p->connecting || (!port->end.up && !tried_all(p)))
+		if (p->is_resolving || p->connecting || p->negotiation || (!port->end.up && !tried_all(p)))
 			return true;
 	}
 	return false;

@@ -1,125 +1,47 @@
 /* restricted: see restricted.h */
 #include "lib/netfault/realtime/ends/restricted.h"
+#include "lib/netfault/realtime/port/listener.h"
 #include "lib/netfault/realtime/port/reclaim.h"
 
 #include <sys/stat.h>
 
-enum { REPORT_MS = 1000, LOG_PERIOD_MS = 60000, LOG_LINES_PER_PERIOD = 10, KEPT_BYTES = 1 << 20 };
-enum log_kind { LOG_CONNECTIONS, LOG_REFUSALS, LOG_KINDS };
-
-/* Each client has its own limits, so that it cannot hide the lines about another. */
-struct client_log {
-	struct client_log *next;
-	char client[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t events[LOG_KINDS];     /* in this period */
-	struct budget_holder holder;
-};
+enum { KEPT_BYTES = 1 << 20 };
 
 struct restricted {
 	struct restrictions *all;
 	struct port *port;
 	struct guard guard;
-	struct client_log *log;
+	struct tenant *tenant;
 	struct buf unwatches;
 };
-
-/* --- The log and the metrics --- */
-
-static struct client_log *log_of(struct restrictions *all, const char *client)
-{
-	struct client_log *log;
-
-	for (log = all->logs; log; log = log->next)
-		if (!strcmp(log->client, client))
-			return log;
-	log = must_calloc(1, sizeof(*log));
-	snprintf(log->client, sizeof(log->client), "%s", client);
-	log->next = all->logs;
-	all->logs = log;
-	return log;
-}
-
-static void end_log_period(void *restrictions)
-{
-	static const char *const kinds[LOG_KINDS] = { "connections", "refusals" };
-	const struct restrictions *all = restrictions;
-
-	for (struct client_log *log = all->logs; log; log = log->next) {
-		for (enum log_kind kind = 0; kind < LOG_KINDS; kind++) {
-			if (log->events[kind] > LOG_LINES_PER_PERIOD)
-				warn("client '%s' had %ju %s within a minute, of which %d were logged", log->client,
-				     (uintmax_t)log->events[kind], kinds[kind], LOG_LINES_PER_PERIOD);
-			log->events[kind] = 0;
-		}
-	}
-}
-
-/* Counts an event.  Returns true if it is to be logged. */
-static bool count_event(struct restricted *r, enum log_kind kind)
-{
-	struct restrictions *all = r->all;
-
-	if (!all->log_period)
-		timer_set(&all->log_period, all->ports->loop, LOG_PERIOD_MS, false, end_log_period, all);
-	return ++r->log->events[kind] <= LOG_LINES_PER_PERIOD;
-}
-
-static void send_report(const struct restrictions *all, struct port *node)
-{
-	struct buf line = { 0 };
-
-	wire_begin(&line, "net", strlen("net"), node->end.name, strlen(node->end.name));
-	buf_printf(&line, "\"type\":\"rights\",\"checksum\":%ju,\"refusals\":%ju,\"writers\":%zu", (uintmax_t)all->checksum,
-		   (uintmax_t)all->refusals, rules_writers(&all->rules));
-	wire_end(&line);
-	(void)port_send(node, NULL, line.at, line.len);
-	buf_release(&line);
-}
-
-void restrictions_report(const struct restrictions *all, struct port *node)
-{
-	if (all->checksum)
-		send_report(all, node);
-}
-
-static void report_to_all(void *restrictions)
-{
-	const struct restrictions *all = restrictions;
-	struct port *node;
-
-	LINKED_EACH(node, &all->ports->nodes, link)
-		if (node->end.up)
-			send_report(all, node);
-}
 
 static void count_refusal(struct restricted *r, const char *why)
 {
 	struct restrictions *all = r->all;
 
 	all->refusals++;
-	if (!all->report)
-		timer_set(&all->report, all->ports->loop, REPORT_MS, false, report_to_all, all);
-	if (count_event(r, LOG_REFUSALS))
+	r->tenant->refused_requests++;
+	/* probation.c has logged why all requests are refused. */
+	if (!all->awaiting && tenants_count_event(all->tenants, r->tenant, TENANT_REFUSAL))
 		warn("refused: %s", why);
 }
 
 /* --- The rules --- */
 
-void restrictions_open(struct restrictions *all, struct ports *ports)
+static void summarize_rules(struct restrictions *all)
 {
-	*all = (struct restrictions){ .ports = ports, .rules = ports->run->options->real_time.rules };
 	all->checksum = rules_checksum(all->rules.at, all->rules.count);
+	all->writers = rules_writers(&all->rules);
+}
+
+void restrictions_open(struct restrictions *all, struct ports *ports, struct tenants *tenants)
+{
+	*all = (struct restrictions){ .ports = ports, .tenants = tenants, .rules = ports->run->options->real_time.rules };
+	summarize_rules(all);
 }
 
 void restrictions_close(struct restrictions *all)
 {
-	end_log_period(all);
-	for (struct client_log *log = all->logs, *next; log; log = next) {
-		next = log->next;
-		free(log);
-	}
-	timer_free(&all->report);
-	timer_free(&all->log_period);
 	guard_output_release(&all->received);
 	guard_output_release(&all->sent);
 	rules_release(&all->rules);
@@ -128,24 +50,28 @@ void restrictions_close(struct restrictions *all)
 const char *restrictions_load(struct restrictions *all)
 {
 	const char *path = all->ports->run->options->real_time.rights, *fault;
+	const uint32_t former = all->checksum;
 	struct stat file;
 
 	/* A pipe is empty by now, which would mean all rights. */
 	if (!stat(path, &file) && !S_ISREG(file.st_mode))
 		return "--rights does not name a regular file";
 	fault = rules_load(&all->rules, path);
-	if (!fault)
-		all->checksum = rules_checksum(all->rules.at, all->rules.count);
-	return fault;
+	if (fault)
+		return fault;
+	summarize_rules(all);
+	if (all->checksum && all->checksum != former)
+		warn("the clients' rights have changed: their checksum is %ju", (uintmax_t)all->checksum);
+	else if (all->checksum != former)
+		warn("no 'allow' line is left: every client can access all keys");
+	return NULL;
 }
 
-void restrictions_announce(struct restrictions *all)
+const char *restrictions_suspension(const struct restrictions *all)
 {
-	if (all->checksum)
-		warn("the clients' rights have changed: their checksum is %ju", (uintmax_t)all->checksum);
-	else
-		warn("no 'allow' line is left: every client can access all keys");
-	report_to_all(all);
+	if (all->awaiting == AWAITING_RULES)
+		return "this host refuses remote clients, because it lacks the allow lines of the other hosts: see its log";
+	return all->awaiting ? "this new host serves remote clients only after it has reached the other hosts" : NULL;
 }
 
 void restrictions_trim(struct restrictions *all)
@@ -155,10 +81,15 @@ void restrictions_trim(struct restrictions *all)
 
 /* --- Connections --- */
 
+const char *restricted_name_fault(struct wire_text name)
+{
+	return wire_text_is(name, RESTRICTED_UNLISTED) ? NULL : rules_name_fault(name);
+}
+
 const char *restricted_split_address(const char *option, const char *text, char client[static WIRE_NAME_BYTES_MAX + 1])
 {
 	struct wire_text name = { text, strcspn(text, "=:") };
-	const char *fault = wire_text_is(name, RESTRICTED_ANY_CLIENT) ? NULL : rules_name_fault(name);
+	const char *fault = wire_text_is(name, LISTENER_ANY_CLIENT) ? NULL : restricted_name_fault(name);
 
 	*client = '\0';
 	if (text[name.len] != '=')
@@ -169,17 +100,13 @@ const char *restricted_split_address(const char *option, const char *text, char 
 	return text + name.len + 1;
 }
 
-struct restricted *restricted_new(struct restrictions *all, struct port *p, const char *client)
+struct restricted *restricted_new(struct restrictions *all, struct port *p, struct tenant *tenant)
 {
 	struct restricted *r = must_calloc(1, sizeof(*r));
 
-	*r = (struct restricted){ .all = all, .port = p, .log = log_of(all, client) };
-	guard_init(&r->guard, client, &all->rules);
-	p->account.holder = &r->log->holder;
-	free(p->end.label);
-	p->end.label = ends_label("client", client);
-	if (count_event(r, LOG_CONNECTIONS))
-		warn("%s connected%s", p->end.label, all->checksum ? "" : ", and can access all keys: there is no 'allow' line");
+	*r = (struct restricted){ .all = all, .port = p, .tenant = tenant };
+	guard_init(&r->guard, tenant->name, &all->rules);
+	guard_suspend(&r->guard, restrictions_suspension(all));
 	return r;
 }
 
@@ -201,6 +128,7 @@ static void charge_names(const struct restricted *r)
 void restricted_update(struct restricted *r)
 {
 	guard_set_rules(&r->guard, &r->all->rules);
+	guard_suspend(&r->guard, restrictions_suspension(r->all));
 	charge_names(r);
 }
 

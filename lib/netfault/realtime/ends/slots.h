@@ -1,17 +1,50 @@
 /*
- * slots: limits the number of accepted connections.  Each kind of listener has its own limit (access_quota).
+ * slots: limits the number of accepted connections, and shares that limit among the clients.
  *
- * No connection is closed only for being idle or slow.  When slots are short, the newest connection that has sent nothing,
- * or only part of a line, is closed.
+ * Each listener has a limit, and each kind of listener may use a part of the descriptors (access_quota).  One client can use
+ * all of either.  A client with at least two connections fewer then displaces the newest one of the largest holder.
+ *
+ * Invariant: the counts of listeners, tenants and descriptors are the sums over the slots that are taken.
  */
 #ifndef NETFAULT_REALTIME_ENDS_SLOTS_H
 #define NETFAULT_REALTIME_ENDS_SLOTS_H
 
-#include "lib/netfault/realtime/ends/client.h"
+#include "lib/netfault/realtime/ends/tenants.h"
+#include "lib/netfault/realtime/port/listener.h"
 
-/* True if the listener may accept another connection.  It may dismiss a silent one for that. */
-bool slots_admit(struct clients *, const struct listener *);
+/* The part of a connection that belongs to this module.  Its owner sets the first five fields. */
+struct slot {
+	struct listener *listener;
+	size_t descriptors;
+	struct tls_identity identity;   /* its name is empty without a certificate */
+	void (*evict)(void *owner, enum closing);       /* closes the connection, whose slot is already released */
+	void *owner;
+
+	bool is_taken;
+	struct share *share;            /* NULL unless the listener is for clients */
+	struct linked_node link;
+};
+
+struct slots {
+	struct ports *ports;
+	struct tenants *tenants;
+	size_t descriptors;
+};
+
+/* True if the listener has reached its own limit. */
+bool slots_is_full(const struct listener *);
+/* True if neither that limit nor the descriptors prevent another connection. */
+bool slots_has_room(const struct slots *, const struct listener *);
+/* As slots_has_room, after displacing other clients' connections if that is fair. */
+bool slots_make_room(struct slots *, const struct listener *, const struct tenant *);
+/* True if a connection may exceed the limits until its client is named, because it might then displace another. */
+bool slots_can_await_name(const struct slots *, const struct listener *);
 /* Counts and logs a connection that was closed for lack of a slot. */
-void slots_refuse(struct clients *, struct listener *);
+void slots_refuse(struct slots *, struct listener *, struct tenant *);
+void slots_evict_revoked(struct slots *, const struct revocations *);
+
+void slot_take(struct slots *, struct slot *, struct tenant *);
+/* Does nothing unless the slot is taken. */
+void slot_release(struct slots *, struct slot *);
 
 #endif

@@ -15,7 +15,7 @@ static bool is_in_background(const struct client *c)
 
 	if (!c->all->listeners->count)
 		return false;
-	foreground = tcgetpgrp(c->port.in->fd);
+	foreground = tcgetpgrp(c->port.io.in->fd);
 	return foreground >= 0 && foreground != getpgrp();
 }
 
@@ -86,7 +86,8 @@ void stdio_client_open(struct clients *all)
 	out = own_descriptor(STDOUT_FILENO);
 	if (in < 0 || out < 0)
 		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
-	c = client_new(all, &stdio_kind, NULL, "stdin", in, out);
+	c = client_new(all, &stdio_kind, must_strdup("stdin"));
+	port_open(&c->port, (struct socket){ .fd = in }, out);
 	all->ports->stdio = &c->port;
 	if (isatty(STDIN_FILENO) && !is_in_background(c))
 		warn("reading %slines from the terminal; ^D ends", has_nodes ? "JSON " : "");

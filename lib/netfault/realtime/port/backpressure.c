@@ -10,14 +10,23 @@ static bool has_short_queue(const struct port *p)
 
 static void resume(struct port *client)
 {
-	if (client->in)
-		watch_for(client->in, UV_READABLE);
+	if (client->io.in)
+		watch_for(client->io.in, UV_READABLE);
+}
+
+void backpressure_forget(struct port *client)
+{
+	if (client->held_by)
+		linked_list_remove(&client->held_link);
+	client->held_by = NULL;
 }
 
 void backpressure_hold(struct port *client, struct port *receiver)
 {
 	assert(client->end.role == ROUTER_CLIENT);
+	backpressure_forget(client);
 	client->held_by = receiver;
+	linked_list_prepend(&receiver->held, &client->held_link);
 }
 
 bool backpressure_may_read(struct port *client)
@@ -29,14 +38,14 @@ bool backpressure_may_read(struct port *client)
 	if (all->router->traffic->bytes > all->budget.crowd_bytes)
 		all->crowded = true;
 	if (client->held_by && has_short_queue(client->held_by)) {
-		client->held_by = NULL;
+		backpressure_forget(client);
 		return true;
 	}
 	if (client->held_by)
 		client->held_by->holds = true;
 	else if (!all->crowded)
 		return true;
-	watch_for(client->in, 0);
+	watch_for(client->io.in, 0);
 	return false;
 }
 
@@ -47,20 +56,15 @@ void backpressure_relax(struct port *p)
 	if (!p->holds || !has_short_queue(p))
 		return;
 	p->holds = false;
-	LINKED_EACH(client, &p->all->clients, link)
-		if (client->held_by == p)
-			resume(client);
+	LINKED_EACH(client, &p->held, held_link)
+		resume(client);
 }
 
 void backpressure_release(struct port *p)
 {
-	struct port *client;
-
 	p->holds = false;
-	LINKED_EACH(client, &p->all->clients, link) {
-		if (client->held_by != p)
-			continue;
-		client->held_by = NULL;
+	for (struct port *client; (client = LINKED_FIRST(&p->held, struct port, held_link));) {
+		backpressure_forget(client);
 		resume(client);
 	}
 }

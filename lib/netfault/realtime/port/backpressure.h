@@ -11,6 +11,8 @@
 
 /* From its next read on, the client waits until the receiver's queue is short. */
 void backpressure_hold(struct port *client, struct port *receiver);
+/* Call before a client is freed. */
+void backpressure_forget(struct port *client);
 /* Call before a client is read.  After false, the client is not watched until it is released. */
 bool backpressure_may_read(struct port *client);
 /* Releases the clients that wait for this port, if its queue is short. */

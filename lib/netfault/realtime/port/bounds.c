@@ -79,7 +79,8 @@ void bounds_log_closed(const struct ports *all)
 		[CLOSED_FOREIGN] = "that began as HTTP, TLS or SSH", [CLOSED_SLOW] = "whose lines did not end",
 		[CLOSED_UNREAD] = "that did not read",
 		[CLOSED_SILENT] = "that were silent while others waited", [CLOSED_MANY] = "that were too many",
-		[CLOSED_MEMORY] = "that held the most memory",
+		[CLOSED_MEMORY] = "that held the most memory", [CLOSED_DISPLACED] = "that made room for other clients",
+		[CLOSED_REVOKED] = "of revoked clients or removed peers",
 	};
 	struct buf text = { 0 };
 

@@ -83,7 +83,7 @@ void budget_update(struct port *p)
 {
 	const struct budget *b = &p->all->budget;
 	size_t unfinished = p->end.access ? capacity(b, &p->partial) : 0;
-	size_t extra = p->out && !p->dismissed ? p->account.extra_bytes : 0;
+	size_t extra = p->io.out && !p->dismissed ? p->account.extra_bytes : 0;
 
 	p->account.longest = least(p->account.longest, p->queue.len);
 	charge(p, BUDGET_UNFINISHED, unfinished);

@@ -52,7 +52,7 @@ static bool is_overdue(const struct port *p)
 
 static void start_waiting(struct port *p)
 {
-	watch_for(p->in, 0);
+	watch_for(p->io.in, 0);
 	if (!p->ticket.is_waiting)
 		linked_queue_append(&p->all->intake.waiting, &p->ticket.link);
 	p->ticket.is_waiting = true;
@@ -66,8 +66,8 @@ static void stop_waiting(struct port *p)
 		return;
 	linked_queue_remove(&p->all->intake.waiting, &p->ticket.link);
 	p->ticket.is_waiting = false;
-	if (p->in)
-		watch_for(p->in, UV_READABLE);
+	if (p->io.in)
+		watch_for(p->io.in, UV_READABLE);
 }
 
 size_t intake_read_bytes(struct port *p)

@@ -2,8 +2,9 @@
  * intake: while memory is short, clients send their long lines in turns.
  *
  * Many healthy clients would otherwise each complete a part of a line, or overrun a node that reads, and the budget would
- * close connections or drop lines.  A waiting line stays in its socket.  Short lines never wait, and a long one waits for
- * a bounded time, so a slow sender cannot stop the others.
+ * close connections or drop lines.  A waiting line stays in its socket.
+ *
+ * Invariant: short lines never wait, and a long one waits for a bounded time, so a slow sender cannot stop the others.
  */
 #ifndef NETFAULT_REALTIME_INTAKE_H
 #define NETFAULT_REALTIME_INTAKE_H

@@ -22,9 +22,11 @@ const char *listener_open(struct listener *l, uv_loop_t *loop, void (*on_connect
 		l->dev = st.st_dev;
 		l->ino = st.st_ino;
 	}
-	snprintf(l->bound, sizeof(l->bound),
-		 a->is_unix ? "unix:%s" : strchr(a->host, ':') ? "tcp:[%s]:%u" : "tcp:%s:%u",
-		 a->is_unix ? a->path : a->host, address_port(fd));
+	if (a->is_unix)
+		snprintf(l->bound, sizeof(l->bound), "unix:%s", a->path);
+	else
+		snprintf(l->bound, sizeof(l->bound), strchr(a->host, ':') ? "%s:[%s]:%u" : "%s:%s:%u", a->is_tls ? "tls" : "tcp",
+			 a->host, address_port(fd));
 	watch_free(&l->watch);
 	l->watch = watch_new(loop, fd, on_connection, owner);
 	return NULL;
@@ -42,7 +44,8 @@ void listener_close(struct listener *l)
 void listeners_resume(struct listeners *all)
 {
 	for (size_t i = 0; i < all->count; i++)
-		watch_for(all->listener[i].watch, UV_READABLE);
+		if (all->listener[i].watch)
+			watch_for(all->listener[i].watch, UV_READABLE);
 }
 
 static void on_retry(void *listeners)
@@ -60,7 +63,7 @@ void listeners_postpone(struct listeners *all, struct listener *l, uv_loop_t *lo
 bool listeners_are_target(const struct listeners *all, int fd)
 {
 	for (size_t i = 0; i < all->count; i++)
-		if (address_leads_to(fd, all->listener[i].watch->fd))
+		if (all->listener[i].watch && address_leads_to(fd, all->listener[i].watch->fd))
 			return true;
 	return false;
 }

@@ -1,23 +1,40 @@
-/* listener: a listening socket, and the set of those at which clients and peers connect. */
+/*
+ * listener: a listening socket, and the set of those at which clients and peers connect.
+ *
+ * Invariant: a listener has a watch exactly while it is bound.
+ */
 #ifndef NETFAULT_REALTIME_PORT_LISTENER_H
 #define NETFAULT_REALTIME_PORT_LISTENER_H
 
+#include "lib/netfault/realtime/port/once.h"
 #include "lib/netfault/realtime/port/ports.h"
+
+/* At a listener of this name, a certificate or --hand-over names the client of each connection. */
+#define LISTENER_ANY_CLIENT "*"
+
+struct listener_overflow {
+	uint64_t count;
+	uint64_t warn_ms;               /* the earliest time for the next warning */
+};
 
 struct listener {
 	struct address address;
 	char bound[ADDRESS_BYTES_MAX + 1];      /* the address, with the port that was chosen */
-	struct watch *watch;            /* NULL: closed */
+	struct watch *watch;            /* NULL: closed, or not bound yet */
 	dev_t dev;                      /* of a Unix socket's file */
 	ino_t ino;
 
 	/* In a struct listeners: */
 	enum access access;
 	char client[WIRE_NAME_BYTES_MAX + 1];   /* its connections have this client's rights; empty: all rights */
+	const char *relay;              /* the path to which its connections are relayed, or NULL */
 	bool manages;                   /* its clients may add and remove proxies */
 	size_t connections;
 	struct budget_holder holder;    /* of its connections without a client's name */
-	uint64_t refused, warn_ms;      /* connections refused so far; the earliest time for the next warning */
+	struct listener_overflow refused, displaced;
+	struct linked_queue callers;    /* with unfinished handshakes, the oldest first */
+	size_t caller_count;
+	struct once errors;             /* of callers */
 	void *owner;
 };
 
@@ -27,10 +44,15 @@ struct listeners {
 	struct timer *retry;
 };
 
-/* Listens at the listener's address, without accepting yet.  Returns NULL, or why that failed. */
+/* Listens at the listener's address, without accepting yet.  Returns NULL, or why that failed, with errno or 0. */
 const char *listener_open(struct listener *, uv_loop_t *, void (*on_connection)(void *owner), void *owner);
 /* Also removes a Unix socket's file, unless another file has replaced it. */
 void listener_close(struct listener *);
+
+static inline bool listener_is_for_any_client(const struct listener *l)
+{
+	return !strcmp(l->client, LISTENER_ANY_CLIENT);
+}
 
 /* Accepts connections at all listeners. */
 void listeners_resume(struct listeners *);

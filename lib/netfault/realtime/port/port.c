@@ -1,6 +1,5 @@
 /* port: see port.h */
 #include "lib/netfault/realtime/port/port.h"
-#include "lib/base/write.h"
 #include "lib/netfault/realtime/port/backpressure.h"
 #include "lib/netfault/realtime/port/bounds.h"
 #include "lib/netfault/realtime/port/reclaim.h"
@@ -8,7 +7,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
-#include <unistd.h>
 
 enum {
 	DIRECT_BYTES = 1 << 14,         /* a batch of this size is written without a copy */
@@ -111,7 +109,7 @@ static bool read_some(struct port *p, int *why)
 
 	if (!bytes)
 		return true;
-	got = read(p->in->fd, p->all->chunk, bytes);
+	got = channel_read(&p->io, p->all->chunk, bytes);
 	*why = got < 0 ? errno : 0;
 	if (got > 0)
 		split_lines(p, p->all->chunk, (size_t)got);
@@ -137,7 +135,7 @@ void port_read_rest(struct port *p)
 	int why = 0;
 
 	/* A process that the node has left behind may write for ever. */
-	for (size_t bytes = 0; p->in && bytes <= PORT_PIPE_BYTES && why != EAGAIN; bytes += PORT_READ_BYTES)
+	for (size_t bytes = 0; p->io.in && bytes <= PORT_PIPE_BYTES && why != EAGAIN; bytes += PORT_READ_BYTES)
 		if (!read_some(p, &why))
 			return;
 	finish_input(p);
@@ -148,7 +146,7 @@ void port_read_rest(struct port *p)
 /* Returns how many bytes could be written without waiting. */
 static size_t write_now(struct port *p, const char *bytes, size_t len)
 {
-	size_t done = write_some(p->out->fd, bytes, len);
+	size_t done = channel_write(&p->io, bytes, len);
 
 	if (done < len && errno != EAGAIN) {
 		p->broken = errno;
@@ -177,7 +175,7 @@ enum router_loss port_send(struct port *p, struct router_end *from, const char *
 	struct ports *all = p->all;
 	size_t written = 0;
 
-	if (!p->out || p->broken)
+	if (!p->io.out || p->broken)
 		return p == all->stdio ? LOSS_REPORTED : end_loss(&p->end);
 	if ((p->queue.len >= all->run->options->queue_bytes_max || !budget_admits(p, from)) && !all->router->filter.end) {
 		if (!p->overflowed)
@@ -202,27 +200,27 @@ enum router_loss port_send(struct port *p, struct router_end *from, const char *
 
 void port_flush(struct port *p, bool wait)
 {
-	while (p->queue.len && p->out && !p->broken) {
-		struct pollfd room = { .fd = p->out->fd, .events = POLLOUT };
+	while (p->queue.len && p->io.out && !p->broken) {
+		struct pollfd room = { .fd = p->io.out->fd, .events = POLLOUT };
 
 		buf_drop(&p->queue, write_now(p, p->queue.at, p->queue.len));
 		if (p->queue.len && !p->broken && !wait) {
 			p->full = true;
 			p->full_ms = uv_now(p->all->loop);
 			budget_update(p);
-			watch_for(p->out, UV_WRITABLE);
+			watch_for(p->io.out, UV_WRITABLE);
 			return;
 		}
 		if (p->queue.len && !p->broken)
 			poll(&room, 1, -1);
 	}
-	if (p->broken || !p->out)
+	if (p->broken || !p->io.out)
 		buf_release(&p->queue);
 	else
 		buf_clear(&p->queue, p->end.access ? BURST_BYTES : KEEP_BYTES);
 	budget_update(p);
-	if (p->out)
-		watch_for(p->out, 0);
+	if (p->io.out)
+		watch_for(p->io.out, 0);
 }
 
 static void on_writable(void *owner)
@@ -246,22 +244,20 @@ void ports_end_turn(struct ports *all)
 		backpressure_relax(p);
 		p->kind->turn_ended(p);
 	}
+	closer_turn(&all->closer);
 }
 
 /* --- Opening and closing --- */
 
-void port_open(struct port *p, int in, int out)
+void port_open(struct port *p, struct socket socket, int out)
 {
-	assert(!p->in);
-	assert(!p->out);
-	p->in = watch_new(p->all->loop, in, on_readable, p);
-	p->out = watch_new(p->all->loop, out, on_writable, p);
+	channel_open(&p->io, p->all->loop, socket, out, on_readable, on_writable, p);
 	p->broken = 0;
 	p->full = p->overflowed = p->skipping = p->dismissed = false;
 	p->known = !p->kind->is_accepted;
 	p->pace_ms = uv_now(p->all->loop);
 	send_buffers_attach(p);
-	watch_for(p->in, UV_READABLE);
+	watch_for(p->io.in, UV_READABLE);
 }
 
 void port_close(struct port *p)
@@ -269,8 +265,7 @@ void port_close(struct port *p)
 	size_t had = p->queue.room;
 
 	send_buffers_detach(p);
-	watch_free(&p->in);
-	watch_free(&p->out);
+	channel_close(&p->io, &p->all->closer);
 	p->full = false;
 	buf_release(&p->queue);
 	bounds_drop_partial(p, 0);

@@ -9,8 +9,8 @@
 
 #include "lib/netfault/realtime/port/ports.h"
 
-/* Takes ownership of both descriptors, which must not block. */
-void port_open(struct port *, int in, int out);
+/* The arguments are as for channel_open. */
+void port_open(struct port *, struct socket, int out);
 /* Drops both buffers.  The port may be closed already, and may be opened again. */
 void port_close(struct port *);
 /* The end must be that of a port. */

@@ -13,6 +13,8 @@ void ports_open(struct ports *all, struct router *router, uv_loop_t *loop)
 	all->hold_bytes = least(all->run->options->queue_bytes_max / 2, HOLD_BYTES_MAX);
 	budget_open(all);
 	all->descriptors = net_raise_descriptor_limit();
+	all->closer.loop = loop;
+	negotiations_open(&all->negotiations, loop, all->run->options->real_time.certificate);
 }
 
 void ports_close(struct ports *all)
@@ -22,6 +24,8 @@ void ports_close(struct ports *all)
 	for (enum budget_use use = 0; use < BUDGET_USES; use++)
 		assert(!all->budget.used[use]);
 	timer_free(&all->intake.timer);
+	closer_finish(&all->closer);
+	negotiations_close(&all->negotiations);
 }
 
 void port_set_kind(struct port *p, const struct port_kind *kind)

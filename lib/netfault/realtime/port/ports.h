@@ -11,8 +11,8 @@
 
 #include "lib/netfault/realtime/port/budget.h"
 #include "lib/netfault/realtime/port/intake.h"
+#include "lib/netfault/realtime/port/negotiation.h"
 #include "lib/netfault/realtime/port/send_buffers.h"
-#include "lib/netfault/realtime/port/watch.h"
 #include "lib/netfault/router/router.h"
 
 enum {
@@ -42,7 +42,7 @@ struct port {
 	const struct port_kind *kind;
 	struct ports *all;
 	struct linked_node link;
-	struct watch *in, *out;         /* NULL: closed */
+	struct channel io;
 
 	/* Input: */
 	struct buf partial;             /* an incomplete line */
@@ -52,6 +52,7 @@ struct port {
 	bool skipping;                  /* inside a line that is too long */
 	bool dismissed;                 /* netfault is closing it, and ignores its input */
 	struct port *held_by;           /* it is not read until this port's queue is short; may be the port itself */
+	struct linked_node held_link;
 
 	/* Output: */
 	struct buf queue;
@@ -59,7 +60,8 @@ struct port {
 	uint64_t full_ms;               /* since then */
 	bool overflowed;                /* a loss of lines has been logged */
 	bool is_paused;                 /* its reader is stopped, so nobody waits for it */
-	bool holds;                     /* some port is not being read because of this queue */
+	struct linked_list held;        /* the ports whose `held_by` it is */
+	bool holds;                     /* one of them is not being watched */
 	int broken;                     /* the errno of a failed write, or 0 */
 
 	bool dirty;
@@ -70,7 +72,10 @@ struct port {
 };
 
 /* Why netfault has closed a connection. */
-enum closing { CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED_MANY, CLOSED_MEMORY, CLOSINGS };
+enum closing {
+	CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED_MANY, CLOSED_MEMORY, CLOSED_DISPLACED, CLOSED_REVOKED,
+	CLOSINGS,
+};
 
 struct ports {
 	struct run *run;
@@ -87,10 +92,12 @@ struct ports {
 	struct budget budget;
 	struct intake intake;
 	struct send_buffers send_buffers;
-	char chunk[PORT_READ_BYTES];    /* the last read; one buffer for all ports stays in the cache */
+	struct closer closer;
+	struct negotiations negotiations;
+	char chunk[PORT_READ_BYTES + TLS_READ_SLACK];   /* the last read; one buffer for all ports stays in the cache */
 };
 
-/* The struct must be zeroed. */
+/* The struct must be zeroed, and the loop initialized.  Exits if --certificate is invalid. */
 void ports_open(struct ports *, struct router *, uv_loop_t *);
 void ports_close(struct ports *);
 

@@ -40,13 +40,13 @@ static bool holds_much(int fd)
 
 static bool is_managed(const struct port *p)
 {
-	return p->all->send_buffers.slots && is_accepted_client(&p->end) && p->out;
+	return p->all->send_buffers.slots && is_accepted_client(&p->end) && p->io.out;
 }
 
 void send_buffers_attach(struct port *p)
 {
 	if (is_managed(p))
-		set_size(p->out->fd, SMALL_BYTES);
+		set_size(p->io.out->fd, SMALL_BYTES);
 }
 
 /* Returns false if the slot is still needed. */
@@ -77,7 +77,7 @@ void send_buffers_enlarge(struct port *p)
 	slot = &all->slot[all->hand++ % all->slots];
 	if (!vacate(all, slot))
 		return;
-	*slot = (struct send_buffer_slot){ .port = p, .fd = p->out->fd };
+	*slot = (struct send_buffer_slot){ .port = p, .fd = p->io.out->fd };
 	p->send_buffer = slot;
 	set_size(slot->fd, LARGE_BYTES);
 }
@@ -95,6 +95,8 @@ void send_buffers_detach(struct port *p)
 	p->send_buffer = NULL;
 	if (fd < 0)
 		return;
+	if (p->io.tls)
+		tls_shutdown(p->io.tls);
 	shutdown(fd, SHUT_RDWR);
 	slot->fd = fd;
 	p->all->send_buffers.descriptors++;

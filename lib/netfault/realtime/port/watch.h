@@ -11,25 +11,26 @@
 
 #include <uv.h>
 
+typedef void watch_ready(void *owner);
+
 struct watch {
 	int fd;
 	int events;                     /* UV_READABLE, UV_WRITABLE or 0: what is waited for */
 	void (*ready)(void *owner);
 	void *owner;
-	int always;                     /* a file: `idle` is in use and `poll` is not */
-	union {
-		uv_handle_t any;
-		uv_poll_t poll;
-		uv_idle_t idle;
-	} handle;
+	struct watched *watched;
 };
 
 /* Takes the descriptor; waits for nothing yet. */
 struct watch *watch_new(uv_loop_t *, int fd, void (*ready)(void *owner), void *owner);
+/* Returns a second watch of the same descriptor, for the other event.  The descriptor is closed with the last of the two. */
+struct watch *watch_share(struct watch *, watch_ready *, void *owner);
 /* One of the events, or 0: `ready` is called each time it is there. */
 void watch_for(struct watch *, int event);
 /* Closes the descriptor, and sets the pointer to NULL.  It may be NULL already. */
 void watch_free(struct watch **);
+/* The same for the last watch of a descriptor, but returns the descriptor instead of closing it. */
+int watch_release(struct watch **);
 
 struct timer {
 	uv_timer_t handle;

@@ -105,7 +105,7 @@ static void record(struct proxies *all, const struct tcp_event *e, const char *b
 	uint64_t at = e->at_ns > all->run->started_ns ? e->at_ns - all->run->started_ns : 0;
 
 	/* Events of different workers can arrive out of order, but the trace's time must not decrease. */
-	all->run->now_ns = later(all->run->now_ns, at);
+	run_advance(all->run, at);
 	if (e->kind == TCP_SENT)
 		trace_send(trace, all->run->now_ns, link, e->seq, bytes, e->len);
 	else if (e->kind == TCP_DELIVERED)

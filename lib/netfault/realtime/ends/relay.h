@@ -1,0 +1,34 @@
+/*
+ * relay: copies the bytes of an accepted connection to and from a Unix socket, for --relay.
+ *
+ * {client} in the socket's path selects a server with the client's rights.  It becomes the name of a client that has rules,
+ * RESTRICTED_UNLISTED for any other client, and RELAY_UNRESTRICTED only on a host without rules.
+ *
+ * Invariant: a direction holds at most one read, and is not read until that is written.  The directions never wait for each
+ * other, so a client may send a whole pipeline before it reads a reply.
+ */
+#ifndef NETFAULT_REALTIME_ENDS_RELAY_H
+#define NETFAULT_REALTIME_ENDS_RELAY_H
+
+#include "lib/netfault/realtime/ends/background.h"
+#include "lib/netfault/realtime/ends/restricted.h"
+#include "lib/netfault/realtime/ends/slots.h"
+
+#define RELAY_UNRESTRICTED "_all"
+
+struct relays {
+	struct ports *ports;
+	struct slots *slots;
+	const struct restrictions *restrictions;
+	struct background *background;
+	struct linked_list list;
+	size_t bytes;                   /* that wait in all directions */
+};
+
+/* Takes ownership of the socket.  The listener must have room. */
+void relay_open(struct relays *, struct listener *, struct socket, struct tenant *, const struct tls_identity *);
+/* Call after the rules have changed.  Drains and closes the connections whose shared server has the wrong rights. */
+void relays_update(struct relays *);
+void relays_close(struct relays *);
+
+#endif

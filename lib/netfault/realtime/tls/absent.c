@@ -1,0 +1,83 @@
+/* absent: replaces the directory openssl in a build without OpenSSL.  No credentials can exist, and so no stream. */
+#include "lib/netfault/realtime/tls/tls.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+const char *tls_unavailable(void)
+{
+	return "this netfault was built without OpenSSL: use a build with it, or carry the connection with socat";
+}
+
+struct tls_credentials *tls_credentials_load(const char *path, struct buf *why)
+{
+	buf_puts(why, tls_unavailable());
+	return NULL;
+}
+
+void tls_credentials_free(struct tls_credentials *credentials)
+{
+}
+
+const char *tls_credentials_check_dates(const struct tls_credentials *credentials)
+{
+	abort();
+}
+
+bool tls_credentials_share_certificate(const struct tls_credentials *credentials, const struct tls_credentials *other)
+{
+	abort();
+}
+
+const struct revocations *tls_credentials_revocations(const struct tls_credentials *credentials)
+{
+	abort();
+}
+
+struct tls_stream *tls_stream_new(const struct tls_credentials *credentials, enum tls_authority authority, int fd, const char *server)
+{
+	abort();
+}
+
+void tls_stream_free(struct tls_stream *stream)
+{
+}
+
+enum tls_progress tls_handshake(struct tls_stream *stream)
+{
+	abort();
+}
+
+bool tls_confirm(struct tls_stream *stream, const struct tls_credentials *credentials)
+{
+	abort();
+}
+
+const char *tls_error(const struct tls_stream *stream)
+{
+	abort();
+}
+
+void tls_identify(const struct tls_stream *stream, struct tls_identity *identity)
+{
+	abort();
+}
+
+bool tls_has_name(const struct tls_stream *stream, const char *name)
+{
+	abort();
+}
+
+ssize_t tls_read(struct tls_stream *stream, char *bytes, size_t len)
+{
+	abort();
+}
+
+size_t tls_write(struct tls_stream *stream, const char *bytes, size_t len)
+{
+	abort();
+}
+
+void tls_shutdown(struct tls_stream *stream)
+{
+	abort();
+}

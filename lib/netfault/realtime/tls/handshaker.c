@@ -1,0 +1,99 @@
+/* handshaker: see handshaker.h */
+#include "lib/netfault/realtime/tls/handshaker.h"
+#include "lib/base/err.h"
+
+#include <signal.h>
+
+enum { STACK_BYTES = 1 << 20 };
+
+static struct handshaker_step *pop(struct linked_queue *queue)
+{
+	struct handshaker_step *step = LINKED_FIRST(queue, struct handshaker_step, link);
+
+	if (step)
+		linked_queue_remove(queue, &step->link);
+	return step;
+}
+
+/* Call with the lock held.  Returns NULL once the thread is to exit. */
+static struct handshaker_step *await_step(struct handshaker *h)
+{
+	for (;;) {
+		for (enum handshaker_urgency urgency = 0; urgency < HANDSHAKER_URGENCIES; urgency++)
+			if (h->waiting[urgency].first)
+				return pop(&h->waiting[urgency]);
+		if (h->is_stopping)
+			return NULL;
+		pthread_cond_wait(&h->has_work, &h->lock);
+	}
+}
+
+static void *run_steps(void *handshaker)
+{
+	struct handshaker *h = handshaker;
+
+	for (;;) {
+		struct handshaker_step *step;
+		bool is_stopping;
+
+		pthread_mutex_lock(&h->lock);
+		step = await_step(h);
+		is_stopping = h->is_stopping;
+		pthread_mutex_unlock(&h->lock);
+		if (!step)
+			return NULL;
+		step->result = is_stopping ? TLS_FAILED : tls_handshake(step->stream);
+		pthread_mutex_lock(&h->lock);
+		linked_queue_append(&h->done, &step->link);
+		pthread_mutex_unlock(&h->lock);
+		uv_async_send(&h->wake);
+	}
+}
+
+void handshaker_start(struct handshaker *h, uv_loop_t *loop, uv_async_cb on_done, void *owner)
+{
+	pthread_attr_t attributes;
+	sigset_t all, before;
+	int why;
+
+	*h = (struct handshaker){ .lock = PTHREAD_MUTEX_INITIALIZER, .has_work = PTHREAD_COND_INITIALIZER };
+	why = -uv_async_init(loop, &h->wake, on_done);
+	h->wake.data = owner;
+	pthread_attr_init(&attributes);
+	pthread_attr_setstacksize(&attributes, STACK_BYTES);
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	if (!why)
+		why = pthread_create(&h->thread, &attributes, run_steps, h);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	pthread_attr_destroy(&attributes);
+	if (why)
+		die(EXIT_SYSTEM, "cannot start the thread for TLS handshakes: %s", strerror(why));
+}
+
+void handshaker_submit(struct handshaker *h, struct handshaker_step *step, enum handshaker_urgency urgency)
+{
+	pthread_mutex_lock(&h->lock);
+	linked_queue_append(&h->waiting[urgency], &step->link);
+	pthread_mutex_unlock(&h->lock);
+	pthread_cond_signal(&h->has_work);
+}
+
+struct handshaker_step *handshaker_collect(struct handshaker *h)
+{
+	struct handshaker_step *step;
+
+	pthread_mutex_lock(&h->lock);
+	step = pop(&h->done);
+	pthread_mutex_unlock(&h->lock);
+	return step;
+}
+
+void handshaker_stop(struct handshaker *h)
+{
+	pthread_mutex_lock(&h->lock);
+	h->is_stopping = true;
+	pthread_mutex_unlock(&h->lock);
+	pthread_cond_signal(&h->has_work);
+	pthread_join(h->thread, NULL);
+}
