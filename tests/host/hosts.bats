@@ -89,11 +89,15 @@ nothing() {
 
 @test "backups, a renewal, a host replaced, added and removed, an upgrade: the commands of the page" {
 	as_the_page_says 'Restrict clients to their keys'
+	on admin 'faultline-certs client bob'
+	as_the_page_says 'Revoke a client'
 	as_the_page_says 'Take backups'
 	as_the_page_says 'Renew certificates'
 	on n2 'systemctl stop faultline; rm -r /var/lib/faultline/n2'
 	as_the_page_says 'Replace a host'
 	as_the_page_says 'Add a host'
+	run -0 on n1 'kv -s unix:/run/faultline/clients -t 1m health'
+	refute_output --regexp 'differ|no remote clients'
 	as_the_page_says 'Upgrade'
 	as_the_page_says 'Remove a host'
 	as_the_page_says 'Restore a backup'

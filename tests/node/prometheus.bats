@@ -78,7 +78,8 @@ alerts_are() {
 			run promtool check metrics <"$name"
 			assert_success
 		done
-		for name in $(grep -o 'faultline_[a-z_]*' "$rules" | sort -u); do
+		# tests/host/host-revoke.bats checks the metrics that only a host with TLS has.
+		for name in $(grep -o 'faultline_[a-z_]*' "$rules" | grep -v '_rights_\|_revocations_\|_refusing_' | sort -u); do
 			grep -q "^$name{" all || fail "$protocol has no $name"
 		done
 		# Prometheus adds `instance`.

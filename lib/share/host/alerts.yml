@@ -194,6 +194,45 @@ groups:
           description: At least one client has too many leases, and gets no further lease or lock.
           runbook: man/guide/operations.md#faultlineleasesrefused
 
+      # A host without revocations or rules has no such checksum.
+      - alert: FaultlineRevocationMissing
+        expr: |
+          count by (cluster_id) (count_values by (cluster_id) ("checksum",
+            faultline:node:fresh{cluster_id!=""} * ignoring (cluster_id) group_left () faultline_revocations_checksum
+            or faultline:node:fresh{cluster_id!=""} * 0
+          )) > 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The hosts of cluster {{ $labels.cluster_id }} differ in their revocations
+          description: A revoked client can still use at least one host.
+          runbook: man/guide/operations.md#faultlinerevocationmissing
+
+      - alert: FaultlineRightsDiffer
+        expr: |
+          count by (cluster_id) (count_values by (cluster_id) ("checksum",
+            faultline:node:fresh{cluster_id!=""} * ignoring (cluster_id) group_left () faultline_rights_checksum
+            or faultline:node:fresh{cluster_id!=""} * 0
+          )) > 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The hosts of cluster {{ $labels.cluster_id }} differ in their allow lines
+          description: A client's rights depend on the host that it reaches.
+          runbook: man/guide/operations.md#faultlinerightsdiffer
+
+      - alert: FaultlineHostRefusesClients
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_refusing_clients == 1)
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.id }} on {{ $labels.instance }} serves no remote clients
+          description: The host lacks its allow lines, a valid certificate or its address.
+          runbook: man/guide/operations.md#faultlinehostrefusesclients
+
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
         expr: |
