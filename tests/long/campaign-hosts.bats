@@ -24,6 +24,12 @@ setup() {
 	assert_output "30 seeds, none fails"
 }
 
+@test "three hosts with mutual TLS stay linearizable and recover under all faults, and each run repeats exactly" {
+	run --separate-stderr "$campaign" -t 3 --twice
+	assert_success
+	assert_output --partial "3 seeds, none fails"
+}
+
 # shellcheck disable=SC2016 # the client's shell expands it
 @test "a value that no checked client wrote fails the check" {
 	run --separate-stderr "$campaign" 5 --jobs 1 --shrink 0s \

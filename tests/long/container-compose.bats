@@ -112,13 +112,15 @@ assert_all_hosts_have_the_writes() {
 }
 
 @test "a revoked client is refused after down and up" {
-	podman run --rm --user 0 -v faultline_authority:/authority faultline faultline-certs -d /authority shut-out shop
-	mv shop revoked
-	compose down
-	compose up -d
-	documented 'compose-certs client'
-	assert_all_hosts_have_the_writes
-	run ! redis_tls revoked "$(container n1)" ping
+	for verb in revoke shut-out; do
+		podman run --rm --user 0 -v faultline_authority:/authority faultline faultline-certs -d /authority $verb shop
+		mv shop $verb
+		documented 'compose-certs client'
+		compose down
+		compose up -d
+		assert_all_hosts_have_the_writes
+		run ! redis_tls $verb "$(container n1)" ping
+	done
 }
 
 @test "the loss of the authority's volume is reported, and replaces no certificate" {

@@ -79,13 +79,15 @@ assert_all_pods_have_the_write() {
 	assert_output --partial 'violate PodSecurity'
 }
 
-@test "the controller creates all pods although none is ready, and the budget and the Service select them" {
+@test "the controller creates all pods although none is ready, and the budget and the Services select them" {
 	documented 'kubectl apply'
 	eventually kubectl get pod/faultline-{0,1,2} pvc/data-faultline-{0,1,2}
 	kubectl wait --timeout "${patience}s" --for 'jsonpath={.status.desiredHealthy}=2' pdb/faultline
 	selector=$(kubectl get service faultline -o json |
 		jq -er '.spec | select(.clusterIP == "None" and .publishNotReadyAddresses).selector | to_entries[] | "\(.key)=\(.value)"')
 	assert_equal "$(kubectl get pods -l "$selector" -o name | wc -l)" 3
+	assert_equal "$(kubectl get service faultline-clients -o json |
+		jq -er '.spec | select(.publishNotReadyAddresses | not).selector | to_entries[] | "\(.key)=\(.value)"')" "$selector"
 }
 
 @test "the Secret has the three keys of the hosts, and no key of an authority" {

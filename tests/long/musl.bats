@@ -65,6 +65,11 @@ passes() {
 	passes STATIC_BIN="$musl/static/bin" tests/project/static.bats
 }
 
+@test "netfault refuses TLS, because it has no OpenSSL" {
+	run -2 "$musl/bin/netfault" -n n1=cat --listen-clients tls:127.0.0.1:0
+	assert_output --partial 'built without OpenSSL'
+}
+
 @test "deep recursion crashes no tool" {
 	passes FAULTLINE_BIN="$musl/bin" tests/base/stack.bats tests/kv-redis/kv-redis-stack.bats
 }
