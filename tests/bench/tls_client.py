@@ -2,7 +2,8 @@
 
     tls_client.py CERTS PORT json|redis|grpc COUNT CONCURRENCY [hold]
 
-With `hold`, it prints a line when all are open, and keeps them until stdin ends.  Otherwise it closes each after its reply.
+With `hold`, it prints a line when all are open, and keeps them until stdin ends.
+Otherwise it closes each after its reply.
 """
 import resource
 import socket
@@ -47,7 +48,8 @@ def main():
     tls.set_alpn_protocols(["h2"])
 
     def connect(_):
-        connection = tls.wrap_socket(socket.create_connection(("127.0.0.1", int(port)), 60), server_hostname="127.0.0.1")
+        plain = socket.create_connection(("127.0.0.1", int(port)), 60)
+        connection = tls.wrap_socket(plain, server_hostname="127.0.0.1")
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with connection.makefile("rb") as replies:
             {"grpc": read_grpc, "json": read_json, "redis": read_redis}[protocol](connection, replies)

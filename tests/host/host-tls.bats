@@ -174,7 +174,7 @@ served_serial() {
 	expire_certificate n2
 	start_host n2 n1
 	eventually grep -q "$(address_of n2):$peers_port.*certificate has expired" n1.log
-	sleep 5
+	sleep 5 # sleep: time for two more attempts, which log nothing
 	assert_equal "$(grep -c "$(address_of n2):$peers_port.*certificate has expired" n1.log)" 1
 	cp good n2/certs/own.pem
 	faultline-host -f n2/host reload

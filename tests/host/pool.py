@@ -1,4 +1,4 @@
-"""pool: holds named groups of TLS connections to host n1, for pool.bash.  Each line of stdin is a command, and gets one reply.
+"""pool: holds named groups of TLS connections to host n1, for pool.bash.  It replies to each line of stdin.
 
     pool.py ADDRESS REDIS_PORT
 
@@ -8,7 +8,7 @@
     silent GROUP PORT COUNT        connects without starting a handshake
     closed GROUP                   prints how many of these the host has closed
     flood GROUP KEY                requests the key on each connection, and reads no reply
-    pipeline GROUP COUNT           sends COUNT Redis commands of 10 KB before it reads, and prints the number of right replies
+    pipeline GROUP COUNT           sends COUNT Redis commands of 10 KB before it reads, and counts the right replies
 """
 import json
 import resource
