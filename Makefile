@@ -75,7 +75,7 @@ WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer
 # The linker drops unused sections, so a new function changes only the programs that call it, and the others keep their cached passes.
 BASE_CFLAGS = -std=c11 -D_GNU_SOURCE -I. -DFAULTLINE_VERSION='"$(VERSION)"' -ffp-contract=off -pthread $(WARN) \
 	-ffile-prefix-map="$$PWD"=. -ffunction-sections -fdata-sections $(CPPFLAGS)
-ALL_CFLAGS  = $(BASE_CFLAGS) $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(CFLAGS)
+ALL_CFLAGS  = $(BASE_CFLAGS) $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(CFLAGS)$(if $(SSL),, -DWITHOUT_TLS)
 # musl takes the size of a thread's stack from the program, and its default is only 128 KiB.
 THREAD_STACK = $(if $(NOT_GLIBC), -Wl$(COMMA)-z$(COMMA)stack-size=2097152)
 ALL_LDFLAGS = -pthread -Wl,--gc-sections$(THREAD_STACK) $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS)
@@ -95,7 +95,7 @@ LIBS = $(call flags_of,$(LIBRARIES))
 
 ALL_TOOLS := $(basename $(notdir $(wildcard cmd/*.c)))
 TOOLS   = $(ALL_TOOLS)
-LIB_FILES := $(filter-out lib/netfault/realtime/tls/$(if $(SSL),absent.c,openssl/%),$(sort $(shell find lib -name '*.[ch]')))
+LIB_FILES := $(filter-out $(if $(SSL),,lib/netfault/realtime/tls/openssl/%),$(sort $(shell find lib -name '*.[ch]')))
 # The objects of these modules.
 objects_in = $(patsubst %.c,$(BUILD)/%.o,$(filter $(foreach module,$(1),lib/$(module) lib/$(module)/%.c),$(LIB_FILES)))
 objects_of = $(filter-out $(call objects_in,$(patsubst -%,%,$(filter -%,$(1)))),$(call objects_in,$(filter-out -%,$(1))))
@@ -343,7 +343,7 @@ search-build: $(SEARCH)/search $(SEARCH_PROGRAMS:%=$(or $(PLANTED),$(SEARCH))/%)
 .PHONY: search-build search
 
 # Objects are made anew when the compiler or its flags change.
-FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)$(if $(SSL),, -DWITHOUT_TLS)
+FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
 $(BUILD)/flags: FORCE
 	@mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(FLAGS))' 2>/dev/null | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 

@@ -1,6 +1,7 @@
 /* absent: replaces the directory openssl in a build without OpenSSL.  No credentials can exist, and so no stream. */
 #include "lib/netfault/realtime/tls/tls.h"
 
+#ifdef WITHOUT_TLS
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 const char *tls_unavailable(void)
@@ -81,3 +82,4 @@ void tls_shutdown(struct tls_stream *stream)
 {
 	abort();
 }
+#endif
