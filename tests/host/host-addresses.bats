@@ -56,3 +56,17 @@ isolated() {
 		on_host n1 put a 1
 	.
 }
+
+@test "lookups that hang delay neither another peer nor the stop" {
+	make_cluster n1 n2
+	printf 'host %s\n' 'a a.test' 'b b.test' 'c c.test' 'd d.test' >>n1/host
+	echo "listen $(address_of n1)" >>n1/host
+	mkfifo hosts
+	isolated <<-'.'
+		start_host n1
+		start_host n2
+		eventually on_host n1 -t 2s --to n2 status
+		kill "$(cat n1/run/pid)"
+		eventually test ! -e n1/run/pid
+	.
+}

@@ -1,5 +1,6 @@
 /* peer: see peer.h */
 #include "lib/netfault/realtime/ends/peer.h"
+#include "lib/netfault/realtime/port/lookup.h"
 #include "lib/netfault/realtime/port/port.h"
 
 #include <assert.h>
@@ -29,9 +30,7 @@ struct peer {
 	struct timer *timer;            /* ends an attempt, confirms it, or starts the next one */
 	uint64_t wait_ms;               /* before the next attempt */
 	uint64_t since_ms;              /* when it was connected */
-	uv_getaddrinfo_t lookup;
-	bool is_resolving;
-	struct addrinfo *hosts;         /* from the last lookup */
+	struct lookup *lookup;
 	size_t attempts;
 	bool closed;                    /* no attempt follows */
 	bool forgotten;                 /* it has also left the list */
@@ -135,7 +134,7 @@ static void on_lost(struct port *port, int why)
 
 static void free_forgotten(struct peer *p)
 {
-	if (p->is_resolving || p->port.dirty)
+	if (p->port.dirty)
 		return;
 	free(p->port.end.label);
 	free(p);
@@ -147,8 +146,7 @@ static void stop_trying(struct peer *p)
 	negotiation_cancel(&p->negotiation);
 	watch_free(&p->connecting);
 	timer_free(&p->timer);
-	uv_freeaddrinfo(p->hosts);
-	p->hosts = NULL;
+	lookup_cancel(&p->lookup);
 }
 
 static void forget(struct peer *p)
@@ -247,13 +245,12 @@ static void on_timeout(void *owner)
 }
 
 /* A host may have several addresses: each attempt is made at the next one. */
-static void connect_to(struct peer *p)
+static void connect_to(struct peer *p, const struct addrinfo *host)
 {
-	const struct addrinfo *host = p->hosts;
 	size_t hosts = 0;
 	int fd;
 
-	for (const struct addrinfo *at = p->hosts; at; at = at->ai_next)
+	for (const struct addrinfo *at = host; at; at = at->ai_next)
 		hosts++;
 	for (size_t skip = hosts ? p->attempts++ % hosts : 0; skip; skip--)
 		host = host->ai_next;
@@ -268,23 +265,15 @@ static void connect_to(struct peer *p)
 	timer_set(&p->timer, p->all->ports->loop, ATTEMPT_MS, false, on_timeout, p);
 }
 
-static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *hosts)
+static void on_resolved(void *peer, const struct addrinfo *hosts, const char *error)
 {
-	struct peer *p = lookup->data;
+	struct peer *p = peer;
 
-	p->is_resolving = false;
-	if (p->closed) {
-		uv_freeaddrinfo(hosts);
-		if (p->forgotten)
-			free_forgotten(p);
-		return;
-	}
-	uv_freeaddrinfo(p->hosts);
-	p->hosts = hosts;
-	if (status)
-		fail_attempt(p, uv_strerror(status));
+	p->lookup = NULL;
+	if (error)
+		fail_attempt(p, error);
 	else
-		connect_to(p);
+		connect_to(p, hosts);
 }
 
 static void parse_next_address(struct peer *p)
@@ -302,19 +291,15 @@ static void parse_next_address(struct peer *p)
 static void attempt(void *peer)
 {
 	struct peer *p = peer;
-	struct addrinfo want = { .ai_socktype = SOCK_STREAM };
-	int rc;
 
 	parse_next_address(p);
 	if (p->address.is_unix) {
-		connect_to(p);
+		connect_to(p, NULL);
 		return;
 	}
-	p->lookup.data = p;
-	rc = uv_getaddrinfo(p->all->ports->loop, &p->lookup, on_resolved, p->address.host, p->address.port, &want);
-	p->is_resolving = !rc;
-	if (rc)
-		fail_attempt(p, uv_strerror(rc));
+	p->lookup = lookup_start(p->all->ports->loop, &p->address, on_resolved, p);
+	if (!p->lookup)
+		fail_attempt(p, strerror(errno));
 }
 
 /* --- All peers --- */
@@ -410,7 +395,7 @@ static bool has_first_attempt(const struct peers *all)
 	LINKED_EACH(port, &all->ports->peers, link) {
 		const struct peer *p = peer_of(port);
 
-		if (p->is_resolving || p->connecting || p->negotiation || (!port->end.up && !tried_all(p)))
+		if (p->lookup || p->connecting || p->negotiation || (!port->end.up && !tried_all(p)))
 			return true;
 	}
 	return false;
@@ -451,7 +436,7 @@ void peers_free(struct peers *all)
 {
 	for (struct port *p = LINKED_FIRST(&all->ports->peers, struct port, link), *next; p; p = next) {
 		next = LINKED_NEXT(p, link);
-		assert(!peer_of(p)->is_resolving);
+		assert(!peer_of(p)->lookup);
 		free(peer_of(p));
 	}
 }

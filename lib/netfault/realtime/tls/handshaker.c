@@ -1,10 +1,7 @@
 /* handshaker: see handshaker.h */
 #include "lib/netfault/realtime/tls/handshaker.h"
 #include "lib/base/err.h"
-
-#include <signal.h>
-
-enum { STACK_BYTES = 1 << 20 };
+#include "lib/netfault/kit/thread.h"
 
 static struct handshaker_step *pop(struct linked_queue *queue)
 {
@@ -52,21 +49,13 @@ static void *run_steps(void *handshaker)
 
 void handshaker_start(struct handshaker *h, uv_loop_t *loop, uv_async_cb on_done, void *owner)
 {
-	pthread_attr_t attributes;
-	sigset_t all, before;
 	int why;
 
 	*h = (struct handshaker){ .lock = PTHREAD_MUTEX_INITIALIZER, .has_work = PTHREAD_COND_INITIALIZER };
 	why = -uv_async_init(loop, &h->wake, on_done);
 	h->wake.data = owner;
-	pthread_attr_init(&attributes);
-	pthread_attr_setstacksize(&attributes, STACK_BYTES);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
 	if (!why)
-		why = pthread_create(&h->thread, &attributes, run_steps, h);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	pthread_attr_destroy(&attributes);
+		why = helper_thread_start(&h->thread, run_steps, h);
 	if (why)
 		die(EXIT_SYSTEM, "cannot start the thread for TLS handshakes: %s", strerror(why));
 }
