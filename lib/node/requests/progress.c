@@ -7,12 +7,16 @@
 #include <stdlib.h>
 
 static const uint64_t REPORT_MAX_NS = 500 * UINT64_C(1000000);
-enum { RECENT_REPORTS = 4 };
+enum { RECENT_REPORTS = 4, RESTARTS_MAX = 2 };
 
 struct progress_times {
 	uint64_t applied;               /* the applied index at machine_ns */
 	uint64_t machine_ns;            /* the last turn in which the state machine advanced, or had nothing to do */
 	uint64_t reported_ns;           /* the last check for requests to report */
+
+	/* Each new leader sends the uncommitted entries again.  That is no progress if one leader after another fails. */
+	uint64_t epoch, commit;         /* of the last leader, and of the last turn */
+	uint64_t restarts;              /* the new leaders since the oldest of these entries began to wait */
 
 	/* These take long to compute, and are valid for one turn. */
 	bool has_log, has_registers;
@@ -93,6 +97,8 @@ uint64_t progress_of_log(struct requests *r)
 {
 	struct progress_times *p = r->progress_times;
 
+	if (p->restarts > RESTARTS_MAX)
+		return 0;
 	if (!p->has_log)
 		p->log_ns = earlier(r->view->leads ? log_delivered_ns(r) : log_arrived_ns(r), p->machine_ns);
 	p->has_log = true;
@@ -238,6 +244,19 @@ static void close_class(struct requests *r)
 	free(r->progress_times);
 }
 
+static void count_restarts(struct requests *r)
+{
+	struct progress_times *p = r->progress_times;
+
+	if (*r->view->leader && r->view->epoch != p->epoch) {
+		p->epoch = r->view->epoch;
+		p->restarts++;
+	}
+	if (p->restarts && (r->view->commit != p->commit || r->view->commit >= storage_last_index(r->storage)))
+		p->restarts = 0;
+	p->commit = r->view->commit;
+}
+
 /* Reports need no timer, because the acknowledgments of a running transfer cause turns. */
 static void turn(struct requests *r)
 {
@@ -248,6 +267,7 @@ static void turn(struct requests *r)
 		p->machine_ns = now_ns;
 	p->applied = applied;
 	p->has_log = p->has_registers = false;
+	count_restarts(r);
 	if (!r->view->leads || now_ns - p->reported_ns < report_interval_ns(r))
 		return;
 	report_to_followers(r);
