@@ -112,7 +112,7 @@ each_is_a_usage_error() {
 	assert [ "$(wc -l <options)" -ge 51 ]
 	while read -r option argument; do
 		case $option in
-		--peer | --group | --client | --tcp) argument=0=unix:x ;;
+		--peer | --group | --client | --tcp | --relay) argument=0=unix:x ;;
 		--link) argument='a>b:loss=1' ;;
 		--delay | --drain | --until | --every | --heal-after | --calm | --look-cost | --shrink) argument=1s ;;
 		--rate) argument=1mbit ;;
@@ -121,6 +121,7 @@ each_is_a_usage_error() {
 		--cut-at) argument=send ;;
 		--disk) argument=ext4 ;;
 		--ready) option=--ready=true argument=--hosts ;;
+		--await-rights) option=--await-rights=x argument=--rights=/dev/null ;;
 		--service) argument=lin-kv ;;
 		--workload) argument=echo ;;
 		*) argument=${argument:+1} ;;
