@@ -56,7 +56,8 @@ headers_of() (
 	local tool sources
 	for tool in $(variable TOOLS); do
 		mapfile -t sources < <(sources_of "$tool")
-		assert_equal "$tool: $(headers_of "${sources[@]}" | sed 's/^lualib/lua/' | grep -oP '^(jansson|lua|lz4|sodium|uv|yaml)(?=\.h)' | sort | xargs)" \
+		assert_equal "$tool: $(headers_of "${sources[@]}" | sed 's/^lualib/lua/; s|^openssl/||' |
+			grep -oP '^(jansson|lua|lz4|sodium|ssl|uv|yaml)(?=\.h)' | sort | xargs)" \
 			"$tool: $(variable "${tool}_LIBRARIES" | xargs -n 1 | sort | xargs)"
 	done
 }

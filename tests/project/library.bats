@@ -133,6 +133,6 @@ prototypes() {
 	read -r link <"$BUILD/flags"
 	for tool in "$BUILD"/cmd/*.o; do
 		[[ $tool != */simtime.o ]] || continue         # its parts are no other tool's
-		eval "$link -o tool '$tool' -Wl,--whole-archive '$BUILD/libfaultline.a' -Wl,--no-whole-archive -ljansson -lsodium -luv -llz4 -lyaml -llua5.1 -lm"
+		eval "$link -o tool '$tool' -Wl,--whole-archive '$BUILD/libfaultline.a' -Wl,--no-whole-archive -ljansson -lsodium -luv -llz4 -lyaml -llua5.1 -lssl -lcrypto -lm"
 	done
 }
