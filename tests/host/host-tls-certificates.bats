@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2154  # host.bash sets the ports and `started`
 # The certificates that each TLS port accepts, and the features of TLS that it offers. All tests share one host.
-# bats file_tags=tool:faultline-host,tool:netfault,tier:rest
+# A sanitized kv-redis cannot isolate itself, so tests/long/tls-threads.bats runs this suite with only netfault sanitized.
+# bats file_tags=tool:faultline-host,tool:netfault,tier:rest,unsanitized
 # inputs: faultline-certs faultline-host kv kv-redis netfault raft-node tests/host/tls_probe.py
 
 bats_require_minimum_version 1.5.0
