@@ -353,7 +353,9 @@ align_last_record() {
 		eventually snapshot_is_after $((msg_id + 200))
 	done
 	eventually status_is '.first_index > 200'
+	eventually test ! -e d/00000001.log
 	crash
+	echo 'a dropped segment, whose removal the crash has undone' >d/00000001.log
 	rm d/*.snapshot
 	contents d >before
 	run --separate-stderr timeout 300 "$NODE" "${alone[@]}" --data d </dev/null

@@ -189,6 +189,7 @@ struct store {
 	_Atomic uint64_t snapshot_newest;               /* its index, or 0 */
 	_Atomic uint64_t publications;                  /* changes before and after a snapshot gets its name */
 	_Atomic uint32_t first_file, first_kept;        /* the segments in between are dropped but not yet unlinked */
+	bool has_compacted;             /* store_drop_before was called, so the caller has accepted the directory */
 };
 
 static inline struct segment *store_newest(const struct store *s)

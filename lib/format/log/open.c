@@ -232,7 +232,8 @@ void store_close(struct store *s)
 	store_snapshot_leave(s);
 	store_replay_end(s);
 	store_scrub_stop(s);
-	if (!s->failed && manifest_remove_all_dropped(s, &(struct store_report){ 0 }))
+	/* A damaged directory keeps the segments that an earlier process dropped, because salvage may need them. */
+	if (!s->failed && s->has_compacted && manifest_remove_all_dropped(s, &(struct store_report){ 0 }))
 		s->failed = true;       /* the next start keeps or removes the files */
 	deletion_release(s);
 	pthread_mutex_destroy(&s->manifest_lock);

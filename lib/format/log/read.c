@@ -162,6 +162,7 @@ int store_drop_before(struct store *s, struct store_pos pos, struct store_report
 	s->segments -= gone;
 	memmove(s->segment, s->segment + gone, s->segments * sizeof(*s->segment));
 	atomic_store(&s->first_kept, s->segment[0].number);
+	s->has_compacted = true;
 	return s->folder.fd < 0 ? manifest_remove_all_dropped(s, report) : 0;
 }
 

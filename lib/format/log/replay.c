@@ -405,6 +405,9 @@ int store_replay(struct store *s, store_record_fn *record, void *ctx, struct sto
 		rc = take_segments(r);
 	if (rc > 0)
 		return rc;
+	/* Settling changes files, which must not happen in a damaged directory. */
+	if (!rc && s->snapshot_newest < s->manifest.snapshot)
+		rc = store_check_complete(s, report);
 	if (!rc)
 		rc = settle(r, r->i);
 	s->replayed = !rc;

@@ -31,6 +31,12 @@ static int skip_record(void *ctx, const char *json, size_t len, struct store_pos
 	return skip_line(ctx, json, len, why);
 }
 
+static void prepare(void)
+{
+	while (store_wants_spare(store))
+		assert_int_equal(store_prepare(store, &report), 0);
+}
+
 /* Starts as a node does. Record n stands for the entry with index n + 1. */
 static int start(void)
 {
@@ -47,6 +53,8 @@ static int start(void)
 		rc = store_replay(store, see_from_any, &seen, &torn, &report);
 	if (!rc)
 		rc = store_check_complete(store, &report);
+	if (!rc)
+		prepare();
 	must_close();
 	return rc;
 }
@@ -69,12 +77,6 @@ static void take_snapshot(uint64_t index)
 	assert_int_equal(store_snapshot_create(store, index, &w, &report), 0);
 	assert_int_equal(store_writer_write(w, line, (size_t)(store_snapshot_line(line, "{}", 2) - line), &report), 0);
 	assert_int_equal(store_writer_finish(w, &bytes, &report), 0);
-}
-
-static void prepare(void)
-{
-	while (store_wants_spare(store))
-		assert_int_equal(store_prepare(store, &report), 0);
 }
 
 /* Leaves the store open. */
