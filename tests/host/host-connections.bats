@@ -48,7 +48,7 @@ leak() {
 	on_host n1 put a 1
 	grep "displaced one .* client 'shop' holds" n1.log
 	eventually shows n1 /metrics '^faultline_client_connections_refused_total\{id="n1",client="shop"\} [1-9]'
-	shows n1 /metrics '^faultline_client_connections_refused_total\{id="n1",client="billing"\} 0$'
+	eventually shows n1 /metrics '^faultline_client_connections_refused_total\{id="n1",client="billing"\} 0$'
 }
 
 @test "a client that leaks connections loses its newest ones to other clients" {

@@ -61,12 +61,16 @@ netfault: to continue, run the same command with --seeds 3-9"
 }
 
 @test "a shrinking that runs out of time is incomplete, in the text and on the page" {
-	# The fourth run is the first after the seed has failed again as a plan.  It lasts until it is cancelled.
+	# The fourth run is the first after the seed has failed again as a plan.  It outlasts the shrinking.
 	for workload in '' --workload=lin-kv:time=100ms; do
-		rm -f runs
-		run -1 netfault --lockstep --seeds 1 --jobs 1 --shrink 3s --until 200ms -n 1 $workload \
-			--keep found --judge 'cd "$FAULTLINE_HOME"; echo >>runs; [ $(wc -l <runs) != 4 ] || '"$hang; false" \
-			-- raft-node --quiet --volatile </dev/null
+		# A slow machine needs more time to reach that run.
+		for seconds in 3 15 75; do
+			rm -f runs
+			run -1 netfault --lockstep --seeds 1 --jobs 1 --shrink ${seconds}s --until 200ms -n 1 $workload --keep found \
+				--judge 'cd "$FAULTLINE_HOME"; echo >>runs; [ $(wc -l <runs) != 4 ] || '"sleep $seconds; false" \
+				-- raft-node --quiet --volatile </dev/null
+			[[ $output != *'shrunk in'* ]] || break
+		done
 		assert_line --regexp '^  shrunk in .*\); incomplete: the time ran out; raise --shrink$'
 		grep -q 'incomplete: the time ran out; raise --shrink' found/index.html
 	done

@@ -23,7 +23,7 @@ start_with() {
 		echo "${!i}" >"n$i.budget"
 	done
 	# shellcheck disable=SC2016
-	netfault -n $# --listen unix:s -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
+	netfault -n $# --listen unix:s ${ELECTION:+--drain=60s} -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
 		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms --election-timeout "${ELECTION:-150ms}" \
 		${ELECTION:+--request-timeout=60s} </dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
@@ -218,10 +218,11 @@ long_txn() {
 }
 
 @test "concurrent reads with sessions do not overshoot the budget by their stored replies" {
-	start_with 16M
+	ELECTION=1s start_with 16M
 	write 80
 	pipeline 600 '"type":"read","key":"k1","session":"s&","seq":1' >replies
-	assert_equal "$(grep -c read_ok replies)" 600
+	assert_equal "$(grep -v -m 3 read_ok replies)" ''
+	assert_equal "$(wc -l <replies)" 600
 	bytes=$(sed -n 's/.*dropping stored replies to free memory: they take \([0-9]*\) bytes/\1/p' log | head -n 1)
 	assert [ "$bytes" -lt 5000000 ]
 }
@@ -236,14 +237,14 @@ long_txn() {
 }
 
 @test "stale reads and transactions with long replies wait for the output, and none is dropped" {
-	start_with 16M
+	ELECTION=1s start_with 16M
 	write 1
 	assert_equal "$(pipeline 600 '"type":"read","key":"k1","stale":true' | grep -c read_ok)" 600
 	assert_equal "$(pipeline 600 '"type":"txn","txn":[["r","k1",null],["d",&]]' | grep -c txn_ok)" 600
 }
 
 @test "a request that is too large for the budget is refused, even a read or a delete, and its parts fit" {
-	start_with 24M
+	ELECTION=1s start_with 24M
 	for operation in '["w",&,1]' '["get",&]' '["d",&]'; do
 		run long_txn 1 100000 "$operation"
 		assert_output --partial "out of memory: no room for a request of this size on 'n1'; the budget is 24 MiB, set by --memory; split"

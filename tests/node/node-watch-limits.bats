@@ -62,12 +62,14 @@ send() {
 	eventually grep -x 'faultline_watches{id="n1"} 100000' metrics
 	run -1 grep error shop.out
 
-	kv -s unix:billing -t "${patience}s" watch billing/ --from 1 >events 3>&- &
-	children+=($!)
+	# kv watch would start a second watch if the node were slow to reply, and so change the counts.
+	shop_requests=$requests
+	connect billing
+	send billing 1 1
 	eventually grep '"dest":"w1".*"code":11.*of which it keeps 100000' shop.out
-	send shop 100001 110000
-	as billing put billing/a 1
-	eventually grep billing/a events
+	requests=$shop_requests send shop 100001 110000
+	as billing put billing/1/a 1
+	eventually grep billing/1/a billing.out
 	eventually grep -x 'faultline_watches_canceled_total{id="n1"} 10001' metrics
 	assert has_lines shop.out '"code":11' 10001
 	eventually grep "watch limit reached: canceled a watch of '@shop/w" log
