@@ -1,7 +1,7 @@
 /*
  * protocol: how the runtime drives a consensus protocol, and what it does for one.
  *
- * A protocol here is a pure core with a driver (raft/driver.c, paxos/driver.c).  The runtime hands the driver one event at a
+ * A protocol here is a pure core with a driver (raft/driver.c, paxos/protocol.c).  The runtime hands the driver one event at a
  * time.  The driver makes it an input of the core, has the core step, and hands on what comes out, in the order in which the core
  * gives it: records, then messages, then node_stepped for all else, which is alike for both.
  * The runtime knows entries by index and text, messages by destination, and nothing of terms or ballots.

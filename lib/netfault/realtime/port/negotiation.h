@@ -2,8 +2,8 @@
  * negotiation: a TLS handshake in progress.  The event loop waits for the socket, and the handshaker computes each step.
  * The other side gets 10 s in all.  The time in the handshaker's queue does not count.
  *
- * Invariant: a negotiation either waits for its socket or has a submitted step.  One that is canceled with a submitted
- * step is freed when the step returns.  A success is always confirmed with the current credentials.
+ * Invariant: a negotiation either waits for its socket or has a submitted step.  If it is canceled during a step,
+ * it is freed when the step returns.  A success is always confirmed with the current credentials.
  */
 #ifndef NETFAULT_REALTIME_PORT_NEGOTIATION_H
 #define NETFAULT_REALTIME_PORT_NEGOTIATION_H
