@@ -50,7 +50,7 @@ void buf_excerpt(struct buf *b, const char *text, size_t len, size_t most)
 	buf_puts(b, n < len ? "..." : "");
 }
 
-static size_t count_digits(uint64_t x)
+size_t buf_u64_len(uint64_t x)
 {
 	size_t count = 0;
 
@@ -59,19 +59,39 @@ static size_t count_digits(uint64_t x)
 	return count + 1 + (x >= 10) + (x >= 100) + (x >= 1000);
 }
 
-void buf_u64(struct buf *b, uint64_t x)
+static void put_two_digits(char *out, size_t x)
 {
 	static const char pairs[] =
 		"0001020304050607080910111213141516171819202122232425262728293031323334353637383940414243444546474849"
 		"5051525354555657585960616263646566676869707172737475767778798081828384858687888990919293949596979899";
-	size_t len = count_digits(x);
+
+	memcpy(out, pairs + 2 * x, 2);
+}
+
+/* Divisions of 32 bits are cheaper, and the two halves do not depend on each other. */
+static void put_eight_digits(char *out, uint32_t x)
+{
+	uint32_t high = x / 10000, low = x % 10000;
+
+	put_two_digits(out, high / 100);
+	put_two_digits(out + 2, high % 100);
+	put_two_digits(out + 4, low / 100);
+	put_two_digits(out + 6, low % 100);
+}
+
+void buf_u64(struct buf *b, uint64_t x)
+{
+	size_t len = buf_u64_len(x);
 	char *digits = buf_room(b, len);
+	uint32_t rest;
 
 	b->len += len;
-	for (; len >= 2; len -= 2, x /= 100)
-		memcpy(digits + len - 2, pairs + 2 * (x % 100), 2);
+	for (; len >= 8; len -= 8, x /= 100000000)
+		put_eight_digits(digits + len - 8, (uint32_t)(x % 100000000));
+	for (rest = (uint32_t)x; len >= 2; len -= 2, rest /= 100)
+		put_two_digits(digits + len - 2, rest % 100);
 	if (len)
-		*digits = (char)('0' + x);
+		*digits = (char)('0' + rest);
 }
 
 void buf_size(struct buf *b, uint64_t bytes)

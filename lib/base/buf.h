@@ -66,6 +66,8 @@ char *buf_next_string(const struct buf *, const char *string);
 
 /* In decimal. */
 void buf_u64(struct buf *, uint64_t);
+/* The number of digits that buf_u64 writes. */
+size_t buf_u64_len(uint64_t);
 /* In the largest of K, M, G and T that leaves a whole number: 65536 is 64K. */
 void buf_size(struct buf *, uint64_t bytes);
 

@@ -71,6 +71,7 @@ struct load {
 	char name[LOAD_NAME_BYTES_MAX + 1];     /* of ourselves, in lockstep */
 	char prefix[LOAD_NAME_BYTES_MAX + 8];   /* of the clients' names */
 	size_t prefix_len;
+	char id_suffix[20];             /* of sessions and leases: a dot and the nonce, or empty */
 	uint64_t now;
 	bool began;                     /* a leader is known, if one is asked for: what follows is set */
 	uint64_t measure_ns, end_ns;    /* measure: the warm-up is over; end: no operation begins */

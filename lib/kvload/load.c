@@ -50,6 +50,8 @@ static void name_clients(struct load *l)
 	const struct load_options *o = l->options;
 	uint32_t drawn;
 
+	if (o->session_nonce)
+		snprintf(l->id_suffix, sizeof(l->id_suffix), ".%jx", (uintmax_t)o->session_nonce);
 	if (o->name)
 		snprintf(l->name, sizeof(l->name), "%s", o->name);
 	if (*l->name)

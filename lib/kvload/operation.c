@@ -47,8 +47,7 @@ void operation_put_id(struct load *l, const struct client *c, uint32_t number)
 	buf_u64(&l->out, (uint64_t)(c - l->client));
 	buf_putc(&l->out, '.');
 	buf_u64(&l->out, number);
-	if (l->options->session_nonce)
-		buf_printf(&l->out, ".%jx", (uintmax_t)l->options->session_nonce);
+	buf_puts(&l->out, l->id_suffix);
 	buf_putc(&l->out, '"');
 }
 

@@ -1,6 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
- * libFuzzer: the template for plain writes, batches and replies agree with the general paths.
+ * libFuzzer: the templates for plain writes and forwarded requests, batches and replies agree with the general paths.
  *
  * An input is lines.  Each request that a leader would log joins a batch, and an invalid line ends that batch.  A body that is a batch
  * itself, however malformed, goes to a third store, which must survive it.
@@ -26,6 +26,8 @@ static void handle_line(struct wire_text text)
 	bool is_request;
 
 	check_template(text);
+	check_forward_items(text);
+	check_wide_readers(text);
 	check_reply(wire_text_of("n1"), text);
 	if (wire_parse(&line, text.p, text.len) || twins.count == BATCH_COMMANDS_MAX) {
 		end_batch();

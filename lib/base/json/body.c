@@ -17,7 +17,7 @@ struct ends { uint64_t first, last; };
 
 struct wire_names {
 	size_t count;
-	uint64_t lengths;               /* one bit per name length; bit 63 covers all longer names */
+	uint64_t lengths;               /* one bit per name length, modulo 64 */
 	struct {
 		char *p;
 		size_t len;
@@ -46,7 +46,7 @@ static inline struct ends ends_of(const char *p, size_t len)
 
 static inline uint64_t length_bit(size_t len)
 {
-	return UINT64_C(1) << (len < 63 ? len : 63);
+	return UINT64_C(1) << len % 64;
 }
 
 static struct ends quoted_ends(const char *name, size_t len)
@@ -179,6 +179,7 @@ void wire_fields(const char *const *names, struct wire_text body, struct wire_va
 void wire_line_body(const struct wire_names *names, const struct wire_line *line, struct wire_value *out)
 {
 	const struct json_member *m = line->members.at, *end = m + line->members.count;
+	const uint64_t lengths = names->lengths;
 	size_t next = 0, i;
 
 	if (UNLIKELY(!line->members.count || line->members.count > JSON_MEMBERS_MAX)) {
@@ -190,6 +191,9 @@ void wire_line_body(const struct wire_names *names, const struct wire_line *line
 	while (m->value.json.p != line->body.p)
 		m++;
 	for (m++; m != end && m->inner; m++) {
+		/* Most calls want only a few of the fields. */
+		if (!(lengths & length_bit(m->name.len)) && LIKELY(!m->escaped))
+			continue;
 		i = place(names, &(struct skip_name){ .text = m->name, .escaped = m->escaped }, &next);
 		if (i < names->count)
 			out[i] = m->value;

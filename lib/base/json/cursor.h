@@ -12,6 +12,7 @@
 #ifndef JSON_CURSOR_H
 #define JSON_CURSOR_H
 
+#include "lib/base/json/decimal.h"
 #include "lib/base/json/value.h"
 
 #include <string.h>
@@ -55,10 +56,9 @@ static inline bool wire_take_u64(struct wire_walk *walk, uint64_t *number)
 {
 	enum { DIGITS_MAX = 17 };       /* one more than the limit has, and too few to overflow */
 	const char *p = walk->p, *end = walk->end - p > DIGITS_MAX ? p + DIGITS_MAX : walk->end;
-	uint64_t x = 0;
+	uint64_t x;
 
-	for (unsigned digit; p < end && (digit = (unsigned char)*p - (unsigned)'0') < 10; p++)
-		x = 10 * x + digit;
+	p = decimal_read(p, end, &x);
 	if (p == walk->p || x > WIRE_NUMBER_MAX || (*walk->p == '0' && p > walk->p + 1))
 		return false;
 	walk->p = p;

@@ -95,3 +95,18 @@ bool plain_write_parse_line(struct wire_text text, struct plain_write_line *line
 	return match_plain_value(&m, &line->write.value) && match_optional_session(&m, &line->write) && MATCH(&m, "}}") &&
 	       wire_walk_ended(&m.walk);
 }
+
+__attribute__((flatten))
+bool plain_write_match(struct wire_walk *walk, struct plain_write *write)
+{
+	struct matcher m = { *walk, walk->p };
+	struct wire_text msg_id;
+
+	if (walk->end - walk->p > PLAIN_WRITE_BYTES_MAX)
+		m.walk.end = walk->p + PLAIN_WRITE_BYTES_MAX;
+	if (!match_before_value(&m, &msg_id, write) || !match_plain_value(&m, &write->value) || !match_optional_session(&m, write) ||
+	    !MATCH(&m, "}"))
+		return false;
+	walk->p = m.walk.p;
+	return true;
+}

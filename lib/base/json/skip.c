@@ -64,6 +64,18 @@ static inline const char *walk_block(struct place *place, const char *p, const s
 	return NULL;
 }
 
+/* Within a long string, returns the position of the next quote, or of the backslashes directly before it. */
+static const char *approach_quote(const char *p, const char *end)
+{
+	const char *stop = memchr(p, '"', (size_t)(end - p));
+
+	if (!stop)
+		stop = end;
+	while (stop > p && stop[-1] == '\\')
+		stop--;
+	return stop;
+}
+
 static const char *walk(struct place *place, const char *p, const char *end)
 {
 	while (end - p >= MARKED_BYTES) {
@@ -80,6 +92,10 @@ static const char *walk(struct place *place, const char *p, const char *end)
 			if (!place->depth)
 				return next;
 			p = next;
+			continue;
+		}
+		if (!marks.quotes && place->quoted) {
+			p = approach_quote(p + MARKED_BYTES, end);
 			continue;
 		}
 		next = walk_block(place, p, &marks);

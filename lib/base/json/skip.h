@@ -56,6 +56,8 @@ const char *skip_container(struct skip *, const char *p);
 /* Beyond the number or word at p. */
 static inline const char *skip_scalar(const struct skip *s, const char *p)
 {
+	for (unsigned count = DECIMAL_BYTES; count == DECIMAL_BYTES && s->end - p >= DECIMAL_BYTES; p += count)
+		count = decimal_count(p);
 	while (p != s->end && (unsigned char)*p > ' ' && *p != ',' && *p != '}' && *p != ']')
 		p++;
 	return p;

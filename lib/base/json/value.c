@@ -1,7 +1,7 @@
 /* value: see value.h */
 #include "lib/base/json/value.h"
+#include "lib/base/json/decimal.h"
 #include "lib/base/json/text.h"
-#include "lib/core/kit/digits.h"
 
 #include <assert.h>
 #include <string.h>
@@ -11,7 +11,7 @@ bool wire_u64(const struct wire_value *value, uint64_t *number)
 	const struct wire_text t = value->json;
 	uint64_t x;
 
-	if (value->kind != WIRE_NUMBER || t.len > 16 || digits_read(t.p, t.p + t.len, &x) != t.p + t.len ||
+	if (value->kind != WIRE_NUMBER || !t.len || t.len > 16 || decimal_read(t.p, t.p + t.len, &x) != t.p + t.len ||
 	    x > WIRE_NUMBER_MAX)
 		return false;
 	*number = x;
@@ -57,6 +57,10 @@ bool wire_string(const struct wire_value *value, char *out, size_t max)
 	if (value->kind != WIRE_STRING)
 		return false;
 	text = text_of(value);
+	if (!value->escaped && value->json.len - 2 <= max) {
+		out[wire_decode(value, out)] = '\0';
+		return true;
+	}
 	while ((c = json_text_next(&text)) > 0 && n < max)
 		out[n++] = (char)c;
 	out[n] = '\0';

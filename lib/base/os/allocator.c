@@ -22,6 +22,12 @@ void allocator_stay_small(int large_bytes)
 	mallopt(M_TRIM_THRESHOLD, large_bytes);
 }
 
+void allocator_keep(int kept_bytes)
+{
+	mallopt(M_MMAP_THRESHOLD, kept_bytes / 2);
+	mallopt(M_TRIM_THRESHOLD, kept_bytes);
+}
+
 void allocator_start_large_steps(int step_bytes)
 {
 	mallopt(M_TOP_PAD, step_bytes);
@@ -45,6 +51,11 @@ void allocator_trim(void)
 void allocator_stay_small(int large_bytes)
 {
 	(void)large_bytes;
+}
+
+void allocator_keep(int kept_bytes)
+{
+	(void)kept_bytes;
 }
 
 void allocator_start_large_steps(int step_bytes)

@@ -2,6 +2,7 @@
 #include "lib/node/requests/forward_receive.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/forward.h"
+#include "lib/node/requests/forward_item.h"
 #include "lib/node/requests/read.h"
 
 #include <stdio.h>
@@ -114,11 +115,6 @@ static bool is_first(struct sender *s, uint64_t number)
 
 /* --- Messages --- */
 
-static bool is_object(const struct wire_value *value)
-{
-	return value->kind == WIRE_OTHER && *value->json.p == '{';
-}
-
 static void refuse_too_long(struct requests *r, const struct origin *from)
 {
 	char text[96];
@@ -127,65 +123,56 @@ static void refuse_too_long(struct requests *r, const struct origin *from)
 	outbox_reply_error(r->outbox, from, WIRE_MALFORMED, text);
 }
 
-static void receive_request(struct requests *r, const struct origin *from, struct wire_text body, bool line_is_deep)
+static void dispatch_by_type(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct wire_value type;
 
 	wire_body(WIRE_NAMES("type"), body, &type);
+	if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
+		requests_receive(r, from, wire_text_of(name), body, NULL);
+}
+
+static void receive_request(struct requests *r, const struct origin *from, const struct forward_item *item, bool line_is_deep)
+{
 	/* Messages between nodes have wider limits than a client's line. */
-	if (body.len > r->env->options->line_max)
+	if (item->body.len > r->env->options->line_max)
 		refuse_too_long(r, from);
-	else if (line_is_deep && 1 + wire_depth(body) > WIRE_DEPTH_MAX)
+	else if (line_is_deep && 1 + wire_depth(item->body) > WIRE_DEPTH_MAX)
 		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, ERROR_TOO_DEEP);
 	else if (!view_can_propose(r->view))
 		outbox_return_request(r->outbox, from);
-	else if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
-		requests_receive(r, from, wire_text_of(name), body, NULL);
+	else if (item->is_plain_write && !r->env->options->machine)
+		requests_receive_plain_write(r, from, item->body, &item->write);
+	else
+		dispatch_by_type(r, from, item->body);
 }
 
 static void receive_requests(struct requests *r, const struct wire_line *line, struct wire_walk items, uint64_t process)
 {
 	struct sender *sender = sender_of(r->forward_history, line->src, process);
-	struct wire_value item, field[4];
-	uint64_t client_id;
+	struct forward_item item;
 	struct origin from = {
 		.src = line->src, .process = process, .deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns,
 		.arrival = r->env->counters->lines,
 	};
 
-	while (wire_walk_next(&items, &item)) {
-		if (!is_object(&item))
+	while (forward_item_next(&items, &item)) {
+		if (!item.number || !item.body.len || !is_first(sender, item.number))
 			continue;
-		wire_body(WIRE_NAMES("id", "body", "version_4", "client"), item.json, field);
-		if (field[2].kind != WIRE_ABSENT)
-			field[1] = field[2];
-		from.account = LEDGER_UNNAMED;
-		if (field[3].kind == WIRE_NUMBER && wire_u64(&field[3], &client_id))
-			from.account = ledger_account(&r->ledger, client_id);
-		if (wire_u64(&field[0], &from.forward) && from.forward && is_object(&field[1]) && is_first(sender, from.forward))
-			receive_request(r, &from, field[1].json, line->deep);
+		from.forward = item.number;
+		from.account = item.has_client ? ledger_account(&r->ledger, item.client_id) : LEDGER_UNNAMED;
+		receive_request(r, &from, &item, line->deep);
 	}
 }
 
 static void receive_replies(struct requests *r, struct wire_walk items)
 {
-	struct wire_value item, field[3];
-	uint64_t number;
+	struct forward_item item;
 
-	while (wire_walk_next(&items, &item)) {
-		struct wire_text reply = { 0 };
-
-		if (!is_object(&item))
-			continue;
-		wire_body(WIRE_NAMES("id", "body", "sent"), item.json, field);
-		if (!wire_u64(&field[0], &number))
-			continue;
-		if (is_object(&field[1]))
-			reply = field[1].json;
-		if (!read_receive_index(r, number, reply))
-			forward_complete(r, number, reply, wire_true(&field[2]));
-	}
+	while (forward_item_next(&items, &item))
+		if (item.number && !read_receive_index(r, item.number, item.body))
+			forward_complete(r, item.number, item.body, item.was_sent);
 }
 
 bool requests_receive_forward(struct requests *r, const struct wire_line *line)
@@ -200,7 +187,7 @@ bool requests_receive_forward(struct requests *r, const struct wire_line *line)
 		return false;
 	if (!consensus_admits(r->consensus, line, false, false))
 		return true;
-	wire_body(WIRE_NAMES("requests", "answers", "epoch", "process", "pending"), line->body, field);
+	wire_line_body(WIRE_NAMES("requests", "answers", "epoch", "process", "pending"), line, field);
 	wire_u64(&field[PROCESS], &process);
 	if (list->kind != WIRE_OTHER || !wire_walk_init(&items, list->json))
 		return true;

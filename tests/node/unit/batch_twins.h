@@ -3,7 +3,9 @@
 #define TESTS_UNIT_BATCH_TWINS_H
 
 #include "lib/base/json/scan.h"
+#include "lib/core/kit/digits.h"
 #include "lib/node/keys/batch.h"
+#include "lib/node/requests/forward_item.h"
 #include "tests/node/unit/kv_lines.h"
 
 static inline struct wire_text text_in(const struct buf *b)
@@ -46,6 +48,77 @@ static inline bool check_template(struct wire_text text)
 	CHECK(!error);
 	check_fields(general.body, &fast.write);
 	return true;
+}
+
+static inline void check_same_item(const struct forward_item *fast, const struct forward_item *general)
+{
+	const char *error;
+
+	CHECK(fast->number == general->number);
+	CHECK(wire_text_equal(fast->body, general->body));
+	CHECK(fast->was_sent == general->was_sent);
+	CHECK(fast->has_client == general->has_client);
+	CHECK(!fast->has_client || fast->client_id == general->client_id);
+	if (!fast->is_plain_write)
+		return;
+	CHECK(kv_classify("write", strlen("write"), fast->body.p, fast->body.len, &error) == KV_WRITE);
+	CHECK(!error);
+	check_fields(general->body, &fast->write);
+}
+
+/* Returns how many elements of a list of forwarded requests or replies match the template.  The list may be any bytes. */
+static inline unsigned check_forward_items(struct wire_text list)
+{
+	struct forward_item fast, general;
+	struct wire_walk walk, fast_walk;
+	struct json_scan why;
+	unsigned matches = 0;
+
+	if (!wire_alone(list.p, list.len, &why).kind || !wire_walk_init(&walk, list))
+		return 0;
+	for (fast_walk = walk; forward_item_parse(&walk, &general); fast_walk = walk) {
+		if (!forward_item_match(&fast_walk, &fast))
+			continue;
+		CHECK(fast_walk.p == walk.p);
+		check_same_item(&fast, &general);
+		matches++;
+	}
+	CHECK(!forward_item_match(&walk, &fast));
+	return matches;
+}
+
+static inline void check_printed_number(uint64_t number)
+{
+	struct buf fast = { 0 }, general = { 0 };
+
+	buf_u64(&fast, number);
+	buf_printf(&general, "%ju", (uintmax_t)number);
+	CHECK(wire_text_equal(text_in(&fast), text_in(&general)));
+	buf_release(&fast);
+	buf_release(&general);
+}
+
+/* Compares the readers that take several bytes at a time with those that take one.  The text may be any bytes. */
+static inline void check_wide_readers(struct wire_text text)
+{
+	const char *end = text.p + text.len, *digits_end;
+	struct json_scan why;
+	struct wire_value value = wire_alone(text.p, text.len, &why), skipped;
+	struct wire_walk walk = { text.p, end };
+	char copied[9], decoded[9];
+	uint64_t fast, general;
+	bool fits;
+
+	digits_end = digits_read(text.p, end, &general);
+	CHECK(!digits_end || (decimal_read(text.p, end, &fast) == digits_end && fast == general));
+	check_printed_number(general);
+	CHECK(!value.kind || (wire_take_value(&walk, &skipped) && wire_walk_ended(&walk)));
+	if (value.kind != WIRE_STRING)
+		return;
+	fits = wire_string(&value, copied, sizeof(copied) - 1);
+	value.escaped = true;
+	CHECK(fits == wire_string(&value, decoded, sizeof(decoded) - 1));
+	CHECK(!strcmp(copied, decoded));
 }
 
 /* The names may be any bytes. */

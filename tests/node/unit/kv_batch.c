@@ -143,6 +143,57 @@ static void the_template_accepts_only_what_the_general_parser_reads_alike(void *
 	assert_true(matches > 5000);
 }
 
+static void the_template_for_forwarded_items_agrees_with_the_general_parser(void **state)
+{
+	static const char list[] =
+		"[{\"id\":1798761600000001,\"body\":{\"type\":\"write\",\"key\":\"k\",\"value\":\"v\",\"session\":\"s\",\"seq\":1},"
+		"\"client\":7},{\"id\":2,\"body\":{\"type\":\"write_ok\"}},{\"id\":3,\"sent\":true},4,"
+		"{\"id\":5,\"body\":{},\"version_4\":{\"type\":\"write\"}},{\"id\":6,\"body\":{\"type\":\"read\",\"key\":[1]}}]";
+	struct draw d = { 1 };
+	unsigned matches = 0;
+
+	(void)state;
+	assert_int_equal(check_forward_items(wire_text_of(list)), 3);
+	for (int round = 0; round < 30000; round++) {
+		char text[sizeof(list) + 2];
+		size_t len = strlen(list);
+
+		memcpy(text, list, sizeof(list));
+		for (int edits = 0; edits < 2; edits++) {
+			len = edit(&d, text, len);
+			matches += check_forward_items((struct wire_text){ text, len });
+		}
+	}
+	assert_true(matches > 10000);
+}
+
+static void a_number_ends_at_any_byte_at_any_place(void **state)
+{
+	(void)state;
+	for (size_t len = 1; len < 20; len++) {
+		for (size_t variant = 0; variant < 256 * len; variant++) {
+			char digits[] = "9081726354908172635";
+
+			digits[variant / 256] = (char)variant;
+			check_wide_readers((struct wire_text){ digits, len });
+		}
+	}
+}
+
+static void a_string_may_have_escapes_after_any_length(void **state)
+{
+	static const char *const tails[] = { "", "\\\\", "\\\"]", "\\\\\\\"]", "\\n", "\xc3\xbc" };
+	char text[512];
+
+	(void)state;
+	for (int len = 0; len < 270; len++) {
+		for (size_t i = 0; i < COUNT(tails); i++) {
+			check_wide_readers(wire_text_of(form(text, sizeof(text), "\"%*s%s\"", len, "", tails[i])));
+			check_wide_readers(wire_text_of(form(text, sizeof(text), "[\"%*s%s\",\"%140s\"]", len, "", tails[i], "]")));
+		}
+	}
+}
+
 static void a_reply_escapes_any_byte_at_any_place_of_a_name(void **state)
 {
 	char name[24];
@@ -166,6 +217,9 @@ int main(void)
 		cmocka_unit_test(a_batch_that_a_relay_has_reformatted_has_the_same_effect),
 		cmocka_unit_test(an_entry_with_an_invalid_count_is_one_command),
 		cmocka_unit_test(the_template_accepts_only_what_the_general_parser_reads_alike),
+		cmocka_unit_test(the_template_for_forwarded_items_agrees_with_the_general_parser),
+		cmocka_unit_test(a_number_ends_at_any_byte_at_any_place),
+		cmocka_unit_test(a_string_may_have_escapes_after_any_length),
 		cmocka_unit_test(a_reply_escapes_any_byte_at_any_place_of_a_name),
 	};
 
