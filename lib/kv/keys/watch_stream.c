@@ -85,12 +85,11 @@ static int receive(struct watch_stream *w, struct wire_line *line, uint64_t dead
 	return rc;
 }
 
-static bool buffer_early(struct watch_stream *w, const struct wire_line *line, uint64_t next)
+static bool buffer_early(struct watch_stream *w, const struct wire_line *line)
 {
-	uint64_t id, number;
+	uint64_t id, number = wire_line_number(WIRE_NAMES("number"), line);
 
-	if (!client_number(line, "number", &number) || number < next || !client_number(line, "watch", &id) ||
-	    id != w->id)
+	if (number <= w->events || !client_number(line, "watch", &id) || id != w->id)
 		return false;
 	if (number - w->events <= WATCH_EARLY_MAX) {
 		buf_clear(&w->early[number % WATCH_EARLY_MAX], 0);
@@ -204,7 +203,7 @@ static enum start_result await_others(struct watch_stream *w, uint64_t deadline_
 	while (receive(w, &line, deadline_ns) == 1) {
 		if (client_is_reply(&line, w->id) && client_is(&line, "watch_ok"))
 			return handle_start(w, &line);
-		buffer_early(w, &line, w->events + 1);
+		buffer_early(w, &line);
 	}
 	return NO_REPLY;
 }
@@ -223,7 +222,7 @@ static enum start_result start_at(struct watch_stream *w, const char *to, uint64
 	for (unsigned i = 0; !rc && i <= w->repeats && monotonic_ns() < deadline_ns; i++) {
 		rc = request_watch(w, to, deadline_ns) ? 1 : -1;
 		while (rc == 1 && (rc = receive(w, &line, deadline_ns)) == 1 && !client_is_reply(&line, w->id))
-			buffer_early(w, &line, w->events + 1);
+			buffer_early(w, &line);
 	}
 	w->repeats += !rc && w->repeats < REPEATS_MAX;
 	result = rc == 1 ? handle_start(w, &line) : NO_REPLY;
@@ -346,18 +345,21 @@ static void advance(struct watch_stream *w, uint64_t index)
 
 static bool handle_event(struct watch_stream *w, const struct wire_line *line, struct watch_event *event)
 {
-	static const char *const names[] = { "watch", "index", "key", "value", "before", "number", "start", NULL };
 	struct wire_value field[7];
 	uint64_t id, number, start;
+	bool has_number;
 
-	wire_fields(names, line->body, field);
+	wire_line_body(WIRE_NAMES("watch", "index", "key", "value", "before", "number", "start"), line, field);
 	if (!wire_u64(&field[0], &id) || id != w->id || !wire_u64(&field[1], &event->index) || !field[2].kind)
 		return false;
+	has_number = wire_u64(&field[5], &number);
+	if (has_number && number > w->events + 1 && buffer_early(w, line))
+		return false;
 	w->bytes += line->body.len;
-	if (wire_u64(&field[5], &number) && number <= w->events)
+	if (has_number && number <= w->events)
 		return false;   /* already delivered, so a gap among these events does not matter */
 	w->events++;
-	if (!w->old && (!wire_u64(&field[5], &number) || number != w->events || event->index < w->index ||
+	if (!w->old && (!has_number || number != w->events || event->index < w->index ||
 			(wire_u64(&field[6], &start) && start != w->start))) {
 		w->id = 0;      /* a new watch resumes */
 		return false;
@@ -432,7 +434,7 @@ static bool handle_line(struct watch_stream *w, const struct wire_line *line, st
 		return false;
 	}
 	if (client_is(line, "event"))
-		return !buffer_early(w, line, w->events + 2) && handle_event(w, line, event);
+		return handle_event(w, line, event);
 	if (w->old && client_is(line, "status_ok")) {
 		check_alive(w, line);
 		retry_rest(&w->retry, monotonic_ns() + RENEW_NS);
