@@ -30,13 +30,18 @@ static void flush_batch(struct router *r, struct router_end *from, struct batch 
 	*batch = (struct batch){ .start = end };
 }
 
-/* Looks up a dest that is not cached. Returns NULL if the line got an error reply or was counted as lost. */
+/*
+ * Looks up a dest that is not cached, and ends the batch unless the dest is another name of its end.  Returns NULL if the line got
+ * an error reply or was counted as lost.
+ */
 static struct router_end *resolve_dest(struct router *r, struct router_end *from, const char *line, size_t len, struct wire_text dest,
-				       struct lookups *last)
+				       struct lookups *last, struct batch *batch)
 {
 	struct router_end *to = ends_find(&r->ends, dest);
 	const char *who;
 
+	if (!to || to != batch->to || !to->up)
+		flush_batch(r, from, batch, line);
 	last->group = to && to->is_group ? to : NULL;
 	if (last->group)
 		return any_serving(to);
@@ -98,8 +103,7 @@ static bool route_fast(struct router *r, struct router_end *from, const char *li
 		return false;
 	from->lines++;
 	if (!last->to || !wire_text_equal(dest, last->dest)) {
-		flush_batch(r, from, batch, line);
-		last->to = resolve_dest(r, from, line, len, dest, last);
+		last->to = resolve_dest(r, from, line, len, dest, last, batch);
 		last->dest = dest;
 	}
 	if (last->to && last->to->alias.tag) {

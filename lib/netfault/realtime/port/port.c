@@ -101,32 +101,39 @@ static void finish_input(struct port *p)
 	p->skipping = false;
 }
 
-/* Reads once.  Returns false if the input has ended; *why is then 0 or an errno value. */
-static bool read_some(struct port *p, int *why)
+/* Reads once, and returns the number of bytes.  Returns -1 if the input has ended; *why is then 0 or an errno value. */
+static ssize_t read_some(struct port *p, int *why)
 {
 	size_t bytes = intake_read_bytes(p);
 	ssize_t got;
 
 	if (!bytes)
-		return true;
+		return 0;
 	got = channel_read(&p->io, p->all->chunk, bytes);
 	*why = got < 0 ? errno : 0;
-	if (got > 0)
+	if (got > 0) {
 		split_lines(p, p->all->chunk, (size_t)got);
-	if (got > 0 || *why == EINTR || *why == EAGAIN)
-		return true;
+		return got;
+	}
+	if (*why == EINTR || *why == EAGAIN)
+		return 0;
 	finish_input(p);
-	return false;
+	return -1;
 }
 
+/* A node's events alternate between its watchers.  If one turn reads its whole pipe, each watcher is woken up only once. */
 static void on_readable(void *owner)
 {
 	struct port *p = owner;
-	int why = 0;
+	int why = 0, reads = PORT_PIPE_BYTES / PORT_READ_BYTES;
+	ssize_t got;
 
 	if (p->kind->before_read && !p->kind->before_read(p))
 		return;
-	if (!read_some(p, &why))
+	do
+		got = read_some(p, &why);
+	while (got == PORT_READ_BYTES && p->end.role == ROUTER_NODE && p->io.in && p->io.in->events && --reads);
+	if (got < 0)
 		p->kind->input_ended(p, why);
 }
 
@@ -136,7 +143,7 @@ void port_read_rest(struct port *p)
 
 	/* A process that the node has left behind may write for ever. */
 	for (size_t bytes = 0; p->io.in && bytes <= PORT_PIPE_BYTES && why != EAGAIN; bytes += PORT_READ_BYTES)
-		if (!read_some(p, &why))
+		if (read_some(p, &why) < 0)
 			return;
 	finish_input(p);
 }
