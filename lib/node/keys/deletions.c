@@ -52,7 +52,7 @@ uint64_t deletions_last(const struct deletions *d, struct wire_text key)
 
 uint64_t deletions_bytes(const struct deletions *d, uint64_t index)
 {
-	return d->used * (BUCKET_BYTES + (uint64_t)snprintf(NULL, 0, "%ju", (uintmax_t)index));
+	return d->used * (BUCKET_BYTES + buf_u64_len(index));
 }
 
 void deletions_write(const struct deletions *d, struct buf *lines)

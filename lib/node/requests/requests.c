@@ -32,6 +32,20 @@ static void open_classes(struct requests *r)
 	}
 }
 
+static void list_parts(struct requests *r)
+{
+	size_t queues = 0, turns = 0, deadlines = 0;
+
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++) {
+		if (r->queue[i])
+			r->queues[queues++] = r->queue[i];
+		if (r->class[i]->turn)
+			r->turns[turns++] = r->class[i]->turn;
+		if (r->class[i]->deadline)
+			r->deadlines[deadlines++] = r->class[i]->deadline;
+	}
+}
+
 struct requests *requests_new(const struct node_env *env, struct storage *storage, struct outbox *outbox,
 			      struct consensus *consensus, struct apply *apply, struct space *space)
 {
@@ -47,6 +61,7 @@ struct requests *requests_new(const struct node_env *env, struct storage *storag
 		},
 	};
 	open_classes(r);
+	list_parts(r);
 	return r;
 }
 
@@ -86,18 +101,17 @@ void requests_propose(struct requests *r)
 
 void requests_turn(struct requests *r)
 {
-	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
-		if (r->class[i]->turn)
-			r->class[i]->turn(r);
+	for (size_t i = 0; r->turns[i]; i++)
+		r->turns[i](r);
 }
 
 static uint64_t first_expiry(const struct requests *r)
 {
 	uint64_t first = UINT64_MAX;
 
-	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
-		if (r->queue[i] && r->queue[i]->count)
-			first = earlier(first, queue_deadline(r->queue[i]));
+	for (size_t i = 0; r->queues[i]; i++)
+		if (r->queues[i]->count)
+			first = earlier(first, queue_deadline(r->queues[i]));
 	return first;
 }
 
@@ -114,9 +128,8 @@ uint64_t requests_deadline(const struct requests *r)
 {
 	uint64_t first = first_expiry(r);
 
-	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
-		if (r->class[i]->deadline)
-			first = earlier(first, r->class[i]->deadline(r));
+	for (size_t i = 0; r->deadlines[i]; i++)
+		first = earlier(first, r->deadlines[i](r));
 	return first;
 }
 

@@ -87,6 +87,10 @@ struct requests {
 	struct load_limit limit;                                /* of those queues together */
 	struct ledger ledger;                                   /* of those queues */
 	struct queue *queue[WAIT_CLASS_COUNT];
+	/* The parts of the classes that each turn visits.  Each list ends with NULL. */
+	const struct queue *queues[WAIT_CLASS_COUNT + 1];
+	void (*turns[WAIT_CLASS_COUNT + 1])(struct requests *);
+	uint64_t (*deadlines[WAIT_CLASS_COUNT + 1])(const struct requests *);
 	struct forward_history *forward_history;                /* forward_receive.c */
 	WAIT_CLASSES(WAIT_CLASS_STATE)
 };
