@@ -1,6 +1,5 @@
 /* node: creates the modules, runs the event loop or the lockstep loop, and frees the modules again. */
 #include "lib/base/err.h"
-#include "lib/base/os/allocator.h"
 #include "lib/node/hooks.h"
 #include "lib/node/input.h"
 #include "lib/node/keys/pool.h"
@@ -13,8 +12,6 @@
 
 #include <errno.h>
 #include <signal.h>
-
-enum { LARGE_BYTES = 32 << 10 };
 
 static void create_upper_modules(struct node *node)
 {
@@ -98,8 +95,7 @@ int node_run(const struct node_options *options)
 {
 	struct node node;
 
-	/* Memory is returned after a burst: large buffers get pages of their own, and threads share one heap. */
-	allocator_stay_small(LARGE_BYTES);
+	reclaim_set_up_heap();
 	pool_unmap_purged(options->memory.counts_mappings);
 	if (options->salvage.on) {
 		salvage(options);

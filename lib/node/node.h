@@ -66,6 +66,7 @@ struct node_options {
 	uint64_t election_min_ns, election_max_ns, heartbeat_ns;
 	uint64_t request_timeout_ns;
 	uint64_t snapshot_entries, snapshot_bytes;      /* of the log since the last; 0: that is no reason */
+	bool postpones_snapshots;       /* --snapshot-every was not given */
 	bool no_batch;                  /* as the leader, log one command per entry */
 	size_t line_max;                /* of a client's line */
 	struct memory_limit memory;     /* the budget; 0 bytes: there is none */

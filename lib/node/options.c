@@ -61,7 +61,7 @@ void node_options_init(struct node_options *o, const struct protocol *protocol)
 
 	*o = (struct node_options){
 		.protocol = protocol, .election_min_ns = 150 * MS, .election_max_ns = 300 * MS,
-		.snapshot_bytes = 16 << 20, .line_max = NODE_LINE_BYTES,
+		.snapshot_bytes = KNOB(SNAPSHOT_DEFAULT_BYTES, 16 << 20), .postpones_snapshots = true, .line_max = NODE_LINE_BYTES,
 		.machine_timeout_ns = 5 * SECOND, .metrics_every_ns = SECOND, .notify_fd = -1,
 		.lockstep = lockstep && !strcmp(lockstep, "1"),
 	};
@@ -138,6 +138,7 @@ static void take_snapshot(struct node_options *o, const struct opt_state *state)
 
 	o->snapshot_entries = entries ? opt_number(state, 1, WIRE_NUMBER_MAX) : 0;
 	o->snapshot_bytes = entries ? 0 : opt_size(state, 1, UINT64_C(1) << 50);
+	o->postpones_snapshots = false;
 }
 
 static bool take_disk(struct node_options *o, int id, const struct opt_state *state)

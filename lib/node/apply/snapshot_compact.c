@@ -2,8 +2,9 @@
  * snapshot_compact: drops the log and the snapshots that a newer snapshot has replaced.
  *
  * When a snapshot is complete, the log up to the previous one is dropped: a follower that lags a little still finds
- * its entries.  The rest of the old log is dropped when the next snapshot begins, or when the disk needs the room.  So
- * a directory holds at most three times the state.  A small state keeps its previous snapshot and that one's log.
+ * its entries.  The rest of the old log is dropped when the next snapshot begins, when the whole log has twice the
+ * snapshot's size, or when the disk needs the room.  So a directory holds at most three times the state.
+ * A small state keeps its previous snapshot and that one's log.
  */
 #include "lib/base/clock.h"
 #include "lib/node/apply/state.h"
@@ -88,14 +89,6 @@ void snapshot_compact(struct apply *a)
 	node_check(store_snapshot_drop_before(storage_store(a->storage), s->previous, &report), &report);
 }
 
-void snapshot_compact_turn(struct apply *a)
-{
-	const struct snapshots *s = &a->snapshots;
-
-	if ((s->compaction_due && !snapshot_is_held(a)) || (s->damaged && s->damaged < s->index))
-		snapshot_compact(a);
-}
-
 static void compact_upto(struct apply *a, uint64_t index)
 {
 	struct snapshots *s = &a->snapshots;
@@ -109,6 +102,25 @@ void snapshot_compact_if_large(struct apply *a)
 {
 	if (a->snapshots.bytes > PREVIOUS_KEPT_BYTES)
 		compact_upto(a, a->snapshots.index);
+}
+
+/* The log before a postponed snapshot is larger than the state, so it cannot stay until the next snapshot begins. */
+static bool old_log_is_too_large(const struct apply *a)
+{
+	const struct snapshots *s = &a->snapshots;
+
+	return a->env->options->postpones_snapshots && s->previous < s->index && s->bytes > PREVIOUS_KEPT_BYTES &&
+	       store_log_bytes(storage_store(a->storage)) >= 2 * later(s->bytes, a->env->options->snapshot_bytes);
+}
+
+void snapshot_compact_turn(struct apply *a)
+{
+	const struct snapshots *s = &a->snapshots;
+
+	if ((s->compaction_due && !snapshot_is_held(a)) || (s->damaged && s->damaged < s->index))
+		snapshot_compact(a);
+	if (old_log_is_too_large(a) && !snapshot_is_held(a) && !s->damaged && !s->receiving)
+		compact_upto(a, s->index);
 }
 
 bool apply_trim_log(struct apply *a, uint64_t upto)

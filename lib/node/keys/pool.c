@@ -8,6 +8,7 @@
  */
 #include "lib/node/keys/pool.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/mapped.h"
 #include "lib/node/keys/pool_sanitizer.h"
 
 #include <assert.h>
@@ -272,7 +273,7 @@ static size_t *large_count_of(struct pool *pool, size_t bytes)
 	return &pool->large_count[MIN(bytes >> MIB_BITS, POOL_LARGE_CLASSES - 1)];
 }
 
-/* malloc's header may start another page. */
+/* The object's header may start another page. */
 static size_t mapped_bytes(size_t bytes)
 {
 	return (bytes + HEADER_BYTES + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
@@ -282,14 +283,14 @@ static void *alloc_large(struct pool *pool, size_t bytes)
 {
 	pool->large_bytes += mapped_bytes(bytes);
 	++*large_count_of(pool, bytes);
-	return must_malloc(bytes);
+	return mapped_alloc(bytes);
 }
 
 static void free_large(struct pool *pool, void *object, size_t bytes)
 {
 	pool->large_bytes -= mapped_bytes(bytes);
 	--*large_count_of(pool, bytes);
-	free(object);
+	mapped_free(object);
 }
 
 void *pool_alloc(struct pool *pool, size_t bytes)

@@ -8,7 +8,7 @@
  * reuse it.  pool_purge returns its pages to the kernel, which makes it vacant.  During an evacuation, sparse slabs get
  * no new objects, and become empty as their owner passes each object to pool_move.
  *
- * Objects above POOL_OBJECT_BYTES_MAX come from malloc, which maps them one by one in a node.  All objects are aligned
+ * Objects above POOL_OBJECT_BYTES_MAX are mapped one by one (mapped.h).  All objects are aligned
  * to 16 bytes.  The process exits if memory runs out.
  */
 #ifndef KEYS_POOL_H
@@ -38,7 +38,7 @@ struct pool {
 	size_t live_bytes;                      /* of the objects in slabs */
 	size_t resident_bytes, empty_bytes;     /* of all slabs, and of the empty ones */
 	struct { size_t objects, object_bytes; } class[POOL_CLASSES];
-	size_t large_bytes;                     /* of the objects from malloc, in whole pages */
+	size_t large_bytes;                     /* of the mapped objects, in whole pages */
 	size_t large_count[POOL_LARGE_CLASSES];
 	bool evacuating;
 };

@@ -7,6 +7,7 @@
  */
 #include "lib/node/keys/records.h"
 #include "lib/core/kit/splitmix.h"
+#include "lib/node/keys/mapped.h"
 
 #include <assert.h>
 #include <stddef.h>
@@ -140,6 +141,8 @@ struct record *records_put(struct records *records, const struct key *key, struc
 		return r;
 	}
 	r = record_new(records, key->text, old ? len + len / 4 : len);
+	if (len > POOL_OBJECT_BYTES_MAX)
+		mapped_prefault(r->text + r->key_len, len);
 	record_set(r, value, index);
 	if (old) {
 		r->timer = old->timer;

@@ -281,6 +281,18 @@ static void draw_cluster(void)
 	}
 }
 
+/* Only the default of --snapshot-every is postponed, so knobs make that small. */
+static void draw_snapshot_size(void)
+{
+	uint64_t kb = DRAW(1, 4, 16);
+
+	if (draw_chance(50))
+		put("snapshot_kb", kb);
+	else
+		buf_printf(plan, "knob SNAPSHOT_DEFAULT_BYTES %" PRIu64 "\nknob SNAPSHOT_LARGE_STATE_BYTES 1\n"
+			   "knob SNAPSHOT_LARGE_COMMAND_BYTES 1\n", kb << 10);
+}
+
 static void draw_options(void)
 {
 	put("by_init", with.by_init);
@@ -298,7 +310,7 @@ static void draw_options(void)
 	else if (with.snapshots && draw_chance(80))
 		put("snapshot_entries", DRAW(1, 3, 10, 10, 30, 100));
 	else if (with.snapshots)
-		put("snapshot_kb", DRAW(1, 4, 16));
+		draw_snapshot_size();
 	put("small", with.small);
 	put("few_answers", with.few_answers);
 }
