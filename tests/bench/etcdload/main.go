@@ -20,7 +20,7 @@
 //	term          prints the highest term
 //
 // The puts, get, txn and the locks run in a closed loop, for -time or until SIGTERM.  They print the operations per second,
-// and the median, the 99th percentile and the maximum of the latency in milliseconds.
+// the median, the 99th percentile and the maximum of the latency in milliseconds, and the events that the watchers received.
 // An error ends the program with status 4.
 //
 // The command relay takes no endpoints.  relay.go describes it.
@@ -53,6 +53,8 @@ var (
 	duration    = flag.Duration("time", 2*time.Second, "measure for this long")
 	warmup      = flag.Duration("warmup", 0, "run for this long before measuring")
 	rate        = flag.Int("rate", 500, "renew this many leases per second")
+	watchers    = flag.Int("watchers", 0, "watch all keys this many times during the load")
+	anyMember   = flag.Bool("any-member", false, "open the connections to each member, and not only to the leader")
 	certs       = flag.String("certs", "", "use mutual TLS, with own.pem and hosts.pem of this directory")
 )
 
@@ -143,7 +145,7 @@ func main() {
 	case command == "term":
 		printTerm(endpoints)
 	case workloads[command] != nil:
-		measure(findLeader(endpoints), workloads[command])
+		measure(endpoints, workloads[command])
 	default:
 		usage()
 	}

@@ -28,11 +28,12 @@ func repeat(running context.Context, perform operation, start time.Time) []time.
 	}
 }
 
-func prepareClients(leader string, prepare workload) []operation {
+func prepareClients(targets []string, prepare workload) []operation {
 	var operations []operation
-	for first := 0; first < *connections && first < *clients; first++ {
-		connection := connect(leader)
-		for client := first; client < *clients; client += *connections {
+	total := *connections * len(targets)
+	for first := 0; first < total && first < *clients; first++ {
+		connection := connect(targets[first%len(targets)])
+		for client := first; client < *clients; client += total {
 			operations = append(operations, prepare(connection, client))
 		}
 	}
@@ -43,8 +44,13 @@ func percentileMs(sorted []time.Duration, percent int) float64 {
 	return sorted[(len(sorted)-1)*percent/100].Seconds() * 1000
 }
 
-func measure(leader string, prepare workload) {
-	operations := prepareClients(leader, prepare)
+func measure(endpoints []string, prepare workload) {
+	targets := []string{findLeader(endpoints)}
+	if *anyMember {
+		targets = endpoints
+	}
+	operations := prepareClients(targets, prepare)
+	events := startWatchers(endpoints)
 	start := time.Now().Add(*warmup)
 	limited, cancel := context.WithDeadline(background, start.Add(*duration))
 	defer cancel()
@@ -57,7 +63,7 @@ func measure(leader string, prepare workload) {
 		}(perform)
 	}
 	<-running.Done()
-	elapsed := time.Since(start)
+	elapsed, delivered := time.Since(start), events.Load()
 	var latencies []time.Duration
 	for range operations {
 		latencies = append(latencies, <-results...)
@@ -67,6 +73,6 @@ func measure(leader string, prepare workload) {
 	}
 	sort.Slice(latencies, func(i, j int) bool { return latencies[i] < latencies[j] })
 	perSecond := float64(len(latencies)) / elapsed.Seconds()
-	fmt.Printf("%.0f %.3f %.3f %.3f\n", perSecond, percentileMs(latencies, 50), percentileMs(latencies, 99),
-		percentileMs(latencies, 100))
+	fmt.Printf("%.0f %.3f %.3f %.3f %d\n", perSecond, percentileMs(latencies, 50), percentileMs(latencies, 99),
+		percentileMs(latencies, 100), delivered)
 }
