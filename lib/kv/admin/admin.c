@@ -28,7 +28,7 @@ static void explain_exit(const struct command *c)
 /* `member` names the operand in the request. */
 static void ask(struct command *c, const char *type, const char *member)
 {
-	struct request r = { .type = type, .unicast = true };
+	struct request r = { .type = type, .unicast = true, .marks_retries = !strcmp(type, "snapshot") };
 	enum exit_status status;
 
 	if (c->operands) {

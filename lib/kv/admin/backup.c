@@ -142,7 +142,7 @@ static uint64_t patience_ns(const struct piece *p)
 /* Fetches the next piece, or the first of a new backup if the number is 0.  False: the backup must start over. */
 static bool ask(struct command *c, struct piece *p)
 {
-	struct request r = { .type = "backup", .unicast = true, .idempotent = true };
+	struct request r = { .type = "backup", .unicast = true, .idempotent = true, .marks_retries = !p->number };
 	uint64_t wait = p->number && PIECE_NS < c->timeout_ns ? PIECE_NS : c->timeout_ns;
 	uint64_t start_ns = monotonic_ns();
 	const struct wire_line *answer;

@@ -267,6 +267,8 @@ static void write_request(struct client *c, const struct request *r, const char 
 	/* If a faulty client has used up the stamps, the store remains usable without them. */
 	if (r->once && r->stamp <= WIRE_NUMBER_MAX)
 		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)r->stamp);
+	if (r->marks_retries && r->last_id != r->first_id)
+		buf_puts(&c->line, ",\"retry\":true");
 	if (c->unicast.unprobed)
 		buf_puts(&c->line, ",\"unprobed\":true");
 	if (r->members.len) {

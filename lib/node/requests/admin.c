@@ -334,10 +334,17 @@ static void receive_change(struct requests *r, enum admin_kind kind, const struc
 	r->admin->recheck = true;
 }
 
-static void receive_snapshot(struct requests *r, const struct origin *from)
+/* A large snapshot outlasts the client's patience.  Under load, a retry with a newer index would cause a second one. */
+static void receive_snapshot(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	apply_request_snapshot(r->apply);
-	queue_push(&r->admin->queue, ADMIN_SNAPSHOT | apply_index(r->apply) << NUMBER_SHIFT, from, (struct wire_text){ 0 });
+	const struct waiting *retried = wait_find_retried(&r->admin->queue, from, body);
+	uint64_t index = apply_index(r->apply);
+
+	if (retried && kind_of(retried) == ADMIN_SNAPSHOT)
+		index = number_of(retried);
+	else
+		apply_request_snapshot(r->apply);
+	queue_push(&r->admin->queue, ADMIN_SNAPSHOT | index << NUMBER_SHIFT, from, (struct wire_text){ 0 });
 	r->admin->recheck = true;
 }
 
@@ -372,7 +379,7 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
 				   "too many admin requests are pending on this node: the limit is 1000");
 	else if (kind == ADMIN_SNAPSHOT)
-		receive_snapshot(r, from);
+		receive_snapshot(r, from, body);
 	else
 		receive_change(r, kind, from, body);
 	return true;

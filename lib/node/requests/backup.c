@@ -219,8 +219,9 @@ static void send_chunk(struct requests *r, struct backup *b, const struct origin
 
 /* --- Requests --- */
 
-static void wait_for_snapshot(struct requests *r, const struct origin *origin, bool stale)
+static void wait_for_snapshot(struct requests *r, const struct origin *origin, struct wire_text body, bool stale)
 {
+	const struct waiting *retried = wait_find_retried(&r->backups->queue, origin, body);
 	struct origin from = *origin;
 	uint64_t before_ns = stale ? 0 : r->env->now_ns + 1;
 
@@ -228,9 +229,10 @@ static void wait_for_snapshot(struct requests *r, const struct origin *origin, b
 		outbox_reply_error(r->outbox, &from, WIRE_UNAVAILABLE, "the state machine has no state to back up yet");
 		return;
 	}
-	apply_request_snapshot(r->apply);
+	if (!retried)
+		apply_request_snapshot(r->apply);
 	from.deadline_ns = r->env->now_ns + WAIT_TIMEOUTS * r->env->options->request_timeout_ns;
-	queue_push(&r->backups->queue, apply_index(r->apply), &from,
+	queue_push(&r->backups->queue, retried ? retried->key : apply_index(r->apply), &from,
 		   (struct wire_text){ (const char *)&before_ns, sizeof(before_ns) });
 }
 
@@ -240,7 +242,7 @@ static void start_stale(struct requests *r, const struct origin *from, struct wi
 	const char *refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 
 	if (!refusal)
-		wait_for_snapshot(r, from, true);
+		wait_for_snapshot(r, from, body, true);
 	else if (*r->view->leader)
 		read_barrier(r, WAIT_CLASS_backups, from, body);
 	else
@@ -378,8 +380,8 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 
 static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
 {
-	(void)body, (void)index;
-	wait_for_snapshot(r, from, false);
+	(void)index;
+	wait_for_snapshot(r, from, body, false);
 }
 
 /* When the least recently read backup is dropped. */

@@ -111,3 +111,17 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 		return false;
 	return true;
 }
+
+const struct waiting *wait_find_retried(const struct queue *queue, const struct origin *from, struct wire_text body)
+{
+	const struct waiting *last = NULL;
+	struct wire_value retry;
+
+	wire_body(WIRE_NAMES("retry"), body, &retry);
+	if (!wire_true(&retry))
+		return NULL;
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
+		if (!w->done && wire_text_equal(waiting_origin(w).src, from->src))
+			last = w;
+	return last;
+}

@@ -115,6 +115,9 @@ void wait_refuse_too_many(struct requests *, const struct origin *, const char *
 /* Refuses a client's request, and returns true, if this node is not a member and knows no leader. */
 bool wait_refuse_if_outside(struct requests *, const struct origin *);
 
+/* Returns the sender's last waiting request in the queue, if the body has `"retry":true`.  Otherwise returns NULL. */
+const struct waiting *wait_find_retried(const struct queue *, const struct origin *, struct wire_text body);
+
 /* Clients are hashed to slots to remember their last write.  A collision can delay a request, but never reorders one. */
 enum { CLIENT_SLOTS = 256 };
 

@@ -189,6 +189,34 @@ static void a_snapshot_request_expires_as_indefinite(void **state)
 	expect_expiry_without_snapshot("{'type':'snapshot'}", TIMEOUT_NS, WIRE_TIMEOUT);
 }
 
+/* Returns the number of snapshots if a write is applied between the two requests, while the first snapshot is being written. */
+static uint64_t count_snapshots(const char *first, const char *sender, const char *second)
+{
+	uint64_t before = node.env.counters->snapshots;
+
+	apply_entry(write_of(1));
+	append_entry(write_of(2));
+	settle();
+	receive("c1", line_from("c1", "%s", first));
+	turn();
+	commit(storage_last_index(node.storage));
+	turn();
+	assert_true(apply_snapshot_status(node.apply).taking);
+	receive(sender, line_from(sender, "%s", second));
+	settle();
+	return node.env.counters->snapshots - before;
+}
+
+static void a_retry_shares_the_snapshot_of_its_senders_waiting_request(void **state)
+{
+	(void)state;
+	start("n1");
+	assert_int_equal(count_snapshots("{'type':'snapshot'}", "c1", "{'type':'snapshot','retry':true}"), 1);
+	assert_int_equal(count_snapshots("{'type':'snapshot'}", "c2", "{'type':'snapshot','retry':true}"), 2);
+	assert_int_equal(count_snapshots("{'type':'snapshot'}", "c1", "{'type':'snapshot'}"), 2);
+	assert_int_equal(count_snapshots(STALE_BACKUP, "c1", "{'type':'backup','stale':true,'retry':true}"), 1);
+}
+
 static void a_snapshot_request_behind_a_change_of_members_expires_on_time(void **state)
 {
 	(void)state;
@@ -369,6 +397,7 @@ int main(void)
 		NODE_TEST(an_unconfirmed_keep_expires_as_definite_and_gets_no_late_reply),
 		NODE_TEST(a_change_of_members_expires_as_indefinite_after_a_longer_time),
 		NODE_TEST(a_snapshot_request_expires_as_indefinite),
+		NODE_TEST(a_retry_shares_the_snapshot_of_its_senders_waiting_request),
 		NODE_TEST(a_snapshot_request_behind_a_change_of_members_expires_on_time),
 		NODE_TEST(a_backup_that_waits_for_its_snapshot_expires_as_definite_after_a_longer_time),
 		NODE_TEST(a_stopping_node_fails_every_request_even_those_of_the_current_turn),
