@@ -13,6 +13,7 @@
 #include "lib/hashring/input/flow_io.h"
 #include "lib/hashring/layout/place.h"
 #include "lib/hashring/reload.h"
+#include "lib/hashring/shards.h"
 
 enum {
 	READ_BYTES = 1 << 16,           /* the capacity of a pipe */
@@ -25,6 +26,7 @@ struct proxy {
 	const struct job *job;
 	struct reload reload;
 	struct place place;
+	struct shard_map shards;
 	struct buf out;
 	char id[WIRE_NAME_BYTES_MAX + 1];       /* this process's name on the network */
 	uint64_t lines;
@@ -122,6 +124,23 @@ static void handle_network(struct proxy *p, const struct request *r)
 	wire_end(&p->out);
 }
 
+static void handle_shards(struct proxy *p, const struct request *r)
+{
+	struct buf fields = { 0 };
+	struct wire_line line;
+	const char *why;
+
+	if (wire_parse(&line, r->line.p, r->line.len))
+		why = line.error;
+	else
+		why = shard_map_reply(&p->shards, &p->place, &line, &fields);
+	if (why)
+		refuse_request(p, r, WIRE_MALFORMED, why);
+	else if (line.msg_id.kind)
+		wire_reply(&p->out, wire_text_of(p->id), line.src, (struct wire_text){ fields.at, fields.len }, line.msg_id.json);
+	buf_release(&fields);
+}
+
 static void handle_line(struct proxy *p, const char *line, size_t len)
 {
 	const char *other = p->job->other;
@@ -134,6 +153,10 @@ static void handle_line(struct proxy *p, const char *line, size_t len)
 	}
 	if (wire_is(&r.part[REQUEST_SRC].value, "net")) {
 		handle_network(p, &r);
+		return;
+	}
+	if (wire_is(&r.part[REQUEST_TYPE].value, "shards")) {
+		handle_shards(p, &r);
 		return;
 	}
 	code = place_find(&r, &p->place);
@@ -190,12 +213,14 @@ enum exit_status requests_run(const struct job *j)
 			die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
 		line_feed(&in, block, (size_t)n);
 		in.ended = !n;
-		reload_poll(&p.reload);
+		if (reload_poll(&p.reload))
+			shard_map_release(&p.shards);
 		p.place.fleet = p.reload.fleet;
 		handle_lines(&p, &in);
 	} while (n);
 	log_suppressed(&p);
 	line_release(&in);
+	shard_map_release(&p.shards);
 	place_release(&p.place);
 	buf_release(&p.out);
 	reload_release(&p.reload);

@@ -124,11 +124,11 @@ fake() {
 	assert_equal "$(wc -l <commands)" 1
 }
 
-@test "health needs --to behind a router, even if the router passes status requests on to a group" {
+@test "health checks each group behind a router, even if the router passes status requests on to a group" {
 	network s -n ring='hashring -n a,b --requests' --group a=3 --group b=1 -- "$node" --volatile
 	network else -n ring='hashring -n a,b --requests --else a' --group a=1 --group b=1 -- "$node" --volatile
-	expect 2 'kv: cannot check health: .*a, b; check each group with --to GROUP'
-	expect 2 'kv: cannot check health: .*--to GROUP' -s unix:nowhere,unix:else
+	expect 0 '\{"healthy":true,"groups":\{"a":.*"b":.*' --json
+	expect 0 '\{"healthy":true,"groups":\{"a":.*"b":.*' --json -s unix:nowhere,unix:else
 	kv net crash a.3
 	kv net crash b.1
 	expect 0 'healthy: leader a.[12]; down: a.3' --to a

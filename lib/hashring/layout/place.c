@@ -7,10 +7,7 @@
 #include "lib/core/kit/sort.h"
 #include "lib/hashring/input/keys.h"
 
-enum {
-	KEEP_BYTES = 1 << 16, EXCERPT_BYTES = 64,
-	NEEDS_MAX = 1000,               /* the most that a node accepts */
-};
+enum { KEEP_BYTES = 1 << 16, EXCERPT_BYTES = 64 };
 
 void place_init(struct place *p)
 {
@@ -65,6 +62,8 @@ static enum wire_code refuse_owners(struct place *p, struct wire_text first, str
 	buf_printf(&p->why, " belongs to %.*s, ", (int)node[p->owner].name_len, node[p->owner].name);
 	buf_excerpt(&p->why, other.p, other.len, EXCERPT_BYTES);
 	buf_printf(&p->why, " to %.*s", (int)node[owner].name_len, node[owner].name);
+	if (p->hash_tag)
+		buf_puts(&p->why, "; keys with the same tag stay together, as in {cart7}/items and {cart7}/sum");
 	buf_putc(&p->why, '\0');
 	return WIRE_ABORT;
 }
@@ -173,7 +172,7 @@ static enum wire_code add_operations(struct place *p, const struct wire_value *t
 			return code;
 	}
 	sort_slots(p);
-	return p->slots > NEEDS_MAX ? refuse(p, WIRE_ABORT, "the keys are in more than 1000 slots") : 0;
+	return p->slots > PLACE_NEEDS_MAX ? refuse(p, WIRE_ABORT, "the keys are in more than 1000 slots") : 0;
 }
 
 enum wire_code place_find(const struct request *r, struct place *p)
@@ -189,17 +188,28 @@ enum wire_code place_find(const struct request *r, struct place *p)
 	return wire_is(type, "txn") ? add_operations(p, &r->part[REQUEST_TXN].value) : 0;
 }
 
+enum wire_code place_find_key(const struct wire_value *key, struct place *p)
+{
+	p->owner = RING_NONE;
+	p->slots = 0;
+	return add_key(p, key, key);
+}
+
 /* --- Writing --- */
+
+void place_put_marker(struct buf *out, uint32_t slot, bool is_first)
+{
+	buf_puts(out, is_first ? "[\"slot\"," : ",[\"slot\",");
+	buf_u64(out, slot);
+	buf_putc(out, ']');
+}
 
 /* Writes [["slot",17],...]. Even [] tells the node that the request was routed, so its session may span groups. */
 static void put_needs(struct place *p, struct buf *out)
 {
 	buf_putc(out, '[');
-	for (size_t i = 0; i < p->slots; i++) {
-		buf_puts(out, i ? ",[\"slot\"," : "[\"slot\",");
-		buf_u64(out, p->slot[i]);
-		buf_putc(out, ']');
-	}
+	for (size_t i = 0; i < p->slots; i++)
+		place_put_marker(out, p->slot[i], !i);
 	buf_putc(out, ']');
 }
 

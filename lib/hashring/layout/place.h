@@ -8,6 +8,8 @@
 #include "lib/hashring/layout/fleet.h"
 #include "lib/base/json/wire.h"
 
+enum { PLACE_NEEDS_MAX = 1000 };        /* the most markers that a node accepts */
+
 enum request_part {
 	REQUEST_SRC, REQUEST_DEST, REQUEST_TYPE, REQUEST_MSG_ID, REQUEST_KEY, REQUEST_TXN, REQUEST_NEEDS, REQUEST_SESSION,
 	REQUEST_PARTS,
@@ -39,6 +41,11 @@ bool place_read(struct request *, const struct place *, const char *line, size_t
 
 /* Returns 0 and sets place->owner, or returns an error code and sets place->why. */
 enum wire_code place_find(const struct request *, struct place *);
+/* The same for one key.  With `needs`, it also sets place->slot[0]. */
+enum wire_code place_find_key(const struct wire_value *key, struct place *);
+
+/* Appends an element of `needs`. */
+void place_put_marker(struct buf *, uint32_t slot, bool is_first);
 
 /* Appends the request, addressed to this node.  Call it after place_find. */
 void place_send(const struct request *, struct place *, struct wire_text node, struct buf *out);

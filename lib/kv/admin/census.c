@@ -29,6 +29,7 @@ static void forget(struct census *c)
 		json_decref(c->node[i].status);
 	c->nodes = 0;
 	c->why = NULL;
+	c->is_router = false;
 }
 
 void census_release(struct census *c)
@@ -124,6 +125,27 @@ static size_t answered(const struct census *c)
 	return n;
 }
 
+/* The nodes of a netfault's own group are named GROUP.1 and so on.  Only those can be a request's dest. */
+struct request census_request(const struct command *c, const char *member)
+{
+	struct request r = { .type = "status", .to = member };
+
+	if (member && c->group && (strstr(member, c->group) != member || member[strlen(c->group)] != '.')) {
+		r.to = c->group;
+		request_string(&r, "member", member);
+	}
+	return r;
+}
+
+static bool ask_member(const struct census *c, struct client *by, const char *name, uint64_t deadline_ns)
+{
+	struct request r = census_request(c->command, name);
+	bool is_sent = client_send(by, &r, 0, deadline_ns);
+
+	buf_release(&r.members);
+	return is_sent;
+}
+
 /* Those that are known by name alone, by way of one that led to a node. */
 static void ask_others(struct census *c, struct client *by)
 {
@@ -134,7 +156,7 @@ static void ask_others(struct census *c, struct client *by)
 	for (size_t i = 0; i < c->nodes; i++) {
 		if (c->node[i].status)
 			continue;
-		if (!client_send(by, &(struct request){ .type = "status", .to = c->node[i].name }, 0, deadline_ns))
+		if (!ask_member(c, by, c->node[i].name, deadline_ns))
 			return;
 		if (c->also && !strcmp(c->node[i].name, c->also))
 			also_id = by->msg_id;
@@ -183,6 +205,9 @@ size_t census_ask(struct census *c)
 		if (answer) {
 			const struct census_node *n;
 
+			c->is_router = c->allows_router && client_is_error(answer, WIRE_NOT_SUPPORTED) && !answered(c);
+			if (c->is_router)
+				return 0;
 			if (client_is(answer, "error") && !answered(c))
 				command_require(c->command, answer, status.type);
 			n = census_take(c, answer);
@@ -202,7 +227,7 @@ size_t census_ask(struct census *c)
 
 void census_ask_until(struct census *c, uint64_t deadline_ns)
 {
-	while (!census_ask(c)) {
+	while (!census_ask(c) && !c->is_router) {
 		if (monotonic_ns() >= deadline_ns)
 			command_no_answer(c->command, c->why);
 		link_sleep_until(monotonic_ns() + PAUSE_NS);

@@ -8,6 +8,7 @@
  * Each attempt opens another connection and keeps the earlier ones.  So a frozen or partitioned host cannot hide the
  * others, and a slow reply still counts.  Statuses are polled meanwhile, so the report needs no time of its own.
  */
+#include "lib/kv/admin/health.h"
 #include "lib/kv/admin/census.h"
 #include "lib/kv/admin/health_hosts.h"
 #include "lib/kv/client/exits.h"
@@ -32,6 +33,7 @@ struct health {
 	bool settled;                   /* the target includes the probe, and is fixed so that busy members reach it */
 	bool machine;                   /* the nodes run a --machine program, whose reads are commands too */
 	bool named, hidden;             /* a member has replied to its name; none can, as behind another netfault */
+	bool is_router;                 /* the last error shows that the server leads to several groups */
 	char why[CLIENT_TEXT_BYTES];    /* the last error */
 };
 
@@ -58,7 +60,7 @@ static bool is_done(const struct health *h)
 
 	for (size_t i = 0; done && census_member(h->view, i); i++)
 		done = !*trouble(h, census_member(h->view, i));
-	return done || link_is_gone(&h->client->link);
+	return done || h->is_router || link_is_gone(&h->client->link);
 }
 
 /* Starts an attempt.  It has a new connection, preferably to the next address, unless the server is stdin. */
@@ -79,8 +81,9 @@ static void retry(struct health *h)
 /* Sends a request to a member, or to the usual destination if that is NULL.  The next attempt repairs a failure. */
 static void post(struct health *h, enum msg_id id, const char *type, const char *member)
 {
-	struct request r = { .type = type, .to = member };
+	struct request r = census_request(h->command, member);
 
+	r.type = type;
 	if (id == WRITE)
 		buf_printf(&r.members, h->machine ? "\"session\":\"%s\",\"seq\":2,\"command\":null" :
 			   "\"key\":\"%s\",\"from\":0,\"to\":0,\"probe\":true", h->current->name);
@@ -127,8 +130,9 @@ static void take(struct health *h, const struct wire_line *reply)
 	} else if (is_read && (client_is(reply, "read_ok") || client_is_error(reply, WIRE_NO_KEY))) {
 		h->read = true;
 	} else if (client_error(reply, &code, h->why)) {
-		if (is_read ? code == WIRE_ABORT : !is_write && !h->command->to && command_exit(code) == EXIT_USAGE)
-			die(EXIT_USAGE, "cannot check health: %s; check each group with --to GROUP", h->why);
+		h->is_router = is_read ? code == WIRE_ABORT : !is_write && !h->command->to && command_exit(code) == EXIT_USAGE;
+		if (h->is_router)
+			return;
 		if (code == WIRE_FORBIDDEN)
 			die(EXIT_USAGE, "cannot check health: %s", h->why);
 		/* A control socket, or a wrong --to, proves nothing about the cluster.  Another address may serve. */
@@ -298,83 +302,91 @@ static void report_lease_shares(const struct health *h, struct buf *line, json_t
 	json_object_set_new(object, "lease_limited_clients", json_integer(clients));
 }
 
-/* Returns the verdict. */
-static bool report(const struct health *h)
+static json_t *report(const struct health *h, struct buf *line)
 {
 	const struct command *c = h->command;
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
-	struct buf line = { 0 };
-	bool has_defect = report_differences(h, &line) || report_repair(h, &line) || report_exhausted_leases(h, &line) ||
-			  report_refused_clients(h, &line) || (h->healthy && health_hosts_find_defect(&h->all, h->view, &line));
+	bool has_defect = report_differences(h, line) || report_repair(h, line) || report_exhausted_leases(h, line) ||
+			  report_refused_clients(h, line) || (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
 	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
 	if (has_defect)
 		why = NULL;
 	else if (healthy)
-		buf_printf(&line, "leader %s", leader ? leader : "unknown");
+		buf_printf(line, "leader %s", leader ? leader : "unknown");
 	else if (h->view)
-		buf_printf(&line, "no %s within %s", h->written ? "read confirmed" : "write committed", c->timeout);
+		buf_printf(line, "no %s within %s", h->written ? "read confirmed" : "write committed", c->timeout);
 	else
-		buf_printf(&line, "no reply from %s within %s", c->servers, c->timeout);
+		buf_printf(line, "no reply from %s within %s", c->servers, c->timeout);
 	if (!h->view)
-		command_explain_silence(c, why, &line);
+		command_explain_silence(c, why, line);
 	else if (!healthy && why && *why)
-		buf_printf(&line, ": %s", why);
+		buf_printf(line, ": %s", why);
 	if (!healthy)
-		json_object_set_new(object, "error", json_stringn(line.at, line.len));
+		json_object_set_new(object, "error", json_stringn(line->at, line->len));
 	if (h->hidden && !census_leads(h->view)) {
-		buf_puts(&line, "; members not checked");
+		buf_puts(line, "; members not checked");
 	} else if (h->view) {
-		report_members(h, "down", &line, object);
-		report_members(h, "lagging", &line, object);
-		health_hosts_report(&h->all, h->view, &line, object);
-		report_lease_shares(h, &line, object);
-		report_outsiders(h, &line, object);
-		report_memory(h, &line, object);
-		report_disks(h, &line, object);
-		report_exits(h, &line, object);
+		report_members(h, "down", line, object);
+		report_members(h, "lagging", line, object);
+		health_hosts_report(&h->all, h->view, line, object);
+		report_lease_shares(h, line, object);
+		report_outsiders(h, line, object);
+		report_memory(h, line, object);
+		report_disks(h, line, object);
+		report_exits(h, line, object);
 	} else if (c->json) {
-		report_exits(h, &line, object);
+		report_exits(h, line, object);
 	}
-	if (c->json)
-		command_print_object(json_incref(object));
-	else
-		command_print_line("%s: %.*s", healthy ? "healthy" : "unhealthy", (int)line.len, line.at);
-	json_decref(object);
-	buf_release(&line);
-	return healthy;
+	return object;
 }
 
-void command_health(struct command *c)
+static void run_probes(struct health *h)
 {
-	static struct health h;
+	struct command *c = h->command;
 	uint64_t start = monotonic_ns(), retry_ns = start;
 	struct wire_line reply;
 
-	h.command = c;
-	h.deadline_ns = start + c->timeout_ns;
-	for (uint64_t now = start; now < h.deadline_ns && !(h.attempts && is_done(&h)); now = monotonic_ns()) {
-		command_allow_start(c, h.why);
-		if (!h.healthy)
-			h.deadline_ns = start + c->timeout_ns;
-		if (now >= retry_ns && !h.healthy) {
-			retry(&h);
+	h->deadline_ns = start + c->timeout_ns;
+	for (uint64_t now = start; now < h->deadline_ns && !(h->attempts && is_done(h)); now = monotonic_ns()) {
+		command_allow_start(c, h->why);
+		if (!h->healthy)
+			h->deadline_ns = start + c->timeout_ns;
+		if (now >= retry_ns && !h->healthy) {
+			retry(h);
 			retry_ns = now + earlier(RETRY_NS, c->timeout_ns / 4) + (now - start) / 8;
 		}
-		h.send_by_ns = earlier(h.deadline_ns, now + RETRY_NS + (now - start) / 2);
-		ask(&h);
-		link_sleep_until(earlier(h.deadline_ns, now + earlier(MS_NS + (now - start) / 2, POLL_MAX_NS)));
-		for (struct client *via = h.client; via < h.client + h.attempts; via++) {
-			while (via->link.in >= 0 && client_hear(via, &reply, 0) == 1)
-				take(&h, &reply);
-			if (!h.healthy && h.written && (h.read || h.machine)) {
-				h.healthy = true;
-				h.current = via;
-				h.deadline_ns = earlier(h.deadline_ns, monotonic_ns() + CENSUS_PATIENCE_NS);
+		h->send_by_ns = earlier(h->deadline_ns, now + RETRY_NS + (now - start) / 2);
+		ask(h);
+		link_sleep_until(earlier(h->deadline_ns, now + earlier(MS_NS + (now - start) / 2, POLL_MAX_NS)));
+		for (struct client *via = h->client; via < h->client + h->attempts; via++) {
+			while (!h->is_router && via->link.in >= 0 && client_hear(via, &reply, 0) == 1)
+				take(h, &reply);
+			if (!h->healthy && h->written && (h->read || h->machine)) {
+				h->healthy = true;
+				h->current = via;
+				h->deadline_ns = earlier(h->deadline_ns, monotonic_ns() + CENSUS_PATIENCE_NS);
 			}
 		}
 	}
-	finish(report(&h) ? EXIT_DONE : EXIT_NO);
+}
+
+json_t *health_check(struct command *c, struct buf *text)
+{
+	struct health *h = must_calloc(1, sizeof(*h));
+	json_t *verdict = NULL;
+
+	h->command = c;
+	run_probes(h);
+	if (h->is_router)
+		buf_puts(text, h->why);
+	else
+		verdict = report(h, text);
+	for (size_t i = 0; i < h->attempts; i++)
+		client_release(&h->client[i]);
+	census_release(&h->all);
+	free(h);
+	return verdict;
 }

@@ -3,6 +3,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/kv/admin/census.h"
+#include "lib/kv/command/shards.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,15 @@ static const uint64_t WATCH_NS = UINT64_C(1000000000);
 
 /* --- JSON lines --- */
 
+/* Takes the reference. */
+static void print_object(const struct census *all, json_t *status)
+{
+	json_t *object = json_pack("{s:s*}", "group", all->command->group);
+
+	json_object_update_new(object, status);
+	command_print_object(object);
+}
+
 static void print_lines(const struct census *all)
 {
 	static const char silent[] = "no answer within " CENSUS_PATIENCE;
@@ -20,11 +30,10 @@ static void print_lines(const struct census *all)
 	for (size_t i = 0; i < all->nodes; i++) {
 		const struct census_node *n = &all->node[i];
 
-		command_print_object(n->status ? json_incref(n->status) :
-						 json_pack("{s:s, s:s}", "id", n->name, "error", silent));
+		print_object(all, n->status ? json_incref(n->status) : json_pack("{s:s, s:s}", "id", n->name, "error", silent));
 	}
 	if (!all->nodes)
-		command_print_object(json_pack("{s:s}", "error", all->why ? all->why : silent));
+		print_object(all, json_pack("{s:s}", "error", all->why ? all->why : silent));
 }
 
 /* --- A table --- */
@@ -76,6 +85,8 @@ static void print_table(const struct census *all)
 	for (size_t i = 0; i < all->nodes; i++)
 		if (census_number(&all->node[i], "commit_index") > committed)
 			committed = census_number(&all->node[i], "commit_index");
+	if (all->command->group)
+		command_print_line("group %s:", all->command->group);
 	width = committed > 9999999999 ? 16 : 10;       /* indexes have 16 digits after a restore */
 	command_print_line("%-12s %-10s %10s %-12s %*s %*s %8s %*s", "NODE", "ROLE",
 			   strcmp(round, "term") ? "BALLOT" : "TERM", "LEADER", width, "COMMITTED", width, "APPLIED",
@@ -87,6 +98,55 @@ static void print_table(const struct census *all)
 }
 
 /* --- Both --- */
+
+/* Returns true if all nodes have replied. */
+static bool print_census(const struct census *all, bool table)
+{
+	if (table)
+		print_table(all);
+	else
+		print_lines(all);
+	for (size_t i = 0; i < all->nodes; i++)
+		if (!all->node[i].status)
+			return false;
+	return all->nodes > 0;
+}
+
+static bool print_group(const struct command *c, const char *name, bool table, uint64_t deadline_ns)
+{
+	struct command *group = shards_open_command(c, name);
+	struct census all;
+	bool is_complete;
+
+	census_init(&all, group);
+	while (!census_ask(&all) && monotonic_ns() < deadline_ns)
+		link_sleep_until(monotonic_ns() + SHARDS_PAUSE_NS);
+	is_complete = print_census(&all, table);
+	census_release(&all);
+	shards_close_command(group);
+	return is_complete;
+}
+
+/* Behind a shard router, prints each group in place of the census. */
+static bool print_all(struct census *all, bool table, uint64_t deadline_ns)
+{
+	struct shards shards = { 0 };
+	bool is_complete = true;
+
+	/* Another server's refusal is reported as usual. */
+	if (all->is_router && !shards_fetch(&shards, all->command)) {
+		all->allows_router = false;
+		census_ask(all);
+	}
+	if (!all->is_router)
+		return print_census(all, table);
+	shards_add_meta(&shards, all->command);
+	for (size_t i = 0; i < shards.count; i++)
+		if (shards_starts_group(&shards, i))
+			is_complete &= print_group(all->command, shards.shard[i].group, table, deadline_ns);
+	shards_release(&shards);
+	return is_complete;
+}
 
 __attribute__((noreturn))
 static void watch(struct census *all, bool table)
@@ -100,13 +160,9 @@ static void watch(struct census *all, bool table)
 		uint64_t next_ns = monotonic_ns() + WATCH_NS;
 
 		census_ask(all);
-		if (table) {
-			fputs(home, stdout);
-			print_table(all);
-			fputs(clear_rest, stdout);
-		} else {
-			print_lines(all);
-		}
+		fputs(table ? home : "", stdout);
+		print_all(all, table, 0);
+		fputs(table ? clear_rest : "", stdout);
 		flush_output();
 		link_sleep_until(next_ns);
 	}
@@ -119,15 +175,11 @@ void command_status(struct command *c)
 
 	census_init(&all, c);
 	all.alone = c->to;
+	all.allows_router = !c->to && c->addresses;
 	if (c->watch)
 		watch(&all, table);
 	census_ask_until(&all, monotonic_ns() + c->timeout_ns);
-	if (table)
-		print_table(&all);
-	else
-		print_lines(&all);
-	for (size_t i = 0; i < all.nodes; i++)
-		if (!all.node[i].status)
-			finish(EXIT_SYSTEM);
+	if (!print_all(&all, table, monotonic_ns() + c->timeout_ns))
+		finish(EXIT_SYSTEM);
 	census_release(&all);
 }

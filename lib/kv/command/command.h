@@ -19,6 +19,7 @@ struct command {
 	const char *servers;            /* as they were given, for messages; NULL: the command needs none */
 	bool has_server_option;         /* `servers` comes from -s, not from FAULTLINE_SERVER */
 	const char *to;                 /* NULL: any node */
+	const char *group;              /* equals `to` if that is known to be a group behind a router; else NULL */
 	const char *timeout;            /* as it was given, for messages */
 	uint64_t timeout_ns;
 	bool patient;                   /* nobody gave a time: see command_give_time */

@@ -45,6 +45,11 @@ struct wire_walk data_array(const struct command *c, const struct wire_line *ans
 	return walk;
 }
 
+bool data_is_stored(const struct wire_line *answer)
+{
+	return client_is(answer, "txn_ok") || client_is(answer, "write_ok") || client_field(answer, "done").kind;
+}
+
 void data_print_member(const struct command *c, const struct wire_line *answer, const char *name)
 {
 	struct wire_value value = data_member(c, answer, name);

@@ -28,4 +28,7 @@ void data_print(const struct command *, const struct wire_value *);
 /* delete --prefix, and --all */
 void data_delete_prefix(struct command *);
 
+/* True for a successful txn or write.  Error 13 can report a success whose reply was too long to be kept. */
+bool data_is_stored(const struct wire_line *);
+
 #endif

@@ -4,11 +4,14 @@
  *
  * Entries are applied in order, so a repeated key gets its last value.  If the import ends early, all lines up to the
  * one named in the error message are stored.  A condition is repeated in each entry.
+ *
+ * Once a shard router has refused a txn for its several owners, that txn and all later ones go through split.h.
  */
 #include "lib/base/line.h"
 #include "lib/kv/keys/data.h"
 #include "lib/kv/command/source.h"
 #include "lib/kv/keys/pipeline.h"
+#include "lib/kv/keys/split.h"
 #include "lib/kv/lock/lease.h"
 #include "lib/base/cli/value.h"
 
@@ -24,6 +27,7 @@ enum {
 	SPARE_BYTES = 4 << 10,          /* so that a txn fits into netfault's default queue behind other lines */
 };
 
+#define TXN_FIELD "\"txn\":"
 #define SPLIT "split an array of lines with jq -c '.[]'"
 
 static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
@@ -42,6 +46,9 @@ struct import {
 	bool refused;                   /* a request was refused */
 	bool warned;                    /* an ambiguous pair was reported */
 	bool direct;                    /* no ring is in the way, so several requests may be in flight */
+	bool has_stored;                /* a request has succeeded */
+	bool splits;
+	uint64_t *line_of;              /* the line of each operation of the txn */
 	uint64_t shown_ns;              /* when progress was last shown; 0: no terminal */
 };
 
@@ -80,12 +87,6 @@ static void give_up(const struct import *im, const char *why)
 	command_no_answer(im->command, im->command->client.why);
 }
 
-/* Error 13 can report a success whose answer was too long to be kept. */
-static bool is_stored(const struct wire_line *answer)
-{
-	return client_is(answer, "txn_ok") || client_is(answer, "write_ok") || client_field(answer, "done").kind;
-}
-
 /* Takes the reply to the oldest request, and reports a refusal. */
 static void hear_one(struct import *im)
 {
@@ -96,11 +97,16 @@ static void hear_one(struct import *im)
 
 	if (!answer)
 		give_up(im, NULL);
+	if (split_is_needed(answer) && !im->direct && !im->command->condition) {
+		im->splits = true;
+		return;
+	}
 	/* Only the errors that the protocol calls definite prove that nothing was stored. */
-	if (!is_stored(answer) && (!client_error(answer, &code, why) || command_exit(code) == EXIT_SYSTEM))
+	if (!data_is_stored(answer) && (!client_error(answer, &code, why) || command_exit(code) == EXIT_SYSTEM))
 		give_up(im, why);
 	im->stored = last;
-	if (is_stored(answer))
+	im->has_stored |= data_is_stored(answer);
+	if (data_is_stored(answer))
 		return;
 	end_show(im);
 	im->refused = true;
@@ -110,6 +116,8 @@ static void hear_one(struct import *im)
 	else
 		warn("%s: none of lines %ju to %ju is stored: %s", im->name, (uintmax_t)before + 1, (uintmax_t)last,
 		     why);
+	if (split_is_needed(answer))
+		warn("--if guards only the keys of its own group: omit it, or run 'kv --to GROUP import' for each group");
 }
 
 /* Takes a reply.  After a refusal, waits for the remaining replies and exits. */
@@ -118,6 +126,8 @@ static void hear(struct import *im)
 	do
 		hear_one(im);
 	while (im->refused && !pipeline_empty(im->pipeline));
+	if (im->refused && !im->has_stored)
+		die_silently(im->forbidden ? EXIT_USAGE : EXIT_NO);
 	if (im->refused)
 		die(im->forbidden ? EXIT_USAGE : EXIT_NO, "%s: all other lines up to %ju are stored", im->name, (uintmax_t)im->stored);
 	show(im);
@@ -127,27 +137,59 @@ static void hear(struct import *im)
 
 static void send(struct import *im, const char *type)
 {
+	struct request r = { .type = type, .members = im->request.members, .once = true, .is_final = split_is_needed };
+
 	/* Through a ring a request may overtake an earlier one, because its session can leave out numbers. */
-	if (!im->direct && !pipeline_empty(im->pipeline)) {
-		hear(im);
+	if (!im->direct && im->sent)
 		im->direct = client_is_direct(&im->command->client);
-	}
 	while (pipeline_full(im->pipeline))
 		hear(im);
 	im->last[im->sent++ % PIPELINE_MAX] = im->line;
-	pipeline_send(im->pipeline, (struct request){ .type = type, .members = im->request.members, .once = true });
+	pipeline_send(im->pipeline, r);
 	im->request.members = (struct buf){ 0 };
 	im->operations = 0;
+	if (!im->direct)
+		hear(im);
+}
+
+static void send_split(struct import *im, const struct buf *members)
+{
+	struct wire_text txn = { members->at + strlen(TXN_FIELD), members->len - strlen(TXN_FIELD) };
+	struct split_result result = split_run(im->command, im->pipeline, txn);
+	uintmax_t first = im->line_of[result.done];
+
+	im->has_stored |= result.done > 0;
+	if (!result.status) {
+		im->stored = im->line;
+		show(im);
+		return;
+	}
+	end_show(im);
+	if (im->has_stored)
+		warn("%s: all lines up to %ju are stored", im->name, first - 1);
+	if (result.is_partial)
+		die(result.status, "%s: lines %ju to %ju may be stored in part: %s", im->name, first, (uintmax_t)im->line, result.why);
+	die(result.status, "%s: no line from %ju on is stored: %s", im->name, first, result.why);
 }
 
 static void send_txn(struct import *im)
 {
+	struct buf copy = { 0 };
+
 	if (!im->operations)
 		return;
 	buf_putc(&im->request.members, ']');
+	if (!im->direct)
+		buf_add(&copy, im->request.members.at, im->request.members.len);
 	if (im->command->operations)
 		lease_put_guard(&im->request, im->command);
-	send(im, "txn");
+	if (!im->splits)
+		send(im, "txn");
+	if (im->splits)
+		send_split(im, &copy);
+	buf_release(&copy);
+	buf_release(&im->request.members);
+	im->operations = 0;
 }
 
 static void hear_all(struct import *im)
@@ -180,10 +222,11 @@ static void put(struct import *im, const struct operation *op)
 	struct buf *b = &im->request.members;
 
 	if (!im->operations) {
-		buf_puts(b, "\"txn\":[");
+		buf_puts(b, TXN_FIELD "[");
 		buf_puts(b, condition ? condition : "");
 		im->operations = condition != NULL;
 	}
+	im->line_of[im->operations] = im->line;
 	if (im->operations++)
 		buf_putc(b, ',');
 	if (op->all.len) {
@@ -200,9 +243,10 @@ static void put(struct import *im, const struct operation *op)
 static void add(struct import *im, const struct operation *op)
 {
 	size_t len = op->all.len + op->key.len + op->value.len;
+	size_t bytes_most = im->splits ? SPLIT_BYTES : BYTES_MOST, operations_most = im->splits ? SPLIT_OPERATIONS : OPERATIONS_MOST;
 	bool long_one = len > BYTES_MOST;
 
-	if (im->request.members.len + len > BYTES_MOST - SPARE_BYTES) {
+	if (long_one || im->request.members.len + len > bytes_most - SPARE_BYTES) {
 		im->line--;
 		send_txn(im);
 		im->line++;
@@ -214,7 +258,7 @@ static void add(struct import *im, const struct operation *op)
 		return;
 	}
 	put(im, op);
-	if (im->operations == OPERATIONS_MOST || im->request.members.len >= BYTES_MOST)
+	if (im->operations == operations_most || im->request.members.len >= bytes_most)
 		send_txn(im);
 }
 
@@ -377,6 +421,7 @@ void command_import(struct command *c)
 
 	if (c->condition)
 		check_condition(c->condition);
+	im.line_of = must_calloc(SPLIT_OPERATIONS + 1, sizeof(*im.line_of));
 	line_init(&lines, WIRE_LINE_BYTES_MAX);
 	lines.edited = true;
 	do {
@@ -391,5 +436,6 @@ void command_import(struct command *c)
 	hear_all(&im);
 	end_show(&im);
 	line_release(&lines);
+	free(im.line_of);
 	pipeline_free(im.pipeline);
 }

@@ -169,6 +169,9 @@ static bool is_inconclusive(struct client *client, const struct pending *q, uint
 
 	if (!client_error(answer, &code, text) || client_is_forgotten(answer))
 		return false;
+	/* The caller will send another request in place of this one, so no earlier try of a change may have run. */
+	if (q->request.is_final && q->request.is_final(answer) && (!q->request.once || q->refusals + 1 == q->tries))
+		return false;
 	if (q->repeated && client_is_early_refusal(client, answer))
 		code = WIRE_TIMEOUT;
 	if (q->request.once && (code == WIRE_ABORT || code == WIRE_CRASH) ? q->first_in_turn && id >= q->first_in_turn

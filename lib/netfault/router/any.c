@@ -62,18 +62,33 @@ void any_examine_reply(struct router_end *client, struct router_end *by, const c
 		*at = one_of(by->in, NULL);
 }
 
+/* Returns "*", or the node that a status request names in its field `member`. */
+static const char *dest_in_group(const char *line, size_t len, const char *dest_end, char member[static WIRE_NAME_BYTES_MAX + 1])
+{
+	const char *type = message_type_at(line, len, dest_end);
+	struct wire_line parsed;
+	struct wire_value field;
+
+	if ((type && *type != 's') || !memmem(line, len, "\"member\"", strlen("\"member\"")) || wire_parse(&parsed, line, len) ||
+	    !wire_text_is(parsed.type, "status"))
+		return "*";
+	wire_line_body(WIRE_NAMES("member"), &parsed, &field);
+	return wire_string(&field, member, WIRE_NAME_BYTES_MAX) && !wire_name_wrong(member) ? member : "*";
+}
+
 const char *any_readdress(struct buf *copy, const char *line, size_t *len, struct wire_text dest)
 {
 	struct buf *b = message_blank(copy);
 	const char *end = line + *len, *rest = dest.p + dest.len;
+	char member[WIRE_NAME_BYTES_MAX + 1];
 	struct wire_line parsed;
 
 	if (dest.p > line && dest.p < end) {
 		buf_add(b, line, (size_t)(dest.p - line));
-		buf_putc(b, '*');
+		buf_puts(b, dest_in_group(line, *len, rest, member));
 		buf_add(b, rest, (size_t)(end + 1 - rest));
 	} else if (!message_parse(&parsed, line, *len)) {       /* dest had an escape */
-		message_compose(b, parsed.src, wire_text_of("*"), parsed.body);
+		message_compose(b, parsed.src, wire_text_of(dest_in_group(line, *len, NULL, member)), parsed.body);
 	}
 	*len = b->len - 1;
 	return b->at;

@@ -17,7 +17,7 @@ struct router_end *any_serving(struct router_end *);
 void any_examine_reply(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end);
 /*
  * Returns a copy of a line for a group, with the dest "*".  Any node accepts that, and so does a netfault that does not
- * know the group's name.
+ * know the group's name.  A status request can select a `member` of a remote group instead.
  */
 const char *any_readdress(struct buf *copy, const char *line, size_t *len, struct wire_text dest);
 

@@ -1,0 +1,165 @@
+#!/usr/bin/env bats
+# kv through a shard router: list, import, delete --prefix, status and health cover all groups, also while keys move.
+# bats file_tags=tool:kv,tool:hashring,tier:rest,sanitized-long
+# inputs: hashring kv netfault raft-node
+# shellcheck disable=SC2154  # setup.bash sets patience, and run sets stderr
+
+load ../lib/setup
+
+kv() { command kv -s unix:front -t "${patience}s" "$@" 3>&-; }
+
+serve() {
+	netfault --listen "unix:$1" "${@:2}" </dev/null 2>>log 3>&- &
+	servers+=($!)
+	eventually listening "$1"
+}
+
+teardown() {
+	kill "${servers[@]}"
+	cat log
+}
+
+# set_ring GROUPS: the previous ring stays in the file `old`.
+set_ring() {
+	cp ring old
+	hashring --update --state ring -n "$1"
+}
+
+# markers w|d GROUP: writes or deletes the markers of the slots on stdin.
+markers() { jq -c --arg op "$1" '[$op, ["slot", .]] + if $op == "w" then [true] else [] end' | kv --to "$2" import --operations; }
+
+# start_groups [SLOTS] [NODES-OF-A]: the groups a and b share the slots, and meta is empty.
+start_groups() {
+	local group
+	serve a -n "${2:-1}" -- raft-node --volatile
+	for group in b meta; do serve $group -n 1 -- raft-node --volatile; done
+	hashring --update --state ring -a slots --capacity "${1:-16}" -n a,b
+	serve front -n 1 --group={a=unix:a,b=unix:b,meta=unix:meta} -- hashring --state ring --reload --requests --needs --hash-tag
+	for group in a b; do hashring --slots --state ring --only $group | markers w $group; done
+}
+
+pairs() { seq -f '["k%05.0f","a value of some length, so that a listing has many pages"]' "$1"; }
+
+# A move of all keys of b to a, up to the deletion of the originals.
+begin_move() {
+	set_ring a
+	hashring --slots --state old --only b | markers d b
+	kv --to b list --json k | kv --to a import
+}
+
+finish_move() { hashring --slots --state old --only b | markers w a; }
+
+@test "import, list and delete give the results of one group, also with more slots than a request can name" {
+	start_groups 2500
+	{
+		pairs 3000
+		printf '%s\n' '[10,1]' '[9,[1, 2]]' '["",0]' '["a b","x\ty"]' '["a",1]' '["\u00fc",null]' '["{t}1",1]'
+		printf '["long","%0300000d"]\n' 1
+		seq -f '["k00001",%.0f]' 2500
+	} >input
+	kv import input
+	kv --to meta import input
+	for arguments in 'list --json' list 'list k001' 'list none' 'delete --prefix k01' list 'delete --all' list; do
+		read -ra words <<<"$arguments"
+		kv --to meta "${words[@]}" >expected
+		kv "${words[@]}" >merged
+		cmp expected merged
+	done
+	kv put markers remain
+}
+
+@test "a listing that a move overtakes has each key once" {
+	start_groups
+	pairs 30000 | tee input | kv import
+	set -o pipefail
+	kv list --json | {
+		read -r first
+		echo "$first"
+		{ begin_move && finish_move && kv --to b delete --prefix k; } </dev/null
+		cat
+	} | cmp - input
+}
+
+@test "during a move, list and health fail with the reason, and afterwards they ignore the old copies" {
+	start_groups
+	pairs 100 | tee input | kv import
+	begin_move
+	reports_move() { run "-$1" --separate-stderr kv -t 1s "$2" && [[ $output$stderr == *"group 'a' does not serve all its keys"* ]]; }
+	eventually reports_move 4 list
+	assert_output ''
+	eventually reports_move 1 health
+	finish_move
+	kv list --json | cmp - input
+	kv health
+}
+
+@test "a key outside its group's slots is not listed" {
+	start_groups
+	pairs 20 | kv import
+	seq -f '["k%05.0f","a copy"]' 40 | hashring --state ring --json-key 0 --only a | kv --to b import
+	kv list --json | cmp - <(pairs 20)
+}
+
+@test "an import that waits for a move splits its keys again, and applies each operation once" {
+	start_groups
+	begin_move
+	seq -f '["add","k%05.0f",1]' 3000 >operations
+	applied=$(kv --to a status | jq .last_applied)
+	kv import --operations operations &
+	importer=$!
+	has_requests() { (($(kv --to a status | jq .last_applied) > applied + 1)); }
+	eventually has_requests
+	mv old ring
+	hashring --slots --state ring --only b | markers w b
+	wait $importer
+	kv list --json | cmp - <(seq -f '["k%05.0f",1]' 3000)
+}
+
+@test "import names the first line that cannot be routed, and stores exactly the lines before it" {
+	start_groups
+	printf '%s\n' "$(pairs 50)" '[1.5,1]' '["z",1]' >input
+	run -1 kv import input
+	assert_output "kv: input: all lines up to 50 are stored
+kv: input: no line from 51 on is stored: only keys that are strings or whole numbers can be routed; store others with kv --to GROUP"
+	kv list --json | cmp - <(pairs 50)
+}
+
+@test "what stays refused stores nothing, and names the command that works" {
+	start_groups
+	pairs 50 >input
+	run -1 kv import --if '["missing","x"]' input
+	assert_line --partial "'kv --to GROUP import'"
+	refute_output --partial 'are stored'
+	{ sed 's/^./["w",/' input && echo '["is","x",1]'; } >operations
+	run -1 kv import --operations operations
+	assert_output --regexp '^kv: operations: no line from 1 on is stored: .*kv txn'
+	assert_equal "$(kv list)" ''
+	for command in watch snapshot; do
+		run -2 kv $command
+		assert_output --partial "'kv --to GROUP $command'"
+	done
+}
+
+@test "status and health cover each member of each group, and fail with any group" {
+	start_groups 16 3
+	eventually run -0 kv status
+	assert_equal "$(jq -r '"\(.group)/\(.id)"' <<<"$output" | xargs)" 'a/n1 a/n2 a/n3 b/n1 meta/n1'
+	command kv -s unix:a -t "${patience}s" net crash n2
+	run -4 kv status
+	assert_line '{"group":"a","id":"n2","error":"no answer within 1s"}'
+	run -0 kv health
+	assert_line --index 0 'healthy: all groups serve their keys'
+	assert_line --regexp '^group a: healthy: .*down: .*n2'
+	command kv -s unix:b -t "${patience}s" net crash n1
+	eventually run -1 kv -t 1s health --json
+	assert_equal "$(jq -c '[.healthy, .groups.b.healthy]' <<<"$output")" '[false,false]'
+	run -4 kv -t 1s list
+}
+
+@test "a router without slots covers the groups of its own netfault" {
+	serve front -n ring='hashring -n a,b --requests' --group a=2 --group b=1 -- raft-node --volatile
+	pairs 2000 | tee input | kv import
+	kv list --json | cmp - input
+	eventually run -0 kv status
+	assert_equal "$(jq -r .id <<<"$output" | xargs)" 'a.1 a.2 b.1'
+}
