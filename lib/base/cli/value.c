@@ -102,7 +102,8 @@ void value_write(struct buf *b, const struct wire_value *value, bool json, bool 
 			return;
 		}
 	}
-	if (one_line)
+	/* As JSON, a string is one line already. */
+	if (one_line && value->kind != WIRE_STRING)
 		len = json_line(text, len, out);
 	else
 		memcpy(out, text, len);

@@ -211,9 +211,6 @@ size_t json_escape(const char *s, size_t len, char *out)
 /* A string has no control character as it is: each stands between tokens. */
 static bool is_line(const char *json, size_t len)
 {
-	/* A valid string has no control characters. */
-	if (len && json[0] == '"' && json[len - 1] == '"')
-		return true;
 	for (size_t i = 0; i < len; i++)
 		if ((unsigned char)json[i] < ' ')
 			return false;
