@@ -82,6 +82,31 @@ log_is_below_mib() { (($(kv status | jq -e .log_bytes) < $1 << 20)); }
 	assert_equal "$(kv status | jq .counters.snapshots)" 1
 }
 
+@test "the log from before a restart counts towards the next snapshot" {
+	start_store
+	add_mib 30
+	stop_store
+	start_store
+	kv put replayed yes
+	refute has_begun_snapshot
+	write $((16 * 24)) 1
+	eventually has_snapshot
+}
+
+@test "a node that starts with a log of twice the state drops the part before its snapshot" {
+	start_store --snapshot-every 1G
+	add_mib 17
+	write $((16 * 20)) 1
+	stop_store
+	start_store --snapshot-every 600
+	kvload -s unix:net --timeout "${patience}s" --mix write --ops 20
+	eventually has_snapshot
+	stop_store
+	start_store
+	kv put replayed yes
+	eventually log_is_below_mib 34
+}
+
 @test "deletes end the postponement" {
 	start_store
 	add_mib 24

@@ -33,6 +33,8 @@ struct snapshots {
 	struct taking *taking;
 	uint64_t log_bytes;             /* storage_total_bytes when the newest snapshot began */
 	uint64_t overlap_bytes;         /* bytes that were appended to the log while it was written */
+	bool left_long_log;             /* it began with many unapplied entries, which the log's growth since then omits */
+	uint64_t loaded_index;          /* of the log's last entry at the node's start */
 	uint64_t requested;             /* a request waits for a snapshot that includes this index */
 	uint64_t hurried_index;         /* of apply_hurry_snapshot, until that snapshot begins; else 0 */
 	uint64_t hurried_ns;

@@ -109,6 +109,9 @@ static bool old_log_is_too_large(const struct apply *a)
 {
 	const struct snapshots *s = &a->snapshots;
 
+	/* The store drops no segment before this process's first flush, and there would be no second attempt. */
+	if (!storage_records_durable(a->storage))
+		return false;
 	return a->env->options->postpones_snapshots && s->previous < s->index && s->bytes > PREVIOUS_KEPT_BYTES &&
 	       store_log_bytes(storage_store(a->storage)) >= 2 * later(s->bytes, a->env->options->snapshot_bytes);
 }
