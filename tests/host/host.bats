@@ -182,6 +182,7 @@ nothing_runs() { ! running; }
 	faultline-certs client alice
 	echo 'node paxos-node' >>cluster/hosts/n1/host
 	run faultline-certs host n1=10.0.0.1
+	assert_output --partial "needs the other hosts' 'allow' lines"
 	assert_equal "$(grep scp <<<"$output")" '    scp -r cluster/hosts/n1/certs root@10.0.0.1:/etc/faultline/'
 	run faultline-certs client alice
 	assert_line --partial 'copy cluster/clients/alice/certs over alice/certs'
