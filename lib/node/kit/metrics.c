@@ -66,6 +66,7 @@ static const struct help helps[] = {
 	{ "log_bytes", "Size of the records in the log." },
 	{ "disk_free_bytes", "Free space on the file system of the node's directory." },
 	{ "disk_needed_bytes", "Free space that the node needs for its next snapshot, with a margin." },
+	{ "disk_advised_bytes", "Free space with which the volume has room for three times the state." },
 	{ "rights_checksum", "Checksum of the allow lines of this host; absent without such lines." },
 	{ "disk_low", "1 if the node has too little disk space for its state to grow; otherwise 0." },
 	{ "memory_used_bytes", "Memory that the state needs, with its reserve for peaks. Growth is refused at the budget." },

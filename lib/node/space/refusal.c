@@ -96,6 +96,16 @@ static int64_t shown_needed_bytes(const struct space *s)
 	return s->measured.needed + s->measured.rewrite + s->measured.margin;
 }
 
+/* With this much free space, the volume holds three times the state, however that is divided between snapshot and log. */
+static int64_t advised_bytes(const struct space *s)
+{
+	int64_t bytes = shown_needed_bytes(s) + s->measured.margin - s->measured.freeable;
+
+	if (!apply_snapshot_status(s->apply).unsupported)
+		bytes += (int64_t)apply_state_bytes(s->apply);
+	return MAX(bytes, 0);
+}
+
 static bool is_low_on_memory(const struct space *s)
 {
 	return s->memory.is_low || (s->low && space_memory_is_scarcer(s));
@@ -150,5 +160,6 @@ void space_put_status(struct space *s, json_t *status)
 		return;
 	json_object_set_new(status, "disk_free_bytes", json_integer(shown_free_bytes(s)));
 	json_object_set_new(status, "disk_needed_bytes", json_integer(shown_needed_bytes(s)));
+	json_object_set_new(status, "disk_advised_bytes", json_integer(advised_bytes(s)));
 	json_object_set_new(status, "disk_low", json_boolean(is_low_on_disk(s) || refuses_for_disk));
 }

@@ -81,6 +81,22 @@ static void the_writes_of_the_batch_count_against_the_room(void **state)
 	assert_int_equal(space_admit(node.space, (struct space_batch){ 1, PLENTY }, short_write), SPACE_WAIT);
 }
 
+static void the_advised_space_is_twice_the_state_if_the_log_has_only_live_data(void **state)
+{
+	json_t *status = json_object();
+
+	(void)state;
+	start("n1");
+	for (int i = 0; i < 64; i++)
+		commit(append_entry(json_text("{'type':'write','key':'%d','value':'%*s'}", i, MARGIN / 32, "")));
+	settle();
+	set_free(PLENTY);
+	space_put_status(node.space, status);
+	/* The state has the size of two margins, and the advice includes two more. */
+	assert_in_range(json_integer_value(json_object_get(status, "disk_advised_bytes")), 6 * MARGIN - MARGIN / 4, 6 * MARGIN + MARGIN / 4);
+	json_decref(status);
+}
+
 static void a_write_waits_while_a_snapshot_frees_the_log(void **state)
 {
 	(void)state;
@@ -449,6 +465,7 @@ int main(void)
 		NODE_TEST(a_disk_with_plenty_of_room_accepts_writes_without_a_closer_look),
 		NODE_TEST(a_volatile_store_has_unlimited_room_and_reports_none),
 		NODE_TEST(the_writes_of_the_batch_count_against_the_room),
+		NODE_TEST(the_advised_space_is_twice_the_state_if_the_log_has_only_live_data),
 		NODE_TEST(a_write_waits_while_a_snapshot_frees_the_log),
 		NODE_TEST(the_old_log_is_kept_for_a_hung_follower_for_one_election_timeout),
 		NODE_TEST(a_waiting_write_is_refused_if_nothing_can_be_freed),
