@@ -163,3 +163,11 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	eventually run -0 kv status
 	assert_equal "$(jq -r .id <<<"$output" | xargs)" 'a.1 a.2 b.1'
 }
+
+@test "lines for any node and for the only group arrive once and in order" {
+	serve a -n 1 -- raft-node --volatile
+	serve front --group a=unix:a --drain "${patience}s"
+	kv put k 1
+	printf '{"src":"c","dest":"%s","body":{"type":"status","msg_id":%d}}\n' '*' 1 a 2 '*' 3 >requests
+	assert_equal "$(socat -t "$patience" - UNIX-CONNECT:front <requests | jq .body.in_reply_to | xargs)" '1 2 3'
+}

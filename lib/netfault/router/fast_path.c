@@ -40,7 +40,7 @@ static struct router_end *resolve_dest(struct router *r, struct router_end *from
 	struct router_end *to = ends_find(&r->ends, dest);
 	const char *who;
 
-	if (!to || to != batch->to || !to->up)
+	if (!to || to != batch->to || !to->up || to->is_group)
 		flush_batch(r, from, batch, line);
 	last->group = to && to->is_group ? to : NULL;
 	if (last->group)
