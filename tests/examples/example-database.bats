@@ -149,7 +149,7 @@ $second"
 }
 
 @test "what a ring cannot do is refused with the way to do it" {
-	run -2 kv -s "$front" list
+	run -2 kv -s "$front" watch x
 	assert_output --partial '--to'
 	run -1 kv -s "$front" txn '["absent","nothing",1]'
 	assert_output --partial 'use "missing"'
@@ -194,7 +194,7 @@ $second"
 
 @test "wrong words and names are refused with status 2, and nothing is touched" {
 	cd "$BATS_TEST_TMPDIR"
-	DIR=/dev/null/x run -1 faultline database start
+	DIR=/dev/null/x run -2 faultline database start
 	assert_equal "$(ls)" ''
 	DIR=$(printf 'x%.0s' {1..100}) run -2 faultline database start
 	assert_output --partial 'as DIR: the path of a socket has at most 107 bytes'
@@ -214,8 +214,8 @@ $second"
 	run -2 faultline database front "unix:$long/$long"
 	assert_output --partial 'at most 107 bytes'
 	run -4 faultline database front tcp:256.1.1.1:7000
-	run -4 faultline database front nowhere
-	assert_output "database: netfault: --listen 'nowhere': must be unix:PATH or tcp:HOST:PORT"
+	run -2 faultline database front nowhere
+	assert_output "database: cannot listen at 'nowhere': expected unix:PATH or tcp:HOST:PORT"
 	DIR=$PWD/empty run -4 faultline database list
 	assert_output "database: the group 'meta' is not running: run 'faultline database start'"
 }

@@ -29,18 +29,18 @@ load filestore.bash
 
 @test "what cannot be stored or read is refused, and changes nothing" {
 	mkdir -p here
-	(cd here && DIR=/dev/null/x run -1 filestore start)
+	(cd here && DIR=/dev/null/x run -2 filestore start)
 	assert_equal "$(ls here)" ''
 	DIR=$PWD/here run -4 filestore list
 	assert_output "filestore: the nodes are not running: start them with 'filestore start'"
-	run -4 filestore put nothing
-	assert_output --partial 'nothing: No such file'
-	run -4 filestore put /usr
+	run -1 filestore put nothing
+	assert_output --partial "'nothing': No such file"
+	run -2 filestore put /usr
 	assert_output --partial 'Is a directory'
 	run -2 filestore put big $'caf\xe9'
-	assert_output --regexp '^kv: '
+	assert_output --regexp '^filestore: invalid file name'
 	run -1 filestore get nothing
-	assert_output --partial file/nothing
+	assert_output "filestore: cannot get 'nothing': no such file in the store"
 	run -1 filestore delete nothing
 	run -1 filestore add nothing east
 	run -2 filestore add big 'a zone'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# faultline sql: SQLite, replicated (faultline-examples(7)).
+# faultline sql: SQLite, replicated (faultline-sql(7)).
 # bats file_tags=tool:faultline,tier:peers
 # inputs: faultline kv netfault raft-node build/share/faultline/examples
 
@@ -62,7 +62,7 @@ Bo\'b;\n.shell touch shell\t7.5\tb\'AB\'
 	assert_output 'sql: no such column: nope'
 	assert_equal "$(sql 'SELECT nope' 2>/dev/null)" ''
 	assert_equal "$(sql $'-- a note\nSELECT 1')" 1
-	run sql stop person
+	run sql 'stop person'
 	assert_failure 1
 	assert_output 'sql: near "stop": syntax error'
 }

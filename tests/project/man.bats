@@ -2,6 +2,7 @@
 # The manual says the truth: what its examples print is what the tools print.
 # bats file_tags=tool:project,tier:rest,unsanitized,slow
 # inputs: man build/bin build/share tests/tools/man-examples
+# shellcheck disable=SC1111,SC2016,SC2030,SC2031 # quoted text belongs to pages, and setup sets page for each test
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -20,8 +21,8 @@ write_page() {
 }
 
 @test "every example of every page prints what its page says" {
-	# tests/project/man-peers.bats runs the page that needs memcached.
-	mapfile -t pages < <(find "$top"/man/man[157] -type f ! -name faultline-examples.7 | sort)
+	# tests/project/man-peers.bats runs the pages of the example systems, which need other programs.
+	mapfile -t pages < <(find "$top"/man/man[157] -type f | grep -vE '/faultline-(cache|database|filestore|sql)\.7$' | sort)
 	set -- "${pages[@]}"
 	[ $# -ge 5 ] || fail "no pages"
 	run "$examples" "$@"

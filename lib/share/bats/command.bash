@@ -37,6 +37,9 @@ faultline_help() {
 	  faultline filestore    a file store that keeps three copies of each file
 	  faultline sql          replicated SQLite
 
+	Each has the commands start, servers, crash, restart and stop, and a manual page
+	such as faultline-cache(7).
+
 	Recipes that test real servers under faults, with the argument safe or unsafe:
 
 	  faultline hosts-redis | hosts-sentinel | hosts-etcd | hosts-postgres
