@@ -19,7 +19,7 @@ enum option {
 	OPT_TOTAL, OPT_WARN_SIZE, OPT_JSON_KEY, OPT_LINE_MAX, OPT_JSON, OPT_JSON_SET, OPT_NULL, OPT_ONLY, OPT_SPLIT,
 	OPT_STATS, OPT_DIFF, OPT_SUMMARY, OPT_EXPLAIN, OPT_DRAW, OPT_LIKE, OPT_SECTION, OPT_REPLICATION,
 	OPT_RELOAD, OPT_HASH_TAG, OPT_ELSE, OPT_REQUESTS, OPT_NEEDS, OPT_TOP, OPT_SLOTS, OPT_LINES, OPT_ONLY_OLD,
-	OPT_SPLIT_OLD, OPT_CSV, OPT_IDENTIFY, OPT_END,
+	OPT_SPLIT_OLD, OPT_CSV, OPT_IDENTIFY, OPT_KEY_ENCODING, OPT_END,
 };
 
 enum { BOUND_MILLIONTHS_MAX = 1000 * 1000000 };
@@ -40,7 +40,7 @@ static const struct opt options[] = {
 	  "envoy-maglev, redis or cassandra", OPT_CHOICE, layouts, NULL },
 	{ OPT_SECTION, "section", "NAME", "with --like: select an upstream, backend, pool or cluster", OPT_TEXT, NULL, NULL },
 	{ OPT_REPLICATION, "replication", "MAP", "with cassandra: set the replicas per data centre, as dc1:3", OPT_LIST, NULL, NULL },
-	{ OPT_POINTS, "points", "V", "with ring: set the points per unit of weight (2048)", OPT_TEXT, NULL, NULL },
+	{ OPT_POINTS, "points", "V", "with ring: set the virtual nodes per unit of weight (2048)", OPT_TEXT, NULL, NULL },
 	{ OPT_TABLE, "table", "N", "with maglev, envoy-maglev: set the table size, a prime (65537)", OPT_TEXT, NULL, NULL },
 	{ OPT_KEY_FILE, "key-file", "FILE", "key the hash with the secret in FILE (16 to 4096 bytes)", OPT_FILE, NULL, NULL },
 	{ 'r', "replicas", "R", "print R owners per key, from distinct zones (1)", OPT_TEXT, NULL, NULL },
@@ -52,6 +52,7 @@ static const struct opt options[] = {
 	{ 'd', "delimiter", "C", "separate fields by the byte C (TAB; with --csv, a comma)", OPT_TEXT, NULL, NULL },
 	{ OPT_CSV, "csv", NULL, "parse fields as CSV (RFC 4180), which may be quoted", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON_KEY, "json-key", "PATH", "use the value at PATH of each JSON line as the key, as user.id", OPT_TEXT, NULL, NULL },
+	{ OPT_KEY_ENCODING, "key-encoding", "NAME", "decode binary keys before hashing them", OPT_CHOICE, "hex base64", NULL },
 	{ OPT_HASH_TAG, "hash-tag", NULL, "hash only the {...} part of a key that has one", OPT_TEXT, NULL, NULL },
 	{ OPT_ELSE, "else", "NODE", "assign lines without a key to NODE", OPT_TEXT, NULL, NULL },
 	{ OPT_REQUESTS, "requests", NULL, "route faultline requests to the owner of their keys", OPT_TEXT, NULL, NULL },
@@ -87,11 +88,15 @@ static const struct opt_guess guesses[] = {
 	  "print several owners per key with --replicas, as in: hashring -n a,b,c --replicas 2 alice" },
 	{ "--weight --weights", "append the weight to the node's name, as in: hashring -n a,b=2,c alice" },
 	{ "--keys --lookup --get --find", "pass the keys as operands or on standard input, as in: hashring -n a,b,c alice bob" },
+	{ "--hex --base64 --binary --encoding --decode --key-format",
+	  "decode binary keys with --key-encoding, as in: hashring -n a,b,c --key-encoding hex 00ff" },
 	{ "--balance --distribution", "report the balance with --stats, as in: seq 1000 | hashring -n a,b,c --stats" },
 	{ 0 },
 };
 
-static const struct opt_abbreviation abbreviations[] = { { "c", "capacity" }, { 0 } };
+static const struct opt_abbreviation abbreviations[] = {
+	{ "c", "capacity" }, { "k", "key-file" }, { "ke", "key-file" }, { "key", "key-file" }, { "key-", "key-file" }, { 0 },
+};
 
 static const struct opt_tool tool = {
 	.name = "hashring",
@@ -153,6 +158,13 @@ static char delimiter(const struct opt_state *o)
 	return *o->argument;
 }
 
+static enum encoding key_encoding(const struct opt_state *o)
+{
+	static const char *const names[] = { "hex", "base64", NULL };
+
+	return opt_choice(o, "encoding", o->argument, names) == 0 ? ENCODING_HEX : ENCODING_BASE64;
+}
+
 static const struct json_path *json_path(const struct opt_state *o, struct json_path *path)
 {
 	json_path_release(path);
@@ -187,6 +199,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	case 'd': j->keys.separator = delimiter(o); break;
 	case OPT_CSV: j->keys.csv = true; break;
 	case OPT_JSON_KEY: j->keys.path = json_path(o, &j->key_path); break;
+	case OPT_KEY_ENCODING: j->keys.encoding = key_encoding(o); break;
 	case OPT_LINE_MAX: j->line_bytes_max = opt_size(o, 1, FLOW_LINE_BYTES_MAX); break;
 	case OPT_JSON: j->json = true; break;
 	case OPT_JSON_SET: j->keys.set = json_path(o, &j->set_path); break;
@@ -236,6 +249,7 @@ static const struct { int option, others[20]; } exclusive[] = {
 	{ OPT_JSON_SET, { OPT_JSON } },
 	{ OPT_JSON_KEY, { 'k', OPT_CSV } },
 	{ OPT_TOP, { OPT_BOUND } },
+	{ OPT_KEY_ENCODING, { OPT_SLOTS, OPT_REQUESTS } },
 	{ OPT_ELSE, { OPT_DIFF, OPT_SLOTS, OPT_TOP, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE } },
 	/* Slots are the keys then. */
 	{ OPT_SLOTS, { OPT_JSON_KEY, 'k', OPT_JSON, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE, OPT_BOUND, OPT_TOP, 'r', OPT_LINES } },
@@ -259,6 +273,7 @@ static void check_identify(const bool *given)
 	static const bool allowed[OPT_END] = {
 		[OPT_IDENTIFY] = true, ['n'] = true, ['f'] = true, [OPT_JSON] = true, ['0'] = true, [OPT_NULL] = true,
 		[OPT_HASH_TAG] = true, [OPT_KEY_FILE] = true, [OPT_POINTS] = true, [OPT_LINE_MAX] = true,
+		[OPT_KEY_ENCODING] = true,
 	};
 
 	for (int id = 0; id < OPT_END && given[OPT_IDENTIFY]; id++)

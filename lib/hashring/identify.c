@@ -18,7 +18,8 @@ struct identify {
 	struct state input;                     /* the nodes, and the numbering if they are from a state file */
 	struct evidence evidence;
 	struct owners owners;
-	bool hash_tag;
+	struct keys_conf keys;
+	struct buf decoded;                     /* the keys of one batch */
 	uint64_t line;                          /* the latest that was read */
 	bool port_reported;
 	struct numbering unknown;               /* the hashes of the unknown owners that were reported */
@@ -130,10 +131,12 @@ static size_t observe(void *self, struct flow_work *work, const struct ring_key 
 		flow_fail(work, EXIT_DATA, "the input is UTF-16: convert it to UTF-8");
 		return 0;
 	}
+	encoding_reserve(id->keys.encoding, &id->decoded, record, n);
 	for (size_t i = 0; i < n; i++) {
 		const size_t mark = mark_utf8(record[i].p, record[i].len);      /* of each file that was concatenated */
 		const struct wire_text line = { (const char *)record[i].p + mark, record[i].len - mark };
 		struct wire_text owner;
+		const char *error;
 
 		id->line++;
 		if (!trimmed(line).len)
@@ -142,8 +145,11 @@ static size_t observe(void *self, struct flow_work *work, const struct ring_key 
 			flow_fail(work, EXIT_DATA, "the line has no owner: --identify reads a key, a tab and the key's owner");
 			return i;
 		}
-		if (id->hash_tag)
-			key[keys] = keys_tag(key[keys]);
+		error = keys_hashed(&id->keys, &id->decoded, &key[keys]);
+		if (error) {
+			flow_fail(work, EXIT_DATA, "%s", error);
+			return i;
+		}
 		observed[keys] = find_owner(id, owner);
 		if (observed[keys] != RING_NONE)
 			sample_add(&e->sample, key[keys], observed[keys], id->line);
@@ -165,6 +171,7 @@ static void identify_free(struct identify *id)
 	}
 	free(id->evidence.score);
 	sample_release(&id->evidence.sample);
+	buf_release(&id->decoded);
 	owners_release(&id->owners);
 	memory_release(&id->memory);
 	state_release(&id->input);
@@ -189,7 +196,7 @@ enum exit_status identify_run(const struct job *j)
 	struct flow_input input;
 	bool identified;
 
-	id->hash_tag = j->hash_tag;
+	id->keys = (struct keys_conf){ .encoding = j->keys.encoding, .tag = j->hash_tag };
 	/* The limit on nodes is that of the default ring.  With more --points, only that layout is skipped. */
 	fleet.ring.points = 0;
 	id->input.nodes.limit_of = "--identify";

@@ -133,8 +133,10 @@ static void run(const struct job *j, struct route *route, const struct flow_sink
 }
 
 /* Said once, where there cannot be as many owners, or as many zones, as were asked for. */
-static void warn_replicas(const struct nodes *nodes, uint32_t replicas)
+static void warn_replicas(const struct fleet *fl, uint32_t replicas)
 {
+	const struct nodes *nodes = &fl->state.nodes;
+	const uint32_t most = ring_owners_max(fl->ring);
 	uint8_t *seen = must_calloc(RING_ZONES_MAX + 1, 1);
 	uint32_t live = 0, zones = 0;
 
@@ -146,7 +148,10 @@ static void warn_replicas(const struct nodes *nodes, uint32_t replicas)
 		seen[nodes->at[i].zone] = 1;
 	}
 	free(seen);
-	if (replicas > live)
+	if (replicas > most && most < live)
+		warn("%u replicas requested, but each key gets only %u: carbon stores one replica per host; "
+		     "for DIVERSE_REPLICAS = False, give each node its own zone", replicas, most);
+	else if (replicas > live)
 		warn("%u replicas requested, but each key gets only %u: there are no more nodes with weight", replicas, live);
 	else if (replicas > zones && nodes->zones)
 		warn("%u replicas in %u zones: some replicas of each key share a zone", replicas, zones);
@@ -328,7 +333,7 @@ static uint64_t run_diff(const struct job *j)
 		draw(&is, &was, kept);
 	} else {
 		if (j->replicas > 1)
-			warn_replicas(&is.state.nodes, j->replicas);
+			warn_replicas(&is, j->replicas);
 		was_route = job_route(j, &was);
 		is_route = job_route(j, &is);
 		excess = run_plan(j, &was_route, &is_route, kept);
@@ -350,7 +355,7 @@ static void run_one(const struct job *j)
 		job_need_slots("--slots", &fl);
 	route = job_route(j, &fl);
 	if (j->replicas > 1)
-		warn_replicas(route.nodes, j->replicas);
+		warn_replicas(&fl, j->replicas);
 	if (j->draw) {
 		draw(&fl, NULL, NULL);
 	} else if (j->explain) {

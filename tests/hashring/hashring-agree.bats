@@ -23,7 +23,7 @@ draw_nodes() {
 	local i count=$((2 + RANDOM % 40)) weight=1
 	for ((i = 0; i < count; i++)); do
 		case $1 in
-		couchbase | redis | cassandra | mcrouter | pymemcache | rendezvous-hash | kafka | librdkafka) ;;
+		couchbase | redis | cassandra | mcrouter | pymemcache | rendezvous-hash | kafka | librdkafka | sarama | *_ch) ;;
 		*) weight=$((1 + RANDOM % 3)) ;;
 		esac
 		echo "10.$((RANDOM % 256)).$((RANDOM % 256)).$i:$((11211 + RANDOM % 2)) $weight"

@@ -226,7 +226,7 @@ summary_of_diff() {
 	seq -f user:%g 20000 >keys
 	for algorithm in $(algorithms); do
 		case $algorithm in
-		couchbase | redis | cassandra | mcrouter | pymemcache | rendezvous-hash | kafka | librdkafka) nodes=$(fleet 10) ;;
+		couchbase | redis | cassandra | mcrouter | pymemcache | rendezvous-hash | kafka | librdkafka | sarama | *_ch) nodes=$(fleet 10) ;;
 		*) nodes=$(fleet 10),10.0.0.11:11211=0,10.0.0.12:11211=3 ;;
 		esac
 		by "$algorithm" -n "$nodes" <keys | cut -f2 | sort -u >used

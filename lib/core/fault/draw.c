@@ -64,5 +64,7 @@ uint64_t fault_below_of(uint64_t bits, uint64_t bound)
 
 uint64_t fault_below(struct fault_stream s, uint64_t n, uint64_t bound)
 {
+	if (!bound)
+		return 0;
 	return fault_below_of(fault_bits(s, n), bound);
 }

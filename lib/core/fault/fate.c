@@ -78,11 +78,21 @@ static uint64_t bounded(double ns)
 	return ns <= 0 ? 0 : ns < (double)FAULT_DELAY_NS_MAX ? (uint64_t)ns : FAULT_DELAY_NS_MAX;
 }
 
+static bool is_distribution(const struct fault_delay *d)
+{
+	return (unsigned)d->distribution < FAULT_PARETO || (d->distribution == FAULT_PARETO && d->shape > 0);
+}
+
+const char *fault_settings_wrong(const struct fault_settings *s)
+{
+	return s->set & FAULT_SET_DELAY && !is_distribution(&s->delay) ? "the delay has an invalid distribution or shape" : NULL;
+}
+
 static uint64_t delay(struct fault_link *l, bool second, const struct fault_delay *d)
 {
 	double u, a = (double)d->a_ns, b = (double)d->b_ns;
 
-	if (d->distribution == FAULT_CONSTANT)
+	if (d->distribution == FAULT_CONSTANT || !is_distribution(d))
 		return d->a_ns;
 	u = correlated(l, second, DELAY, d->correlation,
 		       fault_bits(l->stream[second ? SECOND_DELAY : DELAY], l->messages));
@@ -161,6 +171,5 @@ const char *fault_why_text(enum fault_why why)
 {
 	static const char *const text[] = { NULL, "loss", "burst", "rate", "partition" };
 
-	assert(why < FAULT_WHYS);
-	return text[why];
+	return (unsigned)why < FAULT_WHYS ? text[why] : NULL;
 }

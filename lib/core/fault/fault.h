@@ -38,7 +38,7 @@ struct fault_stream { uint64_t key; };
 /* Names need no NUL; "" where the purpose has no link. */
 struct fault_stream fault_stream(uint64_t seed, const char *purpose, const char *from, size_t from_len,
 				 const char *to, size_t to_len);
-/* Draw n: 64 bits; evenly in [0, 1); evenly in 0 .. bound - 1 (bound > 0). */
+/* Draw n: 64 bits; evenly in [0, 1); evenly in 0 .. bound - 1 (0 if bound is 0). */
 uint64_t fault_bits(struct fault_stream, uint64_t n);
 double fault_unit(struct fault_stream, uint64_t n);
 uint64_t fault_below(struct fault_stream, uint64_t n, uint64_t bound);
@@ -293,7 +293,7 @@ struct fault_net;
 
 /*
  * NULL where there is no memory (*why is NULL), or an order names what is no node or asks for what cannot be: then *bad is
- * its index and *why one clause, valid until the next such failure.
+ * its index and *why one clause, valid until the next such failure.  If another option is invalid, *bad is order_count.
  */
 struct fault_net *fault_net_new(const struct fault_options *, size_t *bad, const char **why);
 void fault_net_free(struct fault_net *);
@@ -314,14 +314,14 @@ uint64_t fault_net_deadline(const struct fault_net *);
  * was there before.  Draws of links do not move; what is drawn over all nodes is from then on drawn over those that there are.
  * The nemesis does what it could do at the beginning.  Indexes of nodes that came after one that goes are one less then.
  *
- * The new node's index; -1: there are nodes_max.  The name is nobody's so far, and kept until the node is removed.
+ * The new node's index; -1: there are nodes_max, or a node has the name.  The name is kept until the node is removed.
  */
 int fault_net_add(struct fault_net *, const char *name);
 /* The same for a server, which precedes the remote nodes.  The servers must be the last local nodes. */
 int fault_net_add_server(struct fault_net *, const char *name);
 /*
  * Removes a remote node or a server.  Faults stop naming a server, and end if that empties a group or a side of their
- * link.  The next fault_out reports those ends.
+ * link.  The next fault_out reports those ends.  Any other index, such as -1, is ignored.
  */
 void fault_net_remove(struct fault_net *, int node);
 

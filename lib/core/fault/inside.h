@@ -147,6 +147,8 @@ static inline void fault_set_bit(uint64_t *row, size_t i)
 
 /* --- names.c: the nodes that a text names --- */
 
+/* Returns NULL, or why no fate can be drawn from the settings. */
+const char *fault_settings_wrong(const struct fault_settings *);
 /* NULL, or what is wrong with the order, one clause. */
 const char *fault_check(struct fault_net *, const struct fault_order *);
 /*

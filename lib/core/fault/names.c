@@ -179,7 +179,7 @@ static const char *check_link(struct fault_net *net, const struct fault_order *o
 
 const char *fault_check(struct fault_net *net, const struct fault_order *o)
 {
-	const char *host = o->trigger.host;
+	const char *host = o->trigger.host, *wrong;
 
 	if (o->trigger.call && !net->options.disks)
 		return "a fault at a call needs --hosts";
@@ -187,7 +187,8 @@ const char *fault_check(struct fault_net *net, const struct fault_order *o)
 		return fault_clause(net->why, "host '", host, strlen(host), "' is not a node");
 	switch (o->kind) {
 	case FAULT_ORDER_LINK:
-		return check_link(net, o);
+		wrong = fault_settings_wrong(&o->settings);
+		return wrong ? wrong : check_link(net, o);
 	case FAULT_ORDER_PARTITION:
 		return check_partition(net, o);
 	case FAULT_ORDER_HEAL:

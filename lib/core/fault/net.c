@@ -111,15 +111,31 @@ static bool set_all_links(struct fault_net *net)
 	return f || !all.settings.set;
 }
 
+static const char *options_wrong(const struct fault_options *o)
+{
+	if (o->node_count > FAULT_NODES_MAX || o->nodes_max > FAULT_NODES_MAX)
+		return "there are more than 2112 nodes";
+	if (o->local_count > o->node_count)
+		return "there are more local nodes than nodes";
+	if (o->server_count && (o->server_first > o->node_count || o->server_count > o->node_count - o->server_first))
+		return "a server is not among the nodes";
+	if (o->clients_known_count >= UINT16_MAX - FAULT_NODES_MAX)
+		return "there are too many known clients";
+	return fault_settings_wrong(&o->settings);
+}
+
 struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad, const char **why)
 {
 	static char clause[FAULT_WHY_BYTES];    /* the net's own goes with it */
-	struct fault_net *net = calloc(1, sizeof *net);
+	struct fault_net *net;
 
-	assert(options->node_count <= FAULT_NODES_MAX && options->local_count <= options->node_count);
-	assert(options->nodes_max <= FAULT_NODES_MAX && options->clients_known_count < UINT16_MAX - FAULT_NODES_MAX);
 	*bad = 0;
-	*why = NULL;
+	*why = options_wrong(options);
+	if (*why) {
+		*bad = options->order_count;
+		return NULL;
+	}
+	net = calloc(1, sizeof *net);
 	if (!net)
 		return NULL;
 	net->options = *options;
@@ -284,8 +300,7 @@ int fault_net_add(struct fault_net *net, const char *name)
 {
 	size_t node = net->options.node_count;
 
-	assert(fault_net_node(net, name, strlen(name)) < 0);
-	if (node >= net->options.nodes_max)
+	if (node >= net->options.nodes_max || fault_net_node(net, name, strlen(name)) >= 0)
 		return -1;
 	net->name[node] = name;
 	net->options.node_count++;
@@ -323,9 +338,9 @@ void fault_net_remove(struct fault_net *net, int node)
 {
 	size_t i = (size_t)node, local = net->options.local_count;
 
-	assert(i < net->options.node_count);
+	if (i >= net->options.node_count || (i < local && i - net->options.server_first >= net->options.server_count))
+		return;
 	if (i < local) {
-		assert(i - net->options.server_first < net->options.server_count);
 		run_due(net, net->now_ns);      /* releases what has been reported */
 		fault_force_forget(net, net->name[i]);
 		for (int h = 0; h < FAULT_HOLDS; h++)

@@ -1,6 +1,7 @@
 /* lin: the ways to decide, one after the other. */
 #include "lib/core/lin/count.h"
 #include "lib/core/lin/prefix.h"
+#include "lib/core/lin/validate.h"
 
 #include <assert.h>
 
@@ -49,7 +50,7 @@ static struct lin *new_in(struct memory memory, const struct lin_op *ops, uint32
 	return l;
 }
 
-struct lin *lin_new(const struct lin_op *ops, uint32_t count, const struct lin_options *options)
+struct lin *lin_new_unchecked(const struct lin_op *ops, uint32_t count, const struct lin_options *options)
 {
 	return new_in((struct memory){ .max = options->memory_max }, ops, count, options);
 }

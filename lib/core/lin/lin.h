@@ -82,7 +82,10 @@ enum lin_state {
 
 struct lin;
 
-/* NULL if memory_max, or what there is, does not do to begin.  Operations are in any order. */
+/* Returns NULL, or why the history is malformed.  *bad is the index of an invalid operation, or else `count`. */
+const char *lin_ops_wrong(const struct lin_op *, uint32_t count, uint32_t *bad);
+
+/* NULL if the history is malformed, or if there is too little memory to begin.  Operations are in any order. */
 struct lin *lin_new(const struct lin_op *, uint32_t count, const struct lin_options *);
 void lin_free(struct lin *);
 

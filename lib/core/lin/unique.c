@@ -172,7 +172,7 @@ static enum lin_unique_state meet(struct lin_unique *u, struct lin_chain *c, con
 		c->returned = returned;
 		u->least = *l;
 	}
-	if (called > c->called) {
+	if (called > c->called || !c->called) {
 		c->called = called;
 		u->greatest = *l;
 	}
@@ -377,7 +377,8 @@ static enum lin_unique_state compare(struct lin_unique *u)
 		struct lin_chain *c = &u->chains[u->sorted[i]];
 
 		c->at = lasts(c) ? c->returned : c->called;
-		if (lasting && lasting->returned < c->called && c->returned < lasting->called)
+		/* The chain of the beginning precedes even a call at position 0. */
+		if (lasting && (lasting->first == LIN_NO_OP || lasting->returned < c->called) && c->returned < lasting->called)
 			return conflict(u, lasting, c);
 		if (lasts(c))
 			lasting = c;

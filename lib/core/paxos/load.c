@@ -38,16 +38,49 @@ static void config_chosen(struct paxos *px, uint64_t previous_epoch)
 
 void paxos_options_init(struct paxos_options *options, const char *id, const char *const *voters, uint32_t count)
 {
-	assert(count <= PAXOS_MEMBERS_MAX);
 	*options = (struct paxos_options){
 		.id = id, .initial.count = count, .roles = PAXOS_ALL_ROLES,
 		.election_min_ns = 150 * MS, .election_max_ns = 300 * MS, .heartbeat_ns = 50 * MS,
 		.window_bytes = 8 << 20, .window_messages = 256, .message_bytes = 256 << 10,
 	};
-	for (uint32_t i = 0; i < count; i++) {
+	for (uint32_t i = 0; i < count && i < PAXOS_MEMBERS_MAX; i++) {
 		paxos_name_set(options->initial.member[i].name, voters[i]);
 		options->initial.member[i].voter = true;
 	}
+}
+
+static bool grid_fits(const struct paxos_quorums *q)
+{
+	return q->rows == 0 || (q->columns > 0 && q->rows <= PAXOS_MEMBERS_MAX / q->columns);
+}
+
+static bool config_fits(const struct paxos_config *config)
+{
+	if (config->stated && (!grid_fits(&config->quorums) || !grid_fits(&config->quorums_before)))
+		return false;
+	return config->count <= PAXOS_MEMBERS_MAX;
+}
+
+const char *paxos_options_wrong(const struct paxos_options *options)
+{
+	const struct paxos_config *initial = &options->initial;
+
+	if (!options->id || !*options->id)
+		return "the server has no name";
+	if (options->election_min_ns == 0 || options->election_min_ns > options->election_max_ns)
+		return "the least election timeout is 0 or exceeds the greatest";
+	if (options->heartbeat_ns == 0)
+		return "the heartbeat interval is 0";
+	if (options->window_messages == 0)
+		return "the window allows no message";
+	if (!grid_fits(&options->quorums))
+		return "the grid has no columns or more than 64 names";
+	if (!config_fits(initial))
+		return "there are more than 64 members";
+	for (uint32_t i = 0; i < initial->count; i++)
+		if (paxos_config_find(initial, initial->member[i].name) != &initial->member[i])
+			return "a member is listed twice";
+	return NULL;
 }
 
 static void init_server(struct paxos_server *s, const struct paxos_options *options, uint64_t now_ns)
@@ -83,8 +116,11 @@ static void connect_parts(struct paxos *px)
 
 struct paxos *paxos_new(const struct paxos_options *options, uint64_t now_ns)
 {
-	struct paxos *px = calloc(1, sizeof(*px));
+	struct paxos *px;
 
+	if (paxos_options_wrong(options))
+		return NULL;
+	px = calloc(1, sizeof(*px));
 	assert(px);
 	init_server(&px->server, options, now_ns);
 	connect_parts(px);
@@ -115,10 +151,26 @@ static struct paxos_server *loading(struct paxos *px)
 	return &px->server;
 }
 
+/* Returns the condition.  If it is false, the error is recorded, unless an earlier one is. */
+static bool require(struct paxos *px, bool condition, const char *error)
+{
+	if (!condition && !px->load_error)
+		px->load_error = error;
+	return condition;
+}
+
+const char *paxos_load_error(const struct paxos *px)
+{
+	return px->load_error;
+}
+
 void paxos_load_snapshot(struct paxos *px, const struct paxos_snapshot *snapshot, const struct paxos_config *config)
 {
 	struct paxos_server *s = loading(px);
 
+	if (!require(px, config_fits(config), "the snapshot has more than 64 members") ||
+	    !require(px, snapshot->index <= PAXOS_SLOT_MAX && snapshot->index >= s->snapshot.index, "the snapshot's index is out of range"))
+		return;
 	s->snapshot = *snapshot;
 	s->chosen_upto = snapshot->index;
 	paxos_slots_drop(&s->slots, snapshot->index + 1);
@@ -142,6 +194,8 @@ bool paxos_load_accepted(struct paxos *px, paxos_slot slot, const struct paxos_v
 		return false;
 	if (paxos_ballot_cmp(&value->ballot, paxos_slots_ballot(&s->slots, slot)) < 0)
 		return false;
+	if (!require(px, !value->config || config_fits(value->config), "a value has more than 64 members"))
+		return false;
 	paxos_slots_set(&s->slots, slot, 1, &value->ballot, value, 0);
 	paxos_configs_accept(s, slot, 1, value);
 	return true;
@@ -151,7 +205,8 @@ void paxos_load_again(struct paxos *px, paxos_slot from, paxos_slot upto, const 
 {
 	struct paxos_server *s = loading(px);
 
-	assert(upto <= s->slots.last);
+	if (!require(px, upto <= s->slots.last, "a record refers to slots that were not loaded"))
+		return;
 	paxos_load_promise(px, ballot);
 	from = paxos_max(from, s->slots.first);
 	if (from <= upto)
@@ -188,6 +243,8 @@ void paxos_load_quorums(struct paxos *px, const struct paxos_quorums *quorums)
 {
 	struct paxos_server *s = loading(px);
 
+	if (!require(px, grid_fits(quorums), "the grid has no columns or more than 64 names"))
+		return;
 	s->configs.base = *quorums;
 	if (s->options.initial.count > 0)
 		s->configs.base = paxos_quorums_complete(*quorums, s->options.initial.count);
@@ -220,6 +277,7 @@ void paxos_start(struct paxos *px)
 {
 	struct paxos_server *s = loading(px);
 
+	assert(!px->load_error);
 	px->is_started = true;
 	/* Chosen slots that the disk lacks are learned again. */
 	paxos_mark_chosen(s, paxos_min(px->loaded_chosen_upto, s->slots.contiguous_upto));

@@ -368,6 +368,8 @@ struct paxos;
  */
 void paxos_options_init(struct paxos_options *, const char *id, const char *const *voters, uint32_t count);
 
+/* Returns NULL, or why the options are invalid.  paxos_new returns NULL for such options. */
+const char *paxos_options_wrong(const struct paxos_options *);
 struct paxos *paxos_new(const struct paxos_options *, uint64_t now_ns);
 void paxos_free(struct paxos *);
 
@@ -392,6 +394,9 @@ void paxos_load_again(struct paxos *, paxos_slot from, paxos_slot upto, const st
 void paxos_load_chosen(struct paxos *, paxos_slot upto);
 void paxos_load_register(struct paxos *, const char *instance, const struct paxos_ballot *promised,
 			 const struct paxos_ballot *accepted, bool change, bool chosen);
+
+/* Returns NULL, or why a loaded record was invalid.  After an error, free the server: a step would abort. */
+const char *paxos_load_error(const struct paxos *);
 
 void paxos_step(struct paxos *, const struct paxos_in *, struct paxos_out *);
 

@@ -11,17 +11,41 @@ static const uint64_t MS_NS = 1000000;
 
 void raft_options_init(struct raft_options *options, const char *id, const char *const *voters, uint32_t count)
 {
-	assert(count <= RAFT_MEMBERS_MAX);
 	*options = (struct raft_options){
 		.id = id, .initial.count = count,
 		.election_min_ns = 150 * MS_NS, .election_max_ns = 300 * MS_NS, .heartbeat_ns = 50 * MS_NS,
 		.window_bytes = 8 << 20, .window_messages = 256, .message_bytes = 256 << 10,
 		.pre_vote = true, .check_quorum = true,
 	};
-	for (uint32_t i = 0; i < count; i++) {
+	for (uint32_t i = 0; i < count && i < RAFT_MEMBERS_MAX; i++) {
 		raft_name_set(options->initial.member[i].name, voters[i]);
 		options->initial.member[i].voter = true;
 	}
+}
+
+static bool config_fits(const struct raft_config *config)
+{
+	return config->count <= RAFT_MEMBERS_MAX;
+}
+
+const char *raft_options_wrong(const struct raft_options *options)
+{
+	const struct raft_config *initial = &options->initial;
+
+	if (!options->id || !*options->id)
+		return "the server has no name";
+	if (options->election_min_ns == 0 || options->election_min_ns > options->election_max_ns)
+		return "the least election timeout is 0 or exceeds the greatest";
+	if (options->heartbeat_ns == 0)
+		return "the heartbeat interval is 0";
+	if (options->window_messages == 0)
+		return "the window allows no message";
+	if (!config_fits(initial))
+		return "there are more than 64 members";
+	for (uint32_t i = 0; i < initial->count; i++)
+		if (raft_config_find(initial, initial->member[i].name) != &initial->member[i])
+			return "a member is listed twice";
+	return NULL;
 }
 
 static void init_server(struct raft_server *s, const struct raft_options *options, uint64_t now_ns)
@@ -40,8 +64,11 @@ static void init_server(struct raft_server *s, const struct raft_options *option
 
 struct raft *raft_new(const struct raft_options *options, uint64_t now_ns)
 {
-	struct raft *r = calloc(1, sizeof(*r));
+	struct raft *r;
 
+	if (raft_options_wrong(options))
+		return NULL;
+	r = calloc(1, sizeof(*r));
 	assert(r);
 	init_server(&r->server, options, now_ns);
 	r->pre_vote = (struct raft_pre_vote){ .server = &r->server };
@@ -76,10 +103,26 @@ static struct raft_server *loading(struct raft *r)
 	return &r->server;
 }
 
+/* Returns the condition.  If it is false, the error is recorded, unless an earlier one is. */
+static bool require(struct raft *r, bool condition, const char *error)
+{
+	if (!condition && !r->load_error)
+		r->load_error = error;
+	return condition;
+}
+
+const char *raft_load_error(const struct raft *r)
+{
+	return r->load_error;
+}
+
 void raft_load_snapshot(struct raft *r, const struct raft_snapshot *snapshot, const struct raft_config *config)
 {
 	struct raft_server *s = loading(r);
 
+	if (!require(r, config_fits(config), "the snapshot has more than 64 members") ||
+	    !require(r, snapshot->index <= RAFT_INDEX_MAX, "the snapshot's index is out of range"))
+		return;
 	s->snapshot = *snapshot;
 	s->commit_index = s->persisted_index = snapshot->index;
 	raft_log_reset(&s->log, snapshot->index, snapshot->term);
@@ -91,7 +134,8 @@ void raft_load_base(struct raft *r, raft_index before_first, raft_term term)
 {
 	struct raft_server *s = loading(r);
 
-	assert(before_first <= s->snapshot.index);
+	if (!require(r, before_first <= s->snapshot.index, "entries are missing between the snapshot and the log"))
+		return;
 	raft_log_reset(&s->log, before_first, term);
 }
 
@@ -107,6 +151,9 @@ void raft_load_entry(struct raft *r, const struct raft_entry *entry)
 {
 	struct raft_server *s = loading(r);
 
+	if (!require(r, entry->term >= raft_last_log_term(s), "an entry's term is lower than the previous entry's") ||
+	    !require(r, !entry->config || config_fits(entry->config), "an entry has more than 64 members"))
+		return;
 	raft_log_append(&s->log, entry->term, entry->bytes);
 	if (entry->config && s->log.last > s->snapshot.index) {
 		raft_configs_append(&s->configs, s->log.last, entry->config);
@@ -119,6 +166,8 @@ void raft_load_truncate(struct raft *r, raft_index from)
 	struct raft_server *s = loading(r);
 
 	if (from > s->log.last)
+		return;
+	if (!require(r, from >= s->log.first, "a truncation starts before the first entry"))
 		return;
 	raft_log_truncate(&s->log, from);
 	if (raft_configs_truncate(&s->configs, from))
@@ -202,6 +251,7 @@ void raft_start(struct raft *r)
 {
 	struct raft_server *s = loading(r);
 
+	assert(!r->load_error);
 	r->is_started = true;
 	repair_after_crash(s, r->loaded_commit_index);
 	raft_readmission_start(&r->readmission);

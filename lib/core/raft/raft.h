@@ -226,6 +226,8 @@ struct raft;
  */
 void raft_options_init(struct raft_options *, const char *id, const char *const *voters, uint32_t count);
 
+/* Returns NULL, or why the options are invalid.  raft_new returns NULL for such options. */
+const char *raft_options_wrong(const struct raft_options *);
 struct raft *raft_new(const struct raft_options *, uint64_t now_ns);
 void raft_free(struct raft *);
 
@@ -254,6 +256,9 @@ void raft_load_met(struct raft *, const char *name, uint64_t incarnation);
 
 /* Call it before any step.  While it is set, a majority of empty directories keeps waiting for the other initial members. */
 void raft_postpone_founding(struct raft *, bool);
+
+/* Returns NULL, or why a loaded record was invalid.  After an error, free the server: a step would abort. */
+const char *raft_load_error(const struct raft *);
 
 void raft_step(struct raft *, const struct raft_in *, struct raft_out *);
 

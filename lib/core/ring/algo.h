@@ -87,6 +87,11 @@ static inline uint32_t hash_below(uint64_t hash, uint32_t n)
 	return (uint32_t)((unsigned __int128)hash * n >> 64);
 }
 
+static inline bool node_is_valid(const struct ring_node *node)
+{
+	return node->weight <= RING_WEIGHT_MAX && node->name_len <= RING_NAME_BYTES_MAX;
+}
+
 static inline bool among(const uint32_t *list, uint32_t n, uint32_t node)
 {
 	for (uint32_t i = 0; i < n; i++)
@@ -106,12 +111,14 @@ struct ring {
 	uint32_t n;                     /* nodes */
 	uint32_t live;                  /* of weight > 0 */
 	uint32_t zones;                 /* distinct zones of live nodes */
+	uint32_t owners_max;            /* of one key: `live`, unless the layout allows fewer */
 	uint64_t weight;                /* sum */
 	struct points points;           /* ring, the ketama family, nginx, haproxy, cassandra */
 	struct hrw hrw;
 	struct anchor anchor;
 	struct maglev maglev;           /* maglev, envoy-maglev, redis, the modulo of others */
 	struct label_hash *label;       /* rendezvous.c's, of each node */
+	struct ring_node *by_host;      /* carbon: a copy of the nodes, with one zone per host */
 	const struct ring_state *state; /* anchor, jump, slots */
 };
 
@@ -161,6 +168,7 @@ extern const struct ring_algo ring_algo_ring, ring_algo_hrw, ring_algo_anchor, r
 	ring_algo_pymemcache, ring_algo_rendezvous_hash, ring_algo_gomemcache, ring_algo_nginx, ring_algo_haproxy,
 	ring_algo_haproxy_avalanche, ring_algo_envoy_ring, ring_algo_envoy_maglev, ring_algo_redis, ring_algo_cassandra,
 	ring_algo_mcrouter, ring_algo_libmemcached_modula, ring_algo_spymemcached_modula, ring_algo_node_memcached,
-	ring_algo_nginx_modula, ring_algo_kafka, ring_algo_librdkafka;
+	ring_algo_nginx_modula, ring_algo_kafka, ring_algo_librdkafka, ring_algo_sarama, ring_algo_carbon,
+	ring_algo_carbon_fnv1a;
 
 #endif

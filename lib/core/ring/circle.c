@@ -54,6 +54,8 @@ static int circle_points(const struct ring *r, struct points_sink *sink)
 
 static int circle_build(struct ring *r)
 {
+	if (r->weight > RING_POINTS_MAX)        /* the product could overflow */
+		return RING_ETOOBIG;
 	return points_build(&r->points, r, circle_points, r->weight * points_a_weight(r), NULL);
 }
 

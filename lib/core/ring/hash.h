@@ -44,6 +44,7 @@ int64_t cassandra_token(const void *p, size_t len);             /* Murmur3Partit
 /* Each a ring_key_hash. */
 uint32_t fnv1_32(const void *p, size_t len);
 uint32_t fnv1a_32(const void *p, size_t len);
+uint32_t fnv1a_32_unsigned(const void *p, size_t len);          /* the standard one; the others sign-extend each byte */
 uint32_t fnv1_64_low(const void *p, size_t len);                /* the 64-bit prime, kept in 32 bits throughout */
 uint32_t fnv1a_64_low(const void *p, size_t len);
 uint32_t one_at_a_time(const void *p, size_t len);              /* Jenkins; libhashkit's */

@@ -38,6 +38,16 @@ uint32_t fnv1a_32(const void *p, size_t len)
 	return fnv1a(p, len, FNV_32, FNV_32_PRIME);
 }
 
+uint32_t fnv1a_32_unsigned(const void *p, size_t len)
+{
+	const uint8_t *byte = p;
+	uint32_t h = FNV_32;
+
+	for (size_t i = 0; i < len; i++)
+		h = (h ^ byte[i]) * FNV_32_PRIME;
+	return h;
+}
+
 uint32_t fnv1a_64_low(const void *p, size_t len)
 {
 	return fnv1a(p, len, FNV_64, FNV_64_PRIME);

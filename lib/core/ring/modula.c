@@ -68,6 +68,14 @@ static int modula_build(struct ring *r)
 	return RING_OK;
 }
 
+/* sarama reads the hash as a signed number and drops the remainder's sign, which equals dropping the hash's sign. */
+static uint32_t fnv1a_magnitude(const void *p, size_t len)
+{
+	const uint32_t hash = fnv1a_32_unsigned(p, len);
+
+	return hash > INT32_MAX ? -hash : hash;
+}
+
 /* Hashes the keys with the program's default function, unless its configuration selects another. */
 #define HASH_KEYS(NAME, FUNCTION)                                                                       \
 	static void NAME(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)   \
@@ -81,6 +89,7 @@ HASH_KEYS(twemproxy_keys, fnv1a_64_low)
 HASH_KEYS(libmemcached_keys, one_at_a_time)
 HASH_KEYS(spymemcached_keys, java_hash_code)
 HASH_KEYS(kafka_keys, murmur2_kafka)
+HASH_KEYS(sarama_keys, fnv1a_magnitude)
 
 static void modula_explain(const struct ring *r, uint64_t hash, struct ring_why *why)
 {
@@ -183,6 +192,9 @@ const struct ring_algo ring_algo_nginx_modula =
 
 const struct ring_algo ring_algo_kafka =
 	MODULA("kafka", "Kafka's Java producer: murmur2 modulo the partitions", KAFKA, RING_ZERO_DRAINS, kafka_keys);
+
+const struct ring_algo ring_algo_sarama =
+	MODULA("sarama", "sarama's default partitioner: FNV-1a modulo the partitions", KAFKA, RING_ZERO_DRAINS, sarama_keys);
 
 const struct ring_algo ring_algo_librdkafka =
 	MODULA("librdkafka", "librdkafka's default partitioner: CRC-32 modulo the partitions", KAFKA | RING_EMPTY_RANDOM,

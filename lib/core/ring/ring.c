@@ -6,7 +6,6 @@
 #include "lib/core/ring/state.h"
 #include "lib/core/ring/hash.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +17,7 @@ static const struct ring_algo *const algos[] = {
 	&ring_algo_rendezvous_hash, &ring_algo_gomemcache, &ring_algo_nginx, &ring_algo_haproxy, &ring_algo_haproxy_avalanche,
 	&ring_algo_envoy_ring, &ring_algo_envoy_maglev, &ring_algo_redis, &ring_algo_cassandra, &ring_algo_mcrouter,
 	&ring_algo_libmemcached_modula, &ring_algo_spymemcached_modula, &ring_algo_node_memcached, &ring_algo_nginx_modula,
-	&ring_algo_kafka, &ring_algo_librdkafka,
+	&ring_algo_kafka, &ring_algo_librdkafka, &ring_algo_sarama, &ring_algo_carbon, &ring_algo_carbon_fnv1a,
 };
 
 const struct ring_algo *ring_algo_at(size_t i)
@@ -89,12 +88,13 @@ static int count_zones(struct ring *r)
 static int ring_setup(struct ring *r)
 {
 	const unsigned by_name = !(r->algo->traits & (RING_LISTED | RING_NUMBERED));
+	int rc;
 
 	for (uint32_t i = 0; i < r->n; i++) {
 		const struct ring_node *node = &r->nodes[i];
 
-		assert(node->weight <= RING_WEIGHT_MAX);
-		assert(!i || !by_name || ring_node_cmp(node - 1, node) < 0);
+		if (!node_is_valid(node) || (i && by_name && ring_node_cmp(node - 1, node) >= 0))
+			return RING_EINVAL;
 		if ((r->algo->traits & RING_UNWEIGHTED) && node->weight > 1)
 			return RING_ENODES;
 		r->weight += node->weight;
@@ -102,8 +102,12 @@ static int ring_setup(struct ring *r)
 	}
 	if (!r->live)
 		return RING_EDRAINED;
+	rc = r->state ? state_check(r) : RING_OK;
+	if (rc != RING_OK)
+		return rc;
 	if (count_zones(r) != RING_OK)
 		return RING_ENOMEM;
+	r->owners_max = r->live;
 	return r->algo->build(r);
 }
 
@@ -118,8 +122,8 @@ int ring_new(struct ring **out, const struct ring_algo *algo, const struct ring_
 
 	if (!conf)
 		conf = &plain;
-	assert(n >= 1);
-	assert(!(algo->traits & RING_NUMBERED) == !conf->state);
+	if (!algo || !n || !(algo->traits & RING_NUMBERED) != !conf->state)
+		return RING_EINVAL;
 	if (n > RING_NODES_MAX)
 		return RING_ETOOBIG;
 	r = calloc(1, sizeof *r);
@@ -311,14 +315,22 @@ static void pick_by_rank(struct ring_picker *p, uint64_t hash, const uint8_t *fu
 	}
 }
 
+uint32_t ring_owners_max(const struct ring *r)
+{
+	return r->owners_max;
+}
+
 uint32_t ring_pick(struct ring_picker *p, uint64_t hash, uint32_t first, const uint8_t *full, uint32_t *owners,
 		   uint32_t want)
 {
 	const struct ring *r = p->ring;
 
-	assert(want >= 1 && want <= RING_REPLICAS_MAX);
+	if (!want)
+		return 0;
+	if (want > RING_REPLICAS_MAX)
+		want = RING_REPLICAS_MAX;
 	p->owners = owners;
-	p->want = want < r->live ? want : r->live;
+	p->want = want < r->owners_max ? want : r->owners_max;
 	p->picked = p->zones = p->later_n = 0;
 	if (r->set->region)
 		return topology_pick(r, hash, owners);

@@ -53,6 +53,7 @@ enum ring_error {
 	RING_ETABLE = -4,               /* maglev: the size is no prime, or too small */
 	RING_EFULL = -5,                /* anchor: more buckets than its capacity */
 	RING_ENODES = -6,               /* the layout cannot take these nodes */
+	RING_EINVAL = -7,               /* an invalid list, algorithm or numbering: see ring(3) */
 };
 
 struct ring_node {
@@ -151,8 +152,8 @@ void ring_owner(const struct ring *, const uint64_t *hash, size_t n, uint32_t *o
  * Up to `want` distinct owners in order of preference, from distinct zones
  * while there are enough, never one for which full[node] is set (full may be
  * NULL).  `first` is ring_owner's answer for the hash, and the first owner unless
- * it is full.  Returns how many.  Scratch of a ring_picker is reused from call to
- * call: one a thread.
+ * it is full.  Returns how many, at most RING_REPLICAS_MAX.  Scratch of a ring_picker
+ * is reused from call to call: one a thread.
  */
 struct ring_picker;
 __attribute__((warn_unused_result))
@@ -163,7 +164,7 @@ uint32_t ring_pick(struct ring_picker *, uint64_t hash, uint32_t first, const ui
 
 /* How a look-up came to its answer. */
 struct ring_why {
-	unsigned hash_bits;             /* 14, 32 or 64: how many bits of the hash count */
+	unsigned hash_bits;             /* 14, 16, 32 or 64: how many bits of the hash count */
 	bool has_point, has_slot;
 	bool is_signed;                 /* hash and point are, in two's complement */
 	uint64_t hash;                  /* as the layout prints it: its low hash_bits */

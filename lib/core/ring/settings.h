@@ -4,7 +4,7 @@
 
 #include "lib/core/ring/ring.h"
 
-enum { RING_REDIS_SLOTS = 16384 };
+enum { RING_REDIS_SLOTS = 16384, RING_CARBON_NODES_MAX = 4096 };
 
 /* Hashes a key to 32 bits. hash.h has the functions of other programs. */
 typedef uint32_t ring_key_hash(const void *p, size_t len);
@@ -50,5 +50,8 @@ struct ring_settings {
 
 /* Returns true if the ring has the slot table of a running Redis Cluster. */
 bool ring_has_slot_table(const struct ring *);
+
+/* Returns the greatest number of owners that ring_pick can give one key. */
+uint32_t ring_owners_max(const struct ring *);
 
 #endif

@@ -102,6 +102,53 @@ static uint64_t slots_capacity(const struct ring_node *nodes, uint32_t n)
 	return slots;
 }
 
+static const char no_memory[] = "there is not the memory to check it";
+static const char *removed_fault(const struct ring_state *);
+
+/* Checks what is needed to use a numbering of n nodes safely.  Unlike ring_state_fault, it accepts an uneven one. */
+static int check_buckets(const struct ring_state *s, const struct ring_algo *algo, uint32_t n)
+{
+	const char *fault;
+
+	if (s->buckets > (algo == &ring_algo_slots ? RING_SLOTS_MAX : RING_BUCKETS_MAX))
+		return RING_EINVAL;
+	for (uint32_t b = 0; b < s->buckets; b++)
+		if (s->bucket[b] != RING_NONE && s->bucket[b] >= n)
+			return RING_EINVAL;
+	if (algo != &ring_algo_anchor)
+		return s->removed_n ? RING_EINVAL : RING_OK;
+	fault = removed_fault(s);
+	if (fault == no_memory)
+		return RING_ENOMEM;
+	return fault ? RING_EINVAL : RING_OK;
+}
+
+int state_check(const struct ring *r)
+{
+	const struct ring_state *s = r->state;
+	const int rc = check_buckets(s, r->algo, r->n);
+	uint32_t owned = 0;
+
+	if (rc != RING_OK)
+		return rc;
+	for (uint32_t b = 0; b < s->buckets; b++) {
+		if (s->bucket[b] == RING_NONE)
+			continue;
+		if (!r->nodes[s->bucket[b]].weight)
+			return RING_EINVAL;
+		owned++;
+	}
+	return !owned || (r->algo == &ring_algo_slots && owned < s->buckets) ? RING_EINVAL : RING_OK;
+}
+
+static bool can_number(const struct ring_algo *algo, const struct ring_node *nodes, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (!node_is_valid(&nodes[i]))
+			return false;
+	return algo && algo->traits & RING_NUMBERED;
+}
+
 int ring_state_init(struct ring_state *s, const struct ring_algo *algo, const struct ring_node *nodes,
 		    uint32_t n, uint32_t capacity)
 {
@@ -111,6 +158,8 @@ int ring_state_init(struct ring_state *s, const struct ring_algo *algo, const st
 	uint64_t most = slots ? RING_SLOTS_MAX : RING_BUCKETS_MAX;
 	int rc;
 
+	if (!can_number(algo, nodes, n))
+		return RING_EINVAL;
 	if (slots)
 		buckets = capacity ? capacity : slots_capacity(nodes, n);
 	if (algo == &ring_algo_anchor)
@@ -125,12 +174,18 @@ int ring_state_change(struct ring_state *next, const struct ring_algo *algo, con
 		      const uint32_t *kept, uint32_t was_n, const struct ring_node *nodes, uint32_t n)
 {
 	struct renumber to = { .kept = kept, .nodes = nodes, .n = n };
-	int rc = state_empty(next, algo, was->buckets);
+	int rc;
 
+	if (!can_number(algo, nodes, n))
+		return RING_EINVAL;
+	for (uint32_t i = 0; i < was_n; i++)
+		if (kept[i] != RING_NONE && kept[i] >= n)
+			return RING_EINVAL;
+	rc = check_buckets(was, algo, was_n);
+	if (rc == RING_OK)
+		rc = state_empty(next, algo, was->buckets);
 	if (rc != RING_OK)
 		return rc;
-	for (uint32_t i = 0; i < was_n; i++)
-		assert(kept[i] == RING_NONE || kept[i] < n);
 	memcpy(next->bucket, was->bucket, was->buckets * sizeof(*was->bucket));
 	next->removed_n = was->removed_n;
 	if (was->removed_n > 0)
@@ -221,7 +276,7 @@ static const char *removed_fault(const struct ring_state *s)
 	const char *fault = NULL;
 
 	if (!gone)
-		return "there is not the memory to check it";
+		return no_memory;
 	for (uint32_t i = 0; i < s->removed_n && !fault; i++) {
 		uint32_t b = s->removed[i];
 
@@ -294,7 +349,7 @@ const char *ring_state_fault(const struct ring_state *s, const struct ring_algo 
 		return fault;
 	have = calloc(n + (size_t)1, sizeof(*have));
 	if (!have)
-		return "there is not the memory to check it";
+		return no_memory;
 	for (uint32_t b = 0; b < s->buckets; b++)
 		if (s->bucket[b] != RING_NONE)
 			have[s->bucket[b]]++;

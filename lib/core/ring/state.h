@@ -55,4 +55,7 @@ static inline bool slots_uneven(uint64_t have_i, uint32_t weight_i, uint64_t hav
 	return (have_j + 1) * weight_i < have_i * weight_j;
 }
 
+/* Returns RING_OK if every look-up in the ring's numbering finds a node with weight, else RING_EINVAL or RING_ENOMEM. */
+int state_check(const struct ring *);
+
 #endif

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "lib/base/err.h"
+#include "lib/base/json/scan.h"
 #include "lib/core/kit/digits.h"
 #include "lib/hashring/config/markup.h"
 
@@ -219,6 +220,24 @@ int like_sections_end(const struct like_sections *s, const struct like *like, co
 	return nodes_fail(f, "more than one %s%s (%s): choose one with --section NAME", what, which, s->names);
 }
 
+/* A JSON document of several lines fails as a list of nodes, but its syntax is not the cause. */
+static int read_list(const struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+{
+	struct json_scan scan;
+	size_t lines = 0;
+
+	if (!nodes_parse_file(nodes, text, len, f))
+		return 0;
+	for (struct wire_text rest = { text, len }, line, first; word_next_part(&rest, '\n', &line); )
+		lines += word_next(&line, &first);
+	if (lines < 2 || json_scan(&scan, text, len, NULL, 0, NULL))
+		return -1;
+	nodes->doubts = 0;
+	f->line = 0;
+	return nodes_fail(f, "the file is a JSON document, but --like %s reads only a list of servers, one per line",
+			  ring_algo_name(like->algo));
+}
+
 static int read_text(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	static const struct {
@@ -241,7 +260,7 @@ static int read_text(struct like *like, struct nodes *nodes, const char *text, s
 	for (size_t i = 0; i < sizeof readers / sizeof *readers; i++)
 		if (!strcmp(readers[i].program, ring_algo_name(like->algo)))
 			return readers[i].read(like, nodes, nodes_keep(nodes, text, len), len, f);
-	return nodes_parse_file(nodes, text, len, f);
+	return read_list(like, nodes, text, len, f);
 }
 
 /* True if the text is accepted, or has another fault than `fault`.  `like` and `nodes` are copies from before any read. */

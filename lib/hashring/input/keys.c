@@ -237,6 +237,35 @@ struct ring_key keys_tag(struct ring_key key)
 	return like_tag(key, '{', '}');
 }
 
+const char *keys_hashed(const struct keys_conf *conf, struct buf *room, struct ring_key *key)
+{
+	const char *error = conf->encoding ? encoding_decode(conf->encoding, room, key) : NULL;
+	uint8_t address[16];
+
+	if (error)
+		return error;
+	if (conf->addresses && !keys_none(key) && !like_address(key->p, key->len, address))
+		return "the key is not an IP address, but this configuration hashes IP addresses";
+	if (conf->tag)
+		*key = keys_tag(*key);
+	return NULL;
+}
+
+static size_t take_parts(const struct keys_conf *conf, struct keys *k, struct flow_work *w, size_t n)
+{
+	k->hashed = memcpy(k->part, k->key, n * sizeof *k->key);
+	encoding_reserve(conf->encoding, &k->decoded, k->key, n);
+	for (size_t i = 0; i < n; i++) {
+		const char *error = keys_hashed(conf, &k->decoded, &k->part[i]);
+
+		if (error) {
+			flow_fail(w, EXIT_DATA, "%s", error);
+			return i;
+		}
+	}
+	return n;
+}
+
 size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
 		 size_t n)
 {
@@ -250,23 +279,14 @@ size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work 
 	if (first)
 		warn_of_splitting(conf, w, record, n);
 	done = take_keys(conf, k, w, record, n);
-	if (first && done && !conf->path && !conf->csv && !(w->warning && !w->warning_record))
+	if (first && done && !conf->path && !conf->csv && !conf->encoding && !(w->warning && !w->warning_record))
 		warn_of_editor(&k->key[0]);
-	k->hashed = conf->tag ? k->tag : k->key;
-	for (size_t i = 0; i < done && conf->tag; i++)
-		k->tag[i] = keys_tag(k->key[i]);
-	for (size_t i = 0; i < done && conf->addresses; i++) {
-		uint8_t address[16];
-
-		if (keys_none(&k->key[i]) || like_address(k->key[i].p, k->key[i].len, address))
-			continue;
-		flow_fail(w, EXIT_DATA, "the key is not an IP address, but this configuration hashes IP addresses");
-		return i;
-	}
-	return done;
+	k->hashed = k->key;
+	return conf->encoding || conf->tag || conf->addresses ? take_parts(conf, k, w, done) : done;
 }
 
 void keys_release(struct keys *k)
 {
 	free(k->text);
+	buf_release(&k->decoded);
 }

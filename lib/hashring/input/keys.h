@@ -2,6 +2,7 @@
 #ifndef HASHRING_KEYS_H
 #define HASHRING_KEYS_H
 
+#include "lib/hashring/input/encoding.h"
 #include "lib/hashring/input/flow.h"
 #include "lib/base/json/scan.h"
 
@@ -11,6 +12,7 @@ struct keys_conf {
 	bool csv;                       /* fields may be quoted (csv.h) */
 	const struct json_path *path;   /* the key's, or NULL */
 	const struct json_path *set;    /* where the owner goes, or NULL; needs `path` */
+	enum encoding encoding;         /* keys are decoded for hashing, and printed as given */
 	bool addresses;                 /* another key is refused */
 	bool tag;                       /* keys_tag says what of a key is hashed */
 	bool optional;                  /* a record may have none: then its key is keys_none */
@@ -18,11 +20,12 @@ struct keys_conf {
 
 /* A batch's keys.  Zeroed before its first use. */
 struct keys {
-	struct ring_key key[FLOW_BATCH], tag[FLOW_BATCH];
+	struct ring_key key[FLOW_BATCH], part[FLOW_BATCH];      /* as given; after keys_hashed */
 	const struct ring_key *hashed;          /* one of these two */
 	struct json_found set[FLOW_BATCH];      /* what stands at conf.set */
 	char *text;                             /* strings that had escapes */
 	size_t text_cap;
+	struct buf decoded;
 	bool quotes;                            /* the current block has a quote */
 };
 
@@ -32,6 +35,9 @@ struct keys {
  */
 size_t keys_take(const struct keys_conf *, struct keys *, struct flow_work *, const struct ring_key *record, size_t n);
 void keys_release(struct keys *);
+
+/* Replaces *key by the bytes to hash.  `room` is from encoding_reserve.  Returns NULL, or why the key is invalid. */
+const char *keys_hashed(const struct keys_conf *, struct buf *room, struct ring_key *key);
 
 bool keys_none(const struct ring_key *);
 

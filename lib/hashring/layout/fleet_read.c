@@ -147,6 +147,8 @@ int fleet_read_file(struct state *s, const char *path, struct fleet_fault *f)
 		if (rc)
 			mistake_suggest_like(s->nodes.algo, path, &fault);
 	}
+	if (rc)
+		mistake_unread_configuration(&s->nodes, (struct wire_text){ text, len }, &fault);
 	free(text);
 	warnings_check_names(&s->nodes, path); /* before an error too: the second fence of Markdown is "listed twice" */
 	return rc ? fail_nodes(f, path, true, &fault) : 0;

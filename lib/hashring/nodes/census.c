@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/core/ring/settings.h"
 #include "lib/hashring/nodes/nodes_word.h"
 #include "lib/hashring/nodes/server.h"
 
@@ -25,6 +26,7 @@ uint32_t census_live_max(const struct ring_algo *algo, const struct ring_conf *c
 		{ "couchbase", RING_POINTS_MAX / 160 }, { "uhashring", RING_POINTS_MAX / 156 },
 		{ "uhashring-default", RING_POINTS_MAX / 160 }, { "dalli", RING_POINTS_MAX / 159 },
 		{ "nginx", RING_POINTS_MAX / 160 }, { "redis", 16384 }, { "mcrouter", 1 << 23 },
+		{ "carbon_ch", RING_CARBON_NODES_MAX }, { "fnv1a_ch", RING_CARBON_NODES_MAX },
 	};
 	const char *name = ring_algo_name(algo);
 	unsigned traits = ring_algo_traits(algo);

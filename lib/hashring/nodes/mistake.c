@@ -229,10 +229,50 @@ void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct
 		snprintf(f->why + len, sizeof f->why - len, "; to read a program's own configuration, use --like %s", program);
 }
 
+/* True if the text has the name, and then the separator after any white space. */
+static bool has_setting(struct wire_text text, const char *name, char separator)
+{
+	const char *at = text.p, *end = text.p + text.len;
+
+	while ((at = memmem(at, (size_t)(end - at), name, strlen(name)))) {
+		at += strlen(name);
+		while (at < end && isspace((unsigned char)*at))
+			at++;
+		if (at < end && *at == separator)
+			return true;
+	}
+	return false;
+}
+
+/* mcrouter allows comments and macros in its JSON, so its files are recognized by their settings and not parsed. */
+void mistake_unread_configuration(struct nodes *nodes, struct wire_text text, struct nodes_fault *f)
+{
+	static const char mcrouter[] = "hashring does not read mcrouter's JSON configuration; it needs the list of one pool's "
+				       "servers, one per line and in order, as from: jq -r '.pools.NAME.servers[]'";
+	static const char carbon[] = "hashring does not read carbon.conf; pass the value of DESTINATIONS to --nodes";
+	static const struct { const char *layout, *name; char separator; const char *error; } signs[] = {
+		{ "mcrouter", "\"pools\"", ':', mcrouter }, { "mcrouter", "\"servers\"", ':', mcrouter },
+		{ "mcrouter", "\"route\"", ':', mcrouter }, { "mcrouter", "\"routes\"", ':', mcrouter },
+		{ "carbon_ch", "DESTINATIONS", '=', carbon }, { "fnv1a_ch", "DESTINATIONS", '=', carbon },
+	};
+
+	if (!nodes->algo || f->too_many || !text.len)
+		return;
+	for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+		if (!strcmp(signs[i].layout, ring_algo_name(nodes->algo)) && has_setting(text, signs[i].name, signs[i].separator)) {
+			nodes->doubts = 0;
+			f->line = 0;
+			nodes_fail(f, "%s", signs[i].error);
+			return;
+		}
+	}
+}
+
 const char *mistake_in_algorithm(const char *name)
 {
 	static const char rendezvous[] = "rendezvous hashing is 'hrw' here; 'rendezvous-hash' is pymemcache's RendezvousHash";
 	static const char memcached[] = "the layout depends on the client and its settings; see the table of clients in hashring-layouts(7)";
+	static const char carbon[] = "use carbon's ROUTER_HASH_TYPE: 'carbon_ch' (its default) or 'fnv1a_ch'";
 	static const char circle[] = "consistent hashing on a ring is 'ring', the default";
 	static const struct pattern terms[] = {
 		{ "rendezvous", rendezvous }, { "rendezvous?hashing", rendezvous }, { "highest*", rendezvous },
@@ -240,7 +280,8 @@ const char *mistake_in_algorithm(const char *name)
 		{ "consistent*", circle }, { "karger", circle },
 		{ "memcache", memcached }, { "memcached", memcached }, { "pylibmc", memcached }, { "php*", memcached },
 		{ "mod", memcached }, { "modul[ao]", memcached }, { "python-memcache*", memcached },
-		{ "sarama", memcached },
+		{ "sarama?*", memcached }, { "carbon*", carbon }, { "graphite*", carbon },
+		{ "fnv*", "FNV-1a is 'fnv1a_ch' in Graphite, and 'sarama' in Go's Kafka client" },
 		{ "django*", memcached }, { "flask*", memcached }, { "rails*", memcached }, { "laravel*", memcached },
 		{ "symfony*", memcached }, { "spring*", memcached }, { "python*", memcached }, { "npm*", memcached },
 		{ "cache::*", memcached }, { "libketama", memcached }, { "franz*", memcached }, { "kcat", memcached },

@@ -23,6 +23,9 @@ void mistake_spaced_list(const char *list, const char *key);
 /* Adds the advice to use --like to the error about a file of nodes, if the file may be a configuration.  `algo` may be NULL. */
 void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct nodes_fault *);
 
+/* Replaces the error about a file of nodes, if the text is a configuration for which hashring has no reader. */
+void mistake_unread_configuration(struct nodes *, struct wire_text, struct nodes_fault *);
+
 /* Returns the advice for a name that is not an algorithm here but is a known term, or NULL. */
 const char *mistake_in_algorithm(const char *name);
 

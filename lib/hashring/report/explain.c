@@ -69,15 +69,19 @@ static void explain_text(FILE *out, const struct fleet *fl, const struct route *
 void explain_key(FILE *out, const struct fleet *fl, const struct route *route, const struct ring_key *key, bool json)
 {
 	uint32_t owner[RING_REPLICAS_MAX], owners = 1;
-	struct ring_key hashed = route->keys.tag ? keys_tag(*key) : *key;
+	struct ring_key hashed = *key;
 	struct ring_picker *picker;
 	struct ring_why why;
-	uint8_t address[16];
+	struct buf decoded = { 0 };
+	const char *error;
 	uint64_t hash;
 
-	if (route->keys.addresses && !like_address(key->p, key->len, address))
-		die(EXIT_DATA, "the key is not an IP address, but this configuration hashes IP addresses");
+	encoding_reserve(route->keys.encoding, &decoded, key, 1);
+	error = keys_hashed(&route->keys, &decoded, &hashed);
+	if (error)
+		die(EXIT_DATA, "%s", error);
 	route_hash(route, &hashed, 1, &hash);
+	buf_release(&decoded);
 	ring_explain(fl->ring, hash, &why);
 	owner[0] = why.owner;
 	if (route->replicas > 1 || route->placed) {

@@ -22,6 +22,7 @@ struct moves {
 	struct numbering pairs;
 	struct move *at;                /* by the number of its pair */
 	uint32_t room;
+	int64_t *gain;                  /* by new position: the keys that a node receives, less those that it loses */
 	uint64_t owned, moved;          /* owners in the old fleet, and how many of them are others now */
 };
 
@@ -74,6 +75,7 @@ void plan_init(struct plan *p)
 		if (p->kept[i] != RING_NONE)
 			p->back[p->kept[i]] = i;
 	p->moves = must_calloc(1, sizeof *p->moves);
+	p->moves->gain = must_calloc(p->is->nodes->n, sizeof *p->moves->gain);
 }
 
 void plan_release(struct plan *p)
@@ -82,6 +84,7 @@ void plan_release(struct plan *p)
 	free(p->was_size);
 	free(p->is_size);
 	memory_release(&p->moves->memory);
+	free(p->moves->gain);
 	free(p->moves);
 }
 
@@ -92,6 +95,7 @@ static void *plan_open(void *self)
 
 	x->was = route_open(p->was);
 	x->is = route_open(p->is);
+	x->moves.gain = must_calloc(p->is->nodes->n, sizeof *x->moves.gain);
 	return x;
 }
 
@@ -103,6 +107,9 @@ static void plan_close(void *self, void *scratch)
 	for (uint32_t i = 0; i < x->moves.pairs.count; i++)
 		count(p->moves, x->moves.at[i].from, x->moves.at[i].to, x->moves.at[i].keys);
 	p->moves->owned += x->moves.owned;
+	for (uint32_t i = 0; i < p->is->nodes->n && p->summary; i++)
+		p->moves->gain[i] += x->moves.gain[i];
+	free(x->moves.gain);
 	memory_release(&x->moves.memory);
 	route_close(x->was);
 	route_close(x->is);
@@ -152,6 +159,17 @@ static void compare(const struct plan *p, struct change *c)
 		c->to[c->moves++] = c->is[i];
 		gone++;
 	}
+}
+
+static void count_change(const struct plan *p, struct moves *m, const struct change *c)
+{
+	for (uint32_t i = 0; i < c->moves; i++)
+		count(m, c->from[i], c->to[i], 1);
+	for (uint32_t i = 0; i < c->is_n; i++)
+		m->gain[c->is[i]]++;
+	for (uint32_t i = 0; i < c->was_n; i++)
+		if (p->kept[c->was[i]] != RING_NONE)
+			m->gain[p->kept[c->was[i]]]--;
 }
 
 /* {"key":"k","from":"a","to":"b"}; with replicas, lists of names */
@@ -229,8 +247,8 @@ static size_t plan_batch(void *self, struct flow_work *w, const struct ring_key 
 		if (replicas == 1 && p->kept[*c.was] == *c.is)
 			continue;       /* as nearly all do: the hot path */
 		compare(p, &c);
-		for (uint32_t k = 0; k < c.moves && p->summary; k++)
-			count(&x->moves, c.from[k], c.to[k], 1);
+		if (p->summary)
+			count_change(p, &x->moves, &c);
 		if (!c.moves || p->summary || !route_among(p->from, c.from, c.moves) ||
 		    !route_among(p->to, c.to, c.moves))
 			continue;
@@ -274,8 +292,8 @@ static double sum_of(const uint32_t *size, uint32_t n)
 	return (double)sum;
 }
 
-/* The least share that must move: what each node gains in its share of the total size. */
-static double ideal_share(const struct plan *p)
+/* What an even layout must move: the gains in the nodes' shares of the total size. */
+static double even_share(const struct plan *p)
 {
 	const double was_total = sum_of(p->was_size, p->was->nodes->n), is_total = sum_of(p->is_size, p->is->nodes->n);
 	double gain = 0;
@@ -287,6 +305,27 @@ static double ideal_share(const struct plan *p)
 		gain += after > before ? after - before : 0;
 	}
 	return gain;
+}
+
+/*
+ * A lower bound on the share that moves.  The sizes give one only while the loads follow them.  Replicas do not, because a node
+ * or a zone holds a limited number of each key's copies, and an uneven layout or a small sample need not.  The counted net gains
+ * are always a bound: a node cannot gain more keys than move to it.
+ */
+static double ideal_share(const struct plan *p)
+{
+	const struct moves *m = p->moves;
+	const double even = even_share(p);
+	int64_t gained = 0;
+
+	if (!m->owned)
+		return 0;
+	if (p->is->replicas == 1 && !p->is->placed && even <= (double)m->moved / (double)m->owned)
+		return even;
+	for (uint32_t i = 0; i < p->is->nodes->n; i++)
+		if (m->gain[i] > 0)
+			gained += m->gain[i];
+	return (double)gained / (double)m->owned;
 }
 
 static void print_pair_json(FILE *out, const struct plan *p, const struct move *m, bool excess)

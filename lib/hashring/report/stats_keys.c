@@ -21,11 +21,13 @@ static struct row row_of(const struct stats *s, struct route_work *w, uint32_t i
 	const struct top_key *k = &s->keys.key[i];
 	struct row row = { .key = { s->keys.text + k->at, k->len }, .count = k->count };
 	const bool list = s->route->replicas > 1;
-	struct ring_key hashed = s->route->keys.tag ? keys_tag(row.key) : row.key;
+	struct ring_key hashed = row.key;
 	struct flow_work flow = { 0 };
 	uint32_t n;
 	char *end;
 
+	encoding_reserve(s->route->keys.encoding, &w->keys.decoded, &row.key, 1);
+	keys_hashed(&s->route->keys, &w->keys.decoded, &hashed);        /* only valid keys were counted */
 	ring_hash(s->route->ring, &hashed, 1, w->hash);
 	route_hashes(s->route, w, &flow, 1);
 	n = w->picker ? w->owners[0] : 1;

@@ -6,6 +6,7 @@
  */
 #include "lib/lincheck/check/inside.h"
 #include "lib/core/kit/sort.h"
+#include "lib/core/lin/validate.h"
 #include "lib/lincheck/report/kind.h"
 #include "lib/lincheck/check/objects.h"
 
@@ -137,7 +138,7 @@ static enum judge_lack try_key(struct check *c, uint32_t turn, struct judge_cont
 	uint32_t count;
 
 	op = history_ops(c->history, c->turn[turn], &count);
-	lin = judge_share(c, &o.memory_max) ? lin_new(op, count, &o) : NULL;
+	lin = judge_share(c, &o.memory_max) ? lin_new_unchecked(op, count, &o) : NULL;
 	if (!lin)
 		return JUDGE_MEMORY;
 	while (state == LIN_AGAIN && !lack) {

@@ -51,7 +51,7 @@ static const char *check_options(const struct node *node, const struct paxos_opt
 	}
 	if (options->founding && !node_fresh(node))
 		return "--founding creates a new directory, but this node's directory already has data";
-	return NULL;
+	return paxos_options_wrong(options);
 }
 
 void *paxos_driver_open(struct node *node, const struct node_options *options, const struct members *members, const char **why)

@@ -46,8 +46,12 @@ void *raft_driver_open(struct node *node, const struct node_options *o, const st
 		.seed = node_seed(node), .founding_wait_ns = RAFT_FOUNDING_WAIT_NS, .wait_for_all = o->wait_for_all,
 	};
 
-	(void)why;
 	memcpy(&options.initial, members, sizeof(*members));
+	*why = raft_options_wrong(&options);
+	if (*why) {
+		free(d);
+		return NULL;
+	}
 	d->node = node;
 	d->is_volatile = o->is_volatile;
 	d->joins = !members->count;

@@ -71,21 +71,22 @@ static void jump_owners_are_those_of_the_double_arithmetic(void **unused)
 	static uint64_t hash[KEYS];
 	static uint32_t owner[KEYS];
 	const struct ring_algo *jump = ring_algo_find("jump");
-	struct ring_node node = { .name = "a", .name_len = 1 };
 	size_t wrong = 0;
 
 	(void)unused;
 	for (size_t size = 0; size < sizeof(sizes) / sizeof(*sizes); size++) {
 		uint32_t n = sizes[size];
 		uint32_t *identity = malloc(n * sizeof(*identity));
+		struct ring_node *nodes = malloc(n * sizeof(*nodes));
 		struct ring_state s = { .buckets = n, .bucket = identity };
 		struct ring_conf conf = { .state = &s };
 		struct ring *ring;
 
-		for (uint32_t b = 0; b < n; b++)
+		for (uint32_t b = 0; b < n; b++) {
 			identity[b] = b;
-		node.weight = n < RING_WEIGHT_MAX ? n : RING_WEIGHT_MAX;
-		assert_int_equal(ring_new(&ring, jump, &conf, &node, 1), RING_OK);
+			nodes[b] = (struct ring_node){ .name = "a", .name_len = 1, .weight = 1 };
+		}
+		assert_int_equal(ring_new(&ring, jump, &conf, nodes, n), RING_OK);
 		for (unsigned turn = 0; turn < 100; turn++) {
 			for (size_t i = 0; i < KEYS; i++) {
 				uint64_t r = ((uint64_t)draw_below(64) * 2 + 1) << draw_below(25);
@@ -98,6 +99,7 @@ static void jump_owners_are_those_of_the_double_arithmetic(void **unused)
 		}
 		ring_free(ring);
 		free(identity);
+		free(nodes);
 	}
 	assert_int_equal(wrong, 0);
 }

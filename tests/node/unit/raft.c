@@ -79,7 +79,9 @@ static void a_core_takes_any_message(void **state)
 		uint64_t now = 0;
 		struct raft *r;
 
-		o.initial = some_config();
+		do
+			o.initial = some_config();
+		while (raft_options_wrong(&o));
 		o.seed = (uint64_t)life;
 		o.check_quorum = chance(500);
 		r = raft_new(&o, 0);

@@ -138,7 +138,8 @@ enum paxos_refusal paxos_membership_join(struct paxos_membership *membership, co
 	enum paxos_refusal refusal = paxos_membership_may_change(membership);
 	struct paxos_member *joiner;
 
-	assert(!paxos_name_is_null(name));
+	if (paxos_name_is_null(name))
+		return PAXOS_NO_SUCH_MEMBER;
 	if (refusal != PAXOS_TAKEN)
 		return refusal;
 	if (paxos_config_find(&config, name))

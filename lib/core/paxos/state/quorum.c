@@ -86,8 +86,11 @@ static const char *grid_error(const struct paxos_quorums *q, const struct paxos_
 
 const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxos_config *config)
 {
-	uint32_t voters = paxos_voter_count(config);
+	uint32_t voters;
 
+	if (config->count > PAXOS_MEMBERS_MAX)
+		return "there are more than 64 members";
+	voters = paxos_voter_count(config);
 	if (q->rows)
 		return grid_error(q, config);
 	if (voters == 0)

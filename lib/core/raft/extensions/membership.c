@@ -41,7 +41,8 @@ enum raft_refusal raft_membership_join(struct raft_membership *membership, const
 	enum raft_refusal refusal = may_change(membership);
 	struct raft_member learner = { .voter = false };
 
-	assert(!raft_name_is_null(name));
+	if (raft_name_is_null(name))
+		return RAFT_NO_SUCH_MEMBER;
 	if (refusal != RAFT_TAKEN)
 		return refusal;
 	if (raft_config_find(&config, name))
