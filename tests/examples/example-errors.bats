@@ -38,10 +38,10 @@ refused() {
 }
 
 @test "a system that is not running names the command that starts it" {
-	refused 2 'cache start' cache crash 1
-	refused 4 'database start' database crash a/n1
-	refused 4 'filestore start' filestore servers
-	refused 4 'sql start' sql restart n1
+	refused 2 'faultline cache start' cache crash 1
+	refused 4 'faultline database start' database crash a/n1
+	refused 4 'faultline filestore start' filestore servers
+	refused 4 'faultline sql start' sql restart n1
 }
 
 @test "cache refuses an invalid key, value, number or server list" {

@@ -32,7 +32,7 @@ load filestore.bash
 	(cd here && DIR=/dev/null/x run -2 filestore start)
 	assert_equal "$(ls here)" ''
 	DIR=$PWD/here run -4 filestore list
-	assert_output "filestore: the nodes are not running: start them with 'filestore start'"
+	assert_output "filestore: the nodes are not running: start them with 'faultline filestore start'"
 	run -1 filestore put nothing
 	assert_output --partial "'nothing': No such file"
 	run -2 filestore put /usr
@@ -62,7 +62,7 @@ load filestore.bash
 	run -1 filestore scrub
 	assert_line "$last $host"
 	run -4 filestore repair
-	assert_line --partial "$last to $host: if this host is lost, run 'filestore remove'"
+	assert_line --partial "$last to $host: if this host is lost, run 'faultline filestore remove'"
 	filestore remove "$host"
 	filestore repair
 	whole
@@ -251,7 +251,7 @@ load filestore.bash
 	assert_output --partial "already the host 'east1'"
 	at_store put host/-oProxyCommand=x:dir '1 south'
 	run -0 filestore put /etc/passwd
-	assert_output "filestore: ignoring the invalid host '-oProxyCommand=x:dir': remove it with 'filestore remove'"
+	assert_output "filestore: ignoring the invalid host '-oProxyCommand=x:dir': remove it with 'faultline filestore remove'"
 	filestore remove -oProxyCommand=x:dir
 	assert_equal "$(cat ssh.log)" ''
 }
