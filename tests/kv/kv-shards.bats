@@ -93,6 +93,14 @@ finish_move() { hashring --slots --state old --only b | markers w a; }
 	kv health
 }
 
+@test "a split import names an interrupted move as the reason for its failure" {
+	start_groups
+	pairs 50 >input
+	hashring --slots --state ring --only b | markers d b
+	blames_move() { run -4 kv -t 1s import input && [[ $output == *'a move is running or was interrupted' ]]; }
+	eventually blames_move
+}
+
 @test "a key outside its group's slots is not listed" {
 	start_groups
 	pairs 20 | kv import
@@ -134,10 +142,22 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	run -1 kv import --operations operations
 	assert_output --regexp '^kv: operations: no line from 1 on is stored: .*kv txn'
 	assert_equal "$(kv list)" ''
-	for command in watch snapshot; do
-		run -2 kv $command
-		assert_output --partial "'kv --to GROUP $command'"
+	for command in watch snapshot 'list --sessions' {lease,keep,release}' x' {lock,elect}' x -- true'; do
+		read -ra words <<<"$command"
+		run -2 kv "${words[@]}"
+		assert_output --partial "'kv --to GROUP ${command/ x*/ ...}'"
 	done
+}
+
+@test "backup, scrub and wait caught-up reach the members of a remote group" {
+	serve a -n 3 -- raft-node --data '{id}'
+	serve front -n 1 --group a=unix:a -- hashring -n a --requests
+	printf '["k%d","%0300000d"]\n' 1 1 2 2 3 3 4 4 5 5 | kv import
+	kv --to a backup saved
+	command kv backup --check saved
+	kv --to a wait caught-up
+	eventually run -0 kv --to a scrub
+	assert_output "$(printf '%s: intact\n' n1 n2 n3)"
 }
 
 @test "status and health cover each member of each group, and fail with any group" {
@@ -151,8 +171,8 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	assert_line --index 0 'healthy: all groups serve their keys'
 	assert_line --regexp '^group a: healthy: .*down: .*n2'
 	command kv -s unix:b -t "${patience}s" net crash n1
-	eventually run -1 kv -t 1s health --json
-	assert_equal "$(jq -c '[.healthy, .groups.b.healthy]' <<<"$output")" '[false,false]'
+	blames_b() { run -1 kv -t 1s health --json && jq -e '[.healthy, .groups.b.healthy] == [false, false]' <<<"$output"; }
+	eventually blames_b
 	run -4 kv -t 1s list
 }
 

@@ -10,6 +10,7 @@
 #include "lib/base/durable.h"
 #include "lib/base/path.h"
 #include "lib/base/write.h"
+#include "lib/kv/admin/census.h"
 #include "lib/kv/command/command.h"
 
 #include <errno.h>
@@ -151,6 +152,10 @@ static bool ask(struct command *c, struct piece *p)
 		request_number(&r, "backup", p->number);
 		request_number(&r, "offset", p->offset);
 	}
+	if (p->number && c->group) {
+		r.to = c->group;
+		request_string(&r, "member", c->node);
+	}
 	request_flag(&r, "stale", !p->number && c->stale);
 	c->client.patience_ns = patience_ns(p);
 	answer = client_ask(&c->client, &r, start_ns + wait);
@@ -169,6 +174,8 @@ static bool ask(struct command *c, struct piece *p)
 		c->client.to = c->node;
 	}
 	take(c, answer, p);
+	if (!p->offset && !p->done)
+		census_detect_group(c, &c->client, c->node);
 	return true;
 }
 

@@ -137,6 +137,29 @@ struct request census_request(const struct command *c, const char *member)
 	return r;
 }
 
+void census_detect_group(struct command *c, struct client *by, const char *node)
+{
+	struct request status = { .type = "status", .to = node };
+	const struct wire_line *reply;
+
+	if (!c->to || c->group || !strcmp(c->to, "*") || !strcmp(c->to, node))
+		return;
+	reply = client_ask(by, &status, monotonic_ns() + c->timeout_ns);
+	if (reply && client_is(reply, "error"))
+		c->group = c->to;
+}
+
+static void add_group_members(struct census *c, struct client *by, const struct census_node *n)
+{
+	c->detects_group = false;
+	census_detect_group(c->command, by, n->name);
+	if (!c->command->group)
+		return;
+	c->alone = false;
+	for (size_t i = 0; census_member(n, i); i++)
+		add(c, census_member(n, i));
+}
+
 static bool ask_member(const struct census *c, struct client *by, const char *name, uint64_t deadline_ns)
 {
 	struct request r = census_request(c->command, name);
@@ -211,6 +234,8 @@ size_t census_ask(struct census *c)
 			if (client_is(answer, "error") && !answered(c))
 				command_require(c->command, answer, status.type);
 			n = census_take(c, answer);
+			if (n && c->detects_group)
+				add_group_members(c, to, n);
 			if (n && !census_member(n, 0) && !c->command->to && c->clients == 1)
 				await_member(c, to);
 			by = by ? by : to;

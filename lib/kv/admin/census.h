@@ -24,6 +24,7 @@ struct census {
 	size_t nodes;
 	const char *also;               /* a node to ask, a member or not; NULL: none */
 	bool alone;                     /* the members that a node names are not asked */
+	bool detects_group;             /* the next reply shows whether `to` is a remote group, which cancels `alone` */
 	bool allows_router, is_router;  /* error 10 sets the second in place of an exit */
 	const char *why;                /* nobody answered: a clause, or NULL */
 };
@@ -44,6 +45,9 @@ void census_ask_until(struct census *, uint64_t deadline_ns);
 
 /* Returns the request for the status of a member, or of the usual destination if that is NULL.  The caller frees its members. */
 struct request census_request(const struct command *, const char *member);
+
+/* Sets the command's `group` if this node has replied in place of `to`, and the router cannot reach the node by its name. */
+void census_detect_group(struct command *, struct client *, const char *node);
 
 /* Stores a reply to a status request.  Returns its node, or NULL for any other message.  A zeroed census will do. */
 const struct census_node *census_take(struct census *, const struct wire_line *);

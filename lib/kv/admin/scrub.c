@@ -38,7 +38,7 @@ static bool comparison_is(const struct census_node *n, const char *outcome)
 
 static void start_check(struct census *all, const struct census_node *n, struct check *check)
 {
-	struct request request = { .type = "scrub", .to = n->name };
+	struct request request;
 	const struct wire_line *reply = NULL;
 	uint64_t code, scrubs;
 
@@ -48,8 +48,11 @@ static void start_check(struct census *all, const struct census_node *n, struct 
 	check->replied_ns = monotonic_ns();
 	check->was_repairing = pending_repair(n);
 	check->damaged_before = counter(n, "damaged_files");
+	request = census_request(all->command, n->name);
+	request.type = "scrub";
 	for (size_t i = 0; i < all->clients && !reply; i++)
 		reply = client_try(&all->client[i], &request, monotonic_ns() + CENSUS_PATIENCE_NS);
+	buf_release(&request.members);
 	if (reply && client_is_ok(reply, "scrub") && client_number(reply, "scrubs", &scrubs))
 		check->scrubs = (json_int_t)scrubs;
 	else if (reply)
@@ -176,6 +179,7 @@ void command_scrub(struct command *c)
 
 	census_init(&all, c);
 	all.alone = c->to;
+	all.detects_group = true;
 	census_ask_until(&all, monotonic_ns() + c->timeout_ns);
 	count = all.nodes;
 	check = must_calloc(count, sizeof(*check));

@@ -140,6 +140,7 @@ static void wait_caught_up(struct command *c, const char *name)
 
 	census_init(&all, c);
 	all.also = name;
+	all.detects_group = true;
 	for (;;) {
 		census_ask_until(&all, deadline_ns);
 		if (committed(&all, &index))

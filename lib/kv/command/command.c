@@ -160,6 +160,9 @@ uint64_t command_code(const struct command *c, const struct wire_line *answer, c
 
 	if (!client_error(answer, &code, text))
 		command_strange(c, answer);
+	if (code == WIRE_NOT_SUPPORTED && strstr(text, "select a node with --to"))
+		snprintf(text + strlen(text), CLIENT_TEXT_BYTES - strlen(text), "; run 'kv --to GROUP %s%s%s'", c->name,
+			 c->sessions ? " --sessions" : "", c->operands ? " ..." : "");
 	return code;
 }
 
@@ -188,8 +191,6 @@ enum exit_status command_expect(const struct command *c, const struct wire_line 
 	if (client_is_old_txn_refusal(answer))
 		snprintf(text + strlen(text), sizeof(text) - strlen(text),
 			 "; node '%.*s' runs an older release without timers: upgrade it", (int)answer->src.len, answer->src.p);
-	if (code == WIRE_NOT_SUPPORTED && strstr(text, "select a node with --to"))
-		snprintf(text + strlen(text), sizeof(text) - strlen(text), "; run 'kv --to GROUP %s%s'", c->name, c->operands ? " ..." : "");
 	if (code == WIRE_CRASH)
 		warn("%s%s%s%s may or may not have taken effect: %s", c->name, c->about ? " '" : "",
 		     c->about ? c->about : "", c->about ? "'" : "", text);

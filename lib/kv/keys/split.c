@@ -46,6 +46,8 @@ static void fail_with_reply(struct split *s, const struct wire_line *reply)
 		s->result.status = command_exit(command_code(s->command, reply, s->result.why));
 		return;
 	}
+	if (why && strstr(why, "the request needs "))
+		why = "a move is running or was interrupted";
 	s->result.status = EXIT_SYSTEM;
 	snprintf(s->result.why, sizeof(s->result.why), "a group was unavailable for %s: %.400s", s->command->timeout, why ? why : "no reply");
 }

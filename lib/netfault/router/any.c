@@ -62,15 +62,20 @@ void any_examine_reply(struct router_end *client, struct router_end *by, const c
 		*at = one_of(by->in, NULL);
 }
 
-/* Returns "*", or the node that a status request names in its field `member`. */
+static bool may_name_member(struct wire_text type)
+{
+	return wire_text_is(type, "status") || wire_text_is(type, "scrub") || wire_text_is(type, "backup");
+}
+
+/* Returns "*", or the node that the request names in its field `member`. */
 static const char *dest_in_group(const char *line, size_t len, const char *dest_end, char member[static WIRE_NAME_BYTES_MAX + 1])
 {
 	const char *type = message_type_at(line, len, dest_end);
 	struct wire_line parsed;
 	struct wire_value field;
 
-	if ((type && *type != 's') || !memmem(line, len, "\"member\"", strlen("\"member\"")) || wire_parse(&parsed, line, len) ||
-	    !wire_text_is(parsed.type, "status"))
+	if ((type && *type != 's' && *type != 'b') || !memmem(line, len, "\"member\"", strlen("\"member\"")) ||
+	    wire_parse(&parsed, line, len) || !may_name_member(parsed.type))
 		return "*";
 	wire_line_body(WIRE_NAMES("member"), &parsed, &field);
 	return wire_string(&field, member, WIRE_NAME_BYTES_MAX) && !wire_name_wrong(member) ? member : "*";
