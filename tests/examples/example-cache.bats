@@ -178,7 +178,7 @@ look_on() {
 @test "servers elsewhere have ports and weights, and none is an error" {
 	local n servers
 	run -2 cache get x
-	assert_output "cache: no servers: run 'cache start', or set SERVERS"
+	assert_output "cache: no servers: run 'faultline cache start', or set SERVERS"
 	run -2 env DIR='a b' faultline cache start
 	assert_output --partial "has a space"
 	run -2 cache get

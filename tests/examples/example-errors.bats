@@ -51,6 +51,7 @@ refused() {
 	refused 2 newline cache put a $'1\nb\t2'
 	refused 2 'invalid TTL' cache put a 1 5s
 	refused 2 'invalid number' cache start many
+	SERVERS=$PWD/none refused 2 'previous value of SERVERS' cache move 3
 	SERVERS=a:x refused 2 'invalid SERVERS' cache get a
 	SERVERS=$PWD/s refused 2 'invalid server list' cache move ,
 	SERVERS=$PWD/s TMPDIR=$PWD/none refused 2 TMPDIR cache put a 1
