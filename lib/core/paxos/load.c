@@ -63,9 +63,7 @@ static bool config_fits(const struct paxos_config *config)
 
 const char *paxos_options_wrong(const struct paxos_options *options)
 {
-	const struct paxos_config *initial = &options->initial;
-
-	if (!options->id || !*options->id)
+	if (!options->id)
 		return "the server has no name";
 	if (options->election_min_ns == 0 || options->election_min_ns > options->election_max_ns)
 		return "the least election timeout is 0 or exceeds the greatest";
@@ -75,11 +73,8 @@ const char *paxos_options_wrong(const struct paxos_options *options)
 		return "the window allows no message";
 	if (!grid_fits(&options->quorums))
 		return "the grid has no columns or more than 64 names";
-	if (!config_fits(initial))
+	if (!config_fits(&options->initial))
 		return "there are more than 64 members";
-	for (uint32_t i = 0; i < initial->count; i++)
-		if (paxos_config_find(initial, initial->member[i].name) != &initial->member[i])
-			return "a member is listed twice";
 	return NULL;
 }
 

@@ -30,9 +30,7 @@ static bool config_fits(const struct raft_config *config)
 
 const char *raft_options_wrong(const struct raft_options *options)
 {
-	const struct raft_config *initial = &options->initial;
-
-	if (!options->id || !*options->id)
+	if (!options->id)
 		return "the server has no name";
 	if (options->election_min_ns == 0 || options->election_min_ns > options->election_max_ns)
 		return "the least election timeout is 0 or exceeds the greatest";
@@ -40,11 +38,8 @@ const char *raft_options_wrong(const struct raft_options *options)
 		return "the heartbeat interval is 0";
 	if (options->window_messages == 0)
 		return "the window allows no message";
-	if (!config_fits(initial))
+	if (!config_fits(&options->initial))
 		return "there are more than 64 members";
-	for (uint32_t i = 0; i < initial->count; i++)
-		if (raft_config_find(initial, initial->member[i].name) != &initial->member[i])
-			return "a member is listed twice";
 	return NULL;
 }
 

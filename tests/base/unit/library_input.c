@@ -16,7 +16,7 @@
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
 static const struct ring_node two[] = { { "a", 1, 1, 0 }, { "b", 1, 1, 0 } };
-static const char *const names[] = { "a", "b", "a" };
+static const char *const names[] = { "a", "b" };
 
 static void ring_refuses_invalid_lists(void **state)
 {
@@ -90,22 +90,46 @@ static void both_protocols_refuse_invalid_options(void **state)
 	for (size_t i = 0; i < COUNT(many); i++)
 		many[i] = "a";
 	for (size_t i = 0; i < COUNT(raft); i++) {
-		raft_options_init(&raft[i], "a", names, i ? 2 : 3);
-		paxos_options_init(&paxos[i], "a", names, i ? 2 : 3);
+		raft_options_init(&raft[i], "a", names, 2);
+		paxos_options_init(&paxos[i], "a", names, 2);
 	}
+	raft[0].initial.count = paxos[0].initial.count = 65;
 	raft[1].heartbeat_ns = paxos[1].heartbeat_ns = 0;
 	raft[2].election_min_ns = paxos[2].election_min_ns = 0;
 	raft[3].election_max_ns = paxos[3].election_max_ns = 1;
 	raft[4].window_messages = paxos[4].window_messages = 0;
-	raft[5].id = paxos[5].id = "";
+	raft[5].id = paxos[5].id = NULL;
 	raft_options_init(&raft[6], "a", many, COUNT(many));
 	paxos_options_init(&paxos[6], "a", many, COUNT(many));
 	for (size_t i = 0; i < COUNT(raft); i++) {
 		assert_null(raft_new(&raft[i], 0));
 		assert_null(paxos_new(&paxos[i], 0));
 	}
-	assert_string_equal(raft_options_wrong(&raft[0]), "a member is listed twice");
+	assert_string_equal(raft_options_wrong(&raft[1]), "the heartbeat interval is 0");
 	assert_string_equal(paxos_options_wrong(&paxos[6]), "there are more than 64 members");
+}
+
+/* Programs written for 0.5.0 may pass these options, and do not check for NULL. */
+static void both_protocols_accept_repeated_and_empty_names(void **state)
+{
+	static const struct { const char *voters[3]; uint32_t count; } lists[] = { { { "a", "b", "a" }, 3 }, { { "" }, 1 } };
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(lists); i++) {
+		struct raft_options raft;
+		struct paxos_options paxos;
+		struct raft *r;
+		struct paxos *px;
+
+		raft_options_init(&raft, lists[i].voters[0], lists[i].voters, lists[i].count);
+		paxos_options_init(&paxos, lists[i].voters[0], lists[i].voters, lists[i].count);
+		r = raft_new(&raft, 0);
+		px = paxos_new(&paxos, 0);
+		assert_non_null(r);
+		assert_non_null(px);
+		raft_free(r);
+		paxos_free(px);
+	}
 }
 
 static void raft_reports_the_first_invalid_record(void **state)
@@ -213,6 +237,7 @@ int main(void)
 		cmocka_unit_test(ring_refuses_damaged_numberings),
 		cmocka_unit_test(ring_picks_for_any_number_of_replicas),
 		cmocka_unit_test(both_protocols_refuse_invalid_options),
+		cmocka_unit_test(both_protocols_accept_repeated_and_empty_names),
 		cmocka_unit_test(raft_reports_the_first_invalid_record),
 		cmocka_unit_test(paxos_reports_the_first_invalid_record),
 		cmocka_unit_test(lin_names_the_malformed_operation),

@@ -79,9 +79,7 @@ static void a_core_takes_any_message(void **state)
 		uint64_t now = 0;
 		struct raft *r;
 
-		do
-			o.initial = some_config();
-		while (raft_options_wrong(&o));
+		o.initial = some_config();
 		o.seed = (uint64_t)life;
 		o.check_quorum = chance(500);
 		r = raft_new(&o, 0);
