@@ -21,12 +21,12 @@ random_change() {
 		}'
 }
 
-@test "ideal_share never exceeds moved_share, and with replicas equals the nodes' net gains" {
+@test "with replicas, ideal_share equals the nodes' net gains and never exceeds moved_share" {
 	algorithms=(ring hrw ketama gomemcache nginx)
 	seq 500 >keys
 	for ((seed = 1; seed <= (CHECK_QUICK ? 40 : 400); seed++)); do
 		random_change $seed
-		options=(-a "${algorithms[seed % 5]}" -r $((1 + seed % 4)))
+		options=(-a "${algorithms[seed % 5]}" -r $((2 + seed % 3)))
 		{
 			hashring "${options[@]}" -f old --stats <keys >old.json
 			hashring "${options[@]}" -f new --stats <keys >new.json
@@ -38,9 +38,18 @@ random_change() {
 	# shellcheck disable=SC2016 # the variables are jq's
 	run -0 jq -r '. as [$seed, $old, $new, $diff] | ($old[:-1] | map({(.node): .keys}) | add) as $before |
 		($new[:-1] | map([.keys - ($before[.node] // 0), 0] | max) | add / $diff.keys) as $gain |
-		select($diff.ideal_share > $diff.moved_share or ($new[-1].replicas > 1 and ($diff.ideal_share - $gain | fabs) > 1e-6)) |
+		select($diff.ideal_share > $diff.moved_share or ($diff.ideal_share - $gain | fabs) > 1e-6) |
 		"seed \($seed): gain \($gain), \($diff)"' cases
 	assert_output ''
+}
+
+@test "with one owner per key, ideal_share depends only on the weights" {
+	for count in 0 1 10 1000; do
+		for points in 1 32 2048; do
+			run -0 hashring --points $points --diff --summary a,b=2 a,b=2,d < <(seq $count)
+			assert_line --partial '"ideal_share":0.250000,'
+		done
+	done
 }
 
 @test "a third node in one of three zones needs a ninth of the replicas" {

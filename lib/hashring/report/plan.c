@@ -308,20 +308,17 @@ static double even_share(const struct plan *p)
 }
 
 /*
- * A lower bound on the share that moves.  The sizes give one only while the loads follow them.  Replicas do not, because a node
- * or a zone holds a limited number of each key's copies, and an uneven layout or a small sample need not.  The counted net gains
- * are always a bound: a node cannot gain more keys than move to it.
+ * The least share that must move.  With one owner per key, it follows from the sizes and does not depend on the keys.  Replicas
+ * do not follow the sizes, because a node or a zone holds a limited number of each key's copies.  Their bound is the counted net
+ * gains: a node cannot gain more keys than move to it.
  */
 static double ideal_share(const struct plan *p)
 {
 	const struct moves *m = p->moves;
-	const double even = even_share(p);
 	int64_t gained = 0;
 
-	if (!m->owned)
-		return 0;
-	if (p->is->replicas == 1 && !p->is->placed && even <= (double)m->moved / (double)m->owned)
-		return even;
+	if (!m->owned || (p->is->replicas == 1 && !p->is->placed))
+		return even_share(p);
 	for (uint32_t i = 0; i < p->is->nodes->n; i++)
 		if (m->gain[i] > 0)
 			gained += m->gain[i];
