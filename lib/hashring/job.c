@@ -91,6 +91,17 @@ void job_need_slots(const char *option, const struct fleet *fl)
 		die_usage("%s requires -a slots or -a redis: %s has no slots", option, ring_algo_name(fl->state.algo));
 }
 
+/* The replicas per key for which --bound reserves room.  carbon stores only one per host, however many nodes the host has. */
+static uint32_t bounded_replicas(const struct route *route, uint32_t replicas)
+{
+	const uint32_t most = ring_owners_max(route->ring);
+	uint32_t live = 0;
+
+	for (uint32_t i = 0; i < route->nodes->n; i++)
+		live += route->nodes->at[i].weight > 0;
+	return most < live && most < replicas ? most : replicas;
+}
+
 static void run(const struct job *j, struct route *route, const struct flow_sink *sink)
 {
 	size_t n = (size_t)j->operands - (j->diff ? 2 : 0);
@@ -110,7 +121,7 @@ static void run(const struct job *j, struct route *route, const struct flow_sink
 			total = 0;
 		else if (!total)
 			total = total_records(&input, j->threads);
-		bound_init(&bound, route->nodes, j->bound, total * j->replicas);
+		bound_init(&bound, route->nodes, j->bound, total * bounded_replicas(route, j->replicas));
 		route->bound = &bound;
 	}
 	if (n) {

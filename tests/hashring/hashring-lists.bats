@@ -45,3 +45,9 @@ load ../lib/setup
 	run -0 hashring -a carbon_ch -f nodes -r 2 key
 	assert_output --regexp $'^key\tg:.:.,g:.:.$'
 }
+
+@test "--bound limits the load if carbon has fewer hosts than replicas" {
+	run -0 hashring -a carbon_ch -n g:1:a,g:2:b -r 2 --bound 1.02 --stats {1..100}
+	assert_line --partial '"max_over_mean":1.0200,'
+	refute_output --partial 'raise --bound'
+}

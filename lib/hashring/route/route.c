@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "lib/core/ring/settings.h"
 #include "lib/hashring/layout/caveat.h"
 
 void bound_init(struct bound *b, const struct nodes *nodes, uint64_t millionths, uint64_t total)
@@ -105,7 +106,7 @@ size_t route_hashes(const struct route *r, struct route_work *w, struct flow_wor
 			flow_fail(flow, EXIT_DATA, "every node is full: the input has more keys than --total");
 			return i;
 		}
-		if (r->bound && w->owners[i] < r->replicas)
+		if (r->bound && w->owners[i] < r->replicas && w->owners[i] < ring_owners_max(r->ring))
 			r->bound->fewer++;
 	}
 	return n;
