@@ -4,7 +4,8 @@
 
 #include <stdio.h>
 
-enum { TXN_OPERATIONS = 1000, TXN_BYTES = 250 << 10 };
+/* A node checks the markers once per txn, so long ones are cheaper. */
+enum { TXN_OPERATIONS = 4000, TXN_BYTES = 250 << 10 };
 
 struct operation {
 	struct wire_text json, key;
@@ -133,6 +134,7 @@ static void send_txn(struct split *s, struct operation *first)
 		op->state = SENT;
 	}
 	buf_putc(txn, ']');
+	request_flag(&r, "brief", true);
 	pipeline_send(s->pipeline, r);
 }
 
