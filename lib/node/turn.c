@@ -85,7 +85,7 @@ static uint64_t writes_held_since_ns(const struct node *node)
 	struct snapshot_status snapshot;
 
 	if (!space_is_freeing(node->space))
-		return storage_is_backlogged(node->storage, 0) ? since_ns : UINT64_MAX;
+		return since_ns != UINT64_MAX && storage_is_backlogged(node->storage, 0) ? since_ns : UINT64_MAX;
 	if (storage_is_deleting(node->storage))
 		since_ns = earlier(since_ns, storage_deleting_since_ns(node->storage));
 	snapshot = apply_snapshot_status(node->apply);

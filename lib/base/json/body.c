@@ -176,7 +176,9 @@ void wire_fields(const char *const *names, struct wire_text body, struct wire_va
 	wire_names_free(prepared);
 }
 
-void wire_line_body(const struct wire_names *names, const struct wire_line *line, struct wire_value *out)
+/* `count` equals names->count.  Each message is searched for several single fields, which a constant makes cheaper. */
+__attribute__((always_inline))
+static inline void read_scanned(const struct wire_names *names, size_t count, const struct wire_line *line, struct wire_value *out)
 {
 	const struct json_member *m = line->members.at, *end = m + line->members.count;
 	const uint64_t lengths = names->lengths;
@@ -186,7 +188,7 @@ void wire_line_body(const struct wire_names *names, const struct wire_line *line
 		wire_body(names, line->body, out);
 		return;
 	}
-	for (i = 0; i < names->count; i++)
+	for (i = 0; i < count; i++)
 		out[i] = (struct wire_value){ .kind = WIRE_ABSENT };
 	while (m->value.json.p != line->body.p)
 		m++;
@@ -195,9 +197,14 @@ void wire_line_body(const struct wire_names *names, const struct wire_line *line
 		if (!(lengths & length_bit(m->name.len)) && LIKELY(!m->escaped))
 			continue;
 		i = place(names, &(struct skip_name){ .text = m->name, .escaped = m->escaped }, &next);
-		if (i < names->count)
+		if (i < count)
 			out[i] = m->value;
 	}
+}
+
+void wire_line_body(const struct wire_names *names, const struct wire_line *line, struct wire_value *out)
+{
+	read_scanned(names, names->count, line, out);
 }
 
 uint64_t wire_line_number(const struct wire_names *name, const struct wire_line *line)
@@ -205,8 +212,9 @@ uint64_t wire_line_number(const struct wire_names *name, const struct wire_line 
 	struct wire_value field;
 	uint64_t number;
 
-	wire_line_body(name, line, &field);
-	return wire_u64(&field, &number) ? number : 0;
+	assert(name->count == 1);
+	read_scanned(name, 1, line, &field);
+	return field.kind && wire_u64(&field, &number) ? number : 0;
 }
 
 bool wire_walk_body(struct wire_walk *walk, const struct wire_names *names, struct wire_value *out)
