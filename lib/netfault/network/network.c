@@ -120,10 +120,10 @@ void network_open(struct network *r, const struct net_options *o, size_t bytes_m
 	r->traffic = traffic_new(&t, &bad, &why);
 	if (!r->traffic && !why)
 		die(EXIT_SYSTEM, "no memory");
-	if (!r->traffic && bad == t.fault.order_count)
-		die(r->replay ? EXIT_DATA : EXIT_USAGE, "%s", why);
 	if (!r->traffic && r->replay)
 		die(EXIT_DATA, "%s: its fault %zu: %s", o->faults.replay, bad + 1, why);
+	if (!r->traffic && bad == t.fault.order_count)
+		die(EXIT_USAGE, "%s", why);
 	if (!r->traffic)
 		net_wrong_order(&o->faults.place[bad], why);
 }
