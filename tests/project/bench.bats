@@ -109,7 +109,7 @@ invent_tree() {
 	END
 }
 
-@test "make bench runs every section that has a method, except the comparison with the baseline" {
+@test "make bench runs every section that has a method, except the comparisons of faultline with itself" {
 	{ "$here/cluster" --list && "$here/run" --list; } | tr ' ' '\n' >listed
-	sed -n 's/^\[\(.*\)\]$/\1/p' "$here/methods" | grep -vx baseline | diff listed -
+	sed -n 's/^\[\(.*\)\]$/\1/p' "$here/methods" | grep -vxE 'baseline|gains|growth|instructions|protocols' | diff listed -
 }
