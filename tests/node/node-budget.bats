@@ -144,9 +144,12 @@ delete keys or raise the limit$"
 	start_with 64M 64M 64M
 	kv transfer n1
 	write 250
-	kv snapshot
-	kv put after 1
-	kv snapshot
+	# Either node may lead later, and each drops its log only at its second snapshot.
+	for n in n1 n2 n1 n2; do
+		kv --to $n put after 1
+		kv --to $n get after
+		kv --to $n snapshot
+	done
 	kv net crash n3
 	rm -r n3
 	echo 12M >n3.budget
