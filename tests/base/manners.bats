@@ -2,7 +2,7 @@
 # The manners all tools share.  A test goes through every tool and prints its name first, so
 # that the last name shown is the tool that failed.
 # bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tier:quick,sanitized-long
-# inputs: build/bin build/share man/man1
+# inputs: build/bin build/share man/man1 man/man7
 
 load manners.bash
 
@@ -93,12 +93,14 @@ Try '$tool --help'."
 	done
 }
 
-# paxos-node(1) refers to raft-node(1) for the shared options.  An option that is in both pages is a difference too.
+# paxos-node(1) refers to raft-node(1) for the shared options, and other tools have several pages.
+# An option that is in two pages is a difference too.
 @test "the options of --help and of the man page are the same" {
 	for tool in $tools; do
 		echo "$tool"
 		pages=("$top/man/man1/$tool.1")
 		[ "$tool" != paxos-node ] || pages+=("$top/man/man1/raft-node.1")
+		[ "$tool" != netfault ] || pages+=("$top"/man/man7/{netfault-search,faultline-routing}.7)
 		[ -n "$(options_of_help "$tool")" ] || fail "no options in --help"
 		run diff -U99 --label "$tool --help" <(options_of_help "$tool") \
 			--label "man1/$tool.1" <(options_of_page "${pages[@]}")
