@@ -61,7 +61,7 @@ void adapter_ask(struct load *l, struct client *c)
 	struct spawn s = { .argv = o->argv, .more = (char *[]){ number, NULL }, .in = o->stay ? SPAWN_PIPE : SPAWN_NULL,
 			   .out = SPAWN_PIPE, .own_group = true, .death_signal = SIGKILL };
 
-	snprintf(number, sizeof(number), "FAULTLINE_CLIENT=%td", (ptrdiff_t)o->place * o->clients + (c - l->client));
+	snprintf(number, sizeof(number), "FAULTLINE_CLIENT=%ju", (uintmax_t)client_number(l, c));
 	workload_put_words(l->workload, &c->op, &l->out);
 	buf_putc(&l->out, '\0');
 	for (char *rest = l->out.at + 1; !o->stay && (*word = strsep(&rest, " "));)
@@ -165,7 +165,7 @@ static void check_lists(struct load *l, const struct client *c, const char *text
 }
 
 /* Checks the result of a transaction, and writes its steps with their results to l->value. */
-static struct answer take_lists(struct load *l, const struct client *c, const char *text)
+static struct answer take_lists(struct load *l, struct client *c, const char *text)
 {
 	check_lists(l, c, text);
 	l->value.len = 0;
@@ -187,7 +187,7 @@ static const char *expected_outcomes(const struct op *op)
 }
 
 /* Checks the result, and converts a value or a fencing token to JSON in l->value. */
-static struct answer take_result(struct load *l, const struct client *c, const char *text)
+static struct answer take_result(struct load *l, struct client *c, const char *text)
 {
 	bool reads = returns_value(&c->op), set = reads && l->options->workload.weight[WORKLOAD_ADD];
 	/* A cas or an unlock that prints 0 has probably found another value. */
@@ -207,17 +207,17 @@ static struct answer take_result(struct load *l, const struct client *c, const c
 	buf_puts(&l->value, set ? "]" : count ? "" : "null");
 	if (reads)
 		workload_done(l->workload, &seen);      /* the next cas expects this value, whoever wrote it */
-	l->occupied = count;
+	c->occupied = count;
 	if (!reads && !(count && acquires(&c->op)))
 		return (struct answer){ .code = ANSWER_OK };
 	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len }, .token = seen.to };
 }
 
-static struct answer take_mismatch(struct load *l, const struct op *op)
+static struct answer take_mismatch(struct load *l, struct client *c)
 {
 	l->failure = "replied mismatch";
-	l->other_results += op->kind == WORKLOAD_LOCK;
-	l->occupied = acquires(op);
+	l->other_results += c->op.kind == WORKLOAD_LOCK;
+	c->occupied = acquires(&c->op);
 	/* Code 22 claims that the key exists, which is known only if nothing deletes it. */
 	return (struct answer){ .code = l->options->workload.weight[WORKLOAD_DELETE] ? WIRE_ABORT : WIRE_PRECONDITION };
 }
@@ -252,7 +252,7 @@ static void take_reply(struct load *l, struct client *c, int status)
 		  (!text[2] || isspace((unsigned char)text[2]));
 
 	if (mismatch) {
-		answer = take_mismatch(l, &c->op);
+		answer = take_mismatch(l, c);
 	} else if (status || gone || fail || !strcmp(text, "unknown")) {
 		l->failure = gone ? "exited without a reply" : fail ? "replied fail" :
 			     status ? "exited with an error" : "replied unknown";

@@ -31,6 +31,7 @@ struct client {
 	uint8_t state;                  /* enum client_state */
 	bool measured;                  /* the operation began after the warm-up */
 	bool open;                      /* an earlier request of the operation may have happened, or may yet */
+	bool failing;                   /* its last operation ended without a result */
 	uint32_t again;                 /* requests of the operation but for the first; they have the last msg_ids */
 	struct linked_node link;        /* in the list of its state */
 	uint64_t began_ns;              /* the operation; in an open loop, when it should have */
@@ -49,6 +50,7 @@ struct client {
 	bool fenced;                    /* the lock has a fencing token, so its lease may expire */
 	struct spawned adapter;         /* with --exec; pid 0: none runs */
 	bool exiting;                   /* the adapter's stdout has ended, and adapter.out is a pidfd */
+	bool occupied;                  /* the last dequeue found an element, or the last lock found another owner */
 	struct buf reply;
 };
 
@@ -88,9 +90,14 @@ struct load {
 	uint64_t writes;                /* the adapters' operations that stored a value or acquired a lock */
 	uint64_t other_results;         /* their other successes, and the mismatches of locks */
 	uint64_t enqueues;              /* that were started */
-	bool occupied;                  /* the last dequeue found an element, or the last lock found another owner */
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };
+
+/* Returns FAULTLINE_CLIENT, which is unique among the loads that share a history. */
+static inline uint32_t client_number(const struct load *l, const struct client *c)
+{
+	return l->options->place * l->options->clients + (uint32_t)(c - l->client);
+}
 
 /* To the end of that list; asked_ns is now. */
 static inline void client_move(struct load *l, struct client *c, enum client_state state)
@@ -152,7 +159,7 @@ int adapter_stop(struct client *, bool exited);
 
 /* --- final.c --- */
 
-/* Reads every key after the load.  Returns NULL, or why the run fails. */
+/* Reads every key at every client after the load.  Returns NULL, or why the run fails. */
 const char *final_reads(struct load *, const sigset_t *signals);
 
 /* --- load.c --- */

@@ -74,6 +74,7 @@ static void make_clients(struct load *l)
 	for (uint32_t i = 0; i <= o->clients; i++) {
 		l->client[i].process = o->place * PLACE_PROCESSES + i;
 		l->client[i].witness = l->client[i].process + o->clients;
+		l->client[i].op.client = client_number(l, &l->client[i]);
 		l->client[i].op.micro = l->micros + i * micros;
 		linked_queue_append(&l->list[CLIENT_IDLE], &l->client[i].link);
 	}

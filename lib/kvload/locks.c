@@ -56,7 +56,8 @@ static void end_watch(struct load *l, const struct client *c)
 /* That the lease may expire is recorded as an operation of a second process: see faultline-models(7). */
 static void tell_expiry(struct load *l, const struct client *c, enum history_line_type type)
 {
-	struct op expiry = { .kind = WORKLOAD_LOCK, .stage = LOCK_EXPIRED, .key = c->op.key, .to = c->op.to };
+	struct op expiry = { .kind = WORKLOAD_LOCK, .stage = LOCK_EXPIRED, .key = c->op.key, .to = c->op.to,
+			     .client = c->op.client };
 
 	if (c->fenced)
 		operation_tell(l, &expiry, c->witness, type, NULL);

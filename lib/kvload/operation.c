@@ -260,6 +260,7 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	if (c->measured)
 		record(l, c);
 	l->last_answer_ns = l->now;
+	c->failing = false;
 	go_on(l, c);
 }
 
@@ -271,6 +272,7 @@ static void end_without(struct load *l, struct client *c, int code)
 	if (c->op.kind == WORKLOAD_LOCK)
 		lock_end(l, c, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
+	c->failing = true;
 	if (c->open) {
 		workload_lost(l->workload, &c->op);
 		c->process = l->processes++;

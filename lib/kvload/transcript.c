@@ -103,6 +103,7 @@ void transcript_add(struct transcript *t, const struct workload *w, const struct
 	if (type == HISTORY_LINE_INVOKE && t->shared) {
 		buf_puts(b, ",\"client\":");
 		wire_put_string(b, t->host, strlen(t->host));
+		buf_printf(b, ",\"adapter\":%ju", (uintmax_t)op->client);
 	}
 	wire_put_unless_zero(b, "clock", t->place);
 	history_line_end(b, time);

@@ -193,7 +193,7 @@ uint32_t workload_lists(const struct workload *w, uint32_t key)
 
 void workload_read(struct workload *w, struct op *op, uint32_t key, uint32_t list)
 {
-	*op = (struct op){ .kind = WORKLOAD_READ, .key = key, .micro = op->micro };
+	*op = (struct op){ .kind = WORKLOAD_READ, .key = key, .micro = op->micro, .client = op->client };
 	if (w->appends) {
 		op->kind = WORKLOAD_APPEND;
 		op->micro[op->micros++] = (struct micro){ .does = MICRO_READS, .key = key, .list = list };

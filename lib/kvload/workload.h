@@ -81,6 +81,7 @@ struct op {
 	struct micro *micro;            /* room for txn_ops where there are transactions */
 	uint32_t micros;                /* of transactions */
 	enum lock_stage stage;          /* LOCK */
+	uint32_t client;                /* the number of the client that performs it */
 	uint64_t owner;                 /* of an adapter's lock: unique for each attempt */
 };
 

@@ -48,7 +48,7 @@ gone() {
 @test "in real time the adapter gets its own arguments, its client's number, no input, and kvload's stderr" {
 	adapter 'echo "$FAULTLINE_CLIENT|$1|$2|$3|$4|$(cat)" >&2; echo OK | if [ "$2" = write ]; then cat; fi'
 	run -0 --separate-stderr kvload --exec "./op 'a b'" --clients 2 --think 0s --ops 2 --keys 1 --mix write <<<input
-	assert_equal "$(sort <<<"$stderr")" $'0|a b|read|0||\n0|a b|write|0|1|\n1|a b|write|0|2|'
+	assert_equal "$(sort <<<"$stderr")" $'0|a b|read|0||\n0|a b|write|0|1|\n1|a b|read|0||\n1|a b|write|0|2|'
 }
 
 @test "only the word fail is a failure; each error status is unknown and starts a new process" {
@@ -138,7 +138,7 @@ gone() {
 @test "the final reads wait for --time, and move on from a client whose server is down" {
 	adapter '[ "$FAULTLINE_CLIENT" = 1 ] && register "$@"'
 	virtual --clients 2 --mix write --keys 1 --rate 0.1 --arrivals even --time 15s
-	assert_equal "$(outcomes read)" "fail ok"
+	assert_equal "$(outcomes read)" "fail ok fail fail"
 	assert_equal "$(jq -s '(.[-1].time - .[0].time) / 1e9 > 15' history)" true
 }
 
