@@ -10,6 +10,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/core/kit/index.h"
+#include "lib/spacetime/fault_spans.h"
 #include "lib/spacetime/flushes.h"
 #include "lib/spacetime/spacetime.h"
 #include "lib/spacetime/time.h"
@@ -204,7 +205,7 @@ struct spotlight {
 };
 
 struct spacetime {
-	struct memory memory;           /* owns the names, the command, item_found and the ring */
+	struct memory memory;           /* owns the names, the command, item_found, the ring and fault_spans */
 	struct spacetime_options o;
 	uint64_t seed;
 	bool lockstep, has_end;
@@ -224,6 +225,7 @@ struct spacetime {
 	size_t messages, message_room;
 	struct span *span;
 	size_t spans, span_room;
+	struct fault_spans fault_spans;
 	uint64_t last_at;               /* of the trace so far */
 	uint64_t drawn, excess;         /* events */
 	bool full;

@@ -81,14 +81,12 @@ void draw_spotlights(struct page *p)
 /* The first of the lines that a fault is about, counted from the left, or the top. */
 static int first_rank(const struct page *p, const struct span *fault)
 {
+	const struct span *end = p->s->span + p->s->spans;
 	int least = p->s->lanes;
 
-	for (size_t i = 0; i < p->s->spans; i++) {
-		const struct span *span = &p->s->span[i];
-
-		if (span_kind_in(span->kind, SPANS_OF_BAND) && span->id == fault->id && span->from == fault->from)
-			least = MIN(least, span->lane->rank);
-	}
+	/* The bands of a fault directly follow its label. */
+	for (const struct span *band = fault + 1; band < end && span_kind_in(band->kind, SPANS_OF_BAND); band++)
+		least = MIN(least, band->lane->rank);
 	return least < p->s->lanes ? least : 0;
 }
 

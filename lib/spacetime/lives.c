@@ -29,18 +29,6 @@ void lives_close_span(struct spacetime *s, int *open, uint64_t at)
 	*open = -1;
 }
 
-/* Ends what is open of these kinds; id 0: whichever; lane NULL: on every line. */
-static void close_kinds(struct spacetime *s, unsigned kinds, const struct lane *lane, uint64_t id, uint64_t at)
-{
-	for (size_t i = 0; i < s->spans; i++) {
-		struct span *span = &s->span[i];
-
-		if (span_kind_in(span->kind, kinds) && span->to == UINT64_MAX && (!id || span->id == id) &&
-		    (!lane || span->lane == lane))
-			span->to = at;
-	}
-}
-
 /* --- Who leads --- */
 
 static bool leads_by(const struct message *m)
@@ -97,7 +85,7 @@ static void died(struct spacetime *s, const struct trace_event *e, struct lane *
 		open_span(s, &lane->life, SPAN_LIFE, lane, 0);
 	lives_close_span(s, &lane->life, e->at);
 	lives_close_span(s, &lane->lead, e->at);
-	close_kinds(s, 1U << SPAN_PAUSE, lane, 0, e->at);
+	fault_spans_end_on_lane(s, lane, SPAN_PAUSE, e->at);
 	lane->ended = true;
 	if (e->signal == 9 && e->asked)
 		spacetime_mark(s, SPAN_DEATH, lane, e->at, s->kills ? "kill" : "crash");
@@ -139,6 +127,7 @@ static void span_of(struct spacetime *s, const struct fault_order *o, enum span_
 	span->group = group < GROUPS_MAX ? group : GROUPS_MAX - 1;
 	if (!span_kind_in(kind, SPANS_OF_BAND))
 		fault_label(span->label, SPAN_LABEL_BYTES, o);
+	fault_spans_add(s);
 }
 
 /* A span on the line of every node of the order; "client" is all who are connected to servers. */
@@ -201,13 +190,12 @@ static void ended(struct spacetime *s, const struct trace_event *e, const struct
 		const struct lane *lane = names_lane(s, name);
 
 		if (lane)
-			close_kinds(s, 1U << kind, lane, 0, e->at);
+			fault_spans_end_on_lane(s, lane, kind, e->at);
 	}
 }
 
 static void fault(struct spacetime *s, const struct trace_event *e)
 {
-	const unsigned network = SPANS_OF_BAND | 1U << SPAN_FAULT, all = network | SPANS_OF_NODE;
 	struct fault_order o;
 	struct plan_error error;
 
@@ -230,8 +218,8 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 	case FAULT_ORDER_LINK: begun(s, e, &o, SPAN_LINK); break;
 	case FAULT_ORDER_PAUSE: begun(s, e, &o, SPAN_PAUSE); break;
 	case FAULT_ORDER_RESUME: ended(s, e, &o, SPAN_PAUSE); break;
-	case FAULT_ORDER_HEAL: close_kinds(s, o.id ? all : network, NULL, o.id, e->at); break;
-	case FAULT_ORDER_CALM: close_kinds(s, all, NULL, 0, e->at); break;
+	case FAULT_ORDER_HEAL: fault_spans_heal(s, o.id, e->at); break;
+	case FAULT_ORDER_CALM: fault_spans_end_all(s, e->at); break;
 	default: break;                 /* a crash or a restart shows as a death or a start */
 	}
 	fault_order_release(&o);

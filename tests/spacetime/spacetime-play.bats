@@ -109,6 +109,33 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	assert_equal "$(cut_links)" ''
 }
 
+@test "a link stays cut until the last of its faults ends" {
+	{
+		header a b
+		fault 1 '{"type":"link","id":1,"link":"a>b","loss":"1"}'
+		fault 2 '{"type":"isolate","id":2,"node":"a"}'
+		fault 3 '{"type":"link","id":3,"link":"a>b","delay":"1ms"}'
+		fault 4 '{"type":"heal","id":2}'
+		fault 5 '{"type":"heal","id":2}'
+		fault 6 '{"type":"heal","id":1}'
+	} >trace
+	assert_equal "$(cut_links --to 3ms)|$(cut_links --to 5ms)" 'a>b b>a|a>b'
+	assert_equal "$(scene '[final(5, 6).text[0]]')" '["faulty",null,"a>b delay=1ms"]'
+}
+
+@test "10000 lasting faults cost less than ten times the CPU time of as many brief ones" {
+	local TIMEFORMAT=%3U
+	seq 10000 | sed "s/.*/$(fault 1 '{"type":"link","id":&,"link":"a>b","delay":"&us"}')/" >starts
+	seq 10000 | sed "s/.*/$(fault 1 '{"type":"heal","id":&}')/" >ends
+	{ header a b c && cat starts ends; } >lasting
+	{ header a b c && paste -d '\n' starts ends; } >brief
+	for name in lasting brief; do
+		{ time spacetime --play $name >$name.html; } 2>&1 | tr -d ., >$name.ms
+		grep -q 'A fault ends: a>b delay=10ms' $name.html
+	done
+	assert [ $((10#$(<lasting.ms))) -lt $((10 * 10#$(<brief.ms))) ]
+}
+
 @test "a partition of a client cuts its links, also if the client appears later" {
 	for name in c1 client; do
 		{ header a && fault 1 '{"type":"partition","groups":[["a"],["'$name'"]]}' && message 2 c1 a '{"type":"read"}'; } >trace

@@ -1,27 +1,25 @@
 /*
  * faults: publishes the active faults, the state of each link, and which processes are down or paused.
  *
- * The diagram's model already tracks when each fault ends, and the fault core knows which links a partition cuts.
+ * The diagram's model already tracks when each fault ends.  The cost of an event does not depend on the number of active faults.
  */
 #ifndef SPACETIME_PLAYER_FAULTS_H
 #define SPACETIME_PLAYER_FAULTS_H
 
-#include "lib/spacetime/inside.h"
-#include "lib/spacetime/player/derive/derive.h"
-
-/* Bit `to` of row `from` stands for the link between these two processes. */
-struct link_set {
-	uint64_t row[SCENE_PROCESSES_MAX];
-};
+#include "lib/core/kit/linked.h"
+#include "lib/spacetime/player/links.h"
 
 /* All zero, except for the first two fields, means no fault. */
 struct faults {
 	struct spacetime *model;
 	struct derivation *nodes;
-	struct active_fault *active;
-	size_t count, room;
+	struct linked_queue active;
+	struct active_fault **of_span;                  /* by the index of a fault's span; NULL unless it is active */
+	size_t span_room;
+	int pauses[SCENE_PROCESSES_MAX];
 	const char *death[SCENE_PROCESSES_MAX];         /* such as "crashed"; NULL while the process runs */
-	struct link_set cut;
+	struct links links;
+	int matched_lanes;                              /* the number of processes that `links` covers */
 	uint64_t explained_index[SCENE_PROCESSES_MAX];  /* by faults_explain_lost_entries */
 };
 
