@@ -78,6 +78,24 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_output $'a b paused\n1'
 }
 
+@test "the circles show the roles of the register while it is in use" {
+	register_run
+	play '#t=326ms' 'text=.node text' 'print=location.hash = "t=290ms"' 'wait=player.position.at === 290e6' 'text=.node text'
+	assert_line --index 0 --regexp '^n1 crashed +n2 acceptor ballot [0-9]+.n3 n3 proposer ballot [0-9]+.n3$'
+	assert_line --index 2 --partial leader
+}
+
+@test "a message has a line from its sender, and an arrowhead towards its destination, in both formats" {
+	{ header a b && message 1 b a '{"type":"gossip"}'; } >trace
+	left_to_right='print=[".trail", ".direction", ".direction + rect"]
+		.map(name => [document.querySelector(name).getBoundingClientRect().x, name]).sort((a, b) => a[0] - b[0]).map(pair => pair[1])'
+	play '#t=1.5ms' "$left_to_right"
+	assert_output '.direction,.direction + rect,.trail'
+	spacetime --animate trace >run.svg
+	run -0 browse run.svg 'print=document.rootElement.pauseAnimations(), document.rootElement.setCurrentTime(0.5)' wait=true "$left_to_right"
+	assert_line '.direction,.direction + rect,.trail'
+}
+
 @test "the logs follow the run, and scroll back by keyboard" {
 	entries=$(jq -nc '[range(30) | {term: 1, command: "c\(. + 1)"}]')
 	{ header a b && message 1 a b '{"type":"append_entries","term":1,"prev_log_index":0,"entries":'"$entries}"; } >trace

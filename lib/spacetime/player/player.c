@@ -145,8 +145,11 @@ static void add_event(struct player *p, const struct trace_event *e)
 	case TRACE_DEATH:
 		add_death(p, e);
 		break;
-	case TRACE_FAULT:
 	case TRACE_START:
+		derive_start(&p->derivation, e->node);
+		faults_add_event(&p->faults, e);
+		break;
+	case TRACE_FAULT:
 		faults_add_event(&p->faults, e);
 		break;
 	case TRACE_PEER:

@@ -123,9 +123,14 @@ static const char *explain_loss(const char *why)
 
 static void add_delivery(const struct transits *view, const struct message *m, const struct copy *copy)
 {
+	struct replica *dest = derive_find_node(view->derivation, m->dest);
 	struct fieldset body;
 
 	parse_body(&body, m);
+	if (dest && copy->corrupt)
+		campaign_corrupted(dest);
+	else if (dest)
+		campaign_delivered(derive_find_node(view->derivation, m->src), dest, &body);
 	derive_delivered(view->derivation, m->src, m->dest, &body);
 	if (copy->is_shown)
 		scene_end_transit(view->scene, copy->transit, NULL);
@@ -136,7 +141,15 @@ static void add_delivery(const struct transits *view, const struct message *m, c
 /* A message that was in flight when the run ended is not lost. */
 static void add_loss(const struct transits *view, const struct message *m, const struct copy *copy)
 {
-	if (!copy->is_shown || !strcmp(copy->why, "asleep"))
+	struct replica *dest = derive_find_node(view->derivation, m->dest);
+	struct fieldset body;
+
+	if (!strcmp(copy->why, "asleep"))
+		return;
+	parse_body(&body, m);
+	if (dest)
+		campaign_lost(derive_find_node(view->derivation, m->src), dest, &body, explain_loss(copy->why));
+	if (!copy->is_shown)
 		return;
 	scene_end_transit(view->scene, copy->transit, scene_text(view->scene, "%s", copy->why));
 	scene_caption(view->scene, 0, WEIGHT_MESSAGE, "“%s” from %s to %s is lost %s.", label_of(view, m, copy), m->src.p, m->dest.p,

@@ -80,6 +80,7 @@ static void dispatch_sent(struct derivation *d, struct replica *src, struct repl
 		registers_sent(&d->registers, src, m);
 	else
 		check_role(src, dest, m);
+	campaign_sent(src, dest, m);
 	src->is_not_acceptor |= fieldset_is_true(m, "abstains");
 }
 
@@ -116,12 +117,21 @@ void derive_delivered(struct derivation *d, struct wire_text src_name, struct wi
 		registers_forget(&d->registers, dest);
 }
 
+void derive_start(struct derivation *d, struct wire_text name)
+{
+	struct replica *r = derive_find_node(d, name);
+
+	if (r)
+		campaign_process_started(r);
+}
+
 void derive_death(struct derivation *d, struct wire_text name)
 {
 	struct replica *r = derive_find_node(d, name);
 
 	if (!r)
 		return;
+	campaign_process_died(r);
 	replica_crash(r);
 	registers_crash(&d->registers, r);
 }

@@ -20,6 +20,7 @@ struct replica *derive_find_node(const struct derivation *, struct wire_text nam
 
 void derive_sent(struct derivation *, struct wire_text src, struct wire_text dest, const struct fieldset *body);
 void derive_delivered(struct derivation *, struct wire_text src, struct wire_text dest, const struct fieldset *body);
+void derive_start(struct derivation *, struct wire_text name);
 void derive_death(struct derivation *, struct wire_text name);
 void derive_release(struct derivation *);
 

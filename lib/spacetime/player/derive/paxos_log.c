@@ -138,11 +138,12 @@ static void sent_prepare(struct replica *r, struct epoch ballot, const struct fi
 
 	if (fieldset_is_true(m, "pre")) {
 		if (replica_set_role(r, ROLE_PRE_CANDIDATE, r->epoch))
-			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and checks whether it could be elected.", r->name);
+			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and checks whether it could be elected.%s", r->name,
+				      campaign_explain(r, m));
 	} else if (epoch_compare(ballot, r->epoch) > 0) {
 		replica_set_role(r, ROLE_CANDIDATE, ballot);
-		scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts phase 1 with ballot %s, for all slots from %ju on.", r->name,
-			      epoch_name(r->scene, ballot), (uintmax_t)from);
+		scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts phase 1 with ballot %s, for all slots from %ju on.%s", r->name,
+			      epoch_name(r->scene, ballot), (uintmax_t)from, campaign_explain(r, m));
 		prove_slots(r, (struct range){ from, fieldset_number(m, "has") }, epoch_parse(r->scene, m, "in"), false);
 	} else {
 		return;         /* a request for the next part of a promise starts at any slot */

@@ -91,12 +91,12 @@ static void sent_vote_request(struct replica *r, struct epoch term, const struct
 
 	if (!fieldset_is_true(m, "pre_vote")) {
 		if (replica_set_role(r, ROLE_CANDIDATE, term))
-			scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts an election for term %ju, and votes for itself.",
-				      r->name, (uintmax_t)term.round);
+			scene_caption(r->scene, r->process, WEIGHT_CANDIDATE, "%s starts an election for term %ju, and votes for itself.%s",
+				      r->name, (uintmax_t)term.round, campaign_explain(r, m));
 	} else if (term.round > 0) {
 		if (replica_set_role(r, ROLE_PRE_CANDIDATE, (struct epoch){ .round = term.round - 1 }))
-			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and requests pre-votes for term %ju.",
-				      r->name, (uintmax_t)term.round);
+			scene_caption(r->scene, r->process, WEIGHT_MAJOR, "%s has no leader, and requests pre-votes for term %ju.%s",
+				      r->name, (uintmax_t)term.round, campaign_explain(r, m));
 	}
 	if (!fieldset_has(m, "last_log_index"))
 		return;

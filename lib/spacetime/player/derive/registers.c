@@ -20,6 +20,8 @@ struct acceptor {
 	bool is_durable, is_unproven;
 	struct epoch own_ballot;        /* its latest as a proposer */
 	struct proposal reported;       /* the highest-numbered proposal among the promises for own_ballot */
+	struct epoch proposing;         /* the ballot of its latest request since it started */
+	bool has_replied;               /* to a proposer, since it started */
 	struct acceptor *next;
 };
 
@@ -97,6 +99,17 @@ static const char *describe(struct scene *s, const struct proposal *p)
 	return scene_text(s, "%s in %s", p->value ? p->value : "?", epoch_name(s, p->ballot));
 }
 
+static struct fact_value describe_role(const struct acceptor *a)
+{
+	struct scene *s = a->node->scene;
+
+	if (a->proposing.round > 0)
+		return (struct fact_value){ .text = { "proposer", epoch_title(s, a->proposing) }, .colour = epoch_colour(s, a->proposing) };
+	if (a->has_replied && a->promised.round > 0)
+		return (struct fact_value){ .text = { "acceptor", epoch_title(s, a->promised) }, .colour = epoch_colour(s, a->promised) };
+	return (struct fact_value){ 0 };
+}
+
 static void publish(const struct instance *instance, const struct acceptor *a)
 {
 	struct scene *s = a->node->scene;
@@ -110,6 +123,7 @@ static void publish(const struct instance *instance, const struct acceptor *a)
 		value.text[0] = epoch_name(s, a->promised);
 	value.colour = epoch_colour(s, a->accepted.ballot);
 	scene_set(s, FACT_REGISTER, a->node->process, instance->number, value);
+	scene_set(s, FACT_REGISTER_ROLE, a->node->process, instance->number, describe_role(a));
 }
 
 /* --- Messages --- */
@@ -227,6 +241,21 @@ static void learn_chosen(struct acceptor *a, enum weight weight, const struct fi
 		      a->chosen);
 }
 
+static void learn_role(struct acceptor *a, struct epoch ballot, const struct fieldset *m)
+{
+	bool is_request = fieldset_has_type(m, "prepare") || fieldset_has_type(m, "accept");
+
+	if (is_request && epoch_compare(ballot, a->proposing) > 0)
+		a->proposing = ballot;
+	a->has_replied |= fieldset_has_type(m, "promise") || fieldset_has_type(m, "accepted") || fieldset_has_type(m, "nack");
+}
+
+static void show_register(struct scene *s, const struct instance *instance)
+{
+	scene_set(s, FACT_ACTIVE_REGISTER, 0, 0, (struct fact_value){ .text = { instance->name }, .number = instance->number });
+	scene_set(s, FACT_ROLE_VIEW, 0, 0, (struct fact_value){ .number = instance->number });
+}
+
 void registers_sent(struct registers *table, struct replica *node, const struct fieldset *m)
 {
 	struct instance *instance = open_instance(table, node, m);
@@ -247,9 +276,10 @@ void registers_sent(struct registers *table, struct replica *node, const struct 
 		sent_nack(a, ballot, m);
 	else if (fieldset_has_type(m, "chosen"))
 		learn_chosen(a, WEIGHT_MAJOR, m);
+	learn_role(a, ballot, m);
 	publish(instance, a);
 	if (node->process != SCENE_HIDDEN)
-		scene_set(node->scene, FACT_ACTIVE_REGISTER, 0, 0, (struct fact_value){ .text = { instance->name }, .number = instance->number });
+		show_register(node->scene, instance);
 }
 
 void registers_delivered(struct registers *table, struct replica *node, const struct fieldset *m)
@@ -279,10 +309,12 @@ void registers_crash(struct registers *table, const struct replica *node)
 	for (uint32_t i = 0; i < table->names.count; i++) {
 		struct acceptor *a = find_acceptor(&table->instance[i], node);
 
-		if (a && !a->is_durable) {
-			a->is_unproven = true;
-			publish(&table->instance[i], a);
-		}
+		if (!a)
+			continue;
+		a->is_unproven |= !a->is_durable;
+		a->proposing = (struct epoch){ 0 };
+		a->has_replied = false;
+		publish(&table->instance[i], a);
 	}
 }
 

@@ -1,5 +1,5 @@
 /*
- * registers: derives what each acceptor has promised and accepted from the messages about Paxos registers.
+ * registers: derives the roles, and what each acceptor has promised and accepted, from the messages about Paxos registers.
  *
  * A proposer sends no message to its own acceptor.  It votes for its ballot when it sends the request to the others, so that
  * request proves the vote until a crash.

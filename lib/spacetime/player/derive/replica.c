@@ -26,6 +26,13 @@ bool replica_connect(struct replica *a, struct replica *b)
 	return a->ledger == b->ledger;
 }
 
+/* An election or a new entry replaces the roles of a register with those of the log. */
+static void show_log_roles(const struct replica *r)
+{
+	if (r->process != SCENE_HIDDEN)
+		scene_set(r->scene, FACT_ROLE_VIEW, 0, 0, (struct fact_value){ 0 });
+}
+
 bool replica_set_role(struct replica *r, enum role role, struct epoch epoch)
 {
 	static const char *const names[] = { NULL, "follower", "pre-candidate", "candidate", "leader" };
@@ -41,6 +48,8 @@ bool replica_set_role(struct replica *r, enum role role, struct epoch epoch)
 		value.text[1] = epoch_title(r->scene, epoch);
 	value.colour = epoch_colour(r->scene, epoch);
 	scene_set(r->scene, FACT_ROLE, r->process, 0, value);
+	if (role >= ROLE_PRE_CANDIDATE)
+		show_log_roles(r);
 	return true;
 }
 
@@ -90,8 +99,10 @@ void replica_set_cell(struct replica *r, struct column *column, struct cell cell
 	*stored = cell;
 	if (cell.entry && column->index > r->last_index)
 		r->last_index = column->index;
-	if (cell.entry && cell.entry != old.entry && r->process != SCENE_HIDDEN)
+	if (cell.entry && cell.entry != old.entry && r->process != SCENE_HIDDEN) {
 		scene_reveal_index(r->scene, column->index, old.entry != NULL);
+		show_log_roles(r);
+	}
 	if (cell.entry != old.entry || cell.is_proven != old.is_proven)
 		publish_cell(r, column);
 }

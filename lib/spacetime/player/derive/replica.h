@@ -9,6 +9,7 @@
 #ifndef SPACETIME_PLAYER_REPLICA_H
 #define SPACETIME_PLAYER_REPLICA_H
 
+#include "lib/spacetime/player/derive/campaign.h"
 #include "lib/spacetime/player/derive/ledger.h"
 
 enum role { ROLE_UNKNOWN, ROLE_FOLLOWER, ROLE_PRE_CANDIDATE, ROLE_CANDIDATE, ROLE_LEADER };
@@ -23,6 +24,7 @@ struct replica {
 	enum role role;
 	struct epoch epoch;             /* the current term, or the promised ballot */
 	struct epoch led;               /* the last epoch in which it was the leader */
+	struct campaign campaign;
 	uint64_t commit;
 	uint64_t last_index;            /* no later cell has an entry */
 	const struct replica *voted_for;        /* Raft: in this term; NULL if unknown */

@@ -1,13 +1,15 @@
 /* animation: see animation.h.  draw.js draws the same stage in the HTML player. */
 #include "lib/spacetime/player/page/animation.h"
+#include "lib/base/err.h"
 #include "lib/base/svg.h"
 #include "lib/spacetime/player/page/assets.h"
 #include "lib/spacetime/player/page/tables.h"
 #include "lib/spacetime/player/scene/pace.h"
 
 #include <math.h>
+#include <stdlib.h>
 
-enum { MARGIN = 14, TITLE_HEIGHT = 36, CAPTION_HEIGHT = 68, TIME_WIDTH = 84, NODE_NAME_WIDTH = 70, FINAL_PAUSE_MS = 4000 };
+enum { MARGIN = 14, TITLE_HEIGHT = 36, CAPTION_HEIGHT = 90, TIME_WIDTH = 84, NODE_NAME_WIDTH = 70, FINAL_PAUSE_MS = 4000 };
 
 static void write_facts(const struct film *f, enum fact_kind kind, void (*write_fact)(const struct film *, const struct fact *))
 {
@@ -80,13 +82,37 @@ static void write_role(const struct film *f, const struct fact *role)
 
 	if (!film_open_fact(f, role, node->x, node->y, role->value.colour))
 		return;
-	if (!strcmp(name, "leader"))
+	if (!strcmp(name, "leader") || !strcmp(name, "proposer"))
 		style = "solid";
 	else if (strstr(name, "candidate"))
 		style = "hollow dashed";
 	fprintf(f->out, "<circle class='background' r='%d'/>", LAYOUT_NODE_RADIUS + 3);
 	write_node(f, node, style, name, role->value.text[1]);
 	film_close(f);
+}
+
+/* While the view lasts, its register's roles cover those of the log. */
+static void write_register_view(const struct film *f, const struct fact *view)
+{
+	if (!film_open_fact(f, view, 0, 0, 0))
+		return;
+	for (int i = 0; i < f->layout->node_count; i++)
+		write_process(f, &f->scene->process[f->layout->node[i]]);
+	for (size_t i = 0; i < f->scene->fact_count; i++) {
+		const struct fact *role = &f->scene->fact[i];
+
+		if (role->kind == FACT_REGISTER_ROLE && role->key == view->value.number && role->value.text[0] && facts_overlap(role, view))
+			write_role(f, role);
+	}
+	film_close(f);
+}
+
+/* Each fact of this kind selects a register, or none. */
+static void write_register_roles(const struct film *f, enum fact_kind kind)
+{
+	for (size_t i = 0; i < f->scene->fact_count; i++)
+		if (f->scene->fact[i].kind == kind && f->scene->fact[i].value.number > 0)
+			write_register_view(f, &f->scene->fact[i]);
 }
 
 static void write_status(const struct film *f, const struct fact *status)
@@ -106,21 +132,59 @@ static void write_status(const struct film *f, const struct fact *status)
 
 /* --- Messages --- */
 
-static void write_transit(const struct film *f, const struct transit *t)
+static struct interval moving_interval(const struct film *f, const struct transit *t)
 {
 	uint32_t last_step = (uint32_t)f->scene->step_count - 1;
-	struct interval moving = film_steps(f, t->sent, t->ended == SCENE_NEVER ? last_step : t->ended), visible = moving;
-	const char *style = t->is_reply ? "hollow" : "solid";
-	double width = 14 + round(0.11 * svg_width(t->label, strlen(t->label)));
+
+	return film_steps(f, t->sent, t->ended == SCENE_NEVER ? last_step : t->ended);
+}
+
+static struct interval visible_interval(const struct film *f, const struct transit *t)
+{
+	struct interval visible = moving_interval(f, t);
 
 	if (t->loss)
 		visible.until_ms += PACE_LOSS_MS;
+	return visible;
+}
+
+static void write_trail(const struct film *f, const struct transit *t)
+{
+	if (!film_open_during(f, visible_interval(f, t), 0, 0, 0))
+		return;
+	film_trail(f, t->is_heartbeat ? "trail faint" : "trail", moving_interval(f, t), layout_route(f->scene, t));
+	film_close(f);
+}
+
+/* The arrowhead stands where the route leaves the message's box, until a cross replaces it. */
+static void write_arrowhead(const struct film *f, const struct transit *t, double width, double height)
+{
+	struct route r = layout_route(f->scene, t);
+	double angle = atan2(r.y2 - r.y1, r.x2 - r.x1);
+	double distance = 0.5 / fmax(fabs(cos(angle)) / width, fabs(sin(angle)) / height);
+
+	if (t->loss && !film_open_during(f, moving_interval(f, t), 0, 0, 0))
+		return;
+	fprintf(f->out, "<path class='direction' d='M-4 -1H8L4 -6L20 0L4 6L8 1H-4Z' transform='rotate(%s) translate(%s)'/>",
+		svg_num(angle * 180 / M_PI).s, svg_num(distance).s);
+	if (t->loss)
+		film_close(f);
+}
+
+static void write_transit(const struct film *f, const struct transit *t)
+{
+	struct interval moving = moving_interval(f, t), visible = visible_interval(f, t);
+	const char *style = t->is_reply ? "hollow" : "solid";
+	double width = 14 + round(0.11 * svg_width(t->label, strlen(t->label)));
+
 	if (!film_open_during(f, visible, 0, 0, t->colour))
 		return;
 	film_move(f, moving, layout_route(f->scene, t));
 	if (t->is_heartbeat) {
+		write_arrowhead(f, t, 12, 12);
 		film_box(f, style, -6, 12, 12, 6);
 	} else {
+		write_arrowhead(f, t, width, 20);
 		film_box(f, style, -10, width, 20, 10);
 		film_text(f, "small", 0, 4, 2 * width + 10, t->label);
 	}
@@ -131,14 +195,18 @@ static void write_transit(const struct film *f, const struct transit *t)
 	film_close(f);
 }
 
-static void write_stage(const struct film *f, bool shows_roles)
+static void write_stage(const struct film *f, bool shows_registers, bool shows_logs)
 {
 	write_links(f);
 	write_facts(f, FACT_LINK, write_link_fault);
+	for (size_t i = 0; i < f->scene->transit_count; i++)
+		write_trail(f, &f->scene->transit[i]);
 	for (int i = 0; i < f->scene->process_count; i++)
 		write_process(f, &f->scene->process[i]);
-	if (shows_roles)
+	if (shows_logs || !shows_registers)
 		write_facts(f, FACT_ROLE, write_role);
+	if (shows_registers)
+		write_register_roles(f, shows_logs ? FACT_ROLE_VIEW : FACT_ACTIVE_REGISTER);
 	write_facts(f, FACT_STATUS, write_status);
 	for (size_t i = 0; i < f->scene->transit_count; i++)
 		write_transit(f, &f->scene->transit[i]);
@@ -155,8 +223,8 @@ static void write_faults(const struct film *f, const struct fact *faults)
 {
 	if (!film_open_fact(f, faults, 0, 0, 0))
 		return;
-	film_text(f, "muted left", 0, 44, TIME_WIDTH, "Faults:");
-	film_text(f, "left", TIME_WIDTH, 44, line_width(f) - TIME_WIDTH, faults->value.text[0]);
+	film_text(f, "muted left", 0, 66, TIME_WIDTH, "Faults:");
+	film_text(f, "left", TIME_WIDTH, 66, line_width(f) - TIME_WIDTH, faults->value.text[0]);
 	film_close(f);
 }
 
@@ -173,6 +241,19 @@ static void write_time(const struct film *f, uint64_t at_ns)
 	film_text(f, "muted left", 0, 24, TIME_WIDTH, time);
 }
 
+/* A second sentence gets its own line. */
+static void write_caption(const struct film *f, const char *caption)
+{
+	char *first = must_strdup(caption), *stop = strstr(first, ". ");
+
+	if (stop)
+		stop[1] = '\0';
+	film_text(f, "large left", TIME_WIDTH, 24, line_width(f) - TIME_WIDTH, first);
+	if (stop)
+		film_text(f, "large left", TIME_WIDTH, 45, line_width(f) - TIME_WIDTH, stop + 2);
+	free(first);
+}
+
 /* Each major caption stays until the next one. */
 static void write_captions(const struct film *f)
 {
@@ -184,7 +265,7 @@ static void write_captions(const struct film *f)
 		if (step->weight < WEIGHT_MAJOR || !film_open_during(f, film_steps(f, i, until), 0, 0, 0))
 			continue;
 		write_time(f, step->at_ns);
-		film_text(f, "large left", TIME_WIDTH, 24, line_width(f) - TIME_WIDTH, step->caption);
+		write_caption(f, step->caption);
 		film_close(f);
 		until = i;
 	}
@@ -192,7 +273,7 @@ static void write_captions(const struct film *f)
 
 static void write_progress_bar(const struct film *f)
 {
-	fprintf(f->out, "<rect class='solid' y='54' width='%.0f' height='3'>", line_width(f));
+	fprintf(f->out, "<rect class='solid' y='76' width='%.0f' height='3'>", line_width(f));
 	fprintf(f->out, "<animate attributeName='width' from='0' to='%.0f' dur='%.0fms' repeatCount='indefinite'/></rect>\n", line_width(f),
 		f->duration_ms);
 }
@@ -238,7 +319,7 @@ void animation_write(const struct scene *s, const struct layout *l, FILE *out)
 		film_close(&f);
 	}
 	film_open(&f, tables_height > 0 ? 0 : TABLE_WIDTH / 2.0, TITLE_HEIGHT, 0);
-	write_stage(&f, shows_logs || !shows_registers);
+	write_stage(&f, shows_registers, shows_logs);
 	film_close(&f);
 	film_open(&f, MARGIN, TITLE_HEIGHT + height, 0);
 	write_captions(&f);

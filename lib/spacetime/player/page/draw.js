@@ -54,12 +54,12 @@ function drawLinkFault(layer, from, to, state) {
 	add(layer, 'path', { class: state, d, transform: `translate(${from.x} ${from.y}) rotate(${degrees})` });
 }
 
-function drawNode(layer, scene, step, node) {
+function drawNode(layer, scene, step, node, register) {
 	const { name, x, y } = scene.processes[node];
-	const { text: [role, epoch], colour } = scene.fact(step, Fact.ROLE, node);
+	const { text: [role, epoch], colour } = scene.fact(step, register ? Fact.REGISTER_ROLE : Fact.ROLE, node, register);
 	const { text: [status], number: isDown } = scene.fact(step, Fact.STATUS, node);
 	const group = addGroup(layer, x, y, `node c${colour}`);
-	const style = { leader: 'solid', candidate: 'hollow dashed', 'pre-candidate': 'hollow dashed' }[role] || 'hollow';
+	const style = { leader: 'solid', proposer: 'solid', candidate: 'hollow dashed', 'pre-candidate': 'hollow dashed' }[role] || 'hollow';
 	add(group, 'title', {}, name);
 	add(group, 'circle', { class: isDown ? 'down' : style, r: scene.nodeRadius });
 	add(group, 'text', { class: 'large bold', y: role || epoch || isDown ? -10 : 5 }, shorten(name, 8));
@@ -79,7 +79,8 @@ function drawClient(layer, { name, x, y }) {
 	add(group, 'text', { y: 5 }, shorten(name, 13));
 }
 
-function drawProcesses(layer, scene, step) {
+// The nodes show their roles for the register, or for the log if `register` is 0.
+function drawProcesses(layer, scene, step, register) {
 	layer.replaceChildren();
 	for (const from of scene.processes.keys()) {
 		for (const to of scene.processes.keys()) {
@@ -89,7 +90,7 @@ function drawProcesses(layer, scene, step) {
 			}
 		}
 	}
-	scene.nodes.forEach(node => drawNode(layer, scene, step, node));
+	scene.nodes.forEach(node => drawNode(layer, scene, step, node, register));
 	scene.processes.filter(process => !process.isNode).forEach(client => drawClient(layer, client));
 }
 
@@ -97,7 +98,7 @@ function drawProcesses(layer, scene, step) {
 function pointerTransform([x1, y1, x2, y2], width, height) {
 	const angle = Math.atan2(y2 - y1, x2 - x1);
 	const distance = Math.min(width / 2 / Math.abs(Math.cos(angle)), height / 2 / Math.abs(Math.sin(angle)));
-	return `rotate(${angle * 180 / Math.PI}) translate(${distance + 3})`;
+	return `rotate(${angle * 180 / Math.PI}) translate(${distance})`;
 }
 
 function drawMessage(layer, transit, isLost) {
@@ -106,32 +107,43 @@ function drawMessage(layer, transit, isLost) {
 	const width = transit.isHeartbeat ? 12 : 14 + 6.6 * transit.label.length;
 	const height = transit.isHeartbeat ? 12 : 20;
 	add(group, 'title', {}, transit.label);
+	if (!isLost) {
+		add(group, 'path', { class: 'direction', d: 'M-4 -1H8L4 -6L20 0L4 6L8 1H-4Z', transform: pointerTransform(transit.route, width, height) });
+	}
 	add(group, 'rect', { class: style, x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
 	if (!transit.isHeartbeat) {
 		add(group, 'text', { class: 'small', y: 4 }, transit.label);
 	}
-	add(group, 'path', { class: 'direction', d: 'M0 -5L7 0L0 5Z', transform: pointerTransform(transit.route, width, height) });
 	if (isLost) {
 		add(group, 'path', { class: 'cross', d: `M${transit.isHeartbeat ? -8 : width / 2 - 6} -8l16 16m0 -16l-16 16` });
 	}
 	return Object.assign(group, { transit, isLost });
 }
 
+function drawTrail(layer, transit, x, y) {
+	const [x0, y0] = transit.route.slice(4);
+	add(layer, 'line', { class: transit.isHeartbeat ? 'trail faint' : 'trail', x1: x0, y1: y0, x2: x, y2: y });
+}
+
 // Moves the existing elements, so that a click can hit a moving message.  Returns the number of messages that are not drawn.
-function drawMessages(layer, scene, position) {
+function drawMessages(layer, trails, scene, position) {
 	const unused = new Map(Array.from(layer.children, element => [element.transit, element]));
 	const transits = scene.transitsAt(position);
+	trails.replaceChildren();
 	for (const transit of transits.slice(-MESSAGES_MAX)) {
 		const isLost = Boolean(transit.loss) && position.step >= transit.ended;
 		const [x1, y1, x2, y2] = transit.route;
 		const progress = scene.progress(transit, position);
+		const x = x1 + (x2 - x1) * progress;
+		const y = y1 + (y2 - y1) * progress;
 		let element = unused.get(transit);
 		if (element && element.isLost === isLost) {
 			unused.delete(transit);
 		} else {
 			element = drawMessage(layer, transit, isLost);
 		}
-		element.setAttribute('transform', `translate(${x1 + (x2 - x1) * progress} ${y1 + (y2 - y1) * progress})`);
+		element.setAttribute('transform', `translate(${x} ${y})`);
+		drawTrail(trails, transit, x, y);
 	}
 	unused.forEach(element => element.remove());
 	return Math.max(0, transits.length - MESSAGES_MAX);

@@ -55,6 +55,20 @@ void film_move(const struct film *f, struct interval i, struct route r)
 	end_animation(f, i);
 }
 
+static void animate_coordinate(const struct film *f, struct interval i, const char *name, double from, double to)
+{
+	fprintf(f->out, "<animate attributeName='%s' values='%.0f;%.0f;%.0f;%.0f'", name, from, from, to, to);
+	end_animation(f, i);
+}
+
+void film_trail(const struct film *f, const char *classes, struct interval i, struct route r)
+{
+	fprintf(f->out, "<line class='%s' x1='%.0f' y1='%.0f'>", classes, r.x0, r.y0);
+	animate_coordinate(f, i, "x2", r.x1, r.x2);
+	animate_coordinate(f, i, "y2", r.y1, r.y2);
+	fputs("</line>", f->out);
+}
+
 void film_close(const struct film *f)
 {
 	fputs("</g>\n", f->out);

@@ -33,6 +33,8 @@ __attribute__((warn_unused_result))
 bool film_open_fact(const struct film *, const struct fact *, double x, double y, unsigned colour);
 /* Moves the open group along the route. */
 void film_move(const struct film *, struct interval, struct route);
+/* Writes a line from the sender to a group that moves along the route. */
+void film_trail(const struct film *, const char *classes, struct interval, struct route);
 void film_close(const struct film *);
 
 /* Writes a rectangle whose top edge is centred at (0, y). */

@@ -166,8 +166,8 @@ static void write_transits(FILE *out, const struct scene *s, struct pieces *piec
 		const struct transit *t = &s->transit[i];
 		struct route r = layout_route(s, t);
 
-		fprintf(out, "%s[%d,%d,%u,%u,%u,%d,%d,[%.0f,%.0f,%.0f,%.0f],", i ? "," : "", t->src, t->dest, t->sent, t->ended, t->colour,
-			t->is_heartbeat, t->is_reply, r.x1, r.y1, r.x2, r.y2);
+		fprintf(out, "%s[%d,%d,%u,%u,%u,%d,%d,[%.0f,%.0f,%.0f,%.0f,%.0f,%.0f],", i ? "," : "", t->src, t->dest, t->sent, t->ended, t->colour,
+			t->is_heartbeat, t->is_reply, r.x1, r.y1, r.x2, r.y2, r.x0, r.y0);
 		write_string(out, t->label, ",");
 		write_string(out, t->loss, ",");
 		fprintf(out, "%zu,", t->json_bytes);

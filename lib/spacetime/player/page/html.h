@@ -6,7 +6,7 @@
  *     settings   an object, with the processes and the constants that the script shares with C
  *     steps      [at_ns, play_ms, weight, caption]
  *     facts      [kind, process, key, from, number, colour, is_unproven, [text, text, text]]
- *     transits   [src, dest, sent, ended, colour, is_heartbeat, is_reply, [x1, y1, x2, y2], label, loss, json_bytes, json]
+ *     transits   [src, dest, sent, ended, colour, is_heartbeat, is_reply, [x1, y1, x2, y2, x0, y0], label, loss, json_bytes, json]
  *     pieces     distinct texts
  *
  * A browser's time to open the page is proportional to its size, and most captions and most fields of messages repeat.  So a

@@ -66,9 +66,10 @@ class Player {
 		const { scene, position: { step } } = this;
 		const [faults] = scene.fact(step, Fact.FAULTS).text;
 		const [firstRegister] = this.registerNames.keys();
-		const register = Number(byId('register-choice').value) || scene.fact(step, Fact.ACTIVE_REGISTER).number || firstRegister;
+		const selected = Number(byId('register-choice').value);
+		const register = selected || scene.fact(step, Fact.ACTIVE_REGISTER).number || firstRegister;
 		setText('faults', faults ? `Faults: ${faults}` : '');
-		drawProcesses(byId('processes'), scene, step);
+		drawProcesses(byId('processes'), scene, step, selected || scene.fact(step, Fact.ROLE_VIEW).number);
 		if (scene.has(Fact.CELL)) {
 			drawLogs(byId('logs'), scene, step, this.scrolledIndex || this.followedIndex(), this.columns);
 		}
@@ -78,11 +79,16 @@ class Player {
 		}
 	}
 
+	// pace.c has the same rule.
+	readingMs(caption) {
+		return this.scene.captionMs * (caption.includes('. ') ? 2 : 1);
+	}
+
 	// Unless the user has stepped to this event, a recent major caption stays until it can be read.
 	caption() {
-		const { steps, captionMs } = this.scene;
+		const { steps } = this.scene;
 		const major = steps[this.majorSteps[countWhile(this.majorSteps, i => i <= this.position.step) - 1]];
-		if (major && !this.position.isStepped && this.position.play < major.play + captionMs) {
+		if (major && !this.position.isStepped && this.position.play < major.play + this.readingMs(major.caption)) {
 			return major.caption;
 		}
 		return steps[this.position.step].caption;
@@ -91,7 +97,8 @@ class Player {
 	drawMotion() {
 		const { scene, position } = this;
 		const percent = timelinePercent(scene, position.at);
-		const omissions = [[scene.omittedProcesses, 'processes'], [drawMessages(byId('messages'), scene, position), 'messages']];
+		const omittedMessages = drawMessages(byId('messages'), byId('trails'), scene, position);
+		const omissions = [[scene.omittedProcesses, 'processes'], [omittedMessages, 'messages']];
 		setText('omissions', omissions.filter(([count]) => count).map(([count, what]) => `${count} more ${what} are not drawn.`).join(' '));
 		setText('caption', this.caption());
 		setText('time', `${formatTime(position.at)} · event ${position.step} of ${scene.last}`);

@@ -3,7 +3,10 @@
 'use strict';
 
 // The same as in scene.h.
-const Fact = { ROLE: 0, STATUS: 1, CELL: 2, COMMIT: 3, REGISTER: 4, LINK: 5, FAULTS: 6, LAST_COLUMN: 7, ACTIVE_REGISTER: 8 };
+const Fact = {
+	ROLE: 0, STATUS: 1, CELL: 2, COMMIT: 3, REGISTER: 4, LINK: 5, FAULTS: 6, LAST_COLUMN: 7, ACTIVE_REGISTER: 8, ROLE_VIEW: 9,
+	REGISTER_ROLE: 10,
+};
 const Weight = { MAJOR: 3, CANDIDATE: 4, LEADER: 5 };
 
 const UNKNOWN = { text: [], number: 0, colour: 0, isUnproven: false };

@@ -74,11 +74,6 @@ static void write_box(const struct film *f, const struct fact *fact, int pitch, 
 	film_text(f, classes, 0, y, pitch - 6, marked);
 }
 
-static bool overlap(const struct fact *a, const struct fact *b)
-{
-	return a->from < b->until && b->from < a->until;
-}
-
 /* A table shows one range of indexes, or one register, at a time.  Each fact of this kind selects such a view. */
 static void write_views(const struct film *f, enum fact_kind kind, void (*write_view)(const struct film *, const struct fact *))
 {
@@ -133,9 +128,9 @@ static void write_log_view(const struct film *f, const struct fact *view)
 	for (size_t i = 0; i < f->scene->fact_count; i++) {
 		const struct fact *fact = &f->scene->fact[i];
 
-		if (fact->kind == FACT_CELL && overlap(fact, view))
+		if (fact->kind == FACT_CELL && facts_overlap(fact, view))
 			write_cell(f, fact, first);
-		else if (fact->kind == FACT_COMMIT && overlap(fact, view))
+		else if (fact->kind == FACT_COMMIT && facts_overlap(fact, view))
 			write_commit_point(f, fact, first);
 	}
 }
@@ -174,7 +169,7 @@ static void write_register_view(const struct film *f, const struct fact *view)
 	for (size_t i = 0; i < f->scene->fact_count; i++) {
 		const struct fact *fact = &f->scene->fact[i];
 
-		if (fact->kind == FACT_REGISTER && fact->key == view->value.number && overlap(fact, view))
+		if (fact->kind == FACT_REGISTER && fact->key == view->value.number && facts_overlap(fact, view))
 			write_acceptor(f, fact);
 	}
 }

@@ -11,6 +11,7 @@ enum {
 	CLIENT_ROW_HEIGHT = 56,
 	CLIENT_RADIUS = 18,
 	LABEL_CLEARANCE = 28,           /* keeps a wide label off the text of a node */
+	HEAD_CLEARANCE = 12,            /* leaves room for the arrowhead before the destination */
 	LANE_OFFSET = 11,               /* separates the two directions of a link */
 };
 
@@ -87,15 +88,15 @@ struct route layout_route(const struct scene *s, const struct transit *t)
 	double start = clearance(src), end = length - clearance(dest), dx, dy, x, y, inset;
 
 	if (src == dest)
-		return (struct route){ src->x - start / 2, src->y + start, src->x + start / 2, src->y + start };
+		return (struct route){ src->x - start / 2, src->y + start, src->x + start / 2, src->y + start, src->x, src->y };
 	dx = (dest->x - src->x) / length;
 	dy = (dest->y - src->y) / length;
 	inset = fmin(fabs(dx) * LABEL_CLEARANCE, fmax(0, end - start) / 6);
 	start += inset;
-	end -= inset;
+	end -= inset + fmin(HEAD_CLEARANCE, fmax(0, end - start) / 6);
 	if (t->ended == SCENE_NEVER || (t->loss && strcmp(t->loss, "down") != 0))
 		end = length / 2 - 8;
 	x = src->x - dy * LANE_OFFSET;
 	y = src->y + dx * LANE_OFFSET;
-	return (struct route){ round(x + dx * start), round(y + dy * start), round(x + dx * end), round(y + dy * end) };
+	return (struct route){ round(x + dx * start), round(y + dy * start), round(x + dx * end), round(y + dy * end), round(x), round(y) };
 }

@@ -14,6 +14,7 @@ struct layout {
 
 struct route {
 	double x1, y1, x2, y2;
+	double x0, y0;                  /* the start of the line behind the message, which the sender covers */
 };
 
 /* Also sets the position of each process. */

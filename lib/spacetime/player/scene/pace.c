@@ -4,6 +4,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
 	SLOWDOWN = 20,                  /* of idle time */
@@ -15,6 +16,14 @@ enum {
 static double earliest_end_ms(const struct scene *s, const struct transit *t)
 {
 	return s->step[t->sent].play_ms + (t->is_heartbeat ? HEARTBEAT_MS : MESSAGE_MS);
+}
+
+/* player.js has the same rule. */
+static double reading_ms(const char *caption)
+{
+	bool has_two_sentences = strstr(caption, ". ") != NULL;
+
+	return has_two_sentences ? 2 * PACE_CAPTION_MS : PACE_CAPTION_MS;
 }
 
 void pace_steps(struct scene *s)
@@ -35,7 +44,7 @@ void pace_steps(struct scene *s)
 			step->play_ms = fmax(step->play_ms, earliest_end_ms(s, ending[i]));
 		if (step->weight >= WEIGHT_MAJOR) {
 			step->play_ms = fmax(step->play_ms, caption_read_ms);
-			caption_read_ms = step->play_ms + PACE_CAPTION_MS;
+			caption_read_ms = step->play_ms + reading_ms(step->caption);
 		}
 	}
 	free(ending);

@@ -9,7 +9,7 @@
 
 #include "lib/spacetime/player/scene/scene.h"
 
-/* How long a major caption and a lost message stay visible. */
+/* How long a major caption of one sentence and a lost message stay visible. */
 enum { PACE_CAPTION_MS = 1600, PACE_LOSS_MS = 600 };
 
 void pace_steps(struct scene *);

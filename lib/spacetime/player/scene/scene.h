@@ -32,10 +32,12 @@ enum fact_kind {
 	FACT_REGISTER,                  /* key: register; text: promised, accepted, chosen; is_unproven;
 					   number: the colour of the promise; colour: that of the acceptance */
 	FACT_LINK,                      /* key: destination; text: "cut" or "faulty" */
-	/* The remaining kinds belong to no process. */
+	/* The next four kinds belong to no process. */
 	FACT_FAULTS,                    /* text: the active faults */
 	FACT_LAST_COLUMN,               /* number: the last index that a view of the logs should show */
 	FACT_ACTIVE_REGISTER,           /* number: register; text: its name */
+	FACT_ROLE_VIEW,                 /* number: the register whose roles the nodes show, or 0 for their roles in the log */
+	FACT_REGISTER_ROLE,             /* key: register; otherwise as FACT_ROLE */
 };
 
 /* The texts come from scene_text, or are constants or NULL.  All zero means that nothing is known. */
@@ -142,6 +144,11 @@ void scene_end_event(struct scene *);
 static inline bool scene_has_started(const struct scene *s)
 {
 	return s->step_count > 0;
+}
+
+static inline bool facts_overlap(const struct fact *a, const struct fact *b)
+{
+	return a->from < b->until && b->from < a->until;
 }
 
 #endif
