@@ -394,9 +394,10 @@ soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and 
 	@$(MAKE) $(SUBMAKE) all
 	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
 
-html:  ## render the manual into build/html
-	@tests/tools/packages python3 mandoc cmark-gfm
-	@BUILD=$(BUILD) tests/tools/html
+html: deps  ## render the manual into build/html
+	@tests/tools/packages python3 mandoc cmark-gfm jq
+	@$(MAKE) $(SUBMAKE) all
+	@BUILD=$(BUILD) FAULTLINE_BIN=$(BUILD)/bin tests/tools/html
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
 PURE_CALLS = aligned_alloc|_GLOBAL_OFFSET_TABLE_|__tls_get_addr|malloc|calloc|realloc|free|mem[a-z]+|str(n?cmp|n?len|chr)|__assert_fail|__stack_chk_fail|bcmp

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/html renders the whole manual, and every link in the result works.
 # bats file_tags=tool:project,tier:quick,unsanitized
-# inputs: lib/core man tests/tools/html
+# inputs: lib/core man tests/tools/html tests/tools/html_scenes.py netfault paxos-node raft-node spacetime
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -23,9 +23,9 @@ dead_links() {
 		printf '%s\n' *
 		grep -oH ' id="[^"]*"' ./*.html | sed 's|^\./||; s/: id="/#/; s/"$//'
 	} >"$BATS_TEST_TMPDIR/targets"
-	grep -oHE ' (href|src)="[^"]*"' ./*.html | sed -E 's|^\./||; s/: (href|src)="/ /; s/"$//' | awk '
+	grep -oHE ' (href|src)="[^"]*"' ./*.html | sed -E 's|^\./||; s/: (href|src)="/ /; s/"$//; s/#t=.*//' | awk '
 		FNR == NR { exists[$0]; next }
-		$2 !~ /^https:/ && !((($2 ~ /^#/ ? $1 : "") $2) in exists)' "$BATS_TEST_TMPDIR/targets" -
+		$2 !~ /^(https|data):/ && !((($2 ~ /^#/ ? $1 : "") $2) in exists)' "$BATS_TEST_TMPDIR/targets" -
 }
 
 @test "every local link leads to an existing file and anchor" {
@@ -52,6 +52,26 @@ dead_links() {
 	grep -q 'href="lib-core-raft-rules-commit.c.html#raft_advance_commit_index"' consensus.html
 }
 
+@test "each scene of the guide to consensus has a player, to which its picture and its moments link" {
+	run -0 grep -oP '^[$] scene \K\S+' "$top/man/guide/consensus.md"
+	assert_line duel
+	for name in "${lines[@]}"; do
+		grep -q "href=\"consensus-$name.html\">Play this run" consensus.html
+		grep -q "href=\"consensus-$name.html#t=[0-9]*ms\"" consensus.html
+	done
+	grep -q 'n1 overwrites entry 3' consensus-partition.html
+	grep -q '"proposer"' consensus-duel.html
+}
+
+@test "a scene that writes no player is an error" {
+	cd "$BATS_TEST_TMPDIR"
+	mkdir -p tests/tools man/guide
+	cp "$top"/tests/tools/html* tests/tools
+	printf '%s\n' '```console' '$ scene() { :; }' '$ scene empty' '```' >man/guide/consensus.md
+	run -1 tests/tools/html out
+	assert_output "html: the scene 'empty' has written no player"
+}
+
 @test "references link to our pages, to their sections, and to Debian's manual for other pages" {
 	grep -q 'href="netfault.1.html"' kv.1.html
 	grep -q 'href="faultline-recovery.7.html#Backups"' paxos-node.1.html
@@ -63,7 +83,7 @@ dead_links() {
 @test "a reference to a section that does not exist is an error" {
 	cd "$BATS_TEST_TMPDIR"
 	mkdir -p tests/tools man/man7
-	cp "$top/tests/tools/html" tests/tools
+	cp "$top"/tests/tools/html* tests/tools
 	printf '%s\n' '.Dd May 1, 2026' '.Dt FAULTLINE 7' .Os '.Sh NAME' '.Nm faultline' '.Nd a page' '.Sh DESCRIPTION' '.Sx Nowhere' \
 		>man/man7/faultline.7
 	run -1 tests/tools/html out
