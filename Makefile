@@ -123,6 +123,8 @@ NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
 FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so $(BUILD)/tests/fixtures/kill/blocks.so
 SIM     = $(BUILD)/tests/node/sim/sim
 PAGES   = $(wildcard man/man*/*.[1-9])
+# PAGE:FUNCTION for each function that a page of section 3 names.  The function's name starts with that of its page.
+FUNCTIONS = $(sort $(foreach m,$(CORES),$(addprefix $m:,$(filter $m_%,$(shell grep -oE 'F[no] [a-z0-9_]+' man/man3/$m.3)))))
 GUIDES  = $(wildcard man/guide/*.md man/guide/*.svg)
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
 BATS_PARTS  = $(patsubst lib/share/bats/%,share/faultline/%,$(wildcard lib/share/bats/*.bash))
@@ -509,6 +511,7 @@ install: all install-folders  ## install under PREFIX (/usr/local), with pages, 
 	for f in $(BATS_PARTS) $(HOST_FILES_TO); do install -m $$(stat -c %a $(BUILD)/$$f) $(BUILD)/$$f $(TO)/$$f || exit 1; done
 	for f in $(SERVICES_TO); do sed s'|@PREFIX@|'$(UNIT_PREFIX)'|g' lib/share/host/$${f##*/} >$(TO)/$$f || exit 1; done
 	for p in $(PAGES); do install -m 644 $$p $(TO)/share/$$p || exit 1; done
+	for f in $(FUNCTIONS); do ln -sf $${f%:*}.3 $(TO)/share/man/man3/$${f#*:}.3 || exit 1; done
 	install -m 644 $(GUIDES) $(TO)/share/$(GUIDE_DIR)
 	for t in $(COMPLETED); do \
 		$(BUILD)/bin/$$t --completion bash >$(TO)/share/$(BASH_DIR)/$$t && \
@@ -539,6 +542,7 @@ install-folders:
 
 uninstall:  ## remove what install put there, and the folders that it made and that are empty
 	rm -f $(TOOLS:%=$(TO)/bin/%) $(PAGES:%=$(TO)/share/%) $(GUIDES:man/guide/%=$(TO)/share/$(GUIDE_DIR)/%)
+	for f in $(FUNCTIONS); do rm -f $(TO)/share/man/man3/$${f#*:}.3; done
 	rm -f $(TO)/lib/faultline/unsynced.so $(TO)/lib/faultline/virtual.so        # an earlier version's
 	rm -f $(patsubst %,$(TO)/%,$(BATS_PARTS) $(BATS_LINKS) $(SCRIPTS_TO) $(SERVICES_TO) $(HOST_FILES_TO))
 	rm -f $(COMPLETED:%=$(TO)/share/$(BASH_DIR)/%) $(COMPLETED:%=$(TO)/share/$(ZSH_DIR)/_%) $(COMPLETED:%=$(TO)/share/$(FISH_DIR)/%.fish)

@@ -68,6 +68,18 @@ from_build() {
 	grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)' | grep -v '^\.\./\.\./lib/' | xargs ls
 }
 
+@test "every function of the library, and no other name, leads to a manual page that names it" {
+	from_build install PREFIX="$PWD/prefix"
+	for header in prefix/include/faultline/*.h; do
+		cc -E -P "$header" | grep -oP "\b$(basename "$header" .h)_\w+(?=\()"
+	done | sort -u >functions
+	grep -qx ring_new functions
+	find prefix/share/man/man3 -type l -printf '%f\n' | sed 's/\.3$//' | sort | diff functions -
+	while read -r name; do grep -qw "F[no] $name" "prefix/share/man/man3/$name.3"; done <functions
+	run -0 mman -M prefix/share/man -c ring_new
+	assert_output --partial 'RING(3)'
+}
+
 @test "two installations from one build directory run concurrently, and uninstall removes each" {
 	from_build install PREFIX="$PWD/first" &
 	from_build install PREFIX="$PWD/second"
