@@ -155,7 +155,8 @@ static const struct opt_tool tool = {
 	.options = options,
 	.count = OPTIONS,
 	.ending = "Exit status: 0 success; 1 missing key, failed condition or unhealthy cluster; 2 usage error; "
-		  "3 invalid input; 4 no reply or system error (a change may have taken effect).  See kv(1).",
+		  "3 invalid input; 4 no reply or system error (a change may have taken effect).  "
+		  "See kv(1), kv-lock(1), kv-admin(1) and kv-net(1).",
 	.command = command_at,
 	.offer = offer,
 	.guesses = help_guesses,

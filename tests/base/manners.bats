@@ -100,6 +100,7 @@ Try '$tool --help'."
 		echo "$tool"
 		pages=("$top/man/man1/$tool.1")
 		[ "$tool" != paxos-node ] || pages+=("$top/man/man1/raft-node.1")
+		[ "$tool" != kv ] || pages+=("$top"/man/man1/kv-{admin,lock,net}.1)
 		[ "$tool" != netfault ] || pages+=("$top"/man/man7/{netfault-search,faultline-routing}.7)
 		[ -n "$(options_of_help "$tool")" ] || fail "no options in --help"
 		run diff -U99 --label "$tool --help" <(options_of_help "$tool") \

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# The crontab lines of kv(1), run as cron runs them, against three hosts with mutual TLS on loopback.
+# The crontab lines of kv-lock(1), run as cron runs them, against three hosts with mutual TLS on loopback.
 # bats file_tags=tool:kv,tier:rest,unsanitized
-# inputs: faultline-certs faultline-host kv netfault raft-node man/man1/kv.1
+# inputs: faultline-certs faultline-host kv netfault raft-node man/man1/kv-lock.1
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -21,7 +21,7 @@ setup_file() {
 		echo $! >$n.pid
 	done
 	for n in n1 n2 n3; do kv -s unix:$n/clients -t 60s wait leader; done
-	mandoc -T ascii -O width=1000 "$BATS_TEST_DIRNAME/../../man/man1/kv.1" | sed -n 's/^ *0 3 \* \* \* //p' >lines
+	mandoc -T ascii -O width=1000 "$BATS_TEST_DIRNAME/../../man/man1/kv-lock.1" | sed -n 's/^ *0 3 \* \* \* //p' >lines
 }
 
 teardown_file() {

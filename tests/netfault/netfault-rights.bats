@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --rights: each named socket has the rights of one client.
 # bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
-# inputs: $NODE kv kvload netfault man/man7/faultline-protocol.7 tests/netfault/rights-requests.txt
+# inputs: $NODE kv kvload netfault man/man7/faultline-protocol.7 man/man7/faultline-admin.7 tests/netfault/rights-requests.txt
 # shellcheck disable=SC2016,SC2154  # child shells expand their variables; setup.bash sets top and patience
 
 load ../lib/setup
@@ -57,8 +57,8 @@ assert_table() {
 
 @test "the table has every request type and operation of the manual" {
 	local page=$top/man/man7/faultline-protocol.7 name
-	mapfile -t types < <(grep -oP 'Cm "\K\w+(?=[^"]*->)' "$page")
-	mapfile -t operations < <(sed -n '/^.Sh CLIENTS/,/^.Sh OPERATION/p' "$page" | grep -oP '^\.It Li "?\[(\\\(dq|")\K[a-z]+')
+	mapfile -t types < <(grep -ohP 'Cm "\K\w+(?=[^"]*->)' "$page" "$top/man/man7/faultline-admin.7")
+	mapfile -t operations < <(sed -n '/^.Sh CLIENTS/,/^.Sh WRITING A NODE/p' "$page" | grep -oP '^\.It Li "?\[(\\\(dq|")\K[a-z]+')
 	((${#types[@]} > 25 && ${#operations[@]} > 12))
 	for name in "${types[@]}"; do grep -qF "{\"type\":\"$name\"" "$table" || fail "no entry for $name"; done
 	for name in "${operations[@]}"; do grep -qF "[[\"$name\"" "$table" || fail "no entry for $name"; done

@@ -44,6 +44,35 @@ write_page() {
 	done
 }
 
+# handwritten_messages FILE...: prints the lines with a message between nodes that are not the output of an example.
+handwritten_messages() {
+	local types
+	types=$(grep -oP '^\.It Cm "\K\w+(?= \{)' "$top/man/man7/faultline-messages.7" | grep -vxE 'status|init_ok' | paste -sd '|')
+	awk -v message="type\"?: ?\"($types)\"" '
+		{ gsub(/\\\(dq|\\e?"/, "\"") }
+		/^(\.Ed|```)/ { example = 0 }
+		/^\$ / { example = 1 }
+		$0 ~ message && (!example || heredoc || /^[$> ]/) { print FILENAME ":" FNR ": " $0 }
+		/^\$ .*<<.?EOF/ { heredoc = 1 }
+		/^(> )?EOF$/ { heredoc = 0 }' "$@"
+}
+
+@test "every message between nodes in the manual and the guides is the output of a run" {
+	run -0 handwritten_messages "$top"/man/man*/*.[1-9] "$top"/man/guide/*.md
+	assert_output ''
+}
+
+@test "a message between nodes counts as handwritten in text, in a command and in a here-document" {
+	write_page '{"type":"forward"}
+$ echo {\(dqtype\(dq:\(dqpromise\(dq}
+{"type":"promise"}
+$ cat <<EOF
+{"type":"request_vote"}
+EOF
+{"type":"request_vote"}'
+	assert_equal "$(handwritten_messages "$page" | cut -d : -f 2 | xargs)" '3 4 7'
+}
+
 # In the words of a page: what its examples, headings and diagnostics have to show, a line each.
 displayed() {
 	sed -n '/^\.\(Dl\|Ss\) /p; /^\.Bl .*-diag/,/^\.El/{/^\.It /p}; /^\.Bd .*-literal/,/^\.Ed/{/^\.\(Bd\|Ed\|\\"\)/!p}' "$1" |

@@ -1,7 +1,7 @@
 /*
  * guard: the process between kv and its command.  It enforces the command's deadline even if kv is stopped, killed or
  * blocked on a name server.  It is a child subreaper and starts only the command, so all its descendants are the
- * command's.  Internal to run.c; kv(1) says which processes get which signal, and when.
+ * command's.  Internal to run.c; kv-lock(1) says which processes get which signal, and when.
  */
 #ifndef KV_GUARD_H
 #define KV_GUARD_H

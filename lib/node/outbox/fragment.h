@@ -1,5 +1,5 @@
 /*
- * fragment: the text of fragments and of their acknowledgments.  man/guide/internals.md describes the fields.
+ * fragment: the text of fragments and of their acknowledgments.  faultline-messages(7) describes the fields.
  *
  *     {"type":"fragment","stream":71,"seq":4,"lane":0,"offset":0,"bytes":90210,"data":"{'src':'n1',...","leads":true}
  *     {"type":"fragment_ok","stream":71,"receiver":35,"next":3,"ranges":[4,9]}

@@ -1,5 +1,5 @@
 /*
- * raft_codec: Raft's messages, records and configurations as JSON (man/guide/internals.md, faultline-log(5)).
+ * raft_codec: Raft's messages, records and configurations as JSON (faultline-messages(7), faultline-log(5)).
  *
  * A body is read into struct raft_message and a list of entries whose texts are slices of it; nothing is kept.
  */

@@ -1,5 +1,5 @@
 /*
- * Messages that travel in fragments, as man/guide/internals.md describes them.
+ * Messages that travel in fragments, as faultline-messages(7) describes them.
  *
  * The checks of messages between nodes read only their first fields, so only the head of each message is joined here.
  * The witnesses report each whole message that a node queues or joins, which shows whether one was changed on its way.

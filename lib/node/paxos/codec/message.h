@@ -1,5 +1,5 @@
 /*
- * message: the messages between Paxos nodes as JSON (man/guide/internals.md).
+ * message: the messages between Paxos nodes as JSON (faultline-messages(7)).
  *
  * One table lists the fields of each type, for both the parser and the writer.  A message with an `instance` is about that
  * register.  A field that applies only with an instance, or only without one, is otherwise neither parsed nor written.

@@ -1,5 +1,5 @@
 /*
- * fragments: joins the fragments that one node sends to another, as man/guide/internals.md describes under "Flow control".
+ * fragments: joins the fragments that one node sends to another, as faultline-messages(7) describes under "Flow control".
  *
  * A node first sends its fragments in order, so they are joined at the sender, and a repeated one is skipped.
  */
