@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # The commands of man/guide/operations.md, on bare Debian hosts under systemd. tests/long/deb/run sets HOSTS_ROOT.
-# shellcheck disable=SC2154  # hosts.bash sets guide
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -66,22 +65,23 @@ has_series() { [ "$(query "$2")" = "$1" ]; }
 }
 
 @test "three hosts start, and the group faultline has a client's rights but cannot read the host's key" {
-	as_the_guide_says 'Three hosts'
+	as_the_page_says 'Set up the cluster'
+	as_the_page_says 'Take backups'
 	on n1 "useradd -G faultline bob; runuser -u bob -- $clients put a 1"
 	run ! on n1 'runuser -u bob -- cat /etc/faultline/certs/own.pem'
 	run ! on n1 'runuser -u bob -- kv -s unix:/run/faultline/control net nodes'
 	run ! on n1 "runuser -u nobody -- kv -s unix:/run/faultline/clients -t 1s get a"
 }
 
-@test "the guide's setting serves Redis clients over TLS, and the group faultline at a socket" {
-	as_the_guide_says 'Redis clients'
+@test "one setting serves Redis clients over TLS, and the group faultline at a socket" {
+	as_the_page_says 'Serve Redis clients'
 	assert_equal "$(on n1 'runuser -u bob -- redis-cli -s /run/faultline/redis get a')" 1
 	run ! on n1 'runuser -u nobody -- redis-cli -s /run/faultline/redis get a'
 }
 
-@test "cron runs the guide's job on one host" {
+@test "cron runs the job of kv-lock(1) on one host" {
 	local line n
-	line=$(sed -n 's/^    0 3 \* \* \* //p' "$guide")
+	line=$(sed -n 's/\\-/-/g; s/^0 3 \* \* \* kv /kv /p' "$BATS_TEST_DIRNAME/../../../man/man1/kv-lock.1")
 	for n in 1 2 3; do
 		on n$n "printf '#!/bin/sh\necho ran >>/tmp/runs\n' >/usr/local/bin/nightly; chmod +x /usr/local/bin/nightly; touch /tmp/runs
 			echo '* * * * * $line >>/tmp/mail 2>&1; touch /tmp/done' | crontab -"
