@@ -88,13 +88,13 @@ function lookups(name,    t)
 
 function speed_cells(label_text, speed, middle, peer)
 {
-	return sprintf("%s|%.2f|%s|%s", label_text, speed, middle, known(peer) ? sprintf("%.2f", speed / rate(peer)) : "")
+	return sprintf("%s|%.2f|%s|%s", label_text, speed, middle, known(peer) ? sprintf("%.2f×", speed / rate(peer)) : "")
 }
 
 # The variant NAME.one follows the variant NAME, and has a single key.
 function speeds(in_section,    v, name, cells)
 {
-	table("what|Mkeys/s|ns/key|s|spread|MB|x libmemcached", "lrrrrrr")
+	table("what|Mkeys/s|ns/key|s|spread|MB|rate / libmemcached", "lrrrrrr")
 	for (v = 1; v <= variants; v++) {
 		if (section[v] != in_section)
 			continue
@@ -118,7 +118,7 @@ function speeds(in_section,    v, name, cells)
 
 function judges(in_section,    h, x, cells)
 {
-	table("history|lincheck|s|MB|porcupine|s|MB|x time|x memory", "llrrlrrrr")
+	table("history|lincheck|s|MB|porcupine|s|MB|time ratio|memory ratio", "llrrlrrrr")
 	for (h = 1; h <= histories; h++) {
 		if (history_in[h] != in_section)
 			continue
@@ -127,7 +127,7 @@ function judges(in_section,    h, x, cells)
 		if (x[7] != "-")
 			cells = cells sprintf("|%.3f|%.0f", x[8], x[9] / 1024)
 		if (x[4] != "unknown" && (x[7] == "yes" || x[7] == "no"))
-			cells = cells sprintf("|%.1f|%.1f", x[8] / x[5], x[9] / x[6])
+			cells = cells sprintf("|%.1f×|%.1f×", x[8] / x[5], x[9] / x[6])
 		row(cells)
 	}
 	flush_table()
@@ -196,14 +196,21 @@ function row(text,    c)
 	split(text, cell, "|")
 	for (c = 1; c <= columns; c++) {
 		grid[rows, c] = cell[c]
-		if (length(cell[c]) > width[c])
-			width[c] = length(cell[c])
+		if (characters(cell[c]) > width[c])
+			width[c] = characters(cell[c])
 	}
+}
+
+# In the C locale, length() counts bytes.
+function characters(text)
+{
+	gsub(/×|µ/, "x", text)
+	return length(text)
 }
 
 function pad(text, to, how)
 {
-	while (length(text) < to)
+	while (characters(text) < to)
 		text = how == "r" ? " " text : text " "
 	return text
 }

@@ -125,8 +125,8 @@ def main() -> None:
     plain = least[0, usual]['write']
     print(f'a write without watches: µs\t{plain:.2f}')
     for count, kind in cases[1:]:
-        goal = ' (goal: 1.25)' if count == 10000 else ''
-        print(f'{count:,} watches, {kind}: relative{goal}\t{least[count, kind]["write"] / plain:.2f}')
+        goal = ' (goal: 1.25×)' if count == 10000 else ''
+        print(f'{count:,} watches, {kind}: relative{goal}\t{least[count, kind]["write"] / plain:.2f}×')
     for name, what in [('start', 'starting a watch'), ('renew', 'renewing it'), ('end', 'ending it'),
                        ('reconnect', 'a short connection, in netfault')]:
         figures = ' / '.join(f'{least[count, usual][name]:.1f}' for count in sizes)

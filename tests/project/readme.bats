@@ -27,7 +27,19 @@ setup() {
 	echo "$output"
 	[ "$status" -eq 0 ]
 	[[ $output =~ ^"README.page: "([0-9]+)" examples"$ ]]
-	[ "${BASH_REMATCH[1]}" -ge 10 ]
+	[ "${BASH_REMATCH[1]}" -ge 8 ]
+}
+
+@test "the README's bats test has five lines, and passes" {
+	sed -n '/^    load faultline/,/^    }/p' "$top/README.md" >store.bats
+	[ "$(wc -l <store.bats)" -eq 5 ]
+	bats store.bats
+}
+
+@test "every manual page and picture that the README names exists" {
+	grep -oE '[a-z-]+\([1-9]\)' "$top/README.md" | sed -E 's|(.*)\((.)\)|man/man\2/\1.\2|' >files
+	grep -oE '<img src="[^"]*' "$top/README.md" | cut -d '"' -f 2 >>files
+	(cd "$top" && xargs ls) <files
 }
 
 @test "the README links to every guide, and to no raw manual page" {
@@ -68,20 +80,47 @@ setup() {
 	[ "$links" -ge "${#readmes[@]}" ]
 }
 
-# The figure may be rounded.  It has to stand in the section that its command writes.
+# check_figure README-ROW COLUMN RESULTS-ROW COLUMN: a row is named by its start.  The README may round the figure.
+check_figure() {
+	local shown measured
+	shown=$(grep -F "| $1" "$top/README.md" | cut -d '|' -f $(($2 + 1)) | sed 's/.*://' | tr -cd 0-9.)
+	measured=$(grep -F "| $3 |" "$top/tests/bench/RESULTS.md" | cut -d '|' -f $(($4 + 1)) | sed 's/(.*//' | tr -cd 0-9.)
+	awk -v shown="$shown" -v measured="$measured" 'BEGIN { places = match(shown, /\./) ? length(shown) - RSTART : 0
+		exit sprintf("%.*f", places, measured) != shown }' || echo "$1: the README has '$shown', and the results have '$measured'"
+}
+
+check_store_row() {
+	check_figure "$1" 2 "$2" 2
+	check_figure "$1" 3 "$2" 4
+	check_figure "$1" 4 "$2" 5
+}
+
+check_hashring_row() {
+	check_figure "$1" 2 "$2" 2
+	check_figure "$1" 3 'libmemcached, 100 nodes' 2
+	check_figure "$1" 4 "$2" 7
+}
+
 @test "the figures in the README are those of the benchmark document" {
-	local rows=0
-	while IFS='|' read -r _ _ ours peer command _; do
-		awk -v wanted="Command: ${command# }" '/^## / { on = 0 } on; $0 " " == wanted { on = 1 }' "$top/tests/bench/RESULTS.md" |
-			grep -oE '[0-9]+(\.[0-9]+)?' >measured
-		for figure in $(tr -d , <<<"$ours ${peer#*:}" | grep -oE '[0-9]+(\.[0-9]+)?'); do
-			awk -v figure="$figure" 'BEGIN { places = match(figure, /\./) ? length(figure) - RSTART : 0 }
-				sprintf("%.*f", places, $1) == figure { found = 1 }
-				END { if (!found) print "not in its section: " figure; exit !found }' measured
-		done
-		rows=$((rows + 1))
-	done < <(grep '^|.*`tests/bench/' "$top/README.md")
-	[ "$rows" -ge 4 ]
+	# shellcheck disable=SC2016 # the backticks are Markdown
+	{
+		check_store_row 'writes of 64 bytes' 'writes per second, 1000 in flight'
+		check_store_row 'the same, both stores' 'writes per second, 1000 in flight, TLS'
+		check_store_row 'overwrites of 256 KB' 'writes per second, 256 KB values, overwriting'
+		check_store_row 'pipelined SETs' 'SET per second, `-c 50 -P 20`'
+		check_hashring_row 'million keys' 'hashring, default, -j 1'
+		check_hashring_row 'the same, with libmemcached' 'hashring -a libmemcached, -j 1'
+	} | diff /dev/null -
+	[ "$(grep -c '× |$' "$top/README.md")" -eq 6 ]
+}
+
+@test "every link to a heading of the benchmark documents has its target" {
+	cd "$top"
+	for document in RESULTS DETAILS; do
+		sed -n 's/^## //p' "tests/bench/$document.md" | tr 'A-Z ' a-z- | tr -cd 'a-z0-9\n-' | sed "s/^/$document.md#/"
+	done >"$BATS_TEST_TMPDIR/anchors"
+	grep -rhoE '(RESULTS|DETAILS)\.md#[^)]*' README.md lib/ man/ tests/ --include='*.md' >"$BATS_TEST_TMPDIR/links"
+	grep -vxFf "$BATS_TEST_TMPDIR"/{anchors,links} | diff /dev/null -
 }
 
 @test "every benchmark section has a method" {

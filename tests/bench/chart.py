@@ -1,65 +1,31 @@
-"""headline: prints the table of headline ratios as Markdown, and draws them as an SVG chart.
-
-    headline.py CHART <RATIOS
-
-Each input line has the fields of Ratio, separated by tabs.  The function `headline` of tests/bench/pairs writes them.
-"""
+"""chart: draws the ratios of RESULTS.md as SVG.  A row of the chart is a list with one Ratio per protocol."""
 import math
-import sys
 from collections import namedtuple
 from html import escape
-from pathlib import Path
 
-Ratio = namedtuple("Ratio", "metric peer operator goal subject median lowest highest verdict")
+Ratio = namedtuple("Ratio", "metric peer operator goal subject median lowest highest")
 
 COLOURS = {"raft-node": "#0072b2", "paxos-node": "#d55e00"}
 DIRECTIONS = {">=": "Higher is better", "<=": "Lower is better"}
+SMALLEST = 0.001  # the tables round a smaller ratio to 0
 INK, GREY, GRID = "#1f2328", "#59636e", "#e3e6ea"
-WIDTH, PLOT_LEFT, PLOT_RIGHT, MARGIN = 880, 360, 820, 20
+WIDTH, PLOT_LEFT, PLOT_RIGHT, MARGIN = 960, 470, 880, 20
 PLOT_TOP, HEADING_HEIGHT, ROW_HEIGHT, AXIS_HEIGHT = 64, 30, 42, 34
-
-
-def read_rows(lines):
-    """Returns a list of ratios per metric, with the metrics first for which a higher ratio is better."""
-    rows = {}
-    for line in lines:
-        ratio = Ratio(*line.rstrip("\n").split("\t"))
-        rows.setdefault(ratio.metric, []).append(ratio)
-    return sorted(rows.values(), key=lambda row: row[0].operator != ">=")
-
-
-def verdict(row):
-    missed = [ratio.subject for ratio in row if ratio.verdict == "missed"]
-    if not missed:
-        return row[0].verdict
-    return "missed" if len(missed) == len(row) else f"missed by {missed[0]}"
-
-
-def print_table(rows):
-    print(f"| what | peer | better | {' | '.join(COLOURS)} | goal | verdict |")
-    print("|---|---|---|--:|--:|---|---|")
-    for row in rows:
-        first = row[0]
-        cells = {ratio.subject: f"**{ratio.median}** ({ratio.lowest} to {ratio.highest})" for ratio in row}
-        better = "higher" if first.operator == ">=" else "lower"
-        goal = f"{first.operator} {first.goal}" if first.goal else ""
-        columns = [first.metric, first.peer, better, *(cells.get(name, "") for name in COLOURS), goal, verdict(row)]
-        print(f"| {' | '.join(columns)} |")
 
 
 class Axis:
     """A logarithmic axis that contains 1 and all ranges and goals."""
 
     def __init__(self, rows):
-        numbers = [float(number) for row in rows for ratio in row
+        numbers = [max(float(number), SMALLEST) for row in rows for ratio in row
                    for number in (ratio.lowest, ratio.highest, ratio.goal or 1)]
         steps = [factor * 10.0 ** power for power in range(-4, 6) for factor in (1, 2, 5)]
-        self.low = max(step for step in steps if step < min(1, *numbers))
-        self.high = min(step for step in steps if step > max(1, *numbers))
+        self.low = max(step for step in steps if step < min([1, *numbers]))
+        self.high = min(step for step in steps if step > max([1, *numbers]))
         self.ticks = [step for step in steps if self.low <= step <= self.high]
 
     def x(self, number):
-        fraction = math.log(float(number) / self.low) / math.log(self.high / self.low)
+        fraction = math.log(max(float(number), SMALLEST) / self.low) / math.log(self.high / self.low)
         return round(PLOT_LEFT + fraction * (PLOT_RIGHT - PLOT_LEFT), 1)
 
 
@@ -84,19 +50,19 @@ def goal_marker(x, y):
 
 def draw_legend():
     yield text(MARGIN, 28, "faultline relative to its peers", attributes='font-size="16" font-weight="bold"')
-    yield text(MARGIN, 47, "Median and range of alternating pairs, on a logarithmic scale. 1 is the peer.", GREY)
-    for x, subject in zip((590, 686), COLOURS):
+    yield text(MARGIN, 47, "Median and range of alternating pairs, on a logarithmic scale. 1× is the peer.", GREY)
+    for x, subject in zip((670, 766), COLOURS):
         yield marker(x, 24, subject)
         yield text(x + 10, 28, subject)
-    yield goal_marker(796, 27)
-    yield text(806, 28, "goal")
+    yield goal_marker(876, 27)
+    yield text(886, 28, "goal")
 
 
 def draw_grid(axis, bottom):
     for tick in axis.ticks:
         x = axis.x(tick)
         yield line(x, PLOT_TOP, x, bottom, GREY if tick == 1 else GRID)
-        yield text(x, bottom + 18, f"{tick:g}", GREY, 'text-anchor="middle"')
+        yield text(x, bottom + 18, f"{tick:g}×", GREY, 'text-anchor="middle" font-size="11"')
 
 
 def draw_row(axis, row, top):
@@ -111,7 +77,7 @@ def draw_row(axis, row, top):
         colour = COLOURS[ratio.subject]
         yield line(axis.x(ratio.lowest), y, axis.x(ratio.highest), y, colour, 2)
         yield marker(axis.x(ratio.median), y, ratio.subject)
-        yield text(WIDTH - MARGIN, y + 4, ratio.median, colour, 'text-anchor="end" font-size="12"')
+        yield text(WIDTH - MARGIN, y + 4, f"{ratio.median}×", colour, 'text-anchor="end" font-size="12"')
 
 
 def chart(rows):
@@ -132,18 +98,3 @@ def chart(rows):
         "<title>faultline relative to its peers</title>",
         '<rect width="100%" height="100%" fill="#fff"/>',
         *draw_legend(), *draw_grid(axis, y), *shapes, "</svg>\n"])
-
-
-def main():
-    path = Path(sys.argv[1])
-    rows = read_rows(sys.stdin)
-    if not rows:
-        print("No headline ratio was measured.")
-        return
-    path.write_text(chart(rows))
-    print_table(rows)
-    print(f"\n![The ratios of the table, with their ranges and goals]({path.name})")
-
-
-if __name__ == "__main__":
-    main()
