@@ -22,8 +22,8 @@ hashring_MODULES   = hashring core/ring
 kv_MODULES         = kv -kv/redis core/fault format/log format/plan
 kv-redis_MODULES   = kv/client -kv/client/exits.c kv/redis core/ring/sha1.c format/redis_value.c
 kvload_MODULES     = kvload core/fault format/bands.c format/plan format/trace kv/client/exits.c kv/client/link.c kv/client/race.c
-lincheck_MODULES   = lincheck core/kit/search core/lin core/object core/serial format/names.c
-netfault_MODULES   = netfault core/fault format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
+lincheck_MODULES   = lincheck core/kit/search core/lin core/object core/serial core/stream format/names.c
+netfault_MODULES   = netfault core/fault core/stream format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
 	format/trace format/unsynced
 paxos-node_MODULES = $(NODE_MODULES) -node/raft core/paxos
 raft-node_MODULES  = $(NODE_MODULES) -node/paxos core/raft

@@ -4,9 +4,6 @@
  *     assign  subscribes to logs, starting at their committed offsets
  *     poll    reads more messages, and commits their offsets
  *     send    appends a message, and receives its offset
- *
- * Offsets may have gaps, and new messages may appear late. But a reader must get every message of a log once and in
- * order. The checker therefore records each gap in a poll, and in the end no message may lie in a gap.
  */
 #include "lib/netfault/maelstrom/kafka.h"
 #include "lib/base/err.h"
@@ -36,8 +33,7 @@ static void close_kafka(struct maelstrom *m)
 	for (size_t i = 0; i < m->clients; i++)
 		free(k->reader[i].place);
 	free(k->reader);
-	free(k->message);
-	free(k->gap);
+	memory_release(&k->memory);
 	free(k->log);
 	free(k->open);
 }
@@ -175,7 +171,7 @@ static const char *handle_send(struct maelstrom *m, struct op *op, const struct 
 
 	if (!read_offset(&member, &offset) || offset < 0)
 		return "offset must be an integer from 0 to 2^63 - 2";
-	kafka_place(m, op, op->value, offset);
+	kafka_place(m, op, op->key, kafka_find(m->self, op->key, (uint64_t)op->value), offset);
 	buf_printf(completion, "\"value\":[[\"send\",\"%jd\",[%jd,%jd]]]", (intmax_t)op->key, (intmax_t)offset,
 		   (intmax_t)op->value);
 	return NULL;
@@ -303,7 +299,7 @@ static void handle_failure(struct maelstrom *m, const struct op *op, bool is_unk
 	if (is_unknown && !op->last)
 		reader_of(m, op)->places = 0;
 	if (*op->f == 's' && !is_unknown)
-		k->message[op->value - 1].failed = true;
+		kafka_find(k, op->key, (uint64_t)op->value)->failed = true;
 }
 
 const struct maelstrom_workload maelstrom_kafka = {

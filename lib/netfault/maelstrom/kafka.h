@@ -6,26 +6,12 @@
 #ifndef MAELSTROM_KAFKA_H
 #define MAELSTROM_KAFKA_H
 
+#include "lib/core/stream/stream.h"
 #include "lib/netfault/maelstrom/inside.h"
 
-struct kafka_message {
-	int64_t log, value, offset;     /* offset: -1 while unknown */
-	uint64_t process;               /* the sender */
-	uint64_t sent, placed, seen;    /* invoke lines, or 0: the send; the first to show the offset; the first poll */
-	int64_t older;                  /* the previous message that was sent to this log, or 0 */
-	bool failed;
-};
-
-/* A node has moved a client from offset `after` directly to offset `before`, in a poll or by a committed offset. */
-struct kafka_gap {
-	int64_t log, after, before;
-	uint64_t line;
-	uint32_t node;
-	bool committed;
-};
-
 struct kafka_log {
-	int64_t sent, newest;           /* how many messages were sent to it; the last of them, or 0 */
+	struct stream stream;           /* its operations are invoke lines */
+	int64_t sent;                   /* how many messages were sent to it */
 	int64_t end;                    /* the highest offset known before the final reads, plus 1 */
 	int64_t committed;              /* the highest requested commit, plus 1 */
 	bool has_commit;                /* a commit above offset 1 was acknowledged; 0 and 1 may stand for no commit */
@@ -44,10 +30,8 @@ struct reader {
 };
 
 struct kafka {
-	struct kafka_message *message;  /* by value, less 1 */
-	size_t messages, message_room;
-	struct kafka_gap *gap;
-	size_t gaps, gap_room;
+	struct memory memory;           /* of the streams */
+	uint64_t messages;
 	struct kafka_log *log;
 	size_t logs, log_room;
 	int64_t *open;                  /* logs that messages are sent to */
@@ -59,9 +43,11 @@ struct kafka {
 /* Add a log, or a message for the operation's log, and return its number. As in Maelstrom, messages start at 1. */
 int64_t kafka_log(struct kafka *);
 int64_t kafka_message(struct maelstrom *, const struct op *);
+/* Returns NULL if no client has sent the value to the log. */
+struct stream_message *kafka_find(const struct kafka *, int64_t log, uint64_t value);
 
 /* Records the offset at which a send or a poll has shown a message. */
-void kafka_place(struct maelstrom *, const struct op *, int64_t value, int64_t offset);
+void kafka_place(struct maelstrom *, const struct op *, int64_t log, struct stream_message *, int64_t offset);
 /* Records a message that a poll returned, and advances the position. */
 void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t offset,
 		const struct wire_value *message);
