@@ -37,7 +37,7 @@ enum { PROGRESS_MS = 250 };
 
 static const struct opt options[] = {
 	{ OPT_MODEL, "model", "MODEL", "check each key as a register (the default), set, counter, queue, stack, lock, "
-	  "bank, log or string, or with the model program that MODEL runs", OPT_TEXT, NULL, "What to check" },
+	  "bank, log, string or stream, or with the model program that MODEL runs", OPT_TEXT, NULL, "What to check" },
 	{ OPT_LEVEL, "level", "LEVEL", "check transactions at this level, by default the first", OPT_CHOICE,
 	  "strict-serializable serializable snapshot-isolation read-committed read-uncommitted", NULL },
 	{ OPT_INITIAL, "initial", "VALUE", "start each key with this JSON value", OPT_TEXT, NULL, NULL },
@@ -154,10 +154,13 @@ static void parse(struct setup *s, int argc, char **argv)
 	s->history.memory_max = s->judge.memory_max;
 	s->history.objects = s->judge.model && strcmp(s->judge.model, "register") != 0;
 	s->history.object_of = model_of_function;
-	s->history.nameless = s->history.objects && model_find(s->judge.model) == &model_program;
+	s->history.streams = s->history.objects && !strcmp(s->judge.model, "stream");
+	if (s->history.streams && s->judge.initial)
+		die_usage("--initial does not apply to --model stream: a stream starts empty");
+	s->history.nameless = s->history.objects && !s->history.streams && model_find(s->judge.model) == &model_program;
 	if (s->history.nameless && !program_is_there(s->judge.model))
 		die_usage("--model '%s': not a program or a built-in model (register, set, counter, queue, stack, "
-			  "lock, bank, log, string)", s->judge.model);
+			  "lock, bank, log, string, stream)", s->judge.model);
 }
 
 /* --- Progress, on a terminal --- */

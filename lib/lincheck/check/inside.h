@@ -43,6 +43,11 @@ void *judge_keep(struct check *, const void *from, uint32_t *count, size_t size)
 enum judge_lack judge_keep_order(struct check *, uint32_t turn, const uint32_t *order, uint32_t count);
 enum { JUDGE_STEPS = 20000 };           /* between two looks at the clock: some milliseconds */
 void judge_progress(struct check *);
+/* Records that the history is malformed.  Of several keys, the one with the earliest line is reported. */
+void judge_refuse(struct check *, const char *problem, uint64_t line);
+
+/* streams.c: checks the key of this turn, and fills `wrong` if it has an anomaly. */
+enum judge_lack judge_stream(struct check *, uint32_t turn, struct judge_contradiction *wrong);
 
 /* transactions.c */
 void judge_transactions(struct check *);

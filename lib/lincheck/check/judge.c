@@ -54,6 +54,18 @@ void *judge_keep(struct check *c, const void *from, uint32_t *count, size_t size
 	return *count ? memcpy(to, from, *count * size) : to;
 }
 
+void judge_refuse(struct check *c, const char *problem, uint64_t line)
+{
+	struct judgement *j = c->judgement;
+
+	pthread_mutex_lock(&c->lock);
+	if (!*j->problem || line < j->problem_line) {
+		snprintf(j->problem, sizeof(j->problem), "%s", problem);
+		j->problem_line = line;
+	}
+	pthread_mutex_unlock(&c->lock);
+}
+
 /* Keeps the reason that counting found, if any.  Without memory for it, the members alone explain the contradiction. */
 static void keep_count(struct check *c, const struct lin *lin, struct judge_contradiction *to)
 {
@@ -190,9 +202,13 @@ static void add_wrong(struct check *c, struct judge_contradiction *wrong, uint32
 static void judge_turn(struct check *c, uint32_t turn)
 {
 	struct judge_contradiction wrong = { .key = UINT32_MAX };
-	enum judge_lack lack = JUDGE_TIME;
+	enum judge_lack lack;
 
-	if (!judge_is_late(c))
+	if (judge_is_late(c))
+		lack = JUDGE_TIME;
+	else if (history_has_streams(c->history))
+		lack = judge_stream(c, turn, &wrong);
+	else
 		lack = history_has_calls(c->history) ? objects_try(c, turn, &wrong) : try_key(c, turn, &wrong);
 	pthread_mutex_lock(&c->lock);
 	if (wrong.key != UINT32_MAX)

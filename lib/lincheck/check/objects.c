@@ -21,19 +21,6 @@ struct key_check {
 	struct judge_contradiction *wrong;
 };
 
-/* Records that the model refuses the history.  Of several keys, the one with the earliest line is reported. */
-static void refuse(struct key_check *t)
-{
-	struct judgement *j = t->check->judgement;
-
-	pthread_mutex_lock(&t->check->lock);
-	if (!*j->problem || t->c.problem_line < j->problem_line) {
-		memcpy(j->problem, t->c.problem, sizeof(j->problem));
-		j->problem_line = t->c.problem_line;
-	}
-	pthread_mutex_unlock(&t->check->lock);
-}
-
 /* Keeps an order of operations as calls.  A call that consists of several operations appears once, at its last. */
 static enum judge_lack keep_order(const struct key_check *t, const uint32_t *op, uint32_t count)
 {
@@ -277,7 +264,7 @@ enum judge_lack objects_try(struct check *c, uint32_t turn, struct judge_contrad
 	if (!rc && !try_values(&t, &lack))
 		lack = search(&t);
 	if (t.c.problem[0]) {
-		refuse(&t);
+		judge_refuse(c, t.c.problem, t.c.problem_line);
 		lack = JUDGE_NOTHING;
 	}
 	model_release(&t.c);

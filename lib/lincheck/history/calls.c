@@ -56,6 +56,8 @@ int call_end(struct history *h, struct record *r, bool ok, const struct wire_val
 				      history_excerpt(history_value(h, h->call_f[f])).s, (uintmax_t)r->called,
 				      history_excerpt(history_value(h, h->call_f[r->call_f])).s);
 	r->fate = ok ? FATE_OK : code == WIRE_NO_KEY ? FATE_NO_KEY : code ? FATE_OTHER_VALUE : FATE_GONE;
+	if (!ok && h->options.streams && wire_is(&m[M_F], "publish"))
+		r->fate = FATE_OTHER_VALUE;
 	/* A built-in model reads a list, which may be an EDN set: {"#set":[...]}. */
 	if (!h->options.nameless && (wire_is(&m[M_F], "read") || wire_is(&m[M_F], "drain")) &&
 	    wire_walk_object(&walk, result.json) && wire_walk_member(&walk, &tag, &set) && wire_text_is(tag, "#set"))
@@ -75,7 +77,7 @@ struct history_call call_of_record(const struct history *h, const struct record 
 
 	return (struct history_call){
 		.f = h->call_f[r->call_f], .argument = r->value, .answer = r->fate == FATE_OK ? r->from : LIN_MISSING,
-		.outcome = outcome[r->fate], .code = code[r->fate], .process = r->process,
+		.outcome = outcome[r->fate], .code = h->options.streams ? 0 : code[r->fate], .process = r->process,
 		.called = r->called, .returned = r->returned ? r->returned : LIN_NEVER,
 	};
 }
@@ -91,6 +93,11 @@ bool history_call_is(const struct history *h, const struct history_call *call, c
 bool history_has_calls(const struct history *h)
 {
 	return h->options.objects;
+}
+
+bool history_has_streams(const struct history *h)
+{
+	return h->options.streams;
 }
 
 bool history_is_nameless(const struct history *h)

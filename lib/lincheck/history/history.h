@@ -47,6 +47,7 @@ struct history_options {
 	enum history_pairs pairs;
 	enum history_failed_cas failed_cas;
 	bool objects;                   /* operations of any kind, for history_calls */
+	bool streams;                   /* the objects are streams, whose failed publishes are kept too */
 	bool nameless;                  /* what they are called has no meaning but to the program that is the model */
 	const char *(*object_of)(const char *f);        /* the object that has an operation unknown here, for a message; or NULL */
 };
@@ -125,7 +126,7 @@ enum history_outcome { HISTORY_OK, HISTORY_FAIL, HISTORY_UNKNOWN };
 struct history_call {
 	uint32_t f, argument, answer;
 	enum history_outcome outcome;
-	uint32_t code;                  /* of HISTORY_FAIL: 20 or 22 */
+	uint32_t code;                  /* of HISTORY_FAIL: 20 or 22; 0 in a stream */
 	uint32_t process;               /* for history_call_process */
 	uint64_t called, returned;      /* as lin_op has them */
 };
@@ -135,6 +136,7 @@ bool history_call_is(const struct history *, const struct history_call *, const 
 /* Was it read so?  And with `nameless`? */
 bool history_has_calls(const struct history *);
 bool history_is_nameless(const struct history *);
+bool history_has_streams(const struct history *);
 /* True if a model program or --initial may describe an EDN set as an array. */
 bool history_needs_arrays(const struct history *);
 const char *history_call_process(const struct history *, const struct history_call *);

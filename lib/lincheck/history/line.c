@@ -272,6 +272,9 @@ static int refuse_function(struct history *h, const struct wire_value *f)
 		object = h->options.object_of(name);
 	if (object)
 		return history_refuse(h, "f is \"%s\", which is an operation of a %s: use --model", name, object);
+	if (wire_is(f, "publish") || wire_is(f, "poll"))
+		return history_refuse(h, "f is %.*s, which is an operation of a stream: use --model stream",
+				      (int)f->json.len, f->json.p);
 	if (wire_is(f, "append"))
 		return history_refuse(h, "f is \"append\", which is an operation of a log or a string: use --model");
 	return history_refuse(h, "f is %s, which is not read, write, cas, delete or txn: use --model",
@@ -366,6 +369,12 @@ static struct wire_text without_indent(const char *line, size_t len)
 	return (struct wire_text){ .p = line, .len = len };
 }
 
+/* An operator's action is not checked.  A model program may have its own `admin`, with a key or another kind of value. */
+static bool is_admin(const struct history *h, const struct wire_value *m)
+{
+	return wire_is(&m[M_F], "admin") && (!h->options.nameless || (!m[M_KEY].kind && m[M_VALUE].kind == WIRE_STRING));
+}
+
 int history_take(struct history *h, struct wire_text line)
 {
 	struct wire_value member[MEMBERS];
@@ -373,6 +382,10 @@ int history_take(struct history *h, struct wire_text line)
 	int rc = 0;
 
 	wire_body(h->names, line, member);
+	if (is_admin(h, member)) {
+		h->counts.ignored++;
+		return 0;
+	}
 	if (member[M_TIME].kind && doubt_has_own_clock(line))
 		member[M_TIME].kind = WIRE_ABSENT;
 	/* Jepsen numbers its lines, and Elle's completions need no process. */

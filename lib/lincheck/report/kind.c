@@ -3,6 +3,7 @@
 
 #include "lib/base/err.h"
 #include "lib/lincheck/report/objects.h"
+#include "lib/lincheck/report/streams.h"
 #include "lib/lincheck/report/why.h"
 
 #include <string.h>
@@ -20,9 +21,15 @@ static const struct kind of_objects = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
 	.operation = objects_operation, .put_json = objects_put_json, .draw = scene_of_object,
 };
+static const struct kind of_streams = {
+	.noun = "operation", .property = { "ordered" }, .by_key = true,
+	.operation = streams_operation, .put_json = objects_put_json, .draw = streams_draw,
+};
 
 const struct kind *kind_of(const struct history *h)
 {
+	if (history_has_streams(h))
+		return &of_streams;
 	return history_has_transactions(h) ? &of_transactions : history_has_calls(h) ? &of_objects : &of_keys;
 }
 
