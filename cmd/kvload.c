@@ -37,7 +37,7 @@ static const struct opt options[] = {
 	  OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_RESEND, "resend", "T", "with --sessions, retry after T (default 1s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_EXEC, "exec", "ADAPTER", "run ADAPTER for each operation, as in ADAPTER write KEY VALUE; --mix "
-	  "selects registers, sets, queues, locks or transactions (default load: 10 per second on 3 keys)",
+	  "selects registers, sets, queues, locks, streams or transactions (default load: 10 per second on 3 keys)",
 	  OPT_FILE, NULL, "Any other system" },
 	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running; it reads one operation per line", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
@@ -50,7 +50,7 @@ static const struct opt options[] = {
 	{ LOAD_OPT_TIME, "time", "T", "stop after T (default 10s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_WARMUP, "warmup", "T", "run for T before measuring (default 0s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_MIX, "mix", "MIX", "set the weights of read, write, cas, delete, txn, append, check, lock, "
-	  "add, enqueue and dequeue (default read=50,write=50)", OPT_LIST, NULL, "Operations" },
+	  "add, enqueue, dequeue, publish, poll and admin:NAME (default read=50,write=50)", OPT_LIST, NULL, "Operations" },
 	{ LOAD_OPT_TXN_OPS, "txn-ops", "N", "limit a transaction to N operations (default 4)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TAGS, "tags", "N", "prefix keys with N hash tags, one per transaction", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_KEYS, "keys", "N", "use N keys (default 10000)", OPT_TEXT, NULL, NULL },

@@ -10,6 +10,7 @@
 #include "lib/base/os/shell.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kvload/inside.h"
+#include "lib/kvload/positions.h"
 #include "lib/base/os/script.h"
 
 #include <ctype.h>
@@ -90,7 +91,7 @@ static uint32_t count_steps(const struct op *op, bool reads)
 
 static bool only_reads(const struct op *op)
 {
-	return op->kind == WORKLOAD_READ || (op->kind == WORKLOAD_APPEND && !count_steps(op, false));
+	return op->kind == WORKLOAD_READ || op->kind == WORKLOAD_POLL || (op->kind == WORKLOAD_APPEND && !count_steps(op, false));
 }
 
 static bool returns_value(const struct op *op)
@@ -110,7 +111,8 @@ static bool acquires(const struct op *op)
 
 static void count_success(struct load *l, const struct op *op)
 {
-	if (only_reads(op) || op->kind == WORKLOAD_DEQUEUE || op->kind == WORKLOAD_DELETE || workload_is_unlock(op))
+	if (only_reads(op) || op->kind == WORKLOAD_DEQUEUE || op->kind == WORKLOAD_DELETE || workload_is_unlock(op) ||
+	    op->kind == WORKLOAD_ADMIN)
 		l->other_results++;
 	else
 		l->writes++;
@@ -165,7 +167,7 @@ static void check_lists(struct load *l, const struct client *c, const char *text
 }
 
 /* Checks the result of a transaction, and writes its steps with their results to l->value. */
-static struct answer take_lists(struct load *l, struct client *c, const char *text)
+static struct answer take_lists(struct load *l, const struct client *c, const char *text)
 {
 	check_lists(l, c, text);
 	l->value.len = 0;
@@ -181,6 +183,10 @@ static struct answer take_lists(struct load *l, struct client *c, const char *te
 
 static const char *expected_outcomes(const struct op *op)
 {
+	if (op->kind == WORKLOAD_PUBLISH)
+		return "expected ok with the position, fail or unknown";
+	if (op->kind == WORKLOAD_POLL)
+		return "expected ok with pairs of position and value, compacted, fail or unknown";
 	if (acquires(op))
 		return "expected ok with an optional fencing token (a whole number), mismatch, fail or unknown";
 	return can_mismatch(op) ? "expected ok, mismatch, fail or unknown" : "expected ok, fail or unknown";
@@ -211,6 +217,29 @@ static struct answer take_result(struct load *l, struct client *c, const char *t
 	if (!reads && !(count && acquires(&c->op)))
 		return (struct answer){ .code = ANSWER_OK };
 	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len }, .token = seen.to };
+}
+
+static struct answer take_positions(struct load *l, const struct client *c, const char *text)
+{
+	const char *why;
+
+	l->value.len = 0;
+	why = positions_take(l->cursors, &c->op, text, &l->value);
+	if (why)
+		reject(l, c, why);
+	l->has_events |= *l->value.at == '[' && l->value.len > strlen("[]");
+	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len } };
+}
+
+static struct answer take_success(struct load *l, struct client *c, const char *text)
+{
+	switch (c->op.kind) {
+	case WORKLOAD_ADMIN: return (struct answer){ .code = ANSWER_OK };
+	case WORKLOAD_APPEND: return take_lists(l, c, text);
+	case WORKLOAD_PUBLISH:
+	case WORKLOAD_POLL: return take_positions(l, c, text);
+	default: return take_result(l, c, text);
+	}
 }
 
 static struct answer take_mismatch(struct load *l, struct client *c)
@@ -248,6 +277,7 @@ static void take_reply(struct load *l, struct client *c, int status)
 	c->reply.at[c->reply.len] = '\0';
 	bool fail = !gone && !strcmp(text, "fail");
 	bool mismatch = !gone && can_mismatch(&c->op) && !strcmp(text, "mismatch");
+	bool compacted = c->op.kind == WORKLOAD_POLL && positions_is_compacted(text);
 	bool ok = (stay || !returns_value(&c->op)) && !strncasecmp(text, "ok", 2) &&
 		  (!text[2] || isspace((unsigned char)text[2]));
 
@@ -258,10 +288,10 @@ static void take_reply(struct load *l, struct client *c, int status)
 			     status ? "exited with an error" : "replied unknown";
 		answer = (struct answer){ .code = fail || reads ? WIRE_ABORT : WIRE_CRASH };
 		c->open = workload_is_unlock(&c->op);   /* even after a failure, because the unlock is repeated */
-	} else if (strlen(text) < c->reply.len || (stay && !ok)) {
+	} else if (strlen(text) < c->reply.len || (stay && !ok && !compacted)) {
 		reject(l, c, strlen(text) < c->reply.len ? "a null byte follows" : expected_outcomes(&c->op));
 	} else {
-		answer = (c->op.kind == WORKLOAD_APPEND ? take_lists : take_result)(l, c, text + (ok ? 2 : 0));
+		answer = take_success(l, c, text + (ok ? 2 : 0));
 		count_success(l, &c->op);
 	}
 	c->reply.len = 0;

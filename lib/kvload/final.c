@@ -8,6 +8,8 @@
  *
  * A queue is read by dequeues, and a lock by an attempt to acquire and release it.  These reads change the target, so
  * the clients take turns until all targets are covered.
+ *
+ * A stream is read by polls, until the client has reached its end or that end is overdue: see cursors.h.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -20,6 +22,7 @@ enum {
 	FINAL_MS = 15000, UNLOCK_MS = 5000, FINAL_RETRY_MS = 200,
 	GRACE_MS = 500,
 	REPLICAS_MS = 14000,            /* after the load, for the clients that still succeed */
+	STREAM_MS = 30000,              /* without progress, for a client whose polls succeed */
 	FULL_READERS = 16,              /* the clients after these read only a sample of the targets */
 	SAMPLE_TARGETS = 100,
 };
@@ -46,7 +49,7 @@ struct final {
 	struct reader *reader;          /* by client */
 	uint32_t turn;                  /* the client that may read, while the clients take turns */
 	uint64_t start_ns;              /* the end of the load */
-	uint64_t progress_ns;           /* the last successful read of a target that was not covered */
+	uint64_t progress_ns;           /* the last successful read of a target that was not covered, or poll that advanced */
 	uint64_t fastest_ns, slowest_ns;        /* the latencies of successful reads */
 };
 
@@ -127,6 +130,8 @@ static void start_read(struct final *f, uint32_t client)
 	r->reading = true;
 	r->started_ns = l->now;
 	workload_read(l->workload, &c->op, f->target[r->target].key, f->target[r->target].list);
+	if (l->cursors)
+		cursors_aim_final(l->cursors, &c->op, l->now);
 	start_unmeasured(l, c);
 }
 
@@ -170,9 +175,14 @@ static void end_read(struct final *f, uint32_t client)
 {
 	struct reader *r = &f->reader[client];
 	const struct client *c = &f->load->client[client];
+	enum cursors_progress progress = c->failing ? CURSORS_WAITING : CURSORS_DONE;
 
 	r->reading = false;
-	if (c->failing) {
+	if (f->load->cursors)
+		progress = cursors_end_final(f->load->cursors, &c->op, !c->failing, f->load->now);
+	if (progress == CURSORS_MOVED) {
+		f->progress_ns = f->load->now;
+	} else if (progress == CURSORS_WAITING) {
 		r->retry_ns = f->load->now + FINAL_RETRY_MS * LOAD_MS;
 		r->target = (r->target + 1) % f->targets;
 	} else {
@@ -189,8 +199,12 @@ static uint64_t deadline_ns(const struct final *f, uint32_t client)
 	uint64_t grace_ns = GRACE_MS * LOAD_MS + f->slowest_ns;
 	uint64_t limit_ns = latest(f->start_ns + REPLICAS_MS * LOAD_MS, f->progress_ns + grace_ns);
 
+	if (l->cursors && !l->client[client].failing)
+		return f->progress_ns + latest(STREAM_MS * LOAD_MS, l->options->timeout_ns);
 	if (f->covered < f->targets)
 		return f->progress_ns + latest(FINAL_MS * LOAD_MS, l->options->timeout_ns);
+	if (l->cursors)
+		return limit_ns;
 	if (l->client[client].failing)
 		return earlier(limit_ns, latest(f->progress_ns, f->reader[client].succeeded_ns) + grace_ns);
 	/* Many targets take longer than the limit even at the fastest replica. */
@@ -284,7 +298,15 @@ static bool read_targets(struct load *l, const sigset_t *signals)
 static bool has_writes(const struct workload_options *w)
 {
 	return w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD] ||
-	       w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_ENQUEUE];
+	       w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_ENQUEUE] || w->weight[WORKLOAD_PUBLISH];
+}
+
+static bool uses_keys(const struct workload_options *w)
+{
+	for (enum workload_kind kind = 0; kind < WORKLOAD_ADMIN; kind++)
+		if (w->weight[kind])
+			return true;
+	return false;
 }
 
 const char *final_reads(struct load *l, const sigset_t *signals)
@@ -297,8 +319,10 @@ const char *final_reads(struct load *l, const sigset_t *signals)
 		why = "no write succeeded, so the run proves nothing";
 	if (w->weight[WORKLOAD_LOCK] && !l->writes)
 		why = "no lock was acquired, so the run proves nothing";
-	if (!why && !read_targets(l, signals))
+	if (!why && uses_keys(w) && !read_targets(l, signals))
 		why = "the system did not recover: no final read succeeded within 15 s";
+	if (!why && l->cursors && !l->has_events && !load_stopped)
+		warn("'%s': no poll returned an event, so the run proves little", l->options->exec);
 	snprintf(trouble, sizeof(trouble), "%s%s%s", why ? why : "", l->failure ? "; the adapter last " : "",
 		 l->failure ? l->failure : "");
 	return why && !load_stopped ? trouble : NULL;

@@ -14,6 +14,7 @@
 #include "lib/core/kit/linked.h"
 #include "lib/kvload/answer.h"
 #include "lib/base/os/arrival.h"
+#include "lib/kvload/cursors.h"
 #include "lib/kvload/finder.h"
 #include "lib/kvload/leftovers.h"
 #include "lib/kvload/load.h"
@@ -31,7 +32,7 @@ struct client {
 	uint8_t state;                  /* enum client_state */
 	bool measured;                  /* the operation began after the warm-up */
 	bool open;                      /* an earlier request of the operation may have happened, or may yet */
-	bool failing;                   /* its last operation ended without a result */
+	bool failing;                   /* its last operation on a key ended without a result */
 	uint32_t again;                 /* requests of the operation but for the first; they have the last msg_ids */
 	struct linked_node link;        /* in the list of its state */
 	uint64_t began_ns;              /* the operation; in an open loop, when it should have */
@@ -58,6 +59,7 @@ struct load {
 	const struct load_options *options;
 	struct load_result *result;
 	struct workload *workload;
+	struct cursors *cursors;        /* NULL unless the keys are streams */
 	struct client *client;
 	struct client *finder;          /* after the last client: asks for the leader; else THINKING, not in the heap */
 	struct finder probes;           /* they have the name of `finder` */
@@ -89,6 +91,7 @@ struct load {
 	struct buf list_read;           /* one list of a transaction's result */
 	uint64_t writes;                /* the adapters' operations that stored a value or acquired a lock */
 	uint64_t other_results;         /* their other successes, and the mismatches of locks */
+	bool has_events;                /* a poll has returned an event */
 	uint64_t enqueues;              /* that were started */
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };

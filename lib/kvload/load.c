@@ -91,6 +91,8 @@ void load_open(struct load *l)
 	w.first_value = (w.first_value ? w.first_value : 1) + (uint64_t)l->options->place * PLACE_VALUES;
 	l->draws = ~w.seed;
 	l->workload = workload_new(&w);
+	if (workload_has_streams(&w))
+		l->cursors = cursors_new(w.keys, l->options->clients, splitmix_next(&l->draws));
 	make_clients(l);
 	set_dests(l);
 	finder_init(l);
@@ -107,6 +109,7 @@ static void close_load(struct load *l)
 	buf_release(&l->value);
 	buf_release(&l->list_read);
 	leftovers_release(&l->leftovers);
+	cursors_free(l->cursors);
 	workload_free(l->workload);
 	for (size_t i = 0; i < l->options->node_count || !i; i++)
 		buf_release(&l->dest[i]);

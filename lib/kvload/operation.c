@@ -174,6 +174,8 @@ static bool begin(struct load *l, struct client *c)
 		return false;
 	if (c->op.stage != LOCK_IN_DOUBT)
 		workload_draw(l->workload, &c->op);
+	if (c->op.kind == WORKLOAD_POLL)
+		cursors_aim(l->cursors, &c->op);
 	c->measured = c->began_ns >= l->measure_ns;
 	c->lease += c->op.kind == WORKLOAD_LOCK;
 	if (has_session(l, c))
@@ -260,7 +262,7 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	if (c->measured)
 		record(l, c);
 	l->last_answer_ns = l->now;
-	c->failing = false;
+	c->failing &= c->op.kind == WORKLOAD_ADMIN;
 	go_on(l, c);
 }
 
@@ -272,7 +274,7 @@ static void end_without(struct load *l, struct client *c, int code)
 	if (c->op.kind == WORKLOAD_LOCK)
 		lock_end(l, c, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
-	c->failing = true;
+	c->failing |= c->op.kind != WORKLOAD_ADMIN;
 	if (c->open) {
 		workload_lost(l->workload, &c->op);
 		c->process = l->processes++;

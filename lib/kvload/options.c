@@ -51,24 +51,54 @@ static void set_defaults(struct load_setup *s)
 
 /* --- One by one --- */
 
-/* Takes KIND or KIND=WEIGHT, and returns its end. */
-static const char *take_part(const struct opt_state *o, struct workload_options *w, const char *part)
+/* Returns the weight of one part of the mix, which is KIND or KIND=WEIGHT. */
+static uint32_t take_weight(const struct opt_state *o, const char *part)
 {
 	size_t len = strcspn(part, ","), name = strcspn(part, ",=");
 	uint64_t weight = 1;
 
+	if ((name < len && digits_read(part + name + 1, NULL, &weight) != part + len) || weight > WORKLOAD_WEIGHT_MAX)
+		die_usage("%s '%s': '%.*s': a weight must be a whole number up to %d", o->given, o->argument,
+			  (int)len, part, WORKLOAD_WEIGHT_MAX);
+	return (uint32_t)weight;
+}
+
+/* Takes admin:NAME with an optional weight.  A space may replace the colon, as in the adapter's operation. */
+static void take_action(const struct opt_state *o, struct workload_options *w, const char *part)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+	const char *after = part + strlen("admin"), *name = after + strspn(after, ": ");
+	size_t len = strcspn(name, ",=");
+	struct workload_action *action = &w->action[w->actions];
+
+	if (name == after || !len || len > WORKLOAD_ACTION_BYTES_MAX || strspn(name, allowed) != len)
+		die_usage("%s '%s': write admin:NAME, where NAME has 1 to %d letters, digits, - or _", o->given,
+			  o->argument, WORKLOAD_ACTION_BYTES_MAX);
+	if (w->actions++ == WORKLOAD_ACTIONS_MAX)
+		die_usage("%s: more than %d admin actions", o->given, WORKLOAD_ACTIONS_MAX);
+	*action = (struct workload_action){ .weight = take_weight(o, part) };
+	memcpy(action->name, name, len);
+	w->weight[WORKLOAD_ADMIN] += action->weight;
+}
+
+/* Takes one part of the mix, and returns its end. */
+static const char *take_part(const struct opt_state *o, struct workload_options *w, const char *part)
+{
+	size_t len = strcspn(part, ","), name = strcspn(part, ",=");
+
+	if (!strncmp(part, "admin", strlen("admin"))) {
+		take_action(o, w, part);
+		return part + len;
+	}
 	for (int i = 0; i < WORKLOAD_KINDS; i++) {
 		if (!wire_text_is((struct wire_text){ part, name }, workload_kind_name[i]))
 			continue;
-		if ((name < len && digits_read(part + name + 1, NULL, &weight) != part + len) ||
-		    weight > WORKLOAD_WEIGHT_MAX)
-			die_usage("%s '%s': '%.*s': a weight must be a whole number up to %d", o->given, o->argument,
-				  (int)len, part, WORKLOAD_WEIGHT_MAX);
-		w->weight[i] = (uint32_t)weight;
+		w->weight[i] = take_weight(o, part);
 		return part + len;
 	}
 	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check, lock or add; "
-		  "queues have enqueue and dequeue", o->given, o->argument, (int)name, part);
+		  "queues have enqueue and dequeue, streams publish and poll, and operators admin:NAME", o->given,
+		  o->argument, (int)name, part);
 }
 
 static void take_mix(const struct opt_state *o, struct workload_options *w)
@@ -76,6 +106,7 @@ static void take_mix(const struct opt_state *o, struct workload_options *w)
 	static const uint32_t none[WORKLOAD_KINDS];
 
 	memset(w->weight, 0, sizeof(w->weight));
+	w->actions = 0;
 	for (const char *end = take_part(o, w, o->argument); *end;)
 		end = take_part(o, w, end + 1);
 	if (!memcmp(w->weight, none, sizeof(none)))
@@ -261,9 +292,13 @@ static void split_command(struct load_options *l)
 		die(EXIT_USAGE, "cannot run adapter '%s': %s", *l->argv, strerror(errno));
 }
 
-/* An adapter's keys are all of one type: lists, sets, queues, locks or registers. */
+/* An adapter's keys are all of one type: streams, lists, sets, queues, locks or registers. */
 static bool fits_adapter(const struct workload_options *w, enum workload_kind kind)
 {
+	if (kind == WORKLOAD_ADMIN)
+		return true;
+	if (workload_has_streams(w))
+		return kind == WORKLOAD_PUBLISH || kind == WORKLOAD_POLL;
 	if (w->weight[WORKLOAD_APPEND])
 		return kind == WORKLOAD_APPEND;
 	if (w->weight[WORKLOAD_ADD])
@@ -288,8 +323,10 @@ static void settle_exec(struct load_setup *s)
 	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS; kind++)
 		if (w->weight[kind] && !fits_adapter(w, kind))
 			die_usage("--mix has %s: --exec takes read,write,cas or read,add, or append alone for "
-				  "transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone",
+				  "transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone, or publish,poll",
 				  workload_kind_name[kind]);
+	if (w->values && workload_has_streams(w))
+		die_usage("--values does not apply to streams, which need unique values");
 	split_command(l);
 	if (!l->rate && !s->thought)
 		l->rate = EXEC_RATE * UINT64_C(1000000);

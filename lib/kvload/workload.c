@@ -23,6 +23,7 @@ struct workload {
 
 const char *const workload_kind_name[WORKLOAD_KINDS] = {
 	"read", "write", "cas", "delete", "txn", "append", "check", "lock", "add", "enqueue", "dequeue",
+	"publish", "poll", "admin",
 };
 
 uint64_t workload_below(uint64_t *state, uint64_t n)
@@ -158,6 +159,16 @@ static void draw_checks(struct workload *w, struct op *op)
 	}
 }
 
+/* `at` is below the sum of the actions' weights. */
+static const char *action_at(const struct workload *w, uint64_t at)
+{
+	const struct workload_action *action = w->options.action;
+
+	for (; at >= action->weight; action++)
+		at -= action->weight;
+	return action->name;
+}
+
 void workload_draw(struct workload *w, struct op *op)
 {
 	uint64_t at = workload_below(&w->state, w->weights);
@@ -172,6 +183,10 @@ void workload_draw(struct workload *w, struct op *op)
 		(op->kind == WORKLOAD_CHECK ? draw_checks : draw_micros)(w, op);
 		return;
 	}
+	if (op->kind == WORKLOAD_ADMIN) {
+		op->action = action_at(w, at);
+		return;
+	}
 	op->key = draw_key(w);
 	if (op->kind == WORKLOAD_CAS)
 		op->from = expected(w, op->key);
@@ -180,7 +195,7 @@ void workload_draw(struct workload *w, struct op *op)
 		op->from = 0;
 	}
 	if (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS || op->kind == WORKLOAD_ADD ||
-	    op->kind == WORKLOAD_ENQUEUE)
+	    op->kind == WORKLOAD_ENQUEUE || op->kind == WORKLOAD_PUBLISH)
 		op->to = draw_value(w);
 	if (op->kind == WORKLOAD_LOCK && w->options.adapter)
 		op->owner = ++w->value;
@@ -199,6 +214,8 @@ void workload_read(struct workload *w, struct op *op, uint32_t key, uint32_t lis
 		op->micro[op->micros++] = (struct micro){ .does = MICRO_READS, .key = key, .list = list };
 	} else if (workload_has_queues(&w->options)) {
 		op->kind = WORKLOAD_DEQUEUE;
+	} else if (workload_has_streams(&w->options)) {
+		op->kind = WORKLOAD_POLL;
 	} else if (w->options.weight[WORKLOAD_LOCK]) {
 		op->kind = WORKLOAD_LOCK;
 		op->owner = ++w->value;
@@ -394,12 +411,16 @@ void workload_put_words(const struct workload *w, const struct op *op, struct bu
 		return;
 	}
 	buf_printf(b, " %s ", workload_is_unlock(op) ? "unlock" : workload_kind_name[op->kind]);
+	if (op->kind == WORKLOAD_ADMIN) {
+		buf_puts(b, op->action);
+		return;
+	}
 	put_adapter_key(w, op->key, 0, b);
 	if (op->kind == WORKLOAD_LOCK) {
 		buf_printf(b, " %ju", (uintmax_t)op->owner);
 		return;
 	}
-	if (op->from)
+	if (op->from || op->kind == WORKLOAD_POLL)
 		buf_printf(b, " %ju", (uintmax_t)op->from);
 	if (op->to)
 		buf_printf(b, " %ju", (uintmax_t)op->to);
@@ -413,7 +434,13 @@ void workload_put_named(const struct workload *w, const struct op *op, struct bu
 		buf_puts(b, "\"f\":\"txn\",\"value\":");
 		return;
 	}
+	if (op->kind == WORKLOAD_ADMIN) {
+		buf_puts(b, "\"f\":\"admin\",\"value\":");
+		return;
+	}
 	buf_puts(b, "\"f\":\"");
+	if (op->overdue)
+		buf_puts(b, "final-");
 	buf_puts(b, op->kind == WORKLOAD_LOCK ? lock[op->stage] : workload_kind_name[op->kind]);
 	buf_puts(b, "\",\"key\":");
 	if (op->kind == WORKLOAD_LOCK && !w->options.adapter)
@@ -430,6 +457,9 @@ void workload_put_asked(const struct workload *w, const struct op *op, struct bu
 	case WORKLOAD_READ:
 	case WORKLOAD_DEQUEUE: buf_puts(b, "null"); break;
 	case WORKLOAD_DELETE: buf_puts(b, w->options.adapter ? "\"missing_ok\"" : "null"); break;
+	case WORKLOAD_ADMIN: buf_printf(b, "\"%s\"", op->action); break;
+	case WORKLOAD_POLL: buf_u64(b, op->from); break;
+	case WORKLOAD_PUBLISH:
 	case WORKLOAD_ADD:
 	case WORKLOAD_ENQUEUE:
 	case WORKLOAD_WRITE: put_value(w, op->to, b); break;

@@ -31,6 +31,8 @@ enum workload_kind {
 	WORKLOAD_LOCK,                  /* a lock is taken, held and released */
 	WORKLOAD_ADD,                   /* adds an element to a set; only through an adapter */
 	WORKLOAD_ENQUEUE, WORKLOAD_DEQUEUE,     /* only through an adapter */
+	WORKLOAD_PUBLISH, WORKLOAD_POLL,        /* of streams; only through an adapter */
+	WORKLOAD_ADMIN,                 /* an operator's action, which the adapter defines */
 	WORKLOAD_KINDS
 };
 
@@ -45,10 +47,19 @@ enum {
 	WORKLOAD_LIST_APPENDS = 256,
 	WORKLOAD_ADAPTER_APPENDS = 32,
 	WORKLOAD_WORDS_MAX = 1 + 3 * WORKLOAD_TXN_OPS_MAX,
+	WORKLOAD_ACTIONS_MAX = 16,
+	WORKLOAD_ACTION_BYTES_MAX = 32,
+};
+
+struct workload_action {
+	char name[WORKLOAD_ACTION_BYTES_MAX + 1];
+	uint32_t weight;
 };
 
 struct workload_options {
 	uint32_t weight[WORKLOAD_KINDS];        /* not all 0 */
+	struct workload_action action[WORKLOAD_ACTIONS_MAX];    /* their weights add up to that of WORKLOAD_ADMIN */
+	uint32_t actions;
 	uint64_t keys;
 	double zipf;                    /* the k-th of them as often as 1 / k^zipf; 0: all alike */
 	size_t key_bytes, value_bytes;
@@ -83,6 +94,8 @@ struct op {
 	enum lock_stage stage;          /* LOCK */
 	uint32_t client;                /* the number of the client that performs it */
 	uint64_t owner;                 /* of an adapter's lock: unique for each attempt */
+	const char *action;             /* ADMIN: its name */
+	bool overdue;                   /* POLL, whose position is `from`: an empty result is an anomaly */
 };
 
 static inline bool workload_is_unlock(const struct op *op)
@@ -93,6 +106,11 @@ static inline bool workload_is_unlock(const struct op *op)
 static inline bool workload_has_queues(const struct workload_options *w)
 {
 	return w->weight[WORKLOAD_ENQUEUE] || w->weight[WORKLOAD_DEQUEUE];
+}
+
+static inline bool workload_has_streams(const struct workload_options *w)
+{
+	return w->weight[WORKLOAD_PUBLISH] || w->weight[WORKLOAD_POLL];
 }
 
 static inline bool workload_is_txn(enum workload_kind kind)
@@ -110,7 +128,7 @@ void workload_draw(struct workload *, struct op *);
 
 /* Returns how many lists have had this key.  A key of a register or a set counts as one. */
 uint32_t workload_lists(const struct workload *, uint32_t key);
-/* Makes the operation a read of the key, or of that list of the key.  A queue gets a dequeue, and a lock a lock. */
+/* Makes the operation a read of the key, or of that list of the key.  A queue gets a dequeue, a stream a poll, and a lock a lock. */
 void workload_read(struct workload *, struct op *, uint32_t key, uint32_t list);
 
 /* It is known to have happened. */

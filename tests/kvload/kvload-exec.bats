@@ -211,9 +211,9 @@ gone() {
 		--exec true --sessions|--exec and --sessions exclude each other
 		--exec true --lockstep|--exec and --lockstep exclude each other
 		--exec true --clients 257|--clients 257: --exec allows at most 256
-		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone
-		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone
-		--exec true --mix read,append|--mix has read: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone
+		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone, or publish,poll
+		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone, or publish,poll
+		--exec true --mix read,append|--mix has read: --exec takes read,write,cas or read,add, or append alone for transactions; also read,write,cas,delete or enqueue,dequeue, or lock alone, or publish,poll
 		--exec a;b|--exec 'a;b': must be a program and its arguments; put shell code into a script
 		-s unix:x --stay|--stay needs --exec
 		-s unix:x --mix add|--mix add needs --exec

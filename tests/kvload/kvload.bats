@@ -395,7 +395,7 @@ Try 'kvload --help'.\$"
 	done <<-'END'
 		-s 'x': must be unix:PATH or tcp:HOST:PORT : -s x
 		'extra': kvload takes no operands : -s unix:x extra
-		--mix 'x': 'x' must be read, write, cas, delete, txn, append, check, lock or add; queues have enqueue and dequeue : -s unix:x --mix x
+		--mix 'x': 'x' must be read, write, cas, delete, txn, append, check, lock or add; queues have enqueue and dequeue, streams publish and poll, and operators admin:NAME : -s unix:x --mix x
 		--mix '': '' must be read, : -s unix:x --mix ''
 		--mix 'read=1,': '' must be read, : -s unix:x --mix read=1,
 		--mix 'read=x': 'read=x': a weight must be a whole number : -s unix:x --mix read=x

@@ -1,0 +1,32 @@
+/*
+ * cursors: the position from which each client polls each stream.
+ *
+ * A poll continues after the client's last event.  Clients with even numbers sometimes jump to a recent position, which
+ * tests new subscriptions.  The others test subscriptions that last.  In the final reads, a client first follows its
+ * subscription to the end, and then reads the whole stream again.
+ */
+#ifndef KVLOAD_CURSORS_H
+#define KVLOAD_CURSORS_H
+
+#include "lib/kvload/workload.h"
+
+enum cursors_progress { CURSORS_WAITING, CURSORS_MOVED, CURSORS_DONE };
+
+struct cursors;
+
+struct cursors *cursors_new(uint64_t keys, uint32_t clients, uint64_t seed);
+void cursors_free(struct cursors *);
+
+/* Set the position of a poll, during the load and in the final reads. */
+void cursors_aim(struct cursors *, struct op *);
+void cursors_aim_final(struct cursors *, struct op *, uint64_t now_ns);
+
+/* Records a position that a publish or a poll has returned. */
+void cursors_take_position(struct cursors *, const struct op *, uint64_t position);
+/* Records that a poll's position was compacted.  `first` is the oldest available position, or 0 if it is unknown. */
+void cursors_take_compacted(struct cursors *, const struct op *, uint64_t first);
+
+/* Ends a poll of the final reads. */
+enum cursors_progress cursors_end_final(struct cursors *, const struct op *, bool succeeded, uint64_t now_ns);
+
+#endif
