@@ -40,7 +40,7 @@ search() {
 		assert_line --index 0 --partial "not linearizable"
 		assert_line --index 1 --regexp '^  shrunk in [0-9]+ runs to [0-3] faults?, ([12]?[0-9]|30) requests?,'
 		read -r _ _ _ _ _ _ _ requests _ <<<"${lines[1]}"
-		assert_equal "$(grep -c '"type":"invoke"' "$bug/history")" "$requests"
+		assert_equal "$(grep -v '"final":true' "$bug/history" | grep -c '"type":"invoke"')" "$requests"
 		run -1 bash -c "${lines[-1]}"
 		assert_output --partial "not linearizable"
 	done

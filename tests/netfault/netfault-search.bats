@@ -19,9 +19,9 @@ cluster() {
 	netfault --lockstep "$@" -n 3 -- raft-node --quiet --data '{id}' </dev/null
 }
 
-# requests DIRECTORY: the time and the content of each request in a history.
+# requests DIRECTORY: the time and the content of each request of the load in a history.
 requests() {
-	jq -c 'select(.type == "invoke") | [.time, .f, .key, .value]' "$1/history"
+	jq -c 'select(.type == "invoke" and (.final | not)) | [.time, .f, .key, .value]' "$1/history"
 }
 
 @test "requests arrive at the mean rate, at random times, and some at the same instant" {

@@ -126,3 +126,24 @@ register() {
 	run -2 netfault --workload echo:mix=write -n 1 -- cat
 	assert_output --partial "only lin-kv has this setting"
 }
+
+@test "the final reads fail a node that lacks the only write, and warn of a node that is silent" {
+	cat >alone.py <<-'.'
+		import json, sys
+		values = {}
+		for message in map(json.loads, sys.stdin):
+		    body = message["body"]
+		    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+		    if body["type"] == "write":
+		        values[body["key"]] = body["value"]
+		    if body["type"] == "read":
+		        reply["value"] = values.get(body["key"])
+		        if not values and sys.argv[1] == "silent":
+		            continue
+		    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+	.
+	run -1 trial lin-kv:ops=1,mix=read=1,write=999 -n 2 -- "$python" alone.py diverged
+	assert_output --partial 'stale read'
+	run -0 trial lin-kv:ops=1,mix=read=1,write=999 -n 2 -- "$python" alone.py silent
+	assert_output --regexp 'no final read: n[01] served no read after the load'
+}

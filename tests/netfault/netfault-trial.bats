@@ -36,7 +36,7 @@ member() {
 @test "a workload ends with a verdict, its figures, and a folder that has all of it" {
 	run --separate-stderr ask lin-kv:time=1s
 	assert_success
-	assert_line --index 0 --regexp '^lin-kv: linearizable: (9[0-9]|100) operations on [0-9]+ keys$'
+	assert_line --index 0 --regexp '^lin-kv: linearizable: (12[0-9]|130) operations on [0-9]+ keys$'
 	assert_line --index 1 --regexp '^  operations    100: [0-9]+ succeeded, [0-9]+ failed, 0 with an unknown outcome$'
 	assert_line --index 3 --regexp '^  latency       median [0-9.]+ms, p99 [0-9.]+ms, max [0-9.]+ms$'
 	assert_line --index 4 --regexp '^  messages      [0-9.]+ per operation, between nodes$'
@@ -171,7 +171,7 @@ EOF
 	pids+=($!)
 	run timeout -k 2 50 script -qec "netfault --lockstep --seed 1 --workload lin-kv:time=1s --keep /dev/null -n 3 -- raft-node" /dev/null <&5
 	assert_success
-	assert_line --partial "lin-kv: linearizable: 100 operations"
+	assert_line --partial "lin-kv: linearizable: 130 operations"
 }
 
 @test "--replay repeats what was asked and the faults, with the same answers" {

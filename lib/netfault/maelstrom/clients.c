@@ -90,6 +90,8 @@ static void record(struct maelstrom *m, struct op *op, enum history_line_type ty
 		history_line_code(&m->history, (uint64_t)code);
 	buf_printf(&m->history, ",\"client\":\"%s%td\",\"node\":", client_name, op - m->client + 1);
 	wire_put_string(&m->history, node, strlen(node));
+	if (op->last)
+		buf_puts(&m->history, ",\"final\":true");
 	history_line_end(&m->history, m->now_ns);
 }
 
@@ -153,7 +155,8 @@ static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *co
 	record(m, op, HISTORY_LINE_OK, completion->len ? completion : &op->invoke, -1);
 	if (op->last) {
 		op->has_read = true;
-		op->free_ns = m->now_ns + again_ns;
+		op->keys_read++;
+		op->free_ns = m->now_ns + (op->again ? again_ns : 0);
 		op->done = !op->again;
 		return;
 	}
@@ -221,8 +224,10 @@ static void handle_error(struct maelstrom *m, struct op *op, const struct wire_l
 
 	if (is_result(m, op, code)) {
 		op->kind->served++;
-		m->count.served++;
+		m->count.served += !op->last;
+		op->keys_read += op->last;
 	} else {
+		op->refusals += op->last;
 		maelstrom_trouble(m, op, line, NULL);
 	}
 	complete_without_result(m, op, !is_definite(code), op->new_key && code == WIRE_PRECONDITION ? -1 : code);

@@ -38,6 +38,7 @@ struct op {
 	const char *f;                  /* in the history; a constant, set by `generate` */
 	/* Only in a node's first client: the node accepted the setup; a final read succeeded; no other is needed. */
 	bool set_up, has_read, done;
+	size_t keys_read, refusals;     /* the final reads of a store that had a result, and those that had an error */
 	/* For the workload's use: */
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
@@ -107,6 +108,11 @@ struct maelstrom_workload {
 	/* Reports a violation with maelstrom_violation, which overrides `why`. */
 	void (*check)(struct maelstrom *, struct buf *why);
 	const struct histogram *(*measure_delay)(struct maelstrom *);   /* fills and returns `delay`; or NULL */
+	/*
+	 * For a store, which needs no rest: returns whether the client has a key left for its final reads. A node that
+	 * ignores them causes only a warning. May be NULL.
+	 */
+	bool (*has_unread)(const struct maelstrom *, const struct op *);
 	bool last;                      /* each node gets a final read after the rest phase */
 	bool lincheck;                  /* without a violation, the verdict is MAELSTROM_BY_HISTORY */
 };

@@ -38,7 +38,13 @@ static void expire_requests(struct maelstrom *m)
 /* True if the node still needs the setup message or its final read. Its first client sends both. */
 static bool needs_request(const struct maelstrom *m, size_t node)
 {
-	return !m->client[node].set_up || (m->phase == PHASE_LAST && m->workload->last && !m->client[node].done);
+	const struct op *op = &m->client[node];
+
+	if (!op->set_up || m->phase != PHASE_LAST)
+		return !op->set_up;
+	if (m->workload->has_unread)
+		return m->workload->has_unread(m, op);
+	return m->workload->last && !op->done;
 }
 
 static void send_node_requests(struct maelstrom *m)
@@ -138,7 +144,7 @@ static void load(struct maelstrom *m)
 	}
 }
 
-/* Final reads are retried for the length of the rest phase plus one timeout. */
+/* Final reads are retried for the length of the rest phase plus one timeout. Those of a store get one timeout. */
 static bool phase_is_over(const struct maelstrom *m)
 {
 	switch (m->phase) {
@@ -153,6 +159,8 @@ static bool phase_is_over(const struct maelstrom *m)
 			return !m->in_flight || ends_with_chain(m);
 		return !m->in_flight && m->now_ns >= m->since_ns + m->options.rest_ns;
 	case PHASE_LAST:
+		if (m->workload->has_unread && m->now_ns >= m->since_ns + m->options.timeout_ns)
+			return true;
 		return !any_needs_request(m) ||
 		       (!m->in_flight && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
 	default:
@@ -206,6 +214,8 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 			due = least(due, m->arrivals.next_ns);
 	} else if (m->phase == PHASE_REST && m->now_ns < m->since_ns + m->options.rest_ns) {
 		due = least(due, m->since_ns + m->options.rest_ns);
+	} else if (m->phase == PHASE_LAST && m->workload->has_unread) {
+		due = least(due, m->since_ns + m->options.timeout_ns);
 	}
 	for (uint32_t i = 0; i < m->options.nodes; i++)
 		if (needs_request(m, i) && !m->client[i].in_flight)

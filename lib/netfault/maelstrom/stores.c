@@ -13,7 +13,7 @@
 
 #include <stdlib.h>
 
-enum { WRITES_MAX = 16, RECENT = 6 };
+enum { WRITES_MAX = 16, RECENT = 6, FINAL_KEYS_MAX = 100, REFUSALS_MAX = 5 };
 
 /* An active key. */
 struct slot {
@@ -82,6 +82,41 @@ static void acknowledge(struct store *s, struct slot *slot, int64_t value)
 	s->recent[s->acknowledged++ % RECENT] = (size_t)(slot - s->slot);
 	slot->before = slot->written;
 	slot->written = value;
+}
+
+/* --- Final reads --- */
+
+/* Returns the next active key with an acknowledged write, or NULL if the client has read them all. */
+static const struct slot *unread_slot(const struct maelstrom *m, const struct op *op)
+{
+	const struct store *s = m->self;
+	size_t written = 0;
+
+	for (uint64_t i = 0; i < m->options.keys && op->keys_read < FINAL_KEYS_MAX; i++)
+		if (s->slot[i].written >= 0 && written++ == op->keys_read)
+			return &s->slot[i];
+	return NULL;
+}
+
+/* The weaker levels allow stale reads, so final reads would prove nothing there. A follower may refuse all reads. */
+static bool has_unread(const struct maelstrom *m, const struct op *op)
+{
+	return !m->options.level && m->options.mix[MIX_READ] && op->refusals < REFUSALS_MAX && unread_slot(m, op);
+}
+
+static void generate_final_read(struct maelstrom *m, struct op *op)
+{
+	op->key = unread_slot(m, op)->key;
+	op->from = op->value = 0;
+	if (m->workload == &maelstrom_lin_kv) {
+		op->f = "read";
+		buf_printf(&op->invoke, "\"key\":%jd,\"value\":null", (intmax_t)op->key);
+		buf_printf(&m->request, ",\"key\":%jd", (intmax_t)op->key);
+	} else {
+		op->f = "txn";
+		buf_printf(&op->invoke, "\"value\":[[\"r\",%jd,null]]", (intmax_t)op->key);
+		buf_printf(&m->request, ",\"txn\":%.*s", WHOLE(invoke_value(op)));
+	}
 }
 
 /* --- lin-kv --- */
@@ -291,19 +326,34 @@ static void check(struct maelstrom *m, struct buf *why)
 	if (!s->replicated.seen && s->replicated.chances >= CHANCES_MIN && m->count.spent_ns >= replicates_ns)
 		maelstrom_warn(m, "vacuous pass", "no read returned a write from another node, although %ju reads "
 			       "followed one; the store may not replicate", (uintmax_t)s->replicated.chances);
+	for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
+		if (!op->keys_read && !op->refusals && has_unread(m, op))
+			maelstrom_warn(m, "no final read", "%s served no read after the load, so its state is not checked",
+				       node_of(m, op));
 	if (m->options.level)
 		buf_printf(why, "--level=%s", judge_level_name[m->options.level]);
 }
 
+static void generate(struct maelstrom *m, struct op *op)
+{
+	if (op->last)
+		generate_final_read(m, op);
+	else if (m->workload == &maelstrom_lin_kv)
+		generate_lin_kv(m, op);
+	else
+		generate_txn(m, op);
+}
+
 #define STORE \
-	.self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .check = check, .lincheck = true
+	.self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .check = check, .lincheck = true, \
+	.generate = generate, .has_unread = has_unread
 
 const struct maelstrom_workload maelstrom_lin_kv = {
-	.name = "lin-kv", STORE, .generate = generate_lin_kv, .handle_reply = handle_lin_kv,
+	.name = "lin-kv", STORE, .handle_reply = handle_lin_kv,
 };
 const struct maelstrom_workload maelstrom_txn_list_append = {
-	.name = "txn-list-append", STORE, .generate = generate_txn, .handle_reply = handle_txn,
+	.name = "txn-list-append", STORE, .handle_reply = handle_txn,
 };
 const struct maelstrom_workload maelstrom_txn_rw_register = {
-	.name = "txn-rw-register", STORE, .generate = generate_txn, .handle_reply = handle_txn,
+	.name = "txn-rw-register", STORE, .handle_reply = handle_txn,
 };

@@ -125,7 +125,7 @@ struct maelstrom_results maelstrom_results(struct maelstrom *m)
 /* A type of request that never succeeded was not tested, so the run fails. */
 static void check_served(struct maelstrom *m)
 {
-	if (m->phase != PHASE_OVER)
+	if (m->phase < (m->workload->has_unread ? PHASE_LAST : PHASE_OVER))
 		maelstrom_violation(m, "incomplete run", LINES(0), "it was stopped before the workload had finished");
 	if (!m->count.ops)
 		maelstrom_violation(m, "empty run", LINES(0), "no operation started");
