@@ -15,6 +15,7 @@
 #include "lib/base/err.h"
 #include "lib/kvload/inside.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -251,6 +252,7 @@ static void final_init(struct final *f, struct load *l, uint64_t start_ns)
 			f->target[f->targets++] = (struct target){ .key = key, .list = list };
 		}
 	}
+	assert(f->targets);
 	f->reader = must_calloc(o->clients, sizeof(*f->reader));
 	for (uint32_t i = 0; i < o->clients; i++) {
 		f->reader[i].has_read = must_calloc(f->targets, sizeof(bool));

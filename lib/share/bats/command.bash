@@ -53,6 +53,11 @@ faultline_help() {
 
 	  faultline hosts-lock sentinel | raft-node | paxos-node
 
+	Watches, checked as ordered streams:
+
+	  faultline hosts-etcd-watch ETCD
+	  faultline hosts-kv-watch raft-node | paxos-node
+
 	Clusters made of standard tools (see the guide pipes.md):
 
 	  faultline pipes-fifo | pipes-socat | pipes-shards

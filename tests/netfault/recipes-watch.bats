@@ -1,0 +1,21 @@
+#!/usr/bin/env bats
+# The recipes that check watches as ordered streams.
+# bats file_tags=tool:netfault,tool:kv,tier:peers,unsanitized
+# inputs: faultline-host kv kvload lincheck netfault paxos-node raft-node simtime spacetime
+# inputs: lib/share/examples/hosts-etcd lib/share/examples/*-watch*
+
+# shellcheck disable=SC2154 # setup.bash sets top
+load ../lib/setup
+
+@test "hosts-etcd-watch finds a skipped event in etcd 3.4" {
+	etcd --version | grep -q ' 3\.4\.23$' || skip 'needs etcd 3.4.23'
+	ADMIN=admin:compact=10 run -1 "$top/lib/share/examples/hosts-etcd-watch" etcd --seeds 1-60 --jobs 1 --shrink 0s
+	assert_line --regexp '^seed [0-9]+ fails: lincheck: (poll skip|lost write)'
+}
+
+@test "hosts-kv-watch passes with both protocols" {
+	for node in raft-node paxos-node; do
+		run -0 "$top/lib/share/examples/hosts-kv-watch" "$node" --seeds 1 --jobs 1 --shrink 0s
+		refute_output --partial warning
+	done
+}
