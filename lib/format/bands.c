@@ -68,7 +68,7 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	bool skews = o->offset_ns || o->drift < 1 || o->drift > 1;
 
 	b->calm = o->kind == FAULT_ORDER_CALM;
-	b->kills = o->kills;
+	b->kills = o->kills || o->kind == FAULT_ORDER_DAMAGE;
 	switch (o->kind) {
 	case FAULT_ORDER_PARTITION:
 	case FAULT_ORDER_ISOLATE: open_band(b, BAND_PARTITION, at, o->id, nodes, strlen(nodes)); break;

@@ -23,6 +23,7 @@ struct inode {
 	uint64_t born_ns, accessed_ns, written_ns, changed_ns;  /* on the wall clock of the node that set them */
 	uint64_t real_born_ns;          /* distinguishes files that have had the same real inode; 0: unknown */
 	uint64_t real_changed_ns;       /* at the last stat */
+	uint32_t creator;               /* the number of the host that has created it, from 1; 0: unknown */
 	bool removed;                   /* it has lost its last link, so the kernel may reuse the real inode */
 	bool noted;                     /* the timestamps include all changes since the last stat */
 };

@@ -69,6 +69,7 @@ struct virtual_go {
 	uint64_t paused;                /* nonzero: a host's processes are stopped, and only its network runs */
 	struct virtual_disk disk;
 	uint64_t watched;               /* as in struct call_verdict (call_report.h) */
+	uint64_t holds_death;           /* nonzero: a program that is about to die stays idle instead, for VIRTUAL_STAND */
 };
 
 struct virtual_idle {

@@ -115,7 +115,7 @@ void net_warn_without_effect(const struct net_setup *s)
 		const struct fault_order *order = &s->order[i];
 		const char *why = net_cuts_only_nodes(o) ? plan_without_effect(order, names, count) : NULL;
 
-		if (!why && order->at_ns > o->until_ns && order->kind != FAULT_ORDER_HEAL && order->kind != FAULT_ORDER_CALM)
+		if (!why && order->at_ns > net_planned_end(o) && order->kind != FAULT_ORDER_HEAL && order->kind != FAULT_ORDER_CALM)
 			why = "this fault is due after the end of the run: increase --until";
 		warned = why && s->place[i].file;
 		if (warned)
@@ -135,8 +135,10 @@ static void check_nemesis(struct net_setup *s)
 
 	if (*nemesis & FAULT_NEMESIS_DISK && !s->options.virtual_time.hosts)
 		die_usage("--nemesis disk needs --hosts");
+	if (*nemesis & FAULT_NEMESIS_DAMAGE && !s->options.virtual_time.hosts)
+		die_usage("--nemesis damage needs --hosts");
 	if (network)
-		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK;
+		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK | FAULT_NEMESIS_DAMAGE;
 	if (!s->options.lockstep)
 		can &= ~(unsigned)FAULT_NEMESIS_SKEW;
 	if (all)

@@ -201,7 +201,7 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 
 	if (plan_parse(&o, e->fault.p, e->fault.len, true, &error))
 		return;
-	s->kills = o.kills;
+	s->kills = o.kills || o.kind == FAULT_ORDER_DAMAGE;
 	switch (o.kind) {
 	case FAULT_ORDER_SKEW:
 		ended(s, e, &o, SPAN_SKEW);

@@ -317,7 +317,7 @@ void spacetime_add(struct spacetime *s, const struct trace_event *e)
 	case TRACE_PEER: names_node(s, e->node); break;
 	case TRACE_END: s->has_end = true; break;
 	case TRACE_FLUSH: flushes_add(s, e); break;
-	case TRACE_READY: case TRACE_OTHER: break;
+	case TRACE_READY: case TRACE_DAMAGE: case TRACE_OTHER: break;
 	}
 }
 

@@ -243,12 +243,18 @@ static void put_loss(const struct spacetime *s, const struct trace_event *e, FIL
 		put_line(s, out, &l);
 }
 
-static void put_trigger(const struct spacetime *s, const struct trace_event *e, FILE *out)
+/* Prints a trigger or a damaged file. */
+static void put_file_fault(const struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	struct line l = { .at = e->at, .src = e->node, .arrow = "***", .dest = wire_text_of("trigger"), .colour = FAULTY };
 	struct buf sentence = { 0 };
 
-	trace_describe_trigger(&sentence, e);
+	if (e->kind == TRACE_DAMAGE) {
+		l.dest = wire_text_of("damage");
+		trace_describe_damage(&sentence, e);
+	} else {
+		trace_describe_trigger(&sentence, e);
+	}
 	l.what = (struct wire_text){ sentence.at, sentence.len };
 	if (node_shown(s, e->node))
 		put_line(s, out, &l);
@@ -280,7 +286,7 @@ void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(s, e, out); break;
 	case TRACE_READY: put_ready(s, e, out); break;
 	case TRACE_HEADER: case TRACE_PEER: spacetime_add(s, e); break;
-	case TRACE_TRIGGER: put_trigger(s, e, out); break;
+	case TRACE_TRIGGER: case TRACE_DAMAGE: put_file_fault(s, e, out); break;
 	case TRACE_FLUSH: put_flush(s, e, out); break;
 	case TRACE_OTHER: put_loss(s, e, out); break;
 	case TRACE_END: break;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The classic Raft bugs of tests/fixtures/raft-bugs: a client can observe each, and netfault --seeds finds them.
 # bats file_tags=tool:netfault,tier:rest,unsanitized
-# inputs: lincheck netfault simtime spacetime tests/fixtures/nodes/raft.py tests/fixtures/raft-bugs
+# inputs: kvload lincheck netfault simtime spacetime tests/fixtures/nodes/raft.py tests/fixtures/raft-bugs
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -50,4 +50,12 @@ search() {
 	seeds=$(scaled 200 6)
 	run -0 search --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"
 	assert_output "$seeds seeds, none fails"
+}
+
+@test "crash-all on hosts finds a node that forgets its term and vote, within 20 seeds" {
+	sed 's/^\( *\)self.file.truncate(whole)/&\n\1self.term, self.vote = 0, None/' "$bugs/../nodes/raft.py" >node.py
+	run -1 --separate-stderr "$bugs/hosts" ./node.py --seeds 1-20 --shrink 0s
+	assert_line --index 0 --regexp '^seed [0-9]+ fails: lincheck: '
+	cp "$bugs/../nodes/raft.py" node.py
+	run -0 sh -c "${lines[-1]}"
 }

@@ -158,10 +158,10 @@ $(printf '  n1: %s\n' {5..9})
 @test "a shrunk plan and --until count from readiness, and the printed command fails again" {
 	printf '{"at":"%s","type":"%s","node":"n1","for":"100ms"}\n' 1s pause 2s crash 3s pause >plan
 	run -1 --separate-stderr hosts --seeds 1 -n 'n1=mkdir data && exec sleep 99' --ready 'sleep 7' --plan plan --until 9s
-	assert_line --regexp '^  shrunk in [0-9]+ runs to 1 fault, 2\.1[0-9]* s '
+	assert_line --regexp '^  shrunk in [0-9]+ runs to 1 fault, 9 s '
 	assert_line --regexp '^  ready +at 7\.00[0-9] s'
 	assert_line --regexp '^  failure +detected at 9\.1[0-9]+ s'
-	assert_line --regexp ' --until 21[0-9]{2}ms '
+	assert_line --regexp '^  debug .* --stop --until 2101ms '
 	assert_equal "$(jq -r '.at + " " + .type' seed-1/plan)" '2s crash'
 	run -1 sh -c "${lines[-1]}"
 	assert_line "netfault: node 'n1' ended with status 1"

@@ -154,3 +154,23 @@ search_with() {
 	run -1 netfault --hosts --seeds 1-2 "${options[@]}" --ready './adapter read 0'
 	assert_line --regexp '^seed 1 fails: lincheck: lost write'
 }
+
+@test "each client that does not recover gets a warning, although its process changes" {
+	local format='{"process":%s,"type":"invoke","f":"read","client":"c1","adapter":%s}\n{"process":%s,"type":"%s","f":"read"}\n'
+	# shellcheck disable=SC2059
+	printf "$format" 0 0 0 info 3 0 3 ok 1 1 1 info 4 1 4 info 2 2 2 ok 2 2 2 info >lines
+	run -0 --separate-stderr netfault --hosts --seeds 1 -n 'n1=sleep 99' --plan plan --client 'c1=sleep 6; cp ./lines history'
+	assert_output - <<-'END'
+		1 seed, none fails; 1 passed with a warning, first seed 1
+		  warning       client 1 of c1 never succeeded after the faults had ended, so its server was not checked
+		  warning       client 2 of c1 did not complete its final reads, so its server was not checked
+	END
+}
+
+@test "an operator's actions appear in the summary and in the report, and are not operations" {
+	printf '{"process":1,"type":"%s","f":"admin","value":"compact","time":1000%s00000000}\n' invoke 1 ok 2 invoke 3 fail 4 >lines
+	search -n 'n1=sleep 99' --client 'c1=sleep 1; cp ./lines history'
+	assert_regex "$summary" $'^netfault: 0 operations .*\nnetfault: 2 of 4 operator actions succeeded$'
+	run -1 netfault --hosts --seeds 1 --shrink 0s -n 'n1=sleep 99' --client 'c1=sleep 1; cp ./lines history' --judge false
+	assert_line '  actions       client 1, history line 1, 0.100 s: compact -> ok'
+}

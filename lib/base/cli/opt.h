@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 enum {
-	OPT_COUNT_MAX = 64,             /* options of a tool */
+	OPT_COUNT_MAX = 80,             /* options of a tool */
 	OPT_COMMANDS_MAX = 64,
 	OPT_NAME_BYTES_MAX = 32,        /* of a long name, of an argument's name, of a choice */
 };

@@ -18,6 +18,12 @@ static inline bool fault_seed_favours_errors(uint64_t seed)
 	return seed % 3 != 1;
 }
 
+/* Returns the size of the largest minority, but at least 1. */
+static inline size_t fault_minority_of(size_t nodes)
+{
+	return nodes < 3 ? 1 : (nodes - 1) / 2;
+}
+
 /* Returns the names of a checked order, with "*" and "?" resolved.  The caller frees them.  NULL: no memory. */
 char *fault_names_drawn(struct fault_net *, const struct fault_order *, struct fault_stream);
 

@@ -156,6 +156,7 @@ enum fault_kind {
 	FAULT_ORDER_SKEW,               /* a clock runs ahead by an offset, and `drift` times as fast */
 	FAULT_ORDER_CALM,               /* ends everything: heal, resume, restart, skew 0, the options' settings; no nemesis after it */
 	FAULT_ORDER_DISK,               /* a node's disk fails or is slow; with neither, it works again */
+	FAULT_ORDER_DAMAGE,             /* one file of each node is damaged; this has no duration, and is never in force */
 	FAULT_ORDERS,
 };
 
@@ -202,6 +203,16 @@ struct fault_trigger {
 	char host[FAULT_HOST_BYTES_MAX + 1];    /* the node that makes the call; empty: any of the order's */
 };
 
+enum fault_damage_how { FAULT_DAMAGE_ANY, FAULT_DAMAGE_FLIP, FAULT_DAMAGE_ZERO, FAULT_DAMAGE_TRUNCATE, FAULT_DAMAGE_REMOVE };
+
+/* The caller damages the file, and chooses all that is left open here. */
+struct fault_file_damage {
+	char file[FAULT_FILE_BYTES_MAX + 1];    /* a glob; empty: any file */
+	enum fault_damage_how how;
+	bool has_offset;
+	uint64_t offset;
+};
+
 /* Text is owned by the order, NUL-terminated. */
 struct fault_order {
 	enum fault_kind kind;
@@ -229,6 +240,7 @@ struct fault_order {
 	bool kills;                     /* CRASH: only the processes die, and the machine keeps its power */
 	struct fault_disk disk;         /* DISK */
 	struct fault_trigger trigger;   /* CRASH, PAUSE, DISK */
+	struct fault_file_damage damage;        /* DAMAGE */
 };
 
 void fault_order_release(struct fault_order *);
@@ -248,6 +260,7 @@ enum fault_nemesis {
 	FAULT_NEMESIS_LINKS = 512,      /* single links carry nothing, one way too, and come back one by one */
 	FAULT_NEMESIS_KILL = 1024,      /* like CRASH, with `kills` */
 	FAULT_NEMESIS_DISK = 2048,      /* errors or slow flushes, on a minority or on all local nodes */
+	FAULT_NEMESIS_DAMAGE = 4096,    /* damaged files, on one fixed minority of the local nodes, or on one node */
 };
 
 struct fault_options {
@@ -274,7 +287,7 @@ struct fault_options {
 	uint64_t heal_after_ns;                 /* a fault that does not say how long it lasts; 0: until it is ended */
 	uint64_t calm_ns;                       /* FAULT_ORDER_CALM then, and the plan from then on is left out; FAULT_NEVER: never */
 	bool skew;                              /* the clocks are the caller's, who can skew them */
-	bool disks;                     /* the caller can make the disks fail */
+	bool disks;                     /* the caller can make the disks fail, and damage their files */
 };
 
 /*

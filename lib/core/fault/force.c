@@ -344,6 +344,8 @@ static bool do_drawn(struct fault_net *net, struct fault_order *o)
 		return calm(net, o);
 	if (o->kind == FAULT_ORDER_HEAL)
 		heal(net, o);
+	else if (o->kind == FAULT_ORDER_DAMAGE)
+		tell(net, o);
 	else if (o->kind == FAULT_ORDER_RESTART || o->kind == FAULT_ORDER_RESUME || sets_right || repairs)
 		undo(net, o);
 	else

@@ -92,6 +92,8 @@ struct fault_nemesis_state {
 	uint64_t count;                 /* so far */
 	uint64_t next_ns;               /* FAULT_NEVER: none */
 	bool follows;                   /* the next strike is a crash after failed flushes */
+	bool interrupts;                /* the next strike falls into the recovery from a crash of all nodes */
+	struct fault_stream sides;      /* chose the minority of that crash */
 	bool has_aimed;                 /* a fault has started at a call */
 	uint64_t stalls, stall_end_ns;  /* the long stalls of disks so far, and the end of the last */
 };

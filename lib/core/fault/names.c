@@ -53,7 +53,7 @@ static size_t drawn_by(const struct word *w)
 
 static bool of_processes(const struct fault_order *o)
 {
-	return (o->kind >= FAULT_ORDER_CRASH && o->kind <= FAULT_ORDER_SKEW) || o->kind == FAULT_ORDER_DISK;
+	return o->kind >= FAULT_ORDER_CRASH && o->kind != FAULT_ORDER_CALM;
 }
 
 /* How many nodes, from the first, the order may be about. */
@@ -205,6 +205,12 @@ const char *fault_check(struct fault_net *net, const struct fault_order *o)
 			return "a disk fault needs --hosts";
 		if ((unsigned)o->disk.error > FAULT_DISK_ENOSPC)
 			return "there is no such disk error";
+		return check_names(net, o, false);
+	case FAULT_ORDER_DAMAGE:
+		if (!net->options.disks)
+			return "damage needs --hosts";
+		if ((unsigned)o->damage.how > FAULT_DAMAGE_REMOVE)
+			return "there is no such kind of damage";
 		return check_names(net, o, false);
 	default:
 		return (unsigned)o->kind < FAULT_ORDERS ? check_names(net, o, false) : "there is no such fault";

@@ -5,6 +5,8 @@
  * are 0.5 .. 1.5 of `every`, evenly, and one lasts 0.2 .. 0.8 of it: so it may go on into the next one, but never
  * beyond that; where the next one is of the same kind, it ends there.  Links are the exception: they come back one by one, after
  * 0.2 .. 1.8 of it, so that nodes hear of each other by way of a third.
+ *
+ * A crash of all nodes can bring some of them back later, and can move the next strike into their recovery.
  */
 #include "lib/core/fault/inside.h"
 
@@ -12,7 +14,8 @@
 #include <string.h>
 
 /* Draws of a strike. */
-enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, STALLS = 1 << 15, REPLACEABLE, OF_LINKS = 1 << 16 };
+enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, STALLS = 1 << 15, REPLACEABLE,
+       STAGGERS, LATE_NODES, LATENESS, REST, INTERRUPTS, INTERRUPTION, OF_LINKS = 1 << 16 };
 
 /* Of that many nodes at the most, the links of two. */
 enum { LINKED_MAX = 7 };
@@ -75,7 +78,7 @@ static uint64_t after(uint64_t at_ns, uint64_t gap_ns)
 void fault_nemesis_init(struct fault_net *net)
 {
 	const struct fault_options *o = &net->options;
-	unsigned kinds = o->nemesis & (FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK);
+	unsigned kinds = o->nemesis & (FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK | FAULT_NEMESIS_DAMAGE);
 	unsigned links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
 
 	if (o->node_count < 2)
@@ -87,7 +90,7 @@ void fault_nemesis_init(struct fault_net *net)
 	if (!o->local_count || !o->skew)
 		kinds &= ~(unsigned)FAULT_NEMESIS_SKEW;
 	if (!o->local_count || !o->disks)
-		kinds &= ~(unsigned)FAULT_NEMESIS_DISK;
+		kinds &= ~(unsigned)(FAULT_NEMESIS_DISK | FAULT_NEMESIS_DAMAGE);
 	net->nemesis.stream = fault_stream(o->seed, "nemesis", "", 0, "", 0);
 	net->nemesis.kinds = o->every_ns ? kinds : 0;
 	net->nemesis.next_ns = net->nemesis.kinds ? after(0, gap(net, 0)) : FAULT_NEVER;
@@ -212,6 +215,18 @@ static bool disk(struct fault_net *net, struct fault_stream s, struct fault_orde
 	return processes(net, s, fault_below(s, WAY, 4) == 0, o);
 }
 
+/* Damage can be permanent, so all strikes of a run choose from the same minority.  One node is a minority of any group. */
+static bool damage(struct fault_net *net, struct fault_stream s, struct fault_order *o)
+{
+	const struct fault_options *options = &net->options;
+	const size_t victims = options->group ? 1 : fault_minority_of(options->local_count);
+
+	fault_names_pick(net, options->local_count, victims, fault_stream(options->seed, "victims", "", 0, "", 0), 0);
+	*o = (struct fault_order){ .kind = FAULT_ORDER_DAMAGE };
+	o->nodes = fault_text_copy(net->name[net->pool[fault_below(s, TARGETS, victims)]]);
+	return o->nodes;
+}
+
 /* Returns false if memory runs out. */
 static bool set_link(struct fault_order *o, const char *from, bool both, const char *to)
 {
@@ -312,6 +327,8 @@ static bool choose(struct fault_net *net, uint64_t at_ns, unsigned kinds, struct
 		return skew(net, s, o);
 	case FAULT_NEMESIS_DISK:
 		return is_long_stall(net, s) ? long_stall(net, at_ns, s, o) : disk(net, s, o);
+	case FAULT_NEMESIS_DAMAGE:
+		return damage(net, s, o);
 	case FAULT_NEMESIS_LOSS:
 		return loss(net, s, o);
 	case FAULT_NEMESIS_SLOW:
@@ -320,6 +337,81 @@ static bool choose(struct fault_net *net, uint64_t at_ns, unsigned kinds, struct
 	assert(!"one kind");
 	return false;
 }
+
+/* --- The recovery from a crash of all nodes --- */
+
+/* A plain crash of all nodes makes them equal again.  So one seed in three has only staggered ones, except after disk errors. */
+static bool always_staggers(const struct fault_net *net)
+{
+	return net->options.local_count > 1 && net->options.seed % 3 == 2;
+}
+
+static bool is_staggered(const struct fault_net *net, unsigned chosen, struct fault_stream s)
+{
+	if (chosen != FAULT_NEMESIS_CRASH_ALL || net->options.local_count < 2)
+		return false;
+	return always_staggers(net) || net->nemesis.interrupts || !fault_below(s, STAGGERS, 3);
+}
+
+/* Returns the time of a second fault: just before the late nodes restart, or 1 to 500 ms after, each order of magnitude alike. */
+static uint64_t interruption_time(const struct fault_net *net, uint64_t restart_ns, struct fault_stream s)
+{
+	const uint64_t delay_ns = (uint64_t)fault_exp(fault_log(500) * fault_unit(s, INTERRUPTION)) * MS;
+
+	if (fault_below(s, HOW, 3))
+		return restart_ns - smaller(MS, net->options.every_ns / 8);
+	return after(restart_ns, smaller(delay_ns, net->options.every_ns / 2));
+}
+
+/* Returns the length of a phase of the recovery.  Real servers need about a second for an election, whatever `every` is. */
+static uint64_t phase_length(const struct fault_net *net, struct fault_stream s, uint64_t draw)
+{
+	const double every_ns = (double)net->options.every_ns;
+	const double mean_ns = net->options.disks ? fault_sqrt(every_ns * 1e9) : every_ns / 2;
+
+	return (uint64_t)(mean_ns * (0.7 + 0.6 * fault_unit(s, draw)));
+}
+
+/* Crashes the running nodes of the minority that `s` chooses, or those of the rest. */
+static void crash_side(struct fault_net *net, uint64_t at_ns, uint64_t for_ns, struct fault_stream s, bool of_minority)
+{
+	const size_t count = net->options.local_count, minority = 1 + fault_below(s, LATE_NODES, fault_minority_of(count));
+	struct fault_order o = { .kind = FAULT_ORDER_CRASH, .for_ns = for_ns };
+	size_t running = 0;
+
+	fault_names_pick(net, count, minority, s, TARGETS);
+	for (size_t i = 0; i < count; i++)
+		if ((i < minority) == of_minority && !net->hold[FAULT_HOLD_CRASH][net->pool[i]])
+			net->pool[running++] = net->pool[i];
+	o.nodes = fault_names_of_pool(net, running);
+	if (o.nodes && !fault_full(net))
+		(void)!fault_carry_out(net, at_ns, &o, s);
+	fault_order_release(&o);
+}
+
+/*
+ * Crashes all nodes in strike k, and restarts some of them one phase after the others.  The late nodes are mostly a
+ * minority, so that the others continue without them.  If the next strike interrupts that recovery with another such crash, the
+ * stale minority restarts first, and gets its chance to overrule the others.  Returns true if the next strike interrupts.
+ */
+static bool crash_staggered(struct fault_net *net, uint64_t at_ns, uint64_t k, struct fault_stream s)
+{
+	struct fault_nemesis_state *n = &net->nemesis;
+	const bool minority_first = n->interrupts || (!k && always_staggers(net));
+	const bool interrupts = !minority_first && fault_below(s, INTERRUPTS, 6);
+	const uint64_t early_ns = 1 + length(net, k) / 4;
+	const uint64_t late_ns = early_ns + phase_length(net, s, LATENESS);
+	const uint64_t restart_ns = after(at_ns, late_ns);
+
+	if (!n->interrupts)
+		n->sides = s;
+	crash_side(net, at_ns, early_ns, n->sides, minority_first);
+	crash_side(net, at_ns, late_ns, n->sides, !minority_first);
+	n->next_ns = interrupts ? interruption_time(net, restart_ns, s) : after(restart_ns, phase_length(net, s, REST));
+	return interrupts;
+}
+
+/* --- A strike --- */
 
 /* Later writes soon hide what a failed flush has lost.  So half of these faults are followed by a crash, 2 to 200 ms later. */
 static void plan_crash(struct fault_net *net, uint64_t at_ns, struct fault_stream s, const struct fault_order *o)
@@ -338,6 +430,7 @@ void fault_nemesis_strike(struct fault_net *net)
 	struct fault_order o = { .for_ns = length(net, k) };
 	struct fault_stream s = strike(net, k);
 	unsigned chosen = kind(net, k);
+	bool interrupts = false;
 
 	/* The draws of the disk fault choose its nodes again. */
 	if (net->nemesis.follows) {
@@ -349,8 +442,11 @@ void fault_nemesis_strike(struct fault_net *net)
 	/* A strike that fails is not tried again. */
 	if (chosen == FAULT_NEMESIS_LINKS)
 		cut_links(net, at_ns, s);
+	else if (is_staggered(net, chosen, s))
+		interrupts = crash_staggered(net, at_ns, k, s);
 	else if (!fault_full(net) && choose(net, at_ns, chosen, s, &o))
 		(void)!fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(s, TARGETS) });
+	net->nemesis.interrupts = interrupts;
 	plan_crash(net, at_ns, s, &o);
 	fault_order_release(&o);
 }
@@ -383,6 +479,8 @@ unsigned fault_nemesis_aimable(const struct fault_net *net, uint64_t at_ns)
 	for (size_t i = 0; i < net->options.local_count; i++)
 		if (net->hold[FAULT_HOLD_CRASH][i])
 			return n->kinds & errors;
+	if (always_staggers(net) && !(n->kinds & FAULT_NEMESIS_DISK))
+		return n->kinds & (FAULT_NEMESIS_CRASH | FAULT_NEMESIS_KILL);
 	return n->kinds & (CRASHES | errors);
 }
 
@@ -392,6 +490,8 @@ static bool is_next_replaceable(const struct fault_net *net)
 	const struct fault_stream s = strike(net, net->nemesis.count);
 	const unsigned next = kind(net, net->nemesis.count);
 
+	if (net->nemesis.interrupts || is_staggered(net, next, s))
+		return false;
 	return fault_below(s, REPLACEABLE, 3) && (next & CRASHES || (next == FAULT_NEMESIS_DISK && !is_long_stall(net, s)));
 }
 

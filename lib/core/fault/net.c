@@ -179,7 +179,7 @@ struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad
 static bool begins(const struct fault_order *o)
 {
 	return o->kind != FAULT_ORDER_HEAL && o->kind != FAULT_ORDER_CALM && o->kind != FAULT_ORDER_RESTART &&
-	       o->kind != FAULT_ORDER_RESUME;
+	       o->kind != FAULT_ORDER_RESUME && o->kind != FAULT_ORDER_DAMAGE;
 }
 
 /* A stream of its own for an order that draws; one that does not takes none, and moves no other's. */

@@ -85,8 +85,8 @@ enum {
 	OF_LINK = 1 << FAULT_ORDER_LINK, OF_PARTITION = 1 << FAULT_ORDER_PARTITION,
 	OF_ISOLATE = 1 << FAULT_ORDER_ISOLATE, OF_CRASH = 1 << FAULT_ORDER_CRASH, OF_RESTART = 1 << FAULT_ORDER_RESTART,
 	OF_PAUSE = 1 << FAULT_ORDER_PAUSE, OF_RESUME = 1 << FAULT_ORDER_RESUME, OF_SKEW = 1 << FAULT_ORDER_SKEW,
-	OF_DISK = 1 << FAULT_ORDER_DISK,
-	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW | OF_DISK,
+	OF_DISK = 1 << FAULT_ORDER_DISK, OF_DAMAGE = 1 << FAULT_ORDER_DAMAGE,
+	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW | OF_DISK | OF_DAMAGE,
 	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW | OF_DISK,
 	OF_TRIGGERED = OF_CRASH | OF_PAUSE | OF_DISK,
 	OF_ANY = (1 << FAULT_ORDERS) - 1,
@@ -107,8 +107,21 @@ int plan_disk_check(const struct fault_disk *, struct plan_error *);
 /* Appends each field with a comma before it. */
 void plan_disk_print(struct buf *, const struct fault_disk *);
 
+/* --- damage.c --- */
+
+/* Sets the field `file` or `how`.  0, or -1 and error. */
+int plan_damage_field(struct fault_file_damage *, const char *name, struct wire_text value, struct plan_error *);
+/* After the last field.  0, or -1 and error. */
+int plan_damage_check(const struct fault_file_damage *, struct plan_error *);
+/* Appends each field with a comma before it. */
+void plan_damage_print(struct buf *, const struct fault_file_damage *);
+
 /* --- trigger.c --- */
 
+/* Copies the value of a field, which must have 1 to bytes_max bytes.  0, or -1 and error. */
+int plan_copy_text(char *to, size_t bytes_max, const char *name, struct wire_text value, struct plan_error *);
+/* Appends a field with a comma before it, unless its text is empty. */
+void plan_print_text(struct buf *, const char *name, const char *text);
 /* Sets the field `before`, `during`, `after`, `file` or `host`.  0, or -1 and error. */
 int plan_trigger_field(struct fault_trigger *, const char *name, struct wire_text value, struct plan_error *);
 /* After the last field.  0, or -1 and error. */

@@ -218,10 +218,23 @@ static int parse_delay(struct fault_order *o, const char *name, const json_t *va
 	return time_value(value, &o->disk.delay_ns) ? 0 : wrong_value(e, name, value, TIME_RIGHT);
 }
 
-static int parse_trigger(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
+static int parse_offset(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
+{
+	if (o->kind == FAULT_ORDER_SKEW)
+		return take_offset(o, name, value, e);
+	if (!json_is_integer(value) || json_integer_value(value) < 0)
+		return wrong_value(e, name, value, "must be a whole number of bytes from 0 on, without quotes");
+	o->damage.has_offset = true;
+	o->damage.offset = (uint64_t)json_integer_value(value);
+	return 0;
+}
+
+static int parse_string(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
 {
 	if (!json_is_string(value))
 		return wrong_value(e, name, value, "must be a string");
+	if (o->kind == FAULT_ORDER_DAMAGE)
+		return plan_damage_field(&o->damage, name, string_piece(value), e);
 	return plan_trigger_field(&o->trigger, name, string_piece(value), e);
 }
 
@@ -243,15 +256,15 @@ static const struct member {
 	{ "at", OF_ANY, take_at }, { "id", OF_ANY, take_id },
 	{ "link", OF_LINK, take_link }, { "groups", OF_PARTITION, take_groups }, { "shape", OF_PARTITION, take_shape },
 	{ "node", OF_NODES, take_node }, { "one_way", OF_PARTITION | OF_ISOLATE, take_one_way },
-	{ "offset", OF_SKEW, take_offset }, { "drift", OF_SKEW, take_drift },
+	{ "offset", OF_SKEW | OF_DAMAGE, parse_offset }, { "drift", OF_SKEW, take_drift },
 	{ "loss", OF_LINK, take_setting }, { "delay", OF_LINK | OF_DISK, parse_delay }, { "duplicate", OF_LINK, take_setting },
 	{ "reorder", OF_LINK, take_setting }, { "corrupt", OF_LINK, take_setting }, { "truncate", OF_LINK, take_setting },
 	{ "rate", OF_LINK, take_setting }, { "chunk", OF_LINK, take_setting }, { "close", OF_LINK, take_setting },
 	{ "reset", OF_LINK, take_setting }, { "limit", OF_LINK, take_setting }, { "share", OF_LINK, take_setting },
 	{ "error", OF_DISK, parse_disk_word }, { "only", OF_DISK, parse_disk_word },
-	{ "before", OF_TRIGGERED, parse_trigger }, { "during", OF_TRIGGERED, parse_trigger }, { "after", OF_TRIGGERED, parse_trigger },
-	{ "file", OF_TRIGGERED, parse_trigger }, { "nth", OF_TRIGGERED, parse_nth }, { "host", OF_TRIGGERED, parse_trigger },
-	{ "for", OF_LASTING, take_for },
+	{ "before", OF_TRIGGERED, parse_string }, { "during", OF_TRIGGERED, parse_string }, { "after", OF_TRIGGERED, parse_string },
+	{ "file", OF_TRIGGERED | OF_DAMAGE, parse_string }, { "nth", OF_TRIGGERED, parse_nth }, { "host", OF_TRIGGERED, parse_string },
+	{ "how", OF_DAMAGE, parse_string }, { "for", OF_LASTING, take_for },
 };
 enum { MEMBERS = sizeof(members) / sizeof(*members) };
 
@@ -281,6 +294,14 @@ static void check_unit(const char *name, const json_t *value, struct plan_warnin
 		 name, ns, ns, ns, ns);
 }
 
+/* These names are newer than the other types, whose bodies may use them for something else. */
+static bool is_ignored_in_body(const struct member *m, enum fault_kind kind)
+{
+	if (m->take == parse_string || m->take == parse_nth)
+		return kind != FAULT_ORDER_DAMAGE;
+	return m->of == OF_DISK && kind != FAULT_ORDER_DISK;
+}
+
 /* Unknown members of a body are not ours; those of a plan are errors, or a slip would do something else unseen. */
 static int take_member(struct fault_order *o, struct wire_text name, const json_t *value, bool body,
 		       struct plan_error *e)
@@ -288,12 +309,12 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 	for (size_t i = 0; i < MEMBERS; i++) {
 		if (!wire_text_is(name, members[i].name))
 			continue;
-		/* These names are newer than the other types, whose bodies may use them for something else. */
-		if (body && (members[i].of == OF_TRIGGERED || (members[i].of == OF_DISK && o->kind != FAULT_ORDER_DISK)))
+		if (body && is_ignored_in_body(&members[i], o->kind))
 			return 0;
 		if (body && members[i].take == take_at)
 			return plan_wrong(e, "at is valid only in a plan: a request to 'net' takes effect immediately");
-		check_unit(members[i].name, value, &e->warning);
+		if (o->kind != FAULT_ORDER_DAMAGE || members[i].take != parse_offset)
+			check_unit(members[i].name, value, &e->warning);
 		return members[i].of & 1U << o->kind ? members[i].take(o, members[i].name, value, e) :
 			no_member(name, o, e);
 	}
@@ -407,7 +428,8 @@ static void parse_object(struct parsing *p)
 		record(p, take_member(o, wire_text_of(name), value, p->body, &p->error));
 	check_missing(p);
 	if (!p->errors->len)
-		record(p, plan_disk_check(&o->disk, &p->error) || plan_trigger_check(o, &p->error));
+		record(p, plan_disk_check(&o->disk, &p->error) || plan_trigger_check(o, &p->error) ||
+			  plan_damage_check(&o->damage, &p->error));
 }
 
 static int parse(struct parsing *p, struct wire_text json)

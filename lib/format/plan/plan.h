@@ -73,6 +73,9 @@ const char *plan_without_effect(const struct fault_order *, const char *const *n
 /* True if the order has exactly this name among its nodes, or at an end of its link. */
 bool plan_mentions(const struct fault_order *, const char *name);
 
+/* True if the glob of a `file` field matches the whole path, or its part after any slash. */
+bool plan_file_matches(const char *pattern, const char *path);
+
 /* Is it a type that plan_parse knows? */
 bool plan_type(const char *type, size_t len);
 /* Returns the order's type, such as "crash" or "kill". */

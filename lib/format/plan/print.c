@@ -69,6 +69,8 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 			   plan_time_text((uint64_t)imaxabs(o->offset_ns)).s, plan_number_text(o->drift).s);
 	if (o->kind == FAULT_ORDER_DISK)
 		plan_disk_print(b, &o->disk);
+	if (o->kind == FAULT_ORDER_DAMAGE)
+		plan_damage_print(b, &o->damage);
 	if (o->kind == FAULT_ORDER_LINK)
 		plan_settings_print(b, &o->settings);
 	if (with_at && o->trigger.call)

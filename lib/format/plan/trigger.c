@@ -2,6 +2,8 @@
 #include "lib/format/plan/inside.h"
 #include "lib/core/fault/aimed.h"
 
+#include <fnmatch.h>
+
 const char *const plan_moment_name[FAULT_MOMENTS] = { "before", "during", "after" };
 const char *const plan_call_name[FAULT_CALLS] = {
 	[FAULT_CALL_WRITE] = "write", [FAULT_CALL_FLUSH] = "flush", [FAULT_CALL_CREATE] = "create",
@@ -23,7 +25,7 @@ static int parse_call(struct fault_trigger *t, enum fault_moment moment, struct 
 			  SHOWN(value));
 }
 
-static int copy_text(char *to, size_t bytes_max, const char *name, struct wire_text value, struct plan_error *e)
+int plan_copy_text(char *to, size_t bytes_max, const char *name, struct wire_text value, struct plan_error *e)
 {
 	if (!value.len || value.len > bytes_max)
 		return plan_wrong(e, "%s '%.*s': must have 1 to %zu bytes", name, SHOWN(value), bytes_max);
@@ -38,8 +40,8 @@ int plan_trigger_field(struct fault_trigger *t, const char *name, struct wire_te
 		if (!strcmp(name, plan_moment_name[moment]))
 			return parse_call(t, moment, value, e);
 	if (!strcmp(name, "file"))
-		return copy_text(t->file, FAULT_FILE_BYTES_MAX, name, value, e);
-	return copy_text(t->host, FAULT_HOST_BYTES_MAX, name, value, e);
+		return plan_copy_text(t->file, FAULT_FILE_BYTES_MAX, name, value, e);
+	return plan_copy_text(t->host, FAULT_HOST_BYTES_MAX, name, value, e);
 }
 
 int plan_trigger_check(const struct fault_order *o, struct plan_error *e)
@@ -57,7 +59,7 @@ int plan_trigger_check(const struct fault_order *o, struct plan_error *e)
 	return 0;
 }
 
-static void print_text(struct buf *b, const char *name, const char *text)
+void plan_print_text(struct buf *b, const char *name, const char *text)
 {
 	if (!*text)
 		return;
@@ -67,9 +69,21 @@ static void print_text(struct buf *b, const char *name, const char *text)
 
 void plan_trigger_print(struct buf *b, const struct fault_trigger *t)
 {
-	print_text(b, plan_moment_name[t->moment], plan_call_name[t->call]);
-	print_text(b, "file", t->file);
+	plan_print_text(b, plan_moment_name[t->moment], plan_call_name[t->call]);
+	plan_print_text(b, "file", t->file);
 	if (t->skipped)
 		buf_printf(b, ",\"nth\":%ju", (uintmax_t)t->skipped + 1);
-	print_text(b, "host", t->host);
+	plan_print_text(b, "host", t->host);
+}
+
+bool plan_file_matches(const char *pattern, const char *path)
+{
+	if (!strncmp(pattern, "./", 2))
+		return !fnmatch(pattern + 2, path, 0);
+	for (; *path; path += *path == '/') {
+		if (!fnmatch(pattern, path, 0))
+			return true;
+		path = strchrnul(path, '/');
+	}
+	return false;
 }

@@ -223,6 +223,8 @@ static int read_about_node(struct trace_reader *r, struct trace_event *ev)
 		       read_bool(r, "ends", &member[ENDS], &ev->ends) ? -1 : 0;
 	if (read_string(r, "node", &member[NODE], WIRE_NAME_BYTES_MAX, &ev->node))
 		return -1;
+	if (ev->kind == TRACE_DAMAGE)
+		return read_object(r, "fault", &member[FAULT], &ev->fault);
 	if (ev->kind == TRACE_TRIGGER)
 		return read_object(r, "fault", &member[FAULT], &ev->fault) ||
 		       read_bytes(r, "point", &member[POINT], &member[POINT_BASE64], SIZE_MAX, &ev->text) ? -1 : 0;
@@ -255,7 +257,8 @@ static enum trace_event_kind kind_of(const struct wire_value *event)
 		{ "send", TRACE_SEND }, { "deliver", TRACE_DELIVER }, { "drop", TRACE_DROP }, { "duplicate", TRACE_DUPLICATE },
 		{ "corrupt", TRACE_CORRUPT }, { "fault", TRACE_FAULT }, { "start", TRACE_START }, { "death", TRACE_DEATH },
 		{ "peer", TRACE_PEER }, { "connect", TRACE_CONNECT }, { "close", TRACE_CLOSE }, { "reset", TRACE_RESET },
-		{ "ready", TRACE_READY }, { "trigger", TRACE_TRIGGER }, { "flush", TRACE_FLUSH }, { "end", TRACE_END },
+		{ "ready", TRACE_READY }, { "trigger", TRACE_TRIGGER }, { "flush", TRACE_FLUSH }, { "damage", TRACE_DAMAGE },
+		{ "end", TRACE_END },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
@@ -278,7 +281,7 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 	switch (ev->kind) {
 	case TRACE_SEND: case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP:
 		return read_about_message(r, member, ev);
-	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER: case TRACE_TRIGGER:
+	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER: case TRACE_TRIGGER: case TRACE_DAMAGE:
 		return read_about_node(r, ev);
 	case TRACE_FLUSH:
 		return read_flush(r, ev);

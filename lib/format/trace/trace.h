@@ -16,6 +16,7 @@
  *     {"at":30,"event":"flush","node":"n1","file":"log","start":27,"end":30,"result":"ok"}
  *     {"at":30,"event":"death","node":"n1","signal":9,"asked":true}            or "status":3
  *     {"at":30,"event":"lost","node":"n1","file":"log","change":"write","from":0,"to":9,"written":28,"why":"crash"}
+ *     {"at":30,"event":"damage","node":"n1","fault":{"type":"damage",...}}     with the chosen file, offset and how
  *     {"at":99,"event":"fault","fault":{"type":"restart",...},"ends":true}     by an earlier order's own time
  *     {"at":99,"event":"peer","node":"n4"}             a node elsewhere has come, or, "forget", has gone
  *     {"at":99,"event":"connect","src":"db.1","dest":"db"}       the first client of a server of --tcp; what it sends is text
@@ -53,7 +54,7 @@ enum trace_event_kind {
 	TRACE_PEER,
 	TRACE_CONNECT, TRACE_CLOSE, TRACE_RESET,        /* connections to servers */
 	TRACE_READY,
-	TRACE_TRIGGER, TRACE_FLUSH,
+	TRACE_TRIGGER, TRACE_FLUSH, TRACE_DAMAGE,
 	TRACE_OTHER,                    /* an event of a later version: to be passed over */
 };
 
@@ -103,6 +104,8 @@ struct trace_loss {
 void trace_lost(struct trace *, uint64_t at, const struct trace_loss *);
 /* `node` has made the call of the order's trigger.  `point` describes it. */
 void trace_trigger(struct trace *, uint64_t at, const char *node, const char *point, const struct fault_order *);
+/* The order has one node, and leaves no choice open. */
+void trace_damage(struct trace *, uint64_t at, const struct fault_order *);
 /* A flush of a node's file that has ended. */
 struct trace_disk_flush {
 	const char *node, *file, *result;
@@ -158,11 +161,13 @@ const char *trace_reader_error(const struct trace_reader *, uint64_t *line);
  * is wrong, or errno if the file cannot be read.
  */
 int trace_reader_why(const struct trace_reader *, char *why, size_t why_bytes);
-/* Parses the order of a FAULT or a TRIGGER.  Its time counts from the start of the run.  0, or -1 and error. */
+/* Parses the order of a FAULT, a TRIGGER or a DAMAGE.  Its time counts from the start of the run.  0, or -1 and error. */
 struct plan_error;
 int trace_parse_order(struct fault_order *, const struct trace_event *, uint64_t ready_ns, struct plan_error *);
 /* Appends a text such as "power failure on n1 after unlink snapshot, before rename new to snapshot". */
 void trace_describe_trigger(struct buf *, const struct trace_event *);
+/* Appends a text such as "n1 'n1/log': a bit of byte 77 flipped". */
+void trace_describe_damage(struct buf *, const struct trace_event *);
 /* Declares the current line wrong, so that trace_next fails from now on.  Returns -1. */
 __attribute__((format(printf, 2, 3), cold))
 int trace_refuse(struct trace_reader *, const char *fmt, ...);

@@ -251,6 +251,16 @@ void trace_fault(struct trace *t, uint64_t at, const struct fault_order *order)
 	end(t, order->ends ? PUT(p, ",\"ends\":true") : p);
 }
 
+void trace_damage(struct trace *t, uint64_t at, const struct fault_order *order)
+{
+	char *p = begin(t, at, text_room(strlen(order->nodes)));
+
+	p = PUT(PUT_TEXT(PUT(p, "damage\""), "node", wire_text_of(order->nodes)), ",\"fault\":");
+	t->lines.len = (size_t)(p - t->lines.at);
+	plan_print(&t->lines, order, false);
+	end(t, buf_room(&t->lines, LINE_BYTES));
+}
+
 void trace_trigger(struct trace *t, uint64_t at, const char *node, const char *point, const struct fault_order *order)
 {
 	char *p = begin(t, at, text_room(strlen(node)) + text_room(strlen(point)));

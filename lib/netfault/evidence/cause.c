@@ -1,4 +1,4 @@
-/* cause: see cause.h. Reads backwards over stack frames, to a line that has the form of a language's error. */
+/* cause: see cause.h. Reads backwards over stack frames, to a line that has the form of a language's or a logger's error. */
 #include "lib/netfault/evidence/cause.h"
 #include "lib/base/pattern.h"
 #include "lib/base/utf8.h"
@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 /* An error that more ordinary lines follow was probably handled. */
-enum { ORDINARY_MAX = 8, QUOTED_BYTES = 250 };
+enum { ORDINARY_MAX = 8, ROUTINE_MAX = 60, QUOTED_BYTES = 250 };
 
 static const char *const errors[] = {
 	"^panic: ", "^fatal error: ",                                                   /* Go */
@@ -30,6 +30,45 @@ static const char *const frames[] = {
 /* These errors result from an earlier one: in Python's daemon threads, and in Rust's join or lock. */
 static const char *const sequels[] = { ": _enter_buffered_busy: ", "`Err` value: (Any [{]|PoisonError)", NULL };
 
+/* --- Loggers --- */
+
+/* A level stands in brackets, in a field, or in capitals before any other word. */
+#define LEVEL(capitals, others) \
+	"\\[(" capitals "|" others ") *]", "(level|lvl|severity)\"?[=:] ?\"?(" capitals "|" others ")", \
+	"^([^a-z]|\\[[^]]*]|[A-Z][a-z][a-z] )*[^A-Za-z_](" capitals ")[^A-Za-z_]", "^(" capitals ")[^A-Za-z_]"
+
+static const char *const severe_levels[] = {
+	LEVEL("ERROR|ERRO?|FATAL?|FTL|PANIC|CRITICAL|CRIT|SEVERE|EMERG", "[Ee]rror|[Ff]atal|panic|crit|critical|emerg|alert"),
+	"^[EF][0-9]{4,8} [0-9]", "^[-0-9:. ]* [EC] [|] ", "\"s\":\"[EF]\"",             /* glog, capnslog, MongoDB */
+	"^[ \t]*([^ ]+: |==> )?([Ee]rror|[Ff]atal)[: ]", "^[ \t]+([Cc]annot|[Cc]ould not|[Ff]ailed to|[Uu]nable to) ", NULL,
+};
+
+static const char *const routine_levels[] = {
+	LEVEL("TRACE|DEBUG?|DBG|INFO?|NOTICE|LOG|HINT|DETAIL|WARNING|WARN|WRN", "trace|debug|[Ii]nfo|notice|Note|System|warn|[Ww]arning"),
+	"^[IW][0-9]{4,8} [0-9]", "^[-0-9:. ]* [DINW] [|] ", "\"s\":\"[IW]\"", NULL,
+};
+
+/* Such a line may be indented, but is not part of a stack trace. */
+static const char timestamp[] = "^[^A-Za-z]*([0-9]T)?[0-9]{2}:[0-9]{2}:[0-9]{2}";
+
+/* These lines only announce the exit. */
+static const char farewell[] = "(^|[]:] +)([Aa]borting|[Ee]xiting|[Ss]hutting down)[.!]*$";
+
+static const char complaint[] = "[Ee]rror|[Ff]ail|[Cc]an'?(no)?t |[Cc]ould not|[Uu]nable|[Ii]nvalid|[Cc]orrupt";
+
+enum line_kind { LINE_FRAME, LINE_ORDINARY, LINE_ROUTINE, LINE_SEVERE };
+
+static enum line_kind kind_of(const char *line)
+{
+	if (pattern_matches(farewell, line) || pattern_any_matches(routine_levels, line))
+		return LINE_ROUTINE;
+	if (pattern_any_matches(severe_levels, line))
+		return LINE_SEVERE;
+	return pattern_any_matches(frames, line) && !pattern_matches(timestamp, line) ? LINE_FRAME : LINE_ORDINARY;
+}
+
+/* --- The error --- */
+
 /* Returns the last line, cut to QUOTED_BYTES, and removes it from the buffer. */
 static char *pop_line(struct buf *b)
 {
@@ -42,13 +81,42 @@ static char *pop_line(struct buf *b)
 	return line;
 }
 
+/* What the search has passed, going backwards.  Each text is the last line of its kind, or empty. */
+struct later_lines { const char *ordinary, *routine, *severe; int ordinary_count, routine_count; };
+
+static void pass_line(struct later_lines *later, const char *line)
+{
+	const enum line_kind kind = kind_of(line);
+
+	line += strspn(line, " \t");
+	if (kind == LINE_ROUTINE && !later->routine_count++ && !later->ordinary_count)
+		later->routine = line;
+	if (kind == LINE_SEVERE && !*later->severe && !pattern_matches(complaint, later->ordinary))
+		later->severe = line;
+	if ((kind == LINE_ORDINARY || kind == LINE_SEVERE) && !later->ordinary_count++)
+		later->ordinary = line;
+}
+
+/* An ordinary line before routine ones may be a banner.  One after a severe line may be the real error. */
+static void quote_logged(const struct later_lines *later, char *error, size_t room)
+{
+	if (!*later->severe)
+		snprintf(error, room, "%s", *later->routine && !pattern_matches(complaint, later->ordinary) ? later->routine : later->ordinary);
+	else if (later->severe == later->ordinary)
+		snprintf(error, room, "%s", later->severe);
+	else
+		snprintf(error, room, "%s ... %s", later->severe, later->ordinary);
+}
+
 void cause_find(struct buf *printed, char *error, size_t room)
 {
-	const char *last = "", *next = "";      /* the last line outside a stack trace, and the line after this one */
+	static const struct later_lines none = { .ordinary = "", .routine = "", .severe = "" };
+	struct later_lines later = none;
+	const char *next = "";          /* the line after this one */
 
 	*error = '\0';
 	buf_putc(printed, '\n');
-	for (int ordinary = 0; printed->len && ordinary <= ORDINARY_MAX;) {
+	while (printed->len && later.ordinary_count <= ORDINARY_MAX && later.routine_count <= ROUTINE_MAX) {
 		const char *line = pop_line(printed);
 
 		/* Python prints the error after the trace. */
@@ -60,17 +128,16 @@ void cause_find(struct buf *printed, char *error, size_t room)
 		if (pattern_any_matches(errors, line)) {
 			bool continues = line[strlen(line) - 1] == ':';
 
-			snprintf(error, room, "%s%s%s", line + strspn(line, " |"),
-				 continues ? " " : *last ? " ... " : "", continues ? next + strspn(next, " ") : last);
+			snprintf(error, room, "%s%s%s", line + strspn(line, " |"), continues ? " " : *later.ordinary ? " ... " : "",
+				 continues ? next + strspn(next, " ") : later.ordinary);
 			if (!pattern_any_matches(sequels, error))
 				return;
-			last = "";
-			ordinary = 0;
-		} else if (!pattern_any_matches(frames, line) && !ordinary++) {
-			last = line;
+			later = none;
+		} else {
+			pass_line(&later, line);
 		}
 		next = *line ? line : next;
 	}
 	if (!*error)
-		snprintf(error, room, "%s", last);
+		quote_logged(&later, error, room);
 }

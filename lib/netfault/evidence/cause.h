@@ -4,7 +4,7 @@
 
 #include "lib/base/buf.h"
 
-/* The error is the last line, unless a stack trace follows it.  Consumes `printed`. */
+/* The error is the last line, unless a stack trace or routine log lines follow it.  Consumes `printed`. */
 void cause_find(struct buf *printed, char *error, size_t room);
 
 #endif

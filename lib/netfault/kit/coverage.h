@@ -28,6 +28,7 @@ struct coverage {
 	uint64_t disk_exits;            /* servers that were restarted because they exited after a disk error */
 	uint64_t faults;                /* started by the plan or the nemesis */
 	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */
+	uint64_t actions, actions_succeeded;            /* of an operator, which are not operations */
 	char silent_node[WIRE_NAME_BYTES_MAX + 1];      /* the first that exchanged no data with another; or empty */
 	uint32_t points;
 	struct coverage_point point[COVERAGE_POINTS_MAX];

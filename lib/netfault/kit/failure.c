@@ -2,6 +2,7 @@
 #include "lib/netfault/kit/failure.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
+#include "lib/netfault/kit/signature.h"
 
 #include <ctype.h>
 #include <fcntl.h>
@@ -59,6 +60,8 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	f.ready_ns = recorded.ready_ns;
 	f.coverage = recorded.coverage;
 	memcpy(f.unrepeatable, recorded.unrepeatable, sizeof(f.unrepeatable));
+	if (source == FAILURE_WARNING)
+		memcpy(f.rows, recorded.rows, sizeof(f.rows));
 	memcpy(f.hint, recorded.hint, sizeof(f.hint));
 	if (replaces || (recorded.source <= FAILURE_CUT_OFF && source >= recorded.source))
 		recorded = f;
@@ -103,7 +106,7 @@ char *failure_error(const char *name)
 
 void failure_warn_exit(enum failure_source source, const char *name, const char *label, int status, const char *suffix)
 {
-	bool first = recorded.source <= FAILURE_WARNING;
+	bool first = recorded.source <= FAILURE_CUT_OFF;
 
 	if (WIFEXITED(status))
 		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
@@ -113,16 +116,15 @@ void failure_warn_exit(enum failure_source source, const char *name, const char 
 		snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
 		memcpy(recorded.error, failure_error(name), sizeof(recorded.error));
 	}
-	/* A client's status is its verdict. */
-	if (first && source == FAILURE_CLIENT)
-		snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %d", status);
+	if (!first || source == FAILURE_WARNING)
+		return;
+	snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %d", status);
+	failure_narrow(recorded.error);
 }
 
 void failure_narrow(const char *reason)
 {
-	for (size_t len = strlen(recorded.kind); *reason && *reason != ';' && len + 1 < sizeof(recorded.kind); reason++)
-		if (isalpha((unsigned char)*reason))
-			recorded.kind[len++] = *reason;
+	signature_append(recorded.kind, sizeof(recorded.kind), reason);
 }
 
 struct failure *failure_record(void)

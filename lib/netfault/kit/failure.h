@@ -35,7 +35,7 @@ enum failure_source {
 
 struct failure {
 	enum failure_source source;
-	char kind[256];                 /* equal in two runs that fail in the same way */
+	char kind[768];                 /* equal in two runs that fail in the same way */
 	char message[PIPE_BUF];
 	off_t log_bytes;                /* the size of stderr before the message */
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
@@ -67,7 +67,7 @@ char *failure_error(const char *name);
 /* Like failure_warn, for a status of waitpid. `name` is a node, a client or NULL. `suffix` follows the message. */
 void failure_warn_exit(enum failure_source, const char *name, const char *label, int status, const char *suffix);
 
-/* Adds the letters of `reason`, up to a semicolon, to the kind of the recorded failure. */
+/* Adds the signature (signature.h) of `reason` to the kind of the recorded failure. */
 void failure_narrow(const char *reason);
 
 /* Prints why the machine is to blame, and makes the record a FAILURE_SYSTEM whose message ends with that cause. */

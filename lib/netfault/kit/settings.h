@@ -133,6 +133,7 @@ struct net_virtual_time {
 	bool ext4;                      /* the disk model of lose_unsynced; false: POSIX */
 	bool scratch;                   /* nodes run in an empty directory, which is removed at the end */
 	bool stop;                      /* the processes are left stopped at until_ns */
+	uint64_t previous_until_ns;     /* until_ns before the last --until */
 	uint64_t requests;              /* after so many, a client's input is closed; 0: no limit */
 	uint64_t start_s;               /* the Unix time at which simtime's clocks start; 0: NET_START_S */
 	uint64_t look_ns;               /* the cost of reading the clock under simtime */
@@ -177,6 +178,12 @@ static inline bool net_is_for_proxies(const struct net_options *o)
 static inline const struct net_node *net_process(const struct net_options *o, size_t i)
 {
 	return i < o->topology.nodes ? &o->topology.node[i] : &o->topology.client[i - o->topology.nodes];
+}
+
+/* Returns the end for which faults are planned.  `--stop --until T` after a command must not change its run. */
+static inline uint64_t net_planned_end(const struct net_options *o)
+{
+	return o->virtual_time.stop ? o->virtual_time.previous_until_ns : o->until_ns;
 }
 
 static inline uint64_t least(uint64_t a, uint64_t b)

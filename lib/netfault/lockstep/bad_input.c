@@ -27,6 +27,9 @@ const char *bad_input_find(const struct disks *disks, const struct process *p, i
 	const char *fault = script_fault_of_member(p->member, status);
 	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
 
+	/* The damage may have hit a script that the node has written. */
+	if (disks->disk[p->index].is_damaged)
+		return NULL;
 	if (fault && (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND))
 		return fault;
 	if (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND)

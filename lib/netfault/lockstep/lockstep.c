@@ -5,6 +5,7 @@
 #include "lib/netfault/kit/failure.h"
 #include "lib/netfault/lockstep/freeze.h"
 #include "lib/netfault/lockstep/party_faults.h"
+#include "lib/netfault/lockstep/process/disk_damage.h"
 #include "lib/netfault/lockstep/readiness.h"
 #include "lib/netfault/lockstep/replay.h"
 #include "lib/netfault/lockstep/shutdown.h"
@@ -196,6 +197,8 @@ static void end_test(struct lockstep *l)
 		run_warn_untested(&l->run, "the nemesis started no fault: lower --every, or raise --calm");
 	if (l->run.status <= EXIT_NO && !signals_came() && !freeze_has_happened())
 		crash_points_warn(&l->observers.points);
+	if (l->run.status == EXIT_DONE)
+		disks_warn_of_refusals(&l->observers.disks);
 }
 
 /* --- The run --- */

@@ -4,6 +4,7 @@
 #include "lib/netfault/cluster/exits.h"
 #include "lib/netfault/kit/failure.h"
 #include "lib/netfault/lockstep/bad_input.h"
+#include "lib/netfault/lockstep/process/disk_damage.h"
 #include "lib/netfault/sandbox/signals.h"
 
 #include <assert.h>
@@ -111,12 +112,13 @@ static void handle_node_exit(struct party *p, int status)
 {
 	struct parties *all = p->all;
 	struct member *member = p->process->member;
+	struct disk *disk = observers_disk(all->observers, p->process);
 	bool restarts;
 
 	cluster_node_exited(all->cluster, member, status, false);
 	words_last(&p->process->pipes.words);
-	restarts = disk_excuse_exit(observers_disk(all->observers, p->process), status) || all->run->options->cluster.restart;
-	exit_report(member, status, !restarts, restarts);
+	restarts = disk_excuse_exit(disk, status) || all->run->options->cluster.restart;
+	exit_report(member, status, !restarts && !disk_excuse_refusal(disk, status), restarts);
 	if (restarts)
 		p->restart_ns = all->run->now_ns + member->restart_ms * 1000000;
 	else if (faults_are_held(&all->cluster->faults))
@@ -154,8 +156,6 @@ static void handle_exit(struct party *p)
 		/* A client whose input was cut off may exit with an error. */
 		if (!p->cut_short && status)
 			exit_report(p->process->member, status, true, false);
-		if (first_of_hosts && status)
-			failure_narrow(failure_error(p->end.name));
 	} else {
 		handle_node_exit(p, status);
 	}

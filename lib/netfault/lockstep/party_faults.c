@@ -1,5 +1,6 @@
 /* party_faults: see party_faults.h */
 #include "lib/netfault/lockstep/party_faults.h"
+#include "lib/netfault/lockstep/process/disk_damage.h"
 
 #include <signal.h>
 
@@ -95,6 +96,23 @@ static void restart(struct party *p, const struct fault_order *o)
 		party_start(p);
 }
 
+/* A running node is killed for the damage, and restarts immediately.  A paused one stays paused. */
+static void damage(struct party *p, struct disk *disk, const struct fault_order *o)
+{
+	const bool runs = p->process->pid && !p->process->killed, is_paused = p->process->paused;
+	struct host_files files = disk_list_files(disk, o);
+
+	if (files.count) {
+		if (runs)
+			kill_processes(p);
+		disk_damage(disk, o, &files);
+		if (runs && !p->all->run->over)
+			restart_killed(p);
+		p->process->paused = is_paused;
+	}
+	host_files_release(&files);
+}
+
 /* A step can make a timer due.  It can also stop the clock for seconds, and postponed output must not wait for that. */
 static void skew(struct party *p, const struct fault_order *o)
 {
@@ -136,6 +154,8 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 	} else if (o->kind == FAULT_ORDER_DISK) {
 		disk_apply_fault(disk, o);
 		party_schedule(p);
+	} else if (o->kind == FAULT_ORDER_DAMAGE) {
+		damage(p, disk, o);
 	}
 	disk_update_excuse(disk);
 }

@@ -5,7 +5,6 @@
 #include "lib/format/plan/plan.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 
 void triggers_add(struct triggers *all, const struct fault_order *order, const struct net_place *place)
@@ -34,25 +33,12 @@ void triggers_release(struct triggers *all)
 
 /* --- Matching --- */
 
-/* The pattern must match the whole path, or its part after any slash. */
-static bool matches_path(const char *pattern, const char *path)
-{
-	if (!strncmp(pattern, "./", 2))
-		return !fnmatch(pattern + 2, path, 0);
-	for (; *path; path += *path == '/') {
-		if (!fnmatch(pattern, path, 0))
-			return true;
-		path = strchrnul(path, '/');
-	}
-	return false;
-}
-
 static bool matches_file(const char *pattern, const struct host_calls *h, const struct file_call *c)
 {
-	if (!*pattern || matches_path(pattern, c->path) || matches_path(pattern, c->new_path))
+	if (!*pattern || plan_file_matches(pattern, c->path) || plan_file_matches(pattern, c->new_path))
 		return true;
 	for (size_t i = 0; c->type == FAULT_CALL_SEND && i < h->unflushed.count; i++)
-		if (matches_path(pattern, h->unflushed.use[i].path))
+		if (plan_file_matches(pattern, h->unflushed.use[i].path))
 			return true;
 	return false;
 }

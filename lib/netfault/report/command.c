@@ -49,15 +49,15 @@ static bool put_plan(struct report *r, const struct net_options *o, const char *
 	return written;
 }
 
-void report_put_directory(struct report *r)
+void report_put_directory(const struct report *r, struct buf *command)
 {
 	char *here = r->hosts ? getcwd(NULL, 0) : NULL;
 
 	if (!here)
 		return;
-	buf_puts(&r->command, "cd");
-	buf_put_shell_word(&r->command, here);
-	buf_puts(&r->command, " && ");
+	buf_puts(command, "cd");
+	buf_put_shell_word(command, here);
+	buf_puts(command, " && ");
 	free(here);
 }
 
@@ -67,7 +67,7 @@ bool report_command(struct report *r, const struct net_options *o, const struct 
 	bool written = true;
 	int plans = 0;
 
-	report_put_directory(r);
+	report_put_directory(r, b);
 	buf_printf(b, o->faults.replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->faults.model.seed);
 	if (o->faults.replay && is_transient(o->faults.replay))
 		put_path(r, path_of(r->kept, keep_name(r->directory, "trace").s));

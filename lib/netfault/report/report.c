@@ -10,7 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { STEPS_NAMED = 8, LIST_END_BYTES = 20 };
+enum { STEPS_NAMED = 8, LIST_END_BYTES = 20, ACTIONS_NAMED = 5 };
 
 void report_release(struct report *r)
 {
@@ -288,6 +288,37 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 	return start_s;
 }
 
+static void explain_action(struct report *r, const char *label, uint64_t line)
+{
+	struct report_history start = report_history(r), end = report_history(r);
+
+	(void)report_next(&start, line);
+	while (report_next(&end, line + 1) && end.process != start.process)
+		;
+	buf_printf(&r->rows, FAILURE_ROW "client %ju, history line %ju, %.3f s", label, (uintmax_t)start.process, (uintmax_t)line,
+		   report_seconds((double)start.time_ns / 1e9));
+	put_value(&r->rows, ": ", start.field[REPORT_VALUE]);
+	put_value(&r->rows, " -> ", end.field[REPORT_TYPE]);
+	buf_putc(&r->rows, '\n');
+	(void)report_next(&start, UINT64_MAX);
+	(void)report_next(&end, UINT64_MAX);
+}
+
+/* Adds a row for each of the operator's last actions up to that time. */
+static void explain_actions(struct report *r, uint64_t until_ns)
+{
+	uint64_t line[ACTIONS_NAMED] = { 0 }, count = 0, first;
+
+	for (struct report_history h = report_history(r); report_next(&h, 0);)
+		if (wire_is(&h.field[REPORT_F], "admin") && wire_is(&h.field[REPORT_TYPE], "invoke") && h.time_ns <= until_ns)
+			line[count++ % ACTIONS_NAMED] = h.line;
+	first = count - least(count, ACTIONS_NAMED);
+	if (first)
+		buf_printf(&r->rows, FAILURE_ROW "%ju earlier: see the admin lines in the history\n", "actions", (uintmax_t)first);
+	for (uint64_t i = first; i < count; i++)
+		explain_action(r, i ? "" : "actions", line[i % ACTIONS_NAMED]);
+}
+
 void report_explain(struct report *r, const struct failure *f)
 {
 	char *trace = path_of(r->directory, "trace"), why[BANDS_WHY_BYTES];
@@ -326,6 +357,8 @@ void report_explain(struct report *r, const struct failure *f)
 			   (uintmax_t)(*f->dead ? f->at_ns : r->at_ns), *f->dead ? "exit" : "failure");
 	}
 	report_faults(r, at_s, involved_s);
+	if (r->hosts)
+		explain_actions(r, dated ? r->at_ns : r->bands.end_ns);
 	report_points(r, dated ? r->at_ns : r->bands.end_ns);
 	report_lost_files(r, dated ? r->at_ns : r->bands.end_ns);
 	if (*f->hint)

@@ -50,7 +50,7 @@ void report_explain(struct report *, const struct failure *);
 /* The same for a run without a workload. A judge of the form `lincheck ... history` can name the anomaly. */
 void report_explain_judged(struct report *, const char *judge, const struct failure *);
 /* Starts the command of hosts with a `cd`, because the plan, the servers and the adapters may have relative paths. */
-void report_put_directory(struct report *);
+void report_put_directory(const struct report *, struct buf *command);
 /*
  * Sets the command that reproduces a single run, whose stdin was `input` (NULL: empty).
  * The command reads copies of pipes and of stdin, which are written to `kept`. Returns false after a warning.
@@ -96,7 +96,7 @@ double report_seconds(double s);
 void report_list_faults(struct buf *, const char *before, const struct bands *, double at_s, double until_s);
 /* Adds the row of the faults of a failure at `at_s`, whose first involved operation started at `involved_s`. */
 void report_faults(struct report *, double at_s, double involved_s);
-/* Adds a row for each of the last faults up to that time that have started at a call. */
+/* Adds a row for each of the last faults up to that time that have started at a call, or damaged a file. */
 void report_points(struct report *, uint64_t until_ns);
 /* Adds a row for each of the last losses of data up to that time, and puts the others into `earlier_losses`. */
 void report_lost_files(struct report *, uint64_t until_ns);

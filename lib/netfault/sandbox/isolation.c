@@ -378,6 +378,14 @@ void isolation_enter(const struct isolation_host *host)
 
 /* --- A power cut --- */
 
+const char *isolation_private_directory(const struct isolation_host *host, size_t i, const char **seen)
+{
+	if (!isolated || IN_MEMORY + i >= PRIVATES)
+		return NULL;
+	*seen = private[IN_MEMORY + i];
+	return scratch_path(own(host, IN_MEMORY + (int)i));
+}
+
 struct power_cut {
 	const struct isolation_host *host;
 	const char *journal;

@@ -41,6 +41,12 @@ const char *isolation_path(const char *scratch);
 /* Call in the host's new process, which exits on failure. */
 void isolation_enter(const struct isolation_host *);
 
+/*
+ * Lists the host's private directories that survive a power cut.  Returns the real path of directory i, and sets `seen` to its path
+ * on the host.  Returns NULL after the last.
+ */
+const char *isolation_private_directory(const struct isolation_host *, size_t i, const char **seen);
+
 /* Undoes the changes that a journal lists.  Returns 0 or an errno value. */
 typedef int isolation_undo(void *with, const char *journal);
 /*

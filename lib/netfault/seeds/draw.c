@@ -12,6 +12,7 @@
 #include "lib/base/os/shell.h"
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
+#include "lib/netfault/modes.h"
 #include "lib/netfault/seeds/inside.h"
 #include "lib/netfault/kit/settings.h"
 #include "lib/base/os/script.h"
@@ -181,7 +182,7 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	for (const struct net_word *w = o->net->word; w->name; w++)
 		recipe_add(&r, w->name, w->argument);
 	/* These options apply to the search as a whole, or each seed chooses their values. */
-	recipe_remove(&r, "seeds jobs draw shrink keep stop nemesis every");
+	recipe_remove(&r, "seeds jobs draw shrink keep-going keep stop nemesis every");
 	/* Runs must not see each other's files. */
 	if (recipe_find(&r, "workload"))
 		recipe_add(&r, "keep", "/dev/null");
@@ -194,8 +195,40 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	choose_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
 	if (o->net->options.virtual_time.hosts && !sets_delay(o->net) && !recipe_find(&drawn, "delay"))
 		choose_delay(&r);
-	buf_add(&r.words, drawn.words.at, drawn.words.len);
-	buf_add(&r.plan, drawn.plan.at, drawn.plan.len);
+	recipe_append(&r, &drawn);
 	recipe_release(&drawn);
+	return r;
+}
+
+/* Returns what sets_delay would return for the command of a shrunk recipe. */
+static bool recipe_sets_delay(const struct recipe *r)
+{
+	bool sets = recipe_find(r, "delay");
+	struct fault_order order;
+	struct plan_error error;
+
+	for (const char *word = NULL; (word = buf_next_string(&r->words, word));)
+		sets |= modes_lists("link", word) && strstr(word, "delay=");
+	for (size_t at = 0, len; at < r->plan.len; at += len + 1) {
+		len = (size_t)((const char *)memchr(r->plan.at + at, '\n', r->plan.len - at) - (r->plan.at + at));
+		if (plan_parse(&order, r->plan.at + at, len, false, &error))
+			continue;
+		sets |= (order.settings.set & FAULT_SET_DELAY) != 0;
+		fault_order_release(&order);
+	}
+	return sets;
+}
+
+struct recipe recipe_with_seed(const struct recipe *shrunk, uint64_t seed)
+{
+	struct recipe r = recipe_copy(shrunk);
+	char number[32];
+
+	r.seed = seed;
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)seed);
+	recipe_remove(&r, "seed");
+	recipe_add(&r, "seed", number);
+	if (recipe_find(&r, "hosts") && !recipe_sets_delay(&r))
+		choose_delay(&r);
 	return r;
 }

@@ -14,6 +14,7 @@
 
 /* --- range.c --- */
 
+void seeds_range_append(struct seeds_range *, uint64_t seed);
 uint64_t seeds_range_at(const struct seeds_range *, uint64_t i);
 /* Appends the seeds number `from` to `to` - 1 to a list in the syntax of --seeds. */
 void seeds_range_print(struct buf *list, const struct seeds_range *, uint64_t from, uint64_t to);
@@ -29,6 +30,8 @@ struct recipe {
 
 void recipe_release(struct recipe *);
 struct recipe recipe_copy(const struct recipe *);
+/* Appends the options and the plan. */
+void recipe_append(struct recipe *to, const struct recipe *from);
 void recipe_add(struct recipe *, const char *name, const char *argument);
 /* Removes every occurrence.  Here and in the next three functions, `name` may list options, separated by spaces. */
 void recipe_remove(struct recipe *, const char *name);
@@ -37,7 +40,7 @@ bool recipe_remove_one(struct recipe *, const char *name, size_t occurrence);
 size_t recipe_count(const struct recipe *, const char *name);
 /* Returns the argument of the option's last occurrence, or NULL if it is absent. */
 const char *recipe_find(const struct recipe *, const char *name);
-/* Adds or replaces a setting of --workload NAME[:SETTING=VALUE,...], if that option is present. */
+/* Adds or replaces a setting of --workload NAME[:SETTING=VALUE,...], if that option is present.  NULL removes the listed settings. */
 void recipe_set(struct recipe *, const char *setting, const char *value);
 /* The same, but keeps a setting that is present. */
 void recipe_set_default(struct recipe *, const char *setting, const char *value);
@@ -56,6 +59,8 @@ struct verdict {
 	struct failure failure;         /* log_bytes is a position in `log` */
 };
 
+/* `to` is zeroed, or has an earlier verdict. */
+void verdict_copy(struct verdict *to, const struct verdict *from);
 /* True if both runs ended in the same way. */
 bool verdict_same(const struct verdict *, const struct verdict *);
 /* True if netfault, simtime or the machine has failed, so that the run shows nothing about the programs. */
@@ -76,6 +81,7 @@ struct pool {
 	int input;                      /* the stdin of every run; -1: empty */
 	uint64_t until_ns;              /* monotonic deadline, which cancels all runs; 0: none */
 	uint64_t runs;                  /* finished runs of the search, and then of the shrinking */
+	uint64_t failures;              /* for the progress line of the search */
 	struct buf broken;              /* the obstacle of a broken run that has ended the shrinking; or empty */
 	bool shows;                     /* there is a progress line on stderr */
 	uint64_t started_ns, seed;      /* for that line: when the search or the shrinking started; the failing seed */
@@ -94,7 +100,7 @@ void pool_open(struct pool *, unsigned jobs);
 void pool_hide(struct pool *);
 /* Returns the recipe of run i. The same `what` and i must give the same recipe. */
 typedef struct recipe pool_make(void *what, uint64_t i);
-/* True if the verdict of run i, which has no log yet, is a match. NULL matches every run. */
+/* True if the verdict of run i is a match. NULL matches every run. */
 typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
 /*
  * Returns the lowest matching run, or `count` if none matches. A match cancels only the later runs, so the result does
@@ -106,6 +112,8 @@ uint64_t pool_first(struct pool *, uint64_t count, pool_make *, pool_is *, void 
 
 /* Builds the recipe of a seed from the options. */
 struct recipe recipe_for_seed(const struct seeds_options *, uint64_t seed);
+/* Returns the recipe that a search with the options of a shrunk recipe builds for a seed. */
+struct recipe recipe_with_seed(const struct recipe *shrunk, uint64_t seed);
 
 /* --- items.c: the parts of a run that shrinking can remove --- */
 
@@ -128,13 +136,27 @@ struct extent { uint64_t requests, calm_ns, end_ns; };
 void items_release(struct items *);
 /* Returns the number of items of this kind that are not removed. */
 size_t items_left(const struct items *, enum item_kind);
+/* True if item i may end a remaining fault, which would otherwise last to the end of the run. */
+bool items_ends_fault(const struct items *, size_t i);
 /* Adds the faults of a trace. */
 struct extent items_read_trace(struct items *, const char *path);
+/* Adds the lines of plans that end those faults, but were due only after the failure had ended the run. */
+void items_add_late_ends(struct items *, const struct net_setup *, struct extent *);
 /* Moves the options that only cause faults from a copy of a recipe to the items, which point into the original. */
 void items_move_options(struct items *, struct recipe *copy, const struct recipe *original);
 void items_add_requests(struct items *, uint64_t count);
 /* Returns a copy of the recipe with the remaining items. */
 struct recipe items_put(const struct items *, const struct recipe *);
+
+/* --- regression.c --- */
+
+struct regression {
+	uint64_t tried, failed;         /* seeds; those that fail in the same way */
+	struct seeds_range range;       /* the tried seeds, except those that fail in another way */
+};
+
+/* Runs a shrunk recipe with its own seed and the next ones, until the pool's deadline at most. */
+struct regression regression_find(struct pool *, const struct recipe *, const struct verdict *);
 
 /* --- shrink.c --- */
 
@@ -146,6 +168,7 @@ struct shrunk {
 	bool reduced;                   /* the recipe was replaced */
 	const char *obstacle;           /* why shrinking did not start or did not finish; or NULL */
 	struct run_size before, after;
+	struct regression regression;
 };
 
 /* Replaces *recipe with the smallest one found that fails in the same way as *verdict. */
@@ -161,8 +184,22 @@ void stage_close(void);
 
 /* --- interrupt.c --- */
 
-/* Prints the seeds that have passed and those that remain.  `failed` is the failing run, or NULL if none is known. */
-void interrupt_print(const struct seeds_range *, int sig, struct progress *, const uint64_t *failed);
+/* Prints the seeds that are `done`, such as "passed", and those that remain.  `failed` is a run that lacks its report, or NULL. */
+void interrupt_print(const struct seeds_range *, int sig, struct progress *, const char *done, const uint64_t *failed);
+
+/* --- commands.c --- */
+
+struct report;
+
+/* The kept files that a printed command reads.  Either may be NULL. */
+struct run_inputs { char *plan, *input; };
+
+/* Appends the command of a recipe. */
+void commands_put(struct buf *, const struct report *, const struct recipe *, const struct run_inputs *);
+/* Adds the row with the command that stops the run just before its failure.  The report must have explained that. */
+void commands_add_debug(struct report *, const struct recipe *, const struct run_inputs *, const struct failure *);
+/* Adds the rows about other seeds, with the command that runs them. */
+void commands_add_regression(struct report *, const struct recipe *, const struct run_inputs *, const struct regression *);
 
 /* --- report.c --- */
 

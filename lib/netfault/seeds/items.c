@@ -28,6 +28,33 @@ size_t items_left(const struct items *all, enum item_kind kind)
 	return count;
 }
 
+static bool can_end(const struct fault_order *end, const struct fault_order *fault)
+{
+	switch (end->kind) {
+	case FAULT_ORDER_HEAL:
+		return fault->kind < FAULT_ORDER_HEAL;
+	case FAULT_ORDER_RESTART:
+		return fault->kind == FAULT_ORDER_CRASH || fault->kind == FAULT_ORDER_PAUSE;
+	case FAULT_ORDER_RESUME:
+		return fault->kind == FAULT_ORDER_PAUSE;
+	case FAULT_ORDER_DISK:
+		return fault->kind == FAULT_ORDER_DISK && !end->disk.error && !end->disk.delay_ns;
+	default:
+		return false;
+	}
+}
+
+bool items_ends_fault(const struct items *all, size_t i)
+{
+	for (size_t k = 0; all->item[i].kind == ITEM_FAULT && k < i; k++) {
+		const struct item *earlier = &all->item[k];
+
+		if (!earlier->off && !earlier->fault.for_ns && can_end(&all->item[i].fault, &earlier->fault))
+			return true;
+	}
+	return false;
+}
+
 /* --- From the trace --- */
 
 /* A heal with an id becomes the duration of the fault that it ends, so the two are removed together. */
@@ -57,12 +84,15 @@ static void add_fault(struct items *all, const struct trace_event *e, struct ext
 		fault_order_release(&order);
 		return;
 	}
-	if (order.kind == FAULT_ORDER_CALM)
+	/* The events of a damage order replace it, because they have the chosen bytes. */
+	if (order.kind == FAULT_ORDER_DAMAGE && e->kind == TRACE_FAULT)
+		fault_order_release(&order);
+	else if (order.kind == FAULT_ORDER_CALM)
 		extent->calm_ns = e->at;
 	else if (order.kind == FAULT_ORDER_HEAL && order.id)
 		end_fault(all, order.id, e->at);
 	else
-		*add(all, ITEM_FAULT) = (struct item){ ITEM_FAULT, .fault = order, .started_ns = e->at };       /* the other two kinds own no memory */
+		*add(all, ITEM_FAULT) = (struct item){ ITEM_FAULT, .fault = order, .started_ns = e->at };
 }
 
 /* Lists the node names, with a NUL before and after each. */
@@ -100,7 +130,7 @@ struct extent items_read_trace(struct items *all, const char *path)
 		e.at -= ready_ns;
 		if (e.kind == TRACE_HEADER)
 			list_nodes(&e, &nodes);
-		if ((e.kind == TRACE_FAULT && !e.ends) || e.kind == TRACE_TRIGGER)
+		if ((e.kind == TRACE_FAULT && !e.ends) || e.kind == TRACE_TRIGGER || e.kind == TRACE_DAMAGE)
 			add_fault(all, &e, &extent);
 		extent.requests += e.kind == TRACE_SEND && is_request(&e, &nodes);
 		extent.end_ns = e.at;
@@ -111,6 +141,26 @@ struct extent items_read_trace(struct items *all, const char *path)
 }
 
 /* --- From the options --- */
+
+void items_add_late_ends(struct items *all, const struct net_setup *net, struct extent *extent)
+{
+	for (size_t i = 0; i < net->orders; i++) {
+		const struct fault_order *o = &net->order[i];
+
+		if (o->at_ns <= extent->end_ns)
+			continue;
+		if (o->kind == FAULT_ORDER_CALM && !extent->calm_ns) {
+			extent->calm_ns = o->at_ns;
+		} else if (o->kind == FAULT_ORDER_HEAL && o->id) {
+			end_fault(all, o->id, o->at_ns);
+		} else {
+			if (!fault_order_copy(&add(all, ITEM_FAULT)->fault, o))
+				die_of_memory(sizeof(*o));
+			if (!items_ends_fault(all, all->count - 1))
+				fault_order_release(&all->item[--all->count].fault);
+		}
+	}
+}
 
 void items_move_options(struct items *all, struct recipe *copy, const struct recipe *original)
 {

@@ -59,6 +59,8 @@ static void show(const struct pool *p, uint64_t count)
 	/* Only shrinking has a deadline. */
 	if (p->until_ns)
 		fprintf(stderr, "\rseed %ju fails; shrinking for %ju s", (uintmax_t)p->seed, spent_s);
+	else if (p->failures)
+		fprintf(stderr, "\r%ju of %ju seeds, %ju failed", done, (uintmax_t)count, (uintmax_t)p->failures);
 	else
 		fprintf(stderr, "\r%ju of %ju seeds, none fails", done, (uintmax_t)count);
 	if (!p->until_ns && done && spent_s)
@@ -156,7 +158,22 @@ static bool has_exited(const struct job *j)
 	return j->pid && !waitid(P_PID, (id_t)j->pid, &info, WEXITED | WNOHANG | WNOWAIT) && info.si_pid;
 }
 
-/* Reaps a run that has exited, and fills the verdict, except for the log. */
+static void read_log(const struct job *j, struct verdict *v)
+{
+	off_t size = lseek(j->log, 0, SEEK_END), skipped = size > LOG_BYTES_MAX ? size - LOG_BYTES_MAX : 0;
+	struct failure *f = &v->failure;
+	ssize_t got;
+
+	v->log.len = 0;
+	got = pread(j->log, buf_room(&v->log, LOG_BYTES_MAX + 1), LOG_BYTES_MAX, skipped);
+	v->log.len = got > 0 ? (size_t)got : 0;
+	v->log.at[v->log.len] = '\0';
+	f->log_bytes -= skipped;
+	if (f->log_bytes < 0 || f->log_bytes > got)
+		f->log_bytes = 0;
+}
+
+/* Reaps a run that has exited, and fills the verdict. */
 static void reap(const struct job *j, struct verdict *v)
 {
 	const int status = spawn_wait(j->pid);
@@ -165,23 +182,7 @@ static void reap(const struct job *j, struct verdict *v)
 	/* The record may be missing, or cut short by `ulimit -f`. */
 	v->failure = (struct failure){ .source = FAILURE_NONE };
 	(void)!read(j->failure, &v->failure, sizeof(v->failure));
-}
-
-/* Copies a verdict, and adds the job's log. */
-static void copy_verdict(const struct job *j, const struct verdict *v, struct verdict *kept)
-{
-	off_t size = lseek(j->log, 0, SEEK_END), skipped = size > LOG_BYTES_MAX ? size - LOG_BYTES_MAX : 0;
-	struct failure *f = &kept->failure;
-	ssize_t got;
-
-	buf_release(&kept->log);
-	*kept = *v;
-	got = pread(j->log, buf_room(&kept->log, LOG_BYTES_MAX + 1), LOG_BYTES_MAX, skipped);
-	kept->log.len = got > 0 ? (size_t)got : 0;
-	kept->log.at[kept->log.len] = '\0';
-	f->log_bytes -= skipped;
-	if (f->log_bytes < 0 || f->log_bytes > got)
-		f->log_bytes = 0;
+	read_log(j, v);
 }
 
 static void release(struct job *j)
@@ -230,15 +231,11 @@ static void wait_for_signal(struct pool *p, struct job *job, uint64_t next, long
 }
 
 /* A broken run does not show whether the failure has remained, so the deadline of the shrinking moves to now. */
-static void stop_shrinking(struct pool *p, const struct job *j, const struct verdict *v)
+static void stop_shrinking(struct pool *p, const struct verdict *v)
 {
-	struct verdict logged = { .status = 0 };
-
-	copy_verdict(j, v, &logged);
 	p->broken.len = 0;
-	verdict_obstacle(&logged, &p->broken);
+	verdict_obstacle(v, &p->broken);
 	p->until_ns = monotonic_ns();
-	buf_release(&logged.log);
 }
 
 uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is, void *what, struct verdict *first)
@@ -271,12 +268,13 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 			reap(j, &v);
 			reaped = true;
 			p->runs++;
+			p->failures += v.status == EXIT_NO;
 			if (!is || is(what, j->number, &v))
 				found = j->number;
 			if (first && found == j->number)
-				copy_verdict(j, &v, first);
+				verdict_copy(first, &v);
 			if (p->until_ns && verdict_is_broken(&v))
-				stop_shrinking(p, j, &v);
+				stop_shrinking(p, &v);
 			release(j);
 			cancel_from(p, job, found);
 		}
@@ -284,6 +282,7 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 			show(p, count);
 	} while (!p->until_ns || monotonic_ns() < p->until_ns);
 	cancel_from(p, job, 0);
+	buf_release(&v.log);
 	free(job);
 	return found;
 }

@@ -2,6 +2,8 @@
 #include "lib/netfault/seeds/inside.h"
 #include "lib/core/kit/digits.h"
 
+#include <assert.h>
+
 const char *seeds_range_read(struct seeds_range *r, const char *text)
 {
 	static const char form[] = "must be as 1-1000 or 7,12-40, of numbers up to 2^53";
@@ -26,6 +28,16 @@ const char *seeds_range_read(struct seeds_range *r, const char *text)
 		if (*text != ',')
 			return *text ? form : NULL;
 	}
+}
+
+void seeds_range_append(struct seeds_range *r, uint64_t seed)
+{
+	if (!r->parts || r->part[r->parts - 1].to + 1 != seed) {
+		assert(r->parts < SEEDS_PARTS_MAX);
+		r->part[r->parts++].from = seed;
+	}
+	r->part[r->parts - 1].to = seed;
+	r->count++;
 }
 
 uint64_t seeds_range_at(const struct seeds_range *r, uint64_t i)

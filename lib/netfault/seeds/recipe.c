@@ -11,12 +11,17 @@ void recipe_release(struct recipe *r)
 	buf_release(&r->plan);
 }
 
+void recipe_append(struct recipe *to, const struct recipe *from)
+{
+	buf_add(&to->words, from->words.at, from->words.len);
+	buf_add(&to->plan, from->plan.at, from->plan.len);
+}
+
 struct recipe recipe_copy(const struct recipe *from)
 {
 	struct recipe to = { .seed = from->seed, .argv = from->argv };
 
-	buf_add(&to.words, from->words.at, from->words.len);
-	buf_add(&to.plan, from->plan.at, from->plan.len);
+	recipe_append(&to, from);
 	return to;
 }
 
@@ -68,13 +73,17 @@ void recipe_set(struct recipe *r, const char *setting, const char *value)
 {
 	const char *had = recipe_find(r, "workload");
 	struct buf b = { 0 };
+	size_t name_len;
 
 	if (!had)
 		return;
-	buf_printf(&b, "%.*s:%s=%s", (int)strcspn(had, ":"), had, setting, value);
+	name_len = strcspn(had, ":");
+	buf_add(&b, had, name_len);
+	if (value)
+		buf_printf(&b, ":%s=%s", setting, value);
 	for (had = strchr(had, ':'); had; had = strchr(had + 1, ','))
 		if (!modes_lists(setting, had + 1))
-			buf_printf(&b, ",%.*s", (int)strcspn(had + 1, ","), had + 1);
+			buf_printf(&b, "%c%.*s", b.len > name_len ? ',' : ':', (int)strcspn(had + 1, ","), had + 1);
 	buf_putc(&b, '\0');
 	recipe_remove(r, "workload");
 	recipe_add(r, "workload", b.at);

@@ -158,19 +158,6 @@ static bool write_page(struct report *page, const struct recipe *r, const struct
 	return written && report_write(page, true);
 }
 
-/* Sets the command that reproduces the run. */
-static void put_command(struct report *page, const struct recipe *r, const char *plan, const char *input)
-{
-	report_put_directory(page);
-	recipe_print(&page->command, r, plan);
-	if (input) {
-		buf_puts(&page->command, " <");
-		buf_put_shell_word(&page->command, input);
-	} else if (!page->hosts) {
-		buf_puts(&page->command, " </dev/null");
-	}
-}
-
 /* Repeats the run with --keep.  `plan` is the file of its plan, or NULL.  Returns false, after a warning, if that has given no verdict. */
 static bool repeat(struct pool *p, const struct recipe *original, const char *directory, const char *plan,
 		   struct verdict *v)
@@ -222,28 +209,21 @@ static bool open_stage(struct report *page)
 }
 
 /*
- * Sets the command, and puts the run's files into the report's directory.  A repeated run's verdict goes to *repeated,
- * and *v then points to it.  Returns false after a warning.
+ * Sets the inputs, and puts the run's files into the report's directory.  Without `staged`, it repeats the run, and
+ * sets *v to that verdict.  Returns false after a warning.
  */
 static bool gather(struct report *page, struct pool *p, const struct recipe *r, const char *staged, bool keeps,
-		   struct verdict *repeated, const struct verdict **v)
+		   struct run_inputs *inputs, struct verdict *v)
 {
 	bool has_files = !keeps || open_stage(page), has_input = true, has_plan = true;
-	char *input = write_input(p, &has_input), *plan = r->plan.len ? keep_write("plan", &r->plan, &has_plan) : NULL;
-	struct recipe kept = recipe_copy(r);
 
-	recipe_remove(&kept, "keep");
-	put_command(page, &kept, plan, input);
-	if (has_files && staged) {
+	inputs->input = write_input(p, &has_input);
+	inputs->plan = r->plan.len ? keep_write("plan", &r->plan, &has_plan) : NULL;
+	if (has_files && staged)
 		has_files = !keeps || (copy_staged(staged, page) && has_plan);
-	} else if (has_files) {
-		has_files = repeat(p, &kept, page->directory, has_plan ? plan : NULL, repeated);
-		*v = repeated;
-	}
+	else if (has_files)
+		has_files = repeat(p, r, page->directory, has_plan ? inputs->plan : NULL, v);
 	report_reserve(page, recipe_find(r, "workload"));
-	recipe_release(&kept);
-	free(input);
-	free(plan);
 	return has_files;
 }
 
@@ -254,12 +234,14 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	char *directory = make_directory(o, r);
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
 			       .hosts = o->virtual_time.hosts };
-	struct verdict repeated = { .status = 0 };
-	const struct verdict *v = first;
+	struct verdict kept = { .status = 0 }, *v = &kept;
+	struct run_inputs inputs;
 	bool has_files, complete;
 
 	keep_open(directory, o, keeps);
-	has_files = gather(&page, p, r, staged, keeps, &repeated, &v);
+	verdict_copy(v, first);
+	has_files = gather(&page, p, r, staged, keeps, &inputs, v);
+	commands_put(&page.command, &page, r, &inputs);
 	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
 	if (!v->status)
 		buf_puts(&page.verdict, "only in some runs: the program is not deterministic; the first failure: ");
@@ -268,6 +250,9 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	page.unrepeatable = *v->failure.unrepeatable ? v->failure.unrepeatable : first->failure.unrepeatable;
 	if (has_files)
 		explain(&page, r, v);
+	if (s->reduced)
+		commands_add_regression(&page, r, &inputs, &s->regression);
+	commands_add_debug(&page, r, &inputs, &v->failure);
 	prepend_shrunk(&page, s, o->virtual_time.hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
 	complete = has_files && (!keeps || write_page(&page, r, v));
 	if (page.directory != directory)
@@ -280,7 +265,9 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	/* Without a directory, as in a read-only checkout, the printed report is all there is. */
 	complete |= access(directory, W_OK) != 0;
-	buf_release(&repeated.log);
+	buf_release(&kept.log);
+	free(inputs.plan);
+	free(inputs.input);
 	report_release(&page);
 	free(directory);
 	return complete;

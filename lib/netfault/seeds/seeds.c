@@ -1,5 +1,6 @@
 /* seeds: see seeds.h. The search. */
 #include "lib/netfault/keep/keep.h"
+#include "lib/netfault/seeds/causes.h"
 #include "lib/netfault/seeds/inside.h"
 #include "lib/netfault/seeds/summary.h"
 #include "lib/base/visible.h"
@@ -9,13 +10,17 @@
 #include <stdio.h>
 #include <unistd.h>
 
+enum { REPORTS_MAX = 20 };
+
 struct search {
 	const struct seeds_options *options;
 	uint64_t warned, first_warned;  /* the number of runs that passed with a warning, and the lowest of them */
 	struct failure warning;         /* of that run */
 	struct summary summary;
-	uint64_t failed;                /* the lowest run that has failed so far, or the number of seeds */
-	bool finished;                  /* all runs before `failed` have passed */
+	struct causes causes;
+	uint64_t end;                   /* the run that has ended the search, or the number of seeds */
+	bool finished;                  /* all runs before `end` have a verdict */
+	size_t reported;                /* causes */
 };
 
 static struct recipe make(void *what, uint64_t i)
@@ -34,7 +39,7 @@ static struct recipe make_staged(void *what, uint64_t i)
 	return r;
 }
 
-static bool fails(void *what, uint64_t i, const struct verdict *v)
+static bool ends_search(void *what, uint64_t i, const struct verdict *v)
 {
 	struct search *s = what;
 
@@ -43,30 +48,43 @@ static bool fails(void *what, uint64_t i, const struct verdict *v)
 		s->warning = v->failure;
 	}
 	summary_add(&s->summary, i, &v->failure.coverage);
-	if (v->status == EXIT_NO)
-		s->failed = least(s->failed, i);
-	else
-		stage_discard(i);
+	if (v->status == EXIT_NO) {
+		causes_add(&s->causes, i, v);
+		return !s->options->keeps_going;
+	}
+	stage_discard(i);
 	return v->status;
+}
+
+/* Prints to stderr what the passing runs have tested. */
+static void print_tested(const struct search *s)
+{
+	summary_print(&s->summary);
+	if (!s->warned)
+		return;
+	warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warned,
+	     (uintmax_t)seeds_range_at(&s->options->range, s->first_warned));
+	visible_print(stderr, s->warning.rows, strlen(s->warning.rows));
 }
 
 static void on_stop(void *what, int sig, struct progress *progress)
 {
-	const struct search *s = what;
+	struct search *s = what;
 	const struct seeds_range *range = &s->options->range;
+	const bool lists_causes = s->options->keeps_going && s->causes.count;
 
 	stage_close();
 	keep_close();
 	/* After the search, the pool's runs are those of the shrinking or of the report. */
 	if (s->finished)
-		*progress = (struct progress){ .next = s->failed };
-	summary_print(&s->summary);
-	if (s->warned) {
-		warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warned,
-		     (uintmax_t)seeds_range_at(range, s->first_warned));
-		visible_print(stderr, s->warning.rows, strlen(s->warning.rows));
-	}
-	interrupt_print(range, sig, progress, s->failed < range->count ? &s->failed : NULL);
+		*progress = (struct progress){ .next = s->end };
+	causes_settle(&s->causes, range->count);
+	if (!lists_causes || !s->finished)
+		print_tested(s);
+	if (lists_causes && !s->finished)
+		causes_print(stderr, &s->causes, range, progress->next - progress->count);
+	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed",
+			s->reported < s->causes.count ? &s->causes.cause[s->reported].first : NULL);
 }
 
 static void print_passed(const struct search *s)
@@ -94,19 +112,47 @@ static int read_input(void)
 }
 
 /* Shrinks and reports a failure.  A system error on the way does not hide it, but decides the exit status. */
-static enum exit_status report_failure(struct pool *p, const struct seeds_options *o, struct recipe recipe,
-				       const struct verdict *v, const char *staged)
+static enum exit_status report_cause(struct pool *p, struct search *s, const struct cause *c)
 {
-	const struct shrunk shrunk = shrink(p, o, &recipe, v);
+	struct net_options options = s->options->net->options;
+	struct recipe recipe = make(s, c->first);
+	const struct shrunk shrunk = shrink(p, s->options, &recipe, &c->verdict);
+	struct buf directory = { 0 };
 	bool complete = !p->broken.len;
 
 	pool_hide(p);
 	if (!complete)
 		warn("cannot finish shrinking: %.*s", (int)p->broken.len, p->broken.at);
-	complete &= report(p, &o->net->options, &recipe, v, staged, &shrunk);
+	if (s->options->keeps_going && options.trial.keep && strcmp(options.trial.keep, "/dev/null") != 0) {
+		buf_printf(&directory, "%s/seed-%ju%c", options.trial.keep, (uintmax_t)recipe.seed, '\0');
+		options.trial.keep = directory.at;
+	}
+	recipe_remove(&recipe, "keep");
+	complete &= report(p, &options, &recipe, &c->verdict, stage_path(c->first), &shrunk);
+	buf_release(&directory);
 	buf_release(&p->broken);
 	recipe_release(&recipe);
 	return complete ? EXIT_NO : EXIT_SYSTEM;
+}
+
+static enum exit_status report_all_causes(struct pool *p, struct search *s)
+{
+	const bool shows = p->shows;
+	enum exit_status status = EXIT_NO;
+
+	pool_hide(p);
+	print_tested(s);
+	causes_print(stdout, &s->causes, &s->options->range, s->end);
+	if (s->causes.count > REPORTS_MAX)
+		warn("only the first %d causes get a report: run another cause with its seed in --seeds", REPORTS_MAX);
+	for (; s->reported < least(s->causes.count, REPORTS_MAX); s->reported++) {
+		putchar('\n');
+		fflush(stdout);
+		p->shows = shows;
+		if (report_cause(p, s, &s->causes.cause[s->reported]) == EXIT_SYSTEM)
+			status = EXIT_SYSTEM;
+	}
+	return status;
 }
 
 /* Explains a run that has tested nothing.  Its options came from this command line, so a usage error is the user's. */
@@ -125,13 +171,29 @@ static enum exit_status report_obstacle(uint64_t seed, const struct verdict *v)
 	return v->status < EXIT_SYSTEM ? (enum exit_status)v->status : EXIT_SYSTEM;
 }
 
+/* `last` is the verdict of the run that has ended the search, if one has. */
+static enum exit_status conclude(struct pool *p, struct search *s, const struct verdict *last)
+{
+	enum exit_status status = EXIT_DONE;
+
+	s->finished = true;
+	causes_settle(&s->causes, s->end + 1);
+	if (s->causes.count)
+		status = s->options->keeps_going ? report_all_causes(p, s) : report_cause(p, s, s->causes.cause);
+	pool_hide(p);
+	if (last->status > EXIT_NO)
+		return report_obstacle(seeds_range_at(&s->options->range, s->end), last);
+	if (!s->causes.count)
+		print_passed(s);
+	return status;
+}
+
 enum exit_status seeds_run(const struct seeds_options *o)
 {
-	struct search search = { .options = o, .failed = o->range.count };
-	struct verdict verdict = { .status = 0 };
-	enum exit_status status = EXIT_DONE;
+	struct search search = { .options = o };
+	struct verdict last = { .status = 0 };
+	enum exit_status status;
 	struct pool pool;
-	uint64_t first;
 	int input;
 
 	/* The pool blocks the stop signals, so a read after it opens could not be interrupted. */
@@ -142,21 +204,13 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	pool.context = &search;
 	if (!o->shrink_ns)
 		stage_open();
-	first = pool_first(&pool, o->range.count, make_staged, fails, &search, &verdict);
-	search.finished = true;
-	if (!verdict.status) {
-		pool_hide(&pool);
-		print_passed(&search);
-	} else if (verdict.status == EXIT_NO) {
-		status = report_failure(&pool, o, make(&search, first), &verdict, stage_path(first));
-	} else {
-		pool_hide(&pool);
-		status = report_obstacle(seeds_range_at(&o->range, first), &verdict);
-	}
+	search.end = pool_first(&pool, o->range.count, make_staged, ends_search, &search, &last);
+	status = conclude(&pool, &search, &last);
 	stage_close();
 	if (pool.input >= 0)
 		close(pool.input);
-	buf_release(&verdict.log);
+	buf_release(&last.log);
+	causes_release(&search.causes);
 	summary_release(&search.summary);
 	return status;
 }

@@ -31,7 +31,8 @@ struct seeds_options {
 	unsigned jobs;                  /* parallel runs; 0: one per processor */
 	const struct net_setup *net;    /* the options of the runs; each seed varies --nemesis and --every */
 	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */
-	uint64_t shrink_ns;             /* the time limit for shrinking */
+	uint64_t shrink_ns;             /* the time limit for shrinking one failure */
+	bool keeps_going;               /* a failure does not end the search, and each cause gets a report */
 };
 
 /* Returns 0 if no seed fails. Returns 1 after reporting a failing seed on stdout. */

@@ -1,14 +1,15 @@
 /*
  * shrink: minimizes a failing run while it still fails in the same way.
  *
- * The faults in the run's trace become a plan, which replaces --nemesis. The run is first cut at the time of its
- * failure. Delta debugging (Zeller, Hildebrandt: "Simplifying and Isolating Failure-Inducing Input", 2002) then removes
+ * The faults in the run's trace become a plan, which replaces --nemesis. A run without hosts is first cut at the time
+ * of its failure. Delta debugging (Zeller, Hildebrandt: "Simplifying and Isolating Failure-Inducing Input", 2002) then removes
  * the faults that are not needed: first all, then halves, quarters, and single ones. A workload's requests follow,
  * again by delta debugging, and then the clients. Bisection serves where the time is unknown, and for the requests of
  * client processes, of which only the last ones can be removed.
  *
- * A judge or client may fail only because a run is too short. So a shorter run counts only if an equally short control
- * run, which normally passes, still passes. A node's death or a workload's violation needs no control.
+ * The shrunk run must pass once the bug is fixed, but a judge or a client may fail only because a run is too short. So
+ * if the run has either, a shorter run counts only if an equally short control run, which normally passes, still passes.
+ * For the same reason, hosts keep their --until, and a fault keeps the line that ends it.
  */
 #include "lib/base/cli/duration.h"
 #include "lib/netfault/maelstrom/arrivals.h"
@@ -70,8 +71,7 @@ static bool refutes(void *what, uint64_t i, const struct verdict *v)
 
 	if (c->run[i] == c->fails)
 		return !is_same(c->s, i, v);
-	/* A shorter --until cuts client hosts off in the control too. */
-	return v->failure.source == FAILURE_CUT_OFF ? verdict_same(v, c->s->verdict) : v->status != EXIT_DONE;
+	return v->status != EXIT_DONE;
 }
 
 static bool over(const struct shrinker *s)
@@ -116,7 +116,7 @@ static void measure(struct shrinker *s, struct extent e)
 }
 
 /* Repeats the run and reads its trace. Returns true if it fails in the same way. */
-static bool record(struct shrinker *s, const struct recipe *r)
+static bool record(struct shrinker *s, const struct recipe *r, const struct net_setup *net)
 {
 	int fd = must_memfd();
 	struct recipe traced = recipe_copy(r);
@@ -124,8 +124,13 @@ static bool record(struct shrinker *s, const struct recipe *r)
 
 	recipe_add(&traced, "trace", memfd_path(fd));
 	again = holds(s, &traced, NULL);
-	if (again)
-		measure(s, items_read_trace(&s->items, memfd_path(fd)));
+	if (again) {
+		struct extent extent = items_read_trace(&s->items, memfd_path(fd));
+
+		if (!s->workload)
+			items_add_late_ends(&s->items, net, &extent);
+		measure(s, extent);
+	}
 	recipe_release(&traced);
 	close(fd);
 	return again;
@@ -152,11 +157,16 @@ static struct recipe without_piece(void *what, uint64_t i)
 	return r;
 }
 
+static bool is_removable(const struct shrinker *s, size_t i)
+{
+	return !s->items.item[i].off && !(s->needs_control && !s->calm_ns && items_ends_fault(&s->items, i));
+}
+
 static void list_live(struct shrinker *s, bool requests)
 {
 	s->live_count = 0;
 	for (size_t i = 0; i < s->items.count; i++)
-		if (!s->items.item[i].off && (s->items.item[i].kind == ITEM_REQUEST) == requests)
+		if (is_removable(s, i) && (s->items.item[i].kind == ITEM_REQUEST) == requests)
 			s->live[s->live_count++] = i;
 }
 
@@ -249,20 +259,6 @@ static void isolate_trigger(struct shrinker *s)
 	free(s->live);
 }
 
-/* This precedes the shortening, because a trigger may fire later without the other faults. */
-static void reduce_triggers(struct shrinker *s)
-{
-	bool has_trigger = false;
-
-	for (size_t i = 0; i < s->items.count; i++)
-		has_trigger |= is_trigger(&s->items.item[i]);
-	if (!has_trigger)
-		return;
-	drop_items(s, false);
-	if (items_left(&s->items, ITEM_FAULT) > 1 && !over(s))
-		isolate_trigger(s);
-}
-
 /* --- Reducing duration, clients and requests --- */
 
 /* The settings that determine the size of a workload. */
@@ -293,7 +289,7 @@ static void find_control(struct shrinker *s)
 {
 	bool faultless = !items_left(&s->items, ITEM_FAULT) && !items_left(&s->items, ITEM_OPTION);
 
-	for (uint64_t i = 0; i < CONTROLS_MAX && !s->controlled && !over(s); i++) {
+	for (uint64_t i = 0; i < CONTROLS_MAX && s->needs_control && !s->controlled && !over(s); i++) {
 		recipe_release(&s->control);
 		s->control = recipe_copy(&s->base);
 		if (i || faultless)
@@ -305,9 +301,12 @@ static void find_control(struct shrinker *s)
 /* Returns the calm for a shorter load, so that hosts keep their time to recover; FAULT_NEVER if the load has none. */
 static uint64_t calm_of(const struct shrinker *s, uint64_t load_ns)
 {
+	/* Only a run that reaches its judge shows that a shorter recovery is enough. */
+	const uint64_t recovery_ns_max = s->verdict->failure.source == FAILURE_JUDGE ? RECOVERY_NS_MAX : FAULT_NEVER;
+
 	if (!s->calm_ns || s->calm_ns > s->load_ns)
 		return FAULT_NEVER;
-	return least(s->calm_ns, load_ns - least(load_ns, least(s->load_ns - s->calm_ns, RECOVERY_NS_MAX)));
+	return least(s->calm_ns, load_ns - least(load_ns, least(s->load_ns - s->calm_ns, recovery_ns_max)));
 }
 
 static struct recipe resized(const struct shrinker *s, const struct recipe *from, const char *option, uint64_t number)
@@ -371,8 +370,6 @@ static void shorten(struct shrinker *s, bool bisect)
 
 	if (s->failed_ns && cut_ns <= s->until_ns && try_size(s, option, cut_ns))
 		s->until_ns = cut_ns;
-	else if (s->load_ns)
-		shorten_hosts(s);
 	else if (bisect)
 		s->until_ns = find_least(s, option, s->until_ns, MS);
 	limit_requests(s);
@@ -416,12 +413,31 @@ static bool fails_as_plan(struct shrinker *s, const struct recipe *original)
 	return holds(s, &s->base, NULL);
 }
 
+/* The faults come first, because runs of hosts are slow, and a trigger may fire later without the other faults. */
+static void reduce_hosts(struct shrinker *s)
+{
+	drop_items(s, false);
+	if (items_left(&s->items, ITEM_FAULT) > 1 && !over(s))
+		isolate_trigger(s);
+	if (s->load_ns || recipe_count(&s->base, "client") > 1)
+		find_control(s);
+	shorten_hosts(s);
+	drop_clients(s);
+}
+
 static void reduce(struct shrinker *s)
 {
-	s->needs_control = s->verdict->failure.source != FAILURE_NODE && s->verdict->failure.source != FAILURE_WORKLOAD;
-	if (s->needs_control)
-		find_control(s);
-	reduce_triggers(s);
+	const enum failure_source source = s->verdict->failure.source;
+
+	s->needs_control = (source != FAILURE_NODE && source != FAILURE_WORKLOAD) || recipe_find(&s->base, "judge client");
+	/* A workload's limits suit only its whole load. */
+	if (!s->needs_control)
+		recipe_set(&s->base, "messages median max availability", NULL);
+	if (recipe_find(&s->base, "hosts")) {
+		reduce_hosts(s);
+		return;
+	}
+	find_control(s);
 	shorten(s, true);
 	drop_items(s, false);
 	if (select_requests(s)) {
@@ -462,10 +478,10 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	pool->runs = 0;
 	pool->seed = r->seed;
 	pool->started_ns = monotonic_ns();
-	pool->until_ns = pool->started_ns + o->shrink_ns;
+	pool->until_ns = pool->started_ns + o->shrink_ns - o->shrink_ns / 4;    /* the rest is for other seeds */
 	s.base = recipe_copy(r);
 	s.load_ns = o->net->options.virtual_time.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
-	again = record(&s, r);
+	again = record(&s, r, o->net);
 	shrunk.before = size_of(&s);
 	shrunk.reduced = again && fails_as_plan(&s, r);
 	if (shrunk.reduced) {
@@ -484,6 +500,9 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	}
 	shrunk.after = size_of(&s);
 	shrunk.runs = pool->runs;
+	pool->until_ns = pool->started_ns + o->shrink_ns;
+	if (shrunk.reduced && !pool->broken.len)
+		shrunk.regression = regression_find(pool, r, v);
 	pool->until_ns = 0;
 	items_release(&s.items);
 	recipe_release(&s.base);

@@ -22,6 +22,8 @@ void summary_add(struct summary *s, uint64_t run, const struct coverage *c)
 	s->runs++;
 	s->histories += c->has_history;
 	s->faults += c->faults;
+	s->actions += c->actions;
+	s->actions_succeeded += c->actions_succeeded;
 	s->disk_exits += c->disk_exits;
 	for (int phase = 0; phase < COVERAGE_PHASES; phase++)
 		s->succeeded[phase] += c->succeeded[phase];
@@ -63,6 +65,9 @@ static void print_counts(const struct summary *s)
 	else
 		warn("%ju fault%s; no operations to count, because no client wrote JSON lines to the file 'history'",
 		     faults, plural(faults));
+	if (s->actions)
+		warn("%s%ju of %ju operator action%s succeeded", s->actions_succeeded ? "" : "warning: ", (uintmax_t)s->actions_succeeded,
+		     (uintmax_t)s->actions, plural(s->actions));
 	if (s->seen_points.count)
 		warn("saw %u kind%s of crash point, and tested %u", s->seen_points.count, plural(s->seen_points.count), s->tested_points.count);
 	if (s->disk_exits)

@@ -10,7 +10,7 @@
 #include "lib/netfault/kit/coverage.h"
 
 struct summary {
-	uint64_t runs, histories, faults, disk_exits;
+	uint64_t runs, histories, faults, disk_exits, actions, actions_succeeded;
 	uint64_t succeeded[COVERAGE_PHASES];
 	uint64_t without_fault;         /* runs in which no fault of the plan started */
 	uint64_t without_write;         /* runs with a history and faults, in which no fault followed a write */

@@ -3,6 +3,15 @@
 #include "lib/base/json/value.h"
 #include "lib/netfault/evidence/blame.h"
 
+void verdict_copy(struct verdict *to, const struct verdict *from)
+{
+	buf_release(&to->log);
+	to->status = from->status;
+	to->failure = from->failure;
+	buf_add(&to->log, from->log.at, from->log.len + 1);
+	to->log.len--;
+}
+
 bool verdict_same(const struct verdict *a, const struct verdict *b)
 {
 	return a->status == b->status && a->failure.source == b->failure.source &&

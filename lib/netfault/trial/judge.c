@@ -142,6 +142,16 @@ static const char *why_not_run(const char *command, const char *directory, int s
 	return fault ? fault : find_obstacle(printed, status);
 }
 
+/* Returns the last line that is not empty, or "". */
+static const char *last_line(const char *text)
+{
+	const char *last = "";
+
+	for (char *rest = scratch_text("%s", text), *line; (line = strsep(&rest, "\n"));)
+		last = *line ? line : last;
+	return last;
+}
+
 /* *output gets the end of what the judge has printed. */
 static enum exit_status judge(const struct net_options *o, const char *directory, char **output)
 {
@@ -171,6 +181,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	/* SIGKILL comes from a limit or from the kernel's OOM killer, and is not a verdict. */
 	killed = WTERMSIG(status) == SIGKILL || WEXITSTATUS(status) == SHELL_KILLED;
 	failure_warn_exit(killed ? FAILURE_SYSTEM : FAILURE_JUDGE, NULL, "the judge", status, "");
+	failure_narrow(last_line(printed));
 	return blame_settle(EXIT_NO);
 }
 
@@ -191,17 +202,15 @@ static bool copy_to_stage(const struct net_options *o, const char *directory, co
 static void put_verdict(struct report *r, const struct net_options *o, char *judge_output)
 {
 	const struct failure *f = failure_record();
-	const char *last = NULL;
+	const char *last = f->source == FAILURE_JUDGE && judge_output ? last_line(judge_output) : "";
 
 	buf_printf(&r->verdict, "seed %ju %s", (uintmax_t)o->faults.model.seed,
 		   r->failed ? "fails: " : freeze_has_happened() ? "was stopped by --stop" : "passes");
 	if (!r->failed)
 		return;
-	for (const char *line; f->source == FAILURE_JUDGE && (line = strsep(&judge_output, "\n"));)
-		last = *line ? line : last;
 	if (*f->error)
 		buf_printf(&r->verdict, "%s: %s; ", f->dead, f->error);
-	else if (last)
+	else if (*last)
 		buf_printf(&r->verdict, "%s; ", last);
 	buf_puts(&r->verdict, *f->message ? f->message : "see its stderr");
 }

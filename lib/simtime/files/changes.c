@@ -55,7 +55,7 @@ static void note_created(char *path)
 	struct statx x;
 
 	if (metadata_read(path, AT_SYMLINK_NOFOLLOW, &x))
-		metadata_add(&x);
+		metadata_add(&x)->creator = hosts.own;
 	note_parent(path);
 }
 
@@ -239,7 +239,7 @@ static void open_unnamed(struct thread *t)
 	struct statx x;
 
 	if (fd >= 0 && metadata_read(descriptor_path(t, (int)fd).text, 0, &x))
-		metadata_add(&x);
+		metadata_add(&x)->creator = hosts.own;
 }
 
 void sys_open(struct thread *t)

@@ -248,6 +248,8 @@ void sys_exit(struct thread *t)
 	struct process *p = t->process;
 	bool last = true;
 
+	if (t->call.nr == SYS_exit_group)
+		freeze_if_dying(t, 0);
 	for (const struct thread *o = tasks.threads; o; o = o->next) {
 		if (o == t || (o->process == p && t->call.nr == SYS_exit_group))
 			futex_exit_robust_list(o);

@@ -72,6 +72,7 @@ void signal_deliver(struct thread *t, int signal)
 		return;
 	}
 	/* The signal kills the whole process. */
+	freeze_if_dying(t, signal);
 	release_robust_locks(t->process);
 	tracee_resume(t);
 	tracee_await_exit(t->process);

@@ -102,3 +102,16 @@ void freeze_if_due(void)
 			return;
 	freeze_now();
 }
+
+/* A server that crashes may be the child of a script, but the exit of a child is nothing unusual. */
+void freeze_if_dying(struct thread *t, int signal)
+{
+	const bool crashes = signal == SIGABRT || signal == SIGBUS || signal == SIGFPE || signal == SIGILL || signal == SIGSEGV;
+
+	if (!turn.holds_death || (t->process != tasks.root && !crashes))
+		return;
+	t->signal = 0;
+	while (sim.netfault)
+		sched.hooks->end_turn(NEVER);
+	t->signal = signal;
+}

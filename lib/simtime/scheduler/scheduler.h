@@ -50,6 +50,7 @@ struct turn {
 	uint64_t busy_until_ns;         /* the same for running threads, which on a host may finish their work first */
 	bool wrote_stdout;              /* since the last report */
 	uint64_t stdin_bytes_pending;   /* announced by netfault, and still unread */
+	bool holds_death;               /* as in struct virtual_go */
 };
 
 extern struct scheduler sched __asm__("simtime_sched");
@@ -162,6 +163,8 @@ uint64_t park_go_sysmon(struct thread *, uint64_t deadline_ns);
 
 uint64_t freeze_limit(uint64_t due_ns); /* the earlier of `due_ns` and --until */
 void freeze_if_due(void);
+/* Call before a thread ends its process, by this signal or, with 0, by an exit.  Does not return if netfault holds that death. */
+void freeze_if_dying(struct thread *, int signal);
 /* Leaves all processes stopped until they or the tracer are killed. */
 __attribute__((noreturn))
 void freeze_now(void);

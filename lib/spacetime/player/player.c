@@ -100,15 +100,21 @@ static void add_connection_event(struct player *p, const struct trace_event *e)
 	scene_caption(&p->scene, 0, WEIGHT_MINOR, "%.*s %s to %.*s.", (int)e->src.len, e->src.p, verb, (int)e->dest.len, e->dest.p);
 }
 
-static void add_trigger(struct player *p, const struct trace_event *e)
+static void add_file_fault(struct player *p, const struct trace_event *e)
 {
 	const struct replica *node = derive_find_node(&p->derivation, e->node);
 	struct buf sentence = { 0 };
 
 	if (!node || node->process == SCENE_HIDDEN)
 		return;
-	trace_describe_trigger(&sentence, e);
-	scene_caption(&p->scene, node->process, WEIGHT_MAJOR, "Crash point: %.*s.", (int)sentence.len, sentence.at);
+	if (e->kind == TRACE_DAMAGE) {
+		buf_puts(&sentence, "Damage on ");
+		trace_describe_damage(&sentence, e);
+	} else {
+		buf_puts(&sentence, "Crash point: ");
+		trace_describe_trigger(&sentence, e);
+	}
+	scene_caption(&p->scene, node->process, WEIGHT_MAJOR, "%.*s.", (int)sentence.len, sentence.at);
 	buf_release(&sentence);
 }
 
@@ -162,7 +168,8 @@ static void add_event(struct player *p, const struct trace_event *e)
 		add_connection_event(p, e);
 		break;
 	case TRACE_TRIGGER:
-		add_trigger(p, e);
+	case TRACE_DAMAGE:
+		add_file_fault(p, e);
 		break;
 	case TRACE_FLUSH:
 		add_flush(p, e);

@@ -161,6 +161,8 @@ static void told(struct model *m, const struct fault_out *out)
 		/* What should have ended before has. */
 		for (size_t k = 0; k < m->count; k++)
 			assert_true(m->force[k].end_ns >= o->at_ns);
+		if (o->kind == FAULT_ORDER_DAMAGE)
+			continue;
 		read_groups(o->nodes, group, place);
 		if (o->kind == FAULT_ORDER_CALM)
 			calm = true;

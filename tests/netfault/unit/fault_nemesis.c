@@ -177,11 +177,51 @@ static void it_crashes_a_minority_unless_it_is_let_crash_all(void **state)
 			forget(&s);
 			o.nemesis = FAULT_NEMESIS_CRASH_ALL;
 			s = strikes(&o, 1000 * SECOND);
-			for (size_t i = 0; i < s.count; i++)
-				assert_int_equal(names(s.order[i].nodes), nodes);
+			for (size_t i = 0, down = 0; i + 1 < s.count; i++) {
+				down += (size_t)(s.order[i].ends ? -names(s.order[i].nodes) : names(s.order[i].nodes));
+				if (!s.order[i].ends && s.order[i + 1].ends)
+					assert_int_equal(down, nodes);
+			}
 			forget(&s);
 		}
 		assert_int_equal(most, minority < 2 ? minority : 2);
+	}
+}
+
+static void crash_all_staggers_some_restarts_and_interrupts_some_recoveries(void **state)
+{
+	struct fault_options o = nemesis_options(3, FAULT_NEMESIS_CRASH_ALL, 1);
+	struct story s = strikes(&o, 2000 * SECOND);
+	unsigned restarts_of[4] = { 0 }, while_down = 0, down = 0;
+
+	(void)state;
+	for (size_t i = 0; i < s.count; i++) {
+		const unsigned count = (unsigned)names(s.order[i].nodes);
+
+		restarts_of[count] += s.order[i].ends;
+		while_down += down && !s.order[i].ends && s.order[i - 1].ends;
+		down = s.order[i].ends ? down - count : down + count;
+	}
+	assert_true(restarts_of[1] > 10 && restarts_of[2] > 10 && restarts_of[3] > 10 && while_down > 10);
+	forget(&s);
+}
+
+static void damage_stays_within_one_minority(void **state)
+{
+	(void)state;
+	for (size_t nodes = 1; nodes <= 7; nodes++) {
+		struct fault_options o = nemesis_options(nodes, FAULT_NEMESIS_DAMAGE, nodes);
+		unsigned victims = 0;
+		struct story s;
+
+		o.disks = true;
+		s = strikes(&o, 1000 * SECOND);
+		for (size_t i = 0; i < s.count; i++) {
+			assert_int_equal(s.order[i].kind, FAULT_ORDER_DAMAGE);
+			victims |= 1U << (s.order[i].nodes[1] - '0');
+		}
+		assert_int_equal(__builtin_popcount(victims), nodes < 3 ? 1 : (nodes - 1) / 2);
+		forget(&s);
 	}
 }
 
@@ -503,6 +543,8 @@ int main(void)
 		cmocka_unit_test(kinds_are_even_and_none_overlaps_itself),
 		cmocka_unit_test(links_are_cut_one_way_too_and_come_back_one_by_one),
 		cmocka_unit_test(it_crashes_a_minority_unless_it_is_let_crash_all),
+		cmocka_unit_test(crash_all_staggers_some_restarts_and_interrupts_some_recoveries),
+		cmocka_unit_test(damage_stays_within_one_minority),
 		cmocka_unit_test(of_several_groups_it_crashes_a_minority_of_each),
 		cmocka_unit_test(it_leaves_those_alone_on_whom_it_would_not_tell),
 		cmocka_unit_test(peers_are_targets_of_network_faults_alone),

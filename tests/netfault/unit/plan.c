@@ -246,6 +246,12 @@ static void draw_order(struct fault_order *o)
 		break;
 	case FAULT_ORDER_HEAL: case FAULT_ORDER_CALM:
 		return;
+	case FAULT_ORDER_DAMAGE:
+		o->damage.how = (enum fault_damage_how)draw(FAULT_DAMAGE_REMOVE + 1);
+		o->damage.has_offset = draw(2);
+		o->damage.offset = o->damage.has_offset ? draw(INT64_MAX) : 0;
+		o->nodes = draw_nodes(false);
+		return;
 	case FAULT_ORDER_DISK:
 		o->disk.error = (enum fault_disk_error)draw(FAULT_DISK_ENOSPC + 1);
 		o->disk.only_flush = o->disk.error == FAULT_DISK_EIO && draw(2);

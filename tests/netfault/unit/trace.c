@@ -372,6 +372,10 @@ static void make_event(struct made *m, uint64_t at)
 	}
 	if (ev->kind == TRACE_TRIGGER)
 		ev->fault = wire_text_of("{\"at\":\"1s\",\"type\":\"crash\",\"node\":\"n1\",\"before\":\"write\"}");
+	if (ev->kind == TRACE_DAMAGE) {
+		ev->node = wire_text_of("n1");
+		ev->fault = wire_text_of("{\"type\":\"crash\",\"node\":\"n1\"}");
+	}
 	if (ev->kind == TRACE_FLUSH) {
 		ev->start = draw(1000000);
 		ev->end = ev->start + draw(1000);
@@ -404,6 +408,7 @@ static void write_event(struct trace *t, const struct trace_event *ev)
 		break;
 	case TRACE_READY:     trace_ready(t, ev->at); break;
 	case TRACE_TRIGGER:   trace_trigger(t, ev->at, node, ev->text.p, &crash); break;
+	case TRACE_DAMAGE:    trace_damage(t, ev->at, &crash); break;
 	case TRACE_FLUSH:
 		trace_flushed(t, ev->at, &(struct trace_disk_flush){ node, ev->text.p, results[ev->result], ev->start, ev->end });
 		break;

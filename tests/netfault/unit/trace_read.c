@@ -67,7 +67,7 @@ static void edited_lines_are_read_whatever_their_order_and_space(void **unused)
 		"1@5 src=n\\1 dest=n2 message={\"a\" : [1, 2] } 1/1\n"
 		"1@1 src=a dest= text=x\"\n\xc3\xa9\xf0\x9f\x98\x80 2/1\n"
 		"3@1 src=a dest=b text=\xff\xff 2/2\n"
-		"17@9\n"
+		"18@9\n"
 		"5@9 src=a dest=b why=because 3/1\n"
 		"6@9 fault={\"type\":\"new\"}\n"
 		"8@9 node=n1\n"

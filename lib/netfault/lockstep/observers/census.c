@@ -1,6 +1,7 @@
 /* census: see census.h */
 #include "lib/netfault/lockstep/observers/census.h"
 #include "lib/netfault/kit/failure.h"
+#include "lib/netfault/lockstep/observers/recovery.h"
 #include "lib/netfault/sandbox/scratch.h"
 
 #include <stdlib.h>
@@ -110,7 +111,7 @@ static bool is_write(const struct wire_value *field)
 {
 	if (wire_is(&field[F], "txn"))
 		return transaction_writes(&field[VALUE]);
-	return !wire_is(&field[F], "read") && !wire_is(&field[F], "get");
+	return !wire_is(&field[F], "read") && !wire_is(&field[F], "get") && !wire_is(&field[F], "poll");
 }
 
 /* Returns the number of changes that precede a completion, whose line starts at this offset of the history. */
@@ -134,7 +135,7 @@ static size_t changes_before(const struct census *c, const struct wire_value *ti
 	return low;
 }
 
-static void count_line(const struct census *c, struct coverage *found, struct wire_text line, uint64_t offset)
+static void count_line(const struct census *c, struct coverage *found, struct recovery *recovery, struct wire_text line, uint64_t offset)
 {
 	struct wire_value field[FIELDS];
 	struct json_scan error;
@@ -144,9 +145,15 @@ static void count_line(const struct census *c, struct coverage *found, struct wi
 		return;
 	wire_body(WIRE_NAMES("type", "f", "value", "time"), line, field);
 	found->has_history |= field[TYPE].kind == WIRE_STRING;
+	if (wire_is(&field[F], "admin")) {
+		found->actions += wire_is(&field[TYPE], "invoke");
+		found->actions_succeeded += wire_is(&field[TYPE], "ok");
+		return;
+	}
+	changes = changes_before(c, &field[TIME], offset);
+	recovery_add(recovery, line, changes >= c->changes_to_last_start && (!changes || !c->change[changes - 1].in_force));
 	if (!wire_is(&field[TYPE], "ok"))
 		return;
-	changes = changes_before(c, &field[TIME], offset);
 	if (!changes)
 		found->succeeded[COVERAGE_BEFORE]++;
 	else if (c->change[changes - 1].in_force)
@@ -159,6 +166,7 @@ static void count_line(const struct census *c, struct coverage *found, struct wi
 static void count_operations(const struct census *c, struct coverage *found)
 {
 	struct stat st;
+	struct recovery recovery = { .client = NULL };
 	FILE *history;
 	char *text = NULL;
 	size_t room = 0;
@@ -168,7 +176,9 @@ static void count_operations(const struct census *c, struct coverage *found)
 	if (stat(c->history, &st) || !S_ISREG(st.st_mode) || !(history = fopen(c->history, "re")))
 		return;
 	for (ssize_t len; (len = getline(&text, &room, history)) > 0; offset += (uint64_t)len)
-		count_line(c, found, (struct wire_text){ text, strcspn(text, "\r\n") }, offset);
+		count_line(c, found, &recovery, (struct wire_text){ text, strcspn(text, "\r\n") }, offset);
+	recovery_warn(&recovery, c->all->run);
+	recovery_release(&recovery);
 	free(text);
 	fclose(history);
 }

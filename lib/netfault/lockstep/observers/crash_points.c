@@ -44,7 +44,7 @@ void crash_points_open(struct crash_points *points, struct disks *disks, struct 
 	points->triggers = (struct triggers){ .nodes = points->network->names, .node_count = points->nodes };
 	points->aim = (struct aim){
 		.net = points->network->traffic->net, .kinds = &points->kinds, .seed = o->faults.model.seed,
-		.every_ns = o->faults.model.every_ns, .end_ns = least(o->faults.model.calm_ns, o->until_ns),
+		.every_ns = o->faults.model.every_ns, .end_ns = least(o->faults.model.calm_ns, net_planned_end(o)),
 	};
 	aim_open(&points->aim, points->nodes, o->virtual_time.ready);
 	for (size_t i = 0; i < count; i++)

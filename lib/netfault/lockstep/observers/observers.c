@@ -25,6 +25,7 @@ void observers_started(struct observers *o, const struct process *p)
 	assert(!o->points.is_stopped[p->index]);
 	o->spins.spin[p->index] = (struct spin){ 0 };
 	observers_disk(o, p)->excused_until_ns = 0;
+	observers_disk(o, p)->refuses = false;
 }
 
 void observers_before_turn(struct observers *o, const struct process *p)

@@ -107,13 +107,18 @@ void disk_update_excuse(struct disk *d)
 		d->excused_until_ns = now_ns + SHUTDOWN_NS;
 }
 
-/* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
+bool disk_is_deliberate_exit(int status)
+{
+	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
+
+	return sig != SIGSEGV && sig != SIGBUS && sig != SIGFPE;
+}
+
 bool disk_excuse_exit(struct disk *d, int status)
 {
 	struct process *p = d->process;
-	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
 
-	if (p->run->now_ns >= d->excused_until_ns || sig == SIGSEGV || sig == SIGBUS || sig == SIGFPE)
+	if (p->run->now_ns >= d->excused_until_ns || !disk_is_deliberate_exit(status))
 		return false;
 	d->disks->excused_exits++;
 	p->member->restart_ms = least(p->member->restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */

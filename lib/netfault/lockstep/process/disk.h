@@ -17,6 +17,8 @@ struct disk {
 	bool had_flush_fault;
 	bool saw_flush_error;           /* it has got a disk error since its flushes were first made to fail */
 	uint64_t excused_until_ns;      /* this incarnation may exit before that time, because of a disk error */
+	bool is_damaged;                /* an order has damaged one of its files */
+	bool refuses;                   /* it has exited after that, and was not started again */
 	uint64_t crashes;
 	bool crashed_at_call;           /* its last crash had a trigger */
 };
@@ -26,7 +28,7 @@ struct disks {
 	struct disk *disk;              /* by process */
 	const char *real_directory;     /* the canonical path of the working directory, once that is needed */
 	unsigned reported_gaps;         /* see unsynced_gaps */
-	bool damaged;                   /* a failed flush has cost a node data */
+	bool damaged;                   /* a failed flush or damage has cost a node data */
 	bool crash_after_flush_error;   /* a node with saw_flush_error has lost power */
 	uint64_t excused_exits;
 };
@@ -45,6 +47,8 @@ const char *disk_relative_path(struct disks *, const char *path);
 void disk_note_error(struct disk *, uint64_t shown_ns);
 /* Call after each order for the node.  Updates the time in which the node may exit because of a disk error. */
 void disk_update_excuse(struct disk *);
+/* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
+bool disk_is_deliberate_exit(int status);
 /* Returns true if the node's exit is a correct reaction to a disk error, and then limits the delay of its restart. */
 bool disk_excuse_exit(struct disk *, int status);
 /* Adds the losses that the node's journal lists to the trace. */

@@ -1,0 +1,134 @@
+#!/usr/bin/env bats
+# netfault --seeds: the commands that debug a failure and test its fix, and --keep-going.
+# shellcheck disable=SC2016,SC2154
+# bats file_tags=tool:netfault,tier:rest
+# inputs: lincheck netfault raft-node simtime spacetime
+
+load search
+load ../lib/eventually.bash
+
+teardown() {
+	[ -z "${pid-}" ] || { kill "$pid" && wait "$pid"; } || true
+}
+
+# A server that fails some time after a restart.
+stale_lock() {
+	script server "[ -e lock ] && ${1-true} && { sleep 0.2; echo 'error: stale lock'; exit 1; } # BUG" ': >lock' 'exec sleep 99'
+}
+
+assert_commands_follow_the_fix() {
+	run -1 sh -c "$(tail -n 1 report)"
+	run -1 sh -c "$(row regression)"
+	sed -i /BUG/d server
+	run -0 sh -c "$(tail -n 1 report)"
+	run -0 sh -c "$(row regression)"
+	assert_line --regexp '^[0-9]{2} seeds, none fails'
+}
+
+@test "the printed commands pass with a fixed server, whose client and judge need the whole run" {
+	stale_lock
+	failing_search --hosts -n 1 --nemesis kill --every 1s --calm 4s --until 30s --seeds 1-3 \
+		--client 'c1=sleep 6' --client 'c2=sleep 5; : >done' --judge 'test -e done' -- ./server
+	assert_commands_follow_the_fix
+}
+
+@test "a shrunk plan keeps the line that ends its fault" {
+	script server 'while sleep 0.1; do date +%s >alive; done'
+	script client 'sleep 3' '[ $(($(date +%s) - $(cat alive))) -lt 2 ] || exit 1 # BUG' 'sleep 3; rm alive; sleep 1; test -e alive'
+	printf '{"at":"%s","type":"%s","node":"n1"}\n' 0.5s pause 4s resume >plan
+	failing_search --hosts -n 1 --plan plan --seeds 1 --client c1=./client -- ./server
+	sed -i /BUG/d client
+	run -0 sh -c "$(tail -n 1 report)"
+}
+
+@test "the shrunk workload of a node that died passes with the fixed node, despite limits" {
+	script server '[ -e "started-$1" ] && exit 1 # BUG' ': >"started-$1"' 'exec raft-node --quiet'
+	failing_search --lockstep --workload lin-kv:time=4s,availability=30% --nemesis crash --every 1s --seeds 1-3 -n 3 -- ./server '{id}'
+	assert_commands_follow_the_fix
+}
+
+@test "the report counts the other seeds, and its test omits those with another failure" {
+	stale_lock '[ $((FAULTLINE_SEED % 2)) = 1 ]'
+	sed -i '2i [ $FAULTLINE_SEED != 4 ] || exit 7' server
+	echo '{"at":"1s","type":"restart","node":"n1"}' >plan
+	failing_search --hosts -n 1 --plan plan --until 2s --seeds 1 --keep found -- ./server
+	assert_equal "$(row 'other seeds')" '5 of 10 seeds fail in this way with the shrunk faults; the test below omits 1 with another failure'
+	assert_regex "$(row regression)" 'netfault --seeds 1-3,5-10 '
+	grep -q -e '--seeds 1-3,5-10' found/index.html
+}
+
+@test "the debug command stops the server at its death, with --ready, shrunk or not" {
+	local -A death=([1h]='exit 1' [0s]='kill -ABRT $$')
+	for time in 1h 0s; do
+		script server "[ -e lock ] && { echo dying; ${death[$time]}; }" ': >lock; exec sleep 99'
+		failing_search --hosts -n 1 --ready 'sleep 3' --nemesis kill --every 1s --until 4s --seeds 1-3 --shrink "$time" -- ./server
+		sh -c "$(row debug | sed 's/&& /&exec /')" 2>"log-$time" 3>&- &
+		pid=$!
+		eventually grep 'gdb ' "log-$time"
+		eventually grep 'State:.T' "/proc/$(sed -n 's/.*gdb -p //p' "log-$time")/status"
+		teardown
+		grep dying "log-$time"
+	done
+}
+
+three_causes() {
+	script server 'case $((FAULTLINE_SEED % 4)) in' '1) echo "error: bad checksum in block $FAULTLINE_SEED of $HOSTNAME"; exit 1 ;;' \
+		'2) [ -e lock ] && { echo "error: stale lock"; exit 1; } ;;' '3) : >wrong ;;' 'esac' ': >lock; exec sleep 99'
+	printf '{"at":"%s","type":"restart","node":"n1"}\n' 1s 2s >plan
+	options=(--hosts -n 1 --plan plan --until 3s --judge 'test ! -e wrong' --seeds 1-9 --keep-going)
+}
+
+@test "--keep-going groups the failures by cause, and shrinks the first of each" {
+	three_causes
+	failing_search "${options[@]}" --keep found -- ./server
+	assert_line --index 0 '7 of 9 seeds fail, with 3 causes:'
+	assert_line --index 1 --partial '3 seeds (1,5,9): n1: error: bad checksum in block 1 '
+	assert_line --index 2 --partial '2 seeds (2,6): n1: error: stale lock'
+	assert_line --index 3 --partial '2 seeds (3,7): the judge'
+	assert_equal "$(echo found/*/index.html)" "$(echo found/seed-{1,2,3}/index.html)"
+	assert_equal "$(wc -l <found/seed-2/plan)" 1
+}
+
+@test "--keep-going does not depend on --jobs, passes without a failure, and leaves --kee its meaning" {
+	three_causes
+	failing_search "${options[@]}" --shrink 0s --jobs 1 --kee found -- ./server
+	mv report serial
+	failing_search "${options[@]}" --shrink 0s --jobs 9 --kee found -- ./server
+	diff serial report
+	run -0 netfault "${options[@]/1-9/4,8}" -- ./server
+	assert_line '2 seeds, none fails'
+}
+
+@test "--keep-going reports the failures before a run that tests nothing" {
+	three_causes
+	sed -i '2i [ $FAULTLINE_SEED != 3 ] || exit 127' server
+	run -2 netfault "${options[@]}" --shrink 0s -- ./server
+	assert_line '2 of 2 seeds fail, with 2 causes:'
+	assert_line --partial 'seed 3: cannot run'
+}
+
+@test "shrinking does not turn a failure into another one" {
+	script server '[ -e lock ] && { echo "error: deep"; exit 1; }' ': >lock; sleep 2; echo "error: shallow"; exit 1'
+	echo '{"at":"1s","type":"restart","node":"n1"}' >plan
+	failing_search --hosts -n 1 --plan plan --until 3s --seeds 1 -- ./server
+	assert_line --index 0 --partial 'error: deep'
+}
+
+@test "the verdict quotes a logger's error, and neither the banner nor the shutdown" {
+	while IFS='|' read -r error after; do
+		printf '%s\n' 'Server 1.0 is starting' "$error" "$after"{,,,,,,,,,,,} >lines
+		run -1 netfault --lockstep --seed 1 --keep found -n "n1=cat '$PWD/lines' >&2; exit 1" </dev/null
+		assert_regex "$(grep '<h1' found/index.html)" 'fails: n1: [^ ].*bad id[^ ]*; node'
+	done <<-'END'
+		    2023-11-14T22:13:24.388Z [ERROR] store: bad id|    2023-11-14T22:13:24.388Z [INFO]  exit: code=1
+		    2023-11-14T22:13:24.388Z store: bad id|
+		{"level":"fatal","msg":"bad id"}|{"level":"info","msg":"closed"}
+		time=1 level=ERROR msg="bad id"|time=1 level=INFO msg=closed
+		[7] 2023/11/14 22:13:24.1 [FTL] bad id|[7] 2023/11/14 22:13:24.1 [INF] Server Exiting..
+		2023-11-14 22:13:24 UTC [7] FATAL:  bad id|2023-11-14 22:13:24 UTC [7] LOG:  database system is shut down
+		2023-11-14 22:13:24 0 [ERROR] InnoDB: bad id|2023-11-14 22:13:24 0 [ERROR] Aborting
+		22:13:24.388 [main] ERROR a.Store - bad id|22:13:24.388 [main] INFO a.Store - closed
+		F1114 22:13:24.388 7 store.cc:9] bad id|I1114 22:13:24.388 7 store.cc:9] closed
+		  cannot start: bad id|
+	END
+}
