@@ -65,7 +65,8 @@ static struct span span_at(const struct candidate *first, const struct candidate
  */
 static double score_of(struct span kind, struct fault_stream s)
 {
-	const double weight = fault_below(s, BY_SIZE, 3) ? sqrt((double)kind.written) : kind.written > 0;
+	const double bytes = (double)kind.written, weights[] = { fmin(bytes, 1), sqrt(bytes), bytes, bytes };
+	const double weight = weights[fault_below(s, BY_SIZE, sizeof(weights) / sizeof(*weights))];
 
 	return weight / -log(fault_unit((struct fault_stream){ fault_bits(s, KIND) }, kind.first->kind));
 }

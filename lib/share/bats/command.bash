@@ -53,10 +53,15 @@ faultline_help() {
 
 	  faultline hosts-lock sentinel | raft-node | paxos-node
 
-	Watches, checked as ordered streams:
+	Ordered streams, such as watches:
 
 	  faultline hosts-etcd-watch ETCD
+	  faultline hosts-nats NATS
 	  faultline hosts-kv-watch raft-node | paxos-node
+
+	Damaged files on one server of three:
+
+	  faultline hosts-damage etcd | nats-server | raft-node | paxos-node
 
 	Clusters made of standard tools (see the guide pipes.md):
 
