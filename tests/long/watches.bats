@@ -7,12 +7,6 @@
 # shellcheck disable=SC2154 # setup.bash sets top
 load ../lib/setup
 
-@test "hosts-etcd-watch finds a repeated event in etcd 3.4" {
-	etcd --version | grep -q ' 3\.4\.23$' || skip 'needs etcd 3.4.23'
-	ADMIN=admin:flood=6 run -1 "$top/lib/share/examples/hosts-etcd-watch" etcd --seeds 1-60 --jobs 1 --shrink 0s
-	assert_line --regexp '^seed [0-9]+ fails: lincheck: nonmonotonic poll'
-}
-
 @test "hosts-kv-watch passes with both protocols" {
 	for node in raft-node paxos-node; do
 		run -0 "$top/lib/share/examples/hosts-kv-watch" "$node" --seeds 1-20 --jobs 1 --shrink 0s

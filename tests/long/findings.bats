@@ -1,0 +1,65 @@
+#!/usr/bin/env bats
+# The commands of the guide findings.md, and the same faults on faultline's own hosts.
+# bats file_tags=tool:netfault,tier:long,unsanitized,slow
+# inputs: build/bin build/share lib/share/examples man/guide/findings.md tests/bench/published
+
+# shellcheck disable=SC2154 # setup.bash sets top
+load ../lib/setup
+
+# symptom FINDING: prints a pattern for its verdict.
+symptom() {
+	case $1 in
+	*skips* | *loses*) echo 'lincheck: (poll skip|stalled reader|stale read|.*lost)' ;;
+	*repeats*) echo 'nonmonotonic poll' ;;
+	*revokes*) echo 'lease revoked early' ;;
+	*'wrong data'*) echo 'never written' ;;
+	*cycle*) echo 'dependency cycle' ;;
+	*) fail "no symptom is known for: $1" ;;
+	esac
+}
+
+# is_installed COMMAND VERSION: the last path in the command is the server, or its directory.
+is_installed() {
+	local path server
+	# shellcheck disable=SC2016
+	path=$(grep -oE '(\$R|/usr)/[^ ]*' <<<"$1" | tail -n 1)
+	for server in "${path/\$R/$R}"{,/etcd,/postgres,/mariadbd}; do
+		[[ -f $server && $("$server" --version) == *"$2"* ]] && return
+	done
+	return 1
+}
+
+# finds COMMAND SYMPTOM: runs the command's seeds until one has the symptom.
+finds() {
+	local seed last=20
+	[[ $1 != *--seeds* ]] || last=${1##*--seeds 1-}
+	for seed in $(seq "$last"); do
+		sh -c "${1%--seeds*} --seeds $seed --shrink 0s --keep found" </dev/null | grep -E "^seed $seed fails: .*$2" && return
+	done
+	fail "no seed has '$2': $1"
+}
+
+@test "each command of the guide finds its symptom" {
+	local count=0
+	export P=$top/tests/bench/published R
+	R=$("$P/releases" directory)
+	while IFS='|' read -r _ release finding command _; do
+		read -r _ version <<<"$release"
+		command=${command//\`/}
+		if is_installed "$command" "$version"; then
+			pattern=$(symptom "$finding")
+			finds "${command% }" "$pattern"
+			count=$((count + 1))
+		else
+			echo "# not installed:$release" >&3
+		fi
+	done < <(grep '^| .* | `' "$top/man/guide/findings.md")
+	((count)) || skip 'none of the releases is installed'
+}
+
+@test "three hosts pass 100 seeds of damage with both protocols, and every node serves again" {
+	for node in raft-node paxos-node; do
+		run -0 --separate-stderr faultline hosts-damage "$node" --seeds 1-100
+		assert_output '100 seeds, none fails'
+	done
+}
