@@ -71,7 +71,7 @@ register() {
 @test "the manual shows the programs as they are" {
 	local program
 	mandoc "$here/../../man/man7/faultline-models.7" | col -bx >page
-	for program in "$models"/{semaphore,deliver-again}; do
+	for program in "$models"/*; do
 		sed -n "/cat >${program##*/} /,/> END/p" page | sed '1d; $d; s/^ *> *//' | tr -d ' ' >shown
 		diff <(tr -d ' \t' <"$program") shown
 	done
