@@ -154,7 +154,7 @@ static void parse(struct setup *s, int argc, char **argv)
 	s->history.memory_max = s->judge.memory_max;
 	s->history.objects = s->judge.model && strcmp(s->judge.model, "register") != 0;
 	s->history.object_of = model_of_function;
-	s->history.streams = s->history.objects && !strcmp(s->judge.model, "stream");
+	s->history.streams = s->history.objects && !strcmp(s->judge.model, "stream") && !program_overrides("stream");
 	if (s->history.streams && s->judge.initial)
 		die_usage("--initial does not apply to --model stream: a stream starts empty");
 	s->history.nameless = s->history.objects && !s->history.streams && model_find(s->judge.model) == &model_program;

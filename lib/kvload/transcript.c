@@ -105,6 +105,8 @@ void transcript_add(struct transcript *t, const struct workload *w, const struct
 		wire_put_string(b, t->host, strlen(t->host));
 		buf_printf(b, ",\"adapter\":%ju", (uintmax_t)op->client);
 	}
+	if (op->kind == WORKLOAD_ADMIN)
+		buf_puts(b, ",\"operator_action\":true");
 	wire_put_unless_zero(b, "clock", t->place);
 	history_line_end(b, time);
 	if (t->shared || b->len >= PIECE_BYTES)

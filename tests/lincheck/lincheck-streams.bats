@@ -86,12 +86,29 @@ fails() {
 	run -2 lincheck --model stream --initial 1 history
 }
 
-@test "every model ignores an operator's action, but a model program keeps an admin operation on a key" {
+@test "every model ignores an operator's action, but no admin operation without the marker" {
 	printf '%s\n' '#!/bin/sh' 'while read -r query; do echo false; done' >never && chmod +x never
-	printf '{"process":1,"type":"%s","f":"admin","value":"compact"}\n' invoke ok >history
+	printf '{"process":1,"type":"%s","f":"admin","value":"compact","operator_action":true}\n' invoke ok >history
 	for model in register set queue lock stream ./never; do
 		run -0 lincheck --model "$model" history
 	done
-	record '1 admin "x" ok'
+	sed -i 's/,"operator_action":true//' history
+	run -3 lincheck history
 	run -1 lincheck --model ./never history
+}
+
+@test "a model program named stream takes precedence, but ImageMagick's stream does not" {
+	mkdir bin
+	printf '%s\n' '#!/bin/sh' 'while read -r query; do echo true; done' >bin/stream && chmod +x bin/stream
+	record '1 publish 7 ok 3'
+	PATH=$PWD/bin:$PATH run -0 lincheck --model stream --initial 1 history
+	assert_output "linearizable: 1 operation"
+	printf '\177ELF\0libMagickCore-6.Q16.so.6\0' >bin/stream
+	PATH=$PWD/bin:$PATH run -0 lincheck --model stream history
+	assert_output "ordered: 1 operation"
+}
+
+@test "an empty final poll is compared with every event that was known at its start" {
+	passes '3 final-poll 0 ok []' '1 publish 7 ok 5' '3 final-poll 6 ok []' '2 publish 8 ok 9'
+	fails 'lost write' '1 publish 7 ok 5' '3 final-poll 0 ok []' '2 publish 8 ok 3'
 }

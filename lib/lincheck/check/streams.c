@@ -73,7 +73,7 @@ static bool check_format(struct stream_case *s)
 	return true;
 }
 
-static bool take_publishes(struct stream_case *s)
+static bool add_publishes(struct stream_case *s)
 {
 	if (!MEMORY_NEW(&s->memory, s->published, s->calls))
 		return lack_memory(s);
@@ -118,7 +118,7 @@ static struct stream_message *find_message(const struct stream_case *s, struct w
 	return m && s->call[m->sent - 1].called < s->call[poll - 1].returned ? m : NULL;
 }
 
-static bool take_event(struct stream_case *s, struct stream_move move, struct wire_text value)
+static bool add_event(struct stream_case *s, struct stream_move move, struct wire_text value)
 {
 	struct stream_message *m = find_message(s, value, move.operation);
 	enum stream_result result = stream_move(&s->stream, &move);
@@ -133,7 +133,7 @@ static bool take_event(struct stream_case *s, struct stream_move move, struct wi
 	return true;
 }
 
-static bool take_polls(struct stream_case *s)
+static bool add_polls(struct stream_case *s)
 {
 	for (uint32_t i = 0; i < s->calls; i++) {
 		struct stream_move move = { .operation = i + 1 };
@@ -144,7 +144,7 @@ static bool take_polls(struct stream_case *s)
 			continue;
 		for (move.from = position_of(s, s->call[i].argument); events_next(&walk, &event); move.from = move.to + 1) {
 			move.to = event.position;
-			if (!take_event(s, move, event.value))
+			if (!add_event(s, move, event.value))
 				return false;
 		}
 	}
@@ -166,9 +166,25 @@ static bool check_rules(struct stream_case *s)
 	return report(s, finding);
 }
 
+/* Returns the history line from which the position of a message is known. */
+static uint64_t known_since(const struct stream_case *s, const struct stream_message *m)
+{
+	return s->call[m->placed - 1].returned;
+}
+
 /* A final poll may be empty only if no message from its position on was known when it started. */
 static bool check_ends(struct stream_case *s)
 {
+	uint64_t *earliest;             /* by known message: the minimum of known_since from that message on */
+	uint64_t line = UINT64_MAX;
+
+	if (!MEMORY_NEW(&s->memory, earliest, s->stream.known_count))
+		return lack_memory(s);
+	for (uint32_t i = s->stream.known_count; i > 0; i--) {
+		if (known_since(s, &s->stream.known[i - 1]) < line)
+			line = known_since(s, &s->stream.known[i - 1]);
+		earliest[i - 1] = line;
+	}
 	for (uint32_t i = 0; i < s->calls; i++) {
 		const struct history_call *poll = &s->call[i];
 		const struct stream_message *m;
@@ -176,10 +192,11 @@ static bool check_ends(struct stream_case *s)
 		if (!history_call_is(s->history, poll, "final-poll") || !wire_text_is(history_text(s->history, poll->answer), "[]"))
 			continue;
 		m = stream_next(&s->stream, position_of(s, poll->argument));
-		while (m && s->call[m->placed - 1].returned > poll->called)
-			m = stream_next(&s->stream, m->position + 1);
-		if (m)
-			return report(s, (struct streams_finding){ .kind = STREAMS_STALLED, .message = m, .move.operation = i + 1 });
+		if (!m || earliest[m - s->stream.known] > poll->called)
+			continue;
+		while (known_since(s, m) > poll->called)
+			m++;
+		return report(s, (struct streams_finding){ .kind = STREAMS_STALLED, .message = m, .move.operation = i + 1 });
 	}
 	return true;
 }
@@ -220,7 +237,7 @@ enum judge_lack judge_stream(struct check *c, uint32_t turn, struct judge_contra
 	if (!judge_share(c, &s.memory.max))
 		return JUDGE_MEMORY;
 	s.call = history_calls(c->history, c->turn[turn], &s.calls);
-	valid = check_format(&s) && take_publishes(&s) && check_unique(&s) && take_polls(&s) && check_rules(&s) &&
+	valid = check_format(&s) && add_publishes(&s) && check_unique(&s) && add_polls(&s) && check_rules(&s) &&
 		check_ends(&s);
 	if (valid && c->options->want_order)
 		s.lack = keep_order(&s, turn);

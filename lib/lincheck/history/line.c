@@ -369,10 +369,15 @@ static struct wire_text without_indent(const char *line, size_t len)
 	return (struct wire_text){ .p = line, .len = len };
 }
 
-/* An operator's action is not checked.  A model program may have its own `admin`, with a key or another kind of value. */
-static bool is_admin(const struct history *h, const struct wire_value *m)
+/* An operator action is not checked.  It needs a marker, because a model program may have its own `admin`. */
+static bool is_operator_action(struct wire_text line, const struct wire_value *m)
 {
-	return wire_is(&m[M_F], "admin") && (!h->options.nameless || (!m[M_KEY].kind && m[M_VALUE].kind == WIRE_STRING));
+	struct wire_value marker;
+
+	if (!wire_is(&m[M_F], "admin"))
+		return false;
+	wire_body(WIRE_NAMES("operator_action"), line, &marker);
+	return marker.kind && wire_text_is(marker.json, "true");
 }
 
 int history_take(struct history *h, struct wire_text line)
@@ -382,7 +387,7 @@ int history_take(struct history *h, struct wire_text line)
 	int rc = 0;
 
 	wire_body(h->names, line, member);
-	if (is_admin(h, member)) {
+	if (is_operator_action(line, member)) {
 		h->counts.ignored++;
 		return 0;
 	}

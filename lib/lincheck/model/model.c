@@ -15,7 +15,7 @@ static bool string_is_program;
 
 static void find_string_program(void)
 {
-	string_is_program = getenv("PATH") && program_is_there(model_string.model.name);
+	string_is_program = program_overrides(model_string.model.name);
 }
 
 /* Existing commands may name a model program `string`, so such a program takes precedence. */
