@@ -147,3 +147,34 @@ register() {
 	run -0 trial lin-kv:ops=1,mix=read=1,write=999 -n 2 -- "$python" alone.py silent
 	assert_output --regexp 'no final read: n[01] served no read after the load'
 }
+
+# refusing_store N SETTINGS: a node that acknowledges writes, refuses N reads, and then finds no key.
+refusing_store() {
+	cat >refuse.py <<-'.'
+		import json, sys
+		refusals = int(sys.argv[1])
+		for message in map(json.loads, sys.stdin):
+		    body = message["body"]
+		    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+		    if body["type"] == "read":
+		        refusals -= 1
+		        reply.update(type="error", code=11 if refusals >= 0 else 20)
+		    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+	.
+	trial "lin-kv:$2" -n 1 -- "$python" refuse.py "$1"
+}
+
+@test "refused final reads do not fail a node, and are retried while it recovers" {
+	run -0 refusing_store 1000 ops=1,mix=read=1,write=999
+	run -1 refusing_store 20 ops=1,mix=read=1,write=999
+	assert_output --partial 'not linearizable'
+}
+
+@test "the messages of the final reads do not count toward the messages per operation" {
+	for level in strict-serializable serializable; do
+		netfault --lockstep --seed 1 --workload "txn-list-append:ops=20,level=$level" --keep $level -n 3 -- raft-node </dev/null
+	done
+	grep -q '"final"' strict-serializable/history
+	run -1 grep -q '"final"' serializable/history
+	assert_equal "$(jq .messages_per_op strict-serializable/results.json)" "$(jq .messages_per_op serializable/results.json)"
+}

@@ -142,8 +142,10 @@ void builtins_turn(struct builtins *all)
 			serve(all, b, p, (size_t)(newline - p), &lines);
 		}
 		buf_release(&inbox);
-		if (!b->service && all->handshake->all_ready)
+		if (!b->service && all->handshake->all_ready) {
+			maelstrom_messages(all->workload, all->server_messages);
 			maelstrom_turn(all->workload, all->run->now_ns, &lines);
+		}
 		if (lines.len)
 			route(all, b, lines.at, lines.at + lines.len);
 		message_blank(&lines);

@@ -101,6 +101,10 @@ static struct kind *kind_of(struct maelstrom *m, const char *type)
 {
 	struct kind *k = m->kind;
 
+	if (m->workload->has_unread && m->phase == PHASE_LAST) {
+		m->final_kind.f = type;
+		return &m->final_kind;
+	}
 	while (k->f && strcmp(k->f, type) != 0)
 		k++;
 	assert(k < m->kind + KINDS_MAX - 1);
@@ -160,6 +164,7 @@ static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *co
 		op->done = !op->again;
 		return;
 	}
+	m->client[op->node].has_served = true;
 	m->count.ok++;
 	m->count.served++;
 	histogram_add(&m->latency, m->now_ns - op->start_ns);

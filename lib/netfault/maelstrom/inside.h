@@ -38,6 +38,7 @@ struct op {
 	const char *f;                  /* in the history; a constant, set by `generate` */
 	/* Only in a node's first client: the node accepted the setup; a final read succeeded; no other is needed. */
 	bool set_up, has_read, done;
+	bool has_served;                /* an operation of the load succeeded at the node */
 	size_t keys_read, refusals;     /* the final reads of a store that had a result, and those that had an error */
 	/* For the workload's use: */
 	int64_t value, key, from;
@@ -69,6 +70,7 @@ struct maelstrom {
 	uint32_t in_flight;             /* clients with a request in flight */
 	uint64_t late_ns;               /* no request times out before this */
 	struct kind kind[KINDS_MAX];
+	struct kind final_kind;         /* a store's final reads, which neither pass nor fail a type of request */
 	enum phase phase;
 	uint64_t now_ns, since_ns;      /* since: the start of the phase, or NEVER */
 	struct arrivals arrivals;

@@ -98,7 +98,7 @@ struct maelstrom_count {
 	uint64_t messages;              /* between nodes, and with services */
 	uint64_t spent_ns;              /* duration of the load phase */
 };
-/* Sets the number of messages, which the router counts. */
+/* Sets the number of messages, which the router counts. Call it before each turn: a store's final reads are left out. */
 void maelstrom_messages(struct maelstrom *, uint64_t count);
 struct maelstrom_count maelstrom_count(const struct maelstrom *);
 

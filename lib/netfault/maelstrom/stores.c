@@ -98,10 +98,16 @@ static const struct slot *unread_slot(const struct maelstrom *m, const struct op
 	return NULL;
 }
 
-/* The weaker levels allow stale reads, so final reads would prove nothing there. A follower may refuse all reads. */
+/* A node that has served requests may be recovering. Any other is probably a follower that refuses all of them. */
+static bool always_refuses(const struct op *op)
+{
+	return !op->has_served && op->refusals >= REFUSALS_MAX;
+}
+
+/* The weaker levels allow stale reads, so final reads would prove nothing there. */
 static bool has_unread(const struct maelstrom *m, const struct op *op)
 {
-	return !m->options.level && m->options.mix[MIX_READ] && op->refusals < REFUSALS_MAX && unread_slot(m, op);
+	return !m->options.level && m->options.mix[MIX_READ] && !always_refuses(op) && unread_slot(m, op);
 }
 
 static void generate_final_read(struct maelstrom *m, struct op *op)

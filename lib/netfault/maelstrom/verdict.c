@@ -99,7 +99,8 @@ void maelstrom_unserved(struct maelstrom *m, const struct kind *k, const char *f
 
 void maelstrom_messages(struct maelstrom *m, uint64_t count)
 {
-	m->count.messages = count;
+	if (!m->workload->has_unread || m->phase < PHASE_LAST)
+		m->count.messages = count;
 }
 
 struct maelstrom_count maelstrom_count(const struct maelstrom *m)
