@@ -40,6 +40,8 @@ static const struct opt options[] = {
 	  "selects registers, sets, queues, locks, streams or transactions (default load: 10 per second on 3 keys)",
 	  OPT_FILE, NULL, "Any other system" },
 	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running; it reads one operation per line", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_RECOVERY, "recovery", "T", "wait at least T for a failing or lagging replica in the final reads",
+	  OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
 	{ LOAD_OPT_THINK, "think", "T", "pause T on average between operations (default 0s; 10ms in virtual time)",
 	  OPT_TEXT, NULL, NULL },

@@ -219,25 +219,25 @@ static struct answer take_result(struct load *l, struct client *c, const char *t
 	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len }, .token = seen.to };
 }
 
-static struct answer take_positions(struct load *l, const struct client *c, const char *text)
+static struct answer parse_positions(struct load *l, const struct client *c, const char *text)
 {
 	const char *why;
 
 	l->value.len = 0;
-	why = positions_take(l->cursors, &c->op, text, &l->value);
+	why = positions_parse(l->cursors, &c->op, text, &l->value);
 	if (why)
 		reject(l, c, why);
 	l->has_events |= *l->value.at == '[' && l->value.len > strlen("[]");
 	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len } };
 }
 
-static struct answer take_success(struct load *l, struct client *c, const char *text)
+static struct answer parse_success(struct load *l, struct client *c, const char *text)
 {
 	switch (c->op.kind) {
 	case WORKLOAD_ADMIN: return (struct answer){ .code = ANSWER_OK };
 	case WORKLOAD_APPEND: return take_lists(l, c, text);
 	case WORKLOAD_PUBLISH:
-	case WORKLOAD_POLL: return take_positions(l, c, text);
+	case WORKLOAD_POLL: return parse_positions(l, c, text);
 	default: return take_result(l, c, text);
 	}
 }
@@ -291,7 +291,7 @@ static void take_reply(struct load *l, struct client *c, int status)
 	} else if (strlen(text) < c->reply.len || (stay && !ok && !compacted)) {
 		reject(l, c, strlen(text) < c->reply.len ? "a null byte follows" : expected_outcomes(&c->op));
 	} else {
-		answer = take_success(l, c, text + (ok ? 2 : 0));
+		answer = parse_success(l, c, text + (ok ? 2 : 0));
 		count_success(l, &c->op);
 	}
 	c->reply.len = 0;

@@ -6,8 +6,6 @@
 
 #include <stdlib.h>
 
-#define PATIENCE_NS UINT64_C(10000000000)       /* for a known event to reach a reader */
-
 enum {
 	JUMP_ONE_IN = 3,
 	RECENT_POSITIONS = 8,
@@ -16,6 +14,7 @@ enum {
 
 struct cursor {
 	uint64_t next;
+	uint64_t received;              /* one above the highest position that a poll has returned */
 	uint64_t overdue_ns;            /* from then on, the end is overdue; 0: the reader is not waiting */
 	bool rereads;                   /* the final reads have returned to position 0 */
 };
@@ -85,12 +84,12 @@ void cursors_aim_final(struct cursors *s, struct op *op, uint64_t now_ns)
 	struct cursor *c = cursor_of(s, op);
 
 	if (!c->rereads && (!c->next || is_past_end(&s->marks[op->key], c->next)))
-		*c = (struct cursor){ .rereads = true };
+		*c = (struct cursor){ .received = c->received, .rereads = true };
 	op->overdue = c->overdue_ns && now_ns >= c->overdue_ns;
 	aim(op, c);
 }
 
-void cursors_take_position(struct cursors *s, const struct op *op, uint64_t position)
+void cursors_record_position(struct cursors *s, const struct op *op, uint64_t position)
 {
 	struct marks *m = &s->marks[op->key];
 	struct cursor *c = cursor_of(s, op);
@@ -101,9 +100,11 @@ void cursors_take_position(struct cursors *s, const struct op *op, uint64_t posi
 	}
 	if (op->kind == WORKLOAD_POLL && position >= c->next)
 		c->next = position + 1;
+	if (op->kind == WORKLOAD_POLL && position >= c->received)
+		c->received = position + 1;
 }
 
-void cursors_take_compacted(struct cursors *s, const struct op *op, uint64_t first)
+void cursors_record_compacted(struct cursors *s, const struct op *op, uint64_t first)
 {
 	const struct marks *m = &s->marks[op->key];
 	struct cursor *c = cursor_of(s, op);
@@ -118,7 +119,7 @@ void cursors_take_compacted(struct cursors *s, const struct op *op, uint64_t fir
 		c->next = op->from + 1;
 }
 
-enum cursors_progress cursors_end_final(struct cursors *s, const struct op *op, bool succeeded, uint64_t now_ns)
+enum cursors_progress cursors_end_final(struct cursors *s, const struct op *op, bool succeeded, uint64_t due_ns)
 {
 	struct cursor *c = cursor_of(s, op);
 
@@ -129,6 +130,17 @@ enum cursors_progress cursors_end_final(struct cursors *s, const struct op *op, 
 		return succeeded ? CURSORS_MOVED : CURSORS_WAITING;
 	}
 	if (!c->overdue_ns)
-		c->overdue_ns = now_ns + PATIENCE_NS;
+		c->overdue_ns = due_ns;
 	return op->overdue ? CURSORS_DONE : CURSORS_WAITING;
+}
+
+bool cursors_skipped_end(const struct cursors *s, uint32_t client)
+{
+	for (uint64_t key = 0; key < s->keys; key++) {
+		const struct cursor *c = &s->cursor[key * s->clients + client];
+
+		if (is_past_end(&s->marks[key], c->next) && !is_past_end(&s->marks[key], c->received))
+			return true;
+	}
+	return false;
 }

@@ -22,11 +22,14 @@ void cursors_aim(struct cursors *, struct op *);
 void cursors_aim_final(struct cursors *, struct op *, uint64_t now_ns);
 
 /* Records a position that a publish or a poll has returned. */
-void cursors_take_position(struct cursors *, const struct op *, uint64_t position);
+void cursors_record_position(struct cursors *, const struct op *, uint64_t position);
 /* Records that a poll's position was compacted.  `first` is the oldest available position, or 0 if it is unknown. */
-void cursors_take_compacted(struct cursors *, const struct op *, uint64_t first);
+void cursors_record_compacted(struct cursors *, const struct op *, uint64_t first);
 
-/* Ends a poll of the final reads. */
-enum cursors_progress cursors_end_final(struct cursors *, const struct op *, bool succeeded, uint64_t now_ns);
+/* Ends a poll of the final reads.  If the reader starts to wait for the end now, the end is due at `due_ns`. */
+enum cursors_progress cursors_end_final(struct cursors *, const struct op *, bool succeeded, uint64_t due_ns);
+
+/* Returns whether the client has passed the end of a stream only because a poll reported a compaction. */
+bool cursors_skipped_end(const struct cursors *, uint32_t client);
 
 #endif

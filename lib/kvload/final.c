@@ -4,7 +4,7 @@
  * A target is a key, or one list of a key.  The run fails unless some client reads each target, which "covers" it.
  * Each client may have its own replica, so all clients read all targets.  They start at different targets, so that a
  * busy server covers the targets as early as with one client.  After that, a failing client gets only a short grace
- * period, because the caller's time limit may have no room for a replica that stays down.
+ * period, because the caller's time limit may have no room for a replica that stays down.  --recovery extends it.
  *
  * A queue is read by dequeues, and a lock by an attempt to acquire and release it.  These reads change the target, so
  * the clients take turns until all targets are covered.
@@ -23,7 +23,8 @@ enum {
 	FINAL_MS = 15000, UNLOCK_MS = 5000, FINAL_RETRY_MS = 200,
 	GRACE_MS = 500,
 	REPLICAS_MS = 14000,            /* after the load, for the clients that still succeed */
-	STREAM_MS = 30000,              /* without progress, for a client whose polls succeed */
+	LAG_MS = 10000,                 /* for a known event to reach a reader */
+	STREAM_MS = 20000,              /* without progress and beyond that lag, for a client whose polls succeed */
 	FULL_READERS = 16,              /* the clients after these read only a sample of the targets */
 	SAMPLE_TARGETS = 100,
 };
@@ -151,7 +152,7 @@ static void pass_turn(struct final *f)
 
 /* --- Results --- */
 
-static void take_success(struct final *f, struct reader *r, const struct client *c)
+static void record_success(struct final *f, struct reader *r, const struct client *c)
 {
 	const struct load *l = f->load;
 	struct target *t = &f->target[r->target];
@@ -172,6 +173,11 @@ static void take_success(struct final *f, struct reader *r, const struct client 
 	t->covered = true;
 }
 
+static uint64_t lag_max_ns(const struct load *l)
+{
+	return latest(LAG_MS * LOAD_MS, l->options->recovery_ns);
+}
+
 static void end_read(struct final *f, uint32_t client)
 {
 	struct reader *r = &f->reader[client];
@@ -180,28 +186,27 @@ static void end_read(struct final *f, uint32_t client)
 
 	r->reading = false;
 	if (f->load->cursors)
-		progress = cursors_end_final(f->load->cursors, &c->op, !c->failing, f->load->now);
+		progress = cursors_end_final(f->load->cursors, &c->op, !c->failing, f->load->now + lag_max_ns(f->load));
 	if (progress == CURSORS_MOVED) {
 		f->progress_ns = f->load->now;
 	} else if (progress == CURSORS_WAITING) {
 		r->retry_ns = f->load->now + FINAL_RETRY_MS * LOAD_MS;
 		r->target = (r->target + 1) % f->targets;
 	} else {
-		take_success(f, r, c);
+		record_success(f, r, c);
 	}
 	if (takes_turns(f))
 		pass_turn(f);
 }
 
-/* Returns the time until which the run waits for this client. */
-static uint64_t deadline_ns(const struct final *f, uint32_t client)
+static uint64_t default_deadline_ns(const struct final *f, uint32_t client)
 {
 	const struct load *l = f->load;
 	uint64_t grace_ns = GRACE_MS * LOAD_MS + f->slowest_ns;
 	uint64_t limit_ns = latest(f->start_ns + REPLICAS_MS * LOAD_MS, f->progress_ns + grace_ns);
 
 	if (l->cursors && !l->client[client].failing)
-		return f->progress_ns + latest(STREAM_MS * LOAD_MS, l->options->timeout_ns);
+		return f->progress_ns + latest(lag_max_ns(l) + STREAM_MS * LOAD_MS, l->options->timeout_ns);
 	if (f->covered < f->targets)
 		return f->progress_ns + latest(FINAL_MS * LOAD_MS, l->options->timeout_ns);
 	if (l->cursors)
@@ -210,6 +215,12 @@ static uint64_t deadline_ns(const struct final *f, uint32_t client)
 		return earlier(limit_ns, latest(f->progress_ns, f->reader[client].succeeded_ns) + grace_ns);
 	/* Many targets take longer than the limit even at the fastest replica. */
 	return latest(limit_ns, f->start_ns + 2 * f->targets * f->fastest_ns + grace_ns);
+}
+
+/* Returns the time until which the run waits for this client. */
+static uint64_t deadline_ns(const struct final *f, uint32_t client)
+{
+	return latest(default_deadline_ns(f, client), f->start_ns + f->load->options->recovery_ns);
 }
 
 /* Starts the reads that are due.  Returns the time of the next step, or LOAD_NEVER if no client is worth waiting for. */
@@ -272,10 +283,16 @@ static void warn_unchecked(const struct final *f)
 {
 	const struct load *l = f->load;
 
-	for (uint32_t i = 0; i < l->options->clients; i++)
+	for (uint32_t i = 0; i < l->options->clients; i++) {
+		uintmax_t number = client_number(l, &l->client[i]);
+
 		if (!has_read_enough(f, i))
-			warn("'%s': client %ju completed %zu of %zu final reads, so its server is not fully checked",
-			     l->options->exec, (uintmax_t)client_number(l, &l->client[i]), f->reader[i].count, f->targets);
+			warn("'%s': client %ju completed %zu of %zu final reads, so its server is not fully checked; "
+			     "--recovery waits longer", l->options->exec, number, f->reader[i].count, f->targets);
+		else if (l->has_events && !l->options->workload.weight[WORKLOAD_ADMIN] && cursors_skipped_end(l->cursors, i))
+			warn("'%s': client %ju never received the newest event: its polls reported compacted, "
+			     "without any operator action", l->options->exec, number);
+	}
 }
 
 /* Returns whether all targets are covered. */

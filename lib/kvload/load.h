@@ -58,6 +58,7 @@ struct load_options {
 	char **argv;                    /* its words, with room for those of an operation */
 	size_t argc;
 	bool stay;                      /* it reads one operation per line */
+	uint64_t recovery_ns;           /* the least time that the final reads wait for a replica; or 0 */
 	uint32_t place;                 /* among the loads that share the transcript, from 0 */
 	struct transcript *transcript;  /* NULL: none */
 	struct series *series;          /* NULL: none */

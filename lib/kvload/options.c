@@ -183,6 +183,7 @@ static void take(struct load_setup *s, int id, const struct opt_state *o)
 	switch (id) {
 	case LOAD_OPT_EXEC: l->exec = o->argument; break;
 	case LOAD_OPT_STAY: l->stay = true; break;
+	case LOAD_OPT_RECOVERY: l->recovery_ns = duration_option(o, MS, HOUR); break;
 	case 's': s->server = o->argument; break;
 	case 'o': s->output = o->argument; break;
 	case LOAD_OPT_TO: s->to = o->argument; check_name(o, s->to, WIRE_NAME_BYTES_MAX); break;
@@ -384,6 +385,8 @@ void load_setup_read(struct load_setup *s, struct opt_state *o)
 		settle_exec(s);
 	else if (l->stay)
 		die_usage("--stay needs --exec");
+	else if (l->recovery_ns)
+		die_usage("--recovery needs --exec");
 	for (enum workload_kind kind = WORKLOAD_ADD; kind < WORKLOAD_KINDS && !l->exec; kind++)
 		if (w->weight[kind])
 			die_usage("--mix %s needs --exec", workload_kind_name[kind]);

@@ -13,7 +13,7 @@ static const char *skip_separators(const char *text)
 }
 
 /* Reads one number and the separators around it. */
-static bool take_number(const char **text, uint64_t *number)
+static bool parse_number(const char **text, uint64_t *number)
 {
 	const char *end = digits_read(skip_separators(*text), NULL, number);
 
@@ -28,49 +28,49 @@ bool positions_is_compacted(const char *text)
 	return !strncmp(text, compacted, strlen(compacted));
 }
 
-static const char *take_published(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
+static const char *parse_published(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
 {
 	uint64_t position;
 
-	if (!take_number(&text, &position) || *text)
+	if (!parse_number(&text, &position) || *text)
 		return "expected the position, one whole number up to 2^63 - 2";
-	cursors_take_position(cursors, op, position);
+	cursors_record_position(cursors, op, position);
 	buf_u64(json, position);
 	return NULL;
 }
 
-static const char *take_compacted(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
+static const char *parse_compacted(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
 {
 	uint64_t first = 0;
 
-	if (*text && (!take_number(&text, &first) || *text))
+	if (*text && (!parse_number(&text, &first) || *text))
 		return "expected nothing after compacted, or the oldest available position";
-	cursors_take_compacted(cursors, op, first);
+	cursors_record_compacted(cursors, op, first);
 	buf_printf(json, "\"%s\"", compacted);
 	return NULL;
 }
 
-static const char *take_events(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
+static const char *parse_events(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
 {
 	uint64_t position, value;
 
 	buf_putc(json, '[');
 	for (const char *comma = ""; *text; comma = ",") {
-		if (!take_number(&text, &position) || !take_number(&text, &value))
+		if (!parse_number(&text, &position) || !parse_number(&text, &value))
 			return "expected compacted, or pairs of whole numbers: POSITION VALUE POSITION VALUE ...";
-		cursors_take_position(cursors, op, position);
+		cursors_record_position(cursors, op, position);
 		buf_printf(json, "%s[%ju,%ju]", comma, (uintmax_t)position, (uintmax_t)value);
 	}
 	buf_putc(json, ']');
 	return NULL;
 }
 
-const char *positions_take(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
+const char *positions_parse(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
 {
 	text = skip_separators(text);
 	if (op->kind == WORKLOAD_PUBLISH)
-		return take_published(cursors, op, text, json);
+		return parse_published(cursors, op, text, json);
 	if (positions_is_compacted(text))
-		return take_compacted(cursors, op, text + strlen(compacted), json);
-	return take_events(cursors, op, text, json);
+		return parse_compacted(cursors, op, text + strlen(compacted), json);
+	return parse_events(cursors, op, text, json);
 }

@@ -7,6 +7,6 @@
 bool positions_is_compacted(const char *text);
 
 /* Appends the result to `json`, and updates the cursors.  Returns NULL, or the form that the text should have had. */
-const char *positions_take(struct cursors *, const struct op *, const char *text, struct buf *json);
+const char *positions_parse(struct cursors *, const struct op *, const char *text, struct buf *json);
 
 #endif

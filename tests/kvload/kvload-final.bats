@@ -55,7 +55,7 @@ reads_per_client() {
 	for down in 'echo fail' 'sleep 1000'; do
 		replicas "if [ \$FAULTLINE_CLIENT = 1 ]; then $down; else echo ok; fi"
 		run -0 virtual --stay --clients 3 --keys 20 --mix write --time 2s
-		assert_output "kvload: './op': client 1 completed 0 of 20 final reads, so its server is not fully checked"
+		assert_output "kvload: './op': client 1 completed 0 of 20 final reads, so its server is not fully checked; --recovery waits longer"
 		assert_equal "$(jq -s 'map(select(.f == "read").time) | max - min < 6e8' history)" true
 	done
 }
@@ -78,4 +78,12 @@ reads_per_client() {
 	run -0 virtual --stay --clients 17 --keys 110 --mix write --ops 1
 	assert_output ""
 	assert_equal "$(reads_per_client | jq -c '.[15:]')" "[110,100]"
+}
+
+@test "--recovery waits for a replica that fails for 20 s, and its lost write fails the check" {
+	replicas 'case $f$FAULTLINE_CLIENT in read2) [ $((reads += 1)) -gt 100 ] && echo ok || echo fail ;; *) echo ok 1 ;; esac'
+	run -0 one_change --mix write --recovery 30s
+	assert_output ""
+	run -1 lincheck history
+	run -2 kvload -s - --recovery 1s
 }

@@ -66,7 +66,7 @@ stream_load() {
 @test "a replica that lags for 8 s passes, and one that is down gets a warning" {
 	log_adapter 'case $f$FAULTLINE_CLIENT in poll1) echo fail; continue ;; poll2) hidden=$((400 * ((polls += 1) < 48))) ;; esac'
 	run -0 stream_load --mix publish
-	assert_output "kvload: './op': client 1 completed 0 of 1 final reads, so its server is not fully checked"
+	assert_output "kvload: './op': client 1 completed 0 of 1 final reads, so its server is not fully checked; --recovery waits longer"
 	lincheck --model stream history
 }
 
@@ -128,4 +128,19 @@ stream_load() {
 	grep -q 'Not ordered' seed-1/why.svg
 	run -1 netfault "${options[@]}" --replay seed-1/trace -- sleep 999
 	assert_output --partial 'lost write'
+}
+
+@test "a replica that lags for 40 s passes with --recovery" {
+	log_adapter '[ $f$FAULTLINE_CLIENT != poll2 ] || hidden=$((20 * ((polls += 1) < 200)))'
+	run -0 stream_load --mix publish --ops 2 --recovery 1m
+	assert_output ""
+	lincheck --model stream history
+}
+
+@test "a replica that reports everything as compacted gets a warning" {
+	for reply in compacted 'compacted 9999'; do
+		log_adapter "if [ \$f\$FAULTLINE_CLIENT = poll1 ]; then echo $reply; continue; fi"
+		run -0 stream_load --mix publish --ops 5
+		assert_output --regexp "^kvload: './op': client 1 never received the newest event: [a-z, ]*$"
+	done
 }
