@@ -62,6 +62,9 @@ struct virtual_disk {
 	uint64_t evicts;                        /* nonzero: the data of a failed flush leaves the cache early */
 };
 
+/* Before which deaths a program stays idle, to wait for VIRTUAL_STAND: none, that of its first process, or also any crash. */
+enum virtual_hold { VIRTUAL_HOLD_NONE, VIRTUAL_HOLD_ROOT, VIRTUAL_HOLD_CRASHES };
+
 struct virtual_go {
 	uint64_t at_ns, until_ns;
 	uint64_t bytes;                 /* bytes added to the stdin pipe since the last `go` */
@@ -69,7 +72,7 @@ struct virtual_go {
 	uint64_t paused;                /* nonzero: a host's processes are stopped, and only its network runs */
 	struct virtual_disk disk;
 	uint64_t watched;               /* as in struct call_verdict (call_report.h) */
-	uint64_t holds_death;           /* nonzero: a program that is about to die stays idle instead, for VIRTUAL_STAND */
+	uint64_t hold;                  /* enum virtual_hold */
 };
 
 struct virtual_idle {

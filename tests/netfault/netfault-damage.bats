@@ -18,11 +18,12 @@ damage() {
 }
 
 @test "each kind of damage changes exactly its bytes, on one node" {
-	node 'for f in flip zero truncate remove; do yes | head -c 10000 >$f; done; chmod 444 *'
+	node 'for f in flip zero truncate remove; do yes | head -c 10000 >$f; done; chmod 444 *; chmod 555 .'
 	for how in flip zero truncate remove; do
 		echo "{\"at\":\"1s\",\"type\":\"damage\",\"node\":\"n1\",\"file\":\"$how\",\"offset\":5000,\"how\":\"$how\"}"
 	done >plan
 	netfault --hosts --seed 1 -n 2 --plan plan --until 2s -- ./node
+	chmod 755 n?
 	run -1 cmp -l n1/flip n2/flip
 	assert_equal "${#lines[@]}" 1
 	read -r position new old <<<"$output"
@@ -94,6 +95,7 @@ damage() {
 	assert_line "netfault: node 'n1' has stayed down after its damage: error: no data"
 	sed s/n1/n2/ plan >second
 	run -1 damage '"how":"remove"' --scratch --plan second
+	run -1 damage '"how":"remove"' --scratch --plan second --restart
 	node 'echo 1 >data' '[ -e data ] || kill -SEGV $$'
 	run -1 damage '"how":"remove"' --scratch
 }
@@ -105,6 +107,13 @@ damage() {
 	jq -se 'length == 1 and (.[0] | .type == "damage" and .file and (.offset or .how == "remove"))' found/plan
 	assert_regex "$(row damage)" "^n. 'n./da.*ta.*': .*(byte [0-9]+|removed).*, at [0-9.]+ s$"
 	run -1 sh -c "$(tail -n 1 report)"
+}
+
+@test "a shrunk plan has a star for a generated name, so other seeds find their file" {
+	node 'seq 1000 >data.$((FAULTLINE_SEED + 1000))'
+	echo '{"at":"1s","type":"damage","node":"n1"}' >plan
+	failing_search --hosts -n 1 --plan plan --until 2s --seeds 1 --judge 'seq 1000 | cmp -s - n1/data.*' -- ./node
+	assert_regex "$(row 'other seeds')" '^10 of 10 '
 }
 
 @test "an invalid line and damage without hosts are usage errors" {

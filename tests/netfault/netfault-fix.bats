@@ -32,6 +32,28 @@ assert_commands_follow_the_fix() {
 	assert_commands_follow_the_fix
 }
 
+@test "the regression test still fails if the failure comes later, and a judge gets time for the recovery" {
+	for judge in '' 'test -e up'; do
+		script server 'rm -f up' '[ -e lock ] && { sleep 0.2; exit 1; } # BUG' ': >lock; sleep 0.5; : >up; exec cat 3>&1 >/dev/null'
+		failing_search --virtual -n 1 --nemesis kill --every 1s --calm 4s --until 6s --seeds 1-3 ${judge:+--judge "$judge"} -- ./server
+		sed -i s/0.2/0.21/ server
+		run -1 sh -c "$(row regression)"
+		sed -i s/0.21/0.2/ server
+		assert_commands_follow_the_fix
+	done
+}
+
+@test "--stop does not change the faults that the nemesis aims" {
+	script server 'while sleep 0.1; do echo >new; mv new data; done'
+	options=(--hosts --scratch -n 1 --seed 3 --nemesis kill --every 1s --until 9s --client 'c1=sleep 8')
+	netfault "${options[@]}" --trace plain -- ./server
+	netfault "${options[@]}" --trace stopped --stop -- ./server
+	netfault "${options[@]}" --trace earlier --stop --until 8500ms -- ./server
+	grep -q trigger plain
+	diff <(sed 1d plain) <(sed 1d stopped)
+	diff <(sed 1d plain) <(sed 1d earlier)
+}
+
 @test "a shrunk plan keeps the line that ends its fault" {
 	script server 'while sleep 0.1; do date +%s >alive; done'
 	script client 'sleep 3' '[ $(($(date +%s) - $(cat alive))) -lt 2 ] || exit 1 # BUG' 'sleep 3; rm alive; sleep 1; test -e alive'
@@ -105,6 +127,20 @@ three_causes() {
 	run -2 netfault "${options[@]}" --shrink 0s -- ./server
 	assert_line '2 of 2 seeds fail, with 2 causes:'
 	assert_line --partial 'seed 3: cannot run'
+}
+
+@test "a cause includes Python's frame, an error code and Redis' reason, but no unrelated last line" {
+	while IFS='|' read -r causes format death; do
+		script server 'set -- $(echo "$FAULTLINE_SEED" | tr 12 XY) $FAULTLINE_SEED' "printf '$format\n' \$1 \$2 >&2; $death"
+		failing_search --lockstep -n 1 --seeds 1-2 --shrink 0s --keep-going -- ./server
+		assert_line --index 0 --partial "with $causes cause"
+	done <<-'END'
+		1|served /%s in %s ms|kill -SEGV $$
+		1|INFO served /%s in %s ms|exit 1
+		2|cannot open%.0s: errno %s|exit 1
+		2|Traceback (most recent call last):\n  File "a.py%.0s", line %s, in f\nAssertionError|exit 1
+		2|=== REDIS BUG REPORT START ===\n# Guru Meditation: %s %s|seq 99 >&2; kill -SEGV $$
+	END
 }
 
 @test "shrinking does not turn a failure into another one" {

@@ -49,7 +49,12 @@ void trace_describe_damage(struct buf *b, const struct trace_event *e)
 		return;
 	if (!strncmp(file, "./", strlen("./")))
 		file += strlen("./");
-	buf_printf(b, " '%s': ", file);
+	buf_puts(b, " '");
+	for (; *file; file++) {
+		file += *file == '\\' && file[1];
+		buf_putc(b, *file);
+	}
+	buf_puts(b, "': ");
 	if (o.damage.how == FAULT_DAMAGE_FLIP)
 		buf_printf(b, "a bit of byte %ju flipped", (uintmax_t)o.damage.offset);
 	else if (o.damage.how == FAULT_DAMAGE_ZERO)

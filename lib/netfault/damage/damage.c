@@ -172,7 +172,7 @@ static bool change(const struct fault_file_damage *d, const struct host_file *f,
 		return zero_block(fd, d->offset, f->size);
 	if (d->how == FAULT_DAMAGE_TRUNCATE)
 		return !ftruncate(fd, (off_t)d->offset);
-	return !unlink(f->path);
+	return host_file_remove(f);
 }
 
 int damage_apply(const struct fault_file_damage *d, const struct host_file *f, struct inodes *inodes)

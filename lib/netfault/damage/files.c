@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -22,6 +23,21 @@ int host_file_open(const struct host_file *f)
 	fd = open(f->path, flags);
 	(void)chmod(f->path, st.st_mode & ~(mode_t)S_IFMT);
 	return fd;
+}
+
+bool host_file_remove(const struct host_file *f)
+{
+	char *copy = must_strdup(f->path);
+	const char *directory = dirname(copy);
+	bool is_removed = !unlink(f->path);
+	struct stat st;
+
+	if (!is_removed && errno == EACCES && !stat(directory, &st) && !chmod(directory, S_IRWXU)) {
+		is_removed = !unlink(f->path);
+		(void)chmod(directory, st.st_mode & ~(mode_t)S_IFMT);
+	}
+	free(copy);
+	return is_removed;
 }
 
 /* --- Written bytes --- */

@@ -32,6 +32,8 @@ void host_files_release(struct host_files *);
 
 /* Opens the file for reading and writing, whatever its mode.  Returns -1 with errno on failure. */
 int host_file_open(const struct host_file *);
+/* Removes the file, whatever the mode of its directory.  Returns false with errno on failure. */
+bool host_file_remove(const struct host_file *);
 /* Returns the offset of written byte number n, from 0. */
 uint64_t host_file_find_written(const struct host_file *, uint64_t n);
 

@@ -4,9 +4,10 @@
 #include "lib/base/utf8.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 /* An error that more ordinary lines follow was probably handled. */
-enum { ORDINARY_MAX = 8, ROUTINE_MAX = 60, QUOTED_BYTES = 250 };
+enum { ORDINARY_MAX = 8, ROUTINE_MAX = 60, QUOTED_BYTES = 250, FRAME_DISTANCE = 1000 };
 
 static const char *const errors[] = {
 	"^panic: ", "^fatal error: ",                                                   /* Go */
@@ -54,7 +55,8 @@ static const char timestamp[] = "^[^A-Za-z]*([0-9]T)?[0-9]{2}:[0-9]{2}:[0-9]{2}"
 /* These lines only announce the exit. */
 static const char farewell[] = "(^|[]:] +)([Aa]borting|[Ee]xiting|[Ss]hutting down)[.!]*$";
 
-static const char complaint[] = "[Ee]rror|[Ff]ail|[Cc]an'?(no)?t |[Cc]ould not|[Uu]nable|[Ii]nvalid|[Cc]orrupt";
+static const char complaint[] = "[Ee]rror|[Ff]ail|[Cc]an'?(no)?t |[Cc]ould not|[Uu]nable|[Ii]nvalid|[Cc]orrupt|"
+				"mismatch|missing|not found|denied|[Uu]nexpected|[Bb]ad ";
 
 enum line_kind { LINE_FRAME, LINE_ORDINARY, LINE_ROUTINE, LINE_SEVERE };
 
@@ -98,39 +100,76 @@ static void pass_line(struct later_lines *later, const char *line)
 }
 
 /* An ordinary line before routine ones may be a banner.  One after a severe line may be the real error. */
-static void quote_logged(const struct later_lines *later, char *error, size_t room)
+static void quote_logged(const struct later_lines *later, struct quote *q)
 {
-	if (!*later->severe)
-		snprintf(error, room, "%s", *later->routine && !pattern_matches(complaint, later->ordinary) ? later->routine : later->ordinary);
-	else if (later->severe == later->ordinary)
-		snprintf(error, room, "%s", later->severe);
-	else
-		snprintf(error, room, "%s ... %s", later->severe, later->ordinary);
+	q->kind = *later->routine ? QUOTE_EARLIER : QUOTE_LAST;
+	if (*later->severe && later->severe != later->ordinary) {
+		snprintf(q->text, sizeof(q->text), "%s ... %s", later->severe, later->ordinary);
+	} else if (*later->severe || !*later->routine || pattern_matches(complaint, later->ordinary)) {
+		snprintf(q->text, sizeof(q->text), "%s", later->ordinary);
+	} else {
+		snprintf(q->text, sizeof(q->text), "%s", later->routine);
+		q->kind = QUOTE_ROUTINE;
+	}
 }
 
-void cause_find(struct buf *printed, char *error, size_t room)
+/* Some servers print a long report whose reason is near its start.  Returns false if there is no such report. */
+static bool quote_report(const struct buf *printed, struct quote *q)
+{
+	static const struct { const char *start, *reason; } reports[] = {
+		{ " BUG REPORT START", "==> .* is not true|Guru Meditation|crashed by signal" },        /* Redis */
+		{ "--- RDB ERROR DETECTED ---", "^\\[offset " },
+	};
+	const char *end = printed->at + printed->len;
+
+	for (size_t i = 0; i < sizeof(reports) / sizeof(*reports); i++) {
+		const char *line = memmem(printed->at, printed->len, reports[i].start, strlen(reports[i].start));
+
+		for (size_t len; line && line < end; line += len + 1) {
+			len = (size_t)((const char *)memchr(line, '\n', (size_t)(end - line)) - line);
+			snprintf(q->text, sizeof(q->text), "%.*s", (int)utf8_prefix(line, len, QUOTED_BYTES), line);
+			if (pattern_matches(reports[i].reason, q->text))
+				return true;
+		}
+	}
+	*q->text = '\0';
+	return false;
+}
+
+/* Python's errors do not name their place.  This finds it in the last frame, as in `File "a.py", line 7, in load`. */
+static void find_python_frame(const struct buf *printed, struct quote *q)
+{
+	static const char mark[] = "\", line ";
+	const char *end = printed->at + printed->len;
+
+	for (const char *at = end - MIN(printed->len, FRAME_DISTANCE); (at = memmem(at, (size_t)(end - at), mark, strlen(mark)));) {
+		at += strlen(mark);
+		snprintf(q->place, sizeof(q->place), "line %.*s", (int)((const char *)memchr(at, '\n', (size_t)(end - at)) - at), at);
+	}
+}
+
+static void quote_last_error(struct buf *printed, struct quote *q)
 {
 	static const struct later_lines none = { .ordinary = "", .routine = "", .severe = "" };
 	struct later_lines later = none;
 	const char *next = "";          /* the line after this one */
 
-	*error = '\0';
-	buf_putc(printed, '\n');
 	while (printed->len && later.ordinary_count <= ORDINARY_MAX && later.routine_count <= ROUTINE_MAX) {
 		const char *line = pop_line(printed);
 
 		/* Python prints the error after the trace. */
 		if (!strncmp(line, "Traceback (", strlen("Traceback ("))) {
-			*error = '\0';
+			*q->text = '\0';
 			break;
 		}
 		/* The message can be in the next line. A later line can have the cause. */
 		if (pattern_any_matches(errors, line)) {
 			bool continues = line[strlen(line) - 1] == ':';
 
-			snprintf(error, room, "%s%s%s", line + strspn(line, " |"), continues ? " " : *later.ordinary ? " ... " : "",
+			snprintf(q->text, sizeof(q->text), "%s%s%s", line + strspn(line, " |"),
+				 continues ? " " : *later.ordinary ? " ... " : "",
 				 continues ? next + strspn(next, " ") : later.ordinary);
-			if (!pattern_any_matches(sequels, error))
+			if (!pattern_any_matches(sequels, q->text))
 				return;
 			later = none;
 		} else {
@@ -138,6 +177,15 @@ void cause_find(struct buf *printed, char *error, size_t room)
 		}
 		next = *line ? line : next;
 	}
-	if (!*error)
-		quote_logged(&later, error, room);
+	if (!*q->text)
+		quote_logged(&later, q);
+}
+
+void cause_find(struct buf *printed, struct quote *q)
+{
+	*q = (struct quote){ .kind = QUOTE_FATAL };
+	buf_putc(printed, '\n');
+	find_python_frame(printed, q);
+	if (!quote_report(printed, q))
+		quote_last_error(printed, q);
 }

@@ -3,8 +3,9 @@
 #define NETFAULT_EVIDENCE_CAUSE_H
 
 #include "lib/base/buf.h"
+#include "lib/netfault/kit/failure.h"
 
 /* The error is the last line, unless a stack trace or routine log lines follow it.  Consumes `printed`. */
-void cause_find(struct buf *printed, char *error, size_t room);
+void cause_find(struct buf *printed, struct quote *);
 
 #endif

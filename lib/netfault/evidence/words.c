@@ -144,7 +144,7 @@ void words_end(struct words *w)
 		pass_on(w);
 	len = (int)least(w->tail.len, sizeof(w->last) - 1);
 	snprintf(w->last, sizeof(w->last), "%.*s", len, len ? w->tail.at + w->tail.len - len : "");
-	cause_find(&w->tail, failure_error(w->name ? w->name : ""), FAILURE_ERROR_BYTES);
+	cause_find(&w->tail, failure_quote(w->name ? w->name : ""));
 	buf_release(&w->tail);
 	buf_release(&w->partial);
 }

@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +15,7 @@
 #include <unistd.h>
 
 static struct failure recorded;
-static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES]; } *ended;
+static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES]; struct quote quote; } *ended;
 static struct { char text[PIPE_BUF]; bool printed; } last_warning;
 static int file = -1;
 static bool staged;
@@ -92,7 +93,7 @@ void failure_stop(enum failure_source source)
 		warn("%s", recorded.message);
 }
 
-char *failure_error(const char *name)
+struct quote *failure_quote(const char *name)
 {
 	struct ended **e = &ended;
 
@@ -101,7 +102,27 @@ char *failure_error(const char *name)
 	if (!*e)
 		*e = must_calloc(1, sizeof(**e));
 	snprintf((*e)->name, sizeof((*e)->name), "%s", name);
-	return (*e)->error;
+	return &(*e)->quote;
+}
+
+const char *failure_error(const char *name)
+{
+	return failure_quote(name)->text;
+}
+
+/* A program that exits or aborts has logged its reason.  Another signal comes without warning, unless a handler reports it. */
+static void record_death(const char *name, int status)
+{
+	const struct quote *quote = failure_quote(name);
+	const bool is_sudden = WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
+
+	snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
+	if (!is_sudden || quote->kind != QUOTE_EARLIER)
+		memcpy(recorded.error, quote->text, sizeof(recorded.error));
+	if (quote->kind == QUOTE_FATAL || (quote->kind != QUOTE_ROUTINE && !is_sudden)) {
+		snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %s", quote->place);
+		failure_narrow(quote->text);
+	}
 }
 
 void failure_warn_exit(enum failure_source source, const char *name, const char *label, int status, const char *suffix)
@@ -112,14 +133,11 @@ void failure_warn_exit(enum failure_source source, const char *name, const char 
 		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
 	else
 		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
-	if (first && source != FAILURE_WARNING && name) {
-		snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
-		memcpy(recorded.error, failure_error(name), sizeof(recorded.error));
-	}
 	if (!first || source == FAILURE_WARNING)
 		return;
 	snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %d", status);
-	failure_narrow(recorded.error);
+	if (name)
+		record_death(name, status);
 }
 
 void failure_narrow(const char *reason)

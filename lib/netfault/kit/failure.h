@@ -62,8 +62,24 @@ uint64_t failure_now(void);
 __attribute__((format(printf, 3, 4)))
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
 
-/* Returns the buffer, of FAILURE_ERROR_BYTES, for the error that this process printed before it last ended. */
-char *failure_error(const char *name);
+/* How well a quoted line explains why its process has ended. */
+enum quote_kind {
+	QUOTE_ROUTINE,                  /* the last line, with a level such as INFO */
+	QUOTE_EARLIER,                  /* an error that routine lines follow */
+	QUOTE_LAST,                     /* any other last line */
+	QUOTE_FATAL,                    /* a panic, an exception or a crash report */
+};
+
+struct quote {
+	enum quote_kind kind;
+	char text[FAILURE_ERROR_BYTES];
+	char place[FAILURE_NAME_BYTES]; /* the innermost frame, if the text does not name it; or empty */
+};
+
+/* Returns the record for the error that this process printed before it last ended. */
+struct quote *failure_quote(const char *name);
+/* Returns its text. */
+const char *failure_error(const char *name);
 /* Like failure_warn, for a status of waitpid. `name` is a node, a client or NULL. `suffix` follows the message. */
 void failure_warn_exit(enum failure_source, const char *name, const char *label, int status, const char *suffix);
 

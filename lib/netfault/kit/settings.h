@@ -183,7 +183,9 @@ static inline const struct net_node *net_process(const struct net_options *o, si
 /* Returns the end for which faults are planned.  `--stop --until T` after a command must not change its run. */
 static inline uint64_t net_planned_end(const struct net_options *o)
 {
-	return o->virtual_time.stop ? o->virtual_time.previous_until_ns : o->until_ns;
+	const uint64_t previous_ns = o->virtual_time.previous_until_ns;
+
+	return o->virtual_time.stop && previous_ns != FAULT_NEVER ? previous_ns : o->until_ns;
 }
 
 static inline uint64_t least(uint64_t a, uint64_t b)

@@ -33,6 +33,19 @@ static bool is_line_number(const char *message, const char *word)
 	return suffix > message && suffix < word - 1 && suffix[-1] == '.' && !starts_with(suffix, "log:");
 }
 
+static bool is_error_code(const char *message, const char *word)
+{
+	static const char *const labels[] = { "errno ", "errno=", "error ", "code ", "code=" };
+
+	for (size_t i = 0; i < sizeof(labels) / sizeof(*labels); i++) {
+		const size_t len = strlen(labels[i]);
+
+		if ((size_t)(word - message) >= len && !strncmp(word - len, labels[i], len))
+			return true;
+	}
+	return false;
+}
+
 static bool varies(const char *word, size_t len)
 {
 	const bool is_hex = strspn(word, "abcdef") == len && (len == 2 || len > 5);
@@ -51,7 +64,7 @@ void signature_append(char *to, size_t room, const char *message)
 		while (isalnum((unsigned char)word[len]) || word[len] & 0x80)
 			len++;
 		/* A count also decides on the plural. */
-		if (len && (!varies(word, len) || is_line_number(message, word)))
+		if (len && (!varies(word, len) || is_line_number(message, word) || is_error_code(message, word)))
 			snprintf(to + used, room - used, " %.*s", (int)len - (word[len - 1] == 's'), word);
 		word += len ? len : 1;
 	}

@@ -35,7 +35,7 @@ const char *bad_input_find(const struct disks *disks, const struct process *p, i
 	if (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND)
 		return missing ? missing : *error ? error : "a command is missing or not executable";
 	/* A server with a damaged file can return garbage, which is not the fault of its adapter. */
-	if (kvload && (code == EXIT_USAGE || (code == EXIT_DATA && !disks->damaged)))
+	if (kvload && (code == EXIT_USAGE || (code == EXIT_DATA && !disks->has_lost_data)))
 		return missing && strstr(kvload, "is missing") ? missing : kvload;
 	/* A script can hide the status of a missing command. */
 	if (!missing || (p->end->role == ROUTER_CLIENT && !status))

@@ -44,6 +44,9 @@ void freeze_all(struct parties *all, struct console *console)
 		warn("--stop has had no effect, because the run ended at %s: give an earlier --until", at);
 	if (!frozen)
 		return;
+	/* Only root can open a file through another process's mounts. */
+	if (all->run->options->virtual_time.hosts && geteuid())
+		warn("to get symbols without root, add to the debugger's command: -iex 'set sysroot /' PROGRAM");
 	for (size_t i = 0; i < all->count; i++)
 		stop(&all->party[i]);
 	console_flush(console);

@@ -198,7 +198,7 @@ static void end_test(struct lockstep *l)
 	if (l->run.status <= EXIT_NO && !signals_came() && !freeze_has_happened())
 		crash_points_warn(&l->observers.points);
 	if (l->run.status == EXIT_DONE)
-		disks_warn_of_refusals(&l->observers.disks);
+		disks_check_refusals(&l->observers.disks);
 }
 
 /* --- The run --- */

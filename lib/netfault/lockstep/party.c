@@ -113,12 +113,13 @@ static void handle_node_exit(struct party *p, int status)
 	struct parties *all = p->all;
 	struct member *member = p->process->member;
 	struct disk *disk = observers_disk(all->observers, p->process);
+	const bool may_refuse = disk_excuse_refusal(disk, status);
 	bool restarts;
 
 	cluster_node_exited(all->cluster, member, status, false);
 	words_last(&p->process->pipes.words);
 	restarts = disk_excuse_exit(disk, status) || all->run->options->cluster.restart;
-	exit_report(member, status, !restarts && !disk_excuse_refusal(disk, status), restarts);
+	exit_report(member, status, !restarts && !may_refuse, restarts);
 	if (restarts)
 		p->restart_ns = all->run->now_ns + member->restart_ms * 1000000;
 	else if (faults_are_held(&all->cluster->faults))

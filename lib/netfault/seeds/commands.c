@@ -27,11 +27,27 @@ static void add_row(struct report *page, const char *label, struct recipe r, con
 	recipe_release(&r);
 }
 
-/* The events at the time of --until do not happen.  simtime holds a node at its death, so its last turn may run. */
+static bool dies_at_restart(const struct bands *all, const struct failure *f)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		const struct band *b = &all->band[i];
+
+		if (b->kind == BAND_DOWN && !strcmp(b->label, f->dead) && b->to_s == (double)f->at_ns / 1e9)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The events at the time of --until do not happen.  simtime holds a node at its death, so its last turn may run.
+ * Returns 0 if there is no time at which the node could be stopped.
+ */
 static uint64_t stop_time(const struct report *page, const struct recipe *r, const struct failure *f)
 {
 	if (f->source == FAILURE_NODE && *f->dead && recipe_find(r, "hosts virtual"))
 		return f->at_ns + PROCESS_SLICE_NS;
+	if (dies_at_restart(&page->bands, f))
+		return 0;
 	return page->failure_ns ? least(page->failure_ns, page->bands.end_ns) : page->bands.end_ns;
 }
 
@@ -48,6 +64,8 @@ void commands_add_debug(struct report *page, const struct recipe *failing, const
 	/* The nemesis of hosts spreads its faults up to the original --until. */
 	if (!page->hosts || !recipe_find(&r, "nemesis"))
 		recipe_remove(&r, "until");
+	else if (!recipe_find(&r, "until"))
+		recipe_add(&r, "until", "8760h");
 	duration_write(until, at_ns - f->ready_ns);
 	recipe_add(&r, "stop", NULL);
 	recipe_add(&r, "until", until);
@@ -67,10 +85,9 @@ static void add_counts(struct report *page, const struct regression *found)
 	buf_putc(&page->rows, '\n');
 }
 
-void commands_add_regression(struct report *page, const struct recipe *failing, const struct run_inputs *inputs,
-			     const struct regression *found)
+void commands_add_regression(struct report *page, const struct run_inputs *inputs, const struct regression *found)
 {
-	struct recipe r = { .argv = failing->argv };
+	struct recipe r = { .argv = found->recipe.argv };
 	struct buf seeds = { 0 };
 
 	if (found->tried)
@@ -83,8 +100,8 @@ void commands_add_regression(struct report *page, const struct recipe *failing, 
 	buf_putc(&seeds, '\0');
 	recipe_add(&r, "seeds", seeds.at);
 	recipe_add(&r, "shrink", "0s");
-	recipe_append(&r, failing);
-	recipe_remove(&r, "seed");
+	recipe_append(&r, &found->recipe);
+	recipe_remove(&r, "seed keep");
 	add_row(page, "regression", r, inputs);
 	buf_release(&seeds);
 }

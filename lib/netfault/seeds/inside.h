@@ -151,12 +151,13 @@ struct recipe items_put(const struct items *, const struct recipe *);
 /* --- regression.c --- */
 
 struct regression {
+	struct recipe recipe;           /* the caller releases it */
 	uint64_t tried, failed;         /* seeds; those that fail in the same way */
 	struct seeds_range range;       /* the tried seeds, except those that fail in another way */
 };
 
-/* Runs a shrunk recipe with its own seed and the next ones, until the pool's deadline at most. */
-struct regression regression_find(struct pool *, const struct recipe *, const struct verdict *);
+/* Takes a recipe without a nemesis, and runs it with its own seed and the next ones, until the pool's deadline at most. */
+struct regression regression_find(struct pool *, struct recipe, const struct verdict *);
 
 /* --- shrink.c --- */
 
@@ -184,8 +185,8 @@ void stage_close(void);
 
 /* --- interrupt.c --- */
 
-/* Prints the seeds that are `done`, such as "passed", and those that remain.  `failed` is a run that lacks its report, or NULL. */
-void interrupt_print(const struct seeds_range *, int sig, struct progress *, const char *done, const uint64_t *failed);
+/* Prints the seeds that are `done`, such as "passed", and those that remain.  The `failed` seeds lack their reports. */
+void interrupt_print(const struct seeds_range *, int sig, struct progress *, const char *done, const struct seeds_range *failed);
 
 /* --- commands.c --- */
 
@@ -199,7 +200,7 @@ void commands_put(struct buf *, const struct report *, const struct recipe *, co
 /* Adds the row with the command that stops the run just before its failure.  The report must have explained that. */
 void commands_add_debug(struct report *, const struct recipe *, const struct run_inputs *, const struct failure *);
 /* Adds the rows about other seeds, with the command that runs them. */
-void commands_add_regression(struct report *, const struct recipe *, const struct run_inputs *, const struct regression *);
+void commands_add_regression(struct report *, const struct run_inputs *, const struct regression *);
 
 /* --- report.c --- */
 

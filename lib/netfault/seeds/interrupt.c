@@ -1,7 +1,7 @@
 /* interrupt: reports the progress of a search that a signal has stopped, and how to continue it. */
 #include "lib/netfault/seeds/inside.h"
 
-void interrupt_print(const struct seeds_range *range, int sig, struct progress *p, const char *done, const uint64_t *failed)
+void interrupt_print(const struct seeds_range *range, int sig, struct progress *p, const char *done, const struct seeds_range *failed)
 {
 	const size_t gaps_max = SEEDS_PARTS_MAX - range->parts;
 	const char *name = sig == SIGINT ? "SIGINT" : sig == SIGHUP ? "SIGHUP" : "SIGTERM";
@@ -22,8 +22,8 @@ void interrupt_print(const struct seeds_range *range, int sig, struct progress *
 	warn("interrupted by %s: %ju of %ju seed%s %s%s%.*s", name, (uintmax_t)(p->next - p->count),
 	     (uintmax_t)range->count, range->count == 1 ? "" : "s", done, passed.len ? ": " : "", (int)passed.len,
 	     passed.len ? passed.at : "");
-	if (failed)
-		warn("seed %ju fails, but its report was not written", (uintmax_t)seeds_range_at(range, *failed));
+	for (uint64_t i = 0; i < failed->count; i++)
+		warn("seed %ju fails, but its report was not written", (uintmax_t)seeds_range_at(failed, i));
 	if (*remaining.at)
 		warn("to continue, run the same command with --seeds %s", remaining.at);
 	buf_release(&passed);

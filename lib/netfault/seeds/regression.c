@@ -1,5 +1,5 @@
 /*
- * regression: runs a shrunk recipe with the seeds that follow its own.
+ * regression: runs the shrunk faults with the failing seed and those that follow it.
  *
  * Any change to a program, even one more log line, changes the run of a seed.  So a seed that passes after a change proves no fix,
  * but a range in which several seeds failed does.  The seeds run in batches until enough of them have failed.
@@ -45,16 +45,16 @@ static void extend(struct regression *r, uint64_t seed, enum outcome outcome)
 		seeds_range_append(&r->range, seed);
 }
 
-struct regression regression_find(struct pool *p, const struct recipe *recipe, const struct verdict *v)
+struct regression regression_find(struct pool *p, struct recipe recipe, const struct verdict *v)
 {
-	const uint64_t most = least(SEEDS_TRIED_MAX, SEEDS_MAX - recipe->seed + 1);
-	struct trial t = { .recipe = recipe, .verdict = v };
-	struct regression r = { .tried = 0 };
+	const uint64_t most = least(SEEDS_TRIED_MAX, SEEDS_MAX - recipe.seed + 1);
+	struct trial t = { .recipe = &recipe, .verdict = v };
+	struct regression r = { .recipe = recipe };
 
 	for (; t.batch_start < most && r.failed < FAILURES_WANTED && monotonic_ns() < p->until_ns; t.batch_start += BATCH) {
 		(void)pool_first(p, least(BATCH, most - t.batch_start), make, record, &t, NULL);
 		while (r.tried < most && t.outcome[r.tried])
-			extend(&r, recipe->seed + r.tried, t.outcome[r.tried]);
+			extend(&r, recipe.seed + r.tried, t.outcome[r.tried]);
 	}
 	return r;
 }

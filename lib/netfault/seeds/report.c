@@ -251,7 +251,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	if (has_files)
 		explain(&page, r, v);
 	if (s->reduced)
-		commands_add_regression(&page, r, &inputs, &s->regression);
+		commands_add_regression(&page, &inputs, &s->regression);
 	commands_add_debug(&page, r, &inputs, &v->failure);
 	prepend_shrunk(&page, s, o->virtual_time.hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
 	complete = has_files && (!keeps || write_page(&page, r, v));

@@ -72,6 +72,7 @@ static void on_stop(void *what, int sig, struct progress *progress)
 	struct search *s = what;
 	const struct seeds_range *range = &s->options->range;
 	const bool lists_causes = s->options->keeps_going && s->causes.count;
+	struct seeds_range unreported = { .count = 0 };
 
 	stage_close();
 	keep_close();
@@ -83,8 +84,9 @@ static void on_stop(void *what, int sig, struct progress *progress)
 		print_tested(s);
 	if (lists_causes && !s->finished)
 		causes_print(stderr, &s->causes, range, progress->next - progress->count);
-	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed",
-			s->reported < s->causes.count ? &s->causes.cause[s->reported].first : NULL);
+	for (size_t i = s->reported; i < least(s->causes.count, lists_causes ? REPORTS_MAX : 1); i++)
+		seeds_range_append(&unreported, seeds_range_at(range, s->causes.cause[i].first));
+	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed", &unreported);
 }
 
 static void print_passed(const struct search *s)
@@ -116,7 +118,7 @@ static enum exit_status report_cause(struct pool *p, struct search *s, const str
 {
 	struct net_options options = s->options->net->options;
 	struct recipe recipe = make(s, c->first);
-	const struct shrunk shrunk = shrink(p, s->options, &recipe, &c->verdict);
+	struct shrunk shrunk = shrink(p, s->options, &recipe, &c->verdict);
 	struct buf directory = { 0 };
 	bool complete = !p->broken.len;
 
@@ -129,6 +131,7 @@ static enum exit_status report_cause(struct pool *p, struct search *s, const str
 	}
 	recipe_remove(&recipe, "keep");
 	complete &= report(p, &options, &recipe, &c->verdict, stage_path(c->first), &shrunk);
+	recipe_release(&shrunk.regression.recipe);
 	buf_release(&directory);
 	buf_release(&p->broken);
 	recipe_release(&recipe);

@@ -9,11 +9,14 @@
  *
  * The shrunk run must pass once the bug is fixed, but a judge or a client may fail only because a run is too short. So
  * if the run has either, a shorter run counts only if an equally short control run, which normally passes, still passes.
- * For the same reason, hosts keep their --until, and a fault keeps the line that ends it.
+ * A control has no faults, and so cannot show what a recovery needs. Therefore hosts keep their --until, a fault keeps the
+ * line that ends it, and a run with faults is cut only if lincheck or nothing judges it.
  */
 #include "lib/base/cli/duration.h"
+#include "lib/base/pattern.h"
 #include "lib/netfault/maelstrom/arrivals.h"
 #include "lib/netfault/modes.h"
+#include "lib/netfault/points/kinds.h"
 #include "lib/netfault/seeds/inside.h"
 
 #include <stdio.h>
@@ -27,6 +30,7 @@ static const uint64_t MS = 1000000, RECOVERY_NS_MAX = 5000000000;
 struct shrinker {
 	struct pool *pool;
 	struct recipe base;             /* without the items */
+	struct recipe whole;            /* the base before its duration, clients and requests were reduced */
 	struct items items;
 	const struct maelstrom_options *workload;       /* or NULL */
 	const struct verdict *verdict;  /* of the original run */
@@ -284,15 +288,26 @@ static void set_number(struct recipe *r, const char *option, uint64_t number)
 	recipe_add(r, option, text);
 }
 
+static bool is_faultless(const struct shrinker *s)
+{
+	return !items_left(&s->items, ITEM_FAULT) && !items_left(&s->items, ITEM_OPTION);
+}
+
+/* lincheck accepts any prefix of a correct history.  Another judge may wait for something. */
+static bool has_own_judge(const struct shrinker *s)
+{
+	const char *judge = recipe_find(&s->base, "judge");
+
+	return judge && !pattern_matches("^([^ ]*/)?lincheck [^;&|]*$", judge);
+}
+
 /* Finds a control that passes: the run without its faults or, if it has none or still fails, another seed. */
 static void find_control(struct shrinker *s)
 {
-	bool faultless = !items_left(&s->items, ITEM_FAULT) && !items_left(&s->items, ITEM_OPTION);
-
 	for (uint64_t i = 0; i < CONTROLS_MAX && s->needs_control && !s->controlled && !over(s); i++) {
 		recipe_release(&s->control);
 		s->control = recipe_copy(&s->base);
-		if (i || faultless)
+		if (i || is_faultless(s))
 			set_number(&s->control, "seed", s->base.seed + i + 1);
 		s->controlled = holds(s, NULL, &s->control);
 	}
@@ -380,6 +395,9 @@ static void drop_clients(struct shrinker *s)
 {
 	if (s->workload)
 		(void)find_least(s, load_clients, s->workload->clients, 1);
+	/* A client may be needed for a recovery, unless the run reaches lincheck without it. */
+	if (!is_faultless(s) && (has_own_judge(s) || s->verdict->failure.source != FAILURE_JUDGE))
+		return;
 	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);)
 		(void)try_size(s, spare_client, i);
 }
@@ -413,12 +431,25 @@ static bool fails_as_plan(struct shrinker *s, const struct recipe *original)
 	return holds(s, &s->base, NULL);
 }
 
+/* A long number or a random part in a file's name changes with the seed and the program, so a star replaces it. */
+static void generalize_file(struct shrinker *s, struct fault_file_damage *damage)
+{
+	const struct fault_file_damage exact = *damage;
+
+	kinds_pattern(damage->file, exact.file);
+	if (strlen(damage->file) == strlen(exact.file) || !holds(s, &s->base, NULL))
+		*damage = exact;
+}
+
 /* The faults come first, because runs of hosts are slow, and a trigger may fire later without the other faults. */
 static void reduce_hosts(struct shrinker *s)
 {
 	drop_items(s, false);
 	if (items_left(&s->items, ITEM_FAULT) > 1 && !over(s))
 		isolate_trigger(s);
+	for (size_t i = 0; i < s->items.count && !over(s); i++)
+		if (!s->items.item[i].off)
+			generalize_file(s, &s->items.item[i].fault.damage);
 	if (s->load_ns || recipe_count(&s->base, "client") > 1)
 		find_control(s);
 	shorten_hosts(s);
@@ -433,9 +464,15 @@ static void reduce(struct shrinker *s)
 	/* A workload's limits suit only its whole load. */
 	if (!s->needs_control)
 		recipe_set(&s->base, "messages median max availability", NULL);
+	s->whole = recipe_copy(&s->base);
 	if (recipe_find(&s->base, "hosts")) {
 		reduce_hosts(s);
 		return;
+	}
+	if (has_own_judge(s)) {
+		drop_items(s, false);
+		if (!is_faultless(s))
+			return;
 	}
 	find_control(s);
 	shorten(s, true);
@@ -460,12 +497,28 @@ static struct run_size size_of(const struct shrinker *s)
 	return (struct run_size){ items_left(&s->items, ITEM_FAULT), s->requests, s->until_ns };
 }
 
+/* A shrunk run ends as early as it can, so the smallest delay would hide its failure.  The other seeds get the whole run. */
+static struct regression try_other_seeds(struct shrinker *s, const struct recipe *shrunk)
+{
+	struct items faults = s->items;
+	struct regression found;
+
+	while (faults.count && faults.item[faults.count - 1].kind == ITEM_REQUEST)
+		faults.count--;
+	found = regression_find(s->pool, items_put(&faults, &s->whole), s->verdict);
+	if (found.failed || over(s))
+		return found;
+	recipe_release(&found.recipe);
+	return regression_find(s->pool, recipe_copy(shrunk), s->verdict);
+}
+
 struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v)
 {
 	const struct opt_state load = { .given = "--workload", .argument = recipe_find(r, "workload") };
 	struct shrinker s = { .pool = pool, .verdict = v };
 	struct maelstrom_options workload;
 	struct shrunk shrunk = { .runs = 0 };
+	struct recipe original = { .argv = NULL };      /* the items point into it */
 	bool again;
 
 	if (!o->shrink_ns)
@@ -485,11 +538,9 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	shrunk.before = size_of(&s);
 	shrunk.reduced = again && fails_as_plan(&s, r);
 	if (shrunk.reduced) {
-		struct recipe original = *r;
-
 		reduce(&s);
+		original = *r;
 		*r = items_put(&s.items, &s.base);
-		recipe_release(&original);
 	}
 	if (over(&s)) {
 		shrunk.obstacle = pool->broken.len ? "a system error has stopped it"
@@ -502,10 +553,12 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	shrunk.runs = pool->runs;
 	pool->until_ns = pool->started_ns + o->shrink_ns;
 	if (shrunk.reduced && !pool->broken.len)
-		shrunk.regression = regression_find(pool, r, v);
+		shrunk.regression = try_other_seeds(&s, r);
 	pool->until_ns = 0;
 	items_release(&s.items);
+	recipe_release(&original);
 	recipe_release(&s.base);
+	recipe_release(&s.whole);
 	recipe_release(&s.control);
 	return shrunk;
 }

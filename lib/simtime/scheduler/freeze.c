@@ -5,6 +5,7 @@
  * nothing handles their trapped calls, and they are killed when simtime exits.
  */
 #include "lib/simtime/kit/config.h"
+#include "lib/format/virtual.h"
 #include "lib/simtime/kit/refusals.h"
 #include "lib/simtime/scheduler/scheduler.h"
 #include "lib/base/clock.h"
@@ -108,7 +109,7 @@ void freeze_if_dying(struct thread *t, int signal)
 {
 	const bool crashes = signal == SIGABRT || signal == SIGBUS || signal == SIGFPE || signal == SIGILL || signal == SIGSEGV;
 
-	if (!turn.holds_death || (t->process != tasks.root && !crashes))
+	if (!turn.hold || (t->process != tasks.root && !(crashes && turn.hold == VIRTUAL_HOLD_CRASHES)))
 		return;
 	t->signal = 0;
 	while (sim.netfault)

@@ -50,7 +50,7 @@ struct turn {
 	uint64_t busy_until_ns;         /* the same for running threads, which on a host may finish their work first */
 	bool wrote_stdout;              /* since the last report */
 	uint64_t stdin_bytes_pending;   /* announced by netfault, and still unread */
-	bool holds_death;               /* as in struct virtual_go */
+	uint64_t hold;                  /* as in struct virtual_go */
 };
 
 extern struct scheduler sched __asm__("simtime_sched");

@@ -163,7 +163,7 @@ static void trace_one(void *with, const struct unsynced_lost *lost)
 		.why = lost->failed ? "flush" : "crash",
 	};
 
-	d->disks->damaged |= lost->failed;
+	d->disks->has_lost_data |= lost->failed;
 	if (p->all->cluster->network.trace && !is_in_memory(p->all, loss.file))
 		trace_lost(network_trace(&p->all->cluster->network), p->run->now_ns, &loss);
 }

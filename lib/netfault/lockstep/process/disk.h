@@ -28,7 +28,7 @@ struct disks {
 	struct disk *disk;              /* by process */
 	const char *real_directory;     /* the canonical path of the working directory, once that is needed */
 	unsigned reported_gaps;         /* see unsynced_gaps */
-	bool damaged;                   /* a failed flush or damage has cost a node data */
+	bool has_lost_data;             /* a failed flush or damage has cost a node data */
 	bool crash_after_flush_error;   /* a node with saw_flush_error has lost power */
 	uint64_t excused_exits;
 };

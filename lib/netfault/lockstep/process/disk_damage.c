@@ -55,24 +55,34 @@ void disk_damage(struct disk *d, const struct fault_order *given, const struct h
 		run_stop(p->run, EXIT_SYSTEM);
 		return;
 	}
-	d->is_damaged = d->disks->damaged = true;
+	d->is_damaged = d->disks->has_lost_data = true;
 	if (network->trace)
 		trace_damage(network_trace(network), p->run->now_ns, &o);
 }
 
-bool disk_excuse_refusal(struct disk *d, int status)
+static bool is_minority_refusing(const struct disks *disks)
 {
-	const struct disks *disks = d->disks;
 	size_t refusing = 0;
 
-	d->refuses = d->is_damaged && disk_is_deliberate_exit(status);
 	for (size_t i = 0; i < disks->all->nodes; i++)
 		refusing += disks->disk[i].refuses;
-	return d->refuses && refusing <= fault_minority_of(disks->all->nodes);
+	return refusing <= fault_minority_of(disks->all->nodes);
 }
 
-void disks_warn_of_refusals(const struct disks *disks)
+bool disk_excuse_refusal(struct disk *d, int status)
 {
+	d->refuses = d->is_damaged && disk_is_deliberate_exit(status);
+	return d->refuses && is_minority_refusing(d->disks);
+}
+
+void disks_check_refusals(const struct disks *disks)
+{
+	if (!is_minority_refusing(disks)) {
+		if (!disks->all->run->quiet)
+			failure_warn(FAILURE_NODE, "", "no majority remains, because the damaged nodes exit at each restart");
+		run_fail(disks->all->run, EXIT_NO);
+		return;
+	}
 	for (size_t i = 0; i < disks->all->nodes; i++) {
 		const char *name = disks->all->process[i].end->name, *error = failure_error(name);
 

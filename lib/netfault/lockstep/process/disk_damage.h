@@ -15,7 +15,7 @@ struct host_files disk_list_files(const struct disk *, const struct fault_order 
 void disk_damage(struct disk *, const struct fault_order *, const struct host_files *);
 /* Returns true if the node's exit is a correct reaction to damage, and a majority of the nodes remains. */
 bool disk_excuse_refusal(struct disk *, int status);
-/* Warns of each node that has stayed down after its damage. */
-void disks_warn_of_refusals(const struct disks *);
+/* Call at the end.  Warns of each node that has stayed down after its damage, or fails the run if no majority remains. */
+void disks_check_refusals(const struct disks *);
 
 #endif
