@@ -276,3 +276,11 @@ program() {
 		done
 	done
 }
+
+@test "a truncated manifest without its log is damage, and not one of the user's files" {
+	"$NODE" "${alone[@]}" --data d </dev/null
+	rm d/*.log
+	truncate -s 100 d/manifest
+	run -3 "$NODE" "${alone[@]}" --data d </dev/null
+	assert_output --partial 'rejoins by itself'
+}

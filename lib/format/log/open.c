@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -87,7 +88,15 @@ static int read_owner(struct store *s, struct store_report *report)
 	return rc;
 }
 
-/* Damage may change the bytes of a manifest, but it keeps its size.  A reserve has only zeros. */
+/* True if the bytes after the checksum start like those of a manifest, as far as there are any. */
+static bool starts_like_manifest(const char *start, ssize_t len)
+{
+	static const char first[] = "{\"first\":";
+
+	return len > RECORD_HEAD_BYTES && !memcmp(start + RECORD_HEAD_BYTES, first, MIN((size_t)len - RECORD_HEAD_BYTES, strlen(first)));
+}
+
+/* A damaged manifest keeps its size or its start.  A reserve has only zeros. */
 static bool is_foreign(struct store *s, const char *name)
 {
 	static const char zeros[MANIFEST_BYTES];
@@ -107,6 +116,8 @@ static bool is_foreign(struct store *s, const char *name)
 		return false;
 	len = pread(fd, start, sizeof(start), 0);
 	close(fd);
+	if (!strcmp(name, STORE_MANIFEST_NAME) && starts_like_manifest(start, len))
+		return false;
 	return len > 0 && memcmp(start, zeros, (size_t)len) != 0;
 }
 
