@@ -6,16 +6,12 @@
  * beyond that; where the next one is of the same kind, it ends there.  Links are the exception: they come back one by one, after
  * 0.2 .. 1.8 of it, so that nodes hear of each other by way of a third.
  *
- * A crash of all nodes can bring some of them back later, and can move the next strike into their recovery.
+ * A crash of all nodes can bring some of them back later, and can move the next strike into their recovery (stagger.c).
  */
-#include "lib/core/fault/inside.h"
+#include "lib/core/fault/strike.h"
 
 #include <assert.h>
 #include <string.h>
-
-/* Draws of a strike. */
-enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, STALLS = 1 << 15, REPLACEABLE,
-       STAGGERS, LATE_NODES, LATENESS, REST, INTERRUPTS, INTERRUPTION, OF_LINKS = 1 << 16 };
 
 /* Of that many nodes at the most, the links of two. */
 enum { LINKED_MAX = 7 };
@@ -23,13 +19,7 @@ enum { LINKED_MAX = 7 };
 /* At once: a crash of all and of one are of one kind. */
 enum { CRASHES = FAULT_NEMESIS_CRASHES };
 
-#define MS UINT64_C(1000000)
 #define STALL_NS_MIN (3000 * MS)
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 static struct fault_stream strike(const struct fault_net *net, uint64_t k)
 {
@@ -68,11 +58,6 @@ static uint64_t length(const struct fault_net *net, uint64_t k)
 	if (for_ns > next && (now == then || (now & CRASHES && then & CRASHES)))
 		for_ns = next;
 	return for_ns ? for_ns : 1;
-}
-
-static uint64_t after(uint64_t at_ns, uint64_t gap_ns)
-{
-	return gap_ns < FAULT_NEVER - at_ns ? at_ns + (gap_ns ? gap_ns : 1) : FAULT_NEVER;
 }
 
 void fault_nemesis_init(struct fault_net *net)
@@ -338,79 +323,6 @@ static bool choose(struct fault_net *net, uint64_t at_ns, unsigned kinds, struct
 	return false;
 }
 
-/* --- The recovery from a crash of all nodes --- */
-
-/* A plain crash of all nodes makes them equal again.  So one seed in three has only staggered ones, except after disk errors. */
-static bool always_staggers(const struct fault_net *net)
-{
-	return net->options.local_count > 1 && net->options.seed % 3 == 2;
-}
-
-static bool is_staggered(const struct fault_net *net, unsigned chosen, struct fault_stream s)
-{
-	if (chosen != FAULT_NEMESIS_CRASH_ALL || net->options.local_count < 2)
-		return false;
-	return always_staggers(net) || net->nemesis.interrupts || !fault_below(s, STAGGERS, 3);
-}
-
-/* Returns the time of a second fault: just before the late nodes restart, or 1 to 500 ms after, each order of magnitude alike. */
-static uint64_t interruption_time(const struct fault_net *net, uint64_t restart_ns, struct fault_stream s)
-{
-	const uint64_t delay_ns = (uint64_t)fault_exp(fault_log(500) * fault_unit(s, INTERRUPTION)) * MS;
-
-	if (fault_below(s, HOW, 3))
-		return restart_ns - smaller(MS, net->options.every_ns / 8);
-	return after(restart_ns, smaller(delay_ns, net->options.every_ns / 2));
-}
-
-/* Returns the length of a phase of the recovery.  Real servers need about a second for an election, whatever `every` is. */
-static uint64_t phase_length(const struct fault_net *net, struct fault_stream s, uint64_t draw)
-{
-	const double every_ns = (double)net->options.every_ns;
-	const double mean_ns = net->options.disks ? fault_sqrt(every_ns * 1e9) : every_ns / 2;
-
-	return (uint64_t)(mean_ns * (0.7 + 0.6 * fault_unit(s, draw)));
-}
-
-/* Crashes the running nodes of the minority that `s` chooses, or those of the rest. */
-static void crash_side(struct fault_net *net, uint64_t at_ns, uint64_t for_ns, struct fault_stream s, bool of_minority)
-{
-	const size_t count = net->options.local_count, minority = 1 + fault_below(s, LATE_NODES, fault_minority_of(count));
-	struct fault_order o = { .kind = FAULT_ORDER_CRASH, .for_ns = for_ns };
-	size_t running = 0;
-
-	fault_names_pick(net, count, minority, s, TARGETS);
-	for (size_t i = 0; i < count; i++)
-		if ((i < minority) == of_minority && !net->hold[FAULT_HOLD_CRASH][net->pool[i]])
-			net->pool[running++] = net->pool[i];
-	o.nodes = fault_names_of_pool(net, running);
-	if (o.nodes && !fault_full(net))
-		(void)!fault_carry_out(net, at_ns, &o, s);
-	fault_order_release(&o);
-}
-
-/*
- * Crashes all nodes in strike k, and restarts some of them one phase after the others.  The late nodes are mostly a
- * minority, so that the others continue without them.  If the next strike interrupts that recovery with another such crash, the
- * stale minority restarts first, and gets its chance to overrule the others.  Returns true if the next strike interrupts.
- */
-static bool crash_staggered(struct fault_net *net, uint64_t at_ns, uint64_t k, struct fault_stream s)
-{
-	struct fault_nemesis_state *n = &net->nemesis;
-	const bool minority_first = n->interrupts || (!k && always_staggers(net));
-	const bool interrupts = !minority_first && fault_below(s, INTERRUPTS, 6);
-	const uint64_t early_ns = 1 + length(net, k) / 4;
-	const uint64_t late_ns = early_ns + phase_length(net, s, LATENESS);
-	const uint64_t restart_ns = after(at_ns, late_ns);
-
-	if (!n->interrupts)
-		n->sides = s;
-	crash_side(net, at_ns, early_ns, n->sides, minority_first);
-	crash_side(net, at_ns, late_ns, n->sides, !minority_first);
-	n->next_ns = interrupts ? interruption_time(net, restart_ns, s) : after(restart_ns, phase_length(net, s, REST));
-	return interrupts;
-}
-
 /* --- A strike --- */
 
 /* Later writes soon hide what a failed flush has lost.  So half of these faults are followed by a crash, 2 to 200 ms later. */
@@ -442,8 +354,8 @@ void fault_nemesis_strike(struct fault_net *net)
 	/* A strike that fails is not tried again. */
 	if (chosen == FAULT_NEMESIS_LINKS)
 		cut_links(net, at_ns, s);
-	else if (is_staggered(net, chosen, s))
-		interrupts = crash_staggered(net, at_ns, k, s);
+	else if (fault_is_staggered(net, chosen, s))
+		interrupts = fault_crash_staggered(net, at_ns, length(net, k), s);
 	else if (!fault_full(net) && choose(net, at_ns, chosen, s, &o))
 		(void)!fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(s, TARGETS) });
 	net->nemesis.interrupts = interrupts;
@@ -479,7 +391,7 @@ unsigned fault_nemesis_aimable(const struct fault_net *net, uint64_t at_ns)
 	for (size_t i = 0; i < net->options.local_count; i++)
 		if (net->hold[FAULT_HOLD_CRASH][i])
 			return n->kinds & errors;
-	if (always_staggers(net) && !(n->kinds & FAULT_NEMESIS_DISK))
+	if (fault_always_staggers(net) && !(n->kinds & FAULT_NEMESIS_DISK))
 		return n->kinds & (FAULT_NEMESIS_CRASH | FAULT_NEMESIS_KILL);
 	return n->kinds & (CRASHES | errors);
 }
@@ -490,7 +402,7 @@ static bool is_next_replaceable(const struct fault_net *net)
 	const struct fault_stream s = strike(net, net->nemesis.count);
 	const unsigned next = kind(net, net->nemesis.count);
 
-	if (net->nemesis.interrupts || is_staggered(net, next, s))
+	if (net->nemesis.interrupts || fault_is_staggered(net, next, s))
 		return false;
 	return fault_below(s, REPLACEABLE, 3) && (next & CRASHES || (next == FAULT_NEMESIS_DISK && !is_long_stall(net, s)));
 }

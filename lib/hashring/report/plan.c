@@ -292,7 +292,7 @@ static double sum_of(const uint32_t *size, uint32_t n)
 	return (double)sum;
 }
 
-/* What an even layout must move: the gains in the nodes' shares of the total size. */
+/* The data that an even layout must move: the gains in the nodes' shares of the total size. */
 static double even_share(const struct plan *p)
 {
 	const double was_total = sum_of(p->was_size, p->was->nodes->n), is_total = sum_of(p->is_size, p->is->nodes->n);

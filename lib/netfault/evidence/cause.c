@@ -83,7 +83,7 @@ static char *pop_line(struct buf *b)
 	return line;
 }
 
-/* What the search has passed, going backwards.  Each text is the last line of its kind, or empty. */
+/* The lines after the current one.  Each text is the last line of its kind, or empty. */
 struct later_lines { const char *ordinary, *routine, *severe; int ordinary_count, routine_count; };
 
 static void pass_line(struct later_lines *later, const char *line)

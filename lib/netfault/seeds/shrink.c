@@ -16,81 +16,15 @@
 #include "lib/base/pattern.h"
 #include "lib/netfault/maelstrom/arrivals.h"
 #include "lib/netfault/modes.h"
-#include "lib/netfault/points/kinds.h"
-#include "lib/netfault/seeds/inside.h"
+#include "lib/netfault/seeds/shrinker.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000, EARLY_CALLS = 3 };
+enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000 };
 
 static const uint64_t MS = 1000000, RECOVERY_NS_MAX = 5000000000;
-
-struct shrinker {
-	struct pool *pool;
-	struct recipe base;             /* without the items */
-	struct recipe whole;            /* the base before its duration, clients and requests were reduced */
-	struct items items;
-	const struct maelstrom_options *workload;       /* or NULL */
-	const struct verdict *verdict;  /* of the original run */
-
-	/* The current pass: pieces of `size` remaining items, starting from the end. */
-	size_t *live, live_count, size, skipped;
-
-	/* The size of the smallest failing run so far, and the control run. */
-	uint64_t requests, until_ns;
-	uint64_t calm_ns, load_ns;      /* of an original run of hosts: its calm and its hosts_time; 0: none */
-	uint64_t failed_ns;             /* the time of its failure; 0: unknown */
-	struct recipe control;
-	bool needs_control, controlled;
-};
-
-/* --- Runs --- */
-
-static bool is_same(void *what, uint64_t i, const struct verdict *v)
-{
-	struct shrinker *s = what;
-	bool same = verdict_same(v, s->verdict);
-
-	(void)i;
-	if (same)
-		s->failed_ns = v->failure.at_ns - least(v->failure.at_ns, v->failure.ready_ns);
-	return same;
-}
-
-/* A run that must fail once it has the items, and a run that must pass, executed in parallel. Either may be NULL. */
-struct claim { struct shrinker *s; const struct recipe *fails, *run[2]; };
-
-static struct recipe copy(void *what, uint64_t i)
-{
-	const struct claim *c = what;
-
-	return c->run[i] == c->fails ? items_put(&c->s->items, c->fails) : recipe_copy(c->run[i]);
-}
-
-static bool refutes(void *what, uint64_t i, const struct verdict *v)
-{
-	const struct claim *c = what;
-
-	if (c->run[i] == c->fails)
-		return !is_same(c->s, i, v);
-	return v->status != EXIT_DONE;
-}
-
-static bool over(const struct shrinker *s)
-{
-	return monotonic_ns() >= s->pool->until_ns;
-}
-
-static bool holds(struct shrinker *s, const struct recipe *fails, const struct recipe *passes)
-{
-	struct claim c = { s, fails, { fails ? fails : passes, passes } };
-	uint64_t runs = (fails != NULL) + (passes != NULL);
-
-	/* A cancelled run proves nothing. */
-	return pool_first(s->pool, runs, copy, refutes, &c, NULL) == runs && !over(s);
-}
 
 /* --- Reading the original run --- */
 
@@ -127,7 +61,7 @@ static bool record(struct shrinker *s, const struct recipe *r, const struct net_
 	bool again;
 
 	recipe_add(&traced, "trace", memfd_path(fd));
-	again = holds(s, &traced, NULL);
+	again = shrinker_holds(s, &traced, NULL);
 	if (again) {
 		struct extent extent = items_read_trace(&s->items, memfd_path(fd));
 
@@ -138,129 +72,6 @@ static bool record(struct shrinker *s, const struct recipe *r, const struct net_
 	recipe_release(&traced);
 	close(fd);
 	return again;
-}
-
-/* --- Removing items --- */
-
-static void set_piece(struct shrinker *s, uint64_t number, bool off)
-{
-	size_t end = s->live_count - number * s->size, from = end > s->size ? end - s->size : 0;
-
-	for (size_t i = from; i < end; i++)
-		s->items.item[s->live[i]].off = off;
-}
-
-static struct recipe without_piece(void *what, uint64_t i)
-{
-	struct shrinker *s = what;
-	struct recipe r;
-
-	set_piece(s, s->skipped + i, true);
-	r = items_put(&s->items, &s->base);
-	set_piece(s, s->skipped + i, false);
-	return r;
-}
-
-static bool is_removable(const struct shrinker *s, size_t i)
-{
-	return !s->items.item[i].off && !(s->needs_control && !s->calm_ns && items_ends_fault(&s->items, i));
-}
-
-static void list_live(struct shrinker *s, bool requests)
-{
-	s->live_count = 0;
-	for (size_t i = 0; i < s->items.count; i++)
-		if (is_removable(s, i) && (s->items.item[i].kind == ITEM_REQUEST) == requests)
-			s->live[s->live_count++] = i;
-}
-
-/* Tries to remove each piece of this size, but never the last request. Returns true if any was removed. */
-static bool drop_pieces(struct shrinker *s, size_t size, bool requests)
-{
-	bool any = false;
-
-	list_live(s, requests);
-	s->size = size;
-	for (s->skipped = 0; s->skipped * size < s->live_count && !over(s); s->skipped++) {
-		uint64_t left = (s->live_count + size - 1) / size - s->skipped, found;
-
-		if (requests && items_left(&s->items, ITEM_REQUEST) <= size)
-			break;
-		found = pool_first(s->pool, left, without_piece, is_same, s, NULL);
-		s->skipped += found;
-		if (found == left)
-			break;
-		set_piece(s, s->skipped, true);
-		any = true;
-	}
-	return any;
-}
-
-/* Removes requests, or faults and link options. Returns true if any was removed. */
-static bool drop_items(struct shrinker *s, bool requests)
-{
-	bool any = false;
-
-	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
-	list_live(s, requests);
-	for (size_t size = s->live_count; size > 1; size = (size + 1) / 2)
-		any |= drop_pieces(s, size, requests);
-	while (drop_pieces(s, 1, requests))
-		any = true;
-	free(s->live);
-	return any;
-}
-
-/* --- Triggers --- */
-
-static bool is_trigger(const struct item *item)
-{
-	return !item->off && item->fault.trigger.call;
-}
-
-/* Lists the triggers in `live`, the last one first. */
-static void list_triggers(struct shrinker *s)
-{
-	s->live_count = 0;
-	for (size_t i = s->items.count; i-- > 0;)
-		if (is_trigger(&s->items.item[i]))
-			s->live[s->live_count++] = i;
-}
-
-static struct item early_trigger(const struct shrinker *s, uint64_t i)
-{
-	struct item item = s->items.item[s->live[i / EARLY_CALLS]];
-
-	item.fault.at_ns = 0;
-	item.fault.trigger.skipped = i % EARLY_CALLS;
-	return item;
-}
-
-static struct recipe with_early_trigger(void *what, uint64_t i)
-{
-	const struct shrinker *s = what;
-	struct item item = early_trigger(s, i);
-
-	return items_put(&(struct items){ &item, 1, 1 }, &s->base);
-}
-
-/* Other faults may be needed only because they move a trigger's call.  So each trigger is tried alone, at its first calls. */
-static void isolate_trigger(struct shrinker *s)
-{
-	uint64_t runs, found;
-
-	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
-	list_triggers(s);
-	runs = s->live_count * EARLY_CALLS;
-	found = runs ? pool_first(s->pool, runs, with_early_trigger, is_same, s, NULL) : runs;
-	if (found < runs) {
-		const struct item item = early_trigger(s, found);
-
-		for (size_t i = 0; i < s->items.count; i++)
-			s->items.item[i].off = true;
-		s->items.item[s->live[found / EARLY_CALLS]] = item;
-	}
-	free(s->live);
 }
 
 /* --- Reducing duration, clients and requests --- */
@@ -304,12 +115,12 @@ static bool has_own_judge(const struct shrinker *s)
 /* Finds a control that passes: the run without its faults or, if it has none or still fails, another seed. */
 static void find_control(struct shrinker *s)
 {
-	for (uint64_t i = 0; i < CONTROLS_MAX && s->needs_control && !s->controlled && !over(s); i++) {
+	for (uint64_t i = 0; i < CONTROLS_MAX && s->needs_control && !s->controlled && !shrinker_is_over(s); i++) {
 		recipe_release(&s->control);
 		s->control = recipe_copy(&s->base);
 		if (i || is_faultless(s))
 			set_number(&s->control, "seed", s->base.seed + i + 1);
-		s->controlled = holds(s, NULL, &s->control);
+		s->controlled = shrinker_holds(s, NULL, &s->control);
 	}
 }
 
@@ -341,7 +152,7 @@ static struct recipe resized(const struct shrinker *s, const struct recipe *from
 static bool try_size(struct shrinker *s, const char *option, uint64_t number)
 {
 	struct recipe base = resized(s, &s->base, option, number), control = resized(s, &s->control, option, number);
-	bool fails = (s->controlled || !s->needs_control) && holds(s, &base, s->needs_control ? &control : NULL);
+	bool fails = (s->controlled || !s->needs_control) && shrinker_holds(s, &base, s->needs_control ? &control : NULL);
 
 	recipe_release(fails ? &s->base : &base);
 	recipe_release(fails ? &s->control : &control);
@@ -357,7 +168,7 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 {
 	uint64_t found = most, too_few = 0;
 
-	while (found - too_few > found / 8 + unit && !over(s)) {
+	while (found - too_few > found / 8 + unit && !shrinker_is_over(s)) {
 		uint64_t middle = (too_few + found) / 2 / unit * unit;
 
 		if (try_size(s, option, middle))
@@ -398,7 +209,7 @@ static void drop_clients(struct shrinker *s)
 	/* A client may be needed for a recovery, unless the run reaches lincheck without it. */
 	if (!is_faultless(s) && (has_own_judge(s) || s->verdict->failure.source != FAILURE_JUDGE))
 		return;
-	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);)
+	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !shrinker_is_over(s);)
 		(void)try_size(s, spare_client, i);
 }
 
@@ -428,28 +239,18 @@ static bool fails_as_plan(struct shrinker *s, const struct recipe *original)
 		set_number(&s->base, "calm", s->calm_ns);
 	buf_release(&s->base.plan);
 	items_move_options(&s->items, &s->base, original);
-	return holds(s, &s->base, NULL);
-}
-
-/* A long number or a random part in a file's name changes with the seed and the program, so a star replaces it. */
-static void generalize_file(struct shrinker *s, struct fault_file_damage *damage)
-{
-	const struct fault_file_damage exact = *damage;
-
-	kinds_pattern(damage->file, exact.file);
-	if (strlen(damage->file) == strlen(exact.file) || !holds(s, &s->base, NULL))
-		*damage = exact;
+	return shrinker_holds(s, &s->base, NULL);
 }
 
 /* The faults come first, because runs of hosts are slow, and a trigger may fire later without the other faults. */
 static void reduce_hosts(struct shrinker *s)
 {
-	drop_items(s, false);
-	if (items_left(&s->items, ITEM_FAULT) > 1 && !over(s))
-		isolate_trigger(s);
-	for (size_t i = 0; i < s->items.count && !over(s); i++)
+	shrinker_drop_items(s, false);
+	if (items_left(&s->items, ITEM_FAULT) > 1 && !shrinker_is_over(s))
+		shrinker_isolate_trigger(s);
+	for (size_t i = 0; i < s->items.count && !shrinker_is_over(s); i++)
 		if (!s->items.item[i].off)
-			generalize_file(s, &s->items.item[i].fault.damage);
+			shrinker_generalize_file(s, &s->items.item[i].fault.damage);
 	if (s->load_ns || recipe_count(&s->base, "client") > 1)
 		find_control(s);
 	shorten_hosts(s);
@@ -470,18 +271,18 @@ static void reduce(struct shrinker *s)
 		return;
 	}
 	if (has_own_judge(s)) {
-		drop_items(s, false);
+		shrinker_drop_items(s, false);
 		if (!is_faultless(s))
 			return;
 	}
 	find_control(s);
 	shorten(s, true);
-	drop_items(s, false);
+	shrinker_drop_items(s, false);
 	if (select_requests(s)) {
 		/* Fewer requests change the nodes' timing, so a fault that was needed may now be removed. */
-		while (drop_items(s, true)) {
+		while (shrinker_drop_items(s, true)) {
 			shorten(s, false);
-			if (!drop_items(s, false))
+			if (!shrinker_drop_items(s, false))
 				break;
 		}
 		s->requests = items_left(&s->items, ITEM_REQUEST);
@@ -506,7 +307,7 @@ static struct regression try_other_seeds(struct shrinker *s, const struct recipe
 	while (faults.count && faults.item[faults.count - 1].kind == ITEM_REQUEST)
 		faults.count--;
 	found = regression_find(s->pool, items_put(&faults, &s->whole), s->verdict);
-	if (found.failed || over(s))
+	if (found.failed || shrinker_is_over(s))
 		return found;
 	recipe_release(&found.recipe);
 	return regression_find(s->pool, recipe_copy(shrunk), s->verdict);
@@ -542,7 +343,7 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 		original = *r;
 		*r = items_put(&s.items, &s.base);
 	}
-	if (over(&s)) {
+	if (shrinker_is_over(&s)) {
 		shrunk.obstacle = pool->broken.len ? "a system error has stopped it"
 						   : "the time ran out; raise --shrink";
 	} else if (!shrunk.reduced) {
