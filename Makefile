@@ -421,7 +421,7 @@ peers-deps:
 lint-deps:
 	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)
 
-bench:  ## run all benchmarks and write tests/bench/RESULTS.md (an hour); BENCH=--quick for a trial
+bench:  ## run all benchmarks and write tests/bench/RESULTS.md (90 minutes); BENCH=--quick for a trial
 	@BUILD=$(BUILD) tests/bench/all $(BENCH)
 
 bench-build:  ## build the tools and the programs that the benchmarks run

@@ -137,6 +137,7 @@ three_causes() {
 	done <<-'END'
 		1|served /%s in %s ms|kill -SEGV $$
 		1|INFO served /%s in %s ms|exit 1
+		1|Error: the adapter has lost %s\nkvload: no write succeeded in %s s|exit 1
 		2|cannot open%.0s: errno %s|exit 1
 		2|Traceback (most recent call last):\n  File "a.py%.0s", line %s, in f\nAssertionError|exit 1
 		2|=== REDIS BUG REPORT START ===\n# Guru Meditation: %s %s|seq 99 >&2; kill -SEGV $$

@@ -56,7 +56,7 @@ static const char timestamp[] = "^[^A-Za-z]*([0-9]T)?[0-9]{2}:[0-9]{2}:[0-9]{2}"
 static const char farewell[] = "(^|[]:] +)([Aa]borting|[Ee]xiting|[Ss]hutting down)[.!]*$";
 
 static const char complaint[] = "[Ee]rror|[Ff]ail|[Cc]an'?(no)?t |[Cc]ould not|[Uu]nable|[Ii]nvalid|[Cc]orrupt|"
-				"mismatch|missing|not found|denied|[Uu]nexpected|[Bb]ad ";
+				"mismatch|missing|not found|denied|[Uu]nexpected|[Bb]ad |^kvload: ";
 
 enum line_kind { LINE_FRAME, LINE_ORDINARY, LINE_ROUTINE, LINE_SEVERE };
 
