@@ -18,12 +18,12 @@ symptom() {
 	esac
 }
 
-# is_installed COMMAND VERSION: the last path in the command is the server, or its directory.
+# is_installed COMMAND VERSION: the last path in the command is the server, or its directory.  Redis is in PATH.
 is_installed() {
 	local path server
 	# shellcheck disable=SC2016
 	path=$(grep -oE '(\$R|/usr)/[^ ]*' <<<"$1" | tail -n 1)
-	for server in "${path/\$R/$R}"{,/etcd,/postgres,/mariadbd}; do
+	for server in "${path/\$R/$R}"{,/etcd,/postgres,/mariadbd} "$(command -v redis-server)"; do
 		[[ -f $server && $("$server" --version) == *"$2"* ]] && return
 	done
 	return 1
