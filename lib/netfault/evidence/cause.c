@@ -56,7 +56,7 @@ static const char timestamp[] = "^[^A-Za-z]*([0-9]T)?[0-9]{2}:[0-9]{2}:[0-9]{2}"
 static const char farewell[] = "(^|[]:] +)([Aa]borting|[Ee]xiting|[Ss]hutting down)[.!]*$";
 
 static const char complaint[] = "[Ee]rror|[Ff]ail|[Cc]an'?(no)?t |[Cc]ould not|[Uu]nable|[Ii]nvalid|[Cc]orrupt|"
-				"mismatch|missing|not found|denied|[Uu]nexpected|[Bb]ad |^kvload: ";
+				"mismatch|missing|not found|denied|[Uu]nexpected|[Bb]ad ";
 
 enum line_kind { LINE_FRAME, LINE_ORDINARY, LINE_ROUTINE, LINE_SEVERE };
 
@@ -175,6 +175,9 @@ static void quote_last_error(struct buf *printed, struct quote *q)
 		} else {
 			pass_line(&later, line);
 		}
+		/* The earlier errors are those of its adapter. */
+		if (!strncmp(later.ordinary, "kvload: ", strlen("kvload: ")))
+			break;
 		next = *line ? line : next;
 	}
 	if (!*q->text)
