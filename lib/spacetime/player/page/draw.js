@@ -111,7 +111,9 @@ function drawMessage(layer, transit, isLost) {
 		add(group, 'path', { class: 'direction', d: 'M-4 -1H8L4 -6L20 0L4 6L8 1H-4Z', transform: pointerTransform(transit.route, width, height) });
 	}
 	add(group, 'rect', { class: style, x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
-	if (!transit.isHeartbeat) {
+	if (transit.isHeartbeat) {
+		layer.prepend(group); // so that it covers no label
+	} else {
 		add(group, 'text', { class: 'small', y: 4 }, transit.label);
 	}
 	if (isLost) {
