@@ -129,10 +129,11 @@ static bool same_as_n1(enum failure_source source, const char *label, int status
 	return verdict_same(&first, &other);
 }
 
-static void two_failures_are_the_same_if_only_their_numbers_differ(void **state)
+static void two_failures_are_the_same_if_only_their_node_numbers_differ(void **state)
 {
 	(void)state;
-	assert_true(same_as_n1(FAILURE_NODE, "node 'n12'", W_EXITCODE(3, 0)));
+	assert_true(same_as_n1(FAILURE_NODE, "node 'n12'", W_EXITCODE(1, 0)));
+	assert_false(same_as_n1(FAILURE_NODE, "node 'n1'", W_EXITCODE(3, 0)));
 	assert_false(same_as_n1(FAILURE_NODE, "node 'front'", W_EXITCODE(1, 0)));
 	assert_false(same_as_n1(FAILURE_NODE, "node 'n1'", W_EXITCODE(0, SIGABRT)));
 	assert_false(same_as_n1(FAILURE_CLIENT, "node 'n1'", W_EXITCODE(1, 0)));
@@ -171,7 +172,7 @@ int main(void)
 		cmocka_unit_test(ranges_are_numbers_and_spans_in_the_order_given),
 		cmocka_unit_test(a_run_is_the_same_words_for_execv_and_for_a_shell),
 		cmocka_unit_test(the_reason_is_the_recorded_failure_after_the_line_before_it),
-		cmocka_unit_test(two_failures_are_the_same_if_only_their_numbers_differ),
+		cmocka_unit_test(two_failures_are_the_same_if_only_their_node_numbers_differ),
 		cmocka_unit_test(a_seed_has_a_subset_of_the_requested_kinds),
 	};
 
