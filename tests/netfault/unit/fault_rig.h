@@ -88,7 +88,7 @@ static inline struct fault_order rig_link(const char *links, double loss)
 static inline const char *rig_text(const struct fault_out *out)
 {
 	static const char *const kind[] = {
-		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm", "disk",
+		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm", "disk", "damage",
 	};
 	static char text[1 << 16];
 	size_t at = 0;
