@@ -405,7 +405,8 @@ garbage() {
 		assert_equal "$answer" '{"type":"read_ok","value":1}'
 		awk '/^VmHWM/ { print $2 }' "/proc/$pid/status"
 	done >peaks
-	sanitized || [ "$(($(tail -n 1 peaks) - $(head -n 1 peaks)))" -lt 4096 ] || fail "$(cat peaks)"
+	# The buffer grows to the 13 MB that a peer may send, and realloc may copy it.  A stored line would add 70 MB.
+	sanitized || [ "$(($(tail -n 1 peaks) - $(head -n 1 peaks)))" -lt 32768 ] || fail "$(cat peaks)"
 }
 
 # ---- what it says ----
