@@ -10,13 +10,17 @@ enum {
 	JUMP_ONE_IN = 3,
 	RECENT_POSITIONS = 8,
 	LOAD_STRIDE = 2, FINAL_STRIDE = 16,     /* a compacted reader passes 1/STRIDE of the remaining positions */
+	EXTENSIONS_MAX = 100,           /* a broken stream may have no end */
 };
 
 struct cursor {
 	uint64_t next;
 	uint64_t received;              /* one above the highest position that a poll has returned */
 	uint64_t overdue_ns;            /* from then on, the end is overdue; 0: the reader is not waiting */
+	uint32_t extensions;            /* how often the final reads have continued after they had reached the known end */
 	bool rereads;                   /* the final reads have returned to position 0 */
+	bool at_end;                    /* they have ended at the known end */
+	bool got_event;                 /* in their current poll */
 };
 
 /* The positions that were the highest of a stream when they became known. */
@@ -85,22 +89,33 @@ void cursors_aim_final(struct cursors *s, struct op *op, uint64_t now_ns)
 
 	if (!c->rereads && (!c->next || is_past_end(&s->marks[op->key], c->next)))
 		*c = (struct cursor){ .received = c->received, .rereads = true };
+	c->got_event = false;
 	op->overdue = c->overdue_ns && now_ns >= c->overdue_ns;
 	aim(op, c);
 }
 
+void cursors_record_known(struct cursors *s, uint64_t key, uint64_t position)
+{
+	struct marks *m = &s->marks[key];
+
+	if (!is_past_end(m, position))
+		return;
+	MUST_RESERVE(m->at, m->room, m->count + 1);
+	m->at[m->count++].position = position;
+}
+
 void cursors_record_position(struct cursors *s, const struct op *op, uint64_t position)
 {
-	struct marks *m = &s->marks[op->key];
 	struct cursor *c = cursor_of(s, op);
 
-	if (is_past_end(m, position)) {
-		MUST_RESERVE(m->at, m->room, m->count + 1);
-		m->at[m->count++].position = position;
-	}
-	if (op->kind == WORKLOAD_POLL && position >= c->next)
+	cursors_record_known(s, op->key, position);
+	if (op->kind != WORKLOAD_POLL)
+		return;
+	if (position >= c->next) {
 		c->next = position + 1;
-	if (op->kind == WORKLOAD_POLL && position >= c->received)
+		c->got_event = true;
+	}
+	if (position >= c->received)
 		c->received = position + 1;
 }
 
@@ -123,8 +138,12 @@ enum cursors_progress cursors_end_final(struct cursors *s, const struct op *op, 
 {
 	struct cursor *c = cursor_of(s, op);
 
-	if (succeeded && c->rereads && is_past_end(&s->marks[op->key], c->next))
-		return CURSORS_DONE;
+	/* A poll beyond the known end may fail, once this reader has had a result. */
+	if (c->rereads && (succeeded || c->next) && is_past_end(&s->marks[op->key], c->next)) {
+		c->overdue_ns = 0;
+		c->at_end = !c->got_event || c->next > STREAM_POSITION_MAX || c->extensions++ >= EXTENSIONS_MAX;
+		return c->at_end ? CURSORS_DONE : CURSORS_MOVED;
+	}
 	if (!succeeded || c->next > op->from) {
 		c->overdue_ns = 0;
 		return succeeded ? CURSORS_MOVED : CURSORS_WAITING;
@@ -132,6 +151,17 @@ enum cursors_progress cursors_end_final(struct cursors *s, const struct op *op, 
 	if (!c->overdue_ns)
 		c->overdue_ns = due_ns;
 	return op->overdue ? CURSORS_DONE : CURSORS_WAITING;
+}
+
+bool cursors_resume(struct cursors *s, uint64_t key, uint32_t client)
+{
+	struct cursor *c = &s->cursor[key * s->clients + client];
+
+	if (!c->at_end || is_past_end(&s->marks[key], c->next) || c->extensions >= EXTENSIONS_MAX)
+		return false;
+	c->extensions++;
+	c->at_end = false;
+	return true;
 }
 
 bool cursors_skipped_end(const struct cursors *s, uint32_t client)

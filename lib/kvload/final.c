@@ -42,6 +42,8 @@ struct reader {
 	size_t target;                  /* that it reads now, or considers next */
 	bool reading;
 	uint64_t started_ns, retry_ns, succeeded_ns;
+	size_t awaited;                 /* a stream whose end the client lacks */
+	uint64_t overdue_ns;            /* when it returns to that stream, however many others it lacks; or 0 */
 };
 
 struct final {
@@ -127,6 +129,10 @@ static void start_read(struct final *f, uint32_t client)
 
 	if (takes_turns(f))
 		r->target = f->covered;
+	if (r->overdue_ns && l->now >= r->overdue_ns) {
+		r->target = r->awaited;
+		r->overdue_ns = 0;
+	}
 	while (r->has_read[r->target] || (skips_covered && f->target[r->target].covered))
 		r->target = (r->target + 1) % f->targets;
 	r->reading = true;
@@ -178,6 +184,25 @@ static uint64_t lag_max_ns(const struct load *l)
 	return latest(LAG_MS * LOAD_MS, l->options->recovery_ns);
 }
 
+static enum cursors_progress end_poll(struct final *f, struct reader *r, const struct client *c)
+{
+	const struct load *l = f->load;
+	const uint64_t overdue_ns = l->now + lag_max_ns(l);
+	enum cursors_progress progress = cursors_end_final(l->cursors, &c->op, !c->failing, overdue_ns);
+
+	if (progress == CURSORS_WAITING && !c->failing && !r->overdue_ns) {
+		r->awaited = r->target;
+		r->overdue_ns = overdue_ns;
+	}
+	for (uint32_t i = 0; i < l->options->clients; i++) {
+		if (f->reader[i].has_read[r->target] && cursors_resume(l->cursors, c->op.key, i)) {
+			f->reader[i].has_read[r->target] = false;
+			f->reader[i].count--;
+		}
+	}
+	return progress;
+}
+
 static void end_read(struct final *f, uint32_t client)
 {
 	struct reader *r = &f->reader[client];
@@ -186,7 +211,7 @@ static void end_read(struct final *f, uint32_t client)
 
 	r->reading = false;
 	if (f->load->cursors)
-		progress = cursors_end_final(f->load->cursors, &c->op, !c->failing, f->load->now + lag_max_ns(f->load));
+		progress = end_poll(f, r, c);
 	if (progress == CURSORS_MOVED) {
 		f->progress_ns = f->load->now;
 	} else if (progress == CURSORS_WAITING) {
@@ -295,6 +320,20 @@ static void warn_unchecked(const struct final *f)
 	}
 }
 
+/* The runs that share the history publish to the same streams, so their events are due at this run's replicas too. */
+static void learn_shared_ends(struct load *l)
+{
+	struct transcript_reader reader;
+	uint64_t key, position;
+
+	if (!l->cursors || !l->options->transcript || !transcript_reader_open(&reader, l->options->transcript))
+		return;
+	while (transcript_next_publish(&reader, &key, &position))
+		if (key < l->options->workload.keys)
+			cursors_record_known(l->cursors, key, position);
+	transcript_reader_close(&reader);
+}
+
 /* Returns whether all targets are covered. */
 static bool read_targets(struct load *l, const sigset_t *signals)
 {
@@ -304,6 +343,7 @@ static bool read_targets(struct load *l, const sigset_t *signals)
 	if (!l->options->ops)
 		wait_until(l, l->end_ns, signals);
 	finish_unlocks(l, signals);
+	learn_shared_ends(l);
 	final_init(&f, l, l->options->ops ? l->now : l->end_ns);
 	for (uint64_t due_ns; !load_stopped && (due_ns = step(&f)) != LOAD_NEVER;)
 		await_replies(l, due_ns, signals);

@@ -50,13 +50,23 @@ static const char *parse_compacted(struct cursors *cursors, const struct op *op,
 	return NULL;
 }
 
+/* A bracket inside a pair shows that the events have a third field, which would shift all later pairs. */
+static bool parse_pair(const char **text, uint64_t *position, uint64_t *value)
+{
+	const char *start = *text;
+
+	if (!parse_number(text, position) || memchr(start, ']', (size_t)(*text - start)))
+		return false;
+	return parse_number(text, value);
+}
+
 static const char *parse_events(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
 {
 	uint64_t position, value;
 
 	buf_putc(json, '[');
 	for (const char *comma = ""; *text; comma = ",") {
-		if (!parse_number(&text, &position) || !parse_number(&text, &value))
+		if (!parse_pair(&text, &position, &value))
 			return "expected compacted, or pairs of whole numbers: POSITION VALUE POSITION VALUE ...";
 		cursors_record_position(cursors, op, position);
 		buf_printf(json, "%s[%ju,%ju]", comma, (uintmax_t)position, (uintmax_t)value);

@@ -2,10 +2,12 @@
 #include "lib/kvload/transcript.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
+#include "lib/core/kit/digits.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -40,7 +42,7 @@ void transcript_open(struct transcript *t, const char *path, uint32_t *place)
 
 	if (fd < 0)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
-	*t = (struct transcript){ .fd = fd, .shared = place };
+	*t = (struct transcript){ .path = path, .fd = fd, .shared = place };
 	if (place)
 		t->place = *place = join(fd, path);
 	(void)!gethostname(t->host, sizeof(t->host) - 1);
@@ -60,7 +62,7 @@ void transcript_flush(struct transcript *t)
 	if (!t->why && !write_all(t->fd, t->text.at, t->text.len))
 		t->why = errno;
 	sigprocmask(SIG_SETMASK, &before, NULL);
-	buf_clear(&t->text, 2 * PIECE_BYTES);
+	buf_clear(&t->text, (size_t)2 * PIECE_BYTES);
 }
 
 void transcript_close(struct transcript *t)
@@ -111,4 +113,49 @@ void transcript_add(struct transcript *t, const struct workload *w, const struct
 	history_line_end(b, time);
 	if (t->shared || b->len >= PIECE_BYTES)
 		transcript_flush(t);
+}
+
+/* --- Reading --- */
+
+bool transcript_reader_open(struct transcript_reader *r, const struct transcript *t)
+{
+	struct stat file;
+
+	*r = (struct transcript_reader){ 0 };
+	if (!fstat(t->fd, &file) && S_ISREG(file.st_mode))
+		r->file = fopen(t->path, "re");
+	return r->file;
+}
+
+/* Returns the end of the prefix, or NULL if the text is NULL or starts with something else. */
+static const char *skip_prefix(const char *text, const char *prefix)
+{
+	return text && !strncmp(text, prefix, strlen(prefix)) ? text + strlen(prefix) : NULL;
+}
+
+/* Only transcript_add writes the lines, so their fields have a fixed order.  The last line may be incomplete. */
+static bool parse_publish(const char *line, uint64_t *key, uint64_t *position)
+{
+	const char *at = skip_prefix(strchr(line, ','), ",\"type\":\"ok\",\"f\":\"publish\",\"key\":\"");
+
+	if (!at)
+		return false;
+	if (*at == '{')
+		at += strspn(at, "{0123456789");
+	at = skip_prefix(digits_read(at + (*at == '}'), NULL, key), "\",\"value\":");
+	return at && skip_prefix(digits_read(at, NULL, position), ",");
+}
+
+bool transcript_next_publish(struct transcript_reader *r, uint64_t *key, uint64_t *position)
+{
+	while (getline(&r->line, &r->room, r->file) > 0)
+		if (parse_publish(r->line, key, position))
+			return true;
+	return false;
+}
+
+void transcript_reader_close(struct transcript_reader *r)
+{
+	fclose(r->file);
+	free(r->line);
 }

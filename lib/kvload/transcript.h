@@ -14,7 +14,10 @@
 #include "lib/kvload/answer.h"
 #include "lib/kvload/workload.h"
 
+#include <stdio.h>
+
 struct transcript {
+	const char *path;
 	int fd;
 	int why;                        /* errno of the first write that failed, after which no more is written */
 	struct buf text;
@@ -36,5 +39,18 @@ void transcript_add(struct transcript *, const struct workload *, const struct o
 /* Both functions write the buffered lines, and set `why` on an error. */
 void transcript_flush(struct transcript *);
 void transcript_close(struct transcript *);
+
+/* Reads a shared history while its loads may still append to it. */
+struct transcript_reader {
+	FILE *file;
+	char *line;
+	size_t room;
+};
+
+/* Returns false unless the history is a regular file that can be read. */
+bool transcript_reader_open(struct transcript_reader *, const struct transcript *);
+/* Finds the next acknowledged publish.  Returns false at the end of the file, or after an error. */
+bool transcript_next_publish(struct transcript_reader *, uint64_t *key, uint64_t *position);
+void transcript_reader_close(struct transcript_reader *);
 
 #endif

@@ -7,7 +7,7 @@
 load ../lib/setup
 load adapter
 
-# log_adapter [LINE]: a stream is a file of values, and line N has position 10 N.  LINE runs before each operation.
+# log_adapter [LINE...]: a stream is a file of values, and line N has position 10 N.  The lines run before each operation.
 log_adapter() {
 	cat >store <<-'.'
 		publish() {
@@ -27,7 +27,7 @@ log_adapter() {
 		}
 		admin() { echo ok "$1" is done; }
 	.
-	adapter 'while read -r f key argument; do' "${1-}" '$f $key $argument' 'done'
+	adapter 'while read -r f key argument; do' "$@" '$f $key $argument' 'done'
 	rm -f log?
 }
 
@@ -91,6 +91,7 @@ stream_load() {
 		publish|17-0|publish 0 1: expected the position
 		publish|9223372036854775807|publish 0 1: expected the position
 		poll|1 2 3|poll 0 0: expected compacted, or pairs
+		poll|[[5,17,3],[9,18,4]]|poll 0 0: expected compacted, or pairs
 		poll|compacted soon|poll 0 0: expected nothing after compacted
 	.
 }
@@ -143,4 +144,55 @@ stream_load() {
 		run -0 stream_load --mix publish --ops 5
 		assert_output --regexp "^kvload: './op': client 1 never received the newest event: [a-z, ]*$"
 	done
+}
+
+@test "the final polls continue beyond the last acknowledged position" {
+	# The first poll returns the five published values.  The sixth line is a copy.
+	log_adapter '[ $f != poll ] || [ "$(wc -l <log0)" != 5 ] || echo 5 >>log0'
+	stream_load --mix publish --ops 5
+	run -1 lincheck --model stream history
+	assert_line --index 0 --partial 'duplicate message'
+}
+
+@test "the final polls end although a server invents events forever" {
+	log_adapter 'if [ $f = poll ]; then echo ok $argument 1 $((argument + 1)) 1; continue; fi'
+	stream_load --mix publish --ops 1
+	run -1 lincheck --model stream history
+}
+
+@test "a failed poll beyond the known end causes no warning" {
+	log_adapter 'if [ $f = poll ] && [ $argument -gt 20 ]; then echo fail; continue; fi'
+	run -0 stream_load --mix publish --ops 2
+	assert_output ""
+}
+
+@test "a client that has finished polls again for an event that a slower client finds" {
+	for expected in 0:0 20:1; do
+		log_adapter 'case $f$argument in publish2) echo 2 >>log0; echo unknown; continue ;; esac' \
+			'case $f$FAULTLINE_CLIENT in poll2) sleep 1; : >found ;; poll*) hidden=20; [ ! -e found ] || hidden=$LACKS ;; esac'
+		rm -f found
+		LACKS=${expected%:*} run -0 stream_load --mix publish --ops 2
+		assert_output ""
+		run "-${expected#*:}" lincheck --model stream history
+	done
+	assert_line --index 0 --partial 'stalled reader'
+}
+
+@test "a stalled replica fails the check although one round of its polls takes a minute" {
+	log_adapter 'if [ $f$FAULTLINE_CLIENT = poll1 ]; then sleep 2; echo ok; continue; fi'
+	stream_load --mix publish --keys 30 --ops 90
+	run -1 lincheck --model stream history
+	assert_line --index 0 --partial 'stalled reader'
+}
+
+@test "a run that only polls must reach the events of a run that shares its history" {
+	local common='--exec ./op --stay --keys 2 --tags 2 --seed 1 --history history -o /dev/null'
+	for expected in 'ok $(poll $key $argument | cut -c 3-):0' 'ok:1'; do
+		log_adapter "if [ \$f\$FAULTLINE_CLIENT = poll1 ]; then echo ${expected%:*}; continue; fi"
+		rm -f log*
+		ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 timeout 300 simtime --seed 1 -- \
+			sh -c "kvload $common --mix publish --time 2s & sleep 1; kvload $common --mix poll --time 2s; wait"
+		run "-${expected#*:}" lincheck --model stream history
+	done
+	assert_line --index 0 --partial 'stalled reader'
 }
