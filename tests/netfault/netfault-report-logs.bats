@@ -50,3 +50,14 @@ excerpt() {
 	assert_line --partial ': txn append x 1, append x 2 -> ok at '
 	grep -q 'lost writes   2 of 2' found/index.html
 }
+
+@test "the report gives the position of a publish, even if it equals the value" {
+	cat >stream <<-'.'
+		{"process":1,"type":"invoke","f":"publish","key":"a","value":1,"time":1}
+		{"process":1,"type":"ok","f":"publish","key":"a","value":1,"time":2}
+		{"process":2,"type":"invoke","f":"publish","key":"a","value":2,"time":3}
+		{"process":2,"type":"ok","f":"publish","key":"a","value":1,"time":4}
+	.
+	run -1 search "cp '$PWD/stream' history; exec sleep 99" --judge 'lincheck --model stream history'
+	assert_line --partial ': publish key a value 1 -> ok 1 at '
+}

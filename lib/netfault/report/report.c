@@ -222,6 +222,13 @@ static const char *anomaly_name(const struct report *r)
 	return *r->common_name ? r->common_name : r->anomaly;
 }
 
+/* A write's completion repeats its value.  The result of a publish is a position, even if that equals the value. */
+static bool echoes_value(const struct report_history *start, const struct report_history *end)
+{
+	return !wire_is(&start->field[REPORT_F], "publish") &&
+	       wire_text_equal(end->field[REPORT_VALUE].json, start->field[REPORT_VALUE].json);
+}
+
 /* Appends what the operation asked for, and its outcome. A transaction's steps include their results. */
 static void put_operation(struct buf *b, const struct report_history *start, const struct report_history *end)
 {
@@ -236,7 +243,7 @@ static void put_operation(struct buf *b, const struct report_history *start, con
 	put_value(b, " key ", start->field[REPORT_KEY]);
 	put_value(b, " value ", start->field[REPORT_VALUE]);
 	put_value(b, " -> ", end->field[REPORT_TYPE]);
-	if (has_result && !wire_text_equal(end->field[REPORT_VALUE].json, start->field[REPORT_VALUE].json))
+	if (has_result && !echoes_value(start, end))
 		put_value(b, " ", end->field[REPORT_VALUE]);
 }
 
