@@ -29,18 +29,28 @@ is_installed() {
 	return 1
 }
 
-# finds COMMAND SYMPTOM: runs the command's seeds until one has the symptom.
+# last_seed COMMAND: prints the end of the command's range of seeds, or that of its recipe's default range.
+last_seed() {
+	local recipe=${1#*faultline }
+	if [[ $1 == *--seeds* ]]; then
+		echo "${1##*--seeds 1-}"
+	else
+		faultline "${recipe%% *}" --help | grep -oP 'seeds 1-\K[0-9]+'
+	fi
+}
+
+# finds COMMAND SYMPTOM: runs the command's seeds until one has the symptom, and prints that seed.
 finds() {
-	local seed last=20
-	[[ $1 != *--seeds* ]] || last=${1##*--seeds 1-}
-	for seed in $(seq "$last"); do
-		sh -c "${1%--seeds*} --seeds $seed --shrink 0s --keep found" </dev/null | grep -E "^seed $seed fails: .*$2" && return
+	local seed
+	for seed in $(seq "$(last_seed "$1")"); do
+		sh -c "${1%--seeds*} --seeds $seed --shrink 0s --keep found" </dev/null >report 2>log
+		grep -qE "^seed $seed fails: .*$2" report && echo "# seed $seed:$1" >&3 && return
 	done
-	fail "no seed has '$2': $1"
+	return 1
 }
 
 @test "each command of the guide finds its symptom" {
-	local count=0
+	local count=0 missed=()
 	export P=$top/tests/bench/published R
 	R=$("$P/releases" directory)
 	while IFS='|' read -r _ release finding command _; do
@@ -48,12 +58,13 @@ finds() {
 		command=${command//\`/}
 		if is_installed "$command" "$version"; then
 			pattern=$(symptom "$finding")
-			finds "${command% }" "$pattern"
+			finds "${command% }" "$pattern" || missed+=("no seed has '$pattern':$command")
 			count=$((count + 1))
 		else
 			echo "# not installed:$release" >&3
 		fi
 	done < <(grep '^| .* | `' "$top/man/guide/findings.md")
+	((${#missed[@]} == 0)) || fail "$(printf '%s\n' "${missed[@]}")"
 	((count)) || skip 'none of the releases is installed'
 }
 

@@ -9,7 +9,7 @@ load ../lib/setup
 
 @test "hosts-etcd-watch finds a skipped event in etcd 3.4" {
 	etcd --version | grep -q ' 3\.4\.23$' || skip 'needs etcd 3.4.23'
-	ADMIN=admin:compact=10 run -1 "$top/lib/share/examples/hosts-etcd-watch" etcd --seeds 1-60 --jobs 1 --shrink 0s
+	ADMIN=admin:compact=4 run -1 "$top/lib/share/examples/hosts-etcd-watch" etcd --seeds 1-60 --jobs 1 --shrink 0s
 	assert_line --regexp '^seed [0-9]+ fails: lincheck: (poll skip|lost write)'
 }
 
