@@ -128,7 +128,11 @@ struct item {
 	uint64_t number;                /* of a workload's operation */
 };
 
-struct items { struct item *item; size_t count, room; };
+struct items {
+	struct item *item;
+	size_t count, room;
+	bool has_link_options;          /* the command has --link, which shrinking never removes */
+};
 
 /* The size of a traced run. calm_ns: when all faults were ended, or 0. */
 struct extent { uint64_t requests, calm_ns, end_ns; };

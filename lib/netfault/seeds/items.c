@@ -31,6 +31,10 @@ size_t items_left(const struct items *all, enum item_kind kind)
 static bool can_end(const struct fault_order *end, const struct fault_order *fault)
 {
 	switch (end->kind) {
+	case FAULT_ORDER_LINK:
+		return fault->kind == FAULT_ORDER_LINK && !end->for_ns && (end->settings.set & fault->settings.set);
+	case FAULT_ORDER_SKEW:
+		return fault->kind == FAULT_ORDER_SKEW && !end->for_ns;
 	case FAULT_ORDER_HEAL:
 		return fault->kind < FAULT_ORDER_HEAL;
 	case FAULT_ORDER_RESTART:
@@ -44,8 +48,23 @@ static bool can_end(const struct fault_order *end, const struct fault_order *fau
 	}
 }
 
+static bool heals_option(const struct fault_order *o)
+{
+	return o->kind == FAULT_ORDER_HEAL && o->id >= FAULT_OPTIONS_ID;
+}
+
+/* An option such as --loss or --link is in force from the start, until a line heals or overrides it. */
+static bool ends_option(const struct items *all, const struct fault_order *o)
+{
+	const bool overrides = o->kind == FAULT_ORDER_LINK && !o->for_ns;
+
+	return (heals_option(o) || overrides) && (all->has_link_options || items_left(all, ITEM_OPTION));
+}
+
 bool items_ends_fault(const struct items *all, size_t i)
 {
+	if (all->item[i].kind == ITEM_FAULT && ends_option(all, &all->item[i].fault))
+		return true;
 	for (size_t k = 0; all->item[i].kind == ITEM_FAULT && k < i; k++) {
 		const struct item *earlier = &all->item[k];
 
@@ -58,7 +77,7 @@ bool items_ends_fault(const struct items *all, size_t i)
 /* --- From the trace --- */
 
 /* A heal with an id becomes the duration of the fault that it ends, so the two are removed together. */
-static void end_fault(struct items *all, uint64_t id, uint64_t at_ns)
+static bool end_fault(struct items *all, uint64_t id, uint64_t at_ns)
 {
 	for (size_t i = all->count; i--;) {
 		struct fault_order *f = &all->item[i].fault;
@@ -67,8 +86,15 @@ static void end_fault(struct items *all, uint64_t id, uint64_t at_ns)
 			continue;
 		f->for_ns = at_ns - all->item[i].started_ns;
 		all->item[i].off = !f->for_ns;
-		return;
+		return true;
 	}
+	return false;
+}
+
+/* True if the order is a heal that needs no line in the shrunk plan. */
+static bool is_absorbed(struct items *all, const struct fault_order *o, uint64_t at_ns)
+{
+	return o->kind == FAULT_ORDER_HEAL && o->id && (end_fault(all, o->id, at_ns) || !heals_option(o));
 }
 
 static void add_fault(struct items *all, const struct trace_event *e, struct extent *extent)
@@ -89,9 +115,7 @@ static void add_fault(struct items *all, const struct trace_event *e, struct ext
 		fault_order_release(&order);
 	else if (order.kind == FAULT_ORDER_CALM)
 		extent->calm_ns = e->at;
-	else if (order.kind == FAULT_ORDER_HEAL && order.id)
-		end_fault(all, order.id, e->at);
-	else
+	else if (!is_absorbed(all, &order, e->at))
 		*add(all, ITEM_FAULT) = (struct item){ ITEM_FAULT, .fault = order, .started_ns = e->at };
 }
 
@@ -151,12 +175,10 @@ void items_add_late_ends(struct items *all, const struct net_setup *net, struct 
 			continue;
 		if (o->kind == FAULT_ORDER_CALM && !extent->calm_ns) {
 			extent->calm_ns = o->at_ns;
-		} else if (o->kind == FAULT_ORDER_HEAL && o->id) {
-			end_fault(all, o->id, o->at_ns);
-		} else {
+		} else if (!is_absorbed(all, o, o->at_ns)) {
 			if (!fault_order_copy(&add(all, ITEM_FAULT)->fault, o))
 				die_of_memory(sizeof(*o));
-			if (!items_ends_fault(all, all->count - 1))
+			if (!heals_option(o) && !items_ends_fault(all, all->count - 1))
 				fault_order_release(&all->item[--all->count].fault);
 		}
 	}
@@ -166,6 +188,7 @@ void items_move_options(struct items *all, struct recipe *copy, const struct rec
 {
 	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate", NULL };
 
+	all->has_link_options = recipe_find(original, "link");
 	for (const char *const *name = faults; *name; name++) {
 		const struct item item = { ITEM_OPTION, .option = *name, .argument = recipe_find(original, *name) };
 
@@ -213,7 +236,8 @@ struct recipe items_put(const struct items *all, const struct recipe *base)
 		} else if (item.kind == ITEM_REQUEST) {
 			put_request(all, i, &only);
 		} else {
-			item.fault.id = 0;
+			if (!heals_option(&item.fault))
+				item.fault.id = 0;
 			plan_print(&r.plan, &item.fault, true);
 			buf_putc(&r.plan, '\n');
 		}

@@ -10,7 +10,8 @@
  * The shrunk run must pass once the bug is fixed, but a judge or a client may fail only because a run is too short. So
  * if the run has either, a shorter run counts only if an equally short control run, which normally passes, still passes.
  * A control has no faults, and so cannot show what a recovery needs. Therefore hosts keep their --until, a fault keeps the
- * line that ends it, and a run with faults is cut only if lincheck or nothing judges it.
+ * line that ends it, and a run with faults is cut only if lincheck or nothing judges it. The load of hosts with faults is
+ * shortened only if the run reaches its judge, because kvload fails unless the servers recover in time.
  */
 #include "lib/base/cli/duration.h"
 #include "lib/base/pattern.h"
@@ -112,6 +113,18 @@ static bool has_own_judge(const struct shrinker *s)
 	return judge && !pattern_matches("^([^ ]*/)?lincheck [^;&|]*$", judge);
 }
 
+/* A limit applies to a fraction or a quantile of the load, so a correct node can exceed it in a part of that load. */
+static bool exceeds_limit(const struct shrinker *s)
+{
+	return s->workload && s->verdict->failure.source == FAILURE_JUDGE && !recipe_find(&s->base, "judge");
+}
+
+/* Such a run shows that its clients have finished, although the bug has occurred. */
+static bool reaches_lincheck(const struct shrinker *s)
+{
+	return s->verdict->failure.source == FAILURE_JUDGE && !has_own_judge(s);
+}
+
 /* Finds a control that passes: the run without its faults or, if it has none or still fails, another seed. */
 static void find_control(struct shrinker *s)
 {
@@ -127,8 +140,7 @@ static void find_control(struct shrinker *s)
 /* Returns the calm for a shorter load, so that hosts keep their time to recover; FAULT_NEVER if the load has none. */
 static uint64_t calm_of(const struct shrinker *s, uint64_t load_ns)
 {
-	/* Only a run that reaches its judge shows that a shorter recovery is enough. */
-	const uint64_t recovery_ns_max = s->verdict->failure.source == FAILURE_JUDGE ? RECOVERY_NS_MAX : FAULT_NEVER;
+	const uint64_t recovery_ns_max = reaches_lincheck(s) ? RECOVERY_NS_MAX : FAULT_NEVER;
 
 	if (!s->calm_ns || s->calm_ns > s->load_ns)
 		return FAULT_NEVER;
@@ -179,11 +191,22 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 	return found;
 }
 
+/* Another judge than lincheck may check the recovery, and only a calm tells how long that may take. */
+static bool may_shorten_hosts(const struct shrinker *s)
+{
+	if (is_faultless(s) || reaches_lincheck(s))
+		return true;
+	return s->verdict->failure.source == FAILURE_JUDGE && calm_of(s, s->load_ns) != FAULT_NEVER;
+}
+
 /* Shortens the load of hosts. Faults after the earlier calm never start, so they are removed without a run. */
 static void shorten_hosts(struct shrinker *s)
 {
-	uint64_t calm_ns = calm_of(s, find_least(s, hosts_time, s->load_ns, 100 * MS));
+	uint64_t calm_ns;
 
+	if (!may_shorten_hosts(s))
+		return;
+	calm_ns = calm_of(s, find_least(s, hosts_time, s->load_ns, 100 * MS));
 	for (size_t i = 0; i < s->items.count; i++)
 		s->items.item[i].off |= s->items.item[i].fault.at_ns > calm_ns;
 }
@@ -207,7 +230,7 @@ static void drop_clients(struct shrinker *s)
 	if (s->workload)
 		(void)find_least(s, load_clients, s->workload->clients, 1);
 	/* A client may be needed for a recovery, unless the run reaches lincheck without it. */
-	if (!is_faultless(s) && (has_own_judge(s) || s->verdict->failure.source != FAILURE_JUDGE))
+	if (!is_faultless(s) && !reaches_lincheck(s))
 		return;
 	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !shrinker_is_over(s);)
 		(void)try_size(s, spare_client, i);
@@ -251,7 +274,7 @@ static void reduce_hosts(struct shrinker *s)
 	for (size_t i = 0; i < s->items.count && !shrinker_is_over(s); i++)
 		if (!s->items.item[i].off)
 			shrinker_generalize_file(s, &s->items.item[i].fault.damage);
-	if (s->load_ns || recipe_count(&s->base, "client") > 1)
+	if (may_shorten_hosts(s) && (s->load_ns || recipe_count(&s->base, "client") > 1))
 		find_control(s);
 	shorten_hosts(s);
 	drop_clients(s);
@@ -270,9 +293,9 @@ static void reduce(struct shrinker *s)
 		reduce_hosts(s);
 		return;
 	}
-	if (has_own_judge(s)) {
+	if (has_own_judge(s) || exceeds_limit(s)) {
 		shrinker_drop_items(s, false);
-		if (!is_faultless(s))
+		if (!is_faultless(s) || exceeds_limit(s))
 			return;
 	}
 	find_control(s);

@@ -77,7 +77,7 @@ static struct recipe without_piece(void *what, uint64_t i)
 
 static bool is_removable(const struct shrinker *s, size_t i)
 {
-	return !s->items.item[i].off && !(s->needs_control && !s->calm_ns && items_ends_fault(&s->items, i));
+	return !s->items.item[i].off && !(s->needs_control && items_ends_fault(&s->items, i));
 }
 
 static void list_live(struct shrinker *s, bool requests)
@@ -154,7 +154,7 @@ static struct recipe with_early_trigger(void *what, uint64_t i)
 	const struct shrinker *s = what;
 	struct item item = early_trigger(s, i);
 
-	return items_put(&(struct items){ &item, 1, 1 }, &s->base);
+	return items_put(&(struct items){ .item = &item, .count = 1 }, &s->base);
 }
 
 /* Other faults may be needed only because they move a trigger's call.  So each trigger is tried alone, at its first calls. */
