@@ -221,3 +221,60 @@ three_causes() {
 		--loss=100%|"pause","node":"n2","for":"1ms"|"heal","id":1000000
 	END
 }
+
+# causes COUNT SCRIPT OPTION...: searches three seeds of a server that fails.  $S is the seed.
+causes() {
+	script server 'S=$FAULTLINE_SEED' "$2"
+	failing_search --hosts --until 1s --seeds 1-3 --shrink 0s --keep-going "${@:3}"
+	assert_line --index 0 --partial "with $1 cause"
+}
+
+@test "a cause ignores the names of nodes, ports, offsets, and where a long line is cut" {
+	causes 1 'set -- - east west north east; shift $S; [ "$(hostname)" = $1 ] || exec sleep 9; echo "error: $1 has lost $2"; exit 1' \
+		-n east=./server -n west=./server -n north=./server
+	causes 1 'echo "error: n1.local:3000$S has sent data.db:$S"; exit 1' -n n1=./server
+	causes 1 'echo "error: block $(seq -s "" $S) is corrupt:" $(yes unreadable | head -n 40); exit 1' -n n1=./server
+}
+
+@test "a cause ignores the name of the scratch directory" {
+	failing_search --lockstep --seeds 1-30 --shrink 0s --keep-going -n 'n1=echo "cannot open $PWD/data" >&2; exit 1'
+	assert_line --index 0 --partial 'with 1 cause'
+}
+
+@test "a cause includes the end of a long line, and the frame of a Go or Java error" {
+	causes 3 'echo "fatal:" $(yes context | head -n 40) $(echo $S | tr 123 XYZ); exit 1' -n n1=./server
+	causes 3 'printf "panic: nil map\n\ngoroutine 1 [running]:\npanic()\n\t/go/src/runtime/panic.go:7\nmain.f()\n\t/a.go:$S +0x1\n"; exit 2' \
+		-n n1=./server
+	causes 3 'printf "Exception in thread \"main\" java.lang.NullPointerException\n\tat A.f(A.java:$S)\n"; exit 1' -n n1=./server
+}
+
+@test "a workload's limits are different causes" {
+	script draw 'echo --workload=lin-kv:time=1s,$([ $FAULTLINE_SEED = 1 ] && echo messages=1 || echo median=1ms)'
+	failing_search --lockstep --delay 5ms --draw ./draw --seeds 1-2 --shrink 0s --keep-going -n 3 -- raft-node --quiet
+	assert_line --index 0 --partial 'with 2 causes'
+}
+
+@test "the verdict has the error of a long JSON line, without its stack trace" {
+	padding=$(printf 'x%.0s' {1..600})
+	echo "{\"level\":\"fatal\",\"msg\":\"cannot start\",\"path\":\"$padding\",\"error\":\"bad id\",\"stacktrace\":\"$padding\"}" >lines
+	failing_search --lockstep --seeds 1 --shrink 0s -n "n1=cat '$PWD/lines' >&2; exit 1"
+	assert_line --index 0 --regexp '"cannot start".*"error":"bad id"}; node'
+}
+
+@test "the verdict finds the error in a log of several lines" {
+	while read -r log; do
+		printf '%b\n' "$log" >lines
+		failing_search --lockstep --seeds 1 --shrink 0s -n "n1=cat '$PWD/lines' >&2; exit 1"
+		assert_line --index 0 --regexp 'bad id; node'
+	done <<-'END'
+		==> Starting agent...\n==> Failed to load: bad id
+		2023-11-14 22:13:20,123 - store - CRITICAL - bad id\n2023-11-14 22:13:20,123 - store - INFO - closed
+		Traceback (most recent call last):\n  File "a.py", line 3, in f\nstore.Torn: id, bad id\n22:13:20,123 store INFO closed
+		2023-11-14T22:13:20.100Z\terror\tbad id\n2023-11-14T22:13:20.100Z\tinfo\tclosed
+		{"level":60} bad id\n{"level":30,"msg":"closed"}
+		22:13:20 UTC [9] PANIC:  bad id\n22:13:20 UTC [8] FATAL:  the database system is starting up\n22:13:20 UTC [7] LOG:  closed
+		22:13:20 UTC [9] FATAL:  bad id\n22:13:20 UTC [9] CONTEXT:  WAL redo\n22:13:20 UTC [7] LOG:  closed
+		java.lang.RuntimeException: no start\nCaused by: java.io.IOException: bad id\n22:13:20 - ERROR [main] - Exiting JVM with code 1
+		F1114 22:13:20.1 7 a.cc:9] bad id\n*** Check failure stack trace: ***\n*** SIGABRT (@0x7) received by PID 7; stack trace: ***
+	END
+}

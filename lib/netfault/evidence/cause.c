@@ -7,7 +7,9 @@
 #include <sys/param.h>
 
 /* An error that more ordinary lines follow was probably handled. */
-enum { ORDINARY_MAX = 8, ROUTINE_MAX = 60, QUOTED_BYTES = 250, FRAME_DISTANCE = 1000 };
+enum { ORDINARY_MAX = 8, ROUTINE_MAX = 60, FRAME_DISTANCE = 1000 };
+/* Patterns see only the head of a line, because they can take quadratic time. */
+enum { HEAD_BYTES = 250, LINE_BYTES = 2000, QUOTED_END_BYTES = 150 };
 
 static const char *const errors[] = {
 	"^panic: ", "^fatal error: ",                                                   /* Go */
@@ -20,7 +22,8 @@ static const char *const errors[] = {
 };
 
 static const char *const frames[] = {
-	"^$", "^[ \t]", "^[]}^=]", "^[0-9]+: 0x", "^----- ",
+	"^$", "^[ \t]", "^[]}^]", "^=($|[^=]|=$|=[^>])", "^[0-9]+: 0x", "^----- ",
+	"^[*]{3} (Check failure stack trace|Aborted at |SIGABRT )", "^PC: @ ",          /* glog */
 	"^goroutine ", "^created by ", "^[a-z][^ ]*[.][^ ]*[(].*[)]$", "^panic[(].*[)]$",       /* Go */
 	"^\\[signal ", "^runtime stack:$", "^[.]{3}.*elided[.]{3}$", "^exit status [0-9]+$",
 	"^note: ", "^stack backtrace:$",                                                /* Rust */
@@ -31,29 +34,37 @@ static const char *const frames[] = {
 /* These errors result from an earlier one: in Python's daemon threads, and in Rust's join or lock. */
 static const char *const sequels[] = { ": _enter_buffered_busy: ", "`Err` value: (Any [{]|PoisonError)", NULL };
 
+/* A frame of Go, Java or Node.js, and one that belongs to the language's runtime. */
+static const char source_frame[] = "^[ \t].*[.](go|java|kt|scala|m?js|ts):[0-9]";
+static const char runtime_frame[] = "[/\t]runtime/|at (java|jdk|sun)[.]";
+
 /* --- Loggers --- */
 
-/* A level stands in brackets, in a field, or in capitals before any other word. */
+/* A level stands in brackets, in a field, between tabs, or in capitals before any other word than the logger's name. */
 #define LEVEL(capitals, others) \
 	"\\[(" capitals "|" others ") *]", "(level|lvl|severity)\"?[=:] ?\"?(" capitals "|" others ")", \
-	"^([^a-z]|\\[[^]]*]|[A-Z][a-z][a-z] )*[^A-Za-z_](" capitals ")[^A-Za-z_]", "^(" capitals ")[^A-Za-z_]"
+	"^([^a-z]|\\[[^]]*]|[A-Z][a-z][a-z] )*[^A-Za-z_](" capitals ")[^A-Za-z_]", "^(" capitals ")[^A-Za-z_]", \
+	"^[^\t]*\t(" others ")\t", "^[^A-Za-z]*[0-9][ -]+[A-Za-z0-9_.]+[ -]+(" capitals ")[ :]"
 
 static const char *const severe_levels[] = {
 	LEVEL("ERROR|ERRO?|FATAL?|FTL|PANIC|CRITICAL|CRIT|SEVERE|EMERG", "[Ee]rror|[Ff]atal|panic|crit|critical|emerg|alert"),
 	"^[EF][0-9]{4,8} [0-9]", "^[-0-9:. ]* [EC] [|] ", "\"s\":\"[EF]\"",             /* glog, capnslog, MongoDB */
-	"^[ \t]*([^ ]+: |==> )?([Ee]rror|[Ff]atal)[: ]", "^[ \t]+([Cc]annot|[Cc]ould not|[Ff]ailed to|[Uu]nable to) ", NULL,
+	"^[{]\"level\":[56]0[,}]",                                                      /* pino */
+	"^[ \t]*([^ ]+: |==> )?([Ee]rror|[Ff]atal)[: ]", "^([ \t]+|==> )([Cc]annot|[Cc]ould not|[Ff]ailed to|[Uu]nable to) ", NULL,
 };
 
 static const char *const routine_levels[] = {
 	LEVEL("TRACE|DEBUG?|DBG|INFO?|NOTICE|LOG|HINT|DETAIL|WARNING|WARN|WRN", "trace|debug|[Ii]nfo|notice|Note|System|warn|[Ww]arning"),
-	"^[IW][0-9]{4,8} [0-9]", "^[-0-9:. ]* [DINW] [|] ", "\"s\":\"[IW]\"", NULL,
+	"^[IW][0-9]{4,8} [0-9]", "^[-0-9:. ]* [DINW] [|] ", "\"s\":\"[IW]\"", "^[{]\"level\":[1-4]0[,}]",
+	/* PostgreSQL adds context to an error, and rejects its clients before it exits. */
+	" (CONTEXT|STATEMENT):  ", " FATAL:  (the database system is |terminating connection )", NULL,
 };
 
 /* Such a line may be indented, but is not part of a stack trace. */
 static const char timestamp[] = "^[^A-Za-z]*([0-9]T)?[0-9]{2}:[0-9]{2}:[0-9]{2}";
 
 /* These lines only announce the exit. */
-static const char farewell[] = "(^|[]:] +)([Aa]borting|[Ee]xiting|[Ss]hutting down)[.!]*$";
+static const char farewell[] = "(^|[]:] +)([Aa]borting|[Ee]xiting|[Ss]hutting down)[.!]*$| Exiting JVM with code ";
 
 static const char complaint[] = "[Ee]rror|[Ff]ail|[Cc]an'?(no)?t |[Cc]ould not|[Uu]nable|[Ii]nvalid|[Cc]orrupt|"
 				"mismatch|missing|not found|denied|[Uu]nexpected|[Bb]ad ";
@@ -71,7 +82,17 @@ static enum line_kind kind_of(const char *line)
 
 /* --- The error --- */
 
-/* Returns the last line, cut to QUOTED_BYTES, and removes it from the buffer. */
+/* zap ends a line with this field, which is longer than all others. */
+static void drop_stack_trace(char *line)
+{
+	char *message = *line == '{' ? strstr(line, "\"msg\":") : NULL;
+	char *field = message ? strstr(message, ",\"stacktrace\":") : NULL;
+
+	if (field)
+		memcpy(field, "}", sizeof("}"));
+}
+
+/* Returns the last line, cut to LINE_BYTES, and removes it from the buffer. */
 static char *pop_line(struct buf *b)
 {
 	char *end = b->at + b->len - 1, *newline = memrchr(b->at, '\n', b->len - 1);
@@ -79,17 +100,35 @@ static char *pop_line(struct buf *b)
 
 	b->len = (size_t)(line - b->at);
 	end -= end > line && end[-1] == '\r';
-	line[utf8_prefix(line, (size_t)(end - line), QUOTED_BYTES)] = '\0';
+	line[utf8_prefix(line, (size_t)(end - line), LINE_BYTES)] = '\0';
+	drop_stack_trace(line);
 	return line;
 }
 
+/* The result is valid until the next call. */
+static const char *head_of(const char *line)
+{
+	static char head[HEAD_BYTES + 1];
+
+	snprintf(head, sizeof(head), "%.*s", (int)utf8_prefix(line, strlen(line), HEAD_BYTES), line);
+	return head;
+}
+
 /* The lines after the current one.  Each text is the last line of its kind, or empty. */
-struct later_lines { const char *ordinary, *routine, *severe; int ordinary_count, routine_count; };
+struct later_lines {
+	const char *ordinary, *routine, *severe;
+	const char *frame;              /* the first one with a source line of the program */
+	int ordinary_count, routine_count;
+	bool follows_trace;             /* `ordinary` comes after a traceback, and so is not a banner */
+};
 
 static void pass_line(struct later_lines *later, const char *line)
 {
-	const enum line_kind kind = kind_of(line);
+	const char *head = head_of(line);
+	const enum line_kind kind = kind_of(head);
 
+	if (kind == LINE_FRAME && pattern_matches(source_frame, head) && !pattern_matches(runtime_frame, head))
+		later->frame = line;
 	line += strspn(line, " \t");
 	if (kind == LINE_ROUTINE && !later->routine_count++ && !later->ordinary_count)
 		later->routine = line;
@@ -104,11 +143,11 @@ static void quote_logged(const struct later_lines *later, struct quote *q)
 {
 	q->kind = *later->routine ? QUOTE_EARLIER : QUOTE_LAST;
 	if (*later->severe && later->severe != later->ordinary) {
-		snprintf(q->text, sizeof(q->text), "%s ... %s", later->severe, later->ordinary);
-	} else if (*later->severe || !*later->routine || pattern_matches(complaint, later->ordinary)) {
-		snprintf(q->text, sizeof(q->text), "%s", later->ordinary);
+		snprintf(q->whole, sizeof(q->whole), "%s ... %s", later->severe, later->ordinary);
+	} else if (*later->severe || !*later->routine || later->follows_trace || pattern_matches(complaint, later->ordinary)) {
+		snprintf(q->whole, sizeof(q->whole), "%s", later->ordinary);
 	} else {
-		snprintf(q->text, sizeof(q->text), "%s", later->routine);
+		snprintf(q->whole, sizeof(q->whole), "%s", later->routine);
 		q->kind = QUOTE_ROUTINE;
 	}
 }
@@ -127,12 +166,12 @@ static bool quote_report(const struct buf *printed, struct quote *q)
 
 		for (size_t len; line && line < end; line += len + 1) {
 			len = (size_t)((const char *)memchr(line, '\n', (size_t)(end - line)) - line);
-			snprintf(q->text, sizeof(q->text), "%.*s", (int)utf8_prefix(line, len, QUOTED_BYTES), line);
-			if (pattern_matches(reports[i].reason, q->text))
+			snprintf(q->whole, sizeof(q->whole), "%.*s", (int)utf8_prefix(line, len, HEAD_BYTES), line);
+			if (pattern_matches(reports[i].reason, q->whole))
 				return true;
 		}
 	}
-	*q->text = '\0';
+	*q->whole = '\0';
 	return false;
 }
 
@@ -148,9 +187,19 @@ static void find_python_frame(const struct buf *printed, struct quote *q)
 	}
 }
 
+/* Keeps the file's name and line, as in `log.go:12`.  The rest of a frame can have addresses. */
+static void set_place(struct quote *q, const char *frame)
+{
+	const char *file = strrchr(frame, '/') ? strrchr(frame, '/') + 1 : frame + strspn(frame, " \t");
+	const char *offset = strstr(file, " +0x");
+
+	if (*file)
+		snprintf(q->place, sizeof(q->place), "%.*s", offset ? (int)(offset - file) : (int)strlen(file), file);
+}
+
 static void quote_last_error(struct buf *printed, struct quote *q)
 {
-	static const struct later_lines none = { .ordinary = "", .routine = "", .severe = "" };
+	static const struct later_lines none = { .ordinary = "", .routine = "", .severe = "", .frame = "" };
 	struct later_lines later = none;
 	const char *next = "";          /* the line after this one */
 
@@ -159,17 +208,19 @@ static void quote_last_error(struct buf *printed, struct quote *q)
 
 		/* Python prints the error after the trace. */
 		if (!strncmp(line, "Traceback (", strlen("Traceback ("))) {
-			*q->text = '\0';
+			*q->whole = '\0';
+			later.follows_trace = *later.ordinary;
 			break;
 		}
 		/* The message can be in the next line. A later line can have the cause. */
-		if (pattern_any_matches(errors, line)) {
+		if (pattern_any_matches(errors, head_of(line))) {
 			bool continues = line[strlen(line) - 1] == ':';
 
-			snprintf(q->text, sizeof(q->text), "%s%s%s", line + strspn(line, " |"),
+			snprintf(q->whole, sizeof(q->whole), "%s%s%s", line + strspn(line, " |"),
 				 continues ? " " : *later.ordinary ? " ... " : "",
 				 continues ? next + strspn(next, " ") : later.ordinary);
-			if (!pattern_any_matches(sequels, q->text))
+			set_place(q, later.frame);
+			if (!pattern_any_matches(sequels, q->whole))
 				return;
 			later = none;
 		} else {
@@ -180,8 +231,23 @@ static void quote_last_error(struct buf *printed, struct quote *q)
 			break;
 		next = *line ? line : next;
 	}
-	if (!*q->text)
+	if (!*q->whole)
 		quote_logged(&later, q);
+}
+
+/* A long error keeps its end, because wrapped errors and structured logs have the reason there. */
+static void abridge(struct quote *q)
+{
+	static const char gap[] = " ... ";
+	const size_t len = strlen(q->whole);
+	const char *end;
+
+	if (len < sizeof(q->text)) {
+		memcpy(q->text, q->whole, len + 1);
+		return;
+	}
+	end = q->whole + utf8_prefix(q->whole, len, len - QUOTED_END_BYTES);
+	snprintf(q->text, sizeof(q->text), "%s%s%s", head_of(q->whole), gap, end);
 }
 
 void cause_find(struct buf *printed, struct quote *q)
@@ -191,4 +257,5 @@ void cause_find(struct buf *printed, struct quote *q)
 	find_python_frame(printed, q);
 	if (!quote_report(printed, q))
 		quote_last_error(printed, q);
+	abridge(q);
 }

@@ -17,6 +17,7 @@
 static struct failure recorded;
 static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES]; struct quote quote; } *ended;
 static struct { char text[PIPE_BUF]; bool printed; } last_warning;
+static const struct net_options *options;
 static int file = -1;
 static bool staged;
 static const uint64_t *clock_ns;
@@ -30,6 +31,11 @@ void failure_init(void)
 	staged = path && getenv(FAILURE_STAGED_ENV);
 	unsetenv(FAILURE_ENV);
 	unsetenv(FAILURE_STAGED_ENV);
+}
+
+void failure_set_options(const struct net_options *o)
+{
+	options = o;
 }
 
 void failure_clock(const uint64_t *now_ns)
@@ -111,28 +117,39 @@ const char *failure_error(const char *name)
 }
 
 /* A program that exits or aborts has logged its reason.  Another signal comes without warning, unless a handler reports it. */
+static bool is_sudden(int status)
+{
+	return WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
+}
+
+static bool explains(const struct quote *quote, int status)
+{
+	return *quote->text && (quote->kind == QUOTE_FATAL || (quote->kind != QUOTE_ROUTINE && !is_sudden(status)));
+}
+
 static void record_death(const char *name, int status)
 {
 	const struct quote *quote = failure_quote(name);
-	const bool is_sudden = WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
 
 	snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
-	if (!is_sudden || quote->kind != QUOTE_EARLIER)
+	if (!is_sudden(status) || quote->kind != QUOTE_EARLIER)
 		memcpy(recorded.error, quote->text, sizeof(recorded.error));
-	if (quote->kind == QUOTE_FATAL || (quote->kind != QUOTE_ROUTINE && !is_sudden)) {
+	if (explains(quote, status)) {
 		snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %s", quote->place);
-		failure_narrow(quote->text);
+		failure_narrow(quote->whole);
 	}
 }
 
 void failure_warn_exit(enum failure_source source, const char *name, const char *label, int status, const char *suffix)
 {
-	bool first = recorded.source <= FAILURE_CUT_OFF;
+	const bool first = recorded.source <= FAILURE_CUT_OFF;
+	/* Without an error, only the name distinguishes the deaths of different programs. */
+	const char *subject = name && explains(failure_quote(name), status) ? "" : label;
 
 	if (WIFEXITED(status))
-		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
+		failure_warn(source, subject, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
 	else
-		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
+		failure_warn(source, subject, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
 	if (!first || source == FAILURE_WARNING)
 		return;
 	snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %d", status);
@@ -142,7 +159,7 @@ void failure_warn_exit(enum failure_source source, const char *name, const char 
 
 void failure_narrow(const char *reason)
 {
-	signature_append(recorded.kind, sizeof(recorded.kind), reason);
+	signature_append(recorded.kind, sizeof(recorded.kind), reason, options);
 }
 
 struct failure *failure_record(void)

@@ -18,7 +18,7 @@
 /* If this is set, the run keeps its files only if it fails. */
 #define FAILURE_STAGED_ENV "NETFAULT_STAGED"
 #define FAILURE_ROW "  %-13s "          /* the format of the label that starts a row below the verdict */
-enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
+enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512, FAILURE_WHOLE_ERROR_BYTES = 4096 };
 
 /*
  * A run records its first failure.  Until there is one, it records its last warning.  FAILURE_CUT_OFF, a client host
@@ -49,8 +49,12 @@ struct failure {
 	struct coverage coverage;       /* of a run that has passed */
 };
 
+struct net_options;
+
 /* Call this before any process starts. */
 void failure_init(void);
+/* Keeps the options, for the names of nodes and clients that failure_narrow ignores. */
+void failure_set_options(const struct net_options *);
 
 /* Sets the run's clock, which dates failures and log lines. NULL removes it; failure_now then returns 0. */
 void failure_clock(const uint64_t *now_ns);
@@ -72,7 +76,8 @@ enum quote_kind {
 
 struct quote {
 	enum quote_kind kind;
-	char text[FAILURE_ERROR_BYTES];
+	char text[FAILURE_ERROR_BYTES];         /* `whole`, without its middle if that is too long */
+	char whole[FAILURE_WHOLE_ERROR_BYTES];
 	char place[FAILURE_NAME_BYTES]; /* the innermost frame, if the text does not name it; or empty */
 };
 

@@ -112,6 +112,8 @@ static void print_verdict(struct trial *t, const struct maelstrom_results *r, bo
 	results_passed(r, &t->options.limits, &passed);
 	if (passed.len) {
 		failure_warn(FAILURE_JUDGE, "", "%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
+		if (right)
+			failure_narrow(failure_record()->message);
 		buf_printf(why, "; outside its limits: %.*s", (int)passed.len, passed.at);
 	}
 	t->report.failed = !right || passed.len;
