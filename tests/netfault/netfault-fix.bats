@@ -278,3 +278,15 @@ causes() {
 		F1114 22:13:20.1 7 a.cc:9] bad id\n*** Check failure stack trace: ***\n*** SIGABRT (@0x7) received by PID 7; stack trace: ***
 	END
 }
+
+@test "a search prints each kind of warning, not only those of the first seed that has one" {
+	script client 'sleep 1; [ $FAULTLINE_SEED = 1 ] || for i in 1 2 3; do' \
+		'echo "{\"type\":\"invoke\",\"f\":\"read\",\"process\":$FAULTLINE_SEED}"; done >history'
+	echo '{"type":"kill","node":"n1","after":"rename"}' >plan
+	for jobs in 1 3; do
+		run -0 --separate-stderr netfault --hosts -n 'n1=exec sleep 9' --client c1=./client --plan plan --seeds 1-3 --jobs $jobs
+		assert_line --index 1 --partial 'never fired'
+		assert_line --index 2 --regexp '^  warning +seed 2 and 1 more: client 2 never succeeded'
+		assert_equal "${#lines[@]}" 3
+	done
+}

@@ -3,6 +3,7 @@
 #include "lib/netfault/seeds/causes.h"
 #include "lib/netfault/seeds/inside.h"
 #include "lib/netfault/seeds/summary.h"
+#include "lib/netfault/seeds/warnings.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 
@@ -14,8 +15,7 @@ enum { REPORTS_MAX = 20 };
 
 struct search {
 	const struct seeds_options *options;
-	uint64_t warned, first_warned;  /* the number of runs that passed with a warning, and the lowest of them */
-	struct failure warning;         /* of that run */
+	struct warnings warnings;
 	struct summary summary;
 	struct causes causes;
 	uint64_t end;                   /* the run that has ended the search, or the number of seeds */
@@ -43,10 +43,8 @@ static bool ends_search(void *what, uint64_t i, const struct verdict *v)
 {
 	struct search *s = what;
 
-	if (!v->status && *v->failure.rows && (!s->warned++ || i < s->first_warned)) {
-		s->first_warned = i;
-		s->warning = v->failure;
-	}
+	if (!v->status)
+		warnings_add(&s->warnings, i, v->failure.rows);
 	summary_add(&s->summary, i, &v->failure.coverage);
 	if (v->status == EXIT_NO) {
 		causes_add(&s->causes, i, v);
@@ -57,14 +55,14 @@ static bool ends_search(void *what, uint64_t i, const struct verdict *v)
 }
 
 /* Prints to stderr what the passing runs have tested. */
-static void print_tested(const struct search *s)
+static void print_tested(struct search *s)
 {
 	summary_print(&s->summary);
-	if (!s->warned)
+	if (!s->warnings.runs)
 		return;
-	warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warned,
-	     (uintmax_t)seeds_range_at(&s->options->range, s->first_warned));
-	visible_print(stderr, s->warning.rows, strlen(s->warning.rows));
+	warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
+	     (uintmax_t)seeds_range_at(&s->options->range, s->warnings.first));
+	warnings_print(stderr, &s->warnings, &s->options->range);
 }
 
 static void on_stop(void *what, int sig, struct progress *progress)
@@ -89,18 +87,18 @@ static void on_stop(void *what, int sig, struct progress *progress)
 	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed", &unreported);
 }
 
-static void print_passed(const struct search *s)
+static void print_passed(struct search *s)
 {
 	const struct seeds_range *range = &s->options->range;
 
 	/* The summary goes to stderr and comes first, because scripts match stdout or the last line. */
 	summary_print(&s->summary);
 	printf("%ju seed%s, none fails", (uintmax_t)range->count, range->count == 1 ? "" : "s");
-	if (s->warned)
-		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warned,
-		       (uintmax_t)seeds_range_at(range, s->first_warned));
+	if (s->warnings.runs)
+		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
+		       (uintmax_t)seeds_range_at(range, s->warnings.first));
 	putchar('\n');
-	visible_print(stdout, s->warning.rows, strlen(s->warning.rows));
+	warnings_print(stdout, &s->warnings, range);
 }
 
 /* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
@@ -215,5 +213,6 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	buf_release(&last.log);
 	causes_release(&search.causes);
 	summary_release(&search.summary);
+	warnings_release(&search.warnings);
 	return status;
 }
