@@ -93,6 +93,15 @@ assert_commands_follow_the_fix() {
 	done
 }
 
+@test "the debug command of a workload prints its gdb commands, although the nodes' logs go to a file" {
+	script server '[ -e started ] && exit 1' ': >started; exec raft-node --quiet'
+	echo '{"at":"100ms","type":"restart","node":"n0"}' >plan
+	failing_search --virtual --workload lin-kv:time=1s --plan plan --seeds 1 --shrink 0s -n 1 -- ./server
+	sh -c "exec $(row debug)" >/dev/null 2>stopped 3>&- &
+	pid=$!
+	eventually grep 'n0: .*gdb -p' stopped
+}
+
 three_causes() {
 	script server 'case $((FAULTLINE_SEED % 4)) in' '1) echo "error: bad checksum in block $FAULTLINE_SEED of $HOSTNAME"; exit 1 ;;' \
 		'2) [ -e lock ] && { echo "error: stale lock"; exit 1; } ;;' '3) : >wrong ;;' 'esac' ': >lock; exec sleep 99'

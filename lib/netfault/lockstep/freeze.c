@@ -2,6 +2,7 @@
 #include "lib/netfault/lockstep/freeze.h"
 #include "lib/base/cli/duration.h"
 #include "lib/format/virtual.h"
+#include "lib/netfault/evidence/words.h"
 #include "lib/netfault/lockstep/shutdown.h"
 #include "lib/netfault/sandbox/signals.h"
 
@@ -47,6 +48,8 @@ void freeze_all(struct parties *all, struct console *console)
 	/* Only root can open a file through another process's mounts. */
 	if (all->run->options->virtual_time.hosts && geteuid())
 		warn("to get symbols without root, add to the debugger's command: -iex 'set sysroot /' PROGRAM");
+	/* A workload sends the nodes' stderr to a file, but simtime prints the debugger's command there. */
+	words_into(STDERR_FILENO);
 	for (size_t i = 0; i < all->count; i++)
 		stop(&all->party[i]);
 	console_flush(console);
