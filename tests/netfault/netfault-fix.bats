@@ -193,6 +193,16 @@ three_causes() {
 	run -0 sh command--calm=4s
 }
 
+@test "the shrunk load has a successful write, although the fix fails those during the fault" {
+	script server ': >"$([ -e started ] && echo lossy || echo started)"; sleep 1; rm -f lossy; exec sleep 99'
+	script adapter 'case $1 in read) cat value 2>/dev/null; exit 0 ;; esac' '[ -e lossy ] && exit 0 # BUG' '[ ! -e lossy ] && echo $3 >value'
+	echo '{"at":"0s","type":"restart","node":"n1"}' >plan
+	failing_search --hosts -n 1 --plan plan --ready 'sleep 0.1' --seeds 1 --judge 'lincheck history' \
+		--client 'c1=sleep 0.1; kvload --exec ./adapter --clients 1 --keys 1 --mix read,write --rate 10 --time 3s --history history' -- ./server
+	sed -i /BUG/d adapter
+	run -0 sh -c "$(tail -n 1 report)"
+}
+
 @test "a user's judge keeps the whole time between the calm and the end of the load" {
 	script server 'rm -f up' '[ -e lock ] && exec sleep 99 # BUG' '[ -e lock ] && sleep 7' ': >lock; : >up; exec sleep 99'
 	echo '{"at":"1s","type":"kill","node":"n1","for":"100ms"}' >plan

@@ -26,6 +26,7 @@
 enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000 };
 
 static const uint64_t MS = 1000000, RECOVERY_NS_MAX = 5000000000;
+static const uint64_t WRITE_NS = 100000000;     /* the time that a write is assumed to take at most */
 
 /* --- Reading the original run --- */
 
@@ -199,12 +200,37 @@ static bool may_shorten_hosts(const struct shrinker *s)
 	return s->verdict->failure.source == FAILURE_JUDGE && calm_of(s, s->load_ns) != FAULT_NEVER;
 }
 
+/*
+ * kvload fails if no write succeeds, and a fixed server may reject the writes that the faulty one has acknowledged.  So a short
+ * load needs a write before the first fault.  The control shows that, if it passes with a load that ends before that fault.
+ */
+static bool writes_before_faults(struct shrinker *s)
+{
+	uint64_t first_ns = FAULT_NEVER;
+	struct recipe control;
+	bool passes;
+
+	for (const struct item *item = s->items.item; item < s->items.item + s->items.count; item++)
+		if (item->kind == ITEM_FAULT && !item->off)
+			first_ns = least(first_ns, item->fault.at_ns);
+	if (first_ns == FAULT_NEVER)
+		return true;
+	if (!s->controlled || first_ns <= WRITE_NS)
+		return false;
+	control = recipe_copy(&s->control);
+	recipe_limit_load(&control, first_ns - WRITE_NS);
+	recipe_remove(&control, "judge");
+	passes = shrinker_holds(s, NULL, &control);
+	recipe_release(&control);
+	return passes;
+}
+
 /* Shortens the load of hosts. Faults after the earlier calm never start, so they are removed without a run. */
 static void shorten_hosts(struct shrinker *s)
 {
 	uint64_t calm_ns;
 
-	if (!may_shorten_hosts(s))
+	if (!s->load_ns || !may_shorten_hosts(s) || !writes_before_faults(s))
 		return;
 	calm_ns = calm_of(s, find_least(s, hosts_time, s->load_ns, 100 * MS));
 	for (size_t i = 0; i < s->items.count; i++)
