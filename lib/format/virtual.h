@@ -73,6 +73,7 @@ struct virtual_go {
 	struct virtual_disk disk;
 	uint64_t watched;               /* as in struct call_verdict (call_report.h) */
 	uint64_t hold;                  /* enum virtual_hold */
+	uint64_t exit_fails;            /* nonzero: the exit of this host fails the run, so it must not be delayed */
 };
 
 struct virtual_idle {

@@ -309,3 +309,13 @@ causes() {
 		assert_equal "${#lines[@]}" 3
 	done
 }
+
+@test "a node that exits with unacknowledged data fails the run, even if a fault or the end follows soon" {
+	script server '[ -e lock ] && exec sleep 99' ': >lock; sleep 1 | socat -t 0 - TCP-LISTEN:7; exit 1'
+	for fault in kill crash none; do
+		echo '{"at":"500ms","type":"partition","groups":[["n1"],["c1"]]}' >plan
+		[ $fault = none ] || echo "{\"at\":\"2s\",\"type\":\"$fault\",\"node\":\"n1\",\"for\":\"100ms\"}" >>plan
+		run -1 netfault --hosts --scratch --seed 1 -n 1 --plan plan --client 'c1=sleep 0.1; sleep 2.4 | socat -t 0 - TCP:n1:7; true' -- ./server
+		assert_line "netfault: node 'n1' ended with status 1"
+	done
+}

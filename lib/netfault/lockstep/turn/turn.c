@@ -289,6 +289,14 @@ static ssize_t receive_idle(struct turn *t, struct virtual_idle *idle, int flags
 	return got;
 }
 
+static bool exit_fails(const struct turn *t)
+{
+	const struct process *p = t->process;
+	const struct disk *disk = observers_disk(t->turns->observers, p);
+
+	return p->end->role == ROUTER_NODE && !p->run->options->cluster.restart && !disk->had_fault && !disk->is_damaged;
+}
+
 /*
  * A stopped process cannot continue, so --stop holds a node at its death.  A host reports that death only after it has sent its
  * last packets, which can take seconds.  A death that may be harmless is held only in the last moment.
@@ -297,14 +305,12 @@ static enum virtual_hold hold_of(const struct turn *t)
 {
 	static const uint64_t LINGER_NS = 3000000000, MOMENT_NS = 20000000;
 	const struct process *p = t->process;
-	const struct disk *disk = observers_disk(t->turns->observers, p);
-	const bool may_exit = p->run->options->cluster.restart || disk->had_fault || disk->is_damaged;
 
 	if (!p->run->options->virtual_time.stop || p->end->role != ROUTER_NODE || faults_are_held(&t->turns->cluster->faults))
 		return VIRTUAL_HOLD_NONE;
 	if (p->run->now_ns + MOMENT_NS >= t->turns->agenda->until_ns)
 		return VIRTUAL_HOLD_CRASHES;
-	return !may_exit && p->run->now_ns + LINGER_NS >= t->turns->agenda->until_ns ? VIRTUAL_HOLD_ROOT : VIRTUAL_HOLD_NONE;
+	return exit_fails(t) && p->run->now_ns + LINGER_NS >= t->turns->agenda->until_ns ? VIRTUAL_HOLD_ROOT : VIRTUAL_HOLD_NONE;
 }
 
 static bool turn_by_socket(struct turn *t, const char *line, size_t len)
@@ -314,7 +320,7 @@ static bool turn_by_socket(struct turn *t, const char *line, size_t len)
 		.at_ns = p->time.shown_ns, .until_ns = shown(p, agenda_horizon(t->turns->agenda)),
 		.bytes = t->kills ? VIRTUAL_KILL : t->unannounced + (line ? len + 1 : 0),
 		.step_ns = p->time.step_ns, .paused = p->paused, .disk = observers_disk(t->turns->observers, p)->fault,
-		.watched = crash_points_watched(&t->turns->observers->points, p), .hold = hold_of(t),
+		.watched = crash_points_watched(&t->turns->observers->points, p), .hold = hold_of(t), .exit_fails = exit_fails(t),
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
