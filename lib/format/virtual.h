@@ -18,7 +18,10 @@
 #ifndef FORMAT_VIRTUAL_H
 #define FORMAT_VIRTUAL_H
 
+#include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <sys/wait.h>
 
 /* As `bytes` of a `go`: the run is over, and the program is left stopped for a debugger. */
 #define VIRTUAL_STAND UINT64_MAX
@@ -65,6 +68,17 @@ struct virtual_disk {
 /* Before which deaths a program stays idle, to wait for VIRTUAL_STAND: none, that of its first process, or also any crash. */
 enum virtual_hold { VIRTUAL_HOLD_NONE, VIRTUAL_HOLD_ROOT, VIRTUAL_HOLD_CRASHES };
 
+/* Which exits of a host fail the run.  Such an exit must not wait for the host's last packets. */
+enum virtual_fatal { VIRTUAL_FATAL_NONE, VIRTUAL_FATAL_UNINTENDED, VIRTUAL_FATAL_ALL };
+
+/* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
+static inline bool virtual_is_deliberate_exit(int status)
+{
+	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
+
+	return sig != SIGSEGV && sig != SIGBUS && sig != SIGFPE;
+}
+
 struct virtual_go {
 	uint64_t at_ns, until_ns;
 	uint64_t bytes;                 /* bytes added to the stdin pipe since the last `go` */
@@ -73,7 +87,7 @@ struct virtual_go {
 	struct virtual_disk disk;
 	uint64_t watched;               /* as in struct call_verdict (call_report.h) */
 	uint64_t hold;                  /* enum virtual_hold */
-	uint64_t exit_fails;            /* nonzero: the exit of this host fails the run, so it must not be delayed */
+	uint64_t fatal;                 /* enum virtual_fatal */
 };
 
 struct virtual_idle {

@@ -310,12 +310,22 @@ causes() {
 	done
 }
 
-@test "a node that exits with unacknowledged data fails the run, even if a fault or the end follows soon" {
+@test "a node that exits with unacknowledged data fails the run, even if a kill or a crash follows soon" {
 	script server '[ -e lock ] && exec sleep 99' ': >lock; sleep 1 | socat -t 0 - TCP-LISTEN:7; exit 1'
-	for fault in kill crash none; do
+	for fault in kill crash; do
 		echo '{"at":"500ms","type":"partition","groups":[["n1"],["c1"]]}' >plan
-		[ $fault = none ] || echo "{\"at\":\"2s\",\"type\":\"$fault\",\"node\":\"n1\",\"for\":\"100ms\"}" >>plan
+		echo "{\"at\":\"2s\",\"type\":\"$fault\",\"node\":\"n1\",\"for\":\"100ms\"}" >>plan
 		run -1 netfault --hosts --scratch --seed 1 -n 1 --plan plan --client 'c1=sleep 0.1; sleep 2.4 | socat -t 0 - TCP:n1:7; true' -- ./server
 		assert_line "netfault: node 'n1' ended with status 1"
+	done
+}
+
+@test "a segmentation fault with unacknowledged data also fails the run after a disk fault or damage" {
+	script server '[ -e lock ] || { echo 1 >lock; sleep 0.1; }' 'sleep 1 | socat -t 0 - TCP-LISTEN:7; kill -SEGV $$'
+	for fault in '"type":"damage"' '"type":"disk","delay":"1ms","for":"1ms"'; do
+		printf '%s\n' "{\"at\":\"50ms\",$fault,\"node\":\"n1\"}" '{"at":"500ms","type":"partition","groups":[["n1"],["c1"]]}' \
+			'{"at":"2s","type":"kill","node":"n1","for":"100ms"}' >plan
+		run -1 netfault --hosts --scratch --seed 1 -n 1 --plan plan --client 'c1=sleep 0.2; sleep 2.2 | socat -t 0 - TCP:n1:7; true' -- ./server
+		assert_line "netfault: node 'n1' was killed by signal 11"
 	done
 }

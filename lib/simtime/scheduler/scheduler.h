@@ -51,7 +51,7 @@ struct turn {
 	bool wrote_stdout;              /* since the last report */
 	uint64_t stdin_bytes_pending;   /* announced by netfault, and still unread */
 	uint64_t hold;                  /* as in struct virtual_go */
-	bool exit_fails;                /* likewise */
+	uint64_t fatal;                 /* likewise */
 };
 
 extern struct scheduler sched __asm__("simtime_sched");

@@ -7,8 +7,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <signal.h>
-#include <sys/wait.h>
 
 enum { BACKOFF_MS_MAX = 800 };
 
@@ -107,18 +105,11 @@ void disk_update_excuse(struct disk *d)
 		d->excused_until_ns = now_ns + SHUTDOWN_NS;
 }
 
-bool disk_is_deliberate_exit(int status)
-{
-	const int sig = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;      /* as from a shell */
-
-	return sig != SIGSEGV && sig != SIGBUS && sig != SIGFPE;
-}
-
 bool disk_excuse_exit(struct disk *d, int status)
 {
 	struct process *p = d->process;
 
-	if (p->run->now_ns >= d->excused_until_ns || !disk_is_deliberate_exit(status))
+	if (p->run->now_ns >= d->excused_until_ns || !virtual_is_deliberate_exit(status))
 		return false;
 	d->disks->excused_exits++;
 	p->member->restart_ms = least(p->member->restart_ms, BACKOFF_MS_MAX / 2);       /* each exit doubles it */

@@ -47,8 +47,6 @@ const char *disk_relative_path(struct disks *, const char *path);
 void disk_note_error(struct disk *, uint64_t shown_ns);
 /* Call after each order for the node.  Updates the time in which the node may exit because of a disk error. */
 void disk_update_excuse(struct disk *);
-/* A program stops on purpose by exit, abort or a signal to itself.  An invalid access is a bug in its error handling. */
-bool disk_is_deliberate_exit(int status);
 /* Returns true if the node's exit is a correct reaction to a disk error, and then limits the delay of its restart. */
 bool disk_excuse_exit(struct disk *, int status);
 /* Adds the losses that the node's journal lists to the trace. */

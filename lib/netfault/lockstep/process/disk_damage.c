@@ -71,7 +71,7 @@ static bool is_minority_refusing(const struct disks *disks)
 
 bool disk_excuse_refusal(struct disk *d, int status)
 {
-	d->refuses = d->is_damaged && disk_is_deliberate_exit(status);
+	d->refuses = d->is_damaged && virtual_is_deliberate_exit(status);
 	return d->refuses && is_minority_refusing(d->disks);
 }
 

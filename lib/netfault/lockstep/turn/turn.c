@@ -289,12 +289,14 @@ static ssize_t receive_idle(struct turn *t, struct virtual_idle *idle, int flags
 	return got;
 }
 
-static bool exit_fails(const struct turn *t)
+static enum virtual_fatal fatal_exits(const struct turn *t)
 {
 	const struct process *p = t->process;
 	const struct disk *disk = observers_disk(t->turns->observers, p);
 
-	return p->end->role == ROUTER_NODE && !p->run->options->cluster.restart && !disk->had_fault && !disk->is_damaged;
+	if (p->end->role != ROUTER_NODE || p->run->options->cluster.restart)
+		return VIRTUAL_FATAL_NONE;
+	return disk->had_fault || disk->is_damaged ? VIRTUAL_FATAL_UNINTENDED : VIRTUAL_FATAL_ALL;
 }
 
 /*
@@ -310,7 +312,9 @@ static enum virtual_hold hold_of(const struct turn *t)
 		return VIRTUAL_HOLD_NONE;
 	if (p->run->now_ns + MOMENT_NS >= t->turns->agenda->until_ns)
 		return VIRTUAL_HOLD_CRASHES;
-	return exit_fails(t) && p->run->now_ns + LINGER_NS >= t->turns->agenda->until_ns ? VIRTUAL_HOLD_ROOT : VIRTUAL_HOLD_NONE;
+	if (fatal_exits(t) == VIRTUAL_FATAL_ALL && p->run->now_ns + LINGER_NS >= t->turns->agenda->until_ns)
+		return VIRTUAL_HOLD_ROOT;
+	return VIRTUAL_HOLD_NONE;
 }
 
 static bool turn_by_socket(struct turn *t, const char *line, size_t len)
@@ -320,7 +324,7 @@ static bool turn_by_socket(struct turn *t, const char *line, size_t len)
 		.at_ns = p->time.shown_ns, .until_ns = shown(p, agenda_horizon(t->turns->agenda)),
 		.bytes = t->kills ? VIRTUAL_KILL : t->unannounced + (line ? len + 1 : 0),
 		.step_ns = p->time.step_ns, .paused = p->paused, .disk = observers_disk(t->turns->observers, p)->fault,
-		.watched = crash_points_watched(&t->turns->observers->points, p), .hold = hold_of(t), .exit_fails = exit_fails(t),
+		.watched = crash_points_watched(&t->turns->observers->points, p), .hold = hold_of(t), .fatal = fatal_exits(t),
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
