@@ -2,7 +2,7 @@
 # netfault --seeds: the commands that debug a failure and test its fix, and --keep-going.
 # shellcheck disable=SC2016,SC2154
 # bats file_tags=tool:netfault,tier:rest
-# inputs: lincheck netfault raft-node simtime spacetime
+# inputs: kvload lincheck netfault raft-node simtime spacetime
 
 load search
 load ../lib/eventually.bash
