@@ -13,6 +13,7 @@ symptom() {
 	*repeats*) echo 'nonmonotonic poll' ;;
 	*revokes*) echo 'lease revoked early' ;;
 	*'wrong data'*) echo 'never written' ;;
+	*crashes*) echo 'killed by signal 11' ;;
 	*cycle*) echo 'dependency cycle' ;;
 	*) fail "no symptom is known for: $1" ;;
 	esac
