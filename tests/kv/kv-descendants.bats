@@ -215,10 +215,11 @@ press() {
 	assert [ -e got.QUIT ]
 }
 
+# The child prints the line, because a background job ignores SIGINT only some time after its fork.
 @test "watch --exec: a command that survives ^C gets the signal once, and is killed" {
 	kv put survivor 1
 	run press 03 kv watch survivor --from 1 --exec 'exec 9>busy; flock 9; trap "echo INT >>got" INT
-		sleep 30 & echo; until wait; do :; done; touch finished'
+		sh -c "echo; exec sleep 30" & until wait; do :; done; touch finished'
 	assert_output -- -2
 	assert_equal "$(cat got)" INT
 	assert [ ! -e finished ]
