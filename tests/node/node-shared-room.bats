@@ -58,6 +58,12 @@ fill_as() {
 	fail "the nodes accept everything"
 }
 
+# is_unhealthy_when_filled CLIENT: a node may free a few blocks after the last refusal.  One more write then fits, so health passes.
+is_unhealthy_when_filled() {
+	fill_as "$1" &&
+		health_is 1 '^unhealthy: the store is nearly full, and refuses the clients that have added the most'
+}
+
 keys_of() {
 	kv list "$1/" | wc -l
 }
@@ -65,9 +71,8 @@ keys_of() {
 # assert_others_continue ERROR: n1 forwards the clients' writes.
 assert_others_continue() {
 	kv transfer n2
-	fill_as shop
+	eventually is_unhealthy_when_filled shop
 	grep -q "\"code\":11,\"text\":\"$1: no room for this write on 'n.*; the rest is kept for other clients; " replies
-	health_is 1 '^unhealthy: the store is nearly full, and refuses the clients that have added the most'
 	fill_as mail
 	assert [ "$(keys_of mail)" -ge 20 ]
 	as billing put billing/config 1
@@ -139,8 +144,7 @@ assert_others_continue() {
 
 @test "kv health passes as soon as a few deletes let the refused client write to the disk again" {
 	start_on 32m -- --request-timeout 60s --election-timeout 1s
-	fill_as shop
-	health_is 1 '^unhealthy: the store is nearly full'
+	eventually is_unhealthy_when_filled shop
 	assert_equal "$(requests shop 1 300 '"type":"delete","key":"shop/&"' | grep -c delete_ok)" 300
 	writes shop 1 1 | grep -q write_ok
 	eventually health_is 0 '^healthy'
