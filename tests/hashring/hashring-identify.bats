@@ -255,7 +255,7 @@ assert_warning() {
 		seq -f '10.0.0.1:%.0f' $n >nodes
 		seq 200 | hashring -a dalli -f nodes | /usr/bin/time -o kib$n -f %M hashring --identify -f nodes >out
 	done
-	stated=$(sed -n 's/^Each needs about \([0-9]*\) KiB.*/\1/p' "$BATS_TEST_DIRNAME/../../man/man7/hashring-layouts.7")
+	stated=$(sed -n 's/^A node of weight 1 needs about \([0-9]*\) KiB.*/\1/p' "$BATS_TEST_DIRNAME/../../man/man7/hashring-layouts.7")
 	measured=$((($(<kib410) - $(<kib10)) / 400))
 	((3 * measured > 2 * stated && 3 * measured < 4 * stated)) || fail "$measured KiB per node, not $stated"
 }
