@@ -45,6 +45,7 @@ paste_examples() {
 	statuses=
 	for number in "${!all[@]}"; do
 		echo "\$ ${all[number]}"
+		jobs >/dev/null # Like a prompt, this removes finished jobs.  Otherwise `kill %netfault` can be ambiguous.
 		code=0
 		eval "${all[number]}" </dev/null >"out.$((number + 1))" 2>errors 3>&- || code=$?
 		jobs -p >"$BATS_TEST_TMPDIR/pids"
