@@ -161,8 +161,8 @@ assert_cut() {
 	# In time, or as soon as there was time.
 	jq -e -s 'map(select(.event == "fault").at) |
 		.[0] >= 100000000 and .[1] >= 150000000 and .[2] >= 200000000 and .[3] >= 250000000' t
-	# Each drop is behind the fault that it is for, and before its end.
-	jq -r 'select(.event == "fault" or .event == "drop") | .why // .fault.type' t >order
+	# Each drop is behind the fault that it is for, and before its end.  At shutdown, a node can also send to one that has exited.
+	jq -r 'select(.event == "fault" or .event == "drop" and .why != "down" and .why != "asleep") | .why // .fault.type' t >order
 	assert_equal "$(uniq order | tr '\n' ' ' | sed 's/partition partition/partition/; s/link loss/link/')" "partition heal link heal "
 }
 
