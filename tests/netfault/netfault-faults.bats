@@ -106,7 +106,7 @@ chatter() {
 }
 chatter='read -r i; exec 4<&0; cat <&4 >seen-{id} & while cat line-{id}; do sleep 0.01; done'
 
-# What was dropped for the partition was said in it, by SRC (a pattern), and nothing else was dropped.
+# What was dropped for the partition was said in it, by SRC (a pattern), and nothing else was dropped before the shutdown.
 assert_cut() {
 	jq -s --arg src "$1" '
 		def message: "\(.src) \(.dest) \(.seq)";
@@ -114,6 +114,7 @@ assert_cut() {
 		(map(select(.event == "fault" and .fault.type == "partition")) | first.at) as $from |
 		(map(select(.event == "fault" and .fault.type == "heal")) | first.at // 1e18) as $until |
 		map(select((.event == "deliver" or .event == "drop") and .dest != "net" and (.src | test("^n[12]$")))) |
+		map(select(.why != "down" and .why != "asleep")) |
 		all(.[]; $said[message] as $at |
 			(.event == "drop") == ($at >= $from and $at < $until and (.src | test($src))))' t | grep -qx true
 }
