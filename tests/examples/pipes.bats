@@ -2,8 +2,8 @@
 # The scripts of man/guide/pipes.md, as the guide prints them, under load and with each node killed.
 # bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
 # inputs: $NODE hashring kv kvload lincheck netfault lib/share/examples/pipes-fifo lib/share/examples/pipes-shards
-# inputs: lib/share/examples/pipes-socat man/guide/pipes.md
-# shellcheck disable=SC2030,SC2031 # each test has its own variables
+# inputs: lib/share/examples/pipes-socat man/guide/pipes.md tests/fixtures/kill/slow-unblock.c
+# shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; `run` sets stderr, and eventually.bash patience
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -143,6 +143,28 @@ assert_linearizable() {
 	assert_equal "$(ls n1)" $'data\nlock'
 }
 
+@test "pipes-socat exits with its node's status, also if the shell is slow to wait" {
+	"${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -pthread -o slow.so "$top/tests/fixtures/kill/slow-unblock.c"
+	printf '%s\n' '#!/bin/sh' 'sleep 0.4; exit 3' >node # sleep: the script must pass with any delay
+	chmod +x node
+	for copy in {1..8}; do
+		mkdir "$copy"
+		start timeout "$patience" env -C "$copy" NODE="$PWD/node" LD_PRELOAD="$PWD/slow.so" ../pipes-socat n1 127.0.0.1:0{,,}
+	done
+	for pid in "${pids[@]}"; do
+		status=0
+		wait "$pid" || status=$?
+		assert_equal "$status" 3
+	done
+	eventually nothing_left
+}
+
+@test "pipes-socat stops its node and exits with status 1 if it cannot listen" {
+	run -1 timeout "$patience" ./pipes-socat n1 127.0.0.1:no-such-port 127.0.0.1:0{,} </dev/null 3>&-
+	assert_output --partial no-such-port
+	eventually nothing_left
+}
+
 @test "the shards end with each key at its owner, once" {
 	seq 300 | jq -c '["key \"\(.)\"", {n: .}]' >pairs
 	run -0 ./pipes-shards shards "${timing[@]}" <pairs 3>&-
@@ -195,7 +217,6 @@ assert_linearizable() {
 			# shellcheck disable=SC2086 # zero or two words
 			run -2 --separate-stderr "./$script" $arguments </dev/null
 			assert_output ''
-			# shellcheck disable=SC2154 # run sets stderr
 			assert_equal "$stderr" "$(sed -n 's/^# usage/usage/p' "$script")"
 		done
 	done
