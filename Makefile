@@ -248,6 +248,8 @@ $(BUILD)/tests/fixtures/kill/%.so: tests/fixtures/kill/%.c $(BUILD)/flags
 
 # cmocka 2 deprecates assert_in_range, and cmocka 1 lacks its replacement.
 $(BUILD)/tests/%.o: private BASE_CFLAGS += -DCMOCKA_DISABLE_DEPRECATION_WARNINGS
+# A unit test compiles three times as fast with -Og. The library that it tests keeps the flags of the tools.
+$(UNITS:=.o): private ALL_CFLAGS += -Og
 
 $(BUILD)/%.o: %.c $(BUILD)/flags
 	@mkdir -p $(@D)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # faultline-certs and faultline-host replace and remove none of the user's files.
-# bats file_tags=tool:faultline-host,tier:quick,unsanitized
+# bats file_tags=tool:faultline-host,tier:rest,unsanitized
 # inputs: faultline-certs faultline-host kv netfault raft-node
 
 bats_require_minimum_version 1.5.0

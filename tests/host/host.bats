@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2016,SC2154  # what looks like a command stays text; `run` sets stderr
 # faultline-certs and faultline-host on one machine: what is wrong is told before anything starts, and nothing is left behind.
-# bats file_tags=tool:faultline-host,tier:quick,unsanitized
+# bats file_tags=tool:faultline-host,tier:rest,unsanitized
 # inputs: faultline-certs faultline-host kv netfault paxos-node raft-node
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced: what a crash takes back of files, for any program.
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load unsynced.bash

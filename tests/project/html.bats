@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # tests/tools/html renders the whole manual, and every link in the result works.
-# bats file_tags=tool:project,tier:quick,unsanitized
+# bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: lib/core man tests/tools/html tests/tools/html_scenes.py netfault paxos-node raft-node spacetime
 
 bats_require_minimum_version 1.5.0

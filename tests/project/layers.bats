@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lib/layers.awk refuses a header or a symbol from a module that lib/modules does not allow.
-# bats file_tags=tool:project,tier:quick,unsanitized
+# bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: lib/layers.awk lib/modules
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # tests/tools/packages, with an apt-get that has all and does as the real one: what it installs, and what starts at boot thereafter.
-# bats file_tags=tool:project,tier:quick,unsanitized
+# bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: all
 
 bats_require_minimum_version 1.5.0
