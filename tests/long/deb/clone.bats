@@ -51,12 +51,14 @@ setup_file() {
 }
 
 @test "make check passes without a compiler warning, and a real cluster serves README's examples" {
+	local start=$SECONDS
 	cd "$BATS_TEST_TMPDIR"
 	as_user 'make check V=1' >check.log 2>&1 || {
 		grep -a '^# failed: ' check.log || tail check.log
 		false
 	}
 	tail -n 14 check.log | sed 's/^#* */# /' >&3
+	echo "# make check took $((SECONDS - start)) s, with its packages and its build" >&3
 	has_no_warning <check.log
 	grep -aE '^ok [0-9]+ every example in the README prints what it says$' check.log
 }
