@@ -159,6 +159,13 @@ assert_linearizable() {
 	eventually nothing_left
 }
 
+@test "pipes-socat reports the signal that kills its node" {
+	printf '%s\n' '#!/bin/sh' 'kill -KILL $$' >node
+	chmod +x node
+	run -137 timeout "$patience" env NODE="$PWD/node" ./pipes-socat n1 127.0.0.1:0{,,} </dev/null 3>&-
+	assert_line 'pipes-socat: n1 was killed by SIGKILL'
+}
+
 @test "pipes-socat stops its node and exits with status 1 if it cannot listen" {
 	run -1 timeout "$patience" ./pipes-socat n1 127.0.0.1:no-such-port 127.0.0.1:0{,} </dev/null 3>&-
 	assert_output --partial no-such-port
