@@ -134,6 +134,24 @@ netfault: lines lost: 1 for nodes that were down"
 	end_far
 }
 
+# With SIGCHLD blocked, netfault sees the closed pipe immediately, and the exit only during its shutdown.
+@test "a node's exit fails the run although netfault gets the exit status after the end of its input" {
+	through=(env --block-signal=CHLD)
+	start -n n1='read -r init; read -r line; exit 0' -n n2="$keeper"
+	tell "$(message c1 n1 end)"
+	eventually grep -qs '"type":"peer_down","node":"n1"' seen-n2
+	end
+	assert_equal "$status" 1
+	assert_regex "$(cat err)" "node 'n1' ended with status 0"
+}
+
+@test "a node that has closed its stdout and exits on SIGTERM does not fail the run" {
+	start -n n1='trap "exit 0" TERM; exec >&-; while :; do sleep 0.01; done 2>/dev/null' -n n2="$keeper"
+	eventually grep -qs '"type":"peer_down","node":"n1"' seen-n2
+	end
+	assert_equal "$status" 0
+}
+
 @test "nodes of two hosts talk to each other, and a client of one asks a node of the other" {
 	pass='while read -r line; do case $line in *pass*) printf "%s\n" "{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"back\"}}" ;; esac; done'
 	echo='while read -r line; do case $line in *back*) echo "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"there\"}}" ;; *read*) echo "{\"src\":\"n2\",\"dest\":\"c1\",\"body\":{\"type\":\"read_ok\",\"in_reply_to\":1}}" ;; esac; done'

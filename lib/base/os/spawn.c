@@ -9,6 +9,8 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -244,4 +246,23 @@ bool spawn_reap_group(pid_t pid, int *status)
 	/* The id cannot be reused until the leader is reaped. */
 	kill(-pid, SIGKILL);
 	return waitpid(pid, status, 0) == pid;
+}
+
+bool spawn_is_exiting(pid_t pid)
+{
+	enum { FIELDS_BEFORE_FLAGS = 7, FLAG_EXITING = 0x4 };   /* after the name, in proc(5); the kernel's PF_EXITING */
+	char text[256];
+	const char *field;
+	FILE *file;
+
+	snprintf(text, sizeof(text), "/proc/%d/stat", pid);
+	file = fopen(text, "re");
+	if (!file)
+		return false;
+	text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
+	fclose(file);
+	field = strrchr(text, ')');
+	for (int i = 0; field && i < FIELDS_BEFORE_FLAGS; i++)
+		field = strchr(field + 1, ' ');
+	return field && strtoul(field, NULL, 10) & FLAG_EXITING;
 }

@@ -61,6 +61,12 @@ int spawn_wait(pid_t);
 /* If this leader of a group has exited, kills the rest of the group, sets the status of waitpid, and returns true. */
 bool spawn_reap_group(pid_t, int *status);
 
+/*
+ * True if the child is in its exit, or is a zombie.  Its descriptors close some time before waitpid can report it.
+ * False without /proc.
+ */
+bool spawn_is_exiting(pid_t);
+
 /* Pins this process and its future children to one CPU: if they take turns, that is faster than waking another CPU. */
 void spawn_pin(void);
 

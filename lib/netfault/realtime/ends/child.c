@@ -378,10 +378,20 @@ static void on_grace_over(void *children)
 	children_kill(all);
 }
 
+/*
+ * True if the node is down because its process is exiting, and only the exit status has yet to arrive.  That exit fails
+ * the run, even if the shutdown starts first.  A node that has merely closed its stdout is still to be stopped.
+ */
+static bool has_failed_unreaped(const struct child *c)
+{
+	return c->pid && !c->port.end.up && !c->all->run->options->cluster.restart && spawn_is_exiting(c->pid);
+}
+
 void children_stop(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
-		all->child[i].is_stopping = true;
+		if (!has_failed_unreaped(&all->child[i]))
+			all->child[i].is_stopping = true;
 		send_signal(&all->child[i], SIGTERM);
 	}
 	if (!all->alive)
