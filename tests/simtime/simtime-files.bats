@@ -89,6 +89,19 @@ same() {
 	assert_equal "$(grep -c '^processor' <<<"$output")" 1
 }
 
+# A newly mounted sysfs has no inodes in the kernel's cache, and the first run loads them.
+# shellcheck disable=SC2016 # the inner shell expands it
+@test "a run is the same whether or not the kernel has cached the files in /sys that it examines" {
+	unshare -rnm mount -t sysfs none /sys || skip 'this user cannot mount a sysfs'
+	echo 'touch before; stat -c "%n %i %Y %Z" /sys/kernel; ls -i /sys/class; touch after; stat -c %i after' >../examine
+	run -0 unshare -rnm sh -ec 'mount -t sysfs none /sys
+		for run in cold warm; do
+			mkdir $run
+			env -C $run simtime -- sh -e ../../examine >$run.out
+		done'
+	diff cold.out warm.out
+}
+
 @test "a process is in no cgroup, so that the caller's limits change no run" {
 	run -0 simtime -- cat /proc/self/cgroup
 	assert_output ''

@@ -40,14 +40,26 @@ bool metadata_read(const char *path, int flags, struct statx *x)
 
 /* --- Known files --- */
 
-/* Pipes, sockets, anonymous inodes and files in /proc always count as created by the run. */
+/*
+ * A file in /sys has a lasting inode number.  Its times only show when the kernel last loaded it into the cache, which
+ * may or may not happen during a run.  A file with a birth time is an ordinary one that a container has mounted there.
+ */
+static bool is_in_sys(const struct statx *x)
+{
+	return !(x->stx_mask & STATX_BTIME) && !x->stx_dev_major && procfs_is_sys_device(dev_of(x));
+}
+
+/* The times of pipes, sockets, anonymous inodes and the files in /proc and /sys are always virtual. */
 static bool is_on_no_disk(const struct statx *x)
 {
-	return S_ISFIFO(x->stx_mode) || S_ISSOCK(x->stx_mode) || !(x->stx_mode & S_IFMT) || procfs_has_device(dev_of(x));
+	return S_ISFIFO(x->stx_mode) || S_ISSOCK(x->stx_mode) || !(x->stx_mode & S_IFMT) || procfs_has_device(dev_of(x)) ||
+		is_in_sys(x);
 }
 
 static bool is_new(const struct statx *x)
 {
+	if (is_in_sys(x))
+		return false;
 	if (is_on_no_disk(x))
 		return true;
 	if (x->stx_mask & STATX_BTIME)
@@ -137,7 +149,7 @@ bool metadata_is_recent(struct statx_timestamp real)
 
 bool metadata_is_virtual(const struct statx *x)
 {
-	return is_new(x) || metadata_is_recent(x->stx_ctime) || metadata_is_recent(x->stx_atime) ||
+	return is_in_sys(x) || is_new(x) || metadata_is_recent(x->stx_ctime) || metadata_is_recent(x->stx_atime) ||
 		(sim.host && S_ISDIR(x->stx_mode));
 }
 

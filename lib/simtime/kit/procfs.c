@@ -8,7 +8,10 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
+
+enum { SYS_MOUNTS_MAX = 64 };
 
 struct procfs_path procfs_path(const char *fmt, ...)
 {
@@ -55,6 +58,38 @@ bool procfs_has_device(uint64_t dev)
 	if (!proc.st_ino && stat("/proc/", &proc))
 		return false;
 	return proc.st_dev == dev;
+}
+
+/* Returns how many devices it has stored. */
+static size_t list_sys_devices(uint64_t devices[SYS_MOUNTS_MAX])
+{
+	FILE *mounts = fopen("/proc/self/mountinfo", "re");
+	char path[sizeof("/sys/")];
+	unsigned major, minor;
+	size_t count = 0;
+
+	if (!mounts)
+		return 0;
+	while (count < SYS_MOUNTS_MAX && fscanf(mounts, "%*u %*u %u:%u %*s %5s%*[^\n]", &major, &minor, path) == 3)
+		if (!strcmp(path, "/sys") || !strcmp(path, "/sys/"))
+			devices[count++] = makedev(major, minor);
+	fclose(mounts);
+	return count;
+}
+
+bool procfs_is_sys_device(uint64_t dev)
+{
+	static uint64_t devices[SYS_MOUNTS_MAX];
+	static size_t count;
+	static bool is_listed;
+
+	if (!is_listed)
+		count = list_sys_devices(devices);
+	is_listed = true;
+	for (size_t i = 0; i < count; i++)
+		if (devices[i] == dev)
+			return true;
+	return false;
 }
 
 bool mapping_after(int tid, uint64_t at, struct mapping *m)

@@ -20,6 +20,8 @@ bool procfs_readlink(char *text, size_t bytes, const char *path);
 uint64_t procfs_number(const char *text, const char *key, int base);
 /* True if /proc is on this device. */
 bool procfs_has_device(uint64_t dev);
+/* True if a file system of this device is mounted at /sys or below it. */
+bool procfs_is_sys_device(uint64_t dev);
 
 /* A line of /proc/PID/maps. */
 struct mapping {
