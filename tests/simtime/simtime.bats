@@ -53,7 +53,7 @@ setup() {
 @test "who is told to end does what he has to do, also where he was stopped" {
 	cat >told.sh <<-'SH'
 		trap 'sleep 100; echo told; exit 3' TERM
-		echo begun
+		(sleep 1; echo begun) &     # virtual time passes only after the shell has stopped
 		kill -STOP $$
 	SH
 	mkfifo begun
