@@ -101,20 +101,31 @@ chatter() {
 	local id
 	for id in 1 2; do
 		message "n$id" "n$((3 - id))" t >"line-n$id"
+		message "n$id" c1 last >"last-n$id"
 	done
 	start --seed 5 --trace t "$@" -n n1="$chatter" -n n2="$chatter"
 }
-chatter='read -r i; exec 4<&0; cat <&4 >seen-{id} & while cat line-{id}; do sleep 0.01; done'
+chatter='read -r i; exec 4<&0; cat <&4 >seen-{id} & while cat line-{id} 2>/dev/null; do sleep 0.01; done; cat last-{id}; wait'
 
-# What was dropped for the partition was said in it, by SRC (a pattern), and nothing else was dropped before the shutdown.
+# end_chatter: the nodes stop sending before the shutdown, during which a line could be dropped for a node that has exited.
+end_chatter() {
+	ask links     # netfault now knows where c1 is
+	rm line-n1 line-n2
+	for _ in n1 n2; do
+		hear
+		assert_regex "$heard" '"last"'
+	done
+	end
+}
+
+# What was dropped for the partition was said in it, by SRC (a pattern), and nothing else was dropped.
 assert_cut() {
 	jq -s --arg src "$1" '
 		def message: "\(.src) \(.dest) \(.seq)";
 		(reduce (.[] | select(.event == "send")) as $e ({}; .[$e | message] = $e.at)) as $said |
 		(map(select(.event == "fault" and .fault.type == "partition")) | first.at) as $from |
 		(map(select(.event == "fault" and .fault.type == "heal")) | first.at // 1e18) as $until |
-		map(select((.event == "deliver" or .event == "drop") and .dest != "net" and (.src | test("^n[12]$")))) |
-		map(select(.why != "down" and .why != "asleep")) |
+		map(select((.event == "deliver" or .event == "drop") and .dest != "net" and .dest != "c1" and (.src | test("^n[12]$")))) |
 		all(.[]; $said[message] as $at |
 			(.event == "drop") == ($at >= $from and $at < $until and (.src | test($src))))' t | grep -qx true
 }
@@ -132,7 +143,7 @@ assert_cut() {
 	ask heal
 	assert_equal "$(faults_in_force)" ""
 	eventually seen_at_least '"t"' seen-n2 $((before + 3))
-	end
+	end_chatter
 	assert_equal "$status" 0
 	assert_cut 'n[12]'
 }
@@ -145,7 +156,7 @@ assert_cut() {
 	local before
 	before=$(count '"t"' seen-n1)
 	eventually seen_at_least '"t"' seen-n1 $((before + 3))
-	end
+	end_chatter
 	assert_cut 'n1'
 }
 
@@ -155,15 +166,15 @@ assert_cut() {
 {"at":"250ms","type":"heal"}' >plan
 	chatter --plan plan
 	eventually seen_at_least '"event":"fault"' t 4
-	end
+	end_chatter
 	assert_equal "$status" 0
 	assert_equal "$(jq -c 'select(.event == "fault") | [.fault.type, .ends]' t | tr '\n' ' ')" \
 		'["partition",null] ["heal",true] ["link",null] ["heal",null] '
 	# In time, or as soon as there was time.
 	jq -e -s 'map(select(.event == "fault").at) |
 		.[0] >= 100000000 and .[1] >= 150000000 and .[2] >= 200000000 and .[3] >= 250000000' t
-	# Each drop is behind the fault that it is for, and before its end.  At shutdown, a node can also send to one that has exited.
-	jq -r 'select(.event == "fault" or .event == "drop" and .why != "down" and .why != "asleep") | .why // .fault.type' t >order
+	# Each drop is behind the fault that it is for, and before its end.
+	jq -r 'select(.event == "fault" or .event == "drop") | .why // .fault.type' t >order
 	assert_equal "$(uniq order | tr '\n' ' ' | sed 's/partition partition/partition/; s/link loss/link/')" "partition heal link heal "
 }
 
