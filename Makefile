@@ -4,7 +4,7 @@
 # With its built-in rules, make needs ten times as long to find that nothing has changed.
 MAKEFLAGS += --no-builtin-rules
 
-VERSION = 0.6.0
+VERSION = 0.7.0
 PREFIX ?= /usr/local
 CFLAGS ?= -O2 -g
 BUILD  ?= build$(if $(SAN),/san)
@@ -355,9 +355,13 @@ $(BUILD)/flags: FORCE
 # One compiler per processor, unless the user gave -j. -s omits a line for each target that is up to date.
 SUBMAKE = --no-print-directory $(if $(V),,-s) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
-demo: deps  ## install what is missing, build; kill the leader of three nodes, shard this machine's files
+demo: deps  ## install what is missing, build; shard this machine's files, kill the leader of three nodes
+	@$(MAKE) $(SUBMAKE) $(BUILD)/bin/hashring
+	@BUILD=$(BUILD) tests/tools/demo hashing
+	@$(MAKE) $(SUBMAKE) $(addprefix $(BUILD)/bin/,raft-node netfault kv)
+	@BUILD=$(BUILD) tests/tools/demo store
 	@$(MAKE) $(SUBMAKE) all
-	@BUILD=$(BUILD) tests/tools/demo
+	@BUILD=$(BUILD) tests/tools/demo simulation
 
 # TOOL=NAME restricts the tests to one tool, and adds its deferred suites. Only the command line sets TOOL and TIERS.
 TOOL  =
@@ -368,10 +372,10 @@ of_tool = $(if $(TOOL),$(patsubst %.c,$(BUILD)/%,$(shell grep -lF $(call q,tool:
 CHECKED_UNITS = $(call of_tool,$(UNITS) $(if $(findstring peers,$(TIERS)),$(PEER_UNITS)))
 CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
-check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool, CACHE=no reuses no pass
+check: compile $(if $(findstring peers,$(TIERS)),releases)  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool, CACHE=no reuses no pass
 	@$(CHECK) $(TIERS) $(CHECKED_UNITS:$(BUILD)/tests/%=%)
 
-check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades
+check-peers: peers-deps releases  ## test with other projects' programs and languages; test hosts, installation and upgrades
 	@$(MAKE) $(SUBMAKE) all static $(FIXTURES) $(PEER_UNITS)
 	@$(CHECK) peers $(PEER_UNITS:$(BUILD)/tests/%=%)
 
@@ -389,6 +393,10 @@ SEARCHED = $(filter all kv %-node,$(or $(TOOL),all))
 compile: $(if $(findstring peers,$(TIERS)),peers-deps,check-deps)  ## install the test tools, and build everything that `make check` runs
 	@$(MAKE) $(SUBMAKE) all $(CHECKED_UNITS) $(call of_tool,$(SMOKES)) $(FIXTURES) check-pure $(if $(findstring peers,$(TIERS)),static) \
 		$(if $(SEARCHED),$(SIM) $(WALKERS) $(if $(SAN),$(SEARCH_CONDUCTOR),search-build))
+
+# The earlier releases, for the suites on upgrades.
+releases: peers-deps
+	@bash -ec '. tests/node/releases.bash; build_releases'
 
 # For tests/long/campaign.
 fixtures: deps
@@ -419,6 +427,10 @@ check-deps:
 
 peers-deps:
 	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
+
+# The cache of passes depends on the versions of these packages.
+list-packages:
+	@echo make $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
 
 lint-deps:
 	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)
@@ -586,7 +598,7 @@ help:  ## show this
 	@printf 'make %-12s   %s\n' TOOL 'install the libraries of one tool, and build it: $(TOOLS)'
 
 .PHONY: $(ALL_TOOLS) static tool-deps
-.PHONY: all demo sim check check-peers check-long compile fixtures check-pure deps check-deps peers-deps lint-deps html
+.PHONY: all demo sim check check-peers check-long compile releases fixtures check-pure deps check-deps peers-deps lint-deps list-packages html
 .PHONY: bench bench-build soak mutants fuzz install install-folders uninstall deb image clean help FORCE
 .SECONDARY:
 -include $(shell find $(BUILD) -path build/deb -prune -o -path $(BUILD)/bench -prune -o -name '*.d' -print 2>/dev/null)

@@ -47,3 +47,7 @@ salvages_release() {
 @test "directories of 0.5.0 are salvaged" {
 	salvages_release 964e10be
 }
+
+@test "directories of 0.6.0 are salvaged" {
+	salvages_release c5b20c4e
+}

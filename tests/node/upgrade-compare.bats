@@ -46,3 +46,7 @@ upgrade_from() {
 @test "replicas agree during and after an upgrade from 0.5.0" {
 	upgrade_from 964e10be
 }
+
+@test "replicas agree during and after an upgrade from 0.6.0" {
+	upgrade_from c5b20c4e
+}

@@ -23,7 +23,7 @@ meanings() {
 }
 
 @test "the abbreviations of every release select the same options" {
-	for release in 47ae399 92190e2 aa330d5f bef8e5e5 964e10be; do
+	for release in 47ae399 92190e2 aa330d5f bef8e5e5 964e10be c5b20c4e; do
 		from $release
 		for node in raft-node paxos-node; do
 			prefixes "$older/bin/$node" | meanings "$older/bin/$node" >released

@@ -247,7 +247,7 @@ assert_names() {
 	done
 }
 
-# --- Timers that 0.4.0 or 0.5.0 has set ---
+# --- Timers that 0.4.0 or a later release has set ---
 
 # assert_remaining SECOND POSITION MS: that `get` of the transaction reports MS milliseconds, or up to 500 more.
 assert_remaining() {
@@ -298,6 +298,11 @@ keeps_timers() {
 @test "timers of 0.5.0 keep their time and expire after a rolling upgrade, and survive a downgrade" {
 	keeps_timers raft-node 964e10be
 	keeps_timers paxos-node 964e10be
+}
+
+@test "timers of 0.6.0 keep their time and expire after a rolling upgrade, and survive a downgrade" {
+	keeps_timers raft-node c5b20c4e
+	keeps_timers paxos-node c5b20c4e
 }
 
 # --- The example `database` ---

@@ -93,7 +93,7 @@ upgrade_and_downgrade() {
 	local id
 	from "$2"
 	begin "$1"
-	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node $3 $node 0.6.0"
+	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node $3 $node 0.7.0"
 	id=$(status n1 .cluster_id)
 	leads n1
 	away n2 "$today"
@@ -169,6 +169,14 @@ more_holders_than() {
 	upgrade_and_downgrade paxos-node 964e10be 0.5.0
 }
 
+@test "raft-node: a cluster upgrades from 0.6.0 under writes, and a node can be downgraded" {
+	upgrade_and_downgrade raft-node c5b20c4e 0.6.0
+}
+
+@test "paxos-node: a cluster upgrades from 0.6.0 under writes, and a node can be downgraded" {
+	upgrade_and_downgrade paxos-node c5b20c4e 0.6.0
+}
+
 @test "the first add succeeds with a member down if all members have run for 2 s after an upgrade from 0.2.0" {
 	local request='{"at":1900000000,"src":"c","dest":"n1","body":{"msg_id":1,"type":"txn","txn":[[%s]]}}\n'
 	from 92190e2
@@ -184,7 +192,7 @@ more_holders_than() {
 	done
 }
 
-@test "kv backup --check and --restore accept the backups of 0.2.0 to 0.5.0" {
+@test "kv backup --check and --restore accept the backups of 0.2.0 to 0.6.0" {
 	local release registers
 	jq -c '{at: (2e9 + 2e8 * input_line_number), src: "c", dest: "n1", body: (. + {msg_id: input_line_number})}' >requests <<-'.'
 		{"type":"write","key":"x","value":1,"session":"s","seq":1}
@@ -192,7 +200,7 @@ more_holders_than() {
 		{"type":"propose","instance":"r","value":1}
 		{"type":"backup"}
 	.
-	for release in 92190e2 aa330d5f bef8e5e5 964e10be; do
+	for release in 92190e2 aa330d5f bef8e5e5 964e10be c5b20c4e; do
 		from $release
 		registers=
 		for node in raft-node paxos-node; do
