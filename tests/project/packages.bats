@@ -82,6 +82,21 @@ hold_locks() {
 	assert_equal "$(wc -l <tries)" 1
 }
 
+# shellcheck disable=SC2016 # the fake apt-get expands it
+@test "apt's output appears only if the installation fails, with that of the update" {
+	fake apt-get 'echo "progress of $1"; echo "warning of $1" >&2; [[ $* != *broken ]]'
+	run -0 "$packages" bats
+	assert_output 'packages: installing bats'
+	run -1 "$packages" broken
+	assert_output - <<-'OUT'
+		packages: installing broken
+		progress of update
+		warning of update
+		progress of install
+		warning of install
+	OUT
+}
+
 @test "who may not install is told what to install" {
 	fake id 'echo 1000'
 	fake sudo 'exit 1'
