@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/tools/check reuses a pass only while the suite's inputs are the same, and asks three passes of a suspect suite.
+# tests/tools/check reuses a pass only while the suite's inputs are the same, and also runs a suspect suite under stress.
 # shellcheck disable=SC2016,SC2154 # the generated suites expand these; check.bash sets `log` and `passes`
 # bats file_tags=tool:project,tier:rest,unsanitized
 # inputs: tests/tools/check tests/tools/suites tests/tools/runner
@@ -56,6 +56,51 @@ unsteady_unit() {
 	assert_ran a
 }
 
+# install_package NAME VERSION [DEPENDS [PROVIDES]]: adds a package to those that dpkg-query lists.
+install_package() {
+	printf 'installed\t%s\t%s\t%s\tno\t%s\t\t%s\n' "$1" "$1" "$2" "${4:-}" "${3:-}" >"../packages/$1"
+}
+
+with_packages() {
+	mkdir ../packages
+	script ../other/dpkg-query "cat '$PWD'/../packages/*"
+	PATH=$PWD/../other:$PATH
+	printf 'list-packages:\n\t@echo bats gdb\n' >Makefile
+	install_package bats 1 'shell (>= 4) | other:any, libc'
+	install_package bash 1 libtinfo shell
+	install_package libtinfo 1 bash
+}
+
+@test "only the packages that the tests use, and their dependencies, void a pass" {
+	with_packages
+	passing_unit a
+	check
+	install_package cowsay 1 bats
+	check
+	assert_ran
+	install_package libtinfo 2 bash
+	check
+	assert_ran a
+	install_package gdb 1
+	check
+	assert_ran a
+}
+
+@test "a pass with a skipped test is not reused after any package or program is installed" {
+	with_packages
+	passing_unit whole
+	unit skips 'echo 1..1; echo "ok 1 - one # skip cowsay is missing"'
+	check
+	check
+	assert_ran
+	install_package cowsay 1
+	check
+	assert_ran skips
+	script ../other/cowthink true
+	check
+	assert_ran skips
+}
+
 @test "debug information and the build id do not count, and code does" {
 	passing_unit a tool
 	echo 'int main(void) { return 0; }' >tool.c
@@ -104,7 +149,7 @@ unsteady_unit() {
 	assert_ran a new
 }
 
-@test "a failure is not reused; the suite then needs three passes in one run, and is reported as flaky" {
+@test "a failure is not reused; the suite then has to pass twice more under stress, and is reported as flaky" {
 	unsteady_unit a
 	echo 1 >../fails
 	for _ in first second; do
@@ -137,7 +182,7 @@ unsteady_unit() {
 	assert_ran a a a
 }
 
-@test "a new or edited suite must pass three times, and a changed input asks for one pass" {
+@test "a new or edited suite must pass twice more under stress, and a changed input asks for one pass" {
 	touch tests/fixtures/data
 	passing_unit old tests/fixtures/data
 	check
@@ -151,7 +196,7 @@ unsteady_unit() {
 	echo '# edited' | tee -a build/tests/base/unit/old >>build/tests/base/unit/new
 	check
 	assert_ran new new new old old old
-	assert_line --regexp '^ok   base/unit/old .*passed 3 times: new or edited\)$'
+	assert_line --regexp '^ok   base/unit/old .*under stress: new or edited\)$'
 	echo changed >tests/fixtures/data
 	check
 	assert_ran old

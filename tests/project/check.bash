@@ -43,7 +43,7 @@ suite() {
 runner() {
 	local units
 	mapfile -t units < <(find tests -path '*/unit/*.c' | sed 's|^tests/||; s/\.c$//' | sort)
-	env -u BATS_LIB_PATH -u SAN -u TOOL -u V -u CACHE BUILD=build CHECK_JOBS=2 PATH="${PATH//"$BATS_LIBEXEC:"/}" "${@:1:$#-1}" \
+	env -u BATS_LIB_PATH -u SAN -u TOOL -u V -u CACHE -u STRESS -u ONLY BUILD=build CHECK_JOBS=2 PATH="${PATH//"$BATS_LIBEXEC:"/}" "${@:1:$#-1}" \
 		tests/tools/check "${@: -1}" "${units[@]}"
 }
 

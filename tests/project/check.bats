@@ -53,12 +53,13 @@ load check
 	assert_equal "${lines[-1]}" '1 passed, 2 failed'
 }
 
-@test "the time limit stops a suite, which fails and is not retried" {
-	unit a 'echo 1..1; exec sleep 1000'
-	check CHECK_TIMEOUT=0.2
-	assert_failure 1
-	assert_line 'not ok - the suite was stopped after 0.2 s (CHECK_TIMEOUT)'
-	assert [ "$(wc -l <"$log")" -le 1 ]
+@test "ONLY selects suites by a regular expression" {
+	for name in ab b c; do passing_unit $name; done
+	check ONLY='/(b|c)$'
+	assert_ran b c
+	check ONLY=d
+	assert_failure 2
+	assert_output "check: no suite of rest matches ONLY='d'"
 }
 
 @test "a failed test, a crash and an incomplete plan fail, and are not retried" {
@@ -153,6 +154,12 @@ runs() {
 	check CHECK_JOBS=none
 	assert_failure 2
 	assert_output "check: CHECK_JOBS must be a positive number, not 'none'"
+	check STRESS=yes
+	assert_failure 2
+	assert_output "check: STRESS must be a positive number, not 'yes'"
+	check ONLY='('
+	assert_failure 2
+	assert_output --partial "check: ONLY must be a regular expression, not '('"
 }
 
 @test "a suite does not inherit ignored signals" {
@@ -162,11 +169,13 @@ runs() {
 	assert_success
 }
 
-@test "a process that a suite leaves behind is killed" {
-	passing_unit a '' "sleep 1000 & echo \$! >'$PWD/../pid'"
+@test "a process that a suite leaves behind is killed, also in another session" {
+	passing_unit a '' "sleep 1000 & echo \$! >'$PWD/../pid'
+		setsid sh -c 'echo \$\$ >>\"$PWD/../pid\"; exec sleep 1000' &
+		until [ \$(wc -l <'$PWD/../pid') = 2 ]; do sleep 0.01; done"
 	check
 	assert_success
-	eventually eval '! ps -o stat= -p "$(<../pid)" | grep -qv Z'
+	eventually eval '! ps -o stat= -p "$(paste -sd , ../pid)" | grep -qv Z'
 }
 
 @test "a failed assertion is reported with its line and those of its callers" {

@@ -1,10 +1,14 @@
 """The cache of passes, in $XDG_CACHE_HOME/faultline/passes.
 
-A suite's key is a SHA-256 of its inputs, its command, the runner and the machine. There are three kinds of files:
+A suite's key is a SHA-256 of its inputs, its command, the runner and the machine. The machine includes the packages
+that the tests use. There are three kinds of files:
 
     KEY.passed      a checksum and the TAP output of a complete pass
     KEY.failed      the output of a failure; while this file exists, no pass with that key is reused
-    DIGEST.known    an empty file for each version of a suite's source that needs no extra passes
+    DIGEST.known    an empty file for each version of a suite's source that needs no runs under stress
+
+A test may have been skipped for lack of any program or package. So the checksum of a pass with a skip also covers all
+installed packages and the programs in PATH.
 
 An unreadable file counts as absent, and errors in writing are ignored. A damaged cache therefore only costs time.
 """
@@ -20,10 +24,11 @@ import tempfile
 import time
 from pathlib import Path
 
+from runner import packages
+from runner.packages import output_of
 from runner.suite import SETTINGS, Result
 
 LIFETIME_SECONDS = 14 * 24 * 3600
-PASSES_OF_A_SUSPECT = 3
 FLAKY = "failed before with the same inputs"
 EDITED = "new or edited"
 
@@ -33,8 +38,7 @@ RUNNER = ["tests/tools/check", "tests/tools/runner/*.py"]
 INTERPRETERS = "bash bats jq python3 perl ruby php node go java".split()
 DESCRIBE_MACHINE = """
     uname -rm; id -u; id -G; grep -m 1 -E '^(flags|Features)' /proc/cpuinfo
-    grep -E '^(CapEff|Seccomp):' /proc/$$/status
-    dpkg-query -W -f '${binary:Package} ${Version} ${db:Status-Status}\\n' || rpm -qa | sort; pacman -Q"""
+    grep -E '^(CapEff|Seccomp):' /proc/$$/status"""
 
 
 def digest(value):
@@ -43,8 +47,9 @@ def digest(value):
     return hashlib.sha256(value).hexdigest()
 
 
-def shell_output(command):
-    return subprocess.run(command, shell=True, capture_output=True, text=True, errors="replace").stdout
+def programs_in(path):
+    patterns = [f"{glob.escape(directory)}/*" for directory in path.split(":")]
+    return sorted({os.path.basename(program) for pattern in patterns for program in glob.glob(pattern)})
 
 
 def identify_program(name, path):
@@ -60,7 +65,7 @@ def describe_context(environment):
     runner = [digest(Path(file).read_bytes()) for pattern in RUNNER for file in sorted(glob.glob(pattern))]
     compiler, *options = environment.get("CC", "cc").split()
     programs = [identify_program(name, environment["PATH"]) for name in [compiler, *INTERPRETERS]]
-    return runner, programs, options, [environment.get(name) for name in SETTINGS], shell_output(DESCRIBE_MACHINE)
+    return runner, programs, options, [environment.get(name) for name in SETTINGS], output_of(DESCRIBE_MACHINE)
 
 
 def without_debug_information(program):
@@ -82,7 +87,9 @@ class Cache:
         self.directory = Path(home, "faultline/passes")
         self.snapshot = snapshot
         self.reuse = reuse
-        self.context = digest([describe_context(environment), snapshot.names_in("build/bin")])
+        used_packages, all_packages = packages.used_and_all()
+        self.context = digest([describe_context(environment), used_packages, snapshot.names_in("build/bin")])
+        self.installed = digest([all_packages, programs_in(environment["PATH"])])
         self.describe_file = functools.cache(self.describe_file)
         self.sources = {file: digest(Path(file).read_bytes()) for pattern in SOURCES for file in glob.glob(pattern)}
         self.edited = set()
@@ -108,7 +115,7 @@ class Cache:
         copy = self.snapshot.root / file
         if file == ".git":
             # Suites read only fixed commits. A shallow clone, which lacks them, has another first commit.
-            return shell_output("git rev-list --max-parents=0 HEAD")
+            return output_of("git rev-list --max-parents=0 HEAD")
         if copy.is_symlink():
             return os.readlink(copy)
         contents, mode = copy.read_bytes(), copy.stat().st_mode
@@ -119,6 +126,9 @@ class Cache:
     def key(self, suite):
         files = [(file, self.describe_file(file)) for file in sorted(suite.inputs.files)]
         return digest([self.context, suite.command, files, suite.inputs.missing])
+
+    def checksum(self, key, result):
+        return digest([key, result.output, self.installed if result.skipped else None])
 
     def has(self, name):
         return os.path.isfile(self.directory / name)
@@ -139,12 +149,13 @@ class Cache:
             return None
         with contextlib.suppress(OSError, UnicodeError):
             checksum, _, output = (self.directory / f"{key}.passed").read_bytes().decode().partition("\n")
-            if checksum == digest([key, output]):
-                return Result(output, reused=True)
+            result = Result(output, reused=True)
+            if checksum == self.checksum(key, result):
+                return result
         return None
 
     def suspicion(self, suite):
-        """Returns why one pass is not enough for the suite, or None."""
+        """Returns why the suite must also pass under stress, or None."""
         if self.reuse and self.has(f"{self.key(suite)}.failed"):
             return FLAKY
         return EDITED if suite.source in self.edited else None
@@ -154,7 +165,7 @@ class Cache:
             self.write(f"{self.key(suite)}.failed", result.output)
         elif self.reuse and not result.interrupted:
             key = self.key(suite)
-            self.write(f"{key}.passed", digest([key, result.output]) + "\n" + result.output)
+            self.write(f"{key}.passed", self.checksum(key, result) + "\n" + result.output)
             if suite.source in self.edited:
                 self.write(f"{self.sources[suite.source]}.known", "")
             if suspicion == FLAKY:

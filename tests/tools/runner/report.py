@@ -4,7 +4,7 @@ import shutil
 import sys
 import time
 
-from runner.cache import FLAKY, PASSES_OF_A_SUSPECT
+from runner.cache import FLAKY
 
 SLOWEST_SHOWN = 10
 FAILURE_LINES = 16
@@ -20,8 +20,8 @@ def describe(result):
     if result.skipped:
         parts.append(f"{result.skipped} skipped")
     parts.append("cached" if result.reused else f"{result.seconds:.1f} s, CPU {result.cpu_seconds:.1f} s")
-    if result.suspicion and not result.failed:
-        parts.append(f"passed {PASSES_OF_A_SUSPECT} times: {result.suspicion}")
+    if result.stressed:
+        parts.append(f"under stress: {result.suspicion}" if result.suspicion else "under stress")
     return ", ".join(parts)
 
 

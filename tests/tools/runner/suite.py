@@ -11,6 +11,7 @@ import time
 from dataclasses import dataclass
 from subprocess import DEVNULL
 
+from runner import processes, stress
 from runner.tree import Inputs, Tree
 
 # A suite inherits only the variables of these two lists. The settings are part of the cache's key.
@@ -18,7 +19,8 @@ SETTINGS = """SAN PATIENCE BATS_LIB_PATH ASAN_OPTIONS UBSAN_OPTIONS LSAN_OPTIONS
     CPATH CPPFLAGS LDFLAGS LIBRARY_PATH LD_LIBRARY_PATH PKG_CONFIG_PATH LUA_LIBS""".split()
 # These locate files and programs. The key has the programs instead.
 LOCATIONS = "PATH HOME USER LOGNAME TMPDIR XDG_CACHE_HOME CC".split()
-TIMED_OUT = 124
+# After this time, the processes of a hung suite are killed.
+TEARDOWN_SECONDS = 5
 
 
 @dataclass
@@ -40,7 +42,8 @@ class Result:
     status: int = 0
     interrupted: bool = False
     reused: bool = False
-    suspicion: str = None  # why the suite had to pass more than once
+    stressed: bool = False
+    suspicion: str = None  # why the suite also had to pass under stress
 
     def count(self, pattern):
         return len(re.findall(pattern, self.output, re.MULTILINE))
@@ -65,6 +68,26 @@ class Result:
     def fail(self, reason):
         self.output += f"\nnot ok - {reason}\n"
 
+    def check_ending(self):
+        ran = self.passed + self.skipped
+        if not self.failed and (self.status or ran != self.planned):
+            plan = "no" if self.planned is None else self.planned
+            self.fail(f"the suite ended with status {self.status} after {ran} of {plan} tests")
+
+
+@dataclass
+class Hang:
+    number: int
+    name: str  # None unless bats was running a test
+    processes: str
+
+    def as_failure(self, time_limit, last_output):
+        """`last_output` is what the suite printed while it was being stopped."""
+        reported = re.search(r"^not ok \d+ - (.*)", last_output, re.MULTILINE)
+        name = self.name or (reported and reported[1]) or "the suite, outside a named test"
+        details = "".join(f"# {line}\n" for line in (self.processes + last_output).splitlines())
+        return f"\nnot ok {self.number} {name}: no result within {time_limit:g} s (CHECK_TIMEOUT)\n{details}"
+
 
 def base_environment(work):
     environment = {name: os.environ[name] for name in SETTINGS + LOCATIONS if os.environ.get(name)}
@@ -78,6 +101,67 @@ def base_environment(work):
     return environment
 
 
+class Execution:
+    """A running suite. Its first process is timeout(1), which passes a signal on to the suite's process group."""
+
+    def __init__(self, suite, root, environment):
+        self.suite = suite
+        self.log = root.with_suffix(".log")
+        self.marker = f"FAULTLINE_BIN={environment['FAULTLINE_BIN']}"
+        self.results = 0
+        self.result_time = time.monotonic()
+        self.cut_at = None  # the length of the log when the runner began to stop the suite
+        self.hang = None
+        # A suite gets the default signal actions, whichever signals the caller ignores.
+        argv = ["env", "--default-signal", "timeout", "-k", "30", "0", *shlex.split(suite.command)]
+        with self.log.open("wb") as out:
+            self.process = subprocess.Popen(argv, cwd=root, env=environment, stdin=DEVNULL, stdout=out, stderr=out)
+
+    def pids(self):
+        return list(dict.fromkeys(processes.descendants(self.process.pid) + processes.with_variable(self.marker)))
+
+    def interrupt(self):
+        """SIGINT lets bats run its teardown."""
+        if self.cut_at is None:
+            self.cut_at = self.log.stat().st_size
+        os.kill(self.process.pid, signal.SIGINT)
+
+    def enforce(self, time_limit):
+        """Stops the suite if no test has ended for that long."""
+        results = len(re.findall(rb"^(not )?ok ", self.log.read_bytes(), re.MULTILINE))
+        if results > self.results and not self.hang:
+            self.results, self.result_time = results, time.monotonic()
+        overdue = time.monotonic() - self.result_time - time_limit
+        if self.hang and overdue > TEARDOWN_SECONDS:
+            processes.kill(self.pids())
+        elif not self.hang and overdue > 0:
+            pids = self.pids()
+            self.hang = Hang(results + 1, processes.running_bats_test(pids), processes.describe(pids))
+            self.cut_at = self.log.stat().st_size
+            if self.suite.source.endswith(".bats"):
+                self.interrupt()
+            else:
+                # cmocka catches this signal, and fails the current test by its name.
+                processes.send(processes.children(self.process.pid), signal.SIGILL)
+
+    def reap(self):
+        """Returns the exit status and the processor time. Kills what the suite has left behind."""
+        with contextlib.suppress(OSError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        processes.kill(self.pids())
+        _, status, usage = os.wait4(self.process.pid, 0)
+        self.process.returncode = 128 + os.WTERMSIG(status) if os.WIFSIGNALED(status) else os.WEXITSTATUS(status)
+        return self.process.returncode, usage.ru_utime + usage.ru_stime
+
+    def output(self, time_limit):
+        """A result counts only if the suite reported it before the runner began to stop it."""
+        log = self.log.read_bytes()
+        text = log[:self.cut_at].decode(errors="replace")
+        if self.hang:
+            text += self.hang.as_failure(time_limit, log[self.cut_at:].decode(errors="replace"))
+        return text
+
+
 class Launcher:
     """Runs suites from several threads, until it is stopped."""
 
@@ -87,26 +171,30 @@ class Launcher:
         self.time_limit = time_limit
         self.environment = base_environment(work)
         self.numbers = itertools.count()
+        self.stress = stress.Stress()
         self.lock = threading.Lock()
-        self.logs = {}  # of the running suites, by process id
-        self.cut_at = {}  # the length of each log when the run was stopped
+        self.running = set()
         self.stopped = False
 
     def stop(self):
-        """timeout(1) passes the signal on to all processes of the suite. SIGINT lets bats run its teardown."""
         with self.lock:
             self.stopped = True
-            for pid, log in self.logs.items():
-                self.cut_at[log] = log.stat().st_size
-                os.kill(pid, signal.SIGINT)
+            for execution in self.running:
+                execution.interrupt()
 
-    def run(self, suite):
+    def stop_hung_suites(self):
+        """Call this every second."""
+        with self.lock:
+            for execution in self.running:
+                execution.enforce(self.time_limit)
+
+    def run(self, suite, stressed):
         if suite.inputs.missing:
             return Result(f"not ok - no file or program matches these inputs: {' '.join(suite.inputs.missing)}\n")
         tree = Tree(self.work / str(next(self.numbers)), self.snapshot, suite.inputs.files)
-        result = self.execute(suite, tree.root)
+        result = self.execute(suite, tree.root, stressed)
         if not result.interrupted:
-            self.check_ending(result)
+            result.check_ending()
             if undeclared := tree.undeclared():
                 result.fail(f"the suite used inputs that it does not declare: {' '.join(undeclared)}")
             if modified := self.snapshot.modified(suite.inputs.files):
@@ -114,47 +202,29 @@ class Launcher:
         tree.remove()
         return result
 
-    def check_ending(self, result):
-        ran = result.passed + result.skipped
-        if result.status == TIMED_OUT and result.seconds >= self.time_limit:
-            result.fail(f"the suite was stopped after {self.time_limit:g} s (CHECK_TIMEOUT)")
-        elif not result.failed and (result.status or ran != result.planned):
-            plan = "no" if result.planned is None else result.planned
-            result.fail(f"the suite ended with status {result.status} after {ran} of {plan} tests")
-
-    def environment_in(self, root):
+    def environment_in(self, root, stressed):
         return dict(
             self.environment,
             PATH=f"{root}/build/bin:{self.environment['PATH']}",
             FAULTLINE_BIN=f"{root}/build/bin",
             BATS_LIB_PATH=f"{root}/tests/tools/bats:{self.environment.get('BATS_LIB_PATH', '/usr/lib/bats')}",
+            **(stress.VARIABLES if stressed else {}),
         )
 
-    def execute(self, suite, root):
-        # A suite gets the default signal actions, whichever signals the caller ignores.
-        argv = ["env", "--default-signal", "timeout", "-k", "30", str(self.time_limit), *shlex.split(suite.command)]
-        environment = self.environment_in(root)
-        log = root.with_suffix(".log")
+    def execute(self, suite, root, stressed):
         start = time.monotonic()
-        with self.lock, log.open("wb") as out:
+        with self.lock:
             if self.stopped:
                 return Result("", interrupted=True)
-            process = subprocess.Popen(argv, cwd=root, env=environment, stdin=DEVNULL, stdout=out, stderr=out)
-            self.logs[process.pid] = log
-        status, cpu_seconds = self.wait(process)
-        # A failure counts only if the suite reported it before the interrupt.
-        text = log.read_bytes()[:self.cut_at.get(log)].decode(errors="replace")
-        text = text.replace(f"{root}/build/", f"{self.snapshot.build}/").replace(f"{root}/", f"{os.getcwd()}/")
-        return Result(text, time.monotonic() - start, cpu_seconds, status, interrupted=log in self.cut_at)
-
-    def wait(self, process):
-        """Returns the exit status and the processor time. Kills what the suite has left in its process group."""
-        # The process stays a zombie for now, so that no signal reaches another process with its id.
-        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+            execution = Execution(suite, root, self.environment_in(root, stressed))
+            self.running.add(execution)
+        with self.stress.applied_to(execution.process.pid) if stressed else contextlib.nullcontext():
+            # The process stays a zombie for now, so that no signal reaches another process with its id.
+            os.waitid(os.P_PID, execution.process.pid, os.WEXITED | os.WNOWAIT)
         with self.lock:
-            del self.logs[process.pid]
-        with contextlib.suppress(OSError):
-            os.killpg(process.pid, signal.SIGKILL)
-        _, status, usage = os.wait4(process.pid, 0)
-        process.returncode = 128 + os.WTERMSIG(status) if os.WIFSIGNALED(status) else os.WEXITSTATUS(status)
-        return process.returncode, usage.ru_utime + usage.ru_stime
+            self.running.remove(execution)
+        status, cpu_seconds = execution.reap()
+        text = execution.output(self.time_limit)
+        text = text.replace(f"{root}/build/", f"{self.snapshot.build}/").replace(f"{root}/", f"{os.getcwd()}/")
+        interrupted = execution.cut_at is not None and not execution.hang
+        return Result(text, time.monotonic() - start, cpu_seconds, status, interrupted, stressed=stressed)
