@@ -379,9 +379,10 @@ check-peers: peers-deps releases  ## test with other projects' programs and lang
 	@$(MAKE) $(SUBMAKE) all static $(FIXTURES) $(PEER_UNITS)
 	@$(CHECK) peers $(PEER_UNITS:$(BUILD)/tests/%=%)
 
-check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, repair trial, soak and mutants
+check-long: releases  ## run all suites at full size with both protocols, then oracle, campaign, repair trial, soak and mutants
+	@$(MAKE) --no-print-directory compile TIERS=peers
 	@tests/long/container/prepare
-	@CHECK_TIMEOUT=$${CHECK_TIMEOUT:-3600} $(CHECK) long $(UNITS:$(BUILD)/tests/%=%)
+	@CHECK_TIMEOUT=$${CHECK_TIMEOUT:-3600} $(CHECK) long $(patsubst $(BUILD)/tests/%,%,$(UNITS) $(PEER_UNITS))
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/repair-trial $$node 1 100 || exit 1; done

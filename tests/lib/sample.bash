@@ -1,7 +1,7 @@
 # Keeps `make check` quick. `make check-long` and a plain `bats FILE` run everything at full size.
 
-# scaled FULL QUICK [SANITIZED]: prints the count, size or step for this run. `make check` uses QUICK. Under sanitizers
-# it uses SANITIZED, if that is given.
+# scaled FULL QUICK [SANITIZED]: prints the count, size or step for this run. `make check` and CI use QUICK. Under sanitizers
+# they use SANITIZED, if that is given.
 scaled() {
 	if ((!CHECK_QUICK)); then
 		echo "$1"

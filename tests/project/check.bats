@@ -103,9 +103,9 @@ runs() {
 	assert_equal "$(runs quick)" 'sample raft-node node/kill,sample raft-node node/timing'
 	assert_equal "$(san=address runs quick)" 'sample paxos-node node/kill,sample paxos-node node/wire'
 	assert_equal "$(runs rest)" 'sample paxos-node node/timing,sample raft-node node/wire'
-	assert_equal "$(runs peers)" 'kv/a'
-	assert_equal "$(runs rest,peers)" 'kv/a,sample paxos-node node/timing,sample raft-node node/wire'
-	assert_equal "$(runs long)" "long/b$(printf ',%s' {raft,paxos}-node\ node/kill {raft,paxos}-node\ node/timing {raft,paxos}-node\ node/wire)"
+	assert_equal "$(runs peers)" 'sample kv/a'
+	assert_equal "$(runs rest,peers)" 'sample kv/a,sample paxos-node node/timing,sample raft-node node/wire'
+	assert_equal "$(runs long)" "kv/a,long/b$(printf ',%s' {raft,paxos}-node\ node/kill {raft,paxos}-node\ node/timing {raft,paxos}-node\ node/wire)"
 }
 
 @test "sanitizers run a sanitized-long suite only in the long tier or for its tool" {
@@ -115,6 +115,16 @@ runs() {
 	assert_equal "$(san=address runs quick)" 'sample kv/options'
 	assert_equal "$(san=address runs long)" 'hashring/zones,kv/options'
 	assert_equal "$(san=address tool=hashring runs quick,rest)" 'sample hashring/zones'
+}
+
+@test "only the long tier runs a test that has the tag long" {
+	suite kv/options tool:kv,tier:rest
+	printf '%s\n' '# bats test_tags=long' "@test 'search' { echo search >>'$log'; }" >>tests/kv/options.bats
+	check
+	assert_success
+	assert_ran kv/options
+	run -0 runner long
+	assert_ran kv/options kv/options search
 }
 
 @test "slow suites start first" {
