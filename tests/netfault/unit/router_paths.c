@@ -199,13 +199,17 @@ static void put_server_line(struct buf *b, size_t server)
 {
 	static const char *const dest[] = { "n1", "n2", "n3", "a", "a.2", "p1", "remote", "c1", "nobody", "*" };
 
-	if (world->requests[server] && below(4))
+	if (world->requests[server] && below(4)) {
 		put_reply(b, server);
-	else if (server >= NODES && below(2))
+	} else if (server >= NODES && below(2)) {
 		put_request(b);
-	else
+	} else {
+		/* Compilers evaluate arguments in different orders, so a call has only one random argument. */
+		const char *msg_id = below(2) ? ",\"msg_id\":1" : "";
+
 		buf_printf(b, "{\"src\":\"%s\",\"dest\":\"%s\",\"body\":{\"type\":\"append\"%s}}\n", server_name[server], ONE_OF(dest),
-			   below(2) ? ",\"msg_id\":1" : "");
+			   msg_id);
+	}
 }
 
 static void send_batch(size_t i)
