@@ -203,7 +203,7 @@ sample() {
 }
 
 @test "a node on a terminal shows a request that works after a line that is not JSON" {
-	for node in raft-node paxos-node; do
+	for node in $(scaled 'raft-node paxos-node' paxos-node); do
 		for options in '--id a --nodes a' '--id a --nodes a,b,c' '--id a --join'; do
 			type_into "$node --volatile $options" hello
 			type_into "$node --volatile $options" "$(sample)"

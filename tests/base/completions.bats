@@ -13,9 +13,10 @@ load manners.bash
 		run zsh -n "$BATS_TEST_TMPDIR/_$tool"
 		assert_success
 		assert_output ""
+		script=$(<"$BATS_TEST_TMPDIR/_$tool")
+		offered=$'\n'$("$tool" --complete zsh -- 2>/dev/null </dev/null) || true
 		for name in $(long_names "$tool"); do
-			grep -q -E -e "$name=?['}]" -e "$name=?'" "$BATS_TEST_TMPDIR/_$tool" ||
-				"$tool" --complete zsh -- | grep -q -e "^$name:" || fail "no $name"
+			[[ $script =~ $name=?[\'}] || $offered == *$'\n'"$name:"* ]] || fail "no $name"
 		done
 	done
 }

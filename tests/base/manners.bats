@@ -139,7 +139,7 @@ bash_offers() {
 		assert_success
 		names=$(long_names "$tool" | sort)
 		assert_output "$names"
-		for name in $(sed -n "1~$(scaled 1 5 10)p" <<<"$names"); do
+		for name in $(sed -n "1~$(scaled 1 40)p" <<<"$names"); do
 			begun=${name%??}
 			run bash_offers "$tool" "$begun"
 			assert_output "$(grep -e "^$begun" <<<"$names")"

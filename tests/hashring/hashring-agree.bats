@@ -53,6 +53,6 @@ draw_keys() {
 		while IFS=$'\t' read -r key owner; do
 			[ "$("${ask[@]}" "$key")" = "$key	$owner" ] && [ "$("${ask[@]}" --explain "$key" | awk '$1 == "node" { print $2 }')" = "$owner" ] ||
 				fail "$algorithm: '$key' belongs to $owner in a batch"
-		done < <(head -n $((CHECK_QUICK ? 2 : 12)) expected)
+		done < <(head -n $((CHECK_QUICK ? 1 : 12)) expected)
 	done
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# hashring computes the same owners as Debian's carbon and sarama, for 100000 keys per fleet.
+# hashring computes the same owners as Debian's carbon and sarama, for up to 100000 keys per fleet.
 # bats file_tags=tool:hashring,tier:peers
 # inputs: hashring tests/hashring/carbon_owners.py tests/hashring/sarama.go
 
@@ -7,7 +7,7 @@ load ../lib/setup
 
 # agrees LAYOUT REPLICAS diverse|any DESTINATION...
 agrees() {
-	{ seq -f 'web%.0f.cpu' 90000; seq -f 'café.€.%.0f;dc=1' 10000; } >keys
+	{ seq -f 'web%.0f.cpu' "$(scaled 90000 2700)"; seq -f 'café.€.%.0f;dc=1' "$(scaled 10000 300)"; } >keys
 	/usr/bin/python3 -W ignore "$BATS_TEST_DIRNAME/carbon_owners.py" "$@" <keys >theirs
 	printf '%s\n' "${@:4}" | awk -v rule="$3" '{ print $1, 1, (rule == "any" ? NR : "-") }' >nodes
 	hashring -a "$1" -r "$2" -f nodes <keys | cmp - theirs
@@ -19,6 +19,7 @@ agrees() {
 	agrees carbon_ch 3 diverse 10.0.0.{1..8}:2004:{a,b,1} plain:2004 plain:2104: '[2001:db8::1]:2004:a' '[::1]:2004'
 }
 
+# bats test_tags=long
 @test "carbon_ch agrees without DIVERSE_REPLICAS" {
 	agrees carbon_ch 3 any g{1,2}:2004:{a..d}
 }
@@ -32,6 +33,8 @@ agrees() {
 	agrees fnv1a_ch 3 diverse g{1..4}:2004:{i928,b} h{1..3}:2004
 }
 
+# The build takes 10 CPU seconds.  hashring-placement.bats checks that the owners of this layout do not change.
+# bats test_tags=long
 @test "sarama agrees for binary and empty keys" {
 	GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$PWD/cache CGO_ENABLED=0 go build -o sarama "$BATS_TEST_DIRNAME/sarama.go"
 	for partitions in 3 12 64 1000; do

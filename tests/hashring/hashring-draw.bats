@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	top=$BATS_TEST_DIRNAME/../..
@@ -20,7 +21,7 @@ bands() {
 }
 
 @test "each band is within half a per cent of the keys that move between its nodes" {
-	for layout in ring hrw maglev gomemcache pymemcache; do
+	for layout in $(scaled 'ring hrw maglev gomemcache pymemcache' 'ring hrw gomemcache'); do
 		change=(-a "$layout" --diff 'a:1,b:1,c:1,d:1' 'a:1,b:1,c:1,e:1,f:1')
 		hashring "${change[@]}" --draw | bands >drawn
 		seq -f 'key:%g' 100000 | hashring "${change[@]}" --summary | jq -r 'select(.from) | "\(.from) \(.to) \(.keys / 1000)"' >counted
@@ -63,6 +64,7 @@ bands() {
 	assert_equal "$(bands <<<"$output")" ''
 }
 
+# bats test_tags=long
 @test "only layouts that visit every node take fewer samples of a large fleet" {
 	seq -f 'n%g:1' 5000 >nodes
 	run -0 hashring -a jump --diff nodes nodes --draw

@@ -7,6 +7,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -84,10 +85,20 @@ by() {
 	END
 }
 
+# bats test_tags=long
+@test "the largest ring and the largest table are taken" {
+	for options in '--points 1000000' '-a maglev --table 16777213'; do
+		# shellcheck disable=SC2086
+		run --separate-stderr hashring -n a $options <<<k
+		assert_success
+		assert_output $'k\ta'
+	done
+}
+
 @test "the ends of every range are taken" {
-	for options in '-r 255' '-j 64' '-k 1' '--points 1' '--points 1000000' '--line-max 1' '--line-max 1G' '--line-max 1k' \
+	for options in '-r 255' '-j 64' '-k 1' '--points 1' '--line-max 1' '--line-max 1G' '--line-max 1k' \
 		'-a anchor --numbered --capacity 1' '-a slots --numbered --capacity 1' '-a maglev --table 2' \
-		'-a maglev --table 16777213' '--bound 1 --total 1' '--bound 1000 --total 9007199254740992' '--bound 1.000000000'; do
+		'--bound 1 --total 1' '--bound 1000 --total 9007199254740992' '--bound 1.000000000'; do
 		echo "$options"
 		# shellcheck disable=SC2086
 		run --separate-stderr hashring -n a $options <<<k
@@ -460,10 +471,11 @@ with_nonblocking() {
 # ---- explain and draw ----
 
 @test "--explain names the key, the hash, the point and the owner that the key has" {
+	keys=(user:1 '' é)
 	for algorithm in ring hrw maglev anchor jump slots libmemcached twemproxy ketama nginx haproxy envoy-ring envoy-maglev redis \
 		cassandra mcrouter node-hashring; do
 		echo "$algorithm"
-		for key in user:1 '' é; do
+		for key in "${keys[@]}"; do
 			owner=$(by "$algorithm" -n a,b,c -- "$key" | cut -f2)
 			run --separate-stderr by "$algorithm" -n a,b,c --explain "$key"
 			assert_success
@@ -475,6 +487,7 @@ with_nonblocking() {
 			by "$algorithm" -n a,b,c --explain "$key" --json >>objects
 			echo "$key	$algorithm	$owner" >>expected
 		done
+		((!CHECK_QUICK)) || keys=(user:1)
 	done
 	jq -r '[.key, .algorithm, .nodes[0]] | @tsv' objects | cmp - expected
 }
@@ -510,7 +523,7 @@ with_nonblocking() {
 
 @test "--draw is one well-formed SVG that names every node, for every algorithm and for a plan" {
 	printf '%s\n' 'a<&>"b' "c'd 2 z" 'é 3' >nodes
-	for algorithm in ring hrw jump nginx; do
+	for algorithm in $(scaled 'ring hrw jump nginx' 'ring jump'); do
 		echo "$algorithm"
 		for command in "-f nodes" "--diff nodes a,b,c"; do
 			# shellcheck disable=SC2086

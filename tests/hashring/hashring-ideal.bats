@@ -24,7 +24,7 @@ random_change() {
 @test "with replicas, ideal_share equals the nodes' net gains and never exceeds moved_share" {
 	algorithms=(ring hrw ketama gomemcache nginx)
 	seq 500 >keys
-	for ((seed = 1; seed <= (CHECK_QUICK ? 40 : 400); seed++)); do
+	for ((seed = 1; seed <= (CHECK_QUICK ? 15 : 400); seed++)); do
 		random_change $seed
 		options=(-a "${algorithms[seed % 5]}" -r $((2 + seed % 3)))
 		{

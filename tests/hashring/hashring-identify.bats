@@ -6,6 +6,7 @@
 
 bats_require_minimum_version 1.5.0
 load hashring
+load ../lib/sample.bash
 
 fleet=10.0.0.3:11211,10.0.0.1:11211,10.0.0.4:11211,10.0.0.2:11211
 hosts=${fleet//:11211/}
@@ -27,6 +28,7 @@ assert_warning() {
 @test "the output of every layout is identified as that layout" {
 	layouts=$(hashring --complete zsh -a '')
 	(($(wc -w <<<"$layouts") >= 36))
+	layouts=$(sed -n "1~$(scaled 1 3)p" <<<"$layouts")
 	for layout in $layouts; do
 		case $layout in
 		anchor | jump | slots) observe -a "$layout" -n $fleet --numbered ;;

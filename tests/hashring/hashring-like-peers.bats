@@ -55,6 +55,7 @@ agrees() {
 	assert_equal "$found: $2" "$1: $2"
 }
 
+# bats test_tags=long
 @test "haproxy: the owners differ exactly for the rules that hashring warns of" {
 	local n=0
 	cat >live.cfg <<-'END'
@@ -104,6 +105,7 @@ start_nginx() {
 	eventually curl -so /dev/null --noproxy '*' --unix-socket "$1" http://h/ || fail "$(cat log)"
 }
 
+# bats test_tags=long
 @test "nginx: the owners differ exactly for the directives that hashring warns of" {
 	local n=0
 	while IFS='|' read -r _ key rule; do

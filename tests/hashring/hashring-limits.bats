@@ -6,6 +6,7 @@
 
 bats_require_minimum_version 1.5.0
 load hashring
+load ../lib/sample.bash
 
 in_200_mb() {
 	(ulimit -v 200000 && exec hashring "$@")
@@ -37,6 +38,7 @@ long_file() {
 	assert_equal "$stderr" 'hashring: -: more than 33554432 lines'
 }
 
+# bats test_tags=long
 @test "more nodes than any algorithm accepts are refused, indented or not" {
 	run -3 --separate-stderr in_200_mb -a hrw -f - key < <(seq 16000000 && seq 16000001 16800000 | sed 's/^/ /')
 	assert_equal "$stderr" 'hashring: -:16777217: more than 16777216 nodes'
@@ -46,12 +48,13 @@ long_file() {
 	seq 4000000 >nodes
 	run -2 in_200_mb -f nodes key
 	assert_output --partial 'nodes: more than 131072 nodes, which is the limit of ring with this many --points; use fewer'
-	for algorithm in maglev libmemcached uhashring nginx redis; do
-		run -2 in_200_mb -a $algorithm -f nodes key
+	for algorithm in $(scaled 'maglev libmemcached uhashring nginx redis' redis); do
+		run -2 in_200_mb -a "$algorithm" -f nodes key
 		assert_output --partial "which is the limit of $algorithm"
 	done
 }
 
+# bats test_tags=long
 @test "drained nodes, and nodes that a state file numbers, do not count against the limit of ring" {
 	{ seq -f '%.0f 0' 140000 && seq -f '{"name":"j%.0f", "weight" : 0}' 140000 && echo live; } >nodes
 	run -0 hashring -f nodes key

@@ -316,6 +316,7 @@ a	node1=2"
 	[ ${#stderr} -lt 4096 ]
 }
 
+# bats test_tags=long
 @test "100 000 nodes: every name owns keys, in any order of the list" {
 	seq 100000 >nodes
 	seq 200000 >more
@@ -328,6 +329,7 @@ a	node1=2"
 	hashring --points 20 -f <(sort -r nodes) <more | cmp - out
 }
 
+# bats test_tags=long
 @test "a zone each for 2000 nodes: all replicas are in distinct zones" {
 	seq 2000 | awk '{ print "n" $1, 1, "z" $1 % 1000 }' >nodes
 	run --separate-stderr hashring -f nodes -r 20 a b c

@@ -7,6 +7,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 consistent="ring hrw anchor jump slots"
 
@@ -100,7 +101,7 @@ by() {
 
 @test "a key has the same owner whatever stands around it in the input" {
 	keys_of_every_length >keys
-	for algorithm in $(algorithms); do
+	for algorithm in $(algorithms | sed -n "1~$(scaled 1 6)p"); do
 		by "$algorithm" -0 -n "$(fleet 7)" <keys | tr '\0\n' '\n\0' | awk -F '\t' '{ print $NF }' >expected
 		{ printf 'x\0'; cat keys; } | by "$algorithm" -0 -n "$(fleet 7)" | tr '\0\n' '\n\0' |
 			awk -F '\t' 'NR > 1 { print $NF }' | cmp - expected
@@ -155,8 +156,8 @@ summary_of_diff() {
 }
 
 @test "a node more or less moves no other keys at any of many sizes, and no more than its share" {
-	sizes=(1 9 100)
-	((CHECK_QUICK)) || sizes+=(2 3 10 31 99 255)
+	sizes=(1 9)
+	((CHECK_QUICK)) || sizes+=(100 2 3 10 31 99 255)
 	seq -f user:%g 20000 >keys
 	for algorithm in $consistent; do
 		for size in "${sizes[@]}"; do

@@ -7,6 +7,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	top=$BATS_TEST_DIRNAME/../..
@@ -15,10 +16,11 @@ setup() {
 }
 
 @test "hashring names the owners that the programs name" {
+	fleets=$(scaled 8 3)
 	layouts=(libmemcached libmemcached-plain libmemcached-spy uhashring uhashring-default pymemcache rendezvous-hash
 		nginx haproxy twemproxy libmemcached-modula libmemcached-modula/pylibmc libmemcached-plain/pylibmc libmemcached/pylibmc
 		nginx-modula librdkafka kafka/librdkafka)
-	run "$top/tests/hashring/compare" -f 8 -k 300 "${layouts[@]}"
+	run "$top/tests/hashring/compare" -f "$fleets" -k 300 "${layouts[@]}"
 	assert_success
-	assert_equal "$(grep -c '^ok .*: 0 of 2400 keys differ' <<<"$output")" "${#layouts[@]}"
+	assert_equal "$(grep -c "^ok .*: 0 of $((fleets * 300)) keys differ" <<<"$output")" "${#layouts[@]}"
 }

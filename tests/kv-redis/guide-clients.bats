@@ -24,9 +24,21 @@ extract_native_client() {
 	sed -n '/^\$ cat >native.py/,/^EOF$/p' "$guide" | sed '1d; $d' >native.py
 }
 
+# examples_work GUIDE
+examples_work() {
+	run -0 follow "$1"
+	assert_output "clients.md.page: $(($(grep -c '^\$ ' "$1") + 1)) examples"
+}
+
+# bats test_tags=long
 @test "every command of the guide to clients prints what the guide shows" {
-	run -0 follow "$guide"
-	assert_output "clients.md.page: $(($(grep -c '^\$ ' "$guide") + 1)) examples"
+	examples_work "$guide"
+}
+
+@test "the commands of the guide to clients, except its searches, print what the guide shows" {
+	sed '/^## Test the lock under faults$/,/^## /s/.*//' "$guide" >clients.md
+	grep -q '^\$ .*count.py' clients.md
+	examples_work "$PWD/clients.md"
 }
 
 @test "the guide's native client has the 40 lines that the guide states" {

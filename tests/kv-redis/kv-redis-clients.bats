@@ -104,6 +104,7 @@ benchmark() {
 	/usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/client.py" "redis://127.0.0.1:$port"
 }
 
+# bats test_tags=long
 @test "Python's redis works over a Unix socket" {
 	/usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/client.py" "unix://$socket"
 }
@@ -112,6 +113,7 @@ benchmark() {
 	NODE_PATH=/usr/share/nodejs node "$BATS_TEST_DIRNAME/clients/client.cjs" "redis://127.0.0.1:$port"
 }
 
+# bats test_tags=long
 @test "node-redis works over a Unix socket" {
 	NODE_PATH=/usr/share/nodejs node "$BATS_TEST_DIRNAME/clients/client.cjs" "$socket"
 }

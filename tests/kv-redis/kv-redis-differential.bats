@@ -5,6 +5,7 @@
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
 
 load clients/servers
+load ../lib/sample.bash
 
 setup_file() {
 	start_kv_redis
@@ -27,14 +28,14 @@ differential() {
 }
 
 @test "kv-redis replies to random commands as Redis does" {
-	read -ra seeds <<<"${SEEDS:-1 30}"
+	read -ra seeds <<<"${SEEDS:-1 $(scaled 30 8)}"
 	run differential "$socket" redis "${seeds[@]}"
 	assert_output "seeds ${seeds[0]} to ${seeds[-1]}: no difference"
 	assert_success
 }
 
 @test "kv-redis handles random pub/sub commands and FLUSHALL as Redis does, in RESP2 and RESP3" {
-	read -ra seeds <<<"${SEEDS:-1 10}"
+	read -ra seeds <<<"${SEEDS:-1 $(scaled 10 2)}"
 	run /usr/bin/python3 -B "$BATS_TEST_DIRNAME/clients/differential_pubsub.py" "$socket" redis "${seeds[@]}"
 	assert_output "seeds ${seeds[0]} to ${seeds[-1]}: no difference"
 	assert_success

@@ -127,6 +127,7 @@ setup_file() {
 	END
 }
 
+# bats test_tags=long
 @test "a MULTI of 10,000 commands is one commit, and reads more than one batch can" {
 	scenario <<-'END'
 		relay = Relay()

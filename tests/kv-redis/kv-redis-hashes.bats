@@ -80,6 +80,7 @@ setup_file() {
 	END
 }
 
+# bats test_tags=long
 @test "a hash holds 4 MiB or 200,000 short fields, and a larger one is refused unchanged" {
 	scenario <<-'END'
 		c, too_large = Client(), '-ERR hash exceeds maximum allowed size (4 MiB)'

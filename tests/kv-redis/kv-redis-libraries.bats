@@ -38,10 +38,12 @@ in_php() {
 	in_python lock_expiry
 }
 
+# bats test_tags=long
 @test "redis-py's Lock protects a read-modify-write from concurrent threads" {
 	in_python lock_contention
 }
 
+# bats test_tags=long
 @test "the fixed window of Python's limits admits exactly its limit from concurrent threads" {
 	in_python fixed_window
 }
@@ -50,14 +52,17 @@ in_php() {
 	in_python django_counter
 }
 
+# bats test_tags=long
 @test "django-redis acquires and releases a lock" {
 	in_python django_lock
 }
 
+# bats test_tags=long
 @test "Celery's result backend wakes a caller that waits at another process" {
 	through_two_processes celery_result
 }
 
+# bats test_tags=long
 @test "the members of a tooz group see each other across processes, and elect one leader" {
 	through_two_processes tooz_group
 }
@@ -66,6 +71,7 @@ in_php() {
 	through_two_processes notifying_lock_ownership
 }
 
+# bats test_tags=long
 @test "the commands of Redisson's lock wake the waiters of two processes, and protect a counter" {
 	through_two_processes notifying_lock_contention
 }

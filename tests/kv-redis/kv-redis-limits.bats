@@ -33,6 +33,7 @@ setup_file() {
 	END
 }
 
+# bats test_tags=long
 @test "a command or an EXEC has up to 100,000 store operations, and one beyond that fails alone" {
 	scenario <<-'END'
 		client = Client()
@@ -106,6 +107,7 @@ setup_file() {
 	assert_equal "$(<bytes)" $((5 + 1300 * 60010))
 }
 
+# bats test_tags=long
 @test "above 512 MiB of buffers, the largest connection is closed" {
 	scenario <<-'END'
 		server = Server()
@@ -122,6 +124,7 @@ setup_file() {
 	END
 }
 
+# bats test_tags=long
 @test "under a memory limit of 256 MiB, clients that do not read or finish their commands are closed, and others are served" {
 	[ -z "${SAN-}" ] || skip 'the sanitizers need more than any limit'
 	scenario <<-'END'

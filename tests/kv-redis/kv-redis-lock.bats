@@ -10,9 +10,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 
 # Finds the first seed that has partitions and crashes, and two holders with Sentinel. Its report is in the directory `sentinel`.
+# Only the long tests need the seed.
 setup_file() {
 	FAULTLINE_BIN=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH=$FAULTLINE_BIN:$PATH sentinel=$BATS_FILE_TMPDIR/sentinel seed
+	((!CHECK_QUICK)) || return 0
 	cd "$BATS_FILE_TMPDIR" || return
 	for seed in {1..20}; do
 		rm -rf "$sentinel"
@@ -79,10 +81,12 @@ has_one_holder() {
 	assert [ "$(grep -chv calm handovers-* | sort -n | tail -n 1)" -ge 5 ]
 }
 
+# bats test_tags=long
 @test "hosts-lock with raft-node has one holder at a time with the seed at which Sentinel has two" {
 	has_one_holder raft-node
 }
 
+# bats test_tags=long
 @test "hosts-lock with paxos-node has one holder at a time with the seed at which Sentinel has two" {
 	has_one_holder paxos-node
 }

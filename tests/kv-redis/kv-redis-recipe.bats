@@ -10,9 +10,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 
 # Finds the first seed at which Sentinel loses a write. The report is in the directory `sentinel`.
+# Only the long tests need the seed.
 setup_file() {
 	FAULTLINE_BIN=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH=$FAULTLINE_BIN:$PATH sentinel=$BATS_FILE_TMPDIR/sentinel seed
+	((!CHECK_QUICK)) || return 0
 	cd "$BATS_FILE_TMPDIR" || return
 	faultline hosts-sentinel unsafe --shrink 0s --jobs 1 --keep "$sentinel" >report || [ $? = 1 ]
 	seed=$(sed -n 's/^seed \([0-9]*\) fails: lincheck: lost write.*/\1/p' report)
@@ -47,16 +49,15 @@ adds() {
 		| "\(.[1].type) \($span.phase)"' | sort -u
 }
 
-# A search keeps no files of a seed that passes, so the judge copies them.
+# loses_no_write NODE SEED.  A search keeps no files of a seed that passes, so the judge copies them.
 loses_no_write() {
 	install -m 755 /dev/null adapter && cp adapter node && cp adapter "$1" # must not be taken for the recipe's arguments
 	# shellcheck disable=SC2016 # netfault sets the variable
-	run -0 faultline hosts-kv-redis "$1" --seeds "$seed" \
+	run -0 faultline hosts-kv-redis "$1" --seeds "$2" \
 		--judge 'lincheck --model set history && cp history trace "$FAULTLINE_HOME"'
 	assert_line '1 seed, none fails'
 	refute_output --partial warning
 	faults trace | grep -q '"partition"'
-	diff <(schedule "$sentinel/trace") <(schedule trace)
 
 	run -0 adds
 	assert_line 'ok before'
@@ -66,12 +67,20 @@ loses_no_write() {
 	jq -es 'map(select(.type == "ok")) | map(select(.f == "add").value) - last(.[] | select(.f == "read")).value == []' history
 }
 
-@test "hosts-kv-redis with raft-node loses no write under the faults at which Sentinel loses one" {
-	loses_no_write raft-node
+@test "hosts-kv-redis loses no write under partitions" {
+	loses_no_write raft-node 1
 }
 
+# bats test_tags=long
+@test "hosts-kv-redis with raft-node loses no write under the faults at which Sentinel loses one" {
+	loses_no_write raft-node "$seed"
+	diff <(schedule "$sentinel/trace") <(schedule trace)
+}
+
+# bats test_tags=long
 @test "hosts-kv-redis with paxos-node loses no write under the faults at which Sentinel loses one" {
-	loses_no_write paxos-node
+	loses_no_write paxos-node "$seed"
+	diff <(schedule "$sentinel/trace") <(schedule trace)
 }
 
 @test "hosts-kv-redis has the workload, the faults and the checker of hosts-sentinel" {

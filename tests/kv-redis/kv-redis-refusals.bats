@@ -36,6 +36,9 @@ with_refusals() {
 			    "assert(pcall(string.dump, type))": "attempt to call a nil value",
 			    "('a'):find(('a?'):rep(1001))": "user_script:1: pattern too complex",
 			}
+			# The large set costs more than all other refusals together, so only the first test of a quick run has it.
+			if os.environ.get('CHECK_QUICK') and os.environ['BATS_TEST_NUMBER'] != '1':
+			    REFUSALS = {step: text for step, text in REFUSALS.items() if "'sadd'" not in step}
 			STOPPED = '-ERR the script was stopped, and wrote nothing'
 			client = Client()
 		END

@@ -81,6 +81,8 @@ setup_file() {
 		    ("local k = ('k'):rep(60000) for i = 1, 1e9 do redis.call('set', k .. i, 1) end", 'names are too long'),
 		    ("local t = {('x'):rep(1024):rep(1024)} for i = 1, 60 do t = {t, t} end return t", 'longer than 64 MiB'),
 		]
+		if os.environ.get('CHECK_QUICK'):
+		    del cases[1:3]  # Each of these uses the whole limit of CPU time, as the first case does.
 		for number, (script, limit) in enumerate(cases):
 		    c.send(['INCR', 'before'], ['EVAL', "redis.call('set', KEYS[1], 1) " + script, 1, 'never'], ['INCR', 'after'])
 		    equal(neighbour('INCR', 'neighbour'), number + 1)
@@ -113,6 +115,7 @@ setup_file() {
 	END
 }
 
+# bats test_tags=long
 @test "the runs that a script repeats for undeclared keys share a limit of CPU time" {
 	scenario <<-'END'
 		empty_databases()

@@ -83,6 +83,7 @@ setup_file() {
 	END
 }
 
+# bats test_tags=long
 @test "the store keeps the last 10,000 loaded scripts, and a process reloads those that it has evicted" {
 	scenario <<-'END'
 		c = Client()

@@ -39,7 +39,8 @@ assert_recorded() {
 		loading='{"type":"error","code":11,"text":"loading: 40 %"}'
 		serve first "$loading" "$loading" '{"type":"change_ok","value":2}'
 		record changed kv change i 1 2
-		mapfile -t steps < <(yes "$loading" | head -n 2000)
+		yes "$loading" | head -n 2000 >steps # bash reads a pipe one byte per system call, which is slow under simtime
+		mapfile -t steps <steps
 		serve s "${steps[@]}"
 		for command in 'get k' 'put k 1' 'watch' 'status' 'wait leader' 'wait caught-up' 'join n2' 'change i 1 2'; do
 			record "$command.out" kv -t 5s $command

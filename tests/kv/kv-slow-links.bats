@@ -33,6 +33,7 @@ with_slow_nodes() {
 	assert_equal "$(cat status error)" $'4\nkv: no reply from unix:net within 3s'
 }
 
+# bats test_tags=long
 @test "import through a follower works at 2 Mbit/s, and a lock survives it" {
 	lines 1300
 	with_slow_nodes 2mbit <<-'END'

@@ -34,6 +34,7 @@ load ../node/timing.bash
 	with_cluster <<-'END'
 		for loss in 0% 100%; do
 			for command in lock lease; do
+				case $CHECK_QUICK:$command$loss in 1:lease0% | 1:lock100%) continue ;; esac
 				rm -f go
 				kv $command --ttl 1s $command$loss -- sh -c 'until [ -e go ]; do sleep 0.1; done' &
 				holder=$!
@@ -50,7 +51,7 @@ load ../node/timing.bash
 			done
 		done
 	END
-	assert_equal "$(xargs <statuses)" '4 4 4 4'
+	assert_equal "$(xargs <statuses)" "$(scaled '4 4 4 4' '4 4')"
 }
 
 @test "a late lease does not release its successor at nodes that ignore lease ids" {
@@ -112,6 +113,7 @@ load ../node/timing.bash
 	assert_equal "$(echo ran*)" 'ran.later ran.next'
 }
 
+# bats test_tags=long
 @test "lock --wait and lease exit 4 when replies take longer than a third of --ttl, or than all of it" {
 	with_cluster <<-'END'
 		for delay in 400ms 1100ms; do
@@ -222,6 +224,7 @@ load ../node/timing.bash
 	assert_equal "$(cat errors)" "kv: cannot wait: there is no node 'n7', only n1, n2 and n3"$'\n2'
 }
 
+# bats test_tags=long
 @test "kv leaves a follower whose lines to the other nodes are lost" {
 	head -c 1000000 /dev/zero | tr '\0' x >value
 	with_cluster <<-'END'

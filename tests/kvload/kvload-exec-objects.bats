@@ -8,6 +8,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load adapter
+load ../lib/sample.bash
 
 setup() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
@@ -28,8 +29,9 @@ setup() {
 			esac
 		} 9>mutex
 		flaky() {
-			echo >>calls
-			case $(($(wc -l <calls) % 13)) in
+			calls=0; [ ! -e calls ] || read -r calls <calls || :
+			echo $((calls += 1)) 1<>calls
+			case $((calls % 13)) in
 			3) echo fail ;;
 			6) echo unknown ;;
 			9) correct "$@" >/dev/null; echo unknown ;;
@@ -42,7 +44,7 @@ setup() {
 # passes MIX MODEL: a correct store with failures and lost replies is linearizable, with both forms of adapter.
 passes() {
 	adapter 'flaky "$@"'
-	virtual --mix "$1" --clients 3 --keys 2 --rate 40 --ops 40
+	virtual --mix "$1" --clients 3 --keys 2 --rate 40 --ops "$(scaled 40 14)"
 	lincheck --model "$2" history
 	rm k?
 	adapter 'while read -r line; do r=$(flaky $line); case $r in [a-z]*) echo $r ;; *) echo ok $r ;; esac; done'
@@ -95,7 +97,7 @@ passes() {
 @test "a lock that admits every client fails the check, with and without fencing tokens" {
 	for script in : '[ "$1" = unlock ] || echo "$3"'; do
 		adapter "$script"
-		virtual --mix lock --clients 3 --keys 1 --ops 30
+		virtual --mix lock --clients 3 --keys 1 --ops "$(scaled 30 12)"
 		run -1 lincheck --model lock history
 		assert_output --partial "two holders of a lock"
 	done

@@ -7,6 +7,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
@@ -37,7 +38,7 @@ statuses() {
 
 @test "a correct adapter passes all five levels, with and without --stay" {
 	for stay in --stay --keys=3; do
-		load_with './store none' "$stay" --clients 4 --think 5ms --ops 100
+		load_with './store none' "$stay" --clients 4 --think 5ms --ops "$(scaled 100 60)"
 		assert_equal "$(jq -c '[.append.ops > 20, .failed > 0, .unknown]' results)" '[true,true,0]'
 		assert_equal "$(statuses)" '0 0 0 0 0'
 	done
@@ -45,7 +46,7 @@ statuses() {
 
 @test "each flaw of an adapter fails exactly the levels that forbid it" {
 	while read -r flaw expected; do
-		load_with "./store $flaw" --stay --clients 4 --think 5ms --ops 150 </dev/null
+		load_with "./store $flaw" --stay --clients 4 --think 5ms --ops "$(scaled 150 60)" </dev/null
 		assert_equal "$flaw $(statuses)" "$flaw $expected"
 	done <<-'.'
 		skew 1 1 0 0 0
@@ -72,6 +73,7 @@ statuses() {
 		"$(printf '%s\n' "${lists[@]}")"
 }
 
+# bats test_tags=long
 @test "the final reads reveal an append that is lost from a list which the load no longer uses" {
 	adapter '[ ! -e list2 ] || sed -i "s/\(\(,[0-9]*\)\{29\}\).*/\1/" list0' 'exec ./store none "$@"'
 	load_with ./op --keys 1 --ops 70

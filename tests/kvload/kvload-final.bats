@@ -73,6 +73,7 @@ reads_per_client() {
 	assert_line --partial "client 0 completed 1 of 2 final reads"
 }
 
+# bats test_tags=long
 @test "the clients after the first 16 read 100 keys each" {
 	replicas 'echo ok'
 	run -0 virtual --stay --clients 17 --keys 110 --mix write --ops 1

@@ -5,6 +5,7 @@
 
 load ../netfault/netfault
 load kvload
+load ../lib/sample.bash
 
 ms=000000
 
@@ -467,7 +468,7 @@ event() {
 
 # campaign SEED HISTORY [KVLOAD-OPTION ...] [-- NETFAULT-OPTION ...]
 campaign() {
-	local seed=$1 history=$2 kvload=()
+	local seed=$1 history=$2 kvload=() seconds=${seconds:-$(scaled 5 3)}
 	shift 2
 	while (($#)) && [ "$1" != -- ]; do
 		kvload+=("$1")
@@ -475,8 +476,8 @@ campaign() {
 	done
 	# The nodes have libraries loaded before asan's own.
 	ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0 netfault --lockstep --scratch --seed "$seed" --loss 0.05 --duplicate 0.05 --reorder 0.1 --delay exponential:5ms \
-		--nemesis all --every 700ms --calm 4s --lose-unsynced --restart -n 3 "${@:2}" \
-		--client "c1=kvload -s - --nodes n1,n2,n3 --clients 5 --keys 10 --time 5s --timeout 1s --history $PWD/$history ${kvload[*]}" \
+		--nemesis all --every 700ms --calm "$((seconds - 1))s" --lose-unsynced --restart -n 3 "${@:2}" \
+		--client "c1=kvload -s - --nodes n1,n2,n3 --clients 5 --keys 10 --time ${seconds}s --timeout 1s --history $PWD/$history ${kvload[*]}" \
 		-- raft-node </dev/null 2>err
 }
 
@@ -502,6 +503,7 @@ campaign() {
 }
 
 @test "requests that are repeated on the way happen twice, but with --sessions once" {
+	seconds=5
 	run campaign 1 h --mix read,write,cas,delete -- --client-links --duplicate 0.3
 	assert_success
 	assert_well_formed h
@@ -519,6 +521,7 @@ lines_of() {
 	wc -l <"$1"
 }
 
+# bats test_tags=long
 @test "transactions and lists under faults, with sessions: nothing is unknown, and lists are each other's beginning" {
 	run campaign 9 h --mix append,txn --sessions --resend 300ms --timeout 30s
 	assert_success

@@ -117,6 +117,7 @@ stream_load() {
 	run -2 kvload -s - --mix admin:a
 }
 
+# bats test_tags=long
 @test "netfault shrinks, reports, repeats and replays a failure of a stream" {
 	log_adapter 'hidden=30'
 	sed -i -e '/^\. \.\/store/{r store' -e 'd}' op

@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	here=$BATS_TEST_DIRNAME
@@ -38,11 +39,11 @@ sweep() {
 	local seed
 
 	yes=0 no=0
-	for seed in 1 2; do
+	for seed in $(scaled '1 2' 1); do
 		judge "$seed" "$@"
 	done
 	[ "$no" -eq 0 ] || fail "$*: $no that are right were refused"
-	for seed in 3 4 5 6; do
+	for seed in $(scaled '3 4 5 6' '3 4'); do
 		judge "$seed" "$@" damage=0.08
 	done
 	[ "$no" -gt 0 ] || fail "$*: none of the damaged ones was refused"

@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 levels=(serializable snapshot-isolation read-committed read-uncommitted)
 
@@ -102,7 +103,7 @@ serializable, snapshot-isolation, read-committed or read-uncommitted"
 
 @test "random histories keep their verdicts without invocations and in any order" {
 	local seed kind level name
-	for seed in {1..10}; do
+	for seed in $(seq "$(scaled 10 4)"); do
 		for kind in append register; do
 			name=$kind$seed
 			"$BATS_TEST_DIRNAME/histories" kind=$kind seed="$seed" ops=14 keys=3 unknown=0.2 damage=0.06 >"$name.whole"

@@ -245,7 +245,7 @@ busy() {
 }
 
 @test "a busy bank is decided though some transfers have no answer" {
-	busy "$(scaled 5000 5000 1000)" | is_right --model bank --timeout 10m
+	busy "$(scaled 5000 1000)" | is_right --model bank --timeout 10m
 }
 
 @test "what cannot be decided in time is unknown" {

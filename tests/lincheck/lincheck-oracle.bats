@@ -37,7 +37,7 @@ liar() {
 }
 
 @test "every model and level agrees with brute force, and each anomaly's name is proved" {
-	run "$compare" --lincheck "$(command -v lincheck)" "$(scaled 30000 3000 1500)"
+	run "$compare" --lincheck "$(command -v lincheck)" "$(scaled 30000 1200)"
 	assert_success
 	assert_line --regexp '^[0-9]+ histories, 0 wrong$'
 }

@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	here=$BATS_TEST_DIRNAME
@@ -124,10 +125,12 @@ why() {
 }
 
 @test "every anomaly name of random histories satisfies its definition, and every name occurs" {
-	local shared='future read,read of a value that was never written,no-order' model names
+	local shared='future read,read of a value that was never written,no-order' model names count
 
 	while read -r model names; do
-		run -0 "$here/anomalies" "$model" 4000
+		# A non-monotonic read of a set is rare.
+		[ "$model" = set ] && count=4000 || count=$(scaled 4000 1200)
+		run -0 "$here/anomalies" "$model" "$count"
 		assert_equal "$(LC_ALL=C sort <<<"$output")" "$(tr , '\n' <<<"$shared,$names" | LC_ALL=C sort)"
 	done <<-END
 		register stale read,non-monotonic read,lost update,read of a failed write
@@ -180,6 +183,7 @@ why() {
 	)
 }
 
+# bats test_tags=long
 @test "the names of arrows in a picture touch nothing" {
 	for seed in 1 2 3 4 5 6; do
 		for kind in append register mixed; do
