@@ -27,6 +27,7 @@ store() {
 		-- "${python[@]}" "import mmap, os; m = mmap.mmap(os.open('f', os.O_RDWR), 0); m[:3] = b'new'; $2"
 }
 
+# bats test_tags=long
 @test "a store to a mapped file of 100 MB is lost without an msync" {
 	store 100M ''
 	assert_failure 1
@@ -72,7 +73,7 @@ libc.msync(c.c_void_p(libc.mmap(None, 4, 1, 1, os.open("f", getattr(os, sys.argv
 
 @test "a file that is left with another hard link has crash points, and loses its unflushed data" {
 	local place moved kept='[ "$FAULTLINE_EXITED" = 0 ] || grep -qx new d/f'
-	for place in d . '$TMPDIR'; do
+	for place in $(scaled 'd . $TMPDIR' '$TMPDIR'); do
 		moved="exec 3>$place/t; ln $place/t d/f; rm $place/t; sync"
 		run -1 crash_test --setup 'mkdir d' --check '[ "$(cat d/f)" != a ]' -- sh -c "$moved; printf a >&3; printf b >&3; sync"
 		run -1 crash_test --setup 'mkdir d' --check "$kept" -- sh -c "$moved; echo new >&3"
@@ -82,6 +83,7 @@ libc.msync(c.c_void_p(libc.mmap(None, 4, 1, 1, os.open("f", getattr(os, sys.argv
 	done
 }
 
+# bats test_tags=long
 @test "a directory that is filled in TMPDIR can lose its files, and its rename" {
 	local fill='t=$(mktemp -d); mkdir $t/s; echo new >$t/s/a' check='[ ! -e d ] || grep -qx new d/s/a'
 	is_unsafe "fsync the files in '" --check "$check" -- sh -c "$fill; mv \$t d; sync ."
@@ -105,7 +107,8 @@ libc.msync(c.c_void_p(libc.mmap(None, 4, 1, 1, os.open("f", getattr(os, sys.argv
 @test "a rename from a temporary directory is lost, also after that directory is removed, renamed or created again" {
 	local move='t=$(mktemp -u); move() { mkdir $t; echo $1 >$t/f; sync $t/f; mv $t/f f; }'
 	unset TMPDIR
-	for rest in 'move new; rmdir $t' 'move new; mv $t $t.2' 'move old; rmdir $t; move new' 'move old; rmdir $t; move new; rmdir $t'; do
+	local rests=('move new; mv $t $t.2' 'move old; rmdir $t; move new; rmdir $t' 'move new; rmdir $t' 'move old; rmdir $t; move new')
+	for rest in "${rests[@]:0:$(scaled 4 2)}"; do
 		updates 1 "$move; $rest"
 		assert_line --partial "remedy  fsync the directory '.'"
 		is_safe --setup 'echo old >f' --check "$durable" -- sh -c "$move; $rest; sync ."
@@ -152,7 +155,7 @@ os.write(os.open(link, os.O_WRONLY), b"new"); os.link(link, "f", src_dir_fd=0, f
 @test "without root, files and directories lose changes whatever their modes" {
 	run -1 unprivileged --check "$whole" -- sh -c 'umask 777; echo new >t; chmod 644 t; mv t f'
 	run -0 unprivileged --check "$whole" -- sh -c 'umask 777; echo new >t; chmod 444 t; sync t; mv t f'
-	for mode in 555 311 0; do
+	for mode in $(scaled '555 311 0' 0); do
 		local check='[ $FAULTLINE_EXITED = 0 ] || { chmod 755 d d/e; grep -q x d/e/a; }'
 		run -1 unprivileged --setup 'mkdir -p d/e' --check "$check" -- sh -c "echo x >d/e/a; sync d/e/a; mv d/e/a d/e/b; sync; mv d/e/b d/e/a; chmod $mode d/e d"
 		run -1 unprivileged --setup 'mkdir -p d/e; : >d/e/a' --check "$check" -- sh -c "echo x >>d/e/a; chmod $mode d/e d; sync ."

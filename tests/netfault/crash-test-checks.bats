@@ -140,7 +140,7 @@ rest() {
 @test "the input that the program has not read is left to the caller" {
 	seq 3000 >numbers
 	{ declare -f rest; echo 'rest "$program"'; } >rest.sh
-	for count in 0 1 1500; do
+	for count in $(scaled '0 1 1500' 1500); do
 		program="head -n $count >g"
 		seq $((count + 1)) 3000 >expected
 		rest "$program" <numbers | cmp - expected

@@ -10,9 +10,14 @@ pairs() {
 	timeout 800 /usr/bin/python3 -B "$top/tests/fixtures/crash-pairs/pairs.py" "$1"
 }
 
+# bats test_tags=long
 @test "the shell's pairs" { pairs shell; }
+# bats test_tags=long
 @test "the shell's pairs, without namespaces" { NETFAULT_ISOLATION=0 pairs shell; }
 @test "C's pairs" { pairs c; }
+# bats test_tags=long
 @test "Python's pairs" { pairs python; }
+# bats test_tags=long
 @test "Node's pairs" { pairs node; }
+# bats test_tags=long
 @test "Go's pairs" { pairs go; }

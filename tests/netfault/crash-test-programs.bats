@@ -64,6 +64,7 @@ whole_files() {
 	done'
 }
 
+# bats test_tags=long
 @test "faultline-certs creates each file atomically and durably" {
 	is_safe --check "$(whole_files cluster/{hosts.pem,clients.pem,hosts/n1/{host,certs/{own,hosts,clients}.pem}})" \
 		-- faultline-certs host n1=127.0.0.1

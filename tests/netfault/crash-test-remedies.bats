@@ -89,6 +89,7 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 	disk=posix fixes "fsync the directory 't' before the rename to 'd'" "$fill; sync t/f; mv t d" "$fill; sync t/f t; mv t d"
 }
 
+# bats test_tags=long
 @test "a mode that is set too late, or not flushed" {
 	local initial='echo old >f; chmod 755 f' check='[ "$(stat -c %a f)" = 755 ]'
 	fixes "set the mode of 'f' before" "$replace; chmod 755 f" 'echo new >t; chmod 755 t; sync t; mv t f'

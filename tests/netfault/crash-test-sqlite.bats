@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline crash-test: SQLite keeps its reported commits only if it flushes them.
 # shellcheck disable=SC2016
-# bats file_tags=tool:netfault,tool:faultline,tier:peers
+# bats file_tags=tool:netfault,tool:faultline,tier:long
 # inputs: faultline netfault simtime
 
 load crash-test

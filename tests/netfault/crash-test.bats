@@ -173,6 +173,7 @@ That is every point, and every state of the ext4 model."
 	assert_line --partial 'every state'
 }
 
+# bats test_tags=long
 @test "--time skips points, but not the exit, and a terminal shows the progress" {
 	echo 'for i in $(seq 60); do echo $i >>f; done' >append.sh
 	echo 'sleep 0.2; [ $FAULTLINE_EXITED = 0 ] || grep -q 60 f' >check.sh

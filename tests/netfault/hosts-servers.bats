@@ -56,6 +56,7 @@ client() {
 	assert_line "c1: checked"
 }
 
+# bats test_tags=long
 @test "a thread that writes to its own host and then spins is interrupted, so that the reader gets the data" {
 	${CC:-cc} -O2 -pthread -o spinner -x c - <<-EOF
 		#include <fcntl.h>

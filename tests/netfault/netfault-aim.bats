@@ -21,6 +21,7 @@ finds() {
 	[[ $output == *'fails: lincheck: lost write'* ]]
 }
 
+# bats test_tags=long
 @test "a search finds the gap between unlink and rename, shrinks the run to it, and names it" {
 	finds unlink kill --shrink 10m
 	[[ $output == *'crash point   kill on n1 after unlink snapshot, before rename new to snapshot, at '* ]]
@@ -29,13 +30,19 @@ finds() {
 	[[ $output == *'lost write'* ]]
 }
 
+# bats test_tags=long
 @test "a search finds a log that is emptied too early" { finds truncate kill; }
+# bats test_tags=long
 @test "a search finds a recovery that must not be interrupted" { finds recovery kill; }
+# bats test_tags=long
 @test "a search finds a reply that precedes the write" { finds reply kill; }
-@test "a search finds a torn write" { finds torn kill; }
+@test "a search finds a torn write" { finds torn kill --jobs 1; }
+# bats test_tags=long
 @test "a search finds a retried flush" { finds retry disk,crash-all; }
+# bats test_tags=long
 @test "a search finds an ignored error of a rename" { finds rename disk,crash-all; }
 
+# bats test_tags=long
 @test "a correct store passes, with the same count of crash points for any --jobs" {
 	for jobs in 1 3; do store none --nemesis kill,crash-all,disk --every 1s --calm 3s --seeds 1-5 --jobs $jobs &>"out$jobs"; done
 	cmp out1 out3
@@ -44,8 +51,8 @@ finds() {
 }
 
 @test "aimed faults repeat under --twice and --replay" {
-	for seed in 1 2; do
-		store none --nemesis all,disk --every 500ms --calm 3s --seed $seed --twice --trace trace
+	for seed in $(seq "$(scaled 2 1)"); do
+		store none --nemesis all,disk --every 500ms --calm 3s --seed "$seed" --twice --trace trace
 		grep -q '"event":"trigger"' trace
 		store none --replay trace --trace again
 		cmp <(tail -n +2 trace) <(tail -n +2 again)
@@ -60,7 +67,7 @@ finds() {
 		    os.write(log, b"1")
 		    if i == 7000: os.rename("new", "snapshot")
 	EOF
-	run -1 netfault --hosts --nemesis kill --every 1s --until 2s --ready true --seeds 1-20 --shrink 0s -n 1 \
+	run -1 netfault --hosts --nemesis kill --every 1s --until 2s --ready true --seeds 1-20 --jobs 1 --shrink 0s -n 1 \
 		--judge '! grep -q "rename new t[o] snapshot" trace' -- ./node
 	[[ $output == *'crash point   kill on n1 '*'rename new to snapshot'* ]]
 }
@@ -88,6 +95,7 @@ finds() {
 	[ "$(sort -u errors)" = 'EIO write' ]
 }
 
+# bats test_tags=long
 @test "aimed crashes leave a majority running" {
 	netfault --hosts --scratch --seed 2 --nemesis crash,kill --every 200ms --until 5s --trace trace -n 3 -- \
 		sh -c 'while sleep 0.05; do echo >$HOSTNAME; done'

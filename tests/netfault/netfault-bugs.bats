@@ -10,7 +10,7 @@ load ../lib/sample.bash
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	bugs=$BATS_TEST_DIRNAME/../fixtures/raft-bugs
 	cd "$BATS_TEST_TMPDIR" || return
 }
@@ -22,7 +22,7 @@ search() {
 @test "each bug's plan gives a stale read with the bug, and a linearizable history without it" {
 	run -0 "$python" "$bugs/plant"
 	assert_equal "${#lines[@]}" 10
-	for bug in $output; do
+	for bug in $(scaled "$output" local-read); do
 		echo "$bug"
 		"$python" "$bugs/plant" "$bug" >node.py
 		run -1 "$python" "$bugs/observe" "$bugs/$bug.jsonl" node.py
@@ -32,8 +32,9 @@ search() {
 	done
 }
 
+# bats test_tags=long
 @test "the default search finds the bugs, and shrinks each run to 3 faults and 30 requests" {
-	for bug in $(scaled "$("$python" "$bugs/plant" | grep -vx old-term-commit)" local-read); do
+	for bug in $("$python" "$bugs/plant" | grep -vx old-term-commit); do
 		echo "$bug"
 		"$python" "$bugs/plant" "$bug" >node.py
 		run -1 --separate-stderr search --seeds 1-199 --shrink 10m --keep "$bug" -- "$python" "$PWD/node.py"
@@ -47,11 +48,12 @@ search() {
 }
 
 @test "the default search passes the node without a bug" {
-	seeds=$(scaled 200 6)
+	seeds=$(scaled 200 2)
 	run -0 search --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"
 	assert_output "$seeds seeds, none fails"
 }
 
+# bats test_tags=long
 @test "crash-all on hosts finds a node that forgets its term and vote, within 20 seeds" {
 	sed 's/^\( *\)self.file.truncate(whole)/&\n\1self.term, self.vote = 0, None/' "$bugs/../nodes/raft.py" >node.py
 	run -1 --separate-stderr "$bugs/hosts" ./node.py --seeds 1-20 --shrink 0s

@@ -24,6 +24,7 @@ three_causes() {
 	assert_equal "$(wc -l <found/seed-2/plan)" 1
 }
 
+# bats test_tags=long
 @test "--keep-going does not depend on --jobs, passes without a failure, and leaves --kee its meaning" {
 	three_causes
 	failing_search "${options[@]}" --shrink 0s --jobs 1 --kee found -- ./server

@@ -8,7 +8,7 @@ load netfault
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	cd "$BATS_TEST_TMPDIR" || return
 	cp "$BATS_TEST_DIRNAME"/../fixtures/clocks/*.py .
 }
@@ -92,6 +92,7 @@ lease() {
 		--judge "sort -n held | awk '\$1 < end { print \"overlap\"; exit 1 } { end = \$2 }'" </dev/null
 }
 
+# bats test_tags=long
 @test "--nemesis all passes a lease server with the monotonic clock and a margin, and fails one with the wall clock" {
 	run -1 lease 1-100 time 1.2
 	assert_output --partial overlap

@@ -70,7 +70,7 @@ damage() {
 
 @test "the nemesis damages the written bytes of one node, and all omits it" {
 	node 'truncate -s 1M log; seq 100 >>log; head -c 100000 /dev/zero >>log'
-	for seed in 1 2 3 4; do
+	for seed in $(seq "$(scaled 4 1)"); do
 		netfault --hosts --seed "$seed" -n 3 --nemesis damage --every 1s --until 5s --twice --trace trace -- ./node
 		jq -se 'map(select(.event == "damage")) | (map(.node) | unique | length == 1) and
 			(.[0].fault | .how == "remove" or (.offset >= 1048576 and .offset < 1048576 + 292))' trace
@@ -100,6 +100,7 @@ damage() {
 	run -1 damage '"how":"remove"' --scratch
 }
 
+# bats test_tags=long
 @test "a search shrinks to one line with the file and the byte, which the report names" {
 	node 'seq 1000 >"da*ta[1]"; sync'
 	failing_search --hosts -n 3 --nemesis damage,pause --every 1s --until 5s --seeds 1-9 --keep found \

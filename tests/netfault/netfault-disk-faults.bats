@@ -152,6 +152,7 @@ fail_flush() {
 	assert_equal "$(outcomes --lose-unsynced)" $'EIO ok aa....cc\nEIO ok aaBBBBcc'
 }
 
+# bats test_tags=long
 @test "a later write does not save the page if its flush fails too" {
 	fail_flush pass
 	sed -i 's/at(2.2)/\nfor text in b"CC", b"DD": os.write(f, text); show(os.fsync, f)\n&/' node
@@ -159,6 +160,7 @@ fail_flush() {
 	assert_equal "$(outcomes --lose-unsynced)" 'EIO EIO EIO ok aa........'
 }
 
+# bats test_tags=long
 @test "a page that a flush has saved stays saved when a later flush fails" {
 	fail_flush 'os.write(f, b"cc"); os.fsync(f); at(2.6); os.write(f, b"DD"); show(os.fsync, f)'
 	echo '{"at":"2500ms","type":"disk","node":"n1","error":"EIO","only":"flush","for":"200ms"}' >>plan
@@ -259,6 +261,7 @@ fail_flush() {
 	assert_line --regexp "lost data +n1 'f': bytes 2-5"
 }
 
+# bats test_tags=long
 @test "the search finds a store that retries a failed fsync, shrinks the run, and names the lost bytes" {
 	run -1 search retry --seeds 1-30 --keep found
 	assert_line --index 0 --partial "lost write"
@@ -282,8 +285,14 @@ fail_flush() {
 	refute_line --partial 'warning: no power failure'
 }
 
+@test "the report of a run that is not shrunk also names the bytes that a failed fsync lost" {
+	run -1 search retry --seeds 1-30 --shrink 0s
+	assert_line --index 0 --partial "lost write"
+	assert_line --regexp "lost data +n1 'log': bytes [0-9]+-[0-9]+, written from .*a failed flush"
+}
+
 @test "the same store passes if it exits after a failed fsync" {
-	run -0 search exit --seeds "1-$((${CHECK_QUICK:-0} ? 4 : 20))" --lose-unsynced
+	run -0 search exit --seeds "1-$(scaled 20 2)" --lose-unsynced
 }
 
 @test "--nemesis disk chooses each kind, its trace replays, and --nemesis all has no disk fault" {

@@ -121,7 +121,7 @@ setup_file() {
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH="$bin:$BATS_FILE_TMPDIR/bin:$PATH" LC_ALL=C
-	SEEDS_MIN=$(scaled 20 3) STATES_MAX=$(scaled 99 2)
+	SEEDS_MIN=$(scaled 20 2) STATES_MAX=$(scaled 99 2)
 	export SEEDS_MIN STATES_MAX
 	cd "$BATS_TEST_TMPDIR" || return
 	crash_at 1s
@@ -241,6 +241,7 @@ ext4_exactly() {
 	power random "$(scaled 300 20)" ext4 --virtual
 }
 
+# bats test_tags=long
 @test "random operations leave only what the model allows if removed files must be copied" {
 	[ "$(stat -c %d .)" != "$(stat -c %d /dev/shm)" ] || skip "only one file system"
 	TMPDIR=/dev/shm UNIT=512 power random "$(scaled 300 12)" posix --virtual
@@ -254,6 +255,7 @@ ext4_exactly() {
 	ext4 'mkdir a; mkdir a/b; write a/b/f 0 x; fdatasync a/b/f' a/b/f x
 }
 
+# bats test_tags=long
 @test "ext4: a flush keeps an earlier rename only if it must commit metadata" {
 	local rename='write f 0 a; write t 0 b; sync; sleep 20; rename t f'
 	ext4_exactly "write log 0 ww; $rename; write log 0 x; fdatasync log" f,log 'a,xw b,xw'
@@ -286,6 +288,7 @@ ext4_exactly() {
 	ext4 'write f 0 a; sync; create t; allocate t 1; write t 0 b; rename t f' f '0 b'
 }
 
+# bats test_tags=long
 @test "ext4: only the first close after a truncation starts the writeback" {
 	crash_at 11s
 	ext4_exactly 'write f 0 a; sync; close; create f; close; write f 0 b; close; mkdir s' f '"" (0) b'
@@ -295,6 +298,7 @@ ext4_exactly() {
 	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close; write f 1 c' f 'b (b0) bc'
 }
 
+# bats test_tags=long
 @test "ext4: the flush of another file keeps what sync_file_range or O_DIRECT has written" {
 	ext4_exactly 'write f 0 a; sync; write f 0 bc; range f 7; write g 0 x; fsync g' f bc
 	ext4 'write f 0 a; write g 0 w; sync; write f 0 bc; range f 7; write g 0 x; fdatasync g' f 'b (b0) bc'
@@ -303,6 +307,7 @@ ext4_exactly() {
 	ext4 'write f 0 a; sync; direct f 0 b' f 'a b'
 }
 
+# bats test_tags=long
 @test "ext4: names are durable after 5 s and data after 40 s, but a store to an old mapping can be lost" {
 	crash_at 6s
 	ext4 'mkdir d; sleep 5500; mkdir s' d,s '/,- /,/'

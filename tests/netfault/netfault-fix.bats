@@ -32,6 +32,7 @@ assert_commands_follow_the_fix() {
 	assert_commands_follow_the_fix
 }
 
+# bats test_tags=long
 @test "the regression test still fails if the failure comes later, and a judge gets time for the recovery" {
 	for judge in '' 'test -e up'; do
 		script server 'rm -f up' '[ -e lock ] && { sleep 0.2; exit 1; } # BUG' ': >lock; sleep 0.5; : >up; exec cat 3>&1 >/dev/null'
@@ -44,7 +45,7 @@ assert_commands_follow_the_fix() {
 }
 
 @test "--stop does not change the faults that the nemesis aims" {
-	script server 'while sleep 0.1; do echo >new; mv new data; done'
+	script server "while sleep $(scaled 0.1 0.4); do echo >new; mv new data; done"
 	options=(--hosts --scratch -n 1 --seed 3 --nemesis kill --every 1s --until 9s --client 'c1=sleep 8')
 	netfault "${options[@]}" --trace plain -- ./server
 	netfault "${options[@]}" --trace stopped --stop -- ./server
@@ -54,6 +55,7 @@ assert_commands_follow_the_fix() {
 	diff <(sed 1d plain) <(sed 1d earlier)
 }
 
+# bats test_tags=long
 @test "a shrunk plan keeps the line that ends its fault" {
 	script server 'while sleep 0.1; do date +%s >alive; done'
 	script client 'sleep 3' '[ $(($(date +%s) - $(cat alive))) -lt 2 ] || exit 1 # BUG' 'sleep 3; rm alive; sleep 1; test -e alive'
@@ -63,6 +65,7 @@ assert_commands_follow_the_fix() {
 	run -0 sh -c "$(tail -n 1 report)"
 }
 
+# bats test_tags=long
 @test "the shrunk workload of a node that died passes with the fixed node, despite limits" {
 	script server '[ -e "started-$1" ] && exit 1 # BUG' ': >"started-$1"' 'exec raft-node --quiet'
 	failing_search --lockstep --workload lin-kv:time=4s,availability=30% --nemesis crash --every 1s --seeds 1-3 -n 3 -- ./server '{id}'

@@ -11,7 +11,7 @@ bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	cp -r "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" "$BATS_TEST_TMPDIR/right"
 	cp -r "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" "$BATS_TEST_TMPDIR/wrong"
 	cd "$BATS_TEST_TMPDIR" || return
@@ -38,6 +38,7 @@ challenge() {
 	assert_output --partial "$3"
 }
 
+# bats test_tags=long
 @test "1: echo" {
 	challenge echo.py 's/body\["echo"\]/body["echo"].lower()/' 'echo fails: ' --workload echo:time=1s -n 1
 }
@@ -47,10 +48,12 @@ challenge() {
 		--workload unique-ids:time=500ms,rate=1000,availability=100% --nemesis partition --every 200ms -n 3
 }
 
+# bats test_tags=long
 @test "3a: a broadcast is kept" {
 	challenge broadcast.py 's/list(seen)/list(seen)[1:]/' 'but the final read of n0 lacks it' --workload broadcast:time=3s,rate=10,rest=1s -n 1
 }
 
+# bats test_tags=long
 @test "3b: a broadcast gets to all nodes" {
 	challenge broadcast.py 's/ else node.nodes\[:1\]/ else []/' 'but the final read of n' --workload broadcast:time=3s,rate=10,rest=1s -n 5
 }
@@ -60,11 +63,13 @@ challenge() {
 		--workload broadcast:time=5s,rate=10,rest=2s --nemesis partition --every 1s -n 5
 }
 
+# bats test_tags=long
 @test "3d: a broadcast gets to 25 nodes quickly, with few messages" {
 	challenge broadcast.py 's/in node.nodes if .*/in node.nodes[node.nodes.index(node.me) - 1:][:1]:/' ' instead of 600ms' \
 		--workload broadcast:time=1s,rest=3s,messages=30,median=400ms,max=600ms --delay 100ms -n 25
 }
 
+# bats test_tags=long
 @test "3e: a broadcast gets to 25 nodes with fewer messages" {
 	challenge 'broadcast.py 0.3' 's/^pause = .*/pause = 0/' ' messages per operation instead of 20' \
 		--workload broadcast:time=2s,rest=1s,messages=20,median=1s,max=2s --delay 100ms -n 25
@@ -83,10 +88,12 @@ cut() {
 	challenge "gossip.py $1" "$2" "$3" --workload "$1:time=2s,rate=30,rest=1s" --delay 5ms --nemesis partition --every 500ms -n 3
 }
 
+# bats test_tags=long
 @test "a set without a service has all elements after a partition" {
 	cut g-set 's/^    node.later.*//' 'but the final read of n'
 }
 
+# bats test_tags=long
 @test "counters without a service have the sum after a partition" {
 	local workload
 	for workload in g-counter pn-counter; do
@@ -94,10 +101,12 @@ cut() {
 	done
 }
 
+# bats test_tags=long
 @test "5a: logs on one node" {
 	challenge kafka.py 's/first:/first + 1:/' 'lost write: n0 ' --workload kafka:time=500ms,rate=1000,rest=1s -n 1
 }
 
+# bats test_tags=long
 @test "5b: logs in lin-kv" {
 	challenge kafka_kv.py "$blind" ' are both at offset ' \
 		--workload kafka:time=500ms,rate=1000,rest=1s --link '*<>lin-kv:delay=exponential:2ms' -n 2
@@ -107,6 +116,7 @@ cut() {
 	challenge kafka.py 's/if node.me ==.*/if True:/' ' are both at offset ' --workload kafka:time=500ms,rate=1000,rest=1s,messages=2 -n 2
 }
 
+# bats test_tags=long
 @test "6a: transactions on one node" {
 	challenge txn.py 's/value = written.get.*/value = clock/' 'garbage' \
 		--workload txn-rw-register:time=500ms,rate=1000,level=read-uncommitted,availability=100% -n 1

@@ -42,7 +42,8 @@ hosts() {
 	SH
 	chmod +x server
 	echo '{"at":"6s","type":"crash","node":"*","for":"1s"}' >plan
-	for scratch in "$PWD" ""; do
+	local scratches=("" "$PWD")
+	for scratch in "${scratches[@]:0:$(scaled 2 1)}"; do
 		TMPDIR=$scratch hosts --lose-unsynced --disk posix --plan plan --until 8s -n 8 -- ./server
 		sort <<<"$output" | uniq -c >counts
 		assert_equal "$(wc -l <counts)" 40
@@ -77,7 +78,7 @@ steps() {
 		echo 'def show(file): print(*(time - 1700000000 for time in os.stat(file)[7:10]))'
 		cat
 	} >steps.py
-	hosts -n 'n1=exec sleep 99' --client "c1=exec $(python3 -I -c 'import sys; print(sys.executable)') -S ./steps.py"
+	hosts -n 'n1=exec sleep 99' --client "c1=exec /usr/bin/python3 -S ./steps.py"
 }
 
 @test "a write keeps the access time" {
@@ -131,8 +132,8 @@ steps() {
 		    numbers.add(os.fstat(fd).st_ino), os.close(fd)
 		print(len(numbers))
 	PY
-	python3 unnamed.py || skip "the file system has no O_TMPFILE"
-	run -0 timeout 300 simtime -- "$(python3 -I -c 'import sys; print(sys.executable)')" -S unnamed.py </dev/null
+	/usr/bin/python3 unnamed.py || skip "the file system has no O_TMPFILE"
+	run -0 timeout 300 simtime -- /usr/bin/python3 -S unnamed.py </dev/null
 	assert_output 50
 }
 

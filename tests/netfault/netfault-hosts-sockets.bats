@@ -6,7 +6,7 @@
 load netfault
 
 setup_file() {
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	export python
 }
 

@@ -7,7 +7,7 @@
 load netfault
 
 setup_file() {
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	export python
 }
 
@@ -347,10 +347,10 @@ said() {
 @test "the TCP, UDP and poll cases of tests/simtime/linux give the same results on a host as under plain simtime" {
 	[ "$(uname -m)" = x86_64 ] || skip "tests/simtime/linux uses the calls of x86-64"
 	local linux=$BATS_TEST_DIRNAME/../simtime/linux
-	for family in tcp udp polls; do
+	for family in $(scaled 'tcp udp polls' udp); do
 		# subprocess closes the descriptors of bats, whose numbers would show.
 		LINUX_RUN=case "$python" -c 'import subprocess, sys; subprocess.run(sys.argv[1:], timeout=300)' \
-			"$linux/private-network" simtime --seed 1 -- "$python" "$linux/run" --print $family </dev/null >plain
+			"$linux/private-network" simtime --seed 1 -- "$python" "$linux/run" --print "$family" </dev/null >plain
 		run -0 timeout 300 netfault --hosts --seed 1 --until 2000s -n 'n1=exec sleep 9999' \
 			--client "c1=LINUX_RUN=case '$python' '$linux/run' --print $family" </dev/null
 		diff plain - <<<"${output//c1: /}"

@@ -107,11 +107,11 @@ lengths() {
 }
 
 @test "a kill loses no unflushed data, with and without --hosts, but a crash after it does" {
-	for mode in --hosts --virtual; do
+	for mode in $(scaled '--hosts --virtual' --hosts); do
 		plan '1s kill "node":"n1","for":"1s"'
-		assert_equal "$(lengths $mode)" 4000
+		assert_equal "$(lengths "$mode")" 4000
 		plan '1s kill "node":"n1"' '2s crash "node":"n1","for":"1s"'
-		assert_not_equal "$(lengths $mode)" 4000
+		assert_not_equal "$(lengths "$mode")" 4000
 	done
 }
 
@@ -192,6 +192,7 @@ udp 40000>80 5 bytes"
 
 # ---- a failing seed ----
 
+# bats test_tags=long
 @test "a failing seed is shrunk with its final read, explained, and repeats in another directory" {
 	# The store is a file in the shared directory, and each start of the node loses it.
 	printf '#!/bin/sh\ncase $1 in read) cat "v$2" || true ;; write) echo "$3" >"v$2" ;; esac 2>/dev/null\n' >op
@@ -281,7 +282,8 @@ refused() {
 @test "a shrunk run keeps the status and the error of its client" {
 	plan '1s crash "node":"n1","for":"10ms"' '2s crash "node":"n1","for":"10ms"' '3s crash "node":"n1","for":"10ms"'
 	# One crash causes another failure than two crashes do.
-	for other in 'echo no write succeeded >&2; exit 1' 'echo no recovery after 2 starts >&2; exit 5'; do
+	local others=('echo no write succeeded >&2; exit 1' 'echo no recovery after 2 starts >&2; exit 5')
+	for other in "${others[@]:0:$(scaled 2 1)}"; do
 		script check "sleep 4; n=\$(wc -l <starts)
 			case \$n in 1) ;; 2) $other ;; *) echo no recovery after \$n starts >&2; exit 1 ;; esac"
 		run -1 timeout 300 netfault --hosts -n 'n1=echo >>starts; exec sleep 99' --plan plan \
@@ -291,6 +293,7 @@ refused() {
 	done
 }
 
+# bats test_tags=long
 @test "shrinking drops the late faults, and moves the calm" {
 	local faults=('1s crash "node":"n1","for":"10ms"')
 	for late in 0 8; do

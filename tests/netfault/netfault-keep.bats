@@ -8,7 +8,8 @@ load ../lib/setup
 
 request='{"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"key":"k","value":1}}'
 crash='{"at":"100ms","type":"crash","node":"n1","for":"1ms"}'
-modes=(single search staged workload workload-search)
+all_modes=(single search staged workload workload-search)
+read -ra modes <<<"$(scaled "${all_modes[*]}" 'staged workload')"
 
 # keep MODE [OPTION...]: a run of two nodes that keeps its files in `kept`.  It fails if n1 crashes.
 keep() {
@@ -176,7 +177,7 @@ make_unmarked() {
 }
 
 @test "each kind of run replaces its own earlier results, with or without their list" {
-	for mode in "${modes[@]}"; do
+	for mode in "${all_modes[@]}"; do
 		rm -rf kept
 		fails "$mode"
 		first=$(paths)

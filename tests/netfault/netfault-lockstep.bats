@@ -332,6 +332,7 @@ netfault: lines lost: 1 that were no messages"
 	assert_equal "$stderr" "netfault: client 'c' is blocked, and no message or timer is pending"
 }
 
+# bats test_tags=long
 @test "a thousand nodes" {
 	for i in 1 500 1000; do at 5 w n$i read '"msg_id":'$i; done >lines
 	run --separate-stderr netfault --lockstep --seed 1 -n 1000 -- steady <lines

@@ -11,9 +11,9 @@ limited() {
 	printf '%s\n' 'allow shop write shop/' 'allow billing write billing/' >rules
 	through=(prlimit --data=$((256 << 20)))
 	start --rights rules --listen-clients shop=unix:shop --listen-clients billing=unix:billing --listen-clients unix:local \
-		--listen-peers unix:peers -n n1="exec python3 $BATS_TEST_DIRNAME/memory_cases.py node" "${@:2}"
+		--listen-peers unix:peers -n n1="exec /usr/bin/python3 $BATS_TEST_DIRNAME/memory_cases.py node" "${@:2}"
 	eventually listening peers
-	PATIENCE=$patience python3 -B "$BATS_TEST_DIRNAME/memory_cases.py" "$1" 3>&- || fail "$(tail err)"
+	PATIENCE=$patience /usr/bin/python3 -B "$BATS_TEST_DIRNAME/memory_cases.py" "$1" 3>&- || fail "$(tail err)"
 	peak_mib=$(awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/$pid/status")
 	kill -TERM "$pid"
 	reap "$pid"
@@ -28,15 +28,18 @@ limited() {
 	assert_regex "$(cat err)" 'lines lost: .*[0-9]+ for those that did not read'
 }
 
+# bats test_tags=long
 @test "a client with many small stalled connections pays before another's one large connection" {
 	limited many_small_connections
 	refute_regex "$(cat err)" "client 'billing': closed"
 }
 
+# bats test_tags=long
 @test "the sockets of clients that do not read hold little output, also after they are closed" {
 	limited unread_sockets
 }
 
+# bats test_tags=long
 @test "replies reach thousands of watchers with hashed names, and those names obey the limit" {
 	limited long_watcher_names
 	assert_regex "$(cat err)" "client 'shop': closed a connection"
@@ -47,24 +50,27 @@ limited() {
 	((peak_mib < 60))
 }
 
+# bats test_tags=long
 @test "a request and a reply of the largest size pass, also beside stalled connections" {
 	limited largest_lines
 }
 
 @test "healthy clients whose long lines exceed the limit together send them in turns" {
 	run -0 env PATIENCE=60 simtime -- sh -c '
-		prlimit --data=$((256 << 20)) netfault --listen-clients unix:shop -n n1="exec python3 $0 node" </dev/null &
+		prlimit --data=$((256 << 20)) netfault --listen-clients unix:shop -n n1="exec /usr/bin/python3 $0 node" </dev/null &
 		until [ -S shop ]; do sleep 1; done
-		python3 -B "$0" concurrent_long_lines && kill $!' "$BATS_TEST_DIRNAME/memory_cases.py"
+		/usr/bin/python3 -B "$0" concurrent_long_lines && kill $!' "$BATS_TEST_DIRNAME/memory_cases.py"
 	assert_output ''
 }
 
+# bats test_tags=long
 @test "nodes that do not read leave room for one that does" {
 	limited deaf_nodes -n d1='exec sleep 999' -n d2='exec sleep 999' -n d3='exec sleep 999' -n d4='exec sleep 999'
 	((peak_mib < 42))
 	assert_regex "$(cat err)" "node 'd1' does not read"
 }
 
+# bats test_tags=long
 @test "delayed lines obey the limit" {
 	limited flood --seed 1 --link 'n1>d1:delay=1h' -n d1='exec sleep 999'
 	((peak_mib < 42))

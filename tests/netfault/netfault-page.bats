@@ -28,7 +28,7 @@ inspect() {
 }</script>
 END
 	timeout 120 chromium "${flags[@]}" --dump-dom "file://$PWD/page.html" 2>chromium.log |
-		python3 -c 'import re, sys, urllib.parse as u; print(u.unquote(re.search("SEEN(%7B[^<]*)", sys.stdin.read())[1]))' >seen
+		/usr/bin/python3 -c 'import re, sys, urllib.parse as u; print(u.unquote(re.search("SEEN(%7B[^<]*)", sys.stdin.read())[1]))' >seen
 	assert_equal "$(jq -c '[.scripts, .requests, .overflows]' seen)" '[0,0,false]'
 }
 
@@ -56,6 +56,7 @@ store() {
 	assert_output --partial ']]></script><img src=x onerror=alert(1)>'
 }
 
+# bats test_tags=long
 @test "a dead node's markup, control bytes and invalid UTF-8 stay text" {
 	DIE=100 LAST=$hostile$'\e[2J\x01\xff\xc3 end' run -1 store
 	inspect run

@@ -23,7 +23,7 @@ control() {
 # drive CASE OPTION...
 drive() {
 	proxies --proxies --seed 1 "${@:2}"
-	run python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/proxied.py" "$1"
+	run /usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/proxied.py" "$1"
 	assert_success
 }
 
@@ -104,6 +104,7 @@ hold() {
 	drive late --trace trace
 }
 
+# bats test_tags=long
 @test "thousands of faults on one link leave the newest in force" {
 	echo_server
 	seq -f '{"at":"%gus","type":"link","link":"db>client","limit":"+1"}' 2000 >plan

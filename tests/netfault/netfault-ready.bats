@@ -138,6 +138,7 @@ $(printf '  n1: %s\n' {5..9})
 	assert_line "netfault: --ready runs on a host named 'ready': give the client another name"
 }
 
+# bats test_tags=long
 @test "--twice and --replay repeat the run" {
 	local options=("${slow[@]}" --ready "$probe" --client "c1=for i in 1 2 3 4; do $probe; sleep 1; done" --until 99s)
 	run -0 hosts --seed 1 --twice "${options[@]}" --nemesis pause --every 1s --delay uniform:1ms,9ms --trace first

@@ -54,6 +54,7 @@ callouts() {
 	grep -q '"error 20"' run/player.html
 }
 
+# bats test_tags=long
 @test "the player of a long failed run has the seconds before the failure" {
 	run -1 netfault --lockstep --scratch --seed 1 --until 10m --keep run --judge false -n 5 -- raft-node --quiet </dev/null
 	refute_output --partial spacetime
@@ -192,6 +193,7 @@ callouts() {
 		"isolate n0 since 0.016 s, isolate n0 since 0.290 s"
 }
 
+# bats test_tags=long
 @test "the command in index.html reproduces faults from stdin, from --plan -, from a pipe and from a descriptor" {
 	local pause='{"at":"200ms","type":"pause","node":"n0","for":"100ms"}' how
 	local request='{"at":200000000,"src":"me","dest":"net","body":{"type":"pause","msg_id":1,"node":"n0","for":"100ms"}}'

@@ -9,7 +9,7 @@ bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	quirks=("$python" -BSE "$BATS_TEST_DIRNAME/../fixtures/nodes/quirks.py")
 	cd "$BATS_TEST_TMPDIR" || return
 }
@@ -87,12 +87,14 @@ requests() {
 	assert_equal "${lines[*]}" "true true true true"
 }
 
+# bats test_tags=long
 @test "a message that coincides with a fault does not shorten the steps of a chain" {
 	run -0 timeout 300 netfault --lockstep --seed 8 --workload lin-kv:time=3s --nemesis all --fault-chain 3 --delay 2ms \
 		--keep run -n 5 -- paxos-node </dev/null
 	assert [ "$(jq -s 'map(select(.fault)) | length' run/trace)" -lt 1000 ]
 }
 
+# bats test_tags=long
 @test "a chain waits for a new leader, also if followers forward requests" {
 	sed 's/^\( *\)self.send(src, type="error", code=11/\1self.leader and self.send(self.leader, type="forward")\n&/
 		s/^PATIENCE = 0.3, 0.6/PATIENCE = 1, 2/' "$BATS_TEST_DIRNAME/../fixtures/nodes/raft.py" >node.py
@@ -128,6 +130,7 @@ requests() {
 	run -0 cluster --seeds 1-15 --workload lin-kv:rest=0s --nemesis all
 }
 
+# bats test_tags=long
 @test "the replay of a chain ends with the same history, and one without its calm ends after time=" {
 	cluster --seed 5 --workload lin-kv:rate=20 --nemesis all --fault-chain 3 --delay 1ms --keep run
 	cluster --replay run/trace --workload lin-kv:rate=20 --keep again
@@ -169,6 +172,7 @@ chosen() {
 	refute_output --partial clients=
 }
 
+# bats test_tags=long
 @test "chains are short at the start of every thousand seeds, and grow towards its end" {
 	for seed in 1001 1002 50003 50004; do
 		run chosen $seed lin-kv
@@ -178,6 +182,7 @@ chosen() {
 	grep -E -- '--fault-chain ([4-9]|1[0-2]) ' commands
 }
 
+# bats test_tags=long
 @test "--seeds adds no chain to every 16th seed, or to a run with limits or its own timing" {
 	echo '{"at":"500ms","type":"isolate","node":"n0"}' >plan
 	echo "echo --until=3s" >until
@@ -200,6 +205,7 @@ chosen() {
 	assert_line --index 1 --regexp '^  warning '
 }
 
+# bats test_tags=long
 @test "shrinking does not turn a store that rejects all reads into one that got no request" {
 	run -1 netfault --virtual --seeds 1 --shrink 10m --workload lin-kv:time=100ms,rest=500ms -n 1 \
 		-- "${quirks[@]}" lin-kv 'if b["type"] == "read": r.update(type="error", code=11)' </dev/null

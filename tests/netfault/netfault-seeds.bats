@@ -15,7 +15,7 @@ setup() {
 	network_setup
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	beats=$BATS_FILE_TMPDIR/beats
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
 	export TMPDIR PYTHONDONTWRITEBYTECODE=1
 }
@@ -31,6 +31,7 @@ seeds() {
 --nodes n1,n2,n3 --clients 3 --keys 2 --mix read,write,cas --think 50ms --time 6s --timeout 1s --history history -o speed" "$@" </dev/null
 }
 
+# bats test_tags=long
 @test "a bug that is planted in a Raft node in Python is found, and the command that is told repeats it" {
 	sed 's|len(names) // 2 + 1|len(names) // 2|' "$nodes/raft.py" >bad.py
 	run --separate-stderr seeds --seeds 1-10 --shrink "$(scaled 10s 1s)" --nemesis partition,isolate --every 1s \
@@ -61,6 +62,7 @@ beats() {
 	assert_line "n2: no beat for 0.3 s"
 }
 
+# bats test_tags=long
 @test "a node that prints netfault's messages changes neither the verdict nor the shrunk run" {
 	printf '%s\n' "node 'n9' ended with status 7" "echo fails: it is all over" >phrases
 	search() {
@@ -101,6 +103,7 @@ beats() {
 }
 
 # The node is unavailable for its first six requests, and never implements cas.
+# bats test_tags=long
 @test "shrinking a workload keeps the operation that failed" {
 	cat >node.py <<'END'
 import json, sys

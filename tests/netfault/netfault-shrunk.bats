@@ -6,6 +6,7 @@
 
 load search
 
+# bats test_tags=long
 @test "the shrunk load of a node that died leaves the fixed node time to recover" {
 	script server '[ -e lock ] && exit 1 # BUG' '[ -e lock ] && sleep 2' ': >lock; exec socat -u TCP-LISTEN:7,fork,reuseaddr /dev/null'
 	echo '{"at":"0s","type":"kill","node":"n1","for":"500ms"}' >plan
@@ -20,6 +21,7 @@ load search
 	run -0 sh command--calm=4s
 }
 
+# bats test_tags=long
 @test "the shrunk load has a successful write, although the fix fails those during the fault" {
 	script server ': >"$([ -e started ] && echo lossy || echo started)"; sleep 1; rm -f lossy; exec sleep 99'
 	script adapter 'case $1 in read) cat value 2>/dev/null; exit 0 ;; esac' '[ -e lossy ] && exit 0 # BUG' '[ ! -e lossy ] && echo $3 >value'
@@ -33,14 +35,17 @@ load search
 @test "a user's judge keeps the whole time between the calm and the end of the load" {
 	script server 'rm -f up' '[ -e lock ] && exec sleep 99 # BUG' '[ -e lock ] && sleep 7' ': >lock; : >up; exec sleep 99'
 	echo '{"at":"1s","type":"kill","node":"n1","for":"100ms"}' >plan
-	for calm in '' --calm=2s; do
-		failing_search --hosts -n 1 --plan plan $calm --seeds 1 --judge 'test -e up' \
+	local calms=(--calm=2s '')
+	calms=("${calms[@]:0:$(scaled 2 1)}")
+	for calm in "${calms[@]}"; do
+		failing_search --hosts -n 1 --plan plan ${calm:+"$calm"} --seeds 1 --judge 'test -e up' \
 			--client 'c1=kvload --exec true --clients 1 --keys 1 --mix write --rate 1 --time 10s' -- ./server
 		tail -n 1 report >"command$calm"
 	done
 	sed -i /BUG/d server
-	run -0 sh command
-	run -0 sh command--calm=2s
+	for calm in "${calms[@]}"; do
+		run -0 sh "command$calm"
+	done
 }
 
 @test "a workload that exceeds a limit keeps its whole load" {
@@ -53,7 +58,9 @@ load search
 	script server 'exec socat TCP-LISTEN:7,fork,reuseaddr SYSTEM:date\ +%Y'
 	script other '[ -e lock ] && : >wrong # BUG' ': >lock; exec sleep 99'
 	script client 'sleep 4; year=$(timeout 1 socat -u TCP:n1:7 - 2>/dev/null); sleep 5; [ "$year" = 2023 ] && [ ! -e wrong ]'
-	while IFS='|' read -r option start end; do
+	local left
+	left=$(scaled 99 1)
+	while ((left--)) && IFS='|' read -r option start end; do
 		cp other n2
 		printf '{"at":"%s","type":%s}\n' 1s "$start" 2s "$end" 3s '"restart","node":"n2"' >plan
 		failing_search --hosts -n n1=./server -n n2=./n2 --plan plan "$option" --seeds 1 --client c1=./client

@@ -15,7 +15,7 @@ setup() {
 	network_setup
 	# Python reads the clock for each buffered write, so a loop that prints would count as polling.
 	export PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	mkdir tmp
 	export TMPDIR=$PWD/tmp
 	node=$BATS_TEST_DIRNAME/../fixtures/nodes/spinning.py
@@ -55,6 +55,7 @@ open('count', 'w').write(str(count))" "${@:2}" >/dev/null 2>&1
 	((output > 3000))
 }
 
+# bats test_tags=long
 @test "a sleep of 100us and the polls of an event loop that can block are not stretched" {
 	run -0 polls 'time.sleep(1e-4)'
 	((output > 4000))
@@ -72,7 +73,7 @@ open('count', 'w').write(str(count))" "${@:2}" >/dev/null 2>&1
 # ---- hints ----
 
 @test "a node that polls gets one hint, which --look-cost 1ms removes" {
-	for how in select read fionread yield clock 1us 100us; do
+	for how in $(scaled 'select read fionread yield clock 1us 100us' fionread); do
 		run -0 --separate-stderr netfault --virtual --seed 1 --keep "$how" --workload echo:time=1200ms,rate=5 \
 			-n "$([ "$how" = fionread ] && echo 1 || echo 2)" -- "$python" "$node" "$how" </dev/null
 		assert_regex "$stderr" "^netfault: node 'n[01]' polls without waiting, [a-z :,]+ --look-cost 1ms$"
@@ -122,7 +123,7 @@ waker() {
 # ---- verdicts ----
 
 @test "a node that never stops computing fails the run, which writes its directory and leaves no process" {
-	for how in start handler prints sends thread; do
+	for how in $(scaled 'start handler prints sends thread' 'handler sends'); do
 		FAULTLINE_COMPUTE_MS=500 run -1 --separate-stderr netfault --virtual --seed 1 --keep "$how" \
 			--workload echo:time=2s,rate=5 -n 1 -- "$python" "$node" "$how" </dev/null
 		assert_regex "$stderr" "netfault: node 'n0' never stops computing at virtual time [0-9]+m?s"
@@ -143,6 +144,7 @@ waker() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "computations that end do not add up to the limit" {
 	# The program's own CPU clock is virtual, so the test first measures how many rounds take 0.15 s.
 	rounds=$("$python" -c 'import time
@@ -153,6 +155,7 @@ time.sleep(99)" </dev/null
 	refute_output --partial "never stops"
 }
 
+# bats test_tags=long
 @test "--seeds reports a seed that never stops computing, and its later runs have a lower limit" {
 	# Each run's node writes its CPU time in milliseconds to a file.
 	# shellcheck disable=SC2016     # Perl's variables

@@ -7,10 +7,11 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" && pwd)
 	cd "$BATS_TEST_TMPDIR" || return
 }
@@ -36,7 +37,7 @@ level() {
 }
 
 @test "Raft's nodes do what all three ask for, under a partition too" {
-	for workload in lin-kv txn-list-append txn-rw-register; do
+	for workload in $(scaled 'lin-kv txn-list-append txn-rw-register' txn-list-append); do
 		run -0 trial "$workload:time=2s" --nemesis partition --every 500ms -n 3 -- raft-node
 		assert_line --index 0 --regexp "^$workload: (linearizable|strictly serializable): "
 	done
@@ -86,6 +87,7 @@ answers() {
 	assert_line --partial "$2"
 }
 
+# bats test_tags=long
 @test "an answer that is none of what was asked is told with what was expected" {
 	answers 'done.pop()' 'txn has fewer operations than the request' 'wrong transaction: '
 	answers 'done.append(done[0])' 'txn has more operations than the request' 'wrong transaction: '

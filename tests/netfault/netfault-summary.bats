@@ -109,7 +109,8 @@ search_with() {
 }
 
 @test "cas, add, acquire and a transaction that appends are writes, and one that only reads is not" {
-	for fields in '"f":"'{cas,add,acquire}'"' '"f":"txn","value":[["r",1,[]],["append",1,7]]'; do
+	local writes=('"f":"txn","value":[["r",1,[]],["append",1,7]]' '"f":"'{cas,add,acquire}'"')
+	for fields in "${writes[@]:0:$(scaled 4 2)}"; do
 		search_with "$fields" "$read"{,}
 		refute_regex "$summary" warning
 	done
@@ -130,6 +131,7 @@ search_with() {
 		"netfault: 4 faults; no operations to count, because no client wrote JSON lines to the file 'history'"
 }
 
+# bats test_tags=long
 @test "a search warns of a node that exchanges data only with clients" {
 	local echo='exec socat TCP-LISTEN:7,fork PIPE' ask='sleep 1; echo hello | socat - TCP'
 	search -n "n1=$echo" -n "n2=$ask:n1:7; $ask:n3:8; sleep 99" -n "n3=$echo" --client "c1=$ask:n3:7; sleep 3"
@@ -138,6 +140,7 @@ search_with() {
 	refute_regex "$summary" warning
 }
 
+# bats test_tags=long
 @test "a store that starts slowly and forgets its data passes with a warning, and fails with --ready" {
 	cat >server <<-'END'
 		#!/bin/sh

@@ -73,6 +73,7 @@ passes_whole() {
 	passes_whole
 }
 
+# bats test_tags=long
 @test "ten thousand connections at once, and bytes on all of them" {
 	local at most=10000
 	(($(ulimit -Hn) >= 10100)) || most=$(($(ulimit -Hn) - 100))
@@ -95,7 +96,7 @@ spent() {
 @test "each side hears how the other one ends, and what waits takes no processor time" {
 	reserve_port
 	wire "127.0.0.1:$at"
-	run timeout 120 python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/ends.py" "$port" "$at"
+	run timeout 120 /usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/ends.py" "$port" "$at"
 	assert_success
 	assert_output - <<-'END'
 		the client has said all: b'question' closed
@@ -114,6 +115,7 @@ spent() {
 	assert_output "netfault: server 'server': cannot connect to '127.0.0.1:$at': Connection refused"
 }
 
+# bats test_tags=long
 @test "a trace has all bytes of a connection in their order" {
 	behind cat
 	wire unix:server --trace trace

@@ -65,7 +65,8 @@ replace_file() {
 }
 
 @test "a power failure during a flush can lose the data, and after it cannot" {
-	for flush in 'f = create("f"); os.sync(); os.write(f, b"1"); os.fdatasync(f)' 'f = create("f", os.O_DSYNC); os.sync(); os.write(f, b"1")'; do
+	local flushes=('f = create("f"); os.sync(); os.write(f, b"1"); os.fdatasync(f)' 'f = create("f", os.O_DSYNC); os.sync(); os.write(f, b"1")')
+	for flush in "${flushes[@]:0:$(scaled 2 1)}"; do
 		lister <<<"$flush"
 		rm -f plan && on_n1 crash '"during":"flush","file":"f","for":"100ms"'
 		[[ $(outcomes --lose-unsynced) == *f:0* ]]

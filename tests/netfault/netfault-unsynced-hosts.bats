@@ -18,6 +18,7 @@ mapped_store() {
 	EOF
 }
 
+# bats test_tags=long
 @test "a store to a mapped file of 20 MiB can be lost" {
 	mapped_store 20
 	run outcomes --lose-unsynced
@@ -67,6 +68,7 @@ mapped_store() {
 	assert_equal "$(outcomes --lose-unsynced --disk ext4 | tr ' ' '\n' | sort -u | xargs)" 'linked locked/a staged/a unreadable'
 }
 
+# bats test_tags=long
 @test "a file that is left with a hard link in another directory can lose its data" {
 	crash_at 2s
 	node <<-'EOF'

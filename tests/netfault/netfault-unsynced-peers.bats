@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced with programs in Go and JavaScript.
-# bats file_tags=tool:netfault,tool:simtime,tier:peers
+# bats file_tags=tool:netfault,tool:simtime,tier:long
 # inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load unsynced.bash

@@ -88,6 +88,7 @@ setup_file() {
 	[ "$(wc -l <kept)" -ge 2 ]
 }
 
+# bats test_tags=long
 @test "a shell with its programs: sync makes the difference" {
 	shell() {
 		printf '%s' "while read -r l; do case \$l in *write*) echo x >>kept; $1;; esac; echo '{\"src\":\"n1\",\"dest\":\"w\",\"body\":{\"kept\":\"'\$(tr -dc x <kept | wc -c)'\"}}'; done"

@@ -39,7 +39,7 @@ setup_file() {
 setup() {
 	network_setup
 	export PATH="$BATS_FILE_TMPDIR/bin:$PATH" PYTHONPATH="$BATS_FILE_TMPDIR" PYTHONDONTWRITEBYTECODE=1
-	python=$(python3 -I -c 'import sys; print(sys.executable)')
+	python=/usr/bin/python3
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
 	export TMPDIR
@@ -82,6 +82,7 @@ gossip() {
 
 # ---- polling nodes ----
 
+# bats test_tags=long
 @test "polling Python nodes under faults: the same seed gives the same bytes, another one others" {
 	for seed in $(seq "$(scaled 3 2)"); do
 		run -0 --separate-stderr gossip $seed --twice --trace "$PWD/trace.$seed"
@@ -98,6 +99,7 @@ gossip() {
 	assert_output "netfault: cannot start node 'n1': 'cat': Too many open files"
 }
 
+# bats test_tags=long
 @test "nodes that never wait go on, as a look costs a little; the dearer, the fewer looks" {
 	run -0 --separate-stderr netfault --virtual --twice --look-cost 200us --seed 4 --until 2s \
 		--client "c1=exec $python $nodes/asking.py c1 5 n1 n2" -n 2 -- "$python" "$nodes/polling.py" --busy </dev/null

@@ -7,12 +7,14 @@
 # shellcheck disable=SC2154 # setup.bash sets top
 load ../lib/setup
 
+# bats test_tags=long
 @test "hosts-damage finds wrong data in etcd, and names the byte" {
 	run -1 "$top/lib/share/examples/hosts-damage" etcd --seeds 1-60 --jobs 1 --shrink 0s
 	assert_line --regexp '^seed [0-9]+ fails: lincheck: '
 	assert_line --regexp "n. 'n./member/snap/db': .* byte [0-9]+"
 }
 
+# bats test_tags=long
 @test "hosts-damage passes with both protocols, and every node serves again" {
 	for node in raft-node paxos-node; do
 		run -0 --separate-stderr "$top/lib/share/examples/hosts-damage" "$node" --seeds 2 --shrink 0s
@@ -23,4 +25,9 @@ load ../lib/setup
 @test "hosts-nats passes without faults" {
 	run -0 "$top/lib/share/examples/hosts-nats" nats-server --seed 1 --calm 0s
 	assert_line --regexp '^ordered: [0-9]{3}'
+}
+
+@test "hosts-damage reports an unknown server in one line" {
+	run -2 "$top/lib/share/examples/hosts-damage" redis
+	assert_output 'usage: hosts-damage etcd|nats-server|raft-node|paxos-node [NETFAULT-OPTION...]'
 }

@@ -14,6 +14,7 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
+# bats test_tags=long
 @test "hosts-postgres-txn unsafe names and draws a write skew, in a history that is snapshot isolated" {
 	run -1 --separate-stderr faultline hosts-postgres-txn unsafe --jobs 1 --shrink 0s --keep found
 	assert_line --regexp '^seed [0-9]+ fails: lincheck: .*\(G2, write skew\)'
@@ -24,11 +25,13 @@ setup() {
 	lincheck --level snapshot-isolation found/history
 }
 
+# bats test_tags=long
 @test "hosts-postgres-txn safe passes a search" {
 	run -0 --separate-stderr faultline hosts-postgres-txn safe --seeds 1-2 --jobs 1 --shrink 0s
 	assert_line '2 seeds, none fails'
 }
 
+# bats test_tags=long
 @test "hosts-postgres-txn safe records commits, aborts and the unknown outcomes of a power failure" {
 	echo '{"at":"1s","type":"crash","node":"n1","for":"1s"}' >plan
 	run -0 faultline hosts-postgres-txn safe --seed 1 --plan plan --keep kept

@@ -20,6 +20,7 @@ setup() {
 	assert_line --regexp '^seed [0-9]+ fails: lincheck: .*(stale read|lost write)'
 }
 
+# bats test_tags=long
 @test "hosts-postgres safe passes a search" {
 	run --separate-stderr "$recipe" safe --seeds 2-3 --jobs 1 --shrink 0s
 	assert_success
@@ -28,6 +29,7 @@ setup() {
 	refute_regex "$stderr" warning
 }
 
+# bats test_tags=long
 @test "hosts-postgres gives the same trace and history for a seed, in any directory and environment" {
 	for n in $(seq "${RUNS:-2}"); do
 		mkdir "run$n" && cd "run$n"

@@ -46,11 +46,13 @@ repeats() {
 	loses_only_if_unsafe "./it's mine/recipe"
 }
 
+# bats test_tags=long
 @test "hosts-sentinel: asynchronous replication loses a write, and WAIT for both replicas does not" {
 	loses_only_if_unsafe faultline hosts-sentinel
 	grep -q +switch-master seed-*/log
 }
 
+# bats test_tags=long
 @test "hosts-redis: runs of one seed have identical traces" {
 	repeats hosts-redis crash
 }
@@ -71,6 +73,7 @@ repeats() {
 }
 
 # The guide's diagrams show one seed of one version, so they are not compared.
+# bats test_tags=long
 @test "every command of the guide to real servers prints what the guide shows" {
 	sed 's/^!\[.*//' "$top/man/guide/real-servers.md" >guide.md
 	run -0 follow "$PWD/guide.md"
@@ -88,6 +91,7 @@ repeats() {
 	done <<<"$names"
 }
 
+# bats test_tags=long
 @test "the README's output of hosts-redis is the real one, apart from its numbers" {
 	without_numbers() { sed -E 's/[0-9]+([.,] ?[0-9]+)*/N/g; s/ (faults?|runs?|writes? (is|are))\b//g'; }
 	sed -n '/^\$ faultline hosts-redis/,/^```/p' "$top/README.md" >example
