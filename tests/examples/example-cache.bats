@@ -8,6 +8,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load ../lib/sample.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -15,7 +16,8 @@ setup() {
 	unset SERVERS
 	cd "$BATS_TEST_TMPDIR" || return
 	pids=()
-	find /usr/include -type f ! -path '* *' -printf '%P\t%s\n' >files
+	find /usr/include -type f ! -path '* *' -printf '%P\t%s\n' |
+		awk -v most="$(scaled 10000000 1200)" 'NR <= most || /^(stdio|stdlib|sys\/stat)\.h\t/' >files
 }
 
 teardown() {
@@ -116,6 +118,7 @@ for n in range(30):
 	missing "$old" <files | same <(head -n 1 foretold)
 }
 
+# bats test_tags=long
 @test "a server dies: its keys miss and no others, and it comes back under its name" {
 	local servers
 	SERVERS=elsewhere cache start 3>&- &

@@ -62,6 +62,7 @@ needs_majority() {
 	assert_equal "$(ls -A "$DIR")" ''
 }
 
+# bats test_tags=long
 @test "cache: keys move from and to a list of one server" {
 	start cache
 	printf '%s\tv\n' {1..10} | SERVERS=$DIR/1.sock example put

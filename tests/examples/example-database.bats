@@ -33,8 +33,14 @@ teardown() {
 	[ -z "${own-}" ] || faultline database stop
 }
 
+# Skips the second protocol in a quick run, because the example's scripts are the same for both.
+sample_one_protocol() {
+	[ "$NODE" = raft-node ] || ((!CHECK_QUICK)) || skip 'make check-long runs this with both protocols'
+}
+
 # start_own [DIR]: starts a database for this test alone.  Its nodes get `timing`, which defaults to rare heartbeats.
 start_own() {
+	sample_one_protocol
 	faultline database stop
 	own=yes
 	printf '#!/bin/sh\nexec %s %s "$@"\n' "$NODE" "${timing:---election-timeout 900ms-1200ms}" >own-node
@@ -160,7 +166,8 @@ $second"
 
 # Under /usr/include, which every machine has that builds this, are names of all kinds.
 @test "the sizes of real files: a group comes, one goes and comes again, and no key is lost or left behind" {
-	find -L /usr/include -type f -printf '%p\t%s\n' | LC_ALL=C sort | head -n "$(scaled 20000 4000)" |
+	sample_one_protocol
+	find -L /usr/include -type f -printf '%p\t%s\n' | LC_ALL=C sort | head -n "$(scaled 20000 1000)" |
 		jq -Rc 'split("\t") | [.[0], (.[1] | tonumber)]' >files
 	kv -s "unix:$DIR/groups/meta/net" get ring >places
 	hashring --hash-tag --state places --json-key 0 --split parts <files
@@ -193,6 +200,7 @@ $second"
 }
 
 @test "wrong words and names are refused with status 2, and nothing is touched" {
+	sample_one_protocol
 	cd "$BATS_TEST_TMPDIR"
 	DIR=/dev/null/x run -2 faultline database start
 	assert_equal "$(ls)" ''
@@ -221,6 +229,7 @@ $second"
 }
 
 @test "names that a router cannot reach are refused before a group starts" {
+	sample_one_protocol
 	before=$(ls "$DIR/groups" && kv -s "$front" --to meta get --index ring)
 	ln -s b "$DIR/groups/B" # as on a file system that ignores case
 	for name in client net n1 -x --help - B a,b a=2 '*' '{id}' ü $'a\nb' "$(repeat x 61)"; do
@@ -232,6 +241,7 @@ $second"
 }
 
 @test "start and front refuse a DIR, NODE or address that cannot work, and record nothing" {
+	sample_one_protocol
 	for name in a,b '{id}'; do
 		DIR=$PWD/$name run -2 faultline database start
 		assert_output --partial "cannot use '$PWD/$name' as DIR"
@@ -243,6 +253,7 @@ $second"
 	assert_equal "$(ls new)" ''
 }
 
+# bats test_tags=long
 @test "unusual names work in the longest DIR: a node's name, a number, 60 bytes" {
 	start_own "$PWD/$(repeat d $((100 - ${#PWD})))"
 	put_small_keys
@@ -257,6 +268,7 @@ $second"
 	assert_served
 }
 
+# bats test_tags=long
 @test "start moves the keys out of groups with unreachable names, and serves a group named like an option" {
 	start_own
 	put_small_keys
@@ -274,6 +286,7 @@ $second"
 	assert_equal "$(faultline database status | grep ':$')" $'meta:\na:'
 }
 
+# bats test_tags=long
 @test "the largest values and keys move intact, also when the mover is killed" {
 	start_own_for_large_values
 	put_small_keys
@@ -305,6 +318,7 @@ $second"
 	assert_equal "$(timers_in b)" 4
 }
 
+# bats test_tags=long
 @test "start completes an interrupted removal, and does not depend on the size of any value" {
 	start_own_for_large_values
 	put_small_keys
@@ -368,6 +382,7 @@ $second"
 	done
 }
 
+# bats test_tags=long
 @test "a key that expires during the copy, or while the mover is dead, does not stay in the new group" {
 	start_own
 	export -f expire
@@ -409,6 +424,7 @@ $second"
 	assert_equal "$(kv --to a --json-keys get '[1,2]')" 1
 }
 
+# bats test_tags=long
 @test "a move that fails after its check is cancelled, and all keys are served from their old groups" {
 	start_own
 	put_small_keys
@@ -455,12 +471,14 @@ $second"
 	assert_served
 }
 
+# bats test_tags=long
 @test "2000 operations a second go on while groups come and go; a key that stays does not wait" {
 	faultline database stop
 	run -0 "$BATS_TEST_DIRNAME/../long/database" -q -t 5 -s 1 -w "$(scaled 5 30)" "$NODE"
 	echo "# $output" >&3
 }
 
+# bats test_tags=long
 @test "nodes crash, links are cut, and whoever moves keys is killed at every step: all operations are possible ones" {
 	faultline database stop
 	run -0 "$BATS_TEST_DIRNAME/../long/database" -t 6 -r 300 "$NODE"

@@ -27,6 +27,7 @@ by_ssh() {
 	PATH=$PWD/ssh:$PATH
 }
 
+# bats test_tags=long
 @test "a host that ssh reaches: chunks move to it alone, and back" {
 	local before far
 	before=$(copies)
@@ -50,6 +51,7 @@ by_ssh() {
 }
 
 # shellcheck disable=SC2016,SC2088 # no shell must expand these names
+# bats test_tags=long
 @test "a stored directory name is never an option or code for a shell" {
 	local directory directories=(-P - "it's" '$(>injected)' ';>injected' '`>injected`' '*' '~-')
 	mock_ssh
@@ -81,10 +83,25 @@ by_ssh() {
 	whole
 }
 
+# shellcheck disable=SC2016 # no shell must expand this name
+@test "a remote directory whose name has shell syntax stores a chunk, and runs no code" {
+	local directory='-P'\''$(>injected);>injected'
+	mock_ssh
+	mkdir "home/$directory"
+	# With this weight the host gets a copy of the chunk.
+	at_store put "host/me@far:$directory" '100 south'
+	echo remote | filestore put - file
+	rm "$DIR"/*/"$(chunks_of file)"
+	assert_equal "$(filestore get file)" remote
+	assert_equal "$(find . -name injected)" ''
+	at_store delete --prefix host/me@far:
+	filestore delete file
+}
+
 @test "a manifest with anything but chunk names is refused, and gc deletes nothing" {
-	local before value command
+	local before value command values=('["; touch injected"]' '["../pid"]' '"text"')
 	before=$(copies)
-	for value in '["; touch injected"]' '["../pid"]' '"text"'; do
+	for value in "${values[@]:0:$(scaled 3 1)}"; do
 		at_store put file/a "$value"
 		for command in 'get a' scrub repair gc; do
 			# shellcheck disable=SC2086 # the command has an operand
@@ -96,6 +113,7 @@ by_ssh() {
 	assert_equal "$(copies)" "$before"
 }
 
+# bats test_tags=long
 @test "small chunks are stored, repaired and read in batches" {
 	local before
 	before=$(copies)
@@ -111,6 +129,7 @@ by_ssh() {
 	assert_equal "$(copies)" "$before"
 }
 
+# bats test_tags=long
 @test "put fails with a message if the nodes refuse its hold" {
 	local put status=0
 	mkfifo in
@@ -147,7 +166,7 @@ by_ssh() {
 
 @test "gc keeps the chunks of a put that commits between any two of its reads" {
 	local read put gc
-	for read in 1 2 3; do
+	for read in $(scaled '1 2 3' 2); do
 		echo "$read" >new
 		paused put '*txn' 2 put new file 3>&- & put=$!
 		eventually test -e put.paused
@@ -163,6 +182,7 @@ by_ssh() {
 	forget file
 }
 
+# bats test_tags=long
 @test "a put waits for a gc that is about to delete the same chunk, and a get does not wait" {
 	local put gc
 	echo garbage >new
@@ -181,6 +201,7 @@ by_ssh() {
 	forget file
 }
 
+# bats test_tags=long
 @test "a get whose file is replaced and collected before its hold prints the new file" {
 	local get
 	echo old | filestore put - file
@@ -194,6 +215,7 @@ by_ssh() {
 	forget file
 }
 
+# bats test_tags=long
 @test "a deletion that reaches a host after gc has lost its lock does not remove a chunk that was stored again" {
 	local gate chunk
 	mock_ssh
@@ -236,6 +258,7 @@ by_ssh() {
 	forget file
 }
 
+# bats test_tags=long
 @test "scrub and repair do not report a file that is deleted and collected while they run" {
 	local command pid
 	for command in scrub repair; do
@@ -251,6 +274,7 @@ by_ssh() {
 	done
 }
 
+# bats test_tags=long
 @test "gc cleans the other hosts if one is down, and names that host" {
 	local before
 	before=$(copies)
@@ -263,6 +287,7 @@ by_ssh() {
 	assert_equal "$(copies)" "$before"
 }
 
+# bats test_tags=long
 @test "a file or stream with the greatest number of chunks is stored, and one more chunk is refused" {
 	# The real limit takes minutes to reach, so a copy of the scripts gets a lower one.
 	mkdir lowered

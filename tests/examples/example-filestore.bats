@@ -50,6 +50,7 @@ load filestore.bash
 	assert_output "$(printf '%s\t1 %s\n' east1 east east2 east north1 north north2 north west1 west west2 west)"
 }
 
+# bats test_tags=long
 @test "a file is read and another one written while a host and a node are lost" {
 	local last host
 	last=$(chunks_of big | tail -n 1)
@@ -118,6 +119,7 @@ load filestore.bash
 	whole
 }
 
+# bats test_tags=long
 @test "repair also restores the copies of a put that is in progress" {
 	local before put chunk
 	before=$(copies)
@@ -140,6 +142,7 @@ load filestore.bash
 	filestore gc
 }
 
+# bats test_tags=long
 @test "of a put that was killed nothing is seen, and gc clears it" {
 	local before pid
 	before=$(copies)
@@ -169,6 +172,7 @@ load filestore.bash
 	[ ! -e "$host/.$hash.new-123456" ]
 }
 
+# bats test_tags=long
 @test "where a host is full, the next one takes the chunk" {
 	local second host
 	unshare --mount true 2>/dev/null || skip "no namespaces"
@@ -182,6 +186,7 @@ load filestore.bash
 	whole
 }
 
+# bats test_tags=long
 @test "put does not need one key of its lease per chunk" {
 	local put
 	seq 1000001 1000030 >numbers
@@ -211,6 +216,7 @@ load filestore.bash
 	assert_equal "$(copies)" "$before"
 }
 
+# bats test_tags=long
 @test "CHUNK takes the suffixes of head -c" {
 	local size
 	head -c 2049 big >sized
@@ -222,6 +228,7 @@ load filestore.bash
 	forget sized
 }
 
+# bats test_tags=long
 @test "gc keeps the chunks of a get that starts while gc reads the keys" {
 	local gc get
 	filestore put late

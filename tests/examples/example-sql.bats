@@ -13,7 +13,10 @@ load ../lib/eventually.bash
 setup_file() {
 	local bin
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
-	export PATH="$bin:$PATH" LC_ALL=C.UTF-8 DIR="$BATS_FILE_TMPDIR/a b'c"
+	# A launcher such as pyenv's costs more than the start of a replica does.
+	mkdir "$BATS_FILE_TMPDIR/python"
+	ln -s "$(python3 -c 'import sys; print(sys.executable)')" "$BATS_FILE_TMPDIR/python/python3"
+	export PATH="$bin:$BATS_FILE_TMPDIR/python:$PATH" LC_ALL=C.UTF-8 DIR="$BATS_FILE_TMPDIR/a b'c"
 	faultline sql start
 }
 
@@ -207,6 +210,7 @@ summarize() {
 	assert_output "$(yes 'interrupted: the command needs more than 100 million steps' | head -n 9)"
 }
 
+# bats test_tags=long
 @test "the statements of a command share one step limit, and it ends them at the same point after a restore" {
 	local fill="CREATE TABLE t(a); CREATE TABLE big AS SELECT zeroblob(9000000)" many
 	many=$(yes "INSERT INTO t SELECT length(zeroblob(4000000) || 'a');" | head -n 2000)
@@ -235,6 +239,7 @@ printf() cannot return text that is not valid UTF-8: use substr() and || on byte
 E9FF42 é'
 }
 
+# bats test_tags=long
 @test "memory, values, results and the database are limited, and a full database fits into a snapshot" {
 	{
 		requests "$endless SELECT x, zeroblob(100000) FROM r ORDER BY -x" \
@@ -293,6 +298,7 @@ the command was undone: it damaged the database through PRAGMA writable_schema'
 	assert_equal "${lines[-1]}" 1
 }
 
+# bats test_tags=long
 @test "work that cannot be counted ends at the CPU limit, and all nodes skip the command and stay up" {
 	export DIR=$PWD/own
 	SQL_CPU_SECONDS=1 sql start
@@ -331,6 +337,7 @@ the command was undone: it damaged the database through PRAGMA writable_schema'
 	assert_equal "$(differences)" 0
 }
 
+# bats test_tags=long
 @test "a cluster that an earlier release started keeps its rules and its rows when its nodes restart" {
 	local node
 	export DIR=$PWD/own
@@ -441,6 +448,7 @@ same_everywhere() {
 	[ "$(differences)" = "$before" ]
 }
 
+# bats test_tags=long
 @test "a large table outlives the crash of a node, and the end of all" {
 	find /usr/include -type f -printf '%s\t%p\n' | sort -k 2 >files
 	as_sql <files | sql
@@ -472,6 +480,7 @@ begun() {
 	assert_output $'24\t24'
 }
 
+# bats test_tags=long
 @test "a query that never ends is ended, and stops nobody" {
 	sql "$endless SELECT sum(x) FROM r" 2>"$BATS_TEST_TMPDIR/never" &
 	local never=$!

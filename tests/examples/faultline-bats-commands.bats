@@ -66,6 +66,7 @@ teardown() {
 	assert_all_passed
 }
 
+# bats test_tags=long
 @test "netfault's --client, --ready and --judge find their scripts" {
 	for name in client ready judge; do echo 'touch "$0.ran"' >"$name.sh"; done
 	suite options <<-'.'
@@ -82,6 +83,7 @@ teardown() {
 	assert_equal "$(echo ./*.ran)" './client.sh.ran ./judge.sh.ran ./ready.sh.ran'
 }
 
+# bats test_tags=long
 @test "the printed command reruns exactly the failed test, whatever its name" {
 	suite 'my names' <<-'.'
 	word=same other=same

@@ -34,6 +34,7 @@ setup() {
 	done
 }
 
+# bats test_tags=long
 @test "assert_crash_safe removes only the files of the earlier state that the user has not changed" {
 	local kept=faultline-failures/unsafe/1-in-place.crash
 	suite unsafe <<-'.'

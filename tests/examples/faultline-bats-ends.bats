@@ -97,12 +97,14 @@ assert_torn_down() {
 	grep -q 'not ok 1 hangs # timeout' said
 }
 
+# bats test_tags=long
 @test "a test that hangs: Ctrl-C ends all, and it is kept" {
 	hang
 	kill -INT -- "-$pid"
 	assert_torn_down
 }
 
+# bats test_tags=long
 @test "a test that is killed: no teardown runs, and nothing is left" {
 	hang
 	kill -KILL "$shell"

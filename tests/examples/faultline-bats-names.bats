@@ -47,10 +47,10 @@ with_definitions() {
 	.
 	printf '%s\n' "$definitions" 'load faultline' 'load copy' | cat - tests >before.bats
 	printf '%s\n' 'load faultline' 'load copy' "$definitions" | cat - tests >after.bats
-	for name in before after; do
+	for name in $(scaled 'before after' after); do
 		# shellcheck disable=SC2154 # eventually.bash sets patience
 		# With --jobs, bats itself would call the suite's sleep.
-		run clean PUBLIC="$(public_functions)" FAULTLINE_PATIENCE="$patience" bats --formatter tap $name.bats
+		run clean PUBLIC="$(public_functions)" FAULTLINE_PATIENCE="$patience" bats --formatter tap "$name.bats"
 		assert_line 'ok 1 everything'
 		assert_line 'not ok 2 a node dies'
 		assert_line '#   n1: last line'
@@ -74,6 +74,7 @@ programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault
 	with_definitions <functions
 }
 
+# bats test_tags=long
 @test "a suite's aliases may have the same names" {
 	echo 'shopt -s expand_aliases' >aliases
 	for name in $(public_functions) $programs; do
@@ -82,6 +83,7 @@ programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault
 	with_definitions <aliases
 }
 
+# bats test_tags=long
 @test "a suite's read-only variables may have the names of the library's outputs, or any short name" {
 	with_definitions <<-'.'
 	unset proxy_ports
@@ -135,6 +137,7 @@ programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "a helper that is loaded again, with its teardown, does not hide a node's death" {
 	printf '%s\n' 'teardown() { :; }' 'load faultline' >before.bash
 	printf '%s\n' 'load faultline' 'teardown() { :; }' >after.bash
@@ -157,6 +160,7 @@ programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "a helper that wraps the teardown of a running cluster runs each teardown once" {
 	cat >wrap.bash <<-'.'
 	eval "earlier_$(declare -f teardown)"

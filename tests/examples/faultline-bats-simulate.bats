@@ -38,6 +38,7 @@ store() {
 	.
 }
 
+# bats test_tags=long
 @test "ours pass under all faults, and a program of one's own that takes part in lockstep; nothing is left" {
 	store >my-node
 	suite good <<-'.'
@@ -82,6 +83,7 @@ ordinary_store() {
 	store | grep -v idle
 }
 
+# bats test_tags=long
 @test "a program without lockstep runs in virtual time, with or without --virtual" {
 	ordinary_store >my-node
 	{ echo 'printenv FAULTLINE_LOCKSTEP >/dev/null || exit 9' && store; } >lockstep-only
@@ -103,6 +105,7 @@ ordinary_store() {
 	assert_all_passed
 }
 
+# bats test_tags=long
 @test "a program without lockstep that loses writes fails, with the same history for the same seed" {
 	ordinary_store >my-node
 	echo '{"at":"500ms","type":"crash","node":"n1","for":"100ms"}' >crash
@@ -120,6 +123,7 @@ ordinary_store() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "the same seed is the same run, to the byte of the trace and of the history" {
 	suite same <<-'.'
 	@ test "run" {

@@ -27,7 +27,7 @@ examples() {
 
 @test "the suites of the page pass as they stand there" {
 	examples beginning store
-	for suite in beginning store; do
+	for suite in $(scaled 'beginning store' store); do
 		suites $suite
 		assert_all_passed
 		assert_line "1..$(grep -c '^@test' $suite.bats)"
@@ -36,6 +36,7 @@ examples() {
 	grep -q cluster_simulate beginning.bats
 }
 
+# bats test_tags=long
 @test "single nodes: what is insisted on, a status that is awaited, what is told and what the trace has; -C goes on where it was" {
 	suite single <<-'.'
 	@ test "asked and told" {
@@ -113,6 +114,7 @@ examples() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "paxos-node, and a program of one's own that knows no status and no list, pass as well" {
 	cp "$top/tests/fixtures/nodes/primary.py" my-node
 	suite own <<-'.'
@@ -248,6 +250,7 @@ examples() {
 	cd .. && assert_nothing_left
 }
 
+# bats test_tags=long
 @test "FAULTLINE_KEEP says where failures are kept, and a seed may be given" {
 	suite seeds <<-'.'
 	@ test "given" {
@@ -274,6 +277,7 @@ examples() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "a wait for what never comes fails in its time, and says what each node said; Ctrl-C need not wait for it" {
 	suite waits <<-'.'
 	@ test "no leader" {
@@ -365,6 +369,7 @@ examples() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "groups of a partition: by a slash, a space or a bar in quotes; a bar without them is explained" {
 	suite groups <<-'.'
 	@ test "groups" {
@@ -463,6 +468,7 @@ examples() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "tests at once do not meet" {
 	suite jobs <<-'.'
 	.
@@ -525,6 +531,7 @@ path_without_tools() {
 	done | paste -sd:
 }
 
+# bats test_tags=long
 @test "bats finds it in PATH, by its path, by a link, and as a library; and it its tools" {
 	path=$(path_without_tools)
 	# As it is installed.

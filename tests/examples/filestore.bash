@@ -4,6 +4,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load ../lib/sample.bash
 
 # Sizes are multiples of a quarter of a chunk.  A quarter overfills a pipe, and a chunk is larger than a batch.
 quarter=$((280 * 1024))

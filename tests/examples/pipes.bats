@@ -27,6 +27,11 @@ teardown() {
 	wait "${pids[@]}" 2>/dev/null || true
 }
 
+# Skips the second protocol in a quick run, because the scripts are the same for both.
+sample_one_protocol() {
+	[ "$NODE" = raft-node ] || ((!CHECK_QUICK)) || skip 'make check-long runs this with both protocols'
+}
+
 # start COMMAND...: starts it in the background, as `pid`.
 start() {
 	env --default-signal=INT "$@" 2>>log 3>&- &
@@ -73,6 +78,7 @@ assert_linearizable() {
 }
 
 @test "the FIFO cluster serves while each node is down, and its history is linearizable" {
+	sample_one_protocol
 	# The script restarts a node by itself. This wrapper keeps the node down while a file names it.
 	printf '%s\n' '#!/bin/sh' "[ -e \"../down-\$4\" ] || exec $NODE \"\$@\"" >node
 	chmod +x node
@@ -117,6 +123,7 @@ assert_linearizable() {
 }
 
 @test "the socat cluster serves through a lossy filter while each node is down, and its history is linearizable" {
+	sample_one_protocol
 	subnet=127.$((RANDOM % 200 + 20)).$((RANDOM % 250))
 	addresses=("$subnet".{1,2,3}:7700)
 	export FAULTLINE_SERVER=${addresses[0]},${addresses[1]},${addresses[2]}

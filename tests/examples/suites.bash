@@ -4,6 +4,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load ../lib/sample.bash
 
 # For setup() and teardown().
 suites_setup() {

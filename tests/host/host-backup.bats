@@ -125,6 +125,7 @@ assert_years() {
 	kv backup --check backups/n1-*Z
 }
 
+# bats test_tags=long
 @test "a host that is stopped or has not joined, and a directory that cannot be written, are named as the cause" {
 	configure join
 	run -4 backup

@@ -28,24 +28,33 @@ silent() {
 three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 
 @test "check refuses the options with which either node exits" {
-	for node in 'node raft-node' 'node paxos-node'; do
+	for program in $(scaled 'raft-node paxos-node' raft-node); do
+		node="node $program"
 		checked 2 "unexpected operand 'wait-for-all'" "$node" 'option wait-for-all'
 		checked 2 'mutually exclusive' "$node" 'option --volatile'
+		checked 2 'makes it exit' "$node" 'option --help'
+		checked 0 "stops the node's clock" "$node" 'option --lock'
+		checked 2 '--heartbeat needs a value' "$node" 'option --heartbeat'
+	done
+	assert_equal "$(ls)" host
+}
+
+# bats test_tags=long
+@test "check refuses options that conflict with the settings or with each other" {
+	for node in 'node raft-node' 'node paxos-node'; do
 		checked 2 'must be shorter' "$node" 'option --heartbeat 500ms'
 		checked 2 "this is node 'n2', not 'n1'" "$node" 'option --id=n2'
 		checked 2 'mutually exclusive' "$node" join 'option --nodes=n1'
 		checked 2 "cannot open 'missing'" "$node" 'option --restore=missing'
 		checked 2 '--notify-fd 77' "$node" 'option --notify-fd=77'
-		checked 2 'makes it exit' "$node" 'option --help'
 		checked 2 'makes it exit' "$node" 'option -V'
-		checked 0 "stops the node's clock" "$node" 'option --lock'
-		checked 2 '--heartbeat needs a value' "$node" 'option --heartbeat'
 		checked 2 '--metrics' "$node" 'option --metrics'
 		silent "$node" 'option --heartbeat 500ms' 'option --election-timeout 1s' 'option --id={id}'
 	done
 	assert_equal "$(ls)" host
 }
 
+# bats test_tags=long
 @test "check compares Paxos quorums with the initial members" {
 	checked 2 'larger than the cluster' 'node paxos-node' 'option --quorum1=2'
 	checked 2 'need not meet' 'node paxos-node' "${three[@]}" 'option --quorum1=1' 'option --quorum2=2'
@@ -61,8 +70,8 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	checked 2 'was created with the members' "${quorums[@]}"
 	checked 2 'belongs to another cluster' "${quorums[@]}" "${three[@]}" join
 	diff -r before data
-	for size in 0 40M; do
-		head -c $size /dev/urandom >data/n1/filler
+	for size in $(scaled '0 40M' 40M); do
+		head -c "$size" /dev/urandom >data/n1/filler
 		silent "${quorums[@]}" "${three[@]}" 'host n4 127.0.0.4'
 		checked 2 "'$PWD/data/n1' belongs to paxos node n1" "${three[@]}"
 	done
@@ -81,6 +90,10 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	checked 2 'is not an executable file' "option --machine='./my machine'"
 	chmod +x 'my machine'
 	silent "option --machine='./my machine' --verbose"
+}
+
+# bats test_tags=long
+@test "check looks for the state machine's program only in a simple command" {
 	for command in 'cd / && ${PROGRAM:-cat}' 'env -u HOME cat' 'A=1;cat' 'A=$(echo a b) cat' './missing || cat' 'f () { cat; }; f'; do
 		silent "option --machine=$command"
 	done
@@ -88,7 +101,8 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 }
 
 @test "check refuses a state machine that exits, prints a banner or does not reply" {
-	for node in 'node raft-node' 'node paxos-node'; do
+	for program in $(scaled 'raft-node paxos-node' paxos-node); do
+		node="node $program"
 		checked 2 "state machine 'true': ended with status 0" "$node" 'option --machine=true'
 		checked 2 'ended with status 3, after: no such module' "$node" 'option --machine=sleep 1; echo no such module >&2; exit 3'
 	done
@@ -142,6 +156,7 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	checked 2 'is not a file of faultline-host'
 }
 
+# bats test_tags=long
 @test "check refuses a port that another host has, and warns of an address that the machine lacks" {
 	local open=('network trusted' "listen $(address_of n1)" "clients-port $clients_port" "peers-port $peers_port")
 	silent "${open[@]}"
@@ -160,14 +175,16 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	mkdir -p private/sub
 	: >backup
 	chmod 0 private backup
-	for option in --metrics=private/sub/m --machine=private/machine '--machine=sh private/machine' --data=private/sub/n1 \
-		--restore=private/backup --restore=backup; do
+	local options=(--metrics=private/sub/m --restore=backup --machine=private/machine '--machine=sh private/machine'
+		--data=private/sub/n1 --restore=private/backup)
+	for option in "${options[@]:0:$(scaled 6 2)}"; do
 		settings "option $option"
 		run -0 "${unprivileged[@]}" faultline-host -f host check
 	done
 	chmod 700 private
 }
 
+# bats test_tags=long
 @test "check does not restore a large backup into its temporary directory" {
 	echo damaged >backup
 	checked 2 'the node cannot start' 'option --restore=backup'
@@ -232,6 +249,7 @@ stub() {
 	assert_output --partial 'the node cannot start'
 }
 
+# bats test_tags=long
 @test "two options in one value, and an invisible character in a setting, are named" {
 	checked 0 'the second option' 'option --metrics=m --wait-for-all'
 	checked 0 'the second option' 'option --metrics=m,--quiet'
@@ -245,9 +263,10 @@ stub() {
 
 @test "a near miss of a variable's name gets a warning, and other tools' variables get none" {
 	settings
-	for pair in FAULTLINE_SETTING_REDIS-SCRIPTS:REDIS_SCRIPTS faultline_setting_allow:ALLOW FAULTLINE_SETTINGS_ALLOW:ALLOW \
-		FAULTLINE_ALLOW:ALLOW FAULTLINE_OPTIONS:OPTION FAULTLINE_NAME:NAME FAULTLINE_REDIS_PORT:REDIS_PORT FALTLINE_SETING_JOIN:JOIN \
-		FAULTLINE-SETTING-DATA:DATA FAULTLINE_SETTINGS_ALOW:ALLOW FAULTLINE_HOST_NAME:NAME SETTING_ALLOW:ALLOW; do
+	local pairs=(FAULTLINE_SETTINGS_ALOW:ALLOW FAULTLINE_SETTING_REDIS-SCRIPTS:REDIS_SCRIPTS faultline_setting_allow:ALLOW
+		FAULTLINE_SETTINGS_ALLOW:ALLOW FAULTLINE_ALLOW:ALLOW FAULTLINE_OPTIONS:OPTION FAULTLINE_NAME:NAME FAULTLINE_REDIS_PORT:REDIS_PORT
+		FALTLINE_SETING_JOIN:JOIN FAULTLINE-SETTING-DATA:DATA FAULTLINE_HOST_NAME:NAME SETTING_ALLOW:ALLOW)
+	for pair in "${pairs[@]:0:$(scaled 12 1)}"; do
 		run -0 env "${pair%:*}=1" faultline-host -f host check
 		assert_output "faultline-host: the variable ${pair%:*} is ignored: did you mean FAULTLINE_SETTING_${pair#*:}?"
 	done
@@ -271,7 +290,10 @@ stub() {
 }
 
 @test "a rule that cannot match what it seems to is named, in the file and in a variable" {
+	local row=0 step
+	step=$(scaled 1 7)
 	while IFS='|' read -r expected text rule; do
+		((row++ % step == 0)) || continue
 		printf -v rule %b "$rule"
 		checked "$expected" "$text" "allow $rule"
 		assert_line --index 0 --partial 'faultline-host: host:5: '
@@ -303,6 +325,7 @@ stub() {
 }
 
 # The limit is on CPU time, and relative to a tenth of the lines.  Quadratic growth gives a factor above 40.
+# bats test_tags=long
 @test "the CPU time of check grows linearly with the number of lines" {
 	local TIMEFORMAT=%3U used
 	for line in 'allow app& write tenant/&/' 'option --seed=&'; do

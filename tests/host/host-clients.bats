@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2154  # host.bash sets the ports
 # faultline-host with TLS, on loopback: slow clients, and many clients.
-# bats file_tags=tool:faultline-host,tier:peers,slow
+# bats file_tags=tool:faultline-host,tier:long,slow
 # inputs: faultline-certs faultline-host kv netfault raft-node tests/host/tls_clients.py
 
 bats_require_minimum_version 1.5.0

@@ -23,6 +23,7 @@ count_servers() { processes_of n1 | grep -c 'socat\|netfault\|kv-redis'; }
 
 has_servers() { (($(count_servers) <= $1)); }
 
+# bats test_tags=long
 @test "connections need no process, at either port" {
 	start_shared
 	assert_pool 1 open first shop "$redis_port" 1
@@ -55,10 +56,12 @@ leak() {
 	leak "$clients_port"
 }
 
+# bats test_tags=long
 @test "a client that leaks Redis connections loses its newest ones to other clients" {
 	leak "$redis_port"
 }
 
+# bats test_tags=long
 @test "silent callers lock out no client, and are closed when their handshake times out" {
 	start_shared 512
 	assert_pool 1 open idle shop "$clients_port" 1
@@ -69,6 +72,7 @@ leak() {
 	assert_pool 1 served idle
 }
 
+# bats test_tags=long
 @test "a Redis client can send a long pipeline before it reads" {
 	start_shared
 	assert_pool 1 open redis shop "$redis_port" 1
@@ -93,6 +97,7 @@ leak() {
 	refute grep "client 'alice'.*closed" n1.log
 }
 
+# bats test_tags=long
 @test "all connections have keepalive, and only those of peers a limit for unacknowledged data" {
 	strace -o /dev/null true || skip 'strace cannot run here'
 	make_cluster n1 n2
@@ -122,6 +127,7 @@ leak() {
 	eventually shows n1 /readyz '^ok'
 }
 
+# bats test_tags=long
 @test "a host is not ready while kv-redis does not respond, or its certificate has expired" {
 	start_shared
 	pid=$(redis_pid n1)

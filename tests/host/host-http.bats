@@ -53,6 +53,7 @@ start_single() {
 	run -1 grep secret replies
 }
 
+# bats test_tags=long
 @test "the metrics come from the file of --metrics, if there is one" {
 	start_single "option --metrics $PWD/a b.prom"
 	eventually replies 200 /metrics
@@ -71,6 +72,7 @@ start_single() {
 	replies 400 /livez -X 'a b'
 }
 
+# bats test_tags=long
 @test "stalled requests time out, and do not block a probe" {
 	start_single
 	for _ in {1..50}; do
@@ -92,6 +94,7 @@ start_single() {
 
 has_series() { curl -s --noproxy '*' "http://$(address_of n9):24590/api/v1/query" --data-urlencode "query=$1" | grep '"metric"'; }
 
+# bats test_tags=long
 @test "Prometheus scrapes the port, and evaluates the shipped alerts" {
 	start_single
 	cat >prometheus.yml <<-.

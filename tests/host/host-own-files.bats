@@ -46,7 +46,7 @@ assert_mine() {
 
 @test "a host does not start where it would replace one of the user's files" {
 	make_cluster n1 n2
-	for name in clients redis to-n2 host-n2 metrics started rights pid; do
+	for name in $(scaled 'clients redis to-n2 host-n2 metrics started rights pid' 'to-n2 rights pid'); do
 		create_mine "n1/run/$name"
 		run -2 faultline-host -f n1/host run
 		assert_output --partial "/n1/run/$name' is not a file of faultline-host"

@@ -26,6 +26,7 @@ start_cluster() {
 	for name; do eventually cli alice "$name" ping; done
 }
 
+# bats test_tags=long
 @test "redis-cli --tls reads and writes at every host, through one kv-redis per host" {
 	make_redis_cluster n1 n2 n3
 	start_cluster n1 n2 n3
@@ -36,6 +37,7 @@ start_cluster() {
 	assert_equal "$(cli alice n1 info | grep process_id)" "$(cli alice n1 info | grep process_id)"
 }
 
+# bats test_tags=long
 @test "the port refuses plain text, and a client with no certificate, a host's, or another cluster's" {
 	make_redis_cluster n1
 	faultline-certs -d other host n1=127.0.0.1
@@ -49,6 +51,7 @@ start_cluster() {
 	eventually grep -q ":$redis_port': peer did not return a certificate" n1.log
 }
 
+# bats test_tags=long
 @test "a reload refuses a revoked client and keeps the open connections" {
 	make_redis_cluster n1
 	faultline-certs client bob
@@ -72,6 +75,7 @@ start_cluster() {
 	assert_equal "$(sed -n 2p replies)" "$(sed -n 1p replies)"
 }
 
+# bats test_tags=long
 @test "a reload reports that a changed Redis setting needs a restart" {
 	make_redis_cluster n1
 	start_cluster n1
@@ -80,19 +84,27 @@ start_cluster() {
 	assert_output --partial 'the other changes take effect at the next restart'
 }
 
-@test "redis-py verifies the host's name; large values, long pipelines and idle connections work" {
-	make_redis_cluster n1
+@test "redis-py verifies the host's name; large values and long pipelines work" {
+	own_certificates=yes make_redis_cluster n1
 	start_cluster n1
 	redis_py strict_verification
 	redis_py large_value
 	redis_py long_pipeline
+	run ! grep faultline_redis n1.log
+}
+
+# bats test_tags=long
+@test "an idle connection of redis-py stays open" {
+	own_certificates=yes make_redis_cluster n1
+	start_cluster n1
 	redis_py idle_connection
 	run ! grep faultline_redis n1.log
 }
 
+# bats test_tags=long
 @test "a long pipeline does not deadlock on a link with small send buffers" {
 	unshare -rn tc qdisc add dev lo root tbf rate 400mbit burst 32k latency 5ms || skip 'cannot shape a network namespace'
-	make_redis_cluster n1
+	own_certificates=yes make_redis_cluster n1
 	unshare -rn sh -ec 'ip link set lo up mtu 1500 gso_max_segs 1
 		tc qdisc add dev lo root tbf rate 400mbit burst 32k latency 5ms
 		echo 4096 16384 46080 >/proc/sys/net/ipv4/tcp_wmem

@@ -60,6 +60,7 @@ children_of() { xargs <"/proc/$1/task/$1/children"; }
 	refused "3: unknown setting 'redis': to run kv-redis, use a line such as 'redis-port 6379'" 'redis on'
 }
 
+# bats test_tags=long
 @test "check accepts the Redis settings, and warns of those without an effect" {
 	checked 'redis-port  6379  # for the shop' 'redis-scripts off' 'network trusted'
 	assert_success
@@ -126,6 +127,7 @@ children_of() { xargs <"/proc/$1/task/$1/children"; }
 	assert_output --partial 'scripts are disabled'
 }
 
+# bats test_tags=long
 @test "a Redis port that is in use fails the start" {
 	make_redis_cluster n1
 	socat "TCP-LISTEN:$redis_port,bind=$(address_of n1),fork,reuseaddr" /dev/null 2>other.log 3>&- &

@@ -25,6 +25,7 @@ assert_unchanged() {
 	assert_equal "$(on_host n1 get k)" later
 }
 
+# bats test_tags=long
 @test "three hosts restore a backup, also one that has joined and one without data" {
 	start_with_backup n1 n2 n3
 	for name in n1 n2 n3; do stop_host $name; done
@@ -38,6 +39,7 @@ assert_unchanged() {
 }
 
 @test "a later start keeps the writes since the restore, and the former data can be put back" {
+	sample_one_protocol
 	start_with_backup n1
 	stop_host n1
 	run -0 faultline-host -f n1/host restore - <backup
@@ -54,6 +56,7 @@ assert_unchanged() {
 }
 
 @test "a running host is refused, even if its sockets are elsewhere" {
+	sample_one_protocol
 	start_with_backup n1
 	run -4 faultline-host -f n1/host restore backup
 	assert_output --partial 'this host is running'
@@ -64,6 +67,7 @@ assert_unchanged() {
 }
 
 @test "a missing, damaged or unsuitable backup changes nothing" {
+	sample_one_protocol
 	start_with_backup n1
 	stop_host n1
 	run -2 faultline-host -f n1/host restore missing

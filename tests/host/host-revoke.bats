@@ -38,10 +38,12 @@ revoke_shop() {
 	eventually has_exited "${pid#*:}"
 }
 
+# bats test_tags=long
 @test "a revocation disconnects nobody else who shares a kv-redis without rights" {
 	revoke_shop 'allow alice write alice/'
 }
 
+# bats test_tags=long
 @test "a revocation works without rules and survives a restart, and a reissued name has only its new key" {
 	revoke_shop
 	mv shop thief
@@ -68,6 +70,7 @@ revoke_shop() {
 	as_client alice put other 2
 }
 
+# bats test_tags=long
 @test "kv health fails until every host has a revocation" {
 	make_cluster n1 n2
 	start_host n1 n2
@@ -122,6 +125,7 @@ assert_refuses() {
 	eventually shows n1 /readyz '^ok'
 }
 
+# bats test_tags=long
 @test "a replaced host without rules allows everything after the logged steps" {
 	replace_n1 'allow alice write alice/'
 	eventually grep -q 'refusing remote clients' n1.log
@@ -130,6 +134,7 @@ assert_refuses() {
 	assert_equal "$(as_client alice get secret)" 1
 }
 
+# bats test_tags=long
 @test "a replaced host serves by itself in a cluster without rules" {
 	replace_n1
 	assert_equal "$(as_client alice get secret)" 1

@@ -50,6 +50,7 @@ redis_as() { send "OPENSSL:$(address_of "$2"):$redis_port,cert=$1/certs/own.pem,
 	assert_output --regexp 'allow lines differ between .*n2'
 }
 
+# bats test_tags=long
 @test "each client has its own kv-redis, which stops with the host" {
 	make_shared_cluster n1
 	allow n1
@@ -61,6 +62,7 @@ redis_as() { send "OPENSSL:$(address_of "$2"):$redis_port,cert=$1/certs/own.pem,
 	while read -r pid; do eventually has_exited "$pid"; done <pids
 }
 
+# bats test_tags=long
 @test "the first rule ends an open watch, and removing the last rule restores all rights" {
 	make_shared_cluster n1
 	start_redis_host n1
@@ -81,6 +83,7 @@ redis_as() { send "OPENSSL:$(address_of "$2"):$redis_port,cert=$1/certs/own.pem,
 	assert_equal "$(redis_as shop n1 'EXISTS billing/after')" :1
 }
 
+# bats test_tags=long
 @test "a malformed line is refused with its number, and a reload then changes nothing" {
 	make_shared_cluster n1
 	allow n1

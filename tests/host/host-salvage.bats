@@ -11,6 +11,7 @@ load host.bash
 export FAULTLINE_SETTING_NODE=${NODE:-raft-node}
 
 @test "three damaged hosts keep every key by following the printed advice" {
+	sample_one_protocol
 	make_cluster n1 n2 n3
 	start_host n1 n2 n3
 	for name in n1 n2 n3; do on_host n1 put "key-$name" "$name"; done

@@ -8,7 +8,6 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load ../lib/sample
 load host-redis.bash
 
 # sign HOLDER AUTHORITY NAME EXTENSION [OPTION...]: writes HOLDER.pem, for the key ec.key or $key.key.
@@ -62,6 +61,9 @@ make_certificates() {
 setup_file() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
 	export subnet=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1)) BATS_NO_PARALLELIZE_WITHIN_FILE=true
+	# A launcher such as pyenv's costs more than a probe does.
+	python=$(python3 -c 'import sys; print(sys.executable)')
+	export python
 	cd "$BATS_FILE_TMPDIR" || return
 	make_redis_cluster n1
 	make_certificates
@@ -99,7 +101,7 @@ probe() {
 	redis) port=$redis_port protocol=redis ;;
 	mock) host=n2 port=0 ;;
 	esac
-	python3 "$BATS_TEST_DIRNAME/tls_probe.py" "$(address_of $host)" "$port" $protocol "${@:2}"
+	"$python" "$BATS_TEST_DIRNAME/tls_probe.py" "$(address_of $host)" "$port" $protocol "${@:2}"
 }
 
 # expect VERDICT PORT COMMAND HOLDER...: with both TLS 1.2 and TLS 1.3.
@@ -213,6 +215,7 @@ has_sent_intermediate() {
 	done
 }
 
+# bats test_tags=long
 @test "faultline-certs reads revocations that were edited by hand as a host does" {
 	cp -r cluster edited
 	sed -i -e 's/^revoked carol.*/& # new laptop/' -e '1i Revoked alice#left' edited/clients.pem
@@ -253,7 +256,7 @@ has_sent_intermediate() {
 }
 
 @test "resets and reloads during bursts of handshakes disturb no other connection" {
-	at_each_port churn "$(scaled 500 40)"
+	at_each_port churn "$(scaled 500 10)"
 }
 
 # This test must be the last.

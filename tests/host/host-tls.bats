@@ -74,6 +74,7 @@ served_serial() {
 	eventually has_exited "$held"
 }
 
+# bats test_tags=long
 @test "a reload with broken certificates or changed ports leaves the host as it is" {
 	make_cluster n1 n2
 	start_host n1 n2
@@ -147,6 +148,7 @@ served_serial() {
 	has_reply 2
 }
 
+# bats test_tags=long
 @test "a host runs no relay for its peers and clients" {
 	make_cluster n1 n2
 	start_host n1 n2
@@ -156,6 +158,7 @@ served_serial() {
 	has_socats n1 0
 }
 
+# bats test_tags=long
 @test "moving a host closes both directions" {
 	make_cluster n1 n2
 	start_host n1 n2
@@ -168,6 +171,7 @@ served_serial() {
 	assert_equal "$(kv -s unix:n1/run/control net nodes)" $'n1\nn2\tdown'
 }
 
+# bats test_tags=long
 @test "a host retries a peer with an expired certificate, and logs the address and the cause once" {
 	make_cluster n1 n2
 	cp n2/certs/own.pem good
@@ -181,6 +185,7 @@ served_serial() {
 	eventually are_connected
 }
 
+# bats test_tags=long
 @test "a node that is composed by hand with socat joins a host" {
 	local keys=cafile=n2/certs/hosts.pem,cert=n2/certs/own.pem
 	make_cluster n1 n2
@@ -205,6 +210,7 @@ served_serial() {
 	assert_equal "$(on_host n2 get a)" 1
 }
 
+# bats test_tags=long
 @test "join, leave and backup work at the control socket of any host" {
 	make_cluster n1 n2
 	start_host n1 n2
@@ -224,6 +230,7 @@ served_serial() {
 	[ -s copy ]
 }
 
+# bats test_tags=long
 @test "a client keeps working at each step of revoking a host or another client" {
 	make_cluster n1
 	faultline-certs host "n2=$(address_of n2)"
@@ -249,6 +256,7 @@ served_serial() {
 	assert_equal "$(as_client alice get a)" 5
 }
 
+# bats test_tags=long
 @test "two hosts can reconnect after each step of revoking a third" {
 	local file name
 	make_cluster n1 n2

@@ -2,6 +2,7 @@
 # host: runs faultline-host with TLS on loopback addresses. Host nN has the directory nN and the log nN.log.
 
 . "${BASH_SOURCE[0]%/*}/../lib/eventually.bash"
+. "${BASH_SOURCE[0]%/*}/../lib/sample.bash"
 
 clients_port=24500 peers_port=24501
 
@@ -20,6 +21,9 @@ teardown() {
 	tail -n 20 ./*.log
 }
 
+# Skips the second protocol in a quick run, for a test of script code that is the same for both.
+sample_one_protocol() { [ "${NODE:-raft-node}" = raft-node ] || ((!CHECK_QUICK)) || skip 'make check-long runs this with both protocols'; }
+
 address_of() { echo "$subnet.${1#n}"; }
 
 # deploy NAME: copies a host's directory, and keeps its files in the copy.
@@ -29,12 +33,26 @@ deploy() {
 		"clients-port $clients_port" "peers-port $peers_port" >>"$1/host"
 }
 
-# make_cluster NAME...: prepares these hosts and the client alice.
-make_cluster() {
-	local name hosts=()
+# issue_certificates NAME...: creates the directory `cluster`. In a quick run, the tests of a suite share their certificates.
+# A shared certificate has an earlier test's IP address, so a test whose client verifies the address sets own_certificates.
+issue_certificates() {
+	local name shared hosts=()
 	for name; do hosts+=("$name=$(address_of "$name")"); done
+	shared="$BATS_FILE_TMPDIR/certificates of ${hosts[*]//"$subnet"/}"
+	if [ -d "$shared" ] && [ -z "${own_certificates-}" ]; then
+		cp -a "$shared" cluster
+		sed -i -E "s/^(host [^ ]+) 127\.[0-9]+\.[0-9]+/\1 $subnet/" cluster/settings cluster/*/*/host
+		return
+	fi
 	faultline-certs host "${hosts[@]}" >/dev/null
 	faultline-certs client alice >/dev/null
+	((!CHECK_QUICK)) || [ -d "$shared" ] || cp -a cluster "$shared"
+}
+
+# make_cluster NAME...: prepares these hosts and the client alice.
+make_cluster() {
+	local name
+	issue_certificates "$@"
 	for name; do deploy "$name"; done
 	cp -r cluster/clients/alice alice
 	echo "clients-port $clients_port" >>alice/host

@@ -44,6 +44,7 @@ wrong() {
 	faultline-host -f settings check
 }
 
+# bats test_tags=long
 @test "settings may be aligned with spaces and tabs, and a comment may follow a value that cannot contain one" {
 	printf '%b\n' '  name\t\tn1  # this host' 'host   n1 \t 10.0.0.1\t# rack 1' 'host\tn10\t[::1]  ' 'join  # later' \
 		'keep   7 #days' 'option  --snapshot-every   64M' 'option\t--machine' 'option\tcat  -u' >settings
@@ -55,9 +56,9 @@ wrong() {
 
 @test "check warns of a comment that becomes part of a path or an option" {
 	local key
-	for key in data run backups option; do
+	for key in $(scaled 'data run backups option' backups); do
 		printf '%s\n' 'name n1' 'host n1 10.0.0.1' "data $PWD/a#b" 'option --metrics' "$key $PWD/big	# the large disk" >settings
-		[ $key = option ] || echo 'option m' >>settings
+		[ "$key" = option ] || echo 'option m' >>settings
 		run faultline-host -f settings check
 		assert_success
 		assert_output "faultline-host: settings:5: $key '$PWD/big	# the large disk': the text from '#' on is part of the value: put a comment on its own line"
@@ -65,9 +66,9 @@ wrong() {
 }
 
 @test "check warns of two hosts at one address, in any spelling" {
-	local pair
-	for pair in '10.0.0.2 10.0.0.2' 'Two.example two.EXAMPLE' 'localhost 127.0.0.1' '10.0.0.2 [::FFFF:a00:2]' \
-		'[2001:db8::2] [2001:0DB8:0:0:0:0:0:2]' '[::1] [0::0:01]' '[1::] [1:0:0:0:0:0:0::]' '[::ffff:10.0.0.2] 10.0.0.2'; do
+	local pair pairs=('10.0.0.2 [::FFFF:a00:2]' '10.0.0.2 10.0.0.2' 'Two.example two.EXAMPLE' 'localhost 127.0.0.1'
+		'[2001:db8::2] [2001:0DB8:0:0:0:0:0:2]' '[::1] [0::0:01]' '[1::] [1:0:0:0:0:0:0::]' '[::ffff:10.0.0.2] 10.0.0.2')
+	for pair in "${pairs[@]:0:$(scaled 8 1)}"; do
 		printf '%s\n' 'name n1' 'host n1 10.0.0.1' "host n2 ${pair% *}" "host n3 ${pair#* }" >settings
 		run -0 faultline-host -f settings check
 		assert_output --partial "faultline-host: settings: hosts 'n2' and 'n3' have the same address, ${pair#* }: "
@@ -78,6 +79,7 @@ wrong() {
 	assert_output ''
 }
 
+# bats test_tags=long
 @test "check refuses a 65th host, and a file larger than 1 MiB" {
 	{ echo 'name n1'; seq 64 | sed 's/.*/host n& 10.0.0.&/'; } >settings
 	run -0 faultline-host -f settings check
@@ -191,6 +193,7 @@ nothing_runs() { ! running; }
 	assert_line "    scp -r 'it'\\''s here'/hosts/n1/. root@10.0.0.1:/etc/faultline/"
 }
 
+# bats test_tags=long
 @test "after two revocations, the first authority accepts the remaining certificates and the last one no others" {
 	local own=cluster/hosts/n1/certs/own.pem
 	faultline-certs host n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3
@@ -239,6 +242,7 @@ nothing_runs() { ! running; }
 	eventually grep -qx "faultline_backup_timestamp_seconds{id=\"n1\"} $(stat -c %Y n1/backups/n1-*Z)" metrics.prom
 }
 
+# bats test_tags=long
 @test "a revocation does not prolong the other certificates" {
 	faultline-certs host n1=10.0.0.1
 	faultline-certs --days 20 client alice bob

@@ -65,6 +65,7 @@ nothing() {
 	assert_output hello
 }
 
+# bats test_tags=long
 @test "a host that vanishes for 20 s is reached at once when it is back, and the history is linearizable" {
 	local back misses=0
 	on n1 "$control transfer n2"
@@ -87,6 +88,7 @@ nothing() {
 	assert_output --partial 'linearizable: '
 }
 
+# bats test_tags=long
 @test "backups, a renewal, a host replaced, added and removed, an upgrade: the commands of the page" {
 	as_the_page_says 'Restrict clients to their keys'
 	on admin 'faultline-certs client bob'
