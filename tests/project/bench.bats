@@ -98,6 +98,7 @@ results() { grep -E '^(result of|\| rate of|\*\*)' "tests/bench/$1.md"; }
 	xmllint --noout tests/bench/headline.svg
 }
 
+# bats test_tags=long
 @test "a repeated section replaces only its own results" {
 	invent_tree
 	RESULT=0 run -4 tests/bench/all reads
@@ -108,6 +109,7 @@ results() { grep -E '^(result of|\| rate of|\*\*)' "tests/bench/$1.md"; }
 	assert_output $'| rate of puts | 1 |\n| rate of reads | 2 |'
 }
 
+# bats test_tags=long
 @test "--render uses the saved results and the current texts, and reports a selected row that is missing" {
 	invent_tree
 	run -4 tests/bench/all --render
@@ -119,6 +121,7 @@ results() { grep -E '^(result of|\| rate of|\*\*)' "tests/bench/$1.md"; }
 	grep ^Reworded tests/bench/DETAILS.md
 }
 
+# bats test_tags=long
 @test "an optional section stays in the details until the next whole run" {
 	invent_tree
 	export RESULT=1
@@ -131,6 +134,7 @@ results() { grep -E '^(result of|\| rate of|\*\*)' "tests/bench/$1.md"; }
 	[ -s work/parts.old/gains.md ]
 }
 
+# bats test_tags=long
 @test "a negative measurement is reported, and is not published" {
 	invent_tree
 	RESULT=-272 run -0 tests/bench/all

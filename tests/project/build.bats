@@ -62,6 +62,7 @@ headers_of() (
 	done
 }
 
+# bats test_tags=long
 @test "make hashring needs no libuv, liblz4 or Lua, and prints one line to a pipe" {
 	local name
 	mkdir -p broken/lua5.1

@@ -28,17 +28,57 @@ redraw() {
 	cmp -s "$1" redraw.md || follow "$PWD/redraw.md"
 }
 
-@test "every command of every guide prints what the guide shows" {
+# commands_work NAME
+commands_work() {
+	local guide=$top/man/guide/$1.md
+	if [ -n "${REDRAW-}" ]; then
+		[[ ! $1.md =~ $REDRAW ]] || redraw "$guide"
+		return
+	fi
+	run follow "$guide"
+	assert_success
+	assert_output "$1.md.page: $(($(grep -c '^\$ \|^!\[' "$guide") + 1)) examples"
+}
+
+@test "every command of consensus.md prints what the guide shows" {
+	commands_work consensus
+}
+
+@test "every command of crash-safety.md prints what the guide shows" {
+	commands_work crash-safety
+}
+
+@test "every command of hashing.md prints what the guide shows" {
+	commands_work hashing
+}
+
+@test "every command of pipes.md prints what the guide shows" {
+	commands_work pipes
+}
+
+@test "every command of store.md prints what the guide shows" {
+	commands_work store
+}
+
+# bats test_tags=long
+@test "every command of testing.md prints what the guide shows" {
+	commands_work testing
+}
+
+@test "the commands of testing.md, except its searches, print what the guide shows" {
+	cp "$top"/man/guide/testing*.svg .
+	sed -e '/^## Search for a failure$/,/^## /s/.*//' -e '/^## Keep the failure as a test$/,/^## /s/.*//' \
+		-e '/^\$ .* --seeds 1-10 /,/^10 seeds, none fails$/d' "$top/man/guide/testing.md" >testing.md
+	run -0 follow "$PWD/testing.md"
+	assert_output "testing.md.page: $(($(grep -c '^\$ \|^!\[' testing.md) + 1)) examples"
+}
+
+@test "every command of the other guides prints what they show" {
 	for guide in "$top"/man/guide/*.md; do
+		name=$(basename "$guide" .md)
 		# These guides need Redis, so tests/netfault/recipes-redis.bats and guide-clients.bats run them.
-		[[ $guide != */real-servers.md && $guide != */clients.md ]] || continue
-		if [ -n "${REDRAW-}" ]; then
-			[[ ! ${guide##*/} =~ $REDRAW ]] || redraw "$guide"
-			continue
-		fi
-		run follow "$guide"
-		assert_success
-		assert_output "${guide##*/}.page: $(($(grep -c '^\$ \|^!\[' "$guide") + 1)) examples"
+		[[ $name != real-servers && $name != clients ]] || continue
+		grep -qx "	commands_work $name" "$BATS_TEST_FILENAME" || commands_work "$name"
 	done
 }
 

@@ -90,6 +90,7 @@ dead_links() {
 	assert_output "html: faultline.7 refers to the section 'Nowhere', which does not exist"
 }
 
+# bats test_tags=long
 @test "without an argument, the pages go to the html directory of BUILD" {
 	BUILD=$BATS_TEST_TMPDIR/build "$top/tests/tools/html"
 	diff -r . "$BATS_TEST_TMPDIR/build/html"

@@ -80,6 +80,7 @@ from_build() {
 	assert_output --partial 'RING(3)'
 }
 
+# bats test_tags=long
 @test "two installations from one build directory run concurrently, and uninstall removes each" {
 	from_build install PREFIX="$PWD/first" &
 	from_build install PREFIX="$PWD/second"

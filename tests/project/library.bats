@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup_file() {
 	cd "$BATS_TEST_DIRNAME/../.." || return
@@ -132,7 +133,7 @@ prototypes() {
 @test "nothing stands twice in the archive of the tools, so they link with all of it" {
 	assert_equal "$(symbols "$BUILD/libfaultline.a" | uniq -d)" ''
 	read -r link <"$BUILD/flags"
-	for tool in "$BUILD"/cmd/*.o; do
+	for tool in "$BUILD"/cmd/$(scaled '*' kv).o; do
 		[[ $tool != */simtime.o ]] || continue         # its parts are no other tool's
 		eval "$link -o tool '$tool' -Wl,--whole-archive '$BUILD/libfaultline.a' -Wl,--no-whole-archive -ljansson -lsodium -luv -llz4 -lyaml -llua5.1 -lssl -lcrypto -lm"
 	done

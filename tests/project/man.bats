@@ -20,13 +20,66 @@ write_page() {
 	printf '.Sh EXAMPLES\n.Bd -literal -offset indent\n%s\n.Ed\n' "$1" >"$page"
 }
 
-@test "every example of every page prints what its page says" {
-	# tests/project/man-peers.bats runs the pages of the example systems, which need other programs.
-	mapfile -t pages < <(find "$top"/man/man[157] -type f | grep -vE '/faultline-(cache|database|filestore|sql)\.7$' | sort)
-	set -- "${pages[@]}"
-	[ $# -ge 5 ] || fail "no pages"
-	run "$examples" "$@"
+# Each group of pages has a test.  The values are regular expressions for the names of the pages.
+declare -gA groups=(
+	[kvload]='kvload'
+	[workloads]='faultline-workloads'
+	[netfault]='netfault'
+	[search]='netfault-search'
+	[simulation]='faultline-(plan|trace|crash-test)|simtime|spacetime'
+	[nodes]='(raft|paxos)-node|faultline-(cluster|log|machine|messages|protocol|recovery)'
+	[kv]='kv(-.*)?'
+	[peers]='faultline-(cache|database|filestore|sql)' # man-peers.bats runs these pages, which need other programs
+)
+
+# examples_work GREP-ARGUMENT...: runs the examples of the pages whose names match.
+examples_work() {
+	local name pages=()
+	for name in $(find "$top"/man/man[157] -type f -printf '%f\n' | sed 's/\..$//' | sort -u | grep -xE "$@"); do
+		pages+=("$top"/man/man[157]/"$name".?)
+	done
+	((${#pages[@]})) || fail "no pages"
+	run "$examples" "${pages[@]}"
 	assert_success
+}
+
+@test "the examples of faultline-workloads(7) print what the manual shows" {
+	examples_work "${groups[workloads]}"
+}
+
+@test "the examples of kvload(1) print what the manual shows" {
+	examples_work "${groups[kvload]}"
+}
+
+@test "the examples of netfault(1) print what the manual shows" {
+	examples_work "${groups[netfault]}"
+}
+
+# bats test_tags=long
+@test "the examples of netfault-search(7) print what the manual shows" {
+	examples_work "${groups[search]}"
+}
+
+@test "the examples of netfault-search(7) before its searches print what the manual shows" {
+	sed '/^\$ cat >options/,$d' "$top/man/man7/netfault-search.7" >"$page"
+	run -0 "$examples" "$page"
+	assert_output --regexp ': [1-9][0-9]* examples$'
+}
+
+@test "the examples of the pages about plans, traces and simulation print what the manual shows" {
+	examples_work "${groups[simulation]}"
+}
+
+@test "the examples of the pages about the nodes print what the manual shows" {
+	examples_work "${groups[nodes]}"
+}
+
+@test "the examples of the pages about kv print what the manual shows" {
+	examples_work "${groups[kv]}"
+}
+
+@test "the examples of all other pages print what the manual shows" {
+	examples_work -v "$(IFS='|' && echo "${groups[*]}")"
 }
 
 @test "faultline(7) lists every other page" {
@@ -84,23 +137,32 @@ plainly() {
 	sed "s/\x1b\[[0-9;]*m//g; s/.\x08//g; s/[‘’]/'/g; s/[−‐]/-/g; s/˜/~/g; s/ˆ/^/g; s/\xc2\xa0/ /g; s/[\"“”]//g" | tr -s ' \t' ' ' | sed 's/^ //; s/ $//'
 }
 
-# A line that begins with a dot, or a word that is the name of a macro, would vanish.
-@test "groff and mandoc render every page without a warning, and no word of an example or a heading is lost" {
+# shows_all PAGE RENDERED: a line that begins with a dot, or a word that is the name of a macro, would vanish.
+shows_all() {
+	run awk 'FNR == NR { text = text $0 "\n"; next } !index(text, $0)' <(plainly <"$2") <(displayed "$1" | plainly)
+	assert_output ''
+}
+
+@test "mandoc renders every page without a warning, and no word of an example or a heading is lost" {
 	export LC_ALL=C.UTF-8
 	for page in "$top"/man/man*/*.[1-9]; do
 		echo "$page"
 		run mandoc -T lint -W warning "$page"
 		assert_output ''
+		mandoc -T utf8 -O width=250 "$page" >"$BATS_TEST_TMPDIR/rendered"
+		shows_all "$page" "$BATS_TEST_TMPDIR/rendered"
+	done
+}
+
+# bats test_tags=long
+@test "groff renders every page without a warning, and no word of an example or a heading is lost" {
+	export LC_ALL=C.UTF-8
+	for page in "$top"/man/man*/*.[1-9]; do
+		echo "$page"
 		# As man(1) calls it.
 		assert_equal "$(groff -K utf8 -t -mandoc -T utf8 -ww -rLL=78n -rLT=78n "$page" 2>&1 >/dev/null)" ''
-		displayed "$page" | plainly >"$BATS_TEST_TMPDIR/written"
 		assert_equal "$(groff -mandoc -T utf8 -ww -rLL=250n "$page" 2>&1 >"$BATS_TEST_TMPDIR/rendered")" ''
-		plainly <"$BATS_TEST_TMPDIR/rendered" >"$BATS_TEST_TMPDIR/groff"
-		mandoc -T utf8 -O width=250 "$page" | plainly >"$BATS_TEST_TMPDIR/mandoc"
-		for by in groff mandoc; do
-			run awk 'FNR == NR { text = text $0 "\n"; next } !index(text, $0)' "$BATS_TEST_TMPDIR/$by" "$BATS_TEST_TMPDIR/written"
-			assert_output ''
-		done
+		shows_all "$page" "$BATS_TEST_TMPDIR/rendered"
 	done
 }
 

@@ -22,7 +22,9 @@ with_musl() {
 	with_musl --dry-run all | grep -e ' -c -o ' | sed 's/ -MMD.* -o [^ ]*/ -fsyntax-only/' >commands
 	assert_equal "$(grep -c ' cmd/' commands)" 9
 	run -1 grep simtime commands
-	(cd "$top" && xargs -d '\n' -n 1 -P "$(nproc)" sh -c) <commands
+	# A quick run compiles lib/base, which all tools use, and one in 40 of the other sources.
+	awk -v step="$(scaled 1 40)" '/ lib\/base\// || NR % step == 0' commands >sample
+	(cd "$top" && xargs -d '\n' -n 1 -P "$(nproc)" sh -c) <sample
 }
 
 @test "make simtime says what it needs" {

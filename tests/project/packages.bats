@@ -68,6 +68,7 @@ hold_locks() {
 	grep -qx bats installed
 }
 
+# bats test_tags=long
 @test "a lock that is never released fails the installation with apt's error" {
 	hold_locks 1000
 	run -100 "$packages" bats

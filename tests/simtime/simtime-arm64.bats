@@ -7,11 +7,26 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 
+setup() {
+	cd "$BATS_TEST_DIRNAME/../.." || return
+	sources=(cmd/simtime.c lib/simtime/*.c lib/simtime/*/*.c lib/format/unsynced/*.c)
+}
+
+# compiles CLANG-ARGUMENT...
+compiles() {
+	run -0 clang --target=aarch64-linux-gnu -isystem /usr/aarch64-linux-gnu/include -std=c11 -D_GNU_SOURCE -I. \
+		-DFAULTLINE_VERSION='"0"' -Wall -Wextra -Wshadow -Wmissing-prototypes -Werror "$@"
+	assert_output ''
+}
+
+@test "the sources that depend on the architecture pass the compiler's checks for arm64" {
+	mapfile -t specific < <(grep -lE '__(aarch64|x86_64)__|registers\.h|^#.*\b(SYS|__NR)_' "${sources[@]}")
+	compiles -fsyntax-only "${specific[@]}"
+}
+
+# bats test_tags=long
 @test "all of it compiles for arm64 without a warning" {
-	cd "$BATS_TEST_DIRNAME/../.."
-	for source in cmd/simtime.c lib/simtime/*.c lib/simtime/*/*.c lib/format/unsynced/*.c; do
-		run -0 clang --target=aarch64-linux-gnu -isystem /usr/aarch64-linux-gnu/include -c -o /dev/null -std=c11 -D_GNU_SOURCE -I. \
-			-DFAULTLINE_VERSION='"0"' -Wall -Wextra -Wshadow -Wmissing-prototypes -Werror "$source"
-		assert_output ''
+	for source in "${sources[@]}"; do
+		compiles -c -o /dev/null "$source"
 	done
 }

@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -21,7 +22,7 @@ on_host() {
 }
 
 @test "on a host, the reads of a loop grow to the cost of a poll, for each kind of clock" {
-	for clock in monotonic time rusage sysinfo; do
+	for clock in $(scaled 'monotonic time rusage sysinfo' 'monotonic time'); do
 		on_host "$clock"
 		# At 100 ns each, there would be millions.
 		((reads > 90000 && reads < 120000)) || fail "$clock: $reads reads"
@@ -29,7 +30,7 @@ on_host() {
 }
 
 @test "a loop on the clock does not delay another thread's timers, and its run repeats" {
-	for seed in 1 2 3 4 5; do
+	for seed in $(scaled '1 2 3 4 5' '1 2'); do
 		on_host monotonic --seed "$seed" --twice
 		((late_us < 200)) || fail "seed $seed: $late_us us late"
 	done
@@ -41,6 +42,7 @@ on_host() {
 	((late_us < 500)) || fail "$late_us us late"
 }
 
+# bats test_tags=long
 @test "a slow loop on the clock is not an endless computation" {
 	# Each round takes far more CPU time than virtual time.  The whole run takes more than the limit.
 	FAULTLINE_COMPUTE_MS=1500 run -0 netfault --hosts --seed 1 --until 2s -n 1 -- /usr/bin/python3 -Sc 'import time

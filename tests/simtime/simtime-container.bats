@@ -70,10 +70,12 @@ waits() {
 	waits docker
 }
 
+# bats test_tags=long
 @test "TCP and UDP match Linux under Docker's rules" {
 	"$top/tests/simtime/linux/private-network" docker "$top/tests/simtime/linux/run" tcp udp
 }
 
+# bats test_tags=long
 @test "AIO matches Linux under Docker's rules, where only a thread can write to its eventfd" {
 	docker "$top/tests/simtime/linux/run" aio
 	docker "$top/tests/simtime/linux/run" --host aio

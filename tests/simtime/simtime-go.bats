@@ -6,6 +6,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../lib/sample.bash
 
 setup_file() {
 	export GOCACHE="$BATS_FILE_TMPDIR/cache"
@@ -67,8 +68,8 @@ is_repeatable() {
 
 @test "Go on a host: socket calls skip their stops, and the monitor still rescues waiting goroutines" {
 	GOCACHE="$BATS_FILE_TMPDIR/cache" go build -o host "$BATS_TEST_DIRNAME/../fixtures/nodes/host.go"
-	for seed in 1 2 3; do
-		run -0 timeout 300 netfault --hosts --seed $seed --twice -n "n1=$PWD/host serve" \
+	for seed in $(scaled '1 2 3' 1); do
+		run -0 timeout 300 netfault --hosts --seed "$seed" --twice -n "n1=$PWD/host serve" \
 			--client "c1=$PWD/host check" </dev/null
 		assert_line "c1: echo true true"
 		[ "$(uname -m)" != x86_64 ] || assert_line "c1: few stops true"

@@ -80,11 +80,13 @@ chats() {
 	grep '^end' one
 }
 
+# bats test_tags=long
 @test "a cluster in node.js under all faults" {
 	needs node
 	chats node "$nodes/chat/chat.js"
 }
 
+# bats test_tags=long
 @test "a cluster in ruby under all faults" {
 	needs ruby
 	chats ruby "$nodes/chat/chat.rb"
@@ -94,6 +96,7 @@ chats() {
 	chats "$python" "$nodes/chat/chat.py"
 }
 
+# bats test_tags=long
 @test "a cluster in java under all faults" {
 	needs javac
 	chats java -cp "$BATS_FILE_TMPDIR" Chat

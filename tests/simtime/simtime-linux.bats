@@ -38,6 +38,7 @@ intercepted() {
 @test "the lists of sockets on a host match Linux" { wrapper=private-network same --host lists; }
 @test "the run's own terminals match Linux" { same terminals; }
 @test "invalid calls fail as on Linux, and change nothing" { wrapper=private-network same invalid; }
+# bats test_tags=long
 @test "invalid calls on a host fail as on Linux, and change nothing" { wrapper=private-network same --host invalid; }
 @test "calls that would leak real time are refused or reported" { same refused; }
 

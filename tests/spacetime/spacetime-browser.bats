@@ -59,6 +59,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_line 'b to a, delivered at 10.000 ms'
 }
 
+# bats test_tags=long
 @test "the address distinguishes simultaneous events, and opens a quiet moment with its last message" {
 	long_trace 10 >trace
 	play '#t=2ms&event=3' text=#caption key=ArrowLeft key=ArrowLeft 'wait=location.hash.startsWith("#t=1ms&")' print=location.hash \
@@ -67,6 +68,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_equal "${lines[*]:1}" '#t=1ms&event=1 t=3.5ms 1'
 }
 
+# bats test_tags=long
 @test "a register, a crash, a pause and a lost message are drawn" {
 	register_run
 	play '#t=326ms' text=#register-name 'text=#register .table-row:nth-of-type(2) text' 'text=.down ~ text'
@@ -78,6 +80,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_output $'a b paused\n1'
 }
 
+# bats test_tags=long
 @test "the circles show the roles of the register while it is in use" {
 	register_run
 	play '#t=326ms' 'text=.node text' 'print=location.hash = "t=290ms"' 'wait=player.position.at === 290e6' 'text=.node text'
@@ -85,6 +88,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_line --index 2 --partial leader
 }
 
+# bats test_tags=long
 @test "a message has a line from its sender, and an arrowhead towards its destination, in both formats" {
 	{ header a b && message 1 b a '{"type":"gossip"}'; } >trace
 	left_to_right='print=[".trail", ".direction", ".direction + rect"]
@@ -96,6 +100,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_line '.direction,.direction + rect,.trail'
 }
 
+# bats test_tags=long
 @test "the logs follow the run, and scroll back by keyboard" {
 	entries=$(jq -nc '[range(30) | {term: 1, command: "c\(. + 1)"}]')
 	{ header a b && message 1 a b '{"type":"append_entries","term":1,"prev_log_index":0,"entries":'"$entries}"; } >trace
@@ -104,6 +109,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_line --index 1 --regexp '^a 1 c1 1 c2 '
 }
 
+# bats test_tags=long
 @test "seven nodes fit into a narrow window, and the page follows the dark theme" {
 	partition_run paxos-node 7
 	background='print=getComputedStyle(document.body).backgroundColor'
@@ -120,12 +126,14 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_line 2
 }
 
+# bats test_tags=long
 @test "a trace without events plays" {
 	header >trace
 	play '' key=m key=PageDown key=Home 'key= ' 'wait=player.frameRequest === null' text=#caption
 	assert_output 'The trace ends.'
 }
 
+# bats test_tags=long
 @test "the number of elements does not grow with the trace" {
 	long_trace 100000 >trace
 	play '#t=40s' text=#time "$(count '*')"

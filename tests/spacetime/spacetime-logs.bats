@@ -41,33 +41,37 @@ total() {
 }
 
 compare_logs() {
-	local seed
-	for seed in $(seq "${FIRST:-1}" "${SEEDS:-50}"); do
+	local seed seeds
+	seeds=$(scaled 50 3)
+	for seed in $(seq "${FIRST:-1}" "${SEEDS:-$seeds}"); do
 		compare "$1" "$seed" '"type":"write","key":"k#","value":@'
 	done
-	assert [ "$(total 1)" -gt 5000 ]
-	assert [ "$(total 2)" -gt 50 ]
+	assert [ "$(total 1)" -gt $((100 * seeds)) ]
+	assert [ "$(total 2)" -gt "$seeds" ]
 }
 
-@test "raft-node: the derived logs match the real ones for 50 seeds under faults" {
+# Raft overwrites an entry too rarely for a sample of the seeds.
+# bats test_tags=long
+@test "raft-node: the derived logs match the real ones under faults" {
 	compare_logs raft-node
 }
 
-@test "paxos-node: the derived logs match the real ones for 50 seeds under faults" {
+@test "paxos-node: the derived logs match the real ones under faults" {
 	compare_logs paxos-node
 }
 
 @test "paxos-node: the derived registers match the real ones under faults" {
-	for seed in $(seq "${FIRST:-1}" "${SEEDS:-15}"); do
+	seeds=$(scaled 15 2)
+	for seed in $(seq "${FIRST:-1}" "${SEEDS:-$seeds}"); do
 		compare paxos-node "$seed" '"type":"propose","instance":"r#","value":@'
 	done
-	assert [ "$(total 3)" -gt 300 ]
+	assert [ "$(total 3)" -gt $((20 * seeds)) ]
 }
 
 @test "the derived logs match real ones that have batches" {
 	for program in raft-node paxos-node; do
-		for seed in 1 2; do
-			BURST=19 compare $program $seed '"type":"write","key":"k#","value":@'
+		for seed in $(scaled '1 2' 2); do
+			BURST=19 compare $program "$seed" '"type":"write","key":"k#","value":@'
 			grep -rq '"type":"batch"' data
 		done
 	done
@@ -75,8 +79,8 @@ compare_logs() {
 
 @test "entries that travel in fragments are known" {
 	for program in raft-node paxos-node; do
-		for seed in 1 2; do
-			compare $program $seed "\"type\":\"write\",\"key\":\"it's \`#\",\"value\":\"@ $(printf %09000d 0)\"" --rate 8mbit,0
+		for seed in $(scaled '1 2' 2); do
+			compare $program "$seed" "\"type\":\"write\",\"key\":\"it's \`#\",\"value\":\"@ $(printf %09000d 0)\"" --rate 8mbit,0
 			grep -q '"type":"fragment".*"data"' trace
 		done
 	done

@@ -123,6 +123,7 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	assert_equal "$(scene '[final(5, 6).text[0]]')" '["faulty",null,"a>b delay=1ms"]'
 }
 
+# bats test_tags=long
 @test "10000 lasting faults cost less than ten times the CPU time of as many brief ones" {
 	local TIMEFORMAT=%3U
 	seq 10000 | sed "s/.*/$(fault 1 '{"type":"link","id":&,"link":"a>b","delay":"&us"}')/" >starts
@@ -182,6 +183,7 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	run -2 spacetime --play --nodes n9 trace
 }
 
+# bats test_tags=long
 @test "a selection beyond the limit is refused with a remedy that works" {
 	long_trace 150002 >trace
 	run -2 --separate-stderr spacetime --play trace
