@@ -107,22 +107,34 @@ assert_refuses() {
 	eventually shows n1 /metrics '^faultline_refusing_clients\{id="n1"\} 1'
 }
 
-@test "a replaced host without rules refuses remote clients, also after a restart, until it gets rules" {
-	replace_n1 'allow alice write alice/'
-	assert_refuses
-	run -0 on_host n2 health
-	assert_output --partial 'n1 serves no remote clients'
-	assert_equal "$(on_host n1 get secret)" 1
-	stop_host n1
-	start_host n1
-	reload n1
-	assert_refuses
+# Gives n1 the rule of the other hosts.
+assert_rules_apply() {
 	echo 'allow alice write alice/' >>n1/host
 	reload n1
 	as_client alice put alice/a 1
 	run -2 as_client alice get secret
 	eventually shows n1 /metrics '^faultline_rights_checksum\{id="n1"\} [1-9]'
 	eventually shows n1 /readyz '^ok'
+}
+
+@test "a replaced host without rules refuses remote clients until it gets rules" {
+	replace_n1 'allow alice write alice/'
+	assert_refuses
+	run -0 on_host n2 health
+	assert_output --partial 'n1 serves no remote clients'
+	assert_equal "$(on_host n1 get secret)" 1
+	assert_rules_apply
+}
+
+# bats test_tags=long
+@test "a replaced host without rules still refuses remote clients after a restart, until it gets rules" {
+	replace_n1 'allow alice write alice/'
+	assert_refuses
+	stop_host n1
+	start_host n1
+	reload n1
+	assert_refuses
+	assert_rules_apply
 }
 
 # bats test_tags=long
