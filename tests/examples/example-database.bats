@@ -2,7 +2,7 @@
 # The example `database`: one store over groups of nodes.  What clients see, what is refused, and that no key is lost when groups come
 # and go; tests/long/database does that under load and faults.
 # shellcheck disable=SC2016 # other shells expand the quoted commands
-# bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,slow
+# bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long,slow
 # inputs: $NODE faultline hashring kv kvload lincheck netfault build/share/faultline/examples tests/long/database
 
 bats_require_minimum_version 1.5.0
@@ -33,14 +33,8 @@ teardown() {
 	[ -z "${own-}" ] || faultline database stop
 }
 
-# Skips the second protocol in a quick run, because the example's scripts are the same for both.
-sample_one_protocol() {
-	[ "$NODE" = raft-node ] || ((!CHECK_QUICK)) || skip 'make check-long runs this with both protocols'
-}
-
 # start_own [DIR]: starts a database for this test alone.  Its nodes get `timing`, which defaults to rare heartbeats.
 start_own() {
-	sample_one_protocol
 	faultline database stop
 	own=yes
 	printf '#!/bin/sh\nexec %s %s "$@"\n' "$NODE" "${timing:---election-timeout 900ms-1200ms}" >own-node
@@ -166,7 +160,6 @@ $second"
 
 # Under /usr/include, which every machine has that builds this, are names of all kinds.
 @test "the sizes of real files: a group comes, one goes and comes again, and no key is lost or left behind" {
-	sample_one_protocol
 	find -L /usr/include -type f -printf '%p\t%s\n' | LC_ALL=C sort | head -n "$(scaled 20000 1000)" |
 		jq -Rc 'split("\t") | [.[0], (.[1] | tonumber)]' >files
 	kv -s "unix:$DIR/groups/meta/net" get ring >places
@@ -200,7 +193,6 @@ $second"
 }
 
 @test "wrong words and names are refused with status 2, and nothing is touched" {
-	sample_one_protocol
 	cd "$BATS_TEST_TMPDIR"
 	DIR=/dev/null/x run -2 faultline database start
 	assert_equal "$(ls)" ''
@@ -229,7 +221,6 @@ $second"
 }
 
 @test "names that a router cannot reach are refused before a group starts" {
-	sample_one_protocol
 	before=$(ls "$DIR/groups" && kv -s "$front" --to meta get --index ring)
 	ln -s b "$DIR/groups/B" # as on a file system that ignores case
 	for name in client net n1 -x --help - B a,b a=2 '*' '{id}' ü $'a\nb' "$(repeat x 61)"; do
@@ -241,7 +232,6 @@ $second"
 }
 
 @test "start and front refuse a DIR, NODE or address that cannot work, and record nothing" {
-	sample_one_protocol
 	for name in a,b '{id}'; do
 		DIR=$PWD/$name run -2 faultline database start
 		assert_output --partial "cannot use '$PWD/$name' as DIR"

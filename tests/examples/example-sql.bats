@@ -13,10 +13,7 @@ load ../lib/eventually.bash
 setup_file() {
 	local bin
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
-	# A launcher such as pyenv's costs more than the start of a replica does.
-	mkdir "$BATS_FILE_TMPDIR/python"
-	ln -s "$(python3 -c 'import sys; print(sys.executable)')" "$BATS_FILE_TMPDIR/python/python3"
-	export PATH="$bin:$BATS_FILE_TMPDIR/python:$PATH" LC_ALL=C.UTF-8 DIR="$BATS_FILE_TMPDIR/a b'c"
+	export PATH="$bin:$PATH" LC_ALL=C.UTF-8 DIR="$BATS_FILE_TMPDIR/a b'c"
 	faultline sql start
 }
 

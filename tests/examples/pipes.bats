@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The scripts of man/guide/pipes.md, as the guide prints them, under load and with each node killed.
-# bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
+# bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized,second-long
 # inputs: $NODE hashring kv kvload lincheck netfault lib/share/examples/pipes-fifo lib/share/examples/pipes-shards
 # inputs: lib/share/examples/pipes-socat man/guide/pipes.md tests/fixtures/kill/slow-unblock.c
 # shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; `run` sets stderr, and eventually.bash patience
@@ -25,11 +25,6 @@ setup() {
 teardown() {
 	kill "${pids[@]}" 2>/dev/null || true
 	wait "${pids[@]}" 2>/dev/null || true
-}
-
-# Skips the second protocol in a quick run, because the scripts are the same for both.
-sample_one_protocol() {
-	[ "$NODE" = raft-node ] || ((!CHECK_QUICK)) || skip 'make check-long runs this with both protocols'
 }
 
 # start COMMAND...: starts it in the background, as `pid`.
@@ -78,7 +73,6 @@ assert_linearizable() {
 }
 
 @test "the FIFO cluster serves while each node is down, and its history is linearizable" {
-	sample_one_protocol
 	# The script restarts a node by itself. This wrapper keeps the node down while a file names it.
 	printf '%s\n' '#!/bin/sh' "[ -e \"../down-\$4\" ] || exec $NODE \"\$@\"" >node
 	chmod +x node
@@ -123,7 +117,6 @@ assert_linearizable() {
 }
 
 @test "the socat cluster serves through a lossy filter while each node is down, and its history is linearizable" {
-	sample_one_protocol
 	subnet=127.$((RANDOM % 200 + 20)).$((RANDOM % 250))
 	addresses=("$subnet".{1,2,3}:7700)
 	export FAULTLINE_SERVER=${addresses[0]},${addresses[1]},${addresses[2]}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # faultline-host restore.
-# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE faultline-certs faultline-host kv netfault
 
 bats_require_minimum_version 1.5.0
@@ -39,7 +39,6 @@ assert_unchanged() {
 }
 
 @test "a later start keeps the writes since the restore, and the former data can be put back" {
-	sample_one_protocol
 	start_with_backup n1
 	stop_host n1
 	run -0 faultline-host -f n1/host restore - <backup
@@ -56,7 +55,6 @@ assert_unchanged() {
 }
 
 @test "a running host is refused, even if its sockets are elsewhere" {
-	sample_one_protocol
 	start_with_backup n1
 	run -4 faultline-host -f n1/host restore backup
 	assert_output --partial 'this host is running'
@@ -67,7 +65,6 @@ assert_unchanged() {
 }
 
 @test "a missing, damaged or unsuitable backup changes nothing" {
-	sample_one_protocol
 	start_with_backup n1
 	stop_host n1
 	run -2 faultline-host -f n1/host restore missing

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Hosts with a damaged majority return by --salvage and faultline-host restore.
-# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE faultline-certs faultline-host kv netfault
 
 bats_require_minimum_version 1.5.0
@@ -11,7 +11,6 @@ load host.bash
 export FAULTLINE_SETTING_NODE=${NODE:-raft-node}
 
 @test "three damaged hosts keep every key by following the printed advice" {
-	sample_one_protocol
 	make_cluster n1 n2 n3
 	start_host n1 n2 n3
 	for name in n1 n2 n3; do on_host n1 put "key-$name" "$name"; done

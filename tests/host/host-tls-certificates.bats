@@ -61,9 +61,6 @@ make_certificates() {
 setup_file() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
 	export subnet=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1)) BATS_NO_PARALLELIZE_WITHIN_FILE=true
-	# A launcher such as pyenv's costs more than a probe does.
-	python=$(python3 -c 'import sys; print(sys.executable)')
-	export python
 	cd "$BATS_FILE_TMPDIR" || return
 	make_redis_cluster n1
 	make_certificates
@@ -101,7 +98,7 @@ probe() {
 	redis) port=$redis_port protocol=redis ;;
 	mock) host=n2 port=0 ;;
 	esac
-	"$python" "$BATS_TEST_DIRNAME/tls_probe.py" "$(address_of $host)" "$port" $protocol "${@:2}"
+	python3 "$BATS_TEST_DIRNAME/tls_probe.py" "$(address_of $host)" "$port" $protocol "${@:2}"
 }
 
 # expect VERDICT PORT COMMAND HOLDER...: with both TLS 1.2 and TLS 1.3.

@@ -21,9 +21,6 @@ teardown() {
 	tail -n 20 ./*.log
 }
 
-# Skips the second protocol in a quick run, for a test of script code that is the same for both.
-sample_one_protocol() { [ "${NODE:-raft-node}" = raft-node ] || ((!CHECK_QUICK)) || skip 'make check-long runs this with both protocols'; }
-
 address_of() { echo "$subnet.${1#n}"; }
 
 # deploy NAME: copies a host's directory, and keeps its files in the copy.

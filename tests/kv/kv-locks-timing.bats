@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv lock and kv elect when a short lease expires or is lost.  Each test is a script in virtual time.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv netfault simtime tests/node/node.bash tests/node/timing.bash
 
 # shellcheck disable=SC2154     # set by node.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv with slow readers, late replies and lost lines.  Each test is a script in virtual time.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv netfault simtime tests/node/node.bash tests/node/timing.bash
 
 # shellcheck disable=SC2154     # set by node.bash

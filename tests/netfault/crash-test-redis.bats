@@ -9,7 +9,7 @@ load crash-test
 # increments APPENDFSYNC RECOVERY
 increments() {
 	local port server
-	port=$(/usr/bin/python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+	port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
 	server="redis-server --bind 127.0.0.1 --port $port --save '' --appendonly yes --appendfsync $1 >log &
 		cli() { redis-cli -p $port \"\$@\"; }
 		until cli ping 2>/dev/null | grep -q PONG; do ! grep -s 'Bad file format' log || exit; sleep 0.02; done"

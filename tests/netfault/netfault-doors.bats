@@ -42,7 +42,7 @@ witnesses() {
 
 # hand_over ADDRESS: passes a socket to netfault, and connects its other end to stdin and stdout.
 hand_over() {
-	/usr/bin/python3 -c 'import os, socket, subprocess, sys
+	python3 -c 'import os, socket, subprocess, sys
 ours, theirs = socket.socketpair()
 status = subprocess.call(["netfault", "--hand-over", sys.argv[1]], stdin=theirs)
 ours.set_inheritable(True)
@@ -101,7 +101,7 @@ sys.exit(status or os.execlp("socat", "socat", "-t", sys.argv[2], "-", f"FD:{our
 
 @test "programs of other people are asked as before, and their nodes talk to each other" {
 	cp "$BATS_TEST_DIRNAME/../fixtures/nodes/broadcast.py" .
-	open_doors -n 2 -- /usr/bin/python3 broadcast.py
+	open_doors -n 2 -- python3 broadcast.py
 	ask() { message c1 "$1" "$2" "$3" | socat -t "$patience" - unix:clients; }
 	assert_equal "$(ask n1 broadcast '"msg_id":1,"message":7' | jq -r .body.type)" broadcast_ok
 	told() { [ "$(ask n2 read '"msg_id":2' | jq -c .body.messages)" = '[7]' ]; }

@@ -11,7 +11,7 @@ bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	cp -r "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" "$BATS_TEST_TMPDIR/right"
 	cp -r "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" "$BATS_TEST_TMPDIR/wrong"
 	cd "$BATS_TEST_TMPDIR" || return

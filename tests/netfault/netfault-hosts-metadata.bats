@@ -78,7 +78,7 @@ steps() {
 		echo 'def show(file): print(*(time - 1700000000 for time in os.stat(file)[7:10]))'
 		cat
 	} >steps.py
-	hosts -n 'n1=exec sleep 99' --client "c1=exec /usr/bin/python3 -S ./steps.py"
+	hosts -n 'n1=exec sleep 99' --client "c1=exec $(python3 -I -c 'import sys; print(sys.executable)') -S ./steps.py"
 }
 
 @test "a write keeps the access time" {
@@ -132,8 +132,8 @@ steps() {
 		    numbers.add(os.fstat(fd).st_ino), os.close(fd)
 		print(len(numbers))
 	PY
-	/usr/bin/python3 unnamed.py || skip "the file system has no O_TMPFILE"
-	run -0 timeout 300 simtime -- /usr/bin/python3 -S unnamed.py </dev/null
+	python3 unnamed.py || skip "the file system has no O_TMPFILE"
+	run -0 timeout 300 simtime -- "$(python3 -I -c 'import sys; print(sys.executable)')" -S unnamed.py </dev/null
 	assert_output 50
 }
 

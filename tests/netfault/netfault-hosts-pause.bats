@@ -8,7 +8,7 @@ load netfault
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	cd "$BATS_TEST_TMPDIR" || return
 	echo '{"at":"1s","type":"pause","node":"n1","for":"19s"}' >plan
 }

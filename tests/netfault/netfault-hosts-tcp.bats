@@ -7,7 +7,7 @@
 load netfault
 
 setup_file() {
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	export python
 }
 

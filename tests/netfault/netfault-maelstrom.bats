@@ -230,7 +230,7 @@ $told"
 		    print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
 	END
 	echo '{"at":"1s","type":"crash","node":"n0","for":"500ms"}' >plan
-	echoes n1 1 | timeout 60 netfault --virtual --seed 1 --maelstrom --plan plan --trace trace -n 2 -- /usr/bin/python3 slow.py
+	echoes n1 1 | timeout 60 netfault --virtual --seed 1 --maelstrom --plan plan --trace trace -n 2 -- python3 slow.py
 	run -0 jq -c 'select(.event == "fault") | [.fault.type, .at >= 2000000000]' trace
 	assert_output $'["crash",true]\n["restart",true]'
 }

@@ -11,9 +11,9 @@ limited() {
 	printf '%s\n' 'allow shop write shop/' 'allow billing write billing/' >rules
 	through=(prlimit --data=$((256 << 20)))
 	start --rights rules --listen-clients shop=unix:shop --listen-clients billing=unix:billing --listen-clients unix:local \
-		--listen-peers unix:peers -n n1="exec /usr/bin/python3 $BATS_TEST_DIRNAME/memory_cases.py node" "${@:2}"
+		--listen-peers unix:peers -n n1="exec python3 $BATS_TEST_DIRNAME/memory_cases.py node" "${@:2}"
 	eventually listening peers
-	PATIENCE=$patience /usr/bin/python3 -B "$BATS_TEST_DIRNAME/memory_cases.py" "$1" 3>&- || fail "$(tail err)"
+	PATIENCE=$patience python3 -B "$BATS_TEST_DIRNAME/memory_cases.py" "$1" 3>&- || fail "$(tail err)"
 	peak_mib=$(awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/$pid/status")
 	kill -TERM "$pid"
 	reap "$pid"
@@ -57,9 +57,9 @@ limited() {
 
 @test "healthy clients whose long lines exceed the limit together send them in turns" {
 	run -0 env PATIENCE=60 simtime -- sh -c '
-		prlimit --data=$((256 << 20)) netfault --listen-clients unix:shop -n n1="exec /usr/bin/python3 $0 node" </dev/null &
+		prlimit --data=$((256 << 20)) netfault --listen-clients unix:shop -n n1="exec python3 $0 node" </dev/null &
 		until [ -S shop ]; do sleep 1; done
-		/usr/bin/python3 -B "$0" concurrent_long_lines && kill $!' "$BATS_TEST_DIRNAME/memory_cases.py"
+		python3 -B "$0" concurrent_long_lines && kill $!' "$BATS_TEST_DIRNAME/memory_cases.py"
 	assert_output ''
 }
 

@@ -28,7 +28,7 @@ inspect() {
 }</script>
 END
 	timeout 120 chromium "${flags[@]}" --dump-dom "file://$PWD/page.html" 2>chromium.log |
-		/usr/bin/python3 -c 'import re, sys, urllib.parse as u; print(u.unquote(re.search("SEEN(%7B[^<]*)", sys.stdin.read())[1]))' >seen
+		python3 -c 'import re, sys, urllib.parse as u; print(u.unquote(re.search("SEEN(%7B[^<]*)", sys.stdin.read())[1]))' >seen
 	assert_equal "$(jq -c '[.scripts, .requests, .overflows]' seen)" '[0,0,false]'
 }
 

@@ -23,7 +23,7 @@ control() {
 # drive CASE OPTION...
 drive() {
 	proxies --proxies --seed 1 "${@:2}"
-	run /usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/proxied.py" "$1"
+	run python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/proxied.py" "$1"
 	assert_success
 }
 

@@ -9,7 +9,7 @@ bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	quirks=("$python" -BSE "$BATS_TEST_DIRNAME/../fixtures/nodes/quirks.py")
 	cd "$BATS_TEST_TMPDIR" || return
 }

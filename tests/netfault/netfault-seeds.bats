@@ -15,7 +15,7 @@ setup() {
 	network_setup
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	beats=$BATS_FILE_TMPDIR/beats
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
 	export TMPDIR PYTHONDONTWRITEBYTECODE=1
 }

@@ -15,7 +15,7 @@ setup() {
 	network_setup
 	# Python reads the clock for each buffered write, so a loop that prints would count as polling.
 	export PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	mkdir tmp
 	export TMPDIR=$PWD/tmp
 	node=$BATS_TEST_DIRNAME/../fixtures/nodes/spinning.py

@@ -96,7 +96,7 @@ spent() {
 @test "each side hears how the other one ends, and what waits takes no processor time" {
 	reserve_port
 	wire "127.0.0.1:$at"
-	run timeout 120 /usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/ends.py" "$port" "$at"
+	run timeout 120 python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/ends.py" "$port" "$at"
 	assert_success
 	assert_output - <<-'END'
 		the client has said all: b'question' closed

@@ -30,7 +30,7 @@ ask() {
 
 # member NAME: of the results that are kept.
 member() {
-	/usr/bin/python3 -c 'import json, sys; print(json.dumps(json.load(open(sys.argv[1]))[sys.argv[2]]))' "$@"
+	python3 -c 'import json, sys; print(json.dumps(json.load(open(sys.argv[1]))[sys.argv[2]]))' "$@"
 }
 
 @test "a workload ends with a verdict, its figures, and a folder that has all of it" {

@@ -39,7 +39,7 @@ setup_file() {
 setup() {
 	network_setup
 	export PATH="$BATS_FILE_TMPDIR/bin:$PATH" PYTHONPATH="$BATS_FILE_TMPDIR" PYTHONDONTWRITEBYTECODE=1
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
 	export TMPDIR

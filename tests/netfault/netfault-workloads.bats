@@ -11,7 +11,7 @@ load ../lib/sample.bash
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	python=/usr/bin/python3
+	python=$(python3 -I -c 'import sys; print(sys.executable)')
 	options=(-n 1 --keep /dev/null)
 	cd "$BATS_TEST_TMPDIR" || return
 }

@@ -53,7 +53,7 @@ assert_acknowledged() {
 }
 
 @test "--lockstep: concurrent clients cause batches with any delay, and their history is linearizable" {
-	for delay in 0s 1ms uniform:1ms,5ms; do
+	for delay in $(scaled '0s 1ms uniform:1ms,5ms' uniform:1ms,5ms); do
 		for clients in '--clients 200' '--clients 100 --think 0s --nodes n1,n2,n3' '--clients 16 --think 0s --leader --mix write=1'; do
 			echo "$delay, $clients"
 			simulate --delay $delay --client "$(load_with "$clients")" </dev/null
@@ -151,6 +151,7 @@ on_hosts() {
 		--client "$(load_with -s tcp:n1:7000 --clients 100)" -n 3 -- "$PWD/host"
 }
 
+# bats test_tags=long
 @test "--hosts: concurrent clients cause the same batches in each run of a seed" {
 	on_hosts first
 	on_hosts second

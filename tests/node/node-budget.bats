@@ -266,6 +266,7 @@ long_txn() {
 	assert_no_exit
 }
 
+# bats test_tags=long
 @test "a small follower stores a transaction that is too large for it if the quorum needs it" {
 	[ -z "${SAN:-}" ] || skip "under the sanitizers, the transaction takes longer than its timeout"
 	ELECTION=1s start_with 1G 32M 32M

@@ -32,7 +32,7 @@ chunk() {
 }
 
 begin_backup() {
-	ask '{"type":"backup"}'
+	answer=$(ask_long '{"type":"backup"}')
 	number=$(jq .backup <<<"$answer")
 	jq -j .data <<<"$answer" >backup
 }

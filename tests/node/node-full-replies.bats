@@ -66,7 +66,7 @@ teardown() {
 
 @test "a write succeeds after every small key was taken in a session of its own" {
 	local row volume count size stamped
-	for row in '4m 29000 20 1' '2m 3000 300 1' '2m 3000 300 0'; do
+	for row in '2m 3000 300 1' '2m 3000 300 0' '4m 29000 20 1'; do
 		read -r volume count size stamped <<<"$row"
 		{
 			fill_keys "$count" "$size"
@@ -74,6 +74,7 @@ teardown() {
 			write_and_restart
 		} | simulate_on "$volume"
 		assert_recovered take
+		((!CHECK_QUICK)) || break
 	done
 }
 
@@ -86,6 +87,7 @@ teardown() {
 	assert_recovered delete
 }
 
+# bats test_tags=long
 @test "short reads in sessions on a full disk leave room for the snapshot that frees it" {
 	{
 		send 1 n1 "\"type\":\"write\",\"key\":\"short\",\"value\":\"$(head -c 990 value)\""
@@ -177,6 +179,7 @@ write_kept() {
 	assert_reads next 30
 }
 
+# bats test_tags=long
 @test "a full follower costs no session, however long that is unused" {
 	local write='"type":"write","key":"x","value":1'
 	{

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv lock --min-hold under faults, and the deadlines of commands.  Each test is a script in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv netfault simtime
 
 # shellcheck disable=SC2154     # set by node.bash

@@ -64,6 +64,7 @@ run_apart() {
 	done
 }
 
+# bats test_tags=long
 @test "clocks that are far apart: some reads that trust them are stale, and lincheck says so" {
 	for seed in 1 2 3 4 5 6; do
 		run_apart 0.4 1.6 $seed

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A node returns the memory of deleted keys to the kernel, without any further request.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv netfault
 
 bats_require_minimum_version 1.5.0
@@ -61,6 +61,7 @@ has_replayed_all() {
 	[ "$(wc -l <events)" = "$KEYS" ]
 }
 
+# bats test_tags=long
 @test "the leader and the followers return the memory of all keys, and a watch can still replay their deletion" {
 	start_full 3
 	kv -t 60s put marker 1

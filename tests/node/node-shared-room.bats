@@ -31,7 +31,7 @@ start_with() {
 		echo "${!i}" >"n$i.budget"
 	done
 	# shellcheck disable=SC2016
-	netfault -n $# --listen unix:s "${net_options[@]}" -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
+	netfault -n $# --listen unix:s --drain 60s "${net_options[@]}" -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
 		"$NODE" --data '{id}' --request-timeout 60s --election-timeout 1s </dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
 	network=$!
@@ -58,10 +58,12 @@ fill_as() {
 	fail "the nodes accept everything"
 }
 
-# is_unhealthy_when_filled CLIENT: a node may free a few blocks after the last refusal.  One more write then fits, so health passes.
-is_unhealthy_when_filled() {
-	fill_as "$1" &&
-		health_is 1 '^unhealthy: the store is nearly full, and refuses the clients that have added the most'
+# assert_nearly_full CLIENT: health fails until the longest refused write would fit.  A node may still free a few blocks, which
+# is enough for a write of fill_as, but not for the longer one here.
+assert_nearly_full() {
+	BYTES=20000 writes "$1" 1000000 1000000 | grep -q 'no room for this write'
+	run -1 kv health
+	assert_output --regexp '^unhealthy: the store is nearly full, and refuses the clients that have added the most'
 }
 
 keys_of() {
@@ -71,8 +73,9 @@ keys_of() {
 # assert_others_continue ERROR: n1 forwards the clients' writes.
 assert_others_continue() {
 	kv transfer n2
-	eventually is_unhealthy_when_filled shop
+	fill_as shop
 	grep -q "\"code\":11,\"text\":\"$1: no room for this write on 'n.*; the rest is kept for other clients; " replies
+	assert_nearly_full shop
 	fill_as mail
 	assert [ "$(keys_of mail)" -ge 20 ]
 	as billing put billing/config 1
@@ -100,7 +103,8 @@ assert_others_continue() {
 	kv transfer n1
 	fill_as shop
 	assert_equal "$(writes mail 1 20 | grep -c write_ok)" 20
-	health_is 1 '^unhealthy: the store is nearly full'
+	run -1 kv health
+	assert_output --regexp '^unhealthy: the store is nearly full'
 }
 
 @test "a client whose keys come and go continues, and makes no room for the client that has filled the store" {
@@ -144,7 +148,8 @@ assert_others_continue() {
 
 @test "kv health passes as soon as a few deletes let the refused client write to the disk again" {
 	start_on 32m -- --request-timeout 60s --election-timeout 1s
-	eventually is_unhealthy_when_filled shop
+	fill_as shop
+	assert_nearly_full shop
 	assert_equal "$(requests shop 1 300 '"type":"delete","key":"shop/&"' | grep -c delete_ok)" 300
 	writes shop 1 1 | grep -q write_ok
 	eventually health_is 0 '^healthy'

@@ -61,6 +61,7 @@ limit() {
 	((percent < 200))
 }
 
+# bats test_tags=long
 @test "sync: a node receives many small registers once, with their names and ballots" {
 	restart_empty 5 1 3000 100
 	((percent < 250))
@@ -95,7 +96,7 @@ limit() {
 }
 
 @test "sync: the transfer continues with another source when one crashes" {
-	for dead in n1 n2 n3 n4; do
+	for dead in $(scaled "n1 n2 n3 n4" n1); do
 		: >plan
 		limit '*>n5' 4mbit
 		echo "{\"at\":\"6500ms\",\"type\":\"crash\",\"node\":\"$dead\"}" >>plan

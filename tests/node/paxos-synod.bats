@@ -211,9 +211,8 @@ calm=(--election-timeout 1000s-2000s --heartbeat 1s)
 	for round in 1 2 3; do
 		requests $((round * 1000)) $((round * 1000 + 499)) "{\"type\":\"change\",\"instance\":\"r@\"}" |
 			sed "s/r$round/r/; s/\"change\",/&\"from\":$([ $round = 1 ] && echo null || echo "\"$((round - 1))$pad\""),\"to\":\"$round$pad\",/" >&7
-		for ((i = 0; i < 500; i++)); do
-			hear_answer "[0-9]*" && [[ $heard =~ change_ok ]] || fail "$heard"
-		done
+		timeout "$patience" head -n 500 <&8 >replies
+		assert_equal "$(grep -c change_ok replies)" 500
 		requests $((round * 1000 + 500)) $((round * 1000 + 599)) "{\"type\":\"write\",\"key\":\"k\",\"value\":\"$pad$pad\"}" >&7
 		for ((i = 0; i < 100; i++)); do
 			hear_answer "[0-9]*"

@@ -89,6 +89,7 @@ write_reads() {
 	END
 }
 
+# bats test_tags=long
 @test "a proposer that was outbid for a minute succeeds soon after its rival stops" {
 	write_reads
 	with_cluster <<-'END'

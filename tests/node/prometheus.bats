@@ -64,7 +64,8 @@ alerts_are() {
 
 @test "each alert fires in its cases, and in no other" {
 	run -0 promtool check rules "$rules"
-	python3 "$top/tests/node/alert_cases.py" "$rules" >cases.yml
+	python3 "$top/tests/node/alert_cases.py" "$rules" |
+		jq --argjson step "$(scaled 1 4)" '.tests |= [.[range(0; length; $step)]]' >cases.yml
 	run env GOGC=400 promtool test rules cases.yml      # fewer garbage collections
 	assert_success
 }

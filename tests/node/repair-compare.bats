@@ -93,6 +93,7 @@ with_wrong_replica() {
 	assert_output 'replicas differ: n2 and n3 at'
 }
 
+# bats test_tags=long
 @test "replicas agree under load, with locks, timers, snapshots and a restarted node" {
 	script <<-'.'
 		start -n 3 -- $NODE --data {id} --snapshot-every 50

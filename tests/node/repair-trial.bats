@@ -7,8 +7,8 @@
 load ../lib/setup
 
 @test "clusters with random damage on every node keep every key, whether they run or are stopped" {
-	run -0 "$top/tests/long/repair-trial" "${NODE:-raft-node}" 2 2
-	assert_line '  2 running: repaired without an election'
+	run -0 "$top/tests/long/repair-trial" "${NODE:-raft-node}" 2 "$(scaled 2 1)"
+	assert_line "  $(scaled 2 1) running: repaired without an election"
 	assert_line --regexp '^  [12] stopped: returned by salvage$'
 	assert_line '  0 served a wrong or missing key'
 }

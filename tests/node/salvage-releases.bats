@@ -11,7 +11,7 @@ load releases.bash
 salvages_release() {
 	from "$1"
 	for NODE in raft-node paxos-node; do
-		for every in 100000 90; do
+		for every in $(scaled "100000 90" 90); do
 			rm -rf n?*
 			writes 1 200 | program=$older/bin/$NODE simulate --snapshot-every $every
 			damage k10 n1
@@ -32,18 +32,22 @@ salvages_release() {
 	salvages_release 47ae399
 }
 
+# bats test_tags=long
 @test "directories of 0.2.0 are salvaged" {
 	salvages_release 92190e2
 }
 
+# bats test_tags=long
 @test "directories of 0.3.0 are salvaged" {
 	salvages_release aa330d5f
 }
 
+# bats test_tags=long
 @test "directories of 0.4.0 are salvaged" {
 	salvages_release bef8e5e5
 }
 
+# bats test_tags=long
 @test "directories of 0.5.0 are salvaged" {
 	salvages_release 964e10be
 }

@@ -55,6 +55,7 @@ upgrade_under_load() {
 	upgrade_under_load raft-node
 }
 
+# bats test_tags=long
 @test "paxos-node: no member of 0.4.0 receives a batch during an upgrade under load" {
 	upgrade_under_load paxos-node
 }

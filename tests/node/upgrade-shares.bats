@@ -54,6 +54,7 @@ leak() {
 	done
 }
 
+# bats test_tags=long
 @test "a member that is down delays version 6 only until the leases run short" {
 	from 964e10be
 	for node in raft-node paxos-node; do

@@ -129,6 +129,7 @@ more_holders_than() {
 	[ "$(uniq witnesses/held | wc -l)" -gt "$1" ]
 }
 
+# bats test_tags=long
 @test "raft-node: every state between two releases is a working cluster, and so is a step back" {
 	upgrade raft-node
 }
@@ -137,6 +138,7 @@ more_holders_than() {
 	upgrade paxos-node
 }
 
+# bats test_tags=long
 @test "raft-node: a cluster upgrades from 0.2.0 under writes, sessions, locks and watches, and gets an id" {
 	upgrade_with_locks raft-node
 }
@@ -145,26 +147,32 @@ more_holders_than() {
 	upgrade_with_locks paxos-node
 }
 
+# bats test_tags=long
 @test "raft-node: a cluster upgrades from 0.3.0 under writes, and a node can be downgraded" {
 	upgrade_and_downgrade raft-node aa330d5f 0.3.0
 }
 
+# bats test_tags=long
 @test "paxos-node: a cluster upgrades from 0.3.0 under writes, and a node can be downgraded" {
 	upgrade_and_downgrade paxos-node aa330d5f 0.3.0
 }
 
+# bats test_tags=long
 @test "raft-node: a cluster upgrades from 0.4.0 under writes, and a node can be downgraded" {
 	upgrade_and_downgrade raft-node bef8e5e5 0.4.0
 }
 
+# bats test_tags=long
 @test "paxos-node: a cluster upgrades from 0.4.0 under writes, and a node can be downgraded" {
 	upgrade_and_downgrade paxos-node bef8e5e5 0.4.0
 }
 
+# bats test_tags=long
 @test "raft-node: a cluster upgrades from 0.5.0 under writes, and a node can be downgraded" {
 	upgrade_and_downgrade raft-node 964e10be 0.5.0
 }
 
+# bats test_tags=long
 @test "paxos-node: a cluster upgrades from 0.5.0 under writes, and a node can be downgraded" {
 	upgrade_and_downgrade paxos-node 964e10be 0.5.0
 }

@@ -42,7 +42,7 @@ start_on() {
 	[ -e program ] || echo "$NODE" >program
 	[ $# -gt 0 ] || set -- -- --metrics '{id}.prom'
 	# shellcheck disable=SC2016
-	unshare -rm sh -c "$mounts"' exec "$@"' sh netfault -n $count --listen unix:s "${net_options[@]}" -- \
+	unshare -rm sh -c "$mounts"' exec "$@"' sh netfault -n $count --listen unix:s --drain 60s "${net_options[@]}" -- \
 		sh -c 'exec "$(cat program)" "$@"' sh \
 		--data '{id}/d' --segment-size 256K --snapshot-every 512K --metrics-every 200ms "${@:2}" </dev/null 2>log 3>&- &
 	network=$!

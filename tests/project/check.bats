@@ -197,8 +197,9 @@ runs() {
 	assert_line --partial 'in test file tests/kv/a.bats, line 11)'
 }
 
-@test "the second protocol of a long suite stays out of the other tiers" {
-	suite kv/a tool:kv,tier:rest
+@test "the second protocol of a long or second-long suite stays out of the other tiers" {
+	suite kv/a tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 	suite long/b tool:raft-node,tool:paxos-node,tier:long,each-protocol,unsanitized
-	assert_equal "$(runs quick,rest,peers)" 'sample kv/a'
+	assert_equal "$(runs quick,rest,peers)" 'sample raft-node kv/a'
+	assert_equal "$(runs long)" 'raft-node kv/a,paxos-node kv/a,raft-node long/b,paxos-node long/b'
 }
