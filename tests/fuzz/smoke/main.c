@@ -99,13 +99,13 @@ int main(int argc, char **argv)
 			if (*entry[j]->d_name != '.') {
 				snprintf(path, sizeof(path), "%s/%s", argv[i], entry[j]->d_name);
 				try_file(path);
+				printf("ok %d %s, changed %d times\n", ++number, path, SAMPLE(CHANGES));
+				fflush(stdout);
 			}
 			free(entry[j]);
 		}
 		if (count >= 0)
 			free(entry);
-		printf("ok %d %s: %d files, each changed %d times\n", ++number, argv[i], count > 2 ? count - 2 : 0,
-		       SAMPLE(CHANGES));
 	}
 	printf("1..%d\n", number);
 	return 0;
