@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The commands that kv's help and the tools' error messages print work when they are pasted.
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:kvload,tier:rest
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:kvload,tier:rest,sanitized-long
 # inputs: hashring kv kv-redis kvload netfault paxos-node raft-node tests/tools/terminal
 # shellcheck disable=SC2154,SC2030,SC2031 # pasting.bash and `run` set the variables
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring --diff --draw: the moves in the diagram are those of real keys.
-# bats file_tags=tool:hashring,tier:rest
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

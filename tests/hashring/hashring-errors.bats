@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring: what it refuses and how it fails: the exit status, a message that names the option, file
 # or line, and nothing on stdout that is no answer.
-# bats file_tags=tool:hashring,tier:rest
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring's progress line on a terminal, in virtual time.
-# bats file_tags=tool:hashring,tier:rest
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring simtime tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

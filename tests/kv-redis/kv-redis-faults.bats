@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv-redis behind a relay that loses, repeats and delays chosen messages.
 # With a short -t, a busy machine can fail any command.  So such a test repeats a command until it gets the wanted error.
-# bats file_tags=tool:kv-redis,tier:rest
+# bats file_tags=tool:kv-redis,tier:rest,sanitized-long
 # inputs: hashring kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv lock, elect and watch --exec end all descendants of their commands, and no other process.
 # shellcheck disable=SC2016  # other shells expand these variables
-# bats file_tags=tool:kv,tier:rest
+# bats file_tags=tool:kv,tier:rest,sanitized-long
 # inputs: kv netfault raft-node tests/tools/terminal
 
 load keyboard.bash

@@ -2,7 +2,7 @@
 # kv watch and kv wait-for: every change once and in order, whatever happens to the nodes.  NODE names the tool, raft-node unless it
 # is set.
 # shellcheck disable=SC2154     # bats sets stderr, cluster_wait_leader the leader
-# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv kvload netfault lib/share/bats
 
 bats_require_minimum_version 1.5.0

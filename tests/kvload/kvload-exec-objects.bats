@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --exec: deletes, queues and locks.  The stores are files, and the time is simtime's.
-# bats file_tags=tool:kvload,tier:rest
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 # inputs: kvload lincheck simtime
 
 # shellcheck disable=SC2016 # adapters expand their own variables

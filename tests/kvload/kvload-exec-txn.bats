@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --exec --mix append: transactions through an adapter, checked by lincheck.  The time is simtime's.
-# bats file_tags=tool:kvload,tool:lincheck,tier:rest
+# bats file_tags=tool:kvload,tool:lincheck,tier:rest,sanitized-long
 # inputs: kvload lincheck simtime tests/fixtures/list-adapter
 
 # shellcheck disable=SC2016 # adapters expand their own variables

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --exec: the contract with adapters.  The stores are files, and the time is simtime's where it matters.
-# bats file_tags=tool:kvload,tier:rest
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 # inputs: kvload lincheck simtime
 
 # shellcheck disable=SC2154,SC2016 # run sets stderr; adapters expand their own variables

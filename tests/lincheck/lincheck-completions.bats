@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: histories of transactions that have completions but no invocations.
-# bats file_tags=tool:lincheck,tier:rest
+# bats file_tags=tool:lincheck,tier:rest,sanitized-long
 # inputs: lincheck tests/lincheck/histories tests/lincheck/legible
 
 bats_require_minimum_version 1.5.0

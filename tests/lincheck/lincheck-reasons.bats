@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: the reason that is told, in words and as a picture.
-# bats file_tags=tool:lincheck,tier:rest
+# bats file_tags=tool:lincheck,tier:rest,sanitized-long
 # inputs: lincheck tests/lincheck/anomalies tests/lincheck/histories tests/lincheck/legible
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --seeds: the error that a verdict quotes, --keep-going, and the warnings of a search.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime
 
 load search

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: disks that return errors, are full or are slow, and the data that a failed flush loses.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:rest
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime tests/fixtures/disk-faults/store.py tests/fixtures/nodes/echo.c
 # inputs: tests/simtime/linux
 

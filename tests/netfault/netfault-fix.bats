@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --seeds: the commands that debug a failure and test its fix.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime
 
 load search

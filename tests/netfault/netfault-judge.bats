@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --judge: how its programs are found, the options that go with it, and the command that a report prints.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:rest
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --keep replaces the results of an earlier run, and none of the user's files.
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node spacetime
 
 # shellcheck disable=SC2154,SC2016 # run assigns stderr, and the judges' shells expand their dollars

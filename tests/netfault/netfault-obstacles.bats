@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A full disk, an inherited limit or a failure of simtime is status 4 with its cause, and never a failing seed.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:rest
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c tests/fixtures/seccomp/refuse.py
 
 load netfault

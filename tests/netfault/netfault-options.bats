@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: what its options refuse, plans that are checked, the seed, and nodes that are started again.
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node tests/fixtures/nodes/echo.c
 
 load netfault

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault in real time: work that arrives faster than it is done starves neither requests, nor signals, nor traffic.
 # shellcheck disable=SC2034,SC2154 # netfault.bash and bats set and use them
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kv netfault tests/fixtures/kill/slow-calls.c tests/fixtures/nodes/echo.c
 
 load netfault.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts --ready: the probe, the times that count from it, and a cluster that never gets ready.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: netfault simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --seeds: a shrunk run leaves a fixed program the load and the time that it needs to pass.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault raft-node simtime spacetime
 
 load search

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --workload lin-kv, txn-list-append and txn-rw-register: what stores are asked, and what is said of their answers.
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/glomers
 # inputs: tests/fixtures/nodes/forgets.pl
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts --seeds: the summary of what a passing search has tested, and its warnings.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault

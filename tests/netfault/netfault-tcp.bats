@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --tcp: bytes of connections pass whole, as many as there are, however their ends behave.
 # shellcheck disable=SC2154 # netfault.bash sets them
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kv netfault tests/fixtures/nodes/connections.c tests/fixtures/nodes/echo.c tests/fixtures/nodes/ends.py
 
 load netfault.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: faults of a plan that are tied to a call.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:rest
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime tests/simtime/linux tests/fixtures/nodes/echo.c
 
 load netfault

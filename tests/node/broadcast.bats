@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv and kvload on a network that gives every line to everyone.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154,SC2016 # run sets stderr; sh expands the quoted commands
-# bats file_tags=tool:kv,tool:kvload,tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:kv,tool:kvload,tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv kvload lincheck netfault paxos-node raft-node simtime tests/node/broadcast-bus
 
 bats_require_minimum_version 1.5.0

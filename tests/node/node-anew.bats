@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Clusters that began anew, from a backup or from what one node had, beside nodes of the cluster before: what the old majority says
 # in its higher term changes nothing, and a node that lost its directory is one of the new ones.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault simtime tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2030,SC2031,SC2034,SC2153,SC2154     # anew.bash and bats set and use them

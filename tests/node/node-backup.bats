@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A backup of a running cluster, and clusters that begin from it: what was acknowledged before it is in it, a file that is not whole
 # begins nothing, and a restore that is killed at any moment ends in a whole cluster all the same.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv kvload lincheck netfault tests/fixtures/kill/fault.c tests/fixtures/machines
 
 # shellcheck disable=SC2030,SC2031,SC2034,SC2154     # node.bash and bats set them

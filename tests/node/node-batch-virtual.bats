@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Batches in virtual time: under netfault --lockstep and --hosts, and in clusters with --no-batch.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE faultline-host kv kvload lincheck netfault simtime spacetime
 
 # shellcheck disable=SC2154     # node.bash and bats set them

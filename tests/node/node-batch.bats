@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Batches in the log, and the fast paths of a write.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv kvload netfault man/guide/store.md man/man5/faultline-log.5 tests/node/edit-log
 
 # shellcheck disable=SC2154     # node.bash and bats set them

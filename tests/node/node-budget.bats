@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Clusters with small memory budgets.  NODE names the tool that the nodes are.  tests/long/memory.bats has real limits.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 # shellcheck disable=SC2030,SC2031 # each test counts its own keys
 
@@ -85,6 +85,7 @@ delete keys or raise the limit$"
 	assert_no_exit
 }
 
+# bats test_tags=long
 @test "kv import names the first line that a full store has refused" {
 	ELECTION=1s start_with 16M 16M 16M
 	write 80
@@ -296,6 +297,7 @@ long_txn() {
 	request_has '"type":"watch","key":"k1","from":1' '"type":"error"'
 }
 
+# bats test_tags=long
 @test "volatile nodes count their log and their snapshots, and survive any number of overwrites" {
 	STORAGE=--volatile start_with 24M 24M 24M
 	for _ in {1..10}; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Three to five real processes in their own time, killed, cut off, joined and removed while clients go on.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,slow
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long,slow
 # inputs: $NODE faultline kv netfault tests/fixtures/kill/clock.c
 
 load store.bash

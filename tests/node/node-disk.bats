@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What a node keeps on its disk: the log as text, what it does with a torn, damaged, foreign or full one.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: paxos-node raft-node
 
 load node.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Keys that expire, through the protocol and in virtual time.  tests/node/unit/kv_expiry.c covers the operations themselves.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 
 # shellcheck disable=SC2154       # node.bash sets them

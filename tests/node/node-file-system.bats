@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # File systems that write or delete slowly, copy on write, or lose the pages of a failed flush.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv kvload netfault simtime tests/fixtures/kill/blocks.c
 
 # shellcheck disable=SC2154     # set by node.bash

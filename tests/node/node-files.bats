@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Files that a node reads back: it passes on no damaged or misplaced bytes, and its advice for a repair works.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash
@@ -32,7 +32,7 @@ chunk() {
 }
 
 begin_backup() {
-	answer=$(ask_long '{"type":"backup"}')
+	ask '{"type":"backup"}'
 	number=$(jq .backup <<<"$answer")
 	jq -j .data <<<"$answer" >backup
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # One node against a scripted peer that sends fragments: how it joins and acknowledges them, and what it refuses.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE
 
 load node.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Full volumes whose state consists of stored replies.  unit/kv_drop_replies.c covers the entry that drops them.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 # shellcheck disable=SC2154 # full-replies.bash sets keys
 
@@ -110,6 +110,7 @@ teardown() {
 	assert_recovered take
 }
 
+# bats test_tags=long
 @test "a follower that has no room for the replies of idle sessions returns, although the quorum has room" {
 	{
 		fill_keys 30 100000

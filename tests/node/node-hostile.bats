@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A node among those who do it harm: answers that come late or twice, lines as long as may be, clients that speak as nodes do,
 # readers who stop reading, and histories in which a definite answer would be a lie.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE
 
 load node.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A join of a node that is not there, dies on the way, or belongs elsewhere: it ends with a reason, and no learner is left behind.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: faultline kv netfault paxos-node raft-node tests/fixtures/nodes/mute.py
 
 # shellcheck disable=SC2154     # what is loaded sets them

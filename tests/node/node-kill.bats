@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A node alone that dies at any one of its system calls on the disk, or whose disk fails there: what it acknowledged happened,
 # once, and nothing in between is missing.  tests/fixtures/kill/fault.c, preloaded, picks the call.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,slow
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long,slow
 # inputs: $NODE tests/fixtures/kill/fault.c
 
 load node.bash

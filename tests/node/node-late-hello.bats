@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A node loses its directory, and the first messages of that directory arrive after those of the next one.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 load node.bash

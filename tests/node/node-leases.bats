@@ -2,7 +2,7 @@
 # --lease-reads with real nodes whose clocks run apart, in virtual time: the one whose clock is slow is cut off again and
 # again, leader or not, while at every node somebody reads what is written elsewhere.  Within the margin that the page
 # gives no read is stale; far beyond it some are, or all of this shows nothing.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kvload lincheck netfault
 
 load node.bash

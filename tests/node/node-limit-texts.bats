@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A request beyond a limit gets an error that states the limit.  NODE names the tool.
 # shellcheck disable=SC2016 # the variables are those of jq
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE
 
 bats_require_minimum_version 1.5.0

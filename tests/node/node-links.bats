@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Large values and catch-up on slow and distant links, in virtual time.  tests/bench/links measures the same at full size.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault
 # shellcheck disable=SC2034 # links.bash reads node_options
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # While a node reads its directory: what it says to those who ask, and who else may have it.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault tests/fixtures/kill/clock.c
 
 # shellcheck disable=SC2154     # node.bash and bats set them

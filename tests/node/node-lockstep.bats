@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Lockstep: time comes from the lines alone, each is followed by one `idle`, and a node is a function of its input.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE tests/fixtures/nodes/lockstep.c
 
 load node.bash

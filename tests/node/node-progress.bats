@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Requests on links of 2 Mbit/s, in virtual time: those that make progress outlast --request-timeout, and others do not.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 # shellcheck disable=SC2154     # set by node.bash

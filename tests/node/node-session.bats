@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Exactly once: a request of a session happens once however often it is sent, and each repeat gets the first answer.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE tests/fixtures/nodes/lockstep.c
 
 load node.bash

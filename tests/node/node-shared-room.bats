@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Under rights, a client that fills the memory, the disks or the registers leaves room for the others.
-# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 
 load volumes.bash

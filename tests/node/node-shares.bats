@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Under rights, a client that exhausts the leases, the sessions or the waiting requests leaves room for the others.
-# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 # shellcheck disable=SC2154  # setup.bash sets patience
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Logs that are long: all nodes come back, whatever there is to read, to tell each other and to propose again.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE faultline kv kvload netfault
 
 load store.bash

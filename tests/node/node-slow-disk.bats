@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Disks that are slow or hung, mostly in real time: in lockstep a flush takes none.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash

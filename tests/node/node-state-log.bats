@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The lines that a node logs when its state changes. All but the disk's run in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault paxos-node tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154,SC2030,SC2031     # node.bash sets variables, and each test has its own NODE

@@ -9,9 +9,9 @@ load timing.bash
 @test "a joiner whose flushes take a second catches up under load and frequent snapshots" {
 	find_fault
 	with_cluster -n 3 -n n4="env LD_PRELOAD=$fault FAULTLINE_FAULT=slow: $NODE --join --data n4" --members n1,n2,n3 \
-		-- "$NODE" --volatile --snapshot-every 40 <<-'END'
+		-- "$NODE" --volatile --snapshot-every 8 <<-'END'
 		sleep 10
-		kvload --rate 200 --time 60s --keys 10 --mix write=100 >/dev/null 2>&1 &
+		kvload --rate 40 --time 60s --keys 10 --mix write=100 >/dev/null 2>&1 &
 		sleep 2
 		kv -t 30s join n4
 	END

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A node's limit of watches, through netfault and under rights.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 # shellcheck disable=SC2154  # setup.bash sets patience
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A node on its own: init and flags, the envelope, what is no message or no request, how it ends.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,slow
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long,slow
 # inputs: $NODE netfault tests/tools/exposition
 
 load node.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # paxos-node: an acceptor whose directory is gone does not vote in what it may have promised.  It says so, and is let in anew by a
 # leader that the others can have; until then nothing that was chosen is chosen otherwise.
-# bats file_tags=tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE faultline kv netfault
 
 NODE=${NODE:-paxos-node}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # paxos-node: true replies, quorums that intersect, complete register transfers and bounded lines.  All in virtual time.
-# bats file_tags=tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 NODE=${NODE:-paxos-node}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # How many bytes a Paxos node receives when it fetches the registers, and from which sources.
-# bats file_tags=tool:paxos-node,tier:rest
+# bats file_tags=tool:paxos-node,tier:rest,sanitized-long
 # inputs: paxos-node netfault
 
 export NODE=paxos-node

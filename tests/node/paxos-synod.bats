@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # paxos-node: registers.  One value is chosen, whoever proposes what, wherever and how often; what was promised stays promised
 # over a crash; change goes from value to value; and none of it needs a leader.
-# bats file_tags=tool:paxos-node,tier:rest,each-protocol,slow
+# bats file_tags=tool:paxos-node,tier:rest,each-protocol,sanitized-long,slow
 # inputs: $NODE tests/fixtures/kill/fault.c tests/fixtures/nodes/lockstep.c
 
 NODE=${NODE:-paxos-node}

@@ -95,6 +95,7 @@ alerts_are() {
 	done
 }
 
+# bats test_tags=long
 @test "Prometheus tells two clusters with equal node names apart, and reports their partitions" {
 	local targets=() ids=() usual=()
 	for protocol in raft paxos; do

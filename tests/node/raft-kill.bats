@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # raft-node, killed at every system call on the disk, with peers played by hand: a vote that was told stays given, an
 # entry that was confirmed stays in the log, whoever it was confirmed to.
-# bats file_tags=tool:raft-node,tier:rest,each-protocol,slow
+# bats file_tags=tool:raft-node,tier:rest,each-protocol,sanitized-long,slow
 # inputs: $NODE tests/fixtures/kill/fault.c
 
 load node.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # raft-node against peers played by hand, line by line: what a follower and a candidate say to what they hear, as
 # section 3 of the design and Figures 2 and 13 of the extended paper have it.  raft-leader.bats has the leader.
-# bats file_tags=tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE
 
 load node.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Replies across leader changes and retries.  The peers are scripted in Raft's messages; the code under test is the
 # runtime that both protocols share.  In lockstep a forward's id is its time in microseconds plus 1.
-# bats file_tags=tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE
 
 load node.bash

@@ -30,7 +30,7 @@ build_releases() {
 	build aa330d5f 'raft-node paxos-node' 'layers.awk base core/kit core/paxos core/raft format/log node'
 	build bef8e5e5 'raft-node paxos-node' 'layers.awk base core/flow core/kit core/paxos core/raft format/log node'
 	build 964e10be 'raft-node paxos-node' "$modules"
-	build c5b20c4e 'raft-node paxos-node' "$modules"
+	build c5b20c4e 'raft-node paxos-node' "$modules progress.mk"
 }
 
 setup_file() {

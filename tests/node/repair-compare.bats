@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Replicas compare their states hourly and on request, and report a difference until it ends. All scripts run in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault kv simtime
 
 load ../lib/setup
@@ -53,6 +53,7 @@ with_wrong_replica() {
 	done
 }
 
+# bats test_tags=long
 @test "the hourly round finds the difference" {
 	with_wrong_replica --election-timeout 10s-20s <<-'.'
 		before=$(field n1 .last_index)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Running nodes find damage to their files, and repair it from memory. All scripts run in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault kv simtime
 # shellcheck disable=SC2016 # the commands are for the scripts
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Damage that a node finds at its start: unneeded bytes are harmless, a minority rejoins, and a majority refuses.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault kv simtime
 
 load ../lib/setup
@@ -250,6 +250,7 @@ rejoins() {
 	assert_output 4
 }
 
+# bats test_tags=long
 @test "netfault --supervise gives up on a damaged node that finds no leader" {
 	stopped_cluster
 	script <<-'.'

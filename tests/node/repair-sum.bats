@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A snapshot in which a whole record was replaced is damaged, although each record has a valid checksum.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault kv simtime
 
 load ../lib/setup

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --salvage on the directories that real nodes leave in Figure 8 of the Raft paper.  tests/node/figure-8 describes the states.
-# bats file_tags=tool:raft-node,tier:rest
+# bats file_tags=tool:raft-node,tier:rest,sanitized-long
 # inputs: kv raft-node tests/node/figure-8
 # shellcheck disable=SC2034,SC2154 # salvage.bash uses NODE, and sets top
 

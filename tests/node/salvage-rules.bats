@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --salvage on forged logs: which of several conflicting entries it takes, and when it cannot know.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,sanitized-long
 # inputs: kv paxos-node raft-node tests/node/forge-log
 # shellcheck disable=SC2034,SC2154 # salvage.bash uses NODE, and sets top
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --salvage on the directories of real clusters: damage, wrong directories, and the restore that follows.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
 # inputs: paxos-node raft-node kv netfault tests/fixtures/machines tests/node/salvage-trial
 # shellcheck disable=SC2154 # setup.bash sets top
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Empty nodes found no cluster beside a node that holds data, a cluster grows by the printed commands, and it stops quietly.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: raft-node paxos-node netfault kv simtime
 
 load ../lib/setup

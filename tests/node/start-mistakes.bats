@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The usual mistakes in a start script. Each either works, or gives its cause within the client's default timeout.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: raft-node paxos-node netfault kv simtime
 # shellcheck disable=SC2016     # the messages have backquotes
 

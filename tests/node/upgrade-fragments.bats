@@ -68,6 +68,7 @@ rolling_upgrade() {
 	rolling_upgrade raft-node
 }
 
+# bats test_tags=long
 @test "paxos-node: a cluster upgrades from 0.3.0 under load, and only upgraded nodes get fragments" {
 	rolling_upgrade paxos-node
 }

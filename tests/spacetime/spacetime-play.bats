@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The scenes of --play and --animate, their selections and their limits.  spacetime-browser.bats tests the page itself.
-# bats file_tags=tool:spacetime,tier:rest
+# bats file_tags=tool:spacetime,tier:rest,sanitized-long
 # inputs: netfault paxos-node raft-node spacetime
 # shellcheck disable=SC2016,SC2154 # jq expands its variables; run sets stderr
 
