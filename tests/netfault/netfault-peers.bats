@@ -145,6 +145,34 @@ netfault: lines lost: 1 for nodes that were down"
 	assert_regex "$(cat err)" "node 'n1' ended with status 0"
 }
 
+# kill_while_stalled SIGNAL: n1 dies while netfault is stopped.  A child keeps the node's stdout open.
+kill_while_stalled() {
+	through=(env --block-signal=CHLD)
+	start -n n1='sleep 1000 & echo $$ >pid-n1; exec sleep 1000'
+	eventually test -s pid-n1
+	kill -STOP "$pid"
+	eventually grep -q '^State:.T' "/proc/$pid/status"
+	kill "-$1" "$(<pid-n1)"
+	eventually gone "$(<pid-n1)"
+}
+
+@test "a node that is killed before a stalled netfault sees the end of its input fails the run" {
+	kill_while_stalled KILL
+	exec 7>&-
+	kill -CONT "$pid"
+	end
+	assert_equal "$status" 1
+	assert_regex "$(cat err)" "node 'n1' was killed by signal 9"
+}
+
+@test "a SIGTERM for both netfault and its node is not logged as a failure of the node" {
+	kill_while_stalled TERM
+	kill -TERM "$pid"
+	kill -CONT "$pid"
+	reap "$pid"
+	assert_equal "$status $(cat err)" '143 '
+}
+
 @test "a node that has closed its stdout and exits on SIGTERM does not fail the run" {
 	start -n n1='trap "exit 0" TERM; exec >&-; while :; do sleep 0.01; done 2>/dev/null' -n n2="$keeper"
 	eventually grep -qs '"type":"peer_down","node":"n1"' seen-n2

@@ -248,6 +248,13 @@ bool spawn_reap_group(pid_t pid, int *status)
 	return waitpid(pid, status, 0) == pid;
 }
 
+bool spawn_was_killed(pid_t pid)
+{
+	siginfo_t exit = { .si_pid = 0 };
+
+	return !waitid(P_PID, (id_t)pid, &exit, WEXITED | WNOHANG | WNOWAIT) && exit.si_pid && exit.si_code != CLD_EXITED;
+}
+
 bool spawn_is_exiting(pid_t pid)
 {
 	enum { FIELDS_BEFORE_FLAGS = 7, FLAG_EXITING = 0x4 };   /* after the name, in proc(5); the kernel's PF_EXITING */

@@ -67,6 +67,9 @@ bool spawn_reap_group(pid_t, int *status);
  */
 bool spawn_is_exiting(pid_t);
 
+/* True if the child has died of a signal.  It is not reaped. */
+bool spawn_was_killed(pid_t);
+
 /* Pins this process and its future children to one CPU: if they take turns, that is faster than waking another CPU. */
 void spawn_pin(void);
 

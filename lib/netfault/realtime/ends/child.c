@@ -255,7 +255,7 @@ static void handle_exit(struct child *c, int status)
 	struct children *all = c->all;
 	bool is_expected = c->is_stopping && exit_is_expected(status);
 	bool restarts = all->run->options->cluster.restart && !c->is_stopping && !all->run->over;
-	bool fails = !restarts && !is_expected && !(all->run->over && all->run->options->cluster.workload);
+	bool fails = !restarts && !is_expected && !(c->is_stopping && all->run->over && all->run->options->cluster.workload);
 	bool replied_to_init = c->member->has_started;
 
 	cluster_node_exited(all->cluster, c->member, status, c->is_stopping);
@@ -379,12 +379,18 @@ static void on_grace_over(void *children)
 }
 
 /*
- * True if the node is down because its process is exiting, and only the exit status has yet to arrive.  That exit fails
- * the run, even if the shutdown starts first.  A node that has merely closed its stdout is still to be stopped.
+ * True if the node has failed before the shutdown, and only its exit status has yet to arrive.  These are not failures:
+ * - A node has closed its stdout, and still runs.
+ * - A node exits right after its last reply, before netfault has seen it go down.
+ * - The signal that stops netfault has also reached the node.
  */
 static bool has_failed_unreaped(const struct child *c)
 {
-	return c->pid && !c->port.end.up && !c->all->run->options->cluster.restart && spawn_is_exiting(c->pid);
+	const struct run *run = c->all->run;
+
+	if (!c->pid || run->signal || run->options->cluster.restart)
+		return false;
+	return c->port.end.up ? spawn_was_killed(c->pid) : spawn_is_exiting(c->pid);
 }
 
 void children_stop(struct children *all)
