@@ -369,10 +369,11 @@ TIERS = quick$(if $(TOOL),$(COMMA)rest)
 CHECK = BUILD=$(BUILD) SAN=$(SAN) TOOL=$(call q,$(TOOL)) tests/tools/check
 # of_tool PROGRAMS: those whose sources have the tag of TOOL.
 of_tool = $(if $(TOOL),$(patsubst %.c,$(BUILD)/%,$(shell grep -lF $(call q,tool:$(TOOL)$(COMMA)) $(1:$(BUILD)/%=%.c))),$(1))
-CHECKED_UNITS = $(call of_tool,$(UNITS) $(if $(findstring peers,$(TIERS)),$(PEER_UNITS)))
+WITH_PEERS = $(findstring peers,$(TIERS))$(findstring long,$(TIERS))
+CHECKED_UNITS = $(call of_tool,$(UNITS) $(if $(WITH_PEERS),$(PEER_UNITS)))
 CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
-check: compile $(if $(findstring peers,$(TIERS)),releases)  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool, CACHE=no reuses no pass
+check: compile $(if $(WITH_PEERS),releases)  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool, CACHE=no reuses no pass
 	@$(CHECK) $(TIERS) $(CHECKED_UNITS:$(BUILD)/tests/%=%)
 
 check-peers: peers-deps releases  ## test with other projects' programs and languages; test hosts, installation and upgrades
@@ -380,9 +381,9 @@ check-peers: peers-deps releases  ## test with other projects' programs and lang
 	@$(CHECK) peers $(PEER_UNITS:$(BUILD)/tests/%=%)
 
 check-long: releases  ## run all suites at full size with both protocols, then oracle, campaign, repair trial, soak and mutants
-	@$(MAKE) --no-print-directory compile TIERS=peers
+	@$(MAKE) --no-print-directory compile TIERS=long
 	@tests/long/container/prepare
-	@CHECK_TIMEOUT=$${CHECK_TIMEOUT:-3600} $(CHECK) long $(patsubst $(BUILD)/tests/%,%,$(UNITS) $(PEER_UNITS))
+	@$(CHECK) long $(patsubst $(BUILD)/tests/%,%,$(UNITS) $(PEER_UNITS))
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/repair-trial $$node 1 100 || exit 1; done
@@ -391,8 +392,8 @@ check-long: releases  ## run all suites at full size with both protocols, then o
 
 # Only the tests of the nodes and of kv run the simulation and the search.
 SEARCHED = $(filter all kv %-node,$(or $(TOOL),all))
-compile: $(if $(findstring peers,$(TIERS)),peers-deps,check-deps)  ## install the test tools, and build everything that `make check` runs
-	@$(MAKE) $(SUBMAKE) all $(CHECKED_UNITS) $(call of_tool,$(SMOKES)) $(FIXTURES) check-pure $(if $(findstring peers,$(TIERS)),static) \
+compile: $(if $(WITH_PEERS),peers-deps,check-deps)  ## install the test tools, and build everything that `make check` runs
+	@$(MAKE) $(SUBMAKE) all $(CHECKED_UNITS) $(call of_tool,$(SMOKES)) $(FIXTURES) check-pure $(if $(SAN),,$(if $(WITH_PEERS),static)) \
 		$(if $(SEARCHED),$(SIM) $(WALKERS) $(if $(SAN),$(SEARCH_CONDUCTOR),search-build))
 
 # The earlier releases, for the suites on upgrades.

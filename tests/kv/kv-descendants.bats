@@ -115,7 +115,7 @@ press() {
 		assert_exit 4
 		eventually all_dead
 	done
-	assert_equal "$(ps -o stat= -p "$(paste -s -d , others.pid)" | grep -c '^[SR]')" 4
+	assert_equal "$(ps -o stat= -p "$(paste -s -d , others.pid)" | grep -c '^[SRDt]')" 4
 }
 
 @test "lock: after a forwarded SIGTERM no descendant outlives the command, even if the command exits with 0" {
@@ -135,7 +135,7 @@ press() {
 	eventually test -e second
 	kill "$child"
 	assert_exit 143
-	assert_equal "$(ps -o stat= -p "$(paste -s -d , daemon.pid)" | grep -c '^[SR]')" 2
+	assert_equal "$(ps -o stat= -p "$(paste -s -d , daemon.pid)" | grep -c '^[SRDt]')" 2
 }
 
 @test "lock: descendants are killed if the command exits normally before kv has noticed the loss" {

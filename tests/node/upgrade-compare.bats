@@ -10,7 +10,7 @@ load start.bash
 
 NODE=${NODE:-raft-node}
 
-# upgrade_from COMMIT: n3 runs that release at first, and n2 is downgraded to it for a while.
+# upgrade_from COMMIT [VERDICT]: n3 runs that release at first, and gets this verdict. n2 is downgraded to it for a while.
 upgrade_from() {
 	from "$1"
 	OLD=$older/bin/$NODE script <<-'.'
@@ -27,7 +27,7 @@ upgrade_from() {
 	assert_output - <<-.
 		n1: intact
 		n2: intact
-		n3: not checked: no such request
+		n3: ${2:-not checked: no such request}
 		n1: intact
 		n2: intact
 		n3: intact
@@ -48,5 +48,6 @@ upgrade_from() {
 }
 
 @test "replicas agree during and after an upgrade from 0.6.0" {
-	upgrade_from c5b20c4e
+	upgrade_from c5b20c4e \
+		'files intact; state not compared: it needs a leader and a follower of one release that are not taking snapshots'
 }

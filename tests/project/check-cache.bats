@@ -182,7 +182,7 @@ with_packages() {
 	assert_ran a a a
 }
 
-@test "a new or edited suite must pass twice more under stress, and a changed input asks for one pass" {
+@test "a new or edited suite must pass twice more under stress, and a changed input or tag asks for one pass" {
 	touch tests/fixtures/data
 	passing_unit old tests/fixtures/data
 	check
@@ -198,6 +198,7 @@ with_packages() {
 	assert_ran new new new old old old
 	assert_line --regexp '^ok   base/unit/old .*under stress: new or edited\)$'
 	echo changed >tests/fixtures/data
+	sed -i s/tier:rest/tier:rest,slow/ tests/base/unit/old.c
 	check
 	assert_ran old
 }

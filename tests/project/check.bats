@@ -123,7 +123,7 @@ runs() {
 	check
 	assert_success
 	assert_ran kv/options
-	run -0 runner long
+	run -0 runner TOOL=kv long
 	assert_ran kv/options kv/options search
 }
 

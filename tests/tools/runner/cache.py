@@ -5,7 +5,7 @@ that the tests use. There are three kinds of files:
 
     KEY.passed      a checksum and the TAP output of a complete pass
     KEY.failed      the output of a failure; while this file exists, no pass with that key is reused
-    DIGEST.known    an empty file for each version of a suite's source that needs no runs under stress
+    DIGEST.seen     an empty file for each version of a suite's source that needs no runs under stress
 
 A test may have been skipped for lack of any program or package. So the checksum of a pass with a skip also covers all
 installed packages and the programs in PATH.
@@ -18,6 +18,7 @@ import glob
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -45,6 +46,11 @@ def digest(value):
     if not isinstance(value, bytes):
         value = json.dumps(value).encode()
     return hashlib.sha256(value).hexdigest()
+
+
+def version_of(source):
+    """A change of tags alone cannot add a race."""
+    return digest(re.sub(rb"(?m)^(# bats \w+_|/\* )tags=.*\n", b"", Path(source).read_bytes()))
 
 
 def programs_in(path):
@@ -91,7 +97,7 @@ class Cache:
         self.context = digest([describe_context(environment), used_packages, snapshot.names_in("build/bin")])
         self.installed = digest([all_packages, programs_in(environment["PATH"])])
         self.describe_file = functools.cache(self.describe_file)
-        self.sources = {file: digest(Path(file).read_bytes()) for pattern in SOURCES for file in glob.glob(pattern)}
+        self.sources = {file: version_of(file) for pattern in SOURCES for file in glob.glob(pattern)}
         self.edited = set()
         if reuse:
             self.expire()
@@ -106,10 +112,10 @@ class Cache:
 
     def find_edited(self):
         """A cache without any known version cannot show which suites are new, so it accepts them all."""
-        if glob.glob(f"{glob.escape(str(self.directory))}/*.known"):
-            self.edited = {file for file, version in self.sources.items() if not self.has(f"{version}.known")}
+        if glob.glob(f"{glob.escape(str(self.directory))}/*.seen"):
+            self.edited = {file for file, version in self.sources.items() if not self.has(f"{version}.seen")}
         for file in self.sources.keys() - self.edited:
-            self.write(f"{self.sources[file]}.known", "")
+            self.write(f"{self.sources[file]}.seen", "")
 
     def describe_file(self, file):
         copy = self.snapshot.root / file
@@ -167,7 +173,7 @@ class Cache:
             key = self.key(suite)
             self.write(f"{key}.passed", self.checksum(key, result) + "\n" + result.output)
             if suite.source in self.edited:
-                self.write(f"{self.sources[suite.source]}.known", "")
+                self.write(f"{self.sources[suite.source]}.seen", "")
             if suspicion == FLAKY:
                 with contextlib.suppress(OSError):
                     (self.directory / f"{key}.failed").unlink()

@@ -1,7 +1,7 @@
 """The stress mode, which widens the windows of races: busy loops occupy all processors, and processes pause at random.
 
-A pause is a ptrace stop of one thread, which looks like a long preemption. SIGSTOP would not do: parents would see it,
-and the SIGCONT after it would also resume a process that the test itself has stopped.
+A pause is a ptrace stop of one thread. SIGSTOP would not do: parents would see it, and the SIGCONT after it would also
+resume a process that the test itself has stopped. Like SIGSTOP, a pause can cut a blocking call short.
 """
 import contextlib
 import ctypes

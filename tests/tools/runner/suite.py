@@ -21,6 +21,8 @@ SETTINGS = """SAN PATIENCE BATS_LIB_PATH ASAN_OPTIONS UBSAN_OPTIONS LSAN_OPTIONS
 LOCATIONS = "PATH HOME USER LOGNAME TMPDIR XDG_CACHE_HOME CC".split()
 # After this time, the processes of a hung suite are killed.
 TEARDOWN_SECONDS = 5
+# If the runner is killed, timeout(1) ends a suite after this many time limits of a test.
+LIMITS_PER_SUITE = 20
 
 
 @dataclass
@@ -104,8 +106,9 @@ def base_environment(work):
 class Execution:
     """A running suite. Its first process is timeout(1), which passes a signal on to the suite's process group."""
 
-    def __init__(self, suite, root, environment):
+    def __init__(self, suite, root, environment, time_limit):
         self.suite = suite
+        self.time_limit = time_limit
         self.log = root.with_suffix(".log")
         self.marker = f"FAULTLINE_BIN={environment['FAULTLINE_BIN']}"
         self.results = 0
@@ -113,7 +116,8 @@ class Execution:
         self.cut_at = None  # the length of the log when the runner began to stop the suite
         self.hang = None
         # A suite gets the default signal actions, whichever signals the caller ignores.
-        argv = ["env", "--default-signal", "timeout", "-k", "30", "0", *shlex.split(suite.command)]
+        argv = ["env", "--default-signal", "timeout", "-k", "30", str(60 + LIMITS_PER_SUITE * time_limit)]
+        argv += shlex.split(suite.command)
         with self.log.open("wb") as out:
             self.process = subprocess.Popen(argv, cwd=root, env=environment, stdin=DEVNULL, stdout=out, stderr=out)
 
@@ -126,12 +130,12 @@ class Execution:
             self.cut_at = self.log.stat().st_size
         os.kill(self.process.pid, signal.SIGINT)
 
-    def enforce(self, time_limit):
-        """Stops the suite if no test has ended for that long."""
+    def stop_if_hung(self):
+        """Stops the suite if no test has ended within the time limit."""
         results = len(re.findall(rb"^(not )?ok ", self.log.read_bytes(), re.MULTILINE))
         if results > self.results and not self.hang:
             self.results, self.result_time = results, time.monotonic()
-        overdue = time.monotonic() - self.result_time - time_limit
+        overdue = time.monotonic() - self.result_time - self.time_limit
         if self.hang and overdue > TEARDOWN_SECONDS:
             processes.kill(self.pids())
         elif not self.hang and overdue > 0:
@@ -153,12 +157,12 @@ class Execution:
         self.process.returncode = 128 + os.WTERMSIG(status) if os.WIFSIGNALED(status) else os.WEXITSTATUS(status)
         return self.process.returncode, usage.ru_utime + usage.ru_stime
 
-    def output(self, time_limit):
+    def output(self):
         """A result counts only if the suite reported it before the runner began to stop it."""
         log = self.log.read_bytes()
         text = log[:self.cut_at].decode(errors="replace")
         if self.hang:
-            text += self.hang.as_failure(time_limit, log[self.cut_at:].decode(errors="replace"))
+            text += self.hang.as_failure(self.time_limit, log[self.cut_at:].decode(errors="replace"))
         return text
 
 
@@ -186,7 +190,7 @@ class Launcher:
         """Call this every second."""
         with self.lock:
             for execution in self.running:
-                execution.enforce(self.time_limit)
+                execution.stop_if_hung()
 
     def run(self, suite, stressed):
         if suite.inputs.missing:
@@ -216,7 +220,7 @@ class Launcher:
         with self.lock:
             if self.stopped:
                 return Result("", interrupted=True)
-            execution = Execution(suite, root, self.environment_in(root, stressed))
+            execution = Execution(suite, root, self.environment_in(root, stressed), self.time_limit)
             self.running.add(execution)
         with self.stress.applied_to(execution.process.pid) if stressed else contextlib.nullcontext():
             # The process stays a zombie for now, so that no signal reaches another process with its id.
@@ -224,7 +228,7 @@ class Launcher:
         with self.lock:
             self.running.remove(execution)
         status, cpu_seconds = execution.reap()
-        text = execution.output(self.time_limit)
+        text = execution.output()
         text = text.replace(f"{root}/build/", f"{self.snapshot.build}/").replace(f"{root}/", f"{os.getcwd()}/")
         interrupted = execution.cut_at is not None and not execution.hang
         return Result(text, time.monotonic() - start, cpu_seconds, status, interrupted, stressed=stressed)
