@@ -56,7 +56,7 @@ assert_acknowledged() {
 	for delay in $(scaled '0s 1ms uniform:1ms,5ms' uniform:1ms,5ms); do
 		for clients in '--clients 200' '--clients 100 --think 0s --nodes n1,n2,n3' '--clients 16 --think 0s --leader --mix write=1'; do
 			echo "$delay, $clients"
-			simulate --delay $delay --client "$(load_with "$clients")" </dev/null
+			simulate --delay "$delay" --client "$(load_with "$clients")" </dev/null
 			assert_many_batches n1
 			lincheck history
 		done

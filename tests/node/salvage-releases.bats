@@ -13,7 +13,7 @@ salvages_release() {
 	for NODE in raft-node paxos-node; do
 		for every in $(scaled "100000 90" 90); do
 			rm -rf n?*
-			writes 1 200 | program=$older/bin/$NODE simulate --snapshot-every $every
+			writes 1 200 | program=$older/bin/$NODE simulate --snapshot-every "$every"
 			damage k10 n1
 			damage k190 n1 n2
 			damage k195 n2 n3
