@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/lint, on a small tree and with linters that find the word "bad": which files it takes, and what it says of them.
 # bats file_tags=tool:project,tier:peers
-# inputs: tests/tools/lint tests/tools/negations tests/tools/sleeps
+# inputs: tests/tools/lint tests/tools/lint-files tests/tools/negations tests/tools/sleeps
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -26,7 +26,7 @@ setup() {
 	touch .clang-tidy
 	echo bad >lib/old.c
 	seq 20 | sed 's/$/ bad/' >lib/moved.c
-	cp "$top"/tests/tools/{negations,sleeps} tests/tools/
+	cp "$top"/tests/tools/{lint-files,negations,sleeps} tests/tools/
 	echo true >tests/old.bats
 	git init -q .
 	commit
@@ -126,6 +126,31 @@ commit() {
 	echo bad >>lib/new.c
 	run -1 tests/tools/lint lib/new.c
 	run -1 tests/tools/lint lib/new.c
+}
+
+@test "a finding in a batch fails only its own file, and only that file is checked again" {
+	sed -i '1a echo >>.git/runs' bin/clang-tidy
+	echo fine | tee lib/{a,b,c}.c
+	tests/tools/lint lib/{a,b,c}.c
+	assert_equal "$(wc -l <.git/runs)" 1
+	echo also fine | tee lib/{a,c}.c
+	echo bad >lib/b.c
+	run -1 tests/tools/lint lib/{a,b,c}.c
+	assert_line 'lib/b.c:1: error: bad'
+	assert_equal "${lines[-1]}" '2 passed, 1 failed'
+	rm .git/runs
+	run -1 tests/tools/lint lib/{a,b,c}.c
+	assert_equal "$(wc -l <.git/runs)" 1
+}
+
+@test "a file that does not exist and a linter that crashes are failures" {
+	run -1 tests/tools/lint lib/missing.c missing
+	assert_equal "${lines[-1]}" '0 passed, 2 failed'
+	echo fine | tee lib/{a,b}.c
+	sed -i '1a kill -SEGV $$' bin/clang-tidy
+	run -1 tests/tools/lint lib/{a,b}.c
+	assert_line 'lib/a.c:1:1: clang-tidy failed'
+	assert_equal "${lines[-1]}" '0 passed, 2 failed'
 }
 
 @test "a negation without effect is refused in old and new bats files" {
