@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv-redis: an error that Redis would not raise discards the whole script or transaction, unless a script catches it
 # before its first write.
-# bats file_tags=tool:kv-redis,tier:rest
+# bats file_tags=tool:kv-redis,tier:rest,sanitized-only
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis behind a socket that has the rights of one client.
-# bats file_tags=tool:kv-redis,tier:rest
+# bats file_tags=tool:kv-redis,tier:rest,sanitized-only
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/clients
 # shellcheck disable=SC2154  # eventually.bash sets patience
 

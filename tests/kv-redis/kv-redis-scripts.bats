@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: Lua scripts, their values and errors, and the commands that store them.
-# bats file_tags=tool:kv-redis,tier:rest
+# bats file_tags=tool:kv-redis,tier:rest,sanitized-only
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

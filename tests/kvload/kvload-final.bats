@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --exec: the final reads reach the replica of every client.
-# bats file_tags=tool:kvload,tier:rest
+# bats file_tags=tool:kvload,tier:rest,sanitized-only
 # inputs: kvload lincheck simtime
 
 # shellcheck disable=SC2016 # adapters expand their own variables

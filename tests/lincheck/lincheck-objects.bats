@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # lincheck --model: sets, counters, queues, stacks, locks, banks and logs.
 # shellcheck disable=SC2154 # bats sets stderr
-# bats file_tags=tool:lincheck,tier:rest
+# bats file_tags=tool:lincheck,tier:rest,sanitized-only
 # inputs: lincheck
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline crash-test: verdicts, reports, errors and cleanup, with shell scripts as programs.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:faultline,tier:rest
+# bats file_tags=tool:netfault,tool:faultline,tier:rest,sanitized-only
 # inputs: faultline netfault simtime man/man1/faultline-crash-test.1
 
 load crash-test

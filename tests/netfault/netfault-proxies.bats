@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --tcp and --proxies: faults that change on open connections, and proxies that are added and removed.
 # shellcheck disable=SC2154 # netfault.bash and bats set them
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-only
 # inputs: kv netfault spacetime tests/fixtures/nodes/echo.c tests/fixtures/nodes/proxied.py
 
 load netfault.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # How netfault explains a failure: the rows below the verdict, the diagram, the logs per node and index.html.
-# bats file_tags=tool:netfault,tier:rest
+# bats file_tags=tool:netfault,tier:rest,sanitized-only
 # inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/errors tests/fixtures/nodes/echo.c
 # inputs: tests/fixtures/nodes/forgets.pl tests/fixtures/nodes/late.pl
 

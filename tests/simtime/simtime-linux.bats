@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # simtime against Linux: the families of tests/simtime/linux, and real programs that depend on the rarer cases.
-# bats file_tags=tool:simtime,tier:rest
+# bats file_tags=tool:simtime,tier:rest,sanitized-only
 # inputs: netfault simtime lib/simtime/syscall_table.c tests/simtime/linux
 
 bats_require_minimum_version 1.5.0
