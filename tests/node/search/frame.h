@@ -7,6 +7,7 @@
 #ifndef SEARCH_FRAME_H
 #define SEARCH_FRAME_H
 
+#include "lib/base/write.h"
 #include "lib/core/kit/splitmix.h"
 
 #include <dirent.h>
@@ -15,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 
 #define MS UINT64_C(1000000)
 #define SECOND UINT64_C(1000000000)
@@ -108,6 +110,19 @@ static inline uint64_t volume_used_bytes(int parent, const char *path) /* NOLINT
 			used += S_ISDIR(st.st_mode) ? volume_used_bytes(dirfd(dir), e->d_name) : volume_round_up((uint64_t)st.st_size);
 	closedir(dir);
 	return used;
+}
+
+/* Writes an order or a report, and its bytes. A write to a full pipe is cut short if the process is stopped meanwhile. */
+static inline bool write_frame(int fd, const struct iovec parts[2])
+{
+	ssize_t written = writev(fd, parts, 2);
+	size_t sent;
+
+	/* The first part is shorter than PIPE_BUF, so it is written whole or not at all. */
+	if (written < (ssize_t)parts[0].iov_len)
+		return false;
+	sent = (size_t)written - parts[0].iov_len;
+	return sent == parts[1].iov_len || write_all(fd, (const char *)parts[1].iov_base + sent, parts[1].iov_len - sent);
 }
 
 static inline uint64_t random_below(uint64_t *state, uint64_t limit)

@@ -9,7 +9,6 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
-#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -244,7 +243,7 @@ static void send_order(struct node *n)
 	order.measures = ++world.steps % MEASURE_EVERY == 0 && set.small;
 	n->heard[n - world.node] = world.steps;
 	/* If the node has died, the missing report shows it. */
-	(void)!writev(n->orders, parts, 2);
+	(void)!write_frame(n->orders, parts);
 	n->order.trip = 0;
 	n->order.signal = 0;
 	n->order.kills_program = false;

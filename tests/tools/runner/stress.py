@@ -17,7 +17,8 @@ SHORTEST_PAUSE_SECONDS = 0.002
 LONGEST_PAUSE_SECONDS = 0.5
 LONGEST_GAP_SECONDS = 0.04
 # A process can have only one tracer, so the processes below these programs are left alone.
-TRACERS = {"simtime", "strace", "gdb"}
+# The units of lib/format/unsynced contain simtime's tracer.
+TRACERS = ("simtime", "strace", "gdb", "unsynced")
 # LeakSanitizer traces the threads of its own process.
 VARIABLES = {"LSAN_OPTIONS": "detect_leaks=0"}
 
@@ -49,7 +50,7 @@ def pause(thread, seconds, done):
 
 def choose_thread(root):
     """Prefers new processes, because tests most often race with a start. Returns None if there is nothing to pause."""
-    pids = processes.descendants(root, lambda pid: processes.read(f"/proc/{pid}/comm").strip() not in TRACERS)
+    pids = processes.descendants(root, lambda pid: not processes.read(f"/proc/{pid}/comm").startswith(TRACERS))
     if not pids:
         return None
     pid = random.choice([max(pids), random.choice(pids)])

@@ -7,7 +7,6 @@
 #include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -58,7 +57,7 @@ static void send_report(void)
 	struct iovec parts[] = { { &report, sizeof(report) }, { output.at, output.len } };
 
 	report.output_bytes = (uint32_t)output.len;
-	if (writev(REPORTS_FD, parts, 2) != (ssize_t)(sizeof(report) + output.len))
+	if (!write_frame(REPORTS_FD, parts))
 		_exit(1);
 	buf_clear(&output, READ_BYTES);
 	report.led = false;
