@@ -170,7 +170,9 @@ assert_others_continue() {
 	fill_as shop
 	run ! grep 'kept for other clients' replies
 	request_has '"type":"write","key":"local","value":1' '"text":"out of memory: '
-	health_is 1 '^unhealthy: .*out of memory: '
+	# kv health retries until its time limit, and then reports the last refusal.
+	run -1 kv -t 15s health
+	assert_output --regexp '^unhealthy: .*out of memory: '
 }
 
 # create_registers CLIENT FIRST LAST: prints how many were accepted.
