@@ -1,7 +1,8 @@
 # releases: builds the programs of earlier releases, for the suites on upgrades.
 
 # build COMMIT PROGRAMS DIRECTORIES: builds the programs of an earlier release into $releases/COMMIT, unless they are there.
-# They have no sanitizers and no optimization. Precompiled system headers save a quarter of the compiler's time.
+# They have no sanitizers and no optimization. Precompiled system headers save a quarter of gcc's time.
+# clang would refuse them for the files that have other flags.
 build() {
 	git -C "$top" cat-file -e "$1^{commit}" 2>/dev/null || return 0
 	# shellcheck disable=SC2016     # for the other shell
@@ -10,7 +11,7 @@ build() {
 		rm -rf "$releases/$0" && mkdir -p "$releases/$0/source" && cd "$releases/$0/source"
 		git -C "$top" archive "$0" Makefile cmd $(printf "lib/%s " $2) | tar -x
 		printf "#include <%s.h>\n" inttypes stdio stdlib string >system.h
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -pthread -c system.h
+		[[ $(${CC:-cc} --version) == *clang* ]] || ${CC:-cc} -std=c11 -D_GNU_SOURCE -pthread -c system.h
 		make -rs -j "$(nproc)" BUILD=build SAN= WARN=-w CFLAGS="-O0 -pipe -include system.h" $(printf "build/bin/%s " $1) >log 2>&1 ||
 			{ tail log; exit 1; }
 		mv build/bin .. && rm -rf "$PWD"' "$@"

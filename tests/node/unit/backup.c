@@ -9,6 +9,7 @@
 #include "lib/base/buf.h"
 #include "lib/format/log/backup.h"
 #include "lib/format/log/store.h"
+#include "lib/node/kit/snapshot_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -130,6 +131,18 @@ static void another_version_is_told_from_garbage(void **state)
 	}
 }
 
+static void a_chunk_neither_starts_nor_ends_inside_a_character(void **state)
+{
+	static const char euros[] = "\xe2\x82\xac\xe2\x82\xac";
+	struct buf message = { 0 };
+
+	(void)state;
+	assert_int_equal(snapshot_put_chunk(&message, euros + 1, 5, 5), -1);
+	assert_int_equal(message.len, 0);
+	assert_int_equal(snapshot_put_chunk(&message, euros, 6, 5), 3);
+	buf_release(&message);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -138,6 +151,7 @@ int main(void)
 		cmocka_unit_test(no_byte_may_differ),
 		cmocka_unit_test(nothing_may_be_missing_or_follow),
 		cmocka_unit_test(another_version_is_told_from_garbage),
+		cmocka_unit_test(a_chunk_neither_starts_nor_ends_inside_a_character),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -217,6 +217,9 @@ static void the_oldest_record_is_that_of_a_placed_entry_as_well(void **state)
 	place(&l, 201, (struct store_pos){ 2, 5 });
 	put(&l, 202, 3);
 	assert_int_equal(log_oldest(&l).segment, 2);
+	/* The first record of a slot is still needed when the slot gets a newer value. */
+	place(&l, 201, (struct store_pos){ 6, 5 });
+	assert_int_equal(log_oldest(&l).segment, 2);
 	log_drop_before(&l, 202);
 	assert_int_equal(log_oldest(&l).segment, 4);
 	log_release(&l);
