@@ -390,6 +390,7 @@ check-long: releases  ## run all suites at full size with both protocols, then o
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/repair-trial $$node 1 100 || exit 1; done
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory mutants
+	@tests/node/mutants/in-ci
 
 # Only the tests of the nodes and of kv run the simulation and the search.
 SEARCHED = $(filter all kv %-node,$(or $(TOOL),all))

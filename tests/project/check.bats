@@ -156,6 +156,14 @@ runs() {
 	done
 }
 
+@test "a suite that only the sanitizer pass should run must be in that pass" {
+	for tags in tier:peers tier:rest,unsanitized tier:rest,sanitized-long; do
+		suite kv/new "tool:kv,$tags,sanitized-only"
+		run -2 tests/tools/suites quick
+		assert_output --partial 'check: tests/kv/new.bats: the tag sanitized-only is for '
+	done
+}
+
 @test "an invalid setting is a usage error" {
 	passing_unit a
 	check CACHE=0

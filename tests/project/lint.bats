@@ -3,6 +3,7 @@
 # bats file_tags=tool:project,tier:peers
 # inputs: tests/tools/lint tests/tools/lint-files tests/tools/negations tests/tools/sleeps
 
+# shellcheck disable=SC2016 # make and the fake linters expand their dollars
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
@@ -11,7 +12,7 @@ setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir -p bin lib tests/tools
-	printf 'lint-deps:\nbuild/lint/flags:\n\tmkdir -p build/lint; echo clang -I. >$@\n' >Makefile
+	printf 'lint-deps:\nbuild/lint/flags:\n\tmkdir -p build/lint; echo clang -I. \\"-DTOP=\\$$PWD\\" >$@\n' >Makefile
 	for tool in clang-tidy flake8 mypy shellcheck; do
 		cat >bin/$tool <<-'.'
 		#!/bin/bash
@@ -126,6 +127,16 @@ commit() {
 	echo bad >>lib/new.c
 	run -1 tests/tools/lint lib/new.c
 	run -1 tests/tools/lint lib/new.c
+}
+
+@test "a clone in another directory reuses the passes" {
+	sed -i '1a echo >>"$XDG_CACHE_HOME/../runs"' bin/clang-tidy
+	echo fine >lib/new.c
+	tests/tools/lint lib/new.c
+	mkdir clone
+	cp -r .clang-tidy Makefile lib tests clone
+	clone/tests/tools/lint lib/new.c
+	assert_equal "$(wc -l <.git/runs)" 1
 }
 
 @test "a finding in a batch fails only its own file, and only that file is checked again" {
