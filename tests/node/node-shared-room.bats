@@ -150,7 +150,8 @@ assert_others_continue() {
 	start_on 32m -- --request-timeout 60s --election-timeout 1s
 	fill_as shop
 	assert_nearly_full shop
-	assert_equal "$(requests shop 1 300 '"type":"delete","key":"shop/&"' | grep -c delete_ok)" 300
+	# The last snapshot decides how far the 13,000 keys have passed the limit.  The refused write fits after 50 to 300 deletes.
+	assert_equal "$(requests shop 1 800 '"type":"delete","key":"shop/&"' | grep -c delete_ok)" 800
 	writes shop 1 1 | grep -q write_ok
 	eventually health_is 0 '^healthy'
 }
