@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Under rights, a client that fills the memory, the disks or the registers leaves room for the others.
 # bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE kv netfault
+# inputs: $NODE kv netfault simtime
 
 load volumes.bash
 
@@ -98,12 +98,16 @@ assert_others_continue() {
 	assert_others_continue 'disk full'
 }
 
+# In real time, a follower's slow flush delays its reports, and an old one can show room for a moment.
 @test "a client that fills the memory of both followers leaves room for another client" {
-	start_with 256M 32M 32M
-	kv transfer n1
-	fill_as shop
-	assert_equal "$(writes mail 1 20 | grep -c write_ok)" 20
-	run -1 kv health
+	[ -z "${SAN:-}" ] || skip "simtime cannot trace programs with sanitizers"
+	{
+		declare -p NODE net_options
+		declare -f start_with requests writes fill_as
+		echo 'start_with 256M 32M 32M; kv transfer n1; fill_as shop; writes mail 1 20 >replies; kv health'
+	} >script
+	run -1 simtime --seed 1 -- bash -e script </dev/null 3>&-
+	assert_equal "$(grep -c write_ok replies)" 20
 	assert_output --regexp '^unhealthy: the store is nearly full'
 }
 

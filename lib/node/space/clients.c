@@ -38,8 +38,14 @@ void space_update_clients(struct space *s)
 	struct client_room *c = &s->clients;
 	int64_t shared = space_shared_room(s), room = shared ? cluster_room(s) : 0;
 
-	if (!space_refuses_clients(s))
+	if (space_refuses_clients(s)) {
+		c->refusing_ns = s->env->now_ns;
+	} else {
+		/* The room can seem larger for a moment: a peer's report that has waited for a flush arrives after newer ones. */
+		if (c->refused.len && s->env->now_ns - c->refusing_ns < s->env->options->election_max_ns)
+			return;
 		c->refused.len = 0;
+	}
 	if (room < NEAR_SHARED_ROOMS * shared)
 		c->is_near_limit = true;
 	else if (c->is_near_limit)

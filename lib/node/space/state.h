@@ -62,6 +62,7 @@ struct client_room {
 	struct growers growers;
 	int64_t data_bytes;             /* kv_data_bytes after the last command; 0: not known yet */
 	struct space_write refused;     /* the named client's write that needs the most room, unless its length is 0 */
+	uint64_t refusing_ns;           /* when that write last did not fit */
 };
 
 /* The current segment was ended early to free space. */

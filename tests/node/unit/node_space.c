@@ -306,6 +306,41 @@ static void an_old_report_is_forgotten(void **state)
 	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
 }
 
+static void refuse_named_client(void)
+{
+	enum { CLIENT = 1 };
+
+	start("n1");
+	node.counters.rights_writers = 2;
+	report("n2", LOW);
+	report("n3", LOW);
+	assert_int_equal(space_admit(node.space, no_batch, space_write_of(node.space, CLIENT, SHORT_WRITE, true)), SPACE_REFUSE);
+	settle();
+	expect_status("{'clients_refused':true}");
+}
+
+/* A message that has waited for a flush arrives after newer ones. */
+static void a_stale_report_does_not_hide_a_refused_client(void **state)
+{
+	(void)state;
+	refuse_named_client();
+	report("n2", "");
+	report("n2", LOW);
+	expect_status("{'clients_refused':true}");
+}
+
+static void a_refusal_is_forgotten_once_the_write_has_fitted_for_an_election_timeout(void **state)
+{
+	(void)state;
+	refuse_named_client();
+	report("n2", "");
+	expect_status("{'clients_refused':null}");
+	pass_time(ELECTION_MAX_NS);
+	settle();
+	report("n2", LOW);
+	expect_status("{'clients_refused':null}");
+}
+
 static void a_full_peer_gets_entries_once_per_election_timeout(void **state)
 {
 	(void)state;
@@ -479,6 +514,8 @@ int main(void)
 		NODE_TEST(a_refusal_names_the_nodes_without_room),
 		NODE_TEST(a_message_without_a_report_means_plenty_of_room),
 		NODE_TEST(an_old_report_is_forgotten),
+		NODE_TEST(a_stale_report_does_not_hide_a_refused_client),
+		NODE_TEST(a_refusal_is_forgotten_once_the_write_has_fitted_for_an_election_timeout),
 		NODE_TEST(a_full_peer_gets_entries_once_per_election_timeout),
 		NODE_TEST(a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room),
 		NODE_TEST(a_low_leader_does_not_choose_a_successor_that_lags),
