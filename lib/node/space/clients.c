@@ -31,6 +31,14 @@ static int64_t cluster_room(const struct space *s)
 	return MIN(space_own_room(s).state, s->quorum.state);
 }
 
+/* A peer's report that has waited for a flush arrives after newer ones.  So only deletes or time confirm a gain of room. */
+static bool room_may_be_stale(const struct space *s)
+{
+	const struct client_room *c = &s->clients;
+
+	return c->data_bytes >= c->refused_data_bytes && s->env->now_ns - c->refusing_ns < s->env->options->election_max_ns;
+}
+
 /* --- Growth --- */
 
 void space_update_clients(struct space *s)
@@ -38,14 +46,12 @@ void space_update_clients(struct space *s)
 	struct client_room *c = &s->clients;
 	int64_t shared = space_shared_room(s), room = shared ? cluster_room(s) : 0;
 
-	if (space_refuses_clients(s)) {
+	if (space_refuses_clients(s))
 		c->refusing_ns = s->env->now_ns;
-	} else {
-		/* The room can seem larger for a moment: a peer's report that has waited for a flush arrives after newer ones. */
-		if (c->refused.len && s->env->now_ns - c->refusing_ns < s->env->options->election_max_ns)
-			return;
+	else if (c->refused.len && room_may_be_stale(s))
+		return;
+	else
 		c->refused.len = 0;
-	}
 	if (room < NEAR_SHARED_ROOMS * shared)
 		c->is_near_limit = true;
 	else if (c->is_near_limit)
@@ -117,12 +123,17 @@ static int64_t room_for(const struct space *s, struct space_write write)
 
 void space_note_verdict(struct space *s, struct space_write write, enum space_verdict verdict)
 {
+	struct client_room *c = &s->clients;
+
 	if (!write.leaves || room_for(s, write) < room_for(s, refused_write(s)))
 		return;
-	if (verdict == SPACE_ACCEPT)
-		s->clients.refused.len = 0;
-	else if (verdict == SPACE_REFUSE && cluster_room(s) < room_for(s, write))
-		s->clients.refused = write;
+	if (verdict == SPACE_ACCEPT) {
+		c->refused.len = 0;
+	} else if (verdict == SPACE_REFUSE && cluster_room(s) < room_for(s, write)) {
+		c->refused = write;
+		c->refusing_ns = s->env->now_ns;
+		c->refused_data_bytes = c->data_bytes;
+	}
 }
 
 /* The room on a disk includes a log that may be too short to be worth a snapshot. */

@@ -63,6 +63,7 @@ struct client_room {
 	int64_t data_bytes;             /* kv_data_bytes after the last command; 0: not known yet */
 	struct space_write refused;     /* the named client's write that needs the most room, unless its length is 0 */
 	uint64_t refusing_ns;           /* when that write last did not fit */
+	int64_t refused_data_bytes;     /* data_bytes when it was refused */
 };
 
 /* The current segment was ended early to free space. */

@@ -3,7 +3,7 @@
 #include "tests/node/unit/node_program_rig.h"
 
 /* The margin and the reserve are each 1/32 of a small disk. */
-enum { MARGIN = 128 << 10, TOTAL = 32 * MARGIN, PLENTY = TOTAL / 2, SHORT_WRITE = 100 };
+enum { MARGIN = 128 << 10, TOTAL = 32 * MARGIN, PLENTY = TOTAL / 2, SHORT_WRITE = 100, CLIENT = 1 };
 
 static const struct space_batch no_batch;
 static const struct space_write short_write = { .len = SHORT_WRITE, .grows = true };
@@ -306,16 +306,21 @@ static void an_old_report_is_forgotten(void **state)
 	assert_int_equal(admit(SHORT_WRITE, true), SPACE_ACCEPT);
 }
 
+static void apply_for_client(struct wire_text command)
+{
+	commit(append_entry(command));
+	settle();
+	space_note_applied(node.space, CLIENT);
+}
+
 static void refuse_named_client(void)
 {
-	enum { CLIENT = 1 };
-
 	start("n1");
 	node.counters.rights_writers = 2;
 	report("n2", LOW);
 	report("n3", LOW);
+	apply_for_client(write_of(1));
 	assert_int_equal(space_admit(node.space, no_batch, space_write_of(node.space, CLIENT, SHORT_WRITE, true)), SPACE_REFUSE);
-	settle();
 	expect_status("{'clients_refused':true}");
 }
 
@@ -337,6 +342,16 @@ static void a_refusal_is_forgotten_once_the_write_has_fitted_for_an_election_tim
 	expect_status("{'clients_refused':null}");
 	pass_time(ELECTION_MAX_NS);
 	settle();
+	report("n2", LOW);
+	expect_status("{'clients_refused':null}");
+}
+
+static void a_refusal_is_forgotten_as_soon_as_deletes_make_room(void **state)
+{
+	(void)state;
+	refuse_named_client();
+	apply_for_client(json_text("{'type':'delete','key':'x'}"));
+	report("n2", "");
 	report("n2", LOW);
 	expect_status("{'clients_refused':null}");
 }
@@ -516,6 +531,7 @@ int main(void)
 		NODE_TEST(an_old_report_is_forgotten),
 		NODE_TEST(a_stale_report_does_not_hide_a_refused_client),
 		NODE_TEST(a_refusal_is_forgotten_once_the_write_has_fitted_for_an_election_timeout),
+		NODE_TEST(a_refusal_is_forgotten_as_soon_as_deletes_make_room),
 		NODE_TEST(a_full_peer_gets_entries_once_per_election_timeout),
 		NODE_TEST(a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room),
 		NODE_TEST(a_low_leader_does_not_choose_a_successor_that_lags),
