@@ -325,7 +325,7 @@ lines_come() {
 }
 
 @test "transfer, snapshot, leave and join are done when they return" {
-	own_cluster 3 --volatile
+	own_cluster 3 --volatile --election-timeout 2s
 	old=$(leader)
 	kv transfer
 	[ "$(leader)" != "$old" ]

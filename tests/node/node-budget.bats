@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Clusters with small memory budgets.  NODE names the tool that the nodes are.  tests/long/memory.bats has real limits.
 # bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE kv netfault
+# inputs: $NODE paxos-node kv netfault simtime
 # shellcheck disable=SC2030,SC2031 # each test counts its own keys
 
 load volumes.bash
@@ -22,8 +22,9 @@ start_with() {
 	for ((i = 1; i <= $#; i++)); do
 		echo "${!i}" >"n$i.budget"
 	done
-	# shellcheck disable=SC2016
-	netfault -n $# --listen unix:s ${ELECTION:+--drain=60s} -- sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
+	# shellcheck disable=SC2016,SC2154 # volumes.bash sets net_options
+	netfault -n $# --listen unix:s ${ELECTION:+--drain=60s} "${net_options[@]}" -- \
+		sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
 		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms --election-timeout "${ELECTION:-150ms}" \
 		${ELECTION:+--request-timeout=60s} </dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
@@ -111,17 +112,19 @@ delete keys or raise the limit$"
 }
 
 @test "a follower refuses long writes that its link to a full leader cannot hold, and still forwards short ones" {
-	ELECTION=1s start_with 16M 16M 16M
-	write 80
-	fill_up
-	kv transfer n1
-	kv net link 'n2>n1' delay=50ms
-	{
-		printf '{"src":"c","dest":"n2","body":{"msg_id":%d,"type":"write","key":"long","value":"%0400000d"}}\n' 1 0 2 0
-		echo '{"src":"d","dest":"n2","body":{"msg_id":3,"type":"delete","key":"k1"}}'
-	} >requests
-	socat -t 30 - unix-connect:s <requests >replies
-	assert_equal "$(grep -c '"code":11' replies) $(grep -c delete_ok replies)" '2 1'
+	simulated <<-'.'
+		ELECTION=1s start_with 16M 16M 16M
+		write 80
+		fill_up
+		kv transfer n1
+		kv net link 'n2>n1' delay=50ms
+		{
+			printf '{"src":"c","dest":"n2","body":{"msg_id":%d,"type":"write","key":"long","value":"%0400000d"}}\n' 1 0 2 0
+			echo '{"src":"d","dest":"n2","body":{"msg_id":3,"type":"delete","key":"k1"}}'
+		} >requests
+		socat -t 30 - unix-connect:s <requests >replies
+		assert_equal "$(grep -c '"code":11' replies) $(grep -c delete_ok replies)" '2 1'
+	.
 }
 
 @test "a follower with a small budget stalls, does not stop the others, and returns when the state fits again" {
@@ -164,21 +167,25 @@ delete keys or raise the limit$"
 }
 
 @test "a leader with a small budget hands over, and no write fails" {
-	start_with 12M 64M 64M
-	kv transfer n1
-	write 200
-	grep -q "node 'n1' is transferring leadership: its memory is full" log
-	assert_equal "$(kv list | wc -l)" 200
+	simulated <<-'.'
+		start_with 12M 64M 64M
+		kv transfer n1
+		write 200
+		grep -q "node 'n1' is transferring leadership: its memory is full" log
+		assert_equal "$(kv list | wc -l)" 200
+	.
 }
 
 @test "a leader with a large budget refuses growth before its followers exceed theirs" {
-	start_with 1G 16M 16M
-	kv transfer n1
-	fill_up
-	run request "\"type\":\"write\",\"key\":\"new\",\"value\":\"$(<value)\""
-	assert_output --regexp "no room for this write on 'n[23]', 'n[23]'; the budget is 16 MiB; "
-	kv delete k{1..10}
-	kv put new --from value
+	simulated <<-'.'
+		start_with 1G 16M 16M
+		kv transfer n1
+		fill_up
+		run request "\"type\":\"write\",\"key\":\"new\",\"value\":\"$(<value)\""
+		assert_output --regexp "no room for this write on 'n[23]', 'n[23]'; the budget is 16 MiB; "
+		kv delete k{1..10}
+		kv put new --from value
+	.
 }
 
 @test "directories above the budget open, refuse growth, and accept deletes until they fit" {
@@ -315,7 +322,7 @@ long_txn() {
 }
 
 @test "Paxos registers count, and a smaller value makes room" {
-	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	NODE=paxos-node
 	start_with 16M 16M 16M
 	until request_has "\"type\":\"change\",\"instance\":\"r$((++keys))\",\"from\":null,\"to\":\"$(<value)\"" 'out of memory: '; do
 		((keys < 60)) || fail "the nodes accept more than their budget"

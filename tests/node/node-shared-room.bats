@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Under rights, a client that fills the memory, the disks or the registers leaves room for the others.
 # bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE kv netfault simtime
+# inputs: $NODE paxos-node kv netfault simtime
 
 load volumes.bash
 
@@ -58,10 +58,10 @@ fill_as() {
 	fail "the nodes accept everything"
 }
 
-# assert_nearly_full CLIENT: health fails until the longest refused write would fit.  A node may still free a few blocks, which
-# is enough for a write of fill_as, but not for the longer one here.
+# assert_nearly_full [BYTES]: health fails until the longest refused write would fit.  On a disk, a node may still free a few
+# blocks, which is enough for a write of fill_as.  There, shop first sends a longer write.
 assert_nearly_full() {
-	BYTES=20000 writes "$1" 1000000 1000000 | grep -q 'no room for this write'
+	[ -z "$1" ] || BYTES=$1 writes shop 1000000 1000000 | grep -q 'no room for this write'
 	run -1 kv health
 	assert_output --regexp '^unhealthy: the store is nearly full, and refuses the clients that have added the most'
 }
@@ -70,12 +70,12 @@ keys_of() {
 	kv list "$1/" | wc -l
 }
 
-# assert_others_continue ERROR: n1 forwards the clients' writes.
+# assert_others_continue ERROR [BYTES]: n1 forwards the clients' writes.
 assert_others_continue() {
 	kv transfer n2
 	fill_as shop
 	grep -q "\"code\":11,\"text\":\"$1: no room for this write on 'n.*; the rest is kept for other clients; " replies
-	assert_nearly_full shop
+	assert_nearly_full "$2"
 	fill_as mail
 	assert [ "$(keys_of mail)" -ge 20 ]
 	as billing put billing/config 1
@@ -89,26 +89,25 @@ assert_others_continue() {
 }
 
 @test "two clients that fill the memory leave room for another client's writes and locks" {
-	start_with 32M 32M 32M
-	assert_others_continue 'out of memory'
+	simulated <<-'.'
+		start_with 32M 32M 32M
+		assert_others_continue 'out of memory'
+	.
 }
 
 @test "two clients that fill the disks leave room for another client's writes and locks" {
 	start_on 16m 16m 16m -- --request-timeout 60s --election-timeout 1s
-	assert_others_continue 'disk full'
+	assert_others_continue 'disk full' 20000
 }
 
-# In real time, a follower's slow flush delays its reports, and an old one can show room for a moment.
 @test "a client that fills the memory of both followers leaves room for another client" {
-	[ -z "${SAN:-}" ] || skip "simtime cannot trace programs with sanitizers"
-	{
-		declare -p NODE net_options
-		declare -f start_with requests writes fill_as
-		echo 'start_with 256M 32M 32M; kv transfer n1; fill_as shop; writes mail 1 20 >replies; kv health'
-	} >script
-	run -1 simtime --seed 1 -- bash -e script </dev/null 3>&-
-	assert_equal "$(grep -c write_ok replies)" 20
-	assert_output --regexp '^unhealthy: the store is nearly full'
+	simulated <<-'.'
+		start_with 256M 32M 32M
+		kv transfer n1
+		fill_as shop
+		assert_equal "$(writes mail 1 20 | grep -c write_ok)" 20
+		assert_nearly_full
+	.
 }
 
 @test "a client whose keys come and go continues, and makes no room for the client that has filled the store" {
@@ -153,7 +152,7 @@ assert_others_continue() {
 @test "kv health passes as soon as a few deletes let the refused client write to the disk again" {
 	start_on 32m -- --request-timeout 60s --election-timeout 1s
 	fill_as shop
-	assert_nearly_full shop
+	assert_nearly_full 20000
 	# The last snapshot decides how far the 13,000 keys have passed the limit.  The refused write fits after 50 to 300 deletes.
 	assert_equal "$(requests shop 1 800 '"type":"delete","key":"shop/&"' | grep -c delete_ok)" 800
 	writes shop 1 1 | grep -q write_ok
@@ -170,14 +169,14 @@ assert_others_continue() {
 }
 
 @test "the only client with a right to write fills the whole budget" {
-	allow shop
-	start_with 32M
-	fill_as shop
-	run ! grep 'kept for other clients' replies
-	request_has '"type":"write","key":"local","value":1' '"text":"out of memory: '
-	# kv health retries until its time limit, and then reports the last refusal.
-	run -1 kv -t 15s health
-	assert_output --regexp '^unhealthy: .*out of memory: '
+	simulated <<-'.'
+		allow shop
+		start_with 32M
+		fill_as shop
+		run ! grep 'kept for other clients' replies
+		request_has '"type":"write","key":"local","value":1' '"text":"out of memory: '
+		health_is 1 '^unhealthy: .*out of memory: '
+	.
 }
 
 # create_registers CLIENT FIRST LAST: prints how many were accepted.
@@ -189,7 +188,7 @@ create_registers() {
 }
 
 @test "a client that creates 65,536 registers leaves some for the others" {
-	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	NODE=paxos-node
 	start_with 1G
 	assert_equal "$(create_registers shop 1 66000)" 65536
 	grep -q '"code":11,"text":"there are too many registers: the limit is 65536"' replies

@@ -29,6 +29,22 @@ volumes_teardown() {
 	wait "$network" || true
 }
 
+# simulated <SCRIPT: runs the body of a test in virtual time, with all functions of the suite.  The suite must declare simtime.
+# Use it if the outcome depends on which node leads.  It is not for volumes, because simtime reports a fixed free space.
+simulated() {
+	[ -z "${SAN:-}" ] || skip "simtime cannot trace programs with sanitizers"
+	# Without a delay no time would pass, and a node would never measure its memory again.
+	net_options+=(--delay 5ms)
+	{
+		declare -p NODE net_options patience
+		declare -f
+		# shellcheck disable=SC2016
+		echo 'trap '\''echo "failed: $BASH_COMMAND"'\'' ERR'
+		cat
+	} >script
+	simtime --seed 1 -- bash -eE script </dev/null 3>&-
+}
+
 # start_on SIZE... [-- OPTION...]: one node per size, with its volume at n1, n2 and so on.  The options are the nodes'.
 # A node runs the program that the file `program` names when it starts.
 start_on() {
