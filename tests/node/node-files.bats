@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
 # Files that a node reads back: it passes on no damaged or misplaced bytes, and its advice for a repair works.
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE tests/fixtures/kill/fault.c
+# inputs: $NODE raft-node tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash
+# shellcheck disable=SC2030,SC2031 # a test may choose its own NODE
 load node.bash
 
 setup() {
@@ -111,7 +112,7 @@ start_fails() {
 }
 
 @test "a leader sends no broken character after a late reply to a snapshot chunk" {
-	[ "$NODE" = raft-node ] || skip "the chunks of both protocols come from one function"
+	NODE=raft-node
 	scene() {
 		at 0 net '{"type":"tick"}'
 		at 1000 net '{"type":"tick"}'

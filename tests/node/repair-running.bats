@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Running nodes find damage to their files, and repair it from memory. All scripts run in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE netfault kv simtime
+# inputs: $NODE paxos-node netfault kv simtime
 # shellcheck disable=SC2016 # the commands are for the scripts
 
 load ../lib/setup
@@ -185,7 +185,7 @@ catches_up_despite() {
 }
 
 @test "registers in a damaged segment survive its repair" {
-	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	NODE=paxos-node
 	script <<-'.'
 		start -n 3 -- $NODE --data {id}
 		kv propose color crimson >/dev/null

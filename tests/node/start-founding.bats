@@ -2,6 +2,7 @@
 # Empty nodes found no cluster beside a node that holds data, a cluster grows by the printed commands, and it stops quietly.
 # bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: raft-node paxos-node netfault kv simtime
+# shellcheck disable=SC2030,SC2031 # a test may choose its own NODE
 
 load ../lib/setup
 load start.bash
@@ -134,7 +135,7 @@ grow() {
 }
 
 @test "acceptors that --founding has created wait for a node that is starting" {
-	[ "$NODE" = paxos-node ] || skip "only paxos-node has --founding"
+	NODE=paxos-node
 	script <<-'.'
 		seed 1
 		for id in n2 n3; do $NODE --id $id --nodes n1,n2,n3 --data $id --founding 2>>log; done
