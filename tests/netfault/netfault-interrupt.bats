@@ -63,16 +63,17 @@ netfault: to continue, run the same command with --seeds 3-9"
 @test "a shrinking that runs out of time is incomplete, in the text and on the page" {
 	# The fourth run is the first after the seed has failed again as a plan.  It outlasts the shrinking.
 	for workload in '' --workload=lin-kv:time=100ms; do
-		# A slow machine needs more time to reach that run.
-		for seconds in 3 15 75; do
-			rm -f runs
-			run -1 netfault --lockstep --seeds 1 --jobs 1 --shrink ${seconds}s --until 200ms -n 1 $workload --keep found \
-				--judge 'cd "$FAULTLINE_HOME"; echo >>runs; [ $(wc -l <runs) != 4 ] || '"sleep $seconds; false" \
-				-- raft-node --quiet --volatile </dev/null
-			[[ $output != *'shrunk in'* ]] || break
-		done
-		assert_line --regexp '^  shrunk in .*\); incomplete: the time ran out; raise --shrink$'
-		grep -q 'incomplete: the time ran out; raise --shrink' found/index.html
+		mkdir "search${#pids[@]}"
+		env -C "search${#pids[@]}" netfault --lockstep --seeds 1 --jobs 1 --shrink "${patience:?}s" --until 200ms -n 1 $workload \
+			--keep found --judge 'cd "$FAULTLINE_HOME"; echo >>runs; [ $(wc -l <runs) != 4 ] || '"sleep $patience; false" \
+			-- raft-node --quiet --volatile </dev/null >"out${#pids[@]}" 2>&1 3>&- &
+		pids+=($!)
+	done
+	for i in 0 1; do
+		wait "${pids[i]}" && status=0 || status=$?
+		assert_equal "$status" 1
+		grep -qE '^  shrunk in .*\); incomplete: the time ran out; raise --shrink$' "out$i"
+		grep -q 'incomplete: the time ran out; raise --shrink' "search$i/found/index.html"
 	done
 }
 
