@@ -216,8 +216,8 @@ replace_committed_write() {
 		grep '{"commit":' "$file" | tail -n 1
 		printf '\n\n'
 	} >segment
-	"$BATS_TEST_DIRNAME/edit-log" '' '' segment
 	dd if=segment of="$file" conv=notrunc status=none
+	"$BATS_TEST_DIRNAME/edit-log" '' '' n1/*.log
 
 	start_node --id n1 --nodes n1,n2,n3 --data n1
 	eventually status_is ".last_applied >= $last"
