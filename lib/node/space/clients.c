@@ -48,7 +48,7 @@ void space_update_clients(struct space *s)
 
 	if (space_refuses_clients(s))
 		c->refusing_ns = s->env->now_ns;
-	else if (c->refused.len && room_may_be_stale(s))
+	else if (shared && c->refused.len && room_may_be_stale(s))
 		return;
 	else
 		c->refused.len = 0;

@@ -356,6 +356,16 @@ static void a_refusal_is_forgotten_as_soon_as_deletes_make_room(void **state)
 	expect_status("{'clients_refused':null}");
 }
 
+static void a_refusal_is_forgotten_as_soon_as_only_one_writer_remains(void **state)
+{
+	(void)state;
+	refuse_named_client();
+	node.counters.rights_writers = 1;
+	report("n2", LOW);
+	node.counters.rights_writers = 2;
+	expect_status("{'clients_refused':null}");
+}
+
 static void a_full_peer_gets_entries_once_per_election_timeout(void **state)
 {
 	(void)state;
@@ -532,6 +542,7 @@ int main(void)
 		NODE_TEST(a_stale_report_does_not_hide_a_refused_client),
 		NODE_TEST(a_refusal_is_forgotten_once_the_write_has_fitted_for_an_election_timeout),
 		NODE_TEST(a_refusal_is_forgotten_as_soon_as_deletes_make_room),
+		NODE_TEST(a_refusal_is_forgotten_as_soon_as_only_one_writer_remains),
 		NODE_TEST(a_full_peer_gets_entries_once_per_election_timeout),
 		NODE_TEST(a_low_leader_transfers_the_leadership_to_the_peer_with_the_most_room),
 		NODE_TEST(a_low_leader_does_not_choose_a_successor_that_lags),
