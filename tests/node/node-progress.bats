@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
 # Requests on links of 2 Mbit/s, in virtual time: those that make progress outlast --request-timeout, and others do not.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE netfault
+# inputs: $NODE paxos-node netfault
 
 # shellcheck disable=SC2154     # set by node.bash
+# shellcheck disable=SC2030,SC2031 # a test may choose its own NODE
 load node.bash
 
 # A link needs almost 5 s for the large value, and the timeout is 2 s.
@@ -204,7 +205,7 @@ field() {
 }
 
 @test "a large value is written to a Paxos register, and read at another node" {
-	[ "$protocol" = paxos ] || skip "only Paxos has registers"
+	NODE=paxos-node
 	at 5000 writer n2 propose "\"instance\":\"r\",\"value\":$large"
 	at 12000 reader n3 propose '"instance":"r","value":1'
 	simulate 30
@@ -213,14 +214,15 @@ field() {
 }
 
 @test "rival proposals of large values for one Paxos register let each other finish" {
-	[ "$protocol" = paxos ] || skip "only Paxos has registers"
+	NODE=paxos-node
 	for id in n1 n2 n3; do at 5000 "at-$id" $id propose "\"instance\":\"r\",\"value\":${large:0:500000}$id\""; done
 	simulate 30
 	for id in n1 n2 n3; do replied "at-$id" propose_ok 7000 30000; done
 }
 
 @test "a join that cannot finish times out, although the learner keeps receiving large entries" {
-	[ "$protocol" = paxos ] || skip "Raft promotes every learner"
+	# Raft promotes every learner.
+	NODE=paxos-node
 	local joiner="$NODE --election-timeout 600ms-1200ms --quorum1 2 --quorum2 3 --join"
 	network=(-n 3 -n "n4=$joiner" -n "n5=$joiner" --members 'n1,n2,n3' --rate '2mbit,0' --link 'n1<>n5:delay=100ms')
 	options=(--request-timeout 1s --quorum1 2 --quorum2 3)
