@@ -6,6 +6,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load ../lib/locale.bash
 
 NODE=${NODE:-raft-node}
 
@@ -14,7 +15,7 @@ start_cluster() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	# A version manager's wrapper takes longer to start than most tests take to run.
 	PYTHON=$(python3 -I -c 'import sys; print(sys.executable)')
-	export PATH="$bin:$PATH" LC_ALL=C.UTF-8 PYTHON PYTHONPATH=$BATS_TEST_DIRNAME/rig FAULTLINE_SERVER=unix:../net
+	export PATH="$bin:$PATH" PYTHON PYTHONPATH=$BATS_TEST_DIRNAME/rig FAULTLINE_SERVER=unix:../net
 	cd "$BATS_FILE_TMPDIR" || return
 	netfault -n "$1" --listen unix:net -- "$NODE" "${@:2}" </dev/null >/dev/null 2>net.log 3>&- &
 	servers=($!)

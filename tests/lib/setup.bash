@@ -6,13 +6,14 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load ../lib/locale.bash
 load ../lib/sample.bash
 
 top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 
 common_setup() {
 	FAULTLINE_BIN=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd) || return
-	export FAULTLINE_BIN PATH=$FAULTLINE_BIN:$PATH LC_ALL=C.UTF-8
+	export FAULTLINE_BIN PATH=$FAULTLINE_BIN:$PATH
 	cd "$BATS_TEST_TMPDIR" || return
 }
 

@@ -11,6 +11,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../lib/eventually.bash
+load ../lib/locale.bash
 load ../lib/sample.bash
 
 NODE=${NODE:-raft-node}
@@ -21,7 +22,7 @@ node_setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	build=$(cd "${BUILD:-$top/build}" && pwd)
 	bin=$(cd "${FAULTLINE_BIN:-$build/bin}" && pwd)
-	export PATH="$bin:$PATH" LC_ALL=C.UTF-8
+	export PATH="$bin:$PATH"
 	cd "$BATS_TEST_TMPDIR" || return
 	children=()
 	msg_id=0

@@ -4,6 +4,7 @@
 # inputs: lib/layers.awk lib/modules
 
 bats_require_minimum_version 1.5.0
+load ../lib/locale.bash
 
 setup() {
 	layers=$BATS_TEST_DIRNAME/../../lib/layers.awk

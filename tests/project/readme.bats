@@ -3,6 +3,8 @@
 # bats file_tags=tool:project,tier:quick,unsanitized
 # inputs: all
 
+load ../lib/locale.bash
+
 setup() {
 	top=$BATS_TEST_DIRNAME/../..
 	export FAULTLINE_BIN=${FAULTLINE_BIN:-$top/build/bin} MAN_EXAMPLES_SECONDS=600

@@ -2,9 +2,12 @@
 # a command fails.
 # shellcheck disable=SC2034,SC2317 # bats calls these functions and reads these variables
 
-if [[ $BATS_VERSION == 1.8.* && $0 == */bats-exec-test ]]; then
+if [[ $BATS_VERSION == 1.8.* && $0 == */bats-exec-@(file|test) ]]; then
+	# bats-exec-file has already started to record, and bats-exec-test calls bats_setup_tracing later.
+	trap - DEBUG
+	BATS_DEBUG_LAST_STACK_TRACE=() BATS_DEBUG_LAST_STACK_TRACE_IS_VALID=1 BATS_ERROR_SUFFIX=
+
 	bats_setup_tracing() {
-		BATS_DEBUG_LAST_STACK_TRACE=() BATS_DEBUG_LAST_STACK_TRACE_IS_VALID=1 BATS_ERROR_SUFFIX=
 		exec 4<&1
 		trap bats_error_trap ERR
 	}

@@ -93,7 +93,7 @@ class Hang:
 
 def base_environment(work):
     environment = {name: os.environ[name] for name in SETTINGS + LOCATIONS if os.environ.get(name)}
-    environment.update(BUILD="build", LC_ALL="C.UTF-8", CMOCKA_MESSAGE_OUTPUT="TAP")
+    environment.update(BUILD="build", LC_CTYPE="C.UTF-8", CMOCKA_MESSAGE_OUTPUT="TAP")
     # The suites start Python hundreds of times. A version manager's wrapper makes each start eight times as expensive.
     probe = "/usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null"
     if subprocess.run(probe, shell=True).returncode == 0:

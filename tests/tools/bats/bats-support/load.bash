@@ -3,7 +3,7 @@
 
 # load_installed LIBRARY: reads the library's sources directly. Its own loader starts a process for each source.
 load_installed() {
-	local loader file
+	local loader file LC_ALL=C
 	BATS_LIB_PATH=${BATS_LIB_PATH#*:} find_in_bats_lib_path loader "$1" || return
 	for file in "${loader%/*}"/src/*.bash; do
 		source "$file"
@@ -12,3 +12,5 @@ load_installed() {
 
 load_installed bats-support || return
 source "${BASH_SOURCE[0]%/*}/../tracing.bash"
+# tests/tools/suites starts bats in the C locale. The tests get the locale of the runner.
+unset LC_ALL
