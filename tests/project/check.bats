@@ -91,7 +91,7 @@ load check
 # runs TIERS: prints the bats suites that the tiers run, each with its variables.
 runs() {
 	SAN=${san:-} TOOL=${tool:-} tests/tools/suites "$1" | cut -f 2 | sed -n 's/^env \(.*\)bats .* tests.\([^ ]*\).bats $/\1\2/p' |
-		sed 's/CHECK_QUICK=1/sample/; s/LC_ALL=C //; s/NODE=//' | paste -sd ,
+		sed 's/CHECK_QUICK=1/sample/; s/LC_ALL=POSIX //; s/NODE=//' | paste -sd ,
 }
 
 @test "each tier runs its own suites, and the tiers of CI together cover both protocols" {
@@ -212,12 +212,20 @@ runs() {
 	assert_equal "$(runs long)" 'raft-node kv/a,paxos-node kv/a,raft-node long/b,paxos-node long/b'
 }
 
-@test "bats-support gives a suite UTF-8, although bats starts in the C locale" {
+@test "bats-support gives a suite UTF-8, although bats starts in the POSIX locale" {
 	suite kv/text tool:kv,tier:rest '' 'text=é; [ "${#text} $(printf é | wc -m)" = "1 1" ]'
 	echo 'bats_load_library bats-support' >>tests/kv/text.bats
 	check
 	assert_success
 	assert_ran kv/text
+}
+
+@test "a locale that setup_file exports reaches the tests" {
+	suite kv/bytes tool:kv,tier:rest '' '[ "$(printf é | wc -m)" = 2 ]'
+	printf '%s\n' 'bats_load_library bats-support' 'setup_file() { export LC_ALL=C; }' >>tests/kv/bytes.bats
+	check
+	assert_success
+	assert_ran kv/bytes
 }
 
 @test "a failure in setup_file is reported with its command" {

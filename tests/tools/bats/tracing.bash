@@ -1,5 +1,5 @@
 # bats 1.8 records the call stack before every command, which doubles the cost of a suite. These replacements record it only when
-# a command fails.
+# a command fails. A failure by `return`, or in a teardown function, is therefore reported without its line.
 # shellcheck disable=SC2034,SC2317 # bats calls these functions and reads these variables
 
 if [[ $BATS_VERSION == 1.8.* && $0 == */bats-exec-@(file|test) ]]; then

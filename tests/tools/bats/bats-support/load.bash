@@ -12,5 +12,8 @@ load_installed() {
 
 load_installed bats-support || return
 source "${BASH_SOURCE[0]%/*}/../tracing.bash"
-# tests/tools/suites starts bats in the C locale. The tests get the locale of the runner.
-unset LC_ALL
+# In CI's tiers, tests/tools/suites starts bats with this value. A locale that the suite has set stays in force.
+if [ "${LC_ALL-}" = POSIX ]; then
+	unset LC_ALL
+	export LC_CTYPE=C.UTF-8
+fi
