@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# SIGKILL from outside, such as that of the OOM killer, can end a process at any moment.  The run continues.
+# A signal from outside, such as the SIGKILL of the OOM killer, can end a process at any moment.
 # bats file_tags=tool:simtime,tier:rest,unsanitized
 # inputs: simtime tests/fixtures/nodes/respawn.c
 
@@ -46,4 +46,23 @@ kill_workers() {
 		run -0 kill_workers "$work"
 		assert_output ''
 	done
+}
+
+@test "SIGTERM to the group before the program is traced is not reported as a denied ptrace" {
+	"${CC:-cc}" -shared -fPIC -o early.so -x c - <<-'C'
+		#include <signal.h>
+		#include <sys/syscall.h>
+		#include <unistd.h>
+
+		/* The first call attaches to the new process, which has time to start waiting, and then to exit. */
+		long ptrace(int request, int pid, void *address, void *data)
+		{
+			usleep(100000);
+			kill(0, SIGTERM);
+			usleep(100000);
+			return syscall(SYS_ptrace, request, pid, address, data);
+		}
+	C
+	run -143 setsid env LD_PRELOAD="$PWD/early.so" simtime -- true
+	assert_output ''
 }
