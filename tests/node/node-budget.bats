@@ -56,34 +56,45 @@ status_is() {
 }
 
 @test "a full store refuses growth; reads, deletes, expiry, renewals, backups and restarts work, and deletes make room" {
-	start_with 16M 16M 16M
-	request_has '"type":"lease","lease":"held","ttl":600000' lease_ok
-	kv put small 1
-	write 80
-	fill_up
-	run -4 command kv -t 2s put new 1
-	assert_output --regexp "did not happen: out of memory: no room for this write on 'n.*; the budget is 16 MiB, set by --memory; \
-delete keys or raise the limit$"
-	assert_equal "$(kv get k1 | wc -c)" 100001
-	eventually request_has '"type":"keep","lease":"held"' keep_ok
-	request_has '"type":"lease","lease":"new","ttl":600000' '"code":11,"text":"out of memory: '
-	kv backup saved
-	assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
-	kv net restart '*'
-	kv wait caught-up
-	eventually stays_full
-	eventually grep -qx 'faultline_memory_low{id="n1"} 1' n1.prom
-	grep -qx 'faultline_memory_budget_bytes{id="n1"} 16777216' n1.prom
-	status_is n1 '.memory_used_bytes / .memory_budget_bytes | . > 0.99 and . < 1.03' true
-	grep -q "node 'n1' is low on memory: its budget is 16 MiB, set by --memory; delete keys or raise the limit" log
-	kv txn '["ttl","small",50]'
-	eventually request_has '"type":"read","key":"small"' '"code":20'
-	kv delete k{1..10}
-	kv put one-more --from value
-	eventually health_is 0 '^healthy: leader n.; least free disk: '
-	eventually grep -q "node 'n1' has enough memory again" log
-	run ! grep 'low on disk\|disk is full' log
-	assert_no_exit
+	simulated <<-'.'
+		start_with 16M 16M 16M
+		request_has '"type":"lease","lease":"held","ttl":600000' lease_ok
+		kv put small 1
+		write 80
+		fill_up
+		run -4 command kv -t 2s put new 1
+		assert_output --regexp "did not happen: out of memory: no room for this write on 'n.*; the budget is 16 MiB, set by --memory; \
+		delete keys or raise the limit$"
+		assert_equal "$(kv get k1 | wc -c)" 100001
+		eventually request_has '"type":"keep","lease":"held"' keep_ok
+		request_has '"type":"lease","lease":"new","ttl":600000' '"code":11,"text":"out of memory: '
+		kv backup saved
+		assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
+		kv net restart '*'
+		kv wait caught-up
+		eventually stays_full
+		# A node that has loaded a snapshot can stay just below its limit while the others refuse.
+		[[ $output =~ low\ on\ memory:\ ([n0-9,\ ]+) ]]
+		low=${BASH_REMATCH[1]//,/}
+		for n in $low; do
+			eventually grep -qx "faultline_memory_low{id=\"$n\"} 1" "$n.prom"
+			grep -q "node '$n' is low on memory: its budget is 16 MiB, set by --memory; delete keys or raise the limit" log
+		done
+		for n in n1 n2 n3; do
+			eventually grep -qx "faultline_memory_budget_bytes{id=\"$n\"} 16777216" "$n.prom"
+			status_is "$n" '.memory_used_bytes / .memory_budget_bytes | . > 0.99 and . < 1.03' true
+		done
+		kv txn '["ttl","small",50]'
+		eventually request_has '"type":"read","key":"small"' '"code":20'
+		kv delete k{1..10}
+		kv put one-more --from value
+		eventually health_is 0 '^healthy: leader n.; least free disk: '
+		for n in $low; do
+			eventually grep -q "node '$n' has enough memory again" log
+		done
+		run ! grep 'low on disk\|disk is full' log
+		assert_no_exit
+	.
 }
 
 # bats test_tags=long
