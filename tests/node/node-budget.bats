@@ -81,7 +81,7 @@ status_is() {
 			grep -q "node '$n' is low on memory: its budget is 16 MiB, set by --memory; delete keys or raise the limit" log
 		done
 		for n in n1 n2 n3; do
-			eventually grep -qx "faultline_memory_budget_bytes{id=\"$n\"} 16777216" "$n.prom"
+			grep -qx "faultline_memory_budget_bytes{id=\"$n\"} 16777216" "$n.prom"
 			status_is "$n" '.memory_used_bytes / .memory_budget_bytes | . > 0.99 and . < 1.03' true
 		done
 		kv txn '["ttl","small",50]'
