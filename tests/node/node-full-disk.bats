@@ -61,13 +61,11 @@ overwrite() {
 	assert_no_exit
 }
 
+# A follower that pauses for an election timeout gets a snapshot, and is low on space while it receives that.
+# So node-minority-disk.bats has this test for three nodes, in virtual time.
 @test "a volume of three times the state is enough for any number of overwrites" {
-	start_on 6m 6m 6m
-	# A follower that lags by a whole snapshot needs more room, to receive it.
-	for ((i = 0; i < 120; i++)); do
-		kv put "k$((i % 20))" --from value
-		((i % 4 != 3)) || kv wait caught-up
-	done
+	start_on 6m
+	overwrite 120 20
 	run ! grep 'low on disk space\|abandoned' log
 	assert_no_exit
 }

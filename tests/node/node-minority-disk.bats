@@ -55,6 +55,16 @@ assert_n3_has_returned() {
 	assert_equal "$(last_status n3 '[.role, .awaits_vote, .disk_low]' | tr -d ' \n')" '["follower",null,null]'
 }
 
+@test "volumes of three times the state are enough for any number of overwrites" {
+	# In lockstep a node has no reserve, so these are 6 MiB less that file.
+	volumes 5952k 5952k 5952k
+	node_options+=(--segment-size 256K --snapshot-every 512K)
+	overwrites 4100 5 120 20 100000 | simulate 6000 --delay 1ms
+	assert_all_writes_succeed
+	run ! grep 'low on disk space\|abandoned' log
+	assert_no_node_exits
+}
+
 @test "a leader that is short of space drops its old log although a slow follower needs it, which catches up later" {
 	volumes 8m 8m 8m
 	echo '{"at":"5s","type":"link","link":"n1>n3","rate":"1mbit,0","for":"12s"}' >plan
