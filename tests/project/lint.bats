@@ -116,9 +116,13 @@ commit() {
 @test "a pass is cached until the file, a header or the configuration changes; a failure is not cached" {
 	sed -i '1a echo >>.git/runs' bin/clang-tidy
 	echo '#include "lib/new.h"' >lib/new.c
-	echo fine >lib/new.h
+	echo '#include "sibling.h"' >lib/new.h
+	printf '#ifdef __clang__\n#  include <library.h>\n#endif\n' >lib/sibling.h
+	mkdir system
+	echo '#include <library.h>' >system/library.h
+	export C_INCLUDE_PATH=$PWD/system
 	runs=0
-	for changed in lib/new.c lib/new.h .clang-tidy; do
+	for changed in lib/new.c lib/new.h lib/sibling.h system/library.h .clang-tidy; do
 		echo >>"$changed"
 		tests/tools/lint lib/new.c
 		tests/tools/lint lib/new.c
