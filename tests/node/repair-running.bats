@@ -10,9 +10,10 @@ load start.bash
 NODE=${NODE:-raft-node}
 
 # repairs COMMAND: the command damages the directory $dir of each node. No election may follow, and no key may be lost.
+# Heartbeats are most of the cost of the minute until the next scrub, so they are rare here.
 repairs() {
 	DAMAGE=$1 script <<-'.'
-		cluster=(-n 3 -- $NODE --data {id} --segment-size 64K)
+		cluster=(-n 3 -- $NODE --data {id} --segment-size 64K --heartbeat 140ms)
 		start "${cluster[@]}"
 		fill 1 30
 		for id in n1 n2 n3; do kv --to $id snapshot; done

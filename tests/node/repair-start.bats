@@ -9,7 +9,14 @@ load start.bash
 NODE=${NODE:-raft-node}
 
 # stopped_cluster [NODE-OPTION...]: leaves three directories with 20 keys in a snapshot, and 20 more in the log.
+# The options and the script's seed determine their contents, so later tests copy them.
 stopped_cluster() {
+	local saved="$BATS_FILE_TMPDIR/cluster ${scripts:-0} $*"
+	if [ -d "$saved" ]; then
+		cp -a "$saved"/n? .
+		((++scripts))
+		return
+	fi
 	OPTIONS="$*" script <<-'.'
 		start -n 3 -- $NODE --data {id} $OPTIONS
 		fill 1 20
@@ -17,7 +24,8 @@ stopped_cluster() {
 		for i in $(seq 21 40); do kv put k$i "$(printf '%03000d' $i)"; done
 		sleep 1
 	.
-	: >log
+	rm log
+	mkdir "$saved" && cp -a n? "$saved"
 }
 
 cluster_id() {
