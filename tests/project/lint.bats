@@ -133,6 +133,13 @@ commit() {
 	run -1 tests/tools/lint lib/new.c
 }
 
+@test "no file passes if its headers cannot be located" {
+	echo fine >lib/new.c
+	sed -i 's/clang -I/clang -Weverything -I/' Makefile
+	run -1 tests/tools/lint lib/new.c
+	assert_line --partial 'lint-files: gcc cannot list the directories of the headers: '
+}
+
 @test "a clone in another directory reuses the passes" {
 	sed -i '1a echo >>"$XDG_CACHE_HOME/../runs"' bin/clang-tidy
 	echo fine >lib/new.c
