@@ -9,7 +9,7 @@ load anew.bash
 
 # Writes k1 .. k9 into three nodes and stops them.
 begin_old() {
-	cluster c "n1 n2 n3"
+	cluster c "n1 n2 n3" --election-timeout 1s
 	for i in {1..9}; do at_cluster c put "k$i" "$i"; done
 	at_cluster c wait caught-up
 }

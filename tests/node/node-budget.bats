@@ -16,17 +16,17 @@ teardown() {
 }
 
 # start_with BUDGET...: one node per budget.  A node reads the file ID.budget when it starts.  STORAGE replaces --data.
-# ELECTION sets the election timeout and raises that of requests.  A long transaction would exceed both on a busy machine.
+# On a busy machine, a long transaction or a transfer of leadership would exceed the default timeouts.
 start_with() {
 	local i
 	for ((i = 1; i <= $#; i++)); do
 		echo "${!i}" >"n$i.budget"
 	done
 	# shellcheck disable=SC2016,SC2154 # volumes.bash sets net_options
-	netfault -n $# --listen unix:s ${ELECTION:+--drain=60s} "${net_options[@]}" -- \
+	netfault -n $# --listen unix:s --drain 60s "${net_options[@]}" -- \
 		sh -c 'exec "$@" --memory "$(cat "$0.budget")"' '{id}' \
-		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms --election-timeout "${ELECTION:-150ms}" \
-		${ELECTION:+--request-timeout=60s} </dev/null 2>log 3>&- &
+		"$NODE" "${STORAGE:---data={id\}}" --metrics '{id}.prom' --metrics-every 200ms --election-timeout 1s \
+		--request-timeout 60s </dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
 	network=$!
 	kv wait caught-up
@@ -90,6 +90,7 @@ status_is() {
 		kv put one-more --from value
 		eventually health_is 0 '^healthy: leader n.; least free disk: '
 		for n in $low; do
+			eventually status_is "$n" .memory_low false
 			eventually grep -q "node '$n' has enough memory again" log
 		done
 		run ! grep 'low on disk\|disk is full' log
@@ -99,7 +100,7 @@ status_is() {
 
 # bats test_tags=long
 @test "kv import names the first line that a full store has refused" {
-	ELECTION=1s start_with 16M 16M 16M
+	start_with 16M 16M 16M
 	write 80
 	fill_up
 	kv delete k1 k2 k3 k4 k5 k6 k7 k8 k9 k10
@@ -111,7 +112,7 @@ status_is() {
 }
 
 @test "many concurrent writes do not overshoot the budget" {
-	ELECTION=1s start_with 16M 16M 16M
+	start_with 16M 16M 16M
 	for key in $(seq 0 2000 400000); do
 		printf '{"src":"c","dest":"n1","body":{"msg_id":%s,"type":"txn","txn":[%s]}}\n' "$key" \
 			"$(seq "$key" $((key + 1999)) | sed 's/.*/["w",&,1]/' | paste -sd,)"
@@ -124,7 +125,7 @@ status_is() {
 
 @test "a follower refuses long writes that its link to a full leader cannot hold, and still forwards short ones" {
 	simulated <<-'.'
-		ELECTION=1s start_with 16M 16M 16M
+		start_with 16M 16M 16M
 		write 80
 		fill_up
 		kv transfer n1
@@ -240,7 +241,7 @@ long_txn() {
 }
 
 @test "concurrent reads with sessions do not overshoot the budget by their stored replies" {
-	ELECTION=1s start_with 16M
+	start_with 16M
 	write 80
 	pipeline 600 '"type":"read","key":"k1","session":"s&","seq":1' >replies
 	assert_equal "$(grep -v -m 3 read_ok replies)" ''
@@ -259,14 +260,14 @@ long_txn() {
 }
 
 @test "stale reads and transactions with long replies wait for the output, and none is dropped" {
-	ELECTION=1s start_with 16M
+	start_with 16M
 	write 1
 	assert_equal "$(pipeline 600 '"type":"read","key":"k1","stale":true' | grep -c read_ok)" 600
 	assert_equal "$(pipeline 600 '"type":"txn","txn":[["r","k1",null],["d",&]]' | grep -c txn_ok)" 600
 }
 
 @test "a request that is too large for the budget is refused, even a read or a delete, and its parts fit" {
-	ELECTION=1s start_with 24M
+	start_with 24M
 	for operation in '["w",&,1]' '["get",&]' '["d",&]'; do
 		run long_txn 1 100000 "$operation"
 		assert_output --partial "out of memory: no room for a request of this size on 'n1'; the budget is 24 MiB, set by --memory; split"
@@ -276,7 +277,7 @@ long_txn() {
 
 @test "a small follower stalls at a transaction that is too large for it, and returns by a snapshot" {
 	[ -z "${SAN:-}" ] || skip "under the sanitizers, the transaction takes longer than its timeout"
-	ELECTION=1s start_with 1G 1G 24M
+	start_with 1G 1G 24M
 	kv transfer n1
 	long_txn 1 100000 '["w",&,1]' | grep -q txn_ok
 	eventually status_is n3 '[.keys, .memory_low]' '[0,true]'
@@ -288,7 +289,7 @@ long_txn() {
 # bats test_tags=long
 @test "a small follower stores a transaction that is too large for it if the quorum needs it" {
 	[ -z "${SAN:-}" ] || skip "under the sanitizers, the transaction takes longer than its timeout"
-	ELECTION=1s start_with 1G 32M 32M
+	start_with 1G 32M 32M
 	kv transfer n1
 	long_txn 1 100000 '["d",&]' | grep -q txn_ok
 }

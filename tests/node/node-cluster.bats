@@ -72,6 +72,7 @@ steady=(--election-timeout 5s-6s --heartbeat 100ms)
 	cluster_wait_leader n1 n2 n3
 	write n1 1
 	old=$leader
+	node_wait "$old" '.keys == 1'
 	net isolate "$old"
 	for request in '{"type":"write","key":"k1","value":-1}' '{"type":"read","key":"k1"}' '{"type":"txn","txn":[["r","k1",null]]}' \
 		'{"type":"list","prefix":""}' '{"type":"cas","key":"k1","from":1,"to":-1}' '{"type":"delete","key":"k1"}'; do
@@ -183,7 +184,7 @@ steady=(--election-timeout 5s-6s --heartbeat 100ms)
 }
 
 @test "a node that left may join again" {
-	start 3
+	start 3 "${steady[@]}"
 	write n1 1
 	cluster_wait_leader n1 n2 n3
 	follower=${followers[0]}

@@ -93,7 +93,7 @@ overwrite() {
 @test "volumes that another program fills keep serving reads, deletes, leases and backups, also after a restart" {
 	start_on 16m 16m 16m
 	seq 1000 | sed "s/.*/[\"k&\",\"$(printf '%01000d' 0)\"]/" | kv import
-	request '"type":"lease","lease":"held","ttl":600000' | grep -q lease_ok
+	kv lease --ttl 10m held
 	kv wait caught-up
 	fill n1 n2 n3
 	assert_refused put new 1

@@ -96,7 +96,7 @@ assert_others_continue() {
 }
 
 @test "two clients that fill the disks leave room for another client's writes and locks" {
-	start_on 16m 16m 16m -- --request-timeout 60s --election-timeout 1s
+	start_on 16m 16m 16m -- --request-timeout 60s
 	assert_others_continue 'disk full' 20000
 }
 
@@ -143,14 +143,14 @@ assert_others_continue() {
 }
 
 @test "the log of a steady writer does not use up the disk space that two other clients have left" {
-	start_on 192m -- --request-timeout 60s --election-timeout 1s --snapshot-every 1G
+	start_on 192m -- --request-timeout 60s --snapshot-every 1G
 	BYTES=100000 BURST=20 fill_as shop
 	BYTES=100000 BURST=20 fill_as mail
 	assert_equal "$(requests billing 1 600 '"type":"write","key":"k","value":"'"$(head -c 20000 value)"'"' | grep -c write_ok)" 600
 }
 
 @test "kv health passes as soon as a few deletes let the refused client write to the disk again" {
-	start_on 32m -- --request-timeout 60s --election-timeout 1s
+	start_on 32m -- --request-timeout 60s
 	fill_as shop
 	assert_nearly_full 20000
 	# The last snapshot decides how far the 13,000 keys have passed the limit.  The refused write fits after 50 to 300 deletes.

@@ -19,9 +19,9 @@ teardown() {
 	node_teardown
 }
 
-# cluster PLAN: three nodes with that plan of tests/fixtures/kill/fault.c.
+# cluster PLAN [OPTION...]: three nodes with that plan of tests/fixtures/kill/fault.c.
 cluster() {
-	netfault -n 3 --listen unix:net -- "${preload[@]}" "FAULTLINE_FAULT=$1" "$NODE" --data '{id}' \
+	netfault -n 3 --listen unix:net -- "${preload[@]}" "FAULTLINE_FAULT=$1" "$NODE" --data '{id}' "${@:2}" \
 		2>err </dev/null 3>&- &
 	network=$!
 }
@@ -47,7 +47,7 @@ tell_padded() {
 }
 
 @test "a leader whose disk hangs transfers leadership" {
-	cluster 'hang:hung-{id}'
+	cluster 'hang:hung-{id}' --election-timeout 1s-1200ms
 	kv -t "${patience}s" wait leader
 	kv -t "${patience}s" transfer n1
 	touch hung-n1

@@ -60,7 +60,8 @@ start_on() {
 	# shellcheck disable=SC2016
 	unshare -rm sh -c "$mounts"' exec "$@"' sh netfault -n $count --listen unix:s --drain 60s "${net_options[@]}" -- \
 		sh -c 'exec "$(cat program)" "$@"' sh \
-		--data '{id}/d' --segment-size 256K --snapshot-every 512K --metrics-every 200ms "${@:2}" </dev/null 2>log 3>&- &
+		--data '{id}/d' --segment-size 256K --snapshot-every 512K --metrics-every 200ms --election-timeout 1s \
+		"${@:2}" </dev/null 2>log 3>&- &
 	network=$!
 	kv wait caught-up
 }
