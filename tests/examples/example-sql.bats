@@ -40,6 +40,14 @@ net() {
 	(cd "$DIR" && timeout 100 kv -s unix:net "$@")
 }
 
+# Restarts the cluster with an election timeout that outlasts the pauses of a busy machine.
+restart_with_steady_leader() {
+	printf '#!/bin/bash\nexec %q "$@" --election-timeout 1s\n' "$(command -v raft-node)" >raft-node
+	chmod +x raft-node
+	sql stop
+	PATH=$PWD:$PATH "${replica%/*}/sql" start 3>&-
+}
+
 leader() {
 	net status | jq -r 'select(.role == "leader").id'
 }
@@ -464,6 +472,7 @@ begun() {
 }
 
 @test "each command happens once, though the leader is killed while they come" {
+	restart_with_steady_leader
 	sql 'CREATE TABLE once (n)'
 	local writers=()
 	for writer in 1 2 3; do
@@ -491,6 +500,7 @@ begun() {
 }
 
 @test "copies that differ are told with the command that shows it, and renew makes them equal" {
+	restart_with_steady_leader
 	sql 'SELECT random()'
 	sql 'CREATE TABLE luck AS SELECT random() AS n'
 	run same_everywhere 'SELECT n FROM luck'
@@ -504,4 +514,33 @@ begun() {
 	sql stop
 	sql start
 	same_everywhere 'SELECT n FROM luck'
+}
+
+# renew_with_elections COUNT: moves the leadership before each of the first COUNT joins.
+renew_with_elections() {
+	mkdir -p elections
+	: >joins
+	cat >elections/kv <<-'.'
+		#!/bin/bash -e
+		PATH=${PATH#*:}
+		[[ $* == *' join '* ]] || exec kv "$@"
+		echo >>"$BATS_TEST_TMPDIR/joins"
+		(($(wc -l <"$BATS_TEST_TMPDIR/joins") > ELECTIONS)) || kv transfer
+		exec kv "$@"
+	.
+	chmod +x elections/kv
+	ELECTIONS=$1 PATH=$PWD/elections:$PATH "${replica%/*}/sql" renew
+}
+
+@test "renew starts again after an election, and fails if each attempt has one" {
+	export DIR=$PWD/own
+	sql start
+	restart_with_steady_leader
+	sql 'CREATE TABLE luck AS SELECT random() AS n'
+	before=$(net --to "$(leader)" apply 'SELECT n FROM luck')
+	renew_with_elections 1
+	assert_equal "$(net apply 'SELECT n FROM luck')" "$before"
+	same_everywhere 'SELECT n FROM luck'
+	run -4 renew_with_elections 6
+	assert_output --partial 'sql: the replicas may still differ, because the leader keeps changing'
 }
