@@ -58,7 +58,11 @@ nothing() {
 	done
 	nothing "sh -c 'echo \"\$0\" | socat -t 2 - OPENSSL:10.0.0.1:7001,verify=0,cert=alice' '$request'"
 	nothing "sh -c 'echo \"\$0\" | socat -t 2 - OPENSSL:10.0.0.1:7000,verify=0,cert=n2' '$request'"
-	# The same with the right certificate, so that what is above says something.
+	# The same with the right certificate, so that what is above says something.  An election could fail this write.
+	for n in n1 n2 n3; do
+		on $n 'echo option --election-timeout=1s >>/etc/faultline/host; systemctl restart faultline'
+		on $n "$clients -t 60s wait caught-up"
+	done
 	run on admin "echo '${request/stolen/hello}' | socat -t 5 - OPENSSL:10.0.0.1:7000,cafile=cluster/hosts.pem,commonname=n1,cert=alice"
 	assert_output --partial write_ok
 	run on n1 "$clients get greeting"

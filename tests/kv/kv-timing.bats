@@ -16,6 +16,16 @@ load ../node/timing.bash
 	assert_equal "$(xargs <counts)" '5000 1500'
 }
 
+@test "wait-for times out if the key does not appear or change" {
+	with_cluster <<-'END'
+		kv -t 300ms wait-for k 2>>errors || echo $? >>statuses
+		kv put k 1
+		kv -t 300ms wait-for k --since "$(kv get --index k | cut -f 1)" 2>>errors || echo $? >>statuses
+	END
+	assert_equal "$(xargs <statuses)" '4 4'
+	assert_equal "$(<errors)" "$(printf "kv: timed out after 300ms waiting for 'k' to %s\n" exist change)"
+}
+
 @test "lock and elect report a command that ended in time, although its release is late" {
 	with_cluster <<-'END'
 		kv lock a -- sh -c 'echo run >>runs; sleep 7.1' &

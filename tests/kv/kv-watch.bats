@@ -177,9 +177,6 @@ end=1, deleted 0'
 @test "wait-for ends when the key is there, has the value, or has changed, and not before" {
 	cluster_start 3 "${NODE:-raft-node}"
 	cluster_wait_leader
-	run --separate-stderr client -t 300ms wait-for k
-	assert_failure 4
-	assert_equal "$stderr" "kv: timed out after 300ms waiting for 'k' to exist"
 	spawn there client wait-for k
 	spawn two client wait-for k 2
 	client put k 1
@@ -194,9 +191,6 @@ end=1, deleted 0'
 	run client wait-for bytes
 	assert_output 'as get prints them'
 	index=$(client get --index k | cut -f 1)
-	run --separate-stderr client -t 300ms wait-for k --since "$index"
-	assert_failure 4
-	assert_equal "$stderr" "kv: timed out after 300ms waiting for 'k' to change"
 	spawn since client wait-for k --since "$index"
 	kill -0 "${children[1]}"
 	node_crash "$leader"

@@ -391,7 +391,7 @@ event() {
 @test "--sessions: in real time a request and its retries have one stamp, the time in microseconds" {
 	mkfifo quiet
 	before=$(date +%s%6N)
-	run -4 sh -c 'kvload -s - --to n1 --sessions --mix write --resend 10ms --timeout 500ms --ops 1 <>quiet >asked'
+	run -4 sh -c 'kvload -s - --to n1 --sessions --mix write --resend 10ms --timeout 3s --ops 1 <>quiet >asked'
 	run jq -s --argjson t "$before" 'map(.body.stamp) | length > 1 and (unique | length == 1) and
 		.[0] >= $t and .[0] < $t + 60e6' asked
 	assert_output true

@@ -6,7 +6,8 @@
 load store.bash
 
 @test "all are killed with a long log and no snapshot, and come back with all of it" {
-	start 3 --snapshot-every 1T
+	# kvload does not repeat the writes that an election would lose.
+	start 3 --snapshot-every 1T --election-timeout 3s
 	cluster_wait_leader
 	kvload --leader --clients 500 --mix write=1 --ops 60000 --keys 60000 --timeout 60s >/dev/null
 	write n1 1 2 3

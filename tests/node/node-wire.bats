@@ -518,7 +518,7 @@ garbage() {
 
 @test "--metrics: a node that waits for its init takes it, and then writes them" {
 	echo '{"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"key":"x","value":1}}' |
-		timeout "$patience" netfault -n 3 -- "$NODE" --volatile --metrics '{id}.prom' >out 2>err
+		timeout "$patience" netfault -n 3 -- "$NODE" --volatile --election-timeout 1s --metrics '{id}.prom' >out 2>err
 	run -0 cat out
 	assert_output '{"src":"n1","dest":"c1","body":{"type":"write_ok","in_reply_to":1}}'
 	run -0 "$top/tests/tools/exposition" n1.prom n2.prom n3.prom

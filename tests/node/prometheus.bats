@@ -31,7 +31,7 @@ start_cluster() {
 	mkdir "$1" && cd "$1" || return
 	printf '#!/bin/sh\ncase $2 in n1.prom) ;; *) unset FAULTLINE_METRICS_INCLUDE ;; esac\nexec %s "$@"\n' "$1-node" >node
 	chmod +x node
-	NODE=./node metrics_cluster --metrics-every 200ms
+	NODE=./node metrics_cluster --metrics-every 200ms --election-timeout 1s
 	eventually follower_reported
 	cd ..
 }

@@ -51,7 +51,7 @@ rejoins() {
 	: >"$data/disk-reserve"
 	fill_quietly n3
 	kv net resume n3
-	command kv -t 1s scrub --to n3 || true
+	request_has '"type":"scrub"' scrub_ok n3
 	eventually health_is 1 'n3 has not completed a repair'
 	kv net crash n3
 	rejoins

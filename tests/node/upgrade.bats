@@ -8,7 +8,7 @@ load upgrade.bash
 
 # refuses NODE: it is told there who has to be upgraded for what the older release does not know.
 refuses() {
-	run -4 kv -s unix:clients --timeout 1s --to "$1" add counter
+	run -4 kv -s unix:clients --timeout 3s --to "$1" add counter
 	assert_output --regexp "'add' is not supported by node 'n[13]': upgrade that node"
 }
 
