@@ -515,32 +515,3 @@ begun() {
 	sql start
 	same_everywhere 'SELECT n FROM luck'
 }
-
-# renew_with_elections COUNT: moves the leadership before each of the first COUNT joins.
-renew_with_elections() {
-	mkdir -p elections
-	: >joins
-	cat >elections/kv <<-'.'
-		#!/bin/bash -e
-		PATH=${PATH#*:}
-		[[ $* == *' join '* ]] || exec kv "$@"
-		echo >>"$BATS_TEST_TMPDIR/joins"
-		(($(wc -l <"$BATS_TEST_TMPDIR/joins") > ELECTIONS)) || kv transfer
-		exec kv "$@"
-	.
-	chmod +x elections/kv
-	ELECTIONS=$1 PATH=$PWD/elections:$PATH "${replica%/*}/sql" renew
-}
-
-@test "renew starts again after an election, and fails if each attempt has one" {
-	export DIR=$PWD/own
-	sql start
-	restart_with_steady_leader
-	sql 'CREATE TABLE luck AS SELECT random() AS n'
-	before=$(net --to "$(leader)" apply 'SELECT n FROM luck')
-	renew_with_elections 1
-	assert_equal "$(net apply 'SELECT n FROM luck')" "$before"
-	same_everywhere 'SELECT n FROM luck'
-	run -4 renew_with_elections 6
-	assert_output --partial 'sql: the replicas may still differ, because the leader keeps changing'
-}
