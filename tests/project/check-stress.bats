@@ -46,3 +46,15 @@ await_pause='sleep 1000 &
 	check STRESS=2
 	assert_success
 }
+
+@test "sshd may be paused, but not its children" {
+	ln -s "$(command -v sh)" sshd
+	PYTHONPATH=$BATS_TEST_DIRNAME/../tools python3 -B - <<-'.'
+		import os
+		from subprocess import PIPE, Popen
+		from runner.stress import choose_thread
+		with Popen(["./sshd", "-c", "(echo; read line); exit"], stdin=PIPE, stdout=PIPE) as server:
+		    server.stdout.readline()
+		    assert {choose_thread(os.getpid()) for _ in range(100)} == {server.pid}
+	.
+}

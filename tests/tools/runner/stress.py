@@ -19,6 +19,8 @@ LONGEST_GAP_SECONDS = 0.04
 # A process can have only one tracer, so the processes below these programs are left alone.
 # The units of lib/format/unsynced contain simtime's tracer.
 TRACERS = ("simtime", "strace", "gdb", "unsynced")
+# So are those below sshd. Its sandbox kills a process whose system call the kernel restarts after a pause.
+SHIELDING = (*TRACERS, "sshd")
 # LeakSanitizer traces the threads of its own process.
 VARIABLES = {"LSAN_OPTIONS": "detect_leaks=0"}
 
@@ -50,7 +52,7 @@ def pause(thread, seconds, done):
 
 def choose_thread(root):
     """Prefers new processes, because tests most often race with a start. Returns None if there is nothing to pause."""
-    pids = processes.descendants(root, lambda pid: not processes.read(f"/proc/{pid}/comm").startswith(TRACERS))
+    pids = processes.descendants(root, lambda pid: not processes.read(f"/proc/{pid}/comm").startswith(SHIELDING))
     if not pids:
         return None
     pid = random.choice([max(pids), random.choice(pids)])
