@@ -149,6 +149,17 @@ def call(*holders):
     print_verdicts(attempt, holders)
 
 
+def accept_tls(server, context):
+    """After a failed handshake, waits until netfault closes the socket, because it has logged the cause by then."""
+    with server.accept()[0] as plain:
+        try:
+            return context.wrap_socket(plain.dup(), server_side=True)
+        except ssl.SSLError:
+            while plain.recv(1 << 16):
+                pass
+            raise
+
+
 def serve(*holders):
     """Acts as the peer n2, at a new port for each attempt."""
     def attempt(holder, version):
@@ -157,7 +168,7 @@ def serve(*holders):
         context.sni_callback = lambda _connection, name, _context: names.append(name)
         with socket.create_server(ADDRESS) as server:
             net("peer", f"n2=tls:{ADDRESS[0]}:{server.getsockname()[1]}")
-            with context.wrap_socket(server.accept()[0], server_side=True) as connection:
+            with accept_tls(server, context) as connection:
                 assert set(names) == {"n2"}, names
                 return is_served(connection)
 
