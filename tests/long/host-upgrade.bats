@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# A cluster with TLS, rules and the Redis port goes from 0.5.0 to this version and back, one host at a time.
+# A cluster with TLS, rules and the Redis port goes from 0.5.0 or 0.6.0 to this version and back, one host at a time.
 # bats file_tags=tool:faultline-host,tier:long,slow,unsanitized
-# inputs: faultline-certs faultline-host kv kv-redis netfault raft-node kvload tests/host
+# inputs: build/bin build/share tests/host .git
 # shellcheck disable=SC2016,SC2030,SC2031,SC2154  # host.bash sets the ports and `started`
 
 bats_require_minimum_version 1.5.0
@@ -9,13 +9,14 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load ../host/pool.bash
 
-setup_file() {
+# build_older COMMIT: sets `older` to the directory of that release.
+build_older() {
 	local top=$BATS_TEST_DIRNAME/../..
-	export older=${XDG_CACHE_HOME:-$HOME/.cache}/faultline/host-964e10be
-	git -C "$top" cat-file -e 964e10be || skip "the history here lacks 0.5.0: 'git fetch --unshallow' gets it"
+	older=${XDG_CACHE_HOME:-$HOME/.cache}/faultline/host-$1
+	git -C "$top" cat-file -e "$1" || skip "the history here lacks $1: 'git fetch --unshallow' gets it"
 	[ ! -e "$older/built" ] || return 0
 	mkdir -p "$older"
-	git -C "$top" archive 964e10be | tar -x -C "$older"
+	git -C "$top" archive "$1" | tar -x -C "$older"
 	env -u MAKEFLAGS make -s -C "$older" -j "$(nproc)" BUILD=build SAN= WARN=-w CFLAGS='-O0 -pipe'
 	touch "$older/built"
 }
@@ -68,14 +69,25 @@ check_load() {
 	on_host n1 health
 }
 
-@test "a cluster with rules upgrades under load, and no write fails or runs twice" {
+@test "a cluster of 0.6.0 with rules upgrades and downgrades under load" {
+	build_older c5b20c4e
+	start_older 'allow alice write *' n1 n2 n3
+	start_load
+	roll "$current"
+	roll "$older/build"
+	check_load
+}
+
+@test "a cluster of 0.5.0 with rules upgrades under load, and no write fails or runs twice" {
+	build_older 964e10be
 	start_older 'allow alice write *' n1 n2 n3
 	start_load
 	roll "$current"
 	check_load
 }
 
-@test "a cluster without rules upgrades and downgrades under load" {
+@test "a cluster of 0.5.0 without rules upgrades and downgrades under load" {
+	build_older 964e10be
 	start_older '' n1 n2 n3
 	start_load
 	roll "$current"
@@ -84,6 +96,7 @@ check_load() {
 }
 
 @test "a running host of 0.5.0 serves and reloads with the new files, but refuses to reload a revocation" {
+	build_older 964e10be
 	start_older 'allow alice write *' n1 n2
 	install_on n1 "$current"
 	start_pool
