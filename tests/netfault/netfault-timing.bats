@@ -35,3 +35,27 @@ load ../node/timing.bash
 	assert_equal "$(cat status)" 143
 	run -1 grep 'did not end' err
 }
+
+# last_node_does COMMAND: the only node runs the command while netfault waits for its reply, after the end of the input.
+last_node_does() {
+	echo '{"src":"c1","dest":"n1","body":{"type":"read","msg_id":1}}' >request
+	COMMAND=$1 in_virtual_time <<-'END'
+		netfault -n 1 -- sh -c "read -r init; read -r request; sleep 1; $COMMAND" <request 2>err && status=0 || status=$?
+		echo $status >status
+	END
+}
+
+@test "the last node may exit with status 0 after the end of the input" {
+	last_node_does 'exit 0'
+	assert_equal "$(<status)" 0
+	run -1 grep 'ended with status' err
+}
+
+@test "the last node fails the run if it fails or is killed after the end of the input" {
+	last_node_does 'exit 3'
+	assert_equal "$(<status)" 1
+	grep "node 'n1' ended with status 3" err
+	last_node_does 'kill -KILL $$'
+	assert_equal "$(<status)" 1
+	grep "node 'n1' was killed by signal 9" err
+}

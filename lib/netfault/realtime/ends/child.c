@@ -34,6 +34,7 @@ struct child {
 	pid_t pid;                      /* 0: there is no process */
 	bool is_stopping;               /* netfault has sent it a fatal signal */
 	bool by_fault;                  /* a plan or the nemesis has done that, so the exit is not logged */
+	bool outlasted_input;           /* it went down while netfault drained stdin's client */
 	bool overdue;                   /* it still ran when the grace period expired */
 	struct watch *err;
 	struct words words;
@@ -205,10 +206,12 @@ static void apply_fault(struct router_end *e, const struct fault_order *o)
 static void set_down(struct child *c)
 {
 	struct children *all = c->all;
+	const struct port *stdio = all->ports->stdio;
 
 	if (!c->port.end.up)
 		return;
 	c->port.end.up = false;
+	c->outlasted_input = stdio && !stdio->io.in;
 	all->up--;
 	if (!all->run->over)
 		cluster_announce_down(all->cluster, &c->port.end);
@@ -253,7 +256,9 @@ static bool cannot_start(struct child *c, int status, bool replied_to_init)
 static void handle_exit(struct child *c, int status)
 {
 	struct children *all = c->all;
-	bool is_expected = c->is_stopping && exit_is_expected(status);
+	/* A node that exits after its last line can itself complete the drain, and so start the shutdown. */
+	bool has_finished = all->run->over && c->outlasted_input && WIFEXITED(status);
+	bool is_expected = (c->is_stopping || has_finished) && exit_is_expected(status);
 	bool restarts = all->run->options->cluster.restart && !c->is_stopping && !all->run->over;
 	bool fails = !restarts && !is_expected && !(c->is_stopping && all->run->over && all->run->options->cluster.workload);
 	bool replied_to_init = c->member->has_started;
