@@ -203,6 +203,20 @@ with_packages() {
 	assert_ran old
 }
 
+@test "a new suite passes under stress once with each protocol, also in separate runs" {
+	passing_unit old tests/fixtures/data
+	touch tests/fixtures/data
+	check
+	suite kv/new tool:raft-node,tool:paxos-node,tier:rest,each-protocol tests/fixtures/data
+	check TOOL=raft-node
+	assert_ran kv/new kv/new kv/new
+	check TOOL=paxos-node
+	assert_ran kv/new kv/new kv/new
+	echo changed >tests/fixtures/data
+	check TOOL=paxos-node
+	assert_ran kv/new
+}
+
 @test "a first run of some suites does not make the others suspect" {
 	passing_unit a
 	suite kv/b tool:kv,tier:rest

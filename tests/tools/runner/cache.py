@@ -5,7 +5,8 @@ that the tests use. There are three kinds of files:
 
     KEY.passed      a checksum and the TAP output of a complete pass
     KEY.failed      the output of a failure; while this file exists, no pass with that key is reused
-    DIGEST.seen     an empty file for each version of a suite's source that needs no runs under stress
+    DIGEST.seen     an empty file for each version of a suite's source that needs no runs under stress;
+                    DIGEST.NODE.seen exempts only the runs with that node program
 
 A test may have been skipped for lack of any program or package. So the checksum of a pass with a skip also covers all
 installed packages and the programs in PATH.
@@ -112,10 +113,18 @@ class Cache:
 
     def find_edited(self):
         """A cache without any known version cannot show which suites are new, so it accepts them all."""
-        if glob.glob(f"{glob.escape(str(self.directory))}/*.seen"):
-            self.edited = {file for file, version in self.sources.items() if not self.has(f"{version}.seen")}
-        for file in self.sources.keys() - self.edited:
-            self.write(f"{self.sources[file]}.seen", "")
+        versions = set(self.sources.values())
+        seen = {os.path.basename(path) for path in glob.glob(f"{glob.escape(str(self.directory))}/*.seen")}
+        seen = seen or {f"{version}.seen" for version in versions}
+        self.edited = {file for file, version in self.sources.items() if f"{version}.seen" not in seen}
+        # The entries of current versions must not expire.
+        for name in seen:
+            if name.partition(".")[0] in versions:
+                self.write(name, "")
+
+    def seen_entry(self, suite):
+        node = suite.name.split()[1:]
+        return ".".join([self.sources[suite.source], *node, "seen"])
 
     def describe_file(self, file):
         copy = self.snapshot.root / file
@@ -164,7 +173,7 @@ class Cache:
         """Returns why the suite must also pass under stress, or None."""
         if self.reuse and self.has(f"{self.key(suite)}.failed"):
             return FLAKY
-        return EDITED if suite.source in self.edited else None
+        return EDITED if suite.source in self.edited and not self.has(self.seen_entry(suite)) else None
 
     def record(self, suite, result, suspicion):
         if result.failed:
@@ -173,7 +182,7 @@ class Cache:
             key = self.key(suite)
             self.write(f"{key}.passed", self.checksum(key, result) + "\n" + result.output)
             if suite.source in self.edited:
-                self.write(f"{self.sources[suite.source]}.seen", "")
+                self.write(self.seen_entry(suite), "")
             if suspicion == FLAKY:
                 with contextlib.suppress(OSError):
                     (self.directory / f"{key}.failed").unlink()
