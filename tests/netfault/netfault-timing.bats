@@ -52,9 +52,12 @@ last_node_does() {
 }
 
 @test "the last node fails the run if it fails or is killed after the end of the input" {
-	last_node_does 'exit 3'
-	assert_equal "$(<status)" 1
-	grep "node 'n1' ended with status 3" err
+	# A wrapper exits with 143 if its child dies of SIGTERM.
+	for code in 3 143; do
+		last_node_does "exit $code"
+		assert_equal "$(<status)" 1
+		grep "node 'n1' ended with status $code" err
+	done
 	last_node_does 'kill -KILL $$'
 	assert_equal "$(<status)" 1
 	grep "node 'n1' was killed by signal 9" err

@@ -257,8 +257,8 @@ static void handle_exit(struct child *c, int status)
 {
 	struct children *all = c->all;
 	/* A node that exits after its last line can itself complete the drain, and so start the shutdown. */
-	bool has_finished = all->run->over && c->outlasted_input && WIFEXITED(status);
-	bool is_expected = (c->is_stopping || has_finished) && exit_is_expected(status);
+	bool has_finished = all->run->over && c->outlasted_input && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+	bool is_expected = has_finished || (c->is_stopping && exit_is_expected(status));
 	bool restarts = all->run->options->cluster.restart && !c->is_stopping && !all->run->over;
 	bool fails = !restarts && !is_expected && !(c->is_stopping && all->run->over && all->run->options->cluster.workload);
 	bool replied_to_init = c->member->has_started;
