@@ -29,8 +29,7 @@ with_refusals() {
 			    "cjson.encode(1)": "user_script:1: Script attempted to access nonexistent global variable 'cjson'",
 			    "type(bit)": "nonexistent global variable 'bit'",
 			    "coroutine.wrap(type)(1)": "nonexistent global variable 'coroutine'",
-			    "redis.set_repl(redis.REPL_NONE)": "user_script:1: attempt to call field 'set_repl' (a nil value)",
-			    "redis.set_repl(1)": "attempt to call field 'set_repl' (a nil value)",
+			    "redis.debug(1)": "user_script:1: attempt to call field 'debug' (a nil value)",
 			    "('a'):gfind('a')": "attempt to call method 'gfind' (a nil value)",
 			    "local check = redis.acl_check_cmd check('get', 'k')": "attempt to call local 'check' (a nil value)",
 			    "assert(pcall(string.dump, type))": "attempt to call a nil value",
@@ -101,19 +100,26 @@ with_refusals() {
 	END
 }
 
-@test "tests for a feature are not refusals, and set_repl accepts REPL_ALL" {
+@test "tests for a feature are not refusals" {
 	converse --twice <<-'END'
 		EVAL "redis.call('incr', 'n') return {type(redis.debug), type(rawget(_G, 'cjson')), type(('').dump)}" 0 -> *3 $3 nil $3 nil $3 nil
-		EVAL "if redis.set_repl then redis.set_repl(redis.REPL_NONE) end return redis.call('incr', 'n')" 0      -> :2
-		EVAL "if redis.REPL_NONE then redis.set_repl(redis.REPL_NONE) end return redis.call('incr', 'n')" 0     -> :3
-		EVAL "redis.set_repl(redis.REPL_ALL) redis.call('incr', 'n') return redis.set_repl(3)" 0                -> $-1
-		EVAL "local set = redis.set_repl redis.call('incr', 'n') return pcall(set, redis.REPL_ALL)" 0           -> :1
 		EVAL "if redis.debug then end redis.call('incr', 'n') return not pcall(function() KEYS.f() end)" 0      -> :1
 		EVAL "if redis.debug then end redis.call('incr', 'n') return not pcall(redis.nosuch)" 0                 -> :1
-		EVAL "if redis.set_repl then end redis.call('incr', 'n') local f return not pcall(f)" 0                 -> :1
+		EVAL "if string.dump then end redis.call('incr', 'n') local f return not pcall(f)" 0                    -> :1
 		EVAL "local t = {f = redis.debug} redis.call('incr', 'n') t.f()" 0 -> -ERR the script was stopped...'debug'...
 		EVAL "return redis.debug or getmetatable(nil) or getmetatable(redis) or getmetatable(string) or 0" 0    -> :0
-		GET n                                                                                                   -> $1 8
+		GET n                                                                                                   -> $1 4
+	END
+}
+
+@test "set_repl accepts the modes of Redis, and every write is still stored" {
+	converse --twice <<-'END'
+		EVAL "local r = redis return {r.REPL_NONE, r.REPL_AOF, r.REPL_REPLICA, r.REPL_SLAVE, r.REPL_ALL}" 0 -> *5 :0 :1 :2 :2 :3
+		EVAL "for mode = 0, 3 do redis.set_repl(mode) redis.call('incr', 'n') end" 0                        -> $-1
+		EVAL "redis.call('incr', 'n') redis.set_repl(4)" 0                            -> -ERR Invalid replication flags...
+		EVAL "redis.set_repl(-1)" 0                                                   -> -ERR Invalid replication flags...
+		EVAL "redis.set_repl()" 0                                                     -> -ERR redis.set_repl() requires...
+		GET n                                                                         -> $1 5
 	END
 }
 
@@ -123,7 +129,7 @@ with_refusals() {
 		EVAL "redis.call('incr', 'n') redis.call('subscribe', 'c')" 0 -> -ERR This Redis command is not allowed...
 		EVAL "redis.call('incr', 'n') return nosuch" 0                -> -ERR ...nonexistent global...
 		MULTI ; INCR n ; EXPIRE n 9223372036854775807 ; EXEC          -> +OK +QUEUED +QUEUED *2 :4 -ERR invalid expire time...
-		EVAL "return redis.set_repl and 1 or 0" 0                     -> :0
+		EVAL "return redis.acl_check_cmd and 1 or 0" 0                -> :0
 		EVAL "return redis.call('hscan', 'h', -1)" 0                  -> *2 $1 0 *0
 		EVAL "return redis.call('info', 'faultline')" 0               -> ...cluster_reachable:1...
 	END

@@ -15,6 +15,7 @@
 #define NOT_ALLOWED "This Redis command is not allowed from script"
 
 enum log_level { LEVEL_DEBUG, LEVEL_VERBOSE, LEVEL_NOTICE, LEVEL_WARNING };
+enum replication_mode { REPL_NONE, REPL_AOF, REPL_REPLICA, REPL_ALL };
 
 enum { KEPT_BYTES = 64 << 10 };
 
@@ -298,17 +299,30 @@ static int api_replicate_commands(lua_State *lua)
 	return 1;
 }
 
+/* The mode has no effect: a write that only some nodes had would break linearizability. */
+static int api_set_repl(lua_State *lua)
+{
+	lua_Integer mode = lua_tointeger(lua, 1);
+
+	if (lua_gettop(lua) != 1)
+		return raise_error(lua, "ERR redis.set_repl() requires one argument.");
+	if (mode < REPL_NONE || mode > REPL_ALL)
+		return raise_error(lua, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+	return 0;
+}
+
 void api_open(lua_State *lua)
 {
 	static const luaL_Reg functions[] = {
 		{ "call", api_call }, { "pcall", api_pcall }, { "setresp", api_setresp },
 		{ "status_reply", api_status_reply }, { "error_reply", api_error_reply }, { "sha1hex", api_sha1hex },
-		{ "log", api_log }, { "replicate_commands", api_replicate_commands }, { 0 },
+		{ "log", api_log }, { "replicate_commands", api_replicate_commands }, { "set_repl", api_set_repl }, { 0 },
 	};
 	static const struct { const char *name; int value; } numbers[] = {
 		{ "LOG_DEBUG", LEVEL_DEBUG }, { "LOG_VERBOSE", LEVEL_VERBOSE }, { "LOG_NOTICE", LEVEL_NOTICE },
 		{ "LOG_WARNING", LEVEL_WARNING }, { "REDIS_VERSION_NUM", REDIS_VERSION_NUMBER },
-		{ "REPL_ALL", MISSING_REPL_ALL },
+		{ "REPL_NONE", REPL_NONE }, { "REPL_AOF", REPL_AOF }, { "REPL_REPLICA", REPL_REPLICA },
+		{ "REPL_SLAVE", REPL_REPLICA }, { "REPL_ALL", REPL_ALL },
 	};
 
 	lua_newtable(lua);

@@ -12,7 +12,7 @@ static const char *const globals[] = {
 	"bit", "cjson", "cmsgpack", "coroutine", "getfenv", "load", "loadstring", "newproxy", "setfenv", "struct", NULL,
 };
 
-static const char *const functions[] = { "acl_check_cmd", "breakpoint", "debug", "dump", "gfind", "set_repl", NULL };
+static const char *const functions[] = { "acl_check_cmd", "breakpoint", "debug", "dump", "gfind", NULL };
 
 static bool is_among(const char *const *names, const char *name)
 {
@@ -24,8 +24,6 @@ static bool is_among(const char *const *names, const char *name)
 
 static const char *push_reason(lua_State *lua, const char *name)
 {
-	if (!strcmp(name, "set_repl"))
-		return lua_pushfstring(lua, "it uses 'set_repl' with another mode than REPL_ALL, which kv-redis lacks");
 	return lua_pushfstring(lua, "it uses '%s', which kv-redis lacks", name);
 }
 
@@ -66,7 +64,6 @@ static bool may_be_refusal(const char *function, bool has_arguments)
 static int call_nil(lua_State *lua)
 {
 	bool has_arguments = lua_gettop(lua) > 1;
-	bool is_repl_all = lua_gettop(lua) == 2 && lua_tonumber(lua, 2) == MISSING_REPL_ALL;
 	lua_Debug callee;
 	const char *name = find_callee(lua, &callee), *text = "attempt to call a nil value";
 	const char *origin = push_registered(lua, LAST_LOOKUP);
@@ -76,8 +73,6 @@ static int call_nil(lua_State *lua)
 	/* A field names its function.  A variable or an argument of pcall has probably come from the last lookup. */
 	if (name && (is_among(functions, name) || !strcmp(callee.namewhat, "field") || !strcmp(callee.namewhat, "method")))
 		origin = name;
-	if (is_repl_all && !strcmp(origin, "set_repl"))
-		return 0;
 	if (may_be_refusal(origin, has_arguments))
 		return refusal_raise(lua, text, push_reason(lua, origin));
 	refusal_suspect(lua, text, push_reason(lua, push_registered(lua, LAST_FUNCTION)));
@@ -98,8 +93,7 @@ static int look_up(lua_State *lua)
 {
 	const char *name = lua_type(lua, 2) == LUA_TSTRING ? lua_tostring(lua, 2) : NULL;
 
-	/* The lookup of a mode comes between that of set_repl and its call. */
-	if (!name || !strncmp(name, "REPL_", strlen("REPL_")))
+	if (!name)
 		return 0;
 	lua_pushvalue(lua, 2);
 	lua_setfield(lua, LUA_REGISTRYINDEX, LAST_LOOKUP);

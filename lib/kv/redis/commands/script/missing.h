@@ -5,9 +5,6 @@
  * refusal is its call.  All nils are equal, so this module watches the failed lookups in `redis` and `string`.  Once a
  * script has looked up a missing function, nil gets the metamethod __call.  That raises the error that Lua would raise,
  * and decides by the name in the call whether the error is a refusal.
- *
- * redis.set_repl is nil too, so a script that tests for it takes its fallback instead of a mode that is refused.  A
- * call with REPL_ALL succeeds nevertheless, because that mode is always in force.
  */
 #ifndef KV_REDIS_SCRIPT_MISSING_H
 #define KV_REDIS_SCRIPT_MISSING_H
@@ -15,8 +12,6 @@
 #include "lib/kv/redis/commands/script/lua.h"
 
 #include <stdbool.h>
-
-enum { MISSING_REPL_ALL = 3 };
 
 /* Watches the lookups in the table on top of the stack. */
 void missing_watch(lua_State *);
