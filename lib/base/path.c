@@ -2,9 +2,12 @@
 #include "lib/base/path.h"
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
+#include "lib/base/utf8.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { NAMES_MAX = 10000, LINKS_MAX = 40 };
+enum { NAMES_MAX = 10000, LINKS_MAX = 40, HASH_DIGITS = 16 };
 
 char *path_of(const char *directory, const char *name)
 {
@@ -21,6 +24,46 @@ char *path_of(const char *directory, const char *name)
 	buf_printf(&b, "%s/%s", directory, name);
 	buf_putc(&b, '\0');
 	return b.at;
+}
+
+static uint64_t hash_name(const char *name)
+{
+	uint64_t hash = 0;
+
+	for (; *name; name++)
+		hash = splitmix_mix(hash ^ (unsigned char)*name) + SPLITMIX_GAMMA;
+	return hash;
+}
+
+char *path_with_suffix(const char *path, const char *suffix)
+{
+	const char *name = path_name(path);
+	const size_t start = (size_t)(name - path), len = strlen(name), added = strlen(suffix);
+	const size_t room = start < PATH_MAX && PATH_MAX - start <= NAME_MAX ? PATH_MAX - 1 - start : NAME_MAX;
+	struct buf b = { 0 };
+
+	/* A name that is too long by itself stays so, and the caller reports that. */
+	if (len + added <= room || len > room || room < HASH_DIGITS + added) {
+		buf_puts(&b, path);
+	} else {
+		buf_add(&b, path, start + utf8_prefix(name, len, room - HASH_DIGITS - added));
+		buf_printf(&b, "%0*" PRIx64, HASH_DIGITS, hash_name(name));
+	}
+	buf_add(&b, suffix, added + 1);
+	return b.at;
+}
+
+char *path_unused(const char *path, const char *suffix)
+{
+	char *unused = path_with_suffix(path, suffix), numbered[NAME_MAX];
+	struct stat st;
+
+	for (unsigned number = 2; !lstat(unused, &st); number++) {
+		free(unused);
+		snprintf(numbered, sizeof(numbered), "%s.%u", suffix, number);
+		unused = path_with_suffix(path, numbered);
+	}
+	return unused;
 }
 
 /* Returns the path of `name` in the directory that contains `path`. */

@@ -19,6 +19,15 @@ const char *path_name(const char *path);
 char *path_follow(const char *path);
 
 /*
+ * Returns PATH followed by SUFFIX, which the caller frees.  If the name or the path would be too long, the end of PATH's
+ * name is replaced by a hash of that name.  The result depends only on the arguments, so processes can lock it.
+ */
+char *path_with_suffix(const char *path, const char *suffix);
+
+/* As path_with_suffix, but appends .2, .3 and so on until no file has the name. */
+char *path_unused(const char *path, const char *suffix);
+
+/*
  * Follows PATH in the name of the temporary file that replaces PATH, before a suffix such as ".new".  A plain PATH.new may
  * be the user's file, whereas a file with this name is a leftover that a tool may overwrite.
  */

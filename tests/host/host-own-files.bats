@@ -88,3 +88,12 @@ assert_mine() {
 	faultline-host -f n1/host restore backup
 	assert_mine
 }
+
+@test "faultline-certs replaces a link's target that has the longest name" {
+	longest=$(printf 'x%.0s' {1..255})
+	mkdir cluster
+	touch "$longest"
+	ln -s "../$longest" cluster/settings
+	faultline-certs host n1=10.0.0.1
+	assert_equal "$(cat x*)" 'host n1 10.0.0.1'
+}

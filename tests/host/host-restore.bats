@@ -54,6 +54,16 @@ assert_unchanged() {
 	assert_unchanged
 }
 
+@test "the data directory may be a link to a directory that has the longest name" {
+	start_with_backup n1
+	stop_host n1
+	longest=$(printf 'x%.0s' {1..255})
+	mv n1/data/n1 "$longest"
+	ln -s "$PWD/$longest" n1/data/n1
+	faultline-host -f n1/host restore backup
+	ls "$longest/restored" ./*.before-*/manifest
+}
+
 @test "a running host is refused, even if its sockets are elsewhere" {
 	start_with_backup n1
 	run -4 faultline-host -f n1/host restore backup

@@ -338,7 +338,6 @@ static bool still_there(int fd, const char *path)
 
 int state_begin(const char *path)
 {
-	size_t len;
 	struct stat st;
 	char *name;
 	int fd;
@@ -347,9 +346,7 @@ int state_begin(const char *path)
 	if (!target && !lstat(path, &st))
 		die(EXIT_USAGE, "'%s' is a dangling symbolic link", path);
 	target = target ? target : must_strdup(path);
-	len = strlen(target) + sizeof(PATH_TEMPORARY ".new");
-	name = must_malloc(len);
-	snprintf(name, len, "%s" PATH_TEMPORARY ".new", target);
+	name = path_with_suffix(target, PATH_TEMPORARY ".new");
 	for (;;) {
 		fd = open(name, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
 		if (fd < 0 || fstat(fd, &st))

@@ -71,7 +71,6 @@ static bool is_there(int fd, const char *path)
 static void open_target(struct target *t, const char *name)
 {
 	struct stat st;
-	size_t room;
 
 	if (!strcmp(name, "-")) {
 		t->fd = STDOUT_FILENO;
@@ -82,9 +81,7 @@ static void open_target(struct target *t, const char *name)
 	t->path = path_follow(name);
 	if (!t->path)
 		cannot("follow the link", name);
-	room = strlen(t->path) + sizeof(PATH_TEMPORARY ".part");
-	t->part = must_malloc(room);
-	snprintf(t->part, room, "%s" PATH_TEMPORARY ".part", t->path);
+	t->part = path_with_suffix(t->path, PATH_TEMPORARY ".part");
 	t->fd = open(t->part, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (t->fd < 0)
 		cannot("create", t->part);

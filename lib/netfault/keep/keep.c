@@ -29,12 +29,17 @@ static struct {
 
 struct keep_name keep_alternative(const char *name, unsigned number)
 {
+	char prefix[32] = KEEP_PREFIX, *fitting;
 	struct keep_name other;
 
 	if (number > 1)
-		snprintf(other.s, sizeof(other.s), KEEP_PREFIX "%u-%s", number, name);
-	else
-		snprintf(other.s, sizeof(other.s), "%s%s", number ? KEEP_PREFIX : "", name);
+		snprintf(prefix, sizeof(prefix), KEEP_PREFIX "%u-", number);
+	else if (!number)
+		*prefix = '\0';
+	/* This shortens a long name by the room that the prefix needs. */
+	fitting = path_with_suffix(name, prefix);
+	snprintf(other.s, sizeof(other.s), "%s%.*s", prefix, (int)(strlen(fitting) - strlen(prefix)), fitting);
+	free(fitting);
 	return other;
 }
 
@@ -96,18 +101,11 @@ static void remove_replaceable(const char *path)
 /* Renames the file to PATH.old, or PATH.old.2 and so on.  That file is then the user's. */
 static void set_aside(const char *path)
 {
-	char *from = path_of(keep.directory, path);
-	struct buf to = { 0 };
-	struct stat st;
+	char *from = path_of(keep.directory, path), *to = path_unused(from, ".old");
 
-	buf_printf(&to, "%s.old%c", from, '\0');
-	for (unsigned number = 2; !lstat(to.at, &st); number++) {
-		to.len = 0;
-		buf_printf(&to, "%s.old.%u%c", from, number, '\0');
-	}
-	if (!rename(from, to.at))
-		warn("the earlier '%s' is now '%s'", from, to.at);
-	buf_release(&to);
+	if (!rename(from, to))
+		warn("the earlier '%s' is now '%s'", from, to);
+	free(to);
 	free(from);
 }
 

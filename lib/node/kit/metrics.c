@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -317,24 +316,23 @@ static int write_file(const char *path, const struct buf *b)
 /* Replaces the file at `target`, which is not a symbolic link. */
 static int replace_file(const char *target, const struct buf *b, struct store_report *report)
 {
-	char aside[PATH_MAX];
 	struct stat st;
+	char *aside;
+	int rc = 0;
 
-	if (snprintf(aside, sizeof(aside), "%s" PATH_TEMPORARY ".new", target) >= (int)sizeof(aside)) {
-		snprintf(report->text, sizeof(report->text), "the name of the metrics file is too long");
-		return STORE_ESYSTEM;
-	}
 	if (!stat(target, &st) && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)) {
 		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': it is not a regular file", target);
 		return STORE_ESYSTEM;
 	}
+	aside = path_with_suffix(target, PATH_TEMPORARY ".new");
 	if (write_file(aside, b) < 0 || rename(aside, target) < 0) {
 		report->no_room = folder_is_full(errno);
 		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': %s", target, strerror(errno));
 		unlink(aside);
-		return STORE_ESYSTEM;
+		rc = STORE_ESYSTEM;
 	}
-	return 0;
+	free(aside);
+	return rc;
 }
 
 int metrics_write(const char *path, json_t *status, const struct metrics_latency *latency, const char *include,

@@ -46,7 +46,7 @@ build_directory() {
 replace_directory() {
 	former=''
 	if [ -n "$(ls -A -- "$directory")" ]; then
-		while former=$directory.before-$(date -u +%Y%m%dT%H%M%SZ) && [ -e "$former" ]; do sleep 1; done
+		while former=$(with_suffix "$directory" ".before-$(date -u +%Y%m%dT%H%M%SZ)") && [ -e "$former" ]; do sleep 1; done
 		error=$(mv -T -- "$directory" "$former" 2>&1) || die 4 "nothing was restored: ${error#mv: }"
 	fi
 	error=$(mv -T -- "$staging/data" "$directory" 2>&1 && sync -- "${directory%/*}/" 2>&1) ||
@@ -65,7 +65,7 @@ restore() {
 	umask 077
 	error=$(mkdir -p -- "$data" 2>&1) || die 4 "nothing was restored: ${error#mkdir: }"
 	directory=$(readlink -m -- "$data/$name")
-	staging=$directory.faultline.restoring
+	staging=$(with_suffix "$directory" .faultline.restoring)
 	owner=$(stat -c %u:%g -- "$directory" 2>/dev/null || stat -L -c %u:%g -- "$data")
 	lock_data
 	trap 'rm -rf -- "$staging"' EXIT

@@ -125,6 +125,15 @@ manners() {
 	exit
 }
 
+# with_suffix PATH SUFFIX: prints the two joined.  If the name would exceed 255 bytes, a hash replaces PATH's part of it.
+with_suffix() {
+	if [ "$(printf %s "${1##*/}$2" | wc -c)" -le 255 ]; then
+		printf '%s\n' "$1$2"
+	else
+		printf '%s\n' "${1%"${1##*/}"}$(printf %s "${1##*/}" | sha256sum | cut -c 1-16)$2"
+	fi
+}
+
 # read_certificate FILE [OPTION...]: prints the fields that the options of `openssl x509` select.  That command loads the
 # system's certificate authorities without using them, which would take nine tenths of its time.
 read_certificate() { SSL_CERT_FILE=/dev/null openssl x509 -noout -in "$@"; }

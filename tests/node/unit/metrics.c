@@ -6,6 +6,7 @@
  */
 #include "lib/node/kit/metrics.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -220,7 +221,7 @@ static void what_cannot_be_written_is_told_and_leaves_nothing(void **state)
 	assert_int_equal(access(target, F_OK), -1);
 	memset(long_name, 'a', sizeof(long_name) - 1);
 	long_name[sizeof(long_name) - 1] = '\0';
-	assert_string_equal(failure(long_name), "the name of the metrics file is too long");
+	assert_non_null(strstr(failure(long_name), strerror(ENAMETOOLONG)));
 	assert_non_null(strstr(slurp(), "# EOF\n"));
 }
 
