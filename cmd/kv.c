@@ -11,6 +11,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/overwrite.h"
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/kv/command/command.h"
@@ -212,6 +213,30 @@ static void move(int from, int fd, const char *name)
 		close(from);
 }
 
+/* Returns the file from which the command reads its data, "-" for standard input, or NULL. */
+static const char *input_of(const struct command *c, command_run *run)
+{
+	if (run == command_put || run == command_apply)
+		return c->from;
+	if (run == command_import || c->check)
+		return c->operands ? c->operand[0] : "-";
+	return run == command_txn && !c->operands ? "-" : NULL;
+}
+
+static void check_output(const struct setup *s, const struct verb *verb)
+{
+	const struct command *c = &s->command;
+	const bool has_child = strstr(verb->is.operands, "-- ") && c->operands > 1;
+
+	overwrite_refuse(s->output, s->output, input_of(c, verb->run));
+	if (has_child || (c->servers && !c->addresses))
+		overwrite_refuse(s->output, s->output, "-");
+	if (has_child && strchr(c->operand[1], '/'))
+		overwrite_refuse(s->output, s->output, c->operand[1]);
+	if (c->exec && strchr(c->exec, '/'))
+		overwrite_refuse(s->output, s->output, c->exec);
+}
+
 /* Standard input and output are the link's, if they are the server: then neither is read or written by chance. */
 static void open_descriptors(const struct setup *s, struct link *link)
 {
@@ -376,6 +401,7 @@ int main(int argc, char **argv)
 	hold_descriptors();
 	init_if_first(argv);
 	verb = parse(&s, argc, argv);
+	check_output(&s, verb);
 	client_init(&s.command.client, s.command.to ? s.command.to : "*");
 	s.command.client.extends = s.command.patient;
 	open_descriptors(&s, &s.command.client.link);

@@ -6,12 +6,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/overwrite.h"
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
 #include "lib/base/output.h"
@@ -163,6 +163,35 @@ static void connect_server(struct load_setup *s)
 	fcntl(s->load.in, F_SETFL, fcntl(s->load.in, F_GETFL) | O_NONBLOCK);
 }
 
+/* --- The files --- */
+
+static void check_output(const struct load_setup *s, const char *argument, const char *path)
+{
+	overwrite_refuse(argument, path, s->plot_trace);
+	if (!s->load.exec && !strcmp(s->server, "-"))
+		overwrite_refuse(argument, path, "-");
+}
+
+/* The history and the rows of the plot are inputs too, because kvload reads them back. */
+static void check_files(const struct load_setup *s)
+{
+	struct buf rows = { 0 };
+
+	if (s->plot)
+		buf_printf(&rows, "%s.data%c", s->plot, '\0');
+	check_output(s, s->output, s->output);
+	check_output(s, s->history, s->history);
+	check_output(s, s->plot, rows.at);
+	overwrite_refuse(s->output, s->output, s->history);
+	overwrite_refuse(s->output, s->output, rows.at);
+	overwrite_refuse(s->history, s->history, rows.at);
+	for (size_t i = 0; i < s->load.argc; i++) {
+		overwrite_refuse_named(s->output, "{", s->load.argv[i]);
+		overwrite_refuse_named(s->history, "{", s->load.argv[i]);
+	}
+	buf_release(&rows);
+}
+
 /* --- The results --- */
 
 static FILE *open_output(const struct load_setup *s)
@@ -188,17 +217,8 @@ static void report(const struct load_setup *s, FILE *out, const struct load_resu
 
 static void open_history(struct load_setup *s, struct transcript *t)
 {
-	struct stat history, output;
-	int created;
-
 	if (!s->history)
 		return;
-	/* Two names can be compared only once the file exists. A refusal must not truncate it. */
-	if ((created = open(s->history, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)) >= 0)
-		close(created);
-	if (s->output && !stat(s->output, &output) && !stat(s->history, &history) && S_ISREG(output.st_mode) &&
-	    output.st_dev == history.st_dev && output.st_ino == history.st_ino)
-		die_usage("--history and --output name the same file '%s'", s->output);
 	transcript_open(t, s->history, s->load.exec ? &s->load.place : NULL);
 	s->load.transcript = t;
 }
@@ -286,6 +306,7 @@ int main(int argc, char **argv)
 		plot_script(setup.plot, setup.plot_trace, 0);
 		finish(EXIT_DONE);
 	}
+	check_files(&setup);
 	catch_signals();
 	if (!setup.load.exec)
 		connect_server(&setup);

@@ -263,7 +263,7 @@ static struct split split_of(const struct job *j, const struct route *route, con
 {
 	return (struct split){
 		.route = route, .directory = directory, .end = j->end_out,
-		.input = j->operands - (j->diff ? 2 : 0) ? -1 : STDIN_FILENO,
+		.input = j->slots || j->operands > (j->diff ? 2 : 0) ? -1 : STDIN_FILENO,
 	};
 }
 

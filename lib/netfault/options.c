@@ -1,5 +1,7 @@
 /* options: see options.h */
 #include "lib/netfault/options.h"
+#include "lib/base/cli/overwrite.h"
+#include "lib/base/path.h"
 #include "lib/base/os/address.h"
 #include "lib/base/pattern.h"
 #include "lib/netfault/maelstrom/service/service.h"
@@ -335,4 +337,27 @@ void net_setup_check(struct net_setup *s)
 	if (s->options.faults.replay && !strcmp(s->options.faults.replay, "-") && net_is_wire(&s->options))
 		die_usage("--replay '-': without nodes, standard input carries the messages");
 	net_setup_check_faults(s);
+}
+
+/* The plans and the replayed trace have been read by now.  virtual_run checks standard input in virtual time. */
+void net_setup_check_files(const struct net_setup *s)
+{
+	static const char start[] = "{\"trace\":";
+	const struct net_options *o = &s->options;
+	const char *trace = o->faults.trace, *removed = o->real_time.await_rights;
+
+	overwrite_refuse(trace, trace, o->lockstep ? NULL : "-");
+	overwrite_refuse(trace, trace, o->real_time.rights);
+	overwrite_refuse(trace, trace, o->real_time.certificate);
+	overwrite_refuse(removed, removed, o->real_time.rights);
+	overwrite_refuse(removed, removed, o->real_time.certificate);
+	for (char **word = o->topology.argv; word && *word; word++)
+		overwrite_refuse_named(trace, start, *word);
+	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++)
+		overwrite_refuse_named(trace, start, net_process(o, i)->command);
+	for (size_t i = 0; i < o->real_time.backgrounds; i++)
+		overwrite_refuse_named(trace, start, o->real_time.background[i]);
+	/* For the judge, `trace` names the copy in the run's directory. */
+	if (trace && strcmp(path_name(trace), "trace") != 0)
+		overwrite_refuse_named(trace, start, o->trial.judge);
 }

@@ -67,6 +67,8 @@ void net_setup_check(struct net_setup *);
 void net_setup_check_faults(struct net_setup *);
 /* Takes seed and date from the trace of --replay, or chooses a seed, which it prints if the run is sure to use it. */
 void net_setup_seed(struct net_setup *);
+/* Then: exits if the run would empty or remove a file that it has yet to read. */
+void net_setup_check_files(const struct net_setup *);
 
 /* Warns of the first planned fault that can have no effect. */
 void net_warn_without_effect(const struct net_setup *);

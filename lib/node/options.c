@@ -2,11 +2,14 @@
 #include "lib/node/options.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/duration.h"
+#include "lib/base/cli/overwrite.h"
 #include "lib/base/json/text.h"
+#include "lib/base/path.h"
 #include "lib/node/kit/budget.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -253,6 +256,31 @@ static void check_salvage(const struct node_options *o)
 		die_usage("--salvage does not write a backup to a terminal: redirect standard output to a file");
 }
 
+static bool is_among(const char *const *patterns, const char *path)
+{
+	while (*patterns && fnmatch(*patterns, path, 0))
+		patterns++;
+	return *patterns;
+}
+
+/* The backup of --restore has been read before the first metrics are written. */
+static void check_metrics(const struct node_options *o)
+{
+	static const char *const stored[] = { "manifest", "lock", "disk-reserve", "0*[0-9].log", "0*[0-9].snapshot", NULL };
+	static const char *const default_data[] = { "*.raft/*", "*.paxos/*", NULL };
+	char *target = path_follow(o->metrics);
+
+	overwrite_refuse(o->metrics, o->metrics, "-");
+	overwrite_refuse_named(o->metrics, "# TYPE ", o->machine);
+	if (target && is_among(stored, path_name(target)) && (o->data || is_among(default_data, target))) {
+		char *own = o->data ? path_of(o->data, path_name(target)) : must_strdup(target);
+
+		overwrite_refuse(o->metrics, o->metrics, own);
+		free(own);
+	}
+	free(target);
+}
+
 void node_options_end(struct node_options *o)
 {
 	if (o->salvage.on)
@@ -268,6 +296,8 @@ void node_options_end(struct node_options *o)
 		die_usage("--restore and --volatile are mutually exclusive");
 	if (o->is_volatile && o->data)
 		die_usage("--volatile and --data are mutually exclusive");
+	if (o->metrics && !o->lockstep)
+		check_metrics(o);
 	if (o->notify_fd >= 0 && fcntl(o->notify_fd, F_GETFD) < 0)
 		die_usage("--notify-fd %d: %s", o->notify_fd, strerror(errno));
 	/*

@@ -30,8 +30,10 @@ accepted() {
 
 @test "kvload refuses one file for history and results, and leaves the file as it is" {
 	echo kept >both
-	refused "--history and --output name the same file 'both'" kvload -s - --history both -o both
-	refused "--history and --output name the same file './other'" kvload -s - --history other -o ./other
+	run -2 kvload -s - --history both -o both
+	assert_output --partial "cannot overwrite 'both': this command has yet to read it;"
+	run -2 kvload -s - --history other -o ./other
+	assert_output --partial "cannot overwrite './other': this command has yet to read it as 'other';"
 	assert_equal "$(<both)" kept
 	accepted --history /dev/null -o /dev/null
 }

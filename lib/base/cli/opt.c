@@ -6,6 +6,7 @@
  * table it works from is the tool's with --help and --version after it.
  */
 #include "lib/base/cli/opt.h"
+#include "lib/base/cli/overwrite.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -260,6 +261,7 @@ void opt_init(struct opt_state *s, const struct opt_tool *tool, int argc, char *
 	struct table *t = must_calloc(1, sizeof(*t));
 
 	err_tool(tool->name);
+	overwrite_init(argc, argv);
 	table_options(t, tool);
 	table_getopt(t);
 	*s = (struct opt_state){ .tool = tool, .argc = argc, .argv = argv, .table = t };

@@ -16,6 +16,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "lib/base/cli/overwrite.h"
 #include "lib/hashring/input/flow_io.h"
 
 enum { BUFFERS_BYTES = 64 << 20, BUFFER_MIN = 1 << 12, BUFFER_MAX = 1 << 18, OTHER_DESCRIPTORS = 16 };
@@ -86,6 +87,8 @@ void split_init(struct split *s)
 		if (strlen(s->file[i].path) - strlen(s->directory) - 1 > NAME_MAX)
 			die(EXIT_USAGE, "--split: '%.*s' is too long for the name of a file", (int)nodes->at[i].name_len,
 			    nodes->at[i].name);
+		if (s->input == STDIN_FILENO)
+			overwrite_refuse(s->directory, s->file[i].path, "-");
 	}
 	for (uint32_t i = 0; i < nodes->n; i++) {
 		struct split_file *f = &s->file[i];

@@ -4,6 +4,7 @@
  * In real time the nodes run in this directory. In virtual time they run in a scratch directory, which is copied here
  * at the end. In both cases they cannot find files of an earlier run, which would cause wrong replies.
  */
+#include "lib/base/cli/overwrite.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/netfault/evidence/blame.h"
@@ -111,6 +112,7 @@ void output_dir_open(struct trial *t)
 	run_in(&t->net, t->directory);
 	blame_watch(t->directory, "give --keep a directory with more room");
 	t->history = path_of(t->directory, "history");
+	overwrite_refuse(t->net.faults.trace, t->net.faults.trace, t->history);
 	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
 	kept |= t->net.faults.model.nemesis || t->net.faults.model.order_count || t->net.faults.model.settings.set ||
 		t->net.faults.replay;

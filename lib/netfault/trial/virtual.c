@@ -1,5 +1,6 @@
 /* virtual: see virtual.h */
 #include "lib/netfault/trial/virtual.h"
+#include "lib/base/cli/overwrite.h"
 #include "lib/base/output.h"
 #include "lib/netfault/evidence/blame.h"
 #include "lib/netfault/evidence/words.h"
@@ -96,8 +97,10 @@ enum exit_status virtual_run(const struct net_options *options)
 	enum exit_status status;
 	struct input input;
 
-	if (judged && o.faults.trace)
+	if (judged && o.faults.trace) {
+		overwrite_refuse(o.faults.trace, o.faults.trace, "-");
 		output_open(&traced, o.faults.trace);
+	}
 	/* A search gives each run an empty directory, and keeps the results itself. */
 	if (o.trial.keep && !o.cluster.workload)
 		keep_open(o.trial.keep, &o, !failure_is_wanted());
