@@ -73,6 +73,11 @@ uint64_t node_records_durable(const struct node *node)
 	return storage_records_durable(node->storage);
 }
 
+struct store_pos node_next_position(const struct node *node)
+{
+	return store_next_position(storage_store(node->storage));
+}
+
 /* A follower must store the leader's entries unchanged, so its own --no-batch cannot keep a batch out of its log. */
 static void warn_of_batch(struct node *node, uint64_t index, struct wire_text command)
 {
@@ -231,6 +236,12 @@ bool node_has_command(struct node *node, uint64_t index, struct wire_text comman
 void node_diverged(struct node *node, const struct lineage_sender *sender, uint64_t index)
 {
 	consensus_diverged(node->consensus, sender, index);
+}
+
+void node_report_lost_entries(const char *follower)
+{
+	warn("node '%s' has lost entries that it acknowledged, probably because its directory is an old copy: "
+	     "restart it with a directory that has only an empty file named rejoining", follower);
 }
 
 /* --- Messages and replies --- */

@@ -249,6 +249,8 @@ bool node_disk_is_stuck(const struct node *);
 /* Records appended since the start, entries too; and how many of them are durable. */
 uint64_t node_records(const struct node *);
 uint64_t node_records_durable(const struct node *);
+/* As store_next_position. */
+struct store_pos node_next_position(const struct node *);
 
 /* The record of the entry at `index`, the one after the last; part `command` of it is the entry's text. */
 void node_append(struct node *, uint64_t index, const struct store_part *, size_t parts, size_t command);
@@ -367,6 +369,8 @@ bool node_lineage_agrees(struct node *, const struct wire_line *, const struct l
 bool node_has_command(struct node *, uint64_t index, struct wire_text command);
 /* Reports that the sender's log contradicts this node's entry at the index.  The caller drops the message. */
 void node_diverged(struct node *, const struct lineage_sender *, uint64_t index);
+/* Logs that a follower has lost records that it had acknowledged. */
+void node_report_lost_entries(const char *follower);
 
 /* --- Snapshots in chunks --- */
 

@@ -193,6 +193,23 @@ with_rollback() {
 	run ! grep -E 'stops|diverged' log
 }
 
+@test "the leader reports a follower that has lost an entry or a register, but not one that crashed or has an empty directory" {
+	with_rollback -n 3 --delay uniform:1ms,30ms --duplicate 0.2 -- "$NODE" --data '{id}' <<-'END'
+		reports() { sleep 3; grep -c "node 'n2' has lost entries that it acknowledged" log || true; }
+		kv transfer n1
+		write crash && kv net crash n2 && kv net restart n2
+		write empty && kv net crash n2 && rm -r n2 && kv net restart n2
+		[ "$(reports)" = 0 ]
+		copy_disks n2
+		if [ "$NODE" = paxos-node ]; then kv propose boss alice; else write lost; fi
+		sleep 1
+		kv net crash n2 && rm -r n2 && mv n2.copy n2 && kv net restart n2
+		[ "$(reports)" = 1 ]
+		kv net crash n2 && kv net restart n2
+		[ "$(reports)" = 1 ]
+	END
+}
+
 @test "a cluster continues when all of its disks are rolled back, each to another time" {
 	with_rollback <<-'END'
 		for node in n1 n2 n3; do

@@ -166,6 +166,7 @@ static void receive_message(struct paxos_driver *d, const struct wire_line *line
 		return;
 	if (m.type == PAXOS_HELLO || m.type == PAXOS_HELLO_OK)
 		node_heard_version(d->node, line);
+	rollback_receive(&d->rollback, line, &m);
 	m.data_bytes = node_take_chunk(d->node, &chunk);
 	paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_RECV, .message = &m }, &out);
 	if (out.chunk)
@@ -244,6 +245,7 @@ void paxos_driver_event(void *driver, const struct event *event, struct outcome 
 	shed_proposals(d);
 	switch (event->kind) {
 	case EVENT_START:
+		rollback_start(&d->rollback);
 		/* An incarnation needs the time, which lockstep gets from the first line.  --founding reads no line. */
 		if (d->voter.is_founding || node_now(d->node))
 			step(d, &(struct paxos_in){ .kind = PAXOS_TICK });

@@ -69,7 +69,8 @@ void *paxos_driver_open(struct node *node, const struct node_options *options, c
 	recorder_init(&d->recorder, node);
 	voter_init(&d->voter, d->core, &d->recorder, &core_options);
 	slot_store_init(&d->slots, d->core, &d->recorder);
-	slot_sender_init(&d->slot_sender, &d->voter, &d->slots);
+	rollback_init(&d->rollback, &d->voter);
+	slot_sender_init(&d->slot_sender, &d->voter, &d->slots, &d->rollback);
 	registers_init(&d->registers, &d->voter, options);
 	cluster_filter_init(&d->filter, &d->voter, &d->slots.gaps, &d->registers.store.table);
 	return d;

@@ -22,6 +22,7 @@ struct paxos_driver {
 	struct recorder recorder;
 	struct voter voter;
 	struct slot_store slots;
+	struct rollback rollback;
 	struct slot_sender slot_sender;
 	struct cluster_filter filter;
 	struct vote_warnings warnings;

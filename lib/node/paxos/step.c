@@ -4,13 +4,18 @@
 
 static void persist(struct paxos_driver *d, const struct paxos_out *out)
 {
+	struct store_pos start = node_next_position(d->node);
+	uint64_t records = node_records(d->node);
+
 	voter_persist(&d->voter, out);
 	slot_store_persist(&d->slots, out, &d->payload);
 	for (size_t i = 0; i < out->accepted_count; i++)
 		slot_sender_invalidate(&d->slot_sender, out->accepted[i].slot);
 	register_store_persist(&d->registers.store, out, &d->registers.proposer.proposals, &d->payload);
+	if (node_records(d->node) == records)
+		start.segment = 0;
 	if (out->record)
-		recorder_add_step(&d->recorder, out->record);
+		recorder_add_step(&d->recorder, out->record, start);
 }
 
 static void send_message(struct paxos_driver *d, const struct paxos_message *m)

@@ -12,7 +12,6 @@
  * The last three end in "truncate":0, so that release 0.1.0 opens the directory.
  */
 #include "lib/node/raft/driver.h"
-#include "lib/base/err.h"
 #include "lib/node/command.h"
 #include "lib/node/raft/inside.h"
 
@@ -203,8 +202,7 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 	});
 	raft_driver_report(d);
 	if (out->lost)
-		warn("node '%s' has lost entries that it acknowledged, probably because its directory is an old copy: "
-		     "restart it with a directory that has only an empty file named rejoining", out->lost);
+		node_report_lost_entries(out->lost);
 }
 
 /* --- Events --- */

@@ -9,9 +9,9 @@
 /* These are the subjects of labels.  A snapshot adds its index. */
 enum { SUBJECT_LOG = 1, SUBJECT_PROBE, SUBJECT_SNAPSHOT };
 
-void slot_sender_init(struct slot_sender *sender, const struct voter *voter, const struct slot_store *store)
+void slot_sender_init(struct slot_sender *sender, const struct voter *voter, const struct slot_store *store, struct rollback *rollback)
 {
-	*sender = (struct slot_sender){ .node = store->node, .core = store->core, .voter = voter, .store = store };
+	*sender = (struct slot_sender){ .node = store->node, .core = store->core, .voter = voter, .store = store, .rollback = rollback };
 }
 
 void slot_sender_release(struct slot_sender *sender)
@@ -173,6 +173,7 @@ static void send_urgent(struct slot_sender *sender, const struct paxos_message *
 	uint64_t read_confirmation = m->round;
 
 	diverge_write_lineage(sender->node, sender->core, line, m);
+	rollback_put_fields(sender->rollback, line, m);
 	if (m->type == PAXOS_CHOSEN && !read_confirmation)
 		node_send_end_commit_notice(sender->node);
 	else

@@ -9,6 +9,7 @@
 #ifndef NODE_PAXOS_LOG_SLOT_SENDER_H
 #define NODE_PAXOS_LOG_SLOT_SENDER_H
 
+#include "lib/node/paxos/log/rollback.h"
 #include "lib/node/paxos/log/slot_store.h"
 #include "lib/node/paxos/state/voter.h"
 
@@ -17,12 +18,13 @@ struct slot_sender {
 	const struct paxos *core;
 	const struct voter *voter;
 	const struct slot_store *store;
+	struct rollback *rollback;
 	struct buf list;                /* the items of the last list, without the brackets */
 	paxos_slot cached_slot;         /* the first slot in the list, or 0 if the list cannot be reused */
 	uint32_t cached_count;
 };
 
-void slot_sender_init(struct slot_sender *, const struct voter *, const struct slot_store *);
+void slot_sender_init(struct slot_sender *, const struct voter *, const struct slot_store *, struct rollback *);
 void slot_sender_release(struct slot_sender *);
 
 void slot_sender_send(struct slot_sender *, const struct paxos_message *);

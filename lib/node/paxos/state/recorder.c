@@ -6,6 +6,7 @@
 struct pending_step {
 	uint64_t number;
 	uint64_t records;               /* the step is durable once this many records are */
+	struct store_pos start;
 };
 
 void recorder_init(struct recorder *recorder, struct node *node)
@@ -34,9 +35,9 @@ void recorder_end(struct recorder *recorder)
 	recorder->segment = pos.segment;
 }
 
-void recorder_add_step(struct recorder *recorder, uint64_t step)
+void recorder_add_step(struct recorder *recorder, uint64_t step, struct store_pos start)
 {
-	struct pending_step pending = { .number = step, .records = node_records(recorder->node) };
+	struct pending_step pending = { .number = step, .records = node_records(recorder->node), .start = start };
 
 	assert(step > 0);
 	buf_add(&recorder->pending_steps, &pending, sizeof(pending));
@@ -55,6 +56,8 @@ uint64_t recorder_flushed(struct recorder *recorder)
 			break;
 		assert(pending.number > durable_step);
 		durable_step = pending.number;
+		if (pending.start.segment)
+			recorder->durable_step_start = pending.start;
 		buf_drop(&recorder->pending_steps, sizeof(pending));
 	}
 	/* Without pending records there may be no further flush, so the old segments must be released now. */

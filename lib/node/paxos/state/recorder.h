@@ -18,6 +18,7 @@ struct recorder {
 	struct buf text;                /* the record that is being written */
 	uint32_t segment;               /* the segment that recorder_end last wrote to */
 	struct buf pending_steps;       /* a queue of the steps that are not durable, oldest first */
+	struct store_pos durable_step_start;    /* of the last durable step: a record at or after it is durable */
 	struct store_pos replaced;      /* the oldest record that was replaced since the last flush ended */
 	struct store_pos replaced_before;       /* the same for the interval before that */
 };
@@ -44,8 +45,11 @@ static inline void recorder_end_as_entry(struct recorder *recorder, uint64_t ind
 	node_append(recorder->node, index, parts, 3, 1);
 }
 
-/* Call this after the last record of a step, with the step's number (paxos_out.record). */
-void recorder_add_step(struct recorder *, uint64_t step);
+/*
+ * Call this after the last record of a step, with the step's number (paxos_out.record).  `start` is the value of
+ * node_next_position before the step's records, or segment 0 if it has none.
+ */
+void recorder_add_step(struct recorder *, uint64_t step, struct store_pos start);
 /* Call this after each flush.  Returns the last step that the flush has made durable, or 0. */
 uint64_t recorder_flushed(struct recorder *);
 
