@@ -49,6 +49,58 @@ teardown() {
 	grep while seven.sh
 }
 
+@test "nodes read the suite's files and their neighbours, and change none of them" {
+	mkdir bin data
+	for name in ready requests state state.txt conf moved argument included data/log n{1,2}.conf; do echo "my $name" >"$name"; done
+	printf '#!/bin/sh\ncat "$1" "${1%%/*}/included" "${0%%/*}/../included"\n' >bin/show
+	chmod +x bin/show
+	before=$(grep -r . . | sort)
+	suite files <<-'.'
+	has() { [ "$(paste -s -d , "$cluster_dir/$1")" = "$2" ]; }
+	@ test "outputs" {
+		cluster_start 1 sh -c 'files=$(ls); echo "$files" >seen; [ -e ready ] || mkdir data; rm -f ready; tee -a requests | raft-node'
+		client put a 1
+		has seen ''
+		grep init "$cluster_dir/requests"
+		[ "$(ls "$cluster_dir" | paste -s -d ,)" = data,n1.raft,requests,seen ]
+	}
+	@ test "other writers" {
+		cluster_start 1 sh -c 'echo new >new; cp new state; cp new state.txt; sed -i s/my/new/ data/log; mv moved gone; cp new "$0"
+			sed s/my/new/ conf >conf; cat data/log gone >seen; exec raft-node' argument
+		client put a 1
+		has state new
+		has state.txt new
+		has conf 'new conf'
+		has seen 'new data/log,my moved'
+	}
+	@ test "inputs" {
+		cluster_start 2 sh -c 'bin/show {id}.conf >{id}.seen; tee {id}.more <conf >/dev/null; [ {id} = n2 ] || cp state . || exit; exec raft-node'
+		client put a 1
+		eventually has n2.seen 'my n2.conf,my included,my included'
+		eventually has n1.more 'my conf'
+	}
+	@ test "restarts" {
+		cd "$BATS_TEST_TMPDIR"
+		echo first >list
+		cluster_start 1 sh -c 'sed -i "\$a start" ./list; cat ./list >"$0"; exec raft-node' "$PWD/seen"
+		client put a 1
+		node_restart n1
+		client put a 2
+		[ "$(paste -s -d , seen)" = first,start,start ]
+		echo second >list
+		node_restart n1
+		client put a 3
+		[ "$(paste -s -d , seen list)" = $'second,start\nsecond' ]
+	}
+	@ test "simulation" {
+		cluster_simulate 1 1 sh -c 'grep -q my conf && cp conf state && rm -f ready && exec raft-node' -- --lockstep
+	}
+	.
+	suites files
+	assert_all_passed
+	assert_equal "$(grep -r . . --exclude files.bats | sort)" "$before"
+}
+
 @test "a simulation and a load find the scripts in their commands" {
 	echo 'exec raft-node' >node.sh
 	echo 'touch "$0.ran"; [ "$1" != read ] || echo null' >adapter.sh

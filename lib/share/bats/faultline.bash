@@ -78,6 +78,8 @@ declare -gA faultline_asked=() faultline_answers=()
 
 # shellcheck source=lib/share/bats/clients.bash
 . "$faultline_home/clients.bash"
+# shellcheck source=lib/share/bats/copies.bash
+. "$faultline_home/copies.bash"
 # shellcheck source=lib/share/bats/crash.bash
 . "$faultline_home/crash.bash"
 # shellcheck source=lib/share/bats/evidence.bash
@@ -116,6 +118,7 @@ faultline_publish() {
 # eventually COMMAND...: tries it again and again until it succeeds.
 faultline_eventually() {
 	local _end=$((SECONDS + FAULTLINE_PATIENCE)) _pause=5
+	faultline_update_copies
 	until "$@"; do
 		((SECONDS < _end)) && [ -z "${BATS_INTERRUPTED:-}" ] || return 1
 		_pause=$((_pause < 80 ? _pause * 2 : 80))
@@ -138,6 +141,7 @@ faultline_here() {
 faultline_running() {
 	[ -n "$faultline_pid" ] || faultline_fail "$1: there is no cluster: call cluster_start first" || return 1
 	faultline_guard
+	faultline_update_copies
 	! faultline_gone "$faultline_pid" || faultline_fail "$1: netfault has exited:" "$(faultline_last_words netfault)"
 }
 
@@ -184,15 +188,16 @@ faultline_logged() {
 
 # cluster_start [-C DIR] COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONs are netfault's.
 cluster_start() {
-	local _dir='' _words _options _nodes
+	local _dir='' _is_empty=1 _words _options _nodes
 	faultline_may_start cluster_start || return 1
 	if [ "${1:-}" = -C ] && [ $# -gt 1 ]; then
-		_dir=$2
+		_dir=$2 _is_empty=
 		shift 2
 	fi
 	[[ ${1:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:2}" ||
 		faultline_fail "usage: cluster_start [-C DIR] COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
 	faultline_new_directory "$_dir" || return 1
+	faultline_whole_paths "$1"
 	faultline_guard
 	faultline_take_seed "${_options[@]}"
 	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" --seed "$faultline_seed" \
@@ -226,7 +231,7 @@ faultline_take_words() {
 		_words=("${_words[@]:0:_i}")
 		break
 	done
-	[ ${#_words[@]} -gt 0 ] && faultline_whole_paths
+	[ ${#_words[@]} -gt 0 ]
 }
 
 # faultline_new_directory [DIR]: each cluster of a test has its own; its nodes run in there, or in DIR.

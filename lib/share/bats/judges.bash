@@ -4,13 +4,13 @@
 
 # load_start [OPTION...]: kvload, in the background, until load_stop; a few keys and clients, so that these meet.
 load_start() {
-	local _number _option _limit=(--time 24h) _options=("$@") _dir=${faultline_nodes_dir:-}
+	local _number _option _limit=(--time 24h) _words=() _options=("$@") _dir=${faultline_nodes_dir:-} _is_empty=''
 	faultline_here load_start && faultline_running load_start || return 1
 	[ -z "$faultline_load_pid" ] || faultline_fail 'load_start: a load is already running: call load_stop first' || return 1
 	for _option; do
 		[[ $_option != --@(ops|time)?(=*) ]] || _limit=()
 	done
-	faultline_whole_options
+	faultline_whole_paths 0
 	_number=$((++faultline_loads))
 	faultline_spawn "$faultline_dir/load.$_number.json" "$faultline_dir/load.$_number.log" "${faultline_tools}kvload" \
 		--history "$faultline_dir/history.$_number" --clients 5 --keys 5 --seed $((faultline_seed + _number)) "${_limit[@]}" "${_options[@]}"

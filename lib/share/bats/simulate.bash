@@ -5,7 +5,7 @@ faultline_settling=20   # seconds of calm, after which all have to agree
 # cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONS are kvload's, in one word, each OPTION
 # is netfault's.
 cluster_simulate() {
-	local _load='' _dir='' _whole _words _options _nodes
+	local _load='' _dir='' _is_empty='' _words _options _nodes
 	faultline_may_start cluster_simulate || return 1
 	if [ "${1:-}" = --load ] && [ $# -gt 1 ]; then
 		_load=$2
@@ -13,9 +13,11 @@ cluster_simulate() {
 	fi
 	[[ ${1:-} =~ ^[1-9][0-9]*$ && ${2:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:3}" ||
 		faultline_fail "usage: cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
-	faultline_whole_command "kvload $_load"
-	_load=${_whole#kvload }
 	faultline_new_directory || return 1
+	# The load's options are rewritten as part of a shell command.
+	_options=("--exec=kvload $_load" "${_options[@]}")
+	faultline_whole_paths "$2"
+	_load=${_options[0]#--exec=kvload } _options=("${_options[@]:1}")
 	faultline_guard
 	faultline_take_seed "${_options[@]}"
 	faultline_run_simulation "$@" && faultline_assert_linearizable && faultline_agreed || return 1

@@ -1,0 +1,48 @@
+# shellcheck shell=bash
+# copies: the copies of the suite's files that a cluster gets instead of the originals.  Loaded by faultline.bash.
+#
+# The copy of /a/b/c is $faultline_dir/files/a/b/c.  Each directory on that path has a symbolic link to every other entry of
+# the original directory, so a program finds the neighbours of its file.  No directory is copied.
+#
+# A hidden file beside each copy has the original's time.  A node's changes to a copy last until the test changes the original.
+# shellcheck disable=SC2154 # faultline.bash sets faultline_dir
+
+declare -gA faultline_originals=()      # the path of each copy's original
+
+# faultline_add_copy NAME: sets `_copy` to the path of the copy.  The file NAME may be created later.
+faultline_add_copy() {
+	local _original
+	_original=$(command realpath -m -- "$PWD/${1%"${1##*/}"}")
+	_original=${_original%/}/${1##*/}
+	_copy=$faultline_dir/files$_original
+	[ -d "${_original%/*}/" ] || return 0
+	faultline_link_directories "${_original%/*}"
+	[ ! -L "$_copy" ] || command rm "$_copy"
+	faultline_originals[$_copy]=$_original
+	faultline_update_copies
+}
+
+# faultline_link_directories PATH: creates the directory for the copies from PATH, and its parents.
+faultline_link_directories() {
+	local _directory=$faultline_dir/files$1
+	[ -z "$1" ] || faultline_link_directories "${1%/*}"
+	[ ! -L "$_directory" ] || command rm "$_directory"
+	[ ! -d "$_directory" ] || return 0
+	command mkdir "$_directory" || return 1
+	command find "$1/" -mindepth 1 -maxdepth 1 -exec ln -s -t "$_directory" {} + 2>/dev/null || true
+}
+
+faultline_update_copies() {
+	local _copy _original _time
+	for _copy in "${!faultline_originals[@]}"; do
+		_original=${faultline_originals[$_copy]} _time=${_copy%/*}/.${_copy##*/}.faultline
+		[[ -d ${_copy%/*} && ($_original -nt $_time || $_original -ot $_time) ]] || continue
+		if [ -f "$_original" ] && command cp -p --reflink=auto "$_original" "$_time.new"; then
+			command touch -r "$_time.new" "$_time"
+			command mv -fT "$_time.new" "$_copy"
+		else
+			command rm -f "$_copy" "$_time"
+		fi
+	done
+	return 0
+}
