@@ -117,6 +117,37 @@ grow() {
 	refute_founded
 }
 
+@test "empty nodes wait for a slow wrapper script that hides its directory" {
+	# shellcheck disable=SC2016 # the wrappers expand their variables
+	for wrapper in 'sleep 3; exec $NODE --data $1' "tee input | { sleep 3; $NODE --data \$1; }"; do
+		printf '#!/bin/sh\nset -- n1\n%s\n' "$wrapper" >wrapper
+		chmod +x wrapper
+		script <<-'.'
+			rm -rf n?
+			seed 1
+			start --members n2 -n n1="$PWD/wrapper" -n n2="$NODE --data n2"
+			kv --to n2 get a
+		.
+		refute_founded
+	done
+}
+
+@test "a user's own nodes that do not reply to init hardly delay a new cluster" {
+	printf '%s\n' '# It runs beside raft-node.' 'while read -r line; do :; done' >reader
+	echo 'while sleep 0.1; do echo "{\"src\":\"c\",\"dest\":\"b\",\"body\":{}}"; done' >writer
+	script <<-'.'
+		start --members n1 -n n1="$NODE --data n1" -n a='sleep 1000' -n b='sh reader n1' -n c='sh writer'
+		kv -t 2s --to n1 put a b && echo stored
+	.
+	assert_output stored
+	[ "$NODE" = raft-node ] || return 0
+	script <<-'.'
+		start -n 2 -n n3='cat >>audit' -- $NODE --data {id}.new
+		kv -t 4s --to n1 put a b && echo stored
+	.
+	assert_output stored
+}
+
 @test "an empty node serves no stale read while another node is starting" {
 	script <<-'.'
 		seed 1
@@ -285,7 +316,7 @@ grow() {
 @test "a new cluster starts within 11 s without a silent member, and kv waits for that by default" {
 	raft_only
 	script <<-'.'
-		start -n 2 -n n3='sleep 1000' -- $NODE --data {id}
+		start -n 2 -n n3="sleep 1000; $NODE" -- $NODE --data {id}
 		kv -t 5s put a b
 		kv put a b && echo "stored after $SECONDS s"
 	.
@@ -295,7 +326,7 @@ grow() {
 
 @test "every kind of kv command waits by default until a postponed cluster starts" {
 	script <<-'.'
-		start --members n1 -n 1 -n n2='sleep 1000' -- $NODE --data {id}
+		start --members n1 -n 1 -n n2="sleep 1000; $NODE" -- $NODE --data {id}
 		for command in 'get a' list health 'lock l true' 'add c' 'put b 1' 'delete d'; do
 			{ kv $command; echo "$command: $?"; } >>errors 2>&1 &
 			pids+=($!)

@@ -57,18 +57,43 @@ static bool find(char path[PATH_MAX], const char *program, const char *directory
 }
 
 /* Reads the first line without its LF.  Returns false unless the line is complete and starts with #!. */
-static bool read_shebang(char line[LINE_BYTES], const char *path)
+/* Returns the length of the string, which is 0 after a failure. */
+static size_t read_start(const char *path, char *text, size_t room)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t len;
 
 	if (fd < 0)
-		return false;
-	len = read(fd, line, LINE_BYTES - 1);
+		return 0;
+	len = read(fd, text, room - 1);
 	close(fd);
-	if (len < 2)
+	if (len <= 0)
+		return 0;
+	text[len] = '\0';
+	return (size_t)len;
+}
+
+bool script_read(const char *name, const char *directory, char *text, size_t room)
+{
+	char path[PATH_MAX];
+	struct stat file;
+	size_t len;
+
+	if (!resolve(path, name, directory))
 		return false;
-	line[len] = '\0';
+	/* If PATH has two such programs, `find` fails and leaves the first in `path`. */
+	if (stat(path, &file) || !S_ISREG(file.st_mode))
+		(void)find(path, name, directory);
+	if (stat(path, &file) || !S_ISREG(file.st_mode))
+		return false;
+	len = read_start(path, text, room);
+	return len && strlen(text) == len;
+}
+
+static bool read_shebang(char line[LINE_BYTES], const char *path)
+{
+	if (!read_start(path, line, LINE_BYTES))
+		return false;
 	line[strcspn(line, "\n")] = '\0';
 	return !strncmp(line, "#!", 2) && strlen(line) < LINE_BYTES - 1;
 }

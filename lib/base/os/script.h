@@ -1,5 +1,5 @@
 /*
- * script: explains why a script that exists cannot run.
+ * script: explains why a script that exists cannot run, and reads a script.
  *
  * If the interpreter of a #! line is missing, exec and the shell report that the script itself is missing.  The usual
  * cause is a CR LF line ending, whose CR becomes part of the interpreter's name or of its argument.
@@ -9,6 +9,9 @@
  */
 #ifndef BASE_SCRIPT_H
 #define BASE_SCRIPT_H
+
+#include <stdbool.h>
+#include <stddef.h>
 
 enum { SCRIPT_FAULT_BYTES = 400 };
 
@@ -23,5 +26,8 @@ const char *script_fault_of_argv(char *const *argv, const char *directory);
 
 /* Replaces strerror after exec has failed for `program`. */
 const char *script_strerror(const char *program, const char *directory, int error);
+
+/* Reads the start of a text file, as a string.  A file in `directory` precedes one in PATH.  Returns false if there is none. */
+bool script_read(const char *name, const char *directory, char *text, size_t room);
 
 #endif

@@ -15,6 +15,13 @@ struct member_exit {
 	char *message;                  /* its last line on standard error, or NULL */
 };
 
+/* What a node's command shows. */
+enum member_command {
+	COMMAND_STORE,                  /* it runs raft-node or paxos-node, or names a store; or it was not inspected */
+	COMMAND_OPAQUE,                 /* a script or a variable may hide a store */
+	COMMAND_PLAIN,                  /* it has only other installed programs */
+};
+
 struct member {
 	struct run *run;
 	struct router_end *end;
@@ -28,7 +35,10 @@ struct member {
 	uint64_t init_by_ns;            /* with --maelstrom: the run ends if it is not ready by then */
 
 	/* Written by siblings.c: */
+	enum member_command command;
 	bool has_started;               /* this incarnation has replied to init, or has exited */
+	bool was_running;               /* at the last check, this incarnation was past any wrapper */
+	bool is_silent;                 /* it has not replied to init by the next check */
 	bool holds_data, is_empty;      /* as the node has last reported */
 	bool has_lists;                 /* the last report of its siblings has named some */
 

@@ -1,58 +1,9 @@
 /* siblings: see siblings.h */
 #include "lib/netfault/cluster/siblings.h"
-#include "lib/format/log/presence.h"
+#include "lib/netfault/cluster/store_hints.h"
 #include "lib/netfault/kit/message.h"
 
 #include <sys/wait.h>
-
-/* True if the directory, or the node's default directory in it, holds a store. */
-static bool has_store(const struct member *m, const char *directory)
-{
-	static const char *const defaults[] = { NULL, "raft", "paxos" };
-	struct buf path = { 0 };
-	bool found = false;
-
-	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) && !found; i++) {
-		path.len = 0;
-		if (m->directory && *directory != '/')
-			buf_printf(&path, "%s/", m->directory);
-		buf_puts(&path, directory);
-		if (defaults[i])
-			buf_printf(&path, "/%s.%s", m->end->name, defaults[i]);
-		buf_putc(&path, '\0');
-		found = store_presence(path.at) == STORE_PRESENT;
-	}
-	buf_release(&path);
-	return found;
-}
-
-/* An argument may be a path, --NAME=PATH or a shell command. */
-static bool names_store(const struct member *m, const char *argument)
-{
-	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
-	bool found = false;
-
-	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
-		char *copy = must_strdup(argument), *rest = copy;
-
-		for (char *word; !found && (word = strsep(&rest, separators[i]));)
-			found = *word && has_store(m, word);
-		free(copy);
-	}
-	return found;
-}
-
-static bool command_has_store(const struct member *m)
-{
-	bool found;
-
-	if (m->run->options->virtual_time.hosts)
-		return false;
-	found = has_store(m, ".");
-	for (char *const *argument = m->argv; *argument && !found; argument++)
-		found = names_store(m, *argument);
-	return found;
-}
 
 static bool is_alone(const struct members *all, const struct member *m)
 {
@@ -67,9 +18,9 @@ static bool is_alone(const struct members *all, const struct member *m)
 /* A node outside --members is awaited if it has a store.  A sole member awaits all, because it has no other node to query. */
 static bool is_awaited(const struct members *all, const struct member *by, const struct member *sibling)
 {
-	if (sibling->has_started || all->run->options->lockstep)
+	if (sibling->has_started || sibling->is_silent || all->run->options->lockstep)
 		return false;
-	return !sibling->end->outside || is_alone(all, by) || command_has_store(sibling);
+	return !sibling->end->outside || is_alone(all, by) || store_hints_has_data(sibling);
 }
 
 /* Appends the two lists. Returns false if both are empty. */
@@ -115,13 +66,34 @@ static void notify_empty_nodes(const struct members *all, const struct router_gr
 	}
 }
 
+void siblings_inspect(struct member *m)
+{
+	const struct net_options *o = m->run->options;
+
+	if (!o->cluster.maelstrom && o->topology.nodes > 1)
+		m->command = store_hints_classify(m);
+}
+
 void siblings_start(const struct members *all, struct member *m, struct buf *init)
 {
-	m->has_started = m->is_empty = m->has_lists = false;
+	m->has_started = m->is_empty = m->has_lists = m->was_running = m->is_silent = false;
 	if (all->run->options->cluster.maelstrom || all->run->options->lockstep)
 		return;
 	if (!m->end->outside && m->end->in->count > 1 && is_alone(all, m))
 		m->has_lists = put_lists(all, init, m);
+}
+
+bool siblings_check_silence(const struct members *all, struct member *m, bool is_active)
+{
+	if (m->has_started || m->initialized || m->command == COMMAND_STORE)
+		return false;
+	if (!m->was_running) {
+		m->was_running = is_active || m->command == COMMAND_PLAIN;
+		return true;
+	}
+	m->is_silent = true;
+	notify_empty_nodes(all, m->end->in);
+	return false;
 }
 
 void siblings_receive(const struct members *all, struct member *m, const struct wire_line *line)
@@ -150,7 +122,7 @@ static bool has_unreported_data(const struct member *m, int status)
 {
 	if (m->end->in->count == 1 || (WIFEXITED(status) && (WEXITSTATUS(status) == EXIT_DATA || WEXITSTATUS(status) == EXIT_SYSTEM)))
 		return false;
-	return command_has_store(m);
+	return store_hints_has_data(m);
 }
 
 void siblings_exit(const struct members *all, struct member *m, int status, bool requested)

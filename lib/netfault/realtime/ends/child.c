@@ -3,6 +3,7 @@
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/os/spawn.h"
 #include "lib/netfault/cluster/exits.h"
+#include "lib/netfault/cluster/siblings.h"
 #include "lib/netfault/evidence/words.h"
 #include "lib/netfault/realtime/port/backpressure.h"
 
@@ -10,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/wait.h>
 
 enum {
@@ -41,6 +43,7 @@ struct child {
 	struct pending_order pending[PENDING_MAX];
 	size_t pending_count;
 	struct timer *restart;          /* for --restart */
+	struct timer *silence;          /* repeats while it is unclear whether the process will reply to init */
 	uint64_t lines_before;          /* that its earlier processes wrote */
 	unsigned failed_starts;         /* --supervise: in a row */
 	bool has_served;                /* --supervise: one of its processes started well */
@@ -91,6 +94,22 @@ static void enlarge(const struct children *all, int fd)
 		fcntl(fd, F_SETPIPE_SZ, bytes < PORT_PIPE_BYTES ? bytes : PORT_PIPE_BYTES);
 }
 
+static bool has_read_input(const struct port *p)
+{
+	int unread;
+
+	return !p->io.out || (!p->queue.len && !ioctl(p->io.out->fd, FIONREAD, &unread) && !unread);
+}
+
+static void on_silence_check(void *owner)
+{
+	struct child *c = owner;
+	const bool has_sent_message = c->port.end.lines > c->lines_before && !c->port.end.malformed;
+
+	if (!siblings_check_silence(&c->all->cluster->members, c->member, has_sent_message || has_read_input(&c->port)))
+		timer_free(&c->silence);
+}
+
 /* Returns 0 or an errno value. */
 static int start_process(struct child *c)
 {
@@ -119,6 +138,8 @@ static int start_process(struct child *c)
 	watch_for(c->err, UV_READABLE);
 	c->port.is_paused = false;
 	cluster_node_started(all->cluster, c->member);
+	if (c->member->command != COMMAND_STORE)
+		timer_set(&c->silence, all->ports->loop, SIBLINGS_CHECK_MS, true, on_silence_check, c);
 	host_report_send(all->report, &c->port);
 	return 0;
 }
@@ -285,6 +306,7 @@ static void on_reaped(struct child *c, int status)
 	struct children *all = c->all;
 
 	c->pid = 0;
+	timer_free(&c->silence);
 	all->alive--;
 	port_read_rest(&c->port);
 	set_down(c);
@@ -350,6 +372,7 @@ void children_open(struct children *all, struct cluster *cluster, struct ports *
 		linked_queue_append(&ports->nodes, &c->port.link);
 		c->all = all;
 		c->member = members_register(&cluster->members, &c->port.end, net_argv(o, node), o->real_time.directory);
+		siblings_inspect(c->member);
 	}
 }
 
