@@ -8,6 +8,7 @@
 #define NODE_RUNTIME_H
 
 #include "lib/base/line.h"
+#include "lib/format/log/aside.h"
 #include "lib/node/kit/queue.h"
 #include "lib/node/monitor.h"
 #include "lib/node/reclaim.h"
@@ -27,11 +28,12 @@ struct pending_init {
 /* The state of startup/rejoin.c. */
 struct rejoin {
 	uint64_t review_ns;
-	uint64_t old_bytes;             /* of the files that were moved aside; UINT64_MAX: not measured yet */
+	struct aside_files old;         /* a worker may be writing this */
+	uint64_t expiry_ns;             /* of the oldest of those files; 0: there is none */
 	uint64_t demoted_epoch, demoted_index;  /* that leader listed this node as a learner when this was its last index */
 	bool is_demoted;
 	uint64_t admitted_records;      /* the re-admission is durable with this many records; 0: it has not happened */
-	bool is_deleting;
+	bool is_busy;                   /* a worker runs */
 	int error;                      /* the worker writes these two */
 	struct store_report report;
 };

@@ -109,8 +109,7 @@ static void serve(struct node *node, bool input_waits)
 	node->counters.memory.watch_bytes = requests_watch_usage(node->requests).bytes;
 	space_turn(node->space);
 	apply_snapshot_turn(node->apply);
-	if (node->env.is_rejoining)
-		rejoin_turn(node);
+	rejoin_turn(node);
 	outbox_send_forwards(node->outbox, consensus_view(node->consensus)->epoch);
 	state_log_turn(node);
 	outbox_run_links(node->outbox);
@@ -178,7 +177,7 @@ void turn_drain_disk(struct node *node)
 {
 	if (!node->serving)
 		return;
-	while (storage_is_busy(node->storage) || apply_snapshot_status(node->apply).busy || node->rejoin.is_deleting)
+	while (storage_is_busy(node->storage) || apply_snapshot_status(node->apply).busy || node->rejoin.is_busy)
 		uv_run(uv_default_loop(), UV_RUN_ONCE);
 	storage_flush_blocking(node->storage);
 }

@@ -1,7 +1,6 @@
 /* aside: see aside.h. */
 #include "lib/format/log/aside.h"
 #include "lib/base/err.h"
-#include "lib/base/json/wire.h"
 #include "lib/format/log/inside.h"
 
 #include <errno.h>
@@ -15,6 +14,8 @@
 #include <unistd.h>
 
 #define MOVING_MARKER ASIDE_MARKER ".part"
+#define MOVED_NAME "damaged"
+#define STAMP_NAME "rejoined"
 #define RECORD_BEGIN "{\"aside\":\""
 enum {
 	MARKER_BYTES = 128,
@@ -63,15 +64,22 @@ static bool read_marker(int directory, const char *path, char name[static FOLDER
 	return sscanf(line + RECORD_HEAD_BYTES, RECORD_BEGIN "%47[a-z0-9.]", name) == 1 && *name != '.';
 }
 
-bool aside_is_marked(const char *path)
+static bool has_file(const char *path, const char *name)
 {
 	char file[PATH_MAX + sizeof(MOVING_MARKER)];
 
-	snprintf(file, sizeof(file), "%s/" ASIDE_MARKER, path);
-	if (!access(file, F_OK))
-		return true;
-	snprintf(file, sizeof(file), "%s/" MOVING_MARKER, path);
+	snprintf(file, sizeof(file), "%s/%s", path, name);
 	return !access(file, F_OK);
+}
+
+bool aside_is_moving(const char *path)
+{
+	return has_file(path, MOVING_MARKER);
+}
+
+bool aside_is_marked(const char *path)
+{
+	return has_file(path, ASIDE_MARKER) || aside_is_moving(path);
 }
 
 static int write_marker(struct folder *f, const char *name, struct store_report *report)
@@ -144,12 +152,15 @@ static int write_empty_marker(struct folder *f, struct store_report *report)
 }
 
 /* Deletes no file if even all of them would not free enough. */
-static int make_room(struct folder *f, struct store_report *report)
+static int make_room(struct folder *f, aside_deleted_fn *deleted, struct store_report *report)
 {
+	struct aside_files kept;
 	uint64_t bytes = 0;
 	int rc;
 
 	(void)folder_remove(f, STORE_RESERVE_NAME);
+	for (aside_find(f, &kept); lacks_room(f, 0) && *kept.oldest && !aside_delete(f, kept.oldest, report); aside_find(f, &kept))
+		deleted(f->path, kept.oldest);
 	if (!lacks_room(f, 0))
 		return 0;
 	rc = visit_files(f, add_size, &bytes, report);
@@ -164,6 +175,8 @@ static int make_room(struct folder *f, struct store_report *report)
 			break;
 		if (folder_remove(f, name) || folder_flush_names(f))
 			rc = folder_fail(f, "remove", name, report);
+		else
+			deleted(f->path, name);
 	}
 	return rc;
 }
@@ -173,11 +186,11 @@ static int make_room(struct folder *f, struct store_report *report)
 /* An existing subdirectory may be the operator's. */
 static int make_subdirectory(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX], struct store_report *report)
 {
-	snprintf(name, FOLDER_NAME_BYTES_MAX, "damaged");
+	snprintf(name, FOLDER_NAME_BYTES_MAX, MOVED_NAME);
 	for (unsigned number = 2; mkdirat(f->fd, name, SUBDIRECTORY_MODE); number++) {
 		if (errno != EEXIST)
 			return folder_fail(f, "make", name, report);
-		snprintf(name, FOLDER_NAME_BYTES_MAX, "damaged.%u", number);
+		snprintf(name, FOLDER_NAME_BYTES_MAX, MOVED_NAME ".%u", number);
 	}
 	return folder_flush_names(f) ? folder_fail(f, "flush", NULL, report) : 0;
 }
@@ -187,7 +200,7 @@ static int begin_move(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX],
 {
 	char recorded[FOLDER_NAME_BYTES_MAX];
 
-	if (make_room(f, report) || make_subdirectory(f, name, report))
+	if (make_subdirectory(f, name, report))
 		return STORE_ESYSTEM;
 	if (!write_marker(f, name, report))
 		return 0;
@@ -203,13 +216,13 @@ static int move_file(struct visit *v, const char *name)
 	return renameat(v->folder->fd, name, to->fd, name) ? folder_fail(v->folder, "move", name, v->report) : 0;
 }
 
-int aside_move(struct folder *f, struct store_report *report)
+int aside_move(struct folder *f, aside_deleted_fn *deleted, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
 	struct folder sub;
 	int rc;
 
-	if (!read_marker(f->fd, MOVING_MARKER, name) && begin_move(f, name, report))
+	if (!read_marker(f->fd, MOVING_MARKER, name) && (make_room(f, deleted, report) || begin_move(f, name, report)))
 		return STORE_ESYSTEM;
 	rc = open_subdirectory(f, name, &sub) ? visit_files(f, move_file, &sub, report) : folder_fail(f, "open", name, report);
 	if (!rc && (folder_flush_names(&sub) || folder_flush_names(f)))
@@ -220,28 +233,86 @@ int aside_move(struct folder *f, struct store_report *report)
 	return rc;
 }
 
-int aside_resume(struct folder *f, struct store_report *report)
+/* --- Keeping and deleting --- */
+
+static int find_unused_name(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX])
 {
 	struct stat st;
 
-	return f->fd < 0 || fstatat(f->fd, MOVING_MARKER, &st, 0) ? 0 : aside_move(f, report);
+	snprintf(name, FOLDER_NAME_BYTES_MAX, ASIDE_KEPT);
+	for (unsigned number = 2; !fstatat(f->fd, name, &st, AT_SYMLINK_NOFOLLOW); number++)
+		snprintf(name, FOLDER_NAME_BYTES_MAX, ASIDE_KEPT ".%u", number);
+	return errno == ENOENT ? 0 : -1;
 }
 
-/* --- Deleting --- */
-
-uint64_t aside_bytes(struct folder *f)
+/* The marker becomes the stamp, so this step needs no block.  After a crash, the stamp also identifies an unrenamed subdirectory. */
+static int keep_subdirectory(struct folder *f, struct folder *sub, const char *name, uint64_t now_s, struct store_report *report)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
+	const struct timespec times[2] = { { .tv_sec = (time_t)now_s }, { .tv_sec = (time_t)now_s } };
+	char kept[FOLDER_NAME_BYTES_MAX];
+
+	(void)utimensat(f->fd, ASIDE_MARKER, times, 0);         /* otherwise the time counts from step 1 */
+	if (renameat(f->fd, ASIDE_MARKER, sub->fd, STAMP_NAME) || folder_flush_names(sub))
+		return folder_fail(f, "move", ASIDE_MARKER, report);
+	if (find_unused_name(f, kept) || folder_rename(f, name, kept))
+		return folder_fail(f, "rename", name, report);
+	return 0;
+}
+
+int aside_finish(struct folder *f, uint64_t now_s, struct store_report *report)
+{
+	char name[FOLDER_NAME_BYTES_MAX] = "";
+	struct folder sub = { .fd = -1 };
+	int rc = 0;
+
+	if (read_marker(f->fd, ASIDE_MARKER, name) && open_subdirectory(f, name, &sub))
+		rc = keep_subdirectory(f, &sub, name, now_s, report);
+	else if (folder_remove(f, ASIDE_MARKER) && errno != ENOENT)
+		rc = folder_fail(f, "remove", ASIDE_MARKER, report);
+	close_subdirectory(&sub);
+	if (!rc && folder_flush_names(f))
+		rc = folder_fail(f, "flush", NULL, report);
+	return rc;
+}
+
+struct search {
+	struct folder *folder;
+	char current[FOLDER_NAME_BYTES_MAX];    /* the name in the marker, or "" */
+	struct aside_files *found;
+};
+
+static void examine_subdirectory(void *ctx, const char *name)
+{
+	struct search *s = ctx;
+	struct aside_files *found = s->found;
+	bool is_current = !strcmp(name, s->current);
+	struct stat stamp = { .st_mtime = ASIDE_UNFINISHED };
 	struct store_report ignored;
 	struct folder sub;
 	uint64_t bytes = 0;
 
-	if (!read_marker(f->fd, ASIDE_MARKER, name))
-		return 0;
-	if (open_subdirectory(f, name, &sub))
+	if (strlen(name) >= FOLDER_NAME_BYTES_MAX || (strstr(name, MOVED_NAME) != name && strstr(name, ASIDE_KEPT) != name))
+		return;
+	if (open_subdirectory(s->folder, name, &sub) && (is_current || !fstatat(sub.fd, STAMP_NAME, &stamp, 0))) {
 		(void)visit_files(&sub, add_size, &bytes, &ignored);
+		found->bytes += bytes;
+		if ((bytes || !is_current) && (!*found->oldest || stamp.st_mtime < found->since_s)) {
+			snprintf(found->oldest, sizeof(found->oldest), "%s", name);
+			found->since_s = stamp.st_mtime;
+		}
+	}
 	close_subdirectory(&sub);
-	return bytes;
+}
+
+void aside_find(struct folder *f, struct aside_files *found)
+{
+	struct search search = { .folder = f, .found = found };
+
+	if (!read_marker(f->fd, ASIDE_MARKER, search.current))
+		*search.current = '\0';
+	*found = (struct aside_files){ 0 };
+	if (folder_list(f, examine_subdirectory, &search))
+		*found = (struct aside_files){ 0 };
 }
 
 static int delete_file(struct visit *v, const char *name)
@@ -249,84 +320,14 @@ static int delete_file(struct visit *v, const char *name)
 	return folder_remove(v->folder, name) ? folder_fail(v->folder, "remove", name, v->report) : 0;
 }
 
-int aside_delete(struct folder *f, bool keeps_marker, struct store_report *report)
+int aside_delete(struct folder *f, const char *name, struct store_report *report)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
 	struct folder sub;
-	int rc = 0;
+	int rc = open_subdirectory(f, name, &sub) ? visit_files(&sub, delete_file, NULL, report) : folder_fail(f, "open", name, report);
 
-	if (read_marker(f->fd, ASIDE_MARKER, name)) {
-		if (open_subdirectory(f, name, &sub))
-			rc = visit_files(&sub, delete_file, NULL, report);
-		close_subdirectory(&sub);
-		(void)unlinkat(f->fd, name, AT_REMOVEDIR);      /* it stays if the operator has put files there */
-	}
-	if (rc || keeps_marker)
-		return rc;
-	if ((folder_remove(f, ASIDE_MARKER) && errno != ENOENT) || folder_flush_names(f))
-		return folder_fail(f, "remove", ASIDE_MARKER, report);
-	return 0;
-}
-
-/* --- Inspecting --- */
-
-struct inspection {
-	struct store owner;             /* only its folder, kind and id are set */
-	aside_record_fn *record;
-	void *ctx;
-};
-
-static int inspect_record(struct visit *v, const char *name, const char *json, size_t len)
-{
-	struct inspection *i = v->ctx;
-	struct own_header header;
-
-	if (own_header_read(&header, json, len))
-		return own_header_check(&i->owner, &header, name, v->report);
-	if (manifest_is_foreign(&i->owner, json, len)) {
-		folder_say(v->folder, name, v->report, " belongs to another node");
-		return STORE_EOTHER;
-	}
-	i->record(i->ctx, json, len);
-	return 0;
-}
-
-/* A read error ends a file. */
-static int inspect_file(struct visit *v, const char *name)
-{
-	bool is_snapshot = store_snapshot_index(name, ".snapshot");
-	int fd = folder_open(v->folder, name, O_RDONLY | O_NONBLOCK);
-	struct line_reader lines;
-	int status, rc = 0;
-	char *line;
-	size_t len;
-
-	if (fd < 0)
-		return 0;
-	line_init(&lines, STORE_LINE_BYTES_MAX);
-	do {
-		status = file_next_line(&lines, fd, &line, &len);
-		if (status == LINE_WHOLE && record_whole(line, len))
-			rc = inspect_record(v, name, line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES);
-	} while (status > LINE_NONE && !rc && !is_snapshot);
-	line_release(&lines);
-	close(fd);
-	return rc;
-}
-
-int aside_inspect(struct folder *f, const char *kind, const char *id, aside_record_fn *record, void *ctx, struct store_report *report)
-{
-	struct inspection *i = must_calloc(1, sizeof(*i));
-	int rc;
-
-	i->owner.folder.path = f->path;
-	i->owner.kind = must_strdup(kind);
-	i->owner.id_json = store_id_json(id);
-	i->record = record;
-	i->ctx = ctx;
-	rc = visit_files(f, inspect_file, i, report);
-	free(i->owner.kind);
-	free(i->owner.id_json);
-	free(i);
+	if (!rc && folder_remove(&sub, STAMP_NAME) && errno != ENOENT)
+		rc = folder_fail(&sub, "remove", STAMP_NAME, report);
+	close_subdirectory(&sub);
+	(void)unlinkat(f->fd, name, AT_REMOVEDIR);      /* it stays if the operator has put files there */
 	return rc;
 }

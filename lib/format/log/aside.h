@@ -5,10 +5,15 @@
  *        On a full disk, the file is first created empty, and old files are deleted until a new log has room.
  *     2. The segments, the snapshots and the manifest move there.
  *     3. The file is renamed to `rejoining`, the marker.
- *     4. Once the node is re-admitted, the subdirectory is deleted, and then the marker.
+ *     4. Once the node is re-admitted, the marker moves into the subdirectory as `rejoined`, the stamp.  The subdirectory is
+ *        renamed to `before-rejoin`, so that a salvage no longer reads it.  The stamp's modification time is that of this step.
  *
  * Nothing leaves the directory, so it may be a mount point.  An operator may create an empty marker in an empty directory.
- * Invariant: until step 4, a directory that lacks some of its files has one of the two markers.
+ *
+ * Invariants:
+ * - Until step 4, a directory that lacks some of its files has one of the two markers.
+ * - A subdirectory is deleted only if the marker names it or if it has a stamp.  Any other one may be the operator's.
+ * - The caller decides whether the files may be moved or deleted: see lib/node/startup/damaged.h and rejoin.h.
  */
 #ifndef LOG_ASIDE_H
 #define LOG_ASIDE_H
@@ -16,28 +21,35 @@
 #include "lib/format/log/folder.h"
 
 #define ASIDE_MARKER "rejoining"
+#define ASIDE_KEPT "before-rejoin"
 
 /* True if the directory at this path has one of the markers.  It need not be locked. */
 bool aside_is_marked(const char *path);
-/* Steps 1 to 3. */
-__attribute__((warn_unused_result))
-int aside_move(struct folder *, struct store_report *);
-/* Completes these steps after a crash, if `rejoining.part` exists. */
-__attribute__((warn_unused_result))
-int aside_resume(struct folder *, struct store_report *);
-/* The size of the files that were moved. */
-uint64_t aside_bytes(struct folder *);
-/* Step 4, or with `keeps_marker` its first half.  It may run in any thread. */
-__attribute__((warn_unused_result))
-int aside_delete(struct folder *, bool keeps_marker, struct store_report *);
+/* True if a crash has interrupted steps 1 to 3.  Call aside_move before the store is opened. */
+bool aside_is_moving(const char *path);
 
-typedef void aside_record_fn(void *ctx, const char *json, size_t len);
+/* Reports a file or a subdirectory that was deleted for lack of room. */
+typedef void aside_deleted_fn(const char *directory, const char *name);
 
-/*
- * Passes each intact record of the segments, and the header of each snapshot, to `record`.
- * Returns STORE_EOTHER if an intact header or manifest shows that the directory is not that of this kind of log and this node.
- */
+/* Steps 1 to 3, or the rest of them. */
 __attribute__((warn_unused_result))
-int aside_inspect(struct folder *, const char *kind, const char *id, aside_record_fn *record, void *ctx, struct store_report *);
+int aside_move(struct folder *, aside_deleted_fn *, struct store_report *);
+
+/* The files of all rejoins.  The calls from here on may run in any thread. */
+struct aside_files {
+	uint64_t bytes;
+	char oldest[FOLDER_NAME_BYTES_MAX];     /* a subdirectory, or "" if there is none */
+	int64_t since_s;                        /* its stamp, in seconds since 1970; ASIDE_UNFINISHED before step 4 */
+};
+
+#define ASIDE_UNFINISHED INT64_MAX
+
+/* Step 4. */
+__attribute__((warn_unused_result))
+int aside_finish(struct folder *, uint64_t now_s, struct store_report *);
+void aside_find(struct folder *, struct aside_files *);
+/* Deletes the node's files in a subdirectory that aside_find has reported.  The marker stays. */
+__attribute__((warn_unused_result))
+int aside_delete(struct folder *, const char *name, struct store_report *);
 
 #endif

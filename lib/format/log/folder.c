@@ -60,9 +60,18 @@ bool folder_blames_file(int error)
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	report->no_room = folder_is_full(errno);
-	report->unreadable = !strcmp(what, "read") && folder_is_unreadable(errno);
+	report->unreadable = (!strcmp(what, "read") || !strcmp(what, "open")) && folder_is_unreadable(errno);
 	snprintf(report->text, sizeof(report->text), "cannot %s '%s%s%s': %m", what, path_of(f), name ? "/" : "",
 		 name ? name : "");
+	return STORE_ESYSTEM;
+}
+
+int folder_fail_input(const struct folder *f, const char *what, const char *name, struct store_report *report)
+{
+	bool is_damage = folder_blames_file(errno);
+
+	folder_fail(f, what, name, report);
+	report->unreadable = is_damage;
 	return STORE_ESYSTEM;
 }
 
@@ -78,6 +87,9 @@ static int lock_everywhere(struct folder *f, struct store_report *report)
 	struct flock all = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 
 	f->lock_fd = openat(f->fd, name, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
+	/* The file is empty, so a damaged one is replaced. */
+	if (f->lock_fd < 0 && folder_is_unreadable(errno) && !unlinkat(f->fd, name, 0))
+		f->lock_fd = openat(f->fd, name, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
 	if (f->lock_fd < 0)
 		return folder_fail(f, "make", name, report);
 	/* A file system without such locks is no network's. */

@@ -58,5 +58,7 @@ bool folder_blames_file(int error);
 
 /* `cannot WHAT 'PATH/NAME': CAUSE` from errno.  Returns STORE_ESYSTEM. */
 int folder_fail(const struct folder *, const char *what, const char *name, struct store_report *);
+/* The same for a segment or snapshot that was only to be read.  Any error that blames the file counts as damage. */
+int folder_fail_input(const struct folder *, const char *what, const char *name, struct store_report *);
 
 #endif

@@ -237,8 +237,6 @@ int own_header_check(const struct store *, const struct own_header *, const char
 
 __attribute__((warn_unused_result))
 int manifest_read(struct store *, struct store_report *);
-/* True for the record of a manifest that has another owner. */
-bool manifest_is_foreign(const struct store *, const char *json, size_t len);
 /* True if these bytes begin with the record that was written last.  The caller holds manifest_lock. */
 bool manifest_is_current(const struct store *, const char *bytes, size_t len);
 /* Raises each field that is lower than the given one, and flushes the file. */

@@ -44,8 +44,8 @@ static struct snapshot_sum parse_sum(struct wire_walk *w)
 	return sum;
 }
 
-/* Returns false if the record is not a manifest.  Sets *is_ours by its owner. */
-static bool parse_manifest(const struct store *s, struct wire_walk w, struct manifest *m, bool *is_ours)
+/* Returns false if the record is not a manifest, or has another owner. */
+static bool parse_manifest(const struct store *s, struct wire_walk w, struct manifest *m)
 {
 	uint64_t owner;
 
@@ -56,16 +56,7 @@ static bool parse_manifest(const struct store *s, struct wire_walk w, struct man
 		return false;
 	m->needed = parse_needed(&w);
 	m->sum = parse_sum(&w);
-	*is_ours = owner == store_crc32c(s->id_json, strlen(s->id_json));
-	return true;
-}
-
-bool manifest_is_foreign(const struct store *s, const char *json, size_t len)
-{
-	struct manifest m;
-	bool is_ours;
-
-	return parse_manifest(s, (struct wire_walk){ json, json + len }, &m, &is_ours) && !is_ours;
+	return owner == store_crc32c(s->id_json, strlen(s->id_json));
 }
 
 int manifest_read(struct store *s, struct store_report *report)
@@ -75,7 +66,6 @@ int manifest_read(struct store *s, struct store_report *report)
 	ssize_t n = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
 	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : NULL;
 	struct manifest m;
-	bool is_ours;
 
 	s->manifest_is_unreadable = n < 0 && folder_is_unreadable(errno);
 	if (n < 0 && errno != ENOENT && !s->manifest_is_unreadable)
@@ -83,7 +73,7 @@ int manifest_read(struct store *s, struct store_report *report)
 	if (fd >= 0)
 		close(fd);
 	if (end && record_whole(line, (size_t)(end - line)) &&
-	    parse_manifest(s, (struct wire_walk){ line + RECORD_HEAD_BYTES, end }, &m, &is_ours) && is_ours)
+	    parse_manifest(s, (struct wire_walk){ line + RECORD_HEAD_BYTES, end }, &m))
 		s->manifest = m;
 	return rc;
 }

@@ -6,7 +6,6 @@
 #include "lib/base/err.h"
 #include "lib/base/json/text.h"
 #include "lib/core/kit/digits.h"
-#include "lib/format/log/aside.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -47,8 +46,6 @@ static void take_name(void *ctx, const char *name)
 		store_segment_add(s, number, 0);
 	if (snapshot > s->snapshot_newest)
 		s->snapshot_newest = snapshot;
-	if (store_snapshot_index(name, ".snapshot.part") || store_snapshot_index(name, ".received.part"))
-		deletion_remove(s, name);
 }
 
 static int by_number(const void *a, const void *b)
@@ -69,11 +66,11 @@ static int read_owner(struct store *s, struct store_report *report)
 	store_segment_name(name, s->segment[0].number);
 	fd = folder_open(&s->folder, name, O_RDONLY);
 	if (fd < 0)
-		return folder_fail(&s->folder, "open", name, report);
+		return folder_fail_input(&s->folder, "open", name, report);
 	line_init(&s->lines, STORE_LINE_BYTES_MAX);
 	status = file_next_line(&s->lines, fd, &line, &len);
 	if (status < 0)
-		rc = folder_fail(&s->folder, "read", name, report);
+		rc = folder_fail_input(&s->folder, "read", name, report);
 	else if (status == LINE_WHOLE && record_whole(line, len) &&
 		 own_header_read(&h, line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES)) {
 		s->fresh = false;
@@ -136,10 +133,8 @@ static int check_names(struct store *s, struct store_report *report)
 
 static int look_around(struct store *s, struct store_report *report)
 {
-	int rc = aside_resume(&s->folder, report);
+	int rc = manifest_read(s, report);
 
-	if (!rc)
-		rc = manifest_read(s, report);
 	if (rc)
 		return rc;
 	if (folder_list(&s->folder, take_name, s))

@@ -10,6 +10,7 @@
 
 #include <endian.h>
 #include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* x^32 + x^28 + ... + 1 of Castagnoli, bits reversed. */
@@ -165,6 +166,32 @@ bool record_whole(const char *line, size_t len)
 		return false;
 	record_hex(crc, store_crc32c(line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES));
 	return !memcmp(crc, line, sizeof(crc));
+}
+
+/* The difference of two checksums is the checksum of the difference.  Running the CRC backwards leads to the wrong byte. */
+bool record_has_one_wrong_byte(const char *line, size_t len)
+{
+	char head[RECORD_HEAD_BYTES + 1] = "00000000 ";
+	uint32_t difference;
+	int wrong = 0;
+
+	if (len <= RECORD_HEAD_BYTES)
+		return false;
+	difference = store_crc32c(line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES);
+	record_hex(head, difference);
+	for (size_t i = 0; i < RECORD_HEAD_BYTES; i++)
+		wrong += head[i] != line[i];
+	if (wrong == 1)
+		return true;
+	memcpy(head, line, RECORD_CRC_BYTES);
+	difference ^= (uint32_t)strtoul(head, NULL, 16);
+	for (size_t i = RECORD_HEAD_BYTES; i < len; i++) {
+		for (int bit = 0; bit < 8; bit++)
+			difference = difference >> 31 ? (difference ^ POLYNOMIAL) << 1 | 1 : difference << 1;
+		if (difference <= UINT8_MAX)
+			return true;
+	}
+	return false;
 }
 
 char *store_snapshot_line(char *out, const char *json, size_t len)

@@ -30,5 +30,7 @@ void record_seal(char *line, size_t json_len);
 
 /* Is this, without its newline, a whole record? */
 bool record_whole(const char *line, size_t len);
+/* True if changing one byte of this damaged line would make it a whole record. */
+bool record_has_one_wrong_byte(const char *line, size_t len);
 
 #endif

@@ -21,6 +21,12 @@ static int open_file(struct remains *r, const char *name)
 	return folder_open(&r->folder, name, O_RDONLY | O_NONBLOCK);
 }
 
+static int fail_open(struct remains *r, const char *name, struct store_report *report)
+{
+	r->facts.is_denied |= errno == EACCES || errno == EPERM;
+	return folder_fail_input(&r->folder, "open", name, report);
+}
+
 /* A node holds both locks of folder.c.  The second one may belong to a node on another machine. */
 static bool is_in_use(struct remains *r)
 {
@@ -58,9 +64,12 @@ static bool is_owner(struct remains *r, uint64_t owner)
 	struct store_report report;
 	struct own_header header;
 
-	for (size_t i = 0; i < r->facts.segments && !remains_open_segment(r, (uint32_t)r->segment[i], &report); i++) {
-		struct wire_text line = remains_text_at(&r->window, 0);
+	for (size_t i = 0; i < r->facts.segments; i++) {
+		struct wire_text line;
 
+		if (remains_open_segment(r, (uint32_t)r->segment[i], &report))
+			continue;
+		line = remains_text_at(&r->window, 0);
 		if (record_whole(line.p, line.len) &&
 		    own_header_read(&header, line.p + RECORD_HEAD_BYTES, line.len - RECORD_HEAD_BYTES) && header.id.len)
 			return owner == store_crc32c(header.id.p, header.id.len);
@@ -107,7 +116,7 @@ static void add_file(void *ctx, const char *name)
 	struct remains_facts *facts = &r->facts;
 	uint64_t index = store_snapshot_index(name, ".snapshot"), number;
 	char segment_name[FOLDER_NAME_BYTES_MAX];
-	struct stat st;
+	struct stat st = { 0 };
 
 	if (index) {
 		MUST_RESERVE(facts->snapshot, r->snapshot_room, facts->snapshots + 1);
@@ -117,7 +126,7 @@ static void add_file(void *ctx, const char *name)
 	if (!digits_read(name, NULL, &number) || !number || number >= UINT32_MAX)
 		return;
 	store_segment_name(segment_name, (uint32_t)number);
-	if (strcmp(name, segment_name) != 0 || fstatat(r->folder.fd, name, &st, 0) || !S_ISREG(st.st_mode))
+	if (strcmp(name, segment_name) != 0 || (!fstatat(r->folder.fd, name, &st, 0) && !S_ISREG(st.st_mode)))
 		return;
 	MUST_RESERVE(r->segment, r->segment_room, facts->segments + 1);
 	r->segment[facts->segments++] = number;
@@ -185,6 +194,23 @@ const struct remains_facts *remains_facts(const struct remains *r)
 	return &r->facts;
 }
 
+int remains_check_owner(const struct remains *r, const char *kind, const char *id, struct store_report *report)
+{
+	const struct remains_header *header = &r->facts.header;
+	char *id_json = store_id_json(id), *kind_json = store_id_json(kind);
+	bool is_foreign = r->facts.has_manifest && r->facts.owner != store_crc32c(id_json, strlen(id_json));
+
+	if (header->kind)
+		is_foreign = r->facts.has_mixed_headers || !header->id || strcmp(header->id, id_json) != 0 ||
+			     strcmp(header->kind, kind_json) != 0;
+	free(id_json);
+	free(kind_json);
+	if (!is_foreign)
+		return 0;
+	folder_say(&r->folder, NULL, report, " has files of another node, or of another kind of node");
+	return STORE_EOTHER;
+}
+
 /* --- The window --- */
 
 int remains_open_segment(struct remains *r, uint32_t segment, struct store_report *report)
@@ -201,7 +227,7 @@ int remains_open_segment(struct remains *r, uint32_t segment, struct store_repor
 	store_segment_name(name, segment);
 	w->fd = open_file(r, name);
 	if (w->fd < 0 || fstat(w->fd, &st))
-		return folder_fail(&r->folder, "open", name, report);
+		return fail_open(r, name, report);
 	w->segment = segment;
 	w->size = earlier((uint64_t)st.st_size, UINT32_MAX);
 	w->offset = 0;
@@ -323,7 +349,7 @@ int remains_visit(struct remains *r, const struct remains_visitor *visitor, stru
 				return STORE_ESYSTEM;
 			if (!own_is(json.p, json.len))
 				visitor->record(visitor->ctx, json, pos);
-			visitor->advanced(visitor->ctx, json.len + RECORD_EXTRA_BYTES);
+			remains_advance(visitor, json.len + RECORD_EXTRA_BYTES);
 		}
 	}
 	visit_hole(r, r->tail, visitor);
@@ -358,8 +384,10 @@ int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line
 
 	snprintf(name, sizeof(name), "%016" PRIu64 ".snapshot", index);
 	fd = open_file(r, name);
-	if (fd < 0)
-		return folder_fail(&r->folder, "open", name, report);
+	if (fd < 0) {
+		fail_open(r, name, report);
+		return report->unreadable ? STORE_ECORRUPT : STORE_ESYSTEM;
+	}
 	line_init(&lines.reader, STORE_LINE_BYTES_MAX);
 	while (got > 0 && !lines.why) {
 		const char *json;

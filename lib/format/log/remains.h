@@ -3,7 +3,11 @@
  *
  * A survey divides the log into *spans* of intact records, with *holes* between them.  A record is intact if its checksum
  * matches, even if damage has joined it to a neighbour.  If a flush has only such records but breaks the chain, all of that
- * flush is a hole.  A block that cannot be read counts as zeros.
+ * flush is a hole.  A block that cannot be read counts as zeros, and a file that cannot be opened counts as missing.
+ *
+ * A misdirected write leaves intact records in the wrong place.  Its edge is a *splice*: a hole of unknown size.  The records
+ * after a splice are *in doubt* until the log has continued for more than a block and has reached a new flush or segment.
+ * They are still reported, but if the log ends among them, its true end counts as lost.
  *
  * Invariants: wherever a flushed record may be missing, a hole is reported, also before the first record and after the last.
  * A torn flush is not a hole, because it was never acknowledged.  Only the lists of files and spans grow with the directory.
@@ -42,9 +46,11 @@ struct remains_facts {
 	uint64_t *snapshot;             /* the indexes of the snapshot files */
 	size_t snapshots, segments;
 	uint64_t log_bytes;             /* of the segment files */
+	struct store_report unopened;   /* why a segment cannot be opened, or an empty text */
+	bool is_denied;                 /* the user lacks the permission to read a segment or a snapshot, which may be intact */
 };
 
-/* `record` gets the records other than framing.  `advanced` gets the number of bytes read since its last call. */
+/* `record` gets the records other than framing.  `advanced` gets the number of bytes read since its last call, and may be NULL. */
 struct remains_visitor {
 	void (*record)(void *ctx, struct wire_text json, struct store_pos);
 	void (*hole)(void *ctx, const struct remains_hole *);
@@ -59,6 +65,10 @@ __attribute__((warn_unused_result))
 int remains_open(struct remains **, const char *path, struct store_report *);
 void remains_close(struct remains *);
 const struct remains_facts *remains_facts(const struct remains *);
+
+/* After the survey: STORE_EOTHER if a header, or else the manifest, shows another kind of log or another node. */
+__attribute__((warn_unused_result))
+int remains_check_owner(const struct remains *, const char *kind, const char *id, struct store_report *);
 
 /* Finds the spans.  It reports no holes, and may report records that it then assigns to a hole.  Call it once. */
 __attribute__((warn_unused_result))
@@ -78,7 +88,7 @@ int remains_next(struct remains *, struct wire_text *json, struct store_report *
 void remains_share_sum(struct remains *, struct remains *);
 /*
  * Passes each record of a snapshot, except the last, to `line`.
- * STORE_ECORRUPT: the file is damaged, it does not match the manifest's checksum, or `line` returned that.
+ * STORE_ECORRUPT: the file is damaged or cannot be opened, it does not match the manifest's checksum, or `line` returned that.
  */
 __attribute__((warn_unused_result))
 int remains_read_snapshot(struct remains *, uint64_t index, store_line_fn *line, void *ctx, struct store_report *);

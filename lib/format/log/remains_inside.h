@@ -37,6 +37,12 @@ struct remains {
 	uint32_t next_offset;
 };
 
+static inline void remains_advance(const struct remains_visitor *visitor, uint64_t bytes)
+{
+	if (visitor->advanced)
+		visitor->advanced(visitor->ctx, bytes);
+}
+
 __attribute__((warn_unused_result))
 int remains_open_segment(struct remains *, uint32_t segment, struct store_report *);
 /* The text from this offset to the next newline or zero, or to the end of the file.  It is valid until the next call. */

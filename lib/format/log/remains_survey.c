@@ -3,6 +3,8 @@
 #include "lib/base/err.h"
 #include "lib/format/log/remains_inside.h"
 
+#include <sys/param.h>
+
 enum { SECTOR_BYTES = 512 };
 
 struct survey {
@@ -20,9 +22,13 @@ struct survey {
 	size_t flush_span;              /* the span and the offset of that record */
 	uint32_t flush_offset;
 
+	uint64_t flush;                 /* the highest number of a flush that is not in doubt */
+	struct store_pos splice;        /* the records from here on are in doubt; segment 0: none are */
+
 	/* Records that follow an unwritten sector.  They are a torn flush, unless another flush follows. */
 	bool may_be_torn;
 	size_t spans_before_tear;
+	struct store_pos splice_before_tear;
 };
 
 /* --- Finding records in a damaged line --- */
@@ -57,6 +63,18 @@ static size_t record_length(struct wire_text text)
 			return len;
 	}
 	return 0;
+}
+
+/* A header belongs at the start of its segment and nothing else does.  The record {"next"} names the following segment. */
+static bool is_misplaced(struct wire_text line, struct store_pos pos)
+{
+	struct wire_walk w = { line.p + RECORD_HEAD_BYTES, line.p + line.len };
+	struct own_header header;
+	uint64_t next;
+
+	if (own_header_read(&header, w.p, (size_t)(w.end - w.p)))
+		return pos.offset || (header.version == STORE_VERSION && header.segment != pos.segment);
+	return !pos.offset || (WIRE_TAKE(&w, "{\"next\":") && wire_take_u64(&w, &next) && next != pos.segment + 1);
 }
 
 /* Returns the offset of the first byte from this one on that is not among `bytes`, or the size of the file. */
@@ -100,10 +118,32 @@ static bool is_torn(struct window *w, uint64_t offset)
 	struct wire_text text = remains_text_at(w, offset);
 	uint64_t end = offset + text.len;
 
+	/* A block from the middle of a long record may have replaced the end of the log. */
+	if (text.len >= STORE_BLOCK_BYTES)
+		return false;
 	/* A whole record with a wrong checksum can also end with its sector. */
 	if (end >= w->size || (text.len && (end % SECTOR_BYTES || text.p[text.len - 1] == '}')))
 		return false;
 	return skip(w, end, "\n", 1) >= earlier(w->size, end - end % SECTOR_BYTES + SECTOR_BYTES);
+}
+
+/* True if a misdirected write may begin or end in these damaged bytes.  Zeros and one wrong byte have other causes. */
+static bool may_be_splice(struct window *w, uint64_t from, uint64_t to)
+{
+	struct wire_text text = remains_text_at(w, from);
+
+	if (roundup(from, SECTOR_BYTES) > to)
+		return false;
+	if (from + text.len + 1 == to && record_has_one_wrong_byte(text.p, text.len))
+		return false;
+	while (from < to) {
+		text = remains_bytes_at(w, from);
+		text.len = (size_t)earlier(text.len, to - from);
+		if (memchr(text.p, '\0', text.len))
+			return false;
+		from += text.len;
+	}
+	return true;
 }
 
 /* Returns a bound on the bytes of records from this offset on, where the segment has no further intact record. */
@@ -117,10 +157,24 @@ static uint64_t lost_at_end(struct window *w, uint64_t from)
 		return REMAINS_UNBOUNDED;
 	if (is_torn(w, from))
 		return 0;
+	if (len > 1 && may_be_splice(w, from, from + len + 1))
+		return REMAINS_UNBOUNDED;
 	/* One line precedes the padding, or the padding itself is damaged. */
 	if (is_line && !remains_text_at(w, from + len + 1).len && (!len || skip(w, from + len, "\n", 1) > from + len + 1))
 		return len > 1 ? len + 1 : 0;
 	return len || remains_text_at(w, from + 1).len > RECORD_HEAD_BYTES ? REMAINS_UNBOUNDED : 0;
+}
+
+/* The bytes from this offset up to a record are damaged. */
+static void add_damage(struct survey *s, uint32_t from, struct store_pos record)
+{
+	uint64_t bytes = record.offset - from;
+
+	if (bytes && may_be_splice(s->window, from, record.offset)) {
+		s->splice = record;
+		bytes = REMAINS_UNBOUNDED;
+	}
+	add_loss(s, (struct store_pos){ record.segment, from }, bytes);
 }
 
 /* Accounts for everything between the last record and a record at this position. */
@@ -132,8 +186,9 @@ static void add_gap(struct survey *s, struct store_pos pos)
 		if (pos.offset > s->end.offset && !s->may_be_torn && is_torn(s->window, s->end.offset)) {
 			s->may_be_torn = true;
 			s->spans_before_tear = r->spans;
+			s->splice_before_tear = s->splice;
 		}
-		add_loss(s, s->end, pos.offset - s->end.offset);
+		add_damage(s, s->end.offset, pos);
 		return;
 	}
 	s->may_be_torn = false;
@@ -143,7 +198,8 @@ static void add_gap(struct survey *s, struct store_pos pos)
 		add_loss(s, s->end, REMAINS_UNBOUNDED);
 	if (s->end.segment && pos.segment > s->end.segment + 1)
 		add_loss(s, (struct store_pos){ s->end.segment + 1, 0 }, REMAINS_UNBOUNDED);
-	add_loss(s, (struct store_pos){ pos.segment, 0 }, pos.offset);
+	s->splice.segment = 0;
+	add_damage(s, 0, pos);
 }
 
 /* --- Records --- */
@@ -166,21 +222,29 @@ static void keep_header(struct remains_facts *facts, const struct own_header *h)
 }
 
 /* Returns false unless the record starts a flush or a segment. */
-static bool read_chain(struct survey *s, struct wire_text json, uint32_t *chain)
+static bool read_flush(struct survey *s, struct wire_text json, uint64_t *flush, uint32_t *chain)
 {
-	struct wire_walk w = { json.p, json.p + json.len };
 	struct own_header header;
-	uint64_t flush;
 
-	if (own_is_header(json.p, json.len) && own_header_read(&header, json.p, json.len)) {
-		keep_header(&s->remains->facts, &header);
-		*chain = header.chain;
-		return true;
-	}
-	if (!WIRE_TAKE(&w, "{\"flush\":") || !wire_take_u64(&w, &flush) || !WIRE_TAKE(&w, ",\"chain\":\""))
-		return false;
-	*chain = (uint32_t)strtoul(w.p, NULL, 16);
+	if (!own_header_read(&header, json.p, json.len))
+		return own_flush_read(json.p, json.len, flush, chain);
+	keep_header(&s->remains->facts, &header);
+	*flush = header.flush;
+	*chain = header.chain;
 	return true;
+}
+
+/* The numbers of the flushes rise by one.  A splice that falls between two records leaves no other trace. */
+static void update_doubt(struct survey *s, struct store_pos pos, uint64_t flush, bool breaks_chain)
+{
+	bool is_header = !pos.offset;
+
+	if (!is_header && (flush <= s->flush || (breaks_chain && flush != s->flush + 1)))
+		s->splice = pos;
+	if (s->splice.segment && pos.offset - s->splice.offset < STORE_BLOCK_BYTES)
+		return;
+	s->splice.segment = 0;
+	s->flush = flush;
 }
 
 /* A line of the current flush was removed, added or replaced, and any line could be the one. */
@@ -222,14 +286,20 @@ static void add_record(struct survey *s, struct store_pos pos, size_t len)
 {
 	struct wire_text line, json;
 	bool starts_flush;
+	uint64_t flush;
 	uint32_t chain;
 
 	add_gap(s, pos);
 	line = remains_text_at(s->window, pos.offset);
 	json = (struct wire_text){ line.p + RECORD_HEAD_BYTES, (size_t)earlier(len, line.len) - RECORD_HEAD_BYTES };
-	starts_flush = read_chain(s, json, &chain);
-	if (starts_flush && s->has_chain && chain != s->chain)
-		drop_flush(s);
+	starts_flush = read_flush(s, json, &flush, &chain);
+	if (starts_flush) {
+		bool breaks_chain = s->has_chain && chain != s->chain;
+
+		update_doubt(s, pos, flush, breaks_chain);
+		if (breaks_chain)
+			drop_flush(s);
+	}
 	add_to_span(s, pos, len);
 	if (starts_flush) {
 		s->chain = chain;
@@ -240,7 +310,7 @@ static void add_record(struct survey *s, struct store_pos pos, size_t len)
 	}
 	s->chain = record_crc_extend(s->chain, line.p, RECORD_CRC_BYTES);
 	s->extends_span = line.p[len] == '\n';
-	s->is_closed = own_is_next(json.p, json.len);
+	s->is_closed = own_is_next(json.p, json.len) && !s->splice.segment;
 	if (!own_is(json.p, json.len))
 		s->visitor->record(s->visitor->ctx, json, pos);
 }
@@ -253,16 +323,17 @@ static void survey_segment(struct survey *s, uint32_t segment)
 	uint64_t offset = 0;
 
 	while (offset < w->size && !(s->is_closed && s->end.segment == segment)) {
+		struct store_pos pos = { segment, (uint32_t)offset };
 		struct wire_text text = remains_text_at(w, offset);
 		size_t len = record_length(text);
 		uint64_t next = len ? offset + len + 1 : next_candidate(w, offset, text);
 
-		if (len)
-			add_record(s, (struct store_pos){ segment, (uint32_t)offset }, len);
-		s->visitor->advanced(s->visitor->ctx, next - offset);
+		if (len && !is_misplaced((struct wire_text){ text.p, len }, pos))
+			add_record(s, pos, len);
+		remains_advance(s->visitor, next - offset);
 		offset = next;
 	}
-	s->visitor->advanced(s->visitor->ctx, w->size - earlier(offset, w->size));
+	remains_advance(s->visitor, w->size - earlier(offset, w->size));
 	if (s->end.segment == segment && !s->is_closed)
 		add_loss(s, s->end, lost_at_end(w, s->end.offset));
 }
@@ -288,10 +359,15 @@ static void end_survey(struct survey *s)
 {
 	struct remains *r = s->remains;
 
-	if (lacks_segment(s))
+	if (lacks_segment(s)) {
 		add_loss(s, (struct store_pos){ s->end.segment + 1, 0 }, REMAINS_UNBOUNDED);
-	else if (s->may_be_torn && !s->is_closed && s->hole.bytes != REMAINS_UNBOUNDED)
+	} else if (s->may_be_torn && !s->is_closed && s->hole.bytes != REMAINS_UNBOUNDED) {
 		r->spans = s->spans_before_tear;
+		s->splice = s->splice_before_tear;
+	}
+	/* A log that ends before the manifest's position is an older copy. */
+	if (s->splice.segment || store_pos_is_before(s->end, r->needed))
+		add_loss(s, s->end, REMAINS_UNBOUNDED);
 	r->tail = s->hole;
 	for (size_t i = 0; i <= r->spans; i++) {
 		const struct remains_hole *hole = i < r->spans ? &r->span[i].before : &r->tail;
@@ -306,9 +382,12 @@ int remains_survey(struct remains *r, const struct remains_visitor *visitor, str
 	struct survey s = { .remains = r, .window = &r->window, .visitor = visitor };
 
 	for (size_t i = 0; i < r->facts.segments; i++) {
-		if (remains_open_segment(r, (uint32_t)r->segment[i], report))
+		if (!remains_open_segment(r, (uint32_t)r->segment[i], report))
+			survey_segment(&s, (uint32_t)r->segment[i]);
+		else if (report->unreadable)
+			r->facts.unopened = *report;
+		else
 			return STORE_ESYSTEM;
-		survey_segment(&s, (uint32_t)r->segment[i]);
 	}
 	end_survey(&s);
 	return 0;

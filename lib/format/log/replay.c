@@ -128,7 +128,7 @@ static int skip_unneeded(struct replay *r)
 	line_release(&s->lines);
 	status = lseek(r->fd, needed.offset, SEEK_SET) < 0 ? -1 : file_next_line(&s->lines, r->fd, &line, &len);
 	if (status < 0)
-		return folder_fail(&s->folder, "read", r->name, r->report);
+		return folder_fail_input(&s->folder, "read", r->name, r->report);
 	if (status != LINE_WHOLE || !record_whole(line, len) ||
 	    !own_flush_read(line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES, &s->flush, &s->chain))
 		return corrupt(r, "the first record that the snapshot needs is damaged or missing");
@@ -147,7 +147,7 @@ static int take_records(struct replay *r)
 		int status = file_next_line(&r->s->lines, r->fd, &line, &len);
 
 		if (status < 0)
-			return folder_fail(&r->s->folder, "read", r->name, r->report);
+			return folder_fail_input(&r->s->folder, "read", r->name, r->report);
 		/* A last line may lack its newline. */
 		if (status != LINE_WHOLE || r->at.offset + len >= r->size || !record_whole(line, len))
 			return 0;
@@ -167,9 +167,36 @@ static int take_records(struct replay *r)
 
 /* --- Where the records end --- */
 
-/* Segments from the i-th on: 1 if something was written in one. */
+/* True if the file has the header of this segment, or a flush that is newer than the replayed ones.  A read error ends the file. */
+static bool continues_log(struct store *s, int fd, uint32_t segment)
+{
+	struct own_header header;
+	uint64_t flush;
+	uint32_t chain;
+	char *line;
+	size_t len;
+
+	line_release(&s->lines);
+	for (int status; (status = file_next_line(&s->lines, fd, &line, &len)) > LINE_NONE;) {
+		if (status != LINE_WHOLE || !record_whole(line, len))
+			continue;
+		line += RECORD_HEAD_BYTES;
+		len -= RECORD_HEAD_BYTES;
+		if (own_header_read(&header, line, len) && header.segment == segment)
+			return true;
+		if (own_flush_read(line, len, &flush, &chain) && flush > s->flush)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Segments from the i-th on: 1 if something was written in one.  If the manifest agrees that the log never reached these files,
+ * stray bytes in them are harmless.  Records that continue the log still count, because the manifest may be an older copy.
+ */
 static int any_written(struct replay *r, size_t i)
 {
+	bool manifest_agrees = r->begun && r->at.segment == r->s->manifest.last;
 	char name[FOLDER_NAME_BYTES_MAX];
 	struct store *s = r->s;
 	int written = 0;
@@ -179,7 +206,10 @@ static int any_written(struct replay *r, size_t i)
 		int fd = folder_open(&s->folder, name, O_RDONLY);
 		int64_t at = fd < 0 ? -1 : damage_find(fd, 0, INT64_MAX, true);
 
-		written = at < 0 ? folder_fail(&s->folder, "read", name, r->report) : at < INT64_MAX;
+		if (fd >= 0 && at < INT64_MAX && manifest_agrees)
+			written = continues_log(s, fd, s->segment[i].number);
+		else
+			written = at < 0 ? folder_fail_input(&s->folder, "read", name, r->report) : at < INT64_MAX;
 		if (fd >= 0)
 			close(fd);
 	}
@@ -226,9 +256,8 @@ static int judge_end(struct replay *r, size_t i)
 	int damage = damage_judge(r->fd, r->at.offset, r->size, may_end_bare(r), &r->s->lines), later;
 
 	if (damage < 0)
-		return folder_fail(&r->s->folder, "read", r->name, r->report);
-	/* Without a `next` record, the manifest's word proves that the log never reached the later files. */
-	later = r->begun && r->at.segment == r->s->manifest.last ? 0 : any_written(r, i + 1);
+		return folder_fail_input(&r->s->folder, "read", r->name, r->report);
+	later = any_written(r, i + 1);
 	if (later < 0)
 		return later;
 	if (later || damage > DAMAGE_TORN_FLUSH)
@@ -260,7 +289,7 @@ static int open_segment(struct replay *r)
 	store_segment_name(r->name, r->at.segment);
 	r->fd = folder_open(&s->folder, r->name, O_RDONLY);
 	if (r->fd < 0 || fstat(r->fd, &st))
-		return folder_fail(&s->folder, "open", r->name, r->report);
+		return folder_fail_input(&s->folder, "open", r->name, r->report);
 	r->size = (uint64_t)st.st_size;
 	if (r->size > UINT32_MAX)
 		return corrupt(r, "the file is too large for a segment");
@@ -326,6 +355,12 @@ static int take_segments(struct replay *r)
 
 /* --- Fit to go on --- */
 
+static void remove_unfinished_snapshot(void *s, const char *name)
+{
+	if (store_snapshot_index(name, ".snapshot.part") || store_snapshot_index(name, ".received.part"))
+		deletion_remove(s, name);
+}
+
 static int settle(struct replay *r, size_t last)
 {
 	struct store *s = r->s;
@@ -334,6 +369,8 @@ static int settle(struct replay *r, size_t last)
 	struct manifest now = { .snapshot = s->snapshot_newest };
 	bool is_new = !s->manifest.first;
 
+	if (folder_list(&s->folder, remove_unfinished_snapshot, s))
+		return folder_fail(&s->folder, "read", NULL, r->report);
 	if (!s->segments)
 		store_segment_add(s, 1, 0);
 	for (; i < s->segments; i++) {

@@ -276,7 +276,7 @@ int store_snapshot_open(struct store *s, uint64_t index, struct store_report *re
 	if (fd >= 0)
 		return fd;
 	error = errno == ENOENT ? STORE_ENONE : STORE_ESYSTEM;
-	folder_fail(&s->folder, "open", name, report);
+	folder_fail_input(&s->folder, "open", name, report);
 	return error;
 }
 
@@ -345,7 +345,7 @@ int store_snapshot_load(struct store *s, uint64_t index, store_line_fn *take, vo
 	if (rc > 0)
 		return rc;
 	if (n < 0)
-		rc = folder_fail(&s->folder, "read", name, report);
+		rc = folder_fail_input(&s->folder, "read", name, report);
 	else if (rc == 0 || rc == STORE_ECORRUPT)
 		rc = snapshot_lines_end(lines, s, index, s->load.read, report);
 	if (!rc)
@@ -385,10 +385,10 @@ int store_snapshot_newest(struct store *s, uint64_t *index, uint64_t *bytes)
 		return STORE_ENONE;
 	snapshot_name(name, newest, ".snapshot");
 	size = folder_size(&s->folder, name);
-	if (size < 0)
+	if (size < 0 && !folder_blames_file(errno))
 		return STORE_ESYSTEM;
 	*index = newest;
-	*bytes = (uint64_t)size;
+	*bytes = size < 0 ? 0 : (uint64_t)size;         /* store_snapshot_load reports a file that cannot be opened */
 	return 0;
 }
 

@@ -49,9 +49,14 @@ enum {
 struct store_report {
 	char text[512];
 	bool no_room;           /* with STORE_ESYSTEM: the disk is full.  A snapshot may be tried again. */
-	bool unreadable;        /* with STORE_ESYSTEM: the disk has failed to read a file */
+	bool unreadable;        /* a file cannot be opened or read */
 	uint32_t segment;       /* of an error of store_read */
 };
+
+static inline bool store_is_damage(int error, const struct store_report *report)
+{
+	return error == STORE_ECORRUPT || ((error == STORE_ESYSTEM || error == STORE_ENONE) && report->unreadable);
+}
 
 /* A damaged file of a running store.  If it names neither a segment nor a snapshot, the store has replaced it already. */
 struct store_damage {
@@ -285,7 +290,7 @@ void store_snapshot_needs(struct store *, uint64_t index, struct store_pos oldes
 /* Returns NULL, or the reason why this record cannot belong to the snapshot of that index. */
 const char *store_snapshot_misnamed(const char *json, size_t len, uint64_t index);
 
-/* The newest whole snapshot, or STORE_ENONE.  Parts of unfinished ones are removed at store_open. */
+/* The newest whole snapshot, or STORE_ENONE.  Parts of unfinished ones are removed by store_replay. */
 __attribute__((warn_unused_result))
 int store_snapshot_newest(struct store *, uint64_t *index, uint64_t *bytes);
 /* Reads it line by line, checked to its last record: as store_replay.  STORE_ENONE if there is none of that index. */

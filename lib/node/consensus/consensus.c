@@ -211,7 +211,11 @@ bool consensus_change_is_stored(struct consensus *c, const char *name)
 
 bool consensus_put_snapshot_header(const struct consensus *c, uint64_t index, struct buf *header)
 {
-	return c->protocol->snapshot_header(c->driver, index, header);
+	if (!c->protocol->snapshot_header(c->driver, index, header))
+		return false;
+	if (identity_is_id(c->view.cluster_id))
+		wire_put_unless_zero(header, "cluster_id", c->view.cluster_id);
+	return true;
 }
 
 struct store_pos consensus_oldest_record(const struct consensus *c)

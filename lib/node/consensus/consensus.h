@@ -26,6 +26,7 @@
 #ifndef NODE_CONSENSUS_CONSENSUS_H
 #define NODE_CONSENSUS_CONSENSUS_H
 
+#include "lib/format/log/remains.h"
 #include "lib/node/outbox/outbox.h"
 
 struct consensus;
@@ -184,7 +185,7 @@ bool consensus_change_is_stored(struct consensus *, const char *name);
 
 /* --- Snapshots, backups and stale reads --- */
 
-/* Appends the protocol's fields of a snapshot's header.  False: the configuration at that index is not known here. */
+/* Appends the protocol's fields of a snapshot's header, and the cluster id.  False: the configuration at that index is not known here. */
 bool consensus_put_snapshot_header(const struct consensus *, uint64_t index, struct buf *);
 /* The oldest record, entries apart, that the protocol still needs.  Segment 0: it needs none. */
 struct store_pos consensus_oldest_record(const struct consensus *);
@@ -219,6 +220,24 @@ bool consensus_is_founding_record(struct wire_text json, uint64_t *restore_id);
 bool consensus_force_new_cluster(struct consensus *);
 /* A restore shifts the indexes that clients see.  Returns that shift while its entry is loaded but not applied, or 0. */
 uint64_t consensus_pending_index_offset(const struct consensus *, uint64_t applied);
+
+/* --- What a damaged directory proves, and whether a leader has all of that: see evidence.c --- */
+
+struct evidence;
+
+/* Reads a directory that is not surveyed yet.  Also passes each intact record and snapshot header to `record`.  Exits on failure. */
+struct evidence *evidence_read(struct remains *, const struct protocol *, void (*record)(void *, struct wire_text), void *ctx);
+void evidence_free(struct evidence *);
+/* Returns no valid id if every record of it is lost. */
+uint64_t evidence_cluster_id(const struct evidence *);
+/* Appends the fields of a `status` request whose reply evidence_check can use. */
+void evidence_put_request(const struct evidence *, struct buf *body);
+/* At the receiver of that request: appends the fields for its reply. */
+void consensus_put_evidence_reply(struct consensus *, struct wire_text src, struct wire_text request, struct buf *reply);
+/* Examines any message of the leader.  An older release has its lineage only in the messages of the protocol. */
+void evidence_receive(struct evidence *, const struct wire_line *);
+/* Examines a leader's `status_ok`.  Returns NULL if the directory may be given up, or else a sentence about that leader. */
+const char *evidence_check(struct evidence *, const struct wire_line *);
 
 /* --- The founding of a new cluster: see founding.h --- */
 

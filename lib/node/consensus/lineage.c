@@ -28,92 +28,8 @@
 
 #include <inttypes.h>
 
-#define RECORD_BEGIN "{\"lineage\":"
-#define NO_FORK UINT64_MAX
 static const uint64_t WARN_EVERY_NS = 60 * UINT64_C(1000000000);
 static const uint64_t LEAST_NONCE = UINT64_C(1000000000);       /* all have 10 digits, so message sizes are stable */
-
-/* --- Lists --- */
-
-static int compare(const struct lineage_term *a, const struct lineage_term *b)
-{
-	if (a->term != b->term)
-		return a->term < b->term ? -1 : 1;
-	return strcmp(a->proposer, b->proposer);
-}
-
-/* Adds the facts of one term.  A full list loses its oldest term.  Returns true if more than COMMIT has changed. */
-static bool add(struct lineage_list *list, const struct lineage_term *t)
-{
-	size_t at = 0;
-
-	while (at < list->count && compare(&list->at[at], t) < 0)
-		at++;
-	if (at < list->count && !compare(&list->at[at], t)) {
-		struct lineage_term *known = &list->at[at];
-
-		if (t->commit > known->commit)
-			known->commit = t->commit;
-		if (known->nonce || !t->nonce)
-			return false;
-		known->nonce = t->nonce;
-		known->start = t->start;
-		return true;
-	}
-	if (list->count < LINEAGE_TERMS_MAX) {
-		memmove(list->at + at + 1, list->at + at, (list->count++ - at) * sizeof(*t));
-	} else if (at == 0) {
-		return false;
-	} else {
-		memmove(list->at, list->at + 1, --at * sizeof(*t));
-	}
-	list->at[at] = *t;
-	return true;
-}
-
-static void write_list(struct buf *b, const struct lineage_list *list)
-{
-	buf_putc(b, '[');
-	for (size_t i = 0; i < list->count; i++) {
-		const struct lineage_term *t = &list->at[i];
-
-		buf_printf(b, "%s[%" PRIu64 ",", i ? "," : "", t->term);
-		wire_put_string(b, t->proposer, strlen(t->proposer));
-		buf_printf(b, ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 "]", t->nonce, t->start, t->commit);
-	}
-	buf_putc(b, ']');
-}
-
-static bool open_array(const struct wire_value *array, struct wire_walk *walk)
-{
-	return array->kind == WIRE_OTHER && *array->json.p == '[' && wire_walk_init(walk, array->json);
-}
-
-static bool next_number(struct wire_walk *walk, uint64_t *number)
-{
-	struct wire_value item;
-
-	return wire_walk_next(walk, &item) && wire_u64(&item, number);
-}
-
-static bool read_list(const struct wire_value *array, struct lineage_list *list)
-{
-	struct wire_value item, proposer;
-	struct wire_walk terms, facts;
-	struct lineage_term t;
-
-	list->count = 0;
-	if (!open_array(array, &terms))
-		return false;
-	while (wire_walk_next(&terms, &item)) {
-		if (!open_array(&item, &facts) || !next_number(&facts, &t.term) || !wire_walk_next(&facts, &proposer) ||
-		    !wire_string(&proposer, t.proposer, WIRE_NAME_BYTES_MAX) || !next_number(&facts, &t.nonce) ||
-		    !next_number(&facts, &t.start) || !next_number(&facts, &t.commit))
-			return false;
-		add(list, &t);
-	}
-	return true;
-}
 
 /* --- This node's list --- */
 
@@ -133,14 +49,7 @@ static struct lineage *current(struct consensus *c)
 
 bool lineage_load(struct consensus *c, struct wire_text json)
 {
-	struct lineage *l = &c->lineage;
-	struct wire_walk w = { json.p, json.p + json.len };
-	struct wire_value field[2];
-
-	if (!WIRE_TAKE(&w, RECORD_BEGIN))
-		return false;
-	wire_body(WIRE_NAMES("lineage", "cluster_id"), json, field);
-	return read_list(&field[0], &l->list) && wire_u64(&field[1], &l->cluster_id);
+	return lineage_parse_record(json, &c->lineage.list, &c->lineage.cluster_id);
 }
 
 /* The list is recorded whenever it gains a term, so its newest term accounts for the commit index. */
@@ -153,7 +62,7 @@ void lineage_load_commit(struct consensus *c)
 		return;
 	newest = l->list.at[l->list.count - 1];
 	l->commit = newest.commit = c->commit_record.stored;
-	add(&l->list, &newest);
+	lineage_add(&l->list, &newest);
 }
 
 void lineage_record(struct consensus *c)
@@ -163,8 +72,8 @@ void lineage_record(struct consensus *c)
 
 	if (!l->list.count)
 		return;
-	buf_puts(&text, RECORD_BEGIN);
-	write_list(&text, &l->list);
+	buf_puts(&text, LINEAGE_RECORD_BEGIN);
+	lineage_write(&text, &l->list);
 	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, c->protocol->record_end);
 	storage_append_text(c->storage, (struct wire_text){ text.at, text.len });
 	buf_release(&text);
@@ -175,11 +84,11 @@ static void add_own(struct lineage *l)
 {
 	struct lineage_list *list = &l->list;
 
-	while (list->count && compare(&list->at[list->count - 1], &l->own) >= 0)
+	while (list->count && lineage_compare(&list->at[list->count - 1], &l->own) >= 0)
 		list->count--;
 	for (size_t i = 0; i < list->count; i++)
 		list->at[i].commit = earlier(list->at[i].commit, l->own.start);
-	add(list, &l->own);
+	lineage_add(list, &l->own);
 	l->commit = 0;
 }
 
@@ -190,7 +99,7 @@ void lineage_step(struct consensus *c, const struct progress *p)
 	bool changed = false;
 
 	memcpy(now.proposer, p->proposer, strlen(p->proposer) + 1);
-	if (p->leads && compare(&now, &l->own)) {
+	if (p->leads && lineage_compare(&now, &l->own)) {
 		l->own = now;
 		l->own.nonce = LEAST_NONCE + env_seed_at_now(c->env) % (9 * LEAST_NONCE);
 		l->own.start = p->inherited;
@@ -203,7 +112,7 @@ void lineage_step(struct consensus *c, const struct progress *p)
 	}
 	if (p->commit > l->commit) {
 		l->commit = now.commit = p->commit;
-		changed |= add(&l->list, &now);
+		changed |= lineage_add(&l->list, &now);
 		/* This side has a quorum.  The rival may return with an empty directory, and win that term here. */
 		*l->rival.name = '\0';
 	}
@@ -225,63 +134,37 @@ void consensus_put_lineage(struct consensus *c, struct buf *b)
 	if (!l->list.count)
 		return;
 	buf_puts(b, ",\"lineage\":");
-	write_list(b, &l->list);
-}
-
-/* The last indexes that two logs can have in common, by rules 1 and 2, or NO_FORK. */
-struct fork { uint64_t lost, reused; };
-
-static void check_pair(const struct lineage_term *a, const struct lineage_term *b, struct fork *fork)
-{
-	int order = compare(a, b);
-	const struct lineage_term *older = order < 0 ? a : b, *newer = order < 0 ? b : a;
-
-	if (order && newer->nonce && newer->start < older->commit)
-		fork->lost = earlier(fork->lost, newer->start);
-	if (!order && a->nonce && b->nonce && a->nonce != b->nonce)
-		fork->reused = earlier(fork->reused, earlier(a->start, b->start));
-}
-
-static struct fork find_fork(const struct lineage_list *ours, const struct lineage_list *theirs)
-{
-	struct fork fork = { NO_FORK, NO_FORK };
-
-	for (size_t i = 0; i < ours->count; i++)
-		for (size_t j = 0; j < theirs->count; j++)
-			check_pair(&ours->at[i], &theirs->at[j], &fork);
-	return fork;
+	lineage_write(b, &l->list);
 }
 
 bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line, const struct lineage_sender *sender)
 {
 	struct lineage *l = current(c);
 	struct lineage_list theirs;
-	struct wire_value field;
-	struct fork fork;
+	struct lineage_fork fork;
 	bool changed = false;
 
 	if (sender->leads && sender->term == l->rival.term && !strcmp(sender->name, l->rival.name)) {
 		consensus_diverged(c, sender, l->rival.index);
 		return false;
 	}
-	wire_line_body(WIRE_NAMES("lineage"), line, &field);
-	if (!read_list(&field, &theirs) || !identity_is_id(l->cluster_id) || node_sender(line) != l->cluster_id)
+	if (!lineage_parse_message(line, &theirs) || !identity_is_id(l->cluster_id) || node_sender(line) != l->cluster_id)
 		return true;
-	fork = find_fork(&l->list, &theirs);
+	fork = lineage_find_fork(&l->list, &theirs);
 	/* A candidate may override proposals of the other side, which can then follow it. */
 	if (sender->commit && sender->commit <= earlier(fork.lost, fork.reused))
 		return true;
-	if (fork.lost < c->commit_record.commit || fork.reused < storage_last_index(c->storage)) {
+	if (lineage_fork_divides(fork, c->commit_record.commit, storage_last_index(c->storage))) {
 		consensus_diverged(c, sender, earlier(fork.lost, fork.reused) + 1);
 		return false;
 	}
 	if (!sender->followed)
 		return true;
 	/* This node has heard of the other side of the fork, but has none of its entries. */
-	if (fork.lost != NO_FORK || fork.reused != NO_FORK)
+	if (fork.lost != LINEAGE_NO_FORK || fork.reused != LINEAGE_NO_FORK)
 		l->list.count = l->commit = 0;
 	for (size_t i = 0; i < theirs.count; i++)
-		changed |= add(&l->list, &theirs.at[i]);
+		changed |= lineage_add(&l->list, &theirs.at[i]);
 	if (changed)
 		lineage_record(c);
 	return true;

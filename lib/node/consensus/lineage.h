@@ -3,23 +3,7 @@
 #define NODE_CONSENSUS_LINEAGE_H
 
 #include "lib/node/consensus/consensus.h"
-
-enum { LINEAGE_TERMS_MAX = 32 };
-
-/* The election and the commit index of one Raft term or Paxos ballot. */
-struct lineage_term {
-	uint64_t term;
-	char proposer[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t nonce;                 /* chosen by the leader at its election; 0: the election is not known */
-	uint64_t start;                 /* with a nonce: the last entry that the leader inherited */
-	uint64_t commit;                /* the entries up to here were committed in this term or before */
-};
-
-/* The newest terms, in ascending order. */
-struct lineage_list {
-	struct lineage_term at[LINEAGE_TERMS_MAX];
-	size_t count;
-};
+#include "lib/node/kit/lineage_list.h"
 
 struct lineage {
 	struct lineage_list list;

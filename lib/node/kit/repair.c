@@ -1,6 +1,5 @@
 /* repair: see repair.h */
 #include "lib/node/kit/repair.h"
-#include "lib/base/buf.h"
 #include "lib/base/os/file_calls.h"
 #include "lib/format/log/aside.h"
 
@@ -45,11 +44,12 @@ static bool is_movable(void)
 	return S_ISDIR(dir.st_mode) && !file_is_mount_point(directory) && dir.st_ino != here.st_ino && !access(parent, W_OK);
 }
 
-/* Returns the command that creates the directory if it is missing, and its marker. */
+/* Returns the command that creates the directory if it is missing, and its marker.  It is valid until the next call. */
 static const char *create_marked(void)
 {
 	static struct buf word, command;
 
+	word.len = command.len = 0;
 	buf_put_shell_word(&word, directory);
 	buf_putc(&word, '\0');
 	buf_printf(&command, "mkdir -p -m 700%s && touch%s/" ASIDE_MARKER "%c", word.at, word.at, '\0');
@@ -63,6 +63,7 @@ static const char *set_aside(const char *suffix)
 	const char *separator = is_movable() ? "." : "/";
 	char aside[PATH_MAX + 32];
 
+	from.len = to.len = command.len = 0;
 	/* mv would move the directory into one that an earlier repair left. */
 	snprintf(aside, sizeof(aside), "%s%s%s", directory, separator, suffix);
 	for (int i = 2; !access(aside, F_OK); i++)
@@ -92,6 +93,13 @@ void repair_die_rejoining(const char *damage)
 {
 	die(EXIT_DATA, "%s; this node has not completed its previous repair, so its disk may be failing; "
 	    "to rejoin on this disk anyway, run `%s` and start the node again", damage, set_aside("damaged"));
+}
+
+void repair_put_rejoin_choice(struct buf *text)
+{
+	buf_printf(text, "; to keep this node's data, stop all nodes, and give the directories of its cluster to "
+		   "`%s --salvage DIR... >salvaged`; to keep the leader's data instead, stop this node, run `%s` and start it again%c",
+		   err_tool_name(), set_aside("refused"), '\0');
 }
 
 void repair_die_displaced(enum exit_status status, const char *id, const char *finding)

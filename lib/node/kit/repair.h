@@ -7,6 +7,7 @@
 #ifndef NODE_REPAIR_H
 #define NODE_REPAIR_H
 
+#include "lib/base/buf.h"
 #include "lib/base/err.h"
 
 #include <jansson.h>
@@ -25,6 +26,8 @@ void repair_die(enum exit_status, const char *damage);
 /* The same for damage that was found before an earlier repair was complete.  The status is 3. */
 __attribute__((noreturn))
 void repair_die_rejoining(const char *damage);
+/* Appends the commands that keep or give up the data of a node that has refused its leader, and a zero byte. */
+void repair_put_rejoin_choice(struct buf *);
 /* The directory of a running node was deleted or replaced. */
 __attribute__((noreturn))
 void repair_die_displaced(enum exit_status, const char *id, const char *finding);

@@ -397,12 +397,14 @@ static uint64_t first_unproven(const struct raft_salvage *s, uint64_t last)
 static void conclude(void *state, uint64_t last, struct salvage_verdict *verdict)
 {
 	struct raft_salvage *s = state;
+	uint64_t lagging = sources_lagging_voters(s->sources, &s->members);
 
 	for (size_t i = 0; i < s->runs; i++)
 		verdict->highest = later(verdict->highest, s->run[i].last);
 	verdict->members = verdict->voters = s->members;
 	verdict->witnesses = last == s->last.index ? find_witnesses(s, s->last) : 0;
-	if (!suffices(s, verdict->witnesses))
+	verdict->has_old_copy = suffices(s, verdict->witnesses & lagging);
+	if (!suffices(s, verdict->witnesses) || !(verdict->witnesses & ~lagging))
 		verdict->unproven = first_unproven(s, last);
 }
 

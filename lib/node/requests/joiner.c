@@ -167,7 +167,7 @@ static bool knows_voters(const struct wire_value *voters, const struct members *
 	return false;
 }
 
-enum { VOTERS, CLUSTER, BALLOT, CLUSTER_ID, LAST_INDEX, FIELDS };
+enum { VOTERS, CLUSTER, BALLOT, CLUSTER_ID, LAST_INDEX, ROLE, FIELDS };
 
 /* Clusters differ in their cluster ids, or else in their restore ids, or else in their members. */
 static bool is_in_other_cluster(const struct requests *r, const char *name, const struct wire_value *field)
@@ -197,8 +197,9 @@ static void check_cluster(const struct requests *r, struct joiner *j, const stru
 	struct wire_value field[FIELDS];
 	bool paxos = !strcmp(r->env->options->protocol->name, "paxos");
 
-	wire_body(WIRE_NAMES("voters", "cluster", "ballot", "cluster_id", "last_index"), line->body, field);
-	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
+	wire_body(WIRE_NAMES("voters", "cluster", "ballot", "cluster_id", "last_index", "role"), line->body, field);
+	/* A damaged node does not state its protocol.  Once it is a learner, it checks the leader before it gives up its files. */
+	if (!wire_is(&field[ROLE], "damaged") && paxos != (field[BALLOT].kind != WIRE_ABSENT))
 		snprintf(j->why, sizeof(j->why), "node '%s' runs %s-node, but the cluster uses the other protocol",
 			 j->name, paxos ? "raft" : "paxos");
 	else if (is_in_other_cluster(r, j->name, field))

@@ -153,6 +153,7 @@ void status_reply(struct requests *r, const struct origin *to, struct wire_text 
 	text = json_dumps(status, JSON_COMPACT);
 	buf_puts(&b, "\"type\":\"status_ok\",");
 	buf_add(&b, text + 1, strlen(text) - 2);
+	consensus_put_evidence_reply(r->consensus, to->src, body, &b);
 	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 	free(text);

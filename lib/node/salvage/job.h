@@ -33,6 +33,7 @@ struct job {
 	uint64_t contradicted;          /* the index at which two copies of one entry differ, or 0 */
 	struct salvage_verdict verdict;
 	bool may_lose_writes;
+	bool is_rolled_back;            /* some directory is known to have been replaced with an old copy */
 
 	/* For a --machine program: see apply/poison_command.c. */
 	uint64_t answered;              /* the log has marked the commands up to here as final */

@@ -91,6 +91,36 @@ static bool report_doubtful_directories(const struct job *job)
 	return has_doubts;
 }
 
+static bool have_diverged(const struct source *a, const struct source *b, uint64_t *common)
+{
+	struct lineage_fork fork = lineage_find_fork(&a->lineage.list, &b->lineage.list);
+
+	*common = earlier(fork.lost, fork.reused);
+	return a->lineage.cluster_id == b->lineage.cluster_id && lineage_fork_divides(fork, a->committed, a->committed) &&
+	       lineage_fork_divides(fork, b->committed, b->committed);
+}
+
+/* Returns the last index that all logs have in common, or LINEAGE_NO_FORK. */
+static uint64_t report_fork(const struct sources *all)
+{
+	const struct source *one = NULL, *other = NULL;
+	uint64_t first = LINEAGE_NO_FORK, common;
+
+	for (const struct source *a = all->source; a < all->source + all->count; a++) {
+		for (const struct source *b = all->source; b < a; b++) {
+			if (!have_diverged(a, b, &common) || common >= first)
+				continue;
+			first = common;
+			one = b;
+			other = a;
+		}
+	}
+	if (one)
+		warn("the logs of '%s' and '%s' have diverged after index %" PRIu64 ", probably because disks were rolled back: "
+		     "to choose a side, omit the directories of the other", one->path, other->path, first);
+	return first;
+}
+
 static void require_data(const struct job *job)
 {
 	if (job->last || (job->verdict.has_registers && !job->sources.committed))
@@ -103,22 +133,41 @@ static void require_data(const struct job *job)
 	    "add the directories of any other nodes, or restore an earlier backup with --restore");
 }
 
+/* The file is probably intact, so the user must not accept its loss. */
+static void require_permission(const struct job *job)
+{
+	for (size_t i = 0; i < job->sources.count; i++)
+		if (job->sources.source[i].facts->is_denied)
+			die(EXIT_SYSTEM, "no backup was written: repeat the command as a user who may read all files in '%s'",
+			    job->sources.source[i].path);
+}
+
 void salvage_judge(struct job *job)
 {
 	const struct salvage_verdict *v = &job->verdict;
 	bool lacks_entries;
+	uint64_t fork;
 
+	if (!job->last || v->unproven || v->may_lack_registers || job->sources.committed > job->last)
+		require_permission(job);
 	require_data(job);
 	lacks_entries = report_lost_entries(job);
 	if (v->unproven && (!lacks_entries || v->unproven <= job->last || job->sources.committed <= job->last))
 		report_unproven(job);
 	else if (lacks_entries || v->lost_register.len)
 		request_missing_directories(job);
+	fork = report_fork(&job->sources);
+	job->is_rolled_back = v->has_old_copy || fork != LINEAGE_NO_FORK;
+	if (v->has_old_copy)
+		warn("too few directories have the committed entry at index %" PRIu64 ", so some of the others are old copies: "
+		     "writes that only their newer versions held are lost", job->sources.committed);
 	if (v->lost_register.len)
 		warn("the newest value of the register %.*s is not intact in any directory", (int)v->lost_register.len, v->lost_register.at);
 	else if (v->may_lack_registers)
 		warn("if the cluster has registers, the damage may hide their newest values: check them after the restore");
 	job->may_lose_writes = report_doubtful_directories(job) || lacks_entries || v->unproven || v->lost_register.len;
+	/* The entries after the snapshot were compared, but the snapshot holds only one side. */
+	job->may_lose_writes |= fork < job->base_index;
 	if (!job->may_lose_writes)
 		report_missing_directories(job);
 	else if (!job->options->salvage.may_lose_writes)
@@ -205,12 +254,14 @@ void salvage_advise(const struct job *job)
 {
 	const struct kv *store = job->machine->store ? job->machine->store(job->machine_state) : NULL;
 	struct buf backup_word = { 0 };
+	const char *extent = "which include all committed entries";
 	char remark[64] = "";
 
+	if (job->may_lose_writes || job->is_rolled_back)
+		extent = "and lacks every later write";
 	if (store && kv_offset(store))
 		snprintf(remark, sizeof(remark), " (index %" PRIu64 " as clients see it)", job->last + kv_offset(store));
-	warn("the backup has the entries up to index %" PRIu64 "%s, %s", job->last, remark,
-	     job->may_lose_writes ? "and lacks every later write" : "which include all committed entries");
+	warn("the backup has the entries up to index %" PRIu64 "%s, %s", job->last, remark, extent);
 	if (!put_backup_path(&backup_word))
 		warn("save the output as the file 'backup'");
 	warn("restore the backup with --restore into a new, empty directory for every member");

@@ -35,6 +35,7 @@ struct salvage_verdict {
 	uint64_t unproven;              /* the first index with too few witnesses, or 0 */
 	struct members voters;          /* the configuration at that index */
 	uint64_t witnesses;             /* its witnesses, one bit per position */
+	bool has_old_copy;              /* the witnesses that lack a committed entry intersect every quorum, so one has lost it */
 	bool has_registers;
 	bool may_lack_registers;
 	struct buf lost_register;       /* the name of a register whose newest record is damaged in a quorum, or empty */

@@ -15,6 +15,7 @@ static void visit_record(void *ctx, struct wire_text json, struct store_pos pos)
 {
 	struct visit *v = ctx;
 
+	lineage_remains_record(&v->source->lineage, json);
 	if (!v->job->rules->record(v->job->rules_state, v->source, json, pos))
 		die(EXIT_USAGE, "'%s' does not belong to a %s", v->source->path, err_tool_name());
 }
@@ -23,6 +24,7 @@ static void visit_hole(void *ctx, const struct remains_hole *hole)
 {
 	struct visit *v = ctx;
 
+	lineage_remains_hole(&v->source->lineage, hole);
 	v->job->rules->hole(v->job->rules_state, v->source, hole);
 }
 

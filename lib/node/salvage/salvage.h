@@ -20,7 +20,8 @@
  *
  * The argument trusts a record's checksum, and assumes that no directory is an old copy of itself.  An old copy looks like
  * a node that stopped early.  It is harmless if the other directories suffice as witnesses.  As a precaution, a directory
- * that lacks committed entries is a witness only if no voter's directory is missing.
+ * that lacks committed entries is a witness only if no voter's directory is missing.  If such witnesses suffice by themselves,
+ * one of them is an old copy.  Salvage then does not claim invariant 3, and needs a witness that has all the committed entries.
  *
  * Votes and promises are not salvaged: a restore creates another cluster, whose indexes exceed all earlier ones.
  */

@@ -215,6 +215,8 @@ static void survey(struct sources *all)
 		surveyor.source = s;
 		sources_check(remains_survey(s->files, &visitor, &report), &report);
 		check_header(all, s);
+		if (*facts->unopened.text)
+			warn("%s", facts->unopened.text);
 		if (facts->holes)
 			warn("'%s/%08" PRIu32 ".log', byte %" PRIu32 ": records are damaged or missing (places in this log: %zu)",
 			     s->path, facts->first_hole.segment, facts->first_hole.offset, facts->holes);
@@ -472,6 +474,15 @@ uint64_t sources_voters(const struct sources *all, const struct members *config,
 			voters |= (uint64_t)source_is_voter(all, s, &config->member[m]) << m;
 	}
 	return voters;
+}
+
+uint64_t sources_lagging_voters(const struct sources *all, const struct members *config)
+{
+	bool lags[SOURCES_MAX] = { false };
+
+	for (size_t i = 0; i < all->count; i++)
+		lags[i] = all->source[i].highest < all->committed;
+	return sources_voters(all, config, lags);
 }
 
 /* --- Entries --- */

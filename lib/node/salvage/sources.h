@@ -8,7 +8,7 @@
 #ifndef NODE_SALVAGE_SOURCES_H
 #define NODE_SALVAGE_SOURCES_H
 
-#include "lib/format/log/remains.h"
+#include "lib/node/kit/lineage_list.h"
 #include "lib/node/node.h"
 
 enum { SOURCES_MAX = 2 * MEMBERS_MAX };
@@ -33,6 +33,7 @@ struct source {
 	enum source_vote vote;
 	uint64_t highest;               /* the highest index of an entry or a snapshot */
 	uint64_t committed;             /* the highest index that it shows as committed */
+	struct lineage_remains lineage; /* complete once the logs are indexed */
 
 	/* The position of source_entry. */
 	struct store_pos run;
@@ -64,6 +65,8 @@ bool sources_lack_voter(const struct sources *, const struct members *);
 bool source_may_be_old_copy(const struct sources *, const struct source *, const struct members *);
 /* The voters, one bit per position, whose source is not such a copy and has its element of `passes` set. */
 uint64_t sources_voters(const struct sources *, const struct members *, const bool *passes);
+/* The same for the sources that lack committed entries. */
+uint64_t sources_lagging_voters(const struct sources *, const struct members *);
 
 /* Reads an entry of the consecutive entry records at `run`.  The text is valid until the next read from this source. */
 struct wire_text source_entry(const struct sources *, struct source *, struct store_pos run, uint64_t index);

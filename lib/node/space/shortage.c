@@ -6,6 +6,11 @@ bool space_has_shortage(const struct space *s)
 	return s->low || s->memory.is_low || s->peers;
 }
 
+bool space_is_short(const struct space *s)
+{
+	return s->is_short || space_is_stalled(s);
+}
+
 bool space_is_low(struct space *s)
 {
 	if (s->quorum.state <= 0)

@@ -2,11 +2,11 @@
 #include "lib/node/startup/damaged.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/format/log/aside.h"
 #include "lib/node/kit/repair.h"
 #include "lib/node/startup/announce.h"
 #include "lib/node/startup/directory.h"
 #include "lib/node/startup/load.h"
+#include "lib/node/startup/rejoin.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,12 +23,14 @@ struct damaged {
 	struct store_report report;
 	struct folder folder;
 	char *initial;                  /* the stored members, or NULL if they are lost */
-	uint64_t cluster_id;            /* or no valid id, if that is lost */
+	struct evidence *evidence;
 
 	struct members peers;           /* all known names, with this node's */
 	uint64_t damaged_peers;         /* a bit per position */
 	char leader[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t leader_since_ns, leader_seen_ns;
+	const char *objection;          /* to that leader, or NULL */
+	struct buf refusal;             /* why the node has not rejoined a stable leader, or empty */
 
 	uint64_t started_ns;            /* 0 before the first turn */
 	uint64_t loading_ns;            /* when a peer last reported that it is loading */
@@ -63,17 +65,23 @@ static void add_peers(struct damaged *d, const char *list)
 static void send_polls(struct node *node)
 {
 	const struct members *peers = &node->damaged->peers;
+	struct buf body = { 0 };
 
+	buf_puts(&body, "\"type\":\"status\",\"msg_id\":1");
+	evidence_put_request(node->damaged->evidence, &body);
+	buf_putc(&body, '\0');
 	for (uint32_t i = 0; i < peers->count; i++)
 		if (!env_is_self(&node->env, peers->member[i].name))
-			announce_send(node, wire_text_of(peers->member[i].name), "\"type\":\"status\",\"msg_id\":1");
+			announce_send(node, wire_text_of(peers->member[i].name), body.at);
+	buf_release(&body);
 }
 
 /* --- Beginning --- */
 
-/* Adds the members of a configuration entry or of a snapshot's header. */
-static void add_recorded_members(struct node *node, struct wire_text record)
+/* Adds the members of a configuration entry or of a snapshot's header, which the load may not have reached. */
+static void add_recorded_members(void *ctx, struct wire_text record)
 {
+	struct node *node = ctx;
 	struct wire_text command;
 	struct members members;
 	uint64_t index;
@@ -92,17 +100,16 @@ static void add_recorded_members(struct node *node, struct wire_text record)
 	json_decref(config);
 }
 
-/* The cluster may have grown in records that the load has not reached. */
-static void find_cluster(void *ctx, const char *json, size_t len)
+static void read_evidence(struct node *node)
 {
-	struct node *node = ctx;
-	struct damaged *d = node->damaged;
-	struct wire_walk walk = { json, json + len };
+	const struct protocol *protocol = node->env.options->protocol;
+	struct store_report report;
+	struct remains *files;
 
-	if (!identity_is_id(d->cluster_id) && WIRE_TAKE(&walk, "{\"cluster_id\":"))
-		(void)wire_take_u64(&walk, &d->cluster_id);
-	else
-		add_recorded_members(node, (struct wire_text){ json, len });
+	node_check(remains_open(&files, directory_path(node), &report), &report);
+	node->damaged->evidence = evidence_read(files, protocol, add_recorded_members, node);
+	node_check(remains_check_owner(files, protocol->name, node->env.id, &report), &report);
+	remains_close(files);
 }
 
 static void add_loaded_members(struct node *node, struct damaged *d)
@@ -120,7 +127,7 @@ void damaged_begin(struct node *node, int error, const struct store_report *repo
 	struct store_report problem;
 	struct damaged *d;
 
-	if ((error != STORE_ECORRUPT && !(error == STORE_ESYSTEM && report->unreadable)) || !repair_has_directory() || options->anew)
+	if (!store_is_damage(error, report) || !repair_has_directory() || options->anew)
 		node_die(error, "%s", report->text);
 	if (aside_is_marked(directory_path(node)))
 		repair_die_rejoining(report->text);
@@ -133,8 +140,8 @@ void damaged_begin(struct node *node, int error, const struct store_report *repo
 		add_loaded_members(node, d);
 	load_release(node);
 	node_reset_modules(node);
+	read_evidence(node);
 	node_check(folder_init(&d->folder, directory_path(node), &problem), &problem);
-	node_check(aside_inspect(&d->folder, options->protocol->name, node->env.id, find_cluster, node, &problem), &problem);
 	node->counters.damaged_files++;
 }
 
@@ -143,6 +150,8 @@ void damaged_release(struct node *node)
 	if (!node->damaged)
 		return;
 	folder_release(&node->damaged->folder);
+	evidence_free(node->damaged->evidence);
+	buf_release(&node->damaged->refusal);
 	free(node->damaged->initial);
 	free(node->damaged);
 	node->damaged = NULL;
@@ -162,39 +171,46 @@ static void examine_status(struct node *node, const struct wire_line *line, cons
 	struct damaged *d = node->damaged;
 	const char *role = json_string_value(json_object_get(status, "role"));
 	const char *leader = json_string_value(json_object_get(status, "leader"));
-	uint64_t peer = add_peer(d, line->src), cluster_id = node_sender(line);
+	uint64_t peer = add_peer(d, line->src);
+	const char *objection;
 
 	d->damaged_peers &= ~peer;
 	if (role && !strcmp(role, "damaged"))
 		d->damaged_peers |= peer;
 	if (leader)
 		add_peer(d, wire_text_of(leader));
-	if (!role || strcmp(role, "leader") != 0 || !lists(status, node->env.id) ||
-	    (identity_is_id(d->cluster_id) && cluster_id != d->cluster_id)) {
+	if (!role || strcmp(role, "leader") != 0 || !lists(status, node->env.id)) {
 		if (wire_text_is(line->src, d->leader))
 			*d->leader = '\0';
 		return;
 	}
+	objection = evidence_check(d->evidence, line);
 	if (!wire_text_is(line->src, d->leader)) {
+		/* The leader of another cluster must not displace that of this one. */
+		if (objection && *d->leader && !d->objection)
+			return;
 		snprintf(d->leader, sizeof(d->leader), "%.*s", (int)line->src.len, line->src.p);
 		d->leader_since_ns = node->env.now_ns;
 	}
+	d->objection = objection;
 	d->leader_seen_ns = node->env.now_ns;
 }
 
 json_t *damaged_status(const struct node *node)
 {
 	const struct damaged *d = node->damaged;
+	uint64_t id = damaged_cluster_id(node);
 
-	return json_pack("{s:s, s:s, s:i, s:s, s:n, s:o, s:[], s:o, s:{s:I}}", "type", "status_ok", "id", node->env.id,
-			 "understands", NODE_VERSION, "role", "damaged", "leader", "voters", members_names(&d->peers, true),
+	return json_pack("{s:s, s:s, s:i, s:o*, s:s, s:n, s:o, s:[], s:o, s:{s:I}}", "type", "status_ok", "id", node->env.id,
+			 "understands", NODE_VERSION, "cluster_id", identity_is_id(id) ? json_integer((json_int_t)id) : NULL,
+			 "role", "damaged", "leader", "voters", members_names(&d->peers, true),
 			 "learners", "repairing", repair_json(d->report.text),
 			 "counters", "damaged_files", (json_int_t)node->counters.damaged_files);
 }
 
 uint64_t damaged_cluster_id(const struct node *node)
 {
-	return node->damaged->cluster_id;
+	return evidence_cluster_id(node->damaged->evidence);
 }
 
 static void reply_with_status(struct node *node, const struct origin *to)
@@ -237,6 +253,8 @@ void damaged_receive(struct node *node, const struct wire_line *line)
 	/* Only nodes send this field.  A leader that has joined later is known in no other way. */
 	if (line->in_reply_to.kind == WIRE_ABSENT && node_sender(line) != IDENTITY_LEGACY)
 		add_peer(node->damaged, line->src);
+	if (wire_text_is(line->src, node->damaged->leader))
+		evidence_receive(node->damaged->evidence, line);
 	if (wire_text_is(line->type, "hello"))
 		announce_data(node, line->src);
 	else if (line->in_reply_to.kind != WIRE_ABSENT)
@@ -277,16 +295,32 @@ static bool is_hopeless(const struct node *node)
 
 void damaged_give_up(const struct node *node)
 {
-	repair_die(node->damaged->error == STORE_ECORRUPT ? EXIT_DATA : EXIT_SYSTEM, node->damaged->report.text);
+	const struct damaged *d = node->damaged;
+	enum exit_status status = d->error == STORE_ECORRUPT ? EXIT_DATA : EXIT_SYSTEM;
+
+	if (d->refusal.len)
+		die(status, "%s; %s", d->report.text, d->refusal.at);
+	repair_die(status, d->report.text);
+}
+
+/* The node keeps waiting, because a reply may be outdated, and another leader may pass. */
+static void refuse_leader(struct node *node)
+{
+	struct damaged *d = node->damaged;
+
+	if (d->refusal.len)
+		return;
+	buf_printf(&d->refusal, "node '%s' does not rejoin, and has changed no file: leader '%s' %s", node->env.id, d->leader, d->objection);
+	repair_put_rejoin_choice(&d->refusal);
+	warn("%s", d->refusal.at);
 }
 
 static void move_aside(struct node *node, char **initial)
 {
 	struct damaged *d = node->damaged;
-	struct store_report report;
 
 	warn("node '%s' is moving its damaged files aside, and rejoins the cluster of leader '%s'", node->env.id, d->leader);
-	node_check(aside_move(&d->folder, &report), &report);
+	rejoin_move_files(&d->folder);
 	*initial = d->initial;
 	d->initial = NULL;
 	damaged_release(node);
@@ -296,11 +330,14 @@ bool damaged_turn(struct node *node, char **initial)
 {
 	struct damaged *d = node->damaged;
 	uint64_t now_ns = node->env.now_ns;
+	bool has_stable_leader = *d->leader && d->leader_seen_ns - d->leader_since_ns >= leader_ns(node);
 
-	if (*d->leader && d->leader_seen_ns - d->leader_since_ns >= leader_ns(node)) {
+	if (has_stable_leader && !d->objection) {
 		move_aside(node, initial);
 		return true;
 	}
+	if (has_stable_leader)
+		refuse_leader(node);
 	if (now_ns < d->poll_ns)
 		return false;
 	/* A node whose input has ended prints only the error. */

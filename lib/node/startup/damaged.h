@@ -5,8 +5,9 @@
  * requests, and polls its peers.  Once a leader of its cluster has kept a quorum without it, the node moves its files aside
  * (lib/format/log/aside.h) and starts again with an empty log (rejoin.h).  Without such a leader it exits with status 3.
  *
- * The wait only prevents needless resets: safety rests on the re-admission.  The node never keeps a part of its log, because it
- * would then vote without entries that it has acknowledged.
+ * The node never keeps a part of its log, because it would then vote without entries that it has acknowledged.  The re-admission
+ * makes it safe to forget its votes.  It gives up its data only for a leader that has all that the intact records prove
+ * committed, and that is known to be of the same cluster (consensus/evidence.c).
  */
 #ifndef NODE_STARTUP_DAMAGED_H
 #define NODE_STARTUP_DAMAGED_H

@@ -1,57 +1,126 @@
 /* rejoin: see rejoin.h. */
 #include "lib/node/startup/rejoin.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/format/log/aside.h"
 #include "lib/node/startup/directory.h"
 
-static const uint64_t REVIEW_NS = 100 * UINT64_C(1000000);
+enum { KEEP_DAYS = 7, DAY_S = 24 * 60 * 60 };
+static const uint64_t SECOND_NS = UINT64_C(1000000000), REVIEW_NS = 100 * UINT64_C(1000000);
+
+/* --- Moving --- */
+
+static void log_deletion_for_room(const char *directory, const char *name)
+{
+	warn("deleted '%s/%s', which dates from before a rejoin, because the node needs the room", directory, name);
+}
+
+void rejoin_move_files(struct folder *folder)
+{
+	struct store_report report;
+
+	node_check(aside_move(folder, log_deletion_for_room, &report), &report);
+}
 
 void rejoin_detect(struct node *node)
 {
-	node->env.is_rejoining = !node->env.options->is_volatile && aside_is_marked(directory_path(node));
-	node->rejoin = (struct rejoin){ .old_bytes = UINT64_MAX };
+	const char *path = directory_path(node);
+	struct store_report report;
+	struct folder folder;
+
+	node->env.is_rejoining = !node->env.options->is_volatile && aside_is_marked(path);
+	if (!node->env.is_rejoining || !aside_is_moving(path))
+		return;
+	node_check(folder_init(&folder, path, &report), &report);
+	rejoin_move_files(&folder);
+	folder_release(&folder);
 }
 
-/* --- Deleting --- */
+/* --- The old files --- */
 
-static void delete_files(void *arg)
+static struct folder *folder_of(const struct node *node)
+{
+	return store_folder(storage_store(node->storage));
+}
+
+/* A stamp from the future counts as new. */
+static void set_expiry(struct node *node)
+{
+	struct rejoin *r = &node->rejoin;
+	uint64_t now_s = realtime_us() / 1000000, keep_s = (uint64_t)KEEP_DAYS * DAY_S;
+	uint64_t age_s = now_s - earlier((uint64_t)r->old.since_s, now_s);
+
+	if (!*r->old.oldest)
+		r->expiry_ns = 0;
+	else if (r->old.since_s == ASIDE_UNFINISHED)
+		r->expiry_ns = UINT64_MAX;
+	else
+		r->expiry_ns = node->env.now_ns + 1 + (keep_s - earlier(age_s, keep_s)) * SECOND_NS;
+}
+
+void rejoin_start(struct node *node)
+{
+	if (node->env.options->is_volatile)
+		return;
+	aside_find(folder_of(node), &node->rejoin.old);
+	set_expiry(node);
+}
+
+static void start_worker(struct node *node, void (*work)(void *), void (*done)(void *))
+{
+	node->rejoin.is_busy = true;
+	env_run_in_worker(&node->env, work, done, node);
+}
+
+static void delete_oldest(void *arg)
 {
 	struct node *node = arg;
 	struct rejoin *r = &node->rejoin;
 
-	r->error = aside_delete(store_folder(storage_store(node->storage)), !r->admitted_records, &r->report);
+	r->error = aside_delete(folder_of(node), r->old.oldest, &r->report);
+	aside_find(folder_of(node), &r->old);
 }
 
+/* The node can do without the room of a file that its failing disk does not release. */
 static void finish_deleting(void *arg)
 {
 	struct node *node = arg;
 	struct rejoin *r = &node->rejoin;
 
-	node_check(r->error, &r->report);
-	r->is_deleting = false;
-	r->old_bytes = 0;
-	if (!r->admitted_records)
+	r->is_busy = false;
+	set_expiry(node);
+	if (!r->error)
 		return;
-	node->env.is_rejoining = false;
-	node->counters.repairs++;
-	warn("node '%s' has repaired its files from its peers, and is re-admitted: check its disk", node->env.id);
+	warn("%s", r->report.text);
+	r->expiry_ns = 0;
 }
 
-static void start_deleting(struct node *node)
+static void start_deleting(struct node *node, const char *why)
 {
-	node->rejoin.is_deleting = true;
-	env_run_in_worker(&node->env, delete_files, finish_deleting, node);
+	warn("node '%s' is deleting '%s/%s', which has its files from before a rejoin, because %s", node->env.id, directory_path(node),
+	     node->rejoin.old.oldest, why);
+	start_worker(node, delete_oldest, finish_deleting);
 }
 
-/* --- Too little room --- */
-
-static bool lacks_room(struct node *node)
+/* The new files are about as large as the old ones, and a snapshot needs as much again. */
+static bool lacks_room(const struct node *node)
 {
-	struct rejoin *r = &node->rejoin;
+	return space_is_short(node->space) || space_log_room(node->space) < 2 * (int64_t)node->rejoin.old.bytes;
+}
 
-	if (r->old_bytes == UINT64_MAX)
-		r->old_bytes = aside_bytes(store_folder(storage_store(node->storage)));
-	return r->old_bytes && (space_is_stalled(node->space) || space_log_room(node->space) < 2 * (int64_t)r->old_bytes);
+/* The files of the running rejoin stand for this node's vote in a salvage, until the leader has demoted it. */
+static void review_old_files(struct node *node)
+{
+	const char *leader = consensus_view(node->consensus)->leader;
+	const struct rejoin *r = &node->rejoin;
+
+	if (node->env.now_ns >= r->expiry_ns && !node->env.is_rejoining)
+		start_deleting(node, "they have expired");
+	else if (!lacks_room(node))
+		return;
+	else if (r->old.since_s != ASIDE_UNFINISHED || r->is_demoted)
+		start_deleting(node, "it needs the room");
+	else if (*leader)
+		consensus_ask_version(node->consensus, leader);
 }
 
 /* A status shows the newest configuration.  It is committed once the same leader has committed all that it had then. */
@@ -76,7 +145,7 @@ void rejoin_receive(struct node *node, const struct wire_line *line)
 	json_decref(status);
 }
 
-/* --- A turn --- */
+/* --- The re-admission --- */
 
 /* The committed configuration may be an old one that lists the former directory.  The protocol then awaits its vote. */
 static bool is_admitted(const struct node *node)
@@ -95,24 +164,47 @@ static bool is_admitted(const struct node *node)
 	return self && members_find(&standing.members, node->env.id) && !awaits_vote && apply_index(node->apply) >= standing.commit;
 }
 
-void rejoin_turn(struct node *node)
+static void remove_marker(void *arg)
 {
-	const char *leader = consensus_view(node->consensus)->leader;
+	struct node *node = arg;
 	struct rejoin *r = &node->rejoin;
 
-	if (r->is_deleting || (!r->admitted_records && node->env.now_ns < r->review_ns))
+	r->error = aside_finish(folder_of(node), realtime_us() / 1000000, &r->report);
+	aside_find(folder_of(node), &r->old);
+}
+
+static void finish_rejoin(void *arg)
+{
+	struct node *node = arg;
+	struct rejoin *r = &node->rejoin;
+
+	node_check(r->error, &r->report);
+	r->is_busy = node->env.is_rejoining = false;
+	r->admitted_records = 0;
+	set_expiry(node);
+	node->counters.repairs++;
+	warn("node '%s' has repaired its files from its peers, and is re-admitted: check its disk", node->env.id);
+	if (r->expiry_ns)
+		warn("node '%s' keeps its former files in '%s/" ASIDE_KEPT "*' for %d days, or until it needs the room", node->env.id,
+		     directory_path(node), KEEP_DAYS);
+}
+
+void rejoin_turn(struct node *node)
+{
+	struct rejoin *r = &node->rejoin;
+
+	if (r->is_busy)
 		return;
-	r->review_ns = node->env.now_ns + REVIEW_NS;
-	consensus_request_readmission(node->consensus);
-	if (!r->admitted_records && is_admitted(node))
-		r->admitted_records = storage_records(node->storage);
-	if (r->admitted_records) {
-		if (storage_records_durable(node->storage) >= r->admitted_records)
-			start_deleting(node);
-	} else if (*leader && lacks_room(node)) {
-		if (r->is_demoted)
-			start_deleting(node);
-		else
-			consensus_ask_version(node->consensus, leader);
+	if (node->env.is_rejoining && !r->admitted_records) {
+		if (node->env.now_ns < r->review_ns)
+			return;
+		r->review_ns = node->env.now_ns + REVIEW_NS;
+		consensus_request_readmission(node->consensus);
+		if (is_admitted(node))
+			r->admitted_records = storage_records(node->storage);
 	}
+	if (r->admitted_records && storage_records_durable(node->storage) >= r->admitted_records)
+		start_worker(node, remove_marker, finish_rejoin);
+	else if (!r->admitted_records && r->expiry_ns)
+		review_old_files(node);
 }

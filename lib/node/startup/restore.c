@@ -170,13 +170,13 @@ static int scan_record(void *ctx, const char *json, size_t len, struct store_pos
 /* Scans the log into *found.  Returns true if the directory has a snapshot. */
 static bool scan_directory(struct node *n, struct found *found)
 {
-	struct store_report torn, report;
+	struct store_report torn, report = { 0 };
 	uint64_t index, bytes;
 	int rc = store_replay(storage_store(n->storage), scan_record, found, &torn, &report);
 
 	if (!rc)
 		rc = store_check_complete(storage_store(n->storage), &report);
-	found->is_damaged = rc == STORE_ECORRUPT;
+	found->is_damaged = store_is_damage(rc, &report);
 	if (!found->is_damaged)
 		node_check(rc, &report);
 	return store_snapshot_newest(storage_store(n->storage), &index, &bytes) != STORE_ENONE;
@@ -284,12 +284,17 @@ static bool was_restored_from(const struct node *n, struct file *f, uint64_t clu
 
 static bool has_begun(struct node *n, struct file *f, const char *members)
 {
+	struct store_report report = { 0 };
 	struct found found = { 0 };
 	bool snapshot;
+	int rc;
 
 	if (!directory_has_log(n))
 		return false;
-	directory_open(n, members);
+	rc = directory_try_open(n, members, &report);
+	if (store_is_damage(rc, &report))
+		return true;
+	node_check(rc, &report);
 	snapshot = scan_directory(n, &found);
 	storage_close(n->storage);
 	if (found.is_damaged)

@@ -35,6 +35,7 @@ static void start_serving(struct node *node)
 	node->serving = true;
 	requests_start(node->requests);
 	space_start(node->space);
+	rejoin_start(node);
 	if (init->is_unlisted && !node->env.is_rejoining)
 		consensus_set_outsider(node->consensus);
 	consensus_start(node->consensus);

@@ -110,7 +110,7 @@ static bool read_window(struct storage *s, uint64_t index, struct store_damage *
 		r.mark = log_mark_of(l, index);
 		rc = store_read(s->store, l->mark[r.mark].pos, read_in_order, &r, report);
 	}
-	if (rc < 0 && rc != STORE_ECORRUPT && !(rc == STORE_ESYSTEM && report->unreadable))
+	if (rc < 0 && !store_is_damage(rc, report))
 		node_die(rc, "%s", report->text);
 	for (size_t i = 0; i < w->count; i++)
 		w->command[(index + i) % WINDOW_ENTRIES].p = w->bytes.at + r.offset[i];

@@ -195,19 +195,29 @@ static void read_entry(void *state, uint64_t index, struct wire_text value)
 
 /* --- Slots --- */
 
-/* True if no value can have been chosen in a ballot above this one. */
-static bool is_proven(struct paxos_salvage *s, paxos_slot slot, const struct paxos_ballot *ballot)
+static uint64_t find_witnesses(const struct paxos_salvage *s, paxos_slot slot, const struct paxos_ballot *ballot)
 {
 	bool is_witness[SOURCES_MAX] = { false };
-	uint64_t witnesses;
 
 	for (size_t i = 0; i < s->sources->count; i++)
 		is_witness[i] = acceptor_is_witness(&s->acceptor[i], slot, ballot);
-	witnesses = sources_voters(s->sources, &s->members, is_witness);
-	if (suffices(s, witnesses))
-		return true;
+	return sources_voters(s->sources, &s->members, is_witness);
+}
+
+static void note_doubt(struct paxos_salvage *s, paxos_slot slot, uint64_t witnesses)
+{
 	if (!s->doubt.unproven)
 		s->doubt = (struct salvage_verdict){ .unproven = slot, .voters = s->members, .witnesses = witnesses };
+}
+
+/* True if no value can have been chosen in a ballot above this one. */
+static bool is_proven(struct paxos_salvage *s, paxos_slot slot, const struct paxos_ballot *ballot)
+{
+	uint64_t witnesses = find_witnesses(s, slot, ballot);
+
+	if (suffices(s, witnesses))
+		return true;
+	note_doubt(s, slot, witnesses);
 	return false;
 }
 
@@ -279,9 +289,12 @@ static void judge_registers(const struct paxos_salvage *s, struct salvage_verdic
 static void conclude(void *state, uint64_t last, struct salvage_verdict *verdict)
 {
 	struct paxos_salvage *s = state;
+	uint64_t witnesses = find_witnesses(s, last + 1, NULL), lagging = sources_lagging_voters(s->sources, &s->members);
 
-	is_proven(s, last + 1, NULL);
+	if (!suffices(s, witnesses) || !(witnesses & ~lagging))
+		note_doubt(s, last + 1, witnesses);
 	*verdict = s->doubt;
+	verdict->has_old_copy = suffices(s, witnesses & lagging);
 	verdict->members = s->members;
 	for (size_t i = 0; i < s->sources->count; i++)
 		verdict->highest = later(verdict->highest, s->acceptor[i].highest);

@@ -1,0 +1,309 @@
+/*
+ * evidence: decides whether a leader has all that the intact records of a damaged directory prove committed.
+ *
+ * A leader of the same cluster has every committed entry, unless the disks of a majority were rolled back.  The damaged
+ * directory may then have the only copy.  So the leader must pass three checks:
+ *
+ * 1. It has reached the highest index that a record or a snapshot shows as committed.
+ * 2. Its lineage does not contradict the last intact one (lineage.c).
+ * 3. It has the same commands in the *sample*, which is the committed part of the last 32 entries.  That helps if the damage
+ *    has hit the lineage.  The leader reports only the entries that its log still holds:
+ *
+ *        {"type":"status","sample":FIRST_INDEX}
+ *        {"type":"status_ok",...,"sample":[CHECKSUM,null,...],"lineage":[...]}
+ *
+ * If every record of the cluster id is lost, only equal commands in the sample show that the data belongs to the leader's cluster.
+ *
+ * A hole may hide a later term, or the replacement of an entry.  No conclusion relies on the absence of such records, so a
+ * leader fails a check only after a rollback.
+ */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/consensus/restore_id.h"
+#include "lib/node/consensus/state.h"
+#include "lib/node/kit/fatal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { SAMPLE_ENTRIES = 32, CANONICAL_BYTES_MAX = 128 << 10 };
+
+struct sampled_entry {
+	uint32_t checksum;
+	bool is_present, is_data;
+	bool precedes_hole;
+	bool is_committed;              /* a commit record follows it, with no hole between them */
+};
+
+struct evidence {
+	const struct protocol *protocol;
+	void (*record)(void *, struct wire_text);
+	void *ctx;
+
+	uint64_t cluster_id, restore_id;        /* from the last intact record of each; 0 if there is none */
+	uint64_t snapshot, committed, last;     /* the highest indexes; `last` is that of an entry */
+	bool has_data;                          /* the log has an intact command or register */
+	bool has_snapshot_file;
+	struct lineage_remains lineage;
+	struct sampled_entry sample[SAMPLE_ENTRIES];
+
+	char leader[WIRE_NAME_BYTES_MAX + 1];   /* the sender of the last lineage */
+	struct lineage_list leader_lineage;
+};
+
+/* A network may reformat the JSON of a command on its way to a follower. */
+static uint32_t checksum_of(struct wire_text command)
+{
+	size_t flags = JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
+	json_t *json = command.len <= CANONICAL_BYTES_MAX ? json_loadb(command.p, command.len, flags, NULL) : NULL;
+	char *text = json ? json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
+	uint32_t checksum = text ? store_crc32c(text, strlen(text)) : store_crc32c(command.p, command.len);
+
+	free(text);
+	json_decref(json);
+	return checksum;
+}
+
+/* --- The directory --- */
+
+static uint64_t first_sampled(const struct evidence *e)
+{
+	return e->last < SAMPLE_ENTRIES ? 1 : e->last - SAMPLE_ENTRIES + 1;
+}
+
+/* Any two clusters may have the same marks and no-ops. */
+static bool is_data(struct wire_text command)
+{
+	struct wire_walk w = { command.p, command.p + command.len };
+
+	return *command.p == '{' && !WIRE_TAKE(&w, "{\"type\":\"noop\"");
+}
+
+static void read_entry(struct evidence *e, uint64_t index, struct wire_text command)
+{
+	e->has_data |= is_data(command);
+	if (index >= first_sampled(e) && index <= e->last)
+		e->sample[index - first_sampled(e)] = (struct sampled_entry){
+			.checksum = checksum_of(command), .is_present = true, .is_data = is_data(command),
+		};
+}
+
+/* A received snapshot replaces the entries up to its index without a record. */
+static void read_commit(struct evidence *e, uint64_t index)
+{
+	e->committed = later(e->committed, index);
+	for (uint64_t at = later(first_sampled(e), e->snapshot + 1); at <= earlier(index, e->last); at++) {
+		struct sampled_entry *entry = &e->sample[at - first_sampled(e)];
+
+		entry->is_committed |= entry->is_present && !entry->precedes_hole;
+	}
+}
+
+/* A directory that has founded a new cluster still has the records of the former one. */
+static void read_cluster_id(struct evidence *e, uint64_t id, uint64_t inherited)
+{
+	if (identity_is_id(id) || inherited)
+		e->cluster_id = id;
+}
+
+static void read_record(void *ctx, struct wire_text json, struct store_pos pos)
+{
+	struct evidence *e = ctx;
+	struct wire_walk w = { json.p, json.p + json.len };
+	struct wire_text command;
+	uint64_t number, inherited;
+
+	(void)pos;
+	e->record(e->ctx, json);
+	lineage_remains_record(&e->lineage, json);
+	if (e->protocol->entry_of(json, &number, &command))
+		read_entry(e, number, command);
+	else if ((WIRE_TAKE(&w, "{\"commit\":") || WIRE_TAKE(&w, "{\"chosen\":")) && wire_take_u64(&w, &number))
+		read_commit(e, number);
+	else if (WIRE_TAKE(&w, "{\"instance\":"))
+		e->has_data = true;
+	else if (identity_parse(json, &number, &inherited))
+		read_cluster_id(e, number, inherited);
+	else if (restore_id_parse(json, &number))
+		e->restore_id = number;
+	else if (WIRE_TAKE(&w, LINEAGE_RECORD_BEGIN))
+		e->cluster_id = e->lineage.cluster_id;
+}
+
+static void read_hole(void *ctx, const struct remains_hole *hole)
+{
+	struct evidence *e = ctx;
+
+	lineage_remains_hole(&e->lineage, hole);
+	for (size_t i = 0; i < SAMPLE_ENTRIES; i++)
+		e->sample[i].precedes_hole = true;
+}
+
+static int read_snapshot_header(void *ctx, const char *json, size_t len, const char **why)
+{
+	struct evidence *e = ctx;
+	struct wire_value id;
+
+	e->record(e->ctx, (struct wire_text){ json, len });
+	wire_body(WIRE_NAMES("cluster_id"), (struct wire_text){ json, len }, &id);
+	wire_u64(&id, &e->cluster_id);
+	*why = "only the header is needed";
+	return STORE_ECORRUPT;
+}
+
+static void find_last_index(void *ctx, struct wire_text json, struct store_pos pos)
+{
+	struct evidence *e = ctx;
+	struct wire_text command;
+	uint64_t index;
+
+	(void)pos;
+	if (e->protocol->entry_of(json, &index, &command))
+		e->last = later(e->last, index);
+}
+
+struct evidence *evidence_read(struct remains *files, const struct protocol *protocol, void (*record)(void *, struct wire_text),
+			       void *ctx)
+{
+	const struct remains_facts *facts = remains_facts(files);
+	struct evidence *e = must_calloc(1, sizeof(*e));
+	struct store_report report;
+
+	*e = (struct evidence){ .protocol = protocol, .record = record, .ctx = ctx, .has_snapshot_file = facts->snapshots > 0 };
+	e->snapshot = e->committed = facts->newest_snapshot;
+	for (size_t i = 0; i < facts->snapshots; i++)
+		if (remains_read_snapshot(files, facts->snapshot[i], read_snapshot_header, e, &report) == STORE_ESYSTEM)
+			node_check(STORE_ESYSTEM, &report);
+	node_check(remains_survey(files, &(struct remains_visitor){ .record = find_last_index, .ctx = e }, &report), &report);
+	node_check(remains_visit(files, &(struct remains_visitor){ .record = read_record, .hole = read_hole, .ctx = e }, &report), &report);
+	e->has_data |= facts->is_denied;
+	if (e->lineage.cluster_id != e->cluster_id)
+		e->lineage.list.count = 0;
+	return e;
+}
+
+void evidence_free(struct evidence *e)
+{
+	free(e);
+}
+
+uint64_t evidence_cluster_id(const struct evidence *e)
+{
+	return e->cluster_id;
+}
+
+/* --- The request and its reply --- */
+
+void evidence_put_request(const struct evidence *e, struct buf *body)
+{
+	wire_put_unless_zero(body, "sample", first_sampled(e));
+}
+
+void consensus_put_evidence_reply(struct consensus *c, struct wire_text src, struct wire_text request, struct buf *reply)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t first, bytes = 0;
+	struct wire_value field;
+
+	wire_body(WIRE_NAMES("sample"), request, &field);
+	snprintf(name, sizeof(name), "%.*s", (int)src.len, src.p);
+	if (!wire_u64(&field, &first) || !c->view.leads || consensus_membership(c, name) == NOT_A_MEMBER)
+		return;
+	consensus_put_lineage(c, reply);
+	buf_puts(reply, ",\"sample\":[");
+	for (uint64_t index = first; index < first + SAMPLE_ENTRIES && index <= c->view.commit && bytes < NODE_STAGE_BYTES; index++) {
+		struct wire_text command = { 0 };
+
+		if (index >= storage_first_index(c->storage) && index <= storage_last_index(c->storage))
+			command = storage_entry_if_intact(c->storage, index);
+		buf_puts(reply, index > first ? "," : "");
+		if (command.p)
+			buf_u64(reply, checksum_of(command));
+		else
+			buf_puts(reply, "null");
+		bytes += command.len;
+	}
+	buf_putc(reply, ']');
+}
+
+/* --- The checks --- */
+
+void evidence_receive(struct evidence *e, const struct wire_line *line)
+{
+	struct lineage_list list;
+
+	if (!lineage_parse_message(line, &list))
+		return;
+	snprintf(e->leader, sizeof(e->leader), "%.*s", (int)line->src.len, line->src.p);
+	e->leader_lineage = list;
+}
+
+struct sample_counts { unsigned same_data, different, different_committed; };
+
+static struct sample_counts compare_sample(const struct evidence *e, const struct wire_value *theirs)
+{
+	struct sample_counts counts = { 0 };
+	struct wire_value item;
+	struct wire_walk walk;
+	uint64_t checksum;
+
+	if (theirs->kind != WIRE_OTHER || !wire_walk_init(&walk, theirs->json))
+		return counts;
+	for (const struct sampled_entry *entry = e->sample; entry < e->sample + SAMPLE_ENTRIES && wire_walk_next(&walk, &item); entry++) {
+		if (!entry->is_present || !wire_u64(&item, &checksum))
+			continue;
+		counts.same_data += checksum == entry->checksum && entry->is_data;
+		counts.different += checksum != entry->checksum;
+		counts.different_committed += checksum != entry->checksum && entry->is_committed;
+	}
+	return counts;
+}
+
+/* For a directory without a cluster id. */
+static bool is_same_cluster(const struct evidence *e, const struct wire_line *status, struct sample_counts counts)
+{
+	/* Without a later command, the snapshot of a restored node is the backup, which the restore id identifies. */
+	if (!e->has_data && (!e->has_snapshot_file || e->restore_id))
+		return true;
+	/* The directory of a cluster that was founded without an id (identity.c) need never have had one. */
+	return !counts.different && (counts.same_data || node_sender(status) % 2 == 0);
+}
+
+/* The leader has inherited or committed the entries up to this index. */
+static uint64_t reach_of(const struct lineage_list *list)
+{
+	uint64_t reach = list->count ? list->at[list->count - 1].start : 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		reach = later(reach, list->at[i].commit);
+	return reach;
+}
+
+static bool has_shorter_or_other_log(const struct evidence *e)
+{
+	struct lineage_fork fork = lineage_find_fork(&e->lineage.list, &e->leader_lineage);
+
+	return reach_of(&e->leader_lineage) < e->committed || lineage_fork_divides(fork, e->committed, e->last);
+}
+
+const char *evidence_check(struct evidence *e, const struct wire_line *status)
+{
+	enum { COMMIT_INDEX, CLUSTER, SAMPLE, FIELDS };
+	struct sample_counts counts;
+	struct wire_value field[FIELDS];
+	uint64_t commit = 0, restore_id = 0;
+
+	evidence_receive(e, status);
+	wire_line_body(WIRE_NAMES("commit_index", "cluster", "sample"), status, field);
+	wire_u64(&field[COMMIT_INDEX], &commit);
+	wire_u64(&field[CLUSTER], &restore_id);
+	counts = compare_sample(e, &field[SAMPLE]);
+	if (identity_is_id(e->cluster_id) ? e->cluster_id != node_sender(status) : e->restore_id && e->restore_id != restore_id)
+		return "belongs to another cluster";
+	if (!identity_is_id(e->cluster_id) && !is_same_cluster(e, status, counts))
+		return "may belong to another cluster, because this directory has lost its cluster id";
+	/* A status has the index that clients see, which is at least that of the log. */
+	if (commit < e->committed || counts.different_committed || (wire_text_is(status->src, e->leader) && has_shorter_or_other_log(e)))
+		return "lacks entries that this directory shows as committed, probably because the disks of a majority were rolled back";
+	return NULL;
+}
