@@ -155,6 +155,65 @@ make_unmarked() {
 	grep -q note kept/output.old
 }
 
+# Leaves what 0.6.0 left in a directory that it did not recognize: new results with a prefix, beside the earlier ones.
+make_overlooked() {
+	mv kept earlier
+	mkdir kept
+	for name in earlier/*; do ln -s missing "kept/${name#*/}"; done
+	fails "$1"
+	find kept -type l -delete
+	mv earlier/* kept
+	rmdir earlier
+}
+
+@test "the results of an earlier version are replaced although their trace is gone, also after a run of 0.6.0" {
+	for mode in "${modes[@]}"; do
+		rm -rf kept
+		fails "$mode"
+		first=$(paths)
+		for overlooked in false true; do
+			make_unmarked
+			rm kept/trace
+			! $overlooked || make_overlooked "$mode"
+			fails "$mode"
+			rm kept/history.txt.old
+			assert_equal "$(paths)" "$first"
+		done
+		make_unmarked
+		rm kept/trace kept/index.html
+		fails "$mode"
+		assert [ ! -e kept/netfault-output ]
+	done
+}
+
+@test "without a trace, the user's output stays, and an extended output is renamed" {
+	fails single
+	make_unmarked
+	rm kept/trace
+	cp -a kept other
+	echo '{"mine":1}' >kept/output
+	touch -d '59 minutes ago' kept/output
+	fails single
+	assert_equal "$(<kept/output)" '{"mine":1}'
+	rm -r kept
+	mv other kept
+	echo "$request" >>kept/output
+	touch -d '59 minutes ago' kept/output
+	fails single
+	grep -qF "$request" kept/output.old
+}
+
+@test "an edited page and the user's own output are not mistaken for the run of an earlier version" {
+	mkdir kept
+	echo "$request" >kept/output
+	fails single
+	sed -i 's/<title>/&my /' kept/index.html
+	before=$(describe kept/output kept/index.html)
+	fails single
+	fails single
+	assert_equal "$(describe kept/output kept/index.html)" "$before"
+}
+
 @test "a result that the judge names is replaced" {
 	mkdir kept
 	cd kept

@@ -106,23 +106,39 @@ bool owner_is_stale(const struct owner *w, const char *path)
 
 /* --- The ledger --- */
 
+/* Adds the results of a run that the ledger lacks.  Returns false if there is no such run. */
+static bool adopt(struct owner *w, bool has_ledger)
+{
+	struct listing listed = { .count = 0 }, found = { .count = 0 };
+	int64_t run_ns;
+
+	for (size_t i = 0; i < w->owned.count; i++)
+		listing_add(&listed, w->owned.path[i]);
+	for (size_t i = 0; i < w->edited.count; i++)
+		listing_add(&listed, w->edited.path[i]);
+	listing_sort(&listed);
+	run_ns = unmarked_find(w->directory, has_ledger ? &listed : NULL, &found, &w->edited);
+	if (run_ns)
+		w->unmarked_ns = run_ns;
+	/* A file that the command needs may be the user's although an earlier command has used it too. */
+	for (size_t i = 0; i < found.count; i++)
+		if (!is_needed(w, found.path[i]) && !listing_has(&listed, found.path[i]))
+			listing_add(&w->owned, found.path[i]);
+	listing_sort(&w->owned);
+	listing_sort(&w->edited);
+	listing_release(&listed);
+	listing_release(&found);
+	return run_ns;
+}
+
 bool owner_read(struct owner *w, int ledger)
 {
-	struct listing found = { .count = 0 };
+	bool has_ledger;
 
 	listing_release(&w->owned);
 	listing_release(&w->edited);
-	if (ledger_read(ledger, w->directory, &w->owned, &w->edited))
-		return true;
-	w->unmarked_ns = unmarked_time_ns(w->directory);
-	if (w->unmarked_ns)
-		unmarked_find(w->directory, w->unmarked_ns, &found, &w->edited);
-	/* A file that the command needs may be the user's although an earlier command has used it too. */
-	for (size_t i = 0; i < found.count; i++)
-		if (!is_needed(w, found.path[i]))
-			listing_add(&w->owned, found.path[i]);
-	listing_release(&found);
-	return false;
+	has_ledger = ledger_read(ledger, w->directory, &w->owned, &w->edited);
+	return !adopt(w, has_ledger) && has_ledger;
 }
 
 bool owner_write(const struct owner *w, int ledger)

@@ -1,7 +1,7 @@
 /*
  * owner: decides what may happen to each file in the directory of --keep.
  *
- * The evidence is the ledger (ledger.h), or the contents of a directory without one (unmarked.h), and the files that
+ * The evidence is the ledger (ledger.h), the contents of the files that it does not list (unmarked.h), and the files that
  * this run's command uses (inputs.h).
  */
 #ifndef KEEP_OWNER_H
@@ -27,7 +27,7 @@ struct owner {
 
 void owner_init(struct owner *, const char *directory, const struct net_options *);
 void owner_release(struct owner *);
-/* Finds the results of earlier runs.  Returns false if the ledger has never been written, and so lacks them. */
+/* Finds the results of earlier runs.  Returns false if the ledger lacks some, or has never been written. */
 bool owner_read(struct owner *, int ledger);
 /* Replaces the ledger's lines with those of the results that still exist.  Returns false with errno set. */
 bool owner_write(const struct owner *, int ledger);

@@ -14,6 +14,7 @@
 #define ADJACENT_NS INT64_C(10000000)
 
 #define JSON_LINE "{*}"
+#define MESSAGE_LINE "{*\"dest\":*\"body\":*}"
 #define LOG_LINE "*: *"
 #define NODE_LOG_LINE "*[0-9].[0-9][0-9][0-9][0-9][0-9][0-9] *"
 #define TRACE_HEADER "{\"trace\":[0-9]*,\"version\":*"
@@ -24,6 +25,8 @@ enum where { FIRST_LINE, ANY_LINE, EACH_LINE, LAST_LINE };
 
 struct run {
 	const char *directory;
+	const struct listing *listed;   /* the paths of later runs, or NULL */
+	bool has_trace;
 	const char *page;               /* the name of its index.html, or NULL */
 	int64_t at_ns;
 	int64_t last_ns;                /* when its page or its last log was written */
@@ -68,18 +71,75 @@ bool unmarked_is_log(const char *directory, const char *path)
 	return time_ns(directory, path) && has(directory, path, EACH_LINE, strchr(path, '/') ? NODE_LOG_LINE : LOG_LINE);
 }
 
-int64_t unmarked_time_ns(const char *directory)
+static bool is_listed(const struct run *r, const char *path)
+{
+	return r->listed && listing_has(r->listed, path);
+}
+
+static bool is_results(const struct run *r)
+{
+	return !is_listed(r, "results.json") && has(r->directory, "results.json", LAST_LINE, "{\"workload\":\"*\",\"valid\":*}");
+}
+
+static void find_page(struct run *r)
+{
+	static const char *const names[] = { "index.html", KEEP_PREFIX "index.html" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (!is_listed(r, names[i]) && has(r->directory, names[i], ANY_LINE, PAGE_STYLE))
+			r->page = names[i];
+}
+
+static void find_logs(const struct run *r, struct listing *logs)
+{
+	struct listing all = { .count = 0 };
+
+	listing_add_entries(&all, r->directory, "node-logs");
+	for (size_t i = 0; i < all.count; i++)
+		if (!fnmatch("node-logs/?*.log", all.path[i], 0) && !is_listed(r, all.path[i]) &&
+		    unmarked_is_log(r->directory, all.path[i]))
+			listing_add(logs, all.path[i]);
+	listing_release(&all);
+}
+
+/* --- The time of the run --- */
+
+static int64_t time_by_trace(const char *directory)
 {
 	const int64_t trace_ns = time_ns(directory, "trace"), output_ns = time_ns(directory, "output");
-	struct stat st;
 
-	if (!listing_stat(directory, "node-logs", &st) || !S_ISDIR(st.st_mode) ||
-	    !has(directory, "trace", FIRST_LINE, TRACE_HEADER))
-		return 0;
 	/* An edit makes a file newer, so the older of the two dates the run. */
 	if (output_ns && (!trace_ns || output_ns < trace_ns) && has(directory, "output", EACH_LINE, JSON_LINE))
 		return output_ns;
 	return trace_ns ? trace_ns : time_ns(directory, "results.json");
+}
+
+static bool precedes(int64_t first_ns, int64_t second_ns, int64_t most_ns)
+{
+	return first_ns && first_ns <= second_ns && second_ns - first_ns <= most_ns;
+}
+
+/* Two of three must agree in time: the logs, the page, and the output or the results.  Returns 0 otherwise. */
+static int64_t time_without_trace(const struct run *r, const struct listing *logs)
+{
+	const int64_t page_ns = r->page ? time_ns(r->directory, r->page) : 0;
+	int64_t logs_ns = 0, record_ns = 0;
+
+	for (size_t i = 0; i < logs->count; i++)
+		if (time_ns(r->directory, logs->path[i]) > logs_ns)
+			logs_ns = time_ns(r->directory, logs->path[i]);
+	/* A ledger omits a page that the user has edited, but keeps every log of its own runs. */
+	if (r->listed && !logs_ns)
+		return 0;
+	if (!is_listed(r, "output") && has(r->directory, "output", EACH_LINE, MESSAGE_LINE))
+		record_ns = time_ns(r->directory, "output");
+	else if (is_results(r))
+		record_ns = time_ns(r->directory, "results.json");
+	if (precedes(record_ns, page_ns, REPORT_NS))
+		return record_ns;
+	if (precedes(logs_ns, page_ns, REPORT_NS))
+		return logs_ns;
+	return precedes(record_ns, logs_ns, COPY_NS) || precedes(logs_ns, record_ns, COPY_NS) ? record_ns : 0;
 }
 
 /* --- The files that netfault itself writes --- */
@@ -118,11 +178,6 @@ static bool is_search(const struct run *r)
 	return time_ns(r->directory, "log") && is_in_page(r, "<title>seed [0-9]*", " fails: ", "*");
 }
 
-static bool is_results(const struct run *r)
-{
-	return has(r->directory, "results.json", LAST_LINE, "{\"workload\":\"*\",\"valid\":*}");
-}
-
 static bool has_time_of_copy(const struct run *r, const char *name)
 {
 	const int64_t ns = time_ns(r->directory, name);
@@ -139,9 +194,15 @@ static bool is_record(const struct run *r, const char *name, const char *usual_l
 /* True if the run has certainly written that file.  A run without a workload has a history only if a process writes one. */
 static bool is_expected(const struct run *r, const char *name)
 {
-	if (!strcmp(name, "output"))
+	const bool is_output = !strcmp(name, "output");
+
+	if (r->has_trace && is_output)
 		return has(r->directory, "trace", FIRST_LINE, "*\"lockstep\":true*");
-	return is_results(r) || has(r->directory, "trace", FIRST_LINE, "*[ \"=>]history[ \";]*");
+	if (r->has_trace)
+		return is_results(r) || has(r->directory, "trace", FIRST_LINE, "*[ \"=>]history[ \";]*");
+	if (is_output)
+		return has(r->directory, name, FIRST_LINE, MESSAGE_LINE) || has(r->directory, name, EACH_LINE, MESSAGE_LINE);
+	return is_results(r) || is_in_page(r, COMMAND_LINE "[ =;]", name, "[ <&';]*");
 }
 
 /* Returns the name without the prefix that it gets if the run has a file of its own with that name. */
@@ -161,6 +222,8 @@ static bool is_written_plan(const struct run *r, const char *name)
 		return is_search(r) &&
 		       (time_ns(r->directory, name) >= r->at_ns - REPORT_NS || is_in_page(r, "*", "shrunk in ", "[0-9]* runs*"));
 	/* A single run copies only the plans that it has read from pipes. */
+	if (!r->has_trace && !has_time_of_copy(r, name))
+		return false;
 	buf_printf(&given, "*\"--plan\",*%s\"*%c", name, '\0');
 	written = !fnmatch("plan.[1-9]", plain_name(name), 0) && !has(r->directory, "trace", FIRST_LINE, given.at);
 	buf_release(&given);
@@ -190,6 +253,9 @@ static bool is_own_file(const struct run *r, const char *name)
 	if (!strcmp(name, "trace") || !strcmp(name, "trace.2"))
 		return is_within(r, name, COPY_NS) && has(r->directory, name, FIRST_LINE, TRACE_HEADER) &&
 		       has(r->directory, name, LAST_LINE, "{\"[at][tr]*}");
+	/* Without a trace, the evidence is too weak to delete a record that is newer than the run. */
+	if ((!strcmp(name, "output") || !strcmp(name, "history")) && !r->has_trace && time_ns(r->directory, name) > r->last_ns)
+		return false;
 	if (!strcmp(name, "output") || !strcmp(name, "history"))
 		return is_expected(r, name) && time_ns(r->directory, name) >= r->at_ns - COPY_NS && is_record(r, name, JSON_LINE);
 	if (!strcmp(name, "log"))
@@ -197,17 +263,6 @@ static bool is_own_file(const struct run *r, const char *name)
 	if (!strcmp(name, "results.json"))
 		return is_within(r, name, REPORT_NS) && is_results(r);
 	return is_within(r, name, REPORT_NS) && is_report_file(r, name);
-}
-
-static void find_page(struct run *r)
-{
-	static const char *const names[] = { "index.html", KEEP_PREFIX "index.html" };
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (has(r->directory, names[i], ANY_LINE, PAGE_STYLE))
-			r->page = names[i];
-	if (r->page && is_page(r, r->page))
-		r->last_ns = time_ns(r->directory, r->page);
 }
 
 /* --- The files of the processes --- */
@@ -262,47 +317,56 @@ static void find_data(const struct run *r, const char *log, const char *suffix)
 	buf_release(&name);
 }
 
-static void find_logs(struct run *r, struct listing *logs)
+/* Keeps the logs that are not newer than the run, and sets the time of the run's last file. */
+static void find_end(struct run *r, const struct listing *all, struct listing *logs)
 {
-	struct listing all = { .count = 0 };
-
-	listing_add_entries(&all, r->directory, "node-logs");
-	for (size_t i = 0; i < all.count; i++) {
-		const char *path = all.path[i];
-
-		if (fnmatch("node-logs/?*.log", path, 0) || !is_within(r, path, COPY_NS) || !unmarked_is_log(r->directory, path))
+	r->last_ns = r->page && is_page(r, r->page) ? time_ns(r->directory, r->page) : r->at_ns;
+	for (size_t i = 0; i < all->count; i++) {
+		if (!is_within(r, all->path[i], COPY_NS))
 			continue;
-		listing_add(logs, path);
-		if (time_ns(r->directory, path) > r->last_ns)
-			r->last_ns = time_ns(r->directory, path);
+		listing_add(logs, all->path[i]);
+		if (time_ns(r->directory, all->path[i]) > r->last_ns)
+			r->last_ns = time_ns(r->directory, all->path[i]);
 	}
-	listing_release(&all);
 }
 
-void unmarked_find(const char *directory, int64_t run_ns, struct listing *owned, struct listing *edited)
+static void find_files(struct run *r, const struct listing *all_logs, struct listing *edited)
 {
-	struct run r = { .directory = directory, .at_ns = run_ns, .last_ns = run_ns, .owned = owned };
 	struct listing names = { .count = 0 }, logs = { .count = 0 };
 
-	find_page(&r);
-	find_logs(&r, &logs);
-	listing_add(owned, "node-logs");
+	find_end(r, all_logs, &logs);
+	listing_add(r->owned, "node-logs");
 	for (size_t i = 0; i < logs.count; i++) {
-		listing_add(owned, logs.path[i]);
-		find_data(&r, logs.path[i], "");
-		find_data(&r, logs.path[i], ".raft");
-		find_data(&r, logs.path[i], ".paxos");
+		listing_add(r->owned, logs.path[i]);
+		find_data(r, logs.path[i], "");
+		find_data(r, logs.path[i], ".raft");
+		find_data(r, logs.path[i], ".paxos");
 	}
-	listing_add_entries(&names, directory, NULL);
+	listing_add_entries(&names, r->directory, NULL);
 	for (size_t i = 0; i < names.count; i++)
-		if (is_own_file(&r, names.path[i]))
-			listing_add(owned, names.path[i]);
-	if (is_expected(&r, "history") || has_time_of_copy(&r, "history"))
+		if (is_own_file(r, names.path[i]))
+			listing_add(r->owned, names.path[i]);
+	if (is_expected(r, "history") || has_time_of_copy(r, "history"))
 		listing_add(edited, "history");
-	if (is_expected(&r, "output"))
+	if (is_expected(r, "output"))
 		listing_add(edited, "output");
-	listing_sort(owned);
-	listing_sort(edited);
 	listing_release(&names);
 	listing_release(&logs);
+}
+
+int64_t unmarked_find(const char *directory, const struct listing *listed, struct listing *owned, struct listing *edited)
+{
+	struct run r = { .directory = directory, .listed = listed, .owned = owned };
+	struct listing logs = { .count = 0 };
+	struct stat st;
+
+	r.has_trace = !listed && listing_stat(directory, "node-logs", &st) && S_ISDIR(st.st_mode) &&
+		      has(directory, "trace", FIRST_LINE, TRACE_HEADER);
+	find_page(&r);
+	find_logs(&r, &logs);
+	r.at_ns = r.has_trace ? time_by_trace(directory) : time_without_trace(&r, &logs);
+	if (r.at_ns)
+		find_files(&r, &logs, edited);
+	listing_release(&logs);
+	return r.at_ns;
 }
