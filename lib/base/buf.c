@@ -207,6 +207,18 @@ void buf_put_shell_word(struct buf *b, const char *word)
 		put_escaped_word(b, word);
 }
 
+void buf_put_shell_operands(struct buf *b, const char *const *words, size_t count)
+{
+	bool has_dash = false;
+
+	for (size_t i = 0; i < count; i++)
+		has_dash |= *words[i] == '-';
+	if (has_dash)
+		buf_puts(b, " --");
+	for (size_t i = 0; i < count; i++)
+		buf_put_shell_word(b, words[i]);
+}
+
 char *buf_next_string(const struct buf *b, const char *string)
 {
 	const size_t offset = string ? (size_t)(string - b->at) + strlen(string) + 1 : 0;

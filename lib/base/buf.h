@@ -60,6 +60,8 @@ static inline void buf_putc(struct buf *b, char c)
 
 /* A space, then the word for a POSIX shell: quoted if necessary, on one line, and without control characters. */
 void buf_put_shell_word(struct buf *, const char *word);
+/* The same for a command's operands.  `--` precedes them if one could be taken for an option. */
+void buf_put_shell_operands(struct buf *, const char *const *words, size_t count);
 
 /* For a buffer of strings that each end in NUL: returns the one after `string`, or NULL at the end. The first follows NULL. */
 char *buf_next_string(const struct buf *, const char *string);

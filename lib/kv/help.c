@@ -112,14 +112,16 @@ static void refuse_bare_fault(const char *kv, char **words)
 {
 	const struct opt_command *fault = opt_command_alias(net_command, words[0]);
 	struct buf line = { 0 };
+	size_t count = 0;
 
 	if (!fault || strcasecmp(fault->name, words[0]) != 0)
 		return;
 	if (!words[1] && *fault->operands && *fault->operands != '[')
 		die_usage("'%s' is a command of 'kv net': %s net %s %s", words[0], kv, fault->name, fault->operands);
 	buf_printf(&line, "%s net %s", kv, fault->name);
-	for (char **operand = words + 1; *operand; operand++)
-		buf_put_shell_word(&line, *operand);
+	while (words[1 + count])
+		count++;
+	buf_put_shell_operands(&line, (const char *const *)words + 1, count);
 	die_usage("'%s' is a command of 'kv net'; run: %.*s", words[0], (int)line.len, line.at);
 }
 
@@ -131,10 +133,11 @@ static void refuse_several_nodes(const char *kv, char **words)
 	if (!words[1] || (!words[2] && !strchr(words[1], ',')))
 		return;
 	for (char **operand = words + 1; *operand; operand++) {
-		for (char *name = strtok(*operand, ", "); name; name = strtok(NULL, ", ")) {
+		for (const char *name = strtok(*operand, ", "); name; name = strtok(NULL, ", ")) {
 			if (wire_name_wrong(name) || strchr(name, ':'))
 				die_usage("%s takes NODE, which is a name such as n4; see 'kv help %s'", words[0], words[0]);
-			buf_printf(&line, "%s%s %s %s", line.len ? " && " : "", kv, words[0], name);
+			buf_printf(&line, "%s%s %s", line.len ? " && " : "", kv, words[0]);
+			buf_put_shell_operands(&line, &name, 1);
 		}
 	}
 	if (!line.len)

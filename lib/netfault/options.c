@@ -211,8 +211,12 @@ void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
 	if (s->options.topology.tcps == NET_TCPS_MAX)
 		die_usage("%s '%s': more than %d servers", o->given, o->argument, NET_TCPS_MAX);
 	equals = memchr(listen, '=', (size_t)(server - listen));
-	if (!equals && strcspn(listen, "/[") < (size_t)(server - listen))
-		die_usage("%s '%s': give it a name, as in NAME=%s", o->given, o->argument, o->argument);
+	if (!equals && strcspn(listen, "/[") < (size_t)(server - listen)) {
+		struct buf word = { 0 };
+
+		buf_put_shell_word(&word, o->argument);
+		die_usage("%s '%s': give it a name, as in NAME=%.*s", o->given, o->argument, (int)word.len - 1, word.at + 1);
+	}
 	t->name = new_name(s, o, listen, (size_t)((equals ? equals : server) - listen));
 	listen = equals ? equals + 1 : listen;
 	t->listen = must_strdup(listen);

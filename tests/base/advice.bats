@@ -174,6 +174,25 @@ crashes_by_role() {
 	assert_line --index 0 --partial "see 'kv help join'"
 }
 
+@test "the commands that kv prints work for a name that starts with a dash" {
+	start_cluster -n a='raft-node --volatile' -n -b='raft-node --volatile' -n -c='raft-node --volatile' --members a
+	paste_advice 'run: ' kv -s unix:net join -- -b,-c
+	paste_advice 'run: ' kv -s unix:net pause -- -b for 1ms
+	run -2 kv -s unix:net net crash followers
+	assert_output --regexp 'run: kv -s unix:net net crash -- .*-[bc]'
+}
+
+@test "hashring and netfault quote the names in their advice" {
+	touch 'my list'
+	run -0 hashring -n a,b 'my list'
+	assert_output --partial "use <'my list'"
+	touch 'a;b'
+	run -0 hashring -n 'a;b' key
+	assert_output --partial "use -f 'a;b'"
+	run -2 netfault --tcp 'tcp:[::1]:0=[::1]:1'
+	assert_output --partial "as in NAME='tcp:[::1]:0=[::1]:1'"
+}
+
 @test "kv join points to its help if the node has not been started" {
 	start_cluster -n 1 -- raft-node --volatile
 	# kv waits only briefly for the network to refuse the name.

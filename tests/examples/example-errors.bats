@@ -44,6 +44,10 @@ refused() {
 	refused 4 'faultline sql start' sql restart n1
 }
 
+@test "database quotes its socket in the command for a key" {
+	DIR="$PWD/my db" refused 2 'my. db/front put' database put k v
+}
+
 @test "cache refuses an invalid key, value, number or server list" {
 	refused 2 'put KEY VALUE' cache put apple
 	refused 2 'invalid key' cache put 'a b' 1

@@ -107,6 +107,18 @@ grow() {
 	.
 }
 
+@test "the command that adds an extra node works for a name that starts with a dash" {
+	script <<-'.'
+		seed 3
+		start -n 3 -n "-x=$NODE --data x" -- $NODE --data {id}
+		sleep 15
+		eval "$(kv -t 5s wait caught-up -- -x 2>&1 | cut -d '`' -f 2)"
+		kv --to -x get a
+	.
+	assert_output precious
+	assert_regex "$(cat log)" 'kv join -- -x'
+}
+
 @test "empty nodes wait for a node that needs 8 s to start, and then refuse" {
 	script <<-'.'
 		seed 1

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "lib/base/buf.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/hashring/nodes/server.h"
@@ -165,14 +166,18 @@ void mistake_single_node(const char *option, const char *list)
 {
 	uint64_t count = server_number(list, strlen(list));
 	const char *file = list + (*list == '@');       /* as curl names a file */
+	struct buf word = { 0 };
 
+	buf_put_shell_word(&word, file);
 	if (count > 1 && count != UINT64_MAX)
 		warn("%s %s is one node named '%s', not %s nodes; list the names, such as a,b,c or \"$(seq -s, 0 %llu)\"", option,
 		     list, list, list, (unsigned long long)count - 1);
 	else if (is_number_range(list))
 		warn("%s: '%s' is used as a node's name, but %s", option, list, range);
 	else if (is_file_name(file))
-		warn("%s %s is one node named '%s'; to read the nodes from that file, use -f %s", option, list, list, file);
+		warn("%s %s is one node named '%s'; to read the nodes from that file, use -f%.*s", option, list, list,
+		     (int)word.len, word.at);
+	buf_release(&word);
 }
 
 /* True if the two words have digits, and differ in nothing else. */
@@ -205,10 +210,14 @@ void mistake_spaced_list(const char *list, const char *key)
 
 void mistake_file_as_key(const char *key)
 {
+	struct buf word = { 0 };
 	struct stat st;
 
-	if (!stat(key, &st) && S_ISREG(st.st_mode))
-		warn("'%s' is used as a key; to read the keys from that file, use <%s", key, key);
+	if (stat(key, &st) || !S_ISREG(st.st_mode))
+		return;
+	buf_put_shell_word(&word, key);
+	warn("'%s' is used as a key; to read the keys from that file, use <%.*s", key, (int)word.len - 1, word.at + 1);
+	buf_release(&word);
 }
 
 void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct nodes_fault *f)

@@ -139,7 +139,8 @@ static bool put_role(struct buf *b, struct survey *s, enum role role)
 	return count;
 }
 
-static bool put_operand(struct buf *line, struct survey *s, const char *operand)
+/* Sets *named, which the caller frees, to the operand with names for its roles.  Returns false if a role has no node. */
+static bool name_roles(char **named, struct survey *s, const char *operand)
 {
 	const bool is_link = strchr(operand, '>');
 	struct buf b = { 0 };
@@ -157,24 +158,29 @@ static bool put_operand(struct buf *line, struct survey *s, const char *operand)
 			buf_add(&b, p, word_at(p).len);
 	}
 	buf_putc(&b, '\0');
-	buf_put_shell_word(line, b.at);
-	buf_release(&b);
+	*named = b.at;
 	return is_complete;
 }
 
 static void print_advice(const struct command *c, struct survey *s)
 {
+	const size_t count = c->operands - 1;
+	char **named = must_calloc(count, sizeof(*named));
 	struct buf line = { 0 };
 	bool is_complete = true;
 
 	command_put_invocation(&line, c->has_server_option ? c->servers : "");
 	buf_printf(&line, " net %s", c->operand[0]);
-	for (size_t i = 1; i < c->operands; i++)
-		is_complete &= put_operand(&line, s, c->operand[i]);
+	for (size_t i = 0; i < count; i++)
+		is_complete &= name_roles(&named[i], s, c->operand[i + 1]);
+	buf_put_shell_operands(&line, (const char *const *)named, count);
 	if (is_complete)
 		warn("a fault takes node names, which 'kv status' lists with their roles; run: %.*s", (int)line.len, line.at);
 	else
 		warn("a fault takes node names, and 'kv status' shows no node with that role");
+	for (size_t i = 0; i < count; i++)
+		free(named[i]);
+	free(named);
 	buf_release(&line);
 }
 

@@ -110,13 +110,24 @@ static bool is_outsider(const struct census *all, const char *name)
 }
 
 __attribute__((noreturn))
+static void refuse_outsider(const struct command *c, const char *name)
+{
+	struct buf join = { 0 };
+
+	command_put_invocation(&join, c->has_server_option && c->addresses ? c->servers : "");
+	buf_puts(&join, " join");
+	buf_put_shell_operands(&join, &name, 1);
+	die(EXIT_SYSTEM, "'%s' is not a member of the cluster: to add it, run `%.*s`", name, (int)join.len, join.at);
+}
+
+__attribute__((noreturn))
 static void give_up(const struct census *all, const struct census_node *n, json_int_t index)
 {
 	const struct command *c = all->command;
 	struct buf cause = { 0 };
 
 	if (is_outsider(all, n->name))
-		die(EXIT_SYSTEM, "'%s' is not a member of the cluster: to add it, run `kv join %s`", n->name, n->name);
+		refuse_outsider(c, n->name);
 	if (!n->status) {
 		command_explain_silence(c, NULL, &cause);
 		buf_putc(&cause, '\0');

@@ -114,7 +114,7 @@ uint64_t consensus_founding_deadline(const struct consensus *c)
 static void explain_outsider(const struct consensus *c, struct buf *text)
 {
 	buf_printf(text, "node '%s' is not a member of the running cluster: to add it, run `kv join", c->env->id);
-	buf_put_shell_word(text, c->env->id);
+	buf_put_shell_operands(text, &(const char *){ c->env->id }, 1);
 	buf_putc(text, '`');
 }
 

@@ -125,6 +125,14 @@ manners() {
 	exit
 }
 
+# Prints the argument as one word for the shell.  It gets quotes only if it needs them.
+shell_word() {
+	case $1 in
+	'' | *[!A-Za-z0-9_.,:=/@%+-]*) printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;;
+	*) printf %s "$1" ;;
+	esac
+}
+
 # with_suffix PATH SUFFIX: prints the two joined.  If the name would exceed 255 bytes, a hash replaces PATH's part of it.
 with_suffix() {
 	if [ "$(printf %s "${1##*/}$2" | wc -c)" -le 255 ]; then
