@@ -388,6 +388,7 @@ check-long: releases  ## run all suites at full size with both protocols, then o
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/repair-trial $$node 1 100 || exit 1; done
+	@for node in raft-node paxos-node; do PATH=$(abspath $(BUILD))/bin:$$PATH tests/node/salvage-trial $$node 1 200 || exit 1; done
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory mutants
 	@tests/node/mutants/in-ci

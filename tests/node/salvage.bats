@@ -77,6 +77,24 @@ setup() {
 	refuses 3 'is not intact' n?
 }
 
+@test "a misdirected block is a loss at the end of the logs, and harmless in their middle" {
+	writes 1 60 | simulate
+	mkdir intact && cp -a n? intact
+	for id in n1 n2; do
+		last=$(($(grep . $id/00000001.log | wc -c) / 4096))
+		dd if=$id/00000001.log of=$id/00000001.log bs=4096 skip=1 seek=$last count=1 conv=notrunc status=none
+	done
+	refuses 3 'may be missing' n1 n2
+	"$NODE" --salvage-may-lose-writes n1 n2 2>/dev/null | grep -q '"k45"'
+
+	rm -r n? && cp -a intact/n? .
+	for id in 1 2 3; do
+		dd if=intact/n1/00000001.log of=n$id/00000001.log bs=4096 skip=$((7 - id)) seek=$((2 * id - 1)) count=1 conv=notrunc status=none
+	done
+	salvages n1 n2 n3
+	has_keys 60
+}
+
 @test "a torn last flush on every node is not damage" {
 	writes 1 9 | simulate
 	for log in n?/00000001.log; do
@@ -134,7 +152,7 @@ setup() {
 	has_keys 30
 }
 
-@test "the snapshot of a directory that has lost its cluster's id is used only after an acceptance" {
+@test "the snapshot of a directory that has lost its log is used only if it has the cluster's id" {
 	writes 1 30 | simulate --snapshot-every 20
 	writes 101 130 | seed=2 suffix=.other simulate --snapshot-every 25
 	rm n3.other/*.log
@@ -142,8 +160,7 @@ setup() {
 
 	damage k5 n1 n2
 	rm n[12]/*.snapshot n3/*.log
-	refuses 3 "'n3' has lost its cluster's id" n?
-	salvages --salvage-may-lose-writes n?
+	salvages n?
 	has_keys 30
 }
 

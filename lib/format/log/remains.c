@@ -150,6 +150,8 @@ static int list_files(struct remains *r, struct store_report *report)
 	}
 	if (folder_list(&r->folder, add_file, r))
 		return folder_fail(&r->folder, "read", NULL, report);
+	if (r->facts.snapshot)
+		qsort(r->facts.snapshot, r->facts.snapshots, sizeof(*r->facts.snapshot), by_number);
 	if (r->segment)
 		qsort(r->segment, r->facts.segments, sizeof(*r->segment), by_number);
 	read_manifest(r);
@@ -409,4 +411,24 @@ int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line
 	folder_say(&r->folder, name, report, ", line %" PRIu64 ": %s", lines.lines + 1 + lines.ended,
 		   lines.why ? lines.why : "the last record is missing");
 	return STORE_ECORRUPT;
+}
+
+void remains_read_headers(struct remains *r, void (*header)(void *ctx, struct wire_text json), void *ctx)
+{
+	for (size_t i = 0; i < r->facts.snapshots; i++) {
+		char name[FOLDER_NAME_BYTES_MAX], *line;
+		struct line_reader lines;
+		size_t len;
+		int fd;
+
+		snapshot_name(name, r->facts.snapshot[i], ".snapshot");
+		fd = open_file(r, name);
+		if (fd < 0)
+			continue;
+		line_init(&lines, STORE_LINE_BYTES_MAX);
+		if (file_next_line(&lines, fd, &line, &len) == LINE_WHOLE && record_whole(line, len))
+			header(ctx, (struct wire_text){ line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES });
+		line_release(&lines);
+		close(fd);
+	}
 }

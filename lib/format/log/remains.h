@@ -43,7 +43,7 @@ struct remains_facts {
 	bool has_manifest;
 	uint32_t owner;                 /* from the manifest: the checksum of the id's JSON */
 	uint64_t newest_snapshot;       /* in a name or in the manifest, whether or not it is intact */
-	uint64_t *snapshot;             /* the indexes of the snapshot files */
+	uint64_t *snapshot;             /* the indexes of the snapshot files, ascending */
 	size_t snapshots, segments;
 	uint64_t log_bytes;             /* of the segment files */
 	struct store_report unopened;   /* why a segment cannot be opened, or an empty text */
@@ -92,5 +92,7 @@ void remains_share_sum(struct remains *, struct remains *);
  */
 __attribute__((warn_unused_result))
 int remains_read_snapshot(struct remains *, uint64_t index, store_line_fn *line, void *ctx, struct store_report *);
+/* Passes the first record of each snapshot to `header`, if that record is intact. */
+void remains_read_headers(struct remains *, void (*header)(void *ctx, struct wire_text json), void *ctx);
 
 #endif

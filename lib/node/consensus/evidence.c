@@ -139,16 +139,14 @@ static void read_hole(void *ctx, const struct remains_hole *hole)
 		e->sample[i].precedes_hole = true;
 }
 
-static int read_snapshot_header(void *ctx, const char *json, size_t len, const char **why)
+static void read_snapshot_header(void *ctx, struct wire_text json)
 {
 	struct evidence *e = ctx;
 	struct wire_value id;
 
-	e->record(e->ctx, (struct wire_text){ json, len });
-	wire_body(WIRE_NAMES("cluster_id"), (struct wire_text){ json, len }, &id);
+	e->record(e->ctx, json);
+	wire_body(WIRE_NAMES("cluster_id"), json, &id);
 	wire_u64(&id, &e->cluster_id);
-	*why = "only the header is needed";
-	return STORE_ECORRUPT;
 }
 
 static void find_last_index(void *ctx, struct wire_text json, struct store_pos pos)
@@ -171,9 +169,7 @@ struct evidence *evidence_read(struct remains *files, const struct protocol *pro
 
 	*e = (struct evidence){ .protocol = protocol, .record = record, .ctx = ctx, .has_snapshot_file = facts->snapshots > 0 };
 	e->snapshot = e->committed = facts->newest_snapshot;
-	for (size_t i = 0; i < facts->snapshots; i++)
-		if (remains_read_snapshot(files, facts->snapshot[i], read_snapshot_header, e, &report) == STORE_ESYSTEM)
-			node_check(STORE_ESYSTEM, &report);
+	remains_read_headers(files, read_snapshot_header, e);
 	node_check(remains_survey(files, &(struct remains_visitor){ .record = find_last_index, .ctx = e }, &report), &report);
 	node_check(remains_visit(files, &(struct remains_visitor){ .record = read_record, .hole = read_hole, .ctx = e }, &report), &report);
 	e->has_data |= facts->is_denied;

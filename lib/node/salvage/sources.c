@@ -180,6 +180,14 @@ static void survey_record(void *ctx, struct wire_text json, struct store_pos pos
 	}
 }
 
+static void survey_header(void *ctx, struct wire_text json)
+{
+	struct wire_value id;
+
+	wire_body(WIRE_NAMES("cluster_id"), json, &id);
+	wire_u64(&id, &((struct source *)ctx)->snapshot_id);
+}
+
 static void survey_advanced(void *ctx, uint64_t bytes)
 {
 	meter_add(&((struct surveyor *)ctx)->meter, bytes);
@@ -214,6 +222,7 @@ static void survey(struct sources *all)
 
 		surveyor.source = s;
 		sources_check(remains_survey(s->files, &visitor, &report), &report);
+		remains_read_headers(s->files, survey_header, s);
 		check_header(all, s);
 		if (*facts->unopened.text)
 			warn("%s", facts->unopened.text);
@@ -284,6 +293,8 @@ static bool is_doubtful(const struct sources *all, const struct source *s, const
 	for (uint32_t i = 0; i < all->met.count; i++)
 		if (s->incarnation && all->met.member[i].incarnation == s->incarnation)
 			return false;
+	if (s->snapshot_id && s->snapshot_id == known->cluster_id)
+		return false;
 	return (identity_is_id(known->cluster_id) || known->proposed_id) && !identity_is_id(s->cluster_id) && !s->proposed_id &&
 	       s->facts->holes;
 }

@@ -166,7 +166,8 @@ void acceptor_accepted(struct acceptor *a, paxos_slot slot, const struct paxos_b
 	if (a->unclosed < a->unpassed && !strcmp(ballot->node, a->source->name))
 		close_holes(a, slot);
 	a->highest = later(a->highest, slot);
-	if (old && acceptor_compare(old->ballot, ballot) > 0)
+	/* A misdirected block can repeat the record of a chosen slot. */
+	if (old && (acceptor_compare(old->ballot, ballot) > 0 || (old->is_chosen && old->ballot == run.ballot)))
 		return;
 	split(a, slot + 1);
 	at = split(a, slot);

@@ -20,6 +20,7 @@ struct paxos_salvage {
 	struct paxos_config config;
 	struct members members;                 /* of `config` */
 	bool needs_all_members;                 /* the configuration is lost, and `members` has those that the nodes have counted */
+	bool has_old_copy;
 	struct salvage_verdict doubt;           /* only the fields about the first unproven slot */
 };
 
@@ -178,21 +179,6 @@ static void begin(void *state, const struct salvage_base *base)
 	set_config(s, &config);
 }
 
-/* A configuration that does not follow the current one is void (lib/core/paxos/state/config.h). */
-static void read_entry(void *state, uint64_t index, struct wire_text value)
-{
-	struct paxos_salvage *s = state;
-	struct paxos_config config;
-
-	(void)index;
-	if (*value.p != '{' || !members_are_in(value) || !paxos_config_parse(value, &config))
-		return;
-	if (config.version ? config.version != s->config.version + 1 : s->config.version != 0)
-		return;
-	set_config(s, &config);
-	s->needs_all_members = false;
-}
-
 /* --- Slots --- */
 
 static uint64_t find_witnesses(const struct paxos_salvage *s, paxos_slot slot, const struct paxos_ballot *ballot)
@@ -255,6 +241,22 @@ static bool choose(void *state, uint64_t slot, struct salvage_choice *choice)
 	return true;
 }
 
+/* A configuration that does not follow the current one is void (lib/core/paxos/state/config.h). */
+static void read_entry(void *state, uint64_t index, struct wire_text value)
+{
+	struct paxos_salvage *s = state;
+	struct paxos_config config;
+
+	if (index == s->sources->committed)
+		s->has_old_copy = suffices(s, find_witnesses(s, index, NULL) & sources_lagging_voters(s->sources, &s->members));
+	if (*value.p != '{' || !members_are_in(value) || !paxos_config_parse(value, &config))
+		return;
+	if (config.version ? config.version != s->config.version + 1 : s->config.version != 0)
+		return;
+	set_config(s, &config);
+	s->needs_all_members = false;
+}
+
 /* --- The verdict --- */
 
 /* True if the sources for which `lacks` is not set intersect every quorum that can choose a register's value. */
@@ -291,10 +293,10 @@ static void conclude(void *state, uint64_t last, struct salvage_verdict *verdict
 	struct paxos_salvage *s = state;
 	uint64_t witnesses = find_witnesses(s, last + 1, NULL), lagging = sources_lagging_voters(s->sources, &s->members);
 
-	if (!suffices(s, witnesses) || !(witnesses & ~lagging))
+	if (!suffices(s, witnesses) || (s->has_old_copy && !(witnesses & ~lagging)))
 		note_doubt(s, last + 1, witnesses);
 	*verdict = s->doubt;
-	verdict->has_old_copy = suffices(s, witnesses & lagging);
+	verdict->has_old_copy = s->has_old_copy;
 	verdict->members = s->members;
 	for (size_t i = 0; i < s->sources->count; i++)
 		verdict->highest = later(verdict->highest, s->acceptor[i].highest);
