@@ -61,16 +61,22 @@ static void damage(struct node *n, const uint64_t *arg, int how)
 {
 	bool stops = arg[0] && n->pid && n->applied;
 
-	repair_note_marker(n);
-	if (set.in_memory || n->history != history || n->deleted || !operator_may_lose(n))
+	if (!repair_may_damage(n) && !(arg[0] && last_copy_may_damage(n)))
 		return;
 	if (arg[0])
 		operator_crash(n, arg[0] * MS, false);
+	last_copy_judge();
 	if (!directory_damage(n, (enum damage)how, arg[1], arg[2]))
 		return;
 	/* A directory that was stopped earlier may end in a torn write, and a second flip may undo the first. */
 	n->must_refuse &= stops && !n->damaged;
 	repair_note_damage(n);
+	last_copy_note_fault();
+}
+
+static void restore_older(struct node *n, const uint64_t *arg, int all)
+{
+	repair_restore_older(n, arg[0] * MS, arg[1] * MS, all ? ALL_FILES : arg[2]);
 }
 
 static void trip_in_repair(struct node *n, const uint64_t *arg, int cuts_power)
@@ -244,7 +250,10 @@ static const struct verb {
 	/* The same (0: the node keeps running), and the file and the place for directory_damage. */
 	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
 	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
-	{ "replace-file", damage, DAMAGE_REPLACE },
+	{ "replace-file", damage, DAMAGE_REPLACE }, { "misdirect-block", damage, DAMAGE_MISDIRECT },
+	{ "break-file", damage, DAMAGE_UNOPENABLE },
+	/* The same, the milliseconds after which the node stops and gets its present files back, and the number of the file. */
+	{ "restore-file", restore_older, false }, { "copy-over", restore_older, true },
 	/* The node gets a request to check its files. */
 	{ "scrub", scrub, 0 },
 	/* Milliseconds, and the bytes that another program leaves free for that time. */

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -69,12 +70,15 @@ uint64_t directory_snapshot(const struct node *n)
 	return files.gl_pathc ? strtoull(strchr(files.gl_pathv[files.gl_pathc - 1], '/') + 1, NULL, 10) : 0;
 }
 
-/* The caller releases the text, which is empty if the file cannot be read. A NUL follows it. */
-static struct buf text_in(const char *path)
+struct buf directory_read_file(const char *path)
 {
 	struct buf text = { 0 };
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
+	if (fd >= 0 && is_unopenable(fd)) {
+		close(fd);
+		fd = -1;
+	}
 	for (ssize_t got; fd >= 0 && (got = read(fd, buf_room(&text, BLOCK_BYTES), BLOCK_BYTES)) > 0;)
 		text.len += (size_t)got;
 	if (fd >= 0)
@@ -85,7 +89,7 @@ static struct buf text_in(const char *path)
 
 void directory_copy_file(const char *from, const char *to)
 {
-	struct buf text = text_in(from);
+	struct buf text = directory_read_file(from);
 	int fd = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
 	if (fd < 0 || write(fd, text.at, text.len) != (ssize_t)text.len || close(fd))
@@ -119,7 +123,7 @@ bool is_whole_snapshot(const char *text, size_t len)
 
 bool directory_snapshot_is_whole(const struct node *n)
 {
-	struct buf text = text_in(directory_snapshot_path(n, directory_snapshot(n)));
+	struct buf text = directory_read_file(directory_snapshot_path(n, directory_snapshot(n)));
 	bool whole = is_whole_snapshot(text.at, text.len);
 
 	buf_release(&text);
@@ -128,7 +132,7 @@ bool directory_snapshot_is_whole(const struct node *n)
 
 bool directory_file_has(const char *path, const char *words)
 {
-	struct buf text = text_in(path);
+	struct buf text = directory_read_file(path);
 	bool has = strstr(text.at, words);
 
 	buf_release(&text);
@@ -273,15 +277,49 @@ static bool replace(int fd, const glob_t *files, size_t i)
 	bool done;
 
 	if (i && strlen(files->gl_pathv[i - 1]) == strlen(files->gl_pathv[i]))
-		text = text_in(files->gl_pathv[i - 1]);
+		text = directory_read_file(files->gl_pathv[i - 1]);
 	done = text.len && !ftruncate(fd, 0) && pwrite(fd, text.at, text.len, 0) > 0;
 	buf_release(&text);
 	return done;
 }
 
+/* A block of some file lands here. A block within one record is left out, because it can look like a torn write. */
+static bool misdirect(int fd, const glob_t *files, size_t at)
+{
+	struct buf text = directory_read_file(files->gl_pathv[random_below(&world.dice, files->gl_pathc)]);
+	size_t size = (size_t)lseek(fd, 0, SEEK_END), to = at / BLOCK_BYTES * BLOCK_BYTES, from, len;
+	char old[BLOCK_BYTES];
+	bool done;
+
+	while (text.len && text.at[text.len - 1] == '\n')
+		text.len--;
+	from = random_below(&world.dice, text.len) / BLOCK_BYTES * BLOCK_BYTES;
+	len = MIN(MIN(BLOCK_BYTES, size - to), text.len - from);
+	done = pread(fd, old, len, (off_t)to) == (ssize_t)len && at - to < len && old[at - to] != text.at[from + at - to] &&
+	       memchr(text.at + from, '\n', len) && pwrite(fd, text.at + from, len, (off_t)to) > 0;
+	buf_release(&text);
+	return done;
+}
+
+static bool damage_file(int fd, enum damage how, const glob_t *files, size_t i, size_t at)
+{
+	switch (how) {
+	case DAMAGE_REMOVE:
+		return !unlink(files->gl_pathv[i]);
+	case DAMAGE_REPLACE:
+		return replace(fd, files, i);
+	case DAMAGE_MISDIRECT:
+		return misdirect(fd, files, at);
+	case DAMAGE_UNOPENABLE:
+		return !fchmod(fd, S_IRUSR | S_IWUSR | UNOPENABLE_MODE);
+	default:
+		return spoil(fd, how, at);
+	}
+}
+
 static uint64_t in_manifest(const struct node *n, const char *name)
 {
-	const char *field = strstr(text_in(text_of("%s/manifest", n->name)).at, text_of("\"%s\":", name));
+	const char *field = strstr(directory_read_file(text_of("%s/manifest", n->name)).at, text_of("\"%s\":", name));
 
 	return field ? strtoull(strchr(field, ':') + 1, NULL, 10) : NEVER;
 }
@@ -297,7 +335,7 @@ bool directory_has_dropped(const struct node *n, const char *segment)
 static bool is_needed(const struct node *n, const char *path, size_t at)
 {
 	uint64_t number = strtoull(strchr(path, '/') + 1, NULL, 10), snapshot = directory_snapshot(n);
-	char *needed = strstr(text_in(text_of("%s/manifest", n->name)).at, "\"needed\":[");
+	char *needed = strstr(directory_read_file(text_of("%s/manifest", n->name)).at, "\"needed\":[");
 	uint64_t segment = needed ? strtoull(strchr(needed, '[') + 1, &needed, 10) : 0;
 
 	if (in_manifest(n, "snapshot") != snapshot)
@@ -328,9 +366,8 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 	bool is_new = path && strstr(path, ".snapshot") && directory_snapshot(n) > n->report.snapshot;
 
 	/* Without its only file the directory would be an empty one, which is another fault. */
-	if (records && (files.gl_pathc > 1 || file == SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
-		done = how == DAMAGE_REMOVE ? !unlink(path) :
-		       how == DAMAGE_REPLACE ? replace(fd, &files, i) : spoil(fd, how, at);
+	if (records && (files.gl_pathc > 1 || file == SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO || how >= DAMAGE_MISDIRECT))
+		done = damage_file(fd, how, &files, i, at);
 	if (fd >= 0)
 		close(fd);
 	if (!done)
@@ -340,4 +377,26 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 	if (n->damaged_ns != NEVER)
 		n->damaged_ns = is_new ? NEVER : world.now_ns;
 	return true;
+}
+
+/* The newest segment with records stays as it is. Its older copy would be a rollback, which rollback.c covers. */
+bool directory_restore_older(struct node *n, const char *older, uint64_t file)
+{
+	glob_t segments = files_of(n, "*.log"), files = files_in(older, "{*.log,*.snapshot,manifest}");
+	const char *newest = NULL;
+	bool done = false;
+
+	for (size_t i = 0; i < segments.gl_pathc; i++)
+		if (directory_file_has(segments.gl_pathv[i], "{"))
+			newest = strchr(segments.gl_pathv[i], '/');
+	for (size_t i = 0; i < files.gl_pathc && newest; i++) {
+		const char *name = strchr(files.gl_pathv[i], '/');
+
+		if ((file != ALL_FILES && i != file % files.gl_pathc) || !strcmp(name, newest))
+			continue;
+		tell("%s%s is replaced with an older copy", n->name, name);
+		directory_copy_file(files.gl_pathv[i], text_of("%s%s", n->name, name));
+		done = true;
+	}
+	return done;
 }

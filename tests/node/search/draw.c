@@ -41,6 +41,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_memory", "tiny_memory big many_keys",
 	  "snapshots knobs overwrites outgrown progress sessions leases registers backups crashes wipes members" },
 	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
+	{ "on_last_copies", "last_copies rollbacks", "cuts crashes snapshots knobs transfers" },
 	{ "on_links", "fragments slow_links big", "throttles short_queues loss late twice crashes snapshots members registers" },
 	{ "on_bulk", "bulk", "throttles short_queues loss crashes cuts transfers roles" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
@@ -177,6 +178,10 @@ static void draw_features(void)
 		with.members = with.wipes = with.any_loss = with.damage = with.live_damage = with.deletions = with.restore =
 			with.anew = with.rivals = with.absent = with.quorums = with.other_quorums = with.roles =
 			with.in_memory = with.machine = with.stranding = with.markers = false;
+	/* A power failure can remove the proof that a write is committed, and a full disk the files from before a rejoin. */
+	with.last_copies &= with.rollbacks;
+	if (with.last_copies)
+		with.power = with.full_disks = with.small_volumes = with.outgrown = with.tiny_memory = false;
 	/* The bulk load has the real limits, and only the links may slow it down. */
 	if (with.bulk)
 		with.small_budget = with.minority = with.overwrites = with.large_replies = with.large_register =
@@ -344,6 +349,7 @@ static void draw_surroundings(void)
 	put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
 	put("outgrows_memory", with.outgrown && (with.tiny_memory || draw_chance(30)));
 	put("any_loss", with.any_loss);
+	put("last_copies", with.last_copies);
 	put("idle", with.idle);
 	put("expiry", with.expiry);
 	put("churn", with.churn ? DRAW(1, 2) : 0);

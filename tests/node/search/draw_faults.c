@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES, SPACE, SEGMENT,
-	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS, MARK, STRAND };
+	     COPY, ROLLBACK, RATE, WRITES, REPLIES, REGISTER, READS, MARK, STRAND, OLDER };
 
 static const struct fault {
 	const bool *feature;
@@ -30,6 +30,9 @@ static const struct fault {
 	{ &with.live_damage, "truncate-file", LIVE_DAMAGE, 1, false },
 	{ &with.live_damage, "remove-file", LIVE_DAMAGE, 1, false },
 	{ &with.damage, "replace-file", DAMAGE, 1, false }, { &with.live_damage, "replace-file", LIVE_DAMAGE, 1, false },
+	{ &with.damage, "misdirect-block", DAMAGE, 2, false }, { &with.live_damage, "misdirect-block", LIVE_DAMAGE, 1, false },
+	{ &with.damage, "break-file", DAMAGE, 2, false }, { &with.live_damage, "break-file", LIVE_DAMAGE, 1, false },
+	{ &with.damage, "restore-file", OLDER, 2, false }, { &with.damage, "copy-over", OLDER, 2, false },
 	{ &with.stranding, "strand-entry", STRAND, 8, false },
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
@@ -179,7 +182,7 @@ static unsigned weight_of(const struct fault *f)
 		return rollback_copies(0) == world.all ? 1 : 100;
 	/* A rollback to a recent copy loses little, and a second one voids the writes since the first. */
 	if (f->shape == ROLLBACK)
-		return !rollback_copies(1 + set.seed % 32) ? 0 : world.rolled_back ? 2 : 100;
+		return !rollback_copies(1 + set.seed % 32) ? 0 : rollback_count() ? 2 : 100;
 	return f->shape == FLOOD && flooded ? 0 : f->weight * factor[f - faults];
 }
 
@@ -262,6 +265,8 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	}
 	if (shape == SPACE)
 		buf_printf(action, " %" PRIu64, draw_chance(40) ? 0 : draw_scale(256 << 10));
+	if (shape == OLDER)
+		buf_printf(action, " %" PRIu64 " %" PRIu64, draw_scale(2000), draw_below(8));
 	if (shape == TYPES)
 		buf_printf(action, " %" PRIu64, draw_below(1000));
 	if (shape == CALLS)
@@ -290,9 +295,22 @@ static const char *isolation_of(nodeset nodes)
 	return action.at;
 }
 
+/* An action that damages these nodes, and keeps them down while the others elect a leader and write. */
+static const char *damage_of(nodeset nodes)
+{
+	static const char *const verbs[] = { "flip-bit", "flip-bit", "zero-block", "misdirect-block", "break-file", "remove-file" };
+
+	if (!nodes)
+		return NULL;
+	return text_of("%s %s %" PRIu64 " %" PRIu64 " %" PRIu64, verbs[draw_below(sizeof(verbs) / sizeof(*verbs))], names_of(nodes, ""),
+		       draw_scale(3000), draw_chance(20) ? SNAPSHOTS_ONLY : draw_below(4), draw_below(1000));
+}
+
 /* The second half of a fault, or NULL. */
 static const char *draw_sequel(enum shape shape, nodeset victims)
 {
+	if (shape == ROLLBACK && with.last_copies && draw_chance(80))
+		return damage_of(world.all & ~victims);
 	/* The intact nodes mostly win the next election, unless they are away. */
 	if (shape == ROLLBACK && draw_chance(80))
 		return isolation_of(world.all & ~victims);

@@ -89,6 +89,16 @@ struct journal {
 	char replaced[JOURNAL_BYTES_MAX];
 };
 
+/* A node cannot open a file with this bit, as if its inode were damaged. */
+enum { UNOPENABLE_MODE = S_IXUSR };
+
+static inline bool is_unopenable(int fd)
+{
+	struct stat st;
+
+	return !fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_nlink && st.st_mode & UNOPENABLE_MODE;
+}
+
 enum { VOLUME_BLOCK_BYTES = 512 };
 
 static inline uint64_t volume_round_up(uint64_t bytes)

@@ -269,6 +269,7 @@ void operator_forget_directory(struct node *n)
 	n->damaged = n->retiring = n->rejoins = false;
 	n->deleted = NULL;
 	n->lost = true;
+	n->directories++;
 }
 
 static void empty(struct node *n, uint64_t off_ns)

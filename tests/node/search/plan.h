@@ -62,6 +62,7 @@
 	X(tight, 0) \
 	X(progress, 0)                  /* small writes must succeed during the faults: see progress.c */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
+	X(last_copies, 0)               /* one rollback leaves the last copies of writes on some nodes: see last_copy.c */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
 	X(down_leader, 0)               /* the leader is the first of them */ \
 	X(down_hangs, 0)                /* they run, but their disks hang */ \
@@ -118,7 +119,8 @@ const char *plan_take(void);
 	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2) \
 	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35) \
 	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
-	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(tiny_memory, 8) X(clients, 25)
+	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(tiny_memory, 8) X(clients, 25) \
+	X(last_copies, 0)
 
 struct features {
 #define X(name, percent) bool name;

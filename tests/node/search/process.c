@@ -163,6 +163,8 @@ static void judge_errors(struct node *n)
 		found("a damaged snapshot is sent again and again", "to %s", n->name);
 	if (state_differs && !world.rolled_back)
 		found("equal replicas are reported to differ", "%s: %.100s", n->name, state_differs);
+	if (strstr(text, "lacks entries that this directory") && !world.rolled_back)
+		found("a damaged node refuses a leader that has all entries", "%s", n->name);
 	if (differs)
 		found("programs answer differently", "%s: %.200s", n->name, differs);
 }
@@ -187,9 +189,12 @@ static void judge_exit(struct node *n, int status)
 {
 	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	const char *errors = process_errors(n);
+	bool is_damage = n->damaged && (code == EXIT_DATA || (code == EXIT_SYSTEM && strstr(errors, strerror(EBADMSG))));
 
 	tell("%s ends with status %d", n->name, code);
-	if (code == EXIT_DATA && n->damaged) {
+	if (is_damage && world.rolled_back) {
+		n->gone = true;
+	} else if (is_damage) {
 		repair_follow_advice(n, errors);
 	} else if (code == EXIT_SYSTEM && n->deleted && strstr(errors, strerror(ENOENT))) {
 		repair_replace_directory(n, 10 * MS);

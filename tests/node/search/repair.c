@@ -18,6 +18,12 @@ static const char *marker_of(const struct node *n)
 	return text_of("%s/" ASIDE_MARKER, n->name);
 }
 
+bool repair_may_damage(struct node *n)
+{
+	repair_note_marker(n);
+	return !set.in_memory && n->history == history && !n->deleted && operator_may_lose(n);
+}
+
 void repair_note_damage(struct node *n)
 {
 	n->damaged = true;
@@ -64,6 +70,40 @@ void repair_note_report(struct node *n, const struct report *report)
 		n->damaged = false;
 		n->deleted = NULL;
 	}
+}
+
+/* --- Older copies of files --- */
+
+struct older_copy {
+	struct node *node;
+	const char *path;
+	uint64_t off_ns, file, directories;
+};
+
+static void restore_older(void *arg)
+{
+	const struct older_copy *copy = arg;
+	struct node *n = copy->node;
+
+	if (world.now_ns < world.quiet_ns || !repair_may_damage(n) || n->gone || n->directories != copy->directories)
+		return;
+	operator_crash(n, copy->off_ns, false);
+	directory_forget_journal(n);
+	if (!directory_restore_older(n, copy->path, copy->file))
+		return;
+	n->must_refuse = false;
+	repair_note_damage(n);
+}
+
+void repair_restore_older(struct node *n, uint64_t off_ns, uint64_t age_ns, uint64_t file)
+{
+	static unsigned copies;
+	struct older_copy copy = { n, text_of("%s.older%u", n->name, ++copies), off_ns, file, n->directories };
+
+	if (!repair_may_damage(n) || n->damaged || !n->flushed)
+		return;
+	directory_copy(n->name, copy.path);
+	after(age_ns, restore_older, memcpy(must_malloc(sizeof(copy)), &copy, sizeof(copy)));
 }
 
 /* --- An entry that only one follower has --- */
@@ -144,11 +184,13 @@ void repair_follow_advice(struct node *n, const char *errors)
 
 /* --- After the faults --- */
 
-/* A node cannot drop its log if the program provides no snapshots, so the operator restarts it. */
+/* The operator has to act if the program provides no snapshots, or if the damage has hit every record of the cluster id. */
 static void request_repair(struct node *n)
 {
 	if (set.machine == 2 && n->report.repairs)
 		operator_crash(n, 0, false);
+	else if (n->pid && !n->report.serves && strstr(process_errors(n), "has lost its cluster id"))
+		repair_replace_directory(n, 0);
 	else if (n->report.serves && !n->report.scrubbing && !n->report.repairs)
 		call_own(n, "scrub", "");
 }

@@ -18,9 +18,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { PROBES_MAX = 1 << 16 };
-
-static const uint64_t PACE_NS = 20 * MS, PATIENCE_NS = 30 * SECOND;
+static const uint64_t PACE_NS = 20 * MS, PATIENCE_NS = 30 * SECOND, REJOIN_NS = 6 * SECOND;
 
 /* A probe's number is its msg_id. A write creates the key "rollback/NUMBER". */
 static struct probe {
@@ -29,9 +27,9 @@ static struct probe {
 	size_t write;                   /* that a read has to see, or 0 */
 	bool is_protected;              /* a write that was sent in a new epoch */
 	unsigned rollbacks;             /* before it was sent */
-} probes[PROBES_MAX];
+} probes[ROLLBACK_PROBES_MAX];
 static size_t probe_count = 1;
-static size_t kept[PROBES_MAX], kept_count;     /* the protected writes that were acknowledged */
+static size_t kept[ROLLBACK_PROBES_MAX], kept_count;     /* the protected writes that were acknowledged */
 
 static struct replica {
 	uint64_t copy_flushed;          /* 0: there is no copy */
@@ -40,7 +38,7 @@ static struct replica {
 } replicas[NODES];
 
 static unsigned rollbacks;
-static uint64_t old_epoch, written_ns;
+static uint64_t old_epoch, written_ns, struck_ns;
 static bool probing, has_differed;
 
 static struct replica *replica_of(const struct node *n)
@@ -56,12 +54,12 @@ static void send_probe(struct node *n, struct probe probe)
 	size_t key = probe.kind == WRITE ? probe_count : probe.write;
 	const char *line;
 
-	if (!n->pid || probe_count == PROBES_MAX)
+	if (!n->pid || probe_count == ROLLBACK_PROBES_MAX)
 		return;
 	probe.sent_ns = world.now_ns;
 	probe.rollbacks = rollbacks;
 	line = text_of("{\"src\":\"rollback\",\"dest\":\"%s\",\"body\":{\"type\":\"%s\",\"msg_id\":%zu,"
-		       "\"key\":\"rollback/%zu\"%s}}", n->name, types[probe.kind], probe_count, key,
+		       "\"key\":\"" PROBE_KEY_PREFIX "%zu\"%s}}", n->name, types[probe.kind], probe_count, key,
 		       probe.kind == WRITE ? ",\"value\":1" : "");
 	probes[probe_count++] = probe;
 	tell("%s", line);
@@ -97,6 +95,8 @@ void rollback_answered(struct node *n, const json_t *reply, const char *client)
 	has_differed |= status_differs(reply);
 	if (has_type(reply, "write_ok"))
 		written_ns = p->sent_ns;
+	if (has_type(reply, "write_ok") && !rollbacks)
+		last_copy_note_write(number);
 	if (has_type(reply, "write_ok") && p->is_protected)
 		kept[kept_count++] = number;
 	if (p->kind == READ && (has_type(reply, "read_ok") || code_of(reply) == MISSING))
@@ -128,10 +128,21 @@ static bool has_fixed_members(void)
 	       !set.voteless;
 }
 
+static void begin(void)
+{
+	calls_settle();
+	world.rolled_back = probing = true;
+	EACH_NODE(n, world.all)
+		replica_of(n)->state_hash = history->entry[n->applied].state_hash;
+	keep_probing(NULL);
+}
+
 void rollback_copy(struct node *n)
 {
 	if (set.in_memory || set.machine || !n->flushed || !(n->bit & whole_nodes()))
 		return;
+	if (set.last_copies && !world.rolled_back && has_fixed_members())
+		begin();
 	directory_copy(n->name, text_of("%s.copy", n->name));
 	replica_of(n)->copy_flushed = n->flushed;
 }
@@ -145,17 +156,16 @@ nodeset rollback_copies(uint64_t entries)
 	return nodes;
 }
 
-static void begin(void)
+unsigned rollback_count(void)
 {
-	calls_settle();
-	world.rolled_back = probing = true;
-	EACH_NODE(n, world.all)
-		replica_of(n)->state_hash = history->entry[n->applied].state_hash;
-	keep_probing(NULL);
+	return rollbacks;
 }
 
 void rollback_strike(struct node *n, uint64_t off_ns)
 {
+	/* A node that has rejoined has changed the members. */
+	if (set.last_copies && rollbacks && world.now_ns > struck_ns)
+		return;
 	if (!replica_of(n)->copy_flushed || (!world.rolled_back && !has_fixed_members()))
 		return;
 	if (!world.rolled_back)
@@ -163,11 +173,14 @@ void rollback_strike(struct node *n, uint64_t off_ns)
 	tell("%s is rolled back from entry %" PRIu64 " to %" PRIu64, n->name, n->flushed, replica_of(n)->copy_flushed);
 	operator_crash(n, off_ns, false);
 	directory_forget_journal(n);
+	last_copy_judge();
 	directory_copy(text_of("%s.copy", n->name), n->name);
 	n->flushed = replica_of(n)->copy_flushed;
 	rollbacks++;
 	old_epoch = world.epoch;
 	kept_count = 0;
+	struck_ns = world.now_ns;
+	last_copy_note_fault();
 }
 
 /* Half of the seeds restart the node during the faults, as a supervisor would. */
@@ -241,6 +254,12 @@ void rollback_end(void)
 	world.ending = true;
 	world.calm_ns = world.now_ns;
 	quiet_for(NEVER);
+	/* A damaged node may rightly wait, so only the copies are checked. */
+	if (set.last_copies) {
+		run_for(REJOIN_NS + 30000 * set.disk_us);
+		last_copy_judge();
+		run_end();
+	}
 	reach(all_serve, "stuck after a rollback");
 	probing = false;
 	reach(all_agree, "replicas differ unnoticed");

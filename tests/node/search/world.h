@@ -48,6 +48,7 @@ struct node {
 
 	/* The directory. */
 	struct history *history;        /* of the cluster that it belongs to */
+	uint64_t directories;           /* how many the node has lost */
 	struct journal *journal;
 	int journal_fd;
 	uint64_t flushed;               /* the last committed entry that it is known to have */
@@ -100,7 +101,7 @@ struct world {
 	bool disturbed_start;           /* a fault came before a cluster had its id */
 	bool greeted_late;              /* a hello or hello_ok of a former cluster has reached a cluster at its start */
 	bool has_rival;                 /* see rival.c */
-	bool rolled_back;               /* see rollback.c */
+	bool rolled_back;               /* the model has stopped: see rollback.c */
 	bool lacked_space;              /* some disk was full */
 	bool lacked_memory;
 	bool ending;                    /* the faults are over */
@@ -226,9 +227,10 @@ void operator_begin_anew(struct node *);
 void operator_bring_back(struct node *);
 
 /* --- directory.c --- */
-enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE, DAMAGE_REPLACE };
+enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE, DAMAGE_REPLACE, DAMAGE_MISDIRECT, DAMAGE_UNOPENABLE };
 enum { SNAPSHOTS_ONLY = 100 };          /* added to `file`: it counts from the newest snapshot */
 enum { OLDEST_SEGMENT = 200 };          /* a `file` */
+enum { ALL_FILES = 300 };               /* a `file` of directory_restore_older */
 enum { LAST_RECORD = 1000 };            /* a `place` */
 
 void directory_remove(const char *path);
@@ -243,6 +245,10 @@ void directory_forget_journal(struct node *);
 void directory_cut_power(struct node *);
 /* `file` counts from the newest segment, and `place` is in thousandths of the records. False: nothing happened. */
 bool directory_damage(struct node *, enum damage, uint64_t file, uint64_t place);
+/* Copies one or all of the files in `older` over the node's, unless that would roll back its log.  False: nothing happened. */
+bool directory_restore_older(struct node *, const char *older, uint64_t file);
+/* The caller releases the text, which is empty if the file cannot be read. A NUL follows it. */
+struct buf directory_read_file(const char *path);
 /* Are these whole records with the right checksums, and is the last one the end of a snapshot? */
 bool is_whole_snapshot(const char *text, size_t len);
 bool directory_snapshot_is_whole(const struct node *);
@@ -294,7 +300,11 @@ bool deletion_is_pending(const struct node *);
 void deletion_judge(const struct node *, const struct report *);
 
 /* --- repair.c --- */
+/* True if the other nodes can make up for damage to this one. */
+bool repair_may_damage(struct node *);
 void repair_note_damage(struct node *);
+/* Copies the node's files. After `age_ns`, the node goes down for `off_ns`, and gets that file back. */
+void repair_restore_older(struct node *, uint64_t off_ns, uint64_t age_ns, uint64_t file);
 /* Looks whether a damaged node has moved its files aside. */
 void repair_note_marker(struct node *);
 void repair_note_report(struct node *, const struct report *);
@@ -317,10 +327,22 @@ void rollback_copy(struct node *);
 nodeset rollback_copies(uint64_t entries);
 /* The node goes down, and starts after this time with the copy of its directory. */
 void rollback_strike(struct node *, uint64_t off_ns);
+unsigned rollback_count(void);
 void rollback_note_state(struct node *, uint64_t at, uint64_t state_hash);
 bool rollback_excuses_exit(struct node *, const char *errors);
 /* Takes the place of `ending`. */
 __attribute__((noreturn)) void rollback_end(void);
+
+/* --- last_copy.c: these do nothing without set.last_copies --- */
+enum { ROLLBACK_PROBES_MAX = 1 << 16 };
+#define PROBE_KEY_PREFIX "rollback/"
+
+/* The write of the key with this number was acknowledged before the rollback. */
+void last_copy_note_write(size_t number);
+bool last_copy_may_damage(const struct node *);
+/* Call the first before the conductor changes a directory, and in the end. Call the second after such a change. */
+void last_copy_judge(void);
+void last_copy_note_fault(void);
 
 /* --- rival.c --- */
 /* The other initial members found a second cluster. They reach the survivor only for moments of this length. */

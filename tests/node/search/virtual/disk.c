@@ -1,4 +1,5 @@
 /* Disk calls. Each one can be the last of the process, or fail, and stays in the journal until it is flushed. */
+#include "lib/format/log/aside.h"
 #include "tests/node/search/virtual/virtual.h"
 
 #include <assert.h>
@@ -146,17 +147,19 @@ int wrap_fdatasync(int fd)
 
 /* --- Names --- */
 
-/* Returns the name of `dir` if it is the subdirectory for damaged files, and otherwise NULL. */
+/* Returns the name of `dir` if it is a subdirectory for damaged files, and otherwise NULL. */
 static const char *subdirectory(int dir)
 {
 	static char path[PATH_MAX];
+	const char *name;
 	char link[32];
 	ssize_t len;
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", dir);
 	len = readlink(link, path, sizeof(path) - 1);
 	path[len > 0 ? len : 0] = '\0';
-	return len > 0 && !strncmp(strrchr(path, '/'), "/damaged", strlen("/damaged")) ? strrchr(path, '/') + 1 : NULL;
+	name = len > 0 ? strrchr(path, '/') + 1 : path;
+	return strstr(name, "damaged") == name || strstr(name, ASIDE_KEPT) == name ? name : NULL;
 }
 
 static void note_name(int dir, struct disk_call call, const char *name, const char *other)
@@ -184,6 +187,7 @@ int wrap_openat(int dir, const char *name, int flags, ...)
 	bool creates = flags & O_CREAT && dir != AT_FDCWD && faccessat(dir, name, F_OK, 0);
 	va_list args;
 	mode_t mode;
+	int fd;
 
 	va_start(args, flags);
 	mode = flags & O_CREAT ? va_arg(args, mode_t) : 0;
@@ -195,7 +199,12 @@ int wrap_openat(int dir, const char *name, int flags, ...)
 		return -1;
 	if (creates && journal)
 		note_name(dir, (struct disk_call){ .kind = CALL_CREATE }, name, "");
-	return real_openat(dir, name, flags, mode);
+	fd = real_openat(dir, name, flags, mode);
+	if (fd < 0 || dir == AT_FDCWD || !is_unopenable(fd))
+		return fd;
+	close(fd);
+	errno = EBADMSG;
+	return -1;
 }
 
 int wrap_renameat(int dir, const char *from, int to_dir, const char *to)
