@@ -30,6 +30,7 @@ rejoins() {
 	kv net restart n3
 	eventually grep -q "'n3' has repaired its files from its peers" log
 	assert_equal "$(kv --to n3 get --stale precious)" "$(<value)"
+	eventually grep -q 'needs the room$' log
 	assert [ ! -e "$data/damaged" ]
 	assert_no_exit
 }

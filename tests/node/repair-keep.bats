@@ -1,0 +1,185 @@
+#!/usr/bin/env bats
+# A damaged node gives up its data only for a leader that has it, and keeps its former files for a while.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
+# inputs: $NODE netfault
+# shellcheck disable=SC2016 # the backquotes are text
+
+load ../lib/setup
+load repair.bash
+
+NODE=${NODE:-raft-node}
+
+# ask MILLISECONDS NODE FIELDS
+ask() {
+	echo "{\"at\":${1}000000,\"src\":\"c\",\"dest\":\"$2\",\"body\":{\"msg_id\":$1,$3}}"
+}
+
+# writes MILLISECONDS COUNT VALUE: the keys are named after their times.
+writes() {
+	local at
+	for ((at = $1; at < $1 + 20 * $2; at += 20)); do
+		ask "$at" n1 "\"type\":\"write\",\"key\":\"k$at\",\"value\":\"$3\""
+	done
+}
+
+# The second snapshot drops the log before the first.
+compactions() {
+	local id
+	for id in "${@:2}"; do ask "$1" "$id" '"type":"snapshot"'; done
+	writes $(($1 + 100)) 1 filler
+	for id in "${@:2}"; do ask $(($1 + 200)) "$id" '"type":"snapshot"'; done
+}
+
+# simulate UNTIL [FAULT] <REQUESTS: runs the directories n1, n2 and n3.  Each run has another seed unless `seed` is set.
+simulate() {
+	echo "${2-}" >plan
+	netfault --lockstep --seed "${seed:-$((++runs))}" --delay 1ms --until "$1" --plan plan -n 3 -- \
+		"$NODE" --data '{id}' --segment-size 64K >replies 2>log || true
+}
+
+zero_first_block() {
+	dd if=/dev/zero of="$1" bs=4096 count=1 conv=notrunc status=none
+}
+
+checksums() {
+	find "$1" -type f -exec cksum {} + | sort
+}
+
+# refuses REASON <REQUESTS: n3 starts after the others have handled the requests.
+refuses() {
+	local before
+	before=$(checksums n3)
+	simulate 9s '{"at":"0s","type":"isolate","node":"n3","for":"5s"}'
+	assert_regex "$(<log)" "node 'n3' does not rejoin.*$1.*$NODE --salvage"
+	assert_equal "$(checksums n3)" "$before"
+}
+
+rejoins() {
+	simulate 6s
+	assert_regex "$(<log)" "node 'n3' has repaired its files from its peers"
+}
+
+# Leaves the older copies of n1 and n2, and n3 with six more writes.  They are of a later term, unless the copies are `live`.
+roll_back_majority() {
+	if [ "${1-}" = live ]; then
+		seed=1 simulate 3s < <(writes 2000 2 early)
+		mkdir old && mv n1 n2 old && rm -r n3
+		seed=1 simulate 5s < <(writes 2000 2 early; writes 3500 6 precious)
+	else
+		simulate 3s < <(writes 2000 2 early)
+		mkdir old && cp -a n1 n2 old
+		simulate 4s < <(writes 2000 6 precious)
+	fi
+	rm -r n1 n2 && mv old/n1 old/n2 .
+}
+
+# Leaves n3 from one cluster, and n1 and n2 from another one that has the same keys.
+mix_clusters() {
+	simulate 4s < <(writes 2000 30 "$(printf 'ours%0200d' 0)"; "$@")
+	mv n3 ours && rm -r n1 n2
+	simulate 4s < <(writes 2000 30 "$(printf 'else%0200d' 0)"; "$@")
+	rm -r n3 && mv ours n3
+}
+
+@test "a damaged node refuses a rolled-back majority, and a salvage then returns its writes" {
+	roll_back_majority
+	flip n3/00000001.log early
+	refuses 'lacks entries' </dev/null
+	run -0 "$NODE" --salvage n1 n2 n3
+	assert_equal "$(grep -c precious <<<"$output")" 6
+	assert_output --partial 'are old copies'
+	refute_output --partial 'all committed entries'
+}
+
+@test "a damaged node refuses a rolled-back majority that has passed and compacted its indexes, and so does a salvage" {
+	roll_back_majority live
+	flip n3/00000001.log k3520
+	refuses 'lacks entries' < <(writes 3000 10 new; compactions 4000 n1 n2)
+	run -3 "$NODE" --salvage n1 n2 n3
+	assert_output --regexp "the logs of 'n[12]' and 'n3' have diverged"
+}
+
+@test "a node with a damaged lineage compares its last entries with the leader's" {
+	roll_back_majority
+	sed -i 's/{"lineage"/{"lineagE"/' n3/00000001.log
+	refuses 'lacks entries' < <(writes 3000 10 new)
+}
+
+@test "a node rejoins its own cluster whichever line of its last term is damaged" {
+	simulate 3s < <(writes 2000 2 early)
+	simulate 4s < <(writes 2000 1 late)
+	mkdir intact && mv n? intact
+	for text in '"lineage"' '"cluster_id"' '"commit"' '"noop"\|"late"'; do
+		rm -rf n? && cp -a intact/n? .
+		sed -i "$(grep -n "$text" n3/00000001.log | tail -n 1 | cut -d : -f 1)s/{/[/" n3/00000001.log
+		rejoins </dev/null
+	done
+}
+
+@test "a directory that has lost its cluster id rejoins only a leader that has the same entries" {
+	mix_clusters true
+	zero_first_block n3/00000001.log
+	refuses 'may belong to another cluster' </dev/null
+	sed -n 's/.*stop this node, run `\(.*\)` and start it again$/\1/p' log | head -n 1 | bash -e
+	rejoins </dev/null
+	grep -q ours n3.refused/00000001.log
+
+	zero_first_block n3/00000001.log
+	rejoins </dev/null
+}
+
+@test "a snapshot without its log identifies its cluster" {
+	mix_clusters compactions 3000 n1 n2 n3
+	rm n3/*.log
+	refuses "' belongs to another cluster" </dev/null
+}
+
+@test "a rejoin keeps the old files for seven days, and then deletes only its own" {
+	simulate 3s < <(writes 2000 2 early)
+	mkdir n3/before-rejoin && echo mine >n3/before-rejoin/00000001.log
+	flip n3/00000001.log k2000
+	before=$(cksum <n3/00000001.log)
+	rejoins </dev/null
+	assert [ ! -e n3/damaged ]
+	run -0 "$NODE" --salvage n1 n2 n3
+	refute_output --partial 'are damaged'
+
+	touch -d '6 days ago' n3/before-rejoin.2/rejoined
+	simulate 2s </dev/null
+	assert_equal "$(cksum <n3/before-rejoin.2/00000001.log)" "$before"
+	touch -d '8 days ago' n3/before-rejoin*/*
+	simulate 2s </dev/null
+	assert_regex "$(<log)" "node 'n3' is deleting 'n3/before-rejoin.2'.*expired"
+	assert_equal "$(echo n3/before-rejoin*/*)" n3/before-rejoin/00000001.log
+}
+
+@test "a start keeps the segments that an older copy of the manifest omits, and any unfinished snapshot" {
+	simulate 3s < <(writes 2000 1 early)
+	cp -a n3 older
+	simulate 4s < <(writes 2000 16 "$(printf '%010000d' 0)")
+	cp -a older/. n3/
+	echo unfinished >n3/0000000000000009.snapshot.part
+	before=$(checksums n3)
+	run -3 "$NODE" --id n3 --data n3 </dev/null
+	assert_output --partial 'there are records in a later one'
+	assert_equal "$(checksums n3)" "$before"
+}
+
+@test "a file that cannot be opened is damage, for a salvage and for a rejoin" {
+	simulate 4s < <(writes 2000 2 early; compactions 3000 n1 n2 n3)
+	mkdir intact && mv n? intact
+	for pattern in '*.snapshot' '*.log'; do
+		rm -rf n? && cp -a intact/n? .
+		for file in n3/$pattern; do rm "$file" && ln -s "${file#n3/}" "$file"; done
+		run -0 "$NODE" --salvage n3 n2 n1
+		assert_output --regexp "cannot open 'n3/.*all committed entries"
+		rejoins </dev/null
+	done
+}
+
+@test "a damaged node that has left can join again" {
+	simulate 4s < <(writes 2000 1 early; ask 2500 n1 '"type":"leave","node":"n3"')
+	flip n3/00000001.log early
+	simulate 12s < <(ask 3000 n1 '"type":"join","node":"n3"')
+	assert_regex "$(<replies)" join_ok
+}
