@@ -13,7 +13,8 @@
  * Invariants:
  * - Until step 4, a directory that lacks some of its files has one of the two markers.
  * - A subdirectory is deleted only if the marker names it or if it has a stamp.  Any other one may be the operator's.
- * - The caller decides whether the files may be moved or deleted: see lib/node/startup/damaged.h and rejoin.h.
+ * - The caller starts step 1 only if the cluster has all that the files prove committed (lib/node/startup/damaged.h).  That also
+ *   justifies each later deletion, whose time lib/node/startup/rejoin.h chooses.
  */
 #ifndef LOG_ASIDE_H
 #define LOG_ASIDE_H

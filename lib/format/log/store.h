@@ -20,6 +20,20 @@
  * before; records are read back in the order they were appended; after a failed flush nothing may be
  * appended or promised again: the process ends.
  *
+ * The store never removes a record that may be committed, unless it has another copy.  It erases, truncates or deletes only these:
+ *
+ * - A torn last flush, at a start (settle.c).  A crash explains it (damage.h), so it was never acknowledged.
+ * - The segments after the end of the log, at a start (settle.c).  They are blank, or have stray bytes in files that the manifest
+ *   omits.  A header or a flush that continues the log makes the directory damaged instead (replay.c), and nothing changes.
+ * - Dropped segments (manifest.c).  A durable snapshot covers their entries, and the caller has appended their other records again.
+ * - Older snapshots, and one that a new snapshot of the same index replaces (snapshot.c).  The new one is durable first.
+ * - Unfinished snapshots (snapshot.c, replay.c).  The log or the sender has their state.  A start removes them only if it finds no damage.
+ * - A prepared segment that was replaced under the running store (verify.c).  The store has appended nothing to it.
+ * - Padding (file.c, flush.c), the reserve (space.c), and an unreadable manifest or lock file (replay.c, scrub.c, folder.c).
+ *   They hold no data.
+ *
+ * Two other modules give up records: lib/node/storage/storage.h for entries, and aside.h for a whole directory.
+ *
  * No call prints; errors are negative enum store_error with a sentence in struct store_report.
  */
 #ifndef LOG_STORE_H

@@ -15,6 +15,12 @@
  * The records that a start finds in the directory are durable too, because loading flushes them.  With --volatile there
  * is no disk: a flush succeeds immediately, and nothing survives the process.
  *
+ * The node gives up entries in three ways.  lib/format/log/store.h lists what the store removes below that.
+ * - The protocol replaces an entry with a leader's.  A leader has every committed entry, unless a majority was rolled back.  The
+ *   node then exits before it replaces one that it knows to be committed (consensus/lineage.c, and each driver's diverge.c).
+ * - A peer's snapshot replaces the log.  It holds only committed entries, and the same check precedes it.
+ * - A durable snapshot of this node covers the entries (apply/snapshot_compact.c).  That includes a repair (apply/rewrite.h).
+ *
  * Invariants:
  * - At most one flush runs at a time, and it covers exactly the records that were appended before it started.
  * - storage_records_durable <= storage_records, and storage_persisted <= storage_last_index.
