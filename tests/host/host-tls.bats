@@ -200,6 +200,30 @@ served_serial() {
 	assert_equal "$(kv -s unix:by-hand -t "${patience}s" --to n2 get a)" 1
 }
 
+@test "with certificates, the private socket to-NAME leads to that host while it is reachable" {
+	make_cluster n1 n2
+	mkdir -p n2/run
+	socat -u UNIX-LISTEN:n2/run/to-n1,unlink-close=0 /dev/null 3>&- &
+	eventually socat -u /dev/null UNIX-CONNECT:n2/run/to-n1
+	wait $!
+	start_host n2
+	eventually test ! -e n2/run/to-n1
+	start_host n1
+	eventually test -S n2/run/to-n1
+	assert_equal "$(stat -c %a n2/run/to-n1)" 700
+	run -0 socat -t "$patience" - UNIX-CONNECT:n2/run/to-n1 <<<"$(request status 1)"
+	assert_output --regexp '"src":"n1".*"status_ok"'
+	hold UNIX-CONNECT:n2/run/to-n1
+	has_reply 2
+	stop_host n1
+	eventually test ! -e n2/run/to-n1
+	eventually has_exited "$held"
+	start_host n1
+	eventually test -S n2/run/to-n1
+	stop_host n2
+	[ ! -e n2/run/to-n1 ]
+}
+
 @test "without certificates, hosts reach each other through the sockets to-NAME" {
 	make_cluster n1 n2
 	rm -r n1/certs n2/certs

@@ -234,6 +234,17 @@ int address_connect_begin(const struct address *a, const struct addrinfo *host)
 	return connect(fd, to, len) && errno != EINPROGRESS ? give_up(fd) : fd;
 }
 
+int address_connect_again(int fd)
+{
+	struct sockaddr_storage to = { 0 };
+	struct addrinfo host = { .ai_addr = (struct sockaddr *)&to, .ai_addrlen = sizeof(to) };
+
+	if (getpeername(fd, host.ai_addr, &host.ai_addrlen))
+		return -1;
+	host.ai_family = to.ss_family;
+	return address_connect_begin(&(struct address){ 0 }, &host);
+}
+
 int address_error(int fd)
 {
 	int error = 0;

@@ -53,6 +53,9 @@ int address_connect(const struct address *, const char **why);
 struct addrinfo;
 __attribute__((warn_unused_result))
 int address_connect_begin(const struct address *, const struct addrinfo *host);
+/* The same, to the address that the socket `fd` is connected to. */
+__attribute__((warn_unused_result))
+int address_connect_again(int fd);
 /* 0, or errno of a connection that could not be made. */
 int address_error(int fd);
 

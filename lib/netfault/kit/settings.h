@@ -120,6 +120,7 @@ struct net_real_time {
 	const char *rights;             /* the file with the `allow` lines, or NULL */
 	struct rules rules;             /* as read at the start; the run takes ownership */
 	const char *certificate, *await_rights;         /* files, or NULL */
+	const char *tunnels;            /* the directory of the sockets to-NAME, or NULL */
 	const char *background[NET_BACKGROUNDS_MAX];
 	size_t backgrounds;
 	bool supervise;                 /* with `restart`: the run ends if a node cannot start */

@@ -197,7 +197,7 @@ static void open_net(struct net *n, const struct net_options *options)
 	host_report_open(&n->report, &n->restrictions, &n->listeners);
 	background_open(&n->background, &n->run, &n->loop);
 	children_open(&n->children, &n->cluster, &n->ports, &n->report);
-	peers_open(&n->peers, &n->cluster, &n->ports, &n->listeners);
+	peers_open(&n->peers, &n->cluster, &n->ports, &n->listeners, &n->relays);
 	listeners_resume(&n->listeners);
 	stdio_client_open(&n->clients);
 }

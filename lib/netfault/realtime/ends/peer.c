@@ -1,5 +1,6 @@
 /* peer: see peer.h */
 #include "lib/netfault/realtime/ends/peer.h"
+#include "lib/netfault/realtime/ends/tunnel.h"
 #include "lib/netfault/realtime/port/lookup.h"
 #include "lib/netfault/realtime/port/port.h"
 
@@ -31,6 +32,7 @@ struct peer {
 	uint64_t wait_ms;               /* before the next attempt */
 	uint64_t since_ms;              /* when it was connected */
 	struct lookup *lookup;
+	struct tunnel tunnel;
 	size_t attempts;
 	bool closed;                    /* no attempt follows */
 	bool forgotten;                 /* it has also left the list */
@@ -111,6 +113,7 @@ static void on_lost(struct port *port, int why)
 	if (!p->port.end.up)    /* its input and its output may both fail */
 		return;
 	p->port.end.up = false;
+	tunnel_close(&p->tunnel);
 	port_lose_queue(&p->port, LOSS_DOWN);
 	port_close(&p->port);
 	p->port.broken = 0;
@@ -147,6 +150,7 @@ static void stop_trying(struct peer *p)
 	watch_free(&p->connecting);
 	timer_free(&p->timer);
 	lookup_cancel(&p->lookup);
+	tunnel_close(&p->tunnel);
 }
 
 static void forget(struct peer *p)
@@ -217,6 +221,7 @@ static void on_negotiated(void *peer, struct socket socket, const char *error)
 		return;
 	}
 	set_up(p, socket);
+	tunnel_open(&p->tunnel);
 	timer_set(&p->timer, p->all->ports->loop, CONFIRM_MS, false, on_confirmed, p);
 }
 
@@ -317,6 +322,7 @@ static struct peer *peer_new(struct peers *all, const struct net_peer *is)
 	p->id = ++all->last_id;
 	p->port.account.holder = &all->ports->budget.peers;
 	port_init(&p->port, all->ports, &peer_kind, (struct router_end){ .role = ROUTER_PEER, .name = p->name, .is_group = is->group });
+	tunnel_init(&p->tunnel, all->relays, &p->port);
 	linked_queue_append(&all->ports->peers, &p->port.link);
 	all->count++;
 	return p;
@@ -401,13 +407,13 @@ static bool has_first_attempt(const struct peers *all)
 	return false;
 }
 
-void peers_open(struct peers *all, struct cluster *cluster, struct ports *ports, const struct listeners *listeners)
+void peers_open(struct peers *all, struct cluster *cluster, struct ports *ports, const struct listeners *listeners, struct relays *relays)
 {
 	const struct net_topology *topology = &cluster->run->options->topology;
 	struct timer *timer = NULL;
 	struct port *p;
 
-	*all = (struct peers){ .run = cluster->run, .cluster = cluster, .ports = ports, .listeners = listeners };
+	*all = (struct peers){ .run = cluster->run, .cluster = cluster, .ports = ports, .listeners = listeners, .relays = relays };
 	for (size_t i = 0; i < topology->peers; i++)
 		ends_add(&cluster->router.ends, &peer_new(all, &topology->peer[i])->port.end);
 	if (!all->count)

@@ -13,13 +13,14 @@
 #define NETFAULT_REALTIME_ENDS_PEER_H
 
 #include "lib/netfault/cluster/cluster.h"
-#include "lib/netfault/realtime/port/listener.h"
+#include "lib/netfault/realtime/ends/relay.h"
 
 struct peers {
 	struct run *run;
 	struct cluster *cluster;
 	struct ports *ports;
 	const struct listeners *listeners;
+	struct relays *relays;
 	size_t count;
 	uint64_t last_id;
 };
@@ -27,7 +28,7 @@ struct peers {
 /* Returns why a run with these options cannot connect to the peer, or NULL. */
 const char *peers_obstacle(const struct net_peer *, const struct net_options *);
 /* Adds the peers of the options, and runs the event loop briefly for their first attempts. */
-void peers_open(struct peers *, struct cluster *, struct ports *, const struct listeners *);
+void peers_open(struct peers *, struct cluster *, struct ports *, const struct listeners *, struct relays *);
 /* The engine's `set_peer`.  A peer with a new address is a new peer. */
 const char *peers_set(struct peers *, const struct net_peer *);
 /* Returns the id of the peer that a certificate names, or 0.  No id is used twice. */

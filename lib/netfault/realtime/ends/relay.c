@@ -26,6 +26,7 @@ struct relay {
 	struct tenant *tenant;
 	const char *server_name;        /* the value of {client}; NULL before the server is connected */
 	struct channel client, server;
+	struct negotiation *negotiation;        /* with a peer, before `server` is open */
 	struct direction up, down;      /* `up` leads to the server */
 	uint64_t opened_ms, replied_ms;
 	struct timer *timer;            /* for the next attempt to connect, or for the end of the wait for replies */
@@ -50,6 +51,7 @@ static void relay_free(void *relay)
 	drop_unwritten(r, &r->down, r->down.unwritten.len);
 	channel_close(&r->client, &r->all->ports->closer);
 	channel_close(&r->server, &r->all->ports->closer);
+	negotiation_cancel(&r->negotiation);
 	timer_free(&r->timer);
 	slot_release(r->all->slots, &r->slot);
 	linked_list_remove(&r->link);
@@ -195,6 +197,13 @@ static void on_client_writable(void *relay)
 
 /* --- Connecting --- */
 
+static void start_copying(struct relay *r, struct socket server)
+{
+	channel_open(&r->server, r->all->ports->loop, server, -1, on_server_readable, on_server_writable, r);
+	await_next_event(&r->up);
+	await_next_event(&r->down);
+}
+
 static const char *choose_server(const struct relay *r)
 {
 	const struct restrictions *rights = r->all->restrictions;
@@ -252,9 +261,7 @@ static const char *connect_server(struct relay *r)
 	r->server_name = name;
 	if (name == r->tenant->name)
 		background_note_user(all->background, name, &r->slot.identity);
-	channel_open(&r->server, all->ports->loop, (struct socket){ .fd = fd }, -1, on_server_readable, on_server_writable, r);
-	await_next_event(&r->up);
-	await_next_event(&r->down);
+	start_copying(r, (struct socket){ .fd = fd });
 	return NULL;
 }
 
@@ -277,21 +284,65 @@ static void attempt(void *relay)
 	relay_free(r);
 }
 
-void relay_open(struct relays *all, struct listener *l, struct socket socket, struct tenant *tenant, const struct tls_identity *identity)
+static struct relay *relay_new(struct relays *all, struct listener *l, struct socket socket, struct tenant *tenant)
 {
 	struct relay *r = must_malloc(sizeof(*r));
 
 	*r = (struct relay){
 		.all = all, .tenant = tenant, .opened_ms = uv_now(all->ports->loop),
-		.slot = { .listener = l, .descriptors = 2, .identity = *identity, .evict = evict, .owner = r },
+		.slot = { .listener = l, .descriptors = 2, .evict = evict, .owner = r },
 		.up = { .from = &r->client, .to = &r->server }, .down = { .from = &r->server, .to = &r->client },
 	};
 	linked_list_prepend(&all->list, &r->link);
 	slot_take(all->slots, &r->slot, tenant);
 	channel_open(&r->client, all->ports->loop, socket, -1, on_client_readable, on_client_writable, r);
+	return r;
+}
+
+void relay_open(struct relays *all, struct listener *l, struct socket socket, struct tenant *tenant, const struct tls_identity *identity)
+{
+	struct relay *r = relay_new(all, l, socket, tenant);
+
+	r->slot.identity = *identity;
 	if (*l->client && all->restrictions->checksum && tenants_count_event(all->slots->tenants, tenant, TENANT_CONNECTION))
 		warn("client '%s' connected to '%s' from %s", tenant->name, l->address.text, address_remote_host(socket.fd).text);
 	attempt(r);
+}
+
+static void fail_peer(struct relay *r, const char *why)
+{
+	warn("cannot relay a connection at '%s': %s", r->slot.listener->address.text, why);
+	relay_free(r);
+}
+
+static void on_negotiated(void *relay, struct socket socket, const char *error)
+{
+	struct relay *r = relay;
+
+	r->negotiation = NULL;
+	if (socket.tls)
+		start_copying(r, socket);
+	else
+		fail_peer(r, error ? error : "the other host has closed the connection");
+}
+
+void relay_open_to_peer(struct relays *all, struct listener *l, int fd, const struct port *peer)
+{
+	struct tenant *tenant = tenants_get(all->slots->tenants, "");
+	struct relay *r;
+	int server;
+
+	if (!slots_has_room(all->slots, l)) {
+		close(fd);
+		slots_refuse(all->slots, l, tenant);
+		return;
+	}
+	r = relay_new(all, l, (struct socket){ .fd = fd }, tenant);
+	server = address_connect_again(peer->io.in->fd);
+	if (server < 0)
+		fail_peer(r, strerror(errno));
+	else
+		r->negotiation = negotiation_start(&all->ports->negotiations, server, TLS_HOSTS, peer->end.name, on_negotiated, r);
 }
 
 /* A client's own server follows the rules by itself. */
@@ -305,6 +356,15 @@ void relays_update(struct relays *all)
 		end_requests(r);
 		timer_set(&r->timer, all->ports->loop, LAST_REPLIES_MS, false, relay_free, r);
 		r->server_name = NULL;
+	}
+}
+
+void relays_close_at(struct relays *all, const struct listener *l)
+{
+	for (struct relay *r = LINKED_FIRST(&all->list, struct relay, link), *next; r; r = next) {
+		next = LINKED_NEXT(r, link);
+		if (r->slot.listener == l)
+			relay_free(r);
 	}
 }
 

@@ -1,5 +1,5 @@
 /*
- * relay: copies the bytes of an accepted connection to and from a Unix socket, for --relay.
+ * relay: copies the bytes of an accepted connection to and from a Unix socket, for --relay, or to and from a peer.
  *
  * {client} in the socket's path selects a server with the client's rights.  It becomes the name of a client that has rules,
  * RESTRICTED_UNLISTED for any other client, and RELAY_UNRESTRICTED only on a host without rules.
@@ -27,6 +27,10 @@ struct relays {
 
 /* Takes ownership of the socket.  The listener must have room. */
 void relay_open(struct relays *, struct listener *, struct socket, struct tenant *, const struct tls_identity *);
+/* Takes ownership of the socket, and relays it over a new TLS connection to the connected peer.  Logs a failure. */
+void relay_open_to_peer(struct relays *, struct listener *, int fd, const struct port *peer);
+/* Closes the connections that this listener has accepted. */
+void relays_close_at(struct relays *, const struct listener *);
 /* Call after the rules have changed.  Drains and closes the connections whose shared server has the wrong rights. */
 void relays_update(struct relays *);
 void relays_close(struct relays *);
