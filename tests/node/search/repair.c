@@ -21,11 +21,12 @@ static const char *marker_of(const struct node *n)
 bool repair_may_damage(struct node *n)
 {
 	repair_note_marker(n);
-	return !set.in_memory && n->history == history && !n->deleted && operator_may_lose(n);
+	return !set.in_memory && n->history == history && !n->deleted && !(n->damaged && n->has_older_files) && operator_may_lose(n);
 }
 
 void repair_note_damage(struct node *n)
 {
+	n->has_older_files = false;
 	n->damaged = true;
 	n->scrubs_to_repair = n->report.scrubs + 2;     /* a pass may be in progress */
 }
@@ -85,7 +86,7 @@ static void restore_older(void *arg)
 	const struct older_copy *copy = arg;
 	struct node *n = copy->node;
 
-	if (world.now_ns < world.quiet_ns || !repair_may_damage(n) || n->gone || n->directories != copy->directories)
+	if (world.now_ns < world.quiet_ns || !repair_may_damage(n) || n->damaged || n->gone || n->directories != copy->directories)
 		return;
 	operator_crash(n, copy->off_ns, false);
 	directory_forget_journal(n);
@@ -93,6 +94,7 @@ static void restore_older(void *arg)
 		return;
 	n->must_refuse = false;
 	repair_note_damage(n);
+	n->has_older_files = true;
 }
 
 void repair_restore_older(struct node *n, uint64_t off_ns, uint64_t age_ns, uint64_t file)

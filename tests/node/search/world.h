@@ -66,6 +66,7 @@ struct node {
 	bool interrupted;               /* it crashed before it had flushed an entry */
 	bool damaged;
 	bool must_refuse;               /* if `damaged`: the manual promises that the next start detects it */
+	bool has_older_files;           /* if `damaged`: further damage could turn that into a rollback of its log */
 	uint64_t damaged_ns;            /* the process can detect all damage from then on */
 	uint64_t scrubs_to_repair;      /* if `damaged`: the process has found all damage after this many passes */
 	bool rejoins;                   /* it has the marker of a rejoining node */
