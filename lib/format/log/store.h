@@ -25,7 +25,7 @@
  * - A torn last flush, at a start (settle.c).  A crash explains it (damage.h), so it was never acknowledged.
  * - The segments after the end of the log, at a start (settle.c).  They are blank, or have stray bytes in files that the manifest
  *   omits.  A header or a flush that continues the log makes the directory damaged instead (replay.c), and nothing changes.
- * - Dropped segments (manifest.c).  A durable snapshot covers their entries, and the caller has appended their other records again.
+ * - Dropped segments (manifest.c).  A durable snapshot covers their entries, and their other records are durable again later.
  * - Older snapshots, and one that a new snapshot of the same index replaces (snapshot.c).  The new one is durable first.
  * - Unfinished snapshots (snapshot.c, replay.c).  The log or the sender has their state.  A start removes them only if it finds no damage.
  * - A prepared segment that was replaced under the running store (verify.c).  The store has appended nothing to it.

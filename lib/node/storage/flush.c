@@ -120,7 +120,7 @@ void storage_turn(struct storage *s)
 	scrubber_turn(s);
 	if (s->segment_started) {
 		s->segment_started = false;
-		s->hooks->segment_started(s->env->node);
+		storage_append_state(s);
 	}
 	if (s->job != JOB_NONE)
 		return;

@@ -18,6 +18,7 @@ struct window {
 struct extent {
 	uint64_t index;
 	uint64_t records;
+	uint32_t state_segment;         /* in which the last repetition of the node's state begins, or 0 */
 };
 
 enum job { JOB_NONE, JOB_FLUSH, JOB_PREPARE };
@@ -56,6 +57,8 @@ struct storage {
 	uint64_t unreadable;            /* of storage_unreadable_index */
 };
 
+/* Calls the hook segment_started, and returns the position of its records.  They may start another segment. */
+struct store_pos storage_append_state(struct storage *);
 void scrubber_turn(struct storage *);
 /* Calls the hook damage_found, unless the segment is being replaced already. */
 void storage_report_damage(struct storage *, const struct store_damage *);

@@ -32,6 +32,7 @@ static struct {
 	struct consensus_view before;   /* the view that the hook `stepped` saw last */
 	bool writes_wait, disk_is_full; /* the answers to the queries of `apply` */
 	unsigned verifications;
+	unsigned large_state_records;   /* that the next hook segment_started appends; a segment has room for one */
 } rig;
 
 /* --- Recording hooks --- */
@@ -80,6 +81,8 @@ static inline void on_flush_finished(struct node *n, uint64_t persisted)
 static inline void on_segment_started(struct node *n)
 {
 	record(STORAGE, "segment_started");
+	for (; rig.large_state_records; rig.large_state_records--)
+		storage_append_text(n->storage, json_text("{'vote':'%*s'}", SEGMENT_BYTES / 3 * 2, ""));
 	if (n->consensus)
 		consensus_segment_started(n->consensus);
 }

@@ -241,6 +241,20 @@ static void compaction_drops_old_segments_unless_they_are_kept(void **state)
 	expect_large_entries(15, 20, 1);
 }
 
+static void compaction_keeps_a_segment_whose_state_ends_in_the_next_one(void **state)
+{
+	(void)state;
+	rig_start((struct setup){ .module = STORAGE, .on_disk = true });
+	append_entries(1);
+	settle();
+	rig.large_state_records = 2;
+	storage_end_segment(node.storage);
+	storage_turn(node.storage);
+	finish_all_jobs();
+	storage_compact(node.storage, 2, (struct store_pos){ 0 });
+	assert_true(store_log_bytes(storage_store(node.storage)) > SEGMENT_BYTES);
+}
+
 /* --- Reading entries --- */
 
 static void evicted_entries_are_read_from_the_disk_in_any_order(void **state)
@@ -386,6 +400,7 @@ int main(void)
 		NODE_TEST(truncation_lowers_the_persisted_index),
 		NODE_TEST(a_reset_during_a_flush_continues_the_log_after_the_snapshot),
 		NODE_TEST(compaction_drops_old_segments_unless_they_are_kept),
+		NODE_TEST(compaction_keeps_a_segment_whose_state_ends_in_the_next_one),
 		NODE_TEST(evicted_entries_are_read_from_the_disk_in_any_order),
 		NODE_TEST(entries_stay_in_memory_until_they_are_durable_and_applied),
 		NODE_TEST(a_truncated_entry_is_not_read_back_in_place_of_its_successor),
