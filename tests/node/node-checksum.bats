@@ -67,13 +67,15 @@ with_nodes() {
 	END
 }
 
-@test "a leader that differs is named with each follower" {
+@test "a leader with another entry hands over the leadership, and forwards reads" {
 	with_nodes <<-'END'
 		kv put x original
 		kv transfer n1
 		damage n3
 		kv -t 30s transfer n3
-		differ 'n1 and n3 at or before index [0-9]*, n2 and n3'
+		differ 'n[12] and n3'
+		[ "$(kv wait leader)" != n3 ]
+		[ "$(kv --to n3 get x)" = original ]
 	END
 }
 

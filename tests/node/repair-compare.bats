@@ -94,6 +94,65 @@ with_wrong_replica() {
 	assert_output 'replicas differ: n2 and n3 at'
 }
 
+@test "an outvoted follower forwards reads, also after its restart, and keeps its state for stale reads and backups" {
+	with_wrong_replica <<-'.'
+		kv scrub >/dev/null
+		kv --to n2 get balance; kv --to n2 list | grep -o '[0-9]*$'
+		field n2 .outvoted
+		kv net crash n2 && kv transfer n3 && kv net restart n2 && kv --to n2 get balance
+		kv net crash n3 && kv -t 4s --to n2 get balance
+		kv --to n2 get --stale balance
+		kv --to n2 backup saved && kv --to n2 backup --stale stale && cat saved stale | grep -c '"balance".*100'
+	.
+	assert_output $'250\n250\ntrue\n250\n250\n100\n2'
+}
+
+@test "an outvoted leader hands over when it is compared, and answers nothing if it is elected again" {
+	with_wrong_replica <<-'.'
+		kv transfer n2 && kv scrub >/dev/null
+		kv --to n2 get balance
+		for _ in {1..40}; do kv --to n2 get balance; kv --to n2 cas balance 250 250 || echo refused; sleep 0.01; done >replies &
+		for _ in 1 2 3; do kv transfer n2; sleep 0.5; done
+		wait $!; sort -u replies
+		field n2 .role
+	.
+	assert_output $'250\n250\n"follower"'
+	assert_equal "$(grep -c 'transferred because this node is outvoted' log)" 4
+}
+
+@test "an outvoted node ends its watches, and serves them again once it agrees" {
+	with_wrong_replica <<-'.'
+		timeout 2 kv --to n2 watch balance 2>/dev/null &
+		sleep 0.5; field n2 .watches
+		kv scrub >/dev/null; sleep 0.2; field n2 .watches
+		wait $!
+		timeout 2 kv -t 300ms --to n2 watch balance 2>&1 | grep -o 'differs from that of a majority'
+		kv put balance 300; kv scrub >/dev/null; sleep 0.2; field n2 .outvoted
+		{ sleep 0.5; kv put balance 400; } &
+		timeout 1 kv --to n2 watch balance | grep -o 400
+	.
+	assert_output $'1\n0\ndiffers from that of a majority\nnull\n400'
+}
+
+@test "no replica is outvoted while the others are not known to agree" {
+	with_wrong_replica <<-'.'
+		kv net crash n3 && kv transfer n2 && kv scrub >/dev/null 2>&1
+		sleep 3; kv --to n1 get balance; kv --to n2 get balance; field n2 .role
+	.
+	assert_output $'250\n100\n"leader"'
+}
+
+@test "an outvoted leader keeps serving if no other voter can lead" {
+	[ "$NODE" = paxos-node ] || skip "every Raft voter can lead"
+	with_wrong_replica <<-'.'
+		kv scrub >/dev/null; stop
+		start -n n2="$NODE --data n2" -n n1="$NODE --data n1 --roles acceptor" -n n3="$NODE --data n3 --roles acceptor"
+		kv wait caught-up && kv scrub >/dev/null; sleep 0.2; field n2 .outvoted
+		kv -t 3s put other 1 && kv -t 3s get other
+	.
+	assert_output $'true\n1'
+}
+
 # bats test_tags=long
 @test "replicas agree under load, with locks, timers, snapshots and a restarted node" {
 	script <<-'.'

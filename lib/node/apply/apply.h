@@ -156,7 +156,7 @@ const char *apply_pending_repair(const struct apply *);
 
 /* --- Checksums of the applied entries, which replicas compare: see checksum.h --- */
 
-/* Adds this node's checksum to a message, if it is due for that peer. */
+/* Adds this node's checksum to a message, if it is due for that peer, and the list of outvoted.h. */
 void apply_put_checksum(struct apply *, const char *dest, struct buf *message);
 /* Compares the `checksum` field of a peer's message with this node's checksum. */
 void apply_compare_checksum(struct apply *, struct wire_text peer, const struct wire_value *field);
@@ -174,6 +174,14 @@ uint64_t apply_comparison_deadline(const struct apply *);
 void apply_request_comparison(struct apply *);
 /* The status field `comparison`, or NULL if none was requested. */
 const char *apply_comparison_outcome(const struct apply *);
+
+/* --- Members that differ from an agreeing majority: see outvoted.h --- */
+
+/* Reads the `outvoted` field of a peer's message. */
+void apply_read_outvoted(struct apply *, struct wire_text peer, const struct wire_value *field);
+/* The first is about this node. */
+bool apply_is_outvoted(const struct apply *);
+bool apply_member_is_outvoted(const struct apply *, const char *name);
 
 /* --- For the state machine and the protocol's driver, through the node_* functions of machine.h and protocol.h --- */
 

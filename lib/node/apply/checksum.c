@@ -83,7 +83,10 @@ static void compare(struct apply *a, struct checksum_peer *p, struct checksum_at
 		return;
 	if (theirs.base < c->base) {
 		adopt(c, theirs);
-	} else if ((*sum_at(c, theirs.index) & CHECKSUM_MASK) != theirs.sum) {
+		return;
+	}
+	outvoted_note_sums(a, &p->difference[DIFFERENCE_OF_ENTRIES], theirs.index, theirs.sum, *sum_at(c, theirs.index));
+	if ((*sum_at(c, theirs.index) & CHECKSUM_MASK) != theirs.sum) {
 		if (!p->differs)
 			warn("node '%s' differs from '%s': they applied different entries at or before index %" PRIu64
 			     "; " CHECKSUM_ADVICE, a->env->id, p->name, apply_visible_index(a, theirs.index));
@@ -153,8 +156,10 @@ static struct checksum_peer *peer_of(struct apply *a, struct wire_text name)
 void apply_put_checksum(struct apply *a, const char *dest, struct buf *b)
 {
 	struct checksum_peer *p = peer_of(a, wire_text_of(dest));
+	bool is_due = a->env->now_ns - p->sent_ns >= CHECKSUM_EVERY_NS && a->checksum.last;
 
-	if (a->env->now_ns - p->sent_ns < CHECKSUM_EVERY_NS || !a->checksum.last)
+	outvoted_put_field(a, is_due, b);
+	if (!is_due)
 		return;
 	p->sent_ns = a->env->now_ns;
 	put_field(&a->checksum, a->checksum.last, b);

@@ -7,7 +7,7 @@
  *     {"type":"append_entries",...,"checksum":{"index":90,"base":0,"sum":4611686018427387}}
  *
  * The receiver compares it with its own checksum at that index, which it may have to reach first.  A mismatch is
- * reported in the status until the two agree at that index or a later one.  No node stops: two cannot tell which is right.
+ * reported in the status until the two agree at that index or a later one.  No node stops, and outvoted.h finds the majority.
  *
  * A snapshot of an older release or of a restore has no checksum, and its index becomes the base.  Sums with different
  * bases are not compared.  The node with the later base adopts the other's base and sum instead.
@@ -16,6 +16,7 @@
 #define NODE_APPLY_CHECKSUM_H
 
 #include "lib/node/apply/comparison.h"
+#include "lib/node/apply/outvoted.h"
 
 #define CHECKSUM_EVERY_NS UINT64_C(1000000000)
 #define CHECKSUM_MASK ((UINT64_C(1) << 53) - 1)         /* every JSON parser keeps such numbers exact */
@@ -31,6 +32,7 @@ struct checksum_peer {
 	struct checksum_at pending;     /* its checksum at an index that this node has not reached; index 0: none */
 	uint64_t differs;               /* the first index at which a mismatch was seen, or 0 */
 	struct comparison_peer state;
+	struct difference difference[DIFFERENCE_KINDS];
 };
 
 struct checksum {

@@ -69,6 +69,7 @@ static void compare(struct apply *a, struct checksum_peer *p)
 	if (!c->has_sum || theirs->index != c->round || (!is_leader && consensus_can_forward(a->consensus)))
 		return;
 	theirs->compared = c->round;
+	outvoted_note_sums(a, &p->difference[DIFFERENCE_OF_STATE], c->round, theirs->sum, c->sum);
 	if (is_leader)
 		forget_other_mismatches(a, p);
 	if (theirs->sum != c->sum && !theirs->differs) {
@@ -220,7 +221,7 @@ static bool wants_round(const struct apply *a)
 		return false;
 	if (c->outcome == COMPARISON_PENDING && !count_compared_peers(a) && (c->round <= c->requested_after || is_quiet(a, 1)))
 		return true;
-	return c->round && a->env->now_ns >= c->review_ns && has_mismatch(a);
+	return a->env->now_ns >= c->review_ns && ((c->round && has_mismatch(a)) || (a->view->leads && outvoted_needs_round(a)));
 }
 
 static bool follower_wants_round(const struct apply *a)

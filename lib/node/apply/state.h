@@ -28,6 +28,7 @@ struct apply {
 	struct rewrite rewrite;
 	struct checksum checksum;
 	struct comparison comparison;
+	struct outvoted outvoted;
 	struct poison poison;
 };
 

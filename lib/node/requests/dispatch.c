@@ -10,6 +10,7 @@
 #include "lib/node/keys/demand.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/forward.h"
+#include "lib/node/requests/handover.h"
 #include "lib/node/requests/lease.h"
 #include "lib/node/requests/read.h"
 #include "lib/node/requests/reply_drop.h"
@@ -29,11 +30,12 @@ static bool has_too_many_uncommitted(const struct requests *r)
 	return last >= commit + limit / BATCH_COMMANDS_MAX && storage_commands_between(r->storage, commit, last) >= limit;
 }
 
-/* Writes wait while this leader's disk, or those of a majority, are far behind. */
+/* Writes wait while this leader's disk, or those of a majority, are far behind, and while it is outvoted. */
 static bool accepts_writes(const struct requests *r)
 {
 	return view_can_propose(r->view) && !storage_is_backlogged(r->storage, write_batch(r).bytes) &&
-	       !space_is_freeing(r->space) && !reply_drop_is_running(r) && !has_too_many_uncommitted(r);
+	       !space_is_freeing(r->space) && !reply_drop_is_running(r) && !has_too_many_uncommitted(r) &&
+	       !handover_distrusts_state(r);
 }
 
 /* A leader holds a read back while it holds an earlier write of that client. */

@@ -300,9 +300,14 @@ void forward_complete(struct requests *r, uint64_t number, struct wire_text repl
 
 static bool is_safe_to_repeat(const struct requests *r, struct wire_text body)
 {
+	char type[WIRE_NAME_BYTES_MAX + 1];
 	struct wire_value field[2];
+	const char *error = NULL;
 
 	wire_body(WIRE_NAMES("session", "type"), body, field);
+	if (wire_string(&field[1], type, WIRE_NAME_BYTES_MAX) &&
+	    apply_classify(r->apply, wire_text_of(type), body, NULL, NULL, &error) == MACHINE_READ)
+		return true;
 	/* These ignore a session. */
 	if (wire_is(&field[1], "join") || wire_is(&field[1], "leave") || wire_is(&field[1], "transfer"))
 		return false;

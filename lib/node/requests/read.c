@@ -13,6 +13,7 @@
 #include "lib/base/err.h"
 #include "lib/node/kit/queue_senders.h"
 #include "lib/node/requests/forward.h"
+#include "lib/node/requests/handover.h"
 #include "lib/node/requests/held_read.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
@@ -103,8 +104,14 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
 {
 	(void)index;
-	r->env->counters->reads++;
-	run_read(r, from, body);
+	if (!handover_distrusts_state(r)) {
+		r->env->counters->reads++;
+		run_read(r, from, body);
+	} else if (consensus_can_forward(r->consensus)) {
+		forward_request(r, from, body);
+	} else {
+		unrouted_push(r, from, body);
+	}
 }
 
 /* --- Batches --- */

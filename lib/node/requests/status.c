@@ -133,6 +133,8 @@ json_t *requests_status(struct requests *r)
 	if (apply_comparison_outcome(r->apply))
 		json_object_set_new(status, "comparison", json_string(apply_comparison_outcome(r->apply)));
 	add_unless_empty(status, "differs", apply_checksum_differences(r->apply));
+	if (apply_is_outvoted(r->apply))
+		json_object_set_new(status, "outvoted", json_true());
 	add_unless_empty(status, "outsiders", consensus_outsiders(r->consensus));
 	apply_put_status(r->apply, status);
 	client_shares_put_status(r, status);

@@ -33,6 +33,7 @@
 	X(admin) \
 	X(rounds) \
 	X(round_trip) \
+	X(handover) \
 	X(backups) \
 	X(watches)
 

@@ -15,6 +15,7 @@
  */
 #include "lib/node/requests/watch_feed.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/handover.h"
 #include "lib/node/requests/watch.h"
 
 #include <assert.h>
@@ -49,11 +50,19 @@ void watch_refuse_compacted(struct requests *r, const struct origin *to)
 	watch_refuse_at(r, to, "this node retains only the changes", "index", first);
 }
 
+void watch_refuse_outvoted(struct requests *r, const struct origin *to)
+{
+	outbox_reply_error(r->outbox, to, WIRE_UNAVAILABLE, ERROR_OUTVOTED ": watch at another node");
+}
+
 void watch_end_compacted(struct requests *r, struct watch *w)
 {
 	struct origin client = watch_origin(w);
 
-	watch_refuse_compacted(r, &client);
+	if (handover_distrusts_state(r))
+		watch_refuse_outvoted(r, &client);
+	else
+		watch_refuse_compacted(r, &client);
 	watch_table_remove(&r->watches->table, w);
 }
 

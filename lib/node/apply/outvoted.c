@@ -1,0 +1,185 @@
+/* outvoted: see outvoted.h. */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/apply/state.h"
+
+#include <inttypes.h>
+
+#define UNKNOWN_OFFSET UINT64_MAX
+
+/* --- The list --- */
+
+static uint64_t item_of(const char *name, enum difference_kind kind)
+{
+	return (uint64_t)store_crc32c(name, strlen(name)) * DIFFERENCE_KINDS + kind;
+}
+
+static bool is_listed(const struct outvoted_list *list, uint64_t item)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->item[i] == item)
+			return true;
+	return false;
+}
+
+bool apply_member_is_outvoted(const struct apply *a, const char *name)
+{
+	return is_listed(&a->outvoted.list, item_of(name, DIFFERENCE_OF_ENTRIES)) ||
+	       is_listed(&a->outvoted.list, item_of(name, DIFFERENCE_OF_STATE));
+}
+
+bool apply_is_outvoted(const struct apply *a)
+{
+	return a->outvoted.has_self;
+}
+
+bool outvoted_needs_round(const struct apply *a)
+{
+	for (size_t i = 0; i < a->outvoted.list.count; i++)
+		if (a->outvoted.list.item[i] % DIFFERENCE_KINDS == DIFFERENCE_OF_STATE)
+			return true;
+	return false;
+}
+
+static void replace_list(struct apply *a, const struct outvoted_list *list, uint64_t serial)
+{
+	struct outvoted *o = &a->outvoted;
+	bool had_self = o->has_self;
+
+	o->list = *list;
+	o->serial = serial;
+	o->has_self = apply_member_is_outvoted(a, a->env->id);
+	if (o->has_self && !had_self)
+		warn("node '%s' is outvoted: it differs from a majority, so it forwards reads and avoids the leadership", a->env->id);
+	else if (!o->has_self && had_self)
+		warn("node '%s' is no longer outvoted", a->env->id);
+}
+
+/* --- The leader's review --- */
+
+void outvoted_note_sums(struct apply *a, struct difference *last, uint64_t index, uint64_t theirs, uint64_t own)
+{
+	*last = (struct difference){ .epoch = a->view->epoch, .index = index, .offset = (theirs - own) & CHECKSUM_MASK };
+	a->outvoted.has_news = true;
+}
+
+/* An agreement before this index does not show on which side of a mismatch a member is. */
+static uint64_t first_relevant_index(const struct apply *a, enum difference_kind kind)
+{
+	uint64_t index = 1;
+
+	if (kind == DIFFERENCE_OF_STATE)
+		return later(index, a->comparison.round);
+	for (const struct checksum_peer *p = a->checksum.peer; p < a->checksum.peer + a->checksum.peers; p++)
+		index = later(index, p->differs);
+	return index;
+}
+
+static uint64_t offset_of(const struct apply *a, const char *name, enum difference_kind kind)
+{
+	if (env_is_self(a->env, name))
+		return 0;
+	for (const struct checksum_peer *p = a->checksum.peer; p < a->checksum.peer + a->checksum.peers; p++) {
+		const struct difference *last = &p->difference[kind];
+
+		if (!strcmp(p->name, name) && last->epoch == a->view->epoch && last->index >= first_relevant_index(a, kind))
+			return last->offset;
+	}
+	return UNKNOWN_OFFSET;
+}
+
+static uint32_t count_voters_with(const struct members *members, const uint64_t *offsets, uint64_t offset)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		count += members->member[i].voter && offsets[i] == offset;
+	return count;
+}
+
+/* Returns UNKNOWN_OFFSET if no majority is known to agree.  A sole voter agrees with no other. */
+static uint64_t majority_offset(const struct members *members, const uint64_t *offsets)
+{
+	uint32_t voters = 0;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		voters += members->member[i].voter;
+	for (uint32_t i = 0; i < members->count && voters > 1; i++)
+		if (count_voters_with(members, offsets, offsets[i]) > voters / 2)
+			return offsets[i];
+	return UNKNOWN_OFFSET;
+}
+
+static void list_members(const struct apply *a, const struct members *members, enum difference_kind kind, struct outvoted_list *list)
+{
+	uint64_t offsets[MEMBERS_MAX], majority;
+	bool all_are_compared;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		offsets[i] = offset_of(a, members->member[i].name, kind);
+	majority = majority_offset(members, offsets);
+	all_are_compared = !count_voters_with(members, offsets, UNKNOWN_OFFSET);
+	for (uint32_t i = 0; i < members->count; i++) {
+		uint64_t item = item_of(members->member[i].name, kind);
+		bool is_outvoted = is_listed(&a->outvoted.list, item);
+
+		if (majority != UNKNOWN_OFFSET && offsets[i] != UNKNOWN_OFFSET)
+			is_outvoted = offsets[i] != majority;
+		else if (majority == UNKNOWN_OFFSET && all_are_compared)
+			is_outvoted = false;
+		if (is_outvoted)
+			list->item[list->count++] = item;
+	}
+}
+
+void outvoted_turn(struct apply *a)
+{
+	struct outvoted *o = &a->outvoted;
+	struct outvoted_list list;
+	struct members members;
+
+	if (!a->view->leads || (!o->has_news && !o->has_self))
+		return;
+	o->has_news = false;
+	list.count = 0;
+	consensus_members(a->consensus, &members);
+	list_members(a, &members, DIFFERENCE_OF_ENTRIES, &list);
+	list_members(a, &members, DIFFERENCE_OF_STATE, &list);
+	if (list.count == o->list.count && !memcmp(list.item, o->list.item, list.count * sizeof(*list.item)))
+		return;
+	replace_list(a, &list, o->serial + 1);
+	checksum_send_soon(a);
+}
+
+/* --- The field --- */
+
+void outvoted_put_field(const struct apply *a, bool has_checksum, struct buf *b)
+{
+	const struct outvoted *o = &a->outvoted;
+
+	if (!o->list.count && !(o->serial && has_checksum))
+		return;
+	buf_printf(b, ",\"outvoted\":[%" PRIu64, o->serial);
+	for (size_t i = 0; i < o->list.count; i++)
+		buf_printf(b, ",%" PRIu64, o->list.item[i]);
+	buf_putc(b, ']');
+}
+
+void apply_read_outvoted(struct apply *a, struct wire_text peer, const struct wire_value *field)
+{
+	struct outvoted_list list;
+	struct wire_value element;
+	struct wire_walk walk;
+	uint64_t serial;
+
+	if (field->kind != WIRE_OTHER || !wire_walk_init(&walk, field->json) || !wire_walk_next(&walk, &element) ||
+	    !wire_u64(&element, &serial))
+		return;
+	/* Two leaders may have given the same number to different lists. */
+	if (serial < a->outvoted.serial || (serial == a->outvoted.serial && !wire_text_is(peer, a->view->leader)))
+		return;
+	for (list.count = 0; wire_walk_next(&walk, &element); list.count++)
+		if (list.count == sizeof(list.item) / sizeof(*list.item) || !wire_u64(&element, &list.item[list.count]))
+			return;
+	replace_list(a, &list, serial);
+}
