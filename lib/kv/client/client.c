@@ -451,8 +451,10 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 	retry.patience_ns += client_transit_ns(request_traffic(r));
 	r->first_id = r->last_id = 0;
 	c->why = NULL;
+	*c->answered = '\0';
 	c->sent_long = false;
 	while (monotonic_ns() < deadline_ns) {
+		uint64_t started_ns = monotonic_ns();
 		int rc;
 
 		c->is_full = false;
@@ -466,7 +468,7 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 		if (rc == 1)
 			return &c->reply;
 		if (link_is_gone(&c->link))
-			return NULL;
+			break;
 		maybe_applied |= r->seq && !c->refused;
 		all_refused &= c->refused;
 		c->is_full = all_refused && client_is_full_error(c->answered);
@@ -474,9 +476,12 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 			retry_fail(&retry, !c->refused);
 		retry_end(&retry, &c->link);
 		/* Another attempt could end without a reply, and leave the outcome unknown. */
-		if (c->is_full && retry.due_ns + PATIENCE_NS / 5 >= deadline_ns)
+		if (c->is_full && retry.due_ns + PATIENCE_NS / 5 + (monotonic_ns() - started_ns) >= deadline_ns)
 			return NULL;
 		link_pause_until(&c->link, earlier(retry.due_ns, deadline_ns));
 	}
+	/* The refusal explains the failure better than a last attempt that the deadline has cut short. */
+	if (client_is_full_error(c->answered))
+		c->why = c->answered;
 	return NULL;
 }
