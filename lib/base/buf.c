@@ -8,8 +8,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
-enum { FIRST_ROOM = 256 };
+enum { FIRST_ROOM = 256, LARGE_BYTES = 1 << 20 };
 
 char *buf_grow(struct buf *b, size_t n)
 {
@@ -27,6 +28,9 @@ char *buf_grow(struct buf *b, size_t n)
 	}
 	while (room - b->len < n)
 		room *= 2;
+	/* Under a limit on mappings, the unused room counts too.  So a single large addition is not rounded up that far. */
+	if (n >= LARGE_BYTES && room > 2 * b->room)
+		room = MIN(room, b->len + n + n / 64);
 	b->at = must_realloc(memory, room);
 	b->room = room;
 	return b->at + b->len;

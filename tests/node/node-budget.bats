@@ -365,8 +365,36 @@ budget() {
 	[ "$(ulimit -d)$(ulimit -v)" = unlimitedunlimited ] || skip "the tests run under a resource limit"
 	assert_equal "$(FAULTLINE_MEMORY_SHARE=10 budget)" $((whole / 10))
 	[ -z "${SAN:-}" ] || skip "the sanitizers map more than any resource limit allows"
-	assert_equal "$(ulimit -d 102400 && budget)" $((68 << 20))
-	(($(ulimit -v 204800 && budget) < 168 << 20))
+	# The stacks of the workers depend on the version of libuv.
+	assert_regex "$(ulimit -d 102400 && budget)" "^($((68 << 20))|$((96 << 20)))$"
+	(($(ulimit -v 102400 && budget) < $(ulimit -d 102400 && budget)))
+}
+
+@test "under ulimit -v 100000, a node stores a value of 6 MB, and refuses more of them before its memory runs out" {
+	[ -z "${SAN:-}" ] || skip "the sanitizers map more than any resource limit allows"
+	head -c 6000000 /dev/zero | tr '\0' x >value
+	netfault -n 1 --listen unix:s -- sh -c 'ulimit -v 100000; exec "$@"' sh "$NODE" --data n1 </dev/null 2>log 3>&- &
+	# shellcheck disable=SC2034 # volumes_teardown stops it
+	network=$!
+	kv put large --from value
+	refuses_another() { keys=$((keys + 1)); command kv -t 1s put "k$keys" --from value 2>&1 | grep -q 'out of memory'; }
+	eventually refuses_another
+	kv snapshot
+	kv net restart n1
+	(($(kv get large | tr -cd x | wc -c) == 6000000))
+}
+
+@test "kv shows a refusal for lack of memory although its last attempt cannot be sent" {
+	simulated <<-'END'
+		refuse_once() {
+			client=$(head -n 1 | cut -d '"' -f 4)
+			echo '{"src":"n1","dest":"'$client'","body":{"type":"error","in_reply_to":1,"code":11,"text":"out of memory: full"}}'
+			sleep 5
+		}
+		mkfifo replies
+		command kv -s - -t 2s put large --from value <>replies 2>error | refuse_once >replies
+		grep -x 'kv: put did not succeed within 2s: out of memory: full' error
+	END
 }
 
 @test "a wrong budget or share is a usage error, and --me still abbreviates --metrics" {

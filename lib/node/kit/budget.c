@@ -2,14 +2,19 @@
 #include "lib/node/kit/budget.h"
 #include "lib/base/clock.h"
 
+#include <uv/version.h>
+
 enum {
 	BASE_BYTES = 16 << 20,          /* the program, its stacks, and the buffers that it keeps */
-	THREAD_STACKS_BYTES = 32 << 20, /* libuv maps them, but hardly uses them */
+	WORKERS = 4,
+	FIXED_STACK_BYTES = 8 << 20,    /* libuv maps that much per worker, whatever the limit on stacks is, */
+	FIXED_STACK_VERSION = 0x012d00, /* from version 1.45 on */
 	STATE_PER_RESERVE = 4,
 };
 
 void budget_detect(struct node_options *options)
 {
+	uint64_t stack_bytes = UV_VERSION_HEX < FIXED_STACK_VERSION ? BUDGET_STACK_BYTES : FIXED_STACK_BYTES;
 	struct memory_limit *limit = &options->memory;
 
 	if (limit->bytes || options->lockstep)
@@ -18,7 +23,7 @@ void budget_detect(struct node_options *options)
 	if (limit->bytes == UINT64_MAX)
 		limit->bytes = 0;
 	if (limit->counts_mappings)
-		limit->bytes -= earlier(THREAD_STACKS_BYTES, limit->bytes / 2);
+		limit->bytes -= earlier(WORKERS * stack_bytes, limit->bytes / 2);
 }
 
 static uint64_t base_bytes(const struct node_options *options)

@@ -12,6 +12,8 @@
 
 #include "lib/node/node.h"
 
+enum { BUDGET_STACK_BYTES = 1 << 20 };  /* of a worker thread, under a limit that counts mappings */
+
 enum budget_holder {
 	BUDGET_REQUESTS,                /* that wait */
 	BUDGET_WATCHES,                 /* they also count as state */

@@ -22,12 +22,12 @@ enum {
 
 /* --- Peaks --- */
 
-/* A growing buffer maps up to twice what it uses. */
+/* The array of operations grows in steps, and so maps up to twice what it uses. */
 static int64_t peak_bytes(const struct space *s, size_t len, uint64_t operation_bytes)
 {
-	int64_t bytes = (int64_t)(COPIES_OF_A_REQUEST * (uint64_t)len + operation_bytes);
-
-	return s->env->options->memory.counts_mappings ? 2 * bytes : bytes;
+	if (s->env->options->memory.counts_mappings)
+		operation_bytes *= 2;
+	return (int64_t)(COPIES_OF_A_REQUEST * (uint64_t)len + operation_bytes);
 }
 
 static bool peak_fits(const struct space *s, int64_t peak)

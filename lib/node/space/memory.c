@@ -20,10 +20,14 @@
 enum {
 	MARGIN_BYTES = 4 << 20, MARGINS_PER_BUDGET = 64,
 	COPIES_OF_A_VALUE = 12,         /* in the input, the log, the lanes, the history, a snapshot and a reply */
+	COPIES_AT_A_SOLE_NODE = 4, COPIES_PER_TWO_PEERS = 3,    /* of one write, without those that an earlier write has left */
+	LARGEST_STEP_BYTES = 1 << 20,   /* kv_memory rounds the largest record down to this */
 	COPIES_OF_A_SESSION = 2,
 	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
 	GROWTH_PER_LOGGED_BYTE = 12,    /* at most, by a transaction of tiny keys */
 };
+
+static const uint64_t COPIES_STAY_NS = 1000 * MS;      /* after their value is deleted */
 
 static bool has_budget(const struct space *s)
 {
@@ -43,9 +47,46 @@ static int64_t limit(const struct space *s)
 /* --- Measuring --- */
 
 /* The copies of a large value count as state, as far as half of the reserve does not hold them. */
-static int64_t peak_of_value(const struct space *s, uint64_t len)
+static int64_t peak_of_copies(const struct space *s, uint64_t len, int64_t copies)
 {
-	return MAX((int64_t)len * COPIES_OF_A_VALUE - reserve(s) / 2, 0);
+	return MAX((int64_t)len * copies - reserve(s) / 2, 0);
+}
+
+/* The copies that one write makes.  They also cover the reads, the snapshots and the restarts of its value. */
+static int64_t copies_of_a_write(const struct space *s)
+{
+	struct members members;
+	int64_t peers;
+
+	consensus_members(s->consensus, &members);
+	peers = MAX((int64_t)members.count - 1, 0);
+	return MIN(COPIES_AT_A_SOLE_NODE + peers * COPIES_PER_TWO_PEERS / 2, COPIES_OF_A_VALUE);
+}
+
+/* The history, the queues and a snapshot may still hold the copies of an earlier value. */
+static int64_t peak_of_write(const struct space *s, uint64_t len)
+{
+	uint64_t earlier_len = MIN(len, s->memory.recent_largest + LARGEST_STEP_BYTES);
+	int64_t copies;
+
+	if (!peak_of_copies(s, len, COPIES_OF_A_VALUE))
+		return 0;
+	copies = copies_of_a_write(s);
+	return MAX(peak_of_copies(s, len, copies), peak_of_copies(s, earlier_len, MIN(2 * copies, COPIES_OF_A_VALUE)));
+}
+
+static void measure_peak(struct space *s, uint64_t largest_record, uint64_t largest_register)
+{
+	struct memory_measurement *m = &s->memory;
+	uint64_t largest = MAX(largest_record, largest_register);
+
+	if (largest >= m->recent_largest || s->env->now_ns >= m->recent_until_ns) {
+		m->recent_largest = largest;
+		m->recent_until_ns = s->env->now_ns + COPIES_STAY_NS;
+	}
+	m->peak = peak_of_copies(s, largest_register, COPIES_OF_A_VALUE);
+	if (largest_record)
+		m->peak = MAX(m->peak, peak_of_copies(s, largest_record, copies_of_a_write(s)));
 }
 
 /* The same for a session, which is one line of a snapshot. */
@@ -93,7 +134,7 @@ void space_measure_memory(struct space *s)
 	if (keys)
 		store = kv_memory(keys);
 	m->margin = (int64_t)MIN(MARGIN_BYTES, s->env->options->memory.bytes / MARGINS_PER_BUDGET);
-	m->peak = peak_of_value(s, MAX(store.largest_record, MIN(registers.largest_bytes, registers.bytes)));
+	measure_peak(s, store.largest_record, MIN(registers.largest_bytes, registers.bytes));
 	m->state = (int64_t)(store.state + registers.memory_bytes + s->env->counters->memory.watch_bytes) + m->peak;
 	m->data = m->state - (int64_t)store.sessions;
 	m->session_peak = peak_of_session(s, store.largest_session);
@@ -143,7 +184,7 @@ int64_t space_memory_room(const struct space *s)
 /* A write may use up the margin, so that the node becomes low rather than refusing only the longer writes. */
 int64_t space_memory_needed(const struct space *s, struct space_write w)
 {
-	int64_t peak = has_budget(s) ? MAX(peak_of_value(s, w.len) - s->memory.peak, 0) : 0;
+	int64_t peak = has_budget(s) ? MAX(peak_of_write(s, w.len) - s->memory.peak, 0) : 0;
 
 	return MAX((int64_t)w.len + peak + (w.leaves ? w.leaves : -s->memory.margin), 1);
 }

@@ -38,6 +38,8 @@ struct memory_measurement {
 	int64_t data;                   /* the state without the sessions */
 	int64_t peak;                   /* the part of the state that is kept free for the copies of its largest value */
 	int64_t session_peak;           /* the same for its largest session */
+	uint64_t recent_largest;        /* the size of the largest value; if that is deleted, it counts until this time */
+	uint64_t recent_until_ns;
 	int64_t files;                  /* of --volatile */
 	int64_t room;                   /* up to the state's limit; negative above it */
 	int64_t margin;                 /* by how much a write may exceed the room */
