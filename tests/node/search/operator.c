@@ -468,7 +468,7 @@ void operator_begin_anew(struct node *n)
 	uint64_t inherited;
 
 	if (!(n->bit & whole_nodes() & latest()->voters & ~set.passive & ~set.voteless) || !may_begin_again() ||
-	    n->flushed <= history->inherited_index || history->fewest_voters < 2)
+	    n->rejoins || n->flushed <= history->inherited_index || history->fewest_voters < 2)
 		return;
 	process_kill(n);
 	abandon(world.all & ~n->bit);
