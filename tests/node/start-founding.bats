@@ -144,6 +144,15 @@ grow() {
 	done
 }
 
+@test "empty nodes wait for a silent node on another host" {
+	mkdir mocks && ln -s "$(command -v cat)" mocks/ssh
+	script <<-'.'
+		start --members n1 -n n1="$NODE --data n1" -n n2="$PWD/mocks/ssh >output; true"
+		kv -t 3s --to n1 put a b 2>/dev/null || kv -t 20s --to n1 put a b && echo "stored after $SECONDS s"
+	.
+	assert_output --regexp '^stored after 1[01] s$'
+}
+
 @test "a user's own nodes that do not reply to init hardly delay a new cluster" {
 	printf '%s\n' '# It runs beside raft-node.' 'while read -r line; do :; done' >reader
 	echo 'while sleep 0.1; do echo "{\"src\":\"c\",\"dest\":\"b\",\"body\":{}}"; done' >writer

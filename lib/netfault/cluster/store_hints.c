@@ -66,10 +66,14 @@ bool store_hints_has_data(const struct member *m)
 
 /* --- Programs --- */
 
-/* A version may follow the name.  A comment, a directory or a file such as raft-node.log does not count. */
+/*
+ * A version may follow the name.  A comment, a directory or a file such as raft-node.log does not count.
+ * The other programs connect to a host or a container, whose node cannot be inspected.
+ */
 static bool mentions_node(const char *text)
 {
-	return strstr(text, "-node") && pattern_matches("(^|\n)[^#\n]*(raft|paxos)-node[-.0-9]*([^-./_[:alnum:]]|$)", text);
+	return pattern_matches("(^|\n)([^#\n]*(raft|paxos)-node[-.0-9]*|([^#\n]*[^-._[:alnum:]#])?(ssh|socat|docker|podman|kubectl))"
+			       "([^-./_[:alnum:]]|$)", text);
 }
 
 static bool runs_node(const struct member *m, const char *word)
