@@ -19,6 +19,13 @@ longest=$(printf 'x%.0s' {1..255})
 	assert_equal "$(find state backup metrics -type f -printf '%f\n' | uniq -c | xargs)" "3 $longest"
 }
 
+@test "a data directory with the longest name is copied for a new cluster" {
+	echo '{"at":2000000000,"src":"c","dest":"n1","body":{"type":"write","msg_id":1,"key":"a","value":1}}' |
+		netfault --lockstep --seed 1 --until 3s -n 3 -- raft-node --data "{id}${longest%xx}"
+	run -0 raft-node --id n1 --data "n1${longest%xx}/" --new-cluster-may-lose-writes
+	assert [ -f n1*.old/00000001.log ]
+}
+
 @test "two long names with the same start have different temporary files" {
 	run -4 kv -s unix:net backup "missing/${longest%x}a"
 	first=$output

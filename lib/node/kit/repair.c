@@ -1,10 +1,12 @@
 /* repair: see repair.h */
 #include "lib/node/kit/repair.h"
 #include "lib/base/os/file_calls.h"
+#include "lib/base/path.h"
 #include "lib/format/log/aside.h"
 
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -56,28 +58,28 @@ static const char *create_marked(void)
 	return command.at;
 }
 
-/* Returns the command that moves the directory's files to a place whose name ends in `suffix`, and leaves the marker. */
+/* Returns the command that moves the directory's files to DIR.SUFFIX or else DIR/SUFFIX, and leaves the marker. */
 static const char *set_aside(const char *suffix)
 {
 	static struct buf from, to, command;
-	const char *separator = is_movable() ? "." : "/";
-	char aside[PATH_MAX + 32];
+	bool moves_directory = is_movable();
+	char *inside = path_of(directory, suffix + 1);
+	/* mv would move the directory into one that an earlier repair left. */
+	char *aside = moves_directory ? path_unused(directory, suffix) : path_unused(inside, "");
 
 	from.len = to.len = command.len = 0;
-	/* mv would move the directory into one that an earlier repair left. */
-	snprintf(aside, sizeof(aside), "%s%s%s", directory, separator, suffix);
-	for (int i = 2; !access(aside, F_OK); i++)
-		snprintf(aside, sizeof(aside), "%s%s%s.%d", directory, separator, suffix, i);
 	buf_put_shell_word(&from, directory);
 	buf_put_shell_word(&to, aside);
 	buf_putc(&from, '\0');
 	buf_putc(&to, '\0');
-	if (*separator == '.')
+	if (moves_directory)
 		buf_printf(&command, "mv%s%s", from.at, to.at);
 	else
 		buf_printf(&command, "mkdir%s && find%s/ -mindepth 1 -maxdepth 1 "
 			   "\\( -name '0*' -o -name manifest -o -name '" ASIDE_MARKER "*' \\) -exec mv -t%s {} +", to.at, from.at, to.at);
 	buf_printf(&command, " && %s%c", create_marked(), '\0');
+	free(inside);
+	free(aside);
 	return command.at;
 }
 
@@ -92,21 +94,21 @@ void repair_die(enum exit_status status, const char *damage)
 void repair_die_rejoining(const char *damage)
 {
 	die(EXIT_DATA, "%s; this node has not completed its previous repair, so its disk may be failing; "
-	    "to rejoin on this disk anyway, run `%s` and start the node again", damage, set_aside("damaged"));
+	    "to rejoin on this disk anyway, run `%s` and start the node again", damage, set_aside(".damaged"));
 }
 
 void repair_put_rejoin_choice(struct buf *text)
 {
 	buf_printf(text, "; to keep this node's data, stop all nodes, and give the directories of its cluster to "
 		   "`%s --salvage DIR... >salvaged`; to keep the leader's data instead, stop this node, run `%s` and start it again%c",
-		   err_tool_name(), set_aside("refused"), '\0');
+		   err_tool_name(), set_aside(".refused"), '\0');
 }
 
 void repair_die_displaced(enum exit_status status, const char *id, const char *finding)
 {
 	die(status, "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the current files if they "
 	    "were only moved.  Otherwise run `%s` and start it again, and it copies the state from its peers", finding, id,
-	    access(directory, F_OK) ? create_marked() : set_aside("replaced"));
+	    access(directory, F_OK) ? create_marked() : set_aside(".replaced"));
 }
 
 void repair_die_diverged(const char *id, const char *finding)
@@ -122,7 +124,7 @@ void repair_die_diverged(const char *id, const char *finding)
 	warn("%s", finding);
 	warn("the data of node '%s' is unchanged; each side may hold acknowledged writes that the other lacks, "
 	     "so choose which data to keep", id);
-	warn("to keep the leader's data: run `%s` and start this node again", set_aside("diverged"));
+	warn("to keep the leader's data: run `%s` and start this node again", set_aside(".diverged"));
 	die(EXIT_DATA, "to keep this node's data: stop the other nodes, run `%s %.*s --new-cluster-may-lose-writes`, "
 	    "start this node, start the others with empty directories and --join, and add each with `kv join`",
 	    err_tool_name(), (int)options.len, options.at);

@@ -28,7 +28,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { COPY_BYTES = 1 << 20, COPIES_MAX = 1000 };
+enum { COPY_BYTES = 1 << 20 };
 
 /* --- The copy --- */
 
@@ -99,20 +99,15 @@ static void copy_files(const char *from, const char *to)
 	closedir(source);
 }
 
-static void keep_copy(const char *dir, char copy[PATH_MAX])
+/* Returns the copy's path, which the caller frees. */
+static char *keep_copy(char *dir)
 {
-	size_t len = strlen(dir);
-	char part[PATH_MAX];
-	int n = 1;
+	char *part, *copy;
 
-	while (len > 1 && dir[len - 1] == '/')
-		len--;
-	if (len + sizeof(".old" PATH_TEMPORARY ".part") > PATH_MAX)
-		die(EXIT_USAGE, "the path '%s' is too long", dir);
-	snprintf(part, sizeof(part), "%.*s.old" PATH_TEMPORARY ".part", (int)len, dir);
-	snprintf(copy, PATH_MAX, "%.*s.old", (int)len, dir);
-	while (!access(copy, F_OK) && ++n < COPIES_MAX)
-		snprintf(copy, PATH_MAX, "%.*s.old.%d", (int)len, dir, n);
+	for (size_t len = strlen(dir); len > 1 && dir[len - 1] == '/'; len--)
+		dir[len - 1] = '\0';
+	part = path_with_suffix(dir, ".old" PATH_TEMPORARY ".part");
+	copy = path_unused(dir, ".old");
 	if (mkdir(part, 0700) && errno != EEXIST)
 		cannot("make", part);
 	remove_files(part);
@@ -121,6 +116,8 @@ static void keep_copy(const char *dir, char copy[PATH_MAX])
 		cannot("rename", part);
 	if (durable_name(copy))
 		cannot("flush the parent directory of", copy);
+	free(part);
+	return copy;
 }
 
 /* --- The log --- */
@@ -161,7 +158,7 @@ static uint64_t last_visible_index(const struct node *n, uint64_t snapshot_offse
 void startup_force_new_cluster(struct node *n)
 {
 	const struct node_options *o = n->env.options;
-	char dir[PATH_MAX], copy[PATH_MAX], remark[64] = "";
+	char dir[PATH_MAX], remark[64] = "", *copy;
 	uint64_t kept, visible, snapshot_offset = 0;
 
 	if (!o->id || o->restore || o->join || o->is_volatile)
@@ -188,10 +185,11 @@ void startup_force_new_cluster(struct node *n)
 		warn("node '%s' is already the only member of its cluster: start it normally", o->id);
 		return;
 	}
-	keep_copy(dir, copy);
+	copy = keep_copy(dir);
 	storage_flush_blocking(n->storage);
 	warn("node '%s' is now a single-node cluster with all its log entries, up to index %" PRIu64 "%s.  "
 	     "Later writes that other nodes acknowledged are lost.", o->id, kept, remark);
 	warn("Start this node normally.  Start the other nodes with empty directories and --join, "
 	     "and add each with `kv join`.  A copy of the old directory is in '%s'.", copy);
+	free(copy);
 }

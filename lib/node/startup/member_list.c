@@ -25,7 +25,7 @@ static void advise_growth(struct buf *text, const struct members *current, const
 		if (members_find(current, listed->member[i].name))
 			continue;
 		buf_printf(text, "%skv join", separator);
-		buf_put_shell_word(text, listed->member[i].name);
+		buf_put_shell_operands(text, &(const char *){ listed->member[i].name }, 1);
 		separator = " && ";
 	}
 	buf_putc(text, '`');
