@@ -142,6 +142,17 @@ with_wrong_replica() {
 	assert_output $'250\n100\n"leader"'
 }
 
+@test "an outvoted leader serves no read while its transfers fail" {
+	with_wrong_replica <<-'.'
+		stop
+		start -n 1 -n n2="$NODE --data n2 | grep --line-buffered -v '_now\"'" -n n3="$NODE --data n3" -- $NODE --data {id}
+		kv transfer n2 && kv wait caught-up && kv scrub >/dev/null
+		kv -t 4s --to n2 get balance 2>/dev/null; echo $?
+		field n2 .role
+	.
+	assert_output $'4\n"leader"'
+}
+
 @test "an outvoted leader keeps serving if no other voter can lead" {
 	[ "$NODE" = paxos-node ] || skip "every Raft voter can lead"
 	with_wrong_replica <<-'.'

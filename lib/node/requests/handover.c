@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { HOLD_TIMEOUTS = 5, RETRY_TIMEOUTS = 30 };
+enum { HOLD_TIMEOUTS = 5 };
 
 struct handover {
 	uint64_t epoch;                 /* in which this node leads while it is outvoted, or 0 */
@@ -22,6 +22,11 @@ bool handover_distrusts_state(const struct requests *r)
 	const struct handover *h = r->handover;
 
 	return apply_is_outvoted(r->apply) && (!r->view->leads || h->epoch != r->view->epoch || r->env->now_ns < h->hold_until_ns);
+}
+
+static void extend_hold(struct requests *r)
+{
+	r->handover->hold_until_ns = r->env->now_ns + HOLD_TIMEOUTS * r->env->options->election_max_ns;
 }
 
 static void try_next_successor(struct requests *r)
@@ -40,8 +45,7 @@ static void try_next_successor(struct requests *r)
 			continue;
 		h->next_member = i + 1;
 		h->replied_after_ns = now_ns;
-		if (now_ns >= h->hold_until_ns)
-			h->replied_after_ns += RETRY_TIMEOUTS * r->env->options->election_max_ns;
+		extend_hold(r);
 		return;
 	}
 }
@@ -52,7 +56,7 @@ static void hand_over(struct requests *r)
 
 	if (h->epoch != r->view->epoch) {
 		h->epoch = r->view->epoch;
-		h->hold_until_ns = r->env->now_ns + HOLD_TIMEOUTS * r->env->options->election_max_ns;
+		extend_hold(r);
 		/* A client may have transferred the leadership to this node.  It would retry if it saw no result. */
 		h->replied_after_ns = later(r->env->now_ns, h->followed_ns + r->env->options->election_min_ns);
 	}

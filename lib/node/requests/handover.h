@@ -5,8 +5,8 @@
  * and transfers the leadership to a voter that is not outvoted.  The writes that it has already proposed fail as indefinite.
  * Stale reads and backups still use its state.
  *
- * The other voters may be unable to lead.  So after a few election timeouts, the leader serves all requests again, and repeats
- * the transfer only rarely.  The heartbeats cause enough turns at a leader, so the class needs no deadline.
+ * The other voters may lack the role to lead.  If the leader finds no successor to try for a few election timeouts, it therefore
+ * serves all requests again.  The heartbeats cause enough turns at a leader, so the class needs no deadline.
  */
 #ifndef NODE_REQUESTS_HANDOVER_H
 #define NODE_REQUESTS_HANDOVER_H
