@@ -130,8 +130,12 @@ grow() {
 }
 
 @test "empty nodes wait for a slow wrapper script that hides its directory" {
+	mkdir links && ln -s "$(command -v "$NODE")" links/store
+	printf '#!/bin/sh\nsleep 3; exec links/store --data n"1"\n' >inner
+	chmod +x inner
 	# shellcheck disable=SC2016 # the wrappers expand their variables
-	for wrapper in 'sleep 3; exec $NODE --data $1' "tee input | { sleep 3; $NODE --data \$1; }"; do
+	for wrapper in 'sleep 3; exec $NODE --data $1' "tee input | { sleep 3; $NODE --data \$1; }" \
+		'tee input | { sleep 3; "${NODE}" --data $1; }' 'tee input | ./inner'; do
 		printf '#!/bin/sh\nset -- n1\n%s\n' "$wrapper" >wrapper
 		chmod +x wrapper
 		script <<-'.'
@@ -156,8 +160,9 @@ grow() {
 @test "a user's own nodes that do not reply to init hardly delay a new cluster" {
 	printf '%s\n' '# It runs beside raft-node.' 'while read -r line; do :; done' >reader
 	echo 'while sleep 0.1; do echo "{\"src\":\"c\",\"dest\":\"b\",\"body\":{}}"; done' >writer
+	echo 'while sleep 1; do date >>beats; done' >beat
 	script <<-'.'
-		start --members n1 -n n1="$NODE --data n1" -n a='sleep 1000' -n b='sh reader n1' -n c='sh writer'
+		start --members n1 -n n1="$NODE --data n1" -n a='sleep 1000' -n b='sh reader n1' -n c='sh writer' -n d='sh beat'
 		kv -t 2s --to n1 put a b && echo stored
 	.
 	assert_output stored

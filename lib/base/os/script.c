@@ -73,20 +73,23 @@ static size_t read_start(const char *path, char *text, size_t room)
 	return (size_t)len;
 }
 
-bool script_read(const char *name, const char *directory, char *text, size_t room)
+char *script_locate(const char *name, const char *directory)
 {
 	char path[PATH_MAX];
 	struct stat file;
-	size_t len;
 
 	if (!resolve(path, name, directory))
-		return false;
+		return NULL;
 	/* If PATH has two such programs, `find` fails and leaves the first in `path`. */
 	if (stat(path, &file) || !S_ISREG(file.st_mode))
 		(void)find(path, name, directory);
-	if (stat(path, &file) || !S_ISREG(file.st_mode))
-		return false;
-	len = read_start(path, text, room);
+	return stat(path, &file) || !S_ISREG(file.st_mode) ? NULL : realpath(path, NULL);
+}
+
+bool script_read(const char *path, char *text, size_t room)
+{
+	size_t len = read_start(path, text, room);
+
 	return len && strlen(text) == len;
 }
 

@@ -27,7 +27,9 @@ const char *script_fault_of_argv(char *const *argv, const char *directory);
 /* Replaces strerror after exec has failed for `program`. */
 const char *script_strerror(const char *program, const char *directory, int error);
 
-/* Reads the start of a text file, as a string.  A file in `directory` precedes one in PATH.  Returns false if there is none. */
-bool script_read(const char *name, const char *directory, char *text, size_t room);
+/* Returns the real path of a regular file, which the caller frees, or NULL.  A file in `directory` precedes one in PATH. */
+char *script_locate(const char *name, const char *directory);
+/* Reads the start of a file, as a string.  Returns false if the file is empty or is not text. */
+bool script_read(const char *path, char *text, size_t room);
 
 #endif

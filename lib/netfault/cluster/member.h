@@ -18,8 +18,8 @@ struct member_exit {
 /* What a node's command shows. */
 enum member_command {
 	COMMAND_STORE,                  /* it runs raft-node or paxos-node, or names a store; or it was not inspected */
-	COMMAND_OPAQUE,                 /* a script or a variable may hide a store */
-	COMMAND_PLAIN,                  /* it has only other installed programs */
+	COMMAND_OPAQUE,                 /* an expansion or a compiled program may hide a store */
+	COMMAND_PLAIN,                  /* nothing does */
 };
 
 struct member {

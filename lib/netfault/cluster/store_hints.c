@@ -1,38 +1,20 @@
 /* store_hints: see store_hints.h */
 #include "lib/netfault/cluster/store_hints.h"
 #include "lib/base/os/script.h"
+#include "lib/base/path.h"
 #include "lib/base/pattern.h"
 #include "lib/format/log/presence.h"
 
+#include <unistd.h>
+
+#define WORD_SEPARATORS " \t='\";&|(){}[],:"
 enum { SCRIPT_BYTES = 1 << 14 };        /* the rest of a longer script is ignored */
+enum { TEXTS_MAX = 16 };                /* scripts and variables per argument, which may refer to each other */
 
-/* --- Words --- */
-
-typedef bool word_test(const struct member *, const char *word);
-
-/* An argument may be a path, --NAME=PATH or a shell command. */
-static bool argument_has_word(const struct member *m, const char *argument, word_test *test)
-{
-	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
-	bool found = false;
-
-	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
-		char *copy = must_strdup(argument), *rest = copy;
-
-		for (char *word; !found && (word = strsep(&rest, separators[i]));)
-			found = *word && test(m, word);
-		free(copy);
-	}
-	return found;
-}
-
-static bool command_has_word(const struct member *m, word_test *test)
-{
-	for (char *const *argument = m->argv; *argument; argument++)
-		if (argument_has_word(m, *argument, test))
-			return true;
-	return false;
-}
+struct inspection {
+	const struct member *member;
+	unsigned texts, depth;
+};
 
 /* --- Directories --- */
 
@@ -57,11 +39,32 @@ static bool has_store(const struct member *m, const char *directory)
 	return found;
 }
 
+/* An argument may be a path, --NAME=PATH or a shell command. */
+static bool names_store(const struct member *m, const char *argument)
+{
+	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
+		char *copy = must_strdup(argument), *rest = copy;
+
+		for (char *word; !found && (word = strsep(&rest, separators[i]));)
+			found = *word && has_store(m, word);
+		free(copy);
+	}
+	return found;
+}
+
 bool store_hints_has_data(const struct member *m)
 {
+	bool found;
+
 	if (m->run->options->virtual_time.hosts)
 		return false;
-	return has_store(m, ".") || command_has_word(m, has_store);
+	found = has_store(m, ".");
+	for (char *const *argument = m->argv; *argument && !found; argument++)
+		found = names_store(m, *argument);
+	return found;
 }
 
 /* --- Programs --- */
@@ -76,24 +79,72 @@ static bool mentions_node(const char *text)
 			       "([^-./_[:alnum:]]|$)", text);
 }
 
-static bool runs_node(const struct member *m, const char *word)
-{
-	char script[SCRIPT_BYTES];
+static enum member_command classify_text(struct inspection *, const char *text);
 
-	return mentions_node(word) || (script_read(word, m->directory, script, sizeof(script)) && mentions_node(script));
+/* The classes are ordered from the most cautious one. */
+static enum member_command more_cautious(enum member_command a, enum member_command b)
+{
+	return a < b ? a : b;
 }
 
-/* True for an expansion, a script, or a program that is named by a relative path. */
-static bool hides_program(const struct member *m, const char *word)
+/* An installed script is read only if the command itself names it.  The words of a script could match many by chance. */
+static enum member_command classify_file(struct inspection *i, const char *word, const char *path) /* NOLINT(misc-no-recursion) */
 {
 	char script[SCRIPT_BYTES];
 
-	return strpbrk(word, "$`") || !strncmp(word, "./", 2) || script_read(word, m->directory, script, sizeof(script));
+	if (mentions_node(path_name(path)))
+		return COMMAND_STORE;
+	if (i->depth > 1 && !strchr(word, '/') && strstr(path, "bin/"))
+		return COMMAND_PLAIN;
+	if (script_read(path, script, sizeof(script)))
+		return classify_text(i, script);
+	return !strncmp(word, "./", 2) && !access(path, X_OK) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+}
+
+static enum member_command classify_word(struct inspection *i, const char *word) /* NOLINT(misc-no-recursion) */
+{
+	const char *variable = getenv(word + (*word == '$'));
+	enum member_command found;
+	char *path;
+
+	if (variable)
+		return classify_text(i, variable);
+	if (has_store(i->member, word))
+		return COMMAND_STORE;
+	path = script_locate(word, i->member->directory);
+	found = path ? classify_file(i, word, path) : COMMAND_PLAIN;
+	free(path);
+	return found;
+}
+
+/* The text is an argument, a script or the value of a variable. */
+static enum member_command classify_text(struct inspection *i, const char *text) /* NOLINT(misc-no-recursion) */
+{
+	enum member_command found = pattern_matches("[$`]|environ|getenv|ENV|\\.env", text) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+	char *copy, *rest;
+
+	if (mentions_node(text))
+		return COMMAND_STORE;
+	if (++i->texts > TEXTS_MAX)
+		return COMMAND_OPAQUE;
+	i->depth++;
+	rest = copy = must_strdup(text);
+	for (char *line; (line = strsep(&rest, "\n"));) {
+		line[strcspn(line, "#")] = '\0';
+		for (char *word; found != COMMAND_STORE && (word = strsep(&line, WORD_SEPARATORS));)
+			if (*word)
+				found = more_cautious(found, classify_word(i, word));
+	}
+	free(copy);
+	i->depth--;
+	return found;
 }
 
 enum member_command store_hints_classify(const struct member *m)
 {
-	if (command_has_word(m, runs_node) || store_hints_has_data(m))
-		return COMMAND_STORE;
-	return command_has_word(m, hides_program) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+	enum member_command found = store_hints_has_data(m) ? COMMAND_STORE : COMMAND_PLAIN;
+
+	for (char *const *argument = m->argv; *argument; argument++)
+		found = more_cautious(found, classify_text(&(struct inspection){ .member = m }, *argument));
+	return found;
 }
