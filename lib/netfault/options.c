@@ -1,15 +1,17 @@
 /* options: see options.h */
 #include "lib/netfault/options.h"
 #include "lib/base/cli/overwrite.h"
+#include "lib/base/os/script.h"
 #include "lib/base/path.h"
-#include "lib/base/os/address.h"
 #include "lib/base/pattern.h"
+#include "lib/base/os/address.h"
 #include "lib/netfault/maelstrom/service/service.h"
 #include "lib/netfault/realtime/ends/peer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 void net_setup_init(struct net_setup *s)
 {
@@ -343,6 +345,16 @@ void net_setup_check(struct net_setup *s)
 	net_setup_check_faults(s);
 }
 
+/* A node's command need not name the files of its data directory. */
+static bool belongs_to_store(const char *path)
+{
+	char start[64];
+	struct stat st;
+
+	return !stat(path, &st) && S_ISREG(st.st_mode) && script_read(path, start, sizeof(start)) &&
+	       pattern_matches("^[0-9a-f]{8} \\{\"(log|last_included_index|first)\":", start);
+}
+
 /* The plans and the replayed trace have been read by now.  virtual_run checks standard input in virtual time. */
 void net_setup_check_files(const struct net_setup *s)
 {
@@ -351,6 +363,8 @@ void net_setup_check_files(const struct net_setup *s)
 	const char *trace = o->faults.trace, *removed = o->real_time.await_rights;
 
 	overwrite_refuse(trace, trace, o->lockstep ? NULL : "-");
+	if (trace && belongs_to_store(trace))
+		overwrite_refuse(trace, trace, trace);
 	overwrite_refuse(trace, trace, o->real_time.rights);
 	overwrite_refuse(trace, trace, o->real_time.certificate);
 	overwrite_refuse(removed, removed, o->real_time.rights);

@@ -97,6 +97,8 @@ refused() {
 	refused netfault --trace rights --rights rights --listen-clients alice=unix:net -n 1 -- raft-node
 	refused netfault --await-rights rights --rights rights --listen-clients alice=unix:net -n 1 -- raft-node
 	refused netfault --trace kept/history --keep kept --workload lin-kv -n 1 -- raft-node </dev/null
+	raft-node --id n1 --nodes n1 --data data </dev/null
+	refused netfault --trace data/00000001.log -n 1 -- raft-node --data data
 	refused netfault --trace in --lockstep --seed 1 --keep kept -n 1 -- raft-node <in
 	run -0 sh -c "$advice"
 	assert_output --partial write_ok
