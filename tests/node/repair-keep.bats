@@ -37,8 +37,8 @@ simulate() {
 		"$NODE" --data '{id}' --segment-size 64K >replies 2>log || true
 }
 
-zero_first_block() {
-	dd if=/dev/zero of="$1" bs=4096 count=1 conv=notrunc status=none
+erase_cluster_id() {
+	sed -i 's/"cluster_id"/"CLUSTER_ID"/' "$1"
 }
 
 checksums() {
@@ -101,8 +101,29 @@ mix_clusters() {
 
 @test "a node with a damaged lineage compares its last entries with the leader's" {
 	roll_back_majority
-	sed -i 's/{"lineage"/{"lineagE"/' n3/00000001.log
+	sed -i 's/{"lineage"/{"LINEAGE"/' n3/00000001.log
 	refuses 'lacks entries' < <(writes 3000 10 new)
+}
+
+@test "a lineage with one wrong byte still reveals a rollback" {
+	roll_back_majority
+	sed -i 's/{"lineage"/{"lineagE"/' n3/00000001.log
+	refuses 'lacks entries' < <(writes 3000 10 new; compactions 4000 n1 n2)
+}
+
+@test "a node that has lost its first block rejoins a leader that has compacted its log" {
+	simulate 4s < <(writes 2000 30 "$(printf '%0200d' 0)"; compactions 3000 n1 n2)
+	dd if=/dev/zero of=n3/00000001.log bs=4096 count=1 conv=notrunc status=none
+	rejoins </dev/null
+}
+
+@test "a restored node rejoins without its log" {
+	simulate 3s < <(writes 2000 1 early)
+	"$NODE" --salvage n1 n2 n3 >backup && rm -r n?
+	for id in n1 n2 n3; do "$NODE" --id $id --nodes n1,n2,n3 --data $id --restore backup </dev/null >/dev/null; done
+	simulate 3s < <(writes 2000 1 late)
+	rm n3/*.log
+	rejoins </dev/null
 }
 
 @test "a node rejoins its own cluster whichever line of its last term is damaged" {
@@ -118,13 +139,13 @@ mix_clusters() {
 
 @test "a directory that has lost its cluster id rejoins only a leader that has the same entries" {
 	mix_clusters true
-	zero_first_block n3/00000001.log
+	erase_cluster_id n3/00000001.log
 	refuses 'may belong to another cluster' </dev/null
 	sed -n 's/.*stop this node, run `\(.*\)` and start it again$/\1/p' log | head -n 1 | bash -e
 	rejoins </dev/null
 	grep -q ours n3.refused/00000001.log
 
-	zero_first_block n3/00000001.log
+	erase_cluster_id n3/00000001.log
 	rejoins </dev/null
 }
 

@@ -95,6 +95,34 @@ setup() {
 	has_keys 60
 }
 
+@test "a long misdirected write over the end of a log is a loss, whatever the size of the records" {
+	for size in 130 220 260; do
+		rm -rf n1
+		seq 50 | jq -c "{src: \"c\", dest: \"n1\", at: (2e9 + . * 1e6), body: {type: \"write\", key: \"k\(.)\", value: (\"v\" * $size)}}" |
+			netfault --lockstep --seed 1 --until 3s -n 1 -- "$NODE" --data n1 >/dev/null 2>&1
+		last=$(($(grep . n1/00000001.log | wc -c) / 4096))
+		cp n1/00000001.log original
+		dd if=original of=n1/00000001.log bs=4096 skip=$((last - 2)) seek=$((last - 1)) count=2 conv=notrunc status=none
+		refuses 3 'no backup was written' n1
+	done
+}
+
+@test "several wrong bytes near the end of two logs are harmless" {
+	writes 1 20 | jq -c '.value *= 2' | simulate
+	sed -i '/"k17"/s/vvvv/XXXX/' n1/00000001.log
+	sed -i '/"k19"/s/vvvv/XXXX/' n2/00000001.log
+	salvages n1 n2 n3
+	has_keys 20
+}
+
+@test "older copies of the manifest and of a blank segment are a loss" {
+	writes 1 80 | simulate
+	cp -a n1 older
+	writes 81 160 | seed=2 simulate
+	cp -a older/manifest older/00000002.log n1
+	refuses 3 "'n1/00000002.log', byte 0: records are damaged or missing" n1
+}
+
 @test "a torn last flush on every node is not damage" {
 	writes 1 9 | simulate
 	for log in n?/00000001.log; do

@@ -169,7 +169,7 @@ bool record_whole(const char *line, size_t len)
 }
 
 /* The difference of two checksums is the checksum of the difference.  Running the CRC backwards leads to the wrong byte. */
-bool record_has_one_wrong_byte(const char *line, size_t len)
+bool record_correct(const char *line, size_t len, char *json)
 {
 	char head[RECORD_HEAD_BYTES + 1] = "00000000 ";
 	uint32_t difference;
@@ -177,6 +177,8 @@ bool record_has_one_wrong_byte(const char *line, size_t len)
 
 	if (len <= RECORD_HEAD_BYTES)
 		return false;
+	if (json)
+		memcpy(json, line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES);
 	difference = store_crc32c(line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES);
 	record_hex(head, difference);
 	for (size_t i = 0; i < RECORD_HEAD_BYTES; i++)
@@ -185,11 +187,14 @@ bool record_has_one_wrong_byte(const char *line, size_t len)
 		return true;
 	memcpy(head, line, RECORD_CRC_BYTES);
 	difference ^= (uint32_t)strtoul(head, NULL, 16);
-	for (size_t i = RECORD_HEAD_BYTES; i < len; i++) {
+	for (size_t i = len - RECORD_HEAD_BYTES; i--;) {
 		for (int bit = 0; bit < 8; bit++)
 			difference = difference >> 31 ? (difference ^ POLYNOMIAL) << 1 | 1 : difference << 1;
-		if (difference <= UINT8_MAX)
-			return true;
+		if (difference > UINT8_MAX)
+			continue;
+		if (json)
+			json[i] = (char)((unsigned char)json[i] ^ difference);
+		return true;
 	}
 	return false;
 }

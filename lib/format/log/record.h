@@ -30,7 +30,7 @@ void record_seal(char *line, size_t json_len);
 
 /* Is this, without its newline, a whole record? */
 bool record_whole(const char *line, size_t len);
-/* True if changing one byte of this damaged line would make it a whole record. */
-bool record_has_one_wrong_byte(const char *line, size_t len);
+/* True if changing one byte of this damaged line would make it a whole record.  Unless `json` is NULL, it gets that record's JSON. */
+bool record_correct(const char *line, size_t len, char *json);
 
 #endif

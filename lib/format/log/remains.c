@@ -328,12 +328,18 @@ int remains_next(struct remains *r, struct wire_text *json, struct store_report 
 
 static void visit_hole(struct remains *r, struct remains_hole hole, const struct remains_visitor *visitor)
 {
+	char corrected[STORE_BLOCK_BYTES];
 	struct store_report report;
 
 	if (!hole.bytes)
 		return;
-	if (!remains_open_segment(r, hole.pos.segment, &report))
+	if (!remains_open_segment(r, hole.pos.segment, &report)) {
+		struct wire_text line = remains_text_at(&r->window, hole.pos.offset);
+
+		if (line.len + 1 == hole.bytes && line.len <= sizeof(corrected) && record_correct(line.p, line.len, corrected))
+			hole.corrected = (struct wire_text){ corrected, line.len - RECORD_HEAD_BYTES };
 		hole.text = remains_text_at(&r->window, (uint64_t)hole.pos.offset + RECORD_HEAD_BYTES);
+	}
 	visitor->hole(visitor->ctx, &hole);
 }
 

@@ -7,7 +7,8 @@
  *
  * A misdirected write leaves intact records in the wrong place.  Its edge is a *splice*: a hole of unknown size.  The records
  * after a splice are *in doubt* until the log has continued for more than a block and has reached a new flush or segment.
- * They are still reported, but if the log ends among them, its true end counts as lost.
+ * The chain or a single wrong byte can show that a damaged line is not a splice.  Records in doubt are still reported,
+ * but if the log ends among them, its true end counts as lost.
  *
  * Invariants: wherever a flushed record may be missing, a hole is reported, also before the first record and after the last.
  * A torn flush is not a hole, because it was never acknowledged.  Only the lists of files and spans grow with the directory.
@@ -27,6 +28,7 @@ struct remains_hole {
 	uint64_t bytes;                 /* an upper bound on the lost records, or REMAINS_UNBOUNDED */
 	bool is_unneeded;               /* a snapshot of this directory has replaced the lost entries, and no live register is lost */
 	struct wire_text text;          /* the start of the first damaged line after its checksum, which proves nothing */
+	struct wire_text corrected;     /* the lost record's JSON if the hole is one short line with one wrong byte, or else NULL */
 };
 
 /* The first intact segment header.  The texts are JSON, and NULL if they are unknown. */

@@ -24,6 +24,8 @@ struct survey {
 
 	uint64_t flush;                 /* the highest number of a flush that is not in doubt */
 	struct store_pos splice;        /* the records from here on are in doubt; segment 0: none are */
+	bool is_stale;                  /* they repeat earlier flushes */
+	uint32_t spliced_segment;       /* the last one that has had a splice */
 
 	/* Records that follow an unwritten sector.  They are a torn flush, unless another flush follows. */
 	bool may_be_torn;
@@ -134,7 +136,7 @@ static bool may_be_splice(struct window *w, uint64_t from, uint64_t to)
 
 	if (roundup(from, SECTOR_BYTES) > to)
 		return false;
-	if (from + text.len + 1 == to && record_has_one_wrong_byte(text.p, text.len))
+	if (from + text.len + 1 == to && record_correct(text.p, text.len, NULL))
 		return false;
 	while (from < to) {
 		text = remains_bytes_at(w, from);
@@ -165,13 +167,29 @@ static uint64_t lost_at_end(struct window *w, uint64_t from)
 	return len || remains_text_at(w, from + 1).len > RECORD_HEAD_BYTES ? REMAINS_UNBOUNDED : 0;
 }
 
+/* True if the checksums of the lines from this offset on lead to the chain of the next flush.  Every line is then in its place. */
+static bool continues_chain(struct survey *s, uint64_t offset)
+{
+	uint32_t chain = s->chain, stated;
+	struct wire_text line;
+	uint64_t flush;
+
+	for (; s->has_chain && (line = remains_text_at(s->window, offset)).len > RECORD_HEAD_BYTES; offset += line.len + 1) {
+		if (record_whole(line.p, line.len) && own_flush_read(line.p + RECORD_HEAD_BYTES, line.len - RECORD_HEAD_BYTES, &flush, &stated))
+			return stated == chain;
+		chain = record_crc_extend(chain, line.p, RECORD_CRC_BYTES);
+	}
+	return false;
+}
+
 /* The bytes from this offset up to a record are damaged. */
 static void add_damage(struct survey *s, uint32_t from, struct store_pos record)
 {
 	uint64_t bytes = record.offset - from;
 
-	if (bytes && may_be_splice(s->window, from, record.offset)) {
+	if (bytes && may_be_splice(s->window, from, record.offset) && !continues_chain(s, from)) {
 		s->splice = record;
+		s->is_stale = false;
 		bytes = REMAINS_UNBOUNDED;
 	}
 	add_loss(s, (struct store_pos){ record.segment, from }, bytes);
@@ -241,8 +259,13 @@ static void update_doubt(struct survey *s, struct store_pos pos, uint64_t flush,
 
 	if (!is_header && (flush <= s->flush || (breaks_chain && flush != s->flush + 1)))
 		s->splice = pos;
-	if (s->splice.segment && pos.offset - s->splice.offset < STORE_BLOCK_BYTES)
-		return;
+	if (s->splice.segment) {
+		s->spliced_segment = pos.segment;
+		s->is_stale |= flush <= s->flush;
+		if (s->is_stale || pos.offset - s->splice.offset < STORE_BLOCK_BYTES)
+			return;
+	}
+	s->is_stale = false;
 	s->splice.segment = 0;
 	s->flush = flush;
 }
@@ -334,8 +357,12 @@ static void survey_segment(struct survey *s, uint32_t segment)
 		offset = next;
 	}
 	remains_advance(s->visitor, w->size - earlier(offset, w->size));
-	if (s->end.segment == segment && !s->is_closed)
-		add_loss(s, s->end, lost_at_end(w, s->end.offset));
+	if (s->end.segment != segment || s->is_closed)
+		return;
+	add_loss(s, s->end, lost_at_end(w, s->end.offset));
+	/* The end of a long misdirected write looks like a torn record. */
+	if (s->spliced_segment == segment && remains_text_at(w, s->end.offset).len)
+		add_loss(s, s->end, REMAINS_UNBOUNDED);
 }
 
 /* True if the segment after the last record's may have had records.  It has no intact one. */
@@ -349,6 +376,9 @@ static bool lacks_segment(struct survey *s)
 		return true;
 	if (!s->is_closed && s->end.segment)
 		return false;
+	/* A segment is filled only after the header of the one before it is durable. */
+	if (!remains_open_segment(r, next + 1, &report) && s->window->size)
+		return true;
 	/* A crash can come between the record {"next"} and the header, or between the header and the manifest. */
 	if (!r->facts.has_manifest || remains_open_segment(r, next, &report))
 		return r->facts.segments || r->facts.snapshots;

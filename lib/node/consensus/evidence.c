@@ -44,6 +44,7 @@ struct evidence {
 	uint64_t snapshot, committed, last;     /* the highest indexes; `last` is that of an entry */
 	bool has_data;                          /* the log has an intact command or register */
 	bool has_snapshot_file;
+	bool is_denied;                         /* the user may not read some file, which may be intact */
 	struct lineage_remains lineage;
 	struct sampled_entry sample[SAMPLE_ENTRIES];
 
@@ -142,11 +143,12 @@ static void read_hole(void *ctx, const struct remains_hole *hole)
 static void read_snapshot_header(void *ctx, struct wire_text json)
 {
 	struct evidence *e = ctx;
-	struct wire_value id;
+	struct wire_value field[2];
 
 	e->record(e->ctx, json);
-	wire_body(WIRE_NAMES("cluster_id"), json, &id);
-	wire_u64(&id, &e->cluster_id);
+	wire_body(WIRE_NAMES("cluster_id", "cluster"), json, field);
+	wire_u64(&field[0], &e->cluster_id);
+	wire_u64(&field[1], &e->restore_id);
 }
 
 static void find_last_index(void *ctx, struct wire_text json, struct store_pos pos)
@@ -172,7 +174,7 @@ struct evidence *evidence_read(struct remains *files, const struct protocol *pro
 	remains_read_headers(files, read_snapshot_header, e);
 	node_check(remains_survey(files, &(struct remains_visitor){ .record = find_last_index, .ctx = e }, &report), &report);
 	node_check(remains_visit(files, &(struct remains_visitor){ .record = read_record, .hole = read_hole, .ctx = e }, &report), &report);
-	e->has_data |= facts->is_denied;
+	e->is_denied = facts->is_denied;
 	if (e->lineage.cluster_id != e->cluster_id)
 		e->lineage.list.count = 0;
 	return e;
@@ -296,6 +298,8 @@ const char *evidence_check(struct evidence *e, const struct wire_line *status)
 	counts = compare_sample(e, &field[SAMPLE]);
 	if (identity_is_id(e->cluster_id) ? e->cluster_id != node_sender(status) : e->restore_id && e->restore_id != restore_id)
 		return "belongs to another cluster";
+	if (!identity_is_id(e->cluster_id) && e->is_denied)
+		return "cannot be checked until this user may read the node's files: correct their owner or mode";
 	if (!identity_is_id(e->cluster_id) && !is_same_cluster(e, status, counts))
 		return "may belong to another cluster, because this directory has lost its cluster id";
 	/* A status has the index that clients see, which is at least that of the log. */

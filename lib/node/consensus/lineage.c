@@ -28,6 +28,7 @@
 
 #include <inttypes.h>
 
+enum { BLOCK_BYTES = 4096 };
 static const uint64_t WARN_EVERY_NS = 60 * UINT64_C(1000000000);
 static const uint64_t LEAST_NONCE = UINT64_C(1000000000);       /* all have 10 digits, so message sizes are stable */
 
@@ -67,7 +68,7 @@ void lineage_load_commit(struct consensus *c)
 
 void lineage_record(struct consensus *c)
 {
-	const struct lineage *l = current(c);
+	struct lineage *l = current(c);
 	struct buf text = { 0 };
 
 	if (!l->list.count)
@@ -77,6 +78,18 @@ void lineage_record(struct consensus *c)
 	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, c->protocol->record_end);
 	storage_append_text(c->storage, (struct wire_text){ text.at, text.len });
 	buf_release(&text);
+	l->single_copy = store_next_position(storage_store(c->storage));
+}
+
+/* The record also has the cluster id.  With a copy in a later block, both survive the loss of a block (evidence.c). */
+static void repeat_in_next_block(struct consensus *c)
+{
+	struct store_pos end = store_next_position(storage_store(c->storage)), first = c->lineage.single_copy;
+
+	if (end.segment != first.segment || end.offset / BLOCK_BYTES == first.offset / BLOCK_BYTES || !storage_pending_bytes(c->storage))
+		return;
+	lineage_record(c);
+	c->lineage.single_copy.segment = 0;
 }
 
 /* Removes the facts that contradict this node's election.  They describe entries that this node never had. */
@@ -118,6 +131,8 @@ void lineage_step(struct consensus *c, const struct progress *p)
 	}
 	if (changed)
 		lineage_record(c);
+	else
+		repeat_in_next_block(c);
 }
 
 /* --- Messages --- */

@@ -10,6 +10,7 @@ struct lineage {
 	struct lineage_term own;        /* the last election that this process won */
 	uint64_t cluster_id;            /* of the list */
 	uint64_t commit;                /* the commit index that the list accounts for */
+	struct store_pos single_copy;   /* the end of the list's last record, until that is repeated; segment 0: nothing is due */
 	/* A leader whose message was dropped.  Its later messages may not show the contradiction again. */
 	struct { char name[WIRE_NAME_BYTES_MAX + 1]; uint64_t term, index; } rival;
 	uint64_t warn_ns;               /* when a dropped message is reported again */

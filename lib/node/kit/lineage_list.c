@@ -158,5 +158,7 @@ void lineage_remains_record(struct lineage_remains *r, struct wire_text json)
 /* A single line cannot hide both the lineage and the first entry of a new term. */
 void lineage_remains_hole(struct lineage_remains *r, const struct remains_hole *hole)
 {
+	if (hole->corrected.p)
+		lineage_remains_record(r, hole->corrected);
 	r->is_in_newest_term &= hole->bytes <= RECORD_EXTRA_BYTES + hole->text.len;
 }

@@ -148,7 +148,7 @@ void salvage_judge(struct job *job)
 	bool lacks_entries;
 	uint64_t fork;
 
-	if (!job->last || v->unproven || v->may_lack_registers || job->sources.committed > job->last)
+	if (!job->last)
 		require_permission(job);
 	require_data(job);
 	lacks_entries = report_lost_entries(job);
@@ -168,6 +168,8 @@ void salvage_judge(struct job *job)
 	job->may_lose_writes = report_doubtful_directories(job) || lacks_entries || v->unproven || v->lost_register.len;
 	/* The entries after the snapshot were compared, but the snapshot holds only one side. */
 	job->may_lose_writes |= fork < job->base_index;
+	if (job->may_lose_writes || v->may_lack_registers)
+		require_permission(job);
 	if (!job->may_lose_writes)
 		report_missing_directories(job);
 	else if (!job->options->salvage.may_lose_writes)
@@ -257,8 +259,10 @@ void salvage_advise(const struct job *job)
 	const char *extent = "which include all committed entries";
 	char remark[64] = "";
 
-	if (job->may_lose_writes || job->is_rolled_back)
+	if (job->may_lose_writes)
 		extent = "and lacks every later write";
+	else if (job->is_rolled_back)
+		extent = "which include all that these directories show as committed";
 	if (store && kv_offset(store))
 		snprintf(remark, sizeof(remark), " (index %" PRIu64 " as clients see it)", job->last + kv_offset(store));
 	warn("the backup has the entries up to index %" PRIu64 "%s, %s", job->last, remark, extent);

@@ -190,15 +190,16 @@ static void write_lines(struct store_writer *w, struct buf *lines)
 	lines->len = 0;
 }
 
-/* Writes a snapshot header that both protocols can read. */
-static void add_header(struct node *n, struct buf *lines, uint64_t index)
+/* Writes a snapshot header that both protocols can read.  The cluster has no id yet, so the restore id stands in. */
+static void add_header(struct node *n, struct buf *lines, const struct backup_head *head)
 {
 	struct members first = { 0 };
 	struct buf json = { 0 };
 
 	directory_initial_members(n, &first);
-	buf_printf(&json, "{\"last_included_index\":%" PRIu64 ",\"last_included_term\":1,", index);
+	buf_printf(&json, "{\"last_included_index\":%" PRIu64 ",\"last_included_term\":1,", head->index);
 	members_write(&json, &first);
+	wire_put_unless_zero(&json, "cluster", head->number);
 	buf_putc(&json, '}');
 	snapshot_put_line(lines, json.at, json.len);
 	buf_release(&json);
@@ -214,7 +215,7 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 
 	node_check(store_snapshot_create(storage_store(n->storage), head->index, &w, &report), &report);
 	consensus_found_cluster(n->consensus, head->number, head->index);
-	add_header(n, &lines, head->index);
+	add_header(n, &lines, head);
 	open_file(n, f);
 	while (next_record(f, &json)) {
 		if (is_register(json))
