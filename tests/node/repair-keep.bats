@@ -99,10 +99,10 @@ mix_clusters() {
 	assert_output --regexp "the logs of 'n[12]' and 'n3' have diverged"
 }
 
-@test "a node with a damaged lineage compares its last entries with the leader's" {
+@test "a node with a damaged lineage compares its last entries with the leader's, and remembers a difference" {
 	roll_back_majority
 	sed -i 's/{"lineage"/{"LINEAGE"/' n3/00000001.log
-	refuses 'lacks entries' < <(writes 3000 10 new)
+	refuses 'lacks entries' < <(writes 3000 10 new; compactions 7500 n1 n2)
 }
 
 @test "a lineage with one wrong byte still reveals a rollback" {

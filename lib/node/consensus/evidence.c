@@ -50,6 +50,7 @@ struct evidence {
 
 	char leader[WIRE_NAME_BYTES_MAX + 1];   /* the sender of the last lineage */
 	struct lineage_list leader_lineage;
+	bool sample_differs;                    /* in any reply, because a leader may later compact those entries */
 };
 
 /* A network may reformat the JSON of a command on its way to a follower. */
@@ -302,8 +303,9 @@ const char *evidence_check(struct evidence *e, const struct wire_line *status)
 		return "cannot be checked until this user may read the node's files: correct their owner or mode";
 	if (!identity_is_id(e->cluster_id) && !is_same_cluster(e, status, counts))
 		return "may belong to another cluster, because this directory has lost its cluster id";
+	e->sample_differs |= counts.different_committed > 0;
 	/* A status has the index that clients see, which is at least that of the log. */
-	if (commit < e->committed || counts.different_committed || (wire_text_is(status->src, e->leader) && has_shorter_or_other_log(e)))
+	if (commit < e->committed || e->sample_differs || (wire_text_is(status->src, e->leader) && has_shorter_or_other_log(e)))
 		return "lacks entries that this directory shows as committed, probably because the disks of a majority were rolled back";
 	return NULL;
 }

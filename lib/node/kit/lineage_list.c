@@ -128,37 +128,42 @@ struct lineage_fork lineage_find_fork(const struct lineage_list *ours, const str
 
 /* --- A damaged log --- */
 
-/* True if the rest of an entry's record starts with that term or ballot. */
-static bool is_entry_of(const struct lineage_term *t, struct wire_walk after_index)
-{
-	struct wire_walk *w = &after_index;
-	struct wire_value proposer;
-	uint64_t term;
-
-	if (!(WIRE_TAKE(w, ",\"term\":") || WIRE_TAKE(w, ",\"ballot\":[")) || !wire_take_u64(w, &term) || term != t->term)
-		return false;
-	return !*t->proposer || (WIRE_TAKE(w, ",") && wire_take_string(w, &proposer) && wire_is(&proposer, t->proposer));
-}
-
-void lineage_remains_record(struct lineage_remains *r, struct wire_text json)
+/* Parses the term or the ballot of an entry's record.  Returns false for a record of another kind. */
+static bool parse_entry_term(struct wire_text json, struct lineage_term *t)
 {
 	struct wire_walk w = { json.p, json.p + json.len };
-	struct lineage_term *newest;
+	struct wire_value proposer;
 	uint64_t index;
 
-	if (lineage_parse_record(json, &r->list, &r->cluster_id) || !r->list.count)
-		return;
-	newest = &r->list.at[r->list.count - 1];
-	if ((WIRE_TAKE(&w, "{\"index\":") || WIRE_TAKE(&w, "{\"slot\":")) && wire_take_u64(&w, &index))
-		r->is_in_newest_term = is_entry_of(newest, w);
-	else if (r->is_in_newest_term && WIRE_TAKE(&w, "{\"commit\":") && wire_take_u64(&w, &index))
+	*t->proposer = '\0';
+	if (WIRE_TAKE(&w, "{\"index\":"))
+		return wire_take_u64(&w, &index) && WIRE_TAKE(&w, ",\"term\":") && wire_take_u64(&w, &t->term);
+	return WIRE_TAKE(&w, "{\"slot\":") && wire_take_u64(&w, &index) && WIRE_TAKE(&w, ",\"ballot\":[") && wire_take_u64(&w, &t->term) &&
+	       WIRE_TAKE(&w, ",") && wire_take_string(&w, &proposer) && wire_string(&proposer, t->proposer, WIRE_NAME_BYTES_MAX);
+}
+
+/* An entry of the newest term shows that no earlier hole has hidden a later one. */
+void lineage_remains_record(struct lineage_remains *r, struct wire_text json)
+{
+	struct lineage_term *newest = r->list.count ? &r->list.at[r->list.count - 1] : NULL, entry;
+	struct wire_walk w = { json.p, json.p + json.len };
+	uint64_t index;
+
+	if (lineage_parse_record(json, &r->list, &r->cluster_id))
+		r->is_in_newest_term = true;
+	else if (newest && parse_entry_term(json, &entry) && lineage_compare(&entry, newest) >= 0)
+		r->is_in_newest_term = !lineage_compare(&entry, newest);
+	else if (newest && r->is_in_newest_term && WIRE_TAKE(&w, "{\"commit\":") && wire_take_u64(&w, &index))
 		newest->commit = later(newest->commit, index);
 }
 
-/* A single line cannot hide both the lineage and the first entry of a new term. */
+/* A hole may hide the lineage of a later term, unless it is a single line of another kind. */
 void lineage_remains_hole(struct lineage_remains *r, const struct remains_hole *hole)
 {
+	struct lineage_term entry;
+
 	if (hole->corrected.p)
 		lineage_remains_record(r, hole->corrected);
-	r->is_in_newest_term &= hole->bytes <= RECORD_EXTRA_BYTES + hole->text.len;
+	else if (hole->bytes > RECORD_EXTRA_BYTES + hole->text.len || !hole->text.p || !parse_entry_term(hole->text, &entry))
+		r->is_in_newest_term = false;
 }
