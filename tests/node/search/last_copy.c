@@ -6,10 +6,10 @@
  * this file reads the directories, with no code of the nodes but the checksum.  An acknowledged key must then remain:
  *
  * - in the current files of some node, if a directory proves that it is committed;
- * - at least in the files from before a rejoin, if a damaged directory has it without such a proof.
+ * - at least in the files from before a rejoin, if a damaged directory has it, with or without such a proof.
  *
- * The proof is a commit record after the entry, or an intact node's snapshot.  As "Undetected rollbacks" in faultline-log(5)
- * states, damage after the last lineage record that it has left, or between the entry and the commit record, can void it.
+ * The proof is a commit record after the entry, or an intact node's snapshot.  "Undetected rollbacks" in faultline-log(5) lists
+ * what voids it: damage to the last lineage record or between the entry and the commit record, and lineages that fit by chance.
  */
 #include "lib/format/log/record.h"
 #include "tests/node/search/judge.h"
@@ -21,14 +21,16 @@ enum copy { NO_COPY, UNPROVEN, PROVEN };
 
 static bool is_acknowledged[ROLLBACK_PROBES_MAX];
 static size_t write_count;              /* above the highest acknowledged number */
-static enum copy required[ROLLBACK_PROBES_MAX];
+static unsigned required[ROLLBACK_PROBES_MAX];  /* a bit per enum copy, for the two checks */
 static const char *intact_lineage[NODES];       /* the last such record before the damage */
+static uint64_t intact_commit[NODES];
 
 /* What one directory holds, by the number of the key. */
 struct holdings {
 	enum copy copy[ROLLBACK_PROBES_MAX];
 	uint64_t index[ROLLBACK_PROBES_MAX];     /* of the entry that awaits a commit record, or 0 */
 	const char *lineage;
+	uint64_t commit;
 };
 
 void last_copy_note_write(size_t number)
@@ -78,6 +80,8 @@ static void add_record(struct holdings *h, const char *json)
 		if (is_entry && (set.paxos ? h->index[i] == index : h->index[i] >= index))
 			h->index[i] = 0;
 	}
+	if (is_commit)
+		h->commit = index;
 	if (is_entry)
 		add_keys(h, json, UNPROVEN, index);
 	if (!strncmp(json, "{\"lineage\":", strlen("{\"lineage\":")))
@@ -119,6 +123,61 @@ static const struct holdings *read_holdings(const char *pattern, enum copy in_sn
 	return &h;
 }
 
+/* --- Lineages --- */
+
+enum { TERM, PROPOSER, NONCE, START, COMMIT };
+
+static uint64_t fact(const json_t *term, size_t position)
+{
+	return (uint64_t)json_integer_value(json_array_get(term, position));
+}
+
+/* Returns the terms of a record, of which the newest has committed this index. */
+static json_t *terms_of(const char *record, uint64_t commit)
+{
+	json_t *terms = field(json_loads(record ? record : "", 0, NULL), "lineage");
+	json_t *newest = json_array_get(terms, json_array_size(terms) - 1);
+
+	if (newest && commit > fact(newest, COMMIT))
+		json_array_set_new(newest, COMMIT, json_integer((json_int_t)commit));
+	return terms;
+}
+
+/* One term has two elections, or a leader has not inherited what an earlier term has committed. */
+static bool terms_conflict(const json_t *a, const json_t *b)
+{
+	int order = fact(a, TERM) != fact(b, TERM) ? (fact(a, TERM) < fact(b, TERM) ? -1 : 1) :
+		strcmp(string_of(json_array_get(a, PROPOSER)), string_of(json_array_get(b, PROPOSER)));
+	const json_t *older = order < 0 ? a : b, *newer = order < 0 ? b : a;
+
+	if (!order)
+		return fact(a, NONCE) && fact(b, NONCE) && fact(a, NONCE) != fact(b, NONCE);
+	return fact(newer, NONCE) && fact(newer, START) < fact(older, COMMIT);
+}
+
+static bool lineages_conflict(const json_t *a, const json_t *b)
+{
+	for (size_t i = 0; i < json_array_size(a); i++)
+		for (size_t j = 0; j < json_array_size(b); j++)
+			if (terms_conflict(json_array_get(a, i), json_array_get(b, j)))
+				return true;
+	return false;
+}
+
+/* True if some node's present lineage contradicts one from the time of the faults. */
+static bool is_rollback_visible(void)
+{
+	EACH_NODE(n, world.all) {
+		const struct holdings *h = read_holdings(n->name, PROVEN);
+		const json_t *now = terms_of(h->lineage, h->commit);
+
+		for (size_t i = 0; i < NODES; i++)
+			if (lineages_conflict(terms_of(intact_lineage[i], intact_commit[i]), now))
+				return true;
+	}
+	return false;
+}
+
 /* --- The check --- */
 
 void last_copy_note_fault(void)
@@ -130,25 +189,27 @@ void last_copy_note_fault(void)
 		const struct holdings *h = read_holdings(n->name, n->damaged ? UNPROVEN : PROVEN);
 		const char **lineage = &intact_lineage[n - world.node];
 
-		if (!n->damaged)
+		if (!n->damaged) {
 			*lineage = h->lineage;
+			intact_commit[n - world.node] = h->commit;
+		}
 		for (size_t i = 0; i < write_count; i++) {
 			enum copy copy = n->damaged && h->copy[i] ? UNPROVEN : NO_COPY;
 
 			if (h->copy[i] == PROVEN && h->lineage && *lineage && !strcmp(h->lineage, *lineage))
 				copy = PROVEN;
-			if (is_acknowledged[i] && copy > required[i])
-				required[i] = copy;
+			if (is_acknowledged[i] && copy)
+				required[i] |= 1U << copy | (unsigned)n->damaged << UNPROVEN;
 		}
 	}
 }
 
-static void require_copies(const char *pattern, enum copy least, const char *kind)
+static void require_copies(const char *pattern, enum copy check, const char *kind)
 {
 	const struct holdings *h = read_holdings(pattern, PROVEN);
 
 	for (size_t i = 0; i < write_count; i++) {
-		if (required[i] < least || h->copy[i])
+		if (!(required[i] & 1U << check) || h->copy[i])
 			continue;
 		found(kind, PROBE_KEY_PREFIX "%zu", i);
 		run_end();
@@ -160,5 +221,6 @@ void last_copy_judge(void)
 	if (!set.last_copies)
 		return;
 	require_copies("n?{,/damaged*,/before-rejoin*}", UNPROVEN, "the last copy of a write is deleted");
-	require_copies("n?", PROVEN, "the last copy of a committed write is given up");
+	if (is_rollback_visible())
+		require_copies("n?", PROVEN, "the last copy of a committed write is given up");
 }
