@@ -254,6 +254,7 @@ void rollback_end(void)
 	world.ending = true;
 	world.calm_ns = world.now_ns;
 	quiet_for(NEVER);
+	memory_lift_budgets();
 	/* A damaged node may rightly wait, so only the copies are checked. */
 	if (set.last_copies) {
 		run_for(REJOIN_NS + 30000 * set.disk_us);
