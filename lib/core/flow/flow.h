@@ -5,7 +5,8 @@
  * therefore keeps messages in a queue of its own, and limits the bytes in flight to a window: about what the link has
  * been seen to deliver in one round trip (window.h).  Urgent messages, such as heartbeats, bypass this module.
  *
- * Each message belongs to a lane.  A lane keeps its order, and the lanes share the window equally.
+ * Each message belongs to a lane.  A lane keeps its order, and the lanes share the window equally.  Only a message
+ * that waits at a closed gate is overtaken, so that a hung disk delays nothing that needs no flush.
  *
  *     a short message   is sent whole, unchanged and once.  The network may lose it.
  *     a long message    is cut into fragments.  All fragments to one peer are numbered, and form a stream.  The

@@ -5,12 +5,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+static struct flow_copy *last(const struct flow_list *list)
+{
+	return list->head ? list->tail : NULL;
+}
+
+/* A NULL `previous` makes the message the first one. */
+static void insert_after(struct flow_list *list, struct flow_copy *previous, struct flow_copy *m)
+{
+	m->previous = previous;
+	m->next = previous ? previous->next : list->head;
+	*(previous ? &previous->next : &list->head) = m;
+	*(m->next ? &m->next->previous : &list->tail) = m;
+}
+
 static void append(struct flow_list *list, struct flow_copy *m)
 {
-	m->previous = list->head ? list->tail : NULL;
-	m->next = NULL;
-	*(list->head ? &list->tail->next : &list->head) = m;
-	list->tail = m;
+	insert_after(list, last(list), m);
 }
 
 static struct flow_copy *detach(struct flow_list *list, struct flow_copy *m)
@@ -64,9 +75,9 @@ static void cancel(struct flow_lane *lane, struct flow_copy *m)
 	m->cancelled = true;
 }
 
-void flow_lane_push(struct flow_lane *lane, const struct flow_message *message, uint64_t now_ns)
+void flow_lane_push(struct flow_lane *lane, const struct flow_message *message, uint64_t open_gate, uint64_t now_ns)
 {
-	struct flow_copy *m = malloc(sizeof(*m) + message->len);
+	struct flow_copy *m = malloc(sizeof(*m) + message->len), *previous;
 
 	assert(m);
 	if (message->expires)
@@ -76,7 +87,10 @@ void flow_lane_push(struct flow_lane *lane, const struct flow_message *message, 
 		.tracked = message->tracked, .expires = message->expires,
 	};
 	memcpy(m->text, message->text, message->len);
-	append(&lane->waiting, m);
+	previous = last(&lane->waiting);
+	while (previous && previous->gate > open_gate && m->gate <= open_gate)
+		previous = previous->previous;
+	insert_after(&lane->waiting, previous, m);
 	flow_labels_add(&lane->labels, &m->item);
 	lane->unsent += m->len;
 	lane->bytes += sizeof(*m) + m->len;
@@ -141,7 +155,7 @@ void flow_lane_cancel_after(struct flow_lane *lane, uint64_t subject, uint64_t e
 		else
 			free(remove_message(lane, &lane->waiting, m));
 	}
-	for (struct flow_copy *m = lane->sent.head ? lane->sent.tail : NULL; m && !ends_at(m, subject, end); m = m->previous)
+	for (struct flow_copy *m = last(&lane->sent); m && !ends_at(m, subject, end); m = m->previous)
 		cancel(lane, m);
 }
 

@@ -27,8 +27,11 @@ struct flow_lane {
 	uint64_t progress_ns;
 };
 
-/* A message that can expire replaces the last one of its subject, unless that one has started. */
-void flow_lane_push(struct flow_lane *, const struct flow_message *, uint64_t now_ns);
+/*
+ * A message that can expire replaces the last one of its subject, unless that one has started.
+ * A message whose gate is at most `open_gate` overtakes the messages with a higher gate.
+ */
+void flow_lane_push(struct flow_lane *, const struct flow_message *, uint64_t open_gate, uint64_t now_ns);
 /* Removes the first waiting message, to be sent whole.  The caller frees it. */
 struct flow_copy *flow_lane_pop(struct flow_lane *);
 /* Cuts at most `most` bytes from the first waiting message, for the fragment with the number `seq`. */

@@ -150,7 +150,7 @@ bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint
 	/* A lane gets no credit for the time in which it was empty. */
 	if (!lane->waiting.head)
 		lane->served = MAX(lane->served, s->served);
-	flow_lane_push(lane, m, now_ns);
+	flow_lane_push(lane, m, s->gate, now_ns);
 	return false;
 }
 

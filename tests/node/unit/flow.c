@@ -260,6 +260,26 @@ static void a_gated_message_waits_for_its_number(void **state)
 	run_until_delivered(gated);
 }
 
+static void only_a_message_at_a_closed_gate_is_overtaken(void **state)
+{
+	unsigned open, closed;
+
+	(void)state;
+	rig_start(slow);
+	open = offer_gated(0, 50000, 6);
+	closed = offer_gated(0, 50000, 7);
+	flow_sender_open_gate(rig.sender, 6);
+	offer(0, 100);
+	offer(0, 50000);
+	run_for(5 * SECOND);
+	assert_int_equal(rig.message[open].deliveries, 1);
+	assert_int_equal(rig.delivered, 3);
+	assert_int_equal(rig.overtaken, 0);
+	flow_sender_open_gate(rig.sender, 7);
+	run_sender();
+	run_until_delivered(closed);
+}
+
 static void a_message_is_in_transit_until_it_is_acknowledged(void **state)
 {
 	(void)state;
@@ -655,6 +675,7 @@ int main(void)
 		FLOW_TEST(a_lane_keeps_its_order_and_does_not_block_the_others),
 		FLOW_TEST(a_short_message_does_not_overtake_lost_fragments),
 		FLOW_TEST(a_gated_message_waits_for_its_number),
+		FLOW_TEST(only_a_message_at_a_closed_gate_is_overtaken),
 		FLOW_TEST(a_message_is_in_transit_until_it_is_acknowledged),
 		FLOW_TEST(a_cancelled_message_stops_and_its_lane_continues),
 		FLOW_TEST(the_messages_before_a_cancelled_one_arrive),

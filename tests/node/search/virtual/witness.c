@@ -222,10 +222,10 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 	return verdict;
 }
 
-void wrap_flow_lane_push(struct flow_lane *lane, const struct flow_message *m, uint64_t now_ns)
+void wrap_flow_lane_push(struct flow_lane *lane, const struct flow_message *m, uint64_t open_gate, uint64_t now_ns)
 {
 	buf_printf(&output, "!queued %" PRIu64 "\n", hash_bytes(m->text, m->len));
-	real_flow_lane_push(lane, m, now_ns);
+	real_flow_lane_push(lane, m, open_gate, now_ns);
 }
 
 bool wrap_flow_receiver_next(struct flow_receiver *receiver, struct flow_delivery *out)
