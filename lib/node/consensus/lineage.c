@@ -5,7 +5,7 @@
  * term again.  The protocols never compare committed entries, and a snapshot makes that impossible.  So each node keeps
  * a few facts about the newest terms, much like a timeline history of PostgreSQL.  A Paxos ballot counts as a term.
  *
- *     {"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...],"cluster_id":ID,...}       a record in each segment
+ *     {"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...],"cluster_id":ID,...}       a record in each segment, and each snapshot's header
  *     {"type":...,"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...]}                a field in some messages
  *
  * Without a rollback, any two facts of a cluster obey two rules:
@@ -173,11 +173,14 @@ bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line,
 		consensus_diverged(c, sender, earlier(fork.lost, fork.reused) + 1);
 		return false;
 	}
-	if (!sender->followed)
+	if (!sender->followed && !sender->serves_catchup)
 		return true;
-	/* This node has heard of the other side of the fork, but has none of its entries. */
-	if (fork.lost != LINEAGE_NO_FORK || fork.reused != LINEAGE_NO_FORK)
+	/* This node has heard of the other side of the fork, but has none of its entries.  It keeps to the side of the newer term. */
+	if (fork.lost != LINEAGE_NO_FORK || fork.reused != LINEAGE_NO_FORK) {
+		if (!sender->followed)
+			return false;
 		l->list.count = l->commit = 0;
+	}
 	for (size_t i = 0; i < theirs.count; i++)
 		changed |= lineage_add(&l->list, &theirs.at[i]);
 	if (changed)
