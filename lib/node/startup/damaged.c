@@ -35,6 +35,7 @@ struct damaged {
 	uint64_t started_ns;            /* 0 before the first turn */
 	uint64_t loading_ns;            /* when a peer last reported that it is loading */
 	uint64_t poll_ns;
+	uint64_t poll_id;               /* the msg_id of this process.  A reply to an earlier process describes another sample */
 	bool logged;
 };
 
@@ -67,7 +68,8 @@ static void send_polls(struct node *node)
 	const struct members *peers = &node->damaged->peers;
 	struct buf body = { 0 };
 
-	buf_puts(&body, "\"type\":\"status\",\"msg_id\":1");
+	buf_puts(&body, "\"type\":\"status\",\"msg_id\":");
+	buf_u64(&body, node->damaged->poll_id);
 	evidence_put_request(node->damaged->evidence, &body);
 	buf_putc(&body, '\0');
 	for (uint32_t i = 0; i < peers->count; i++)
@@ -238,8 +240,10 @@ static void receive_reply(struct node *node, const struct wire_line *line)
 {
 	json_t *body = json_loadb(line->body.p, line->body.len, 0, NULL);
 	const char *error = json_string_value(json_object_get(body, "text"));
+	uint64_t id = 0;
 
-	if (wire_text_is(line->type, "status_ok"))
+	wire_u64(&line->in_reply_to, &id);
+	if (wire_text_is(line->type, "status_ok") && id == node->damaged->poll_id)
 		examine_status(node, line, body);
 	else if (error && !strncmp(error, LOAD_TEXT_BEGIN, strlen(LOAD_TEXT_BEGIN)))
 		node->damaged->loading_ns = node->env.now_ns;
@@ -345,8 +349,10 @@ bool damaged_turn(struct node *node, char **initial)
 		warn("%s; node '%s' waits up to %ju s for a leader, and then rejoins its cluster", d->report.text, node->env.id,
 		     (uintmax_t)(wait_ns(node) / SECOND_NS));
 	d->logged = d->poll_ns != 0;
-	if (!d->poll_ns)
+	if (!d->poll_ns) {
 		d->started_ns = now_ns;
+		d->poll_id = env_random_id(&node->env);
+	}
 	add_peers(d, node->init.members);
 	if (is_hopeless(node) || waited_ns(node) >= wait_ns(node))
 		damaged_give_up(node);
