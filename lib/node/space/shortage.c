@@ -6,9 +6,9 @@ bool space_has_shortage(const struct space *s)
 	return s->low || s->memory.is_low || s->peers;
 }
 
-bool space_is_short(const struct space *s)
+bool space_lacks_disk(const struct space *s, int64_t bytes)
 {
-	return s->is_short || space_is_stalled(s);
+	return s->is_short || (s->lacks_snapshot && !s->too_large_index) || space_above_floor(s) < bytes;
 }
 
 bool space_is_low(struct space *s)

@@ -135,8 +135,8 @@ uint64_t space_memory_for_backups(const struct space *);
 
 /* A quick test.  False if this node is not low, and no peer has reported little room. */
 bool space_has_shortage(const struct space *);
-/* True if this node has begun to free disk space, or is stalled. */
-bool space_is_short(const struct space *);
+/* True if this node has begun to free disk space, or its disk lacks the room for a peer's snapshot or for this many bytes. */
+bool space_lacks_disk(const struct space *, int64_t bytes);
 /* True if this leader or its best quorum is low, so that further growth may leave no room for a snapshot. */
 bool space_is_low(struct space *);
 /*

@@ -104,7 +104,7 @@ static void start_deleting(struct node *node, const char *why)
 /* The new files are about as large as the old ones, and a snapshot needs as much again. */
 static bool lacks_room(const struct node *node)
 {
-	return space_is_short(node->space) || space_log_room(node->space) < 2 * (int64_t)node->rejoin.old.bytes;
+	return space_lacks_disk(node->space, 2 * (int64_t)node->rejoin.old.bytes);
 }
 
 /* The files of the running rejoin stand for this node's vote in a salvage, until the leader has demoted it. */
