@@ -111,6 +111,27 @@ mix_clusters() {
 	refuses 'lacks entries' < <(writes 3000 10 new; compactions 4000 n1 n2)
 }
 
+@test "a snapshot without its log reveals a rollback, to a rejoin and to a salvage" {
+	simulate 3s < <(writes 2000 2 early)
+	mkdir old && cp -a n1 n2 old
+	simulate 4s < <(writes 2000 6 precious; ask 2500 n3 '"type":"snapshot"')
+	rm -r n1 n2 n3/*.log && mv old/n1 old/n2 .
+	run -3 "$NODE" --salvage n1 n2 n3
+	assert_output --partial 'old cop'
+	refuses 'lacks entries' < <(writes 3000 12 new)
+	run -3 "$NODE" --salvage n1 n2 n3
+	assert_output --partial 'have diverged'
+}
+
+@test "a node whose files are all empty rejoins, but not one whose snapshot has lost only its header" {
+	simulate 3s < <(writes 2000 2 early; ask 2500 n3 '"type":"snapshot"')
+	truncate -s 0 n3/*.log
+	flip n3/*.snapshot last_included_index
+	refuses 'may belong to another cluster' </dev/null
+	truncate -s 0 n3/*
+	rejoins </dev/null
+}
+
 @test "a node that has lost its first block rejoins a leader that has compacted its log" {
 	simulate 4s < <(writes 2000 30 "$(printf '%0200d' 0)"; compactions 3000 n1 n2)
 	dd if=/dev/zero of=n3/00000001.log bs=4096 count=1 conv=notrunc status=none
@@ -172,6 +193,16 @@ mix_clusters() {
 	simulate 2s </dev/null
 	assert_regex "$(<log)" "node 'n3' is deleting 'n3/before-rejoin.2'.*expired"
 	assert_equal "$(echo n3/before-rejoin*/*)" n3/before-rejoin/00000001.log
+}
+
+@test "a lack of memory does not delete the files from before a rejoin" {
+	simulate 3s < <(writes 2000 1 early)
+	flip n3/00000001.log early
+	rejoins </dev/null
+	writes 2000 100 "$(printf '%0100000d' 0)" | netfault --lockstep --seed 9 --until 5s -n n1="$NODE --data n1" \
+		-n n2="$NODE --data n2" -n n3="$NODE --data n3 --memory 8M" >replies 2>log
+	assert_regex "$(<log)" "'n3'[^']*low on memory"
+	assert [ -f n3/before-rejoin/00000001.log ]
 }
 
 @test "a start keeps the segments that an older copy of the manifest omits, and any unfinished snapshot" {

@@ -180,6 +180,15 @@ setup() {
 	has_keys 30
 }
 
+@test "a snapshot that was copied from another cluster is ignored" {
+	writes 1 30 | simulate
+	writes 101 120 | seed=2 suffix=.other simulate --snapshot-every 15
+	cp n3.other/*.snapshot n3
+	salvages n?
+	assert_output --partial "in 'n3', which belongs to another cluster"
+	has_keys 30
+}
+
 @test "the snapshot of a directory that has lost its log is used only if it has the cluster's id" {
 	writes 1 30 | simulate --snapshot-every 20
 	writes 101 130 | seed=2 suffix=.other simulate --snapshot-every 25

@@ -21,9 +21,14 @@ static int open_file(struct remains *r, const char *name)
 	return folder_open(&r->folder, name, O_RDONLY | O_NONBLOCK);
 }
 
+static bool is_denial(int error)
+{
+	return error == EACCES || error == EPERM;
+}
+
 static int fail_open(struct remains *r, const char *name, struct store_report *report)
 {
-	r->facts.is_denied |= errno == EACCES || errno == EPERM;
+	r->facts.is_denied |= is_denial(errno);
 	return folder_fail_input(&r->folder, "open", name, report);
 }
 
@@ -86,7 +91,7 @@ static void read_manifest(struct remains *r)
 	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : NULL;
 	struct wire_value field[FIELDS];
 	struct wire_text json = { line + RECORD_HEAD_BYTES, 0 };
-	uint64_t owner, snapshot, number[NUMBERS_MAX];
+	uint64_t owner, number[NUMBERS_MAX];
 	size_t count;
 
 	if (fd >= 0)
@@ -101,8 +106,8 @@ static void read_manifest(struct remains *r)
 	r->facts.owner = (uint32_t)owner;
 	wire_u64(&field[FIRST], &r->first);
 	wire_u64(&field[LAST], &r->last);
-	if (wire_u64(&field[SNAPSHOT], &snapshot))
-		r->facts.newest_snapshot = later(r->facts.newest_snapshot, snapshot);
+	wire_u64(&field[SNAPSHOT], &r->facts.manifest_snapshot);
+	r->facts.newest_snapshot = later(r->facts.newest_snapshot, r->facts.manifest_snapshot);
 	if (parse_numbers(&field[NEEDED], number) == 2)
 		r->needed = (struct store_pos){ (uint32_t)number[0], (uint32_t)number[1] };
 	count = parse_numbers(&field[SUM], number);
@@ -419,22 +424,41 @@ int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line
 	return STORE_ECORRUPT;
 }
 
-void remains_read_headers(struct remains *r, void (*header)(void *ctx, struct wire_text json), void *ctx)
+/* Returns false if the snapshot has no intact record. */
+static bool read_header(int fd, void (*header)(void *ctx, struct wire_text json), void *ctx)
 {
+	struct line_reader lines;
+	bool is_intact = false;
+	char *line;
+	size_t len;
+	int status;
+
+	line_init(&lines, STORE_LINE_BYTES_MAX);
+	for (bool is_first = true; !is_intact && (status = file_next_line(&lines, fd, &line, &len)) > LINE_NONE; is_first = false) {
+		is_intact = status == LINE_WHOLE && record_whole(line, len);
+		if (is_intact && is_first)
+			header(ctx, (struct wire_text){ line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES });
+	}
+	line_release(&lines);
+	return is_intact;
+}
+
+bool remains_read_headers(struct remains *r, void (*header)(void *ctx, struct wire_text json), void *ctx)
+{
+	bool has_record = false;
+
 	for (size_t i = 0; i < r->facts.snapshots; i++) {
-		char name[FOLDER_NAME_BYTES_MAX], *line;
-		struct line_reader lines;
-		size_t len;
+		char name[FOLDER_NAME_BYTES_MAX];
 		int fd;
 
 		snapshot_name(name, r->facts.snapshot[i], ".snapshot");
 		fd = open_file(r, name);
-		if (fd < 0)
+		if (fd < 0) {
+			r->facts.is_denied |= is_denial(errno);
 			continue;
-		line_init(&lines, STORE_LINE_BYTES_MAX);
-		if (file_next_line(&lines, fd, &line, &len) == LINE_WHOLE && record_whole(line, len))
-			header(ctx, (struct wire_text){ line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES });
-		line_release(&lines);
+		}
+		has_record |= read_header(fd, header, ctx);
 		close(fd);
 	}
+	return has_record;
 }

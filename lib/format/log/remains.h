@@ -44,6 +44,7 @@ struct remains_facts {
 	struct store_pos first_hole;
 	bool has_manifest;
 	uint32_t owner;                 /* from the manifest: the checksum of the id's JSON */
+	uint64_t manifest_snapshot;     /* the index of the snapshot that the manifest names, or 0 */
 	uint64_t newest_snapshot;       /* in a name or in the manifest, whether or not it is intact */
 	uint64_t *snapshot;             /* the indexes of the snapshot files, ascending */
 	size_t snapshots, segments;
@@ -94,7 +95,7 @@ void remains_share_sum(struct remains *, struct remains *);
  */
 __attribute__((warn_unused_result))
 int remains_read_snapshot(struct remains *, uint64_t index, store_line_fn *line, void *ctx, struct store_report *);
-/* Passes the first record of each snapshot to `header`, if that record is intact. */
-void remains_read_headers(struct remains *, void (*header)(void *ctx, struct wire_text json), void *ctx);
+/* Passes the first record of each snapshot to `header`, if that record is intact.  Returns false if no snapshot has any intact record. */
+bool remains_read_headers(struct remains *, void (*header)(void *ctx, struct wire_text json), void *ctx);
 
 #endif

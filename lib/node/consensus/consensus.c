@@ -209,12 +209,13 @@ bool consensus_change_is_stored(struct consensus *c, const char *name)
 
 /* --- Snapshots and backups --- */
 
-bool consensus_put_snapshot_header(const struct consensus *c, uint64_t index, struct buf *header)
+bool consensus_put_snapshot_header(struct consensus *c, uint64_t index, struct buf *header)
 {
 	if (!c->protocol->snapshot_header(c->driver, index, header))
 		return false;
 	if (identity_is_id(c->view.cluster_id))
 		wire_put_unless_zero(header, "cluster_id", c->view.cluster_id);
+	consensus_put_lineage(c, header);
 	return true;
 }
 

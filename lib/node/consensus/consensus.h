@@ -186,7 +186,7 @@ bool consensus_change_is_stored(struct consensus *, const char *name);
 /* --- Snapshots, backups and stale reads --- */
 
 /* Appends the protocol's fields of a snapshot's header, and the cluster id.  False: the configuration at that index is not known here. */
-bool consensus_put_snapshot_header(const struct consensus *, uint64_t index, struct buf *);
+bool consensus_put_snapshot_header(struct consensus *, uint64_t index, struct buf *);
 /* The oldest record, entries apart, that the protocol still needs.  Segment 0: it needs none. */
 struct store_pos consensus_oldest_record(const struct consensus *);
 struct registers_extent consensus_registers(const struct consensus *);

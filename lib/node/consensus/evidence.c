@@ -5,7 +5,7 @@
  * directory may then have the only copy.  So the leader must pass three checks:
  *
  * 1. It has reached the highest index that a record or a snapshot shows as committed.
- * 2. Its lineage does not contradict the last intact one (lineage.c).
+ * 2. Its lineage does not contradict the last intact one of the log or of a snapshot (lineage.c).
  * 3. It has the same commands in the *sample*, which is the committed part of the last 32 entries.  That helps if the damage
  *    has hit the lineage.  The leader reports only the entries that its log still holds:
  *
@@ -43,7 +43,7 @@ struct evidence {
 	uint64_t cluster_id, restore_id;        /* from the last intact record of each; 0 if there is none */
 	uint64_t snapshot, committed, last;     /* the highest indexes; `last` is that of an entry */
 	bool has_data;                          /* the log has an intact command or register */
-	bool has_snapshot_file;
+	bool has_snapshot_record;               /* that is intact */
 	bool is_denied;                         /* the user may not read some file, which may be intact */
 	struct lineage_remains lineage;
 	struct sampled_entry sample[SAMPLE_ENTRIES];
@@ -170,11 +170,12 @@ struct evidence *evidence_read(struct remains *files, const struct protocol *pro
 	struct evidence *e = must_calloc(1, sizeof(*e));
 	struct store_report report;
 
-	*e = (struct evidence){ .protocol = protocol, .record = record, .ctx = ctx, .has_snapshot_file = facts->snapshots > 0 };
+	*e = (struct evidence){ .protocol = protocol, .record = record, .ctx = ctx };
 	e->snapshot = e->committed = facts->newest_snapshot;
-	remains_read_headers(files, read_snapshot_header, e);
+	e->has_snapshot_record = remains_read_headers(files, read_snapshot_header, e);
 	node_check(remains_survey(files, &(struct remains_visitor){ .record = find_last_index, .ctx = e }, &report), &report);
 	node_check(remains_visit(files, &(struct remains_visitor){ .record = read_record, .hole = read_hole, .ctx = e }, &report), &report);
+	lineage_remains_snapshots(&e->lineage, files);
 	e->is_denied = facts->is_denied;
 	if (e->lineage.cluster_id != e->cluster_id)
 		e->lineage.list.count = 0;
@@ -262,27 +263,17 @@ static struct sample_counts compare_sample(const struct evidence *e, const struc
 static bool is_same_cluster(const struct evidence *e, const struct wire_line *status, struct sample_counts counts)
 {
 	/* Without a later command, the snapshot of a restored node is the backup, which the restore id identifies. */
-	if (!e->has_data && (!e->has_snapshot_file || e->restore_id))
+	if (!e->has_data && (!e->has_snapshot_record || e->restore_id))
 		return true;
 	/* The directory of a cluster that was founded without an id (identity.c) need never have had one. */
 	return !counts.different && (counts.same_data || node_sender(status) % 2 == 0);
-}
-
-/* The leader has inherited or committed the entries up to this index. */
-static uint64_t reach_of(const struct lineage_list *list)
-{
-	uint64_t reach = list->count ? list->at[list->count - 1].start : 0;
-
-	for (size_t i = 0; i < list->count; i++)
-		reach = later(reach, list->at[i].commit);
-	return reach;
 }
 
 static bool has_shorter_or_other_log(const struct evidence *e)
 {
 	struct lineage_fork fork = lineage_find_fork(&e->lineage.list, &e->leader_lineage);
 
-	return reach_of(&e->leader_lineage) < e->committed || lineage_fork_divides(fork, e->committed, e->last);
+	return lineage_reach(&e->leader_lineage) < e->committed || lineage_fork_divides(fork, e->committed, later(e->last, e->committed));
 }
 
 const char *evidence_check(struct evidence *e, const struct wire_line *status)

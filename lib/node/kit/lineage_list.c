@@ -40,6 +40,15 @@ bool lineage_add(struct lineage_list *list, const struct lineage_term *t)
 	return true;
 }
 
+uint64_t lineage_reach(const struct lineage_list *list)
+{
+	uint64_t reach = list->count ? list->at[list->count - 1].start : 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		reach = later(reach, list->at[i].commit);
+	return reach;
+}
+
 void lineage_write(struct buf *b, const struct lineage_list *list)
 {
 	buf_putc(b, '[');
@@ -84,15 +93,19 @@ static bool read_list(const struct wire_value *array, struct lineage_list *list)
 	return true;
 }
 
+static bool parse_fields(struct wire_text json, struct lineage_list *list, uint64_t *cluster_id)
+{
+	struct wire_value field[2];
+
+	wire_body(WIRE_NAMES("lineage", "cluster_id"), json, field);
+	return read_list(&field[0], list) && wire_u64(&field[1], cluster_id);
+}
+
 bool lineage_parse_record(struct wire_text json, struct lineage_list *list, uint64_t *cluster_id)
 {
 	struct wire_walk w = { json.p, json.p + json.len };
-	struct wire_value field[2];
 
-	if (!WIRE_TAKE(&w, LINEAGE_RECORD_BEGIN))
-		return false;
-	wire_body(WIRE_NAMES("lineage", "cluster_id"), json, field);
-	return read_list(&field[0], list) && wire_u64(&field[1], cluster_id);
+	return WIRE_TAKE(&w, LINEAGE_RECORD_BEGIN) && parse_fields(json, list, cluster_id);
 }
 
 bool lineage_parse_message(const struct wire_line *line, struct lineage_list *list)
@@ -166,4 +179,21 @@ void lineage_remains_hole(struct lineage_remains *r, const struct remains_hole *
 		lineage_remains_record(r, hole->corrected);
 	else if (hole->bytes > RECORD_EXTRA_BYTES + hole->text.len || !hole->text.p || !parse_entry_term(hole->text, &entry))
 		r->is_in_newest_term = false;
+}
+
+static void read_snapshot_header(void *ctx, struct wire_text json)
+{
+	struct lineage_remains *r = ctx;
+	struct lineage_list list;
+	uint64_t cluster_id;
+
+	if (!parse_fields(json, &list, &cluster_id))
+		return;
+	if (!r->list.count || (cluster_id == r->cluster_id && lineage_reach(&list) > lineage_reach(&r->list)))
+		*r = (struct lineage_remains){ .list = list, .cluster_id = cluster_id };
+}
+
+void lineage_remains_snapshots(struct lineage_remains *r, struct remains *files)
+{
+	remains_read_headers(files, read_snapshot_header, r);
 }

@@ -28,6 +28,8 @@ struct lineage_list {
 int lineage_compare(const struct lineage_term *, const struct lineage_term *);
 /* Adds the facts of one term.  A full list loses its oldest term.  Returns true if more than COMMIT has changed. */
 bool lineage_add(struct lineage_list *, const struct lineage_term *);
+/* The entries up to this index were inherited by the newest leader, or committed. */
+uint64_t lineage_reach(const struct lineage_list *);
 void lineage_write(struct buf *, const struct lineage_list *);
 /* Returns false for a record of another kind. */
 bool lineage_parse_record(struct wire_text json, struct lineage_list *, uint64_t *cluster_id);
@@ -55,5 +57,7 @@ struct lineage_remains {
 /* Call these in the order of the log. */
 void lineage_remains_record(struct lineage_remains *, struct wire_text json);
 void lineage_remains_hole(struct lineage_remains *, const struct remains_hole *);
+/* Call after the log.  The lineage in a snapshot's header replaces one that reaches less far. */
+void lineage_remains_snapshots(struct lineage_remains *, struct remains *);
 
 #endif

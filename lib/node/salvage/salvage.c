@@ -46,6 +46,7 @@ static void visit_logs(struct job *job)
 	for (size_t i = 0; i < job->sources.count; i++) {
 		visit.source = &job->sources.source[i];
 		sources_check(remains_visit(visit.source->files, &visitor, &report), &report);
+		lineage_remains_snapshots(&visit.source->lineage, visit.source->files);
 	}
 }
 

@@ -41,6 +41,17 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 	return *why ? STORE_ECORRUPT : 0;
 }
 
+/* A cluster may have inherited the snapshot of a former one, but then the manifest names that snapshot or a later one. */
+static bool is_foreign(const struct source *source, uint64_t index, const struct buf *header)
+{
+	struct wire_value field;
+	uint64_t id;
+
+	wire_body(WIRE_NAMES("cluster_id"), (struct wire_text){ header->at, header->len }, &field);
+	return wire_u64(&field, &id) && identity_is_id(source->cluster_id) && id != source->cluster_id &&
+	       source->facts->has_manifest && index > source->facts->manifest_snapshot;
+}
+
 /* Every check of a snapshot's file belongs here.  Keeps its header in the job. */
 static bool is_intact(struct job *job, struct source *source, uint64_t index)
 {
@@ -53,9 +64,14 @@ static bool is_intact(struct job *job, struct source *source, uint64_t index)
 		return false;
 	}
 	sources_check(rc, &report);
-	if (reader.lines)
-		require_kind(job, reader.is_program);
-	return reader.lines > 0;
+	if (!reader.lines)
+		return false;
+	if (is_foreign(source, index, &job->base_header)) {
+		warn("ignoring the snapshot at index %" PRIu64 " in '%s', which belongs to another cluster", index, source->path);
+		return false;
+	}
+	require_kind(job, reader.is_program);
+	return true;
 }
 
 static int load_line(void *ctx, const char *json, size_t len, const char **why)

@@ -158,6 +158,22 @@ static bool suffices(const struct paxos_salvage *s, uint64_t set)
 	return others < (q->count2 ? q->count2 : voters / 2 + 1);
 }
 
+static uint64_t find_witnesses(const struct paxos_salvage *s, paxos_slot slot, const struct paxos_ballot *ballot)
+{
+	bool is_witness[SOURCES_MAX] = { false };
+
+	for (size_t i = 0; i < s->sources->count; i++)
+		is_witness[i] = acceptor_is_witness(&s->acceptor[i], slot, ballot);
+	return sources_voters(s->sources, &s->members, is_witness);
+}
+
+/* Call for the snapshot's slot, and for each later one. */
+static void detect_old_copy(struct paxos_salvage *s, paxos_slot slot)
+{
+	if (slot == s->sources->committed)
+		s->has_old_copy = suffices(s, find_witnesses(s, slot, NULL) & sources_lagging_voters(s->sources, &s->members));
+}
+
 static void set_config(struct paxos_salvage *s, const struct paxos_config *config)
 {
 	s->config = *config;
@@ -177,18 +193,10 @@ static void begin(void *state, const struct salvage_base *base)
 	if (base->index && !paxos_header_parse(base->header, &index, &config))
 		die(EXIT_USAGE, "the snapshot at index %ju does not belong to a paxos-node", (uintmax_t)base->index);
 	set_config(s, &config);
+	detect_old_copy(s, base->index);
 }
 
 /* --- Slots --- */
-
-static uint64_t find_witnesses(const struct paxos_salvage *s, paxos_slot slot, const struct paxos_ballot *ballot)
-{
-	bool is_witness[SOURCES_MAX] = { false };
-
-	for (size_t i = 0; i < s->sources->count; i++)
-		is_witness[i] = acceptor_is_witness(&s->acceptor[i], slot, ballot);
-	return sources_voters(s->sources, &s->members, is_witness);
-}
 
 static void note_doubt(struct paxos_salvage *s, paxos_slot slot, uint64_t witnesses)
 {
@@ -247,8 +255,7 @@ static void read_entry(void *state, uint64_t index, struct wire_text value)
 	struct paxos_salvage *s = state;
 	struct paxos_config config;
 
-	if (index == s->sources->committed)
-		s->has_old_copy = suffices(s, find_witnesses(s, index, NULL) & sources_lagging_voters(s->sources, &s->members));
+	detect_old_copy(s, index);
 	if (*value.p != '{' || !members_are_in(value) || !paxos_config_parse(value, &config))
 		return;
 	if (config.version ? config.version != s->config.version + 1 : s->config.version != 0)
