@@ -192,3 +192,18 @@ const char *path_name(const char *path)
 
 	return slash ? slash + 1 : path;
 }
+
+bool path_any_in_command(const char *command, bool (*matches)(const void *ctx, const char *word), const void *ctx)
+{
+	static const char *const separators[] = { "", "=", "'\"", " \t\n='\"`;&|()<>" };
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
+		char *copy = must_strdup(command), *rest = copy;
+
+		for (char *word; !found && (word = strsep(&rest, separators[i]));)
+			found = *word && matches(ctx, word);
+		free(copy);
+	}
+	return found;
+}

@@ -51,4 +51,7 @@ const char *path_below(const char *path, const char *directory);
 /* Opens a file of this user even if its mode forbids that.  Follows no symbolic link.  Returns -1 with errno set on failure. */
 int path_open_own(const char *path, int flags);
 
+/* True if a part of the command that may be a path matches.  `command` is a path, --NAME=PATH or a shell command. */
+bool path_any_in_command(const char *command, bool (*matches)(const void *ctx, const char *word), const void *ctx);
+
 #endif

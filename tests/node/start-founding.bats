@@ -133,10 +133,12 @@ grow() {
 	mkdir links && ln -s "$(command -v "$NODE")" links/store
 	printf '#!/bin/sh\nsleep 3; exec links/store --data n"1"\n' >inner
 	chmod +x inner
+	mkdir bin && sed "s|sleep|cd '$PWD'; &|" inner | install /dev/stdin bin/start
+	export HOME=$PWD/bin PATH=$PWD/bin:$PATH
 	# shellcheck disable=SC2016 # the wrappers expand their variables
 	for wrapper in 'sleep 3; exec $NODE --data $1' "tee input | { sleep 3; $NODE --data \$1; }" \
-		'tee input | { sleep 3; "${NODE}" --data $1; }' 'tee input | ./inner'; do
-		printf '#!/bin/sh\nset -- n1\n%s\n' "$wrapper" >wrapper
+		'tee input | { sleep 3; "${NODE}" --data $1; }' 'tee input | ./inner' 'cd bin; exec ./start' 'exec start' 'exec ~/start'; do
+		printf '#!/bin/sh\nset -- n"1"\n%s\n' "$wrapper" >wrapper
 		chmod +x wrapper
 		script <<-'.'
 			rm -rf n?
@@ -160,8 +162,9 @@ grow() {
 @test "a user's own nodes that do not reply to init hardly delay a new cluster" {
 	printf '%s\n' '# It runs beside raft-node.' 'while read -r line; do :; done' >reader
 	echo 'while sleep 0.1; do echo "{\"src\":\"c\",\"dest\":\"b\",\"body\":{}}"; done' >writer
-	echo 'while sleep 1; do date >>beats; done' >beat
-	script <<-'.'
+	echo 'while sleep 1; do date >>beats.log; echo container; done >/dev/null' >beat
+	echo 'n1: raft-node: a message of an earlier run' >beats.log
+	container=podman script <<-'.'
 		start --members n1 -n n1="$NODE --data n1" -n a='sleep 1000' -n b='sh reader n1' -n c='sh writer' -n d='sh beat'
 		kv -t 2s --to n1 put a b && echo stored
 	.

@@ -56,7 +56,6 @@ static bool find(char path[PATH_MAX], const char *program, const char *directory
 	return found;
 }
 
-/* Reads the first line without its LF.  Returns false unless the line is complete and starts with #!. */
 /* Returns the length of the string, which is 0 after a failure. */
 static size_t read_start(const char *path, char *text, size_t room)
 {
@@ -93,6 +92,7 @@ bool script_read(const char *path, char *text, size_t room)
 	return len && strlen(text) == len;
 }
 
+/* Reads the first line without its LF.  Returns false unless the line is complete and starts with #!. */
 static bool read_shebang(char line[LINE_BYTES], const char *path)
 {
 	if (!read_start(path, line, LINE_BYTES))

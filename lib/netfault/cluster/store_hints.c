@@ -19,9 +19,10 @@ struct inspection {
 /* --- Directories --- */
 
 /* True if the directory, or the node's default directory in it, holds a store. */
-static bool has_store(const struct member *m, const char *directory)
+static bool has_store(const void *member, const char *directory)
 {
 	static const char *const defaults[] = { NULL, "raft", "paxos" };
+	const struct member *m = member;
 	struct buf path = { 0 };
 	bool found = false;
 
@@ -39,22 +40,6 @@ static bool has_store(const struct member *m, const char *directory)
 	return found;
 }
 
-/* An argument may be a path, --NAME=PATH or a shell command. */
-static bool names_store(const struct member *m, const char *argument)
-{
-	static const char *const separators[] = { "", "=", "'\"", " \t\n='\";&|()" };
-	bool found = false;
-
-	for (size_t i = 0; i < sizeof(separators) / sizeof(*separators) && !found; i++) {
-		char *copy = must_strdup(argument), *rest = copy;
-
-		for (char *word; !found && (word = strsep(&rest, separators[i]));)
-			found = *word && has_store(m, word);
-		free(copy);
-	}
-	return found;
-}
-
 bool store_hints_has_data(const struct member *m)
 {
 	bool found;
@@ -63,7 +48,7 @@ bool store_hints_has_data(const struct member *m)
 		return false;
 	found = has_store(m, ".");
 	for (char *const *argument = m->argv; *argument && !found; argument++)
-		found = names_store(m, *argument);
+		found = path_any_in_command(*argument, has_store, m);
 	return found;
 }
 
@@ -79,6 +64,12 @@ static bool mentions_node(const char *text)
 			       "([^-./_[:alnum:]]|$)", text);
 }
 
+/* True if the text may run a script from a place where it is not searched. */
+static bool hides_paths(const char *text)
+{
+	return pattern_matches("(^|[^[:alnum:]_])(cd|pushd|chdir|cwd|PATH)([^[:alnum:]_]|$)|~[[:alnum:]]*/|[*?]/|/[*?]", text);
+}
+
 static enum member_command classify_text(struct inspection *, const char *text);
 
 /* The classes are ordered from the most cautious one. */
@@ -87,23 +78,28 @@ static enum member_command more_cautious(enum member_command a, enum member_comm
 	return a < b ? a : b;
 }
 
-/* An installed script is read only if the command itself names it.  The words of a script could match many by chance. */
+/*
+ * An installed script is inspected only if the command itself names it.  The words of a script could match many by chance.
+ * A log may have the messages of an earlier run.
+ */
 static enum member_command classify_file(struct inspection *i, const char *word, const char *path) /* NOLINT(misc-no-recursion) */
 {
 	char script[SCRIPT_BYTES];
 
 	if (mentions_node(path_name(path)))
 		return COMMAND_STORE;
-	if (i->depth > 1 && !strchr(word, '/') && strstr(path, "bin/"))
+	if (pattern_matches("\\.(log|out|err)$", path) && access(path, X_OK))
 		return COMMAND_PLAIN;
-	if (script_read(path, script, sizeof(script)))
-		return classify_text(i, script);
-	return !strncmp(word, "./", 2) && !access(path, X_OK) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+	if (!script_read(path, script, sizeof(script)))
+		return !strncmp(word, "./", 2) && !access(path, X_OK) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+	if (i->depth > 1 && !strchr(word, '/') && strstr(path, "bin/"))
+		return COMMAND_OPAQUE;
+	return classify_text(i, script);
 }
 
-static enum member_command classify_word(struct inspection *i, const char *word) /* NOLINT(misc-no-recursion) */
+static enum member_command classify_word(struct inspection *i, const char *word, bool uses_variables) /* NOLINT(misc-no-recursion) */
 {
-	const char *variable = getenv(word + (*word == '$'));
+	const char *variable = uses_variables ? getenv(word + (*word == '$')) : NULL;
 	enum member_command found;
 	char *path;
 
@@ -120,7 +116,8 @@ static enum member_command classify_word(struct inspection *i, const char *word)
 /* The text is an argument, a script or the value of a variable. */
 static enum member_command classify_text(struct inspection *i, const char *text) /* NOLINT(misc-no-recursion) */
 {
-	enum member_command found = pattern_matches("[$`]|environ|getenv|ENV|\\.env", text) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+	const bool uses_variables = pattern_matches("[$`]|environ|getenv|ENV|\\.env", text);
+	enum member_command found = uses_variables || hides_paths(text) ? COMMAND_OPAQUE : COMMAND_PLAIN;
 	char *copy, *rest;
 
 	if (mentions_node(text))
@@ -133,7 +130,7 @@ static enum member_command classify_text(struct inspection *i, const char *text)
 		line[strcspn(line, "#")] = '\0';
 		for (char *word; found != COMMAND_STORE && (word = strsep(&line, WORD_SEPARATORS));)
 			if (*word)
-				found = more_cautious(found, classify_word(i, word));
+				found = more_cautious(found, classify_word(i, word, uses_variables));
 	}
 	free(copy);
 	i->depth--;
