@@ -92,8 +92,16 @@ teardown() {
 		client put a 3
 		[ "$(paste -s -d , seen list)" = $'second,start\nsecond' ]
 	}
+	@ test "an open file" {
+		cd "$BATS_TEST_TMPDIR"
+		echo first >feed.txt
+		cluster_start 1 sh -c 'tail -s 0.1 -f feed.txt >seen & exec raft-node'
+		eventually has seen first
+		echo second >>feed.txt
+		eventually has seen first,second
+	}
 	@ test "simulation" {
-		cluster_simulate 1 1 sh -c 'grep -q my conf && cp conf state && rm -f ready && exec raft-node' -- --lockstep
+		cluster_simulate 1 1 sh -c 'touch -r included stamp && grep -q my conf && cp conf state && rm -f ready && exec raft-node' -- --lockstep
 	}
 	.
 	suites files

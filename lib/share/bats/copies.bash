@@ -32,6 +32,15 @@ faultline_link_directories() {
 	command find "$1/" -mindepth 1 -maxdepth 1 -exec ln -s -t "$_directory" {} + 2>/dev/null || true
 }
 
+# faultline_replace_copy NEW COPY: writes in place if it can, because a node may have the copy open, as `tail -f` does.
+faultline_replace_copy() {
+	if [[ ! -L $2 && -f $2 && -w $2 ]] && command dd if="$1" of="$2" bs=64K conv=notrunc status=none; then
+		command truncate -r "$1" "$2" && command chmod --reference="$1" "$2" && command touch -r "$1" "$2" && command rm -f "$1"
+	else
+		command mv -fT "$1" "$2"
+	fi
+}
+
 faultline_update_copies() {
 	local _copy _original _time
 	for _copy in "${!faultline_originals[@]}"; do
@@ -39,7 +48,7 @@ faultline_update_copies() {
 		[[ -d ${_copy%/*} && ($_original -nt $_time || $_original -ot $_time) ]] || continue
 		if [ -f "$_original" ] && command cp -p --reflink=auto "$_original" "$_time.new"; then
 			command touch -r "$_time.new" "$_time"
-			command mv -fT "$_time.new" "$_copy"
+			faultline_replace_copy "$_time.new" "$_copy"
 		else
 			command rm -f "$_copy" "$_time"
 		fi

@@ -101,7 +101,7 @@ faultline_whole_word() {
 		_whole=${3%%=*}=$_whole
 	elif [ -z "${_in_command:-}" ]; then
 		faultline_whole_argument "$3"
-	elif [[ $_role == output || $_role == transfer && $_done != *' -t '* && $_rest =~ $_end ]]; then
+	elif [[ $_role == output && "$1 $2" != 'touch -r' || $_role == transfer && $_done != *' -t '* && $_rest =~ $_end ]]; then
 		_outputs[/${3#./}]=1
 	elif [ "$_role" = transfer ]; then
 		_outputs[/${3#./}]+=
