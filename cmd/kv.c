@@ -235,6 +235,9 @@ static void check_output(const struct setup *s, const struct verb *verb)
 		overwrite_refuse(s->output, s->output, c->operand[1]);
 	if (c->exec && strchr(c->exec, '/'))
 		overwrite_refuse(s->output, s->output, c->exec);
+	for (size_t i = 1; has_child && i < c->operands; i++)
+		overwrite_refuse_named(s->output, NULL, c->operand[i]);
+	overwrite_refuse_named(s->output, NULL, c->exec);
 }
 
 /* Standard input and output are the link's, if they are the server: then neither is read or written by chance. */

@@ -172,24 +172,31 @@ static void check_output(const struct load_setup *s, const char *argument, const
 		overwrite_refuse(argument, path, "-");
 }
 
+static void check_plot_file(const struct load_setup *s, const char *suffix)
+{
+	struct buf path = { 0 };
+
+	buf_printf(&path, "%s%s%c", s->plot, suffix, '\0');
+	check_output(s, s->plot, path.at);
+	overwrite_refuse(s->output, s->output, path.at);
+	overwrite_refuse(s->history, s->history, path.at);
+	buf_release(&path);
+}
+
 /* The history and the rows of the plot are inputs too, because kvload reads them back. */
 static void check_files(const struct load_setup *s)
 {
-	struct buf rows = { 0 };
-
-	if (s->plot)
-		buf_printf(&rows, "%s.data%c", s->plot, '\0');
 	check_output(s, s->output, s->output);
 	check_output(s, s->history, s->history);
-	check_output(s, s->plot, rows.at);
 	overwrite_refuse(s->output, s->output, s->history);
-	overwrite_refuse(s->output, s->output, rows.at);
-	overwrite_refuse(s->history, s->history, rows.at);
+	if (s->plot) {
+		check_plot_file(s, ".data");
+		check_plot_file(s, ".gnuplot");
+	}
 	for (size_t i = 0; i < s->load.argc; i++) {
 		overwrite_refuse_named(s->output, "{", s->load.argv[i]);
 		overwrite_refuse_named(s->history, "{", s->load.argv[i]);
 	}
-	buf_release(&rows);
 }
 
 /* --- The results --- */

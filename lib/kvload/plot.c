@@ -153,12 +153,22 @@ static void put_key_of_bands(FILE *f, unsigned kinds)
 	fputc('\n', f);
 }
 
+static void put_command(FILE *f, const char *prefix)
+{
+	struct buf path = { 0 }, word = { 0 };
+
+	buf_printf(&path, "%s%s.gnuplot%c", *prefix == '-' ? "./" : "", prefix, '\0');
+	buf_put_shell_word(&word, path.at);
+	fprintf(f, "# gnuplot%.*s", (int)word.len, word.at);
+	buf_release(&path);
+	buf_release(&word);
+}
+
 static void put_script(FILE *f, const char *prefix, const struct extent *e, const struct bands *bands)
 {
 	unsigned kinds;
 
-	fputs("# gnuplot ", f);
-	put_string(f, prefix, ".gnuplot");
+	put_command(f, prefix);
 	fputs("\nset terminal svg size 1000,640 noenhanced font 'sans,11' background 'white'\nset output ", f);
 	put_string(f, prefix, ".svg");
 	fputs("\ndata = ", f);

@@ -369,10 +369,14 @@ void net_setup_check_files(const struct net_setup *s)
 	overwrite_refuse(trace, trace, o->real_time.certificate);
 	overwrite_refuse(removed, removed, o->real_time.rights);
 	overwrite_refuse(removed, removed, o->real_time.certificate);
-	for (char **word = o->topology.argv; word && *word; word++)
-		overwrite_refuse_named(trace, start, *word);
-	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++)
-		overwrite_refuse_named(trace, start, net_process(o, i)->command);
+	for (size_t i = 0; trace && i < o->topology.nodes + o->topology.clients; i++) {
+		char **argv = net_process(o, i)->command || o->topology.argv ? net_argv(o, net_process(o, i)) : NULL;
+
+		for (char **word = argv; word && *word; word++)
+			overwrite_refuse_named(trace, start, *word);
+		if (argv)
+			net_argv_free(argv);
+	}
 	for (size_t i = 0; i < o->real_time.backgrounds; i++)
 		overwrite_refuse_named(trace, start, o->real_time.background[i]);
 	/* For the judge, `trace` names the copy in the run's directory. */

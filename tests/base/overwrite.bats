@@ -20,7 +20,7 @@ refused() {
 	run -2 "$@"
 	assert_output --partial 'this command has yet to read it'
 	assert_equal "$(describe)" "$before"
-	advice=${output#*; run: }
+	advice=${output#*; *run: }
 }
 
 @test "hashring --split refuses an input among its files under any name, and prints a command that works" {
@@ -69,6 +69,12 @@ refused() {
 	refused kv -o in lock name -- cat <in
 	refused kv -o in lock name -- ./in
 	refused kv -o in watch --exec ./in
+	printf '#!/bin/sh\n' >'my job'
+	refused kv -o 'my job' lock name -- sh 'my job'
+	refused kv -o 'my job' watch --exec 'sh "my job" x'
+	echo old >report
+	kv -o report lock name -- echo report
+	assert_equal "$(<report)" report
 	refused kv put k --from ./in -olink
 	sh -c "$advice"
 	kv -o in get k <in
@@ -80,6 +86,7 @@ refused() {
 	for option in --history --output; do
 		refused kvload -s unix:net $option file --plot other --plot-trace ./file
 		refused kvload -s unix:net $option new.data --plot ./new
+		refused kvload -s unix:net $option new.gnuplot --plot new
 		refused kvload -s - $option file <file
 		refused kvload --exec 'sh file' $option file
 	done
@@ -93,6 +100,9 @@ refused() {
 	refused netfault --trace in -n 1 -- sh in
 	refused netfault --trace in -n 1 -- raft-node --restore=in
 	refused netfault --trace in -n 'a=exec sh "./in"'
+	cp in 'n1 backup'
+	refused netfault --trace 'n1 backup' -n 1 -- raft-node '--restore={id} backup'
+	refused netfault --trace 'n1 backup' -n 'n1=raft-node --restore "n1 backup"'
 	refused netfault --trace in --lockstep --judge 'sh in' -n 1 -- raft-node
 	refused netfault --trace rights --rights rights --listen-clients alice=unix:net -n 1 -- raft-node
 	refused netfault --await-rights rights --rights rights --listen-clients alice=unix:net -n 1 -- raft-node

@@ -63,8 +63,10 @@ static bool has_other_contents(const char *path, const char *output_start)
 
 	if (stat(path, &st) || !S_ISREG(st.st_mode) || (fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
 		return false;
-	len = read(fd, start, strnlen(output_start, sizeof(start)));
+	len = read(fd, start, strnlen(output_start ? output_start : "#!", sizeof(start)));
 	close(fd);
+	if (!output_start)
+		return len > 0 && (st.st_mode & S_IXUSR || (len == 2 && !memcmp(start, "#!", 2)));
 	return len > 0 && memcmp(start, output_start, (size_t)len) != 0;
 }
 
@@ -94,7 +96,7 @@ static void put_word(struct buf *command, const char *word, const char *argument
 	buf_release(&changed);
 }
 
-static _Noreturn void refuse(const char *argument, const char *output, const char *input)
+static _Noreturn void refuse(const char *argument, const char *output, const char *input, const char *alternative)
 {
 	const char *unused = path_unused(plain_path(argument), ".new");
 	struct buf command = { 0 }, as = { 0 };
@@ -111,8 +113,8 @@ static _Noreturn void refuse(const char *argument, const char *output, const cha
 		buf_puts(&command, " <");
 		buf_put_shell_word(&command, plain_path("/dev/stdin"));
 	}
-	die(EXIT_USAGE, "cannot overwrite '%s': this command has yet to read it%s; run: %s%.*s", output, as.at,
-	    err_tool_name(), (int)command.len, command.at);
+	die(EXIT_USAGE, "cannot overwrite '%s': this command has yet to read it%s; %srun: %s%.*s", output, as.at,
+	    alternative, err_tool_name(), (int)command.len, command.at);
 }
 
 /* --- The checks --- */
@@ -120,18 +122,18 @@ static _Noreturn void refuse(const char *argument, const char *output, const cha
 void overwrite_refuse(const char *argument, const char *output, const char *input)
 {
 	if (argument && input && is_same_file(output, input))
-		refuse(argument, output, input);
+		refuse(argument, output, input, "");
+}
+
+static bool refuse_word(const void *argument, const char *word)
+{
+	if (strcmp(word, "-") != 0 && is_same_file(argument, word))
+		refuse(argument, argument, word, "remove the file if it is not an input; otherwise ");
+	return false;
 }
 
 void overwrite_refuse_named(const char *argument, const char *output_start, const char *command)
 {
-	char *copy, *rest;
-
-	if (!argument || !command || !has_other_contents(argument, output_start))
-		return;
-	rest = copy = must_strdup(command);
-	for (const char *word = command; word; word = strsep(&rest, " \t\n\"'`;|&()<>="))
-		if (strcmp(word, "-") != 0)
-			overwrite_refuse(argument, argument, word);
-	free(copy);
+	if (argument && command && has_other_contents(argument, output_start))
+		path_any_in_command(command, refuse_word, argument);
 }
