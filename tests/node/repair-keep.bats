@@ -158,6 +158,13 @@ mix_clusters() {
 	done
 }
 
+@test "a damaged node does not compare its sample with the reply to an earlier process" {
+	simulate 3s < <(writes 2000 3 early)
+	cluster_id=$(grep -o '"cluster_id":[0-9]*' n3/00000001.log | tail -n 1)
+	flip n3/00000001.log k2020
+	rejoins < <(ask 100 n3 '"type":"status_ok","in_reply_to":1,"role":"leader","voters":["n3"],"sample":[1,2,3,4,5,6],'"$cluster_id")
+}
+
 @test "a directory that has lost its cluster id rejoins only a leader that has the same entries" {
 	mix_clusters true
 	erase_cluster_id n3/00000001.log
