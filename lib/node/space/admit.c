@@ -98,6 +98,9 @@ enum space_verdict space_admit(struct space *s, struct space_batch batch, struct
 	enum space_verdict verdict;
 
 	space_measure(s);
+	/* A peer may have reported more room in this turn. */
+	if (quorum_verdict(s, batch, w) == SPACE_REFUSE)
+		space_update_quorum(s, (struct room){ 0 });
 	verdict = space_verdict(s, batch, w);
 	space_note_verdict(s, w, verdict);
 	if (verdict == SPACE_REFUSE && own_verdict(s, batch, w) == SPACE_REFUSE) {
