@@ -211,11 +211,13 @@ bool consensus_change_is_stored(struct consensus *c, const char *name)
 
 bool consensus_put_snapshot_header(struct consensus *c, uint64_t index, struct buf *header)
 {
+	enum { TERMS = 3 };     /* The newest terms reveal a fork, and the header must fit into the first chunk. */
+
 	if (!c->protocol->snapshot_header(c->driver, index, header))
 		return false;
 	if (identity_is_id(c->view.cluster_id))
 		wire_put_unless_zero(header, "cluster_id", c->view.cluster_id);
-	consensus_put_lineage(c, header);
+	lineage_put_field(c, header, TERMS);
 	return true;
 }
 

@@ -5,8 +5,8 @@
  * term again.  The protocols never compare committed entries, and a snapshot makes that impossible.  So each node keeps
  * a few facts about the newest terms, much like a timeline history of PostgreSQL.  A Paxos ballot counts as a term.
  *
- *     {"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...],"cluster_id":ID,...}       a record in each segment, and each snapshot's header
- *     {"type":...,"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...]}                a field in some messages
+ *     {"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...],"cluster_id":ID,...}       a record in each segment
+ *     {"type":...,"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...]}                a field in some messages, and in a snapshot's header
  *
  * Without a rollback, any two facts of a cluster obey two rules:
  *
@@ -74,7 +74,7 @@ void lineage_record(struct consensus *c)
 	if (!l->list.count)
 		return;
 	buf_puts(&text, LINEAGE_RECORD_BEGIN);
-	lineage_write(&text, &l->list);
+	lineage_write(&text, &l->list, LINEAGE_TERMS_MAX);
 	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, c->protocol->record_end);
 	storage_append_text(c->storage, (struct wire_text){ text.at, text.len });
 	buf_release(&text);
@@ -142,14 +142,19 @@ uint64_t consensus_lineage_start(const struct consensus *c)
 	return c->lineage.own.start;
 }
 
-void consensus_put_lineage(struct consensus *c, struct buf *b)
+void lineage_put_field(struct consensus *c, struct buf *b, size_t newest)
 {
 	const struct lineage *l = current(c);
 
 	if (!l->list.count)
 		return;
 	buf_puts(b, ",\"lineage\":");
-	lineage_write(b, &l->list);
+	lineage_write(b, &l->list, newest);
+}
+
+void consensus_put_lineage(struct consensus *c, struct buf *b)
+{
+	lineage_put_field(c, b, LINEAGE_TERMS_MAX);
 }
 
 bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line, const struct lineage_sender *sender)

@@ -28,5 +28,7 @@ void lineage_record(struct consensus *);
 void lineage_step(struct consensus *, const struct progress *);
 /* True if the node is about to exit, and must handle no event.  Exits once the log is flushed. */
 bool lineage_stopping(struct consensus *);
+/* Appends the field "lineage" with at most the given number of terms. */
+void lineage_put_field(struct consensus *, struct buf *, size_t newest);
 
 #endif

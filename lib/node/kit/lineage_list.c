@@ -49,13 +49,15 @@ uint64_t lineage_reach(const struct lineage_list *list)
 	return reach;
 }
 
-void lineage_write(struct buf *b, const struct lineage_list *list)
+void lineage_write(struct buf *b, const struct lineage_list *list, size_t newest)
 {
+	size_t first = list->count - earlier(newest, list->count);
+
 	buf_putc(b, '[');
-	for (size_t i = 0; i < list->count; i++) {
+	for (size_t i = first; i < list->count; i++) {
 		const struct lineage_term *t = &list->at[i];
 
-		buf_printf(b, "%s[%" PRIu64 ",", i ? "," : "", t->term);
+		buf_printf(b, "%s[%" PRIu64 ",", i > first ? "," : "", t->term);
 		wire_put_string(b, t->proposer, strlen(t->proposer));
 		buf_printf(b, ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 "]", t->nonce, t->start, t->commit);
 	}

@@ -30,7 +30,8 @@ int lineage_compare(const struct lineage_term *, const struct lineage_term *);
 bool lineage_add(struct lineage_list *, const struct lineage_term *);
 /* The entries up to this index were inherited by the newest leader, or committed. */
 uint64_t lineage_reach(const struct lineage_list *);
-void lineage_write(struct buf *, const struct lineage_list *);
+/* Writes at most the given number of terms. */
+void lineage_write(struct buf *, const struct lineage_list *, size_t newest);
 /* Returns false for a record of another kind. */
 bool lineage_parse_record(struct wire_text json, struct lineage_list *, uint64_t *cluster_id);
 /* Returns false if the message has no lineage. */

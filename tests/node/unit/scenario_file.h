@@ -15,7 +15,7 @@
  *	                        the others) and `hold` (until `release`) likewise
  *	cut n1>n2 | heal [n1>n2]     the link, from now on       persist n1     its disk
  *	stabilize               persist, load and deliver until nothing is left
- *	snapshot n1 I [FIRST]   at entry I, the log goes before FIRST (I + 1)
+ *	snapshot n1 I [FIRST [BYTES]]    at entry I, the log goes before FIRST (I + 1)
  *	install n1 | spoil n1   the snapshot that came in is loaded | of no use
  *	crash n1 | restart n1   what was not durable is lost
  *	inject n1>n2 TYPE k=v.. a message that nobody sent

@@ -243,8 +243,9 @@ static void do_stabilize(char **word)
 static void do_snapshot(char **word)
 {
 	uint64_t index = (uint64_t)atoi(word[1]);
+	uint64_t bytes = word[2] && word[3] ? (uint64_t)atoi(word[3]) : SHELL_SNAPSHOT_BYTES;
 
-	shell_snapshot(node(word[0]), index, word[2] ? (uint64_t)atoi(word[2]) : index + 1, SHELL_SNAPSHOT_BYTES, NULL);
+	shell_snapshot(node(word[0]), index, word[2] ? (uint64_t)atoi(word[2]) : index + 1, bytes, NULL);
 }
 
 static void do_install(char **word)

@@ -31,7 +31,9 @@ static bool can_resume(const struct raft_server *s, const struct raft_outgoing_s
 
 	if (index == 0)
 		return false;
-	return index == s->snapshot.index || (index == s->previous_snapshot.index && index + 1 >= s->log.first);
+	if (index == s->snapshot.index)
+		return outgoing->snapshot.bytes == s->snapshot.bytes;
+	return index == s->previous_snapshot.index && index + 1 >= s->log.first;
 }
 
 void raft_send_snapshot(struct raft_server *s, struct raft_peer *p)

@@ -152,6 +152,8 @@ void raft_entries_compacted(struct raft_server *s, const struct raft_snapshot *s
 	if (snapshot->index > s->snapshot.index) {
 		raft_entries_set_snapshot(s, snapshot);
 		raft_configs_compact(&s->configs, snapshot->index);
+	} else if (snapshot->index == s->snapshot.index) {
+		s->snapshot.bytes = snapshot->bytes;
 	}
 	if (first_index > s->log.first)
 		raft_log_compact(&s->log, first_index);
