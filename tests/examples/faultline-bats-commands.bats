@@ -99,6 +99,11 @@ teardown() {
 		eventually has seen first
 		echo second >>feed.txt
 		eventually has seen first,second
+		ln -L "$cluster_dir/feed.txt" before
+		echo a-longer-replacement >feed.txt
+		client put a 1
+		has feed.txt a-longer-replacement
+		[ "$(paste -s -d , before)" = first,second ]
 	}
 	@ test "simulation" {
 		cluster_simulate 1 1 sh -c 'touch -r included stamp && grep -q my conf && cp conf state && rm -f ready && exec raft-node' -- --lockstep

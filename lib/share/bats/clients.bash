@@ -4,6 +4,7 @@
 
 # kv, that waits as long as anything here does, and holds nothing of bats meanwhile.
 faultline_client() {
+	faultline_update_copies
 	command "${faultline_tools}kv" --timeout "${FAULTLINE_PATIENCE}s" "$@" 3>&- 4>&-
 }
 

@@ -32,23 +32,25 @@ faultline_link_directories() {
 	command find "$1/" -mindepth 1 -maxdepth 1 -exec ln -s -t "$_directory" {} + 2>/dev/null || true
 }
 
-# faultline_replace_copy NEW COPY: writes in place if it can, because a node may have the copy open, as `tail -f` does.
+# faultline_replace_copy NEW COPY: is atomic, unless the file has only grown.  A node may follow such a file, as `tail -f` does.
 faultline_replace_copy() {
-	if [[ ! -L $2 && -f $2 && -w $2 ]] && command dd if="$1" of="$2" bs=64K conv=notrunc status=none; then
-		command truncate -r "$1" "$2" && command chmod --reference="$1" "$2" && command touch -r "$1" "$2" && command rm -f "$1"
+	if [[ ! -L $2 && -f $2 && ! -x $2 && -w $2 ]] && command cmp -s -n "$(command stat -c %s "$2")" "$1" "$2"; then
+		command dd if="$1" of="$2" bs=64K conv=notrunc status=none && command touch -r "$1" "$2" && command rm -f "$1"
 	else
 		command mv -fT "$1" "$2"
 	fi
 }
 
+# Concurrent clients may call this function.
 faultline_update_copies() {
-	local _copy _original _time
+	local _copy _original _time _new
 	for _copy in "${!faultline_originals[@]}"; do
 		_original=${faultline_originals[$_copy]} _time=${_copy%/*}/.${_copy##*/}.faultline
 		[[ -d ${_copy%/*} && ($_original -nt $_time || $_original -ot $_time) ]] || continue
-		if [ -f "$_original" ] && command cp -p --reflink=auto "$_original" "$_time.new"; then
-			command touch -r "$_time.new" "$_time"
-			faultline_replace_copy "$_time.new" "$_copy"
+		_new=$_time.$BASHPID
+		if [ -f "$_original" ] && command cp -p --reflink=auto "$_original" "$_new"; then
+			command touch -r "$_new" "$_time"
+			faultline_replace_copy "$_new" "$_copy"
 		else
 			command rm -f "$_copy" "$_time"
 		fi
