@@ -187,6 +187,9 @@ setup() {
 	salvages n?
 	assert_output --partial "in 'n3', which belongs to another cluster"
 	has_keys 30
+	rm n3/manifest
+	salvages n?
+	has_keys 30
 }
 
 @test "the snapshot of a directory that has lost its log is used only if it has the cluster's id" {

@@ -150,6 +150,7 @@ static void survey_state(struct sources *all, struct source *s, struct wire_text
 	if (field[VOTES].kind != WIRE_ABSENT)
 		s->vote = wire_true(&field[VOTES]) ? VOTE_YES : VOTE_NO;
 	wire_u64(&field[CLUSTER], &s->restore_id);
+	wire_u64(&field[AFTER], &s->inherited);
 	if (wire_u64(&field[CLUSTER_ID], &s->cluster_id) && s->cluster_id == IDENTITY_FOUNDING && field[AFTER].kind != WIRE_ABSENT)
 		s->proposed_id = 0;
 	if (wire_u64(&field[VERSION], &number) && number > NODE_VERSION)

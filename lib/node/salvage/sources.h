@@ -29,6 +29,7 @@ struct source {
 
 	/* From the last intact record of each kind; 0 if there is none. */
 	uint64_t incarnation, restore_id, cluster_id;
+	uint64_t inherited;             /* the last index of a former cluster */
 	uint64_t snapshot_id;           /* the cluster id in a snapshot's header, which may be that of a former cluster */
 	uint64_t proposed_id;           /* the cluster id in an entry, which may not be committed */
 	enum source_vote vote;

@@ -41,7 +41,7 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 	return *why ? STORE_ECORRUPT : 0;
 }
 
-/* A cluster may have inherited the snapshot of a former one, but then the manifest names that snapshot or a later one. */
+/* A cluster may have inherited the snapshot of a former one, but then its id record or its manifest covers that index. */
 static bool is_foreign(const struct source *source, uint64_t index, const struct buf *header)
 {
 	struct wire_value field;
@@ -49,7 +49,7 @@ static bool is_foreign(const struct source *source, uint64_t index, const struct
 
 	wire_body(WIRE_NAMES("cluster_id"), (struct wire_text){ header->at, header->len }, &field);
 	return wire_u64(&field, &id) && identity_is_id(source->cluster_id) && id != source->cluster_id &&
-	       source->facts->has_manifest && index > source->facts->manifest_snapshot;
+	       index > later(source->inherited, source->facts->manifest_snapshot);
 }
 
 /* Every check of a snapshot's file belongs here.  Keeps its header in the job. */
