@@ -162,10 +162,11 @@ grow() {
 @test "a user's own nodes that do not reply to init hardly delay a new cluster" {
 	printf '%s\n' '# It runs beside raft-node.' 'while read -r line; do :; done' >reader
 	echo 'while sleep 0.1; do echo "{\"src\":\"c\",\"dest\":\"b\",\"body\":{}}"; done' >writer
-	echo 'while sleep 1; do date >>beats.log; echo container; done >/dev/null' >beat
+	printf '%s\n' '# It needs date in the PATH.' 'while sleep 1; do date >>beats.log; echo container | zgrep x; done' >beat
 	echo 'n1: raft-node: a message of an earlier run' >beats.log
 	container=podman script <<-'.'
-		start --members n1 -n n1="$NODE --data n1" -n a='sleep 1000' -n b='sh reader n1' -n c='sh writer' -n d='sh beat'
+		start --members n1 -n n1="$NODE --data n1" -n a='cd / && sleep 1000' -n b='sh reader n1' -n c='sh writer' \
+			-n d='sh beat' -n e='tail -f ./*.log >/dev/null'
 		kv -t 2s --to n1 put a b && echo stored
 	.
 	assert_output stored

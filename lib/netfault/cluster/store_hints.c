@@ -14,6 +14,7 @@ enum { TEXTS_MAX = 16 };                /* scripts and variables per argument, w
 struct inspection {
 	const struct member *member;
 	unsigned texts, depth;
+	char *other_directory;          /* the operand of a `cd`, or NULL */
 };
 
 /* --- Directories --- */
@@ -64,10 +65,15 @@ static bool mentions_node(const char *text)
 			       "([^-./_[:alnum:]]|$)", text);
 }
 
-/* True if the text may run a script from a place where it is not searched. */
-static bool hides_paths(const char *text)
+static bool is_log(const char *path)
 {
-	return pattern_matches("(^|[^[:alnum:]_])(cd|pushd|chdir|cwd|PATH)([^[:alnum:]_]|$)|~[[:alnum:]]*/|[*?]/|/[*?]", text);
+	return pattern_matches("\\.(log|out|err)$", path);
+}
+
+/* True if the word may lead to a script in a place where it is not searched. */
+static bool hides_path(const char *word)
+{
+	return !is_log(word) && pattern_matches("^(pushd|cwd|PATH)$|chdir$|^~[[:alnum:]]*/|[*?]/|/[*?]", word);
 }
 
 static enum member_command classify_text(struct inspection *, const char *text);
@@ -88,13 +94,13 @@ static enum member_command classify_file(struct inspection *i, const char *word,
 
 	if (mentions_node(path_name(path)))
 		return COMMAND_STORE;
-	if (pattern_matches("\\.(log|out|err)$", path) && access(path, X_OK))
+	if (is_log(path) && access(path, X_OK))
 		return COMMAND_PLAIN;
 	if (!script_read(path, script, sizeof(script)))
 		return !strncmp(word, "./", 2) && !access(path, X_OK) ? COMMAND_OPAQUE : COMMAND_PLAIN;
-	if (i->depth > 1 && !strchr(word, '/') && strstr(path, "bin/"))
-		return COMMAND_OPAQUE;
-	return classify_text(i, script);
+	if (i->depth == 1 || strchr(word, '/') || !strstr(path, "bin/") || mentions_node(script))
+		return classify_text(i, script);
+	return pattern_matches("^(/usr)?/s?bin/", path) ? COMMAND_PLAIN : COMMAND_OPAQUE;
 }
 
 static enum member_command classify_word(struct inspection *i, const char *word, bool uses_variables) /* NOLINT(misc-no-recursion) */
@@ -107,9 +113,40 @@ static enum member_command classify_word(struct inspection *i, const char *word,
 		return classify_text(i, variable);
 	if (has_store(i->member, word))
 		return COMMAND_STORE;
-	path = script_locate(word, i->member->directory);
+	if (hides_path(word))
+		return COMMAND_OPAQUE;
+	path = i->other_directory ? script_locate(word, i->other_directory) : NULL;
+	path = path ? path : script_locate(word, i->member->directory);
 	found = path ? classify_file(i, word, path) : COMMAND_PLAIN;
 	free(path);
+	return found;
+}
+
+/* Only one change of the directory is followed. */
+static enum member_command follow_cd(struct inspection *i, const char *operand)
+{
+	const char *from = i->member->directory;
+
+	if (i->other_directory)
+		return COMMAND_OPAQUE;
+	i->other_directory = from && *operand != '/' ? path_of(from, operand) : must_strdup(operand);
+	return access(i->other_directory, X_OK) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+}
+
+static enum member_command classify_line(struct inspection *i, char *line, bool uses_variables) /* NOLINT(misc-no-recursion) */
+{
+	enum member_command found = COMMAND_PLAIN;
+	const char *previous = "";
+
+	line[strcspn(line, "#")] = '\0';
+	for (char *word; found != COMMAND_STORE && (word = strsep(&line, WORD_SEPARATORS));) {
+		if (!*word)
+			continue;
+		found = more_cautious(found, classify_word(i, word, uses_variables));
+		if (!strcmp(previous, "cd"))
+			found = more_cautious(found, follow_cd(i, word));
+		previous = word;
+	}
 	return found;
 }
 
@@ -117,7 +154,7 @@ static enum member_command classify_word(struct inspection *i, const char *word,
 static enum member_command classify_text(struct inspection *i, const char *text) /* NOLINT(misc-no-recursion) */
 {
 	const bool uses_variables = pattern_matches("[$`]|environ|getenv|ENV|\\.env", text);
-	enum member_command found = uses_variables || hides_paths(text) ? COMMAND_OPAQUE : COMMAND_PLAIN;
+	enum member_command found = uses_variables ? COMMAND_OPAQUE : COMMAND_PLAIN;
 	char *copy, *rest;
 
 	if (mentions_node(text))
@@ -126,12 +163,8 @@ static enum member_command classify_text(struct inspection *i, const char *text)
 		return COMMAND_OPAQUE;
 	i->depth++;
 	rest = copy = must_strdup(text);
-	for (char *line; (line = strsep(&rest, "\n"));) {
-		line[strcspn(line, "#")] = '\0';
-		for (char *word; found != COMMAND_STORE && (word = strsep(&line, WORD_SEPARATORS));)
-			if (*word)
-				found = more_cautious(found, classify_word(i, word, uses_variables));
-	}
+	for (char *line; found != COMMAND_STORE && (line = strsep(&rest, "\n"));)
+		found = more_cautious(found, classify_line(i, line, uses_variables));
 	free(copy);
 	i->depth--;
 	return found;
@@ -141,7 +174,11 @@ enum member_command store_hints_classify(const struct member *m)
 {
 	enum member_command found = store_hints_has_data(m) ? COMMAND_STORE : COMMAND_PLAIN;
 
-	for (char *const *argument = m->argv; *argument; argument++)
-		found = more_cautious(found, classify_text(&(struct inspection){ .member = m }, *argument));
+	for (char *const *argument = m->argv; *argument; argument++) {
+		struct inspection inspection = { .member = m };
+
+		found = more_cautious(found, classify_text(&inspection, *argument));
+		free(inspection.other_directory);
+	}
 	return found;
 }
