@@ -354,6 +354,7 @@ struct lineage_sender {
 	uint64_t term;                  /* of the message */
 	bool leads;                     /* only a leader sends this type of message */
 	bool followed;                  /* the receiver adopts the message's term, and accepts entries from it */
+	bool campaigns;                 /* the message requests a vote or a promise */
 	bool serves_catchup;            /* the message has chosen values of Paxos, which the receiver accepts in any ballot */
 	uint64_t commit;                /* of a Paxos promise, else 0: values after this index are mere proposals */
 };

@@ -73,20 +73,12 @@ static uint64_t first_sampled(const struct evidence *e)
 	return e->last < SAMPLE_ENTRIES ? 1 : e->last - SAMPLE_ENTRIES + 1;
 }
 
-/* Any two clusters may have the same marks and no-ops. */
-static bool is_data(struct wire_text command)
-{
-	struct wire_walk w = { command.p, command.p + command.len };
-
-	return *command.p == '{' && !WIRE_TAKE(&w, "{\"type\":\"noop\"");
-}
-
 static void read_entry(struct evidence *e, uint64_t index, struct wire_text command)
 {
-	e->has_data |= is_data(command);
+	e->has_data |= command_is_data(command);
 	if (index >= first_sampled(e) && index <= e->last)
 		e->sample[index - first_sampled(e)] = (struct sampled_entry){
-			.checksum = checksum_of(command), .is_present = true, .is_data = is_data(command),
+			.checksum = checksum_of(command), .is_present = true, .is_data = command_is_data(command),
 		};
 }
 

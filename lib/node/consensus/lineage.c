@@ -16,7 +16,8 @@
  *
  * A fact stays true for ever, so a delayed, repeated or reordered message cannot break a rule.  Nor can a node that has
  * forgotten facts.  A broken rule shows that the two logs fork after START.  It concerns this node only if the node has
- * committed an entry beyond the fork or, under rule 2, holds any entry there.
+ * committed an entry beyond the fork or, under rule 2, holds any entry there.  A command beyond the fork may be committed
+ * without this node's knowledge, so the node also ignores a candidate of the other side.
  *
  * Such a node drops the message.  If the sender leads and the node has no other leader, the node also exits.  So the
  * side that has a quorum keeps serving, and a deposed leader of the other side cannot stop it.
@@ -157,6 +158,17 @@ void consensus_put_lineage(struct consensus *c, struct buf *b)
 	lineage_put_field(c, b, LINEAGE_TERMS_MAX);
 }
 
+static bool has_data_after(struct consensus *c, uint64_t index)
+{
+	for (uint64_t at = storage_last_index(c->storage); at > index && at >= storage_first_index(c->storage); at--) {
+		struct wire_text command = storage_entry_if_intact(c->storage, at);
+
+		if (!command.p || command_is_data(command))
+			return true;
+	}
+	return false;
+}
+
 bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line, const struct lineage_sender *sender)
 {
 	struct lineage *l = current(c);
@@ -174,7 +186,8 @@ bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line,
 	/* A candidate may override proposals of the other side, which can then follow it. */
 	if (sender->commit && sender->commit <= earlier(fork.lost, fork.reused))
 		return true;
-	if (lineage_fork_divides(fork, c->commit_record.commit, storage_last_index(c->storage))) {
+	if (lineage_fork_divides(fork, c->commit_record.commit, storage_last_index(c->storage)) ||
+	    (sender->campaigns && has_data_after(c, fork.lost))) {
 		consensus_diverged(c, sender, earlier(fork.lost, fork.reused) + 1);
 		return false;
 	}

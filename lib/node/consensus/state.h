@@ -38,4 +38,12 @@ struct consensus {
 	struct commit_record commit_record;
 };
 
+/* False for a mark or a no-op, which any two logs may have in common. */
+static inline bool command_is_data(struct wire_text command)
+{
+	struct wire_walk w = { command.p, command.p + command.len };
+
+	return *command.p == '{' && !WIRE_TAKE(&w, "{\"type\":\"noop\"");
+}
+
 #endif

@@ -58,7 +58,8 @@ bool raft_driver_agrees(struct raft_driver *d, const struct wire_line *line, con
 	struct lineage_sender sender = { .name = m->peer, .term = m->term, .leads = is_from_leader(m) };
 	raft_index conflict;
 
-	if (!sender.leads && m->type != RAFT_REQUEST_VOTE)
+	sender.campaigns = m->type == RAFT_REQUEST_VOTE;
+	if (!sender.leads && !sender.campaigns)
 		return true;
 	sender.followed = sender.leads && m->term >= raft_current_term(d->core);
 	/* Without an id, the sender may belong to another cluster. */

@@ -56,6 +56,7 @@ bool diverge_sender_agrees(struct node *node, const struct paxos *core, const st
 	assert(!m->instance);
 	if (!may_have_lineage(m))
 		return true;
+	sender.campaigns = m->type == PAXOS_PREPARE;
 	sender.serves_catchup = serves_catchup(m);
 	sender.followed = (sender.leads || sender.serves_catchup) && paxos_ballot_cmp(&m->ballot, &promised) >= 0;
 	if (m->type == PAXOS_PROMISE)
