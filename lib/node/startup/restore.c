@@ -168,7 +168,7 @@ static int scan_record(void *ctx, const char *json, size_t len, struct store_pos
 }
 
 /* Scans the log into *found.  Returns true if the directory has a snapshot. */
-static bool scan_directory(struct node *n, struct found *found)
+static bool scan_directory(struct node *n, struct found *found, bool allows_damage)
 {
 	struct store_report torn, report = { 0 };
 	uint64_t index, bytes;
@@ -176,7 +176,7 @@ static bool scan_directory(struct node *n, struct found *found)
 
 	if (!rc)
 		rc = store_check_complete(storage_store(n->storage), &report);
-	found->is_damaged = store_is_damage(rc, &report);
+	found->is_damaged = allows_damage && store_is_damage(rc, &report);
 	if (!found->is_damaged)
 		node_check(rc, &report);
 	return store_snapshot_newest(storage_store(n->storage), &index, &bytes) != STORE_ENONE;
@@ -296,7 +296,7 @@ static bool has_begun(struct node *n, struct file *f, const char *members)
 	if (store_is_damage(rc, &report))
 		return true;
 	node_check(rc, &report);
-	snapshot = scan_directory(n, &found);
+	snapshot = scan_directory(n, &found, true);
 	storage_close(n->storage);
 	if (found.is_damaged)
 		return true;            /* loading finds that too, and handles it */
@@ -329,7 +329,7 @@ void restore_directory(struct node *n, const char *members)
 	if (!has_begun(n, &f, members)) {
 		head = check(n, &f);
 		directory_open(n, members);
-		scan_directory(n, &found);
+		scan_directory(n, &found, false);
 		/* Otherwise the node waits for an init, which names the cluster. */
 		if (store_cluster(storage_store(n->storage)))
 			write_directory(n, &f, &head);
