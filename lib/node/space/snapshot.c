@@ -14,12 +14,22 @@ static bool may_retry(const struct space *s, const struct snapshot_retry *retry,
 	return now_ns >= retry->earliest_ns && (space_snapshot_room(s) >= room || now_ns >= retry->earliest_ns + retry->wait_ns);
 }
 
-/* The keys may have shrunk since the failure.  A stalled node leaves its room to the snapshot that it is receiving. */
+/* A stalled node leaves its room to the snapshot that it is receiving, which cannot exceed its memory budget. */
+static bool is_room_reserved(const struct space *s)
+{
+	int64_t budget = (int64_t)s->env->options->memory.bytes;
+
+	if (budget && apply_keys(s->apply) && space_snapshot_room(s) - s->measured.needed > budget)
+		return false;
+	return space_is_stalled(s) && s->chunk_ns && s->env->now_ns - s->chunk_ns < RETRY_LEAST_NS;
+}
+
+/* The keys may have shrunk since the failure. */
 static bool may_take(const struct space *s)
 {
 	int64_t room = s->take.room;
 
-	if (space_is_stalled(s) && s->chunk_ns && s->env->now_ns - s->chunk_ns < RETRY_LEAST_NS)
+	if (is_room_reserved(s))
 		return false;
 	return may_retry(s, &s->take, apply_keys(s->apply) ? MIN(room, s->measured.needed + s->measured.margin / 4) : room);
 }
