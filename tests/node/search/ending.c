@@ -410,7 +410,8 @@ static bool reach(bool (*is_reached)(void))
 				     bandwidth_time_ns(world.flood_bytes, set.rate_kbit);
 	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
 	bool is_tiny = plan_knob("WINDOW_MESSAGES", 0) || plan_knob("MESSAGE_BYTES", 0);
-	bool is_slow = set.disk_us >= 100000 || (is_tiny && (set.far || count_of(latest()->voters) == 1));
+	bool has_costly_framing = set.rate_kbit && plan_knob("LINK_FRAGMENT_BYTES", 0);
+	bool is_slow = set.disk_us >= 100000 || has_costly_framing || (is_tiny && (set.far || count_of(latest()->voters) == 1));
 	unsigned retries = is_slow ? 8 : 0;
 	const char *views;
 
