@@ -62,7 +62,8 @@ static bool awaits_first_snapshot(const struct paxos_server *s, const struct pax
 
 	if (!seems_empty || s->slots.first == 1 || s->slots.last <= s->snapshot.index)
 		return false;
-	return !paxos_is_cheap_to_resend(paxos_slots_bytes(&s->slots, s->snapshot.index + 1, s->slots.last));
+	/* After a miss, each heartbeat would repeat the values. */
+	return p->replication.lowest_missing || !paxos_is_cheap_to_resend(paxos_slots_bytes(&s->slots, s->snapshot.index + 1, s->slots.last));
 }
 
 /* A peer accepts only a limited number of slots beyond a gap. */
