@@ -119,7 +119,7 @@ static inline unsigned count_of(nodeset nodes)
 }
 
 /* --- run.c --- */
-enum { FINDINGS_MAX = 8, KIND_BYTES = 120, PLAN_BYTES_MAX = 16 << 20 };
+enum { FINDINGS_MAX = 8, KIND_BYTES = 120, PLAN_BYTES_MAX = 64 << 20 };
 
 /* It is shared with the process that started the run. */
 struct outcome {
