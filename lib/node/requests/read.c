@@ -312,12 +312,10 @@ static bool resume_batch(struct requests *r, struct read_batch *b)
 static uint64_t own_writes_bound(const struct requests *r, const struct read_batch *b, const struct origin *from)
 {
 	const struct read_batch *end = r->reads->batch + r->reads->batches;
-	uint64_t last_write = write_last_index(r, wait_client_slot(from)), bound = b->index;
+	uint64_t bound = earlier(write_last_index(r, wait_client_slot(from)), b->index);
 
-	if (last_write <= bound)
-		return last_write;
-	for (b++; b < end; b++)
-		if (b->own_writes < bound && b->state != BATCH_UNCONFIRMED && !b->first_forward && contains_sender(&b->clients, from))
+	for (b++; b < end && bound > apply_index(r->apply); b++)
+		if (b->own_writes < bound && (b->state == BATCH_IN_ROUND || b->read_index) && contains_sender(&b->clients, from))
 			bound = b->own_writes;
 	return bound;
 }
