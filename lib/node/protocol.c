@@ -225,7 +225,7 @@ void node_put_lineage(struct node *node, struct buf *message)
 
 bool node_lineage_agrees(struct node *node, const struct wire_line *line, const struct lineage_sender *sender)
 {
-	return consensus_lineage_agrees(node->consensus, line, sender);
+	return consensus_lineage_agrees(node->consensus, line, sender, apply_snapshot_status(node->apply).receiving);
 }
 
 bool node_has_command(struct node *node, uint64_t index, struct wire_text command)

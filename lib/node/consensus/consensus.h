@@ -309,7 +309,7 @@ void consensus_record_mark(struct consensus *, struct wire_text entry);
 uint64_t consensus_lineage_start(const struct consensus *);
 /* The first adds the lineage to a message.  The second checks it, and returns false if the message must be dropped. */
 void consensus_put_lineage(struct consensus *, struct buf *message);
-bool consensus_lineage_agrees(struct consensus *, const struct wire_line *, const struct lineage_sender *);
+bool consensus_lineage_agrees(struct consensus *, const struct wire_line *, const struct lineage_sender *, bool awaits_snapshot);
 /* True unless the committed entry at this index has another command. */
 bool consensus_has_command(struct consensus *, uint64_t index, struct wire_text command);
 /* The sender's log contradicts this entry.  Logs that, or stops the node if the sender is its leader. */

@@ -169,7 +169,7 @@ static bool has_data_after(struct consensus *c, uint64_t index)
 	return false;
 }
 
-bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line, const struct lineage_sender *sender)
+bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line, const struct lineage_sender *sender, bool awaits_snapshot)
 {
 	struct lineage *l = current(c);
 	struct lineage_list theirs;
@@ -193,9 +193,10 @@ bool consensus_lineage_agrees(struct consensus *c, const struct wire_line *line,
 	}
 	if (!sender->followed && !sender->serves_catchup)
 		return true;
-	/* This node has heard of the other side of the fork, but has none of its entries.  It keeps to the side of the newer term. */
+	/* This node has heard of the other side of the fork, but has none of its entries.  It keeps to the side of its leader. */
 	if (fork.lost != LINEAGE_NO_FORK || fork.reused != LINEAGE_NO_FORK) {
-		if (!sender->followed)
+		/* Chosen values may be from either side, whatever their ballot.  So may a snapshot that is about to be loaded. */
+		if (sender->serves_catchup || awaits_snapshot)
 			return false;
 		l->list.count = l->commit = 0;
 	}

@@ -58,7 +58,7 @@ bool diverge_sender_agrees(struct node *node, const struct paxos *core, const st
 		return true;
 	sender.campaigns = m->type == PAXOS_PREPARE;
 	sender.serves_catchup = serves_catchup(m);
-	sender.followed = (sender.leads || sender.serves_catchup) && paxos_ballot_cmp(&m->ballot, &promised) >= 0;
+	sender.followed = sender.leads && paxos_ballot_cmp(&m->ballot, &promised) >= 0;
 	if (m->type == PAXOS_PROMISE)
 		sender.commit = m->upto;
 	/* Without an id, the sender may belong to another cluster. */
