@@ -14,6 +14,7 @@
 #include "lib/base/cli/overwrite.h"
 #include "lib/base/cli/start.h"
 #include "lib/base/os/init.h"
+#include "lib/base/os/script.h"
 #include "lib/kv/command/command.h"
 #include "lib/kv/command/diagnosis.h"
 #include "lib/kv/help.h"
@@ -227,17 +228,16 @@ static void check_output(const struct setup *s, const struct verb *verb)
 {
 	const struct command *c = &s->command;
 	const bool has_child = strstr(verb->is.operands, "-- ") && c->operands > 1;
+	struct buf child = { 0 };
 
 	overwrite_refuse(s->output, s->output, input_of(c, verb->run));
 	if (has_child || (c->servers && !c->addresses))
 		overwrite_refuse(s->output, s->output, "-");
-	if (has_child && strchr(c->operand[1], '/'))
-		overwrite_refuse(s->output, s->output, c->operand[1]);
-	if (c->exec && strchr(c->exec, '/'))
-		overwrite_refuse(s->output, s->output, c->exec);
 	for (size_t i = 1; has_child && i < c->operands; i++)
-		overwrite_refuse_named(s->output, NULL, c->operand[i]);
-	overwrite_refuse_named(s->output, NULL, c->exec);
+		buf_put_shell_word(&child, c->operand[i]);
+	buf_putc(&child, '\0');
+	overwrite_refuse(s->output, s->output, script_first_input(c->exec ? c->exec : child.at));
+	buf_release(&child);
 }
 
 /* Standard input and output are the link's, if they are the server: then neither is read or written by chance. */

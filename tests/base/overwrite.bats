@@ -72,6 +72,13 @@ refused() {
 	printf '#!/bin/sh\n' >'my job'
 	refused kv -o 'my job' lock name -- sh 'my job'
 	refused kv -o 'my job' watch --exec 'sh "my job" x'
+	refused kv -o 'my job' lock name -- sh -c "sh 'my job'"
+	refused kv -o in lock name -- sort -n link
+	refused kv -o in lock name -- bash -ec 'exec sh "./in"; true'
+	for _ in 1 2; do
+		kv -o run.sh lock name -- sh -c 'echo "#!/bin/sh"; chmod +x run.sh; sh run.sh'
+	done
+	assert_equal "$(<run.sh)" '#!/bin/sh'
 	echo old >report
 	kv -o report lock name -- echo report
 	assert_equal "$(<report)" report

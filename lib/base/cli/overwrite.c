@@ -63,10 +63,8 @@ static bool has_other_contents(const char *path, const char *output_start)
 
 	if (stat(path, &st) || !S_ISREG(st.st_mode) || (fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
 		return false;
-	len = read(fd, start, strnlen(output_start ? output_start : "#!", sizeof(start)));
+	len = read(fd, start, strnlen(output_start, sizeof(start)));
 	close(fd);
-	if (!output_start)
-		return len > 0 && (st.st_mode & S_IXUSR || (len == 2 && !memcmp(start, "#!", 2)));
 	return len > 0 && memcmp(start, output_start, (size_t)len) != 0;
 }
 

@@ -22,8 +22,7 @@ void overwrite_refuse(const char *argument, const char *output, const char *inpu
 /*
  * The same for each file that a child's command names, such as its script.  `command` is a shell command, one word of
  * a command, or NULL.  A child may also read the tool's output, so the file is accepted if it is missing, is empty, or starts
- * with `output_start`, as an earlier output does.  If the output can start with anything, `output_start` is NULL.  Only an
- * executable file or a script with a #! line is then refused.
+ * with `output_start`, as an earlier output does.
  */
 void overwrite_refuse_named(const char *argument, const char *output_start, const char *command);
 

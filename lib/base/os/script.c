@@ -185,16 +185,27 @@ static const char *next_word(char word[PATH_MAX], const char *command)
 	size_t len = 0;
 	char quote = 0;
 
-	for (; *p && len < PATH_MAX - 1 && (quote || !strchr(BLANKS "<>", *p)); p++) {
+	for (; *p && len < PATH_MAX - 1 && (quote || !strchr(BLANKS "<>;&|\n", *p)); p++) {
 		if (*p == quote)
 			quote = 0;
 		else if (!quote && strchr("'\"", *p))
 			quote = *p;
+		else if (!quote && *p == '\\' && p[1])
+			word[len++] = *++p;
 		else
 			word[len++] = *p;
 	}
 	word[len] = '\0';
 	return p;
+}
+
+/* As next_word, for the command's program.  An assignment to PATH is returned instead, because it changes which program runs. */
+static const char *next_program(char word[PATH_MAX], const char *command)
+{
+	do
+		command = next_word(word, command);
+	while (pattern_matches("^(exec$|env$|[A-Za-z0-9_]+=)", word) && strncmp(word, "PATH=", 5) != 0);
+	return command;
 }
 
 const char *script_fault_of_command(const char *command, const char *directory)
@@ -203,10 +214,7 @@ const char *script_fault_of_command(const char *command, const char *directory)
 
 	if (!is_simple(command))
 		return NULL;
-	/* An assignment to PATH ends the loop and names no file, because it changes which program runs. */
-	do
-		command = next_word(word, command);
-	while (pattern_matches("^(exec$|env$|[A-Za-z0-9_]+=)", word) && strncmp(word, "PATH=", 5) != 0);
+	next_program(word, command);
 	return script_fault(word, directory);
 }
 
@@ -215,4 +223,22 @@ const char *script_fault_of_argv(char *const *argv, const char *directory)
 	if (pattern_matches("(^|/)(ba|da)?sh$", argv[0]) && argv[1] && !strcmp(argv[1], "-c") && argv[2])
 		return script_fault_of_command(argv[2], directory);
 	return script_fault(argv[0], directory);
+}
+
+const char *script_first_input(const char *command)
+{
+	static _Thread_local char word[PATH_MAX], inner[PATH_MAX];
+
+	for (;;) {
+		command = next_program(word, command);
+		if (!pattern_matches("(^|/)((ba|da|k|z)?sh|python[0-9.]*|perl|ruby|node|cat|sort|uniq|wc|head|gzip)$", word))
+			return strchr(word, '/') ? word : NULL;
+		do
+			command = next_word(word, command);
+		while (*word == '-' && !pattern_matches("^-[a-z]*c$", word));
+		if (*word != '-')
+			return word;
+		next_word(word, command);
+		command = memcpy(inner, word, sizeof(inner));
+	}
 }
