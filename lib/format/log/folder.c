@@ -57,6 +57,14 @@ bool folder_blames_file(int error)
 	return error != EMFILE && error != ENFILE && error != ENOMEM && error != EINTR;
 }
 
+/* A single I/O error must not make an intact file count as damaged. */
+static int open_with_retry(int directory, const char *name, int flags)
+{
+	int fd = openat(directory, name, flags | O_CLOEXEC, FILE_MODE);
+
+	return fd < 0 && errno == EIO ? openat(directory, name, flags | O_CLOEXEC, FILE_MODE) : fd;
+}
+
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	report->no_room = folder_is_full(errno);
@@ -208,7 +216,7 @@ int folder_open(struct folder *f, const char *name, int flags)
 
 	assert(strlen(name) < FOLDER_NAME_BYTES_MAX);
 	if (f->fd >= 0)
-		return openat(f->fd, name, flags | O_CLOEXEC, FILE_MODE);
+		return open_with_retry(f->fd, name, flags);
 	pthread_mutex_lock(&f->lock);
 	fd = memory_open(f, name, flags);
 	pthread_mutex_unlock(&f->lock);

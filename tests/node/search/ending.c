@@ -403,21 +403,12 @@ static uint64_t all_applied(void)
 	return sum;
 }
 
-/* A node that could not open a file at its start waits for a leader before it exits. */
-static uint64_t damaged_wait_ns(void)
-{
-	EACH_NODE(n, running_nodes())
-		if (n->may_fail && !n->report.serves)
-			return 30 * SECOND;
-	return 0;
-}
-
 /* False: the stage was not reached. That is a finding if the manual still promises it. */
 static bool reach(bool (*is_reached)(void))
 {
 	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS +
 				     bandwidth_time_ns(world.flood_bytes, set.rate_kbit);
-	uint64_t end_ns = world.now_ns + patience_ns + damaged_wait_ns(), applied = 0;
+	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
 	bool is_tiny = plan_knob("WINDOW_MESSAGES", 0) || plan_knob("MESSAGE_BYTES", 0);
 	bool has_costly_framing = set.rate_kbit && plan_knob("LINK_FRAGMENT_BYTES", 0);
 	bool is_slow = set.disk_us >= 100000 || has_costly_framing || (is_tiny && (set.far || count_of(latest()->voters) == 1));
