@@ -51,7 +51,7 @@ teardown() {
 
 @test "nodes read the suite's files and their neighbours, and change none of them" {
 	mkdir bin data
-	for name in ready requests state state.txt conf moved argument included data/log n{1,2}.conf; do echo "my $name" >"$name"; done
+	for name in ready requests state state.txt conf moved argument included data/log data/log.1 app.{db,db-wal,pid} n{1,2}.conf; do echo "my $name" >"$name"; done
 	printf '#!/bin/sh\ncat "$1" "${1%%/*}/included" "${0%%/*}/../included"\n' >bin/show
 	chmod +x bin/show
 	before=$(grep -r . . | sort)
@@ -72,6 +72,11 @@ teardown() {
 		has state.txt new
 		has conf 'new conf'
 		has seen 'new data/log,my moved'
+	}
+	@ test "derived names" {
+		cluster_start 1 sh -c 'cat "$0-wal" >seen; for file in "$0-wal" "${0%.db}.pid" "$1.1"; do echo new >"$file"; done; exec raft-node' app.db data/log
+		client put a 1
+		has seen 'my app.db-wal'
 	}
 	@ test "inputs" {
 		cluster_start 2 sh -c 'bin/show {id}.conf >{id}.seen; tee {id}.more <conf >/dev/null; [ {id} = n2 ] || cp state . || exit; exec raft-node'
