@@ -55,7 +55,7 @@ void watch_refuse_outvoted(struct requests *r, const struct origin *to)
 	outbox_reply_error(r->outbox, to, WIRE_UNAVAILABLE, ERROR_OUTVOTED ": watch at another node");
 }
 
-void watch_end_compacted(struct requests *r, struct watch *w)
+void watch_abort(struct requests *r, struct watch *w)
 {
 	struct origin client = watch_origin(w);
 
@@ -311,7 +311,7 @@ static size_t sweep(struct requests *r, struct watch_client *client)
 	size_t cost_max;
 
 	if (next == KV_FORGOTTEN) {
-		watch_end_compacted(r, first);
+		watch_abort(r, first);
 		return 1;
 	}
 	s = begin_sweep(all, first);

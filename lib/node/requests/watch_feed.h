@@ -26,8 +26,9 @@ uint64_t watch_feed_position(const struct requests *, const struct watch *);
 void watch_refuse_at(struct requests *, const struct origin *, const char *text, const char *field, uint64_t index);
 /* Sends the error of a node that distrusts its state: see handover.h. */
 void watch_refuse_outvoted(struct requests *, const struct origin *);
-/* Sends the error for changes that the history has dropped.  The second also removes the watch, and may send the error above. */
+/* Sends the error for changes that the history has dropped. */
 void watch_refuse_compacted(struct requests *, const struct origin *);
-void watch_end_compacted(struct requests *, struct watch *);
+/* Sends whichever of these two errors applies, and removes the watch. */
+void watch_abort(struct requests *, struct watch *);
 
 #endif
