@@ -165,11 +165,13 @@ static void connect_server(struct load_setup *s)
 
 /* --- The files --- */
 
-static void check_output(const struct load_setup *s, const char *argument, const char *path)
+static void check_output(const struct load_setup *s, const char *argument, const char *path, const char *start)
 {
 	overwrite_refuse(argument, path, s->plot_trace);
 	if (!s->load.exec && !strcmp(s->server, "-"))
 		overwrite_refuse(argument, path, "-");
+	for (size_t i = 0; i < s->load.argc; i++)
+		overwrite_refuse_named(argument, path, start, s->load.argv[i]);
 }
 
 static void check_plot_file(const struct load_setup *s, const char *suffix)
@@ -177,7 +179,7 @@ static void check_plot_file(const struct load_setup *s, const char *suffix)
 	struct buf path = { 0 };
 
 	buf_printf(&path, "%s%s%c", s->plot, suffix, '\0');
-	check_output(s, s->plot, path.at);
+	check_output(s, s->plot, path.at, "# ");
 	overwrite_refuse(s->output, s->output, path.at);
 	overwrite_refuse(s->history, s->history, path.at);
 	buf_release(&path);
@@ -186,16 +188,12 @@ static void check_plot_file(const struct load_setup *s, const char *suffix)
 /* The history and the rows of the plot are inputs too, because kvload reads them back. */
 static void check_files(const struct load_setup *s)
 {
-	check_output(s, s->output, s->output);
-	check_output(s, s->history, s->history);
+	check_output(s, s->output, s->output, "{\"seconds\":");
+	check_output(s, s->history, s->history, "{\"process\":");
 	overwrite_refuse(s->output, s->output, s->history);
 	if (s->plot) {
 		check_plot_file(s, ".data");
 		check_plot_file(s, ".gnuplot");
-	}
-	for (size_t i = 0; i < s->load.argc; i++) {
-		overwrite_refuse_named(s->output, "{", s->load.argv[i]);
-		overwrite_refuse_named(s->history, "{", s->load.argv[i]);
 	}
 }
 

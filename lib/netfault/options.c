@@ -373,13 +373,13 @@ void net_setup_check_files(const struct net_setup *s)
 		char **argv = net_process(o, i)->command || o->topology.argv ? net_argv(o, net_process(o, i)) : NULL;
 
 		for (char **word = argv; word && *word; word++)
-			overwrite_refuse_named(trace, start, *word);
+			overwrite_refuse_named(trace, trace, start, *word);
 		if (argv)
 			net_argv_free(argv);
 	}
 	for (size_t i = 0; i < o->real_time.backgrounds; i++)
-		overwrite_refuse_named(trace, start, o->real_time.background[i]);
+		overwrite_refuse_named(trace, trace, start, o->real_time.background[i]);
 	/* For the judge, `trace` names the copy in the run's directory. */
 	if (trace && strcmp(path_name(trace), "trace") != 0)
-		overwrite_refuse_named(trace, start, o->trial.judge);
+		overwrite_refuse_named(trace, trace, start, o->trial.judge);
 }

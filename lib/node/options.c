@@ -271,7 +271,7 @@ static void check_metrics(const struct node_options *o)
 	char *target = path_follow(o->metrics);
 
 	overwrite_refuse(o->metrics, o->metrics, "-");
-	overwrite_refuse_named(o->metrics, "# TYPE ", o->machine);
+	overwrite_refuse_named(o->metrics, o->metrics, "# TYPE ", o->machine);
 	if (target && is_among(stored, path_name(target)) && (o->data || is_among(default_data, target))) {
 		char *own = o->data ? path_of(o->data, path_name(target)) : must_strdup(target);
 

@@ -73,6 +73,8 @@ refused() {
 	refused kv -o 'my job' lock name -- sh 'my job'
 	refused kv -o 'my job' watch --exec 'sh "my job" x'
 	refused kv -o 'my job' lock name -- sh -c "sh 'my job'"
+	mkdir bin && install 'my job' bin/job
+	PATH=$PWD/bin:$PATH refused kv -o bin/job lock name -- job
 	refused kv -o in lock name -- sort -n link
 	refused kv -o in lock name -- bash -ec 'exec sh "./in"; true'
 	for _ in 1 2; do
@@ -90,13 +92,18 @@ refused() {
 
 @test "kvload refuses an output that is its trace, its adapter, its input or its rows" {
 	echo 'exit 0' | tee file >plot.data
+	echo '{"host":"a"}' >settings
+	mkdir bin && install file bin/adapter
 	for option in --history --output; do
 		refused kvload -s unix:net $option file --plot other --plot-trace ./file
 		refused kvload -s unix:net $option new.data --plot ./new
 		refused kvload -s unix:net $option new.gnuplot --plot new
 		refused kvload -s - $option file <file
 		refused kvload --exec 'sh file' $option file
+		refused kvload --exec 'cat settings -' $option settings
+		PATH=$PWD/bin:$PATH refused kvload --exec adapter $option bin/adapter
 	done
+	refused kvload --exec 'sh plot.data' --plot plot
 	refused kvload -s unix:net --plot plot --plot-trace plot.data
 }
 

@@ -123,15 +123,16 @@ void overwrite_refuse(const char *argument, const char *output, const char *inpu
 		refuse(argument, output, input, "");
 }
 
-static bool refuse_word(const void *argument, const char *word)
+/* The word may also name a program in PATH. */
+static bool names_file(const void *output, const char *word)
 {
-	if (strcmp(word, "-") != 0 && is_same_file(argument, word))
-		refuse(argument, argument, word, "remove the file if it is not an input; otherwise ");
-	return false;
+	if (!strcmp(word, path_name(output)) && !access(output, X_OK))
+		return true;
+	return strcmp(word, "-") != 0 && is_same_file(output, word);
 }
 
-void overwrite_refuse_named(const char *argument, const char *output_start, const char *command)
+void overwrite_refuse_named(const char *argument, const char *output, const char *output_start, const char *command)
 {
-	if (argument && command && has_other_contents(argument, output_start))
-		path_any_in_command(command, refuse_word, argument);
+	if (argument && command && has_other_contents(output, output_start) && path_any_in_command(command, names_file, output))
+		refuse(argument, output, output, "remove the file if it is not an input; otherwise ");
 }

@@ -24,6 +24,6 @@ void overwrite_refuse(const char *argument, const char *output, const char *inpu
  * a command, or NULL.  A child may also read the tool's output, so the file is accepted if it is missing, is empty, or starts
  * with `output_start`, as an earlier output does.
  */
-void overwrite_refuse_named(const char *argument, const char *output_start, const char *command);
+void overwrite_refuse_named(const char *argument, const char *output, const char *output_start, const char *command);
 
 #endif

@@ -227,18 +227,18 @@ const char *script_fault_of_argv(char *const *argv, const char *directory)
 
 const char *script_first_input(const char *command)
 {
-	static _Thread_local char word[PATH_MAX], inner[PATH_MAX];
+	static _Thread_local char word[PATH_MAX], other[PATH_MAX];
 
 	for (;;) {
 		command = next_program(word, command);
 		if (!pattern_matches("(^|/)((ba|da|k|z)?sh|python[0-9.]*|perl|ruby|node|cat|sort|uniq|wc|head|gzip)$", word))
-			return strchr(word, '/') ? word : NULL;
+			return strchr(word, '/') ? word : find(other, word, NULL) ? other : NULL;
 		do
 			command = next_word(word, command);
 		while (*word == '-' && !pattern_matches("^-[a-z]*c$", word));
 		if (*word != '-')
 			return word;
 		next_word(word, command);
-		command = memcpy(inner, word, sizeof(inner));
+		command = memcpy(other, word, sizeof(other));
 	}
 }

@@ -25,7 +25,7 @@ const char *script_fault_of_command(const char *command, const char *directory);
 const char *script_fault_of_argv(char *const *argv, const char *directory);
 
 /*
- * Returns a file that a shell command reads first, or NULL if none is certain.  That is a program with a path, or the first
+ * Returns a file that a shell command reads first, or NULL if none is certain.  That is its program, or the first
  * operand of an interpreter or of a filter such as sort.  The command of `sh -c` counts too.
  */
 const char *script_first_input(const char *command);
