@@ -21,6 +21,8 @@ void paxos_compact(struct paxos_server *s, const struct paxos_snapshot *snapshot
 	if (snapshot->index > s->snapshot.index) {
 		replace_snapshot(s, snapshot);
 		paxos_configs_compact(s, snapshot->index);
+	} else if (snapshot->index == s->snapshot.index) {
+		s->snapshot.bytes = snapshot->bytes;
 	}
 	assert(first <= s->snapshot.index + 1);
 	if (first > s->slots.first)
