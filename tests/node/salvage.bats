@@ -192,6 +192,28 @@ setup() {
 	has_keys 30
 }
 
+@test "a joiner's snapshot is used although it dates from before a forced new cluster, and the manifest is lost" {
+	{ writes 1 15; echo '{"type":"snapshot"}'; writes 16 30; echo '{"type":"snapshot"}'; } | simulate
+	rm -r n2 n3
+	"$NODE" --id n1 --data n1 --new-cluster-may-lose-writes
+	echo '{"at":2000000000,"src":"c","dest":"n1","body":{"type":"join","msg_id":1,"node":"n2"}}' |
+		netfault --lockstep --seed 2 --until 6s -n n1="$NODE --data n1" -n n2="$NODE --data n2 --join" >replies
+	assert_regex "$(<replies)" join_ok
+	rm n1/*.snapshot n2/manifest
+	salvages n1 n2
+	assert_equal "$(keys | wc -w)" 30
+}
+
+@test "a sector that cannot be the rest of a torn record makes the end of the log doubtful" {
+	writes 1 30 | simulate
+	for log in n?/00000001.log; do
+		start=$(grep -ab '"k30"' "$log" | cut -d : -f 1)
+		{ head -c $((start + 20)) "$log"; printf '"x%.0s' {1..512}; } | head -c $(((start + 40) / 512 * 512 + 512)) >damaged
+		yes '' | head -c $((65536 - $(wc -c <damaged))) | cat damaged - >"$log"
+	done
+	refuses 3 'may be missing' n?
+}
+
 @test "the snapshot of a directory that has lost its log is used only if it has the cluster's id" {
 	writes 1 30 | simulate --snapshot-every 20
 	writes 101 130 | seed=2 suffix=.other simulate --snapshot-every 25

@@ -57,6 +57,15 @@ static void fragment_add(struct fragment *f, char c)
 	}
 }
 
+bool damage_starts_record(const char *text, size_t len)
+{
+	struct fragment f = { 0 };
+
+	for (size_t i = 0; i < len; i++)
+		fragment_add(&f, text[i]);
+	return !f.wrong;
+}
+
 static int fragment_read(int fd, uint64_t at, struct fragment *f)
 {
 	char block[4 << 10];

@@ -23,6 +23,9 @@
 /* The offset of the first byte in from .. to that is not a newline (or, with zeros_too, a zero). `to` if none is. */
 int64_t damage_find(int fd, uint64_t from, uint64_t to, bool zeros_too);
 
+/* True if a record can start with this text, and is longer. */
+bool damage_starts_record(const char *text, size_t len);
+
 /* A crash explains those up to DAMAGE_TORN_FLUSH. */
 enum damage {
 	DAMAGE_NONE, DAMAGE_TORN_RECORD, DAMAGE_TORN_FLUSH,

@@ -1,6 +1,7 @@
 /* remains_survey: divides a damaged log into spans and holes.  See remains.h. */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/format/log/damage.h"
 #include "lib/format/log/remains_inside.h"
 
 #include <sys/param.h>
@@ -121,7 +122,7 @@ static bool is_torn(struct window *w, uint64_t offset)
 	uint64_t end = offset + text.len;
 
 	/* A block from the middle of a long record may have replaced the end of the log. */
-	if (text.len >= STORE_BLOCK_BYTES)
+	if (text.len >= STORE_BLOCK_BYTES || !damage_starts_record(text.p, text.len))
 		return false;
 	/* A whole record with a wrong checksum can also end with its sector. */
 	if (end >= w->size || (text.len && (end % SECTOR_BYTES || text.p[text.len - 1] == '}')))

@@ -150,7 +150,8 @@ static void survey_state(struct sources *all, struct source *s, struct wire_text
 	if (field[VOTES].kind != WIRE_ABSENT)
 		s->vote = wire_true(&field[VOTES]) ? VOTE_YES : VOTE_NO;
 	wire_u64(&field[CLUSTER], &s->restore_id);
-	wire_u64(&field[AFTER], &s->inherited);
+	if (wire_u64(&field[AFTER], &number))
+		s->inherited = later(s->inherited, number);
 	if (wire_u64(&field[CLUSTER_ID], &s->cluster_id) && s->cluster_id == IDENTITY_FOUNDING && field[AFTER].kind != WIRE_ABSENT)
 		s->proposed_id = 0;
 	if (wire_u64(&field[VERSION], &number) && number > NODE_VERSION)
@@ -172,8 +173,10 @@ static void survey_record(void *ctx, struct wire_text json, struct store_pos pos
 	if (surveyor->all->options->protocol->entry_of(json, &index, &command)) {
 		s->has_data = true;
 		s->highest = later(s->highest, index);
-		if (mark_parse(command, &mark) && mark.has_id)
+		if (mark_parse(command, &mark) && mark.has_id) {
 			s->proposed_id = mark.id;
+			s->inherited = later(s->inherited, index - 1);
+		}
 	} else if (WIRE_TAKE(&w, "{\"instance\":") || WIRE_TAKE(&w, "{\"slot\":") || WIRE_TAKE(&w, "{\"index\":")) {
 		s->has_data = true;
 	} else if (!json_scan(&scan, json.p, json.len, NULL, 0, NULL)) {

@@ -41,7 +41,7 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 	return *why ? STORE_ECORRUPT : 0;
 }
 
-/* A cluster may have inherited the snapshot of a former one, but then its id record or its manifest covers that index. */
+/* A cluster may have inherited the snapshot of a former one, but then its id or its manifest dates from a later index. */
 static bool is_foreign(const struct source *source, uint64_t index, const struct buf *header)
 {
 	struct wire_value field;
