@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Clusters in which disks are rolled back to older copies.  Each test is a script in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
-# inputs: $NODE kv netfault simtime
+# inputs: $NODE kv netfault simtime tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash
 load timing.bash
@@ -223,5 +223,24 @@ with_rollback() {
 		kv --to n2 put owner new
 		kv net restart n1
 		all_read new
+	END
+}
+@test "a node stops after it has loaded a snapshot that it received before the rollback" {
+	find_fault
+	with_rollback -n 3 -- env "LD_PRELOAD=$fault" 'FAULTLINE_FAULT=hang:hung-{id}' "$NODE" --data '{id}' <<-'END'
+		kv transfer n1
+		copy_disks n1 n2
+		kv net isolate n3
+		compact lost n1 n2
+		touch hung-n3
+		kv net heal
+		sleep 2
+		ls n3/*.part
+		roll_back
+		write new
+		kv net heal
+		sleep 2
+		rm hung-n3
+		n3_stopped 1
 	END
 }
