@@ -167,6 +167,8 @@ struct protocol {
 	struct store_pos (*keep_from)(void *);
 	/* NULL for a protocol without registers. */
 	struct registers_extent (*registers)(void *);
+	/* Likewise.  Returns the accepted or chosen value of the register with this name, or a NULL text. */
+	struct wire_text (*register_value)(void *, const struct wire_value *name);
 	/* Likewise.  Appends some of the registers again whose records are in this segment or an older one. */
 	void (*move_registers)(void *, uint32_t segment);
 	/*

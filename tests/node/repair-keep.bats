@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A damaged node gives up its data only for a leader that has it, and keeps its former files for a while.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE netfault
+# inputs: $NODE netfault paxos-node
 # shellcheck disable=SC2016 # the backquotes are text
 
 load ../lib/setup
@@ -123,6 +123,18 @@ mix_clusters() {
 	assert_output --partial 'have diverged'
 }
 
+@test "a damaged paxos-node rejoins only if another node has its chosen registers" {
+	propose() { for at; do ask "$at" n3 "\"type\":\"propose\",\"instance\":\"r$at\",\"value\":{\"b\":1,\"a\":$at}"; done; }
+	NODE=paxos-node simulate 4s < <(writes 2000 2 early; propose {2100..2139})
+	mkdir old && cp -a n1 n2 old
+	NODE=paxos-node simulate 4s '{"at":"2s","type":"crash","node":"n1"}' < <(propose 3500)
+	flip n3/00000001.log early
+	cp -a n3 old
+	NODE=paxos-node rejoins </dev/null
+	rm -r n? && mv old/n? .
+	NODE=paxos-node refuses 'lack a register' </dev/null
+}
+
 @test "a node whose files are all empty rejoins, but not one whose snapshot has lost only its header" {
 	simulate 3s < <(writes 2000 2 early; ask 2500 n3 '"type":"snapshot"')
 	truncate -s 0 n3/*.log
@@ -234,6 +246,14 @@ mix_clusters() {
 		assert_output --regexp "cannot open 'n3/.*all committed entries"
 		rejoins </dev/null
 	done
+}
+
+@test "a start replaces a manifest that cannot be opened" {
+	simulate 3s < <(writes 2000 1 early)
+	ln -sf manifest n3/manifest
+	simulate 3s < <(ask 2000 n3 '"type":"read","key":"k2000"')
+	assert_regex "$(<replies)" early
+	assert [ -f n3/manifest ]
 }
 
 @test "a damaged node that has left can join again" {

@@ -67,8 +67,8 @@ int manifest_read(struct store *s, struct store_report *report)
 	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : NULL;
 	struct manifest m;
 
-	s->manifest_is_unreadable = n < 0 && folder_is_unreadable(errno);
-	if (n < 0 && errno != ENOENT && !s->manifest_is_unreadable)
+	s->manifest_is_unreadable = n < 0 && errno != ENOENT && folder_blames_file(errno);
+	if (n < 0 && !folder_blames_file(errno))
 		rc = folder_fail(&s->folder, "read", manifest_name, report);
 	if (fd >= 0)
 		close(fd);

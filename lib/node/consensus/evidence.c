@@ -2,7 +2,7 @@
  * evidence: decides whether a leader has all that the intact records of a damaged directory prove committed.
  *
  * A leader of the same cluster has every committed entry, unless the disks of a majority were rolled back.  The damaged
- * directory may then have the only copy.  So the leader must pass three checks:
+ * directory may then have the only copy.  So the leader must pass four checks:
  *
  * 1. It has reached the highest index that a record or a snapshot shows as committed.
  * 2. Its lineage does not contradict the last intact one of the log or of a snapshot (lineage.c).
@@ -11,6 +11,12 @@
  *
  *        {"type":"status","sample":FIRST_INDEX}
  *        {"type":"status_ok",...,"sample":[CHECKSUM,null,...],"lineage":[...]}
+ *
+ * 4. Some peer has the value of each of the last 32 chosen Paxos registers.  A quorum has accepted it, but maybe not the leader.
+ *    The reply has a bit for each register whose value the peer has.  A peer of an older release cannot be checked, and passes.
+ *
+ *        {"type":"status","sample_registers":[NAME,CHECKSUM,...]}
+ *        {"type":"status_ok",...,"sample_registers":BITS}
  *
  * If every record of the cluster id is lost, only equal commands in the sample show that the data belongs to the leader's cluster.
  *
@@ -23,6 +29,7 @@
 #include "lib/node/consensus/state.h"
 #include "lib/node/kit/fatal.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -33,6 +40,11 @@ struct sampled_entry {
 	bool is_present, is_data;
 	bool precedes_hole;
 	bool is_committed;              /* a commit record follows it, with no hole between them */
+};
+
+struct sampled_register {
+	struct buf name;                /* as JSON; empty: the place is unused */
+	uint32_t checksum;
 };
 
 struct evidence {
@@ -47,6 +59,9 @@ struct evidence {
 	bool is_denied;                         /* the user may not read some file, which may be intact */
 	struct lineage_remains lineage;
 	struct sampled_entry sample[SAMPLE_ENTRIES];
+	struct sampled_register registers[SAMPLE_ENTRIES];      /* a ring */
+	size_t next_register;
+	uint64_t unconfirmed;                   /* a bit for each of them that no peer has reported */
 
 	char leader[WIRE_NAME_BYTES_MAX + 1];   /* the sender of the last lineage */
 	struct lineage_list leader_lineage;
@@ -93,6 +108,27 @@ static void read_commit(struct evidence *e, uint64_t index)
 	}
 }
 
+static void read_register(struct evidence *e, struct wire_text json)
+{
+	enum { INSTANCE, CHOSEN, VALUE, FIELDS };
+	struct sampled_register *next = &e->registers[e->next_register];
+	struct wire_value field[FIELDS];
+
+	e->has_data = true;
+	wire_body(WIRE_NAMES("instance", "chosen", "value"), json, field);
+	if (!wire_true(&field[CHOSEN]) || field[VALUE].kind == WIRE_ABSENT)
+		return;
+	for (size_t i = 0; i < SAMPLE_ENTRIES && e->registers[i].name.len; i++)
+		if (wire_text_is(field[INSTANCE].json, e->registers[i].name.at))
+			return;
+	next->name.len = 0;
+	buf_add(&next->name, field[INSTANCE].json.p, field[INSTANCE].json.len);
+	buf_putc(&next->name, '\0');
+	next->checksum = checksum_of(field[VALUE].json);
+	e->unconfirmed |= UINT64_C(1) << e->next_register;
+	e->next_register = (e->next_register + 1) % SAMPLE_ENTRIES;
+}
+
 /* A directory that has founded a new cluster still has the records of the former one. */
 static void read_cluster_id(struct evidence *e, uint64_t id, uint64_t inherited)
 {
@@ -115,7 +151,7 @@ static void read_record(void *ctx, struct wire_text json, struct store_pos pos)
 	else if ((WIRE_TAKE(&w, "{\"commit\":") || WIRE_TAKE(&w, "{\"chosen\":")) && wire_take_u64(&w, &number))
 		read_commit(e, number);
 	else if (WIRE_TAKE(&w, "{\"instance\":"))
-		e->has_data = true;
+		read_register(e, json);
 	else if (identity_parse(json, &number, &inherited))
 		read_cluster_id(e, number, inherited);
 	else if (restore_id_parse(json, &number))
@@ -176,6 +212,8 @@ struct evidence *evidence_read(struct remains *files, const struct protocol *pro
 
 void evidence_free(struct evidence *e)
 {
+	for (size_t i = 0; i < SAMPLE_ENTRIES; i++)
+		buf_release(&e->registers[i].name);
 	free(e);
 }
 
@@ -189,17 +227,47 @@ uint64_t evidence_cluster_id(const struct evidence *e)
 void evidence_put_request(const struct evidence *e, struct buf *body)
 {
 	wire_put_unless_zero(body, "sample", first_sampled(e));
+	if (!e->unconfirmed)
+		return;
+	buf_puts(body, ",\"sample_registers\":[");
+	for (size_t i = 0; i < SAMPLE_ENTRIES && e->registers[i].name.len; i++)
+		buf_printf(body, "%s%s,%" PRIu32, i ? "," : "", e->registers[i].name.at, e->registers[i].checksum);
+	buf_putc(body, ']');
+}
+
+static uint64_t find_registers(struct consensus *c, const struct wire_value *list)
+{
+	struct wire_value name, item;
+	uint64_t found = 0, checksum;
+	struct wire_walk walk;
+
+	if (!c->protocol->register_value || list->kind != WIRE_OTHER || !wire_walk_init(&walk, list->json))
+		return 0;
+	for (size_t i = 0; i < SAMPLE_ENTRIES && wire_walk_next(&walk, &name) && wire_walk_next(&walk, &item); i++) {
+		struct wire_text value = c->protocol->register_value(c->driver, &name);
+
+		if (value.p && wire_u64(&item, &checksum) && checksum == checksum_of(value))
+			found |= UINT64_C(1) << i;
+	}
+	return found;
 }
 
 void consensus_put_evidence_reply(struct consensus *c, struct wire_text src, struct wire_text request, struct buf *reply)
 {
+	enum { SAMPLE, REGISTERS, FIELDS };
 	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct wire_value field[FIELDS];
 	uint64_t first, bytes = 0;
-	struct wire_value field;
+	bool is_member;
 
-	wire_body(WIRE_NAMES("sample"), request, &field);
+	wire_body(WIRE_NAMES("sample", "sample_registers"), request, field);
+	if (!wire_u64(&field[SAMPLE], &first))
+		return;
 	snprintf(name, sizeof(name), "%.*s", (int)src.len, src.p);
-	if (!wire_u64(&field, &first) || !c->view.leads || consensus_membership(c, name) == NOT_A_MEMBER)
+	is_member = consensus_membership(c, name) != NOT_A_MEMBER;
+	if (field[REGISTERS].kind != WIRE_ABSENT)
+		buf_printf(reply, ",\"sample_registers\":%" PRIu64, is_member ? find_registers(c, &field[REGISTERS]) : 0);
+	if (!is_member || !c->view.leads)
 		return;
 	consensus_put_lineage(c, reply);
 	buf_puts(reply, ",\"sample\":[");
@@ -228,6 +296,17 @@ void evidence_receive(struct evidence *e, const struct wire_line *line)
 		return;
 	snprintf(e->leader, sizeof(e->leader), "%.*s", (int)line->src.len, line->src.p);
 	e->leader_lineage = list;
+}
+
+void evidence_receive_registers(struct evidence *e, const struct wire_line *status)
+{
+	uint64_t found = UINT64_MAX;
+	struct wire_value field;
+
+	wire_line_body(WIRE_NAMES("sample_registers"), status, &field);
+	wire_u64(&field, &found);
+	if (!identity_is_id(e->cluster_id) || e->cluster_id == node_sender(status))
+		e->unconfirmed &= ~found;
 }
 
 struct sample_counts { unsigned same_data, different, different_committed; };
@@ -290,5 +369,5 @@ const char *evidence_check(struct evidence *e, const struct wire_line *status)
 	/* A status has the index that clients see, which is at least that of the log. */
 	if (commit < e->committed || e->sample_differs || (wire_text_is(status->src, e->leader) && has_shorter_or_other_log(e)))
 		return "lacks entries that this directory shows as committed, probably because the disks of a majority were rolled back";
-	return NULL;
+	return e->unconfirmed ? "and the other reachable nodes lack a register that this directory shows as chosen" : NULL;
 }

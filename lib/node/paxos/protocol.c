@@ -56,6 +56,17 @@ static struct registers_extent registers_extent(void *driver)
 	return register_store_extent(&d->registers.store);
 }
 
+static struct wire_text register_value(void *driver, const struct wire_value *name)
+{
+	const struct paxos_driver *d = driver;
+	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
+	const struct stored_register *reg = NULL;
+
+	if (wire_string(name, instance, PAXOS_INSTANCE_BYTES_MAX))
+		reg = register_table_find(&d->registers.store.table, instance);
+	return reg ? (struct wire_text){ reg->text, reg->len } : (struct wire_text){ 0 };
+}
+
 static void move_registers(void *driver, uint32_t segment)
 {
 	struct paxos_driver *d = driver;
@@ -154,6 +165,7 @@ const struct protocol paxos_protocol = {
 	.snapshot_header = snapshot_header,
 	.keep_from = keep_from,
 	.registers = registers_extent,
+	.register_value = register_value,
 	.move_registers = move_registers,
 	.beside = back_up_registers,
 	.may_retire = may_retire,

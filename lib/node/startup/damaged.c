@@ -179,6 +179,8 @@ static void examine_status(struct node *node, const struct wire_line *line, cons
 	d->damaged_peers &= ~peer;
 	if (role && !strcmp(role, "damaged"))
 		d->damaged_peers |= peer;
+	else
+		evidence_receive_registers(d->evidence, line);
 	if (leader)
 		add_peer(d, wire_text_of(leader));
 	if (!role || strcmp(role, "leader") != 0 || !lists(status, node->env.id)) {
