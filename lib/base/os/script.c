@@ -230,13 +230,20 @@ const char *script_first_input(const char *command)
 	static _Thread_local char word[PATH_MAX], other[PATH_MAX];
 
 	for (;;) {
+		bool is_shell, is_option;
+
 		command = next_program(word, command);
-		if (!pattern_matches("(^|/)((ba|da|k|z)?sh|python[0-9.]*|perl|ruby|node|cat|sort|uniq|wc|head|gzip)$", word))
+		is_shell = pattern_matches("(^|/)(ba|da|k|z)?sh$", word);
+		if (!is_shell && !pattern_matches("(^|/)(python[0-9.]*|perl|ruby|node|cat|sort|uniq|wc|head|gzip)$", word))
 			return strchr(word, '/') ? word : find(other, word, NULL) ? other : NULL;
-		do
+		/* A number is the value of an option.  No input follows options such as python -m, sh -s and sort -o. */
+		do {
 			command = next_word(word, command);
-		while (*word == '-' && !pattern_matches("^-[a-z]*c$", word));
-		if (*word != '-')
+			if (pattern_matches("^-[a-z]*[mso]$", word))
+				return NULL;
+			is_option = pattern_matches("^-|^[0-9,]+$", word);
+		} while (is_option && !(is_shell && pattern_matches("^-[a-z]*c$", word)));
+		if (!is_option)
 			return word;
 		next_word(word, command);
 		command = memcpy(other, word, sizeof(other));
