@@ -11,18 +11,20 @@ declare -gA faultline_originals=()      # the path of each copy's original
 
 # faultline_add_copy NAME: sets `_copy` to the path of the copy.  The file NAME may be created later.
 faultline_add_copy() {
-	local _original _name=${1##*/} _file
+	local _original _name=${1##*/} _stem _file _room=20
 	_original=$(command realpath -m -- "$PWD/${1%"${1##*/}"}")
 	_original=${_original%/}/$_name
 	_copy=$faultline_dir/files$_original
 	[ -d "${_original%/*}/" ] || return 0
 	faultline_link_directories "${_original%/*}"
-	# A program may derive names such as db-wal, app.pid or log.1 from that of its file.
+	# A program may derive names such as db-wal, app.pid or log.1 from that of its file.  Each copy slows down every client.
+	_stem=${_name%.*}
 	while IFS= read -r -d '' _file; do
-		[[ $_file == "$_original" || ${_file##*/} == "${_name%.*}"[-._~]* ]] || continue
+		[[ $_file == "$_original" || ${_file##*/} == "${_stem:-$_name}"[-._~]* ]] || continue
+		((_room-- > 0)) || break
 		[ ! -L "$faultline_dir/files$_file" ] || command rm "$faultline_dir/files$_file"
 		faultline_originals[$faultline_dir/files$_file]=$_file
-	done < <(printf '%s\0' "$_original" && command find "${_original%/*}/" -maxdepth 1 -xtype f -print0 2>/dev/null)
+	done < <(printf '%s\0' "$_original" && command find "${_original%/*}/" -maxdepth 1 -xtype f -writable -readable -print0 2>/dev/null)
 	faultline_update_copies
 }
 
