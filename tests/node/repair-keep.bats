@@ -135,6 +135,20 @@ mix_clusters() {
 	NODE=paxos-node refuses 'lack a register' </dev/null
 }
 
+@test "a damaged paxos-node rejoins although the network has reformatted its registers" {
+	cat >node <<-'END'
+		jq -c --unbuffered . | paxos-node --data "$1"
+	END
+	at=2000
+	for value in '"\u00e9"' 1.50 '[1e999]' "[1.50,\"$(printf %05000d 0)\"]"; do
+		ask $((++at)) n3 "\"type\":\"propose\",\"instance\":\"r$at\",\"value\":$value"
+	done >requests
+	netfault --lockstep --seed 9 --until 4s -n n1='sh node n1' -n n2='sh node n2' -n n3='paxos-node --data n3' <requests >replies
+	assert_equal "$(grep -c propose_ok replies)" 4
+	flip n3/00000001.log r2001
+	NODE=paxos-node rejoins </dev/null
+}
+
 @test "a node whose files are all empty rejoins, but not one whose snapshot has lost only its header" {
 	simulate 3s < <(writes 2000 2 early; ask 2500 n3 '"type":"snapshot"')
 	truncate -s 0 n3/*.log

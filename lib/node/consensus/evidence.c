@@ -13,7 +13,8 @@
  *        {"type":"status_ok",...,"sample":[CHECKSUM,null,...],"lineage":[...]}
  *
  * 4. Some peer has the value of each of the last 32 chosen Paxos registers.  A quorum has accepted it, but maybe not the leader.
- *    The reply has a bit for each register whose value the peer has.  A peer of an older release cannot be checked, and passes.
+ *    The reply has a bit for each register whose value the peer has.  A long value has the checksum 0, which matches any value.
+ *    A peer of an older release cannot be checked, and passes.
  *
  *        {"type":"status","sample_registers":[NAME,CHECKSUM,...]}
  *        {"type":"status_ok",...,"sample_registers":BITS}
@@ -33,7 +34,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SAMPLE_ENTRIES = 32, CANONICAL_BYTES_MAX = 128 << 10 };
+enum { SAMPLE_ENTRIES = 32 };
+enum { COMMAND_BYTES_MAX = 128 << 10, REGISTER_BYTES_MAX = 4 << 10 };   /* that are parsed; a reply must not stall its sender */
 
 struct sampled_entry {
 	uint32_t checksum;
@@ -68,17 +70,24 @@ struct evidence {
 	bool sample_differs;                    /* in any reply, because a leader may later compact those entries */
 };
 
-/* A network may reformat the JSON of a command on its way to a follower. */
-static uint32_t checksum_of(struct wire_text command)
+/* A network may reformat JSON on its way to a follower.  Returns 0 if the value is longer than `most`, or has a huge number. */
+static uint32_t canonical_checksum(struct wire_text value, size_t most)
 {
-	size_t flags = JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
-	json_t *json = command.len <= CANONICAL_BYTES_MAX ? json_loadb(command.p, command.len, flags, NULL) : NULL;
-	char *text = json ? json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
-	uint32_t checksum = text ? store_crc32c(text, strlen(text)) : store_crc32c(command.p, command.len);
+	size_t flags = JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
+	json_t *json = value.len <= most ? json_loadb(value.p, value.len, flags, NULL) : NULL;
+	char *text = json ? json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS) : NULL;
+	uint32_t checksum = text ? store_crc32c(text, strlen(text)) : 0;
 
 	free(text);
 	json_decref(json);
 	return checksum;
+}
+
+static uint32_t checksum_of(struct wire_text command)
+{
+	uint32_t checksum = canonical_checksum(command, COMMAND_BYTES_MAX);
+
+	return checksum ? checksum : store_crc32c(command.p, command.len);
 }
 
 /* --- The directory --- */
@@ -124,7 +133,7 @@ static void read_register(struct evidence *e, struct wire_text json)
 	next->name.len = 0;
 	buf_add(&next->name, field[INSTANCE].json.p, field[INSTANCE].json.len);
 	buf_putc(&next->name, '\0');
-	next->checksum = checksum_of(field[VALUE].json);
+	next->checksum = canonical_checksum(field[VALUE].json, REGISTER_BYTES_MAX);
 	e->unconfirmed |= UINT64_C(1) << e->next_register;
 	e->next_register = (e->next_register + 1) % SAMPLE_ENTRIES;
 }
@@ -245,8 +254,9 @@ static uint64_t find_registers(struct consensus *c, const struct wire_value *lis
 		return 0;
 	for (size_t i = 0; i < SAMPLE_ENTRIES && wire_walk_next(&walk, &name) && wire_walk_next(&walk, &item); i++) {
 		struct wire_text value = c->protocol->register_value(c->driver, &name);
+		uint32_t own = value.p ? canonical_checksum(value, REGISTER_BYTES_MAX) : 0;
 
-		if (value.p && wire_u64(&item, &checksum) && checksum == checksum_of(value))
+		if (value.p && wire_u64(&item, &checksum) && (checksum == own || !checksum || !own))
 			found |= UINT64_C(1) << i;
 	}
 	return found;
