@@ -159,6 +159,11 @@ bool node_may_move_register(const struct node *node, struct store_pos record, si
 	return space_may_move_register(node->space, record, bytes);
 }
 
+bool node_must_move_register(const struct node *node, struct store_pos record)
+{
+	return space_pass_moves(node->space, record);
+}
+
 /* --- The cluster and its versions --- */
 
 bool node_knows(struct node *node, const struct wire_line *line, bool blank, bool from_leader)

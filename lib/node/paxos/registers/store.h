@@ -7,7 +7,7 @@
  * Snapshots do not include registers, so a register's last record is needed however old it is.  Each rotation therefore
  * rewrites a quarter of a segment of the oldest records.  That lets old segments be deleted, and bounds the log that the
  * registers retain at about four times their size.  A larger record waits until enough rotations have added to the budget.
- * Otherwise rewriting it would fill a segment, and so cause the next rewrite.
+ * Otherwise rewriting it would fill a segment, and so cause the next rewrite.  It does not wait if the node needs the space.
  *
  * Invariants:
  *   A register's last record has its whole state.  A register that is accepted or chosen has a value.
