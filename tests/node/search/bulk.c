@@ -182,6 +182,9 @@ static void interrupt_follower(struct node *n)
 	}
 	run_watched(200 * MS);
 	open_account(n);
+	/* Paxos fetches the last write again if the crash has preceded its commit record. */
+	if (set.paxos)
+		account_of(n)->needed_bytes = set.bulk_bytes;
 	operator_start(n);
 	began_ns = world.now_ns;
 	limit_ns = catch_up_limit_ns(n);

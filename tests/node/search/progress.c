@@ -109,11 +109,21 @@ static bool leader_is_deaf(void)
 	return false;
 }
 
+/* The headers of tiny fragments fill a throttled link, while its heartbeats still keep the followers. */
+static bool leader_is_congested(void)
+{
+	EACH_NODE(leader, plan_knob("LINK_FRAGMENT_BYTES", 1000) < 100 ? running_nodes() : 0)
+		EACH_NODE(n, leader->report.leads ? world.all : 0)
+			if (!bandwidth_is_free(leader, n, checked_ns))
+				return true;
+	return false;
+}
+
 static nodeset healthy_voters(void)
 {
 	nodeset nodes = 0;
 
-	EACH_NODE(n, world.has_rival || leader_is_deaf() ? 0 : latest()->voters & ~leaving_nodes())
+	EACH_NODE(n, world.has_rival || leader_is_deaf() || leader_is_congested() ? 0 : latest()->voters & ~leaving_nodes())
 		nodes |= is_healthy(n) ? n->bit : 0;
 	return nodes;
 }
