@@ -38,6 +38,11 @@ bool bandwidth_is_limited(const struct node *from, const struct node *to)
 	return set.rate_kbit || queue_of(from, to)->throttled_ns > world.now_ns;
 }
 
+uint64_t bandwidth_delay_ns(const struct node *from, const struct node *to)
+{
+	return MAX(queue_of(from, to)->empty_ns, world.now_ns) - world.now_ns;
+}
+
 bool bandwidth_is_free(const struct node *from, const struct node *to, uint64_t since_ns)
 {
 	const struct queue *q = queue_of(from, to);

@@ -24,7 +24,7 @@ static struct client {
 
 static uint64_t healthy_since_ns[1 << NODES];   /* of each set of nodes */
 static uint64_t checked_ns;
-static uint64_t postponed_ns;                   /* when a node last had the right to postpone elections */
+static uint64_t postponed_ns;                   /* when a node last had the right to postpone elections, or to stay the leader */
 
 static uint64_t limit_ns(void)
 {
@@ -109,13 +109,24 @@ static bool leader_is_deaf(void)
 	return false;
 }
 
-/* The headers of tiny fragments fill a throttled link, while its heartbeats still keep the followers. */
-static bool leader_is_congested(void)
+/* A leader resigns only if the round trip is too long.  Its throttled links may be quick enough, and still carry too few writes. */
+static bool leader_is_overloaded(void)
 {
-	EACH_NODE(leader, plan_knob("LINK_FRAGMENT_BYTES", 1000) < 100 ? running_nodes() : 0)
-		EACH_NODE(n, leader->report.leads ? world.all : 0)
-			if (!bandwidth_is_free(leader, n, checked_ns))
-				return true;
+	/* Flow control ignores the headers, so tiny fragments make long queues. */
+	const uint64_t most_ns = plan_knob("LINK_FRAGMENT_BYTES", 64) < 64 ? NEVER : 2 * set.election_ms * MS;
+
+	EACH_NODE(leader, running_nodes()) {
+		nodeset connected = leader->bit, throttled = 0;
+
+		EACH_NODE(n, leader->report.leads ? running_nodes() : 0) {
+			if (are_connected(leader->bit | n->bit))
+				connected |= n->bit;
+			else if (!bandwidth_is_free(leader, n, checked_ns) || !bandwidth_is_free(n, leader, checked_ns))
+				throttled |= bandwidth_delay_ns(leader, n) + bandwidth_delay_ns(n, leader) <= most_ns ? n->bit : 0;
+		}
+		if (!is_quorum(latest()->voters, connected) && is_quorum(latest()->voters, connected | throttled))
+			return true;
+	}
 	return false;
 }
 
@@ -123,7 +134,7 @@ static nodeset healthy_voters(void)
 {
 	nodeset nodes = 0;
 
-	EACH_NODE(n, world.has_rival || leader_is_deaf() || leader_is_congested() ? 0 : latest()->voters & ~leaving_nodes())
+	EACH_NODE(n, world.has_rival || leader_is_deaf() ? 0 : latest()->voters & ~leaving_nodes())
 		nodes |= is_healthy(n) ? n->bit : 0;
 	return nodes;
 }
@@ -194,6 +205,8 @@ static void check(void *unused)
 
 	if (world.ending || world.rolled_back)
 		return;
+	if (leader_is_overloaded())
+		postponed_ns = world.now_ns;
 	healthy = healthy_voters();
 	for (nodeset nodes = 1; nodes <= world.all; nodes++) {
 		if (nodes & ~healthy || !are_connected(nodes) || !is_lasting_quorum(nodes))

@@ -173,6 +173,8 @@ uint64_t bandwidth_time_ns(uint64_t bytes, uint64_t kbit);
 bool bandwidth_is_limited(const struct node *from, const struct node *to);
 /* True if the link has had no limit and no queue since this time. */
 bool bandwidth_is_free(const struct node *from, const struct node *to, uint64_t since_ns);
+/* The time that the queued lines still need. */
+uint64_t bandwidth_delay_ns(const struct node *from, const struct node *to);
 /* Returns when a line that is ready at `ready_ns` has left its sender, or NEVER if the queue is full. */
 uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint64_t bytes, uint64_t ready_ns);
 /* The links have another rate for this time. */
