@@ -124,7 +124,8 @@ mix_clusters() {
 }
 
 @test "a damaged paxos-node rejoins only if another node has its chosen registers" {
-	propose() { for at; do ask "$at" n3 "\"type\":\"propose\",\"instance\":\"r$at\",\"value\":{\"b\":1,\"a\":$at}"; done; }
+	long=$(printf '\\u0001%.0s' {1..200})
+	propose() { for at; do ask "$at" n3 "\"type\":\"propose\",\"instance\":\"$long$at\",\"value\":{\"b\":1,\"a\":$at}"; done; }
 	NODE=paxos-node simulate 4s < <(writes 2000 2 early; propose {2100..2139})
 	mkdir old && cp -a n1 n2 old
 	NODE=paxos-node simulate 4s '{"at":"2s","type":"crash","node":"n1"}' < <(propose 3500)

@@ -14,7 +14,7 @@
  *
  * 4. Some peer has the value of each of the last 32 chosen Paxos registers.  A quorum has accepted it, but maybe not the leader.
  *    The reply has a bit for each register whose value the peer has.  A long value has the checksum 0, which matches any value.
- *    A peer of an older release cannot be checked, and passes.
+ *    A confirmed register has the name null, which leaves room for the next ones.  A peer of an older release passes.
  *
  *        {"type":"status","sample_registers":[NAME,CHECKSUM,...]}
  *        {"type":"status_ok",...,"sample_registers":BITS}
@@ -34,7 +34,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SAMPLE_ENTRIES = 32 };
+enum { SAMPLE_ENTRIES = 32, REQUEST_BYTES = 8 << 10 };
 enum { COMMAND_BYTES_MAX = 128 << 10, REGISTER_BYTES_MAX = 4 << 10 };   /* that are parsed; a reply must not stall its sender */
 
 struct sampled_entry {
@@ -239,8 +239,9 @@ void evidence_put_request(const struct evidence *e, struct buf *body)
 	if (!e->unconfirmed)
 		return;
 	buf_puts(body, ",\"sample_registers\":[");
-	for (size_t i = 0; i < SAMPLE_ENTRIES && e->registers[i].name.len; i++)
-		buf_printf(body, "%s%s,%" PRIu32, i ? "," : "", e->registers[i].name.at, e->registers[i].checksum);
+	for (size_t i = 0; e->unconfirmed >> i && body->len < REQUEST_BYTES; i++)
+		buf_printf(body, "%s%s,%" PRIu32, i ? "," : "", e->unconfirmed >> i & 1 ? e->registers[i].name.at : "null",
+			   e->registers[i].checksum);
 	buf_putc(body, ']');
 }
 
