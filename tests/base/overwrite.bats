@@ -75,9 +75,10 @@ refused() {
 	refused kv -o 'my job' lock name -- sh -c "sh 'my job'"
 	mkdir bin && install 'my job' bin/job
 	PATH=$PWD/bin:$PATH refused kv -o bin/job lock name -- job
-	refused kv -o in lock name -- sort -n -k 1 link
+	refused kv -o in lock name -- sort -s -k 1 link
 	refused kv -o in lock name -- gzip -c in
 	kv -o sorted lock name -- sort -o sorted in
+	kv -o sorted lock name -- uniq - sorted <in
 	refused kv -o in lock name -- bash -ec 'exec sh "./in"; true'
 	for _ in 1 2; do
 		kv -o run.sh lock name -- sh -c 'echo "#!/bin/sh"; chmod +x run.sh; sh run.sh'

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #define BLANKS " \t"
+#define SHELL_PATTERN "(^|/)(ba|da|k|z)?sh$"
 
 enum { LINE_BYTES = 256 };      /* Linux reads this much of a #! line */
 
@@ -225,27 +226,39 @@ const char *script_fault_of_argv(char *const *argv, const char *directory)
 	return script_fault(argv[0], directory);
 }
 
-const char *script_first_input(const char *command)
+/* Returns the options after which the program's next word is not an input, or NULL if its operands are unknown. */
+static const char *options_without_input(const char *program)
+{
+	static const char *const readers[][2] = {
+		{ SHELL_PATTERN, "^-[a-z]*[so]$" }, { "(^|/)(python[0-9.]*|perl|ruby|node)$", "^-([a-z]*[cem])?$" },
+		{ "(^|/)(cat|sort|uniq|wc|head|gzip)$", "^-([a-z]*o|-o.*)?$" },
+	};
+
+	for (size_t i = 0; i < sizeof(readers) / sizeof(*readers); i++)
+		if (pattern_matches(readers[i][0], program))
+			return readers[i][1];
+	return NULL;
+}
+
+const char *script_first_input(const char *command) /* NOLINT(misc-no-recursion) */
 {
 	static _Thread_local char word[PATH_MAX], other[PATH_MAX];
+	const char *unknown;
+	bool is_shell;
 
-	for (;;) {
-		bool is_shell, is_option;
-
-		command = next_program(word, command);
-		is_shell = pattern_matches("(^|/)(ba|da|k|z)?sh$", word);
-		if (!is_shell && !pattern_matches("(^|/)(python[0-9.]*|perl|ruby|node|cat|sort|uniq|wc|head|gzip)$", word))
-			return strchr(word, '/') ? word : find(other, word, NULL) ? other : NULL;
-		/* A number is the value of an option.  No input follows options such as python -m, sh -s and sort -o. */
-		do {
-			command = next_word(word, command);
-			if (pattern_matches("^-[a-z]*[mso]$", word))
-				return NULL;
-			is_option = pattern_matches("^-|^[0-9,]+$", word);
-		} while (is_option && !(is_shell && pattern_matches("^-[a-z]*c$", word)));
-		if (!is_option)
-			return word;
-		next_word(word, command);
-		command = memcpy(other, word, sizeof(other));
+	command = next_program(word, command);
+	is_shell = pattern_matches(SHELL_PATTERN, word);
+	unknown = options_without_input(word);
+	if (!unknown)
+		return strchr(word, '/') ? word : find(other, word, NULL) ? other : NULL;
+	/* A number is the value of an option. */
+	for (command = next_word(word, command); pattern_matches(is_shell ? "^-" : "^-|^[0-9,]+$", word); command = next_word(word, command)) {
+		if (pattern_matches(unknown, word))
+			return NULL;
+		if (is_shell && pattern_matches("^-[a-z]*c$", word)) {
+			next_word(word, command);
+			return script_first_input(memcpy(other, word, sizeof(other)));
+		}
 	}
+	return word;
 }
