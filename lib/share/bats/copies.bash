@@ -21,7 +21,7 @@ faultline_add_copy() {
 	_stem=${_name%.*}
 	while IFS= read -r -d '' _file; do
 		[[ $_file == "$_original" || ${_file##*/} == "${_stem:-$_name}"[-._~]* ]] || continue
-		((_room-- > 0)) || break
+		[ "$_file" = "$_original" ] || ((_room-- > 0)) || break
 		[ ! -L "$faultline_dir/files$_file" ] || command rm "$faultline_dir/files$_file"
 		faultline_originals[$faultline_dir/files$_file]=$_file
 	done < <(printf '%s\0' "$_original" && command find "${_original%/*}/" -maxdepth 1 -xtype f -writable -readable -print0 2>/dev/null)
