@@ -255,9 +255,9 @@ static uint64_t find_registers(struct consensus *c, const struct wire_value *lis
 		return 0;
 	for (size_t i = 0; i < SAMPLE_ENTRIES && wire_walk_next(&walk, &name) && wire_walk_next(&walk, &item); i++) {
 		struct wire_text value = c->protocol->register_value(c->driver, &name);
-		uint32_t own = value.p ? canonical_checksum(value, REGISTER_BYTES_MAX) : 0;
 
-		if (value.p && wire_u64(&item, &checksum) && (checksum == own || !checksum || !own))
+		/* The same value may be longer here. */
+		if (value.p && wire_u64(&item, &checksum) && (!checksum || checksum == canonical_checksum(value, 8 * (size_t)REGISTER_BYTES_MAX)))
 			found |= UINT64_C(1) << i;
 	}
 	return found;
