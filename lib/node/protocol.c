@@ -159,9 +159,9 @@ bool node_may_move_register(const struct node *node, struct store_pos record, si
 	return space_may_move_register(node->space, record, bytes);
 }
 
-bool node_must_move_register(const struct node *node, struct store_pos record)
+bool node_claim_register_move(struct node *node)
 {
-	return space_pass_moves(node->space, record);
+	return space_claim_register_move(node->space);
 }
 
 /* --- The cluster and its versions --- */

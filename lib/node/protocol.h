@@ -285,7 +285,7 @@ bool node_log_fits(const struct node *, size_t bytes);
 bool node_register_fits(struct node *, size_t bytes);
 bool node_admit_register(struct node *, size_t bytes, bool grows);
 bool node_may_move_register(const struct node *, struct store_pos record, size_t bytes);
-bool node_must_move_register(const struct node *, struct store_pos record);
+bool node_claim_register_move(struct node *);
 
 /*
  * Is the message of a node of this cluster?  Else nothing of it counts.  blank: this node has neither entries nor a vote, and goes

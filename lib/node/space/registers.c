@@ -60,7 +60,7 @@ static int64_t bytes_since_pass(const struct space *s)
 	return (int64_t)(storage_total_bytes(s->storage) - s->register_pass.log_bytes);
 }
 
-bool space_pass_moves(const struct space *s, struct store_pos record)
+static bool pass_moves(const struct space *s, struct store_pos record)
 {
 	return kept_bytes(s, record) > bytes_since_pass(s);
 }
@@ -73,7 +73,15 @@ static bool move_fits(const struct space *s, uint64_t bytes)
 /* While space is short, segments also end for other reasons.  Moving the same records each time would use it up. */
 bool space_may_move_register(const struct space *s, struct store_pos record, size_t bytes)
 {
-	return move_fits(s, bytes) && (!(s->is_short || s->segment_end.pending) || space_pass_moves(s, record));
+	return move_fits(s, bytes) && (!(s->is_short || s->segment_end.pending) || pass_moves(s, record));
+}
+
+bool space_claim_register_move(struct space *s)
+{
+	bool awaits_move = s->register_pass.awaits_move;
+
+	s->register_pass.awaits_move = false;
+	return awaits_move;
 }
 
 bool space_is_moving_registers(const struct space *s)
@@ -90,7 +98,8 @@ bool space_must_move_registers(struct space *s, int64_t least)
 
 	if (!bytes || apply_snapshot_status(s->apply).unsupported || !move_fits(s, registers.oldest_bytes))
 		return false;
-	if (space_pass_moves(s, registers.oldest))
+	s->register_pass.awaits_move = pass_moves(s, registers.oldest);
+	if (s->register_pass.awaits_move)
 		return true;
 	/* A new pass has to free enough to be worth its cost. */
 	if (!s->low)

@@ -98,8 +98,8 @@ bool space_admit_register(struct space *, size_t bytes, bool grows);
 bool space_register_may_be_added(const struct space *);
 /* True if this old record may be written again, so that its segment can be dropped. */
 bool space_may_move_register(const struct space *, struct store_pos record, size_t bytes);
-/* True if the node is ending segments in order to move this record. */
-bool space_pass_moves(const struct space *, struct store_pos record);
+/* True once after the node has ended a segment in order to move the oldest register. */
+bool space_claim_register_move(struct space *);
 
 /* --- Peers --- */
 

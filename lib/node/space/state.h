@@ -82,6 +82,7 @@ struct old_log { uint64_t snapshot, until_ns; };
 struct register_pass {
 	uint64_t log_bytes;             /* storage_total_bytes at its start */
 	int64_t moved_bytes;
+	bool awaits_move;               /* it has ended a segment for the oldest record */
 };
 
 /* After an abandoned snapshot, the next attempt waits for this time, and then up to `wait_ns` for this room. */

@@ -127,7 +127,7 @@ static void rewrite_oldest(struct register_store *store)
 
 	store->rewrite_budget_bytes += store->segment_bytes / 4;
 	/* The segments that would end during a wait would leave enough old records to start another pass. */
-	if (oldest && oldest->record_bytes > store->rewrite_budget_bytes && node_must_move_register(store->node, oldest->pos))
+	if (node_claim_register_move(store->node) && oldest && oldest->record_bytes > store->rewrite_budget_bytes)
 		store->rewrite_budget_bytes = oldest->record_bytes;
 	while (store->table.oldest && needs_rewrite(store, store->table.oldest)) {
 		struct stored_register *reg = store->table.oldest;
