@@ -339,10 +339,10 @@ static bool the_leader_changes(void)
 	return !next || set.disk_us > 15000 || has_changed(&transfer, "to", next);
 }
 
+static uint64_t transfer_ns;            /* when the last transfer of churn_leaders is over */
+
 static void churn_leaders(void)
 {
-	static uint64_t transfer_ns;
-
 	if (set.churn && leader() && world.now_ns >= transfer_ns) {
 		call_own(leader(), "transfer", "");
 		transfer_ns = world.now_ns + (set.churn == 1 ? 400 : 50) * MS + 12000 * set.disk_us + 8000 * set.delay_us +
@@ -510,6 +510,8 @@ static bool outgrown_follower_returns(void)
 {
 	nodeset able = healthy() & whole_nodes() & latest()->voters & ~set.far;
 
+	if (transfer_ns > world.now_ns)
+		run_for(transfer_ns - world.now_ns);
 	/* A learner may become a voter later, even if it has no room. */
 	EACH_NODE(n, able)
 		if (!n->report.leads && is_quorum(latest()->voters, able & ~n->bit) && is_quorum(members(), able & ~n->bit) &&

@@ -170,8 +170,9 @@ static bool others_can_readmit(const struct node *n)
 void repair_follow_advice(struct node *n, const char *errors)
 {
 	bool names_command = strstr(errors, ASIDE_MARKER "`");
+	bool lacks_snapshot = set.machine && n->deleted && strstr(errors, strerror(ENOENT));     /* for a restart of its program */
 
-	if (n->report.serves && !names_command && !strstr(errors, "is not applied yet") &&
+	if (n->report.serves && !lacks_snapshot && !names_command && !strstr(errors, "is not applied yet") &&
 	    !strstr(errors, "does not provide snapshots"))
 		found("a running node does not repair itself", "%s: %s", n->name, process_gist(errors));
 	if (names_command)
