@@ -243,17 +243,19 @@ static const char *options_without_input(const char *program)
 const char *script_first_input(const char *command) /* NOLINT(misc-no-recursion) */
 {
 	static _Thread_local char word[PATH_MAX], other[PATH_MAX];
-	const char *unknown;
+	const char *no_input;
 	bool is_shell;
 
 	command = next_program(word, command);
 	is_shell = pattern_matches(SHELL_PATTERN, word);
-	unknown = options_without_input(word);
-	if (!unknown)
-		return strchr(word, '/') ? word : find(other, word, NULL) ? other : NULL;
+	no_input = options_without_input(word);
+	if (!no_input && strchr(word, '/'))
+		return word;
+	if (!no_input)
+		return find(other, word, NULL) ? other : NULL;
 	/* A number is the value of an option. */
 	for (command = next_word(word, command); pattern_matches(is_shell ? "^-" : "^-|^[0-9,]+$", word); command = next_word(word, command)) {
-		if (pattern_matches(unknown, word))
+		if (pattern_matches(no_input, word))
 			return NULL;
 		if (is_shell && pattern_matches("^-[a-z]*c$", word)) {
 			next_word(word, command);

@@ -1,5 +1,5 @@
 /*
- * script: explains why a script that exists cannot run, and reads a script.
+ * script: explains why a script that exists cannot run, reads a script, and finds the first input of a shell command.
  *
  * If the interpreter of a #! line is missing, exec and the shell report that the script itself is missing.  The usual
  * cause is a CR LF line ending, whose CR becomes part of the interpreter's name or of its argument.

@@ -256,7 +256,7 @@ static uint64_t find_registers(struct consensus *c, const struct wire_value *lis
 	for (size_t i = 0; i < SAMPLE_ENTRIES && wire_walk_next(&walk, &name) && wire_walk_next(&walk, &item); i++) {
 		struct wire_text value = c->protocol->register_value(c->driver, &name);
 
-		/* The same value may be longer here. */
+		/* A network that reformats JSON may have lengthened the same value. */
 		if (value.p && wire_u64(&item, &checksum) && (!checksum || checksum == canonical_checksum(value, 8 * (size_t)REGISTER_BYTES_MAX)))
 			found |= UINT64_C(1) << i;
 	}
