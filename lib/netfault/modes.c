@@ -33,7 +33,8 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 	{ "drain", .modes = RELAY | REAL | LOCKSTEP | LISTENING,
 	  .ignored = WIRE | PROXY | REAL_WORKLOAD | LOCKSTEP_WORKLOAD },
 	{ "peer proxies listen listen-control listen-clients listen-peers rights", .modes = SOCKETS },
-	{ "certificate relay tunnels background await-rights", .modes = SOCKETS },
+	{ "relay tunnels background await-rights", .modes = SOCKETS },
+	{ "certificate certificate-key certificate-name hosts-authority clients-authority", .modes = SOCKETS },
 	{ "tcp", .modes = SOCKETS, .ignored = VIRTUAL_TIME },
 	{ "members", .modes = NODES, .ignored = RELAY },
 	{ "no-hints restart workload", .modes = NODES },
@@ -48,7 +49,7 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 static const struct { const char *options, *needed; } needs[] = {
 	{ "look-cost start", "virtual hosts" }, { "every fault-chain", "nemesis" }, { "requests", "client" },
 	{ "jobs draw shrink keep-going", "seeds" }, { "stop", "until" }, { "disk", "lose-unsynced" }, { "ready", "hosts" },
-	{ "await-rights", "rights" }, { "tunnels", "certificate" },
+	{ "await-rights", "rights" }, { "tunnels certificate-key certificate-name hosts-authority clients-authority", "certificate" },
 };
 
 static const struct { const char *option, *others; } conflicts[] = {

@@ -366,9 +366,11 @@ void net_setup_check_files(const struct net_setup *s)
 	if (trace && belongs_to_store(trace))
 		overwrite_refuse(trace, trace, trace);
 	overwrite_refuse(trace, trace, o->real_time.rights);
-	overwrite_refuse(trace, trace, o->real_time.certificate);
 	overwrite_refuse(removed, removed, o->real_time.rights);
-	overwrite_refuse(removed, removed, o->real_time.certificate);
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++) {
+		overwrite_refuse(trace, trace, o->real_time.tls.path[f]);
+		overwrite_refuse(removed, removed, o->real_time.tls.path[f]);
+	}
 	for (size_t i = 0; trace && i < o->topology.nodes + o->topology.clients; i++) {
 		char **argv = net_process(o, i)->command || o->topology.argv ? net_argv(o, net_process(o, i)) : NULL;
 

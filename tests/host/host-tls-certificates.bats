@@ -135,7 +135,7 @@ check_client_port() {
 }
 
 @test "the port for peers accepts only valid certificates with another listed host's common name or DNS name" {
-	expect refused peers call none hosts-{expired,future,foreign,misnamed,address,own,server-only,other-role,unchained}
+	expect refused peers call none hosts-{expired,future,foreign,misnamed,address,own,server-only,client-only,other-role,unchained}
 	expect accepted peers call hosts-{valid,rsa,chained,dns}
 	has_logged ":$peers_port" 'not return a certificate' expired 'not yet valid' hosts.pem 'no other host' purpose
 	net forget n2
@@ -148,10 +148,11 @@ check_client_port() {
 	has_logged 'cannot connect to .*' expired 'not yet valid' hosts.pem 'another name' purpose
 }
 
-@test "an intermediate authority without its root is not trusted" {
+@test "an intermediate authority without its root is trusted, and that root is not" {
 	cp clients-intermediate.crt n1/certs/clients.pem
 	net rights
-	expect refused clients call clients-{valid,chained}
+	expect refused clients call clients-valid
+	expect accepted clients call clients-{chained,unchained}
 }
 
 @test "a host with an RSA key completes its chain from hosts.pem" {
@@ -232,7 +233,7 @@ has_sent_intermediate() {
 	assert_output refused
 	run -0 probe clients interrupt clients-new-key cp foreign/clients.pem n1/certs
 	assert_output refused
-	run -0 probe peers interrupt hosts-valid cp foreign/hosts.pem n1/certs
+	run -0 probe peers interrupt hosts-valid cp hosts-intermediate.crt n1/certs/hosts.pem
 	assert_output refused
 }
 

@@ -116,7 +116,7 @@ wrong() {
 	refused "'cluster/hosts/n1/certs/clients.pem' does not contain a certificate"
 	faultline-certs host n1=10.0.0.1
 	expire_certificate n1
-	refused "$why: certificate has expired"
+	refused "$why: certificate has expired (on 2020-01-02 00:00:00 UTC)"
 	rm $own cluster/hosts/n1/certs/hosts.pem
 	echo 'network trusted' >>cluster/hosts/n1/host
 	faultline-host -f cluster/hosts/n1/host check

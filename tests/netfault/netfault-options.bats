@@ -122,7 +122,7 @@ each_is_a_usage_error() {
 		--disk) argument=ext4 ;;
 		--ready) option=--ready=true argument=--hosts ;;
 		--await-rights) option=--await-rights=x argument=--rights=/dev/null ;;
-		--tunnels) option=--tunnels=x argument=--certificate=x ;;
+		--tunnels | --certificate-* | --*-authority) option=$option=x argument=--certificate=x ;;
 		--service) argument=lin-kv ;;
 		--workload) argument=echo ;;
 		*) argument=${argument:+1} ;;

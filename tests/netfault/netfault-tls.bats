@@ -29,7 +29,7 @@ has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
 		--peer n2=tls:127.0.0.1:1|--certificate
 		--certificate $own --listen tls:127.0.0.1:0|TLS needs --listen-clients or --listen-peers
 		--certificate $own --listen-control tls:127.0.0.1:0|TLS needs --listen-clients or --listen-peers
-		--certificate missing --listen-peers tls:127.0.0.1:0|cannot read a certificate from 'missing'
+		--certificate missing --listen-peers tls:127.0.0.1:0|cannot read 'missing': No such file
 		--certificate $own --lockstep|--certificate
 		--relay unix:a|must be ADDR=unix:PATH
 		--rights /dev/null --relay unix:a=unix:{client}|{client} needs a tls: address

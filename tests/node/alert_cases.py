@@ -18,6 +18,7 @@ FLUSHES = 'flush_duration_seconds_count'
 FAST_FLUSHES = 'flush_duration_seconds_bucket{le="0.25"}'
 ELECTIONS = 'leader_elections_total'
 CERTIFICATE = 'certificate_expiry_timestamp_seconds'
+RENEWAL = 'certificate_renewal_timestamp_seconds'
 BACKUP = 'backup_timestamp_seconds'
 
 File = dict[str, str]       # metric, without prefix or id label -> series
@@ -271,6 +272,12 @@ def host_cases() -> list[dict[str, Any]]:
              {6: 'CertificateExpiring:n2'}),
         case('a certificate has expired', cluster(n2=node('n2') | {CERTIFICATE: always(-DAY)}),
              {6: 'CertificateExpiring:n2'}),
+        case('a certificate for one day is not renewed in time',
+             cluster(n2=node('n2') | {CERTIFICATE: always(DAY / 4 + 600), RENEWAL: always(600)}),
+             {9: '', 14: '', 17: 'CertificateExpiring:n2'}),
+        case('one authority issues for both roles',
+             cluster(n1=node('n1', shared_authority=always(0)), n2=node('n2', shared_authority=always(1))),
+             {4: '', 6: 'SharedAuthority:n2'}),
         case('all backups are old', cluster(**old), {59: '', 61: 'BackupTooOld'}),
         case('one host has a recent backup', cluster(**old | {'n3': node('n3')}), {70: ''}),
         case('the exporter of that host is dead', cluster(**old | {'n3': unscraped(node('n3'))}),

@@ -290,7 +290,7 @@ static const char *read_proxy(struct requests *r, const struct router_end *from,
 
 static const char *reload_rights(struct requests *r, enum wire_code *code)
 {
-	if (!r->run->options->real_time.rights && !r->run->options->real_time.certificate)
+	if (!r->run->options->real_time.rights && !r->run->options->real_time.tls.path[NET_TLS_CERTIFICATE])
 		return "this netfault runs without --rights";
 	*code = WIRE_MALFORMED;
 	return r->engine->reload_rights(r->engine->owner);

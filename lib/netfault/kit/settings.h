@@ -114,12 +114,20 @@ struct net_cluster {
 	const char *history;            /* the file for the workload's history; or NULL */
 };
 
+enum net_tls_file { NET_TLS_CERTIFICATE, NET_TLS_KEY, NET_TLS_HOSTS, NET_TLS_CLIENTS, NET_TLS_FILES };
+
+struct net_tls {
+	const char *path[NET_TLS_FILES];        /* NULL: the default.  Without a certificate, the run has no TLS. */
+	const char *name;                       /* that the certificate must have, or NULL */
+};
+
 struct net_real_time {
 	const struct net_listen *listen;
 	size_t listens;
 	const char *rights;             /* the file with the `allow` lines, or NULL */
 	struct rules rules;             /* as read at the start; the run takes ownership */
-	const char *certificate, *await_rights;         /* files, or NULL */
+	const char *await_rights;       /* a file, or NULL */
+	struct net_tls tls;
 	const char *tunnels;            /* the directory of the sockets to-NAME, or NULL */
 	const char *background[NET_BACKGROUNDS_MAX];
 	size_t backgrounds;

@@ -3,7 +3,7 @@
 #include "lib/netfault/realtime/ends/accepted.h"
 #include "lib/netfault/realtime/ends/stdio_client.h"
 #include "lib/netfault/realtime/port/bounds.h"
-#include "lib/netfault/realtime/reload.h"
+#include "lib/netfault/realtime/renewal.h"
 #include "lib/netfault/realtime/scheduler.h"
 #include "lib/netfault/realtime/tcp/proxies.h"
 
@@ -31,6 +31,7 @@ struct net {
 	struct acceptor acceptor;
 	struct probation probation;
 	struct reload reload;
+	struct renewal *renewal;        /* or NULL */
 	struct proxies *proxies;        /* or NULL */
 	struct listeners listeners;
 	struct cluster cluster;
@@ -195,6 +196,7 @@ static void open_net(struct net *n, const struct net_options *options)
 		proxies_start(n->proxies, &n->listeners);
 	probation_open(&n->probation, &n->clients, &n->report);
 	host_report_open(&n->report, &n->restrictions, &n->listeners);
+	n->renewal = renewal_start(&n->reload);
 	background_open(&n->background, &n->run, &n->loop);
 	children_open(&n->children, &n->cluster, &n->ports, &n->report);
 	peers_open(&n->peers, &n->cluster, &n->ports, &n->listeners, &n->relays);
@@ -220,6 +222,7 @@ static void serve(struct net *n)
 
 static void close_net(struct net *n)
 {
+	renewal_stop(n->renewal);
 	acceptor_close(&n->acceptor);
 	relays_close(&n->relays);
 	background_close(&n->background);
@@ -229,7 +232,7 @@ static void close_net(struct net *n)
 	host_report_close(&n->report);
 	restrictions_close(&n->restrictions);
 	tenants_close(&n->tenants);
-	buf_release(&n->reload.why);
+	reload_release(&n->reload);
 	if (n->proxies)
 		proxies_close(n->proxies);
 	peers_close(&n->peers);

@@ -2,27 +2,47 @@
 #include "lib/netfault/realtime/reload.h"
 #include "lib/netfault/realtime/ends/accepted.h"
 
-/* The certificate in use may have expired.  That must not prevent a change of the rules, or a revocation. */
-static struct tls_credentials *load_credentials(const struct tls_credentials *current, const char *path, struct buf *why)
+/*
+ * A defect that the credentials in use have too must not prevent a change of the rules, or a revocation.  Without peers, a
+ * defect that affects only peers does not either.
+ */
+static struct tls_credentials *load_credentials(const struct ports *ports, struct buf *why)
 {
-	struct tls_credentials *loaded = tls_credentials_load(path, why);
-	const char *dates = loaded ? tls_credentials_check_dates(loaded) : NULL;
+	const struct tls_credentials *current = ports->negotiations.credentials;
+	struct tls_credentials *loaded = tls_credentials_load(&ports->run->options->real_time.tls, TLS_ALL_FILES, NULL, why);
+	const enum flaw_kind least = ports->peers.first ? FLAW_PEERS : FLAW_DATES;
+	const struct flaw *defect;
 
-	if (!dates || tls_credentials_share_certificate(loaded, current))
+	if (!loaded)
+		return NULL;
+	defect = flaws_first(&tls_summary(loaded)->flaws, least, &tls_summary(current)->flaws);
+	if (!defect)
 		return loaded;
-	buf_printf(why, "the certificate in '%s' %s", path, dates);
-	tls_credentials_free(loaded);
+	buf_puts(why, defect->text);
+	tls_credentials_release(loaded);
 	return NULL;
 }
 
-static void use_credentials(struct acceptor *a, struct tls_credentials *loaded)
+void reload_log_flaws(struct reload *r)
 {
-	const struct revocations *revocations = tls_credentials_revocations(loaded);
+	flaws_log(&tls_summary(r->acceptor->ports->negotiations.credentials)->flaws, &r->logged);
+}
 
-	tls_credentials_free(a->ports->negotiations.credentials);
+void reload_use_credentials(struct reload *r, struct tls_credentials *loaded)
+{
+	struct acceptor *a = r->acceptor;
+	const struct revocations *revocations = &tls_summary(loaded)->revocations[TLS_CLIENTS];
+	const char *without_list = tls_credentials_lost_list(a->ports->negotiations.credentials, loaded);
+
+	if (without_list)
+		warn("a revocation list is now missing from '%s': the certificates that it named are valid again", without_list);
+	tls_credentials_release(a->ports->negotiations.credentials);
 	a->ports->negotiations.credentials = loaded;
+	reload_log_flaws(r);
 	slots_evict_revoked(a->slots, revocations);
 	background_kill_revoked(a->relays->background, revocations);
+	accepted_update_peers(a->clients);
+	peers_drop_revoked(a->clients->peers);
 	acceptor_forget_errors(a);
 }
 
@@ -36,20 +56,26 @@ const char *reload_files(struct reload *r)
 	const char *fault;
 
 	r->why.len = 0;
-	if (o->certificate && !(loaded = load_credentials(a->ports->negotiations.credentials, o->certificate, &r->why))) {
+	if (a->ports->negotiations.credentials && !(loaded = load_credentials(a->ports, &r->why))) {
 		buf_putc(&r->why, '\0');
 		return r->why.at;
 	}
 	fault = o->rights ? restrictions_load(rights) : NULL;
 	if (fault) {
-		tls_credentials_free(loaded);
+		tls_credentials_release(loaded);
 		return fault;
 	}
 	accepted_update_rights(a->clients, !had_rules && rights->checksum);
 	relays_update(a->relays);
 	if (loaded)
-		use_credentials(a, loaded);
+		reload_use_credentials(r, loaded);
 	probation_reload(r->probation);
 	host_report_update(r->report);
 	return NULL;
+}
+
+void reload_release(struct reload *r)
+{
+	buf_release(&r->why);
+	buf_release(&r->logged);
 }

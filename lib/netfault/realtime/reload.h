@@ -14,9 +14,15 @@ struct reload {
 	struct probation *probation;
 	struct host_report *report;
 	struct buf why;
+	struct buf logged;              /* for flaws_log */
 };
 
 /* Returns NULL, or why nothing has changed.  The text is valid until the next call. */
 const char *reload_files(struct reload *);
+/* Takes ownership of the credentials, and closes the connections that they revoke. */
+void reload_use_credentials(struct reload *, struct tls_credentials *);
+/* Logs the flaws about the credentials in use that are new. */
+void reload_log_flaws(struct reload *);
+void reload_release(struct reload *);
 
 #endif

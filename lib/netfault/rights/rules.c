@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
 #include "lib/base/stable_sort.h"
+#include "lib/netfault/rights/client_name.h"
 #include "lib/netfault/rights/misread.h"
 
 #include <ctype.h>
@@ -12,6 +13,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 enum { DATABASES = 16, SHOWN_STEM_BYTES = 80, SHOWN_GRANTS_BYTES = 200 };
 
@@ -44,15 +46,6 @@ static uint64_t head_of(struct wire_text text, size_t offset)
 }
 
 /* --- Parsing --- */
-
-const char *rules_name_fault(struct wire_text name)
-{
-	bool is_valid = name.len && name.len <= WIRE_NAME_BYTES_MAX && isalnum((unsigned char)*name.p);
-
-	for (size_t i = 0; is_valid && i < name.len; i++)
-		is_valid = isalnum((unsigned char)name.p[i]) || memchr("._-", name.p[i], 3);
-	return is_valid ? NULL : "a client's name starts with a letter or digit, may also contain . _ and -, and has at most 64 characters";
-}
 
 /* Returns an empty word at the end of the line, and at a comment.  A word that starts with a quote may contain spaces. */
 static struct wire_text next_word(struct wire_walk *line)
@@ -157,7 +150,7 @@ static bool is_right(struct wire_text word)
 	return wire_text_is(word, "read") || wire_text_is(word, "write");
 }
 
-/* Explains a line whose second and third words are not a client and a right. */
+/* Explains a line whose second and third words are not a client and a right.  Returns NULL if only the name is wrong. */
 static const char *explain_words(struct wire_text client, struct wire_text right, struct wire_text next)
 {
 	if (wire_text_is(client, "allow") && !is_right(right))
@@ -170,22 +163,24 @@ static const char *explain_words(struct wire_text client, struct wire_text right
 		return EXPECTED;
 	if (memchr(client.p, '*', client.len))
 		return "a client's name is not a pattern, so it cannot contain a *: write one line per client";
-	return rules_name_fault(client);
+	return NULL;
 }
 
 static const char *parse_line(struct rules *rules, struct wire_walk line, const char **warning)
 {
 	struct wire_text keyword = next_word(&line), client = next_word(&line), right = next_word(&line);
 	struct rule rule = { .right = wire_text_is(right, "write") ? RIGHT_WRITE : RIGHT_READ };
-	const char *fault;
+	const char *fault = client_name_parse(client, rule.client);
 
 	if (!keyword.len)
 		return NULL;
 	if (!wire_text_is(keyword, "allow"))
 		return EXPECTED;
-	if (!is_right(right) || rules_name_fault(client))
-		return explain_words(client, right, next_word(&line));
-	memcpy(rule.client, client.p, client.len);
+	if (!is_right(right) || fault) {
+		const char *cause = explain_words(client, right, next_word(&line));
+
+		return cause ? cause : fault;
+	}
 	fault = add_keys(rules, &rule, &line, warning);
 	if (!fault && next_word(&line).len)
 		return "text follows the keys: write one line per prefix, and put a prefix with spaces in double quotes";
@@ -361,6 +356,17 @@ size_t rules_writers(const struct rules *rules)
 		}
 	}
 	return count;
+}
+
+void rules_respell(const struct rules *rules, char *client)
+{
+	/* In the sorted rules, the spelling in lower case is the last one. */
+	for (size_t i = rules->count; i--;) {
+		if (!strcasecmp(rules->at[i].client, client)) {
+			memcpy(client, rules->at[i].client, strlen(client));
+			return;
+		}
+	}
 }
 
 struct grants rules_of(const struct rules *rules, const char *client)

@@ -42,9 +42,8 @@ uint32_t rules_checksum(const struct rule *first, size_t count);
 /* The number of clients that may write some key. */
 size_t rules_writers(const struct rules *);
 
-/* Returns NULL, or why this is not the name of a client. */
-const char *rules_name_fault(struct wire_text);
-
+/* Gives a name that ignores case the spelling that it has in the rules, if any. */
+void rules_respell(const struct rules *, char *client);
 struct grants rules_of(const struct rules *, const char *client);
 /* True if the client has the right to every key whose canonical text starts with this text. */
 bool grants_cover(const struct grants *, enum right, struct wire_text);

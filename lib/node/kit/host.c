@@ -49,6 +49,10 @@ void host_put_metrics(const struct counters *c, json_t *status)
 	if (!c->host_report)
 		return;
 	json_object_set_new(status, "refusing_clients", json_boolean(json_object_get(c->host_report, "refusing")));
+	/* These three are absent without TLS, and jansson then sets nothing. */
+	json_object_set(status, "certificate_expiry_timestamp_seconds", json_object_get(c->host_report, "expiry"));
+	json_object_set(status, "certificate_renewal_timestamp_seconds", json_object_get(c->host_report, "renewal"));
+	json_object_set(status, "shared_authority", json_object_get(c->host_report, "shared_authority"));
 	json_object_set_new(status, "client_connections", column(clients, 0));
 	json_object_set_new(counters, "client_connections_refused", column(clients, 1));
 	json_object_set_new(counters, "client_requests_refused", column(clients, 2));

@@ -325,17 +325,31 @@ groups:
           description: The node has stopped writing its metrics, or node_exporter does not deliver them.
           runbook: man/guide/operations.md#faultlinestalemetrics
 
+      # A host without the first metric gets the longest notice.
       - alert: FaultlineCertificateExpiring
         expr: |
           faultline:node:fresh
-          and ignoring (cluster_id) (faultline_certificate_expiry_timestamp_seconds - time() < 30 * 86400)
+          and ignoring (cluster_id) (
+            (faultline_certificate_renewal_timestamp_seconds or faultline_certificate_expiry_timestamp_seconds - 30 * 86400)
+            < time()
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: The certificate of node {{ $labels.id }} on {{ $labels.instance }} must be renewed
-          description: The certificate expires within 30 days or has expired. Peers and clients reject an expired one.
+          description: The certificate or an authority expires soon, or has expired. Peers and clients reject an expired one.
           runbook: man/guide/operations.md#faultlinecertificateexpiring
+
+      - alert: FaultlineSharedAuthority
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_shared_authority == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A client can act as a host at node {{ $labels.id }} on {{ $labels.instance }}
+          description: One authority can issue certificates for both roles. Trust a separate intermediate authority for each.
+          runbook: man/guide/operations.md#faultlinesharedauthority
 
       # The daily timer leaves up to 25 hours between backups. max_over_time() bridges a dead node_exporter.
       - alert: FaultlineBackupTooOld

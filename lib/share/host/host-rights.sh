@@ -35,8 +35,6 @@ mark_new_host() {
 	touch -- "$(new_host_file)" && sync -- "$data" || die 4 "cannot create '$(new_host_file)'"
 }
 
-has_revocations() { LC_ALL=C grep -Eiqs '^[^#]*revoked[[:blank:]]' "$certs/clients.pem"; }
-
 # Has netfault read the rules and the certificates again.  If it refuses them, $run/rights is restored too.
 apply_rights() {
 	former_rights=$(cat "$run/rights")

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2015,SC2034,SC2154  # faultline-host sets $settings and $certs, and uses what is set here
-# host-settings.sh: reads and checks the settings file and the certificates of faultline-host.
+# host-settings.sh: reads and checks the settings file of faultline-host.
 
 hosts_max=64 settings_bytes_max=1048576
 
@@ -166,6 +166,7 @@ apply_lines() {
 		allow) rights_place=${rights_place:-$place} ;;
 		option) option_place=${option_place:-$place} ;;
 		data | run | backups) set_directory "$key" "$value" ;;
+		certificate | certificate-key | hosts-authority | clients-authority) set_tls_file "$key" "$value" ;;
 		*) set_plain "$key" "$value" ;;
 		esac
 	done <<.
@@ -188,18 +189,12 @@ name_from_hostname() {
 	done
 }
 
-# Sets $own to the file with this host's key.  Hosts that share one directory have own-NAME.pem in place of own.pem.
-find_own() {
-	own=$certs/own.pem
-	set -- "$certs"/own-*.pem
-	[ -e "$own" ] || [ ! -e "$1" ] || own=$certs/own-$name.pem
-}
-
 # Sets a variable for each setting.  No value is ever evaluated.
 read_settings() {
 	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
 	data=/var/lib/faultline backups=/var/backups/faultline host_count=0
 	redis_port='' redis_scripts='' http_port='' option_place='' rights_place=''
+	certificate='' certificate_key='' hosts_authority='' clients_authority='' tls_place=''
 	read_lines
 	apply_lines
 	[ -z "$option_place" ] || node_options=$(option_words | quote_lines)
@@ -236,9 +231,9 @@ read_host() {
 	case $address in \[*) ;; *[!0-9.]*) : "${listen:=0.0.0.0}" ;; esac
 	: "${listen:=$address}"
 	mode=${trusted:-closed}
-	[ ! -e "$own" ] && [ "$own" = "$certs/own.pem" ] || mode=tls
+	[ ! -e "$own" ] && [ "$own" = "$certs/own.pem" ] && [ -z "$tls_place" ] || mode=tls
 	[ "$mode$trusted" != tlstrusted ] ||
-		die 2 "$settings: the network is trusted, but there are certificates in '$certs': remove one of the two"
+		die 2 "$settings: the network is trusted, but there are certificates in '${tls_place:-$certs}': remove one of the two"
 	for host in $hosts; do
 		for socket in "$run/control" "$run/to-${host%%=*}"; do
 			[ ${#socket} -le 107 ] || die 2 "$settings: run: the socket's path '$socket' is longer than 107 bytes"
@@ -247,62 +242,15 @@ read_host() {
 	[ "$mode" = closed ] || [ "$clients_port" -ne "$peers_port" ] || die 2 "$settings: clients-port and peers-port must differ"
 }
 
-# Prints the warnings, and runs the checks that need other programs: openssl for the certificate, the node for the syntax
-# of its options, and kv-redis.  If the certificate is outside its validity period, calls the command "$@" with a message.
+# Prints the warnings, and runs the checks that need other programs: netfault for the certificates, the node for the syntax
+# of its options, and kv-redis.  The argument is for check_certificates.
 check_host() {
 	warn_of_values
 	warn_of_shared_addresses
-	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_credentials && check_dates hosts "$@"; }
+	[ "$mode" != tls ] || check_certificates "$1"
 	check_option_syntax
 	check_memory_share
 	check_redis
 	check_http
 	check_rights
-}
-
-# verify ROLE OPTION...: verifies own.pem against the role's CA.  Fails and sets $invalid to a message if it is invalid.
-verify() {
-	authority=$certs/$1.pem
-	shift
-	said=$(openssl verify -CAfile "$authority" -untrusted "$own" "$@" "$own" 2>&1) && return
-	said=$(printf '%s\n' "$said" | sed -n 's/^error [0-9]* at.*lookup: *//p; s/^Could not/could not/p' | head -n 1)
-	case $said in
-	'hostname mismatch') said="it was not issued to '$name'" ;;
-	*issuer* | *signature*) said="it was not signed by the authority in '$authority'" ;;
-	esac
-	invalid="the certificate in '$own' is not valid here: $said"
-	return 1
-}
-
-# check_certificate ROLE [NAME]: checks all but the dates in advance, because a failed handshake would explain less.
-check_certificate() {
-	for program in socat openssl; do
-		command -v $program >/dev/null || die 4 "cannot use TLS: $program is not installed"
-	done
-	for file in "$own" "$certs/hosts.pem" "$certs/clients.pem"; do
-		[ -r "$file" ] || die 2 "cannot read '$file': it is missing or unreadable"
-		read_certificate "$file" 2>/dev/null || die 2 "'$file' does not contain a certificate"
-	done
-	verify "$1" -no_check_time ${2:+-verify_hostname "$2"} || die 2 "$invalid"
-	[ "$(openssl pkey -in "$own" -passin pass: -pubout 2>&1)" = "$(read_certificate "$own" -pubkey)" ] ||
-		die 2 "'$own' does not contain the private key of its certificate"
-}
-
-# netfault also reads the revocations, and may lack OpenSSL.
-check_credentials() {
-	said=$(netfault --certificate "$own" 2>&1) || die 2 "${said#netfault: }"
-}
-
-# Prints the time at which own.pem expires, in seconds since 1970.
-expiry() { date -d "$(read_certificate "$own" -enddate | cut -d = -f 2)" +%s; }
-
-# check_dates ROLE COMMAND...: calls the command with a message if the certificate has expired or is not valid yet.
-check_dates() {
-	role=$1
-	shift
-	if ! verify "$role"; then
-		"$@" "$invalid"
-	elif [ "$(expiry)" -lt $(($(date +%s) + 30 * 86400)) ]; then
-		say "the certificate in '$own' expires within 30 days: see faultline-certs(1)"
-	fi
 }

@@ -19,11 +19,11 @@ kept_alive=nodelay,keepalive,keepidle=5,keepintvl=2,keepcnt=3
 # The kernel holds 128 KiB for a client that does not read, instead of 4 MiB (TCP_NOTSENT_LOWAT).  That is two of socat's blocks.
 client_tcp=$kept_alive,setsockopt-int=6:25:131072
 
-# keys ROLE: prints the socat options that present own.pem and trust the role's certificate authority.
-keys() { printf %s ",cert=$(path "$own"),cafile=$(path "$certs/$1.pem")"; }
+# Prints the socat options that present the own certificate, and trust the hosts' certificate authority.
+keys() { printf %s ",cert=$(path "$own")${certificate_key:+,key=$(path "$certificate_key")},cafile=$(path "$hosts_file")"; }
 
 # tls_to NAME ADDRESS PORT TCP_OPTIONS: prints the socat address of a TLS connection to that host.
-tls_to() { printf %s "OPENSSL:$2:$3$(family "$2"),commonname=$1,connect-timeout=1,$4$(keys hosts)"; }
+tls_to() { printf %s "OPENSSL:$2:$3$(family "$2"),commonname=$1,connect-timeout=1,$4$(keys)"; }
 
 # listen_options PORT TCP_OPTIONS MOST: prints the part of a socat address that accepts MOST connections at the port.
 listen_options() { printf %s "$1,bind=$listen$(family "$listen"),fork,reuseaddr,so-reuseport,backlog=4096,max-children=$3,$2"; }

@@ -42,7 +42,7 @@ find_second_options() {
 
 # These values are the whole rest of their line.
 warn_of_values() {
-	literal=$(lines_of option data run backups)
+	literal=$(lines_of option data run backups certificate certificate-key hosts-authority clients-authority)
 	[ -n "$literal" ] || return 0
 	printf '%s\n' "$literal" | LC_ALL=C grep -E '^([^ ]+ ){3}.*[[:blank:]]#' |
 		warn_of_lines "the text from '#' on is part of the value: put a comment on its own line"
@@ -127,7 +127,7 @@ warn_of_variables() {
 		}
 		BEGIN {
 			count = split("NAME HOST NODE JOIN OPTION ALLOW NETWORK LISTEN CLIENTS_PORT PEERS_PORT REDIS_PORT REDIS_SCRIPTS " \
-				"HTTP_PORT KEEP DATA RUN BACKUPS", setting)
+				"HTTP_PORT KEEP DATA RUN BACKUPS CERTIFICATE CERTIFICATE_KEY HOSTS_AUTHORITY CLIENTS_AUTHORITY", setting)
 			others = split("FAULTLINESET FAULTLINECONF FAULTLINECONFIG FAULTLINEHOST FAULTLINEHOSTSETTING SETTING", other)
 		}
 		/^FAULTLINE_SETTING_[A-Za-z0-9_]+$|^FAULTLINE_(HOSTS|KEEP|NODE|RUN)$|_SERVICE_(HOST|PORT)/ || seen[$0]++ { next }

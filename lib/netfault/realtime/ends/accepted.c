@@ -183,12 +183,15 @@ void accepted_update_rights(struct clients *all, bool has_first_rule)
 
 void accepted_update_peers(struct clients *all)
 {
+	const struct tls_credentials *credentials = all->ports->negotiations.credentials;
 	struct port *p;
 
 	LINKED_EACH(p, &all->ports->clients, link) {
 		const struct client *c = client_of(p);
 
-		if (c->peer_id && !c->gone && !p->dismissed && !peers_has_id(all->peers, c->peer_id))
+		if (!c->peer_id || c->gone || p->dismissed)
+			continue;
+		if (!peers_has_id(all->peers, c->peer_id) || revocations_cover(&tls_summary(credentials)->revocations[TLS_HOSTS], &c->slot.identity))
 			bounds_dismiss(p, CLOSED_REVOKED, NULL);
 	}
 }

@@ -15,7 +15,7 @@ struct client *accepted_open(struct clients *, struct listener *, struct socket,
 bool accepted_dismiss_silent(struct clients *, const struct listener *);
 /* Applies changed restrictions to the open connections. */
 void accepted_update_rights(struct clients *, bool has_first_rule);
-/* Dismisses the TLS connections of the peers that were removed or have moved. */
+/* Dismisses the TLS connections of the peers that were removed, have moved or are revoked. */
 void accepted_update_peers(struct clients *);
 
 #endif

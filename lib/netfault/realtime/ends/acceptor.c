@@ -66,12 +66,12 @@ static void log_refusal(const struct caller *c, const char *name, const char *wh
 /* Returns why the holder of a valid client certificate is refused, or NULL. */
 static const char *check_client(const struct acceptor *a, const struct listener *l, const struct tls_identity *identity)
 {
-	if (revocations_cover(tls_credentials_revocations(a->ports->negotiations.credentials), identity))
+	if (revocations_cover(&tls_summary(a->ports->negotiations.credentials)->revocations[TLS_CLIENTS], identity))
 		return "its certificate is revoked";
 	if (!listener_is_for_any_client(l) || !a->clients->restrictions->checksum)
 		return NULL;
-	if (rules_name_fault(wire_text_of(identity->name)) || wire_name_wrong(identity->name))
-		return "its certificate has no valid name";
+	if (strchr(identity->name, '?') || wire_name_wrong(identity->name))
+		return "its certificate has no valid name: it needs one common name, or else exactly one DNS or URI name";
 	return NULL;
 }
 
@@ -86,6 +86,8 @@ static bool admit_certified(struct acceptor *a, const struct caller *caller, str
 	struct client *c;
 
 	tls_identify(socket.tls, &identity);
+	if (identity.ignores_case)
+		rules_respell(&a->clients->restrictions->rules, identity.name);
 	tenant = tenant_of(a, l, identity.name);
 	if (l->access == ACCESS_CLIENTS)
 		why = check_client(a, l, &identity);

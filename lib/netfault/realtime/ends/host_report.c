@@ -36,15 +36,26 @@ static void put_clients(struct buf *b, const struct tenants *tenants)
 static const char *find_obstacle(const struct host_report *r)
 {
 	const struct tls_credentials *credentials = r->ports->negotiations.credentials;
+	const char *of_certificates = credentials ? flaws_obstacle(&tls_summary(credentials)->flaws) : NULL;
 
 	if (r->restrictions->awaiting == AWAITING_RULES)
 		return "it lacks the allow lines of the other hosts";
-	if (credentials && tls_credentials_check_dates(credentials))
-		return "its certificate has expired or is not valid yet";
+	if (of_certificates)
+		return of_certificates;
 	for (size_t i = 0; i < r->listeners->count; i++)
 		if (!r->listeners->listener[i].watch)
 			return "it cannot listen at its address";
 	return NULL;
+}
+
+static void put_certificates(struct buf *b, const struct tls_summary *s)
+{
+	const struct revocations *hosts = &s->revocations[TLS_HOSTS], *clients = &s->revocations[TLS_CLIENTS];
+
+	wire_put_unless_zero(b, "revocations", clients->names + clients->serials + hosts->serials);
+	wire_put_unless_zero(b, "revocations_checksum", clients->checksum ^ hosts->checksum << 1);
+	buf_printf(b, ",\"expiry\":%jd,\"renewal\":%jd,\"shared_authority\":%s", (intmax_t)s->expiry_time, (intmax_t)s->renewal_time,
+		   flaws_include(&s->flaws, FLAW_SHARED_AUTHORITY) ? "true" : "false");
 }
 
 static void put_fields(struct buf *b, const struct host_report *r)
@@ -55,10 +66,8 @@ static void put_fields(struct buf *b, const struct host_report *r)
 
 	buf_printf(b, "\"type\":\"rights\",\"checksum\":%ju,\"refusals\":%ju,\"writers\":%zu", (uintmax_t)rights->checksum,
 		   (uintmax_t)rights->refusals, rights->writers);
-	if (credentials) {
-		wire_put_unless_zero(b, "revocations", tls_credentials_revocations(credentials)->count);
-		wire_put_unless_zero(b, "revocations_checksum", tls_credentials_revocations(credentials)->checksum);
-	}
+	if (credentials)
+		put_certificates(b, tls_summary(credentials));
 	if (rights->awaiting)
 		message_put_string(b, ",\"awaiting\":", rights->awaiting == AWAITING_RULES ? "rules" : "peers");
 	if (obstacle)
@@ -107,7 +116,7 @@ void host_report_open(struct host_report *r, const struct restrictions *restrict
 
 	*r = (struct host_report){ .ports = restrictions->ports, .restrictions = restrictions, .listeners = listeners };
 	host_report_update(r);
-	if (o->rights || o->certificate)
+	if (o->rights || r->ports->negotiations.credentials)
 		timer_set(&r->timer, r->ports->loop, UPDATE_MS, true, on_timer, r);
 }
 

@@ -358,6 +358,15 @@ bool peers_has_id(const struct peers *all, uint64_t id)
 	return false;
 }
 
+void peers_drop_revoked(const struct peers *all)
+{
+	struct port *p;
+
+	LINKED_EACH(p, &all->ports->peers, link)
+		if (p->end.up && p->io.tls && tls_is_revoked(p->io.tls, all->ports->negotiations.credentials))
+			on_lost(p, EKEYREVOKED);
+}
+
 const char *peers_obstacle(const struct net_peer *is, const struct net_options *o)
 {
 	struct address address;

@@ -34,6 +34,8 @@ const char *peers_set(struct peers *, const struct net_peer *);
 /* Returns the id of the peer that a certificate names, or 0.  No id is used twice. */
 uint64_t peers_identify(const struct peers *, const struct tls_stream *);
 bool peers_has_id(const struct peers *, uint64_t id);
+/* Closes the outgoing connections to the peers whose certificates are revoked. */
+void peers_drop_revoked(const struct peers *);
 void peers_close(struct peers *);
 /* Call after the event loop was closed. */
 void peers_free(struct peers *);

@@ -2,6 +2,7 @@
 #include "lib/netfault/realtime/ends/restricted.h"
 #include "lib/netfault/realtime/port/listener.h"
 #include "lib/netfault/realtime/port/reclaim.h"
+#include "lib/netfault/rights/client_name.h"
 
 #include <sys/stat.h>
 
@@ -83,7 +84,7 @@ void restrictions_trim(struct restrictions *all)
 
 const char *restricted_name_fault(struct wire_text name)
 {
-	return wire_text_is(name, RESTRICTED_UNLISTED) ? NULL : rules_name_fault(name);
+	return wire_text_is(name, RESTRICTED_UNLISTED) || client_name_is_short_form(name) ? NULL : client_name_fault(name);
 }
 
 const char *restricted_split_address(const char *option, const char *text, char client[static WIRE_NAME_BYTES_MAX + 1])

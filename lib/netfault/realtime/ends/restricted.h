@@ -44,7 +44,7 @@ static inline bool restrictions_apply(const struct restrictions *all)
 	return all->checksum || all->awaiting;
 }
 
-/* As rules_name_fault, but allows RESTRICTED_UNLISTED. */
+/* As client_name_fault, but allows RESTRICTED_UNLISTED and short forms. */
 const char *restricted_name_fault(struct wire_text);
 /* Splits an option's [NAME=]ADDR, and returns the address.  Exits if the name is invalid. */
 const char *restricted_split_address(const char *option, const char *text, char client[static WIRE_NAME_BYTES_MAX + 1]);

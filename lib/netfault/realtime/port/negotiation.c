@@ -129,30 +129,42 @@ const char *negotiation_obstacle(const struct address *address, const struct net
 		return NULL;
 	if (tls_unavailable())
 		return tls_unavailable();
-	return o->real_time.certificate ? NULL : "TLS needs netfault's option --certificate FILE";
+	return o->real_time.tls.path[NET_TLS_CERTIFICATE] ? NULL : "TLS needs netfault's option --certificate FILE";
 }
 
-struct tls_credentials *negotiations_must_load(const char *certificate)
+static struct tls_credentials *must_load(const struct net_tls *o)
 {
 	struct buf why = { 0 };
-	struct tls_credentials *credentials = tls_credentials_load(certificate, &why);
+	struct tls_credentials *credentials = tls_credentials_load(o, TLS_ALL_FILES, NULL, &why);
 
 	if (!credentials)
-		die(EXIT_USAGE, "%.*s", (int)why.len, why.at);
+		die(tls_unavailable() && o->name ? EXIT_SYSTEM : EXIT_USAGE, "%.*s", (int)why.len, why.at);
 	return credentials;
 }
 
-void negotiations_open(struct negotiations *all, uv_loop_t *loop, const char *certificate)
+enum exit_status negotiations_check(const struct net_tls *o)
 {
-	const char *dates;
+	struct tls_credentials *credentials = must_load(o);
+	const struct flaws *flaws = &tls_summary(credentials)->flaws;
+	const bool has_failed = o->name && flaws_first(flaws, FLAW_PEERS, NULL);
+	struct buf logged = { 0 };
 
+	flaws_log(flaws, &logged);
+	if (tls_is_client(o->name))
+		tls_credentials_print_anchors(credentials);
+	buf_release(&logged);
+	tls_credentials_release(credentials);
+	return has_failed ? EXIT_NO : EXIT_DONE;
+}
+
+void negotiations_open(struct negotiations *all, uv_loop_t *loop, const struct net_tls *o)
+{
 	*all = (struct negotiations){ .loop = loop };
-	if (!certificate)
+	if (!o->path[NET_TLS_CERTIFICATE])
 		return;
-	all->credentials = negotiations_must_load(certificate);
-	dates = tls_credentials_check_dates(all->credentials);
-	if (dates)
-		warn("the certificate in '%s' %s: peers and remote clients refuse it", certificate, dates);
+	if (tls_is_client(o->name))
+		die_usage("--certificate-name '%s' only checks the files of a client: use it without nodes and addresses", o->name);
+	all->credentials = must_load(o);
 	handshaker_start(&all->handshaker, loop, on_steps_done, all);
 }
 
@@ -163,5 +175,5 @@ void negotiations_close(struct negotiations *all)
 	handshaker_stop(&all->handshaker);
 	collect_steps(all);
 	assert(!all->count);
-	tls_credentials_free(all->credentials);
+	tls_credentials_release(all->credentials);
 }

@@ -31,10 +31,10 @@ typedef void negotiation_done(void *owner, struct socket, const char *error);
 /* Returns why this run cannot use the address, or NULL. */
 const char *negotiation_obstacle(const struct address *, const struct net_options *);
 
-/* As tls_credentials_load, but exits on failure. */
-struct tls_credentials *negotiations_must_load(const char *certificate);
-/* Loads --certificate, unless that is NULL.  Exits on failure. */
-void negotiations_open(struct negotiations *, uv_loop_t *, const char *certificate);
+/* Only checks the files, and prints the flaws.  Returns the exit status of "Checking the files" in faultline-routing(7). */
+enum exit_status negotiations_check(const struct net_tls *);
+/* Loads the files, if there is a certificate.  Exits on failure. */
+void negotiations_open(struct negotiations *, uv_loop_t *, const struct net_tls *);
 /* All negotiations must have ended or been canceled. */
 void negotiations_close(struct negotiations *);
 

@@ -14,7 +14,7 @@ void ports_open(struct ports *all, struct router *router, uv_loop_t *loop)
 	budget_open(all);
 	all->descriptors = net_raise_descriptor_limit();
 	all->closer.loop = loop;
-	negotiations_open(&all->negotiations, loop, all->run->options->real_time.certificate);
+	negotiations_open(&all->negotiations, loop, &all->run->options->real_time.tls);
 }
 
 void ports_close(struct ports *all)

@@ -9,32 +9,38 @@ const char *tls_unavailable(void)
 	return "this netfault was built without OpenSSL: use a build with it, or carry the connection with socat";
 }
 
-struct tls_credentials *tls_credentials_load(const char *path, struct buf *why)
+struct tls_credentials *tls_credentials_load(const struct net_tls *options, unsigned set, const struct tls_credentials *former,
+					     struct buf *why)
 {
 	buf_puts(why, tls_unavailable());
 	return NULL;
 }
 
-void tls_credentials_free(struct tls_credentials *credentials)
-{
-}
-
-const char *tls_credentials_check_dates(const struct tls_credentials *credentials)
+struct tls_credentials *tls_credentials_retain(struct tls_credentials *credentials)
 {
 	abort();
 }
 
-bool tls_credentials_share_certificate(const struct tls_credentials *credentials, const struct tls_credentials *other)
+void tls_credentials_release(struct tls_credentials *credentials)
+{
+}
+
+const struct tls_summary *tls_summary(const struct tls_credentials *credentials)
 {
 	abort();
 }
 
-const struct revocations *tls_credentials_revocations(const struct tls_credentials *credentials)
+const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *credentials)
 {
 	abort();
 }
 
-struct tls_stream *tls_stream_new(const struct tls_credentials *credentials, enum tls_authority authority, int fd, const char *server)
+void tls_credentials_print_anchors(const struct tls_credentials *credentials)
+{
+	abort();
+}
+
+struct tls_stream *tls_stream_new(struct tls_credentials *credentials, enum tls_authority authority, int fd, const char *server)
 {
 	abort();
 }
@@ -59,6 +65,11 @@ const char *tls_error(const struct tls_stream *stream)
 }
 
 void tls_identify(const struct tls_stream *stream, struct tls_identity *identity)
+{
+	abort();
+}
+
+bool tls_is_revoked(const struct tls_stream *stream, const struct tls_credentials *credentials)
 {
 	abort();
 }

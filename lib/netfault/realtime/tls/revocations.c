@@ -1,17 +1,36 @@
 /* revocations: see revocations.h */
 #include "lib/netfault/realtime/tls/revocations.h"
 #include "lib/base/err.h"
-#include "lib/netfault/rights/rules.h"
+#include "lib/netfault/rights/client_name.h"
 
-#include <errno.h>
+#include <ctype.h>
+#include <endian.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <strings.h>
 
 #define BLANKS " \t\r\n"
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/="
 
 enum place { BEFORE_BLOCKS, IN_BLOCK, AFTER_BLOCK };    /* of PEM */
+
+uint64_t tls_tag(uint64_t seed, const void *bytes, size_t len)
+{
+	const uint64_t key[crypto_shorthash_KEYBYTES / sizeof(uint64_t)] = { htole64(seed) };
+	uint64_t tag;
+
+	crypto_shorthash((unsigned char *)&tag, bytes, len, (const unsigned char *)key);
+	return le64toh(tag) | 1;
+}
+
+uint64_t tls_name_tag(const char *name)
+{
+	char folded[WIRE_NAME_BYTES_MAX];
+	size_t len = 0;
+
+	for (; len < sizeof(folded) && name[len]; len++)
+		folded[len] = (char)tolower((unsigned char)name[len]);
+	return tls_tag(0, folded, len);
+}
 
 static bool parse_hash(unsigned char *hash, const char *hex)
 {
@@ -22,23 +41,32 @@ static bool parse_hash(unsigned char *hash, const char *hex)
 
 static const char *parse_revocation(struct revocations *list, char *line)
 {
-	struct tls_identity entry = { 0 };
+	struct revoked_name entry = { 0 };
 	char *rest;
 	const char *keyword = strtok_r(line, BLANKS, &rest);
 	const char *name = strtok_r(NULL, BLANKS, &rest);
 	const char *hash = strtok_r(NULL, BLANKS, &rest);
+	const char *fault;
 
-	if (strcasecmp(keyword, "revoked") != 0 || !name || (hash && !parse_hash(entry.key_hash, hash)) || strtok_r(NULL, BLANKS, &rest))
+	if (strcasecmp(keyword, "revoked") != 0 || !name || (hash && !parse_hash(entry.exempt, hash)) || strtok_r(NULL, BLANKS, &rest))
 		return "the line must be 'revoked NAME' in ASCII, and the SHA-256 of a new key may follow; a comment starts with #";
-	snprintf(entry.name, sizeof(entry.name), "%s", name);
-	MUST_RESERVE(list->exempt, list->room, list->count + 1);
-	list->exempt[list->count++] = entry;
-	return rules_name_fault(wire_text_of(name));
+	fault = client_name_parse(wire_text_of(name), entry.name);
+	entry.tag = tls_name_tag(entry.name);
+	MUST_RESERVE(list->name, list->name_room, list->names + 1);
+	list->name[list->names++] = entry;
+	return fault;
 }
 
 static bool is_blank(const char *text)
 {
 	return !text[strspn(text, BLANKS)];
+}
+
+/* `openssl crl -text` prints these before a list. */
+static bool is_heading_of_list(const char *line)
+{
+	return wire_text_starts(wire_text_of(line), wire_text_of("Revoked Certificates:")) ||
+	       wire_text_starts(wire_text_of(line), wire_text_of("No Revoked Certificates."));
 }
 
 /* Returns NULL, or why the line is invalid.  PEM allows any other text between certificates. */
@@ -47,7 +75,7 @@ static const char *parse_line(struct revocations *list, enum place *place, char 
 	const bool is_complete = line[len - 1] == '\n';
 
 	if (strlen(line) != len)
-		return "the line is damaged: it contains a NUL byte";
+		return "the line contains a NUL byte: the file is damaged, or has DER or UTF-16 in it";
 	if (!is_blank(line + strcspn(line, "\r")))
 		return "the line is damaged: it contains a carriage return without a newline";
 	if (!strncmp(line, "\xef\xbb\xbf", 3))
@@ -57,80 +85,126 @@ static const char *parse_line(struct revocations *list, enum place *place, char 
 		*place = IN_BLOCK;
 	if (strstr(line, "-----END "))
 		*place = AFTER_BLOCK;
-	if (!strcasestr(line, "revok") || (*place == IN_BLOCK && is_blank(line + strspn(line, BASE64))))
+	if (!strcasestr(line, "revok") || is_heading_of_list(line) || (*place == IN_BLOCK && is_blank(line + strspn(line, BASE64))))
 		return NULL;
 	return is_complete ? parse_revocation(list, line) : "the revocation may be truncated: end the line with a newline";
 }
 
-static int by_bytes(const void *a, const void *b)
+const char *revocations_parse(struct revocations *list, struct wire_text text, size_t *line_number)
 {
-	return memcmp(a, b, sizeof(struct tls_identity));
+	enum place place = BEFORE_BLOCKS;
+	struct buf line = { 0 };
+	const char *fault = NULL;
+
+	*line_number = 0;
+	for (size_t at = 0, len; !fault && at < text.len; at += len) {
+		const char *newline = memchr(text.p + at, '\n', text.len - at);
+
+		len = newline ? (size_t)(newline - text.p) + 1 - at : text.len - at;
+		line.len = 0;
+		buf_add(&line, text.p + at, len);
+		buf_putc(&line, '\0');
+		++*line_number;
+		fault = parse_line(list, &place, line.at, len);
+	}
+	buf_release(&line);
+	return fault || place == AFTER_BLOCK ? fault : "the file is truncated";
 }
 
-/* Lists with the same effect get the same checksum, whatever their order and repetitions. */
-static void normalize(struct revocations *list)
+void revocations_add_serial(struct revocations *list, uint64_t tag)
 {
-	unsigned char digest[crypto_generichash_BYTES];
+	MUST_RESERVE(list->serial, list->serial_room, list->serials + 1);
+	list->serial[list->serials++] = tag;
+}
+
+static int by_name(const void *left, const void *right)
+{
+	const struct revoked_name *a = left, *b = right;
+	const int order = strcmp(a->name, b->name);
+
+	return order ? order : memcmp(a->exempt, b->exempt, sizeof(a->exempt));
+}
+
+/* The elements of both arrays start with their tag. */
+static int by_tag(const void *left, const void *right)
+{
+	const uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+
+	return (a > b) - (a < b);
+}
+
+/* Sorts an array, and removes its repetitions.  Returns the new count. */
+static size_t sort_unique(void *array, size_t count, size_t size, int (*compare)(const void *, const void *))
+{
+	char *bytes = array;
 	size_t kept = 1;
 
-	qsort(list->exempt, list->count, sizeof(*list->exempt), by_bytes);
-	for (size_t i = 1; i < list->count; i++)
-		if (by_bytes(&list->exempt[kept - 1], &list->exempt[i]))
-			list->exempt[kept++] = list->exempt[i];
-	list->count = kept;
-	crypto_generichash(digest, sizeof(digest), (const void *)list->exempt, kept * sizeof(*list->exempt), NULL, 0);
-	for (size_t i = 0; i < sizeof(list->checksum); i++)
-		list->checksum = list->checksum << 8 | digest[i];
-	list->checksum |= 1;
+	if (!count)
+		return 0;
+	qsort(array, count, size, compare);
+	for (size_t i = 1; i < count; i++)
+		if (compare(bytes + (kept - 1) * size, bytes + i * size))
+			memmove(bytes + kept++ * size, bytes + i * size, size);
+	return kept;
 }
 
-bool revocations_load(struct revocations *list, const char *path, struct buf *why)
+/* Hosts compare their checksums, so the input must not depend on the version, the machine or the order of the lines. */
+static uint32_t compute_checksum(const struct revocations *list)
 {
-	FILE *file = fopen(path, "re");
-	const char *fault = NULL;
-	size_t room = 0, number = 0;
-	enum place place = BEFORE_BLOCKS;
-	char *line = NULL;
+	unsigned char digest[crypto_generichash_BYTES];
+	crypto_generichash_state state;
 
-	if (!file) {
-		buf_printf(why, "cannot read '%s': %s", path, strerror(errno));
-		return false;
+	crypto_generichash_init(&state, NULL, 0, sizeof(digest));
+	for (size_t i = 0; i < list->names; i++) {
+		crypto_generichash_update(&state, (const void *)list->name[i].name, sizeof(list->name[i].name));
+		crypto_generichash_update(&state, list->name[i].exempt, sizeof(list->name[i].exempt));
 	}
-	for (ssize_t len; !fault && (len = getline(&line, &room, file)) > 0; number++)
-		fault = parse_line(list, &place, line, (size_t)len);
-	if (!fault && !feof(file))
-		fault = strerror(errno);
-	/* A copy may have started to overwrite the file since OpenSSL has read it. */
-	if (!fault && place != AFTER_BLOCK)
-		fault = "the file is truncated";
-	free(line);
-	fclose(file);
-	if (fault)
-		buf_printf(why, "%s:%zu: %s", path, number, fault);
-	else if (list->count)
-		normalize(list);
-	return !fault;
+	for (size_t i = 0; i < list->serials; i++)
+		crypto_generichash_update(&state, (const void *)&(uint64_t){ htole64(list->serial[i]) }, sizeof(uint64_t));
+	crypto_generichash_final(&state, digest, sizeof(digest));
+	return (uint32_t)digest[0] << 24 | (uint32_t)digest[1] << 16 | (uint32_t)digest[2] << 8 | digest[3] | 1;
+}
+
+void revocations_finish(struct revocations *list)
+{
+	list->names = sort_unique(list->name, list->names, sizeof(*list->name), by_name);
+	list->serials = sort_unique(list->serial, list->serials, sizeof(*list->serial), by_tag);
+	if (list->names || list->serials)
+		list->checksum = compute_checksum(list);
+	if (list->names)
+		qsort(list->name, list->names, sizeof(*list->name), by_tag);
 }
 
 void revocations_release(struct revocations *list)
 {
-	free(list->exempt);
+	free(list->name);
+	free(list->serial);
+}
+
+static bool covers_name(const struct revocations *list, const struct tls_identity *holder, uint64_t tag)
+{
+	const struct revoked_name *line = bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag);
+
+	if (!line)
+		return false;
+	while (line > list->name && line[-1].tag == tag)
+		line--;
+	for (; line < list->name + list->names && line->tag == tag; line++) {
+		const bool matches = holder->ignores_case || strchr(holder->name, '?') || !strcmp(line->name, holder->name);
+
+		if (matches && memcmp(line->exempt, holder->key_hash, TLS_KEY_HASH_BYTES) != 0)
+			return true;
+	}
+	return false;
 }
 
 bool revocations_cover(const struct revocations *list, const struct tls_identity *holder)
 {
-	size_t low = 0, high = list->count;
-
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (strcmp(list->exempt[middle].name, holder->name) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	for (; low < list->count && !strcmp(list->exempt[low].name, holder->name); low++)
-		if (memcmp(list->exempt[low].key_hash, holder->key_hash, TLS_KEY_HASH_BYTES) != 0)
+	for (size_t i = 0; list->names && i < TLS_NAMES_MAX && holder->name_tag[i]; i++)
+		if (covers_name(list, holder, holder->name_tag[i]))
+			return true;
+	for (size_t i = 0; list->serials && i < 2 * (size_t)TLS_CHAIN_MAX && holder->serial_tag[i]; i++)
+		if (bsearch(&holder->serial_tag[i], list->serial, list->serials, sizeof(*list->serial), by_tag))
 			return true;
 	return false;
 }

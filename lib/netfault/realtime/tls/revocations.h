@@ -1,12 +1,17 @@
 /*
- * revocations: the clients that clients.pem revokes.  These lines precede its certificates, so a truncated copy is invalid:
+ * revocations: the certificates that an authority's file revokes, by serial number or by name.
+ *
+ * The serial numbers come from the file's revocation lists (CRLs).  The names come from these lines of the clients' file,
+ * which precede its certificates, so that a truncated copy is invalid:
  *
  *     revoked NAME          no certificate of that name is valid
  *     revoked NAME HASH     only those for the public key with this SHA-256 are valid
  *
  * They are accepted after the certificates too.  Text that only resembles them is an error, unless it follows a #.
  *
- * Invariant: the list is sorted, and a certificate must satisfy each line with its name.
+ * A *tag* is a 64-bit hash.  A connection keeps the tags of its certificate, so that a later revocation can find it.
+ *
+ * Invariant: both arrays are sorted by tag, and a certificate must satisfy each line with one of its names.
  */
 #ifndef NETFAULT_REALTIME_TLS_REVOCATIONS_H
 #define NETFAULT_REALTIME_TLS_REVOCATIONS_H
@@ -14,22 +19,40 @@
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
 
-enum { TLS_KEY_HASH_BYTES = 32 };
+enum { TLS_KEY_HASH_BYTES = 32, TLS_NAMES_MAX = 16, TLS_CHAIN_MAX = 8 };
 
-/* The holder of a certificate. */
+/* The holder of a certificate.  Unused tags are 0. */
 struct tls_identity {
-	char name[WIRE_NAME_BYTES_MAX + 1];     /* the common name, with '?' for all that a client's name may not contain */
+	char name[WIRE_NAME_BYTES_MAX + 1];     /* as in rights/client_name.h; contains '?' if it is missing, invalid or ambiguous */
+	bool ignores_case;                      /* it has no common name, and no URI name */
 	unsigned char key_hash[TLS_KEY_HASH_BYTES];
+	uint64_t name_tag[TLS_NAMES_MAX];       /* of the common name, or else of the DNS and URI names */
+	uint64_t serial_tag[2 * TLS_CHAIN_MAX]; /* of each certificate in the chain, with its issuer's name and with its issuer's key */
+};
+
+struct revoked_name {
+	uint64_t tag;
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	unsigned char exempt[TLS_KEY_HASH_BYTES];       /* the hash of the key that stays valid, or zeros */
 };
 
 struct revocations {
-	struct tls_identity *exempt;    /* each revoked name, with the key that stays valid or with zeros */
-	size_t count, room;
+	struct revoked_name *name;
+	size_t names, name_room;
+	uint64_t *serial;
+	size_t serials, serial_room;
 	uint32_t checksum;              /* 0 only for an empty list */
 };
 
-/* Fills a zeroed list, which must be released in either case.  Appends the reason for a failure to `why`. */
-bool revocations_load(struct revocations *, const char *path, struct buf *why);
+uint64_t tls_tag(uint64_t seed, const void *bytes, size_t len);
+/* Ignores case. */
+uint64_t tls_name_tag(const char *name);
+
+/* Adds the `revoked` lines of a text.  Returns NULL, or what is wrong with line *line_number. */
+const char *revocations_parse(struct revocations *, struct wire_text, size_t *line_number);
+void revocations_add_serial(struct revocations *, uint64_t tag);
+/* Call after the last addition. */
+void revocations_finish(struct revocations *);
 void revocations_release(struct revocations *);
 bool revocations_cover(const struct revocations *, const struct tls_identity *);
 

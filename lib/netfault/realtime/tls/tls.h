@@ -7,6 +7,8 @@
 #ifndef NETFAULT_REALTIME_TLS_TLS_H
 #define NETFAULT_REALTIME_TLS_TLS_H
 
+#include "lib/netfault/realtime/tls/files.h"
+#include "lib/netfault/realtime/tls/flaws.h"
 #include "lib/netfault/realtime/tls/revocations.h"
 
 #include <sys/types.h>
@@ -17,32 +19,56 @@ enum { TLS_READ_SLACK = (16 << 10) + 1 };       /* more than the plaintext of on
 enum tls_authority { TLS_HOSTS, TLS_CLIENTS, TLS_AUTHORITIES };
 enum tls_progress { TLS_DONE, TLS_WANTS_READ, TLS_WANTS_WRITE, TLS_FAILED };
 
+/* What the rest of netfault knows about a set of credentials. */
+struct tls_summary {
+	struct tls_file file[NET_TLS_FILES];
+	struct flaws flaws;
+	struct revocations revocations[TLS_AUTHORITIES];
+	int64_t renewal_time, expiry_time;      /* the earliest in the own chain and the clients' authority, as Unix times */
+};
+
 struct tls_credentials;
 struct tls_stream;
 
 /* Returns NULL, or why this build has no TLS. */
 const char *tls_unavailable(void);
 
-/* Loads a key with its chain, and hosts.pem and clients.pem from its directory.  Returns NULL and appends to `why` on failure. */
-struct tls_credentials *tls_credentials_load(const char *path, struct buf *why);
-/* Existing streams are not affected.  Accepts NULL. */
-void tls_credentials_free(struct tls_credentials *);
-/* Returns NULL if the own certificate is valid now, and else "has expired" or "is not valid yet". */
-const char *tls_credentials_check_dates(const struct tls_credentials *);
-bool tls_credentials_share_certificate(const struct tls_credentials *, const struct tls_credentials *);
-const struct revocations *tls_credentials_revocations(const struct tls_credentials *);
+/* A client's certificate is checked under this name, which no host can have. */
+static inline bool tls_is_client(const char *name)
+{
+	return name && !strcmp(name, "client");
+}
+
+/*
+ * Reads the files in `set`, and takes the others from `former`.  Returns NULL and appends to `why` if they are unusable.  It may
+ * run on any thread.
+ */
+struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned set, const struct tls_credentials *former,
+					     struct buf *why);
+/* These two count references, on one thread only.  The second accepts NULL. */
+struct tls_credentials *tls_credentials_retain(struct tls_credentials *);
+void tls_credentials_release(struct tls_credentials *);
+const struct tls_summary *tls_summary(const struct tls_credentials *);
+/* Returns the path of a file that lacks a revocation list which `former` had, or NULL. */
+const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *);
+/* Prints the hosts' intermediate authorities that lack their root, with the mark that makes other programs trust them alone. */
+void tls_credentials_print_anchors(const struct tls_credentials *);
 
 /* `server` is the name that an outgoing connection requires, or NULL for an accepted one.  The caller keeps the socket. */
-struct tls_stream *tls_stream_new(const struct tls_credentials *, enum tls_authority, int fd, const char *server);
+struct tls_stream *tls_stream_new(struct tls_credentials *, enum tls_authority, int fd, const char *server);
 void tls_stream_free(struct tls_stream *);      /* accepts NULL */
 enum tls_progress tls_handshake(struct tls_stream *);
-/* Call before any data.  If the credentials were replaced meanwhile, verifies the certificate again with these. */
+/*
+ * Call before any data.  If the credentials were replaced meanwhile, verifies the certificate again with these.
+ * Also refuses a host whose certificate is revoked, or is not valid for a server.
+ */
 bool tls_confirm(struct tls_stream *, const struct tls_credentials *);
 /* Returns the reason for a failure in TLS itself, or NULL if the connection has only ended. */
 const char *tls_error(const struct tls_stream *);
 
 void tls_identify(const struct tls_stream *, struct tls_identity *);
-/* True if the other side's common name, or one of its DNS names, is exactly this. */
+bool tls_is_revoked(const struct tls_stream *, const struct tls_credentials *);
+/* True if the other side's common name, or one of its DNS names, is this in any case. */
 bool tls_has_name(const struct tls_stream *, const char *name);
 
 /* Like read, but it may use and return up to TLS_READ_SLACK bytes more than `len`.  A failure in TLS is EPROTO. */

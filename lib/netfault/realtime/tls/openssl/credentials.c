@@ -1,136 +1,201 @@
 /* credentials: see credentials.h */
 #include "lib/netfault/realtime/tls/openssl/credentials.h"
 #include "lib/base/err.h"
-#include "lib/base/path.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 const char *tls_unavailable(void)
 {
 	return NULL;
 }
 
-const char *tls_pop_reason(void)
-{
-	const unsigned long error = ERR_peek_error();
-	const char *reason = ERR_SYSTEM_ERROR(error) ? strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
-
-	ERR_clear_error();
-	return reason ? reason : "unknown error";
-}
-
-/* The default would prompt at the terminal. */
-static int refuse_passphrase(char *passphrase, int room, int encrypts, void *unused)
-{
-	(void)passphrase;
-	(void)room;
-	(void)encrypts;
-	(void)unused;
-	return -1;
-}
+/* --- The context --- */
 
 static bool configure(SSL_CTX *context)
 {
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	SSL_CTX_set_cert_verify_callback(context, tls_stream_verify, NULL);
 	/* A resumed session would skip the verification, and a renegotiation could change the identity. */
 	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
 	/* Each write then makes one record, which bounds the sink. */
 	SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
-	SSL_CTX_set_default_passwd_cb(context, refuse_passphrase);
 	if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION && !SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION))
 		return false;
 	return SSL_CTX_set_num_tickets(context, 0);
 }
 
-/*
- * Without a chain in the own file, OpenSSL would build one from the authority's at each handshake.  This does it once,
- * and omits the root, which the other side has.  Errors are ignored, because the clock may still be wrong after a boot.
- */
-static void complete_chain(SSL_CTX *context)
+/* A file without a chain gets one from an authority's file.  It omits the root, which the other side has. */
+static STACK_OF(X509) *choose_chain(const struct tls_credentials *c)
 {
 	STACK_OF(X509) *chain = NULL;
 
-	SSL_CTX_get0_chain_certs(context, &chain);
-	if (sk_X509_num(chain) <= 0)
-		SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_NO_ROOT | SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
-	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
-	ERR_clear_error();
-}
-
-static SSL_CTX *new_context(const char *own, const char *authority, struct buf *why)
-{
-	SSL_CTX *context;
-
-	ERR_clear_error();
-	context = SSL_CTX_new(TLS_method());
-	if (!context || !configure(context)) {
-		buf_puts(why, "cannot set up OpenSSL");
-	} else if (SSL_CTX_use_certificate_chain_file(context, own) != 1) {
-		buf_printf(why, "cannot read a certificate from '%s'", own);
-	} else if (SSL_CTX_use_PrivateKey_file(context, own, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(context) != 1) {
-		buf_printf(why, "cannot read the certificate's unencrypted key from '%s'", own);
-	} else if (SSL_CTX_load_verify_file(context, authority) != 1) {
-		buf_printf(why, "cannot read a certificate authority from '%s'", authority);
-	} else {
-		complete_chain(context);
-		return context;
+	if (sk_X509_num(c->own) > 1)
+		return X509_chain_up_ref(c->own);
+	for (enum tls_authority a = 0; a < TLS_AUTHORITIES && sk_X509_num(chain) < 2; a++) {
+		chain_free(chain);
+		authority_verify(&c->authority[a], sk_X509_value(c->own, 0), NULL, (struct requirements){ 0 }, &chain);
 	}
-	buf_printf(why, ": %s", tls_pop_reason());
-	SSL_CTX_free(context);
-	return NULL;
+	if (sk_X509_num(chain) > 1 && X509_self_signed(sk_X509_value(chain, sk_X509_num(chain) - 1), 0) == 1)
+		X509_free(sk_X509_pop(chain));
+	return chain;
 }
 
-struct tls_credentials *tls_credentials_load(const char *path, struct buf *why)
+static bool create_context(struct tls_credentials *c, struct buf *why)
 {
-	static const char *const files[TLS_AUTHORITIES] = { [TLS_HOSTS] = "hosts.pem", [TLS_CLIENTS] = "clients.pem" };
-	struct tls_credentials *c = must_calloc(1, sizeof(*c));
-	bool is_valid = true;
+	X509 *certificate = sk_X509_value(c->own, 0);
+	EVP_PKEY *key = pem_parse_key(&c->summary.file[NET_TLS_KEY], certificate, why);
+	STACK_OF(X509) *chain;
+	bool is_usable;
 
+	if (!key)
+		return false;
+	chain = choose_chain(c);
+	X509_free(sk_X509_shift(chain));
+	ERR_clear_error();
+	c->context = SSL_CTX_new(TLS_method());
+	is_usable = c->context && configure(c->context) && SSL_CTX_use_cert_and_key(c->context, certificate, key, chain, 1);
+	if (!is_usable)
+		buf_printf(why, "cannot use the certificate in '%s': %s", c->summary.file[NET_TLS_CERTIFICATE].path, tls_pop_reason());
+	chain_free(chain);
+	EVP_PKEY_free(key);
+	return is_usable;
+}
+
+/* --- The files --- */
+
+static void warn_of_revoked_names(const struct tls_file *file, struct flaws *flaws)
+{
+	struct revocations misplaced = { 0 };
+	size_t line_number;
+
+	(void)revocations_parse(&misplaced, (struct wire_text){ file->text.at, file->text.len }, &line_number);
+	if (misplaced.names)
+		flaws_add(flaws, FLAW_WARNING, "a 'revoked' line has no effect in '%s': it revokes only a client, and only "
+			     "in the file of the clients' authority", file->path);
+	revocations_release(&misplaced);
+}
+
+static bool parse_revoked_names(const struct tls_file *file, struct revocations *revocations, struct buf *why)
+{
+	size_t line_number;
+	const char *fault = revocations_parse(revocations, (struct wire_text){ file->text.at, file->text.len }, &line_number);
+
+	if (fault)
+		buf_printf(why, "%s:%zu: %s", file->path, line_number, fault);
+	return !fault;
+}
+
+static bool parse_certificate(struct tls_credentials *c, struct buf *why)
+{
+	const struct tls_file *file = &c->summary.file[NET_TLS_CERTIFICATE];
+	struct pem pem;
+	const bool is_parsed = pem_parse(&pem, file, &c->summary.flaws, why);
+
+	if (sk_X509_CRL_num(pem.lists) > 0)
+		flaws_add(&c->summary.flaws, FLAW_WARNING, "a revocation list has no effect in '%s': append it to the file "
+			     "of its authority", file->path);
+	c->own = pem.certificates;
+	pem.certificates = NULL;
+	pem_release(&pem);
+	return is_parsed;
+}
+
+static bool parse_authority(struct tls_credentials *c, enum tls_authority a, struct buf *why)
+{
+	const struct tls_file *file = &c->summary.file[a == TLS_HOSTS ? NET_TLS_HOSTS : NET_TLS_CLIENTS];
+	struct pem pem;
+	const bool is_parsed = pem_parse(&pem, file, &c->summary.flaws, why);
+
+	authority_init(&c->authority[a], file->path, &pem);
+	lists_read(&c->authority[a], pem.lists, &c->summary.revocations[a], &c->list_issuers[a], &c->summary.flaws);
+	pem_release(&pem);
+	return is_parsed;
+}
+
+/* A client enforces no revocations. */
+static bool parse_files(struct tls_credentials *c, const char *name, struct buf *why)
+{
+	struct tls_summary *s = &c->summary;
+
+	if (!parse_certificate(c, why) || !parse_authority(c, TLS_HOSTS, why) || !parse_authority(c, TLS_CLIENTS, why))
+		return false;
+	if (tls_is_client(name))
+		return true;
+	if (strcmp(s->file[NET_TLS_HOSTS].text.at, s->file[NET_TLS_CLIENTS].text.at) != 0)
+		warn_of_revoked_names(&s->file[NET_TLS_HOSTS], &s->flaws);
+	warn_of_revoked_names(&s->file[NET_TLS_CERTIFICATE], &s->flaws);
+	if (!parse_revoked_names(&s->file[NET_TLS_CLIENTS], &s->revocations[TLS_CLIENTS], why))
+		return false;
+	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++)
+		revocations_finish(&s->revocations[a]);
+	return true;
+}
+
+/* --- The credentials --- */
+
+struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned set, const struct tls_credentials *former,
+					     struct buf *why)
+{
+	struct tls_credentials *c = must_calloc(1, sizeof(*c));
+
+	c->references = 1;
 	/* An exit handler would free the library under the thread that runs the handshakes. */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
-	for (enum tls_authority a = 0; a < TLS_AUTHORITIES && is_valid; a++) {
-		struct buf authority = { 0 };
-
-		buf_printf(&authority, "%.*s%s%c", (int)(path_name(path) - path), path, files[a], '\0');
-		c->context[a] = new_context(path, authority.at, why);
-		is_valid = c->context[a] && (a != TLS_CLIENTS || revocations_load(&c->revocations, authority.at, why));
-		buf_release(&authority);
-	}
-	if (is_valid)
+	if (tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_files(c, o->name, why) &&
+	    create_context(c, why) && tls_assess(c, o->name, why))
 		return c;
-	tls_credentials_free(c);
+	tls_credentials_release(c);
 	return NULL;
 }
 
-void tls_credentials_free(struct tls_credentials *c)
+struct tls_credentials *tls_credentials_retain(struct tls_credentials *c)
 {
-	if (!c)
+	c->references++;
+	return c;
+}
+
+void tls_credentials_release(struct tls_credentials *c)
+{
+	if (!c || --c->references)
 		return;
-	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++)
-		SSL_CTX_free(c->context[a]);
-	revocations_release(&c->revocations);
+	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
+		authority_release(&c->authority[a]);
+		revocations_release(&c->summary.revocations[a]);
+		free(c->list_issuers[a].tag);
+	}
+	SSL_CTX_free(c->context);
+	chain_free(c->own);
+	flaws_release(&c->summary.flaws);
+	tls_files_release(c->summary.file);
 	free(c);
 }
 
-static const X509 *own_certificate(const struct tls_credentials *c)
+const struct tls_summary *tls_summary(const struct tls_credentials *c)
 {
-	return SSL_CTX_get0_certificate(c->context[TLS_HOSTS]);
+	return &c->summary;
 }
 
-const char *tls_credentials_check_dates(const struct tls_credentials *c)
+const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *c)
 {
-	if (X509_cmp_current_time(X509_get0_notAfter(own_certificate(c))) <= 0)
-		return "has expired";
-	return X509_cmp_current_time(X509_get0_notBefore(own_certificate(c))) >= 0 ? "is not valid yet" : NULL;
+	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++)
+		if (lists_are_lost(&former->authority[a], &former->list_issuers[a], &c->authority[a], &c->list_issuers[a]))
+			return c->authority[a].path;
+	return NULL;
 }
 
-bool tls_credentials_share_certificate(const struct tls_credentials *a, const struct tls_credentials *b)
+void tls_credentials_print_anchors(const struct tls_credentials *c)
 {
-	return !X509_cmp(own_certificate(a), own_certificate(b));
-}
+	STACK_OF(X509) *anchors = c->authority[TLS_HOSTS].anchors;
 
-const struct revocations *tls_credentials_revocations(const struct tls_credentials *c)
-{
-	return &c->revocations;
+	for (int i = 0; i < sk_X509_num(anchors); i++) {
+		X509 *copy = X509_dup(sk_X509_value(anchors, i));
+
+		/* OpenSSL ignores the dates of an intermediate authority with this mark. */
+		if (copy && X509_self_signed(copy, 0) != 1 && X509_cmp_current_time(X509_get0_notAfter(copy)) > 0 &&
+		    X509_add1_trust_object(copy, OBJ_nid2obj(NID_server_auth)))
+			PEM_write_X509_AUX(stdout, copy);
+		X509_free(copy);
+	}
 }

@@ -1,17 +1,24 @@
-/* credentials: OpenSSL's contexts for one set of certificate files.  They never change once they are loaded. */
+/* credentials: OpenSSL's objects for one version of the TLS files.  They never change once they are loaded. */
 #ifndef NETFAULT_REALTIME_TLS_OPENSSL_CREDENTIALS_H
 #define NETFAULT_REALTIME_TLS_OPENSSL_CREDENTIALS_H
 
+#include "lib/netfault/realtime/tls/openssl/lists.h"
 #include "lib/netfault/realtime/tls/tls.h"
 
 #include <openssl/ssl.h>
 
 struct tls_credentials {
-	SSL_CTX *context[TLS_AUTHORITIES];
-	struct revocations revocations;
+	struct tls_summary summary;
+	size_t references;
+	SSL_CTX *context;
+	STACK_OF(X509) *own;            /* the certificate's file */
+	struct authority authority[TLS_AUTHORITIES];
+	struct list_issuers list_issuers[TLS_AUTHORITIES];
 };
 
-/* Returns the reason for this thread's first error, and clears all errors. */
-const char *tls_pop_reason(void);
+/* The callback that verifies the other side's certificate, in stream.c. */
+int tls_stream_verify(X509_STORE_CTX *, void *unused);
+/* Adds the flaws and the dates to the summary, in assess.c.  Fails if the certificate is not that of `name`, which may be NULL. */
+bool tls_assess(struct tls_credentials *, const char *name, struct buf *why);
 
 #endif

@@ -1,10 +1,10 @@
 /* stream: one connection with OpenSSL.  See ../tls.h. */
 #include "lib/netfault/realtime/tls/openssl/credentials.h"
 #include "lib/base/err.h"
+#include "lib/netfault/realtime/tls/openssl/holder.h"
 #include "lib/netfault/realtime/tls/openssl/sink.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
 #include <netinet/in.h>
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 struct tls_stream {
-	SSL_CTX *context;               /* a reference of its own, because a reload may free the credentials */
+	struct tls_credentials *credentials;    /* a reference until tls_confirm, because a reload may replace them */
 	SSL *ssl;                       /* NULL before the first step, so a silent caller costs little */
 	enum tls_authority authority;
 	int fd;
@@ -26,13 +26,12 @@ struct tls_stream {
 	size_t encrypted;               /* the bytes at the start of the next write whose record is in the sink already */
 };
 
-struct tls_stream *tls_stream_new(const struct tls_credentials *c, enum tls_authority authority, int fd, const char *server)
+struct tls_stream *tls_stream_new(struct tls_credentials *c, enum tls_authority authority, int fd, const char *server)
 {
 	struct tls_stream *s = must_calloc(1, sizeof(*s));
 
-	*s = (struct tls_stream){ .context = c->context[authority], .authority = authority, .fd = fd, .sink.fd = fd };
+	*s = (struct tls_stream){ .credentials = tls_credentials_retain(c), .authority = authority, .fd = fd, .sink.fd = fd };
 	s->server = server ? must_strdup(server) : NULL;
-	SSL_CTX_up_ref(s->context);
 	return s;
 }
 
@@ -41,7 +40,7 @@ void tls_stream_free(struct tls_stream *s)
 	if (!s)
 		return;
 	SSL_free(s->ssl);
-	SSL_CTX_free(s->context);
+	tls_credentials_release(s->credentials);
 	sink_release(&s->sink);
 	free(s->server);
 	free(s);
@@ -57,8 +56,8 @@ const char *tls_error(const struct tls_stream *s)
 /* The socket is read without read-ahead, so the data that follows the handshake stays in it. */
 static bool start(struct tls_stream *s)
 {
-	s->ssl = SSL_new(s->context);
-	if (!s->ssl || !SSL_set_fd(s->ssl, s->fd))
+	s->ssl = SSL_new(s->credentials->context);
+	if (!s->ssl || !SSL_set_fd(s->ssl, s->fd) || !SSL_set_app_data(s->ssl, s))
 		return false;
 	if (!s->server) {
 		SSL_set_accept_state(s->ssl);
@@ -70,21 +69,23 @@ static bool start(struct tls_stream *s)
 	return SSL_set_tlsext_host_name(s->ssl, s->server) && X509_VERIFY_PARAM_set1_host(SSL_get0_param(s->ssl), s->server, 0);
 }
 
+int tls_stream_verify(X509_STORE_CTX *check, void *unused)
+{
+	const struct tls_stream *s = SSL_get_app_data(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+
+	(void)unused;
+	return s->credentials && authority_verify_prepared(&s->credentials->authority[s->authority], check);
+}
+
 static const char *describe_verification(const struct tls_stream *s, long result)
 {
-	switch (result) {
-	case X509_V_ERR_HOSTNAME_MISMATCH:
+	if (result == X509_V_ERR_HOSTNAME_MISMATCH)
 		return "the certificate was issued to another name";
-	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-		if (s->authority == TLS_HOSTS)
-			return "the certificate was not signed by the authority in hosts.pem";
-		return "the certificate was not signed by the authority in clients.pem";
-	default:
+	if (!authority_is_unknown(result))
 		return X509_verify_cert_error_string(result);
-	}
+	if (s->authority == TLS_HOSTS)
+		return "the certificate was not signed by the hosts' authority (hosts.pem or hosts-authority)";
+	return "the certificate was not signed by the clients' authority (clients.pem or clients-authority)";
 }
 
 enum tls_progress tls_handshake(struct tls_stream *s)
@@ -110,82 +111,60 @@ enum tls_progress tls_handshake(struct tls_stream *s)
 	return TLS_FAILED;
 }
 
-static void verify_again(struct tls_stream *s, const SSL_CTX *context)
+static int verify_again(const struct tls_stream *s, const struct tls_credentials *current, int purpose)
 {
-	X509_STORE_CTX *check = X509_STORE_CTX_new();
-	X509 *certificate = SSL_get0_peer_certificate(s->ssl);
+	const struct requirements required = { .purpose = purpose, .checks_dates = true };
 
-	if (!check || !X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), certificate, SSL_get_peer_cert_chain(s->ssl)) ||
-	    !X509_STORE_CTX_set_default(check, s->server ? "ssl_server" : "ssl_client"))
-		s->error = tls_pop_reason();
-	else if (X509_verify_cert(check) != 1)
-		s->error = describe_verification(s, X509_STORE_CTX_get_error(check));
-	X509_STORE_CTX_free(check);
+	return authority_verify(&current->authority[s->authority], SSL_get0_peer_certificate(s->ssl), SSL_get_peer_cert_chain(s->ssl),
+				required, NULL);
+}
+
+/* Returns why the other side is refused, or NULL.  The handshake has checked only the purpose that it needs itself. */
+static const char *find_refusal(const struct tls_stream *s, const struct tls_credentials *current)
+{
+	int error = X509_V_OK;
+
+	/* The system's configuration may allow ciphers without certificates. */
+	if (!SSL_get0_peer_certificate(s->ssl))
+		return "no certificate was presented";
+	if (s->credentials != current)
+		error = verify_again(s, current, s->server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT);
+	if (error)
+		return describe_verification(s, error);
+	if (s->authority == TLS_CLIENTS)
+		return NULL;
+	if (!s->server && verify_again(s, current, X509_PURPOSE_SSL_SERVER))
+		return "the certificate's purposes exclude a server, so it is not a host's";
+	return tls_is_revoked(s, current) ? "the certificate is revoked" : NULL;
 }
 
 bool tls_confirm(struct tls_stream *s, const struct tls_credentials *current)
 {
-	ERR_clear_error();
-	/* The system's configuration may allow ciphers without certificates. */
-	if (!SSL_get0_peer_certificate(s->ssl))
-		s->error = "no certificate was presented";
-	else if (s->context != current->context[s->authority])
-		verify_again(s, current->context[s->authority]);
+	s->error = find_refusal(s, current);
+	tls_credentials_release(s->credentials);
+	s->credentials = NULL;
 	SSL_set0_wbio(s->ssl, sink_new_bio(&s->sink));
 	return !s->error;
 }
 
-/* --- The other side's names --- */
-
-/* A missing, repeated or overlong common name contains a '?' too. */
-static void read_common_name(const X509 *certificate, char name[static WIRE_NAME_BYTES_MAX + 1])
-{
-	const X509_NAME *subject = X509_get_subject_name(certificate);
-	const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-	unsigned char *text = NULL;
-	int len = 0;
-
-	if (at >= 0 && X509_NAME_get_index_by_NID(subject, NID_commonName, at) < 0)
-		len = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
-	memset(name, 0, WIRE_NAME_BYTES_MAX + 1);
-	*name = '?';
-	for (int i = 0; i < len && len <= WIRE_NAME_BYTES_MAX; i++)
-		name[i] = (char)(isalnum(text[i]) || (i && memchr("._-", text[i], 3)) ? text[i] : '?');
-	OPENSSL_free(text);
-}
+/* --- The other side --- */
 
 void tls_identify(const struct tls_stream *s, struct tls_identity *identity)
 {
-	const X509 *certificate = SSL_get0_peer_certificate(s->ssl);
-	unsigned char *key = NULL;
-	const int len = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &key);
-
-	/* After a failure, the hash must match no exemption, not even that of zeros. */
-	if (len <= 0 || !SHA256(key, (size_t)len, identity->key_hash))
-		memset(identity->key_hash, UCHAR_MAX, sizeof(identity->key_hash));
-	OPENSSL_free(key);
-	read_common_name(certificate, identity->name);
+	holder_identify(SSL_get0_verified_chain(s->ssl), identity);
 }
 
-static bool is_dns_name(const GENERAL_NAME *entry, const char *name)
+bool tls_is_revoked(const struct tls_stream *s, const struct tls_credentials *current)
 {
-	return entry->type == GEN_DNS && (size_t)ASN1_STRING_length(entry->d.dNSName) == strlen(name) &&
-	       !memcmp(ASN1_STRING_get0_data(entry->d.dNSName), name, strlen(name));
+	struct tls_identity identity;
+
+	tls_identify(s, &identity);
+	return revocations_cover(&current->summary.revocations[s->authority], &identity);
 }
 
 bool tls_has_name(const struct tls_stream *s, const char *name)
 {
-	const X509 *certificate = SSL_get0_peer_certificate(s->ssl);
-	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-	char common[WIRE_NAME_BYTES_MAX + 1];
-	bool found;
-
-	read_common_name(certificate, common);
-	found = !strchr(common, '?') && !strcmp(common, name);
-	for (int i = 0; i < sk_GENERAL_NAME_num(others) && !found; i++)
-		found = is_dns_name(sk_GENERAL_NAME_value(others, i), name);
-	GENERAL_NAMES_free(others);
-	return found;
+	return holder_has_name(SSL_get0_peer_certificate(s->ssl), name);
 }
 
 /* --- Data --- */

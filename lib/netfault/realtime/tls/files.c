@@ -1,0 +1,104 @@
+/* files: see files.h */
+#include "lib/netfault/realtime/tls/files.h"
+#include "lib/base/path.h"
+#include "lib/netfault/realtime/tls/revocations.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+enum { FILE_BYTES_MAX = 64 << 20, READ_BYTES = 4096 };
+
+unsigned tls_files_watched(const struct net_tls *o)
+{
+	unsigned set = o->path[NET_TLS_KEY] ? 1U << NET_TLS_CERTIFICATE : 0;
+
+	for (enum net_tls_file f = NET_TLS_KEY; f < NET_TLS_FILES; f++)
+		set |= o->path[f] ? 1U << f : 0;
+	return set;
+}
+
+static char *choose_path(const struct net_tls *o, enum net_tls_file f)
+{
+	const char *certificate = o->path[NET_TLS_CERTIFICATE];
+	struct buf path = { 0 };
+
+	if (o->path[f] || f == NET_TLS_KEY)
+		buf_puts(&path, o->path[f] ? o->path[f] : certificate);
+	else
+		buf_printf(&path, "%.*s%s", (int)(path_name(certificate) - certificate), certificate,
+			   f == NET_TLS_HOSTS ? "hosts.pem" : "clients.pem");
+	buf_putc(&path, '\0');
+	return path.at;
+}
+
+/* Returns NULL, or the cause of a failure. */
+static const char *read_file(struct tls_file *file)
+{
+	FILE *in = fopen(file->path, "re");
+	const char *fault = NULL;
+
+	if (!in)
+		return strerror(errno);
+	while (!fault && !feof(in)) {
+		file->text.len += fread(buf_room(&file->text, READ_BYTES), 1, READ_BYTES, in);
+		if (ferror(in))
+			fault = strerror(errno);
+		else if (file->text.len > FILE_BYTES_MAX)
+			fault = "the limit for such a file is 64 MiB";
+	}
+	fclose(in);
+	return fault;
+}
+
+bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o, unsigned set, const struct tls_file *former,
+		    struct buf *why)
+{
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++) {
+		const char *fault = NULL;
+
+		file[f].path = choose_path(o, f);
+		if (set & 1U << f)
+			fault = read_file(&file[f]);
+		else
+			buf_add(&file[f].text, former[f].text.at, former[f].text.len);
+		if (fault) {
+			buf_printf(why, "cannot read '%s': %s", file[f].path, fault);
+			return false;
+		}
+		*buf_room(&file[f].text, 1) = '\0';
+	}
+	return true;
+}
+
+void tls_files_release(struct tls_file file[NET_TLS_FILES])
+{
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++) {
+		free(file[f].path);
+		buf_release(&file[f].text);
+	}
+}
+
+bool tls_files_equal(const struct tls_file a[NET_TLS_FILES], const struct tls_file b[NET_TLS_FILES])
+{
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++)
+		if (a[f].text.len != b[f].text.len || memcmp(a[f].text.at, b[f].text.at, a[f].text.len) != 0)
+			return false;
+	return true;
+}
+
+uint64_t tls_files_stamp(const struct tls_file file[NET_TLS_FILES], unsigned set)
+{
+	uint64_t stamp = set;
+
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++) {
+		struct stat s;
+
+		if (set & 1U << f && !stat(file[f].path, &s)) {
+			const uint64_t fields[] = { s.st_ino, (uint64_t)s.st_size, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec };
+
+			stamp = tls_tag(stamp, fields, sizeof(fields));
+		}
+	}
+	return stamp;
+}

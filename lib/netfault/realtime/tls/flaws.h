@@ -1,0 +1,52 @@
+/*
+ * flaws: what is wrong with a set of TLS files that could nevertheless be loaded.
+ *
+ * A *defect* is a flaw that keeps someone from connecting.  Any other flaw is a warning.  The list is made once, when
+ * the files are loaded, so each flaw has the period in which it *applies*.
+ */
+#ifndef NETFAULT_REALTIME_TLS_FLAWS_H
+#define NETFAULT_REALTIME_TLS_FLAWS_H
+
+#include "lib/base/buf.h"
+
+#include <stdbool.h>
+
+enum flaw_kind {
+	FLAW_WARNING,
+	FLAW_SHARED_AUTHORITY,       /* one authority can issue certificates for both roles */
+	/* The defects */
+	FLAW_PEERS,                  /* affects only the other hosts */
+	FLAW_DATES,
+	FLAW_PURPOSE,
+	FLAW_CLIENTS_AUTHORITY,
+	FLAW_KINDS,
+};
+
+struct flaw {
+	enum flaw_kind kind;
+	int64_t from, until;            /* Unix times; it applies from the first and before the second */
+	char *text;
+};
+
+struct flaws {
+	struct flaw *at;
+	size_t count, room;
+};
+
+/* Adds a flaw that always applies, unless the caller narrows its period.  The result is valid until the next call. */
+__attribute__((format(printf, 3, 4)))
+struct flaw *flaws_add(struct flaws *, enum flaw_kind, const char *format, ...);
+void flaws_release(struct flaws *);
+
+/*
+ * Returns the first flaw that applies now and whose kind is at least `least`, or NULL.  It skips those that also apply in
+ * `known`, which may be NULL.
+ */
+const struct flaw *flaws_first(const struct flaws *, enum flaw_kind least, const struct flaws *known);
+bool flaws_include(const struct flaws *, enum flaw_kind);
+/* Returns why no remote client can connect now, without any path, or NULL. */
+const char *flaws_obstacle(const struct flaws *);
+/* Logs the flaws that apply now, except those in `logged`.  Then replaces `logged` with their texts. */
+void flaws_log(const struct flaws *, struct buf *logged);
+
+#endif

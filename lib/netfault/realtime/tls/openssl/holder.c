@@ -1,0 +1,135 @@
+/* holder: see holder.h */
+#include "lib/netfault/realtime/tls/openssl/holder.h"
+#include "lib/netfault/rights/client_name.h"
+
+#include <ctype.h>
+#include <limits.h>
+#include <openssl/x509v3.h>
+#include <strings.h>
+
+static struct wire_text text_of(const ASN1_STRING *string)
+{
+	return (struct wire_text){ (const char *)ASN1_STRING_get0_data(string), (size_t)ASN1_STRING_length(string) };
+}
+
+static uint64_t tag_of(uint64_t seed, const ASN1_STRING *string)
+{
+	return tls_tag(seed, text_of(string).p, text_of(string).len);
+}
+
+uint64_t issuer_key_tag(const X509 *issuer)
+{
+	return tag_of(0, X509_get0_pubkey_bitstr(issuer));
+}
+
+uint64_t issuer_name_tag(const X509_NAME *name)
+{
+	return X509_NAME_hash_ex(name, NULL, NULL, NULL);
+}
+
+uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial)
+{
+	return tag_of(issuer_tag, serial);
+}
+
+/* Returns false if there is none.  A missing, repeated or overlong common name is '?'. */
+static bool read_common_name(const X509 *certificate, char name[static WIRE_NAME_BYTES_MAX + 1])
+{
+	const X509_NAME *subject = X509_get_subject_name(certificate);
+	const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+	unsigned char *text = NULL;
+	int len = 0;
+
+	if (at >= 0 && X509_NAME_get_index_by_NID(subject, NID_commonName, at) < 0)
+		len = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+	memset(name, 0, WIRE_NAME_BYTES_MAX + 1);
+	*name = '?';
+	for (int i = 0; i < len && len <= WIRE_NAME_BYTES_MAX; i++)
+		name[i] = (char)(isalnum(text[i]) || (i && memchr("._-", text[i], 3)) ? text[i] : '?');
+	OPENSSL_free(text);
+	return at >= 0;
+}
+
+/* A DNS name must not pass for a URI, nor a URI for another kind of name. */
+static void read_alternative_name(const GENERAL_NAME *entry, char name[static WIRE_NAME_BYTES_MAX + 1])
+{
+	const struct wire_text text = text_of(entry->d.ia5);
+
+	if (client_name_is_uri(text) != (entry->type == GEN_URI) || client_name_parse(text, name))
+		memcpy(name, "?", 2);
+	for (char *c = name; entry->type == GEN_DNS && *c; c++)
+		*c = (char)tolower((unsigned char)*c);
+}
+
+static void read_alternative_names(const X509 *certificate, struct tls_identity *identity)
+{
+	GENERAL_NAMES *all = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	size_t count = 0;
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(all); i++) {
+		const GENERAL_NAME *entry = sk_GENERAL_NAME_value(all, i);
+		char name[WIRE_NAME_BYTES_MAX + 1] = "";
+
+		if (entry->type != GEN_DNS && entry->type != GEN_URI)
+			continue;
+		read_alternative_name(entry, name);
+		if (!count)
+			memcpy(identity->name, name, sizeof(name));
+		else if (strcmp(identity->name, name) != 0)
+			memcpy(identity->name, "?", 2);
+		identity->ignores_case = entry->type == GEN_DNS;
+		if (count < TLS_NAMES_MAX)
+			identity->name_tag[count++] = tls_name_tag(name);
+	}
+	GENERAL_NAMES_free(all);
+}
+
+static void tag_serials(STACK_OF(X509) *chain, uint64_t *tag)
+{
+	for (int i = 0; i < sk_X509_num(chain) && i < TLS_CHAIN_MAX; i++) {
+		const X509 *certificate = sk_X509_value(chain, i);
+		const ASN1_INTEGER *serial = X509_get0_serialNumber(certificate);
+
+		*tag++ = serial_tag(issuer_name_tag(X509_get_issuer_name(certificate)), serial);
+		if (i + 1 < sk_X509_num(chain))
+			*tag++ = serial_tag(issuer_key_tag(sk_X509_value(chain, i + 1)), serial);
+	}
+}
+
+void holder_identify(STACK_OF(X509) *chain, struct tls_identity *identity)
+{
+	const X509 *certificate = sk_X509_value(chain, 0);
+	unsigned char *key = NULL;
+	const int len = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &key);
+
+	memset(identity, 0, sizeof(*identity));
+	/* After a failure, the hash must match no exemption, not even that of zeros. */
+	if (len <= 0 || !SHA256(key, (size_t)len, identity->key_hash))
+		memset(identity->key_hash, UCHAR_MAX, sizeof(identity->key_hash));
+	OPENSSL_free(key);
+	if (read_common_name(certificate, identity->name))
+		identity->name_tag[0] = tls_name_tag(identity->name);
+	else
+		read_alternative_names(certificate, identity);
+	tag_serials(chain, identity->serial_tag);
+}
+
+static bool is_dns_name(const GENERAL_NAME *entry, const char *name)
+{
+	return entry->type == GEN_DNS && text_of(entry->d.dNSName).len == strlen(name) &&
+	       !strncasecmp(text_of(entry->d.dNSName).p, name, strlen(name));
+}
+
+bool holder_has_name(const X509 *certificate, const char *name)
+{
+	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	char common[WIRE_NAME_BYTES_MAX + 1];
+	bool found;
+
+	read_common_name(certificate, common);
+	found = !strchr(common, '?') && !strcasecmp(common, name);
+	for (int i = 0; i < sk_GENERAL_NAME_num(others) && !found; i++)
+		found = is_dns_name(sk_GENERAL_NAME_value(others, i), name);
+	GENERAL_NAMES_free(others);
+	return found;
+}

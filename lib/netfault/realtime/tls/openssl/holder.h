@@ -1,0 +1,19 @@
+/* holder: the names and serial numbers that identify the holder of a certificate. */
+#ifndef NETFAULT_REALTIME_TLS_OPENSSL_HOLDER_H
+#define NETFAULT_REALTIME_TLS_OPENSSL_HOLDER_H
+
+#include "lib/netfault/realtime/tls/revocations.h"
+
+#include <openssl/x509.h>
+
+/* `chain` starts with the holder's certificate. */
+void holder_identify(STACK_OF(X509) *chain, struct tls_identity *);
+/* True if the only common name, or one of the DNS names, is this in any case.  A wildcard matches nothing. */
+bool holder_has_name(const X509 *, const char *name);
+
+/* An issuer's tag is that of its key, or of its name if the key is unknown. */
+uint64_t issuer_key_tag(const X509 *issuer);
+uint64_t issuer_name_tag(const X509_NAME *);
+uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial);
+
+#endif

@@ -1,0 +1,26 @@
+/*
+ * lists: reads the revocation lists (CRLs) in an authority's file.
+ *
+ * OpenSSL's own check would refuse every certificate once a list has expired or is missing, and cannot find open
+ * connections.  So this module only collects the serial numbers.  The file is trusted, so a list counts even if its issuer is not
+ * in the file.  A list whose issuer is there must have that issuer's signature.
+ */
+#ifndef NETFAULT_REALTIME_TLS_OPENSSL_LISTS_H
+#define NETFAULT_REALTIME_TLS_OPENSSL_LISTS_H
+
+#include "lib/netfault/realtime/tls/openssl/authority.h"
+#include "lib/netfault/realtime/tls/revocations.h"
+
+/* The tags of the names of the issuers that have a list. */
+struct list_issuers {
+	uint64_t *tag;
+	size_t count, room;
+};
+
+/* Adds the serial numbers and the issuers.  Warns of each list that has expired, is missing, or may have no effect. */
+void lists_read(const struct authority *, STACK_OF(X509_CRL) *, struct revocations *, struct list_issuers *, struct flaws *);
+/* True if an issuer has lost its list between two versions of a file, unless the issuer was removed too. */
+bool lists_are_lost(const struct authority *former, const struct list_issuers *had, const struct authority *,
+		    const struct list_issuers *has);
+
+#endif

@@ -1,0 +1,210 @@
+#!/usr/bin/env bats
+# Running hosts with a company's certificates: roles, names, revocation lists and renewals.
+# bats file_tags=tool:faultline-host,tool:netfault,tier:rest,unsanitized
+# inputs: faultline-certs faultline-host kv kv-redis netfault raft-node tests/host/pool.py
+# shellcheck disable=SC2154  # host.bash sets the ports
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load company.bash
+
+# serves PORT COUNT CLIENT...: each client is served on so many of one connection.
+serves() {
+	local client
+	for client in "${@:3}"; do assert_equal "$client $(pool open "$client$1" "$client" "$1" 1)" "$client $2"; done
+}
+
+has_logged() { eventually grep -Eq "$2" "$1.log"; }
+
+is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0 ]; }
+
+@test "each port refuses the other role and a sibling authority, and a shared root is reported" {
+	make_company n1
+	printf '%s\n' "host n2 $(address_of n2)" "redis-port $redis_port" 'allow n2 read *' >>n1/host
+	issue sibling-ca root /CN=sibling-ca "$is_authority"
+	add_client host hosts-ca /CN=N2 "$(for_host other)"
+	add_client client clients-ca /CN=n2 "$(for_host n2)"
+	add_client plain clients-ca /CN=n2
+	add_client sibling sibling-ca /CN=n2 "$(for_host n2)"
+	start_host n1
+	start_pool
+	serves "$peers_port" 1 host
+	serves "$peers_port" 0 client plain sibling
+	for port in "$clients_port" "$redis_port"; do
+		serves "$port" 1 client plain
+		serves "$port" 0 host sibling
+	done
+	eventually shows n1 /metrics '^faultline_shared_authority\{id="n1"\} 0'
+	cp pki/root.crt n1/tls/ca.crt
+	reload n1
+	has_logged n1 'a client can act as a host'
+	eventually shows n1 /metrics '^faultline_shared_authority\{id="n1"\} 1'
+	serves "$peers_port" 0 plain
+}
+
+@test "a DNS or URI name identifies a client without a common name, for rules and revocations" {
+	local long spiffe=spiffe://example.org/ns/production/sa/shop-with-a-name-that-is-rather-long
+	long=$(printf 'label%s.' {1..12})example
+	make_company n1
+	printf '%s\n' "redis-port $redis_port" "allow $spiffe write uri/" 'allow Shop.example write dns/' "allow $long write long/" >>n1/host
+	named() { add_client "$1" clients-ca "${3:-/O=company}" "$for_client;subjectAltName=$2"; }
+	named uri "URI:$spiffe"
+	named dns DNS:shop.EXAMPLE,IP:10.0.0.1
+	named long "DNS:${long^^}"
+	named other "URI:${spiffe}er"
+	named common "URI:$spiffe" /CN=nobody
+	named two "DNS:shop.example,URI:$spiffe"
+	named uri-as-dns "DNS:$spiffe"
+	named dns-as-uri URI:Shop.example
+	named wildcard 'DNS:*.example'
+	start_host n1
+	start_pool
+	for client in uri dns long; do as_client $client put $client/a 1; done
+	for client in dns other common; do
+		run ! as_client $client get uri/a
+		assert_output --partial 'may not'
+	done
+	run -0 send "OPENSSL:$(address_of n1):$redis_port,cert=uri/certs/own.pem,cafile=pki/root.crt,commonname=n1" 'SET uri/b 1' 'GET dns/a'
+	assert_output --regexp $'^\\+OK\n-'
+	serves "$clients_port" 0 two uri-as-dns dns-as-uri wildcard
+	serves "$clients_port" 1 uri dns long other
+	printf 'revoked %s\n' "$spiffe" SHOP.example "$long" | cat - pki/clients-ca.crt >n1/clients.crt
+	reload n1
+	for client in uri dns long; do assert_pool 0 served "$client$clients_port"; done
+	assert_pool 1 served "other$clients_port"
+}
+
+@test "without rules, a certificate with several names is served until one of them is revoked" {
+	make_company n1
+	add_client two clients-ca /O=company "$for_client;subjectAltName=DNS:a.example,DNS:b.example"
+	start_host n1
+	start_pool
+	serves "$clients_port" 1 two
+	sed -i '1i revoked b.example' n1/clients.crt
+	eventually pool_is 0 served "two$clients_port"
+	serves "$clients_port" 0 two
+}
+
+@test "a revocation list closes the connections of the certificates that it names, also once it has expired" {
+	make_company n1
+	echo "redis-port $redis_port" >>n1/host
+	new_root other
+	new_root twin clients-ca
+	add_client bob clients-ca /CN=bob
+	add_client renewed clients-ca /CN=bob
+	issue team clients-ca /CN=team "$is_authority"
+	add_client member team /CN=member
+	for name in other twin; do add_client "of-$name" $name /CN=bob; done
+	cat pki/{other,twin}.crt >>n1/clients.crt
+	cp n1/clients.crt without-list
+	start_host n1
+	start_pool
+	for port in "$clients_port" "$redis_port"; do serves "$port" 1 bob renewed member of-other of-twin; done
+	revoke bob
+	revoke team
+	list_of clients-ca -crl_lastupdate 20200101000000Z -crl_nextupdate 20200102000000Z >>n1/clients.crt
+	has_logged n1 "list of '/CN=clients-ca' .* has expired"
+	for port in "$clients_port" "$redis_port"; do
+		for client in bob member; do eventually pool_is 0 served "$client$port"; done
+		for client in renewed of-other of-twin; do assert_pool 1 served "$client$port"; done
+		serves "$port" 0 bob member
+		serves "$port" 1 renewed of-other of-twin
+	done
+	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 2'
+	cp without-list n1/clients.crt
+	has_logged n1 'not used.*a revocation list is missing'
+	serves "$clients_port" 0 bob
+	reload n1
+	has_logged n1 'a revocation list is now missing'
+	serves "$clients_port" 1 bob
+}
+
+@test "a revocation list of the hosts' authority disconnects that host in both directions" {
+	make_company n1 n2
+	start_host n1 n2
+	on_host n1 put a 1
+	revoke n2
+	list_of hosts-ca >>n1/tls/ca.crt
+	has_logged n1 'refused a connection .*: the certificate is revoked'
+	has_logged n1 'cannot connect .*: the certificate is revoked'
+	issue n2 hosts-ca /O=company "$(for_host n2)"
+	mount n2 n2
+	eventually is_connected n1
+	on_host n1 put a 2
+}
+
+@test "a host applies a renewal by itself, and keeps its certificate while a renewal is unusable" {
+	make_company n1
+	add_client shop clients-ca /CN=shop
+	issue second hosts-ca /O=company "$(for_host n1)" -days 1
+	issue server hosts-ca /O=company 'extendedKeyUsage=serverAuth;subjectAltName=DNS:n1'
+	start_host n1
+	start_pool
+	serves "$clients_port" 1 shop
+	chain_of second >n1/tls/tls.crt
+	head -n 4 pki/clients-ca.crt >n1/clients.crt
+	has_logged n1 'not used.*does not contain the private key'
+	has_logged n1 "not used.*'n1/clients.crt': a block is damaged or truncated"
+	mount n1 server
+	has_logged n1 'not used.*exclude a client'
+	presents n1 n1
+	mount n1 second
+	eventually presents n1 second
+	eventually shows n1 /metrics "^faultline_certificate_expiry_timestamp_seconds.* $(end_of second)$"
+	shows n1 /metrics "^faultline_certificate_renewal_timestamp_seconds.* $(($(end_of second) - 6 * 3600))$"
+	assert_pool 1 served "shop$clients_port"
+	serves "$clients_port" 1 shop
+	assert_equal "$(grep -c 'not used' n1.log)" 3
+}
+
+# The watched file shows when the host has had its chance to read the others.
+@test "the files of faultline-certs change only on a reload" {
+	make_company n1
+	issue second hosts-ca /O=company "$(for_host n1)"
+	sed -i '/^certificate\|^hosts-authority/d' n1/host
+	mkdir n1/certs
+	cp pki/hosts-ca.crt n1/certs/hosts.pem
+	cat pki/n1.{key,crt} >n1/certs/own.pem
+	start_host n1
+	cat pki/second.{key,crt} >n1/certs/own.pem
+	sed -i '1i revoked bob' n1/clients.crt
+	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 1'
+	sed -i '1i revoked eve' n1/clients.crt
+	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 2'
+	presents n1 n1
+	reload n1
+	presents n1 second
+}
+
+@test "a host whose intermediate has expired is not ready, and reads even own.pem again" {
+	make_company n1
+	sed -i '/^certificate\|-authority /d' n1/host
+	mkdir n1/certs
+	cp pki/root.crt n1/certs/hosts.pem
+	new_root other
+	cp pki/other.crt n1/certs/clients.pem
+	cat pki/n1.{key,crt} pki/hosts-ca.crt >renewed
+	issue hosts-ca root /CN=hosts-ca "$is_authority" -startdate 20200101000000Z -enddate 20200102000000Z
+	cat pki/n1.{key,crt} pki/hosts-ca.crt >n1/certs/own.pem
+	start_host n1
+	eventually shows n1 /readyz 'its certificate has expired'
+	eventually shows n1 /metrics '^faultline_certificate_expiry_timestamp_seconds\{id="n1"\} 1577923200'
+	cp renewed n1/certs/own.pem
+	eventually shows n1 /readyz '^ok'
+}
+
+@test "connect uses the named files, and trusts an intermediate authority alone" {
+	make_company n1
+	issue sibling-ca root /CN=sibling-ca "$is_authority"
+	add_client shop clients-ca /CN=shop
+	printf '%s\n' 'certificate ../pki/shop.crt' 'certificate-key ../pki/shop.key' 'hosts-authority ca.crt' \
+		'clients-authority ../pki/clients-ca.crt' >>shop/host
+	rm -r shop/certs
+	start_host n1
+	cp pki/hosts-ca.crt shop/ca.crt
+	run -0 as_client shop put a 1
+	assert_output ''
+	cp pki/sibling-ca.crt shop/ca.crt
+	patience=1 run ! as_client shop get a
+}
