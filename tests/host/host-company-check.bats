@@ -62,12 +62,27 @@ with_certificate() {
 	checked 1 'an authority in its chain has expired \(on 2020-01-02'
 	issue hosts-ca root /CN=hosts-ca "$is_authority"
 	cat pki/hosts-ca.crt >>n1/tls/ca.crt
-	checked 0
+	checked 0 "^[^:]*: the authority '/CN=hosts-ca' in 'n1/tls/tls.crt' has expired"
 	issue clients-ca root /CN=clients-ca "$is_authority" -startdate 20200101000000Z -enddate 20200102000000Z
 	cp pki/clients-ca.crt n1/clients.crt
 	checked 1 "the clients' authority has expired"
-	cp pki/n1.crt n1/clients.crt
-	checked 1 'no certificate of an authority'
+	cat pki/root.crt >>n1/clients.crt
+	checked 0 "the authority '/CN=clients-ca' in 'n1/clients.crt' has expired"
+}
+
+@test "the check fails if no authority can vouch for a client" {
+	make_company n1
+	issue servers root /CN=servers "$is_authority;extendedKeyUsage=serverAuth"
+	revoke clients-ca
+	list_of root | cat pki/{n1,servers,clients-ca}.crt - >n1/clients.crt
+	checked 1 'no client can connect'
+}
+
+@test "the check fails for a key that TLS cannot use" {
+	make_company n1
+	openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:secp256k1 -out pki/n1.key
+	with_certificate "$(for_host n1)"
+	checked 1 'a handshake with it fails'
 }
 
 @test "the root's dates count if the file has the root" {
@@ -124,15 +139,24 @@ with_certificate() {
 	mount n1 n1
 	{ printf %s "$(<pki/n1.crt)" && cat pki/hosts-ca.crt; } >n1/tls/tls.crt
 	checked 2 "'n1/tls/tls.crt': a newline is missing"
+	cat pki/{hosts-ca,n1}.crt >n1/tls/tls.crt
+	checked 2 'put the own certificate first'
 	head -n 5 pki/n1.crt >n1/tls/tls.crt
 	checked 2 "'n1/tls/tls.crt': a block is damaged or truncated"
 	mount n1 n1
 	openssl pkey -in pki/n1.key -outform der >n1/tls/tls.key
 	checked 2 "'n1/tls/tls.key': .*DER"
+	tr '\n' '\r' <pki/n1.key >n1/tls/tls.key
+	checked 2 "'n1/tls/tls.key': its lines end in a carriage return"
 	for form in '' -traditional; do
 		openssl pkey -in pki/n1.key $form -aes256 -passout pass:example >n1/tls/tls.key
 		checked 2 "'n1/tls/tls.key': the key is encrypted"
 	done
+	mount n1 n1
+	printf '%s\n' '-----BEGIN X509 CRL-----' AAAA '-----END X509 CRL-----' | tee -a n1/tls/tls.crt >damaged
+	checked 0 'no effect'
+	cat damaged >>n1/clients.crt
+	checked 2 "cannot read a revocation list from 'n1/clients.crt': a block is damaged"
 	mount n1 n1
 	{ printf '\xef\xbb\xbf' && sed 's/$/\r/' pki/clients-ca.crt; } >n1/clients.crt
 	checked 0
@@ -175,17 +199,22 @@ with_certificate() {
 	cp pki/n1.key etc/own.pem.bak
 	openssl pkey -in pki/n1.key -outform der >etc/key.der
 	iconv -t UTF-16 pki/n1.key >etc/key.txt
-	tar cf etc/keys.tar pki/n1.key
+	tar czf etc/all.tgz pki/n1.key
+	echo "tls.key: $(base64 -w 0 pki/n1.key)" >etc/secret.yaml
+	mkdir etc/ca
+	cp pki/root.key etc/ca/tls.key
+	: >etc/next.key
 	iconv -t UTF-16 n1/host >etc/host
-	cp pki/n1.key etc/own.pem
-	cp pki/n1.key etc/exposed.key
+	mkdir etc/certs
+	for file in linked.pem shared.key; do cp pki/n1.key etc/$file; done
+	ln -s ../linked.pem etc/certs/own.pem
 	chmod -R go= etc
-	chmod 400 etc/own.pem
-	chmod 640 etc/exposed.key
+	chmod 400 etc/linked.pem
+	chmod 640 etc/own.pem.bak etc/shared.key
 	sed -E "s|/etc/faultline|$PWD/etc|g; /chgrp/s/ faultline / $(id -g) /; s/chown -h faultline/echo/" \
 		"$(dirname "$(command -v faultline-host)")/../share/faultline/host-permissions.sh" >permissions
 	run -0 sh permissions
-	assert_equal "$(printf '%s\n' "${lines[@]##*/}" | sort | paste -s -d ' ')" 'exposed.key own.pem tls.key'
-	assert_equal "$(find etc -type f -perm /044 -printf '%f\n' | sort | paste -s -d ' ')" 'ca.crt clients.crt host tls.crt'
-	assert_equal "$(stat -c %a etc/own.pem)" 400
+	assert_equal "$(printf '%s\n' "${lines[@]##*/}" | sort | paste -s -d ' ')" 'linked.pem own.pem.bak tls.key'
+	assert_equal "$(find etc -type f -perm /044 -printf '%f\n' | sort | paste -s -d ' ')" 'ca.crt clients.crt host shared.key tls.crt'
+	assert_equal "$(stat -c %a etc/linked.pem)" 400
 }

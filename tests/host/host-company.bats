@@ -43,47 +43,64 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$peers_port" 0 plain
 }
 
+@test "the mark of openssl x509 -addreject excludes an intermediate under a trusted root" {
+	make_company n1
+	add_client shop clients-ca /CN=shop
+	add_client host hosts-ca /CN=shop
+	openssl x509 -in pki/hosts-ca.crt -addreject clientAuth | cat pki/root.crt - >n1/clients.crt
+	start_host n1
+	start_pool
+	serves "$clients_port" 1 shop
+	serves "$clients_port" 0 host
+}
+
 @test "a DNS or URI name identifies a client without a common name, for rules and revocations" {
 	local long spiffe=spiffe://example.org/ns/production/sa/shop-with-a-name-that-is-rather-long
 	long=$(printf 'label%s.' {1..12})example
 	make_company n1
-	printf '%s\n' "redis-port $redis_port" "allow $spiffe write uri/" 'allow Shop.example write dns/' "allow $long write long/" >>n1/host
+	printf '%s\n' "redis-port $redis_port" "allow $spiffe write uri/" 'allow Shop.example write dns/' "allow $long write long/" \
+		'allow urn:shop write repeated/' >>n1/host
 	named() { add_client "$1" clients-ca "${3:-/O=company}" "$for_client;subjectAltName=$2"; }
 	named uri "URI:$spiffe"
 	named dns DNS:shop.EXAMPLE,IP:10.0.0.1
 	named long "DNS:${long^^}"
 	named other "URI:${spiffe}er"
 	named common "URI:$spiffe" /CN=nobody
+	named repeated URI:urn:shop "/CN=urn:shop"
+	named unconfirmed URI:urn:other "/CN=urn:shop"
 	named two "DNS:shop.example,URI:$spiffe"
 	named uri-as-dns "DNS:$spiffe"
 	named dns-as-uri URI:Shop.example
 	named wildcard 'DNS:*.example'
 	start_host n1
 	start_pool
-	for client in uri dns long; do as_client $client put $client/a 1; done
+	for client in uri dns long repeated; do as_client $client put $client/a 1; done
 	for client in dns other common; do
 		run ! as_client $client get uri/a
 		assert_output --partial 'may not'
 	done
 	run -0 send "OPENSSL:$(address_of n1):$redis_port,cert=uri/certs/own.pem,cafile=pki/root.crt,commonname=n1" 'SET uri/b 1' 'GET dns/a'
 	assert_output --regexp $'^\\+OK\n-'
-	serves "$clients_port" 0 two uri-as-dns dns-as-uri wildcard
-	serves "$clients_port" 1 uri dns long other
+	serves "$clients_port" 0 unconfirmed two uri-as-dns dns-as-uri wildcard
+	serves "$clients_port" 1 uri dns long other common
 	printf 'revoked %s\n' "$spiffe" SHOP.example "$long" | cat - pki/clients-ca.crt >n1/clients.crt
 	reload n1
-	for client in uri dns long; do assert_pool 0 served "$client$clients_port"; done
+	for client in uri dns long common; do assert_pool 0 served "$client$clients_port"; done
 	assert_pool 1 served "other$clients_port"
 }
 
 @test "without rules, a certificate with several names is served until one of them is revoked" {
 	make_company n1
 	add_client two clients-ca /O=company "$for_client;subjectAltName=DNS:a.example,DNS:b.example"
+	add_client twice clients-ca /CN=b.example/CN=a.example
+	add_client common clients-ca /CN=B.example "$for_client;subjectAltName=DNS:b.example"
 	start_host n1
 	start_pool
-	serves "$clients_port" 1 two
+	serves "$clients_port" 1 two twice
 	sed -i '1i revoked b.example' n1/clients.crt
 	eventually pool_is 0 served "two$clients_port"
-	serves "$clients_port" 0 two
+	serves "$clients_port" 0 two twice
+	serves "$clients_port" 1 common
 }
 
 @test "a revocation list closes the connections of the certificates that it names, also once it has expired" {
@@ -112,7 +129,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 		serves "$port" 1 renewed of-other of-twin
 	done
 	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 2'
-	cp without-list n1/clients.crt
+	list_of twin | cat without-list - >n1/clients.crt
 	has_logged n1 'not used.*a revocation list is missing'
 	serves "$clients_port" 0 bob
 	reload n1
@@ -132,6 +149,11 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	mount n2 n2
 	eventually is_connected n1
 	on_host n1 put a 2
+	issue n1 hosts-ca /O=company "$(for_host n1)"
+	mount n1 n1
+	eventually presents n1 n1
+	has_logged n1 "a revocation list is missing from 'n1/tls/ca.crt'"
+	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 1'
 }
 
 @test "a host applies a renewal by itself, and keeps its certificate while a renewal is unusable" {
@@ -146,6 +168,8 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	head -n 4 pki/clients-ca.crt >n1/clients.crt
 	has_logged n1 'not used.*does not contain the private key'
 	has_logged n1 "not used.*'n1/clients.crt': a block is damaged or truncated"
+	printf %s -----BEG | cat pki/root.crt - >n1/clients.crt
+	has_logged n1 "not used.*'n1/clients.crt' is ignored: its last block is truncated"
 	mount n1 server
 	has_logged n1 'not used.*exclude a client'
 	presents n1 n1
@@ -155,12 +179,14 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	shows n1 /metrics "^faultline_certificate_renewal_timestamp_seconds.* $(($(end_of second) - 6 * 3600))$"
 	assert_pool 1 served "shop$clients_port"
 	serves "$clients_port" 1 shop
-	assert_equal "$(grep -c 'not used' n1.log)" 3
+	assert_equal "$(grep -c 'not used' n1.log)" 4
 }
 
 # The watched file shows when the host has had its chance to read the others.
-@test "the files of faultline-certs change only on a reload" {
+@test "the files of faultline-certs change only on a reload, even if the clients' authority has expired" {
 	make_company n1
+	issue clients-ca root /CN=clients-ca "$is_authority" -startdate 20200101000000Z -enddate 20200102000000Z
+	cp pki/clients-ca.crt n1/clients.crt
 	issue second hosts-ca /O=company "$(for_host n1)"
 	sed -i '/^certificate\|^hosts-authority/d' n1/host
 	mkdir n1/certs
@@ -207,4 +233,8 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	assert_output ''
 	cp pki/sibling-ca.crt shop/ca.crt
 	patience=1 run ! as_client shop get a
+	mkdir -p bare/bin
+	cp -L "$(command -v faultline-host)" bare/bin
+	ln -s "$(dirname "$(command -v faultline-host)")/../share" bare
+	PATH=/usr/bin:/bin bare/bin/faultline-host -f shop/host connect true 3>&-
 }

@@ -37,7 +37,7 @@ vault_client() {
 	vault write -format=json faultline-clients/issue/client "${@:2}" >"$1/issued"
 	jq -r '.data | .private_key, .certificate' "$1/issued" >"$1/certs/own.pem"
 	cp root.crt "$1/certs/hosts.pem"
-	printf '%s\n' 'certificate certs/own.pem' 'hosts-authority ../n1/tls/ca.crt' 'clients-authority ../n1/tls/clients.crt' \
+	printf '%s\n' 'certificate certs/own.pem' 'hosts-authority ../n1/tls/hosts.crt' 'clients-authority ../n1/tls/clients.crt' \
 		"clients-port $clients_port" | cat - hosts >"$1/host"
 }
 

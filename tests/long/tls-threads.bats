@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# netfault's TLS and its thread for handshakes, under the sanitizers. OpenSSL and libuv are not instrumented.
+# netfault's TLS and its threads for handshakes and renewals, under the sanitizers. OpenSSL and libuv are not instrumented.
 # bats file_tags=tool:netfault,tool:faultline-host,tier:long,unsanitized,slow
 # inputs: all tests/host
 # shellcheck disable=SC2154 # tests/lib sets `top`
@@ -14,7 +14,7 @@ passes_with() {
 	cp -RL "$bin" "$bin/../share" .
 	cp san/bin/netfault bin
 	FAULTLINE_BIN=$PWD/bin TSAN_OPTIONS=$options ASAN_OPTIONS=$options UBSAN_OPTIONS=$options \
-		bats --tap "$top/tests/host/host-tls-certificates.bats" >tap 3>&- || status=$?
+		bats --tap "$top"/tests/host/host-{tls-certificates,company,company-check}.bats >tap 3>&- || status=$?
 	assert_equal "$(find . -maxdepth 1 -name 'report.*' -exec cat {} +)" ''
 	((status == 0)) || fail "$(grep -v '^ok ' tap)"
 }

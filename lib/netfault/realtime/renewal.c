@@ -8,14 +8,15 @@
 enum {
 	GROUPS = 2,
 	TICK_MS = 1000 / GROUPS,
-	RETRY_ATTEMPTS = 5,             /* the same files may become valid later, as after a step of the clock */
+	PAUSE_MAX = 60,                 /* refused files are loaded again, because they may become valid, as after a step of the clock */
+	AUTHORITIES = 1 << NET_TLS_HOSTS | 1 << NET_TLS_CLIENTS,
 };
 
 struct group {
 	unsigned files;
 	uint64_t stamp;                 /* at the previous attempt */
 	bool is_pending;                /* the files with that stamp have not been applied */
-	unsigned pause;                 /* the attempts to skip before the next load */
+	unsigned attempts;              /* with that stamp */
 	struct buf logged;              /* the reason for the last failure */
 };
 
@@ -51,20 +52,56 @@ static bool is_steady(struct attempt *a)
 		return true;
 	a->group->stamp = stamp;
 	a->group->is_pending = true;
-	a->group->pause = 0;
+	a->group->attempts = 0;
 	return false;
+}
+
+/* The pauses double at first. */
+static bool is_due(struct group *g)
+{
+	g->attempts++;
+	return g->is_pending && (!(g->attempts & (g->attempts - 1)) || g->attempts % PAUSE_MAX == 0);
+}
+
+static void discard(struct attempt *a)
+{
+	tls_credentials_release(a->loaded);
+	a->loaded = NULL;
+}
+
+/* A tool that overwrites the hosts' file drops its list, which must not let the certificate expire. */
+static void load(struct attempt *a)
+{
+	const char *without_list;
+	const struct flaw *flaw;
+
+	a->loaded = tls_credentials_load(a->options, a->files, a->former, &a->why);
+	without_list = a->loaded ? tls_credentials_lost_list(a->former, a->loaded) : NULL;
+	if (without_list) {
+		buf_printf(&a->why, "a revocation list is missing from '%s', so only a reload applies that file", without_list);
+		discard(a);
+		if (a->files & ~AUTHORITIES) {
+			struct buf ignored = { 0 };
+
+			a->loaded = tls_credentials_load(a->options, a->files & ~AUTHORITIES, a->former, &ignored);
+			buf_release(&ignored);
+		}
+	}
+	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_IGNORED_PART, &tls_summary(a->former)->flaws) : NULL;
+	if (flaw) {
+		buf_printf(&a->why, "%s%s", a->why.len ? "; " : "", flaw->text);
+		discard(a);
+	}
 }
 
 static void *run_attempt(void *attempt)
 {
 	struct attempt *a = attempt;
 
-	if (is_steady(a) && a->group->is_pending && !a->group->pause--) {
-		a->group->pause = RETRY_ATTEMPTS;
-		a->loaded = tls_credentials_load(a->options, a->files, a->former, &a->why);
+	if (is_steady(a) && is_due(a->group)) {
+		load(a);
 		if (!is_steady(a)) {
-			tls_credentials_release(a->loaded);
-			a->loaded = NULL;
+			discard(a);
 			a->why.len = 0;
 		}
 	}
@@ -73,17 +110,6 @@ static void *run_attempt(void *attempt)
 }
 
 /* --- The event loop --- */
-
-static void find_objection(struct attempt *a)
-{
-	const struct flaw *defect = flaws_first(&tls_summary(a->loaded)->flaws, FLAW_PEERS, &tls_summary(a->former)->flaws);
-	const char *without_list = tls_credentials_lost_list(a->former, a->loaded);
-
-	if (defect)
-		buf_puts(&a->why, defect->text);
-	else if (without_list)
-		buf_printf(&a->why, "a revocation list is missing from '%s': reload to confirm its removal", without_list);
-}
 
 static void log_failure(struct attempt *a)
 {
@@ -96,20 +122,25 @@ static void log_failure(struct attempt *a)
 	buf_add(logged, a->why.at, a->why.len);
 }
 
+static size_t count_revocations(const struct tls_credentials *c)
+{
+	const struct revocations *revocations = &tls_summary(c)->revocations[TLS_CLIENTS];
+
+	return revocations->names + revocations->serials;
+}
+
 static void apply(struct renewal *r)
 {
 	struct attempt *a = &r->attempt;
 	const struct tls_summary *loaded = tls_summary(a->loaded);
 
-	a->group->is_pending = false;
-	a->group->logged.len = 0;
 	if (tls_files_equal(loaded->file, tls_summary(a->former)->file))
 		return;
 	if (a->group->files & 1U << NET_TLS_CLIENTS)
-		warn("renewed the clients' authority from '%s'", loaded->file[NET_TLS_CLIENTS].path);
+		warn("renewed the clients' authority from '%s', which has %zu revocations instead of %zu", loaded->file[NET_TLS_CLIENTS].path,
+		     count_revocations(a->loaded), count_revocations(a->former));
 	else
-		warn("renewed the certificate from '%s', and the hosts' authority from '%s'", loaded->file[NET_TLS_CERTIFICATE].path,
-		     loaded->file[NET_TLS_HOSTS].path);
+		warn("renewed the certificate from '%s', or the hosts' authority", loaded->file[NET_TLS_CERTIFICATE].path);
 	reload_use_credentials(r->reload, tls_credentials_retain(a->loaded));
 	host_report_update(r->reload->report);
 }
@@ -119,28 +150,32 @@ static void conclude(struct renewal *r)
 	struct attempt *a = &r->attempt;
 
 	/* The result would undo a reload that has happened meanwhile. */
-	if (a->former != r->negotiations->credentials)
+	if (a->former != r->negotiations->credentials) {
+		a->group->attempts = 0;
 		return;
-	if (a->loaded)
-		find_objection(a);
-	if (a->why.len)
+	}
+	if (a->why.len) {
 		log_failure(a);
-	else if (a->loaded)
+	} else if (a->loaded) {
+		a->group->is_pending = false;
+		a->group->logged.len = 0;
+	}
+	if (a->loaded)
 		apply(r);
 }
 
 static void release_attempt(struct attempt *a)
 {
-	tls_credentials_release(a->loaded);
+	discard(a);
 	tls_credentials_release(a->former);
-	a->former = a->loaded = NULL;
+	a->former = NULL;
 	buf_release(&a->why);
 }
 
 static void start_attempt(struct renewal *r)
 {
 	struct attempt *a = &r->attempt;
-	const bool has_expired = tls_summary(r->negotiations->credentials)->expiry_time <= time(NULL);
+	const bool has_expired = tls_summary(r->negotiations->credentials)->own_expiry_time <= time(NULL);
 
 	a->group = &r->group[r->ticks++ % GROUPS];
 	a->files = a->group->files & (has_expired ? TLS_ALL_FILES : tls_files_watched(a->options));

@@ -1,5 +1,5 @@
 /*
- * renewal: applies changes of the watched TLS files without a reload.  Once the credentials have expired, it watches all files.
+ * renewal: applies changes of the watched TLS files without a reload.  Once the certificate has expired, it watches all files.
  *
  * The files form two *groups*: the clients' authority, and the other three.  Each group is renewed as a whole and by itself,
  * so that a broken revocation list cannot let the host's certificate expire.  A thread makes each *attempt*, because the event

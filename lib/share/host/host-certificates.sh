@@ -44,8 +44,8 @@ verify_files() {
 	eval "set -- $(tls_options "$1")"
 	verdict=$(netfault "$@" 2>&1)
 	verdict_status=$?
-	said=$(printf '%s\n' "$verdict" | sed -n "s/^netfault: /$tool: /p")
-	anchors=$(printf '%s\n' "$verdict" | sed '/^netfault: /d')
+	said=$(printf '%s\n' "$verdict" | sed "/^-----BEGIN /,/^-----END /d; s/^netfault: /$tool: /")
+	anchors=$(printf '%s\n' "$verdict" | sed -n '/^-----BEGIN /,/^-----END /p')
 	return $verdict_status
 }
 
@@ -81,12 +81,12 @@ has_revocation_list() { grep -qs -e '-----BEGIN X509 CRL-----' -- "$hosts_file" 
 
 has_revocations() { LC_ALL=C grep -Eiqs '^[^#]*revoked[[:blank:]]' -- "$clients_file"; }
 
-# socat carries a client's connections, so a netfault without OpenSSL (status 4) only makes this check impossible.
+# socat carries a client's connections, so a netfault that is missing or lacks OpenSSL only makes this check impossible.
 check_client_certificates() {
 	verify_files client
 	case $? in
 	0) print_findings ;;
-	4) ;;
+	4 | 127) ;;
 	*) print_findings; exit 2 ;;
 	esac
 }

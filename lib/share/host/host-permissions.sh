@@ -4,24 +4,40 @@
 # client's rights, and a host's key would give it a host's.
 set -e
 
-# PEM, also in UTF-16 or in an archive, or a binary file that starts as DER and PKCS #12 do.
+# PEM, also in UTF-16 or in an archive; PEM in base64, as in a Secret; and the output of `openssl pkey -text`.
+key_pattern='-----BEGIN [A-Z0-9 ]*PRIVATE KEY|UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW|Private-Key:'
+
+# An empty file may be about to get a key.  DER and PKCS #12 start with the byte 0x30, and are binary.
 may_contain_key() {
-	tr -d '\0' <"$1" | LC_ALL=C grep -aq -e '-----BEGIN [A-Z0-9 ]*PRIVATE KEY' ||
+	case ${1##*/} in *key* | *.pem) [ -s "$1" ] || return 0 ;; esac
+	gzip -cdf <"$1" 2>/dev/null | tr -d '\0' | LC_ALL=C grep -aqE -e "$key_pattern" ||
 		{ [ "$(od -An -N 1 -t x1 "$1")" = ' 30' ] && LC_ALL=C grep -aq "$(printf '[\001-\006]')" "$1"; }
 }
 
-# It compares only the last part of the path, which may be a link to the file.
-is_own_key() {
-	case ${1##*/} in own*.pem) return 0 ;; esac
-	tr -d '\0\r' 2>/dev/null </etc/faultline/host |
-		sed -n -E 's|^[[:blank:]]*certificate(-key)?[[:blank:]]+(.*/)?(.*[^[:blank:]])[[:blank:]]*$|\3|p' | grep -qxF -e "${1##*/}"
+# Prints the TLS files that the host reads.  Each may be a link.
+tls_files() {
+	printf '%s\n' /etc/faultline/certs/own*.pem /etc/faultline/certs/hosts.pem /etc/faultline/certs/clients.pem
+	tr -d '\0\r' 2>/dev/null </etc/faultline/host | LC_ALL=C sed -n -E '
+		s/[[:blank:]]+$//; t trimmed
+		:trimmed
+		s/^[[:blank:]]*(certificate|certificate-key|hosts-authority|clients-authority)[[:blank:]]+//; T
+		s|^[^/]|/etc/faultline/&|; p'
 }
 
-# The service gets its own key, and keeps any other key that it may have read through its group.
+is_of_host() {
+	case ${1##*/} in own*.pem*) return 0 ;; esac
+	tls_files | xargs -d '\n' readlink -f -- | grep -qxF -e "$(readlink -f -- "$1")"
+}
+
+# The user faultline alone gets the host's keys.  Another key only loses the access of other users, apart from the group's.
 protect_key() {
-	is_own_key "$1" || [ -n "$(find "$1" -perm /044)" ] || return 0
-	chmod go= "$1"
-	chown -h faultline "$1"
+	if is_of_host "$1"; then
+		chmod go= "$1"
+		chown -h faultline "$1"
+	elif [ -n "$(find "$1" -perm -044)" ]; then
+		chgrp -h faultline "$1"
+		chmod g-w,o= "$1"
+	fi
 }
 
 # The files come first, so that no directory is opened while a key in it is readable.

@@ -71,7 +71,7 @@ static const char *check_client(const struct acceptor *a, const struct listener 
 	if (!listener_is_for_any_client(l) || !a->clients->restrictions->checksum)
 		return NULL;
 	if (strchr(identity->name, '?') || wire_name_wrong(identity->name))
-		return "its certificate has no valid name: it needs one common name, or else exactly one DNS or URI name";
+		return "its certificate has no valid name: see NAMES in faultline-rights(7)";
 	return NULL;
 }
 
@@ -86,7 +86,7 @@ static bool admit_certified(struct acceptor *a, const struct caller *caller, str
 	struct client *c;
 
 	tls_identify(socket.tls, &identity);
-	if (identity.ignores_case)
+	if (!identity.is_common_name)
 		rules_respell(&a->clients->restrictions->rules, identity.name);
 	tenant = tenant_of(a, l, identity.name);
 	if (l->access == ACCESS_CLIENTS)

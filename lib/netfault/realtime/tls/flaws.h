@@ -14,6 +14,7 @@
 enum flaw_kind {
 	FLAW_WARNING,
 	FLAW_SHARED_AUTHORITY,       /* one authority can issue certificates for both roles */
+	FLAW_IGNORED_PART,           /* of a file, which may be half written */
 	/* The defects */
 	FLAW_PEERS,                  /* affects only the other hosts */
 	FLAW_DATES,

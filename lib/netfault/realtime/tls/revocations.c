@@ -75,7 +75,7 @@ static const char *parse_line(struct revocations *list, enum place *place, char 
 	const bool is_complete = line[len - 1] == '\n';
 
 	if (strlen(line) != len)
-		return "the line contains a NUL byte: the file is damaged, or has DER or UTF-16 in it";
+		return "the line is damaged: it contains a NUL byte";
 	if (!is_blank(line + strcspn(line, "\r")))
 		return "the line is damaged: it contains a carriage return without a newline";
 	if (!strncmp(line, "\xef\xbb\xbf", 3))
@@ -181,8 +181,9 @@ void revocations_release(struct revocations *list)
 	free(list->serial);
 }
 
-static bool covers_name(const struct revocations *list, const struct tls_identity *holder, uint64_t tag)
+static bool covers_name(const struct revocations *list, const struct tls_identity *holder, size_t index)
 {
+	const uint64_t tag = holder->name_tag[index];
 	const struct revoked_name *line = bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag);
 
 	if (!line)
@@ -190,7 +191,7 @@ static bool covers_name(const struct revocations *list, const struct tls_identit
 	while (line > list->name && line[-1].tag == tag)
 		line--;
 	for (; line < list->name + list->names && line->tag == tag; line++) {
-		const bool matches = holder->ignores_case || strchr(holder->name, '?') || !strcmp(line->name, holder->name);
+		const bool matches = index || !holder->is_common_name || !strcmp(line->name, holder->name);
 
 		if (matches && memcmp(line->exempt, holder->key_hash, TLS_KEY_HASH_BYTES) != 0)
 			return true;
@@ -201,7 +202,7 @@ static bool covers_name(const struct revocations *list, const struct tls_identit
 bool revocations_cover(const struct revocations *list, const struct tls_identity *holder)
 {
 	for (size_t i = 0; list->names && i < TLS_NAMES_MAX && holder->name_tag[i]; i++)
-		if (covers_name(list, holder, holder->name_tag[i]))
+		if (covers_name(list, holder, i))
 			return true;
 	for (size_t i = 0; list->serials && i < 2 * (size_t)TLS_CHAIN_MAX && holder->serial_tag[i]; i++)
 		if (bsearch(&holder->serial_tag[i], list->serial, list->serials, sizeof(*list->serial), by_tag))

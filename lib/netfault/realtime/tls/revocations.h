@@ -24,9 +24,9 @@ enum { TLS_KEY_HASH_BYTES = 32, TLS_NAMES_MAX = 16, TLS_CHAIN_MAX = 8 };
 /* The holder of a certificate.  Unused tags are 0. */
 struct tls_identity {
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* as in rights/client_name.h; contains '?' if it is missing, invalid or ambiguous */
-	bool ignores_case;                      /* it has no common name, and no URI name */
+	bool is_common_name;                    /* the case of `name` matters, and its tag is the first */
 	unsigned char key_hash[TLS_KEY_HASH_BYTES];
-	uint64_t name_tag[TLS_NAMES_MAX];       /* of the common name, or else of the DNS and URI names */
+	uint64_t name_tag[TLS_NAMES_MAX];       /* of each name that a `revoked` line can match */
 	uint64_t serial_tag[2 * TLS_CHAIN_MAX]; /* of each certificate in the chain, with its issuer's name and with its issuer's key */
 };
 

@@ -25,6 +25,7 @@ struct tls_summary {
 	struct flaws flaws;
 	struct revocations revocations[TLS_AUTHORITIES];
 	int64_t renewal_time, expiry_time;      /* the earliest in the own chain and the clients' authority, as Unix times */
+	int64_t own_expiry_time;                /* in the own chain alone */
 };
 
 struct tls_credentials;

@@ -4,9 +4,12 @@
 #include "lib/netfault/realtime/tls/openssl/holder.h"
 
 #include <openssl/x509v3.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 /* Tools renew a certificate after half or two thirds of its life, so a warning in the last quarter means that they have failed. */
 enum { NOTICE_SECONDS_MAX = 30 * 86400, LIFE_PER_NOTICE = 4 };
+enum { HANDSHAKE_TURNS_MAX = 100 };
 
 #define NOT_VALID "the certificate in '%s' is not valid here: "
 
@@ -73,7 +76,7 @@ static void add_period(struct tls_summary *s, enum flaw_kind kind, const char *p
 
 	flaws_add(&s->flaws, kind, NOT_VALID "%s is not yet valid (until %s)", path, what, date_text(p.start).s)->until = p.start;
 	flaws_add(&s->flaws, kind, NOT_VALID "%s has expired (on %s)", path, what, date_text(p.end).s)->from = p.end;
-	soon = flaws_add(&s->flaws, FLAW_WARNING, "the certificate in '%s' must be renewed soon: %s expires within 30 days, on %s",
+	soon = flaws_add(&s->flaws, FLAW_WARNING, "the certificate in '%s' must be renewed soon: %s expires on %s",
 			    path, what, date_text(p.end).s);
 	soon->from = p.renewal;
 	soon->until = p.end;
@@ -93,15 +96,45 @@ static void assess_dates(struct tls_credentials *c, enum tls_authority a)
 	add_period(&c->summary, FLAW_DATES, own_path(c), is_own_date ? "certificate" : "an authority in its chain", chain);
 }
 
+/* These may be spare copies, which the verifier does not need. */
+static void warn_of_expired_authorities(struct tls_summary *s, STACK_OF(X509) *certificates, const char *path)
+{
+	for (int i = 0; i < sk_X509_num(certificates); i++) {
+		const X509 *certificate = sk_X509_value(certificates, i);
+		const int64_t end = period_of(certificate).end;
+		char name[256];
+
+		if (end >= s->expiry_time)
+			continue;
+		X509_NAME_oneline(X509_get_subject_name(certificate), name, sizeof(name));
+		flaws_add(&s->flaws, FLAW_WARNING, "the authority '%s' in '%s' has expired (on %s): a chain that needs this copy is refused",
+			  name, path, date_text(end).s)->from = end;
+	}
+}
+
+static bool can_vouch_for_clients(const struct tls_credentials *c, X509 *anchor)
+{
+	const uint64_t serial = serial_tag(issuer_name_tag(X509_get_issuer_name(anchor)), X509_get0_serialNumber(anchor));
+
+	return X509_check_purpose(anchor, X509_PURPOSE_SSL_CLIENT, X509_check_ca(anchor) != 0) &&
+	       !revocations_cover(&c->summary.revocations[TLS_CLIENTS], &(struct tls_identity){ .serial_tag = { serial } });
+}
+
 static void assess_clients_authority(struct tls_credentials *c)
 {
 	const struct authority *clients = &c->authority[TLS_CLIENTS];
+	STACK_OF(X509) *usable = sk_X509_dup(clients->anchors);
 
-	if (sk_X509_num(clients->anchors) > 0)
-		add_period(&c->summary, FLAW_CLIENTS_AUTHORITY, clients->path, "the clients' authority", period_of_any(clients->anchors));
+	for (int i = sk_X509_num(usable) - 1; i >= 0; i--)
+		if (!can_vouch_for_clients(c, sk_X509_value(usable, i)))
+			sk_X509_delete(usable, i);
+	if (sk_X509_num(usable) > 0)
+		add_period(&c->summary, FLAW_CLIENTS_AUTHORITY, clients->path, "the clients' authority", period_of_any(usable));
 	else
-		flaws_add(&c->summary.flaws, FLAW_CLIENTS_AUTHORITY, "'%s' has no certificate of an authority, so no client can "
-			     "connect", clients->path);
+		flaws_add(&c->summary.flaws, FLAW_CLIENTS_AUTHORITY, "no client can connect, because each certificate in '%s' is not an "
+			  "authority's, lacks the purpose clientAuth, or is revoked", clients->path);
+	sk_X509_free(usable);
+	warn_of_expired_authorities(&c->summary, clients->links, clients->path);
 }
 
 /* --- Trust, names and purposes --- */
@@ -158,6 +191,48 @@ static void assess_purpose(struct tls_credentials *c, int purpose, enum flaw_kin
 		flaws_add(&c->summary.flaws, FLAW_PEERS, NOT_VALID "%s", own_path(c), X509_verify_cert_error_string(error));
 }
 
+static void assess_client(struct tls_credentials *c)
+{
+	if (verify_own(c, TLS_CLIENTS, (struct requirements){ .purpose = X509_PURPOSE_SSL_CLIENT }, NULL) == X509_V_ERR_INVALID_PURPOSE)
+		flaws_add(&c->summary.flaws, FLAW_WARNING, NOT_VALID "its purposes exclude a client: it needs clientAuth", own_path(c));
+}
+
+/* Returns why two hosts with these files fail to connect, or NULL.  The sockets do not block, so the two sides take turns. */
+static const char *shake_hands(struct tls_stream *outgoing, struct tls_stream *incoming)
+{
+	enum tls_progress first = TLS_WANTS_WRITE, second = TLS_WANTS_READ;
+
+	for (int turn = 0; turn < HANDSHAKE_TURNS_MAX && (first != TLS_DONE || second != TLS_DONE); turn++) {
+		first = tls_handshake(outgoing);
+		if (first == TLS_FAILED)
+			return tls_error(outgoing);
+		second = tls_handshake(incoming);
+		if (second == TLS_FAILED)
+			return tls_error(incoming);
+	}
+	return NULL;
+}
+
+/* This finds what the verifier cannot, such as a type of key for which TLS has no cipher. */
+static void assess_handshake(struct tls_credentials *c, const char *name)
+{
+	struct tls_stream *outgoing, *incoming;
+	const char *error;
+	int fd[2];
+
+	if (flaws_first(&c->summary.flaws, FLAW_PEERS, NULL) || socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fd))
+		return;
+	outgoing = tls_stream_new(c, TLS_HOSTS, fd[0], name);
+	incoming = tls_stream_new(c, TLS_HOSTS, fd[1], NULL);
+	error = shake_hands(outgoing, incoming);
+	if (error)
+		flaws_add(&c->summary.flaws, FLAW_PEERS, NOT_VALID "a handshake with it fails: %s", own_path(c), error);
+	tls_stream_free(outgoing);
+	tls_stream_free(incoming);
+	close(fd[0]);
+	close(fd[1]);
+}
+
 /* --- The two roles --- */
 
 /* A subordinate authority whose purposes exclude a server cannot issue a host's certificate. */
@@ -186,7 +261,7 @@ static void assess_roles(struct tls_credentials *c, STACK_OF(X509) *chain)
 			     "intermediate, without its root, in each file", hosts->path, clients->path);
 }
 
-static void assess_host(struct tls_credentials *c)
+static void assess_host(struct tls_credentials *c, const char *name)
 {
 	struct tls_identity own;
 	STACK_OF(X509) *chain;
@@ -201,6 +276,7 @@ static void assess_host(struct tls_credentials *c)
 			     c->authority[TLS_HOSTS].path);
 	assess_roles(c, chain);
 	chain_free(chain);
+	assess_handshake(c, name);
 }
 
 bool tls_assess(struct tls_credentials *c, const char *name, struct buf *why)
@@ -212,7 +288,11 @@ bool tls_assess(struct tls_credentials *c, const char *name, struct buf *why)
 		return false;
 	c->summary.renewal_time = c->summary.expiry_time = INT64_MAX;
 	assess_dates(c, issuer);
+	c->summary.own_expiry_time = c->summary.expiry_time;
+	warn_of_expired_authorities(&c->summary, c->own, own_path(c));
 	if (is_host)
-		assess_host(c);
+		assess_host(c, name);
+	else if (name)
+		assess_client(c);
 	return true;
 }

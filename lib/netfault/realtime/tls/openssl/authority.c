@@ -17,7 +17,7 @@ bool authority_has_issued(X509 *issuer, X509 *certificate)
 
 static bool is_anchor(const struct authority *a, X509 *certificate)
 {
-	if (X509_self_signed(certificate, 0) == 1)
+	if (X509_self_signed(certificate, 0) == 1 || X509_get0_trust_objects(certificate) || X509_get0_reject_objects(certificate))
 		return true;
 	for (int i = 0; i < sk_X509_num(a->all); i++)
 		if (authority_has_issued(sk_X509_value(a->all, i), certificate))
@@ -25,10 +25,9 @@ static bool is_anchor(const struct authority *a, X509 *certificate)
 	return X509_check_ca(certificate);
 }
 
-void authority_init(struct authority *a, const char *path, struct pem *pem)
+void authority_init(struct authority *a, const char *path, STACK_OF(X509) *all)
 {
-	*a = (struct authority){ .path = path, .all = pem->certificates, .anchors = sk_X509_new_null(), .links = sk_X509_new_null() };
-	pem->certificates = NULL;
+	*a = (struct authority){ .path = path, .all = all, .anchors = sk_X509_new_null(), .links = sk_X509_new_null() };
 	for (int i = 0; i < sk_X509_num(a->all); i++)
 		push(is_anchor(a, sk_X509_value(a->all, i)) ? a->anchors : a->links, sk_X509_value(a->all, i));
 }

@@ -2,6 +2,7 @@
  * authority: the certificate authorities of one role, and the verification of a chain against them.
  *
  * An *anchor* is a certificate at which a chain ends: a root, or an intermediate authority whose issuer is not in the file.
+ * So is a certificate with the marks of `openssl x509 -addtrust` or `-addreject`, which OpenSSL reads only in an anchor.
  * The file's other certificates only complete chains, so the dates and constraints of their issuers still apply.
  */
 #ifndef NETFAULT_REALTIME_TLS_OPENSSL_AUTHORITY_H
@@ -24,8 +25,8 @@ struct requirements {
 	bool trusts_system;             /* also accepts the system's roots */
 };
 
-/* Takes the certificates from `pem`. */
-void authority_init(struct authority *, const char *path, struct pem *);
+/* Takes ownership of the certificates. */
+void authority_init(struct authority *, const char *path, STACK_OF(X509) *);
 void authority_release(struct authority *);
 
 /* True if the issuer's name and key have signed the certificate. */

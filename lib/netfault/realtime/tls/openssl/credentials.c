@@ -1,6 +1,7 @@
 /* credentials: see credentials.h */
 #include "lib/netfault/realtime/tls/openssl/credentials.h"
 #include "lib/base/err.h"
+#include "lib/base/os/allocator.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -49,8 +50,11 @@ static bool create_context(struct tls_credentials *c, struct buf *why)
 	STACK_OF(X509) *chain;
 	bool is_usable;
 
-	if (!key)
+	if (!key) {
+		if (sk_X509_num(c->own) > 1 && X509_check_ca(certificate))
+			buf_printf(why, ": '%s' starts with an authority, so put the own certificate first", c->summary.file[NET_TLS_CERTIFICATE].path);
 		return false;
+	}
 	chain = choose_chain(c);
 	X509_free(sk_X509_shift(chain));
 	ERR_clear_error();
@@ -83,35 +87,34 @@ static bool parse_revoked_names(const struct tls_file *file, struct revocations 
 	const char *fault = revocations_parse(revocations, (struct wire_text){ file->text.at, file->text.len }, &line_number);
 
 	if (fault)
-		buf_printf(why, "%s:%zu: %s", file->path, line_number, fault);
+		buf_printf(why, "%s:%zu: %s%s", file->path, line_number, fault,
+			   strlen(file->text.at) == file->text.len ? "" : "; if you have appended DER or UTF-16, convert it to PEM first");
 	return !fault;
 }
 
 static bool parse_certificate(struct tls_credentials *c, struct buf *why)
 {
 	const struct tls_file *file = &c->summary.file[NET_TLS_CERTIFICATE];
-	struct pem pem;
-	const bool is_parsed = pem_parse(&pem, file, &c->summary.flaws, why);
 
-	if (sk_X509_CRL_num(pem.lists) > 0)
-		flaws_add(&c->summary.flaws, FLAW_WARNING, "a revocation list has no effect in '%s': append it to the file "
-			     "of its authority", file->path);
-	c->own = pem.certificates;
-	pem.certificates = NULL;
-	pem_release(&pem);
-	return is_parsed;
+	if (strstr(file->text.at, "-----BEGIN " PEM_STRING_X509_CRL))
+		flaws_add(&c->summary.flaws, FLAW_WARNING, "a revocation list has no effect in '%s': append it to the file of its authority",
+			  file->path);
+	c->own = pem_parse_certificates(file, &c->summary.flaws, why);
+	return c->own;
 }
 
 static bool parse_authority(struct tls_credentials *c, enum tls_authority a, struct buf *why)
 {
 	const struct tls_file *file = &c->summary.file[a == TLS_HOSTS ? NET_TLS_HOSTS : NET_TLS_CLIENTS];
-	struct pem pem;
-	const bool is_parsed = pem_parse(&pem, file, &c->summary.flaws, why);
+	STACK_OF(X509_CRL) *lists;
 
-	authority_init(&c->authority[a], file->path, &pem);
-	lists_read(&c->authority[a], pem.lists, &c->summary.revocations[a], &c->list_issuers[a], &c->summary.flaws);
-	pem_release(&pem);
-	return is_parsed;
+	authority_init(&c->authority[a], file->path, pem_parse_certificates(file, &c->summary.flaws, why));
+	lists = c->authority[a].all ? pem_parse_lists(file, why) : NULL;
+	if (!lists)
+		return false;
+	lists_read(&c->authority[a], lists, &c->summary.revocations[a], &c->list_issuers[a], &c->summary.flaws);
+	sk_X509_CRL_pop_free(lists, X509_CRL_free);
+	return true;
 }
 
 /* A client enforces no revocations. */
@@ -139,12 +142,16 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 					     struct buf *why)
 {
 	struct tls_credentials *c = must_calloc(1, sizeof(*c));
+	bool is_usable;
 
 	c->references = 1;
 	/* An exit handler would free the library under the thread that runs the handshakes. */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
-	if (tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_files(c, o->name, why) &&
-	    create_context(c, why) && tls_assess(c, o->name, why))
+	is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_files(c, o->name, why) &&
+		    create_context(c, why) && tls_assess(c, o->name, why);
+	/* While OpenSSL holds a revocation list, it takes several times the size of its text. */
+	allocator_trim();
+	if (is_usable)
 		return c;
 	tls_credentials_release(c);
 	return NULL;

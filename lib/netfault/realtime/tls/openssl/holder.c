@@ -32,22 +32,47 @@ uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial)
 	return tag_of(issuer_tag, serial);
 }
 
-/* Returns false if there is none.  A missing, repeated or overlong common name is '?'. */
-static bool read_common_name(const X509 *certificate, char name[static WIRE_NAME_BYTES_MAX + 1])
+static int next_common_name(const X509 *certificate, int after)
 {
-	const X509_NAME *subject = X509_get_subject_name(certificate);
-	const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-	unsigned char *text = NULL;
-	int len = 0;
+	return X509_NAME_get_index_by_NID(X509_get_subject_name(certificate), NID_commonName, after);
+}
 
-	if (at >= 0 && X509_NAME_get_index_by_NID(subject, NID_commonName, at) < 0)
-		len = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+/* Writes '?' for each character that a plain name may not contain, and for an overlong name.  Returns the tag of the name. */
+static uint64_t read_common_name(const X509 *certificate, int at, char name[static WIRE_NAME_BYTES_MAX + 1])
+{
+	unsigned char *text = NULL;
+	const int len = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(X509_get_subject_name(certificate), at)));
+	char parsed[WIRE_NAME_BYTES_MAX + 1];
+
 	memset(name, 0, WIRE_NAME_BYTES_MAX + 1);
 	*name = '?';
 	for (int i = 0; i < len && len <= WIRE_NAME_BYTES_MAX; i++)
 		name[i] = (char)(isalnum(text[i]) || (i && memchr("._-", text[i], 3)) ? text[i] : '?');
+	(void)client_name_parse((struct wire_text){ (const char *)text, len > 0 ? (size_t)len : 0 }, parsed);
 	OPENSSL_free(text);
-	return at >= 0;
+	return tls_name_tag(parsed);
+}
+
+static void add_tag(struct tls_identity *identity, uint64_t tag)
+{
+	for (size_t i = 0; i < TLS_NAMES_MAX; i++) {
+		if (!identity->name_tag[i]) {
+			identity->name_tag[i] = tag;
+			return;
+		}
+	}
+}
+
+/* Returns their number.  Several are ambiguous. */
+static size_t read_common_names(const X509 *certificate, struct tls_identity *identity)
+{
+	size_t count = 0;
+
+	for (int at = -1; (at = next_common_name(certificate, at)) >= 0; count++)
+		add_tag(identity, read_common_name(certificate, at, identity->name));
+	if (count != 1)
+		memcpy(identity->name, "?", 2);
+	return count;
 }
 
 /* A DNS name must not pass for a URI, nor a URI for another kind of name. */
@@ -61,27 +86,39 @@ static void read_alternative_name(const GENERAL_NAME *entry, char name[static WI
 		*c = (char)tolower((unsigned char)*c);
 }
 
-static void read_alternative_names(const X509 *certificate, struct tls_identity *identity)
+/* Writes the only DNS or URI name, or '?'.  A valid common name takes the place of the DNS names, also for revocations. */
+static void read_alternative_names(const X509 *certificate, struct tls_identity *identity, char only[static WIRE_NAME_BYTES_MAX + 1])
 {
 	GENERAL_NAMES *all = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
 	size_t count = 0;
 
+	memcpy(only, "?", 2);
 	for (int i = 0; i < sk_GENERAL_NAME_num(all); i++) {
 		const GENERAL_NAME *entry = sk_GENERAL_NAME_value(all, i);
 		char name[WIRE_NAME_BYTES_MAX + 1] = "";
 
-		if (entry->type != GEN_DNS && entry->type != GEN_URI)
+		if (entry->type != GEN_URI && (entry->type != GEN_DNS || identity->is_common_name))
 			continue;
 		read_alternative_name(entry, name);
-		if (!count)
-			memcpy(identity->name, name, sizeof(name));
-		else if (strcmp(identity->name, name) != 0)
-			memcpy(identity->name, "?", 2);
-		identity->ignores_case = entry->type == GEN_DNS;
-		if (count < TLS_NAMES_MAX)
-			identity->name_tag[count++] = tls_name_tag(name);
+		if (!count++)
+			memcpy(only, name, sizeof(name));
+		else if (strcmp(only, name) != 0)
+			memcpy(only, "?", 2);
+		add_tag(identity, tls_name_tag(name));
 	}
 	GENERAL_NAMES_free(all);
+}
+
+/* step-ca repeats a URI name as the common name. */
+static void read_names(const X509 *certificate, struct tls_identity *identity)
+{
+	const size_t common_names = read_common_names(certificate, identity);
+	char other[WIRE_NAME_BYTES_MAX + 1] = "";
+
+	identity->is_common_name = !strchr(identity->name, '?');
+	read_alternative_names(certificate, identity, other);
+	if (!common_names || (common_names == 1 && !identity->is_common_name && identity->name_tag[0] == tls_name_tag(other)))
+		memcpy(identity->name, other, sizeof(other));
 }
 
 static void tag_serials(STACK_OF(X509) *chain, uint64_t *tag)
@@ -107,10 +144,7 @@ void holder_identify(STACK_OF(X509) *chain, struct tls_identity *identity)
 	if (len <= 0 || !SHA256(key, (size_t)len, identity->key_hash))
 		memset(identity->key_hash, UCHAR_MAX, sizeof(identity->key_hash));
 	OPENSSL_free(key);
-	if (read_common_name(certificate, identity->name))
-		identity->name_tag[0] = tls_name_tag(identity->name);
-	else
-		read_alternative_names(certificate, identity);
+	read_names(certificate, identity);
 	tag_serials(chain, identity->serial_tag);
 }
 
@@ -123,11 +157,11 @@ static bool is_dns_name(const GENERAL_NAME *entry, const char *name)
 bool holder_has_name(const X509 *certificate, const char *name)
 {
 	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-	char common[WIRE_NAME_BYTES_MAX + 1];
+	struct tls_identity common = { 0 };
 	bool found;
 
-	read_common_name(certificate, common);
-	found = !strchr(common, '?') && !strcasecmp(common, name);
+	read_common_names(certificate, &common);
+	found = !strchr(common.name, '?') && !strcasecmp(common.name, name);
 	for (int i = 0; i < sk_GENERAL_NAME_num(others) && !found; i++)
 		found = is_dns_name(sk_GENERAL_NAME_value(others, i), name);
 	GENERAL_NAMES_free(others);

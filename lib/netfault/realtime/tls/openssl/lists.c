@@ -14,11 +14,15 @@ static bool has_list(const struct list_issuers *issuers, uint64_t tag)
 	return false;
 }
 
-static bool has_subject(const struct authority *a, uint64_t tag)
+/* The tag may be that of a key or of a name. */
+static bool has_issuer(const struct authority *a, uint64_t tag)
 {
-	for (int i = 0; i < sk_X509_num(a->all); i++)
-		if (issuer_name_tag(X509_get_subject_name(sk_X509_value(a->all, i))) == tag)
+	for (int i = 0; i < sk_X509_num(a->all); i++) {
+		const X509 *issuer = sk_X509_value(a->all, i);
+
+		if (issuer_key_tag(issuer) == tag || issuer_name_tag(X509_get_subject_name(issuer)) == tag)
 			return true;
+	}
 	return false;
 }
 
@@ -72,22 +76,22 @@ static void read_list(const struct authority *a, X509_CRL *list, struct revocati
 		      struct flaws *flaws)
 {
 	const X509_NAME *issuer = X509_CRL_get_issuer(list);
-	const uint64_t name_tag = issuer_name_tag(issuer);
 	const X509 *signer = find_signer(a, list);
+	const uint64_t tag = signer ? issuer_key_tag(signer) : issuer_name_tag(issuer);
 
-	if (!signer && has_subject(a, name_tag)) {
+	if (!signer && has_issuer(a, tag)) {
 		warn_of_list(flaws, a, issuer, "has no effect: the authority of that name in the file has not signed it");
 		return;
 	}
 	if (!signer)
 		warn_of_list(flaws, a, issuer, "may have no effect: its authority is not in the file, so its signature is not verified");
-	if (!add_serials(revocations, list, signer ? issuer_key_tag(signer) : name_tag))
+	if (!add_serials(revocations, list, tag))
 		warn_of_list(flaws, a, issuer, "is an indirect list: its entries for other authorities have no effect");
 	if (X509_CRL_get0_nextUpdate(list))
 		warn_of_list(flaws, a, issuer, "has expired: it revokes only the certificates that it names, so get a new one")->from =
 			date_of(X509_CRL_get0_nextUpdate(list));
 	MUST_RESERVE(issuers->tag, issuers->room, issuers->count + 1);
-	issuers->tag[issuers->count++] = name_tag;
+	issuers->tag[issuers->count++] = tag;
 }
 
 /* Such an authority is usually offline, and `openssl verify -crl_check` needs no list from it. */
@@ -106,10 +110,9 @@ void lists_read(const struct authority *a, STACK_OF(X509_CRL) *lists, struct rev
 		read_list(a, sk_X509_CRL_value(lists, i), revocations, issuers, flaws);
 	for (int i = 0; issuers->count && i < sk_X509_num(a->all); i++) {
 		X509 *issuer = sk_X509_value(a->all, i);
-		const X509_NAME *name = X509_get_subject_name(issuer);
 
-		if (!has_list(issuers, issuer_name_tag(name)) && !has_subordinate(a, issuer))
-			warn_of_list(flaws, a, name, "is missing: no list revokes any certificate of that authority");
+		if (!has_list(issuers, issuer_key_tag(issuer)) && !has_subordinate(a, issuer))
+			warn_of_list(flaws, a, X509_get_subject_name(issuer), "is missing: no list revokes any certificate of that authority");
 	}
 }
 
@@ -117,7 +120,7 @@ bool lists_are_lost(const struct authority *former, const struct list_issuers *h
 		    const struct list_issuers *has)
 {
 	for (size_t i = 0; i < had->count; i++)
-		if (!has_list(has, had->tag[i]) && (has_subject(a, had->tag[i]) || !has_subject(former, had->tag[i])))
+		if (!has_list(has, had->tag[i]) && (has_issuer(a, had->tag[i]) || !has_issuer(former, had->tag[i])))
 			return true;
 	return false;
 }

@@ -11,7 +11,7 @@
 #include "lib/netfault/realtime/tls/openssl/authority.h"
 #include "lib/netfault/realtime/tls/revocations.h"
 
-/* The tags of the names of the issuers that have a list. */
+/* The tags of the issuers that have a list, as in holder.h. */
 struct list_issuers {
 	uint64_t *tag;
 	size_t count, room;

@@ -44,6 +44,14 @@ static bool contains(const struct buf *text, const char *bytes, size_t len)
 	return memmem(text->at, text->len, bytes, len);
 }
 
+/* OpenSSL ignores a block whose first line is incomplete. */
+static bool ends_within_first_line(const char *text)
+{
+	const char *newline = strrchr(text, '\n'), *last = newline ? newline + 1 : text;
+
+	return *last && !strncmp(last, BEGIN, strnlen(last, strlen(BEGIN)));
+}
+
 /* Returns a common mistake that keeps OpenSSL from reading some of the text, or NULL. */
 static const char *find_mistake(const struct buf *text)
 {
@@ -52,9 +60,13 @@ static const char *find_mistake(const struct buf *text)
 	if (contains(text, "-\0B\0E\0G\0I\0N", 11))
 		return "it has text in UTF-16: convert that with 'iconv -f UTF-16 -t UTF-8'";
 	if ((*text->at == DER_SEQUENCE && !strstr(text->at, BEGIN)) || strlen(text->at) != text->len)
-		return "it has binary data, such as DER or PKCS #12: convert that to PEM, as with 'openssl x509 -inform DER'";
+		return "it has binary data, such as DER or PKCS #12: convert that to PEM, as with openssl's option '-inform DER'";
 	if (strstr(start, "-----" BEGIN))
 		return "a newline is missing between two blocks, before '-----BEGIN'";
+	if (strchr(start, '\r') && !strchr(start, '\n'))
+		return "its lines end in a carriage return without a newline";
+	if (ends_within_first_line(start))
+		return "its last block is truncated";
 	if (strstr(start, BEGIN "PKCS7"))
 		return "it has a PKCS #7 bundle: convert that with 'openssl pkcs7 -print_certs'";
 	for (const char *block = start; (block = strstr(block, BEGIN)); block++)
@@ -63,44 +75,58 @@ static const char *find_mistake(const struct buf *text)
 	return NULL;
 }
 
-static void keep_block(struct pem *pem, X509_INFO *block)
+/* Call after a block could not be read.  True if that was because none is left. */
+static bool is_at_end(void)
 {
-	if ((block->x509 && !sk_X509_push(pem->certificates, block->x509)) || (block->crl && !sk_X509_CRL_push(pem->lists, block->crl)))
-		die_of_memory(sizeof(void *));
-	block->x509 = NULL;
-	block->crl = NULL;
+	return ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
 }
 
-bool pem_parse(struct pem *pem, const struct tls_file *file, struct flaws *flaws, struct buf *why)
+static void explain_failure(const struct tls_file *file, const char *what, struct buf *why)
 {
-	BIO *in = open_text(file);
-	bool is_encrypted = false;
-	STACK_OF(X509_INFO) *blocks = PEM_X509_INFO_read_bio(in, NULL, refuse_passphrase, &is_encrypted);
 	const char *mistake = find_mistake(&file->text);
 
-	*pem = (struct pem){ sk_X509_new_null(), sk_X509_CRL_new_null() };
-	for (int i = 0; i < sk_X509_INFO_num(blocks); i++)
-		keep_block(pem, sk_X509_INFO_value(blocks, i));
-	if (sk_X509_num(pem->certificates) > 0) {
-		if (mistake)
-			flaws_add(flaws, FLAW_WARNING, "a part of '%s' is ignored: %s", file->path, mistake);
-	} else if (mistake) {
-		buf_printf(why, "cannot read a certificate from '%s': %s", file->path, mistake);
-	} else if (!blocks) {
-		buf_printf(why, "cannot read a certificate from '%s': a block is damaged or truncated (%s)", file->path, tls_pop_reason());
-	} else {
-		buf_printf(why, "'%s' does not contain a certificate", file->path);
-	}
-	sk_X509_INFO_pop_free(blocks, X509_INFO_free);
-	BIO_free(in);
-	return sk_X509_num(pem->certificates) > 0;
+	if (mistake)
+		buf_printf(why, "cannot read a %s from '%s': %s", what, file->path, mistake);
+	else if (is_at_end())
+		buf_printf(why, "'%s' does not contain a %s", file->path, what);
+	else
+		buf_printf(why, "cannot read a %s from '%s': a block is damaged or truncated (%s)", what, file->path, tls_pop_reason());
 }
 
-void pem_release(struct pem *pem)
+STACK_OF(X509) *pem_parse_certificates(const struct tls_file *file, struct flaws *flaws, struct buf *why)
 {
-	sk_X509_pop_free(pem->certificates, X509_free);
-	sk_X509_CRL_pop_free(pem->lists, X509_CRL_free);
-	*pem = (struct pem){ 0 };
+	STACK_OF(X509) *all = sk_X509_new_null();
+	const char *mistake = find_mistake(&file->text);
+	BIO *in = open_text(file);
+
+	for (X509 *next; (next = PEM_read_bio_X509_AUX(in, NULL, refuse_passphrase, &(bool){ false }));)
+		if (!sk_X509_push(all, next))
+			die_of_memory(sizeof(void *));
+	BIO_free(in);
+	if (!is_at_end() || sk_X509_num(all) <= 0) {
+		explain_failure(file, "certificate", why);
+		sk_X509_pop_free(all, X509_free);
+		return NULL;
+	}
+	if (mistake)
+		flaws_add(flaws, FLAW_IGNORED_PART, "a part of '%s' is ignored: %s", file->path, mistake);
+	return all;
+}
+
+STACK_OF(X509_CRL) *pem_parse_lists(const struct tls_file *file, struct buf *why)
+{
+	STACK_OF(X509_CRL) *all = sk_X509_CRL_new_null();
+	BIO *in = open_text(file);
+
+	for (X509_CRL *next; (next = PEM_read_bio_X509_CRL(in, NULL, refuse_passphrase, &(bool){ false }));)
+		if (!sk_X509_CRL_push(all, next))
+			die_of_memory(sizeof(void *));
+	BIO_free(in);
+	if (is_at_end())
+		return all;
+	explain_failure(file, "revocation list", why);
+	sk_X509_CRL_pop_free(all, X509_CRL_free);
+	return NULL;
 }
 
 EVP_PKEY *pem_parse_key(const struct tls_file *file, const X509 *certificate, struct buf *why)

@@ -7,18 +7,15 @@
 
 #include <openssl/x509.h>
 
-struct pem {
-	STACK_OF(X509) *certificates;   /* at least one after a success */
-	STACK_OF(X509_CRL) *lists;
-};
-
 /* Returns the reason for this thread's first error, and clears all errors. */
 const char *tls_pop_reason(void);
 
-/* The result must be released in either case.  Warns of a block that OpenSSL skips.  Appends the reason for a failure to `why`. */
-bool pem_parse(struct pem *, const struct tls_file *, struct flaws *, struct buf *why);
-void pem_release(struct pem *);
-/* Returns the private key of the certificate, or NULL with the reason in `why`. */
+/* Each of these returns NULL on failure, and appends the reason to `why`. */
+
+/* There must be at least one.  Warns of a block that OpenSSL skips. */
+STACK_OF(X509) *pem_parse_certificates(const struct tls_file *, struct flaws *, struct buf *why);
+STACK_OF(X509_CRL) *pem_parse_lists(const struct tls_file *, struct buf *why);
+/* The key must be that of the certificate. */
 EVP_PKEY *pem_parse_key(const struct tls_file *, const X509 *certificate, struct buf *why);
 
 #endif
