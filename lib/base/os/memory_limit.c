@@ -14,17 +14,28 @@
 /* Version 1 shows a number near 2^63 if there is no limit. */
 #define UNLIMITED_BYTES (UINT64_C(1) << 62)
 
+enum { TEXT_BYTES = 8192 };
+
 /* --- The cgroup --- */
 
 struct hierarchy {
 	const char *controller;         /* in /proc/self/cgroup; "" for version 2 */
 	const char *file_system;
 	const char *files[2];           /* with limits.  Above memory.high, the kernel nearly stops a process that cannot swap. */
+	const char *usage_file;
+	const char *cache_fields[2];    /* in memory.stat */
+};
+
+/* The cgroup with the lowest limit so far. */
+struct cgroup {
+	uint64_t limit;
+	const struct hierarchy *hierarchy;
+	char directory[PATH_MAX];
 };
 
 static const struct hierarchy hierarchies[] = {
-	{ "memory", "cgroup", { "memory.limit_in_bytes" } },
-	{ "", "cgroup2", { "memory.max", "memory.high" } },
+	{ "memory", "cgroup", { "memory.limit_in_bytes" }, "memory.usage_in_bytes", { "total_active_file", "total_inactive_file" } },
+	{ "", "cgroup2", { "memory.max", "memory.high" }, "memory.current", { "active_file", "inactive_file" } },
 };
 
 static FILE *open_in(const char *directory, const char *name)
@@ -45,6 +56,39 @@ static uint64_t read_limit(const char *directory, const char *name)
 	if (fgets(text, sizeof(text), file) && isdigit((unsigned char)*text))
 		bytes = strtoull(text, NULL, 10);
 	fclose(file);
+	return bytes < UNLIMITED_BYTES ? bytes : UINT64_MAX;
+}
+
+/* Returns a field of memory.stat, or `absent`. */
+static uint64_t stat_field(const char *text, const char *name, uint64_t absent)
+{
+	size_t len = strlen(name);
+
+	for (const char *at = text; (at = strstr(at, name)); at += len)
+		if ((at == text || at[-1] == '\n') && at[len] == ' ')
+			return strtoull(at + len, NULL, 10);
+	return absent;
+}
+
+/* The text is empty after a failure. */
+static void read_text(FILE *file, char text[static TEXT_BYTES])
+{
+	ssize_t len = file ? pread(fileno(file), text, TEXT_BYTES - 1, 0) : 0;
+
+	text[MAX(len, 0)] = '\0';
+}
+
+/* Version 1 also reports the limits of the ancestors that a container cannot see. */
+static uint64_t read_inherited_limit(const char *directory)
+{
+	FILE *file = open_in(directory, "memory.stat");
+	char text[TEXT_BYTES];
+	uint64_t bytes;
+
+	read_text(file, text);
+	if (file)
+		fclose(file);
+	bytes = stat_field(text, "hierarchical_memory_limit", UINT64_MAX);
 	return bytes < UNLIMITED_BYTES ? bytes : UINT64_MAX;
 }
 
@@ -118,51 +162,106 @@ static bool parse_mount(char *line, const struct hierarchy *h, struct mount *mou
 	return true;
 }
 
-static uint64_t limit_in_mount(const char *root, const struct hierarchy *h, struct mount mount, const char *cgroup)
+/* Of two equal limits, that of the ancestor wins, because its usage includes more processes. */
+static void search_directory(const struct hierarchy *h, const char *directory, struct cgroup *lowest)
+{
+	uint64_t limit = read_inherited_limit(directory);
+
+	for (size_t i = 0; i < sizeof(h->files) / sizeof(*h->files); i++) {
+		uint64_t bytes = read_limit(directory, h->files[i]);
+
+		limit = MIN(limit, bytes);
+	}
+	if (limit > lowest->limit)
+		return;
+	lowest->limit = limit;
+	lowest->hierarchy = h;
+	snprintf(lowest->directory, sizeof(lowest->directory), "%s", directory);
+}
+
+static void search_mount(const char *root, const struct hierarchy *h, struct mount mount, const char *cgroup, struct cgroup *lowest)
 {
 	size_t top_len = strcmp(mount.top, "/") != 0 ? strlen(mount.top) : 0, point_len = strlen(root) + strlen(mount.point);
-	uint64_t least = UINT64_MAX;
 	char directory[PATH_MAX], *end;
 
 	if (strncmp(cgroup, mount.top, top_len) != 0 || (cgroup[top_len] && cgroup[top_len] != '/') ||
 	    snprintf(directory, sizeof(directory), "%s%s%s", root, mount.point, cgroup + top_len) >= (int)sizeof(directory))
-		return least;
+		return;
 	for (end = directory + strlen(directory); end; end = strrchr(directory + point_len, '/')) {
 		*end = '\0';
-		for (size_t i = 0; i < sizeof(h->files) / sizeof(*h->files); i++) {
-			uint64_t bytes = read_limit(directory, h->files[i]);
-
-			least = MIN(least, bytes);
-		}
+		search_directory(h, directory, lowest);
 	}
-	return least;
 }
 
-static uint64_t limit_in_hierarchy(const char *root, const struct hierarchy *h)
+static void search_hierarchy(const char *root, const struct hierarchy *h, struct cgroup *lowest)
 {
 	char *cgroup = find_cgroup(root, h), *line = NULL;
 	FILE *file = cgroup ? open_in(root, "proc/self/mountinfo") : NULL;
-	uint64_t least = UINT64_MAX;
 	struct mount mount;
 	size_t room = 0;
 
-	while (file && getline(&line, &room, file) > 0) {
-		uint64_t bytes = parse_mount(line, h, &mount) ? limit_in_mount(root, h, mount, cgroup) : UINT64_MAX;
-
-		least = MIN(least, bytes);
-	}
+	while (file && getline(&line, &room, file) > 0)
+		if (parse_mount(line, h, &mount))
+			search_mount(root, h, mount, cgroup, lowest);
 	free(line);
 	free(cgroup);
 	if (file)
 		fclose(file);
-	return least;
+}
+
+static void find_lowest_limit(const char *root, struct cgroup *lowest)
+{
+	*lowest = (struct cgroup){ .limit = UINT64_MAX };
+	for (size_t i = 0; i < sizeof(hierarchies) / sizeof(*hierarchies); i++)
+		search_hierarchy(root, &hierarchies[i], lowest);
 }
 
 uint64_t memory_limit_of_cgroup(const char *root)
 {
-	uint64_t first = limit_in_hierarchy(root, &hierarchies[0]), second = limit_in_hierarchy(root, &hierarchies[1]);
+	struct cgroup lowest;
 
-	return MIN(first, second);
+	find_lowest_limit(root, &lowest);
+	return lowest.limit;
+}
+
+/* --- The cgroup's usage --- */
+
+bool memory_gauge_open(struct memory_gauge *gauge, const char *root)
+{
+	struct cgroup lowest;
+
+	find_lowest_limit(root, &lowest);
+	if (lowest.limit == UINT64_MAX)
+		return false;
+	*gauge = (struct memory_gauge){
+		.limit = lowest.limit, .cache_fields = lowest.hierarchy->cache_fields,
+		.usage = open_in(lowest.directory, lowest.hierarchy->usage_file), .stat = open_in(lowest.directory, "memory.stat"),
+	};
+	if (gauge->usage && gauge->stat)
+		return true;
+	memory_gauge_close(gauge);
+	return false;
+}
+
+void memory_gauge_close(struct memory_gauge *gauge)
+{
+	if (gauge->usage)
+		fclose(gauge->usage);
+	if (gauge->stat)
+		fclose(gauge->stat);
+	*gauge = (struct memory_gauge){ 0 };
+}
+
+uint64_t memory_gauge_read(const struct memory_gauge *gauge)
+{
+	char text[TEXT_BYTES];
+	uint64_t usage, cache;
+
+	read_text(gauge->usage, text);
+	usage = strtoull(text, NULL, 10);
+	read_text(gauge->stat, text);
+	cache = stat_field(text, gauge->cache_fields[0], 0) + stat_field(text, gauge->cache_fields[1], 0);
+	return usage - MIN(cache, usage);
 }
 
 /* --- All limits --- */

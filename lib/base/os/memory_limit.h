@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #define MEMORY_SHARE_VARIABLE "FAULTLINE_MEMORY_SHARE"
 #define MEMORY_PART_VARIABLE "FAULTLINE_MEMORY_PART"
@@ -28,9 +29,23 @@ struct memory_limit memory_limit(void);
 struct memory_limit memory_limit_with_children(void);
 
 /*
- * The lowest limit of this process' cgroup and of its visible ancestors, in version 1 or 2; UINT64_MAX if there is none.
+ * The lowest limit of this process' cgroup and of its ancestors; UINT64_MAX if there is none.  Version 2 hides the
+ * ancestors above a cgroup namespace.
  * `root` precedes each absolute path, and is "" except in tests.
  */
 uint64_t memory_limit_of_cgroup(const char *root);
+
+/* The open files of the cgroup that has this limit. */
+struct memory_gauge {
+	uint64_t limit;
+	FILE *usage, *stat;
+	const char *const *cache_fields;
+};
+
+/* Returns false if there is no limit, or if the usage is not readable. */
+bool memory_gauge_open(struct memory_gauge *, const char *root);
+void memory_gauge_close(struct memory_gauge *);
+/* The bytes in use, including the kernel's, without the page cache that the kernel can reclaim.  Its only system call is pread. */
+uint64_t memory_gauge_read(const struct memory_gauge *);
 
 #endif
