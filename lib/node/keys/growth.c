@@ -22,7 +22,7 @@ uint64_t growth_dropped_bytes(const struct kv *kv)
 uint64_t kv_data_bytes(const struct kv *kv)
 {
 	return kv->records.bytes + kv->records.count * KEY_LINE_BYTES + kv_timers(kv) * TIMER_BYTES +
-	       (uint64_t)kv->leases.count * LEASE_LINE_BYTES + OTHER_BYTES;
+	       (uint64_t)kv->leases.count * LEASE_LINE_BYTES + kv->leases.waiting_bytes + OTHER_BYTES;
 }
 
 uint64_t kv_snapshot_bytes(const struct kv *kv)

@@ -210,7 +210,7 @@ static struct lock *lock_of(const struct kv *kv, const struct record *r)
 	return holder->lock;
 }
 
-bool lease_join(const struct kv *kv, struct lease *lease, uint64_t hash, struct record *r)
+bool lease_join(struct kv *kv, struct lease *lease, uint64_t hash, struct record *r)
 {
 	struct lock *lock = r->lock ? lock_of(kv, r) : must_calloc(1, sizeof(*lock));
 
@@ -222,8 +222,10 @@ bool lease_join(const struct kv *kv, struct lease *lease, uint64_t hash, struct 
 		return false;
 	lease->lock = lock;
 	lease->ahead = lock->last;
-	if (lease->ahead)
+	if (lease->ahead) {
 		lease->ahead->behind = lease;
+		kv->leases.waiting_bytes += r->key_len;
+	}
 	lock->last = lease;
 	return true;
 }
@@ -234,6 +236,8 @@ static void leave(struct kv *kv, uint64_t index, struct lease *lease)
 	struct lock *lock = lease->lock;
 	struct key key = { .text = record_key(lock->record), .hash = lock->hash };
 
+	if (lease->ahead || lease->behind)
+		kv->leases.waiting_bytes -= key.text.len;
 	if (lease->behind)
 		lease->behind->ahead = lease->ahead;
 	else
@@ -245,6 +249,7 @@ static void leave(struct kv *kv, uint64_t index, struct lease *lease)
 		lock->record = put_holder(kv, index, &key, lock->record, lock->holder);
 		lock->record->lock = true;
 	} else {
+		locks_before_end(&kv->snapshot.locks, lock);
 		state_delete(kv, index, &key, lock->record);
 		free(lock);
 	}

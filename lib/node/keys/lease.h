@@ -14,11 +14,13 @@
 #include "lib/node/keys/records.h"
 #include "lib/node/keys/request.h"
 #include "lib/node/keys/shares.h"
+#include "lib/node/keys/snapshot.h"
 
 struct lock {
 	struct record *record;
 	uint64_t hash;                          /* of its key */
 	struct lease *holder, *last;            /* the head and the tail of the queue */
+	struct lock_line *line;                 /* the newest that a running snapshot has yet to write, or NULL */
 };
 
 /* A key bound to a lease.  Any change of the key ends the binding, so only shrink.c updates the record pointer. */
@@ -56,6 +58,7 @@ struct leases {
 	struct shares shares;
 	bool has_clients;                       /* not replicated: see kv_has_named_clients */
 	uint64_t bound_count;                   /* of all their keys */
+	uint64_t waiting_bytes;                 /* of the lock's name, summed over the waiting leases */
 	uint64_t since;                         /* the index of the last takeover entry, or 0 */
 	/* Not replicated: see lease_time.c. */
 	uint64_t soonest_ns;                    /* the earliest expiry among the leases that the search has passed */
@@ -90,7 +93,7 @@ struct lease *lease_new(struct kv *, struct wire_text name, uint64_t ttl_ms, uin
  * Appends the lease to the key's lock queue.  If the key is not a lock yet, it becomes one, held by this lease; its
  * value must already be the lease's name.  Returns false if a newer lease is in the queue.
  */
-bool lease_join(const struct kv *, struct lease *, uint64_t hash, struct record *);
+bool lease_join(struct kv *, struct lease *, uint64_t hash, struct record *);
 
 /* Returns the lease of a key, which must be bound. */
 struct lease *lease_of(const struct kv *, const struct record *);
@@ -119,8 +122,13 @@ bool kv_keep_succeeds(const struct kv *, struct wire_text keep);
 /* Appends the reply's `token` field if the lease has a lock: the fencing token, or null while the lease waits. */
 void lease_answer_token(const struct lease *, struct buf *answer);
 
-/* Writes the snapshot lines of version 2: `lines` go before the keys, and `last` after them. */
-void leases_write(const struct kv *, struct buf *lines, struct buf *last);
+/* Writes the snapshot lines of version 2 that precede the keys, and prepares the lines of the locks. */
+void leases_write(struct kv *, struct buf *lines);
+/* Appends lines of locks until `lines` has this length, or none is left. */
+void locks_write(struct lock_lines *, size_t end, struct buf *lines);
+/* Call before a lock is freed. */
+void locks_before_end(struct lock_lines *, const struct lock *);
+void lock_lines_release(struct lock_lines *);
 
 /* A snapshot line: a lease or, with `lock`, its place in a queue.  If it is invalid, lease_load changes nothing. */
 struct lease_line { struct wire_value lease, ttl, index, last, lock, token, idle, counted; };

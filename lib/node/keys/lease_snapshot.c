@@ -10,10 +10,21 @@
  *
  *     {"lock":"job","lease":"a","token":5}
  *     {"lock":"job","lease":"b"}
+ *
+ * The names of the locks can be most of the state.  A snapshot therefore copies a name only if its lock ends before its
+ * lines are written.  That copy counts as state, so it takes the place of the lock's key.
  */
+#include "lib/base/err.h"
 #include "lib/node/keys/state.h"
 
 #include <assert.h>
+
+struct lock_line {
+	struct lock *lock;              /* NULL: it has ended */
+	struct lock_line *previous;     /* of the same lock */
+	struct wire_text name;          /* of a lock that has ended */
+	char *copy;                     /* that name's memory, in the lock's last line */
+};
 
 static void put_name(struct buf *lines, const struct lease *lease)
 {
@@ -36,29 +47,83 @@ static void put_lease(struct buf *lines, const struct lease *lease)
 	answer_constant(lines, "}\n");
 }
 
-static void put_lock(struct buf *lines, const struct lease *lease)
+static void prepare_lock_line(struct lock_lines *all, const struct lease *lease)
 {
-	answer_constant(lines, "{\"lock\":");
-	answer_text(lines, record_key(lease->lock->record));
-	buf_putc(lines, ',');
-	put_name(lines, lease);
+	struct lock_line *line = &all->at[all->count++];
+
+	*line = (struct lock_line){ .lock = lease->lock, .previous = lease->lock->line };
+	lease->lock->line = line;
+	buf_putc(&all->endings, ',');
+	put_name(&all->endings, lease);
 	if (lease->lock->holder == lease)
-		lease_answer_token(lease, lines);
-	answer_constant(lines, "}\n");
+		lease_answer_token(lease, &all->endings);
+	answer_constant(&all->endings, "}\n");
 }
 
-void leases_write(const struct kv *kv, struct buf *lines, struct buf *last)
+void leases_write(struct kv *kv, struct buf *lines)
 {
 	if (kv->version == 1)
 		return;
+	kv->snapshot.locks.at = must_calloc(kv->leases.count, sizeof(struct lock_line));
 	answer_constant(lines, "{\"version\":2,\"last\":");
 	buf_u64(lines, kv->leases.since);
 	answer_constant(lines, "}\n");
 	for (const struct lease *lease = kv->leases.oldest; lease; lease = lease->newer) {
 		put_lease(lines, lease);
 		if (lease->lock)
-			put_lock(last, lease);
+			prepare_lock_line(&kv->snapshot.locks, lease);
 	}
+}
+
+/* --- Locks --- */
+
+void locks_before_end(struct lock_lines *all, const struct lock *lock)
+{
+	struct wire_text name = record_key(lock->record);
+
+	if (!lock->line)
+		return;
+	lock->line->copy = must_malloc(name.len);
+	name.p = memcpy(lock->line->copy, name.p, name.len);
+	all->copied_bytes += name.len;
+	for (struct lock_line *line = lock->line; line; line = line->previous) {
+		line->lock = NULL;
+		line->name = name;
+	}
+}
+
+static void finish_lock_line(struct lock_lines *all)
+{
+	struct lock_line *line = &all->at[all->written++];
+
+	if (line->lock && line->lock->line == line)
+		line->lock->line = NULL;
+	if (line->copy)
+		all->copied_bytes -= line->name.len;
+	free(line->copy);
+}
+
+void locks_write(struct lock_lines *all, size_t end, struct buf *lines)
+{
+	while (all->written < all->count && lines->len < end) {
+		const struct lock_line *line = &all->at[all->written];
+		const char *newline = memchr(all->endings.at, '\n', all->endings.len);
+		size_t len = (size_t)(newline + 1 - all->endings.at);
+
+		answer_constant(lines, "{\"lock\":");
+		answer_text(lines, line->lock ? record_key(line->lock->record) : line->name);
+		buf_add(lines, all->endings.at, len);
+		buf_drop(&all->endings, len);
+		finish_lock_line(all);
+	}
+}
+
+void lock_lines_release(struct lock_lines *all)
+{
+	while (all->written < all->count)
+		finish_lock_line(all);
+	free(all->at);
+	buf_release(&all->endings);
 }
 
 /* --- Loading --- */

@@ -47,7 +47,7 @@ struct kv_memory kv_memory(const struct kv *kv)
 	};
 
 	m.state = pool->live_bytes + pool->large_bytes + lasting_gaps + timer_bytes(&kv->expiry.timers) +
-		  lease_bytes(&kv->leases) + m.sessions;
+		  lease_bytes(&kv->leases) + kv->snapshot.locks.copied_bytes + m.sessions;
 	m.state = later(m.state, kv_memory_of_snapshot(kv_snapshot_bytes(kv), lines));
 	return m;
 }

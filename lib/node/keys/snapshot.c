@@ -135,7 +135,7 @@ void kv_snapshot_begin(struct kv *kv)
 	sessions_sort(&kv->sessions);
 	*snapshot = (struct snapshot){ .on = true, .index = kv->applied, .session = kv->sessions.oldest };
 	version_write(kv, &snapshot->early);
-	leases_write(kv, &snapshot->early, &snapshot->last);
+	leases_write(kv, &snapshot->early);
 	deletions_write(&kv->deletions, &snapshot->early);
 }
 
@@ -143,7 +143,7 @@ void snapshot_release(struct snapshot *snapshot)
 {
 	buf_release(&snapshot->key);
 	buf_release(&snapshot->early);
-	buf_release(&snapshot->last);
+	lock_lines_release(&snapshot->locks);
 	if (snapshot->started.directory)
 		table_release(&snapshot->started);
 	*snapshot = (struct snapshot){ .on = false };
@@ -212,16 +212,14 @@ bool kv_snapshot_next(struct kv *kv, size_t bytes, struct buf *lines)
 
 	assert(snapshot->on);
 	assert(!snapshot->has_overflowed);
-	if (!snapshot->early.len && !snapshot->session && snapshot->keys_done) {
+	if (!snapshot->early.len && !snapshot->session && snapshot->keys_done && !snapshot->locks.endings.len) {
 		snapshot_release(snapshot);
 		return false;
 	}
 	give_early(snapshot, end - start, lines);
 	give_sessions(kv, end, lines);
 	give_keys(kv, end, lines);
-	if (snapshot->keys_done && snapshot->last.len) {
-		buf_add(&snapshot->early, snapshot->last.at, snapshot->last.len);
-		buf_release(&snapshot->last);
-	}
+	if (snapshot->keys_done)
+		locks_write(&snapshot->locks, end, lines);
 	return true;
 }
