@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/base/cli/opt.h"
 #include "lib/base/cli/start.h"
+#include "lib/base/os/headroom.h"
 #include "lib/base/os/init.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/os/own.h"
@@ -112,7 +113,7 @@ static void open_link(const struct setup *s, struct link *link)
 }
 
 /* The connector starts first, so that it does not inherit the listeners. */
-static void isolate(struct setup *s, struct link *link)
+static void prepare_isolation(struct setup *s, struct link *link)
 {
 	if (s->addresses != 1 || !s->address->is_unix)
 		die_usage("--isolate needs exactly one server, of the form unix:PATH");
@@ -125,7 +126,6 @@ static void isolate(struct setup *s, struct link *link)
 	connector_start(s->address);
 	link->connect = connector_connect;
 	listeners_open(&s->listeners);
-	confinement_enter();
 }
 
 static void serve(void *setup)
@@ -139,7 +139,10 @@ static void serve(void *setup)
 	open_link(s, &backend.client.link);
 	backend_init(&backend, s->servers.at, s->timeout_ns ? s->timeout_ns : DEFAULT_TIMEOUT_NS);
 	if (s->is_isolated)
-		isolate(s, &backend.client.link);
+		prepare_isolation(s, &backend.client.link);
+	headroom_open(false);
+	if (s->is_isolated)
+		confinement_enter();
 	redis_server_run(&backend, &s->listeners, s->scripts_are_disabled, memory_bytes);
 }
 

@@ -34,6 +34,8 @@ enum line_status {
 /* line_max: bytes of a line, its newline not counted. */
 void line_init(struct line_reader *, size_t line_max);
 void line_release(struct line_reader *);
+/* Frees a large buffer that has no unread bytes.  As a read does, this invalidates the last line. */
+void line_trim(struct line_reader *);
 
 /* One read: the bytes it gave, 0 at the end, or -1 and errno. */
 ssize_t line_read(struct line_reader *, int fd);

@@ -317,6 +317,13 @@ void address_no_delay(int fd)
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }
 
+/* Linux doubles SO_SNDBUF. */
+void address_limit_unsent(int fd, int bytes)
+{
+	if (setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes)))
+		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){ bytes / 2 }, sizeof(int));
+}
+
 static void keep_alive(int fd, int idle_s, int every_s, bool takes)
 {
 	int on = 1, dead_ms = ADDRESS_DEAD_MS;

@@ -70,6 +70,8 @@ bool address_leads_to(int fd, int listener);
 
 /* Answers are small and wanted at once: no waiting for more to send.  No effect on other sockets. */
 void address_no_delay(int fd);
+/* Limits the output that the kernel buffers.  For TCP, only the unsent bytes count, so that a long link keeps its window. */
+void address_limit_unsent(int fd, int bytes);
 
 /*
  * A host that is gone is found out though it says nothing: within some seconds by one that is silent, and with `takes`

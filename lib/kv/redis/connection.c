@@ -1,6 +1,7 @@
 /* connection: see connection.h */
 #include "lib/kv/redis/connection.h"
 #include "lib/base/err.h"
+#include "lib/base/os/headroom.h"
 #include "lib/base/write.h"
 #include "lib/kv/client/link.h"
 
@@ -16,6 +17,7 @@ enum {
 	READ_BYTES = 64 << 10,
 	BACKLOG_BYTES = 256 << 10,      /* of waiting commands, at which reading stops */
 	PAUSE_BYTES = 1 << 20,          /* of unread replies, at which commands pause */
+	SOCKET_BYTES = 208 << 10,       /* the send buffer that Linux gives a Unix socket */
 };
 
 /* A client that has read nothing for this long has stopped reading. */
@@ -123,6 +125,7 @@ static void send_replies(struct redis_connection *c)
 	size_t sent = 0;
 
 	if (s->final_bytes && !c->output_failed) {
+		headroom_fit_socket(c->out, s->final_bytes, SOCKET_BYTES, &c->is_narrowed);
 		sent = write_some(c->out, s->replies.at, s->final_bytes);
 		c->output_failed = sent < s->final_bytes && errno != EAGAIN;
 		if (c->output_failed && !is_socket(c))

@@ -23,6 +23,7 @@ struct redis_connection {
 	uint32_t in_events, out_events; /* as registered; a socket has only the former */
 	bool must_read;                 /* standard input may be readable without an event */
 	bool output_failed, is_stopping;
+	bool is_narrowed;               /* see headroom_fit_socket */
 	uint64_t output_moved_ns;       /* when a write last left replies unsent after sending some */
 	uint64_t linger_until_ns;       /* not 0: the last reply is sent, and input is discarded */
 

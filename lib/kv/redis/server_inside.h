@@ -16,6 +16,8 @@ struct server {
 	struct { size_t ready_count; uint64_t until_ns; } gather;       /* the two conditions that end it */
 	uint64_t timer_ns;              /* 0: no connection waits for time */
 	size_t buffer_bytes_max;        /* of all connections */
+	size_t admitted_bytes;          /* the most that they may buffer without asking for headroom */
+	size_t admitted_connections;    /* their number when the headroom last admitted one */
 	size_t spare_bytes;             /* that their buffers have allocated but do not use */
 	bool has_seen_http;
 	bool is_stopping;               /* only the listings in progress continue */

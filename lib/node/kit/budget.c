@@ -1,6 +1,7 @@
 /* budget: see budget.h */
 #include "lib/node/kit/budget.h"
 #include "lib/base/clock.h"
+#include "lib/base/os/headroom.h"
 
 #include <uv/version.h>
 
@@ -17,6 +18,8 @@ void budget_detect(struct node_options *options)
 	uint64_t stack_bytes = UV_VERSION_HEX < FIXED_STACK_VERSION ? BUDGET_STACK_BYTES : FIXED_STACK_BYTES;
 	struct memory_limit *limit = &options->memory;
 
+	if (!options->lockstep)
+		headroom_open(true);
 	if (limit->bytes || options->lockstep)
 		return;
 	*limit = memory_limit();

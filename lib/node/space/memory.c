@@ -9,8 +9,12 @@
  *  3. as a follower that the quorum does not need, stalls at the ceiling, which lies within the reserve.  Nodes with equal
  *     budgets never get there, because their leader is low first.
  *
+ * On a host, connections and Redis commands borrow the budget that the state does not use yet (lib/base/os/headroom.h).  The
+ * node claims its state and its reserve, and has less room while they are borrowing.
+ *
  * With --volatile, the log and the snapshots are in memory too.  The room beside the state is then the node's disk.
  */
+#include "lib/base/os/headroom.h"
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/memory.h"
 #include "lib/node/space/state.h"
@@ -117,6 +121,26 @@ static int64_t file_bytes(const struct space *s)
 	return (int64_t)(store_memory_bytes(storage_store(s->storage)) + s->env->counters->memory.replaced_snapshot_bytes);
 }
 
+/* Until the stored state is restored, the claim of the previous process remains. */
+static void claim_memory(struct space *s)
+{
+	struct memory_measurement *m = &s->memory;
+	struct headroom_claim claim = {
+		.needed_bytes = (uint64_t)(m->state + m->files + m->expected_peak + reserve(s)),
+		.held_bytes = headroom_resident_bytes() + (uint64_t)m->files,
+	};
+	int64_t available;
+
+	if (m->stored_index != UINT64_MAX && m->applied >= MIN(m->stored_index, storage_last_index(s->storage)))
+		m->stored_index = 0;
+	claim.needed_bytes = MIN(claim.needed_bytes, s->env->options->memory.bytes);
+	if (m->stored_index)
+		claim.needed_bytes = MAX(claim.needed_bytes, headroom_get_claim().needed_bytes);
+	headroom_set_claim(claim);
+	available = (int64_t)MAX(claim.needed_bytes, claim.held_bytes) + headroom_measure(HEADROOM_DATA);
+	m->shortfall = MAX((int64_t)s->env->options->memory.bytes - available, 0);
+}
+
 void space_measure_memory(struct space *s)
 {
 	struct memory_measurement *m = &s->memory;
@@ -140,7 +164,9 @@ void space_measure_memory(struct space *s)
 	m->session_peak = peak_of_session(s, store.largest_session);
 	m->state += m->session_peak;
 	m->files = file_bytes(s);
-	m->room = limit(s) - m->state - m->files;
+	if (headroom_is_limited())
+		claim_memory(s);
+	m->room = limit(s) - m->state - m->files - m->shortfall;
 	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
 	set_limits(s, keys, (int64_t)store.gaps);
 }
@@ -287,7 +313,7 @@ uint64_t space_memory_for_backups(const struct space *s)
 /* With --volatile, the next snapshot counts as used, and the files that it would replace do not. */
 static uint64_t used_bytes(const struct space *s)
 {
-	int64_t state = s->memory.state;
+	int64_t state = s->memory.state + s->memory.shortfall;
 
 	if (space_files_use_memory(s))
 		state = MAX(limit(s) - (space_headroom(s) - s->measured.margin + s->measured.freeable), state);

@@ -13,6 +13,13 @@ static uint64_t whole_mib(uint64_t bytes)
 	return (bytes + (1 << 19)) >> 20;
 }
 
+static const char *memory_remedy(const struct space *s)
+{
+	if (s->memory.shortfall)
+		return "the host's connections and other processes use a part of it; close idle connections, " MEMORY_REMEDY;
+	return MEMORY_REMEDY;
+}
+
 /* --- Errors --- */
 
 static bool peer_lacks_room(const struct space_peer *p, struct space_write w)
@@ -63,8 +70,8 @@ void space_put_refusal(const struct space *s, struct space_write w, struct buf *
 	if (w.leaves && space_refuses_clients(s))
 		buf_puts(text, "; the rest is kept for other clients");
 	if (c.budget)
-		buf_printf(text, "; the budget is %" PRIu64 " MiB%s%s; " MEMORY_REMEDY, whole_mib(c.budget),
-			   c.source ? ", set by " : "", c.source ? c.source : "");
+		buf_printf(text, "; the budget is %" PRIu64 " MiB%s%s; %s", whole_mib(c.budget),
+			   c.source ? ", set by " : "", c.source ? c.source : "", c.source ? memory_remedy(s) : MEMORY_REMEDY);
 	else if (MIN(space_own_room(s).log, s->quorum.log) > s->measured.margin / 16)
 		buf_puts(text, "; delete keys or add space");
 	else
@@ -78,7 +85,8 @@ void space_put_request_refusal(const struct space *s, struct buf *text)
 	const struct memory_limit *budget = &s->env->options->memory;
 
 	buf_printf(text, WIRE_MEMORY_FULL "no room for a request of this size on '%s'; the budget is %" PRIu64
-		   " MiB, set by %s; split the request, " MEMORY_REMEDY, s->env->id, whole_mib(budget->bytes), budget->source);
+		   " MiB, set by %s; split the request, %s", s->env->id, whole_mib(budget->bytes), budget->source,
+		   s->memory.shortfall ? "close idle connections, " MEMORY_REMEDY : MEMORY_REMEDY);
 	buf_putc(text, '\0');
 }
 
@@ -128,8 +136,8 @@ void space_log_shortage(struct space *s)
 		warn("node '%s' has enough disk space again", s->env->id);
 	s->warned.of_disk = is_low_on_disk(s);
 	if (is_low_on_memory(s) && !s->warned.of_memory) {
-		warn("node '%s' is low on memory: its budget is %" PRIu64 " MiB, set by %s; " MEMORY_REMEDY, s->env->id,
-		     whole_mib(budget->bytes), budget->source);
+		warn("node '%s' is low on memory: its budget is %" PRIu64 " MiB, set by %s; %s", s->env->id,
+		     whole_mib(budget->bytes), budget->source, memory_remedy(s));
 		s->warned.of_memory = true;
 	} else if (!is_low_on_memory(s) && s->warned.of_memory && space_own_room(s).state > s->memory.margin) {
 		warn("node '%s' has enough memory again", s->env->id);

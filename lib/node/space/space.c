@@ -19,6 +19,7 @@ struct space *space_new(const struct node_env *env, struct storage *storage, con
 	s->outbox = outbox;
 	s->consensus = consensus;
 	s->apply = apply;
+	s->memory.stored_index = UINT64_MAX;
 	s->quorum = (struct room){ ROOM_UNLIMITED, ROOM_UNLIMITED };
 	return s;
 }
@@ -30,6 +31,7 @@ void space_free(struct space *s)
 
 void space_start(struct space *s)
 {
+	s->memory.stored_index = storage_last_index(s->storage);
 	space_measure(s);
 }
 

@@ -41,6 +41,8 @@ struct memory_measurement {
 	uint64_t recent_largest;        /* the size of the largest value; if that is deleted, it counts until this time */
 	uint64_t recent_until_ns;
 	int64_t files;                  /* of --volatile */
+	int64_t shortfall;              /* the part of the budget that the host's other processes have taken */
+	uint64_t stored_index;          /* the state is restored once this entry is applied */
 	int64_t room;                   /* up to the state's limit; negative above it */
 	int64_t margin;                 /* by how much a write may exceed the room */
 	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */

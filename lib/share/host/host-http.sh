@@ -9,6 +9,7 @@
 set -u
 LC_ALL=C
 request_bytes_max=8192 request_us_max=2000000 node_timeout=2s
+crowd=12 crowded_request_us_max=100000
 method=GET
 
 # reply STATUS BODY [HEADER]: sends the reply, and exits.
@@ -32,6 +33,14 @@ read_line() {
 	left_bytes=$((left_bytes - ${#line} - 1))
 	((left_bytes >= 0)) || reply '431 Request Header Fields Too Large' "a request has at most $request_bytes_max bytes"
 	line=${line%$'\r'}
+}
+
+# Under a memory limit, only a few requests run concurrently.  Slow clients must not keep the probes waiting.
+shorten_deadline_in_crowd() {
+	local siblings=()
+	[ -n "${FAULTLINE_MEMORY_CLAIM-}" ] || return 0
+	read -r -a siblings 2>/dev/null <"/proc/$PPID/task/$PPID/children"
+	((${#siblings[@]} < crowd)) || request_us_max=$crowded_request_us_max
 }
 
 # Sets $method and $path.
@@ -77,6 +86,7 @@ metrics() {
 }
 
 content_type='text/plain; charset=utf-8'
+shorten_deadline_in_crowd
 read_request
 [[ $method == GET || $method == HEAD ]] || reply '405 Method Not Allowed' 'use GET' 'Allow: GET, HEAD'
 case $path in

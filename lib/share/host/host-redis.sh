@@ -8,7 +8,7 @@
 #     $run/as/NAME/redis --> kv-redis --> $run/as/NAME/clients --> netfault, as NAME
 #
 # kv-redis runs the clients' scripts, so a client might take it over.  It therefore isolates itself (--isolate), and
-# gets no environment but its share of the memory.  Only netfault holds the TLS key.
+# gets no environment but the variables on memory.  Only netfault holds the TLS key.
 
 # Checks the Redis settings, and that this system can isolate kv-redis.
 check_redis() {
@@ -30,6 +30,7 @@ check_redis() {
 # start_kv_redis [OPTION]: serves the socket `redis` of this directory in the background.
 start_kv_redis() {
 	setpriv --pdeathsig KILL env -i FAULTLINE_MEMORY_SHARE="${FAULTLINE_MEMORY_SHARE-}" \
+		${FAULTLINE_MEMORY_CLAIM:+"FAULTLINE_MEMORY_CLAIM=$FAULTLINE_MEMORY_CLAIM"} \
 		"$bin/kv-redis" --isolate --server unix:clients --listen unix:redis "$@" >/dev/null &
 }
 

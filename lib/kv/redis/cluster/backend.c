@@ -3,6 +3,7 @@
 #include "lib/base/cli/duration.h"
 #include "lib/base/err.h"
 #include "lib/kv/redis/protocol/limits.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -38,6 +39,11 @@ enum backend_outcome backend_fail(struct backend *b, enum backend_outcome outcom
 	return outcome;
 }
 
+enum backend_outcome backend_exceeds_allowance(struct backend *b)
+{
+	return backend_fail(b, BACKEND_REJECTED, WIRE_MEMORY_FULL ALLOWANCE_TEXT);
+}
+
 enum backend_outcome backend_malformed(struct backend *b)
 {
 	return backend_fail(b, BACKEND_REJECTED, "unexpected reply '%.*s' from %.*s", (int)b->reply->type.len,
@@ -57,7 +63,7 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 		prefix = "TRYAGAIN the command was not executed:";
 	else if (outcome == BACKEND_UNKNOWN)
 		prefix = "UNKNOWN the command may or may not have been executed:";
-	else if (outcome == BACKEND_FULL && is_memory_full(b->why))
+	else if ((outcome == BACKEND_FULL || outcome == BACKEND_REJECTED) && is_memory_full(b->why))
 		prefix = "OOM the command was not executed:";
 	else if (outcome == BACKEND_FULL)
 		prefix = "MISCONF the command was not executed:";
@@ -318,6 +324,15 @@ struct request *backend_begin(struct backend *b, const char *type)
 	buf_clear(&b->request.members, KEPT_BYTES);
 	b->request = (struct request){ .type = type, .members = b->request.members, .is_one_line = true };
 	return &b->request;
+}
+
+void backend_trim(struct backend *b)
+{
+	if (!headroom_is_limited())
+		return;
+	buf_clear(&b->request.members, KEPT_BYTES);
+	buf_clear(&b->client.line, KEPT_BYTES);
+	line_trim(&b->client.link.lines);
 }
 
 enum backend_outcome backend_query(struct backend *b)

@@ -71,6 +71,8 @@ void backend_connect(struct backend *);
  * closed connection would become unknown.
  */
 void backend_drain(struct backend *);
+/* Call between requests.  On a host with a memory limit, it frees the buffers of a long request and reply. */
+void backend_trim(struct backend *);
 
 /* Starts a request, to which the caller adds the fields. */
 struct request *backend_begin(struct backend *, const char *type);
@@ -114,6 +116,8 @@ uint64_t backend_rights_of(const struct wire_line *);
 /* Sets `why`, and returns the outcome. */
 __attribute__((format(printf, 3, 4)))
 enum backend_outcome backend_fail(struct backend *, enum backend_outcome, const char *format, ...);
+/* The outcome after allowance_take has failed. */
+enum backend_outcome backend_exceeds_allowance(struct backend *);
 /* The outcome for a reply that lacks a field. */
 enum backend_outcome backend_malformed(struct backend *);
 /* Writes the Redis error for a failure, with `why`. */

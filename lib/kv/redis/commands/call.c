@@ -3,6 +3,7 @@
 #include "lib/kv/redis/data/encoding.h"
 #include "lib/kv/redis/commands/script/scripts.h"
 #include "lib/kv/redis/protocol/unsupported.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -325,13 +326,13 @@ bool call_require_pairs(struct call *c, size_t first)
 bool call_reply_is_too_long(struct call *c)
 {
 	c->view->reply_too_long |= c->out->len - c->reply_start > REDIS_REPLY_BYTES_MAX;
-	return c->view->reply_too_long;
+	return c->view->reply_too_long || allowance_is_exceeded();
 }
 
 void call_put_value(struct call *c, struct wire_text value)
 {
 	if (!value.p)
 		resp_put_null(c->out, c->state->protocol);
-	else if (!call_reply_is_too_long(c))
+	else if (!call_reply_is_too_long(c) && allowance_take(value.len))
 		resp_put_bulk(c->out, value);
 }

@@ -147,7 +147,7 @@ bool call_require_pairs(struct call *, size_t first);
 
 /* Replies with a value, or with null if p is NULL. */
 void call_put_value(struct call *, struct wire_text value);
-/* Returns true, and fails the run, if the reply has exceeded its limit. */
+/* Returns true, and fails the run, if the reply has exceeded its limit, or the run its allowance. */
 bool call_reply_is_too_long(struct call *);
 
 /* strings.c */

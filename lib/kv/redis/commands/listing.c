@@ -5,6 +5,7 @@
 #include "lib/core/kit/digits.h"
 #include "lib/kv/redis/data/encoding.h"
 #include "lib/kv/redis/data/pages.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <stdlib.h>
 
@@ -230,6 +231,9 @@ enum backend_outcome listing_step(struct listing *l, struct backend *b)
 		outcome = delete_page(l, b);
 	if (l->flushes_all && l->pages.ended && l->pages.database + 1 < REDIS_DATABASES)
 		flush_database(l, l->pages.database + 1);
+	/* The reply will copy the keys. */
+	if (outcome == BACKEND_OK && !allowance_take(l->keys.len))
+		return backend_exceeds_allowance(b);
 	if (outcome == BACKEND_OK && l->kind == LISTING_KEYS && l->keys.len > REDIS_REPLY_BYTES_MAX)
 		return backend_fail(b, BACKEND_REJECTED, "the reply would be longer than %d MiB: use SCAN",
 				    REDIS_REPLY_BYTES_MAX >> 20);

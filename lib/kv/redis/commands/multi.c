@@ -1,5 +1,6 @@
 /* multi: MULTI, EXEC, DISCARD and UNWATCH.  session.c queues the commands in between, and step.c runs WATCH. */
 #include "lib/kv/redis/commands/script/scripts.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <stdlib.h>
 
@@ -54,6 +55,8 @@ static void run_queue(const struct call *exec, struct call_multi multi)
 	c.context = CALL_IN_EXEC;
 	resp_put_array(c.out, multi.count);
 	for (size_t offset = multi.first, left = multi.count; left && !is_discarded(&c); ) {
+		size_t reply_bytes = c.out->len;
+
 		offset = resp_read(c.parser, offset, &arguments);
 		c.argv = arguments.at;
 		c.argc = arguments.count;
@@ -64,6 +67,8 @@ static void run_queue(const struct call *exec, struct call_multi multi)
 			continue;
 		else
 			c.command->run(&c);
+		/* The next reply may be as long. */
+		allowance_take(c.out->len - reply_bytes);
 		left--;
 	}
 	free(arguments.at);

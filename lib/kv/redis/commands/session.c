@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/kv/redis/commands/listing.h"
 #include "lib/kv/redis/commands/script/scripts.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -10,6 +11,9 @@
 enum { KEPT_BYTES = 8 << 10, KEPT_ARGUMENTS = 256 };
 
 static const char REFUSED[] = "TRYAGAIN the command was not executed: an earlier command of this connection failed";
+
+/* One command can have 16 MiB of these, so all sessions share them. */
+static struct resp_arguments arguments;
 
 void redis_session_init(struct redis_session *s, uint64_t id, struct call_statistics *statistics, struct scripts *scripts)
 {
@@ -22,7 +26,6 @@ void redis_session_release(struct redis_session *s)
 	watch_set_clear(&s->watches);
 	listing_free(s->listing);
 	buf_release(&s->replies);
-	free(s->arguments.at);
 }
 
 size_t redis_session_bytes(const struct redis_session *s)
@@ -98,10 +101,10 @@ void redis_session_sent(struct redis_session *s, size_t bytes)
 /* Reads the draft's next command.  Returns the offset after it. */
 static size_t peek(struct redis_session *s, struct call *c)
 {
-	size_t end = resp_read(&s->parser, s->draft.next, &s->arguments);
+	size_t end = resp_read(&s->parser, s->draft.next, &arguments);
 
 	*c = (struct call){
-		.argv = s->arguments.at, .argc = s->arguments.count, .state = &s->draft, .out = &s->replies,
+		.argv = arguments.at, .argc = arguments.count, .state = &s->draft, .out = &s->replies,
 		.reply_start = s->replies.len, .client_id = s->id, .parser = &s->parser, .watches = &s->watches,
 		.statistics = s->statistics, .scripts = s->scripts,
 	};
@@ -201,7 +204,7 @@ static bool fits(const struct redis_run *run, const struct call *c)
 {
 	const struct view *view = run->view;
 
-	if (!view || progress_ends_round(&c->scripts->progress))
+	if (!view || progress_ends_round(&c->scripts->progress) || allowance_is_exceeded())
 		return false;
 	return !view->operations || view->operations + count_operations(c) < run->operations_max;
 }
@@ -288,8 +291,8 @@ bool redis_session_begin_direct(struct redis_session *s)
 
 const struct resp_arguments *redis_session_take(struct redis_session *s)
 {
-	advance(s, resp_read(&s->parser, s->draft.next, &s->arguments));
-	return &s->arguments;
+	advance(s, resp_read(&s->parser, s->draft.next, &arguments));
+	return &arguments;
 }
 
 void redis_session_begin_step(struct redis_session *s, struct call *c)
@@ -320,8 +323,8 @@ void redis_session_accept(struct redis_session *s)
 	resp_drop(&s->parser, needed);
 	state->next -= needed;
 	state->multi.first = 0;
-	if (s->arguments.room > KEPT_ARGUMENTS) {
-		free(s->arguments.at);
-		s->arguments = (struct resp_arguments){ 0 };
+	if (arguments.room > KEPT_ARGUMENTS) {
+		free(arguments.at);
+		arguments = (struct resp_arguments){ 0 };
 	}
 }

@@ -32,7 +32,6 @@ struct redis_session {
 
 	struct buf replies;
 	size_t final_bytes;             /* the part of `replies` that may be sent */
-	struct resp_arguments arguments;
 };
 
 struct redis_run {
@@ -66,12 +65,12 @@ void redis_session_accept(struct redis_session *);
 
 /* Starts a run whose commands the caller executes.  Returns false if they would be queued by MULTI, or refused. */
 bool redis_session_begin_direct(struct redis_session *);
-/* Reads the next command of such a run, which must exist.  The result is valid until the next wait for the store. */
+/* Reads the next command of such a run, which must exist.  The result is valid until the next use of any session. */
 const struct resp_arguments *redis_session_take(struct redis_session *);
 
 /*
  * Starts a run of the next command, which is CALL_STEPPED, and fills in the call.  The caller accepts the run after the
- * last step.  The arguments are valid until the next wait for the store.
+ * last step.  The arguments are valid until the next wait for the store, or the next use of any session.
  */
 void redis_session_begin_step(struct redis_session *, struct call *);
 

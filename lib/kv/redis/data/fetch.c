@@ -1,6 +1,7 @@
 /* fetch: see fetch.h */
 #include "lib/kv/redis/data/fetch.h"
 #include "lib/kv/redis/protocol/limits.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 /* After a part with fewer bytes of values, the next has twice as many keys. */
 enum { SMALL_PART_BYTES = 1 << 20 };
@@ -137,6 +138,9 @@ enum backend_outcome fetch_all(struct backend *b, struct turn *turn, struct view
 		if (v->fetched.len > REDIS_REPLY_BYTES_MAX)
 			return backend_fail(b, BACKEND_REJECTED, "the command would read more than %d MiB",
 					    REDIS_REPLY_BYTES_MAX >> 20);
+		/* The next part, or the reply, needs as much again. */
+		if (!allowance_take(v->fetched.len - bytes_before))
+			return backend_exceeds_allowance(b);
 		++*requests;
 		if (v->fetched.len - bytes_before < SMALL_PART_BYTES)
 			count *= 2;

@@ -2,8 +2,11 @@
 #include "lib/kv/redis/data/fields.h"
 #include "lib/base/err.h"
 #include "lib/kv/redis/data/keyed_hash.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <stdlib.h>
+
+enum { INDEX_BYTES = 24 };      /* per field */
 
 struct span { size_t offset, len; };
 
@@ -100,9 +103,13 @@ static void compact(struct fields *f)
 
 bool fields_set(struct fields *f, struct wire_text name, struct wire_text value)
 {
-	struct field *field = find_or_add(f, name);
-	bool is_new = !field->exists;
+	struct field *field;
+	bool is_new;
 
+	if (!allowance_take(sizeof(*field) + INDEX_BYTES + name.len + value.len))
+		return false;
+	field = find_or_add(f, name);
+	is_new = !field->exists;
 	if (is_new)
 		insert(f, field);
 	f->size = f->size - field->value.len + value.len;

@@ -34,7 +34,7 @@ size_t fields_memory_bytes(const struct fields *);
 
 /* Returns the value, or p NULL. */
 struct wire_text fields_get(const struct fields *, struct wire_text name);
-/* Copies the name and the value.  Returns true if the field is new. */
+/* Copies the name and the value.  Returns true if the field is new.  Does nothing beyond the allowance. */
 bool fields_set(struct fields *, struct wire_text name, struct wire_text value);
 /* Returns true if the field existed. */
 bool fields_delete(struct fields *, struct wire_text name);

@@ -4,6 +4,7 @@
 #include "lib/kv/redis/data/fetch.h"
 #include "lib/kv/redis/protocol/limits.h"
 #include "lib/kv/redis/data/watch_set.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <assert.h>
 
@@ -34,6 +35,8 @@ static enum backend_outcome check_run(const struct transaction *t)
 {
 	if (t->view->too_many_keys || t->view->wanted > REDIS_OPERATIONS_MAX)
 		return too_many_keys(t->backend);
+	if (allowance_is_exceeded())
+		return backend_exceeds_allowance(t->backend);
 	if (t->view->reply_too_long)
 		return backend_fail(t->backend, BACKEND_REJECTED, "the reply would be longer than %d MiB",
 				    REDIS_REPLY_BYTES_MAX >> 20);
@@ -158,7 +161,7 @@ static void put_changes(struct request *r, const struct view *v)
 	for (size_t i = 0; i < v->count && r->members.len <= REDIS_COMMIT_BYTES_MAX; i++) {
 		const struct view_entry *e = &v->entries[i];
 
-		if (e->value_changed)
+		if (e->value_changed && allowance_take(e->type == REDIS_STRING ? e->value.len : e->fields->size))
 			put_value(r, view_key(v, e), e);
 		if (needs_ttl_operation(e))
 			put_timer(r, view_key(v, e), e);
@@ -264,6 +267,9 @@ enum backend_outcome transaction_commit(struct transaction *t)
 	put_changes(r, v);
 	if (checks_rights)
 		put_unused_writes(r, v);
+	/* The client copies the request into a line. */
+	if (!allowance_take(r->members.len))
+		return backend_exceeds_allowance(t->backend);
 	outcome = backend_send_txn(t->backend, v->changes ? TXN_COMMIT : TXN_QUERY);
 	t->expects_changes = false;
 	return outcome == BACKEND_CONFLICT ? identify_conflict(t, requires_free_turn) : outcome;

@@ -4,6 +4,7 @@
 #include "lib/kv/redis/data/encoding.h"
 #include "lib/kv/redis/data/keyed_hash.h"
 #include "lib/kv/redis/protocol/limits.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -54,8 +55,8 @@ static struct view_entry *find_or_add_entry(struct view *v, size_t offset)
 	}
 	hash = keyed_hash(json);
 	e = find_entry(v, json, hash);
-	if (!e && v->count == ENTRIES_MAX) {
-		v->too_many_keys = true;
+	if (!e && (v->count == ENTRIES_MAX || !allowance_take(sizeof(*e) + json.len))) {
+		v->too_many_keys |= v->count == ENTRIES_MAX;
 		e = &v->overflow;
 		*e = (struct view_entry){ .storage = e->storage, .fields = e->fields };
 	}
@@ -110,6 +111,12 @@ static void clear_fields(struct view_entry *e)
 	e->type = REDIS_STRING;
 }
 
+/* A string without escapes needs no copy. */
+static size_t decoded_bytes(const struct wire_value *stored)
+{
+	return stored->kind == WIRE_STRING && !stored->escaped ? 0 : stored->json.len;
+}
+
 static void decode_stored(const struct view *v, struct view_entry *e)
 {
 	struct wire_value stored = e->stored.value;
@@ -136,7 +143,7 @@ bool view_exists(struct view *v, struct view_entry *e, bool may_change)
 	e->value = VIEW_DELETED;
 	e->ttl_ms = 0;
 	clear_fields(e);
-	if (e->fetched && e->stored.value.kind)
+	if (e->fetched && e->stored.value.kind && allowance_take(decoded_bytes(&e->stored.value)))
 		decode_stored(v, e);
 	return e->value.p;
 }
@@ -181,6 +188,8 @@ void view_set_ttl(struct view *v, struct view_entry *e, uint64_t ttl_ms)
 
 static void account_storage(struct view *v, struct view_entry *e)
 {
+	if (e->storage.room > e->storage_bytes)
+		allowance_take(e->storage.room - e->storage_bytes);
 	v->storage_bytes -= e->storage_bytes;
 	e->storage_bytes = e->storage.room;
 	if (e->fields)
@@ -278,6 +287,8 @@ void view_publish(struct view *v, struct wire_text channel, struct wire_text pay
 {
 	size_t before = v->messages.len;
 
+	if (!allowance_take(channel.len + payload.len))
+		return;
 	v->writes++;
 	v->changes += !before;
 	v->operations += !before;

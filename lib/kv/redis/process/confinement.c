@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -119,6 +120,7 @@ static void add_restricted_calls(struct filter *f)
 		{ SYS_accept4, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_shutdown, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_read, 0, BPF_JGT, STDERR_FILENO },
+		{ SYS_pread64, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_recvfrom, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_recvmsg, 0, BPF_JGT, STDERR_FILENO },
 		{ SYS_mmap, 3, BPF_JSET, MAP_ANONYMOUS },
@@ -141,12 +143,12 @@ static void add_restricted_calls(struct filter *f)
 	}
 }
 
-/* The server raises its own limit of open files. */
-static void add_descriptor_limit(struct filter *f)
+/* Adds a rule that also requires the value of a second argument. */
+static void add_double_rule(struct filter *f, const struct rule *r, unsigned argument, uint32_t value)
 {
-	add_match(f, &(struct rule){ SYS_prlimit64, 0, BPF_JEQ, 0 }, 3);
-	add_load(f, offsetof(struct seccomp_data, args[1]));
-	add_test(f, BPF_JEQ, RLIMIT_NOFILE, 1);
+	add_match(f, r, 3);
+	add_load(f, offsetof(struct seccomp_data, args) + argument * sizeof(uint64_t));
+	add_test(f, BPF_JEQ, value, 1);
 	add_return(f, SECCOMP_RET_ALLOW);
 }
 
@@ -164,7 +166,9 @@ void confinement_enter(void)
 	add_architecture_check(&f);
 	add_harmless_calls(&f);
 	add_restricted_calls(&f);
-	add_descriptor_limit(&f);
+	/* The server raises its own limit of open files, and sizes the send buffers of its Unix sockets. */
+	add_double_rule(&f, &(struct rule){ SYS_prlimit64, 0, BPF_JEQ, 0 }, 1, RLIMIT_NOFILE);
+	add_double_rule(&f, &(struct rule){ SYS_setsockopt, 0, BPF_JGT, STDERR_FILENO }, 2, SO_SNDBUF);
 	add_return(&f, SECCOMP_RET_ERRNO | EPERM);
 	program.len = f.count;
 	/* In Debian 12, the @system-service of systemd allows prctl but not the system call seccomp. */

@@ -1,6 +1,7 @@
 /* direct: see direct.h */
 #include "lib/kv/redis/rounds/direct.h"
 #include "lib/kv/redis/data/encoding.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 /* A single command gains nothing, and its `read` works with any node. */
 enum { COMMANDS_MIN = 2 };
@@ -133,7 +134,7 @@ static bool reply_to_get(struct redis_session *s, struct wire_walk *results, str
 		resp_put_null(&s->replies, s->draft.protocol);
 	else if (redis_value_type(value.json) != REDIS_STRING)
 		resp_put_error(&s->replies, RESP_WRONG_TYPE);
-	else
+	else if (allowance_take(value.json.len))
 		resp_put_bulk(&s->replies, encoding_decode_value(&value, scratch));
 	return true;
 }
@@ -148,6 +149,8 @@ static enum backend_outcome reply_to_gets(struct round *r)
 		for (size_t i = 0; is_valid && i < m->commands; i++)
 			is_valid = reply_to_get(m->session, &results, &scratch);
 	buf_release(&scratch);
+	if (allowance_is_exceeded())
+		return backend_exceeds_allowance(r->backend);
 	return is_valid ? BACKEND_OK : backend_malformed(r->backend);
 }
 

@@ -4,6 +4,7 @@
 #include "lib/kv/redis/commands/script/scripts.h"
 #include "lib/kv/redis/data/transaction.h"
 #include "lib/kv/redis/cluster/version.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 enum {
 	/* Native clients ignore the turn.  A smaller round conflicts less, and a single command eventually fails. */
@@ -74,6 +75,7 @@ static void run_members(struct attempt *a)
 		.growth_error = a->is_full ? a->error : NULL,
 	});
 	view_begin_run(&r->view);
+	allowance_reset();
 	a->commands = a->store_commands = 0;
 	for (struct round_member *m = r->members; m < r->members + r->count; m++) {
 		struct redis_run run = {
@@ -265,6 +267,7 @@ static enum backend_outcome run_round(struct attempt *a)
 {
 	enum backend_outcome outcome;
 
+	allowance_reset();
 	a->commands = a->store_commands = direct_run(a->round, &outcome);
 	if (a->commands) {
 		if (outcome == BACKEND_OK)

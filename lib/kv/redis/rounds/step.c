@@ -4,6 +4,7 @@
 #include "lib/kv/redis/data/fetch.h"
 #include "lib/kv/redis/commands/listing.h"
 #include "lib/kv/redis/cluster/version.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 enum { PREFETCH_KEYS = 1000, PREFETCH_KEY_BYTES = 256 << 10 };
 
@@ -42,6 +43,7 @@ void stepper_begin_pass(struct stepper *st, struct redis_session *const *session
 	struct call c;
 
 	view_clear(v);
+	allowance_reset();
 	if (!st->backend->has_version_4)
 		return;
 	for (size_t i = 0; i < count && !is_full(v); i++) {
@@ -154,6 +156,7 @@ bool stepper_run(struct stepper *st, struct redis_session *s, bool may_wait)
 	bool is_complete = true;
 	struct call c;
 
+	allowance_reset();
 	redis_session_begin_step(s, &c);
 	if (!may_wait && !is_next_key_prefetched(st, s, &c))
 		return false;

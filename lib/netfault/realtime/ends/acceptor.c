@@ -1,5 +1,6 @@
 /* acceptor: see acceptor.h */
 #include "lib/netfault/realtime/ends/acceptor.h"
+#include "lib/base/os/headroom.h"
 #include "lib/netfault/realtime/ends/accepted.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 enum {
 	ACCEPTS_MAX = 64,               /* per turn */
 	CALLERS_MAX = 1024,
+	CALLER_BYTES = 32 << 10,        /* that a handshake frees at its end */
 	DESCRIPTORS_PER_CALLER = 24,    /* three ports then use an eighth, which access_quota keeps from clients */
 	SILENT_MS = 2000, REBIND_MS = 1000,
 };
@@ -119,6 +121,7 @@ static void caller_free(struct caller *c)
 	c->listener->caller_count--;
 	watch_for(c->listener->watch, UV_READABLE);
 	free(c);
+	headroom_note_freed(CALLER_BYTES);
 }
 
 /* A caller that only connects and disconnects is a probe, and is not reported. */
@@ -141,7 +144,7 @@ static bool make_room_for_caller(struct acceptor *a, struct listener *l)
 {
 	struct caller *c;
 
-	if (l->caller_count < earlier(a->ports->descriptors / DESCRIPTORS_PER_CALLER + 1, CALLERS_MAX))
+	if (l->caller_count < earlier(a->ports->descriptors / DESCRIPTORS_PER_CALLER + 1, CALLERS_MAX) && !slots_lack_memory(l->caller_count))
 		return true;
 	if (!has_waiting_connection(l))
 		return false;

@@ -1,12 +1,16 @@
 /* background: see background.h */
 #include "lib/netfault/realtime/ends/background.h"
+#include "lib/base/os/headroom.h"
 #include "lib/base/os/spawn.h"
 
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { RESTART_MS = 1000 };
+enum {
+	RESTART_MS = 1000,
+	JOB_BYTES = 2 << 20,            /* the processes of one client */
+};
 
 struct job {
 	struct linked_node link;
@@ -65,16 +69,33 @@ static struct job *get_job(struct background *all, const char *given, const char
 	return j;
 }
 
-void background_demand(struct background *all, const char *client)
+/* The processes that have just started may not have their memory yet. */
+static bool has_memory_for_job(const struct background *all)
+{
+	const struct job *j;
+	size_t bytes = JOB_BYTES;
+
+	LINKED_EACH(j, &all->jobs, link)
+		bytes += j->pause ? JOB_BYTES : 0;
+	return headroom_admits(HEADROOM_COMMAND, bytes);
+}
+
+bool background_demand(struct background *all, const char *client)
 {
 	const struct net_real_time *o = &all->run->options->real_time;
 
 	for (size_t i = 0; i < o->backgrounds; i++) {
 		const bool is_per_client = strstr(o->background[i], NET_CLIENT_PLACEHOLDER);
+		struct job *j;
 
-		if (is_per_client == (*client != '\0'))
-			start(get_job(all, o->background[i], client));
+		if (is_per_client != (*client != '\0'))
+			continue;
+		j = get_job(all, o->background[i], client);
+		if (is_per_client && !j->pid && !has_memory_for_job(all))
+			return false;
+		start(j);
 	}
+	return true;
 }
 
 void background_open(struct background *all, const struct run *run, uv_loop_t *loop)

@@ -20,8 +20,8 @@ struct background {
 };
 
 void background_open(struct background *, const struct run *, uv_loop_t *);
-/* Starts the commands for this client, unless they run or have just failed. */
-void background_demand(struct background *, const char *client);
+/* Starts the commands for this client, unless they run or have just failed.  Returns false if the host lacks the memory. */
+bool background_demand(struct background *, const char *client);
 /* Records that the holder of a certificate has used the client's processes, and may have taken them over. */
 void background_note_user(struct background *, const char *client, const struct tls_identity *);
 /* Kills the processes that a revoked certificate has used. */

@@ -1,5 +1,6 @@
 /* child: see child.h */
 #include "lib/netfault/realtime/ends/child.h"
+#include "lib/base/os/headroom.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/os/spawn.h"
 #include "lib/netfault/cluster/exits.h"
@@ -306,6 +307,9 @@ static void on_reaped(struct child *c, int status)
 	struct children *all = c->all;
 
 	c->pid = 0;
+	/* The next process needs the same memory. */
+	if (headroom_is_limited())
+		headroom_set_claim((struct headroom_claim){ .needed_bytes = headroom_get_claim().needed_bytes });
 	timer_free(&c->silence);
 	all->alive--;
 	port_read_rest(&c->port);

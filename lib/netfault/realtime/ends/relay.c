@@ -1,5 +1,6 @@
 /* relay: see relay.h */
 #include "lib/netfault/realtime/ends/relay.h"
+#include "lib/base/os/headroom.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -9,6 +10,7 @@
 
 enum {
 	READ_BYTES = 1 << 15,
+	SOCKET_BYTES = 128 << 10,       /* of unsent output, after a shortage of memory */
 	SERVER_WAIT_MS = 5000, RETRY_MS_MIN = 10, RETRY_MS_MAX = 250,
 	LAST_REPLIES_MS = 1000,         /* after a change of the rules */
 };
@@ -128,8 +130,17 @@ static void keep_unwritten(struct relay *r, struct direction *d, const char *byt
 	all->bytes += len;
 	r->tenant->relayed_bytes += len;
 	await_next_event(d);
+	budget_follow_headroom(&all->ports->budget, r->slot.listener->access, len);
 	while (all->bytes > all->ports->budget.limit[BUDGET_CLIENTS] / 2)
 		reclaim(all);
+}
+
+/* The operator's tunnels to peers keep their buffers. */
+static size_t write_to(const struct relay *r, struct channel *to, const char *bytes, size_t len)
+{
+	if (r->slot.listener->access == ACCESS_CLIENTS)
+		headroom_fit_socket(to->out->fd, len, SOCKET_BYTES, &to->is_narrowed);
+	return channel_write(to, bytes, len);
 }
 
 static void copy(struct relay *r, struct direction *d)
@@ -146,7 +157,7 @@ static void copy(struct relay *r, struct direction *d)
 			relay_free(r);
 		return;
 	}
-	written = channel_write(d->to, chunk, (size_t)got);
+	written = write_to(r, d->to, chunk, (size_t)got);
 	if (written < (size_t)got && errno == EAGAIN)
 		keep_unwritten(r, d, chunk + written, (size_t)got - written);
 	else if (written < (size_t)got)
@@ -155,7 +166,7 @@ static void copy(struct relay *r, struct direction *d)
 
 static void flush(struct relay *r, struct direction *d)
 {
-	const size_t written = channel_write(d->to, d->unwritten.at, d->unwritten.len);
+	const size_t written = write_to(r, d->to, d->unwritten.at, d->unwritten.len);
 
 	if (written < d->unwritten.len && errno != EAGAIN) {
 		end_direction(r, d);
@@ -249,8 +260,8 @@ static const char *connect_server(struct relay *r)
 
 	if (r->slot.listener->client[0] && all->restrictions->awaiting)
 		return restrictions_suspension(all->restrictions);
-	if (strcmp(name, RELAY_UNRESTRICTED) != 0)
-		background_demand(all->background, name);
+	if (strcmp(name, RELAY_UNRESTRICTED) != 0 && !background_demand(all->background, name))
+		return "no room for the client's server: " HEADROOM_TEXT;
 	path = net_fill_in(r->slot.listener->relay, NET_CLIENT_PLACEHOLDER, name);
 	fd = connect_to_path(path);
 	if (fd < 0)

@@ -1,5 +1,6 @@
 /* slots: see slots.h */
 #include "lib/netfault/realtime/ends/slots.h"
+#include "lib/base/os/headroom.h"
 
 #include <assert.h>
 
@@ -8,6 +9,8 @@ enum {
 	OWN_DESCRIPTORS = 24,
 	RELAYS_MAX = 5000,
 	UNNAMED_MAX = 16,               /* per listener, beyond the limits */
+	CONNECTION_BYTES = 32 << 10,    /* with TLS */
+	ASSURED_CONNECTIONS = 64,       /* per listener, even without headroom */
 };
 
 /* The connections of one tenant at one listener.  It exists while there are some. */
@@ -60,6 +63,7 @@ void slot_release(struct slots *all, struct slot *slot)
 	slot->is_taken = false;
 	slot->listener->connections--;
 	all->descriptors -= slot->descriptors;
+	headroom_note_freed(CONNECTION_BYTES);
 	if (!s)
 		return;
 	slot->share = NULL;
@@ -92,9 +96,20 @@ static bool lacks_descriptors(const struct slots *all, enum access access)
 	return fixed + all->descriptors + ports->send_buffers.descriptors >= access_quota(access, ports->descriptors);
 }
 
-bool slots_has_room(const struct slots *all, const struct listener *l)
+static bool is_within_limits(const struct slots *all, const struct listener *l)
 {
 	return !slots_is_full(l) && !lacks_descriptors(all, l->access);
+}
+
+bool slots_lack_memory(size_t connections)
+{
+	return connections >= ASSURED_CONNECTIONS && !headroom_admits(HEADROOM_CONNECTION, CONNECTION_BYTES);
+}
+
+/* The operators' listeners have a small limit of their own. */
+bool slots_has_room(const struct slots *all, const struct listener *l)
+{
+	return is_within_limits(all, l) && (l->access == ACCESS_CONTROL || !slots_lack_memory(l->connections));
 }
 
 /* Returns how many of the tenant's connections count against the limit that the listener has reached. */
@@ -128,12 +143,15 @@ bool slots_can_await_name(const struct slots *all, const struct listener *l)
 static void warn_of_limit(const struct slots *all, const struct listener *l, const char *action, uint64_t total)
 {
 	const struct tenant *largest = largest_holder(all, l);
+	const char *cause = slots_is_full(l) ? "that is the limit" : "`ulimit -Hn` allows no more";
 	char holder[WIRE_NAME_BYTES_MAX + 64] = "";
 
+	if (is_within_limits(all, l))
+		cause = HEADROOM_TEXT;
 	if (*largest->name && holding(largest, l))
 		snprintf(holder, sizeof(holder), "; client '%s' holds %zu", largest->name, holding(largest, l));
 	warn("too many connections at '%s': %s one (%ju so far), because %zu are open and %s%s", l->address.text, action,
-	     (uintmax_t)total, l->connections, slots_is_full(l) ? "that is the limit" : "`ulimit -Hn` allows no more", holder);
+	     (uintmax_t)total, l->connections, cause, holder);
 }
 
 /* Returns true if the event is to be logged. */
@@ -180,6 +198,7 @@ bool slots_make_room(struct slots *all, const struct listener *l, const struct t
 {
 	while (!slots_has_room(all, l)) {
 		const struct tenant *largest = largest_holder(all, l);
+		const bool lacks_only_memory = is_within_limits(all, l);
 		struct slot *victim;
 
 		if (l->access != ACCESS_CLIENTS || holding(largest, l) < holding(t, l) + 2)
@@ -188,6 +207,9 @@ bool slots_make_room(struct slots *all, const struct listener *l, const struct t
 		if (count_overflow(all, &victim->listener->displaced))
 			warn_of_limit(all, victim->listener, "displaced", victim->listener->displaced.count);
 		evict(all, victim, CLOSED_DISPLACED);
+		/* No measurement shows the freed memory yet. */
+		if (lacks_only_memory)
+			break;
 	}
 	return true;
 }

@@ -1,8 +1,9 @@
 /*
  * slots: limits the number of accepted connections, and shares that limit among the clients.
  *
- * Each listener has a limit, and each kind of listener may use a part of the descriptors (access_quota).  One client can use
- * all of either.  A client with at least two connections fewer then displaces the newest one of the largest holder.
+ * Each listener has a limit, and each kind of listener may use a part of the descriptors (access_quota).  On a host, the
+ * headroom is a third limit.  One client can use all of each.
+ * A client with at least two connections fewer then displaces the newest one of the largest holder.
  *
  * Invariant: the counts of listeners, tenants and descriptors are the sums over the slots that are taken.
  */
@@ -33,7 +34,9 @@ struct slots {
 
 /* True if the listener has reached its own limit. */
 bool slots_is_full(const struct listener *);
-/* True if neither that limit nor the descriptors prevent another connection. */
+/* True if a listener with this many connections, or handshakes, must not add one for lack of memory. */
+bool slots_lack_memory(size_t connections);
+/* True if neither that limit, the descriptors nor the memory prevent another connection. */
 bool slots_has_room(const struct slots *, const struct listener *);
 /* As slots_has_room, after displacing other clients' connections if that is fair. */
 bool slots_make_room(struct slots *, const struct listener *, const struct tenant *);

@@ -1,6 +1,7 @@
 /* budget: see budget.h */
 #include "lib/netfault/realtime/port/budget.h"
 #include "lib/base/os/allocator.h"
+#include "lib/base/os/headroom.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/netfault/realtime/port/ports.h"
 
@@ -9,6 +10,7 @@ enum {
 	UNFINISHED_QUEUES = 4, UNFINISHED_BYTES_MIN = 64 * MIB, /* in multiples of --queue, and a minimum */
 	UNREAD_QUEUES = 16,
 	CLIENTS_BYTES_MIN = 20 * MIB, BACKLOG_BYTES_MIN = 12 * MIB,
+	SHORT_CLIENTS_BYTES = 6 * MIB,  /* without headroom; a value of kv-redis still fits */
 	BUFFERS_BYTES_MIN = 36 * MIB,
 	PROCESS_BYTES = 6 * MIB,        /* besides the buffers */
 	AMPLE_BYTES = 1 << 30,          /* with such buffers, the memory that malloc retains does not matter */
@@ -35,7 +37,7 @@ static void follow_memory(struct ports *all, size_t buffers)
 	struct budget *b = &all->budget;
 	struct traffic_options *traffic = &all->router->traffic->options;
 
-	b->limit[BUDGET_CLIENTS] = later(buffers / 2, CLIENTS_BYTES_MIN);
+	b->limit[BUDGET_CLIENTS] = b->clients_bytes_max = later(buffers / 2, CLIENTS_BYTES_MIN);
 	b->limit[BUDGET_BACKLOG] = later(buffers / 5, BACKLOG_BYTES_MIN);
 	b->limit[BUDGET_PEER_LINES] = later(buffers / 4, 2 * BUDGET_LINE_ROOM + 2 * MIB);
 	b->in_flight_bytes = later(buffers / 4, BUDGET_LINE_ROOM);
@@ -57,13 +59,22 @@ void budget_open(struct ports *all)
 		b->limit[use] = SIZE_MAX;
 	b->limit[BUDGET_UNFINISHED] = later(UNFINISHED_QUEUES * o->queue_bytes_max, UNFINISHED_BYTES_MIN);
 	b->limit[BUDGET_UNREAD] = UNREAD_QUEUES * o->queue_bytes_max;
-	b->in_flight_bytes = SIZE_MAX;
+	b->in_flight_bytes = b->clients_bytes_max = SIZE_MAX;
 	b->node_bytes = node_bytes(limit, o->topology.nodes);
 	b->crowd_bytes = o->queue_bytes_max / 2;
+	if (o->real_time.supervise && o->topology.nodes == 1)
+		headroom_create(b->node_bytes);
 	if (o->real_time.has_queue)
 		return;
 	follow_memory(all, buffers_bytes(limit, o->topology.nodes));
 	send_buffers_open(&all->send_buffers, limit);
+}
+
+void budget_follow_headroom(struct budget *b, enum access access, size_t growth)
+{
+	b->limit[BUDGET_CLIENTS] = b->clients_bytes_max;
+	if (access == ACCESS_CLIENTS && !headroom_admits(HEADROOM_DATA, growth))
+		b->limit[BUDGET_CLIENTS] = later(b->used[BUDGET_CLIENTS], SHORT_CLIENTS_BYTES);
 }
 
 /* --- Counting --- */

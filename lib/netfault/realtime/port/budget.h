@@ -10,6 +10,7 @@
 #define NETFAULT_REALTIME_BUDGET_H
 
 #include "lib/base/buf.h"
+#include "lib/netfault/rights/access.h"
 
 #include <stdbool.h>
 
@@ -44,6 +45,7 @@ struct budget_account {
 
 struct budget {
 	size_t used[BUDGET_USES], limit[BUDGET_USES];
+	size_t clients_bytes_max;       /* their limit while the host has headroom */
 	size_t in_flight_bytes;         /* for delayed lines, or for the bytes of proxies */
 	size_t crowd_bytes;             /* clients are held back while more is in flight */
 	uint64_t node_bytes;            /* FAULTLINE_MEMORY_PART of each local node */
@@ -54,6 +56,8 @@ struct budget {
 
 /* Sets these limits, and those of the traffic. */
 void budget_open(struct ports *);
+/* Call before a client's buffer grows.  Without headroom, the clients' limit is what they use, except for an operator. */
+void budget_follow_headroom(struct budget *, enum access, size_t growth);
 void budget_update(struct port *);
 /* False if a further line for this port is to be dropped.  The sender may be NULL. */
 bool budget_admits(const struct port *to, const struct router_end *from);

@@ -15,6 +15,7 @@ void channel_open(struct channel *c, uv_loop_t *loop, struct socket s, int out, 
 	c->in = watch_new(loop, s.fd, on_readable, owner);
 	c->out = out < 0 ? watch_share(c->in, on_writable, owner) : watch_new(loop, out, on_writable, owner);
 	c->tls = s.tls;
+	c->is_narrowed = false;
 }
 
 void channel_close(struct channel *c, struct closer *closer)

@@ -18,6 +18,7 @@ struct socket {
 struct channel {
 	struct watch *in, *out;         /* NULL: closed */
 	struct tls_stream *tls;         /* or NULL */
+	bool is_narrowed;               /* see headroom_fit_socket */
 };
 
 /* The sockets that wait to be closed. */

@@ -153,8 +153,10 @@ void port_read_rest(struct port *p)
 /* Returns how many bytes could be written without waiting. */
 static size_t write_now(struct port *p, const char *bytes, size_t len)
 {
-	size_t done = channel_write(&p->io, bytes, len);
+	size_t done;
 
+	send_buffers_before_write(p, len);
+	done = channel_write(&p->io, bytes, len);
 	if (done < len && errno != EAGAIN) {
 		p->broken = errno;
 		port_touch(p);

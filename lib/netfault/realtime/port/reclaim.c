@@ -156,6 +156,8 @@ bool reclaim_append(struct port *p, struct buf *buf, const char *bytes, size_t l
 	if (must_grow) {
 		b->growing = buf;
 		b->growing_room = next_room(buf, buf->len + len);
+		if (is_accepted_client(&p->end))
+			budget_follow_headroom(b, p->end.access, b->growing_room - buf->room);
 		reclaim_enforce(p);
 		b->growing = NULL;
 	}

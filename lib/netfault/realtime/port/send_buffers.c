@@ -1,11 +1,11 @@
 /* send_buffers: see send_buffers.h */
 #include "lib/netfault/realtime/port/send_buffers.h"
+#include "lib/base/os/address.h"
+#include "lib/base/os/headroom.h"
 #include "lib/netfault/realtime/port/ports.h"
 
 #include <fcntl.h>
 #include <linux/sockios.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -24,13 +24,6 @@ void send_buffers_open(struct send_buffers *all, uint64_t memory_bytes)
 		all->slots = earlier(later(memory_bytes / MEMORY_PER_SLOT, SLOTS_MIN), SEND_BUFFER_SLOTS_MAX);
 }
 
-/* For TCP, only the unsent bytes are limited, so that a long link keeps its window.  Linux doubles SO_SNDBUF. */
-static void set_size(int fd, int bytes)
-{
-	if (setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes)))
-		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){ bytes / 2 }, sizeof(int));
-}
-
 static bool holds_much(int fd)
 {
 	int bytes;
@@ -46,7 +39,15 @@ static bool is_managed(const struct port *p)
 void send_buffers_attach(struct port *p)
 {
 	if (is_managed(p))
-		set_size(p->io.out->fd, SMALL_BYTES);
+		address_limit_unsent(p->io.out->fd, SMALL_BYTES);
+}
+
+void send_buffers_before_write(struct port *p, size_t len)
+{
+	int usual_bytes = p->all->send_buffers.slots && !p->send_buffer ? SMALL_BYTES : LARGE_BYTES;
+
+	if (p->end.access == ACCESS_CLIENTS)
+		headroom_fit_socket(p->io.out->fd, len, usual_bytes, &p->io.is_narrowed);
 }
 
 /* Returns false if the slot is still needed. */
@@ -57,7 +58,7 @@ static bool vacate(struct send_buffers *all, struct send_buffer_slot *slot)
 	if ((slot->port && slot->port->queue.len) || holds_much(slot->fd))
 		return false;
 	if (slot->port) {
-		set_size(slot->fd, SMALL_BYTES);
+		address_limit_unsent(slot->fd, SMALL_BYTES);
 		slot->port->send_buffer = NULL;
 	} else {
 		close(slot->fd);
@@ -79,7 +80,7 @@ void send_buffers_enlarge(struct port *p)
 		return;
 	*slot = (struct send_buffer_slot){ .port = p, .fd = p->io.out->fd };
 	p->send_buffer = slot;
-	set_size(slot->fd, LARGE_BYTES);
+	address_limit_unsent(slot->fd, LARGE_BYTES);
 }
 
 /* After the shutdown, the client sees a closed connection. */

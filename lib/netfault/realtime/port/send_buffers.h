@@ -30,6 +30,7 @@ struct send_buffers {
 void send_buffers_open(struct send_buffers *, uint64_t memory_bytes);
 /* For each port that was opened. */
 void send_buffers_attach(struct port *);
+void send_buffers_before_write(struct port *, size_t len);
 /* The port's full socket has become writable. */
 void send_buffers_enlarge(struct port *);
 /* Call this before the port's descriptors are closed. */

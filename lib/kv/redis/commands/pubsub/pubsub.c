@@ -4,6 +4,7 @@
 #include "lib/kv/redis/data/encoding.h"
 #include "lib/kv/redis/data/fetch.h"
 #include "lib/kv/redis/protocol/pattern.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 static bool are_names_short(const struct call *c, size_t end)
 {
@@ -106,10 +107,16 @@ static void note_rights(struct pubsub *p, const struct wire_line *line)
 static enum backend_outcome subscribe(struct pubsub *p, struct backend *b, struct redis_session *s, struct call *c, enum topic_kind kind)
 {
 	enum backend_outcome outcome;
+	enum { TOPIC_BYTES = 256, TOPIC_COPIES = 4 };   /* in the request, its line, the topic and the reply */
 	uint64_t index = 0;
+	size_t bytes = 0;
 
 	if (!are_names_short(c, c->argc))
 		return backend_fail(b, BACKEND_REJECTED, LONG_NAME_TEXT);
+	for (size_t i = 1; i < c->argc; i++)
+		bytes += TOPIC_BYTES + TOPIC_COPIES * c->argv[i].len;
+	if (!allowance_take(bytes))
+		return backend_exceeds_allowance(b);
 	put_topics(begin_index_request(b), c, kind);
 	outcome = send_index_request(b, &index);
 	if (outcome != BACKEND_OK)

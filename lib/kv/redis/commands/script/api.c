@@ -35,6 +35,11 @@ static void shorten_after_miss(void)
 		sandbox_shorten(PROGRESS_TENTATIVE_TICKS);
 }
 
+void api_end(void)
+{
+	buf_clear(&script.reply, KEPT_BYTES);
+}
+
 void api_begin(const struct call *c, bool is_read_only)
 {
 	script.state = (struct call_state){ .database = c->state->database, .protocol = 2 };

@@ -10,6 +10,8 @@ void api_open(lua_State *);
 
 /* Makes redis.call use this call's view and database, and RESP2. */
 void api_begin(const struct call *, bool is_read_only);
+/* Frees a long reply.  Call it after sandbox_run. */
+void api_end(void);
 /* The protocol that the script has selected with redis.setresp. */
 int api_protocol(void);
 

@@ -2,8 +2,11 @@
 #include "lib/kv/redis/commands/script/cache.h"
 #include "lib/base/err.h"
 #include "lib/kv/redis/data/keyed_hash.h"
+#include "lib/base/os/headroom.h"
 
 #include <stdlib.h>
+
+enum { ASSURED_BYTES = 1 << 20 };       /* even without headroom */
 
 static size_t bucket_of(const struct digest *digest)
 {
@@ -26,23 +29,27 @@ struct cached_program *cache_find(struct script_cache *cache, const struct diges
 
 static void evict(struct script_cache *cache, struct cached_program *entry)
 {
+	size_t bytes = entry->program.image->bytes;
+
 	linked_queue_remove(&cache->by_use, &entry->use_link);
 	linked_list_remove(&entry->bucket_link);
 	if (entry->draft_generation)
 		linked_list_remove(&entry->draft_link);
-	cache->bytes -= entry->program.image->bytes;
+	cache->bytes -= bytes;
 	free(entry->program.image);
 	free(entry);
+	headroom_note_freed(bytes);
 }
 
 struct cached_program *cache_add(struct script_cache *cache, const struct program *program)
 {
 	struct cached_program *entry = must_calloc(1, sizeof(*entry));
 	struct cached_program *oldest = LINKED_FIRST(&cache->by_use, struct cached_program, use_link);
+	size_t limit = headroom_admits(HEADROOM_CONNECTION, program->image->bytes) ? REDIS_SCRIPT_CACHE_BYTES_MAX : ASSURED_BYTES;
 
 	entry->program = *program;
 	cache->bytes += program->image->bytes;
-	while (oldest && cache->bytes > REDIS_SCRIPT_CACHE_BYTES_MAX) {
+	while (oldest && cache->bytes > limit) {
 		struct cached_program *next = LINKED_NEXT(oldest, use_link);
 
 		evict(cache, oldest);

@@ -1,6 +1,7 @@
 /* convert: see convert.h */
 #include "lib/kv/redis/commands/script/convert.h"
 #include "lib/kv/redis/commands/script/sandbox.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -9,6 +10,8 @@ enum { SLOTS_PER_LEVEL = 4 };
 
 void convert_check_length(struct call *c)
 {
+	if (allowance_is_exceeded())
+		sandbox_stop_for_memory();
 	if (call_reply_is_too_long(c))
 		sandbox_stop(SANDBOX_ERROR "a reply would be longer than 64 MiB");
 }
@@ -151,6 +154,8 @@ static struct wire_text top_string(lua_State *lua)
 	struct wire_text text;
 
 	text.p = lua_tolstring(lua, -1, &text.len);
+	if (!allowance_take(text.len))
+		sandbox_stop_for_memory();
 	return text;
 }
 
@@ -274,7 +279,7 @@ static void put_table(struct conversion *c)
 static void put_value(struct conversion *c)
 {
 	int position = lua_gettop(c->lua), type = lua_type(c->lua, position);
-	size_t depth = c->depth;
+	size_t depth = c->depth, reply_bytes = c->out->len;
 
 	/* A table may contain itself.  As in Redis, the 8,000 slots of Lua's stack limit the depth. */
 	if (!lua_checkstack(c->lua, SLOTS_PER_LEVEL))
@@ -291,6 +296,8 @@ static void put_value(struct conversion *c)
 		resp_put_null(c->out, c->protocol);
 	if (c->depth == depth)
 		lua_settop(c->lua, position - 1);
+	if (type != LUA_TSTRING)
+		allowance_take(c->out->len - reply_bytes);
 	/* Tables that share their elements can make a small result arbitrarily long. */
 	convert_check_length(c->call);
 	sandbox_check_time();

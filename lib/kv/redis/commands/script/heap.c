@@ -5,6 +5,7 @@
 #include "lib/base/os/allocator.h"
 #include "lib/core/kit/linked.h"
 #include "lib/kv/redis/protocol/limits.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <assert.h>
 #include <stdbool.h>
@@ -84,6 +85,14 @@ static bool has_room(size_t bytes)
 	return used <= REDIS_SCRIPT_MEMORY_BYTES_MAX && bytes <= REDIS_SCRIPT_MEMORY_BYTES_MAX - used;
 }
 
+/* Lua frees and allocates continually, so only a new peak counts. */
+static bool is_allowed(size_t bytes)
+{
+	size_t growth = bytes + BLOCK_OVERHEAD_BYTES, reusable = heap.peak_block_bytes - heap.block_bytes;
+
+	return allowance_take(growth - earlier(reusable, growth));
+}
+
 static void *allocate_in_region(size_t bytes)
 {
 	char *block = heap.region + heap.region_bytes;
@@ -132,7 +141,7 @@ void *heap_resize(void *block, size_t old_bytes, size_t new_bytes)
 	}
 	if (new_bytes <= old_bytes && is_in_region(block))
 		return block;
-	if (!has_room(new_bytes))
+	if (!has_room(new_bytes) || !is_allowed(new_bytes))
 		return NULL;
 	moved = heap.mode == HEAP_BUILD ? allocate_in_region(new_bytes) : allocate_block(new_bytes);
 	if (moved && block) {

@@ -179,6 +179,7 @@ void program_run(const struct program *program, struct call *c, uint64_t seed)
 	c->view->copies_values = true;
 	run_limited(c, execute, &(struct execution){ program, c });
 	c->view->copies_values = false;
+	api_end();
 	heap_reset(NULL, HEAP_RUN);
 	if (c->view->misses > misses)
 		progress_note_miss(&c->scripts->progress, !misses);

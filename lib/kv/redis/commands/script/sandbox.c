@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/kv/redis/protocol/limits.h"
 #include "lib/kv/redis/commands/script/heap.h"
+#include "lib/kv/redis/protocol/allowance.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -15,6 +16,7 @@
 
 static const char OUT_OF_TIME[] = SANDBOX_ERROR "it used more than 1 second of CPU time";
 static const char OUT_OF_MEMORY[] = SANDBOX_ERROR "it needs more than 64 MiB of memory";
+static const char NO_HEADROOM[] = "OOM the command was not executed: out of memory: " ALLOWANCE_TEXT;
 _Static_assert(REDIS_SCRIPT_MS_MAX == 1000 && REDIS_SCRIPT_MEMORY_BYTES_MAX == 64 << 20, "the errors state the limits");
 
 static bool is_running;
@@ -32,7 +34,7 @@ void sandbox_stop(const char *error)
 
 void sandbox_stop_for_memory(void)
 {
-	sandbox_stop(OUT_OF_MEMORY);
+	sandbox_stop(allowance_is_exceeded() ? NO_HEADROOM : OUT_OF_MEMORY);
 }
 
 void sandbox_check_time(void)

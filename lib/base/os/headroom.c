@@ -1,0 +1,164 @@
+/* headroom: see headroom.h */
+#include "lib/base/os/headroom.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/base/os/address.h"
+#include "lib/base/os/allocator.h"
+#include "lib/base/os/memory_limit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum {
+	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more 64th of the limit */
+	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
+	FRESH_NS = 10000000,
+	TRIM_BYTES = 1 << 20,
+	NARROW_SOCKET_BYTES = 4 << 10,
+};
+
+/* The contents of the file. */
+struct shared_claim { _Atomic uint64_t needed_bytes, held_bytes; };
+
+static struct {
+	struct shared_claim *claim;     /* NULL: the headroom is unlimited */
+	struct memory_gauge gauge;
+	int statm;                      /* of the node */
+	int64_t bytes;                  /* at the last measurement, without any margin */
+	uint64_t measured_ns;
+	size_t admitted_bytes;          /* since then */
+	size_t freed_bytes;             /* since the last trim */
+} headroom;
+
+/* --- Opening --- */
+
+static void map_claim(int fd, int protection, const char *path)
+{
+	void *claim = fd < 0 ? MAP_FAILED : mmap(NULL, sizeof(*headroom.claim), protection, MAP_SHARED, fd, 0);
+
+	if (claim == MAP_FAILED)
+		warn("cannot map '%s', so this process ignores the memory that the others use: %s", path, strerror(errno));
+	else
+		headroom.claim = claim;
+}
+
+void headroom_create(uint64_t claim_bytes)
+{
+	const struct shared_claim claim = { claim_bytes, 0 };
+	char path[64];
+	int fd;
+
+	unsetenv(HEADROOM_VARIABLE);
+	if (!memory_gauge_open(&headroom.gauge, ""))
+		return;
+	fd = memfd_create("faultline-claim", MFD_CLOEXEC);
+	if (fd < 0 || write(fd, &claim, sizeof(claim)) != sizeof(claim))
+		die(EXIT_SYSTEM, "cannot create a file in memory: %s", strerror(errno));
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), fd);
+	map_claim(fd, PROT_READ | PROT_WRITE, path);
+	setenv(HEADROOM_VARIABLE, path, 1);
+}
+
+void headroom_open(bool is_node)
+{
+	const char *path = getenv(HEADROOM_VARIABLE);
+	int fd;
+
+	if (!path || !*path || !memory_gauge_open(&headroom.gauge, ""))
+		return;
+	fd = open(path, (is_node ? O_RDWR : O_RDONLY) | O_CLOEXEC);
+	map_claim(fd, is_node ? PROT_READ | PROT_WRITE : PROT_READ, path);
+	if (fd >= 0)
+		close(fd);
+	if (is_node)
+		headroom.statm = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+}
+
+bool headroom_is_limited(void)
+{
+	return headroom.claim;
+}
+
+/* --- The claim --- */
+
+struct headroom_claim headroom_get_claim(void)
+{
+	return (struct headroom_claim){ headroom.claim->needed_bytes, headroom.claim->held_bytes };
+}
+
+void headroom_set_claim(struct headroom_claim claim)
+{
+	headroom.claim->needed_bytes = claim.needed_bytes;
+	headroom.claim->held_bytes = claim.held_bytes;
+}
+
+/* The first three fields are the mapped pages, the resident ones, and those among them that belong to files. */
+uint64_t headroom_resident_bytes(void)
+{
+	char text[128] = "", *rest;
+	uint64_t resident, of_files;
+
+	if (pread(headroom.statm, text, sizeof(text) - 1, 0) <= 0)
+		return 0;
+	resident = strtoull(text + strcspn(text, " "), &rest, 10);
+	of_files = strtoull(rest, NULL, 10);
+	return (resident - of_files) * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+/* --- Admission --- */
+
+static int64_t margin(enum headroom_use use)
+{
+	return (int64_t)(headroom.gauge.limit / MARGIN_DIVISOR * (DATA_MARGINS + use));
+}
+
+int64_t headroom_measure(enum headroom_use use)
+{
+	struct headroom_claim claim;
+	uint64_t used;
+
+	if (!headroom.claim)
+		return HEADROOM_UNLIMITED;
+	claim = headroom_get_claim();
+	used = memory_gauge_read(&headroom.gauge) + claim.needed_bytes - MIN(claim.held_bytes, claim.needed_bytes);
+	headroom.bytes = (int64_t)headroom.gauge.limit - (int64_t)used;
+	headroom.measured_ns = monotonic_ns();
+	headroom.admitted_bytes = 0;
+	return headroom.bytes - margin(use);
+}
+
+bool headroom_admits(enum headroom_use use, size_t bytes)
+{
+	int64_t step = MAX(headroom.bytes / STEPS_PER_HEADROOM, STEP_BYTES_MIN);
+
+	if (!headroom.claim)
+		return true;
+	headroom.admitted_bytes += bytes;
+	if ((int64_t)headroom.admitted_bytes >= step || monotonic_ns() - headroom.measured_ns >= FRESH_NS)
+		headroom_measure(use);
+	return headroom.bytes - margin(use) >= (int64_t)bytes;
+}
+
+void headroom_note_freed(size_t bytes)
+{
+	headroom.freed_bytes += bytes;
+	if (!headroom.claim || headroom.freed_bytes < TRIM_BYTES)
+		return;
+	headroom.freed_bytes = 0;
+	allocator_trim();
+}
+
+void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed)
+{
+	bool is_short = !headroom_admits(HEADROOM_COMMAND, MIN(write_bytes, (size_t)usual_bytes));
+
+	if (is_short || *is_narrowed)
+		address_limit_unsent(fd, is_short ? NARROW_SOCKET_BYTES : usual_bytes);
+	*is_narrowed = is_short;
+}

@@ -1,0 +1,54 @@
+/*
+ * headroom: keeps all processes of a host within the memory limit of their cgroup.
+ *
+ * The *headroom* is the limit, less the memory that the kernel cannot reclaim, less the node's *claim*.  The claim is the
+ * memory that the node may need at any time, but does not hold now.  Each process refuses to grow for a client unless a
+ * margin of the headroom remains.  Peers and operators are never refused, and use that margin.
+ *
+ * The kernel counts the memory, so the processes keep no common accounts.  They share only the claim, in a file in memory.
+ * netfault creates that file, and names it in HEADROOM_VARIABLE.  Without that variable, the headroom is unlimited.
+ */
+#ifndef BASE_OS_HEADROOM_H
+#define BASE_OS_HEADROOM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define HEADROOM_VARIABLE "FAULTLINE_MEMORY_CLAIM"
+#define HEADROOM_UNLIMITED (INT64_MAX / 4)
+/* The reason and the remedy, for a refusal. */
+#define HEADROOM_TEXT "the host is near its memory limit; close idle connections, delete keys or raise the limit"
+
+/* Each use leaves a larger margin than the one before it.  So connections are refused first, and writes last. */
+enum headroom_use { HEADROOM_DATA, HEADROOM_COMMAND, HEADROOM_CONNECTION };
+
+/* Creates the file with this claim, and opens it for this process and its children.  Does nothing without a cgroup's limit. */
+void headroom_create(uint64_t claim_bytes);
+/* Opens the file that the variable names, if any.  Only the node may change the claim. */
+void headroom_open(bool is_node);
+bool headroom_is_limited(void);
+
+/* Measures the bytes that this use may still take.  The result is negative within its margin. */
+int64_t headroom_measure(enum headroom_use);
+/* True if this many more bytes fit.  It measures only after some growth or time, so it may be called often. */
+bool headroom_admits(enum headroom_use, size_t bytes);
+/* Call after freeing small blocks.  The kernel counts them until malloc returns them, which this eventually causes. */
+void headroom_note_freed(size_t bytes);
+
+/*
+ * Call before a write to a client's socket, or to a socket that relays a client.  The cgroup counts unread bytes, so a socket
+ * buffers only a few KiB while memory is short.  Afterwards it buffers `usual_bytes` again.
+ */
+void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed);
+
+/* The claim is the difference of these two. */
+struct headroom_claim { uint64_t needed_bytes, held_bytes; };
+
+/* These need a limited headroom. */
+struct headroom_claim headroom_get_claim(void);
+void headroom_set_claim(struct headroom_claim);
+/* The anonymous memory of this process, which must be the node. */
+uint64_t headroom_resident_bytes(void);
+
+#endif
