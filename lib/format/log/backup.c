@@ -103,5 +103,6 @@ const char *backup_check(struct backup_reader *b, const char *bytes, size_t len,
 	backup_feed(b, bytes, len);
 	while (backup_next(b, &json))
 		;
+	line_trim(&b->lines.reader);
 	return backup_wrong(b, ended);
 }

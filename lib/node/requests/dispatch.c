@@ -187,6 +187,8 @@ static void dispatch_to_class(struct requests *r, const struct origin *from, str
 	struct origin admin = *from;
 
 	admin.admin = true;
+	if (refuse_if_too_large(r, &admin, body))
+		return;
 	if (is_unprobed(body)) {
 		outbox_reply_error(r->outbox, &admin, WIRE_UNAVAILABLE, "no node had replied when the request was sent: retry it");
 		return;

@@ -85,6 +85,20 @@ void requests_start(struct requests *r)
 
 /* --- A turn --- */
 
+/* The limit of the queues counts their requests, and not the capacity that a burst has left. */
+static void trim_queues(struct requests *r)
+{
+	enum { LARGE_BYTES = 1 << 20, SPARE_PER_CAPACITY = 8 };
+
+	for (size_t i = 0; i < WAIT_CLASS_COUNT && r->env->options->memory.bytes; i++) {
+		struct buf *bytes = r->queue[i] ? &r->queue[i]->bytes : NULL;
+
+		if (bytes && bytes->room > LARGE_BYTES && bytes->len < bytes->room / 3 &&
+		    bytes->room > r->env->counters->memory.spare_bytes / SPARE_PER_CAPACITY)
+			buf_resize(bytes, later(bytes->len, LARGE_BYTES / 4));
+	}
+}
+
 void requests_propose(struct requests *r)
 {
 	struct queue retried;
@@ -97,6 +111,7 @@ void requests_propose(struct requests *r)
 	if (retried.count)
 		unrouted_put_back(r, &retried);
 	read_confirm(r);
+	trim_queues(r);
 }
 
 void requests_turn(struct requests *r)

@@ -53,6 +53,32 @@ struct queue unrouted_take_all(struct requests *r)
 	return all;
 }
 
+/* Appends the requests that are not done, and releases their queue. */
+static void move_waiting(struct queue *from, struct queue *to)
+{
+	for (struct waiting *w = queue_front(from); w; w = queue_next(from, w)) {
+		struct origin origin = waiting_origin(w);
+
+		if (!w->done)
+			queue_push(to, 0, &origin, waiting_body(w));
+	}
+	queue_release(from);
+}
+
+/* The oldest requests are retried first.  If they have to wait again, each retry leaves a copy behind the queue's front. */
+static void drop_retried(struct queue *queue)
+{
+	struct queue rest = { .ledger = queue->ledger };
+	size_t done_bytes = 0;
+
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
+		done_bytes += w->done ? sizeof(*w) + w->body_len : 0;
+	if (done_bytes < queue->bytes.len / 3)
+		return;
+	move_waiting(queue, &rest);
+	*queue = rest;
+}
+
 /* The rest of the taken queue may be large, so the requests that were pushed since then move to it. */
 void unrouted_put_back(struct requests *r, struct queue *taken)
 {
@@ -65,12 +91,8 @@ void unrouted_put_back(struct requests *r, struct queue *taken)
 	}
 	if (!queue->count)
 		env_repeat_turn(r->env);
-	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
-		struct origin from = waiting_origin(w);
-
-		queue_push(taken, 0, &from, waiting_body(w));
-	}
-	queue_release(queue);
+	drop_retried(taken);
+	move_waiting(queue, taken);
 	*queue = *taken;
 }
 

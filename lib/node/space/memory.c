@@ -138,6 +138,7 @@ static void claim_memory(struct space *s)
 		claim.needed_bytes = MAX(claim.needed_bytes, headroom_get_claim().needed_bytes);
 	headroom_set_claim(claim);
 	available = (int64_t)MAX(claim.needed_bytes, claim.held_bytes) + headroom_measure(HEADROOM_DATA);
+	m->held = (int64_t)claim.held_bytes;
 	m->shortfall = MAX((int64_t)s->env->options->memory.bytes - available, 0);
 }
 
@@ -231,9 +232,14 @@ int64_t space_memory_plenty(const struct space *s)
 
 /* --- Peaks and claims --- */
 
+/* On a host, the resident memory shows what other requests have taken.  The history can return half of the spare memory. */
 int64_t space_memory_for_peak(const struct space *s)
 {
-	return MAX(s->memory.room, 0) + s->memory.peak + reserve(s) / 3 * 2;
+	const struct memory_measurement *m = &s->memory;
+	int64_t planned = MAX(m->room, 0) + m->peak + reserve(s) / 3 * 2;
+	int64_t unused = (int64_t)(s->env->options->memory.bytes + s->env->counters->memory.spare_bytes / 2) - m->shortfall - m->held;
+
+	return m->held ? MIN(planned, unused) : planned;
 }
 
 void space_memory_expect_peak(struct space *s, int64_t bytes)

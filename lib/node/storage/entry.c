@@ -12,7 +12,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-enum { WINDOW_ENTRIES = 1024 };
+enum { WINDOW_ENTRIES = 1024, WINDOW_KEEP_BYTES = 1 << 20 };
 #define WINDOW_BYTES KNOB(ENTRY_WINDOW_BYTES, 1 << 17)
 
 /* A read from the disk that fills the window. */
@@ -170,6 +170,12 @@ uint64_t storage_unreadable_index(const struct storage *s)
 
 void storage_evict(struct storage *s, uint64_t applied)
 {
+	struct window *w = &s->window;
+
+	if (w->bytes.room > WINDOW_KEEP_BYTES && w->first + w->count - 1 <= applied) {
+		w->count = 0;
+		buf_release(&w->bytes);
+	}
 	log_evict(&s->log, NODE_CACHE_BYTES, earlier(applied, s->durable.index));
 	/* Entries that wait long for a quorum or for the state machine are read back from the disk. */
 	log_evict(&s->log, storage_backlog_limit(s), s->durable.index);
