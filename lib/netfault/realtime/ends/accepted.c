@@ -130,7 +130,11 @@ struct client *accepted_open(struct clients *all, struct listener *l, struct soc
 	c->port.end.access = l->access;
 	c->port.end.manages = l->manages;
 	c->port.account.holder = &l->holder;
-	c->slot = (struct slot){ .listener = l, .descriptors = out < 0 ? 1 : 2, .evict = evict, .owner = c };
+	c->slot = (struct slot){ .listener = l, .fd = socket.fd, .descriptors = 1, .evict = evict, .owner = c };
+	if (out >= 0) {
+		c->slot.fd = out;
+		c->slot.descriptors++;
+	}
 	slot_take(all->slots, &c->slot, tenant);
 	port_open(&c->port, socket, out);
 	if (*tenant->name)

@@ -14,6 +14,7 @@ enum {
 	CALLERS_MAX = 1024,
 	CALLER_BYTES = 32 << 10,        /* that a handshake frees at its end */
 	DESCRIPTORS_PER_CALLER = 24,    /* three ports then use an eighth, which access_quota keeps from clients */
+	SILENT_MS_WITHOUT_MEMORY = 250, /* few handshakes run then, and silent ones must not keep a peer waiting */
 	SILENT_MS = 2000, REBIND_MS = 1000,
 };
 
@@ -142,14 +143,15 @@ static void on_negotiated(void *caller, struct socket socket, const char *error)
 
 static bool make_room_for_caller(struct acceptor *a, struct listener *l)
 {
+	const bool lacks_memory = slots_lack_memory(l->caller_count);
 	struct caller *c;
 
-	if (l->caller_count < earlier(a->ports->descriptors / DESCRIPTORS_PER_CALLER + 1, CALLERS_MAX) && !slots_lack_memory(l->caller_count))
+	if (l->caller_count < earlier(a->ports->descriptors / DESCRIPTORS_PER_CALLER + 1, CALLERS_MAX) && !lacks_memory)
 		return true;
 	if (!has_waiting_connection(l))
 		return false;
 	LINKED_EACH(c, &l->callers, link) {
-		if (negotiation_waited_ms(c->negotiation) >= SILENT_MS) {
+		if (negotiation_waited_ms(c->negotiation) >= (lacks_memory ? SILENT_MS_WITHOUT_MEMORY : SILENT_MS)) {
 			a->ports->closings[CLOSED_SILENT]++;
 			caller_free(c);
 			return true;

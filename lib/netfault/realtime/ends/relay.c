@@ -301,7 +301,7 @@ static struct relay *relay_new(struct relays *all, struct listener *l, struct so
 
 	*r = (struct relay){
 		.all = all, .tenant = tenant, .opened_ms = uv_now(all->ports->loop),
-		.slot = { .listener = l, .descriptors = 2, .evict = evict, .owner = r },
+		.slot = { .listener = l, .fd = socket.fd, .descriptors = 2, .evict = evict, .owner = r },
 		.up = { .from = &r->client, .to = &r->server }, .down = { .from = &r->server, .to = &r->client },
 	};
 	linked_list_prepend(&all->list, &r->link);

@@ -3,6 +3,8 @@
 #include "lib/base/os/headroom.h"
 
 #include <assert.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
 
 enum {
 	WARN_EVERY_MS = 60000,          /* per listener */
@@ -11,6 +13,8 @@ enum {
 	UNNAMED_MAX = 16,               /* per listener, beyond the limits */
 	CONNECTION_BYTES = 32 << 10,    /* with TLS */
 	ASSURED_CONNECTIONS = 64,       /* per listener, even without headroom */
+	INPUT_CHECK_MS = 20, INPUT_CHECK_BYTES = 2 << 20,       /* the loss of headroom that repeats the check */
+	ASSURED_INPUT_BYTES = 4 << 20,  /* unread in all sockets together */
 };
 
 /* The connections of one tenant at one listener.  It exists while there are some. */
@@ -21,6 +25,8 @@ struct share {
 	struct linked_list slots;       /* the newest first */
 	size_t count;
 };
+
+static void on_input_check(void *slots);
 
 /* --- Counting --- */
 
@@ -40,6 +46,8 @@ void slot_take(struct slots *all, struct slot *slot, struct tenant *t)
 	slot->is_taken = true;
 	slot->listener->connections++;
 	all->descriptors += slot->descriptors;
+	if (all->descriptors > ASSURED_CONNECTIONS && !all->input_check && headroom_is_limited())
+		timer_set(&all->input_check, all->ports->loop, INPUT_CHECK_MS, true, on_input_check, all);
 	if (slot->listener->access != ACCESS_CLIENTS)
 		return;
 	slot->share = find_share(t, slot->listener);
@@ -63,6 +71,8 @@ void slot_release(struct slots *all, struct slot *slot)
 	slot->is_taken = false;
 	slot->listener->connections--;
 	all->descriptors -= slot->descriptors;
+	if (all->descriptors <= ASSURED_CONNECTIONS)
+		timer_free(&all->input_check);
 	headroom_note_freed(CONNECTION_BYTES);
 	if (!s)
 		return;
@@ -238,4 +248,58 @@ void slots_evict_revoked(struct slots *all, const struct revocations *revocation
 		if (t->connections < before)
 			warn("client '%s' is revoked: closed %zu of its connections", t->name, before - t->connections);
 	}
+}
+
+/* --- Unread input.  Version 2 of cgroups counts what waits in TCP sockets, and only closing them frees that. --- */
+
+struct input_tally { size_t bytes, sockets; };
+
+/* Adds the share's unread input to the tally, and evicts the connections that have at least `evicted_bytes`. */
+static void tally_share(struct slots *all, const struct share *s, size_t evicted_bytes, struct input_tally *tally)
+{
+	for (struct slot *slot = LINKED_FIRST(&s->slots, struct slot, link), *next; slot; slot = next) {
+		int bytes;
+
+		next = LINKED_NEXT(slot, link);
+		if (ioctl(slot->fd, FIONREAD, &bytes) || !bytes)
+			continue;
+		tally->bytes += (size_t)bytes;
+		tally->sockets++;
+		if ((size_t)bytes < evicted_bytes || tally->bytes <= ASSURED_INPUT_BYTES)
+			continue;
+		if (count_overflow(all, &slot->listener->displaced))
+			warn("closed a connection with unread input at '%s': " HEADROOM_TEXT, slot->listener->address.text);
+		evict(all, slot, CLOSED_MEMORY);
+	}
+}
+
+static struct input_tally tally_input(struct slots *all, size_t evicted_bytes)
+{
+	struct input_tally tally = { 0 };
+	const struct tenant *t;
+
+	LINKED_EACH(t, &all->tenants->list, link) {
+		for (struct share *s = LINKED_FIRST(&t->shares, struct share, link), *next; s; s = next) {
+			next = LINKED_NEXT(s, link);
+			if (!s->listener->address.is_unix)
+				tally_share(all, s, evicted_bytes, &tally);
+		}
+	}
+	return tally;
+}
+
+/* A connection with less than half the average is not the cause. */
+static void on_input_check(void *slots)
+{
+	struct slots *all = slots;
+	const int64_t headroom = headroom_measure(HEADROOM_DATA);
+	struct input_tally tally;
+
+	all->checked_headroom = MIN(MAX(headroom, all->checked_headroom), 0);
+	if (headroom > all->checked_headroom - INPUT_CHECK_BYTES)
+		return;
+	all->checked_headroom = headroom;
+	tally = tally_input(all, SIZE_MAX);
+	if (tally.bytes > ASSURED_INPUT_BYTES)
+		tally_input(all, tally.bytes / tally.sockets / 2);
 }

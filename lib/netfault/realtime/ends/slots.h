@@ -13,9 +13,10 @@
 #include "lib/netfault/realtime/ends/tenants.h"
 #include "lib/netfault/realtime/port/listener.h"
 
-/* The part of a connection that belongs to this module.  Its owner sets the first five fields. */
+/* The part of a connection that belongs to this module.  Its owner sets the first six fields. */
 struct slot {
 	struct listener *listener;
+	int fd;                         /* the client's socket, if the listener has a TCP address */
 	size_t descriptors;
 	struct tls_identity identity;   /* its name is empty without a certificate */
 	void (*evict)(void *owner, enum closing);       /* closes the connection, whose slot is already released */
@@ -30,6 +31,8 @@ struct slots {
 	struct ports *ports;
 	struct tenants *tenants;
 	size_t descriptors;
+	struct timer *input_check;      /* runs under a memory limit, while many connections are open */
+	int64_t checked_headroom;       /* at the last check of the sockets, and at most 0 */
 };
 
 /* True if the listener has reached its own limit. */
