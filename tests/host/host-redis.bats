@@ -169,13 +169,13 @@ children_of() { xargs <"/proc/$1/task/$1/children"; }
 	assert_equal "$status $(tail -n 1 own.log)" '4 kv-redis: cannot reach the cluster: the process that connects to it has exited'
 }
 
-@test "kv-redis inherits no variable but its share of the memory, and no descriptor" {
+@test "kv-redis inherits no variable but those on memory, and no descriptor" {
 	local pid
 	make_redis_cluster n1
 	SECRET=1 start_redis_host n1 7<n1/certs/own.pem
 	pid=$(redis_pid n1)
-	assert_equal "$(tr '\0' ' ' <"/proc/$pid/environ")" 'FAULTLINE_MEMORY_SHARE=8 '
-	assert_equal "$(find "/proc/$pid/fd" -lname '/*' -printf '%l\n' | sort -u | xargs)" "/dev/null $(pwd -P)/n1.log"
+	assert_equal "$(tr '\0' ' ' <"/proc/$pid/environ" | sed 's/FAULTLINE_MEMORY_CLAIM=[^ ]* //')" 'FAULTLINE_MEMORY_SHARE=8 '
+	assert_equal "$(find "/proc/$pid/fd" -lname '/*' ! -lname '*/memory.*' -printf '%l\n' | sort -u | xargs)" "/dev/null $(pwd -P)/n1.log"
 }
 
 @test "code inside kv-redis reaches no file, socket or process of the host, and cannot outlive the host" {

@@ -8,6 +8,7 @@
     silent GROUP PORT COUNT        connects without starting a handshake
     closed GROUP                   prints how many of these the host has closed
     flood GROUP KEY                requests the key on each connection, and reads no reply
+    stuff GROUP                    sends requests on each connection until its socket is full, and reads no reply
     pipeline GROUP COUNT           sends COUNT Redis commands of 10 KB before it reads, and counts the right replies
 """
 import json
@@ -83,6 +84,16 @@ def flood(group, key):
     return len(groups[group])
 
 
+def stuff(group):
+    for connection in groups[group]:
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 16)
+        connection.setblocking(False)
+        with suppress(OSError):
+            while True:
+                connection.sendall(request(connection, type="read", key="k" * 10000))
+    return len(groups[group])
+
+
 def pipeline(group, count):
     connection, text = groups[group][0], b"$10000\r\n" + b"x" * 10000 + b"\r\n"
     connection.sendall((b"*2\r\n$4\r\nECHO\r\n" + text) * int(count))
@@ -91,7 +102,7 @@ def pipeline(group, count):
 
 
 def main():
-    commands = {"open": open_group, **{f.__name__: f for f in (served, close, silent, closed, flood, pipeline)}}
+    commands = {"open": open_group, **{f.__name__: f for f in (served, close, silent, closed, flood, stuff, pipeline)}}
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     for line in sys.stdin:

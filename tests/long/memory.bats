@@ -2,6 +2,7 @@
 # Full nodes under real memory limits: see memory-trial.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,each-protocol,unsanitized
 # inputs: $NODE faultline-certs faultline-host kv netfault tests/long/memory-trial
+# inputs: kv-redis tests/long/memory_load.py tests/long/memory_requests.py
 
 load ../lib/setup
 
@@ -18,6 +19,19 @@ trial() {
 
 @test "values of 1 KB fill half of a cgroup of 256 MiB that holds a whole host, and no node is killed" {
 	HOSTS=1 trial 256 50
+}
+
+@test "values of 1 KB fill 44 % of a cgroup of 256 MiB that holds the manifest's host, and no node is killed" {
+	HOSTS=manifest trial 256 44
+}
+
+@test "20 seeds of mixed load on full hosts kill no process" {
+	for seed in {1..20}; do
+		SEED=$seed run "$BATS_TEST_DIRNAME/memory-trial" "${NODE:-raft-node}" 256
+		[ "$status" != 77 ] || skip "$output"
+		assert_success
+		grep -E '^(seed|peak)' <<<"$output" | sed 's/^/# /' >&3
+	done
 }
 
 @test "values of 1 KB fill 65 % of a cgroup of 2 GiB, and no node is killed" {

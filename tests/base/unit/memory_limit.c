@@ -86,6 +86,36 @@ static void version_1_is_found_below_the_mounted_cgroup(void **state)
 	assert_int_equal(memory_limit_of_cgroup("root"), 5000);
 }
 
+static void version_1_has_the_limit_of_a_hidden_parent(void **state)
+{
+	(void)state;
+	put("proc/self/cgroup", "4:memory:/task/container\n");
+	put("proc/self/mountinfo", "32 22 0:28 /task/container /memory rw - cgroup cgroup rw,memory\n");
+	put("memory/memory.limit_in_bytes", "9223372036854771712\n");
+	put("memory/memory.stat", "cache 1\nhierarchical_memory_limit 9223372036854771712\n");
+	assert_int_equal(memory_limit_of_cgroup("root"), UINT64_MAX);
+	put("memory/memory.stat", "cache 1\nhierarchical_memory_limit 5000\nhierarchical_memsw_limit 1\n");
+	assert_int_equal(memory_limit_of_cgroup("root"), 5000);
+}
+
+static void the_usage_is_that_of_the_limiting_cgroup_without_its_page_cache(void **state)
+{
+	struct memory_gauge gauge;
+
+	(void)state;
+	put("proc/self/cgroup", "4:memory:/task/job\n");
+	put("proc/self/mountinfo", "32 22 0:28 / /memory rw - cgroup cgroup rw,memory\n");
+	assert_false(memory_gauge_open(&gauge, "root"));
+	put("memory/task/job/memory.stat", "hierarchical_memory_limit 5000\n");
+	put("memory/task/job/memory.usage_in_bytes", "1\n");
+	put("memory/task/memory.stat", "active_file 1\nhierarchical_memory_limit 5000\ntotal_inactive_file 200\ntotal_active_file 30\n");
+	put("memory/task/memory.usage_in_bytes", "4000\n");
+	assert_true(memory_gauge_open(&gauge, "root"));
+	assert_int_equal(gauge.limit, 5000);
+	assert_int_equal(memory_gauge_read(&gauge), 3770);
+	memory_gauge_close(&gauge);
+}
+
 static void the_share_applies_to_the_shared_limits_and_not_to_the_part(void **state)
 {
 	struct memory_limit whole, part;
@@ -112,6 +142,8 @@ int main(void)
 		cmocka_unit_test_teardown(version_2_has_the_lowest_limit_of_all_ancestors, remove_root),
 		cmocka_unit_test_teardown(a_container_with_a_cgroup_namespace_has_its_limit_at_the_top, remove_root),
 		cmocka_unit_test_teardown(version_1_is_found_below_the_mounted_cgroup, remove_root),
+		cmocka_unit_test_teardown(version_1_has_the_limit_of_a_hidden_parent, remove_root),
+		cmocka_unit_test_teardown(the_usage_is_that_of_the_limiting_cgroup_without_its_page_cache, remove_root),
 		cmocka_unit_test(the_share_applies_to_the_shared_limits_and_not_to_the_part),
 	};
 	const char *parent = getenv("TMPDIR");

@@ -1,5 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* The store's measurement of its memory, its limits, and the demand of a request. */
+#include "lib/base/clock.h"
 #include "lib/node/keys/demand.h"
 #include "lib/node/keys/memory.h"
 #include "lib/node/keys/shrink.h"
@@ -102,6 +103,68 @@ static void the_copies_for_a_snapshot_congest_the_store_and_then_overflow(void *
 	machine_release(&m);
 }
 
+enum { LOCKS = 100, LEASES = 3 * LOCKS, LOCK_NAME_BYTES = 50000 };
+
+static void start_with_locks(struct machine *m)
+{
+	start_with_keys(m, 0, 0);
+	for (unsigned lease = 0; lease < LEASES; lease++)
+		apply(m, form(body, sizeof(body), "{\"type\":\"lease\",\"lease\":\"%u\",\"ttl\":1000,\"lock\":\"%*u\"}", lease,
+			      LOCK_NAME_BYTES, lease % LOCKS));
+}
+
+static void release_lease(struct machine *m, unsigned lease)
+{
+	apply(m, form(body, sizeof(body), "{\"type\":\"release\",\"lease\":\"%u\"}", lease));
+}
+
+static void a_snapshot_does_not_copy_the_names_of_locks_and_its_estimate_includes_them(void **state)
+{
+	struct buf lines = { 0 };
+	struct machine m;
+
+	(void)state;
+	start_with_locks(&m);
+	kv_set_limits(m.kv, (struct kv_limits){ .copies = MIB });
+	kv_snapshot_begin(m.kv);
+	while (kv_snapshot_next(m.kv, 4096, &lines))
+		assert_false(kv_is_congested(m.kv));
+	assert_in_range(kv_snapshot_bytes(m.kv), lines.len, lines.len + lines.len / 50);
+	for (unsigned lease = 0; lease < LEASES; lease++)
+		release_lease(&m, lease);
+	assert_in_range(kv_snapshot_bytes(m.kv), 0, LOCK_NAME_BYTES);
+	buf_release(&lines);
+	machine_release(&m);
+}
+
+static void a_snapshot_has_the_locks_that_end_meanwhile_and_counts_their_names(void **state)
+{
+	(void)state;
+	for (unsigned slices = 0; slices < LEASES; slices += LOCKS / 2) {
+		struct buf expected = { 0 }, lines = { 0 };
+		struct machine m;
+
+		start_with_locks(&m);
+		kv_snapshot_begin(m.kv);
+		while (kv_snapshot_next(m.kv, MIB, &expected))
+			continue;
+		kv_snapshot_begin(m.kv);
+		for (unsigned i = 0; i < slices; i++)
+			assert_true(kv_snapshot_next(m.kv, LOCK_NAME_BYTES, &lines));
+		for (unsigned lease = 0; lease < LEASES; lease++)
+			release_lease(&m, lease * 7 % LEASES);
+		assert_true(kv_memory(m.kv).state >= earlier(LOCKS, LEASES - slices) * LOCK_NAME_BYTES);
+		while (kv_snapshot_next(m.kv, MIB, &lines))
+			continue;
+		assert_int_equal(lines.len, expected.len);
+		assert_memory_equal(lines.at, expected.at, lines.len);
+		assert_in_range(kv_memory(m.kv).state, 0, MIB);
+		buf_release(&expected);
+		buf_release(&lines);
+		machine_release(&m);
+	}
+}
+
 static struct kv_demand demand_of(const struct machine *m, const char *request)
 {
 	return kv_demand(m->kv, wire_text_of(request), 0);
@@ -153,6 +216,8 @@ int main(void)
 		cmocka_unit_test(a_key_takes_its_text_and_about_100_bytes_and_5_percent),
 		cmocka_unit_test(one_round_ends_any_congestion_by_gaps),
 		cmocka_unit_test(the_copies_for_a_snapshot_congest_the_store_and_then_overflow),
+		cmocka_unit_test(a_snapshot_does_not_copy_the_names_of_locks_and_its_estimate_includes_them),
+		cmocka_unit_test(a_snapshot_has_the_locks_that_end_meanwhile_and_counts_their_names),
 		cmocka_unit_test(the_demand_covers_the_values_of_a_reply),
 		cmocka_unit_test(only_a_new_timer_has_a_demand),
 	};

@@ -1,5 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/requests: the deadline of each kind of waiting request, and the limits on their number. */
+#include "lib/node/requests/unrouted.h"
 #include "tests/node/unit/node_requests_rig.h"
 
 #define LEAVE "{'type':'leave','node':'n3'}"
@@ -379,6 +380,50 @@ static void a_forwarded_join_does_not_keep_the_answered_requests_behind_it(void 
 	expect_sent("c2", "{'type':'join_ok'}");
 }
 
+/* --- Memory --- */
+
+static void a_request_that_is_retried_in_vain_leaves_no_copies(void **state)
+{
+	(void)state;
+	start("");
+	request("c1", WRITE);
+	request("c2", WRITE);
+	for (int retries = 0; retries < 50; retries++) {
+		struct queue taken = unrouted_take_all(node.requests);
+		struct waiting *w = queue_next(&taken, queue_front(&taken));
+		struct origin from;
+
+		while (w->done)
+			w = queue_next(&taken, w);
+		from = waiting_origin(w);
+		unrouted_push(node.requests, &from, waiting_body(w));
+		w->done = true;
+		unrouted_put_back(node.requests, &taken);
+	}
+	assert_in_range(requests_count(node.requests), 2, 4);
+}
+
+static void an_empty_queue_returns_its_memory_under_a_small_budget(void **state)
+{
+	(void)state;
+	start("");
+	options.memory = (struct memory_limit){ .bytes = 16 << 20, .source = "--memory" };
+	request("c1", json_text("{'type':'write','key':'x','value':'%*s'}", 1200000, "").p);
+	assert_true(node.requests->queue[WAIT_CLASS_unrouted]->bytes.room > 1 << 20);
+	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
+	assert_true(node.requests->queue[WAIT_CLASS_unrouted]->bytes.room < 1 << 20);
+}
+
+static void a_request_for_a_register_is_refused_if_its_copies_do_not_fit(void **state)
+{
+	(void)state;
+	start("n1");
+	options.memory = (struct memory_limit){ .bytes = 16 << 20, .source = "--memory" };
+	pass_time(SECOND);
+	request("c1", json_text("{'type':'change','instance':'x','from':null,'to':'%*s'}", 4 << 20, "").p);
+	expect_error("c1", WIRE_UNAVAILABLE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -406,6 +451,9 @@ int main(void)
 		NODE_TEST(admin_requests_and_backups_each_have_a_limit_of_their_own),
 		NODE_TEST(the_requests_that_wait_for_a_former_leader_leave_room_for_new_ones),
 		NODE_TEST(a_forwarded_join_does_not_keep_the_answered_requests_behind_it),
+		NODE_TEST(a_request_that_is_retried_in_vain_leaves_no_copies),
+		NODE_TEST(an_empty_queue_returns_its_memory_under_a_small_budget),
+		NODE_TEST(a_request_for_a_register_is_refused_if_its_copies_do_not_fit),
 	};
 
 	return cmocka_run_group_tests_name("node_requests_limits", tests, NULL, NULL);

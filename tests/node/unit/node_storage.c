@@ -266,6 +266,21 @@ static void evicted_entries_are_read_from_the_disk_in_any_order(void **state)
 		expect_large_entries(index, index, 1);
 }
 
+static void a_long_entry_from_the_disk_leaves_the_memory_once_it_is_applied(void **state)
+{
+	(void)state;
+	rig_start((struct setup){ .module = STORAGE, .on_disk = true });
+	append_entry(json_text("{'padding':'%*s'}", 2 * NODE_CACHE_BYTES, ""));
+	append_large_entries(MORE_THAN_CACHED, 1);
+	settle();
+	storage_evict(node.storage, MORE_THAN_CACHED);
+	assert_non_null(storage_entry(node.storage, 1).p);
+	storage_evict(node.storage, 0);
+	assert_non_null(storage_cached_entry(node.storage, 1).p);
+	storage_evict(node.storage, 1);
+	assert_null(storage_cached_entry(node.storage, 1).p);
+}
+
 static void entries_stay_in_memory_until_they_are_durable_and_applied(void **state)
 {
 	(void)state;
@@ -402,6 +417,7 @@ int main(void)
 		NODE_TEST(compaction_drops_old_segments_unless_they_are_kept),
 		NODE_TEST(compaction_keeps_a_segment_whose_state_ends_in_the_next_one),
 		NODE_TEST(evicted_entries_are_read_from_the_disk_in_any_order),
+		NODE_TEST(a_long_entry_from_the_disk_leaves_the_memory_once_it_is_applied),
 		NODE_TEST(entries_stay_in_memory_until_they_are_durable_and_applied),
 		NODE_TEST(a_truncated_entry_is_not_read_back_in_place_of_its_successor),
 		NODE_TEST(a_replaced_entry_is_read_back_from_its_new_record),

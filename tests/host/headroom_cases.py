@@ -1,0 +1,118 @@
+"""headroom_cases FUNCTION: the clients of host-headroom.bats.  kv-redis listens at ./redis, and the host at ./n1/run."""
+import json
+import select
+import socket
+import sys
+import time
+from contextlib import suppress
+
+MIB = 1 << 20
+PATIENCE = 60
+VALUE = "x" * 100000
+KEYS = [f"k{n}" for n in range(40)]
+
+
+def use(mib):
+    """The processes measure again after 10 ms."""
+    with open("cgroup/memory.current", "r+") as file:
+        file.write(f"{(mib + 100) * MIB:<20}\n")
+    time.sleep(0.02)
+
+
+def connect(path):
+    connection = socket.socket(socket.AF_UNIX)
+    connection.settimeout(PATIENCE)
+    connection.connect(path)
+    return connection
+
+
+def encode(*command):
+    return (f"*{len(command)}\r\n" + "".join(f"${len(str(part))}\r\n{part}\r\n" for part in command)).encode()
+
+
+def redis(*commands):
+    """Returns the lines of the replies, or none if the connection is closed."""
+    with suppress(ConnectionError), connect("redis") as connection:
+        connection.sendall(b"".join(encode(*command) for command in (*commands, ["QUIT"])))
+        return connection.makefile().read().splitlines()[:-1]
+    return []
+
+
+def native(**body):
+    return json.dumps({"src": "c", "dest": "n1", "body": {**body, "msg_id": 1}}).encode() + b"\n"
+
+
+def store_values():
+    assert redis(*(["SET", key, VALUE] for key in KEYS)) == ["+OK"] * len(KEYS)
+
+
+def large_commands():
+    store_values()
+    assert redis(["SADD", "set", *range(50000)], ["MSET", *(f"{n // 2}{VALUE[:50000]}" for n in range(60))])[1] == "+OK"
+    pipelines = [
+        [["MGET", *KEYS]],
+        [["MGET", *["k0"] * 40]],
+        [["EXISTS", *range(50000)]],
+        [["SMEMBERS", "set"]],
+        [["KEYS", "*"]],
+        [["MULTI"], *[["COMMAND"]] * 1000, ["DEL", "k0"], ["EXEC"]],
+        [["EVAL", "redis.call('del', 'k1') return #string.rep('x', 4e6)", 0]],
+        [["EVAL", "local s, t = string.rep('x', 1e4), {} for i = 1, 400 do t[i] = s end return t", 0]],
+        [["SUBSCRIBE", *range(20000)]],
+    ]
+    use(250)
+    for pipeline in pipelines:
+        reply = redis(*pipeline)[-1]
+        assert reply.startswith("-OOM ") and "split the command" in reply, (pipeline[-1][0], reply[:200])
+    assert redis(["GET", "k0"], ["GET", "k1"], ["DEL", "k39"])[1::2] == [VALUE, VALUE]
+    use(20)
+    for pipeline in pipelines:
+        assert not any(line.startswith("-OOM") for line in redis(*pipeline)), pipeline[-1][0]
+
+
+def growing_buffers():
+    assert redis(["ECHO", VALUE * 50])
+    use(250)
+    assert not redis(["ECHO", VALUE * 50])
+    held = [connect("redis") for _ in range(70)]
+    assert held[-1].recv(200).startswith(b"-ERR max number of clients reached: the host is near its memory limit")
+    held[0].sendall(encode("PING"))
+    assert held[0].recv(200) == b"+PONG\r\n"
+
+
+def unread_sockets():
+    store_values()
+    use(250)
+    for path, request in ("redis", encode("GET", "k0")), ("n1/run/clients", native(type="read", key="k0")):
+        with connect(path) as connection:
+            connection.sendall(request)
+            assert select.select([connection], [], [], PATIENCE)[0]
+            redis(["GET", "k1"])
+            assert len(connection.recv(MIB, socket.MSG_PEEK)) < 10000, path
+            replies = connection.makefile()
+            assert VALUE in replies.readline() or VALUE in replies.readline()
+
+
+def long_cursors():
+    redis(["MSET", "a" * 1000, 1, "b" * 1000, 1, "c" * 1000, 1])
+    cursor = redis(["SCAN", 0, "COUNT", 1])[2]
+    use(250)
+    redis(["SCAN", 0, "COUNT", 1])
+    assert redis(["SCAN", cursor])[0].startswith("-ERR invalid cursor")
+
+
+def is_answered(path):
+    with suppress(ConnectionError), connect(path) as connection:
+        connection.sendall(native(type="status", padding=VALUE * 80))
+        return bool(connection.recv(1))
+    return False
+
+
+def growing_lines():
+    assert is_answered("n1/run/clients")
+    use(250)
+    assert not is_answered("n1/run/clients")
+    assert is_answered("n1/run/control")
+
+
+globals()[sys.argv[1]]()
