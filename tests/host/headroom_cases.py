@@ -1,4 +1,4 @@
-"""headroom_cases FUNCTION: the clients of host-headroom.bats.  kv-redis listens at ./redis, and the host at ./n1/run."""
+"""headroom_cases FUNCTION: the clients of host-headroom.bats.  kv-redis listens at ./redis."""
 import json
 import select
 import socket

@@ -133,16 +133,16 @@ int64_t headroom_measure(enum headroom_use use)
 	return headroom.bytes - margin(use);
 }
 
-bool headroom_admits(enum headroom_use use, size_t bytes)
+int64_t headroom_estimate(enum headroom_use use, size_t bytes)
 {
 	int64_t step = MAX(headroom.bytes / STEPS_PER_HEADROOM, STEP_BYTES_MIN);
 
 	if (!headroom.claim)
-		return true;
+		return HEADROOM_UNLIMITED;
 	headroom.admitted_bytes += bytes;
 	if ((int64_t)headroom.admitted_bytes >= step || monotonic_ns() - headroom.measured_ns >= FRESH_NS)
 		headroom_measure(use);
-	return headroom.bytes - margin(use) >= (int64_t)bytes;
+	return headroom.bytes - margin(use);
 }
 
 void headroom_note_freed(size_t bytes)

@@ -31,8 +31,14 @@ bool headroom_is_limited(void);
 
 /* Measures the bytes that this use may still take.  The result is negative within its margin. */
 int64_t headroom_measure(enum headroom_use);
-/* True if this many more bytes fit.  It measures only after some growth or time, so it may be called often. */
-bool headroom_admits(enum headroom_use, size_t bytes);
+/* The same, before growing by these bytes.  It measures only after some growth or time, so it may be called often. */
+int64_t headroom_estimate(enum headroom_use, size_t bytes);
+
+static inline bool headroom_admits(enum headroom_use use, size_t bytes)
+{
+	return headroom_estimate(use, bytes) >= (int64_t)bytes;
+}
+
 /* Call after freeing small blocks.  The kernel counts them until malloc returns them, which this eventually causes. */
 void headroom_note_freed(size_t bytes);
 

@@ -202,6 +202,8 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 		return true;
 	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "instance", "data", "last_included_index"), line, field);
 	/* Only the driver knows what a message about a register will log: see space_admit_register. */
+	if (field[INSTANCE].kind != WIRE_ABSENT)
+		space_memory_expect_peak(s, peak);
 	if (line->in_reply_to.kind != WIRE_ABSENT || field[INSTANCE].kind != WIRE_ABSENT)
 		return false;
 	wire_u64(&field[SNAPSHOT_INDEX], &index);

@@ -14,6 +14,7 @@
  *
  * With --volatile, the log and the snapshots are in memory too.  The room beside the state is then the node's disk.
  */
+#include "lib/base/os/allocator.h"
 #include "lib/base/os/headroom.h"
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/memory.h"
@@ -32,6 +33,7 @@ enum {
 };
 
 static const uint64_t COPIES_STAY_NS = 1000 * MS;      /* after their value is deleted */
+static const uint64_t TRIM_PERIOD_NS = 250 * MS;
 
 static bool has_budget(const struct space *s)
 {
@@ -126,7 +128,7 @@ static void claim_memory(struct space *s)
 {
 	struct memory_measurement *m = &s->memory;
 	struct headroom_claim claim = {
-		.needed_bytes = (uint64_t)(m->state + m->files + m->expected_peak + reserve(s)),
+		.needed_bytes = (uint64_t)(m->state + m->files + m->expected_peak / 2 * 3 + reserve(s)),
 		.held_bytes = headroom_resident_bytes() + (uint64_t)m->files,
 	};
 	int64_t available;
@@ -139,6 +141,11 @@ static void claim_memory(struct space *s)
 	headroom_set_claim(claim);
 	available = (int64_t)MAX(claim.needed_bytes, claim.held_bytes) + headroom_measure(HEADROOM_DATA);
 	m->held = (int64_t)claim.held_bytes;
+	/* The reserve does not cover the freed blocks that malloc keeps. */
+	if (m->held > m->state + m->files + MAX(m->room, 0) + reserve(s) / 3 * 2 && s->env->now_ns >= m->trim_ns) {
+		m->trim_ns = s->env->now_ns + TRIM_PERIOD_NS;
+		allocator_trim();
+	}
 	m->shortfall = MAX((int64_t)s->env->options->memory.bytes - available, 0);
 }
 
@@ -232,14 +239,17 @@ int64_t space_memory_plenty(const struct space *s)
 
 /* --- Peaks and claims --- */
 
-/* On a host, the resident memory shows what other requests have taken.  The history can return half of the spare memory. */
+/*
+ * On a host, the resident memory shows what other requests have taken.  The history can return half of the spare memory.
+ * A third stays free for the copies that a lagging follower causes later.
+ */
 int64_t space_memory_for_peak(const struct space *s)
 {
 	const struct memory_measurement *m = &s->memory;
 	int64_t planned = MAX(m->room, 0) + m->peak + reserve(s) / 3 * 2;
 	int64_t unused = (int64_t)(s->env->options->memory.bytes + s->env->counters->memory.spare_bytes / 2) - m->shortfall - m->held;
 
-	return m->held ? MIN(planned, unused) : planned;
+	return m->held ? MIN(planned, unused / 3 * 2) : planned;
 }
 
 void space_memory_expect_peak(struct space *s, int64_t bytes)

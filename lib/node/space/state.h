@@ -43,6 +43,7 @@ struct memory_measurement {
 	int64_t files;                  /* of --volatile */
 	int64_t shortfall;              /* the part of the budget that the host's other processes have taken */
 	int64_t held;                   /* the resident memory and the files; 0 unless the headroom is limited */
+	uint64_t trim_ns;               /* the earliest time for the next trim of the heap */
 	uint64_t stored_index;          /* the state is restored once this entry is applied */
 	int64_t room;                   /* up to the state's limit; negative above it */
 	int64_t margin;                 /* by how much a write may exceed the room */

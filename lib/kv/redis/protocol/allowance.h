@@ -11,6 +11,9 @@
 
 #define ALLOWANCE_TEXT "no room for a command of this size; split the command, or retry later: " HEADROOM_TEXT
 
+/* The headroom that a holder of this much memory leaves in addition.  A node can briefly exceed its claim. */
+int64_t allowance_cushion(size_t held_bytes);
+
 void allowance_reset(void);
 /* Call before allocating.  Returns false if the bytes do not fit, and from then on until the next reset. */
 bool allowance_take(size_t bytes);
