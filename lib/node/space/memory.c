@@ -9,8 +9,13 @@
  *  3. as a follower that the quorum does not need, stalls at the ceiling, which lies within the reserve.  Nodes with equal
  *     budgets never get there, because their leader is low first.
  *
+ * On a host, connections and Redis commands borrow the budget that the state does not use yet (lib/base/os/headroom.h).  The
+ * node claims its state and its reserve, and has less room while they are borrowing.
+ *
  * With --volatile, the log and the snapshots are in memory too.  The room beside the state is then the node's disk.
  */
+#include "lib/base/os/allocator.h"
+#include "lib/base/os/headroom.h"
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/memory.h"
 #include "lib/node/space/state.h"
@@ -28,6 +33,7 @@ enum {
 };
 
 static const uint64_t COPIES_STAY_NS = 1000 * MS;      /* after their value is deleted */
+static const uint64_t TRIM_PERIOD_NS = 250 * MS;
 
 static bool has_budget(const struct space *s)
 {
@@ -117,6 +123,32 @@ static int64_t file_bytes(const struct space *s)
 	return (int64_t)(store_memory_bytes(storage_store(s->storage)) + s->env->counters->memory.replaced_snapshot_bytes);
 }
 
+/* Until the stored state is restored, the claim of the previous process remains. */
+static void claim_memory(struct space *s)
+{
+	struct memory_measurement *m = &s->memory;
+	struct headroom_claim claim = {
+		.needed_bytes = (uint64_t)(m->state + m->files + m->expected_peak / 2 * 3 + reserve(s)),
+		.held_bytes = headroom_resident_bytes() + (uint64_t)m->files,
+	};
+	int64_t available;
+
+	if (m->stored_index != UINT64_MAX && m->applied >= MIN(m->stored_index, storage_last_index(s->storage)))
+		m->stored_index = 0;
+	claim.needed_bytes = MIN(claim.needed_bytes, s->env->options->memory.bytes);
+	if (m->stored_index)
+		claim.needed_bytes = MAX(claim.needed_bytes, headroom_get_claim().needed_bytes);
+	headroom_set_claim(claim);
+	available = (int64_t)MAX(claim.needed_bytes, claim.held_bytes) + headroom_measure(HEADROOM_DATA);
+	m->held = (int64_t)claim.held_bytes;
+	/* The reserve does not cover the freed blocks that malloc keeps. */
+	if (m->held > m->state + m->files + MAX(m->room, 0) + reserve(s) / 3 * 2 && s->env->now_ns >= m->trim_ns) {
+		m->trim_ns = s->env->now_ns + TRIM_PERIOD_NS;
+		allocator_trim();
+	}
+	m->shortfall = MAX((int64_t)s->env->options->memory.bytes - available, 0);
+}
+
 void space_measure_memory(struct space *s)
 {
 	struct memory_measurement *m = &s->memory;
@@ -140,7 +172,9 @@ void space_measure_memory(struct space *s)
 	m->session_peak = peak_of_session(s, store.largest_session);
 	m->state += m->session_peak;
 	m->files = file_bytes(s);
-	m->room = limit(s) - m->state - m->files;
+	if (headroom_is_limited())
+		claim_memory(s);
+	m->room = limit(s) - m->state - m->files - m->shortfall;
 	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
 	set_limits(s, keys, (int64_t)store.gaps);
 }
@@ -205,9 +239,17 @@ int64_t space_memory_plenty(const struct space *s)
 
 /* --- Peaks and claims --- */
 
+/*
+ * On a host, the resident memory shows what other requests have taken.  The history can return half of the spare memory.
+ * A third stays free for the copies that a lagging follower causes later.
+ */
 int64_t space_memory_for_peak(const struct space *s)
 {
-	return MAX(s->memory.room, 0) + s->memory.peak + reserve(s) / 3 * 2;
+	const struct memory_measurement *m = &s->memory;
+	int64_t planned = MAX(m->room, 0) + m->peak + reserve(s) / 3 * 2;
+	int64_t unused = (int64_t)(s->env->options->memory.bytes + s->env->counters->memory.spare_bytes / 2) - m->shortfall - m->held;
+
+	return m->held ? MIN(planned, unused / 3 * 2) : planned;
 }
 
 void space_memory_expect_peak(struct space *s, int64_t bytes)
@@ -287,7 +329,7 @@ uint64_t space_memory_for_backups(const struct space *s)
 /* With --volatile, the next snapshot counts as used, and the files that it would replace do not. */
 static uint64_t used_bytes(const struct space *s)
 {
-	int64_t state = s->memory.state;
+	int64_t state = s->memory.state + s->memory.shortfall;
 
 	if (space_files_use_memory(s))
 		state = MAX(limit(s) - (space_headroom(s) - s->measured.margin + s->measured.freeable), state);

@@ -1,5 +1,6 @@
 /* acceptor: see acceptor.h */
 #include "lib/netfault/realtime/ends/acceptor.h"
+#include "lib/base/os/headroom.h"
 #include "lib/netfault/realtime/ends/accepted.h"
 
 #include <errno.h>
@@ -11,7 +12,9 @@
 enum {
 	ACCEPTS_MAX = 64,               /* per turn */
 	CALLERS_MAX = 1024,
+	CALLER_BYTES = 32 << 10,        /* that a handshake frees at its end */
 	DESCRIPTORS_PER_CALLER = 24,    /* three ports then use an eighth, which access_quota keeps from clients */
+	SILENT_MS_WITHOUT_MEMORY = 250, /* few handshakes run then, and silent ones must not keep a peer waiting */
 	SILENT_MS = 2000, REBIND_MS = 1000,
 };
 
@@ -119,6 +122,7 @@ static void caller_free(struct caller *c)
 	c->listener->caller_count--;
 	watch_for(c->listener->watch, UV_READABLE);
 	free(c);
+	headroom_note_freed(CALLER_BYTES);
 }
 
 /* A caller that only connects and disconnects is a probe, and is not reported. */
@@ -139,14 +143,15 @@ static void on_negotiated(void *caller, struct socket socket, const char *error)
 
 static bool make_room_for_caller(struct acceptor *a, struct listener *l)
 {
+	const bool lacks_memory = slots_lack_memory(l->caller_count);
 	struct caller *c;
 
-	if (l->caller_count < earlier(a->ports->descriptors / DESCRIPTORS_PER_CALLER + 1, CALLERS_MAX))
+	if (l->caller_count < earlier(a->ports->descriptors / DESCRIPTORS_PER_CALLER + 1, CALLERS_MAX) && !lacks_memory)
 		return true;
 	if (!has_waiting_connection(l))
 		return false;
 	LINKED_EACH(c, &l->callers, link) {
-		if (negotiation_waited_ms(c->negotiation) >= SILENT_MS) {
+		if (negotiation_waited_ms(c->negotiation) >= (lacks_memory ? SILENT_MS_WITHOUT_MEMORY : SILENT_MS)) {
 			a->ports->closings[CLOSED_SILENT]++;
 			caller_free(c);
 			return true;

@@ -1,8 +1,9 @@
 /*
  * slots: limits the number of accepted connections, and shares that limit among the clients.
  *
- * Each listener has a limit, and each kind of listener may use a part of the descriptors (access_quota).  One client can use
- * all of either.  A client with at least two connections fewer then displaces the newest one of the largest holder.
+ * Each listener has a limit, and each kind of listener may use a part of the descriptors (access_quota).  On a host, the
+ * headroom is a third limit.  One client can use all of each.
+ * A client with at least two connections fewer then displaces the newest one of the largest holder.
  *
  * Invariant: the counts of listeners, tenants and descriptors are the sums over the slots that are taken.
  */
@@ -12,9 +13,10 @@
 #include "lib/netfault/realtime/ends/tenants.h"
 #include "lib/netfault/realtime/port/listener.h"
 
-/* The part of a connection that belongs to this module.  Its owner sets the first five fields. */
+/* The part of a connection that belongs to this module.  Its owner sets the first six fields. */
 struct slot {
 	struct listener *listener;
+	int fd;                         /* the client's socket, if the listener has a TCP address */
 	size_t descriptors;
 	struct tls_identity identity;   /* its name is empty without a certificate */
 	void (*evict)(void *owner, enum closing);       /* closes the connection, whose slot is already released */
@@ -29,11 +31,15 @@ struct slots {
 	struct ports *ports;
 	struct tenants *tenants;
 	size_t descriptors;
+	struct timer *input_check;      /* runs under a memory limit, while many connections are open */
+	int64_t checked_headroom;       /* at the last check of the sockets, and at most 0 */
 };
 
 /* True if the listener has reached its own limit. */
 bool slots_is_full(const struct listener *);
-/* True if neither that limit nor the descriptors prevent another connection. */
+/* True if a listener with this many connections, or handshakes, must not add one for lack of memory. */
+bool slots_lack_memory(size_t connections);
+/* True if neither that limit, the descriptors nor the memory prevent another connection. */
 bool slots_has_room(const struct slots *, const struct listener *);
 /* As slots_has_room, after displacing other clients' connections if that is fair. */
 bool slots_make_room(struct slots *, const struct listener *, const struct tenant *);
