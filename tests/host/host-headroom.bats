@@ -14,7 +14,7 @@ setup_file() {
 	"${CC:-cc}" -shared -fPIC -D_GNU_SOURCE -o "$BATS_FILE_TMPDIR/cgroup.so" "$BATS_TEST_DIRNAME/../fixtures/kill/cgroup.c"
 }
 
-# use MIB: sets the usage beside 100 MiB of page cache.  The processes keep the file open, so it changes in place.
+# use MIB: sets the usage beside 100 MiB of caches.  The processes keep the file open, so it changes in place.
 use() { printf '%-20d\n' $((($1 + 100) << 20)) 1<>cgroup/memory.current; }
 
 limited() { LD_PRELOAD=$BATS_FILE_TMPDIR/cgroup.so FAKE_CGROUP=$PWD/cgroup "$@"; }
@@ -25,7 +25,7 @@ start_limited() {
 	echo 0::/ >cgroup/cgroup
 	echo "1 1 0:1 / $PWD/cgroup rw - cgroup2 cgroup2 rw" >cgroup/mountinfo
 	echo "${limit:-$((256 << 20))}" >cgroup/memory.max
-	printf '%s\n' "inactive_file $((60 << 20))" "active_file $((40 << 20))" >cgroup/memory.stat
+	printf '%s\n' "inactive_file $((60 << 20))" "active_file $((10 << 20))" "slab_reclaimable $((30 << 20))" >cgroup/memory.stat
 	use 20
 	make_redis_cluster n1
 	add_clients bob
@@ -122,12 +122,42 @@ is_low() { [ "$(on_host n1 status | jq .memory_low)" = "$1" ]; }
 	assert_pool 1 open second alice "$redis_port" 1
 }
 
+serves_as_usual() {
+	start_pool
+	assert_pool 70 open all alice "$redis_port" 70
+	on_host n1 put k v
+}
+
+@test "a host serves as usual beside a program that uses most of a large cgroup" {
+	limit=$((8 << 30)) start_limited
+	use 8000
+	serves_as_usual
+}
+
+@test "a host serves as usual with a budget far above its limit" {
+	start_limited 'option --memory=4G'
+	serves_as_usual
+}
+
+@test "netfault without faultline-host ignores the usage of its cgroup" {
+	start_limited
+	# shellcheck disable=SC2016  # netfault's shell expands the variable
+	run -0 limited netfault --supervise -n 'n1=echo "claim:$FAULTLINE_MEMORY_CLAIM:" >&2; cat >/dev/null' --until 1s </dev/null
+	assert_output --partial claim::
+}
+
 @test "a host without a memory limit refuses nothing" {
 	limit=max start_limited
 	start_pool
 	use 100000
 	assert_pool 70 open all alice "$redis_port" 70
 	run -1 claim_of_host
+}
+
+@test "under a memory limit, the HTTP port runs few processes" {
+	start_limited "http-port $http_port"
+	eventually shows n1 /livez ok
+	pgrep -f "^socat .*bind=$(address_of n1),.*max-children=16,"
 }
 
 @test "without headroom, large Redis commands get OOM and change nothing, and small ones work" {

@@ -17,6 +17,7 @@
 
 enum {
 	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more 64th of the limit */
+	MARGIN_STEP_BYTES_MAX = 4 << 20,        /* what the margins cover does not grow with the limit */
 	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
 	FRESH_NS = 10000000,
 	TRIM_BYTES = 1 << 20,
@@ -31,6 +32,7 @@ static struct {
 	struct memory_gauge gauge;
 	int statm;                      /* of the node */
 	int64_t bytes;                  /* at the last measurement, without any margin */
+	bool may_omit_buffers;          /* see memory_gauge_read */
 	uint64_t measured_ns;
 	size_t admitted_bytes;          /* since then */
 	size_t freed_bytes;             /* since the last trim */
@@ -54,6 +56,8 @@ void headroom_create(uint64_t claim_bytes)
 	char path[64];
 	int fd;
 
+	if (!getenv(HEADROOM_VARIABLE))
+		return;
 	unsetenv(HEADROOM_VARIABLE);
 	if (!memory_gauge_open(&headroom.gauge, ""))
 		return;
@@ -115,18 +119,21 @@ uint64_t headroom_resident_bytes(void)
 
 static int64_t margin(enum headroom_use use)
 {
-	return (int64_t)(headroom.gauge.limit / MARGIN_DIVISOR * (DATA_MARGINS + use));
+	return (int64_t)(MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX) * (DATA_MARGINS + use));
 }
 
 int64_t headroom_measure(enum headroom_use use)
 {
 	struct headroom_claim claim;
+	struct memory_usage usage;
 	uint64_t used;
 
 	if (!headroom.claim)
 		return HEADROOM_UNLIMITED;
 	claim = headroom_get_claim();
-	used = memory_gauge_read(&headroom.gauge) + claim.needed_bytes - MIN(claim.held_bytes, claim.needed_bytes);
+	usage = memory_gauge_read(&headroom.gauge);
+	headroom.may_omit_buffers = usage.may_omit_buffers;
+	used = usage.bytes + claim.needed_bytes - MIN(claim.held_bytes, claim.needed_bytes);
 	headroom.bytes = (int64_t)headroom.gauge.limit - (int64_t)used;
 	headroom.measured_ns = monotonic_ns();
 	headroom.admitted_bytes = 0;
@@ -156,7 +163,7 @@ void headroom_note_freed(size_t bytes)
 
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed)
 {
-	bool is_short = !headroom_admits(HEADROOM_COMMAND, MIN(write_bytes, (size_t)usual_bytes));
+	bool is_short = !headroom_admits(HEADROOM_COMMAND, MIN(write_bytes, (size_t)usual_bytes)) || headroom.may_omit_buffers;
 
 	if (is_short || *is_narrowed)
 		address_limit_unsent(fd, is_short ? NARROW_SOCKET_BYTES : usual_bytes);

@@ -6,7 +6,8 @@
  * margin of the headroom remains.  Peers and operators are never refused, and use that margin.
  *
  * The kernel counts the memory, so the processes keep no common accounts.  They share only the claim, in a file in memory.
- * netfault creates that file, and names it in HEADROOM_VARIABLE.  Without that variable, the headroom is unlimited.
+ * faultline-host sets HEADROOM_VARIABLE to request that file.  netfault creates it, and sets the variable to its path.  Without
+ * the variable, the headroom is unlimited, because another node would not maintain its claim.
  */
 #ifndef BASE_OS_HEADROOM_H
 #define BASE_OS_HEADROOM_H
@@ -23,7 +24,7 @@
 /* Each use leaves a larger margin than the one before it.  So connections are refused first, and writes last. */
 enum headroom_use { HEADROOM_DATA, HEADROOM_COMMAND, HEADROOM_CONNECTION };
 
-/* Creates the file with this claim, and opens it for this process and its children.  Does nothing without a cgroup's limit. */
+/* Creates the file with this claim, and opens it for this process and its children.  It needs the variable and a cgroup's limit. */
 void headroom_create(uint64_t claim_bytes);
 /* Opens the file that the variable names, if any.  Only the node may change the claim. */
 void headroom_open(bool is_node);
@@ -44,7 +45,7 @@ void headroom_note_freed(size_t bytes);
 
 /*
  * Call before a write to a client's socket, or to a socket that relays a client.  The cgroup counts unread bytes, so a socket
- * buffers only a few KiB while memory is short.  Afterwards it buffers `usual_bytes` again.
+ * buffers only a few KiB while memory is short, or may be.  Afterwards it buffers `usual_bytes` again.
  */
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed);
 

@@ -14,7 +14,11 @@
 /* Version 1 shows a number near 2^63 if there is no limit. */
 #define UNLIMITED_BYTES (UINT64_C(1) << 62)
 
-enum { TEXT_BYTES = 8192 };
+enum {
+	TEXT_BYTES = 8192, CACHE_FIELDS = 3,
+	/* The kernel's memory for the processes, and for a socket with the smallest buffer. */
+	PROCESS_KERNEL_BYTES = 16 << 20, SOCKET_KERNEL_BYTES = 8 << 10,
+};
 
 /* --- The cgroup --- */
 
@@ -23,7 +27,8 @@ struct hierarchy {
 	const char *file_system;
 	const char *files[2];           /* with limits.  Above memory.high, the kernel nearly stops a process that cannot swap. */
 	const char *usage_file;
-	const char *cache_fields[2];    /* in memory.stat */
+	const char *cache_fields[CACHE_FIELDS];         /* in memory.stat */
+	const char *kernel_file;        /* with the kernel's memory, if no field has the caches among it */
 };
 
 /* The cgroup with the lowest limit so far. */
@@ -34,8 +39,9 @@ struct cgroup {
 };
 
 static const struct hierarchy hierarchies[] = {
-	{ "memory", "cgroup", { "memory.limit_in_bytes" }, "memory.usage_in_bytes", { "total_active_file", "total_inactive_file" } },
-	{ "", "cgroup2", { "memory.max", "memory.high" }, "memory.current", { "active_file", "inactive_file" } },
+	{ "memory", "cgroup", { "memory.limit_in_bytes" }, "memory.usage_in_bytes", { "total_active_file", "total_inactive_file" },
+	  "memory.kmem.usage_in_bytes" },
+	{ "", "cgroup2", { "memory.max", "memory.high" }, "memory.current", { "active_file", "inactive_file", "slab_reclaimable" }, NULL },
 };
 
 static FILE *open_in(const char *directory, const char *name)
@@ -237,6 +243,10 @@ bool memory_gauge_open(struct memory_gauge *gauge, const char *root)
 		.limit = lowest.limit, .cache_fields = lowest.hierarchy->cache_fields,
 		.usage = open_in(lowest.directory, lowest.hierarchy->usage_file), .stat = open_in(lowest.directory, "memory.stat"),
 	};
+	if (lowest.hierarchy->kernel_file) {
+		gauge->kernel = open_in(lowest.directory, lowest.hierarchy->kernel_file);
+		gauge->sockets = open_in(root, "proc/self/net/sockstat");
+	}
 	if (gauge->usage && gauge->stat)
 		return true;
 	memory_gauge_close(gauge);
@@ -245,23 +255,43 @@ bool memory_gauge_open(struct memory_gauge *gauge, const char *root)
 
 void memory_gauge_close(struct memory_gauge *gauge)
 {
-	if (gauge->usage)
-		fclose(gauge->usage);
-	if (gauge->stat)
-		fclose(gauge->stat);
+	FILE *const files[] = { gauge->usage, gauge->stat, gauge->kernel, gauge->sockets };
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(FILE *); i++)
+		if (files[i])
+			fclose(files[i]);
 	*gauge = (struct memory_gauge){ 0 };
 }
 
-uint64_t memory_gauge_read(const struct memory_gauge *gauge)
+static uint64_t read_number(FILE *file)
 {
 	char text[TEXT_BYTES];
-	uint64_t usage, cache;
 
-	read_text(gauge->usage, text);
-	usage = strtoull(text, NULL, 10);
+	read_text(file, text);
+	return strtoull(text, NULL, 10);
+}
+
+static uint64_t unexplained_kernel_bytes(const struct memory_gauge *gauge)
+{
+	uint64_t bytes = read_number(gauge->kernel), explained = PROCESS_KERNEL_BYTES;
+	char text[TEXT_BYTES];
+
+	if (bytes > explained) {
+		read_text(gauge->sockets, text);
+		explained += SOCKET_KERNEL_BYTES * stat_field(text, "sockets: used", 0);
+	}
+	return bytes - MIN(explained, bytes);
+}
+
+struct memory_usage memory_gauge_read(const struct memory_gauge *gauge)
+{
+	uint64_t usage = read_number(gauge->usage), unexplained = unexplained_kernel_bytes(gauge), cache = unexplained;
+	char text[TEXT_BYTES];
+
 	read_text(gauge->stat, text);
-	cache = stat_field(text, gauge->cache_fields[0], 0) + stat_field(text, gauge->cache_fields[1], 0);
-	return usage - MIN(cache, usage);
+	for (size_t i = 0; i < CACHE_FIELDS && gauge->cache_fields[i]; i++)
+		cache += stat_field(text, gauge->cache_fields[i], 0);
+	return (struct memory_usage){ .bytes = usage - MIN(cache, usage), .may_omit_buffers = unexplained > 0 };
 }
 
 /* --- All limits --- */

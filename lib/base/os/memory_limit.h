@@ -39,13 +39,24 @@ uint64_t memory_limit_of_cgroup(const char *root);
 struct memory_gauge {
 	uint64_t limit;
 	FILE *usage, *stat;
+	FILE *kernel, *sockets;         /* only in version 1 */
 	const char *const *cache_fields;
 };
 
 /* Returns false if there is no limit, or if the usage is not readable. */
 bool memory_gauge_open(struct memory_gauge *, const char *root);
 void memory_gauge_close(struct memory_gauge *);
-/* The bytes in use, including the kernel's, without the page cache that the kernel can reclaim.  Its only system call is pread. */
-uint64_t memory_gauge_read(const struct memory_gauge *);
+
+/*
+ * The bytes in use, including the kernel's, without the caches that the kernel can reclaim.  Version 1 does not tell a cache of
+ * directory entries from the buffers of sockets.  There, the kernel's memory counts only as far as small buffers explain it.
+ */
+struct memory_usage {
+	uint64_t bytes;
+	bool may_omit_buffers;
+};
+
+/* Its only system call is pread. */
+struct memory_usage memory_gauge_read(const struct memory_gauge *);
 
 #endif

@@ -29,6 +29,7 @@ enum {
 	LARGEST_STEP_BYTES = 1 << 20,   /* kv_memory rounds the largest record down to this */
 	COPIES_OF_A_SESSION = 2,
 	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
+	SMALL_STATE_RESERVE_BYTES = 48 << 20,
 	GROWTH_PER_LOGGED_BYTE = 12,    /* at most, by a transaction of tiny keys */
 };
 
@@ -123,12 +124,18 @@ static int64_t file_bytes(const struct space *s)
 	return (int64_t)(store_memory_bytes(storage_store(s->storage)) + s->env->counters->memory.replaced_snapshot_bytes);
 }
 
+/* A small state needs little of a large reserve, and other programs in the cgroup may use the rest. */
+static int64_t claimed_reserve(const struct space *s)
+{
+	return MIN(reserve(s), MAX(SMALL_STATE_RESERVE_BYTES, s->memory.state / 2));
+}
+
 /* Until the stored state is restored, the claim of the previous process remains. */
 static void claim_memory(struct space *s)
 {
 	struct memory_measurement *m = &s->memory;
 	struct headroom_claim claim = {
-		.needed_bytes = (uint64_t)(m->state + m->files + m->expected_peak / 2 * 3 + reserve(s)),
+		.needed_bytes = (uint64_t)(m->state + m->files + m->expected_peak / 2 * 3 + claimed_reserve(s)),
 		.held_bytes = headroom_resident_bytes() + (uint64_t)m->files,
 	};
 	int64_t available;
@@ -146,7 +153,7 @@ static void claim_memory(struct space *s)
 		m->trim_ns = s->env->now_ns + TRIM_PERIOD_NS;
 		allocator_trim();
 	}
-	m->shortfall = MAX((int64_t)s->env->options->memory.bytes - available, 0);
+	m->shortfall = MAX((int64_t)s->env->options->memory.bytes - (reserve(s) - claimed_reserve(s)) - available, 0);
 }
 
 void space_measure_memory(struct space *s)

@@ -112,7 +112,25 @@ static void the_usage_is_that_of_the_limiting_cgroup_without_its_page_cache(void
 	put("memory/task/memory.usage_in_bytes", "4000\n");
 	assert_true(memory_gauge_open(&gauge, "root"));
 	assert_int_equal(gauge.limit, 5000);
-	assert_int_equal(memory_gauge_read(&gauge), 3770);
+	assert_int_equal(memory_gauge_read(&gauge).bytes, 3770);
+	assert_false(memory_gauge_read(&gauge).may_omit_buffers);
+	memory_gauge_close(&gauge);
+}
+
+static void version_1_counts_the_kernel_memory_that_sockets_explain(void **state)
+{
+	struct memory_gauge gauge;
+
+	(void)state;
+	put("proc/self/cgroup", "4:memory:/\n");
+	put("proc/self/mountinfo", "32 22 0:28 / /memory rw - cgroup cgroup rw,memory\n");
+	put("proc/self/net/sockstat", "sockets: used 128\nTCP: inuse 1\n");
+	put("memory/memory.stat", "hierarchical_memory_limit 268435456\n");
+	put("memory/memory.usage_in_bytes", "200000003\n");
+	put("memory/memory.kmem.usage_in_bytes", "200000000\n");
+	assert_true(memory_gauge_open(&gauge, "root"));
+	assert_int_equal(memory_gauge_read(&gauge).bytes, (17 << 20) + 3);
+	assert_true(memory_gauge_read(&gauge).may_omit_buffers);
 	memory_gauge_close(&gauge);
 }
 
@@ -144,6 +162,7 @@ int main(void)
 		cmocka_unit_test_teardown(version_1_is_found_below_the_mounted_cgroup, remove_root),
 		cmocka_unit_test_teardown(version_1_has_the_limit_of_a_hidden_parent, remove_root),
 		cmocka_unit_test_teardown(the_usage_is_that_of_the_limiting_cgroup_without_its_page_cache, remove_root),
+		cmocka_unit_test_teardown(version_1_counts_the_kernel_memory_that_sockets_explain, remove_root),
 		cmocka_unit_test(the_share_applies_to_the_shared_limits_and_not_to_the_part),
 	};
 	const char *parent = getenv("TMPDIR");

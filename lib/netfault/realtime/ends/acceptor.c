@@ -216,6 +216,7 @@ static bool accept_plain(struct acceptor *a, struct listener *l)
 	int fd;
 
 	if (!has_room && (l->access == ACCESS_ALL || l->relay)) {
+		slots_note_wait(a->slots, l);
 		listeners_postpone(a->listeners, l, a->ports->loop);
 		return false;
 	}

@@ -107,7 +107,8 @@ void background_open(struct background *all, const struct run *run, uv_loop_t *l
 static void add_user(struct job *j, const struct tls_identity *user)
 {
 	for (size_t i = 0; i < j->users; i++)
-		if (!memcmp(&j->user[i], user, sizeof(*user)))
+		if (!memcmp(j->user[i].serial_tag, user->serial_tag, sizeof(user->serial_tag)) &&
+		    !memcmp(j->user[i].key_hash, user->key_hash, sizeof(user->key_hash)))
 			return;
 	MUST_RESERVE(j->user, j->room, j->users + 1);
 	j->user[j->users++] = *user;

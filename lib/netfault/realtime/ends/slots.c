@@ -184,6 +184,12 @@ void slots_refuse(struct slots *all, struct listener *l, struct tenant *t)
 		warn_of_limit(all, l, "refused", l->refused.count);
 }
 
+void slots_note_wait(struct slots *all, struct listener *l)
+{
+	if (is_within_limits(all, l) && count_overflow(all, &l->delayed))
+		warn("new connections wait at '%s', because %zu are open and " HEADROOM_TEXT, l->address.text, l->connections);
+}
+
 /* --- Evicting --- */
 
 static void evict(struct slots *all, struct slot *slot, enum closing why)

@@ -47,6 +47,8 @@ bool slots_make_room(struct slots *, const struct listener *, const struct tenan
 bool slots_can_await_name(const struct slots *, const struct listener *);
 /* Counts and logs a connection that was closed for lack of a slot. */
 void slots_refuse(struct slots *, struct listener *, struct tenant *);
+/* Logs that a connection has to wait, if memory is the cause. */
+void slots_note_wait(struct slots *, struct listener *);
 void slots_evict_revoked(struct slots *, const struct revocations *);
 
 void slot_take(struct slots *, struct slot *, struct tenant *);

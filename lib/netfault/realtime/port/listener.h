@@ -31,7 +31,7 @@ struct listener {
 	bool manages;                   /* its clients may add and remove proxies */
 	size_t connections;
 	struct budget_holder holder;    /* of its connections without a client's name */
-	struct listener_overflow refused, displaced;
+	struct listener_overflow refused, displaced, delayed;
 	struct linked_queue callers;    /* with unfinished handshakes, the oldest first */
 	size_t caller_count;
 	struct once errors;             /* of callers */
