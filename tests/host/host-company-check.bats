@@ -76,6 +76,10 @@ with_certificate() {
 	revoke clients-ca
 	list_of root | cat pki/{n1,servers,clients-ca}.crt - >n1/clients.crt
 	checked 1 'no client can connect'
+	openssl x509 -in pki/root.crt -addreject clientAuth >n1/clients.crt
+	checked 1 'no client can connect'
+	openssl x509 -in pki/servers.crt -addtrust clientAuth >n1/clients.crt
+	checked 0
 }
 
 @test "the check fails for a key that TLS cannot use" {
@@ -204,6 +208,9 @@ with_certificate() {
 	mkdir etc/ca
 	cp pki/root.key etc/ca/tls.key
 	: >etc/next.key
+	: >etc/own-n2.pem
+	cp pki/root.key etc/owner.pem.key
+	python3 -c 'import zipfile; z = zipfile.ZipFile("etc/all.zip", "w"); z.write("pki/n1.crt"); z.write("pki/n1.key"); z.close()'
 	iconv -t UTF-16 n1/host >etc/host
 	mkdir etc/certs
 	for file in linked.pem shared.key; do cp pki/n1.key etc/$file; done

@@ -137,6 +137,37 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 1 bob
 }
 
+@test "a renewal keeps a list in force while its authority moves into or out of the file" {
+	make_company n1
+	for name in bob eve; do add_client $name clients-ca /CN=$name; done
+	revoke bob
+	list_of clients-ca | cat pki/root.crt - >n1/clients.crt
+	start_host n1
+	start_pool
+	serves "$clients_port" 1 eve
+	revoke eve
+	list_of clients-ca | cat pki/{root,clients-ca}.crt - >n1/clients.crt
+	eventually pool_is 0 served "eve$clients_port"
+	cp pki/root.crt n1/clients.crt
+	has_logged n1 'not used.*a revocation list is missing'
+	serves "$clients_port" 0 bob eve
+}
+
+@test "the root's list revokes the only authority of the clients, also one with a mark of trust" {
+	make_company n1
+	add_client bob clients-ca /CN=bob
+	start_host n1
+	start_pool
+	serves "$clients_port" 1 bob
+	revoke clients-ca
+	list_of root >>n1/clients.crt
+	eventually pool_is 0 served "bob$clients_port"
+	eventually shows n1 /readyz 'no valid certificate authority for clients'
+	{ openssl x509 -in pki/clients-ca.crt -addtrust clientAuth && cat pki/root.crt && list_of root; } >n1/clients.crt
+	reload n1
+	serves "$clients_port" 0 bob
+}
+
 @test "a revocation list of the hosts' authority disconnects that host in both directions" {
 	make_company n1 n2
 	start_host n1 n2

@@ -16,12 +16,12 @@
 #include <unistd.h>
 
 enum {
-	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more 64th of the limit */
+	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more step, which is a 64th of the limit */
 	MARGIN_STEP_BYTES_MAX = 4 << 20,        /* what the margins cover does not grow with the limit */
 	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
 	FRESH_NS = 10000000,
 	TRIM_BYTES = 1 << 20,
-	NARROW_SOCKET_BYTES = 4 << 10,
+	NARROW_SOCKET_BYTES = 4 << 10, HEADROOM_PER_UNEXPLAINED_BYTE = 4,
 };
 
 /* The contents of the file. */
@@ -32,7 +32,7 @@ static struct {
 	struct memory_gauge gauge;
 	int statm;                      /* of the node */
 	int64_t bytes;                  /* at the last measurement, without any margin */
-	bool may_omit_buffers;          /* see memory_gauge_read */
+	bool may_omit_buffers;          /* so much is unexplained that large buffers of sockets would matter */
 	uint64_t measured_ns;
 	size_t admitted_bytes;          /* since then */
 	size_t freed_bytes;             /* since the last trim */
@@ -132,9 +132,9 @@ int64_t headroom_measure(enum headroom_use use)
 		return HEADROOM_UNLIMITED;
 	claim = headroom_get_claim();
 	usage = memory_gauge_read(&headroom.gauge);
-	headroom.may_omit_buffers = usage.may_omit_buffers;
 	used = usage.bytes + claim.needed_bytes - MIN(claim.held_bytes, claim.needed_bytes);
 	headroom.bytes = (int64_t)headroom.gauge.limit - (int64_t)used;
+	headroom.may_omit_buffers = (int64_t)usage.unexplained_bytes * HEADROOM_PER_UNEXPLAINED_BYTE > headroom.bytes;
 	headroom.measured_ns = monotonic_ns();
 	headroom.admitted_bytes = 0;
 	return headroom.bytes - margin(use);

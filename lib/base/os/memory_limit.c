@@ -291,7 +291,7 @@ struct memory_usage memory_gauge_read(const struct memory_gauge *gauge)
 	read_text(gauge->stat, text);
 	for (size_t i = 0; i < CACHE_FIELDS && gauge->cache_fields[i]; i++)
 		cache += stat_field(text, gauge->cache_fields[i], 0);
-	return (struct memory_usage){ .bytes = usage - MIN(cache, usage), .may_omit_buffers = unexplained > 0 };
+	return (struct memory_usage){ .bytes = usage - MIN(cache, usage), .unexplained_bytes = unexplained };
 }
 
 /* --- All limits --- */

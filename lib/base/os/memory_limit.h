@@ -53,7 +53,7 @@ void memory_gauge_close(struct memory_gauge *);
  */
 struct memory_usage {
 	uint64_t bytes;
-	bool may_omit_buffers;
+	uint64_t unexplained_bytes;     /* the rest of the kernel's memory */
 };
 
 /* Its only system call is pread. */

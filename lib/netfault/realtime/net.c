@@ -232,7 +232,7 @@ static void close_net(struct net *n)
 	host_report_close(&n->report);
 	restrictions_close(&n->restrictions);
 	tenants_close(&n->tenants);
-	reload_release(&n->reload);
+	reload_close(&n->reload);
 	if (n->proxies)
 		proxies_close(n->proxies);
 	peers_close(&n->peers);

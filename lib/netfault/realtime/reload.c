@@ -74,7 +74,7 @@ const char *reload_files(struct reload *r)
 	return NULL;
 }
 
-void reload_release(struct reload *r)
+void reload_close(struct reload *r)
 {
 	buf_release(&r->why);
 	buf_release(&r->logged);

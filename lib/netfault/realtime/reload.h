@@ -23,6 +23,6 @@ const char *reload_files(struct reload *);
 void reload_use_credentials(struct reload *, struct tls_credentials *);
 /* Logs the flaws about the credentials in use that are new. */
 void reload_log_flaws(struct reload *);
-void reload_release(struct reload *);
+void reload_close(struct reload *);
 
 #endif

@@ -69,29 +69,36 @@ static void discard(struct attempt *a)
 	a->loaded = NULL;
 }
 
+/* Appends its reason to an earlier one. */
+static void load_files(struct attempt *a, unsigned files)
+{
+	struct buf why = { 0 };
+	const struct flaw *flaw;
+
+	a->loaded = tls_credentials_load(a->options, files, a->former, &why);
+	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_IGNORED_PART, &tls_summary(a->former)->flaws) : NULL;
+	if (flaw) {
+		buf_puts(&why, flaw->text);
+		discard(a);
+	}
+	if (why.len)
+		buf_printf(&a->why, "%s%.*s", a->why.len ? "; " : "", (int)why.len, why.at);
+	buf_release(&why);
+}
+
 /* A tool that overwrites the hosts' file drops its list, which must not let the certificate expire. */
 static void load(struct attempt *a)
 {
 	const char *without_list;
-	const struct flaw *flaw;
 
-	a->loaded = tls_credentials_load(a->options, a->files, a->former, &a->why);
+	load_files(a, a->files);
 	without_list = a->loaded ? tls_credentials_lost_list(a->former, a->loaded) : NULL;
-	if (without_list) {
-		buf_printf(&a->why, "a revocation list is missing from '%s', so only a reload applies that file", without_list);
-		discard(a);
-		if (a->files & ~AUTHORITIES) {
-			struct buf ignored = { 0 };
-
-			a->loaded = tls_credentials_load(a->options, a->files & ~AUTHORITIES, a->former, &ignored);
-			buf_release(&ignored);
-		}
-	}
-	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_IGNORED_PART, &tls_summary(a->former)->flaws) : NULL;
-	if (flaw) {
-		buf_printf(&a->why, "%s%s", a->why.len ? "; " : "", flaw->text);
-		discard(a);
-	}
+	if (!without_list)
+		return;
+	buf_printf(&a->why, "a revocation list is missing from '%s', so only a reload applies that file", without_list);
+	discard(a);
+	if (a->files & ~AUTHORITIES)
+		load_files(a, a->files & ~AUTHORITIES);
 }
 
 static void *run_attempt(void *attempt)
@@ -117,7 +124,7 @@ static void log_failure(struct attempt *a)
 
 	if (logged->len == a->why.len && !memcmp(logged->at, a->why.at, logged->len))
 		return;
-	warn("the changed TLS files are not used, and the former ones stay in force: %.*s", (int)a->why.len, a->why.at);
+	warn("a changed TLS file is not used, and its former version stays in force: %.*s", (int)a->why.len, a->why.at);
 	logged->len = 0;
 	buf_add(logged, a->why.at, a->why.len);
 }
@@ -137,7 +144,7 @@ static void apply(struct renewal *r)
 	if (tls_files_equal(loaded->file, tls_summary(a->former)->file))
 		return;
 	if (a->group->files & 1U << NET_TLS_CLIENTS)
-		warn("renewed the clients' authority from '%s', which has %zu revocations instead of %zu", loaded->file[NET_TLS_CLIENTS].path,
+		warn("renewed the clients' authority from '%s'; revocations: %zu, formerly %zu", loaded->file[NET_TLS_CLIENTS].path,
 		     count_revocations(a->loaded), count_revocations(a->former));
 	else
 		warn("renewed the certificate from '%s', or the hosts' authority", loaded->file[NET_TLS_CERTIFICATE].path);

@@ -1,17 +1,20 @@
 #!/bin/sh
 # host-permissions.sh: faultline.service runs this script as root before it starts or reloads, because files that were
-# copied to /etc/faultline belong to root.  The group faultline may read the settings, but no private key: the group has a
-# client's rights, and a host's key would give it a host's.
+# copied to /etc/faultline belong to root.  The group faultline may read the settings, but gains access to no private key:
+# the group has a client's rights, and a host's key would give it a host's.
 set -e
 
 # PEM, also in UTF-16 or in an archive; PEM in base64, as in a Secret; and the output of `openssl pkey -text`.
 key_pattern='-----BEGIN [A-Z0-9 ]*PRIVATE KEY|UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW|Private-Key:'
 
-# An empty file may be about to get a key.  DER and PKCS #12 start with the byte 0x30, and are binary.
+# DER and PKCS #12 start with the byte 0x30, and are binary.
 may_contain_key() {
-	case ${1##*/} in *key* | *.pem) [ -s "$1" ] || return 0 ;; esac
-	gzip -cdf <"$1" 2>/dev/null | tr -d '\0' | LC_ALL=C grep -aqE -e "$key_pattern" ||
+	{ cat "$1"; gzip -cd <"$1" || :; } 2>/dev/null | tr -d '\0' | LC_ALL=C grep -aqE -e "$key_pattern" ||
 		{ [ "$(od -An -N 1 -t x1 "$1")" = ' 30' ] && LC_ALL=C grep -aq "$(printf '[\001-\006]')" "$1"; }
+}
+
+may_await_key() {
+	case ${1##*/} in *key* | *.pem) [ ! -s "$1" ] ;; *) false ;; esac
 }
 
 # Prints the TLS files that the host reads.  Each may be a link.
@@ -25,16 +28,16 @@ tls_files() {
 }
 
 is_of_host() {
-	case ${1##*/} in own*.pem*) return 0 ;; esac
+	case ${1##*/} in own.pem* | own-*.pem*) return 0 ;; esac
 	tls_files | xargs -d '\n' readlink -f -- | grep -qxF -e "$(readlink -f -- "$1")"
 }
 
-# The user faultline alone gets the host's keys.  Another key only loses the access of other users, apart from the group's.
+# Only the user faultline may read the host's keys.  Any other key that everyone may read is restricted to the group.
 protect_key() {
 	if is_of_host "$1"; then
 		chmod go= "$1"
 		chown -h faultline "$1"
-	elif [ -n "$(find "$1" -perm -044)" ]; then
+	elif [ -n "$(find "$1" -perm -004)" ]; then
 		chgrp -h faultline "$1"
 		chmod g-w,o= "$1"
 	fi
@@ -46,7 +49,9 @@ if [ $# = 0 ]; then
 	exit
 fi
 for file; do
-	if [ -f "$file" ] && may_contain_key "$file"; then
+	if [ -f "$file" ] && may_await_key "$file"; then
+		continue
+	elif [ -f "$file" ] && may_contain_key "$file"; then
 		protect_key "$file"
 	else
 		chgrp -h faultline "$file"

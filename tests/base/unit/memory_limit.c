@@ -113,7 +113,7 @@ static void the_usage_is_that_of_the_limiting_cgroup_without_its_page_cache(void
 	assert_true(memory_gauge_open(&gauge, "root"));
 	assert_int_equal(gauge.limit, 5000);
 	assert_int_equal(memory_gauge_read(&gauge).bytes, 3770);
-	assert_false(memory_gauge_read(&gauge).may_omit_buffers);
+	assert_int_equal(memory_gauge_read(&gauge).unexplained_bytes, 0);
 	memory_gauge_close(&gauge);
 }
 
@@ -130,7 +130,7 @@ static void version_1_counts_the_kernel_memory_that_sockets_explain(void **state
 	put("memory/memory.kmem.usage_in_bytes", "200000000\n");
 	assert_true(memory_gauge_open(&gauge, "root"));
 	assert_int_equal(memory_gauge_read(&gauge).bytes, (17 << 20) + 3);
-	assert_true(memory_gauge_read(&gauge).may_omit_buffers);
+	assert_int_equal(memory_gauge_read(&gauge).unexplained_bytes, 200000000 - (17 << 20));
 	memory_gauge_close(&gauge);
 }
 

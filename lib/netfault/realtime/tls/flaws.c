@@ -36,7 +36,7 @@ static bool applies(const struct flaw *f)
 
 static bool has_text(const struct flaws *all, const char *text)
 {
-	for (size_t i = 0; all && i < all->count; i++)
+	for (size_t i = 0; i < all->count; i++)
 		if (applies(&all->at[i]) && !strcmp(all->at[i].text, text))
 			return true;
 	return false;
@@ -45,7 +45,7 @@ static bool has_text(const struct flaws *all, const char *text)
 const struct flaw *flaws_first(const struct flaws *all, enum flaw_kind least, const struct flaws *known)
 {
 	for (size_t i = 0; i < all->count; i++)
-		if (all->at[i].kind >= least && applies(&all->at[i]) && !has_text(known, all->at[i].text))
+		if (all->at[i].kind >= least && applies(&all->at[i]) && !(known && (all->at[i].is_revocation || has_text(known, all->at[i].text))))
 			return &all->at[i];
 	return NULL;
 }

@@ -26,6 +26,7 @@ enum flaw_kind {
 struct flaw {
 	enum flaw_kind kind;
 	int64_t from, until;            /* Unix times; it applies from the first and before the second */
+	bool is_revocation;             /* a revocation has caused it */
 	char *text;
 };
 
@@ -40,8 +41,8 @@ struct flaw *flaws_add(struct flaws *, enum flaw_kind, const char *format, ...);
 void flaws_release(struct flaws *);
 
 /*
- * Returns the first flaw that applies now and whose kind is at least `least`, or NULL.  It skips those that also apply in
- * `known`, which may be NULL.
+ * Returns the first flaw that applies now and whose kind is at least `least`, or NULL.  With `known`, it skips those that must
+ * not keep new files from replacing these: the flaws that apply there too, and those that a revocation has caused.
  */
 const struct flaw *flaws_first(const struct flaws *, enum flaw_kind least, const struct flaws *known);
 bool flaws_include(const struct flaws *, enum flaw_kind);

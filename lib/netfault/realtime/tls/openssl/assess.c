@@ -112,27 +112,35 @@ static void warn_of_expired_authorities(struct tls_summary *s, STACK_OF(X509) *c
 	}
 }
 
-static bool can_vouch_for_clients(const struct tls_credentials *c, X509 *anchor)
+/* A mark of trust or rejection overrides the purposes. */
+static bool can_vouch_for_clients(X509 *anchor)
 {
-	const uint64_t serial = serial_tag(issuer_name_tag(X509_get_issuer_name(anchor)), X509_get0_serialNumber(anchor));
+	const int mark = X509_check_trust(anchor, X509_TRUST_SSL_CLIENT, X509_TRUST_NO_SS_COMPAT);
 
-	return X509_check_purpose(anchor, X509_PURPOSE_SSL_CLIENT, X509_check_ca(anchor) != 0) &&
-	       !revocations_cover(&c->summary.revocations[TLS_CLIENTS], &(struct tls_identity){ .serial_tag = { serial } });
+	if (mark != X509_TRUST_UNTRUSTED)
+		return mark == X509_TRUST_TRUSTED;
+	return X509_check_purpose(anchor, X509_PURPOSE_SSL_CLIENT, X509_check_ca(anchor) != 0);
 }
 
 static void assess_clients_authority(struct tls_credentials *c)
 {
 	const struct authority *clients = &c->authority[TLS_CLIENTS];
 	STACK_OF(X509) *usable = sk_X509_dup(clients->anchors);
+	bool any_is_revoked = false;
 
-	for (int i = sk_X509_num(usable) - 1; i >= 0; i--)
-		if (!can_vouch_for_clients(c, sk_X509_value(usable, i)))
+	for (int i = sk_X509_num(usable) - 1; i >= 0; i--) {
+		const struct tls_identity anchor = { .serial_tag = { serial_tag_by_name(sk_X509_value(usable, i)) } };
+		const bool is_revoked = revocations_cover(&c->summary.revocations[TLS_CLIENTS], &anchor);
+
+		any_is_revoked |= is_revoked;
+		if (is_revoked || !can_vouch_for_clients(sk_X509_value(usable, i)))
 			sk_X509_delete(usable, i);
+	}
 	if (sk_X509_num(usable) > 0)
 		add_period(&c->summary, FLAW_CLIENTS_AUTHORITY, clients->path, "the clients' authority", period_of_any(usable));
 	else
 		flaws_add(&c->summary.flaws, FLAW_CLIENTS_AUTHORITY, "no client can connect, because each certificate in '%s' is not an "
-			  "authority's, lacks the purpose clientAuth, or is revoked", clients->path);
+			  "authority's, lacks the purpose clientAuth, or is revoked", clients->path)->is_revocation = any_is_revoked;
 	sk_X509_free(usable);
 	warn_of_expired_authorities(&c->summary, clients->links, clients->path);
 }
@@ -198,19 +206,20 @@ static void assess_client(struct tls_credentials *c)
 }
 
 /* Returns why two hosts with these files fail to connect, or NULL.  The sockets do not block, so the two sides take turns. */
-static const char *shake_hands(struct tls_stream *outgoing, struct tls_stream *incoming)
+static const char *shake_hands(struct tls_stream *const side[2])
 {
-	enum tls_progress first = TLS_WANTS_WRITE, second = TLS_WANTS_READ;
+	size_t done = 0;
 
-	for (int turn = 0; turn < HANDSHAKE_TURNS_MAX && (first != TLS_DONE || second != TLS_DONE); turn++) {
-		first = tls_handshake(outgoing);
-		if (first == TLS_FAILED)
-			return tls_error(outgoing);
-		second = tls_handshake(incoming);
-		if (second == TLS_FAILED)
-			return tls_error(incoming);
+	for (size_t turn = 0; turn < HANDSHAKE_TURNS_MAX; turn++) {
+		const enum tls_progress progress = tls_handshake(side[turn % 2]);
+
+		if (progress == TLS_FAILED)
+			return tls_error(side[turn % 2]) ? tls_error(side[turn % 2]) : "the connection has ended";
+		done = progress == TLS_DONE ? done + 1 : 0;
+		if (done == 2)
+			return NULL;
 	}
-	return NULL;
+	return "it does not finish";
 }
 
 /* This finds what the verifier cannot, such as a type of key for which TLS has no cipher. */
@@ -224,7 +233,7 @@ static void assess_handshake(struct tls_credentials *c, const char *name)
 		return;
 	outgoing = tls_stream_new(c, TLS_HOSTS, fd[0], name);
 	incoming = tls_stream_new(c, TLS_HOSTS, fd[1], NULL);
-	error = shake_hands(outgoing, incoming);
+	error = shake_hands((struct tls_stream *[]){ outgoing, incoming });
 	if (error)
 		flaws_add(&c->summary.flaws, FLAW_PEERS, NOT_VALID "a handshake with it fails: %s", own_path(c), error);
 	tls_stream_free(outgoing);
@@ -273,7 +282,7 @@ static void assess_host(struct tls_credentials *c, const char *name)
 	holder_identify(chain, &own);
 	if (revocations_cover(&c->summary.revocations[TLS_HOSTS], &own))
 		flaws_add(&c->summary.flaws, FLAW_PEERS, NOT_VALID "a list in '%s' revokes it", own_path(c),
-			     c->authority[TLS_HOSTS].path);
+			     c->authority[TLS_HOSTS].path)->is_revocation = true;
 	assess_roles(c, chain);
 	chain_free(chain);
 	assess_handshake(c, name);

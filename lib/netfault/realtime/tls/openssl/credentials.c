@@ -170,7 +170,7 @@ void tls_credentials_release(struct tls_credentials *c)
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
 		authority_release(&c->authority[a]);
 		revocations_release(&c->summary.revocations[a]);
-		free(c->list_issuers[a].tag);
+		free(c->list_issuers[a].at);
 	}
 	SSL_CTX_free(c->context);
 	chain_free(c->own);

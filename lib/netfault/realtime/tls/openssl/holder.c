@@ -32,6 +32,11 @@ uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial)
 	return tag_of(issuer_tag, serial);
 }
 
+uint64_t serial_tag_by_name(const X509 *certificate)
+{
+	return serial_tag(issuer_name_tag(X509_get_issuer_name(certificate)), X509_get0_serialNumber(certificate));
+}
+
 static int next_common_name(const X509 *certificate, int after)
 {
 	return X509_NAME_get_index_by_NID(X509_get_subject_name(certificate), NID_commonName, after);
@@ -125,11 +130,10 @@ static void tag_serials(STACK_OF(X509) *chain, uint64_t *tag)
 {
 	for (int i = 0; i < sk_X509_num(chain) && i < TLS_CHAIN_MAX; i++) {
 		const X509 *certificate = sk_X509_value(chain, i);
-		const ASN1_INTEGER *serial = X509_get0_serialNumber(certificate);
 
-		*tag++ = serial_tag(issuer_name_tag(X509_get_issuer_name(certificate)), serial);
+		*tag++ = serial_tag_by_name(certificate);
 		if (i + 1 < sk_X509_num(chain))
-			*tag++ = serial_tag(issuer_key_tag(sk_X509_value(chain, i + 1)), serial);
+			*tag++ = serial_tag(issuer_key_tag(sk_X509_value(chain, i + 1)), X509_get0_serialNumber(certificate));
 	}
 }
 

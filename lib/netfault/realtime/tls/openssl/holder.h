@@ -15,5 +15,6 @@ bool holder_has_name(const X509 *, const char *name);
 uint64_t issuer_key_tag(const X509 *issuer);
 uint64_t issuer_name_tag(const X509_NAME *);
 uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial);
+uint64_t serial_tag_by_name(const X509 *);
 
 #endif

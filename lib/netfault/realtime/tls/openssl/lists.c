@@ -6,23 +6,30 @@
 
 #include <openssl/x509v3.h>
 
-static bool has_list(const struct list_issuers *issuers, uint64_t tag)
+static uint64_t subject_tag(const X509 *certificate)
+{
+	return issuer_name_tag(X509_get_subject_name(certificate));
+}
+
+/* Without both signers, only the names can be compared. */
+static bool is_same_issuer(struct list_issuer a, struct list_issuer b)
+{
+	return a.name_tag == b.name_tag && (!a.signer || !b.signer || issuer_key_tag(a.signer) == issuer_key_tag(b.signer));
+}
+
+static bool has_list(const struct list_issuers *issuers, struct list_issuer issuer)
 {
 	for (size_t i = 0; i < issuers->count; i++)
-		if (issuers->tag[i] == tag)
+		if (is_same_issuer(issuers->at[i], issuer))
 			return true;
 	return false;
 }
 
-/* The tag may be that of a key or of a name. */
-static bool has_issuer(const struct authority *a, uint64_t tag)
+static bool has_issuer(const struct authority *a, struct list_issuer issuer)
 {
-	for (int i = 0; i < sk_X509_num(a->all); i++) {
-		const X509 *issuer = sk_X509_value(a->all, i);
-
-		if (issuer_key_tag(issuer) == tag || issuer_name_tag(X509_get_subject_name(issuer)) == tag)
+	for (int i = 0; i < sk_X509_num(a->all); i++)
+		if (is_same_issuer((struct list_issuer){ subject_tag(sk_X509_value(a->all, i)), sk_X509_value(a->all, i) }, issuer))
 			return true;
-	}
 	return false;
 }
 
@@ -64,6 +71,17 @@ static bool add_serials(struct revocations *revocations, X509_CRL *list, uint64_
 	return true;
 }
 
+/* A chain ends at an anchor, so it has the name of that anchor's issuer, but not the key.  A root cannot revoke itself. */
+static void add_revoked_anchors(const struct authority *a, X509_CRL *list, X509 *signer, struct revocations *revocations)
+{
+	for (int i = 0; i < sk_X509_num(a->anchors); i++) {
+		X509 *anchor = sk_X509_value(a->anchors, i);
+
+		if (X509_self_signed(anchor, 0) != 1 && X509_CRL_get0_by_cert(list, NULL, anchor) == 1 && authority_has_issued(signer, anchor))
+			revocations_add_serial(revocations, serial_tag_by_name(anchor));
+	}
+}
+
 static struct flaw *warn_of_list(struct flaws *flaws, const struct authority *a, const X509_NAME *issuer, const char *what)
 {
 	char name[256];
@@ -76,22 +94,24 @@ static void read_list(const struct authority *a, X509_CRL *list, struct revocati
 		      struct flaws *flaws)
 {
 	const X509_NAME *issuer = X509_CRL_get_issuer(list);
-	const X509 *signer = find_signer(a, list);
-	const uint64_t tag = signer ? issuer_key_tag(signer) : issuer_name_tag(issuer);
+	X509 *signer = find_signer(a, list);
+	const struct list_issuer known = { issuer_name_tag(issuer), signer };
 
-	if (!signer && has_issuer(a, tag)) {
+	if (!signer && has_issuer(a, known)) {
 		warn_of_list(flaws, a, issuer, "has no effect: the authority of that name in the file has not signed it");
 		return;
 	}
-	if (!signer)
+	if (signer)
+		add_revoked_anchors(a, list, signer, revocations);
+	else
 		warn_of_list(flaws, a, issuer, "may have no effect: its authority is not in the file, so its signature is not verified");
-	if (!add_serials(revocations, list, tag))
+	if (!add_serials(revocations, list, signer ? issuer_key_tag(signer) : known.name_tag))
 		warn_of_list(flaws, a, issuer, "is an indirect list: its entries for other authorities have no effect");
 	if (X509_CRL_get0_nextUpdate(list))
 		warn_of_list(flaws, a, issuer, "has expired: it revokes only the certificates that it names, so get a new one")->from =
 			date_of(X509_CRL_get0_nextUpdate(list));
-	MUST_RESERVE(issuers->tag, issuers->room, issuers->count + 1);
-	issuers->tag[issuers->count++] = tag;
+	MUST_RESERVE(issuers->at, issuers->room, issuers->count + 1);
+	issuers->at[issuers->count++] = known;
 }
 
 /* Such an authority is usually offline, and `openssl verify -crl_check` needs no list from it. */
@@ -111,7 +131,7 @@ void lists_read(const struct authority *a, STACK_OF(X509_CRL) *lists, struct rev
 	for (int i = 0; issuers->count && i < sk_X509_num(a->all); i++) {
 		X509 *issuer = sk_X509_value(a->all, i);
 
-		if (!has_list(issuers, issuer_key_tag(issuer)) && !has_subordinate(a, issuer))
+		if (!has_list(issuers, (struct list_issuer){ subject_tag(issuer), issuer }) && !has_subordinate(a, issuer))
 			warn_of_list(flaws, a, X509_get_subject_name(issuer), "is missing: no list revokes any certificate of that authority");
 	}
 }
@@ -119,8 +139,11 @@ void lists_read(const struct authority *a, STACK_OF(X509_CRL) *lists, struct rev
 bool lists_are_lost(const struct authority *former, const struct list_issuers *had, const struct authority *a,
 		    const struct list_issuers *has)
 {
-	for (size_t i = 0; i < had->count; i++)
-		if (!has_list(has, had->tag[i]) && (has_issuer(a, had->tag[i]) || !has_issuer(former, had->tag[i])))
+	for (const struct list_issuer *issuer = had->at; issuer && issuer < had->at + had->count; issuer++) {
+		if (has_list(has, *issuer))
+			continue;
+		if (!issuer->signer || has_issuer(a, *issuer) || !authority_verify(a, issuer->signer, former->all, (struct requirements){ 0 }, NULL))
 			return true;
+	}
 	return false;
 }

@@ -11,15 +11,19 @@
 #include "lib/netfault/realtime/tls/openssl/authority.h"
 #include "lib/netfault/realtime/tls/revocations.h"
 
-/* The tags of the issuers that have a list, as in holder.h. */
+struct list_issuer {
+	uint64_t name_tag;
+	X509 *signer;                   /* in the authority's file, or NULL */
+};
+
 struct list_issuers {
-	uint64_t *tag;
+	struct list_issuer *at;
 	size_t count, room;
 };
 
 /* Adds the serial numbers and the issuers.  Warns of each list that has expired, is missing, or may have no effect. */
 void lists_read(const struct authority *, STACK_OF(X509_CRL) *, struct revocations *, struct list_issuers *, struct flaws *);
-/* True if an issuer has lost its list between two versions of a file, unless the issuer was removed too. */
+/* True if an issuer has lost its list between two versions of a file, unless the new version does not trust the issuer. */
 bool lists_are_lost(const struct authority *former, const struct list_issuers *had, const struct authority *,
 		    const struct list_issuers *has);
 
