@@ -19,7 +19,7 @@ enum { TLS_READ_SLACK = (16 << 10) + 1 };       /* more than the plaintext of on
 enum tls_authority { TLS_HOSTS, TLS_CLIENTS, TLS_AUTHORITIES };
 enum tls_progress { TLS_DONE, TLS_WANTS_READ, TLS_WANTS_WRITE, TLS_FAILED };
 
-/* What the rest of netfault knows about a set of credentials. */
+/* The part of the credentials that needs no OpenSSL types, for the other modules. */
 struct tls_summary {
 	struct tls_file file[NET_TLS_FILES];
 	struct flaws flaws;

@@ -16,7 +16,7 @@ struct authority {
 	STACK_OF(X509) *anchors, *links;        /* the two parts of `all`, without references of their own */
 };
 
-/* What a verification requires besides a chain to an anchor.  All zero requires nothing, and ignores dates. */
+/* The conditions of a verification besides a chain to an anchor.  A zeroed struct adds none, and ignores the dates. */
 struct requirements {
 	int purpose;                    /* X509_PURPOSE_SSL_SERVER or X509_PURPOSE_SSL_CLIENT */
 	int security_level;
