@@ -80,17 +80,23 @@ def growing_buffers():
     assert held[0].recv(200) == b"+PONG\r\n"
 
 
+def unread_bytes(path, request):
+    with connect(path) as connection:
+        connection.sendall(request)
+        assert select.select([connection], [], [], PATIENCE)[0]
+        redis(["GET", "k1"])
+        unread = len(connection.recv(MIB, socket.MSG_PEEK))
+        replies = connection.makefile()
+        assert VALUE in replies.readline() or VALUE in replies.readline()
+        return unread
+
+
 def unread_sockets():
     store_values()
-    use(250)
-    for path, request in ("redis", encode("GET", "k0")), ("n1/run/clients", native(type="read", key="k0")):
-        with connect(path) as connection:
-            connection.sendall(request)
-            assert select.select([connection], [], [], PATIENCE)[0]
-            redis(["GET", "k1"])
-            assert len(connection.recv(MIB, socket.MSG_PEEK)) < 10000, path
-            replies = connection.makefile()
-            assert VALUE in replies.readline() or VALUE in replies.readline()
+    for mib, expected in (20, range(10000, MIB)), (196, range(1000, 10000)), (250, range(1000)):
+        use(mib)
+        for path, request in ("redis", encode("GET", "k0")), ("n1/run/clients", native(type="read", key="k0")):
+            assert (unread := unread_bytes(path, request)) in expected, (mib, path, unread)
 
 
 def long_cursors():

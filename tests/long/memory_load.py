@@ -158,11 +158,20 @@ def idle(rng, host=None):
     return connector(rng, is_redis, host), 5000, greeting
 
 
-def unread(rng):
+def reads(rng, is_redis):
     keys = rng.choice([[big_key(rng)], [f"fill/{n}" for n in range(400, 440)]])
-    if rng.random() < 0.5:
-        return connector(rng, True), 2000, encode_redis(["GET", key] for key in keys)
-    return connector(rng, False), 2000, encode_native(dict(type="read", key=key) for key in keys)
+    if is_redis:
+        return encode_redis(["GET", key] for key in keys)
+    return encode_native(dict(type="read", key=key) for key in keys)
+
+
+def unread(rng):
+    is_redis = rng.random() < 0.5
+    return connector(rng, is_redis), 2000, reads(rng, is_redis)
+
+
+def silent(rng, host, name):
+    return partial(connect_unix, host, name), 4000, b""
 
 
 def subscribers(rng):
@@ -211,6 +220,21 @@ def hold_connections(rng, held):
     if rng.random() < 0.3 or len(held) > 5000:
         while held:
             held.pop().close()
+
+
+def activate_idle(rng):
+    """The host admits these local connections while they cost little.  They then request output, and never read."""
+    host, pools = choose_host(rng), {True: [], False: []}
+    for is_redis, pool in pools.items():
+        hold(rng, silent, pool, 4000, host=host, name="redis" if is_redis else "clients")
+    for is_redis, pool in pools.items():
+        for connection in pool:
+            with suppress(OSError):
+                connection.sendall(reads(rng, is_redis))
+                outcomes["connections activated"]["served"] += 1
+    finished.wait(PATIENCE)
+    for connection in pools[True] + pools[False]:
+        connection.close()
 
 
 # --- The data and the operator ---
@@ -293,6 +317,8 @@ def main():
     held = []
     description = prepare(random.Random(seed), held)
     holders = [partial(hold_connections, held=connections) for connections in (held, [])]
+    if seed % 4 == 3:
+        holders[1] = activate_idle
     actions = [*[request] * REQUEST_THREADS, *holders, operate]
     threads = [threading.Thread(target=repeat, args=(action, n)) for n, action in enumerate(actions)]
     for thread in threads:

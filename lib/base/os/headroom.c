@@ -5,9 +5,11 @@
 #include "lib/base/os/address.h"
 #include "lib/base/os/allocator.h"
 #include "lib/base/os/memory_limit.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,10 +20,13 @@
 enum {
 	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more step, which is a 64th of the limit */
 	MARGIN_STEP_BYTES_MAX = 4 << 20,        /* what the margins cover does not grow with the limit */
+	CONNECTION_MARGIN_BYTES_MIN = 12 << 20, /* for the buffers that clients get even without headroom */
 	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
 	FRESH_NS = 10000000,
 	TRIM_BYTES = 1 << 20,
 	NARROW_SOCKET_BYTES = 4 << 10, HEADROOM_PER_UNEXPLAINED_BYTE = 4,
+	PIECES_BELOW_BYTES = 8 << 20,           /* of headroom */
+	PIECE_BYTES = 640,                      /* with the kernel's trailer, it fits a block of 1 KiB */
 };
 
 /* The contents of the file. */
@@ -119,7 +124,9 @@ uint64_t headroom_resident_bytes(void)
 
 static int64_t margin(enum headroom_use use)
 {
-	return (int64_t)(MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX) * (DATA_MARGINS + use));
+	int64_t bytes = (int64_t)(MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX) * (DATA_MARGINS + use));
+
+	return use == HEADROOM_CONNECTION ? MAX(bytes, CONNECTION_MARGIN_BYTES_MIN) : bytes;
 }
 
 int64_t headroom_measure(enum headroom_use use)
@@ -161,11 +168,31 @@ void headroom_note_freed(size_t bytes)
 	allocator_trim();
 }
 
+/* --- Sockets --- */
+
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed)
 {
-	bool is_short = !headroom_admits(HEADROOM_COMMAND, MIN(write_bytes, (size_t)usual_bytes)) || headroom.may_omit_buffers;
+	bool is_short = !headroom_admits(HEADROOM_CONNECTION, MIN(write_bytes, (size_t)usual_bytes)) || headroom.may_omit_buffers;
 
-	if (is_short || *is_narrowed)
+	if (is_short != *is_narrowed)
 		address_limit_unsent(fd, is_short ? NARROW_SOCKET_BYTES : usual_bytes);
 	*is_narrowed = is_short;
+}
+
+/* The smallest send buffer of a Unix socket accepts 8 KiB, but the socket is no longer reported as writable after one piece. */
+size_t headroom_write_some(int fd, const char *bytes, size_t len)
+{
+	size_t done = 0;
+
+	if (!headroom.claim || headroom.bytes >= PIECES_BELOW_BYTES)
+		return write_some(fd, bytes, len);
+	while (done < len && poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, 0)) {
+		size_t piece = MIN(len - done, PIECE_BYTES), written = write_some(fd, bytes + done, piece);
+
+		done += written;
+		if (written < piece)
+			return done;
+	}
+	errno = EAGAIN;
+	return done;
 }

@@ -48,6 +48,8 @@ void headroom_note_freed(size_t bytes);
  * buffers only a few KiB while memory is short, or may be.  Afterwards it buffers `usual_bytes` again.
  */
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed);
+/* Like write_some, after headroom_fit_socket.  When little headroom is left, it leaves at most about 2 KiB in the kernel. */
+size_t headroom_write_some(int fd, const char *bytes, size_t len);
 
 /* The claim is the difference of these two. */
 struct headroom_claim { uint64_t needed_bytes, held_bytes; };

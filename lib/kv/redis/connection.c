@@ -2,7 +2,6 @@
 #include "lib/kv/redis/connection.h"
 #include "lib/base/err.h"
 #include "lib/base/os/headroom.h"
-#include "lib/base/write.h"
 #include "lib/kv/client/link.h"
 
 #include <errno.h>
@@ -126,7 +125,7 @@ static void send_replies(struct redis_connection *c)
 
 	if (s->final_bytes && !c->output_failed) {
 		headroom_fit_socket(c->out, s->final_bytes, SOCKET_BYTES, &c->is_narrowed);
-		sent = write_some(c->out, s->replies.at, s->final_bytes);
+		sent = headroom_write_some(c->out, s->replies.at, s->final_bytes);
 		c->output_failed = sent < s->final_bytes && errno != EAGAIN;
 		if (c->output_failed && !is_socket(c))
 			die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(errno));

@@ -1,5 +1,6 @@
 /* channel: see channel.h */
 #include "lib/netfault/realtime/port/channel.h"
+#include "lib/base/os/headroom.h"
 #include "lib/base/write.h"
 
 #include <assert.h>
@@ -34,7 +35,9 @@ ssize_t channel_read(const struct channel *c, char *bytes, size_t len)
 
 size_t channel_write(const struct channel *c, const char *bytes, size_t len)
 {
-	return c->tls ? tls_write(c->tls, bytes, len) : write_some(c->out->fd, bytes, len);
+	if (c->tls)
+		return tls_write(c->tls, bytes, len);
+	return c->is_narrowed ? headroom_write_some(c->out->fd, bytes, len) : write_some(c->out->fd, bytes, len);
 }
 
 /* --- Closing --- */

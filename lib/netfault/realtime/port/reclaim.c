@@ -1,5 +1,6 @@
 /* reclaim: see reclaim.h */
 #include "lib/netfault/realtime/port/reclaim.h"
+#include "lib/base/os/headroom.h"
 #include "lib/netfault/realtime/port/bounds.h"
 
 enum { MIB = 1 << 20, FIRST_ROOM = 256, STALLED_MS = 2000, WARN_EVERY_MS = 60000 };
@@ -116,7 +117,7 @@ static void close_connection(struct port *p, enum budget_use use)
 static void make_room(struct ports *all, enum budget_use use)
 {
 	struct budget *b = &all->budget;
-	size_t goal = b->limit[use] - b->limit[use] / 32;
+	size_t goal = b->limit[use] - b->limit[use] / 32, before = b->used[use];
 	struct port *p;
 
 	EACH_CONNECTION(p, all) {
@@ -126,6 +127,7 @@ static void make_room(struct ports *all, enum budget_use use)
 	}
 	while (b->used[use] > goal && (p = choose(all, use)))
 		close_connection(p, use);
+	headroom_note_freed(before - least(b->used[use], before));
 }
 
 void reclaim_enforce(struct port *p)

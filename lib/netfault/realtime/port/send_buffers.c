@@ -36,10 +36,17 @@ static bool is_managed(const struct port *p)
 	return p->all->send_buffers.slots && is_accepted_client(&p->end) && p->io.out;
 }
 
+/* A narrowed socket gets its size from send_buffers_before_write, once the host has headroom again. */
+static void resize(const struct port *p, int bytes)
+{
+	if (!p->io.is_narrowed)
+		address_limit_unsent(p->io.out->fd, bytes);
+}
+
 void send_buffers_attach(struct port *p)
 {
 	if (is_managed(p))
-		address_limit_unsent(p->io.out->fd, SMALL_BYTES);
+		resize(p, SMALL_BYTES);
 }
 
 void send_buffers_before_write(struct port *p, size_t len)
@@ -58,7 +65,7 @@ static bool vacate(struct send_buffers *all, struct send_buffer_slot *slot)
 	if ((slot->port && slot->port->queue.len) || holds_much(slot->fd))
 		return false;
 	if (slot->port) {
-		address_limit_unsent(slot->fd, SMALL_BYTES);
+		resize(slot->port, SMALL_BYTES);
 		slot->port->send_buffer = NULL;
 	} else {
 		close(slot->fd);
@@ -80,7 +87,7 @@ void send_buffers_enlarge(struct port *p)
 		return;
 	*slot = (struct send_buffer_slot){ .port = p, .fd = p->io.out->fd };
 	p->send_buffer = slot;
-	address_limit_unsent(slot->fd, LARGE_BYTES);
+	resize(p, LARGE_BYTES);
 }
 
 /* After the shutdown, the client sees a closed connection. */
