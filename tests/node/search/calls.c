@@ -369,12 +369,29 @@ static uint64_t waits_since_ns(const struct call *c)
 }
 
 /* A node that is neither paused nor stopping answers within its timeout, and changes take twelve of them. */
+static uint64_t reply_limit_ns(const struct call *c)
+{
+	return (is_one_of(c->request, "join leave transfer snapshot backup") ? 13 : 2) * request_timeout_ns();
+}
+
+static bool is_overdue(const struct call *c)
+{
+	return call_is_open(c) && world.ending && !c->node->gone && !plan_knob("NODE_OUTPUT_BYTES_MAX", 0) &&
+	       world.now_ns > waits_since_ns(c) + reply_limit_ns(c);
+}
+
+bool calls_wait_for_transfer(void)
+{
+	for (size_t i = 0; set.rate_kbit && i < call_count; i++)
+		if (calls[i]->history == history && is_overdue(calls[i]) &&
+		    world.now_ns <= world.fragment_ns + reply_limit_ns(calls[i]))
+			return true;
+	return false;
+}
+
 static void judge_silence(const struct call *c)
 {
-	uint64_t timeouts = is_one_of(c->request, "join leave transfer snapshot backup") ? 13 : 2;
-
-	if (call_is_open(c) && world.ending && !c->node->gone && !plan_knob("NODE_OUTPUT_BYTES_MAX", 0) &&
-	    world.now_ns > waits_since_ns(c) + timeouts * request_timeout_ns())
+	if (is_overdue(c))
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 

@@ -571,6 +571,15 @@ static bool founders_differ(void)
 	       (set.grid || (count && 2 * count != set.first + 1));
 }
 
+/* A request does not time out while its data crosses a slow link. The limit exposes a transfer that never finishes. */
+static void await_slow_replies(void)
+{
+	uint64_t end_ns = world.now_ns + 180 * SECOND;
+
+	while (world.now_ns < end_ns && calls_wait_for_transfer())
+		run_for(LOOK_NS);
+}
+
 bool ending(void)
 {
 	const char *views;
@@ -584,6 +593,7 @@ bool ending(void)
 		run_for(2 * SECOND);
 		all_requests_work();
 		run_for(SECOND);
+		await_slow_replies();
 		return false;
 	}
 	loads = !set.idle;

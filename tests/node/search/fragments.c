@@ -64,6 +64,7 @@ const char *fragments_head(const struct node *from, const struct node *to, const
 
 	if (lane >= LANES || (id == s->id && seq < s->next))
 		return NULL;
+	world.fragment_ns = world.now_ns;
 	s->id = id;
 	s->next = seq + 1;
 	head = &s->head[lane];

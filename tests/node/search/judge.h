@@ -247,6 +247,8 @@ void call_answered(struct node *, const char *line, size_t len);
 /* No reply has come, and one still can. */
 bool call_is_open(const struct call *);
 /* The checks that need the whole history of the current cluster. */
+/* True if a call is overdue, but a transfer on a slow link may have restarted its timeout. */
+bool calls_wait_for_transfer(void);
 void calls_settle(void);
 
 /* --- progress.c, space.c, rollback.c --- */

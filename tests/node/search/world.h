@@ -90,6 +90,7 @@ struct world {
 	uint64_t apart_ns;              /* the faults do not end before this time */
 	uint64_t calm_ns;               /* when they ended */
 	uint64_t large_entry_ns;        /* when the last entry that needs fragments in any case was committed */
+	uint64_t fragment_ns;           /* when a node last sent a fragment that was not a retransmission */
 	uint64_t dice;
 	uint64_t steps;
 	uint64_t joined;                /* messages that have arrived in fragments */
