@@ -246,9 +246,9 @@ struct call *call_own(struct node *, const char *type, const char *fields);
 void call_answered(struct node *, const char *line, size_t len);
 /* No reply has come, and one still can. */
 bool call_is_open(const struct call *);
-/* The checks that need the whole history of the current cluster. */
 /* True if a call is overdue, but a transfer on a slow link may have restarted its timeout. */
 bool calls_wait_for_transfer(void);
+/* The checks that need the whole history of the current cluster. */
 void calls_settle(void);
 
 /* --- progress.c, space.c, rollback.c --- */
