@@ -161,11 +161,13 @@ static bool is_dns_name(const GENERAL_NAME *entry, const char *name)
 bool holder_has_name(const X509 *certificate, const char *name)
 {
 	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-	struct tls_identity common = { 0 };
+	const int at = next_common_name(certificate, -1);
+	char common[WIRE_NAME_BYTES_MAX + 1] = "?";
 	bool found;
 
-	read_common_names(certificate, &common);
-	found = !strchr(common.name, '?') && !strcasecmp(common.name, name);
+	if (at >= 0 && next_common_name(certificate, at) < 0)
+		read_common_name(certificate, at, common);
+	found = !strchr(common, '?') && !strcasecmp(common, name);
 	for (int i = 0; i < sk_GENERAL_NAME_num(others) && !found; i++)
 		found = is_dns_name(sk_GENERAL_NAME_value(others, i), name);
 	GENERAL_NAMES_free(others);
