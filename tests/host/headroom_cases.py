@@ -1,10 +1,11 @@
-"""headroom_cases FUNCTION: the clients of host-headroom.bats.  kv-redis listens at ./redis."""
+"""headroom_cases FUNCTION [ARGUMENT...]: the clients of host-headroom.bats.  kv-redis listens at ./redis."""
 import json
 import select
 import socket
 import sys
 import time
 from contextlib import suppress
+from pathlib import Path
 
 MIB = 1 << 20
 PATIENCE = 60
@@ -121,4 +122,26 @@ def growing_lines():
     assert is_answered("n1/run/control")
 
 
-globals()[sys.argv[1]]()
+def waiting_connections():
+    use(250)
+    held = [connect("all") for _ in range(70)]
+    deadline = time.monotonic() + PATIENCE
+    while "new connections wait at 'unix:all', because 64 are open" not in Path("n1.log").read_text():
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+    use(20)
+    held[-1].sendall(native(type="status"))
+    assert b"status_ok" in held[-1].recv(MIB)
+
+
+def slow_requests(address, port):
+    """With the usual deadline, each request would hold its process for 2 s, and so all of them for over a minute."""
+    slow = [socket.create_connection((address, port)) for _ in range(520)]
+    for connection in slow:
+        connection.sendall(b"GET /")
+    with socket.create_connection((address, port), PATIENCE) as probe:
+        probe.sendall(b"GET /livez HTTP/1.1\r\n\r\n")
+        assert probe.recv(200).startswith(b"HTTP/1.1 200")
+
+
+globals()[sys.argv[1]](*sys.argv[2:])

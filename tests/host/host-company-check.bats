@@ -65,19 +65,19 @@ with_certificate() {
 	checked 0 "^[^:]*: the authority '/CN=hosts-ca' in 'n1/tls/tls.crt' has expired"
 	issue clients-ca root /CN=clients-ca "$is_authority" -startdate 20200101000000Z -enddate 20200102000000Z
 	cp pki/clients-ca.crt n1/clients.crt
-	checked 1 "the clients' authority has expired"
+	checked 0 "the clients' authority has expired"
 	cat pki/root.crt >>n1/clients.crt
 	checked 0 "the authority '/CN=clients-ca' in 'n1/clients.crt' has expired"
 }
 
-@test "the check fails if no authority can vouch for a client" {
+@test "the check warns if no authority can vouch for a client" {
 	make_company n1
 	issue servers root /CN=servers "$is_authority;extendedKeyUsage=serverAuth"
 	revoke clients-ca
 	list_of root | cat pki/{n1,servers,clients-ca}.crt - >n1/clients.crt
-	checked 1 'no client can connect'
+	checked 0 'no client can connect'
 	openssl x509 -in pki/root.crt -addreject clientAuth >n1/clients.crt
-	checked 1 'no client can connect'
+	checked 0 'no client can connect'
 	openssl x509 -in pki/servers.crt -addtrust clientAuth >n1/clients.crt
 	checked 0
 }

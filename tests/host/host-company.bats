@@ -162,7 +162,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	revoke clients-ca
 	list_of root >>n1/clients.crt
 	eventually pool_is 0 served "bob$clients_port"
-	eventually shows n1 /readyz 'no valid certificate authority for clients'
+	has_logged n1 'no client can connect'
 	{ openssl x509 -in pki/clients-ca.crt -addtrust clientAuth && cat pki/root.crt && list_of root; } >n1/clients.crt
 	reload n1
 	serves "$clients_port" 0 bob
@@ -187,6 +187,23 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 1'
 }
 
+@test "kv health compares revocation lists, except with a host whose version ignores them" {
+	make_company n1 n2
+	add_client bob clients-ca /CN=bob
+	revoke bob
+	list_of clients-ca >>n2/clients.crt
+	start_host n1 n2
+	eventually on_host n1 put a 1
+	run -1 on_host n1 health
+	assert_output --partial 'a revocation is missing: a revocation list on n1 differs from that on n2'
+	echo "socat - UNIX-CONNECT:n1/run/clients | sed -u 's/,\"revocation_lists_checksum\":0//'" >as-older-version
+	socat UNIX-LISTEN:older,fork 'EXEC:sh as-older-version' 3>&- &
+	started+=($!)
+	kv -s unix:older -t "${patience}s" health
+	cp n2/clients.crt n1
+	eventually on_host n1 health
+}
+
 @test "a host applies a renewal by itself, and keeps its certificate while a renewal is unusable" {
 	make_company n1
 	add_client shop clients-ca /CN=shop
@@ -201,6 +218,9 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	has_logged n1 "not used.*'n1/clients.crt': a block is damaged or truncated"
 	printf %s -----BEG | cat pki/root.crt - >n1/clients.crt
 	has_logged n1 "not used.*'n1/clients.crt' is ignored: its last block is truncated"
+	issue old root /CN=old "$is_authority" -startdate 20200101000000Z -enddate 20200102000000Z
+	cp pki/old.crt n1/clients.crt
+	has_logged n1 "not used.*the clients' authority has expired"
 	mount n1 server
 	has_logged n1 'not used.*exclude a client'
 	presents n1 n1
@@ -210,7 +230,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	shows n1 /metrics "^faultline_certificate_renewal_timestamp_seconds.* $(($(end_of second) - 6 * 3600))$"
 	assert_pool 1 served "shop$clients_port"
 	serves "$clients_port" 1 shop
-	assert_equal "$(grep -c 'not used' n1.log)" 4
+	assert_equal "$(grep -c 'not used' n1.log)" 5
 }
 
 # The watched file shows when the host has had its chance to read the others.
@@ -224,6 +244,8 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	cp pki/hosts-ca.crt n1/certs/hosts.pem
 	cat pki/n1.{key,crt} >n1/certs/own.pem
 	start_host n1
+	eventually shows n1 /readyz '^ok'
+	on_host n1 health
 	cat pki/second.{key,crt} >n1/certs/own.pem
 	sed -i '1i revoked bob' n1/clients.crt
 	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 1'

@@ -19,14 +19,18 @@ use() { printf '%-20d\n' $((($1 + 100) << 20)) 1<>cgroup/memory.current; }
 
 limited() { LD_PRELOAD=$BATS_FILE_TMPDIR/cgroup.so FAKE_CGROUP=$PWD/cgroup "$@"; }
 
-# start_limited [LINE...]: starts the host n1 with these settings, and with the clients alice and bob.
-start_limited() {
+fake_cgroup() {
 	mkdir cgroup
 	echo 0::/ >cgroup/cgroup
 	echo "1 1 0:1 / $PWD/cgroup rw - cgroup2 cgroup2 rw" >cgroup/mountinfo
 	echo "${limit:-$((256 << 20))}" >cgroup/memory.max
 	printf '%s\n' "inactive_file $((60 << 20))" "active_file $((10 << 20))" "slab_reclaimable $((30 << 20))" >cgroup/memory.stat
 	use 20
+}
+
+# start_limited [LINE...]: starts the host n1 with these settings, and with the clients alice and bob.
+start_limited() {
+	fake_cgroup
 	make_redis_cluster n1
 	add_clients bob
 	printf '%s\n' "$@" >>n1/host
@@ -154,10 +158,47 @@ serves_as_usual() {
 	run -1 claim_of_host
 }
 
-@test "under a memory limit, the HTTP port runs few processes" {
-	start_limited "http-port $http_port"
+# runs_requests MIB COUNT
+runs_requests() {
+	limit=$(($1 << 20)) start_limited "http-port $http_port"
 	eventually shows n1 /livez ok
-	pgrep -f "^socat .*bind=$(address_of n1),.*max-children=16,"
+	pgrep -f "^socat .*bind=$(address_of n1),.*max-children=$2,"
+}
+
+@test "under a small memory limit, the HTTP port runs 16 requests, and slow ones make way for a probe" {
+	runs_requests 128 16
+	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" slow_requests "$(address_of n1)" "$http_port"
+}
+
+@test "a larger memory limit allows more HTTP requests" {
+	runs_requests 1024 64
+}
+
+@test "a large memory limit allows as many HTTP requests as none" {
+	runs_requests 8192 500
+}
+
+@test "without headroom, local connections wait, and the log has the cause" {
+	fake_cgroup
+	FAULTLINE_MEMORY_CLAIM='' LD_PRELOAD=$BATS_FILE_TMPDIR/cgroup.so FAKE_CGROUP=$PWD/cgroup \
+		netfault --supervise -n 1 --listen unix:all -- raft-node --volatile </dev/null 2>n1.log 3>&- &
+	started+=($!)
+	kv -s unix:all -t "${patience}s" wait leader
+	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" waiting_connections
+}
+
+@test "a revocation list that would exceed the memory limit is not loaded until it fits" {
+	start_limited
+	on_host n1 put k v
+	faultline-certs revoke bob
+	{ cat cluster/clients.pem && yes '# a large file' | head -c 2M; } >n1/certs/clients.pem
+	use 240
+	run -2 reload n1
+	assert_output --partial "no room to load 'n1/certs/clients.pem'"
+	as_client bob get k
+	use 220
+	reload n1
+	patience=1 run ! as_client bob get k
 }
 
 @test "without headroom, large Redis commands get OOM and change nothing, and small ones work" {

@@ -58,7 +58,7 @@ static void map_claim(int fd, int protection, const char *path)
 void headroom_create(uint64_t claim_bytes)
 {
 	const struct shared_claim claim = { claim_bytes, 0 };
-	char path[64];
+	char path[64], limit[32];
 	int fd;
 
 	if (!getenv(HEADROOM_VARIABLE))
@@ -72,6 +72,8 @@ void headroom_create(uint64_t claim_bytes)
 	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), fd);
 	map_claim(fd, PROT_READ | PROT_WRITE, path);
 	setenv(HEADROOM_VARIABLE, path, 1);
+	snprintf(limit, sizeof(limit), "%ju", (uintmax_t)(headroom.gauge.limit >> 20));
+	setenv("FAULTLINE_CGROUP_MIB", limit, 1);
 }
 
 void headroom_open(bool is_node)

@@ -7,7 +7,8 @@
  *
  * The kernel counts the memory, so the processes keep no common accounts.  They share only the claim, in a file in memory.
  * faultline-host sets HEADROOM_VARIABLE to request that file.  netfault creates it, and sets the variable to its path.  Without
- * the variable, the headroom is unlimited, because another node would not maintain its claim.
+ * the variable, the headroom is unlimited, because another node would not maintain its claim.  netfault also sets
+ * FAULTLINE_CGROUP_MIB to the limit, for the host's scripts.
  */
 #ifndef BASE_OS_HEADROOM_H
 #define BASE_OS_HEADROOM_H

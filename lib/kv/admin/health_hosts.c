@@ -18,17 +18,33 @@ static const char *refusal_of(const struct census_node *n)
 	return json_string_value(json_object_get(n->status, "refusing"));
 }
 
-static bool report_revocations(const struct census *all, const struct census_node *view, struct buf *line)
+struct revocation_source {
+	const char *checksum, *label;
+	bool is_optional;               /* a host without the field is of a version that ignores this source */
+};
+
+static bool reads(const struct census_node *n, const struct revocation_source *source)
+{
+	return !source->is_optional || json_object_get(n->status, source->checksum);
+}
+
+static bool report_revocations(const struct census *all, const struct census_node *view, const struct revocation_source *source,
+			       struct buf *line)
 {
 	const struct census_node *n, *most = view;
 	size_t differing = 0;
 
 	for (size_t i = 0; (n = next_member(all, view, &i));)
-		if (census_number(n, "revocations") > census_number(most, "revocations"))
+		if (reads(n, source) && (!reads(most, source) || census_number(n, "revocations") > census_number(most, "revocations")))
 			most = n;
-	for (size_t i = 0; (n = next_member(all, view, &i));)
-		if (census_number(n, "revocations_checksum") != census_number(most, "revocations_checksum"))
-			buf_printf(line, "%s%s", differing++ ? ", " : "a revocation is missing: clients.pem on ", n->name);
+	for (size_t i = 0; (n = next_member(all, view, &i));) {
+		if (!reads(n, source) || census_number(n, source->checksum) == census_number(most, source->checksum))
+			continue;
+		if (differing++)
+			buf_printf(line, ", %s", n->name);
+		else
+			buf_printf(line, "a revocation is missing: %s on %s", source->label, n->name);
+	}
 	if (differing)
 		buf_printf(line, " differs from that on %s: copy the newest one to every host, and reload", most->name);
 	return differing > 0;
@@ -36,9 +52,11 @@ static bool report_revocations(const struct census *all, const struct census_nod
 
 bool health_hosts_find_defect(const struct census *all, const struct census_node *view, struct buf *line)
 {
+	static const struct revocation_source names = { "revocations_checksum", "clients.pem", false };
+	static const struct revocation_source lists = { "revocation_lists_checksum", "a revocation list", true };
 	const struct census_node *n;
 
-	if (report_revocations(all, view, line))
+	if (report_revocations(all, view, &names, line) || report_revocations(all, view, &lists, line))
 		return true;
 	for (size_t i = 0; (n = next_member(all, view, &i));)
 		if (!refusal_of(n))

@@ -76,7 +76,7 @@ static void load_files(struct attempt *a, unsigned files)
 	const struct flaw *flaw;
 
 	a->loaded = tls_credentials_load(a->options, files, a->former, &why);
-	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_IGNORED_PART, &tls_summary(a->former)->flaws) : NULL;
+	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_UNUSABLE_PART, &tls_summary(a->former)->flaws) : NULL;
 	if (flaw) {
 		buf_puts(&why, flaw->text);
 		discard(a);

@@ -202,6 +202,10 @@ groups:
             faultline:node:fresh{cluster_id!=""} * ignoring (cluster_id) group_left () faultline_revocations_checksum
             or faultline:node:fresh{cluster_id!=""} * 0
           )) > 1
+          or count by (cluster_id) (count_values by (cluster_id) ("checksum",
+            faultline:node:fresh{cluster_id!=""} * ignoring (cluster_id) group_left () faultline_revocation_lists_checksum
+            or faultline:node:fresh{cluster_id!=""} * 0
+          )) > 1
         for: 5m
         labels:
           severity: critical

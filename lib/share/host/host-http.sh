@@ -5,11 +5,11 @@
 # the metrics file.  The request's size and time are limited, and this script starts no process until it is complete.
 #
 # faultline-host sets FAULTLINE_RUN to its sockets' directory, FAULTLINE_NODE to its name, FAULTLINE_METRICS and
-# FAULTLINE_HAS_REDIS.
+# FAULTLINE_HAS_REDIS.  Under a memory limit, FAULTLINE_HTTP_CROWD is slightly below the number of requests that may run.
 set -u
 LC_ALL=C
 request_bytes_max=8192 request_us_max=2000000 node_timeout=2s
-crowd=12 crowded_request_us_max=100000
+crowded_request_us_max=100000
 method=GET
 
 # reply STATUS BODY [HEADER]: sends the reply, and exits.
@@ -38,9 +38,9 @@ read_line() {
 # Under a memory limit, only a few requests run concurrently.  Slow clients must not keep the probes waiting.
 shorten_deadline_in_crowd() {
 	local siblings=()
-	[ -n "${FAULTLINE_MEMORY_CLAIM-}" ] || return 0
+	[ -n "${FAULTLINE_HTTP_CROWD-}" ] || return 0
 	read -r -a siblings 2>/dev/null <"/proc/$PPID/task/$PPID/children"
-	((${#siblings[@]} < crowd)) || request_us_max=$crowded_request_us_max
+	((${#siblings[@]} < FAULTLINE_HTTP_CROWD)) || request_us_max=$crowded_request_us_max
 }
 
 # Sets $method and $path.

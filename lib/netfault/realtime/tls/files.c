@@ -1,5 +1,6 @@
 /* files: see files.h */
 #include "lib/netfault/realtime/tls/files.h"
+#include "lib/base/os/memory_limit.h"
 #include "lib/base/path.h"
 #include "lib/netfault/realtime/tls/revocations.h"
 
@@ -8,6 +9,7 @@
 #include <sys/stat.h>
 
 enum { FILE_BYTES_MAX = 64 << 20, READ_BYTES = 4096 };
+enum { LARGE_FILE_BYTES = 256 << 10, MEMORY_PER_PARSED_BYTE = 10 };
 
 unsigned tls_files_watched(const struct net_tls *o)
 {
@@ -30,6 +32,23 @@ static char *choose_path(const struct net_tls *o, enum net_tls_file f)
 			   f == NET_TLS_HOSTS ? "hosts.pem" : "clients.pem");
 	buf_putc(&path, '\0');
 	return path.at;
+}
+
+/* Parsing is brief, so it may use all that is free in the cgroup, including the margins of base/os/headroom.h. */
+static bool can_parse(const struct tls_file *file, struct buf *why)
+{
+	const uint64_t needed = (uint64_t)file->text.len * MEMORY_PER_PARSED_BYTE;
+	struct memory_gauge gauge;
+	bool fits;
+
+	if (file->text.len < LARGE_FILE_BYTES || !memory_gauge_open(&gauge, ""))
+		return true;
+	fits = memory_gauge_read(&gauge).bytes + needed <= gauge.limit;
+	memory_gauge_close(&gauge);
+	if (!fits)
+		buf_printf(why, "no room to load '%s': it needs %ju MiB, which would exceed the memory limit of the cgroup; remove "
+			   "expired certificates from its revocation lists, or raise the limit", file->path, (uintmax_t)(needed >> 20));
+	return fits;
 }
 
 /* Returns NULL, or the cause of a failure. */
@@ -68,6 +87,9 @@ bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o
 		}
 		*buf_room(&file[f].text, 1) = '\0';
 	}
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++)
+		if (!can_parse(&file[f], why))
+			return false;
 	return true;
 }
 

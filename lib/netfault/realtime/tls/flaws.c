@@ -60,14 +60,9 @@ bool flaws_include(const struct flaws *all, enum flaw_kind kind)
 
 const char *flaws_obstacle(const struct flaws *all)
 {
-	static const char *const obstacles[FLAW_KINDS] = {
-		[FLAW_DATES] = "its certificate has expired or is not valid yet",
-		[FLAW_PURPOSE] = "its certificate is not valid for a server",
-		[FLAW_CLIENTS_AUTHORITY] = "it has no valid certificate authority for clients",
-	};
-	const struct flaw *f = flaws_first(all, FLAW_DATES, NULL);
-
-	return f ? obstacles[f->kind] : NULL;
+	if (flaws_include(all, FLAW_DATES))
+		return "its certificate has expired or is not valid yet";
+	return flaws_include(all, FLAW_PURPOSE) ? "its certificate is not valid for a server" : NULL;
 }
 
 static bool is_logged(const struct buf *logged, const char *text)

@@ -1,8 +1,8 @@
 /*
  * flaws: what is wrong with a set of TLS files that could nevertheless be loaded.
  *
- * A *defect* is a flaw that keeps someone from connecting.  Any other flaw is a warning.  The list is made once, when
- * the files are loaded, so each flaw has the period in which it *applies*.
+ * A *defect* is a flaw of the own certificate that keeps someone from connecting.  Any other flaw is a warning.  The list is
+ * made once, when the files are loaded, so each flaw has the period in which it *applies*.
  */
 #ifndef NETFAULT_REALTIME_TLS_FLAWS_H
 #define NETFAULT_REALTIME_TLS_FLAWS_H
@@ -14,13 +14,11 @@
 enum flaw_kind {
 	FLAW_WARNING,
 	FLAW_SHARED_AUTHORITY,       /* one authority can issue certificates for both roles */
-	FLAW_IGNORED_PART,           /* of a file, which may be half written */
+	FLAW_UNUSABLE_PART,          /* a part of a file, or the clients' authority; it prevents only a renewal */
 	/* The defects */
 	FLAW_PEERS,                  /* affects only the other hosts */
 	FLAW_DATES,
 	FLAW_PURPOSE,
-	FLAW_CLIENTS_AUTHORITY,
-	FLAW_KINDS,
 };
 
 struct flaw {
@@ -46,7 +44,7 @@ void flaws_release(struct flaws *);
  */
 const struct flaw *flaws_first(const struct flaws *, enum flaw_kind least, const struct flaws *known);
 bool flaws_include(const struct flaws *, enum flaw_kind);
-/* Returns why no remote client can connect now, without any path, or NULL. */
+/* Returns why remote clients refuse the own certificate now, without any path, or NULL. */
 const char *flaws_obstacle(const struct flaws *);
 /* Logs the flaws that apply now, except those in `logged`.  Then replaces `logged` with their texts. */
 void flaws_log(const struct flaws *, struct buf *logged);

@@ -149,18 +149,20 @@ static size_t sort_unique(void *array, size_t count, size_t size, int (*compare)
 }
 
 /* Hosts compare their checksums, so the input must not depend on the version, the machine or the order of the lines. */
-static uint32_t compute_checksum(const struct revocations *list)
+static uint32_t compute_checksum(const struct revoked_name *name, size_t names, const uint64_t *serial, size_t serials)
 {
 	unsigned char digest[crypto_generichash_BYTES];
 	crypto_generichash_state state;
 
+	if (!names && !serials)
+		return 0;
 	crypto_generichash_init(&state, NULL, 0, sizeof(digest));
-	for (size_t i = 0; i < list->names; i++) {
-		crypto_generichash_update(&state, (const void *)list->name[i].name, sizeof(list->name[i].name));
-		crypto_generichash_update(&state, list->name[i].exempt, sizeof(list->name[i].exempt));
+	for (size_t i = 0; i < names; i++) {
+		crypto_generichash_update(&state, (const void *)name[i].name, sizeof(name[i].name));
+		crypto_generichash_update(&state, name[i].exempt, sizeof(name[i].exempt));
 	}
-	for (size_t i = 0; i < list->serials; i++)
-		crypto_generichash_update(&state, (const void *)&(uint64_t){ htole64(list->serial[i]) }, sizeof(uint64_t));
+	for (size_t i = 0; i < serials; i++)
+		crypto_generichash_update(&state, (const void *)&(uint64_t){ htole64(serial[i]) }, sizeof(uint64_t));
 	crypto_generichash_final(&state, digest, sizeof(digest));
 	return (uint32_t)digest[0] << 24 | (uint32_t)digest[1] << 16 | (uint32_t)digest[2] << 8 | digest[3] | 1;
 }
@@ -169,8 +171,8 @@ void revocations_finish(struct revocations *list)
 {
 	list->names = sort_unique(list->name, list->names, sizeof(*list->name), by_name);
 	list->serials = sort_unique(list->serial, list->serials, sizeof(*list->serial), by_tag);
-	if (list->names || list->serials)
-		list->checksum = compute_checksum(list);
+	list->names_checksum = compute_checksum(list->name, list->names, NULL, 0);
+	list->serials_checksum = compute_checksum(NULL, 0, list->serial, list->serials);
 	if (list->names)
 		qsort(list->name, list->names, sizeof(*list->name), by_tag);
 }

@@ -41,7 +41,7 @@ struct revocations {
 	size_t names, name_room;
 	uint64_t *serial;
 	size_t serials, serial_room;
-	uint32_t checksum;              /* 0 only for an empty list */
+	uint32_t names_checksum, serials_checksum;      /* 0 only for an empty array */
 };
 
 uint64_t tls_tag(uint64_t seed, const void *bytes, size_t len);

@@ -137,9 +137,9 @@ static void assess_clients_authority(struct tls_credentials *c)
 			sk_X509_delete(usable, i);
 	}
 	if (sk_X509_num(usable) > 0)
-		add_period(&c->summary, FLAW_CLIENTS_AUTHORITY, clients->path, "the clients' authority", period_of_any(usable));
+		add_period(&c->summary, FLAW_UNUSABLE_PART, clients->path, "the clients' authority", period_of_any(usable));
 	else
-		flaws_add(&c->summary.flaws, FLAW_CLIENTS_AUTHORITY, "no client can connect, because each certificate in '%s' is not an "
+		flaws_add(&c->summary.flaws, FLAW_UNUSABLE_PART, "no client can connect, because each certificate in '%s' is not an "
 			  "authority's, lacks the purpose clientAuth, or is revoked", clients->path)->is_revocation = any_is_revoked;
 	sk_X509_free(usable);
 	warn_of_expired_authorities(&c->summary, clients->links, clients->path);

@@ -109,7 +109,7 @@ STACK_OF(X509) *pem_parse_certificates(const struct tls_file *file, struct flaws
 		return NULL;
 	}
 	if (mistake)
-		flaws_add(flaws, FLAW_IGNORED_PART, "a part of '%s' is ignored: %s", file->path, mistake);
+		flaws_add(flaws, FLAW_UNUSABLE_PART, "a part of '%s' is ignored: %s", file->path, mistake);
 	return all;
 }
 
