@@ -138,6 +138,7 @@ static void on_negotiated(void *caller, struct socket socket, const char *error)
 	}
 	if (socket.tls && !admit_certified(a, c, socket))
 		closer_discard(&a->ports->closer, socket);
+	unread_input_watch(&a->unread_input);
 	caller_free(c);
 }
 
@@ -223,6 +224,7 @@ static bool accept_plain(struct acceptor *a, struct listener *l)
 	fd = accept_next(a, l);
 	if (fd < 0)
 		return false;
+	unread_input_watch(&a->unread_input);
 	if (has_room)
 		return open_plain(a, l, fd, tenant);
 	close(fd);
@@ -313,6 +315,7 @@ void acceptor_open(struct acceptor *a, struct clients *clients, struct relays *r
 
 	*a = (struct acceptor){
 		.ports = clients->ports, .listeners = listeners, .slots = clients->slots, .clients = clients, .relays = relays,
+		.unread_input.slots = clients->slots,
 	};
 	for (size_t i = 0; i < o->real_time.listens; i++) {
 		parse_listener(&listeners->listener[i], &o->real_time.listen[i], o);
@@ -334,6 +337,7 @@ void acceptor_forget_errors(struct acceptor *a)
 void acceptor_close(struct acceptor *a)
 {
 	timer_free(&a->rebind);
+	unread_input_close(&a->unread_input);
 	for (size_t i = 0; i < a->listeners->count; i++) {
 		for (struct caller *c = LINKED_FIRST(&a->listeners->listener[i].callers, struct caller, link), *next; c; c = next) {
 			next = LINKED_NEXT(c, link);

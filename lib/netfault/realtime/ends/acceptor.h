@@ -11,6 +11,7 @@
 
 #include "lib/netfault/realtime/ends/client.h"
 #include "lib/netfault/realtime/ends/relay.h"
+#include "lib/netfault/realtime/ends/unread_input.h"
 
 struct acceptor {
 	struct ports *ports;
@@ -18,6 +19,7 @@ struct acceptor {
 	struct slots *slots;
 	struct clients *clients;
 	struct relays *relays;
+	struct unread_input unread_input;
 	struct timer *rebind;           /* while an address is missing */
 };
 

@@ -3,8 +3,6 @@
 #include "lib/base/os/headroom.h"
 
 #include <assert.h>
-#include <sys/ioctl.h>
-#include <sys/param.h>
 
 enum {
 	WARN_EVERY_MS = 60000,          /* per listener */
@@ -13,8 +11,6 @@ enum {
 	UNNAMED_MAX = 16,               /* per listener, beyond the limits */
 	CONNECTION_BYTES = 32 << 10,    /* with TLS */
 	ASSURED_CONNECTIONS = 64,       /* per listener, even without headroom */
-	INPUT_CHECK_MS = 20, INPUT_CHECK_BYTES = 2 << 20,       /* the loss of headroom that repeats the check */
-	ASSURED_INPUT_BYTES = 4 << 20,  /* unread in all sockets together */
 };
 
 /* The connections of one tenant at one listener.  It exists while there are some. */
@@ -25,8 +21,6 @@ struct share {
 	struct linked_list slots;       /* the newest first */
 	size_t count;
 };
-
-static void on_input_check(void *slots);
 
 /* --- Counting --- */
 
@@ -46,8 +40,6 @@ void slot_take(struct slots *all, struct slot *slot, struct tenant *t)
 	slot->is_taken = true;
 	slot->listener->connections++;
 	all->descriptors += slot->descriptors;
-	if (all->descriptors > ASSURED_CONNECTIONS && !all->input_check && headroom_is_limited())
-		timer_set(&all->input_check, all->ports->loop, INPUT_CHECK_MS, true, on_input_check, all);
 	if (slot->listener->access != ACCESS_CLIENTS)
 		return;
 	slot->share = find_share(t, slot->listener);
@@ -71,8 +63,6 @@ void slot_release(struct slots *all, struct slot *slot)
 	slot->is_taken = false;
 	slot->listener->connections--;
 	all->descriptors -= slot->descriptors;
-	if (all->descriptors <= ASSURED_CONNECTIONS)
-		timer_free(&all->input_check);
 	headroom_note_freed(CONNECTION_BYTES);
 	if (!s)
 		return;
@@ -164,8 +154,7 @@ static void warn_of_limit(const struct slots *all, const struct listener *l, con
 	     (uintmax_t)total, l->connections, cause, holder);
 }
 
-/* Returns true if the event is to be logged. */
-static bool count_overflow(const struct slots *all, struct listener_overflow *overflow)
+bool slots_count_overflow(const struct slots *all, struct listener_overflow *overflow)
 {
 	const uint64_t now_ms = uv_now(all->ports->loop);
 
@@ -180,19 +169,19 @@ void slots_refuse(struct slots *all, struct listener *l, struct tenant *t)
 {
 	all->ports->closings[CLOSED_MANY]++;
 	t->refused_connections += l->access == ACCESS_CLIENTS;
-	if (count_overflow(all, &l->refused))
+	if (slots_count_overflow(all, &l->refused))
 		warn_of_limit(all, l, "refused", l->refused.count);
 }
 
 void slots_note_wait(struct slots *all, struct listener *l)
 {
-	if (is_within_limits(all, l) && count_overflow(all, &l->delayed))
+	if (is_within_limits(all, l) && slots_count_overflow(all, &l->delayed))
 		warn("new connections wait at '%s', because %zu are open and " HEADROOM_TEXT, l->address.text, l->connections);
 }
 
 /* --- Evicting --- */
 
-static void evict(struct slots *all, struct slot *slot, enum closing why)
+void slot_evict(struct slots *all, struct slot *slot, enum closing why)
 {
 	slot->share->tenant->refused_connections++;
 	slot_release(all, slot);
@@ -220,9 +209,9 @@ bool slots_make_room(struct slots *all, const struct listener *l, const struct t
 		if (l->access != ACCESS_CLIENTS || holding(largest, l) < holding(t, l) + 2)
 			return false;
 		victim = newest_slot(largest, l);
-		if (count_overflow(all, &victim->listener->displaced))
+		if (slots_count_overflow(all, &victim->listener->displaced))
 			warn_of_limit(all, victim->listener, "displaced", victim->listener->displaced.count);
-		evict(all, victim, CLOSED_DISPLACED);
+		slot_evict(all, victim, CLOSED_DISPLACED);
 		/* No measurement shows the freed memory yet. */
 		if (lacks_only_memory)
 			break;
@@ -231,13 +220,31 @@ bool slots_make_room(struct slots *all, const struct listener *l, const struct t
 }
 
 /* The share is freed with its last slot. */
-static void evict_revoked_of(struct slots *all, const struct share *s, const struct revocations *revocations)
+static void visit_tenant(struct slots *all, const struct tenant *t, slot_visitor *visit, void *context)
 {
-	for (struct slot *slot = LINKED_FIRST(&s->slots, struct slot, link), *next; slot; slot = next) {
-		next = LINKED_NEXT(slot, link);
-		if (revocations_cover(revocations, &slot->identity))
-			evict(all, slot, CLOSED_REVOKED);
+	for (struct share *s = LINKED_FIRST(&t->shares, struct share, link), *next_share; s; s = next_share) {
+		next_share = LINKED_NEXT(s, link);
+		for (struct slot *slot = LINKED_FIRST(&s->slots, struct slot, link), *next; slot; slot = next) {
+			next = LINKED_NEXT(slot, link);
+			visit(all, slot, context);
+		}
 	}
+}
+
+void slots_visit_clients(struct slots *all, slot_visitor *visit, void *context)
+{
+	const struct tenant *t;
+
+	LINKED_EACH(t, &all->tenants->list, link)
+		visit_tenant(all, t, visit, context);
+}
+
+static void evict_if_revoked(struct slots *all, struct slot *slot, void *context)
+{
+	const struct revocations *const *revocations = context;
+
+	if (revocations_cover(*revocations, &slot->identity))
+		slot_evict(all, slot, CLOSED_REVOKED);
 }
 
 void slots_evict_revoked(struct slots *all, const struct revocations *revocations)
@@ -247,65 +254,8 @@ void slots_evict_revoked(struct slots *all, const struct revocations *revocation
 	LINKED_EACH(t, &all->tenants->list, link) {
 		const size_t before = t->connections;
 
-		for (struct share *s = LINKED_FIRST(&t->shares, struct share, link), *next; s; s = next) {
-			next = LINKED_NEXT(s, link);
-			evict_revoked_of(all, s, revocations);
-		}
+		visit_tenant(all, t, evict_if_revoked, &revocations);
 		if (t->connections < before)
 			warn("client '%s' is revoked: closed %zu of its connections", t->name, before - t->connections);
 	}
-}
-
-/* --- Unread input.  Version 2 of cgroups counts what waits in TCP sockets, and only closing them frees that. --- */
-
-struct input_tally { size_t bytes, sockets; };
-
-/* Adds the share's unread input to the tally, and evicts the connections that have at least `evicted_bytes`. */
-static void tally_share(struct slots *all, const struct share *s, size_t evicted_bytes, struct input_tally *tally)
-{
-	for (struct slot *slot = LINKED_FIRST(&s->slots, struct slot, link), *next; slot; slot = next) {
-		int bytes;
-
-		next = LINKED_NEXT(slot, link);
-		if (ioctl(slot->fd, FIONREAD, &bytes) || !bytes)
-			continue;
-		tally->bytes += (size_t)bytes;
-		tally->sockets++;
-		if ((size_t)bytes < evicted_bytes || tally->bytes <= ASSURED_INPUT_BYTES)
-			continue;
-		if (count_overflow(all, &slot->listener->displaced))
-			warn("closed a connection with unread input at '%s': " HEADROOM_TEXT, slot->listener->address.text);
-		evict(all, slot, CLOSED_MEMORY);
-	}
-}
-
-static struct input_tally tally_input(struct slots *all, size_t evicted_bytes)
-{
-	struct input_tally tally = { 0 };
-	const struct tenant *t;
-
-	LINKED_EACH(t, &all->tenants->list, link) {
-		for (struct share *s = LINKED_FIRST(&t->shares, struct share, link), *next; s; s = next) {
-			next = LINKED_NEXT(s, link);
-			if (!s->listener->address.is_unix)
-				tally_share(all, s, evicted_bytes, &tally);
-		}
-	}
-	return tally;
-}
-
-/* A connection with less than half the average is not the cause. */
-static void on_input_check(void *slots)
-{
-	struct slots *all = slots;
-	const int64_t headroom = headroom_measure(HEADROOM_DATA);
-	struct input_tally tally;
-
-	all->checked_headroom = MIN(MAX(headroom, all->checked_headroom), 0);
-	if (headroom > all->checked_headroom - INPUT_CHECK_BYTES)
-		return;
-	all->checked_headroom = headroom;
-	tally = tally_input(all, SIZE_MAX);
-	if (tally.bytes > ASSURED_INPUT_BYTES)
-		tally_input(all, tally.bytes / tally.sockets / 2);
 }

@@ -31,8 +31,6 @@ struct slots {
 	struct ports *ports;
 	struct tenants *tenants;
 	size_t descriptors;
-	struct timer *input_check;      /* runs under a memory limit, while many connections are open */
-	int64_t checked_headroom;       /* at the last check of the sockets, and at most 0 */
 };
 
 /* True if the listener has reached its own limit. */
@@ -49,10 +47,18 @@ bool slots_can_await_name(const struct slots *, const struct listener *);
 void slots_refuse(struct slots *, struct listener *, struct tenant *);
 /* Logs that a connection has to wait, if memory is the cause. */
 void slots_note_wait(struct slots *, struct listener *);
+/* Counts an event.  Returns true if it is to be logged. */
+bool slots_count_overflow(const struct slots *, struct listener_overflow *);
 void slots_evict_revoked(struct slots *, const struct revocations *);
+
+/* A visitor may evict the slot that it is given. */
+typedef void slot_visitor(struct slots *, struct slot *, void *context);
+void slots_visit_clients(struct slots *, slot_visitor *, void *context);
 
 void slot_take(struct slots *, struct slot *, struct tenant *);
 /* Does nothing unless the slot is taken. */
 void slot_release(struct slots *, struct slot *);
+/* Releases a client's slot, and closes its connection. */
+void slot_evict(struct slots *, struct slot *, enum closing);
 
 #endif
