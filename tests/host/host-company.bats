@@ -202,6 +202,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	kv -s unix:older -t "${patience}s" health
 	cp n2/clients.crt n1
 	eventually on_host n1 health
+	eventually shows n1 /metrics '^faultline_revocation_lists_checksum\{id="n1"\} [1-9]'
 }
 
 @test "a host applies a renewal by itself, and keeps its certificate while a renewal is unusable" {

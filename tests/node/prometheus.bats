@@ -80,7 +80,7 @@ alerts_are() {
 			assert_success
 		done
 		# tests/host/host-revoke.bats and host-company.bats check the metrics that only a host with TLS has.
-		for name in $(grep -o 'faultline_[a-z_]*' "$rules" | grep -v '_rights_\|_revocations_\|_refusing_\|_renewal_\|_shared_' | sort -u); do
+		for name in $(grep -o 'faultline_[a-z_]*' "$rules" | grep -v '_rights_\|_revocation\|_refusing_\|_renewal_\|_shared_' | sort -u); do
 			grep -q "^$name{" all || fail "$protocol has no $name"
 		done
 		# Prometheus adds `instance`.
