@@ -81,6 +81,15 @@ def growing_buffers():
     assert held[0].recv(200) == b"+PONG\r\n"
 
 
+def cushion():
+    """At this usage, about 10 MiB remain above the margin of a large command."""
+    use(178)
+    assert redis(["SET", "k", VALUE], ["MGET", *["k"] * 30])[-1] == VALUE
+    assert redis(["MGET", *["k"] * 300])[0].startswith("-OOM ")
+    use(20)
+    assert redis(["MGET", *["k"] * 300])[-1] == VALUE
+
+
 def unread_bytes(path, request):
     with connect(path) as connection:
         connection.sendall(request)

@@ -79,6 +79,15 @@ is_low() { [ "$(on_host n1 status | jq .memory_low)" = "$1" ]; }
 	on_host n1 put k v
 }
 
+@test "under a small limit, connections leave room for the buffers that clients always get" {
+	limit=$((64 << 20)) start_limited
+	start_pool
+	assert_pool 64 open early alice "$redis_port" 64
+	use 46
+	eventually pool_is 0 open late alice "$redis_port" 1
+	on_host n1 put k v
+}
+
 @test "a node refuses writes while other processes use its budget, and recovers" {
 	start_limited
 	on_host n1 put k v
@@ -203,6 +212,10 @@ runs_requests() {
 
 @test "without headroom, large Redis commands get OOM and change nothing, and small ones work" {
 	redis_case large_commands
+}
+
+@test "a Redis command leaves more headroom the more it holds" {
+	redis_case cushion
 }
 
 @test "without headroom, kv-redis closes the connection whose buffers grow, and refuses new ones" {
