@@ -146,11 +146,13 @@ def waiting_connections():
 def slow_requests(address, port):
     """With the usual deadline, each request would hold its process for 2 s, and so all of them for over a minute."""
     slow = [socket.create_connection((address, port)) for _ in range(520)]
-    for connection in slow:
-        connection.sendall(b"GET /")
+    for n, connection in enumerate(slow):
+        connection.sendall(b"GET /absent HTTP/1.1\r\n" if n % 2 else b"GET /")
     with socket.create_connection((address, port), PATIENCE) as probe:
         probe.sendall(b"GET /livez HTTP/1.1\r\n\r\n")
         assert probe.recv(200).startswith(b"HTTP/1.1 200")
+    statuses = [connection.recv(200).split()[1] for connection in slow]
+    assert set(statuses[::2]) == {b"408"} and b"404" in statuses[1::2]
 
 
 globals()[sys.argv[1]](*sys.argv[2:])

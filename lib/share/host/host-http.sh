@@ -10,7 +10,7 @@ set -u
 LC_ALL=C
 request_bytes_max=8192 request_us_max=2000000 node_timeout=2s
 crowded_request_us_max=100000
-method=GET
+method=GET path=''
 
 # reply STATUS BODY [HEADER]: sends the reply, and exits.
 reply() {
@@ -26,10 +26,12 @@ reply() {
 # Sets $line to the request's next line.
 read_line() {
 	local left_us=$((deadline_us - ${EPOCHREALTIME/./})) seconds
-	((left_us > 0)) || reply '408 Request Timeout' 'the request is incomplete'
 	printf -v seconds %d.%06d $((left_us / 1000000)) $((left_us % 1000000))
-	IFS= read -r -t "$seconds" -n $((left_bytes + 1)) line 2>/dev/null ||
-		reply '408 Request Timeout' 'the request is incomplete'
+	if ((left_us <= 0)) || ! IFS= read -r -t "$seconds" -n $((left_bytes + 1)) line 2>/dev/null; then
+		# No header changes the reply, so the short deadline only ends the wait for them.
+		[[ $path && $request_us_max == "$crowded_request_us_max" ]] || reply '408 Request Timeout' 'the request is incomplete'
+		line=''
+	fi
 	left_bytes=$((left_bytes - ${#line} - 1))
 	((left_bytes >= 0)) || reply '431 Request Header Fields Too Large' "a request has at most $request_bytes_max bytes"
 	line=${line%$'\r'}
