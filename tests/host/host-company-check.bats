@@ -9,10 +9,15 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load company.bash
 
-# checked STATUS [PATTERN]: without a pattern, the check must print nothing.  The trial start of the node is left out.
-checked() {
-	run "-$1" netfault --certificate-name n1 --certificate n1/tls/tls.crt --certificate-key n1/tls/tls.key \
+# The trial start of the node is left out.
+check_files() {
+	netfault --certificate-name n1 --certificate n1/tls/tls.crt --certificate-key n1/tls/tls.key \
 		--hosts-authority n1/tls/ca.crt --clients-authority n1/clients.crt
+}
+
+# checked STATUS [PATTERN]: without a pattern, the check must print nothing.
+checked() {
+	run "-$1" check_files
 	if [ -n "${2-}" ]; then assert_output --regexp "$2"; else assert_output ''; fi
 }
 
@@ -195,6 +200,33 @@ with_certificate() {
 	run -0 check_host
 	assert_line --partial 'has no effect on the host of that name'
 	assert_line --partial "the revocation list 'n1/clients.crl' has no effect"
+}
+
+# with_der_list FILE
+with_der_list() {
+	{ cat pki/clients-ca.crt && echo '-----BEGIN X509 CRL-----' && base64 -w 64 "$1" && echo '-----END X509 CRL-----'; } >n1/clients.crt
+}
+
+@test "a revocation list is verified with each type of key, and a changed bit is reported" {
+	local key size offset
+	make_company n1
+	add_client bob clients-ca /CN=bob
+	as_authority clients-ca -revoke pki/bob.crt -crl_reason keyCompromise
+	for key in ED25519 RSA-PSS RSA; do
+		openssl genpkey -quiet -algorithm $key -out pki/clients-ca.key
+		issue clients-ca root /CN=clients-ca "$is_authority"
+		list_of clients-ca | openssl crl -outform der >list
+		with_der_list list
+		checked 0
+	done
+	# The steps skip the unsigned copy of the algorithm, whose parameters OpenSSL ignores.
+	size=$(stat -c %s list)
+	for ((offset = 0; offset < size; offset += offset < 100 ? 2 : 50)); do
+		perl -0777 -pe "substr(\$_, $offset, 1) ^= chr(1 << $offset / 2 % 8)" list >changed
+		with_der_list changed
+		run check_files
+		assert_regex "$offset: $status $output" ': (0 .*no effect|2 .*a block is damaged)'
+	done
 }
 
 @test "the service widens the mode of no file with a private key" {

@@ -128,12 +128,12 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 		serves "$port" 0 bob member
 		serves "$port" 1 renewed of-other of-twin
 	done
-	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 2'
+	eventually shows n1 /metrics '^faultline_revoked_certificates\{id="n1"\} 2'
 	list_of twin | cat without-list - >n1/clients.crt
-	has_logged n1 'not used.*a revocation list is missing'
+	has_logged n1 'not used.*has lost a revocation list'
 	serves "$clients_port" 0 bob
 	reload n1
-	has_logged n1 'a revocation list is now missing'
+	has_logged n1 'has lost a revocation list.*may be valid again'
 	serves "$clients_port" 1 bob
 }
 
@@ -149,8 +149,35 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	list_of clients-ca | cat pki/{root,clients-ca}.crt - >n1/clients.crt
 	eventually pool_is 0 served "eve$clients_port"
 	cp pki/root.crt n1/clients.crt
-	has_logged n1 'not used.*a revocation list is missing'
+	has_logged n1 'not used.*has lost a revocation list'
 	serves "$clients_port" 0 bob eve
+}
+
+@test "a renewal restores no client by an older list, by dropping the root, or by dropping the revoked lines" {
+	local refused=0
+	make_company n1
+	add_client bob clients-ca /CN=bob
+	list_of clients-ca -crl_lastupdate 20200101000000Z >older
+	revoke bob
+	list_of clients-ca >newer
+	list_of root >of-root
+	echo 'revoked eve' >line
+	cat line pki/{root,clients-ca}.crt newer of-root >n1/clients.crt
+	start_host n1
+	start_pool
+	# renew FILE...: an unusable file between two renewals makes the host log the same reason again.
+	renew() {
+		cat "$@" >n1/clients.crt
+		refused=$((refused + 1))
+		eventually is_counted 'not used.*has lost a revocation list'
+		: >n1/clients.crt
+		eventually is_counted 'not used.*does not contain a certificate'
+	}
+	is_counted() { [ "$(grep -c "$1" n1.log)" = $refused ]; }
+	renew line pki/{root,clients-ca}.crt older of-root
+	renew line pki/clients-ca.crt newer
+	renew pki/{root,clients-ca}.crt newer of-root
+	serves "$clients_port" 0 bob
 }
 
 @test "the root's list revokes the only authority of the clients, also one with a mark of trust" {
@@ -183,8 +210,8 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	issue n1 hosts-ca /O=company "$(for_host n1)"
 	mount n1 n1
 	eventually presents n1 n1
-	has_logged n1 "a revocation list is missing from 'n1/tls/ca.crt'"
-	eventually shows n1 /metrics '^faultline_revocations\{id="n1"\} 1'
+	has_logged n1 "'n1/tls/ca.crt' has lost a revocation list"
+	eventually shows n1 /metrics '^faultline_revoked_certificates\{id="n1"\} 1'
 }
 
 @test "kv health compares revocation lists, except with a host whose version ignores them" {
@@ -200,6 +227,10 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	socat UNIX-LISTEN:older,fork 'EXEC:sh as-older-version' 3>&- &
 	started+=($!)
 	kv -s unix:older -t "${patience}s" health
+	sed '1i revoked eve' pki/clients-ca.crt >n1/clients.crt
+	names_source() { on_host n1 health | grep -q 'clients.pem on n2 differs from that on n1'; }
+	eventually names_source
+	sed -i '1i revoked eve' n2/clients.crt
 	cp n2/clients.crt n1
 	eventually on_host n1 health
 	eventually shows n1 /metrics '^faultline_revocation_lists_checksum\{id="n1"\} [1-9]'

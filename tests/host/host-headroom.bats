@@ -200,7 +200,7 @@ runs_requests() {
 	start_limited
 	on_host n1 put k v
 	faultline-certs revoke bob
-	{ cat cluster/clients.pem && yes '# a large file' | head -c 2M; } >n1/certs/clients.pem
+	{ cat cluster/clients.pem && yes '# a large file' | head -c 5M; } >n1/certs/clients.pem
 	use 240
 	run -2 reload n1
 	assert_output --partial "no room to load 'n1/certs/clients.pem'"

@@ -19,8 +19,8 @@ static const char *refusal_of(const struct census_node *n)
 }
 
 struct revocation_source {
-	const char *checksum, *label;
-	bool is_optional;               /* a host without the field is of a version that ignores this source */
+	const char *count, *checksum, *label;
+	bool is_optional;               /* a host without the checksum is of a version that ignores this source */
 };
 
 static bool reads(const struct census_node *n, const struct revocation_source *source)
@@ -35,7 +35,7 @@ static bool report_revocations(const struct census *all, const struct census_nod
 	size_t differing = 0;
 
 	for (size_t i = 0; (n = next_member(all, view, &i));)
-		if (reads(n, source) && (!reads(most, source) || census_number(n, "revocations") > census_number(most, "revocations")))
+		if (reads(n, source) && (!reads(most, source) || census_number(n, source->count) > census_number(most, source->count)))
 			most = n;
 	for (size_t i = 0; (n = next_member(all, view, &i));) {
 		if (!reads(n, source) || census_number(n, source->checksum) == census_number(most, source->checksum))
@@ -52,8 +52,8 @@ static bool report_revocations(const struct census *all, const struct census_nod
 
 bool health_hosts_find_defect(const struct census *all, const struct census_node *view, struct buf *line)
 {
-	static const struct revocation_source names = { "revocations_checksum", "clients.pem", false };
-	static const struct revocation_source lists = { "revocation_lists_checksum", "a revocation list", true };
+	static const struct revocation_source names = { "revocations", "revocations_checksum", "clients.pem", false };
+	static const struct revocation_source lists = { "revoked_certificates", "revocation_lists_checksum", "a revocation list", true };
 	const struct census_node *n;
 
 	if (report_revocations(all, view, &names, line) || report_revocations(all, view, &lists, line))

@@ -35,7 +35,7 @@ void reload_use_credentials(struct reload *r, struct tls_credentials *loaded)
 	const char *without_list = tls_credentials_lost_list(a->ports->negotiations.credentials, loaded);
 
 	if (without_list)
-		warn("a revocation list is now missing from '%s': the certificates that it named are valid again", without_list);
+		warn(TLS_LOST_LIST_TEXT ": revoked certificates may be valid again", without_list);
 	tls_credentials_release(a->ports->negotiations.credentials);
 	a->ports->negotiations.credentials = loaded;
 	reload_log_flaws(r);

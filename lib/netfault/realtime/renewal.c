@@ -95,7 +95,7 @@ static void load(struct attempt *a)
 	without_list = a->loaded ? tls_credentials_lost_list(a->former, a->loaded) : NULL;
 	if (!without_list)
 		return;
-	buf_printf(&a->why, "a revocation list is missing from '%s', so only a reload applies that file", without_list);
+	buf_printf(&a->why, TLS_LOST_LIST_TEXT ": only a reload applies that file", without_list);
 	discard(a);
 	if (a->files & ~AUTHORITIES)
 		load_files(a, a->files & ~AUTHORITIES);

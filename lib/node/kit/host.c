@@ -27,6 +27,7 @@ void host_put_status(const struct counters *c, json_t *status)
 		json_object_set_new(status, "rights_checksum", json_integer((json_int_t)c->rights_checksum));
 	copy_field(status, c->host_report, "revocations", JSON_INTEGER);
 	copy_field(status, c->host_report, "revocations_checksum", JSON_INTEGER);
+	copy_field(status, c->host_report, "revoked_certificates", JSON_INTEGER);
 	copy_field(status, c->host_report, "revocation_lists_checksum", JSON_INTEGER);
 	copy_field(status, c->host_report, "awaiting", JSON_STRING);
 	copy_field(status, c->host_report, "refusing", JSON_STRING);

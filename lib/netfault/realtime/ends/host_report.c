@@ -52,7 +52,8 @@ static void put_certificates(struct buf *b, const struct tls_summary *s)
 {
 	const struct revocations *hosts = &s->revocations[TLS_HOSTS], *clients = &s->revocations[TLS_CLIENTS];
 
-	wire_put_unless_zero(b, "revocations", clients->names + clients->serials + hosts->serials);
+	wire_put_unless_zero(b, "revocations", clients->names);
+	wire_put_unless_zero(b, "revoked_certificates", clients->serials + hosts->serials);
 	wire_put_unless_zero(b, "revocations_checksum", clients->names_checksum);
 	buf_printf(b, ",\"revocation_lists_checksum\":%ju", (uintmax_t)(clients->serials_checksum ^ hosts->serials_checksum << 1));
 	buf_printf(b, ",\"expiry\":%jd,\"renewal\":%jd,\"shared_authority\":%s", (intmax_t)s->expiry_time, (intmax_t)s->renewal_time,

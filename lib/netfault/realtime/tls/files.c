@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 enum { FILE_BYTES_MAX = 64 << 20, READ_BYTES = 4096 };
-enum { LARGE_FILE_BYTES = 256 << 10, MEMORY_PER_PARSED_BYTE = 10 };
+enum { LARGE_FILE_BYTES = 256 << 10, MEMORY_PER_FILE_BYTE = 4 };
 
 unsigned tls_files_watched(const struct net_tls *o)
 {
@@ -34,20 +34,27 @@ static char *choose_path(const struct net_tls *o, enum net_tls_file f)
 	return path.at;
 }
 
-/* Parsing is brief, so it may use all that is free in the cgroup, including the margins of base/os/headroom.h. */
-static bool can_parse(const struct tls_file *file, struct buf *why)
+static uint64_t size_of(const char *path)
 {
-	const uint64_t needed = (uint64_t)file->text.len * MEMORY_PER_PARSED_BYTE;
+	struct stat s;
+
+	return stat(path, &s) ? 0 : (uint64_t)s.st_size;
+}
+
+/* Loading is brief, so it may use all that is free in the cgroup, including the margins of base/os/headroom.h. */
+static bool can_load(const char *path, uint64_t file_bytes, struct buf *why)
+{
+	const uint64_t needed = file_bytes * MEMORY_PER_FILE_BYTE;
 	struct memory_gauge gauge;
 	bool fits;
 
-	if (file->text.len < LARGE_FILE_BYTES || !memory_gauge_open(&gauge, ""))
+	if (file_bytes < LARGE_FILE_BYTES || !memory_gauge_open(&gauge, ""))
 		return true;
 	fits = memory_gauge_read(&gauge).bytes + needed <= gauge.limit;
 	memory_gauge_close(&gauge);
 	if (!fits)
 		buf_printf(why, "no room to load '%s': it needs %ju MiB, which would exceed the memory limit of the cgroup; remove "
-			   "expired certificates from its revocation lists, or raise the limit", file->path, (uintmax_t)(needed >> 20));
+			   "expired certificates from its revocation lists, or raise the limit", path, (uintmax_t)(needed >> 20));
 	return fits;
 }
 
@@ -77,6 +84,8 @@ bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o
 		const char *fault = NULL;
 
 		file[f].path = choose_path(o, f);
+		if (!can_load(file[f].path, set & 1U << f ? size_of(file[f].path) : former[f].text.len, why))
+			return false;
 		if (set & 1U << f)
 			fault = read_file(&file[f]);
 		else
@@ -87,9 +96,6 @@ bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o
 		}
 		*buf_room(&file[f].text, 1) = '\0';
 	}
-	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++)
-		if (!can_parse(&file[f], why))
-			return false;
 	return true;
 }
 

@@ -13,6 +13,8 @@
 
 #include <sys/types.h>
 
+#define TLS_LOST_LIST_TEXT "'%s' has lost a revocation list or its 'revoked' lines, or has an older list"
+
 enum { TLS_READ_SLACK = (16 << 10) + 1 };       /* more than the plaintext of one record */
 
 /* The certificate authority that must have issued the other side's certificate. */
@@ -50,7 +52,7 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned se
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *);
 void tls_credentials_release(struct tls_credentials *);
 const struct tls_summary *tls_summary(const struct tls_credentials *);
-/* Returns the path of a file that lacks a revocation list which `former` had, or NULL. */
+/* Returns the path of a file that has lost a revocation list or all `revoked` lines, or has an older list.  Otherwise NULL. */
 const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *);
 /* Prints the hosts' intermediate authorities that lack their root, with the mark that makes other programs trust them alone. */
 void tls_credentials_print_anchors(const struct tls_credentials *);

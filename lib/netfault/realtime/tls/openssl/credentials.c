@@ -5,6 +5,7 @@
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <pthread.h>
 
 const char *tls_unavailable(void)
 {
@@ -106,15 +107,9 @@ static bool parse_certificate(struct tls_credentials *c, struct buf *why)
 static bool parse_authority(struct tls_credentials *c, enum tls_authority a, struct buf *why)
 {
 	const struct tls_file *file = &c->summary.file[a == TLS_HOSTS ? NET_TLS_HOSTS : NET_TLS_CLIENTS];
-	STACK_OF(X509_CRL) *lists;
 
 	authority_init(&c->authority[a], file->path, pem_parse_certificates(file, &c->summary.flaws, why));
-	lists = c->authority[a].all ? pem_parse_lists(file, why) : NULL;
-	if (!lists)
-		return false;
-	lists_read(&c->authority[a], lists, &c->summary.revocations[a], &c->list_issuers[a], &c->summary.flaws);
-	sk_X509_CRL_pop_free(lists, X509_CRL_free);
-	return true;
+	return c->authority[a].all && lists_read(&c->authority[a], file, &c->summary.revocations[a], &c->list_issuers[a], &c->summary.flaws, why);
 }
 
 /* A client enforces no revocations. */
@@ -141,16 +136,20 @@ static bool parse_files(struct tls_credentials *c, const char *name, struct buf 
 struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned set, const struct tls_credentials *former,
 					     struct buf *why)
 {
+	/* A renewal and a reload must not both count on the same free memory. */
+	static pthread_mutex_t loading = PTHREAD_MUTEX_INITIALIZER;
 	struct tls_credentials *c = must_calloc(1, sizeof(*c));
 	bool is_usable;
 
 	c->references = 1;
 	/* An exit handler would free the library under the thread that runs the handshakes. */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
+	pthread_mutex_lock(&loading);
 	is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_files(c, o->name, why) &&
 		    create_context(c, why) && tls_assess(c, o->name, why);
-	/* While OpenSSL holds a revocation list, it takes several times the size of its text. */
+	/* OpenSSL makes several copies of a revocation list while it decodes the text. */
 	allocator_trim();
+	pthread_mutex_unlock(&loading);
 	if (is_usable)
 		return c;
 	tls_credentials_release(c);
@@ -186,6 +185,8 @@ const struct tls_summary *tls_summary(const struct tls_credentials *c)
 
 const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *c)
 {
+	if (former->summary.revocations[TLS_CLIENTS].names && !c->summary.revocations[TLS_CLIENTS].names)
+		return c->authority[TLS_CLIENTS].path;
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++)
 		if (lists_are_lost(&former->authority[a], &former->list_issuers[a], &c->authority[a], &c->list_issuers[a]))
 			return c->authority[a].path;

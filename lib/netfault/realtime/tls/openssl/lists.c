@@ -17,10 +17,11 @@ static bool is_same_issuer(struct list_issuer a, struct list_issuer b)
 	return a.name_tag == b.name_tag && (!a.signer || !b.signer || issuer_key_tag(a.signer) == issuer_key_tag(b.signer));
 }
 
+/* An older list does not count. */
 static bool has_list(const struct list_issuers *issuers, struct list_issuer issuer)
 {
 	for (size_t i = 0; i < issuers->count; i++)
-		if (is_same_issuer(issuers->at[i], issuer))
+		if (is_same_issuer(issuers->at[i], issuer) && issuers->at[i].date >= issuer.date)
 			return true;
 	return false;
 }
@@ -28,18 +29,17 @@ static bool has_list(const struct list_issuers *issuers, struct list_issuer issu
 static bool has_issuer(const struct authority *a, struct list_issuer issuer)
 {
 	for (int i = 0; i < sk_X509_num(a->all); i++)
-		if (is_same_issuer((struct list_issuer){ subject_tag(sk_X509_value(a->all, i)), sk_X509_value(a->all, i) }, issuer))
+		if (is_same_issuer((struct list_issuer){ subject_tag(sk_X509_value(a->all, i)), sk_X509_value(a->all, i), 0 }, issuer))
 			return true;
 	return false;
 }
 
-static X509 *find_signer(const struct authority *a, X509_CRL *list)
+static X509 *find_signer(const struct authority *a, const struct crl *list)
 {
 	for (int i = 0; i < sk_X509_num(a->all); i++) {
 		X509 *candidate = sk_X509_value(a->all, i);
 
-		if (!X509_NAME_cmp(X509_get_subject_name(candidate), X509_CRL_get_issuer(list)) &&
-		    X509_CRL_verify(list, X509_get0_pubkey(candidate)) == 1)
+		if (!X509_NAME_cmp(X509_get_subject_name(candidate), X509_CRL_get_issuer(list->header)) && crl_is_signed_by(list, candidate))
 			return candidate;
 	}
 	return NULL;
@@ -56,84 +56,102 @@ static bool is_removal(const X509_REVOKED *entry)
 }
 
 /* Returns false at an entry that names another issuer, which then applies to all further entries. */
-static bool add_serials(struct revocations *revocations, X509_CRL *list, uint64_t issuer_tag)
+static bool add_serials(struct revocations *revocations, struct der_span entries, uint64_t issuer_tag)
 {
-	STACK_OF(X509_REVOKED) *entries = X509_CRL_get_REVOKED(list);
+	bool is_direct = true;
 
-	for (int i = 0; i < sk_X509_REVOKED_num(entries); i++) {
-		const X509_REVOKED *entry = sk_X509_REVOKED_value(entries, i);
-
-		if (X509_REVOKED_get_ext_by_NID(entry, NID_certificate_issuer, -1) >= 0)
-			return false;
-		if (!is_removal(entry))
+	for (X509_REVOKED *entry; is_direct && (entry = crl_next_entry(&entries));) {
+		is_direct = X509_REVOKED_get_ext_by_NID(entry, NID_certificate_issuer, -1) < 0;
+		if (is_direct && !is_removal(entry))
 			revocations_add_serial(revocations, serial_tag(issuer_tag, X509_REVOKED_get0_serialNumber(entry)));
+		X509_REVOKED_free(entry);
 	}
-	return true;
+	return is_direct;
 }
 
-/* A chain ends at an anchor, so it has the name of that anchor's issuer, but not the key.  A root cannot revoke itself. */
-static void add_revoked_anchors(const struct authority *a, X509_CRL *list, X509 *signer, struct revocations *revocations)
+/* The array is not sorted yet. */
+static bool has_serial(const struct revocations *revocations, uint64_t tag)
 {
-	for (int i = 0; i < sk_X509_num(a->anchors); i++) {
-		X509 *anchor = sk_X509_value(a->anchors, i);
-
-		if (X509_self_signed(anchor, 0) != 1 && X509_CRL_get0_by_cert(list, NULL, anchor) == 1 && authority_has_issued(signer, anchor))
-			revocations_add_serial(revocations, serial_tag_by_name(anchor));
-	}
-}
-
-static struct flaw *warn_of_list(struct flaws *flaws, const struct authority *a, const X509_NAME *issuer, const char *what)
-{
-	char name[256];
-
-	X509_NAME_oneline(issuer, name, sizeof(name));
-	return flaws_add(flaws, FLAW_WARNING, "the revocation list of '%s' in '%s' %s", name, a->path, what);
-}
-
-static void read_list(const struct authority *a, X509_CRL *list, struct revocations *revocations, struct list_issuers *issuers,
-		      struct flaws *flaws)
-{
-	const X509_NAME *issuer = X509_CRL_get_issuer(list);
-	X509 *signer = find_signer(a, list);
-	const struct list_issuer known = { issuer_name_tag(issuer), signer };
-
-	if (!signer && has_issuer(a, known)) {
-		warn_of_list(flaws, a, issuer, "has no effect: the authority of that name in the file has not signed it");
-		return;
-	}
-	if (signer)
-		add_revoked_anchors(a, list, signer, revocations);
-	else
-		warn_of_list(flaws, a, issuer, "may have no effect: its authority is not in the file, so its signature is not verified");
-	if (!add_serials(revocations, list, signer ? issuer_key_tag(signer) : known.name_tag))
-		warn_of_list(flaws, a, issuer, "is an indirect list: its entries for other authorities have no effect");
-	if (X509_CRL_get0_nextUpdate(list))
-		warn_of_list(flaws, a, issuer, "has expired: it revokes only the certificates that it names, so get a new one")->from =
-			date_of(X509_CRL_get0_nextUpdate(list));
-	MUST_RESERVE(issuers->at, issuers->room, issuers->count + 1);
-	issuers->at[issuers->count++] = known;
-}
-
-/* Such an authority is usually offline, and `openssl verify -crl_check` needs no list from it. */
-static bool has_subordinate(const struct authority *a, X509 *issuer)
-{
-	for (int i = 0; i < sk_X509_num(a->links); i++)
-		if (authority_has_issued(issuer, sk_X509_value(a->links, i)))
+	for (size_t i = 0; i < revocations->serials; i++)
+		if (revocations->serial[i] == tag)
 			return true;
 	return false;
 }
 
-void lists_read(const struct authority *a, STACK_OF(X509_CRL) *lists, struct revocations *revocations, struct list_issuers *issuers,
-		struct flaws *flaws)
+/* A chain ends at an anchor, so it has the name of that anchor's issuer, but not the key.  A root cannot revoke itself. */
+static void add_revoked_anchors(const struct authority *a, X509 *signer, struct revocations *revocations)
 {
-	for (int i = 0; i < sk_X509_CRL_num(lists); i++)
-		read_list(a, sk_X509_CRL_value(lists, i), revocations, issuers, flaws);
+	for (int i = 0; i < sk_X509_num(a->anchors); i++) {
+		X509 *anchor = sk_X509_value(a->anchors, i);
+
+		if (X509_self_signed(anchor, 0) != 1 && authority_has_issued(signer, anchor) &&
+		    has_serial(revocations, serial_tag(issuer_key_tag(signer), X509_get0_serialNumber(anchor))))
+			revocations_add_serial(revocations, serial_tag_by_name(anchor));
+	}
+}
+
+struct reader {
+	const struct authority *authority;
+	struct revocations *revocations;
+	struct list_issuers *issuers;
+	struct flaws *flaws;
+};
+
+static struct flaw *warn_of_list(const struct reader *r, const X509_NAME *issuer, const char *what)
+{
+	char name[256];
+
+	X509_NAME_oneline(issuer, name, sizeof(name));
+	return flaws_add(r->flaws, FLAW_WARNING, "the revocation list of '%s' in '%s' %s", name, r->authority->path, what);
+}
+
+static void read_list(const struct crl *list, void *reader)
+{
+	const struct reader *r = reader;
+	const X509_NAME *issuer = X509_CRL_get_issuer(list->header);
+	const ASN1_TIME *end = X509_CRL_get0_nextUpdate(list->header);
+	X509 *signer = find_signer(r->authority, list);
+	const struct list_issuer known = { issuer_name_tag(issuer), signer, date_of(X509_CRL_get0_lastUpdate(list->header)) };
+
+	if (!signer && has_issuer(r->authority, known)) {
+		warn_of_list(r, issuer, "has no effect: the authority of that name in the file has not signed it");
+		return;
+	}
+	if (!add_serials(r->revocations, list->entries, signer ? issuer_key_tag(signer) : known.name_tag))
+		warn_of_list(r, issuer, "is an indirect list: its entries for other authorities have no effect");
+	if (signer)
+		add_revoked_anchors(r->authority, signer, r->revocations);
+	else
+		warn_of_list(r, issuer, "may have no effect: its authority is not in the file, so its signature is not verified");
+	if (end)
+		warn_of_list(r, issuer, "has expired: it revokes only the certificates that it names, so get a new one")->from = date_of(end);
+	MUST_RESERVE(r->issuers->at, r->issuers->room, r->issuers->count + 1);
+	r->issuers->at[r->issuers->count++] = known;
+}
+
+static bool has_issued_any(X509 *issuer, STACK_OF(X509) *certificates)
+{
+	for (int i = 0; i < sk_X509_num(certificates); i++)
+		if (authority_has_issued(issuer, sk_X509_value(certificates, i)))
+			return true;
+	return false;
+}
+
+bool lists_read(const struct authority *a, const struct tls_file *file, struct revocations *revocations, struct list_issuers *issuers,
+		struct flaws *flaws, struct buf *why)
+{
+	struct reader reader = { a, revocations, issuers, flaws };
+
+	if (!pem_parse_lists(file, read_list, &reader, why))
+		return false;
+	/* An authority with a subordinate is usually offline, and `openssl verify -crl_check` needs no list from it. */
 	for (int i = 0; issuers->count && i < sk_X509_num(a->all); i++) {
 		X509 *issuer = sk_X509_value(a->all, i);
 
-		if (!has_list(issuers, (struct list_issuer){ subject_tag(issuer), issuer }) && !has_subordinate(a, issuer))
-			warn_of_list(flaws, a, X509_get_subject_name(issuer), "is missing: no list revokes any certificate of that authority");
+		if (!has_list(issuers, (struct list_issuer){ subject_tag(issuer), issuer, 0 }) && !has_issued_any(issuer, a->links))
+			warn_of_list(&reader, X509_get_subject_name(issuer), "is missing: no list revokes any certificate of that authority");
 	}
+	return true;
 }
 
 bool lists_are_lost(const struct authority *former, const struct list_issuers *had, const struct authority *a,
@@ -142,7 +160,8 @@ bool lists_are_lost(const struct authority *former, const struct list_issuers *h
 	for (const struct list_issuer *issuer = had->at; issuer && issuer < had->at + had->count; issuer++) {
 		if (has_list(has, *issuer))
 			continue;
-		if (!issuer->signer || has_issuer(a, *issuer) || !authority_verify(a, issuer->signer, former->all, (struct requirements){ 0 }, NULL))
+		if (!issuer->signer || has_issuer(a, *issuer) || has_issued_any(issuer->signer, a->all) ||
+		    !authority_verify(a, issuer->signer, former->all, (struct requirements){ 0 }, NULL))
 			return true;
 	}
 	return false;

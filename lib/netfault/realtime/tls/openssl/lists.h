@@ -14,6 +14,7 @@
 struct list_issuer {
 	uint64_t name_tag;
 	X509 *signer;                   /* in the authority's file, or NULL */
+	int64_t date;                   /* of its list */
 };
 
 struct list_issuers {
@@ -21,9 +22,13 @@ struct list_issuers {
 	size_t count, room;
 };
 
-/* Adds the serial numbers and the issuers.  Warns of each list that has expired, is missing, or may have no effect. */
-void lists_read(const struct authority *, STACK_OF(X509_CRL) *, struct revocations *, struct list_issuers *, struct flaws *);
-/* True if an issuer has lost its list between two versions of a file, unless the new version does not trust the issuer. */
+/*
+ * Adds the serial numbers and the issuers.  Warns of each list that has expired, is missing, or may have no effect.
+ * Returns false and appends to `why` if a list is damaged.
+ */
+bool lists_read(const struct authority *, const struct tls_file *, struct revocations *, struct list_issuers *, struct flaws *,
+		struct buf *why);
+/* True if the new version of a file lacks an issuer's list or has an older one, unless that issuer no longer matters. */
 bool lists_are_lost(const struct authority *former, const struct list_issuers *had, const struct authority *,
 		    const struct list_issuers *has);
 

@@ -113,20 +113,28 @@ STACK_OF(X509) *pem_parse_certificates(const struct tls_file *file, struct flaws
 	return all;
 }
 
-STACK_OF(X509_CRL) *pem_parse_lists(const struct tls_file *file, struct buf *why)
+bool pem_parse_lists(const struct tls_file *file, void (*use)(const struct crl *, void *context), void *context, struct buf *why)
 {
-	STACK_OF(X509_CRL) *all = sk_X509_CRL_new_null();
 	BIO *in = open_text(file);
+	bool is_valid = true;
+	unsigned char *der;
+	long len;
 
-	for (X509_CRL *next; (next = PEM_read_bio_X509_CRL(in, NULL, refuse_passphrase, &(bool){ false }));)
-		if (!sk_X509_CRL_push(all, next))
-			die_of_memory(sizeof(void *));
+	while (is_valid && PEM_bytes_read_bio(&der, &len, NULL, PEM_STRING_X509_CRL, in, refuse_passphrase, &(bool){ false })) {
+		struct crl list;
+
+		is_valid = crl_parse(&list, der, len);
+		if (is_valid) {
+			use(&list, context);
+			ERR_clear_error();
+		}
+		crl_release(&list);
+	}
 	BIO_free(in);
-	if (is_at_end())
-		return all;
+	if (is_valid && is_at_end())
+		return true;
 	explain_failure(file, "revocation list", why);
-	sk_X509_CRL_pop_free(all, X509_CRL_free);
-	return NULL;
+	return false;
 }
 
 EVP_PKEY *pem_parse_key(const struct tls_file *file, const X509 *certificate, struct buf *why)
