@@ -20,7 +20,7 @@
 enum {
 	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more step, which is a 64th of the limit */
 	MARGIN_STEP_BYTES_MAX = 4 << 20,        /* what the margins cover does not grow with the limit */
-	CONNECTION_MARGIN_BYTES_MIN = 12 << 20, /* for the buffers that clients get even without headroom */
+	ASSURED_BYTES = 12 << 20,
 	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
 	FRESH_NS = 10000000,
 	TRIM_BYTES = 1 << 20,
@@ -126,9 +126,12 @@ uint64_t headroom_resident_bytes(void)
 
 static int64_t margin(enum headroom_use use)
 {
-	int64_t bytes = (int64_t)(MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX) * (DATA_MARGINS + use));
+	uint64_t step = MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX), bytes = step * (DATA_MARGINS + use);
 
-	return use == HEADROOM_CONNECTION ? MAX(bytes, CONNECTION_MARGIN_BYTES_MIN) : bytes;
+	/* Under a small limit, the usual margin is less than the buffers that clients get even without headroom. */
+	if (use == HEADROOM_CONNECTION && bytes < ASSURED_BYTES)
+		bytes = MIN(2 * bytes, ASSURED_BYTES);
+	return (int64_t)bytes;
 }
 
 int64_t headroom_measure(enum headroom_use use)
