@@ -130,10 +130,10 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	done
 	eventually shows n1 /metrics '^faultline_revoked_certificates\{id="n1"\} 2'
 	list_of twin | cat without-list - >n1/clients.crt
-	has_logged n1 'not used.*has lost a revocation list'
+	has_logged n1 'lacks 2 of its former revocations'
 	serves "$clients_port" 0 bob
 	reload n1
-	has_logged n1 'has lost a revocation list.*may be valid again'
+	has_logged n1 'those that were revoked are valid again'
 	serves "$clients_port" 1 bob
 }
 
@@ -149,35 +149,61 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	list_of clients-ca | cat pki/{root,clients-ca}.crt - >n1/clients.crt
 	eventually pool_is 0 served "eve$clients_port"
 	cp pki/root.crt n1/clients.crt
-	has_logged n1 'not used.*has lost a revocation list'
+	has_logged n1 'lacks 3 of its former revocations'
 	serves "$clients_port" 0 bob eve
 }
 
-@test "a renewal restores no client by an older list, by dropping the root, or by dropping the revoked lines" {
-	local refused=0
+@test "a renewal applies new revocations and keeps the former ones, unless a name gets a new line" {
 	make_company n1
-	add_client bob clients-ca /CN=bob
-	list_of clients-ca -crl_lastupdate 20200101000000Z >older
+	for name in bob eve line; do add_client $name clients-ca /CN=$name; done
+	revoke eve
+	list_of clients-ca >other-list
+	sed -i '/CN=eve/d' pki/clients-ca.index
 	revoke bob
-	list_of clients-ca >newer
-	list_of root >of-root
-	echo 'revoked eve' >line
-	cat line pki/{root,clients-ca}.crt newer of-root >n1/clients.crt
+	list_of clients-ca | cat <(echo 'revoked line') pki/clients-ca.crt - >n1/clients.crt
 	start_host n1
 	start_pool
-	# renew FILE...: an unusable file between two renewals makes the host log the same reason again.
-	renew() {
-		cat "$@" >n1/clients.crt
-		refused=$((refused + 1))
-		eventually is_counted 'not used.*has lost a revocation list'
-		: >n1/clients.crt
-		eventually is_counted 'not used.*does not contain a certificate'
-	}
-	is_counted() { [ "$(grep -c "$1" n1.log)" = $refused ]; }
-	renew line pki/{root,clients-ca}.crt older of-root
-	renew line pki/clients-ca.crt newer
-	renew pki/{root,clients-ca}.crt newer of-root
-	serves "$clients_port" 0 bob
+	serves "$clients_port" 1 eve
+	cat pki/clients-ca.crt other-list >n1/clients.crt
+	has_logged n1 "'n1/clients.crt' lacks 2 of its former revocations: they stay in force until a reload"
+	serves "$clients_port" 0 bob eve line
+	hash=$(openssl pkey -in pki/line.key -pubout -outform der | sha256sum)
+	echo "revoked line ${hash%% *}" | cat - pki/clients-ca.crt >n1/clients.crt
+	eventually pool_is 1 open again line "$clients_port" 1
+	serves "$clients_port" 0 bob eve
+	reload n1
+	serves "$clients_port" 1 bob eve
+}
+
+# der TAG HEX...: prints one element of DER in hexadecimal.
+der() {
+	local body
+	body=$(printf %s "${@:2}")
+	printf %s82%04x%s "$1" $((${#body} / 2)) "$body"
+}
+
+hex() { printf %s "$1" | od -An -v -t x1 | tr -d ' \n'; }
+der_name() { der 30 "$(der 31 "$(der 30 0603550403 "$(der 0c "$(hex "$1")")")")"; }
+
+# der_entry SERIAL [ISSUER]
+der_entry() {
+	der 30 "0201$1" "$date" "${2:+$(der 30 "$(der 30 0603551d1d "$(der 04 "$(der 30 "$(der a4 "$(der_name "$2")")")")")")}"
+}
+
+# `openssl ca` cannot write this list.  It needs no valid signature, because its authority is not in the file.
+@test "a list revokes neither the entries for another issuer nor the negative of a serial number" {
+	local algorithm=300a06082a8648ce3d040302 date entries
+	make_company n1
+	for name in one two three four; do add_client $name clients-ca /CN=$name; done
+	date=170d$(hex 200101000000Z)
+	entries=$(der 30 "$(der_entry ff)" "$(der_entry 02 other)" "$(der_entry 03)" "$(der_entry 04 clients-ca)")
+	der 30 "$(der 30 020101 $algorithm "$(der_name clients-ca)" "$date" "$entries")" $algorithm 030100 |
+		perl -ne 'print pack "H*", $_' | openssl crl -inform der | cat pki/root.crt - >n1/clients.crt
+	start_host n1
+	start_pool
+	has_logged n1 'is an indirect list'
+	serves "$clients_port" 1 one two three
+	serves "$clients_port" 0 four
 }
 
 @test "the root's list revokes the only authority of the clients, also one with a mark of trust" {
@@ -210,8 +236,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	issue n1 hosts-ca /O=company "$(for_host n1)"
 	mount n1 n1
 	eventually presents n1 n1
-	has_logged n1 "'n1/tls/ca.crt' has lost a revocation list"
-	eventually shows n1 /metrics '^faultline_revoked_certificates\{id="n1"\} 1'
+	has_logged n1 "'n1/tls/ca.crt' lacks 1 of its former revocations"
 }
 
 @test "kv health compares revocation lists, except with a host whose version ignores them" {

@@ -28,14 +28,27 @@ void reload_log_flaws(struct reload *r)
 	flaws_log(&tls_summary(r->acceptor->ports->negotiations.credentials)->flaws, &r->logged);
 }
 
+/* A renewal keeps the revocations that a file has dropped, and a reload ends them. */
+static void log_dropped_revocations(const struct tls_summary *former, const struct tls_summary *loaded)
+{
+	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
+		const struct revocations *before = &former->revocations[a], *now = &loaded->revocations[a];
+		const char *path = loaded->file[tls_file_of(a)].path;
+
+		if (revocations_count(now->kept) > revocations_count(before->kept))
+			warn("'%s' lacks %zu of its former revocations: they stay in force until a reload or a restart", path,
+			     revocations_count(now->kept));
+		if (!now->kept && !now->serials && (before->serials || (before->kept && before->kept->serials)))
+			warn("no list in '%s' revokes a certificate any more: those that were revoked are valid again", path);
+	}
+}
+
 void reload_use_credentials(struct reload *r, struct tls_credentials *loaded)
 {
 	struct acceptor *a = r->acceptor;
 	const struct revocations *revocations = &tls_summary(loaded)->revocations[TLS_CLIENTS];
-	const char *without_list = tls_credentials_lost_list(a->ports->negotiations.credentials, loaded);
 
-	if (without_list)
-		warn(TLS_LOST_LIST_TEXT ": revoked certificates may be valid again", without_list);
+	log_dropped_revocations(tls_summary(a->ports->negotiations.credentials), tls_summary(loaded));
 	tls_credentials_release(a->ports->negotiations.credentials);
 	a->ports->negotiations.credentials = loaded;
 	reload_log_flaws(r);

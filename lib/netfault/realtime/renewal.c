@@ -9,7 +9,6 @@ enum {
 	GROUPS = 2,
 	TICK_MS = 1000 / GROUPS,
 	PAUSE_MAX = 60,                 /* refused files are loaded again, because they may become valid, as after a step of the clock */
-	AUTHORITIES = 1 << NET_TLS_HOSTS | 1 << NET_TLS_CLIENTS,
 };
 
 struct group {
@@ -69,36 +68,16 @@ static void discard(struct attempt *a)
 	a->loaded = NULL;
 }
 
-/* Appends its reason to an earlier one. */
-static void load_files(struct attempt *a, unsigned files)
-{
-	struct buf why = { 0 };
-	const struct flaw *flaw;
-
-	a->loaded = tls_credentials_load(a->options, files, a->former, &why);
-	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_UNUSABLE_PART, &tls_summary(a->former)->flaws) : NULL;
-	if (flaw) {
-		buf_puts(&why, flaw->text);
-		discard(a);
-	}
-	if (why.len)
-		buf_printf(&a->why, "%s%.*s", a->why.len ? "; " : "", (int)why.len, why.at);
-	buf_release(&why);
-}
-
-/* A tool that overwrites the hosts' file drops its list, which must not let the certificate expire. */
 static void load(struct attempt *a)
 {
-	const char *without_list;
+	const struct flaw *flaw;
 
-	load_files(a, a->files);
-	without_list = a->loaded ? tls_credentials_lost_list(a->former, a->loaded) : NULL;
-	if (!without_list)
+	a->loaded = tls_credentials_load(a->options, a->files, a->former, &a->why);
+	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_UNUSABLE_PART, &tls_summary(a->former)->flaws) : NULL;
+	if (!flaw)
 		return;
-	buf_printf(&a->why, TLS_LOST_LIST_TEXT ": only a reload applies that file", without_list);
+	buf_puts(&a->why, flaw->text);
 	discard(a);
-	if (a->files & ~AUTHORITIES)
-		load_files(a, a->files & ~AUTHORITIES);
 }
 
 static void *run_attempt(void *attempt)
@@ -129,13 +108,6 @@ static void log_failure(struct attempt *a)
 	buf_add(logged, a->why.at, a->why.len);
 }
 
-static size_t count_revocations(const struct tls_credentials *c)
-{
-	const struct revocations *revocations = &tls_summary(c)->revocations[TLS_CLIENTS];
-
-	return revocations->names + revocations->serials;
-}
-
 static void apply(struct renewal *r)
 {
 	struct attempt *a = &r->attempt;
@@ -144,8 +116,8 @@ static void apply(struct renewal *r)
 	if (tls_files_equal(loaded->file, tls_summary(a->former)->file))
 		return;
 	if (a->group->files & 1U << NET_TLS_CLIENTS)
-		warn("renewed the clients' authority from '%s'; revocations: %zu, formerly %zu", loaded->file[NET_TLS_CLIENTS].path,
-		     count_revocations(a->loaded), count_revocations(a->former));
+		warn("renewed the clients' authority from '%s'; revocations: %zu", loaded->file[NET_TLS_CLIENTS].path,
+		     revocations_count(&loaded->revocations[TLS_CLIENTS]));
 	else
 		warn("renewed the certificate from '%s', or the hosts' authority", loaded->file[NET_TLS_CERTIFICATE].path);
 	reload_use_credentials(r->reload, tls_credentials_retain(a->loaded));
@@ -166,9 +138,8 @@ static void conclude(struct renewal *r)
 	} else if (a->loaded) {
 		a->group->is_pending = false;
 		a->group->logged.len = 0;
-	}
-	if (a->loaded)
 		apply(r);
+	}
 }
 
 static void release_attempt(struct attempt *a)

@@ -5,8 +5,8 @@
  * so that a broken revocation list cannot let the host's certificate expire.  A thread makes each *attempt*, because the event
  * loop never waits for the file system.
  *
- * Invariant: a group is applied only if its files have not changed for a second, and if it adds no defect and loses no
- * revocation list.  Otherwise the reason is logged once.
+ * Invariant: a group is applied only if its files have not changed for a second, and if it adds no defect.  Otherwise the
+ * reason is logged once.  A renewal never ends a revocation, because a tool may write a stale or incomplete file.
  */
 #ifndef NETFAULT_REALTIME_RENEWAL_H
 #define NETFAULT_REALTIME_RENEWAL_H

@@ -30,11 +30,6 @@ const struct tls_summary *tls_summary(const struct tls_credentials *credentials)
 	abort();
 }
 
-const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *credentials)
-{
-	abort();
-}
-
 void tls_credentials_print_anchors(const struct tls_credentials *credentials)
 {
 	abort();

@@ -39,6 +39,12 @@ static bool parse_hash(unsigned char *hash, const char *hex)
 	return !sodium_hex2bin(hash, TLS_KEY_HASH_BYTES, hex, strlen(hex), NULL, &len, NULL) && len == TLS_KEY_HASH_BYTES;
 }
 
+static void add_name(struct revocations *list, const struct revoked_name *entry)
+{
+	MUST_RESERVE(list->name, list->name_room, list->names + 1);
+	list->name[list->names++] = *entry;
+}
+
 static const char *parse_revocation(struct revocations *list, char *line)
 {
 	struct revoked_name entry = { 0 };
@@ -52,8 +58,7 @@ static const char *parse_revocation(struct revocations *list, char *line)
 		return "the line must be 'revoked NAME' in ASCII, and the SHA-256 of a new key may follow; a comment starts with #";
 	fault = client_name_parse(wire_text_of(name), entry.name);
 	entry.tag = tls_name_tag(entry.name);
-	MUST_RESERVE(list->name, list->name_room, list->names + 1);
-	list->name[list->names++] = entry;
+	add_name(list, &entry);
 	return fault;
 }
 
@@ -177,8 +182,37 @@ void revocations_finish(struct revocations *list)
 		qsort(list->name, list->names, sizeof(*list->name), by_tag);
 }
 
+static const struct revoked_name *find_name(const struct revocations *list, uint64_t tag)
+{
+	return list->names ? bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag) : NULL;
+}
+
+static bool has_serial(const struct revocations *list, uint64_t tag)
+{
+	return list->serials && bsearch(&tag, list->serial, list->serials, sizeof(*list->serial), by_tag);
+}
+
+void revocations_keep(struct revocations *list, const struct revocations *former)
+{
+	list->kept = must_calloc(1, sizeof(*list->kept));
+	for (; former; former = former->kept) {
+		for (size_t i = 0; i < former->names; i++)
+			if (!find_name(list, former->name[i].tag))
+				add_name(list->kept, &former->name[i]);
+		for (size_t i = 0; i < former->serials; i++)
+			if (!has_serial(list, former->serial[i]))
+				revocations_add_serial(list->kept, former->serial[i]);
+	}
+	revocations_finish(list->kept);
+}
+
 void revocations_release(struct revocations *list)
 {
+	if (list->kept) {
+		free(list->kept->name);
+		free(list->kept->serial);
+	}
+	free(list->kept);
 	free(list->name);
 	free(list->serial);
 }
@@ -186,7 +220,7 @@ void revocations_release(struct revocations *list)
 static bool covers_name(const struct revocations *list, const struct tls_identity *holder, size_t index)
 {
 	const uint64_t tag = holder->name_tag[index];
-	const struct revoked_name *line = bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag);
+	const struct revoked_name *line = find_name(list, tag);
 
 	if (!line)
 		return false;
@@ -203,11 +237,13 @@ static bool covers_name(const struct revocations *list, const struct tls_identit
 
 bool revocations_cover(const struct revocations *list, const struct tls_identity *holder)
 {
-	for (size_t i = 0; list->names && i < TLS_NAMES_MAX && holder->name_tag[i]; i++)
-		if (covers_name(list, holder, i))
-			return true;
-	for (size_t i = 0; list->serials && i < 2 * (size_t)TLS_CHAIN_MAX && holder->serial_tag[i]; i++)
-		if (bsearch(&holder->serial_tag[i], list->serial, list->serials, sizeof(*list->serial), by_tag))
-			return true;
+	for (; list; list = list->kept) {
+		for (size_t i = 0; i < TLS_NAMES_MAX && holder->name_tag[i]; i++)
+			if (covers_name(list, holder, i))
+				return true;
+		for (size_t i = 0; i < 2 * (size_t)TLS_CHAIN_MAX && holder->serial_tag[i]; i++)
+			if (has_serial(list, holder->serial_tag[i]))
+				return true;
+	}
 	return false;
 }

@@ -42,7 +42,14 @@ struct revocations {
 	uint64_t *serial;
 	size_t serials, serial_room;
 	uint32_t names_checksum, serials_checksum;      /* 0 only for an empty array */
+	struct revocations *kept;       /* those that only earlier versions of the file had, or NULL */
 };
+
+/* Accepts NULL. */
+static inline size_t revocations_count(const struct revocations *list)
+{
+	return list ? list->names + list->serials : 0;
+}
 
 uint64_t tls_tag(uint64_t seed, const void *bytes, size_t len);
 /* Ignores case. */
@@ -53,6 +60,8 @@ const char *revocations_parse(struct revocations *, struct wire_text, size_t *li
 void revocations_add_serial(struct revocations *, uint64_t tag);
 /* Call after the last addition. */
 void revocations_finish(struct revocations *);
+/* Keeps in force what `former` revokes, except for a name that has a new line.  Call it after revocations_finish. */
+void revocations_keep(struct revocations *, const struct revocations *former);
 void revocations_release(struct revocations *);
 bool revocations_cover(const struct revocations *, const struct tls_identity *);
 

@@ -13,8 +13,6 @@
 
 #include <sys/types.h>
 
-#define TLS_LOST_LIST_TEXT "'%s' has lost a revocation list or its 'revoked' lines, or has an older list"
-
 enum { TLS_READ_SLACK = (16 << 10) + 1 };       /* more than the plaintext of one record */
 
 /* The certificate authority that must have issued the other side's certificate. */
@@ -30,6 +28,11 @@ struct tls_summary {
 	int64_t own_expiry_time;                /* in the own chain alone */
 };
 
+static inline enum net_tls_file tls_file_of(enum tls_authority a)
+{
+	return a == TLS_HOSTS ? NET_TLS_HOSTS : NET_TLS_CLIENTS;
+}
+
 struct tls_credentials;
 struct tls_stream;
 
@@ -43,8 +46,8 @@ static inline bool tls_is_client(const char *name)
 }
 
 /*
- * Reads the files in `set`, and takes the others from `former`.  Returns NULL and appends to `why` if they are unusable.  It may
- * run on any thread.
+ * Reads the files in `set`, and takes the others from `former`, whose revocations stay in force.  Returns NULL and appends to `why`
+ * if the files are unusable.  It may run on any thread.
  */
 struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned set, const struct tls_credentials *former,
 					     struct buf *why);
@@ -52,8 +55,6 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned se
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *);
 void tls_credentials_release(struct tls_credentials *);
 const struct tls_summary *tls_summary(const struct tls_credentials *);
-/* Returns the path of a file that has lost a revocation list or all `revoked` lines, or has an older list.  Otherwise NULL. */
-const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *);
 /* Prints the hosts' intermediate authorities that lack their root, with the mark that makes other programs trust them alone. */
 void tls_credentials_print_anchors(const struct tls_credentials *);
 

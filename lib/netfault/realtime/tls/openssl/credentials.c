@@ -106,10 +106,10 @@ static bool parse_certificate(struct tls_credentials *c, struct buf *why)
 
 static bool parse_authority(struct tls_credentials *c, enum tls_authority a, struct buf *why)
 {
-	const struct tls_file *file = &c->summary.file[a == TLS_HOSTS ? NET_TLS_HOSTS : NET_TLS_CLIENTS];
+	const struct tls_file *file = &c->summary.file[tls_file_of(a)];
 
 	authority_init(&c->authority[a], file->path, pem_parse_certificates(file, &c->summary.flaws, why));
-	return c->authority[a].all && lists_read(&c->authority[a], file, &c->summary.revocations[a], &c->list_issuers[a], &c->summary.flaws, why);
+	return c->authority[a].all && lists_read(&c->authority[a], file, &c->summary.revocations[a], &c->summary.flaws, why);
 }
 
 /* A client enforces no revocations. */
@@ -133,24 +133,32 @@ static bool parse_files(struct tls_credentials *c, const char *name, struct buf 
 
 /* --- The credentials --- */
 
+/* OpenSSL makes several copies of a revocation list while it decodes the text, so a renewal and a reload take turns. */
+static bool parse_in_turn(struct tls_credentials *c, const char *name, struct buf *why)
+{
+	static pthread_mutex_t parsing = PTHREAD_MUTEX_INITIALIZER;
+	bool is_usable;
+
+	pthread_mutex_lock(&parsing);
+	is_usable = parse_files(c, name, why) && create_context(c, why);
+	allocator_trim();
+	pthread_mutex_unlock(&parsing);
+	return is_usable;
+}
+
 struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned set, const struct tls_credentials *former,
 					     struct buf *why)
 {
-	/* A renewal and a reload must not both count on the same free memory. */
-	static pthread_mutex_t loading = PTHREAD_MUTEX_INITIALIZER;
 	struct tls_credentials *c = must_calloc(1, sizeof(*c));
 	bool is_usable;
 
 	c->references = 1;
 	/* An exit handler would free the library under the thread that runs the handshakes. */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
-	pthread_mutex_lock(&loading);
-	is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_files(c, o->name, why) &&
-		    create_context(c, why) && tls_assess(c, o->name, why);
-	/* OpenSSL makes several copies of a revocation list while it decodes the text. */
-	allocator_trim();
-	pthread_mutex_unlock(&loading);
-	if (is_usable)
+	is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_in_turn(c, o->name, why);
+	for (enum tls_authority a = 0; is_usable && former && a < TLS_AUTHORITIES; a++)
+		revocations_keep(&c->summary.revocations[a], &former->summary.revocations[a]);
+	if (is_usable && tls_assess(c, o->name, why))
 		return c;
 	tls_credentials_release(c);
 	return NULL;
@@ -169,7 +177,6 @@ void tls_credentials_release(struct tls_credentials *c)
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
 		authority_release(&c->authority[a]);
 		revocations_release(&c->summary.revocations[a]);
-		free(c->list_issuers[a].at);
 	}
 	SSL_CTX_free(c->context);
 	chain_free(c->own);
@@ -181,16 +188,6 @@ void tls_credentials_release(struct tls_credentials *c)
 const struct tls_summary *tls_summary(const struct tls_credentials *c)
 {
 	return &c->summary;
-}
-
-const char *tls_credentials_lost_list(const struct tls_credentials *former, const struct tls_credentials *c)
-{
-	if (former->summary.revocations[TLS_CLIENTS].names && !c->summary.revocations[TLS_CLIENTS].names)
-		return c->authority[TLS_CLIENTS].path;
-	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++)
-		if (lists_are_lost(&former->authority[a], &former->list_issuers[a], &c->authority[a], &c->list_issuers[a]))
-			return c->authority[a].path;
-	return NULL;
 }
 
 void tls_credentials_print_anchors(const struct tls_credentials *c)

@@ -13,7 +13,6 @@ struct tls_credentials {
 	SSL_CTX *context;
 	STACK_OF(X509) *own;            /* the certificate's file */
 	struct authority authority[TLS_AUTHORITIES];
-	struct list_issuers list_issuers[TLS_AUTHORITIES];
 };
 
 /* The callback that verifies the other side's certificate, in stream.c. */

@@ -29,7 +29,7 @@ uint64_t issuer_name_tag(const X509_NAME *name)
 
 uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial)
 {
-	return tag_of(issuer_tag, serial);
+	return tag_of(issuer_tag + (ASN1_STRING_type(serial) == V_ASN1_NEG_INTEGER), serial);
 }
 
 uint64_t serial_tag_by_name(const X509 *certificate)
