@@ -133,7 +133,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	has_logged n1 'lacks 2 of its former revocations'
 	serves "$clients_port" 0 bob
 	reload n1
-	has_logged n1 'those that were revoked are valid again'
+	has_logged n1 'those certificates are valid again'
 	serves "$clients_port" 1 bob
 }
 
@@ -153,7 +153,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 0 bob eve
 }
 
-@test "a renewal applies new revocations and keeps the former ones, unless a name gets a new line" {
+@test "a renewal applies new revocations and keeps the former ones until a reload" {
 	make_company n1
 	for name in bob eve line; do add_client $name clients-ca /CN=$name; done
 	revoke eve
@@ -169,10 +169,25 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 0 bob eve line
 	hash=$(openssl pkey -in pki/line.key -pubout -outform der | sha256sum)
 	echo "revoked line ${hash%% *}" | cat - pki/clients-ca.crt >n1/clients.crt
-	eventually pool_is 1 open again line "$clients_port" 1
-	serves "$clients_port" 0 bob eve
+	has_logged n1 'lacks 3 of its former revocations'
+	serves "$clients_port" 0 bob eve line
 	reload n1
-	serves "$clients_port" 1 bob eve
+	serves "$clients_port" 1 bob eve line
+}
+
+@test "a revoked intermediate stays revoked when a renewal drops its root" {
+	make_company n1
+	add_client bob clients-ca /CN=bob
+	revoke clients-ca
+	list_of root | cat pki/{root,clients-ca}.crt - >n1/clients.crt
+	start_host n1
+	start_pool
+	issue team root /CN=team "$is_authority"
+	add_client member team /CN=member
+	cat pki/{clients-ca,team}.crt >n1/clients.crt
+	has_logged n1 'of its former revocations'
+	serves "$clients_port" 0 bob
+	serves "$clients_port" 1 member
 }
 
 # der TAG HEX...: prints one element of DER in hexadecimal.

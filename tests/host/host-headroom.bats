@@ -201,7 +201,7 @@ runs_requests() {
 	on_host n1 put k v
 	faultline-certs revoke bob
 	{ cat cluster/clients.pem && yes '# a large file' | head -c 5M; } >n1/certs/clients.pem
-	use 240
+	use 244
 	run -2 reload n1
 	assert_output --partial "no room to load 'n1/certs/clients.pem'"
 	as_client bob get k

@@ -28,18 +28,24 @@ void reload_log_flaws(struct reload *r)
 	flaws_log(&tls_summary(r->acceptor->ports->negotiations.credentials)->flaws, &r->logged);
 }
 
+static uint64_t kept_checksum(const struct revocations *list)
+{
+	return list->kept ? (uint64_t)list->kept->names_checksum << 32 | list->kept->serials_checksum : 0;
+}
+
 /* A renewal keeps the revocations that a file has dropped, and a reload ends them. */
 static void log_dropped_revocations(const struct tls_summary *former, const struct tls_summary *loaded)
 {
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
 		const struct revocations *before = &former->revocations[a], *now = &loaded->revocations[a];
 		const char *path = loaded->file[tls_file_of(a)].path;
+		const bool is_reload = !now->kept;
 
-		if (revocations_count(now->kept) > revocations_count(before->kept))
+		if (kept_checksum(now) && kept_checksum(now) != kept_checksum(before))
 			warn("'%s' lacks %zu of its former revocations: they stay in force until a reload or a restart", path,
 			     revocations_count(now->kept));
-		if (!now->kept && !now->serials && (before->serials || (before->kept && before->kept->serials)))
-			warn("no list in '%s' revokes a certificate any more: those that were revoked are valid again", path);
+		if (is_reload && (kept_checksum(before) || (before->serials && !now->serials)))
+			warn("the revocations that '%s' no longer has have ended: those certificates are valid again", path);
 	}
 }
 

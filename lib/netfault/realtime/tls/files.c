@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 enum { FILE_BYTES_MAX = 64 << 20, READ_BYTES = 4096 };
-enum { LARGE_FILE_BYTES = 256 << 10, MEMORY_PER_FILE_BYTE = 4 };
+enum { LARGE_FILE_BYTES = 256 << 10, COPIES_TO_READ = 2, COPIES_TO_PARSE = 3 };
 
 unsigned tls_files_watched(const struct net_tls *o)
 {
@@ -42,19 +42,19 @@ static uint64_t size_of(const char *path)
 }
 
 /* Loading is brief, so it may use all that is free in the cgroup, including the margins of base/os/headroom.h. */
-static bool can_load(const char *path, uint64_t file_bytes, struct buf *why)
+static bool has_room(const char *path, uint64_t file_bytes, uint64_t copies, struct buf *why)
 {
-	const uint64_t needed = file_bytes * MEMORY_PER_FILE_BYTE;
 	struct memory_gauge gauge;
 	bool fits;
 
 	if (file_bytes < LARGE_FILE_BYTES || !memory_gauge_open(&gauge, ""))
 		return true;
-	fits = memory_gauge_read(&gauge).bytes + needed <= gauge.limit;
+	fits = memory_gauge_read(&gauge).bytes + file_bytes * copies <= gauge.limit;
 	memory_gauge_close(&gauge);
 	if (!fits)
 		buf_printf(why, "no room to load '%s': it needs %ju MiB, which would exceed the memory limit of the cgroup; remove "
-			   "expired certificates from its revocation lists, or raise the limit", path, (uintmax_t)(needed >> 20));
+			   "expired certificates from its revocation lists, or raise the limit", path,
+			   (uintmax_t)(file_bytes * (1 + COPIES_TO_PARSE) >> 20));
 	return fits;
 }
 
@@ -84,7 +84,7 @@ bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o
 		const char *fault = NULL;
 
 		file[f].path = choose_path(o, f);
-		if (!can_load(file[f].path, set & 1U << f ? size_of(file[f].path) : former[f].text.len, why))
+		if (!has_room(file[f].path, set & 1U << f ? size_of(file[f].path) : former[f].text.len, COPIES_TO_READ, why))
 			return false;
 		if (set & 1U << f)
 			fault = read_file(&file[f]);
@@ -96,6 +96,14 @@ bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o
 		}
 		*buf_room(&file[f].text, 1) = '\0';
 	}
+	return true;
+}
+
+bool tls_files_can_parse(const struct tls_file file[NET_TLS_FILES], struct buf *why)
+{
+	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++)
+		if (!has_room(file[f].path, file[f].text.len, COPIES_TO_PARSE, why))
+			return false;
 	return true;
 }
 

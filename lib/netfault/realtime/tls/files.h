@@ -24,6 +24,8 @@ unsigned tls_files_watched(const struct net_tls *);
  */
 bool tls_files_read(struct tls_file[NET_TLS_FILES], const struct net_tls *, unsigned set, const struct tls_file *former,
 		    struct buf *why);
+/* Returns false and appends to `why` if parsing them now would exceed the cgroup's memory limit. */
+bool tls_files_can_parse(const struct tls_file file[NET_TLS_FILES], struct buf *why);
 void tls_files_release(struct tls_file[NET_TLS_FILES]);
 bool tls_files_equal(const struct tls_file[NET_TLS_FILES], const struct tls_file[NET_TLS_FILES]);
 /* Returns a number that changes when a file in the set is written or replaced.  It follows symbolic links. */

@@ -182,9 +182,24 @@ void revocations_finish(struct revocations *list)
 		qsort(list->name, list->names, sizeof(*list->name), by_tag);
 }
 
-static const struct revoked_name *find_name(const struct revocations *list, uint64_t tag)
+/* Returns the position of the first line with this tag, or the number of lines. */
+static size_t find_name(const struct revocations *list, uint64_t tag)
 {
-	return list->names ? bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag) : NULL;
+	const struct revoked_name *line = list->names ? bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag) : NULL;
+
+	if (!line)
+		return list->names;
+	while (line > list->name && line[-1].tag == tag)
+		line--;
+	return (size_t)(line - list->name);
+}
+
+static bool has_line(const struct revocations *list, const struct revoked_name *line)
+{
+	for (size_t i = find_name(list, line->tag); i < list->names && list->name[i].tag == line->tag; i++)
+		if (!by_name(&list->name[i], line))
+			return true;
+	return false;
 }
 
 static bool has_serial(const struct revocations *list, uint64_t tag)
@@ -197,7 +212,7 @@ void revocations_keep(struct revocations *list, const struct revocations *former
 	list->kept = must_calloc(1, sizeof(*list->kept));
 	for (; former; former = former->kept) {
 		for (size_t i = 0; i < former->names; i++)
-			if (!find_name(list, former->name[i].tag))
+			if (!has_line(list, &former->name[i]))
 				add_name(list->kept, &former->name[i]);
 		for (size_t i = 0; i < former->serials; i++)
 			if (!has_serial(list, former->serial[i]))
@@ -220,13 +235,9 @@ void revocations_release(struct revocations *list)
 static bool covers_name(const struct revocations *list, const struct tls_identity *holder, size_t index)
 {
 	const uint64_t tag = holder->name_tag[index];
-	const struct revoked_name *line = find_name(list, tag);
 
-	if (!line)
-		return false;
-	while (line > list->name && line[-1].tag == tag)
-		line--;
-	for (; line < list->name + list->names && line->tag == tag; line++) {
+	for (size_t i = find_name(list, tag); i < list->names && list->name[i].tag == tag; i++) {
+		const struct revoked_name *line = &list->name[i];
 		const bool matches = index || !holder->is_common_name || !strcmp(line->name, holder->name);
 
 		if (matches && memcmp(line->exempt, holder->key_hash, TLS_KEY_HASH_BYTES) != 0)

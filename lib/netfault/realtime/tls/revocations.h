@@ -60,7 +60,7 @@ const char *revocations_parse(struct revocations *, struct wire_text, size_t *li
 void revocations_add_serial(struct revocations *, uint64_t tag);
 /* Call after the last addition. */
 void revocations_finish(struct revocations *);
-/* Keeps in force what `former` revokes, except for a name that has a new line.  Call it after revocations_finish. */
+/* Keeps in force what `former` revokes.  Call it after revocations_finish. */
 void revocations_keep(struct revocations *, const struct revocations *former);
 void revocations_release(struct revocations *);
 bool revocations_cover(const struct revocations *, const struct tls_identity *);

@@ -140,7 +140,7 @@ static bool parse_in_turn(struct tls_credentials *c, const char *name, struct bu
 	bool is_usable;
 
 	pthread_mutex_lock(&parsing);
-	is_usable = parse_files(c, name, why) && create_context(c, why);
+	is_usable = tls_files_can_parse(c->summary.file, why) && parse_files(c, name, why) && create_context(c, why);
 	allocator_trim();
 	pthread_mutex_unlock(&parsing);
 	return is_usable;

@@ -107,15 +107,18 @@ static bool was_added(const struct revocations *revocations, uint64_t tag)
 	return false;
 }
 
-/* A chain ends at an anchor, so it has the name of that anchor's issuer, but not the key.  A root cannot revoke itself. */
-static void add_revoked_anchors(const struct authority *a, X509 *signer, struct revocations *revocations)
+/*
+ * Any authority in the file is an anchor, or can become one by a renewal.  A chain that ends there has the name of that
+ * authority's issuer, but not the key.  A root cannot revoke itself.
+ */
+static void add_revoked_authorities(const struct authority *a, X509 *signer, struct revocations *revocations)
 {
-	for (int i = 0; i < sk_X509_num(a->anchors); i++) {
-		X509 *anchor = sk_X509_value(a->anchors, i);
+	for (int i = 0; i < sk_X509_num(a->all); i++) {
+		X509 *issued = sk_X509_value(a->all, i);
 
-		if (X509_self_signed(anchor, 0) != 1 && authority_has_issued(signer, anchor) &&
-		    was_added(revocations, serial_tag(issuer_key_tag(signer), X509_get0_serialNumber(anchor))))
-			revocations_add_serial(revocations, serial_tag_by_name(anchor));
+		if (X509_self_signed(issued, 0) != 1 && authority_has_issued(signer, issued) &&
+		    was_added(revocations, serial_tag(issuer_key_tag(signer), X509_get0_serialNumber(issued))))
+			revocations_add_serial(revocations, serial_tag_by_name(issued));
 	}
 }
 
@@ -142,7 +145,7 @@ static void read_list(const struct crl *list, void *reader)
 	if (!add_serials(r->revocations, list, signer ? issuer_key_tag(signer) : known.name_tag))
 		warn_of_list(r, issuer, "is an indirect list: its entries for other authorities have no effect");
 	if (signer)
-		add_revoked_anchors(r->authority, signer, r->revocations);
+		add_revoked_authorities(r->authority, signer, r->revocations);
 	else
 		warn_of_list(r, issuer, "may have no effect: its authority is not in the file, so its signature is not verified");
 	if (end)
