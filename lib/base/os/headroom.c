@@ -184,7 +184,7 @@ void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_n
 	*is_narrowed = is_short;
 }
 
-/* The smallest send buffer of a Unix socket accepts 8 KiB, but the socket is no longer reported as writable after one piece. */
+/* The smallest send buffer of a Unix socket accepts 8 KiB, but one piece already keeps it from polling as writable. */
 size_t headroom_write_some(int fd, const char *bytes, size_t len)
 {
 	size_t done = 0;

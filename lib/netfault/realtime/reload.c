@@ -45,7 +45,7 @@ static void log_dropped_revocations(const struct tls_summary *former, const stru
 			warn("'%s' lacks %zu of its former revocations: they stay in force until a reload or a restart", path,
 			     revocations_count(now->kept));
 		if (is_reload && (kept_checksum(before) || (before->serials && !now->serials)))
-			warn("the revocations that '%s' no longer has have ended: those certificates are valid again", path);
+			warn("the revocations that are missing from '%s' have ended: those certificates are valid again", path);
 	}
 }
 

@@ -59,13 +59,6 @@ static bool split(struct crl *list, struct der_span all, struct buf *header)
 	return fields.at && fields.at == fields.end;
 }
 
-static bool are_entries_valid(struct der_span entries)
-{
-	for (X509_REVOKED *entry; (entry = crl_next_entry(&entries));)
-		X509_REVOKED_free(entry);
-	return entries.at == entries.end;
-}
-
 bool crl_parse(struct crl *list, unsigned char *der, long len)
 {
 	struct buf header = { 0 };
@@ -74,7 +67,7 @@ bool crl_parse(struct crl *list, unsigned char *der, long len)
 	if (split(list, (struct der_span){ der, der + len }, &header))
 		list->header = d2i_X509_CRL(NULL, &(const unsigned char *){ (unsigned char *)header.at }, (long)header.len);
 	buf_release(&header);
-	return list->header && are_entries_valid(list->entries);
+	return list->header;
 }
 
 void crl_release(struct crl *list)
@@ -98,7 +91,16 @@ bool crl_is_signed_by(const struct crl *list, const X509 *issuer)
 	return ASN1_item_verify(ASN1_ITEM_rptr(ASN1_ANY), algorithm, signature, &signed_part, X509_get0_pubkey(issuer)) == 1;
 }
 
-X509_REVOKED *crl_next_entry(struct der_span *entries)
+X509_REVOKED *crl_next_entry(struct crl *list)
 {
+	struct der_span *entries = &list->entries;
+
 	return entries->at == entries->end ? NULL : d2i_X509_REVOKED(NULL, &entries->at, entries->end - entries->at);
+}
+
+bool crl_skip_entries(struct crl *list)
+{
+	for (X509_REVOKED *entry; (entry = crl_next_entry(list));)
+		X509_REVOKED_free(entry);
+	return list->entries.at == list->entries.end;
 }

@@ -19,11 +19,13 @@ struct crl {
 	struct der_span signed_part, entries;
 };
 
-/* Returns false if the list is damaged.  In either case, the list owns `der`, which OpenSSL has allocated. */
+/* Returns false if the header is damaged.  In either case, the list owns `der`, which OpenSSL has allocated. */
 bool crl_parse(struct crl *, unsigned char *der, long len);
 void crl_release(struct crl *);
 bool crl_is_signed_by(const struct crl *, const X509 *issuer);
-/* Parses and removes the first entry of a copy of `entries`.  Returns NULL after the last one.  The caller frees the result. */
-X509_REVOKED *crl_next_entry(struct der_span *entries);
+/* Parses and removes the first entry.  Returns NULL after the last one, or at a damaged one.  The caller frees the result. */
+X509_REVOKED *crl_next_entry(struct crl *);
+/* Parses the remaining entries.  Returns false if one is damaged. */
+bool crl_skip_entries(struct crl *);
 
 #endif

@@ -83,12 +83,11 @@ static bool is_for_issuer(const X509_REVOKED *entry, const X509_NAME *issuer, bo
 }
 
 /* Returns false if it has skipped entries for other issuers. */
-static bool add_serials(struct revocations *revocations, const struct crl *list, uint64_t issuer_tag)
+static bool add_serials(struct revocations *revocations, struct crl *list, uint64_t issuer_tag)
 {
-	struct der_span entries = list->entries;
 	bool is_own = true, all_are_own = true;
 
-	for (X509_REVOKED *entry; (entry = crl_next_entry(&entries));) {
+	for (X509_REVOKED *entry; (entry = crl_next_entry(list));) {
 		is_own = is_for_issuer(entry, X509_CRL_get_issuer(list->header), is_own);
 		all_are_own &= is_own;
 		if (is_own && !is_removal(entry))
@@ -130,7 +129,7 @@ static struct flaw *warn_of_list(const struct reader *r, const X509_NAME *issuer
 	return flaws_add(r->flaws, FLAW_WARNING, "the revocation list of '%s' in '%s' %s", name, r->authority->path, what);
 }
 
-static void read_list(const struct crl *list, void *reader)
+static void read_list(struct crl *list, void *reader)
 {
 	struct reader *r = reader;
 	const X509_NAME *issuer = X509_CRL_get_issuer(list->header);

@@ -113,7 +113,7 @@ STACK_OF(X509) *pem_parse_certificates(const struct tls_file *file, struct flaws
 	return all;
 }
 
-bool pem_parse_lists(const struct tls_file *file, void (*use)(const struct crl *, void *context), void *context, struct buf *why)
+bool pem_parse_lists(const struct tls_file *file, void (*use)(struct crl *, void *context), void *context, struct buf *why)
 {
 	BIO *in = open_text(file);
 	bool is_valid = true;
@@ -127,6 +127,7 @@ bool pem_parse_lists(const struct tls_file *file, void (*use)(const struct crl *
 		if (is_valid) {
 			use(&list, context);
 			ERR_clear_error();
+			is_valid = crl_skip_entries(&list);
 		}
 		crl_release(&list);
 	}
