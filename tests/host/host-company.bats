@@ -175,11 +175,13 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 1 bob eve line
 }
 
-@test "a revoked intermediate stays revoked when a renewal drops its root" {
+# drop_root NAME...: starts with these authorities and the root's list, which revokes clients-ca.
+drop_root() {
 	make_company n1
 	add_client bob clients-ca /CN=bob
 	revoke clients-ca
-	list_of root | cat pki/{root,clients-ca}.crt - >n1/clients.crt
+	for name; do cat "pki/$name.crt"; done >n1/clients.crt
+	list_of root >>n1/clients.crt
 	start_host n1
 	start_pool
 	issue team root /CN=team "$is_authority"
@@ -188,6 +190,14 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	has_logged n1 'of its former revocations'
 	serves "$clients_port" 0 bob
 	serves "$clients_port" 1 member
+}
+
+@test "a revoked intermediate stays revoked when a renewal drops its root" {
+	drop_root root clients-ca
+}
+
+@test "a revoked intermediate stays revoked when a renewal puts it in the place of its root" {
+	drop_root root
 }
 
 # der TAG HEX...: prints one element of DER in hexadecimal.

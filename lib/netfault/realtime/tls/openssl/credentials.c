@@ -2,6 +2,7 @@
 #include "lib/netfault/realtime/tls/openssl/credentials.h"
 #include "lib/base/err.h"
 #include "lib/base/os/allocator.h"
+#include "lib/netfault/realtime/tls/openssl/holder.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -131,6 +132,31 @@ static bool parse_files(struct tls_credentials *c, const char *name, struct buf 
 	return true;
 }
 
+/* A chain that ends at a new anchor lacks the key of the former authority that has revoked that anchor. */
+static void keep_revocations(struct tls_credentials *c, const struct tls_credentials *former, enum tls_authority a)
+{
+	STACK_OF(X509) *anchors = c->authority[a].anchors, *issuers = former->authority[a].all;
+	struct revocations *revocations = &c->summary.revocations[a];
+
+	revocations_keep(revocations, &former->summary.revocations[a]);
+	for (int i = 0; i < sk_X509_num(anchors); i++) {
+		X509 *anchor = sk_X509_value(anchors, i);
+		const struct tls_identity by_name = { .serial_tag = { serial_tag_by_name(anchor) } };
+
+		if (X509_self_signed(anchor, 0) == 1 || revocations_cover(revocations, &by_name))
+			continue;
+		for (int k = 0; k < sk_X509_num(issuers); k++) {
+			X509 *issuer = sk_X509_value(issuers, k);
+			const struct tls_identity by_key = { .serial_tag = { serial_tag(issuer_key_tag(issuer), X509_get0_serialNumber(anchor)) } };
+
+			if (authority_has_issued(issuer, anchor) && revocations_cover(&former->summary.revocations[a], &by_key)) {
+				revocations_add_serial(revocations->kept, by_name.serial_tag[0]);
+				revocations_finish(revocations->kept);
+			}
+		}
+	}
+}
+
 /* --- The credentials --- */
 
 /* OpenSSL makes several copies of a revocation list while it decodes the text, so a renewal and a reload take turns. */
@@ -157,7 +183,7 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
 	is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_in_turn(c, o->name, why);
 	for (enum tls_authority a = 0; is_usable && former && a < TLS_AUTHORITIES; a++)
-		revocations_keep(&c->summary.revocations[a], &former->summary.revocations[a]);
+		keep_revocations(c, former, a);
 	if (is_usable && tls_assess(c, o->name, why))
 		return c;
 	tls_credentials_release(c);
