@@ -109,6 +109,41 @@ def unread_sockets():
             assert (unread := unread_bytes(path, request)) in expected, (mib, path, unread)
 
 
+def is_served(connection, request):
+    with suppress(ConnectionError):
+        connection.sendall(request)
+        return bool(connection.recv(MIB))
+    return False
+
+
+def crowd(path, request, shed_request):
+    """The host closes a connection only when it becomes active, and only far within the margins."""
+    held = [connect(path) for _ in range(600)]
+    assert is_served(held[-1], request)
+    use(196)
+    assert is_served(held[-2], request)
+    use(250)
+    assert not is_served(held[-3], shed_request)
+    assert is_served(held[0], request)
+    use(20)
+    assert is_served(held[-4], request)
+
+
+def crowds():
+    """netfault does not even pass the request on."""
+    redis(["SET", "k", "v"])
+    crowd("redis", encode("PING"), encode("PING"))
+    crowd("n1/run/clients", native(type="status"), native(type="delete", key="k"))
+    assert redis(["GET", "k"])[-1] == "v"
+
+
+def small_limit_buffers():
+    """The limit is 64 MiB, and the usual 2 MiB of buffers would exceed half of its margin."""
+    use(60)
+    assert redis(["ECHO", VALUE * 4])
+    assert not redis(["ECHO", VALUE * 15])
+
+
 def long_cursors():
     redis(["MSET", "a" * 1000, 1, "b" * 1000, 1, "c" * 1000, 1])
     cursor = redis(["SCAN", 0, "COUNT", 1])[2]

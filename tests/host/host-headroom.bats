@@ -227,6 +227,16 @@ runs_requests() {
 	redis_case unread_sockets
 }
 
+@test "without headroom, a connection in a crowd is closed when it becomes active" {
+	redis_case crowds
+	grep -q 'closing connections that become active, .* near its memory limit' redis.log
+	grep -q 'closing connections that become active, .* near its memory limit' n1.log
+}
+
+@test "without headroom, a small limit assures smaller buffers" {
+	limit=$((64 << 20)) redis_case small_limit_buffers
+}
+
 @test "without headroom, SCAN cursors at long keys expire" {
 	redis_case long_cursors
 }

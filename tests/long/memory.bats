@@ -2,7 +2,7 @@
 # Full nodes under real memory limits: see memory-trial.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:long,each-protocol,unsanitized
 # inputs: $NODE faultline-certs faultline-host kv netfault tests/long/memory-trial
-# inputs: kv-redis tests/long/memory_load.py tests/long/memory_requests.py
+# inputs: kv-redis tests/long/memory_crowd.py tests/long/memory_load.py tests/long/memory_requests.py
 
 load ../lib/setup
 
@@ -31,6 +31,14 @@ trial() {
 		[ "$status" != 77 ] || skip "$output"
 		assert_success
 		grep -E '^(seed|peak)' <<<"$output" | sed 's/^/# /' >&3
+	done
+}
+
+@test "9,000 clients that become active on a full host of 64 MiB and stop reading kill no process" {
+	for bytes in 1000 10000 100000; do
+		CROWD=$bytes run "$BATS_TEST_DIRNAME/memory-trial" "${NODE:-raft-node}" 64
+		[ "$status" != 77 ] || skip "$output"
+		assert_success
 	done
 }
 

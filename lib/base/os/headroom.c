@@ -15,18 +15,22 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 enum {
 	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more step, which is a 64th of the limit */
 	MARGIN_STEP_BYTES_MAX = 4 << 20,        /* what the margins cover does not grow with the limit */
 	ASSURED_BYTES = 12 << 20,
+	SMALL_LIMIT_BYTES = 128 << 20,
 	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
 	FRESH_NS = 10000000,
 	TRIM_BYTES = 1 << 20,
 	NARROW_SOCKET_BYTES = 4 << 10, HEADROOM_PER_UNEXPLAINED_BYTE = 4,
 	PIECES_BELOW_BYTES = 8 << 20,           /* of headroom */
 	PIECE_BYTES = 640,                      /* with the kernel's trailer, it fits a block of 1 KiB */
+	ASSURED_DESCRIPTORS = 512,
+	WARN_EVERY_SECONDS = 60,
 };
 
 /* The contents of the file. */
@@ -41,6 +45,7 @@ static struct {
 	uint64_t measured_ns;
 	size_t admitted_bytes;          /* since then */
 	size_t freed_bytes;             /* since the last trim */
+	uint64_t warn_ns;
 } headroom;
 
 /* --- Opening --- */
@@ -134,6 +139,11 @@ static int64_t margin(enum headroom_use use)
 	return (int64_t)bytes;
 }
 
+size_t headroom_assured(size_t usual)
+{
+	return headroom.claim ? (size_t)(usual * MIN(headroom.gauge.limit, SMALL_LIMIT_BYTES) / SMALL_LIMIT_BYTES) : usual;
+}
+
 int64_t headroom_measure(enum headroom_use use)
 {
 	struct headroom_claim claim;
@@ -175,10 +185,24 @@ void headroom_note_freed(size_t bytes)
 
 /* --- Sockets --- */
 
+/* The kernel reuses the lowest free descriptor, so only a crowd of connections has high ones. */
+bool headroom_sheds(int fd, size_t bytes)
+{
+	if ((size_t)fd < headroom_assured(ASSURED_DESCRIPTORS) || headroom_estimate(HEADROOM_DATA, bytes) >= -margin(HEADROOM_DATA) / 2)
+		return false;
+	if (monotonic_ns() >= headroom.warn_ns) {
+		headroom.warn_ns = monotonic_ns() + WARN_EVERY_SECONDS * 1000000000ULL;
+		warn("closing connections that become active, because many are open and " HEADROOM_TEXT);
+	}
+	return true;
+}
+
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed)
 {
 	bool is_short = !headroom_admits(HEADROOM_CONNECTION, MIN(write_bytes, (size_t)usual_bytes)) || headroom.may_omit_buffers;
 
+	if (headroom_sheds(fd, 0))
+		shutdown(fd, SHUT_RDWR);
 	if (is_short != *is_narrowed)
 		address_limit_unsent(fd, is_short ? NARROW_SOCKET_BYTES : usual_bytes);
 	*is_narrowed = is_short;

@@ -41,12 +41,21 @@ static inline bool headroom_admits(enum headroom_use use, size_t bytes)
 	return headroom_estimate(use, bytes) >= (int64_t)bytes;
 }
 
+/* Scales an amount that clients get even without headroom, so that it fits the margins of a small limit. */
+size_t headroom_assured(size_t usual);
+
 /* Call after freeing small blocks.  The kernel counts them until malloc returns them, which this eventually causes. */
 void headroom_note_freed(size_t bytes);
 
 /*
+ * True if a client's connection must be closed instead of passing on these bytes.  Thousands of connections that were idle can
+ * together exceed any margin.  Closing them later is too late, because the cgroup counts their unread output until they read it.
+ */
+bool headroom_sheds(int fd, size_t bytes);
+/*
  * Call before a write to a client's socket, or to a socket that relays a client.  The cgroup counts unread bytes, so a socket
- * buffers only a few KiB while memory is short, or may be.  Afterwards it buffers `usual_bytes` again.
+ * buffers only a few KiB while memory is short, or may be.  Afterwards it buffers `usual_bytes` again.  The write fails
+ * if the connection is shed.
  */
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed);
 /* Like write_some, after headroom_fit_socket.  When little headroom is left, it leaves at most about 2 KiB in the kernel. */

@@ -74,7 +74,7 @@ void budget_follow_headroom(struct budget *b, enum access access, size_t growth)
 {
 	b->limit[BUDGET_CLIENTS] = b->clients_bytes_max;
 	if (access == ACCESS_CLIENTS && !headroom_admits(HEADROOM_DATA, growth))
-		b->limit[BUDGET_CLIENTS] = later(b->used[BUDGET_CLIENTS], SHORT_CLIENTS_BYTES);
+		b->limit[BUDGET_CLIENTS] = later(b->used[BUDGET_CLIENTS], headroom_assured(SHORT_CLIENTS_BYTES));
 }
 
 /* --- Counting --- */

@@ -1,5 +1,6 @@
 /* port: see port.h */
 #include "lib/netfault/realtime/port/port.h"
+#include "lib/base/os/headroom.h"
 #include "lib/netfault/realtime/port/backpressure.h"
 #include "lib/netfault/realtime/port/bounds.h"
 #include "lib/netfault/realtime/port/reclaim.h"
@@ -111,6 +112,10 @@ static ssize_t read_some(struct port *p, int *why)
 		return 0;
 	got = channel_read(&p->io, p->all->chunk, bytes);
 	*why = got < 0 ? errno : 0;
+	if (got > 0 && p->end.access == ACCESS_CLIENTS && headroom_sheds(p->io.in->fd, (size_t)got)) {
+		bounds_dismiss(p, CLOSED_MEMORY, NULL);
+		return 0;
+	}
 	if (got > 0) {
 		split_lines(p, p->all->chunk, (size_t)got);
 		return got;
