@@ -2,7 +2,7 @@
 # Running hosts with a company's certificates: roles, names, revocation lists and renewals.
 # bats file_tags=tool:faultline-host,tool:netfault,tier:rest,unsanitized
 # inputs: faultline-certs faultline-host kv kv-redis netfault raft-node tests/host/pool.py
-# shellcheck disable=SC2154  # host.bash sets the ports
+# shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -355,6 +355,50 @@ der_entry() {
 	eventually shows n1 /readyz '^ok'
 }
 
+@test "connect ignores the case of a host's name, and refuses another name and a revoked host" {
+	make_company n1
+	issue n1 hosts-ca /O=company "$(for_host N1)"
+	mount n1 n1
+	add_client shop clients-ca /CN=shop
+	mv shop "a  'shop', \"\$x\""
+	ln -s a*shop* shop
+	start_host n1
+	head -c 3M /dev/urandom | base64 -w 0 >value
+	faultline-host -f a*shop*/host connect kv put a --from value 3>&-
+	as_client shop get a -o copy
+	echo | cat value - | cmp - copy
+	sed -i s/n1/n2/ shop/host
+	patience=1 run ! as_client shop get a
+	assert_output --partial "TLS with 'n2' at 'tls:$(address_of n1):$clients_port' has failed: the certificate was issued to another name"
+	sed -i s/n2/n1/ shop/host
+	revoke n1
+	{ cat pki/hosts-ca.crt && list_of hosts-ca; } >shop/certs/hosts.pem
+	patience=1 run ! as_client shop get a
+	assert_output --partial 'the certificate is revoked'
+}
+
+@test "a running connect applies a renewal, keeps its files if they become unusable, and reports no unreachable host" {
+	make_company n1
+	add_client shop clients-ca /CN=shop
+	add_client stranger hosts-ca /CN=shop
+	sed -i "1i host absent $(address_of n2)" shop/host
+	cp shop/certs/own.pem valid.pem
+	start_host n1
+	faultline-host -f shop/host connect >variable 2>errors 3>&- &
+	started+=($!)
+	eventually test -s variable
+	servers=$(cut -d "'" -f 2 variable)
+	kv -s "$servers" -t "${patience}s" put a 1
+	assert_equal "$(stat -c %a "${servers##*:}") $(<errors)" '600 '
+	cp stranger/certs/own.pem shop/certs/own.pem
+	run ! kv -s "$servers" -t 1s get a
+	cp valid.pem shop/certs/own.pem
+	kv -s "$servers" -t "${patience}s" get a
+	head -c 500 valid.pem >shop/certs/own.pem
+	kv -s "$servers" -t "${patience}s" get a
+	eventually grep -q 'a changed TLS file is not used' errors
+}
+
 @test "connect uses the named files, and trusts an intermediate authority alone" {
 	make_company n1
 	issue sibling-ca root /CN=sibling-ca "$is_authority"
@@ -371,5 +415,6 @@ der_entry() {
 	mkdir -p bare/bin
 	cp -L "$(command -v faultline-host)" bare/bin
 	ln -s "$(dirname "$(command -v faultline-host)")/../share" bare
-	PATH=/usr/bin:/bin bare/bin/faultline-host -f shop/host connect true 3>&-
+	cp pki/root.crt shop/ca.crt
+	PATH=/usr/bin:/bin bare/bin/faultline-host -f shop/host connect "$(command -v kv)" -t "${patience}s" get a 3>&-
 }

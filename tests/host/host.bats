@@ -260,11 +260,15 @@ nothing_runs() { ! running; }
 }
 
 # with_new_socat LINE...: puts a socat first in PATH that prints these messages, as socat 1.8 words them, and then runs the real one.
+# The copy of faultline-host beside it finds a netfault without OpenSSL.
 with_new_socat() {
 	mkdir bin
+	cp -L "$(command -v faultline-host)" bin
+	ln -s "$(dirname "$(command -v faultline-host)")/../share" share
+	printf '#!/bin/sh\nexit 4\n' >bin/netfault
 	printf '2026/01/02 03:04:05 socat[6] %s\n' "$@" >messages
 	printf '#!/bin/sh\ncat "%s" >&2\nexec "%s" "$@"\n' "$PWD/messages" "$(command -v socat)" >bin/socat
-	chmod +x bin/socat
+	chmod +x bin/socat bin/netfault
 	PATH=$PWD/bin:$PATH
 }
 

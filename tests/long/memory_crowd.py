@@ -1,4 +1,4 @@
-"""memory_crowd VALUE_BYTES: 9,000 local clients connect to the empty host n1 of memory-trial, and wait until it is full.
+"""memory_crowd VALUE_BYTES: 9,000 local clients connect to the empty host n1, and wait until it is full.
 
 Each then sends 30 reads, and receives nothing.
 """

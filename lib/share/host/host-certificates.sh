@@ -36,7 +36,7 @@ tls_options() {
 	[ -z "$clients_authority" ] || printf ' %s' --clients-authority "$(quoted "$clients_file")"
 }
 
-# verify_files NAME: sets $said to netfault's messages, and $anchors to its output.  Returns its status.
+# verify_files NAME: sets $said to netfault's messages.  Returns its status.
 verify_files() {
 	[ -z "$certificate" ] || { [ -n "$hosts_authority" ] && [ -n "$clients_authority" ]; } ||
 		die 2 "$tls_place: 'certificate' also needs the settings hosts-authority and clients-authority, each with its own file"
@@ -44,8 +44,7 @@ verify_files() {
 	eval "set -- $(tls_options "$1")"
 	verdict=$(netfault "$@" 2>&1)
 	verdict_status=$?
-	said=$(printf '%s\n' "$verdict" | sed "/^-----BEGIN /,/^-----END /d; s/^netfault: /$tool: /")
-	anchors=$(printf '%s\n' "$verdict" | sed -n '/^-----BEGIN /,/^-----END /p')
+	said=$(printf '%s\n' "$verdict" | sed "s/^netfault: /$tool: /")
 	return $verdict_status
 }
 
@@ -81,12 +80,12 @@ has_revocation_list() { grep -qs -e '-----BEGIN X509 CRL-----' -- "$hosts_file" 
 
 has_revocations() { LC_ALL=C grep -Eiqs '^[^#]*revoked[[:blank:]]' -- "$clients_file"; }
 
-# socat carries a client's connections, so a netfault that is missing or lacks OpenSSL only makes this check impossible.
+# Sets $client_tls to the program that is to provide TLS.  socat replaces a netfault that is missing or lacks OpenSSL.
 check_client_certificates() {
 	verify_files client
 	case $? in
-	0) print_findings ;;
-	4 | 127) ;;
+	0) print_findings; client_tls=netfault ;;
+	4 | 127) client_tls=socat ;;
 	*) print_findings; exit 2 ;;
 	esac
 }

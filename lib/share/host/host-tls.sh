@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2015,SC2016,SC2034,SC2046,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
-# host-tls.sh: the uses of socat in faultline-host, which are `connect`, the HTTP port and the check of the ports.  netfault
-# itself carries the TLS connections of a host.
+# host-tls.sh: the uses of socat in faultline-host, which are the HTTP port, the check of the ports, and `connect` without
+# netfault.  netfault itself carries the TLS connections of a host.
 
 # --- socat's addresses ----------------------------------------------------------------
 

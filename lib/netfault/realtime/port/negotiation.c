@@ -150,8 +150,6 @@ enum exit_status negotiations_check(const struct net_tls *o)
 	struct buf logged = { 0 };
 
 	flaws_log(flaws, &logged);
-	if (tls_is_client(o->name))
-		tls_credentials_print_anchors(credentials);
 	buf_release(&logged);
 	tls_credentials_release(credentials);
 	return has_failed ? EXIT_NO : EXIT_DONE;
@@ -163,7 +161,7 @@ void negotiations_open(struct negotiations *all, uv_loop_t *loop, const struct n
 	if (!o->path[NET_TLS_CERTIFICATE])
 		return;
 	if (tls_is_client(o->name))
-		die_usage("--certificate-name '%s' only checks the files of a client: use it without nodes and addresses", o->name);
+		die_usage("--certificate-name '%s' is for a client: use it only with its files, and optionally one --listen and one --peer", o->name);
 	all->credentials = must_load(o);
 	handshaker_start(&all->handshaker, loop, on_steps_done, all);
 }

@@ -16,6 +16,11 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *options, unsi
 	return NULL;
 }
 
+struct tls_credentials *tls_credentials_load_client(const struct net_tls *options, struct buf *why)
+{
+	return tls_credentials_load(options, 0, NULL, why);
+}
+
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *credentials)
 {
 	abort();
@@ -26,11 +31,6 @@ void tls_credentials_release(struct tls_credentials *credentials)
 }
 
 const struct tls_summary *tls_summary(const struct tls_credentials *credentials)
-{
-	abort();
-}
-
-void tls_credentials_print_anchors(const struct tls_credentials *credentials)
 {
 	abort();
 }

@@ -51,12 +51,12 @@ static inline bool tls_is_client(const char *name)
  */
 struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned set, const struct tls_credentials *former,
 					     struct buf *why);
+/* The same for a client that is about to connect.  It omits the clients' authority and the search for flaws. */
+struct tls_credentials *tls_credentials_load_client(const struct net_tls *, struct buf *why);
 /* These two count references, on one thread only.  The second accepts NULL. */
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *);
 void tls_credentials_release(struct tls_credentials *);
 const struct tls_summary *tls_summary(const struct tls_credentials *);
-/* Prints the hosts' intermediate authorities that lack their root, with the mark that makes other programs trust them alone. */
-void tls_credentials_print_anchors(const struct tls_credentials *);
 
 /* `server` is the name that an outgoing connection requires, or NULL for an accepted one.  The caller keeps the socket. */
 struct tls_stream *tls_stream_new(struct tls_credentials *, enum tls_authority, int fd, const char *server);

@@ -113,7 +113,7 @@ static bool parse_authority(struct tls_credentials *c, enum tls_authority a, str
 	return c->authority[a].all && lists_read(&c->authority[a], file, &c->summary.revocations[a], &c->summary.flaws, why);
 }
 
-/* A client enforces no revocations. */
+/* The check of a client's files needs no revocations. */
 static bool parse_files(struct tls_credentials *c, const char *name, struct buf *why)
 {
 	struct tls_summary *s = &c->summary;
@@ -172,20 +172,41 @@ static bool parse_in_turn(struct tls_credentials *c, const char *name, struct bu
 	return is_usable;
 }
 
-struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned set, const struct tls_credentials *former,
-					     struct buf *why)
+static struct tls_credentials *credentials_new(void)
 {
 	struct tls_credentials *c = must_calloc(1, sizeof(*c));
-	bool is_usable;
 
 	c->references = 1;
 	/* An exit handler would free the library under the thread that runs the handshakes. */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
-	is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) && parse_in_turn(c, o->name, why);
+	return c;
+}
+
+struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned set, const struct tls_credentials *former,
+					     struct buf *why)
+{
+	struct tls_credentials *c = credentials_new();
+	const bool is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) &&
+			       parse_in_turn(c, o->name, why);
+
 	for (enum tls_authority a = 0; is_usable && former && a < TLS_AUTHORITIES; a++)
 		keep_revocations(c, former, a);
 	if (is_usable && tls_assess(c, o->name, why))
 		return c;
+	tls_credentials_release(c);
+	return NULL;
+}
+
+struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, struct buf *why)
+{
+	static const struct tls_file empty[NET_TLS_FILES];
+	struct tls_credentials *c = credentials_new();
+
+	if (tls_files_read(c->summary.file, o, TLS_ALL_FILES & ~(1U << NET_TLS_CLIENTS), empty, why) && parse_certificate(c, why) &&
+	    parse_authority(c, TLS_HOSTS, why) && create_context(c, why)) {
+		revocations_finish(&c->summary.revocations[TLS_HOSTS]);
+		return c;
+	}
 	tls_credentials_release(c);
 	return NULL;
 }
@@ -214,19 +235,4 @@ void tls_credentials_release(struct tls_credentials *c)
 const struct tls_summary *tls_summary(const struct tls_credentials *c)
 {
 	return &c->summary;
-}
-
-void tls_credentials_print_anchors(const struct tls_credentials *c)
-{
-	STACK_OF(X509) *anchors = c->authority[TLS_HOSTS].anchors;
-
-	for (int i = 0; i < sk_X509_num(anchors); i++) {
-		X509 *copy = X509_dup(sk_X509_value(anchors, i));
-
-		/* OpenSSL ignores the dates of an intermediate authority with this mark. */
-		if (copy && X509_self_signed(copy, 0) != 1 && X509_cmp_current_time(X509_get0_notAfter(copy)) > 0 &&
-		    X509_add1_trust_object(copy, OBJ_nid2obj(NID_server_auth)))
-			PEM_write_X509_AUX(stdout, copy);
-		X509_free(copy);
-	}
 }
