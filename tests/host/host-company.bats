@@ -175,8 +175,8 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 1 bob eve line
 }
 
-# drop_root NAME...: starts with these authorities and the root's list, which revokes clients-ca.
-drop_root() {
+# revoke_intermediate NAME...: starts with these authorities and the root's list, which revokes clients-ca.
+revoke_intermediate() {
 	make_company n1
 	add_client bob clients-ca /CN=bob
 	revoke clients-ca
@@ -186,18 +186,33 @@ drop_root() {
 	start_pool
 	issue team root /CN=team "$is_authority"
 	add_client member team /CN=member
-	cat pki/{clients-ca,team}.crt >n1/clients.crt
-	has_logged n1 'of its former revocations'
+}
+
+has_renewals() { [ "$(grep -c "renewed the clients' authority" n1.log)" = "$1" ]; }
+
+# renew_with COUNT NAME...: replaces the clients' file by these authorities, as renewal number COUNT.
+renew_with() {
+	for name in "${@:2}"; do cat "pki/$name.crt"; done >n1/clients.crt
+	eventually has_renewals "$1"
 	serves "$clients_port" 0 bob
 	serves "$clients_port" 1 member
 }
 
 @test "a revoked intermediate stays revoked when a renewal drops its root" {
-	drop_root root clients-ca
+	revoke_intermediate root clients-ca
+	renew_with 1 clients-ca team
 }
 
 @test "a revoked intermediate stays revoked when a renewal puts it in the place of its root" {
-	drop_root root
+	revoke_intermediate root
+	renew_with 1 clients-ca team
+}
+
+@test "a revoked intermediate stays revoked when it is added some renewals after its root has left" {
+	revoke_intermediate root
+	renew_with 1 team
+	renew_with 2 team team
+	renew_with 3 clients-ca team
 }
 
 # der TAG HEX...: prints one element of DER in hexadecimal.

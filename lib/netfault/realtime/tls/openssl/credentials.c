@@ -132,12 +132,23 @@ static bool parse_files(struct tls_credentials *c, const char *name, struct buf 
 	return true;
 }
 
+static STACK_OF(X509) *collect_issuers(const struct tls_credentials *c, enum tls_authority a)
+{
+	const int flags = X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP;
+	STACK_OF(X509) *issuers = sk_X509_new_null();
+
+	if (!issuers || !X509_add_certs(issuers, c->former_issuers[a], flags) || !X509_add_certs(issuers, c->authority[a].all, flags))
+		die_of_memory(sizeof(void *));
+	return issuers;
+}
+
 /* A chain that ends at a new anchor lacks the key of the former authority that has revoked that anchor. */
 static void keep_revocations(struct tls_credentials *c, const struct tls_credentials *former, enum tls_authority a)
 {
-	STACK_OF(X509) *anchors = c->authority[a].anchors, *issuers = former->authority[a].all;
+	STACK_OF(X509) *anchors = c->authority[a].anchors, *issuers = collect_issuers(former, a);
 	struct revocations *revocations = &c->summary.revocations[a];
 
+	c->former_issuers[a] = issuers;
 	revocations_keep(revocations, &former->summary.revocations[a]);
 	for (int i = 0; i < sk_X509_num(anchors); i++) {
 		X509 *anchor = sk_X509_value(anchors, i);
@@ -223,6 +234,7 @@ void tls_credentials_release(struct tls_credentials *c)
 		return;
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
 		authority_release(&c->authority[a]);
+		chain_free(c->former_issuers[a]);
 		revocations_release(&c->summary.revocations[a]);
 	}
 	SSL_CTX_free(c->context);
